@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,221 +18,238 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
-const content = "an archive of some length"
+const (
+	archivePath    = "/b/x.tar.zst"
+	archiveContent = "an archive of some length"
+	reportPrefix   = "/b/x"
+)
 
-// newFile makes /b/x.tar.zst with two reports.
-func newFile(ctx context.Context, fsys fsx.FS) error {
-	return stage.NewFile(ctx, fsys, stage.Result{
-		Path: "/b/x.tar.zst", Mode: stage.Secret,
-		Write: func(w io.Writer) error { _, err := io.WriteString(w, content); return err },
+// The disk before and after createArchive.
+var (
+	withoutArchive = fileTree{"/b/": ""}
+	withArchive    = fileTree{
+		"/b/":              "",
+		archivePath:        archiveContent,
+		"/b/x.report.txt":  "text",
+		"/b/x.report.json": "1\n",
+	}
+)
+
+// createArchive creates a file with two reports, as the backup command does.
+func createArchive(ctx context.Context, disk fsx.FS) error {
+	return stage.NewFile(ctx, disk, stage.Result{
+		Path:  archivePath,
+		Mode:  stage.Secret,
+		Write: writeText(archiveContent),
 		Check: func(in io.Reader) error {
 			data, err := io.ReadAll(in)
-			if err == nil && string(data) != content {
-				err = fmt.Errorf("read back %q", data)
+			if err == nil && string(data) != archiveContent {
+				return fmt.Errorf("read back %q, want %q", data, archiveContent)
 			}
 			return err
 		},
-		Reports: func() []stage.File { return stage.Reports("/b/x", "text", 1) },
+		Reports: func() []stage.File { return stage.Reports(reportPrefix, "text", 1) },
 	})
 }
 
-var wholeFile = map[string]string{"/b/": "", "/b/x.tar.zst": content, "/b/x.report.txt": "text", "/b/x.report.json": "1\n"}
-
-func emptyDir(t *testing.T) *crash.Disk { return shape{files: map[string]string{"/b/": ""}}.disk(t) }
-
-// validFile checks that the file is absent or whole with its reports, and that the same command finishes it.
-func validFile(t *testing.T, disk *crash.Disk, when string) (whole bool) {
+// requireArchiveIsAtomic requires that the archive is either complete, with its reports, or
+// absent. If it is absent, a second run must create it. The result is whether it existed.
+func requireArchiveIsAtomic(t *testing.T, disk *crash.Disk, situation string) (existed bool) {
 	t.Helper()
-	got := tree(t, disk, "/")
-	text, there := got["/b/x.tar.zst"]
-	if there && (text != content || got["/b/x.report.txt"] != "text" || got["/b/x.report.json"] != "1\n") {
-		t.Fatalf("%s: the disk holds %v", when, got)
-	}
-	if there {
+	tree := readTree(t, disk, "/")
+	if _, exists := tree[archivePath]; exists {
+		for name, want := range withArchive {
+			if tree[name] != want {
+				t.Fatalf("%s: the archive exists, but %s = %q, want %q", situation, name, tree[name], want)
+			}
+		}
 		return true
 	}
-	if err := newFile(t.Context(), disk); err != nil {
-		t.Fatalf("%s: running again: %v", when, err)
+
+	if err := createArchive(t.Context(), disk); err != nil {
+		t.Fatalf("%s: the retry failed: %v", situation, err)
 	}
-	if got := tree(t, disk, "/"); !maps.Equal(got, wholeFile) {
-		t.Fatalf("%s: running again leaves %v", when, got)
-	}
+	checkDisk(t, disk, situation+", then a retry", withArchive)
 	return false
 }
 
-func TestAPowerCutLeavesTheFileAbsentOrWhole(t *testing.T) {
-	disk := emptyDir(t)
-	outcomes := map[bool]int{}
-	moment := 0
+func TestNewFileSurvivesPowerFailures(t *testing.T) {
+	disk := newDisk(t, withoutArchive)
+	var operations, completeStates, absentStates int
 	disk.After = func(done crash.Operation) {
-		moment++
-		for state := range disk.States(statesPerMoment, uint64(moment)) {
-			outcomes[validFile(t, state, fmt.Sprintf("power cut after %s %s", done.Name, done.Path))]++
+		operations++
+		for state := range disk.States(statesPerMoment, uint64(operations)) {
+			if requireArchiveIsAtomic(t, state, fmt.Sprintf("power failure after %s %s", done.Name, done.Path)) {
+				completeStates++
+			} else {
+				absentStates++
+			}
 		}
 	}
-	if err := newFile(t.Context(), disk); err != nil {
+	if err := createArchive(t.Context(), disk); err != nil {
 		t.Fatal(err)
 	}
+
 	for state := range disk.States(statesPerMoment, 0) {
-		if got := tree(t, state, "/"); !maps.Equal(got, wholeFile) {
-			t.Errorf("power cut after success: %v", got)
-		}
+		checkDisk(t, state, "power failure after success", withArchive)
 	}
-	if outcomes[true] == 0 || outcomes[false] == 0 {
-		t.Errorf("outcomes %v", outcomes)
+	if completeStates == 0 || absentStates == 0 {
+		t.Errorf("saw %d states with the archive and %d without, want some of both", completeStates, absentStates)
 	}
 }
 
-func TestAFaultLeavesNothingOfTheFile(t *testing.T) {
-	for _, stuck := range []bool{false, true} {
-		for at := 1; ; at++ {
-			disk := emptyDir(t)
-			fault := &crash.Fault{Errno: syscall.ENOSPC, At: at, Stuck: stuck}
+func TestNewFileCleansUpAfterAnError(t *testing.T) {
+	for _, keepsFailing := range []bool{false, true} {
+		// Fail each operation in turn, until NewFile finishes before it reaches that operation.
+		for operation := 1; ; operation++ {
+			disk := newDisk(t, withoutArchive)
+			fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Stuck: keepsFailing}
 			disk.Fault = fault
-			err := newFile(t.Context(), disk)
+			err := createArchive(t.Context(), disk)
 			disk.Fault = nil
-			failed, hit := fault.Failed()
-			if !hit {
+
+			failed, wasReached := fault.Failed()
+			if !wasReached {
 				break
 			}
-			when := fmt.Sprintf("%s %s fails", failed.Name, failed.Path)
+			situation := fmt.Sprintf("%s %s failed", failed.Name, failed.Path)
 			if err != nil && (!errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), failed.Path)) {
-				t.Errorf("%s: the error does not say so: %v", when, err)
+				t.Errorf("%s: got error %q, want it to have the path and ENOSPC", situation, err)
 			}
-			got := tree(t, disk, "/")
-			if _, there := got["/b/x.tar.zst"]; !there && !stuck && len(got) > 1 {
-				t.Errorf("%s: %v is left", when, got)
+
+			// A disk that keeps failing also prevents the cleanup.
+			if _, exists := readTree(t, disk, "/")[archivePath]; !exists && !keepsFailing {
+				checkDisk(t, disk, situation, withoutArchive)
 			}
-			validFile(t, disk, when)
+			requireArchiveIsAtomic(t, disk, situation)
 		}
 	}
 }
 
-func TestAnInterruptLeavesNothingOfTheFile(t *testing.T) {
-	for at := 1; ; at++ {
-		disk := emptyDir(t)
+func TestNewFileCleansUpWhenCanceled(t *testing.T) {
+	for operation := 1; ; operation++ {
+		disk := newDisk(t, withoutArchive)
 		ctx, cancel := context.WithCancel(t.Context())
-		count := 0
-		disk.After = func(crash.Operation) {
-			if count++; count == at {
-				cancel()
-			}
-		}
-		err := newFile(ctx, disk)
+		stop := cancelAfter(disk, operation, cancel)
+		err := createArchive(ctx, disk)
 		cancel()
-		if count < at {
+		if wasCanceled := stop(); !wasCanceled {
 			return
 		}
-		disk.After = nil
-		switch got := tree(t, disk, "/"); {
-		case err == nil && !maps.Equal(got, wholeFile):
-			t.Errorf("interrupted at operation %d: %v", at, got)
-		case err != nil && (!errors.Is(err, context.Canceled) || len(got) > 1):
-			t.Errorf("interrupted at operation %d: %v, and %v is left", at, err, got)
+
+		situation := fmt.Sprintf("canceled after operation %d", operation)
+		switch {
+		case err == nil:
+			checkDisk(t, disk, situation, withArchive)
+		case errors.Is(err, context.Canceled):
+			checkDisk(t, disk, situation, withoutArchive)
+		default:
+			t.Errorf("%s: got error %v, want %v or success", situation, err, context.Canceled)
 		}
 	}
 }
 
-func TestNewFileReplacesNothing(t *testing.T) {
-	tests := map[string]map[string]string{
-		"/b/x.tar.zst":     {"/b/x.tar.zst": "theirs"},
-		"/b/x.report.json": {"/b/x.report.json": "theirs"},
-	}
-	for name, files := range tests {
-		disk := shape{files: files}.disk(t)
-		before := tree(t, disk, "/")
-		if err := stage.CheckFile(disk, "/b/x.tar.zst", stage.ReportPaths("/b/x")...); !exists(err, name) {
-			t.Errorf("CheckFile: %v", err)
-		}
-		if err := newFile(t.Context(), disk); !exists(err, name) {
-			t.Errorf("NewFile: %v", err)
-		}
-		if after := tree(t, disk, "/"); !maps.Equal(before, after) {
-			t.Errorf("the disk holds %v; before it held %v", after, before)
-		}
-	}
-	if err := stage.CheckFile(emptyDir(t), "/b/x.tar.zst", stage.ReportPaths("/b/x")...); err != nil {
-		t.Error(err)
-	}
-	if err := stage.CheckFile(emptyDir(t), "/missing/x"); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(err.Error(), "cannot write to the directory /missing: ") {
-		t.Errorf("a missing directory: %v", err)
+func TestNewFileDoesNotOverwrite(t *testing.T) {
+	for _, existing := range []string{archivePath, "/b/x.report.json"} {
+		t.Run(existing, func(t *testing.T) {
+			before := fileTree{"/b/": "", existing: "theirs"}
+			disk := newDisk(t, before)
+
+			err := stage.CheckFile(disk, archivePath, stage.ReportPaths(reportPrefix)...)
+			if !isExistsError(err, existing) {
+				t.Errorf("CheckFile() = %v, want an error that the file exists", err)
+			}
+			if err := createArchive(t.Context(), disk); !isExistsError(err, existing) {
+				t.Errorf("NewFile() = %v, want an error that the file exists", err)
+			}
+			checkDisk(t, disk, "after the refusal", before)
+		})
 	}
 }
 
-func exists(err error, path string) bool {
-	return errors.Is(err, stage.ErrExists) && strings.HasPrefix(err.Error(), "path "+path+" already exists")
+func TestCheckFileRequiresTheDirectory(t *testing.T) {
+	disk := newDisk(t, withoutArchive)
+	if err := stage.CheckFile(disk, archivePath, stage.ReportPaths(reportPrefix)...); err != nil {
+		t.Errorf("CheckFile(%s) = %v, want nil", archivePath, err)
+	}
+
+	const wantPrefix = "cannot write to the directory /missing: "
+	err := stage.CheckFile(disk, "/missing/x")
+	if !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(err.Error(), wantPrefix) {
+		t.Errorf("CheckFile(/missing/x) = %v, want ErrNotExist with the prefix %q", err, wantPrefix)
+	}
 }
 
-// Another process makes the file while this one writes its part.
-func TestAFileThatAppearsMeanwhileIsNotReplaced(t *testing.T) {
-	disk := emptyDir(t)
+func TestNewFileDoesNotOverwriteAFileThatAppearsWhileWriting(t *testing.T) {
+	disk := newDisk(t, withoutArchive)
 	err := stage.NewFile(t.Context(), disk, stage.Result{
-		Path: "/b/x", Mode: stage.Shared,
+		Path: "/b/x",
+		Mode: stage.Shared,
 		Write: func(w io.Writer) error {
-			put(t, disk, "/b/x", "theirs")
-			_, err := io.WriteString(w, "ours")
-			return err
+			writeFile(t, disk, "/b/x", "theirs")
+			return writeText("ours")(w)
 		},
 		Reports: func() []stage.File { return stage.Reports("/b/x", "", 0) },
 	})
-	if !exists(err, "/b/x") {
-		t.Errorf("error %v", err)
+
+	if !isExistsError(err, "/b/x") {
+		t.Errorf("NewFile() = %v, want an error that /b/x exists", err)
 	}
-	if got := tree(t, disk, "/"); !maps.Equal(got, map[string]string{"/b/": "", "/b/x": "theirs"}) {
-		t.Errorf("the disk holds %v", got)
+	checkDisk(t, disk, "after the refusal", fileTree{"/b/": "", "/b/x": "theirs"})
+}
+
+func TestNewFileReturnsCallbackErrors(t *testing.T) {
+	errCallback := errors.New("callback failed")
+	results := map[string]stage.Result{
+		"Write": {Write: func(io.Writer) error { return errCallback }},
+		"Check": {Write: writeText("x"), Check: func(io.Reader) error { return errCallback }},
+	}
+	for name, result := range results {
+		t.Run(name, func(t *testing.T) {
+			disk := newDisk(t, withoutArchive)
+			result.Path = "/b/x"
+			result.Mode = stage.Shared
+
+			if err := stage.NewFile(t.Context(), disk, result); !errors.Is(err, errCallback) {
+				t.Errorf("NewFile() = %v, want %v", err, errCallback)
+			}
+			checkDisk(t, disk, "after the error", withoutArchive)
+		})
 	}
 }
 
-func TestErrorsOfTheFunctionsEndTheWork(t *testing.T) {
-	bad := errors.New("bad")
-	good := func(w io.Writer) error { _, err := io.WriteString(w, "x"); return err }
-	for name, r := range map[string]stage.Result{
-		"write": {Write: func(io.Writer) error { return bad }},
-		"check": {Write: good, Check: func(io.Reader) error { return bad }},
-	} {
-		disk := emptyDir(t)
-		r.Path, r.Mode = "/b/x", stage.Shared
-		if err := stage.NewFile(t.Context(), disk, r); !errors.Is(err, bad) {
-			t.Errorf("%s: %v", name, err)
-		}
-		if got := tree(t, disk, "/"); len(got) != 1 {
-			t.Errorf("%s: %v is left", name, got)
-		}
-	}
-}
-
-// Many runs for one path on a real disk: one makes it, whole; the others say why not.
-func TestRunsForOneFileExcludeEachOther(t *testing.T) {
+func TestOnlyOneConcurrentNewFileSucceeds(t *testing.T) {
+	const runs = 16
 	name := filepath.Join(t.TempDir(), "x")
+	contentOfRun := func(run int) string { return strings.Repeat(fmt.Sprintf("%x", run), 100_000) }
+
 	var group sync.WaitGroup
-	results := make([]error, 16)
-	for i := range results {
+	errs := make([]error, runs)
+	for run := range runs {
 		group.Go(func() {
-			text := strings.Repeat(fmt.Sprint(i%10), 100_000)
-			results[i] = stage.NewFile(t.Context(), fsx.OS{}, stage.Result{
-				Path: name, Mode: stage.Shared,
-				Write: func(w io.Writer) error { _, err := io.WriteString(w, text); return err },
-			})
+			result := stage.Result{Path: name, Mode: stage.Shared, Write: writeText(contentOfRun(run))}
+			errs[run] = stage.NewFile(t.Context(), fsx.OS{}, result)
 		})
 	}
 	group.Wait()
-	won := -1
-	for i, err := range results {
-		var locked *fsx.LockedError
-		switch {
-		case err == nil && won < 0:
-			won = i
-		case err == nil:
-			t.Errorf("runs %d and %d both made the file", won, i)
-		case !errors.As(err, &locked) && !exists(err, name):
-			t.Error(err)
+
+	var winners []int
+	for run, err := range errs {
+		_, isLocked := errors.AsType[*fsx.LockedError](err)
+		if err == nil {
+			winners = append(winners, run)
+		} else if !isLocked && !isExistsError(err, name) {
+			t.Errorf("run %d: got error %v, want that the file is locked or exists", run, err)
 		}
 	}
-	data, err := os.ReadFile(name)
-	if err != nil || won < 0 || string(data) != strings.Repeat(fmt.Sprint(won%10), 100_000) {
-		t.Errorf("run %d won, %d bytes, %v", won, len(data), err)
+	if len(winners) != 1 {
+		t.Fatalf("runs %v succeeded, want exactly one", winners)
 	}
-	if left, err := filepath.Glob(name + ".*"); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+
+	if data, err := os.ReadFile(name); err != nil || string(data) != contentOfRun(winners[0]) {
+		t.Errorf("read %d bytes (error: %v), want the content of run %d", len(data), err, winners[0])
+	}
+	if leftovers, err := filepath.Glob(name + ".*"); err != nil || len(leftovers) > 0 {
+		t.Errorf("temporary files = %v (error: %v), want none", leftovers, err)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -19,127 +18,228 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
-const snapshotName = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
+// The tests in this file verify that Make is atomic for each directory: whatever fails, the
+// directory is either unformatted or complete, and running Make again finishes the work.
 
-// formatting is work on dir as a plan of format has it; the metadata directory gets a quorum snapshot too. tag distinguishes the
-// contents of two plans.
-func formatting(dir, tag string, metadata bool) stage.Work {
-	file := func(name string, mode os.FileMode) stage.File {
-		made := stage.Bytes(name, mode, []byte(tag+" content of "+name))
-		made.Replace = true
-		return made
-	}
-	files := []stage.File{file("bootstrap.checkpoint", 0o666)}
-	if metadata {
-		files = append(files, file(snapshotName, 0o400))
-	}
-	return stage.Work{Dir: dir, Temp: ".tmp", Files: append(files, file("meta.properties", 0o666))}
+// scenario is the content of a disk, and the work to do on it.
+type scenario struct {
+	name   string
+	before fileTree
+	work   []stage.Work
 }
 
-// restoring is work on dir as restore and recover have it, with reports beside the directory.
-func restoring(dir string) stage.Work {
-	return stage.Work{
-		Dir: dir, Alone: true, Reports: stage.Reports(dir, "what was done", map[string]string{"did": "<this>"}),
-		Files: []stage.File{
-			stage.Bytes("__cluster_metadata-0/00000000000000000000.log", 0o666, []byte("batches")),
-			stage.Bytes("__cluster_metadata-0/quorum-state", 0o666, nil),
-			stage.Bytes("bootstrap.checkpoint", 0o400, []byte("records")),
-			stage.Bytes("meta.properties", 0o666, []byte("node.id=1")),
+var scenarios = []scenario{
+	{
+		name:   "existing directory",
+		before: fileTree{"/d1/": ""},
+		work:   []stage.Work{formatMetadataDir("/d1", "a")},
+	},
+	{
+		name: "missing directory and parents",
+		work: []stage.Work{formatMetadataDir("/var/lib/d1", "a")},
+	},
+	{
+		name: "leftovers of earlier runs",
+		before: fileTree{
+			"/d1/bootstrap.checkpoint":                          "old bootstrap",
+			"/d1/bootstrap.checkpoint.tmp":                      "stale",
+			"/d1/meta.properties.tmp":                           "stale",
+			"/d1/" + snapshotName:                               "old snapshot",
+			"/d1/__cluster_metadata-0/00000000000000000000.log": "log",
+			"/d1/topic-0/":                                      "",
 		},
-	}
-}
-
-// shape is a disk before the work, and the work to do on it.
-type shape struct {
-	name string
-	// files stand on the disk; a name that ends in a slash is a directory.
-	files map[string]string
-	work  []stage.Work
-}
-
-var shapes = []shape{
-	{"one that exists", map[string]string{"/d1/": ""}, []stage.Work{formatting("/d1", "a", true)}},
-	{"one that is missing, and its parents", nil, []stage.Work{formatting("/var/lib/d1", "a", true)}},
-	{
-		"one with what earlier runs left",
-		map[string]string{
-			"/d1/bootstrap.checkpoint": "old bootstrap", "/d1/bootstrap.checkpoint.tmp": "stale", "/d1/meta.properties.tmp": "stale",
-			"/d1/" + snapshotName: "old snapshot", "/d1/__cluster_metadata-0/00000000000000000000.log": "log", "/d1/topic-0/": "",
-		},
-		[]stage.Work{formatting("/d1", "a", true)},
+		work: []stage.Work{formatMetadataDir("/d1", "a")},
 	},
 	{
-		"two, one of them missing",
-		map[string]string{"/d1/bootstrap.checkpoint": "old bootstrap"},
-		[]stage.Work{formatting("/p/d2", "a", false), formatting("/d1", "a", true)},
+		name:   "one of two directories is missing",
+		before: fileTree{"/d1/bootstrap.checkpoint": "old bootstrap"},
+		work:   []stage.Work{formatDataDir("/p/d2", "a"), formatMetadataDir("/d1", "a")},
 	},
 	{
-		"two below one missing parent", nil,
-		[]stage.Work{formatting("/p/d1", "a", true), formatting("/p/d2", "a", false)},
+		name: "two directories share a missing parent",
+		work: []stage.Work{formatMetadataDir("/p/d1", "a"), formatDataDir("/p/d2", "a")},
 	},
-	{"alone in a missing directory, and its parent", nil, []stage.Work{restoring("/var/data")}},
-	{"alone on a mount point", map[string]string{"/data/lost+found/": ""}, []stage.Work{restoring("/data")}},
+	{
+		name: "restore into a missing directory",
+		work: []stage.Work{restoreDir("/var/data")},
+	},
+	{
+		name:   "restore into a mount point",
+		before: fileTree{"/data/lost+found/": ""},
+		work:   []stage.Work{restoreDir("/data")},
+	},
 }
 
-// disk makes the shape, settled.
-func (s shape) disk(t *testing.T) *crash.Disk {
+func TestMakeWritesExactlyThePlannedFiles(t *testing.T) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			disk := newDisk(t, s.before)
+			if err := stage.Make(t.Context(), disk, s.work...); err != nil {
+				t.Fatal(err)
+			}
+			checkDisk(t, disk, "after Make", s.expectedTree(t))
+
+			if err := stage.Make(t.Context(), disk, s.work...); err == nil {
+				t.Error("a second Make succeeded, want an error")
+			}
+		})
+	}
+}
+
+func TestMakeSurvivesPowerFailures(t *testing.T) {
+	// Simulating a second power failure during the retry is expensive, so it is sampled.
+	const secondFailureInterval = 5
+
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			disk := newDisk(t, s.before)
+			operations := 0
+			disk.After = func(done crash.Operation) {
+				operations++
+				situation := fmt.Sprintf("power failure after operation %d (%s %s)", operations, done.Name, done.Path)
+				for state := range disk.States(statesPerMoment, uint64(operations)) {
+					if operations%secondFailureInterval == 0 {
+						s.checkPowerFailuresFromNow(t, state, situation)
+					}
+					s.requireRetryFinishes(t, state, situation)
+				}
+			}
+			if err := stage.Make(t.Context(), disk, s.work...); err != nil {
+				t.Fatal(err)
+			}
+
+			// Once Make has returned, the new files are durable. The removal of a replaced file is not.
+			want := s.expectedTree(t)
+			isCurrent := func(name string) bool { return !strings.HasSuffix(name, ".kraftctl-replaced") }
+			for state := range disk.States(statesPerMoment, 0) {
+				if got := readTree(t, state, "/").filter(isCurrent); !maps.Equal(got, want) {
+					t.Errorf("power failure after success: the disk contains\n%v\nwant\n%v", got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestMakeRollsBackAfterAnError(t *testing.T) {
+	for _, s := range scenarios {
+		for _, errno := range []syscall.Errno{syscall.ENOSPC, syscall.EIO, syscall.EACCES, syscall.EROFS} {
+			t.Run(s.name+", "+errno.Error(), func(t *testing.T) {
+				// Fail each operation in turn, until Make finishes before it reaches that operation.
+				for operation := 1; ; operation++ {
+					disk := newDisk(t, s.before)
+					fault := &crash.Fault{Errno: errno, At: operation}
+					disk.Fault = fault
+					err := stage.Make(t.Context(), disk, s.work...)
+					disk.Fault = nil
+
+					failed, wasReached := fault.Failed()
+					if !wasReached {
+						return
+					}
+					situation := fmt.Sprintf("%s %s failed", failed.Name, failed.Path)
+					if err != nil && (!errors.Is(err, errno) || !strings.Contains(err.Error(), failed.Path)) {
+						t.Errorf("%s: got error %q, want it to have the path and %q", situation, err, errno)
+					}
+					s.checkCompleteOrUnchanged(t, disk, err, situation)
+				}
+			})
+		}
+	}
+}
+
+// The disk begins to fail, and then the power fails at any moment before Make gives up.
+func TestMakeSurvivesPowerFailuresOnAFailingDisk(t *testing.T) {
+	const finalStates = 4
+	faults := map[string]crash.Fault{
+		"one operation fails":             {Errno: syscall.EIO},
+		"all later operations fail":       {Errno: syscall.EIO, Stuck: true},
+		"all operations of one kind fail": {Errno: syscall.EIO, Stuck: true, Alike: true},
+	}
+	for _, s := range scenarios {
+		for faultName, template := range faults {
+			t.Run(s.name+", "+faultName, func(t *testing.T) {
+				t.Parallel()
+				for operation := 1; ; operation++ {
+					fault := template
+					fault.At = operation
+					situation := fmt.Sprintf("operation %d failed", operation)
+
+					disk := newDisk(t, s.before)
+					disk.Fault = &fault
+					disk.After = func(done crash.Operation) {
+						if _, wasReached := fault.Failed(); wasReached {
+							s.requireAtomicAfterPowerFailure(t, disk, situation, done)
+						}
+					}
+					_ = stage.Make(t.Context(), disk, s.work...) // only the state of the disk matters
+					disk.After = nil
+					disk.Fault = nil
+
+					if _, wasReached := fault.Failed(); !wasReached {
+						return
+					}
+					for state := range disk.States(finalStates, uint64(operation)) {
+						s.requireRetryFinishes(t, state, situation+", then a power failure at the end")
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestMakeRollsBackWhenCanceled(t *testing.T) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			for operation := 1; ; operation++ {
+				disk := newDisk(t, s.before)
+				ctx, cancel := context.WithCancel(t.Context())
+				stop := cancelAfter(disk, operation, cancel)
+				err := stage.Make(ctx, disk, s.work...)
+				cancel()
+				if wasCanceled := stop(); !wasCanceled {
+					return
+				}
+
+				situation := fmt.Sprintf("canceled after operation %d", operation)
+				if err != nil && !errors.Is(err, context.Canceled) {
+					t.Errorf("%s: got error %v, want %v or success", situation, err, context.Canceled)
+				}
+				s.checkCompleteOrUnchanged(t, disk, err, situation)
+			}
+		})
+	}
+}
+
+// expectedTree returns the content of the disk after the work has succeeded.
+func (s scenario) expectedTree(t *testing.T) fileTree {
 	t.Helper()
-	disk := crash.New()
-	for _, name := range slices.Sorted(maps.Keys(s.files)) {
-		dir := path.Dir(name)
-		if strings.HasSuffix(name, "/") {
-			dir = strings.TrimSuffix(name, "/")
-		}
-		if _, err := fsx.MkdirAll(disk, dir, 0o777); err != nil {
-			t.Fatal(err)
-		}
-		if !strings.HasSuffix(name, "/") {
-			put(t, disk, name, s.files[name])
+	want := readTree(t, newDisk(t, s.before), "/").filter(func(name string) bool { return !isTemporary(name) })
+	for _, work := range s.work {
+		for name, content := range plannedFiles(t, work) {
+			want[name] = content
+			for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
+				want[dir+"/"] = ""
+			}
 		}
 	}
-	disk.Settle()
-	return disk
+	return want
 }
 
-func put(t *testing.T, disk fsx.FS, name, text string) {
+// plannedFiles returns the files and reports that the work creates, without their directories.
+func plannedFiles(t *testing.T, work stage.Work) fileTree {
 	t.Helper()
-	file, err := disk.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
-	if err != nil {
-		t.Fatal(err)
+	planned := fileTree{}
+	for _, file := range work.Files {
+		planned[work.Dir+"/"+file.Path] = plannedContent(t, file)
 	}
-	if _, err := io.WriteString(file, text); err != nil {
-		t.Fatal(err)
+	for _, report := range work.Reports {
+		planned[report.Path] = plannedContent(t, report)
 	}
-	if err := file.Close(); err != nil {
-		t.Fatal(err)
-	}
+	return planned
 }
 
-// tree lists what is below name: files with their content, directories with a slash.
-func tree(t *testing.T, disk fsx.FS, name string) map[string]string {
-	t.Helper()
-	found := map[string]string{}
-	entries, err := disk.ReadDir(name)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		t.Fatal(err)
-	}
-	for _, entry := range entries {
-		child := path.Join(name, entry.Name())
-		if entry.IsDir() {
-			found[child+"/"] = ""
-			maps.Copy(found, tree(t, disk, child))
-			continue
-		}
-		data, err := disk.ReadFile(child)
-		if err != nil {
-			t.Fatal(err)
-		}
-		found[child] = string(data)
-	}
-	return found
-}
-
-func contentOf(t *testing.T, file stage.File) string {
+func plannedContent(t *testing.T, file stage.File) string {
 	t.Helper()
 	in, err := file.Open()
 	if err != nil {
@@ -152,264 +252,102 @@ func contentOf(t *testing.T, file stage.File) string {
 	return string(data)
 }
 
-// stateOf says what a directory is to a node that starts: "unformatted", "whole", or what is wrong with it.
-func stateOf(t *testing.T, disk fsx.FS, work stage.Work) string {
+// requireAtomic reports whether the work is complete. It ends the test if the directory has a
+// meta.properties, so that Kafka would start, although a planned file is missing or incomplete.
+func requireAtomic(t *testing.T, disk fsx.FS, work stage.Work, situation string) (isComplete bool) {
 	t.Helper()
-	got := tree(t, disk, "/")
-	if _, there := got[work.Dir+"/meta.properties"]; !there {
-		return "unformatted"
+	tree := readTree(t, disk, "/")
+	if _, isFormatted := tree[work.Dir+"/meta.properties"]; !isFormatted {
+		return false
 	}
-	for _, file := range work.Files {
-		if text, there := got[work.Dir+"/"+file.Path]; !there || text != contentOf(t, file) {
-			return fmt.Sprintf("torn: %s holds %q, there %v", file.Path, text, there)
+
+	for name, want := range plannedFiles(t, work) {
+		if got, exists := tree[name]; !exists || got != want {
+			t.Fatalf("%s: %s is formatted, but %s = %q (exists: %t), want %q",
+				situation, work.Dir, name, got, exists, want)
 		}
 	}
-	for _, report := range work.Reports {
-		if got[report.Path] != contentOf(t, report) {
-			return "without its report " + report.Path
-		}
-	}
-	return "whole"
+	return true
 }
 
-// wanted is what the work leaves on the disk of the shape.
-func wanted(t *testing.T, s shape) map[string]string {
+// requireAtomicAfterPowerFailure checks a sample of the states that a power failure could leave now.
+func (s scenario) requireAtomicAfterPowerFailure(
+	t *testing.T, disk *crash.Disk, situation string, last crash.Operation,
+) {
 	t.Helper()
-	want := tree(t, s.disk(t), "/")
-	maps.DeleteFunc(want, ours)
-	add := func(name, text string) {
-		want[name] = text
-		for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
-			want[dir+"/"] = ""
+	const sampleSize = 8
+	situation = fmt.Sprintf("%s, then a power failure after %s %s", situation, last.Name, last.Path)
+	for state := range disk.States(sampleSize, 1) {
+		for _, work := range s.work {
+			requireAtomic(t, state, work, situation)
 		}
 	}
+}
+
+// checkPowerFailuresFromNow checks the effect of a power failure after each further operation.
+func (s scenario) checkPowerFailuresFromNow(t *testing.T, disk *crash.Disk, situation string) {
+	disk.After = func(done crash.Operation) { s.requireAtomicAfterPowerFailure(t, disk, situation, done) }
+}
+
+// requireRetryFinishes repeats the work for the unformatted directories, as an operator or the
+// ensure command would, and requires the expected result.
+func (s scenario) requireRetryFinishes(t *testing.T, disk *crash.Disk, situation string) {
+	t.Helper()
+	var remaining []stage.Work
 	for _, work := range s.work {
-		for _, file := range work.Files {
-			add(work.Dir+"/"+file.Path, contentOf(t, file))
-		}
-		for _, report := range work.Reports {
-			add(report.Path, contentOf(t, report))
+		if !requireAtomic(t, disk, work, situation) {
+			remaining = append(remaining, work)
 		}
 	}
-	return want
-}
-
-// ours reports whether a name is one that is there only while a run is at work.
-func ours(name, _ string) bool {
-	return strings.Contains(name, ".kraftctl-") || strings.HasSuffix(name, ".tmp")
-}
-
-func TestMakeLeavesWhatWasPlannedAndNothingElse(t *testing.T) {
-	for _, shape := range shapes {
-		t.Run(shape.name, func(t *testing.T) {
-			disk := shape.disk(t)
-			if err := stage.Make(t.Context(), disk, shape.work...); err != nil {
-				t.Fatal(err)
-			}
-			if got, want := tree(t, disk, "/"), wanted(t, shape); !maps.Equal(got, want) {
-				t.Errorf("the disk holds\n%v\nwant\n%v", got, want)
-			}
-			if err := stage.Make(t.Context(), disk, shape.work...); err == nil {
-				t.Error("a second run did the work again")
-			}
-		})
-	}
-}
-
-// statesPerMoment bounds how many outcomes of a power cut at one moment are looked at; above it they are sampled.
-const statesPerMoment = 128
-
-func TestAPowerCutLeavesEachDirectoryUnformattedOrWhole(t *testing.T) {
-	for _, shape := range shapes {
-		t.Run(shape.name, func(t *testing.T) {
-			t.Parallel()
-			disk := shape.disk(t)
-			moment, cuts := 0, 0
-			disk.After = func(done crash.Operation) {
-				moment++
-				for state := range disk.States(statesPerMoment, uint64(moment)) {
-					cuts++
-					finish(t, state, shape, moment%5 == 0, fmt.Sprintf("power cut after operation %d, %s %s", moment, done.Name, done.Path))
-				}
-			}
-			if err := stage.Make(t.Context(), disk, shape.work...); err != nil {
-				t.Fatal(err)
-			}
-			want := wanted(t, shape)
-			for state := range disk.States(statesPerMoment, 0) {
-				got := tree(t, state, "/")
-				maps.DeleteFunc(got, func(name, _ string) bool { return strings.HasSuffix(name, ".kraftctl-replaced") })
-				if !maps.Equal(got, want) {
-					t.Errorf("power cut after success: the disk holds %v", got)
-				}
-			}
-			t.Logf("%d operations, %d outcomes", moment, cuts)
-		})
-	}
-}
-
-// finish checks what a power cut left, and runs the work again as a person does, or ensure; with power cuts of its own when cuts is set.
-func finish(t *testing.T, disk *crash.Disk, shape shape, cuts bool, when string) {
-	t.Helper()
-	var rest []stage.Work
-	for _, work := range shape.work {
-		switch verdict := stateOf(t, disk, work); verdict {
-		case "unformatted":
-			rest = append(rest, work)
-		case "whole":
-		default:
-			t.Fatalf("%s: %s is %s", when, work.Dir, verdict)
-		}
-	}
-	if cuts {
-		disk.After = func(done crash.Operation) {
-			requireNothingTorn(t, disk, shape, fmt.Sprintf("%s, and again after %s %s", when, done.Name, done.Path))
-		}
-	}
-	if err := stage.Make(t.Context(), disk, rest...); err != nil {
-		t.Fatalf("%s: running again: %v", when, err)
+	if err := stage.Make(t.Context(), disk, remaining...); err != nil {
+		t.Fatalf("%s: the retry failed: %v", situation, err)
 	}
 	disk.After = nil
-	got := tree(t, disk, "/")
-	maps.DeleteFunc(got, func(name, text string) bool {
-		return ours(name, text) && !slices.ContainsFunc(rest, func(work stage.Work) bool { return strings.HasPrefix(name, work.Dir+"/") })
-	})
-	if want := wanted(t, shape); !maps.Equal(got, want) {
-		t.Fatalf("%s: running again leaves\n%v\nwant\n%v", when, got, want)
-	}
-}
 
-func requireNothingTorn(t *testing.T, disk *crash.Disk, shape shape, when string) {
-	t.Helper()
-	for state := range disk.States(8, 1) {
-		for _, work := range shape.work {
-			if verdict := stateOf(t, state, work); verdict != "whole" && verdict != "unformatted" {
-				t.Fatalf("%s: %s is %s", when, work.Dir, verdict)
-			}
-		}
-	}
-}
-
-var errnos = []syscall.Errno{syscall.ENOSPC, syscall.EIO, syscall.EACCES, syscall.EROFS}
-
-func TestAFaultLeavesWhatWasThere(t *testing.T) {
-	for _, shape := range shapes {
-		for _, errno := range errnos {
-			t.Run(shape.name+", "+errno.Error(), func(t *testing.T) {
-				before := tree(t, shape.disk(t), "/")
-				for at := 1; ; at++ {
-					disk := shape.disk(t)
-					fault := &crash.Fault{Errno: errno, At: at}
-					disk.Fault = fault
-					err := stage.Make(t.Context(), disk, shape.work...)
-					disk.Fault = nil
-					failed, hit := fault.Failed()
-					if !hit {
-						return
-					}
-					when := fmt.Sprintf("%s %s fails", failed.Name, failed.Path)
-					if err != nil && (!strings.Contains(err.Error(), failed.Path) || !errors.Is(err, errno)) {
-						t.Errorf("%s: the error does not say so: %v", when, err)
-					}
-					compare(t, disk, shape, before, err, when)
-				}
-			})
-		}
-	}
-}
-
-// compare checks that every directory is whole, or as it was, and that the error says which.
-func compare(t *testing.T, disk fsx.FS, shape shape, before map[string]string, err error, when string) {
-	t.Helper()
-	var done, undone []string
-	if m := regexp.MustCompile(`; completed: ([^;]*); not completed: ([^;]*)`).FindStringSubmatch(fmt.Sprint(err)); m != nil {
-		done, undone = strings.Split(m[1], ", "), strings.Split(m[2], ", ")
-	}
-	after := tree(t, disk, "/")
-	for _, work := range shape.work {
-		switch verdict := stateOf(t, disk, work); {
-		case verdict == "whole":
-			if err != nil && !slices.Contains(done, work.Dir) {
-				t.Errorf("%s: %s is finished, and the error does not list it: %v", when, work.Dir, err)
-			}
-		case verdict != "unformatted" || err == nil:
-			t.Errorf("%s: %s is %s, error %v", when, work.Dir, verdict, err)
-		default:
-			if len(done) > 0 && !slices.Contains(undone, work.Dir) {
-				t.Errorf("%s: %s is unfinished, and the error does not list it: %v", when, work.Dir, err)
-			}
-			within := func(all map[string]string) map[string]string {
-				found := maps.Clone(all)
-				maps.DeleteFunc(found, func(name, text string) bool { return !strings.HasPrefix(name, work.Dir+"/") || ours(name, text) })
-				return found
-			}
-			if was, is := within(before), within(after); !maps.Equal(was, is) {
-				t.Errorf("%s: %s holds %v; before it held %v", when, work.Dir, is, was)
-			}
-		}
-	}
-}
-
-// A disk goes bad, and then the power fails too, at any moment until the run has given up. Once the disk is well again, the same command finishes.
-func TestABadDiskAndAPowerCutTearNothing(t *testing.T) {
-	kinds := map[string]crash.Fault{
-		"one operation fails": {},
-		"all fail from then":  {Stuck: true},
-		"all of a kind fail":  {Stuck: true, Alike: true},
-	}
-	for _, shape := range shapes {
-		for kind, what := range kinds {
-			t.Run(shape.name+", "+kind, func(t *testing.T) {
-				t.Parallel()
-				for at := 1; ; at++ {
-					disk := shape.disk(t)
-					fault := what
-					fault.Errno, fault.At = syscall.EIO, at
-					disk.Fault = &fault
-					disk.After = func(done crash.Operation) {
-						if _, hit := fault.Failed(); hit {
-							requireNothingTorn(t, disk, shape, fmt.Sprintf("fault %d, power cut after %s %s", at, done.Name, done.Path))
-						}
-					}
-					_ = stage.Make(t.Context(), disk, shape.work...)
-					disk.After, disk.Fault = nil, nil
-					if _, hit := fault.Failed(); !hit {
-						return
-					}
-					when := fmt.Sprintf("fault %d, power cut at the end", at)
-					for state := range disk.States(4, uint64(at)) {
-						finish(t, state, shape, false, when)
-					}
-				}
-			})
-		}
-	}
-}
-
-func TestAnInterruptStopsBetweenOperations(t *testing.T) {
-	for _, shape := range shapes {
-		t.Run(shape.name, func(t *testing.T) {
-			before := tree(t, shape.disk(t), "/")
-			for at := 1; ; at++ {
-				disk := shape.disk(t)
-				ctx, cancel := context.WithCancel(t.Context())
-				count := 0
-				disk.After = func(crash.Operation) {
-					if count++; count == at {
-						cancel()
-					}
-				}
-				err := stage.Make(ctx, disk, shape.work...)
-				cancel()
-				if count < at {
-					return
-				}
-				disk.After = nil
-				if err != nil && !errors.Is(err, context.Canceled) {
-					t.Errorf("interrupted at operation %d: %v", at, err)
-				}
-				compare(t, disk, shape, before, err, fmt.Sprintf("interrupted at operation %d", at))
-			}
+	// The retry removes temporary files only from the directories that it works on.
+	got := readTree(t, disk, "/").filter(func(name string) bool {
+		wasRetried := slices.ContainsFunc(remaining, func(work stage.Work) bool {
+			return strings.HasPrefix(name, work.Dir+"/")
 		})
+		return wasRetried || !isTemporary(name)
+	})
+	if want := s.expectedTree(t); !maps.Equal(got, want) {
+		t.Fatalf("%s: after the retry, the disk contains\n%v\nwant\n%v", situation, got, want)
+	}
+}
+
+// progressInError matches the lists of directories in the error of a partly successful Make.
+var progressInError = regexp.MustCompile(`; completed: ([^;]*); not completed: ([^;]*)`)
+
+// checkCompleteOrUnchanged verifies that each directory is complete or as it was before, and that
+// the error of Make reports this correctly.
+func (s scenario) checkCompleteOrUnchanged(t *testing.T, disk fsx.FS, err error, situation string) {
+	t.Helper()
+	var completed, notCompleted []string
+	if groups := progressInError.FindStringSubmatch(fmt.Sprint(err)); groups != nil {
+		completed = strings.Split(groups[1], ", ")
+		notCompleted = strings.Split(groups[2], ", ")
+	}
+	before := readTree(t, newDisk(t, s.before), "/")
+	after := readTree(t, disk, "/")
+
+	for _, work := range s.work {
+		if requireAtomic(t, disk, work, situation) {
+			if err != nil && !slices.Contains(completed, work.Dir) {
+				t.Errorf("%s: got error %q, want it to list %s as completed", situation, err, work.Dir)
+			}
+			continue
+		}
+
+		if err == nil {
+			t.Errorf("%s: Make succeeded, but %s is not formatted", situation, work.Dir)
+		}
+		if len(completed) > 0 && !slices.Contains(notCompleted, work.Dir) {
+			t.Errorf("%s: got error %q, want it to list %s as not completed", situation, err, work.Dir)
+		}
+		isInDir := func(name string) bool { return strings.HasPrefix(name, work.Dir+"/") && !isTemporary(name) }
+		if got, want := after.filter(isInDir), before.filter(isInDir); !maps.Equal(got, want) {
+			t.Errorf("%s: %s contains %v, want %v as before", situation, work.Dir, got, want)
+		}
 	}
 }

@@ -3,18 +3,21 @@
 package stage_test
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -22,222 +25,260 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
-// TestMain doubles as another process: with FORMAT_DIRS it waits for its input to end, formats those directories with
-// FORMAT_TAG in the contents, and says how that went; with FORMAT_HOLD it holds a directory as a Kafka node does.
+// The tests in this file run Make on the real file system. File locks belong to a process, so
+// some of them start the test binary again as a child, with one of these variables set.
+const (
+	formatDirsEnv = "FORMAT_DIRS" // format these directories once standard input is closed
+	formatTagEnv  = "FORMAT_TAG"  // the tag for the files of formatDirsEnv
+	holdLockEnv   = "FORMAT_HOLD" // lock this file, as Kafka does, until standard input is closed
+)
+
+const lockHeldMessage = "holding the lock\n"
+
 func TestMain(m *testing.M) {
-	dirs, hold := os.Getenv("FORMAT_DIRS"), os.Getenv("FORMAT_HOLD")
 	switch {
-	case dirs != "":
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		fmt.Print(outcome(stage.Make(context.Background(), fsx.OS{}, realWork(filepath.SplitList(dirs), os.Getenv("FORMAT_TAG"))...)))
-	case hold != "":
-		file, err := os.OpenFile(hold, os.O_RDWR|os.O_CREATE, 0o666)
-		if err == nil {
-			err = syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart})
+	case os.Getenv(formatDirsEnv) != "":
+		waitForStdinToClose()
+		work := formatDirs(filepath.SplitList(os.Getenv(formatDirsEnv)), os.Getenv(formatTagEnv))
+		fmt.Print(describeOutcome(stage.Make(context.Background(), fsx.OS{}, work...)))
+	case os.Getenv(holdLockEnv) != "":
+		if err := holdKafkaLock(os.Getenv(holdLockEnv)); err != nil {
+			fmt.Println(err)
 		}
-		fmt.Println("holding", err)
-		_, _ = io.Copy(io.Discard, os.Stdin)
 	default:
-		os.Exit(m.Run())
+		m.Run()
 	}
 }
 
-// realWork formats dirs; the first is the metadata directory.
-func realWork(dirs []string, tag string) []stage.Work {
-	var work []stage.Work
-	for i, dir := range dirs {
-		work = append(work, formatting(dir, tag, i == 0))
+func waitForStdinToClose() { _, _ = io.Copy(io.Discard, os.Stdin) }
+
+func holdKafkaLock(name string) error {
+	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
+	if err := syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, &lock); err != nil {
+		return err
+	}
+	fmt.Print(lockHeldMessage)
+	waitForStdinToClose()
+	return nil
+}
+
+// newChild prepares a child process with additional variables, and returns its standard input.
+func newChild(t *testing.T, env ...string) (*exec.Cmd, io.Closer) {
+	t.Helper()
+	child := exec.Command(os.Args[0])
+	child.Env = append(os.Environ(), env...)
+	stdin, err := child.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return child, stdin
+}
+
+// formatDirs returns the work to format dirs, of which the first is the metadata directory.
+func formatDirs(dirs []string, tag string) []stage.Work {
+	work := []stage.Work{formatMetadataDir(dirs[0], tag)}
+	for _, dir := range dirs[1:] {
+		work = append(work, formatDataDir(dir, tag))
 	}
 	return work
 }
 
-// outcome is "won", or the reason not to have.
-func outcome(err error) string {
-	var locked *fsx.LockedError
+// The acceptable outcomes of a run that competes with others.
+const (
+	succeeded        = "succeeded"
+	locked           = "locked"
+	alreadyFormatted = "already formatted"
+)
+
+func describeOutcome(err error) string {
+	_, isLocked := errors.AsType[*fsx.LockedError](err)
 	switch {
 	case err == nil:
-		return "won"
-	case errors.As(err, &locked):
-		return "locked"
+		return succeeded
+	case isLocked:
+		return locked
 	case errors.Is(err, stage.ErrExists):
-		return "formatted before"
+		return alreadyFormatted
+	default:
+		return err.Error()
 	}
-	return err.Error()
 }
 
-func TestModesOnARealDisk(t *testing.T) {
-	old := syscall.Umask(0o022)
-	defer syscall.Umask(old)
+// checkOneWinner verifies that exactly one run succeeded, and that the directories contain only
+// the files of that run. The tag of each run is its index in outcomes.
+func checkOneWinner(t *testing.T, dirs, outcomes []string) {
+	t.Helper()
+	var winners []int
+	for run, outcome := range outcomes {
+		if outcome == succeeded {
+			winners = append(winners, run)
+		} else if outcome != locked && outcome != alreadyFormatted {
+			t.Errorf("run %d: got %q, want %q or %q", run, outcome, locked, alreadyFormatted)
+		}
+	}
+	if len(winners) != 1 {
+		t.Fatalf("runs %v succeeded, want exactly one", winners)
+	}
+
+	isFile := func(name string) bool { return !strings.HasSuffix(name, "/") }
+	for _, work := range formatDirs(dirs, strconv.Itoa(winners[0])) {
+		got := readTree(t, fsx.OS{}, work.Dir).filter(isFile)
+		if want := plannedFiles(t, work); !maps.Equal(got, want) {
+			t.Errorf("%s contains %v, want %v", work.Dir, got, want)
+		}
+	}
+}
+
+func TestMakeAppliesTheUmask(t *testing.T) {
+	useDefaultUmask(t)
 	root := t.TempDir()
-	if err := stage.Make(t.Context(), fsx.OS{}, realWork([]string{root + "/new/d1", root + "/d2"}, "a")...); err != nil {
+	work := formatDirs([]string{root + "/new/d1", root + "/d2"}, "a")
+	if err := stage.Make(t.Context(), fsx.OS{}, work...); err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]fs.FileMode{
-		"new": fs.ModeDir | 0o755, "new/d1": fs.ModeDir | 0o755, "new/d1/__cluster_metadata-0": fs.ModeDir | 0o755, "d2": fs.ModeDir | 0o755,
-		"new/d1/bootstrap.checkpoint": 0o644, "new/d1/meta.properties": 0o644, "new/d1/" + snapshotName: 0o400,
-		"d2/bootstrap.checkpoint": 0o644, "d2/meta.properties": 0o644,
-	}
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || path == root {
+
+	got := map[string]fs.FileMode{}
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == "." {
 			return err
 		}
 		info, err := entry.Info()
 		if err != nil {
 			return err
 		}
-		name, _ := strings.CutPrefix(path, root+"/")
-		if info.Mode() != want[name] {
-			t.Errorf("%s is %s; want %s", name, info.Mode(), want[name])
-		}
-		delete(want, name)
+		got[name] = info.Mode()
 		return nil
 	})
-	if err != nil || len(want) > 0 {
-		t.Errorf("missing %v, %v", want, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const dirMode = fs.ModeDir | 0o755
+	want := map[string]fs.FileMode{
+		"new":                         dirMode,
+		"new/d1":                      dirMode,
+		"new/d1/__cluster_metadata-0": dirMode,
+		"new/d1/" + snapshotName:      0o400,
+		"new/d1/bootstrap.checkpoint": 0o644,
+		"new/d1/meta.properties":      0o644,
+		"d2":                          dirMode,
+		"d2/bootstrap.checkpoint":     0o644,
+		"d2/meta.properties":          0o644,
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("modes = %v, want %v", got, want)
 	}
 }
 
-// Many runs at a time, on directories that exist and on missing ones: one wins, its files are whole, and all others say why they did
-// nothing.
-func TestOneOfManyRunsWins(t *testing.T) {
-	for round := range 24 {
+func TestOnlyOneConcurrentMakeSucceeds(t *testing.T) {
+	const (
+		rounds = 24
+		runs   = 6
+	)
+	for round := range rounds {
+		// Alternate between two missing directories and one existing directory.
 		root := t.TempDir()
 		dirs := []string{root + "/a/d1", root + "/a/d2"}
 		if round%2 == 0 {
+			dirs = dirs[:1]
 			if err := os.MkdirAll(dirs[0], 0o777); err != nil {
 				t.Fatal(err)
 			}
 		}
-		var winners atomic.Int32
+
 		var group sync.WaitGroup
-		const runs = 6
+		outcomes := make([]string, runs)
 		for run := range runs {
 			group.Go(func() {
-				err := stage.Make(t.Context(), fsx.OS{}, realWork(dirs[:1+round%2], fmt.Sprint(run))...)
-				switch got := outcome(err); got {
-				case "won":
-					winners.Add(1)
-				case "locked", "formatted before":
-				default:
-					t.Errorf("round %d: %s", round, got)
-				}
+				err := stage.Make(t.Context(), fsx.OS{}, formatDirs(dirs, strconv.Itoa(run))...)
+				outcomes[run] = describeOutcome(err)
 			})
 		}
 		group.Wait()
-		if winners.Load() != 1 {
-			t.Errorf("round %d: %d winners", round, winners.Load())
-		}
-		for i, dir := range dirs[:1+round%2] {
-			requireOneWriter(t, formatting(dir, "", i == 0))
-		}
+		checkOneWinner(t, dirs, outcomes)
 	}
 }
 
-// requireOneWriter checks that all files of a directory come from one run and nothing else is there.
-func requireOneWriter(t *testing.T, work stage.Work) {
-	t.Helper()
-	var writer []byte
-	for _, file := range work.Files {
-		data, err := os.ReadFile(work.Dir + "/" + file.Path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		tag, _, found := bytes.Cut(data, []byte(" content of "))
-		if !found || writer != nil && !bytes.Equal(writer, tag) {
-			t.Errorf("%s holds %q; the files before it are of run %s", file.Path, data, writer)
-		}
-		writer = tag
-	}
-	entries, err := os.ReadDir(work.Dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, entry := range entries {
-		if name := entry.Name(); name != "__cluster_metadata-0" && name != "bootstrap.checkpoint" && name != "meta.properties" {
-			t.Errorf("%s is left in %s", name, work.Dir)
-		}
-	}
-}
-
-func TestOneOfManyProcessesWins(t *testing.T) {
-	for range 5 {
+func TestOnlyOneConcurrentProcessSucceeds(t *testing.T) {
+	const (
+		rounds    = 5
+		processes = 4
+	)
+	for range rounds {
 		dirs := []string{t.TempDir() + "/a/d1", t.TempDir() + "/b/d2"}
-		var outputs [4]bytes.Buffer
-		var commands []*exec.Cmd
-		var gates []io.Closer
-		for run := range outputs {
-			command := exec.Command(os.Args[0])
-			command.Env = append(os.Environ(), "FORMAT_DIRS="+strings.Join(dirs, string(filepath.ListSeparator)), fmt.Sprintf("FORMAT_TAG=%d", run))
-			command.Stdout = &outputs[run]
-			gate, err := command.StdinPipe()
-			if err != nil {
+		dirList := strings.Join(dirs, string(filepath.ListSeparator))
+
+		var outputs [processes]bytes.Buffer
+		var children [processes]*exec.Cmd
+		var stdins [processes]io.Closer
+		for i := range processes {
+			children[i], stdins[i] = newChild(t, formatDirsEnv+"="+dirList, formatTagEnv+"="+strconv.Itoa(i))
+			children[i].Stdout = &outputs[i]
+			if err := children[i].Start(); err != nil {
 				t.Fatal(err)
 			}
-			if err := command.Start(); err != nil {
+		}
+
+		// Release all children at once, so that they compete.
+		for _, stdin := range stdins {
+			_ = stdin.Close()
+		}
+
+		var outcomes []string
+		for i, child := range children {
+			if err := child.Wait(); err != nil {
 				t.Fatal(err)
 			}
-			commands, gates = append(commands, command), append(gates, gate)
+			outcomes = append(outcomes, outputs[i].String())
 		}
-		for _, gate := range gates {
-			_ = gate.Close()
-		}
-		won := 0
-		for run, command := range commands {
-			if err := command.Wait(); err != nil {
-				t.Fatal(err)
-			}
-			switch text := outputs[run].String(); text {
-			case "won":
-				won++
-			case "locked", "formatted before":
-			default:
-				t.Errorf("process %d: %s", run, text)
-			}
-		}
-		if won != 1 {
-			t.Errorf("%d processes won", won)
-		}
-		for i, dir := range dirs {
-			requireOneWriter(t, formatting(dir, "", i == 0))
-		}
+		checkOneWinner(t, dirs, outcomes)
 	}
 }
 
-func TestADirectoryOfARunningNodeIsLeftAlone(t *testing.T) {
+// startLockHolder starts a process that locks a log directory as a running Kafka node does, and
+// returns its process ID.
+func startLockHolder(t *testing.T, dir string) int {
+	t.Helper()
+	child, stdin := newChild(t, holdLockEnv+"="+dir+"/.lock")
+	stdout, err := child.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := child.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = stdin.Close()
+		_ = child.Wait()
+	})
+
+	if line, err := bufio.NewReader(stdout).ReadString('\n'); line != lockHeldMessage {
+		t.Fatalf("the child printed %q (error: %v), want %q", line, err, lockHeldMessage)
+	}
+	return child.Process.Pid
+}
+
+func TestMakeRefusesTheDirectoryOfARunningNode(t *testing.T) {
 	root := t.TempDir()
-	held := root + "/d2"
-	if err := os.Mkdir(held, 0o777); err != nil {
+	lockedDir := root + "/d2"
+	if err := os.Mkdir(lockedDir, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	command := exec.Command(os.Args[0])
-	command.Env = append(os.Environ(), "FORMAT_HOLD="+held+"/.lock")
-	gate, err := command.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
+	pid := startLockHolder(t, lockedDir)
+
+	err := stage.Make(t.Context(), fsx.OS{}, formatDirs([]string{root + "/d1", lockedDir}, "a")...)
+
+	if held, ok := errors.AsType[*fsx.HeldError](err); !ok || held.Path != lockedDir || held.PID != pid {
+		t.Errorf("Make() = %v, want an error that process %d has locked %s", err, pid, lockedDir)
 	}
-	output, err := command.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		_ = gate.Close()
-		_ = command.Wait()
-	}()
-	if line, err := io.ReadAll(io.LimitReader(output, int64(len("holding <nil>\n")))); err != nil || string(line) != "holding <nil>\n" {
-		t.Fatalf("the other process says %q, %v", line, err)
-	}
-	err = stage.Make(t.Context(), fsx.OS{}, realWork([]string{root + "/d1", held}, "a")...)
-	var node *fsx.HeldError
-	if !errors.As(err, &node) || node.Path != held || node.PID != command.Process.Pid {
-		t.Errorf("error %v; want that process %d holds %s", err, command.Process.Pid, held)
-	}
-	if entries, err := os.ReadDir(root); err != nil || len(entries) != 1 {
-		t.Errorf("%v, %v; nothing may be created next to the held directory", entries, err)
-	}
-	if entries, err := os.ReadDir(held); err != nil || len(entries) != 1 {
-		t.Errorf("%v, %v; the held directory may only hold its .lock", entries, err)
+	got := slices.Sorted(maps.Keys(readTree(t, fsx.OS{}, root)))
+	if want := []string{lockedDir + "/", lockedDir + "/.lock"}; !slices.Equal(got, want) {
+		t.Errorf("after the refusal, the files are %q, want %q", got, want)
 	}
 }

@@ -15,115 +15,139 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
-// permissions are those of a file of the real disk.
-func permissions(t *testing.T, name string) fs.FileMode {
+// partSuffix is appended to the name of a file while it is being written.
+const partSuffix = ".kraftctl-part"
+
+// Arbitrary IDs that differ from those of the test process.
+const (
+	otherUID = 4711
+	otherGID = 4712
+)
+
+// useDefaultUmask sets the umask to 022 for the duration of the test.
+func useDefaultUmask(t *testing.T) {
+	previous := syscall.Umask(0o022)
+	t.Cleanup(func() { syscall.Umask(previous) })
+}
+
+func checkPermissions(t *testing.T, name string, want fs.FileMode) {
 	t.Helper()
 	info, err := os.Stat(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return info.Mode().Perm()
+	if got := info.Mode().Perm(); got != want {
+		t.Errorf("%s has mode %o, want %o", name, got, want)
+	}
 }
 
-// A secret is nobody else's from before its first byte, whatever the umask is and an interrupted run left.
-func TestAFileHasItsModeFromTheBeginning(t *testing.T) {
-	old := syscall.Umask(0o022)
-	defer syscall.Umask(old)
-	for _, test := range []struct {
-		name       string
-		mode, want fs.FileMode
-		leftover   bool
+// Other users must never be able to open a secret file, even if an interrupted run left a
+// temporary file with wider permissions.
+func TestNewFileSetsTheModeBeforeWriting(t *testing.T) {
+	useDefaultUmask(t)
+	tests := []struct {
+		name        string
+		mode        fs.FileMode
+		hasLeftover bool
+		want        fs.FileMode
 	}{
-		{"secret", stage.Secret, 0o600, false},
-		{"secret over what others may read", stage.Secret, 0o600, true},
-		{"shared", stage.Shared, 0o644, false},
-		{"shared over a leftover", stage.Shared, 0o644, true},
-	} {
+		{name: "secret", mode: stage.Secret, want: 0o600},
+		{name: "secret with a leftover", mode: stage.Secret, hasLeftover: true, want: 0o600},
+		{name: "shared", mode: stage.Shared, want: 0o644},
+		{name: "shared with a leftover", mode: stage.Shared, hasLeftover: true, want: 0o644},
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			name := filepath.Join(t.TempDir(), "x")
-			if test.leftover {
-				if err := os.WriteFile(name+".kraftctl-part", []byte("left"), 0o644); err != nil {
+			if test.hasLeftover {
+				if err := os.WriteFile(name+partSuffix, []byte("left"), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			err := stage.NewFile(t.Context(), fsx.OS{}, stage.Result{
-				Path: name, Mode: test.mode,
+				Path: name,
+				Mode: test.mode,
 				Write: func(w io.Writer) error {
-					if got := permissions(t, name+".kraftctl-part"); got != test.want {
-						t.Errorf("the part has mode %o before its first byte, want %o", got, test.want)
-					}
-					_, err := io.WriteString(w, "x")
-					return err
+					checkPermissions(t, name+partSuffix, test.want)
+					return writeText("x")(w)
 				},
 				Reports: func() []stage.File { return stage.Reports(name, "text", 1) },
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := permissions(t, name); got != test.want {
-				t.Errorf("the file has mode %o, want %o", got, test.want)
-			}
-			if got := permissions(t, name+".report.txt"); got != 0o644 {
-				t.Errorf("the report has mode %o, want 644", got)
-			}
+
+			checkPermissions(t, name, test.want)
+			checkPermissions(t, name+".report.txt", 0o644)
 		})
 	}
 }
 
-// What somebody else put at the temporary name decides neither where a result goes nor who can read it.
-func TestNobodyElseChoosesWhereAResultGoes(t *testing.T) {
-	for name, plant := range map[string]func(part, victim string) error{
-		"a link":        func(part, victim string) error { return os.Symlink(victim, part) },
-		"a second name": func(part, victim string) error { return os.Link(victim, part) },
-		"a file of another user": func(part, _ string) error {
-			return errors.Join(os.WriteFile(part, nil, 0o666), os.Chown(part, 4711, 4711))
+// Another user must not be able to redirect or read a result by creating its temporary name first.
+func TestNewFileRefusesAPlantedTemporaryFile(t *testing.T) {
+	const victimContent = "precious"
+	plants := map[string]func(part, victim string) error{
+		"symbolic link": func(part, victim string) error { return os.Symlink(victim, part) },
+		"hard link":     func(part, victim string) error { return os.Link(victim, part) },
+		"directory":     func(part, _ string) error { return os.Mkdir(part, 0o777) },
+		"named pipe":    func(part, _ string) error { return syscall.Mkfifo(part, 0o666) },
+		"file of another user": func(part, _ string) error {
+			return errors.Join(os.WriteFile(part, nil, 0o666), os.Chown(part, otherUID, otherGID))
 		},
-		"a directory":                func(part, _ string) error { return os.Mkdir(part, 0o777) },
-		"a pipe that somebody reads": func(part, _ string) error { return syscall.Mkfifo(part, 0o666) },
-	} {
+	}
+	for name, plant := range plants {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			result, victim := filepath.Join(dir, "x"), filepath.Join(dir, "victim")
-			if err := os.WriteFile(victim, []byte("precious"), 0o600); err != nil {
+			target := filepath.Join(dir, "x")
+			victim := filepath.Join(dir, "victim")
+			if err := os.WriteFile(victim, []byte(victimContent), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if err := plant(result+".kraftctl-part", victim); errors.Is(err, fs.ErrPermission) {
-				t.Skip("only root can give a file away")
-			} else if err != nil {
+			err := plant(target+partSuffix, victim)
+			if errors.Is(err, fs.ErrPermission) {
+				t.Skip("only root can change the owner of a file")
+			}
+			if err != nil {
 				t.Fatal(err)
 			}
-			write := func(w io.Writer) error { _, err := io.WriteString(w, "secret"); return err }
-			err := stage.NewFile(t.Context(), fsx.OS{}, stage.Result{Path: result, Mode: stage.Secret, Write: write})
-			if !exists(err, result+".kraftctl-part") {
-				t.Errorf("error %v", err)
+
+			result := stage.Result{Path: target, Mode: stage.Secret, Write: writeText("secret")}
+			if err := stage.NewFile(t.Context(), fsx.OS{}, result); !isExistsError(err, target+partSuffix) {
+				t.Errorf("NewFile() = %v, want an error that the temporary file exists", err)
 			}
-			if text, err := os.ReadFile(victim); err != nil || string(text) != "precious" {
-				t.Errorf("the victim has %q, %v", text, err)
+			if got, err := os.ReadFile(victim); err != nil || string(got) != victimContent {
+				t.Errorf("the victim contains %q (error: %v), want %q", got, err, victimContent)
 			}
-			if err := stage.Replace(fsx.OS{}, victim, []byte("precious"), []byte("new")); err != nil {
-				t.Errorf("another file: %v", err)
+
+			// The planted file does not affect other files in the directory.
+			if err := stage.Replace(fsx.OS{}, victim, []byte(victimContent), []byte("new")); err != nil {
+				t.Errorf("Replace(%s) = %v, want nil", victim, err)
 			}
 		})
 	}
 }
 
-// Root fixes a configuration, and Kafka can still read it.
+// Kafka must still be able to read a configuration that root has fixed.
 func TestReplaceKeepsTheOwner(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "server.properties")
-	if err := os.WriteFile(path, []byte("a=1\n"), 0o600); err != nil {
+	name := filepath.Join(t.TempDir(), "server.properties")
+	if err := os.WriteFile(name, []byte("a=1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chown(path, 4711, 4712); err != nil {
-		t.Skip("only root can give a file away")
+	if err := os.Chown(name, otherUID, otherGID); err != nil {
+		t.Skip("only root can change the owner of a file")
 	}
-	if err := stage.Replace(fsx.OS{}, path, []byte("a=1\n"), []byte("a=2\n")); err != nil {
+
+	if err := stage.Replace(fsx.OS{}, name, []byte("a=1\n"), []byte("a=2\n")); err != nil {
 		t.Fatal(err)
 	}
-	info, err := os.Stat(path)
-	if err != nil {
+
+	checkPermissions(t, name, 0o600)
+	var stat syscall.Stat_t
+	if err := syscall.Stat(name, &stat); err != nil {
 		t.Fatal(err)
 	}
-	if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 4711 || owner.Gid != 4712 || info.Mode().Perm() != 0o600 {
-		t.Errorf("the file belongs to %d:%d, mode %v", owner.Uid, owner.Gid, info.Mode())
+	if stat.Uid != otherUID || stat.Gid != otherGID {
+		t.Errorf("owner = %d:%d, want %d:%d", stat.Uid, stat.Gid, otherUID, otherGID)
 	}
 }

@@ -3,7 +3,6 @@ package stage_test
 import (
 	"io"
 	"io/fs"
-	"maps"
 	"strings"
 	"testing"
 
@@ -13,94 +12,180 @@ import (
 )
 
 func TestMakeRefusesBeforeItWrites(t *testing.T) {
-	const log = "/data/__cluster_metadata-0/00000000000000000000.log"
-	good, bad, alone := formatting("/good", "a", true), formatting("/d1", "a", true), restoring("/data")
+	const segment = "/data/__cluster_metadata-0/00000000000000000000.log"
+
+	// The first directory has no conflict, but must not be written either.
+	unaffected := formatMetadataDir("/good", "a")
+	format := []stage.Work{unaffected, formatMetadataDir("/d1", "a")}
+	restore := []stage.Work{restoreDir("/data")}
+
 	tests := []struct {
-		name  string
-		files map[string]string
-		work  []stage.Work
-		want  string
+		name    string
+		before  fileTree
+		work    []stage.Work // the last element has the conflict
+		wantErr string
 	}{
-		{"a file in place of the directory", map[string]string{"/d1": ""}, []stage.Work{good, bad}, "path /d1 already exists and will not be overwritten"},
-		{"a file in place of a parent", map[string]string{"/f": ""}, []stage.Work{good, formatting("/f/d1", "a", true)}, "cannot access /f/d1: not a directory"},
-		{"a file in place of __cluster_metadata-0", map[string]string{"/d1/__cluster_metadata-0": ""}, []stage.Work{good, bad}, "cannot access /d1/" + snapshotName + ": not a directory"},
-		{"a directory in place of a file", map[string]string{"/d1/bootstrap.checkpoint/": ""}, []stage.Work{good, bad}, "cannot create /d1/bootstrap.checkpoint: is a directory"},
-		{"a directory in place of a temporary file", map[string]string{"/d1/meta.properties.tmp/": ""}, []stage.Work{good, bad}, "cannot create /d1/meta.properties.tmp: is a directory"},
-		{"formatted by somebody else", map[string]string{"/d1/meta.properties": "theirs"}, []stage.Work{good, bad}, "path /d1/meta.properties already exists and will not be overwritten"},
-		{"formatted after an interrupt", map[string]string{"/d1/meta.properties.tmp": "", "/d1/meta.properties": "theirs"}, []stage.Work{good, bad}, "path /d1/meta.properties already exists and will not be overwritten"},
-		{"alone, and there is something", map[string]string{"/data/a": "", "/data/b/c": "", "/data/d": "", "/data/e": "", "/data/f": "", "/data/g": ""}, []stage.Work{alone}, `directory "/data" is not empty: it contains a, b, d, e, f, g`},
-		{"a file called lost+found", map[string]string{"/data/lost+found": ""}, []stage.Work{alone}, `directory "/data" is not empty: it contains lost+found`},
-		{"files as planned, and no mark", map[string]string{log: "batches"}, []stage.Work{alone}, `directory "/data" is not empty: it contains __cluster_metadata-0`},
-		{"a stranger in what is unfinished", map[string]string{"/data/meta.properties.kraftctl-part": "", log: "", "/data/__cluster_metadata-0/x": ""}, []stage.Work{alone}, `directory "/data" is left over from an interrupted run and contains unexpected files: __cluster_metadata-0/x`},
-		{"a report of somebody else", map[string]string{"/data.report.json": "{}"}, []stage.Work{alone}, "path /data.report.json already exists and will not be overwritten"},
+		{
+			name:    "file in place of the directory",
+			before:  fileTree{"/d1": ""},
+			work:    format,
+			wantErr: "path /d1 already exists and will not be overwritten",
+		},
+		{
+			name:    "file in place of a parent",
+			before:  fileTree{"/f": ""},
+			work:    []stage.Work{unaffected, formatMetadataDir("/f/d1", "a")},
+			wantErr: "cannot access /f/d1: not a directory",
+		},
+		{
+			name:    "file in place of the metadata log",
+			before:  fileTree{"/d1/__cluster_metadata-0": ""},
+			work:    format,
+			wantErr: "cannot access /d1/" + snapshotName + ": not a directory",
+		},
+		{
+			name:    "directory in place of a file",
+			before:  fileTree{"/d1/bootstrap.checkpoint/": ""},
+			work:    format,
+			wantErr: "cannot create /d1/bootstrap.checkpoint: is a directory",
+		},
+		{
+			name:    "directory in place of a temporary file",
+			before:  fileTree{"/d1/meta.properties.tmp/": ""},
+			work:    format,
+			wantErr: "cannot create /d1/meta.properties.tmp: is a directory",
+		},
+		{
+			name:    "already formatted",
+			before:  fileTree{"/d1/meta.properties": "theirs"},
+			work:    format,
+			wantErr: "path /d1/meta.properties already exists and will not be overwritten",
+		},
+		{
+			name:    "formatted after an interrupted run",
+			before:  fileTree{"/d1/meta.properties.tmp": "", "/d1/meta.properties": "theirs"},
+			work:    format,
+			wantErr: "path /d1/meta.properties already exists and will not be overwritten",
+		},
+		{
+			name: "directory is not empty",
+			before: fileTree{
+				"/data/a": "", "/data/b/c": "", "/data/d": "", "/data/e": "", "/data/f": "", "/data/g": "",
+			},
+			work:    restore,
+			wantErr: `directory "/data" is not empty: it contains a, b, d, e, f, g`,
+		},
+		{
+			name:    "lost+found is a file",
+			before:  fileTree{"/data/lost+found": ""},
+			work:    restore,
+			wantErr: `directory "/data" is not empty: it contains lost+found`,
+		},
+		{
+			name:    "planned files without the marker of an interrupted run",
+			before:  fileTree{segment: "batches"},
+			work:    restore,
+			wantErr: `directory "/data" is not empty: it contains __cluster_metadata-0`,
+		},
+		{
+			name: "unplanned file after an interrupted run",
+			before: fileTree{
+				"/data/meta.properties.kraftctl-part": "",
+				segment:                               "",
+				"/data/__cluster_metadata-0/x":        "",
+			},
+			work: restore,
+			wantErr: `directory "/data" is left over from an interrupted run and contains unexpected files: ` +
+				"__cluster_metadata-0/x",
+		},
+		{
+			name:    "report exists",
+			before:  fileTree{"/data.report.json": "{}"},
+			work:    restore,
+			wantErr: "path /data.report.json already exists and will not be overwritten",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			disk := shape{files: test.files}.disk(t)
-			before := tree(t, disk, "/")
-			disk.After = func(done crash.Operation) { t.Errorf("%s %s was done all the same", done.Name, done.Path) }
-			for _, err := range []error{stage.Make(t.Context(), disk, test.work...), stage.Check(disk, test.work[len(test.work)-1])} {
-				if err == nil || err.Error() != test.want {
-					t.Errorf("error %v; want %s", err, test.want)
-				}
+			disk := newDisk(t, test.before)
+			before := readTree(t, disk, "/")
+			disk.After = func(done crash.Operation) {
+				t.Errorf("got operation %s %s, want no change to the disk", done.Name, done.Path)
 			}
-			if after := tree(t, disk, "/"); !maps.Equal(before, after) {
-				t.Errorf("the disk holds %v; before it held %v", after, before)
+
+			if err := stage.Make(t.Context(), disk, test.work...); err == nil || err.Error() != test.wantErr {
+				t.Errorf("Make() = %v, want %s", err, test.wantErr)
 			}
+			if err := stage.Check(disk, test.work[len(test.work)-1]); err == nil || err.Error() != test.wantErr {
+				t.Errorf("Check() = %v, want %s", err, test.wantErr)
+			}
+			checkDisk(t, disk, "after the refusal", before)
 		})
 	}
 }
 
-// Files that may not be replaced, among those of others.
-func TestNewFilesReplaceNothing(t *testing.T) {
-	two := stage.Work{Dir: "/d", Files: []stage.File{stage.Bytes("a", 0o644, []byte("a")), stage.Bytes("b", 0o644, []byte("b"))}}
-	disk := shape{files: map[string]string{"/d/a": "theirs"}}.disk(t)
-	if err := stage.Make(t.Context(), disk, two); !exists(err, "/d/a") {
-		t.Errorf("error %v", err)
-	}
-	disk = shape{files: map[string]string{"/d/other": "theirs"}}.disk(t)
-	if err := stage.Make(t.Context(), disk, two); err != nil {
-		t.Error(err)
-	}
-	if got := tree(t, disk, "/"); !maps.Equal(got, map[string]string{"/d/": "", "/d/other": "theirs", "/d/a": "a", "/d/b": "b"}) {
-		t.Errorf("the disk holds %v", got)
-	}
+func TestMakeAddsFilesWithoutOverwriting(t *testing.T) {
+	work := stage.Work{Dir: "/d", Files: []stage.File{
+		stage.Bytes("a", 0o644, []byte("a")),
+		stage.Bytes("b", 0o644, []byte("b")),
+	}}
+
+	t.Run("same name", func(t *testing.T) {
+		disk := newDisk(t, fileTree{"/d/a": "theirs"})
+		if err := stage.Make(t.Context(), disk, work); !isExistsError(err, "/d/a") {
+			t.Errorf("Make() = %v, want an error that /d/a exists", err)
+		}
+	})
+
+	t.Run("other name", func(t *testing.T) {
+		disk := newDisk(t, fileTree{"/d/other": "theirs"})
+		if err := stage.Make(t.Context(), disk, work); err != nil {
+			t.Fatal(err)
+		}
+		checkDisk(t, disk, "after Make", fileTree{"/d/": "", "/d/other": "theirs", "/d/a": "a", "/d/b": "b"})
+	})
 }
 
-// replacedOnce is a disk where another run replaces the directory between the two locks.
-type replacedOnce struct {
+// racingDisk simulates another run that replaces the directory just before it is first locked.
+type racingDisk struct {
 	fsx.FS
-	replace func()
+	race func() // nil after it has run
 }
 
-func (r *replacedOnce) LockNode(name string) (io.Closer, error) {
-	if r.replace == nil {
-		return r.FS.LockNode(name)
+func (d *racingDisk) LockNode(name string) (io.Closer, error) {
+	if d.race == nil {
+		return d.FS.LockNode(name)
 	}
-	r.replace()
-	r.replace = nil
+	d.race()
+	d.race = nil
 	return nil, fs.ErrNotExist
 }
 
-func TestADirectoryIsExaminedAgainAfterAnotherRun(t *testing.T) {
-	disk := shape{files: map[string]string{"/data/": ""}}.disk(t)
-	replaced := &replacedOnce{FS: disk, replace: func() { put(t, disk, "/data/other", "theirs") }}
-	if err := stage.Make(t.Context(), replaced, restoring("/data")); err == nil || err.Error() != `directory "/data" is not empty: it contains other` {
-		t.Errorf("error %v", err)
+func TestMakeChecksAReplacedDirectoryAgain(t *testing.T) {
+	disk := newDisk(t, fileTree{"/data/": ""})
+	racing := &racingDisk{FS: disk, race: func() { writeFile(t, disk, "/data/other", "theirs") }}
+
+	const wantErr = `directory "/data" is not empty: it contains other`
+	if err := stage.Make(t.Context(), racing, restoreDir("/data")); err == nil || err.Error() != wantErr {
+		t.Errorf("Make() = %v, want %s", err, wantErr)
 	}
 }
 
-func TestContentIsComparedWithThePlan(t *testing.T) {
-	for _, content := range []string{"ab", "abcd", "abd"} {
-		work := restoring("/data")
-		work.Files[0] = stage.Bytes("f", 0o666, []byte("abc"))
-		work.Files[0].Open = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(content)), nil }
-		disk := crash.New()
-		if err := stage.Make(t.Context(), disk, work); err == nil || !strings.HasPrefix(err.Error(), "file /data/f was not written") {
-			t.Errorf("%s: error %v", content, err)
-		}
-		if got := tree(t, disk, "/"); len(got) > 0 {
-			t.Errorf("%s: the disk holds %v", content, got)
-		}
+// The source of a file can change between planning and copying.
+func TestMakeRejectsContentThatDiffersFromThePlan(t *testing.T) {
+	for _, actual := range []string{"ab", "abcd", "abd"} {
+		t.Run(actual, func(t *testing.T) {
+			file := stage.Bytes("f", 0o666, []byte("abc"))
+			file.Open = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(actual)), nil }
+			work := restoreDir("/data")
+			work.Files[0] = file
+			disk := crash.New()
+
+			const wantPrefix = "file /data/f was not written"
+			if err := stage.Make(t.Context(), disk, work); err == nil || !strings.HasPrefix(err.Error(), wantPrefix) {
+				t.Errorf("Make() = %v, want an error with the prefix %q", err, wantPrefix)
+			}
+			checkDisk(t, disk, "after the error", fileTree{})
+		})
 	}
 }

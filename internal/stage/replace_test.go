@@ -13,59 +13,87 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
-// A file that is replaced holds the old content or the new one, whatever fails, and nothing lies about.
-func TestReplaceIsAllOrNothing(t *testing.T) {
-	for at := 1; ; at++ {
-		disk, path := crash.New(), "/server.properties"
-		file, err := disk.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o640)
+// Whichever operation fails, the file keeps its mode and has either the old or the new content,
+// and no temporary file remains.
+func TestReplaceIsAtomic(t *testing.T) {
+	const (
+		name       = "/server.properties"
+		mode       = 0o640
+		oldContent = "a=1\n"
+		newContent = "a=2\n"
+	)
+	for operation := 1; ; operation++ {
+		disk := crash.New()
+		file, err := disk.OpenFile(name, os.O_WRONLY|os.O_CREATE, mode)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := file.Write([]byte("a=1\n")); err != nil {
+		if _, err := file.Write([]byte(oldContent)); err != nil {
 			t.Fatal(err)
 		}
-		fault := &crash.Fault{Errno: syscall.EIO, At: at}
+
+		fault := &crash.Fault{Errno: syscall.EIO, At: operation}
 		disk.Fault = fault
-		err = stage.Replace(disk, path, []byte("a=1\n"), []byte("a=2\n"))
+		replaceErr := stage.Replace(disk, name, []byte(oldContent), []byte(newContent))
 		disk.Fault = nil
-		failed, hit := fault.Failed()
-		if hit != (err != nil) {
-			t.Errorf("after %v: %v", failed, err)
+
+		failed, wasReached := fault.Failed()
+		if wasReached != (replaceErr != nil) {
+			t.Errorf("fault at %v: Replace() = %v, want an error: %t", failed, replaceErr, wasReached)
 		}
-		text, readErr := disk.ReadFile(path)
-		if readErr != nil || string(text) != "a=2\n" && (err == nil || string(text) != "a=1\n") {
-			t.Errorf("after %v the file has %q, %v", failed, text, readErr)
+
+		tree := readTree(t, disk, "/")
+		isValidContent := tree[name] == newContent || replaceErr != nil && tree[name] == oldContent
+		if len(tree) != 1 || !isValidContent {
+			t.Errorf("fault at %v: the disk contains %q, want only the old or the new file", failed, tree)
 		}
-		if info, err := disk.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
-			t.Errorf("after %v: %v, %v", failed, info.Mode(), err)
+
+		info, err := disk.Stat(name)
+		if err != nil {
+			t.Fatalf("fault at %v: %v", failed, err)
 		}
-		if entries, _ := disk.ReadDir("/"); len(entries) != 1 {
-			t.Errorf("after %v there are %v", failed, entries)
+		if got := info.Mode().Perm(); got != mode {
+			t.Errorf("fault at %v: mode = %o, want %o", failed, got, mode)
 		}
-		if !hit {
-			return
+
+		if !wasReached {
+			return // every operation has failed once
 		}
 	}
 }
 
-func TestReplaceLeavesAlone(t *testing.T) {
+func TestReplaceRefuses(t *testing.T) {
+	const content = "theirs"
 	dir := t.TempDir()
-	path, link := filepath.Join(dir, "f"), filepath.Join(dir, "link")
-	if err := errors.Join(os.WriteFile(path, []byte("theirs"), 0o600), os.Symlink("f", link)); err != nil {
-		t.Skip(err)
+	file := filepath.Join(dir, "file")
+	link := filepath.Join(dir, "link")
+	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
 	}
-	for _, test := range []struct{ path, before, want string }{
-		{path, "ours", "file " + path + " has changed since it was read; run the command again"},
-		{link, "theirs", "cannot replace " + link + ": not a regular file"},
-	} {
-		if err := stage.Replace(fsx.OS{}, test.path, []byte(test.before), []byte("new")); err == nil || err.Error() != test.want {
-			t.Errorf("%v; want %s", err, test.want)
+	if err := os.Symlink("file", link); err != nil {
+		t.Skipf("cannot create a symbolic link: %v", err)
+	}
+
+	tests := []struct{ path, expectedContent, wantErr string }{
+		{
+			path:            file,
+			expectedContent: "ours",
+			wantErr:         "file " + file + " has changed since it was read; run the command again",
+		},
+		{path: link, expectedContent: content, wantErr: "cannot replace " + link + ": not a regular file"},
+	}
+	for _, test := range tests {
+		err := stage.Replace(fsx.OS{}, test.path, []byte(test.expectedContent), []byte("new"))
+		if err == nil || err.Error() != test.wantErr {
+			t.Errorf("Replace(%s) = %v, want %s", test.path, err, test.wantErr)
 		}
 	}
-	if err := stage.Replace(fsx.OS{}, filepath.Join(dir, "none"), nil, nil); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("a missing file: %v", err)
+
+	missing := filepath.Join(dir, "missing")
+	if err := stage.Replace(fsx.OS{}, missing, nil, nil); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("Replace(%s) = %v, want %v", missing, err, fs.ErrNotExist)
 	}
-	if text, err := os.ReadFile(path); err != nil || string(text) != "theirs" {
-		t.Errorf("the file has %q, %v", text, err)
+	if got, err := os.ReadFile(file); err != nil || string(got) != content {
+		t.Errorf("after the refusals, the file contains %q (error: %v), want %q", got, err, content)
 	}
 }

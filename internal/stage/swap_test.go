@@ -1,7 +1,6 @@
 package stage_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,149 +10,198 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
+// The content of the directory /data/log before and after the swap, by relative path.
 var (
-	oldLog = map[string]string{"0.log": "the old batches", "quorum-state": "old"}
-	newLog = map[string]string{"0.log": "the new batches, of which there are more", "1.log": "more", "quorum-state": "new"}
+	oldLog = fileTree{"0.log": "the old batches", "quorum-state": "old"}
+	newLog = fileTree{"0.log": "the new batches, of which there are more", "1.log": "more", "quorum-state": "new"}
 )
 
-// swapping puts newLog in the place of oldLog.
-func swapping() *stage.Swap {
-	s := &stage.Swap{Dir: "/data", Name: "log", Guard: "meta.properties", Held: "meta.properties.held", Next: "log.next", Before: "log.before"}
-	for _, name := range []string{"0.log", "1.log", "quorum-state"} {
-		s.Files = append(s.Files, stage.Bytes(name, 0o666, []byte(newLog[name])))
+// newSwap returns a swap that installs newLog.
+func newSwap() *stage.Swap {
+	swap := &stage.Swap{
+		Dir:    "/data",
+		Name:   "log",
+		Guard:  "meta.properties",
+		Held:   "meta.properties.held",
+		Next:   "log.next",
+		Before: "log.before",
 	}
-	return s
+	for _, name := range sliceutil.SortedKeys(newLog) {
+		swap.Files = append(swap.Files, stage.Bytes(name, 0o666, []byte(newLog[name])))
+	}
+	return swap
 }
 
-func swapDisk(t *testing.T, hadLog bool) *crash.Disk {
+// newSwapDisk returns a disk with a formatted log directory. If log is empty, /data/log is missing.
+func newSwapDisk(t *testing.T, log fileTree) *crash.Disk {
 	t.Helper()
-	files := map[string]string{"/data/meta.properties": "node.id=1", "/data/topic-0/0.log": "records"}
-	for name, text := range oldLog {
-		if hadLog {
-			files["/data/log/"+name] = text
-		}
+	files := fileTree{"/data/meta.properties": "node.id=1", "/data/topic-0/0.log": "records"}
+	for name, content := range log {
+		files["/data/log/"+name] = content
 	}
-	return shape{files: files}.disk(t)
+	return newDisk(t, files)
 }
 
-// mayStart fails when a node could start on anything but the old log or the new one, or when the old one is gone.
-func mayStart(t *testing.T, disk fsx.FS, hadLog bool, when any) (done bool) {
+func dirContains(t *testing.T, disk fsx.FS, dir string, want fileTree) bool {
 	t.Helper()
-	holds := func(dir string, want map[string]string) bool {
-		found := map[string]string{}
-		for name, text := range tree(t, disk, dir) {
-			found[strings.TrimPrefix(name, dir+"/")] = text
-		}
-		return maps.Equal(found, want)
+	got := fileTree{}
+	for name, content := range readTree(t, disk, dir) {
+		got[strings.TrimPrefix(name, dir+"/")] = content
 	}
+	return maps.Equal(got, want)
+}
+
+// checkSwapIsSafe verifies that Kafka could start only on the original log or on the new one, and
+// that the original log still exists. It reports whether the swap is complete.
+func checkSwapIsSafe(t *testing.T, disk fsx.FS, original fileTree, situation string) (isComplete bool) {
+	t.Helper()
 	_, err := disk.Stat("/data/meta.properties")
-	done = holds("/data/log", newLog)
-	if err == nil && !done && !holds("/data/log", map[bool]map[string]string{true: oldLog, false: {}}[hadLog]) {
-		t.Errorf("%v: a node can start on half of it: %v", when, tree(t, disk, "/data"))
+	canStart := err == nil
+	hasNewLog := dirContains(t, disk, "/data/log", newLog)
+	hasOriginalLog := dirContains(t, disk, "/data/log", original)
+
+	if canStart && !hasNewLog && !hasOriginalLog {
+		t.Errorf("%s: Kafka could start on a partial log: %v", situation, readTree(t, disk, "/data"))
 	}
-	if hadLog && !holds("/data/log", oldLog) && !holds("/data/log.before", oldLog) {
-		t.Errorf("%v: the old log is gone: %v", when, tree(t, disk, "/data"))
+	if len(original) > 0 && !hasOriginalLog && !dirContains(t, disk, "/data/log.before", original) {
+		t.Errorf("%s: the original log is lost: %v", situation, readTree(t, disk, "/data"))
 	}
-	return done && err == nil
+	return canStart && hasNewLog
 }
 
-// A power cut after any operation, and another one in the run that goes on, leave a disk on which no node starts on half of a log, and on which
-// the same swap finishes the work.
-func TestSwapSurvivesPowerCuts(t *testing.T) {
-	for _, hadLog := range []bool{true, false} {
-		cuts := 0
-		var run func(disk *crash.Disk, left int)
-		run = func(disk *crash.Disk, left int) {
-			disk.After = func(op crash.Operation) {
-				for state := range disk.States(1+8*left, uint64(cuts)) {
-					cuts++
-					mayStart(t, state, hadLog, op)
-					if left > 0 {
-						run(state, left-1)
+// requireSwapCompletes runs the swap, which may have been interrupted before.
+func requireSwapCompletes(t *testing.T, disk fsx.FS, original fileTree, situation string) {
+	t.Helper()
+	if err := newSwap().Run(t.Context(), disk); err != nil {
+		t.Fatalf("%s: Run() = %v, want nil", situation, err)
+	}
+	if !checkSwapIsSafe(t, disk, original, situation) {
+		t.Fatalf("%s: the disk contains %v, want a complete swap", situation, readTree(t, disk, "/data"))
+	}
+}
+
+// The power fails after each operation of the swap, and again after each operation of the retry.
+func TestSwapSurvivesPowerFailures(t *testing.T) {
+	const (
+		firstFailureStates  = 9
+		secondFailureStates = 1
+		minStates           = 500
+	)
+	for name, original := range map[string]fileTree{"with an old log": oldLog, "without an old log": nil} {
+		t.Run(name, func(t *testing.T) {
+			states := 0
+
+			// afterEachOperation checks the states that a power failure could leave, and passes them on.
+			afterEachOperation := func(disk *crash.Disk, limit int, next func(state *crash.Disk)) {
+				disk.After = func(done crash.Operation) {
+					for state := range disk.States(limit, uint64(states)) {
+						states++
+						checkSwapIsSafe(t, state, original, fmt.Sprintf("power failure after %v", done))
+						next(state)
 					}
 				}
 			}
-			if err := swapping().Run(context.Background(), disk); err != nil || !mayStart(t, disk, hadLog, "done") {
-				t.Fatalf("after %d power cuts: %v, %v", cuts, err, tree(t, disk, "/data"))
+
+			disk := newSwapDisk(t, original)
+			afterEachOperation(disk, firstFailureStates, func(state *crash.Disk) {
+				afterEachOperation(state, secondFailureStates, func(*crash.Disk) {})
+				requireSwapCompletes(t, state, original, "retry")
+			})
+			requireSwapCompletes(t, disk, original, "first run")
+
+			if states < minStates {
+				t.Errorf("checked %d states, want at least %d", states, minStates)
 			}
-		}
-		run(swapDisk(t, hadLog), 1)
-		if cuts < 500 {
-			t.Errorf("only %d power cuts", cuts)
-		}
+		})
 	}
 }
 
-// Whichever operation fails, no node starts on half of a log, nothing fills the disk, and the same swap finishes the work.
-func TestSwapSurvivesFaults(t *testing.T) {
-	for _, stuck := range []bool{false, true} {
-		for at := 1; ; at++ {
-			disk := swapDisk(t, true)
-			disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: at, Stuck: stuck, Alike: true}
-			err := swapping().Run(context.Background(), disk)
-			failed, hit := disk.Fault.Failed()
+func TestSwapSurvivesAFullDisk(t *testing.T) {
+	for _, keepsFailing := range []bool{false, true} {
+		// Fail each operation in turn, until the swap finishes before it reaches that operation.
+		for operation := 1; ; operation++ {
+			disk := newSwapDisk(t, oldLog)
+			diskFull := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Stuck: keepsFailing, Alike: true}
+			disk.Fault = diskFull
+			err := newSwap().Run(t.Context(), disk)
 			disk.Fault = nil
-			when := fmt.Sprintf("%v failed", failed)
-			mayStart(t, disk, true, when)
-			if entries, _ := disk.ReadDir("/data/log.next"); failed.Name == "write" && len(entries) > 0 {
-				t.Errorf("%s: %v fill the disk", when, entries)
+
+			failed, wasReached := diskFull.Failed()
+			situation := fmt.Sprintf("%v failed", failed)
+			if isComplete := checkSwapIsSafe(t, disk, oldLog, situation); err == nil && !isComplete {
+				t.Errorf("%s: Run() = nil for an incomplete swap, want an error", situation)
 			}
-			if hit && err == nil && !mayStart(t, disk, true, when) {
-				t.Errorf("%s, and nothing is said", when)
+
+			// A partial copy would keep the disk full.
+			if partial := readTree(t, disk, "/data/log.next"); failed.Name == "write" && len(partial) > 0 {
+				t.Errorf("%s: log.next contains %v, want nothing", situation, partial)
 			}
-			if err := swapping().Run(context.Background(), disk); err != nil || !mayStart(t, disk, true, when) {
-				t.Fatalf("%s, and again: %v", when, err)
-			}
-			if !hit {
+
+			requireSwapCompletes(t, disk, oldLog, situation+", then a retry")
+			if !wasReached {
 				break
 			}
 		}
 	}
 }
 
-func TestSwapRefuses(t *testing.T) {
-	run := func(change func(disk *crash.Disk)) error {
-		disk := swapDisk(t, true)
-		change(disk)
-		return swapping().Run(context.Background(), disk)
+func TestSwapDoesNotOverwriteAnEarlierBackup(t *testing.T) {
+	disk := newSwapDisk(t, oldLog)
+	if err := disk.Mkdir("/data/log.before", 0o777); err != nil {
+		t.Fatal(err)
 	}
-	if err := run(func(disk *crash.Disk) { _ = disk.Mkdir("/data/log.before", 0o777) }); !errors.Is(err, stage.ErrExists) {
-		t.Errorf("over another old log: %v", err)
-	}
-	if err := run(func(disk *crash.Disk) { _ = disk.Remove("/data/meta.properties") }); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("not formatted: %v", err)
-	}
-	var known *fault.Error
-	if err := run(func(disk *crash.Disk) { put(t, disk, "/data/meta.properties.held", "") }); !errors.As(err, &known) || known.Code != fault.Conflict {
-		t.Errorf("formatted meanwhile: %v", err)
+	if err := newSwap().Run(t.Context(), disk); !errors.Is(err, stage.ErrExists) {
+		t.Errorf("Run() = %v, want %v", err, stage.ErrExists)
 	}
 }
 
-// On a real disk, too, a directory that is not empty is moved, and links are not followed.
-func TestSwapOnADisk(t *testing.T) {
-	dir := t.TempDir()
-	for name, text := range map[string]string{"meta.properties": "", "log/0.log": "old"} {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755), os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644)); err != nil {
-			t.Fatal(err)
+func TestSwapRequiresAFormattedDirectory(t *testing.T) {
+	disk := newSwapDisk(t, oldLog)
+	if err := disk.Remove("/data/meta.properties"); err != nil {
+		t.Fatal(err)
+	}
+	if err := newSwap().Run(t.Context(), disk); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("Run() = %v, want %v", err, fs.ErrNotExist)
+	}
+}
+
+// Both files exist if the directory was formatted again while a swap was interrupted.
+func TestSwapRefusesASecondMetaProperties(t *testing.T) {
+	disk := newSwapDisk(t, oldLog)
+	writeFile(t, disk, "/data/meta.properties.held", "")
+
+	err := newSwap().Run(t.Context(), disk)
+	if classified, ok := errors.AsType[*fault.Error](err); !ok || classified.Code != fault.Conflict {
+		t.Errorf("Run() = %v, want a conflict", err)
+	}
+}
+
+func TestSwapIsRepeatableOnARealDisk(t *testing.T) {
+	swap := newSwap()
+	swap.Dir = t.TempDir()
+	files := fstest.MapFS{"meta.properties": {}, "log/0.log": {Data: []byte("old")}}
+	if err := os.CopyFS(swap.Dir, files); err != nil {
+		t.Fatal(err)
+	}
+
+	for run := range 2 {
+		if err := swap.Run(t.Context(), fsx.OS{}); err != nil {
+			t.Fatalf("run %d: %v", run+1, err)
 		}
 	}
-	s := swapping()
-	s.Dir = dir
-	for range 2 {
-		if err := s.Run(context.Background(), fsx.OS{}); err != nil {
-			t.Fatal(err)
+
+	for name, want := range map[string]string{"log/quorum-state": "new", "log.before/0.log": "old"} {
+		if got, err := os.ReadFile(filepath.Join(swap.Dir, name)); err != nil || string(got) != want {
+			t.Errorf("%s = %q (error: %v), want %q", name, got, err, want)
 		}
-	}
-	text, err := os.ReadFile(filepath.Join(dir, "log", "quorum-state"))
-	before, errBefore := os.ReadFile(filepath.Join(dir, "log.before", "0.log"))
-	if err != nil || errBefore != nil || string(text) != "new" || string(before) != "old" {
-		t.Errorf("%q, %v; %q, %v", text, err, before, errBefore)
 	}
 }
