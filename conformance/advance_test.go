@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
@@ -29,17 +30,17 @@ func TestOldBackupOverNewerData(t *testing.T) {
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
 		for name, rebuild := range commands {
 			t.Run(version+" "+name, func(t *testing.T) {
-				begin(t)
+				beginParallel(t)
 				const topic = "precious"
-				disaster := &disasterCase{roles: apart, lost: []int{1, 2, 3}, outage: true}
-				r := newRescue(t, theKafka(t, version), disaster)
+				disaster := &disasterCase{roles: dedicatedNodes, lost: []int{1, 2, 3}, outage: true}
+				r := newRescue(t, fetchKafka(t, version), disaster)
 				r.write(t, topic, 600)
 				archive := backUp(t, r.nodes[1])
 
 				// A restarted broker takes a new block of producer IDs, which the backup lacks.
 				r.restartBrokers(t)
 				usedIDs := r.writeWithNewProducers(t, topic, "before")
-				r.strike(t, disaster)
+				r.inflict(t, disaster)
 
 				rebuild(r, t, archive)
 				r.mustBeInSync(t)
@@ -51,7 +52,7 @@ func TestOldBackupOverNewerData(t *testing.T) {
 
 				// A broker rejoins the ISRs only if it can replicate from the new leaders.
 				r.restartBrokers(t)
-				r.mustBeWhole(t)
+				r.mustHaveAllRecords(t)
 			})
 		}
 	}
@@ -60,14 +61,14 @@ func TestOldBackupOverNewerData(t *testing.T) {
 // restartBrokers restarts one broker after the other, which changes every partition's leader.
 func (r *rescue) restartBrokers(t *testing.T) {
 	t.Helper()
-	for _, id := range sortedIDs(r.nodes) {
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
 		n := r.nodes[id]
 		if !n.isBroker() {
 			continue
 		}
-		r.hosts[id].ask(t, fmt.Sprintf("stop %d", id))
+		r.hosts[id].send(t, fmt.Sprintf("stop %d", id))
 		r.hosts[id].start(t, n)
-		eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return answers(n.address()) })
+		eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return pingBroker(n.address()) })
 		r.mustBeInSync(t)
 	}
 }
@@ -78,13 +79,13 @@ func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[in
 	t.Helper()
 	ids := map[int64]bool{}
 	for producer := range 12 {
-		client := connect(t, "", r.brokers(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		client := connect(t, "", r.seedBrokers(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		value := fmt.Sprintf("producer %d %s the disaster", producer, label)
 		var records []*kgo.Record
 		for partition := range r.written[topic] {
 			records = append(records, &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)})
 		}
-		if err := client.ProduceSync(limited(t), records...).FirstErr(); err != nil {
+		if err := client.ProduceSync(requestContext(t), records...).FirstErr(); err != nil {
 			t.Fatalf("%s: %v", value, err)
 		}
 
@@ -96,31 +97,33 @@ func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[in
 	return ids
 }
 
-// recoverFromBackup follows the plan of a recovery whose only metadata log is the backup. The plan
-// does not see the brokers' disks, so only its safety margins prevent the reuse of old values.
+// recoverFromBackup follows the plan of a recovery whose only metadata log is the backup.
+// The plan does not see the brokers' disks, so only its safety margins prevent the reuse
+// of old values.
 func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	t.Helper()
 	r.destroyMetadataLogs(t, 4, 5, 6)
 
 	args := []string{archive, "--dead", "1,2,3", "--as-node", "1", "--out", filepath.Join(r.nodes[1].dir, "seed")}
-	for _, id := range sortedIDs(r.nodes) {
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
 		args = append(args, "--config", r.nodes[id].conf)
 	}
 	if r.kafka.major() != "3" {
 		args = append(args, "--force-standalone")
 	}
-	plan := r.planned(t, args)
+	plan := r.requestPlan(t, args)
 	mustRequireConsent(t, plan, allowUnseenBrokers)
 	r.carryOut(t, plan)
 }
 
-// followRestoreRefusal passes the brokers' directories to restore, and runs the recover command
-// that it prints. The brokers' metadata logs are deleted first, so that the backup is the only one.
+// followRestoreRefusal passes the brokers' directories to restore, and runs the recover
+// command that it prints. The brokers' metadata logs are deleted first, so that the backup
+// is the only one.
 func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
 	t.Helper()
 	args := []string{"restore", archive, r.nodes[1].logDir}
 	var configs []string
-	for _, id := range sortedIDs(r.nodes) {
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
 		n := r.nodes[id]
 		configs = append(configs, "--config", n.conf)
 		if n.isBroker() {
@@ -136,7 +139,7 @@ func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
 	}
 
 	out := []string{"--out", filepath.Join(r.nodes[1].dir, "seed")}
-	r.carryOut(t, r.planned(t, slices.Concat(strings.Fields(command), configs, out)))
+	r.carryOut(t, r.requestPlan(t, slices.Concat(strings.Fields(command), configs, out)))
 }
 
 // restoreEveryVoter restores controllers 1, 2 and 3 from the backup of controller 1 and starts
@@ -144,24 +147,24 @@ func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
 // The operator ignores the warning that restore is only for a cluster without topic data.
 func (r *rescue) restoreEveryVoter(t *testing.T, archive string) {
 	t.Helper()
-	restored(t, archive, r.nodes[1])
+	mustRestore(t, archive, r.nodes[1])
 	directoryIDs := voterDirectoryIDs(t, r.nodes[1])
 	for _, id := range []int{2, 3} {
 		args := []string{"--as-node", fmt.Sprint(id)}
 		if directoryIDs[id] != "" {
 			args = append(args, "--directory-id", directoryIDs[id])
 		}
-		restored(t, archive, r.nodes[id], args...)
+		mustRestore(t, archive, r.nodes[id], args...)
 	}
 
 	h := newHost(t, r.kafka)
 	h.start(t, r.nodes[2], r.nodes[3])
-	eventually(t, "a controller leads", func() error { return leads(h) })
+	eventually(t, "a controller leads", func() error { return checkLeaderElected(h) })
 	h.start(t, r.nodes[1], r.nodes[4], r.nodes[5], r.nodes[6])
 	for id, n := range r.nodes {
 		r.hosts[id] = h
 		if n.isBroker() {
-			eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return answers(n.address()) })
+			eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return pingBroker(n.address()) })
 		}
 	}
 }

@@ -45,8 +45,8 @@ KafkaClient {
 // certificate with an encrypted PEM key, and whose broker listener uses OAUTHBEARER. All
 // credentials are in a JAAS file.
 func TestAuthentication(t *testing.T) {
-	begin(t)
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	write := func(name string, lines ...string) {
 		t.Helper()
 		if err := os.WriteFile(filepath.Join(n.dir, name), []byte(strings.Join(lines, "\n")), 0o600); err != nil {
@@ -56,7 +56,7 @@ func TestAuthentication(t *testing.T) {
 	write("jaas.conf", nodeJAASFile)
 	const jaasOption = "-Djava.security.auth.login.config=jaas.conf"
 	provider := startIdentityProvider(t)
-	n.jvm = []string{
+	n.jvmFlags = []string{
 		jaasOption,
 		fmt.Sprintf("-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=%s/token,%[1]s/keys", provider.URL),
 	}
@@ -157,7 +157,7 @@ func configureAuthentication(t *testing.T, n *node, providerURL string) []string
 
 	isUnused := func(line string) bool { return strings.HasPrefix(line, "listener.name.sasl_plaintext.") }
 	n.props = append(slices.DeleteFunc(n.props, isUnused), tlsSettings...)
-	n.set("listeners", fmt.Sprintf("OAUTH://%s,CONTROLLER://127.0.0.1:%d", n.address(), n.control))
+	n.set("listeners", fmt.Sprintf("OAUTH://%s,CONTROLLER://127.0.0.1:%d", n.address(), n.controllerPort))
 	n.set("listener.security.protocol.map", "OAUTH:SASL_PLAINTEXT,CONTROLLER:SASL_SSL")
 	n.set("listener.name.controller.ssl.client.auth", "required")
 	n.set("listener.name.controller.sasl.enabled.mechanisms", "PLAIN")

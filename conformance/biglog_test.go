@@ -10,16 +10,18 @@ import (
 	"time"
 )
 
-// The generator of large logs writes what Kafka's own tool reads from end to end without a complaint, and our drop-in then
-// prints the same text, only sooner.
+// TestBigLog verifies that Kafka's dump tool reads a generated large log without errors,
+// and that the drop-in prints the same text. It logs the time that each one takes.
 func TestBigLog(t *testing.T) {
 	requireKafka(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "00000000000000000000.log")
-	runCommand(t, "..", "go", "run", "./cmd/internal/gen/biglog", "--size", "64MiB", "--seed", "1", file).mustSucceed(t, "biglog")
+	runCommand(t, "..", "go", "run", "./cmd/internal/gen/biglog", "--size", "64MiB",
+		"--seed", "1", file).mustSucceed(t, "biglog")
 
 	start := time.Now()
-	want := dumpTool(t, theKafka(t, "4.3.1"), "--cluster-metadata-decoder", "--files", file).mustSucceed(t, "Kafka's dump")
+	want := dumpTool(t, fetchKafka(t, "4.3.1"), "--cluster-metadata-decoder", "--files", file)
+	want.mustSucceed(t, "Kafka's dump")
 	theirs := time.Since(start)
 	for _, complaint := range []string{"isvalid: false", "Error at", "Non-consecutive", "invalid bytes"} {
 		if strings.Contains(want.stdout, complaint) || strings.Contains(want.stderr, complaint) {
@@ -38,5 +40,6 @@ func TestBigLog(t *testing.T) {
 	if got.stdout != want.stdout {
 		t.Errorf("our text (%d bytes) is not Kafka's (%d bytes)", len(got.stdout), len(want.stdout))
 	}
-	t.Logf("64 MiB: Kafka's tool %s, ours %s, both into a pipe", theirs.Round(time.Millisecond), ours.Round(time.Millisecond))
+	t.Logf("64 MiB: Kafka's tool %s, ours %s, both into a pipe",
+		theirs.Round(time.Millisecond), ours.Round(time.Millisecond))
 }

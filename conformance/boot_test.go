@@ -11,7 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// releases are the patch releases whose behaviour kraftctl's tables record, one of each line.
+// releases lists, for each minor version, the patch release whose behavior kraftctl's
+// tables record.
 var releases = func() (all []string) {
 	for _, r := range release.All() {
 		all = append(all, r.Observed())
@@ -19,16 +20,18 @@ var releases = func() (all []string) {
 	return all
 }()
 
-// Every release boots on a combined node formatted for it, takes a topic and a record, and has both after a restart.
+// TestBoot verifies that each release starts on a combined node that was formatted for it,
+// and still has a topic and a record after a restart.
 func TestBoot(t *testing.T) {
 	for _, version := range sample(4, releases) {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			staticQuorum(t, n)
 			n.format(t)
 			startAll(t, n)
-			takeRecord(t, n.address())
+			mustRoundTripRecord(t, n.address())
+
 			n.stop(t)
 			startAll(t, n)
 			if got := consume(t, n.address(), "greetings"); got != "hello" {
@@ -38,33 +41,38 @@ func TestBoot(t *testing.T) {
 	}
 }
 
-// takeRecord has the cluster at address store a record and give it back.
-func takeRecord(t *testing.T, address string) {
+// mustRoundTripRecord creates the topic "greetings", produces the record "hello" and
+// consumes it again.
+func mustRoundTripRecord(t *testing.T, address string) {
 	t.Helper()
 	client := connect(t, address)
 	createTopic(t, client, "greetings", 1)
 	produce(t, client, "greetings", "hello")
 	if got := consume(t, address, "greetings"); got != "hello" {
-		t.Errorf("the record reads %q", got)
+		t.Errorf("consumed %q, want hello", got)
 	}
 }
 
-// Without a quorum, a node opens its port for controllers and not the one for clients. That is why pods whose readiness probe asks the latter may
-// wait for one another forever: the rule pods-never-ready.
+// TestPortsWithoutAQuorum verifies that a node without a quorum opens its controller port
+// but not its client port. Pods whose readiness probe uses the client port can therefore
+// wait for each other forever, which the rule pods-never-ready reports.
 func TestPortsWithoutAQuorum(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
-	n, missing := newNode(t, k, 1, "broker,controller"), newNode(t, k, 2, "controller")
-	staticQuorum(t, n, missing)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	n := newNode(t, k, 1, combinedRoles)
+	absent := newNode(t, k, 2, "controller")
+	staticQuorum(t, n, absent)
 	n.format(t)
+
 	n.start(t)
 	eventually(t, "the broker waits for the controllers", func() error {
 		if !n.logContains("Waiting for the controller to acknowledge that we are caught up") {
-			return errors.New("it does not")
+			return errors.New("not in the log")
 		}
 		return nil
 	})
-	for port, opens := range map[int]bool{n.control: true, n.broker: false} {
+
+	for port, opens := range map[int]bool{n.controllerPort: true, n.brokerPort: false} {
 		connection, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if (err == nil) != opens {
 			t.Errorf("port %d of %v: %v", port, n.props, err)

@@ -16,223 +16,290 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// patients are the nodes of a running cluster in one JVM: three controllers, of which one votes at first, and the brokers 11, 12 and 13.
-type patients struct {
-	*host
-	nodes []*node
-	// late is broker 13 until it has started.
-	late *node
-	// secured means that nodes log in to each other.
-	secured bool
+// A breakageCluster is a running cluster in one JVM. It has brokers 11, 12 and 13, and
+// three controllers, of which only controller 1 is a voter at first.
+type breakageCluster struct {
+	*jvmHost
+	nodes      []*node
+	lateBroker *node // broker 13, which is not in nodes until the first repair starts it
+	secured    bool  // the nodes authenticate to each other with SASL
 }
 
-// breakage is something that is wrong in a cluster whose nodes all run, or could.
+// A breakage is a fault that doctor must diagnose in a running cluster.
 type breakage struct {
 	name string
-	// breaks does it to a cluster in which doctor finds nothing but the breakages that are further down.
-	breaks func(*testing.T, *patients)
-	// first is how the first finding begins.
-	first string
-	// cure does what else the printed advice says. A command in it is run as it is printed.
-	cure func(*testing.T, *patients)
-	// always means that it is among those of make conformance, secured that it needs logins.
-	always, secured bool
+
+	// inject causes the fault. It is nil for the faults that the cluster starts with.
+	inject func(*testing.T, *breakageCluster)
+
+	// wantFirst is a prefix of doctor's first finding.
+	wantFirst string
+
+	// repair follows the part of doctor's advice that is not a command. It is nil if
+	// running the printed command is enough.
+	repair func(*testing.T, *breakageCluster)
+
+	always  bool // the case also runs outside the full suite
+	secured bool // the case needs a cluster with SASL
 }
 
-func nothing(*testing.T, *patients) {}
-
-func (p *patients) node(id int) *node {
-	return p.nodes[slices.IndexFunc(p.nodes, func(n *node) bool { return n.id == id })]
+// node returns the node with the given ID.
+func (c *breakageCluster) node(id int) *node {
+	return c.nodes[slices.IndexFunc(c.nodes, func(n *node) bool { return n.id == id })]
 }
 
-// restart starts a broker with changed properties, or with its own ones.
-func restart(id int, change func(p *patients, n *node)) func(*testing.T, *patients) {
-	return func(t *testing.T, p *patients) {
+// restartBroker returns a step that restarts a broker. If change is not nil, it modifies
+// the properties for this start only, so that another restart undoes the change.
+func restartBroker(id int, change func(c *breakageCluster, n *node)) func(*testing.T, *breakageCluster) {
+	return func(t *testing.T, c *breakageCluster) {
 		t.Helper()
-		n := p.node(id)
-		p.ask(t, fmt.Sprint("stop ", id))
+		n := c.node(id)
+		c.send(t, fmt.Sprint("stop ", id))
+
 		before := slices.Clone(n.props)
 		if change != nil {
-			change(p, n)
+			change(c, n)
 		}
 		n.writeConf(t)
 		n.props = before
-		p.start(t, n)
+		c.start(t, n)
 	}
 }
 
+func startBroker13(t *testing.T, c *breakageCluster) {
+	c.start(t, c.node(13))
+}
+
+// breakages run in this order on one cluster. When a case runs, the cluster has no other
+// faults than those of the cases after it.
 var breakages = []breakage{
 	{
-		name: "fewer brokers than consumer groups need", breaks: nothing, first: "internal-topic-needs-brokers: offsets.topic.replication.factor is 3, but the cluster has only 2 brokers",
-		cure: func(t *testing.T, p *patients) {
-			p.start(t, p.late)
-			p.nodes = append(p.nodes, p.late)
-		}, always: true,
+		name: "fewer brokers than consumer groups need",
+		wantFirst: "internal-topic-needs-brokers: offsets.topic.replication.factor is 3, but the " +
+			"cluster has only 2 brokers",
+		repair: func(t *testing.T, c *breakageCluster) {
+			c.start(t, c.lateBroker)
+			c.nodes = append(c.nodes, c.lateBroker)
+		},
+		always: true,
 	},
-	{name: "controllers without a vote", breaks: nothing, first: "controller-never-votes: controller 2 is an observer", always: true},
-	{name: "one controller without a vote", breaks: nothing, first: "controller-never-votes: controller 3 is an observer", always: true},
 	{
-		name: "a password that was changed in one file", breaks: restart(13, func(_ *patients, n *node) {
+		name:      "controllers without a vote",
+		wantFirst: "controller-never-votes: controller 2 is an observer",
+		always:    true,
+	},
+	{
+		name:      "one controller without a vote",
+		wantFirst: "controller-never-votes: controller 3 is an observer",
+		always:    true,
+	},
+	{
+		name: "a password that was changed in one file",
+		inject: restartBroker(13, func(_ *breakageCluster, n *node) {
 			const key = "listener.name.internal.plain.sasl.jaas.config"
 			n.set(key, strings.ReplaceAll(n.property(key), storePassword, "rotated-"+storePassword))
-		}), first: "broker-login-refused: node 13 cannot replicate from brokers 11 and 12", cure: restart(13, nil), always: true, secured: true,
+		}),
+		wantFirst: "broker-login-refused: node 13 cannot replicate from brokers 11 and 12",
+		repair:    restartBroker(13, nil),
+		always:    true,
+		secured:   true,
 	},
 	{
-		name: "the advertised address of another broker", breaks: restart(13, func(p *patients, n *node) {
-			n.set("advertised.listeners", p.node(12).property("listeners"))
-		}), first: "advertised-collision: brokers ", cure: restart(13, nil), always: true,
+		name: "the advertised address of another broker",
+		inject: restartBroker(13, func(c *breakageCluster, n *node) {
+			n.set("advertised.listeners", c.node(12).property("listeners"))
+		}),
+		wantFirst: "advertised-collision: brokers ",
+		repair:    restartBroker(13, nil),
+		always:    true,
 	},
 	{
-		name: "a broker that was stopped", breaks: func(t *testing.T, p *patients) { p.ask(t, "stop 13") },
-		first: "not-ready: node 13 is not running", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+		name:      "a broker that was stopped",
+		inject:    func(t *testing.T, c *breakageCluster) { c.send(t, "stop 13") },
+		wantFirst: "not-ready: node 13 is not running",
+		repair:    startBroker13,
 	},
 	{
-		name: "a disk that is gone", breaks: func(t *testing.T, p *patients) {
-			p.ask(t, "stop 13")
-			if err := os.RemoveAll(p.node(13).logDir); err != nil {
+		name: "a disk that is gone",
+		inject: func(t *testing.T, c *breakageCluster) {
+			c.send(t, "stop 13")
+			if err := os.RemoveAll(c.node(13).logDir); err != nil {
 				t.Fatal(err)
 			}
-		}, first: "directory-not-formatted: the log directory does not exist", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+		},
+		wantFirst: "directory-not-formatted: the log directory does not exist",
+		repair:    startBroker13,
 	},
 	{
-		name: "a spoiled file of a partition", breaks: func(t *testing.T, p *patients) {
-			client := connect(t, p.node(11).address())
+		name: "a spoiled file of a partition",
+		inject: func(t *testing.T, c *breakageCluster) {
+			client := connect(t, c.node(11).address())
 			createTopic(t, client, "spoiled", 3)
 			produce(t, client, "spoiled", "one")
 			waitForReplicas(t, client)
-			p.ask(t, "stop 13")
-			if err := os.WriteFile(filepath.Join(p.node(13).logDir, "spoiled-0", "partition.metadata"), []byte("garbage"), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}, first: `log-directory-offline: line 1: "garbage"`, cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+			c.send(t, "stop 13")
+			mustWriteFile(t, filepath.Join(c.node(13).logDir, "spoiled-0", "partition.metadata"), "garbage", 0o644)
+		},
+		wantFirst: `log-directory-offline: line 1: "garbage"`,
+		repair:    startBroker13,
 	},
 	{
-		name: "a value that was set in the cluster", breaks: func(t *testing.T, p *patients) { p.set(t, "num.io.threads", "4", 13) },
-		first: "overridden-configuration: dynamic broker configs override the configuration file of node 13",
+		name:   "a value that was set in the cluster",
+		inject: func(t *testing.T, c *breakageCluster) { c.setBrokerConfig(t, "num.io.threads", "4", 13) },
+		wantFirst: "overridden-configuration: dynamic broker configs override the configuration " +
+			"file of node 13",
 	},
 	{
-		name: "brokers in place of controllers", breaks: restart(13, func(p *patients, n *node) {
-			n.set("controller.quorum.bootstrap.servers", p.node(11).address()+","+p.node(12).address())
+		name: "brokers in place of controllers",
+		inject: restartBroker(13, func(c *breakageCluster, n *node) {
+			n.set("controller.quorum.bootstrap.servers", c.node(11).address()+","+c.node(12).address())
 			n.set("initial.broker.registration.timeout.ms", "5000")
-		}), first: "broker-for-controller: node 13 expects a controller at", cure: func(t *testing.T, p *patients) {
+		}),
+		wantFirst: "broker-for-controller: node 13 expects a controller at",
+		repair: func(t *testing.T, c *breakageCluster) {
 			eventually(t, "the broker gives up", func() error {
-				if text, err := os.ReadFile(p.node(13).conf + ".log"); err != nil || !strings.Contains(string(text), "failed to start") {
-					return errors.New("it does not")
+				text, err := os.ReadFile(c.node(13).conf + ".log")
+				if err != nil || !strings.Contains(string(text), "failed to start") {
+					return errors.New("the log does not report a failed start")
 				}
 				return nil
 			})
-			restart(13, nil)(t, p)
+			restartBroker(13, nil)(t, c)
 		},
 	},
 	{
-		name: "a broker that is gone for good", breaks: func(t *testing.T, p *patients) {
-			n := newNode(t, p.kafka, 14, "broker")
-			if p.secured {
-				n.logsIn(t)
+		name: "a broker that is gone for good",
+		inject: func(t *testing.T, c *breakageCluster) {
+			n := newNode(t, c.kafka, 14, "broker")
+			if c.secured {
+				n.useSASL(t)
 			}
-			dynamicQuorum(t, append(slices.Clone(p.nodes), n)...)
+			dynamicQuorum(t, append(slices.Clone(c.nodes), n)...)
 			n.format(t, "--no-initial-controllers")
-			p.start(t, n)
-			eventually(t, "it answers", func() error { return answers(n.address()) })
-			p.ask(t, "stop 14")
-		}, first: "broker-down: broker 14 is fenced and has no replicas",
+			c.start(t, n)
+			waitForBroker(t, n)
+			c.send(t, "stop 14")
+		},
+		wantFirst: "broker-down: broker 14 is fenced and has no replicas",
 	},
 	{
-		name: "a replication throttle that was left behind", breaks: func(t *testing.T, p *patients) {
-			client := connect(t, p.node(11).address())
+		name: "a replication throttle that was left behind",
+		inject: func(t *testing.T, c *breakageCluster) {
+			client := connect(t, c.node(11).address())
 			createTopic(t, client, "slow", 3)
 			waitForReplicas(t, client)
 			for _, side := range []string{"leader", "follower"} {
 				all := "*"
-				change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: side + ".replication.throttled.replicas", Value: &all}}
-				if _, err := kadm.NewClient(client).AlterTopicConfigs(limited(t), change, "slow"); err != nil {
+				key := side + ".replication.throttled.replicas"
+				change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &all}}
+				if _, err := kadm.NewClient(client).AlterTopicConfigs(requestContext(t), change, "slow"); err != nil {
 					t.Fatal(err)
 				}
-				p.set(t, side+".replication.throttled.rate", "1", 11, 12, 13)
+				c.setBrokerConfig(t, side+".replication.throttled.rate", "1", 11, 12, 13)
 			}
-			p.ask(t, "stop 13")
+			c.send(t, "stop 13")
 			for range 20 {
 				produce(t, client, "slow", strings.Repeat("slow", 100_000))
 			}
-			p.start(t, p.node(13))
-		}, first: "replicas-not-in-sync: broker 13 is running but is not in the ISR of 1 partition",
+			c.start(t, c.node(13))
+		},
+		wantFirst: "replicas-not-in-sync: broker 13 is running but is not in the ISR of 1 partition",
 	},
 	{
-		name: "one of two disks that failed", breaks: restart(13, func(_ *patients, n *node) {
-			n.set("log.dirs", n.logDir+","+n.logDir+"2")
-			if err := errors.Join(os.Mkdir(n.logDir+"2", 0o755), os.WriteFile(filepath.Join(n.logDir+"2", "meta.properties"), []byte("version=1\nnode.id=x\n"), 0o644)); err != nil {
+		name: "one of two disks that failed",
+		inject: restartBroker(13, func(_ *breakageCluster, n *node) {
+			secondDir := n.logDir + "2"
+			n.set("log.dirs", n.logDir+","+secondDir)
+			err := errors.Join(
+				os.Mkdir(secondDir, 0o755),
+				os.WriteFile(filepath.Join(secondDir, "meta.properties"), []byte("version=1\nnode.id=x\n"), 0o644),
+			)
+			if err != nil {
 				panic(err)
 			}
-		}), first: "meta-properties-damaged: cannot read meta.properties: Unable to read node.id", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+		}),
+		wantFirst: "meta-properties-damaged: cannot read meta.properties: Unable to read node.id",
+		repair:    startBroker13,
 	},
 }
 
-// set sets a value of brokers in the cluster.
-func (p *patients) set(t *testing.T, key, value string, ids ...int32) {
+// setBrokerConfig sets a dynamic config on the given brokers.
+func (c *breakageCluster) setBrokerConfig(t *testing.T, key, value string, ids ...int32) {
 	t.Helper()
-	client := connect(t, p.node(11).address())
+	client := connect(t, c.node(11).address())
 	defer client.Close()
-	if _, err := kadm.NewClient(client).AlterBrokerConfigs(limited(t), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &value}}, ids...); err != nil {
+
+	change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &value}}
+	if _, err := kadm.NewClient(client).AlterBrokerConfigs(requestContext(t), change, ids...); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestDoctorCures breaks a running cluster in many ways. The cause is what doctor says first, and what it advises ends the finding.
+// TestDoctorCures breaks a running cluster in many ways. It verifies that doctor reports
+// the cause first, and that following doctor's advice makes the finding disappear.
 func TestDoctorCures(t *testing.T) {
-	for _, secured := range []bool{true, false} {
-		t.Run(map[bool]string{true: "secured", false: "plain"}[secured], func(t *testing.T) {
-			if !secured {
-				onlyInFull(t)
-			}
-			begin(t)
-			p := admit(t, secured)
-			for _, b := range breakages {
-				if b.secured && !secured || !b.always && os.Getenv(everyDisaster) == "" {
-					continue
-				}
-				if !t.Run(b.name, func(t *testing.T) { p.suffer(t, &b) }) {
-					return // the next ones need a healthy cluster
-				}
-			}
-			eventually(t, "doctor finds nothing", func() error {
-				if d := doctor(t, p.nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-					return errors.New(d.first())
-				}
-				return nil
-			})
-		})
-	}
+	t.Run("secured", func(t *testing.T) {
+		runBreakages(t, &breakageCluster{secured: true})
+	})
+	t.Run("plain", func(t *testing.T) {
+		requireFullSuite(t)
+		runBreakages(t, &breakageCluster{})
+	})
 }
 
-// admit starts all nodes but broker 13.
-func admit(t *testing.T, secured bool) *patients {
-	t.Helper()
-	k := theKafka(t, "4.3.1")
-	p := &patients{host: newHost(t, k), secured: secured}
-	for _, id := range []int{1, 2, 3, 11, 12, 13} {
-		n := newNode(t, k, id, map[bool]string{true: "controller", false: "broker"}[id < 10])
-		n.set("offsets.topic.replication.factor", "3")
-		if secured {
-			n.logsIn(t)
+// runBreakages starts the cluster and runs the breakages that apply to it.
+func runBreakages(t *testing.T, c *breakageCluster) {
+	beginParallel(t)
+	c.bootstrap(t)
+	for _, b := range breakages {
+		applies := c.secured || !b.secured
+		enabled := b.always || isFullSuite()
+		if !applies || !enabled {
+			continue
 		}
-		p.nodes = append(p.nodes, n)
+		if !t.Run(b.name, func(t *testing.T) { c.breakAndRepair(t, &b) }) {
+			return // the remaining cases need a repaired cluster
+		}
 	}
-	dynamicQuorum(t, p.nodes...)
-	for _, n := range p.nodes {
-		n.format(t, map[bool]string{true: "--standalone", false: "--no-initial-controllers"}[n.id == 1])
-	}
-	p.start(t, p.nodes[:3]...)
-	eventually(t, "a controller leads", func() error { return leads(p.host) })
-	p.start(t, p.nodes[3:5]...)
-	p.nodes, p.late = p.nodes[:5], p.nodes[5]
-	return p
+	waitForCleanReport(t, c.nodes)
 }
 
-// logsIn lets the nodes of a cluster log in to each other.
-func (n *node) logsIn(t *testing.T) {
+// bootstrap formats all nodes, and starts all of them except broker 13.
+func (c *breakageCluster) bootstrap(t *testing.T) {
 	t.Helper()
-	const login = `org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="` + storePassword + `" user_node="` + storePassword + `";`
-	n.set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
+	k := fetchKafka(t, "4.3.1")
+	c.jvmHost = newHost(t, k)
+	controllers := newNodes(t, k, "controller", 1, 2, 3)
+	brokers := newNodes(t, k, "broker", 11, 12, 13)
+	nodes := slices.Concat(controllers, brokers)
+	for _, n := range nodes {
+		n.set("offsets.topic.replication.factor", "3")
+		if c.secured {
+			n.useSASL(t)
+		}
+	}
+	dynamicQuorum(t, nodes...)
+	nodes[0].format(t, "--standalone")
+	for _, n := range nodes[1:] {
+		n.format(t, "--no-initial-controllers")
+	}
+
+	c.start(t, controllers...)
+	waitForLeader(t, c.jvmHost)
+	c.start(t, brokers[:2]...)
+	c.nodes = slices.Concat(controllers, brokers[:2])
+	c.lateBroker = brokers[2]
+}
+
+// useSASL makes the node authenticate to other nodes with SASL/PLAIN, on the controller
+// listener and on a new inter-broker listener.
+func (n *node) useSASL(t *testing.T) {
+	t.Helper()
+	const login = `org.apache.kafka.common.security.plain.PlainLoginModule required ` +
+		`username="node" password="` + storePassword + `" user_node="` + storePassword + `";`
+	n.set("listener.security.protocol.map",
+		"PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
+
 	listeners := []string{"controller"}
 	if n.isBroker() {
 		n.set("listeners", fmt.Sprintf("%s,INTERNAL://127.0.0.1:%d", n.property("listeners"), freePort(t)))
@@ -247,92 +314,112 @@ func (n *node) logsIn(t *testing.T) {
 	}
 }
 
-// printedFix is a command in an advice, which ends with it.
+// printedFix matches the shell command at the end of the fix of a finding.
 var printedFix = regexp.MustCompile(`(?:^|: )((?:kraftctl|printf|mv|kafka-[a-z-]+\.sh) .*)$`)
 
-func (p *patients) suffer(t *testing.T, b *breakage) {
+// breakAndRepair injects a fault, waits for doctor to report it, follows doctor's advice,
+// and waits for the finding to disappear.
+func (c *breakageCluster) breakAndRepair(t *testing.T, b *breakage) {
 	t.Helper()
-	b.breaks(t, p)
-	var d *diagnosis
-	eventually(t, "doctor names the cause first", func() error {
-		if d = doctor(t, p.nodes); !strings.HasPrefix(d.first(), b.first) {
-			return errors.New(d.first())
-		}
-		return nil
-	})
-	ill := d.Findings[0]
-	if strings.HasPrefix(ill.Fix, "Stop node 13") {
-		p.ask(t, "stop 13")
+	if b.inject != nil {
+		b.inject(t, c)
 	}
-	if command := printedFix.FindStringSubmatch(ill.Fix); command != nil {
-		replay(t, p.kafka, strings.ReplaceAll(command[1], "kraftctl ", kraftctl(t)+" "), "")
-	} else if b.cure == nil {
-		t.Fatalf("no command is in %q", ill.Fix)
+	finding := waitForFirstFinding(t, c.nodes, b.wantFirst).Findings[0]
+
+	if strings.HasPrefix(finding.Fix, "Stop node 13") {
+		c.send(t, "stop 13")
 	}
-	if b.cure != nil {
-		b.cure(t, p)
+	if command := printedFix.FindStringSubmatch(finding.Fix); command != nil {
+		runScript(t, c.kafka, strings.ReplaceAll(command[1], "kraftctl ", kraftctl(t)+" "), "")
+	} else if b.repair == nil {
+		t.Fatalf("the fix contains no command: %q", finding.Fix)
+	}
+	if b.repair != nil {
+		b.repair(t, c)
+	}
+
+	isUnresolved := func(f doctorFinding) bool {
+		return (f.Rule == finding.Rule && f.File == finding.File) || f.Rule == "not-ready"
 	}
 	eventually(t, "the finding is gone", func() error {
-		if d = doctor(t, p.nodes); slices.ContainsFunc(d.Findings, func(f symptom) bool { return f.Rule == ill.Rule && f.File == ill.File || f.Rule == "not-ready" }) {
-			return errors.New(d.first())
+		report := runDoctor(t, c.nodes)
+		if slices.ContainsFunc(report.Findings, isUnresolved) {
+			return errors.New(report.firstFinding())
 		}
 		return nil
 	})
 }
 
-// TestDoctorIsSilent has doctor examine healthy clusters on one machine: one with TLS between the controllers, one with two releases, one behind
-// a port-forward, and one with a single node that has just started, and then has 10,000 partitions and a producer.
+// TestDoctorIsSilent verifies that doctor has no findings for healthy clusters: one with
+// TLS on the controller listener, one with two Kafka versions, one behind a port-forward,
+// and a single node, both right after its start and under load.
 func TestDoctorIsSilent(t *testing.T) {
-	onlyInFull(t)
-	begin(t)
-	k, older := theKafka(t, "4.3.1"), theKafka(t, "3.9.2")
-	h, olderHost := newHost(t, k), newHost(t, older)
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	older := fetchKafka(t, "3.9.2")
+	h := newHost(t, k)
+	olderHost := newHost(t, older)
+
 	secured := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker"), newNode(t, k, 12, "broker")}
 	mixed := []*node{newNode(t, older, 1, "controller"), newNode(t, older, 11, "broker"), newNode(t, k, 12, "broker")}
-	single, away := newNode(t, k, 21, "broker,controller"), newNode(t, k, 31, "broker,controller")
-	away.set("advertised.listeners", fmt.Sprintf("PLAINTEXT://kafka-0.kafka.svc.invalid:%d", away.broker))
+	single := newNode(t, k, 21, combinedRoles)
+	forwarded := newNode(t, k, 31, combinedRoles)
+	forwarded.set("advertised.listeners", fmt.Sprintf("PLAINTEXT://kafka-0.kafka.svc.invalid:%d", forwarded.brokerPort))
+
 	useTLS(t, secured)
 	staticQuorum(t, secured...)
 	staticQuorum(t, mixed...)
 	dynamicQuorum(t, single)
-	dynamicQuorum(t, away)
+	dynamicQuorum(t, forwarded)
 	for _, n := range append(mixed, secured...) {
 		n.format(t, "--release-version", "3.9")
 	}
 	single.format(t, "--standalone", "--cluster-id", "XcZZOzUqS4yHOjhMQB6JLQ")
-	away.format(t, "--standalone", "--cluster-id", "oTtBWhLTSMe1bJMcSBRCzQ")
-	silent := func(what string, nodes []*node, addresses ...string) {
+	forwarded.format(t, "--standalone", "--cluster-id", "oTtBWhLTSMe1bJMcSBRCzQ")
+
+	mustBeSilent := func(what string, nodes []*node, addresses ...string) {
 		t.Helper()
-		if d := doctor(t, nodes, addresses...); len(d.Findings) > 0 || len(d.NotChecked) > 0 && len(addresses) == 0 {
-			t.Errorf("%s: %s; not checked: %v", what, d.first(), d.NotChecked)
+		report := runDoctor(t, nodes, addresses...)
+		// Checks may be skipped only when doctor is given an address instead of files.
+		skippedChecks := len(report.NotChecked) > 0 && len(addresses) == 0
+		if len(report.Findings) > 0 || skippedChecks {
+			t.Errorf("%s: %s; not checked: %v", what, report.firstFinding(), report.NotChecked)
 		}
 	}
+
 	h.start(t, single)
-	eventually(t, "the node answers", func() error { return answers(single.address()) })
-	silent("a node that has just started", []*node{single})
-	h.start(t, append(secured, away)...)
+	waitForBroker(t, single)
+	mustBeSilent("a node that has just started", []*node{single})
+
+	h.start(t, append(secured, forwarded)...)
 	olderHost.start(t, mixed[:2]...)
 	h.start(t, mixed[2])
-	for _, n := range slices.Concat(secured[1:], mixed[1:], []*node{away}) {
-		eventually(t, "the broker answers", func() error { return answers(n.address()) })
+	for _, n := range slices.Concat(secured[1:], mixed[1:], []*node{forwarded}) {
+		waitForBroker(t, n)
 	}
-	silent("two clusters", append(secured, single))
-	silent("two releases", mixed)
-	for _, port := range []int{away.broker, away.control} {
-		address, _ := forward(t, fmt.Sprintf("127.0.0.1:%d", port))
-		silent("a cluster behind a port-forward", nil, "kafka://"+address)
+	mustBeSilent("two clusters", append(secured, single))
+	mustBeSilent("two releases", mixed)
+	for _, port := range []int{forwarded.brokerPort, forwarded.controllerPort} {
+		address, _ := startPortForward(t, fmt.Sprintf("127.0.0.1:%d", port))
+		mustBeSilent("a cluster behind a port-forward", nil, "kafka://"+address)
 	}
 
 	client := connect(t, single.address())
 	createTopic(t, client, "load", 1)
 	go func() {
-		for client.ProduceSync(t.Context(), &kgo.Record{Topic: "load", Value: make([]byte, 100_000)}).FirstErr() == nil {
+		for {
+			record := &kgo.Record{Topic: "load", Value: make([]byte, 100_000)}
+			if client.ProduceSync(t.Context(), record).FirstErr() != nil {
+				return
+			}
 		}
 	}()
 	for i := range 10 {
-		if _, err := kadm.NewClient(client).CreateTopic(limited(t), 1000, 1, nil, fmt.Sprint("many-", i)); err != nil {
+		_, err := kadm.NewClient(client).CreateTopic(requestContext(t), 1000, 1, nil, fmt.Sprint("many-", i))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	silent("10,000 partitions and a producer", []*node{single})
+	mustBeSilent("10,000 partitions and a producer", []*node{single})
 }

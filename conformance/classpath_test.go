@@ -14,42 +14,46 @@ import (
 	"testing"
 )
 
-// kafka is one released Apache Kafka that Maven has fetched.
-type kafka struct {
-	version   string
-	classpath string
+// A kafkaRelease is a released version of Apache Kafka whose jars Maven has fetched.
+type kafkaRelease struct {
+	version   string // for example "3.9.2"
+	classpath string // value for "java -cp"
 }
 
-// resolving serialises Maven: two of them writing one local repository get in each other's way.
-var resolving sync.Mutex
+// mavenMutex serializes the runs of Maven, which interfere with each other when they write
+// to the same local repository.
+var mavenMutex sync.Mutex
 
-// theKafka gives a release, fetching its jars where they are not cached.
-func theKafka(t *testing.T, version string) *kafka {
+// fetchKafka returns a Kafka release, and downloads its jars if they are not cached.
+func fetchKafka(t *testing.T, version string) *kafkaRelease {
 	t.Helper()
-	resolving.Lock()
-	defer resolving.Unlock()
-	classpath, err := classpathOf(version)
+	mavenMutex.Lock()
+	defer mavenMutex.Unlock()
+
+	classpath, err := cachedClasspath(version)
 	if err != nil {
 		t.Fatalf("Kafka %s: %v", version, err)
 	}
-	return &kafka{version: version, classpath: classpath}
+	return &kafkaRelease{version: version, classpath: classpath}
 }
 
-// major is the first number of a release such as 3.9.2.
-func (k *kafka) major() string {
+// major returns the major version, for example "3" for 3.9.2.
+func (k *kafkaRelease) major() string {
 	major, _, _ := strings.Cut(k.version, ".")
 	return major
 }
 
-// atLeast reports whether the release's line is line (such as "3.9") or newer.
-func (k *kafka) atLeast(line string) bool {
-	var a, b, x, y int
-	_, _ = fmt.Sscanf(k.version, "%d.%d", &a, &b)
-	_, _ = fmt.Sscanf(line, "%d.%d", &x, &y)
-	return a > x || (a == x && b >= y)
+// atLeast reports whether the release is the given minor version, such as "3.9", or newer.
+func (k *kafkaRelease) atLeast(version string) bool {
+	var major, minor, wantMajor, wantMinor int
+	_, _ = fmt.Sscanf(k.version, "%d.%d", &major, &minor)
+	_, _ = fmt.Sscanf(version, "%d.%d", &wantMajor, &wantMinor)
+	return major > wantMajor || (major == wantMajor && minor >= wantMinor)
 }
 
-func classpathOf(version string) (string, error) {
+// cachedClasspath returns the class path of a Kafka version. It runs Maven unless the
+// class path is cached and all of its jars still exist.
+func cachedClasspath(version string) (string, error) {
 	dir, err := cacheDir()
 	if err != nil {
 		return "", err
@@ -58,17 +62,21 @@ func classpathOf(version string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
+	// The name contains a hash of the POM, so that editing the POM invalidates the cache.
 	file := filepath.Join(dir, fmt.Sprintf("%s-%.6x.classpath", version, sha256.Sum256(pom)))
 	if cached, err := os.ReadFile(file); err == nil && jarsExist(string(cached)) {
 		return string(cached), nil
 	}
-	if err := resolve(version, file); err != nil {
+
+	if err := resolveClasspath(version, file); err != nil {
 		return "", err
 	}
 	resolved, err := os.ReadFile(file)
 	return string(bytes.TrimSpace(resolved)), err
 }
 
+// cacheDir returns the directory for cached class paths, and creates it if necessary.
 func cacheDir() (string, error) {
 	dir := os.Getenv("KRAFTCTL_CONFORMANCE_CACHE")
 	if dir == "" {
@@ -81,12 +89,14 @@ func cacheDir() (string, error) {
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-// resolve lets Maven write a release's class path to file.
-func resolve(version, file string) error {
+// resolveClasspath runs Maven to download a Kafka version and write its class path to
+// file.
+func resolveClasspath(version, file string) error {
 	profiles := []string{"tools"}
 	if !strings.HasPrefix(version, "3.") {
 		profiles = append(profiles, "simplelogger")
 	}
+
 	maven := exec.Command("mvn", "-q", "-B", "-f", filepath.Join("pom", "pom.xml"), "-Dkafka.version="+version,
 		"-P"+strings.Join(profiles, ","), "dependency:build-classpath", "-Dmdep.outputFile="+file)
 	if out, err := maven.CombinedOutput(); err != nil {
@@ -95,6 +105,7 @@ func resolve(version, file string) error {
 	return nil
 }
 
+// jarsExist reports whether classpath is not empty and all of its entries exist.
 func jarsExist(classpath string) bool {
 	for _, jar := range filepath.SplitList(strings.TrimSpace(classpath)) {
 		if _, err := os.Stat(jar); err != nil {

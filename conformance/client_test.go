@@ -18,10 +18,14 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// connect opens a client of the broker at address.
+// This file contains the Kafka client helpers that the tests share.
+
+// connect returns a client for the broker at address. The client is closed when the test
+// ends.
 func connect(t *testing.T, address string, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(address), kgo.RetryTimeout(30 * time.Second)}, options...)...)
+	defaults := []kgo.Opt{kgo.SeedBrokers(address), kgo.RetryTimeout(30 * time.Second)}
+	client, err := kgo.NewClient(append(defaults, options...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,21 +33,23 @@ func connect(t *testing.T, address string, options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// limited is a context that ends with the time one administrative step may take.
-func limited(t *testing.T) context.Context {
+// requestContext returns a context with the timeout for one administrative request.
+func requestContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// answers reports why the broker at address does not yet serve metadata that lists a broker.
-func answers(address string) error {
+// pingBroker returns an error unless the broker at address serves metadata that lists at
+// least one broker.
+func pingBroker(address string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.RequestRetries(0), kgo.DialTimeout(time.Second))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	brokers, err := kadm.NewClient(client).ListBrokers(ctx)
@@ -53,11 +59,19 @@ func answers(address string) error {
 	return err
 }
 
-// createTopic creates a topic of one partition.
+// waitForBroker waits until the node's broker serves metadata.
+func waitForBroker(t *testing.T, n *node) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("broker %d responds", n.id), func() error {
+		return pingBroker(n.address())
+	})
+}
+
+// createTopic creates a topic with one partition. It retries until the topic exists.
 func createTopic(t *testing.T, client *kgo.Client, topic string, replicas int16) {
 	t.Helper()
 	eventually(t, "topic "+topic+" is created", func() error {
-		_, err := kadm.NewClient(client).CreateTopic(limited(t), 1, replicas, nil, topic)
+		_, err := kadm.NewClient(client).CreateTopic(requestContext(t), 1, replicas, nil, topic)
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			return nil
 		}
@@ -68,16 +82,19 @@ func createTopic(t *testing.T, client *kgo.Client, topic string, replicas int16)
 // produce writes one record to a topic.
 func produce(t *testing.T, client *kgo.Client, topic, value string) {
 	t.Helper()
-	if err := client.ProduceSync(limited(t), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr(); err != nil {
+	record := &kgo.Record{Topic: topic, Value: []byte(value)}
+	if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
 		t.Fatalf("produce to %s: %v", topic, err)
 	}
 }
 
-// consume reads the first record of a topic through a client of its own.
+// consume returns the value of the first record of a topic, using a new client.
 func consume(t *testing.T, address, topic string, options ...kgo.Opt) string {
 	t.Helper()
-	client := connect(t, address, append(options, kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
-	ctx := limited(t)
+	options = append(options, kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	client := connect(t, address, options...)
+
+	ctx := requestContext(t)
 	for {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err0(); err != nil {
@@ -89,24 +106,25 @@ func consume(t *testing.T, address, topic string, options ...kgo.Opt) string {
 	}
 }
 
-// scramLogin is the client option that logs in as the user.
+// scramLogin returns the client option that authenticates with SCRAM-SHA-256.
 func scramLogin(user, password string) kgo.Opt {
 	return kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha256Mechanism())
 }
 
-// meaning is what a formatted directory meant to a running cluster: its finalized features and its SCRAM users.
-type meaning struct {
-	Features map[string]int16
-	Users    []string
+// featuresAndUsers is the part of a running cluster's state that formatting determines.
+type featuresAndUsers struct {
+	Features map[string]int16 // finalized feature levels by name
+	Users    []string         // SCRAM credentials as "NAME MECHANISM ITERATIONS", sorted
 }
 
-// featuresOf asks a broker for the finalized features.
-func featuresOf(t *testing.T, address string) map[string]int16 {
+// finalizedFeatures returns the finalized feature levels that a broker reports.
+func finalizedFeatures(t *testing.T, address string) map[string]int16 {
 	t.Helper()
-	response, err := kmsg.NewPtrApiVersionsRequest().RequestWith(limited(t), connect(t, address))
+	response, err := kmsg.NewPtrApiVersionsRequest().RequestWith(requestContext(t), connect(t, address))
 	if err != nil {
 		t.Fatalf("ApiVersions: %v", err)
 	}
+
 	features := map[string]int16{}
 	for _, feature := range response.FinalizedFeatures {
 		features[feature.Name] = feature.MaxVersionLevel
@@ -114,51 +132,63 @@ func featuresOf(t *testing.T, address string) map[string]int16 {
 	return features
 }
 
-// meaningOf asks a broker, of 3.5 or newer.
-func meaningOf(t *testing.T, address string) meaning {
+// describeFeaturesAndUsers queries a broker for its features and SCRAM users. It requires
+// Kafka 3.5 or newer.
+func describeFeaturesAndUsers(t *testing.T, address string) featuresAndUsers {
 	t.Helper()
-	m := meaning{Features: featuresOf(t, address)}
-	described, err := kadm.NewClient(connect(t, address)).DescribeUserSCRAMs(limited(t))
+	state := featuresAndUsers{Features: finalizedFeatures(t, address)}
+	described, err := kadm.NewClient(connect(t, address)).DescribeUserSCRAMs(requestContext(t))
 	if err != nil {
 		t.Fatalf("DescribeUserScramCredentials: %v", err)
 	}
+
 	for name, user := range described {
 		for _, credential := range user.CredInfos {
-			m.Users = append(m.Users, fmt.Sprintf("%s %s %d", name, credential.Mechanism, credential.Iterations))
+			line := fmt.Sprintf("%s %s %d", name, credential.Mechanism, credential.Iterations)
+			state.Users = append(state.Users, line)
 		}
 	}
-	slices.Sort(m.Users)
-	return m
+	slices.Sort(state.Users)
+	return state
 }
 
-// quorum is the state of the metadata partition as the cluster reports it.
-type quorum struct {
+// quorumStatus is the state of the metadata partition as the cluster reports it.
+type quorumStatus struct {
 	leader            int32
 	voters, observers []int32
 }
 
-// quorumOf asks a broker; brokers forward the question to the active controller.
-func quorumOf(t *testing.T, client *kgo.Client) (quorum, error) {
+// describeQuorum sends DescribeQuorum to a broker, which forwards it to the active
+// controller.
+func describeQuorum(t *testing.T, client *kgo.Client) (quorumStatus, error) {
 	t.Helper()
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = "__cluster_metadata"
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	request.Topics = append(request.Topics, topic)
-	response, err := request.RequestWith(limited(t), client)
+
+	response, err := request.RequestWith(requestContext(t), client)
 	if err != nil {
-		return quorum{}, err
+		return quorumStatus{}, err
 	}
 	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
-		return quorum{}, err
+		return quorumStatus{}, err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return quorum{}, fmt.Errorf("the answer names %d topics", len(response.Topics))
+		return quorumStatus{}, fmt.Errorf("the response has %d topics, want 1 with 1 partition", len(response.Topics))
 	}
+
 	partition := response.Topics[0].Partitions[0]
-	return quorum{partition.LeaderID, replicaIDs(partition.CurrentVoters), replicaIDs(partition.Observers)}, kerr.ErrorForCode(partition.ErrorCode)
+	status := quorumStatus{
+		leader:    partition.LeaderID,
+		voters:    replicaIDs(partition.CurrentVoters),
+		observers: replicaIDs(partition.Observers),
+	}
+	return status, kerr.ErrorForCode(partition.ErrorCode)
 }
 
+// replicaIDs returns the node IDs of the replicas in ascending order.
 func replicaIDs(states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) []int32 {
 	ids := make([]int32, 0, len(states))
 	for _, state := range states {
@@ -168,17 +198,18 @@ func replicaIDs(states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) 
 	return ids
 }
 
-// mustHaveVoters waits until the quorum's voters are the given ones and one of them leads.
+// mustHaveVoters waits until the quorum has exactly the given voters and one of them is
+// the leader. The IDs must be in ascending order.
 func mustHaveVoters(t *testing.T, address string, ids ...int32) {
 	t.Helper()
-	mustHaveVotersOf(t, connect(t, address), ids...)
+	mustHaveVotersVia(t, connect(t, address), ids...)
 }
 
-// mustHaveVotersOf is mustHaveVoters through a client that is open already.
-func mustHaveVotersOf(t *testing.T, client *kgo.Client, ids ...int32) {
+// mustHaveVotersVia is like mustHaveVoters, but uses an existing client.
+func mustHaveVotersVia(t *testing.T, client *kgo.Client, ids ...int32) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("the voters are %v", ids), func() error {
-		q, err := quorumOf(t, client)
+		q, err := describeQuorum(t, client)
 		if err == nil && (!slices.Equal(q.voters, ids) || !slices.Contains(ids, q.leader)) {
 			err = fmt.Errorf("leader %d, voters %v, observers %v", q.leader, q.voters, q.observers)
 		}
@@ -186,8 +217,9 @@ func mustHaveVotersOf(t *testing.T, client *kgo.Client, ids ...int32) {
 	})
 }
 
-// directoryID decodes a directory ID as meta.properties has it: 16 bytes in unpadded base64url.
-func directoryID(t *testing.T, text string) [16]byte {
+// parseDirectoryID decodes a directory ID in the format of meta.properties: 16 bytes in
+// unpadded base64url.
+func parseDirectoryID(t *testing.T, text string) [16]byte {
 	t.Helper()
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(raw) != 16 {

@@ -8,186 +8,503 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// client is a client.properties, and the listener that it is for. differs says why kraftctl may connect where Kafka does not, or the other way
-// around: docs/guides/live.md lists these reasons.
-type client struct{ name, listener, properties, differs string }
+// A clientCase is a client.properties file and the listener to which it connects.
+type clientCase struct {
+	name     string
+	listener string
 
-const (
-	plainModule = "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
-	scramModule = "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
-	trusted     = "\nssl.truststore.type=PEM\nssl.truststore.location=server.pem"
-	overTLS     = "security.protocol=SSL" + trusted
-	asPlain     = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
-	asScram     = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
-	trustedP12  = "security.protocol=SSL\nssl.truststore.location=server.trusted.p12\nssl.truststore.password=" + storePassword
-	trustedJKS  = "security.protocol=SSL\nssl.truststore.location=server.trusted.jks\nssl.truststore.password=" + storePassword
-	keyP12      = "\nssl.keystore.location=client.p12\nssl.keystore.password=" + storePassword
-	bob         = `username="bob" password="builder"`
-)
+	// properties is the content of the file. Paths refer to the files of writeClientFiles,
+	// and placeholders such as $KEY are replaced by clientPlaceholders.
+	properties string
 
-// The first must be one that can connect: see Clients.java.
-var clients = []client{
-	{"nothing", "PLAINTEXT", "", ""},
-	{"plain text", "PLAINTEXT", "security.protocol=plaintext", ""},
-	{"plain text to a TLS listener", "TLS", "", ""},
-	{"TLS to a plain listener", "PLAINTEXT", overTLS, ""},
-
-	{"PKCS12", "TLS", trustedP12 + "\nssl.truststore.type=PKCS12", ""},
-	{"PKCS12 without a type", "TLS", trustedP12, ""},
-	{"PKCS12 as PEM", "TLS", "security.protocol=SSL\nssl.truststore.location=server.trusted.p12\nssl.truststore.type=PEM", ""},
-	{"PKCS12 without a password", "TLS", "security.protocol=SSL\nssl.truststore.location=server.trusted.p12", ""},
-	{"PKCS12 with a wrong password", "TLS", trustedP12 + "x", ""},
-	{"JKS", "TLS", trustedJKS, ""},
-	{"JKS as PKCS12", "TLS", trustedJKS + "\nssl.truststore.type=PKCS12", ""},
-	{"JKS without a password", "TLS", "security.protocol=SSL\nssl.truststore.location=server.trusted.jks", ""},
-	{"JKS with a wrong password", "TLS", trustedJKS + "x", ""},
-	{"a keystore as truststore", "TLS", strings.Replace(trustedP12, ".trusted", "", 1), ""},
-	{"a type in lower case", "TLS", trustedP12 + "\nssl.truststore.type=pkcs12", ""},
-	{"an unknown type", "TLS", trustedP12 + "\nssl.truststore.type=P12", ""},
-
-	{"PEM", "TLS", overTLS, ""},
-	{"PEM without a type", "TLS", "security.protocol=SSL\nssl.truststore.location=server.pem", ""},
-	{"pem in lower case", "TLS", "security.protocol=SSL\nssl.truststore.type=pem\nssl.truststore.location=server.pem", ""},
-	{"PEM with a password", "TLS", overTLS + "\nssl.truststore.password=x", ""},
-	{"PEM with text before it", "TLS", "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=text.pem", ""},
-	{"PEM with a key in it", "TLS", "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=server.key.pem", ""},
-	{"PEM in the file", "TLS", "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=$CONTINUED", ""},
-	{"PEM on one line", "TLS", "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=$ONELINE", ""},
-	{"PEM in the file and beside it", "TLS", overTLS + "\nssl.truststore.certificates=$ONELINE", ""},
-	{"two certificates on one line", "TLS", "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=$ONELINE $OTHERLINE", ""},
-	{"no truststore", "TLS", "security.protocol=SSL", ""},
-	{"another truststore", "TLS", strings.Replace(overTLS, "server.pem", "client.pem", 1), ""},
-	{"two authorities", "TLS", strings.Replace(overTLS, "server.pem", "both.pem", 1), ""},
-	{"a truststore that is missing", "TLS", strings.Replace(overTLS, "server.pem", "none.pem", 1), ""},
-	{"a password for no truststore", "TLS", overTLS + "\nssl.keystore.password=x", ""},
-
-	{"the name in CN", "COMMON", strings.Replace(overTLS, "server.pem", "common.pem", 1), ""},
-	{"another name", "OTHER", strings.Replace(overTLS, "server.pem", "other.pem", 1), ""},
-	{"another name, unchecked", "OTHER", strings.Replace(overTLS, "server.pem", "other.pem", 1) + "\nssl.endpoint.identification.algorithm=", ""},
-	{"names checked by HTTPS", "TLS", overTLS + "\nssl.endpoint.identification.algorithm=HTTPS", ""},
-	{"names checked by null", "TLS", overTLS + "\nssl.endpoint.identification.algorithm=null", ""},
-	{"an expired certificate in the truststore", "OLD", strings.Replace(overTLS, "server.pem", "old.pem", 1), ""},
-	{"an expired authority", "SIGNED", strings.Replace(overTLS, "server.pem", "old.pem", 1), ""},
-	{"an expired certificate", "EXPIRED", overTLS, ""},
-	{"an older TLS", "TLS", overTLS + "\nssl.enabled.protocols=TLSv1.2\nssl.protocol=TLSv1.2", ""},
-
-	{"no key", "MUTUAL", overTLS, ""},
-	{"a key in PKCS12", "MUTUAL", overTLS + keyP12, ""},
-	{"a key in JKS", "MUTUAL", overTLS + strings.Replace(keyP12, "p12", "jks", 1), ""},
-	{"a key without a password", "MUTUAL", overTLS + "\nssl.keystore.location=client.p12", ""},
-	{"a key in PKCS12 with another password", "MUTUAL", overTLS + keyP12 + "\nssl.key.password=own-" + storePassword, ""},
-	{"a key with a password of its own", "MUTUAL", overTLS + strings.Replace(keyP12, "client.p12", "own.jks", 1) + "\nssl.key.password=own-" + storePassword, ""},
-	{"another key", "MUTUAL", overTLS + strings.Replace(keyP12, "client", "other", 1), ""},
-	{"a key in PEM", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.key.pem", ""},
-	{"a key in PEM after its certificate", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.after.pem", ""},
-	{"a key in PEM without a type", "MUTUAL", overTLS + "\nssl.keystore.location=client.key.pem", ""},
-	{"a key in the file", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.key=$KEY\nssl.keystore.certificate.chain=$CLIENT", ""},
-	{"a key in the file without its certificate", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.key=$KEY", ""},
-	{"an encrypted key in PEM", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.encrypted.pem\nssl.key.password=" + storePassword, "PBES2 on Java 17"},
-	{"an encrypted key without its password", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.encrypted.pem", ""},
-	{"an encrypted key in PEM (3DES)", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.3des.pem\nssl.key.password=" + storePassword, ""},
-	{"a key that is not encrypted, with a password", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.key.pem\nssl.key.password=" + storePassword, ""},
-	{"a key of OpenSSL's own form", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.traditional.pem", ""},
-
-	{"PLAIN", "SASL", asPlain + plainModule + bob + ";", ""},
-	{"a wrong password", "SASL", asPlain + plainModule + `username="bob" password="Builder";`, ""},
-	{"no semicolon", "SASL", asPlain + plainModule + bob, ""},
-	{"a quote that is not escaped", "SASL", asPlain + plainModule + `username="bob" password="bui"lder";`, ""},
-	{"escapes", "SASL", asPlain + plainModule + `username="\\142ob" password="b\\u\\ilder";`, ""},
-	{"single quotes", "SASL", asPlain + plainModule + `username='bob' password='builder';`, ""},
-	{"no quotes", "SASL", asPlain + plainModule + `username=bob password=builder;`, ""},
-	{"comments", "SASL", asPlain + "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required /* password=\"x\"; */ \\\n   " + bob + "; // end", ""},
-	{"two modules", "SASL", asPlain + plainModule + bob + "; a.B required;", ""},
-	{"no login", "SASL", asPlain, ""},
-	{"no user", "SASL", asPlain + plainModule + `password="builder";`, ""},
-	{"an unknown module", "SASL", asPlain + "sasl.jaas.config=a.B required " + bob + ";", ""},
-	{"the module of SCRAM", "SASL", asPlain + scramModule + bob + ";", ""},
-	{"a mechanism in lower case", "SASL", strings.ToLower(asPlain) + plainModule + bob + ";", ""},
-	{"no mechanism", "SASL", "security.protocol=SASL_PLAINTEXT\n" + plainModule + bob + ";", ""},
-	{"no SASL", "SASL", "", ""},
-	{"SASL to a plain listener", "PLAINTEXT", asPlain + plainModule + bob + ";", ""},
-	{"SCRAM-SHA-256", "SASL", asScram + scramModule + `username="alice" password="wonderland";`, ""},
-	{"SCRAM-SHA-512", "SASL", strings.Replace(asScram, "256", "512", 1) + scramModule + `username="alice" password="wonderland";`, ""},
-	{"SCRAM with a wrong password", "SASL", asScram + scramModule + `username="alice" password="Wonderland";`, ""},
-	{"SCRAM over TLS", "BOTH", strings.Replace(asScram, "PLAINTEXT", "SSL", 1) + scramModule + `username="alice" password="wonderland";` + trusted, ""},
-	{"an unsecured token", "SASL", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n" +
-		`sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="bob";`, "an unsecured token"},
-
-	{"a reference to a file", "SASL", "$PROVIDERS\n" + asPlain + plainModule + `username="bob" password="${file:secrets.properties:password}";`, ""},
-	{"a reference to a directory", "SASL", "$PROVIDERS\n" + asPlain + plainModule + `username="bob" password="${dir:secrets:password}";`, ""},
-	{"a reference to the environment", "TLS", "$PROVIDERS\n" + strings.Replace(overTLS, "server.pem", "${env:PWD}/server.pem", 1), ""},
-	{"a reference to nothing", "SASL", "$PROVIDERS\n" + asPlain + plainModule + `username="bob" password="${file:secrets.properties:none}";`, ""},
-	{"a reference to a missing file", "SASL", "$PROVIDERS\n" + asPlain + plainModule + `username="bob" password="${file:none.properties:password}";`, ""},
-	{"a reference without providers", "SASL", asPlain + plainModule + `username="bob" password="${file:secrets.properties:password}";`, ""},
-	{"an unknown provider", "SASL", "config.providers=x\nconfig.providers.x.class=a.B\n" + asPlain + plainModule + bob + ";", "a class of Java"},
+	// knownDifference, if set, is the reason why only one of kraftctl and Kafka's client
+	// connects. docs/guides/live.md lists these reasons.
+	knownDifference string
 }
 
-const providers = `config.providers=file,dir,env
+// Fragments of client.properties.
+const (
+	plainJAAS     = "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
+	scramJAAS     = "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
+	pemTrustProps = "\nssl.truststore.type=PEM\nssl.truststore.location=server.pem"
+	tlsProps      = "security.protocol=SSL" + pemTrustProps
+	plainProps    = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+	scramProps    = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
+	p12TrustProps = "security.protocol=SSL\nssl.truststore.location=server.trusted.p12\n" +
+		"ssl.truststore.password=" + storePassword
+	jksTrustProps = "security.protocol=SSL\nssl.truststore.location=server.trusted.jks\n" +
+		"ssl.truststore.password=" + storePassword
+	p12KeyProps = "\nssl.keystore.location=client.p12\nssl.keystore.password=" + storePassword
+	bobLogin    = `username="bob" password="builder"`
+)
+
+// clientCases are the configurations that TestClientProperties compares.
+// testdata/Clients.java requires that the first one can connect.
+var clientCases = []clientCase{
+	// Security protocols.
+	{name: "nothing", listener: "PLAINTEXT"},
+	{name: "plain text", listener: "PLAINTEXT", properties: "security.protocol=plaintext"},
+	{name: "plain text to a TLS listener", listener: "TLS"},
+	{name: "TLS to a plain listener", listener: "PLAINTEXT", properties: tlsProps},
+
+	// Binary truststores.
+	{name: "PKCS12", listener: "TLS", properties: p12TrustProps + "\nssl.truststore.type=PKCS12"},
+	{name: "PKCS12 without a type", listener: "TLS", properties: p12TrustProps},
+	{
+		name:     "PKCS12 as PEM",
+		listener: "TLS",
+		properties: "security.protocol=SSL\n" +
+			"ssl.truststore.location=server.trusted.p12\n" +
+			"ssl.truststore.type=PEM",
+	},
+	{
+		name:       "PKCS12 without a password",
+		listener:   "TLS",
+		properties: "security.protocol=SSL\nssl.truststore.location=server.trusted.p12",
+	},
+	{name: "PKCS12 with a wrong password", listener: "TLS", properties: p12TrustProps + "x"},
+	{name: "JKS", listener: "TLS", properties: jksTrustProps},
+	{name: "JKS as PKCS12", listener: "TLS", properties: jksTrustProps + "\nssl.truststore.type=PKCS12"},
+	{
+		name:       "JKS without a password",
+		listener:   "TLS",
+		properties: "security.protocol=SSL\nssl.truststore.location=server.trusted.jks",
+	},
+	{name: "JKS with a wrong password", listener: "TLS", properties: jksTrustProps + "x"},
+	{
+		name:       "a keystore as truststore",
+		listener:   "TLS",
+		properties: strings.Replace(p12TrustProps, ".trusted", "", 1),
+	},
+	{name: "a type in lower case", listener: "TLS", properties: p12TrustProps + "\nssl.truststore.type=pkcs12"},
+	{name: "an unknown type", listener: "TLS", properties: p12TrustProps + "\nssl.truststore.type=P12"},
+
+	// PEM truststores.
+	{name: "PEM", listener: "TLS", properties: tlsProps},
+	{
+		name:       "PEM without a type",
+		listener:   "TLS",
+		properties: "security.protocol=SSL\nssl.truststore.location=server.pem",
+	},
+	{
+		name:       "pem in lower case",
+		listener:   "TLS",
+		properties: "security.protocol=SSL\nssl.truststore.type=pem\nssl.truststore.location=server.pem",
+	},
+	{name: "PEM with a password", listener: "TLS", properties: tlsProps + "\nssl.truststore.password=x"},
+	{
+		name:       "PEM with text before it",
+		listener:   "TLS",
+		properties: "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=text.pem",
+	},
+	{
+		name:     "PEM with a key in it",
+		listener: "TLS",
+		properties: "security.protocol=SSL\n" +
+			"ssl.truststore.type=PEM\n" +
+			"ssl.truststore.location=server.key.pem",
+	},
+	{
+		name:     "PEM in the file",
+		listener: "TLS",
+		properties: "security.protocol=SSL\n" +
+			"ssl.truststore.type=PEM\n" +
+			"ssl.truststore.certificates=$CONTINUED",
+	},
+	{
+		name:       "PEM on one line",
+		listener:   "TLS",
+		properties: "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=$ONELINE",
+	},
+	{
+		name:       "PEM in the file and beside it",
+		listener:   "TLS",
+		properties: tlsProps + "\nssl.truststore.certificates=$ONELINE",
+	},
+	{
+		name:     "two certificates on one line",
+		listener: "TLS",
+		properties: "security.protocol=SSL\n" +
+			"ssl.truststore.type=PEM\n" +
+			"ssl.truststore.certificates=$ONELINE $OTHERLINE",
+	},
+	{name: "no truststore", listener: "TLS", properties: "security.protocol=SSL"},
+	{
+		name:       "another truststore",
+		listener:   "TLS",
+		properties: strings.Replace(tlsProps, "server.pem", "client.pem", 1),
+	},
+	{
+		name:       "two authorities",
+		listener:   "TLS",
+		properties: strings.Replace(tlsProps, "server.pem", "both.pem", 1),
+	},
+	{
+		name:       "a truststore that is missing",
+		listener:   "TLS",
+		properties: strings.Replace(tlsProps, "server.pem", "none.pem", 1),
+	},
+	{name: "a password for no truststore", listener: "TLS", properties: tlsProps + "\nssl.keystore.password=x"},
+
+	// Host name verification, expiry and TLS versions.
+	{
+		name:       "the name in CN",
+		listener:   "COMMON",
+		properties: strings.Replace(tlsProps, "server.pem", "common.pem", 1),
+	},
+	{
+		name:       "another name",
+		listener:   "OTHER",
+		properties: strings.Replace(tlsProps, "server.pem", "other.pem", 1),
+	},
+	{
+		name:     "another name, unchecked",
+		listener: "OTHER",
+		properties: strings.Replace(tlsProps, "server.pem", "other.pem", 1) +
+			"\nssl.endpoint.identification.algorithm=",
+	},
+	{
+		name:       "names checked by HTTPS",
+		listener:   "TLS",
+		properties: tlsProps + "\nssl.endpoint.identification.algorithm=HTTPS",
+	},
+	{
+		name:       "names checked by null",
+		listener:   "TLS",
+		properties: tlsProps + "\nssl.endpoint.identification.algorithm=null",
+	},
+	{
+		name:       "an expired certificate in the truststore",
+		listener:   "OLD",
+		properties: strings.Replace(tlsProps, "server.pem", "old.pem", 1),
+	},
+	{
+		name:       "an expired authority",
+		listener:   "SIGNED",
+		properties: strings.Replace(tlsProps, "server.pem", "old.pem", 1),
+	},
+	{name: "an expired certificate", listener: "EXPIRED", properties: tlsProps},
+	{
+		name:       "an older TLS",
+		listener:   "TLS",
+		properties: tlsProps + "\nssl.enabled.protocols=TLSv1.2\nssl.protocol=TLSv1.2",
+	},
+
+	// Client certificates.
+	{name: "no key", listener: "MUTUAL", properties: tlsProps},
+	{name: "a key in PKCS12", listener: "MUTUAL", properties: tlsProps + p12KeyProps},
+	{
+		name:       "a key in JKS",
+		listener:   "MUTUAL",
+		properties: tlsProps + strings.Replace(p12KeyProps, "p12", "jks", 1),
+	},
+	{
+		name:       "a key without a password",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.location=client.p12",
+	},
+	{
+		name:       "a key in PKCS12 with another password",
+		listener:   "MUTUAL",
+		properties: tlsProps + p12KeyProps + "\nssl.key.password=own-" + storePassword,
+	},
+	{
+		name:     "a key with a password of its own",
+		listener: "MUTUAL",
+		properties: tlsProps + strings.Replace(p12KeyProps, "client.p12", "own.jks", 1) +
+			"\nssl.key.password=own-" + storePassword,
+	},
+	{
+		name:       "another key",
+		listener:   "MUTUAL",
+		properties: tlsProps + strings.Replace(p12KeyProps, "client", "other", 1),
+	},
+	{
+		name:       "a key in PEM",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.location=client.key.pem",
+	},
+	{
+		name:       "a key in PEM after its certificate",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.location=client.after.pem",
+	},
+	{
+		name:       "a key in PEM without a type",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.location=client.key.pem",
+	},
+	{
+		name:     "a key in the file",
+		listener: "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\n" +
+			"ssl.keystore.key=$KEY\n" +
+			"ssl.keystore.certificate.chain=$CLIENT",
+	},
+	{
+		name:       "a key in the file without its certificate",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.key=$KEY",
+	},
+	{
+		name:     "an encrypted key in PEM",
+		listener: "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\n" +
+			"ssl.keystore.location=client.encrypted.pem\n" +
+			"ssl.key.password=" + storePassword,
+		knownDifference: "PBES2 on Java 17",
+	},
+	{
+		name:       "an encrypted key without its password",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.location=client.encrypted.pem",
+	},
+	{
+		name:     "an encrypted key in PEM (3DES)",
+		listener: "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\n" +
+			"ssl.keystore.location=client.3des.pem\n" +
+			"ssl.key.password=" + storePassword,
+	},
+	{
+		name:     "a key that is not encrypted, with a password",
+		listener: "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\n" +
+			"ssl.keystore.location=client.key.pem\n" +
+			"ssl.key.password=" + storePassword,
+	},
+	{
+		name:       "a key of OpenSSL's own form",
+		listener:   "MUTUAL",
+		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.location=client.traditional.pem",
+	},
+
+	// SASL.
+	{name: "PLAIN", listener: "SASL", properties: plainProps + plainJAAS + bobLogin + ";"},
+	{
+		name:       "a wrong password",
+		listener:   "SASL",
+		properties: plainProps + plainJAAS + `username="bob" password="Builder";`,
+	},
+	{name: "no semicolon", listener: "SASL", properties: plainProps + plainJAAS + bobLogin},
+	{
+		name:       "a quote that is not escaped",
+		listener:   "SASL",
+		properties: plainProps + plainJAAS + `username="bob" password="bui"lder";`,
+	},
+	{
+		name:       "escapes",
+		listener:   "SASL",
+		properties: plainProps + plainJAAS + `username="\\142ob" password="b\\u\\ilder";`,
+	},
+	{
+		name:       "single quotes",
+		listener:   "SASL",
+		properties: plainProps + plainJAAS + `username='bob' password='builder';`,
+	},
+	{
+		name:       "no quotes",
+		listener:   "SASL",
+		properties: plainProps + plainJAAS + `username=bob password=builder;`,
+	},
+	{
+		name:     "comments",
+		listener: "SASL",
+		properties: plainProps +
+			"sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule " +
+			"required /* password=\"x\"; */ \\\n   " + bobLogin + "; // end",
+	},
+	{name: "two modules", listener: "SASL", properties: plainProps + plainJAAS + bobLogin + "; a.B required;"},
+	{name: "no login", listener: "SASL", properties: plainProps},
+	{name: "no user", listener: "SASL", properties: plainProps + plainJAAS + `password="builder";`},
+	{
+		name:       "an unknown module",
+		listener:   "SASL",
+		properties: plainProps + "sasl.jaas.config=a.B required " + bobLogin + ";",
+	},
+	{name: "the module of SCRAM", listener: "SASL", properties: plainProps + scramJAAS + bobLogin + ";"},
+	{
+		name:       "a mechanism in lower case",
+		listener:   "SASL",
+		properties: strings.ToLower(plainProps) + plainJAAS + bobLogin + ";",
+	},
+	{
+		name:       "no mechanism",
+		listener:   "SASL",
+		properties: "security.protocol=SASL_PLAINTEXT\n" + plainJAAS + bobLogin + ";",
+	},
+	{name: "no SASL", listener: "SASL"},
+	{
+		name:       "SASL to a plain listener",
+		listener:   "PLAINTEXT",
+		properties: plainProps + plainJAAS + bobLogin + ";",
+	},
+	{
+		name:       "SCRAM-SHA-256",
+		listener:   "SASL",
+		properties: scramProps + scramJAAS + `username="alice" password="wonderland";`,
+	},
+	{
+		name:     "SCRAM-SHA-512",
+		listener: "SASL",
+		properties: strings.Replace(scramProps, "256", "512", 1) + scramJAAS +
+			`username="alice" password="wonderland";`,
+	},
+	{
+		name:       "SCRAM with a wrong password",
+		listener:   "SASL",
+		properties: scramProps + scramJAAS + `username="alice" password="Wonderland";`,
+	},
+	{
+		name:     "SCRAM over TLS",
+		listener: "BOTH",
+		properties: strings.Replace(scramProps, "PLAINTEXT", "SSL", 1) + scramJAAS +
+			`username="alice" password="wonderland";` + pemTrustProps,
+	},
+	{
+		name:     "an unsecured token",
+		listener: "SASL",
+		properties: "security.protocol=SASL_PLAINTEXT\n" +
+			"sasl.mechanism=OAUTHBEARER\n" +
+			`sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required ` +
+			`unsecuredLoginStringClaim_sub="bob";`,
+		knownDifference: "an unsecured token",
+	},
+
+	// Config providers.
+	{
+		name:     "a reference to a file",
+		listener: "SASL",
+		properties: "$PROVIDERS\n" +
+			plainProps + plainJAAS + `username="bob" password="${file:secrets.properties:password}";`,
+	},
+	{
+		name:     "a reference to a directory",
+		listener: "SASL",
+		properties: "$PROVIDERS\n" +
+			plainProps + plainJAAS + `username="bob" password="${dir:secrets:password}";`,
+	},
+	{
+		name:       "a reference to the environment",
+		listener:   "TLS",
+		properties: "$PROVIDERS\n" + strings.Replace(tlsProps, "server.pem", "${env:PWD}/server.pem", 1),
+	},
+	{
+		name:     "a reference to nothing",
+		listener: "SASL",
+		properties: "$PROVIDERS\n" +
+			plainProps + plainJAAS + `username="bob" password="${file:secrets.properties:none}";`,
+	},
+	{
+		name:     "a reference to a missing file",
+		listener: "SASL",
+		properties: "$PROVIDERS\n" +
+			plainProps + plainJAAS + `username="bob" password="${file:none.properties:password}";`,
+	},
+	{
+		name:     "a reference without providers",
+		listener: "SASL",
+		properties: plainProps + plainJAAS +
+			`username="bob" password="${file:secrets.properties:password}";`,
+	},
+	{
+		name:     "an unknown provider",
+		listener: "SASL",
+		properties: "config.providers=x\n" +
+			"config.providers.x.class=a.B\n" +
+			plainProps + plainJAAS + bobLogin + ";",
+		knownDifference: "a class of Java",
+	},
+}
+
+// configProviders enables the config providers that ship with Kafka.
+const configProviders = `config.providers=file,dir,env
 config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
 config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider`
 
-// runKeytool runs keytool for each of some lines of arguments, in one JVM.
+// runKeytool runs keytool once for each line of arguments. All runs share one JVM.
 func runKeytool(t *testing.T, dir string, lines []string) {
 	t.Helper()
 	source, err := filepath.Abs(filepath.Join("testdata", "Keytool.java"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := append(append([]string{}, smallJVM...), "--add-exports", "java.base/sun.security.tools.keytool=ALL-UNNAMED", source)
-	runCommand(t, dir, "java", append(args, lines...)...).mustSucceed(t, "keytool")
+	exports := []string{"--add-exports", "java.base/sun.security.tools.keytool=ALL-UNNAMED"}
+	runCommand(t, dir, "java", slices.Concat(smallJVM, exports, []string{source}, lines)...).mustSucceed(t, "keytool")
 }
 
-// clientFiles makes the files that the clients name, and the keystores of the listeners.
-func clientFiles(t *testing.T, dir string) map[string]string {
-	t.Helper()
+// selfSignedKeys are the keys for which certificates and truststores are exported.
+var selfSignedKeys = []string{"server", "common", "client", "other", "old"}
+
+// keytoolCommands returns the keytool invocations that create all keystores, truststores
+// and certificates.
+func keytoolCommands() []string {
 	var lines []string
-	run := func(line string) { lines = append(lines, strings.ReplaceAll(line, "PW", storePassword)) }
-	for name, how := range map[string]string{
-		"server": "-dname CN=localhost -ext SAN=dns:localhost -ext bc:c", "common": "-dname CN=localhost", "client": "-dname CN=client", "other": "-dname CN=other -ext SAN=dns:other",
-		"old": "-dname CN=localhost -ext SAN=dns:localhost -ext bc:c -startdate -3d -validity 1", "signed": "-dname CN=signed", "expired": "-dname CN=expired",
-	} {
-		run("-genkeypair -alias node -keyalg EC -storetype PKCS12 -storepass PW -keystore " + name + ".p12 " + how)
+	add := func(format string, args ...any) {
+		lines = append(lines, strings.ReplaceAll(fmt.Sprintf(format, args...), "PW", storePassword))
 	}
-	for name, how := range map[string]string{"signed": "old.p12", "expired": "server.p12 -startdate -3d -validity 1"} {
-		run("-certreq -alias node -storepass PW -keystore " + name + ".p12 -file request")
-		run("-gencert -alias node -storepass PW -infile request -outfile answer -ext SAN=dns:localhost -keystore " + how)
-		issuer, _, _ := strings.Cut(how, " ")
-		run("-exportcert -alias node -storepass PW -file issuer -keystore " + issuer)
-		run("-importcert -noprompt -alias issuer -storepass PW -file issuer -keystore " + name + ".p12")
-		run("-importcert -noprompt -alias node -storepass PW -file answer -keystore " + name + ".p12")
+
+	keyOptions := map[string]string{
+		"server":  "-dname CN=localhost -ext SAN=dns:localhost -ext bc:c",
+		"common":  "-dname CN=localhost",
+		"client":  "-dname CN=client",
+		"other":   "-dname CN=other -ext SAN=dns:other",
+		"old":     "-dname CN=localhost -ext SAN=dns:localhost -ext bc:c -startdate -3d -validity 1",
+		"signed":  "-dname CN=signed",
+		"expired": "-dname CN=expired",
 	}
-	text := map[string]string{}
-	read := func(name string) string {
-		t.Helper()
-		data, err := os.ReadFile(filepath.Join(dir, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(data)
+	for name, options := range keyOptions {
+		add("-genkeypair -alias node -keyalg EC -storetype PKCS12 -storepass PW -keystore %s.p12 %s", name, options)
 	}
-	write := func(name, content string) {
-		t.Helper()
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
+
+	// "signed" is a valid certificate of an expired authority, and "expired" is an expired
+	// certificate of a valid authority.
+	signOptions := map[string]string{"signed": "old.p12", "expired": "server.p12 -startdate -3d -validity 1"}
+	for name, options := range signOptions {
+		issuer, _, _ := strings.Cut(options, " ")
+		add("-certreq -alias node -storepass PW -keystore %s.p12 -file request", name)
+		add("-gencert -alias node -storepass PW -infile request -outfile answer "+
+			"-ext SAN=dns:localhost -keystore %s", options)
+		add("-exportcert -alias node -storepass PW -file issuer -keystore %s", issuer)
+		add("-importcert -noprompt -alias issuer -storepass PW -file issuer -keystore %s.p12", name)
+		add("-importcert -noprompt -alias node -storepass PW -file answer -keystore %s.p12", name)
 	}
-	names := []string{"server", "common", "client", "other", "old"}
-	for _, name := range names {
-		run("-exportcert -rfc -alias node -storepass PW -file " + name + ".pem -keystore " + name + ".p12")
-		run("-importcert -noprompt -alias node -storetype PKCS12 -storepass PW -file " + name + ".pem -keystore " + name + ".trusted.p12")
-		run("-importcert -noprompt -alias node -storetype JKS -storepass PW -file " + name + ".pem -keystore " + name + ".trusted.jks")
-		run("-importkeystore -srcstorepass PW -srckeystore " + name + ".p12 -deststoretype JKS -deststorepass PW -destkeystore " + name + ".jks")
+
+	for _, name := range selfSignedKeys {
+		add("-exportcert -rfc -alias node -storepass PW -file %[1]s.pem -keystore %[1]s.p12", name)
+		add("-importcert -noprompt -alias node -storetype PKCS12 -storepass PW "+
+			"-file %[1]s.pem -keystore %[1]s.trusted.p12", name)
+		add("-importcert -noprompt -alias node -storetype JKS -storepass PW "+
+			"-file %[1]s.pem -keystore %[1]s.trusted.jks", name)
+		add("-importkeystore -srcstorepass PW -srckeystore %[1]s.p12 "+
+			"-deststoretype JKS -deststorepass PW -destkeystore %[1]s.jks", name)
 	}
-	run("-importkeystore -alias node -srcstorepass PW -srckeystore client.p12 -deststoretype JKS -deststorepass PW -destkeystore own.jks -destkeypass own-PW")
-	runKeytool(t, dir, lines)
-	for _, name := range names {
+
+	// In own.jks, the key has a different password than the store.
+	add("-importkeystore -alias node -srcstorepass PW -srckeystore client.p12 " +
+		"-deststoretype JKS -deststorepass PW -destkeystore own.jks -destkeypass own-PW")
+	return lines
+}
+
+// writeClientFiles creates the listeners' keystores and the files that the clientCases refer
+// to. It returns the certificates and private keys of the selfSignedKeys in PEM format.
+func writeClientFiles(t *testing.T, dir string) (certs, keys map[string]string) {
+	t.Helper()
+	read := func(name string) string { return mustReadFile(t, filepath.Join(dir, name)) }
+	write := func(name, content string) { mustWriteFile(t, filepath.Join(dir, name), content, 0o600) }
+	runKeytool(t, dir, keytoolCommands())
+
+	certs = map[string]string{}
+	keys = map[string]string{}
+	for _, name := range selfSignedKeys {
 		key, _, _, err := pkcs12.DecodeChain([]byte(read(name+".p12")), storePassword)
 		if err != nil {
 			t.Fatal(err)
@@ -196,88 +513,136 @@ func clientFiles(t *testing.T, dir string) map[string]string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text[name], text[name+" key"] = strings.ReplaceAll(read(name+".pem"), "\r", ""), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
-		write(name+".key.pem", text[name+" key"]+text[name])
+		certs[name] = strings.ReplaceAll(read(name+".pem"), "\r", "")
+		keys[name] = string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
+		write(name+".key.pem", keys[name]+certs[name])
 	}
-	write("client.after.pem", text["client"]+text["client key"])
-	write("both.pem", text["other"]+text["server"])
-	write("text.pem", "Bag Attributes\n    friendlyName: node\nsubject=CN = localhost\n\n"+text["server"])
-	for name, how := range map[string]string{
-		"encrypted": "pkcs8 -topk8 -passout pass:PW", "3des": "pkcs8 -topk8 -v1 PBE-SHA1-3DES -passout pass:PW", "traditional": "pkey -traditional",
-	} {
-		line := strings.ReplaceAll(how, "PW", storePassword) + " -in client.key.pem -out client." + name + ".pem"
+	write("client.after.pem", certs["client"]+keys["client"])
+	write("both.pem", certs["other"]+certs["server"])
+	write("text.pem", "Bag Attributes\n    friendlyName: node\nsubject=CN = localhost\n\n"+certs["server"])
+
+	conversions := map[string]string{
+		"client.encrypted.pem":   "pkcs8 -topk8 -passout pass:" + storePassword,
+		"client.3des.pem":        "pkcs8 -topk8 -v1 PBE-SHA1-3DES -passout pass:" + storePassword,
+		"client.traditional.pem": "pkey -traditional",
+	}
+	for file, command := range conversions {
+		line := command + " -in client.key.pem -out " + file
 		runCommand(t, dir, "openssl", strings.Fields(line)...).mustSucceed(t, line)
-		write("client."+name+".pem", read("client."+name+".pem")+text["client"])
+		write(file, read(file)+certs["client"])
 	}
+
+	// The file and directory config providers read bob's password from here.
 	write("secrets.properties", "password=builder\n")
 	if err := os.Mkdir(filepath.Join(dir, "secrets"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	write("secrets/password", "builder")
-	return text
+	return certs, keys
 }
 
-// Whatever client.properties Kafka's own client connects with, kraftctl connects with, and no others.
-func TestClientProperties(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
-	n := newNode(t, k, 1, "broker,controller")
-	dir := t.TempDir()
-	text := clientFiles(t, dir)
-	listeners, protocols := n.property("listeners"), "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT,BOTH:SASL_SSL"
-	servers := map[string]string{"PLAINTEXT": fmt.Sprintf("localhost:%d", n.broker)}
-	for name, keys := range map[string]string{
-		"TLS": "server", "COMMON": "common", "OTHER": "other", "OLD": "old", "SIGNED": "signed", "EXPIRED": "expired", "MUTUAL": "server", "BOTH": "server", "SASL": "",
-	} {
-		servers[name] = fmt.Sprintf("localhost:%d", freePort(t))
-		listeners += "," + name + "://" + servers[name]
-		if keys != "" {
-			n.useStore(strings.ToLower(name), "keystore", filepath.Join(dir, keys+".p12"))
+// clientPlaceholders returns the replacer for the placeholders in clientCase.properties.
+func clientPlaceholders(certs, keys map[string]string) *strings.Replacer {
+	joinLines := func(text, separator string) string {
+		return strings.ReplaceAll(strings.TrimSpace(text), "\n", separator)
+	}
+	return strings.NewReplacer(
+		"$PROVIDERS", configProviders,
+		"$CONTINUED", joinLines(certs["server"], "\\n\\\n"),
+		"$ONELINE", joinLines(certs["server"], " "),
+		"$OTHERLINE", joinLines(certs["other"], " "),
+		"$KEY", joinLines(keys["client"], " "),
+		"$CLIENT", joinLines(certs["client"], " "),
+	)
+}
+
+// addClientListeners configures the listeners that the clientCases use, with the keystores
+// in dir. It returns their addresses by listener name.
+func addClientListeners(t *testing.T, n *node, dir string) map[string]string {
+	t.Helper()
+	keyByListener := map[string]string{
+		"TLS":     "server",
+		"COMMON":  "common",
+		"OTHER":   "other",
+		"OLD":     "old",
+		"SIGNED":  "signed",
+		"EXPIRED": "expired",
+		"MUTUAL":  "server",
+		"BOTH":    "server",
+		"SASL":    "",
+	}
+
+	// The certificates are issued for localhost, and SASL replaces the default SASL listener.
+	listeners := strings.ReplaceAll(n.property("listeners"), "127.0.0.1", "localhost")
+	listeners = strings.Replace(listeners, fmt.Sprintf(",SASL_PLAINTEXT://localhost:%d", n.saslPort), "", 1)
+	protocols := "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT,BOTH:SASL_SSL"
+	addresses := map[string]string{"PLAINTEXT": fmt.Sprintf("localhost:%d", n.brokerPort)}
+	for name, key := range keyByListener {
+		addresses[name] = fmt.Sprintf("localhost:%d", freePort(t))
+		listeners += "," + name + "://" + addresses[name]
+		if key != "" {
+			n.useStore(strings.ToLower(name), "keystore", filepath.Join(dir, key+".p12"))
 		}
 		if !strings.Contains(protocols, name+":") {
 			protocols += "," + name + ":SSL"
 		}
 	}
-	n.set("listeners", strings.Replace(strings.ReplaceAll(listeners, "127.0.0.1", "localhost"), fmt.Sprintf(",SASL_PLAINTEXT://localhost:%d", n.secure), "", 1))
+	n.set("listeners", listeners)
 	n.set("listener.security.protocol.map", protocols)
 	n.set("listener.name.mutual.ssl.client.auth", "required")
 	n.useStore("mutual", "truststore", filepath.Join(dir, "client.trusted.p12"))
-	n.set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER")
-	n.set("listener.name.sasl.plain.sasl.jaas.config", `org.apache.kafka.common.security.plain.PlainLoginModule required user_bob="builder";`)
-	n.set("listener.name.both.plain.sasl.jaas.config", `org.apache.kafka.common.security.plain.PlainLoginModule required user_bob="builder";`)
-	for _, listener := range []string{"sasl", "both"} {
-		for _, mechanism := range []string{"scram-sha-256", "scram-sha-512"} {
-			n.set("listener.name."+listener+"."+mechanism+".sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required;")
-		}
-		n.set("listener.name."+listener+".oauthbearer.sasl.jaas.config",
-			`org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="x";`)
+
+	const security = "org.apache.kafka.common.security."
+	jaasByMechanism := map[string]string{
+		"plain":         security + `plain.PlainLoginModule required user_bob="builder";`,
+		"scram-sha-256": security + "scram.ScramLoginModule required;",
+		"scram-sha-512": security + "scram.ScramLoginModule required;",
+		"oauthbearer":   security + `oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="x";`,
 	}
+	n.set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER")
+	for _, listener := range []string{"sasl", "both"} {
+		for mechanism, jaas := range jaasByMechanism {
+			n.set("listener.name."+listener+"."+mechanism+".sasl.jaas.config", jaas)
+		}
+	}
+	return addresses
+}
+
+// TestClientProperties verifies that kraftctl connects with a client.properties file if and
+// only if Kafka's Java client does, apart from the documented differences.
+func TestClientProperties(t *testing.T) {
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	n := newNode(t, k, 1, combinedRoles)
+	dir := t.TempDir()
+	placeholders := clientPlaceholders(writeClientFiles(t, dir))
+	addresses := addClientListeners(t, n, dir)
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone", "--add-scram", alice, "--add-scram", strings.Replace(alice, "256", "512", 1))
 	startAll(t, n)
 
-	line := func(pem string) string { return strings.ReplaceAll(strings.TrimSpace(pem), "\n", " ") }
-	fill := strings.NewReplacer("$PROVIDERS", providers, "$CONTINUED", strings.ReplaceAll(strings.TrimSpace(text["server"]), "\n", "\\n\\\n"),
-		"$ONELINE", line(text["server"]), "$OTHERLINE", line(text["other"]), "$KEY", line(text["client key"]), "$CLIENT", line(text["client"]))
+	// Clients.java takes pairs of address and file, and prints one line for each pair.
 	source, err := filepath.Abs(filepath.Join("testdata", "Clients.java"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := append(append([]string{}, smallJVM...), append(k.logging(t, "off"), "-cp", k.classpath, source)...)
-	for i, c := range clients {
+	args := slices.Concat(smallJVM, k.loggingFlags(t, "off"), []string{"-cp", k.classpath, source})
+	for i, c := range clientCases {
 		file := fmt.Sprintf("%d.properties", i)
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(fill.Replace(c.properties)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		args = append(args, servers[c.listener], file)
+		mustWriteFile(t, filepath.Join(dir, file), placeholders.Replace(c.properties), 0o600)
+		args = append(args, addresses[c.listener], file)
 	}
 	verdicts := strings.Split(runCommand(t, dir, "java", args...).mustSucceed(t, "Clients.java").stdout, "\n")
-	for i, c := range clients {
-		ours := runCommand(t, dir, kraftctl(t), "quorum", "status", "kafka://"+servers[c.listener], "--command-config", fmt.Sprintf("%d.properties", i), "--timeout", "20s")
-		same := (ours.code == 0) == (verdicts[i] == "yes")
-		t.Logf("%s: %t, %d\n%s\n%s", c.name, same, ours.code, verdicts[i], ours.stderr)
-		if same != (c.differs == "") {
-			t.Errorf("%s: Kafka says %s; kraftctl exits with %d: %s", c.name, verdicts[i], ours.code, ours.stderr)
+
+	for i, c := range clientCases {
+		got := runCommand(t, dir, kraftctl(t), "quorum", "status", "kafka://"+addresses[c.listener],
+			"--command-config", fmt.Sprintf("%d.properties", i), "--timeout", "20s")
+		agree := (got.code == 0) == (verdicts[i] == "yes")
+		wantAgree := c.knownDifference == ""
+		t.Logf("%s: agree %t, exit %d\n%s\n%s", c.name, agree, got.code, verdicts[i], got.stderr)
+		if agree != wantAgree {
+			t.Errorf("%s: Kafka's client reports %q and kraftctl exits with %d, want agreement %t: %s",
+				c.name, verdicts[i], got.code, wantAgree, got.stderr)
 		}
 	}
 }

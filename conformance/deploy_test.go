@@ -18,8 +18,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// documented returns the first fenced block of a language below a heading of docs/guides/deploy.md.
-func documented(t *testing.T, heading, language string) string {
+// documentedBlock returns the first fenced block of a language below a heading of
+// docs/guides/deploy.md.
+func documentedBlock(t *testing.T, heading, language string) string {
 	t.Helper()
 	page, err := os.ReadFile("../docs/guides/deploy.md")
 	if err != nil {
@@ -45,23 +46,26 @@ func deployFile(t *testing.T, name string) string {
 	return string(data)
 }
 
-// unitSetting returns the value of a setting in a systemd unit, or "" if the unit does not set it.
+// unitSetting returns the value of a setting in a systemd unit, or "" if the unit does not
+// set it.
 func unitSetting(unit, key string) string {
 	_, rest, _ := strings.Cut(strings.ReplaceAll(unit, "\\\n", " "), "\n"+key+"=")
 	value, _, _ := strings.Cut(rest, "\n")
 	return value
 }
 
-// python is the directory of programs from PyPI, installed when they are first asked for.
-func python(t *testing.T, packages ...string) string {
+// installPythonTools installs packages from PyPI on first use, and returns the directory
+// of their programs.
+func installPythonTools(t *testing.T, packages ...string) string {
 	t.Helper()
 	if _, err := exec.LookPath("python3"); err != nil {
-		shout("NOT CHECKED: %s needs python3", t.Name())
+		printBanner("NOT CHECKED: %s needs python3", t.Name())
 		t.Skip("SKIPPED, NOT CHECKED: no python3")
 	}
 	dir := t.TempDir()
 	runCommand(t, dir, "python3", "-m", "venv", dir).mustSucceed(t, "venv")
-	runCommand(t, dir, filepath.Join(dir, "bin", "pip"), append([]string{"install", "-q"}, packages...)...).mustSucceed(t, "pip install")
+	runCommand(t, dir, filepath.Join(dir, "bin", "pip"),
+		append([]string{"install", "-q"}, packages...)...).mustSucceed(t, "pip install")
 	return filepath.Join(dir, "bin")
 }
 
@@ -70,7 +74,8 @@ func nearDeadline() string {
 	return time.Now().Add(time.Hour).Format(time.RFC3339)
 }
 
-// ensureAt runs an ensure command of an example on a node's configuration below dir, and reports whether it changed something.
+// ensureAt runs an ensure command of an example on a node's configuration below dir, and
+// reports whether it changed something.
 func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	t.Helper()
 	conf := filepath.Join(dir, "server.properties")
@@ -92,11 +97,12 @@ func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	return answer.Changed
 }
 
-// TestDeployKubernetes checks the schemas of the manifests, and that the ensure command creates one cluster of three
-// nodes, which node 0 rejoins without its disk. Unlike the tests in the kubernetes directory, it does not require root.
+// TestDeployKubernetes checks the schemas of the manifests, and that the ensure command
+// creates one cluster of three nodes, which node 0 rejoins without its disk. Unlike the
+// tests in the kubernetes directory, it does not require root.
 func TestDeployKubernetes(t *testing.T) {
-	begin(t)
-	validator := filepath.Join(python(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate")
+	beginParallel(t)
+	validator := filepath.Join(installPythonTools(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate")
 	runCommand(t, "../deploy/kubernetes", validator, "--strict", "kafka.yaml", "backup.yaml", "role.yaml").
 		mustSucceed(t, "kubernetes-validate")
 
@@ -116,19 +122,23 @@ func TestDeployKubernetes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	k := theKafka(t, "4.3.1")
+
+	k := fetchKafka(t, "4.3.1")
 	h := newHost(t, k)
 	var nodes []*node
 	var hosts []string
 	for id := range 3 {
-		n := newNode(t, k, id, "broker,controller")
-		nodes, hosts = append(nodes, n), append(hosts, fmt.Sprintf("kafka-%d.kafka:9093", id), fmt.Sprintf("127.0.0.1:%d", n.control))
+		n := newNode(t, k, id, combinedRoles)
+		nodes = append(nodes, n)
+		hosts = append(hosts, fmt.Sprintf("kafka-%d.kafka:9093", id), fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
 	}
+
 	start := func(n *node) {
 		config := strings.NewReplacer(append([]string{
-			"node.id=0", fmt.Sprintf("node.id=%d", n.id), "//:9092", fmt.Sprintf("//127.0.0.1:%d", n.broker), "//:9093", fmt.Sprintf("//127.0.0.1:%d", n.control),
-		}, hosts...)...).Replace(configs.Data["server.properties"]) + light
-		listeners := fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", n.broker, n.control)
+			"node.id=0", fmt.Sprintf("node.id=%d", n.id), "//:9092", fmt.Sprintf("//127.0.0.1:%d", n.brokerPort),
+			"//:9093", fmt.Sprintf("//127.0.0.1:%d", n.controllerPort),
+		}, hosts...)...).Replace(configs.Data["server.properties"]) + lightweightSettings
+		listeners := fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", n.brokerPort, n.controllerPort)
 		args := strings.NewReplacer(
 			"$(NODE_ID)", fmt.Sprint(n.id),
 			"$(ADVERTISED_LISTENERS)", listeners,
@@ -140,18 +150,22 @@ func TestDeployKubernetes(t *testing.T) {
 		}
 		h.start(t, n)
 	}
+
 	voters := func() error {
-		got := runCommand(t, "", kraftctl(t), "quorum", "status", "-c", nodes[1].conf, "--kafka-version", "4.3", "--output", "json")
+		got := runCommand(t, "", kraftctl(t), "quorum", "status", "-c", nodes[1].conf, "--kafka-version", "4.3",
+			"--output", "json")
 		if got.code != 0 || strings.Count(got.stdout, `"endpoints"`) != len(nodes) {
 			return errors.New(got.stdout + got.stderr)
 		}
 		return nil
 	}
+
 	for _, n := range nodes {
 		start(n)
 	}
 	eventually(t, "all three vote", voters)
-	h.ask(t, "stop 0")
+
+	h.send(t, "stop 0")
 	if err := os.RemoveAll(filepath.Join(nodes[0].dir, "data")); err != nil {
 		t.Fatal(err)
 	}
@@ -159,14 +173,15 @@ func TestDeployKubernetes(t *testing.T) {
 	eventually(t, "node 0 votes again", voters)
 }
 
-// TestDeployBackup checks that the cron entry and the systemd unit each create a new backup at every run.
+// TestDeployBackup checks that the cron entry and the systemd unit each create a new
+// backup at every run.
 func TestDeployBackup(t *testing.T) {
-	begin(t)
-	cron := strings.SplitN(strings.TrimSpace(documented(t, "Schedule nightly backups", "cron")), " ", 7)
+	beginParallel(t)
+	cron := strings.SplitN(strings.TrimSpace(documentedBlock(t, "Schedule nightly backups", "cron")), " ", 7)
 	unit := unitSetting(deployFile(t, "systemd/kafka-backup.service"), "ExecStart")
 
-	k := theKafka(t, "4.3.1")
-	n := newNode(t, k, 1, "broker,controller")
+	k := fetchKafka(t, "4.3.1")
+	n := newNode(t, k, 1, combinedRoles)
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone")
 	startAll(t, n)
@@ -187,7 +202,8 @@ func TestDeployBackup(t *testing.T) {
 	}
 }
 
-// TestDeployCompose creates the .env file as documented, loads the project and runs its ensure command.
+// TestDeployCompose creates the .env file as documented, loads the project and runs its
+// ensure command.
 func TestDeployCompose(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -196,7 +212,7 @@ func TestDeployCompose(t *testing.T) {
 	}
 	_ = os.Remove(filepath.Join(dir, "deploy/compose/.env")) // exists if the example was run in this checkout
 
-	createEnv := "KRAFTCTL_IMAGE=example.com/kraftctl:1\n" + documented(t, "Compose", "sh")
+	createEnv := "KRAFTCTL_IMAGE=example.com/kraftctl:1\n" + documentedBlock(t, "Compose", "sh")
 	runCommand(t, dir, "sh", "-c", createEnv).mustSucceed(t, createEnv)
 	if again := runCommand(t, dir, "sh", "-c", createEnv); again.code == 0 {
 		t.Error("running the command again overwrote the deadline")
@@ -220,10 +236,11 @@ func TestDeployCompose(t *testing.T) {
 	}
 }
 
-// TestDeploySystemd runs the ExecStartPre line of kafka.service with the documented environment file.
+// TestDeploySystemd runs the ExecStartPre line of kafka.service with the documented
+// environment file.
 func TestDeploySystemd(t *testing.T) {
 	t.Parallel()
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	dynamicQuorum(t, n)
 	envFile := filepath.Join(n.dir, "ensure.env")
 	paths := strings.NewReplacer(
@@ -232,13 +249,13 @@ func TestDeploySystemd(t *testing.T) {
 		"/etc/kafka/server.properties", n.conf,
 		"/etc/kafka/ensure.env", envFile,
 	)
-	createEnv := paths.Replace(documented(t, "systemd", "sh"))
+	createEnv := paths.Replace(documentedBlock(t, "systemd", "sh"))
 	runCommand(t, "", "sh", "-c", createEnv).mustSucceed(t, createEnv)
 
 	// The shell expands ${NAME} and $NAME in this line to the same words as systemd. The
 	// variable KRAFTCTL_KAFKA_VERSION stands in for the installation in /opt/kafka.
 	unit := paths.Replace(deployFile(t, "systemd/kafka.service"))
-	_, flags, _ := strings.Cut(strings.TrimSpace(documented(t, "systemd", "ini")), "=")
+	_, flags, _ := strings.Cut(strings.TrimSpace(documentedBlock(t, "systemd", "ini")), "=")
 	script := func(overrides string) string {
 		return fmt.Sprintf("export KRAFTCTL_KAFKA_VERSION=4.3; . %s; ENSURE_FLAGS='%s'; %s\n%s",
 			unitSetting(unit, "EnvironmentFile"), flags, overrides, unitSetting(unit, "ExecStartPre"))
@@ -267,7 +284,8 @@ func TestDeploySystemd(t *testing.T) {
 	}
 }
 
-// TestDeploySystemdSyntax verifies the unchanged units in a root directory that has their programs.
+// TestDeploySystemdSyntax verifies the unchanged units in a root directory that has their
+// programs.
 func TestDeploySystemdSyntax(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("systemd-analyze"); err != nil {
@@ -291,23 +309,28 @@ func TestDeploySystemdSyntax(t *testing.T) {
 	}
 }
 
-// The first play changes something, the second nothing.
+// TestDeployAnsible verifies that the playbook makes changes on its first run and none on
+// its second.
 func TestDeployAnsible(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
-	n := newNode(t, k, 1, "broker,controller")
+	beginParallel(t)
+
+	k := fetchKafka(t, "4.3.1")
+	n := newNode(t, k, 1, combinedRoles)
 	staticQuorum(t, n)
-	task := strings.ReplaceAll(strings.TrimSpace(documented(t, "Ansible", "yaml")), "\n", "\n    ")
-	play := "- hosts: localhost\n  gather_facts: false\n  vars:\n    kafka_config: " + n.conf + "\n    kafka_cluster_id: 4L6g3nShT-eMCtK--X86sw\n    kafka_version: '4.3'\n" +
+	task := strings.ReplaceAll(strings.TrimSpace(documentedBlock(t, "Ansible", "yaml")), "\n", "\n    ")
+	play := "- hosts: localhost\n  gather_facts: false\n  vars:\n    kafka_config: " + n.conf +
+		"\n    kafka_cluster_id: 4L6g3nShT-eMCtK--X86sw\n    kafka_version: '4.3'\n" +
 		"    kafka_first_deployment_until: '" + nearDeadline() + "'\n" +
 		"  tasks:\n    " + strings.Replace(task, "[kraftctl,", "["+kraftctl(t)+",", 1) + "\n"
 	file := filepath.Join(n.dir, "play.yaml")
 	if err := os.WriteFile(file, []byte(play), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	programs := python(t, "ansible-core==2.18.*")
+	programs := installPythonTools(t, "ansible-core==2.18.*")
 	for _, want := range []string{"changed=1", "changed=0"} {
-		r := runCommand(t, n.dir, filepath.Join(programs, "ansible-playbook"), "-e", "ansible_python_interpreter="+filepath.Join(programs, "python3"), "-c", "local", "-i", "localhost,", file).mustSucceed(t, "the play")
+		r := runCommand(t, n.dir, filepath.Join(programs, "ansible-playbook"), "-e",
+			"ansible_python_interpreter="+filepath.Join(programs, "python3"), "-c", "local", "-i", "localhost,", file)
+		r.mustSucceed(t, "the play")
 		if !strings.Contains(r.stdout, want) {
 			t.Errorf("not %s:\n%s", want, r.stdout)
 		}

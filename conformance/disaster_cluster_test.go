@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -64,16 +65,16 @@ type disasterCluster struct {
 
 // newDisasterCluster starts a cluster, and has producers, a transaction and a consumer group
 // use it. The quorum is static on Kafka 3.x and dynamic on later versions.
-func newDisasterCluster(t *testing.T, k *kafka, l layout) *disasterCluster {
+func newDisasterCluster(t *testing.T, k *kafkaRelease, l layout) *disasterCluster {
 	t.Helper()
 	c := &disasterCluster{
 		rescue: &rescue{
-			kafka:   k,
-			nodes:   map[int]*node{},
-			hosts:   map[int]*host{},
-			dir:     t.TempDir(),
-			struck:  time.Now(),
-			written: map[string]map[int32][]string{},
+			kafka:         k,
+			nodes:         map[int]*node{},
+			hosts:         map[int]*jvmHost{},
+			dir:           t.TempDir(),
+			recoveryStart: time.Now(),
+			written:       map[string]map[int32][]string{},
 		},
 		consumed: map[int32]int{},
 	}
@@ -107,7 +108,7 @@ func newDisasterCluster(t *testing.T, k *kafka, l layout) *disasterCluster {
 
 	// A broker that started long before the first election never registered (4.3.1).
 	controllerHost.start(t, c.controllers()...)
-	eventually(t, "a controller leads", func() error { return leads(controllerHost) })
+	eventually(t, "a controller leads", func() error { return checkLeaderElected(controllerHost) })
 	c.startNodes(t, slices.DeleteFunc(c.sortedNodes(), (*node).isController)...)
 	c.waitForBrokers(t, c.sortedNodes()...)
 
@@ -122,7 +123,7 @@ func newDisasterCluster(t *testing.T, k *kafka, l layout) *disasterCluster {
 	return c
 }
 
-func newDisasterNode(t *testing.T, k *kafka, id int, roles string) *node {
+func newDisasterNode(t *testing.T, k *kafkaRelease, id int, roles string) *node {
 	t.Helper()
 	n := newNode(t, k, id, roles)
 	for key, value := range disasterSettings {
@@ -137,12 +138,12 @@ func secondDisk(n *node) string {
 
 func (c *disasterCluster) logPhase(t *testing.T, phase string) {
 	t.Helper()
-	t.Logf("PHASE after %v: %s", time.Since(c.struck).Round(time.Second), phase)
+	t.Logf("PHASE after %v: %s", time.Since(c.recoveryStart).Round(time.Second), phase)
 }
 
 func (c *disasterCluster) sortedNodes() []*node {
 	var nodes []*node
-	for _, id := range sortedIDs(c.nodes) {
+	for _, id := range sliceutil.SortedKeys(c.nodes) {
 		nodes = append(nodes, c.nodes[id])
 	}
 	return nodes
@@ -174,7 +175,7 @@ func (c *disasterCluster) waitForBrokers(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
 		if n.isBroker() {
-			eventually(t, fmt.Sprintf("broker %d answers", n.id), func() error { return answers(n.address()) })
+			eventually(t, fmt.Sprintf("broker %d answers", n.id), func() error { return pingBroker(n.address()) })
 		}
 	}
 }
@@ -182,7 +183,7 @@ func (c *disasterCluster) waitForBrokers(t *testing.T, nodes ...*node) {
 // stopNode shuts a node down gracefully.
 func (c *disasterCluster) stopNode(t *testing.T, id int) {
 	t.Helper()
-	c.hosts[id].ask(t, fmt.Sprintf("stop %d", id))
+	c.hosts[id].send(t, fmt.Sprintf("stop %d", id))
 }
 
 // cutPower kills all nodes at the same moment.
@@ -217,7 +218,7 @@ func (r *rescue) destroyMetadataLogs(t *testing.T, ids ...int) {
 func (c *disasterCluster) client(t *testing.T, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	defaults := []kgo.Opt{
-		c.brokers(),
+		c.seedBrokers(),
 		kgo.MetadataMinAge(200 * time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond }),
 		kgo.RequestRetries(150),
@@ -237,7 +238,7 @@ func (c *disasterCluster) createTopic(t *testing.T, topic string, partitions int
 	t.Helper()
 	admin := c.admin(t)
 	eventually(t, "topic "+topic+" is created", func() error {
-		_, err := admin.CreateTopic(limited(t), partitions, replicationFactor, nil, topic)
+		_, err := admin.CreateTopic(requestContext(t), partitions, replicationFactor, nil, topic)
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			return nil
 		}
@@ -250,7 +251,7 @@ func (c *disasterCluster) createTopic(t *testing.T, topic string, partitions int
 func (c *disasterCluster) addPartition(t *testing.T) {
 	t.Helper()
 	count := len(c.written[mainTopic]) + 1
-	responses, err := c.admin(t).UpdatePartitions(limited(t), count, mainTopic)
+	responses, err := c.admin(t).UpdatePartitions(requestContext(t), count, mainTopic)
 	if err := errors.Join(err, responses.Error()); err != nil {
 		t.Fatalf("add a partition to %s: %v", mainTopic, err)
 	}
@@ -272,7 +273,7 @@ func (c *disasterCluster) expectPartitions(t *testing.T, topic string, count int
 	// Listing the end offsets asks the leader of each partition.
 	admin := c.admin(t)
 	eventually(t, "the partitions of "+topic+" have leaders", func() error {
-		ends, err := admin.ListEndOffsets(limited(t), topic)
+		ends, err := admin.ListEndOffsets(requestContext(t), topic)
 		if err == nil && len(ends[topic]) != int(count) {
 			return fmt.Errorf("got %d partitions, want %d", len(ends[topic]), count)
 		}
@@ -299,7 +300,7 @@ func (c *disasterCluster) produceWith(t *testing.T, client *kgo.Client, topic st
 			c.written[topic][partition] = append(c.written[topic][partition], value)
 		}
 	}
-	if err := client.ProduceSync(limited(t), records...).FirstErr(); err != nil {
+	if err := client.ProduceSync(requestContext(t), records...).FirstErr(); err != nil {
 		t.Fatalf("produce to %s: %v", topic, err)
 	}
 }
@@ -315,7 +316,7 @@ func (c *disasterCluster) commitTransaction(t *testing.T) {
 		t.Fatalf("begin a transaction: %v", err)
 	}
 	c.produceWith(t, client, mainTopic, 1)
-	if err := client.EndTransaction(limited(t), kgo.TryCommit); err != nil {
+	if err := client.EndTransaction(requestContext(t), kgo.TryCommit); err != nil {
 		t.Fatalf("commit a transaction: %v", err)
 	}
 }
@@ -366,7 +367,7 @@ func (c *disasterCluster) mustHaveAllVoters(t *testing.T) {
 	}
 	client := c.client(t)
 	defer client.Close()
-	mustHaveVotersOf(t, client, ids...)
+	mustHaveVotersVia(t, client, ids...)
 }
 
 // mustHaveFullISRs waits until every partition, including the internal ones, has a leader and
@@ -377,7 +378,7 @@ func (c *disasterCluster) mustHaveFullISRs(t *testing.T) {
 	defer admin.Close()
 
 	eventually(t, "all ISRs are full", func() error {
-		topics, err := admin.ListTopicsWithInternal(limited(t))
+		topics, err := admin.ListTopicsWithInternal(requestContext(t))
 		if err != nil {
 			return err
 		}
@@ -422,19 +423,20 @@ func (c *disasterCluster) mustResumeGroup(t *testing.T) {
 	defer client.Close()
 
 	mustRead(t, client, "consumer group "+consumerGroup, want)
-	if err := client.CommitUncommittedOffsets(limited(t)); err != nil {
+	if err := client.CommitUncommittedOffsets(requestContext(t)); err != nil {
 		t.Fatalf("commit the offsets of group %s: %v", consumerGroup, err)
 	}
 }
 
-// mustRead checks that a consumer receives exactly the given values from each partition, in order.
+// mustRead checks that a consumer receives exactly the given values from each partition,
+// in order.
 func mustRead(t *testing.T, client *kgo.Client, what string, want map[int32][]string) {
 	t.Helper()
 	remaining := maps.Clone(want)
 	isDone := func(_ int32, values []string) bool { return len(values) == 0 }
 	maps.DeleteFunc(remaining, isDone)
 
-	ctx := limited(t)
+	ctx := requestContext(t)
 	for len(remaining) > 0 {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {

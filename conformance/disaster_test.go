@@ -37,14 +37,18 @@ var disasters = []struct {
 	// defaultVersion is the Kafka version on which the disaster runs in 'make conformance'.
 	defaultVersion string
 }{
-	{name: "unflushed data", layout: layout{roles: apart}, run: loseUnflushedData, defaultVersion: "4.3.1"},
-	{name: "old backup", layout: layout{roles: apart}, run: loseAllButOldBackup, defaultVersion: "4.3.1"},
-	{name: "stale controller", layout: layout{roles: apart, brokersOutlive: true}, run: loseAllButStaleController},
-	{name: "second plan", layout: layout{roles: apart}, run: replanAfterElection},
-	{name: "postponed consent", layout: layout{roles: apart}, run: loseAllInSyncReplicas},
-	{name: "decommissioned broker", layout: layout{roles: together}, run: loseNodesAfterDecommissioning},
-	{name: "first disks", layout: layout{roles: together, twoDisks: []int{2, 3}}, run: loseFirstDisks},
-	{name: "no metadata", layout: layout{roles: apart}, run: loseEveryMetadataLog},
+	{name: "unflushed data", layout: layout{roles: dedicatedNodes}, run: loseUnflushedData, defaultVersion: "4.3.1"},
+	{name: "old backup", layout: layout{roles: dedicatedNodes}, run: loseAllButOldBackup, defaultVersion: "4.3.1"},
+	{
+		name:   "stale controller",
+		layout: layout{roles: dedicatedNodes, brokersOutlive: true},
+		run:    loseAllButStaleController,
+	},
+	{name: "second plan", layout: layout{roles: dedicatedNodes}, run: replanAfterElection},
+	{name: "postponed consent", layout: layout{roles: dedicatedNodes}, run: loseAllInSyncReplicas},
+	{name: "decommissioned broker", layout: layout{roles: threeCombinedNodes}, run: loseNodesAfterDecommissioning},
+	{name: "first disks", layout: layout{roles: threeCombinedNodes, twoDisks: []int{2, 3}}, run: loseFirstDisks},
+	{name: "no metadata", layout: layout{roles: dedicatedNodes}, run: loseEveryMetadataLog},
 }
 
 // TestDisasters recovers from each disaster with the commands that kraftctl prints, and checks
@@ -54,11 +58,11 @@ func TestDisasters(t *testing.T) {
 		for _, disaster := range disasters {
 			t.Run(version+" "+disaster.name, func(t *testing.T) {
 				if version != disaster.defaultVersion {
-					onlyInFull(t)
+					requireFullSuite(t)
 				}
-				begin(t)
+				beginParallel(t)
 
-				c := newDisasterCluster(t, theKafka(t, version), disaster.layout)
+				c := newDisasterCluster(t, fetchKafka(t, version), disaster.layout)
 				disaster.run(t, c)
 				c.mustBeRecovered(t)
 			})
@@ -66,8 +70,9 @@ func TestDisasters(t *testing.T) {
 	}
 }
 
-// loseUnflushedData is a power failure that destroys two controllers. According to the metadata,
-// all replicas are in sync, but only broker 6 had flushed its logs. It starts last.
+// loseUnflushedData is a power failure that destroys two controllers. According to the
+// metadata, all replicas are in sync, but only broker 6 had flushed its logs. It starts
+// last.
 func loseUnflushedData(t *testing.T, c *disasterCluster) {
 	c.cutPower()
 	c.destroyFirstDisks(t, 2, 3)
@@ -103,8 +108,9 @@ func truncateSegments(t *testing.T, broker *node, percent int64) {
 	}
 }
 
-// loseAllButOldBackup destroys every metadata log. In the backup, broker 4 is in sync, but it has
-// been down ever since, and it starts first. The backup also lacks a topic and a partition.
+// loseAllButOldBackup destroys every metadata log. In the backup, broker 4 is in sync, but
+// it has been down ever since, and it starts first. The backup also lacks a topic and a
+// partition.
 func loseAllButOldBackup(t *testing.T, c *disasterCluster) {
 	archive := backUp(t, c.nodes[1])
 	c.createTopic(t, "late", 2)
@@ -127,9 +133,9 @@ func loseAllButOldBackup(t *testing.T, c *disasterCluster) {
 	c.carryOut(t, plan)
 }
 
-// loseAllButStaleController destroys two controllers while the brokers keep running. The third
-// controller has missed a topic, a partition, a user and an ACL. The operator recovers from that
-// controller's log alone, until --continue refuses a broker's disk.
+// loseAllButStaleController destroys two controllers while the brokers keep running. The
+// third controller has missed a topic, a partition, a user and an ACL. The operator
+// recovers from that controller's log alone, until --continue refuses a broker's disk.
 func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 	c.stopNode(t, 1)
 	c.createTopic(t, "late", 2)
@@ -168,7 +174,7 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 
 	// The refusal tells the operator to stop all nodes. Its command adds the disk of broker 4.
 	c.cutPower()
-	plan := c.planned(t, slices.Concat(strings.Fields(string(replan[1])), c.brokerDirs(5, 6)))
+	plan := c.requestPlan(t, slices.Concat(strings.Fields(string(replan[1])), c.brokerDirs(5, 6)))
 	mustRequireConsent(t, plan)
 	c.carryOut(t, plan)
 	mustHaveUserWithACL(t, c)
@@ -205,7 +211,7 @@ func replanAfterElection(t *testing.T, c *disasterCluster) {
 	}
 
 	c.cutPower()
-	second := c.planned(t, slices.Concat(strings.Fields(printed), c.brokerDirs(5, 6)))
+	second := c.requestPlan(t, slices.Concat(strings.Fields(printed), c.brokerDirs(5, 6)))
 	mustRequireConsent(t, second)
 	c.carryOut(t, second)
 }
@@ -221,26 +227,27 @@ func createUserWithACL(t *testing.T, c *disasterCluster) {
 	t.Helper()
 	admin := c.admin(t)
 	user := kadm.UpsertSCRAM{User: lateUser, Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "secret"}
-	altered, err := admin.AlterUserSCRAMs(limited(t), nil, []kadm.UpsertSCRAM{user})
+	altered, err := admin.AlterUserSCRAMs(requestContext(t), nil, []kadm.UpsertSCRAM{user})
 	if err := errors.Join(err, altered.Error()); err != nil {
 		t.Fatalf("create user %s: %v", lateUser, err)
 	}
-	if _, err := admin.CreateACLs(limited(t), lateACL()); err != nil {
+	if _, err := admin.CreateACLs(requestContext(t), lateACL()); err != nil {
 		t.Fatalf("create an ACL: %v", err)
 	}
 	mustHaveUserWithACL(t, c)
 }
 
-// mustHaveUserWithACL describes a topic as the user, which requires both the password and the ACL.
+// mustHaveUserWithACL describes a topic as the user, which requires both the password and
+// the ACL.
 func mustHaveUserWithACL(t *testing.T, c *disasterCluster) {
 	t.Helper()
-	client := connect(t, "127.0.0.1:"+strconv.Itoa(c.nodes[4].secure), scramLogin(lateUser, "secret"))
+	client := connect(t, "127.0.0.1:"+strconv.Itoa(c.nodes[4].saslPort), scramLogin(lateUser, "secret"))
 	defer client.Close()
 
 	eventually(t, "user "+lateUser+" can describe its topic", func() error {
 		request := kmsg.NewPtrMetadataRequest()
 		request.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr("late")}}
-		response, err := client.SeedBrokers()[0].Request(limited(t), request)
+		response, err := client.SeedBrokers()[0].Request(requestContext(t), request)
 		if err != nil {
 			return err
 		}
@@ -265,8 +272,8 @@ func loseAllInSyncReplicas(t *testing.T, c *disasterCluster) {
 	c.carryOut(t, plan)
 }
 
-// loseNodesAfterDecommissioning destroys two of three nodes. A fourth broker was removed earlier,
-// but Kafka keeps its registration. The operator does not mention it.
+// loseNodesAfterDecommissioning destroys two of three nodes. A fourth broker was removed
+// earlier, but Kafka keeps its registration. The operator does not mention it.
 func loseNodesAfterDecommissioning(t *testing.T, c *disasterCluster) {
 	const id = 7
 	broker := newDisasterNode(t, c.kafka, id, "broker")
@@ -346,7 +353,7 @@ func createUnreplicatedTopic(t *testing.T, c *disasterCluster, brokers ...int32)
 
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, topic)
-	response, err := request.RequestWith(limited(t), c.client(t))
+	response, err := request.RequestWith(requestContext(t), c.client(t))
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
 	}
@@ -378,7 +385,7 @@ func (c *disasterCluster) plan(t *testing.T, args ...string) recoveryPlan {
 
 	// The text is for whoever reads the log of a failed test.
 	t.Log(runCommand(t, c.dir, kraftctl(t), append([]string{"recover"}, args...)...).stdout)
-	return c.planned(t, args)
+	return c.requestPlan(t, args)
 }
 
 // applyCommand returns the one command of a plan that applies it.
@@ -398,7 +405,8 @@ func applyCommand(t *testing.T, plan recoveryPlan) nodeCommand {
 	return commands[0]
 }
 
-// mustRequireConsent checks that the plan's --apply command has exactly the given consent flags.
+// mustRequireConsent checks that the plan's --apply command has exactly the given consent
+// flags.
 func mustRequireConsent(t *testing.T, plan recoveryPlan, want ...string) {
 	t.Helper()
 	line := applyCommand(t, plan).Line
@@ -410,7 +418,8 @@ func mustRequireConsent(t *testing.T, plan recoveryPlan, want ...string) {
 	}
 }
 
-// mustRefuseWithout checks that the plan's --apply command writes nothing if a flag is left out.
+// mustRefuseWithout checks that the plan's --apply command writes nothing if a flag is
+// left out.
 func (c *disasterCluster) mustRefuseWithout(t *testing.T, plan recoveryPlan, flag string) {
 	t.Helper()
 	command := applyCommand(t, plan)

@@ -1,23 +1,41 @@
-// Package conformance holds kraftctl against Apache Kafka itself: released servers boot on the directories
-// kraftctl formatted, and Kafka's own tools read what kraftctl wrote.
+// Package conformance tests kraftctl against released versions of Apache Kafka. Real
+// servers start on the directories that kraftctl formatted, Kafka's own tools read the
+// files that kraftctl wrote, and kraftctl's predictions are compared with what the
+// servers do.
 //
-// The tests carry the build tag "conformance" because they start JVMs and take minutes:
+// # Running the tests
+//
+// The tests have the build tag "conformance" because they start JVMs and take minutes:
 //
 //	go test -tags conformance ./conformance -count=1 -timeout 40m -v
 //
-// With KRAFTCTL_CONFORMANCE_ALL=1, as make conformance-all sets it, every row of docs/contributing/recovery-proof.md runs, not only the most important ones, and
-// TestStarts makes 300 situations instead of 15.
+// They need java (17 or newer) and mvn on the PATH. Maven resolves the class path of each
+// Kafka version from pom/pom.xml. The result is cached in $KRAFTCTL_CONFORMANCE_CACHE, or
+// by default in kraftctl-conformance under the user's cache directory.
 //
-// TestStarts compares what preflight foresees with what servers do in random situations. To look for new differences, give it other seeds:
+// By default, long tables run only their most important rows. With
+// KRAFTCTL_CONFORMANCE_ALL=1, which "make conformance-all" sets, every row of
+// docs/contributing/recovery-proof.md runs, and TestStarts generates 300 situations
+// instead of 15.
+//
+// With KRAFTCTL_CONFORMANCE_FORMATTER=kafka, Kafka's StorageTool formats the directories
+// instead of kraftctl. Use it to tell a bug in this harness from a bug in kraftctl.
+//
+// TestStarts compares the predictions of preflight with the behavior of servers in random
+// situations. To search for new differences, pass other seeds:
 //
 //	go test -tags conformance ./conformance -run 'TestStarts$' -v -seed 1000 -n 100
 //
-// TestLifecycle runs ensure before every start of a node while a cluster goes through random operations and failures.
-// CONTRIBUTING.md describes how to run it.
+// TestLifecycle runs ensure before every start of a node while a cluster goes through
+// random operations and failures. CONTRIBUTING.md describes how to run it.
 //
-// The tests need java (17 or newer) and mvn on the PATH and nothing else. Maven resolves each release's class path with
-// pom/pom.xml; the result is kept in $KRAFTCTL_CONFORMANCE_CACHE, else in kraftctl-conformance under the user's cache
-// directory. Servers listen on 127.0.0.1 only, at most two clusters run at a time, and every server is stopped by its
-// process ID. With KRAFTCTL_CONFORMANCE_FORMATTER=kafka the directories are formatted by Kafka's own StorageTool
-// instead of kraftctl, which distinguishes a fault of this harness from a fault of kraftctl.
+// # The harness
+//
+// A typical test calls beginParallel, gets a Kafka version from fetchKafka, describes its
+// nodes with newNode, connects them with staticQuorum or dynamicQuorum, formats them, and
+// starts them with startAll. Each node then runs in its own JVM. Larger clusters share
+// the JVM of a jvmHost instead. Tests poll for asynchronous results with eventually.
+//
+// Servers listen only on 127.0.0.1, at most two clusters run at a time, and every server
+// is stopped by its process ID.
 package conformance

@@ -17,20 +17,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// symptom is a finding of doctor.
-type symptom struct {
+// A doctorFinding is a finding in the JSON output of doctor.
+type doctorFinding struct {
 	Rule, Severity, Message, File, Fix string
 	Evidence                           []string
 }
 
-// diagnosis is what 'kraftctl doctor --output json' says.
-type diagnosis struct {
-	Findings   []symptom
+// A doctorReport is the output of "kraftctl doctor --output json".
+type doctorReport struct {
+	Findings   []doctorFinding
 	NotChecked []struct{ What, Because string }
 }
 
-// first returns the rule, headline and evidence of the first finding, separated by colons.
-func (d *diagnosis) first() string {
+// firstFinding returns the rule, headline and evidence of the first finding, separated by
+// colons.
+func (d *doctorReport) firstFinding() string {
 	if len(d.Findings) == 0 {
 		return "nothing found"
 	}
@@ -38,143 +39,241 @@ func (d *diagnosis) first() string {
 	return strings.Join(append([]string{f.Rule, f.Message}, f.Evidence...), ": ")
 }
 
-// doctor examines the nodes of some configurations, which are all on this machine.
-func doctor(t *testing.T, nodes []*node, args ...string) *diagnosis {
+// runDoctor runs doctor on the configuration files of the nodes and returns the JSON
+// report. It logs the text report, and verifies that the exit code matches the findings
+// and that the JSON contains no password.
+func runDoctor(t *testing.T, nodes []*node, args ...string) *doctorReport {
 	t.Helper()
 	dir := t.TempDir()
-	const settings = "ignore:\n  - {rule: log-dir-in-tmp, reason: a test}\n  - {rule: key-not-yet-supported, reason: a test}\n"
-	if err := os.WriteFile(filepath.Join(dir, ".kraftctl.yaml"), []byte(settings), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	const settings = "ignore:\n" +
+		"  - {rule: log-dir-in-tmp, reason: a test}\n" +
+		"  - {rule: key-not-yet-supported, reason: a test}\n"
+	mustWriteFile(t, filepath.Join(dir, ".kraftctl.yaml"), settings, 0o600)
+
 	args = append([]string{"doctor", "--kafka-version", "4.3"}, args...)
 	for _, n := range nodes {
 		args = append(args, "-c", n.conf)
 	}
 	t.Log(runCommand(t, dir, kraftctl(t), args...).stdout)
-	said := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...)
-	if strings.Contains(said.stdout, "correct-horse") {
-		t.Error("it shows a password")
+
+	got := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...)
+	if strings.Contains(got.stdout, storePassword) {
+		t.Error("the output of doctor contains a password")
 	}
-	var d diagnosis
-	err := json.Unmarshal([]byte(said.stdout), &d)
-	hasProblem := slices.ContainsFunc(d.Findings, func(f symptom) bool { return f.Severity != "info" })
-	if err != nil || said.code > 1 || (said.code == 1) != hasProblem {
-		t.Fatalf("exit %d, %v: %s%s", said.code, err, said.stdout, said.stderr)
+
+	var d doctorReport
+	err := json.Unmarshal([]byte(got.stdout), &d)
+	hasProblem := slices.ContainsFunc(d.Findings, func(f doctorFinding) bool { return f.Severity != "info" })
+	if err != nil || got.code > 1 || (got.code == 1) != hasProblem {
+		t.Fatalf("exit %d, %v: %s%s", got.code, err, got.stdout, got.stderr)
 	}
 	return &d
 }
 
-// illness is something that keeps a broker from working.
-type illness struct {
-	name string
-	// cause makes the broker ill while it is stopped.
-	cause func(t *testing.T, n *node)
-	// sign is what the real broker logs then.
-	sign string
-	// all is in the first finding when doctor sees all nodes, alone when it sees the broker only.
-	all, alone string
-	// always means that it is among those of make conformance.
-	always bool
+// waitForCleanReport waits until doctor has no findings and skips no checks.
+func waitForCleanReport(t *testing.T, nodes []*node) {
+	t.Helper()
+	eventually(t, "doctor finds nothing", func() error {
+		report := runDoctor(t, nodes)
+		if len(report.Findings) > 0 || len(report.NotChecked) > 0 {
+			return fmt.Errorf("%s; not checked: %v", report.firstFinding(), report.NotChecked)
+		}
+		return nil
+	})
 }
 
-func rewrite(name, old, with string) func(*testing.T, *node) {
+// waitForFirstFinding waits until doctor's first finding starts with prefix, and returns
+// the report.
+func waitForFirstFinding(t *testing.T, nodes []*node, prefix string) *doctorReport {
+	t.Helper()
+	var report *doctorReport
+	eventually(t, "doctor first reports "+prefix, func() error {
+		report = runDoctor(t, nodes)
+		if !strings.HasPrefix(report.firstFinding(), prefix) {
+			return errors.New(report.firstFinding())
+		}
+		return nil
+	})
+	return report
+}
+
+// replaceInFile returns a function that replaces the first occurrence of old in one of a
+// node's files. The name is relative to the node's directory.
+func replaceInFile(name, old, replacement string) func(*testing.T, *node) {
 	return func(t *testing.T, n *node) {
 		t.Helper()
 		file := filepath.Join(n.dir, name)
-		text, err := os.ReadFile(file)
-		if err != nil || !strings.Contains(string(text), old) {
-			t.Fatalf("%s has no %q: %v", file, old, err)
+		text := mustReadFile(t, file)
+		if !strings.Contains(text, old) {
+			t.Fatalf("%s does not contain %q", file, old)
 		}
-		if err := os.WriteFile(file, []byte(strings.Replace(string(text), old, with, 1)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		mustWriteFile(t, file, strings.Replace(text, old, replacement, 1), 0o644)
 	}
 }
 
-var illnesses = []illness{
+// A brokerFault is a problem that keeps broker 12 of TestDoctor from working.
+type brokerFault struct {
+	name    string
+	inject  func(t *testing.T, n *node) // causes the fault while the broker is stopped
+	wantLog string                      // text that the broker logs after it is started
+
+	// wantAll and wantAlone are text in doctor's first finding when it is given the
+	// configurations of all nodes, and of the broker only.
+	wantAll, wantAlone string
+
+	always bool // the case also runs outside the full suite
+}
+
+var brokerFaults = []brokerFault{
 	{
-		"the disk of another cluster", rewrite("data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ"),
-		"INCONSISTENT_CLUSTER_ID", "other-cluster: node 12 has cluster ID XcZ",
-		"other-cluster: node 12 has cluster ID XcZ", true,
+		name:      "the disk of another cluster",
+		inject:    replaceInFile("data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ"),
+		wantLog:   "INCONSISTENT_CLUSTER_ID",
+		wantAll:   "other-cluster: node 12 has cluster ID XcZ",
+		wantAlone: "other-cluster: node 12 has cluster ID XcZ",
+		always:    true,
 	},
 	{
-		"a lost meta.properties", func(t *testing.T, n *node) {
+		name: "a lost meta.properties",
+		inject: func(t *testing.T, n *node) {
 			if err := os.Remove(filepath.Join(n.logDir, "meta.properties")); err != nil {
 				t.Fatal(err)
 			}
-		}, "No readable meta.properties", "directory-not-formatted: the log directory contains data but no meta.properties", "directory-not-formatted: the log directory contains data but no meta.properties", true,
+		},
+		wantLog:   "No readable meta.properties",
+		wantAll:   "directory-not-formatted: the log directory contains data but no meta.properties",
+		wantAlone: "directory-not-formatted: the log directory contains data but no meta.properties",
+		always:    true,
 	},
 	{
-		"a disk that is not mounted", func(t *testing.T, n *node) {
+		name: "a disk that is not mounted",
+		inject: func(t *testing.T, n *node) {
 			if err := errors.Join(os.RemoveAll(n.logDir), os.Mkdir(n.logDir, 0o750)); err != nil {
 				t.Fatal(err)
 			}
-		}, "No readable meta.properties", "directory-not-formatted: the log directory is empty", "directory-not-formatted: the log directory is empty", false,
+		},
+		wantLog:   "No readable meta.properties",
+		wantAll:   "directory-not-formatted: the log directory is empty",
+		wantAlone: "directory-not-formatted: the log directory is empty",
 	},
 	{
-		"a configuration that Kafka refuses",
-		rewrite("server.properties", "inter.broker.listener.name=PLAINTEXT", "inter.broker.listener.name=PLAIN"),
-		"not found in listener.security.protocol.map", "inter-broker-listener-missing: ", "inter-broker-listener-missing: ", false,
+		name: "a configuration that Kafka refuses",
+		inject: replaceInFile("server.properties",
+			"inter.broker.listener.name=PLAINTEXT", "inter.broker.listener.name=PLAIN"),
+		wantLog:   "not found in listener.security.protocol.map",
+		wantAll:   "inter-broker-listener-missing: ",
+		wantAlone: "inter-broker-listener-missing: ",
 	},
 	{
-		"the disk of another node", rewrite("data/meta.properties", "node.id=12", "node.id=13"),
-		"Stored node id", "meta-node-id-differs: ", "meta-node-id-differs: ", false,
+		name:      "the disk of another node",
+		inject:    replaceInFile("data/meta.properties", "node.id=12", "node.id=13"),
+		wantLog:   "Stored node id",
+		wantAll:   "meta-node-id-differs: ",
+		wantAlone: "meta-node-id-differs: ",
 	},
 	{
-		"a node.id that is taken", func(t *testing.T, n *node) {
-			rewrite("data/meta.properties", "node.id=12", "node.id=11")(t, n)
-			rewrite("server.properties", "node.id=12", "node.id=11")(t, n)
-		}, "DUPLICATE_BROKER_REGISTRATION", "duplicate-node-id: ", "node-log: ", true,
+		name: "a node.id that is taken",
+		inject: func(t *testing.T, n *node) {
+			replaceInFile("data/meta.properties", "node.id=12", "node.id=11")(t, n)
+			replaceInFile("server.properties", "node.id=12", "node.id=11")(t, n)
+		},
+		wantLog:   "DUPLICATE_BROKER_REGISTRATION",
+		wantAll:   "duplicate-node-id: ",
+		wantAlone: "node-log: ",
+		always:    true,
 	},
 	{
-		"an empty quorum-state", func(t *testing.T, n *node) {
+		name: "an empty quorum-state",
+		inject: func(t *testing.T, n *node) {
 			if err := os.Truncate(filepath.Join(n.logDir, "__cluster_metadata-0", "quorum-state"), 0); err != nil {
 				t.Fatal(err)
 			}
-		}, "quorum-state", "damage: ", "damage: ", true,
+		},
+		wantLog:   "quorum-state",
+		wantAll:   "damage: ",
+		wantAlone: "damage: ",
+		always:    true,
 	},
 	{
-		"voters with other ports", func(t *testing.T, n *node) {
-			rewrite("server.properties", n.property("controller.quorum.voters"), "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3")(t, n)
-		}, "could not be established", "voter", "controllers: no quorum leader responded", false,
+		name: "voters with other ports",
+		inject: func(t *testing.T, n *node) {
+			const voters = "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3"
+			replaceInFile("server.properties", n.property("controller.quorum.voters"), voters)(t, n)
+		},
+		wantLog:   "could not be established",
+		wantAll:   "voter",
+		wantAlone: "controllers: no quorum leader responded",
 	},
 	{
-		"an advertised name that does not exist", func(t *testing.T, n *node) {
-			advertised := fmt.Sprintf("advertised.listeners=PLAINTEXT://broker12.invalid:%d,SASL_PLAINTEXT://127.0.0.1:%d", n.broker, n.secure)
-			rewrite("server.properties", "node.id=12", "node.id=12\n"+advertised)(t, n)
-		}, "Kafka Server started", "advertised-address: ", "advertised-address: ", true,
+		name: "an advertised name that does not exist",
+		inject: func(t *testing.T, n *node) {
+			advertised := fmt.Sprintf(
+				"advertised.listeners=PLAINTEXT://broker12.invalid:%d,SASL_PLAINTEXT://127.0.0.1:%d",
+				n.brokerPort, n.saslPort)
+			replaceInFile("server.properties", "node.id=12", "node.id=12\n"+advertised)(t, n)
+		},
+		wantLog:   "Kafka Server started",
+		wantAll:   "advertised-address: ",
+		wantAlone: "advertised-address: ",
+		always:    true,
 	},
 	{
-		"voters with names that do not exist", func(t *testing.T, n *node) {
-			rewrite("server.properties", n.property("controller.quorum.voters"), "1@controller1.invalid:9093,2@controller2.invalid:9093,3@controller3.invalid:9093")(t, n)
-		}, "controller1.invalid", "voter", "controllers: no quorum leader responded: controller1.invalid:9093 cannot be resolved", false,
+		name: "voters with names that do not exist",
+		inject: func(t *testing.T, n *node) {
+			const voters = "1@controller1.invalid:9093,2@controller2.invalid:9093,3@controller3.invalid:9093"
+			replaceInFile("server.properties", n.property("controller.quorum.voters"), voters)(t, n)
+		},
+		wantLog:   "controller1.invalid",
+		wantAll:   "voter",
+		wantAlone: "controllers: no quorum leader responded: controller1.invalid:9093 cannot be resolved",
 	},
 	{
-		"TLS to controllers that speak plain text", rewrite("server.properties", "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"),
-		"terminated during authentication", "security-protocol-differs: this node connects to the controllers with SSL", "terminated during authentication", false,
+		name:      "TLS to controllers that speak plain text",
+		inject:    replaceInFile("server.properties", "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"),
+		wantLog:   "terminated during authentication",
+		wantAll:   "security-protocol-differs: this node connects to the controllers with SSL",
+		wantAlone: "terminated during authentication",
 	},
 	{
-		"a port that another program has", func(t *testing.T, n *node) {
+		name: "a port that another program has",
+		inject: func(t *testing.T, n *node) {
 			listener, err := net.Listen("tcp", n.address())
 			if err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { _ = listener.Close() })
-		}, "Address already in use", "Address already in use", "Address already in use", false,
+		},
+		wantLog:   "Address already in use",
+		wantAll:   "Address already in use",
+		wantAlone: "Address already in use",
 	},
 	{
-		"an address of another machine", func(t *testing.T, n *node) {
-			rewrite("server.properties", "PLAINTEXT://"+n.address(), fmt.Sprintf("PLAINTEXT://192.0.2.1:%d", n.broker))(t, n)
-		}, "Cannot assign requested address", "Cannot assign requested address", "Cannot assign requested address", false,
+		name: "an address of another machine",
+		inject: func(t *testing.T, n *node) {
+			replaceInFile("server.properties", "PLAINTEXT://"+n.address(),
+				fmt.Sprintf("PLAINTEXT://192.0.2.1:%d", n.brokerPort))(t, n)
+		},
+		wantLog:   "Cannot assign requested address",
+		wantAll:   "Cannot assign requested address",
+		wantAlone: "Cannot assign requested address",
 	},
 	{
-		"a heap that is too small", func(_ *testing.T, n *node) { n.jvm = []string{"-Xmx12m"} }, "OutOfMemoryError", "OutOfMemoryError", "OutOfMemoryError", false,
+		name:      "a heap that is too small",
+		inject:    func(_ *testing.T, n *node) { n.jvmFlags = []string{"-Xmx12m"} },
+		wantLog:   "OutOfMemoryError",
+		wantAll:   "OutOfMemoryError",
+		wantAlone: "OutOfMemoryError",
 	},
 	{
-		"an older release", func(t *testing.T, n *node) { n.kafka = theKafka(t, "3.9.2") }, "No MetadataVersion with feature level 30", "No MetadataVersion with", "No MetadataVersion with", false,
+		name:      "an older release",
+		inject:    func(t *testing.T, n *node) { n.kafka = fetchKafka(t, "3.9.2") },
+		wantLog:   "No MetadataVersion with feature level 30",
+		wantAll:   "No MetadataVersion with",
+		wantAlone: "No MetadataVersion with",
 	},
 	{
-		"a directory that another process uses", func(t *testing.T, n *node) {
+		name: "a directory that another process uses",
+		inject: func(t *testing.T, n *node) {
 			file, err := os.OpenFile(filepath.Join(n.logDir, ".lock"), os.O_RDWR|os.O_CREATE, 0o644)
 			if err == nil {
 				t.Cleanup(func() { _ = file.Close() })
@@ -183,172 +282,195 @@ var illnesses = []illness{
 			if err != nil {
 				t.Fatal(err)
 			}
-		}, "Failed to acquire lock", "Failed to acquire lock", "Failed to acquire lock", false,
+		},
+		wantLog:   "Failed to acquire lock",
+		wantAll:   "Failed to acquire lock",
+		wantAlone: "Failed to acquire lock",
 	},
 }
 
-// TestDoctor breaks a broker of a running cluster in many ways, and the cause is the first thing that doctor says.
+// TestDoctor breaks a broker of a running cluster in many ways, and verifies that doctor
+// reports the cause as its first finding.
 func TestDoctor(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
-	var nodes []*node
-	for _, id := range []int{1, 2, 3, 11, 12} {
-		nodes = append(nodes, newNode(t, k, id, map[bool]string{true: "controller", false: "broker"}[id < 10]))
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	nodes := []*node{
+		newNode(t, k, 1, "controller"),
+		newNode(t, k, 2, "controller"),
+		newNode(t, k, 3, "controller"),
+		newNode(t, k, 11, "broker"),
+		newNode(t, k, 12, "broker"),
 	}
 	staticQuorum(t, nodes...)
 	for _, n := range nodes {
 		n.format(t)
 	}
-	patient := nodes[4]
+
+	// Only the broker under test needs a JVM of its own.
+	broker := nodes[4]
 	h := newHost(t, k)
 	h.start(t, nodes[:3]...)
-	eventually(t, "a controller leads", func() error { return leads(h) })
+	waitForLeader(t, h)
 	h.start(t, nodes[3])
-	startAll(t, patient)
-	client := connect(t, patient.address())
+	startAll(t, broker)
+
+	client := connect(t, broker.address())
 	createTopic(t, client, "orders", 2)
 	produce(t, client, "orders", "one")
 	client.Close()
-	eventually(t, "doctor finds nothing", func() error {
-		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			return errors.New(d.first())
-		}
-		return nil
-	})
+	waitForCleanReport(t, nodes)
 
-	rewrite("server.properties", "num.io.threads=2", "num.io.threads=3")(t, patient)
-	const changed = "edited-configuration: the configuration file of node 12 was changed after the node started: num.io.threads (running with 2, file has 3)"
-	if got := doctor(t, nodes).first(); got != changed {
-		t.Error(got)
-	}
-	patient.writeConf(t)
-	threads := "4"
-	client = connect(t, patient.address())
-	alter := func(op kadm.IncrementalOp) {
-		change := []kadm.AlterConfig{{Op: op, Name: "num.io.threads", Value: &threads}}
-		if _, err := kadm.NewClient(client).AlterBrokerConfigs(limited(t), change, int32(patient.id)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	alter(kadm.SetConfig)
-	const set = "overridden-configuration: dynamic broker configs override the configuration file of node 12: num.io.threads (running with 4, file has 2)"
-	eventually(t, "doctor sees that", func() error {
-		if got := doctor(t, nodes).first(); !strings.HasPrefix(got, set) {
-			return errors.New(got)
-		}
-		return nil
-	})
-	alter(kadm.DeleteConfig)
-	client.Close()
-	patient.stop(t)
-	healthy := filepath.Join(t.TempDir(), "healthy")
-	if err := os.CopyFS(healthy, os.DirFS(patient.logDir)); err != nil {
-		t.Fatal(err)
-	}
-	logged := filepath.Join(patient.dir, "..", "logs", "server.log") // where doctor looks when the process has ended
-	if err := os.Mkdir(filepath.Dir(logged), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for _, ill := range illnesses {
-		t.Run(ill.name, func(t *testing.T) {
-			if !ill.always {
-				onlyInFull(t)
-			}
-			healthyJVM := patient.jvm
-			ill.cause(t, patient)
-			patient.start(t)
-			defer func() {
-				patient.proc.stop(0)
-				patient.kafka, patient.jvm = k, healthyJVM
-				patient.writeConf(t)
-				if err := errors.Join(os.RemoveAll(patient.logDir), os.CopyFS(patient.logDir, os.DirFS(healthy))); err != nil {
-					t.Error(err)
-				}
-			}()
-			eventually(t, "the broker says "+ill.sign, func() error {
-				if !patient.logContains(ill.sign) {
-					return errors.New("it does not")
-				}
-				return nil
-			})
-			if err := os.Symlink(patient.proc.log, logged); err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = os.Remove(logged) }()
-			for i, want := range []string{ill.all, ill.alone} {
-				seen := nodes[i*(len(nodes)-1):]
-				if got := doctor(t, seen).first(); !strings.Contains(got, want) {
-					t.Errorf("of %d nodes it says first: %s; want %s", len(seen), got, want)
-				}
-			}
-		})
-	}
+	checkConfigurationDrift(t, nodes, broker)
+	checkBrokerFaults(t, nodes, broker)
 
-	startAll(t, patient)
-	waitForReplicas(t, connect(t, patient.address())) // what is not in sync now stays so without a leader
-	if err := patient.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	// Let the replicas catch up first. One that is out of sync now would stay so without
+	// its leader.
+	startAll(t, broker)
+	waitForReplicas(t, connect(t, broker.address()))
+
+	// A frozen broker is not ready.
+	if err := broker.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "doctor sees that the broker is frozen", func() error {
-		if d := doctor(t, nodes); !strings.HasPrefix(d.first(), "not-ready: node 12 is not ready") {
-			return errors.New(d.first())
-		}
-		return nil
-	})
-	_ = patient.proc.cmd.Process.Signal(syscall.SIGCONT)
-	eventually(t, "doctor finds nothing", func() error {
-		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			return errors.New(d.first())
-		}
-		return nil
-	})
-	h.ask(t, "stop 2")
-	h.ask(t, "stop 3")
-	eventually(t, "doctor sees that the controllers have no leader", func() error {
-		if d := doctor(t, nodes); !strings.HasPrefix(d.first(), "controllers: no quorum leader responded") || len(d.Findings) > 1 {
-			return errors.New(d.first())
+	waitForFirstFinding(t, nodes, "not-ready: node 12 is not ready")
+	_ = broker.proc.cmd.Process.Signal(syscall.SIGCONT)
+	waitForCleanReport(t, nodes)
+
+	// A lost quorum is the only finding, although it affects every node.
+	h.send(t, "stop 2")
+	h.send(t, "stop 3")
+	eventually(t, "doctor reports only that the quorum has no leader", func() error {
+		report := runDoctor(t, nodes)
+		if !strings.HasPrefix(report.firstFinding(), "controllers: no quorum leader responded") ||
+			len(report.Findings) > 1 {
+			return errors.New(report.firstFinding())
 		}
 		return nil
 	})
 }
 
-// TestDoctorCertificates gives the broker of a cluster that uses TLS certificates that others refuse.
+// checkConfigurationDrift verifies that doctor notices when the running broker differs from
+// its configuration file, because of an edit or a dynamic config. It undoes both changes.
+func checkConfigurationDrift(t *testing.T, nodes []*node, broker *node) {
+	replaceInFile("server.properties", "num.io.threads=2", "num.io.threads=3")(t, broker)
+	const wantEdited = "edited-configuration: the configuration file of node 12 was changed after the node started: " +
+		"num.io.threads (running with 2, file has 3)"
+	if got := runDoctor(t, nodes).firstFinding(); got != wantEdited {
+		t.Errorf("first finding is %q, want %q", got, wantEdited)
+	}
+	broker.writeConf(t)
+
+	client := connect(t, broker.address())
+	alterThreads := func(op kadm.IncrementalOp) {
+		change := []kadm.AlterConfig{{Op: op, Name: "num.io.threads", Value: kadm.StringPtr("4")}}
+		_, err := kadm.NewClient(client).AlterBrokerConfigs(requestContext(t), change, int32(broker.id))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	alterThreads(kadm.SetConfig)
+	waitForFirstFinding(t, nodes, "overridden-configuration: dynamic broker configs override "+
+		"the configuration file of node 12: num.io.threads (running with 4, file has 2)")
+	alterThreads(kadm.DeleteConfig)
+	client.Close()
+}
+
+// checkBrokerFaults stops the broker and runs a subtest for each of the brokerFaults. It
+// leaves the broker stopped and repaired.
+func checkBrokerFaults(t *testing.T, nodes []*node, broker *node) {
+	broker.stop(t)
+	healthyDir := filepath.Join(t.TempDir(), "healthy")
+	if err := os.CopyFS(healthyDir, os.DirFS(broker.logDir)); err != nil {
+		t.Fatal(err)
+	}
+
+	// doctor looks for the log at this path if the process has exited.
+	serverLog := filepath.Join(broker.dir, "..", "logs", "server.log")
+	if err := os.Mkdir(filepath.Dir(serverLog), 0o755); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, fault := range brokerFaults {
+		t.Run(fault.name, func(t *testing.T) {
+			if !fault.always {
+				requireFullSuite(t)
+			}
+			healthyKafka := broker.kafka
+			healthyFlags := broker.jvmFlags
+			fault.inject(t, broker)
+			broker.start(t)
+			defer func() {
+				broker.proc.stop(0)
+				broker.kafka = healthyKafka
+				broker.jvmFlags = healthyFlags
+				broker.writeConf(t)
+				err := errors.Join(os.RemoveAll(broker.logDir), os.CopyFS(broker.logDir, os.DirFS(healthyDir)))
+				if err != nil {
+					t.Error(err)
+				}
+			}()
+
+			eventually(t, "the broker logs "+fault.wantLog, func() error {
+				if !broker.logContains(fault.wantLog) {
+					return errors.New("not in the log")
+				}
+				return nil
+			})
+			if err := os.Symlink(broker.proc.log, serverLog); err != nil {
+				t.Fatal(err)
+			}
+			defer func() { _ = os.Remove(serverLog) }()
+
+			if got := runDoctor(t, nodes).firstFinding(); !strings.Contains(got, fault.wantAll) {
+				t.Errorf("with all nodes, the first finding is %q, want %q in it", got, fault.wantAll)
+			}
+			if got := runDoctor(t, []*node{broker}).firstFinding(); !strings.Contains(got, fault.wantAlone) {
+				t.Errorf("with the broker alone, the first finding is %q, want %q in it", got, fault.wantAlone)
+			}
+		})
+	}
+}
+
+// TestDoctorCertificates gives a broker certificates that the controller rejects, and
+// verifies that doctor explains why.
 func TestDoctorCertificates(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
 	nodes := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker")}
+	broker := nodes[1]
 	useTLS(t, nodes)
 	staticQuorum(t, nodes...)
 	for _, n := range nodes {
 		n.format(t)
 	}
 	startAll(t, nodes...)
-	eventually(t, "doctor finds nothing", func() error {
-		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			return errors.New(d.first())
-		}
-		return nil
-	})
-	for name, c := range map[string]struct{ args, want string }{
-		"expired":   {"-startdate -20d -validity 10", "expired on"},
-		"untrusted": {"", "node 1 does not trust the client certificate of node 11"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			nodes[1].stop(t)
-			keys := filepath.Join(t.TempDir(), "keys.p12")
-			args := "-genkeypair -alias node -keyalg RSA -dname CN=localhost -storetype PKCS12 -storepass correct-horse " + c.args
-			runCommand(t, nodes[1].dir, "keytool", append(strings.Fields(args), "-keystore", keys)...).mustSucceed(t, "keytool")
-			nodes[1].set("listener.name.controller.ssl.keystore.location", keys)
-			nodes[1].writeConf(t)
-			nodes[1].start(t)
-			eventually(t, "the broker says that TLS failed", func() error {
-				if !nodes[1].logContains("SSL handshake failed") && !nodes[1].logContains("failed authentication") {
-					return errors.New("it does not")
+	waitForCleanReport(t, nodes)
+
+	tests := []struct{ name, keytoolArgs, want string }{
+		{name: "expired", keytoolArgs: "-startdate -20d -validity 10", want: "expired on"},
+		{name: "untrusted", want: "node 1 does not trust the client certificate of node 11"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			broker.stop(t)
+			keystore := filepath.Join(t.TempDir(), "keys.p12")
+			args := strings.Fields("-genkeypair -alias node -keyalg RSA -dname CN=localhost -storetype PKCS12 " +
+				"-storepass " + storePassword + " " + tt.keytoolArgs)
+			runCommand(t, broker.dir, "keytool", append(args, "-keystore", keystore)...).mustSucceed(t, "keytool")
+			broker.set("listener.name.controller.ssl.keystore.location", keystore)
+			broker.writeConf(t)
+
+			broker.start(t)
+			eventually(t, "the broker logs a TLS failure", func() error {
+				if !broker.logContains("SSL handshake failed") && !broker.logContains("failed authentication") {
+					return errors.New("not in the log")
 				}
 				return nil
 			})
-			if got := doctor(t, nodes).first(); !strings.HasPrefix(got, "certificate: ") || !strings.Contains(got, c.want) {
-				t.Error(got)
+
+			got := runDoctor(t, nodes).firstFinding()
+			if !strings.HasPrefix(got, "certificate: ") || !strings.Contains(got, tt.want) {
+				t.Errorf("first finding is %q, want a certificate finding with %q", got, tt.want)
 			}
 		})
 	}

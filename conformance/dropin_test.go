@@ -26,25 +26,25 @@ import (
 // release, so they cover a new release as soon as it is added to kraft/release.
 
 // newestKafka returns the newest release that kraftctl supports.
-func newestKafka(t *testing.T) *kafka {
+func newestKafka(t *testing.T) *kafkaRelease {
 	t.Helper()
-	return theKafka(t, release.Newest().Observed())
+	return fetchKafka(t, release.Newest().Observed())
 }
 
 // dropIn returns a function that runs kraftctl in dir as the named tool of release k.
-func dropIn(t *testing.T, k *kafka, dir, tool string) func(args ...string) result {
+func dropIn(t *testing.T, k *kafkaRelease, dir, tool string) func(args ...string) commandResult {
 	t.Helper()
 	link := filepath.Join(t.TempDir(), tool)
 	if err := os.Symlink(kraftctl(t), link); err != nil {
 		t.Fatal(err)
 	}
-	return func(args ...string) result {
+	return func(args ...string) commandResult {
 		return runCommand(t, dir, "env", append([]string{"KRAFTCTL_KAFKA_VERSION=" + k.version, link}, args...)...)
 	}
 }
 
 // compareRuns reports a difference in the exit code or the first difference in standard output.
-func compareRuns(t *testing.T, args []string, got, want result) {
+func compareRuns(t *testing.T, args []string, got, want commandResult) {
 	t.Helper()
 	if got.code != want.code {
 		t.Errorf("%q: exit code %d, Kafka's is %d\nstderr: %s\nKafka's stderr: %s",
@@ -80,6 +80,7 @@ func recordedDumps(t *testing.T, cases io.Reader) [][]string {
 		if c.Exit != 0 || c.Tool == "kafka-metadata-shell" || strings.HasPrefix(c.ID, "damage/") {
 			continue
 		}
+
 		if i := slices.Index(c.Args, "--files"); i >= 0 && c.Dir != "" {
 			files := strings.Split(c.Args[i+1], ",")
 			for j, file := range files {
@@ -89,11 +90,13 @@ func recordedDumps(t *testing.T, cases io.Reader) [][]string {
 		}
 		runs = append(runs, c.Args)
 	}
+
 	slices.SortFunc(runs, slices.Compare)
 	return slices.CompactFunc(runs, slices.Equal)
 }
 
-// unpackDumpCases writes the test data of package compat to dir and returns the command lines to compare.
+// unpackDumpCases writes the test data of package compat to dir and returns the command
+// lines to compare.
 func unpackDumpCases(t *testing.T, dir string) [][]string {
 	t.Helper()
 	runs := [][]string{{"--version"}}
@@ -120,11 +123,13 @@ func unpackDumpCases(t *testing.T, dir string) [][]string {
 	return append(runs, sample(40, recordedDumps(t, cases))...)
 }
 
-// TestDropInDumpLog runs Kafka's kafka-dump-log and the drop-in on every kind of file, codec and decoder.
+// TestDropInDumpLog runs Kafka's kafka-dump-log and the drop-in on every kind of file,
+// codec and decoder.
 func TestDropInDumpLog(t *testing.T) {
-	begin(t)
+	beginParallel(t)
 	k := newestKafka(t)
-	dir, results := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	results := t.TempDir()
 	runs := unpackDumpCases(t, dir)
 
 	var list bytes.Buffer
@@ -138,7 +143,7 @@ func TestDropInDumpLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	jvm := slices.Concat(smallJVM, k.logging(t, "off"), []string{"-cp", k.classpath, source, results})
+	jvm := slices.Concat(smallJVM, k.loggingFlags(t, "off"), []string{"-cp", k.classpath, source, results})
 	runCommand(t, dir, "java", jvm...).mustSucceed(t, "DumpLogRuns.java")
 
 	read := func(run int, extension string) string {
@@ -154,24 +159,27 @@ func TestDropInDumpLog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		compareRuns(t, args, dumpLog(args...), result{stdout: read(i, ".out"), code: code})
+		compareRuns(t, args, dumpLog(args...), commandResult{stdout: read(i, ".out"), code: code})
 	}
 	t.Logf("compared %d command lines with Kafka %s", len(runs), k.version)
 }
 
-// quorumProgress matches the offsets, lags and timestamps in the output of describe, with their padding.
+// quorumProgress matches the offsets, lags and timestamps in the output of describe, with
+// their padding.
 var quorumProgress = regexp.MustCompile(`(?m)(\t|^(?:HighWatermark|MaxFollowerLag\w*): +)\d+ *`)
 
-// TestDropInMetadataQuorum compares kafka-metadata-quorum with the drop-in on a running quorum,
-// and checks in the metadata log that remove-controller --unregister unregisters the controller.
+// TestDropInMetadataQuorum compares kafka-metadata-quorum with the drop-in on a running
+// quorum, and checks in the metadata log that remove-controller --unregister unregisters
+// the controller.
 func TestDropInMetadataQuorum(t *testing.T) {
-	begin(t)
+	beginParallel(t)
 	k := newestKafka(t)
 	var nodes []*node
 	for id := 1; id <= 4; id++ {
 		nodes = append(nodes, newNode(t, k, id, "controller"))
 	}
-	first, second := nodes[0], nodes[1]
+	first := nodes[0]
+	second := nodes[1]
 	dynamicQuorum(t, nodes...)
 	first.format(t, "--standalone")
 	for _, n := range nodes[1:] {
@@ -179,26 +187,33 @@ func TestDropInMetadataQuorum(t *testing.T) {
 	}
 	h := newHost(t, k)
 	h.start(t, nodes...)
-	first.asked(t, 0, "ready", "--wait", "60s")
+	first.mustQuery(t, 0, "ready", "--wait", "60s")
 
-	bootstrap := []string{"--bootstrap-controller", fmt.Sprintf("127.0.0.1:%d", first.control)}
+	bootstrap := []string{"--bootstrap-controller", fmt.Sprintf("127.0.0.1:%d", first.controllerPort)}
 	metadataQuorum := dropIn(t, k, t.TempDir(), "kafka-metadata-quorum")
-	ours := func(args ...string) result { return metadataQuorum(slices.Concat(bootstrap, args)...) }
-	theirs := func(args ...string) result {
+	ours := func(args ...string) commandResult { return metadataQuorum(slices.Concat(bootstrap, args)...) }
+	theirs := func(args ...string) commandResult {
 		return k.tool(t, "org.apache.kafka.tools.MetadataQuorumCommand", slices.Concat(bootstrap, args)...)
 	}
 	compare := func(args ...string) {
-		got, want := ours(args...), theirs(args...)
+		got := ours(args...)
+		want := theirs(args...)
 		got.stdout = quorumProgress.ReplaceAllString(got.stdout, "${1}N")
 		want.stdout = quorumProgress.ReplaceAllString(want.stdout, "${1}N")
 		compareRuns(t, args, got, want)
 	}
 	remove := func(n *node, flags ...string) []string {
-		return append([]string{"remove-controller", "-i", strconv.Itoa(n.id), "-d", n.formattedDirectoryID(t)}, flags...)
+		return append([]string{
+			"remove-controller",
+			"-i",
+			strconv.Itoa(n.id),
+			"-d",
+			n.formattedDirectoryID(t),
+		}, flags...)
 	}
 
 	for _, n := range nodes[1:] {
-		n.asked(t, 0, "quorum", "join")
+		n.mustQuery(t, 0, "quorum", "join")
 	}
 	waitForRegistrations(t, second, 1, 2, 3, 4)
 	compare("describe", "--status")
@@ -207,10 +222,10 @@ func TestDropInMetadataQuorum(t *testing.T) {
 	compare(remove(second, "--unregister", "--dry-run")...)
 
 	// Each tool removes one controller. A running controller would register again.
-	h.ask(t, "stop 4")
+	h.send(t, "stop 4")
 	want := theirs(remove(nodes[3], "--unregister")...).mustSucceed(t, "Kafka's remove-controller")
 	waitForRegistrations(t, second, 1, 2, 3)
-	h.ask(t, "stop 3")
+	h.send(t, "stop 3")
 	args := remove(nodes[2], "--unregister")
 	want.stdout = strings.NewReplacer(
 		"controller 4", "controller 3",
@@ -231,9 +246,13 @@ func TestDropInMetadataQuorum(t *testing.T) {
 	})
 
 	// The log now has records that only Kafka 4.4 writes. A clean stop leaves its indexes preallocated.
-	h.ask(t, "stop 2")
+	h.send(t, "stop 2")
 	segment := filepath.Join(second.logDir, "__cluster_metadata-0", "00000000000000000000")
-	args = []string{"--cluster-metadata-decoder", "--files", segment + ".log," + segment + ".index," + segment + ".timeindex"}
+	args = []string{
+		"--cluster-metadata-decoder",
+		"--files",
+		segment + ".log," + segment + ".index," + segment + ".timeindex",
+	}
 	compareRuns(t, args, dropIn(t, k, "", "kafka-dump-log")(args...), dumpTool(t, k, args...))
 }
 
@@ -254,9 +273,11 @@ func (n *node) formattedDirectoryID(t *testing.T) string {
 }
 
 // registrationRecord matches the records that register or unregister a controller in a dump.
-var registrationRecord = regexp.MustCompile(`"(UN)?REGISTER_CONTROLLER_RECORD","version":\d+,"data":\{"controllerId":(\d+)`)
+var registrationRecord = regexp.MustCompile(
+	`"(UN)?REGISTER_CONTROLLER_RECORD","version":\d+,"data":\{"controllerId":(\d+)`)
 
-// waitForRegistrations waits until exactly the given controllers are registered in the metadata log of n.
+// waitForRegistrations waits until exactly the given controllers are registered in the
+// metadata log of n.
 func waitForRegistrations(t *testing.T, n *node, want ...int) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("controllers %v are registered", want), func() error {
@@ -283,7 +304,7 @@ func waitForRegistrations(t *testing.T, n *node, want ...int) {
 // TestFacts runs the steps of "make facts" on the newest release. The tables must already
 // agree with its jars, which also shows that KafkaFacts.java still compiles against them.
 func TestFacts(t *testing.T) {
-	begin(t)
+	beginParallel(t)
 	source, err := filepath.Abs("../cmd/internal/gen/facts/KafkaFacts.java")
 	if err != nil {
 		t.Fatal(err)
@@ -296,5 +317,6 @@ func TestFacts(t *testing.T) {
 	if out, err := generator.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("the tables differ from the jars (error: %v):\n%s", err, out)
 	}
-	runCommand(t, "", "diff", "../kraft/release/configkeys_table.go", table).mustSucceed(t, "diff of the configuration keys")
+	runCommand(t, "", "diff", "../kraft/release/configkeys_table.go", table).mustSucceed(t,
+		"diff of the configuration keys")
 }

@@ -9,35 +9,37 @@ import (
 	"testing"
 )
 
-// Kafka's dump tool reads every checkpoint we write, finds it valid, and prints what our inspect dump prints.
+// TestDumpCheckpoints verifies that Kafka's dump tool finds every checkpoint that format
+// writes valid, and prints the same text as inspect dump.
 func TestDumpCheckpoints(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.3.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			dynamicQuorum(t, n)
 			n.format(t, "--standalone")
-			for _, checkpoint := range checkpoints(t, n.logDir) {
+			for _, checkpoint := range listCheckpoints(t, n.logDir) {
 				mustDumpAlike(t, n.kafka, checkpoint)
 			}
 		})
 	}
 }
 
-// The log and the snapshots of a node that has run read alike too.
+// TestDumpLog verifies that inspect dump prints the same text as Kafka's dump tool for the
+// log of a node that has run.
 func TestDumpLog(t *testing.T) {
-	begin(t)
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	staticQuorum(t, n)
 	n.format(t)
 	startAll(t, n)
-	takeRecord(t, n.address())
+	mustRoundTripRecord(t, n.address())
 	n.stop(t)
 	mustDumpAlike(t, n.kafka, filepath.Join(n.logDir, "__cluster_metadata-0", "00000000000000000000.log"))
 }
 
-// checkpoints lists the checkpoint files of a formatted directory.
-func checkpoints(t *testing.T, dir string) []string {
+// listCheckpoints lists the checkpoint files of a formatted directory.
+func listCheckpoints(t *testing.T, dir string) []string {
 	t.Helper()
 	var found []string
 	for _, pattern := range []string{"bootstrap.checkpoint", "__cluster_metadata-0/*.checkpoint"} {
@@ -54,7 +56,7 @@ func checkpoints(t *testing.T, dir string) []string {
 }
 
 // mustDumpAlike compares the text of Kafka's dump tool with that of kraftctl inspect dump.
-func mustDumpAlike(t *testing.T, k *kafka, file string) {
+func mustDumpAlike(t *testing.T, k *kafkaRelease, file string) {
 	t.Helper()
 	want := dumpTool(t, k, "--cluster-metadata-decoder", "--files", file).mustSucceed(t, "Kafka's dump").stdout
 	if strings.Contains(want, "isvalid: false") || !strings.Contains(want, "isvalid: true") {
@@ -63,7 +65,8 @@ func mustDumpAlike(t *testing.T, k *kafka, file string) {
 	if os.Getenv("KRAFTCTL_CONFORMANCE_FORMATTER") == "kafka" {
 		return
 	}
-	if got := runCommand(t, t.TempDir(), kraftctl(t), "inspect", "dump", file).mustSucceed(t, "inspect dump").stdout; got != want {
+	got := runCommand(t, t.TempDir(), kraftctl(t), "inspect", "dump", file).mustSucceed(t, "inspect dump").stdout
+	if got != want {
 		t.Errorf("%s\nours:\n%s\nKafka's:\n%s", filepath.Base(file), got, want)
 	}
 }

@@ -21,9 +21,9 @@ const threadsKey = "num.recovery.threads.per.data.dir"
 // doctor must name the cause first, both before the broker starts and while it runs, and the
 // printed fix must restore the retention.
 func TestDynamicConfigFaults(t *testing.T) {
-	onlyInFull(t)
-	begin(t)
-	k := theKafka(t, "4.3.1")
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
 	controller := newNode(t, k, 1, "controller")
 	broker := newNode(t, k, 11, "broker")
 	nodes := []*node{controller, broker}
@@ -34,7 +34,7 @@ func TestDynamicConfigFaults(t *testing.T) {
 
 	h := newHost(t, k)
 	h.start(t, controller)
-	eventually(t, "a controller is the leader", func() error { return leads(h) })
+	eventually(t, "a controller is the leader", func() error { return checkLeaderElected(h) })
 	lab := &configLab{host: h, nodes: nodes, broker: broker}
 	lab.startBroker(t)
 	lab.expectFirst(t, "nothing found")
@@ -48,14 +48,14 @@ func TestDynamicConfigFaults(t *testing.T) {
 		lab.expectValue(t, threadsKey, "8")
 		lab.expectFirst(t, "nothing found")
 
-		h.ask(t, "stop 11")
+		h.send(t, "stop 11")
 		lab.pasteFix(t, lab.expectFirst(t, "dynamic-config-rejected: broker 11 will discard its dynamic configs"))
 		lab.startBroker(t)
 		lab.expectValue(t, "log.retention.ms", "-1")
 	})
 
 	t.Run("rejected set, while running", func(t *testing.T) {
-		h.ask(t, "stop 11")
+		h.send(t, "stop 11")
 		broker.writeConf(t) // reverts the fix
 		lab.startBroker(t)
 		lab.expectValue(t, "log.retention.ms", "")
@@ -93,7 +93,7 @@ func TestDynamicConfigFaults(t *testing.T) {
 
 // configLab is a controller and broker 11 in one JVM.
 type configLab struct {
-	host   *host
+	host   *jvmHost
 	nodes  []*node
 	broker *node
 }
@@ -101,7 +101,7 @@ type configLab struct {
 func (l *configLab) startBroker(t *testing.T) {
 	t.Helper()
 	l.host.start(t, l.broker)
-	eventually(t, "the broker answers", func() error { return answers(l.broker.address()) })
+	waitForBroker(t, l.broker)
 }
 
 // alter changes a dynamic config of the given brokers, or else the cluster-wide default.
@@ -111,7 +111,7 @@ func (l *configLab) alter(t *testing.T, op kadm.IncrementalOp, key, value string
 	defer client.Close()
 
 	change := []kadm.AlterConfig{{Op: op, Name: key, Value: &value}}
-	responses, err := kadm.NewClient(client).AlterBrokerConfigs(limited(t), change, brokers...)
+	responses, err := kadm.NewClient(client).AlterBrokerConfigs(requestContext(t), change, brokers...)
 	for _, response := range responses {
 		err = errors.Join(err, response.Err)
 	}
@@ -120,12 +120,13 @@ func (l *configLab) alter(t *testing.T, op kadm.IncrementalOp, key, value string
 	}
 }
 
-// deleteAfterSnapshot leaves the broker stopped, with a deleted retention in its newest snapshot.
+// deleteAfterSnapshot leaves the broker stopped, with a deleted retention in its newest
+// snapshot.
 func (l *configLab) deleteAfterSnapshot(t *testing.T) {
 	t.Helper()
 	l.alter(t, kadm.SetConfig, "log.retention.ms", "1000", 11)
 	l.expectValue(t, "log.retention.ms", "1000")
-	l.host.ask(t, "stop 11")
+	l.host.send(t, "stop 11")
 
 	pattern := filepath.Join(l.broker.logDir, "__cluster_metadata-0", "*.checkpoint")
 	before := len(globFiles(t, pattern))
@@ -138,14 +139,14 @@ func (l *configLab) deleteAfterSnapshot(t *testing.T) {
 		}
 		return nil
 	})
-	l.host.ask(t, "stop 11")
+	l.host.send(t, "stop 11")
 
 	l.broker.set("metadata.log.max.record.bytes.between.snapshots", "20971520")
 	l.broker.writeConf(t)
 	l.startBroker(t)
 	l.alter(t, kadm.DeleteConfig, "log.retention.ms", "", 11)
 	l.expectValue(t, "log.retention.ms", "-1")
-	l.host.ask(t, "stop 11")
+	l.host.send(t, "stop 11")
 }
 
 // expectValue waits until the broker runs with a value. "" stands for no value.
@@ -159,7 +160,7 @@ func (l *configLab) expectValue(t *testing.T, key, want string) {
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "11", ConfigNames: []string{key}},
 	}
 	eventually(t, fmt.Sprintf("the broker has %s=%s", key, want), func() error {
-		response, err := request.RequestWith(limited(t), client)
+		response, err := request.RequestWith(requestContext(t), client)
 		if err != nil {
 			return err
 		}
@@ -178,7 +179,7 @@ func (l *configLab) expectValue(t *testing.T, key, want string) {
 }
 
 // expectFirst waits until the first finding of doctor begins with prefix.
-func (l *configLab) expectFirst(t *testing.T, prefix string) *diagnosis {
+func (l *configLab) expectFirst(t *testing.T, prefix string) *doctorReport {
 	t.Helper()
 	return awaitFirstFinding(t, prefix, l.nodes)
 }
@@ -186,36 +187,37 @@ func (l *configLab) expectFirst(t *testing.T, prefix string) *diagnosis {
 func (l *configLab) expectFirstByAddress(t *testing.T, prefix string) {
 	t.Helper()
 	awaitFirstFinding(t, prefix, nil, "kafka://"+l.broker.address())
-	awaitFirstFinding(t, prefix, nil, fmt.Sprintf("kafka://127.0.0.1:%d", l.nodes[0].control))
+	awaitFirstFinding(t, prefix, nil, fmt.Sprintf("kafka://127.0.0.1:%d", l.nodes[0].controllerPort))
 }
 
-func awaitFirstFinding(t *testing.T, prefix string, nodes []*node, args ...string) *diagnosis {
+func awaitFirstFinding(t *testing.T, prefix string, nodes []*node, args ...string) *doctorReport {
 	t.Helper()
-	var d *diagnosis
+	var d *doctorReport
 	eventually(t, "the first finding is "+prefix, func() error {
-		if d = doctor(t, nodes, args...); !strings.HasPrefix(d.first(), prefix) {
-			return errors.New(d.first())
+		d = runDoctor(t, nodes, args...)
+		if !strings.HasPrefix(d.firstFinding(), prefix) {
+			return errors.New(d.firstFinding())
 		}
 		return nil
 	})
 	return d
 }
 
-func (l *configLab) pasteFix(t *testing.T, d *diagnosis) {
+func (l *configLab) pasteFix(t *testing.T, d *doctorReport) {
 	t.Helper()
 	command := printedFix.FindStringSubmatch(d.Findings[0].Fix)
 	if command == nil {
 		t.Fatalf("the fix %q does not end with a command", d.Findings[0].Fix)
 	}
-	replay(t, l.broker.kafka, command[1], "")
+	runScript(t, l.broker.kafka, command[1], "")
 }
 
-// TestChecksUseDynamicConfigs verifies that doctor lints the values that are in effect, and that
-// preflight probes the listeners that a broker will open.
+// TestChecksUseDynamicConfigs verifies that doctor lints the values that are in effect,
+// and that preflight probes the listeners that a broker will open.
 func TestChecksUseDynamicConfigs(t *testing.T) {
-	onlyInFull(t)
-	begin(t)
-	k := theKafka(t, "4.3.1")
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
 	controller := newNode(t, k, 1, "controller")
 	broker := newNode(t, k, 11, "broker")
 	other := newNode(t, k, 12, "broker")
@@ -230,7 +232,7 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 
 	h := newHost(t, k)
 	h.start(t, controller)
-	eventually(t, "a controller is the leader", func() error { return leads(h) })
+	eventually(t, "a controller is the leader", func() error { return checkLeaderElected(h) })
 	lab := &configLab{host: h, nodes: nodes, broker: broker}
 	lab.startBroker(t)
 	h.start(t, other)
@@ -264,7 +266,7 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 
 		address := holder.Addr().String()
 		lab.alter(t, kadm.SetConfig, "listeners", broker.property("listeners")+",NEW://"+address, 11)
-		h.ask(t, "stop 11")
+		h.send(t, "stop 11")
 		r := runCommand(t, broker.dir, kraftctl(t), "preflight", "-c", broker.conf, "--kafka-version", "4.3")
 		if want := broker.conf + ": error: node 11 cannot listen on " + address; !strings.Contains(r.stdout, want) {
 			t.Fatalf("preflight printed %q, want %q", r.stdout+r.stderr, want)
@@ -275,10 +277,10 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 	})
 }
 
-func preflightFindings(t *testing.T, n *node) *diagnosis {
+func preflightFindings(t *testing.T, n *node) *doctorReport {
 	t.Helper()
 	r := runCommand(t, n.dir, kraftctl(t), "preflight", "-c", n.conf, "--kafka-version", "4.3", "--output", "json")
-	var d diagnosis
+	var d doctorReport
 	if err := json.Unmarshal([]byte(r.stdout), &d); err != nil || len(d.Findings) == 0 {
 		t.Fatalf("preflight printed %q, want findings (error: %v)", r.stdout+r.stderr, err)
 	}

@@ -10,26 +10,27 @@ import (
 	"testing"
 )
 
-// ensured is what the tests read of ensure's JSON.
-type ensured struct {
+// ensureReport is the part of ensure's JSON output that the tests read.
+type ensureReport struct {
 	Changed     bool
 	Directories []struct{ Directory, State string }
 }
 
-// A node goes through its life with ensure before every start: first start, restart, and a disk that was replaced. Kafka
-// takes what ensure made of the new disk, and ensure takes what Kafka made of the others.
+// TestEnsure runs ensure before the first start of a node, before a restart, and after a
+// disk was replaced. Kafka must accept the newly formatted disk, and ensure must accept
+// the disks that Kafka has used.
 func TestEnsure(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			second := n.logDir + "2"
 			n.set("log.dirs", n.logDir+","+second)
 			staticQuorum(t, n)
 			mustEnsure(t, n, true)
 			startAll(t, n)
-			takeRecord(t, n.address())
-			mustEnsure(t, n, false) // beside the running node
+			mustRoundTripRecord(t, n.address())
+			mustEnsure(t, n, false) // while the node is running
 			n.stop(t)
 			mustEnsure(t, n, false)
 			mustConflict(t, n)
@@ -44,11 +45,12 @@ func TestEnsure(t *testing.T) {
 	}
 }
 
-// A voter of a dynamic quorum that has lost every meta.properties leads again, with its data: ensure gives each directory the ID that the
-// cluster knows it by, whatever flags it is run with.
+// TestEnsureKeepsIdentity deletes every meta.properties of the only voter of a dynamic
+// quorum. Regardless of its flags, ensure must restore the directory IDs that the cluster
+// knows, so that the node is elected again and keeps its data.
 func TestEnsureKeepsIdentity(t *testing.T) {
-	begin(t)
-	n := newNode(t, theKafka(t, "4.1.2"), 1, "broker,controller")
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.1.2"), 1, combinedRoles)
 	dirs := []string{n.logDir, n.logDir + "2"}
 	n.set("log.dirs", strings.Join(dirs, ","))
 	dynamicQuorum(t, n)
@@ -65,14 +67,15 @@ func TestEnsureKeepsIdentity(t *testing.T) {
 	before := map[string]string{}
 	for _, dir := range dirs {
 		file := filepath.Join(dir, "meta.properties")
-		before[file] = idInFile(t, file)
+		before[file] = readDirectoryID(t, file)
 		if err := os.Remove(file); err != nil {
 			t.Fatal(err)
 		}
 	}
-	runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", "4.1.2", "--standalone").mustSucceed(t, "ensure")
+	runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", "4.1.2",
+		"--standalone").mustSucceed(t, "ensure")
 	for file, id := range before {
-		if after := idInFile(t, file); after != id {
+		if after := readDirectoryID(t, file); after != id {
 			t.Errorf("%s has directory ID %s; it was %s", file, after, id)
 		}
 	}
@@ -85,8 +88,8 @@ func TestEnsureKeepsIdentity(t *testing.T) {
 	}
 }
 
-// idInFile is the directory ID in a meta.properties.
-func idInFile(t *testing.T, file string) string {
+// readDirectoryID returns the directory ID in a meta.properties file.
+func readDirectoryID(t *testing.T, file string) string {
 	t.Helper()
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -98,15 +101,15 @@ func idInFile(t *testing.T, file string) string {
 }
 
 // mustEnsure runs ensure and checks whether it changed anything.
-func mustEnsure(t *testing.T, n *node, changes bool) {
+func mustEnsure(t *testing.T, n *node, wantChanged bool) {
 	t.Helper()
-	said := ensure(t, n, clusterID).mustSucceed(t, "ensure")
-	var got ensured
-	if err := json.Unmarshal([]byte(said.stdout), &got); err != nil {
-		t.Fatalf("%v in\n%s", err, said.stdout)
+	out := runEnsure(t, n, clusterID).mustSucceed(t, "ensure")
+	var got ensureReport
+	if err := json.Unmarshal([]byte(out.stdout), &got); err != nil {
+		t.Fatalf("%v in\n%s", err, out.stdout)
 	}
-	if got.Changed != changes {
-		t.Fatalf("changed is %v, want %v\n%s", got.Changed, changes, said.stdout)
+	if got.Changed != wantChanged {
+		t.Fatalf("changed is %v, want %v\n%s", got.Changed, wantChanged, out.stdout)
 	}
 	for _, directory := range got.Directories {
 		if directory.State != "formatted" {
@@ -115,19 +118,22 @@ func mustEnsure(t *testing.T, n *node, changes bool) {
 	}
 }
 
-// mustConflict checks that ensure for another cluster is refused and leaves the directory as it is.
+// mustConflict checks that ensure for another cluster is refused and leaves the directory
+// as it is.
 func mustConflict(t *testing.T, n *node) {
 	t.Helper()
 	before := n.metaProperty(t, "cluster.id")
-	if said := ensure(t, n, "6T7tzqz1TfqDwRgDFjJ3rA"); said.code != 3 {
-		t.Errorf("ensure for another cluster: exit %d, want 3\n%s%s", said.code, said.stdout, said.stderr)
+	if out := runEnsure(t, n, "6T7tzqz1TfqDwRgDFjJ3rA"); out.code != 3 {
+		t.Errorf("ensure for another cluster: exit %d, want 3\n%s%s", out.code, out.stdout, out.stderr)
 	}
 	if after := n.metaProperty(t, "cluster.id"); after != before {
 		t.Errorf("the directory belongs to cluster %s now, it was %s", after, before)
 	}
 }
 
-func ensure(t *testing.T, n *node, cluster string) result {
+// runEnsure runs "kraftctl ensure" on a node for the given cluster ID.
+func runEnsure(t *testing.T, n *node, cluster string) commandResult {
 	t.Helper()
-	return runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", cluster, "--kafka-version", n.kafka.version, "--output", "json")
+	return runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", cluster,
+		"--kafka-version", n.kafka.version, "--output", "json")
 }

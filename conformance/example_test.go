@@ -14,37 +14,40 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The sample configuration that documentation everywhere shows becomes a quorum of three. Only what must differ on one
-// machine is changed: the node ID and host name as its comment says, the ports, the interface, and the log directory.
+// TestExample verifies that the widely published sample configuration forms a quorum of
+// three. It changes only what must differ on one machine: node ID, host name, ports,
+// interface and log directory.
 func TestExample(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
 	sample, err := os.ReadFile(filepath.Join("testdata", "examples", "combined.properties"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	nodes := []*node{exampleNode(t, k, 1), exampleNode(t, k, 2), exampleNode(t, k, 3)}
 	for _, n := range nodes {
-		text := localise(string(sample), n, nodes) + light
+		text := adaptExample(string(sample), n, nodes) + lightweightSettings
 		if err := os.WriteFile(n.conf, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		n.format(t)
 	}
+
 	startAll(t, nodes...)
-	mustHaveVotersOf(t, connect(t, nodes[0].address(), dialLoopback()), 1, 2, 3)
+	mustHaveVotersVia(t, connect(t, nodes[0].address(), dialLoopback()), 1, 2, 3)
 	client := connect(t, nodes[1].address(), dialLoopback())
 	createTopic(t, client, "greetings", 3)
 	produce(t, client, "greetings", "hello")
 	if got := consume(t, nodes[2].address(), "greetings", dialLoopback()); got != "hello" {
-		t.Errorf("the record reads %q", got)
+		t.Errorf("consumed %q, want hello", got)
 	}
 }
 
-// exampleNode is a node whose JVM finds kafka1, kafka2 and kafka3 on the loopback.
-func exampleNode(t *testing.T, k *kafka, id int) *node {
+// exampleNode returns a node whose JVM resolves kafka1, kafka2 and kafka3 to 127.0.0.1.
+func exampleNode(t *testing.T, k *kafkaRelease, id int) *node {
 	t.Helper()
-	n := newNode(t, k, id, "broker,controller")
+	n := newNode(t, k, id, combinedRoles)
 	hosts := filepath.Join(n.dir, "hosts")
 	machine, err := os.Hostname()
 	if err != nil {
@@ -54,27 +57,29 @@ func exampleNode(t *testing.T, k *kafka, id int) *node {
 	if err := os.WriteFile(hosts, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	n.jvm = []string{"-Djdk.net.hosts.file=" + hosts}
+	n.jvmFlags = []string{"-Djdk.net.hosts.file=" + hosts}
 	return n
 }
 
-// localise adapts the sample to one of several nodes on one machine.
-func localise(sample string, n *node, nodes []*node) string {
+// adaptExample adapts the sample configuration to node n, one of several on one machine.
+func adaptExample(sample string, n *node, nodes []*node) string {
 	host := fmt.Sprintf("kafka%d", n.id)
 	text := strings.NewReplacer(
 		"node.id=1", fmt.Sprintf("node.id=%d", n.id),
-		"PLAINTEXT://:9092", fmt.Sprintf("PLAINTEXT://%s:%d", host, n.broker),
-		"CONTROLLER://:9093", fmt.Sprintf("CONTROLLER://%s:%d", host, n.control),
-		"PLAINTEXT://kafka1:9092", fmt.Sprintf("PLAINTEXT://%s:%d", host, n.broker),
+		"PLAINTEXT://:9092", fmt.Sprintf("PLAINTEXT://%s:%d", host, n.brokerPort),
+		"CONTROLLER://:9093", fmt.Sprintf("CONTROLLER://%s:%d", host, n.controllerPort),
+		"PLAINTEXT://kafka1:9092", fmt.Sprintf("PLAINTEXT://%s:%d", host, n.brokerPort),
 		"/var/lib/kafka/data", n.logDir,
 	).Replace(sample)
 	for _, other := range nodes {
-		text = strings.ReplaceAll(text, fmt.Sprintf("@kafka%d:9093", other.id), fmt.Sprintf("@kafka%d:%d", other.id, other.control))
+		text = strings.ReplaceAll(text, fmt.Sprintf("@kafka%d:9093", other.id),
+			fmt.Sprintf("@kafka%d:%d", other.id, other.controllerPort))
 	}
 	return text
 }
 
-// dialLoopback makes a client look for every broker on the loopback, whatever name it advertises.
+// dialLoopback returns a client option that dials 127.0.0.1, whatever host a broker
+// advertises.
 func dialLoopback() kgo.Opt {
 	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 		_, port, err := net.SplitHostPort(address)

@@ -21,27 +21,32 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// keep lets a node keep its old records, and small index files.
-const keep = "log.retention.ms=-1\nlog.index.size.max.bytes=65536\nbackground.threads=1\n"
+// This file starts the clusters of TestStarts and classifies the outcome of each start.
 
-// started is a node that was started, as its log shows it.
-type started struct {
+// retentionSettings holds settings that disable retention, so that old records survive,
+// and keep index files small.
+const retentionSettings = "log.retention.ms=-1\nlog.index.size.max.bytes=65536\nbackground.threads=1\n"
+
+// trialNode is a node of a trial, with the state that its log shows.
+type trialNode struct {
 	*config.Node
 	name, conf string
-	// epoch is the last one that it heard of, and leads whether it is its leader; ready is set when it knows the leader and, as a broker, is unfenced.
-	epoch        string
-	leads, ready bool
+	epoch      string // most recent leader epoch in the log
+	leads      bool   // the node is the leader of epoch
+	ready      bool   // the node knows the leader and, if it is a broker, is unfenced
 }
 
-// startTrials starts the nodes of all trials in one JVM and waits until it is clear what becomes of them.
+// startTrials starts the nodes of all trials in one JVM and waits until every trial has an
+// outcome.
 func startTrials(t *testing.T, version string, trials []*trial) {
 	t.Helper()
-	h := newHost(t, theKafka(t, version))
+	h := newHost(t, fetchKafka(t, version))
 	for _, c := range trials {
 		for _, n := range c.nodes {
-			h.ask(t, "start "+n.conf)
+			h.send(t, "start "+n.conf)
 		}
 	}
+
 	for slices.ContainsFunc(trials, func(c *trial) bool { return c.Outcome == "" }) {
 		time.Sleep(500 * time.Millisecond)
 		if h.proc.hasExited() {
@@ -49,37 +54,44 @@ func startTrials(t *testing.T, version string, trials []*trial) {
 		}
 		for _, c := range trials {
 			if c.Outcome == "" {
-				c.watch(t)
+				c.updateOutcome(t)
 			}
 		}
 	}
 	h.proc.stop(0)
 }
 
-// watch notes the outcome when it is clear, in the words of testdata/starts/ORIGIN.md.
-func (c *trial) watch(t *testing.T) {
+// updateOutcome sets c.Outcome once it is certain. testdata/starts/ORIGIN.md defines the
+// outcomes.
+func (c *trial) updateOutcome(t *testing.T) {
 	t.Helper()
-	ended, ready := c.look(t)
-	if now := time.Now(); c.since.IsZero() || ready != c.ready {
-		c.since, c.ready = now, ready
+	ended, ready := c.readLogs(t)
+	if c.since.IsZero() || ready != c.ready {
+		c.since = time.Now()
+		c.ready = ready
 	}
 	if c.begun.IsZero() {
 		c.begun = c.since
 	}
-	enough := 5 * time.Second // followers delete what a leader lacks
-	if !ready && c.fine {
-		enough = patience
+
+	settleTime := 5 * time.Second // time for followers to truncate to the leader
+	if !ready && c.predictsSuccess {
+		settleTime = waitTimeout
 	} else if !ready {
-		enough = 30 * time.Second
+		settleTime = 30 * time.Second
 	}
+
 	switch {
 	case len(ended) > 0:
-		c.Outcome, c.Message = "refuses", strings.Join(ended, "; ")
-	case ready && c.lost(t) != "":
-		c.Outcome, c.Message = "loses", c.lost(t)
-	case time.Since(c.begun) > 2*patience: // a node that is refused again and again comes and goes
+		c.Outcome = "refuses"
+		c.Message = strings.Join(ended, "; ")
+	case ready && c.describeLoss(t) != "":
+		c.Outcome = "loses"
+		c.Message = c.describeLoss(t)
+	case time.Since(c.begun) > 2*waitTimeout: // a repeatedly rejected node never settles
 		c.Outcome = "waits"
-	case time.Since(c.since) < enough:
+	case time.Since(c.since) < settleTime:
+		// Too early to tell.
 	case ready:
 		c.Outcome = "starts"
 	default:
@@ -87,14 +99,18 @@ func (c *trial) watch(t *testing.T) {
 	}
 }
 
+// Patterns in the log of a node: a change of its Raft role, the report of
+// testdata/Multi.java that it has exited, and a Java exception.
 var (
-	transition = regexp.MustCompile(`Completed transition to (\w+?)(?:State)?\(.*?[( ]epoch=(\d+)`)
-	ending     = regexp.MustCompile(`(?m)^MULTI (?:HALT|EXIT|.* failed to start).*$`)
-	exception  = regexp.MustCompile(`(?m)^(?:Caused by: )?(?:[\w$]+\.)+([\w$]*(?:Exception|Error|Fault)\b.*)$`)
+	transitionPattern = regexp.MustCompile(`Completed transition to (\w+?)(?:State)?\(.*?[( ]epoch=(\d+)`)
+	exitPattern       = regexp.MustCompile(`(?m)^MULTI (?:HALT|EXIT|.* failed to start).*$`)
+	exceptionPattern  = regexp.MustCompile(
+		`(?m)^(?:Caused by: )?(?:[\w$]+\.)+([\w$]*(?:Exception|Error|Fault)\b.*)$`)
 )
 
-// look reads the logs of the nodes: which have ended, each with the last exception before, and whether all are ready.
-func (c *trial) look(t *testing.T) (ended []string, ready bool) {
+// readLogs reads the nodes' logs. It returns the nodes that have exited, each with its last
+// exception, and whether all nodes are ready.
+func (c *trial) readLogs(t *testing.T) (ended []string, ready bool) {
 	t.Helper()
 	leader := ""
 	for _, n := range c.nodes {
@@ -103,16 +119,20 @@ func (c *trial) look(t *testing.T) (ended []string, ready bool) {
 			t.Fatal(err)
 		}
 		role := ""
-		if all := transition.FindAllSubmatch(log, -1); len(all) > 0 {
-			role, n.epoch = string(all[len(all)-1][1]), string(all[len(all)-1][2])
+		if all := transitionPattern.FindAllSubmatch(log, -1); len(all) > 0 {
+			role = string(all[len(all)-1][1])
+			n.epoch = string(all[len(all)-1][2])
 		} else {
-			c.since = time.Now() // it has not come far yet
+			c.since = time.Now() // the node is still starting
 		}
+
 		n.leads = role == "Leader"
-		n.ready = (n.leads || role == "Follower") && (!n.IsBroker() || bytes.Contains(log, []byte("from RECOVERY to RUNNING")))
-		if at := ending.FindIndex(log); at != nil {
+		n.ready = (n.leads || role == "Follower") &&
+			(!n.IsBroker() || bytes.Contains(log, []byte("from RECOVERY to RUNNING")))
+
+		if at := exitPattern.FindIndex(log); at != nil {
 			why := log[at[0]:at[1]]
-			if all := exception.FindAllSubmatch(log[:at[0]], -1); len(all) > 0 {
+			if all := exceptionPattern.FindAllSubmatch(log[:at[0]], -1); len(all) > 0 {
 				why = all[len(all)-1][1]
 			}
 			ended = append(ended, fmt.Sprintf("%s: %s", n.name, why))
@@ -121,23 +141,28 @@ func (c *trial) look(t *testing.T) (ended []string, ready bool) {
 			leader = n.epoch
 		}
 	}
-	// A node that hears from nobody may still follow the leader that it remembers.
-	return ended, leader != "" && !slices.ContainsFunc(c.nodes, func(n *started) bool { return !n.ready || n.epoch != leader })
+	// An isolated node may still follow the leader of an old epoch, so the epochs must match.
+	return ended, leader != "" && !slices.ContainsFunc(c.nodes, func(n *trialNode) bool {
+		return !n.ready || n.epoch != leader
+	})
 }
 
-// lost is what the start cost so far; "" for nothing. It sets Free when the cluster had lost something before.
-func (c *trial) lost(t *testing.T) string {
+// describeLoss describes the data that the start has lost so far, or returns "" if there
+// is none. It sets c.Free if the cluster had already lost records before the start.
+func (c *trial) describeLoss(t *testing.T) string {
 	t.Helper()
-	if now := contentsOf(os.DirFS(c.dir), "."); now.aside > c.before.aside {
-		return fmt.Sprintf("%d replicas were put aside", now.aside-c.before.aside)
+	if now := scanContents(os.DirFS(c.dir), "."); now.strayCount > c.before.strayCount {
+		return fmt.Sprintf("%d replicas were put aside", now.strayCount-c.before.strayCount)
 	}
+
 	records := map[string]int64{}
 	for _, n := range c.nodes {
 		for _, dir := range n.LogDirs {
-			for name, size := range contentsOf(os.DirFS(dir), ".").records {
+			for name, size := range scanContents(os.DirFS(dir), ".").records {
 				records[name] = max(records[name], size)
 			}
 		}
+
 		if !n.leads {
 			continue
 		}
@@ -149,12 +174,14 @@ func (c *trial) lost(t *testing.T) string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for id, name := range c.healthy.topics {
 			if state.Topics.ByID(id) == nil && bytes.Contains(c.before.metadata, id[:]) {
 				return fmt.Sprintf("topic %s is forgotten", name)
 			}
 		}
 	}
+
 	for name, size := range c.healthy.records {
 		switch {
 		case records[name] < c.before.records[name]:
@@ -166,34 +193,35 @@ func (c *trial) lost(t *testing.T) string {
 	return ""
 }
 
-// contents are what the disks of a cluster hold.
-type contents struct {
-	// records are the partitions, each with the bytes of records in its largest replica.
-	records map[string]int64
-	// topics are the topics with replicas, and metadata all that the metadata logs say.
-	topics   map[metadata.UUID]string
-	metadata []byte
-	// aside are the replicas with records that were put aside.
-	aside int
+// diskContents summarizes the data on the disks of a cluster.
+type diskContents struct {
+	records    map[string]int64         // bytes in the largest replica, by partition name
+	topics     map[metadata.UUID]string // names of the topics that have replicas, by ID
+	metadata   []byte                   // all metadata logs and snapshots, concatenated
+	strayCount int                      // number of stray replicas that contain records
 }
 
+// partitionDir matches the directory name of a partition and captures the topic.
 var partitionDir = regexp.MustCompile(`^([a-z]+)-\d$`)
 
-func contentsOf(fsys fs.FS, dir string) *contents {
-	c, sizes := &contents{records: map[string]int64{}, topics: map[metadata.UUID]string{}}, map[string]int64{}
+// scanContents scans all files below dir.
+func scanContents(fsys fs.FS, dir string) *diskContents {
+	c := &diskContents{records: map[string]int64{}, topics: map[metadata.UUID]string{}}
+	sizes := map[string]int64{}
 	_ = fs.WalkDir(fsys, dir, func(name string, e fs.DirEntry, err error) error {
 		if err != nil { // a running broker renames and removes files
 			return nil //nolint:nilerr // the next look finds them
 		}
 		in := path.Dir(name)
 		partition := partitionDir.FindStringSubmatch(path.Base(in))
+
 		switch {
 		case path.Base(in) == metalog.PartitionDir && corpus.IsRecords(name):
 			data, _ := fs.ReadFile(fsys, name)
 			c.metadata = append(c.metadata, data...)
 		case strings.HasSuffix(name, ".log"):
 			if strings.HasSuffix(in, "-stray") && sizes[in] == 0 && sizeOf(e) > 0 {
-				c.aside++
+				c.strayCount++
 			}
 			sizes[in] += sizeOf(e)
 			if partition != nil {
@@ -211,7 +239,7 @@ func contentsOf(fsys fs.FS, dir string) *contents {
 	return c
 }
 
-// sizeOf is the size of a file; 0 when it is gone.
+// sizeOf returns the size of a file, or 0 if it no longer exists.
 func sizeOf(e fs.DirEntry) int64 {
 	info, err := e.Info()
 	if err != nil {

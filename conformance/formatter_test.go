@@ -7,42 +7,46 @@ import (
 	"testing"
 )
 
-// clusterID is the cluster every test formats for.
+// clusterID is the cluster ID with which the tests format their nodes.
 const clusterID = "4L6g3nShT-eMCtK--X86sw"
 
-// formatter formats a node's directories with arguments that kafka-storage and kraftctl share.
-type formatter func(t *testing.T, n *node, args ...string) result
+// A formatter formats the directories of a node. The args must be valid for both
+// kafka-storage and kraftctl.
+type formatter func(t *testing.T, n *node, args ...string) commandResult
 
-// byKafka formats with the StorageTool of the node's own release.
-func byKafka(t *testing.T, n *node, args ...string) result {
+// formatWithKafka formats a node with the StorageTool of the node's Kafka version.
+func formatWithKafka(t *testing.T, n *node, args ...string) commandResult {
 	t.Helper()
 	return n.kafka.storageTool(t, append([]string{"format", "-c", n.conf, "-t", clusterID}, args...)...)
 }
 
-// byKraftctl formats with the binary under test, as the node's own release would.
-func byKraftctl(t *testing.T, n *node, args ...string) result {
+// formatWithKraftctl formats a node with kraftctl, for the node's Kafka version.
+func formatWithKraftctl(t *testing.T, n *node, args ...string) commandResult {
 	t.Helper()
-	return byKraftctlAs(n.kafka.version)(t, n, args...)
+	return kraftctlFormatterFor(n.kafka.version)(t, n, args...)
 }
 
-// byKraftctlAs formats with the binary under test as another release than the node's.
-func byKraftctlAs(version string) formatter {
-	return func(t *testing.T, n *node, args ...string) result {
+// kraftctlFormatterFor returns a formatter that runs kraftctl with the given
+// --kafka-version, which may differ from the version that the node runs.
+func kraftctlFormatterFor(version string) formatter {
+	return func(t *testing.T, n *node, args ...string) commandResult {
 		t.Helper()
-		return runCommand(t, n.dir, kraftctl(t), append([]string{"format", "-c", n.conf, "-t", clusterID, "--kafka-version", version}, args...)...)
+		command := []string{"format", "-c", n.conf, "-t", clusterID, "--kafka-version", version}
+		return runCommand(t, n.dir, kraftctl(t), append(command, args...)...)
 	}
 }
 
-// underTest is the formatter the tests check.
-func underTest() formatter {
+// formatterUnderTest returns kraftctl's formatter, or Kafka's if the environment selects
+// it in order to check the harness itself.
+func formatterUnderTest() formatter {
 	if os.Getenv("KRAFTCTL_CONFORMANCE_FORMATTER") == "kafka" {
-		return byKafka
+		return formatWithKafka
 	}
-	return byKraftctl
+	return formatWithKraftctl
 }
 
 // format formats the node with the formatter under test.
 func (n *node) format(t *testing.T, args ...string) {
 	t.Helper()
-	underTest()(t, n, args...).mustSucceed(t, "format")
+	formatterUnderTest()(t, n, args...).mustSucceed(t, "format")
 }

@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -10,68 +11,77 @@ import (
 	"time"
 )
 
-// TestFoundOrJoin runs the same command before every start of three controllers, in each order. One cluster comes of it, which the first voter
-// rejoins when it has lost its disk, also when the first deployment is not over.
+// TestFoundOrJoin runs the same ensure command before every start of three controllers, in
+// every start order, and verifies that they form exactly one cluster. The first voter must
+// rejoin that cluster after losing its disk, even during the first deployment.
 func TestFoundOrJoin(t *testing.T) {
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			k := theKafka(t, version)
-			nodes := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 2, "controller"), newNode(t, k, 3, "controller")}
+			beginParallel(t)
+			k := fetchKafka(t, version)
+			nodes := []*node{
+				newNode(t, k, 1, "controller"),
+				newNode(t, k, 2, "controller"),
+				newNode(t, k, 3, "controller"),
+			}
 			dynamicQuorum(t, nodes...)
 			h := newHost(t, k)
+
 			for i, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 				for _, n := range nodes {
-					h.ask(t, fmt.Sprintf("stop %d", n.id))
+					h.send(t, fmt.Sprintf("stop %d", n.id))
 					if err := os.RemoveAll(n.logDir); err != nil {
 						t.Fatal(err)
 					}
 				}
+
 				id := "auto"
 				if i%2 == 1 {
 					id = clusterID
 				}
-				founded := time.Now().Add(time.Hour)
+				deadline := time.Now().Add(time.Hour)
 				for len(order) > 0 {
-					order = slices.DeleteFunc(order, func(i int) bool { return nodes[i].tryStart(t, h, id, founded) })
+					order = slices.DeleteFunc(order, func(i int) bool { return nodes[i].tryStart(t, h, id, deadline) })
 				}
-				mustBeOne(t, nodes)
+				mustFormOneCluster(t, nodes)
 			}
 
-			first, over := nodes[0], time.Now().Add(-time.Hour)
-			lose := func() {
+			first := nodes[0]
+			pastDeadline := time.Now().Add(-time.Hour)
+			wipeFirstVoter := func() {
 				if err := os.RemoveAll(first.logDir); err != nil {
 					t.Fatal(err)
 				}
 			}
-			h.ask(t, "stop 1")
-			lose()
+			h.send(t, "stop 1")
+			wipeFirstVoter()
 			if !first.tryStart(t, h, "auto", time.Now().Add(time.Hour)) {
 				t.Fatal("the first voter does not join the cluster that runs")
 			}
-			mustBeOne(t, nodes)
+			mustFormOneCluster(t, nodes)
 
 			for _, n := range nodes {
-				h.ask(t, fmt.Sprintf("stop %d", n.id))
+				h.send(t, fmt.Sprintf("stop %d", n.id))
 			}
-			lose()
-			if first.tryStart(t, h, clusterID, over) {
-				t.Fatal("the first voter starts although nobody can say whether there is a cluster")
+			wipeFirstVoter()
+			if first.tryStart(t, h, clusterID, pastDeadline) {
+				t.Fatal("the first voter started although no controller could confirm whether a cluster exists")
 			}
 			h.start(t, nodes[1:]...)
 			eventually(t, "the first voter joins", func() error {
-				if !first.tryStart(t, h, "auto", over) {
-					return fmt.Errorf("it waits")
+				if !first.tryStart(t, h, "auto", pastDeadline) {
+					return errors.New("ensure is still waiting")
 				}
 				return nil
 			})
-			mustBeOne(t, nodes)
+			mustFormOneCluster(t, nodes)
 		})
 	}
 }
 
-// tryStart runs ensure, and the node if it may start.
-func (n *node) tryStart(t *testing.T, h *host, id string, until time.Time) bool {
+// tryStart runs ensure with the given cluster ID and --first-deployment-until, starts the
+// node if ensure succeeds, and reports whether it did.
+func (n *node) tryStart(t *testing.T, h *jvmHost, id string, until time.Time) bool {
 	t.Helper()
 	got := runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", id, "--kafka-version", n.kafka.version,
 		"--quorum", "auto", "--first-voter", "1", "--first-deployment-until", until.Format(time.RFC3339))
@@ -84,19 +94,20 @@ func (n *node) tryStart(t *testing.T, h *host, id string, until time.Time) bool 
 		time.Sleep(time.Second)
 		return false
 	}
-	t.Fatal("ensure fails")
+	t.Fatalf("ensure: exit %d, want 0 or 1", got.code)
 	return false
 }
 
-// mustBeOne makes voters of all controllers, and checks that they are in one cluster.
-func mustBeOne(t *testing.T, nodes []*node) {
+// mustFormOneCluster adds all controllers as voters and verifies that they form one healthy
+// cluster.
+func mustFormOneCluster(t *testing.T, nodes []*node) {
 	t.Helper()
 	clusters := map[string]bool{}
 	for _, n := range nodes {
-		n.asked(t, 0, "quorum", "join", "--wait", "60s")
+		n.mustQuery(t, 0, "quorum", "join", "--wait", "60s")
 		clusters[n.metaProperty(t, "cluster.id")] = true
 	}
-	status := nodes[0].asked(t, 0, "quorum", "status")
+	status := nodes[0].mustQuery(t, 0, "quorum", "status")
 	if len(clusters) != 1 || len(status.Voters) != len(nodes) || len(status.Problems) > 0 {
 		t.Fatalf("clusters %v, %+v", clusters, status)
 	}

@@ -14,9 +14,9 @@ import (
 func TestDoctorFullDisk(t *testing.T) {
 	const diskBytes = 64 << 20
 
-	onlyInFull(t)
-	begin(t)
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	requireFullSuite(t)
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	mountPrivateDisk(t, n.logDir, "size=64m")
 	n.set("log.initial.task.delay.ms", "500")
 	n.set("log.retention.check.interval.ms", "500")
@@ -56,7 +56,7 @@ func mountPrivateDisk(t *testing.T, dir, options string) {
 		err = syscall.Mount("tmpfs", dir, "tmpfs", 0, options)
 	}
 	if err != nil {
-		shout("SKIPPED %s: cannot mount a tmpfs in a private mount namespace: %v", t.Name(), err)
+		printBanner("SKIPPED %s: cannot mount a tmpfs in a private mount namespace: %v", t.Name(), err)
 		t.Skip("mounting requires CAP_SYS_ADMIN")
 	}
 	t.Cleanup(func() {

@@ -9,96 +9,95 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 )
 
-// host is a JVM that runs several real Kafka servers, which a small machine can carry where it could not carry a JVM each.
-type host struct {
-	kafka *kafka
-	port  int
+// A jvmHost is one JVM that runs several real Kafka servers, which lets a small machine run
+// clusters for which it could not afford one JVM per node. The JVM runs testdata/Multi.java
+// and accepts commands such as "start CONFIG", "stop ID" and "list" over TCP.
+type jvmHost struct {
+	kafka *kafkaRelease
+	port  int // loopback port for commands
 	proc  *process
 }
 
-// newHost starts a JVM without servers.
-func newHost(t *testing.T, k *kafka) *host {
+// newHost starts a JVM without any servers. The JVM is killed when the test ends.
+func newHost(t *testing.T, k *kafkaRelease) *jvmHost {
 	t.Helper()
-	source, err := os.ReadFile(filepath.Join("testdata", "Multi.java"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := string(source)
+	source := mustReadFile(t, filepath.Join("testdata", "Multi.java"))
 	if k.atLeast("4.4") {
-		text = strings.Replace(text, "org.apache.kafka.common.utils.Exit", "org.apache.kafka.common.utils.internals.Exit", 1)
+		// Kafka 4.4 moved the Exit class to another package.
+		source = strings.Replace(source,
+			"org.apache.kafka.common.utils.Exit", "org.apache.kafka.common.utils.internals.Exit", 1)
 	}
 	dir := t.TempDir()
-	file := filepath.Join(dir, "Multi.java")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	h := &host{kafka: k, port: freePort(t)}
-	out, err := os.Create(filepath.Join(dir, "host.log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	args := append([]string{"-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"}, k.logging(t, "info")...)
-	cmd := exec.Command("java", append(args, "-cp", k.classpath, file, fmt.Sprint(h.port))...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = dir, out, out, dieWithUs()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	p := &process{cmd: cmd, log: out.Name(), exited: make(chan struct{})}
-	go func() {
-		_ = cmd.Wait()
-		_ = out.Close()
-		close(p.exited)
-	}()
-	h.proc = p
+	sourceFile := filepath.Join(dir, "Multi.java")
+	mustWriteFile(t, sourceFile, source, 0o644)
+
+	port := freePort(t)
+	args := []string{"-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"}
+	args = append(args, k.loggingFlags(t, "info")...)
+	args = append(args, "-cp", k.classpath, sourceFile, fmt.Sprint(port))
+	p := startJVM(t, dir, filepath.Join(dir, "host.log"), args)
+
 	t.Cleanup(func() {
 		p.stop(0)
 		if t.Failed() {
-			t.Logf("%s (Kafka %s), its complaints:\n%s\nand its end:\n%s", p.log, k.version, complaints(p.log, 40), tail(p.log, 30))
+			t.Logf("%s (Kafka %s), warnings and errors:\n%s\nlast lines:\n%s",
+				p.log, k.version, logProblems(p.log, 40), lastLines(p.log, 30))
 		}
 	})
-	return h
+	return &jvmHost{kafka: k, port: port, proc: p}
 }
 
-// ask sends a command to the JVM and gives its answer.
-func (h *host) ask(t *testing.T, command string) string {
+// send sends a command to the JVM and returns the response. It retries until the JVM is
+// listening.
+func (h *jvmHost) send(t *testing.T, command string) string {
 	t.Helper()
-	var answer []byte
-	eventually(t, "the JVM takes "+command, func() error {
-		c, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", h.port), time.Second)
+	var response []byte
+	eventually(t, "the JVM accepts "+command, func() error {
+		conn, err := net.DialTimeout("tcp", loopback(h.port), time.Second)
 		if err != nil {
 			return err
 		}
-		defer func() { _ = c.Close() }()
-		if _, err := fmt.Fprintln(c, command); err != nil {
+		defer func() { _ = conn.Close() }()
+
+		if _, err := fmt.Fprintln(conn, command); err != nil {
 			return err
 		}
-		answer, err = io.ReadAll(c)
+		response, err = io.ReadAll(conn)
 		return err
 	})
-	return strings.TrimSpace(string(answer))
+	return strings.TrimSpace(string(response))
 }
 
-// start starts servers and does not wait for them.
-func (h *host) start(t *testing.T, nodes ...*node) {
+// start starts the servers of the nodes in the JVM without waiting for them to be ready.
+func (h *jvmHost) start(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		h.ask(t, "start "+n.conf)
+		h.send(t, "start "+n.conf)
 	}
 }
 
-// leads reports whether a controller of one of the JVMs was elected.
-func leads(hosts ...*host) error {
+// checkLeaderElected returns an error unless the log of one of the hosts shows that a
+// controller was elected leader.
+func checkLeaderElected(hosts ...*jvmHost) error {
 	for _, h := range hosts {
-		if log, err := os.ReadFile(h.proc.log); err == nil && bytes.Contains(log, []byte("Completed transition to Leader")) {
+		log, err := os.ReadFile(h.proc.log)
+		if err == nil && bytes.Contains(log, []byte("Completed transition to Leader")) {
 			return nil
 		}
 	}
-	return errors.New("no log says that a node leads")
+	return errors.New("no log reports an elected leader")
+}
+
+// waitForLeader waits until a controller in one of the hosts has been elected leader.
+func waitForLeader(t *testing.T, hosts ...*jvmHost) {
+	t.Helper()
+	eventually(t, "a controller is elected leader", func() error {
+		return checkLeaderElected(hosts...)
+	})
 }

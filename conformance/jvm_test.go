@@ -5,52 +5,70 @@ package conformance
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// smallJVM keeps a node or tool small and quick to start.
+// This file runs short-lived programs, above all Kafka's command-line tools.
+
+// smallJVM holds the JVM flags that make a node or tool small and quick to start.
 var smallJVM = []string{"-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"}
 
-// result is what a finished process said.
-type result struct {
+// A commandResult is the output and exit code of a finished process.
+type commandResult struct {
 	stdout, stderr string
 	code           int
 }
 
-// runCommand runs a program to its end in dir; only a program that cannot be started at all fails the test.
-func runCommand(t *testing.T, dir, name string, args ...string) result {
+// mustSucceed fails the test unless the exit code is 0, and returns r. The description
+// identifies the command in the failure message.
+func (r commandResult) mustSucceed(t *testing.T, description string) commandResult {
+	t.Helper()
+	if r.code != 0 {
+		t.Fatalf("%s: exit %d\nstdout:\n%s\nstderr:\n%s", description, r.code, r.stdout, r.stderr)
+	}
+	return r
+}
+
+// runCommand runs a program in dir and waits for it to exit. It fails the test if the
+// program cannot be started, but not if the exit code is nonzero.
+func runCommand(t *testing.T, dir, name string, args ...string) commandResult {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.Command(name, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
-	cmd.SysProcAttr = dieWithUs()
+	cmd.Dir = dir
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	cmd.SysProcAttr = killOnParentExit()
+
 	err := cmd.Run()
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) {
+	var exitErr *exec.ExitError
+	if err != nil && !errors.As(err, &exitErr) {
 		t.Fatalf("%s: %v", name, err)
 	}
-	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
+	return commandResult{stdout: stdout.String(), stderr: stderr.String(), code: cmd.ProcessState.ExitCode()}
 }
 
-// tool runs one of Kafka's command line tools by its main class.
-func (k *kafka) tool(t *testing.T, mainClass string, args ...string) result {
+// tool runs the Kafka command-line tool with the given main class.
+func (k *kafkaRelease) tool(t *testing.T, mainClass string, args ...string) commandResult {
 	t.Helper()
-	jvm := append(append([]string{}, smallJVM...), k.logging(t, "off")...)
-	return runCommand(t, t.TempDir(), "java", append(append(jvm, "-cp", k.classpath, mainClass), args...)...)
+	javaArgs := slices.Concat(smallJVM, k.loggingFlags(t, "off"), []string{"-cp", k.classpath, mainClass}, args)
+	return runCommand(t, t.TempDir(), "java", javaArgs...)
 }
 
-// storageTool is Kafka's kafka-storage.
-func (k *kafka) storageTool(t *testing.T, args ...string) result {
+// storageTool runs Kafka's kafka-storage.
+func (k *kafkaRelease) storageTool(t *testing.T, args ...string) commandResult {
 	t.Helper()
 	return k.tool(t, "kafka.tools.StorageTool", args...)
 }
 
-// dumpTool is Kafka's kafka-dump-log.
-func dumpTool(t *testing.T, k *kafka, args ...string) result {
+// dumpTool runs Kafka's kafka-dump-log.
+func dumpTool(t *testing.T, k *kafkaRelease, args ...string) commandResult {
 	t.Helper()
 	class := "kafka.tools.DumpLogSegments"
 	if k.atLeast("4.3") {
@@ -59,27 +77,88 @@ func dumpTool(t *testing.T, k *kafka, args ...string) result {
 	return k.tool(t, class, args...)
 }
 
-// logging gives the JVM flags that send the log, from the level on, to stderr: 3.x brings reload4j, 4.x is given slf4j-simple.
-func (k *kafka) logging(t *testing.T, level string) []string {
+// loggingFlags returns the JVM flags that send log messages of at least the given level to
+// stderr. Kafka 3.x ships with reload4j; for 4.x, pom/pom.xml adds slf4j-simple.
+func (k *kafkaRelease) loggingFlags(t *testing.T, level string) []string {
 	t.Helper()
 	if k.major() != "3" {
-		return []string{"-Dorg.slf4j.simpleLogger.defaultLogLevel=" + level, "-Dorg.slf4j.simpleLogger.showDateTime=true"}
+		return []string{
+			"-Dorg.slf4j.simpleLogger.defaultLogLevel=" + level,
+			"-Dorg.slf4j.simpleLogger.showDateTime=true",
+		}
 	}
-	text := "log4j.rootLogger=" + strings.ToUpper(level) + ", err\n" +
-		"log4j.appender.err=org.apache.log4j.ConsoleAppender\nlog4j.appender.err.Target=System.err\n" +
-		"log4j.appender.err.layout=org.apache.log4j.PatternLayout\nlog4j.appender.err.layout.ConversionPattern=[%d] %p %m (%c)%n\n"
+
+	config := "log4j.rootLogger=" + strings.ToUpper(level) + ", err\n" +
+		"log4j.appender.err=org.apache.log4j.ConsoleAppender\n" +
+		"log4j.appender.err.Target=System.err\n" +
+		"log4j.appender.err.layout=org.apache.log4j.PatternLayout\n" +
+		"log4j.appender.err.layout.ConversionPattern=[%d] %p %m (%c)%n\n"
 	file := filepath.Join(t.TempDir(), "log4j.properties")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, file, config, 0o644)
 	return []string{"-Dlog4j.configuration=file:" + file}
 }
 
-// mustSucceed fails the test unless the process ended with exit code 0.
-func (r result) mustSucceed(t *testing.T, what string) result {
+// A toolClass is the main class of one of Kafka's scripts.
+type toolClass struct {
+	name string
+
+	// legacyName, if set, is the main class in Kafka versions before movedIn.
+	legacyName string
+	movedIn    string
+}
+
+// toolClasses maps the names of Kafka's scripts to their main classes.
+var toolClasses = map[string]toolClass{
+	"kafka-configs.sh":         {name: "kafka.admin.ConfigCommand"},
+	"kafka-cluster.sh":         {name: "org.apache.kafka.tools.ClusterTool"},
+	"kafka-transactions.sh":    {name: "org.apache.kafka.tools.TransactionsCommand"},
+	"kafka-features.sh":        {name: "org.apache.kafka.tools.FeatureCommand"},
+	"kafka-leader-election.sh": {name: "org.apache.kafka.tools.LeaderElectionCommand"},
+	"kafka-topics.sh": {
+		name:       "org.apache.kafka.tools.TopicCommand",
+		legacyName: "kafka.admin.TopicCommand",
+		movedIn:    "3.7",
+	},
+	"kafka-acls.sh": {
+		name:       "org.apache.kafka.tools.AclCommand",
+		legacyName: "kafka.admin.AclCommand",
+		movedIn:    "4.0",
+	},
+	"kafka-reassign-partitions.sh": {
+		name:       "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
+		legacyName: "kafka.admin.ReassignPartitionsCommand",
+		movedIn:    "3.7",
+	},
+}
+
+// writeTools writes a wrapper script for each of the toolClasses into the directory bin.
+func writeTools(t *testing.T, k *kafkaRelease, bin string) {
 	t.Helper()
-	if r.code != 0 {
-		t.Fatalf("%s: exit %d\nstdout:\n%s\nstderr:\n%s", what, r.code, r.stdout, r.stderr)
+	for scriptName, class := range toolClasses {
+		mainClass := class.name
+		if class.legacyName != "" && !k.atLeast(class.movedIn) {
+			mainClass = class.legacyName
+		}
+
+		flags := strings.Join(slices.Concat(smallJVM, k.loggingFlags(t, "off")), " ")
+		script := fmt.Sprintf("#!/bin/sh\nexec java %s -cp '%s' %s \"$@\"\n", flags, k.classpath, mainClass)
+		mustWriteFile(t, filepath.Join(bin, scriptName), script, 0o755)
 	}
-	return r
+}
+
+// runScript runs a shell script with Kafka's tools on the PATH and BOOTSTRAP_SERVER set to
+// bootstrap. It fails the test if the script fails.
+func runScript(t *testing.T, k *kafkaRelease, script, bootstrap string) {
+	t.Helper()
+	bin := t.TempDir()
+	writeTools(t, k, bin)
+	file := filepath.Join(bin, "export.sh")
+	mustWriteFile(t, file, script, 0o644)
+
+	path := "PATH=" + bin + ":" + os.Getenv("PATH")
+	got := runCommand(t, bin, "env", path, "BOOTSTRAP_SERVER="+bootstrap, "LC_ALL=C", "sh", file)
+	if got.code != 0 {
+		t.Fatalf("the script exited with %d\n%s\nstdout:\n%s\nstderr:\n%s", got.code, script, got.stdout, got.stderr)
+	}
+	t.Logf("ran script:\n%s", script)
 }

@@ -22,7 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lifecycle is the cluster of TestLifecycle, together with the state that the test expects it to have.
+// lifecycle is the cluster of TestLifecycle, together with the state that the test expects
+// it to have.
 type lifecycle struct {
 	binary string
 	nodes  []*lifecycleNode
@@ -30,7 +31,7 @@ type lifecycle struct {
 	client *kgo.Client
 
 	// kafka and jvmFlags apply to every node that starts from now on.
-	kafka    *kafka
+	kafka    *kafkaRelease
 	jvmFlags []string
 
 	// firstDeploymentUntil is the value of ensure's --first-deployment-until flag.
@@ -121,13 +122,13 @@ func quickRetries() []kgo.Opt {
 // useKafka selects the Kafka version for all later starts.
 func (c *lifecycle) useKafka(t *testing.T, version string) {
 	t.Helper()
-	c.kafka = theKafka(t, version)
+	c.kafka = fetchKafka(t, version)
 	c.jvmFlags = []string{"-XX:SharedArchiveFile=" + classArchive(t, c.kafka)}
 }
 
 // classArchive returns a class data sharing archive for a Kafka version, and creates the
 // archive if it is not cached. Loading classes is a large part of a node's startup time.
-func classArchive(t *testing.T, k *kafka) string {
+func classArchive(t *testing.T, k *kafkaRelease) string {
 	t.Helper()
 	dir, err := cacheDir()
 	if err != nil {
@@ -139,15 +140,15 @@ func classArchive(t *testing.T, k *kafka) string {
 		return archive
 	}
 
-	n := newNode(t, k, 1, "broker,controller")
+	n := newNode(t, k, 1, combinedRoles)
 	temporary := fmt.Sprintf("%s.%d", archive, os.Getpid())
-	n.jvm = []string{"-XX:ArchiveClassesAtExit=" + temporary}
+	n.jvmFlags = []string{"-XX:ArchiveClassesAtExit=" + temporary}
 	staticQuorum(t, n)
 	n.format(t)
 	defer n.launch(t).stop(0)
-	n.ready(t)
-	takeRecord(t, n.address())
-	n.proc.stop(patience)
+	n.waitUntilReady(t)
+	mustRoundTripRecord(t, n.address())
+	n.proc.stop(waitTimeout)
 
 	// The JVM ignores a missing archive, so the test only runs more slowly without it.
 	if err := os.Rename(temporary, archive); err != nil {
@@ -279,7 +280,7 @@ func (c *lifecycle) waitUntilHealthy(t *testing.T) {
 	c.await(t, "the cluster is healthy", func(ctx context.Context) error {
 		for _, n := range c.nodesExcept(c.runningNodes()...) {
 			c.totals.UnexpectedExits++
-			c.logf(t, "node %d exited unexpectedly:\n%s", n.id, tail(n.proc.log, 30))
+			c.logf(t, "node %d exited unexpectedly:\n%s", n.id, lastLines(n.proc.log, 30))
 			c.start(t, n)
 		}
 		return c.checkHealth(ctx)
@@ -337,7 +338,8 @@ func (c *lifecycle) waitUntilFenced(t *testing.T, fenced ...*lifecycleNode) {
 	})
 }
 
-// metadataVersions returns the finalized metadata.version and the highest one that the node supports.
+// metadataVersions returns the finalized metadata.version and the highest one that the
+// node supports.
 func (n *lifecycleNode) metadataVersions(ctx context.Context) (finalized, supported int16, err error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName = "conformance"
@@ -363,7 +365,7 @@ func (n *lifecycleNode) metadataVersions(ctx context.Context) (finalized, suppor
 func (c *lifecycle) startKafka(t *testing.T, n *lifecycleNode) {
 	t.Helper()
 	n.kafka = c.kafka
-	n.jvm = c.jvmFlags
+	n.jvmFlags = c.jvmFlags
 	n.metadataSizeAtStart = fileSizes(t, segmentFiles(t, n.metadataLogDir()))
 	n.launch(t)
 	c.totals.Starts++

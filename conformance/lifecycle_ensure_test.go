@@ -33,7 +33,7 @@ const (
 type ensureRun struct {
 	node   *lifecycleNode
 	args   []string
-	result result
+	result commandResult
 }
 
 func (r *ensureRun) String() string {
@@ -60,11 +60,13 @@ func (c *lifecycle) start(t *testing.T, nodes ...*lifecycleNode) {
 			return
 		}
 
-		othersAreStarting := time.Since(began) < patience && c.nodesAreStarting(t)
+		othersAreStarting := time.Since(began) < waitTimeout && c.nodesAreStarting(t)
 		if len(pending) < before || othersAreStarting {
 			lastProgress = time.Now()
 		}
-		isRefused := slices.ContainsFunc(pending, func(run *ensureRun) bool { return run.result.code != ensureWaitCode })
+		isRefused := slices.ContainsFunc(pending, func(run *ensureRun) bool {
+			return run.result.code != ensureWaitCode
+		})
 		if isRefused || time.Since(lastProgress) > ensureWaitLimit {
 			c.judgeBlocks(t, pending)
 			return
@@ -211,7 +213,8 @@ func (c *lifecycle) overrideBlock(t *testing.T, run *ensureRun) {
 }
 
 // harmfulStrays describes the new stray replicas that are still assigned to their broker.
-// Kafka also marks the replicas of deleted topics and moved partitions as stray, which is harmless.
+// Kafka also marks the replicas of deleted topics and moved partitions as stray, which is
+// harmless.
 func (c *lifecycle) harmfulStrays(t *testing.T, old map[string]strayReplica) []string {
 	t.Helper()
 	var metadata *kmsg.MetadataResponse
@@ -322,7 +325,8 @@ func (n *lifecycleNode) savedDir(saved string) string {
 	return filepath.Join(saved, fmt.Sprintf("node-%d", n.id))
 }
 
-// restoreCluster kills all nodes and replaces their log directories with those that copyCluster saved.
+// restoreCluster kills all nodes and replaces their log directories with those that
+// copyCluster saved.
 func (c *lifecycle) restoreCluster(t *testing.T, saved string) {
 	t.Helper()
 	killTogether(c.nodes)
@@ -336,7 +340,8 @@ func (c *lifecycle) restoreCluster(t *testing.T, saved string) {
 	}
 }
 
-// keepEvidence stores the saved cluster and ensure's output outside the test's temporary directory.
+// keepEvidence stores the saved cluster and ensure's output outside the test's temporary
+// directory.
 func (c *lifecycle) keepEvidence(t *testing.T, saved, output string) {
 	t.Helper()
 	parent := os.Getenv(lifecycleKeepVariable)

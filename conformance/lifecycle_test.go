@@ -78,7 +78,7 @@ var lifecycleSteps = []lifecycleStep{
 //   - ensure blocks a start, and starting Kafka anyway causes no harm (see judgeBlocks).
 //   - Acknowledged records are lost after a start that ensure allowed.
 func TestLifecycle(t *testing.T) {
-	begin(t)
+	beginParallel(t)
 	seed := lifecycleSeed(t)
 	plan := planLifecycle(t, seed)
 	t.Logf("running %d steps with %s=%d", len(plan), lifecycleSeedVariable, seed)
@@ -125,7 +125,7 @@ func planLifecycle(t *testing.T, seed uint64) []lifecycleStep {
 
 	for _, step := range lifecycleSteps {
 		times := step.short
-		if os.Getenv(everyDisaster) != "" {
+		if isFullSuite() {
 			times = step.full
 		}
 		if step.name != upgradeStepName {

@@ -23,7 +23,8 @@ import (
 // lifecycleTopicNames is short so that names are reused often.
 var lifecycleTopicNames = []string{"orders", "payments", "audit.log", "clicks-1"}
 
-// lifecycleTopic is a topic that must exist. A topic that is deleted and recreated is a new value.
+// lifecycleTopic is a topic that must exist. A topic that is deleted and recreated is a
+// new value.
 type lifecycleTopic struct {
 	name       string
 	partitions []*lifecyclePartition
@@ -87,7 +88,8 @@ func (c *lifecycle) createTopic(t *testing.T, name string, minISR int, replicas 
 	}
 
 	c.logf(t, "creating topic %s on brokers %v", name, assignment)
-	makeTopic(t, c.client, name, map[string]string{"min.insync.replicas": strconv.Itoa(minISR)}, assignment...)
+	createAssignedTopic(t, c.client, name, map[string]string{"min.insync.replicas": strconv.Itoa(minISR)},
+		assignment...)
 	c.topics = append(c.topics, topic)
 	t.Cleanup(topic.stopTraffic)
 	return topic
@@ -174,7 +176,8 @@ func (topic *lifecycleTopic) stopTraffic() {
 	}
 }
 
-// produce writes one record at a time until ctx is canceled. Errors are expected while nodes are down.
+// produce writes one record at a time until ctx is canceled. Errors are expected while
+// nodes are down.
 func (p *lifecyclePartition) produce(ctx context.Context, client *kgo.Client) {
 	for ctx.Err() == nil {
 		p.sent++

@@ -4,102 +4,173 @@ package conformance
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
-// missing names the programs that are not on the PATH; with any, every test is skipped.
-var missing []string
+// fullSuiteEnv is the environment variable that enables every test and every table row.
+// The full suite takes hours on a small machine.
+const fullSuiteEnv = "KRAFTCTL_CONFORMANCE_ALL"
 
-// scratch is a directory that lives as long as the test process.
-var scratch string
+var (
+	// missingPrograms lists the required programs that are not on the PATH. If it is not
+	// empty, every test is skipped.
+	missingPrograms []string
+
+	// scratchDir is a temporary directory that exists as long as the test process.
+	scratchDir string
+
+	// clusterSlots is a semaphore that limits how many clusters run at a time. Every Kafka
+	// node is a JVM, and the reference machine has two cores.
+	clusterSlots = make(chan struct{}, 2)
+)
 
 func TestMain(m *testing.M) {
-	os.Exit(run(m))
+	os.Exit(runTests(m))
 }
 
-func run(m *testing.M) int {
-	if len(os.Args) > 2 && os.Args[1] == measured {
+// runTests runs the tests and returns the exit code. It is separate from TestMain so that
+// its deferred cleanup runs before os.Exit.
+func runTests(m *testing.M) int {
+	// Some tests run the test binary again, as a wrapper that measures another command.
+	if len(os.Args) > 2 && os.Args[1] == measureArgument {
 		return measure(os.Args[2], os.Args[3:])
 	}
+
 	for _, program := range []string{"java", "mvn"} {
 		if _, err := exec.LookPath(program); err != nil {
-			missing = append(missing, program)
+			missingPrograms = append(missingPrograms, program)
 		}
 	}
-	if len(missing) > 0 {
-		shout("NOT PROVEN ON REAL KAFKA: %s not on PATH. Every conformance test is SKIPPED.", strings.Join(missing, " and "))
+	if len(missingPrograms) > 0 {
+		printBanner("NOT PROVEN ON REAL KAFKA: %s not on PATH. Every conformance test is SKIPPED.",
+			strings.Join(missingPrograms, " and "))
 		code := m.Run()
-		shout("NOT PROVEN ON REAL KAFKA: install a JDK (17 or newer) and Maven, then run make conformance again.")
+		printBanner("NOT PROVEN ON REAL KAFKA: install a JDK (17 or newer) and Maven, then run make conformance again.")
 		return code
 	}
+
 	var err error
-	if scratch, err = os.MkdirTemp("", "kraftctl-conformance-"); err != nil {
-		shout("%v", err)
+	scratchDir, err = os.MkdirTemp("", "kraftctl-conformance-")
+	if err != nil {
+		printBanner("%v", err)
 		return 1
 	}
-	defer func() { _ = os.RemoveAll(scratch) }()
+	defer func() { _ = os.RemoveAll(scratchDir) }()
+
 	return m.Run()
 }
 
-// shout prints what must not be overlooked in a long test log.
-func shout(format string, args ...any) {
+// printBanner prints a message that must stand out in a long test log.
+func printBanner(format string, args ...any) {
 	bar := strings.Repeat("!", 100)
 	fmt.Printf("%s\n!!! %s\n%s\n", bar, fmt.Sprintf(format, args...), bar)
 }
 
-// kraftctl is the path of the binary under test, which is built when it is first asked for.
+// kraftctl returns the path of the binary under test, and builds it on the first call.
 func kraftctl(t *testing.T) string {
 	t.Helper()
-	path, err := build()
+	path, err := buildKraftctl()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return path
 }
 
-var build = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(scratch, "kraftctl")
-	build := exec.Command("go", "build", "-o", path, "github.com/kraftctl/kraftctl/cmd/kraftctl")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("kraftctl does not build: %w\n%s", err, out)
+// buildKraftctl builds the binary under test once per test process and returns its path.
+var buildKraftctl = sync.OnceValues(func() (string, error) {
+	path := filepath.Join(scratchDir, "kraftctl")
+	cmd := exec.Command("go", "build", "-o", path, "github.com/kraftctl/kraftctl/cmd/kraftctl")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("cannot build kraftctl: %w\n%s", err, out)
 	}
 	return path, nil
 })
 
-// sample is every row of a table with KRAFTCTL_CONFORMANCE_ALL=1, else n of them, spread from the first to the last.
+// isFullSuite reports whether the slow tests and table rows are enabled.
+func isFullSuite() bool {
+	return os.Getenv(fullSuiteEnv) != ""
+}
+
+// requireFullSuite skips a slow test unless the full suite is enabled.
+func requireFullSuite(t *testing.T) {
+	t.Helper()
+	if !isFullSuite() {
+		t.Skip("only with " + fullSuiteEnv)
+	}
+}
+
+// sample returns n rows of a table, spread evenly from the first row to the last. In the
+// full suite it returns all rows.
 func sample[T any](n int, rows []T) []T {
-	if n >= len(rows) || os.Getenv(everyDisaster) != "" {
+	if n >= len(rows) || isFullSuite() {
 		return rows
 	}
-	some := make([]T, n)
-	for i := range some {
-		some[i] = rows[i*(len(rows)-1)/max(n-1, 1)]
+
+	selected := make([]T, n)
+	for i := range selected {
+		selected[i] = rows[i*(len(rows)-1)/max(n-1, 1)]
 	}
-	return some
+	return selected
 }
 
-// slots bounds how many clusters run at a time: a Kafka node is a JVM and the reference machine has two cores.
-var slots = make(chan struct{}, 2)
-
-// requireKafka skips a test where Kafka cannot run.
+// requireKafka skips the test if Kafka cannot run on this machine.
 func requireKafka(t *testing.T) {
 	t.Helper()
-	if len(missing) > 0 {
-		t.Skipf("SKIPPED, NOT PROVEN: %s not on PATH", strings.Join(missing, " and "))
+	if len(missingPrograms) > 0 {
+		t.Skipf("SKIPPED, NOT PROVEN: %s not on PATH", strings.Join(missingPrograms, " and "))
 	}
 }
 
-// begin makes a test run beside the others, within the bound of slots; it skips where Kafka cannot run.
-func begin(t *testing.T) {
+// beginParallel marks the test as parallel and waits for one of the clusterSlots, which the
+// test holds until it ends. It skips the test if Kafka cannot run.
+func beginParallel(t *testing.T) {
 	t.Helper()
 	requireKafka(t)
 	t.Parallel()
-	slots <- struct{}{}
-	t.Cleanup(func() { <-slots })
+
+	clusterSlots <- struct{}{}
+	t.Cleanup(func() { <-clusterSlots })
+}
+
+// eventually polls condition until it returns nil. After waitTimeout it fails the test
+// with the last error. The description completes the phrase "waited until ...".
+func eventually(t *testing.T, description string, condition func() error) {
+	t.Helper()
+	deadline := time.Now().Add(waitTimeout)
+	for {
+		err := condition()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("waited %v until %s: %v", waitTimeout, description, err)
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// mustReadFile returns the contents of a file, and fails the test on an error.
+func mustReadFile(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+// mustWriteFile creates or replaces a file, and fails the test on an error.
+func mustWriteFile(t *testing.T, path, content string, perm fs.FileMode) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(content), perm); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -10,12 +10,14 @@ import (
 	"testing"
 )
 
-// A release can be built, and its deb installs the command, its manual pages and completions. It builds goreleaser, which takes minutes.
+// TestPackages builds a release and verifies that its deb package installs the command,
+// the manual pages and the completions. It builds goreleaser, which takes minutes.
 func TestPackages(t *testing.T) {
-	onlyInFull(t)
+	requireFullSuite(t)
 	if _, err := exec.LookPath("dpkg"); err != nil {
 		t.Skip("SKIPPED, NOT CHECKED: no dpkg")
 	}
+
 	root := t.TempDir()
 	runCommand(t, "", "git", "clone", "-q", "..", root).mustSucceed(t, "git clone")
 	runCommand(t, root, "make", "package").mustSucceed(t, "make package")
@@ -24,6 +26,7 @@ func TestPackages(t *testing.T) {
 			t.Errorf("a release has no %s", pattern)
 		}
 	}
+
 	target := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(target, "var", "lib", "dpkg", "updates"), 0o755); err != nil {
 		t.Fatal(err)
@@ -33,10 +36,13 @@ func TestPackages(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	runCommand(t, "", "dpkg", "--root", target, "--force-architecture", "--force-not-root", "--install", filepath.Join(root, "dist", "kraftctl_linux_amd64.deb")).mustSucceed(t, "dpkg")
-	said := runCommand(t, "", filepath.Join(target, "usr", "bin", "kraftctl"), "version").mustSucceed(t, "the installed command")
-	if !strings.HasPrefix(said.stdout, "kraftctl ") {
-		t.Errorf("version says %s", said.stdout)
+
+	runCommand(t, "", "dpkg", "--root", target, "--force-architecture", "--force-not-root",
+		"--install", filepath.Join(root, "dist", "kraftctl_linux_amd64.deb")).mustSucceed(t, "dpkg")
+	got := runCommand(t, "", filepath.Join(target, "usr", "bin", "kraftctl"), "version")
+	got.mustSucceed(t, "the installed command")
+	if !strings.HasPrefix(got.stdout, "kraftctl ") {
+		t.Errorf("version printed %q, want the prefix kraftctl", got.stdout)
 	}
 	for _, file := range []string{"share/man/man1/kraftctl.1", "share/bash-completion/completions/kraftctl"} {
 		if _, err := os.Stat(filepath.Join(target, "usr", file)); err != nil {

@@ -21,16 +21,19 @@ func TestPatchDefects(t *testing.T) {
 			"advertised.listeners=PLAINTEXT://localhost:9092"
 		controller = "process.roles=controller\nlisteners=CONTROLLER://0.0.0.0:9093"
 	)
-	for _, row := range []struct {
+
+	tests := []struct {
 		name, version, settings string
 		rejected                bool
 	}{
-		{"KAFKA-18281 combined", "3.9.0", combined, true},
-		{"KAFKA-18281 combined", "3.9.1", combined, false},
-		{"KAFKA-18281 controller", "3.9.0", controller, true},
-		{"KAFKA-18281 controller", "3.9.1", controller, false},
-		{"KAFKA-18281 advertised", "3.9.0", combined + ",CONTROLLER://localhost:9093", false},
-	} {
+		{name: "KAFKA-18281 combined", version: "3.9.0", settings: combined, rejected: true},
+		{name: "KAFKA-18281 combined", version: "3.9.1", settings: combined},
+		{name: "KAFKA-18281 controller", version: "3.9.0", settings: controller, rejected: true},
+		{name: "KAFKA-18281 controller", version: "3.9.1", settings: controller},
+		{name: "KAFKA-18281 advertised", version: "3.9.0", settings: combined + ",CONTROLLER://localhost:9093"},
+	}
+
+	for _, row := range tests {
 		t.Run(row.name+"/"+row.version, func(t *testing.T) {
 			dir := t.TempDir()
 			file := filepath.Join(dir, "server.properties")
@@ -44,7 +47,7 @@ func TestPatchDefects(t *testing.T) {
 			}
 
 			refusal := config.Check(text, config.Options{Release: line, Patch: release.PatchOf(row.version)}).Refusal
-			actual := theKafka(t, row.version).storageTool(t, "format", "-t", "q1Sh-9_ISia_zwGINzRvyQ", "-c", file)
+			actual := fetchKafka(t, row.version).storageTool(t, "format", "-t", "q1Sh-9_ISia_zwGINzRvyQ", "-c", file)
 			if (refusal != nil) != row.rejected || (actual.code != 0) != row.rejected {
 				t.Fatalf("%s\nkraftctl: %v\nKafka: %+v\nwant rejected = %t", text, refusal, actual, row.rejected)
 			}

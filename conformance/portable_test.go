@@ -11,40 +11,50 @@ import (
 	"testing"
 )
 
-// One directory of a static quorum, formatted once at a level all of them know, means the same to 3.7 … 4.4.
+// TestPortableStatic verifies that one directory of a static quorum, formatted with
+// --portable at metadata version 3.7, gives every Kafka from 3.7 to 4.4 the same features
+// and users.
 func TestPortableStatic(t *testing.T) {
 	requireKafka(t)
-	want := meaning{Features: map[string]int16{"metadata.version": 19}, Users: []string{aliceAsDescribed}}
-	template := newNode(t, theKafka(t, "4.4.0"), 1, "broker,controller")
+	want := featuresAndUsers{Features: map[string]int16{"metadata.version": 19}, Users: []string{aliceAsDescribed}}
+	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
 	staticQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.7", "--add-scram", alice)
-	for _, version := range sample(3, []string{"3.7.2", "3.8.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}) {
+
+	for _, version := range sample(3, []string{
+		"3.7.2", "3.8.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0",
+	}) {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			staticQuorum(t, n)
-			n.takeDirectory(t, template.logDir)
+			n.copyDirectoryFrom(t, template.logDir)
+
 			startAll(t, n)
-			mustMean(t, n, want)
+			mustHaveFeaturesAndUsers(t, n, want)
 		})
 	}
 }
 
-// The promise begins with 3.7, and yet the lines before it read such a directory too. (They know SCRAM users from 3.5 on.)
+// TestPortableOldest verifies that versions before 3.7 can also start on a portable
+// directory, although only 3.7 and newer are promised. It adds no SCRAM user, which would
+// need 3.5.
 func TestPortableOldest(t *testing.T) {
 	requireKafka(t)
-	template := newNode(t, theKafka(t, "4.4.0"), 1, "broker,controller")
+	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
 	staticQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.3")
+
 	for _, version := range sample(2, []string{"3.3.2", "3.4.1", "3.5.2", "3.6.2"}) {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			staticQuorum(t, n)
-			n.takeDirectory(t, template.logDir)
+			n.copyDirectoryFrom(t, template.logDir)
+
 			startAll(t, n)
 			eventually(t, "metadata.version is 3.3-IV3", func() error {
-				if got := featuresOf(t, n.address()); !maps.Equal(got, map[string]int16{"metadata.version": 7}) {
+				if got := finalizedFeatures(t, n.address()); !maps.Equal(got, map[string]int16{"metadata.version": 7}) {
 					return fmt.Errorf("the features are %v", got)
 				}
 				return nil
@@ -53,69 +63,98 @@ func TestPortableOldest(t *testing.T) {
 	}
 }
 
-// A directory formatted as a release before 3.7 lacks a directory.id, which the newer ones add themselves.
+// TestPortableWithoutDirectoryID verifies that newer versions start on a directory that
+// was formatted for a version before 3.7. It has no directory.id, which they add
+// themselves.
 func TestPortableWithoutDirectoryID(t *testing.T) {
 	for _, version := range []string{"3.7.2", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			staticQuorum(t, n)
-			byKraftctlAs("3.6.2")(t, n, "--portable", "--release-version", "3.5", "--add-scram", alice).mustSucceed(t, "format --portable")
+			kraftctlFormatterFor("3.6.2")(t, n, "--portable", "--release-version", "3.5",
+				"--add-scram", alice).mustSucceed(t, "format --portable")
+
 			startAll(t, n)
-			mustMean(t, n, meaning{Features: map[string]int16{"metadata.version": 11}, Users: []string{aliceAsDescribed}})
+			mustHaveFeaturesAndUsers(t, n, featuresAndUsers{
+				Features: map[string]int16{"metadata.version": 11},
+				Users:    []string{aliceAsDescribed},
+			})
 		})
 	}
 }
 
-// One directory of a dynamic quorum means the same to 3.9 … 4.4. Its snapshot holds the address of its only voter, so the
-// releases take turns at the one port.
+// TestPortableStandalone verifies that one directory of a dynamic quorum gives every Kafka
+// from 3.9 to 4.4 the same features and users. The snapshot contains the only voter's
+// address, so the versions run one after the other on the same ports.
 func TestPortableStandalone(t *testing.T) {
-	begin(t)
-	want := meaning{Features: map[string]int16{"metadata.version": 21, "kraft.version": 1}, Users: []string{aliceAsDescribed}}
-	template := newNode(t, theKafka(t, "4.4.0"), 1, "broker,controller")
+	beginParallel(t)
+	want := featuresAndUsers{
+		Features: map[string]int16{"metadata.version": 21, "kraft.version": 1},
+		Users:    []string{aliceAsDescribed},
+	}
+	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
 	dynamicQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.9", "--standalone", "--add-scram", alice)
+
 	for _, version := range sample(2, []string{"3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}) {
 		t.Run(version, func(t *testing.T) {
-			n := newNode(t, theKafka(t, version), 1, "broker,controller")
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			n.set("listeners", template.property("listeners"))
-			n.broker, n.secure, n.control = template.broker, template.secure, template.control
+			n.brokerPort = template.brokerPort
+			n.saslPort = template.saslPort
+			n.controllerPort = template.controllerPort
 			dynamicQuorum(t, n)
-			n.takeDirectory(t, template.logDir)
+			n.copyDirectoryFrom(t, template.logDir)
+
 			startAll(t, n)
-			mustMean(t, n, want)
+			mustHaveFeaturesAndUsers(t, n, want)
 			n.stop(t)
 		})
 	}
 }
 
-// Brokers of their own learn everything too. (Metadata records in a 0-0 snapshot would reach nobody but the controller
-// that holds it, and up to 4.2 no broker would come up.)
+// TestPortableBroker verifies that the features and users reach a dedicated broker. This
+// would fail if they were records in the snapshot at offset 0: only the controller that
+// holds it would see them, and up to Kafka 4.2 no broker would start.
 func TestPortableBroker(t *testing.T) {
-	want := meaning{Features: map[string]int16{"metadata.version": 19}, Users: []string{aliceAsDescribed}}
+	want := featuresAndUsers{Features: map[string]int16{"metadata.version": 19}, Users: []string{aliceAsDescribed}}
+
 	for _, version := range []string{"3.7.2", "4.2.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			k := theKafka(t, version)
-			controller, broker := newNode(t, k, 1, "controller"), newNode(t, k, 2, "broker")
+			beginParallel(t)
+			k := fetchKafka(t, version)
+			controller := newNode(t, k, 1, "controller")
+			broker := newNode(t, k, 2, "broker")
 			staticQuorum(t, controller, broker)
 			controller.formatPortable(t, "--release-version", "3.7", "--add-scram", alice)
 			broker.formatPortable(t, "--release-version", "3.7", "--add-scram", alice)
+
 			startAll(t, controller, broker)
-			mustMean(t, broker, want)
+			mustHaveFeaturesAndUsers(t, broker, want)
 			mustLogIn(t, broker)
 		})
 	}
 }
 
-// Three controllers from --initial-controllers, a fourth that joins from --no-initial-controllers, and a broker.
+// TestPortableDynamic verifies portable directories with three controllers from
+// --initial-controllers, a fourth that joins from --no-initial-controllers, and a broker.
 func TestPortableDynamic(t *testing.T) {
-	want := meaning{Features: map[string]int16{"metadata.version": 21, "kraft.version": 1}, Users: []string{aliceAsDescribed}}
+	want := featuresAndUsers{
+		Features: map[string]int16{"metadata.version": 21, "kraft.version": 1},
+		Users:    []string{aliceAsDescribed},
+	}
+
 	for _, version := range sample(1, []string{"4.4.0", "3.9.2"}) {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			k := theKafka(t, version)
-			nodes := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 2, "controller"), newNode(t, k, 3, "controller"), newNode(t, k, 4, "broker")}
+			beginParallel(t)
+			k := fetchKafka(t, version)
+			nodes := []*node{
+				newNode(t, k, 1, "controller"),
+				newNode(t, k, 2, "controller"),
+				newNode(t, k, 3, "controller"),
+				newNode(t, k, 4, "broker"),
+			}
 			joiner := newNode(t, k, 5, "controller")
 			voters := initialControllers(nodes...)
 			dynamicQuorum(t, append(slices.Clone(nodes), joiner)...)
@@ -123,10 +162,12 @@ func TestPortableDynamic(t *testing.T) {
 				n.formatPortable(t, "--release-version", "3.9", "--initial-controllers", voters, "--add-scram", alice)
 			}
 			joiner.formatPortable(t, "--release-version", "3.9", "--no-initial-controllers", "--add-scram", alice)
+
 			startAll(t, nodes...)
 			broker := nodes[3]
-			mustMean(t, broker, want)
+			mustHaveFeaturesAndUsers(t, broker, want)
 			mustHaveVoters(t, broker.address(), 1, 2, 3)
+
 			joiner.start(t)
 			addVoter(t, broker, joiner)
 			mustHaveVoters(t, broker.address(), 1, 2, 3, 5)
@@ -135,40 +176,44 @@ func TestPortableDynamic(t *testing.T) {
 	}
 }
 
-// What format warns of without --portable is true: 4.3 loses everything a 4.4 directory was formatted with.
+// TestPortableWarning verifies the warning that format prints without --portable: Kafka
+// 4.3 ignores the features and users in a directory that was formatted for 4.4.
 func TestPortableWarning(t *testing.T) {
-	begin(t)
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	staticQuorum(t, n)
-	said := byKraftctlAs("4.4.0")(t, n, "--release-version", "3.7", "--add-scram", alice).mustSucceed(t, "format")
+	said := kraftctlFormatterFor("4.4.0")(t, n, "--release-version", "3.7", "--add-scram", alice)
+	said.mustSucceed(t, "format")
 	if !strings.Contains(said.stderr, "--portable") {
 		t.Errorf("format as 4.4 does not warn: %s", said.stderr)
 	}
+
 	startAll(t, n)
-	mustMean(t, n, meaning{Features: map[string]int16{"metadata.version": 30}})
+	mustHaveFeaturesAndUsers(t, n, featuresAndUsers{Features: map[string]int16{"metadata.version": 30}})
 }
 
-// formatPortable formats the node with --portable as the newest release would.
+// formatPortable formats the node with --portable for Kafka 4.4.
 func (n *node) formatPortable(t *testing.T, args ...string) {
 	t.Helper()
-	byKraftctlAs("4.4.0")(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
+	kraftctlFormatterFor("4.4.0")(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
 }
 
-// takeDirectory gives the node a copy of a formatted directory.
-func (n *node) takeDirectory(t *testing.T, formatted string) {
+// copyDirectoryFrom copies a formatted directory to the node's log directory.
+func (n *node) copyDirectoryFrom(t *testing.T, formatted string) {
 	t.Helper()
 	if err := os.CopyFS(n.logDir, os.DirFS(formatted)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// mustMean waits until the cluster has the features and users, which reach a broker a moment after it answers.
-func mustMean(t *testing.T, n *node, want meaning) {
+// mustHaveFeaturesAndUsers waits until the broker reports the given features and users,
+// which reach it shortly after it starts to respond.
+func mustHaveFeaturesAndUsers(t *testing.T, n *node, want featuresAndUsers) {
 	t.Helper()
 	eventually(t, "the cluster has the features and users it was formatted with", func() error {
-		got := meaningOf(t, n.address())
+		got := describeFeaturesAndUsers(t, n.address())
 		if !maps.Equal(got.Features, want.Features) || !slices.Equal(got.Users, want.Users) {
-			return fmt.Errorf("it has %v, want %v", got, want)
+			return fmt.Errorf("got %v, want %v", got, want)
 		}
 		return nil
 	})

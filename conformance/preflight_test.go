@@ -17,40 +17,80 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// preflightDir is a directory that several releases are started on.
+// preflightDir describes how to prepare a directory on which several Kafka versions are
+// started.
 type preflightDir struct {
-	// format is the release that formats it, run the one that runs on it before; "" leaves it as formatted.
+	// format is the Kafka version to format for. run, if set, is a version that then runs
+	// on the directory.
 	format, run string
 	dynamic     bool
-	// user means that alice is formatted into it.
+	// user means that the directory is formatted with the SCRAM user alice.
 	user bool
 	args []string
-	// levels are lowered while it runs; snapshots has the node write one after nearly every record.
+	// levels are the feature levels to downgrade to during the run. With snapshots, the
+	// node writes a snapshot after nearly every record.
 	levels    map[string]int16
 	snapshots bool
 }
 
-// preflightDirs by name.
+// preflightDirs are the directories of TestPreflight, by name.
 var preflightDirs = map[string]preflightDir{
-	"4.4 formatted":               {format: "4.4.0", user: true},
-	"4.4 formatted at 4.2":        {format: "4.4.0", user: true, args: []string{"--release-version", "4.2"}},
-	"4.4 formatted and 4.2 run":   {format: "4.4.0", run: "4.2.1", user: true, args: []string{"--release-version", "4.2"}},
-	"4.3 run":                     {format: "4.3.1", run: "4.3.1", user: true},
-	"4.2 run lowered":             {format: "4.2.1", run: "4.2.1", user: true, levels: lowered},
-	"4.2 run lowered and covered": {format: "4.2.1", run: "4.2.1", user: true, levels: lowered, snapshots: true},
-	"3.9 run lowered and covered": {format: "3.9.2", run: "3.9.2", user: true, levels: map[string]int16{"metadata.version": 19}, snapshots: true},
-	"3.9 run dynamic":             {format: "3.9.2", run: "3.9.2", user: true, dynamic: true, args: []string{"--standalone"}},
-	"3.6 run":                     {format: "3.6.2", run: "3.6.2", user: true},
-	"3.3 run":                     {format: "3.3.2", run: "3.3.2"},
-	// Levels that no release gives by itself.
-	"4.4 run with share 2 at 4.3":       {format: "4.4.0", run: "4.4.0", args: []string{"--portable", "--feature", "metadata.version=30", "--feature", "share.version=2"}},
-	"4.3 run with transaction 2 at 3.9": {format: "4.3.1", run: "4.3.1", args: []string{"--feature", "metadata.version=21", "--feature", "transaction.version=2"}},
+	"4.4 formatted":        {format: "4.4.0", user: true},
+	"4.4 formatted at 4.2": {format: "4.4.0", user: true, args: []string{"--release-version", "4.2"}},
+	"4.4 formatted and 4.2 run": {
+		format: "4.4.0",
+		run:    "4.2.1",
+		user:   true,
+		args:   []string{"--release-version", "4.2"},
+	},
+	"4.3 run":         {format: "4.3.1", run: "4.3.1", user: true},
+	"4.2 run lowered": {format: "4.2.1", run: "4.2.1", user: true, levels: levelsOfKafka40},
+	"4.2 run lowered and covered": {
+		format:    "4.2.1",
+		run:       "4.2.1",
+		user:      true,
+		levels:    levelsOfKafka40,
+		snapshots: true,
+	},
+	"3.9 run lowered and covered": {
+		format:    "3.9.2",
+		run:       "3.9.2",
+		user:      true,
+		levels:    map[string]int16{"metadata.version": 19},
+		snapshots: true,
+	},
+	"3.9 run dynamic": {
+		format:  "3.9.2",
+		run:     "3.9.2",
+		user:    true,
+		dynamic: true,
+		args:    []string{"--standalone"},
+	},
+	"3.6 run": {format: "3.6.2", run: "3.6.2", user: true},
+	"3.3 run": {format: "3.3.2", run: "3.3.2"},
+	// Combinations of feature levels that no release selects by default.
+	"4.4 run with share 2 at 4.3": {
+		format: "4.4.0",
+		run:    "4.4.0",
+		args:   []string{"--portable", "--feature", "metadata.version=30", "--feature", "share.version=2"},
+	},
+	"4.3 run with transaction 2 at 3.9": {
+		format: "4.3.1",
+		run:    "4.3.1",
+		args:   []string{"--feature", "metadata.version=21", "--feature", "transaction.version=2"},
+	},
 }
 
-// lowered are levels 4.0 supports.
-var lowered = map[string]int16{"metadata.version": 25, "share.version": 0, "streams.version": 0, "eligible.leader.replicas.version": 0}
+// levelsOfKafka40 holds feature levels that Kafka 4.0 supports.
+var levelsOfKafka40 = map[string]int16{
+	"metadata.version":                 25,
+	"share.version":                    0,
+	"streams.version":                  0,
+	"eligible.leader.replicas.version": 0,
+}
 
-// preflightPair is a directory, the release that is started on it, and what has to come of it.
+// preflightPair is the name of a directory, the Kafka version that is started on it, and
+// the expected verdict.
 type preflightPair struct {
 	dir, to, verdict string
 	// withoutBootstrap follows the advice to move bootstrap.checkpoint away.
@@ -83,7 +123,8 @@ var preflightPairs = []preflightPair{
 	{dir: "3.3 run", to: "3.4.1", verdict: "loads"},
 }
 
-// What preflight says of a directory and a release is what becomes of a real start, in the words it names.
+// TestPreflight verifies that preflight's verdict for a directory and a Kafka version
+// matches a real start, and that Kafka logs the predicted message.
 func TestPreflight(t *testing.T) {
 	requireKafka(t)
 	groups := map[string][]preflightPair{}
@@ -92,26 +133,30 @@ func TestPreflight(t *testing.T) {
 	}
 	for _, name := range sample(5, slices.Sorted(maps.Keys(groups))) {
 		t.Run(name, func(t *testing.T) {
-			begin(t)
+			beginParallel(t)
 			dir := preflightDirs[name]
-			template := dir.make(t)
+			template := dir.prepare(t)
 			for _, p := range groups[name] {
-				t.Run(fmt.Sprintf("%s without bootstrap %t", p.to, p.withoutBootstrap), func(t *testing.T) { p.check(t, &dir, template) })
+				t.Run(fmt.Sprintf("%s without bootstrap %t", p.to, p.withoutBootstrap), func(t *testing.T) {
+					p.check(t, &dir, template)
+				})
 			}
 		})
 	}
 }
 
-// A controller that joins a quorum starts though it was formatted at a level that its release does not know: it has the log from
-// the leader, and never begins one.
+// TestPreflightJoining verifies that a joining controller starts even if it was formatted
+// at a metadata version that its Kafka does not know. It fetches the log from the leader
+// and never bootstraps one.
 func TestPreflightJoining(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.1.2")
-	leader, joiner := newNode(t, k, 1, "broker,controller"), newNode(t, k, 2, "controller")
+	beginParallel(t)
+	k := fetchKafka(t, "4.1.2")
+	leader := newNode(t, k, 1, combinedRoles)
+	joiner := newNode(t, k, 2, "controller")
 	dynamicQuorum(t, leader, joiner)
 	leader.format(t, "--standalone")
-	byKraftctlAs("4.2.1")(t, joiner, "--no-initial-controllers").mustSucceed(t, "format")
-	if r := preflightOf(t, joiner, "--config", joiner.conf); r.Verdict != "loads" {
+	kraftctlFormatterFor("4.2.1")(t, joiner, "--no-initial-controllers").mustSucceed(t, "format")
+	if r := runPreflight(t, joiner, "--config", joiner.conf); r.Verdict != "loads" {
 		t.Errorf("preflight says %s: %v", r.Verdict, r.Findings)
 	}
 	startAll(t, leader)
@@ -120,23 +165,25 @@ func TestPreflightJoining(t *testing.T) {
 	mustHaveVoters(t, leader.address(), 1, 2)
 }
 
-// make formats the directory, and runs on it.
-func (d *preflightDir) make(t *testing.T) *node {
+// prepare formats the directory, runs Kafka on it if requested, and returns the stopped node.
+func (d *preflightDir) prepare(t *testing.T) *node {
 	t.Helper()
 	version := d.run
 	if version == "" {
 		version = d.format
 	}
-	n := newNode(t, theKafka(t, version), 1, "broker,controller")
-	d.quorum(t, n)
+	n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
+	d.setQuorum(t, n)
+
 	args := slices.Clone(d.args)
 	if d.user {
 		args = append(args, "--add-scram", alice)
 	}
-	byKraftctlAs(d.format)(t, n, args...).mustSucceed(t, "format")
+	kraftctlFormatterFor(d.format)(t, n, args...).mustSucceed(t, "format")
 	if d.run == "" {
 		return n
 	}
+
 	if d.snapshots {
 		n.set("metadata.log.max.record.bytes.between.snapshots", "1")
 		n.writeConf(t)
@@ -144,6 +191,7 @@ func (d *preflightDir) make(t *testing.T) *node {
 	startAll(t, n)
 	createTopic(t, connect(t, n.address()), "greetings", 1)
 	lowerLevels(t, n, d.levels)
+
 	if d.snapshots {
 		createTopic(t, connect(t, n.address()), "covered", 1)
 		time.Sleep(time.Second)
@@ -152,7 +200,8 @@ func (d *preflightDir) make(t *testing.T) *node {
 	return n
 }
 
-func (d *preflightDir) quorum(t *testing.T, n *node) {
+// setQuorum configures n as the only controller of the directory's kind of quorum.
+func (d *preflightDir) setQuorum(t *testing.T, n *node) {
 	t.Helper()
 	if d.dynamic {
 		dynamicQuorum(t, n)
@@ -161,19 +210,24 @@ func (d *preflightDir) quorum(t *testing.T, n *node) {
 	staticQuorum(t, n)
 }
 
-// lowerLevels is kafka-features downgrade.
+// lowerLevels downgrades feature levels, like "kafka-features downgrade".
 func lowerLevels(t *testing.T, n *node, levels map[string]int16) {
 	t.Helper()
 	if len(levels) == 0 {
 		return
 	}
+
+	const safeDowngrade = 2
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	for name, level := range levels {
 		update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-		update.Feature, update.MaxVersionLevel, update.UpgradeType = name, level, 2
+		update.Feature = name
+		update.MaxVersionLevel = level
+		update.UpgradeType = safeDowngrade
 		request.FeatureUpdates = append(request.FeatureUpdates, update)
 	}
-	response, err := request.RequestWith(limited(t), connect(t, n.address()))
+
+	response, err := request.RequestWith(requestContext(t), connect(t, n.address()))
 	if err == nil {
 		err = kerr.ErrorForCode(response.ErrorCode)
 	}
@@ -187,7 +241,7 @@ func lowerLevels(t *testing.T, n *node, levels map[string]int16) {
 	}
 }
 
-// preflightReport is what the test needs of the JSON report.
+// preflightReport is the part of preflight's JSON output that the test reads.
 type preflightReport struct {
 	Verdict  string
 	Features []struct {
@@ -200,35 +254,40 @@ type preflightReport struct {
 	}
 }
 
+// check verifies preflight's verdict and a real start on a copy of template's directory.
 func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
-	n := newNode(t, theKafka(t, p.to), 1, "broker,controller")
+	n := newNode(t, fetchKafka(t, p.to), 1, combinedRoles)
 	n.set("listeners", template.property("listeners"))
-	n.broker, n.secure, n.control = template.broker, template.secure, template.control
+	n.brokerPort = template.brokerPort
+	n.saslPort = template.saslPort
+	n.controllerPort = template.controllerPort
 	if d.dynamic && n.kafka.atLeast("3.9") {
 		dynamicQuorum(t, n)
 	} else {
 		staticQuorum(t, n)
 	}
-	n.takeDirectory(t, template.logDir)
+	n.copyDirectoryFrom(t, template.logDir)
 	if p.withoutBootstrap {
 		if err := os.Remove(filepath.Join(n.logDir, "bootstrap.checkpoint")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	report := preflightOf(t, n)
+
+	report := runPreflight(t, n)
 	if report.Verdict != p.verdict {
 		t.Errorf("preflight says %s, want %s: %v", report.Verdict, p.verdict, report.Findings)
 	}
+
 	n.start(t)
-	if got := n.becomes(t, d.user); got != p.verdict {
+	if got := n.waitForVerdict(t, d.user); got != p.verdict {
 		t.Errorf("the start of %s %s, want %s", p.to, got, p.verdict)
 	}
-	report.mustFit(t, n)
+	report.mustMatchNode(t, n)
 	n.stop(t)
 }
 
-// preflightOf runs preflight for the node's release and checks its exit code.
-func preflightOf(t *testing.T, n *node, args ...string) *preflightReport {
+// runPreflight runs preflight for the node's release and checks its exit code.
+func runPreflight(t *testing.T, n *node, args ...string) *preflightReport {
 	t.Helper()
 	args = append([]string{"preflight", n.logDir, "--kafka-version", n.kafka.version, "--output", "json"}, args...)
 	r := runCommand(t, n.dir, kraftctl(t), args...)
@@ -247,8 +306,9 @@ func preflightOf(t *testing.T, n *node, args ...string) *preflightReport {
 	return report
 }
 
-// becomes waits until the node is ready or gone.
-func (n *node) becomes(t *testing.T, user bool) string {
+// waitForVerdict waits until the node is ready or has exited, and returns the matching verdict.
+// user reports whether the directory was formatted with a SCRAM user.
+func (n *node) waitForVerdict(t *testing.T, user bool) string {
 	t.Helper()
 	verdict := ""
 	eventually(t, "the node is ready or gone", func() error {
@@ -256,26 +316,27 @@ func (n *node) becomes(t *testing.T, user bool) string {
 			verdict = "does-not-load"
 			return nil
 		}
-		return answers(n.address())
+		return pingBroker(n.address())
 	})
 	if verdict != "" {
 		return verdict
 	}
-	if user && len(meaningOf(t, n.address()).Users) == 0 {
+	if user && len(describeFeaturesAndUsers(t, n.address()).Users) == 0 {
 		return "loads-but-ignores"
 	}
 	return "loads"
 }
 
-// mustFit compares the report with the node's log, or with the levels the running node has.
-func (r *preflightReport) mustFit(t *testing.T, n *node) {
+// mustMatchNode compares the report with the feature levels of a running node, or with the log
+// of a node that has exited.
+func (r *preflightReport) mustMatchNode(t *testing.T, n *node) {
 	t.Helper()
 	if !n.proc.hasExited() {
 		want := map[string]int16{}
 		for _, f := range r.Features {
 			want[f.Name] = f.Level
 		}
-		if got := featuresOf(t, n.address()); !maps.Equal(got, want) {
+		if got := finalizedFeatures(t, n.address()); !maps.Equal(got, want) {
 			t.Errorf("the features are %v, preflight says %v", got, want)
 		}
 		return
@@ -284,13 +345,14 @@ func (r *preflightReport) mustFit(t *testing.T, n *node) {
 		if f.Effect != "stops" {
 			continue
 		}
-		n.mustSayOneOf(t, f.Log)
+		n.mustLogOneOf(t, f.Log)
 		return
 	}
 	t.Error("preflight has no finding that stops the node")
 }
 
-func (n *node) mustSayOneOf(t *testing.T, texts []string) {
+// mustLogOneOf verifies that the node's log contains one of the texts, if there are any.
+func (n *node) mustLogOneOf(t *testing.T, texts []string) {
 	t.Helper()
 	if len(texts) > 0 && !slices.ContainsFunc(texts, n.logContains) {
 		t.Errorf("the log of %s has none of\n  %s", n.kafka.version, strings.Join(texts, "\n  "))

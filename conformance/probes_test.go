@@ -30,9 +30,9 @@ import (
 
 // TestDoctorProbes causes problems that only the running brokers can report.
 func TestDoctorProbes(t *testing.T) {
-	begin(t)
-	k := theKafka(t, "4.3.1")
-	first := newNode(t, k, 1, "broker,controller")
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	first := newNode(t, k, 1, combinedRoles)
 	second := newNode(t, k, 2, "broker")
 	nodes := []*node{first, second}
 
@@ -52,7 +52,7 @@ func TestDoctorProbes(t *testing.T) {
 	for _, n := range nodes {
 		n.format(t)
 		h.start(t, n)
-		eventually(t, "the broker answers", func() error { return answers(n.address()) })
+		waitForBroker(t, n)
 	}
 
 	t.Run("an expired certificate that is still served", func(t *testing.T) {
@@ -75,17 +75,17 @@ func TestDoctorProbes(t *testing.T) {
 	})
 
 	t.Run("a throttled reassignment", func(t *testing.T) {
-		onlyInFull(t)
+		requireFullSuite(t)
 		createTopicOn(t, first, "moving", map[string]string{"follower.replication.throttled.replicas": "0:2"})
 		produceRandom(t, first, "moving", 20<<20)
 
 		admin := kadm.NewClient(connect(t, first.address()))
 		rate := []kadm.AlterConfig{{Name: "follower.replication.throttled.rate", Value: new("1024")}}
-		if _, err := admin.AlterBrokerConfigs(limited(t), rate, 2); err != nil {
+		if _, err := admin.AlterBrokerConfigs(requestContext(t), rate, 2); err != nil {
 			t.Fatal(err)
 		}
 		move := kadm.AlterPartitionAssignmentsReq{"moving": {0: {2}}}
-		if _, err := admin.AlterPartitionAssignments(limited(t), move); err != nil {
+		if _, err := admin.AlterPartitionAssignments(requestContext(t), move); err != nil {
 			t.Fatal(err)
 		}
 
@@ -107,7 +107,7 @@ func TestDoctorProbes(t *testing.T) {
 	})
 
 	t.Run("a transaction that outlives its timeout", func(t *testing.T) {
-		onlyInFull(t)
+		requireFullSuite(t)
 		createTopicOn(t, first, "abandoned", nil)
 		producer := connect(t, first.address(),
 			kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(15*time.Second))
@@ -118,8 +118,8 @@ func TestDoctorProbes(t *testing.T) {
 		opened := time.Now()
 
 		time.Sleep(10 * time.Second)
-		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			t.Errorf("with a young transaction, got %s; not checked: %v", d.first(), d.NotChecked)
+		if d := runDoctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
+			t.Errorf("with a young transaction, got %s; not checked: %v", d.firstFinding(), d.NotChecked)
 		}
 		time.Sleep(time.Until(opened.Add(75 * time.Second)))
 		diagnoseAndFix(t, nodes, "old-transaction: a transaction has been open in partition abandoned-0")
@@ -127,19 +127,20 @@ func TestDoctorProbes(t *testing.T) {
 }
 
 func controllerAddress(n *node) string {
-	return fmt.Sprintf("127.0.0.1:%d", n.control)
+	return fmt.Sprintf("127.0.0.1:%d", n.controllerPort)
 }
 
 // diagnoseAndFix expects a first finding, runs its fix, and then expects a clean result. The
 // first node must have both roles.
 func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 	t.Helper()
-	var d *diagnosis
+	var d *doctorReport
 	expect := func(nodes []*node, args ...string) {
 		t.Helper()
 		eventually(t, "doctor names the cause first", func() error {
-			if d = doctor(t, nodes, args...); !strings.HasPrefix(d.first(), want) {
-				return errors.New(d.first())
+			d = runDoctor(t, nodes, args...)
+			if !strings.HasPrefix(d.firstFinding(), want) {
+				return errors.New(d.firstFinding())
 			}
 			return nil
 		})
@@ -147,24 +148,25 @@ func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 			t.Fatalf("with the arguments %q, the fix %q has no command", args, d.Findings[0].Fix)
 		}
 	}
-	if os.Getenv(everyDisaster) != "" {
+	if isFullSuite() {
 		expect(nil, "kafka://"+nodes[0].address())
 		expect(nil, "kafka://"+controllerAddress(nodes[0]))
 	}
 	expect(nodes)
 
 	command := printedFix.FindStringSubmatch(d.Findings[0].Fix)
-	replay(t, nodes[0].kafka, command[1], "")
+	runScript(t, nodes[0].kafka, command[1], "")
 	eventually(t, "doctor finds nothing", func() error {
-		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			return fmt.Errorf("%s; not checked: %v", d.first(), d.NotChecked)
+		if d := runDoctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
+			return fmt.Errorf("%s; not checked: %v", d.firstFinding(), d.NotChecked)
 		}
 		return nil
 	})
 }
 
-// writeKubectl returns a directory with a stand-in for kubectl, which presents the nodes as the
-// pods of StatefulSet prod/kafka. Their ports are already local, so it need not forward anything.
+// writeKubectl returns a directory with a stand-in for kubectl, which presents the nodes
+// as the pods of StatefulSet prod/kafka. Their ports are already local, so it need not
+// forward anything.
 func writeKubectl(t *testing.T, nodes []*node) string {
 	t.Helper()
 	var spec string
@@ -240,7 +242,7 @@ func createTopicOn(t *testing.T, n *node, name string, configs map[string]string
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, topic)
-	response, err := request.RequestWith(limited(t), connect(t, n.address()))
+	response, err := request.RequestWith(requestContext(t), connect(t, n.address()))
 	if err != nil || response.Topics[0].ErrorCode != 0 {
 		t.Fatalf("cannot create topic %s: %v, %+v", name, err, response)
 	}
@@ -261,13 +263,16 @@ func produceRandom(t *testing.T, n *node, topic string, bytes int) {
 // transaction, like a produce request that arrives after the abort marker (KIP-890).
 func writeOutsideTransaction(t *testing.T, n *node, topic string) {
 	t.Helper()
-	const transactionalID, isTransactional = "late", 0x10
+	const (
+		transactionalID = "late"
+		isTransactional = 0x10 // bit in the attributes of a record batch
+	)
 
 	// From version 12 on, a produce request adds the partition to the transaction.
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(int16(kmsg.Produce), 11)
 	client := connect(t, n.address(), kgo.TransactionalID(transactionalID), kgo.MaxVersions(versions))
-	id, epoch, err := client.ProducerID(limited(t))
+	id, epoch, err := client.ProducerID(requestContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -289,7 +294,7 @@ func writeOutsideTransaction(t *testing.T, n *node, topic string) {
 	request.Topics = []kmsg.ProduceRequestTopic{
 		{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: encoded}}},
 	}
-	response, err := request.RequestWith(limited(t), client.Broker(n.id))
+	response, err := request.RequestWith(requestContext(t), client.Broker(n.id))
 	if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
 		t.Fatalf("cannot produce: %v, %+v", err, response)
 	}

@@ -3,7 +3,6 @@
 package conformance
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,9 +16,12 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// recoveryPlan is what the tests read of the JSON of recover.
+// This file plays the operator who runs the commands of a recovery plan.
+
+// recoveryPlan is the part of the JSON output of recover that the tests read.
 type recoveryPlan struct {
 	Hash   string
 	Out    string
@@ -34,95 +36,116 @@ type recoveryPlan struct {
 	Steps []recoveryStep
 }
 
+// A recoveryStep is one step of a recoveryPlan.
 type recoveryStep struct {
 	Title, Text string
 	Commands    []nodeCommand `json:"nodeCommands"`
 }
 
-// nodeCommand is a line to be typed on the machine of a node.
+// A nodeCommand is a shell command to run on the machine of a node.
 type nodeCommand struct {
 	Node int    `json:"nodeId"`
 	Line string `json:"command"`
 }
 
+// exists reports whether a file or directory exists at path.
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
 
-// carryOut runs the commands of a plan as they are printed. It then runs --continue on one node
-// after the other and follows the instructions, until kraftctl reports that the recovery is complete.
+// carryOut runs the commands of a plan as they are printed. It then runs --continue on one
+// node after the other and follows the instructions, until kraftctl reports that the
+// recovery is complete.
 func (r *rescue) carryOut(t *testing.T, plan recoveryPlan) {
 	t.Helper()
-	last := r.prepare(t, plan)
+	continueCommands := r.prepare(t, plan)
 	for _, n := range plan.Nodes {
 		isDecommissioned := r.nodes[n.ID] == nil
-		if !isDecommissioned && !slices.ContainsFunc(last, func(c nodeCommand) bool { return c.Node == n.ID }) {
-			last = append(last, nodeCommand{n.ID, "kraftctl recover --continue " + plan.Out + ".report.json -c " + r.nodes[n.ID].conf})
+		hasCommand := slices.ContainsFunc(continueCommands, func(c nodeCommand) bool { return c.Node == n.ID })
+		if !isDecommissioned && !hasCommand {
+			line := "kraftctl recover --continue " + plan.Out + ".report.json -c " + r.nodes[n.ID].conf
+			continueCommands = append(continueCommands, nodeCommand{Node: n.ID, Line: line})
 		}
 	}
-	last = slices.DeleteFunc(last, func(c nodeCommand) bool { return slices.Contains(r.absent, c.Node) })
-	if r.full != "" {
-		r.typeOnFullDisk(t, last[0])
+	continueCommands = slices.DeleteFunc(continueCommands, func(c nodeCommand) bool {
+		return slices.Contains(r.absent, c.Node)
+	})
+	if r.fillerFile != "" {
+		r.runOnFullDisk(t, continueCommands[0])
 	}
-	deadline := time.Now().Add(3 * patience)
-	for i, back := 0, 0; time.Now().Before(deadline); i++ {
-		switch r.runContinue(t, last[i%len(last)]) {
+
+	deadline := time.Now().Add(3 * waitTimeout)
+	continuing := 0 // consecutive nodes that had nothing left to do
+	for i := 0; time.Now().Before(deadline); i++ {
+		switch r.runContinue(t, continueCommands[i%len(continueCommands)]) {
 		case "finished":
 			return
 		case "continue":
-			if back++; back == len(last) && len(r.absent) > 0 {
+			// A recovery with absent nodes cannot finish. Stop when all others are done.
+			continuing++
+			if continuing == len(continueCommands) && len(r.absent) > 0 {
 				return
 			}
 			continue
 		case "stop", "restart":
-			i-- // the same machine again; while Kafka starts, the next one may be ready
+			i-- // stay on this node; after other tasks the next node may be ready
 		}
-		back = 0
+		continuing = 0
 	}
-	t.Fatalf("the recovery does not end within %v", 3*patience)
+	t.Fatalf("the recovery did not finish within %v", 3*waitTimeout)
 }
 
-// typeOnFullDisk types a line that finds room for some of the files it writes, and then makes room for all.
-func (r *rescue) typeOnFullDisk(t *testing.T, command nodeCommand) {
+// runOnFullDisk runs a command on a disk that has room for only some of the files that it
+// writes, and verifies that it fails. It frees the space afterwards.
+func (r *rescue) runOnFullDisk(t *testing.T, command nodeCommand) {
 	t.Helper()
-	file, err := os.Create(r.full)
+	file, err := os.Create(r.fillerFile)
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// Fill the disk, and then free a few pages.
+	const pageSize = 4096
+	page := make([]byte, pageSize)
 	size := int64(0)
-	for page := make([]byte, 4096); err == nil; size += int64(len(page)) {
+	for err == nil {
 		_, err = file.Write(page)
+		size += pageSize
 	}
-	if err := errors.Join(file.Truncate(size-4*4096), file.Close()); err != nil {
+	if err := errors.Join(file.Truncate(size-4*pageSize), file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if said, code := r.sh(t, command); code != 4 || !strings.Contains(string(said), "no space left") {
-		t.Errorf("exit %d on a full disk", code)
+
+	output, code := r.sh(t, command)
+	if code != 4 || !strings.Contains(string(output), "no space left") {
+		t.Errorf("exit %d on a full disk, want 4 and \"no space left\":\n%s", code, output)
 	}
-	if err := os.Remove(r.full); err != nil {
+	if err := os.Remove(r.fillerFile); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// prepare runs the commands of a plan before those that go on with the recovery, which it returns.
-func (r *rescue) prepare(t *testing.T, plan recoveryPlan) (last []nodeCommand) {
+// prepare runs the commands of a plan, except for the "recover --continue" commands, which
+// it returns.
+func (r *rescue) prepare(t *testing.T, plan recoveryPlan) (continueCommands []nodeCommand) {
 	t.Helper()
 	for _, step := range plan.Steps {
 		t.Logf("STEP %s. %s", step.Title, step.Text)
 		for _, command := range step.Commands {
 			if strings.Contains(command.Line, "--continue") {
-				last = append(last, command)
+				continueCommands = append(continueCommands, command)
 				continue
 			}
 			r.run(t, command)
 		}
 	}
-	return last
+	return continueCommands
 }
 
-// startPods makes the seed on the volume of its node, puts the plan on the others, and starts every pod as Kubernetes does: over and over, until
-// its init container succeeds.
+// startPods creates the seed on its node's volume, and copies the report to every node. It
+// then starts the nodes as Kubernetes starts pods: it retries each init container, which
+// runs ensure, until it succeeds.
 func (r *rescue) startPods(t *testing.T, plan recoveryPlan) {
 	t.Helper()
 	r.prepare(t, plan)
@@ -130,59 +153,66 @@ func (r *rescue) startPods(t *testing.T, plan recoveryPlan) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left := sortedIDs(r.nodes)
-	for _, id := range left {
+	waiting := sliceutil.SortedKeys(r.nodes)
+	for _, id := range waiting {
 		if err := os.WriteFile(filepath.Join(r.nodes[id].dir, "seed.report.json"), report, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	ensure := fmt.Sprintf("kraftctl ensure -t %s --kafka-version %s --first-deployment-until 2020-01-01T00:00:00Z -c ", clusterID, r.kafka.version)
+
+	ensure := fmt.Sprintf("kraftctl ensure -t %s --kafka-version %s "+
+		"--first-deployment-until 2020-01-01T00:00:00Z -c ", clusterID, r.kafka.version)
 	if r.kafka.major() != "3" {
 		ensure = strings.Replace(ensure, "-t", "--quorum auto --first-voter 1 -t", 1)
 	}
 	eventually(t, "every pod starts", func() error {
-		left = slices.DeleteFunc(left, func(id int) bool {
-			_, code := r.sh(t, nodeCommand{id, ensure + r.nodes[id].conf})
+		waiting = slices.DeleteFunc(waiting, func(id int) bool {
+			_, code := r.sh(t, nodeCommand{Node: id, Line: ensure + r.nodes[id].conf})
 			if code == 0 {
-				r.run(t, nodeCommand{id, "kafka-server-start.sh -daemon " + r.nodes[id].conf})
+				r.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + r.nodes[id].conf})
 			}
 			return code == 0
 		})
-		if len(left) > 0 {
-			return fmt.Errorf("the init containers of %v fail", left)
+		if len(waiting) > 0 {
+			return fmt.Errorf("the init containers of %v fail", waiting)
 		}
 		return nil
 	})
 }
 
-// runContinue types the line that goes on with a recovery, and does what it asks for.
+// runContinue runs a "recover --continue" command and then the commands that it prints. It
+// returns the task that kraftctl reported, or "wait" if the command failed temporarily.
 func (r *rescue) runContinue(t *testing.T, command nodeCommand) (task string) {
 	t.Helper()
-	if os.Getenv(everyDisaster) != "" { // it is killed at any moment, or finds no room for a file, and typed again
-		way := fmt.Sprintf("timeout -s KILL 0.%03d ", rand.IntN(500))
+	if isFullSuite() {
+		// The command must be safe to repeat. Run it once with a kill at a random moment, or
+		// with a random limit on the file size.
+		sabotage := fmt.Sprintf("timeout -s KILL 0.%03d ", rand.IntN(500))
 		if rand.IntN(4) == 0 {
-			way = fmt.Sprintf("ulimit -f %d; ", rand.IntN(100))
+			sabotage = fmt.Sprintf("ulimit -f %d; ", rand.IntN(100))
 		}
-		r.sh(t, nodeCommand{command.Node, way + command.Line})
+		r.sh(t, nodeCommand{Node: command.Node, Line: sabotage + command.Line})
 	}
-	said, code := r.sh(t, nodeCommand{command.Node, command.Line + " --wait 3s --output json 2>&1"})
-	var turn struct {
+	output, code := r.sh(t, nodeCommand{Node: command.Node, Line: command.Line + " --wait 3s --output json 2>&1"})
+
+	var instruction struct {
 		Task     string
 		Commands []string
 	}
-	if err := json.Unmarshal(said, &turn); err != nil {
+	if err := json.Unmarshal(output, &instruction); err != nil {
 		if code != 1 && code != 4 {
 			t.Fatalf("exit %d, %v", code, err)
 		}
 		return "wait"
 	}
-	for _, line := range turn.Commands {
-		r.run(t, nodeCommand{command.Node, line})
+	for _, line := range instruction.Commands {
+		r.run(t, nodeCommand{Node: command.Node, Line: line})
 	}
-	return turn.Task
+	return instruction.Task
 }
 
-// run runs a command of a node until it succeeds.
+// run retries a command until it succeeds. If the command starts Kafka, run also waits
+// until the server has locked its log directory.
 func (r *rescue) run(t *testing.T, command nodeCommand) {
 	t.Helper()
 	eventually(t, command.Line+" succeeds", func() error {
@@ -192,8 +222,9 @@ func (r *rescue) run(t *testing.T, command nodeCommand) {
 		}
 		return nil
 	})
+
 	if strings.HasPrefix(command.Line, "kafka-server-start.sh ") {
-		r.hosts[command.Node] = r.later
+		r.hosts[command.Node] = r.restartHost
 		eventually(t, "the node runs", func() error {
 			lock, err := fsx.OS{}.LockNode(r.nodes[command.Node].logDir)
 			if _, held := errors.AsType[*fsx.HeldError](err); held {
@@ -202,108 +233,144 @@ func (r *rescue) run(t *testing.T, command nodeCommand) {
 			if err != nil {
 				return err
 			}
-			return cmp.Or(lock.Close(), errors.New("it does not hold its log directory"))
+			if err := lock.Close(); err != nil {
+				return err
+			}
+			return errors.New("the log directory is not locked")
 		})
 	}
 }
 
-// sh runs a command as it stands on the machine of a node.
-func (r *rescue) sh(t *testing.T, command nodeCommand) (said []byte, code int) {
+// sh runs a command unchanged in a shell and returns its combined output and exit code.
+// Environment variables tell the scripts of writeScripts in which JVM the node runs.
+func (r *rescue) sh(t *testing.T, command nodeCommand) (output []byte, code int) {
 	t.Helper()
-	if r.later == nil || r.later.proc.hasExited() {
-		r.later = newHost(t, r.kafka)
-		r.later.ask(t, "list") // it listens
+	if r.restartHost == nil || r.restartHost.proc.hasExited() {
+		r.restartHost = newHost(t, r.kafka)
+		r.restartHost.send(t, "list") // wait until the JVM listens
 	}
+
 	h := r.hosts[command.Node]
 	if h == nil || h.proc.hasExited() {
-		h = r.later
+		h = r.restartHost
 	}
+
 	sh := exec.Command("sh", "-c", command.Line)
 	sh.Dir = r.dir
 	sh.Env = append(os.Environ(), "PATH="+r.bin+":"+os.Getenv("PATH"), fmt.Sprintf("NODE=%d", command.Node),
-		fmt.Sprintf("RUNS_IN=%d", h.port), fmt.Sprintf("STARTS_IN=%d", r.later.port), fmt.Sprintf("JVM=%d", h.proc.cmd.Process.Pid))
+		fmt.Sprintf("RUNS_IN=%d", h.port), fmt.Sprintf("STARTS_IN=%d", r.restartHost.port),
+		fmt.Sprintf("JVM=%d", h.proc.cmd.Process.Pid))
+
 	begun := time.Now()
-	said, err := sh.CombinedOutput()
-	t.Logf("node %d $ %s\n%s(from %v to %v)", command.Node, command.Line, said, begun.Sub(r.struck).Round(100*time.Millisecond), time.Since(r.struck).Round(100*time.Millisecond))
+	output, err := sh.CombinedOutput()
+	t.Logf("node %d $ %s\n%s(from %v to %v)", command.Node, command.Line, output,
+		begun.Sub(r.recoveryStart).Round(100*time.Millisecond), time.Since(r.recoveryStart).Round(100*time.Millisecond))
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		t.Fatal(err)
 	}
-	return said, sh.ProcessState.ExitCode()
+	return output, sh.ProcessState.ExitCode()
 }
 
-// writeScripts puts Kafka's scripts where the commands find them: they start and stop the servers in our JVMs.
+// writeScripts fills r.bin with kraftctl and with stand-ins for Kafka's start and stop
+// scripts, which send commands to the test's JVMs.
 func (r *rescue) writeScripts(t *testing.T) {
 	t.Helper()
 	r.bin = t.TempDir()
-	for name, text := range map[string]string{
-		"kafka-server-start.sh": "exec 3<>/dev/tcp/127.0.0.1/$STARTS_IN; echo \"start $2\" >&3; cat <&3",
-		"kafka-server-stop.sh":  "if [ \"$SIGNAL\" = KILL ]; then kill -9 $JVM; else exec 3<>/dev/tcp/127.0.0.1/$RUNS_IN; echo \"stop $NODE\" >&3; cat <&3; fi",
-	} {
-		if err := os.WriteFile(filepath.Join(r.bin, name), []byte("#!/bin/bash\n"+text+"\n"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
+	const start = `#!/bin/bash
+exec 3<>/dev/tcp/127.0.0.1/$STARTS_IN; echo "start $2" >&3; cat <&3
+`
+	const stop = `#!/bin/bash
+if [ "$SIGNAL" = KILL ]; then
+	kill -9 $JVM
+else
+	exec 3<>/dev/tcp/127.0.0.1/$RUNS_IN; echo "stop $NODE" >&3; cat <&3
+fi
+`
+	mustWriteFile(t, filepath.Join(r.bin, "kafka-server-start.sh"), start, 0o755)
+	mustWriteFile(t, filepath.Join(r.bin, "kafka-server-stop.sh"), stop, 0o755)
+
 	if err := os.Symlink(kraftctl(t), filepath.Join(r.bin, "kraftctl")); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestNewAddresses gives all controllers of a quorum whose voters are in the log new addresses at once. Kafka never finds together again: the
-// voters look for each other at the old ones. With the new addresses in one copy they do, and lose nothing.
+// TestNewAddresses changes the addresses of all controllers of a dynamic quorum at once.
+// Kafka cannot recover from that by itself, because the voters look for each other at the
+// old addresses in the log. The test verifies that --set-endpoint restores the quorum
+// without losing records.
 func TestNewAddresses(t *testing.T) {
-	onlyInFull(t)
-	begin(t)
-	r := newRescue(t, theKafka(t, "4.3.1"), &disasterCase{roles: apart})
+	requireFullSuite(t)
+	beginParallel(t)
+	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: dedicatedNodes})
 	r.write(t, "precious", 600)
 	var args []string
 	var nodes []*node
-	for _, h := range r.allHosts() {
-		h.proc.stop(0)
-	}
-	for _, id := range sortedIDs(r.nodes) {
+	r.killAllHosts()
+
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
 		n := r.nodes[id]
-		nodes, args = append(nodes, n), append(args, "--config", n.conf)
+		nodes = append(nodes, n)
+		args = append(args, "--config", n.conf)
 		if n.isController() {
-			old := fmt.Sprint(n.control)
-			n.control = freePort(t)
-			n.set("listeners", strings.ReplaceAll(n.property("listeners"), old, fmt.Sprint(n.control)))
-			args = append(args, n.logDir, "--set-endpoint", fmt.Sprintf("%d=CONTROLLER://127.0.0.1:%d", n.id, n.control))
+			old := fmt.Sprint(n.controllerPort)
+			n.controllerPort = freePort(t)
+			n.set("listeners", strings.ReplaceAll(n.property("listeners"), old, fmt.Sprint(n.controllerPort)))
+			args = append(args, n.logDir,
+				"--set-endpoint", fmt.Sprintf("%d=CONTROLLER://127.0.0.1:%d", n.id, n.controllerPort))
 		}
 	}
-	dynamicQuorum(t, nodes...) // as a step of the plan asks for
-	plan := r.planned(t, args)
+	dynamicQuorum(t, nodes...) // a step of the plan asks for this
+
+	plan := r.requestPlan(t, args)
 	if plan.Mode != "endpoints" || !plan.Loss.Safe {
-		t.Fatalf("mode %s, safe %v", plan.Mode, plan.Loss.Safe)
+		t.Fatalf("the plan has mode %s and safe=%v, want endpoints and true", plan.Mode, plan.Loss.Safe)
 	}
 	r.carryOut(t, plan)
-	r.mustBeWhole(t)
+	r.mustHaveAllRecords(t)
 }
 
-// TestTheDeadReturn has two nodes that were only without power. They lead, with all records, when somebody has put the seed in place of the third
-// node's log, who then goes back as the runbook says.
+// TestTheDeadReturn declares two nodes dead that had only lost power. They return and
+// elect a leader after the seed was installed on the third node. The test verifies that
+// kraftctl notices this, and that the rollback in the runbook loses no records.
 func TestTheDeadReturn(t *testing.T) {
-	onlyInFull(t)
-	begin(t)
-	r := newRescue(t, theKafka(t, "4.3.1"), &disasterCase{roles: together})
+	requireFullSuite(t)
+	beginParallel(t)
+	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: threeCombinedNodes})
 	r.write(t, "precious", 600)
-	for _, h := range r.allHosts() {
-		h.proc.stop(0)
-	}
-	one := r.nodes[1]
-	plan := r.planned(t, []string{one.logDir, "--dead", "2,3", "--force-standalone", "--config", one.conf, "--out", filepath.Join(one.dir, "seed")})
+	r.killAllHosts()
+
+	survivor := r.nodes[1]
+
+	plan := r.requestPlan(t, []string{
+		survivor.logDir,
+		"--dead",
+		"2,3",
+		"--force-standalone",
+		"--config",
+		survivor.conf,
+		"--out",
+		filepath.Join(survivor.dir, "seed"),
+	})
 	next := r.prepare(t, plan)[0]
-	r.run(t, next) // and nobody starts the node, as it asks for
+	r.run(t, next) // installs the seed; the node is deliberately not started
 	for id := 2; id <= 3; id++ {
-		r.run(t, nodeCommand{id, "kafka-server-start.sh -daemon " + r.nodes[id].conf})
+		r.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + r.nodes[id].conf})
 	}
-	eventually(t, "it says that the dead are back", func() error {
-		if said, code := r.sh(t, next); code != 3 || !strings.Contains(string(said), "recovery is no longer needed") {
+	eventually(t, "kraftctl reports that the dead nodes have returned", func() error {
+		output, code := r.sh(t, next)
+		if code != 3 || !strings.Contains(string(output), "recovery is no longer needed") {
 			return fmt.Errorf("exit %d", code)
 		}
 		return nil
 	})
+
+	// Roll back: mark the seed as stray and restore the original log.
 	const log = "__cluster_metadata-0"
-	r.run(t, nodeCommand{1, fmt.Sprintf("cd %s && mv %s %[2]s.recovered-stray && mv %[2]s.????????-stray %[2]s", one.logDir, log)})
-	r.run(t, nodeCommand{1, "kafka-server-start.sh -daemon " + one.conf})
-	r.mustBeWhole(t)
+	r.run(t, nodeCommand{
+		Node: 1,
+		Line: fmt.Sprintf("cd %s && mv %s %[2]s.recovered-stray && mv %[2]s.????????-stray %[2]s", survivor.logDir,
+			log),
+	})
+	r.run(t, nodeCommand{Node: 1, Line: "kafka-server-start.sh -daemon " + survivor.conf})
+	r.mustHaveAllRecords(t)
 }

@@ -21,10 +21,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// measured is the first argument of this program when it runs a command to print how much memory that took, in KiB. A child begins with the
-// memory of its parent, and that of all tests together is large.
-const measured = "measured"
+// measureArgument is the first argument of the test binary when it runs as a wrapper that
+// measures a command's memory. A new wrapper process is needed because a child starts with
+// the peak memory of its parent, which is large for the running tests.
+const measureArgument = "measured"
 
+// measure runs a command, prints its peak memory in KiB, and returns an exit code.
 func measure(name string, args []string) int {
 	cmd := exec.Command(name, args...)
 	if err := cmd.Run(); err != nil {
@@ -35,23 +37,25 @@ func measure(name string, args []string) int {
 	return 0
 }
 
-// counter counts the bytes that are written to it.
-type counter struct{ atomic.Int64 }
+// byteCounter counts the bytes that are written to it.
+type byteCounter struct{ atomic.Int64 }
 
-func (c *counter) Write(data []byte) (int, error) {
+func (c *byteCounter) Write(data []byte) (int, error) {
 	c.Add(int64(len(data)))
 	return len(data), nil
 }
 
-// forward passes connections on, as kubectl port-forward does, and counts the bytes that come back.
-func forward(t *testing.T, to string) (address string, back *counter) {
+// startPortForward proxies connections to an address, like "kubectl port-forward". It
+// returns the address of the proxy and a counter of the bytes that the server has sent.
+func startPortForward(t *testing.T, to string) (address string, received *byteCounter) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = listener.Close() })
-	back = &counter{}
+
+	received = &byteCounter{}
 	pass := func(in net.Conn) {
 		defer in.Close()
 		out, err := net.Dial("tcp", to)
@@ -62,8 +66,9 @@ func forward(t *testing.T, to string) (address string, back *counter) {
 			_, _ = io.Copy(out, in)
 			_ = out.Close()
 		}()
-		_, _ = io.Copy(io.MultiWriter(back, in), out)
+		_, _ = io.Copy(io.MultiWriter(received, in), out)
 	}
+
 	go func() {
 		for {
 			in, err := listener.Accept()
@@ -73,18 +78,19 @@ func forward(t *testing.T, to string) (address string, back *counter) {
 			go pass(in)
 		}
 	}()
-	return listener.Addr().String(), back
+	return listener.Addr().String(), received
 }
 
-// A leader is read at the address at which it answers, whatever name it advertises.
+// TestLiveForward verifies that kraftctl reads from a leader at the address where it
+// responds, regardless of the name that it advertises.
 func TestLiveForward(t *testing.T) {
-	begin(t)
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "controller")
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, "controller")
 	n.set("advertised.listeners", "CONTROLLER://controller-0.kafka.invalid:9093")
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone")
 	startAll(t, n)
-	address, _ := forward(t, fmt.Sprintf("127.0.0.1:%d", n.control))
+	address, _ := startPortForward(t, fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
 	for _, command := range []string{"inspect features", "quorum status", "ready", "doctor"} {
 		got := runCommand(t, n.dir, kraftctl(t), append(strings.Fields(command), remote.Scheme+address)...)
 		t.Log(got.stdout, got.stderr)
@@ -92,62 +98,73 @@ func TestLiveForward(t *testing.T) {
 	}
 }
 
-// A large log takes no more memory than a small one, and what is not asked for is not fetched.
+// TestLiveLarge verifies that reading a large log over the network takes bounded memory,
+// and fetches only the requested part.
 func TestLiveLarge(t *testing.T) {
-	versions, size := []string{"4.3.1"}, int64(16<<20)
-	if os.Getenv(everyDisaster) != "" {
-		versions, size = []string{"4.1.2", "4.3.1"}, 200<<20
+	versions := []string{"4.3.1"}
+	size := int64(16 << 20)
+	if isFullSuite() {
+		versions = []string{"4.1.2", "4.3.1"}
+		size = 200 << 20
 	}
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
-			begin(t)
-			k := theKafka(t, version)
-			few := int64(1 << 20)
+			beginParallel(t)
+			k := fetchKafka(t, version)
+			smallFetch := int64(1 << 20)
 			if !k.atLeast("4.3") {
-				few = 80 << 20 // an answer has up to 8 MiB, whatever is asked for
+				smallFetch = 80 << 20 // a response has up to 8 MiB, regardless of the request
 			}
-			n := newNode(t, k, 1, "broker,controller")
+
+			n := newNode(t, k, 1, combinedRoles)
 			n.set("metadata.max.retention.bytes", fmt.Sprint(1<<30))
-			for _, logger := range []string{"org.apache.kafka.server.quota", "kafka.server"} { // else there is a line for every record
-				n.jvm = append(n.jvm, "-Dorg.slf4j.simpleLogger.log."+logger+"=warn")
+			for _, logger := range []string{"org.apache.kafka.server.quota", "kafka.server"} { // these log every record
+				n.jvmFlags = append(n.jvmFlags, "-Dorg.slf4j.simpleLogger.log."+logger+"=warn")
 			}
 			dynamicQuorum(t, n)
 			n.format(t, "--standalone")
 			startAll(t, n)
-			middle := fmt.Sprint(grow(t, n, size) / 2)
-			address, fetched := forward(t, fmt.Sprintf("127.0.0.1:%d", n.control))
-			for _, c := range []struct {
-				command string
-				most    int64
+
+			middle := fmt.Sprint(growMetadataLog(t, n, size) / 2)
+			address, fetched := startPortForward(t, fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
+
+			tests := []struct {
+				command  string
+				maxBytes int64
 			}{
-				{"inspect dump --limit 20", few},
-				{"inspect dump --limit 20 --reverse", few},
-				{"inspect dump --at " + middle, few},
-				{"inspect dump --limit 20 --from " + middle, few},
-				{"inspect dump --limit 20 --to " + middle + " --reverse", few},
-				{"inspect dump --to 2h", few},
-				{"inspect dump", size + size/8},
-				{"backup --all --out " + filepath.Join(t.TempDir(), "all.tar.zst"), 2 * size},
-			} {
+				{command: "inspect dump --limit 20", maxBytes: smallFetch},
+				{command: "inspect dump --limit 20 --reverse", maxBytes: smallFetch},
+				{command: "inspect dump --at " + middle, maxBytes: smallFetch},
+				{command: "inspect dump --limit 20 --from " + middle, maxBytes: smallFetch},
+				{command: "inspect dump --limit 20 --to " + middle + " --reverse", maxBytes: smallFetch},
+				{command: "inspect dump --to 2h", maxBytes: smallFetch},
+				{command: "inspect dump", maxBytes: size + size/8},
+				{command: "backup --all --out " + filepath.Join(t.TempDir(), "all.tar.zst"), maxBytes: 2 * size},
+			}
+			for _, c := range tests {
 				before := fetched.Load()
-				args := append(strings.Fields(c.command), cluster(n), "--resolve", fmt.Sprintf("127.0.0.1:%d=%s", n.control, address))
-				said := runCommand(t, "", os.Args[0], append([]string{measured, kraftctl(t)}, args...)...).mustSucceed(t, c.command)
-				memory, err := strconv.Atoi(said.stdout)
+				args := append(strings.Fields(c.command), controllersURL(n),
+					"--resolve", fmt.Sprintf("127.0.0.1:%d=%s", n.controllerPort, address))
+				got := runCommand(t, "", os.Args[0], append([]string{measureArgument, kraftctl(t)}, args...)...)
+				got.mustSucceed(t, c.command)
+				memory, err := strconv.Atoi(got.stdout)
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				bytes := fetched.Load() - before
 				t.Logf("%s: %d bytes fetched, %d MiB of memory", c.command, bytes, memory>>10)
-				if bytes > c.most || memory > 150<<10 {
-					t.Errorf("%s: that is too much", c.command)
+				if bytes > c.maxBytes || memory > 150<<10 {
+					t.Errorf("%s: want at most %d bytes and 150 MiB", c.command, c.maxBytes)
 				}
 			}
 		})
 	}
 }
 
-// grow writes to the metadata log of a node until that has so many bytes, and returns how many records that took.
-func grow(t *testing.T, n *node, size int64) int {
+// growMetadataLog appends to a node's metadata log until it has size bytes, and returns
+// the number of records written.
+func growMetadataLog(t *testing.T, n *node, size int64) int {
 	t.Helper()
 	client := connect(t, n.address())
 	req := kmsg.NewPtrAlterClientQuotasRequest()
@@ -158,6 +175,7 @@ func grow(t *testing.T, n *node, size int64) int {
 		entry.Ops = append(entry.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: "consumer_byte_rate"})
 		req.Entries = append(req.Entries, entry)
 	}
+
 	log := filepath.Join(n.logDir, metalog.PartitionDir, "00000000000000000000.log")
 	for written := 0; ; written += len(req.Entries) {
 		info, err := os.Stat(log)
@@ -170,9 +188,10 @@ func grow(t *testing.T, n *node, size int64) int {
 		for i := range req.Entries {
 			req.Entries[i].Ops[0].Value = float64(1 + written)
 		}
-		answer, err := req.RequestWith(limited(t), client)
+
+		response, err := req.RequestWith(requestContext(t), client)
 		if err == nil {
-			err = explained(answer.Entries[0].ErrorCode, answer.Entries[0].ErrorMessage)
+			err = responseError(response.Entries[0].ErrorCode, response.Entries[0].ErrorMessage)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -17,127 +17,165 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRestartNext restarts all nodes in the loop of docs/guides/upgrade.md, while a producer writes with acks=all: each write is taken, and read again.
+// A restartCase is a rolling restart or upgrade of a cluster.
+type restartCase struct {
+	name      string
+	program   string // program that restarts a node
+	from, to  string // Kafka versions before and after the restart
+	dedicated bool   // three controllers and three brokers instead of three combined nodes
+	crash     bool   // broker 13 is killed some time after the first step, and starts again later
+}
+
+// TestRestartNext restarts all nodes with the loop in docs/guides/upgrade.md while a
+// producer writes with acks=all. Every write must be accepted and readable afterwards.
 func TestRestartNext(t *testing.T) {
-	for _, c := range []struct {
-		name, by string // by is the program that restarts a node
-		from, to string
-		apart    bool // three controllers and three brokers instead of three nodes that are both
-		crash    bool // broker 13 is killed some time after the first step, and starts again later
-	}{
-		{"combined", "ssh", "4.3.1", "4.3.1", false, false},
-		{"containers that are killed", "docker", "4.3.1", "4.3.1", true, false},
-		{"apart with a crash", "kubectl", "4.3.1", "4.3.1", true, true},
-		{"upgrade", "ansible", "3.9.2", "4.3.1", true, false},
-	} {
+	tests := []restartCase{
+		{name: "combined", program: "ssh", from: "4.3.1", to: "4.3.1"},
+		{name: "containers that are killed", program: "docker", from: "4.3.1", to: "4.3.1", dedicated: true},
+		{name: "apart with a crash", program: "kubectl", from: "4.3.1", to: "4.3.1", dedicated: true, crash: true},
+		{name: "upgrade", program: "ansible", from: "3.9.2", to: "4.3.1", dedicated: true},
+	}
+	for _, c := range tests {
 		t.Run(c.name, func(t *testing.T) {
 			if c.name != "combined" {
-				onlyInFull(t)
+				requireFullSuite(t)
 			}
-			begin(t)
-			before := theKafka(t, c.from)
-			var nodes []*node
-			for id := 1; id <= 3; id++ {
-				if c.apart {
-					nodes = append(nodes, newNode(t, before, id, "controller"), newNode(t, before, id+10, "broker"))
-				} else {
-					nodes = append(nodes, newNode(t, before, id, "broker,controller"))
-				}
-			}
-			staticQuorum(t, nodes...)
-			for _, n := range nodes {
-				n.format(t)
-			}
-			old, fragile := newHost(t, before), newHost(t, before)
-			hosts := map[int]*host{}
-			for _, n := range nodes {
-				if hosts[n.id] = old; n.id == 13 {
-					hosts[n.id] = fragile
-				}
-				hosts[n.id].start(t, n)
-			}
-			var seeds []string
-			for _, n := range nodes {
-				if n.isBroker() {
-					eventually(t, "the broker answers", func() error { return answers(n.address()) })
-					seeds = append(seeds, n.address())
-				}
-			}
-			client := connect(t, seeds[0], kgo.SeedBrokers(seeds...))
-			makeTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, ids(nodes))
-			waitForReplicas(t, client)
-			written := produceUntil(t, client, "orders")
-
-			after := old
-			if c.to != c.from {
-				after = newHost(t, theKafka(t, c.to))
-				after.ask(t, "list") // it listens
-			}
-			page := newSession(t, nodes, after.kafka)
-			page.restarters(t, nodes, hosts, after)
-			if c.crash {
-				go func() {
-					for page.steps() == nil && t.Context().Err() == nil {
-						time.Sleep(time.Second)
-					}
-					time.Sleep(rand.N(20 * time.Second))
-					fragile.proc.stop(0)
-					time.Sleep(15 * time.Second)
-					after.start(t, nodes[len(nodes)-1])
-				}()
-			}
-			if c.to != c.from {
-				for _, n := range nodes {
-					page.run(t, strings.ReplaceAll(page.blocks[0], "/etc/kafka/server.properties", n.conf))
-				}
-				page.run(t, page.blocks[1])
-			}
-			time.Sleep(3 * time.Second) // the loop notes the time in whole seconds, and the log has to reach back to it
-			page.run(t, page.loop(t, c.by))
-			order := page.steps()
-			if len(order) != len(nodes) && !c.crash {
-				t.Errorf("it restarted %v", order)
-			}
-			if c.to != c.from {
-				page.run(t, page.blocks[3])
-				if level := featuresOf(t, seeds[0])["metadata.version"]; level != 30 {
-					t.Errorf("metadata.version is %d", level)
-				}
-			}
-			sent := written()
-			t.Logf("%v restarted in this order; %d records were written meanwhile", order, sent)
-			if got := count(t, seeds, "orders", sent); got != sent {
-				t.Errorf("%d of %d records are left", got, sent)
-			}
+			beginParallel(t)
+			c.run(t)
 		})
 	}
 }
 
-// session is what docs/guides/upgrade.md has to type, for a cluster of the test.
-type session struct {
-	dir, text string
-	blocks    []string
-	addresses *strings.Replacer
+// formatNodes returns the formatted nodes of the case.
+func (c restartCase) formatNodes(t *testing.T, k *kafkaRelease) []*node {
+	t.Helper()
+	var nodes []*node
+	for id := 1; id <= 3; id++ {
+		if c.dedicated {
+			nodes = append(nodes, newNode(t, k, id, "controller"), newNode(t, k, id+10, "broker"))
+		} else {
+			nodes = append(nodes, newNode(t, k, id, combinedRoles))
+		}
+	}
+
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+	return nodes
 }
 
-func newSession(t *testing.T, nodes []*node, k *kafka) *session {
+// run starts the cluster and the producer, and follows the guide.
+func (c restartCase) run(t *testing.T) {
+	before := fetchKafka(t, c.from)
+	nodes := c.formatNodes(t, before)
+
+	// Broker 13 has a JVM of its own, so that it can be killed alone.
+	oldHost := newHost(t, before)
+	broker13Host := newHost(t, before)
+	hosts := map[int]*jvmHost{}
+	for _, n := range nodes {
+		hosts[n.id] = oldHost
+		if n.id == 13 {
+			hosts[n.id] = broker13Host
+		}
+		hosts[n.id].start(t, n)
+	}
+
+	var seeds []string
+	for _, n := range nodes {
+		if n.isBroker() {
+			waitForBroker(t, n)
+			seeds = append(seeds, n.address())
+		}
+	}
+
+	client := connect(t, seeds[0], kgo.SeedBrokers(seeds...))
+	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"},
+		brokerNodeIDs(nodes))
+	waitForReplicas(t, client)
+	stopProducer := startProducer(t, client, "orders")
+
+	after := oldHost
+	if c.to != c.from {
+		after = newHost(t, fetchKafka(t, c.to))
+		after.send(t, "list") // wait until the JVM listens
+	}
+
+	guide := newGuideSession(t, nodes, after.kafka)
+	guide.writeRestartPrograms(t, nodes, hosts, after)
+
+	if c.crash {
+		go func() {
+			for guide.restartedNodes() == nil && t.Context().Err() == nil {
+				time.Sleep(time.Second)
+			}
+			time.Sleep(rand.N(20 * time.Second))
+			broker13Host.proc.stop(0)
+			time.Sleep(15 * time.Second)
+			after.start(t, nodes[len(nodes)-1])
+		}()
+	}
+
+	if c.to != c.from {
+		for _, n := range nodes {
+			guide.run(t, strings.ReplaceAll(guide.blocks[0], "/etc/kafka/server.properties", n.conf))
+		}
+		guide.run(t, guide.blocks[1])
+	}
+
+	// The loop records its start time in whole seconds, and the metadata log must reach
+	// back to that time.
+	time.Sleep(3 * time.Second)
+	guide.run(t, guide.restartLoop(t, c.program))
+	order := guide.restartedNodes()
+	if len(order) != len(nodes) && !c.crash {
+		t.Errorf("restarted %v, want each of the %d nodes once", order, len(nodes))
+	}
+
+	if c.to != c.from {
+		guide.run(t, guide.blocks[3])
+		if level := finalizedFeatures(t, seeds[0])["metadata.version"]; level != 30 {
+			t.Errorf("metadata.version is %d, want 30", level)
+		}
+	}
+
+	sent := stopProducer()
+	t.Logf("%v restarted in this order; %d records were written meanwhile", order, sent)
+	if got := countDistinctRecords(t, seeds, "orders", sent); got != sent {
+		t.Errorf("%d of %d records are left", got, sent)
+	}
+}
+
+// guideSession runs the shell blocks of docs/guides/upgrade.md against a test cluster.
+type guideSession struct {
+	dir       string            // working directory, which is also on the PATH
+	text      string            // Markdown source of the guide
+	blocks    []string          // shell blocks of the guide; the third is the restart loop
+	addresses *strings.Replacer // maps the guide's addresses to those of the cluster
+}
+
+// newGuideSession reads the guide and prepares a directory with Kafka's tools.
+func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession {
 	t.Helper()
 	text, err := os.ReadFile("../docs/guides/upgrade.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &session{dir: t.TempDir(), text: string(text)}
+	s := &guideSession{dir: t.TempDir(), text: string(text)}
 	for _, block := range strings.Split(s.text, "\n```sh\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
 		s.blocks = append(s.blocks, block)
 	}
 	if len(s.blocks) != 4 {
-		t.Fatalf("the page has %d blocks to type", len(s.blocks))
+		t.Fatalf("the guide has %d shell blocks, want 4", len(s.blocks))
 	}
+
 	var addresses []string
 	for _, n := range nodes {
 		if n.isController() {
-			addresses = append(addresses, fmt.Sprintf("controller%d:9093", n.id), fmt.Sprintf("127.0.0.1:%d", n.control))
+			addresses = append(addresses, fmt.Sprintf("controller%d:9093",
+				n.id), fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
 		}
 	}
 	s.addresses = strings.NewReplacer(append(addresses, "broker1:9092", nodes[1].address())...)
@@ -145,18 +183,20 @@ func newSession(t *testing.T, nodes []*node, k *kafka) *session {
 	return s
 }
 
-// run types a block.
-func (s *session) run(t *testing.T, block string) {
+// run runs a shell block with the test cluster's addresses in place of the guide's.
+func (s *guideSession) run(t *testing.T, block string) {
 	t.Helper()
-	r := runCommand(t, s.dir, "bash", "-ec", fmt.Sprintf("PATH=%s:%s:$PATH\n%s", s.dir, filepath.Dir(kraftctl(t)), s.addresses.Replace(block)))
+	r := runCommand(t, s.dir, "bash",
+		"-ec", fmt.Sprintf("PATH=%s:%s:$PATH\n%s", s.dir, filepath.Dir(kraftctl(t)), s.addresses.Replace(block)))
 	t.Logf("%s\n%s%s", block, r.stdout, r.stderr)
 	if r.code != 0 {
 		t.Errorf("exit %d", r.code)
 	}
 }
 
-// loop is the loop of the page with the line for nodes that a program restarts.
-func (s *session) loop(t *testing.T, program string) string {
+// restartLoop returns the guide's restart loop, with the command that the guide gives for
+// program.
+func (s *guideSession) restartLoop(t *testing.T, program string) string {
 	t.Helper()
 	command := regexp.MustCompile("\\| `([^`]*\\b" + program + " [^`]*)`").FindStringSubmatch(s.text)
 	overSSH := regexp.MustCompile(`ssh .* \|\| exit`)
@@ -169,14 +209,18 @@ func (s *session) loop(t *testing.T, program string) string {
 	return overSSH.ReplaceAllLiteralString(s.blocks[2], command[1]+" || exit")
 }
 
-// restarters writes programs that restart a node where the page would do it elsewhere. Docker kills the one that is alone in its JVM.
-func (s *session) restarters(t *testing.T, nodes []*node, before map[int]*host, after *host) {
+// writeRestartPrograms writes stand-ins for ssh, ansible, kubectl and docker that move a
+// node from its JVM in before to the JVM after. The docker stand-in kills broker 13, which
+// has its own JVM.
+func (s *guideSession) writeRestartPrograms(t *testing.T, nodes []*node, before map[int]*jvmHost, after *jvmHost) {
 	t.Helper()
 	script := `#!/usr/bin/env bash
 ask() { exec 3<>"/dev/tcp/127.0.0.1/$1" && echo "$2" >&3 && cat <&3 >&2; exec 3>&-; }
 node=$(grep -o 'kafka-[0-9]*' <<<"$*")
 case "${0##*/} ${*/$node/NODE}" in
-"ssh NODE sudo systemctl restart kafka" | "ansible NODE -b -m systemd -a name=kafka state=restarted" | "kubectl delete pod NODE") ;;
+"ssh NODE sudo systemctl restart kafka") ;;
+"ansible NODE -b -m systemd -a name=kafka state=restarted") ;;
+"kubectl delete pod NODE") ;;
 "docker compose up -d --no-deps --force-recreate NODE") killed=$node ;;
 *) exit 1 ;;
 esac
@@ -198,14 +242,14 @@ case $node in
 	}
 }
 
-// steps are the nodes that were restarted so far.
-func (s *session) steps() []string {
+// restartedNodes returns the IDs of the nodes that were restarted so far, in order.
+func (s *guideSession) restartedNodes() []string {
 	text, _ := os.ReadFile(filepath.Join(s.dir, "steps"))
 	return strings.Fields(string(text))
 }
 
-// ids are the IDs of the brokers.
-func ids(nodes []*node) (all []int32) {
+// brokerNodeIDs returns the IDs of the brokers among nodes.
+func brokerNodeIDs(nodes []*node) (all []int32) {
 	for _, n := range nodes {
 		if n.isBroker() {
 			all = append(all, int32(n.id))
@@ -214,9 +258,9 @@ func ids(nodes []*node) (all []int32) {
 	return all
 }
 
-// produceUntil writes records one after the other until the function that it returns is called, which gives their number. A refused write
-// fails the test.
-func produceUntil(t *testing.T, client *kgo.Client, topic string) (stop func() int) {
+// startProducer produces records in the background until stop is called, which returns
+// their number. A rejected write fails the test.
+func startProducer(t *testing.T, client *kgo.Client, topic string) (stop func() int) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
@@ -224,22 +268,30 @@ func produceUntil(t *testing.T, client *kgo.Client, topic string) (stop func() i
 	var done sync.WaitGroup
 	done.Go(func() {
 		for ; ctx.Err() == nil; n++ {
-			if err := client.ProduceSync(context.Background(), &kgo.Record{Topic: topic, Value: fmt.Append(nil, n)}).FirstErr(); err != nil {
+			err := client.ProduceSync(context.Background(),
+				&kgo.Record{Topic: topic, Value: fmt.Append(nil, n)}).FirstErr()
+			if err != nil {
 				t.Errorf("record %d is refused: %v", n, err)
 				return
 			}
 			time.Sleep(20 * time.Millisecond)
 		}
 	})
-	return func() int { cancel(); done.Wait(); return n }
+	return func() int {
+		cancel()
+		done.Wait()
+		return n
+	}
 }
 
-// count reads a topic until it has seen enough different records, or no more come.
-func count(t *testing.T, seeds []string, topic string, enough int) int {
+// countDistinctRecords returns the number of distinct records in a topic. It stops reading
+// at enough records or after a timeout.
+func countDistinctRecords(t *testing.T, seeds []string, topic string, enough int) int {
 	t.Helper()
-	client := connect(t, seeds[0], kgo.SeedBrokers(seeds...), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	client := connect(t, seeds[0], kgo.SeedBrokers(seeds...), kgo.ConsumeTopics(topic),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	seen := map[string]bool{}
-	for ctx := limited(t); len(seen) < enough && ctx.Err() == nil; {
+	for ctx := requestContext(t); len(seen) < enough && ctx.Err() == nil; {
 		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { seen[string(r.Value)] = true })
 	}
 	return len(seen)

@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/http/httptest"
@@ -14,102 +15,219 @@ import (
 	"time"
 )
 
-// visit is a command that is run on a server with settings for its security, and what must come of it.
-type visit struct {
-	what, server, protocol, jaas string
-	command                      string
-	code                         int
-	says                         string
+// A secureRequest is a kraftctl command that is sent to a server with certain security
+// settings, and its expected outcome.
+type secureRequest struct {
+	name     string
+	server   string // host:port
+	protocol string // security.protocol
+	jaas     string // sasl.jaas.config
+	command  string
+	wantCode int    // exit code, or anyExitCode
+	wantText string // substring of stdout or stderr
 }
 
-// scramLoginModule is the value of sasl.jaas.config for a user.
+// anyExitCode disables the check of the exit code in a secureRequest.
+const anyExitCode = -1
+
+// scramLoginModule returns the value of sasl.jaas.config for a SCRAM user.
 func scramLoginModule(user, password string) string {
-	return fmt.Sprintf(`org.apache.kafka.common.security.scram.ScramLoginModule required username="%s" password="%s";`, user, password)
+	return fmt.Sprintf(`org.apache.kafka.common.security.scram.ScramLoginModule required `+
+		`username="%s" password="%s";`, user, password)
 }
 
-// TestSecureControllers asks a controller that wants TLS and a SCRAM login: with the node's own configuration, as a user without rights and then
-// with them, and with each usual mistake, which must be explained within 5 seconds.
+// TestSecureControllers queries a controller that requires TLS and SCRAM: with the node's
+// own configuration, as a user before and after an ACL is granted, and with each common
+// mistake. kraftctl must explain every mistake within 5 seconds.
 func TestSecureControllers(t *testing.T) {
-	begin(t)
-	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	useTLS(t, []*node{n})
-	n.set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_SSL,EXPIRED:SSL")
+	n.set("listener.security.protocol.map",
+		"PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_SSL,EXPIRED:SSL")
 	n.set("listener.name.controller.ssl.client.auth", "none")
 	n.set("listener.name.controller.sasl.enabled.mechanisms", "SCRAM-SHA-256")
 	n.set("listener.name.controller.scram-sha-256.sasl.jaas.config", scramLoginModule("alice", "wonderland"))
 	n.set("sasl.mechanism.controller.protocol", "SCRAM-SHA-256")
 	n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 	n.set("super.users", "User:alice;User:ANONYMOUS")
+
 	expired := fmt.Sprintf("127.0.0.1:%d", freePort(t))
 	n.set("listeners", n.property("listeners")+",EXPIRED://"+expired)
 	keys, _ := keyStores(t, "-startdate", "-3d", "-validity", "1")
 	n.useStore("expired", "keystore", keys)
-	dynamicQuorum(t, n)
-	n.format(t, "--standalone", "--add-scram", alice, "--add-scram", strings.Replace(alice, "name=alice", "name=bob", 1))
-	n.start(t)
-	if ready := n.asked(t, 0, "ready", "--wait", "120s"); len(ready.Checks) != 2 || ready.Checks[1].State != "ready" {
-		t.Errorf("%+v", ready)
-	}
-	n.asked(t, 0, "quorum", "status")
 
-	controller := fmt.Sprintf("127.0.0.1:%d", n.control)
+	dynamicQuorum(t, n)
+	n.format(t, "--standalone", "--add-scram", alice,
+		"--add-scram", strings.Replace(alice, "name=alice", "name=bob", 1))
+	n.start(t)
+
+	ready := n.mustQuery(t, 0, "ready", "--wait", "120s")
+	if len(ready.Checks) != 2 || ready.Checks[1].State != "ready" {
+		t.Errorf("ready reported %+v, want 2 checks of which the second is ready", ready)
+	}
+	n.mustQuery(t, 0, "quorum", "status")
+
+	controller := fmt.Sprintf("127.0.0.1:%d", n.controllerPort)
 	web := httptest.NewServer(nil)
 	t.Cleanup(web.Close)
-	asAlice, asBob := scramLoginModule("alice", "wonderland"), scramLoginModule("bob", "wonderland")
-	for _, v := range []visit{
-		{"a super user", controller, "SASL_SSL", asAlice, "quorum status", 0, "node 1, epoch"},
-		{"a super user", controller, "SASL_SSL", asAlice, "inspect features", 0, "metadata.version"},
-		{"a user without rights", controller, "SASL_SSL", asBob, "quorum status", 2, "--operation Describe --allow-principal User:bob"},
-		{"a wrong password", controller, "SASL_SSL", scramLoginModule("alice", "guess"), "inspect features", 2, "rejected the SCRAM-SHA-256 credentials"},
-		{"no login", controller, "SSL", "", "inspect features", 4, "may require SASL authentication"},
-		{"plain text", controller, "PLAINTEXT", "", "inspect features", 2, "requires TLS"},
-		{"an expired certificate", expired, "SSL", "", "inspect features", 2, "is not trusted: the certificate of CN=localhost is only valid from"},
-		{"a broker", n.address(), "PLAINTEXT", "", "inspect features", 2, "is a broker, and only controllers serve the metadata log"},
-		{"a web server", web.Listener.Addr().String(), "PLAINTEXT", "", "inspect features", 4, "check that this is the port of a Kafka listener"},
-		{"a dead host", deadHost(t), "PLAINTEXT", "", "inspect features", 4, "no connection within 5s"},
-	} {
-		n.visited(t, v)
+	asAlice := scramLoginModule("alice", "wonderland")
+	asBob := scramLoginModule("bob", "wonderland")
+	requests := []secureRequest{
+		{
+			name:     "a super user",
+			server:   controller,
+			protocol: "SASL_SSL",
+			jaas:     asAlice,
+			command:  "quorum status",
+			wantCode: 0,
+			wantText: "node 1, epoch",
+		},
+		{
+			name:     "a super user",
+			server:   controller,
+			protocol: "SASL_SSL",
+			jaas:     asAlice,
+			command:  "inspect features",
+			wantCode: 0,
+			wantText: "metadata.version",
+		},
+		{
+			name:     "a user without rights",
+			server:   controller,
+			protocol: "SASL_SSL",
+			jaas:     asBob,
+			command:  "quorum status",
+			wantCode: 2,
+			wantText: "--operation Describe --allow-principal User:bob",
+		},
+		{
+			name:     "a wrong password",
+			server:   controller,
+			protocol: "SASL_SSL",
+			jaas:     scramLoginModule("alice", "guess"),
+			command:  "inspect features",
+			wantCode: 2,
+			wantText: "rejected the SCRAM-SHA-256 credentials",
+		},
+		{
+			name:     "no login",
+			server:   controller,
+			protocol: "SSL",
+			command:  "inspect features",
+			wantCode: 4,
+			wantText: "may require SASL authentication",
+		},
+		{
+			name:     "plain text",
+			server:   controller,
+			protocol: "PLAINTEXT",
+			command:  "inspect features",
+			wantCode: 2,
+			wantText: "requires TLS",
+		},
+		{
+			name:     "an expired certificate",
+			server:   expired,
+			protocol: "SSL",
+			command:  "inspect features",
+			wantCode: 2,
+			wantText: "is not trusted: the certificate of CN=localhost is only valid from",
+		},
+		{
+			name:     "a broker",
+			server:   n.address(),
+			protocol: "PLAINTEXT",
+			command:  "inspect features",
+			wantCode: 2,
+			wantText: "is a broker, and only controllers serve the metadata log",
+		},
+		{
+			name:     "a web server",
+			server:   web.Listener.Addr().String(),
+			protocol: "PLAINTEXT",
+			command:  "inspect features",
+			wantCode: 4,
+			wantText: "check that this is the port of a Kafka listener",
+		},
+		{
+			name:     "a dead host",
+			server:   unresponsiveAddress(t),
+			protocol: "PLAINTEXT",
+			command:  "inspect features",
+			wantCode: 4,
+			wantText: "no connection within 5s",
+		},
+	}
+	for _, req := range requests {
+		n.checkRequest(t, req)
 	}
 
-	refused := n.visited(t, visit{"a user without rights", controller, "SASL_SSL", asBob, "inspect features", 2, "kafka-acls.sh "})
+	// The kafka-acls.sh command in the error message must grant the missing permission.
+	refused := n.checkRequest(t, secureRequest{
+		name:     "a user without rights",
+		server:   controller,
+		protocol: "SASL_SSL",
+		jaas:     asBob,
+		command:  "inspect features",
+		wantCode: 2,
+		wantText: "kafka-acls.sh ",
+	})
 	_, grant, _ := strings.Cut(refused.stderr, "kafka-acls.sh ")
 	grant, _, _ = strings.Cut(grant, "\n")
-	replay(t, n.kafka, "kafka-acls.sh "+strings.NewReplacer("BROKER:9092", n.address(), "ADMIN.properties", os.DevNull).Replace(grant), n.address())
+	grant = strings.NewReplacer("BROKER:9092", n.address(), "ADMIN.properties", os.DevNull).Replace(grant)
+	runScript(t, n.kafka, "kafka-acls.sh "+grant, n.address())
 	eventually(t, "bob has the right", func() error {
-		if got := n.visited(t, visit{"the same user with the right", controller, "SASL_SSL", asBob, "inspect features", -1, ""}); got.code != 0 {
-			return fmt.Errorf("%s", got.stderr)
+		got := n.checkRequest(t, secureRequest{
+			name:     "the same user with the right",
+			server:   controller,
+			protocol: "SASL_SSL",
+			jaas:     asBob,
+			command:  "inspect features",
+			wantCode: anyExitCode,
+		})
+		if got.code != 0 {
+			return errors.New(got.stderr)
 		}
 		return nil
 	})
 }
 
-// visited runs a command on a server, with the certificates that the node trusts; any exit code will do for -1.
-func (n *node) visited(t *testing.T, v visit) result {
+// checkRequest runs a request with the node's truststore and verifies the outcome.
+func (n *node) checkRequest(t *testing.T, req secureRequest) commandResult {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "client.properties")
-	text := "security.protocol=" + v.protocol + "\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + v.jaas +
-		"\nssl.truststore.location=" + n.property("listener.name.controller.ssl.truststore.location") + "\nssl.truststore.password=" + storePassword + "\n"
+	text := "security.protocol=" + req.protocol + "\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + req.jaas +
+		"\nssl.truststore.location=" + n.property("listener.name.controller.ssl.truststore.location") +
+		"\nssl.truststore.password=" + storePassword + "\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	before := time.Now()
-	got := runCommand(t, n.dir, kraftctl(t), append(strings.Fields(v.command), "kafka://"+v.server, "--command-config", file)...)
+	got := runCommand(t, n.dir, kraftctl(t),
+		append(strings.Fields(req.command), "kafka://"+req.server, "--command-config", file)...)
 	took := time.Since(before)
-	t.Logf("%s, %s: %d after %v\n%s%s", v.what, v.command, got.code, took.Round(time.Millisecond), got.stdout, got.stderr)
-	if v.code >= 0 && got.code != v.code || !strings.Contains(got.stdout+got.stderr, v.says) || took > 6*time.Second {
-		t.Errorf("%s, %s: want %d and %q", v.what, v.command, v.code, v.says)
+	t.Logf("%s, %s: %d after %v\n%s%s",
+		req.name, req.command, got.code, took.Round(time.Millisecond), got.stdout, got.stderr)
+	wrongCode := req.wantCode != anyExitCode && got.code != req.wantCode
+	if wrongCode || !strings.Contains(got.stdout+got.stderr, req.wantText) || took > 6*time.Second {
+		t.Errorf("%s, %s: exit %d after %v, want exit %d and %q within 6s",
+			req.name, req.command, got.code, took, req.wantCode, req.wantText)
 	}
 	return got
 }
 
-// deadHost is an address that does not answer: it has as many connections as it takes, and accepts none.
-func deadHost(t *testing.T) string {
+// unresponsiveAddress returns an address at which connection attempts time out. It belongs
+// to a socket whose backlog is full and that never accepts a connection.
+func unresponsiveAddress(t *testing.T) string {
 	t.Helper()
 	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = syscall.Close(socket) })
+
 	port := freePort(t)
 	if err := syscall.Bind(socket, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}); err != nil {
 		t.Fatal(err)
@@ -117,6 +235,7 @@ func deadHost(t *testing.T) string {
 	if err := syscall.Listen(socket, 0); err != nil {
 		t.Fatal(err)
 	}
+
 	address := fmt.Sprintf("127.0.0.1:%d", port)
 	for {
 		conn, err := net.DialTimeout("tcp", address, 300*time.Millisecond)

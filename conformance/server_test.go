@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,75 +13,57 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// patience is how long a node may take to become ready on a busy machine.
-const patience = 150 * time.Second
+// This file starts and stops Kafka servers that have a JVM of their own.
 
-// process is a running Kafka server.
+// waitTimeout is how long a test waits for an asynchronous result, such as a node becoming
+// ready on a busy machine.
+const waitTimeout = 150 * time.Second
+
+// A process is a JVM that runs Kafka.
 type process struct {
 	cmd    *exec.Cmd
-	log    string
-	exited chan struct{}
+	log    string        // path of the file that receives stdout and stderr
+	exited chan struct{} // closed when the process has exited
 }
 
-// start starts the node's server and returns at once; ready waits for it.
-func (n *node) start(t *testing.T) {
+// startJVM starts java in dir and redirects its output to logFile. The caller must stop
+// the process.
+func startJVM(t *testing.T, dir, logFile string, args []string) *process {
 	t.Helper()
-	p := n.launch(t)
-	t.Cleanup(func() {
-		p.stop(10 * time.Second)
-		if t.Failed() {
-			n.printLog(t, p)
-		}
-	})
-}
-
-// printLog prints the warnings, the errors and the last lines that a process of the node logged.
-func (n *node) printLog(t *testing.T, p *process) {
-	t.Helper()
-	t.Logf("%s (node %d, Kafka %s), its complaints:\n%s\nand its end:\n%s",
-		p.log, n.id, n.kafka.version, complaints(p.log, 40), tail(p.log, 30))
-}
-
-// launch is like start, but the caller is responsible for stopping the process.
-func (n *node) launch(t *testing.T) *process {
-	t.Helper()
-	n.starts++
-	logFile := filepath.Join(n.dir, fmt.Sprintf("server-%d.log", n.starts))
 	out, err := os.Create(logFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := append(append(append([]string{}, smallJVM...), n.kafka.logging(t, "info")...), n.jvm...)
-	cmd := exec.Command("java", append(args, "-cp", n.kafka.classpath, "kafka.Kafka", n.conf)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = n.dir, out, out, dieWithUs()
+
+	cmd := exec.Command("java", args...)
+	cmd.Dir = dir
+	cmd.Stdout = out
+	cmd.Stderr = out
+	cmd.SysProcAttr = killOnParentExit()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	p := &process{cmd: cmd, log: logFile, exited: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait()
 		_ = out.Close()
 		close(p.exited)
 	}()
-	n.proc = p
 	return p
 }
 
-// stop ends the node's server as an administrator would and waits until it is gone.
-func (n *node) stop(t *testing.T) {
-	t.Helper()
-	if n.proc != nil {
-		n.proc.stop(60 * time.Second)
-	}
-}
-
-// stop sends SIGTERM, and SIGKILL where that has no effect within grace: a controller whose quorum is gone waits forever.
+// stop sends SIGTERM and waits for the process to exit. It sends SIGKILL after the grace
+// period, because a controller that has lost its quorum never finishes shutting down.
 func (p *process) stop(grace time.Duration) {
 	if p.hasExited() {
 		return
 	}
+
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-p.exited:
@@ -99,90 +82,140 @@ func (p *process) hasExited() bool {
 	}
 }
 
-// ready waits until a broker answers, or until a dedicated controller says it has started.
-func (n *node) ready(t *testing.T) {
+// start starts the node's server without waiting for it to become ready. The server is
+// stopped when the test ends, and its log is printed if the test failed.
+func (n *node) start(t *testing.T) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("node %d of Kafka %s is ready", n.id, n.kafka.version), func() error {
+	p := n.launch(t)
+	t.Cleanup(func() {
+		p.stop(10 * time.Second)
+		if t.Failed() {
+			n.printLog(t, p)
+		}
+	})
+}
+
+// launch is like start, but the caller is responsible for stopping the process.
+func (n *node) launch(t *testing.T) *process {
+	t.Helper()
+	n.starts++
+	logFile := filepath.Join(n.dir, fmt.Sprintf("server-%d.log", n.starts))
+
+	args := slices.Concat(smallJVM, n.kafka.loggingFlags(t, "info"), n.jvmFlags)
+	args = append(args, "-cp", n.kafka.classpath, "kafka.Kafka", n.conf)
+	n.proc = startJVM(t, n.dir, logFile, args)
+	return n.proc
+}
+
+// stop shuts down the node's server gracefully and waits until it has exited.
+func (n *node) stop(t *testing.T) {
+	t.Helper()
+	if n.proc != nil {
+		n.proc.stop(60 * time.Second)
+	}
+}
+
+// waitUntilReady waits until a broker serves metadata, or until a dedicated controller
+// logs that it has started. It fails the test at once if the server exits.
+func (n *node) waitUntilReady(t *testing.T) {
+	t.Helper()
+	name := fmt.Sprintf("node %d of Kafka %s", n.id, n.kafka.version)
+	eventually(t, name+" is ready", func() error {
 		if n.proc.hasExited() {
-			t.Fatalf("node %d of Kafka %s exited with code %d", n.id, n.kafka.version, n.proc.cmd.ProcessState.ExitCode())
+			t.Fatalf("%s exited with code %d", name, n.proc.cmd.ProcessState.ExitCode())
 		}
 		if n.isBroker() {
-			return answers(n.address())
+			return pingBroker(n.address())
 		}
 		if !n.logContains("Kafka Server started") {
-			return fmt.Errorf("its log does not say so")
+			return errors.New("the log does not report a completed start")
 		}
 		return nil
 	})
 }
 
-// logContains reports whether the running server's log has the text.
+// startAll starts the nodes and waits until they are ready. Controllers go first, because
+// on a busy machine a broker that starts before there is a leader may never register.
+func startAll(t *testing.T, nodes ...*node) {
+	t.Helper()
+	controllers := sliceutil.Filter(nodes, (*node).isController)
+	brokers := sliceutil.Reject(nodes, (*node).isController)
+
+	for _, group := range [][]*node{controllers, brokers} {
+		for _, n := range group {
+			n.start(t)
+		}
+		for _, n := range group {
+			n.waitUntilReady(t)
+		}
+	}
+}
+
+// stopAll shuts down the nodes in reverse order, so that brokers stop before the
+// controllers that are listed ahead of them.
+func stopAll(t *testing.T, nodes []*node) {
+	t.Helper()
+	for _, n := range slices.Backward(nodes) {
+		n.stop(t)
+	}
+}
+
+// killNodes kills the servers without a clean shutdown.
+func killNodes(nodes ...*node) {
+	for _, n := range nodes {
+		n.proc.stop(0)
+	}
+}
+
+// logContains reports whether the log of the node's most recent process contains text.
 func (n *node) logContains(text string) bool {
 	log, err := os.ReadFile(n.proc.log)
 	return err == nil && bytes.Contains(log, []byte(text))
 }
 
-// startAll starts the controllers together and waits for each, and then the other nodes: a broker that starts before there is a
-// leader may never register on a busy machine.
-func startAll(t *testing.T, nodes ...*node) {
+// printLog prints the warnings, the errors and the last lines that a process of the node
+// logged.
+func (n *node) printLog(t *testing.T, p *process) {
 	t.Helper()
-	for _, controllers := range []bool{true, false} {
-		wave := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.isController() != controllers })
-		for _, n := range wave {
-			n.start(t)
-		}
-		for _, n := range wave {
-			n.ready(t)
-		}
-	}
+	t.Logf("%s (node %d, Kafka %s), warnings and errors:\n%s\nlast lines:\n%s",
+		p.log, n.id, n.kafka.version, logProblems(p.log, 40), lastLines(p.log, 30))
 }
 
-// eventually tries until the condition holds or patience is over.
-func eventually(t *testing.T, what string, condition func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %v until %s: %v", patience, what, err)
-		}
-		time.Sleep(200 * time.Millisecond)
-	}
-}
-
-// complaints gives the first different warnings and errors of a log, without their times.
-func complaints(file string, most int) []byte {
+// logProblems returns the first warnings and errors of a log file, up to limit lines.
+// Lines that differ only in their timestamp are returned once. If the file cannot be read,
+// the result is the error text.
+func logProblems(file string, limit int) []byte {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return []byte(err.Error())
 	}
+
 	seen := map[string]bool{}
-	var found [][]byte
+	var problems [][]byte
 	for line := range bytes.Lines(text) {
-		what, complains := line, false
+		// "MULTI " marks the messages of testdata/Multi.java.
+		message := ""
 		for _, level := range []string{" WARN ", " ERROR ", " FATAL ", "MULTI "} {
 			if i := bytes.Index(line, []byte(level)); i >= 0 {
-				what, complains = line[i:], true
+				message = string(line[i:])
 			}
 		}
-		if !complains || seen[string(what)] || len(found) == most {
+		if message == "" || seen[message] || len(problems) == limit {
 			continue
 		}
-		seen[string(what)] = true
-		found = append(found, bytes.TrimSpace(line))
+		seen[message] = true
+		problems = append(problems, bytes.TrimSpace(line))
 	}
-	return bytes.Join(found, []byte("\n"))
+	return bytes.Join(problems, []byte("\n"))
 }
 
-// tail gives a file's last lines.
-func tail(file string, lines int) []byte {
+// lastLines returns the last count lines of a file, or the error text if the file cannot
+// be read.
+func lastLines(file string, count int) []byte {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return []byte(err.Error())
 	}
-	all := bytes.Split(text, []byte("\n"))
-	return bytes.Join(all[max(0, len(all)-lines):], []byte("\n"))
+	lines := bytes.Split(text, []byte("\n"))
+	return bytes.Join(lines[max(0, len(lines)-count):], []byte("\n"))
 }

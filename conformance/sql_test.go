@@ -10,14 +10,16 @@ import (
 	"testing"
 )
 
-// The questions of docs/guides/sql.md get answers, from DuckDB and from Spark.
+// TestSQL verifies that the queries in docs/guides/sql.md return results in DuckDB and
+// Spark.
 func TestSQL(t *testing.T) {
-	onlyInFull(t)
-	begin(t)
+	requireFullSuite(t)
+	beginParallel(t)
 	page, err := os.ReadFile("../docs/guides/sql.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "fleet"), 0o755); err != nil {
 		t.Fatal(err)
@@ -29,17 +31,20 @@ func TestSQL(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	programs := python(t, "duckdb==2.0.1", "pyspark==4.*")
+
+	programs := installPythonTools(t, "duckdb==2.0.1", "pyspark==4.*")
 	script := "import duckdb\n"
-	questions := regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	for i, q := range questions {
+	queries := regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	for i, q := range queries {
 		script += "answer = duckdb.sql(\"\"\"" + q[1] + "\"\"\")\n"
-		if i > 0 { // the first one makes the view
+		if i > 0 { // the first statement only creates the view
 			script += "assert len(answer) > 1, answer\n"
 		}
 	}
+
 	_, spark, _ := strings.Cut(string(page), "```python\n")
 	spark, _, _ = strings.Cut(spark, "```")
+
 	for name, text := range map[string]string{"duckdb.sql": script, "spark": spark} {
 		file := filepath.Join(dir, "question.py")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

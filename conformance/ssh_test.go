@@ -32,7 +32,7 @@ func newSSHLab(t *testing.T) *sshLab {
 	onPath, _ := exec.LookPath("sshd")
 	server := cmp.Or(onPath, "/usr/sbin/sshd")
 	if client == "" || !exists(server) {
-		shout("NOT PROVEN WITH REAL SSH: install the OpenSSH client and server. %s is SKIPPED.", t.Name())
+		printBanner("NOT PROVEN WITH REAL SSH: install the OpenSSH client and server. %s is SKIPPED.", t.Name())
 		t.Skip("SKIPPED, NOT PROVEN: ssh or sshd is not installed")
 	}
 	if os.Geteuid() == 0 {
@@ -71,7 +71,7 @@ Host *
 		echo "lab $(cat host_key.pub)" >known_hosts`)
 
 	sshd := exec.Command(server, "-D", "-f", filepath.Join(dir, "sshd_config"), "-E", filepath.Join(dir, "sshd.log"))
-	sshd.SysProcAttr = dieWithUs()
+	sshd.SysProcAttr = killOnParentExit()
 	if err := sshd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ Host *
 		_ = sshd.Process.Kill()
 		_ = sshd.Wait()
 		if t.Failed() {
-			t.Logf("sshd:\n%s", tail(filepath.Join(dir, "sshd.log"), 20))
+			t.Logf("sshd:\n%s", lastLines(filepath.Join(dir, "sshd.log"), 20))
 		}
 	})
 	eventually(t, "sshd listens", func() error {

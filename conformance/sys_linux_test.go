@@ -8,12 +8,14 @@ import (
 	"testing"
 )
 
-// dieWithUs has the kernel kill a JVM whose test process is gone, so that an aborted run leaves no servers behind.
-func dieWithUs() *syscall.SysProcAttr {
+// killOnParentExit returns attributes that make the kernel kill a child process when the
+// test process exits, so that an aborted run leaves no servers behind.
+func killOnParentExit() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
-// mountSmallDisk puts a file system of its own at a path, which a test can fill.
+// mountSmallDisk mounts a 64 MiB file system at dir, which a test can fill up. It skips
+// the test if mounting is not possible.
 func mountSmallDisk(t *testing.T, dir string) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -7,11 +7,12 @@ import (
 	"testing"
 )
 
-// dieWithUs has no equivalent here: an aborted run may leave servers behind.
-func dieWithUs() *syscall.SysProcAttr { return nil }
+// killOnParentExit returns nil, because it is implemented only for Linux. An aborted run
+// may leave servers behind.
+func killOnParentExit() *syscall.SysProcAttr { return nil }
 
-// mountSmallDisk needs Linux.
+// mountSmallDisk skips the test, because it is implemented only for Linux.
 func mountSmallDisk(t *testing.T, _ string) {
 	t.Helper()
-	t.Skip("SKIPPED, NOT PROVEN: this test mounts a file system, and knows only how Linux does")
+	t.Skip("SKIPPED, NOT PROVEN: this test mounts a file system, which is implemented only for Linux")
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // TestRecoveryWithoutMetadata deletes the metadata log of every node and rebuilds the cluster
@@ -24,7 +26,7 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 		{
 			// A dynamic quorum of combined nodes that keep their meta.properties.
 			version: "4.3.1",
-			cluster: disasterCase{roles: map[int]string{1: both, 2: both}, lost: []int{1, 2}},
+			cluster: disasterCase{roles: map[int]string{1: combinedRoles, 2: combinedRoles}, lost: []int{1, 2}},
 			flags:   []string{"--dead", "1,2"},
 		},
 		{
@@ -40,19 +42,19 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.version, func(t *testing.T) {
-			onlyInFull(t)
-			begin(t)
+			requireFullSuite(t)
+			beginParallel(t)
 			const topic = "precious"
 
 			// The fields lost and lostDisk only lay out the cluster: all nodes share one JVM.
-			r := newRescue(t, theKafka(t, test.version), &test.cluster)
+			r := newRescue(t, fetchKafka(t, test.version), &test.cluster)
 			r.write(t, topic, 600)
 			usedIDs := r.writeWithNewProducers(t, topic, "before")
 			r.commitInTransaction(t, "before")
 			r.commitGroupOffset(t, topic, 42)
 
 			args := append(r.loseAllMetadata(t), test.flags...)
-			r.carryOut(t, r.planned(t, args))
+			r.carryOut(t, r.requestPlan(t, args))
 			r.mustBeInSync(t)
 
 			for id := range r.writeWithNewProducers(t, topic, "after") {
@@ -63,7 +65,7 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 			r.commitInTransaction(t, "after")
 			r.mustResumeGroupAt(t, topic, 42)
 			r.restartBrokers(t)
-			r.mustBeWhole(t)
+			r.mustHaveAllRecords(t)
 		})
 	}
 }
@@ -72,10 +74,10 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 // 'kraftctl recover' that name what is left.
 func (r *rescue) loseAllMetadata(t *testing.T) []string {
 	t.Helper()
-	r.strike(t, &disasterCase{outage: true})
+	r.inflict(t, &disasterCase{outage: true})
 
 	args := []string{"--without-metadata", "--out", filepath.Join(r.nodes[1].dir, "seed")}
-	for _, id := range sortedIDs(r.nodes) {
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
 		n := r.nodes[id]
 		args = append(args, "--config", n.conf)
 
@@ -98,15 +100,15 @@ func (r *rescue) loseAllMetadata(t *testing.T) []string {
 func (r *rescue) commitInTransaction(t *testing.T, value string) {
 	t.Helper()
 	if value == "before" {
-		createTopic(t, connect(t, "", r.brokers()), "ledger", 2)
+		createTopic(t, connect(t, "", r.seedBrokers()), "ledger", 2)
 	}
 
-	client := connect(t, "", r.brokers(), kgo.TransactionalID("bookkeeper"))
+	client := connect(t, "", r.seedBrokers(), kgo.TransactionalID("bookkeeper"))
 	if err := client.BeginTransaction(); err != nil {
 		t.Fatal(err)
 	}
 	produce(t, client, "ledger", value)
-	if err := client.EndTransaction(limited(t), kgo.TryCommit); err != nil {
+	if err := client.EndTransaction(requestContext(t), kgo.TryCommit); err != nil {
 		t.Fatal(err)
 	}
 
@@ -121,24 +123,24 @@ const resumingGroup = "readers"
 // commitGroupOffset commits an offset for partition 0 of topic.
 func (r *rescue) commitGroupOffset(t *testing.T, topic string, offset int64) {
 	t.Helper()
-	admin := kadm.NewClient(connect(t, "", r.brokers()))
+	admin := kadm.NewClient(connect(t, "", r.seedBrokers()))
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, 0, offset, -1)
 	eventually(t, "the group commits an offset", func() error {
-		return admin.CommitAllOffsets(limited(t), resumingGroup, offsets)
+		return admin.CommitAllOffsets(requestContext(t), resumingGroup, offsets)
 	})
 }
 
 // mustResumeGroupAt checks where a new member of the group starts to read partition 0 of topic.
 func (r *rescue) mustResumeGroupAt(t *testing.T, topic string, want int64) {
 	t.Helper()
-	client := connect(t, "", r.brokers(),
+	client := connect(t, "", r.seedBrokers(),
 		kgo.ConsumerGroup(resumingGroup), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
 	defer client.LeaveGroup()
 
 	got := int64(-1)
 	eventually(t, "the group reads partition 0", func() error {
-		fetches := client.PollFetches(limited(t))
+		fetches := client.PollFetches(requestContext(t))
 		for _, record := range fetches.Records() {
 			if record.Partition == 0 {
 				got = record.Offset

@@ -38,10 +38,13 @@ func (ns *namespace) checkFirstFinding(t *testing.T, pattern string) {
 
 	first, _, _ := strings.Cut(doctor.stdout, "\n\n")
 	if doctor.code != 1 || !regexp.MustCompile(pattern).MatchString(first) {
-		t.Errorf("doctor exited with code %d and the first finding\n%s\nwant code 1 and %q", doctor.code, first, pattern)
+		t.Errorf("doctor exited with code %d and the first finding\n%s\nwant code 1 and %q",
+			doctor.code, first, pattern)
 	}
 }
 
+// TestDoctorOnBrokenDeployments breaks the example manifest in several ways and verifies
+// doctor's first finding.
 func TestDoctorOnBrokenDeployments(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -51,23 +54,26 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 	}{
 		{
 			name:    "missing fsGroup",
-			edit:    edit{"fsGroup: 1000", ""},
+			edit:    edit{from: "fsGroup: 1000", to: ""},
 			isShort: true,
 			want:    `: error: .*fsGroup`,
 		},
 		{
 			name: "hidden claim",
-			edit: edit{"mountPath: /var/lib/kafka/data\n", "mountPath: /var/lib/kafka\n"},
+			edit: edit{from: "mountPath: /var/lib/kafka/data\n", to: "mountPath: /var/lib/kafka\n"},
 			want: `(?s): error: .*hides the (claim|volume)`,
 		},
 		{
 			name: "invalid value in the file",
-			edit: edit{"min.insync.replicas=2", "min.insync.replicas=two"},
+			edit: edit{from: "min.insync.replicas=2", to: "min.insync.replicas=two"},
 			want: `: error: Invalid value two for configuration min.insync.replicas`,
 		},
 		{
 			name: "invalid value in an override",
-			edit: edit{"- node.id=$(NODE_ID)\n", "- node.id=$(NODE_ID)\n            - --override\n            - num.io.threads=0\n"},
+			edit: edit{
+				from: "- node.id=$(NODE_ID)\n",
+				to:   "- node.id=$(NODE_ID)\n            - --override\n            - num.io.threads=0\n",
+			},
 			want: `: error: Invalid value 0 for configuration num.io.threads`,
 		},
 	}
@@ -83,13 +89,22 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 	}
 }
 
+// TestDoctorOnMissingObjects verifies that doctor reports Kubernetes objects that the pods
+// need but that do not exist.
 func TestDoctorOnMissingObjects(t *testing.T) {
 	skipIfShort(t)
-	ns := deployExample(t, edit{"configMap:\n            name: kafka\n", "configMap:\n            name: kafka\n" +
-		"        - {name: tls, secret: {secretName: tls-missing}}\n"},
-		edit{"              readOnly: true\n", "              readOnly: true\n            - {name: tls, mountPath: /tls}\n"})
+	ns := deployExample(t, edit{
+		from: "configMap:\n            name: kafka\n",
+		to: "configMap:\n            name: kafka\n" +
+			"        - {name: tls, secret: {secretName: tls-missing}}\n",
+	},
+		edit{
+			from: "              readOnly: true\n",
+			to:   "              readOnly: true\n            - {name: tls, mountPath: /tls}\n",
+		})
 	eventually(t, "the mount has failed", func() error {
-		if events := ns.kubectl("get", "events", "--field-selector=reason=FailedMount,involvedObject.name=kafka-0"); events.stdout == "" {
+		events := ns.kubectl("get", "events", "--field-selector=reason=FailedMount,involvedObject.name=kafka-0")
+		if events.stdout == "" {
 			return fmt.Errorf("%s", events)
 		}
 		return nil
@@ -101,6 +116,7 @@ func TestDoctorOnMissingObjects(t *testing.T) {
 	ns.awaitNoTemporaryPods(t)
 }
 
+// TestDoctorOnRunningCluster groups the checks that share one running example cluster.
 func TestDoctorOnRunningCluster(t *testing.T) {
 	skipIfShort(t)
 	ns := startExample(t)
@@ -136,10 +152,12 @@ func TestDoctorOnRunningCluster(t *testing.T) {
 
 	t.Run("image that cannot be pulled", func(t *testing.T) {
 		ns.kubectl("scale", "statefulset/kafka", "--replicas=2").mustSucceed(t)
-		ns.kubectl("wait", "pod/kafka-2", "--for=delete", "--timeout="+patience.String()).mustSucceed(t)
+		ns.kubectl("wait", "pod/kafka-2", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
 
-		got := kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", allowHelpers, "--image=registry.invalid/kraftctl:0")
-		if got.code == 0 || !strings.Contains(got.stderr, "cannot pull image") || !strings.Contains(got.stderr, "--image") {
+		got := kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", allowHelpers,
+			"--image=registry.invalid/kraftctl:0")
+		if got.code == 0 || !strings.Contains(got.stderr, "cannot pull image") ||
+			!strings.Contains(got.stderr, "--image") {
 			t.Errorf("%s\nwant an error that names the image and --image", got)
 		}
 		ns.awaitNoTemporaryPods(t)
@@ -147,14 +165,16 @@ func TestDoctorOnRunningCluster(t *testing.T) {
 
 	t.Run("minimal Role", func(t *testing.T) {
 		asUser := "--kubeconfig=" + ns.impersonate(t, "operator")
-		if got := kraftctl("doctor", ns.address(), asUser); !strings.Contains(got.stderr, "permission to get statefulsets") {
+		got := kraftctl("doctor", ns.address(), asUser)
+		if !strings.Contains(got.stderr, "permission to get statefulsets") {
 			t.Errorf("%s\nwant an error that names the permission", got)
 		}
 
 		ns.kubectl("apply", "--filename="+filepath.Join(ns.dir, "deploy/kubernetes/role.yaml")).mustSucceed(t)
 		ns.kubectl("create", "rolebinding", "operator", "--role=kraftctl", "--user=operator").mustSucceed(t)
 		kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", asUser, allowHelpers).mustSucceed(t)
-		if got := kraftctl("doctor", ns.address(), asUser); strings.Contains(got.stdout+got.stderr, "denied the permission") {
+		got = kraftctl("doctor", ns.address(), asUser)
+		if strings.Contains(got.stdout+got.stderr, "denied the permission") {
 			t.Errorf("%s\nwant no missing permission", got)
 		}
 		ns.awaitNoTemporaryPods(t)

@@ -54,7 +54,8 @@ func TestExample(t *testing.T) {
 	}
 }
 
-// applyAgain checks that repeating the documented commands changes neither the deadline nor the pods.
+// applyAgain checks that repeating the documented commands changes neither the deadline
+// nor the pods.
 func applyAgain(t *testing.T, ns *namespace) {
 	state := func() string {
 		return ns.kubectl("get", "configmap/kafka-first-deployment", "statefulset/kafka",
@@ -105,7 +106,7 @@ spec:
 func backUpWhilePodIsDown(t *testing.T, ns *namespace) {
 	// Keep kafka-0, the first address in the CronJob, from being recreated.
 	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":2,"ordinals":{"start":1}}}`).mustSucceed(t)
-	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+patience.String()).mustSucceed(t)
+	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
 
 	ns.runDocumented(t, "With a Kubernetes CronJob", 1)
 	t.Log(ns.runDocumented(t, "With a Kubernetes CronJob", 2))
@@ -134,7 +135,8 @@ func deleteAllPods(t *testing.T, ns *namespace) {
 	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
 }
 
-// replaceVolume replaces the volume of node 0, which must join the cluster instead of bootstrapping another.
+// replaceVolume replaces the volume of node 0, which must join the cluster instead of
+// bootstrapping another.
 func replaceVolume(t *testing.T, ns *namespace) {
 	before := ns.awaitVoters(t, 0, 1, 2).directoryOf(0)
 	ns.runDocumented(t, "Replace a volume", 1)
@@ -160,7 +162,7 @@ func changeTemplate(t *testing.T, ns *namespace) {
 	before := podIDs()
 
 	ns.whileProducing(t, func() {
-		ns.apply(t, edit{"-Xmx1g", "-Xmx900m"})
+		ns.apply(t, edit{from: "-Xmx1g", to: "-Xmx900m"})
 		ns.awaitReady(t, 3)
 	})
 	for _, id := range podIDs() {
@@ -170,10 +172,11 @@ func changeTemplate(t *testing.T, ns *namespace) {
 	}
 }
 
-// TestEnsureExplainsItself checks that "kubectl describe" shows why ensure does not start a node.
+// TestEnsureExplainsItself checks that "kubectl describe" shows why ensure does not start
+// a node.
 func TestEnsureExplainsItself(t *testing.T) {
 	skipIfShort(t)
-	singleNode := edit{"replicas: 3", "replicas: 1"}
+	singleNode := edit{from: "replicas: 3", to: "replicas: 1"}
 	awaitDescription := func(t *testing.T, ns *namespace, want ...string) {
 		var description string
 		eventually(t, "the description has the reason", func() error {
@@ -191,7 +194,7 @@ func TestEnsureExplainsItself(t *testing.T) {
 		ns := deployExample(t, singleNode)
 		ns.awaitReady(t, 1)
 
-		ns.apply(t, singleNode, edit{"--cluster-id=auto", "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
+		ns.apply(t, singleNode, edit{from: "--cluster-id=auto", to: "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
 		awaitDescription(t, ns, "Exit Code:    3", "do not start node 0")
 	})
 
@@ -200,12 +203,13 @@ func TestEnsureExplainsItself(t *testing.T) {
 		ns.runDocumented(t, "Deploy the cluster", 1)
 		ns.expireDeadline(t)
 
-		ns.apply(t, singleNode, edit{"--wait=2m", "--wait=5s"})
+		ns.apply(t, singleNode, edit{from: "--wait=2m", to: "--wait=5s"})
 		awaitDescription(t, ns, "Exit Code:    1", "waiting up to 5s")
 	})
 }
 
-// expireDeadline moves the deadline of the first deployment into the past, for pods that start from now on.
+// expireDeadline moves the deadline of the first deployment into the past, for pods that
+// start from now on.
 func (ns *namespace) expireDeadline(t *testing.T) {
 	t.Helper()
 	patch := fmt.Sprintf(`--patch={"data":{"until":%q}}`, time.Now().Add(-time.Hour).UTC().Format(time.RFC3339))

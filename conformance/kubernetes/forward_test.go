@@ -75,7 +75,8 @@ func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
 	for _, args := range [][]string{{"restart", "--next", ns.address()}, {"doctor", ns.address()}} {
 		eventually(t, args[0]+" names 'quorum leave'", func() error {
 			got := kraftctl(args...)
-			if printed = leave.FindStringSubmatch(got.stdout + got.stderr); printed == nil || got.code != 1 {
+			printed = leave.FindStringSubmatch(got.stdout + got.stderr)
+			if printed == nil || got.code != 1 {
 				return fmt.Errorf("%s", got)
 			}
 			return nil
@@ -104,7 +105,8 @@ func testForwardedRollingRestart(t *testing.T, ns *namespace) {
 		ns.kubectl("delete", "pod", "kafka-"+node).mustSucceed(t)
 	}
 
-	if slices.Sort(restarted); !slices.Equal(restarted, []string{"0", "1", "2"}) {
+	slices.Sort(restarted)
+	if !slices.Equal(restarted, []string{"0", "1", "2"}) {
 		t.Errorf("restarted nodes %v, want [0 1 2]", restarted)
 	}
 }

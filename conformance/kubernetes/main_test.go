@@ -17,8 +17,8 @@ import (
 const (
 	repositoryRoot = "../.."
 
-	// patience limits each command and each wait. It is generous because CI machines are slow.
-	patience = 5 * time.Minute
+	// waitTimeout limits each command and each wait. It is generous because CI machines are slow.
+	waitTimeout = 5 * time.Minute
 )
 
 var (
@@ -34,6 +34,8 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// runTests builds the binaries that the tests need and runs the tests. It returns an error
+// only if the setup fails.
 func runTests(m *testing.M) error {
 	// Never use the cluster in KUBECONFIG by accident.
 	if kraftctlImage == "" {
@@ -69,6 +71,8 @@ func runTests(m *testing.M) error {
 	return nil
 }
 
+// build builds a static binary of pkg, with env added to the environment of the go
+// command.
 func build(binary, pkg string, env ...string) error {
 	cmd := exec.Command(cmp.Or(os.Getenv("GO"), "go"),
 		"build", "-tags=kubernetes", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, pkg)
@@ -115,7 +119,7 @@ func (r result) mustSucceed(t *testing.T) string {
 	return r.stdout
 }
 
-// run runs a command, and kills it if it takes longer than patience.
+// run runs a command, and kills it if it takes longer than waitTimeout.
 func run(cmd *exec.Cmd) result {
 	var stdout, stderr strings.Builder
 	cmd.Stdout = &stdout
@@ -125,7 +129,7 @@ func run(cmd *exec.Cmd) result {
 	if err := cmd.Start(); err != nil {
 		return result{command: cmd.String(), code: -1, stderr: err.Error()}
 	}
-	timer := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+	timer := time.AfterFunc(waitTimeout, func() { _ = cmd.Process.Kill() })
 	defer timer.Stop()
 	_ = cmd.Wait() // the exit code describes a failure
 
@@ -145,7 +149,7 @@ func kraftctl(args ...string) result {
 // eventually repeats check until it returns nil, and ends the test if that takes too long.
 func eventually(t *testing.T, description string, check func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 
 	for {

@@ -46,7 +46,8 @@ func TestRuleExamples(t *testing.T) {
 	}
 }
 
-// builtInObjects returns a manifest without Strimzi's resources, which the API server does not know.
+// builtInObjects returns a manifest without Strimzi's resources, which the API server does
+// not know.
 func builtInObjects(t *testing.T, manifest []byte) string {
 	t.Helper()
 	var kept []string
@@ -64,10 +65,11 @@ func builtInObjects(t *testing.T, manifest []byte) string {
 	return strings.Join(kept, "\n---\n")
 }
 
-// TestRole checks that deploy/kubernetes/role.yaml permits each way in which kraftctl reaches a node.
+// TestRole checks that deploy/kubernetes/role.yaml permits each way in which kraftctl
+// reaches a node.
 func TestRole(t *testing.T) {
 	skipIfShort(t)
-	singleNode := edit{"replicas: 3", "replicas: 1"}
+	singleNode := edit{from: "replicas: 3", to: "replicas: 1"}
 	ns := deployExample(t, singleNode)
 	ns.awaitReady(t, 1)
 
@@ -93,7 +95,7 @@ func TestRole(t *testing.T) {
 	check("exec", "inspect", "verify", "--verbose")
 
 	// No container runs while ensure refuses to start the node.
-	ns.apply(t, singleNode, edit{"--cluster-id=auto", "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
+	ns.apply(t, singleNode, edit{from: "--cluster-id=auto", to: "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
 	eventually(t, "ensure has failed", func() error {
 		return ns.kubectl("wait", "pod/kafka-0", "--timeout=10s",
 			"--for=jsonpath={.status.initContainerStatuses[1].lastState.terminated.exitCode}=3").err()
@@ -101,6 +103,6 @@ func TestRole(t *testing.T) {
 	check("ephemeral container", "inspect", "verify", "--allow-helper-containers")
 
 	ns.kubectl("scale", "statefulset/kafka", "--replicas=0").mustSucceed(t)
-	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+patience.String()).mustSucceed(t)
+	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
 	check("temporary pod", "inspect", "verify", "--allow-helper-containers")
 }

@@ -125,8 +125,8 @@ func (ns *namespace) runDocumented(t *testing.T, heading string, number int) str
 	return ns.shell(documentedCommands(t, heading, number)).mustSucceed(t)
 }
 
-// documentedCommands returns a block of shell commands below a heading of docs/guides/deploy.md.
-// The first block has the number 1.
+// documentedCommands returns a block of shell commands below a heading of
+// docs/guides/deploy.md. The first block has the number 1.
 func documentedCommands(t *testing.T, heading string, number int) string {
 	t.Helper()
 	page := readFile(t, repositoryRoot+"/docs/guides/deploy.md")

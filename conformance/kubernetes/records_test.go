@@ -41,7 +41,7 @@ func (ns *namespace) clientCommand(t *testing.T, args ...string) *exec.Cmd {
 func (ns *namespace) createClient(t *testing.T) {
 	t.Helper()
 	ns.create(t, clientPod)
-	ns.kubectl("wait", "pod/client", "--for=condition=Ready", "--timeout="+patience.String()).mustSucceed(t)
+	ns.kubectl("wait", "pod/client", "--for=condition=Ready", "--timeout="+waitTimeout.String()).mustSucceed(t)
 
 	binary, err := os.Open(clientBinary)
 	if err != nil {

@@ -36,6 +36,8 @@ func (ns *namespace) paste(t *testing.T, line string) result {
 	return ns.shell(`kraftctl() { '` + binary + `' "$@"; }; ` + line)
 }
 
+// TestRecoverFromTwoLostVolumes verifies the recovery of a cluster that has lost the
+// volumes of two of its three nodes.
 func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	ns := startExample(t)
 	ns.writeRecords(t, 3000)
@@ -45,7 +47,8 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	ns.kubectl("delete", "pvc", "data-kafka-1", "data-kafka-2", "--wait=false").mustSucceed(t)
 	ns.kubectl("delete", "pods", "kafka-1", "kafka-2", "--now").mustSucceed(t)
 	if !testing.Short() {
-		ns.kubectl("wait", "pod/kafka-0", "--for=condition=Ready=false", "--timeout="+patience.String()).mustSucceed(t)
+		ns.kubectl("wait", "pod/kafka-0", "--for=condition=Ready=false",
+			"--timeout="+waitTimeout.String()).mustSucceed(t)
 		ns.checkFirstFinding(t, `kraftctl recover `+ns.address()+` --dead 1,2`)
 	}
 
@@ -105,10 +108,11 @@ func TestRecoverWithoutClaims(t *testing.T) {
 
 	commands := ns.runbookCommands(t)
 	ns.paste(t, commands[0]).mustSucceed(t)
-	ns.kubectl("wait", "pods", "--selector=app=kafka", "--for=delete", "--timeout="+patience.String())
+	ns.kubectl("wait", "pods", "--selector=app=kafka", "--for=delete", "--timeout="+waitTimeout.String())
 	ns.kubectl("delete", "pvc", "data-kafka-0", "data-kafka-1").mustSucceed(t)
 
-	if got := kraftctl("recover", ns.address(), "--dead=0", allowHelpers); !strings.Contains(got.stderr, "pass --dead 0,1") {
+	got := kraftctl("recover", ns.address(), "--dead=0", allowHelpers)
+	if !strings.Contains(got.stderr, "pass --dead 0,1") {
 		t.Errorf("%s\nwant the advice to add node 1 to --dead", got)
 	}
 
