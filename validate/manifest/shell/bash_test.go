@@ -30,6 +30,7 @@ var comparedScripts = []string{
 	`echo 'export A=1' > f; . ./f; printenv A; basename /a/b; dirname /a/b`,
 }
 
+// TestAgainstBash checks that the interpreter predicts the output of the real programs.
 func TestAgainstBash(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("containers have the utilities of Linux")

@@ -16,7 +16,7 @@ type Call struct {
 func FindCalls(script string, env map[string]string, matches func([]string) bool) (calls []Call, work int, err error) {
 	container := Container{Env: env, Hostname: Computed, IsTarget: func([]string) bool { return false }}
 	in := &interpreter{container: container, state: newState(container)}
-	in.params = slices.Repeat([]string{Computed}, 9)
+	in.params = slices.Repeat([]string{Computed}, 9) // $1 to $9
 	in.variables["#"] = variable{value: Computed, set: true}
 
 	in.intercept = func(args []string) bool {

@@ -1,5 +1,8 @@
 package shell
 
+// This file interprets shell builtins and common programs whose words are already
+// expanded.
+
 import (
 	"path"
 	"slices"
@@ -53,6 +56,7 @@ func (in *interpreter) call(args []string) status {
 	return in.unknownProgram(args)
 }
 
+// start records a start of the target program and ends the current path.
 func (in *interpreter) start(args []string) {
 	atStart := in.snapshot()
 	container := in.container
@@ -109,12 +113,14 @@ func (in *interpreter) builtin(name string, args []string) (result status, ok bo
 	case "return", "break", "continue":
 		return eitherStatus, true // the enclosing function or loop has accounted for the jump
 	case ":", "trap", "umask", "ulimit", "shopt", "wait":
+		// These do not affect variables or files.
 	default:
 		return eitherStatus, false
 	}
 	return success, true
 }
 
+// exit ends the current path and saves its state for the enclosing subshell.
 func (in *interpreter) exit() {
 	if !in.ended {
 		in.exits = append(in.exits, in.snapshot())
@@ -122,6 +128,8 @@ func (in *interpreter) exit() {
 	in.ended = true
 }
 
+// setOptions interprets the parts of "set" that matter here: -a and the positional
+// parameters.
 func (in *interpreter) setOptions(args []string) {
 	for i, arg := range args {
 		switch {
@@ -136,6 +144,7 @@ func (in *interpreter) setOptions(args []string) {
 	}
 }
 
+// source interprets a script in the current shell. An unknown script may set any variable.
 func (in *interpreter) source(args []string) status {
 	if len(args) == 0 {
 		return failure
@@ -204,6 +213,7 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 	case "envsubst":
 		return success, in.envsubst(args)
 	case "sleep", "mkdir", "chmod", "chown", "chgrp", "touch", "sync":
+		// These are assumed to succeed and do not change the content of files.
 	case "grep", "ls", "date", "id", "cut", "tr", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
 		"nslookup", "basename", "dirname", "printenv", "uname", "stat", "ping", "diff", "whoami", "pwd":
 		return in.filter(name, args), true
@@ -240,6 +250,8 @@ func (in *interpreter) shell(args []string) (result status, ok bool) {
 	}
 }
 
+// isShellScript reports whether a file has a shell in its #! line, or is known and has no
+// such line.
 func isShellScript(content string) bool {
 	firstLine, _, _ := strings.Cut(content, "\n")
 	if !strings.HasPrefix(firstLine, "#!") {
@@ -318,12 +330,14 @@ func (in *interpreter) print(text string) {
 	}
 }
 
+// read returns the content of a file, or Computed.
 func (in *interpreter) read(name string) string {
 	content := in.container.readFile(in.state, name)
 	in.spend(len(content) + workPerStep)
 	return content
 }
 
+// write replaces or extends a file and records the effect.
 func (in *interpreter) write(name, text string, appends bool) {
 	if strings.HasPrefix(name, "/dev/") || in.ended {
 		return
@@ -375,6 +389,7 @@ func (in *interpreter) copyFiles(paths []string) bool {
 	return true
 }
 
+// echo returns the output of the echo command.
 func echo(args []string) string {
 	end := "\n"
 	interpretsEscapes := false
@@ -461,9 +476,13 @@ func evaluateTest(args []string) status {
 	return eitherStatus
 }
 
+// compare evaluates a binary operator of the test command.
 func compare(left, operator, right string) status {
-	if operator == "=" || operator == "==" || operator == "!=" {
-		return statusOf((left == right) == (operator != "!="))
+	switch operator {
+	case "=", "==":
+		return statusOf(left == right)
+	case "!=":
+		return statusOf(left != right)
 	}
 
 	a, leftErr := strconv.Atoi(left)

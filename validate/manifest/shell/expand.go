@@ -1,5 +1,7 @@
 package shell
 
+// This file expands words with package expand, while tracking which parts are unknown.
+
 import (
 	"cmp"
 	"io"
@@ -49,6 +51,8 @@ func (e *expansion) Get(name string) expand.Variable {
 	return expand.Variable{Set: true, Kind: expand.String, Str: value}
 }
 
+// lookup returns a variable or a positional parameter. A variable that the script has not
+// set is Undefined, because the image may set it.
 func (e *expansion) lookup(name string) (value string, set bool) {
 	if result, found := e.results[name]; found {
 		return result, true
@@ -73,6 +77,7 @@ func (e *expansion) lookup(name string) (value string, set bool) {
 	return Undefined, true
 }
 
+// noteRead accounts for reading value, and remembers its first placeholder.
 func (e *expansion) noteRead(value string) {
 	e.spend(len(value) + 1)
 	for _, r := range value {
@@ -92,6 +97,7 @@ func (e *expansion) Set(name string, v expand.Variable) error {
 	return e.err
 }
 
+// substitute interprets a command substitution and writes its output to w.
 func (e *expansion) substitute(w io.Writer, command *syntax.CmdSubst) error {
 	output := e.capture(func() {
 		e.subshell(func() status { return e.statements(command.Stmts) })
@@ -121,6 +127,7 @@ func (e *expansion) resolve(parts []syntax.WordPart) []syntax.WordPart {
 	return resolved
 }
 
+// resolveExpansion evaluates one expansion and returns a reference to the result.
 func (e *expansion) resolveExpansion(part syntax.WordPart) syntax.WordPart {
 	if param, ok := part.(*syntax.ParamExp); ok && isPlainReference(param) {
 		return part
@@ -154,6 +161,7 @@ func isPlainReference(p *syntax.ParamExp) bool {
 	return p.Param != nil && !hasOperator
 }
 
+// optionalVariables returns the variables for which part tests whether they are set.
 func optionalVariables(part syntax.WordPart) map[string]bool {
 	names := map[string]bool{}
 	syntax.Walk(part, func(node syntax.Node) bool {

@@ -1,5 +1,9 @@
 package shell
 
+// This file emulates the text filters that start scripts use to derive values such as a
+// node ID from the host name. Only common options are supported; a function returns false
+// for all others, and the output is then unknown.
+
 import (
 	"cmp"
 	"path"
@@ -26,6 +30,7 @@ func (in *interpreter) filter(name string, args []string) status {
 	return result
 }
 
+// outputOf returns the output of the named filter, or false if it cannot be determined.
 func (in *interpreter) outputOf(name string, args []string) (output string, ok bool) {
 	switch name {
 	case "cut":
@@ -106,7 +111,8 @@ func (in *interpreter) cut(args []string) (output string, ok bool) {
 	}
 	first, firstErr := strconv.Atoi(cmp.Or(from, "1"))
 	last, lastErr := strconv.Atoi(cmp.Or(to, strconv.Itoa(maxWork)))
-	if !ok || from+to == "" || firstErr != nil || lastErr != nil || first < 1 || last < first {
+	isNumeric := from+to != "" && firstErr == nil && lastErr == nil
+	if !ok || !isNumeric || first < 1 || last < first {
 		return "", false
 	}
 
@@ -154,6 +160,7 @@ func (in *interpreter) tr(args []string) (output string, ok bool) {
 	}, in.stdin), true
 }
 
+// characterSet expands the common ranges and classes in an argument of tr.
 func characterSet(set string) (characters string, ok bool) {
 	const (
 		digits = "0123456789"
@@ -168,6 +175,7 @@ func characterSet(set string) (characters string, ok bool) {
 	return set, set != "" && len(set) < 128 && !hasOtherRange && !strings.ContainsAny(set, `[\`)
 }
 
+// headOrTail supports the options -1 and -n COUNT.
 func (in *interpreter) headOrTail(name string, args []string) (output string, ok bool) {
 	if len(args) > 0 && args[0] == "-1" {
 		args = append([]string{"-n1"}, args[1:]...)
@@ -228,8 +236,22 @@ func (in *interpreter) expr(args []string) (output string, ok bool) {
 
 	a, leftErr := strconv.ParseInt(args[0], 10, 32)
 	b, rightErr := strconv.ParseInt(args[2], 10, 32)
-	result, ok := map[string]int64{"+": a + b, "-": a - b, "*": a * b}[args[1]]
-	return strconv.FormatInt(result, 10) + "\n", ok && leftErr == nil && rightErr == nil
+	if leftErr != nil || rightErr != nil {
+		return "", false
+	}
+
+	var result int64
+	switch args[1] {
+	case "+":
+		result = a + b
+	case "-":
+		result = a - b
+	case "*":
+		result = a * b
+	default:
+		return "", false
+	}
+	return strconv.FormatInt(result, 10) + "\n", true
 }
 
 // grep supports the options -E, -o, -q and -v.

@@ -1,5 +1,7 @@
 package shell
 
+// This file interprets loops, and the arithmetic, arrays and regular expressions of Bash.
+
 import (
 	"cmp"
 	"slices"
@@ -32,6 +34,7 @@ func (in *interpreter) loop(clause syntax.Node, condition func() status, body fu
 	return false
 }
 
+// whileClause interprets a while or until loop.
 func (in *interpreter) whileClause(clause *syntax.WhileClause) status {
 	condition := func() status {
 		result := in.statements(clause.Cond)
@@ -95,6 +98,7 @@ func (in *interpreter) arithmetic(expression syntax.ArithmExpr) status {
 // elementEnd follows each element in the value of an array.
 const elementEnd = "\x00"
 
+// elements returns the elements of an array variable.
 func (v variable) elements() []string {
 	elements := strings.Split(v.value, elementEnd)
 	return elements[:len(elements)-1]

@@ -1,5 +1,7 @@
 package shell
 
+// This file emulates the s and d commands of sed, and converts POSIX regular expressions.
+
 import (
 	"regexp"
 	"slices"
@@ -59,14 +61,24 @@ func translateRegexp(expression string, extended bool) (translated string, ok bo
 			}
 			result.WriteString(rest[:1])
 			i++
-		case !extended && strings.Contains(operatorsIfExtended, char),
-			!extended && char == "$" && rest != "" && !strings.HasPrefix(rest, `\)`) && !strings.HasPrefix(rest, `\|`):
+		case !extended && (strings.Contains(operatorsIfExtended, char) || isLiteralDollar(char, rest)):
 			result.WriteString(`\` + char)
 		default:
 			result.WriteString(char)
 		}
 	}
 	return result.String(), true
+}
+
+// isLiteralDollar reports whether char is a dollar sign that a basic regular expression
+// matches literally. It is an anchor only at the end of the expression, a group or a branch.
+func isLiteralDollar(char, rest string) bool {
+	isAtEnd := rest == "" || strings.HasPrefix(rest, `\)`) || strings.HasPrefix(rest, `\|`)
+	return char == "$" && !isAtEnd
+}
+
+func isASCIILetter(r rune) bool {
+	return ('A' <= r && r <= 'Z') || ('a' <= r && r <= 'z')
 }
 
 // bracketLength returns the length of the bracket expression at the start of text, or 0.
@@ -102,9 +114,11 @@ type sedOptions struct {
 	inPlace, extended, quiet bool
 }
 
+// parseSedOptions returns false if args have an unsupported option or no script.
 func parseSedOptions(args []string) (options sedOptions, ok bool) {
 	for i := 0; i < len(args); i++ {
-		switch arg := args[i]; {
+		arg := args[i]
+		switch {
 		case !strings.HasPrefix(arg, "-"):
 			options.files = append(options.files, arg)
 		case arg == "--in-place":
@@ -156,6 +170,7 @@ func (in *interpreter) sed(args []string) bool {
 	return true
 }
 
+// parseSed parses a sed script. It returns false for commands other than s and d.
 func (in *interpreter) parseSed(script string, extended bool) (commands []sedCommand, ok bool) {
 	for {
 		script = strings.TrimLeft(script, "; \t\n")
@@ -189,6 +204,8 @@ func (in *interpreter) parseSed(script string, extended bool) (commands []sedCom
 	}
 }
 
+// parseSubstitution parses PATTERN/REPLACEMENT/FLAGS into c, and returns the remaining
+// text and whether the command is supported.
 func (in *interpreter) parseSubstitution(c *sedCommand, text string, delimiter byte, extended bool) (string, bool) {
 	expression, text, _ := cutDelimited(text, delimiter)
 	replacement, text, closed := cutDelimited(text, delimiter)
@@ -216,6 +233,8 @@ func cutDelimited(text string, delimiter byte) (before, after string, found bool
 	return "", "", false
 }
 
+// translateReplacement converts the replacement of an s command to a template for
+// [regexp.Regexp.ExpandString].
 func translateReplacement(replacement string) (template string, ok bool) {
 	var result strings.Builder
 	escaped := false
@@ -232,7 +251,7 @@ func translateReplacement(replacement string) (template string, ok bool) {
 			result.WriteString("${" + string(r) + "}")
 		case escaped && r == 'n':
 			result.WriteByte('\n')
-		case escaped && (r >= 'A' && r <= 'Z' || r >= 'a' && r <= 'z'):
+		case escaped && isASCIILetter(r):
 			return "", false
 		default:
 			result.WriteRune(r)
@@ -269,6 +288,7 @@ func hasKnownKey(line string) bool {
 	return IsKnown(key)
 }
 
+// editLine returns what sed prints for one line.
 func (in *interpreter) editLine(line string, commands []sedCommand, quiet bool) string {
 	printed := ""
 	for _, command := range commands {
@@ -302,6 +322,7 @@ func (in *interpreter) find(pattern *regexp.Regexp, line string, limit int) [][]
 	return pattern.FindAllStringSubmatchIndex(line, limit)
 }
 
+// replace applies an s command to a line.
 func (in *interpreter) replace(line string, command sedCommand) (result string, replaced bool) {
 	limit := 1
 	if command.global {

@@ -17,9 +17,8 @@
 //
 // A program that is not interpreted changes only the files that its arguments name. Simple
 // file operations such as mkdir succeed. The patterns of sed and grep do not match inside the
-// unknown value of a KEY=VALUE line.
-// In ${NAME:-default}, a variable that the caller did
-// not pass is unset, unless [Container.HasMoreEnv] is true.
+// unknown value of a KEY=VALUE line. In ${NAME:-default}, a variable that the caller did not
+// pass is unset, unless [Container.HasMoreEnv] is true.
 package shell
 
 import (
@@ -27,6 +26,7 @@ import (
 	"strings"
 )
 
+// firstPlaceholder is the start of the private use area from which placeholders are taken.
 const firstPlaceholder = 0x100000
 
 const (

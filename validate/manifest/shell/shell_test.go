@@ -14,6 +14,7 @@ var testFiles = map[string]string{
 	"/scripts/loop.sh":  "/scripts/loop.sh\n",
 }
 
+// interpretScript interprets a Bash script until it runs the program "target".
 func interpretScript(script string) (Result, error) {
 	return Interpret([]string{"bash", "-ec", script}, Container{
 		Env:      map[string]string{"GIVEN": "given", "SECRET": Placeholder(0)},
@@ -36,10 +37,12 @@ func startOf(t *testing.T, script string) Start {
 	return result.Starts[0]
 }
 
+// showUnknown replaces each placeholder with a question mark.
 func showUnknown(text string) string {
 	return ReplacePlaceholders(text, func(string) string { return "?" })
 }
 
+// argumentTests are scripts with the arguments that the target gets, separated by "|".
 var argumentTests = []struct{ script, want string }{
 	{`exec target a "b c" 'd $GIVEN' $GIVEN`, "a|b c|d $GIVEN|given"},
 	{`ID=${HOSTNAME##*-}; target $((ID * 10 + 1)) $(hostname)`, "21|kafka-2"},
@@ -86,6 +89,7 @@ func TestArguments(t *testing.T) {
 	}
 }
 
+// fileTests are scripts with the resulting content of the file /f.
 var fileTests = []struct{ script, want string }{
 	{"cat > /f <<EOF\nid=${HOSTNAME##*-}\nx=$SECRET \"q\" \\$y\nEOF", "id=2\nx=? \"q\" $y\n"},
 	{"cat <<'EOF' > /f\nid=$GIVEN\nEOF", "id=$GIVEN\n"},
@@ -127,6 +131,7 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
+// hostileTests maps scripts that must be rejected to the expected error.
 var hostileTests = map[string]error{
 	`if then`:                   ErrSyntax,
 	`f() { f; f; }; f`:          ErrTooComplex,

@@ -66,6 +66,7 @@ func (s *state) export(name string) {
 	}
 }
 
+// environment returns the variables that a child process inherits.
 func (s state) environment() map[string]string {
 	env := map[string]string{}
 	for name, v := range s.variables {
@@ -76,6 +77,8 @@ func (s state) environment() map[string]string {
 	return env
 }
 
+// unexported returns the names of the variables that a child process certainly does not
+// get.
 func (s state) unexported() []string {
 	var names []string
 	for name, v := range s.variables {
@@ -86,6 +89,8 @@ func (s state) unexported() []string {
 	return names
 }
 
+// absolute resolves a path against the current directory. A path that starts with an
+// undefined variable is assumed to be absolute.
 func (s state) absolute(name string) string {
 	if path.IsAbs(name) || strings.HasPrefix(name, Undefined) {
 		return path.Clean(name)
@@ -183,7 +188,7 @@ func mergeText(a, b string) string {
 		}
 	}
 	for line := range strings.Lines(a[common:] + "\n" + b[common:]) {
-		if line == "\n" || inA[line] && inB[line] || strings.HasPrefix(line, "#") {
+		if line == "\n" || (inA[line] && inB[line]) || strings.HasPrefix(line, "#") {
 			continue
 		}
 		if key, _, isAssignment := strings.Cut(line, "="); isAssignment {

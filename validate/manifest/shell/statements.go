@@ -1,5 +1,8 @@
 package shell
 
+// This file interprets the control flow of scripts. Simple commands are in commands.go,
+// and loops are in loops.go.
+
 import (
 	"maps"
 	"regexp"
@@ -34,6 +37,8 @@ func (s status) negate() status {
 	return statusOf(s == failure)
 }
 
+// interpreter follows one command. The embedded state belongs to the current path through
+// the script, and the other fields are shared by all paths.
 type interpreter struct {
 	state
 	container Container
@@ -64,6 +69,7 @@ func (in *interpreter) spend(work int) bool {
 
 // snapshot returns a copy of the current state.
 func (in *interpreter) snapshot() state {
+	// The weights approximate the cost of copying and later merging the state.
 	work := 10 * (len(in.variables) + len(in.functions) + len(in.files) + len(in.params))
 	for _, content := range in.files {
 		work += len(content) / 10
@@ -250,6 +256,7 @@ func (in *interpreter) capture(run func()) string {
 	return output
 }
 
+// binaryCommand interprets &&, || and pipes.
 func (in *interpreter) binaryCommand(command *syntax.BinaryCmd) status {
 	right := func() status { return in.statement(command.Y) }
 	switch command.Op {
@@ -288,6 +295,8 @@ func (in *interpreter) ifClause(clause *syntax.IfClause) status {
 		func() status { return in.ifClause(clause.Else) })
 }
 
+// caseClause interprets the first item that matches value. If a match is unknown, it
+// interprets both that item and the remaining ones.
 func (in *interpreter) caseClause(value string, items []*syntax.CaseItem) status {
 	if len(items) == 0 {
 		return success
@@ -332,6 +341,8 @@ func (in *interpreter) match(value string, word *syntax.Word) status {
 	return statusOf(matches)
 }
 
+// forClause unrolls a for loop if its items are known, and treats it as repeating an
+// unknown number of times otherwise.
 func (in *interpreter) forClause(clause *syntax.ForClause) status {
 	if header, ok := clause.Loop.(*syntax.CStyleLoop); ok {
 		return in.countingLoop(clause, header)
@@ -370,8 +381,11 @@ func (in *interpreter) calls(node syntax.Node, names ...string) bool {
 	return found
 }
 
+// callFunction interprets a function body, and then restores the caller's parameters and
+// the variables that were declared local.
 func (in *interpreter) callFunction(body *syntax.Stmt, args []string) status {
-	params, shadowed := in.params, in.shadowed
+	params := in.params
+	shadowed := in.shadowed
 	in.params = args
 	in.shadowed = map[string]variable{}
 	defer func() {
@@ -380,12 +394,14 @@ func (in *interpreter) callFunction(body *syntax.Stmt, args []string) status {
 		in.shadowed = shadowed
 	}()
 
+	// Any statement may be skipped by an earlier return.
 	if block, ok := body.Cmd.(*syntax.Block); ok && in.calls(body, "return") {
 		return in.redirect(body.Redirs, func() status { return in.maybe(block.Stmts) })
 	}
 	return in.statement(body)
 }
 
+// simpleCommand interprets assignments, followed by an optional command.
 func (in *interpreter) simpleCommand(call *syntax.CallExpr) status {
 	args := in.fields(call.Args)
 	in.line = int(call.Pos().Line()) //nolint:gosec // bounded by maxScript
@@ -443,7 +459,7 @@ func (in *interpreter) declare(clause *syntax.DeclClause) status {
 				case field == "-x":
 					exports = true
 				case strings.HasPrefix(field, "-"):
-					hasOtherOption = hasOtherOption || field != "-r" && field != "-a"
+					hasOtherOption = hasOtherOption || (field != "-r" && field != "-a")
 				default:
 					in.assignField(field, exports)
 				}
@@ -526,13 +542,15 @@ func (in *interpreter) redirect(redirects []*syntax.Redirect, run func() status)
 	return result
 }
 
+// hereDocument returns the text of a here-document. A quoted delimiter disables expansion.
 func (in *interpreter) hereDocument(r *syntax.Redirect) string {
 	if r.Hdoc == nil {
 		return ""
 	}
 	delimiter := r.Word.Lit()
 	text := r.Hdoc.Lit()
-	if isQuoted := delimiter == "" || strings.Contains(delimiter, `\`); !isQuoted {
+	isQuoted := delimiter == "" || strings.Contains(delimiter, `\`)
+	if !isQuoted {
 		text = in.expandWord(r.Hdoc, expand.Document)
 	}
 	in.spend(len(text))
@@ -547,6 +565,7 @@ func (in *interpreter) hereDocument(r *syntax.Redirect) string {
 	return stripped.String()
 }
 
+// testExpression interprets the expression in [[ ... ]].
 func (in *interpreter) testExpression(expression syntax.TestExpr) status {
 	switch test := expression.(type) {
 	case *syntax.ParenTest:
