@@ -1,5 +1,8 @@
 package manifest
 
+// This file finds the Kafka containers that GitHub Actions and GitLab CI jobs start,
+// either as services or with docker run.
+
 import (
 	"cmp"
 	"fmt"
@@ -18,8 +21,8 @@ import (
 // maxJobs limits the jobs that are read from one file. YAML aliases make jobs cheap to write.
 const maxJobs = 500
 
-// pipelines reads the GitHub Actions and GitLab CI files. Each job is a separate deployment.
-func (t *tree) pipelines(results []Result) {
+// readPipelines reads the GitHub Actions and GitLab CI files. Each job is a separate deployment.
+func (t *tree) readPipelines(results []Result) {
 	for i := range results {
 		r := &results[i]
 		if r.parsed == nil {
@@ -28,16 +31,17 @@ func (t *tree) pipelines(results []Result) {
 		for _, doc := range r.parsed.docs {
 			switch {
 			case doc.get("apiVersion") != nil:
+				// A Kubernetes resource is not a pipeline.
 			case len(doc.pairs("jobs")) > maxJobs:
 				r.Err = errTooLarge
 			case len(doc.pairs("jobs")) > 0:
 				for _, job := range doc.pairs("jobs") {
-					t.githubJob(r, doc, job)
+					t.readGitHubJob(r, doc, job)
 				}
 			case doc.text("runs", "using") == "composite":
-				t.githubSteps(r, "action", doc.list("runs", "steps"), nil)
+				t.readGitHubSteps(r, "action", doc.list("runs", "steps"), nil)
 			case isGitLab(r.File, doc):
-				t.gitlab(r, doc)
+				t.readGitLabPipeline(r, doc)
 			}
 		}
 	}
@@ -78,7 +82,8 @@ func githubEnv(base map[string]string, mappings ...*node) map[string]string {
 	return env
 }
 
-func (t *tree) githubJob(r *Result, workflow *node, job field) {
+// readGitHubJob adds the Kafka nodes of a job's services, container and steps.
+func (t *tree) readGitHubJob(r *Result, workflow *node, job field) {
 	name := job.key.value
 	env := githubEnv(nil, workflow.get("env"), job.value.get("env"))
 
@@ -93,18 +98,18 @@ func (t *tree) githubJob(r *Result, workflow *node, job field) {
 		services = append(services, s)
 	}
 
-	clients := clientsOf(services)
+	clients := clientsByHost(services)
 	proxied := proxiedPorts(services)
 	for _, s := range services {
-		s.connect(clients)
+		s.Network.Clients = s.selectClients(clients)
 		s.Name = "service " + name + "." + s.title()
 		s.Group = name
 		s.Network.Proxied = proxied
 		t.add(r, s.container)
 	}
 
-	t.githubJobContainer(r, job, env)
-	t.githubSteps(r, name, job.value.list("steps"), env)
+	t.readGitHubJobContainer(r, job, env)
+	t.readGitHubSteps(r, name, job.value.list("steps"), env)
 }
 
 // githubContainer reads a service or the container of a job. The runner passes it to docker create.
@@ -145,9 +150,9 @@ func (t *tree) githubContainer(f field) container {
 	return run.container
 }
 
-// githubJobContainer adds the container of a job if a step starts Kafka in it. The runner
+// readGitHubJobContainer adds the container of a job if a step starts Kafka in it. The runner
 // replaces the image's entrypoint, so the container does not start Kafka by itself.
-func (t *tree) githubJobContainer(r *Result, job field, env map[string]string) {
+func (t *tree) readGitHubJobContainer(r *Result, job field, env map[string]string) {
 	definition := job.value.field("container")
 	if definition.key == nil {
 		return
@@ -174,10 +179,12 @@ func (t *tree) githubJobContainer(r *Result, job field, env map[string]string) {
 	}
 }
 
-func (t *tree) githubSteps(r *Result, job string, steps []*node, env map[string]string) {
+// readGitHubSteps adds the Kafka nodes that the steps of a job start with docker run.
+func (t *tree) readGitHubSteps(r *Result, job string, steps []*node, env map[string]string) {
 	for _, step := range steps {
 		program, _, _ := strings.Cut(step.text("shell"), " ")
-		if !runCommand().MatchString(step.text("run")) || program != "" && !shellName().MatchString(program) {
+		usesPOSIXShell := program == "" || shellName().MatchString(program)
+		if !usesPOSIXShell || !runCommand().MatchString(step.text("run")) {
 			if roleVariable().MatchString(step.text("run")) {
 				r.leaveOut(fmt.Sprintf("the step on line %d", step.Line),
 					"the step does not start Kafka with docker run in a POSIX shell")
@@ -187,7 +194,7 @@ func (t *tree) githubSteps(r *Result, job string, steps []*node, env map[string]
 		script := scriptIn(step.get("run"), job, githubEnv(env, step.get("env")))
 		script.text = withoutExpressions(script.text)
 		script.dir = filepath.Join(script.dir, step.text("working-directory"))
-		t.dockerRuns(r, script)
+		t.readDockerRuns(r, script)
 	}
 }
 
@@ -210,11 +217,12 @@ type gitlabJob struct {
 	name string
 	// layers are the defaults, the jobs that it extends, and the job itself. The last wins.
 	layers []*node
-	// missing says why the job may have more variables.
+	// missing explains why the job may have more variables.
 	missing string
 }
 
-func (t *tree) gitlab(r *Result, doc *node) {
+// readGitLabPipeline adds the Kafka nodes of all jobs in a GitLab CI file.
+func (t *tree) readGitLabPipeline(r *Result, doc *node) {
 	if len(doc.pairs()) > maxJobs {
 		r.Err = errTooLarge
 		return
@@ -232,8 +240,8 @@ func (t *tree) gitlab(r *Result, doc *node) {
 		if f.value.get("inherit") != nil {
 			job.missing = "the job uses inherit"
 		}
-		t.gitlabServices(r, job, seen)
-		t.gitlabScripts(r, job, seen)
+		t.readGitLabServices(r, job, seen)
+		t.readGitLabScripts(r, job, seen)
 	}
 
 	if len(r.Nodes)+len(r.LeftOut) == 0 && roleVariable().Match(r.Data) {
@@ -241,6 +249,8 @@ func (t *tree) gitlab(r *Result, doc *node) {
 	}
 }
 
+// extend appends the jobs that definition extends, and then definition itself, to the
+// layers. The depth counts the extends that led to definition.
 func (j *gitlabJob) extend(doc, definition *node, depth int) {
 	const maxLayers = 100
 	if definition == nil || depth > maxDepth || len(j.layers) > maxLayers {
@@ -268,6 +278,7 @@ func (j *gitlabJob) list(keyword string) []*node {
 	return flat
 }
 
+// gitlabReference matches a variable, an escaped dollar sign, or a $[[ ... ]] expression.
 var gitlabReference = text.LazyRegexp(`\$\$|\$\w+|\$\{\w+\}|\$\[\[.*?\]\]`)
 
 // expandGitLab replaces references. A variable that the file does not define may be set in the project.
@@ -299,12 +310,17 @@ func (j *gitlabJob) variables(service *node) settings {
 	return env
 }
 
-func (t *tree) gitlabServices(r *Result, job gitlabJob, seen map[string]bool) {
+// readGitLabServices adds the Kafka nodes among a job's services. It skips the services
+// that seen records for earlier jobs, and records the others.
+func (t *tree) readGitLabServices(r *Result, job gitlabJob, seen map[string]bool) {
 	for _, definition := range job.list("services") {
-		if r.scriptWork += maxVariables * 100; r.scriptWork > maxScriptWork*4 {
+		// Expanding the variables of a service counts toward the work limit of the file.
+		r.scriptWork += maxVariables * 100
+		if r.scriptWork > maxScriptWork*4 {
 			r.Err = errTooLarge
 			return
 		}
+
 		env := job.variables(definition)
 		image := cmp.Or(definition.get("name"), definition)
 		c := container{place: definition.Place, imagePlace: image.Place, missing: job.missing}
@@ -351,8 +367,8 @@ func (t *tree) gitlabServices(r *Result, job gitlabJob, seen map[string]bool) {
 	}
 }
 
-// gitlabScripts reads before_script and script, which run in one shell.
-func (t *tree) gitlabScripts(r *Result, job gitlabJob, seen map[string]bool) {
+// readGitLabScripts reads before_script and script, which run in one shell.
+func (t *tree) readGitLabScripts(r *Result, job gitlabJob, seen map[string]bool) {
 	commands := slices.Concat(job.list("before_script"), job.list("script"))
 	first := slices.IndexFunc(commands, func(n *node) bool { return runCommand().MatchString(n.value) })
 	if first < 0 {
@@ -369,6 +385,6 @@ func (t *tree) gitlabScripts(r *Result, job gitlabJob, seen map[string]bool) {
 	script.isVerbatim = false
 	if identity := fmt.Sprint(script.text, env); !seen[identity] {
 		seen[identity] = true
-		t.dockerRuns(r, script)
+		t.readDockerRuns(r, script)
 	}
 }

@@ -1,5 +1,8 @@
 package manifest
 
+// This file predicts what the volume of a PersistentVolumeClaim looks like when it is new,
+// and reports claims that Kafka cannot use.
+
 import (
 	"cmp"
 	"fmt"
@@ -54,7 +57,7 @@ var directoryStorage = text.LazyRegexp(`(?i)local-?path|host-?path|nfs|\befs\b|a
 // provisioningOf predicts the volume of a claim, which is nil if the files do not define it.
 func (p pod) provisioningOf(claim *node) provisioning {
 	className := claim.text("spec", "storageClassName")
-	class, _ := p.one("StorageClass", className)
+	class, _ := p.findResource("StorageClass", className)
 	provisioner := class.text("provisioner")
 	if directoryStorage().MatchString(cmp.Or(provisioner, className)) || p.bindsToDirectory(claim) {
 		return provisioning{ownedByRoot: Unlikely, lostAndFound: Unlikely}
@@ -79,7 +82,8 @@ func (p pod) provisioningOf(claim *node) provisioning {
 
 // bindsToDirectory reports whether the files define a hostPath or NFS volume for a claim.
 func (p pod) bindsToDirectory(claim *node) bool {
-	return slices.ContainsFunc(p.named("PersistentVolume", claim.text("spec", "volumeName")), func(pv resource) bool {
+	volumes := p.findResources("PersistentVolume", claim.text("spec", "volumeName"))
+	return slices.ContainsFunc(volumes, func(pv resource) bool {
 		isDirectory := pv.get("spec", "hostPath") != nil || pv.get("spec", "nfs") != nil
 		return isDirectory && pv.text("spec", "storageClassName") == claim.text("spec", "storageClassName")
 	})
@@ -111,9 +115,9 @@ func (p pod) initContainersOf(volume string) []*node {
 	})
 }
 
-// mayCleanUp reports whether a program that we do not know can change a volume before Kafka starts.
+// mayCleanUp reports whether an unknown program can change a volume before Kafka starts.
 func (c *container) mayCleanUp(m mount) bool {
-	isBitnami := c.family.prefix == "KAFKA_CFG_"
+	isBitnami := c.family == bitnamiFamily
 	hasUnknownScript := !c.known || c.scripted || isBitnami
 	if hasUnknownScript && !c.startsDirectly {
 		return true
@@ -127,10 +131,11 @@ func (p *pod) checkOwner(c *container) {
 		return
 	}
 	i := slices.IndexFunc(c.mounts, func(m mount) bool {
-		return m.claim != nil && c.holds(m) && !slices.ContainsFunc(p.initContainersOf(m.name), p.mayRunAsRoot)
+		return m.claim != nil && c.storesDataOn(m) && !slices.ContainsFunc(p.initContainersOf(m.name), p.mayRunAsRoot)
 	})
 	user := p.runAsUser(c.spec)
-	if i < 0 || user < 0 && !c.known {
+	isUserKnown := user >= 0 || c.known
+	if i < 0 || !isUserKnown {
 		return
 	}
 
@@ -183,7 +188,7 @@ func (c *container) checkHiddenClaim() bool {
 // reportHiddenClaim adds a fault to c if a volume is hidden at dir in one of the pod's containers.
 func (c *container) reportHiddenClaim(in *container, dir, why string) bool {
 	m := in.mountOf(dir)
-	imageVolume := in.hidden(m.target, dir)
+	imageVolume := in.anonymousVolumeBetween(m.target, dir)
 	if m.source == "" || imageVolume == "" {
 		return false
 	}

@@ -11,8 +11,9 @@ const ClusterIDEmpty = "cluster-id-empty"
 // "dub ensure", which rejects an empty variable. Since 8.1 it runs "ub ensure", which only
 // tests whether the variable exists (confluentinc/kafka-images, tags v8.0.4 and v8.1.0).
 func (c *container) checkEmptyClusterID() {
-	acceptsEmptyID := c.image.is("confluentinc/cp-kafka", "confluentinc/cp-server") && c.rules() >= release.V4_1
-	if c.certain && acceptsEmptyID && isKRaft(c.env) && !c.env.isSet("CLUSTER_ID") {
-		c.fault(ClusterIDEmpty, "CLUSTER_ID", c.place, "CLUSTER_ID is not set, so the cluster ID will be empty", "")
+	isConfluent := c.image.is("confluentinc/cp-kafka", "confluentinc/cp-server")
+	acceptsEmptyID := isConfluent && c.effectiveRelease() >= release.V4_1
+	if c.isReleaseCertain && acceptsEmptyID && isKRaft(c.env) && !c.env.isSet("CLUSTER_ID") {
+		c.addFault(ClusterIDEmpty, "CLUSTER_ID", c.place, "CLUSTER_ID is not set, so the cluster ID will be empty", "")
 	}
 }

@@ -1,5 +1,8 @@
 package manifest
 
+// This file connects containers to package shell, which predicts how a container's command
+// starts Kafka.
+
 import (
 	"cmp"
 	"errors"
@@ -98,17 +101,19 @@ func (cmd *command) encode(v setting) string {
 
 // decode converts a text with placeholders to a value, or to the reason why it is unknown.
 func (cmd *command) decode(encoded string) (value, unknown string) {
-	var h holes
-	value, unknownVariable := h.fill(shell.ReplacePlaceholders(encoded, func(placeholder string) string {
-		if v, found := cmd.unknowns[placeholder]; found && len(h) < maxVariables {
-			return h.add(v)
+	var pending substitutions
+	marked := shell.ReplacePlaceholders(encoded, func(placeholder string) string {
+		if v, found := cmd.unknowns[placeholder]; found && len(pending) < maxVariables {
+			return pending.add(v)
 		}
 		if placeholder == shell.Undefined {
 			unknown = cmp.Or(unknown, "the value uses a variable that is not defined in the given files")
 		}
 		unknown = cmp.Or(unknown, computedInContainer)
 		return ""
-	}))
+	})
+
+	value, unknownVariable := pending.apply(marked)
 	return value, cmp.Or(unknownVariable, unknown)
 }
 
@@ -165,7 +170,7 @@ func (p pod) projectedFile(source *node, name string) *node {
 	if source == nil {
 		return nil
 	}
-	configMap, _ := p.one("ConfigMap", source.text("name"))
+	configMap, _ := p.findResource("ConfigMap", source.text("name"))
 	items := source.list("items")
 	if len(items) == 0 {
 		return configMap.get("data", name)
@@ -191,7 +196,7 @@ func (t *tree) placeOf(word string, sources []*node, fallback finding.Place) fin
 		last := source.Line + strings.Count(source.value, " ") + 2*strings.Count(source.value, "\n") + 1
 		for number := max(source.Line, 1); number <= min(last, len(lines)); number++ {
 			if column := indexOfWord(lines[number-1], word); column >= 0 {
-				at := place(source.File, lines, number, column+1)
+				at := newPlace(source.File, lines, number, column+1)
 				at.Excerpt = release.HideSecrets(at.Excerpt)
 				return at
 			}
@@ -221,11 +226,12 @@ func indexOfWord(line, word string) int {
 // startsKafka reports whether a command is kafka-server-start or a start script of the image.
 func (c *container) startsKafka(args []string) bool {
 	// Manifests also start Bitnami's image through these short names of its scripts.
-	isBitnamiLink := c.known && c.family.prefix == "KAFKA_CFG_" &&
+	isBitnamiLink := c.known && c.family == bitnamiFamily &&
 		(args[0] == "/run.sh" || slices.Equal(args, []string{"/entrypoint.sh", "/run.sh"}))
-	return isServerStart(args) || isBitnamiLink || c.family != nil && c.family.startedBy(args[0])
+	return isServerStart(args) || isBitnamiLink || (c.family != nil && c.family.startedBy(args[0]))
 }
 
+// startedBy reports whether command contains one of the family's start scripts.
 func (f *family) startedBy(command string) bool {
 	return slices.ContainsFunc(f.scripts, func(script string) bool { return strings.Contains(command, script) })
 }
@@ -266,10 +272,10 @@ func (c *container) applyCommand(cmd *command) (change string) {
 // applyEnvironment replaces the container's variables with those that Kafka is started with.
 func (c *container) applyEnvironment(cmd *command, start shell.Start) {
 	c.env = slices.Clone(c.env)
-	c.injected = slices.Clone(c.injected)
+	c.serviceLinks = slices.Clone(c.serviceLinks)
 	for _, name := range start.Unset {
 		c.env.remove(name)
-		c.injected.remove(name)
+		c.serviceLinks.remove(name)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(start.Env)) {
@@ -291,6 +297,7 @@ var reconfiguringWords = []string{
 	"KAFKA_", "CLUSTER_ID", "--override", ".properties", "/etc/confluent/docker/configure",
 }
 
+// mayReconfigure reports whether a command contains one of reconfiguringWords.
 func mayReconfigure(args []string) bool {
 	line := strings.Join(args, " ")
 	return slices.ContainsFunc(reconfiguringWords, func(word string) bool { return strings.Contains(line, word) })

@@ -1,5 +1,7 @@
 package manifest
 
+// This file merges the definitions of Compose services and converts them to containers.
+
 import (
 	"cmp"
 	"errors"
@@ -16,124 +18,182 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// project is a Compose file with its override.
+// project is a Compose file together with its override file.
 type project struct {
 	*tree
 	result  *Result
-	layers  []*node           // the services of each file
-	dotenv  map[string]string // the variables of the .env file beside it
-	configs *node             // the top-level configs
+	layers  []*node           // the services section of each file, with the override last
+	dotenv  map[string]string // the variables of the .env file in the same directory
+	configs *node             // the top-level configs section
 }
 
-// composeName is a file that Compose reads when none is named, or merges into that.
+// service is a Compose service with all of its definitions merged.
+type service struct {
+	container
+	profiles     []string
+	names        []string // its host names other than the service name
+	networks     []string
+	replicas     int
+	hasLinks     bool // links or extra_hosts may let it resolve additional names
+	dependencies []dependency
+	configs      []*node
+	envFiles     []*node  // the env_file entries, in ascending precedence
+	environment  settings // the variables of the environment sections
+}
+
+// title returns the name of the service in the Compose file.
+func (s *service) title() string {
+	return strings.TrimPrefix(s.Name, "service ")
+}
+
+// composeName matches the files that Compose reads by default. The group is not empty for
+// an override file.
 var composeName = text.LazyRegexp(`^(?:docker-)?compose(\.override)?(?:\.[^.]*)?$`)
 
-// compose reads all documents that are no Kubernetes resources.
-func (t *tree) compose(results []Result) {
-	first := map[string]*Result{} // of a directory, and of a directory with .override behind it
+// defaultComposeFiles returns the first default Compose file and the first override file
+// of each directory.
+func defaultComposeFiles(results []Result) (bases, overrides map[string]*Result) {
+	bases = map[string]*Result{}
+	overrides = map[string]*Result{}
 	for i := range results {
-		dir, name := filepath.Split(results[i].File)
-		if m := composeName().FindStringSubmatch(name); m != nil && results[i].parsed != nil && first[dir+m[1]] == nil {
-			first[dir+m[1]] = &results[i]
+		r := &results[i]
+		dir, name := filepath.Split(r.File)
+		match := composeName().FindStringSubmatch(name)
+		if match == nil || r.parsed == nil {
+			continue
+		}
+
+		byDir := bases
+		if match[1] != "" {
+			byDir = overrides
+		}
+		if byDir[dir] == nil {
+			byDir[dir] = r
 		}
 	}
+	return bases, overrides
+}
+
+// readComposeFiles reads the Compose projects and the output of docker inspect in results.
+func (t *tree) readComposeFiles(results []Result) {
+	bases, overrides := defaultComposeFiles(results)
 	for i := range results {
 		r := &results[i]
 		dir, _ := filepath.Split(r.File)
-		base, override := first[dir], first[dir+".override"]
-		if r.parsed == nil || base != nil && override == r {
+		base := bases[dir]
+		override := overrides[dir]
+		isMergedIntoBase := r == override && base != nil
+		if r.parsed == nil || isMergedIntoBase {
 			continue
 		}
+
 		for _, doc := range r.parsed.docs {
 			if doc.kind == yaml.SequenceNode {
-				t.inspected(r, doc)
-			} else if services := doc.get("services"); doc.get("apiVersion") == nil && services != nil {
-				p := &project{tree: t, result: r, layers: []*node{services}, dotenv: map[string]string{}}
-				p.configs = doc.get("configs")
-				if base == r && override != nil && len(override.parsed.docs) > 0 {
-					override.Merged = true
-					p.layers = append(p.layers, override.parsed.docs[0].get("services"))
-				}
-				p.read()
+				t.readDockerInspect(r, doc)
+				continue
 			}
+			services := doc.get("services")
+			if services == nil || doc.get("apiVersion") != nil {
+				continue
+			}
+
+			p := &project{
+				tree:    t,
+				result:  r,
+				layers:  []*node{services},
+				dotenv:  map[string]string{},
+				configs: doc.get("configs"),
+			}
+			if r == base && override != nil && len(override.parsed.docs) > 0 {
+				override.Merged = true
+				p.layers = append(p.layers, override.parsed.docs[0].get("services"))
+			}
+			p.read()
 		}
 	}
 }
 
+// read adds the Kafka nodes of the project to its result.
 func (p *project) read() {
-	p.readEnvironment()
+	p.loadDotenv()
+	services := p.mergeServices()
+	clients := clientsByHost(services)
+	resolveStartOrder(services)
+	proxied := proxiedPorts(services)
+
+	for _, s := range services {
+		s.Network.Names = s.hostNames()
+		s.Network.Proxied = proxied
+		s.Network.Clients = s.selectClients(clients)
+		s.health.awaited = s.health.script != "" && s.isAwaited(services)
+		s.whyUnresolvable = func(voter config.Voter) string {
+			// A host that the file does not contain came from a variable or was made up.
+			if !p.fileContains(voter.Host) {
+				return ""
+			}
+			return s.whyHostNotFound(services, voter)
+		}
+		s.missingScript = p.findMissingScript(&s.container)
+		if strings.Contains(s.Image, "kafka") || isKRaft(s.env) {
+			s.composeFile = p.filesOf(s)
+		}
+		s.Profile = p.requiredProfile(s.profiles)
+
+		for i := range min(max(s.replicas, 1), maxReplicas) {
+			replica := s.container
+			replica.env = slices.Clone(s.env)
+			if i > 0 {
+				replica.Name = fmt.Sprintf("%s[%d]", replica.Name, i)
+			}
+			p.add(p.result, replica)
+		}
+	}
+}
+
+// fileContains reports whether the project's main file contains word.
+func (p *project) fileContains(word string) bool {
+	return slices.ContainsFunc(p.lines[p.result.File], func(line string) bool { return strings.Contains(line, word) })
+}
+
+// mergeServices returns the services of all layers in the order of their first definition.
+func (p *project) mergeServices() []service {
 	var services []service
 	seen := map[string]bool{}
 	for _, layer := range p.layers {
 		for _, f := range layer.pairs() {
-			if !seen[f.key.value] {
-				seen[f.key.value] = true
-				services = append(services, p.merged(f.key.value))
+			name := f.key.value
+			if !seen[name] {
+				seen[name] = true
+				services = append(services, p.mergeService(name))
 			}
 		}
 	}
-	clients := clientsOf(services)
-	wait(services)
-	proxied := proxiedPorts(services)
-	for _, s := range services {
-		s.Network.Names = append(slices.Clone(s.names), s.title())
-		s.Network.Proxied = proxied
-		s.health.awaited = s.health.script != "" && s.isAwaited(services)
-		s.find = func(voter config.Voter) string {
-			written := func(line string) bool { return strings.Contains(line, voter.Host) }
-			if !slices.ContainsFunc(p.lines[p.result.File], written) { // it stands for a variable
-				return ""
-			}
-			return s.nowhere(services, voter)
-		}
-		p.script(&s.container)
-		if strings.Contains(s.Image, "kafka") || isKRaft(s.env) {
-			s.composeFile = p.filesOf(s)
-		}
-		s.connect(clients)
-		s.Profile = p.inactive(s.profiles)
-		for i := range min(max(s.replicas, 1), maxReplica) {
-			c := s.container
-			if c.env = slices.Clone(s.env); i > 0 {
-				c.Name = fmt.Sprintf("%s[%d]", c.Name, i)
-			}
-			p.add(p.result, c)
-		}
-	}
+	return services
 }
 
-type service struct {
-	container
-	profiles []string
-	names    []string // what other services may call it, besides its own
-	networks []string
-	replicas int
-	linked   bool // it has names of others that the others do not have
-	needs    []need
-	configs  []*node
-	// envFiles and own, the variables under environment, are those of all files and of the services it extends; the last of them wins.
-	envFiles []*node
-	own      settings
-}
+// mergeService merges all definitions of the named service.
+func (p *project) mergeService(name string) service {
+	var s service
+	s.Name = "service " + name
+	for _, layer := range p.layers {
+		p.applyDefinition(layer, name, &s, 0)
+	}
 
-func (p *project) merged(name string) service {
-	s := service{container: container{Node: Node{Name: "service " + name}}}
-	for _, services := range p.layers {
-		p.service(services, name, &s, 0)
+	// The environment section takes precedence over env files.
+	for _, entry := range s.envFiles {
+		p.readEnvFile(entry, &s)
 	}
-	for _, f := range s.envFiles {
-		p.envFile(f, &s)
-	}
-	for _, v := range s.own { // they win over those of env files
-		s.env.set(v)
+	for _, variable := range s.environment {
+		s.env.set(variable)
 	}
 	return s
 }
 
-// service adds what one file says of a service: first what it extends, then its own.
-func (p *project) service(services *node, name string, s *service, depth int) {
-	f := services.field(name)
-	if f.key == nil || p.result.Err != nil {
+// applyDefinition merges the definition of name in a services section into s, after the
+// definition that it extends. The depth counts the extends that led to this definition.
+func (p *project) applyDefinition(services *node, name string, s *service, depth int) {
+	entry := services.field(name)
+	if entry.key == nil || p.result.Err != nil {
 		return
 	}
 	if depth > maxDepth {
@@ -141,66 +201,49 @@ func (p *project) service(services *node, name string, s *service, depth int) {
 		return
 	}
 	if s.place.File == "" {
-		s.place, s.imagePlace = f.key.Place, f.key.Place
+		s.place = entry.key.Place
+		s.imagePlace = entry.key.Place
 	}
-	from := f.value
-	if e := from.get("extends"); e != nil {
-		p.extended(services, e, s, depth)
+
+	definition := entry.value
+	if extends := definition.get("extends"); extends != nil {
+		p.applyExtends(services, extends, s, depth)
 	}
-	if image := from.get("image"); image != nil {
+
+	if image := definition.get("image"); image != nil {
+		reference, unset := interpolate(image.value, p.lookup)
+		if unset != "" {
+			reference = image.value // the image's name is often recognizable anyway
+		}
+		s.Image = reference
 		s.imagePlace = image.Place
-		var missing string
-		if s.Image, missing = interpolate(image.value, p.lookup); missing != "" {
-			s.Image = image.value // its name may be shown all the same
-		}
 	}
-	s.user = cmp.Or(from.text("user"), s.user)
-	if host := from.text("hostname"); host != "" {
-		s.hostname, _ = interpolate(host, p.lookup)
+	s.user = cmp.Or(definition.text("user"), s.user)
+	if hostname := definition.text("hostname"); hostname != "" {
+		s.hostname, _ = interpolate(hostname, p.lookup)
 	}
-	for key, words := range map[string]*[]string{"entrypoint": &s.entrypoint, "command": &s.command} {
-		if command := from.get(key); command != nil {
-			*words = from.texts(key)
-			if command.kind == yaml.ScalarNode {
-				*words = splitCommand(command.value)
-			}
-			for i, word := range *words {
-				(*words)[i] = p.interpolateScript(word)
-			}
-		}
+	if entrypoint := definition.get("entrypoint"); entrypoint != nil {
+		s.entrypoint = p.commandWords(entrypoint)
 	}
-	s.profiles = append(s.profiles, from.texts("profiles")...)
-	s.deploy(from)
-	p.network(from, s)
-	for _, v := range from.list("volumes") {
-		s.mount(p.volume(v))
+	if command := definition.get("command"); command != nil {
+		s.command = p.commandWords(command)
 	}
-	s.configs = append(s.configs, from.list("configs")...)
-	s.envFiles = append(s.envFiles, from.list("env_file")...)
-	p.variables(from, &s.own)
+
+	s.profiles = append(s.profiles, definition.texts("profiles")...)
+	s.applyRuntimeOptions(definition)
+	p.applyNetworkOptions(definition, s)
+	for _, entry := range definition.list("volumes") {
+		s.setMount(p.readVolume(entry))
+	}
+	s.configs = append(s.configs, definition.list("configs")...)
+	s.envFiles = append(s.envFiles, definition.list("env_file")...)
+	p.readEnvironment(definition, &s.environment)
 }
 
-// deploy reads how Docker runs the service: how often, with how much memory, when it counts as healthy, and after which others.
-func (s *service) deploy(from *node) {
-	s.replicas = from.number(from.number(s.replicas, "scale"), "deploy", "replicas")
-	s.memory = cmp.Or(from.get("deploy", "resources", "limits", "memory"), from.get("mem_limit"), s.memory)
-	if test := from.texts("healthcheck", "test"); test != nil {
-		s.setHealthCheck(test, from.at("healthcheck", "test"))
-	}
-	if from.text("healthcheck", "disable") == "true" {
-		s.setHealthCheck(nil, s.place)
-	}
-	for _, f := range from.pairs("depends_on") {
-		s.needs = append(s.needs, need{f.key.value, f.value.text("condition") == "service_healthy", f.key.Place})
-	}
-	for _, name := range from.texts("depends_on") {
-		s.needs = append(s.needs, need{service: name})
-	}
-}
-
-func (p *project) extended(services, e *node, s *service, depth int) {
-	if file := e.text("file"); file != "" {
-		path, lines := p.beside(e.File, file)
+// applyExtends merges the definition that an extends entry refers to into s.
+func (p *project) applyExtends(services, extends *node, s *service, depth int) {
+	if file := extends.text("file"); file != "" {
+		path, lines := p.readReferencedFile(extends.File, file)
 		other, err := parse(path, []byte(strings.Join(lines, "\n")))
 		if err != nil || len(other.docs) == 0 {
 			s.missing = "the service extends a service in " + file + ", which cannot be read"
@@ -208,13 +251,41 @@ func (p *project) extended(services, e *node, s *service, depth int) {
 		}
 		services = other.docs[0].get("services")
 	}
-	p.service(services, cmp.Or(e.text("service"), e.value), s, depth+1)
+	name := cmp.Or(extends.text("service"), extends.value)
+	p.applyDefinition(services, name, s, depth+1)
 }
 
-// inactive returns the first profile of a service none of whose profiles is chosen; empty for a service that is started.
-func (p *project) inactive(profiles []string) string {
-	chosen, _ := p.lookup("COMPOSE_PROFILES")
-	active := strings.Split(chosen, ",")
+// applyRuntimeOptions reads the replica count, memory limit, health check and dependencies.
+func (s *service) applyRuntimeOptions(definition *node) {
+	s.replicas = definition.number(s.replicas, "scale")
+	s.replicas = definition.number(s.replicas, "deploy", "replicas")
+	s.memory = cmp.Or(definition.get("deploy", "resources", "limits", "memory"), definition.get("mem_limit"), s.memory)
+
+	if test := definition.texts("healthcheck", "test"); test != nil {
+		s.setHealthCheck(test, definition.at("healthcheck", "test"))
+	}
+	if definition.text("healthcheck", "disable") == "true" {
+		s.setHealthCheck(nil, s.place)
+	}
+
+	// depends_on is either a mapping with conditions or a list of names.
+	for _, f := range definition.pairs("depends_on") {
+		s.dependencies = append(s.dependencies, dependency{
+			service:       f.key.value,
+			mustBeHealthy: f.value.text("condition") == "service_healthy",
+			Place:         f.key.Place,
+		})
+	}
+	for _, name := range definition.texts("depends_on") {
+		s.dependencies = append(s.dependencies, dependency{service: name})
+	}
+}
+
+// requiredProfile returns the profile that must be activated to start a service with the
+// given profiles, or "" if the service starts anyway.
+func (p *project) requiredProfile(profiles []string) string {
+	value, _ := p.lookup("COMPOSE_PROFILES")
+	active := strings.Split(value, ",")
 	isActive := func(profile string) bool { return slices.Contains(active, profile) || slices.Contains(active, "*") }
 	if len(profiles) == 0 || slices.ContainsFunc(profiles, isActive) {
 		return ""
@@ -224,20 +295,41 @@ func (p *project) inactive(profiles []string) string {
 
 var shellName = text.LazyRegexp(`^(/\S*/)?(ba|da)?sh$`)
 
-// script sets c.lost if the container runs a script that is mounted from a file that does not exist.
-func (p *project) script(c *container) {
+// findMissingScript returns the mount of the script that a KRaft node runs if the source
+// file does not exist. Otherwise it returns nil.
+func (p *project) findMissingScript(c *container) *mount {
 	words := c.words()
 	if len(words) > 1 && shellName().MatchString(words[0]) {
 		words = words[1:]
 	}
-	i := slices.IndexFunc(c.mounts, func(m mount) bool { return len(words) == 1 && m.target == words[0] && strings.HasPrefix(m.source, ".") })
-	if i < 0 || p.around.ReadFile == nil || !c.env.has("KAFKA_PROCESS_ROLES") { // a script for topics or users is no node's
-		return
+
+	// A container without roles runs its script for another purpose, such as creating topics.
+	if len(words) != 1 || p.around.ReadFile == nil || !c.env.has("KAFKA_PROCESS_ROLES") {
+		return nil
 	}
+	i := slices.IndexFunc(c.mounts, func(m mount) bool { return m.target == words[0] && m.isRelativeBind() })
+	if i < 0 {
+		return nil
+	}
+
 	_, err := p.around.ReadFile(filepath.Join(filepath.Dir(p.result.File), c.mounts[i].source))
 	if errors.Is(err, fs.ErrNotExist) {
-		c.lost = &c.mounts[i]
+		return &c.mounts[i]
 	}
+	return nil
+}
+
+// commandWords returns the interpolated words of an entrypoint or command, which is either
+// a list or a single string.
+func (p *project) commandWords(command *node) []string {
+	words := command.texts()
+	if command.kind == yaml.ScalarNode {
+		words = splitCommand(command.value)
+	}
+	for i, word := range words {
+		words[i] = p.interpolateScript(word)
+	}
+	return words
 }
 
 // splitCommand splits a command that is given as one string. Compose interprets quotes and
@@ -279,57 +371,28 @@ func splitCommand(command string) []string {
 	return words
 }
 
-// volume reads SOURCE:TARGET:MODE, a TARGET alone, or the fields of the long form.
-func (p *project) volume(v *node) mount {
-	m := mount{place: v.Place, target: v.text("target")}
-	if v.kind == yaml.MappingNode {
-		if v.text("type") != "tmpfs" {
-			m.source = v.text("source")
-		}
-	} else if text, _ := interpolate(v.value, p.lookup); strings.Contains(text, ":") {
-		parts := strings.Split(text, ":")
-		m.source, m.target = parts[0], parts[1]
-		if m.source == "" {
-			m.source = v.value // a variable that is set nowhere
+// readVolume converts an entry of a service's volumes. The entry is SOURCE:TARGET[:MODE],
+// a TARGET alone for an anonymous volume, or a mapping in the long syntax.
+func (p *project) readVolume(entry *node) mount {
+	m := mount{place: entry.Place}
+	if entry.kind == yaml.MappingNode {
+		m.target = entry.text("target")
+		if entry.text("type") != "tmpfs" {
+			m.source = entry.text("source")
 		}
 	} else {
-		m.target = text // a nameless volume, which is gone with the container
+		spec, _ := interpolate(entry.value, p.lookup)
+		parts := strings.Split(spec, ":")
+		if len(parts) == 1 {
+			m.target = spec
+		} else {
+			// The source is empty if it consists of an unset variable.
+			m.source = cmp.Or(parts[0], entry.value)
+			m.target = parts[1]
+		}
 	}
+
+	// A source that does not start like a path is the name of a volume.
 	m.volume = m.source != "" && !strings.ContainsAny(m.source[:1], "./~$")
 	return m
-}
-
-// inspected reads what docker inspect prints of containers: their variables, command and mounts as they are.
-func (t *tree) inspected(r *Result, doc *node) {
-	for _, item := range doc.items {
-		config := item.get("Config")
-		if config.get("Env") == nil {
-			continue
-		}
-		c := container{
-			Node:  Node{Name: "container " + strings.TrimPrefix(item.text("Name"), "/"), Image: config.text("Image")},
-			place: item.Place, imagePlace: config.at("Image"), running: true,
-			hostname: config.text("Hostname"), entrypoint: config.texts("Entrypoint"), command: config.texts("Cmd"),
-		}
-		for _, v := range config.list("Env") {
-			if name, value, _ := strings.Cut(v.value, "="); value != "" { // images declare variables without a value
-				c.env.set(setting{name: name, value: value, place: v.Place})
-			}
-		}
-		c.Network.Host = item.text("HostConfig", "NetworkMode") == "host"
-		for _, f := range item.pairs("NetworkSettings", "Networks") {
-			c.Network.Addresses = append(c.Network.Addresses, f.value.text("IPAddress"))
-		}
-		for _, m := range item.list("Mounts") {
-			at := mount{target: m.text("Destination"), source: m.text("Source"), place: m.Place, volume: m.text("Type") == "volume"}
-			if at.volume {
-				at.source = m.text("Name")
-			}
-			if at.volume && len(at.source) == 64 && strings.Trim(at.source, "0123456789abcdef") == "" {
-				at.source = "" // a nameless volume, which is gone with the container
-			}
-			c.mount(at)
-		}
-		t.add(r, c)
-	}
 }

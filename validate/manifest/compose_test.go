@@ -1,194 +1,173 @@
 package manifest
 
 import (
-	"os"
-	"slices"
 	"strings"
 	"testing"
 )
 
-// readWith reads a Compose file among others, in an environment.
-func readWith(t *testing.T, text string, files, env map[string]string) Result {
-	t.Helper()
-	result := Read([]File{{"d/compose.yaml", []byte(text)}}, Surroundings{
-		Env: func(name string) (string, bool) {
-			value, ok := env[name]
-			return value, ok
-		},
-		ReadFile: func(name string) ([]byte, error) {
-			if text, ok := files[name]; ok {
-				return []byte(text), nil
-			}
-			return nil, os.ErrNotExist
-		},
-	})[0]
-	if result.Err != nil {
-		t.Fatal(result.Err)
-	}
-	return result
-}
-
-// notes are all that a result says besides its nodes.
-func (r Result) notes() string {
-	notes := strings.Join(r.Notes, "\n")
-	for _, n := range slices.Concat(r.LeftOut, r.Unknown) {
-		notes += n.What + ": " + n.Because + "\n"
-	}
-	return notes
-}
-
-// lines are the properties of a node, without the comment at its head.
-func (n Node) lines() []string {
-	return slices.DeleteFunc(splitLines(n.Text), func(line string) bool { return line == "" || line[0] == '#' })
-}
-
-func TestCompose(t *testing.T) {
-	for _, test := range []struct {
-		name, text string
-		files, env map[string]string
-		// want are properties of the only node; none of them means that there is no node. Note is part of a note.
-		want []string
-		note string
+func TestComposeServices(t *testing.T) {
+	tests := []struct {
+		name    string
+		service string            // the definition of the only service, in YAML
+		files   map[string]string // other files; the Compose file is in directory d
+		env     map[string]string // the environment of docker compose
+		want    []string          // the node's properties; empty if there must be no node
+		note    string            // a substring of the notes
 	}{
 		{
-			name:  "the environment wins over .env, and .env over the default",
-			text:  "services: {k: {image: apache/kafka, environment: {KAFKA_NODE_ID: '${A:-1}', KAFKA_BROKER_RACK: '${B:-1}', KAFKA_X: '${C:-1}'}}}",
-			files: map[string]string{"d/.env": "A=2\nB=2\n"}, env: map[string]string{"B": "3"},
-			want: []string{"node.id=2", "broker.rack=3", "x=1"},
+			name: "the environment overrides .env, which overrides defaults",
+			service: "{image: apache/kafka, " +
+				"environment: {KAFKA_NODE_ID: '${A:-1}', KAFKA_BROKER_RACK: '${B:-1}', KAFKA_X: '${C:-1}'}}",
+			files: map[string]string{"d/.env": "A=2\nB=2\n"},
+			env:   map[string]string{"B": "3"},
+			want:  []string{"node.id=2", "broker.rack=3", "x=1"},
 		},
 		{
-			name: "a variable is passed on", text: "services: {k: {image: apache/kafka, environment: [KAFKA_NODE_ID, KAFKA_X=]}}",
-			env: map[string]string{"KAFKA_NODE_ID": "4"}, want: []string{"node.id=4", "x="},
+			name:    "inherited variable",
+			service: "{image: apache/kafka, environment: [KAFKA_NODE_ID, KAFKA_X=]}",
+			env:     map[string]string{"KAFKA_NODE_ID": "4"},
+			want:    []string{"node.id=4", "x="},
 		},
 		{
-			name: "a variable is passed on from nowhere", text: "services: {k: {image: apache/kafka, environment: {KAFKA_NODE_ID: }}}",
-			note: "comes from the environment of docker compose", want: []string{"node.id=${unknown}"},
+			name:    "unset essential variable is unknown",
+			service: "{image: apache/kafka, environment: {KAFKA_NODE_ID: }}",
+			want:    []string{"node.id=${unknown}"},
+			note:    "comes from the environment of docker compose",
 		},
 		{
-			name: "what nobody passes on is left out", text: "services: {k: {image: apache/kafka, environment: [KAFKA_SSL_KEY_PASSWORD, KAFKA_NODE_ID=1]}}",
-			want: []string{"node.id=1"},
+			name:    "unset optional variable is omitted",
+			service: "{image: apache/kafka, environment: [KAFKA_SSL_KEY_PASSWORD, KAFKA_NODE_ID=1]}",
+			want:    []string{"node.id=1"},
 		},
 		{
-			name:  "env_file and its order",
-			text:  "services: {k: {image: apache/kafka, env_file: [a.env, {path: b.env, required: false}, {path: none.env, required: false}], environment: {KAFKA_Z: 3}}}",
+			name: "precedence of env files",
+			service: "{image: apache/kafka, environment: {KAFKA_Z: 3}, " +
+				"env_file: [a.env, {path: b.env, required: false}, {path: none.env, required: false}]}",
 			files: map[string]string{"d/a.env": "KAFKA_X=1\nKAFKA_Y=1\nKAFKA_Z=1\n", "d/b.env": "KAFKA_Y='$N'\n"},
 			want:  []string{"x=1", "y=$N", "z=3"},
 		},
 		{
-			name: "env_file that is missing", text: "services: {k: {image: apache/kafka, env_file: a.env, environment: {KAFKA_Z: 3}}}",
-			note: "env_file a.env cannot be read",
+			name:    "missing env file",
+			service: "{image: apache/kafka, env_file: a.env, environment: {KAFKA_Z: 3}}",
+			note:    "env_file a.env cannot be read",
 		},
 		{
-			name:  "extends a service of another file",
-			text:  "services: {k: {extends: {service: base, file: base.yaml}, environment: {KAFKA_X: 2}}}",
-			files: map[string]string{"d/base.yaml": "services:\n  base:\n    image: apache/kafka\n    environment: {KAFKA_X: 1, KAFKA_Y: 1}\n"},
-			want:  []string{"x=2", "y=1"},
+			name:    "extends a service in another file",
+			service: "{extends: {service: base, file: base.yaml}, environment: {KAFKA_X: 2}}",
+			files: map[string]string{
+				"d/base.yaml": "services: {base: {image: apache/kafka, environment: {KAFKA_X: 1, KAFKA_Y: 1}}}",
+			},
+			want: []string{"x=2", "y=1"},
 		},
 		{
-			name: "extends what cannot be read",
-			text: "services: {k: {image: apache/kafka, extends: {service: base, file: base.yaml}, environment: {KAFKA_X: 2}}}",
-			note: "extends a service in base.yaml, which cannot be read",
+			name:    "extends a service in a missing file",
+			service: "{image: apache/kafka, extends: {service: base, file: base.yaml}, environment: {KAFKA_X: 2}}",
+			note:    "extends a service in base.yaml, which cannot be read",
 		},
 		{
-			name: "a profile that is chosen", text: "services: {k: {image: apache/kafka, profiles: [a, b], environment: {KAFKA_X: 2}}}",
-			env: map[string]string{"COMPOSE_PROFILES": "x,b"}, want: []string{"x=2"},
+			name:    "active profile",
+			service: "{image: apache/kafka, profiles: [a, b], environment: {KAFKA_X: 2}}",
+			env:     map[string]string{"COMPOSE_PROFILES": "x,b"},
+			want:    []string{"x=2"},
 		},
 		{
-			name: "a start script of its own", want: []string{"x=2"},
-			text: "services: {k: {image: apache/kafka, command: [bash, -c, 'sleep 1; /etc/kafka/docker/run'], environment: {KAFKA_X: 2}}}",
-		},
-		{name: "a tool", text: "services: {k: {image: apache/kafka, entrypoint: kafka-topics.sh, environment: {KAFKA_X: 2}}}"},
-		{
-			name: "overrides", note: "the container's command modifies the configuration",
-			text: "services: {k: {image: apache/kafka, command: 'kafka-server-start.sh x --override node.id=1', environment: {KAFKA_X: 2}}}",
+			name: "command wraps the start script",
+			service: "{image: apache/kafka, environment: {KAFKA_X: 2}, " +
+				"command: [bash, -c, 'sleep 1; /etc/kafka/docker/run']}",
+			want: []string{"x=2"},
 		},
 		{
-			name: "a script that is mounted", text: "services: {k: {image: apache/kafka, command: bash /run.sh, volumes: ['./run.sh:/run.sh'], environment: {KAFKA_PROCESS_ROLES: broker}}}",
-			files: map[string]string{"d/run.sh": "#!/bin/bash\nset -e\nexport KAFKA_Y=3 # three\nexec /etc/kafka/docker/run\n"}, want: []string{"process.roles=broker", "y=3"},
+			name:    "tool instead of a node",
+			service: "{image: apache/kafka, entrypoint: kafka-topics.sh, environment: {KAFKA_X: 2}}",
 		},
 		{
-			name: "a mounted file", note: "may be mounted at /mnt/shared/config",
-			text: "services: {k: {image: apache/kafka, volumes: [{type: bind, target: /mnt/shared/config}, data], environment: {KAFKA_X: 2}}}",
-		},
-		{name: "only a mounted file", text: "services: {k: {image: apache/kafka, volumes: ['./c:/mnt/shared/config']}}"},
-		{
-			name: "another image", note: "kraftctl does not know how image example/kafka configures Kafka",
-			text: "services: {k: {image: example/kafka, environment: {SERVER_PROCESS_ROLES: broker}}}",
+			name: "command with overrides",
+			service: "{image: apache/kafka, environment: {KAFKA_X: 2}, " +
+				"command: 'kafka-server-start.sh x --override node.id=1'}",
+			note: "the container's command modifies the configuration",
 		},
 		{
-			name: "an unknown image", text: "services: {k: {image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker}}}",
-			want: []string{"process.roles=broker"}, note: "unknown image corp/kafka",
+			name: "mounted start script",
+			service: "{image: apache/kafka, command: bash /run.sh, volumes: ['./run.sh:/run.sh'], " +
+				"environment: {KAFKA_PROCESS_ROLES: broker}}",
+			files: map[string]string{
+				"d/run.sh": "#!/bin/bash\nset -e\nexport KAFKA_Y=3 # three\nexec /etc/kafka/docker/run\n",
+			},
+			want: []string{"process.roles=broker", "y=3"},
 		},
 		{
-			name: "KRaft before 3.3", text: "services: {k: {image: 'apache/kafka:3.2.0', environment: {KAFKA_PROCESS_ROLES: broker}}}",
-			note: "apache/kafka:3.2.0 is older than Kafka 3.3, the first version with production-ready KRaft",
+			name: "mounted configuration and variables",
+			service: "{image: apache/kafka, environment: {KAFKA_X: 2}, " +
+				"volumes: [{type: bind, target: /mnt/shared/config}, data]}",
+			note: "may be mounted at /mnt/shared/config",
 		},
 		{
-			name: "controllers advertise nothing",
-			text: "services: {k: {image: apache/kafka, environment: {KAFKA_PROCESS_ROLES: controller, KAFKA_ADVERTISED_LISTENERS: ''}}}",
+			name:    "mounted configuration only",
+			service: "{image: apache/kafka, volumes: ['./c:/mnt/shared/config']}",
+		},
+		{
+			name:    "unknown image with unknown variables",
+			service: "{image: example/kafka, environment: {SERVER_PROCESS_ROLES: broker}}",
+			note:    "kraftctl does not know how image example/kafka configures Kafka",
+		},
+		{
+			name:    "unknown image with familiar variables",
+			service: "{image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker}}",
+			want:    []string{"process.roles=broker"},
+			note:    "unknown image corp/kafka",
+		},
+		{
+			name:    "KRaft before 3.3",
+			service: "{image: 'apache/kafka:3.2.0', environment: {KAFKA_PROCESS_ROLES: broker}}",
+			note:    "apache/kafka:3.2.0 is older than Kafka 3.3, the first version with production-ready KRaft",
+		},
+		{
+			name: "controller with empty advertised listeners",
+			service: "{image: apache/kafka, " +
+				"environment: {KAFKA_PROCESS_ROLES: controller, KAFKA_ADVERTISED_LISTENERS: ''}}",
 			want: []string{"process.roles=controller"},
 		},
 		{
-			name: "bitnami before 3.5", note: "images older than Kafka 3.5 generate",
-			text: "services: {k: {image: 'bitnami/kafka:3.4', environment: {KAFKA_CFG_NODE_ID: 1}}}",
+			name:    "Bitnami before 3.5",
+			service: "{image: 'bitnami/kafka:3.4', environment: {KAFKA_CFG_NODE_ID: 1}}",
+			note:    "images older than Kafka 3.5 generate",
 		},
 		{
-			name: "values of several lines", text: "services:\n  k:\n    image: apache/kafka\n    environment:\n      KAFKA_X: |\n        1\n        y=2\n",
-			want: []string{"x=1", "y=2"},
+			name:    "value with several lines",
+			service: "\n    image: apache/kafka\n    environment:\n      KAFKA_X: |\n        1\n        y=2\n",
+			want:    []string{"x=1", "y=2"},
 		},
-	} {
+	}
+
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			result := readWith(t, test.text, test.files, test.env)
-			notes := result.notes()
-			if !strings.Contains(notes, test.note) || test.note == "" && notes != "" {
-				t.Errorf("notes %q, want %q", notes, test.note)
-			}
-			if len(result.Nodes) != min(len(test.want), 1) {
-				t.Fatalf("nodes %+v", result.Nodes)
-			}
-			if len(test.want) == 0 {
-				return
-			}
-			if have := result.Nodes[0].lines(); !slices.Equal(have, test.want) {
-				t.Errorf("properties %q, want %q", have, test.want)
-			}
+			result := readWith(t, "services:\n  k: "+test.service, test.files, test.env)
+			checkResult(t, result, test.want, test.note)
 		})
 	}
 }
 
-func TestManyVariables(t *testing.T) {
-	var b strings.Builder
-	b.WriteString("services: {k: {image: apache/kafka, environment: [")
-	for i := range 2 * maxVariables {
-		b.WriteString("KAFKA_" + strings.Repeat("A", i%100) + strings.Repeat("_B", i/100) + "=1,")
+func TestInterpolate(t *testing.T) {
+	lookup := lookupIn(map[string]string{"A": "a", "EMPTY": ""})
+	tests := []struct{ template, want, wantUnset string }{
+		{template: "plain", want: "plain"},
+		{template: "$A-${A}", want: "a-a"},
+		{template: "$$A $", want: "$A $"},
+		{template: "${NO:-d}${EMPTY:-d}${EMPTY-d}", want: "dd"},
+		{template: "${NO:-${A}}", want: "a"},
+		{template: "${A:+yes}${NO:+no}", want: "yes"},
+		{template: "${A?}${NO?missing}", want: "a", wantUnset: "NO"},
+		{template: "${unclosed", want: "${unclosed"},
+		{template: "${1}${}", want: "${1}${}"},
+		{template: "X://${HOST_IP}:1,2@${B_}:2", want: "X://host-ip:1,2@b-:2"},
+		{template: "X://${HOST_IP:-h}:1", want: "X://h:1"},
+		{template: strings.Repeat("${A:-", 200) + strings.Repeat("}", 200), want: "a"},
 	}
-	b.WriteString("]}}")
-	if readFile("x.yaml", b.String()).Err == nil {
-		t.Error("no error for an environment without end")
-	}
-}
 
-func TestBitnamiNames(t *testing.T) {
-	for name, want := range map[string]string{
-		"KAFKA_CFG_A": "KAFKA_CFG_A", "KAFKA_LOGS_DIRS": "KAFKA_CFG_LOG_DIRS", "KAFKA_NODE_ID": "KAFKA_CFG_NODE_ID", "KAFKA_X": "", "OTHER": "",
-	} {
-		if have := bitnamiVariable(name); have != want {
-			t.Errorf("%s is %q", name, have)
+	for _, test := range tests {
+		got, unset := interpolate(test.template, lookup)
+		if got != test.want || unset != test.wantUnset {
+			t.Errorf("interpolate(%q) = %q, %q; want %q, %q", test.template, got, unset, test.want, test.wantUnset)
 		}
-	}
-	if have := bitnamiKey("KAFKA_CFG_ZOOKEEPER_CLIENTCNXNSOCKET"); have != "zookeeper.clientCnxnSocket" {
-		t.Error(have)
-	}
-	result := read(t, `services:
-  k:
-    image: bitnami/kafka:3.9
-    environment:
-      KAFKA_CFG_PROCESS_ROLES: broker
-      KAFKA_CFG_LISTENERS: SASL_SSL://:9092
-      KAFKA_CFG_SASL_ENABLED_MECHANISMS: SCRAM-SHA-512
-`)
-	text := string(result.Nodes[0].Text)
-	if !strings.Contains(text, "ssl.keystore.location=") {
-		t.Errorf("no key store in\n%s", text)
 	}
 }

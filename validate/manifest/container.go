@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,214 +10,292 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// container is a Node on its way, whatever kind of file it stands in.
+// container describes a container independently of the file format that defines it. The
+// reader of each format fills it in, and readContainer completes the embedded Node.
 type container struct {
 	Node
-	place, imagePlace finding.Place // where it is defined, and where its image is
-	env               settings
-	injected          settings // variables that Kubernetes adds for each Service, with the name of the Service
-	// entrypoint and command are the words that replace the image's own; nil when nothing does.
-	entrypoint, command []string
-	user                string // who runs it instead of the image's user; empty when nobody does
-	hostname            string // what the container calls itself; empty when that is not known before it runs
-	mounts              []mount
-	running             bool                      // it is there already
-	lost                *mount                    // the mount of the script that is to be run, when there is no such file
-	scripted            bool                      // the command does more than start the image's script
-	missing             string                    // says what more the environment has that is not in the files; empty when nothing
-	probe               []string                  // the words of the commands that have to succeed before it counts as ready or healthy
-	memory              *node                     // the limit of its memory; nil when there is none
-	find                func(config.Voter) string // returns why it does not find the host of a voter; nil where that is not known
-	// pod is the one that Kubernetes runs it in, and spec its part of the specification; nil for Docker.
-	pod  *pod
-	spec *node
+	place      finding.Place // the definition of the container
+	imagePlace finding.Place // the reference to the image
 
-	health        healthCheck
-	hasExtraHosts bool // its /etc/hosts has additional entries
+	env settings
+	// serviceLinks are the variables that Kubernetes adds for Services. The value of each
+	// is the name of the Service.
+	serviceLinks settings
+	// missing explains which part of the environment is not in the files, if any.
+	missing string
 
-	// composeFile returns the file that Compose mounts at a path, or nil. It is nil outside of Compose.
-	composeFile func(path string) *node
+	entrypoint []string // replaces the image's ENTRYPOINT unless nil
+	command    []string // replaces the image's CMD unless nil
+	user       string   // replaces the image's user unless empty
+	hostname   string   // empty if not known before the container runs
+	mounts     []mount
+	memory     *node // the memory limit, or nil
+	running    bool  // the container already exists, as reported by docker inspect
 
-	// startsDirectly is true if the container runs kafka-server-start and no unknown program before it.
+	// missingScript is the mount of the start script if its source file does not exist.
+	missingScript *mount
+	// scripted is true if the command does more than run the image's start script.
+	scripted bool
+	// startsDirectly is true if the container runs kafka-server-start and no unknown
+	// program before it.
 	startsDirectly bool
 
-	image   image
-	family  *family
-	known   bool // the image is one of the family, which is only guessed otherwise
-	certain bool // its tag says which release it is: a number, or latest
+	probe  []string // the words of the commands in health checks and probes
+	health healthCheck
+
+	// whyUnresolvable returns why the container cannot resolve a voter's host, or "" if it
+	// may. It is nil outside of Compose.
+	whyUnresolvable func(config.Voter) string
+	// hasExtraHosts is true if the container's /etc/hosts has additional entries.
+	hasExtraHosts bool
+	// composeFile returns the file that Compose mounts at a path, or nil. It is nil outside
+	// of Compose.
+	composeFile func(path string) *node
+
+	pod  *pod  // nil outside of Kubernetes
+	spec *node // the container's entry in the pod specification
+
+	// The remaining fields are set by readContainer.
+	image            image
+	family           *family // nil if the container is not configured like a known image
+	known            bool    // the image belongs to family; otherwise the family is a guess
+	isReleaseCertain bool    // the tag is a supported version, "latest" or absent
 }
 
-// readContainer puts a container of a supported form, or why it cannot be checked, in the result.
+// readContainer adds the Kafka node of a container to r, or the reason why the node cannot
+// be checked. It adds nothing if the container does not run Kafka.
 func (t *tree) readContainer(r *Result, c container) {
-	c.image = parseImage(c.Image)
-	c.family, c.known = familyOf(c.image, c.env)
 	if r.Err != nil {
 		return
 	}
+
+	c.image = parseImage(c.Image)
+	c.family, c.known = familyOf(c.image, c.env)
 	tooOld := false
 	if c.known {
 		c.Release, tooOld = c.family.releaseOf(c.image.tag)
 		c.Patch = release.PatchOf(c.image.tag)
-		c.certain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
+		c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
 	}
 
 	cmd := c.interpret(r, c.startsKafka)
-	switch {
-	case len(cmd.starts) > 0 && len(r.Nodes) >= maxNodes:
+	if len(cmd.starts) > 0 && len(r.Nodes) >= maxNodes {
 		r.Err = errTooLarge
-	case t.addServer(r, c, cmd, tooOld):
-	case c.family == nil:
-		if len(cmd.starts) > 1 {
-			r.leaveOut(c.Name, "the arguments of kafka-server-start depend on a condition in the container; %s",
-				checkGeneratedFile)
-		} else if cmd.err != nil && (slices.ContainsFunc(c.words(), mentionsServerStart) ||
-			cmd.mentions(mentionsServerStart)) {
-			r.leaveOut(c.Name, "%s; %s", cmd.err, checkGeneratedFile)
-		}
-	case c.known && c.pod != nil && (t.addPrepared(r, c, cmd) || c.mounted()):
-	case c.known && c.lost == nil && !c.mayStartKafka(cmd): // a tool run from the image of Kafka
-		if c.running && isKRaft(c.env) {
-			r.leaveOut(c.Name, "the container uses an unknown start script")
-		} else if script := cmd.unknownStartScript(); script != "" && isKRaft(c.env) {
-			r.leaveOut(c.Name, "the start script %s is not in the given files; %s", script, checkGeneratedFile)
-		}
-	case len(c.env) > maxVariables || len(r.Nodes) == maxNodes:
+		return
+	}
+
+	// A configuration file takes precedence over variables. The command may name the file,
+	// an init container may prepare it, or a ConfigMap may provide it.
+	if t.addServer(r, c, cmd, tooOld) {
+		return
+	}
+	if c.family == nil {
+		c.reportUnclearServerStart(r, cmd)
+		return
+	}
+	if c.known && c.pod != nil && (t.addPrepared(r, c, cmd) || c.addFromConfigMap()) {
+		return
+	}
+
+	// Kafka's images are also used to run tools.
+	if c.known && c.missingScript == nil && !c.mayStartKafka(cmd) {
+		c.reportUnknownStartScript(r, cmd)
+		return
+	}
+	if len(c.env) > maxVariables || len(r.Nodes) == maxNodes {
 		r.Err = errTooLarge
-	default:
-		t.translate(r, &c, cmd, tooOld)
+		return
+	}
+	t.addFromVariables(r, &c, cmd, tooOld)
+}
+
+// reportUnclearServerStart leaves out a container that appears to run kafka-server-start
+// in a way that could not be followed.
+func (c *container) reportUnclearServerStart(r *Result, cmd *command) {
+	if len(cmd.starts) > 1 {
+		r.leaveOut(c.Name, "the arguments of kafka-server-start depend on a condition in the container; %s",
+			checkGeneratedFile)
+		return
+	}
+	if cmd.err == nil {
+		return
+	}
+	if slices.ContainsFunc(c.words(), mentionsServerStart) || cmd.mentions(mentionsServerStart) {
+		r.leaveOut(c.Name, "%s; %s", cmd.err, checkGeneratedFile)
 	}
 }
 
-// translate makes a node of a container whose properties come from its variables.
-func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
-	f := c.family
+// reportUnknownStartScript leaves out a container that has the variables of a KRaft node
+// but runs a script whose content is not available.
+func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
+	if !isKRaft(c.env) {
+		return
+	}
+	if c.running {
+		r.leaveOut(c.Name, "the container uses an unknown start script")
+	} else if script := cmd.unknownStartScript(); script != "" {
+		r.leaveOut(c.Name, "the start script %s is not in the given files; %s", script, checkGeneratedFile)
+	}
+}
+
+// addFromVariables adds the node of a container whose image derives the properties from
+// variables, or the reason why the node cannot be checked.
+func (t *tree) addFromVariables(r *Result, c *container, cmd *command, tooOld bool) {
 	change := c.applyCommand(cmd)
 	c.applyLocalDefaults()
-	props := f.translate(c.env, c.imagePlace)
-	if !c.known && props.get("log.dirs").place == c.imagePlace { // not from a variable
+	configMount := c.configMount()
+
+	props := c.family.translate(c.env, c.imagePlace)
+	if !c.known && props.get("log.dirs").place == c.imagePlace {
+		// An unknown image need not share the family's default directory.
 		props.remove("log.dirs")
 	}
-	if len(props) == 0 && f.shipped != "" && c.known && c.missing == "" && change == "" && c.configMount() == nil {
-		props = shipped(f.shipped, c.imagePlace)
+	usesDefaults := c.known && c.missing == "" && change == "" && configMount == nil
+	if len(props) == 0 && usesDefaults && c.family.defaultFile != "" {
+		props = shippedProperties(c.family.defaultFile, c.imagePlace)
 	}
+
+	// A container without properties normally has its own server.properties, which is
+	// checked as a separate file.
 	if len(props) == 0 {
-		if c.missing != "" && c.known {
+		if c.known && c.missing != "" {
 			r.leaveOut(c.Name, "%s", c.missing)
-		} else if change != "" && c.known && c.configMount() == nil {
-			r.leaveOut(c.Name, "%s", c.undecided(props, tooOld, change))
+		} else if c.known && change != "" && configMount == nil {
+			r.leaveOut(c.Name, "%s", c.whyConfigUnknown(props, tooOld, change))
 		}
-		return // it has a server.properties of its own, which is checked as the file it is
-	}
-	if !c.certain && props.has("zookeeper.connect") && !props.has("process.roles") {
-		c.Release = new(release.V3_9) // the last that has ZooKeeper
-	}
-	if mount := c.configMount(); mount != nil && strings.HasPrefix(mount.source, ".") && !tooOld && change == "" {
-		r.addMounted(c.Name, mount.source)
 		return
 	}
-	if why := c.undecided(props, tooOld, change); why != "" {
-		r.leaveOut(c.Name, "%s", why)
+
+	if !c.isReleaseCertain && usesZooKeeperOnly(props) {
+		c.Release = new(release.V3_9) // the last release that supports ZooKeeper
+	}
+	if configMount != nil && configMount.isRelativeBind() && !tooOld && change == "" {
+		r.addMounted(c.Name, configMount.source)
 		return
 	}
-	if !c.known {
-		c.assumeFamily()
+	if reason := c.whyConfigUnknown(props, tooOld, change); reason != "" {
+		r.leaveOut(c.Name, "%s", reason)
+		return
 	}
-	if !c.known && c.Image != "" {
-		r.note("unknown image %s; assuming that it uses the same environment variables as %s", c.Image, f.names[0])
-	}
+	t.addWithProperties(r, c, props)
+}
+
+// addWithProperties checks a container whose variables translate to props, and adds its node.
+func (t *tree) addWithProperties(r *Result, c *container, props settings) {
 	if c.image.is("confluentinc/cp-server") {
 		c.Extensions = []string{"confluent."}
 	}
-	c.Resolved, c.Prefix = t.resolved, f.prefix
-	c.clusterID()
+	c.Resolved = t.resolved
+	c.Prefix = c.family.prefix
+	c.readClusterID()
+
 	if c.known {
-		c.check(props)
+		c.checkKnownImage(props)
 	} else {
+		c.assumeFamily()
+		if c.Image != "" {
+			r.addNote("unknown image %s; assuming that it uses the same environment variables as %s",
+				c.Image, c.family.names[0])
+		}
 		c.checkExplicitHeap()
 	}
+
 	title := c.Name
 	if c.Image != "" {
 		title += " (" + c.Image + ")"
 	}
-	c.write(title, c.place, props, r)
+	c.writeProperties(title, c.place, props, r)
 	t.finish(r, c)
 }
 
 // finish checks the storage of a container whose configuration is known, and adds its node.
 func (t *tree) finish(r *Result, c *container) {
-	c.deploy()
+	c.checkDeployment()
 	switch {
 	case c.pod != nil:
 		c.pod.checkOwner(c)
 		if c.known {
-			c.pod.replaced(c)
+			c.pod.checkRollingUpdate(c)
 		}
 	case c.known:
-		t.owned(c)
+		t.checkBindMountOwners(c)
 	}
-	for _, v := range c.env {
-		if release.LooksSecret(v.name) {
-			c.secrets = append(c.secrets, v.value)
+
+	for _, variable := range c.env {
+		if release.LooksSecret(variable.name) {
+			c.secrets = append(c.secrets, variable.value)
 		}
 	}
 	r.Nodes = append(r.Nodes, c.Node)
 }
 
-// undecided returns why a node is not checked: its image is too old, or the files do not say what its configuration is. It is empty when they do.
-func (c *container) undecided(props settings, tooOld bool, change string) string {
-	mount, roles := c.configMount(), props.get("process.roles")
-	missing := slices.IndexFunc(c.family.filledIn, func(key string) bool { return !props.has(key) })
+// whyConfigUnknown returns why props may differ from the configuration that the node runs
+// with, or "" if they are reliable. The change describes how the container's command
+// modifies the configuration, and is empty if it does not.
+func (c *container) whyConfigUnknown(props settings, tooOld bool, change string) string {
+	configMount := c.configMount()
+	roles := props.get("process.roles")
+	generated := slices.IndexFunc(c.family.generatedKeys, func(key string) bool { return !props.has(key) })
+
 	switch {
 	case tooOld && props.has("process.roles"):
-		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready "+
-			"KRaft", c.Image, release.Oldest())
+		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft",
+			c.Image, release.Oldest())
 	case tooOld:
 		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
 	case change != "":
 		return "the container's command modifies the configuration (" + change + "); " + checkGeneratedFile
 	case c.missing != "":
 		return c.missing
-	case mount != nil:
-		return "a server.properties may be mounted at " + mount.target
-	case missing >= 0 && c.rules() < release.V3_5:
-		return "images older than Kafka 3.5 generate " + c.family.filledIn[missing]
+	case configMount != nil:
+		return "a server.properties may be mounted at " + configMount.target
+	case generated >= 0 && c.effectiveRelease() < release.V3_5:
+		return "images older than Kafka 3.5 generate " + c.family.generatedKeys[generated]
 	case roles.unknown != "":
 		return "process.roles is unknown because " + roles.unknown
 	}
 	return ""
 }
 
-// clusterID is what the image formats the storage with.
-func (c *container) clusterID() {
+// readClusterID records the cluster ID with which the image formats the storage.
+func (c *container) readClusterID() {
 	f := c.family
-	for _, name := range f.cluster {
-		if v := c.env.get(name); v.value != "" {
-			if v.unknown == "" {
-				c.ClusterID, c.ClusterIDPlace = v.value, v.place
-			}
-			return
+	for _, name := range f.clusterIDVariables {
+		variable := c.env.get(name)
+		if variable.value == "" {
+			continue
 		}
+		if variable.unknown == "" {
+			c.ClusterID = variable.value
+			c.ClusterIDPlace = variable.place
+		}
+		return
 	}
+
 	if c.known {
-		c.ClusterID, c.ClusterIDPlace = f.defaultCluster, c.imagePlace
-		c.OwnCluster = f.defaultCluster == "" && len(f.requires) == 0 && !slices.ContainsFunc(f.cluster, c.env.isSet)
+		c.ClusterID = f.defaultClusterID
+		c.ClusterIDPlace = c.imagePlace
+		generatesID := f.defaultClusterID == "" && len(f.requirements) == 0
+		c.OwnCluster = generatesID && !slices.ContainsFunc(f.clusterIDVariables, c.env.isSet)
 	}
 }
 
-// rules returns the release whose keys apply.
-func (n *Node) rules() release.Release { return *cmp.Or(n.Release, new(release.Newest())) }
-
+// words returns the entry point followed by the command.
 func (c *container) words() []string {
 	return slices.Concat(c.entrypoint, c.command)
 }
 
-func (c *container) mount(m mount) {
-	if m.target = strings.TrimSpace(m.target); len(m.target) > 1 {
+// setMount adds a mount, or replaces the mount with the same target.
+func (c *container) setMount(m mount) {
+	m.target = strings.TrimSpace(m.target)
+	if m.target != "/" {
 		m.target = strings.TrimSuffix(m.target, "/")
 	}
-	if i := slices.IndexFunc(c.mounts, func(other mount) bool { return other.target == m.target }); i >= 0 {
+
+	i := slices.IndexFunc(c.mounts, func(other mount) bool { return other.target == m.target })
+	if i >= 0 {
 		c.mounts[i] = m
-		return
+	} else {
+		c.mounts = append(c.mounts, m)
 	}
-	c.mounts = append(c.mounts, m)
 }

@@ -1,5 +1,7 @@
 package manifest
 
+// This file finds the Kafka containers that shell scripts start with "docker run".
+
 import (
 	"cmp"
 	"fmt"
@@ -33,22 +35,22 @@ var (
 	roleVariable = text.LazyRegexp(`KAFKA_(CFG_)?PROCESS_ROLES`)
 )
 
-// shellScript reads the containers that a script file starts.
-func (t *tree) shellScript(r *Result) {
+// readShellScript reads the containers that a script file starts.
+func (t *tree) readShellScript(r *Result) {
 	if !runCommand().Match(r.Data) {
 		return
 	}
 	t.lines[r.File] = splitLines(r.Data)
-	t.dockerRuns(r, hostScript{
+	t.readDockerRuns(r, hostScript{
 		text:       strings.Join(t.lines[r.File], "\n"),
 		dir:        filepath.Dir(r.File),
-		start:      place(r.File, t.lines[r.File], 1, 1),
+		start:      newPlace(r.File, t.lines[r.File], 1, 1),
 		isVerbatim: true,
 	})
 }
 
-// dockerRuns adds the Kafka nodes that a script starts with docker run.
-func (t *tree) dockerRuns(r *Result, script hostScript) {
+// readDockerRuns adds the Kafka nodes that a script starts with docker run.
+func (t *tree) readDockerRuns(r *Result, script hostScript) {
 	if !runCommand().MatchString(script.text) {
 		return
 	}
@@ -153,7 +155,7 @@ func (d *dockerRun) locate(script hostScript) {
 			d.lastLine++
 		}
 	}
-	d.place = place(script.start.File, lines, first, 1)
+	d.place = newPlace(script.start.File, lines, first, 1)
 	d.place.Excerpt = release.HideSecrets(d.place.Excerpt)
 }
 
@@ -163,7 +165,7 @@ func (d *dockerRun) find(word string) finding.Place {
 	lines := d.tree.lines[d.place.File]
 	for number := d.place.Line; number <= min(d.lastLine, len(lines), d.place.Line+maxLines); number++ {
 		if column := indexOfWord(lines[number-1], word); column >= 0 {
-			at := place(d.place.File, lines, number, column+1)
+			at := newPlace(d.place.File, lines, number, column+1)
 			at.Excerpt = release.HideSecrets(at.Excerpt)
 			return at
 		}
@@ -250,6 +252,8 @@ func splitOption(arg string) (name, value string, hasValue bool) {
 	return "-" + letters[:1], strings.TrimPrefix(letters[1:], "="), len(letters) > 1
 }
 
+// applyOption applies one option of docker run. Options that cannot affect Kafka are
+// ignored.
 func (d *dockerRun) applyOption(name, value string) {
 	switch name {
 	case "-e", "--env":
@@ -284,7 +288,8 @@ func (d *dockerRun) applyOption(name, value string) {
 		source, rest, hasSource := strings.Cut(value, ":")
 		target, _, _ := strings.Cut(rest, ":")
 		if !hasSource {
-			source, target = "", source
+			target = source
+			source = ""
 		}
 		d.addMount(source, target)
 	case "--mount":
@@ -327,7 +332,8 @@ func (d *dockerRun) addVariable(to *settings, assignment string, at finding.Plac
 	}
 	if !hasValue {
 		var exported bool
-		if value, exported = d.call.Env[name]; !exported {
+		value, exported = d.call.Env[name]
+		if !exported {
 			value = shell.Undefined
 		}
 	}
@@ -341,7 +347,7 @@ func (d *dockerRun) addEnvFile(name string) {
 	if written := d.call.ReadFile(name); written != shell.Computed {
 		lines = splitLines([]byte(written))
 	} else if shell.IsKnown(name) && !filepath.IsAbs(name) {
-		file, lines = d.tree.beside(filepath.Join(d.dir, "script"), name)
+		file, lines = d.tree.readReferencedFile(filepath.Join(d.dir, "script"), name)
 	}
 	if lines == nil {
 		d.missing = "--env-file " + readable(name) + " cannot be read"
@@ -354,12 +360,13 @@ func (d *dockerRun) addEnvFile(name string) {
 		}
 		at := d.place
 		if file != "" {
-			at = place(file, lines, i+1, 1)
+			at = newPlace(file, lines, i+1, 1)
 		}
 		d.addVariable(&d.fromFile, line, at)
 	}
 }
 
+// addMount records a volume or bind mount. The source is empty for an anonymous volume.
 func (d *dockerRun) addMount(source, target string) {
 	if !shell.IsKnown(target) {
 		d.missing = "the target of a volume is known only when the script or CI job runs"
@@ -371,5 +378,5 @@ func (d *dockerRun) addMount(source, target string) {
 		m.source = fmt.Sprintf("${...} of %s", cmp.Or(d.name, fmt.Sprint("line ", d.place.Line)))
 	}
 	m.volume = source != "" && !strings.ContainsAny(m.source[:1], "./~$")
-	d.mount(m)
+	d.setMount(m)
 }

@@ -8,57 +8,131 @@ import (
 
 const localRun = "docker run -d --name k -e KAFKA_NODE_ID="
 
-// startedContainers are files, each with the name, node.id and line of its nodes.
+// startedContainers are scripts and CI files with their expected nodes. Each node is written
+// as NAME=ID:LINE, where ID is the node.id ("?" if unknown) and LINE is where it is set.
 var startedContainers = []struct{ file, text, want string }{
-	{"a.sh", localRun + "7 " + confluentLocal, "container k=7:1"},
 	{
-		"a.sh", "ID=7\nsudo podman run -itp 9092:9092 --rm \\\n --env=KAFKA_NODE_ID=$ID " + confluentLocal,
-		"container at line 2=7:3",
+		file: "a.sh",
+		text: localRun + "7 " + confluentLocal,
+		want: "container k=7:1",
 	},
 	{
-		"a.sh", "for i in 1 2; do docker run --name k$i -e KAFKA_NODE_ID=$i " + confluentLocal + "; done",
-		"container k1=1:1, container k2=2:1",
-	},
-	{"a.sh", "up() { " + localRun + "$1 " + confluentLocal + "; }\ncase $1 in up) up 7;; esac", "container k=7:1"},
-	{"a.sh", localRun + "$1 " + confluentLocal, "container k=?:1"},
-	{"a.sh", "echo KAFKA_NODE_ID=7 > e\ndocker run --name k --env-file e " + confluentLocal, "container k=7:2"},
-	{"a.sh", "export KAFKA_NODE_ID=7\ndocker run --name k -e KAFKA_NODE_ID " + confluentLocal, "container k=7:2"},
-	{"a.sh", "docker run --name k $MORE " + confluentLocal, "not checked"},
-	{"a.sh", "docker run --name k --env-file absent " + confluentLocal, "not checked"},
-	{"a.sh", "docker run -e KAFKA_PROCESS_ROLES='broker apache/kafka", "not checked"},
-	{"a.sh", "docker run --rm apache/kafka /opt/kafka/bin/kafka-topics.sh --list", ""},
-	{"a.sh", "docker run --name k --new-switch -e KAFKA_NODE_ID=7 " + confluentLocal, "container k=7:1"},
-	{"a.sh", "docker create --name k apache/kafka\ndocker cp config k:/mnt/shared", "not checked"},
-	{"ci.yml", "jobs: {a: {steps: [{run: KAFKA_PROCESS_ROLES=broker ./start}]}}", "not checked"},
-	{"a.sh", "echo docker run apache/kafka", ""},
-	{
-		"ci.yml", "jobs: {a: {services: {k: {image: " + confluentLocal + ", options: -e KAFKA_NODE_ID=7}}}}",
-		"service a.k=7:1",
+		file: "a.sh",
+		text: "ID=7\nsudo podman run -itp 9092:9092 --rm \\\n --env=KAFKA_NODE_ID=$ID " + confluentLocal,
+		want: "container at line 2=7:3",
 	},
 	{
-		"ci.yml", "jobs: {a: {services: {k: {image: " + confluentLocal + ", env: {KAFKA_NODE_ID: '${{ x }}'}}}}}",
-		"service a.k=?:1",
-	},
-	{"ci.yml", "jobs: {a: {container: apache/kafka, steps: [{run: make}]}}", ""},
-	{
-		"ci.yml", "jobs: {a: {container: " + confluentLocal + ", steps: [{run: /etc/confluent/docker/run}]}}",
-		"container a=1:1",
+		file: "a.sh",
+		text: "for i in 1 2; do docker run --name k$i -e KAFKA_NODE_ID=$i " + confluentLocal + "; done",
+		want: "container k1=1:1, container k2=2:1",
 	},
 	{
-		"ci.yml", "env: {ID: 7}\njobs:\n a:\n  steps:\n  - run: |\n     true\n     " + localRun + "$ID " + confluentLocal,
-		"container k=7:7",
+		file: "a.sh",
+		text: "up() { " + localRun + "$1 " + confluentLocal + "; }\ncase $1 in up) up 7;; esac",
+		want: "container k=7:1",
 	},
 	{
-		".gitlab-ci.yml", "variables: {ID: 7}\n.base: {services: [postgres, " + confluentLocal + "]}\n" +
+		file: "a.sh",
+		text: localRun + "$1 " + confluentLocal,
+		want: "container k=?:1",
+	},
+	{
+		file: "a.sh",
+		text: "echo KAFKA_NODE_ID=7 > e\ndocker run --name k --env-file e " + confluentLocal,
+		want: "container k=7:2",
+	},
+	{
+		file: "a.sh",
+		text: "export KAFKA_NODE_ID=7\ndocker run --name k -e KAFKA_NODE_ID " + confluentLocal,
+		want: "container k=7:2",
+	},
+	{
+		file: "a.sh",
+		text: "docker run --name k $MORE " + confluentLocal,
+		want: "not checked",
+	},
+	{
+		file: "a.sh",
+		text: "docker run --name k --env-file absent " + confluentLocal,
+		want: "not checked",
+	},
+	{
+		file: "a.sh",
+		text: "docker run -e KAFKA_PROCESS_ROLES='broker apache/kafka",
+		want: "not checked",
+	},
+	{
+		file: "a.sh",
+		text: "docker run --rm apache/kafka /opt/kafka/bin/kafka-topics.sh --list",
+		want: "",
+	},
+	{
+		file: "a.sh",
+		text: "docker run --name k --new-switch -e KAFKA_NODE_ID=7 " + confluentLocal,
+		want: "container k=7:1",
+	},
+	{
+		file: "a.sh",
+		text: "docker create --name k apache/kafka\ndocker cp config k:/mnt/shared",
+		want: "not checked",
+	},
+	{
+		file: "ci.yml",
+		text: "jobs: {a: {steps: [{run: KAFKA_PROCESS_ROLES=broker ./start}]}}",
+		want: "not checked",
+	},
+	{
+		file: "a.sh",
+		text: "echo docker run apache/kafka",
+		want: "",
+	},
+	{
+		file: "ci.yml",
+		text: "jobs: {a: {services: {k: {image: " + confluentLocal + ", options: -e KAFKA_NODE_ID=7}}}}",
+		want: "service a.k=7:1",
+	},
+	{
+		file: "ci.yml",
+		text: "jobs: {a: {services: {k: {image: " + confluentLocal + ", env: {KAFKA_NODE_ID: '${{ x }}'}}}}}",
+		want: "service a.k=?:1",
+	},
+	{
+		file: "ci.yml",
+		text: "jobs: {a: {container: apache/kafka, steps: [{run: make}]}}",
+		want: "",
+	},
+	{
+		file: "ci.yml",
+		text: "jobs: {a: {container: " + confluentLocal + ", steps: [{run: /etc/confluent/docker/run}]}}",
+		want: "container a=1:1",
+	},
+	{
+		file: "ci.yml",
+		text: "env: {ID: 7}\njobs:\n a:\n  steps:\n  - run: |\n     true\n     " +
+			localRun + "$ID " + confluentLocal,
+		want: "container k=7:7",
+	},
+	{
+		file: ".gitlab-ci.yml",
+		text: "variables: {ID: 7}\n.base: {services: [postgres, " + confluentLocal + "]}\n" +
 			"a: {extends: .base, variables: {KAFKA_NODE_ID: $ID, KAFKA_PROCESS_ROLES: 'broker,controller'}}",
-		"service a.confluent-local=7:3",
+		want: "service a.confluent-local=7:3",
 	},
 	{
-		".gitlab-ci.yml", "services: [" + confluentLocal + "]\na: {script: x}\nb: {script: y}",
-		"service a.confluent-local=1:1",
+		file: ".gitlab-ci.yml",
+		text: "services: [" + confluentLocal + "]\na: {script: x}\nb: {script: y}",
+		want: "service a.confluent-local=1:1",
 	},
-	{".gitlab-ci.yml", "a: {extends: .elsewhere, services: [" + confluentLocal + "]}", "not checked"},
-	{".gitlab-ci.yml", "a:\n script:\n - ID=7\n - " + localRun + "$ID " + confluentLocal, "container k=7:4"},
+	{
+		file: ".gitlab-ci.yml",
+		text: "a: {extends: .elsewhere, services: [" + confluentLocal + "]}",
+		want: "not checked",
+	},
+	{
+		file: ".gitlab-ci.yml",
+		text: "a:\n script:\n - ID=7\n - " + localRun + "$ID " + confluentLocal,
+		want: "container k=7:4",
+	},
 }
 
 func TestStartedContainers(t *testing.T) {

@@ -53,6 +53,7 @@ func changeBy(start shell.Start) string {
 	return ""
 }
 
+// changeByEffect is like changeBy for a single element of [shell.Start.Effects].
 func changeByEffect(effect []string) string {
 	switch {
 	case effect[0] == shell.SetsUnknownVariables:
@@ -67,6 +68,7 @@ func changeByEffect(effect []string) string {
 			return "it writes to " + showPath(effect[1])
 		}
 	case isKafkaTool(effect), removesConfluentCheck(effect):
+		// These commands may name such a file, but do not change the configuration.
 	case slices.ContainsFunc(effect[1:], affectsConfig):
 		return "it runs " + programOf(effect) + " on a configuration file or start script"
 	}
@@ -97,6 +99,7 @@ func isKafkaTool(args []string) bool {
 var confluentCheckEdit = text.LazyRegexp(
 	`^(/(dub ensure \w+|KAFKA_ZOOKEEPER_CONNECT|(cub )?zk-ready)/ ?d|s/cub zk-ready/[\w #-]*/g?)$`)
 
+// removesConfluentCheck reports whether a command is a sed call that only disables checks.
 func removesConfluentCheck(args []string) bool {
 	isExpected := func(arg string) bool {
 		return slices.Contains([]string{"-i", "-e", confluentConfigure, confluentEnsure}, arg) ||
@@ -111,6 +114,7 @@ func programOf(args []string) string {
 	return showPath(path.Base(name))
 }
 
+// showPath formats a path from the interpreter for a message.
 func showPath(name string) string {
 	name = strings.TrimPrefix(name, shell.WorkingDirectory+"/")
 	return shell.ReplacePlaceholders(name, func(string) string { return unknownValue })

@@ -1,42 +1,34 @@
 package manifest
 
+// This file resolves the environment of Compose services: the environment section, env
+// files, and the interpolation of variables.
+
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// beside reads a file that another one names; nil when it cannot be read.
-func (t *tree) beside(from, name string) (path string, lines []string) {
-	path = name
-	if !filepath.IsAbs(name) {
-		path = filepath.Join(filepath.Dir(from), name)
-	}
-	if t.lines[path] == nil && t.around.ReadFile != nil {
-		if data, err := t.around.ReadFile(path); err == nil {
-			t.lines[path] = splitLines(data)
-		}
-	}
-	return path, t.lines[path]
-}
+// lookupFunc returns the value of a variable and whether the variable is set.
+type lookupFunc func(name string) (string, bool)
 
-func (p *project) readEnvironment() {
-	_, lines := p.beside(p.result.File, ".env")
-	assignments, _ := readDotenv(strings.Join(lines, "\n")) // Compose says what is wrong with it
+// loadDotenv reads the .env file in the directory of the Compose file.
+func (p *project) loadDotenv() {
+	_, lines := p.readReferencedFile(p.result.File, ".env")
+	assignments, _ := readDotenv(strings.Join(lines, "\n")) // Compose itself reports syntax errors
 	for _, a := range assignments {
 		p.dotenv[a.name], _ = interpolate(a.value, p.lookup)
 	}
 }
 
-// lookup finds a variable for interpolation: the environment that Compose runs in wins over .env.
+// lookup returns a variable for interpolation. The environment in which Compose runs takes
+// precedence over the .env file.
 func (p *project) lookup(name string) (string, bool) {
 	if p.around.Env != nil {
 		if value, ok := p.around.Env(name); ok {
@@ -48,136 +40,173 @@ func (p *project) lookup(name string) (string, bool) {
 	return value, ok
 }
 
-// envFile adds the variables of an env_file: its path, or a mapping with path and required.
-func (p *project) envFile(f *node, s *service) {
-	name, _ := interpolate(cmp.Or(f.text("path"), f.value), p.lookup)
-	path, lines := p.beside(f.File, name)
-	if lines == nil && f.text("required") != "false" {
+// readEnvFile adds the variables of an env_file entry to s. The entry is a path, or a
+// mapping with the keys path and required.
+func (p *project) readEnvFile(entry *node, s *service) {
+	name, _ := interpolate(cmp.Or(entry.text("path"), entry.value), p.lookup)
+	path, lines := p.readReferencedFile(entry.File, name)
+	if lines == nil && entry.text("required") != "false" {
 		s.missing = "env_file " + name + " cannot be read"
 	}
 	assignments, err := readDotenv(strings.Join(lines, "\n"))
 	if err != nil {
 		s.missing = "env_file " + name + " is invalid: " + err.Error()
 	}
+
+	// Values in an env file can also refer to the service's own variables.
 	lookup := func(name string) (string, bool) {
 		if value, ok := p.lookup(name); ok {
 			return value, true
 		}
-		for _, among := range []settings{s.own, s.env} {
-			if other := among.get(name); other.name != "" && other.unknown == "" {
-				return other.value, true
+		for _, scope := range []settings{s.environment, s.env} {
+			if variable := scope.get(name); variable.name != "" && variable.unknown == "" {
+				return variable.value, true
 			}
 		}
 		return "", false
 	}
 	for _, a := range assignments {
-		if v := (setting{name: a.name, value: a.value, place: place(path, lines, a.line, 1)}); p.resolve(&v, !a.inherited, lookup) {
-			s.env.set(v)
+		if variable, ok := p.evaluate(a, lookup); ok {
+			variable.place = newPlace(path, lines, a.line, 1)
+			s.env.set(variable)
 		}
 	}
 }
 
-// needed are variables without which no node starts, so that the environment will have them.
-var needed = text.LazyRegexp(`_(PROCESS_ROLES|NODE_ID|QUORUM_VOTERS|BOOTSTRAP_SERVERS|LISTENER_NAMES|LISTENERS)$|CLUSTER_ID$`)
-
-// resolve replaces the variables in a value that is given. A variable without one gets that of the shell Compose runs in; resolve is false when
-// there is none: Compose leaves the variable out then.
-func (p *project) resolve(v *setting, given bool, lookup func(string) (string, bool)) bool {
-	if given {
-		if v.value, v.unknown = interpolate(v.value, lookup); v.unknown != "" {
-			v.unknown = "$" + v.unknown + " is not set in .env and has no default"
+// readEnvironment merges the environment section of a service definition into env. The
+// section is a list of NAME=value or a mapping.
+func (p *project) readEnvironment(definition *node, env *settings) {
+	assign := func(a assignment, source *node) {
+		variable, ok := p.evaluate(a, p.lookup)
+		if !ok {
+			env.remove(a.name)
+			return
 		}
-		return true
+		variable.place = source.Place
+		env.set(variable)
 	}
-	value, ok := p.lookup(v.name)
-	if v.value = value; !ok && needed().MatchString(v.name) {
-		v.unknown = "the value comes from the environment of docker compose"
-	}
-	return ok || v.unknown != ""
-}
 
-// variables adds those of a service's environment, a mapping or a list of NAME=value.
-func (p *project) variables(from *node, to *settings) {
-	add := func(at finding.Place, name, value string, given bool) {
-		if v := (setting{name: name, value: value, place: at}); p.resolve(&v, given, p.lookup) {
-			to.set(v)
-		} else {
-			to.remove(name)
-		}
-	}
-	for _, item := range from.list("environment") {
+	for _, item := range definition.list("environment") {
 		if item.value != "" {
-			name, value, given := strings.Cut(item.value, "=")
-			add(item.Place, name, value, given)
+			name, value, hasValue := strings.Cut(item.value, "=")
+			assign(assignment{name: name, value: value, inherited: !hasValue}, item)
 		}
 	}
-	for _, f := range from.pairs("environment") {
-		at := f.value.Place
-		if at.Line != f.key.Line {
-			at = f.key.Place
+	for _, f := range definition.pairs("environment") {
+		if f.value.kind != yaml.ScalarNode {
+			continue
 		}
-		if f.value.kind == yaml.ScalarNode {
-			add(at, f.key.value, f.value.value, !f.value.null)
+		source := f.value
+		if f.value.Line != f.key.Line {
+			source = f.key
 		}
+		assign(assignment{name: f.key.value, value: f.value.value, inherited: f.value.null}, source)
 	}
 }
 
-// assignment is a line of an env file. Variables in its value are still to be replaced, and a dollar that is meant as such is $$.
+// essentialVariable matches the variables without which a node cannot start.
+var essentialVariable = text.LazyRegexp(
+	`_(PROCESS_ROLES|NODE_ID|QUORUM_VOTERS|BOOTSTRAP_SERVERS|LISTENER_NAMES|LISTENERS)$|CLUSTER_ID$`)
+
+// evaluate returns the variable that an assignment defines, using lookup for references in
+// its value. It returns false for an inherited variable that is not set, which Compose omits.
+func (p *project) evaluate(a assignment, lookup lookupFunc) (setting, bool) {
+	if !a.inherited {
+		value, unset := interpolate(a.value, lookup)
+		variable := setting{name: a.name, value: value}
+		if unset != "" {
+			variable.unknown = "$" + unset + " is not set in .env and has no default"
+		}
+		return variable, true
+	}
+
+	if value, ok := p.lookup(a.name); ok {
+		return setting{name: a.name, value: value}, true
+	}
+
+	// The user who starts the containers must be setting an essential variable.
+	if essentialVariable().MatchString(a.name) {
+		return setting{name: a.name, unknown: "the value comes from the environment of docker compose"}, true
+	}
+	return setting{}, false
+}
+
+// assignment is an entry of an env file or of an environment section.
 type assignment struct {
-	name, value string
-	line        int
-	inherited   bool // the name stands alone: the value is that of the environment
+	name      string
+	value     string // not yet interpolated; a literal dollar sign is $$
+	line      int    // the line number in an env file
+	inherited bool   // the entry has only a name, so the value comes from the environment
 }
 
-// dotenvEntry is a comment, or a name, perhaps behind an export. Unless the name stands alone, a value in quotes or the rest of the line follows.
+// dotenvEntry matches a comment or an entry of an env file. Its groups are the name, the
+// separator, a quoted value and an unquoted value.
 var dotenvEntry = text.LazyRegexp(`^#.*|^(?:export[ \t]+)?([\pL\pN_.\-\[\]]*)[ \t\r]*` +
 	`(?:\n|$|([=:])[ \t\r]*(?:(?s:("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'))|(.*)))`)
 
-// readDotenv reads the assignments of an env file as Compose does: comments, blank lines, an export before the name, values in
-// quotes, which may go over several lines, and a comment behind a value without them.
-//
-// A test compares it with compose-go.
-func readDotenv(text string) (all []assignment, err error) {
-	text, line := strings.TrimRightFunc(text, unicode.IsSpace), 1 // line is that at which text begins
-	for rest := strings.TrimPrefix(text, "\uFEFF"); rest != ""; {
-		rest = strings.TrimLeftFunc(rest, unicode.IsSpace)
-		text, line = rest, line+strings.Count(text[:len(text)-len(rest)], "\n")
-		m := dotenvEntry().FindStringSubmatch(rest)
-		switch {
-		case m == nil:
+// readDotenv parses an env file as Compose does. It supports comments, blank lines,
+// "export" before a name, and quoted values that may span lines. The tests compare it with
+// compose-go.
+func readDotenv(content string) ([]assignment, error) {
+	rest := strings.TrimPrefix(strings.TrimRightFunc(content, unicode.IsSpace), "\uFEFF")
+	line := 1
+	advance := func(length int) {
+		line += strings.Count(rest[:length], "\n")
+		rest = rest[length:]
+	}
+
+	var assignments []assignment
+	for rest != "" {
+		advance(len(rest) - len(strings.TrimLeftFunc(rest, unicode.IsSpace)))
+		match := dotenvEntry().FindStringSubmatch(rest)
+		if match == nil {
 			return nil, fmt.Errorf("line %d: expected NAME=value", line)
-		case strings.IndexAny(m[4], `"'`) == 0:
-			return nil, fmt.Errorf("line %d: the value of %s has no closing quote", line, m[1])
-		case m[3] != "":
-			all = append(all, assignment{m[1], unquote(m[3]), line, false})
-		case rest[0] != '#':
-			value, _, _ := strings.Cut(m[4], " #")
-			all = append(all, assignment{m[1], strings.TrimRightFunc(value, unicode.IsSpace), line, m[2] == ""})
 		}
-		rest = rest[len(m[0]):]
+
+		name := match[1]
+		separator := match[2]
+		quoted := match[3]
+		unquoted := match[4]
+		switch {
+		case startsWithQuote(unquoted):
+			return nil, fmt.Errorf("line %d: the value of %s has no closing quote", line, name)
+		case quoted != "":
+			assignments = append(assignments, assignment{name: name, value: unquote(quoted), line: line})
+		case rest[0] != '#':
+			value, _, _ := strings.Cut(unquoted, " #")
+			assignments = append(assignments, assignment{
+				name:      name,
+				value:     strings.TrimRightFunc(value, unicode.IsSpace),
+				line:      line,
+				inherited: separator == "",
+			})
+		}
+		advance(len(match[0]))
 	}
-	return all, nil
+	return assignments, nil
 }
 
-// unquote returns the value in a pair of quotes. In single ones nothing is replaced.
-func unquote(text string) string {
-	quote := text[:1]
-	text = strings.NewReplacer(`\\`, `\\`, `\`+quote, quote).Replace(text[1 : len(text)-1])
+// unquote removes the quotes around a value of an env file and resolves its escapes.
+func unquote(quoted string) string {
+	// Escaped backslashes are matched too, so that they cannot escape a quote.
+	quote := quoted[:1]
+	value := strings.NewReplacer(`\\`, `\\`, `\`+quote, quote).Replace(quoted[1 : len(quoted)-1])
 	if quote == "'" {
-		return strings.ReplaceAll(text, "$", "$$")
+		return strings.ReplaceAll(value, "$", "$$") // single quotes prevent interpolation
 	}
-	return escapes().ReplaceAllStringFunc(text, unescape)
+	return escapeSequence().ReplaceAllStringFunc(value, unescape)
 }
 
-// escapes are the sequences that have a meaning in double quotes.
-var escapes = text.LazyRegexp(`\\(?:[abcfnrtv$"\\]|0\d{0,3})`)
+// escapeSequence matches the escapes that are valid in double quotes.
+var escapeSequence = text.LazyRegexp(`\\(?:[abcfnrtv$"\\]|0\d{0,3})`)
 
+// unescape returns the character of an escape sequence, or the sequence if it is invalid.
 func unescape(sequence string) string {
 	if sequence == `\$` {
-		return "$$" // which stands for a dollar when variables are replaced
+		return "$$" // interpolation turns this into one dollar sign
 	}
 	if sequence[1] == '0' {
-		sequence = `\` + sequence[2:]
+		sequence = `\` + sequence[2:] // Go writes the octal escape \0NNN as \NNN
 	}
 	value, _, _, err := strconv.UnquoteChar(sequence, '"')
 	if err != nil {
@@ -186,69 +215,93 @@ func unescape(sequence string) string {
 	return string(value)
 }
 
-// holes are the values that a text is to be filled in with, each of which a rune of its own stands for until the text is complete: only
-// then it shows which of them are needed, and what is around them.
-type holes []setting
+// substitutions collects the values to insert into a string. Each value is first
+// represented by a marker rune. Only the finished string shows which values are still
+// needed and what surrounds them.
+type substitutions []setting
 
-const firstHole = 0x100000 // of the runes that no text has
+// firstMarker is the start of a private use area of Unicode, which real files do not use.
+const firstMarker = 0x100000
 
-func (h *holes) add(v setting) string {
-	*h = append(*h, v)
-	return string(rune(firstHole + len(*h) - 1))
+// add records a value and returns its marker.
+func (s *substitutions) add(variable setting) string {
+	*s = append(*s, variable)
+	return string(rune(firstMarker + len(*s) - 1))
 }
 
-// fill puts the values in. An unknown one makes the whole text unknown. But where the host of a listener or a voter is wanted, the name of
-// its variable stands in for it.
-func (h holes) fill(text string) (value, unknown string) {
-	for i, v := range h {
-		before, after, needed := strings.Cut(text, string(rune(firstHole+i)))
-		isHost := (strings.HasSuffix(before, "://") || strings.HasSuffix(before, "@")) && strings.HasPrefix(after, ":")
+// apply replaces the markers in marked with their values. An unknown value makes the whole
+// result unknown, and its reason is returned. The exception is the host of a listener or
+// voter, for which a name is made up so that the rest of the address can be checked.
+func (s substitutions) apply(marked string) (value, unknown string) {
+	value = marked
+	for i, variable := range s {
+		before, after, found := strings.Cut(value, string(rune(firstMarker+i)))
+		if !found {
+			continue
+		}
+
+		startsAddress := strings.HasSuffix(before, "://") || strings.HasSuffix(before, "@")
 		switch {
-		case !needed:
-		case v.unknown == "":
-			text = before + v.value + after
-		case isHost:
-			text = before + strings.ToLower(strings.ReplaceAll(v.name, "_", "-")) + v.value + after
+		case variable.unknown == "":
+			value = before + variable.value + after
+		case startsAddress && strings.HasPrefix(after, ":"):
+			host := strings.ToLower(strings.ReplaceAll(variable.name, "_", "-")) + variable.value
+			value = before + host + after
 		default:
-			text, unknown = before+after, cmp.Or(unknown, v.unknown)
+			value = before + after
+			unknown = cmp.Or(unknown, variable.unknown)
 		}
 	}
-	return text, unknown
+	return value, unknown
 }
 
-// variable is $$, which stands for one dollar, $NAME, ${NAME}, or ${NAME} with an operator and a text in which nothing is left to replace:
-// :- - :? ? :+ or +, of which those with a colon count an empty value as none.
-var variable = text.LazyRegexp(`\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?)([-+?])((?:[^${}]|\{[^${}]*\})*))?\})`)
+// composeVariable matches $$, $NAME, ${NAME}, and ${NAME} with an operator and an operand
+// that contains no further variables. Its groups are the bare name, the name in braces, an
+// optional colon, the operator (-, + or ?) and the operand.
+var composeVariable = text.LazyRegexp(
+	`\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?)([-+?])((?:[^${}]|\{[^${}]*\})*))?\})`)
 
-// interpolate replaces the variables of text as the Compose specification says, the inner ones first. Unknown names a variable that is set
-// nowhere: Compose would put nothing in its place, but whoever starts the containers will have set it.
-func interpolate(text string, env func(string) (string, bool)) (result, unknown string) {
-	const deepest = 256
-	var h holes
-	for range deepest {
-		before := text
-		text = variable().ReplaceAllStringFunc(text, func(match string) string {
-			m := variable().FindStringSubmatch(match)
-			if match == "$$" {
-				return h.add(setting{value: "$"})
-			}
-			v := setting{name: m[1] + m[2]}
-			value, ok := env(v.name)
-			set := ok && (value != "" || m[3] == "")
-			switch {
-			case m[4] == "-" && !set, m[4] == "+" && set:
-				return m[5]
-			case m[4] == "+":
-				return ""
-			case !ok:
-				v.unknown = v.name
-			}
-			v.value = value
-			return h.add(v)
+// interpolate replaces the variables in template according to the Compose specification.
+// If the result depends on a variable that is not set, unset is its name. Compose would
+// insert an empty string, but the user probably sets the variable before running Compose.
+func interpolate(template string, lookup lookupFunc) (result, unset string) {
+	const maxNesting = 256
+
+	// Each round replaces the innermost variables.
+	var pending substitutions
+	for range maxNesting {
+		expanded := composeVariable().ReplaceAllStringFunc(template, func(expression string) string {
+			return pending.expand(expression, lookup)
 		})
-		if text == before {
+		if expanded == template {
 			break
 		}
+		template = expanded
 	}
-	return h.fill(text)
+	return pending.apply(template)
+}
+
+// expand returns the replacement for a match of composeVariable.
+func (s *substitutions) expand(expression string, lookup lookupFunc) string {
+	if expression == "$$" {
+		return s.add(setting{value: "$"})
+	}
+	match := composeVariable().FindStringSubmatch(expression)
+	name := match[1] + match[2]
+	operator := match[4]
+	operand := match[5]
+
+	// With a colon, the operator treats an empty value as unset.
+	value, exists := lookup(name)
+	hasColon := match[3] != ""
+	isSet := exists && (value != "" || !hasColon)
+	switch {
+	case operator == "-" && !isSet, operator == "+" && isSet:
+		return operand
+	case operator == "+":
+		return ""
+	case !exists:
+		return s.add(setting{name: name, value: value, unknown: name})
+	}
+	return s.add(setting{name: name, value: value})
 }

@@ -1,14 +1,31 @@
 package manifest
 
+// These tests cover Node.Faults. The expectations about start scripts follow the sources
+// that requirements.go names.
+
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 )
 
-// kafkaPod is a pod of cp-kafka that starts, but for what a Service may add to it.
-const kafkaPod = `apiVersion: v1
+// checkFault verifies that the only node in input has exactly the fault "RULE KEY", or no
+// fault if want is empty.
+func checkFault(t *testing.T, input, want string) {
+	t.Helper()
+	var faults []string
+	for _, fault := range onlyNode(t, mustRead(t, input)).Faults {
+		faults = append(faults, fault.Rule+" "+fault.Key)
+		if fault.Line < 1 || fault.Message == "" {
+			t.Errorf("fault %+v lacks a position or a message", fault)
+		}
+	}
+	if got := strings.Join(faults, ", "); got != want {
+		t.Errorf("faults = %q, want %q\ninput:\n%s", got, want, input)
+	}
+}
+
+// confluentPod is a valid pod of cp-kafka. Tests replace the comments to modify it.
+const confluentPod = `apiVersion: v1
 kind: Pod
 metadata: {name: broker}
 spec:
@@ -23,8 +40,8 @@ spec:
         #ENV
 `
 
-// deployment keeps its data in a claim, and has a probe.
-const deployment = `apiVersion: apps/v1
+// deploymentWithClaim stores its data on a claim and has a readiness probe.
+const deploymentWithClaim = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: kafka}
 spec:
@@ -35,137 +52,234 @@ spec:
       containers:
         - image: apache/kafka:4.1.0
           readinessProbe: {tcpSocket: {port: 9092}}
-          env: [{name: KAFKA_NODE_ID, value: "1"}, {name: KAFKA_PROCESS_ROLES, value: broker}, {name: KAFKA_LOG_DIRS, value: /data/kraft}]
+          env:
+            - {name: KAFKA_NODE_ID, value: "1"}
+            - {name: KAFKA_PROCESS_ROLES, value: broker}
+            - {name: KAFKA_LOG_DIRS, value: /data/kraft}
           volumeMounts: [{name: data, mountPath: /data}]
 `
 
-func serviceOf(name, spec string) string {
+// serviceManifest returns a YAML document with a Kubernetes Service.
+func serviceManifest(name, spec string) string {
 	return "---\napiVersion: v1\nkind: Service\nmetadata: {name: " + name + "}\nspec: {" + spec + "}\n"
 }
 
-func composed(image, rest string) string {
-	return "services:\n  k:\n    image: " + image + "\n" + rest
-}
+func TestKubernetesFaults(t *testing.T) {
+	kafkaService := serviceManifest("kafka", "")
+	tests := []struct{ name, manifest, want string }{
+		{
+			name:     "Service named kafka sets KAFKA_PORT",
+			manifest: confluentPod + serviceManifest("kafka", "ports: [{port: 9092}]"),
+			want:     "container-exits KAFKA_PORT",
+		},
+		{name: "headless Service", manifest: confluentPod + serviceManifest("kafka", "clusterIP: None")},
+		{name: "Service with another name", manifest: confluentPod + serviceManifest("my-kafka", "")},
+		{
+			name:     "service links are disabled",
+			manifest: strings.Replace(confluentPod, "#LINKS", "enableServiceLinks: false", 1) + kafkaService,
+		},
+		{
+			name:     "variable overrides the service link",
+			manifest: strings.Replace(confluentPod, "#ENV", `- {name: KAFKA_PORT, value: ""}`, 1) + kafkaService,
+		},
+		{name: "rolling update with a claim", manifest: deploymentWithClaim, want: "pods-never-ready strategy"},
+		{
+			name:     "Recreate strategy with a claim",
+			manifest: strings.Replace(deploymentWithClaim, "spec:", "spec:\n  strategy: {type: Recreate}", 1),
+		},
+	}
 
-// The start scripts were read at the tags that faults.go names.
-func TestFaults(t *testing.T) {
-	const env = "    environment:\n      KAFKA_PROCESS_ROLES: broker\n      KAFKA_NODE_ID: 1\n"
-	const heap = "      KAFKA_HEAP_OPTS: -Xmx256m -Xmx2g\n"
-	const tooLarge = "heap-too-large KAFKA_HEAP_OPTS"
-	for _, test := range []struct{ name, text, want string }{
-		{"a Service named kafka", kafkaPod + serviceOf("kafka", "ports: [{port: 9092}]"), "container-exits KAFKA_PORT"},
-		{"a large heap in an unknown image", composed("acme/kafka:1", "    mem_limit: 1g\n"+env+heap), tooLarge},
-		{"the default heap of an unknown image", composed("acme/kafka:1", "    mem_limit: 1g\n"+env), ""},
-		{"a fractional memory limit", composed("apache/kafka:4.1.0", "    mem_limit: 1.5g\n"+env+heap), tooLarge},
-		{"a heap that fits", composed("apache/kafka:4.1.0", "    mem_limit: 2.5g\n"+env+heap), ""},
-		{"a headless Service", kafkaPod + serviceOf("kafka", "clusterIP: None"), ""},
-		{"a Service of another name", kafkaPod + serviceOf("my-kafka", ""), ""},
-		{"no links", strings.Replace(kafkaPod, "#LINKS", "enableServiceLinks: false", 1) + serviceOf("kafka", ""), ""},
-		{"a variable that hides the Service's", strings.Replace(kafkaPod, "#ENV", `- {name: KAFKA_PORT, value: ""}`, 1) + serviceOf("kafka", ""), ""},
-		{"nothing advertised", composed("confluentinc/cp-kafka:7.9.0", env+"      CLUSTER_ID: x\n"), "container-exits KAFKA_ADVERTISED_LISTENERS"},
-		{"apache/kafka advertises by itself", composed("apache/kafka:4.1.0", env), ""},
-		{"Kafka 3.3 of Confluent", composed("confluentinc/cp-kafka:7.3.0", env+"      KAFKA_ADVERTISED_LISTENERS: X://k:1\n"), "container-exits KAFKA_ZOOKEEPER_CONNECT"},
-		{"a controller that advertises", composed("apache/kafka:4.1.0", strings.Replace(env, "broker", "controller", 1)+"      KAFKA_ADVERTISED_LISTENERS: X://k:1\n"), "container-exits KAFKA_ADVERTISED_LISTENERS"},
-		{"SASL without a login", composed("apache/kafka:4.1.0", env+"      KAFKA_ADVERTISED_LISTENERS: SASL_PLAINTEXT://k:1\n"), "container-exits KAFKA_OPTS"},
-		{"a script of its own before", composed("confluentinc/cp-kafka:7.9.0", "    command: sh -c '/prepare.sh && /etc/confluent/docker/run'\n"+env), ""},
-		{"Bitnami's variables elsewhere", composed("apache/kafka:4.1.0", "    environment: {KAFKA_CFG_PROCESS_ROLES: broker}\n"), "container-exits KAFKA_CFG_PROCESS_ROLES"},
-		{"ZooKeeper and latest", composed("confluentinc/cp-kafka", "    environment: {KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_ADVERTISED_LISTENERS: 'X://k:1'}\n"), "zookeeper-gone zookeeper.connect"},
-		{"ZooKeeper and 7.9", composed("confluentinc/cp-kafka:7.9.0", "    environment: {KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_ADVERTISED_LISTENERS: 'X://k:1'}\n"), ""},
-		{"ZooKeeper and a tag that nobody knows", composed("confluentinc/cp-kafka:${TAG}", "    environment: {KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_ADVERTISED_LISTENERS: 'X://k:1'}\n"), ""},
-		{"a tag that nobody knows", composed("confluentinc/cp-kafka:${TAG}", env+"      KAFKA_ADVERTISED_LISTENERS: X://k:1\n"), ""},
-		{"a cluster ID up to 3.6", composed("apache/kafka:3.6.0", env+"      CLUSTER_ID: mine\n"), "cluster-id-refused cluster.id"},
-		{"any cluster ID from 3.7 on", composed("apache/kafka:3.7.0", env+"      CLUSTER_ID: mine\n"), ""},
-		{"an image of a mirror", composed("mirror.example/bitnami/kafka:3.9", "    environment: {KAFKA_CFG_PROCESS_ROLES: broker, KAFKA_CFG_NODE_ID: 1}\n"), ""},
-		{"quotes that belong to the options of Java", composed("apache/kafka:3.9.0", "    environment: [KAFKA_PROCESS_ROLES=broker, 'KAFKA_HEAP_OPTS=\"-Xmx1g -Xms1g\"']\n"), "container-exits KAFKA_HEAP_OPTS"},
-		{"quotes around a variable", composed("apache/kafka:3.9.0", "    environment: [KAFKA_PROCESS_ROLES=broker, \"KAFKA_HEAP_OPTS=-Xmx1g -Xms1g\"]\n"), ""},
-		{"an option that Java 17 does not have", composed("apache/kafka:4.1.0", env+"      KAFKA_OPTS: -XX:+PrintGCDateStamps\n"), "container-exits KAFKA_OPTS"},
-		{"an option that Java may ignore", composed("apache/kafka:4.1.0", env+"      KAFKA_OPTS: -XX:+IgnoreUnrecognizedVMOptions -XX:+PrintGCDateStamps\n"), ""},
-		{"an option of an older Java", composed("confluentinc/cp-kafka:7.9.0", env+"      KAFKA_OPTS: -XX:+UseConcMarkSweepGC\n      KAFKA_ADVERTISED_LISTENERS: X://k:1\n      CLUSTER_ID: x\n"), ""},
-		{"a class of Confluent's elsewhere", composed("apache/kafka:4.1.0", env+"      KAFKA_METRIC_REPORTERS: io.confluent.metrics.reporter.ConfluentMetricsReporter\n"), "container-exits metric.reporters"},
-		{"a class of Confluent's in its image", composed("confluentinc/cp-server:7.9.0", env+"      KAFKA_METRIC_REPORTERS: io.confluent.metrics.reporter.ConfluentMetricsReporter\n      KAFKA_ADVERTISED_LISTENERS: X://k:1\n      CLUSTER_ID: x\n"), ""},
-		{"a Deployment whose new pod waits for the old one", deployment, "pods-never-ready strategy"},
-		{"a Deployment that ends the old pod first", strings.Replace(deployment, "spec:", "spec:\n  strategy: {type: Recreate}", 1), ""},
-		{"a volume where Kafka does not write", composed("apache/kafka:4.1.0", "    volumes: ['data:/var/lib/kafka/data']\n"+env), "data-not-on-volume log.dirs"},
-		{"a volume where it does", composed("apache/kafka:4.1.0", "    volumes: ['data:/tmp']\n"+env), ""},
-		{"a volume of an image that nobody knows", composed("corp/kafka:1", "    volumes: ['data:/srv']\n"+env), ""},
-		{"a volume of an image that nobody knows, beside log.dirs", composed("corp/kafka:1", "    volumes: ['data:/srv']\n"+env+"      KAFKA_LOG_DIRS: /data\n"), "data-not-on-volume log.dirs"},
-		{"a volume for secrets", composed("apache/kafka:4.1.0", "    volumes: ['secrets:/etc/kafka/secrets', './run.sh:/run.sh']\n"+env), ""},
-		{"a volume above the image's own", composed("confluentinc/cp-kafka:7.9.0", "    volumes: ['data:/var/lib/kafka']\n"+env+"      KAFKA_ADVERTISED_LISTENERS: X://k:1\n      CLUSTER_ID: x\n"), "data-not-on-volume log.dirs"},
-		{"a key twice", composed("apache/kafka:4.1.0", env+"      KAFKA_NODE_ID: 2\n"), "yaml-key-repeated KAFKA_NODE_ID"},
-	} {
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			result := read(t, test.text)
-			if len(result.Nodes) != 1 {
-				t.Fatalf("%+v", result)
-			}
-			have := ""
-			for _, f := range result.Nodes[0].Faults {
-				have += f.Rule + " " + f.Key + "\n"
-				if f.Line < 1 || f.Message == "" {
-					t.Errorf("%+v", f)
-				}
-			}
-			if strings.TrimSpace(have) != test.want {
-				t.Errorf("faults %q, want %q", have, test.want)
-			}
+			checkFault(t, test.manifest, test.want)
 		})
 	}
 }
 
-// Resources mean those of their own file, or else of the nearest directory; a copy for another environment is not meant.
-func TestFilesTogether(t *testing.T) {
-	workload := "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {containers: [{image: 'apache/kafka:4.1.0', envFrom: [{configMapRef: {name: c}}]}]}\n"
-	configMap := func(id string) string {
-		return "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\ndata: {KAFKA_NODE_ID: '" + id + "'}\n"
-	}
-	pool := func(role string) string {
-		return "apiVersion: kafka.strimzi.io/v1\nkind: KafkaNodePool\nmetadata: {name: " + role + ", labels: {strimzi.io/cluster: my}}\nspec: {replicas: 1, roles: [" + role + "]}\n"
-	}
-	results := Read([]File{
-		{"prod/kafka.yaml", []byte(workload)},
-		{"prod/settings.yaml", []byte(configMap("1"))},
-		{"dev/settings.yaml", []byte(configMap("2"))},
-		{"base/kafka.yaml", []byte(workload)},
-		{"strimzi/kafka.yaml", []byte("apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: my}\nspec: {kafka: {version: 4.1.0}}\n")},
-		{"strimzi/pools/a.yaml", []byte(pool("controller"))},
-		{"strimzi/pools/b.yaml", []byte(pool("broker"))},
-	}, Surroundings{})
-	if n := results[0].Nodes; len(n) != 1 || !slices.Contains(n[0].lines(), "node.id=1") || n[0].Lines[1].File != "prod/settings.yaml" {
-		t.Errorf("%+v", results[0])
-	}
-	if why := results[3].notes(); !strings.Contains(why, "defined in more than one file") {
-		t.Errorf("%+v", results[3])
-	}
-	if len(results[4].Nodes) != 2 || !results[4].Scattered {
-		t.Errorf("%+v", results[4])
-	}
-}
+func TestComposeFaults(t *testing.T) {
+	const (
+		apache    = "apache/kafka:4.1.0"
+		confluent = "confluentinc/cp-kafka:7.9.0"
 
-func TestInspect(t *testing.T) {
-	result := readFile("-", `[{"Name": "/broker", "Config": {"Image": "confluentinc/cp-kafka:7.9.0", "Hostname": "ab12", "Cmd": ["/etc/confluent/docker/run"],
-		"Env": ["KAFKA_NODE_ID=1", "KAFKA_PROCESS_ROLES=broker", "KAFKA_ADVERTISED_LISTENERS=X://b:1", "KAFKA_ZOOKEEPER_CONNECT=", "CLUSTER_ID=x"]},
-		"Mounts": [{"Type": "volume", "Name": "data", "Destination": "/var/lib/kafka/data"}]}]`)
-	if len(result.Nodes) != 1 {
-		t.Fatalf("%+v", result)
-	}
-	n := result.Nodes[0]
-	if n.Name != "container broker" || len(n.Faults) > 0 || n.Storage["/var/lib/kafka/data"].Source != "data" || strings.Contains(string(n.Text), "zookeeper") {
-		t.Errorf("%+v\n%s", n, n.Text)
-	}
-	unknown := readFile("-", `[{"Name": "/k", "Config": {"Image": "apache/kafka:4.1.0", "Cmd": ["/start.sh"], "Env": ["KAFKA_PROCESS_ROLES=broker"]}}]`)
-	if len(unknown.Nodes) > 0 || !strings.Contains(unknown.notes(), "uses an unknown start script") {
-		t.Errorf("%+v", unknown)
-	}
-}
+		broker          = "KAFKA_PROCESS_ROLES: broker, KAFKA_NODE_ID: 1"
+		advertised      = ", KAFKA_ADVERTISED_LISTENERS: 'X://k:1'"
+		confluentBroker = broker + advertised + ", CLUSTER_ID: x"
+		zooKeeperBroker = "KAFKA_ZOOKEEPER_CONNECT: 'zk:2181'" + advertised
+		heapOf2GiB      = ", KAFKA_HEAP_OPTS: -Xmx256m -Xmx2g"
+		reporter        = ", KAFKA_METRIC_REPORTERS: io.confluent.metrics.reporter.ConfluentMetricsReporter"
+	)
+	tests := []struct {
+		name    string
+		image   string
+		option  string // one more line of the service definition
+		env     string // the entries of the environment as a YAML flow mapping
+		envList string // used instead of env: the entries as a YAML flow sequence
+		want    string // "RULE KEY", or empty for no fault
+	}{
+		// Heap size.
+		{
+			name:   "large heap in an unknown image",
+			image:  "acme/kafka:1",
+			option: "mem_limit: 1g",
+			env:    broker + heapOf2GiB,
+			want:   "heap-too-large KAFKA_HEAP_OPTS",
+		},
+		{name: "default heap of an unknown image", image: "acme/kafka:1", option: "mem_limit: 1g", env: broker},
+		{
+			name:   "fractional memory limit",
+			image:  apache,
+			option: "mem_limit: 1.5g",
+			env:    broker + heapOf2GiB,
+			want:   "heap-too-large KAFKA_HEAP_OPTS",
+		},
+		{name: "heap fits", image: apache, option: "mem_limit: 2.5g", env: broker + heapOf2GiB},
 
-// A small file can ask for more containers than there is memory for.
-func TestTooManyNodes(t *testing.T) {
-	var text strings.Builder
-	text.WriteString("services:\n  a: &a {image: 'apache/kafka:4.1.0', scale: 100, environment: {KAFKA_PROCESS_ROLES: broker}}\n")
-	for i := range maxNodes / maxReplica {
-		fmt.Fprintf(&text, "  s%d: *a\n", i)
+		// Requirements of the start scripts.
+		{
+			name:  "cp-kafka without advertised listeners",
+			image: confluent,
+			env:   broker + ", CLUSTER_ID: x",
+			want:  "container-exits KAFKA_ADVERTISED_LISTENERS",
+		},
+		{name: "apache/kafka without advertised listeners", image: apache, env: broker},
+		{
+			name:  "cp-kafka 7.3 requires ZooKeeper",
+			image: "confluentinc/cp-kafka:7.3.0",
+			env:   broker + advertised,
+			want:  "container-exits KAFKA_ZOOKEEPER_CONNECT",
+		},
+		{
+			name:  "controller with advertised listeners",
+			image: apache,
+			env:   "KAFKA_PROCESS_ROLES: controller, KAFKA_NODE_ID: 1" + advertised,
+			want:  "container-exits KAFKA_ADVERTISED_LISTENERS",
+		},
+		{
+			name:  "SASL without a JAAS file",
+			image: apache,
+			env:   broker + ", KAFKA_ADVERTISED_LISTENERS: 'SASL_PLAINTEXT://k:1'",
+			want:  "container-exits KAFKA_OPTS",
+		},
+		{
+			name:   "custom script may set the required variables",
+			image:  confluent,
+			option: "command: sh -c '/prepare.sh && /etc/confluent/docker/run'",
+			env:    broker,
+		},
+		{
+			name:  "Bitnami's variables in another image",
+			image: apache,
+			env:   "KAFKA_CFG_PROCESS_ROLES: broker",
+			want:  "container-exits KAFKA_CFG_PROCESS_ROLES",
+		},
+
+		// Images and releases.
+		{
+			name:  "ZooKeeper with the latest image",
+			image: "confluentinc/cp-kafka",
+			env:   zooKeeperBroker,
+			want:  "zookeeper-gone zookeeper.connect",
+		},
+		{name: "ZooKeeper with cp-kafka 7.9", image: confluent, env: zooKeeperBroker},
+		{name: "ZooKeeper with an unknown tag", image: "confluentinc/cp-kafka:${TAG}", env: zooKeeperBroker},
+		{name: "KRaft with an unknown tag", image: "confluentinc/cp-kafka:${TAG}", env: broker + advertised},
+		{
+			name:  "cluster ID must be a UUID up to 3.6",
+			image: "apache/kafka:3.6.0",
+			env:   broker + ", CLUSTER_ID: mine",
+			want:  "cluster-id-refused cluster.id",
+		},
+		{name: "any cluster ID since 3.7", image: "apache/kafka:3.7.0", env: broker + ", CLUSTER_ID: mine"},
+		{
+			name:  "Bitnami's image from a mirror",
+			image: "mirror.example/bitnami/kafka:3.9",
+			env:   "KAFKA_CFG_PROCESS_ROLES: broker, KAFKA_CFG_NODE_ID: 1",
+		},
+
+		// Java options and classes.
+		{
+			name:    "literal quotes in Java options",
+			image:   "apache/kafka:3.9.0",
+			envList: `KAFKA_PROCESS_ROLES=broker, 'KAFKA_HEAP_OPTS="-Xmx1g -Xms1g"'`,
+			want:    "container-exits KAFKA_HEAP_OPTS",
+		},
+		{
+			name:    "quotes around the whole entry",
+			image:   "apache/kafka:3.9.0",
+			envList: `KAFKA_PROCESS_ROLES=broker, "KAFKA_HEAP_OPTS=-Xmx1g -Xms1g"`,
+		},
+		{
+			name:  "option that Java 17 lacks",
+			image: apache,
+			env:   broker + ", KAFKA_OPTS: '-XX:+PrintGCDateStamps'",
+			want:  "container-exits KAFKA_OPTS",
+		},
+		{
+			name:  "Java ignores unknown options",
+			image: apache,
+			env:   broker + ", KAFKA_OPTS: '-XX:+IgnoreUnrecognizedVMOptions -XX:+PrintGCDateStamps'",
+		},
+		{
+			name:  "removed option before Kafka 4",
+			image: confluent,
+			env:   confluentBroker + ", KAFKA_OPTS: '-XX:+UseConcMarkSweepGC'",
+		},
+		{
+			name:  "Confluent class in apache/kafka",
+			image: apache,
+			env:   broker + reporter,
+			want:  "container-exits metric.reporters",
+		},
+		{name: "Confluent class in cp-server", image: "confluentinc/cp-server:7.9.0", env: confluentBroker + reporter},
+
+		// Volumes.
+		{
+			name:   "volume outside of the default log.dirs",
+			image:  apache,
+			option: "volumes: ['data:/var/lib/kafka/data']",
+			env:    broker,
+			want:   "data-not-on-volume log.dirs",
+		},
+		{name: "volume holds the default log.dirs", image: apache, option: "volumes: ['data:/tmp']", env: broker},
+		{name: "unknown image without log.dirs", image: "corp/kafka:1", option: "volumes: ['data:/srv']", env: broker},
+		{
+			name:   "unknown image with log.dirs outside of the volume",
+			image:  "corp/kafka:1",
+			option: "volumes: ['data:/srv']",
+			env:    broker + ", KAFKA_LOG_DIRS: /data",
+			want:   "data-not-on-volume log.dirs",
+		},
+		{
+			name:   "mounts that are not for data",
+			image:  apache,
+			option: "volumes: ['secrets:/etc/kafka/secrets', './run.sh:/run.sh']",
+			env:    broker,
+		},
+		{
+			name:   "anonymous volume hides the mount",
+			image:  confluent,
+			option: "volumes: ['data:/var/lib/kafka']",
+			env:    confluentBroker,
+			want:   "data-not-on-volume log.dirs",
+		},
+
+		// YAML.
+		{
+			name:  "duplicate key",
+			image: apache,
+			env:   broker + ", KAFKA_NODE_ID: 2",
+			want:  "yaml-key-repeated KAFKA_NODE_ID",
+		},
 	}
-	if result := readFile("compose.yaml", text.String()); result.Err == nil {
-		t.Errorf("%d nodes were read", len(result.Nodes))
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			environment := "{" + test.env + "}"
+			if test.envList != "" {
+				environment = "[" + test.envList + "]"
+			}
+			lines := []string{"image: " + test.image, test.option, "environment: " + environment}
+			checkFault(t, "services:\n  k:\n    "+strings.Join(lines, "\n    "), test.want)
+		})
 	}
 }

@@ -21,6 +21,8 @@ const maxInitContainers = 20
 // volumeFile identifies a file independently of where a container mounts its volume.
 type volumeFile struct{ volume, path string }
 
+// volumeFileAt returns the volume and the path within it of a file in the container. The
+// volume is empty if the file is not on a volume of a pod.
 func (c *container) volumeFileAt(name string) volumeFile {
 	m := c.mountOf(name)
 	return volumeFile{m.name, path.Join("/", m.subPath, strings.TrimPrefix(name, m.target))}
@@ -73,6 +75,7 @@ func (c *container) runInitContainers(r *Result, cmd *command) {
 		initCmd := &command{unknowns: cmd.unknowns, prepared: cmd.prepared}
 		result := initContainer.run(r, initCmd, func([]string) bool { return false })
 		if initCmd.err != nil || len(initContainer.words()) == 0 {
+			// The container may have changed any file in the volumes that it mounts.
 			maps.DeleteFunc(cmd.prepared, func(file volumeFile, _ string) bool {
 				return slices.ContainsFunc(initContainer.mounts, func(m mount) bool { return m.name == file.volume })
 			})
@@ -100,6 +103,8 @@ func (p *project) filesOf(s service) func(name string) *node {
 	}
 }
 
+// mountedFile returns the file that a config or a bind mount of s provides at a path, or
+// nil.
 func (p *project) mountedFile(s service, name string) *node {
 	for _, use := range s.configs {
 		source := cmp.Or(use.text("source"), use.value)
@@ -115,7 +120,7 @@ func (p *project) mountedFile(s service, name string) *node {
 		return p.hostFile(definition.text("file"))
 	}
 
-	if m := s.mountOf(name); strings.HasPrefix(m.source, ".") {
+	if m := s.mountOf(name); m.isRelativeBind() {
 		return p.hostFile(m.source + strings.TrimPrefix(name, m.target))
 	}
 	return nil
@@ -127,7 +132,7 @@ func (p *project) hostFile(name string) *node {
 	if name == "" || path.IsAbs(name) || path.Ext(name) == ".properties" {
 		return nil
 	}
-	file, lines := p.beside(p.result.File, name)
+	file, lines := p.readReferencedFile(p.result.File, name)
 	if lines == nil {
 		return nil
 	}
@@ -150,7 +155,7 @@ func (p *project) interpolateScript(script string) string {
 // container has written, and reports whether there is such a file.
 func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 	m := c.configMount()
-	if _, isBitnamiChart := c.pod.firstID(); m == nil || isBitnamiChart || len(c.words()) > 0 {
+	if _, isBitnamiChart := c.pod.bitnamiFirstNodeID(); m == nil || isBitnamiChart || len(c.words()) > 0 {
 		return false
 	}
 	name := m.target
@@ -163,13 +168,14 @@ func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 	}
 
 	var variables []string
-	if c.family.appends {
+	if c.family.appendsVariables {
 		for _, v := range c.family.translate(c.env, c.imagePlace) {
 			variables = append(variables, v.name+"="+cmd.encode(v))
 		}
 	}
 	unknown, err := t.writeServerConfig(&c, cmd, content, variables)
-	if err == nil && !hasNodeID(c.Text) || slices.ContainsFunc(cmd.initEffects, isSource) {
+	lacksNodeID := err == nil && !hasNodeID(c.Text)
+	if lacksNodeID || slices.ContainsFunc(cmd.initEffects, isSource) {
 		return false
 	}
 	if err != nil {
@@ -184,7 +190,7 @@ func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 		t.used[source] = true
 	}
 	c.scripted = true
-	c.check(nil)
+	c.checkKnownImage(nil)
 	t.finish(r, &c)
 	return true
 }

@@ -38,6 +38,8 @@ const (
 	startPrepared  = "command: [kafka-server-start.sh, /mnt/shared/config/server.properties]"
 )
 
+// preparedManifest returns preparedPod with the script of the init container and one more
+// field of the main container.
 func preparedManifest(initScript, mainContainer string) string {
 	return strings.NewReplacer("INIT", strconv.Quote(initScript), "MAIN", mainContainer).Replace(preparedPod)
 }
@@ -54,18 +56,19 @@ func TestInitContainerFiles(t *testing.T) {
 			rendered + " num.partitions=5",
 		},
 	} {
-		result := read(t, preparedManifest(test.initScript, test.mainContainer))
+		result := mustRead(t, preparedManifest(test.initScript, test.mainContainer))
 		if len(result.Nodes) != 1 || len(result.LeftOut) > 0 {
-			t.Fatalf("%s: got %s, want 1 node", test.mainContainer, show(result))
+			t.Fatalf("%s: got %s, want 1 node", test.mainContainer, formatResult(result))
 		}
-		if got := effectiveSettings(result.Nodes[0]); got != test.want || !strings.Contains(result.notes(), "Secret s") {
+		got := effectiveSettings(result.Nodes[0])
+		if got != test.want || !strings.Contains(result.notes(), "Secret s") {
 			t.Errorf("%s: got %q and notes %q, want %q", test.mainContainer, got, result.notes(), test.want)
 		}
 	}
 }
 
 func TestInitContainerNotFollowed(t *testing.T) {
-	result := read(t, preparedManifest(renderTemplate+"; perl -pi -e x /out/server.properties", startPrepared))
+	result := mustRead(t, preparedManifest(renderTemplate+"; perl -pi -e x /out/server.properties", startPrepared))
 	if len(result.Nodes) > 0 || !strings.Contains(result.notes(), "perl") {
 		t.Errorf("got %d nodes and notes %q, want a note that names perl", len(result.Nodes), result.notes())
 	}
@@ -78,12 +81,14 @@ func TestKeysSetByBitnamiChart(t *testing.T) {
 	).Replace(preparedManifest(`kafka_server_conf_set node.id $ID; kafka_server_conf_set "ssl.key.password" $P`, ""))
 
 	const want = "process.roles=broker node.id=100 ssl.key.password=${unknown}"
-	result := read(t, manifest)
+	result := mustRead(t, manifest)
 	if len(result.Nodes) != 1 || effectiveSettings(result.Nodes[0]) != want {
-		t.Errorf("got %s, want one node with %q", show(result), want)
+		t.Errorf("got %s, want one node with %q", formatResult(result), want)
 	}
 }
 
+// scriptedService is a Compose file whose start scripts come from a bind mount and from
+// configs. Tests replace COMMAND.
 const scriptedService = `services:
   kafka:
     image: confluentinc/cp-kafka:7.3.0
@@ -105,6 +110,8 @@ echo "kafka-storage format -t $(kafka-storage random-uuid) -c /etc/kafka/kafka.p
   >> /etc/confluent/docker/ensure`,
 }
 
+// TestComposeScripts checks, for each start script, the node.id of the resulting node or
+// the reason why the node is left out.
 func TestComposeScripts(t *testing.T) {
 	const run = "; /etc/confluent/docker/run"
 	for script, want := range map[string]string{
@@ -139,38 +146,43 @@ func TestComposeScripts(t *testing.T) {
 }
 
 func TestConnectWorkerIsNotANode(t *testing.T) {
-	result := read(t, `services: {connect: {image: confluentinc/cp-kafka-connect:7.8.0,
+	result := mustRead(t, `services: {connect: {image: confluentinc/cp-kafka-connect:7.8.0,
   command: [bash, -c, "/etc/confluent/docker/run & sleep infinity"]}}`)
 	if len(result.Nodes)+len(result.LeftOut) > 0 {
-		t.Errorf("got %s, want no node and no note", show(result))
+		t.Errorf("got %s, want no node and no note", formatResult(result))
 	}
 }
 
 func TestHostileScriptInManyReplicas(t *testing.T) {
 	script := "echo " + strings.Repeat("$(echo ", 900) + strings.Repeat(")", 900) + "; kafka-server-start.sh /f"
-	result := read(t, `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: kafka}, spec: {replicas: 100,
+	result := mustRead(t, `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: kafka}, spec: {replicas: 100,
   template: {spec: {containers: [{image: streaming, command: [sh, -c, "`+script+`"]}]}}}}`)
 	if len(result.LeftOut) != 100 || result.scriptWork > 2*maxScriptWork {
 		t.Errorf("got %d skipped nodes after %d units of work, want 100", len(result.LeftOut), result.scriptWork)
 	}
 }
 
+// FuzzStartScripts checks that arbitrary scripts are interpreted quickly and yield valid
+// positions.
 func FuzzStartScripts(f *testing.F) {
 	f.Add(renderTemplate, "kafka-server-start.sh /mnt/shared/config/server.properties")
 	for _, script := range serviceScripts {
 		f.Add(script, "/scripts/start.sh; . /inline.sh; /etc/confluent/docker/run")
 	}
+
 	f.Fuzz(func(t *testing.T, prepare, start string) {
 		command := "[sh, -c, " + strconv.Quote(start) + "]"
 		files := []File{
-			{"pod.yaml", []byte(preparedManifest(prepare, "command: "+command))},
-			{"compose.yaml", []byte(strings.Replace(scriptedService, "COMMAND", command, 1))},
+			{Name: "pod.yaml", Data: []byte(preparedManifest(prepare, "command: "+command))},
+			{Name: "compose.yaml", Data: []byte(strings.Replace(scriptedService, "COMMAND", command, 1))},
 		}
+
 		started := time.Now()
 		results := Read(files, Surroundings{ReadFile: func(string) ([]byte, error) { return []byte(prepare), nil }})
 		if elapsed := time.Since(started); elapsed > 5*time.Second {
 			t.Errorf("scripts %q and %q: took %s", prepare, start, elapsed)
 		}
+
 		for _, result := range results {
 			for _, n := range result.Nodes {
 				for _, at := range n.Lines {

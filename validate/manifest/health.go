@@ -37,8 +37,10 @@ func (c *container) setHealthCheck(words []string, at finding.Place) {
 }
 
 var (
+	// failureSuffix matches a trailing "|| exit 1", which keeps a failure a failure.
 	failureSuffix = text.LazyRegexp(`\s*\|\|\s*(exit -?[1-9]\d*|false)\s*;?$`)
-	localAddress  = text.LazyRegexp(`(?:^|[\s=/'"])(localhost|127\.0\.0\.1)[: /](\d{2,5})(?:$|[\s'"])`)
+	// localAddress captures a loopback host and its port.
+	localAddress = text.LazyRegexp(`(?:^|[\s=/'"])(localhost|127\.0\.0\.1)[: /](\d{2,5})(?:$|[\s'"])`)
 	// commonTool matches the tools that health checks use, which all full distributions have.
 	commonTool = text.LazyRegexp(`^kafka-(topics|broker-api-versions|cluster|metadata-quorum|configs)(\.sh)?$`)
 )
@@ -70,6 +72,7 @@ func (c *container) checkHealth(node *config.Node) {
 	case len(listeners) == 0:
 		c.checkHealthPort(port)
 	case len(listeners) > 1:
+		// It is unclear which of the listeners the check reaches.
 	case c.isOwnAddress(listeners[0].Host):
 		l := listeners[0]
 		f := c.failHealth(fmt.Sprintf("the healthcheck connects to %s, but listener %s binds only to %s",
@@ -96,9 +99,10 @@ func (c *container) checkHealthPort(port int) {
 	mayOpen := func(v setting) bool {
 		return !strings.HasSuffix(v.name, "ADVERTISED_LISTENERS") && strings.Contains(v.value, strconv.Itoa(port))
 	}
-	reportedAsNeverReady := askedPort().MatchString(c.health.script)
+	reportedAsNeverReady := localBootstrapPort().MatchString(c.health.script)
 	isServer := c.image.is("confluentinc/cp-server") // it has an HTTP server
-	if !c.known || isServer || c.scripted || reportedAsNeverReady || slices.ContainsFunc(c.env, mayOpen) {
+	mayHaveOtherPorts := !c.known || isServer || c.scripted || slices.ContainsFunc(c.env, mayOpen)
+	if mayHaveOtherPorts || reportedAsNeverReady {
 		return
 	}
 	c.failHealth(fmt.Sprintf("the healthcheck connects to port %d, which has no listener", port),
@@ -155,8 +159,9 @@ func (c *container) checkHealthTool(program string) (reported bool) {
 	return !exists
 }
 
+// failHealth adds a fault about the health check and returns it for further changes.
 func (c *container) failHealth(message, fix string) *finding.Finding {
-	c.fault(HealthCheckFails, "healthcheck", c.health.place, message, fix)
+	c.addFault(HealthCheckFails, "healthcheck", c.health.place, message, fix)
 	return &c.Faults[len(c.Faults)-1]
 }
 

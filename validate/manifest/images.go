@@ -1,5 +1,7 @@
 package manifest
 
+// This file models how each family of Kafka images turns variables into properties.
+
 import (
 	"cmp"
 	"embed"
@@ -14,119 +16,193 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// family is a group of images that read their variables alike.
+// family is a group of images that interpret their variables in the same way.
 type family struct {
-	names []string // the last parts of the image's name, such as "confluentinc/cp-kafka"
-	// scripts are what starts Kafka in the container; a command without any of them runs something else.
+	// names are the image names without a registry, such as "confluentinc/cp-kafka".
+	names []string
+	// scripts start Kafka in the container. A command that calls none of them runs
+	// something else.
 	scripts []string
-	// mounts are where a server.properties may be mounted that mixes with, or replaces, what the variables say.
-	mounts    []string
-	confluent bool     // tags are versions of Confluent Platform, not of Kafka
-	cluster   []string // the variables that hold the cluster ID, the first that is set wins
-	// defaultCluster is the cluster ID when none of them is set; empty for a random one or none.
-	defaultCluster string
-	// filledIn are keys for which images up to Kafka 3.4 have values that changed from one to the next.
-	filledIn  []string
-	prefix    string                                        // what the variables for properties begin with
-	translate func(env settings, at finding.Place) settings // makes properties of the variables
-	// appends says that the variables win over a server.properties that is mounted, rather than that it is taken as it is.
-	appends bool
-	// shipped is the file that the image runs with when no variable says otherwise; empty when it does not start then.
-	shipped  string
-	requires []requirement // what the start script asks of the variables
-	user     int           // the ID of the user that the image runs as
-	// volumes are the directories that Docker keeps in a nameless volume when nothing is mounted at them.
-	volumes       []string
-	lastZooKeeper string // the tag of the last line that runs with ZooKeeper
+	// configDirs are where a mounted server.properties replaces or extends the variables.
+	configDirs []string
+	// confluent is true if tags are versions of Confluent Platform instead of Kafka.
+	confluent bool
+
+	// clusterIDVariables hold the cluster ID. The first one that is set wins.
+	clusterIDVariables []string
+	// defaultClusterID applies if no variable is set. It is empty if the ID is then random
+	// or missing.
+	defaultClusterID string
+
+	// generatedKeys are keys whose defaults differ between the images up to Kafka 3.4.
+	generatedKeys []string
+	// prefix is the prefix of the variables that become properties.
+	prefix string
+	// translate converts variables to properties. Properties that the image adds by itself
+	// get the given position.
+	translate func(env settings, at finding.Place) settings
+	// appendsVariables is true if the variables override a mounted server.properties.
+	// Otherwise the file is used as it is.
+	appendsVariables bool
+	// defaultFile names the file in shippedFiles that applies if no variable sets a
+	// property. It is empty if the image does not start in that case.
+	defaultFile string
+	// requirements are the start script's conditions on the variables.
+	requirements []requirement
+
+	// user is the ID of the user that the image runs as.
+	user int
+	// volumes are the image's VOLUME directories, which get an anonymous volume if nothing
+	// is mounted at them.
+	volumes []string
+	// lastZooKeeperTag is the tag of the last release line that supports ZooKeeper.
+	lastZooKeeperTag string
 }
 
-// image is a reference taken apart: [registry/]name[:tag][@digest].
+// image is a parsed image reference. The name includes the registry.
 type image struct{ name, tag string }
 
+// parseImage parses [registry/]name[:tag][@digest].
 func parseImage(reference string) image {
 	reference, _, _ = strings.Cut(reference, "@")
+
+	// A colon before the last slash separates the registry's port.
 	slash := strings.LastIndexByte(reference, '/')
-	if colon := strings.LastIndexByte(reference, ':'); colon > slash {
-		return image{reference[:colon], reference[colon+1:]}
+	colon := strings.LastIndexByte(reference, ':')
+	if colon > slash {
+		return image{name: reference[:colon], tag: reference[colon+1:]}
 	}
 	return image{name: reference}
 }
 
-// is reports whether the image is of one of some names, whatever registry or mirror it is pulled from.
+// is reports whether the image has one of the names, in any registry or mirror.
 func (i image) is(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix("/"+i.name, "/"+name) })
 }
 
-// familyOf finds the family of an image; of an unknown or unnamed one it is guessed from the variables, and known is false.
-func familyOf(i image, env settings) (f *family, known bool) {
+// familyOf returns the family of an image. For an unknown image, known is false and the
+// family is guessed from the variables, or is nil if they do not configure a KRaft node.
+func familyOf(img image, env settings) (f *family, known bool) {
 	for _, f := range families {
-		if i.is(f.names...) {
+		if img.is(f.names...) {
 			return f, true
 		}
 	}
 	switch {
 	case env.has("KAFKA_CFG_PROCESS_ROLES"):
-		return families[2], false
+		return bitnamiFamily, false
 	case env.has("KAFKA_PROCESS_ROLES"):
-		return families[0], false
+		return apacheFamily, false
 	}
 	return nil, false
 }
 
-// version is what a tag begins with that names a release.
-var version = text.LazyRegexp(`^v?(\d+)\.(\d+)`)
+// tagVersion captures the major and minor version at the start of a tag.
+var tagVersion = text.LazyRegexp(`^v?(\d+)\.(\d+)`)
 
-// releaseOf returns the Kafka release an image's tag stands for; nil for latest, or a line we have no facts about. Of one before those
-// kraftctl knows, tooOld is true.
+// releaseOf returns the Kafka release of an image tag, or nil for a tag such as "latest"
+// and for unsupported releases. The tooOld result is true for releases before Kafka 3.3.
 func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
-	parts := version().FindStringSubmatch(tag)
-	if parts == nil {
+	match := tagVersion().FindStringSubmatch(tag)
+	if match == nil {
 		return nil, false
 	}
-	major, _ := strconv.Atoi(parts[1]) // too large for a number: no release
-	minor, _ := strconv.Atoi(parts[2])
+
+	// Atoi fails only on overflow, and release.Parse then rejects the result.
+	major, _ := strconv.Atoi(match[1])
+	minor, _ := strconv.Atoi(match[2])
 	if f.confluent {
 		major -= 4 // Confluent Platform 7.2 is Kafka 3.2
 	}
-	known, err := release.Parse(fmt.Sprintf("%d.%d", major, minor))
+
+	parsed, err := release.Parse(fmt.Sprintf("%d.%d", major, minor))
 	if err != nil {
-		return nil, major < 3 || major == 3 && minor < 3
+		return nil, major < 3 || (major == 3 && minor < 3)
 	}
-	return &known, false
+	return &parsed, false
 }
 
-// configMount returns the first mount that may bring a server.properties; nil when there is none.
+// configMount returns the first mount that may provide a server.properties, or nil.
 func (c *container) configMount() *mount {
 	for _, m := range c.mounts {
-		dir := strings.TrimSuffix(strings.TrimSuffix(m.target, "/server.properties"), "/kafka.properties")
-		if !m.empty && slices.Contains(c.family.mounts, dir) {
+		dir := strings.TrimSuffix(m.target, "/server.properties")
+		dir = strings.TrimSuffix(dir, "/kafka.properties")
+		if !m.empty && slices.Contains(c.family.configDirs, dir) {
 			return &m
 		}
 	}
 	return nil
 }
 
-// scriptKey returns the property a variable of apache/kafka or cp-kafka stands for. Their scripts differ only in names that no property of Kafka's has:
-// with more than three underscores side by side, one at an end, or another KAFKA_.
-func scriptKey(name string) string {
-	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(strings.TrimPrefix(name, "KAFKA_")))
-}
-
-// shippedFiles are the settings that images come with.
+// shippedFiles holds the default configurations of the images.
 //
 //go:embed shipped
 var shippedFiles embed.FS
 
-func shipped(file string, at finding.Place) (all settings) {
-	text, _ := shippedFiles.ReadFile("shipped/" + file) // a test reads each
-	props, _ := java.ParseProperties(text)
-	for _, e := range props.Entries() {
-		all = append(all, setting{name: e.Key, value: e.Value, place: at})
+// shippedProperties returns the properties of a file in shippedFiles, all positioned at at.
+func shippedProperties(file string, at finding.Place) settings {
+	// The files are embedded and the tests read each of them, so errors cannot occur.
+	data, _ := shippedFiles.ReadFile("shipped/" + file)
+	parsed, _ := java.ParseProperties(data)
+
+	var props settings
+	for _, entry := range parsed.Entries() {
+		props = append(props, setting{name: entry.Key, value: entry.Value, place: at})
 	}
-	return all
+	return props
 }
 
-// confluentProperties returns what cp-kafka writes into kafka.properties.
+// scriptKey returns the property that apache/kafka and cp-kafka derive from a variable.
+// The two images differ only for names that match no Kafka property: those with more than
+// three consecutive underscores, an underscore at either end, or a second KAFKA_.
+func scriptKey(variable string) string {
+	key := strings.ToLower(strings.TrimPrefix(variable, "KAFKA_"))
+	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(key)
+}
+
+// advertisedHost is the pattern with which the start scripts find the host of a listener.
+var advertisedHost = text.LazyRegexp(`://[^:]*:`)
+
+// scriptProperties returns the properties that apache/kafka writes to server.properties in
+// place of its default file. The script of cp-kafka has the same origin.
+func scriptProperties(env settings, _ finding.Place) settings {
+	var props settings
+	for _, variable := range env {
+		if strings.HasPrefix(variable.name, "KAFKA_") && !slices.Contains(launcherVariables, variable.name) {
+			property := variable
+			property.name = scriptKey(variable.name)
+			props.set(property)
+		}
+	}
+	if !env.has("KAFKA_ADVERTISED_LISTENERS") {
+		return props
+	}
+
+	advertised := env.get("KAFKA_ADVERTISED_LISTENERS")
+	if isControllerOnly(env) && advertised.value == "" {
+		props.remove("advertised.listeners")
+	}
+
+	// By default, a broker listens on all interfaces, on the ports that it advertises.
+	if isBroker(env) && advertised.value != "" && !env.isSet("KAFKA_LISTENERS") {
+		listeners := advertised
+		listeners.name = "listeners"
+		listeners.value = advertisedHost().ReplaceAllString(advertised.value, "://0.0.0.0:")
+		props.set(listeners)
+	}
+
+	keystore := env.get("KAFKA_SSL_KEYSTORE_FILENAME")
+	if keystore.value != "" && advertisesSSL(env) {
+		location := keystore
+		location.name = "ssl.keystore.location"
+		location.value = "/etc/kafka/secrets/" + keystore.value
+		props.set(location)
+		props.set(setting{name: "ssl.keystore.password", value: "(of a file)", place: keystore.place})
+	}
+	return props
+}
+
+// confluentProperties returns the properties that cp-kafka writes to kafka.properties.
 func confluentProperties(env settings, at finding.Place) settings {
 	props := scriptProperties(env, at)
 	if len(props) > 0 && env.value("KAFKA_LOG_DIRS") == "" {
@@ -135,38 +211,9 @@ func confluentProperties(env settings, at finding.Place) settings {
 	return props
 }
 
-// scriptProperties returns what apache/kafka writes into server.properties; its default file is not used then. The script of cp-kafka came from the
-// same source.
-func scriptProperties(env settings, _ finding.Place) settings {
-	var props settings
-	for _, v := range env {
-		if strings.HasPrefix(v.name, "KAFKA_") && !slices.Contains(launcher, v.name) {
-			props.set(setting{scriptKey(v.name), v.value, v.place, v.unknown})
-		}
-	}
-	if advertised := env.get("KAFKA_ADVERTISED_LISTENERS"); advertised.name != "" {
-		if isController(env) && advertised.value == "" {
-			props.remove("advertised.listeners")
-		}
-		if advertised.value != "" && !env.isSet("KAFKA_LISTENERS") && !isController(env) { // brokers listen everywhere on the ports they advertise
-			props.set(setting{"listeners", advertisedHost().ReplaceAllString(advertised.value, "://0.0.0.0:"), advertised.place, advertised.unknown})
-		}
-		if store := env.get("KAFKA_SSL_KEYSTORE_FILENAME"); store.value != "" && advertisesSSL(env) {
-			props.set(setting{"ssl.keystore.location", "/etc/kafka/secrets/" + store.value, store.place, store.unknown})
-			props.set(setting{"ssl.keystore.password", "(of a file)", store.place, ""})
-		}
-	}
-	return props
-}
-
-// saslListener is a listener that logs clients in, as the images' scripts look for it.
-var saslListener = text.LazyRegexp(`SASL_.*://`)
-
-// advertisedHost is the host of a listener, as the images' scripts look for it.
-var advertisedHost = text.LazyRegexp(`://[^:]*:`)
-
-// bitnamiKey returns the property a KAFKA_CFG_ variable stands for. It has no way to write an underscore or a dash, but for the
-// listener names that are the names of protocols.
+// bitnamiKey returns the property that Bitnami's image derives from a KAFKA_CFG_ variable.
+// The image cannot express dashes or underscores in keys, except in listener names that
+// equal a protocol name.
 func bitnamiKey(name string) string {
 	if name == "KAFKA_CFG_ZOOKEEPER_CLIENTCNXNSOCKET" {
 		return "zookeeper.clientCnxnSocket"
@@ -175,7 +222,8 @@ func bitnamiKey(name string) string {
 	return strings.NewReplacer("sasl.ssl", "sasl_ssl", "sasl.plaintext", "sasl_plaintext").Replace(key)
 }
 
-// bitnamiVariable returns the KAFKA_CFG_ name of a variable; empty when it makes no property.
+// bitnamiVariable returns the KAFKA_CFG_ name of a variable or of its alias, or "" if the
+// variable does not become a property.
 func bitnamiVariable(name string) string {
 	if strings.HasPrefix(name, "KAFKA_CFG_") {
 		return name
@@ -189,37 +237,53 @@ func bitnamiVariable(name string) string {
 	return ""
 }
 
-// bitnamiProperties returns what the image writes: variables over the server.properties that Kafka is shipped with, of which it
-// removes what distinguishes KRaft from ZooKeeper.
+// bitnamiProperties returns the properties that Bitnami's image writes. The image applies
+// the variables to Kafka's own server.properties, from which it has removed the keys that
+// select KRaft or ZooKeeper.
 func bitnamiProperties(env settings, at finding.Place) settings {
-	var props settings
-	for _, aliases := range []bool{false, true} { // an older name wins over KAFKA_CFG_
-		for _, v := range env {
-			if name := bitnamiVariable(v.name); name != "" && (name != v.name) == aliases {
-				v.name = bitnamiKey(name)
-				props.set(v)
-			}
+	var props, aliases settings
+	for _, variable := range env {
+		canonical := bitnamiVariable(variable.name)
+		if canonical == "" {
+			continue
+		}
+		property := variable
+		property.name = bitnamiKey(canonical)
+		if canonical == variable.name {
+			props.set(property)
+		} else {
+			aliases = append(aliases, property)
 		}
 	}
+
+	// An alias overrides the KAFKA_CFG_ variable, and a command overrides both.
+	for _, property := range aliases {
+		props.set(property)
+	}
 	for name, key := range bitnamiCommands {
-		if v := env.get(name); v.value != "" {
-			props.set(setting{key, "", v.place, "the value is computed by a command in the container"})
+		if command := env.get(name); command.value != "" {
+			props.set(setting{name: key, place: command.place, unknown: computedInContainer})
 		}
 	}
 	if len(props) == 0 {
 		return nil
 	}
-	// Of what the image derives for listeners with TLS or SASL, our rules look at this.
+
+	// The image derives more properties for TLS and SASL, but the rules read only these.
+	setDefault := func(name, value string) {
+		props.setDefault(setting{name: name, value: value, place: at})
+	}
 	protocols := cmp.Or(props.value("listener.security.protocol.map"), props.value("listeners"))
 	if strings.Contains(protocols, "SSL") {
-		props.setDefault(setting{name: "ssl.keystore.location", value: "/opt/bitnami/kafka/config/certs/kafka.keystore.jks", place: at})
-		props.setDefault(setting{name: "ssl.keystore.password", value: "(of KAFKA_CERTIFICATE_PASSWORD)", place: at})
+		setDefault("ssl.keystore.location", "/opt/bitnami/kafka/config/certs/kafka.keystore.jks")
+		setDefault("ssl.keystore.password", "(of KAFKA_CERTIFICATE_PASSWORD)")
 	}
 	if strings.Contains(protocols, "SASL_") {
-		props.setDefault(setting{name: "sasl.enabled.mechanisms", value: "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", place: at})
+		setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
 	}
-	for _, v := range shipped("bitnami.properties", at) {
-		props.setDefault(v)
+
+	for _, property := range shippedProperties("bitnami.properties", at) {
+		props.setDefault(property)
 	}
 	return props
 }

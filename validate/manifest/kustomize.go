@@ -107,6 +107,7 @@ func documentsOf(file string, data []byte) []*node {
 	return d.docs
 }
 
+// add records the kustomization in file with the changes that it makes.
 func (o *overlays) add(file string, parsed render.Kustomization) {
 	dir := path.Dir(file)
 	k := &kustomization{file: file}
@@ -188,11 +189,13 @@ func changesOfPatch(docs []*node, target *render.Target) []change {
 	return changes
 }
 
+// addOperation records the effect of one operation of a JSON 6902 patch.
 func (c *change) addOperation(operation *node) {
 	steps := strings.Split(operation.text("path"), "/")
 	isInert := func(step string) bool { return step != "name" && slices.Contains(inertFields, step) }
 	switch {
 	case slices.ContainsFunc(steps, isInert):
+		// The operation cannot affect a finding.
 	case operation.text("op") == "add" && strings.HasSuffix(operation.text("path"), "/env/-"):
 		c.addVariable(operation.text("value", "name"))
 	default:
@@ -200,10 +203,13 @@ func (c *change) addOperation(operation *node) {
 	}
 }
 
+// addFields records the effect of the fields of a strategic merge patch.
 func (c *change) addFields(patch *node) {
 	for _, f := range patch.pairs() {
-		switch name := f.key.value; {
+		name := f.key.value
+		switch {
 		case slices.Contains(inertFields, name):
+			// The field cannot affect a finding.
 		case name == "spec" || name == "template" || name == "containers":
 			for _, part := range f.value.list() {
 				c.addFields(part)
@@ -212,9 +218,7 @@ func (c *change) addFields(patch *node) {
 			for _, variable := range f.value.list() {
 				c.addVariable(variable.text("name"))
 			}
-		case name == "image" && slices.ContainsFunc(families, func(known *family) bool {
-			return parseImage(f.value.value).is(known.names...)
-		}):
+		case name == "image" && isKnownImage(f.value.value):
 			c.only = append(c.only, versionDependent...)
 		default:
 			c.affectsAll = true
@@ -222,6 +226,12 @@ func (c *change) addFields(patch *node) {
 	}
 }
 
+func isKnownImage(reference string) bool {
+	_, known := familyOf(parseImage(reference), nil)
+	return known
+}
+
+// addVariable records that a patch sets an environment variable.
 func (c *change) addVariable(name string) {
 	isPart := func(part string) bool { return strings.Contains(name, part) }
 	if !strings.HasPrefix(name, "KAFKA_") || slices.ContainsFunc(interdependent, isPart) {
@@ -262,6 +272,7 @@ type build struct {
 	changes []change
 }
 
+// builds returns a build for each top-level overlay, ordered by directory.
 func (o *overlays) builds() []build {
 	included := map[string]bool{}
 	for _, k := range o.byDir {
@@ -281,6 +292,7 @@ func (o *overlays) builds() []build {
 	return builds
 }
 
+// include adds a file, or a kustomization with everything that it includes, to b.
 func (o *overlays) include(b *build, name string) {
 	if b.paths[name] {
 		return
@@ -324,6 +336,8 @@ func (o *overlays) markPatchedNodes(results []Result) {
 	}
 }
 
+// assumeUnpatched returns the assumption on which findings about n rest. It returns false
+// if no build includes the node, or if some build deploys the node unchanged.
 func assumeUnpatched(n *Node, r *Result, builds []build) (assumption Assumption, ok bool) {
 	affectsAll := false
 	for _, b := range builds {

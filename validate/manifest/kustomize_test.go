@@ -6,6 +6,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
+// FuzzKustomize checks that arbitrary kustomizations cause no panic, and that a patch file
+// never yields nodes.
 func FuzzKustomize(f *testing.F) {
 	const base = "apiVersion: v1\nkind: Pod\nmetadata: {name: kafka}\n" +
 		"spec: {containers: [{name: kafka, image: apache/kafka:4.1.0}]}\n"

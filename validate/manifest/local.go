@@ -12,7 +12,8 @@ const confluentLocal = "confluentinc/confluent-local"
 
 // localDefaults are the variables that confluent-local sets if they are empty.
 //
-// Source: local/include/etc/confluent/docker/configureDefaults of confluentinc/kafka-images, v7.5.0 to v8.3.0.
+// Source: local/include/etc/confluent/docker/configureDefaults of confluentinc/kafka-images,
+// v7.5.0 to v8.3.0.
 var localDefaults = []struct{ name, value string }{
 	{"CLUSTER_ID", "4L6g3nShT-eMCtK--X86sw"},
 	{"KAFKA_PROCESS_ROLES", "broker,controller"},

@@ -1,5 +1,7 @@
 package manifest
 
+// This file works out how the services of a Compose project reach and wait for each other.
+
 import (
 	"slices"
 	"strconv"
@@ -12,16 +14,23 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// Network is how others reach a container.
+// Network describes how a container can be reached.
 type Network struct {
-	Host      bool     // it has the network of the machine it runs on, or of another container
-	Addresses []string // those that the file gives it
-	Published []int    // its ports that the machine forwards to it
-	Clients   []Client // the containers beside it that connect to it by name
-	// Nowhere says why the container does not find the host of a voter, by host. What may be a name outside of the file is not in it.
+	// Host is true if the container shares the network of the host or of another container.
+	Host bool
+	// Addresses are the IP addresses that the file assigns to the container.
+	Addresses []string
+	// Published lists the container's ports to which the host forwards connections.
+	Published []int
+	// Clients are the other containers that connect to this one by name.
+	Clients []Client
+	// Nowhere maps the host of a voter to the reason why the container cannot resolve it.
+	// The reason is empty if the name may be defined outside of the file.
 	Nowhere map[string]string
 
-	Names    []string // the host names of a Docker container in its networks
+	// Names are the host names of a Docker container in its networks.
+	Names []string
+	// Mappings are the published ports with their ports on the host.
 	Mappings []PortMapping
 	// HasUnknownPorts is true if Mappings is incomplete or contains guessed host ports.
 	HasUnknownPorts bool
@@ -31,115 +40,155 @@ type Network struct {
 
 // Client is a container that connects to a node.
 type Client struct {
-	// Name is that of the container, Host and Port what it connects to, and Place where that is said.
-	Name, Host string
-	Port       int
-	finding.Place
+	Name          string // the name of the client's service
+	Host          string // the host that it connects to
+	Port          int
+	finding.Place // where the address is configured
 }
 
-func (p *project) network(from *node, s *service) {
-	if mode := from.text("network_mode"); mode != "" {
+// applyNetworkOptions merges the network options of a service definition into s.
+func (p *project) applyNetworkOptions(definition *node, s *service) {
+	if mode := definition.text("network_mode"); mode != "" {
 		s.Network.Host = mode != "bridge"
 	}
 	for _, key := range []string{"container_name", "hostname"} {
-		if name := from.text(key); name != "" {
+		if name := definition.text(key); name != "" {
 			s.names = append(s.names, name)
 		}
 	}
-	for _, name := range from.list("networks") {
+
+	// networks is either a list of names or a mapping with options.
+	for _, name := range definition.list("networks") {
 		if name.kind == yaml.ScalarNode {
 			s.networks = append(s.networks, name.value)
 		}
 	}
-	for _, f := range from.pairs("networks") {
+	for _, f := range definition.pairs("networks") {
 		s.networks = append(s.networks, f.key.value)
 		s.names = append(s.names, f.value.texts("aliases")...)
 		s.Network.Addresses = append(s.Network.Addresses, f.value.text("ipv4_address"), f.value.text("ipv6_address"))
 	}
-	s.linked = s.linked || from.get("extra_hosts") != nil || from.get("links") != nil || from.get("external_links") != nil
-	s.hasExtraHosts = s.hasExtraHosts || from.get("extra_hosts") != nil
-	p.publishPorts(from, s)
+
+	if definition.get("extra_hosts") != nil {
+		s.hasExtraHosts = true
+		s.hasLinks = true
+	}
+	if definition.get("links") != nil || definition.get("external_links") != nil {
+		s.hasLinks = true
+	}
+	p.publishPorts(definition, s)
+}
+
+// hostNames returns all names under which other services can reach s.
+func (s *service) hostNames() []string {
+	return append(slices.Clone(s.names), s.title())
+}
+
+// joinedNetworks returns the networks to which s is attached.
+func (s *service) joinedNetworks() []string {
+	if len(s.networks) == 0 {
+		return []string{"default"}
+	}
+	return s.networks
+}
+
+func (s *service) sharesNetworkWith(other *service) bool {
+	own := s.joinedNetworks()
+	return slices.ContainsFunc(other.joinedNetworks(), func(name string) bool { return slices.Contains(own, name) })
 }
 
 var hostAndPort = text.LazyRegexp(`([A-Za-z][\w.-]*):(\d{2,5})\b`)
 
-// clientsOf finds out who connects to whom: the variables and commands of services that name HOST:PORT, by host. Waiting for a port to open makes
-// no client.
-func clientsOf(services []service) map[string][]Client {
+// clientsByHost finds each HOST:PORT in the variables and commands of the services, and
+// groups these references by host. A service that only waits for a port is not a client.
+func clientsByHost(services []service) map[string][]Client {
 	clients := map[string][]Client{}
 	for _, s := range services {
 		if s.Network.Host {
 			continue
 		}
-		texts := slices.Clone(s.env)
+		sources := slices.Clone(s.env)
 		if command := strings.Join(s.words(), " "); !strings.Contains(command, "wait") {
-			texts = append(texts, setting{value: command, place: s.place})
+			sources = append(sources, setting{value: command, place: s.place})
 		}
-		for _, v := range texts {
-			for _, at := range hostAndPort().FindAllStringSubmatchIndex(v.value, -1) {
-				host := v.value[at[2]:at[3]]
-				port, _ := strconv.Atoi(v.value[at[4]:at[5]]) // only digits
-				v.place.Excerpt = ""                          // it may have a password in it that nobody knows for one
-				if !strings.HasSuffix(v.value[:at[0]], "tcp://") {
-					clients[host] = append(clients[host], Client{s.title(), host, port, v.place})
+
+		for _, source := range sources {
+			at := source.place
+			at.Excerpt = "" // the line may contain a password that is not recognized as one
+			for _, match := range hostAndPort().FindAllStringSubmatchIndex(source.value, -1) {
+				if strings.HasSuffix(source.value[:match[0]], "tcp://") {
+					continue
 				}
+				host := source.value[match[2]:match[3]]
+				port, _ := strconv.Atoi(source.value[match[4]:match[5]]) // the pattern matches only digits
+				clients[host] = append(clients[host], Client{Name: s.title(), Host: host, Port: port, Place: at})
 			}
 		}
 	}
 	return clients
 }
 
-func (s *service) title() string { return strings.TrimPrefix(s.Name, "service ") }
-
-// connect adds the clients of a service, but for itself.
-func (s *service) connect(clients map[string][]Client) {
-	for _, name := range append(s.names, s.title()) {
-		for _, c := range clients[name] {
-			if c.Name != s.title() && !s.Network.Host {
-				s.Network.Clients = append(s.Network.Clients, c)
+// selectClients returns the clients, other than s itself, that connect to a name of s.
+func (s *service) selectClients(byHost map[string][]Client) []Client {
+	if s.Network.Host {
+		return nil
+	}
+	var clients []Client
+	for _, name := range s.hostNames() {
+		for _, client := range byHost[name] {
+			if client.Name != s.title() {
+				clients = append(clients, client)
 			}
 		}
 	}
+	return clients
 }
 
-// nowhere returns why a service does not find the host of a voter; empty when it does, or may.
-func (s *service) nowhere(services []service, voter config.Voter) string {
-	named, networks := false, func(of *service) []string { return append(of.networks, "default")[:max(len(of.networks), 1)] }
-	if s.Network.Host || s.linked || strings.ContainsAny(voter.Host, ".:") || voter.Host == "localhost" || voter.Host == "" {
+// whyHostNotFound returns why s cannot resolve the host of a voter, or "" if it may.
+func (s *service) whyHostNotFound(services []service, voter config.Voter) string {
+	isServiceName := voter.Host != "" && voter.Host != "localhost" && !strings.ContainsAny(voter.Host, ".:")
+	if s.Network.Host || s.hasLinks || !isServiceName {
 		return ""
 	}
+
+	existsInOtherNetwork := false
 	for i := range services {
 		other := &services[i]
-		shared := slices.ContainsFunc(networks(other), func(name string) bool { return slices.Contains(networks(s), name) })
-		switch {
-		case slices.Contains(other.Network.Published, voter.Port):
-			return "" // it may be the name of the machine
-		case !slices.Contains(append(other.names, other.title()), voter.Host) && !strings.HasSuffix(voter.Host, "-"+other.title()+"-1"):
-		case other.Network.Host || shared:
-			return ""
-		default:
-			named = true
+		if slices.Contains(other.Network.Published, voter.Port) {
+			return "" // the host may be the Docker host's name
 		}
+
+		// Compose names a container PROJECT-SERVICE-1 by default.
+		isContainerName := strings.HasSuffix(voter.Host, "-"+other.title()+"-1")
+		if !isContainerName && !slices.Contains(other.hostNames(), voter.Host) {
+			continue
+		}
+		if other.Network.Host || s.sharesNetworkWith(other) {
+			return ""
+		}
+		existsInOtherNetwork = true
 	}
-	if named {
+
+	if existsInOtherNetwork {
 		return "this service does not share a network with " + s.title()
 	}
 	return "no Compose service has this name"
 }
 
-// need is a service that another one waits for.
-type need struct {
-	service string
-	healthy bool // it has to be healthy, and not only to run
+// dependency is an entry of depends_on.
+type dependency struct {
+	service       string
+	mustBeHealthy bool // it is not enough that the service is running
 	finding.Place
 }
 
-// most is how many services are looked at for who waits for whom.
-const most = 100
+// maxOrderedServices bounds the work of resolveStartOrder, which skips larger projects.
+const maxOrderedServices = 100
 
-// wait finds out for which services each one waits until they are healthy, also by way of others.
-func wait(services []service) {
-	if len(services) > most {
+// resolveStartOrder sets [Node.After] of each service to the services that must be healthy
+// before it starts, including those of indirect dependencies.
+func resolveStartOrder(services []service) {
+	if len(services) > maxOrderedServices {
 		return
 	}
 	byTitle := map[string]*service{}
@@ -147,20 +196,28 @@ func wait(services []service) {
 		services[i].After = map[string]finding.Place{}
 		byTitle[services[i].title()] = &services[i]
 	}
-	for range services { // the longest chain has all of them
+
+	// Each round follows the chains of dependencies by at least one more step, and no chain
+	// is longer than the number of services.
+	for range services {
 		for i := range services {
-			for _, n := range services[i].needs {
-				other := byTitle[n.service]
-				if other == nil {
-					continue
-				}
-				for name := range other.After {
-					services[i].After[name] = n.Place
-				}
-				if n.healthy {
-					services[i].After[other.Name] = n.Place
-				}
-			}
+			services[i].inheritStartOrder(byTitle)
+		}
+	}
+}
+
+// inheritStartOrder adds to s.After what the direct dependencies of s require.
+func (s *service) inheritStartOrder(byTitle map[string]*service) {
+	for _, dep := range s.dependencies {
+		other := byTitle[dep.service]
+		if other == nil {
+			continue
+		}
+		for name := range other.After {
+			s.After[name] = dep.Place
+		}
+		if dep.mustBeHealthy {
+			s.After[other.Name] = dep.Place
 		}
 	}
 }

@@ -30,6 +30,7 @@ type serverArguments struct {
 	overrides []string // KEY=VALUE
 }
 
+// parseServerArguments parses [-daemon] FILE [--override KEY=VALUE]...
 func parseServerArguments(args []string) (serverArguments, error) {
 	if len(args) > 0 && args[0] == "-daemon" {
 		args = args[1:]
@@ -43,7 +44,8 @@ func parseServerArguments(args []string) (serverArguments, error) {
 		override, ok := strings.CutPrefix(args[i], "--override=")
 		if args[i] == "--override" && i+1 < len(args) {
 			i++
-			override, ok = args[i], true
+			override = args[i]
+			ok = true
 		}
 		key, _, _ := strings.Cut(override, "=")
 		if !ok || !shell.IsKnown(key) {
@@ -111,7 +113,7 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	c.startsDirectly = !runsUnknownProgram(start)
 	c.readClusterIDOfEnsure(r)
 	if c.known {
-		c.check(nil)
+		c.checkKnownImage(nil)
 	} else {
 		c.checkExplicitHeap()
 		c.family = &family{}
@@ -120,6 +122,7 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	return true
 }
 
+// runsUnknownProgram reports whether anything other than a file write precedes the start.
 func runsUnknownProgram(start shell.Start) bool {
 	return slices.ContainsFunc(start.Effects, func(effect []string) bool { return effect[0] != shell.WritesFile })
 }

@@ -39,12 +39,15 @@ spec:
 
 const directCommand = `[/opt/kafka/bin/kafka-server-start.sh, /config/kafka.conf, --override, "node.id=$(ID)"]`
 
+// readServerPod reads serverPod with a command, after applying pairs of old and new
+// strings.
 func readServerPod(t *testing.T, command string, replacements ...string) Result {
 	t.Helper()
 	manifest := strings.Replace(serverPod, "COMMAND", command, 1)
-	return read(t, strings.NewReplacer(replacements...).Replace(manifest))
+	return mustRead(t, strings.NewReplacer(replacements...).Replace(manifest))
 }
 
+// effectiveSettings returns the last value of each key as KEY=VALUE, separated by spaces.
 func effectiveSettings(n Node) string {
 	props, _ := java.ParseProperties(n.Text)
 	var all []string
@@ -101,6 +104,7 @@ func TestServerStart(t *testing.T) {
 			want:         "process.roles=broker node.id=7 broker.rack=a",
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			result := readServerPod(t, test.command, test.replacements...)

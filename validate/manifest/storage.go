@@ -1,146 +1,169 @@
 package manifest
 
+// This file determines which volume holds each data directory of a node, and reports
+// volumes that Kafka does not or cannot use.
+
 import (
 	"fmt"
-	"maps"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// mount is something a container has at a directory or file.
+// Volume describes where a directory of a container is stored.
+type Volume struct {
+	// Source identifies the volume or the host directory. It is empty if the data is
+	// deleted together with the container.
+	Source string
+	// Root is true if the directory is the root of a file system.
+	Root bool
+	// Size is the size of the disk in bytes, or 0 if unknown.
+	Size int
+	// LostAndFound is how likely the directory is to contain lost+found when Kafka starts.
+	LostAndFound Likelihood
+	// Place is the position of the mount, or the zero Place if nothing is mounted.
+	finding.Place
+}
+
+// mount is a volume, directory or file that is mounted into a container.
 type mount struct {
-	// name is that of a pod's volume; target is the path in the container.
-	name   string
-	target string
-	// subPath is the file or directory of a pod's volume that is mounted; empty for the whole volume.
-	subPath string
-	// source names the volume or the directory outside; empty for one that is gone with the container.
-	source string
-	place  finding.Place
-	volume bool // it is a volume of its own, rather than a directory of the machine
-	disk   bool // the whole of a file system is mounted there, which was made for it
-	empty  bool // there is nothing in it when the container starts
-	size   int  // its bytes; 0 when nobody knows
+	name    string // the name of the volume in a pod
+	target  string // the path in the container
+	subPath string // the mounted part of a pod's volume; empty for the whole volume
+	source  string // the volume or host path; empty if it is deleted with the container
+	place   finding.Place
+
+	volume bool // the source is a volume instead of a host directory
+	disk   bool // the source is the root of a dedicated file system
+	empty  bool // the source is empty when the container starts
+	size   int  // in bytes; 0 if unknown
 
 	claim *provisioning // nil unless the volume belongs to a PersistentVolumeClaim
 }
 
-// Volume is where a directory of a container is kept.
-type Volume struct {
-	Source string // names the volume, or the directory outside; empty when the data goes with the container
-	Root   bool   // the directory is the root of a file system
-	Size   int    // the bytes of the disk; 0 when nobody knows
-	// LostAndFound is how likely the directory is to contain lost+found when Kafka starts.
-	LostAndFound Likelihood
-	// Place is where it is mounted; the zero Place when nothing is.
-	finding.Place
+// isRelativeBind reports whether the source is a host path relative to the Compose file.
+func (m mount) isRelativeBind() bool {
+	return strings.HasPrefix(m.source, ".")
 }
 
-// askedPort is the port of its own container that a tool of Kafka's asks.
-var askedPort = text.LazyRegexp(`--bootstrap-server[ =](?:localhost|127\.0\.0\.1):(\d+)`)
-
-// deploy finds out how the node is run: its pod, and the volumes that the data directories are on. It reports when there are volumes for data
-// and none is used. Where an image that is not known keeps its data, only its settings can say.
-func (c *container) deploy() {
-	node := config.Check(c.Text, config.Options{Release: c.rules(), Unknown: c.Unknown}).Node
+// checkDeployment compares the container's properties with the way it is deployed. It
+// records the JVM options, routes and storage, and reports faults of health checks and
+// volumes.
+func (c *container) checkDeployment() {
+	node := config.Check(c.Text, config.Options{Release: c.effectiveRelease(), Unknown: c.Unknown}).Node
 	c.JavaOptions = c.javaOptions()
-	if asked := askedPort().FindStringSubmatch(strings.Join(c.probe, " ")); asked != nil {
-		if port, _ := strconv.Atoi(asked[1]); !slices.ContainsFunc(node.Listeners, func(e config.Endpoint) bool { return e.Port == port }) {
-			c.fault(NeverReady, "listeners", c.place,
-				fmt.Sprintf("%s will never become healthy because its healthcheck uses port %d, which has no listener",
-					c.Name, port),
-				"Use a port from listeners in the healthcheck. For a dedicated controller, check only "+
-					"that the port is open: nc -z localhost 9093.")
-		}
-	}
+	c.checkProbeBootstrapPort(node)
 	c.checkHealth(node)
-	c.Routes, c.Network.Nowhere = map[string]Route{}, map[string]string{}
-	for _, voter := range node.Voters {
-		if c.find != nil {
-			c.Network.Nowhere[voter.Host] = c.find(voter)
-		} else if host := strings.ToLower(strings.TrimSuffix(voter.Host, ".")); c.InPod {
-			if host == c.hostname && !c.Network.Host {
-				continue // the kubelet puts the name of the pod in /etc/hosts, which takes precedence over a Service
-			}
-			c.Routes[host] = c.pod.route(host)
-		}
-	}
+	c.resolveVoters(node.Voters)
+	c.checkStorage(node)
+}
+
+// checkStorage records the volume of each data directory. It reports a container that has
+// a volume for data but stores no data on any volume.
+func (c *container) checkStorage(node *config.Node) {
+	// The default data directory of an unknown image is unknown, too.
 	if !c.known && !node.IsSet("log.dirs") {
 		return
 	}
-	kept := slices.Contains(c.Unknown, "log.dirs") // nobody knows where
+
+	mayPersistData := slices.Contains(c.Unknown, "log.dirs")
 	c.Storage = map[string]Volume{}
 	for _, dir := range append(node.LogDirs, node.MetadataLogDir) {
-		c.Storage[dir] = c.volumeOf(dir)
-		kept = kept || c.Storage[dir].Source != ""
+		volume := c.volumeOf(dir)
+		c.Storage[dir] = volume
+		mayPersistData = mayPersistData || volume.Source != ""
 	}
+
 	hasUnknownDirs := slices.Contains(c.Unknown, "log.dirs") || slices.Contains(c.Unknown, "log.dir")
 	if c.pod != nil && !hasUnknownDirs && c.checkHiddenClaim() {
 		return
 	}
 
-	i := slices.IndexFunc(c.mounts, c.family.forData)
-	if kept || len(node.LogDirs) == 0 || i < 0 {
+	dataMount, found := sliceutil.Find(c.mounts, c.family.isDataMount)
+	if found && !mayPersistData && len(node.LogDirs) > 0 {
+		c.reportUnusedVolume(dataMount, node.LogDirs[0])
+	}
+}
+
+// reportUnusedVolume reports that logDir is not stored on the data volume m.
+func (c *container) reportUnusedVolume(m mount, logDir string) {
+	if anonymous := c.anonymousVolumeBetween(m.target, logDir); anonymous != "" {
+		c.addFault(DataNotOnVolume, "log.dirs", m.place,
+			"the image's anonymous volume at "+anonymous+" hides the volume at "+m.target,
+			"Mount the volume at "+anonymous+" so that it holds log.dirs.")
 		return
 	}
+	c.addFault(DataNotOnVolume, "log.dirs", m.place,
+		"Kafka writes to "+logDir+", but the volume is mounted at "+m.target,
+		"Set log.dirs to a directory under "+m.target+".")
+}
 
-	if m, inner := c.mounts[i], c.hidden(c.mounts[i].target, node.LogDirs[0]); inner != "" {
-		c.fault(DataNotOnVolume, "log.dirs", m.place,
-			"the image's anonymous volume at "+inner+" hides the volume at "+m.target,
-			"Mount the volume at "+inner+" so that it holds log.dirs.")
-	} else {
-		c.fault(DataNotOnVolume, "log.dirs", m.place,
-			"Kafka writes to "+node.LogDirs[0]+", but the volume is mounted at "+m.target,
-			"Set log.dirs to a directory under "+m.target+".")
+// storesDataOn reports whether a data directory of the node is on m.
+func (c *container) storesDataOn(m mount) bool {
+	for _, volume := range c.Storage {
+		if volume.Place == m.place && volume.Source != "" {
+			return true
+		}
 	}
+	return false
 }
 
-// holds reports whether data of the node is kept on a mount.
-func (c *container) holds(m mount) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(c.Storage)), func(v Volume) bool { return v.Place == m.place && v.Source != "" })
-}
-
-// owned reports a directory of the machine for data that the image's user cannot write to. Docker makes one that is not there, as root.
-func (t *tree) owned(c *container) {
+// checkBindMountOwners reports host directories for data that the image's user does not own.
+func (t *tree) checkBindMountOwners(c *container) {
+	if c.running || c.user != "" || t.around.Owner == nil {
+		return
+	}
 	for _, m := range c.mounts {
-		if c.running || c.user != "" || t.around.Owner == nil || !strings.HasPrefix(m.source, ".") || !c.holds(m) {
+		if !m.isRelativeBind() || !c.storesDataOn(m) {
 			continue
 		}
 		owner, known := t.around.Owner(path.Join(path.Dir(m.place.File), m.source))
-		whose := fmt.Sprintf("is owned by user %d", owner)
-		if owner < 0 {
-			whose = "will be created by Docker as root"
-		}
-		if user := c.family.user; known && owner != user {
-			fix := fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.", text.ShellQuote(m.source), user)
-			if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
-				// The mount is the project directory or a parent, whose owner must not change.
-				fix = fmt.Sprintf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
-			}
-			c.fault(BindMountOwner, "log.dirs", m.place,
-				fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, whose, user), fix)
+		if known && owner != c.family.user {
+			c.reportBindMountOwner(m, owner)
 		}
 	}
 }
 
-// replaced reports a Deployment whose changes never come through: unless it says otherwise, Kubernetes ends the old pod only when the new one is ready, and
-// the old one holds the disk.
-func (p *pod) replaced(c *container) {
-	ends := p.get("spec", "strategy", "rollingUpdate", "maxUnavailable") != nil || p.text("spec", "strategy", "type") == "Recreate"
-	if p.text("kind") != "Deployment" || ends || c.spec.get("readinessProbe") == nil && c.spec.get("startupProbe") == nil {
+// reportBindMountOwner reports that the source of m has the wrong owner. A negative owner
+// means that the directory does not exist.
+func (c *container) reportBindMountOwner(m mount, owner int) {
+	user := c.family.user
+	ownership := fmt.Sprintf("is owned by user %d", owner)
+	if owner < 0 {
+		ownership = "will be created by Docker as root"
+	}
+	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
+
+	fix := fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.",
+		text.ShellQuote(m.source), user)
+	if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
+		// The mount is the project directory or a parent, whose owner must not change.
+		fix = fmt.Sprintf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
+	}
+	c.addFault(BindMountOwner, "log.dirs", m.place, message, fix)
+}
+
+// checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops
+// the old pod only after the new pod is ready, but the old pod holds the disk.
+func (p *pod) checkRollingUpdate(c *container) {
+	mayStopOldPodFirst := p.get("spec", "strategy", "rollingUpdate", "maxUnavailable") != nil ||
+		p.text("spec", "strategy", "type") == "Recreate"
+	hasProbe := c.spec.get("readinessProbe") != nil || c.spec.get("startupProbe") != nil
+	if p.text("kind") != "Deployment" || mayStopOldPodFirst || !hasProbe {
 		return
 	}
-	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
-		if v := c.Storage[dir]; strings.HasPrefix(v.Source, "claim ") {
-			c.fault(NeverReady, "strategy", p.at("spec"),
-				"rolling updates will hang because the old pod holds "+v.Source+" until the new pod is ready",
+
+	for _, dir := range sliceutil.SortedKeys(c.Storage) {
+		source := c.Storage[dir].Source
+		if strings.HasPrefix(source, "claim ") {
+			c.addFault(NeverReady, "strategy", p.at("spec"),
+				"rolling updates will hang because the old pod holds "+source+" until the new pod is ready",
 				"Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.")
 			return
 		}
@@ -158,13 +181,20 @@ func (c *container) mountOf(name string) mount {
 	return innermost
 }
 
+// volumeOf returns where a directory of the container is stored.
 func (c *container) volumeOf(dir string) Volume {
 	m := c.mountOf(dir)
-	if m.source == "" || c.hidden(m.target, dir) != "" {
+	if m.source == "" || c.anonymousVolumeBetween(m.target, dir) != "" {
 		return Volume{Place: m.place}
 	}
-	below := strings.TrimPrefix(path.Clean(dir), m.target)
-	volume := Volume{Source: m.source + below, Root: m.disk && below == "", Size: m.size, Place: m.place}
+
+	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
+	volume := Volume{
+		Source: m.source + subdirectory,
+		Root:   m.disk && subdirectory == "",
+		Size:   m.size,
+		Place:  m.place,
+	}
 	if volume.Root {
 		volume.LostAndFound = m.claim.lostAndFound
 		if c.mayCleanUp(m) {
@@ -174,10 +204,10 @@ func (c *container) volumeOf(dir string) Volume {
 	return volume
 }
 
-// hidden returns the volume of the image that lies between a mount and a directory; empty when there
-// is none. Docker and
-// containerd create an anonymous volume for each VOLUME of the image at which nothing is mounted.
-func (c *container) hidden(target, dir string) string {
+// anonymousVolumeBetween returns the VOLUME of the image that is below target and contains
+// dir, or "" if there is none. Docker and containerd create an anonymous volume for each
+// VOLUME at which nothing is mounted, and that volume hides the mount at target.
+func (c *container) anonymousVolumeBetween(target, dir string) string {
 	for _, inner := range c.family.volumes {
 		if inner != path.Clean(target) && fsx.Within(inner, target) && fsx.Within(dir, inner) {
 			return inner
@@ -186,79 +216,111 @@ func (c *container) hidden(target, dir string) string {
 	return ""
 }
 
-// dataDir is a directory whose name says that it is for data.
-var dataDir = text.LazyRegexp(`(?i)(^|[/_-])(data|logs?|storage)([/_-]?\d*)?$|^/var/lib/kafka$|^/bitnami(/kafka)?$|kafka$`)
+// dataDirName matches paths whose name suggests that they hold Kafka's data.
+var dataDirName = text.LazyRegexp(
+	`(?i)(^|[/_-])(data|logs?|storage)([/_-]?\d*)?$|^/var/lib/kafka$|^/bitnami(/kafka)?$|kafka$`)
 
-// forData reports whether a mount is meant for Kafka's data: a volume of its own that is not below the directories of settings
-// and programs, or a directory of the machine whose name says so.
-func (f *family) forData(m mount) bool {
-	others := append([]string{"/etc", "/usr", "/opt", "/var/run", "/run"}, f.mounts...)
-	return !slices.ContainsFunc(others, func(other string) bool { return fsx.Within(m.target, other) }) &&
-		m.source != "" && path.Ext(m.target) == "" && (m.volume || dataDir().MatchString(m.target))
+// isDataMount reports whether m is meant for Kafka's data. That is the case for a volume,
+// or a host directory with a suitable target name, outside of the directories for
+// configuration and programs.
+func (f *family) isDataMount(m mount) bool {
+	for _, dir := range append([]string{"/etc", "/usr", "/opt", "/var/run", "/run"}, f.configDirs...) {
+		if fsx.Within(m.target, dir) {
+			return false
+		}
+	}
+	isFile := path.Ext(m.target) != ""
+	return m.source != "" && !isFile && (m.volume || dataDirName().MatchString(m.target))
 }
 
-// volume returns what a container mounts. Claims outlive a pod, and so do the directories of the machine it runs on.
-func (p pod) volume(m *node) mount {
-	name := m.text("name")
-	at := mount{name: name, target: m.text("mountPath"), subPath: m.text("subPath"), place: m.Place}
-	own := p.name + "/" + name // that no other pod has
-	for _, v := range p.spec.list("volumes") {
-		if v.text("name") != name {
+// readVolumeMount converts an entry of a container's volumeMounts. Claims, network file
+// systems and host directories outlive the pod and therefore get a source.
+func (p pod) readVolumeMount(entry *node) mount {
+	m := mount{
+		name:    entry.text("name"),
+		target:  entry.text("mountPath"),
+		subPath: entry.text("subPath"),
+		place:   entry.Place,
+	}
+	privateSource := p.name + "/" + m.name // differs from the sources of all other pods
+
+	for _, volume := range p.spec.list("volumes") {
+		if volume.text("name") != m.name {
 			continue
 		}
-		switch claim := v.text("persistentVolumeClaim", "claimName"); {
-		case claim != "":
-			at.source, at.disk = "claim "+claim, true
-			resource, _ := p.one("PersistentVolumeClaim", claim)
-			at.size = resource.claimed()
-			at.claim = new(p.provisioningOf(resource.node))
-		case v.get("nfs") != nil:
-			at.source = v.text("nfs", "server") + ":" + v.text("nfs", "path")
-		case v.get("ephemeral") != nil:
-			at.source, at.disk = own, true
-			at.claim = new(p.provisioningOf(v.get("ephemeral", "volumeClaimTemplate")))
-		case v.get("hostPath") != nil, v.get("csi") != nil:
-			at.source = own
-		case v.get("emptyDir") != nil:
-			at.place, at.empty = v.Place, m.get("subPath") == nil && p.mounts(name) == 1
+		claimName := volume.text("persistentVolumeClaim", "claimName")
+		switch {
+		case claimName != "":
+			claim, _ := p.findResource("PersistentVolumeClaim", claimName)
+			m.source = "claim " + claimName
+			m.disk = true
+			m.size = requestedBytes(claim.node)
+			m.claim = new(p.provisioningOf(claim.node))
+		case volume.get("nfs") != nil:
+			m.source = volume.text("nfs", "server") + ":" + volume.text("nfs", "path")
+		case volume.get("ephemeral") != nil:
+			m.source = privateSource
+			m.disk = true
+			m.claim = new(p.provisioningOf(volume.get("ephemeral", "volumeClaimTemplate")))
+		case volume.get("hostPath") != nil, volume.get("csi") != nil:
+			m.source = privateSource
+		case volume.get("emptyDir") != nil:
+			// Another container that mounts the volume may have filled it.
+			m.place = volume.Place
+			m.empty = entry.get("subPath") == nil && p.countContainersMounting(m.name) == 1
 		}
 	}
 	for _, claim := range p.list("spec", "volumeClaimTemplates") {
-		if claim.text("metadata", "name") == name {
-			at.source, at.disk, at.size = own, true, claim.claimed()
-			at.claim = new(p.provisioningOf(claim))
+		if claim.text("metadata", "name") == m.name {
+			m.source = privateSource
+			m.disk = true
+			m.size = requestedBytes(claim)
+			m.claim = new(p.provisioningOf(claim))
 		}
 	}
-	if at.volume = at.source != ""; !at.volume {
-		return at
+	if m.source == "" {
+		return m
 	}
-	if below := m.text("subPath"); below != "" {
-		at.source, at.disk = at.source+"/"+below, false
+
+	m.volume = true
+	if m.subPath != "" {
+		m.source += "/" + m.subPath
+		m.disk = false
 	}
-	if m.get("subPathExpr") != nil { // it is there to have the name of the pod in it
-		at.source, at.disk = at.source+"/"+p.name, false
+	if entry.get("subPathExpr") != nil {
+		// The usual purpose of the expression is a separate directory for each pod.
+		m.source += "/" + p.name
+		m.disk = false
 	}
-	at.disk = at.disk && !p.tidies()
-	return at
+	m.disk = m.disk && !p.mentionsLostAndFound()
+	return m
 }
 
-// claimed returns the bytes that a claim asks for; 0 when it does not say.
-func (n *node) claimed() int { return bytesOf(n.text("spec", "resources", "requests", "storage")) }
-
-// mounts counts the containers that mount a volume: an init container may have filled it for another one.
-func (p pod) mounts(volume string) int {
-	return len(slices.DeleteFunc(p.containers(), func(c *node) bool {
-		return !slices.ContainsFunc(c.list("volumeMounts"), func(m *node) bool { return m.text("name") == volume })
-	}))
+// requestedBytes returns the storage that a claim requests, or 0 if unknown.
+func requestedBytes(claim *node) int {
+	return parseBytes(claim.text("spec", "resources", "requests", "storage"))
 }
 
-func (p pod) containers() []*node {
-	return slices.Concat(p.spec.list("initContainers"), p.spec.list("containers"))
+// countContainersMounting returns how many containers of the pod mount the named volume.
+func (p pod) countContainersMounting(volume string) int {
+	isVolume := func(entry *node) bool { return entry.text("name") == volume }
+	count := 0
+	for _, spec := range p.containers() {
+		if slices.ContainsFunc(spec.list("volumeMounts"), isVolume) {
+			count++
+		}
+	}
+	return count
 }
 
-// tidies reports whether a command of the pod knows of the directory that a new file system has.
-func (p pod) tidies() bool {
-	return slices.ContainsFunc(p.containers(), func(c *node) bool {
-		return strings.Contains(strings.Join(slices.Concat(c.texts("command"), c.texts("args")), " "), "lost+found")
-	})
+// mentionsLostAndFound reports whether a command of the pod mentions lost+found, which
+// suggests that the pod removes that directory from a new file system.
+func (p pod) mentionsLostAndFound() bool {
+	for _, spec := range p.containers() {
+		words := slices.Concat(spec.texts("command"), spec.texts("args"))
+		if strings.Contains(strings.Join(words, " "), "lost+found") {
+			return true
+		}
+	}
+	return false
 }

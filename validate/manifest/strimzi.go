@@ -1,7 +1,9 @@
 package manifest
 
+// This file derives the configuration that the Strimzi operator writes for the pods of a
+// Kafka resource and its KafkaNodePool resources.
+
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -13,52 +15,90 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Ports and names of the listeners the operator adds.
+// The names of the listeners that the operator adds.
 const (
-	controlPlane = "CONTROLPLANE-9090"
-	replication  = "REPLICATION-9091"
+	controlPlaneListener = "CONTROLPLANE-9090"
+	replicationListener  = "REPLICATION-9091"
 )
 
-// strimziPod is a pod of a node pool. The operator hands out node IDs when it creates pods; those here only show the nodes apart.
+// strimziForbiddenPrefixes are the prefixes of keys that the operator sets itself and drops
+// from spec.kafka.config.
+//
+// Source: KafkaClusterSpec.FORBIDDEN_PREFIXES of Strimzi.
+var strimziForbiddenPrefixes = []string{
+	"listeners", "advertised.", "broker.", "listener.", "host.name", "port",
+	"inter.broker.listener.name", "sasl.", "ssl.", "security.", "password.", "log.dir",
+	"zookeeper.connect", "zookeeper.set.acl", "zookeeper.ssl", "zookeeper.clientCnxnSocket",
+	"authorizer.", "super.user", "cruise.control.metrics.topic", "cruise.control.metrics.reporter.bootstrap.servers",
+	"node.id", "process.roles", "controller.", "metadata.log.dir",
+}
+
+// strimziAllowedKeys are the exceptions to strimziForbiddenPrefixes.
+var strimziAllowedKeys = []string{
+	"zookeeper.connection.timeout.ms", "sasl.server.max.receive.size", "ssl.cipher.suites",
+	"ssl.protocol", "ssl.enabled.protocols", "ssl.secure.random.implementation",
+	"controller.quorum.election.backoff.max.ms", "controller.quorum.election.timeout.ms",
+	"controller.quorum.fetch.timeout.ms", "cruise.control.metrics.topic.num.partitions",
+	"cruise.control.metrics.topic.replication.factor", "cruise.control.metrics.topic.retention.ms",
+	"cruise.control.metrics.topic.auto.create.retries", "cruise.control.metrics.topic.auto.create.timeout.ms",
+	"cruise.control.metrics.topic.min.insync.replicas",
+}
+
+// strimziPod is a pod of a node pool.
 type strimziPod struct {
 	resource // the pool
 	config.Roles
-	index, id int // its number in the pool, and in the cluster
-	host      string
+	index int // the position in the pool
+	host  string
+
+	// id only distinguishes the nodes. The operator assigns the real node IDs when it
+	// creates the pods.
+	id int
 }
 
-// strimzi makes nodes of the node pools of a Kafka resource.
-func (res resource) strimzi() {
-	name := res.name()
+// readStrimziCluster adds the nodes of a Kafka resource, or the reason why it has none.
+func (res resource) readStrimziCluster() {
+	cluster := res.name()
 	pools := res.strimziPools()
+
 	var pods []strimziPod
 	for _, pool := range pools {
-		res.result.Scattered = res.result.Scattered || pool.File != res.File
-		names := pool.texts("spec", "roles")
-		roles := config.Roles{Broker: slices.Contains(names, "broker"), Controller: slices.Contains(names, "controller")}
-		for i := range min(pool.number(1, "spec", "replicas"), maxReplica) {
-			pods = append(pods, strimziPod{pool, roles, i, len(pods), fmt.Sprintf("%s-%s-%d.%[1]s-kafka-brokers", name, pool.name(), len(pods))})
+		if pool.File != res.File {
+			res.result.Scattered = true
+		}
+		roleNames := pool.texts("spec", "roles")
+		roles := config.Roles{
+			Broker:     slices.Contains(roleNames, "broker"),
+			Controller: slices.Contains(roleNames, "controller"),
+		}
+		for index := range min(pool.number(1, "spec", "replicas"), maxReplicas) {
+			id := len(pods)
+			host := fmt.Sprintf("%s-%s-%d.%[1]s-kafka-brokers", cluster, pool.name(), id)
+			pods = append(pods, strimziPod{resource: pool, Roles: roles, index: index, id: id, host: host})
 		}
 	}
+
 	switch {
 	case len(pools) == 0:
-		res.result.leaveOut("Kafka/"+name, "its KafkaNodePool resources are not in the given files")
+		res.result.leaveOut("Kafka/"+cluster, "its KafkaNodePool resources are not in the given files")
 	case slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller }):
-		res.strimziNodes(pods)
+		res.addStrimziNodes(pods)
 	case res.usesZooKeeper():
-		res.result.leaveOut("Kafka/"+name, "it uses ZooKeeper")
+		res.result.leaveOut("Kafka/"+cluster, "it uses ZooKeeper")
 	default:
 		res.addClusterWithoutControllers(pools[0])
 	}
 }
 
-// strimziPools returns the node pools of a Kafka resource. If the nearest pools lack a role, the
-// nearest pools with that role complete them, unless they belong to another copy of the resource.
+// strimziPools returns the node pools of a Kafka resource. If the nearest pools lack a
+// role, the nearest pools with that role complete them, unless those belong to another
+// copy of the Kafka resource.
 func (res resource) strimziPools() []resource {
 	isPool := func(pool resource) bool {
 		return pool.is("KafkaNodePool", "", res.namespace()) &&
 			pool.text("metadata", "labels", "strimzi.io/cluster") == res.name()
 	}
+	isThisCluster := func(kafka resource) bool { return kafka.node == res.node }
 	pools := res.nearest(isPool)
 
 	for _, role := range []string{"controller", "broker"} {
@@ -66,34 +106,35 @@ func (res resource) strimziPools() []resource {
 		if slices.ContainsFunc(pools, hasRole) {
 			continue
 		}
-		pools = append(pools, res.nearest(func(pool resource) bool {
-			isThis := func(kafka resource) bool { return kafka.node == res.node }
-			return isPool(pool) && hasRole(pool) && slices.ContainsFunc(pool.named("Kafka", res.name()), isThis)
-		})...)
+		additional := res.nearest(func(pool resource) bool {
+			return isPool(pool) && hasRole(pool) &&
+				slices.ContainsFunc(pool.findResources("Kafka", res.name()), isThisCluster)
+		})
+		pools = append(pools, additional...)
 	}
 	return pools
 }
 
-func (res resource) strimziNodes(pods []strimziPod) {
+// addStrimziNodes adds a node for each pod of a Kafka resource.
+func (res resource) addStrimziNodes(pods []strimziPod) {
 	version := res.text("spec", "kafka", "version")
-	known, _ := (&family{}).releaseOf(version)
-	var voters []string
-	at := res.node
-	for _, p := range pods {
-		if p.Controller {
-			voters = append(voters, fmt.Sprintf("%d@%s:9090", p.id, p.host))
-			at = cmp.Or(p.get("spec", "replicas"), at)
-		}
-	}
-	quorum := setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at.Place}
+	kafkaRelease, _ := apacheFamily.releaseOf(version)
+	voters := res.strimziVoters(pods)
+
 	for i, p := range pods {
-		props := res.strimziNode(p, quorum)
-		n := Node{Name: fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index), Release: known, Storage: p.storage(props.value("log.dirs"))}
-		n.Patch = release.PatchOf(version)
+		props := res.strimziProperties(p, voters)
+		n := Node{
+			Name:    fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index),
+			Release: kafkaRelease,
+			Patch:   release.PatchOf(version),
+			Storage: p.storage(props.value("log.dirs")),
+		}
 		if version != "" {
 			n.Image = "Kafka " + version
 		}
-		n.write(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
+		n.writeProperties(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
+
+		// Faults of the cluster or of a pool are reported only for its first node.
 		if i == 0 {
 			res.checkStrimziCluster(&n)
 		}
@@ -104,88 +145,117 @@ func (res resource) strimziNodes(pods []strimziPod) {
 	}
 }
 
-// storage returns where a node of the pool keeps its data. With several volumes it is known only when they are alike.
+// strimziVoters returns controller.quorum.voters, positioned at the replica count of the
+// last controller pool that has one.
+func (res resource) strimziVoters(pods []strimziPod) setting {
+	var voters []string
+	at := res.Place
+	for _, p := range pods {
+		if !p.Controller {
+			continue
+		}
+		voters = append(voters, fmt.Sprintf("%d@%s:9090", p.id, p.host))
+		if replicas := p.get("spec", "replicas"); replicas != nil {
+			at = replicas.Place
+		}
+	}
+	return setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at}
+}
+
+// storage returns the volume of the pod's data directory, or nil if its type is unknown.
+// If the pool has several volumes, the first one is used.
 func (p strimziPod) storage(dir string) map[string]Volume {
-	volumes := append(p.list("spec", "storage", "volumes"), p.get("spec", "storage"))
-	switch volumes[0].text("type") {
+	volume := p.get("spec", "storage")
+	if volumes := volume.list("volumes"); len(volumes) > 0 {
+		volume = volumes[0]
+	}
+
+	switch volume.text("type") {
 	case "ephemeral":
-		return map[string]Volume{dir: {Place: volumes[0].Place}}
+		return map[string]Volume{dir: {Place: volume.Place}}
 	case "persistent-claim":
-		return map[string]Volume{dir: {Source: dir, Size: bytesOf(volumes[0].text("size")), Place: volumes[0].Place}}
+		return map[string]Volume{dir: {Source: dir, Size: parseBytes(volume.text("size")), Place: volume.Place}}
 	}
 	return nil
 }
 
-// strimziNode returns the configuration the operator writes for one pod, as far as our rules look at it.
-func (res resource) strimziNode(p strimziPod, quorum setting) settings {
+// strimziProperties returns the configuration that the operator writes for a pod, limited
+// to the keys that the rules read.
+func (res resource) strimziProperties(p strimziPod, voters setting) settings {
 	at := p.at("spec", "roles")
 	props := settings{
 		{name: "process.roles", value: strings.Join(p.Names(), ","), place: at},
 		{name: "node.id", value: strconv.Itoa(p.id), place: at},
-		quorum,
-		{name: "controller.listener.names", value: controlPlane, place: at},
+		voters,
+		{name: "controller.listener.names", value: controlPlaneListener, place: at},
 		{name: "log.dirs", value: fmt.Sprintf("/var/lib/kafka/data-0/kafka-log%d", p.id), place: at},
 		{name: "ssl.keystore.location", value: "/tmp/kafka/cluster.keystore.p12", place: at},
 		{name: "ssl.keystore.password", value: "(of the operator)", place: at},
 	}
 	props = append(props, res.strimziListeners(p)...)
+
 	for _, f := range res.pairs("spec", "kafka", "config") {
-		if f.value.kind == yaml.ScalarNode && !f.value.null && !strimziOwns(f.key.value) {
+		if f.value.kind == yaml.ScalarNode && !f.value.null && !isForbiddenByStrimzi(f.key.value) {
 			props.set(setting{name: f.key.value, value: f.value.value, place: f.key.Place})
 		}
 	}
 	return props
 }
 
-// strimziListeners returns the listener properties: those the operator adds for the control plane and replication, with TLS,
-// and those of spec.kafka.listeners.
+// strimziListeners returns the listener properties of a pod. They cover the TLS listeners
+// that the operator adds for the control plane and replication, and spec.kafka.listeners.
 func (res resource) strimziListeners(p strimziPod) settings {
-	at := p.Place
 	var listeners, advertised []string
-	protocols := []string{controlPlane + ":SSL", replication + ":SSL"}
+	protocols := []string{controlPlaneListener + ":SSL", replicationListener + ":SSL"}
 	if p.Controller {
-		listeners = append(listeners, controlPlane+"://:9090")
+		listeners = append(listeners, controlPlaneListener+"://:9090")
 	}
 	if p.Broker {
-		listeners = append(listeners, replication+"://:9091")
-		advertised = append(advertised, replication+"://"+p.host+":9091")
+		listeners = append(listeners, replicationListener+"://:9091")
+		advertised = append(advertised, replicationListener+"://"+p.host+":9091")
 	}
-	for _, l := range res.list("spec", "kafka", "listeners") {
-		port := l.text("port")
+
+	at := p.Place
+	for _, listener := range res.list("spec", "kafka", "listeners") {
+		port := listener.text("port")
 		if _, err := strconv.Atoi(port); err != nil || !p.Broker {
 			continue
 		}
-		at = l.Place
-		name := strings.ToUpper(l.text("name")) + "-" + port
+		at = listener.Place
+		name := strings.ToUpper(listener.text("name")) + "-" + port
 		listeners = append(listeners, name+"://:"+port)
 		advertised = append(advertised, name+"://"+p.host+":"+port)
-		protocols = append(protocols, name+":"+strimziProtocol(l))
+		protocols = append(protocols, name+":"+strimziProtocol(listener))
 	}
+
 	props := settings{
 		{name: "listeners", value: strings.Join(listeners, ","), place: at},
 		{name: "listener.security.protocol.map", value: strings.Join(protocols, ","), place: at},
-		{name: "sasl.enabled.mechanisms", value: "SCRAM-SHA-512", place: at}, // the only one
+		{name: "sasl.enabled.mechanisms", value: "SCRAM-SHA-512", place: at},
 	}
 	if p.Broker {
 		props = append(props,
 			setting{name: "advertised.listeners", value: strings.Join(advertised, ","), place: at},
-			setting{name: "inter.broker.listener.name", value: replication, place: at})
+			setting{name: "inter.broker.listener.name", value: replicationListener, place: at})
 	}
 	return props
 }
 
-func strimziProtocol(l *node) string {
+// strimziProtocol returns the security protocol of an entry of spec.kafka.listeners.
+func strimziProtocol(listener *node) string {
 	protocol := "PLAINTEXT"
-	if l.text("tls") == "true" {
+	if listener.text("tls") == "true" {
 		protocol = "SSL"
 	}
-	if authentication := l.text("authentication", "type"); authentication != "" && authentication != "tls" {
+	authentication := listener.text("authentication", "type")
+	if authentication != "" && authentication != "tls" {
 		return "SASL_" + protocol
 	}
 	return protocol
 }
 
-// strimziOwns reports whether the operator sets a key itself and drops what a user writes.
-func strimziOwns(key string) bool {
-	return !slices.Contains(strimziAllowed, key) && slices.ContainsFunc(strimziOwn, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+// isForbiddenByStrimzi reports whether the operator drops key from spec.kafka.config.
+func isForbiddenByStrimzi(key string) bool {
+	isPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+	return slices.ContainsFunc(strimziForbiddenPrefixes, isPrefix) && !slices.Contains(strimziAllowedKeys, key)
 }

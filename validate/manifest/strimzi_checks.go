@@ -12,11 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// The rules about Strimzi resources.
+// The IDs of the rules that report faults of Strimzi resources.
 const (
-	StrimziNoController    = "strimzi-no-controller"    // about clusters without a controller pool
-	StrimziMetadataVersion = "strimzi-metadata-version" // about metadata versions that the operator rejects
-	StrimziIgnoredKey      = "strimzi-ignored-key"      // about keys that the operator drops
+	StrimziNoController    = "strimzi-no-controller"    // the cluster has no controller pool
+	StrimziMetadataVersion = "strimzi-metadata-version" // the operator rejects the metadata version
+	StrimziIgnoredKey      = "strimzi-ignored-key"      // the operator drops a key
 )
 
 // usesZooKeeper reports whether a Kafka resource describes a cluster that needs no controllers.
@@ -28,8 +28,8 @@ func (res resource) usesZooKeeper() bool {
 // finding is a warning, because another repository may define the missing pool.
 func (res resource) addClusterWithoutControllers(pool resource) {
 	n := Node{Name: "Kafka/" + res.name(), Hopeless: true}
-	n.Release, _ = (&family{}).releaseOf(res.text("spec", "kafka", "version"))
-	n.write(n.Name, res.Place, nil, res.result)
+	n.Release, _ = apacheFamily.releaseOf(res.text("spec", "kafka", "version"))
+	n.writeProperties(n.Name, res.Place, nil, res.result)
 	n.Faults = append(n.Faults, finding.Finding{
 		Rule:     StrimziNoController,
 		Key:      "roles",
@@ -47,10 +47,10 @@ func (res resource) checkStrimziCluster(n *Node) {
 	res.checkMetadataVersion(n)
 
 	for _, f := range res.pairs("spec", "kafka", "config") {
-		if key := f.key.value; strimziOwns(key) {
+		if key := f.key.value; isForbiddenByStrimzi(key) {
 			at := f.key.Place
 			at.Excerpt = "" // the value is not part of the node, so it would not be masked
-			n.fault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", "")
+			n.addFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", "")
 		}
 	}
 }
@@ -74,7 +74,7 @@ func (res resource) checkMetadataVersion(n *Node) {
 	if n.Release != nil {
 		fix = "Set metadataVersion to " + n.Release.LatestStableMetadataVersion().Name + ", or remove the field."
 	}
-	n.fault(StrimziMetadataVersion, "metadataVersion", field.Place,
+	n.addFault(StrimziMetadataVersion, "metadataVersion", field.Place,
 		fmt.Sprintf("invalid metadataVersion %q: %s", field.value, problem), fix)
 }
 
@@ -86,7 +86,7 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 		return "expected a version such as 4.1 or 4.1-IV1"
 	}
 
-	line, tooOld := (&family{}).releaseOf(value)
+	line, tooOld := apacheFamily.releaseOf(value)
 	major, _ := strconv.Atoi(parts[1]) // too large for a number: newer than any version
 	switch {
 	case tooOld && major <= 3:
@@ -113,10 +113,11 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 func (res resource) checkStrimziHeap(n *Node, pool resource) {
 	heap := cmp.Or(pool.get("spec", "jvmOptions"), res.get("spec", "kafka", "jvmOptions")).get("-Xmx")
 	limit := cmp.Or(pool.get("spec", "resources"), res.get("spec", "kafka", "resources")).get("limits", "memory")
-	if size := bytesOf(limit.text()); size == 0 || bytesOf(heap.text()) < size || strings.HasSuffix(limit.value, "m") {
+	size := parseBytes(limit.text())
+	if size == 0 || parseBytes(heap.text()) < size || strings.HasSuffix(limit.value, "m") {
 		return
 	}
-	n.fault(HeapTooLarge, "-Xmx", heap.Place,
+	n.addFault(HeapTooLarge, "-Xmx", heap.Place,
 		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap.value, limit.value),
 		"Set -Xmx in jvmOptions to half of the memory limit, or raise the limit.")
 }

@@ -1,5 +1,8 @@
 package manifest
 
+// This file ensures that a container that probably runs Kafka appears in the result even
+// if its configuration cannot be derived.
+
 import (
 	"path"
 	"path/filepath"
@@ -82,7 +85,7 @@ func (c *container) looksLikeNode() bool {
 	case command == "":
 		return hasRoles || isServerImage
 	}
-	return hasRoles || isServerImage && c.mountedFromHost() != ""
+	return hasRoles || (isServerImage && c.mountedFromHost() != "")
 }
 
 // hasServerImage reports whether the container's image probably contains a Kafka server.
@@ -130,7 +133,7 @@ func (c *container) mountedFromHost() string {
 	command := strings.Join(c.words(), " ")
 	directory := ""
 	for _, m := range c.mounts {
-		if !strings.HasPrefix(m.source, ".") {
+		if !m.isRelativeBind() {
 			continue
 		}
 		base := path.Base(m.target)
@@ -154,7 +157,7 @@ func (c *container) mountsNodeConfigMap() bool {
 		return false
 	}
 	for _, volume := range c.pod.spec.list("volumes") {
-		configMap, why := c.pod.one("ConfigMap", volume.text("configMap", "name"))
+		configMap, why := c.pod.findResource("ConfigMap", volume.text("configMap", "name"))
 		if why != "" {
 			continue
 		}

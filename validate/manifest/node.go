@@ -1,0 +1,244 @@
+package manifest
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Node is the configuration of one Kafka process and the way in which it is deployed.
+type Node struct {
+	// Name identifies the node within its file, such as "service kafka-1" or
+	// "StatefulSet/kafka[2]".
+	Name string
+	// Text is the server.properties that the process would read.
+	Text []byte
+	// Lines has the source position of each line of Text.
+	Lines []finding.Place
+	// Origins has the lines of all files that were read together, by file name. It gives
+	// access to the comments in those files.
+	Origins map[string][]string
+
+	// Image is the container image or the version of a Strimzi resource, if the file has one.
+	Image string
+	// Release is the Kafka release of the image, or nil if the tag names no known release.
+	Release *release.Release
+	// Patch is the patch number in the tag or version, if it has one.
+	Patch release.Patch
+
+	// ClusterID is the ID with which the storage is formatted. It is empty if unknown.
+	ClusterID string
+	// ClusterIDPlace is where ClusterID is set.
+	ClusterIDPlace finding.Place
+	// OwnCluster is true if no cluster ID is set and the image generates one for this node.
+	OwnCluster bool
+
+	// Profile is the Compose profile that must be activated for the node to start. It is
+	// empty if the node always starts.
+	Profile string
+	// JavaOptions are the JVM options from the container's variables.
+	JavaOptions string
+	// Prefix is the prefix of the variables that become properties, such as "KAFKA_". It is
+	// empty if the properties do not come from variables.
+	Prefix string
+
+	// Faults are problems of the container rather than of the properties. The rules of
+	// package validate report them. The Key of a fault is a variable or a YAML field, and
+	// its Severity applies if it is higher than the rule's.
+	Faults []finding.Finding
+	// Hopeless is true if the container exits before Kafka reads the properties, which
+	// makes findings about the properties irrelevant.
+	Hopeless bool
+
+	// Resolved maps each value that was taken from the environment to its reference, such
+	// as "${HOST}". Output should show the reference instead of the value.
+	Resolved map[string]string
+	// Unknown lists the keys whose values are not in the files.
+	Unknown []string
+	// Extensions lists the prefixes of keys that the image reads in addition to Kafka's.
+	Extensions []string
+
+	// Storage maps each data directory to the volume that holds it.
+	Storage map[string]Volume
+	// Probed lists the ports that must respond before the container is ready or healthy.
+	Probed []int
+	// After maps the names of the services that must be healthy before this node starts to
+	// the position of the dependency.
+	After map[string]finding.Place
+	// Network describes how other containers and the host reach the node.
+	Network Network
+
+	// InPod is true if Kubernetes runs the node.
+	InPod bool
+	// Ordered is the position that makes a StatefulSet create each pod only after the
+	// previous pod is ready. It is the zero Place if all pods are created at once.
+	Ordered finding.Place
+	// Routes describes how the voters' host names resolve in Kubernetes. The keys are in
+	// lower case and have no trailing dot.
+	Routes map[string]Route
+
+	// Group separates the clusters of a CI file or a script, such as those of different jobs.
+	// It is empty for other files.
+	Group string
+	// MayHavePeers is true if other commands or scripts may start more nodes of the cluster.
+	MayHavePeers bool
+
+	// Assumptions are the guesses on which the configuration rests.
+	Assumptions []Assumption
+
+	// secrets are values to redact from excerpts in addition to those of secret keys.
+	secrets []string
+}
+
+// The IDs of the rules that report [Node.Faults].
+const (
+	ContainerExits   = "container-exits"    // the container exits before it starts Kafka
+	ZooKeeperGone    = "zookeeper-gone"     // a Kafka 4 image is configured for ZooKeeper
+	ImageGone        = "image-gone"         // the image can no longer be pulled
+	BindMountOwner   = "bind-mount-owner"   // the image's user cannot write to a host directory
+	DataNotOnVolume  = "data-not-on-volume" // Kafka does not write to the mounted volume
+	YAMLKeyRepeated  = "yaml-key-repeated"  // a mapping has a duplicate key
+	HeapTooLarge     = "heap-too-large"     // the heap does not fit into the container's memory
+	NeverReady       = "pods-never-ready"   // a health check cannot succeed
+	ClusterIDRefused = "cluster-id-refused" // kafka-storage rejects the cluster ID
+)
+
+// addFault records a problem of the container under the given rule ID.
+func (n *Node) addFault(rule, key string, at finding.Place, message, fix string) {
+	n.Faults = append(n.Faults, finding.Finding{Rule: rule, Key: key, Place: at, Message: message, Fix: fix})
+}
+
+// effectiveRelease returns the node's release, or the newest release if that is unknown.
+func (n *Node) effectiveRelease() release.Release {
+	if n.Release == nil {
+		return release.Newest()
+	}
+	return *n.Release
+}
+
+// writeProperties sets the node's text to a comment with title, located at the given
+// place, followed by props. Unknown values are replaced by a placeholder and noted in r.
+func (n *Node) writeProperties(title string, at finding.Place, props settings, r *Result) {
+	title = strings.NewReplacer("\n", " ", "\r", " ").Replace(title)
+	n.Text = []byte("# " + title + "\n")
+	n.Lines = append(n.Lines, at)
+
+	for _, property := range props {
+		if property.unknown != "" {
+			n.markUnknown(property, r)
+			property.value = unknownValue
+		}
+		n.appendProperty(property)
+	}
+}
+
+// markUnknown records that the value of a property is not in the files.
+func (n *Node) markUnknown(property setting, r *Result) {
+	n.Unknown = append(n.Unknown, property.name)
+
+	// Few rules read passwords or the keys of plugins, so these are not worth a note.
+	definition, isKafkaKey := release.LookupConfigKey(n.effectiveRelease(), property.name)
+	if isKafkaKey && definition.Type != release.TypePassword {
+		r.Unknown = append(r.Unknown, finding.Skipped{
+			File:    r.File,
+			What:    property.name + " of " + n.Name,
+			Because: property.unknown,
+		})
+	}
+}
+
+// appendProperty adds a property to the end of the text, where it overrides earlier values.
+func (n *Node) appendProperty(property setting) {
+	if !bytes.HasSuffix(n.Text, []byte("\n")) {
+		n.Text = append(n.Text, '\n')
+	}
+
+	// Text from a ConfigMap may have an extra position for the empty line at its end.
+	lineCount := bytes.Count(n.Text, []byte("\n"))
+	n.Lines = n.Lines[:min(len(n.Lines), lineCount)]
+
+	// A newline in the value starts another line, as it does in the container.
+	line := property.name + "=" + strings.TrimSuffix(property.value, "\n") + "\n"
+	n.Text = append(n.Text, line...)
+	for range java.Lines([]byte(line)) {
+		n.Lines = append(n.Lines, property.place)
+	}
+}
+
+// minSecretLength is the length from which a secret is redacted in every excerpt. A
+// shorter secret is redacted only on its own line.
+const minSecretLength = 4
+
+// redactSecrets removes secrets from the node's excerpts. It searches all excerpts for
+// every secret, because several variables can share a line of the source file.
+func (n *Node) redactSecrets() {
+	secrets := slices.Concat(n.secrets, n.redactSecretProperties())
+
+	// Several overrides can share a line, which must then be hidden for all of them.
+	type fileLine struct {
+		file string
+		line int
+	}
+	hiddenLines := map[fileLine]bool{}
+	for _, at := range n.Lines {
+		if at.Excerpt == "" {
+			hiddenLines[fileLine{at.File, at.Line}] = true
+		}
+	}
+
+	redact := func(at *finding.Place) {
+		if hiddenLines[fileLine{at.File, at.Line}] {
+			at.Excerpt = ""
+		}
+		for _, secret := range secrets {
+			if len(secret) >= minSecretLength {
+				at.Excerpt = strings.ReplaceAll(at.Excerpt, secret, release.Redacted)
+			}
+		}
+	}
+	redact(&n.ClusterIDPlace)
+	for i := range n.Lines {
+		redact(&n.Lines[i])
+	}
+	for i := range n.Faults {
+		redact(&n.Faults[i].Place)
+	}
+}
+
+// redactSecretProperties redacts each sensitive property in its own excerpt. It returns
+// the values that must also be redacted in the other excerpts.
+func (n *Node) redactSecretProperties() []string {
+	var secrets []string
+	isSecretFragment := config.SecretFragments(n.Text) // by line number
+	for i, line := range java.Lines(n.Text) {
+		if i >= len(n.Lines) {
+			break
+		}
+		at := &n.Lines[i]
+		if isSecretFragment[i+1] {
+			at.Excerpt = ""
+		}
+
+		value := string(line.Value())
+		if line.Comment || value == "" {
+			continue
+		}
+		if release.Sensitive(line.Key) {
+			if strings.Contains(at.Excerpt, value) {
+				at.Excerpt = strings.ReplaceAll(at.Excerpt, value, release.Redacted)
+			} else {
+				// The value is escaped or spans lines, so it cannot be located.
+				at.Excerpt = ""
+			}
+		}
+		if release.LooksSecret(line.Key) {
+			secrets = append(secrets, value)
+		}
+	}
+	return secrets
+}

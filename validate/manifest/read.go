@@ -1,0 +1,228 @@
+package manifest
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// File is an input of [Read].
+type File struct {
+	Name string // the path, against which references to other files are resolved
+	Data []byte
+}
+
+// Surroundings gives [Read] access to things that the files refer to. Each function may be
+// nil, in which case nothing is found.
+type Surroundings struct {
+	// Env looks up an environment variable.
+	Env func(name string) (string, bool)
+	// ReadFile reads a file that is named by env_file, a volume or extends.
+	ReadFile func(path string) ([]byte, error)
+	// Kustomizations are the paths of kustomization files that may patch the input files.
+	// They are read with ReadFile.
+	Kustomizations []string
+	// Owner returns the user ID that owns a directory, or -1 if the directory does not exist.
+	Owner func(path string) (uid int, known bool)
+}
+
+// Result is what [Read] found in one file. For a file that is unrelated to Kafka, only
+// File and Data are set.
+type Result struct {
+	File  string
+	Data  []byte
+	Nodes []Node
+
+	// LeftOut lists the nodes that could not be checked.
+	LeftOut []finding.Skipped
+	// Unknown lists the settings of Nodes whose values are not in the files.
+	Unknown []finding.Skipped
+	// Scattered is true if parts of the cluster are in other files, so more parts may exist.
+	Scattered bool
+	// Unread lists resources of unsupported operators, such as "Kafka of platform.confluent.io".
+	Unread []string
+
+	// Mounted lists the nodes that are configured by a file of the host.
+	Mounted []Mounted
+	// Merged is true if the file was read as a part of another file's nodes.
+	Merged bool
+
+	// Notes describe the assumptions that were made.
+	Notes []string
+	// Template is true if the file is a Helm or Jinja template that must be rendered first.
+	Template bool
+	// Err is set if the file is not valid YAML, is too large or is nested too deeply.
+	Err error
+
+	// PatchOf is the kustomization file that uses this file as a patch; empty for other files.
+	PatchOf string
+
+	parsed     *document // nil if the file was not parsed
+	scriptWork int       // the work spent on the commands of the file's containers
+}
+
+// leaveOut records that the named node cannot be checked, with a formatted reason.
+func (r *Result) leaveOut(name, format string, args ...any) {
+	r.LeftOut = append(r.LeftOut, finding.Skipped{File: r.File, What: name, Because: fmt.Sprintf(format, args...)})
+}
+
+// addNote adds a formatted note unless the result already has it.
+func (r *Result) addNote(format string, args ...any) {
+	note := fmt.Sprintf(format, args...)
+	if !slices.Contains(r.Notes, note) {
+		r.Notes = append(r.Notes, note)
+	}
+}
+
+// tree is the state shared by the files of one call to [Read].
+type tree struct {
+	around    Surroundings
+	lines     map[string][]string // the lines of each file read so far
+	resolved  map[string]string   // see Node.Resolved
+	used      map[*node]bool      // the ConfigMap values that a container reads
+	resources []resource          // the Kubernetes resources of all files
+	services  []resource          // the Services among resources, which every container searches
+}
+
+// Read finds the Kafka nodes in a set of related files. A Kubernetes resource may refer to
+// a resource in another file, and a Compose file is merged with its override file.
+// It returns one result per file, in the same order.
+func Read(files []File, around Surroundings) []Result {
+	t := &tree{
+		around:   around,
+		lines:    map[string][]string{},
+		resolved: map[string]string{},
+		used:     map[*node]bool{},
+	}
+	overlays := readOverlays(files, around)
+
+	// All files are parsed first, so that references between them can be resolved.
+	results := make([]Result, len(files))
+	for i, file := range files {
+		r := &results[i]
+		*r = Result{File: file.Name, Data: file.Data}
+		if !Mentions(file.Data) || overlays.leaveOutPatch(r) {
+			continue
+		}
+		if IsScript(file.Name) {
+			t.readShellScript(r)
+		} else {
+			t.parseFile(r)
+		}
+	}
+
+	t.readComposeFiles(results)
+	t.readPipelines(results)
+	for _, res := range t.resources {
+		res.read()
+	}
+
+	// ConfigMaps come last, because those that a container mounts are already checked.
+	for _, res := range t.resources {
+		if res.text("kind") == "ConfigMap" {
+			res.readConfigMap()
+		}
+	}
+	overlays.markPatchedNodes(results)
+
+	for i := range results {
+		r := &results[i]
+		if r.Err != nil {
+			// Drop the nodes that were found before the error.
+			*r = Result{File: r.File, Data: r.Data, Err: r.Err}
+		}
+		for j := range r.Nodes {
+			r.Nodes[j].redactSecrets()
+			r.Nodes[j].Origins = t.lines
+		}
+		r.reportDuplicateKeys(overlays)
+	}
+	return results
+}
+
+// parseFile parses the YAML of r and collects its Kubernetes resources. If the file cannot
+// be used, it sets r.Template or r.Err.
+func (t *tree) parseFile(r *Result) {
+	doc, err := parse(r.File, r.Data)
+	isBroken := err != nil || doc.hasTemplateAction
+	if isBroken && hasTemplateDelimiters(r.Data) {
+		r.Template = true
+		return
+	}
+	if err != nil {
+		r.Err = err
+		return
+	}
+
+	r.parsed = doc
+	t.lines[r.File] = doc.lines
+	t.collectResources(r)
+}
+
+func hasTemplateDelimiters(data []byte) bool {
+	return bytes.Contains(data, []byte("{{")) || bytes.Contains(data, []byte("{%"))
+}
+
+// readReferencedFile reads the file that the file from refers to as name, and returns its
+// resolved path and its lines. The lines are nil if the file cannot be read.
+func (t *tree) readReferencedFile(from, name string) (path string, lines []string) {
+	path = name
+	if !filepath.IsAbs(name) {
+		path = filepath.Join(filepath.Dir(from), name)
+	}
+	if t.lines[path] == nil && t.around.ReadFile != nil {
+		if data, err := t.around.ReadFile(path); err == nil {
+			t.lines[path] = splitLines(data)
+		}
+	}
+	return path, t.lines[path]
+}
+
+// IsYAML reports whether name is the name of a YAML file.
+func IsYAML(name string) bool {
+	extension := strings.ToLower(filepath.Ext(name))
+	return extension == ".yml" || extension == ".yaml" || filepath.Base(name) == "Kustomization"
+}
+
+// IsScript reports whether name is the name of a shell script, which [Read] also accepts.
+func IsScript(name string) bool {
+	extension := strings.ToLower(filepath.Ext(name))
+	return extension == ".sh" || extension == ".bash"
+}
+
+// kafkaMarkers are strings that occur only in files about Kafka nodes or clients.
+var kafkaMarkers = []string{"KAFKA_", "kafka.strimzi.io", "process.roles"}
+
+// Certain reports whether data is certainly about Kafka, so that a syntax error in it is
+// worth reporting.
+func Certain(data []byte) bool {
+	return slices.ContainsFunc(kafkaMarkers, func(marker string) bool { return bytes.Contains(data, []byte(marker)) })
+}
+
+// Mentions reports whether data may define a Kafka node. It is a fast test that avoids
+// parsing most files.
+func Mentions(data []byte) bool {
+	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || Certain(data)
+}
+
+// manifestStart matches the start of a JSON document, or a line that only manifests have.
+var manifestStart = text.LazyRegexp(`^\s*[{\[]|(?m:^(?:apiVersion:|services:|%YAML))`)
+
+// LooksLikeYAML distinguishes a manifest from a properties file when the data has no name.
+func LooksLikeYAML(data []byte) bool {
+	return manifestStart().Match(data)
+}
+
+// templateMarker matches the ways in which scripts, templates and operators mark a value
+// that they fill in later. The last alternative is for Python's str.format.
+var templateMarker = text.LazyRegexp(`\$\{|\$\(|\{\{|@@|<%|__|\{[A-Za-z_][\w.]*\}`)
+
+// Hole returns the first template marker in value, such as "${", or "" if there is none.
+func Hole(value string) string {
+	return templateMarker().FindString(value)
+}

@@ -1,0 +1,287 @@
+package manifest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files")
+
+// formatResult returns a result in the format of the golden files.
+func formatResult(result Result) string {
+	var b strings.Builder
+	for _, note := range result.Notes {
+		fmt.Fprintf(&b, "note %s\n", note)
+	}
+	for _, n := range result.LeftOut {
+		fmt.Fprintf(&b, "left out %s: %s\n", n.What, n.Because)
+	}
+	for _, m := range result.Mounted {
+		fmt.Fprintf(&b, "mounted %s: %s\n", m.Node, m.File)
+	}
+	for _, s := range result.Unknown {
+		fmt.Fprintf(&b, "unknown %s: %s\n", s.What, s.Because)
+	}
+	for _, n := range result.Nodes {
+		formatNode(&b, n)
+	}
+	return b.String()
+}
+
+// formatNode writes a node's faults and each line of its text with the line's position.
+func formatNode(b *strings.Builder, n Node) {
+	version := "unknown"
+	if n.Release != nil {
+		version = n.Release.String()
+	}
+	fmt.Fprintf(b, "\nnode %s: Kafka %s", n.Name, version)
+	if n.ClusterID != "" {
+		fmt.Fprintf(b, ", cluster %s at line %d", n.ClusterID, n.ClusterIDPlace.Line)
+	}
+	b.WriteByte('\n')
+
+	for _, fault := range n.Faults {
+		fmt.Fprintf(b, "  fault %s at line %d: %s\n", fault.Rule, fault.Line, fault.Message)
+	}
+	for i, line := range splitLines(n.Text) {
+		if i < len(n.Lines) {
+			at := n.Lines[i]
+			fmt.Fprintf(b, "  %s:%d:%d\t%s\n", filepath.Base(at.File), at.Line, at.Column, line)
+		}
+	}
+}
+
+// TestGolden compares the result for each YAML file in testdata with its .golden file.
+func TestGolden(t *testing.T) {
+	const pattern = "testdata/*/*.y*ml"
+	files, err := filepath.Glob(pattern)
+	if err != nil || len(files) == 0 {
+		t.Fatalf("Glob(%q) = %q, %v; want at least one file", pattern, files, err)
+	}
+
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			data, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			result := Read([]File{{Name: file, Data: data}}, Surroundings{ReadFile: os.ReadFile})[0]
+			if result.Err != nil {
+				t.Fatal(result.Err)
+			}
+
+			checkGolden(t, file+".golden", formatResult(result))
+			for _, n := range result.Nodes {
+				checkNode(t, n)
+			}
+		})
+	}
+}
+
+func checkGolden(t *testing.T, path, got string) {
+	t.Helper()
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got != string(want) {
+		t.Errorf("result differs from %s\ngot:\n%s\nwant:\n%s", path, got, want)
+	}
+}
+
+// checkNode verifies that every line has a position and that Kafka accepts the node.
+func checkNode(t *testing.T, n Node) {
+	t.Helper()
+	for i, at := range n.Lines {
+		if at.File == "" || at.Line < 1 || at.Column < 1 {
+			t.Errorf("%s: line %d has the invalid position %+v", n.Name, i+1, at)
+		}
+	}
+
+	isIncomplete := n.Name == "service custom" || len(n.Unknown) > 0
+	if isIncomplete {
+		return
+	}
+	checked := config.Check(n.Text, config.Options{Release: n.effectiveRelease(), Unknown: n.Unknown})
+	if refusal := checked.Refusal; refusal != nil {
+		t.Errorf("%s: Kafka rejects %s: %s", n.Name, refusal.Key, refusal.Message)
+	}
+}
+
+func TestReadIgnoresUnrelatedFiles(t *testing.T) {
+	inputs := []string{
+		"",
+		"a: 1\n",
+		"[kafka]\n",
+		"kafka\n",
+		"*kafka",
+		": kafka\n",
+		"services: kafka\n",
+		"services: [kafka]\n",
+		"services:\n  kafka:\n",
+		"services:\n  kafka:\n    image: redis\n",
+		"apiVersion: v1\nkind: Secret\nmetadata: {name: kafka}\n",
+		"apiVersion: v1\nkind: List\nitems: [kafka, {kind: Pod}]\n",
+	}
+
+	for _, input := range inputs {
+		result := readFile("x.yaml", input)
+		if result.Err != nil && !strings.Contains(result.Err.Error(), " is not valid YAML: ") {
+			t.Errorf("Read(%q) error = %v, want none or a syntax error", input, result.Err)
+		}
+		if len(result.Nodes) > 0 || len(result.Notes) > 0 {
+			t.Errorf("Read(%q) has %d nodes and notes %q, want neither", input, len(result.Nodes), result.Notes)
+		}
+	}
+}
+
+func TestContentDetection(t *testing.T) {
+	tests := []struct {
+		name   string
+		detect func([]byte) bool
+		input  string
+		want   bool
+	}{
+		{name: "Certain", detect: Certain, input: "- use kafka: [\n", want: false},
+		{name: "LooksLikeYAML", detect: LooksLikeYAML, input: "---\nservices:\n", want: true},
+		{name: "LooksLikeYAML", detect: LooksLikeYAML, input: "node.id=1\n", want: false},
+		{name: "Mentions", detect: Mentions, input: "a: {{\n", want: false},
+	}
+	for _, test := range tests {
+		if got := test.detect([]byte(test.input)); got != test.want {
+			t.Errorf("%s(%q) = %t, want %t", test.name, test.input, got, test.want)
+		}
+	}
+}
+
+func TestIsYAML(t *testing.T) {
+	tests := map[string]bool{"a.yml": true, "b/c.YAML": true, "server.properties": false, "yaml": false}
+	for name, want := range tests {
+		if got := IsYAML(name); got != want {
+			t.Errorf("IsYAML(%q) = %t, want %t", name, got, want)
+		}
+	}
+}
+
+func TestSyntaxErrorHasLineNumber(t *testing.T) {
+	const input = "services:\n  kafka:\n    image: apache/kafka\n   bad: [\n"
+	const want = "line 4 is not valid YAML"
+	err := readFile("compose.yaml", input).Err
+	if err == nil || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("Read(%q) error = %v, want prefix %q", input, err, want)
+	}
+}
+
+func TestTemplateDetection(t *testing.T) {
+	tests := []struct {
+		input string
+		want  bool
+	}{
+		{input: "{{- if .Values.kafka }}\na: [\n{{ end }}\n", want: true},
+		{input: "kafka: {{ .Values.kafka }}\n", want: true},
+		{input: "kafka: '{{ $labels.x }}'\n", want: false},
+	}
+	for _, test := range tests {
+		result := readFile("kafka.yaml", test.input)
+		if result.Err != nil || result.Template != test.want {
+			t.Errorf("Read(%q): Template = %t, Err = %v; want %t, nil",
+				test.input, result.Template, result.Err, test.want)
+		}
+	}
+}
+
+// TestReadRejectsUnboundedInput covers small files that would exhaust memory or time.
+func TestReadRejectsUnboundedInput(t *testing.T) {
+	var merges strings.Builder
+	merges.WriteString("x0: &x0 {a: KAFKA_, KAFKA_A: b}\n")
+	for i := 1; i < 40; i++ {
+		fmt.Fprintf(&merges, "x%[1]d: &x%[1]d {<<: [*x%[2]d, *x%[2]d, *x%[2]d]}\n", i, i-1)
+	}
+	merges.WriteString("services: {k: {image: apache/kafka, environment: *x39}}\n")
+
+	var variables strings.Builder
+	for i := range 2 * maxVariables {
+		variables.WriteString("KAFKA_" + strings.Repeat("A", i%100) + strings.Repeat("_B", i/100) + "=1,")
+	}
+
+	var replicas strings.Builder
+	replicas.WriteString("services:\n" +
+		"  a: &a {image: 'apache/kafka:4.1.0', scale: 100, environment: {KAFKA_PROCESS_ROLES: broker}}\n")
+	for i := range maxNodes / maxReplicas {
+		fmt.Fprintf(&replicas, "  s%d: *a\n", i)
+	}
+
+	tests := map[string]string{
+		"exponential merges": merges.String(),
+		"circular merge":     "services: &s {kafka: {image: apache/kafka, environment: &e {<<: *e, KAFKA_A: b}}}\n",
+		"circular extends":   "services: {a: {extends: b, image: apache/kafka}, b: {extends: a}}\n",
+		"too many variables": "services: {k: {image: apache/kafka, environment: [" + variables.String() + "]}}",
+		"too many nodes":     replicas.String(),
+	}
+	for name, input := range tests {
+		t.Run(name, func(t *testing.T) {
+			if result := readFile("compose.yaml", input); result.Err == nil {
+				t.Errorf("Read returned %d nodes, want an error", len(result.Nodes))
+			}
+		})
+	}
+}
+
+func TestExcerptsHideSecrets(t *testing.T) {
+	separateLines := onlyNode(t, mustRead(t, `services:
+  k:
+    image: apache/kafka:4.1.0
+    environment:
+      KAFKA_PROCESS_ROLES: broker
+      KAFKA_SSL_KEY_PASSWORD: hunter2
+      KAFKA_SASL_JAAS_CONFIG: "password=\"hunter2\";"
+`))
+	sharedLine := onlyNode(t, mustRead(t,
+		`services: {k: {image: apache/kafka, environment: {KAFKA_NODE_ID: 1, KAFKA_SSL_KEY_PASSWORD: hunter2}}}`))
+
+	for _, at := range slices.Concat(separateLines.Lines, sharedLine.Lines) {
+		if strings.Contains(at.Excerpt, "hunter2") {
+			t.Errorf("the excerpt of line %d contains the password: %q", at.Line, at.Excerpt)
+		}
+	}
+	const want = "      KAFKA_PROCESS_ROLES: broker"
+	if got := separateLines.Lines[1].Excerpt; got != want {
+		t.Errorf("excerpt of a line without secrets = %q, want %q", got, want)
+	}
+}
+
+// FuzzRead checks that Read never panics and that all positions are inside the file.
+func FuzzRead(f *testing.F) {
+	files, _ := filepath.Glob("testdata/*/*.y*ml") // none found: no seeds
+	for _, file := range files {
+		if data, err := os.ReadFile(file); err == nil {
+			f.Add(data)
+		}
+	}
+	f.Add([]byte("services: &a {kafka: {image: apache/kafka, environment: *a, extends: kafka}}"))
+
+	f.Fuzz(func(t *testing.T, data []byte) {
+		result := readFile("x.yaml", string(data))
+		lastLine := len(splitLines(data)) + 1
+		for _, n := range result.Nodes {
+			for _, at := range n.Lines {
+				if at.Line < 1 || at.Line > lastLine || at.Column < 1 {
+					t.Fatalf("%s has the position %+v, want one in lines 1 to %d", n.Name, at, lastLine)
+				}
+			}
+			config.Check(n.Text, config.Options{Release: n.effectiveRelease()})
+		}
+	})
+}

@@ -1,0 +1,76 @@
+package manifest
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// setting is an environment variable of a container or a property of a Kafka node.
+type setting struct {
+	name  string
+	value string
+	place finding.Place
+
+	// unknown is the reason why the value cannot be determined from the files, or "" if it
+	// can. For an unknown setting, value is a suffix for the made-up host name that replaces
+	// the setting in an address (see substitutions.apply).
+	unknown string
+}
+
+// settings is an ordered list of settings with unique names.
+type settings []setting
+
+// maxVariables is far above the size of any real container's environment.
+const maxVariables = 1000
+
+// set adds a setting or replaces the one with the same name. The list stops growing at
+// maxVariables+1 entries, which lets callers detect that the limit was exceeded.
+func (s *settings) set(entry setting) {
+	if i := s.index(entry.name); i >= 0 {
+		(*s)[i] = entry
+	} else if len(*s) <= maxVariables {
+		*s = append(*s, entry)
+	}
+}
+
+// setDefault adds a setting unless one with the same name exists.
+func (s *settings) setDefault(entry setting) {
+	if !s.has(entry.name) {
+		*s = append(*s, entry)
+	}
+}
+
+// remove deletes the named setting, if it exists.
+func (s *settings) remove(name string) {
+	*s = slices.DeleteFunc(*s, func(entry setting) bool { return entry.name == name })
+}
+
+// index returns the index of the named setting, or -1.
+func (s settings) index(name string) int {
+	return slices.IndexFunc(s, func(entry setting) bool { return entry.name == name })
+}
+
+// has reports whether the named setting exists, even with an empty value.
+func (s settings) has(name string) bool {
+	return s.index(name) >= 0
+}
+
+// get returns the named setting, or the zero setting.
+func (s settings) get(name string) setting {
+	if i := s.index(name); i >= 0 {
+		return s[i]
+	}
+	return setting{}
+}
+
+// value returns the value of the named setting, or "" if it does not exist.
+func (s settings) value(name string) string {
+	return s.get(name).value
+}
+
+// isSet reports whether the named setting has a non-empty or unknown value.
+func (s settings) isSet(name string) bool {
+	entry := s.get(name)
+	return entry.value != "" || entry.unknown != ""
+}

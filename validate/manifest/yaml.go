@@ -1,0 +1,352 @@
+package manifest
+
+// This file converts the syntax tree of the YAML library into a simpler tree in which
+// aliases and merge keys are resolved and every value has its source position.
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// These limits are far above what a real cluster needs. They protect against files that
+// expand without bound.
+const (
+	maxSize     = 1 << 20 // YAML nodes in a document, with aliases expanded
+	maxDepth    = 64      // length of a chain of "extends"
+	maxReplicas = 100     // replicas of one workload or service
+	maxNodes    = 2000    // Kafka nodes in a file
+)
+
+var (
+	errTooLarge = errors.New("the file is too large after expanding its YAML aliases")
+	errTooDeep  = errors.New("YAML aliases or merge keys are circular or nested too deeply")
+)
+
+// node is a YAML scalar, sequence or mapping. A nil node represents a missing value and
+// behaves like an empty one, so lookups can be chained without checks.
+//
+// Methods with a keys parameter first descend through nested mappings along those keys.
+type node struct {
+	finding.Place
+	kind    yaml.Kind
+	value   string // the text of a scalar; empty for null
+	null    bool
+	literal bool    // the scalar is a literal block (|), whose lines match those of the file
+	items   []*node // the elements of a sequence
+	fields  []field // the entries of a mapping
+	size    int     // the number of nodes in the subtree
+}
+
+// field is an entry of a mapping.
+type field struct{ key, value *node }
+
+// get returns the node at keys, or nil if there is none.
+func (n *node) get(keys ...string) *node {
+	for _, key := range keys {
+		n = n.field(key).value
+	}
+	return n
+}
+
+// field returns the entry with the given key, or the zero field.
+func (n *node) field(key string) field {
+	for _, f := range n.pairs() {
+		if f.key.value == key {
+			return f
+		}
+	}
+	return field{}
+}
+
+// pairs returns the entries of the mapping at keys.
+func (n *node) pairs(keys ...string) []field {
+	mapping := n.get(keys...)
+	if mapping == nil {
+		return nil
+	}
+	return mapping.fields
+}
+
+// text returns the scalar at keys, or "" if it is missing or null.
+func (n *node) text(keys ...string) string {
+	scalar := n.get(keys...)
+	if scalar == nil {
+		return ""
+	}
+	return scalar.value
+}
+
+// number returns the integer at keys, or fallback if there is no integer.
+func (n *node) number(fallback int, keys ...string) int {
+	value, err := strconv.Atoi(n.text(keys...))
+	if err != nil {
+		return fallback
+	}
+	return value
+}
+
+// at returns the position of the node at keys. If that node is missing, it returns the
+// position of n, which must not be nil.
+func (n *node) at(keys ...string) finding.Place {
+	if found := n.get(keys...); found != nil {
+		return found.Place
+	}
+	return n.Place
+}
+
+// list returns the elements of the sequence at keys. Any other node counts as a sequence
+// with one element.
+func (n *node) list(keys ...string) []*node {
+	found := n.get(keys...)
+	if found == nil {
+		return nil
+	}
+	if found.kind == yaml.SequenceNode {
+		return found.items
+	}
+	return []*node{found}
+}
+
+// texts is like list, but returns the values of the elements.
+func (n *node) texts(keys ...string) []string {
+	return text.Each(n.list(keys...), func(item *node) string { return item.value })
+}
+
+// document is a parsed YAML file.
+type document struct {
+	file  string
+	lines []string
+	docs  []*node // the root of each YAML document in the file
+
+	// repeated has a finding for each duplicate key of a mapping.
+	repeated []finding.Finding
+	// hasTemplateAction is true if the file has an unquoted {{ ... }}, which YAML reads as
+	// a mapping whose key is a mapping.
+	hasTemplateAction bool
+
+	// converted caches the results of convert. An entry is nil while its conversion is in
+	// progress, which reveals circular aliases.
+	converted map[*yaml.Node]*node
+}
+
+// parse parses all YAML documents of a file.
+func parse(file string, data []byte) (*document, error) {
+	roots, err := decode(data)
+	if err != nil {
+		return nil, syntaxError(data, err)
+	}
+
+	d := &document{file: file, lines: splitLines(data), converted: map[*yaml.Node]*node{}}
+	for _, root := range roots {
+		n, err := d.convert(root)
+		if err != nil {
+			return nil, err
+		}
+		d.docs = append(d.docs, n)
+	}
+	return d, nil
+}
+
+// decode returns the root nodes of the YAML documents in data.
+func decode(data []byte) ([]*yaml.Node, error) {
+	var roots []*yaml.Node
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	for {
+		var doc yaml.Node
+		err := decoder.Decode(&doc)
+		if errors.Is(err, io.EOF) {
+			return roots, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		roots = append(roots, doc.Content...)
+	}
+}
+
+// convert converts a node of the YAML library. The target of an alias is converted only
+// once, regardless of how often it is used.
+func (d *document) convert(from *yaml.Node) (*node, error) {
+	if from.Kind == yaml.AliasNode {
+		return d.convertAlias(from)
+	}
+	if n, seen := d.converted[from]; seen {
+		if n == nil {
+			return nil, errTooDeep
+		}
+		return n, nil
+	}
+	d.converted[from] = nil
+
+	n := &node{
+		Place:   newPlace(d.file, d.lines, from.Line, from.Column),
+		kind:    from.Kind,
+		null:    from.Tag == "!!null",
+		literal: from.Style&yaml.LiteralStyle != 0,
+		size:    1,
+	}
+	if !n.null {
+		n.value = from.Value
+	}
+
+	children := make([]*node, len(from.Content))
+	for i, content := range from.Content {
+		child, err := d.convert(content)
+		if err != nil {
+			return nil, err
+		}
+		n.size += child.size
+		if n.size > maxSize {
+			return nil, errTooLarge
+		}
+		children[i] = child
+	}
+	if n.kind == yaml.SequenceNode {
+		n.items = children
+	} else {
+		n.fields = d.mappingFields(from, children)
+	}
+
+	d.converted[from] = n
+	return n, nil
+}
+
+// convertAlias returns a copy of the alias's target that is positioned at the alias.
+func (d *document) convertAlias(alias *yaml.Node) (*node, error) {
+	target, err := d.convert(alias.Alias)
+	if err != nil {
+		return nil, err
+	}
+	n := *target
+	n.Place = newPlace(d.file, d.lines, alias.Line, alias.Column)
+	n.literal = false // the lines of the block do not follow the alias
+	return &n, nil
+}
+
+// mappingFields returns the fields of a mapping in their order, followed by the fields that
+// it merges (<<). The children alternate between keys and values. The last value of a
+// duplicate key wins, as it does in kubectl.
+func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
+	var fields []field
+	var merges []*node
+	firstKeys := map[string]*node{}
+	indexes := map[string]int{} // the index of each key in fields
+	for i := 0; i+1 < len(children); i += 2 {
+		key := children[i]
+		value := children[i+1]
+		first := firstKeys[key.value]
+		switch {
+		case from.Content[i].Tag == "!!merge":
+			merges = append(merges, value.list()...)
+		case key.kind == yaml.MappingNode:
+			d.hasTemplateAction = true
+		case key.kind != yaml.ScalarNode:
+			// No supported format has sequences as keys.
+		case first != nil:
+			d.repeated = append(d.repeated, finding.Finding{
+				Rule:    YAMLKeyRepeated,
+				Key:     key.value,
+				Place:   key.Place,
+				Message: fmt.Sprintf("duplicate YAML key %s (first defined on line %d)", key.value, first.Line),
+			})
+			fields[indexes[key.value]] = field{key, value}
+		default:
+			firstKeys[key.value] = key
+			indexes[key.value] = len(fields)
+			fields = append(fields, field{key, value})
+		}
+	}
+
+	for _, merged := range merges {
+		for _, f := range merged.fields {
+			if firstKeys[f.key.value] == nil {
+				firstKeys[f.key.value] = f.key
+				fields = append(fields, f)
+			}
+		}
+	}
+	return fields
+}
+
+// The YAML library has no structured errors, so these patterns extract their parts.
+var (
+	yamlLine   = text.LazyRegexp(`line (\d+): (.*)`)
+	yamlAnchor = text.LazyRegexp(`anchor '.*'`)
+)
+
+// syntaxError converts an error of the YAML library into an error for the user.
+func syntaxError(data []byte, err error) error {
+	where := "it"
+	reason := strings.TrimPrefix(err.Error(), "yaml: ")
+	if match := yamlLine().FindStringSubmatch(reason); match != nil {
+		where = "line " + match[1]
+		reason = match[2]
+	}
+	if line := firstBrokenLine(data); line > 0 {
+		where = fmt.Sprint("line ", line)
+	}
+
+	// An unquoted password that starts with * is parsed as an alias, which the error quotes.
+	reason = yamlAnchor().ReplaceAllString(reason, "anchor "+release.Redacted)
+	return fmt.Errorf("%s is not valid YAML: %s", where, reason)
+}
+
+// firstBrokenLine returns the number of the line after the longest prefix of data that is
+// valid YAML, or 0 if data is too large to search. The YAML library reports the start of
+// the enclosing mapping instead, which in a manifest is usually line 1.
+func firstBrokenLine(data []byte) int {
+	const (
+		maxBytes  = 1 << 20
+		lookahead = 40 // lines
+	)
+	if len(data) > maxBytes {
+		return 0
+	}
+
+	lines := bytes.SplitAfter(data, []byte("\n"))
+	isValidPrefix := func(lineCount int) bool {
+		_, err := decode(slices.Concat(lines[:lineCount]...))
+		return err == nil
+	}
+
+	// A prefix is also invalid if it ends inside a value that spans lines. The search
+	// therefore resumes if a slightly longer prefix is valid again.
+	validLines := 0
+	for next := 0; next < len(lines) && next <= validLines+lookahead; next++ {
+		if isValidPrefix(next) {
+			more := sort.Search(len(lines)-1-next, func(i int) bool { return !isValidPrefix(next + i + 1) })
+			validLines = next + more
+			next = validLines + 1
+		}
+	}
+	return validLines + 1
+}
+
+// newPlace returns a position in a file, with the text of the line as its excerpt. Lines
+// and columns start at 1.
+func newPlace(file string, lines []string, line, column int) finding.Place {
+	place := finding.Place{File: file, Line: max(line, 1), Column: max(column, 1)}
+	if place.Line <= len(lines) {
+		place.Excerpt = lines[place.Line-1]
+	}
+	return place
+}
+
+// splitLines splits data at LF or CRLF.
+func splitLines(data []byte) []string {
+	lines := strings.Split(string(data), "\n")
+	return sliceutil.Map(lines, func(line string) string { return strings.TrimSuffix(line, "\r") })
+}
