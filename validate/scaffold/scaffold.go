@@ -1,20 +1,19 @@
-// Package scaffold writes the configurations of a new cluster: server.properties.tmpl, filled in for each node.
+// Package scaffold generates the configuration files of a new cluster.
 //
-// Kafka accepts what it writes, and the linter's production profile has no finding in it: Plan asks both. Where something was asked for
-// that the profile warns about, such as combined nodes, the file says so itself: a kraftctl:ignore comment with the reason.
+// [Plan] renders server.properties.tmpl for each node of a [Request] and then lints the
+// result, so the files pass both Kafka's own checks and the linter's production profile. If
+// the request asks for something that the profile warns about, such as combined nodes, the
+// files contain a kraftctl:ignore comment with the reason. [Next] returns the commands that
+// format and start the nodes.
 package scaffold
 
 import (
 	"cmp"
-	"embed"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"text/template"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -25,74 +24,100 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// The values of Request.SASL.
+// The values of [Request.SASL].
 const (
-	NoSASL = "none" // leaves clients to TLS alone
-	// Scram256 and Scram512 are how clients log in.
+	NoSASL   = "none" // clients authenticate only with TLS, if at all
 	Scram256 = "scram-sha-256"
 	Scram512 = "scram-sha-512"
 )
 
-// Request is what is asked for.
-type Request struct {
-	Release release.Release
-	// Controllers is 1, 3 or 5. Brokers counts every node with that role, the combined ones included.
-	Controllers, Brokers int
-	Combined             bool // gives the controllers the role of a broker as well
-	// Dynamic asks for a quorum whose voters can change (3.9 and newer).
-	Dynamic bool
-	// TLS encrypts and authenticates every listener; without it the cluster is for tests.
-	TLS  bool
-	SASL string // how clients log in: NoSASL, Scram256 or Scram512
-	// HostPattern is the name of a node's host, with {role} (controller, broker, or kafka for a combined node), {n} (from 1
-	// for each role) and {id} (node.id) replaced.
-	HostPattern string
-	// LogDir is the directory of the data, and MetadataDir that of the metadata log, with the same replaced.
-	LogDir, MetadataDir string
-	// Local puts all nodes on this machine, to try things: they listen on localhost, each on some of these free ports, of which there are
-	// PortsPerNode for each. It is empty for nodes with hosts of their own.
-	Local  []int
-	TLSDir string   // where each node has its node.pem and ca.pem
-	Racks  []string // given to the brokers in turn; empty for none
-
-	// Next needs to know more: where the files are, the ID of the cluster, and those of the controllers' directories, for a dynamic quorum.
-	Dir          string
-	ClusterID    clusterid.ID
-	DirectoryIDs []clusterid.ID
-	Program      string // how a shell on this machine calls kraftctl
-	Start        string // Kafka's kafka-server-start.sh, for nodes on this machine; empty for the one on the PATH
-}
-
-// PortsPerNode is on how many ports a node listens at most.
+// PortsPerNode is the maximum number of ports on which a node listens.
 const PortsPerNode = 3
 
-// File is one file to write.
+const (
+	// firstBrokerID is the ID of the first dedicated broker. The lower IDs are reserved for
+	// controllers, including those that are added later.
+	firstBrokerID = 101
+	maxBrokers    = 10_000
+)
+
+// The ports of nodes that have their own hosts.
+const (
+	defaultClientPort     = 9092
+	defaultControllerPort = 9093
+	defaultInternalPort   = 9094
+)
+
+// Request describes the cluster to generate.
+type Request struct {
+	Release release.Release
+	// Controllers is the number of controllers: 1, 3 or 5.
+	Controllers int
+	// Brokers is the number of brokers, including combined nodes.
+	Brokers int
+	// Combined gives every controller the broker role too.
+	Combined bool
+	// Dynamic selects a dynamic quorum, which requires Kafka 3.9 or later.
+	Dynamic bool
+	// TLS enables encryption and authentication on all listeners.
+	TLS bool
+	// SASL is the mechanism for clients: NoSASL, Scram256 or Scram512.
+	SASL string
+
+	// HostPattern is the host name of each node, with the placeholders of [Node.Fill].
+	HostPattern string
+	// LogDir is the directory for topic data. It may contain the same placeholders.
+	LogDir string
+	// MetadataDir is the directory of the metadata log. It may contain the same placeholders.
+	MetadataDir string
+	// TLSDir is the directory that contains node.pem and ca.pem on each node.
+	TLSDir string
+	// Racks, if any, are assigned to the brokers round-robin.
+	Racks []string
+	// Local, if not nil, puts all nodes on localhost for testing. It must then have
+	// PortsPerNode free ports for each node.
+	Local []int
+
+	// The remaining fields are needed only for the commands that [Next] returns.
+
+	Dir          string // the directory that contains the generated files
+	ClusterID    clusterid.ID
+	DirectoryIDs []clusterid.ID // the metadata directory of each controller in a dynamic quorum
+	Program      string         // the command that runs kraftctl on this machine
+	Start        string         // the local kafka-server-start.sh; empty to use the PATH
+}
+
+// File is the generated configuration of one node.
 type File struct {
-	Name string // the file's name, such as broker-1.properties
+	Name string // for example "broker-1.properties"
 	Text string
 	Node Node
 }
 
-// Node is one node of the cluster.
+// Node is a node of the generated cluster.
 type Node struct {
 	ID int
 	config.Roles
-	// Name distinguishes it from the others, such as broker-1.
-	Name string
+	Name string // for example "broker-1"
 	Host string
 	Rack string
-	// ClientPort, InternalPort and ControllerPort are where it listens, if it has these listeners.
-	ClientPort, InternalPort, ControllerPort int
 
-	number string
+	// The ports of the listeners. A node uses only those that its roles need.
+	ClientPort     int
+	InternalPort   int
+	ControllerPort int
+
+	number int // the position among the nodes with the same Role, starting at 1
 }
 
-// Fill replaces {role}, {n} and {id} in a pattern.
+// Fill replaces the placeholders in pattern: {role} with [Node.Role], {n} with the node's
+// number within that role, starting at 1, and {id} with its node.id.
 func (n Node) Fill(pattern string) string {
-	return strings.NewReplacer("{role}", n.Role(), "{n}", n.number, "{id}", strconv.Itoa(n.ID)).Replace(pattern)
+	replacer := strings.NewReplacer("{role}", n.Role(), "{n}", strconv.Itoa(n.number), "{id}", strconv.Itoa(n.ID))
+	return replacer.Replace(pattern)
 }
 
-// Role is controller, broker, or kafka for both.
+// Role returns "controller", "broker", or "kafka" for a combined node.
 func (n Node) Role() string {
 	switch {
 	case n.Broker && n.Controller:
@@ -103,10 +128,8 @@ func (n Node) Role() string {
 	return "broker"
 }
 
-// firstBroker is the ID of the first node that is only a broker, which leaves room for controllers to come.
-const firstBroker = 101
-
-// Plan makes the files. The error says which part of the request cannot be met.
+// Plan returns the file of each node, controllers first. If the request cannot be met, the
+// error describes the problem in terms of the flags of "kraftctl init".
 func Plan(r Request) ([]File, error) {
 	if err := r.check(); err != nil {
 		return nil, err
@@ -115,181 +138,22 @@ func Plan(r Request) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	files := make([]File, len(nodes))
-	sources := make([]validate.Source, len(nodes))
-	for i, n := range nodes {
-		var text strings.Builder
-		if err := templates().ExecuteTemplate(&text, "server.properties.tmpl", page{r, n, nodes}); err != nil {
+	for i, node := range nodes {
+		var properties strings.Builder
+		data := templateData{Request: r, Node: node, nodes: nodes}
+		if err := templates().ExecuteTemplate(&properties, "server.properties.tmpl", data); err != nil {
 			return nil, err
 		}
-		files[i] = File{Name: n.Name + ".properties", Text: text.String(), Node: n}
-		sources[i] = validate.Source{Path: files[i].Name, Text: []byte(files[i].Text)}
+		files[i] = File{Name: node.Name + ".properties", Text: properties.String(), Node: node}
 	}
-	options, allowed := validate.Options{Release: r.Release, Profile: validate.Production}, finding.Info-1
-	if r.Local != nil { // to try things, a temporary directory will do
-		options.Profile, allowed = validate.DefaultProfile, finding.Warning
-	}
-	for _, f := range validate.Check(sources, options).Findings {
-		if f.Severity > allowed {
-			return nil, fault.New(fault.Usage, cmp.Or(flagHints[f.Rule], f.Fix), "%s", f.MessageWithEvidence())
-		}
+
+	if err := r.lint(files); err != nil {
+		return nil, err
 	}
 	return files, nil
 }
-
-// combined returns how many nodes have both roles.
-func (r *Request) combined() int {
-	if r.Combined {
-		return r.Controllers
-	}
-	return 0
-}
-
-func (r *Request) check() error {
-	switch {
-	case r.Controllers < 1:
-		return errors.New("--controllers must be at least 1")
-	case r.Brokers < max(1, r.combined()):
-		return fmt.Errorf("invalid value %d for --brokers: must be at least %d, including combined "+
-			"nodes", r.Brokers, max(1, r.combined()))
-	case r.Brokers > 10_000:
-		return fmt.Errorf("invalid value %d for --brokers: must be at most 10000", r.Brokers)
-	case r.Dynamic && r.Release < release.V3_9:
-		return fault.New(fault.Usage, "remove --dynamic, or pass a later --kafka-version",
-			"a dynamic quorum requires Kafka 3.9 or later, but the version is %s", r.Release)
-	case !slices.Contains([]string{NoSASL, Scram256, Scram512}, r.SASL):
-		return fmt.Errorf("invalid value %q for --sasl: must be %s, %s or %s", r.SASL, NoSASL, Scram256, Scram512)
-	case r.SASL != NoSASL && r.Release < release.V3_5:
-		return fault.New(fault.Usage, "remove --sasl, or pass a later --kafka-version",
-			"SCRAM in KRaft mode requires Kafka 3.5 or later, but the version is %s", r.Release)
-	}
-	for _, dir := range []string{r.LogDir, r.MetadataDir, r.TLSDir} {
-		if !strings.HasPrefix(dir, "/") || strings.ContainsAny(dir, ", \t\r\n\\#") {
-			return fmt.Errorf("invalid directory %q: must be an absolute path with no spaces, commas or "+
-				"backslashes", dir)
-		}
-	}
-	return nil
-}
-
-// hostName is a name of labels; one without a letter would be an address.
-var hostName = text.LazyRegexp(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
-
-// nodes lists controllers first, then brokers.
-func (r *Request) nodes() ([]Node, error) {
-	var nodes []Node
-	for i := range r.Controllers {
-		nodes = append(nodes, Node{ID: i + 1, Roles: config.Roles{Controller: true, Broker: r.Combined}})
-	}
-	for i := range r.Brokers - r.combined() {
-		nodes = append(nodes, Node{ID: firstBroker + i, Roles: config.Roles{Broker: true}})
-	}
-	counts, hosts, brokers := map[string]int{}, map[string]string{}, 0
-	for i := range nodes {
-		n := &nodes[i]
-		counts[n.Role()]++
-		n.number = strconv.Itoa(counts[n.Role()])
-		n.Name = n.Fill("{role}-{n}")
-		n.ClientPort, n.ControllerPort, n.InternalPort = 9092, 9093, 9094
-		if r.Local != nil {
-			n.Host = "localhost"
-			n.ClientPort, n.ControllerPort, n.InternalPort = r.Local[PortsPerNode*i], r.Local[PortsPerNode*i+1], r.Local[PortsPerNode*i+2]
-			continue
-		}
-		n.Host = n.Fill(r.HostPattern)
-		if !hostName().MatchString(n.Host) || strings.Trim(n.Host, "0123456789.") == "" {
-			return nil, fmt.Errorf("--host-pattern %q produces %q, which is not a host name; use a valid DNS name", r.HostPattern, n.Host)
-		}
-		if other, taken := hosts[strings.ToLower(n.Host)]; taken {
-			return nil, fault.New(fault.Usage, "include {id}, or both {role} and {n}, in --host-pattern",
-				"--host-pattern %q gives %s and %s the same host name %q", r.HostPattern, other, n.Name, n.Host)
-		}
-		hosts[strings.ToLower(n.Host)] = n.Name
-		if n.Broker && len(r.Racks) > 0 {
-			n.Rack = r.Racks[brokers%len(r.Racks)]
-			brokers++
-		}
-	}
-	return nodes, nil
-}
-
-//go:embed *.tmpl
-var sources embed.FS
-
-var templates = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("").Funcs(template.FuncMap{"quote": text.ShellQuote, "join": strings.Join}).ParseFS(sources, "*.tmpl"))
-})
-
-// Next shows how to go on from the files, once they are in a directory, to a running cluster: commands to paste into a shell.
-func Next(r Request, files []File) string {
-	steps := struct {
-		page
-		Controller, Broker, Names string
-	}{page: page{Request: r}}
-	for _, f := range files {
-		steps.nodes, steps.Names = append(steps.nodes, f.Node), steps.Names+" "+f.Node.Name
-		if f.Node.Controller {
-			steps.Controller = cmp.Or(steps.Controller, path.Join(r.Dir, f.Name))
-		} else {
-			steps.Broker = cmp.Or(steps.Broker, path.Join(r.Dir, f.Name))
-		}
-	}
-	name := "next.tmpl"
-	if r.Local != nil {
-		name = "local.tmpl"
-	}
-	var text strings.Builder
-	_ = templates().ExecuteTemplate(&text, name, steps) // a test runs it
-	return text.String()
-}
-
-// page is what the template asks for besides the fields of the request and of the node.
-type page struct {
-	Request
-	Node
-	nodes []Node
-}
-
-// Voters returns the controllers.
-func (p page) Voters() []Node { return p.nodes[:p.Controllers] }
-
-// Bind returns the address that the node listens on; empty for all.
-func (p page) Bind() string {
-	if p.Local != nil {
-		return p.Host
-	}
-	return ""
-}
-
-// SuperUsers returns the nodes themselves.
-func (p page) SuperUsers() string {
-	return strings.Join(text.Each(p.nodes, func(n Node) string { return "User:" + n.Host }), ";")
-}
-
-// Scram returns the mechanism clients log in with, as the settings name it; empty for none.
-func (p page) Scram() string {
-	return strings.TrimPrefix(strings.ToUpper(p.SASL), strings.ToUpper(NoSASL))
-}
-
-// Replicas returns how many replicas a partition gets, and Spare how many have to be in sync.
-func (p page) Replicas() int { return min(3, p.Brokers) }
-
-// Spare leaves out one replica, so that a broker can be restarted.
-func (p page) Spare() int { return max(1, p.Replicas()-1) }
-
-// ControllersAdvertise reports whether a controller registers with what it advertises; up to 3.8 it must not advertise.
-func (p page) ControllersAdvertise() bool { return p.Release >= release.V3_9 }
-
-// BrokersHaveDefaults reports whether brokers use default.replication.factor. Later only controllers do, and brokers that have it warn at every start.
-func (p page) BrokersHaveDefaults() bool { return p.Release <= release.V4_2 }
-
-// OnlyControllersHaveDefaults reports whether there are brokers whose default.replication.factor differs from the controllers'.
-func (p page) OnlyControllersHaveDefaults() bool {
-	return !p.BrokersHaveDefaults() && p.Replicas() > 1 && (!p.Combined || p.Brokers > p.Controllers)
-}
-
-// ShareGroups reports whether the release has the topic of share groups.
-func (p page) ShareGroups() bool { return p.Release >= release.V4_0 }
 
 // flagHints replaces the fix of a finding in the generated files, which names
 // configuration keys, with a hint that names the flags of init.
@@ -300,4 +164,152 @@ var flagHints = map[string]string{
 	validate.LogDirInTmp.Slug:       "set --log-dir and --metadata-dir to directories on persistent storage",
 	validate.LogDirOverlap.Slug:     "set --log-dir and --metadata-dir so that neither is inside the other",
 	validate.MetadataDirShared.Slug: "set --log-dir and --metadata-dir to different directories",
+}
+
+// lint returns the first unacceptable finding in files as an error. A production cluster
+// must have no findings. A local cluster may have warnings, for example about a temporary
+// directory.
+func (r *Request) lint(files []File) error {
+	options := validate.Options{Release: r.Release, Profile: validate.Production}
+	failLevel := finding.Info
+	if r.Local != nil {
+		options.Profile = validate.DefaultProfile
+		failLevel = finding.Error
+	}
+
+	sources := make([]validate.Source, len(files))
+	for i, file := range files {
+		sources[i] = validate.Source{Path: file.Name, Text: []byte(file.Text)}
+	}
+	for _, f := range validate.Check(sources, options).Findings {
+		if f.Severity >= failLevel {
+			return fault.New(fault.Usage, cmp.Or(flagHints[f.Rule], f.Fix), "%s", f.MessageWithEvidence())
+		}
+	}
+	return nil
+}
+
+// combinedNodes returns the number of nodes that have both roles.
+func (r *Request) combinedNodes() int {
+	if r.Combined {
+		return r.Controllers
+	}
+	return 0
+}
+
+// check rejects requests for which no files can be generated.
+func (r *Request) check() error {
+	minBrokers := max(1, r.combinedNodes())
+	switch {
+	case r.Controllers < 1:
+		return errors.New("--controllers must be at least 1")
+	case r.Brokers < minBrokers:
+		return fmt.Errorf("invalid value %d for --brokers: must be at least %d, including combined nodes",
+			r.Brokers, minBrokers)
+	case r.Brokers > maxBrokers:
+		return fmt.Errorf("invalid value %d for --brokers: must be at most %d", r.Brokers, maxBrokers)
+	case r.Dynamic && r.Release < release.V3_9:
+		return fault.New(fault.Usage, "remove --dynamic, or pass a later --kafka-version",
+			"a dynamic quorum requires Kafka 3.9 or later, but the version is %s", r.Release)
+	case !slices.Contains([]string{NoSASL, Scram256, Scram512}, r.SASL):
+		return fmt.Errorf("invalid value %q for --sasl: must be %s, %s or %s", r.SASL, NoSASL, Scram256, Scram512)
+	case r.SASL != NoSASL && r.Release < release.V3_5:
+		return fault.New(fault.Usage, "remove --sasl, or pass a later --kafka-version",
+			"SCRAM in KRaft mode requires Kafka 3.5 or later, but the version is %s", r.Release)
+	}
+
+	for _, dir := range []string{r.LogDir, r.MetadataDir, r.TLSDir} {
+		if !strings.HasPrefix(dir, "/") || strings.ContainsAny(dir, ", \t\r\n\\#") {
+			return fmt.Errorf("invalid directory %q: must be an absolute path with no spaces, commas or "+
+				"backslashes", dir)
+		}
+	}
+	return nil
+}
+
+// nodes returns the nodes of the cluster, controllers first.
+func (r *Request) nodes() ([]Node, error) {
+	var nodes []Node
+	for i := range r.Controllers {
+		nodes = append(nodes, Node{
+			ID:     i + 1,
+			Roles:  config.Roles{Controller: true, Broker: r.Combined},
+			number: i + 1,
+		})
+	}
+	for i := range r.Brokers - r.combinedNodes() {
+		nodes = append(nodes, Node{ID: firstBrokerID + i, Roles: config.Roles{Broker: true}, number: i + 1})
+	}
+	for i := range nodes {
+		nodes[i].Name = nodes[i].Fill("{role}-{n}")
+	}
+
+	if r.Local != nil {
+		assignLocalPorts(nodes, r.Local)
+		return nodes, nil
+	}
+	if err := assignHosts(nodes, r.HostPattern); err != nil {
+		return nil, err
+	}
+	assignRacks(nodes, r.Racks)
+	return nodes, nil
+}
+
+// assignLocalPorts puts the nodes on localhost and gives each PortsPerNode of the ports.
+func assignLocalPorts(nodes []Node, ports []int) {
+	for i := range nodes {
+		n := &nodes[i]
+		own := ports[PortsPerNode*i:]
+		n.Host = "localhost"
+		n.ClientPort = own[0]
+		n.ControllerPort = own[1]
+		n.InternalPort = own[2]
+	}
+}
+
+const dnsLabel = `[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?`
+
+var dnsName = text.LazyRegexp(`^` + dnsLabel + `(\.` + dnsLabel + `)*$`)
+
+// isHostName reports whether host is a valid DNS name and does not look like an IP address.
+func isHostName(host string) bool {
+	return dnsName().MatchString(host) && strings.Trim(host, "0123456789.") != ""
+}
+
+// assignHosts gives each node its own host, named after pattern, and the default ports.
+func assignHosts(nodes []Node, pattern string) error {
+	nodeByHost := map[string]string{}
+	for i := range nodes {
+		n := &nodes[i]
+		n.Host = n.Fill(pattern)
+		n.ClientPort = defaultClientPort
+		n.ControllerPort = defaultControllerPort
+		n.InternalPort = defaultInternalPort
+		if !isHostName(n.Host) {
+			return fmt.Errorf("--host-pattern %q produces %q, which is not a host name; use a valid DNS name",
+				pattern, n.Host)
+		}
+
+		host := strings.ToLower(n.Host) // DNS ignores case
+		if other, taken := nodeByHost[host]; taken {
+			return fault.New(fault.Usage, "include {id}, or both {role} and {n}, in --host-pattern",
+				"--host-pattern %q gives %s and %s the same host name %q", pattern, other, n.Name, n.Host)
+		}
+		nodeByHost[host] = n.Name
+	}
+	return nil
+}
+
+// assignRacks distributes the brokers over racks round-robin.
+func assignRacks(nodes []Node, racks []string) {
+	if len(racks) == 0 {
+		return
+	}
+	assigned := 0
+	for i := range nodes {
+		if nodes[i].Broker {
+			nodes[i].Rack = racks[assigned%len(racks)]
+			assigned++
+		}
+	}
 }

@@ -1,0 +1,123 @@
+package scaffold
+
+import (
+	"embed"
+	"path"
+	"strings"
+	"sync"
+	"text/template"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+//go:embed *.tmpl
+var templateFiles embed.FS
+
+// templates parses the templates on first use, so that other commands do not pay for it.
+var templates = sync.OnceValue(func() *template.Template {
+	functions := template.FuncMap{"quote": text.ShellQuote, "join": strings.Join}
+	return template.Must(template.New("").Funcs(functions).ParseFS(templateFiles, "*.tmpl"))
+})
+
+// Next returns instructions, with shell commands, for turning the files that [Plan]
+// generated into a running cluster. The files are assumed to be in r.Dir.
+func Next(r Request, files []File) string {
+	data := nextStepsData{templateData: templateData{Request: r}}
+	for _, file := range files {
+		data.nodes = append(data.nodes, file.Node)
+		data.Names += " " + file.Node.Name
+		if file.Node.Controller && data.Controller == "" {
+			data.Controller = path.Join(r.Dir, file.Name)
+		}
+		if !file.Node.Controller && data.Broker == "" {
+			data.Broker = path.Join(r.Dir, file.Name)
+		}
+	}
+
+	name := "next.tmpl"
+	if r.Local != nil {
+		name = "local.tmpl"
+	}
+	var steps strings.Builder
+	_ = templates().ExecuteTemplate(&steps, name, data) // the templates are embedded and tested
+	return steps.String()
+}
+
+// nextStepsData is the input of next.tmpl and local.tmpl.
+type nextStepsData struct {
+	templateData
+	Controller string // the path of the first controller's file
+	Broker     string // the path of the first dedicated broker's file, if there is one
+	Names      string // the names of all nodes, each preceded by a space
+}
+
+// templateData is the input of server.properties.tmpl. The templates call its methods.
+type templateData struct {
+	Request
+	Node         // the node whose file is generated
+	nodes []Node // all nodes, controllers first
+}
+
+// Voters returns the controllers.
+func (d templateData) Voters() []Node {
+	return d.nodes[:d.Controllers]
+}
+
+// Bind returns the host to which the listeners bind, or "" for all interfaces.
+func (d templateData) Bind() string {
+	if d.Local != nil {
+		return d.Host
+	}
+	return ""
+}
+
+// SuperUsers returns the value of super.users, which lists the principals of all nodes.
+func (d templateData) SuperUsers() string {
+	principals := sliceutil.Map(d.nodes, func(n Node) string { return "User:" + n.Host })
+	return strings.Join(principals, ";")
+}
+
+// Scram returns Kafka's name for the clients' SASL mechanism, or "" if there is none.
+func (d templateData) Scram() string {
+	if d.SASL == NoSASL {
+		return ""
+	}
+	return strings.ToUpper(d.SASL)
+}
+
+// Replicas returns the replication factor.
+func (d templateData) Replicas() int {
+	return min(3, d.Brokers)
+}
+
+// MinISR returns the minimum number of in-sync replicas. If possible, it is one less than
+// the replication factor, so that a broker can be restarted.
+func (d templateData) MinISR() int {
+	return max(1, d.Replicas()-1)
+}
+
+// ControllersAdvertise reports whether controllers register with their advertised listeners.
+// Up to Kafka 3.8, a controller listener must not be advertised.
+func (d templateData) ControllersAdvertise() bool {
+	return d.Release >= release.V3_9
+}
+
+// BrokersHaveDefaults reports whether brokers use default.replication.factor. After Kafka
+// 4.2 only controllers do, and a broker that has the key logs a warning at every start.
+func (d templateData) BrokersHaveDefaults() bool {
+	return d.Release <= release.V4_2
+}
+
+// OnlyControllersHaveDefaults reports whether the cluster has brokers whose
+// default.replication.factor differs from that of the controllers.
+func (d templateData) OnlyControllersHaveDefaults() bool {
+	hasDedicatedBrokers := !d.Combined || d.Brokers > d.Controllers
+	return hasDedicatedBrokers && !d.BrokersHaveDefaults() && d.Replicas() > 1
+}
+
+// ShareGroups reports whether the release has an internal topic for share groups.
+func (d templateData) ShareGroups() bool {
+	return d.Release >= release.V4_0
+}
