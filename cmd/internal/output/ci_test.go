@@ -1,5 +1,8 @@
 package output_test
 
+// These tests check the files in the repository's root that integrate the linter with
+// GitHub Actions and pre-commit.
+
 import (
 	"os"
 	"path/filepath"
@@ -10,20 +13,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-func readYAML(t *testing.T, name string, into any) string {
+// readRepositoryFile returns the content of a file, given its path from the repository's root.
+func readRepositoryFile(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "..", name))
+	data, err := os.ReadFile(filepath.Join("..", "..", "..", name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := yaml.Unmarshal(text, into); err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-	return string(text)
+	return string(data)
 }
 
-// TestAction holds action.yml to itself: every input is handed on, and none stands in a script, where it could be code.
-func TestAction(t *testing.T) {
+// TestGitHubAction checks that every input of the action reaches its script, and that
+// inputs are passed only in variables. An expression inside a script allows code injection.
+func TestGitHubAction(t *testing.T) {
 	var action struct {
 		Inputs map[string]struct{ Description string }
 		Runs   struct {
@@ -34,45 +36,55 @@ func TestAction(t *testing.T) {
 			}
 		}
 	}
-	text := readYAML(t, "action.yml", &action)
-	if action.Runs.Using != "composite" || len(action.Inputs) == 0 {
-		t.Fatalf("%+v", action)
+	source := readRepositoryFile(t, "action.yml")
+	if err := yaml.Unmarshal([]byte(source), &action); err != nil {
+		t.Fatalf("action.yml: %v", err)
 	}
+	if action.Runs.Using != "composite" || len(action.Inputs) == 0 {
+		t.Fatalf("action = %+v, want a composite action with inputs", action)
+	}
+
 	for name, input := range action.Inputs {
-		if input.Description == "" || !strings.Contains(text, "${{ inputs."+name+" }}") {
-			t.Errorf("the input %s is not described, or not used", name)
+		if input.Description == "" {
+			t.Errorf("input %s has no description", name)
+		}
+		if !strings.Contains(source, "${{ inputs."+name+" }}") {
+			t.Errorf("input %s is not used", name)
 		}
 	}
-	script, err := os.ReadFile(filepath.Join("..", "..", "..", ".ci", "action"))
-	if err != nil {
-		t.Fatal(err)
-	}
+
+	script := readRepositoryFile(t, ".ci/action")
 	for _, step := range action.Runs.Steps {
 		if strings.Contains(step.Run, "${{") {
-			t.Errorf("%q has an expression in a script", step.Run)
+			t.Errorf("script %q contains an expression", step.Run)
 		}
 		for name, value := range step.Env {
-			if strings.Contains(value, "inputs.") && !strings.Contains(string(script), "$"+name) {
-				t.Errorf("%s is handed on to nobody", name)
+			if strings.Contains(value, "inputs.") && !strings.Contains(script, "$"+name) {
+				t.Errorf("variable %s holds an input, but .ci/action does not read it", name)
 			}
 		}
 	}
 }
 
-func TestHooks(t *testing.T) {
-	var hooks []struct {
-		ID, Name, Entry, Language, Files string
-	}
-	readYAML(t, ".pre-commit-hooks.yaml", &hooks)
-	for _, h := range hooks {
-		if h.ID == "" || h.Name == "" || !strings.HasPrefix(h.Entry, ".ci/kraftctl validate") || h.Language != "script" {
-			t.Errorf("%+v", h)
-		}
-		if _, err := regexp.Compile(h.Files); err != nil {
-			t.Error(err)
-		}
+func TestPreCommitHooks(t *testing.T) {
+	var hooks []struct{ ID, Name, Entry, Language, Files string }
+	if err := yaml.Unmarshal([]byte(readRepositoryFile(t, ".pre-commit-hooks.yaml")), &hooks); err != nil {
+		t.Fatalf(".pre-commit-hooks.yaml: %v", err)
 	}
 	if len(hooks) != 2 {
-		t.Errorf("there are %d hooks", len(hooks))
+		t.Errorf("got %d hooks, want 2", len(hooks))
+	}
+
+	const command = ".ci/kraftctl validate"
+	for _, hook := range hooks {
+		if hook.ID == "" || hook.Name == "" {
+			t.Errorf("hook %+v lacks an ID or a name", hook)
+		}
+		if hook.Language != "script" || !strings.HasPrefix(hook.Entry, command) {
+			t.Errorf("hook = %+v, want a script that runs %q", hook, command)
+		}
+		if _, err := regexp.Compile(hook.Files); err != nil {
+			t.Errorf("hook %s has an invalid files pattern: %v", hook.ID, err)
+		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"encoding/xml"
 	"errors"
 	"flag"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,123 +21,167 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/report.* with what the reporters write now")
+var update = flag.Bool("update", false, "rewrite the golden files testdata/report.*")
 
-// password must appear in no report.
+// password is a secret in sampleReport that no output may contain.
 const password = "hunter2-swordfish"
 
-// cluster is a report of two nodes that disagree, one file that cannot be read, one with secrets, and a setting that is not known.
-func cluster(t testing.TB) *validate.Report {
-	t.Helper()
-	node := func(path, text string) validate.Source { return validate.Source{Path: path, Text: []byte(text)} }
-	report := validate.Check([]validate.Source{
-		node("conf/b1.properties", "process.roles=broker\nnode.id=11\ncontroller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\ncontroller.listener.names=CONTROLLER\nlog.dirs=/d\nlog.dirs=/e\n"),
-		node("conf/b2, 100%: old.properties", "process.roles=broker\nnode.id=12\n# kraftctl:ignore log-dir-in-tmp a test\ncontroller.quorum.voters=1@c1:9093,2@c2:9093,3@c9:9093\ncontroller.listener.names=CONTROLLER\nlog.dirs=/tmp/d\n"),
-		node("conf/b3.properties", "process.roles=broker\nnode.id=13\ncontroller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\ncontroller.listener.names=CONTROLLER\nlog.dirs=/d\n"+
-			"ssl.keystore.password=\""+password+"\"\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \\\n  password=\""+password+"\"; # "+password+"\n"),
+// The configurations of sampleReport.
+const (
+	brokerWithDuplicateKey = `process.roles=broker
+node.id=11
+controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093
+controller.listener.names=CONTROLLER
+log.dirs=/d
+log.dirs=/e
+`
+	brokerWithOtherVoters = `process.roles=broker
+node.id=12
+# kraftctl:ignore log-dir-in-tmp a test
+controller.quorum.voters=1@c1:9093,2@c2:9093,3@c9:9093
+controller.listener.names=CONTROLLER
+log.dirs=/tmp/d
+`
+	brokerWithSecrets = `process.roles=broker
+node.id=13
+controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093
+controller.listener.names=CONTROLLER
+log.dirs=/d
+ssl.keystore.password="` + password + `"
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
+  password="` + password + `"; # ` + password + "\n"
+)
+
+// sampleReport returns a report with findings, a suppressed finding, an unreadable file and
+// a setting that was not checked.
+func sampleReport() *validate.Report {
+	sources := []validate.Source{
+		{Path: "conf/b1.properties", Text: []byte(brokerWithDuplicateKey)},
+		{Path: "conf/b2, 100%: old.properties", Text: []byte(brokerWithOtherVoters)},
+		{Path: "conf/b3.properties", Text: []byte(brokerWithSecrets)},
 		{Path: "conf/gone.properties", Err: errors.New("no such file")},
-	}, validate.Options{Release: release.V4_2})
-	report.NotChecked = []finding.Skipped{{File: "conf/compose.yaml", What: "node.id of service kafka", Because: "$ID is set nowhere"}}
+	}
+	report := validate.Check(sources, validate.Options{Release: release.V4_2})
+	report.NotChecked = []finding.Skipped{
+		{File: "conf/compose.yaml", What: "node.id of service kafka", Because: "$ID is set nowhere"},
+	}
 	return report
 }
 
-func written(t testing.TB, name string, report *validate.Report, o output.Options) string {
+// reportOf returns a report that has only the given findings.
+func reportOf(findings ...finding.Finding) *validate.Report {
+	return &validate.Report{Findings: findings}
+}
+
+// render returns report in the named format.
+func render(t *testing.T, format string, report *validate.Report, o output.Options) string {
 	t.Helper()
-	write, ok := output.Reporters[name]
+	write, ok := output.Reporters[format]
 	if !ok {
-		t.Fatalf("there is no %s", name)
+		t.Fatalf("format %s has no reporter", format)
 	}
-	var out bytes.Buffer
+	var out strings.Builder
 	if err := write(&out, report, o); err != nil {
-		t.Fatal(err)
+		t.Fatalf("cannot write format %s: %v", format, err)
 	}
 	return out.String()
 }
 
-// TestGolden compares each form with its golden file.
 func TestGolden(t *testing.T) {
-	for _, name := range output.Names {
-		t.Run(name, func(t *testing.T) {
-			got := written(t, name, cluster(t), output.Options{Version: "1.2.3", FailLevel: finding.Error})
-			path := filepath.Join("testdata", "report."+name)
+	for _, format := range output.Names {
+		t.Run(format, func(t *testing.T) {
+			got := render(t, format, sampleReport(), output.Options{Version: "1.2.3", FailLevel: finding.Error})
+			path := filepath.Join("testdata", "report."+format)
 			if *update {
 				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			want, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got != string(want) {
-				t.Errorf("the report is now\n%s", got)
+				t.Errorf("output differs from %s\ngot:\n%s\nwant:\n%s", path, got, want)
 			}
 		})
 	}
 }
 
-// TestManyFiles: what is said of many files is said once, and the error behind it.
-func TestManyFiles(t *testing.T) {
-	said := finding.Finding{Rule: "unknown-key", Severity: finding.Warning, Message: "no such key", Key: "a"}
-	report := &validate.Report{}
-	for _, file := range []string{"wrong", "n1", "n2", "n3", "n4", "n5"} {
-		one := said
-		if file == "wrong" {
-			one.Severity, one.Message = finding.Error, "no such voter"
-		}
-		one.Place = finding.Place{File: file, Line: 2}
-		report.Findings = append(report.Findings, one)
+// TestTextCollapsesRepeatedFindings checks that a finding in many files is shown once, and
+// that errors then move to the end.
+func TestTextCollapsesRepeatedFindings(t *testing.T) {
+	report := reportOf(finding.Finding{
+		Rule:     "unknown-key",
+		Key:      "a",
+		Severity: finding.Error,
+		Message:  "no such voter",
+		Place:    finding.Place{File: "wrong", Line: 2},
+	})
+	for _, file := range []string{"n1", "n2", "n3", "n4", "n5"} {
+		report.Findings = append(report.Findings, finding.Finding{
+			Rule:     "unknown-key",
+			Key:      "a",
+			Severity: finding.Warning,
+			Message:  "no such key",
+			Place:    finding.Place{File: file, Line: 2},
+		})
 	}
-	got := written(t, "text", report, output.Options{})
-	want := "n1:2: warning: no such key [unknown-key]\n  also found in 4 other places, including n2:2, n3:2, n4:2\n\nwrong:2: error: no such voter [unknown-key]\n\n"
-	if !strings.HasPrefix(got, want) {
-		t.Errorf("%s", got)
-	}
-}
 
-func TestNoSecrets(t *testing.T) {
-	for _, name := range output.Names {
-		if strings.Contains(written(t, name, cluster(t), output.Options{}), password) {
-			t.Errorf("%s shows a password", name)
-		}
-	}
-}
+	const want = `n1:2: warning: no such key [unknown-key]
+  also found in 4 other places, including n2:2, n3:2, n4:2
 
-// TestBrokenPipe expects the writer's error from every reporter.
-func TestBrokenPipe(t *testing.T) {
-	for _, name := range output.Names {
-		write := output.Reporters[name]
-		if err := write(broken{}, cluster(t), output.Options{}); !errors.Is(err, errBroken) {
-			t.Errorf("%s: %v", name, err)
-		}
+wrong:2: error: no such voter [unknown-key]
+
+`
+	if got := render(t, "text", report, output.Options{}); !strings.HasPrefix(got, want) {
+		t.Errorf("got:\n%s\nwant prefix:\n%s", got, want)
 	}
 }
 
-var errBroken = errors.New("broken pipe")
+func TestNoFormatShowsSecrets(t *testing.T) {
+	for _, format := range output.Names {
+		if got := render(t, format, sampleReport(), output.Options{}); strings.Contains(got, password) {
+			t.Errorf("format %s contains the password:\n%s", format, got)
+		}
+	}
+}
 
-type broken struct{}
+var errBrokenPipe = errors.New("broken pipe")
 
-func (broken) Write([]byte) (int, error) { return 0, errBroken }
+type failingWriter struct{}
 
-// TestSARIF holds the log to the schema of SARIF 2.1.0.
-func TestSARIF(t *testing.T) {
+func (failingWriter) Write([]byte) (int, error) { return 0, errBrokenPipe }
+
+func TestReportersReturnWriteErrors(t *testing.T) {
+	for _, format := range output.Names {
+		err := output.Reporters[format](failingWriter{}, sampleReport(), output.Options{})
+		if !errors.Is(err, errBrokenPipe) {
+			t.Errorf("format %s: error = %v, want %v", format, err, errBrokenPipe)
+		}
+	}
+}
+
+func TestSARIFMatchesSchema(t *testing.T) {
 	schema, err := jsonschema.NewCompiler().Compile(filepath.Join("testdata", "sarif-schema-2.1.0.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, report := range map[string]*validate.Report{"findings": cluster(t), "nothing": {}} {
-		document, err := jsonschema.UnmarshalJSON(strings.NewReader(written(t, "sarif", report, output.Options{Version: "1.2.3"})))
+
+	for name, report := range map[string]*validate.Report{"sample": sampleReport(), "empty": {}} {
+		log := render(t, "sarif", report, output.Options{Version: "1.2.3"})
+		document, err := jsonschema.UnmarshalJSON(strings.NewReader(log))
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("%s report is not valid JSON: %v", name, err)
 		}
 		if err := schema.Validate(document); err != nil {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s report violates the schema: %v", name, err)
 		}
 	}
 }
 
-// TestSARIFIndexes follows the references inside the log.
-func TestSARIFIndexes(t *testing.T) {
+func TestSARIFRuleIndexes(t *testing.T) {
 	var log struct {
 		Runs []struct {
 			Tool struct {
@@ -147,117 +193,146 @@ func TestSARIFIndexes(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal([]byte(written(t, "sarif", cluster(t), output.Options{})), &log); err != nil {
+	if err := json.Unmarshal([]byte(render(t, "sarif", sampleReport(), output.Options{})), &log); err != nil {
 		t.Fatal(err)
 	}
+
 	run := log.Runs[0]
 	if len(run.Results) == 0 {
-		t.Fatal("there are no results")
+		t.Fatal("the log has no results")
 	}
-	for _, r := range run.Results {
-		if got := run.Tool.Driver.Rules[r.RuleIndex].ID; got != r.RuleID {
-			t.Errorf("%s points to %s", r.RuleID, got)
+	for _, result := range run.Results {
+		if got := run.Tool.Driver.Rules[result.RuleIndex].ID; got != result.RuleID {
+			t.Errorf("rule at index %d = %s, want %s", result.RuleIndex, got, result.RuleID)
 		}
 	}
 }
 
 func TestGitHubEscapes(t *testing.T) {
-	report := &validate.Report{Findings: []finding.Finding{{
-		Rule: "a:b,c", Severity: finding.Warning, Message: "50% of\r\n::error::it", Place: finding.Place{File: "a,b:c%.properties", Line: 3, Column: 4},
-	}}}
+	report := reportOf(finding.Finding{
+		Rule:     "a:b,c",
+		Severity: finding.Warning,
+		Message:  "50% of\r\n::error::it",
+		Place:    finding.Place{File: "a,b:c%.properties", Line: 3, Column: 4},
+	})
 	const want = "::warning file=a%2Cb%3Ac%25.properties,line=3,col=4,title=a%3Ab%2Cc::50%25 of%0D%0A::error::it\n"
-	if got := written(t, "github", report, output.Options{}); got != want {
-		t.Errorf("got  %s want %s", got, want)
+	if got := render(t, "github", report, output.Options{}); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestXMLIsWellFormed(t *testing.T) {
-	report := cluster(t)
+	report := sampleReport()
 	report.Findings[0].Message = "<&>\"' \x00\x1b ]]>"
-	for _, name := range []string{"junit", "checkstyle"} {
-		decoder := xml.NewDecoder(strings.NewReader(written(t, name, report, output.Options{})))
-		for {
-			token, err := decoder.Token()
-			if token == nil {
-				break
-			}
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
+	for _, format := range []string{"junit", "checkstyle"} {
+		got := render(t, format, report, output.Options{})
+		decoder := xml.NewDecoder(strings.NewReader(got))
+		var err error
+		for err == nil {
+			_, err = decoder.Token()
+		}
+		if !errors.Is(err, io.EOF) {
+			t.Errorf("format %s is not well-formed: %v\n%s", format, err, got)
 		}
 	}
 }
 
-// What was not checked fails at no level.
+// TestJUnitFailLevel checks that findings below the fail level are skipped. The setting
+// that was not checked is skipped at every level.
 func TestJUnitFailLevel(t *testing.T) {
-	report := cluster(t)
-	for level, want := range map[finding.Severity]string{finding.Error: "8", finding.Info: "1"} {
-		text := written(t, "junit", report, output.Options{FailLevel: level})
-		if !strings.Contains(text, `skipped="`+want+`">`+"\n  <testsuite") {
-			t.Errorf("at %v: %s", level, text[:200])
+	for level, skipped := range map[finding.Severity]int{finding.Error: 8, finding.Info: 1} {
+		got := render(t, "junit", sampleReport(), output.Options{FailLevel: level})
+		want := fmt.Sprintf("skipped=\"%d\">\n  <testsuite", skipped)
+		if !strings.Contains(got, want) {
+			t.Errorf("output at fail level %v does not contain %q:\n%s", level, want, got)
 		}
 	}
 }
 
 func TestJSONLines(t *testing.T) {
-	kinds := map[string]int{}
-	for line := range strings.Lines(written(t, "jsonl", cluster(t), output.Options{})) {
-		var l struct{ Type string }
-		if err := json.Unmarshal([]byte(line), &l); err != nil {
-			t.Fatal(err)
+	counts := map[string]int{}
+	for line := range strings.Lines(render(t, "jsonl", sampleReport(), output.Options{})) {
+		var part struct{ Type string }
+		if err := json.Unmarshal([]byte(line), &part); err != nil {
+			t.Fatalf("invalid line %q: %v", line, err)
 		}
-		kinds[l.Type]++
+		counts[part.Type]++
 	}
-	if kinds["file"] != 4 || kinds["summary"] != 1 || kinds["finding"] == 0 || kinds["suppressed"] != 1 {
-		t.Errorf("there are %v", kinds)
+
+	for kind, want := range map[string]int{"file": 4, "summary": 1, "suppressed": 1} {
+		if counts[kind] != want {
+			t.Errorf("got %d lines of type %s, want %d", counts[kind], kind, want)
+		}
+	}
+	if counts["finding"] == 0 {
+		t.Error("got no lines of type finding, want at least one")
 	}
 }
 
-// TestTerminalIsSafe expects no control characters of a file or message to reach a terminal.
-func TestTerminalIsSafe(t *testing.T) {
-	report := &validate.Report{Findings: []finding.Finding{{
-		Rule: "r", Message: "a\x1b[31mb", Place: finding.Place{File: "f\x07.properties", Line: 1, Column: 3, Excerpt: "k=\x1b]0;title\x07\tv\xff"}, Key: "k",
-	}}}
-	for _, r := range written(t, "text", report, output.Options{}) {
-		if r < ' ' && r != '\n' {
-			t.Errorf("%q is printed", r)
-		}
+func TestTextHasNoControlCharacters(t *testing.T) {
+	report := reportOf(finding.Finding{
+		Rule:    "r",
+		Key:     "k",
+		Message: "a\x1b[31mb",
+		Place:   finding.Place{File: "f\x07.properties", Line: 1, Column: 3, Excerpt: "k=\x1b]0;title\x07\tv\xff"},
+	})
+	got := render(t, "text", report, output.Options{})
+	if strings.ContainsFunc(got, func(r rune) bool { return r < ' ' && r != '\n' }) {
+		t.Errorf("output contains a control character: %q", got)
 	}
 }
 
-func TestLongLine(t *testing.T) {
+func TestTextShortensLongExcerpt(t *testing.T) {
+	const target = "here"
+	const maxWidth = 150
 	before := "k=" + strings.Repeat("ä,", 5000)
-	line, column := before+"here,"+strings.Repeat("b,", 5000), len([]rune(before))+1
-	report := &validate.Report{Findings: []finding.Finding{{Place: finding.Place{File: "f", Line: 1234567, Column: column, Excerpt: line}}}}
-	lines := strings.Split(written(t, "text", report, output.Options{}), "\n")
-	shown, caret := []rune(lines[1]), []rune(lines[2])
-	if len(shown) > 150 || !strings.Contains(lines[1], "here") {
-		t.Errorf("shown is %q", lines[1])
+	report := reportOf(finding.Finding{Place: finding.Place{
+		File:    "f",
+		Line:    1234567,
+		Column:  len([]rune(before)) + 1,
+		Excerpt: before + target + "," + strings.Repeat("b,", 5000),
+	}})
+
+	lines := strings.Split(render(t, "text", report, output.Options{}), "\n")
+	excerpt := []rune(lines[1])
+	carets := lines[2]
+	if len(excerpt) > maxWidth || !strings.Contains(string(excerpt), target) {
+		t.Fatalf("excerpt = %q, want at most %d characters including %q", string(excerpt), maxWidth, target)
 	}
-	if at := strings.IndexRune(lines[2], '^'); string(shown[at:at+4]) != "here" || len(caret) != at+4 {
-		t.Errorf("the caret is not below:\n%s\n%s", lines[1], lines[2])
+	if marked := string(excerpt[strings.IndexByte(carets, '^'):len(carets)]); marked != target {
+		t.Errorf("carets mark %q, want %q:\n%s\n%s", marked, target, string(excerpt), carets)
 	}
 }
 
 func TestColored(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		env  map[string]string
 		want bool
 	}{
-		{nil, false},
-		{map[string]string{"CLICOLOR_FORCE": "1"}, true},
-		{map[string]string{"CLICOLOR_FORCE": "0"}, false},
-		{map[string]string{"CLICOLOR_FORCE": "1", "NO_COLOR": "1"}, false},
-		{map[string]string{"CLICOLOR_FORCE": "1", "TERM": "dumb"}, true},
-		{map[string]string{"CLICOLOR": "0"}, false},
-	} {
-		lookup := func(key string) (string, bool) { v, ok := test.env[key]; return v, ok }
-		if got := output.Colored(&bytes.Buffer{}, lookup); got != test.want {
-			t.Errorf("%v: %v", test.env, got)
+		{env: nil, want: false},
+		{env: map[string]string{"CLICOLOR_FORCE": "1"}, want: true},
+		{env: map[string]string{"CLICOLOR_FORCE": "0"}, want: false},
+		{env: map[string]string{"CLICOLOR_FORCE": "1", "NO_COLOR": "1"}, want: false},
+		{env: map[string]string{"CLICOLOR_FORCE": "1", "TERM": "dumb"}, want: true},
+		{env: map[string]string{"CLICOLOR": "0"}, want: false},
+	}
+
+	for _, test := range tests {
+		lookupEnv := func(key string) (string, bool) {
+			value, ok := test.env[key]
+			return value, ok
+		}
+		if got := output.Colored(&bytes.Buffer{}, lookupEnv); got != test.want {
+			t.Errorf("Colored with environment %v = %t, want %t", test.env, got, test.want)
 		}
 	}
-	colored := written(t, "text", cluster(t), output.Options{Color: true})
-	if plain := written(t, "text", cluster(t), output.Options{}); strings.Contains(plain, "\x1b") || !strings.Contains(colored, "\x1b[") {
-		t.Error("colours are not as asked")
+}
+
+func TestTextColorOption(t *testing.T) {
+	if got := render(t, "text", sampleReport(), output.Options{Color: true}); !strings.Contains(got, "\x1b[") {
+		t.Errorf("output with Color has no color sequences: %q", got)
+	}
+	if got := render(t, "text", sampleReport(), output.Options{}); strings.Contains(got, "\x1b") {
+		t.Errorf("output without Color has an escape sequence: %q", got)
 	}
 }

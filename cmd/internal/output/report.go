@@ -1,82 +1,62 @@
-// Package output writes reports of the linter in the forms people and programs read: text for a terminal, JSON for
-// scripts, and the formats of code hosts and build servers.
+// Package output formats the reports of the linter: as text for a terminal, as JSON for
+// scripts, and in the formats of code hosting and CI systems. It also provides the writers
+// that escape, color and wrap the terminal output of all commands.
 //
-// A reporter writes to an io.Writer it is given and knows nothing of the process it runs in; whether to colour is
-// decided by the caller (see Colored). Reporters are deterministic: the same report gives the same bytes.
+// A reporter writes only to the io.Writer that it is given and does not inspect the
+// process's environment; the caller decides whether to use colors (see [Colored]). The same
+// report always produces the same bytes.
 package output
 
 import (
-	"bytes"
-	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"unicode"
 
-	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// Options say how a report is written.
+// Options control how a report is written.
 type Options struct {
-	Color     bool
-	Version   string
-	FailLevel finding.Severity // the least severity that fails the run; JUnit counts what is below it as skipped
+	// Color enables ANSI colors in text output.
+	Color bool
+	// Version is the version of kraftctl, which SARIF output includes.
+	Version string
+	// FailLevel is the lowest severity that fails the run. JUnit output marks findings
+	// below that level as skipped.
+	FailLevel finding.Severity
 }
 
-// Names are the forms that --output has, in the order help shows them.
+// Names lists the values of --output in the order in which the help shows them.
 var Names = []string{"text", "json", "jsonl", "sarif", "junit", "github", "gitlab", "checkstyle"}
 
-// Reporters write a report in the forms. Their errors are those of the writer.
+// Reporters maps each of [Names] to the function that writes a report in that format.
 var Reporters = map[string]func(out io.Writer, report *validate.Report, o Options) error{
-	"text": Text, "json": JSON, "jsonl": JSONLines, "sarif": SARIF,
-	"junit": JUnit, "github": GitHub, "gitlab": GitLab, "checkstyle": Checkstyle,
+	"text":       Text,
+	"json":       JSON,
+	"jsonl":      JSONLines,
+	"sarif":      SARIF,
+	"junit":      JUnit,
+	"github":     GitHub,
+	"gitlab":     GitLab,
+	"checkstyle": Checkstyle,
 }
 
-// plain is text without the control characters that could move a terminal's cursor; a tab becomes a blank, so that a
-// caret below stands right.
-func plain(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\t':
-			return ' '
-		case unicode.IsControl(r):
-			return '·'
-		}
-		return r
-	}, strings.ToValidUTF8(text, "·"))
-}
+// unreadableRule is the rule ID of the finding that represents an unreadable file.
+const unreadableRule = "unreadable"
 
-// byFile groups findings by their file, in the order of the report's files; a file that is no source, such as a
-// meta.properties, comes behind them.
-func byFile(report *validate.Report) (paths []string, findings map[string][]finding.Finding) {
-	findings = map[string][]finding.Finding{}
-	seen := map[string]bool{}
-	add := func(path string) {
-		if !seen[path] {
-			seen[path] = true
-			paths = append(paths, path)
-		}
-	}
-	for _, f := range report.Files {
-		add(f.Path)
-	}
-	for _, f := range everything(report) {
-		add(f.File)
-		findings[f.File] = append(findings[f.File], f)
-	}
-	return paths, findings
-}
-
-// everything returns the findings of a report, before them one for each file that could not be read, and behind them one for all else that was not
-// checked.
-func everything(report *validate.Report) []finding.Finding {
+// allFindings returns the findings of a report for formats that can express nothing but
+// findings. Unreadable files come first, and things that were not checked come last.
+func allFindings(report *validate.Report) []finding.Finding {
 	var all []finding.Finding
-	for _, f := range report.Files {
-		if f.Error != "" {
+	for _, file := range report.Files {
+		if file.Error != "" {
 			all = append(all, finding.Finding{
-				Rule: "unreadable", Severity: finding.Error,
-				Message: "cannot read the file: " + f.Error, Place: finding.Place{File: f.Path, Line: 1},
+				Rule:     unreadableRule,
+				Severity: finding.Error,
+				Message:  "cannot read the file: " + file.Error,
+				Place:    finding.Place{File: file.Path, Line: 1},
 			})
 		}
 	}
@@ -84,11 +64,33 @@ func everything(report *validate.Report) []finding.Finding {
 	return append(all, uncheckedFindings(report)...)
 }
 
-// advice returns the message with why and how to fix it, one to a line.
-func advice(f finding.Finding) string {
+// groupByFile groups all findings by path. The paths are in the order of the report's
+// files, followed by other files that have findings, such as a meta.properties.
+func groupByFile(report *validate.Report) (paths []string, findings map[string][]finding.Finding) {
+	findings = map[string][]finding.Finding{}
+	addPath := func(path string) {
+		if _, seen := findings[path]; !seen {
+			findings[path] = nil
+			paths = append(paths, path)
+		}
+	}
+
+	for _, file := range report.Files {
+		addPath(file.Path)
+	}
+	for _, f := range allFindings(report) {
+		addPath(f.File)
+		findings[f.File] = append(findings[f.File], f)
+	}
+	return paths, findings
+}
+
+// fullMessage returns the message, evidence, related positions, reason and fix of a finding
+// on separate lines.
+func fullMessage(f finding.Finding) string {
 	lines := append([]string{f.Message}, f.Evidence...)
-	for _, r := range f.Related {
-		lines = append(lines, position(r.Place)+": "+r.Message)
+	for _, related := range f.Related {
+		lines = append(lines, position(related.Place)+": "+related.Message)
 	}
 	if f.Why != "" {
 		lines = append(lines, "why: "+f.Why)
@@ -99,58 +101,29 @@ func advice(f finding.Finding) string {
 	return strings.Join(lines, "\n")
 }
 
-// document is the JSON contract of "kraftctl validate --output json"; fields are added, never changed.
-type document struct {
-	Version int     `json:"version"`
-	Summary summary `json:"summary"`
-	*validate.Report
-}
-
-type summary struct {
-	Errors   int `json:"errorCount"`
-	Warnings int `json:"warningCount"`
-	Infos    int `json:"infoCount"`
-}
-
-func newSummary(report *validate.Report) summary {
-	errors, warnings, infos := report.Count()
-	return summary{errors, warnings, infos}
-}
-
-// JSON writes the report as one indented JSON document.
-func JSON(out io.Writer, report *validate.Report, _ Options) error {
-	return encode.JSON(out, "  ").Encode(document{1, newSummary(report), report})
-}
-
-// JSONLines writes the parts of the JSON document one to a line: files, findings, and at last the summary. The type of each says which it is.
-func JSONLines(out io.Writer, report *validate.Report, _ Options) (err error) {
-	write := func(kind string, part any) {
-		var line bytes.Buffer
-		if err == nil {
-			err = encode.JSON(&line, "").Encode(part)
-		}
-		if err == nil {
-			_, err = fmt.Fprintf(out, `{"type":%q,%s`, kind, line.Bytes()[len("{"):])
+// position formats a place as FILE[:LINE[:COLUMN]], which editors and terminals turn into
+// a link.
+func position(place finding.Place) string {
+	s := plain(place.File)
+	if place.Line > 0 {
+		s += ":" + strconv.Itoa(place.Line)
+		if place.Column > 0 {
+			s += ":" + strconv.Itoa(place.Column)
 		}
 	}
-	for _, f := range report.Files {
-		write("file", f)
-	}
-	for _, f := range report.Findings {
-		write("finding", f)
-	}
-	for _, f := range report.Suppressed {
-		write("suppressed", f)
-	}
-	for _, s := range report.NotChecked {
-		write("notChecked", s)
-	}
-	for _, note := range report.Notes {
-		write("note", map[string]string{"text": note})
-	}
-	if report.Upgrade != nil {
-		write("upgrade", report.Upgrade)
-	}
-	write("summary", newSummary(report))
-	return err
+	return s
+}
+
+// plain replaces control characters and invalid UTF-8 with a dot, so that text cannot move
+// the cursor. A tab becomes one space, which keeps carets on the next line aligned.
+func plain(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\t':
+			return ' '
+		case unicode.IsControl(r):
+			return '·'
+		}
+		return r
+	}, strings.ToValidUTF8(text, "·"))
 }

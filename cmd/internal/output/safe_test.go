@@ -2,6 +2,7 @@ package output_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,21 +10,29 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
+// TestSafeWriter checks that the output does not depend on how the input is split into writes.
 func TestSafeWriter(t *testing.T) {
-	const given = "größe\tok\n\x1b[1;31mred\x1b[0m \x1b[2J\x1b]0;title\x07 \u202eab \x9b31m 注文\r\n"
-	const plain = "größe\tok\n" + `\u001b[1;31mred\u001b[0m \u001b[2J\u001b]0;title\u0007 \u202eab \x9b31m 注文\r` + "\n"
-	const painted = "größe\tok\n\x1b[1;31mred\x1b[0m " + `\u001b[2J\u001b]0;title\u0007 \u202eab \x9b31m 注文\r` + "\n"
-	for colored, want := range map[bool]string{false: plain, true: painted} {
-		for size := 1; size <= len(given); size++ { // wherever the text is cut, the result is the same
+	const input = "größe\tok\n\x1b[1;31mred\x1b[0m \x1b[2J\x1b]0;title\x07 \u202eab \x9b31m 注文\r\n"
+	const escapedRest = ` \u001b[2J\u001b]0;title\u0007 \u202eab \x9b31m 注文\r` + "\n"
+	tests := []struct {
+		colored bool
+		want    string
+	}{
+		{colored: false, want: "größe\tok\n" + `\u001b[1;31mred\u001b[0m` + escapedRest},
+		{colored: true, want: "größe\tok\n\x1b[1;31mred\x1b[0m" + escapedRest},
+	}
+
+	for _, test := range tests {
+		for size := 1; size <= len(input); size++ {
 			var out strings.Builder
-			w := &output.SafeWriter{Out: &out, Colored: colored}
-			for rest := given; rest != ""; rest = rest[min(size, len(rest)):] {
-				if n, err := w.Write([]byte(rest[:min(size, len(rest))])); err != nil || n != min(size, len(rest)) {
-					t.Fatal(n, err)
+			w := &output.SafeWriter{Out: &out, Colored: test.colored}
+			for chunk := range slices.Chunk([]byte(input), size) {
+				if n, err := w.Write(chunk); err != nil || n != len(chunk) {
+					t.Fatalf("Write(%q) = %d, %v; want %d, nil", chunk, n, err, len(chunk))
 				}
 			}
-			if got := out.String(); got != want {
-				t.Fatalf("colored %v, in pieces of %d:\n%q, want\n%q", colored, size, got, want)
+			if got := out.String(); got != test.want {
+				t.Fatalf("Colored %t, chunks of %d bytes:\ngot  %q\nwant %q", test.colored, size, got, test.want)
 			}
 		}
 	}
@@ -35,8 +44,10 @@ func TestSafeWriterEndsWithHalfACharacter(t *testing.T) {
 	if _, err := w.Write([]byte("a\xe2\x80")); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.Close(); err != nil || out.String() != `a\xe2\x80` {
-		t.Errorf("%q, %v", out.String(), err)
+
+	const want = `a\xe2\x80`
+	if err := w.Close(); err != nil || out.String() != want {
+		t.Errorf("after Close, output = %q, error = %v; want %q", out.String(), err, want)
 	}
 }
 

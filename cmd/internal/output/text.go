@@ -8,126 +8,24 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
-// Explanation is what kraftctl explain has to say. Its JSON form is a contract: fields are added, never changed.
-type Explanation struct {
-	Version  int                `json:"version"`
-	Rules    []RuleInfo         `json:"rules,omitempty"`
-	Messages []*explain.Message `json:"messages,omitempty"`
-}
+// Limits that keep a report about many files readable.
+const (
+	maxRepetitions  = 3   // identical findings that are shown separately
+	maxNodeRows     = 20  // rows of the node table, above which only errors are listed
+	maxClusterRows  = 10  // rows of the cluster table
+	maxExcerptWidth = 120 // characters of a source line
+)
 
-// RuleInfo is a rule with what belongs to it elsewhere.
-type RuleInfo struct {
-	*finding.Rule
-	// The next are of rules that look at configurations.
-	Scope   validate.Scope   `json:"scope,omitempty"`
-	Profile validate.Profile `json:"profile,omitempty"`
-	*release.Range
-	Bad      string   `json:"bad,omitempty"`
-	Good     string   `json:"good,omitempty"`
-	Messages []string `json:"kafkaMessages,omitempty"` // those of Kafka's that the rule prevents
-	Page     string   `json:"page"`
-}
-
-// NewRuleInfo describes a rule.
-func NewRuleInfo(r *finding.Rule) RuleInfo {
-	info := RuleInfo{Rule: r, Page: RulePage(r.Slug)}
-	if lint, ok := validate.Lookup(r.Slug); ok {
-		info.Scope, info.Profile, info.Range, info.Bad, info.Good = lint.Scope, lint.Profile, &lint.Range, lint.Bad, lint.Good
-	}
-	for _, m := range explain.Messages() {
-		if slices.Contains(m.Rules, r.Slug) {
-			info.Messages = append(info.Messages, m.Text)
-		}
-	}
-	return info
-}
-
-// Holds says for which releases and in which profile a rule of configurations holds, as in "Kafka 3.4 … 3.9, profile production".
-func (r RuleInfo) Holds() string {
-	if r.Range == nil {
-		return ""
-	}
-	text := "Kafka " + r.Since.String()
-	switch r.Until {
-	case release.Newest():
-		text += "+"
-	case r.Since:
-	default:
-		text += " to " + r.Until.String()
-	}
-	if r.Profile == validate.Production {
-		text += ", with --profile production"
-	}
-	return text
-}
-
-// Text writes the explanation for a person.
-func (e *Explanation) Text(out io.Writer, colored bool) error {
-	p := newPalette(colored)
-	var b strings.Builder
-	for _, r := range e.Rules {
-		r.text(&b, p)
-	}
-	for i, m := range e.Messages {
-		if i > 0 {
-			b.WriteByte('\n')
-		}
-		fmt.Fprintf(&b, "%s\n", p.place(m.Text))
-		labelled(&b, p, "when", m.When)
-		labelled(&b, p, "cause", m.Cause)
-		labelled(&b, p, "fix", m.Fix)
-		if len(m.Rules) > 0 {
-			labelled(&b, p, "rules", strings.Join(m.Rules,
-				", ")+" (kraftctl validate detects the cause before the node starts)")
-		}
-	}
-	_, err := io.WriteString(out, b.String())
-	return err
-}
-
-func (r RuleInfo) text(b *strings.Builder, p palette) {
-	fmt.Fprintf(b, "%s  %s", p.rule(r.Slug), p.severity[r.Severity](r.Severity.String()))
-	if r.Range != nil {
-		fmt.Fprintf(b, "-level rule that %s; applies to %s", scopes[r.Scope], r.Holds())
-	}
-	b.WriteString("\n\n")
-	labelled(b, p, "what", r.What)
-	labelled(b, p, "why", r.Why)
-	labelled(b, p, "fix", r.Fix)
-	for _, example := range []struct{ title, text string }{{"Incorrect:", r.Bad}, {"Correct:", r.Good}} {
-		if example.text != "" {
-			fmt.Fprintf(b, "\n%s\n%s", p.dim(example.title), indented(example.text))
-		}
-	}
-	if len(r.Messages) > 0 {
-		fmt.Fprintf(b, "\n%s\n", p.dim("Related Kafka error messages:"))
-		for _, m := range r.Messages {
-			fmt.Fprintf(b, "    %s\n", m)
-		}
-	}
-}
-
-func labelled(b *strings.Builder, p palette, label, text string) {
-	fmt.Fprintf(b, "  %s %s\n", p.dim(fmt.Sprintf("%-6s", label)), text)
-}
-
-func indented(text string) string {
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		b.WriteString("    " + strings.TrimRight(plain(strings.TrimSuffix(line, "\n")), " ") + "\n")
-	}
-	return b.String()
-}
-
-// Text writes one block for each finding, then what the linter decided by itself, then a summary by node.
+// Text writes a report in human-readable form: a block for each finding, followed by notes
+// and a summary. A block looks like this:
 //
 //	b2.properties:4:1: error: controller.quorum.voters differs … [voters-differ]
 //	   4 | controller.quorum.voters=1@c1:9093
@@ -138,267 +36,316 @@ func indented(text string) string {
 //	  fix: …
 func Text(out io.Writer, report *validate.Report, o Options) error {
 	t := textReport{palette: newPalette(o.Color)}
-	for _, f := range report.Files {
-		if f.Error != "" {
-			fmt.Fprintf(&t.b, "%s %s cannot read the file: %s\n\n", t.place(plain(f.Path)+":"),
-				t.severity[finding.Error]("error:"), plain(f.Error))
+	for _, file := range report.Files {
+		if file.Error != "" {
+			t.printf("%s %s cannot read the file: %s\n\n",
+				t.place(plain(file.Path)+":"), t.severity[finding.Error]("error:"), plain(file.Error))
 		}
 	}
-	t.findings(report.Findings)
+	t.writeFindings(report.Findings)
 	if report.Upgrade != nil {
-		t.upgrade(report.Upgrade)
+		t.writeUpgrade(report.Upgrade)
 	}
 	for _, note := range report.Notes {
-		fmt.Fprintf(&t.b, "note: %s\n", plain(note))
+		t.printf("note: %s\n", plain(note))
 	}
-	t.nodes(report)
-	t.clusters(report.Clusters)
-	t.sum(report)
+	t.writeNodeTable(report)
+	t.writeClusterTable(report.Clusters)
+	t.writeSummary(report)
+
 	_, err := out.Write(t.b.Bytes())
 	return err
 }
 
-// Findings returns a block for each finding, as Text writes it.
+// Findings formats each finding as a block, as [Text] does.
 func Findings(findings []finding.Finding, colored bool) string {
 	t := textReport{palette: newPalette(colored)}
 	for _, f := range findings {
-		t.finding(f)
+		t.writeFinding(f, nil)
 	}
 	return t.b.String()
 }
 
+// textReport accumulates human-readable output.
 type textReport struct {
 	palette
 	b bytes.Buffer
 }
 
-// few is how often the same is said, once for each place. A habit of a company is in hundreds of files.
-const few = 3
+func (t *textReport) printf(format string, args ...any) {
+	fmt.Fprintf(&t.b, format, args...)
+}
 
-// findings writes a block for each finding, but only one for all that say the same in more than a few places. Then errors come last, where a
-// person looks first.
-func (t *textReport) findings(list []finding.Finding) {
-	type said struct{ rule, key, message string }
-	what := func(f finding.Finding) said { return said{f.Rule, f.Key, f.MessageWithEvidence()} }
-	places, many := map[said][]string{}, false
-	for _, f := range list {
-		places[what(f)] = append(places[what(f)], position(f.Place))
-		many = many || len(places[what(f)]) > few
+// findingIdentity is equal for findings that differ only in their position.
+type findingIdentity struct{ rule, key, message string }
+
+func identityOf(f finding.Finding) findingIdentity {
+	return findingIdentity{rule: f.Rule, key: f.Key, message: f.MessageWithEvidence()}
+}
+
+// writeFindings writes a block for each finding. A finding that occurs more than
+// maxRepetitions times gets a single block, because one mistake may have been copied into
+// hundreds of files.
+func (t *textReport) writeFindings(findings []finding.Finding) {
+	positions := map[findingIdentity][]string{}
+	isRepetitive := false
+	for _, f := range findings {
+		id := identityOf(f)
+		positions[id] = append(positions[id], position(f.Place))
+		isRepetitive = isRepetitive || len(positions[id]) > maxRepetitions
 	}
-	if many {
-		list = slices.Clone(list)
-		slices.SortStableFunc(list, func(a, b finding.Finding) int { return cmp.Compare(a.Severity, b.Severity) })
+
+	// In a long report, errors go to the end, which stays visible in the terminal.
+	if isRepetitive {
+		findings = slices.Clone(findings)
+		slices.SortStableFunc(findings, func(a, b finding.Finding) int { return cmp.Compare(a.Severity, b.Severity) })
 	}
-	for _, f := range list {
-		switch also := places[what(f)]; {
-		case len(also) <= few:
-			t.finding(f)
-		case also[0] == position(f.Place):
-			t.finding(f, fmt.Sprintf("also found in %d other places, including %s", len(also)-1,
-				strings.Join(also[1:1+few], ", ")))
+
+	for _, f := range findings {
+		occurrences := positions[identityOf(f)]
+		switch {
+		case len(occurrences) <= maxRepetitions:
+			t.writeFinding(f, nil)
+		case occurrences[0] == position(f.Place):
+			t.writeFinding(f, occurrences[1:])
 		}
 	}
 }
 
-// finding writes the block of a finding, with a line about other places if there is one.
-func (t *textReport) finding(f finding.Finding, others ...string) {
-	fmt.Fprintf(&t.b, "%s %s %s %s\n", t.place(position(f.Place)+":"), t.severity[f.Severity](f.Severity.String()+":"), plain(f.Message), t.rule("["+f.Rule+"]"))
-	t.excerpt(f.Place, f.Key)
+// writeFinding writes the block of a finding. The otherPositions are further occurrences
+// that get no block of their own.
+func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
+	severity := t.severity[f.Severity](f.Severity.String() + ":")
+	t.printf("%s %s %s %s\n", t.place(position(f.Place)+":"), severity, plain(f.Message), t.rule("["+f.Rule+"]"))
+	t.writeExcerpt(f.Place, f.Key)
 	for _, line := range f.Evidence {
-		fmt.Fprintf(&t.b, "  %s\n", plain(line))
+		t.printf("  %s\n", plain(line))
 	}
-	for _, r := range f.Related {
-		fmt.Fprintf(&t.b, "  %s %s\n", t.place(position(r.Place)+":"), plain(r.Message))
-		t.excerpt(r.Place, f.Key)
+
+	for _, related := range f.Related {
+		t.printf("  %s %s\n", t.place(position(related.Place)+":"), plain(related.Message))
+		t.writeExcerpt(related.Place, f.Key)
 	}
-	for _, line := range others {
-		fmt.Fprintf(&t.b, "  %s\n", line)
+	if count := len(otherPositions); count > 0 {
+		examples := strings.Join(otherPositions[:min(count, maxRepetitions)], ", ")
+		t.printf("  also found in %d other places, including %s\n", count, examples)
 	}
 	for _, change := range f.Changes {
-		fmt.Fprintf(&t.b, "  %s %s %s\n", t.dim("recent change:"), plain(change.Time), plain(change.Text))
+		t.printf("  %s %s %s\n", t.dim("recent change:"), plain(change.Time), plain(change.Text))
 		if change.Revert != "" && !strings.Contains(f.Fix, change.Revert) {
-			fmt.Fprintf(&t.b, "    %s %s\n", t.dim("revert:"), plain(change.Revert))
+			t.printf("    %s %s\n", t.dim("revert:"), plain(change.Revert))
 		}
 	}
-	for _, line := range [][2]string{{"why", f.Why}, {"fix", f.Fix}} {
-		if line[1] != "" {
-			fmt.Fprintf(&t.b, "  %s %s\n", t.dim(line[0]+":"), plain(line[1]))
-		}
+
+	if f.Why != "" {
+		t.printf("  %s %s\n", t.dim("why:"), plain(f.Why))
+	}
+	if f.Fix != "" {
+		t.printf("  %s %s\n", t.dim("fix:"), plain(f.Fix))
 	}
 	t.b.WriteByte('\n')
 }
 
-// position returns a place as editors and terminals make it a link.
-func position(p finding.Place) string {
-	text := plain(p.File)
-	if p.Line > 0 {
-		text += ":" + strconv.Itoa(p.Line)
-		if p.Column > 0 {
-			text += ":" + strconv.Itoa(p.Column)
-		}
-	}
-	return text
-}
-
-// widest is the most of a line that is shown.
-const widest = 120
-
-// excerpt shows the line of a place with carets below what it is about.
-func (t *textReport) excerpt(p finding.Place, key string) {
-	line := []rune(plain(strings.TrimRight(p.Excerpt, "\r\n")))
+// writeExcerpt writes the source line of a place, with carets below the relevant part.
+func (t *textReport) writeExcerpt(place finding.Place, key string) {
+	line := []rune(plain(strings.TrimRight(place.Excerpt, "\r\n")))
 	if len(line) == 0 {
 		return
 	}
-	start := min(max(p.Column-1, 0), len(line)-1)
-	length := cmp.Or(p.Length, pointedAt(string(line[:start]), string(line[start:]), key))
+
+	start := min(max(place.Column-1, 0), len(line)-1)
+	length := place.Length
+	if length == 0 {
+		length = tokenLength(string(line[:start]), string(line[start:]), key)
+	}
+	shown, start := shortenLine(line, start)
+	length = max(1, min(length, maxExcerptWidth-start))
+
+	number := fmt.Sprintf("%4d", place.Line)
+	gutter := strings.Repeat(" ", len(number))
+	carets := t.severity[finding.Error](strings.Repeat("^", length))
+	t.printf("  %s %s\n", t.dim(number+" |"), shown)
+	t.printf("  %s %s%s\n", t.dim(gutter+" |"), strings.Repeat(" ", start), carets)
+}
+
+// shortenLine cuts a long line to about maxExcerptWidth characters around the index focus.
+// It returns the shortened line and the index of the same character in it.
+func shortenLine(line []rune, focus int) (string, int) {
 	prefix := ""
-	if start > widest/2 && len(line) > widest {
-		cut := start - widest/3
-		line, start, prefix = line[cut:], start-cut+1, "…"
+	if focus > maxExcerptWidth/2 && len(line) > maxExcerptWidth {
+		const context = maxExcerptWidth / 3
+		line = line[focus-context:]
+		prefix = "…"
+		focus = context + utf8.RuneCountInString(prefix)
 	}
-	shown := prefix + string(line)
-	if len(line) > widest {
-		shown = prefix + string(line[:widest]) + "…"
+	if len(line) > maxExcerptWidth {
+		return prefix + string(line[:maxExcerptWidth]) + "…", focus
 	}
-	number := strconv.Itoa(p.Line)
-	length = max(1, min(length, widest-start))
-	fmt.Fprintf(&t.b, "  %s %s\n", t.dim(fmt.Sprintf("%4s |", number)), shown)
-	fmt.Fprintf(&t.b, "  %s %s%s\n", t.dim(strings.Repeat(" ", max(4, len(number)))+" |"), strings.Repeat(" ", start), t.severity[finding.Error](strings.Repeat("^", length)))
+	return prefix + string(line), focus
 }
 
-// pointedAt returns the number of characters a caret goes under: the key, an element of a list, or the whole value.
-func pointedAt(before, rest, key string) int {
+// tokenLength returns the number of characters in the key, list element or value with which
+// rest begins. The part of the line before rest determines which of these it is.
+func tokenLength(before, rest, key string) int {
+	if key != "" && strings.HasPrefix(rest, key) {
+		return utf8.RuneCountInString(key)
+	}
+
 	before = strings.TrimSpace(before)
-	end := " \\"
+	terminators := " \\"
 	switch {
-	case key != "" && strings.HasPrefix(rest, key):
-		return len([]rune(key))
 	case before == "":
-		end = " =:"
+		terminators = " =:"
 	case strings.HasSuffix(before, ","):
-		end = " ,\\"
+		terminators = " ,\\"
 	}
-	if i := strings.IndexAny(rest, end); i > 0 {
-		rest = rest[:i]
+	if end := strings.IndexAny(rest, terminators); end > 0 {
+		rest = rest[:end]
 	}
-	return len([]rune(rest))
+	return utf8.RuneCountInString(rest)
 }
 
-func (t *textReport) upgrade(u *validate.Upgrade) {
-	if len(u.Findings)+len(u.Defaults) == 0 {
-		fmt.Fprintf(&t.b, "An upgrade to Kafka %s would not cause any new findings.\n\n", u.To)
+// writeUpgrade writes the findings and changed defaults that --upgrade-to predicts.
+func (t *textReport) writeUpgrade(upgrade *validate.Upgrade) {
+	if len(upgrade.Findings) == 0 && len(upgrade.Defaults) == 0 {
+		t.printf("An upgrade to Kafka %s would not cause any new findings.\n\n", upgrade.To)
 		return
 	}
-	fmt.Fprintf(&t.b, "After an upgrade to Kafka %s:\n\n", u.To)
-	for _, f := range u.Findings {
-		t.finding(f)
-	}
-	if len(u.Defaults) > 0 {
-		fmt.Fprintf(&t.b, "These keys are not set in the files and have a different default in Kafka %s:\n", u.To)
-	}
-	for _, d := range u.Defaults {
-		fmt.Fprintf(&t.b, "  the default of %s changes from %s to %s\n", d.Key, cmp.Or(plain(d.From), "(none)"),
-			cmp.Or(plain(d.To), "(none)"))
-	}
-	if len(u.Defaults) > 0 {
-		t.b.WriteByte('\n')
-	}
-}
 
-// nodes is a line for each file something was found in; of many files, for each with an error.
-func (t *textReport) nodes(report *validate.Report) {
-	const most = 20
-	counts := map[string]*[3]int{}
-	for _, f := range report.Findings {
-		if counts[f.File] == nil {
-			counts[f.File] = &[3]int{}
-		}
-		counts[f.File][f.Severity]++
+	t.printf("After an upgrade to Kafka %s:\n\n", upgrade.To)
+	for _, f := range upgrade.Findings {
+		t.writeFinding(f, nil)
 	}
-	files := slices.DeleteFunc(slices.Clone(report.Files), func(f validate.File) bool { return f.Error != "" || counts[f.Path] == nil })
-	found := len(files)
-	if found > most {
-		files = slices.DeleteFunc(files, func(f validate.File) bool { return counts[f.Path][finding.Error] == 0 })
-	}
-	text.Table(&t.b, "", "NODE\tROLES\tERRORS\tWARNINGS\tINFO\tFILE", files, func(f validate.File) string {
-		n := counts[f.Path]
-		id := "?"
-		if f.NodeID != nil {
-			id = strconv.Itoa(int(*f.NodeID))
-		}
-		return fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%s", id, cmp.Or(strings.Join(f.Roles, ","), "?"), n[finding.Error], n[finding.Warning], n[finding.Info], plain(f.Path))
-	})
-	if n := found - len(files); n > 0 {
-		fmt.Fprintf(&t.b, "Not shown: %s with only warnings or suggestions\n", text.Count(n, "file"))
-	}
-	if found > 0 {
-		t.b.WriteByte('\n')
-	}
-}
-
-// clusters reports which files were taken together, when they were not all.
-func (t *textReport) clusters(clusters []validate.ClusterSummary) {
-	const most = 10
-	if len(clusters) < 2 {
+	if len(upgrade.Defaults) == 0 {
 		return
 	}
-	title := fmt.Sprintf("Checked %d clusters separately (pass --cluster to treat all files as one cluster):\n",
-		len(clusters))
-	text.Table(&t.b, title, "  CLUSTER\tSIZE\tCONTENTS", clusters[:min(len(clusters), most)],
-		func(c validate.ClusterSummary) string {
-			return fmt.Sprintf("  %s\t%s\t%s", plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
-		})
-	if len(clusters) > most {
-		fmt.Fprintf(&t.b, "  and %d more\n", len(clusters)-most)
+
+	t.printf("These keys are not set in the files and have a different default in Kafka %s:\n", upgrade.To)
+	for _, change := range upgrade.Defaults {
+		t.printf("  the default of %s changes from %s to %s\n",
+			change.Key, cmp.Or(plain(change.From), "(none)"), cmp.Or(plain(change.To), "(none)"))
 	}
 	t.b.WriteByte('\n')
 }
 
-func (t *textReport) sum(report *validate.Report) {
-	if len(report.Files) == 0 {
-		t.noNode(report)
-		return
-	}
-	refused, unread := 0, 0
-	noun, kafka := "file", "Kafka "+report.Release.String()
-	for _, f := range report.Files {
-		if strings.Contains(f.Path, "#") { // a file of containers may have several
-			noun = "node"
+// severityCounts is the number of findings, indexed by severity.
+type severityCounts [finding.Error + 1]int
+
+// writeNodeTable writes a row for each file with findings. If there are many such files,
+// it lists only those with errors.
+func (t *textReport) writeNodeTable(report *validate.Report) {
+	counts := map[string]*severityCounts{}
+	for _, f := range report.Findings {
+		if counts[f.File] == nil {
+			counts[f.File] = &severityCounts{}
 		}
-		if f.Kafka != nil && f.KafkaVersion != report.Release.String() {
-			kafka = "each node's Kafka version"
-		}
-		switch {
-		case f.Kafka == nil:
-			unread++
-		case !f.Kafka.Accepted && f.Kafka.Assumption == "":
-			refused++
-		}
-	}
-	if report.ReleaseFrom != "" {
-		kafka += ", detected from " + plain(report.ReleaseFrom)
+		counts[f.File][f.Severity]++
 	}
 
-	checked := text.Count(len(report.Files)-unread, noun)
+	files := sliceutil.Filter(report.Files, func(file validate.File) bool {
+		return file.Error == "" && counts[file.Path] != nil
+	})
+	shown := files
+	if len(files) > maxNodeRows {
+		shown = sliceutil.Filter(files, func(file validate.File) bool { return counts[file.Path][finding.Error] > 0 })
+	}
+
+	text.Table(&t.b, "", "NODE\tROLES\tERRORS\tWARNINGS\tINFO\tFILE", shown, func(file validate.File) string {
+		return nodeRow(file, counts[file.Path])
+	})
+	if omitted := len(files) - len(shown); omitted > 0 {
+		t.printf("Not shown: %s with only warnings or suggestions\n", text.Count(omitted, "file"))
+	}
+	if len(files) > 0 {
+		t.b.WriteByte('\n')
+	}
+}
+
+func nodeRow(file validate.File, counts *severityCounts) string {
+	id := "?"
+	if file.NodeID != nil {
+		id = strconv.Itoa(int(*file.NodeID))
+	}
+	roles := cmp.Or(strings.Join(file.Roles, ","), "?")
+	return fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%s",
+		id, roles, counts[finding.Error], counts[finding.Warning], counts[finding.Info], plain(file.Path))
+}
+
+// writeClusterTable shows how the files were grouped if they form more than one cluster.
+func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary) {
+	if len(clusters) < 2 {
+		return
+	}
+
+	title := fmt.Sprintf("Checked %d clusters separately (pass --cluster to treat all files as one cluster):\n",
+		len(clusters))
+	shown := clusters[:min(len(clusters), maxClusterRows)]
+	text.Table(&t.b, title, "  CLUSTER\tSIZE\tCONTENTS", shown, func(c validate.ClusterSummary) string {
+		return fmt.Sprintf("  %s\t%s\t%s", plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
+	})
+	if omitted := len(clusters) - len(shown); omitted > 0 {
+		t.printf("  and %d more\n", omitted)
+	}
+	t.b.WriteByte('\n')
+}
+
+// writeSummary writes the closing lines: what was found, and what was not checked or shown.
+func (t *textReport) writeSummary(report *validate.Report) {
+	if len(report.Files) == 0 {
+		t.writeNoNodeFound(report)
+		return
+	}
+
+	var unread, rejected int
+	noun := "file"
+	for _, file := range report.Files {
+		// A manifest can define several nodes, each of which appears as FILE#NAME.
+		if strings.Contains(file.Path, "#") {
+			noun = "node"
+		}
+		switch {
+		case file.Kafka == nil:
+			unread++
+		case !file.Kafka.Accepted && file.Kafka.Assumption == "":
+			rejected++
+		}
+	}
+
 	if unread == len(report.Files) && len(report.Findings) == 0 {
 		t.b.WriteString("Nothing was checked.\n")
 	} else {
-		fmt.Fprintf(&t.b, "Found %s in %s (checked against %s).\n", countFindings(report), checked, kafka)
+		checked := text.Count(len(report.Files)-unread, noun)
+		t.printf("Found %s in %s (checked against %s).\n", countFindings(report), checked, describeRelease(report))
 	}
-	if refused > 0 {
-		fmt.Fprintf(&t.b, "Kafka would reject %s at startup.\n", text.Count(refused, "configuration"))
+	if rejected > 0 {
+		t.printf("Kafka would reject %s at startup.\n", text.Count(rejected, "configuration"))
 	}
 	if unread > 0 {
-		fmt.Fprintf(&t.b, "%s could not be read.\n", text.Count(unread, "file"))
+		t.printf("%s could not be read.\n", text.Count(unread, "file"))
 	}
 	if len(report.NotChecked) > 0 {
-		fmt.Fprintf(&t.b, "The result is incomplete (%s not checked). The notes above give the reasons.\n",
+		t.printf("The result is incomplete (%s not checked). The notes above give the reasons.\n",
 			countUnchecked(report))
 	}
 	t.b.WriteString(Incomplete(report))
-	if n := len(report.Suppressed); n > 0 {
-		fmt.Fprintf(&t.b, "Not shown: %s suppressed by %s.\n", text.Count(n, "finding"), suppressors(report))
+	if count := len(report.Suppressed); count > 0 {
+		t.printf("Not shown: %s suppressed by %s.\n", text.Count(count, "finding"), describeSuppressors(report))
 	}
+}
+
+// describeRelease names the Kafka version that the files were checked against, and its source.
+func describeRelease(report *validate.Report) string {
+	version := report.Release.String()
+	hasOwnVersion := func(file validate.File) bool { return file.Kafka != nil && file.KafkaVersion != version }
+
+	description := "Kafka " + version
+	if slices.ContainsFunc(report.Files, hasOwnVersion) {
+		description = "each node's Kafka version"
+	}
+	if report.ReleaseFrom != "" {
+		description += ", detected from " + plain(report.ReleaseFrom)
+	}
+	return description
 }
 
 // countFindings returns a phrase such as "2 errors and 1 warning".
@@ -420,14 +367,8 @@ func countFindings(report *validate.Report) string {
 	return text.And(counts)
 }
 
-// scopes says what a rule of each scope examines.
-var scopes = map[validate.Scope]string{
-	validate.ScopeFile:    "checks each node's configuration",
-	validate.ScopeCluster: "compares the nodes of a cluster",
-}
-
-// suppressors lists what suppressed the findings that a report does not show.
-func suppressors(report *validate.Report) string {
+// describeSuppressors lists the mechanisms that suppressed findings of the report.
+func describeSuppressors(report *validate.Report) string {
 	names := map[string]string{
 		"comment":  "kraftctl:ignore comments",
 		"flag":     "--ignore",

@@ -1,7 +1,6 @@
 package output
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -10,11 +9,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
-// noNode writes the summary of a run that had nothing to check. Such a run passes by default,
-// so the summary must not look like a success.
-func (t *textReport) noNode(report *validate.Report) {
+// writeNoNodeFound writes the summary of a run that had nothing to check. Such a run
+// passes by default, so the summary must not look like a success.
+func (t *textReport) writeNoNodeFound(report *validate.Report) {
 	severity := noNodeSeverity(report)
-	fmt.Fprintf(&t.b, "%s this run did not check any Kafka node\n", t.severity[severity](severity.String()+":"))
+	t.printf("%s this run did not check any Kafka node\n", t.severity[severity](severity.String()+":"))
 	if len(report.NotChecked) > 0 {
 		t.b.WriteString("Nothing was checked. See the notes above.\n")
 	} else {

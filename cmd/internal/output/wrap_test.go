@@ -7,22 +7,65 @@ import (
 )
 
 func TestWrap(t *testing.T) {
-	for in, want := range map[string]string{
-		"a sentence that is short\n":    "a sentence that is short\n",
-		"one two three four five six s": "one two three four five six\ns",
-		// What follows a mark, or is in the last column, stays below itself.
-		"  - one two three four five six seven eight nine\n":   "  - one two three four five\n    six seven eight nine\n",
-		"\x1b[2mfix:\x1b[0m one two three four five six seven": "\x1b[2mfix:\x1b[0m one two three four five\n     six seven",
-		"-a  one two three four five six seven eight":          "-a  one two three four five\n    six seven eight",
-		// Commands, excerpts and the rows of tables stay whole.
-		"  kraftctl format -c server.properties --standalone": "  kraftctl format -c server.properties --standalone",
-		"as in 'kraftctl inspect ls DIR', which lists it":     "as in\n'kraftctl inspect ls DIR',\nwhich lists it",
-		"   4 | listeners = PLAINTEXT://:9092, SSL://:9093":   "   4 | listeners = PLAINTEXT://:9092, SSL://:9093",
-		"NODE      ROLE      PATH/THAT/IS/LONG":               "NODE      ROLE      PATH/THAT/IS/LONG",
-		"NODE      ROLE      SOME TEXT THAT GOES ON AND ON":   "NODE      ROLE\n    SOME TEXT THAT GOES ON\n    AND ON",
-	} {
-		if got := output.Wrap(in, 28); got != want {
-			t.Errorf("%q: %q", in, got)
-		}
+	const width = 28
+	tests := []struct{ name, input, want string }{
+		{
+			name:  "short line",
+			input: "a sentence that is short\n",
+			want:  "a sentence that is short\n",
+		},
+		{
+			name:  "break between words",
+			input: "one two three four five six s",
+			want:  "one two three four five six\ns",
+		},
+		{
+			name:  "list item continues after the bullet",
+			input: "  - one two three four five six seven eight nine\n",
+			want:  "  - one two three four five\n    six seven eight nine\n",
+		},
+		{
+			name:  "colors have no width",
+			input: "\x1b[2mfix:\x1b[0m one two three four five six seven",
+			want:  "\x1b[2mfix:\x1b[0m one two three four five\n     six seven",
+		},
+		{
+			name:  "last column keeps its indentation",
+			input: "-a  one two three four five six seven eight",
+			want:  "-a  one two three four five\n    six seven eight",
+		},
+		{
+			name:  "command is not broken",
+			input: "  kraftctl format -c server.properties --standalone",
+			want:  "  kraftctl format -c server.properties --standalone",
+		},
+		{
+			name:  "quoted command is not broken",
+			input: "as in 'kraftctl inspect ls DIR', which lists it",
+			want:  "as in\n'kraftctl inspect ls DIR',\nwhich lists it",
+		},
+		{
+			name:  "excerpt is not broken",
+			input: "   4 | listeners = PLAINTEXT://:9092, SSL://:9093",
+			want:  "   4 | listeners = PLAINTEXT://:9092, SSL://:9093",
+		},
+		{
+			name:  "single word in the last column stays in its row",
+			input: "NODE      ROLE      PATH/THAT/IS/LONG",
+			want:  "NODE      ROLE      PATH/THAT/IS/LONG",
+		},
+		{
+			name:  "narrow last column moves to the next line",
+			input: "NODE      ROLE      SOME TEXT THAT GOES ON AND ON",
+			want:  "NODE      ROLE\n    SOME TEXT THAT GOES ON\n    AND ON",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := output.Wrap(test.input, width); got != test.want {
+				t.Errorf("Wrap(%q, %d) = %q, want %q", test.input, width, got, test.want)
+			}
+		})
 	}
 }

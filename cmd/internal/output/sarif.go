@@ -1,0 +1,142 @@
+package output
+
+// SARIF is built from plain maps, because a SARIF library would initialize its schema
+// validator at the start of every command.
+
+import (
+	"io"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+const sarifSchema = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
+
+var sarifLevels = [...]string{finding.Info: "note", finding.Warning: "warning", finding.Error: "error"}
+
+// SARIF writes a SARIF 2.1.0 log (OASIS, errata 01) with a single run. The log describes
+// only the rules that have findings. Suppressed findings are results with a suppression.
+func SARIF(out io.Writer, report *validate.Report, o Options) error {
+	// SARIF requires arrays, so the slices must not be nil.
+	rules := sarifRules{}
+	results := []object{}
+	for _, f := range report.Findings {
+		results = append(results, sarifResult(f, rules.indexOf(f.Rule)))
+	}
+	for _, f := range report.Suppressed {
+		kind := "external"
+		if f.By == "comment" {
+			kind = "inSource"
+		}
+		result := sarifResult(f.Finding, rules.indexOf(f.Rule))
+		result["suppressions"] = []object{{"kind": kind, "justification": f.Reason}}
+		results = append(results, result)
+	}
+
+	driver := object{"name": "kraftctl", "version": o.Version, "informationUri": projectURL, "rules": rules}
+	invocation := object{
+		"executionSuccessful":        !report.Unreadable(),
+		"toolExecutionNotifications": sarifNotifications(report),
+	}
+	run := object{
+		"tool":        object{"driver": driver},
+		"columnKind":  "unicodeCodePoints",
+		"invocations": []object{invocation},
+		"results":     results,
+	}
+	return encode.JSON(out, "  ").Encode(object{"$schema": sarifSchema, "version": "2.1.0", "runs": []object{run}})
+}
+
+// sarifNotifications returns a notification for everything that was not read or checked.
+func sarifNotifications(report *validate.Report) []object {
+	notifications := []object{}
+	for _, f := range allFindings(report) {
+		if f.Rule == validate.NotCheckedRule || f.Rule == unreadableRule {
+			notifications = append(notifications, object{
+				"level":     sarifLevels[f.Severity],
+				"message":   sarifText(f.MessageWithEvidence()),
+				"locations": []object{sarifLocation(finding.Place{File: f.File})},
+			})
+		}
+	}
+	return notifications
+}
+
+// sarifRules is the list of rule descriptions, to which results refer by index.
+type sarifRules []object
+
+// indexOf returns the index of a rule, and adds the rule if it is not yet in the list.
+func (s *sarifRules) indexOf(slug string) int {
+	if i := slices.IndexFunc(*s, func(rule object) bool { return rule["id"] == slug }); i >= 0 {
+		return i
+	}
+
+	rule, ok := finding.Lookup(slug)
+	if !ok {
+		rule = &finding.Rule{What: slug, Severity: finding.Warning}
+	}
+	*s = append(*s, object{
+		"id":                   slug,
+		"helpUri":              RulePage(slug),
+		"defaultConfiguration": object{"level": sarifLevels[rule.Severity]},
+		"shortDescription":     sarifText(rule.What),
+		"fullDescription":      sarifText(rule.What + " " + rule.Why),
+		"help":                 sarifText(rule.Why + " Fix: " + rule.Fix),
+	})
+	return len(*s) - 1
+}
+
+func sarifResult(f finding.Finding, ruleIndex int) object {
+	relatedLocations := []object{}
+	for i, related := range f.Related {
+		location := sarifLocation(related.Place)
+		location["id"] = i + 1
+		location["message"] = sarifText(related.Message)
+		relatedLocations = append(relatedLocations, location)
+	}
+
+	return object{
+		"ruleId":              f.Rule,
+		"ruleIndex":           ruleIndex,
+		"level":               sarifLevels[f.Severity],
+		"message":             sarifText(f.MessageWithEvidence() + "\n" + f.Why + "\nFix: " + f.Fix),
+		"locations":           []object{sarifLocation(f.Place)},
+		"relatedLocations":    relatedLocations,
+		"partialFingerprints": object{"kraftctl/v1": fingerprint(f)},
+	}
+}
+
+func sarifLocation(place finding.Place) object {
+	physical := object{"artifactLocation": object{"uri": artifactURI(place.File)}}
+	if place.Line > 0 {
+		physical["region"] = object{
+			"startLine":   place.Line,
+			"startColumn": max(1, place.Column),
+			"snippet":     sarifText(plain(place.Excerpt)),
+		}
+	}
+	return object{"physicalLocation": physical}
+}
+
+func sarifText(text string) object {
+	return object{"text": text}
+}
+
+// artifactURI converts a path to a URI reference. A relative path stays relative, and an
+// absolute path becomes a file URI.
+func artifactURI(path string) string {
+	if path == "-" {
+		return "stdin"
+	}
+	u := url.URL{Path: filepath.ToSlash(path)}
+	if filepath.IsAbs(path) {
+		u.Scheme = "file"
+		u.Path = "/" + strings.TrimPrefix(u.Path, "/")
+	}
+	return u.String()
+}

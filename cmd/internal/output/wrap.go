@@ -1,0 +1,125 @@
+package output
+
+import (
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Wrapped returns a writer that applies [Wrap] to each write if out is a [SafeWriter] with
+// a Width. Otherwise it returns out. Use it only for text that people read.
+func Wrapped(out io.Writer) io.Writer {
+	if safe, ok := out.(*SafeWriter); ok && safe.Width > 0 {
+		return wrappingWriter{safe}
+	}
+	return out
+}
+
+// LineWrapper returns a function that wraps a line as [Wrapped] would, or nil if output to
+// out is not wrapped.
+func LineWrapper(out io.Writer) func(line string) string {
+	if w, ok := Wrapped(out).(wrappingWriter); ok {
+		return func(line string) string { return Wrap(line, w.Width) }
+	}
+	return nil
+}
+
+type wrappingWriter struct{ *SafeWriter }
+
+func (w wrappingWriter) Write(b []byte) (int, error) {
+	_, err := io.WriteString(w.SafeWriter, Wrap(string(b), w.Width))
+	return len(b), err
+}
+
+const (
+	// minTextWidth is the number of columns below which wrapped text becomes unreadable.
+	minTextWidth = 20
+	// fallbackIndent is the indentation of a table's last column if it has to move to a
+	// line of its own because less than minTextWidth remains.
+	fallbackIndent = 4
+)
+
+// programName matches the programs that appear in suggested commands.
+const programName = `(?:kraftctl|kafka-[a-z-]+(?:\.sh)?|sudo|sed|rm|mv|cp|chown|diff|tar|jq)`
+
+var (
+	// verbatimStart matches the start of a command or a file excerpt, which is never wrapped.
+	verbatimStart = text.LazyRegexp(`^(?:\d+\. |\$ )?` + programName + ` |^\d* ?\| `)
+	// paragraphLabel matches a bullet, number or label, after which continuation lines align.
+	paragraphLabel = text.LazyRegexp(`^(?:[-!] |\d+\. |(?:hint|why|fix|do): )`)
+	// unbreakable matches a word, or a command within a sentence.
+	unbreakable = text.LazyRegexp(`'` + programName + ` [^']*'\S*|` + programName + ` [a-z-].*|\S+`)
+	// colorSequence matches an ANSI color sequence, which has no width.
+	colorSequence = text.LazyRegexp("\x1b\\[[0-9;]*m")
+)
+
+// Wrap breaks lines that are wider than width columns between words. In a table, a list or
+// a help screen, the last column continues at its own indentation. Commands are never
+// broken, so that they can be copied.
+func Wrap(s string, width int) string {
+	var b strings.Builder
+	for line := range strings.Lines(s) {
+		body := strings.TrimRight(line, "\n")
+		if displayWidth(body) > width {
+			prefix, lastColumn := splitLastColumn(body)
+			writeWrapped(&b, prefix, lastColumn, width)
+		} else {
+			b.WriteString(body)
+		}
+		b.WriteString(line[len(body):])
+	}
+	return b.String()
+}
+
+// splitLastColumn splits a line before its last column. Columns are separated by at least
+// two spaces, and indentation belongs to the prefix.
+func splitLastColumn(line string) (prefix, lastColumn string) {
+	gap := max(strings.LastIndex(line, "  "), 0)
+	lastColumn = strings.TrimLeft(line[gap:], " ")
+	return strings.TrimSuffix(line, lastColumn), lastColumn
+}
+
+// writeWrapped writes prefix unchanged, followed by paragraph wrapped to width.
+func writeWrapped(b *strings.Builder, prefix, paragraph string, width int) {
+	uncolored := colorSequence().ReplaceAllString(paragraph, "")
+	indent := displayWidth(prefix) + len(paragraphLabel().FindString(uncolored))
+
+	isCramped := width-indent < minTextWidth && strings.Contains(uncolored, " ")
+	newLineHelps := width-fallbackIndent >= minTextWidth && strings.TrimSpace(prefix) != ""
+	if isCramped && newLineHelps {
+		b.WriteString(strings.TrimRight(prefix, " ") + "\n")
+		prefix = strings.Repeat(" ", fallbackIndent)
+		indent = fallbackIndent
+	}
+	b.WriteString(prefix)
+	if verbatimStart().MatchString(uncolored) || width-indent < minTextWidth {
+		b.WriteString(paragraph)
+		return
+	}
+
+	column := displayWidth(prefix)
+	for i, word := range unbreakable().FindAllString(paragraph, -1) {
+		wordWidth := displayWidth(word)
+		fitsOnThisLine := column+1+wordWidth <= width
+		fitsOnNextLine := indent+wordWidth <= width
+		switch {
+		case i == 0:
+			// The first word directly follows the prefix.
+		case !fitsOnThisLine && fitsOnNextLine:
+			b.WriteString("\n" + strings.Repeat(" ", indent))
+			column = indent
+		default:
+			b.WriteByte(' ')
+			column++
+		}
+		b.WriteString(word)
+		column += wordWidth
+	}
+}
+
+// displayWidth returns the number of characters in s, not counting color sequences.
+func displayWidth(s string) int {
+	return utf8.RuneCountInString(colorSequence().ReplaceAllString(s, ""))
+}
