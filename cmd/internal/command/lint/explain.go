@@ -11,13 +11,14 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	textual "github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
+// maxPasted is the number of bytes that explain reads from standard input.
 const maxPasted = 1 << 20
 
-// NewExplain builds the command explain.
+// NewExplain returns the "kraftctl explain" command.
 func NewExplain(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain RULE | TEXT... | -",
@@ -45,59 +46,68 @@ Exit codes:
 			return ruleNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			text := strings.Join(args, " ")
-			if text == "-" {
+			input := strings.Join(args, " ")
+			if input == "-" {
 				app.Progress.Stop() // the user may be pasting
 				pasted, err := io.ReadAll(io.LimitReader(app.In, maxPasted))
 				if err != nil {
 					return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
 				}
-				text = string(pasted)
+				input = string(pasted)
 			}
-			return explainText(app, text)
+			return explainText(app, input)
 		},
 	}
 	app.RegisterOutput(cmd)
 	return cmd
 }
 
-func explainText(app *cli.App, text string) error {
-	text = strings.TrimSpace(text)
-	if text == "" {
+// explainText prints the rule that input names, or the Kafka messages that it contains.
+func explainText(app *cli.App, input string) error {
+	input = strings.TrimSpace(input)
+	if input == "" {
 		return cli.UsageError(errors.New("no text to explain"), "pass a rule name or a Kafka error message")
 	}
+
 	e := output.Explanation{Version: 1}
-	if rule, ok := finding.Lookup(strings.ToLower(text)); ok {
+	if rule, ok := finding.Lookup(strings.ToLower(input)); ok {
 		e.Rules = append(e.Rules, output.NewRuleInfo(rule))
 	} else {
-		e.Messages = explain.Pasted(text)
+		e.Messages = explain.Pasted(input)
 	}
 	if len(e.Rules)+len(e.Messages) == 0 {
-		return notExplained(text)
+		return notExplained(input)
 	}
-	return app.Print(&e, func(io.Writer) error { return e.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv)) })
+	return app.Print(&e, func(io.Writer) error {
+		return e.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv))
+	})
 }
 
-func notExplained(text string) error {
+// notExplained returns the error for input that matches nothing, with a hint at similar
+// rules or messages.
+func notExplained(input string) error {
 	var hints []string
-	if !strings.ContainsAny(text, " \n") {
-		if slugs := textual.Closest(strings.ToLower(text), ruleNames()); len(slugs) > 0 {
+	if !strings.ContainsAny(input, " \n") {
+		if slugs := text.Closest(strings.ToLower(input), ruleNames()); len(slugs) > 0 {
 			hints = append(hints, "similar rules: "+strings.Join(slugs, ", "))
 		}
 	}
-	if similar := explain.Closest(text, 3); len(hints) == 0 && len(similar) > 0 {
-		quoted := textual.Each(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
-		hints = append(hints, "did you mean "+textual.Or(quoted)+"?")
+	if similar := explain.Closest(input, 3); len(hints) == 0 && len(similar) > 0 {
+		quoted := text.Each(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
+		hints = append(hints, "did you mean "+text.Or(quoted)+"?")
 	}
 	if len(hints) == 0 {
 		hints = append(hints, "paste the unmodified log line, or run 'kraftctl validate' on the "+
 			"configuration files of all nodes")
 	}
-	text = textual.Shortened(text, 80)
-	return &cli.ExitError{Code: cli.ExitFindings, Err: fmt.Errorf("%q does not match a rule or a known "+
-		"Kafka error message", text), Hint: strings.Join(hints, " ")}
+
+	return &cli.ExitError{
+		Code: cli.ExitFindings,
+		Err:  fmt.Errorf("%q does not match a rule or a known Kafka error message", text.Shortened(input, 80)),
+		Hint: strings.Join(hints, " "),
+	}
 }
 
 func ruleNames() []string {
-	return textual.Each(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
+	return text.Each(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
 }

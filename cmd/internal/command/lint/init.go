@@ -19,14 +19,16 @@ import (
 	"github.com/kraftctl/kraftctl/validate/scaffold"
 )
 
+// initOptions holds the flags of "kraftctl init". Most flags set fields of the Request.
 type initOptions struct {
-	kafkaVersion string
 	scaffold.Request
-	dryRun, local bool
-	kafkaHome     string
+	kafkaVersion string
+	kafkaHome    string
+	dryRun       bool
+	local        bool
 }
 
-// NewInit builds the command init.
+// NewInit returns the "kraftctl init" command.
 func NewInit(app *cli.App) *cobra.Command {
 	var o initOptions
 	cmd := &cobra.Command{
@@ -61,16 +63,18 @@ Existing files are never overwritten. If a file already exists, the command exit
   kraftctl init --controllers 1 --brokers 1 --combined --tls=false --dry-run test/`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			for _, name := range []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"} {
-				if o.local && cmd.Flags().Changed(name) {
-					return cli.UsageError(fmt.Errorf("--local cannot be used with --%s", name), "remove "+
-						"one of the flags; --local sets the hosts, ports, security and directories automatically")
-				}
+			if err := o.checkFlags(cmd); err != nil {
+				return err
 			}
 			o.Dir = args[0]
-			return initCluster(app, &o)
+			return runInit(app, &o)
 		},
 	}
+	o.register(cmd)
+	return cmd
+}
+
+func (o *initOptions) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	flags.IntVar(&o.Controllers, "controllers", 3, "number of controllers: 1, 3 or 5")
@@ -93,116 +97,180 @@ Existing files are never overwritten. If a file already exists, the command exit
 	flags.StringVar(&o.kafkaHome, "kafka-home", "",
 		"Kafka installation `directory` for --local (default: $KAFKA_HOME, then the PATH)")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the files instead of writing them")
-	return cmd
 }
 
-func initCluster(app *cli.App, o *initOptions) error {
-	if err := o.prepare(app); err != nil {
+// checkFlags rejects flags that contradict each other.
+func (o *initOptions) checkFlags(cmd *cobra.Command) error {
+	if !o.local {
+		if o.kafkaHome != "" {
+			return cli.UsageError(errors.New("--kafka-home requires --local"), "")
+		}
+		return nil
+	}
+
+	for _, name := range []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"} {
+		if cmd.Flags().Changed(name) {
+			return cli.UsageError(fmt.Errorf("--local cannot be used with --%s", name),
+				"remove one of the flags; --local sets the hosts, ports, security and directories automatically")
+		}
+	}
+	return nil
+}
+
+func runInit(app *cli.App, o *initOptions) error {
+	if err := o.completeRequest(app); err != nil {
 		return err
 	}
 	files, err := scaffold.Plan(o.Request)
 	if err != nil {
 		return cli.UsageError(err, "")
 	}
-	var shown, wrote strings.Builder
-	work := stage.Work{Dir: o.Dir}
-	for _, f := range files {
-		fmt.Fprintf(&shown, "-- %s --\n%s", fsx.Join(o.Dir, f.Name), f.Text)
-		fmt.Fprintf(&wrote, "wrote %s\n", fsx.Join(o.Dir, f.Name))
-		work.Files = append(work.Files, stage.Bytes(f.Name, 0o644, []byte(f.Text)))
-	}
+
+	var message strings.Builder
 	if o.dryRun {
-		return cli.Text(shown.String())(app.Out)
+		for _, file := range files {
+			fmt.Fprintf(&message, "-- %s --\n%s", fsx.Join(o.Dir, file.Name), file.Text)
+		}
+		return cli.Text(message.String())(app.Out)
+	}
+
+	work := stage.Work{Dir: o.Dir}
+	for _, file := range files {
+		work.Files = append(work.Files, stage.Bytes(file.Name, 0o644, []byte(file.Text)))
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	if err := stage.Make(ctx, fsx.OS{}, work); err != nil {
 		return err
 	}
-	return cli.Text(wrote.String() + scaffold.Next(o.Request, files))(app.Out)
+
+	for _, file := range files {
+		fmt.Fprintf(&message, "wrote %s\n", fsx.Join(o.Dir, file.Name))
+	}
+	message.WriteString(scaffold.Next(o.Request, files))
+	return cli.Text(message.String())(app.Out)
 }
 
-// prepare finds out what the files need to know, and the commands after them.
-func (o *initOptions) prepare(app *cli.App) (err error) {
+// completeRequest fills in the fields of the request that do not come directly from flags:
+// the settings of --local, the Kafka release and the random IDs.
+func (o *initOptions) completeRequest(app *cli.App) error {
 	if o.SASL == "scram" {
 		o.SASL = scaffold.Scram512
 	}
 	if o.local {
-		if err := o.onThisMachine(app); err != nil {
+		if err := o.configureLocalCluster(app); err != nil {
 			return err
 		}
-	} else if o.kafkaHome != "" {
-		return cli.UsageError(errors.New("--kafka-home requires --local"), "")
 	}
+
+	// The installation that will run the nodes can reveal the release.
 	var programs []string
 	if o.Start != "" {
 		programs = []string{o.Start}
 	}
-	if o.Release, err = app.KafkaRelease(o.kafkaVersion, programs...); err != nil {
+	var err error
+	o.Release, err = app.KafkaRelease(o.kafkaVersion, programs...)
+	if err != nil {
 		return err
 	}
+
 	o.ClusterID, err = clusterid.New(app.Rand)
-	for err == nil && len(o.DirectoryIDs) < o.Controllers {
-		var id clusterid.ID
-		id, err = clusterid.NewDirectory(app.Rand)
+	if err != nil {
+		return err
+	}
+	for range o.Controllers {
+		id, err := clusterid.NewDirectory(app.Rand)
+		if err != nil {
+			return err
+		}
 		o.DirectoryIDs = append(o.DirectoryIDs, id)
 	}
-	return err
+	return nil
 }
 
-// onThisMachine chooses directories and ports, and finds the programs.
-func (o *initOptions) onThisMachine(app *cli.App) error {
+// configureLocalCluster chooses the directories, ports and programs for --local.
+func (o *initOptions) configureLocalCluster(app *cli.App) error {
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return err
 	}
-	o.Combined, o.TLS, o.Program = true, false, "kraftctl"
+	o.Combined = true
+	o.TLS = false
 	o.LogDir = filepath.ToSlash(dir) + "/{role}-{n}/data"
 	o.MetadataDir = o.LogDir
-	if o.Local, err = freePorts(scaffold.PortsPerNode * (o.Controllers + o.Brokers)); err != nil {
+
+	o.Local, err = findFreePorts(scaffold.PortsPerNode * (o.Controllers + o.Brokers))
+	if err != nil {
 		return err
 	}
-	if o.Start, err = startScript(app, o.kafkaHome); err != nil {
+	o.Start, err = findStartScript(app, o.kafkaHome)
+	if err != nil {
 		return err
 	}
-	if _, err = exec.LookPath(o.Program); err != nil {
-		o.Program, err = os.Executable()
-	}
+	o.Program, err = ownCommandName()
 	return err
 }
 
-// freePorts are ports of this machine that nobody listens on, from that of Kafka on.
-func freePorts(count int) ([]int, error) {
+// ownCommandName returns the command with which a shell can run kraftctl.
+func ownCommandName() (string, error) {
+	if _, err := exec.LookPath("kraftctl"); err != nil {
+		return os.Executable()
+	}
+	return "kraftctl", nil
+}
+
+// findFreePorts returns count unused local ports, starting at Kafka's default port.
+func findFreePorts(count int) ([]int, error) {
+	const (
+		firstPort = 9092
+		lastPort  = 65535
+	)
 	ports := make([]int, 0, max(0, count))
-	for port := 9092; len(ports) < count; port++ {
-		if port > 65535 {
-			return nil, fmt.Errorf("cannot find %d free ports at or above 9092", count)
+	for port := firstPort; len(ports) < count; port++ {
+		if port > lastPort {
+			return nil, fmt.Errorf("cannot find %d free ports at or above %d", count, firstPort)
 		}
-		if l, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port)); err == nil && l.Close() == nil {
+		listener, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port))
+		if err == nil && listener.Close() == nil {
 			ports = append(ports, port)
 		}
 	}
 	return ports, nil
 }
 
-// startScript returns the program of a Kafka that starts a node; empty when there is no Kafka here, which is an error for a home that was named.
-func startScript(app *cli.App, home string) (string, error) {
-	names := whichkafka.StartScripts
-	named := home != ""
-	if !named {
-		home, _ = app.LookupEnv(whichkafka.Home)
-	}
-	for _, name := range names {
-		if file, err := filepath.Abs(filepath.Join(home, "bin", name)); home != "" && err == nil {
-			if _, err := os.Stat(file); err == nil {
-				return file, nil
-			}
+// findStartScript returns the path of Kafka's start script. If homeFlag is set, the script
+// must exist there. Otherwise it searches $KAFKA_HOME and the PATH, and returns "" if Kafka
+// is not installed.
+func findStartScript(app *cli.App, homeFlag string) (string, error) {
+	if homeFlag != "" {
+		script := startScriptIn(homeFlag)
+		if script == "" {
+			err := fmt.Errorf("invalid --kafka-home %s: bin/%s not found", homeFlag, whichkafka.StartScripts[0])
+			return "", cli.UsageError(err, "pass the directory where you extracted the Kafka archive")
 		}
+		return script, nil
 	}
-	if named {
-		return "", cli.UsageError(fmt.Errorf("invalid --kafka-home %s: bin/%s not "+
-			"found", home, names[0]), "pass the directory where you extracted the Kafka archive")
+
+	if home, _ := app.LookupEnv(whichkafka.Home); home != "" {
+		if script := startScriptIn(home); script != "" {
+			return script, nil
+		}
 	}
 	searchPath, _ := app.LookupEnv("PATH")
 	return whichkafka.StartScriptOnPath(searchPath), nil
+}
+
+// startScriptIn returns the absolute path of the start script in a Kafka installation, or
+// "" if there is none.
+func startScriptIn(home string) string {
+	for _, name := range whichkafka.StartScripts {
+		script, err := filepath.Abs(filepath.Join(home, "bin", name))
+		if err != nil {
+			continue
+		}
+		if _, err := os.Stat(script); err == nil {
+			return script
+		}
+	}
+	return ""
 }

@@ -1,12 +1,12 @@
-// Package lint has the commands that check configurations, explain what is wrong with them, and write good ones.
+// Package lint implements the commands that work on configuration files: validate checks
+// them, explain describes rules and Kafka's error messages, and init generates new files.
+// The checks themselves are in package validate.
 package lint
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"slices"
 	"strings"
 
@@ -15,33 +15,46 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+// validateOptions holds the flags of "kraftctl validate". The method complete derives the
+// embedded options of the linter from them.
 type validateOptions struct {
 	validate.Options
-	kafkaVersion, upgradeTo   string
-	profile, failLevel        string
-	settings, baseline        string
-	configs                   []string
-	writeBaseline, fix, write bool
-	disk, listRules, resolve  bool
-	overrides                 cli.Overrides
-	rendering                 renderOptions
 
+	// Input.
+	configs   []string
+	settings  string
+	overrides cli.Overrides
+	rendering renderOptions
+	resolve   bool
+	disk      bool
+
+	// Selection of rules.
+	kafkaVersion string
+	upgradeTo    string
+	profile      string
+
+	// Treatment of the findings.
+	failLevel       string
 	failOnUnchecked bool
+	baseline        string
+	writeBaseline   bool
+	fix             bool
+	write           bool
 
-	detected whichkafka.Answer // set by findRelease
+	listRules bool
+
+	detected whichkafka.Answer // set by detectRelease
 }
 
-// NewValidate builds the command validate.
+// NewValidate returns the "kraftctl validate" command.
 func NewValidate(app *cli.App) *cobra.Command {
 	var o validateOptions
 	cmd := &cobra.Command{
@@ -105,13 +118,15 @@ Exit codes:
   kraftctl validate --upgrade-to 4.3 --kafka-version 3.9 configs/
   kraftctl validate --output sarif configs/ > findings.sarif
   kraftctl validate --list-rules`,
-		RunE: func(cmd *cobra.Command, paths []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.listRules {
 				return listRules(app)
 			}
-			if paths = append(o.configs, paths...); len(paths) == 0 {
-				return cli.UsageError(fmt.Errorf("missing PATH: specify a file, a directory, a glob "+
-					"pattern, or - for standard input"), "run 'kraftctl validate --help' for examples")
+			paths := slices.Concat(o.configs, args)
+			if len(paths) == 0 {
+				return cli.UsageError(
+					errors.New("missing PATH: specify a file, a directory, a glob pattern, or - for standard input"),
+					"run 'kraftctl validate --help' for examples")
 			}
 			return runValidate(app, &o, cmd.Flags().Changed, paths)
 		},
@@ -128,8 +143,8 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	cli.RegisterChoice(cmd, &o.profile, "profile", "",
 		"rule `set` to apply: default, or production to add best-practice checks", "default", "production")
 	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "",
-		"exit with code 1 for findings of this `severity` or higher: error, warning or info", "error", "warning",
-		"info")
+		"exit with code 1 for findings of this `severity` or higher: error, warning or info",
+		"error", "warning", "info")
 	flags.BoolVar(&o.failOnUnchecked, "fail-on-unchecked", false,
 		"exit with code 1 if a node could not be checked, or if no node was found")
 	app.RegisterForms(cmd, output.Names...)
@@ -156,9 +171,8 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&o.listRules, "list-rules", false, "list the rules and exit")
 }
 
-func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool, paths []string) error {
-	var failLevel finding.Severity
-	_ = failLevel.UnmarshalText([]byte(o.failLevel)) // it is one
+// checkFlags rejects flags that contradict each other.
+func (o *validateOptions) checkFlags(app *cli.App) error {
 	switch {
 	case o.writeBaseline && o.baseline == "":
 		return cli.UsageError(errors.New("--write-baseline requires --baseline FILE"), "")
@@ -167,31 +181,34 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	case o.fix && app.Output != cli.OutputText:
 		return cli.UsageError(fmt.Errorf("--fix prints a diff and cannot be used with --output %s", app.Output), "")
 	}
-	env := app.LookupEnv
-	if !o.resolve {
-		env = nil
+	return nil
+}
+
+// runValidate checks the configurations under paths. The function isFlagSet reports whether
+// a flag was passed on the command line.
+func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) bool, paths []string) error {
+	if err := o.checkFlags(app); err != nil {
+		return err
 	}
-	renderer, err := o.rendering.newRenderer()
+	var failLevel finding.Severity
+	_ = failLevel.UnmarshalText([]byte(o.failLevel)) // the flag accepts only valid severities
+
+	found, err := o.findSources(app, paths)
 	if err != nil {
 		return err
 	}
-	found, err := validate.FindAndRender(fsx.OS{}, env, app.In, paths, renderer)
-	if o.rendering.interrupted {
-		return errors.New("rendering was interrupted")
-	}
-	if err != nil {
-		return cli.UsageError(err, "pass a file, a directory, a quoted glob pattern, or - for standard input")
-	}
-	from, err := o.complete(app, given, found, paths)
+	releaseSource, err := o.complete(app, isFlagSet, found, paths)
 	if err != nil {
 		return err
 	}
+
 	report := validate.Check(found.Sources, o.Options)
-	report.ReleaseFrom = from
+	report.ReleaseFrom = releaseSource
 	found.Ignore(o.Settings)
 	report.Notes = append(report.Notes, found.Summary()...)
 	report.NotChecked = append(report.NotChecked, found.NotChecked...)
 	report.FailOnUnchecked = o.failOnUnchecked
+
 	if o.writeBaseline {
 		return writeBaseline(app, o.baseline, report)
 	}
@@ -200,37 +217,74 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 			return err
 		}
 	}
+
 	if o.fix {
-		if report, err = fixFiles(app, o, found.Sources, report); err != nil {
-			return err
-		}
-		return reportExit(report, failLevel)
+		report, err = fixFiles(app, o, found.Sources, report)
+	} else {
+		err = printReport(app, report, failLevel)
 	}
+	if err != nil {
+		return err
+	}
+	return exitError(report, failLevel)
+}
+
+// findSources reads the configurations under paths, and renders templates if requested.
+func (o *validateOptions) findSources(app *cli.App, paths []string) (*validate.Found, error) {
+	lookupEnv := app.LookupEnv
+	if !o.resolve {
+		lookupEnv = nil
+	}
+	renderer, err := o.rendering.newRenderer()
+	if err != nil {
+		return nil, err
+	}
+
+	found, err := validate.FindAndRender(fsx.OS{}, lookupEnv, app.In, paths, renderer)
+	if o.rendering.interrupted {
+		return nil, errors.New("rendering was interrupted")
+	}
+	if err != nil {
+		return nil, cli.UsageError(err, "pass a file, a directory, a quoted glob pattern, or - for standard input")
+	}
+	return found, nil
+}
+
+// printReport writes the report in the format that --output selects.
+func printReport(app *cli.App, report *validate.Report, failLevel finding.Severity) error {
 	out := app.Out
 	if app.Output == cli.OutputText {
 		out = output.Wrapped(out)
 	}
-	shown := output.Options{Color: output.Colored(app.Out, app.LookupEnv), Version: cli.VersionText(), FailLevel: failLevel}
-	if err := output.Reporters[app.Output](out, report, shown); err != nil {
+	options := output.Options{
+		Color:     output.Colored(app.Out, app.LookupEnv),
+		Version:   cli.VersionText(),
+		FailLevel: failLevel,
+	}
+	if err := output.Reporters[app.Output](out, report, options); err != nil {
 		return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot write the report: %w", err)}
 	}
-	return reportExit(report, failLevel)
+	return nil
 }
 
-// reportExit returns the error that carries the exit code; what is wrong has been printed already.
-func reportExit(report *validate.Report, failLevel finding.Severity) error {
+// exitError returns an error that carries only the exit code for a report that has already
+// been printed, or nil if the run passed.
+func exitError(report *validate.Report, failLevel finding.Severity) error {
 	if report.Unreadable() {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}
-	if report.FailsAsIncomplete() {
-		return cli.Verdict(nil, false)
-	}
-	return cli.Verdict(nil, !slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Severity >= failLevel }))
+	isFailure := func(f finding.Finding) bool { return f.Severity >= failLevel }
+	passed := !report.FailsAsIncomplete() && !slices.ContainsFunc(report.Findings, isFailure)
+	return cli.Verdict(nil, passed)
 }
 
-// complete puts flags, settings and what lies beside the files together. from says where the release was read.
-func (o *validateOptions) complete(app *cli.App, given func(string) bool, found *validate.Found, paths []string) (from string, err error) {
-	if o.Settings, err = cli.LoadSettings(o.settings); err != nil {
+// complete derives o.Options from the flags, the settings file and the files that were
+// found. It returns the source of the Kafka release, as detectRelease does.
+func (o *validateOptions) complete(
+	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
+) (releaseSource string, err error) {
+	o.Settings, err = cli.LoadSettings(o.settings)
+	if err != nil {
 		return "", err
 	}
 	for _, slug := range o.Ignored {
@@ -238,17 +292,9 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 			return "", cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
 		}
 	}
+
 	if o.resolve {
-		options := map[string]config.Options{}
-		for _, source := range found.Sources {
-			options[source.Path] = app.ReferenceOptions(source.Authority)
-			if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
-				found.Notes = append(found.Notes, source.Path+
-					": ${...} references were resolved without root's permissions and environment, because other "+
-					"users can write to the file")
-			}
-		}
-		o.Reading = func(path string) config.Options { return options[path] }
+		o.enableReferences(app, found)
 	}
 	overrides, err := o.overrides.Properties()
 	if err != nil {
@@ -259,37 +305,76 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 			return "", err
 		}
 	}
-	o.Partial, o.Metas = o.Partial || found.Partial, found.Metas
-	if !given("fail-on-unchecked") && o.Settings != nil {
-		o.failOnUnchecked = o.Settings.FailOnUnchecked
+	o.Partial = o.Partial || found.Partial
+	o.Metas = found.Metas
+
+	if err := o.applySettings(isFlagSet); err != nil {
+		return "", err
 	}
-	if !given("profile") && o.Settings != nil {
-		o.profile = o.Settings.Profile
-	}
-	if o.Profile = cmp.Or(validate.Profile(o.profile), validate.DefaultProfile); o.Profile != validate.DefaultProfile && o.Profile != validate.Production {
-		return "", cli.UsageError(fmt.Errorf("invalid profile %q: must be default or production", o.profile), "")
-	}
-	if from, err = o.findRelease(app, found, paths); err != nil {
+	releaseSource, err = o.detectRelease(app, found, paths)
+	if err != nil {
 		return "", err
 	}
 	if o.upgradeTo != "" {
-		to, err := release.Parse(o.upgradeTo)
+		o.UpgradeTo, err = parseUpgradeTarget(o.upgradeTo, o.Release)
 		if err != nil {
-			return "", cli.UsageError(fmt.Errorf("--upgrade-to: %w", err), "")
+			return "", err
 		}
-		if to <= o.Release {
-			return "", cli.UsageError(fmt.Errorf("--upgrade-to %s must be newer than the current Kafka "+
-				"version, %s", to, o.Release),
-				"pass a newer version to --upgrade-to, or correct the current version with --kafka-version")
-		}
-		o.UpgradeTo = &to
 	}
+
 	if o.disk {
 		o.Metas = append(o.Metas, validate.OnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
 		checker := &diskChecker{app: app, detected: o.detected, overrides: overrides, metas: o.Metas}
 		o.Forecast = checker.check
 	}
-	return from, nil
+	return releaseSource, nil
+}
+
+// enableReferences makes the linter resolve ${...} references, with the permissions that
+// are safe for each file.
+func (o *validateOptions) enableReferences(app *cli.App, found *validate.Found) {
+	options := map[string]config.Options{}
+	for _, source := range found.Sources {
+		options[source.Path] = app.ReferenceOptions(source.Authority)
+		if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
+			found.Notes = append(found.Notes, source.Path+
+				": ${...} references were resolved without root's permissions and environment, because other "+
+				"users can write to the file")
+		}
+	}
+	o.Reading = func(path string) config.Options { return options[path] }
+}
+
+// applySettings uses the settings file for flags that were not passed, and sets the profile.
+func (o *validateOptions) applySettings(isFlagSet func(string) bool) error {
+	if o.Settings != nil {
+		if !isFlagSet("fail-on-unchecked") {
+			o.failOnUnchecked = o.Settings.FailOnUnchecked
+		}
+		if !isFlagSet("profile") {
+			o.profile = o.Settings.Profile
+		}
+	}
+
+	o.Profile = cmp.Or(validate.Profile(o.profile), validate.DefaultProfile)
+	if o.Profile != validate.DefaultProfile && o.Profile != validate.Production {
+		return cli.UsageError(fmt.Errorf("invalid profile %q: must be default or production", o.profile), "")
+	}
+	return nil
+}
+
+// parseUpgradeTarget parses the value of --upgrade-to, which must be newer than current.
+func parseUpgradeTarget(value string, current release.Release) (*release.Release, error) {
+	target, err := release.Parse(value)
+	if err != nil {
+		return nil, cli.UsageError(fmt.Errorf("--upgrade-to: %w", err), "")
+	}
+	if target <= current {
+		return nil, cli.UsageError(
+			fmt.Errorf("--upgrade-to %s must be newer than the current Kafka version, %s", target, current),
+			"pass a newer version to --upgrade-to, or correct the current version with --kafka-version")
+	}
+	return &target, nil
 }
 
 // applyOverrides makes the linter read every .properties file with the values of --set.
@@ -298,7 +383,7 @@ func (o *validateOptions) applyOverrides(overrides []config.Property, found *val
 		return cli.UsageError(errors.New("--fix cannot be used with --set"),
 			"remove --set, so that the fixes are based only on the content of the files")
 	}
-	if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Container.Lines != nil }) {
+	if slices.ContainsFunc(found.Sources, isFromManifest) {
 		found.Notes = append(found.Notes, "--set applies only to .properties files, not to Compose files or manifests")
 	}
 
@@ -314,32 +399,48 @@ func (o *validateOptions) applyOverrides(overrides []config.Property, found *val
 	return nil
 }
 
-// findRelease finds the release whose rules apply, and says where it was read; "" for the flag, or when nothing names one.
-// What a person says overrules the tags of single images.
-func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths []string) (string, error) {
-	q := whichkafka.Question{Flag: o.kafkaVersion, LookupEnv: app.LookupEnv, Images: found.OneRelease(), Paths: paths}
-	if o.Settings != nil {
-		q.Settings, q.SettingsName = o.Settings.KafkaVersion, validate.SettingsName
+// isFromManifest reports whether a source was derived from a Compose file or a manifest.
+func isFromManifest(source validate.Source) bool {
+	return source.Container.Lines != nil
+}
+
+// detectRelease sets the Kafka release to check against. It returns where the release was
+// detected, or "" if it came from --kafka-version or had to be assumed.
+func (o *validateOptions) detectRelease(app *cli.App, found *validate.Found, paths []string) (string, error) {
+	question := whichkafka.Question{
+		Flag:      o.kafkaVersion,
+		LookupEnv: app.LookupEnv,
+		Images:    found.OneRelease(),
+		Paths:     paths,
 	}
-	answer, err := app.FindKafkaVersion(q)
+	if o.Settings != nil {
+		question.Settings = o.Settings.KafkaVersion
+		question.SettingsName = validate.SettingsName
+	}
+	answer, err := app.FindKafkaVersion(question)
 	o.detected = answer
 	o.Release = answer.Release
 	o.Patch = answer.Patch
-	switch {
-	case answer.Guess != "":
+
+	// The linter can work with a guess, so a failed detection is not an error here.
+	if answer.Guess != "" {
 		o.ReleaseAssumed = true
 		found.AssumeZooKeeperVersion()
-		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
+		usesGuess := func(source validate.Source) bool { return source.Err == nil && source.Release == nil }
+		if slices.ContainsFunc(found.Sources, usesGuess) {
 			found.Notes = append(found.Notes,
 				fmt.Sprintf("%s; assuming the latest version, Kafka %s (pass --kafka-version to change it)",
 					answer.Guess, o.Release))
 		}
 		return "", nil
-	case err != nil:
+	}
+	if err != nil {
 		return "", cli.UsageError(err, "")
 	}
+
+	// A version that the user specified overrides the tags of individual images.
 	switch answer.From {
-	case whichkafka.Flag, whichkafka.Variable, q.SettingsName:
+	case whichkafka.Flag, whichkafka.Variable, question.SettingsName:
 		for i := range found.Sources {
 			found.Sources[i].Release = nil
 		}
@@ -350,120 +451,13 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	return answer.From, nil
 }
 
-// fixFiles shows what can be fixed, and writes it when asked. The result is the report of what is left.
-func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, report *validate.Report) (*validate.Report, error) {
-	fixes := validate.Fixes(sources, report.Findings)
-	var diffs strings.Builder
-	fixed := 0
-	for i := range fixes {
-		diffs.WriteString(fixes[i].Diff())
-		fixed += len(fixes[i].Findings)
-	}
-	shown := output.Diff(diffs.String(), output.Colored(app.Out, app.LookupEnv))
-	if o.write {
-		if err := writeFixes(fixes); err != nil {
-			return nil, err
-		}
-		before := report
-		report = validate.Check(sources, o.Options)
-		report.NotChecked = before.NotChecked
-		report.FailOnUnchecked = before.FailOnUnchecked
-		shown += fmt.Sprintf("Fixed %s in %s (%d remaining).\n", text.Count(fixed, "finding"), text.Count(len(fixes),
-			"file"), len(report.Findings))
-	} else if len(report.Findings) == 0 {
-		shown += "Found no problems to fix.\n"
-	} else if fixed == 0 {
-		shown += fmt.Sprintf("Nothing can be fixed automatically. Run the command without --fix to see %s.\n",
-			text.Count(len(report.Findings), "finding"))
-	} else {
-		shown += fmt.Sprintf("Can fix %d of %s in %s. Pass --write to apply the changes.\n", fixed,
-			text.Count(len(report.Findings), "finding"), text.Count(len(fixes), "file"))
-	}
-	isFile := func(s validate.Source) bool { return s.Container.Lines == nil }
-	if left := len(slices.DeleteFunc(slices.Clone(sources), isFile)); left > 0 {
-		shown += fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
-			".properties files.\n", text.Count(left, "node"))
-	}
-	shown += output.Incomplete(report)
-	_, err := io.WriteString(app.Out, shown)
-	return report, err
-}
-
-// writeFixes changes the files, and the texts of their sources.
-func writeFixes(fixes []validate.Fix) error {
-	for i, fix := range fixes {
-		if fix.Path == validate.Stdin {
-			return cli.UsageError(errors.New("cannot apply fixes to standard input"), "omit --write, or "+
-				"pass the path of the file")
-		}
-		resolved, err := fsx.OS{}.Resolve(fix.Path)
-		if err == nil {
-			err = stage.Replace(fsx.OS{}, resolved, fix.Text, fix.After)
-		}
-		if err != nil {
-			return fault.New(fault.Failure, text.Count(i, "file")+" already fixed; resolve the error and "+
-				"run the command again", "cannot fix %s: %w", fix.Path, err)
-		}
-		fix.Text = fix.After
-	}
-	return nil
-}
-
-// applyBaseline takes what a baseline accepts out of the report.
-func applyBaseline(app *cli.App, name string, report *validate.Report) error {
-	data, err := app.ReadFile(name)
-	if err != nil {
-		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err),
-			"create a baseline with --write-baseline")
-	}
-	baseline, err := validate.ParseBaseline(data)
-	if err != nil {
-		return cli.UsageError(fmt.Errorf("file %s is not a valid baseline (a list of accepted findings): %w", name, err), "create a baseline "+
-			"with --write-baseline")
-	}
-	if gone := baseline.Apply(report); len(gone) > 0 {
-		report.Notes = append(report.Notes,
-			fmt.Sprintf("baseline %s lists %s that this run did not report; pass --write-baseline to update "+
-				"the file", name,
-				text.Count(len(gone), "finding")))
-	}
-	return nil
-}
-
-// writeBaseline makes the file, or replaces it where it is a baseline.
-func writeBaseline(app *cli.App, name string, report *validate.Report) error {
-	ctx, stop := cli.Interruptible()
-	defer stop()
-	var before []byte
-	path, err := fsx.OS{}.Resolve(name)
-	if err == nil {
-		before, err = fsx.OS{}.ReadFile(path)
-	}
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		write := func(w io.Writer) error { _, err := w.Write(report.Baseline()); return err }
-		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
-	case err == nil:
-		if _, err := validate.ParseBaseline(before); err != nil {
-			return fault.New(fault.Conflict, "set --baseline to a new file name, or to a file that "+
-				"--write-baseline created",
-				"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
-		}
-		err = stage.Replace(fsx.OS{}, path, before, report.Baseline())
-	}
-	if err != nil {
-		return cli.FlagFileError("write", "--baseline", name, err)
-	}
-	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",
-		text.Count(len(report.Findings), "finding"), name)
-	return err
-}
-
+// listRules prints the rules for --list-rules.
 func listRules(app *cli.App) error {
-	rows := []output.RuleInfo{}
-	for _, r := range validate.Rules() {
-		rows = append(rows, output.NewRuleInfo(&r.Rule))
+	var rows []output.RuleInfo
+	for _, rule := range validate.Rules() {
+		rows = append(rows, output.NewRuleInfo(&rule.Rule))
 	}
+
 	var table strings.Builder
 	text.Table(&table, "", "RULE\tSEVERITY\tSCOPE\tVERSIONS\tPROFILE", rows, func(r output.RuleInfo) string {
 		return fmt.Sprintf("%s\t%s\t%s\t%s–%s\t%s", r.Slug, r.Severity, r.Scope, r.Since, r.Until, r.Profile)

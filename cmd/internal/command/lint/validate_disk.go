@@ -65,7 +65,7 @@ func (c *diskChecker) check(
 // node's user. The paths in a container's configuration are not paths on this machine.
 func (c *diskChecker) readFiles(sources []*validate.Source) (files []*cli.Configuration, skipped []finding.Skipped) {
 	for _, source := range sources {
-		if source.Container.Lines != nil {
+		if isFromManifest(*source) {
 			continue
 		}
 		if source.Path == validate.Stdin {

@@ -1,0 +1,76 @@
+package lint
+
+// This file implements --baseline and --write-baseline of "kraftctl validate". A baseline
+// is a file that lists accepted findings.
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// applyBaseline suppresses the findings of report that the named baseline file accepts.
+func applyBaseline(app *cli.App, name string, report *validate.Report) error {
+	const hint = "create a baseline with --write-baseline"
+	data, err := app.ReadFile(name)
+	if err != nil {
+		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err), hint)
+	}
+	baseline, err := validate.ParseBaseline(data)
+	if err != nil {
+		err = fmt.Errorf("file %s is not a valid baseline (a list of accepted findings): %w", name, err)
+		return cli.UsageError(err, hint)
+	}
+
+	obsolete := baseline.Apply(report)
+	if len(obsolete) > 0 {
+		report.Notes = append(report.Notes, fmt.Sprintf(
+			"baseline %s lists %s that this run did not report; pass --write-baseline to update the file",
+			name, text.Count(len(obsolete), "finding")))
+	}
+	return nil
+}
+
+// writeBaseline records the findings of report in the named file. It replaces an existing
+// file only if that file is a baseline, so that a mistyped name cannot destroy other data.
+func writeBaseline(app *cli.App, name string, report *validate.Report) error {
+	ctx, stop := cli.Interruptible()
+	defer stop()
+
+	var existing []byte
+	path, err := fsx.OS{}.Resolve(name)
+	if err == nil {
+		existing, err = fsx.OS{}.ReadFile(path)
+	}
+
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		write := func(w io.Writer) error {
+			_, err := w.Write(report.Baseline())
+			return err
+		}
+		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
+	case err == nil:
+		if _, err := validate.ParseBaseline(existing); err != nil {
+			return fault.New(fault.Conflict,
+				"set --baseline to a new file name, or to a file that --write-baseline created",
+				"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
+		}
+		err = stage.Replace(fsx.OS{}, path, existing, report.Baseline())
+	}
+	if err != nil {
+		return cli.FlagFileError("write", "--baseline", name, err)
+	}
+
+	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",
+		text.Count(len(report.Findings), "finding"), name)
+	return err
+}

@@ -1,0 +1,96 @@
+package lint
+
+// This file implements "kraftctl validate --fix".
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// fixFiles prints the automatic fixes as a diff, and applies them if --write is set. It
+// returns a report of the findings that remain in the files.
+func fixFiles(
+	app *cli.App, o *validateOptions, sources []validate.Source, report *validate.Report,
+) (*validate.Report, error) {
+	fixes := validate.Fixes(sources, report.Findings)
+	var diff strings.Builder
+	fixable := 0
+	for i := range fixes {
+		diff.WriteString(fixes[i].Diff())
+		fixable += len(fixes[i].Findings)
+	}
+	message := output.Diff(diff.String(), output.Colored(app.Out, app.LookupEnv))
+
+	if o.write {
+		if err := writeFixes(fixes); err != nil {
+			return nil, err
+		}
+		remaining := validate.Check(sources, o.Options)
+		remaining.NotChecked = report.NotChecked
+		remaining.FailOnUnchecked = report.FailOnUnchecked
+		report = remaining
+		message += fmt.Sprintf("Fixed %s in %s (%d remaining).\n",
+			text.Count(fixable, "finding"), text.Count(len(fixes), "file"), len(report.Findings))
+	} else {
+		message += describeFixable(fixable, len(report.Findings), len(fixes))
+	}
+
+	if skipped := len(sliceutil.Filter(sources, isFromManifest)); skipped > 0 {
+		message += fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
+			".properties files.\n", text.Count(skipped, "node"))
+	}
+	message += output.Incomplete(report)
+	_, err := io.WriteString(app.Out, message)
+	return report, err
+}
+
+// describeFixable returns the summary of a run without --write, given the numbers of
+// fixable findings, of all findings, and of files that would change.
+func describeFixable(fixable, total, files int) string {
+	switch {
+	case total == 0:
+		return "Found no problems to fix.\n"
+	case fixable == 0:
+		return fmt.Sprintf("Nothing can be fixed automatically. Run the command without --fix to see %s.\n",
+			text.Count(total, "finding"))
+	}
+	return fmt.Sprintf("Can fix %d of %s in %s. Pass --write to apply the changes.\n",
+		fixable, text.Count(total, "finding"), text.Count(files, "file"))
+}
+
+// writeFixes writes the fixed files. It also updates the text of the sources that the fixes
+// point to, so that those can be checked again.
+func writeFixes(fixes []validate.Fix) error {
+	for i, fix := range fixes {
+		if fix.Path == validate.Stdin {
+			return cli.UsageError(errors.New("cannot apply fixes to standard input"),
+				"omit --write, or pass the path of the file")
+		}
+		if err := writeFix(fix); err != nil {
+			hint := text.Count(i, "file") + " already fixed; resolve the error and run the command again"
+			return fault.New(fault.Failure, hint, "cannot fix %s: %w", fix.Path, err)
+		}
+		fix.Text = fix.After
+	}
+	return nil
+}
+
+// writeFix replaces one file. If the path is a symbolic link, it replaces the link's target.
+func writeFix(fix validate.Fix) error {
+	path, err := fsx.OS{}.Resolve(fix.Path)
+	if err != nil {
+		return err
+	}
+	return stage.Replace(fsx.OS{}, path, fix.Text, fix.After)
+}
