@@ -88,10 +88,11 @@ type collector struct {
 	disk    Disk
 	files   []File
 	writers []fsx.Authority // the users other than root who can write to the files
-	entries int
-	size    int
+	entries int             // the directory entries visited so far
+	size    int             // the bytes read so far
 }
 
+// addOverlay reads a kustomization file and all files that it refers to.
 func (c *collector) addOverlay(file string) *Problem {
 	// Kustomize's own rule is that a file must be in or below its kustomization's directory.
 	read := func(dir, name string) ([]byte, error) { return c.add(name, []string{dir}) }
@@ -104,13 +105,15 @@ func (c *collector) addOverlay(file string) *Problem {
 	return o.problem
 }
 
+// addChart reads the files in dir recursively.
 func (c *collector) addChart(dir string, roots []string) error {
 	entries, err := c.disk.ReadDir(dir)
 	if err != nil {
 		return err
 	}
 	for _, entry := range entries {
-		if c.entries++; c.entries > maxFiles {
+		c.entries++
+		if c.entries > maxFiles {
 			return fmt.Errorf("it has more than %d files", maxFiles)
 		}
 		name := path.Join(dir, entry.Name())
@@ -119,6 +122,7 @@ func (c *collector) addChart(dir string, roots []string) error {
 		case err != nil:
 			return err
 		case info.IsDir() && (strings.HasPrefix(entry.Name(), ".") || entry.Name() == "node_modules"):
+			// Hidden directories and node_modules are not copied.
 		case info.IsDir():
 			if err = c.checkWithin(name, roots); err == nil {
 				err = c.addChart(name, roots)
@@ -142,7 +146,8 @@ func (c *collector) add(name string, roots []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.size += len(data); c.size > maxBytes {
+	c.size += len(data)
+	if c.size > maxBytes {
 		return nil, fmt.Errorf("its files are larger than %d MiB", maxBytes>>20)
 	}
 
@@ -180,6 +185,7 @@ func (c *collector) checkReadableBy(writer fsx.Authority) error {
 	return nil
 }
 
+// checkWithin returns an error unless name is within one of roots after resolving links.
 func (c *collector) checkWithin(name string, roots []string) error {
 	target, err := c.disk.EvalSymlinks(absolutePath(name))
 	if err != nil {
@@ -197,6 +203,7 @@ func (c *collector) checkWithin(name string, roots []string) error {
 	return fmt.Errorf("%s leads to a file outside %s", name, roots[0])
 }
 
+// templatePosition captures the template that an error message of Helm names.
 var templatePosition = text.LazyRegexp(`/(templates/[\w./-]+)(:\d+)?`)
 
 // Failure describes a failed run of the tool. Error messages of Helm and Kustomize can quote

@@ -61,11 +61,13 @@ func ParseKustomization(data []byte) (Kustomization, error) {
 	var k Kustomization
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[field]
-		if list, isList := value.([]any); value == nil || isList && len(list) == 0 {
+		list, isList := value.([]any)
+		if value == nil || (isList && len(list) == 0) {
 			continue
 		}
 		k.addChanges(foldCase(field), value)
 
+		// The cases that continue the loop do not count as changes to the resources.
 		switch foldCase(field) {
 		case "apiversion", "metadata", "namespace", "labels", "commonlabels", "commonannotations", "sortoptions",
 			"buildmetadata", "generatoroptions":
@@ -90,6 +92,7 @@ func ParseKustomization(data []byte) (Kustomization, error) {
 				k.inputs = append(k.inputs, source[strings.Index(source, "=")+1:]) // [KEY=]PATH
 			}
 		case "nameprefix", "namesuffix", "images", "imagetags", "replicas", "vars":
+			// These change resources without reading further files.
 		case "helmcharts":
 			k.usesHelm = true
 			k.hasKafkaChart = slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
@@ -148,6 +151,7 @@ func (k *Kustomization) addPatches(value any) {
 // foldCase normalizes a field name. Kustomize matches field names regardless of case.
 func foldCase(field string) string { return strings.ToLower(strings.ToUpper(field)) }
 
+// listOf returns value as a list. Any other value counts as a list with one element.
 func listOf(value any) []any {
 	if list, ok := value.([]any); ok {
 		return list
@@ -155,6 +159,7 @@ func listOf(value any) []any {
 	return []any{value}
 }
 
+// stringsIn returns the non-empty strings in a value or a list.
 func stringsIn(value any) []string {
 	var all []string
 	for _, item := range listOf(value) {

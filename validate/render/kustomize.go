@@ -69,7 +69,7 @@ func (o *overlay) load(file string) {
 	o.hasRemoteKafka = o.hasRemoteKafka || k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka)
 	o.usesHelm = o.usesHelm || k.usesHelm
 	o.changes = o.changes || k.changes
-	o.isComponent = o.isComponent || k.isComponent && len(o.files) == 1
+	o.isComponent = o.isComponent || (k.isComponent && len(o.files) == 1)
 
 	slices.Reverse(k.inputs) // the last patch wins
 	for _, reference := range slices.Concat(k.inputs, k.Resources) {
@@ -128,10 +128,12 @@ func (o *overlay) add(name string) {
 	}
 }
 
+// refuse records why the overlay must not be rendered, unless there is already a reason.
 func (o *overlay) refuse(format string, args ...any) {
 	o.problem = cmp.Or(o.problem, &Problem{Reason: fmt.Sprintf(format, args...)})
 }
 
+// discoverOverlays returns the top-level kustomizations that deploy Kafka.
 func discoverOverlays(fsys fsx.FS, names []string) []Project {
 	read := func(_, name string) ([]byte, error) { return fsys.ReadFile(name) }
 	ignore := func(_, _ string) error { return nil }
@@ -158,9 +160,13 @@ func discoverOverlays(fsys fsx.FS, names []string) []Project {
 	for _, o := range overlays {
 		// Kustomizations that refer to each other are kept, so that the failure is reported.
 		isBase := slices.ContainsFunc(usedBy[o.files[0]], func(user *overlay) bool { return !o.seen[user.files[0]] })
-		if isBase || o.isComponent || !o.hasRemoteKafka && !anyDeploysKafka(fsys, o.files) {
+		if isBase || o.isComponent {
 			continue
 		}
+		if !o.hasRemoteKafka && !anyDeploysKafka(fsys, o.files) {
+			continue
+		}
+
 		projects = append(projects, Project{
 			Tool:     Kustomize,
 			File:     o.files[0],

@@ -216,6 +216,8 @@ func (s search) run() (finding.Place, bool) {
 	return finding.Place{}, false
 }
 
+// overlaySearches returns the ways to find a rendered setting in an overlay's files, in
+// the order in which to try them.
 func (o *Output) overlaySearches(wanted setting) []search {
 	// Overlays add prefixes and suffixes to names. Files for generators have no kind.
 	isEqual := func(s setting) bool {
@@ -230,6 +232,8 @@ func (o *Output) overlaySearches(wanted setting) []search {
 	}
 }
 
+// chartSearches returns the ways to find a rendered setting in a chart's values and
+// template, from the most to the least reliable.
 func (o *Output) chartSearches(wanted setting, template File) []search {
 	overrides := slices.Clone(o.Values)
 	slices.Reverse(overrides)

@@ -117,6 +117,7 @@ type chartMetadata struct {
 	Dependencies []struct{ Name string }
 }
 
+// discoverCharts returns the top-level Helm charts that deploy Kafka.
 func discoverCharts(fsys fsx.FS, names []string) []Project {
 	members := map[string][]string{} // by chart directory
 	for _, name := range names {
@@ -173,20 +174,30 @@ func owningChart(charts map[string][]string, name string) (owner string, found b
 		if _, isChart := charts[dir]; !isChart {
 			continue
 		}
-		switch base := path.Base(child); {
-		case base == "charts":
-			owner, found = dir, true
-		case found:
-		case base == "tests" && strings.HasSuffix(name, "_test.yaml"): // suites of helm-unittest
-			owner, found = dir, true
-		case base == "templates", base == "ci", base == "crds", base == chartFile, base == "requirements.yaml",
-			strings.Contains(base, "values"):
-			owner, found = dir, true
+
+		// An outer chart takes over the files of an inner chart only if that is a subchart.
+		entry := path.Base(child)
+		if entry == "charts" || (!found && isChartInput(entry, name)) {
+			owner = dir
+			found = true
 		}
 	}
 	return owner, found
 }
 
+// isChartInput reports whether the file name, which is at or below the given entry of a
+// chart's directory, belongs to that chart.
+func isChartInput(entry, name string) bool {
+	switch entry {
+	case "templates", "ci", "crds", chartFile, "requirements.yaml":
+		return true
+	case "tests":
+		return strings.HasSuffix(name, "_test.yaml") // suites of helm-unittest
+	}
+	return strings.Contains(entry, "values")
+}
+
+// anyDeploysKafka reports whether one of the files matches nodeMark.
 func anyDeploysKafka(fsys fsx.FS, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		data, err := fsys.ReadFile(name)

@@ -37,7 +37,9 @@ func IsKafkaValues(name string, data []byte) bool {
 
 	keys := kafkaValuesKey().FindAllSubmatch(data, -1)
 	for _, key := range keys {
-		if string(key[1]) == "kraft" || string(key[1]) == "controller" && (hasKafkaName || len(keys) > 1) {
+		// Many other charts have a controller, so that key needs a second sign.
+		hasSecondSign := hasKafkaName || len(keys) > 1
+		if string(key[1]) == "kraft" || (string(key[1]) == "controller" && hasSecondSign) {
 			return true
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"syscall"
 )
 
+// nobody is the conventional ID of the unprivileged user and group.
 const nobody = 65534
 
 // confine gives cmd its own process group, so that a timeout also kills its children. If

@@ -18,6 +18,7 @@ import (
 // Timeout is how long a tool may take for one chart or overlay.
 const Timeout = time.Minute
 
+// maxOutput limits each of standard output and standard error, in bytes.
 const maxOutput = 32 << 20
 
 var errTooMuchOutput = fmt.Errorf("printed more than %d MiB", maxOutput>>20)
@@ -34,7 +35,8 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if dir, err = filepath.Abs(dir); err != nil {
+	dir, err = filepath.Abs(dir)
+	if err != nil {
 		return nil, err
 	}
 	args, err := writeCopy(dir, job)
@@ -79,13 +81,17 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 
 // findProgram looks up a tool in PATH. It never returns a program in the working directory.
 func findProgram(tool render.Tool) (program, subcommand string, err error) {
-	candidates := [][2]string{{"helm", "template"}}
+	type invocation struct{ program, subcommand string }
+	candidates := []invocation{{program: "helm", subcommand: "template"}}
 	if tool == render.Kustomize {
-		candidates = [][2]string{{"kustomize", "build"}, {"kubectl", "kustomize"}}
+		candidates = []invocation{
+			{program: "kustomize", subcommand: "build"},
+			{program: "kubectl", subcommand: "kustomize"},
+		}
 	}
 	for _, candidate := range candidates {
-		if program, err := exec.LookPath(candidate[0]); err == nil && filepath.IsAbs(program) {
-			return program, candidate[1], nil
+		if program, err := exec.LookPath(candidate.program); err == nil && filepath.IsAbs(program) {
+			return program, candidate.subcommand, nil
 		}
 	}
 	return "", "", &render.Problem{
