@@ -21,80 +21,90 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
+// created is the creation time of the test archives.
 var created = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-type content struct {
+// testFile is the name and the content of a file in a test archive.
+type testFile struct {
 	name string
 	data string
 }
 
-// write is an archive with some files.
-func write(t rapid.TB, files ...content) []byte {
+// writeArchive returns a backup archive that contains files.
+func writeArchive(t rapid.TB, files ...testFile) []byte {
 	t.Helper()
-	var b bytes.Buffer
+	var buf bytes.Buffer
 	var list archive.Files
 	for _, f := range files {
-		list = append(list, archive.File{Name: f.name, Mode: 0o644, Content: source.Bytes([]byte(f.data), time.Unix(1700000000, 5))})
+		content := source.Bytes([]byte(f.data), time.Unix(1700000000, 5))
+		list = append(list, archive.File{Name: f.name, Mode: 0o644, Content: content})
 	}
-	m, err := archive.Write(&b, archive.Backup, "kraftctl test", created, list, map[string]int{"nodeId": 1})
+
+	m, err := archive.Write(&buf, archive.Backup, "kraftctl test", created, list, map[string]int{"nodeId": 1})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(m.Files) != len(files) || len(m.Digest) != 64 {
-		t.Errorf("manifest %+v", m)
+		t.Errorf("Write returned manifest %+v, want %d files and a SHA-256 digest", m, len(files))
 	}
-	return b.Bytes()
+	return buf.Bytes()
 }
 
-var sample = []content{
-	{"meta.properties", "version=1\n"},
-	{"__cluster_metadata-0/00000000000000000000.log", strings.Repeat("0123456789", 500)},
-	{"__cluster_metadata-0/quorum-state", ""},
+var sampleFiles = []testFile{
+	{name: "meta.properties", data: "version=1\n"},
+	{name: "__cluster_metadata-0/00000000000000000000.log", data: strings.Repeat("0123456789", 500)},
+	{name: "__cluster_metadata-0/quorum-state"},
 }
 
 func TestRoundTrip(t *testing.T) {
-	data := write(t, sample...)
-	if !bytes.Equal(data, write(t, sample...)) {
-		t.Error("the same files make another archive")
+	data := writeArchive(t, sampleFiles...)
+	if !bytes.Equal(data, writeArchive(t, sampleFiles...)) {
+		t.Error("writing the same files twice produced different bytes")
 	}
-	temp := t.TempDir()
-	a, err := archive.Read(bytes.NewReader(data), "x.tar.zst", source.Options{TempDir: temp})
+
+	tempDir := t.TempDir()
+	a, err := archive.Read(bytes.NewReader(data), "x.tar.zst", source.Options{TempDir: tempDir})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if a.Manifest.Kind != archive.Backup || a.Manifest.Files[0].Modified != "2023-11-14T22:13:20Z" {
-		t.Errorf("%+v", a.Manifest)
+		t.Errorf("manifest = %+v, want a backup whose first file was modified at 2023-11-14T22:13:20Z", a.Manifest)
 	}
-	for _, f := range sample {
+
+	for _, f := range sampleFiles {
 		r, err := a.FS.Open(f.name)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got, err := io.ReadAll(r)
 		if err != nil || string(got) != f.data || r.Close() != nil {
-			t.Errorf("%s: %d bytes, %v", f.name, len(got), err)
+			t.Errorf("reading %s returned %d bytes, %v; want the %d bytes that were written", f.name, len(got), err,
+				len(f.data))
 		}
 		if !slices.ContainsFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Name == f.name }) {
 			t.Errorf("the manifest does not have %s", f.name)
 		}
 	}
+
 	if a.Expect("") != nil || a.Expect(a.Manifest.Digest) != nil {
-		t.Error("does not match its digest is refused")
+		t.Error("Expect failed for an empty or matching digest, want no error")
 	}
-	expect(t, "another digest", a.Expect(strings.Repeat("0", 64)), "but --digest expects")
-	if err := fstest.TestFS(a.FS, archive.ManifestName, sample[1].name); err != nil {
+	checkError(t, "another digest", a.Expect(strings.Repeat("0", 64)), "but --digest expects")
+	if err := fstest.TestFS(a.FS, archive.ManifestName, sampleFiles[1].name); err != nil {
 		t.Error(err)
 	}
+
 	if err := a.Close(); err != nil {
 		t.Error(err)
 	}
-	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
-		t.Errorf("it leaves %v behind, %v", left, err)
+	if leftovers, err := os.ReadDir(tempDir); err != nil || len(leftovers) > 0 {
+		t.Errorf("after Close, the temporary directory has %v (error %v), want no files", leftovers, err)
 	}
 }
 
-// verify is the manifest of an archive.
-func verify(data []byte) (archive.Manifest, error) {
+// readManifest verifies the archive in data and returns its manifest.
+func readManifest(data []byte) (archive.Manifest, error) {
 	a, err := archive.Read(bytes.NewReader(data), "x.tar.zst", source.Options{MaxUnpacked: 1 << 20})
 	if err != nil {
 		return archive.Manifest{}, err
@@ -102,43 +112,51 @@ func verify(data []byte) (archive.Manifest, error) {
 	return a.Manifest, a.Close()
 }
 
-// TestAnyFiles: whatever is written is read.
-func TestAnyFiles(t *testing.T) {
+// TestRoundTripOfArbitraryFiles checks that any set of files can be written and read
+// back.
+func TestRoundTripOfArbitraryFiles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-zé_-]{1,60}(/[a-z0-9.]{0,60}[a-z]){0,3}`), 0, 8, rapid.ID).Draw(t, "names")
-		var files []content
+		validPath := rapid.StringMatching(`[a-zé_-]{1,60}(/[a-z0-9.]{0,60}[a-z]){0,3}`)
+		names := rapid.SliceOfNDistinct(validPath, 0, 8, rapid.ID).Draw(t, "names")
+		var files []testFile
 		for i, name := range names {
-			name += fmt.Sprintf(".%d", i) // so that no file has the name of another's directory
-			files = append(files, content{name, rapid.StringN(0, 2000, 4000).Draw(t, "data")})
+			// The suffix prevents a file from having the name of another file's directory.
+			name += fmt.Sprintf(".%d", i)
+			files = append(files, testFile{name: name, data: rapid.StringN(0, 2000, 4000).Draw(t, "data")})
 		}
-		m, err := verify(write(t, files...))
+
+		m, err := readManifest(writeArchive(t, files...))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, f := range files {
 			if m.Files[i].Name != f.name || m.Files[i].Size != int64(len(f.data)) {
-				t.Errorf("%+v, want %s", m.Files[i], f.name)
+				t.Errorf("entry %d = %+v, want name %q and size %d", i, m.Files[i], f.name, len(f.data))
 			}
 		}
 	})
 }
 
-// TestAnyByte: whichever byte of an archive is changed, removed or added, it is refused, or has the same content.
-func TestAnyByte(t *testing.T) {
-	data := write(t, sample...)
-	whole, err := verify(data)
+// TestEveryCorruptedByteIsDetected corrupts an archive at every position. The result must
+// either be rejected or have the original content.
+func TestEveryCorruptedByteIsDetected(t *testing.T) {
+	data := writeArchive(t, sampleFiles...)
+	original, err := readManifest(data)
 	if err != nil {
 		t.Fatal(err)
 	}
-	same := 0
+
+	harmless := 0
 	check := func(what string, at int, changed []byte) {
-		switch m, err := verify(changed); {
-		case err == nil && m.Digest == whole.Digest:
-			same++
+		m, err := readManifest(changed)
+		switch {
+		case err == nil && m.Digest == original.Digest:
+			harmless++
 		case err == nil || !namesArchive(err):
-			t.Errorf("%s at %d: %v", what, at, err)
+			t.Errorf("%s at byte %d: error = %v, want an error that names the archive", what, at, err)
 		}
 	}
+
 	for i := range data {
 		flipped := bytes.Clone(data)
 		flipped[i] ^= 1 << (i % 8)
@@ -147,22 +165,27 @@ func TestAnyByte(t *testing.T) {
 		check("a byte added", i, append(append(bytes.Clone(data[:i]), 0), data[i:]...))
 		check("cut off", i, data[:i])
 	}
-	if same > len(data)/20 {
-		t.Errorf("%d changes in %d bytes are not seen", same, len(data))
+	if harmless > len(data)/20 {
+		t.Errorf("%d changes to %d bytes were accepted, want at most %d", harmless, len(data), len(data)/20)
 	}
 }
 
-// rewrite unpacks an archive, lets change be made to its tar, and packs it again.
-func rewrite(t *testing.T, change func(h *tar.Header, data []byte, w *tar.Writer) []byte, after func(w *tar.Writer)) []byte {
+// An entryEditor returns the new content of an archive entry, or nil to remove the entry.
+// It may write additional entries to w.
+type entryEditor func(h *tar.Header, data []byte, w *tar.Writer) []byte
+
+// repack unpacks the sample archive, passes each entry through change, and packs the result.
+// If after is not nil, it is called last and may append entries.
+func repack(t *testing.T, change entryEditor, after func(w *tar.Writer)) []byte {
 	t.Helper()
-	z, err := zstd.NewReader(bytes.NewReader(write(t, sample...)))
+	codec, err := zstd.NewReader(bytes.NewReader(writeArchive(t, sampleFiles...)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer z.Close()
-	var b bytes.Buffer
-	w := tar.NewWriter(&b)
-	for r := tar.NewReader(z); ; {
+	defer codec.Close()
+	var buf bytes.Buffer
+	w := tar.NewWriter(&buf)
+	for r := tar.NewReader(codec); ; {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -170,23 +193,29 @@ func rewrite(t *testing.T, change func(h *tar.Header, data []byte, w *tar.Writer
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		data, err := io.ReadAll(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if data = change(h, data, w); data == nil {
+		data = change(h, data, w)
+		if data == nil {
 			continue
 		}
-		put(t, w, h, string(data))
+
+		writeEntry(t, w, h, string(data))
 	}
-	after(w)
+	if after != nil {
+		after(w)
+	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	return zipped(t, b.Bytes())
+	return compress(t, buf.Bytes())
 }
 
-func put(t *testing.T, w *tar.Writer, h *tar.Header, data string) {
+// writeEntry appends a file with the given header and content to w.
+func writeEntry(t *testing.T, w *tar.Writer, h *tar.Header, data string) {
 	t.Helper()
 	if h.Typeflag == tar.TypeReg {
 		h.Size = int64(len(data))
@@ -199,105 +228,180 @@ func put(t *testing.T, w *tar.Writer, h *tar.Header, data string) {
 	}
 }
 
-func zipped(t *testing.T, data []byte) []byte {
+// compress returns data compressed with zstd.
+func compress(t *testing.T, data []byte) []byte {
 	t.Helper()
-	z, err := zstd.NewWriter(nil, zstd.WithWindowSize(1<<20))
+	codec, err := zstd.NewWriter(nil, zstd.WithWindowSize(1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return z.EncodeAll(data, nil)
+	return codec.EncodeAll(data, nil)
 }
 
-func TestTampered(t *testing.T) {
-	keep := func(_ *tar.Header, data []byte, _ *tar.Writer) []byte { return data }
-	none := func(*tar.Writer) {}
-	if _, err := verify(rewrite(t, keep, none)); err != nil {
-		t.Errorf("packed by another program: %v", err)
-	}
-	file := func(name string) *tar.Header { return &tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644} }
-	add := func(h *tar.Header, data string) func(*tar.Header, []byte, *tar.Writer) []byte {
-		return func(at *tar.Header, old []byte, w *tar.Writer) []byte {
-			if at.Name == sample[1].name {
-				put(t, w, h, data)
-			}
-			return old
+func keepEntry(_ *tar.Header, data []byte, _ *tar.Writer) []byte { return data }
+
+func fileHeader(name string) *tar.Header {
+	return &tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644}
+}
+
+// insertEntry returns an editor that inserts the named file before the second sample file.
+func insertEntry(t *testing.T, name string) entryEditor {
+	return func(h *tar.Header, data []byte, w *tar.Writer) []byte {
+		if h.Name == sampleFiles[1].name {
+			writeEntry(t, w, fileHeader(name), "y")
 		}
+		return data
 	}
-	only := func(name string, do func(h *tar.Header, data []byte) []byte) func(*tar.Header, []byte, *tar.Writer) []byte {
-		return func(h *tar.Header, data []byte, _ *tar.Writer) []byte {
-			if h.Name == name {
-				return do(h, data)
-			}
-			return data
+}
+
+// removeEntry returns an editor that removes the named file.
+func removeEntry(name string) entryEditor {
+	return func(h *tar.Header, data []byte, _ *tar.Writer) []byte {
+		if h.Name == name {
+			return nil
 		}
+		return data
 	}
-	edit := func(from, to string) func(*tar.Header, []byte) []byte {
-		return func(_ *tar.Header, data []byte) []byte { return bytes.Replace(data, []byte(from), []byte(to), 1) }
+}
+
+// replaceInEntry returns an editor that replaces the first occurrence of from in the named file.
+func replaceInEntry(name, from, to string) entryEditor {
+	return func(h *tar.Header, data []byte, _ *tar.Writer) []byte {
+		if h.Name == name {
+			return bytes.Replace(data, []byte(from), []byte(to), 1)
+		}
+		return data
 	}
-	meta := sample[0].name
-	for name, c := range map[string]struct {
-		change func(*tar.Header, []byte, *tar.Writer) []byte
+}
+
+func TestReadAcceptsRepackedArchive(t *testing.T) {
+	if _, err := readManifest(repack(t, keepEntry, nil)); err != nil {
+		t.Errorf("reading a repacked archive failed: %v", err)
+	}
+}
+
+func TestReadRejectsTamperedArchive(t *testing.T) {
+	const properties = "meta.properties"
+	tests := []struct {
+		name   string
+		change entryEditor
 		after  func(*tar.Writer)
-		words  string
+		want   string
 	}{
-		"content": {only(meta, edit("1", "2")), none, "meta.properties does not match its checksum"},
-		"missing": {only(meta, func(*tar.Header, []byte) []byte { return nil }), none, "meta.properties is missing"},
-		"twice":   {add(file(meta), "y"), none, "meta.properties does not match its checksum"},
-		"dots":    {add(file("../x"), "y"), none, "invalid path"},
-		"more":    {keep, func(w *tar.Writer) { put(t, w, file("x"), "y") }, "x does not match its checksum"},
-		"foreign": {only(archive.ManifestName, func(*tar.Header, []byte) []byte { return nil }), none, "not a kraftctl archive"},
-		"a list":  {only(archive.ManifestName, edit("{", "[{")), none, "not a kraftctl archive"},
-		"newer":   {only(archive.ManifestName, edit(`"format": 1`, `"format": 2`)), none, "format 2"},
-		"details": {only(archive.ManifestName, edit(`"nodeId": 1`, `"nodeId": 3`)), none, "does not match its digest"},
-	} {
-		_, err := verify(rewrite(t, c.change, c.after))
-		expect(t, name, err, c.words)
+		{
+			name:   "changed file",
+			change: replaceInEntry(properties, "1", "2"),
+			want:   "meta.properties does not match its checksum",
+		},
+		{name: "missing file", change: removeEntry(properties), want: "meta.properties is missing"},
+		{
+			name:   "duplicate file",
+			change: insertEntry(t, properties),
+			want:   "meta.properties does not match its checksum",
+		},
+		{name: "path outside the archive", change: insertEntry(t, "../x"), want: "invalid path"},
+		{
+			name:   "extra file",
+			change: keepEntry,
+			after:  func(w *tar.Writer) { writeEntry(t, w, fileHeader("x"), "y") },
+			want:   "x does not match its checksum",
+		},
+		{
+			name:   "missing manifest",
+			change: removeEntry(archive.ManifestName),
+			want:   "not a kraftctl archive",
+		},
+		{
+			name:   "malformed manifest",
+			change: replaceInEntry(archive.ManifestName, "{", "[{"),
+			want:   "not a kraftctl archive",
+		},
+		{
+			name:   "newer format",
+			change: replaceInEntry(archive.ManifestName, `"format": 1`, `"format": 2`),
+			want:   "format 2",
+		},
+		{
+			name:   "changed details",
+			change: replaceInEntry(archive.ManifestName, `"nodeId": 1`, `"nodeId": 3`),
+			want:   "does not match its digest",
+		},
+	}
+
+	for _, test := range tests {
+		_, err := readManifest(repack(t, test.change, test.after))
+		checkError(t, test.name, err, test.want)
 	}
 }
 
-func expect(t *testing.T, name string, err error, words string) {
+// checkError checks that err names the test archive and contains want. name identifies
+// the test case.
+func checkError(t *testing.T, name string, err error, want string) {
 	t.Helper()
-	if err == nil || !namesArchive(err) || !strings.Contains(err.Error(), words) {
-		t.Errorf("%s: %v, want %q", name, err, words)
+	if err == nil || !namesArchive(err) || !strings.Contains(err.Error(), want) {
+		t.Errorf("%s: error = %v, want an error that names the archive and contains %q", name, err, want)
 	}
 }
 
-func TestUnusable(t *testing.T) {
-	data := write(t, sample...)
+// TestReadRejectsInvalidInput also checks that a failed Read removes its temporary files.
+func TestReadRejectsInvalidInput(t *testing.T) {
+	data := writeArchive(t, sampleFiles...)
 	flipped := bytes.Clone(data)
 	flipped[len(flipped)/2] ^= 1
-	for name, c := range map[string]struct {
-		data  []byte
-		words string
+	tests := map[string]struct {
+		data []byte
+		want string
 	}{
-		"empty":   {nil, "not a kraftctl archive"},
-		"text":    {[]byte("hello world"), "not a kraftctl archive"},
-		"no tar":  {zipped(t, bytes.Repeat([]byte("hello"), 500)), "not a kraftctl archive"},
-		"cut":     {data[:len(data)-100], "the archive is truncated"},
-		"flipped": {flipped, "corrupt"},
-	} {
-		temp := t.TempDir()
-		_, err := archive.Read(bytes.NewReader(c.data), "x.tar.zst", source.Options{TempDir: temp})
-		expect(t, name, err, c.words)
-		if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
-			t.Errorf("%s: it leaves %v behind, %v", name, left, err)
-		}
+		"empty": {want: "not a kraftctl archive"},
+		"text":  {data: []byte("hello world"), want: "not a kraftctl archive"},
+		"no tar": {
+			data: compress(t, bytes.Repeat([]byte("hello"), 500)),
+			want: "not a kraftctl archive",
+		},
+		"cut":     {data: data[:len(data)-100], want: "the archive is truncated"},
+		"flipped": {data: flipped, want: "corrupt"},
 	}
-	broken := errors.New("the disk is gone")
-	if _, err := archive.Read(io.MultiReader(bytes.NewReader(data[:200]), iotest.ErrReader(broken)), "x", source.Options{}); !errors.Is(err, broken) {
-		t.Errorf("an error of reading: %v", err)
+
+	for name, test := range tests {
+		tempDir := t.TempDir()
+		_, err := archive.Read(bytes.NewReader(test.data), "x.tar.zst", source.Options{TempDir: tempDir})
+		checkError(t, name, err, test.want)
+		if leftovers, err := os.ReadDir(tempDir); err != nil || len(leftovers) > 0 {
+			t.Errorf("%s: the temporary directory has %v (error %v), want no files", name, leftovers, err)
+		}
 	}
 }
 
-func TestWriteRefuses(t *testing.T) {
+func TestReadReturnsReaderError(t *testing.T) {
+	data := writeArchive(t, sampleFiles...)
+	readErr := errors.New("the disk is gone")
+	r := io.MultiReader(bytes.NewReader(data[:200]), iotest.ErrReader(readErr))
+
+	if _, err := archive.Read(r, "x", source.Options{}); !errors.Is(err, readErr) {
+		t.Errorf("Read error = %v, want %v", err, readErr)
+	}
+}
+
+func TestWriteFailsOnUnreadableFile(t *testing.T) {
 	closed := source.NewSpool(t.TempDir())
 	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for want, data := range map[error]io.ReaderAt{io.ErrUnexpectedEOF: strings.NewReader("1234"), os.ErrClosed: closed} {
-		files := archive.Files{{Name: "a", Content: source.Content{R: data, Size: 5}}}
-		if _, err := archive.Write(io.Discard, archive.Backup, "", created, files, nil); !errors.Is(err, want) {
-			t.Errorf("%v, want %v", err, want)
+
+	tests := []struct {
+		name    string
+		content io.ReaderAt
+		want    error
+	}{
+		{name: "shorter than its size", content: strings.NewReader("1234"), want: io.ErrUnexpectedEOF},
+		{name: "closed", content: closed, want: os.ErrClosed},
+	}
+
+	for _, test := range tests {
+		files := archive.Files{{Name: "a", Content: source.Content{R: test.content, Size: 5}}}
+		_, err := archive.Write(io.Discard, archive.Backup, "", created, files, nil)
+		if !errors.Is(err, test.want) {
+			t.Errorf("%s: Write error = %v, want %v", test.name, err, test.want)
 		}
 	}
 }

@@ -1,0 +1,117 @@
+package archive
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// ManifestName is the file name of the manifest, which is the last entry of an archive.
+const ManifestName = "kraftctl-manifest.json"
+
+// Format is the version of the archive format that this package writes, and the highest
+// version that it reads.
+const Format = 1
+
+// maxManifestSize is the size in bytes of the largest manifest that is read into memory.
+const maxManifestSize = 64 << 20
+
+// Kind identifies the purpose of an archive.
+type Kind string
+
+const (
+	// Backup is an archive of the metadata of one node.
+	Backup Kind = "backup"
+	// Bundle is an archive of the files that are needed to investigate an incident. It
+	// covers several nodes and contains no secrets.
+	Bundle Kind = "bundle"
+	// Collection is an archive of the unmodified metadata log of one node, together with
+	// the inventory of the node's replicas.
+	Collection Kind = "collection"
+)
+
+// Entry describes a file in an archive. Only Name and Size are set for a file that has
+// not been written yet.
+type Entry struct {
+	Name     string `json:"name"`               // slash-separated path in the archive
+	Size     int64  `json:"size"`               // in bytes
+	SHA256   string `json:"sha256,omitempty"`   // checksum of the content, in hexadecimal
+	Mode     string `json:"mode,omitempty"`     // permissions in octal, such as "0644"
+	Modified string `json:"modified,omitempty"` // modification time, RFC 3339 in UTC
+}
+
+// Manifest describes an archive and its content. It is stored as JSON in the entry
+// [ManifestName].
+type Manifest struct {
+	Format  int     `json:"format"`  // version of the archive format
+	Kind    Kind    `json:"kind"`    // purpose of the archive
+	Tool    string  `json:"tool"`    // name and version of the program that wrote the archive
+	Created string  `json:"created"` // creation time, RFC 3339 in UTC
+	Files   []Entry `json:"files"`   // every file except the manifest, in archive order
+
+	// Details is a JSON value whose schema depends on Kind. The package that writes
+	// archives of that kind defines it.
+	Details json.RawMessage `json:"details"`
+
+	// Digest is the hexadecimal SHA-256 checksum of the manifest, computed with this field
+	// empty. Through the checksums in Files, it covers the entire archive.
+	Digest string `json:"digest"`
+}
+
+// encode returns the canonical JSON encoding of the manifest.
+func (m Manifest) encode() []byte {
+	var buf bytes.Buffer
+	// Encoding could only fail on Details, which is always valid JSON.
+	_ = encode.JSON(&buf, "  ").Encode(m)
+	return buf.Bytes()
+}
+
+// computeDigest returns the value that m.Digest must have.
+func (m Manifest) computeDigest() string {
+	m.Digest = ""
+	return fmt.Sprintf("%x", sha256.Sum256(m.encode()))
+}
+
+// readManifest reads the manifest of the archive in fsys, and checks its format version
+// and its digest. Error messages refer to the archive as displayName.
+func readManifest(fsys fs.FS, displayName string) (*Manifest, error) {
+	manifest, ok := decodeManifest(fsys)
+	if !ok {
+		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup' or 'kraftctl inspect bundle'",
+			"%q is not a kraftctl archive (%s is missing or invalid)", displayName, ManifestName)
+	}
+
+	if manifest.Format > Format {
+		return nil, fault.New(fault.Usage, "upgrade kraftctl",
+			"%s: the archive uses format %d, but this version of kraftctl supports only formats up to %d",
+			displayName, manifest.Format, Format)
+	}
+	if manifest.computeDigest() != manifest.Digest {
+		return nil, modifiedError(displayName, "%s does not match its digest", ManifestName)
+	}
+	return manifest, nil
+}
+
+// decodeManifest decodes the manifest in fsys without verifying it. It returns false if
+// the file is missing, unreadable, too large or not a manifest.
+func decodeManifest(fsys fs.FS) (*Manifest, bool) {
+	info, err := fs.Stat(fsys, ManifestName)
+	if err != nil || info.Size() > maxManifestSize {
+		return nil, false
+	}
+	data, err := fs.ReadFile(fsys, ManifestName)
+	if err != nil {
+		return nil, false
+	}
+
+	var manifest Manifest
+	if err := json.Unmarshal(data, &manifest); err != nil || manifest.Format == 0 {
+		return nil, false
+	}
+	return &manifest, true
+}

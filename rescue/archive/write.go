@@ -1,0 +1,113 @@
+package archive
+
+import (
+	"archive/tar"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/stage"
+)
+
+// File is a file to be written to an archive. The archive stores only the permission bits
+// of the mode, and truncates the modification time to seconds.
+type File struct {
+	Name string // slash-separated path in the archive
+	Mode fs.FileMode
+	source.Content
+}
+
+// Files lists the files to be written to an archive, in archive order.
+type Files []File
+
+// FS returns a read-only file system that contains the files.
+func (files Files) FS() fs.FS {
+	contents := map[string]source.Content{}
+	for _, file := range files {
+		contents[file.Name] = file.Content
+	}
+	return source.Files(contents)
+}
+
+// Entries returns the name and size of each file. The result is never nil.
+func (files Files) Entries() []Entry {
+	entries := []Entry{}
+	for _, file := range files {
+		entries = append(entries, Entry{Name: file.Name, Size: file.Size})
+	}
+	return entries
+}
+
+// Write writes an archive of files to w and returns its manifest, which includes the JSON
+// encoding of details. The same arguments always produce the same bytes. Callers should
+// verify the stored result with [Read].
+//
+// If a file is shorter than its declared size, the error is an [*fs.PathError] that wraps
+// [io.ErrUnexpectedEOF].
+func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, details any) (Manifest, error) {
+	encodedDetails, err := json.Marshal(details)
+	manifest := Manifest{
+		Format:  Format,
+		Kind:    kind,
+		Tool:    tool,
+		Created: created.UTC().Format(time.RFC3339),
+		Files:   make([]Entry, len(files)),
+		Details: encodedDetails,
+	}
+	if err != nil {
+		return manifest, err
+	}
+
+	// A single encoder keeps the output deterministic. NewWriter fails only if an option
+	// is invalid.
+	compressor, _ := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1))
+	tarWriter := tar.NewWriter(compressor)
+	for i, file := range files {
+		manifest.Files[i], err = writeFile(tarWriter, file)
+		if err != nil {
+			return manifest, err
+		}
+	}
+
+	// The manifest is written last because it contains the checksums of the other files.
+	manifest.Digest = manifest.computeDigest()
+	manifestFile := File{Name: ManifestName, Mode: 0o644, Content: source.Bytes(manifest.encode(), created)}
+	_, err = writeFile(tarWriter, manifestFile)
+	return manifest, errors.Join(err, tarWriter.Close(), compressor.Close())
+}
+
+// writeFile appends file to w and returns its manifest entry. Every error is an
+// [*fs.PathError].
+func writeFile(w *tar.Writer, file File) (Entry, error) {
+	header := &tar.Header{
+		Typeflag: tar.TypeReg,
+		Name:     file.Name,
+		Size:     file.Size,
+		Mode:     int64(file.Mode.Perm()),
+		ModTime:  file.Modified.UTC().Truncate(time.Second),
+	}
+	entry := Entry{
+		Name:     file.Name,
+		Mode:     fmt.Sprintf("%04o", header.Mode),
+		Modified: header.ModTime.Format(time.RFC3339),
+	}
+
+	err := w.WriteHeader(header)
+	if err == nil {
+		open := func() (io.ReadCloser, error) { return io.NopCloser(file.Reader()), nil }
+		entry.Size, entry.SHA256, err = stage.Copy(w, open)
+	}
+	if err == nil && entry.Size < file.Size {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil {
+		return entry, &fs.PathError{Op: "pack", Path: file.Name, Err: err}
+	}
+	return entry, nil
+}
