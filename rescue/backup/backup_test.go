@@ -17,10 +17,12 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
+// created is the creation time of the test backups.
 var created = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// readBack checks what was written as the command does, and returns its manifest.
+// readBack verifies the backup in r as the backup command does, and returns its manifest.
 func readBack(t testing.TB, r io.Reader) (archive.Manifest, error) {
+	t.Helper()
 	a, err := archive.Read(r, "x.tar.zst", source.Options{TempDir: t.TempDir()})
 	if err != nil {
 		return archive.Manifest{}, err
@@ -29,57 +31,58 @@ func readBack(t testing.TB, r io.Reader) (archive.Manifest, error) {
 	return a.Manifest, backup.Fits(a)
 }
 
-// taken is a backup that was taken, and opened.
-type taken struct {
+// openBackup is a backup that a test has created and opened.
+type openBackup struct {
 	*archive.Archive
-	plan    *backup.Plan
 	details *backup.Details
-	data    []byte
 }
 
-// take takes a backup of a log and opens it.
-func take(t testing.TB, fsys fs.FS, dir string, o backup.Options) (*taken, error) {
+// takeBackup backs up the metadata log in dir, verifies the archive and opens it.
+func takeBackup(t testing.TB, fsys fs.FS, dir string, opts backup.Options) (*openBackup, error) {
 	t.Helper()
-	var out taken
-	err := backup.Take(fsys, dir, "node", o, func(p *backup.Plan) error {
-		var b bytes.Buffer
-		m, err := p.Write(&b, "kraftctl test", created)
+	var buf bytes.Buffer
+	err := backup.Take(fsys, dir, "node", opts, func(plan *backup.Plan) error {
+		buf.Reset()
+		written, err := plan.Write(&buf, "kraftctl test", created)
 		if err != nil {
 			return err
 		}
-		again, err := readBack(t, bytes.NewReader(b.Bytes()))
+
+		read, err := readBack(t, bytes.NewReader(buf.Bytes()))
 		if err != nil {
 			return err
 		}
-		if again.Digest != m.Digest {
-			t.Errorf("digest %s was written, %s read", m.Digest, again.Digest)
+		if read.Digest != written.Digest {
+			t.Errorf("digest after reading back = %s, want %s", read.Digest, written.Digest)
 		}
-		out.data, out.plan = b.Bytes(), p
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	out.Archive, err = archive.Read(bytes.NewReader(out.data), "x.tar.zst", source.Options{TempDir: t.TempDir()})
+
+	a, err := archive.Read(&buf, "x.tar.zst", source.Options{TempDir: t.TempDir()})
 	if err != nil {
 		return nil, err
 	}
 	t.Cleanup(func() {
-		if err := out.Close(); err != nil {
+		if err := a.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	out.details, err = backup.ParseDetails(&out.Manifest)
-	return &out, err
+
+	details, err := backup.ParseDetails(&a.Manifest)
+	return &openBackup{Archive: a, details: details}, err
 }
 
-// state is what a log leads to at its end.
-func state(t testing.TB, fsys fs.FS, dir string, end int64) *image.Image {
+// loadImage returns the metadata of the log in dir at the offset end.
+func loadImage(t testing.TB, fsys fs.FS, dir string, end int64) *image.Image {
 	t.Helper()
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	img, err := image.Load(log, end, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -87,66 +90,85 @@ func state(t testing.TB, fsys fs.FS, dir string, end int64) *image.Image {
 	return img
 }
 
-// corpora are the archives that real clusters' directories are in.
-func corpora(t *testing.T) []string {
+// listCorpora returns the paths of the archives that contain log directories of real
+// clusters.
+func listCorpora(t *testing.T) []string {
 	t.Helper()
 	all, err := filepath.Glob("../../testdata/corpus/*.tar.gz")
 	if err != nil || len(all) == 0 {
-		t.Fatal(err, "there are no corpora")
+		t.Fatalf("found no corpora (error: %v)", err)
 	}
 	return all
 }
 
-// TestCorpora takes a backup of every real log: it holds the state that the log holds, whole or not.
-func TestCorpora(t *testing.T) {
-	count := 0
-	for _, name := range corpora(t) {
+// TestBackupOfRealLogs backs up every metadata log in the corpora, with and without
+// Options.Whole.
+func TestBackupOfRealLogs(t *testing.T) {
+	logs := 0
+	for _, name := range listCorpora(t) {
 		src, err := source.Open(name, source.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		dirs, err := metalog.Find(src.FS, ".", ".")
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, found := range dirs {
-			dir := found.Log.Dir
-			if path.Base(dir) != metalog.PartitionDir {
+
+		for _, dir := range dirs {
+			if path.Base(dir.Log.Dir) != metalog.PartitionDir {
 				continue
 			}
-			count++
-			for _, whole := range []bool{false, true} {
-				got, err := take(t, src.FS, dir, backup.Options{Whole: whole})
-				if err != nil && strings.Contains(err.Error(), "has never started") {
-					continue
-				}
-				if err != nil {
-					t.Errorf("%s: %v", dir, err)
-					continue
-				}
-				end := got.details.EndOffset
-				if d := got.details; (d.KRaftVersion == 1) != (len(d.Voters) > 0 && len(d.Voters[0].Endpoints) > 0) || (d.MetadataVersion == "" && end > 0) || d.ClusterID == "" {
-					t.Errorf("%s: the manifest says %+v", dir, d)
-				}
-				held := state(t, got.FS, metalog.PartitionDir, image.End)
-				if d := got.details; d.KRaftVersion != held.KRaftVersion || len(held.Voters) > 0 && len(d.Voters) != len(held.Voters) || d.Objects.Topics != held.Topics.Len() {
-					t.Errorf("%s: the manifest says %+v of another state", dir, d)
-				}
-				if d := image.Diff(state(t, src.FS, dir, image.End), held); len(d) > 0 {
-					t.Errorf("%s: the state of the backup, which ends at offset %d, is another: %v", dir, end, d)
-				}
-				for _, f := range got.Manifest.Files {
-					if n := metalog.ParseName(path.Base(f.Name)); n.Kind == metalog.OffsetIndex || n.Kind == metalog.ProducerState || n.Deleted {
-						t.Errorf("%s: %s is in the backup", dir, f.Name)
-					}
-				}
-			}
+			logs++
+			checkBackupOfLog(t, src.FS, dir.Log.Dir, backup.Options{})
+			checkBackupOfLog(t, src.FS, dir.Log.Dir, backup.Options{Whole: true})
 		}
 		if err := src.Close(); err != nil {
 			t.Error(err)
 		}
 	}
-	if count < 20 {
-		t.Errorf("only %d logs were found", count)
+	if logs < 20 {
+		t.Errorf("found %d logs, want at least 20", logs)
+	}
+}
+
+// checkBackupOfLog checks that a backup of the log in dir has the same state as the log,
+// that its manifest describes that state, and that it has no files that Kafka rebuilds.
+func checkBackupOfLog(t *testing.T, fsys fs.FS, dir string, opts backup.Options) {
+	t.Helper()
+	got, err := takeBackup(t, fsys, dir, opts)
+	if err != nil {
+		if !strings.Contains(err.Error(), "has never started") {
+			t.Errorf("%s: backup failed: %v", dir, err)
+		}
+
+		return
+	}
+
+	details := got.details
+	hasEndpoints := len(details.Voters) > 0 && len(details.Voters[0].Endpoints) > 0
+	if isDynamic := details.KRaftVersion == 1; hasEndpoints != isDynamic {
+		t.Errorf("%s: details = %+v, want voter endpoints exactly if the quorum is dynamic", dir, details)
+	}
+	if details.ClusterID == "" || (details.MetadataVersion == "" && details.EndOffset > 0) {
+		t.Errorf("%s: details = %+v, want a cluster ID and a metadata version", dir, details)
+	}
+
+	state := loadImage(t, got.FS, metalog.PartitionDir, image.End)
+	votersMatch := len(state.Voters) == 0 || len(details.Voters) == len(state.Voters)
+	if details.KRaftVersion != state.KRaftVersion || !votersMatch || details.Objects.Topics != state.Topics.Len() {
+		t.Errorf("%s: details = %+v, want kraft.version %d, %d voters and %d topics", dir, details,
+			state.KRaftVersion, len(state.Voters), state.Topics.Len())
+	}
+	if changes := image.Diff(loadImage(t, fsys, dir, image.End), state); len(changes) > 0 {
+		t.Errorf("%s: the backup ends at offset %d and differs from the log: %v", dir, details.EndOffset, changes)
+	}
+
+	for _, file := range got.Manifest.Files {
+		name := metalog.ParseName(path.Base(file.Name))
+		if name.Kind == metalog.OffsetIndex || name.Kind == metalog.ProducerState || name.Deleted {
+			t.Errorf("%s: the backup contains the unnecessary file %s", dir, file.Name)
+		}
 	}
 }

@@ -2,7 +2,6 @@ package backup_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"io/fs"
@@ -17,65 +16,95 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// TestPowerCut: whenever the power is cut, there is no backup, or a whole one; the same command then makes it.
-func TestPowerCut(t *testing.T) {
-	node, dir := load(t)
-	const out = "/out/b.tar.zst"
-	write := func(disk fsx.FS) error {
-		return backup.Take(node, dir, "node", backup.Options{}, func(p *backup.Plan) error {
-			var m archive.Manifest
-			return stage.NewFile(context.Background(), disk, stage.Result{
-				Path: out, Mode: stage.Secret,
-				Write:   func(w io.Writer) (err error) { m, err = p.Write(w, "kraftctl test", created); return err },
-				Check:   func(r io.Reader) error { _, err := readBack(t, r); return err },
-				Reports: func() []stage.File { return stage.Reports("/out/b", strings.Join(p.Details.Lines(), "\n"), m) },
-			})
-		})
-	}
-	whole := func(disk *crash.Disk) bool {
-		data, err := disk.ReadFile(out)
-		if errors.Is(err, fs.ErrNotExist) {
-			return false
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if a, err := archive.Read(bytes.NewReader(data), out, source.Options{}); err != nil || a.Close() != nil {
-			t.Errorf("a backup with the right name: %v", err)
-		}
-		return true
-	}
+const backupPath = "/out/b.tar.zst"
+
+// TestPowerFailureLeavesNoPartialBackup simulates a power failure after every disk
+// operation. The backup must then be either complete or absent, and in the latter case
+// repeating the command must succeed.
+func TestPowerFailureLeavesNoPartialBackup(t *testing.T) {
+	node, dir := loadNode(t)
 	disk := crash.New()
 	if err := disk.Mkdir("/out", 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	disk.Settle()
-	states, finished := 0, 0
+
+	var states, completed int
 	disk.After = func(crash.Operation) {
-		for state := range disk.States(6, uint64(states)) {
+		for crashed := range disk.States(6, uint64(states)) {
 			states++
-			if whole(state) {
-				finished++
+			if hasBackup(t, crashed) {
+				completed++
 				continue
 			}
-			entries, err := state.ReadDir("/out")
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, e := range entries {
-				if name := e.Name(); name != "b.tar.zst.kraftctl-part" && !strings.HasPrefix(name, "b.report.") {
-					t.Errorf("%s is left", name)
-				}
-			}
-			if err := write(state); err != nil || !whole(state) {
-				t.Errorf("the same command after the power cut: %v", err)
+
+			checkLeftovers(t, crashed)
+			if err := writeBackup(t, node, dir, crashed); err != nil || !hasBackup(t, crashed) {
+				t.Errorf("repeating the backup after a power failure created no backup (error: %v)", err)
 			}
 		}
 	}
-	if err := write(disk); err != nil {
+	if err := writeBackup(t, node, dir, disk); err != nil {
 		t.Fatal(err)
 	}
-	if states < 20 || finished == 0 {
-		t.Errorf("%d states, %d with a backup", states, finished)
+
+	if states < 20 || completed == 0 {
+		t.Errorf("tested %d states, %d with a backup; want at least 20 and 1", states, completed)
+	}
+}
+
+// writeBackup backs up the log in dir to backupPath on disk, as the backup command does.
+func writeBackup(t *testing.T, node fs.FS, dir string, disk fsx.FS) error {
+	t.Helper()
+	return backup.Take(node, dir, "node", backup.Options{}, func(plan *backup.Plan) error {
+		var manifest archive.Manifest
+		return stage.NewFile(t.Context(), disk, stage.Result{
+			Path: backupPath,
+			Mode: stage.Secret,
+			Write: func(w io.Writer) (err error) {
+				manifest, err = plan.Write(w, "kraftctl test", created)
+				return err
+			},
+			Check: func(r io.Reader) error {
+				_, err := readBack(t, r)
+				return err
+			},
+			Reports: func() []stage.File {
+				return stage.Reports("/out/b", strings.Join(plan.Details.Lines(), "\n"), manifest)
+			},
+		})
+	})
+}
+
+// hasBackup reports whether backupPath exists, and fails the test if it is not a valid archive.
+func hasBackup(t *testing.T, disk *crash.Disk) bool {
+	t.Helper()
+	data, err := disk.ReadFile(backupPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if a, err := archive.Read(bytes.NewReader(data), backupPath, source.Options{}); err != nil || a.Close() != nil {
+		t.Errorf("%s exists but is not a valid archive: %v", backupPath, err)
+	}
+	return true
+}
+
+// checkLeftovers checks that an interrupted backup left only its temporary file and reports.
+func checkLeftovers(t *testing.T, disk *crash.Disk) {
+	t.Helper()
+	entries, err := disk.ReadDir("/out")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, entry := range entries {
+		if name := entry.Name(); name != "b.tar.zst.kraftctl-part" && !strings.HasPrefix(name, "b.report.") {
+			t.Errorf("the interrupted backup left the unexpected file %s", name)
+		}
 	}
 }

@@ -2,39 +2,42 @@ package backup_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// snapshotsNode is the log directory of a node that has two snapshots, and a segment that begins at offset 1625.
+// The tests use the log directory of a real broker. Its two snapshots end at offsets 1422
+// and 1767, and its last segment holds offsets 1625 to 1779.
 const (
-	snapshotsNode = "snapshots/4.3.1/broker2"
-	newest        = "00000000000000001767-0000000001.checkpoint"
-	lastSegment   = "00000000000000001625.log"
+	snapshotsNode  = "snapshots/4.3.1/broker2"
+	newestSnapshot = "00000000000000001767-0000000001.checkpoint"
+	lastSegment    = "00000000000000001625.log"
 )
 
-func load(t *testing.T) (fstest.MapFS, string) {
+// recordByte is a position in a batch that is past the header and covered by the CRC.
+const recordByte = 70
+
+// loadNode returns the files of the test node and the directory of its metadata log.
+func loadNode(t *testing.T) (fstest.MapFS, string) {
 	t.Helper()
 	return corpus.Load(t, "../../testdata/corpus", "snapshots"), path.Join(snapshotsNode, metalog.PartitionDir)
 }
 
-// positions are where the batches of a file begin, and its size.
-func positions(data []byte) []int {
+// batchPositions returns the position of each batch in data, followed by the size of
+// data.
+func batchPositions(data []byte) []int {
 	var at []int
 	for pos := 0; pos < len(data); {
 		at = append(at, pos)
@@ -42,274 +45,362 @@ func positions(data []byte) []int {
 		if err != nil {
 			return at
 		}
+
 		pos += b.Size()
 	}
 	return append(at, len(data))
 }
 
-func spoil(fsys fstest.MapFS, name string, at int) {
-	data := []byte(string(fsys[name].Data))
+// corruptByte replaces the named file with a copy in which one byte is changed.
+func corruptByte(fsys fstest.MapFS, name string, at int) {
+	data := bytes.Clone(fsys[name].Data)
 	data[at] ^= 0x55
 	fsys[name] = &fstest.MapFile{Data: data, Mode: 0o644}
 }
 
-func TestOlderSnapshot(t *testing.T) {
-	fsys, dir := load(t)
-	spoil(fsys, path.Join(dir, newest), 1000)
+func TestFallsBackFromCorruptSnapshot(t *testing.T) {
+	fsys, dir := loadNode(t)
+	corruptByte(fsys, path.Join(dir, newestSnapshot), 1000)
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := take(t, fsys, dir, backup.Options{})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := log.Snapshots[len(log.Snapshots)-2].Base
-	if got.details.Snapshot != want || len(got.details.Warnings) != 1 || !strings.Contains(got.details.Warnings[0], "skipped snapshot "+newest) {
-		t.Errorf("the backup rests on %q, want %q; %v", got.details.Snapshot, want, got.details.Warnings)
+	if got.details.Snapshot != want || len(got.details.Warnings) != 1 ||
+		!strings.Contains(got.details.Warnings[0], "skipped snapshot "+newestSnapshot) {
+		t.Errorf("snapshot = %q, warnings = %q; want %q and a warning about the skipped snapshot",
+			got.details.Snapshot, got.details.Warnings, want)
 	}
 	if got.details.EndOffset != 1780 || got.details.Objects.Topics != 131 {
-		t.Errorf("%+v", got.details)
+		t.Errorf("details = %+v, want end offset 1780 and 131 topics", got.details)
 	}
-	// Without a footer it is not valid either, though every batch in it is.
-	fsys, dir = load(t)
-	at := positions(fsys[path.Join(dir, newest)].Data)
-	fsys[path.Join(dir, newest)].Data = fsys[path.Join(dir, newest)].Data[:at[len(at)-2]]
-	if got, err := take(t, fsys, dir, backup.Options{Whole: true}); err != nil || got.details.Snapshot != want {
-		t.Errorf("%+v, %v", got, err)
+
+	// A snapshot without a footer is also invalid, although all of its batches are valid.
+	fsys, dir = loadNode(t)
+	at := batchPositions(fsys[path.Join(dir, newestSnapshot)].Data)
+	fsys[path.Join(dir, newestSnapshot)].Data = fsys[path.Join(dir, newestSnapshot)].Data[:at[len(at)-2]]
+	if got, err := takeBackup(t, fsys, dir, backup.Options{Whole: true}); err != nil || got.details.Snapshot != want {
+		t.Errorf("without a footer: backup = %+v, %v; want snapshot %q", got, err, want)
 	}
 }
 
-func TestNoSnapshot(t *testing.T) {
-	fsys, dir := load(t)
+func TestFailsWithoutValidSnapshot(t *testing.T) {
+	fsys, dir := loadNode(t)
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, n := range log.Snapshots {
-		spoil(fsys, path.Join(dir, n.Base), 1000)
+		corruptByte(fsys, path.Join(dir, n.Base), 1000)
 	}
 	var damage *metalog.Damage
-	for _, until := range []bool{false, true} {
-		if _, err := take(t, fsys, dir, backup.Options{UntilDamage: until}); !errors.As(err, &damage) || !strings.HasPrefix(err.Error(), "cannot create a backup") {
-			t.Errorf("a log that does not begin at 0 without a valid snapshot: %v", err)
+	for _, untilDamage := range []bool{false, true} {
+		_, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: untilDamage})
+		if !errors.As(err, &damage) || !strings.HasPrefix(err.Error(), "cannot create a backup") {
+			t.Errorf("UntilDamage=%t: error = %v, want \"cannot create a backup\"", untilDamage, err)
 		}
 	}
-	// With an older snapshot than the log goes back to, that snapshot is what there is.
-	fsys, dir = load(t)
-	spoil(fsys, path.Join(dir, newest), 1000)
+}
+
+// TestGapAfterSnapshot checks that only the snapshot can be backed up if the log starts
+// after the end of the newest valid snapshot.
+func TestGapAfterSnapshot(t *testing.T) {
+	fsys, dir := loadNode(t)
+	log, err := metalog.OpenLog(fsys, dir, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	corruptByte(fsys, path.Join(dir, newestSnapshot), 1000)
 	older := log.Snapshots[len(log.Snapshots)-2]
 	for _, n := range log.Segments[:len(log.Segments)-1] {
 		delete(fsys, path.Join(dir, n.Base))
 	}
 	if older.Offset >= log.Segments[len(log.Segments)-1].Offset {
-		t.Skip("the older snapshot is young enough")
+		t.Skip("the older snapshot reaches the last segment, so there is no gap")
 	}
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), fmt.Sprintf("is corrupt after offset %d", older.Offset-1)) {
-		t.Errorf("a gap after the snapshot: %v", err)
+
+	var damage *metalog.Damage
+	want := fmt.Sprintf("is corrupt after offset %d", older.Offset-1)
+	_, err = takeBackup(t, fsys, dir, backup.Options{})
+	if !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("error = %v, want suffix %q", err, want)
 	}
-	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil || got.details.EndOffset != older.Offset || got.details.LastTime != "" {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("with UntilDamage: backup = %+v, %v; want only the snapshot at offset %d", got, err, older.Offset)
 	}
 }
 
+// TestSnapshotAheadOfLog checks that only the snapshot is backed up if the log ends
+// before it.
 func TestSnapshotAheadOfLog(t *testing.T) {
-	fsys, dir := load(t)
+	fsys, dir := loadNode(t)
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// A log that never got this far has no indexes or producer snapshots there either.
 	for _, n := range log.Files {
 		if n.Offset > 1500 && n.Kind != metalog.Snapshot {
 			delete(fsys, path.Join(dir, n.Base))
 		}
 	}
-	got, err := take(t, fsys, dir, backup.Options{})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.details.EndOffset != 1767 || got.details.LastEpoch != 1 || got.details.FirstOffset != 1767 || len(got.details.Warnings) != 1 {
-		t.Errorf("%+v", got.details)
+	if got.details.EndOffset != 1767 || got.details.LastEpoch != 1 || got.details.FirstOffset != 1767 ||
+		len(got.details.Warnings) != 1 {
+		t.Errorf("details = %+v, want an empty log at offset 1767 in epoch 1, and one warning", got.details)
 	}
 }
 
-// TestDamageBeforeSnapshotsEnd: where the log is damaged in what the snapshot covers, the log from the snapshot's end on can be taken.
-func TestDamageBeforeSnapshotsEnd(t *testing.T) {
-	fsys, dir := load(t)
+// TestDamageCoveredBySnapshot checks that the log after the snapshot can be backed up if
+// only earlier records are corrupt.
+func TestDamageCoveredBySnapshot(t *testing.T) {
+	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
-	spoil(fsys, name, positions(fsys[name].Data)[2]+70)
+	corruptByte(fsys, name, batchPositions(fsys[name].Data)[2]+recordByte)
 	var damage *metalog.Damage
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), "is corrupt after offset 1779") {
-		t.Fatalf("%v", err)
+	_, err := takeBackup(t, fsys, dir, backup.Options{})
+	if !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), "is corrupt after offset 1779") {
+		t.Fatalf("error = %v, want corruption after offset 1779", err)
 	}
-	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := got.details; d.Snapshot != newest || d.EndOffset != 1780 || d.Cut == nil || !strings.Contains(d.Cut.Message, "CRC mismatch") {
-		t.Errorf("%+v", d)
+	if d := got.details; d.Snapshot != newestSnapshot || d.EndOffset != 1780 || d.Cut == nil ||
+		!strings.Contains(d.Cut.Message, "CRC mismatch") {
+		t.Errorf("details = %+v, want the newest snapshot, end offset 1780 and a cut for a CRC mismatch", d)
 	}
-	// A log that begins after the end of the snapshot does not go on from it.
-	fsys, dir = load(t)
+}
+
+func TestLogStartsAfterSnapshot(t *testing.T) {
+	fsys, dir := loadNode(t)
+
 	for base := range fsys {
-		if n := metalog.ParseName(path.Base(base)); n.Kind == metalog.Segment && n.Offset < 1700 || n.Kind == metalog.Snapshot && n.Offset > 1500 {
+		name := metalog.ParseName(path.Base(base))
+		isOldSegment := name.Kind == metalog.Segment && name.Offset < 1700
+		isNewSnapshot := name.Kind == metalog.Snapshot && name.Offset > 1500
+		if isOldSegment || isNewSnapshot {
 			delete(fsys, base)
 		}
 	}
+
 	fsys[path.Join(dir, "00000000000000001700.log")] = &fstest.MapFile{Mode: 0o644}
-	got, err = take(t, fsys, dir, backup.Options{UntilDamage: true})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := got.details; d.EndOffset != 1422 || len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "only the snapshot is included, ") {
-		t.Errorf("%+v", d)
+	if d := got.details; d.EndOffset != 1422 || len(d.Warnings) != 1 ||
+		!strings.Contains(d.Warnings[0], "only the snapshot is included, ") {
+		t.Errorf("details = %+v, want end offset 1422 and a warning that only the snapshot is included", d)
 	}
 }
 
-// TestNoRecord: a backup of nothing says so.
-func TestNoRecord(t *testing.T) {
-	fsys, dir := load(t)
+func TestEmptyLogWarns(t *testing.T) {
+	fsys, dir := loadNode(t)
 	for base := range fsys {
 		if strings.HasPrefix(base, dir+"/0") {
 			delete(fsys, base)
 		}
 	}
+
 	fsys[path.Join(dir, "00000000000000000000.log")] = &fstest.MapFile{Mode: 0o644}
-	got, err := take(t, fsys, dir, backup.Options{})
+	got, err := takeBackup(t, fsys, dir, backup.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if w := got.details.Warnings; len(w) != 1 || !strings.Contains(w[0], "the backup contains no metadata") {
-		t.Errorf("%q", w)
+		t.Errorf("warnings = %q, want one about missing metadata", w)
 	}
-	// Nor is a log of anybody taken whose meta.properties does not name him.
+
+	// Even an empty log is backed up only if meta.properties identifies the node.
 	fsys[path.Join(snapshotsNode, "meta.properties")] = &fstest.MapFile{Data: []byte("garbage"), Mode: 0o644}
-	if _, err := take(t, fsys, dir, backup.Options{}); err == nil || !strings.Contains(err.Error(), "the file has no node ID or no cluster ID") {
-		t.Errorf("%v", err)
+	_, err = takeBackup(t, fsys, dir, backup.Options{})
+	if want := "the file has no node ID or no cluster ID"; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("error = %v, want %q", err, want)
 	}
 }
 
-// TestCut: what is not whole at the end is left out; damage before the end is refused, unless what is before it is asked for.
-func TestCut(t *testing.T) {
-	fsys, dir := load(t)
+func TestIncompleteLastBatchIsOmitted(t *testing.T) {
+	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
 	data := fsys[name].Data
-	at := positions(data)
+	at := batchPositions(data)
 	n := len(at) - 2 // the last batch
 	for size := at[n] + 1; size < len(data); size += 7 {
 		fsys[name] = &fstest.MapFile{Data: data[:size], Mode: 0o644}
-		got, err := take(t, fsys, dir, backup.Options{})
+		got, err := takeBackup(t, fsys, dir, backup.Options{})
 		if err != nil {
 			t.Fatalf("cut at %d: %v", size, err)
 		}
 		if c := got.details.Cut; c == nil || c.Reason != backup.Unfinished || c.Bytes != int64(size-at[n]) {
-			t.Fatalf("cut at %d: %+v", size, c)
+			t.Fatalf("segment of %d bytes: cut = %+v, want %d unfinished bytes", size, c, size-at[n])
 		}
 	}
-	fsys[name] = &fstest.MapFile{Data: data, Mode: 0o644}
+}
+
+// TestDamageAfterSnapshot checks that corruption in the middle of the log fails the
+// backup, unless Options.UntilDamage is set.
+func TestDamageAfterSnapshot(t *testing.T) {
+	fsys, dir := loadNode(t)
+	name := path.Join(dir, lastSegment)
+	data := fsys[name].Data
+	at := batchPositions(data)
 	middle := len(at) - 6 // after the snapshot's end
-	spoil(fsys, name, at[middle]+70)
+	corruptByte(fsys, name, at[middle]+recordByte)
+
 	var damage *metalog.Damage
-	_, refusal := take(t, fsys, dir, backup.Options{})
-	if !errors.As(refusal, &damage) || damage.Position != int64(at[middle]) || damage.Kind != metalog.BadCRC {
-		t.Fatalf("damage in the middle: %v", refusal)
+	_, corruptErr := takeBackup(t, fsys, dir, backup.Options{})
+	if !errors.As(corruptErr, &damage) || damage.Position != int64(at[middle]) || damage.Kind != metalog.BadCRC {
+		t.Fatalf("error = %v, want a CRC mismatch at byte %d", corruptErr, at[middle])
 	}
+
 	b, _, err := record.Parse(data[at[middle]:])
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasSuffix(refusal.Error(), fmt.Sprintf("is corrupt after offset %d", b.BaseOffset-1)) {
-		t.Errorf("%v: want the end offset %d", refusal, b.BaseOffset)
+	if !strings.HasSuffix(corruptErr.Error(), fmt.Sprintf("is corrupt after offset %d", b.BaseOffset-1)) {
+		t.Errorf("%v: want the end offset %d", corruptErr, b.BaseOffset)
 	}
-	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := got.details.Cut; c == nil || c.Reason != backup.Damaged || got.details.EndOffset != b.BaseOffset || c.Bytes != int64(len(data)-at[middle]) {
-		t.Errorf("%+v", got.details)
+	if c := got.details.Cut; c == nil || c.Reason != backup.Damaged || got.details.EndOffset != b.BaseOffset ||
+		c.Bytes != int64(len(data)-at[middle]) {
+		t.Errorf("details = %+v with cut %+v, want end offset %d and %d damaged bytes", got.details, c,
+			b.BaseOffset, len(data)-at[middle])
 	}
 }
 
-// TestUndecodable: no backup is taken of a log with a record that cannot be decoded, although its batch checks out.
-func TestUndecodable(t *testing.T) {
-	fsys, dir := load(t)
+// TestUndecodableRecordFails checks that a log cannot be backed up if a valid batch
+// contains a malformed record.
+func TestUndecodableRecordFails(t *testing.T) {
+	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
-	at := positions(fsys[name].Data)
+	at := batchPositions(fsys[name].Data)
 	middle := len(at) - 6
 	head, _, err := record.Parse(fsys[name].Data[at[middle]:])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// A TopicRecord of version 0 that ends within its name.
-	data := record.AppendBatch(append([]byte{}, fsys[name].Data[:at[middle]]...), head, []record.Record{{Value: []byte{1, 2, 0, 50, 'x'}, OffsetDelta: int64(head.LastOffsetDelta)}})
+	malformed := record.Record{Value: []byte{1, 2, 0, 50, 'x'}, OffsetDelta: int64(head.LastOffsetDelta)}
+	data := record.AppendBatch(bytes.Clone(fsys[name].Data[:at[middle]]), head, []record.Record{malformed})
 	fsys[name] = &fstest.MapFile{Data: append(data, fsys[name].Data[at[middle+1]:]...), Mode: 0o644}
+
 	var damage *metalog.Damage
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || damage.Kind != metalog.Undecodable {
-		t.Fatalf("%v", err)
+	_, err = takeBackup(t, fsys, dir, backup.Options{})
+	if !errors.As(err, &damage) || damage.Kind != metalog.Undecodable {
+		t.Fatalf("error = %v, want an undecodable record", err)
 	}
 }
 
-// TestSmallFiles: what Kafka does not start with, and makes itself, is left out.
-func TestSmallFiles(t *testing.T) {
-	fsys, dir := load(t)
-	for _, name := range []string{path.Dir(dir) + "/bootstrap.checkpoint", dir + "/quorum-state", dir + "/partition.metadata"} {
+// TestCorruptSmallFilesAreSkipped checks that the backup omits corrupt files that would
+// prevent Kafka from starting and that Kafka can do without.
+func TestCorruptSmallFilesAreSkipped(t *testing.T) {
+	fsys, dir := loadNode(t)
+	names := []string{path.Dir(dir) + "/bootstrap.checkpoint", dir + "/quorum-state", dir + "/partition.metadata"}
+	for _, name := range names {
 		fsys[name] = &fstest.MapFile{Data: []byte("garbage"), Mode: 0o644}
 	}
-	got, err := take(t, fsys, dir, backup.Options{})
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(got.Manifest.Files) != 4 || len(got.details.Warnings) != 3 {
-		t.Errorf("%+v, %v", got.Manifest.Files, got.details.Warnings)
-	}
-	// A snapshot of a later epoch than the log replaces it, as in Kafka.
-	fsys, dir = load(t)
-	file := fsys[path.Join(dir, newest)]
-	delete(fsys, path.Join(dir, newest))
-	fsys[path.Join(dir, metalog.SnapshotName(1767, 7))] = file
-	if got, err = take(t, fsys, dir, backup.Options{}); err != nil || got.details.EndOffset != 1767 || got.details.LastEpoch != 7 || len(got.details.Warnings) != 1 {
-		t.Errorf("a snapshot of another epoch: %+v, %v", got, err)
+		t.Errorf("files = %+v, warnings = %q; want 4 files and 3 warnings", got.Manifest.Files, got.details.Warnings)
 	}
 }
 
-func TestNothingToTake(t *testing.T) {
-	fsys, dir := load(t)
+// TestSnapshotWithLaterEpochReplacesLog checks that the backup discards such a log, as
+// Kafka does.
+func TestSnapshotWithLaterEpochReplacesLog(t *testing.T) {
+	fsys, dir := loadNode(t)
+
+	file := fsys[path.Join(dir, newestSnapshot)]
+	delete(fsys, path.Join(dir, newestSnapshot))
+	fsys[path.Join(dir, metalog.SnapshotName(1767, 7))] = file
+
+	got, err := takeBackup(t, fsys, dir, backup.Options{})
+	if err != nil || got.details.EndOffset != 1767 || got.details.LastEpoch != 7 || len(got.details.Warnings) != 1 {
+		t.Errorf("backup = %+v, %v; want end offset 1767, epoch 7 and one warning", got, err)
+	}
+}
+
+func TestUnusableDirectoryFails(t *testing.T) {
+	fsys, dir := loadNode(t)
 	root := path.Dir(dir)
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		change func(fstest.MapFS)
 		want   string
 	}{
-		"no meta.properties":  {func(f fstest.MapFS) { delete(f, root+"/meta.properties") }, "meta.properties is missing"},
-		"bad meta.properties": {func(f fstest.MapFS) { f[root+"/meta.properties"] = &fstest.MapFile{Data: []byte("version=7\n")} }, "version"},
-		"huge meta.properties": {func(f fstest.MapFS) {
-			f[root+"/meta.properties"] = &fstest.MapFile{Data: make([]byte, 5<<20)}
-		}, "too large"},
-		"a pipe": {func(f fstest.MapFS) { f[dir+"/quorum-state"] = &fstest.MapFile{Mode: fs.ModeNamedPipe} }, "not a regular file"},
-		"only formatted": {func(f fstest.MapFS) {
-			for name := range f {
-				if strings.HasPrefix(name, dir+"/") || strings.HasSuffix(name, "-offset-checkpoint") {
-					delete(f, name)
+		"no meta.properties": {
+			change: func(f fstest.MapFS) { delete(f, root+"/meta.properties") },
+			want:   "meta.properties is missing",
+		},
+		"bad meta.properties": {
+			change: func(f fstest.MapFS) { f[root+"/meta.properties"] = &fstest.MapFile{Data: []byte("version=7\n")} },
+			want:   "version",
+		},
+		"huge meta.properties": {
+			change: func(f fstest.MapFS) {
+				f[root+"/meta.properties"] = &fstest.MapFile{Data: make([]byte, 5<<20)}
+			},
+			want: "too large",
+		},
+		"named pipe": {
+			change: func(f fstest.MapFS) { f[dir+"/quorum-state"] = &fstest.MapFile{Mode: fs.ModeNamedPipe} },
+			want:   "not a regular file",
+		},
+		"only formatted": {
+			change: func(f fstest.MapFS) {
+				for name := range f {
+					if strings.HasPrefix(name, dir+"/") || strings.HasSuffix(name, "-offset-checkpoint") {
+						delete(f, name)
+					}
 				}
-			}
-			f[dir] = &fstest.MapFile{Mode: fs.ModeDir}
-		}, "has never started"},
-		"segments deleted": {func(f fstest.MapFS) {
-			for name := range f {
-				if n := metalog.ParseName(path.Base(name)); strings.HasPrefix(name, dir+"/") && (n.Kind == metalog.Segment || n.Kind == metalog.Snapshot) {
-					delete(f, name)
+
+				f[dir] = &fstest.MapFile{Mode: fs.ModeDir}
+			},
+			want: "has never started",
+		},
+		"segments deleted": {
+			change: func(f fstest.MapFS) {
+				for name := range f {
+					kind := metalog.ParseName(path.Base(name)).Kind
+					if strings.HasPrefix(name, dir+"/") && (kind == metalog.Segment || kind == metalog.Snapshot) {
+						delete(f, name)
+					}
 				}
-			}
-		}, "segment is missing"},
-	} {
-		changed := fstest.MapFS{}
-		for name, file := range fsys {
-			changed[name] = file
-		}
-		c.change(changed)
-		if _, err := take(t, changed, dir, backup.Options{}); !strings.Contains(withDetails(err), c.want) {
-			t.Errorf("%s: %s, want %s", name, withDetails(err), c.want)
+			},
+			want: "segment is missing",
+		},
+	}
+
+	for name, test := range tests {
+		changed := maps.Clone(fsys)
+		test.change(changed)
+		if _, err := takeBackup(t, changed, dir, backup.Options{}); !strings.Contains(withDetails(err), test.want) {
+			t.Errorf("%s: error = %s, want %q", name, withDetails(err), test.want)
 		}
 	}
 }
@@ -321,137 +412,4 @@ func withDetails(err error) string {
 		message += "\n" + strings.Join(explained.Details, "\n")
 	}
 	return message
-}
-
-// denying is a file system that does not let one file be opened.
-type denying struct {
-	fstest.MapFS
-	name string
-}
-
-func (d denying) Open(name string) (fs.File, error) {
-	if name == d.name {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
-	}
-	return d.MapFS.Open(name)
-}
-
-// TestUnreadable: it is said which file cannot be read, by the path a person knows, and what to do.
-func TestUnreadable(t *testing.T) {
-	fsys, dir := load(t)
-	name := path.Join(dir, lastSegment)
-	var source *fault.Error
-	_, err := take(t, denying{fsys, name}, dir, backup.Options{})
-	if !errors.As(err, &source) || !strings.HasPrefix(err.Error(), "node/"+name+": ") || source.Hint != fsx.PermissionHint || !errors.Is(err, fs.ErrPermission) {
-		t.Errorf("%v", err)
-	}
-}
-
-// changing is a file system that changes before a file is opened for the n-th time.
-type changing struct {
-	fstest.MapFS
-	name   string
-	n      int
-	change func(fstest.MapFS)
-}
-
-func (c *changing) Open(name string) (fs.File, error) {
-	if name == c.name {
-		if c.n--; c.n == 0 {
-			c.change(c.MapFS)
-		}
-	}
-	return c.MapFS.Open(name)
-}
-
-// TestChanges: what changes under its hands is seen, and all is done again.
-func TestChanges(t *testing.T) {
-	_, dir := load(t)
-	root := path.Dir(dir)
-	for name, c := range map[string]struct {
-		file   string
-		n      int
-		change func(fstest.MapFS)
-	}{
-		"the snapshot is gone": {path.Join(dir, newest), 1, func(f fstest.MapFS) { delete(f, path.Join(dir, newest)) }},
-		"another node moved in": {root + "/meta.properties", 2, func(f fstest.MapFS) {
-			f[root+"/meta.properties"] = &fstest.MapFile{Data: []byte("version=1\nnode.id=9\ncluster.id=AAAAAAAAQACAAAAAAAAACQ\n")}
-		}},
-	} {
-		fsys, _ := load(t)
-		attempts := 1
-		got, err := take(t, &changing{fsys, c.file, c.n, c.change}, dir, backup.Options{Pause: func(n int) { attempts = n }})
-		if err != nil || attempts != 2 {
-			t.Errorf("%s: %d attempts, %v", name, attempts, err)
-			continue
-		}
-		if name == "another node moved in" && got.details.NodeID != 9 {
-			t.Errorf("%s: it is said to be of node %d", name, got.details.NodeID)
-		}
-	}
-	fsys, _ := load(t)
-	delete(fsys, path.Join(dir, newest))
-	if _, err := take(t, lying{fsys, path.Join(dir, newest)}, dir, backup.Options{}); !strings.Contains(fmt.Sprint(err), "changed during each of 10 backup attempts") {
-		t.Errorf("a file that is listed and cannot be opened: %v", err)
-	}
-}
-
-// lying lists a file that is not there.
-type lying struct {
-	fstest.MapFS
-	name string
-}
-
-func (l lying) ReadDir(name string) ([]fs.DirEntry, error) {
-	entries, err := l.MapFS.ReadDir(name)
-	if name == path.Dir(l.name) {
-		entries = append(entries, fs.FileInfoToDirEntry(gone{path.Base(l.name)}))
-	}
-	return entries, err
-}
-
-type gone struct{ name string }
-
-func (g gone) Name() string       { return g.name }
-func (g gone) Size() int64        { return 0 }
-func (g gone) Mode() fs.FileMode  { return 0o644 }
-func (g gone) ModTime() time.Time { return time.Time{} }
-func (g gone) IsDir() bool        { return false }
-func (g gone) Sys() any           { return nil }
-
-func compact(t *testing.T, data []byte) string {
-	t.Helper()
-	var b bytes.Buffer
-	if err := json.Compact(&b, data); err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
-}
-
-// TestCheck: a backup that does not hold what its manifest lists is not valid.
-func TestCheck(t *testing.T) {
-	fsys, dir := load(t)
-	got, err := take(t, fsys, dir, backup.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := strings.Join(got.details.Lines(), "\n")
-	for _, want := range []string{"node 2 of cluster", "metadata.version 4.3", "offsets 1625 to 1779, leader epoch 1", "131 topics, 389 partitions", "1 controller,", "voters: node 1"} {
-		if !strings.Contains(lines, want) {
-			t.Errorf("%q is not in\n%s", want, lines)
-		}
-	}
-	for from, to := range map[string]string{`"endOffset":1780`: `"endOffset":1781`, `"nodeId":2`: `"nodeId":3`, `{"nodeId"`: `[{"nodeId"`} {
-		wrong := *got.Archive
-		wrong.Manifest.Details = []byte(strings.Replace(compact(t, got.Manifest.Details), from, to, 1))
-		findings, err := backup.Check(&wrong)
-		if err != nil || len(findings.Problems) != 1 || findings.Logs != 1 {
-			t.Errorf("%s: %+v, %v", to, findings, err)
-		}
-	}
-	bundle := got.Manifest
-	bundle.Kind = archive.Bundle
-	if _, err := backup.ParseDetails(&bundle); err == nil {
-		t.Error("the details of a bundle")
-	}
 }

@@ -1,170 +1,148 @@
 package backup
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
-// Details are what the manifest of a backup says beside its files, so that nothing has to be replayed to know what is in it.
+// Details summarizes a backup. It is stored in the manifest of the archive, so that the
+// backup can be described without replaying its log.
 type Details struct {
-	// NodeID, ClusterID and DirectoryID are those of meta.properties; DirectoryID is empty where that has none.
+	// NodeID, ClusterID and DirectoryID come from meta.properties. DirectoryID is empty
+	// if the file has no directory ID.
 	NodeID      int32  `json:"nodeId"`
 	ClusterID   string `json:"clusterId"`
 	DirectoryID string `json:"directoryId,omitempty"`
-	// MetadataVersion is the level's name, such as "4.3-IV0", or its number where this build does not know it; empty before the
-	// first record of it.
+
+	// MetadataVersion is the name of the metadata.version level, such as "4.3-IV0", or
+	// its number if the level is unknown. It is empty if the log does not set the level.
 	MetadataVersion string `json:"metadataVersion"`
-	KRaftVersion    int16  `json:"kraftVersion"` // 1 where the voters are in the log (KIP-853)
-	// Voters are those of the log, or of quorum-state where they are configured; none where neither names them.
+	// KRaftVersion is 0 for a static quorum and 1 for a dynamic quorum (KIP-853).
+	KRaftVersion int16 `json:"kraftVersion"`
+	// Voters comes from the log for a dynamic quorum, and from quorum-state for a static
+	// quorum. It is empty if neither lists the voters.
 	Voters []Voter `json:"voters"`
-	// Snapshot is the name of the newest snapshot in the backup; empty for a log from its beginning.
+
+	// Snapshot is the file name of the newest snapshot, or empty if there is none.
 	Snapshot string `json:"snapshot,omitempty"`
-	// FirstOffset is the first offset of the log in the backup, EndOffset the one after the last, that of the snapshot where
-	// there is no log after it.
+	// FirstOffset and EndOffset (exclusive) delimit the log. If no records follow the
+	// snapshot, EndOffset is the end offset of the snapshot.
 	FirstOffset int64 `json:"firstOffset"`
 	EndOffset   int64 `json:"endOffset"`
-	// LastEpoch is the leader epoch of the last record, LastTime when it was written; empty where there is no log.
-	LastEpoch int32    `json:"lastEpoch"`
-	LastTime  string   `json:"lastTime,omitempty"`
-	Whole     bool     `json:"whole"`         // all of the retained log was asked for, not only what makes up the present state
-	Cut       *Cut     `json:"cut,omitempty"` // shows what of the log was left out at its end; nil for nothing
-	Objects   Objects  `json:"objects"`
-	Warnings  []string `json:"warnings"` // worth knowing, such as a snapshot that was passed over because it is damaged
+	// LastEpoch is the leader epoch of the last record.
+	LastEpoch int32 `json:"lastEpoch"`
+	// LastTime is the time of the last record, or empty if the backup has no segments.
+	LastTime string `json:"lastTime,omitempty"`
+
+	Whole    bool     `json:"whole"`         // the value of Options.Whole
+	Cut      *Cut     `json:"cut,omitempty"` // nil if the end of the log was not omitted
+	Objects  Objects  `json:"objects"`
+	Warnings []string `json:"warnings"` // for example, that a corrupt snapshot was skipped
 }
 
-// Voter is a voter of the quorum.
+// Voter is a voter of the metadata quorum. A voter of a static quorum has only an ID.
 type Voter struct {
 	ID          int32    `json:"nodeId"`
 	DirectoryID string   `json:"directoryId,omitempty"`
-	Endpoints   []string `json:"endpoints,omitempty"`
+	Endpoints   []string `json:"endpoints,omitempty"` // each in the form LISTENER://HOST:PORT
 }
 
-// Cut is what was left out at the end of the log.
+// Cut describes the bytes at the end of the log that a backup omits.
 type Cut struct {
-	Reason  string `json:"reason"`   // "unfinished": a batch that was being written, or "damage": all that follows a damaged place
-	Bytes   int64  `json:"cutBytes"` // how much was left out
-	Message string `json:"message"`  // says what is there
+	Reason  string `json:"reason"`   // Unfinished or Damaged
+	Bytes   int64  `json:"cutBytes"` // number of omitted bytes
+	Message string `json:"message"`  // the reason, in words
 }
 
-// Reasons of a [Cut].
+// Values of [Cut.Reason].
 const (
-	Unfinished = "unfinished"
-	Damaged    = "damage"
+	Unfinished = "unfinished" // the last batch was still being written
+	Damaged    = "damage"     // the log is corrupt where the omitted bytes begin
 )
 
-// Objects count what a cluster has.
+// Objects counts the entities in the cluster metadata.
 type Objects struct {
 	Topics      int `json:"topicCount"`
 	Partitions  int `json:"partitionCount"`
 	Brokers     int `json:"brokerCount"`
 	Controllers int `json:"controllerCount"`
-	Configs     int `json:"configCount"`
+	Configs     int `json:"configCount"` // configuration values of all resources
 	Quotas      int `json:"quotaCount"`
 	ACLs        int `json:"aclCount"`
-	Users       int `json:"userCount"`
-	Tokens      int `json:"tokenCount"`
+	Users       int `json:"userCount"`  // SCRAM credentials
+	Tokens      int `json:"tokenCount"` // delegation tokens
 }
 
-// ParseDetails returns the details of a backup's manifest.
-func ParseDetails(m *archive.Manifest) (*Details, error) {
-	if m.Kind != archive.Backup {
-		return nil, fmt.Errorf("the archive is a %s, not a backup", m.Kind)
+// ParseDetails decodes the details in the manifest of a backup. It fails for other kinds
+// of archives.
+func ParseDetails(manifest *archive.Manifest) (*Details, error) {
+	if manifest.Kind != archive.Backup {
+		return nil, fmt.Errorf("the archive is a %s, not a backup", manifest.Kind)
 	}
-	d := &Details{}
-	if err := json.Unmarshal(m.Details, d); err != nil {
+
+	details := &Details{}
+	if err := json.Unmarshal(manifest.Details, details); err != nil {
 		return nil, fmt.Errorf("cannot read the backup details in the manifest: %w", err)
 	}
-	return d, nil
+	return details, nil
 }
 
-// state shows what an image holds. configured are the voters of a quorum that has them in its configuration.
-func (d *Details) state(img *image.Image, configured []int32) {
-	d.Objects = Objects{
-		Topics: img.Topics.Len(), Partitions: img.Topics.Partitions(), Brokers: len(img.Brokers), Controllers: len(img.Controllers),
-		Quotas: len(img.Quotas), ACLs: len(img.ACLs), Users: len(img.Users), Tokens: len(img.Tokens),
+// countObjects counts the entities in state.
+func countObjects(state *image.Image) Objects {
+	configs := 0
+	for _, values := range state.Configs {
+		configs += len(values)
 	}
-	for _, values := range img.Configs {
-		d.Objects.Configs += len(values)
+
+	return Objects{
+		Topics:      state.Topics.Len(),
+		Partitions:  state.Topics.Partitions(),
+		Brokers:     len(state.Brokers),
+		Controllers: len(state.Controllers),
+		Configs:     configs,
+		Quotas:      len(state.Quotas),
+		ACLs:        len(state.ACLs),
+		Users:       len(state.Users),
+		Tokens:      len(state.Tokens),
 	}
-	d.KRaftVersion = img.KRaftVersion
-	if level, ok := img.Features[image.MetadataVersionFeature]; ok {
-		d.MetadataVersion = cmp.Or(release.MetadataVersionName(level), fmt.Sprint(level))
+}
+
+// metadataVersionName returns the value of [Details.MetadataVersion] for state.
+func metadataVersionName(state *image.Image) string {
+	level, ok := state.Features[image.MetadataVersionFeature]
+	if !ok {
+		return ""
 	}
-	d.Voters = []Voter{}
-	for _, id := range slices.Sorted(maps.Keys(img.Voters)) {
-		v := img.Voters[id]
-		d.Voters = append(d.Voters, Voter{ID: id, DirectoryID: v.Directory.String(), Endpoints: text.Strings(v.Endpoints)})
+	if name := release.MetadataVersionName(level); name != "" {
+		return name
 	}
-	if len(d.Voters) == 0 {
-		for _, id := range configured {
-			d.Voters = append(d.Voters, Voter{ID: id})
+	return fmt.Sprint(level)
+}
+
+// listVoters returns the voters in state, sorted by ID. The log of a static quorum has no
+// voter set, so the IDs in staticVoters are used for it. The result is never nil.
+func listVoters(state *image.Image, staticVoters []int32) []Voter {
+	voters := []Voter{}
+	if len(state.Voters) == 0 {
+		for _, id := range staticVoters {
+			voters = append(voters, Voter{ID: id})
 		}
+		return voters
 	}
-}
 
-// Lines say in words what the details of a backup say.
-func (d *Details) Lines() []string {
-	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, cmp.Or(d.ClusterID, "(unknown ID)"))
-	if d.DirectoryID != "" {
-		node += ", directory ID " + d.DirectoryID
+	for _, id := range sliceutil.SortedKeys(state.Voters) {
+		voter := state.Voters[id]
+		voters = append(voters, Voter{
+			ID:          id,
+			DirectoryID: voter.Directory.String(),
+			Endpoints:   text.Strings(voter.Endpoints),
+		})
 	}
-	lines := []string{
-		node,
-		fmt.Sprintf("metadata.version %s, kraft.version %d", cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion),
-		"metadata log: " + d.extent(),
-	}
-	if len(d.Voters) > 0 {
-		lines = append(lines, "voters: "+strings.Join(text.Strings(d.Voters), ", "))
-	}
-	lines = append(lines, "contains "+d.Objects.String())
-	if c := d.Cut; c != nil {
-		lines = append(lines, fmt.Sprintf("the backup omits the last %s of the metadata log; %s",
-			text.Count(c.Bytes, "byte"), c.Message))
-	}
-	for _, w := range d.Warnings {
-		lines = append(lines, "warning: "+w)
-	}
-	return lines
-}
-
-// String counts them in words.
-func (o Objects) String() string {
-	return strings.Join([]string{
-		text.Count(o.Topics, "topic"), text.Count(o.Partitions, "partition"), text.Count(o.Brokers, "broker"), text.Count(o.Controllers, "controller"),
-		text.Count(o.Configs, "configuration"), text.Count(o.Quotas, "quota"), text.Count(o.ACLs, "ACL"),
-		text.Count(o.Users, "SCRAM credential"), text.Count(o.Tokens, "delegation token"),
-	}, ", ")
-}
-
-func (d *Details) extent() string {
-	var parts []string
-	if d.Snapshot != "" {
-		name := metalog.ParseName(d.Snapshot)
-		parts = append(parts, fmt.Sprintf("snapshot with end offset %d (%s)", name.Offset, d.Snapshot))
-	}
-	if d.LastTime != "" {
-		parts = append(parts, fmt.Sprintf("offsets %d to %d, leader epoch %d, last written %s",
-			d.FirstOffset, d.EndOffset-1, d.LastEpoch, d.LastTime))
-	}
-	if len(parts) == 0 {
-		return "empty"
-	}
-	return strings.Join(parts, "; ")
-}
-
-func (v Voter) String() string {
-	if len(v.Endpoints) == 0 {
-		return fmt.Sprintf("node %d", v.ID)
-	}
-	return fmt.Sprintf("node %d (%s)", v.ID, strings.Join(v.Endpoints, " "))
+	return voters
 }

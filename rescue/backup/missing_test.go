@@ -9,17 +9,19 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
+// TestNewestSegmentDeleted checks that a log is reported as corrupt if its newest segment
+// is missing but the index of that segment remains.
 func TestNewestSegmentDeleted(t *testing.T) {
-	fsys, dir := load(t)
+	fsys, dir := loadNode(t)
 	delete(fsys, path.Join(dir, lastSegment))
 	fsys[path.Join(dir, strings.TrimSuffix(lastSegment, ".log")+".index")] = &fstest.MapFile{Mode: 0o644}
 
-	_, err := take(t, fsys, dir, backup.Options{})
+	_, err := takeBackup(t, fsys, dir, backup.Options{})
 	if !strings.Contains(withDetails(err), "segment is missing") {
 		t.Errorf("got error %v, want a missing segment", err)
 	}
 
-	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
+	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,170 @@
+package backup
+
+// This file finds the valid part of a metadata log, and decides whether a backup of that
+// part is acceptable.
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+)
+
+// trimmedLog is the part of a metadata log from which a node could start.
+type trimmedLog struct {
+	// extent has the offsets and epochs of the valid part. Its Prefix is nil if the log
+	// has no valid records.
+	extent   *copies.Copy
+	segments archive.Files // the valid byte ranges of the segments
+	cut      *Cut          // the omitted end of the log, or nil
+}
+
+// trimToValidLog shortens the segments to the part from which a node could start. It fails
+// if the log is corrupt, unless opts.UntilDamage is set and a valid part exists. An
+// incomplete last batch does not count as corruption.
+func trimToValidLog(node *nodeReader, snapshots, segments archive.Files, opts Options) (*trimmedLog, error) {
+	// The presence of leader-epoch-checkpoint marks the log as that of a working node,
+	// whose last segment may end in the middle of a batch.
+	marker := archive.Files{{Name: epochCheckpointName, Content: source.Bytes(nil, time.Time{})}}
+	files := slices.Concat(snapshots, segments, marker)
+	log, err := metalog.OpenLog(files.FS(), metalog.PartitionDir, node.log.Path(""))
+	if err != nil {
+		return nil, err
+	}
+	extents, err := copies.Read([]*metalog.Log{log})
+	if err != nil {
+		return nil, err
+	}
+	extent := extents[0]
+
+	validEnd := noOffset
+	if extent.Prefix != nil {
+		validEnd = extent.End
+	}
+	damage := extent.Damage
+	if damage == nil {
+		damage = findLeadingGap(log, max(validEnd, 0))
+	}
+	if damage != nil && (validEnd < 0 || !opts.UntilDamage) {
+		return nil, corruptLogError(damage, validEnd)
+	}
+
+	isTruncated := extent.Prefix != nil && extent.Prefix.Truncated
+	if damage == nil && !isTruncated {
+		if err := checkMissingSegments(node, extent.End, opts); err != nil {
+			return nil, err
+		}
+	}
+
+	trimmed := &trimmedLog{extent: extent}
+	if extent.Prefix == nil {
+		return trimmed, nil
+	}
+
+	trimmed.segments = trimSegments(segments, extent)
+	omittedBytes := extent.Prefix.Cut
+	switch {
+	case len(trimmed.segments) == 0 && len(segments) > 0:
+		node.warnf("only the snapshot is included, because the log (%d bytes) does not continue from the end of the "+
+			"snapshot at offset %d", omittedBytes, extent.End)
+	case omittedBytes > 0 && damage != nil:
+		trimmed.cut = &Cut{Reason: Damaged, Bytes: omittedBytes, Message: describeDamage(damage)}
+	case omittedBytes > 0:
+		trimmed.cut = &Cut{Reason: Unfinished, Bytes: omittedBytes, Message: "the last batch was still being written"}
+	}
+	return trimmed, nil
+}
+
+// findLeadingGap returns the gap between validEnd, the end offset of the valid records,
+// and the first segment of log. It returns nil if there is no gap.
+func findLeadingGap(log *metalog.Log, validEnd int64) *metalog.Damage {
+	if len(log.Segments) == 0 || log.Segments[0].Offset <= validEnd {
+		return nil
+	}
+
+	first := log.Segments[0]
+	cause := fmt.Errorf("the log starts at offset %d, but no valid snapshot covers the earlier records", first.Offset)
+	return &metalog.Damage{
+		File:        log.Path(first.Base),
+		Kind:        metalog.Gap,
+		FirstOffset: validEnd,
+		LastOffset:  first.Offset - 1,
+		Err:         cause,
+	}
+}
+
+// checkMissingSegments rejects a log that ends at endOffset only because its newest
+// segments were deleted. The remaining files are valid, so their backup would otherwise be
+// mistaken for a current one. With opts.UntilDamage, a log that has records is accepted
+// with a warning.
+func checkMissingSegments(node *nodeReader, endOffset int64, opts Options) error {
+	missing := verify.FindMissingSegments(node.log, endOffset)
+	switch {
+	case missing == nil:
+		return nil
+	case endOffset == 0:
+		return corruptLogError(missing, noOffset)
+	case !opts.UntilDamage:
+		return corruptLogError(missing, endOffset)
+	}
+
+	node.warnf("the backup ends at offset %d because the log is corrupt; %s", endOffset-1, describeDamage(missing))
+	return nil
+}
+
+// trimSegments returns one file for each valid byte range in extent, which must have been
+// read from segments.
+func trimSegments(segments archive.Files, extent *copies.Copy) archive.Files {
+	var trimmed archive.Files
+	for _, piece := range extent.Pieces {
+		i := slices.IndexFunc(segments, func(file archive.File) bool {
+			return path.Base(file.Name) == piece.Segment.Base
+		})
+
+		// A range can start in the middle of a segment, which changes the base offset in
+		// the file name.
+		file := segments[i]
+		file.Name = partitionPrefix + metalog.SegmentName(piece.Base)
+		file.Size = piece.To - piece.From
+		file.R = io.NewSectionReader(file.R, piece.From, file.Size)
+		trimmed = append(trimmed, file)
+	}
+	return trimmed
+}
+
+// replay returns the cluster metadata at the end of the log.
+func (l *trimmedLog) replay() (*image.Image, error) {
+	// A node that was only formatted has no valid prefix, and nothing that could be corrupt.
+	log := l.extent.Log
+	if l.extent.Prefix != nil {
+		valid, err := l.extent.Valid()
+		if err != nil {
+			return nil, err
+		}
+		log = valid
+	}
+
+	var firstDamage *metalog.Damage
+	state, err := image.Load(log, image.End, func(damage *metalog.Damage) {
+		if firstDamage == nil {
+			firstDamage = damage
+		}
+	})
+	switch {
+	case firstDamage == nil:
+		return state, err
+	case firstDamage.Kind == metalog.Undecodable:
+		return nil, corruptLogError(firstDamage, noOffset)
+	default:
+		// These batches were valid when the log was trimmed, so the node has changed them.
+		return nil, changedError(describeDamage(firstDamage))
+	}
+}
