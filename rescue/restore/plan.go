@@ -1,30 +1,11 @@
-// Package restore makes a log directory out of a backup: for the node it is of, or as another node.
-//
-// The segments and snapshots of the backup are restored unchanged, and meta.properties is
-// written with the requested IDs.
-//
-// A restore is for a cluster without topic data; package recovery combines a backup with the
-// brokers' disks. A restore cannot see those disks, though, so a voter gets one more segment,
-// which starts a new Raft epoch and advances producer IDs, leader epochs and partition epochs
-// (see [recovery.RestoreTail]). That segment is identical for every voter that is restored from
-// the same backup. The voter's quorum-state is in the new epoch, without a leader or a vote.
-//
-// Any other node keeps the quorum-state of the backup if it keeps its identity. Otherwise its
-// quorum-state is in the next epoch, without a leader or a vote.
-//
-// A node is a voter of a dynamic quorum by its ID and its directory ID together (KIP-853), of a static one by its ID alone. The
-// plan says which it will be, and what follows from that.
 package restore
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"time"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -35,220 +16,186 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// SameNode is Options.Node for the node the backup is of.
+// SameNode is the value of [Options.Node] that selects the node that was backed up.
 const SameNode int32 = -1
 
-// The values of Options.DirectoryID that are no ID.
-const (
-	Keep = "keep" // takes the directory ID of the backup
-	// New draws a directory ID.
-	New = "new"
-)
-
-// Options say what to restore.
+// Options configures a restore.
 type Options struct {
-	File        string          // how messages call the backup
-	Dir         string          // the log directory to make
-	Node        int32           // the ID of the node it is for, or SameNode
-	DirectoryID string          // Keep, New, or an ID; "" is Keep for the node of the backup and New for another
-	ClusterID   string          // the ID of the cluster, for a backup that does not say of which cluster it is
-	Release     release.Release // the one whose form meta.properties gets
-	Report      string          // the prefix of the reports; "" is Dir
-	Tool        string
-	Now         time.Time
-	Rand        io.Reader // where a new directory ID comes from
+	File string // the name of the backup in messages
+	Dir  string // the log directory to create
+	Node int32  // the ID of the restored node, or SameNode
+
+	// DirectoryID is [Keep], [New] or a directory ID. The default is Keep for the node
+	// that was backed up, and New for any other node if the backup has a directory ID.
+	DirectoryID string
+	// ClusterID is used only if the backup has no cluster ID.
+	ClusterID string
+
+	Release release.Release // the Kafka version for which meta.properties is written
+	Report  string          // the path prefix of the report files; the default is Dir
+	Tool    string          // the name and version of this program, for the report
+	Now     time.Time       // the time in the report and in meta.properties
+	Rand    io.Reader       // the source of randomness for a new directory ID
 }
 
-func refuse(hint, format string, args ...any) error {
-	return fault.New(fault.Usage, hint, format, args...)
-}
-
-// Plan is everything that a restore does, decided before anything is written. Its JSON form is that of the report.
+// Plan holds every decision of a restore. Its JSON encoding is the report of the restore.
 type Plan struct {
-	Version   int    `json:"version"` // that of the JSON form
-	Tool      string `json:"tool"`
-	Time      string `json:"time"`
-	Restored  bool   `json:"restored"`
-	Directory string `json:"directory"` // the log directory
-	Backup    Backup `json:"backup"`    // what is restored
-	ClusterID string `json:"clusterId"`
-	NodeID    int32  `json:"nodeId"`
-	// DirectoryID is what it will say too; empty for none, and in a plan that has yet to draw a new one.
-	DirectoryID     string `json:"directoryId,omitempty"`
-	DirectoryChoice string `json:"directoryChoice"` // where it comes from: "kept", "new", "given", or "none"
-	Role            Role   `json:"role"`            // what the node will be in the quorum
-	// Advance is how the restored log advances producer IDs and epochs; zero for a node that does not vote.
+	Version   int    `json:"version"`   // the version of the JSON format
+	Tool      string `json:"tool"`      // the value of Options.Tool
+	Time      string `json:"time"`      // Options.Now, as RFC 3339 in UTC
+	Restored  bool   `json:"restored"`  // true in the report that Plan.Work returns
+	Directory string `json:"directory"` // the log directory to create
+	Backup    Backup `json:"backup"`
+
+	// ClusterID, NodeID and DirectoryID are the IDs in the new meta.properties.
+	// DirectoryID is empty if the file has none, or if a new ID is yet to be generated.
+	ClusterID   string `json:"clusterId"`
+	NodeID      int32  `json:"nodeId"`
+	DirectoryID string `json:"directoryId,omitempty"`
+	// DirectoryChoice is the origin of DirectoryID: "kept", "new", "given" or "none".
+	DirectoryChoice string `json:"directoryChoice"`
+
+	Role Role `json:"role"`
+	// Advance describes how the restored log advances producer IDs and epochs. It is zero
+	// for a node that cannot be elected leader.
 	Advance recovery.Advance `json:"advance,omitzero"`
-	// QuorumState is the origin of the quorum-state file: "kept", "next epoch", "new epoch",
-	// or "none" if the backup has no such file.
-	QuorumState string   `json:"quorumStateOrigin"`
-	Files       []File   `json:"files"` // what the directory will hold
-	Warnings    []string `json:"warnings"`
-	Steps       []Step   `json:"steps"`
+	// QuorumState is the origin of the quorum-state file: "kept", "next epoch",
+	// "new epoch", or "none" if the backup has no such file.
+	QuorumState string `json:"quorumStateOrigin"`
 
-	opts    Options
-	archive *archive.Archive
-	details *backup.Details
-	quorum  []byte // the new quorum-state; nil if the backup's is kept
-	props   metaprops.Properties
-	staged  []stage.File
+	Files    []File   `json:"files"` // the files of the directory; meta.properties is last
+	Warnings []string `json:"warnings"`
+	Steps    []Step   `json:"steps"` // what the operator must do after the restore
 
+	opts         Options
 	continuation continuation
+	staged       []stage.File // the content of Files, except for meta.properties
 }
 
-// Backup is the archive that is restored.
+// Backup identifies the archive that is restored.
 type Backup struct {
-	File    string          `json:"file"`
-	Digest  string          `json:"digest"`
-	Created string          `json:"created"`
-	Details *backup.Details `json:"details"` // what the backup says of itself
+	File    string          `json:"file"`    // the value of Options.File
+	Digest  string          `json:"digest"`  // the digest in the manifest
+	Created string          `json:"created"` // the creation time, RFC 3339 in UTC
+	Details *backup.Details `json:"details"` // the summary in the manifest
 }
 
-// File is a file of the directory.
-type File struct {
-	Path   string `json:"path"`
-	Size   int64  `json:"size"`   // in bytes; 0 for a file that is yet to be made
-	Origin string `json:"origin"` // "backup", or "new" for a file that is made again
-}
-
-const (
-	fromBackup = "backup"
-	writtenNew = "new"
-)
-
-const quorumStateName = metalog.PartitionDir + "/quorum-state"
-
-// NewPlan decides everything. Nothing is written, and a new directory ID is not drawn yet. The error is a *fault.Error, or one of
-// reading the archive.
-func NewPlan(a *archive.Archive, o Options) (*Plan, error) {
-	p := &Plan{
-		Version: 1, Tool: o.Tool, Time: o.Now.UTC().Format(time.RFC3339), Directory: o.Dir,
-		Warnings: []string{}, Steps: []Step{}, opts: o, archive: a,
+// NewPlan plans the restore of the backup a, which must stay open until the files of the
+// plan are written. It writes nothing and does not generate a directory ID yet. An error is
+// a [*fault.Error], or comes from reading the archive.
+func NewPlan(a *archive.Archive, opts Options) (*Plan, error) {
+	details, err := readDetails(a, opts.File)
+	if err != nil {
+		return nil, err
 	}
-	for _, step := range []func() error{
-		p.readBackup, p.decideDirectoryID, p.decideRole, p.planAdvance, p.decideQuorumState, p.listFiles,
-	} {
-		if err := step(); err != nil {
+	clusterID, err := chooseClusterID(details, opts)
+	if err != nil {
+		return nil, err
+	}
+	nodeID := opts.Node
+	if nodeID == SameNode {
+		nodeID = details.NodeID
+	}
+	directoryID, directoryChoice, err := chooseDirectoryID(details, nodeID, opts)
+	if err != nil {
+		return nil, err
+	}
+
+	plan := &Plan{
+		Version:   1,
+		Tool:      opts.Tool,
+		Time:      opts.Now.UTC().Format(time.RFC3339),
+		Directory: opts.Dir,
+		Backup: Backup{
+			File:    opts.File,
+			Digest:  a.Manifest.Digest,
+			Created: a.Manifest.Created,
+			Details: details,
+		},
+		ClusterID:       clusterID,
+		NodeID:          nodeID,
+		DirectoryID:     directoryID,
+		DirectoryChoice: directoryChoice,
+		Role:            determineRole(details, nodeID, directoryID),
+		opts:            opts,
+	}
+
+	// Only a node that may be elected leader starts a new epoch. Other nodes replicate the
+	// new records from the leader. If they started in the new epoch, they could not follow
+	// a quorum that was never lost.
+	if plan.isVoter() || plan.Role == Unknown {
+		plan.continuation, err = planContinuation(a, details, opts.File)
+		if err != nil {
 			return nil, err
 		}
+		plan.Advance = plan.continuation.advance
 	}
-	p.warn()
-	p.next()
-	return p, nil
+
+	quorumStateOrigin, newQuorumState, err := plan.chooseQuorumState(a)
+	if err != nil {
+		return nil, err
+	}
+	plan.QuorumState = quorumStateOrigin
+	plan.Files, plan.staged, err = listFiles(a, opts.File, newQuorumState, plan.continuation.files)
+	if err != nil {
+		return nil, err
+	}
+
+	plan.Warnings = plan.buildWarnings()
+	plan.Steps = plan.buildSteps()
+	return plan, nil
 }
 
-func (p *Plan) readBackup() error {
-	m := &p.archive.Manifest
-	if m.Kind == archive.Bundle {
-		return refuse("pass an archive created by 'kraftctl backup'; incident bundles can only be read with "+
-			"'kraftctl inspect'",
+// readDetails returns the details of a backup, after checking that the backup can be
+// restored and that its meta.properties has the same node ID and cluster ID. Error messages
+// refer to the archive as file.
+func readDetails(a *archive.Archive, file string) (*backup.Details, error) {
+	if a.Manifest.Kind == archive.Bundle {
+		return nil, usageError(
+			"pass an archive created by 'kraftctl backup'; incident bundles can only be read with 'kraftctl inspect'",
 			"cannot restore incident bundle %s: its SCRAM credentials and secret configuration values were replaced "+
-				"with %s", p.opts.File, release.Redacted)
+				"with %s", file, release.Redacted)
 	}
-	details, err := backup.ParseDetails(m)
+	details, err := backup.ParseDetails(&a.Manifest)
 	if err != nil {
-		return refuse("pass an archive created by 'kraftctl backup'", "%s: %v", p.opts.File, err)
+		return nil, usageError("pass an archive created by 'kraftctl backup'", "%s: %v", file, err)
 	}
-	text, err := fs.ReadFile(p.archive.FS, metaprops.Name)
+
+	data, err := fs.ReadFile(a.FS, metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return refuse("back up the node's entire log directory, not only "+metalog.PartitionDir,
-			"%s does not contain %s", p.opts.File, metaprops.Name)
+		return nil, usageError("back up the node's entire log directory, not only "+metalog.PartitionDir,
+			"%s does not contain %s", file, metaprops.Name)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if p.props, err = metaprops.Parse(text); err != nil {
-		return refuse("create a new backup of the node's log directory",
-			"%s contains an invalid meta.properties file: %v", p.opts.File, err)
+	properties, err := metaprops.Parse(data)
+	if err != nil {
+		return nil, usageError("create a new backup of the node's log directory",
+			"%s contains an invalid meta.properties file: %v", file, err)
 	}
-	if p.props.Version != 1 {
-		return refuse("restore a controller's backup instead; for a broker, run 'kraftctl format' and let it fetch "+
-			"the metadata from the controllers",
+
+	if properties.Version != kraftPropertiesVersion {
+		return nil, usageError(
+			"restore a controller's backup instead; for a broker, run 'kraftctl format' and let it fetch "+
+				"the metadata from the controllers",
 			"cannot restore %s because it is from a broker that was created in ZooKeeper mode (meta.properties "+
-				"version %d)",
-			p.opts.File, p.props.Version)
+				"version %d)", file, properties.Version)
 	}
-	if details.NodeID != p.props.NodeID || details.ClusterID != p.props.ClusterID {
-		return refuse("use another copy of the backup",
+	if details.NodeID != properties.NodeID || details.ClusterID != properties.ClusterID {
+		return nil, usageError("use another copy of the backup",
 			"the manifest of %s lists node %d of cluster %s, but its meta.properties has node %d of cluster %s",
-			p.opts.File, details.NodeID, details.ClusterID, p.props.NodeID, p.props.ClusterID)
+			file, details.NodeID, details.ClusterID, properties.NodeID, properties.ClusterID)
 	}
-	if p.props.ClusterID == "" {
-		if p.opts.ClusterID == "" {
-			return refuse("pass the cluster ID with --cluster-id; you can find it in any node's meta.properties or "+
-				"at the start of a broker's server.log",
-				"%s has no cluster ID because it was taken over the network from a cluster that did not report one",
-				p.opts.File)
-		}
-		p.props.ClusterID = p.opts.ClusterID
-	}
-	if p.NodeID = p.opts.Node; p.NodeID == SameNode {
-		p.NodeID = p.props.NodeID
-	}
-	p.details, p.ClusterID = details, p.props.ClusterID
-	p.Backup = Backup{File: p.opts.File, Digest: m.Digest, Created: m.Created, Details: details}
-	return nil
+	return details, nil
 }
 
-func (p *Plan) sameNode() bool { return p.NodeID == p.props.NodeID }
-
-const (
-	choiceKept  = "kept"
-	choiceNew   = "new"
-	choiceGiven = "given"
-	choiceNone  = "none"
-)
-
-func (p *Plan) decideDirectoryID() error {
-	stored, wanted := p.details.DirectoryID, cmp.Or(p.opts.DirectoryID, Keep)
-	if p.opts.DirectoryID == "" && stored != "" && !p.sameNode() {
-		wanted = New
-	}
-	switch written := release.DirectoryIDs.Contains(p.opts.Release); {
-	case !written && wanted != Keep:
-		return refuse("remove --directory-id, or pass --kafka-version 3.7 or later",
-			"Kafka %s does not support directory IDs in meta.properties", p.opts.Release)
-	case !written || wanted == Keep && stored == "":
-		p.DirectoryChoice = choiceNone
-	case wanted == New:
-		p.DirectoryChoice = choiceNew
-	case wanted != Keep:
-		return p.giveDirectoryID(wanted)
-	case !p.sameNode():
-		return p.refuseTwins(stored)
-	default:
-		p.DirectoryChoice, p.DirectoryID = choiceKept, stored
-	}
-	return nil
+// isSameNode reports whether the restored node has the ID of the node that was backed up.
+func (p *Plan) isSameNode() bool {
+	return p.NodeID == p.Backup.Details.NodeID
 }
 
-func (p *Plan) refuseTwins(id string) error {
-	return refuse(fmt.Sprintf("remove --directory-id to generate a new directory ID for node %d",
-		p.NodeID), "directory ID %s already belongs to node %d; directory IDs must be unique", id, p.props.NodeID)
-}
-
-func (p *Plan) giveDirectoryID(text string) error {
-	id, err := clusterid.Parse(text)
-	if err != nil || id.String() != text {
-		return refuse("generate a directory ID with 'kraftctl random-uuid'",
-			"invalid value %q for --directory-id: must be \"new\", \"keep\" or a 22-character ID", text)
-	}
-	if id.ReservedDirectory() {
-		return refuse("generate another directory ID with 'kraftctl random-uuid'",
-			"directory ID %s is reserved by Kafka", text)
-	}
-	if text == p.details.DirectoryID && !p.sameNode() {
-		return p.refuseTwins(text)
-	}
-	for _, v := range p.details.Voters {
-		if v.DirectoryID == text && v.ID != p.NodeID {
-			return refuse("generate another directory ID with 'kraftctl random-uuid'",
-				"directory ID %s already belongs to voter %d; directory IDs must be unique", text, v.ID)
-		}
-	}
-	p.DirectoryChoice, p.DirectoryID = choiceGiven, text
-	if text == p.details.DirectoryID {
-		p.DirectoryChoice = choiceKept
-	}
-	return nil
+// usageError returns the error for a backup or an option that prevents the restore.
+func usageError(hint, format string, args ...any) error {
+	return fault.New(fault.Usage, hint, format, args...)
 }

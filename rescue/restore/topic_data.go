@@ -1,18 +1,22 @@
 package restore
 
+// This file directs the operator to 'kraftctl recover' when brokers still have topic data,
+// because restoring the metadata alone could cause Kafka to delete that data.
+
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// TopicDataError returns the error for a restore although the log directories brokerDirs
-// survive. Only a recovery can make the backup agree with the replicas in them.
+// TopicDataError returns the error that rejects a restore because the broker log
+// directories brokerDirs survive. Only a recovery can reconcile the backup with the
+// replicas in those directories.
 func (p *Plan) TopicDataError(brokerDirs []string) error {
 	hint := "if the metadata logs of all controllers are lost, create a recovery plan with one --broker-dir for " +
 		"each log directory of each surviving broker: "
@@ -30,12 +34,9 @@ func (p *Plan) TopicDataError(brokerDirs []string) error {
 	return err
 }
 
-// topicDataWarning says when a restore is the wrong procedure. It is empty for a node outside
-// the quorum, whose restored log never replaces the metadata of other nodes.
+// topicDataWarning returns the warning that a restore is the wrong procedure if any broker
+// has topic data.
 func (p *Plan) topicDataWarning() string {
-	if p.Role == Observer {
-		return ""
-	}
 	return "USE THIS RESTORE ONLY IF NO BROKER HAS TOPIC DATA. Otherwise, Kafka could elect outdated replicas and " +
 		"delete newer topic records. If any broker's disk survives, do not start the restored node. Instead, run " +
 		"the following command, with one --broker-dir for each surviving log directory: " +
@@ -53,19 +54,20 @@ func (p *Plan) recoverCommand(brokerDirs []string) string {
 		words = append(words, "--broker-dir", text.ShellQuote(dir))
 	}
 
-	voters := p.details.Voters
+	voters := p.Backup.Details.Voters
 	if len(voters) == 0 {
 		return strings.Join(append(words, "--dead", "CONTROLLER-IDS", "--as-node", "CONTROLLER-ID"), " ")
 	}
 
 	// The backup can be that of a broker, but the recovered log is for a controller.
-	first := p.NodeID
-	if !slices.ContainsFunc(voters, func(v backup.Voter) bool { return v.ID == first }) {
-		first = voters[0].ID
+	controllerID := p.NodeID
+	if _, ok := findVoter(p.Backup.Details, controllerID); !ok {
+		controllerID = voters[0].ID
 	}
-	dead := text.Each(voters, func(v backup.Voter) string { return fmt.Sprint(v.ID) })
-	words = append(words, "--dead", strings.Join(dead, ","), "--as-node", fmt.Sprint(first))
-	if p.dynamic() {
+
+	deadIDs := sliceutil.Map(voters, func(voter backup.Voter) string { return fmt.Sprint(voter.ID) })
+	words = append(words, "--dead", strings.Join(deadIDs, ","), "--as-node", fmt.Sprint(controllerID))
+	if hasDynamicQuorum(p.Backup.Details) {
 		words = append(words, "--force-standalone")
 	}
 	return strings.Join(words, " ")

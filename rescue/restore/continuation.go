@@ -1,0 +1,101 @@
+package restore
+
+import (
+	"io"
+	"path"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+const epochCheckpointName = metalog.PartitionDir + "/leader-epoch-checkpoint"
+
+// continuation holds the records that a restore appends to the log of the backup. They
+// start a new Raft epoch and advance producer IDs, leader epochs and partition epochs.
+// The zero value appends nothing.
+type continuation struct {
+	epoch   int32 // the new Raft epoch
+	advance recovery.Advance
+	// files are the new segment and a leader-epoch-checkpoint that includes its epoch.
+	files []stage.File
+	// controllers are the HOST:PORT addresses of the controllers in the backup.
+	controllers []string
+}
+
+// planContinuation returns the continuation of the log in the backup a, or the zero value
+// if there is nothing to advance. Error messages refer to the archive as file.
+func planContinuation(a *archive.Archive, details *backup.Details, file string) (continuation, error) {
+	log, err := metalog.OpenLog(a.FS, metalog.PartitionDir, path.Join(file, metalog.PartitionDir))
+	if err != nil {
+		return continuation{}, err
+	}
+	logCopies, err := copies.Read([]*metalog.Log{log})
+	if err != nil {
+		return continuation{}, err
+	}
+	backupLog := logCopies[0]
+
+	voterIDs := sliceutil.Map(details.Voters, func(voter backup.Voter) int32 { return voter.ID })
+	tail, err := recovery.RestoreTail(backupLog, voterIDs)
+	if err != nil || tail == nil {
+		return continuation{}, err
+	}
+
+	// The segment is generated on demand, so it is read once here for its size and checksum.
+	segment := stage.File{
+		Path: path.Join(metalog.PartitionDir, metalog.SegmentName(tail.Offset)),
+		Mode: stage.Shared,
+		Open: func() (io.ReadCloser, error) { return tail.Open(), nil },
+	}
+	segment.Size, segment.SHA256, err = stage.Copy(io.Discard, segment.Open)
+	if err != nil {
+		return continuation{}, err
+	}
+
+	epochs := append(backupLog.EpochStarts(), metalog.EpochStart{Epoch: tail.Epoch, Offset: tail.Offset})
+	checkpoint := stage.Bytes(epochCheckpointName, stage.Shared, metalog.MarshalEpochs(epochs))
+	return continuation{
+		epoch:       tail.Epoch,
+		advance:     tail.Advance,
+		files:       []stage.File{checkpoint, segment},
+		controllers: tail.ControllerAddresses(),
+	}, nil
+}
+
+// advancesCounters reports whether the restored log advances producer IDs and epochs.
+func (p *Plan) advancesCounters() bool {
+	return p.Advance != recovery.Advance{}
+}
+
+// StartsNewEpoch reports whether the restored log ends in a new Raft epoch. Only such a log
+// can replace the log of the original quorum.
+func (p *Plan) StartsNewEpoch() bool { return p.continuation.epoch != 0 }
+
+// ControllerAddresses returns the HOST:PORT addresses at which the original quorum may still
+// be running. It is empty if the restored log cannot replace that quorum's log, or if the
+// backup has no controller addresses, as is the case before metadata.version 3.7.
+func (p *Plan) ControllerAddresses() []string { return p.continuation.controllers }
+
+// CheckRunningQuorum returns a conflict if the restored voter would replace the log of a
+// running quorum. The restored log ends in a higher Raft epoch than the original one, so it
+// would win the next election, and the other voters would truncate their newer records.
+func (p *Plan) CheckRunningQuorum(running *quorum.Status) error {
+	isOtherCluster := running.ClusterID != "" && running.ClusterID != p.ClusterID
+	isAlreadyRestored := running.LeaderEpoch >= p.continuation.epoch
+	if isOtherCluster || isAlreadyRestored {
+		return nil
+	}
+	return fault.New(fault.Conflict,
+		"to replace one controller, format it with 'kraftctl format' and let it replicate the log from the leader; "+
+			"to roll the whole cluster back to the backup, stop every controller first",
+		"the quorum is still running (leader: controller %d at %s), and a restored voter would erase the quorum's "+
+			"newer metadata",
+		running.LeaderID, running.Answered)
+}

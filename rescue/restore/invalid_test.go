@@ -1,0 +1,155 @@
+package restore_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/rescue/restore"
+)
+
+func TestNewPlanRejectsInvalidInput(t *testing.T) {
+	withProperties := func(text string) backupEditor {
+		return func(files map[string]string, _ *backup.Details) { files[metaprops.Name] = text }
+	}
+	tests := []struct {
+		name    string
+		change  backupEditor
+		options func(*restore.Options)
+		want    string
+	}{
+		{
+			name:   "no meta.properties",
+			change: func(files map[string]string, _ *backup.Details) { delete(files, metaprops.Name) },
+			want:   "node1.tar.zst does not contain meta.properties",
+		},
+		{
+			name:   "invalid meta.properties",
+			change: withProperties("version=1\n"),
+			want:   "node1.tar.zst contains an invalid meta.properties file: Failed to find node.id",
+		},
+		{
+			name:   "ZooKeeper mode",
+			change: withProperties("version=0\nbroker.id=1\ncluster.id=" + clusterID + "\n"),
+			want:   "cannot restore node1.tar.zst because it is from a broker that was created in ZooKeeper mode",
+		},
+		{
+			name:   "details of another node",
+			change: func(_ map[string]string, details *backup.Details) { details.NodeID = 9 },
+			want:   "the manifest of node1.tar.zst lists node 9 ",
+		},
+		{
+			name:   "details of another cluster",
+			change: func(_ map[string]string, details *backup.Details) { details.ClusterID = "c" },
+			want: "the manifest of node1.tar.zst lists node 1 of cluster c, " +
+				"but its meta.properties has node 1 of cluster " + clusterID,
+		},
+		{
+			name:   "invalid quorum-state",
+			change: func(files map[string]string, _ *backup.Details) { files[quorumStatePath] = "{}" },
+			want:   "node1.tar.zst: __cluster_metadata-0/quorum-state: the field data_version is missing",
+		},
+		{
+			name:   "a file of a topic",
+			change: func(files map[string]string, _ *backup.Details) { files["topic-0/00000000000000000000.log"] = "" },
+			want:   `node1.tar.zst contains the unexpected file "topic-0/00000000000000000000.log"`,
+		},
+		{
+			name:    "kept directory ID for another node",
+			options: asNode(2, restore.Keep),
+			want:    "directory ID " + directoryID1 + " already belongs to node 1; directory IDs must be unique",
+		},
+		{
+			name:    "same directory ID for another node",
+			options: asNode(2, directoryID1),
+			want:    "directory ID " + directoryID1 + " already belongs to node 1; directory IDs must be unique",
+		},
+		{
+			name:    "the directory ID of another voter",
+			options: asNode(1, directoryID2),
+			want:    "directory ID " + directoryID2 + " already belongs to voter 2",
+		},
+		{
+			name:    "malformed directory ID",
+			options: asNode(1, "fresh"),
+			want:    `invalid value "fresh" for --directory-id`,
+		},
+		{
+			name:    "a directory ID with padding",
+			options: asNode(1, directoryID2+"=="),
+			want:    `invalid value "` + directoryID2 + `==" for --directory-id`,
+		},
+		{
+			name:    "a reserved directory ID",
+			options: asNode(1, "AAAAAAAAAAAAAAAAAAAAAQ"),
+			want:    "directory ID AAAAAAAAAAAAAAAAAAAAAQ is reserved by Kafka",
+		},
+		{
+			name: "a new directory ID for an old release",
+			options: func(o *restore.Options) {
+				o.Release = release.V3_6
+				o.DirectoryID = restore.New
+			},
+			want: "Kafka 3.6 does not support directory IDs in meta.properties",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			files, details := node1Backup(dynamicQuorum, test.change)
+			_, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(test.options))
+			var faultErr *fault.Error
+			if !errors.As(err, &faultErr) || !strings.HasPrefix(err.Error(), test.want) || faultErr.Hint == "" {
+				t.Errorf("NewPlan error = %v; want an error with a hint that begins with %q", err, test.want)
+			}
+		})
+	}
+}
+
+func TestNewPlanRejectsBundle(t *testing.T) {
+	const want = "incident bundle node1.tar.zst: " +
+		"its SCRAM credentials and secret configuration values were replaced with (redacted)"
+	bundle := packArchive(t, archive.Bundle, map[string]string{"node-1/meta.properties": ""}, struct{}{})
+
+	_, err := restore.NewPlan(bundle, newOptions(nil))
+	var faultErr *fault.Error
+	if !errors.As(err, &faultErr) || !strings.Contains(err.Error(), want) {
+		t.Errorf("NewPlan error = %v, want %q", err, want)
+	}
+}
+
+// TestOnlyMetadataFilesAreRestored checks that a backup may contain bootstrap.checkpoint
+// and the files directly in the metadata partition, but no others.
+func TestOnlyMetadataFilesAreRestored(t *testing.T) {
+	wantRestoredByPath := map[string]bool{
+		"__cluster_metadata-0/leader-epoch-checkpoint":        true,
+		"__cluster_metadata-0/00000000000000000000.timeindex": true,
+		"__cluster_metadata-0/sub/file":                       false,
+		"__cluster_metadata-1/file":                           false,
+		"server.properties":                                   false,
+		"sub/bootstrap.checkpoint":                            false,
+	}
+
+	for name, wantRestored := range wantRestoredByPath {
+		files, details := node1Backup(dynamicQuorum,
+			func(files map[string]string, _ *backup.Details) { files[name] = "x" })
+		plan, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(nil))
+		if wantRestored && err == nil {
+			if got := restoreFiles(t, plan)["/data/"+name]; got != "x" {
+				t.Errorf("restored %s = %q, want %q", name, got, "x")
+			}
+
+			continue
+		}
+		var faultErr *fault.Error
+		if wantRestored || !errors.As(err, &faultErr) ||
+			!strings.Contains(err.Error(), `contains the unexpected file "`+name+`"`) {
+			t.Errorf("%s: NewPlan error = %v, want restored = %t", name, err, wantRestored)
+		}
+	}
+}

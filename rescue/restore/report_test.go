@@ -1,0 +1,354 @@
+package restore_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/rescue/restore"
+)
+
+func TestNewerMetadataWarningSuggestsAlternative(t *testing.T) {
+	const wantPrefix = "DO NOT START NODE 1 IF ANOTHER VOTER (nodes 2 and 3) HAS NEWER METADATA. "
+	tests := []struct {
+		dynamic    bool
+		wantSuffix string
+	}{
+		{
+			dynamic: true,
+			wantSuffix: "do not restore. Instead, format this node with --no-initial-controllers, start it, " +
+				"and run 'kraftctl quorum join' on it.",
+		},
+		{
+			dynamic: false,
+			wantSuffix: "do not restore. Instead, format an empty log directory for this node and start it " +
+				"while the other voters have a leader.",
+		},
+	}
+
+	for _, test := range tests {
+		got := specificWarnings(t, newPlan(t, test.dynamic, nil, nil))
+		if len(got) != 1 || !strings.HasPrefix(got[0], wantPrefix) || !strings.HasSuffix(got[0], test.wantSuffix) {
+			t.Errorf("dynamic=%t: warnings = %q, want %q", test.dynamic, got, wantPrefix+"..."+test.wantSuffix)
+		}
+	}
+}
+
+func TestEmptyReplicasWarningRequiresBrokers(t *testing.T) {
+	for _, brokers := range []int{0, 1, 3} {
+		setBrokers := func(files map[string]string, details *backup.Details) {
+			keepFirstVoter(files, details)
+			details.Objects.Brokers = brokers
+		}
+
+		warnings := specificWarnings(t, newPlan(t, staticQuorum, setBrokers, nil))
+
+		got := len(warnings) == 1 && strings.HasPrefix(warnings[0], "A backup does not contain topic data.")
+		if want := brokers > 0; got != want {
+			t.Errorf("%d brokers: has warning = %t, want %t; warnings: %q", brokers, got, want, warnings)
+		}
+	}
+}
+
+// TestStepsForEachRole checks the steps for each role and number of voters. The expected
+// value is the text of the last step, followed by its commands.
+func TestStepsForEachRole(t *testing.T) {
+	removeVoters := func(files map[string]string, details *backup.Details) {
+		details.Voters = nil
+		delete(files, quorumStatePath)
+	}
+
+	tests := []struct {
+		name    string
+		dynamic bool
+		change  backupEditor
+		options func(*restore.Options)
+		want    string
+	}{
+		{
+			name:   "the only static voter",
+			change: keepFirstVoter,
+			want:   "Start node 1. It is the only voter and will become the leader.",
+		},
+		{
+			name:    "the only dynamic voter",
+			dynamic: true,
+			change:  keepFirstVoter,
+			want:    "Start node 1. It is the only voter and will become the leader.",
+		},
+		{
+			name:    "the only voter, with another directory ID",
+			dynamic: true,
+			change:  keepFirstVoter,
+			options: asNode(1, restore.New),
+			want:    "Make this node the only voter of the quorum:\nkraftctl recover /data --force-standalone",
+		},
+		{
+			name:    "one of three, with another directory ID",
+			dynamic: true,
+			options: asNode(1, restore.New),
+			want:    "Start node 1.",
+		},
+		{
+			name:    "a broker of a dynamic quorum",
+			dynamic: true,
+			options: asNode(8, ""),
+			want: "Start node 8. It will join as an observer. If it is a controller, add it as a voter:\n" +
+				"kraftctl quorum join -c server.properties",
+		},
+		{name: "a broker of a static quorum", options: asNode(8, ""), want: "Start node 8."},
+		{name: "unknown voters", change: removeVoters, want: "Start node 1."},
+		{
+			name: "one of three",
+			want: "Restore the other voters from this same backup, then start all voters. A leader is " +
+				"elected once a majority of the 3 voters is running.\n" +
+				"kraftctl restore node1.tar.zst DIR --as-node 2\nkraftctl restore node1.tar.zst DIR --as-node 3",
+		},
+	}
+
+	for _, test := range tests {
+		plan := newPlan(t, test.dynamic, test.change, test.options)
+		last := plan.Steps[len(plan.Steps)-1]
+		got := strings.Join(append([]string{last.Text}, last.Commands...), "\n")
+		if got != test.want || len(plan.Steps) != 3 {
+			t.Errorf("%s: step %d = %q; want step 3 = %q", test.name, len(plan.Steps), got, test.want)
+		}
+
+		wantPrefix := fmt.Sprintf("Configure node %d to use the restored directory \"/data\": "+
+			"set node.id=%[1]d, and set metadata.log.dir ", plan.NodeID)
+		if !strings.HasPrefix(plan.Steps[0].Text, wantPrefix) {
+			t.Errorf("%s: step 1 = %q, want prefix %q", test.name, plan.Steps[0].Text, wantPrefix)
+		}
+		if want := "kraftctl ensure -c server.properties -t " + clusterID; plan.Steps[1].Commands[0] != want {
+			t.Errorf("%s: commands of step 2 = %q, want %q", test.name, plan.Steps[1].Commands, want)
+		}
+	}
+}
+
+func TestTextDescribesDecisions(t *testing.T) {
+	withoutDirectoryID := func(files map[string]string, details *backup.Details) {
+		keepFirstVoter(nil, details)
+		files[metaprops.Name] = strings.Replace(files[metaprops.Name], "directory.id="+directoryID1+"\n", "", 1)
+		details.DirectoryID = ""
+		details.MetadataVersion = ""
+	}
+
+	noState := func(files map[string]string, _ *backup.Details) { delete(files, quorumStatePath) }
+	broker := func(_ map[string]string, details *backup.Details) { details.Voters = details.Voters[1:] }
+	tests := []struct {
+		name    string
+		change  backupEditor
+		options func(*restore.Options)
+		want    string
+	}{
+		{name: "kept", want: "\ndirectory ID  " + directoryID1 + ", as in the backup\n"},
+		{
+			name:    "given, and the same",
+			options: asNode(1, directoryID1),
+			want:    "\ndirectory ID  " + directoryID1 + ", as in the backup\n",
+		},
+		{
+			name:    "given",
+			options: asNode(5, directoryID2),
+			want:    "\ndirectory ID  " + directoryID2 + " (the backup has " + directoryID1 + ")\n",
+		},
+		{
+			name:    "given where there was none",
+			change:  withoutDirectoryID,
+			options: asNode(1, directoryID2),
+			want:    "\ndirectory ID  " + directoryID2 + "\n",
+		},
+		{
+			name:    "kept where there was none",
+			change:  withoutDirectoryID,
+			options: asNode(1, restore.Keep),
+			want:    "\ndirectory ID  none; Kafka 3.7 and later generate one on startup\n",
+		},
+		{
+			name:    "new",
+			options: asNode(1, restore.New),
+			want:    "\ndirectory ID  will be generated during the restore\n",
+		},
+		{
+			name:   "a level that is not known",
+			change: withoutDirectoryID,
+			want:   "epoch 4, metadata.version unknown, kraft.version 0",
+		},
+		{
+			name: "a voter's vote",
+			want: "\nquorum-state  as in the backup; the node's vote is preserved\n",
+		},
+		{name: "no vote", change: broker, want: "\nquorum-state  as in the backup\n"},
+		{
+			name:   "no quorum-state",
+			change: noState,
+			want:   "\nquorum-state  not in the backup; Kafka uses the last epoch in the log\n",
+		},
+		{
+			name: "voters",
+			want: "\nquorum role   voter in a static quorum; voters: node 1, node 2, node 3\n",
+		},
+		{
+			name: "the files",
+			want: "\n  meta.properties                                                  generated\n\nwarnings",
+		},
+	}
+
+	for _, test := range tests {
+		if text := newPlan(t, staticQuorum, test.change, test.options).Text(); !strings.Contains(text, test.want) {
+			t.Errorf("%s: the text lacks %q:\n%s", test.name, test.want, text)
+		}
+	}
+}
+
+// TestQuorumStateInNextEpoch checks that the new epoch exceeds both that of quorum-state
+// and that of the log, and that only the leader and the vote are cleared.
+func TestQuorumStateInNextEpoch(t *testing.T) {
+	replacer := strings.NewReplacer(`"clusterId":""`, `"clusterId":"c"`, `"appliedOffset":0`, `"appliedOffset":7`)
+	unusualState := replacer.Replace(quorumStateV0)
+	wantByLogEpoch := map[int32]int32{0: 5, 3: 5, 4: 5, 9: 10} // quorum-state is in epoch 4
+	for lastEpoch, want := range wantByLogEpoch {
+		change := func(files map[string]string, details *backup.Details) {
+			files[quorumStatePath] = unusualState
+			details.LastEpoch = lastEpoch
+		}
+
+		plan := newPlan(t, staticQuorum, change, asNode(2, ""))
+
+		q, err := metalog.ParseQuorum([]byte(restoreFiles(t, plan)["/data/"+quorumStatePath]))
+		keepsOtherFields := q.ClusterID == "c" && q.AppliedOffset == 7 && slices.Equal(q.Voters, []int32{1, 2, 3})
+		isCleared := q.LeaderID == -1 && q.VotedID == -1
+		if err != nil || q.LeaderEpoch != want || !isCleared || !keepsOtherFields {
+			t.Errorf("log in epoch %d: quorum-state = %+v, %v; want epoch %d and no leader or vote", lastEpoch, q,
+				err, want)
+		}
+	}
+
+	plan := newPlan(t, dynamicQuorum, nil, asNode(2, directoryID2))
+	got := restoreFiles(t, plan)["/data/"+quorumStatePath]
+	if strings.Contains(got, directoryID1) || !strings.Contains(got, `"data_version":1`) {
+		t.Errorf("quorum-state of node 2 = %s, want version 1 without the vote of node 1", got)
+	}
+}
+
+// TestMissingDirectoryIDMatchesNoVoter checks that a node without a directory ID is not a
+// dynamic voter, even if the voter has no directory ID either.
+func TestMissingDirectoryIDMatchesNoVoter(t *testing.T) {
+	clearVoterID := func(_ map[string]string, details *backup.Details) { details.Voters[0].DirectoryID = "" }
+	plan := newPlan(t, dynamicQuorum, clearVoterID, func(o *restore.Options) { o.Release = release.V3_6 })
+	if plan.Role != restore.FormerVoter || plan.DirectoryID != "" {
+		t.Errorf("role = %q, directory ID = %q; want %q and no ID", plan.Role, plan.DirectoryID, restore.FormerVoter)
+	}
+}
+
+// TestJSONReport checks the format of the report, and that Work does not modify the
+// original plan.
+func TestJSONReport(t *testing.T) {
+	plan := newPlan(t, dynamicQuorum, nil, asNode(2, restore.New))
+	disk := crash.New()
+	work, done, err := plan.Work()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := stage.Make(t.Context(), disk, work); err != nil {
+		t.Fatal(err)
+	}
+
+	got := readTree(t, disk, "/")["/data.report.json"]
+	golden.Check(t, "as-node-2.json", got)
+
+	dryRun, err := json.Marshal(plan)
+	if err != nil || bytes.Contains(dryRun, []byte(`"directoryId":"`+done.DirectoryID)) ||
+		!bytes.Contains(dryRun, []byte(`"restored":false`)) || done.DirectoryID == "" {
+		t.Errorf("plan after Work = %s, %v; want it unrestored and without the new ID %q", dryRun, err,
+			done.DirectoryID)
+	}
+	if kept := newPlan(t, dynamicQuorum, nil, nil); kept.DirectoryID != directoryID1 {
+		t.Errorf("directory ID of the original node = %q, want %q", kept.DirectoryID, directoryID1)
+	}
+}
+
+// TestReportPaths checks that the reports are next to the directory unless Options.Report
+// is set.
+func TestReportPaths(t *testing.T) {
+	for report, want := range map[string]string{"": "/data", "/elsewhere/r": "/elsewhere/r"} {
+		plan := newPlan(t, dynamicQuorum, nil, func(o *restore.Options) {
+			o.Dir = "/data/"
+			o.Report = report
+		})
+
+		work, _, err := plan.Work()
+		if err != nil || len(work.Reports) != 2 || work.Reports[0].Path != want+".report.txt" ||
+			work.Reports[1].Path != want+".report.json" {
+			t.Errorf("Report=%q: reports = %+v, %v; want the prefix %q", report, work.Reports, err, want)
+		}
+	}
+}
+
+// TestFileModes checks that files keep their permissions, but are always readable by
+// their owner.
+func TestFileModes(t *testing.T) {
+	work, _, err := newPlan(t, dynamicQuorum, nil, nil).Work()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	specialModes := map[string]uint32{snapshotPath: 0o400, metaprops.Name: 0o666, "bootstrap.checkpoint": 0o444}
+	for _, f := range work.Files {
+		want, ok := specialModes[f.Path]
+		if !ok {
+			want = 0o644
+		}
+		if uint32(f.Mode) != want {
+			t.Errorf("mode of %s = %o, want %o", f.Path, f.Mode, want)
+		}
+	}
+	if last := work.Files[len(work.Files)-1].Path; last != metaprops.Name {
+		t.Errorf("last file = %s, want %s", last, metaprops.Name)
+	}
+}
+
+// failingReader is a source of randomness that always fails.
+type failingReader struct{}
+
+func (failingReader) Read([]byte) (int, error) { return 0, errors.New("no entropy") }
+
+func TestWorkFailsWithoutRandomness(t *testing.T) {
+	plan := newPlan(t, dynamicQuorum, nil, func(o *restore.Options) {
+		o.DirectoryID = restore.New
+		o.Rand = failingReader{}
+	})
+
+	_, _, err := plan.Work()
+	if err == nil || !strings.HasPrefix(err.Error(), "cannot generate a directory ID: ") ||
+		!strings.HasSuffix(err.Error(), "no entropy") {
+		t.Errorf("Work error = %v, want a failure to generate an ID that wraps the reader's error", err)
+	}
+}
+
+func TestTextEscapesManifest(t *testing.T) {
+	files, details := node1Backup(dynamicQuorum, func(_ map[string]string, details *backup.Details) {
+		details.MetadataVersion = "x\nforged"
+		details.Voters[1].DirectoryID = "y\nforged"
+	})
+
+	plan, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := plan.Text(); strings.Contains(text, "\nforged") {
+		t.Errorf("the text has a line that was injected through the manifest:\n%s", text)
+	}
+}
