@@ -17,7 +17,7 @@ import (
 func CheckAbandonedEpochs(epochs []int32) error {
 	for _, epoch := range epochs {
 		if epoch < epochStep || epoch%epochStep != 0 {
-			return misused("pass the new epoch from the \"Result\" line of the plan that you want to abandon",
+			return usageError("pass the new epoch from the \"Result\" line of the plan that you want to abandon",
 				"invalid value %d for --abandon-epoch: must be a positive multiple of %d", epoch, epochStep)
 		}
 	}

@@ -106,8 +106,11 @@ func addMargin(value, margin, limit int64) int64 {
 	return value + min(margin, (limit-value)/2)
 }
 
+// advanceEpoch adds the epoch margin to a leader epoch or partition epoch, without
+// overflowing.
 func (a Advance) advanceEpoch(epoch int32) int32 {
-	return int32(addMargin(int64(epoch), a.EpochMargin, math.MaxInt32)) //nolint:gosec // addMargin stays within the limit
+	//nolint:gosec // addMargin stays within the limit
+	return int32(addMargin(int64(epoch), a.EpochMargin, math.MaxInt32))
 }
 
 // records yields the framed metadata records that advance the producer IDs of state, and that
@@ -162,7 +165,9 @@ func partitionRecord(topic metadata.UUID, part *image.Partition) (r *metadata.Pa
 
 	// Kafka rejects a record unless it has no directories or one for each replica. It reads
 	// a record without directories as if all of them were zero.
-	hasDirectories := slices.ContainsFunc(part.Directories, func(id metadata.UUID) bool { return id != metadata.UUID{} })
+	hasDirectories := slices.ContainsFunc(part.Directories, func(id metadata.UUID) bool {
+		return id != metadata.UUID{}
+	})
 	if hasDirectories && len(part.Directories) == len(part.Replicas) {
 		r.Directories = part.Directories
 		version = 1

@@ -18,9 +18,9 @@ var ordersID = metadata.UUID{0: 1, 15: 1}
 func voterWithTopic(records ...metadata.Record) *node {
 	n := newNode(1).elect(1, 1, 1, 2, 3).add(1, &metadata.TopicRecord{Name: "orders", TopicId: ordersID})
 	for _, r := range records {
-		n.newest(1, r)
+		n.addLatestVersion(1, r)
 	}
-	return n.heard(1, 1, -1, 1, 2, 3)
+	return n.setQuorumState(1, 1, -1, 1, 2, 3)
 }
 
 func ordersPartition(id, leaderEpoch, partitionEpoch int32) *metadata.PartitionRecord {
@@ -57,7 +57,7 @@ func countersOf(t *testing.T, log *metalog.Log) counters {
 	t.Helper()
 	state := loadStrictly(t, log)
 	part, _ := state.Topics.ByID(ordersID).Partition(0)
-	return counters{nextProducerID(state), part.LeaderEpoch, part.Epoch}
+	return counters{producerID: nextProducerID(state), leaderEpoch: part.LeaderEpoch, partitionEpoch: part.Epoch}
 }
 
 func TestSeedAdvancesCounters(t *testing.T) {
@@ -69,36 +69,61 @@ func TestSeedAdvancesCounters(t *testing.T) {
 		limited int
 		added   int64 // the number of records after the LeaderChange
 	}{
-		{"usual", []metadata.Record{producerIDs(3000), ordersPartition(0, 3, 5)}, counters{1e12 + 3000, 1e6 + 3, 1e6 + 5}, 0, 2},
-		{"no ProducerIdsRecord", []metadata.Record{ordersPartition(0, 0, 0)}, counters{1e12, 1e6, 1e6}, 0, 2},
 		{
-			"open transaction",
-			[]metadata.Record{ordersPartition(0, 3, 5), &metadata.BeginTransactionRecord{}, ordersPartition(1, 0, 0)},
-			counters{1e12, 1e6 + 3, 1e6 + 5},
-			0, 3,
+			name:    "usual",
+			records: []metadata.Record{producerIDs(3000), ordersPartition(0, 3, 5)},
+			want:    counters{producerID: 1e12 + 3000, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
+			limited: 0,
+			added:   2,
 		},
 		{
-			"near the limit",
-			[]metadata.Record{producerIDs(math.MaxInt64 - 10_000), ordersPartition(0, math.MaxInt32-100, 5)},
-			counters{math.MaxInt64 - 5000, math.MaxInt32 - 50, 1e6 + 5},
-			2, 2,
+			name:    "no ProducerIdsRecord",
+			records: []metadata.Record{ordersPartition(0, 0, 0)},
+			want:    counters{producerID: 1e12, leaderEpoch: 1e6, partitionEpoch: 1e6},
+			limited: 0,
+			added:   2,
 		},
 		{
-			"at the limit",
-			[]metadata.Record{producerIDs(math.MaxInt64), ordersPartition(0, math.MaxInt32, math.MaxInt32)},
-			counters{math.MaxInt64, math.MaxInt32, math.MaxInt32},
-			3, 0,
+			name: "open transaction",
+			records: []metadata.Record{
+				ordersPartition(0, 3, 5),
+				&metadata.BeginTransactionRecord{},
+				ordersPartition(1, 0, 0),
+			},
+			want:    counters{producerID: 1e12, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
+			limited: 0,
+			added:   3,
+		},
+		{
+			name:    "near the limit",
+			records: []metadata.Record{producerIDs(math.MaxInt64 - 10_000), ordersPartition(0, math.MaxInt32-100, 5)},
+			want: counters{
+				producerID:     math.MaxInt64 - 5000,
+				leaderEpoch:    math.MaxInt32 - 50,
+				partitionEpoch: 1e6 + 5,
+			},
+			limited: 2,
+			added:   2,
+		},
+		{
+			name:    "at the limit",
+			records: []metadata.Record{producerIDs(math.MaxInt64), ordersPartition(0, math.MaxInt32, math.MaxInt32)},
+			want:    counters{producerID: math.MaxInt64, leaderEpoch: math.MaxInt32, partitionEpoch: math.MaxInt32},
+			limited: 3,
+			added:   0,
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			p := planned(t, withoutVoters2And3, voterWithTopic(test.records...))
-			if got := countersOf(t, madeLog(t, p)); got != test.want {
+			p := mustPlan(t, withoutVoters2And3, voterWithTopic(test.records...))
+			if got := countersOf(t, seedLog(t, p)); got != test.want {
 				t.Errorf("counters = %+v, want %+v", got, test.want)
 			}
 			if added := p.Seed.EndOffset - p.Loss.Kept - 1; added != test.added {
 				t.Errorf("the seed adds %d metadata records, want %d", added, test.added)
 			}
+
 			warned := strings.Contains(Text(p), "would overflow")
 			if p.Advance.Limited != test.limited || warned != (test.limited > 0) {
 				t.Errorf("limited = %d, warned = %t; want %d limited counters", p.Advance.Limited, warned, test.limited)
@@ -109,20 +134,20 @@ func TestSeedAdvancesCounters(t *testing.T) {
 
 func TestRepeatedRecoveriesAdvanceFurther(t *testing.T) {
 	old := voterWithTopic(ordersPartition(0, 3, 5))
-	first := madeLog(t, planned(t, withoutVoters2And3, old))
-	want := counters{2e12, 2e6 + 3, 2e6 + 5}
+	first := seedLog(t, mustPlan(t, withoutVoters2And3, old))
+	want := counters{producerID: 2e12, leaderEpoch: 2e6 + 3, partitionEpoch: 2e6 + 5}
 
 	second, err := NewPlan(copiesOfLogs(t, first), withoutVoters2And3)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := countersOf(t, madeLog(t, second)); got != want {
+	if got := countersOf(t, seedLog(t, second)); got != want {
 		t.Errorf("recovery from the first seed: counters = %+v, want %+v", got, want)
 	}
 
 	// The old log is recovered again, by a node that has voted since the first recovery.
-	again := planned(t, withoutVoters2And3, old.heard(epochStep+4, -1, 1, 1, 2, 3))
-	if got := countersOf(t, madeLog(t, again)); got != want {
+	again := mustPlan(t, withoutVoters2And3, old.setQuorumState(epochStep+4, -1, 1, 1, 2, 3))
+	if got := countersOf(t, seedLog(t, again)); got != want {
 		t.Errorf("second recovery from the old log: counters = %+v, want %+v", got, want)
 	}
 }
@@ -142,8 +167,8 @@ func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
 	offline.LastKnownElr = []int32{4}
 
 	source := voterWithTopic(reassigning, jbod, elr, offline)
-	p := planned(t, withoutVoters2And3, source)
-	seed := madeLog(t, p)
+	p := mustPlan(t, withoutVoters2And3, source)
+	seed := seedLog(t, p)
 	for _, change := range image.Diff(loadStrictly(t, source.open(t)), loadStrictly(t, seed)) {
 		if change.Path != "/quorum" && !isAdvance(change) {
 			t.Errorf("unexpected change: %+v", change)
@@ -175,6 +200,7 @@ func TestTailBatchesAreBounded(t *testing.T) {
 	for i := range wide {
 		wide[i] = 4 + int32(i)
 	}
+
 	for name, replicas := range map[string][]int32{"many records": {4}, "large records": wide} {
 		t.Run(name, func(t *testing.T) {
 			const partitions = batchRecords + 200
@@ -186,8 +212,8 @@ func TestTailBatchesAreBounded(t *testing.T) {
 				source.add(1, r)
 			}
 
-			p := planned(t, withoutVoters2And3, source)
-			seed := madeLog(t, p)
+			p := mustPlan(t, withoutVoters2And3, source)
+			seed := seedLog(t, p)
 			for b, err := range seed.Batches(p.Loss.Kept) {
 				if err != nil {
 					t.Fatal(err)
@@ -199,6 +225,7 @@ func TestTailBatchesAreBounded(t *testing.T) {
 			if same, err := p.continuesSeed(seed); !same || err != nil {
 				t.Errorf("goesOn(seed) = %t, %v; want true", same, err)
 			}
+
 			for _, part := range loadStrictly(t, seed).Topics.All() {
 				if part.LeaderEpoch != epochMargin {
 					t.Fatalf("partition %d has leader epoch %d, want %d", part.ID, part.LeaderEpoch, epochMargin)
@@ -209,7 +236,7 @@ func TestTailBatchesAreBounded(t *testing.T) {
 }
 
 func TestLogWithoutMetadataStaysEmpty(t *testing.T) {
-	p := planned(t, withoutVoters2And3, newNode(1).elect(1, 1, 1, 2, 3))
+	p := mustPlan(t, withoutVoters2And3, newNode(1).elect(1, 1, 1, 2, 3))
 	if added := p.Seed.EndOffset - p.Loss.Kept; added != 1 {
 		t.Errorf("the seed adds %d records, want only a LeaderChange", added)
 	}
@@ -223,15 +250,16 @@ func TestRestoreTailsOfDifferentBackupsHaveDifferentEpochs(t *testing.T) {
 		}
 		return tail.Epoch
 	}
+
 	one := voterWithTopic(ordersPartition(0, 3, 5))
 	epoch := epochOf(one)
 	if same := epochOf(one.clone(2)); same != epoch {
 		t.Errorf("the same log on another node has epoch %d, want %d", same, epoch)
 	}
-	if longer := epochOf(one.clone(2).noop(1, 1)); longer == epoch {
+	if longer := epochOf(one.clone(2).addNoOps(1, 1)); longer == epoch {
 		t.Errorf("a longer log also has epoch %d", epoch)
 	}
-	if recovered := planned(t, withoutVoters2And3, one).Seed.Epoch; recovered == epoch {
+	if recovered := mustPlan(t, withoutVoters2And3, one).Seed.Epoch; recovered == epoch {
 		t.Errorf("recover and restore both use epoch %d", epoch)
 	}
 }

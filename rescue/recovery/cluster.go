@@ -30,7 +30,7 @@ type Cluster struct {
 // the seed, because a node that follows that leader deletes the recovered records.
 func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
-		return nil, refuse("pass the configuration file of a node in the recovered cluster with -c",
+		return nil, conflictError("pass the configuration file of a node in the recovered cluster with -c",
 			"the running controllers belong to cluster %s, but the recovery plan is for cluster %s",
 			status.ClusterID, p.ClusterID)
 	}
@@ -72,17 +72,17 @@ func (p *Plan) IsCompleteFor(brokerID int32, cluster *Cluster) bool {
 func (p *Plan) refuseLeader(leader, epoch int32, offset int64, hasSourceLog bool) error {
 	switch {
 	case leader != p.Seed.NodeID && hasSourceLog && !p.isAbandoned(epoch):
-		return refuse(fmt.Sprintf("abandon this recovery and start node %d with its old metadata log; "+
+		return conflictError(fmt.Sprintf("abandon this recovery and start node %d with its old metadata log; "+
 			"if the recovered log is already installed, first roll it back as described in the recovery runbook",
 			p.Seed.NodeID),
 			"recovery is no longer needed: the original quorum is running again, with node %d as its leader", leader)
 	case epoch > p.Seed.Epoch:
-		return refuse("continue with the plan of the other recovery, or stop all controllers and create a "+
+		return conflictError("continue with the plan of the other recovery, or stop all controllers and create a "+
 			"new plan from their metadata logs",
 			"the quorum leader (node %d) uses the metadata log of a different recovery", leader)
 	default:
-		return refuse(fmt.Sprintf("stop node %d and all other controllers immediately, then run this command on "+
-			"node %d", leader, p.Seed.NodeID),
+		return conflictError(fmt.Sprintf("stop node %d and all other controllers immediately, then run this "+
+			"command on node %d", leader, p.Seed.NodeID),
 			"node %d was elected leader without the recovered metadata log (its log ends in epoch %d at offset %d)",
 			leader, epoch, offset)
 	}
@@ -99,6 +99,7 @@ func batchAt(log *metalog.Log, offset int64) (*metalog.Batch, error) {
 	return nil, nil
 }
 
+// isActiveVoter reports whether the node is a voter that follows the leader.
 func (c *Cluster) isActiveVoter(id int32) bool {
 	voter := c.Voter(id)
 	return voter != nil && voter.Follows()
@@ -143,6 +144,7 @@ type partitionHealth struct {
 	assigned map[int32]bool
 }
 
+// assessPartitions determines the health of the partitions in the leader's metadata.
 func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
 	// A lost broker that has not been replaced cannot catch up.
 	mustBeInSync := map[int32]bool{}

@@ -85,9 +85,9 @@ func (p *Plan) findContradiction(machine *Machine, cluster *Cluster) *contradict
 	}
 }
 
-// findShorterReplicas returns the partitions of which a broker can become leader although it no longer has
-// the records that the plan found. The broker must not have joined the recovered cluster, in
-// which replicas are legitimately truncated, moved and deleted.
+// findShorterReplicas returns the partitions for which a broker can become leader
+// although it no longer has the records that the plan found. The broker must not have
+// joined the recovered cluster, in which replicas are legitimately truncated, moved and deleted.
 func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 	brokerID := machine.Node.NodeID
 	data := &p.TopicData
@@ -275,7 +275,7 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 	var err *fault.Error
 	switch found.reason {
 	case NewerMetadataLog:
-		err = refuse(p.useFoundMetadata(hint),
+		err = conflictError(p.useFoundMetadata(hint),
 			"the metadata log of node %d is more recent than the log that the recovery plan uses", node.NodeID)
 		log := filepath.Join(node.MetadataLogDir, metalog.PartitionDir)
 		err.Details = []string{
@@ -288,13 +288,14 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 		}
 
 	case UnknownPartition:
-		err = refuse(hint, "broker %d has records in %s that the recovery plan does not contain",
+		err = conflictError(hint, "broker %d has records in %s that the recovery plan does not contain",
 			node.NodeID, text.Count(len(found.replicas), "partition"))
 		err.Details = p.describeReplicaContradiction(found,
 			"Kafka would mark these partitions as stray (Kafka 3.6 and earlier deletes them).")
 
 	case ShorterReplica:
-		err = refuse(hint, "broker %d is a planned leader of %s, but has lost records since the plan was created",
+		err = conflictError(hint, "broker %d is a planned leader of %s, but has lost records since the plan "+
+			"was created",
 			node.NodeID, text.Count(len(found.replicas), "partition"))
 		err.Details = append(p.listReplicas(found),
 			"If this broker became the leader, the other replicas would delete the records that it lacks.",
@@ -303,7 +304,7 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 				"argument with the current disks in the command below.")
 
 	default:
-		err = refuse(hint, "broker %d is ahead of the planned leader in %s",
+		err = conflictError(hint, "broker %d is ahead of the planned leader in %s",
 			node.NodeID, text.Count(len(found.replicas), "partition"))
 		err.Details = p.describeReplicaContradiction(found, "Kafka would delete the records that the leader lacks.")
 	}
@@ -323,6 +324,8 @@ func (p *Plan) describeSourceEnd() string {
 	return fmt.Sprintf("The plan's source log ends at offset %d in epoch %d.", source.EndOffset-1, source.LastEpoch)
 }
 
+// describeReplicaContradiction lists the replicas that contradict the plan, and explains
+// the consequence and how to accept it.
 func (p *Plan) describeReplicaContradiction(found *contradiction, consequence string) []string {
 	return append(p.listReplicas(found), "If this broker joined the recovered cluster, "+consequence,
 		"To give up those records instead, move these directories out of the log directory and run this command again.")

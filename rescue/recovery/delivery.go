@@ -92,6 +92,8 @@ func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
 	}
 }
 
+// storeOnce writes content to the named file and creates its parent directories. It does
+// nothing if the file exists.
 func storeOnce(ctx context.Context, disk fsx.FS, name string, content io.Reader) error {
 	if _, err := disk.Lstat(name); err == nil {
 		return nil

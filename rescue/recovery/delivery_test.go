@@ -32,7 +32,7 @@ func TestReceiveWritesOnlyRecoveryFiles(t *testing.T) {
 }
 
 func TestTruncatedDeliveryHasNoEffect(t *testing.T) {
-	plan := planned(t, Options{Dead: []int32{2, 3}, Node: -1}, quorumOfThree()[0])
+	plan := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, staticQuorumOfThree()[0])
 	var stream bytes.Buffer
 	if err := plan.Delivery().Write(&stream, plan.Seed.NodeID); err != nil {
 		t.Fatal(err)

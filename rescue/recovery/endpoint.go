@@ -22,6 +22,7 @@ type Endpoint struct {
 // Address is host:port.
 func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
+// String returns the endpoint in the form LISTENER://HOST:PORT.
 func (e Endpoint) String() string { return e.Listener + "://" + e.Address() }
 
 // endpointSyntax is ID=LISTENER://host:port, the host being an IPv6 address in brackets or a name.
@@ -60,15 +61,15 @@ func checkEndpoints(endpoints []Endpoint, quorum newQuorum, voters []int32) erro
 
 		switch {
 		case isRepeated:
-			return misused("pass --set-endpoint only once for each listener of a voter",
+			return usageError("pass --set-endpoint only once for each listener of a voter",
 				"--set-endpoint %d=%s sets a second address for listener %s of node %d",
 				id, endpoint, endpoint.Listener, id)
 		case quorum.mode == Standalone && id != quorum.seedNode:
-			return misused(
+			return usageError(
 				"remove that --set-endpoint flag; the other controllers report their addresses when they rejoin",
 				"cannot use --set-endpoint %d=%s because node %d will be the only voter", id, endpoint, quorum.seedNode)
 		case !slices.Contains(voters, id) && id != quorum.seedNode:
-			return misused("pass the ID of one of the voters "+text.IDList(voters),
+			return usageError("pass the ID of one of the voters "+text.IDList(voters),
 				"cannot use --set-endpoint %d=%s because node %d is not a voter", id, endpoint, id)
 		}
 	}

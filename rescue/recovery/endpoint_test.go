@@ -7,7 +7,7 @@ import (
 )
 
 func TestParseEndpoint(t *testing.T) {
-	for text, want := range map[string]string{
+	tests := map[string]string{
 		"1=CONTROLLER://host:9093":       "1 CONTROLLER://host:9093",
 		"12=controller://10.0.0.1:1":     "12 CONTROLLER://10.0.0.1:1",
 		"3=C-2.x_y://[2001:db8::1]:9093": "3 C-2.X_Y://[2001:db8::1]:9093",
@@ -21,7 +21,8 @@ func TestParseEndpoint(t *testing.T) {
 		"4294967296=C://h:1":             "must have the form",
 		"-1=C://h:1":                     "must have the form",
 		"":                               "must have the form",
-	} {
+	}
+	for text, want := range tests {
 		e, err := ParseEndpoint(text)
 		got := fmt.Sprint(e.Voter) + " " + e.String()
 		if err != nil {

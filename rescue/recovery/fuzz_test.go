@@ -7,27 +7,34 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// FuzzSeed makes seeds of logs with arbitrary bytes: whatever a disk holds, there is a refusal, or a seed that can be read from one end to
-// the other.
+// FuzzSeed plans recoveries from arbitrary segments, snapshots and quorum-state files.
+// NewPlan must either fail or produce a seed that is readable from start to end.
 func FuzzSeed(f *testing.F) {
-	whole := dynamicOfThree()[0].noop(1, 3).snapshot(4, 1)
-	f.Add(whole.log, whole.files[metalog.PartitionDir+"/"+metalog.SnapshotName(4, 1)].Data, []byte(`{"leaderId":1,"leaderEpoch":1,"votedId":-1,"data_version":1}`))
-	static := quorumOfThree()[0]
-	f.Add(static.log, []byte{}, []byte(`{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0}`))
+	snapshotPath := metalog.PartitionDir + "/" + metalog.SnapshotName(4, 1)
+	dynamic := dynamicQuorumOfThree()[0].addNoOps(1, 3).snapshot(4, 1)
+	dynamicState := `{"leaderId":1,"leaderEpoch":1,"votedId":-1,"data_version":1}`
+	f.Add(dynamic.log, dynamic.files[snapshotPath].Data, []byte(dynamicState))
+
+	static := staticQuorumOfThree()[0]
+	staticState := `{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,` +
+		`"currentVoters":[{"voterId":1}],"data_version":0}`
+	f.Add(static.log, []byte{}, []byte(staticState))
 	f.Add(static.log[:len(static.log)-7], []byte("x"), []byte("{"))
+
 	f.Fuzz(func(t *testing.T, log, snapshot, quorum []byte) {
 		n := newNode(1)
 		n.log = log
-		n.file(metalog.PartitionDir+"/"+metalog.SnapshotName(4, 1), snapshot).file(metalog.PartitionDir+"/quorum-state", quorum)
+		n.file(snapshotPath, snapshot).file(metalog.PartitionDir+"/quorum-state", quorum)
+
 		p, err := NewPlan(copiesOf(t, n), Options{Dead: []int32{2, 3}, Standalone: true, Node: -1})
 		if err != nil {
 			return
 		}
-		report := verify.Log(madeLog(t, p))
+		report := verify.Log(seedLog(t, p))
 		for _, file := range report.Files {
 			for _, problem := range file.Problems {
 				if problem.Kind == metalog.BadCRC || problem.Kind == metalog.Gap || problem.Kind == metalog.Truncated {
-					t.Errorf("%s: %s", file.Path, problem.Message)
+					t.Errorf("the seed file %s is corrupt: %s", file.Path, problem.Message)
 				}
 			}
 		}

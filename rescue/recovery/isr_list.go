@@ -16,6 +16,7 @@ type ISRList struct {
 	packed varint.Writer
 }
 
+// newISRList packs the ISRs of a topic, which are indexed by partition.
 func newISRList(isrs [][]int32) ISRList {
 	var packed varint.Writer
 	for _, isr := range isrs {

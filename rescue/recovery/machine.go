@@ -78,17 +78,21 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	}
 
 	if node.IsBroker() && machine.LogEnd.Epoch <= p.Seed.Epoch {
-		if machine.LogDirs, err = p.readLogDirs(machine); err != nil {
+		machine.LogDirs, err = p.readLogDirs(machine)
+		if err != nil {
 			return nil, err
 		}
 	}
 	return machine, nil
 }
 
+// isAnyLocked reports whether another process holds the lock of any of the log
+// directories.
 func isAnyLocked(fsys fsx.FS, dirs []string) (bool, error) {
 	for _, dir := range dirs {
 		lock, err := fsys.LockNode(dir)
-		switch _, isHeld := errors.AsType[*fsx.HeldError](err); {
+		_, isHeld := errors.AsType[*fsx.HeldError](err)
+		switch {
 		case isHeld:
 			return true, nil
 		case err == nil:
@@ -107,12 +111,12 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 
 	ensemble := metaprops.Load(machine.FS, dirs)
 	for dir, conflict := range ensemble.Conflicts(p.ClusterID, node.NodeID) {
-		return refuse("mount the disks that belong to "+node.File+", or pass the correct configuration file with -c",
-			"log directory %s %s", dir, conflict)
+		hint := "mount the disks that belong to " + node.File + ", or pass the correct configuration file with -c"
+		return conflictError(hint, "log directory %s %s", dir, conflict)
 	}
 	for _, dir := range dirs {
 		if _, err := machine.FS.Lstat(fsx.Join(dir, metalog.PartitionDir)); err == nil && dir != node.MetadataLogDir {
-			return refuse("set metadata.log.dir="+dir,
+			return conflictError("set metadata.log.dir="+dir,
 				"the metadata log of node %d is in directory %q, but %s expects it in directory %q",
 				node.NodeID, dir, node.File, node.MetadataLogDir)
 		}
@@ -136,14 +140,16 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 		return err
 	}
 
-	if machine.LogEnd, err = log.End(); err != nil {
+	machine.LogEnd, err = log.End()
+	if err != nil {
 		return err
 	}
 	if !isFormatted {
 		machine.Disk = Unformatted
 		return nil
 	}
-	if machine.Disk, err = p.classifyLog(machine, log); err != nil {
+	machine.Disk, err = p.classifyLog(machine, log)
+	if err != nil {
 		return err
 	}
 
@@ -159,7 +165,7 @@ func (p *Plan) wasInstalled(machine *Machine) bool {
 }
 
 func refuseSupersededPlan(node *config.Node) error {
-	return refuse("run 'kraftctl recover --continue' with the --out directory of the most recent plan",
+	return conflictError("run 'kraftctl recover --continue' with the --out directory of the most recent plan",
 		"this recovery plan was superseded: another plan has replaced its metadata log in log directory %s",
 		node.MetadataLogDir)
 }
@@ -200,7 +206,7 @@ func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	case p.wasInstalled(machine):
 		return "", refuseSupersededPlan(node)
 	default:
-		return "", refuse(
+		return "", conflictError(
 			"create a new recovery plan, and include this node's log directory in the arguments of 'kraftctl recover'",
 			"node %d was already the leader after a different recovery, and %s contains that recovery's log",
 			node.NodeID, node.MetadataLogDir)
@@ -228,6 +234,7 @@ func (p *Plan) continuesSeed(log *metalog.Log) (bool, error) {
 	return sum == p.Seed.CRC || sum == 0, nil
 }
 
+// addCRC folds the CRC of batch into the order-sensitive checksum sum.
 func addCRC(sum uint32, batch *record.Batch) uint32 {
 	return 31*sum + batch.CRC
 }
@@ -258,7 +265,9 @@ func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
 // hasEntries reports whether a directory contains more than a mount point's lost+found.
 func (m *Machine) hasEntries(dir string) bool {
 	entries, err := m.FS.ReadDir(dir)
-	return err == nil && slices.ContainsFunc(entries, func(entry fs.DirEntry) bool { return entry.Name() != "lost+found" })
+	return err == nil && slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		return entry.Name() != "lost+found"
+	})
 }
 
 // chosen returns the source log. Its LastEpoch is -1 if the plan has none.

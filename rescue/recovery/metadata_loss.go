@@ -28,7 +28,7 @@ func assessMetadataLoss(logs *copies.Assessment, source *copies.Copy, isOverridd
 	if !loss.Safe && hasUncertainEnd && logs.Conflict == nil {
 		words.addf("The voters whose logs are missing or incomplete may have elected a leader that %s did not follow. "+
 			"If that leader committed different records at %s, those records will be lost.",
-			source.Title(), offsets(loss.CertainEnd, loss.Kept))
+			source.Title(), formatOffsets(loss.CertainEnd, loss.Kept))
 	}
 	if !loss.Safe && !isOverridden && loss.From < min(loss.CertainEnd, loss.Kept) {
 		words.addf("Another metadata log diverges from the recovered log at offset %d. "+
@@ -36,7 +36,7 @@ func assessMetadataLoss(logs *copies.Assessment, source *copies.Copy, isOverridd
 	}
 	if hasUncertainEnd {
 		words.addf("The metadata at %s may not have been committed. The new leader will commit it, so a change that "+
-			"was never acknowledged may take effect.", offsets(loss.CertainEnd, loss.Kept))
+			"was never acknowledged may take effect.", formatOffsets(loss.CertainEnd, loss.Kept))
 	}
 	if !loss.Safe {
 		words = append(words, explainWhyLossIsUnlikely(logs, source)...)
@@ -54,7 +54,7 @@ func explainSkippedRecords(best *copies.Copy, loss Loss) sentences {
 		best.Title(), best.End-1, loss.From)
 	if loss.From >= 0 && loss.From < loss.CertainEnd {
 		words.addf("WARNING: Records were committed at %s. Any of them that the selected log lacks will be "+
-			"permanently lost.", offsets(loss.From, loss.CertainEnd))
+			"permanently lost.", formatOffsets(loss.From, loss.CertainEnd))
 	}
 	return words
 }
@@ -69,7 +69,7 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 			words.addf("%s was the leader in epoch %d, the latest epoch in any of the given logs. "+
 				"A leader has every record committed in its epoch. Records are missing only if the other voters "+
 				"elected a new leader after %s failed.",
-				upper(source.Title()), last.Epoch, source.Title())
+				capitalize(source.Title()), last.Epoch, source.Title())
 		}
 	}
 
@@ -90,7 +90,7 @@ func checkAddressChangeIsLossless(mode Mode, loss Loss, source *copies.Copy) err
 	if mode != Endpoints || loss.Safe {
 		return nil
 	}
-	return refuse("remove --copy, or pass the complete log directory of every voter; if a voter's disk is "+
+	return conflictError("remove --copy, or pass the complete log directory of every voter; if a voter's disk is "+
 		"corrupt, pass --dead IDS --force-standalone",
 		"cannot change voter addresses because all voters would replicate the metadata log in %s, which may lack "+
 			"committed records. %s",

@@ -23,86 +23,101 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// model is a recovery of a quorum of controllers whose machines lose power, whose disks are full, and whose nodes anybody starts at any time. Its
-// controllers elect and copy as Kafka's do: who wins is a matter of chance among those who can.
+// model simulates the recovery of a quorum while machines lose power, disks fill up and
+// nodes are started at arbitrary times. Its controllers elect a leader and replicate the
+// log as Kafka does, with a random winner among the eligible candidates.
 type model struct {
 	t        *testing.T
 	random   *rand.Rand
 	plan     *Plan
-	seed     string // the seed on the disk of the test
+	seed     string // the directory of the seed on the real disk
 	machines []*machine
 	leader   *machine
 	epoch    int32
-	// committed is the log up to which it must never go back.
+	// committed is the committed part of the log, which every leader must have.
 	committed []byte
 	trace     []string
 }
 
-// machine is a machine with one controller.
+// machine is a simulated host that runs one controller.
 type machine struct {
-	model *model
-	id    int32
-	disk  *crash.Disk
-	conf  *config.Node
-	runs  bool
-	epoch int32
-	// directory is the ID of its log directory. A new disk has another one, which has no vote.
+	model   *model
+	id      int32
+	disk    *crash.Disk
+	conf    *config.Node
+	running bool
+	epoch   int32
+	// directory is the ID of the log directory. A replacement disk has a new ID and no vote.
 	directory metadata.UUID
 }
 
 const modelLog = "/data/" + metalog.PartitionDir + "/00000000000000000000.log"
 
+// chance returns true with the given probability.
 func (m *model) chance(percent int) bool { return m.random.IntN(100) < percent }
 
-func (m *model) did(format string, args ...any) {
+// logf adds an event to the trace.
+func (m *model) logf(format string, args ...any) {
 	m.trace = append(m.trace, fmt.Sprintf(format, args...))
 }
 
+// fatalf fails the test and prints the trace.
 func (m *model) fatalf(format string, args ...any) {
 	m.t.Helper()
 	m.t.Fatalf(format+"\n%s", append(args, strings.Join(m.trace, "\n"))...)
 }
 
+// newModel returns a quorum of the given size that has lost the disks of all but the
+// first survivors nodes, together with its recovery plan.
 func newModel(t *testing.T, random *rand.Rand, static bool, voters, survivors int) *model {
 	m := &model{t: t, random: random, seed: t.TempDir()}
-	nodes := wholeCopies(voters, !static)
+	nodes := identicalVoters(voters, !static)
 	var opts Options
-	opts.Standalone, opts.Node = !static, -1
+	opts.Standalone = !static
+	opts.Node = -1
 	for _, n := range nodes[survivors:] {
 		opts.Dead = append(opts.Dead, n.id)
 	}
-	nodes[0].noop(1, 2) // what only the best copy has
-	m.plan = planned(t, opts, nodes[:survivors]...)
-	seed := made(t, m.plan)
+
+	nodes[0].addNoOps(1, 2) // records that only the best copy has
+	m.plan = mustPlan(t, opts, nodes[:survivors]...)
+	seed := seedFiles(t, m.plan)
 	if err := os.CopyFS(m.seed, seed); err != nil {
 		t.Fatal(err)
 	}
+
 	var list, servers []string
 	for _, n := range nodes {
-		list, servers = append(list, fmt.Sprintf("%d@c%d:9093", n.id, n.id)), append(servers, fmt.Sprintf("c%d:9093", n.id))
+		list = append(list, fmt.Sprintf("%d@c%d:9093", n.id, n.id))
+		servers = append(servers, fmt.Sprintf("c%d:9093", n.id))
 	}
+
 	quorumKey := "controller.quorum.voters=" + strings.Join(list, ",")
 	if !static {
 		quorumKey = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 	}
 	for i, n := range nodes {
-		one := &machine{model: m, id: n.id, disk: crash.New(), directory: directoryOf(n.id)}
-		text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlog.dirs=/data\ncontroller.listener.names=C\nlisteners=C://c%d:9093\nlistener.security.protocol.map=C:PLAINTEXT\n%s\n", n.id, n.id, quorumKey)
-		verdict := config.Check([]byte(text), config.Options{File: fmt.Sprintf("c%d", n.id), Release: release.V4_0, Disk: one.disk})
+		controller := &machine{model: m, id: n.id, disk: crash.New(), directory: directoryOf(n.id)}
+		text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlog.dirs=/data\ncontroller.listener.names=C\n"+
+			"listeners=C://c%d:9093\nlistener.security.protocol.map=C:PLAINTEXT\n%s\n", n.id, n.id, quorumKey)
+		verdict := config.Check([]byte(text),
+			config.Options{File: fmt.Sprintf("c%d", n.id), Release: release.V4_0, Disk: controller.disk})
 		if verdict.Refusal != nil {
 			t.Fatal(verdict.Refusal.Message)
 		}
-		one.conf = verdict.Node
-		one.mkdir("/data")
-		one.disk.Settle()
+
+		controller.conf = verdict.Node
+		controller.mkdir("/data")
+		controller.disk.Settle()
 		if i < survivors {
-			one.mkdir("/data/" + metalog.PartitionDir)
+			controller.mkdir("/data/" + metalog.PartitionDir)
 			n.open(t)
 			for name, file := range n.files {
-				one.write("/data/"+name, file.Data)
+				controller.write("/data/"+name, file.Data)
 			}
 		}
-		m.machines = append(m.machines, one)
+
+		m.machines = append(m.machines, controller)
 	}
 	m.committed = nodes[0].log
 	return m
@@ -114,7 +129,7 @@ func (c *machine) mkdir(name string) {
 	}
 }
 
-// write writes a file as Kafka's followers write their log: for good.
+// write writes a file durably, as a Kafka follower writes its log.
 func (c *machine) write(name string, data []byte) {
 	file, err := c.disk.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err == nil {
@@ -123,11 +138,13 @@ func (c *machine) write(name string, data []byte) {
 	if err != nil {
 		c.model.fatalf("%v", err)
 	}
+
 	c.disk.Settle()
 }
 
+// log returns the content of the only segment, or nil if it does not exist.
 func (c *machine) log() []byte {
-	data, _ := c.disk.ReadFile(modelLog) // there may be none
+	data, _ := c.disk.ReadFile(modelLog) // a missing segment is an empty log
 	return data
 }
 
@@ -139,10 +156,12 @@ func (c *machine) metalog() *metalog.Log {
 	return log
 }
 
+// logEnd returns the end of the log. The epoch is -1 if there is no log.
 func (c *machine) logEnd() metalog.OffsetAndEpoch {
 	if c.log() == nil {
 		return metalog.OffsetAndEpoch{Epoch: -1}
 	}
+
 	logEnd, err := c.metalog().End()
 	if err != nil {
 		c.model.fatalf("%v", err)
@@ -150,43 +169,51 @@ func (c *machine) logEnd() metalog.OffsetAndEpoch {
 	return logEnd
 }
 
-// start starts Kafka, which needs a meta.properties, and a log directory that nobody else holds.
+// start starts Kafka, unless meta.properties is missing or the log directory is locked.
 func (c *machine) start() {
+	// Injected faults apply only to kraftctl, not to Kafka.
 	fault := c.disk.Fault
 	defer func() { c.disk.Fault = fault }()
 	c.disk.Fault = nil
-	if _, err := c.disk.Stat("/data/" + metaprops.Name); err != nil || c.runs {
+	if _, err := c.disk.Stat("/data/" + metaprops.Name); err != nil || c.running {
 		return
 	}
 	if _, err := c.disk.LockNode("/data"); err != nil {
-		c.model.did("node %d does not start: %v", c.id, err)
+		c.model.logf("node %d does not start: %v", c.id, err)
 		return
 	}
+
 	c.mkdir("/data/" + metalog.PartitionDir)
-	c.runs, c.epoch = true, max(c.logEnd().Epoch, 0)
+	c.running = true
+	c.epoch = max(c.logEnd().Epoch, 0)
 	if data, err := c.disk.ReadFile("/data/" + metadataFolder + "quorum-state"); err == nil {
 		if q, err := metalog.ParseQuorum(data); err == nil {
 			c.epoch = max(c.epoch, q.LeaderEpoch)
 		}
 	}
-	c.model.did("node %d starts with epoch %d, %v", c.id, c.epoch, c.logEnd())
+
+	c.model.logf("node %d starts with epoch %d, %v", c.id, c.epoch, c.logEnd())
 }
 
-// die kills the node and cuts the power of its machine.
-func (c *machine) die() {
-	if c.runs = false; c.model.leader == c {
+// losePower kills the node, and replaces its disk with a random state that a power
+// failure could leave.
+func (c *machine) losePower() {
+	c.running = false
+	if c.model.leader == c {
 		c.model.leader = nil
 	}
+
 	var states []*crash.Disk
 	for state := range c.disk.States(8, c.model.random.Uint64()) {
 		states = append(states, state)
 	}
 	c.disk = states[c.model.random.IntN(len(states))]
 	c.conf.Disk = c.disk
-	c.model.did("node %d loses power", c.id)
+	c.model.logf("node %d loses power", c.id)
 }
 
-// voters are those that a node knows. One whose disk is gone is nobody, -1.
+// voters returns the voter set according to this node. A voter whose disk was replaced is
+// listed as -1.
 func (c *machine) voters() (ids []int32) {
 	for _, v := range c.conf.Voters {
 		ids = append(ids, v.ID)
@@ -194,7 +221,8 @@ func (c *machine) voters() (ids []int32) {
 	if len(ids) > 0 || c.log() == nil {
 		return ids
 	}
-	for id, v := range load(c.model.t, c.metalog()).Voters {
+
+	for id, v := range loadImage(c.model.t, c.metalog()).Voters {
 		if v.Directory != c.model.machines[id-1].directory {
 			id = -1
 		}
@@ -203,18 +231,20 @@ func (c *machine) voters() (ids []int32) {
 	return ids
 }
 
-// elect lets one of the controllers lead that can win.
+// elect chooses a random leader among the controllers that can win an election, and fails
+// the test if that leader lacks committed records.
 func (m *model) elect() {
 	var winners []*machine
 	epoch := m.epoch
 	for _, c := range m.machines {
-		votes, voters := 0, c.voters()
+		votes := 0
+		voters := c.voters()
 		for _, v := range m.machines {
-			if v.runs && slices.Contains(voters, v.id) && c.logEnd().Compare(v.logEnd()) >= 0 {
+			if v.running && slices.Contains(voters, v.id) && c.logEnd().Compare(v.logEnd()) >= 0 {
 				votes++
 			}
 		}
-		if c.runs {
+		if c.running {
 			epoch = max(epoch, c.epoch)
 			if slices.Contains(voters, c.id) && votes > len(voters)/2 {
 				winners = append(winners, c)
@@ -224,49 +254,62 @@ func (m *model) elect() {
 	if len(winners) == 0 {
 		return
 	}
-	m.leader, m.epoch = winners[m.random.IntN(len(winners))], epoch+1
-	m.did("node %d leads epoch %d with %v", m.leader.id, m.epoch, m.leader.logEnd())
+
+	m.leader = winners[m.random.IntN(len(winners))]
+	m.epoch = epoch + 1
+	m.logf("node %d leads epoch %d with %v", m.leader.id, m.epoch, m.leader.logEnd())
 	if !bytes.HasPrefix(m.leader.log(), m.committed) {
-		m.fatalf("COMMITTED RECORDS ARE LOST: node %d leads", m.leader.id)
+		m.fatalf("node %d was elected leader although it lacks committed records", m.leader.id)
 	}
-	m.append(&metadata.LeaderChangeMessage{LeaderId: m.leader.id})
+
+	m.appendControl(&metadata.LeaderChangeMessage{LeaderId: m.leader.id})
 }
 
-// append lets the leader write a control record.
-func (m *model) append(bodies ...metadata.Control) {
+// appendControl appends control records to the log of the leader.
+func (m *model) appendControl(bodies ...metadata.Control) {
 	n := &node{log: m.leader.log(), next: m.leader.logEnd().Offset}
 	m.leader.write(modelLog, n.control(m.epoch, bodies...).log)
 }
 
-// copy lets the others copy from the leader, some of them only a part, and finds out what is committed.
-func (m *model) copy() {
+// replicate lets each running follower fetch a random amount of the leader's log, and
+// advances m.committed.
+func (m *model) replicate() {
 	if m.leader == nil {
 		return
 	}
-	log, ends := m.leader.log(), []int{0}
+
+	log := m.leader.log()
+	ends := []int{0}
 	for b, err := range m.leader.metalog().Batches(0) {
 		if err != nil {
 			m.fatalf("%v", err)
 		}
+
 		ends = append(ends, int(b.Position)+len(b.Data))
 	}
 	for _, c := range m.machines {
-		if c.runs && c != m.leader {
+		if c.running && c != m.leader {
 			have := c.log()
-			at := slices.IndexFunc(ends, func(end int) bool { return end > len(have) || !bytes.Equal(log[:end], have[:end]) })
+			// at is the index of the first batch boundary that the follower has not reached.
+			at := slices.IndexFunc(ends,
+				func(end int) bool { return end > len(have) || !bytes.Equal(log[:end], have[:end]) })
 			if at < 0 {
 				at = len(ends)
 			}
+
 			c.epoch = m.epoch
-			c.write("/data/"+metadataFolder+"quorum-state", (&metalog.Quorum{DataVersion: 1, LeaderID: m.leader.id, LeaderEpoch: m.epoch, VotedID: -1}).Marshal())
+			state := metalog.Quorum{DataVersion: 1, LeaderID: m.leader.id, LeaderEpoch: m.epoch, VotedID: -1}
+			c.write("/data/"+metadataFolder+"quorum-state", state.Marshal())
 			c.write(modelLog, log[:ends[at-1+m.random.IntN(len(ends)-at+1)]])
 		}
 	}
+
+	// A prefix of the log is committed once a majority of the voters has it.
 	voters := m.leader.voters()
 	for _, end := range ends {
 		have := 0
 		for _, c := range m.machines {
-			if c.runs && slices.Contains(voters, c.id) && len(c.log()) >= end {
+			if c.running && slices.Contains(voters, c.id) && len(c.log()) >= end {
 				have++
 			}
 		}
@@ -276,15 +319,19 @@ func (m *model) copy() {
 	}
 }
 
-// see is the cluster as its leader sees it.
-func (m *model) see() (_ *Cluster, waiting bool) {
+// observeCluster returns the cluster as its leader reports it. If there is no leader,
+// waiting reports whether a node is already running in the epoch of the seed.
+func (m *model) observeCluster() (_ *Cluster, waiting bool) {
 	if m.leader == nil {
-		return nil, slices.ContainsFunc(m.machines, func(c *machine) bool { return c.runs && c.epoch >= m.plan.Seed.Epoch })
+		return nil, slices.ContainsFunc(m.machines,
+			func(c *machine) bool { return c.running && c.epoch >= m.plan.Seed.Epoch })
 	}
-	status, voters := &quorum.Status{LeaderID: m.leader.id, LeaderEpoch: m.epoch}, m.leader.voters()
+
+	status := &quorum.Status{LeaderID: m.leader.id, LeaderEpoch: m.epoch}
+	voters := m.leader.voters()
 	for _, c := range m.machines {
 		row := quorum.Replica{ID: c.id, CaughtUpAgo: -1}
-		if c.runs && bytes.Equal(c.log(), m.leader.log()) {
+		if c.running && bytes.Equal(c.log(), m.leader.log()) {
 			row.CaughtUpAgo = 1
 		}
 		if slices.Contains(voters, c.id) {
@@ -293,38 +340,46 @@ func (m *model) see() (_ *Cluster, waiting bool) {
 			status.Observers = append(status.Observers, row)
 		}
 	}
+
 	cluster, err := m.plan.See(status, m.leader.metalog())
 	if err != nil {
-		m.fatalf("node %d leads, and: %v", m.leader.id, err)
+		m.fatalf("See failed with leader %d: %v", m.leader.id, err)
 	}
 	return cluster, false
 }
 
-// typeOn is what somebody does who types the line on a machine, and what it asks for.
-func (m *model) typeOn(c *machine) Task {
+// runContinue simulates an operator who runs 'kraftctl recover --continue' on a machine
+// and follows its instructions, while faults are injected. It returns the task at which
+// the operator stops.
+func (m *model) runContinue(c *machine) Task {
 	for range 10 {
 		here, err := m.plan.Look(c.conf, c.disk)
 		if err != nil {
 			m.fatalf("node %d: %v", c.id, err)
 		}
-		cluster, waiting := m.see()
+
+		cluster, waiting := m.observeCluster()
 		turn, err := m.plan.Turn(here, cluster, waiting)
 		if err != nil {
 			m.fatalf("node %d: %v", c.id, err)
 		}
-		m.did("node %d: %s: %v", c.id, turn.Task, turn.Next)
+
+		m.logf("node %d: %s: %v", c.id, turn.Task, turn.Next)
 		if m.chance(10) {
 			c.disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: 1 + m.random.IntN(40), Stuck: m.chance(50)}
 		}
 		if m.chance(10) {
-			left := m.random.IntN(40)
-			c.disk.After = func(crash.Operation) { // somebody starts Kafka in the middle
-				if left--; left == 0 {
+			remaining := m.random.IntN(40)
+			// Start Kafka in the middle of the task.
+			c.disk.After = func(crash.Operation) {
+				remaining--
+				if remaining == 0 {
 					c.disk.After = nil
 					c.start()
 				}
 			}
 		}
+
 		switch turn.Task {
 		case PlaceSeed:
 			err = m.plan.Place(context.Background(), here, m.seed)
@@ -335,58 +390,70 @@ func (m *model) typeOn(c *machine) Task {
 			for i := range set.Voters {
 				set.Voters[i].VoterDirectoryId = m.machines[set.Voters[i].VoterId-1].directory
 			}
-			m.append(set)
+
+			m.appendControl(set)
 		case Start:
 			c.disk.Fault = nil
 			if here.Disk == Blank {
 				c.directory = directoryOf(c.id + 50)
 				c.write("/data/"+metaprops.Name, newNode(c.id).files[metaprops.Name].Data)
 			}
+
 			c.start()
 		case Stop:
-			c.die()
+			c.losePower()
 		default:
-			c.disk.Fault, c.disk.After = nil, nil
+			c.disk.Fault = nil
+			c.disk.After = nil
 			return turn.Task
 		}
-		c.disk.Fault, c.disk.After = nil, nil
+
+		c.disk.Fault = nil
+		c.disk.After = nil
 		if err != nil {
-			m.did("node %d: %v", c.id, err)
+			m.logf("node %d: %v", c.id, err)
 		}
 	}
 	return Wait
 }
 
-// TestNoRecordIsLostInAnyOrder recovers hundreds of quorums, while machines lose power at any moment, disks are full, and people type in any order.
+// TestNoRecordIsLostInAnyOrder simulates 200 recoveries with random failures and a random
+// order of the operator's commands.
 func TestNoRecordIsLostInAnyOrder(t *testing.T) {
 	for i := range 200 {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
-			random := rand.New(rand.NewPCG(uint64(i), 0)) //nolint:gosec // the same runs every time
+			random := rand.New(rand.NewPCG(uint64(i), 0)) //nolint:gosec // the runs must be reproducible
 			voters := 3 + 2*random.IntN(2)
-			newModel(t, random, i%2 == 0, voters, 1+random.IntN(voters/2)).recover()
+			static := i%2 == 0
+			survivors := 1 + random.IntN(voters/2)
+			newModel(t, random, static, voters, survivors).run()
 		})
 	}
 }
 
-// recover types the line on any machine until everything is as before. Nodes fail and start at any moment, until step 60: from then on everybody
-// does what he is asked for.
-func (m *model) recover() {
+// run continues the recovery on random machines until it is finished. Nodes fail and
+// start at random until step 60; after that, the recovery must be able to finish.
+func (m *model) run() {
 	for step := range 400 {
-		calm := step > 60
-		if m.typeOn(m.machines[m.random.IntN(len(m.machines))]) == Finished && calm {
+		isStable := step > 60
+		if m.runContinue(m.machines[m.random.IntN(len(m.machines))]) == Finished && isStable {
 			return
 		}
-		if c, chance := m.machines[m.random.IntN(len(m.machines))], m.random.IntN(100); !calm && chance < 20 {
-			c.die()
-		} else if !calm && chance < 40 {
+
+		c := m.machines[m.random.IntN(len(m.machines))]
+		chance := m.random.IntN(100)
+		if !isStable && chance < 20 {
+			c.losePower()
+		} else if !isStable && chance < 40 {
 			c.start()
 		}
-		if m.leader == nil || !calm && m.chance(10) {
+		if m.leader == nil || !isStable && m.chance(10) {
 			m.leader = nil
 			m.elect()
 		}
-		m.copy()
+
+		m.replicate()
 	}
-	m.fatalf("it does not end")
+	m.fatalf("the recovery did not finish")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// Reason says why a [Task] comes next. [Plan.Turn] turns it into sentences.
+// Reason identifies why a [Task] comes next. [Plan.Turn] turns it into sentences.
 type Reason string
 
 // The reasons to refuse a node.
@@ -94,6 +94,8 @@ type situation struct {
 	health partitionHealth // zero if cluster is nil
 }
 
+// newSituation collects the inputs for deciding the next step. cluster is nil if the
+// quorum has no leader.
 func newSituation(plan *Plan, machine *Machine, cluster *Cluster, seedIsRunning bool) *situation {
 	s := &situation{
 		plan:          plan,
@@ -159,6 +161,7 @@ func (s *situation) checkNode() (refusal nextStep, isRefused bool) {
 	}
 }
 
+// installSeed returns the next step for the seed's node while the seed is not installed.
 func (s *situation) installSeed() nextStep {
 	// The seed of a dynamic quorum identifies its voter by directory ID (KIP-853).
 	directoryID := s.machine.DirectoryID
@@ -252,6 +255,7 @@ func (s *situation) checkBrokerOrder(broker *Node) (wait nextStep, mustWait bool
 	return nextStep{task: Wait, reason: OtherBrokersFirst, nodes: first}, len(first) > 0
 }
 
+// mustStartBefore reports whether broker must still wait for the node other.
 func (s *situation) mustStartBefore(other, broker *Node) bool {
 	switch {
 	case other.Dead, !s.plan.canLeadPartitions(other.ID):
@@ -282,6 +286,8 @@ func (s *situation) decideWithoutLeader() nextStep {
 	}
 }
 
+// votersNeededBySeed returns the voters that must start before the seed's node can be
+// elected.
 func (s *situation) votersNeededBySeed() []int32 {
 	if s.plan.Mode == Endpoints {
 		return s.plan.withoutSeedNode(s.plan.Quorum.Voters)
@@ -353,6 +359,7 @@ type pendingNodes struct {
 	areRequired bool
 }
 
+// findPendingNodes returns the other nodes that have yet to rejoin the cluster.
 func (s *situation) findPendingNodes() pendingNodes {
 	var pending pendingNodes
 	for i := range s.plan.Nodes {
@@ -418,7 +425,12 @@ func (s *situation) verifyOffsets() nextStep {
 	case !s.machine.Node.IsBroker():
 		// A controller's configuration has no credentials for the brokers' listeners.
 		unchecked := s.plan.compareOffsets(queries, &EndOffsets{})
-		return nextStep{task: Continue, reason: OffsetsNeedBroker, nodes: []int32{queries[0].Leader}, offsets: unchecked}
+		return nextStep{
+			task:    Continue,
+			reason:  OffsetsNeedBroker,
+			nodes:   []int32{queries[0].Leader},
+			offsets: unchecked,
+		}
 	case s.cluster.EndOffsets == nil:
 		return nextStep{task: CheckOffsets, reason: OffsetsNotQueried}
 	}
@@ -438,6 +450,8 @@ func (s *situation) isSeedNode() bool {
 	return s.machine.Node.NodeID == s.plan.Seed.NodeID
 }
 
+// hasAbandonedLog reports whether the machine has the log of a recovery that this plan
+// replaces.
 func (s *situation) hasAbandonedLog() bool {
 	return s.machine.Disk == Before && s.plan.isAbandoned(s.machine.LogEnd.Epoch)
 }

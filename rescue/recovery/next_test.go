@@ -108,7 +108,7 @@ func (s *turnScenario) decodePlan(text string) {
 func (s *turnScenario) addFact(keyword string, args []string) {
 	switch keyword {
 	case "node":
-		s.machine = machineOf(s.t, args[0], args[1], Disk(args[2]), args[3] == "running")
+		s.machine = newTestMachine(s.t, args[0], args[1], Disk(args[2]), args[3] == "running")
 		if s.machine.Node.IsBroker() {
 			s.machine.LogDirs = []*collect.Directory{{
 				Path:     "/data",

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -41,7 +42,8 @@ type Node struct {
 func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []disks.Comparison) []Node {
 	ids := []int32{quorum.seedNode}
 	if !e.opts.isClone() {
-		ids = union(ids, e.logs.Voters, sortedKeys(e.state.Brokers), sortedKeys(e.opts.Configs), assigned)
+		ids = union(ids, e.logs.Voters, sliceutil.SortedKeys(e.state.Brokers), sliceutil.SortedKeys(e.opts.Configs),
+			assigned)
 	}
 
 	var nodes []Node
@@ -75,6 +77,7 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 	return nodes
 }
 
+// describeTask returns the text of the ACTION column for node in the plan.
 func describeTask(node *Node, quorum newQuorum, isStoppedBroker bool) string {
 	switch {
 	case node.ID == quorum.seedNode:
@@ -169,7 +172,8 @@ func checkNoNewDisks(e *evidence, comparisons []disks.Comparison) error {
 		hint := fmt.Sprintf("if log directory %s of broker %d is permanently lost, use --dead %s; "+
 			"otherwise also pass that directory with --broker-dir",
 			strings.Join(unseen, ","), comparison.NodeID, strings.Join(dead, ","))
-		return refuse(hint, "directory %s is a new disk: it contains no replicas, and broker %d has not registered it",
+		return conflictError(hint, "directory %s is a new disk: it contains no replicas, and broker %d has "+
+			"not registered it",
 			comparison.Directory, comparison.NodeID)
 	}
 	return nil

@@ -52,6 +52,8 @@ type offsetCheck struct {
 	unchecked   []string // TOPIC-PARTITION
 }
 
+// compareOffsets compares the end offsets that the partition leaders reported with those
+// that the plan found on the brokers' disks.
 func (p *Plan) compareOffsets(queries []OffsetQuery, reported *EndOffsets) offsetCheck {
 	var check offsetCheck
 	for _, query := range queries {

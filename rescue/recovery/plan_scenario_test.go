@@ -150,7 +150,7 @@ func (s *planScenario) add(keyword string, line planLine) {
 		for disk := range max(1, int(line.number("disks"))) {
 			broker.LogDirs = append(broker.LogDirs, diskOf(broker.BrokerId, disk))
 		}
-		s.log.newest(1, broker)
+		s.log.addLatestVersion(1, broker)
 
 	case "topic":
 		s.lastTopic = line.topicID()
@@ -170,7 +170,7 @@ func (s *planScenario) add(keyword string, line planLine) {
 		for _, broker := range partition.Replicas {
 			partition.Directories = append(partition.Directories, line.directoryID(broker))
 		}
-		s.log.newest(1, partition)
+		s.log.addLatestVersion(1, partition)
 
 	case "dead":
 		if broker := line.parse(line.subject); line.has("disk") {
@@ -222,7 +222,7 @@ func (d *planDisk) addReplica(line planLine) {
 		epoch, end, _ := strings.Cut(run, ":")
 		epochs = append(epochs, metalog.EpochStart{Epoch: line.parse(epoch), Offset: segment.next})
 		segment.next = int64(line.parse(end)) - 1
-		segment.noop(line.parse(epoch), 1)
+		segment.addNoOps(line.parse(epoch), 1)
 	}
 	d.files[name+"/"+metalog.SegmentName(0)] = &fstest.MapFile{Data: segment.log}
 	if !line.has("no-epochs") {
@@ -256,13 +256,13 @@ func runPlanScenario(t *testing.T, input string) string {
 	for i, disk := range s.disks {
 		checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(disk.highWatermarks), strings.Join(disk.highWatermarks, ""))
 		disk.files["replication-offset-checkpoint"] = &fstest.MapFile{Data: checkpoint}
-		dir := collected(t, fmt.Sprintf("disk%d", i+1), disk.files)
+		dir := collectDirectory(t, fmt.Sprintf("disk%d", i+1), disk.files)
 		s.opts.Inventories = reconcile.AddDirectory(s.opts.Inventories, dir, disk.isRunning)
 	}
 
-	logs := []*node{s.log.heard(1, 1, -1, 1, 2, 3)}
+	logs := []*node{s.log.setQuorumState(1, 1, -1, 1, 2, 3)}
 	if s.isComplete {
-		logs = append(logs, s.log.clone(2).heard(1, 1, -1, 1, 2, 3))
+		logs = append(logs, s.log.clone(2).setQuorumState(1, 1, -1, 1, 2, 3))
 	}
 	plan, err := NewPlan(copiesOf(t, logs...), s.opts)
 
@@ -280,7 +280,7 @@ func runPlanScenario(t *testing.T, input string) string {
 		t.Fatal(err)
 	}
 	checkReport(t, plan)
-	return summarizePlan(plan, load(t, madeLog(t, plan)))
+	return summarizePlan(plan, loadImage(t, seedLog(t, plan)))
 }
 
 func spillInventories(t *testing.T, inventories []reconcile.Inventory) {

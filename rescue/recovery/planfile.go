@@ -103,7 +103,8 @@ func checkPlanFormat(data []byte) error {
 		return fmt.Errorf("%w (plan version %d, expected %d)", ErrUnsupportedPlan, header.Version, planVersion)
 	case header.HashVersion < legacyHashVersion || header.HashVersion > currentHashVersion,
 		header.HashVersion == withdrawnHashVersion:
-		return fmt.Errorf("%w (hash version %d, expected %d)", ErrUnsupportedPlan, header.HashVersion, currentHashVersion)
+		return fmt.Errorf("%w (hash version %d, expected %d)", ErrUnsupportedPlan, header.HashVersion,
+			currentHashVersion)
 	}
 	return nil
 }
@@ -183,6 +184,7 @@ func (p *Plan) computeHash() (string, error) {
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
+// hashTopics writes each entry of byTopic to hash, in the order of the topic names.
 func hashTopics[T any](hash io.Writer, key string, byTopic map[string]T) error {
 	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		if err := hashJSON(hash, []any{key, topic, byTopic[topic]}); err != nil {
@@ -192,6 +194,7 @@ func hashTopics[T any](hash io.Writer, key string, byTopic map[string]T) error {
 	return nil
 }
 
+// hashJSON writes the JSON encoding of value to hash.
 func hashJSON(hash io.Writer, value any) error {
 	data, err := json.Marshal(value)
 	if err != nil {

@@ -68,7 +68,7 @@ func changeEachValue(path string, value any, set func(any), visit func(path stri
 
 func TestParsePlanRejectsEveryChangedValue(t *testing.T) {
 	const displayOnly = `^/(out$|warnings$|steps/|brokers/|copies/inUse$|nodes/running$)`
-	fresh := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, dynamicOfThree()...)
+	fresh := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, dynamicQuorumOfThree()...)
 
 	tests := []struct {
 		name      string
@@ -146,7 +146,7 @@ func TestLegacyPlanMustListEveryVoter(t *testing.T) {
 
 func TestPlanWithUnusualPathVerifies(t *testing.T) {
 	for _, name := range []string{"latin1-\xe9", "replaced-\ufffd", "<a&b>"} {
-		sources := copiesOf(t, quorumOfThree()[0])
+		sources := copiesOf(t, staticQuorumOfThree()[0])
 		sources[0].Name = name
 		plan, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Node: -1})
 		if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// evidence is what a plan is decided from. It does not change after the logs have been read.
+// evidence is the input for the decisions of a plan. It does not change after the logs
+// have been read.
 type evidence struct {
 	opts Options
 	// logs is the comparison of all metadata logs that the operator passed.
@@ -125,7 +126,8 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	opts.rebuild.amend(plan)
 
 	// The steps quote the hash, so they are the only part that is added after it.
-	if plan.Hash, err = plan.computeHash(); err != nil {
+	plan.Hash, err = plan.computeHash()
+	if err != nil {
 		return nil, err
 	}
 	plan.Steps = listSteps(plan, &opts)

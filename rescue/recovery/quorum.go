@@ -7,13 +7,14 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// newQuorum says how the quorum is formed again.
+// newQuorum describes how the quorum is formed again.
 type newQuorum struct {
 	mode Mode
 	// seedNode receives the recovered log and becomes the leader.
@@ -37,7 +38,7 @@ func decideQuorum(e *evidence) (newQuorum, error) {
 		return newQuorum{}, err
 	}
 	if mode == Endpoints && !e.isVoter(seedNode) {
-		return newQuorum{}, misused("remove --as-node",
+		return newQuorum{}, usageError("remove --as-node",
 			"invalid value %d for --as-node: node %d is not a voter", seedNode, seedNode)
 	}
 
@@ -67,16 +68,16 @@ func checkDeadIDs(e *evidence) error {
 	for _, id := range e.opts.Dead {
 		_, isConfigured := e.opts.Configs[id]
 		if !isConfigured && !e.isVoter(id) && e.state.Brokers[id] == nil {
-			return misused("pass only the IDs of controllers and brokers of this cluster to --dead",
+			return usageError("pass only the IDs of controllers and brokers of this cluster to --dead",
 				"node %d in --dead is not a voter or a registered broker (voters %s, brokers %s)",
-				id, text.IDList(e.logs.Voters), text.IDList(sortedKeys(e.state.Brokers)))
+				id, text.IDList(e.logs.Voters), text.IDList(sliceutil.SortedKeys(e.state.Brokers)))
 		}
 	}
 
 	for _, dir := range e.opts.DeadDirectories {
 		if ownerOfDirectory(e.state, dir) < 0 {
-			return misused("remove that ID from --dead and pass the surviving log directories with --broker-dir; the "+
-				"recovery plan then lists the IDs of the missing directories",
+			return usageError("remove that ID from --dead and pass the surviving log directories with "+
+				"--broker-dir; the recovery plan then lists the IDs of the missing directories",
 				"directory ID %s in --dead does not belong to any registered broker", dir)
 		}
 	}
@@ -93,9 +94,11 @@ func ownerOfDirectory(state *image.Image, dir clusterid.ID) int32 {
 	return -1
 }
 
+// decideMode returns the kind of recovery, or an error if the surviving voters and the
+// options do not allow one.
 func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mode, error) {
 	if len(logs.Voters) == 0 {
-		return "", misused(
+		return "", usageError(
 			"pass the log directory of a controller; a broker's metadata log does not always list the voters",
 			"cannot determine the quorum voters from the given metadata logs")
 	}
@@ -107,7 +110,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 	var mode Mode
 	switch {
 	case opts.isClone() && opts.ClusterID == logs.ClusterID:
-		return "", misused("generate a new cluster ID with 'kraftctl random-uuid'",
+		return "", usageError("generate a new cluster ID with 'kraftctl random-uuid'",
 			"--cluster-id %s must differ from the ID of the original cluster", opts.ClusterID)
 
 	// A clone does not affect the original cluster, so it does not matter which voters survive.
@@ -128,7 +131,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 		// Pods keep their addresses, so this is the only recovery of a dynamic quorum.
 		mode = Standalone
 	default:
-		return "", refuse(
+		return "", conflictError(
 			"pass --force-standalone to make one node the only voter; the other controllers can rejoin later",
 			"the dynamic quorum (voters %s) has lost its majority with %s dead, so recovery requires "+
 				"--force-standalone",
@@ -148,22 +151,23 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 	switch {
 	case logs.Conflict != nil:
 		return withDetails(
-			refuse(compare, "%s, but do not start them because their metadata logs have diverged", survived),
+			conflictError(compare, "%s, but do not start them because their metadata logs have diverged", survived),
 			"More than one of the diverged logs may contain committed records.", logs.Conflict.Proofs[0])
 	case len(logs.Start) == 0 && len(logs.Hold) == 0:
-		return refuse(compare, "%s. %s", survived, logs.SayStart())
+		return conflictError(compare, "%s. %s", survived, logs.SayStart())
 	case len(logs.Start) == 0:
 		hint := fmt.Sprintf("run the command again with --dead %s, and pass the log directories of all controllers "+
-			"and brokers; kraftctl still reads the logs of nodes in --dead", commas(union(logs.Dead, logs.Hold)))
-		return withDetails(refuse(hint, "%s, but do not start them because committed records could be lost", survived),
+			"and brokers; kraftctl still reads the logs of nodes in --dead", joinIDs(union(logs.Dead, logs.Hold)))
+		return withDetails(conflictError(hint, "%s, but do not start them because committed records could be lost",
+			survived),
 			"The survivors could elect a leader that lacks committed records, and the followers would then delete "+
 				"those records.",
 			fmt.Sprintf("The metadata log of node %d is incomplete: %s",
 				logs.Hold[0], explainIncompleteLog(logs, logs.Hold[0])))
 	}
 
-	refusal := refuse("list the permanently lost voters in --dead. If no voter is lost, start all voters instead. "+
-		"If only the voters' addresses changed, pass --set-endpoint (dynamic quorum) or update "+
+	refusal := conflictError("list the permanently lost voters in --dead. If no voter is lost, start all voters "+
+		"instead. If only the voters' addresses changed, pass --set-endpoint (dynamic quorum) or update "+
 		"controller.quorum.voters on every node (static quorum)",
 		"nothing to recover: --dead does not list any of the voters %s", text.IDList(logs.Voters))
 	if len(logs.Dead) > 0 {
@@ -174,7 +178,7 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 		}
 		hint := fmt.Sprintf("start %s. Then, to replace %s, %s",
 			text.Nodes("node", logs.Start), text.Nodes("node", logs.Dead), replace)
-		refusal = refuse(hint, "recovery is not needed: %s, which is a majority", survived)
+		refusal = conflictError(hint, "recovery is not needed: %s, which is a majority", survived)
 		refusal.Details = []string{
 			"The surviving voters can elect a leader. They have every committed record, unless a disk was rolled " +
 				"back to an older state.",
@@ -193,6 +197,7 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 	return refusal
 }
 
+// explainIncompleteLog returns the reason why the log of voter is incomplete.
 func explainIncompleteLog(logs *copies.Assessment, voter int32) string {
 	for _, log := range logs.Ranked {
 		if log.NodeID == voter && !log.Whole() {
@@ -210,8 +215,8 @@ func checkSurvivorLogsGiven(logs *copies.Assessment) error {
 			continue
 		}
 		hint := fmt.Sprintf("also pass the log directory of voter %d, or use --dead %s if its disk is permanently lost",
-			id, commas(union(logs.Dead, []int32{id})))
-		return refuse(hint,
+			id, joinIDs(union(logs.Dead, []int32{id})))
+		return conflictError(hint,
 			"missing the metadata log of surviving voter %d, which may be more recent than the given logs", id)
 	}
 	return nil
@@ -228,11 +233,11 @@ func chooseSeedNode(logs *copies.Assessment, source *copies.Copy, requested int3
 			return log.NodeID, nil
 		}
 	}
-	return 0, refuse("pass --as-node ID to choose the node; a new machine can reuse the ID of a dead voter",
+	return 0, conflictError("pass --as-node ID to choose the node; a new machine can reuse the ID of a dead voter",
 		"cannot choose a node for the recovered metadata log because no voter survived")
 }
 
-// decideVoters returns the voters of the new quorum. directoryID is that of the seed node.
+// decideVoters returns the voters of the new quorum. directoryID belongs to the seed node.
 func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, error) {
 	ids := []int32{quorum.seedNode}
 	if quorum.mode != Standalone && !e.opts.isClone() {
@@ -249,7 +254,7 @@ func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, e
 		if quorum.mode == Endpoints {
 			old := e.state.Voters[id]
 			if old == nil {
-				return nil, refuse("treat voters with corrupt disks as dead: pass --dead IDS --force-standalone",
+				return nil, conflictError("treat voters with corrupt disks as dead: pass --dead IDS --force-standalone",
 					"the valid part of the metadata log in %s does not list voter %d, but other metadata logs do",
 					e.source.Name, id)
 			}
@@ -275,14 +280,15 @@ func checkVoter(voter Voter, mode Mode) error {
 
 	switch {
 	case mode != Static && slices.ContainsFunc(voter.Endpoints, isInvalid):
-		return misused("pass the correct address with "+flag,
+		return usageError("pass the correct address with "+flag,
 			"the metadata log contains an invalid listener address for node %d: %q",
 			voter.ID, voter.Endpoints[0].Address())
 	case mode == Standalone && voter.DirectoryID == "":
-		return refuse("start the node once with Kafka 3.7 or later, which adds a directory ID to meta.properties",
+		return conflictError("start the node once with Kafka 3.7 or later, which adds a directory ID to "+
+			"meta.properties",
 			"node %d cannot become a voter because it has no directory ID", voter.ID)
 	case mode == Standalone && len(voter.Endpoints) == 0:
-		return misused("pass the address with "+flag,
+		return usageError("pass the address with "+flag,
 			"the controller address of the new voter (node %d) is unknown", voter.ID)
 	}
 	return nil

@@ -37,7 +37,7 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 	}
 
 	if secret := end.state.Redacted(); secret != "" {
-		return nil, nil, misused("pass the node's log directory or a backup archive instead",
+		return nil, nil, usageError("pass the node's log directory or a backup archive instead",
 			"cannot recover from %s because it is an incident bundle whose secrets were removed (%s)",
 			source.Name, secret)
 	}
@@ -101,7 +101,7 @@ func findDeletedTopics(
 type nodeFiles struct {
 	// properties is the seed node's meta.properties, or nil if a new one is needed.
 	properties []byte
-	// propertiesError says why the file in the log directory of propertiesOwner is unusable.
+	// propertiesError explains why the file in the log directory of propertiesOwner is unusable.
 	propertiesError error
 	propertiesOwner string
 
@@ -109,6 +109,7 @@ type nodeFiles struct {
 	bootstrap []stage.File
 }
 
+// readNodeFiles reads meta.properties and the bootstrap snapshot for the seed.
 func readNodeFiles(source *copies.Copy, quorum newQuorum, isClone bool) (nodeFiles, error) {
 	var files nodeFiles
 	own := quorum.seedNodeLog
@@ -203,6 +204,7 @@ func checksumLogFile(log *metalog.Log, name metalog.Name, checksum hash.Hash) (s
 	return stage.File{Path: metadataFolder + name.Base, Size: size, SHA256: sum, Mode: stage.Secret, Open: open}, nil
 }
 
+// readCloser adds a close function to a reader.
 type readCloser struct {
 	io.Reader
 	close func() error

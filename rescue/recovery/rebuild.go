@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -38,7 +39,7 @@ type Rebuild struct {
 
 // NoMetadataError returns the error for a recovery without any usable metadata log.
 func NoMetadataError() error {
-	return misused("pass the metadata log directory of any controller or broker, or a backup archive; if none "+
+	return usageError("pass the metadata log directory of any controller or broker, or a backup archive; if none "+
 		"survives, add --without-metadata to rebuild the metadata from the brokers' topic data",
 		"none of the given paths contains a usable metadata log or snapshot")
 }
@@ -158,15 +159,15 @@ func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 func checkNoMetadataSurvives(logs []*copies.Copy, inventories []reconcile.Inventory) error {
 	for _, log := range logs {
 		if log.Prefix != nil {
-			return refuse("remove --without-metadata to recover from that log; topics that it lacks are still added "+
-				"from the brokers' disks",
+			return conflictError("remove --without-metadata to recover from that log; topics that it lacks are still "+
+				"added from the brokers' disks",
 				"cannot use --without-metadata because %s contains a usable metadata log", log.Name)
 		}
 	}
 	for _, inventory := range inventories {
 		if inventory.Running {
-			return refuse("pass the broker's metadata.log.dir and remove --without-metadata; if that directory is "+
-				"lost, stop the broker and run the command again",
+			return conflictError("pass the broker's metadata.log.dir and remove --without-metadata; if that "+
+				"directory is lost, stop the broker and run the command again",
 				"cannot use --without-metadata because broker %d is running, so it still has the cluster's metadata",
 				inventory.BrokerID)
 		}
@@ -178,7 +179,8 @@ func checkNoMetadataSurvives(logs []*copies.Copy, inventories []reconcile.Invent
 func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
 	dirs := directoriesOf(inventories)
 	if len(dirs) == 0 {
-		return "", misused(howToPassDisks, "--without-metadata requires the log directories of the surviving brokers")
+		return "", usageError(howToPassDisks,
+			"--without-metadata requires the log directories of the surviving brokers")
 	}
 	if err := checkInventories(inventories, ""); err != nil {
 		return "", err
@@ -187,7 +189,7 @@ func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
 	first := dirs[0]
 	for _, dir := range dirs {
 		if dir.Meta.Value.ClusterID != first.Meta.Value.ClusterID {
-			return "", misused("pass only log directories of the cluster that you are recovering",
+			return "", usageError("pass only log directories of the cluster that you are recovering",
 				"log directory %q belongs to cluster %s, but %q belongs to cluster %s",
 				dir.Path, dir.Meta.Value.ClusterID, first.Path, first.Meta.Value.ClusterID)
 		}
@@ -228,23 +230,24 @@ type lostQuorum struct {
 // the operator has accounted for every node that the configurations name.
 func configuredQuorum(opts *Options) (*lostQuorum, error) {
 	var controllers []int32
-	for _, id := range sortedKeys(opts.Configs) {
+	for _, id := range sliceutil.SortedKeys(opts.Configs) {
 		node := opts.Configs[id]
 		if node.IsController() {
 			controllers = append(controllers, id)
 		}
 		if node.IsBroker() && !hasInventory(opts.Inventories, id) && !slices.Contains(opts.Dead, id) {
-			return nil, refuse("pass its log directories with --broker-dir, or add it to --dead if its disks are lost",
+			return nil, conflictError("pass its log directories with --broker-dir, or add it to --dead if "+
+				"its disks are lost",
 				"missing the log directories of broker %d, which %s configures", id, node.File)
 		}
 	}
 
 	switch {
 	case len(controllers) == 0:
-		return nil, misused("pass the configuration file of each controller with -c",
+		return nil, usageError("pass the configuration file of each controller with -c",
 			"--without-metadata requires a controller's configuration file to determine the quorum voters")
 	case opts.Node >= 0 && !slices.Contains(controllers, opts.Node):
-		return nil, misused("pass that controller's configuration file with -c",
+		return nil, usageError("pass that controller's configuration file with -c",
 			"missing the configuration of controller %d, which --as-node selects", opts.Node)
 	}
 
@@ -264,8 +267,8 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 		return slices.Contains(opts.Dead, id)
 	})
 	if len(alive) > 0 {
-		return nil, refuse("if the metadata logs of all controllers are permanently lost, pass --dead "+
-			commas(union(opts.Dead, alive))+"; otherwise pass a surviving log and remove --without-metadata",
+		return nil, conflictError("if the metadata logs of all controllers are permanently lost, pass --dead "+
+			joinIDs(union(opts.Dead, alive))+"; otherwise pass a surviving log and remove --without-metadata",
 			"--without-metadata requires every controller in --dead, but %s may still have a metadata log",
 			text.Nodes("controller", alive))
 	}
@@ -288,7 +291,7 @@ func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
 	case missing == len(unconfigured):
 		q.voters = union(controllers, unconfigured)
 	case len(unconfigured) > 0:
-		return misused("pass the configuration file of each controller with -c",
+		return usageError("pass the configuration file of each controller with -c",
 			"cannot determine the quorum voters: %s in --dead could be controllers or brokers",
 			text.Nodes("node", unconfigured))
 	default:

@@ -49,7 +49,7 @@ func defaultFeatures(releaseVersion string) (*Rebuild, error) {
 	newest := release.Newest()
 	version, ok := newest.ParseMetadataVersion(releaseVersion)
 	if !ok || !version.Stable(newest) {
-		return nil, misused(passReleaseVersion,
+		return nil, usageError(passReleaseVersion,
 			"invalid value %q for --release-version: must be a Kafka version from 3.3 to %s", releaseVersion, newest)
 	}
 
@@ -77,7 +77,7 @@ func bootstrapFeatures(logs []*copies.Copy) (*Rebuild, error) {
 		}
 	}
 	if best.FeatureSource == "" {
-		return nil, misused(passReleaseVersion,
+		return nil, usageError(passReleaseVersion,
 			"cannot determine metadata.version because no given directory has a valid %s file", metalog.BootstrapName)
 	}
 
@@ -123,7 +123,7 @@ func (r *Rebuild) checkMetadataVersion(isDynamicQuorum bool, opts *Options) erro
 		if minimum, _ := release.Newest().ParseMetadataVersion(name); level >= minimum.Level {
 			return nil
 		}
-		return misused(passReleaseVersion, "metadata.version %s from %s is too old: %s requires %s or later",
+		return usageError(passReleaseVersion, "metadata.version %s from %s is too old: %s requires %s or later",
 			release.MetadataVersionName(level), cmp.Or(r.FeatureSource, "--release-version"), reason, name)
 	}
 

@@ -47,7 +47,7 @@ func explainLoss(p *Plan, cause reconcile.Cause) string {
 	return lossExplanations[cause]
 }
 
-// describeSource says what the recovered log is built from.
+// describeSource describes the source of the recovered log.
 func describeSource(p *Plan) string {
 	if p.Rebuild == nil {
 		return fmt.Sprintf("metadata log in %s: %s", p.Chosen.Name, p.Chosen.Why)

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -31,7 +32,7 @@ const epochStep = 1_000_000
 
 const metadataFolder = metalog.PartitionDir + "/"
 
-// recoveredLog is what the seed adds to the files of the source log.
+// recoveredLog holds the data that the seed adds to the files of the source log.
 type recoveredLog struct {
 	// seed lacks EndOffset and CRC, which are known only after the tail has been encoded.
 	seed Seed
@@ -59,11 +60,13 @@ func buildRecoveredLog(
 		seed.DirectoryID = quorum.seedNodeLog.DirectoryID
 	} else {
 		seed.NewDirectoryID = true
-		if properties, seed.DirectoryID, err = generateProperties(e, seed.NodeID, epoch); err != nil {
+		properties, seed.DirectoryID, err = generateProperties(e, seed.NodeID, epoch)
+		if err != nil {
 			return nil, err
 		}
 	}
-	if seed.Voters, err = decideVoters(e, quorum, seed.DirectoryID); err != nil {
+	seed.Voters, err = decideVoters(e, quorum, seed.DirectoryID)
+	if err != nil {
 		return nil, err
 	}
 
@@ -103,7 +106,7 @@ func buildRecoveredLog(
 func generateProperties(e *evidence, nodeID, epoch int32) (data []byte, directoryID string, err error) {
 	clusterID := cmp.Or(e.opts.ClusterID, e.logs.ClusterID)
 	if clusterID == "" {
-		return nil, "", misused("pass a log directory that includes its meta.properties file",
+		return nil, "", usageError("pass a log directory that includes its meta.properties file",
 			"cannot create meta.properties because none of the given paths contains the cluster ID")
 	}
 	properties := metaprops.Properties{Version: 1, ClusterID: clusterID, NodeID: nodeID}
@@ -140,6 +143,8 @@ func electionRecords(seed *Seed, mode Mode, state *image.Image) []metadata.Contr
 	return records
 }
 
+// voterRecord converts voter to its entry in a VotersRecord. It keeps the supported
+// kraft.version range from state, if there is one.
 func voterRecord(voter Voter, state *image.Image) metadata.Voter {
 	entry := metadata.Voter{
 		VoterId:             voter.ID,
@@ -188,7 +193,7 @@ func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) 
 	const fence = 1
 
 	var records [][]byte
-	for _, id := range sortedKeys(state.Brokers) {
+	for _, id := range sliceutil.SortedKeys(state.Brokers) {
 		broker := state.Brokers[id]
 		change := metadata.NewBrokerRegistrationChangeRecord()
 		change.BrokerId = id
@@ -222,7 +227,9 @@ func disableUncleanElections(
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 	})
 	for _, resource := range resources {
-		isReplaced := resource.Type == image.TopicConfig && slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool {
+		isReplaced := resource.Type == image.TopicConfig && slices.ContainsFunc(adoptions, func(
+			a reconcile.Adoption,
+		) bool {
 			return a.ReplacesID != "" && a.Topic == resource.Name
 		})
 		if !strings.EqualFold(state.Configs[resource][impact.Unclean], "true") || isReplaced {

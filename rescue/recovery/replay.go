@@ -10,63 +10,77 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// replayed is the state at the end of a log: what a node that starts from the seed loads.
+// replayed is the state at the end of a metadata log, as a node that starts from the log
+// would load it.
 type replayed struct {
 	state *image.Image
-	open  int64 // the offset at which a transaction begins that does not end, -1 for none
-	// left are the brokers that were the last to leave the in-sync replicas of a partition because they were being stopped.
-	left        map[reconcile.PartitionID]int32
-	stopping    []int32 // the brokers that are being stopped
-	undecodable int     // counts records that cannot be read, although the batch checks out
+	// open is the offset at which an unfinished transaction begins, or -1 if there is none.
+	open int64
+	// left maps a partition to the last broker that left its ISR during a controlled shutdown.
+	left map[reconcile.PartitionID]int32
+	// stopping lists the brokers that are in controlled shutdown.
+	stopping []int32
+	// undecodable counts the records that cannot be decoded although their batch is valid.
+	undecodable int
 }
 
-// replay applies the records of a log: those of its newest snapshot, and what follows.
+// replay applies the newest snapshot of log and the records that follow it. It skips
+// damaged records, and fails only if the log cannot be read.
 func replay(log *metalog.Log) (*replayed, error) {
-	out := &replayed{open: -1, left: map[reconcile.PartitionID]int32{}}
-	b := image.NewBuilder(image.Options{})
-	for s, err := range log.Replay(metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.Repeated}) {
+	result := &replayed{open: -1, left: map[reconcile.PartitionID]int32{}}
+	builder := image.NewBuilder(image.Options{})
+	span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: builder.Repeated}
+
+	for step, err := range log.Replay(span) {
 		if err != nil {
-			d, ok := errors.AsType[*metalog.Damage](err)
+			damage, ok := errors.AsType[*metalog.Damage](err)
 			if !ok {
 				return nil, err
 			}
-			if d.Kind == metalog.Undecodable {
-				out.undecodable++
+			if damage.Kind == metalog.Undecodable {
+				result.undecodable++
 			}
 			continue
 		}
-		if change, ok := s.Record.Record.(*metadata.PartitionChangeRecord); ok && change.Isr != nil && len(out.stopping) > 0 {
-			out.watchShutdown(b.Image(), change)
+
+		// The change is compared with the previous ISR, so this must precede Step.
+		change, isChange := step.Record.Record.(*metadata.PartitionChangeRecord)
+		if isChange && change.Isr != nil && len(result.stopping) > 0 {
+			result.noteShutdownDepartures(builder.Image(), change)
 		}
-		b.Step(s)
-		switch s.Record.Record.(type) {
+		builder.Step(step)
+
+		switch step.Record.Record.(type) {
 		case *metadata.RegisterBrokerRecord, *metadata.UnregisterBrokerRecord, *metadata.BrokerRegistrationChangeRecord:
-			out.stopping = out.stopping[:0]
-			for id, broker := range b.Image().Brokers {
+			result.stopping = result.stopping[:0]
+			for id, broker := range builder.Image().Brokers {
 				if broker.InControlledShutdown {
-					out.stopping = append(out.stopping, id)
+					result.stopping = append(result.stopping, id)
 				}
 			}
 		}
 	}
-	if at, ok := b.InTransaction(); ok {
-		out.open = at
+
+	if offset, ok := builder.InTransaction(); ok {
+		result.open = offset
 	}
-	b.Finish()
-	out.state = b.Image()
-	return out, nil
+	builder.Finish()
+	result.state = builder.Image()
+	return result, nil
 }
 
-// watchShutdown notes who leaves the in-sync replicas of a partition while it is being stopped.
-func (out *replayed) watchShutdown(state *image.Image, change *metadata.PartitionChangeRecord) {
+// noteShutdownDepartures records in r.left any broker that change removes from the ISR
+// while the broker is in controlled shutdown. state is the metadata before the change.
+func (r *replayed) noteShutdownDepartures(state *image.Image, change *metadata.PartitionChangeRecord) {
 	topic := state.Topics.ByID(change.TopicId)
 	if topic == nil {
 		return
 	}
-	part, _ := topic.Partition(change.PartitionId)
-	for _, id := range part.ISR {
-		if slices.Contains(out.stopping, id) && !slices.Contains(change.Isr, id) {
-			out.left[reconcile.PartitionID{Topic: change.TopicId, Number: change.PartitionId}] = id
+
+	partition, _ := topic.Partition(change.PartitionId)
+	for _, id := range partition.ISR {
+		if slices.Contains(r.stopping, id) && !slices.Contains(change.Isr, id) {
+			r.left[reconcile.PartitionID{Topic: change.TopicId, Number: change.PartitionId}] = id
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -18,15 +19,17 @@ type Replicas struct {
 	// of other brokers.
 	DeadBrokers     []int32  `json:"deadNodeIds"`
 	DeadDirectories []string `json:"deadDirectoryIds"`
-	// Changed is how many partitions had a lost replica in sync, and have only surviving ones in the seed.
+	// Changed counts the partitions whose ISR had a lost replica, and has only surviving
+	// replicas in the seed.
 	Changed int `json:"changedPartitionCount"`
 	// Stopped are the partitions whose new leader left the ISR only because its broker was
 	// shutting down.
 	Stopped []string `json:"stoppedPartitions"`
-	// Stale are the partitions of which only lost replicas were in sync, and others survive.
+	// Stale lists the partitions that have surviving replicas, none of which was in sync.
 	Stale []StalePartition `json:"stalePartitions"`
 	Lost  []string         `json:"lostPartitions"` // the partitions without a surviving replica
-	// Unclean are the topics and brokers for which the seed forbids unclean elections, as kafka-configs.sh takes them.
+	// Unclean lists the topics and brokers for which the seed disables unclean leader
+	// election, as arguments of kafka-configs.sh.
 	Unclean []string `json:"uncleanElections,omitempty"`
 }
 
@@ -40,9 +43,9 @@ type StalePartition struct {
 }
 
 // TopicData describes what the brokers' disks showed, and what the recovery does about it.
-// It is zero in a plan for a new cluster (--cluster-id), and in plans of earlier builds.
+// It is zero in a plan for a new cluster (--cluster-id), and in plans from older versions.
 type TopicData struct {
-	// MetadataLoss says whether committed metadata changes are lost, and RecordLoss whether
+	// MetadataLoss reports whether committed metadata changes are lost, and RecordLoss whether
 	// topic records are.
 	MetadataLoss reconcile.Level `json:"metadataLoss"`
 	RecordLoss   reconcile.Level `json:"recordLoss"`
@@ -110,7 +113,7 @@ func checkInventories(inventories []reconcile.Inventory, clusterID string) error
 			return err
 		}
 		if own := dir.Meta.Value.ClusterID; clusterID != "" && own != clusterID {
-			return misused("pass only log directories of the cluster that you are recovering",
+			return usageError("pass only log directories of the cluster that you are recovering",
 				"log directory %q belongs to cluster %s, but the metadata logs belong to cluster %s",
 				dir.Path, own, clusterID)
 		}
@@ -118,7 +121,7 @@ func checkInventories(inventories []reconcile.Inventory, clusterID string) error
 	return nil
 }
 
-// reconcileInput returns what the new state of the partitions is decided from.
+// reconcileInput returns the input for deciding the new state of the partitions.
 func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusterid.ID]bool) *reconcile.Input {
 	in := &reconcile.Input{
 		Metadata:           e.state,
@@ -133,7 +136,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusteri
 		return in
 	}
 
-	for _, id := range sortedKeys(e.state.Brokers) {
+	for _, id := range sliceutil.SortedKeys(e.state.Brokers) {
 		if slices.Contains(rolesOf(e, id, seedNode, nil), roleController) {
 			in.RestartingBrokers = append(in.RestartingBrokers, id)
 		}
@@ -186,7 +189,7 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 		Lost:            []string{},
 	}
 
-	for _, id := range sortedKeys(state.Brokers) {
+	for _, id := range sliceutil.SortedKeys(state.Brokers) {
 		if slices.Contains(opts.Dead, id) {
 			replicas.DeadBrokers = append(replicas.DeadBrokers, id)
 			continue
@@ -220,6 +223,8 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 	return replicas
 }
 
+// describeStale returns the report entry for a partition whose surviving replicas were
+// not in sync.
 func describeStale(partition *reconcile.Partition, state *image.Image) StalePartition {
 	old, _ := state.Topics.ByID(partition.TopicID).Partition(partition.ID)
 	stale := StalePartition{

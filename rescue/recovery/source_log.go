@@ -18,7 +18,8 @@ func chooseSourceLog(logs *copies.Assessment, selector string) (*copies.Copy, Ch
 	}
 	if selector != "" {
 		var err error
-		if source, err = findSelectedLog(logs.Ranked, selector); err != nil {
+		source, err = findSelectedLog(logs.Ranked, selector)
+		if err != nil {
 			return nil, Chosen{}, err
 		}
 	}
@@ -46,19 +47,20 @@ func findSelectedLog(logs []*copies.Copy, selector string) (*copies.Copy, error)
 
 	switch {
 	case len(found) == 0:
-		return nil, misused("pass a value from the NODE or PATH column of the recovery plan; to print the plan, run "+
-			"the command without --copy",
+		return nil, usageError("pass a value from the NODE or PATH column of the recovery plan; to print the "+
+			"plan, run the command without --copy",
 			"invalid value %q for --copy: must be the node ID or path of one of the given metadata logs", selector)
 	case len(found) > 1 && found[0].Name != selector:
-		return nil, misused("pass the path of one of these logs to --copy",
+		return nil, usageError("pass the path of one of these logs to --copy",
 			"--copy %s is ambiguous: %d metadata logs belong to node %s", selector, len(found), selector)
 	case found[0].Prefix == nil:
-		return nil, misused("select the metadata log of another node with --copy",
+		return nil, usageError("select the metadata log of another node with --copy",
 			"--copy %s selects a path that has no usable metadata log or snapshot", selector)
 	}
 	return found[0], nil
 }
 
+// explainChoice returns the reason for using source as the basis of the seed.
 func explainChoice(logs *copies.Assessment, source *copies.Copy, chosen Chosen) string {
 	best := logs.Best()
 	switch {

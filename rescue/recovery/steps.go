@@ -26,7 +26,7 @@ const whyKill = "Use SIGKILL, because a graceful broker shutdown takes five minu
 // Step is something that the operator has to do.
 type Step struct {
 	Title    string    `json:"title"`
-	Text     string    `json:"text"`         // says how and why
+	Text     string    `json:"text"`         // instructions and their reason
 	Commands []Command `json:"nodeCommands"` // complete command lines, in order
 }
 
@@ -96,7 +96,7 @@ func replanSteps(plan *Plan, opts *Options) []Step {
 	return nil
 }
 
-// keepStoppedStep says which nodes must be stopped, and which must stay stopped.
+// keepStoppedStep returns the step that lists the nodes to stop and to keep stopped.
 func keepStoppedStep(plan *Plan) Step {
 	detail := fmt.Sprintf("Make sure that Kafka is not running on node %d.", plan.Seed.NodeID)
 	if others := otherOldVoters(plan); len(others) > 0 {
@@ -125,6 +125,8 @@ func keepStoppedStep(plan *Plan) Step {
 	return newStep("Keep the controllers stopped", detail, killCommands(ahead)...)
 }
 
+// applyCommand returns the command that applies the plan, including the flags for the
+// required consent.
 func applyCommand(plan *Plan, opts *Options) string {
 	words := slices.Concat([]string{planCommand(opts)}, plan.RequiredConsent().Flags(), []string{"--apply", plan.Hash})
 	return strings.Join(words, " ")
@@ -135,10 +137,10 @@ func applyStep(plan *Plan, opts *Options) Step {
 		"The command below writes the log to the --out directory. "+
 			"It fails if the given disks have changed since this plan was created. "+
 			"If the command is interrupted, run it again.",
-		Command{plan.Seed.NodeID, applyCommand(plan, opts)})
+		Command{Node: plan.Seed.NodeID, Line: applyCommand(plan, opts)})
 }
 
-// continueSteps says where to run --continue.
+// continueSteps returns the steps that explain where to run --continue.
 func continueSteps(plan *Plan, opts *Options) []Step {
 	var first, rest []Command
 	var ids []int32
@@ -168,7 +170,7 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 	return steps
 }
 
-// explainDisks says which of the nodes may have empty disks, and which must keep their data.
+// explainDisks explains which of the nodes may have empty disks, and which must keep their data.
 // Each sentence starts with a space.
 func explainDisks(plan *Plan, ids []int32) string {
 	var detail string
@@ -188,7 +190,7 @@ func explainDisks(plan *Plan, ids []int32) string {
 	return detail
 }
 
-// cloneSteps says how to start a new cluster (--cluster-id) from the seed.
+// cloneSteps returns the steps that start a new cluster (--cluster-id) from the seed.
 func cloneSteps(plan *Plan, opts *Options) []Step {
 	const file = "/path/to/copy.properties"
 	node := plan.Seed.NodeID
@@ -220,7 +222,7 @@ func cloneSteps(plan *Plan, opts *Options) []Step {
 func killCommands(nodes []int32) []Command {
 	var commands []Command
 	for _, id := range nodes {
-		commands = append(commands, Command{id, "SIGNAL=KILL kafka-server-stop.sh"})
+		commands = append(commands, Command{Node: id, Line: "SIGNAL=KILL kafka-server-stop.sh"})
 	}
 	return commands
 }

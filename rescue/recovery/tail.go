@@ -46,8 +46,8 @@ type Tail struct {
 // nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
 func nextSeedEpoch(last int32) (int32, error) {
 	if last > math.MaxInt32-2*epochStep {
-		return 0, refuse("omit the metadata log that has this epoch from the arguments; the value is corrupt or was "+
-			"edited manually",
+		return 0, conflictError("omit the metadata log that has this epoch from the arguments; the value is corrupt "+
+			"or was edited manually",
 			"cannot start a new epoch because epoch %d is too close to the maximum", last)
 	}
 	return (max(last, 0)+epochStep/10)/epochStep*epochStep + epochStep, nil
@@ -76,7 +76,8 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 		return nil, err
 	}
 
-	if voters = union(voters); len(voters) == 0 {
+	voters = union(voters)
+	if len(voters) == 0 {
 		voters = []int32{backup.NodeID}
 	}
 
@@ -103,7 +104,10 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 
 // leaderChange returns the control record with which leader starts an epoch.
 func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
-	message := &metadata.LeaderChangeMessage{LeaderId: leader, GrantingVoters: []metadata.LeaderChangeVoter{{VoterId: leader}}}
+	message := &metadata.LeaderChangeMessage{
+		LeaderId:       leader,
+		GrantingVoters: []metadata.LeaderChangeVoter{{VoterId: leader}},
+	}
 	for _, id := range voters {
 		message.Voters = append(message.Voters, metadata.LeaderChangeVoter{VoterId: id})
 	}
@@ -205,6 +209,8 @@ func (t *Tail) Open() io.ReadCloser {
 	return &tailReader{next: next, stop: stop}
 }
 
+// tailReader reads the chunks that a pull iterator yields. unread is the rest of the
+// current chunk.
 type tailReader struct {
 	next   func() ([]byte, bool)
 	stop   func()
@@ -214,7 +220,8 @@ type tailReader struct {
 func (r *tailReader) Read(p []byte) (int, error) {
 	if len(r.unread) == 0 {
 		var ok bool
-		if r.unread, ok = r.next(); !ok {
+		r.unread, ok = r.next()
+		if !ok {
 			return 0, io.EOF
 		}
 	}

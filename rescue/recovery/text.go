@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -14,74 +12,88 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// Text returns the plan for people.
+// Text returns the plan formatted for a terminal. Text that comes from logs or disks is
+// escaped.
 func Text(p *Plan) string {
+	// Escaping copies the plan. Drop the fields that the text does not show, because they
+	// can have a million entries.
 	shown := *p
 	shown.TopicData.Ends = nil
 	shown.TopicData.TopicIDs = nil
-	shown.InSync = nil // the text does not have them, and there may be a million
+	shown.InSync = nil
 	p = text.Escaped(&shown)
+
 	var b strings.Builder
-	w := &writer{tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)}
-	w.head(p)
+	w := &planWriter{tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)}
+	w.writeSummary(p)
+
 	if p.Rebuild == nil {
-		w.copies(p)
+		w.writeCopies(p)
 		w.section("Metadata changes")
-		w.metadataEvidence(&p.TopicData)
+		w.writeMetadataEvidence(&p.TopicData)
 	} else {
 		w.section("Lost metadata")
 	}
 	if p.Loss.From > 0 {
 		w.item("All committed records before offset %d are present.", p.Loss.From)
 	}
-	for _, s := range p.Loss.Words {
-		w.item("%s", s)
+	for _, sentence := range p.Loss.Words {
+		w.item("%s", sentence)
 	}
-	w.adoptions(p.TopicData.Adoptions)
-	w.topicRecords(p)
+
+	w.writeAdoptions(p.TopicData.Adoptions)
+	w.writeTopicRecords(p)
+
 	if len(p.Warnings) > 0 {
 		w.section("Warnings")
 	}
-	for _, s := range p.Warnings {
-		w.item("%s", s)
+	for _, warning := range p.Warnings {
+		w.item("%s", warning)
 	}
-	w.steps(p)
+
+	w.writeProcedure(p)
 	fmt.Fprintf(w, "\nPlan %s\n", p.Hash)
-	_ = w.Flush() // a strings.Builder takes everything
+
+	_ = w.Flush() // writing to a strings.Builder cannot fail
 	return b.String()
 }
 
-type writer struct{ *tabwriter.Writer }
+// planWriter writes the sections of a plan, and aligns tab-separated columns.
+type planWriter struct{ *tabwriter.Writer }
 
-func (w *writer) section(title string) { fmt.Fprintf(w, "\n%s\n", title) }
+// section starts a section with the given title.
+func (w *planWriter) section(title string) { fmt.Fprintf(w, "\n%s\n", title) }
 
-func (w *writer) item(format string, args ...any) { fmt.Fprintf(w, "- "+format+"\n", args...) }
+// item writes an item of a bulleted list.
+func (w *planWriter) item(format string, args ...any) { fmt.Fprintf(w, "- "+format+"\n", args...) }
 
-var modeWords = map[Mode]string{
+var modeDescriptions = map[Mode]string{
 	Static:     "static quorum (kraft.version 0); do not change controller.quorum.voters on any node",
 	Standalone: "dynamic quorum (kraft.version 1); the node that receives the recovered log becomes the only voter",
 	Endpoints:  "dynamic quorum (kraft.version 1); the same voters move to new addresses",
 }
 
-func (w *writer) head(p *Plan) {
+// writeSummary writes the title of the plan and the overview of its decisions.
+func (w *planWriter) writeSummary(p *Plan) {
 	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
 	fmt.Fprintf(w, "This plan writes a recovered metadata log to a new directory and installs it on node %d.\n\n",
 		p.Seed.NodeID)
 	if p.CopyOf == "" {
 		fmt.Fprintf(w, "Summary  %s\n", summarizeRisk(p))
 	}
-	q := &p.Quorum
+
 	lost := "none"
-	if len(q.Dead) > 0 {
-		lost = text.IDList(q.Dead)
+	if len(p.Quorum.Dead) > 0 {
+		lost = text.IDList(p.Quorum.Dead)
 	}
 	fmt.Fprintf(w, "Voters   %s; permanently lost: %s; votes needed for a majority: %d\n",
-		text.IDList(q.Voters), lost, q.Majority)
-	fmt.Fprintf(w, "Quorum   %s\n", modeWords[p.Mode])
-	s := &p.Seed
+		text.IDList(p.Quorum.Voters), lost, p.Quorum.Majority)
+	fmt.Fprintf(w, "Quorum   %s\n", modeDescriptions[p.Mode])
+
+	seed := &p.Seed
 	fmt.Fprintf(w, "Source   %s\n", describeSource(p))
 	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
-		s.NodeID, cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
+		seed.NodeID, cmp.Or(seed.DirectoryID, "none"), copies.Span(seed.StartOffset, seed.EndOffset), seed.Epoch)
 	if p.CopyOf == "" {
 		fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
 		fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
@@ -91,26 +103,36 @@ func (w *writer) head(p *Plan) {
 	}
 }
 
-func (w *writer) copies(p *Plan) {
+// writeCopies writes the table of the compared metadata logs, followed by their problems.
+func (w *planWriter) writeCopies(p *Plan) {
 	w.section("Metadata logs that were compared (most recent first)")
 	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST RECORD EPOCH\tLAST RECORD TIME\tHIGHEST EPOCH SEEN\tPATH")
 	for _, c := range p.Copies {
-		node, role := "?", "observer"
+		node := "?"
 		if c.NodeID != nil {
 			node = fmt.Sprint(*c.NodeID)
 		}
+
+		role := "observer"
 		if c.Voter {
 			role = "voter"
 		}
 		if c.Dead {
 			role = "dead voter"
 		}
-		usable, last := "none", "-"
+
+		usable := "none"
+		lastEpoch := "-"
 		if c.EndOffset >= 0 {
-			usable, last = copies.Span(c.StartOffset, c.EndOffset), fmt.Sprint(c.LastEpoch)
+			usable = copies.Span(c.StartOffset, c.EndOffset)
+			lastEpoch = fmt.Sprint(c.LastEpoch)
 		}
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, last, cmp.Or(image.Time(int64(c.LastTime)), "-"), c.CurrentEpoch, c.Name)
+
+		lastTime := cmp.Or(image.Time(int64(c.LastTime)), "-")
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, lastEpoch, lastTime, c.CurrentEpoch,
+			c.Name)
 	}
+
 	for _, c := range p.Copies {
 		if len(c.Troubles) > 0 {
 			w.section("Problems with the metadata log in " + c.Name)
@@ -121,9 +143,10 @@ func (w *writer) copies(p *Plan) {
 	}
 }
 
-func (w *writer) steps(p *Plan) {
+// writeProcedure writes the table of nodes and the steps of the recovery.
+func (w *planWriter) writeProcedure(p *Plan) {
 	if len(p.Nodes) > 0 {
-		w.nodes(p.Nodes)
+		w.writeNodes(p.Nodes)
 	}
 	w.section("Steps")
 	writeSteps(w, p.Steps)
@@ -136,47 +159,58 @@ func StepsText(steps []Step) string {
 	return b.String()
 }
 
+// writeSteps writes numbered steps. A shell comment indicates where their commands must
+// run.
 func writeSteps(w io.Writer, steps []Step) {
 	for i, s := range steps {
 		fmt.Fprintf(w, "%2d. %s. %s\n", i+1, s.Title, s.Text)
-		last := int32(anyMachine)
+
+		previousNode := int32(anyMachine)
 		for _, c := range s.Commands {
 			switch {
 			case strings.Contains(c.Line, "ssh://"):
 				// The nodes themselves may not be able to connect to each other.
 				fmt.Fprintln(w, "      # on the machine where you created this plan")
-			case c.Node != last:
+			case c.Node != previousNode:
 				fmt.Fprintf(w, "      # on node %d\n", c.Node)
 			}
-			last = c.Node
+			previousNode = c.Node
 			fmt.Fprintf(w, "      %s\n", c.Line)
 		}
 	}
 }
 
-// manyNodes is how many nodes in a row with the same fate take one line.
-const manyNodes = 10
+// minCollapsedNodes is the smallest number of consecutive nodes with identical columns
+// that share one row.
+const minCollapsedNodes = 10
 
-func (w *writer) nodes(list []Node) {
+// writeNodes writes the table of nodes, which must be sorted by ID.
+func (w *planWriter) writeNodes(nodes []Node) {
 	w.section("Nodes")
 	fmt.Fprintln(w, "  NODE\tROLES\tSTATE\tACTION")
-	for len(list) > 0 {
-		first, alike := list[0], 1
-		for alike < len(list) && list[alike].ID == first.ID+int32(alike) && list[alike].fate() == first.fate() {
-			alike++
+	for len(nodes) > 0 {
+		// Count the nodes with consecutive IDs whose rows would be identical.
+		first := nodes[0]
+		count := 1
+		for count < len(nodes) && nodes[count].ID == first.ID+int32(
+			count,
+		) && nodes[count].columns() == first.columns() {
+			count++
 		}
+
 		id := fmt.Sprint(first.ID)
-		if alike < manyNodes {
-			alike = 1
+		if count < minCollapsedNodes {
+			count = 1
 		} else {
-			id = fmt.Sprintf("%d-%d", first.ID, list[alike-1].ID)
+			id = fmt.Sprintf("%d-%d", first.ID, nodes[count-1].ID)
 		}
-		fmt.Fprintf(w, "  %s\t%s\n", id, first.fate())
-		list = list[alike:]
+		fmt.Fprintf(w, "  %s\t%s\n", id, first.columns())
+		nodes = nodes[count:]
 	}
 }
 
-func (n *Node) fate() string {
+// columns returns the tab-separated roles, state and action of the node.
+func (n *Node) columns() string {
 	state := "survives"
 	switch {
 	case n.Dead:
@@ -186,24 +220,3 @@ func (n *Node) fate() string {
 	}
 	return strings.Join(n.Roles, ",") + "\t" + state + "\t" + n.Task
 }
-
-// upper capitalizes the first letter of s, which must be ASCII.
-func upper(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
-// commas lists node IDs as flags take them: "1,2,3".
-func commas(list []int32) string { return strings.Join(text.Strings(list), ",") }
-
-// offsets returns the range from one offset up to another, exclusive: "offset 7" or "offsets 3 to 7".
-func offsets(from, end int64) string {
-	if end-from == 1 {
-		return fmt.Sprintf("offset %d", from)
-	}
-	return fmt.Sprintf("offsets %d to %d", from, end-1)
-}
-
-// union returns the IDs in any of the lists, sorted.
-func union(lists ...[]int32) []int32 {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
-}
-
-func sortedKeys[V any](m map[int32]V) []int32 { return slices.Sorted(maps.Keys(m)) }

@@ -49,6 +49,8 @@ func summarizeRisk(p *Plan) string {
 	}
 }
 
+// describeMetadataLoss returns the summary of the metadata changes that are or may be
+// lost.
 func describeMetadataLoss(p *Plan) string {
 	if p.Rebuild != nil {
 		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
@@ -66,6 +68,7 @@ func describeMetadataLoss(p *Plan) string {
 	}
 }
 
+// describeRecordLoss returns the summary of the topic records that are or may be lost.
 func describeRecordLoss(data *TopicData) string {
 	counts := map[reconcile.Level]int{}
 	for _, loss := range data.Losses {
@@ -88,7 +91,9 @@ func describeRecordLoss(data *TopicData) string {
 	return "none"
 }
 
-func (w *writer) metadataEvidence(data *TopicData) {
+// writeMetadataEvidence reports whether the brokers' disks prove that metadata changes
+// are lost.
+func (w *planWriter) writeMetadataEvidence(data *TopicData) {
 	if data.OutdatedCount > 0 {
 		w.item("The brokers' disks are newer than the source log: %s had a leader election that the log does not "+
 			"contain. Any later changes to users, ACLs, quotas and configurations are lost.",
@@ -102,7 +107,9 @@ func (w *writer) metadataEvidence(data *TopicData) {
 // maxListedAdoptions bounds the table of adopted topics. The JSON report lists all of them.
 const maxListedAdoptions = 50
 
-func (w *writer) adoptions(adoptions []reconcile.Adoption) {
+// writeAdoptions writes the table of the topics and partitions that exist only on the
+// brokers' disks.
+func (w *planWriter) writeAdoptions(adoptions []reconcile.Adoption) {
 	if len(adoptions) == 0 {
 		return
 	}
@@ -119,7 +126,8 @@ func (w *writer) adoptions(adoptions []reconcile.Adoption) {
 		case len(adoption.DeletingBrokers) > 0:
 			change = "new topic, but marked for deletion on " + text.Nodes("broker", adoption.DeletingBrokers)
 		}
-		fmt.Fprintf(w, "  %s\t%s\t%d\t%d\t%s\n", adoption.Topic, adoption.TopicID, adoption.Count, adoption.ReplicationFactor, change)
+		fmt.Fprintf(w, "  %s\t%s\t%d\t%d\t%s\n", adoption.Topic, adoption.TopicID, adoption.Count,
+			adoption.ReplicationFactor, change)
 	}
 	if more := len(adoptions) - maxListedAdoptions; more > 0 {
 		fmt.Fprintf(w, "  ... and %d more; use --output json to list all\n", more)
@@ -129,16 +137,16 @@ func (w *writer) adoptions(adoptions []reconcile.Adoption) {
 		"is too low, producers will send keys to different partitions than before. In that case, add the missing " +
 		"partitions before you let producers connect.")
 	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return a.PreviousCount == 0 }) {
-		w.item("The configuration of the new topics is lost. They get unlimited retention and no compaction until you " +
-			"set their configuration again. Kafka's internal topics get their standard settings.")
+		w.item("The configuration of the new topics is lost. They get unlimited retention and no compaction " +
+			"until you set their configuration again. Kafka's internal topics get their standard settings.")
 	}
 	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return a.ReplacesID != "" }) {
-		w.item("A replaced topic has no surviving replica, so kraftctl assumes that it was deleted and recreated. If the " +
-			"directories are instead left over from an older topic, move them away and create the plan again.")
+		w.item("A replaced topic has no surviving replica, so kraftctl assumes that it was deleted and recreated. " +
+			"If the directories are instead left over from an older topic, move them away and create the plan again.")
 	}
 	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return len(a.DeletingBrokers) > 0 }) {
-		w.item("A topic that is marked for deletion on some brokers was either deleted or reassigned. If it was deleted, " +
-			"delete it again after the recovery.")
+		w.item("A topic that is marked for deletion on some brokers was either deleted or reassigned. " +
+			"If it was deleted, delete it again after the recovery.")
 	}
 }
 
@@ -158,8 +166,8 @@ var lossExplanations = map[reconcile.Cause]string{
 		"their disks to choose the best one.",
 	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +
 		"can still become the leader. To prevent this loss, stop all brokers and create the plan again.",
-	reconcile.LeftISRAtShutdown: "the new leader was in sync until its broker began to shut down. It lacks any records " +
-		"that the lost brokers acknowledged after that.",
+	reconcile.LeftISRAtShutdown: "the new leader was in sync until its broker began to shut down. " +
+		"It lacks any records that the lost brokers acknowledged after that.",
 	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +
 		"the topics were deleted after the end of the source log.",
 	reconcile.NewerOnLostDisks: "a replica was lost. If the surviving replicas fell out of sync after the end of the " +
@@ -172,7 +180,9 @@ var lossExplanations = map[reconcile.Cause]string{
 		"Check whether it has records that the other replicas lack.",
 }
 
-func (w *writer) topicRecords(p *Plan) {
+// writeTopicRecords writes the section on the loss of topic records, which a clone does
+// not have.
+func (w *planWriter) writeTopicRecords(p *Plan) {
 	if p.CopyOf != "" {
 		return
 	}
@@ -193,13 +203,14 @@ func (w *writer) topicRecords(p *Plan) {
 			"ones can become leader.", text.Nodes("broker", examined))
 	}
 	if len(data.UnseenBrokers) > 0 {
-		risk := "If such a broker lost records in a power failure, it could become a leader and make the other replicas " +
-			"delete those records."
+		risk := "If such a broker lost records in a power failure, it could become a leader and make " +
+			"the other replicas delete those records."
 		if !p.Loss.Safe {
 			risk = "Such a broker could become a leader although it lacks records, and it would mark any topic that " +
 				"the source log lacks as stray (Kafka 3.6 and earlier deletes it)."
 		}
-		w.item("The disks of %s were not examined. %s %s", text.Nodes("broker", data.UnseenBrokers), risk, howToPassDisks)
+		w.item("The disks of %s were not examined. %s %s", text.Nodes("broker", data.UnseenBrokers), risk,
+			howToPassDisks)
 	}
 
 	if dead := p.Replicas.DeadBrokers; len(dead) > 0 {
@@ -209,7 +220,9 @@ func (w *writer) topicRecords(p *Plan) {
 	if dead := p.Replicas.DeadDirectories; len(dead) > 0 {
 		w.item("The recovery removes the replicas in these lost log directories from the ISRs: %s.", text.And(dead))
 	}
-	if len(data.Losses)+len(data.StoppedBrokers)+len(data.RunningBrokers)+len(data.UnseenBrokers)+len(p.Replicas.DeadBrokers) == 0 {
+	findings := len(data.Losses) + len(data.StoppedBrokers) + len(data.RunningBrokers) +
+		len(data.UnseenBrokers) + len(p.Replicas.DeadBrokers)
+	if findings == 0 {
 		w.item("No broker has any replicas.")
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// Task is what comes next for a node.
+// Task is the next action for a node.
 type Task string
 
 // The tasks that kraftctl performs.
@@ -77,7 +77,7 @@ func (t *Turn) ChangesNode() bool {
 
 // Turn returns the next step for a node, or an error if the node must not take part.
 //
-// cluster is nil while the quorum has no leader. In that case, seedIsRunning says whether a
+// cluster is nil while the quorum has no leader. In that case, seedIsRunning reports whether a
 // controller has reached the epoch of the seed. The step depends only on the arguments, so
 // no progress has to be stored.
 func (p *Plan) Turn(machine *Machine, cluster *Cluster, seedIsRunning bool) (*Turn, error) {
@@ -121,6 +121,7 @@ func idsOf[T any](nodes []T, id func(T) int32) []int32 {
 	return ids
 }
 
+// explainRefusal returns the error for a step that refuses to continue with this node.
 func (s *situation) explainRefusal(step *nextStep) error {
 	node := s.machine.Node
 
@@ -130,17 +131,17 @@ func (s *situation) explainRefusal(step *nextStep) error {
 
 	case NotInPlan:
 		planned := idsOf(s.plan.Nodes, func(other Node) int32 { return other.ID })
-		return refuse("pass the configuration file of a node in the recovery plan with -c; to add a new node, "+
+		return conflictError("pass the configuration file of a node in the recovery plan with -c; to add a new node, "+
 			"finish the recovery first and then run 'kraftctl ensure' on the node",
 			"the recovery plan covers nodes %s, but %s configures node %d", text.IDs(planned), node.File, node.NodeID)
 
 	case OtherRecoveryUnfinished:
-		return refuse("run 'kraftctl recover --continue' with the --out directory of the interrupted recovery",
+		return conflictError("run 'kraftctl recover --continue' with the --out directory of the interrupted recovery",
 			"a different recovery was interrupted while it was replacing the metadata log in %s", node.MetadataLogDir)
 
 	case DiskNotMounted:
-		return refuse(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new plan with "+
-			"node %d added to --dead", node.NodeID),
+		return conflictError(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new "+
+			"plan with node %d added to --dead", node.NodeID),
 			"directory %s is empty, but the recovery plan expects node %d to have its data; "+
 				"starting the broker with an empty disk could cause Kafka to delete topic records",
 			node.MetadataLogDir, node.NodeID)
@@ -150,12 +151,12 @@ func (s *situation) explainRefusal(step *nextStep) error {
 		if s.machine.Disk == Before {
 			hint = s.plan.replanHint(s.machine)
 		}
-		return refuse(hint,
+		return conflictError(hint,
 			"log directory %s has directory ID %s, but the recovery plan expects %s, so the node would not be a voter",
 			node.MetadataLogDir, s.machine.DirectoryID, s.plan.Seed.DirectoryID)
 
 	case DiskRolledBack:
-		return refuse("create a new recovery plan from the metadata logs of all controllers and brokers",
+		return conflictError("create a new recovery plan from the metadata logs of all controllers and brokers",
 			"log directory %s was rolled back to an older state: another controller has already seen the epoch of "+
 				"the recovered metadata log", node.MetadataLogDir)
 
@@ -176,6 +177,8 @@ func (s *situation) explain(step *nextStep) []string {
 	}
 }
 
+// explainMissingLeader returns the paragraphs for a node that must wait until the quorum
+// has a leader.
 func (s *situation) explainMissingLeader() []string {
 	paragraphs := []string{fmt.Sprintf("The quorum has no leader. Recover node %d first.", s.plan.Seed.NodeID)}
 
@@ -223,7 +226,8 @@ func (s *situation) explainProgress(step *nextStep) string {
 			text.Nodes("broker", step.nodes))
 	case WouldErasePartitions:
 		return fmt.Sprintf("Starting node %d would erase %s for which it was the only in-sync replica: %s. "+
-			"Create a new plan with the disks of the surviving brokers, so that a surviving replica becomes the leader.",
+			"Create a new plan with the disks of the surviving brokers, so that a surviving replica becomes "+
+			"the leader.",
 			id, text.Count(len(step.partitions), "partition"), text.Some(step.partitions))
 	case LeaderJustElected:
 		return fmt.Sprintf("Node %d was just elected leader and needs up to %v to detect which brokers are running.",
@@ -243,7 +247,8 @@ func (s *situation) explainProgress(step *nextStep) string {
 	case BrokerKeepsRunning:
 		return fmt.Sprintf("Broker %d can keep running.", id)
 	case CatchingUp:
-		return fmt.Sprintf("Node %d is running but has not caught up with the leader (node %d).", id, s.cluster.LeaderID)
+		return fmt.Sprintf("Node %d is running but has not caught up with the leader (node %d).", id,
+			s.cluster.LeaderID)
 	case VotersNotConfigured:
 		if step.task == Restart {
 			return "List all voters in controller.quorum.voters, then restart Kafka on this node."
@@ -263,7 +268,8 @@ func (s *situation) explainProgress(step *nextStep) string {
 		return fmt.Sprintf("%s offline: %s. If this lasts more than a minute, only lost brokers had the latest "+
 			"records. In that case, stop the nodes that rejoined with empty disks, because Kafka could elect them as "+
 			"leaders. Then run 'kraftctl doctor %s' to see how to elect a surviving replica.",
-			text.Are("partition", len(step.partitions)), text.Some(step.partitions), text.ShellQuote(s.machine.Node.File))
+			text.Are("partition", len(step.partitions)), text.Some(step.partitions),
+			text.ShellQuote(s.machine.Node.File))
 	case ReplicasOutOfSync:
 		return fmt.Sprintf("Some replicas of %s are still catching up with their leader: %s.",
 			text.Count(len(step.partitions), "partition"), text.Some(step.partitions))
@@ -299,6 +305,7 @@ func (s *situation) explainOutcome(step *nextStep) []string {
 	}
 }
 
+// explainOffsets describes the result of checking the end offsets of the partitions.
 func (s *situation) explainOffsets(check *offsetCheck) string {
 	unchecked := text.Count(len(check.unchecked), "partition")
 
@@ -322,6 +329,8 @@ func (s *situation) explainOffsets(check *offsetCheck) string {
 	}
 }
 
+// explainShortPartitions returns the lines that list the partitions that have lost
+// records.
 func explainShortPartitions(short []ShortPartition) []string {
 	const listed = 10
 

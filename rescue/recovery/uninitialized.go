@@ -57,6 +57,7 @@ func refuseUninitializedLog(e *evidence) error {
 		hint = "if no other metadata log or backup survives, rebuild the metadata from the brokers' topic data: " +
 			e.opts.Command + " --without-metadata"
 	}
-	return refuse(hint, "cannot recover from %s: its metadata log has only control records and no metadata.version",
+	return conflictError(hint, "cannot recover from %s: its metadata log has only control records and no "+
+		"metadata.version",
 		e.source.Name)
 }

@@ -5,21 +5,36 @@ import (
 	"testing"
 )
 
-// TestEpochsThatNobodyHas distinguishes a leader that is known, a candidacy of one's own, and an epoch of which nothing more is known.
-func TestEpochsThatNobodyHas(t *testing.T) {
-	for name, one := range map[string]struct {
+// TestExplanationOfEpochWithoutRecords checks how the plan explains an epoch that occurs
+// in quorum-state but not in any log.
+func TestExplanationOfEpochWithoutRecords(t *testing.T) {
+	tests := map[string]struct {
 		leader, voted int32
 		want          string
 	}{
-		"a leader is known": {2, -1, "According to node 1, the leader of epoch 29 was node 2, but no provided log contains records"},
-		"its own candidacy": {-1, 1, "epoch 29, in which node 1 was a candidate"},
-		"voted for another": {-1, 2, "epoch 29, which node 1 reached without learning who the leader was"},
-		"heard of it alone": {-1, -1, "epoch 29, which node 1 reached without learning who the leader was"},
-	} {
-		n := newNode(1).elect(1, 1, 1, 2, 3).noop(1, 3).heard(29, one.leader, one.voted, 1, 2, 3)
-		words := strings.Join(planned(t, Options{Dead: []int32{2, 3}}, n).Loss.Words, "\n")
-		if !strings.Contains(words, one.want) || strings.Count(words, "epoch 29") != 1 {
-			t.Errorf("%s: said is\n%s", name, words)
+		"a leader is known": {
+			leader: 2,
+			voted:  -1,
+			want:   "According to node 1, the leader of epoch 29 was node 2, but no provided log contains records",
+		},
+		"voted for itself": {leader: -1, voted: 1, want: "epoch 29, in which node 1 was a candidate"},
+		"voted for another": {
+			leader: -1,
+			voted:  2,
+			want:   "epoch 29, which node 1 reached without learning who the leader was",
+		},
+		"no leader and no vote": {
+			leader: -1,
+			voted:  -1,
+			want:   "epoch 29, which node 1 reached without learning who the leader was",
+		},
+	}
+
+	for name, test := range tests {
+		n := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 3).setQuorumState(29, test.leader, test.voted, 1, 2, 3)
+		message := strings.Join(mustPlan(t, Options{Dead: []int32{2, 3}}, n).Loss.Words, "\n")
+		if !strings.Contains(message, test.want) || strings.Count(message, "epoch 29") != 1 {
+			t.Errorf("%s: want %q and one mention of epoch 29, got:\n%s", name, test.want, message)
 		}
 	}
 }

@@ -49,6 +49,7 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 	return warnings
 }
 
+// cloneWarnings returns the warnings for a plan that creates a separate cluster.
 func cloneWarnings(plan *Plan) sentences {
 	var warnings sentences
 	warnings.addf("This plan creates a separate clone of cluster %s. The clone has cluster ID %s, directory ID %s, "+
@@ -90,6 +91,8 @@ func splitBrainWarnings(plan *Plan) sentences {
 	return warnings
 }
 
+// seedNodeWarnings returns the warnings about the identity of the node that receives the
+// seed.
 func seedNodeWarnings(e *evidence, seed *Seed) sentences {
 	var warnings sentences
 	id := seed.NodeID
@@ -112,6 +115,8 @@ func seedNodeWarnings(e *evidence, seed *Seed) sentences {
 	return warnings
 }
 
+// endpointWarnings returns the warnings about the addresses that were passed with
+// --set-endpoint.
 func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sentences {
 	var warnings sentences
 	if mode == Static && len(endpoints) > 0 {
@@ -132,6 +137,7 @@ func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sente
 	return warnings
 }
 
+// replicaWarnings returns the warnings about lost and unexamined replicas.
 func replicaWarnings(plan *Plan) sentences {
 	var warnings sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {

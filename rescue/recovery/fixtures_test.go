@@ -1,5 +1,7 @@
 package recovery
 
+// This file builds the metadata logs and the plans that the other tests use.
+
 import (
 	"bytes"
 	"fmt"
@@ -20,21 +22,24 @@ import (
 
 const (
 	labCluster = "AAAAAAAAQACAAAAAAAAAAg"
-	labTime    = 1795000000000
+	labTime    = 1795000000000 // the time of offset 0, in Unix milliseconds
 )
 
-// node is a log directory that a test makes, in memory.
+// node is an in-memory log directory. Its methods append to the log or add files, and
+// return the node so that calls can be chained. A first parameter named epoch is the
+// leader epoch of the appended batches.
 type node struct {
-	id int32
-	// base is the first offset of the log, next the one after its last.
-	base  int64
-	next  int64
-	log   []byte
-	files fstest.MapFS
+	id    int32
+	base  int64        // the first offset of the log
+	next  int64        // the log end offset
+	log   []byte       // the segment that starts at base
+	files fstest.MapFS // the other files; open adds the segment
 }
 
+// directoryOf returns the ID of the metadata log directory of a node.
 func directoryOf(id int32) clusterid.ID { return clusterid.ID{0: 7, 15: byte(id) + 100} }
 
+// newNode returns a formatted node with an empty log.
 func newNode(id int32) *node {
 	dir := directoryOf(id)
 	n := &node{id: id, files: fstest.MapFS{}}
@@ -43,23 +48,30 @@ func newNode(id int32) *node {
 	return n
 }
 
+// clone returns a new node with the given ID and a copy of the log. Other files are not
+// copied.
 func (n *node) clone(id int32) *node {
 	c := newNode(id)
-	c.base, c.next, c.log = n.base, n.next, bytes.Clone(n.log)
+	c.base = n.base
+	c.next = n.next
+	c.log = bytes.Clone(n.log)
 	return c
 }
 
+// batch appends one batch that contains records.
 func (n *node) batch(epoch int32, attributes int16, records ...record.Record) *node {
 	header := record.NewBatch(n.next, epoch, labTime+n.next*1000)
 	header.Attributes = attributes
 	for i := range records {
 		records[i].OffsetDelta = int64(i)
 	}
+
 	n.log = record.AppendBatch(n.log, header, records)
 	n.next += int64(len(records))
 	return n
 }
 
+// add appends one batch of metadata records, each in version 0.
 func (n *node) add(epoch int32, records ...metadata.Record) *node {
 	var out []record.Record
 	for _, r := range records {
@@ -68,14 +80,15 @@ func (n *node) add(epoch int32, records ...metadata.Record) *node {
 	return n.batch(epoch, 0, out...)
 }
 
-// noop appends n records that change nothing, each in a batch of its own.
-func (n *node) noop(epoch int32, count int) *node {
+// addNoOps appends count batches that each contain a NoOpRecord.
+func (n *node) addNoOps(epoch int32, count int) *node {
 	for range count {
 		n.add(epoch, &metadata.NoOpRecord{})
 	}
 	return n
 }
 
+// control appends one batch of control records.
 func (n *node) control(epoch int32, bodies ...metadata.Control) *node {
 	var out []record.Record
 	for _, b := range bodies {
@@ -84,6 +97,7 @@ func (n *node) control(epoch int32, bodies ...metadata.Control) *node {
 	return n.batch(epoch, record.ControlAttributes, out...)
 }
 
+// elect appends the LeaderChangeMessage with which leader starts its epoch.
 func (n *node) elect(epoch, leader int32, voters ...int32) *node {
 	change := &metadata.LeaderChangeMessage{LeaderId: leader}
 	for _, v := range voters {
@@ -92,23 +106,30 @@ func (n *node) elect(epoch, leader int32, voters ...int32) *node {
 	return n.control(epoch, change)
 }
 
-// votes appends the voter set of a dynamic quorum.
-func (n *node) votes(epoch int32, voters ...int32) *node {
+// addVoterSet appends the voter set of a dynamic quorum.
+func (n *node) addVoterSet(epoch int32, voters ...int32) *node {
 	return n.control(epoch, &metadata.KRaftVersionRecord{KRaftVersion: 1}, votersRecord(voters...))
 }
 
+// votersRecord returns a voter set in which voter N listens on CONTROLLER://cN:9093.
 func votersRecord(voters ...int32) *metadata.VotersRecord {
 	set := &metadata.VotersRecord{}
 	for _, v := range voters {
 		set.Voters = append(set.Voters, metadata.Voter{
-			VoterId: v, VoterDirectoryId: directoryOf(v), KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
-			Endpoints: []metadata.VoterEndpoint{{Name: "CONTROLLER", Host: fmt.Sprintf("c%d", v), Port: 9093}},
+			VoterId:             v,
+			VoterDirectoryId:    directoryOf(v),
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+			Endpoints: []metadata.VoterEndpoint{
+				{Name: "CONTROLLER", Host: fmt.Sprintf("c%d", v), Port: 9093},
+			},
 		})
 	}
 	return set
 }
 
-func (n *node) heard(epoch, leader, voted int32, voters ...int32) *node {
+// setQuorumState writes quorum-state. It uses the format of a dynamic quorum if there are
+// no voters. An ID of -1 means no leader or no vote.
+func (n *node) setQuorumState(epoch, leader, voted int32, voters ...int32) *node {
 	q := metalog.Quorum{LeaderID: leader, LeaderEpoch: epoch, VotedID: voted, Voters: voters}
 	if len(voters) == 0 {
 		q.DataVersion = 1
@@ -116,27 +137,31 @@ func (n *node) heard(epoch, leader, voted int32, voters ...int32) *node {
 	return n.file(metalog.PartitionDir+"/quorum-state", q.Marshal())
 }
 
+// file adds or replaces a file.
 func (n *node) file(name string, data []byte) *node {
 	n.files[name] = &fstest.MapFile{Data: data}
 	return n
 }
 
-// snapshot writes a snapshot at an offset, of nothing but control records.
+// snapshot adds a snapshot that ends at offset and contains only control records.
 func (n *node) snapshot(offset int64, epoch int32, controls ...metadata.Control) *node {
 	s := &node{}
 	s.control(0, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: labTime + offset*1000})
-	for _, one := range controls {
-		s.control(0, one)
+	for _, control := range controls {
+		s.control(0, control)
 	}
+
 	s.control(0, &metadata.SnapshotFooterRecord{})
 	return n.file(metalog.PartitionDir+"/"+metalog.SnapshotName(offset, epoch), s.log)
 }
 
+// open writes the segment to n.files and opens the metadata log.
 func (n *node) open(tb testing.TB) *metalog.Log {
 	tb.Helper()
 	if len(n.log) > 0 {
 		n.file(fmt.Sprintf("%s/%020d.log", metalog.PartitionDir, n.base), n.log)
 	}
+
 	log, err := metalog.OpenLog(n.files, metalog.PartitionDir, fmt.Sprintf("node%d/%s", n.id, metalog.PartitionDir))
 	if err != nil {
 		tb.Fatal(err)
@@ -144,6 +169,7 @@ func (n *node) open(tb testing.TB) *metalog.Log {
 	return log
 }
 
+// copiesOf reads the logs of nodes as the input for NewPlan.
 func copiesOf(tb testing.TB, nodes ...*node) []*copies.Copy {
 	tb.Helper()
 	var logs []*metalog.Log
@@ -153,6 +179,7 @@ func copiesOf(tb testing.TB, nodes ...*node) []*copies.Copy {
 	return copiesOfLogs(tb, logs...)
 }
 
+// copiesOfLogs reads logs as the input for NewPlan.
 func copiesOfLogs(tb testing.TB, logs ...*metalog.Log) []*copies.Copy {
 	tb.Helper()
 	all, err := copies.Read(logs)
@@ -162,8 +189,8 @@ func copiesOfLogs(tb testing.TB, logs ...*metalog.Log) []*copies.Copy {
 	return all
 }
 
-// made is the seed of a plan in memory.
-func made(tb testing.TB, p *Plan) fs.FS {
+// seedFiles returns the files of the seed of a plan.
+func seedFiles(tb testing.TB, p *Plan) fs.FS {
 	tb.Helper()
 	files := fstest.MapFS{}
 	for _, f := range p.Files {
@@ -171,6 +198,7 @@ func made(tb testing.TB, p *Plan) fs.FS {
 		if err != nil {
 			tb.Fatal(err)
 		}
+
 		data, err := io.ReadAll(r)
 		if err != nil {
 			tb.Fatal(err)
@@ -179,23 +207,26 @@ func made(tb testing.TB, p *Plan) fs.FS {
 			tb.Fatal(err)
 		}
 		if int64(len(data)) != f.Size {
-			tb.Fatalf("%s has %d bytes, planned are %d", f.Path, len(data), f.Size)
+			tb.Fatalf("%s has %d bytes, want the planned %d", f.Path, len(data), f.Size)
 		}
+
 		files[f.Path] = &fstest.MapFile{Data: data}
 	}
 	return files
 }
 
-func madeLog(tb testing.TB, p *Plan) *metalog.Log {
+// seedLog opens the metadata log in the seed of a plan.
+func seedLog(tb testing.TB, p *Plan) *metalog.Log {
 	tb.Helper()
-	log, err := metalog.OpenLog(made(tb, p), metalog.PartitionDir, "seed/"+metalog.PartitionDir)
+	log, err := metalog.OpenLog(seedFiles(tb, p), metalog.PartitionDir, "seed/"+metalog.PartitionDir)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	return log
 }
 
-func planned(tb testing.TB, opts Options, nodes ...*node) *Plan {
+// mustPlan returns the plan for the logs of nodes, and fails the test if there is none.
+func mustPlan(tb testing.TB, opts Options, nodes ...*node) *Plan {
 	tb.Helper()
 	p, err := NewPlan(copiesOf(tb, nodes...), opts)
 	if err != nil {
@@ -209,8 +240,13 @@ func planned(tb testing.TB, opts Options, nodes ...*node) *Plan {
 	return p
 }
 
-// flip breaks a byte of a disk's log.
-func (n *node) flip(at int) {
+// corruptByte flips a bit of the log at the given byte position.
+func (n *node) corruptByte(at int) {
 	n.log = bytes.Clone(n.log)
 	n.log[at] ^= 0x40
+}
+
+// newEndpoint returns the endpoint of a voter for one listener.
+func newEndpoint(id int32, listener, host string, port uint16) Endpoint {
+	return Endpoint{Voter: id, Listener: listener, Host: host, Port: port}
 }

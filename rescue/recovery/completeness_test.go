@@ -1,0 +1,217 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// identicalVoters returns voters 1 to n with identical logs. If dynamic is set, the log
+// contains the voter set.
+func identicalVoters(n int, dynamic bool) []*node {
+	var voters []int32
+	for id := range int32(n) {
+		voters = append(voters, id+1)
+	}
+
+	first := newNode(1).elect(1, 1, voters...)
+	if dynamic {
+		first.addVoterSet(1, voters...)
+	}
+	first.addNoOps(1, 3)
+	var nodes []*node
+	for _, id := range voters {
+		nodes = append(nodes, first.clone(id).setQuorumState(1, 1, -1, voters...))
+	}
+	return nodes
+}
+
+// TestHalfOfAnEvenVoterSet checks how many complete logs prove that no record is missing.
+// In a dynamic quorum, half of an even number of voters can continue alone: of voters 1
+// and 2, leader 2 can remove 1, and of voters 1 to 4, nodes 3 and 4 can add 5.
+func TestHalfOfAnEvenVoterSet(t *testing.T) {
+	tests := []struct {
+		voters, copies int
+		dynamic, safe  bool
+	}{
+		{voters: 1, copies: 1, dynamic: true, safe: true},
+		{voters: 2, copies: 1, safe: true},
+		{voters: 2, copies: 1, dynamic: true},
+		{voters: 2, copies: 2, dynamic: true, safe: true},
+		{voters: 3, copies: 1, dynamic: true},
+		{voters: 3, copies: 2, dynamic: true, safe: true},
+		{voters: 4, copies: 2, safe: true},
+		{voters: 4, copies: 2, dynamic: true},
+		{voters: 4, copies: 3, dynamic: true, safe: true},
+		{voters: 5, copies: 3, dynamic: true, safe: true},
+		{voters: 5, copies: 2},
+		{voters: 6, copies: 3, safe: true},
+		{voters: 6, copies: 3, dynamic: true},
+	}
+
+	for _, test := range tests {
+		t.Run(fmt.Sprintf("%d of %d, dynamic=%t", test.copies, test.voters, test.dynamic), func(t *testing.T) {
+			nodes := identicalVoters(test.voters, test.dynamic)
+			opts := Options{Node: 1, Standalone: true}
+			for _, n := range nodes { // all voters are dead, but some disks are readable
+				opts.Dead = append(opts.Dead, n.id)
+			}
+
+			p := mustPlan(t, opts, nodes[:test.copies]...)
+			if p.Loss.Safe != test.safe || test.safe != (p.Loss.From < 0) {
+				t.Errorf("loss = %+v, want safe = %t", p.Loss, test.safe)
+			}
+			copies := copiesOf(t, nodes[:test.copies]...)
+			r, err := compare.Copies(copies, compare.Options{Dead: opts.Dead, NoStates: true})
+			if err != nil || r.Verdict.Complete != test.safe || r.Verdict.Words[0] != p.Loss.Words[0] {
+				t.Errorf("compare reports %q, want the same verdict as the plan: %q", r.Verdict.Words, p.Loss.Words)
+			}
+
+			mentionsHalf := strings.Contains(strings.Join(p.Loss.Words, "\n"),
+				fmt.Sprintf("half of %d voters", test.voters))
+			if mentionsHalf != (test.dynamic && test.voters%2 == 0 && !test.safe) {
+				t.Errorf("explanation = %q, want half of the voters mentioned = %t", p.Loss.Words, !mentionsHalf)
+			}
+		})
+	}
+}
+
+// TestVoterThatWasRemoved has only the log of voter 1, which voter 2 removed from the
+// quorum before it committed more records.
+func TestVoterThatWasRemoved(t *testing.T) {
+	nodes := identicalVoters(2, true)
+	nodes[1].addVoterSet(1, 2).addNoOps(1, 10)
+	if p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: -1}, nodes[0]); p.Loss.Safe {
+		t.Errorf("explanation = %q, want a loss because node 2 reached offset %d", p.Loss.Words, nodes[1].next-1)
+	}
+}
+
+// replaceDisk gives the node the directory ID directoryOf(id), as if its disk had been
+// replaced.
+func (n *node) replaceDisk(t *testing.T, id int32) *node {
+	t.Helper()
+	text := string(n.files[metaprops.Name].Data)
+	other := strings.Replace(text, directoryOf(n.id).String(), directoryOf(id).String(), 1)
+	if other == text {
+		t.Fatalf("no directory ID in %s", text)
+	}
+	return n.file(metaprops.Name, []byte(other))
+}
+
+// TestReplacedDiskIsNoVoter checks that the replacement disk of node 2 does not count
+// toward the majority. Node 1 and the original disk may have committed records that the
+// other logs lack.
+func TestReplacedDiskIsNoVoter(t *testing.T) {
+	nodes := identicalVoters(3, true)
+	nodes[1].replaceDisk(t, 77)
+	opts := Options{Dead: []int32{1, 2}, Standalone: true, Node: -1}
+	p := mustPlan(t, opts, nodes[1], nodes[2])
+	if p.Loss.Safe || p.Loss.CertainEnd != 0 || p.Seed.NodeID != 3 {
+		t.Errorf("loss = %+v, seed node = %d; want no certain record and node 3", p.Loss, p.Seed.NodeID)
+	}
+
+	for _, c := range p.Copies {
+		isReported := strings.Contains(strings.Join(c.Troubles, ";"), "this disk replaced the original disk of voter")
+		if isReported != (c.Name == "node2") {
+			t.Errorf("%s: problems = %q, want a replaced disk only for node2", c.Name, c.Troubles)
+		}
+	}
+
+	opts.Dead = []int32{1}
+	_, err := NewPlan(copiesOf(t, nodes[1], nodes[2]), opts)
+	refusal, ok := errors.AsType[*fault.Error](err)
+	if !ok || !strings.Contains(strings.Join(refusal.Details, "\n"), "this disk replaced the original disk of voter") {
+		t.Errorf("with node 2 not listed as dead: error = %v, want details about the replaced disk", err)
+	}
+
+	original := identicalVoters(3, true)[1] // the original disk of node 2
+	if p := mustPlan(t, Options{Dead: []int32{1, 2}, Standalone: true, Node: -1}, nodes[1],
+		nodes[2], original); !p.Loss.Safe {
+		t.Errorf("with the original disk: explanation = %q, want no loss", p.Loss.Words)
+	}
+}
+
+// TestSnapshotThatContradictsTheSeed uses a copy whose log is corrupt, and whose snapshot
+// proves that the chosen copy differs from the committed records.
+func TestSnapshotThatContradictsTheSeed(t *testing.T) {
+	a := newNode(1).elect(10, 1, 1, 2, 3).addNoOps(10, 5)
+	b := newNode(2).snapshot(1, 1)
+	b.base = 1
+	b.next = 1
+	b.elect(11, 2, 1, 2, 3).corruptByte(0)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, a, b)
+	if p.Loss.Safe || p.Loss.From != 0 || p.Loss.CertainEnd != 0 {
+		t.Errorf("loss = %+v, want a possible loss from offset 0", p.Loss)
+	}
+
+	message := strings.Join(p.Loss.Words, "\n")
+	if !strings.Contains(message, "node 1 has different records starting at offset 0") {
+		t.Errorf("want an explanation that the logs differ at offset 0, got:\n%s", message)
+	}
+}
+
+// TestRecordCommittedLaterIsNoConflict uses a broker's snapshot with a record of epoch 1
+// that the leader of epoch 2 lacked. The leader of epoch 3 may have committed that
+// record. If the broker has seen no epoch after 1, however, a voter must have lost data.
+func TestRecordCommittedLaterIsNoConflict(t *testing.T) {
+	for seenEpoch, conflict := range map[int32]bool{3: false, 1: true} {
+		a := newNode(1).elect(2, 1, 1, 2, 3)
+		b := newNode(4).snapshot(1, 1).setQuorumState(seenEpoch, 3, -1, 1, 2, 3)
+		p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, a, b)
+		message := strings.Join(p.Loss.Words, "\n")
+		if p.Loss.Safe || strings.Contains(message, "SPLIT BRAIN") != conflict ||
+			!strings.Contains(message, "(node 4 has the snapshot") {
+			t.Errorf("node 4 in epoch %d: loss = %+v, want a loss with split brain = %t", seenEpoch, p.Loss, conflict)
+		}
+	}
+}
+
+// TestDamagedCopyThatContradictsTheSeed checks that a loss is reported if the most recent
+// log is too damaged to be used as the seed.
+func TestDamagedCopyThatContradictsTheSeed(t *testing.T) {
+	first := newNode(1).elect(1, 1, 1, 2).addVoterSet(1, 1, 2)
+	a := first.clone(1)
+	b := first.clone(2)
+	b.addNoOps(1, 2)
+	a.addVoterSet(3, 1).elect(4, 1, 1).addNoOps(4, 5).corruptByte(8) // the length of the first batch
+	p := mustPlan(t,
+		Options{
+			Dead:       []int32{1},
+			Standalone: true,
+			Node:       2,
+			Endpoints:  []Endpoint{newEndpoint(2, "CONTROLLER", "h", 1)},
+		},
+		a, b)
+	if p.Chosen.Name != "node2" || p.Loss.Safe || p.Loss.From > 3 {
+		t.Errorf("chosen = %s, loss = %+v; want node2 and a loss from offset 3 or earlier", p.Chosen.Name, p.Loss)
+	}
+}
+
+// TestCorruptBaseOffsetProvesNothing corrupts the base offset of a batch, which the CRC
+// does not cover.
+func TestCorruptBaseOffsetProvesNothing(t *testing.T) {
+	a := newNode(1).elect(1, 1, 1)
+	at := a.size()
+	a.addNoOps(1, 1)
+	a.corruptByte(at)
+	p := mustPlan(t, Options{Dead: []int32{1}, Node: 1}, a)
+	if p.Loss.Safe || p.Loss.CertainEnd > 1 {
+		t.Errorf("loss = %+v, want a possible loss and at most 1 certain record", p.Loss)
+	}
+}
+
+// TestDoubtfulCopyBoundsNothing checks that an observer's log with an implausible last
+// epoch does not limit the range of the possible loss.
+func TestDoubtfulCopyBoundsNothing(t *testing.T) {
+	a := newNode(1).elect(15, 1, 1, 2).addVoterSet(15, 1, 2).addNoOps(15, 3).setQuorumState(15, 1, -1)
+	b := newNode(9).elect(15, 1, 1, 2).overwriteEpoch(0, 1<<20).setQuorumState(15, 1, -1)
+	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: -1, From: "1"}, a, b)
+	if p.Loss.Safe || p.Loss.Until >= 0 || p.Loss.From != 0 {
+		t.Errorf("loss = %+v, want an unbounded loss from offset 0", p.Loss)
+	}
+}

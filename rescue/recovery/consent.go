@@ -1,0 +1,65 @@
+package recovery
+
+import "github.com/kraftctl/kraftctl/internal/text"
+
+// Consent holds the risks that the operator has accepted. It does not affect the plan.
+type Consent struct {
+	DataLoss      bool // --accept-data-loss
+	UnseenBrokers bool // --allow-unseen-brokers
+}
+
+// Flags returns the command-line flags that express the consent.
+func (c Consent) Flags() []string {
+	var flags []string
+	if c.DataLoss {
+		flags = append(flags, "--accept-data-loss")
+	}
+	if c.UnseenBrokers {
+		flags = append(flags, "--allow-unseen-brokers")
+	}
+	return flags
+}
+
+// RequiredConsent returns the risks that the operator must accept to apply the plan.
+func (p *Plan) RequiredConsent() Consent {
+	return Consent{
+		DataLoss: p.TopicData.RequiresLossConsent(),
+		// Changing addresses is not a disaster, so the replicas match the metadata.
+		UnseenBrokers: len(p.TopicData.UnseenBrokers) > 0 && p.Mode != Endpoints,
+	}
+}
+
+// Agree returns an error unless the plan has the given hash, can be applied, and has the
+// consent that it requires.
+func (p *Plan) Agree(hash string, given Consent) error {
+	required := p.RequiredConsent()
+	undecided := p.TopicData.undecided()
+	running := p.Running()
+
+	switch {
+	case len(running) > 0:
+		return conflictError("stop the controller, then run the same command without --apply to create a new plan",
+			"cannot apply the recovery plan while a controller is running (%s); nothing was written", text.And(running))
+	case p.Hash != hash:
+		return conflictError("run the same command without --apply to review the new plan",
+			"the plan hash changed from %.16s... to %.16s... because the disks or the arguments changed; "+
+				"nothing was written", hash, p.Hash)
+	case p.Chosen.Undecided:
+		return conflictError("run the same command without --apply to review the diverged logs, then select "+
+			"one with --copy NODE",
+			"the metadata logs have diverged, so you must select one with --copy; nothing was written")
+	case undecided != nil:
+		return conflictError("pass the disks of the surviving brokers, and run the same command without --apply",
+			"cannot choose a leader for %s without the disks of all surviving replicas; nothing was written",
+			text.Count(undecided.Count, "partition"))
+	case required.DataLoss && !given.DataLoss:
+		return conflictError("review the section \"Topic records\" of the plan; to proceed, add --accept-data-loss",
+			"the recovery can lose topic records; nothing was written")
+	case required.UnseenBrokers && !given.UnseenBrokers:
+		return conflictError("pass these disks and create a new plan, or add --allow-unseen-brokers to "+
+			"proceed without them",
+			"the plan was created without the disks of %s; nothing was written", text.Nodes("broker",
+				p.TopicData.UnseenBrokers))
+	}
+	return nil
+}
