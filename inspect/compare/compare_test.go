@@ -2,6 +2,7 @@ package compare_test
 
 import (
 	"errors"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,115 +20,187 @@ import (
 
 const corpusDir = "../../testdata/corpus"
 
-func report(t *testing.T, logs []*metalog.Log, opts compare.Options) *compare.Report {
+// compareLogs reads the logs and compares them.
+func compareLogs(t *testing.T, opts compare.Options, logs ...*metalog.Log) *compare.Report {
 	t.Helper()
 	all, err := copies.Read(logs)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := compare.Copies(all, opts)
+	report, err := compare.Copies(all, opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r
+	return report
 }
 
-func text(t *testing.T, r *compare.Report) string {
+// assertTextContains checks that the report contains each part, ignoring line breaks and
+// alignment.
+func assertTextContains(t *testing.T, report *compare.Report, parts ...string) {
 	t.Helper()
-	return strings.Join(strings.Fields(r.Text()), " ")
-}
-
-func mustSay(t *testing.T, r *compare.Report, parts ...string) {
-	t.Helper()
-	said := text(t, r)
-	for _, p := range parts {
-		if !strings.Contains(said, p) {
-			t.Errorf("it does not say %q:\n%s", p, strings.Join(r.Verdict.Words, "\n"))
+	text := strings.Join(strings.Fields(report.Text()), " ")
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("the report does not contain %q:\n%s", part, report.Text())
 		}
 	}
 }
 
-func chances(r *compare.Report) map[int32]copies.Chance {
-	m := map[int32]copies.Chance{}
-	for _, c := range r.Election {
-		m[c.Voter] = c.Chance
+func assertAgreement(t *testing.T, report *compare.Report, want bool) {
+	t.Helper()
+	if got := report.Agree(); got != want {
+		t.Errorf("Agree() = %t, want %t:\n%s", got, want, report.Text())
 	}
-	return m
 }
 
-// TestQuorum: three real controllers, of which the active one was killed twice. Controller 1 won epoch 5 just before the copies
-// were made, and nobody has its first record yet.
-func TestQuorum(t *testing.T) {
+// assertComplete checks whether the report finds all committed records in the logs.
+func assertComplete(t *testing.T, report *compare.Report, want bool) {
+	t.Helper()
+	if got := report.Verdict.Complete; got != want {
+		t.Errorf("Verdict.Complete = %t, want %t:\n%s", got, want, report.Text())
+	}
+}
+
+func topic(name string) *metadata.TopicRecord {
+	return &metadata.TopicRecord{Name: name}
+}
+
+func scramCredential() *metadata.UserScramCredentialRecord {
+	return &metadata.UserScramCredentialRecord{
+		Name:      "alice",
+		Mechanism: 1,
+		Salt:      []byte("salt"),
+		StoredKey: []byte("stored"),
+		ServerKey: []byte("server"),
+	}
+}
+
+// The logs come from a real cluster whose active controller was killed twice. Controller 1
+// won epoch 5 just before they were copied, and no other node has its first record yet.
+func TestHealthyQuorum(t *testing.T) {
 	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
-	r := report(t, []*metalog.Log{nodes["controller1"], nodes["controller2"], nodes["controller3"], nodes["broker11"], nodes["broker12"]}, compare.Options{})
-	if !slices.Equal(r.Voters, []int32{1, 2, 3}) || r.Majority != 2 {
-		t.Errorf("voters %v, majority %d", r.Voters, r.Majority)
+	report := compareLogs(t, compare.Options{},
+		nodes["controller1"], nodes["controller2"], nodes["controller3"], nodes["broker11"], nodes["broker12"])
+
+	if !slices.Equal(report.Voters, []int32{1, 2, 3}) || report.Majority != 2 {
+		t.Errorf("voters = %v with majority %d, want [1 2 3] with majority 2", report.Voters, report.Majority)
 	}
-	for i, want := range []struct {
-		end      int64
-		relation compare.Relation
-		voter    bool
-	}{{494, compare.Reference, true}, {493, compare.Behind, true}, {493, compare.Behind, true}, {493, compare.Behind, false}, {486, compare.Behind, false}} {
-		c := r.Copies[i]
-		if c.EndOffset != want.end || c.Relation != want.relation || c.Voter != want.voter {
-			t.Errorf("%s: end %d, %s, voter %t", c.Name, c.EndOffset, c.Relation, c.Voter)
+
+	type summary struct {
+		endOffset int64
+		relation  compare.Relation
+		isVoter   bool
+	}
+	wantCopies := []summary{
+		{endOffset: 494, relation: compare.Reference, isVoter: true},
+		{endOffset: 493, relation: compare.Behind, isVoter: true},
+		{endOffset: 493, relation: compare.Behind, isVoter: true},
+		{endOffset: 493, relation: compare.Behind, isVoter: false},
+		{endOffset: 486, relation: compare.Behind, isVoter: false},
+	}
+	for i, want := range wantCopies {
+		c := report.Copies[i]
+		got := summary{endOffset: c.EndOffset, relation: c.Relation, isVoter: c.Voter}
+		if got != want {
+			t.Errorf("copy %s = %+v, want %+v", c.Name, got, want)
 		}
 	}
-	if r.CommonUntil != 486 || r.Difference != nil || r.Committed.Certain != 493 || r.Committed.Possible != 493 {
-		t.Errorf("common %d, difference %v, committed %+v", r.CommonUntil, r.Difference, r.Committed)
+
+	if report.CommonUntil != 486 || report.Difference != nil {
+		t.Errorf("CommonUntil = %d and Difference = %v, want 486 and nil", report.CommonUntil, report.Difference)
 	}
-	leaders := []copies.Epoch{{Epoch: 1, Leader: 3, Start: 0}, {Epoch: 3, Leader: 1, Start: 62}, {Epoch: 4, Leader: 2, Start: 127}, {Epoch: 5, Leader: 1, Start: 493}}
-	if !slices.Equal(r.Copies[0].Epochs, leaders) {
-		t.Errorf("epochs %v", r.Copies[0].Epochs)
+	if got := report.Committed; got.Certain != 493 || got.Possible != 493 {
+		t.Errorf("Committed = %+v, want 493 for both bounds", got)
 	}
-	if !r.Verdict.Complete || !r.Agree() {
-		t.Errorf("verdict %+v", r.Verdict)
+	wantEpochs := []copies.Epoch{
+		{Epoch: 1, Leader: 3, Start: 0},
+		{Epoch: 3, Leader: 1, Start: 62},
+		{Epoch: 4, Leader: 2, Start: 127},
+		{Epoch: 5, Leader: 1, Start: 493},
 	}
-	mustSay(t, r, "No committed records are missing", "All records before offset 493 are known to be committed", "from offset 493 onward were not committed")
+	if got := report.Copies[0].Epochs; !slices.Equal(got, wantEpochs) {
+		t.Errorf("epochs = %v, want %v", got, wantEpochs)
+	}
+
+	assertComplete(t, report, true)
+	assertAgreement(t, report, true)
+	assertTextContains(
+		t,
+		report,
+		"No committed records are missing",
+		"All records before offset 493 are known to be committed",
+		"from offset 493 onward were not committed",
+	)
 }
 
 func TestDeadVoters(t *testing.T) {
 	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
-	two := report(t, []*metalog.Log{nodes["controller2"], nodes["controller3"]}, compare.Options{Dead: []int32{1}})
-	if !two.Verdict.Complete || !two.Verdict.Electable {
-		t.Errorf("with two of three: %+v", two.Verdict)
-	}
-	mustSay(t, two, "logs were provided for all voters except node 1.", "the leader of epoch 5 was node 1, but no provided log contains records from that epoch", "It is safe to start nodes 2 and 3")
-	one := report(t, []*metalog.Log{nodes["controller3"], nodes["broker11"]}, compare.Options{Dead: []int32{1, 2}})
-	if one.Verdict.Complete || one.Verdict.Electable || one.Agree() {
-		t.Errorf("with one of three: %+v", one.Verdict)
-	}
-	mustSay(t, one, "Committed records may be missing: no complete metadata log was provided for voters 1 and 2", "No leader can be elected: only 1 of 3 voters survived, and a majority requires 2")
-	disk := report(t, []*metalog.Log{nodes["controller1"], nodes["controller2"], nodes["controller3"]}, compare.Options{Dead: []int32{1, 3}})
-	if !disk.Verdict.Complete || disk.Verdict.WithoutDead {
-		t.Errorf("with the disks of the dead: %+v", disk.Verdict)
-	}
-	mustSay(t, disk, "This conclusion depends on the metadata logs of dead nodes 1 and 3")
+
+	t.Run("majority survives", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{Dead: []int32{1}}, nodes["controller2"], nodes["controller3"])
+		assertComplete(t, report, true)
+		if !report.Verdict.Electable {
+			t.Error("Verdict.Electable = false, want true")
+		}
+		assertTextContains(
+			t,
+			report,
+			"logs were provided for all voters except node 1.",
+			"the leader of epoch 5 was node 1, but no provided log contains records from that epoch",
+			"It is safe to start nodes 2 and 3",
+		)
+	})
+
+	t.Run("minority survives", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{Dead: []int32{1, 2}}, nodes["controller3"], nodes["broker11"])
+		assertComplete(t, report, false)
+		assertAgreement(t, report, false)
+		if report.Verdict.Electable {
+			t.Error("Verdict.Electable = true, want false")
+		}
+		assertTextContains(
+			t,
+			report,
+			"Committed records may be missing: no complete metadata log was provided for voters 1 and 2",
+			"No leader can be elected: only 1 of 3 voters survived, and a majority requires 2",
+		)
+	})
+
+	t.Run("logs of dead voters are provided", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{Dead: []int32{1, 3}},
+			nodes["controller1"], nodes["controller2"], nodes["controller3"])
+		assertComplete(t, report, true)
+		if report.Verdict.WithoutDead {
+			t.Error("Verdict.WithoutDead = true, want false")
+		}
+		assertTextContains(t, report, "This conclusion depends on the metadata logs of dead nodes 1 and 3")
+	})
 }
 
-// TestSnapshotThatDoesNotFit: a real broker's snapshot has the configuration of a topic that was created and deleted while the
-// broker caught up; the controller's has not.
-func TestSnapshotThatDoesNotFit(t *testing.T) {
+// The snapshot of a real broker has the config of a topic that was created and deleted
+// while the broker caught up. The controller's snapshot does not.
+func TestStatesDifferAtSameOffset(t *testing.T) {
 	nodes := lab.Logs(t, corpusDir, "snapshots", "4.3.1")
-	r := report(t, []*metalog.Log{nodes["node1"], nodes["broker2"]}, compare.Options{})
-	i := slices.IndexFunc(r.States, func(s compare.StateDifference) bool { return s.SameOffset })
-	if i < 0 || r.Agree() {
-		t.Fatal("the states are said to be the same")
+	report := compareLogs(t, compare.Options{}, nodes["node1"], nodes["broker2"])
+	assertAgreement(t, report, false)
+
+	i := slices.IndexFunc(report.States, func(s compare.StateDifference) bool { return s.SameOffset })
+	if i < 0 {
+		t.Fatalf("state differences = %+v, want one at the same offset", report.States)
 	}
-	if s := r.States[i]; len(s.Changes) != 1 || s.Changes[0].Path != "/configs/topic/topic-0107/retention.ms" {
-		t.Errorf("changes %v", s.Changes)
+	const want = "/configs/topic/topic-0107/retention.ms"
+	if got := report.States[i].Changes; len(got) != 1 || got[0].Path != want {
+		t.Errorf("changes = %v, want only %s", got, want)
 	}
 }
 
-// TestSnapshotDoesNotNameTheLeader: a log from its beginning and one that begins with a snapshot are the same. A damaged newest snapshot keeps
-// its node from starting, and one that the log does not reach proves that records are missing.
-func TestSnapshotDoesNotNameTheLeader(t *testing.T) {
-	files := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
-	copyOf := func(spoiled ...string) *metalog.Log {
-		files := files
-		for _, c := range corpus.SpoiledDirectories {
-			if slices.Contains(spoiled, c.Name) {
-				files = c.Spoil(files)
+func TestMissingAndCorruptSnapshots(t *testing.T) {
+	original := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
+	openWithDamage := func(damages ...string) *metalog.Log {
+		files := original
+		for _, damage := range corpus.SpoiledDirectories {
+			if slices.Contains(damages, damage.Name) {
+				files = damage.Spoil(files)
 			}
 		}
 		log, err := metalog.OpenLog(files, "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
@@ -136,28 +209,31 @@ func TestSnapshotDoesNotNameTheLeader(t *testing.T) {
 		}
 		return log
 	}
-	if r := report(t, []*metalog.Log{copyOf(), copyOf("all snapshots missing")}, compare.Options{}); !r.Agree() || len(r.States) > 0 {
-		t.Errorf("%+v", r.States)
+	const corruptSnapshot = "CRC in the newest snapshot"
+
+	// A snapshot does not name the leader, which must not count as a difference.
+	report := compareLogs(t, compare.Options{}, openWithDamage(), openWithDamage("all snapshots missing"))
+	assertAgreement(t, report, true)
+	if len(report.States) > 0 {
+		t.Errorf("state differences without snapshots = %+v, want none", report.States)
 	}
-	const broken = "CRC in the newest snapshot"
-	r := report(t, []*metalog.Log{copyOf(broken), copyOf(broken)}, compare.Options{})
-	if r.Agree() {
-		t.Error("a node that does not start is no trouble")
-	}
-	mustSay(t, r, "Before you start node 1, move its corrupt snapshot node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
-	r = report(t, []*metalog.Log{copyOf(broken, "active segment missing"), copyOf(broken, "active segment missing")}, compare.Options{})
-	if r.Verdict.Complete || r.Agree() {
-		t.Errorf("records are missing: %q", r.Verdict.Words)
-	}
+
+	// A corrupt newest snapshot prevents its node from starting.
+	report = compareLogs(t, compare.Options{}, openWithDamage(corruptSnapshot), openWithDamage(corruptSnapshot))
+	assertAgreement(t, report, false)
+	assertTextContains(t, report, "Before you start node 1, move its corrupt snapshot "+
+		"node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
+
+	// If the log ends before that snapshot, committed records are missing.
+	report = compareLogs(t, compare.Options{},
+		openWithDamage(corruptSnapshot, "active segment missing"),
+		openWithDamage(corruptSnapshot, "active segment missing"))
+	assertComplete(t, report, false)
+	assertAgreement(t, report, false)
 }
 
-func topic(name string) *metadata.TopicRecord { return &metadata.TopicRecord{Name: name} }
-
-func secret() *metadata.UserScramCredentialRecord {
-	return &metadata.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), StoredKey: []byte("stored"), ServerKey: []byte("server")}
-}
-
-// TestSnapshotAheadOfLog takes the voters of a snapshot that was fetched when the log, which ends before it, was not yet removed.
+// A node can have a fetched snapshot next to an older log that it has not removed yet.
+// The snapshot then determines the end offset and the voters.
 func TestSnapshotAheadOfLog(t *testing.T) {
 	voters := func(ids ...int32) *metadata.VotersRecord {
 		r := &metadata.VotersRecord{}
@@ -168,156 +244,237 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 	}
 	node := lab.NewNode(1).Control(1, voters(1, 2)).Append(1, topic("a"))
 	node.Snapshot(10, 2, voters(1, 2, 3))
+
 	all, err := copies.Read([]*metalog.Log{node.Log(t)})
-	if err != nil || all[0].End != 10 || !slices.Equal(all[0].Voters, []int32{1, 2, 3}) {
-		t.Errorf("%+v, %v", all[0], err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := all[0]; got.End != 10 || !slices.Equal(got.Voters, []int32{1, 2, 3}) {
+		t.Errorf("copy ends at %d with voters %v, want 10 and [1 2 3]", got.End, got.Voters)
 	}
 }
 
-func TestParted(t *testing.T) {
+// Node 1 appended records in epoch 1 that it never replicated, and nodes 2 and 3 continued
+// in epoch 2.
+func TestDivergedLogs(t *testing.T) {
 	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a"))
-	second, third := first.Clone(2), first.Clone(3)
-	first.Append(1, secret(), topic("lost")).Heard(1, 1, 1)
+	second := first.Clone(2)
+	third := first.Clone(3)
+	first.Append(1, scramCredential(), topic("lost")).Heard(1, 1, 1)
 	second.Elect(2, 2, 1, 2, 3).Append(2, topic("kept")).Heard(2, 2, 2)
 	third.Elect(2, 2, 1, 2, 3).Heard(2, 2, 2)
 	logs := []*metalog.Log{first.Log(t), second.Log(t), third.Log(t)}
-	r := report(t, logs, compare.Options{})
-	d := r.Difference
-	if d == nil || d.Kind != compare.Diverged || d.Offset != 2 || d.Sides[0].Batch.LeaderEpoch != 2 || d.Sides[1].Batch.LeaderEpoch != 1 {
-		t.Fatalf("difference %+v", d)
+
+	report := compareLogs(t, compare.Options{}, logs...)
+	diff := report.Difference
+	if diff == nil || diff.Kind != compare.Diverged || diff.Offset != 2 {
+		t.Fatalf("difference = %+v, want a divergence at offset 2", diff)
 	}
-	if c := r.Copies[0]; c.Relation != compare.Diverged || c.Lacks != 2 || c.Extra != 1 {
-		t.Errorf("the diverged copy: %+v", c)
+	a := diff.Sides[0].Batch.LeaderEpoch
+	b := diff.Sides[1].Batch.LeaderEpoch
+	if a != 2 || b != 1 {
+		t.Errorf("epochs of the differing batches = %d and %d, want 2 and 1", a, b)
 	}
-	if r.Committed.Certain != 3 || r.Committed.Possible != 3 || r.Agree() {
-		t.Errorf("committed %+v", r.Committed)
+	if got := report.Copies[0]; got.Relation != compare.Diverged || got.Lacks != 2 || got.Extra != 1 {
+		t.Errorf("copy of node 1 = %+v, want diverged with Lacks = 2 and Extra = 1", got)
 	}
-	if got := chances(r); got[1] != copies.Cannot || got[2] != copies.Can || got[3] != copies.Can {
-		t.Errorf("chances %v", got)
+	if got := report.Committed; got.Certain != 3 || got.Possible != 3 {
+		t.Errorf("Committed = %+v, want 3 for both bounds", got)
 	}
-	mustSay(t, r, "node 1 diverges from the log of node 2 at offset 2", "USER_SCRAM_CREDENTIAL_RECORD", `"salt":"(redacted)"`, "LEADER_CHANGE")
-	shown := report(t, logs, compare.Options{ShowSecrets: true})
-	mustSay(t, shown, `"salt":"c2FsdA=="`)
+	assertAgreement(t, report, false)
+
+	chances := map[int32]copies.Chance{}
+	for _, candidate := range report.Election {
+		chances[candidate.Voter] = candidate.Chance
+	}
+	wantChances := map[int32]copies.Chance{1: copies.Cannot, 2: copies.Can, 3: copies.Can}
+	if !maps.Equal(chances, wantChances) {
+		t.Errorf("election chances = %v, want %v", chances, wantChances)
+	}
+
+	assertTextContains(
+		t,
+		report,
+		"node 1 diverges from the log of node 2 at offset 2",
+		"USER_SCRAM_CREDENTIAL_RECORD",
+		`"salt":"(redacted)"`,
+		"LEADER_CHANGE",
+	)
+	assertTextContains(t, compareLogs(t, compare.Options{ShowSecrets: true}, logs...), `"salt":"c2FsdA=="`)
 }
 
-// TestSecretsOfLaterVersions has a credential of a version that is not known, so that nobody knows which of its bytes are the secret.
-func TestSecretsOfLaterVersions(t *testing.T) {
-	value := metadata.AppendFramed(nil, secret(), 0)
-	value[2] = 9
+// Any byte of a credential with an unknown version could be secret.
+func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
+	credential := metadata.AppendFramed(nil, scramCredential(), 0)
+	credential[2] = 9 // the record version, after the frame version and the type
+
 	var logs []*metalog.Log
 	for _, name := range []string{"a", "b"} {
-		batch := record.AppendBatch(nil, record.NewBatch(0, 1, lab.Base), []record.Record{{Value: value}, {Value: metadata.AppendFramed(nil, topic(name), 0), OffsetDelta: 1}})
-		log, err := metalog.OpenLog(fstest.MapFS{metalog.PartitionDir + "/" + metalog.SegmentName(0): {Data: batch}}, metalog.PartitionDir, name)
+		batch := record.AppendBatch(nil, record.NewBatch(0, 1, lab.Base), []record.Record{
+			{Value: credential},
+			{Value: metadata.AppendFramed(nil, topic(name), 0), OffsetDelta: 1},
+		})
+		fsys := fstest.MapFS{metalog.PartitionDir + "/" + metalog.SegmentName(0): {Data: batch}}
+		log, err := metalog.OpenLog(fsys, metalog.PartitionDir, name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		logs = append(logs, log)
 	}
-	mustSay(t, report(t, logs, compare.Options{}), `USER_SCRAM_CREDENTIAL_RECORD {"raw":"(redacted)"}`)
+
+	report := compareLogs(t, compare.Options{}, logs...)
+	assertTextContains(t, report, `USER_SCRAM_CREDENTIAL_RECORD {"raw":"(redacted)"}`)
 }
 
-func TestDamageAndEmptyDisk(t *testing.T) {
-	whole := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a")).Append(1, topic("b")).Append(1, topic("c")).Heard(1, 1, -1)
-	torn := whole.Clone(2).Flip(100)
-	r := report(t, []*metalog.Log{whole.Log(t), torn.Log(t), lab.NewNode(3).Log(t)}, compare.Options{})
-	if d := r.Difference; d == nil || d.Kind != compare.Damaged || d.Sides[0].Batch.Damage != "" || d.Sides[1].Batch == nil || d.Sides[1].Batch.Damage == "" {
-		t.Fatalf("difference %+v", d)
+func TestDamagedAndEmptyLogs(t *testing.T) {
+	intact := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
+	intact.Append(1, topic("a")).Append(1, topic("b")).Append(1, topic("c")).Heard(1, 1, -1)
+	damaged := intact.Clone(2).Flip(100)
+	empty := lab.NewNode(3)
+
+	report := compareLogs(t, compare.Options{}, intact.Log(t), damaged.Log(t), empty.Log(t))
+	diff := report.Difference
+	if diff == nil || diff.Kind != compare.Damaged {
+		t.Fatalf("difference = %+v, want damage", diff)
 	}
-	if !slices.Equal(r.Verdict.Missing, []int32{2, 3}) || r.Verdict.Complete {
-		t.Errorf("verdict %+v", r.Verdict)
+	a := diff.Sides[0].Batch
+	b := diff.Sides[1].Batch
+	if a.Damage != "" || b == nil || b.Damage == "" {
+		t.Errorf("differing batches = %+v and %+v, want only the second to be damaged", a, b)
 	}
-	mustSay(t, r, "node2 is incomplete: the metadata log is corrupt at offset 2", "node3 is incomplete: the metadata log is empty", "would vote for any candidate", "the metadata log is incomplete on nodes 2 and 3")
-	if r.Copies[2].Relation != compare.Empty {
-		t.Errorf("the empty copy is %s", r.Copies[2].Relation)
+	if got := report.Verdict.Missing; !slices.Equal(got, []int32{2, 3}) {
+		t.Errorf("Verdict.Missing = %v, want [2 3]", got)
 	}
+	if got := report.Copies[2].Relation; got != compare.Empty {
+		t.Errorf("relation of node 3 = %s, want %s", got, compare.Empty)
+	}
+	assertComplete(t, report, false)
+	assertTextContains(
+		t,
+		report,
+		"node2 is incomplete: the metadata log is corrupt at offset 2",
+		"node3 is incomplete: the metadata log is empty",
+		"would vote for any candidate",
+		"the metadata log is incomplete on nodes 2 and 3",
+	)
 }
 
-// TestLostMajority: two of three disks were replaced by empty ones; what the third has is known to be committed by a snapshot.
+// Node 2 has an empty disk and node 3 is behind. The snapshot of dead node 1 proves that a
+// record that both lack was committed.
 func TestLostMajority(t *testing.T) {
-	old := lab.NewNode(3).Elect(1, 1, 1, 2, 3).Append(1, topic("a"), topic("b")).Heard(1, 1, 1)
-	ahead := old.Clone(1).Append(1, topic("c"))
+	behind := lab.NewNode(3).Elect(1, 1, 1, 2, 3).Append(1, topic("a"), topic("b")).Heard(1, 1, 1)
+	ahead := behind.Clone(1).Append(1, topic("c"))
 	ahead.Snapshot(4, 1)
-	fresh := lab.NewNode(2)
-	r := report(t, []*metalog.Log{ahead.Log(t), fresh.Log(t), old.Log(t)}, compare.Options{Dead: []int32{1}, NoStates: true})
-	if r.Committed.Certain != 4 || !strings.Contains(r.Committed.Why, "snapshot") {
-		t.Errorf("committed %+v", r.Committed)
+	empty := lab.NewNode(2)
+
+	opts := compare.Options{Dead: []int32{1}, NoStates: true}
+	report := compareLogs(t, opts, ahead.Log(t), empty.Log(t), behind.Log(t))
+	if got := report.Committed; got.Certain != 4 || !strings.Contains(got.Why, "snapshot") {
+		t.Errorf("Committed = %+v, want Certain = 4 because of a snapshot", got)
 	}
-	mustSay(t, r, "Do not start nodes 2 and 3: the metadata log is incomplete on node 2,")
+	assertTextContains(t, report, "Do not start nodes 2 and 3: the metadata log is incomplete on node 2,")
 }
 
-// TestObserverAhead: a broker has a record that no voter at hand has.
-func TestObserverAhead(t *testing.T) {
+func TestObserverAheadOfVoters(t *testing.T) {
 	voter := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a")).Heard(1, 1, -1)
 	broker := voter.Clone(9).Append(1, topic("b"))
-	r := report(t, []*metalog.Log{voter.Log(t), voter.Clone(2).Log(t), broker.Log(t)}, compare.Options{})
-	if r.Copies[2].Relation != compare.Reference || r.Copies[0].Relation != compare.Behind || r.Verdict.Trust != r.Copies[2].Name {
-		t.Errorf("the broker is %s", r.Copies[2].Relation)
+
+	report := compareLogs(t, compare.Options{}, voter.Log(t), voter.Clone(2).Log(t), broker.Log(t))
+	observer := report.Copies[2]
+	if observer.Relation != compare.Reference {
+		t.Errorf("relation of the observer = %s, want %s", observer.Relation, compare.Reference)
 	}
-	mustSay(t, r, "node 9, an observer, contains offsets 2 to 2, which are not in the provided log of any voter")
+	if got := report.Copies[0].Relation; got != compare.Behind {
+		t.Errorf("relation of voter 1 = %s, want %s", got, compare.Behind)
+	}
+	if got := report.Verdict.Trust; got != observer.Name {
+		t.Errorf("Verdict.Trust = %q, want %q", got, observer.Name)
+	}
+	assertTextContains(
+		t,
+		report,
+		"node 9, an observer, contains offsets 2 to 2, which are not in the provided log of any voter",
+	)
 }
 
-func TestRefusals(t *testing.T) {
-	one, other := lab.NewNode(1).Elect(1, 1, 1), lab.NewNode(2).Elect(1, 1, 1)
-	other.Extra["meta.properties"] = []byte("version=1\ncluster.id=elsewhere\nnode.id=2\n")
-	foreign := other.Log(t)
-	all, err := copies.Read([]*metalog.Log{one.Log(t), foreign})
+func TestInvalidInput(t *testing.T) {
+	node := lab.NewNode(1).Elect(1, 1, 1)
+	foreign := lab.NewNode(2).Elect(1, 1, 1)
+	foreign.Extra["meta.properties"] = []byte("version=1\ncluster.id=elsewhere\nnode.id=2\n")
+	all, err := copies.Read([]*metalog.Log{node.Log(t), foreign.Log(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := compare.Copies(all, compare.Options{}); !errors.Is(err, copies.ErrForeign) {
-		t.Errorf("copies of two clusters: %v", err)
+
+	_, err = compare.Copies(all, compare.Options{})
+	if !errors.Is(err, copies.ErrForeign) {
+		t.Errorf("logs of two clusters: error = %v, want %v", err, copies.ErrForeign)
 	}
-	if _, err := compare.Copies(all[:1], compare.Options{Dead: []int32{7}}); !errors.Is(err, compare.ErrNoVoter) {
-		t.Errorf("a dead stranger: %v", err)
+	_, err = compare.Copies(all[:1], compare.Options{Dead: []int32{7}})
+	if !errors.Is(err, compare.ErrNoVoter) {
+		t.Errorf("dead node that is not a voter: error = %v, want %v", err, compare.ErrNoVoter)
 	}
 }
 
-// TestCorpus: every scenario can be compared, whole and with its damage.
-func TestCorpus(t *testing.T) {
-	for scenario, below := range map[string]string{
-		"combined-1node": ".", "dynamic-standalone": "4.3.1", "dynamic-initial-controllers": "4.1.2", "jbod": "3.9.2", "upgrade": "3.3.2-to-4.3.1",
-		"zk-migration": "3.9.2", "quorum-3c2b": "3.9.2",
-	} {
-		var logs []*metalog.Log
-		if scenario == "combined-1node" {
-			// Its folders are clusters of their own.
-			for _, release := range []string{"3.3.2", "4.3.1"} {
-				text(t, report(t, []*metalog.Log{lab.Logs(t, corpusDir, scenario, release)["node1"], lab.Logs(t, corpusDir, scenario, release)["node1"]}, compare.Options{}))
-			}
-			continue
-		}
-		for _, l := range lab.Logs(t, corpusDir, scenario, below) {
-			logs = append(logs, l)
-		}
-		if r := report(t, logs, compare.Options{}); len(r.Copies) != len(logs) || len(r.Verdict.Words) == 0 || text(t, r) == "" {
-			t.Errorf("%s: %+v", scenario, r.Verdict)
-		}
+func TestEveryCorpusScenarioCanBeCompared(t *testing.T) {
+	dirByScenario := map[string]string{
+		"dynamic-standalone":          "4.3.1",
+		"dynamic-initial-controllers": "4.1.2",
+		"jbod":                        "3.9.2",
+		"upgrade":                     "3.3.2-to-4.3.1",
+		"zk-migration":                "3.9.2",
+		"quorum-3c2b":                 "3.9.2",
+	}
+	for scenario, dir := range dirByScenario {
+		t.Run(scenario, func(t *testing.T) {
+			assertComparable(t, slices.Collect(maps.Values(lab.Logs(t, corpusDir, scenario, dir)))...)
+		})
+	}
+
+	// These clusters have a single node, which is compared with itself.
+	for _, version := range []string{"3.3.2", "4.3.1"} {
+		t.Run("combined-1node "+version, func(t *testing.T) {
+			first := lab.Logs(t, corpusDir, "combined-1node", version)["node1"]
+			second := lab.Logs(t, corpusDir, "combined-1node", version)["node1"]
+			assertComparable(t, first, second)
+		})
 	}
 }
 
-// TestDamagedCorpus: a damaged segment is recognised, wherever the damage is.
-func TestDamagedCorpus(t *testing.T) {
-	whole := lab.Logs(t, corpusDir, "damage", "4.3.1/00-original")
-	for _, variant := range []struct {
-		name     string
-		relation compare.Relation
+// assertComparable checks that the report on logs covers each of them and has a verdict.
+func assertComparable(t *testing.T, logs ...*metalog.Log) {
+	t.Helper()
+	report := compareLogs(t, compare.Options{}, logs...)
+	if len(report.Copies) != len(logs) {
+		t.Errorf("the report has %d copies, want %d", len(report.Copies), len(logs))
+	}
+	if len(report.Verdict.Words) == 0 || strings.TrimSpace(report.Text()) == "" {
+		t.Errorf("the report has no explanation: %+v", report.Verdict)
+	}
+}
+
+func TestDamagedSegmentsAreDetected(t *testing.T) {
+	tests := []struct {
+		variant string // a directory of the "damage" corpus
+		want    compare.Relation
 	}{
-		{"01-truncated-mid-batch", compare.Damaged},
-		{"21-gap-batch-removed", compare.Damaged},
-		{"23-bitflip-crc", compare.Damaged},
-		{"25-bitflip-leader-epoch", compare.Damaged},
-		{"16-all-zero-1000", compare.Empty},
-	} {
-		var logs []*metalog.Log
-		for _, l := range whole {
-			logs = append(logs, l)
-		}
-		for _, l := range lab.Logs(t, corpusDir, "damage", "4.3.1/"+variant.name) {
-			logs = append(logs, l)
-		}
-		r := report(t, logs, compare.Options{})
-		if c := r.Copies[1]; c.Relation != variant.relation && r.Copies[0].Relation != variant.relation {
-			t.Errorf("%s: %s, troubles %v", variant.name, c.Relation, c.Notes)
-		}
+		{variant: "01-truncated-mid-batch", want: compare.Damaged},
+		{variant: "21-gap-batch-removed", want: compare.Damaged},
+		{variant: "23-bitflip-crc", want: compare.Damaged},
+		{variant: "25-bitflip-leader-epoch", want: compare.Damaged},
+		{variant: "16-all-zero-1000", want: compare.Empty},
+	}
+	original := lab.Logs(t, corpusDir, "damage", "4.3.1/00-original")
+	for _, test := range tests {
+		t.Run(test.variant, func(t *testing.T) {
+			logs := slices.Collect(maps.Values(original))
+			logs = slices.AppendSeq(logs, maps.Values(lab.Logs(t, corpusDir, "damage", "4.3.1/"+test.variant)))
+
+			report := compareLogs(t, compare.Options{}, logs...)
+			got := []compare.Relation{report.Copies[0].Relation, report.Copies[1].Relation}
+			if !slices.Contains(got, test.want) {
+				t.Errorf("relations = %v, want one to be %s:\n%s", got, test.want, report.Text())
+			}
+		})
 	}
 }
