@@ -12,152 +12,217 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestAnswersHoldInModel lets quorums live at random, with configured voters and with voters in the log, takes the disks of some of
-// their nodes, damages one perhaps, and compares what is said of them with what was really committed.
+// modelRounds is the number of times that a property is checked, because a single round may
+// generate only trivial quorums.
+const modelRounds = 10
+
+// quorumKinds maps the name of each kind of quorum to whether its voters are in the log.
+var quorumKinds = map[string]bool{"configured voters": false, "voters in the log": true}
+
+// drawQuorum returns a simulated quorum after a random sequence of events.
+func drawQuorum(rt *rapid.T, isDynamic bool) *raft.Quorum {
+	const events = 40
+	voters := rapid.IntRange(1, 6).Draw(rt, "voters")
+	observers := rapid.IntRange(0, 2).Draw(rt, "observers")
+	quorum := raft.New(voters, observers, isDynamic)
+	quorum.Run(rt, events)
+	return quorum
+}
+
+// assertCovered fails if the generated quorums never had one of the outcomes.
+func assertCovered(t *testing.T, counts map[string]int, outcomes ...string) {
+	t.Helper()
+	t.Log(counts)
+	for _, outcome := range outcomes {
+		if counts[outcome] == 0 {
+			t.Errorf("no generated quorum had the outcome %q", outcome)
+		}
+	}
+}
+
+// TestAnswersHoldInModel assesses some disks of simulated quorums, of which one may be
+// damaged, and compares the assessment with what was really committed.
 func TestAnswersHoldInModel(t *testing.T) {
-	for name, inLog := range map[string]bool{"configured voters": false, "voters in the log": true} {
+	for name, isDynamic := range quorumKinds {
 		t.Run(name, func(t *testing.T) {
-			defer copies.SetFingerprintLimit(3)() // so that batches share fingerprints, as in a large log
-			count := map[string]int{}
-			for range 10 { // a hundred quorums may all be too simple
-				rapid.Check(t, func(rt *rapid.T) {
-					q := raft.New(rapid.IntRange(1, 6).Draw(rt, "voters"), rapid.IntRange(0, 2).Draw(rt, "observers"), inLog)
-					q.Run(rt, 40)
-					a, damaged := weigh(t, rt, q, false)
-					if a == nil {
-						return
-					}
-					if a.Conflict != nil && !damaged { // a bit of an epoch, which no checksum covers, can make a vote up
-						rt.Fatalf("nobody forgot anything, and it is said: %v", a.Conflict.Words())
-					}
-					checkTruth(rt, q, a)
-					count[fmt.Sprintf("complete %v", a.Complete)]++
-					count[fmt.Sprintf("start %v", len(a.Start) > 0)]++
-					if a.Committed.Certain > 0 {
-						count["certain"]++
-					}
-					if a.Committed.Possible >= 0 {
-						count["possible"]++
-					}
-				})
+			// Make batches share fingerprints, as they do in a large log.
+			t.Cleanup(copies.SetFingerprintLimit(3))
+
+			counts := map[string]int{}
+			for range modelRounds {
+				rapid.Check(t, func(rt *rapid.T) { checkRandomQuorum(t, rt, isDynamic, counts) })
 			}
-			for _, what := range []string{"complete true", "complete false", "start true", "certain", "possible"} {
-				if count[what] == 0 {
-					t.Errorf("%v: never %s: the test shows nothing", count, what)
-				}
-			}
-			t.Log(count)
+			assertCovered(t, counts, "complete true", "complete false", "start true", "certain", "possible")
 		})
 	}
 }
 
-// weigh takes some disks of a quorum, or all, in any order; nil when none is left.
-func weigh(t *testing.T, rt *rapid.T, q *raft.Quorum, all bool) (a *copies.Assessment, damaged bool) {
+// checkRandomQuorum checks the assessment of one quorum and adds its outcomes to counts.
+func checkRandomQuorum(t *testing.T, rt *rapid.T, isDynamic bool, counts map[string]int) {
+	quorum := drawQuorum(rt, isDynamic)
+	disks := quorum.Disks(rt, t, false)
+	if len(disks) == 0 {
+		return
+	}
+	a := assess(rt, disks)
+
+	// No checksum covers epochs, so a flipped bit can fabricate a vote.
+	if a.Conflict != nil && !anyDamaged(disks) {
+		rt.Fatalf("no node lost any state, but a conflict is reported: %v", a.Conflict.Words())
+	}
+	checkCommitted(rt, quorum, a)
+	checkLosses(rt, quorum, a)
+	checkStart(rt, quorum, a)
+
+	counts[fmt.Sprintf("complete %v", a.Complete)]++
+	counts[fmt.Sprintf("start %v", len(a.Start) > 0)]++
+	if a.Committed.Certain > 0 {
+		counts["certain"]++
+	}
+	if a.Committed.Possible >= 0 {
+		counts["possible"]++
+	}
+}
+
+func anyDamaged(disks []raft.Disk) bool {
+	return slices.ContainsFunc(disks, func(disk raft.Disk) bool { return disk.Damaged })
+}
+
+func readCopies(rt *rapid.T, disks []raft.Disk) []*copies.Copy {
 	var logs []*metalog.Log
-	for _, d := range q.Disks(rt, t, all) {
-		logs, damaged = append(logs, d.Log), damaged || d.Damaged
+	for _, disk := range disks {
+		logs = append(logs, disk.Log)
 	}
-	if len(logs) == 0 {
-		return nil, damaged
-	}
-	logs = rapid.Permutation(logs).Draw(rt, "order")
-	read, err := copies.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		rt.Fatal(err)
 	}
-	if a, err = copies.Assess(read, nil); err != nil {
+	return all
+}
+
+// assess assesses the disks in random order.
+func assess(rt *rapid.T, disks []raft.Disk) *copies.Assessment {
+	a, err := copies.Assess(readCopies(rt, rapid.Permutation(disks).Draw(rt, "order")), nil)
+	if err != nil {
 		rt.Fatal(err)
 	}
-	return a, damaged
+	return a
 }
 
-// logOf is the part of a node's log that its copy still has.
-func logOf(q *raft.Quorum, c *copies.Copy) []int32 {
-	return raft.Epochs(q.Nodes[c.NodeID].Log[:min(int(c.End), len(q.Nodes[c.NodeID].Log))])
+// epochsOf returns the epoch at each offset of a node's log, as far as its copy reaches.
+func epochsOf(quorum *raft.Quorum, c *copies.Copy) []int32 {
+	log := quorum.Nodes[c.NodeID].Log
+	return raft.Epochs(log[:min(int(c.End), len(log))])
 }
 
-func checkTruth(rt *rapid.T, q *raft.Quorum, a *copies.Assessment) {
-	chosen := raft.Epochs(q.Chosen())
-	best := a.Best()
-	if best.NodeID < 0 {
-		rt.Fatalf("whose copy is %s?", best.Name)
+func hasPrefix[T comparable](log, prefix []T) bool {
+	return len(log) >= len(prefix) && slices.Equal(log[:len(prefix)], prefix)
+}
+
+// checkCommitted checks the bounds of the committed records and the claim of completeness.
+func checkCommitted(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
+	if a.Best().NodeID < 0 {
+		rt.Fatalf("the best copy %s has no node ID", a.Best().Name)
 	}
-	ref := logOf(q, best)
-	if c := int(a.Committed.Certain); c > len(chosen) || c > len(ref) || !slices.Equal(ref[:c], chosen[:c]) {
-		rt.Fatalf("committed up to %d is said to be certain (%s); committed is %v, the best copy %v", c, a.Committed.Why, q.Committed, q.Nodes[best.NodeID].Log)
+	committed := raft.Epochs(quorum.Chosen())
+	best := epochsOf(quorum, a.Best())
+
+	certain := int(a.Committed.Certain)
+	if certain > len(committed) || !hasPrefix(best, committed[:certain]) {
+		rt.Fatalf("Certain = %d (%s), but %v is committed and the best copy has %v",
+			certain, a.Committed.Why, committed, best)
 	}
-	if p := a.Committed.Possible; p >= 0 && int(p) < len(chosen) {
-		rt.Fatalf("only %d records can be committed, it is said; %v are", p, chosen)
+	if possible := int(a.Committed.Possible); possible >= 0 && possible < len(committed) {
+		rt.Fatalf("Possible = %d, but %v is committed", possible, committed)
 	}
-	if a.Complete && (len(ref) < len(chosen) || !slices.Equal(ref[:len(chosen)], chosen)) {
-		rt.Fatalf("everything committed is in %v, it is said (%v); committed is %v", ref, a.Words(), chosen)
+	if a.Complete && !hasPrefix(best, committed) {
+		rt.Fatalf("%v is reported as complete (%v), but %v is committed", best, a.Words(), committed)
 	}
+}
+
+// checkLosses checks that each committed record that a copy lacks is in its reported loss.
+func checkLosses(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
+	committed := raft.Epochs(quorum.Chosen())
 	for _, c := range a.Ranked {
-		loss, have := a.Loss(c), logOf(q, c)
-		for at, epoch := range chosen {
-			if missing := at >= len(have) || have[at] != epoch; missing && (loss.From < 0 || at < int(loss.From) || loss.Until >= 0 && at >= int(loss.Until)) && c.Prefix != nil {
-				rt.Fatalf("of %v, %v has lost offset %d, and it is said that from %d to %d something may be", chosen, have, at, loss.From, loss.Until)
+		loss := a.Loss(c)
+		epochs := epochsOf(quorum, c)
+		for offset, epoch := range committed {
+			isLost := offset >= len(epochs) || epochs[offset] != epoch
+			isReported := loss.From >= 0 && offset >= int(loss.From) && (loss.Until < 0 || offset < int(loss.Until))
+			if isLost && !isReported && c.Prefix != nil {
+				rt.Fatalf("%v lacks offset %d of %v, but the reported loss is from %d to %d",
+					epochs, offset, committed, loss.From, loss.Until)
 			}
 		}
 	}
-	checkStart(rt, q, a, chosen)
 }
 
-// checkStart starts the voters that may be started, and lets each that can win an election among them lead.
-func checkStart(rt *rapid.T, q *raft.Quorum, a *copies.Assessment, chosen []int32) {
-	for _, id := range a.Start {
-		own, votes := q.Nodes[id].Log, 0
-		for _, v := range a.Start {
-			if !raft.Further(q.Nodes[v].Log, own) {
+// checkStart checks that any voter that can win an election among the voters that are safe
+// to start has all committed records.
+func checkStart(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
+	committed := raft.Epochs(quorum.Chosen())
+	for _, candidate := range a.Start {
+		log := quorum.Nodes[candidate].Log
+		votes := 0
+		for _, voter := range a.Start {
+			if !raft.Further(quorum.Nodes[voter].Log, log) {
 				votes++
 			}
 		}
-		log := raft.Epochs(own)
-		if votes >= a.Majority && (len(log) < len(chosen) || !slices.Equal(log[:len(chosen)], chosen)) {
-			rt.Fatalf("%v may start, it is said; %d can win with %v, and committed is %v", a.Start, id, log, chosen)
+
+		if votes >= a.Majority && !hasPrefix(raft.Epochs(log), committed) {
+			rt.Fatalf("Start = %v, but node %d can win with %v while %v is committed",
+				a.Start, candidate, raft.Epochs(log), committed)
 		}
 	}
 }
 
-// TestForgottenVotesInModel lets disks be put back to an older state. Nobody can see that in every case; but where a log has the vote
-// of a node whose own files know nothing of that epoch, no copy may be trusted that lacks something committed which another one has.
+// TestForgottenVotesInModel restores disks to an older state, which is not always
+// detectable. But if a log has a vote of a node whose own files predate that epoch, no copy
+// may be called complete while it lacks committed records that another copy has.
 func TestForgottenVotesInModel(t *testing.T) {
-	count := map[string]int{}
-	for range 40 {
+	counts := map[string]int{}
+	for range 4 * modelRounds {
 		rapid.Check(t, func(rt *rapid.T) {
-			q := raft.New(rapid.IntRange(2, 5).Draw(rt, "voters"), rapid.IntRange(0, 1).Draw(rt, "observers"), false)
-			q.Forget(rt)
-			a, _ := weigh(t, rt, q, true)
-			if a == nil || q.Forgot == 0 {
+			voters := rapid.IntRange(2, 5).Draw(rt, "voters")
+			observers := rapid.IntRange(0, 1).Draw(rt, "observers")
+			quorum := raft.New(voters, observers, false)
+			quorum.Forget(rt)
+			disks := quorum.Disks(rt, t, true)
+			if len(disks) == 0 {
 				return
 			}
-			lost := lostHistory(q, a)
-			count[fmt.Sprintf("conflict %v, lost %v", a.Conflict != nil, lost != nil)]++
-			if lost != nil && a.Complete && forgotten(q, a) {
+			a := assess(rt, disks)
+			if quorum.Forgot == 0 {
+				return
+			}
+
+			lost := lostHistory(quorum, a)
+			counts[fmt.Sprintf("conflict %v, lost %v", a.Conflict != nil, lost != nil)]++
+			if lost != nil && a.Complete && hasForgottenVote(quorum, a) {
 				for _, c := range a.Ranked {
-					rt.Logf("node %d: heard of epoch %d, log %v from %d to %d, flaws %v", c.NodeID, q.Nodes[c.NodeID].Epoch, q.Nodes[c.NodeID].Log, c.Start, c.End, c.Findings)
+					node := quorum.Nodes[c.NodeID]
+					rt.Logf("node %d: epoch %d, log %v from %d to %d, findings %v",
+						c.NodeID, node.Epoch, node.Log, c.Start, c.End, c.Findings)
 				}
-				rt.Fatalf("everything committed is in the copy of node %d, it is said, and another copy has %v", a.Best().NodeID, lost)
+				rt.Fatalf("the copy of node %d is reported as complete, but lacks %v", a.Best().NodeID, lost)
 			}
 		})
 	}
-	if count["conflict true, lost true"] == 0 {
-		t.Errorf("%v: the test shows nothing", count)
-	}
-	t.Log(count)
+	assertCovered(t, counts, "conflict true, lost true")
 }
 
-// lostHistory is something committed that a copy has and the best copy has not; nil when there is nothing.
-func lostHistory(q *raft.Quorum, a *copies.Assessment) []raft.Entry {
-	has := func(c *copies.Copy, log []raft.Entry) bool {
-		own := q.Nodes[c.NodeID].Log
-		return int(c.End) >= len(log) && len(own) >= len(log) && slices.Equal(own[:len(log)], log)
+// lostHistory returns committed entries that some copy has and the best copy lacks, or nil.
+func lostHistory(quorum *raft.Quorum, a *copies.Assessment) []raft.Entry {
+	contains := func(c *copies.Copy, entries []raft.Entry) bool {
+		return int(c.End) >= len(entries) && hasPrefix(quorum.Nodes[c.NodeID].Log, entries)
 	}
-	for _, h := range q.Committed {
-		for n := range h {
+	for _, history := range quorum.Committed {
+		for i := range history {
+			prefix := history[:i+1]
 			for _, c := range a.Ranked[1:] {
-				if has(c, h[:n+1]) && !has(a.Best(), h[:n+1]) {
-					return h[:n+1]
+				if contains(c, prefix) && !contains(a.Best(), prefix) {
+					return prefix
 				}
 			}
 		}
@@ -165,13 +230,14 @@ func lostHistory(q *raft.Quorum, a *copies.Assessment) []raft.Entry {
 	return nil
 }
 
-// forgotten reports whether a log that is here has a vote of a node whose files, which are here, know nothing of that epoch.
-func forgotten(q *raft.Quorum, a *copies.Assessment) bool {
+// hasForgottenVote reports whether a copy records a vote of a node whose own copy predates
+// the epoch of that vote.
+func hasForgottenVote(quorum *raft.Quorum, a *copies.Assessment) bool {
 	for _, c := range a.Ranked {
-		log := q.Nodes[c.NodeID].Log
-		for _, e := range log[min(int(c.Start), len(log)):min(int(c.End), len(log))] {
-			for _, other := range a.Ranked {
-				if e.Granted.Has(int(other.NodeID)) && q.Nodes[other.NodeID].Epoch < e.Epoch {
+		log := quorum.Nodes[c.NodeID].Log
+		for _, entry := range log[min(int(c.Start), len(log)):min(int(c.End), len(log))] {
+			for _, voter := range a.Ranked {
+				if entry.Granted.Has(int(voter.NodeID)) && quorum.Nodes[voter.NodeID].Epoch < entry.Epoch {
 					return true
 				}
 			}

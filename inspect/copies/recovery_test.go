@@ -13,7 +13,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
-	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
@@ -21,128 +20,116 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// disaster is what is left of a quorum that lived, and what is asked for.
-type disaster struct {
-	disks []raft.Disk
-	opts  recovery.Options
-}
-
-// strike draws which disks are left, damages one of them perhaps, and which voters are dead: those without a disk, and others.
-func strike(t *rapid.T, tb testing.TB, q *raft.Quorum) disaster {
-	d := disaster{disks: q.Disks(t, tb, false), opts: recovery.Options{Node: -1, Standalone: true}}
-	var furthest []raft.Entry
-	for _, disk := range d.disks {
-		if log := q.Nodes[disk.ID].Log; raft.Further(log, furthest) {
-			furthest = log
-		}
-	}
-	set, _ := q.VotersOf(furthest)
-	for _, id := range set.IDs() {
-		left := slices.ContainsFunc(d.disks, func(disk raft.Disk) bool { return disk.ID == id })
-		if !left || rapid.Bool().Draw(t, "dead") {
-			d.opts.Dead = append(d.opts.Dead, id)
-		}
-	}
-	if len(d.opts.Dead) == len(set.IDs()) {
-		d.opts.Node = d.opts.Dead[0]
-	}
-	if len(d.disks) > 0 && rapid.IntRange(0, 4).Draw(t, "override") == 0 {
-		d.opts.From = fmt.Sprint(rapid.SampledFrom(d.disks).Draw(t, "from").ID)
-	}
-	return d
-}
-
-// TestRecoveryInModel lets quorums live at random, with voters that are configured or in the log, destroys some of their disks, damages
-// others, and compares the plan with what was really committed, and with what inspect compare says of the same copies.
+// TestRecoveryInModel destroys and damages disks of simulated quorums. It compares the
+// recovery plan with what was really committed, and with the report of "inspect compare".
 func TestRecoveryInModel(t *testing.T) {
-	for name, inLog := range map[string]bool{"configured voters": false, "voters in the log": true} {
+	for name, isDynamic := range quorumKinds {
 		t.Run(name, func(t *testing.T) {
-			count := map[string]int{}
-			for range 10 { // a hundred quorums may all be too simple
+			counts := map[string]int{}
+			for range modelRounds {
 				rapid.Check(t, func(rt *rapid.T) {
-					q := raft.New(rapid.IntRange(1, 6).Draw(rt, "voters"), rapid.IntRange(0, 2).Draw(rt, "observers"), inLog)
-					q.Run(rt, 40)
+					quorum := drawQuorum(rt, isDynamic)
 					if rapid.IntRange(0, 4).Draw(rt, "forget") == 0 {
-						q.Forget(rt)
+						quorum.Forget(rt)
 					}
-					count[recoverFrom(t, rt, q)]++
+					counts[checkRecovery(t, rt, quorum)]++
 				})
 			}
-			if count["refused"] == 0 || count["safe true"] == 0 || count["safe false"] == 0 {
-				t.Errorf("%v: the test shows nothing", count)
-			}
-			t.Log(count)
+			assertCovered(t, counts, "refused", "safe true", "safe false")
 		})
 	}
 }
 
-// recoverFrom strikes and makes a plan; it returns how that came out.
-func recoverFrom(t *testing.T, rt *rapid.T, q *raft.Quorum) string {
-	d := strike(rt, t, q)
-	if len(d.disks) == 0 {
+// drawOptions draws the options of a recovery from disks. The dead voters include at least
+// those without a disk.
+func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.Options {
+	var newestLog []raft.Entry
+	for _, disk := range disks {
+		if log := quorum.Nodes[disk.ID].Log; raft.Further(log, newestLog) {
+			newestLog = log
+		}
+	}
+	voters, _ := quorum.VotersOf(newestLog)
+
+	opts := recovery.Options{Node: -1, Standalone: true}
+	for _, id := range voters.IDs() {
+		hasDisk := slices.ContainsFunc(disks, func(disk raft.Disk) bool { return disk.ID == id })
+		if !hasDisk || rapid.Bool().Draw(rt, "dead") {
+			opts.Dead = append(opts.Dead, id)
+		}
+	}
+	if len(opts.Dead) == len(voters.IDs()) {
+		opts.Node = opts.Dead[0]
+	}
+	if rapid.IntRange(0, 4).Draw(rt, "override") == 0 {
+		opts.From = fmt.Sprint(rapid.SampledFrom(disks).Draw(rt, "from").ID)
+	}
+	return opts
+}
+
+// checkRecovery plans a recovery from random disks, checks the plan and names the outcome.
+func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) string {
+	disks := quorum.Disks(rt, t, false)
+	if len(disks) == 0 {
 		return "nothing left"
 	}
-	var logs []*metalog.Log
-	for _, disk := range d.disks {
-		logs = append(logs, disk.Log)
-	}
-	all, err := copies.Read(logs)
-	if err != nil {
-		rt.Fatal(err)
-	}
-	plan, err := recovery.NewPlan(all, d.opts)
-	report := compared(t, rt, logs, d.opts.Dead)
+	opts := drawOptions(rt, quorum, disks)
+
+	plan, err := recovery.NewPlan(readCopies(rt, disks), opts)
+	report, compareErr := compare.Copies(readCopies(rt, disks), compare.Options{Dead: opts.Dead, NoStates: true})
+
 	var refusal *fault.Error
 	switch {
-	case errors.Is(err, compare.ErrNoVoter): // damage may hide a voter that is said to be dead
+	case errors.Is(err, compare.ErrNoVoter):
+		// Damage can hide the record that added a dead voter.
 		return "hidden voter"
 	case errors.As(err, &refusal):
-		says := report != nil && len(report.Verdict.Start) > 0
-		starts := strings.Contains(err.Error(), "would cause a split brain")
-		if starts && !says || says && strings.Contains(err.Error(), "do not start them") {
-			rt.Fatalf("recover says %q, compare %q", err, report.Verdict.Words)
+		compareAdvisesStart := compareErr == nil && len(report.Verdict.Start) > 0
+		contradiction := "would cause a split brain"
+		if compareAdvisesStart {
+			contradiction = "do not start them"
+		}
+		if strings.Contains(err.Error(), contradiction) {
+			rt.Fatalf("recover fails with %q, which contradicts compare: %+v", err, report)
 		}
 		return "refused"
-	case err != nil:
-		rt.Fatal(err)
+	case err != nil || compareErr != nil:
+		rt.Fatal(errors.Join(err, compareErr))
 	}
-	agree(rt, plan, report)
-	if q.Forgot == 0 {
-		checkPlan(t, rt, q, plan, slices.ContainsFunc(d.disks, func(disk raft.Disk) bool { return disk.Damaged }))
+
+	checkAgreement(rt, plan, report)
+	if quorum.Forgot == 0 {
+		seed := openSeed(t, plan)
+		checkLossOfPlan(rt, quorum, plan, seed, anyDamaged(disks))
+		checkSeed(rt, quorum, plan, seed, anyDamaged(disks))
 	}
 	return fmt.Sprintf("safe %v", plan.Loss.Safe)
 }
 
-// compared is what inspect compare says of the copies; nil when it refuses them.
-func compared(t *testing.T, rt *rapid.T, logs []*metalog.Log, dead []int32) *compare.Report {
-	t.Helper()
-	all, err := copies.Read(logs)
-	if err != nil {
-		rt.Fatal(err)
+// checkAgreement fails if the recovery plan and the comparison contradict each other.
+func checkAgreement(rt *rapid.T, plan *recovery.Plan, report *compare.Report) {
+	loss := &plan.Loss
+	verdict := &report.Verdict
+	if plan.Copies[0].Name != report.Reference {
+		rt.Fatalf("recover ranks %s first, but compare %s", plan.Copies[0].Name, report.Reference)
 	}
-	report, err := compare.Copies(all, compare.Options{Dead: dead, NoStates: true})
-	if err != nil {
-		return nil
+	if loss.CertainEnd != report.Committed.Certain {
+		rt.Fatalf("recover is certain up to offset %d, but compare up to %d", loss.CertainEnd, report.Committed.Certain)
 	}
-	return report
-}
+	if loss.Safe && !verdict.Complete {
+		rt.Fatalf("recover is safe (%q), but compare is incomplete (%q)", loss.Words, verdict.Words)
+	}
 
-// agree fails where the two commands contradict each other.
-func agree(rt *rapid.T, plan *recovery.Plan, report *compare.Report) {
-	l, v := &plan.Loss, &report.Verdict
-	other := plan.Chosen.Overridden || plan.Chosen.Name != report.Reference // of two copies that go as far, each may have a history of its own
-	if plan.Copies[0].Name != report.Reference || l.CertainEnd != report.Committed.Certain || !other && l.Safe != v.Complete || l.Safe && !v.Complete {
-		rt.Fatalf("recover takes %s (%q), compare trusts %s (%q)", plan.Copies[0].Name, l.Words, report.Reference, v.Words)
-	}
-	for _, words := range l.Words[:1] {
-		if !other && words != v.Words[0] {
-			rt.Fatalf("recover says %q, compare %q", words, v.Words[0])
-		}
+	// Another copy, even an equally recent one, may have a different history.
+	usesReference := !plan.Chosen.Overridden && plan.Chosen.Name == report.Reference
+	if usesReference && (loss.Safe != verdict.Complete || loss.Words[0] != verdict.Words[0]) {
+		rt.Fatalf("recover concludes %q, but compare %q", loss.Words, verdict.Words)
 	}
 }
 
-// sameButOneBit compares epochs. No checksum covers them: a flipped bit that leaves them in order cannot be seen, and loses no record.
-func sameButOneBit(a, b []int32) bool {
+// differByAtMostOneBit compares epochs. No checksum covers them, so a flipped bit that keeps
+// them in order is undetectable. It does not lose any record.
+func differByAtMostOneBit(a, b []int32) bool {
 	flipped := 0
 	for i := range a {
 		flipped += bits.OnesCount32(uint32(a[i] ^ b[i]))
@@ -150,73 +137,83 @@ func sameButOneBit(a, b []int32) bool {
 	return flipped <= 1
 }
 
-// checkPlan compares a plan and its seed with what was committed.
-func checkPlan(t *testing.T, rt *rapid.T, q *raft.Quorum, plan *recovery.Plan, damaged bool) {
-	seed, chosen := madeLog(t, plan), q.Chosen()
-	got, committed := entries(rt, chosen, seed, plan.Seed.StartOffset), raft.Epochs(chosen)
-	if int64(len(got)) != plan.Seed.EndOffset {
-		rt.Fatalf("the seed has %d records, the plan says %d", len(got), plan.Seed.EndOffset)
-	}
-	same := slices.Equal[[]int32]
-	if damaged {
-		same = sameButOneBit
-	}
-	l := &plan.Loss
-	if l.Safe && (len(got) < len(committed) || !same(got[:len(committed)], committed)) {
-		rt.Fatalf("the seed is said to have everything committed, %v; it has %v", chosen, got)
-	}
-	if l.Until >= 0 && l.Until < int64(len(committed)) {
-		rt.Fatalf("nothing committed is missing from offset %d on, it is said: %v", l.Until, chosen)
-	}
-	if l.CertainEnd > int64(len(committed)) {
-		rt.Fatalf("everything before offset %d is said to be committed; committed is %v", l.CertainEnd, chosen)
-	}
-	if kept := min(int(l.From), len(committed)); !l.Safe && kept > 0 && !same(got[:kept], committed[:kept]) {
-		rt.Fatalf("before offset %d everything committed is kept, it is said: %v of %v", l.From, got, chosen)
-	}
-	for _, one := range q.Nodes {
-		if one.Epoch >= plan.Seed.Epoch {
-			rt.Fatalf("epoch %d of the seed was one of the old quorum's, which came to %d", plan.Seed.Epoch, one.Epoch)
-		}
-	}
-	for _, f := range verify.Log(seed).Files {
-		// A flipped bit in the epoch of an election can leave the epochs in order, too.
-		if len(f.Problems) > 0 && !(damaged && f.Problems[0].Kind == "no-leader-change") {
-			rt.Fatalf("the seed does not verify: %+v", f)
-		}
-	}
-}
+// checkLossOfPlan compares the loss that a plan reports with what was committed.
+func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *metalog.Log, isDamaged bool) {
+	committed := raft.Epochs(quorum.Chosen())
 
-// entries are the epochs of a log by offset; what is in a snapshot was committed.
-func entries(t *rapid.T, chosen []raft.Entry, log *metalog.Log, start int64) []int32 {
-	out := raft.Epochs(chosen[:start])
-	for b, err := range log.Batches(0) {
+	// The records before the start of the seed's log are in a snapshot, and thus committed.
+	epochs := slices.Clone(committed[:plan.Seed.StartOffset])
+	for batch, err := range seed.Batches(0) {
 		if err != nil {
-			t.Fatalf("the seed is damaged: %v", err)
+			rt.Fatalf("the seed is damaged: %v", err)
 		}
-		for range b.Count {
-			out = append(out, b.LeaderEpoch)
+		for range batch.Count {
+			epochs = append(epochs, batch.LeaderEpoch)
 		}
 	}
-	return out
+	if int64(len(epochs)) != plan.Seed.EndOffset {
+		rt.Fatalf("the seed has %d records, want %d", len(epochs), plan.Seed.EndOffset)
+	}
+
+	loss := &plan.Loss
+	if loss.Until >= 0 && loss.Until < int64(len(committed)) {
+		rt.Fatalf("Loss.Until = %d, but %v is committed", loss.Until, committed)
+	}
+	if loss.CertainEnd > int64(len(committed)) {
+		rt.Fatalf("Loss.CertainEnd = %d, but only %v is committed", loss.CertainEnd, committed)
+	}
+
+	kept := len(committed)
+	if !loss.Safe {
+		kept = max(0, min(int(loss.From), kept))
+	}
+	equal := slices.Equal[[]int32]
+	if isDamaged {
+		equal = differByAtMostOneBit
+	}
+	if len(epochs) < kept || !equal(epochs[:kept], committed[:kept]) {
+		rt.Fatalf("the seed has %v, want the first %d records of %v", epochs, kept, committed)
+	}
 }
 
-// madeLog is the metadata log of a seed.
-func madeLog(t *testing.T, plan *recovery.Plan) *metalog.Log {
+// checkSeed checks that the seed is a valid log in an epoch that the old quorum never used.
+func checkSeed(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *metalog.Log, isDamaged bool) {
+	for _, node := range quorum.Nodes {
+		if node.Epoch >= plan.Seed.Epoch {
+			rt.Fatalf("epoch of the seed = %d, want more than %d", plan.Seed.Epoch, node.Epoch)
+		}
+	}
+
+	for _, file := range verify.Log(seed).Files {
+		if len(file.Problems) == 0 {
+			continue
+		}
+		// A flipped bit in the epoch of an election can also keep the epochs in order.
+		if !isDamaged || file.Problems[0].Kind != "no-leader-change" {
+			rt.Fatalf("the seed is invalid: %+v", file)
+		}
+	}
+}
+
+// openSeed returns the seed, which is the recovered metadata log that the plan would write.
+func openSeed(t *testing.T, plan *recovery.Plan) *metalog.Log {
 	t.Helper()
-	work := plan.Work("seed", "seed")
 	files := fstest.MapFS{}
-	for _, f := range work.Files {
-		r, err := f.Open()
+	for _, file := range plan.Work("seed", "seed").Files {
+		reader, err := file.Open()
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, err := io.ReadAll(r)
-		if err = errors.Join(err, r.Close()); err != nil || int64(len(data)) != f.Size {
-			t.Fatalf("%s has %d bytes, planned are %d: %v", f.Path, len(data), f.Size, err)
+		data, err := io.ReadAll(reader)
+		if err := errors.Join(err, reader.Close()); err != nil {
+			t.Fatal(err)
 		}
-		files[f.Path] = &fstest.MapFile{Data: data}
+		if int64(len(data)) != file.Size {
+			t.Fatalf("%s has %d bytes, want %d", file.Path, len(data), file.Size)
+		}
+		files[file.Path] = &fstest.MapFile{Data: data}
 	}
+
 	log, err := metalog.OpenLog(files, metalog.PartitionDir, "seed")
 	if err != nil {
 		t.Fatal(err)
