@@ -15,220 +15,420 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// cluster has brokers 11 to 13, of which some are fenced, controllers 1 to 3, and a topic with one partition.
-func cluster(p *metadata.PartitionRecord, configs map[string]string, fenced ...int32) *impact.Cluster {
-	b := image.NewBuilder(image.Options{})
-	topic := metadata.UUID{15: 9}
-	records := []metadata.Record{&metadata.TopicRecord{Name: "orders", TopicId: topic}}
+var topicID = metadata.UUID{15: 9}
+
+// newCluster returns a cluster with controllers 1 to 3, brokers 11 to 13, and a topic that
+// has the given configs and a single partition.
+func newCluster(partition *metadata.PartitionRecord, configs map[string]string, fenced ...int32) *impact.Cluster {
+	records := []metadata.Record{&metadata.TopicRecord{Name: "orders", TopicId: topicID}}
 	for id := int32(11); id <= 13; id++ {
-		r := metadata.NewRegisterBrokerRecord()
-		r.BrokerId, r.Fenced = id, slices.Contains(fenced, id)
-		records = append(records, r)
+		broker := metadata.NewRegisterBrokerRecord()
+		broker.BrokerId = id
+		broker.Fenced = slices.Contains(fenced, id)
+		records = append(records, broker)
 	}
-	p.TopicId, p.Leader = topic, image.NoLeader
-	if len(p.Isr) > 0 {
-		p.Leader = p.Isr[0]
-	}
-	records = append(records, p)
+
+	records = append(records, partition)
 	for key, value := range configs {
 		records = append(records, &metadata.ConfigRecord{
-			ResourceType: image.TopicConfig, ResourceName: "orders", Name: key, Value: metadata.NullString{String: value, Valid: true},
+			ResourceType: image.TopicConfig,
+			ResourceName: "orders",
+			Name:         key,
+			Value:        metadata.Str(value),
 		})
 	}
-	for i, r := range records {
-		b.Apply(&metalog.Record{Offset: int64(i), Record: r})
+
+	builder := image.NewBuilder(image.Options{})
+	for i, record := range records {
+		builder.Apply(&metalog.Record{Offset: int64(i), Record: record})
 	}
-	return &impact.Cluster{State: b.Image(), Voters: []int32{1, 2, 3}}
+	return &impact.Cluster{State: builder.Image(), Voters: []int32{1, 2, 3}}
 }
 
-func partition(replicas, isr, elr []int32) *metadata.PartitionRecord {
-	r := metadata.NewPartitionRecord()
-	r.Replicas, r.Isr, r.EligibleLeaderReplicas = replicas, isr, elr
-	return r
+// newPartition returns a partition of the test topic, led by the first replica in isr.
+func newPartition(replicas, isr []int32) *metadata.PartitionRecord {
+	partition := metadata.NewPartitionRecord()
+	partition.TopicId = topicID
+	partition.Replicas = replicas
+	partition.Isr = isr
+	partition.Leader = isr[0]
+	return partition
 }
 
-// What happened to real brokers in the same situations stands in TestImpact of the conformance tests.
-func TestOf(t *testing.T) {
-	two, three := map[string]string{impact.MinISR: "2"}, map[string]string{impact.MinISR: "3"}
+// newInSyncCluster returns a cluster whose partition has the given replicas, all in sync.
+func newInSyncCluster(replicas ...int32) *impact.Cluster {
+	return newCluster(newPartition(replicas, slices.Clone(replicas)), nil)
+}
+
+// TestImpact in the conformance tests checks the same situations against real brokers.
+func TestEffectOfOutageOnPartition(t *testing.T) {
+	minISR2 := map[string]string{impact.MinISR: "2"}
+	minISR3 := map[string]string{impact.MinISR: "3"}
 	unclean := map[string]string{impact.Unclean: "true"}
-	for name, c := range map[string]struct {
+
+	tests := []struct {
+		name               string
 		replicas, isr, elr []int32
 		configs            map[string]string
-		fenced, down       []int32
+		fenced             []int32 // brokers that are already fenced
+		down               []int32 // brokers that stop
 		want               impact.Effect
-		leader             int32
+		wantLeader         int32 // checked only if the partition is affected
 	}{
-		"enough replicas":        {[]int32{13, 11, 12}, []int32{13, 11, 12}, nil, two, nil, []int32{13}, impact.None, 11},
-		"minimum not met":        {[]int32{13, 11, 12}, []int32{13, 11, 12}, nil, three, nil, []int32{13}, impact.RefusesWrites, 11},
-		"minimum above replicas": {[]int32{13, 11}, []int32{13, 11}, nil, three, nil, []int32{13}, impact.RefusesWrites, 11},
-		"only replica":           {[]int32{13}, []int32{13}, nil, nil, nil, []int32{13}, impact.Offline, -1},
-		"last copy":              {[]int32{12, 13}, []int32{12, 13}, nil, nil, nil, []int32{13}, impact.LastCopy, 12},
-		"out of sync":            {[]int32{12, 13}, []int32{12}, nil, nil, nil, []int32{12}, impact.Offline, -1},
-		"unclean":                {[]int32{12, 13}, []int32{12}, nil, unclean, nil, []int32{12}, impact.LosesRecords, 13},
-		"unclean, nobody left":   {[]int32{12, 13}, []int32{12}, nil, unclean, []int32{13}, []int32{12}, impact.Offline, -1},
-		"eligible leader":        {[]int32{12, 13}, []int32{12}, []int32{13}, nil, nil, []int32{12}, impact.None, 13},
-		"not concerned":          {[]int32{11, 12}, []int32{11, 12}, nil, two, nil, []int32{13}, impact.None, 11},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := cluster(partition(c.replicas, c.isr, c.elr), c.configs, c.fenced...).Of(c.down)
+		{
+			name:       "enough replicas",
+			replicas:   []int32{13, 11, 12},
+			isr:        []int32{13, 11, 12},
+			configs:    minISR2,
+			down:       []int32{13},
+			want:       impact.None,
+			wantLeader: 11,
+		},
+		{
+			name:       "minimum not met",
+			replicas:   []int32{13, 11, 12},
+			isr:        []int32{13, 11, 12},
+			configs:    minISR3,
+			down:       []int32{13},
+			want:       impact.RefusesWrites,
+			wantLeader: 11,
+		},
+		{
+			name:       "minimum above replicas",
+			replicas:   []int32{13, 11},
+			isr:        []int32{13, 11},
+			configs:    minISR3,
+			down:       []int32{13},
+			want:       impact.RefusesWrites,
+			wantLeader: 11,
+		},
+		{
+			name:       "only replica",
+			replicas:   []int32{13},
+			isr:        []int32{13},
+			down:       []int32{13},
+			want:       impact.Offline,
+			wantLeader: image.NoLeader,
+		},
+		{
+			name:       "last copy",
+			replicas:   []int32{12, 13},
+			isr:        []int32{12, 13},
+			down:       []int32{13},
+			want:       impact.LastCopy,
+			wantLeader: 12,
+		},
+		{
+			name:       "out of sync",
+			replicas:   []int32{12, 13},
+			isr:        []int32{12},
+			down:       []int32{12},
+			want:       impact.Offline,
+			wantLeader: image.NoLeader,
+		},
+		{
+			name:       "unclean election",
+			replicas:   []int32{12, 13},
+			isr:        []int32{12},
+			configs:    unclean,
+			down:       []int32{12},
+			want:       impact.LosesRecords,
+			wantLeader: 13,
+		},
+		{
+			name:       "unclean election without a candidate",
+			replicas:   []int32{12, 13},
+			isr:        []int32{12},
+			configs:    unclean,
+			fenced:     []int32{13},
+			down:       []int32{12},
+			want:       impact.Offline,
+			wantLeader: image.NoLeader,
+		},
+		{
+			name:       "eligible leader",
+			replicas:   []int32{12, 13},
+			isr:        []int32{12},
+			elr:        []int32{13},
+			down:       []int32{12},
+			want:       impact.None,
+			wantLeader: 13,
+		},
+		{
+			name:       "broker has no replica",
+			replicas:   []int32{11, 12},
+			isr:        []int32{11, 12},
+			configs:    minISR2,
+			down:       []int32{13},
+			want:       impact.None,
+			wantLeader: 11,
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			partition := newPartition(test.replicas, test.isr)
+			partition.EligibleLeaderReplicas = test.elr
+			report := newCluster(partition, test.configs, test.fenced...).Of(test.down)
+
 			var got impact.Partition
-			if len(r.Partitions) > 0 {
-				got = r.Partitions[0]
+			if len(report.Partitions) > 0 {
+				got = report.Partitions[0]
 			}
-			if got.Effect != c.want || got.Effect > impact.None && got.Leader != c.leader {
-				t.Errorf("%v, leader %d; want %v, leader %d", got.Effect, got.Leader, c.want, c.leader)
+			if got.Effect != test.want {
+				t.Errorf("effect = %v, want %v", got.Effect, test.want)
 			}
-			if loss := c.want > impact.LastCopy; r.Loss() != loss {
-				t.Errorf("Loss() = %v", r.Loss())
+			if got.Effect > impact.None && got.Leader != test.wantLeader {
+				t.Errorf("leader = %d, want %d", got.Leader, test.wantLeader)
+			}
+			if wantLoss := test.want > impact.LastCopy; report.Loss() != wantLoss {
+				t.Errorf("Loss() = %t, want %t", report.Loss(), wantLoss)
 			}
 		})
 	}
 }
 
-// A file that does not set a key, such as that of a controller, does not put Kafka's default in the place of what a broker has.
-func TestConfigure(t *testing.T) {
-	c := cluster(partition([]int32{11, 12}, []int32{11}, nil), nil)
-	c.Defaults = map[string]string{}
-	for _, text := range []string{"process.roles=broker\nmin.insync.replicas=2", "process.roles=controller"} {
-		c.Configure(config.Check([]byte(text), config.Options{Release: release.Newest()}).Node)
+// A file that omits a key, such as a controller's, must not reset a broker's value.
+func TestConfigureKeepsEarlierValues(t *testing.T) {
+	cluster := newCluster(newPartition([]int32{11, 12}, []int32{11}), nil)
+	cluster.Defaults = map[string]string{}
+	for _, properties := range []string{"process.roles=broker\nmin.insync.replicas=2", "process.roles=controller"} {
+		cluster.Configure(config.Check([]byte(properties), config.Options{Release: release.Newest()}).Node)
 	}
-	if now := c.Now(); len(now) != 1 || now[0].Effect != impact.RefusesWrites {
-		t.Errorf("%+v", now)
+
+	if got := cluster.Now(); len(got) != 1 || got[0].Effect != impact.RefusesWrites {
+		t.Errorf("affected partitions = %+v, want one that refuses writes", got)
 	}
 }
 
-func TestQuorum(t *testing.T) {
-	c := cluster(partition([]int32{11}, []int32{11}, nil), nil)
-	if r := c.Of([]int32{3}); !r.Quorum.Majority || r.Loss() {
-		t.Errorf("one of three down: %+v", r.Quorum)
+func TestQuorumMajority(t *testing.T) {
+	tests := []struct {
+		down         []int32
+		wantMajority bool
+	}{
+		{down: []int32{3}, wantMajority: true},
+		{down: []int32{2, 3}, wantMajority: false},
 	}
-	if r := c.Of([]int32{2, 3}); r.Quorum.Majority || !r.Loss() {
-		t.Errorf("two of three down: %+v", r.Quorum)
+
+	for _, test := range tests {
+		report := newInSyncCluster(11).Of(test.down)
+		if report.Quorum.Majority != test.wantMajority || report.Loss() == test.wantMajority {
+			t.Errorf("voters %v down: majority = %t and loss = %t, want %t and %t",
+				test.down, report.Quorum.Majority, report.Loss(), test.wantMajority, !test.wantMajority)
+		}
 	}
 }
 
-// A broker that is down returns first, and the last one in sync waits for it.
-func TestRolling(t *testing.T) {
-	c := cluster(partition([]int32{11, 13}, []int32{11}, nil), nil, 13)
+// The last in-sync replica can restart safely only after the fenced broker has returned.
+func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
+	cluster := newCluster(newPartition([]int32{11, 13}, []int32{11}), nil, 13)
+
 	var order []int32
-	for _, s := range c.Rolling() {
-		order = append(order, s.Node)
-		if s.Report.Loss() {
-			t.Errorf("node %d loses something: %+v", s.Node, s.Report.Partitions)
+	for _, step := range cluster.Rolling() {
+		order = append(order, step.Node)
+		if step.Report.Loss() {
+			t.Errorf("restarting node %d affects %+v, want no loss", step.Node, step.Report.Partitions)
 		}
 	}
 	if want := []int32{13, 1, 2, 3, 11, 12}; !slices.Equal(order, want) {
-		t.Errorf("%v, want %v", order, want)
-	}
-	alone := cluster(partition([]int32{11}, []int32{11}, nil), nil).Rolling()
-	if last := alone[len(alone)-1]; last.Node != 11 || !last.Report.Loss() {
-		t.Errorf("the only replica goes last, and is offline meanwhile: %+v", last)
+		t.Errorf("order = %v, want %v", order, want)
 	}
 }
 
-// TestNext: nobody may stop while anything is missing; then brokers and followers go first, the least loss before a greater one.
+func TestRollingRestartsOnlyReplicaLast(t *testing.T) {
+	steps := newInSyncCluster(11).Rolling()
+	if last := steps[len(steps)-1]; last.Node != 11 || !last.Report.Loss() {
+		t.Errorf("last step = %+v, want node 11 with a loss", last)
+	}
+}
+
+// No node may stop while a replica or a voter is missing. Otherwise, the restart with the
+// smallest loss comes first.
 func TestNext(t *testing.T) {
-	whole := func() *impact.Cluster { return cluster(partition([]int32{11, 12}, []int32{11, 12}, nil), nil) }
-	behind := cluster(partition([]int32{11, 12}, []int32{11}, nil), nil)
-	silent := whole()
-	silent.Silent = []int32{3}
-	gone := cluster(partition([]int32{11, 12}, []int32{11, 12}, nil), nil, 13) // nothing is on broker 13
-	removed := whole()
-	removed.State.Controllers[4], removed.Silent = &image.Controller{ID: 4}, []int32{4}
-	alone := cluster(partition([]int32{11}, []int32{11}, nil), nil)
-	for name, c := range map[string]struct {
-		cluster *impact.Cluster
-		done    []int32
-		next    []int32
-		says    string
+	const allRestarted = "all nodes have restarted"
+
+	inSync := newInSyncCluster(11, 12)
+	singleReplica := newInSyncCluster(11)
+	underReplicated := newCluster(newPartition([]int32{11, 12}, []int32{11}), nil)
+	unusedBrokerFenced := newCluster(newPartition([]int32{11, 12}, []int32{11, 12}), nil, 13)
+
+	unreachableVoter := newInSyncCluster(11, 12)
+	unreachableVoter.Silent = []int32{3}
+
+	removedController := newInSyncCluster(11, 12)
+	removedController.State.Controllers[4] = &image.Controller{ID: 4}
+	removedController.Silent = []int32{4}
+
+	tests := []struct {
+		name       string
+		cluster    *impact.Cluster
+		restarted  []int32
+		wantNodes  []int32
+		wantReason string // a part of the reason
 	}{
-		"a controller first":   {whole(), nil, []int32{1}, "node 1 (controller) next"},
-		"the next":             {whole(), []int32{1, 2}, []int32{3}, "node 3"},
-		"a replica is missing": {behind, nil, nil, "broker 12 is not in the ISR of 1 partition"},
-		"a voter is silent":    {silent, nil, nil, "node 3 is down"},
-		"a former controller":  {removed, []int32{1, 2, 3, 11, 12, 13}, nil, "all nodes have restarted"},
-		"a broker left behind": {gone, []int32{1, 2, 3, 11, 12}, nil, "all nodes have restarted"},
-		"the only replica":     {alone, []int32{1, 2, 3}, []int32{12}, "node 12"},
-		"the least loss":       {alone, []int32{1, 2, 3, 12, 13}, []int32{11}, "will affect availability: 1 partition will go offline"},
-	} {
-		restarted := map[int32]bool{}
-		for _, id := range c.done {
-			restarted[id] = true
-		}
-		if n := c.cluster.Next(restarted, false); !slices.Equal(n.Nodes, c.next) || !strings.Contains(n.Reason, c.says) || n.Done != (c.says == "all nodes have restarted") {
-			t.Errorf("%s: %v, %s", name, n.Nodes, n.Reason)
-		}
+		{
+			name:       "a controller first",
+			cluster:    inSync,
+			wantNodes:  []int32{1},
+			wantReason: "node 1 (controller) next",
+		},
+		{
+			name:       "the last controller",
+			cluster:    inSync,
+			restarted:  []int32{1, 2},
+			wantNodes:  []int32{3},
+			wantReason: "node 3",
+		},
+		{
+			name:       "a replica is missing",
+			cluster:    underReplicated,
+			wantReason: "broker 12 is not in the ISR of 1 partition",
+		},
+		{name: "a voter is unreachable", cluster: unreachableVoter, wantReason: "node 3 is down"},
+		{
+			name:       "a former controller",
+			cluster:    removedController,
+			restarted:  []int32{1, 2, 3, 11, 12, 13},
+			wantReason: allRestarted,
+		},
+		{
+			name:       "a fenced broker without replicas",
+			cluster:    unusedBrokerFenced,
+			restarted:  []int32{1, 2, 3, 11, 12},
+			wantReason: allRestarted,
+		},
+		{
+			name:       "the only replica",
+			cluster:    singleReplica,
+			restarted:  []int32{1, 2, 3},
+			wantNodes:  []int32{12},
+			wantReason: "node 12",
+		},
+		{
+			name:       "the least loss",
+			cluster:    singleReplica,
+			restarted:  []int32{1, 2, 3, 12, 13},
+			wantNodes:  []int32{11},
+			wantReason: "will affect availability: 1 partition will go offline",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			restarted := map[int32]bool{}
+			for _, id := range test.restarted {
+				restarted[id] = true
+			}
+
+			next := test.cluster.Next(restarted, false)
+			if !slices.Equal(next.Nodes, test.wantNodes) {
+				t.Errorf("Nodes = %v, want %v", next.Nodes, test.wantNodes)
+			}
+			if !strings.Contains(next.Reason, test.wantReason) {
+				t.Errorf("Reason = %q, want it to contain %q", next.Reason, test.wantReason)
+			}
+			if wantDone := test.wantReason == allRestarted; next.Done != wantDone {
+				t.Errorf("Done = %t, want %t", next.Done, wantDone)
+			}
+		})
 	}
 }
 
-// TestParallel: the brokers of a rack restart together, unless that stops a partition.
-func TestParallel(t *testing.T) {
-	for racks, want := range map[string]string{"abb": "[[1] [2] [3] [11] [12 13]]", "aab": "[[1] [2] [3] [13] [11] [12]]"} {
-		c := cluster(partition([]int32{11, 12}, []int32{11, 12}, nil), nil)
-		for i, rack := range racks {
-			c.State.Brokers[int32(11+i)].Rack = metadata.Str(string(rack))
+// The brokers of a rack restart together, unless that takes a partition offline.
+func TestParallelGroupsBrokersByRack(t *testing.T) {
+	tests := []struct {
+		racks []string // of brokers 11, 12 and 13
+		want  [][]int32
+	}{
+		{racks: []string{"a", "b", "b"}, want: [][]int32{{1}, {2}, {3}, {11}, {12, 13}}},
+		{racks: []string{"a", "a", "b"}, want: [][]int32{{1}, {2}, {3}, {13}, {11}, {12}}},
+	}
+
+	for _, test := range tests {
+		cluster := newInSyncCluster(11, 12)
+		for i, rack := range test.racks {
+			cluster.State.Brokers[int32(11+i)].Rack = metadata.Str(rack)
 		}
+
 		var got [][]int32
-		for _, step := range c.Parallel() {
+		for _, step := range cluster.Parallel() {
 			got = append(got, step.Nodes)
 		}
-		if fmt.Sprint(got) != want {
-			t.Errorf("racks %s: %v, want %s", racks, got, want)
+		if !reflect.DeepEqual(got, test.want) {
+			t.Errorf("racks %v: steps = %v, want %v", test.racks, got, test.want)
 		}
 	}
 }
 
-func TestRestarted(t *testing.T) {
-	then, now := cluster(partition([]int32{11}, []int32{11}, nil), nil).State, cluster(partition([]int32{11}, []int32{11}, nil), nil).State
-	now.Brokers[12].Incarnation = metadata.UUID{1}
-	now.Controllers[1] = &image.Controller{ID: 1}
-	if got := impact.Restarted(then, now); got[11] || !got[12] || !got[1] {
-		t.Errorf("%v", got)
+func TestRestartedDetectsNewRegistrations(t *testing.T) {
+	before := newInSyncCluster(11).State
+	after := newInSyncCluster(11).State
+	after.Brokers[12].Incarnation = metadata.UUID{1}
+	after.Controllers[1] = &image.Controller{ID: 1}
+
+	if got := impact.Restarted(before, after); got[11] || !got[12] || !got[1] {
+		t.Errorf("Restarted() = %v, want nodes 1 and 12 but not 11", got)
 	}
 }
 
-// large has partitions with two replicas that both are needed, on brokers in three racks: every broker's restart stops some.
-func large(brokers, partitions int32) *impact.Cluster {
-	b, topic := image.NewBuilder(image.Options{}), metadata.UUID{15: 9}
-	b.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: topic}})
+// newLargeCluster returns a cluster with three racks in which every partition needs both
+// of its replicas, so that every restart of a broker blocks some writes.
+func newLargeCluster(brokers, partitions int32) *impact.Cluster {
+	builder := image.NewBuilder(image.Options{})
+	builder.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: topicID}})
 	for id := range brokers {
-		b.Apply(&metalog.Record{Record: &metadata.RegisterBrokerRecord{BrokerId: id, Rack: metadata.Str(fmt.Sprint(id % 3))}})
+		rack := metadata.Str(fmt.Sprint(id % 3))
+		builder.Apply(&metalog.Record{Record: &metadata.RegisterBrokerRecord{BrokerId: id, Rack: rack}})
 	}
+
 	for id := range partitions {
 		replicas := []int32{id % brokers, (id + 1) % brokers}
-		p := partition(replicas, replicas, nil)
-		p.TopicId, p.PartitionId, p.Leader = topic, id, replicas[0]
-		b.Apply(&metalog.Record{Record: p})
+		partition := newPartition(replicas, replicas)
+		partition.PartitionId = id
+		builder.Apply(&metalog.Record{Record: partition})
 	}
-	return &impact.Cluster{State: b.Image(), Defaults: map[string]string{impact.MinISR: "2"}}
+	return &impact.Cluster{State: builder.Image(), Defaults: map[string]string{impact.MinISR: "2"}}
 }
 
-// Where every step loses something, the plan is that of asking for each next step, for a small part of the work.
-func TestParallelPredictsOnce(t *testing.T) {
-	c := large(60, 1000)
+// If every step causes a loss, Parallel must return the same steps as repeated calls of
+// Next, with a fraction of the work. Allocations serve as the measure of work.
+func TestParallelIsCheaperThanRepeatedNext(t *testing.T) {
+	const brokers = 60
+	cluster := newLargeCluster(brokers, 1000)
+
 	var steps []*impact.Next
-	planning := testing.AllocsPerRun(1, func() { steps = c.Parallel() })
-	asking := testing.AllocsPerRun(1, func() {
-		restarted := map[int32]bool{}
-		for i, step := range steps {
-			want := c.Next(restarted, true)
-			if one := c.Next(restarted, false); len(one.Report.Partitions) < len(want.Report.Partitions) {
-				want = one
-			}
-			if !reflect.DeepEqual(step, want) {
-				t.Fatalf("step %d is %s, want %s", i, step.Reason, want.Reason)
-			}
-			restarted[step.Nodes[0]] = true
+	parallelAllocs := testing.AllocsPerRun(1, func() { steps = cluster.Parallel() })
+	if len(steps) != brokers {
+		t.Fatalf("got %d steps, want %d", len(steps), brokers)
+	}
+
+	nextAllocs := testing.AllocsPerRun(1, func() { assertStepsMatchNext(t, cluster, steps) })
+	if parallelAllocs > nextAllocs/3 {
+		t.Errorf("Parallel made %.0f allocations, want at most a third of %.0f", parallelAllocs, nextAllocs)
+	}
+}
+
+// assertStepsMatchNext checks that each step is the result of Next for a rack or for a
+// single node, whichever affects fewer partitions.
+func assertStepsMatchNext(t *testing.T, cluster *impact.Cluster, steps []*impact.Next) {
+	t.Helper()
+	restarted := map[int32]bool{}
+	for i, step := range steps {
+		want := cluster.Next(restarted, true)
+		singleNode := cluster.Next(restarted, false)
+		if len(singleNode.Report.Partitions) < len(want.Report.Partitions) {
+			want = singleNode
 		}
-	})
-	if len(steps) != 60 || planning > asking/3 {
-		t.Errorf("%d steps with %.0f allocations; asking for each takes %.0f", len(steps), planning, asking)
+		if !reflect.DeepEqual(step, want) {
+			t.Fatalf("step %d = %q, want %q", i, step.Reason, want.Reason)
+		}
+		restarted[step.Nodes[0]] = true
 	}
 }
 
 func BenchmarkParallel(b *testing.B) {
-	c := large(60, 100_000)
+	cluster := newLargeCluster(60, 100_000)
 	for b.Loop() {
-		c.Parallel()
+		cluster.Parallel()
 	}
 }

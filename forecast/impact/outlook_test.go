@@ -12,66 +12,106 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// Random brokers register only workingDisk, so a replica on failedDisk is offline.
 var (
 	workingDisk = metadata.UUID{0: 1}
 	failedDisk  = metadata.UUID{0: 2}
 )
 
-// TestOutlook: what it says of each node, after any restarts, is what a look at all partitions says.
-func TestOutlook(t *testing.T) {
+// After any sequence of restarts, the incremental outlook must predict the same impact for
+// each node as an evaluation of all partitions.
+func TestOutlookMatchesFullEvaluation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b, offset := image.NewBuilder(image.Options{}), int64(0)
-		apply := func(r metadata.Record) {
-			b.Apply(&metalog.Record{Offset: offset, Record: r})
-			offset++
+		var brokers []int32
+		for id := range rapid.Int32Range(1, 5).Draw(t, "brokers") {
+			brokers = append(brokers, id)
 		}
-		brokers := rapid.IntRange(1, 5).Draw(t, "brokers")
-		for id := range int32(brokers) {
-			r := metadata.NewRegisterBrokerRecord()
-			r.BrokerId, r.Fenced = id, rapid.IntRange(0, 3).Draw(t, "fenced") == 0
-			r.LogDirs = []metadata.UUID{workingDisk}
-			apply(r)
+		cluster := &Cluster{
+			State:  drawImage(t, brokers),
+			Voters: []int32{0, 7}, // a combined node and a dedicated controller
+			Silent: rapid.SliceOfNDistinct(rapid.SampledFrom(brokers), 0, 1, rapid.ID).Draw(t, "silent"),
 		}
-		topic := metadata.UUID{15: 1}
-		apply(&metadata.TopicRecord{Name: "t", TopicId: topic})
-		for _, key := range []string{MinISR, Unclean} {
-			if value := rapid.SampledFrom([]string{"", "1", "2", "true"}).Draw(t, key); value != "" {
-				apply(&metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "t", Name: key, Value: metadata.NullString{String: value, Valid: true}})
-			}
-		}
-		all := []int32{}
-		for id := range int32(brokers) {
-			all = append(all, id)
-		}
-		for p := range int32(rapid.IntRange(1, 6).Draw(t, "partitions")) {
-			r := metadata.NewPartitionRecord()
-			r.PartitionId, r.TopicId = p, topic
-			r.Replicas = rapid.Permutation(all).Draw(t, "replicas")[:rapid.IntRange(1, brokers).Draw(t, "factor")]
-			r.Isr = slices.Clone(r.Replicas)[:rapid.IntRange(0, len(r.Replicas)).Draw(t, "in sync")]
-			disk := rapid.SampledFrom([]metadata.UUID{workingDisk, workingDisk, workingDisk, failedDisk})
-			r.Directories = rapid.SliceOfN(disk, len(r.Replicas), len(r.Replicas)).Draw(t, "disks")
-			if r.Leader = image.NoLeader; len(r.Isr) > 0 {
-				r.Leader = r.Isr[0]
-			}
-			apply(r)
-		}
-		c := &Cluster{State: b.Image(), Voters: []int32{0, 7}, Silent: rapid.SliceOfNDistinct(rapid.SampledFrom(all), 0, 1, rapid.ID).Draw(t, "silent")}
-		o := c.outlook()
-		for _, node := range rapid.Permutation(all).Draw(t, "order") {
-			for _, s := range c.Nodes() {
-				got, want := o.without(s.Node), c.Of([]int32{s.Node})
-				if counted := o.lossesWithout(s.Node); counted != want.losses() {
-					t.Fatalf("losses of node %d after %v: %+v, want %+v", s.Node, c.restarted, counted, want.losses())
+
+		outlook := cluster.outlook()
+		for _, next := range rapid.Permutation(brokers).Draw(t, "order") {
+			for _, step := range cluster.Nodes() {
+				node := step.Node
+				got := outlook.without(node)
+				want := cluster.Of([]int32{node})
+				if losses := outlook.lossesWithout(node); losses != want.losses() {
+					t.Fatalf("losses of node %d after %v = %+v, want %+v",
+						node, cluster.restarted, losses, want.losses())
 				}
-				got.Assumed, want.Assumed = nil, nil // Of also names settings of partitions that this node does not have
+
+				// The full evaluation also lists assumptions about partitions of other nodes.
+				got.Assumed = nil
+				want.Assumed = nil
 				if !reflect.DeepEqual(got, want) {
-					t.Fatalf("node %d after %v:\n%+v, want\n%+v", s.Node, c.restarted, got, want)
+					t.Fatalf("impact of node %d after %v:\n%+v\nwant:\n%+v", node, cluster.restarted, got, want)
 				}
 			}
-			c.restarted = append(c.restarted, node)
-			o.restart(node)
+
+			cluster.restarted = append(cluster.restarted, next)
+			outlook.restart(next)
 		}
 	})
+}
+
+// drawImage draws the metadata of a cluster with the given brokers and one topic.
+func drawImage(t *rapid.T, brokers []int32) *image.Image {
+	var records []metadata.Record
+	for _, id := range brokers {
+		broker := metadata.NewRegisterBrokerRecord()
+		broker.BrokerId = id
+		broker.Fenced = rapid.IntRange(0, 3).Draw(t, "fenced") == 0
+		broker.LogDirs = []metadata.UUID{workingDisk}
+		records = append(records, broker)
+	}
+
+	topicID := metadata.UUID{15: 1}
+	records = append(records, &metadata.TopicRecord{Name: "t", TopicId: topicID})
+	for _, key := range []string{MinISR, Unclean} {
+		value := rapid.SampledFrom([]string{"", "1", "2", "true"}).Draw(t, key)
+		if value == "" {
+			continue
+		}
+		records = append(records, &metadata.ConfigRecord{
+			ResourceType: image.TopicConfig,
+			ResourceName: "t",
+			Name:         key,
+			Value:        metadata.Str(value),
+		})
+	}
+
+	for id := range rapid.Int32Range(1, 6).Draw(t, "partitions") {
+		partition := drawPartition(t, brokers)
+		partition.TopicId = topicID
+		partition.PartitionId = id
+		records = append(records, partition)
+	}
+
+	builder := image.NewBuilder(image.Options{})
+	for i, record := range records {
+		builder.Apply(&metalog.Record{Offset: int64(i), Record: record})
+	}
+	return builder.Image()
+}
+
+// drawPartition draws the replicas, ISR, directories and leader of a partition.
+func drawPartition(t *rapid.T, brokers []int32) *metadata.PartitionRecord {
+	replicaCount := rapid.IntRange(1, len(brokers)).Draw(t, "replication factor")
+	inSyncCount := rapid.IntRange(0, replicaCount).Draw(t, "in sync")
+	disk := rapid.SampledFrom([]metadata.UUID{workingDisk, workingDisk, workingDisk, failedDisk})
+
+	partition := metadata.NewPartitionRecord()
+	partition.Replicas = rapid.Permutation(brokers).Draw(t, "replicas")[:replicaCount]
+	partition.Isr = slices.Clone(partition.Replicas)[:inSyncCount]
+	partition.Directories = rapid.SliceOfN(disk, replicaCount, replicaCount).Draw(t, "disks")
+	partition.Leader = image.NoLeader
+	if inSyncCount > 0 {
+		partition.Leader = partition.Isr[0]
+	}
+	return partition
 }
 
 // wideCluster returns a cluster in which every restart blocks writes, so that the search for a
@@ -96,7 +136,8 @@ func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 }
 
 func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
-	const brokers, partitions = 100, 3000
+	const brokers = 100
+	const partitions = 3000
 	for _, test := range []struct {
 		name       string
 		isDegraded bool

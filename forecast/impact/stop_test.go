@@ -25,8 +25,9 @@ func TestStopOnImpact(t *testing.T) {
 		{"two voters", "2", []int32{1, 2}, brokersDone, "the quorum will lose its majority"},
 		{"unknown voters", "2", nil, nil, "its voters are unknown"},
 	}
+
 	for _, test := range tests {
-		c := cluster(partition(brokers, brokers, nil), map[string]string{impact.MinISR: test.minISR})
+		c := newCluster(newPartition(brokers, brokers), map[string]string{impact.MinISR: test.minISR})
 		c.Voters = test.voters
 		next := c.Next(test.restarted, false).StopOnImpact()
 
@@ -40,10 +41,10 @@ func TestStopOnImpact(t *testing.T) {
 }
 
 func TestNextNamesReassignment(t *testing.T) {
-	moving := partition([]int32{11, 12, 13}, []int32{11, 12}, nil)
+	moving := newPartition([]int32{11, 12, 13}, []int32{11, 12})
 	moving.PartitionId = 0
 	moving.AddingReplicas = []int32{13}
-	next := cluster(moving, nil).Next(nil, false).StopOnImpact()
+	next := newCluster(moving, nil).Next(nil, false).StopOnImpact()
 
 	const want = "do not restart any node yet: a reassignment is still copying 1 partition (orders-0) to broker 13"
 	if got := next.Sentence(); got != want || next.IsStopped() {
