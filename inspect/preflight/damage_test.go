@@ -1,84 +1,158 @@
 package preflight_test
 
 import (
-	"encoding/binary"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A batch whose CRC does not fit.
-func TestDamage(t *testing.T) {
-	torn := batch(2, noOp())
-	torn[30] ^= 1
-	r := check(t, newDirectory(nil, batch(1, mv(7)), torn, batch(3, noOp())), ".", "4.4")
-	if r.Verdict != preflight.Damaged || finding(t, r, "damage").Type != "bad-crc" {
-		t.Errorf("unexpected report:\n%s", r.Text())
+func TestBadCRCIsDamage(t *testing.T) {
+	damaged := batch(2, noOp())
+	damaged[30] ^= 1 // a byte of the header that the CRC covers
+
+	report := check(t, newDirectory(nil, batch(1, metadataVersion(7)), damaged, batch(3, noOp())), "4.4")
+	assertVerdict(t, report, preflight.Damaged)
+	if got := requireFinding(t, report, "damage").Type; got != "bad-crc" {
+		t.Errorf("type of damage = %q, want bad-crc", got)
 	}
-	assertTextContains(t, r, "kraftctl inspect verify .", "lost from the metadata log: offset")
+	assertTextContains(t, report, "kraftctl inspect verify .", "lost from the metadata log: offset")
 }
 
-// Kafka rebuilds indexes and producer snapshots, and a snapshot that it does not begin with may be damaged (seen on 4.2.1).
-func TestDamageThatIsNoObstacle(t *testing.T) {
-	broken := snapshotOf(mv(21))
-	broken = broken[:len(broken)-20]
-	log := [][]byte{batch(1, mv(21)), batch(2, noOp()), batch(3, noOp())}
+// Kafka rebuilds indexes and does not load superseded snapshots, so damage to those files
+// does not prevent startup (observed on 4.2.1).
+func TestEffectOfDamageDependsOnFile(t *testing.T) {
+	valid := snapshotOf(metadataVersion(21))
+	truncated := valid[:len(valid)-20]
 	index := strings.TrimSuffix(segment, ".log") + ".index"
-	for say, others := range map[string]map[string]string{
-		"at startup, Kafka will rebuild the index":                {index: strings.Repeat("\x7f", 24)},
-		"will skip this data because it loads the newer snapshot": {snapshot(2): broken, snapshot(3): snapshotOf(mv(21))},
-	} {
-		t.Run(say, func(t *testing.T) {
-			r := check(t, newDirectory(others, log...), ".", "4.2")
-			if f := finding(t, r, "damage"); r.Verdict != preflight.Loads || f.Effect != preflight.Note {
-				t.Errorf("unexpected report:\n%s", r.Text())
+
+	tests := []struct {
+		name     string
+		files    files
+		want     preflight.Verdict
+		wantNote string // explanation of harmless damage
+	}{
+		{
+			name:     "index",
+			files:    files{index: strings.Repeat("\x7f", 24)},
+			want:     preflight.Loads,
+			wantNote: "at startup, Kafka will rebuild the index",
+		},
+		{
+			name:     "older snapshot",
+			files:    files{snapshotPath(2): truncated, snapshotPath(3): valid},
+			want:     preflight.Loads,
+			wantNote: "will skip this data because it loads the newer snapshot",
+		},
+		{
+			name:  "newest snapshot",
+			files: files{snapshotPath(2): valid, snapshotPath(3): truncated},
+			want:  preflight.Damaged,
+		},
+		{
+			name:  "bootstrap snapshot",
+			files: files{bootstrapSnapshot: bootstrapSnapshotOf(1)[:180], snapshotPath(3): valid},
+			want:  preflight.Damaged,
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			fsys := newDirectory(test.files, batch(1, metadataVersion(21)), batch(2, noOp()), batch(3, noOp()))
+			report := check(t, fsys, "4.2")
+			assertVerdict(t, report, test.want)
+			if test.wantNote != "" {
+				assertEffect(t, report, "damage", preflight.Note)
+				assertTextContains(t, report, test.wantNote)
 			}
-			assertTextContains(t, r, say)
 		})
 	}
-	for name, others := range map[string]map[string]string{
-		"newest snapshot": {snapshot(2): snapshotOf(mv(21)), snapshot(3): broken},
-		"0-0 snapshot":    {zeroSnapshot: bootstrapSnapshotOf(1)[:180], snapshot(3): snapshotOf(mv(21))},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if r := check(t, newDirectory(others, log...), ".", "4.2"); r.Verdict != preflight.Damaged {
-				t.Errorf("unexpected report:\n%s", r.Text())
-			}
+}
+
+// If the record that sets metadata.version is in the damaged part of the snapshot, its
+// absence is no evidence that the log was created before Kafka 3.3.
+func TestDamagedMetadataVersionIsReportedOnlyAsDamage(t *testing.T) {
+	damaged := []byte(snapshotOf(metadataVersion(21)))
+	damaged[len(damaged)-80] ^= 1 // in the batch before the footer
+	fsys := newDirectory(
+		files{snapshotPath(3): string(damaged)},
+		batch(1, metadataVersion(21)),
+		batch(2, noOp()),
+		batch(3, noOp()),
+	)
+
+	report := check(t, fsys, "4.2")
+	if len(report.Findings) != 1 {
+		t.Errorf("findings = %q, want only the damage", summarizeFindings(report))
+	}
+	assertEffect(t, report, "damage", preflight.Breaks)
+}
+
+// A snapshot that ends after its header has no corrupt batch, but later records refer to
+// metadata that it lacks.
+func TestSnapshotTruncatedAfterHeader(t *testing.T) {
+	headerOnly := string(controlBatch(0, metadata.NewSnapshotHeaderRecord()))
+	removeTopic := atVersion(&metadata.RemoveTopicRecord{}, 0)
+	fsys := newDirectory(
+		files{snapshotPath(3): headerOnly},
+		batch(1, metadataVersion(21)),
+		batch(2, noOp()),
+		batch(3, removeTopic),
+	)
+
+	report := check(t, fsys, "4.2")
+	assertVerdict(t, report, preflight.Damaged)
+	assertTextContains(t, report, "at startup, Kafka will fail to start: offset 3: ")
+}
+
+// Kafka recovers a segment at every start, even if a snapshot covers its records.
+func TestDamageInCoveredSegment(t *testing.T) {
+	fsys := rolledLog(0, 3, 5)
+	corrupt(fsys[segment].Data)
+
+	report := check(t, fsys, "4.4")
+	assertEffect(t, report, "damage", preflight.Breaks)
+	if got := requireFinding(t, report, "damage").File; got != segment {
+		t.Errorf("damaged file = %s, want %s", got, segment)
+	}
+	isIgnoredSegment := func(f preflight.FileUse) bool { return f.File == segment && f.Use == "ignored" }
+	if !slices.ContainsFunc(report.Files, isIgnoredSegment) {
+		t.Errorf("files = %+v, want %s to be ignored", report.Files, segment)
+	}
+}
+
+// The expected message was observed on 4.2.1.
+func TestNewerQuorumStateIsNotDamage(t *testing.T) {
+	state := strings.Replace(staticState, `"data_version":0`, `"data_version":2`, 1)
+	report := check(t, newDirectory(files{quorumState: state}, batch(1, metadataVersion(21))), "4.2")
+	assertFindings(t, report, "stops quorum-state")
+	assertFatalMessage(t, report, "data_version (2) is not within the min (0) and max (1) supported version")
+}
+
+func TestInvalidQuorumStateIsReportedOnce(t *testing.T) {
+	tests := []struct {
+		name    string
+		content string
+		want    string
+	}{
+		{name: "empty object", content: "{}", want: "damaged damage"},
+		{name: "empty file", content: "", want: "damaged damage"},
+		{name: "newer version", content: `{"data_version":9}`, want: "stops quorum-state"},
+		{
+			name:    "missing field",
+			content: strings.Replace(staticState, `"leaderEpoch":1,`, "", 1),
+			want:    "damaged damage",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			fsys := newDirectory(nil, batch(1, metadataVersion(7)))
+			fsys[quorumState] = &fstest.MapFile{Data: []byte(test.content)}
+			assertFindings(t, check(t, fsys, "4.4"), test.want)
 		})
-	}
-}
-
-// The record that sets metadata.version is in the damaged part of the snapshot: nothing says that the log began before 3.3.
-func TestDamageTakesTheLevel(t *testing.T) {
-	broken := []byte(snapshotOf(mv(21)))
-	broken[len(broken)-80] ^= 1
-	r := check(t, newDirectory(map[string]string{snapshot(3): string(broken)}, batch(1, mv(21)), batch(2, noOp()), batch(3, noOp())), ".", "4.2")
-	if len(r.Findings) != 1 || finding(t, r, "damage").Effect != preflight.Breaks {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-}
-
-// A snapshot that ends behind its header has no damaged batch, and the records after it have nothing to change.
-func TestDamageLeavesTooLittle(t *testing.T) {
-	whole := snapshotOf(mv(21))
-	header := whole[:12+int(binary.BigEndian.Uint32([]byte(whole[8:])))]
-	remove := versioned{&metadata.RemoveTopicRecord{}, 0}
-	r := check(t, newDirectory(map[string]string{snapshot(3): header}, batch(1, mv(21)), batch(2, noOp()), batch(3, remove)), ".", "4.2")
-	if r.Verdict != preflight.Damaged {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	assertTextContains(t, r, "at startup, Kafka will fail to start: offset 3: ")
-}
-
-// A quorum-state of a newer Kafka is not damage (4.2.1 ends with these words).
-func TestNewerQuorumState(t *testing.T) {
-	state := `{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":2}`
-	r := check(t, newDirectory(map[string]string{metalog.PartitionDir + "/quorum-state": state}, batch(1, mv(21))), ".", "4.2")
-	f := firstWithEffect(r, preflight.Stops)
-	if f == nil || f.Rule != "quorum-state" || f.Log[0] != "data_version (2) is not within the min (0) and max (1) supported version" || len(r.Findings) != 1 {
-		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 }

@@ -53,7 +53,7 @@ func (c *segmentCounter) Open(name string) (fs.File, error) {
 }
 
 func TestCheckAndLoadReadsTheLogOnce(t *testing.T) {
-	files := &segmentCounter{MapFS: newDirectory(nil, batch(1, mv(20)))}
+	files := &segmentCounter{MapFS: newDirectory(nil, batch(1, metadataVersion(20)))}
 	log, err := metalog.OpenLog(files, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
 		t.Fatal(err)

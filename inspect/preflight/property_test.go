@@ -12,89 +12,115 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// A log of nothing but levels of metadata.version loads when the release supports each of them, whatever their order, and
-// the first it does not support is named first. A snapshot hides all before it from 3.6 on.
-func TestEveryLevelCounts(t *testing.T) {
+// A log that only sets metadata.version loads if the release supports every level in it,
+// in any order. Otherwise the first unsupported level is reported first.
+func TestEveryLoadedLevelMustBeSupported(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rel := rapid.SampledFrom(release.All()).Draw(rt, "release")
 		levels := rapid.SliceOfN(rapid.Int16Range(7, 34), 1, 6).Draw(rt, "levels")
-		covered := rapid.IntRange(0, len(levels)-1).Draw(rt, "covered")
+		covered := rapid.IntRange(0, len(levels)-1).Draw(rt, "levels covered by a snapshot")
+
 		var batches [][]byte
-		for i, l := range levels {
-			batches = append(batches, batch(int64(i+1), mv(l)))
+		for i, level := range levels {
+			batches = append(batches, batch(int64(i+1), metadataVersion(level)))
 		}
-		others := map[string]string{}
+		snapshots := files{}
 		loaded := levels
 		if covered > 0 {
-			others[snapshot(int64(covered+1))] = snapshotOf(mv(levels[covered-1]))
+			snapshots[snapshotPath(int64(covered+1))] = snapshotOf(metadataVersion(levels[covered-1]))
+			// Older releases replay the log from offset 0 despite the snapshot.
 			if rel >= release.V3_6 {
 				loaded = levels[covered-1:]
 			}
 		}
-		r := checkDirectory(t, newDirectory(others, batches...), rel)
+		report := checkPartition(t, newDirectory(snapshots, batches...), rel)
+
 		highest := rel.LatestStableMetadataVersion().Level
-		bad := slices.IndexFunc(loaded, func(l int16) bool { return l > highest })
-		f := firstWithEffect(r, preflight.Stops)
-		if (bad < 0) != (r.Verdict == preflight.Loads) || bad >= 0 && *f.Level != loaded[bad] {
-			rt.Fatalf("%v covered %d on %s:\n%s", levels, covered, rel, r.Text())
+		unsupported := slices.IndexFunc(loaded, func(level int16) bool { return level > highest })
+		wantLoads := unsupported < 0
+		if loads := report.Verdict == preflight.Loads; loads != wantLoads {
+			rt.Fatalf("Kafka %s loads levels %v = %t, want %t:\n%s", rel, loaded, loads, wantLoads, report.Text())
 		}
-		if last := loaded[len(loaded)-1]; r.Features[0].Level != last {
-			rt.Fatalf("level %d, want %d", r.Features[0].Level, last)
+		if !wantLoads {
+			if got := *firstWithEffect(report, preflight.Stops).Level; got != loaded[unsupported] {
+				rt.Fatalf("first rejected level of %v on Kafka %s = %d, want %d", loaded, rel, got, loaded[unsupported])
+			}
+		}
+		got := report.Features[0].Level
+		want := loaded[len(loaded)-1]
+		if got != want {
+			rt.Fatalf("final level of %v = %d, want %d", loaded, got, want)
 		}
 	})
 }
 
-// What is advised for a log that can be helped makes it load: the lowered levels, behind a snapshot.
-func TestAdviceHelps(t *testing.T) {
+// Following the advice, which is to downgrade the level and wait for a snapshot, must
+// produce a directory that the release loads.
+func TestAdvisedDowngradeMakesLogLoad(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rel := rapid.SampledFrom(release.All()).Draw(rt, "release")
 		level := rapid.Int16Range(7, 33).Draw(rt, "level")
-		r := checkDirectory(t, newDirectory(nil, batch(1, mv(level))), rel)
-		if r.Verdict == preflight.Loads {
+		before := checkPartition(t, newDirectory(nil, batch(1, metadataVersion(level))), rel)
+		if before.Verdict == preflight.Loads || before.Steps[0].Risk == preflight.Impossible {
 			return
 		}
-		highest := rel.LatestStableMetadataVersion().Level
-		if r.Steps[0].Risk == preflight.Impossible {
-			return
-		}
-		helped := newDirectory(map[string]string{snapshot(3): snapshotOf(mv(highest))}, batch(1, mv(level)), batch(2, mv(highest)), batch(3, noOp()))
+
+		downgrade := metadataVersion(rel.LatestStableMetadataVersion().Level)
+		downgraded := newDirectory(files{snapshotPath(3): snapshotOf(downgrade)},
+			batch(1, metadataVersion(level)), batch(2, downgrade), batch(3, noOp()))
+		// Older releases use the snapshot only after the first segment has been deleted.
 		if rel < release.V3_6 {
-			helped[metalog.PartitionDir+"/00000000000000000003.log"] = &fstest.MapFile{Data: batch(3, noOp())}
-			delete(helped, segment)
+			downgraded[segmentPath(3)] = &fstest.MapFile{Data: batch(3, noOp())}
+			delete(downgraded, segment)
 		}
-		if r := checkDirectory(t, helped, rel); r.Verdict == preflight.Fails {
-			rt.Fatalf("level %d on %s:\n%s", level, rel, r.Text())
+
+		if after := checkPartition(t, downgraded, rel); after.Verdict == preflight.Fails {
+			rt.Fatalf("Kafka %s still fails after the downgrade from level %d:\n%s", rel, level, after.Text())
 		}
 	})
 }
 
-// No bytes make it panic.
+// FuzzCheck verifies that Check does not panic, and that the verdict matches the findings.
 func FuzzCheck(f *testing.F) {
-	f.Add(batch(1, mv(33), noOp()), []byte(snapshotOf(mv(7))), []byte(metaProperties), uint8(3))
+	f.Add(
+		batch(1, metadataVersion(33), noOp()),
+		[]byte(snapshotOf(metadataVersion(7))),
+		[]byte(metaProperties),
+		uint8(3),
+	)
 	f.Add([]byte{}, []byte(bootstrapSnapshotOf(1)), []byte("version=0"), uint8(11))
-	f.Add(batch(0, level("share.version", 2)), []byte{}, []byte{}, uint8(0))
-	f.Fuzz(func(t *testing.T, log, zero, meta []byte, number uint8) {
+	f.Add(batch(0, featureLevel("share.version", 2)), []byte{}, []byte{}, uint8(0))
+
+	f.Fuzz(func(t *testing.T, log, checkpoint, text []byte, releaseIndex uint8) {
 		fsys := fstest.MapFS{
-			segment: {Data: log}, zeroSnapshot: {Data: zero}, "meta.properties": {Data: meta}, "bootstrap.checkpoint": {Data: zero},
-			metalog.PartitionDir + "/quorum-state": {Data: meta},
+			segment:                {Data: log},
+			bootstrapSnapshot:      {Data: checkpoint},
+			"bootstrap.checkpoint": {Data: checkpoint},
+			"meta.properties":      {Data: text},
+			quorumState:            {Data: text},
 		}
-		all := release.All()
-		r := checkDirectory(t, fsys, all[int(number)%len(all)])
-		if (r.Verdict == preflight.Loads) != (firstWithEffect(r, preflight.Stops) == nil && firstWithEffect(r, preflight.Hides) == nil && firstWithEffect(r, preflight.Breaks) == nil) {
-			t.Errorf("verdict %s: %s", r.Verdict, r.Text())
+		releases := release.All()
+		report := checkPartition(t, fsys, releases[int(releaseIndex)%len(releases)])
+
+		wantLoads := firstWithEffect(report, preflight.Stops) == nil &&
+			firstWithEffect(report, preflight.Hides) == nil &&
+			firstWithEffect(report, preflight.Breaks) == nil
+		if loads := report.Verdict == preflight.Loads; loads != wantLoads {
+			t.Errorf("verdict %s contradicts the findings:\n%s", report.Verdict, report.Text())
 		}
 	})
 }
 
-func checkDirectory(t *testing.T, fsys fstest.MapFS, rel release.Release) *preflight.Report {
+// checkPartition opens the metadata partition of fsys directly and checks it against rel.
+func checkPartition(t *testing.T, fsys fstest.MapFS, rel release.Release) *preflight.Report {
 	t.Helper()
 	log, err := metalog.OpenLog(fsys, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := preflight.Check(log, preflight.Options{Release: rel})
+	report, err := preflight.Check(log, preflight.Options{Release: rel})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r
+	return report
 }

@@ -36,7 +36,7 @@ func TestRecordedStarts(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			r := check(t, dir, ".", s.Release, withVoters(1))
+			r := check(t, dir, s.Release, withVoters(1))
 			loads := r.Verdict == preflight.Loads || r.Verdict == preflight.LoadsIgnoring
 			switch {
 			case loads != s.Started:

@@ -2,198 +2,363 @@ package preflight_test
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// ids are the findings of a report: the effect, the ID, and the offset where there is one.
-func ids(r *preflight.Report) string {
-	var all []string
-	for _, f := range r.Findings {
-		id := string(f.Effect) + " " + f.Rule
-		if f.Offset != nil {
-			id += fmt.Sprintf(" @%d", *f.Offset)
-		}
-		all = append(all, id)
-	}
-	return strings.Join(all, ", ")
-}
-
-// For every type and release: the highest version it knows loads, and one more is a finding that names both.
-func TestEveryVersionOfEveryType(t *testing.T) {
-	hides := map[string]string{"PartitionChangeRecord": "the directories of the replicas", "BrokerRegistrationChangeRecord": "the log directories of the broker"}
-	for _, kind := range metadata.Types() {
+// For each record type and release, the highest known version is accepted and the next
+// version is reported.
+func TestHighestVersionOfEveryRecordType(t *testing.T) {
+	for _, recordType := range metadata.Types() {
 		for _, rel := range release.All() {
-			highest, ok := kind.HighestIn(rel)
-			if !ok || highest == kind.Highest() || kind.Name == "FeatureLevelRecord" {
+			highest, isKnown := recordType.HighestIn(rel)
+			if !isKnown || highest == recordType.Highest() || recordType.Name == "FeatureLevelRecord" {
 				continue
 			}
-			atHighest := check(t, newDirectory(nil, batch(1, mv(7), versioned{kind.New(), highest})), ".", rel.String())
-			if slices.ContainsFunc(atHighest.Findings, func(f preflight.Finding) bool { return f.Rule == "record-version" }) {
-				t.Errorf("%s, which it knows: %s", kind.Name, atHighest.Text())
-			}
-			r := check(t, newDirectory(nil, batch(1, mv(7), versioned{kind.New(), highest + 1})), ".", rel.String())
-			f := finding(t, r, "record-version")
-			want := fmt.Sprintf("%s has version %d, but Kafka %s supports at most version %d", kind.Name, highest+1, rel, highest)
-			unseen, passed := hides[kind.Name]
-			if passed {
-				want += " (Kafka will read the record but ignore " + unseen + ")"
-			}
-			if f.MessageWithEvidence() != want || *f.Offset != 2 || *f.RecordVersion != highest+1 || f.Type != kind.Name || passed != (f.Effect == preflight.Hides) || passed == (len(f.Log) > 0) {
-				t.Errorf("unexpected report:\n%s", r.Text())
-			}
+
+			t.Run(recordType.Name+" on "+rel.String(), func(t *testing.T) {
+				known := newDirectory(nil, batch(1, metadataVersion(7), atVersion(recordType.New(), highest)))
+				if report := check(t, known, rel.String()); hasFinding(report, "record-version") {
+					t.Errorf("the supported version %d was reported:\n%s", highest, report.Text())
+				}
+
+				newer := newDirectory(nil, batch(1, metadataVersion(7), atVersion(recordType.New(), highest+1)))
+				assertNewerVersionReported(t, check(t, newer, rel.String()), recordType.Name, highest)
+			})
 		}
 	}
 }
 
-// A type that a release does not know is one in every release before the first that has it, and in none after.
-func TestEveryTypeHasItsFirstRelease(t *testing.T) {
-	for _, kind := range metadata.Types() {
+// assertNewerVersionReported checks the finding about a record at offset 2 whose version is
+// one above the highest that the release supports.
+func assertNewerVersionReported(t *testing.T, report *preflight.Report, typeName string, highest int16) {
+	t.Helper()
+	// Kafka reads newer versions of these types, but ignores the new fields.
+	ignoredFields := map[string]string{
+		"PartitionChangeRecord":          "the directories of the replicas",
+		"BrokerRegistrationChangeRecord": "the log directories of the broker",
+	}
+	want := fmt.Sprintf("%s has version %d, but Kafka %s supports at most version %d",
+		typeName, highest+1, report.Release, highest)
+	fields, isReadable := ignoredFields[typeName]
+	if isReadable {
+		want += " (Kafka will read the record but ignore " + fields + ")"
+	}
+
+	f := requireFinding(t, report, "record-version")
+	if got := f.MessageWithEvidence(); got != want {
+		t.Errorf("message = %q, want %q", got, want)
+	}
+	if f.Type != typeName || *f.RecordVersion != highest+1 || *f.Offset != 2 {
+		t.Errorf("got %s version %d at offset %d, want %s version %d at offset 2",
+			f.Type, *f.RecordVersion, *f.Offset, typeName, highest+1)
+	}
+	if got := f.Effect == preflight.Hides; got != isReadable {
+		t.Errorf("effect = %s, want ignored = %t", f.Effect, isReadable)
+	}
+	if got := len(f.Log) == 0; got != isReadable {
+		t.Errorf("Kafka messages = %q, want empty = %t", f.Log, isReadable)
+	}
+}
+
+func TestRecordTypeIsReportedOnlyByReleasesThatLackIt(t *testing.T) {
+	for _, recordType := range metadata.Types() {
+		fsys := newDirectory(nil, batch(1, metadataVersion(7)), batch(2, atVersion(recordType.New(), 0)))
 		for _, rel := range release.All() {
-			_, knows := kind.HighestIn(rel)
-			r := check(t, newDirectory(nil, batch(1, mv(7)), batch(2, versioned{kind.New(), 0})), ".", rel.String())
-			found := slices.ContainsFunc(r.Findings, func(f preflight.Finding) bool { return f.Rule == "record-type" })
-			if found == knows {
-				t.Errorf("%s on %s, which knows it: %t\n%s", kind.Name, rel, knows, r.Text())
+			_, isKnown := recordType.HighestIn(rel)
+			report := check(t, fsys, rel.String())
+			if got := hasFinding(report, "record-type"); got == isKnown {
+				t.Errorf("%s on Kafka %s: reported = %t, want %t:\n%s",
+					recordType.Name, rel, got, !isKnown, report.Text())
 			}
 		}
 	}
 }
 
-// 3.3 leaves a batch out with a record in it that it does not know: levels of the batch are not set, be they before it or after.
-func TestPassedOverBatch(t *testing.T) {
-	for _, c := range []struct {
-		name, release string
-		batches       [][]byte
-		want          string
-		level         int16
+// The effect of a newer record depends on its fields. The results were observed by
+// appending such records to real logs.
+func TestEffectOfNewerRecords(t *testing.T) {
+	partition := metadata.NewPartitionRecord()
+	partition.Directories = []metadata.UUID{{9}}
+	change := metadata.NewPartitionChangeRecord()
+
+	tests := []struct {
+		name        string
+		record      versionedRecord
+		release     string
+		want        preflight.Verdict
+		wantMessage string // in Kafka's log, if startup fails
 	}{
-		{"after a bad level", "3.3", [][]byte{batch(1, mv(7)), batch(2, mv(8), unknownRecord)}, "ignored record-type @3", 8},
-		{"before a bad level", "3.3", [][]byte{batch(1, mv(7)), batch(2, unknownRecord, mv(8))}, "ignored record-type @2", 8},
-		{"in another batch", "3.3", [][]byte{batch(1, mv(7)), batch(2, unknownRecord), batch(3, mv(8))}, "ignored record-type @2, stops feature-level @3", 8},
-		{"the same level, in both", "3.3", [][]byte{batch(1, mv(7)), batch(2, mv(8)), batch(3, mv(8), unknownRecord)}, "stops feature-level @2, ignored record-type @4", 8},
-		{"later releases end", "3.4", [][]byte{batch(1, mv(7)), batch(2, mv(9), unknownRecord)}, "stops record-type @3, stops feature-level @2", 9},
-	} {
-		r := check(t, newDirectory(nil, c.batches...), ".", c.release)
-		if got := ids(r); got != c.want {
-			t.Errorf("%s: %s; want %s\n%s", c.name, got, c.want, r.Text())
-		}
-		if firstWithEffect(r, preflight.Hides) != nil {
-			assertTextContains(t, r, "Kafka will log a fault and skip the whole batch")
-		}
+		{
+			name:        "partition",
+			record:      atVersion(partition, 1),
+			release:     "3.6",
+			want:        preflight.Fails,
+			wantMessage: "byte(s) of garbage after 3",
+		},
+		{name: "partition change", record: atVersion(change, 1), release: "3.6", want: preflight.LoadsIgnoring},
+		{
+			name:    "broker change",
+			record:  atVersion(metadata.NewBrokerRegistrationChangeRecord(), 3),
+			release: "4.2",
+			want:    preflight.LoadsIgnoring,
+		},
+		{
+			name:        "broker",
+			record:      atVersion(metadata.NewRegisterBrokerRecord(), 4),
+			release:     "4.2",
+			want:        preflight.Fails,
+			wantMessage: "Can't read version 4 of BrokerEndpoint",
+		},
+		{
+			name:        "clear ELR",
+			record:      atVersion(metadata.NewClearElrRecord(), 0),
+			release:     "3.9",
+			want:        preflight.Fails,
+			wantMessage: "Unknown metadata id 28",
+		},
+		{
+			name:        "unregister controller",
+			record:      atVersion(metadata.NewUnregisterControllerRecord(), 0),
+			release:     "4.3",
+			want:        preflight.Fails,
+			wantMessage: "Unknown metadata id 29",
+		},
+		{
+			name:        "SCRAM credential",
+			record:      atVersion(metadata.NewUserScramCredentialRecord(), 0),
+			release:     "3.4",
+			want:        preflight.Fails,
+			wantMessage: "Failed to deserialize record with type 11",
+		},
+		{name: "no-op", record: atVersion(metadata.NewNoOpRecord(), 0), release: "3.3", want: preflight.Loads},
+		{
+			name:    "unknown on 3.3",
+			record:  atVersion(metadata.NewEndTransactionRecord(), 0),
+			release: "3.3",
+			want:    preflight.LoadsIgnoring,
+		},
+		{
+			name:        "unknown on 3.4",
+			record:      atVersion(metadata.NewEndTransactionRecord(), 0),
+			release:     "3.4",
+			want:        preflight.Fails,
+			wantMessage: "Unknown metadata id 24",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			report := check(t, newDirectory(nil, batch(1, metadataVersion(7)), batch(2, test.record)), test.release)
+			assertVerdict(t, report, test.want)
+			assertFatalMessage(t, report, test.wantMessage)
+			if fatal := firstWithEffect(report, preflight.Stops); fatal != nil && *fatal.Offset != 2 {
+				t.Errorf("offset of the fatal finding = %d, want 2", *fatal.Offset)
+			}
+		})
 	}
 }
 
-// The order in which a node finds findings: up to 3.7 batch by batch, from 3.8 on all that cannot be decoded comes first.
-func TestOrder(t *testing.T) {
-	fsys := newDirectory(map[string]string{quorumState: strings.Replace(staticState, `version":0`, `version":9`, 1), "bootstrap.checkpoint": snapshotOf(unknownRecord)},
-		batch(1, mv(7)), batch(2, level("foo.version", 1), noOp()), batch(4, level("bar.version", 1), unknownRecord), batch(6, level("foo.version", 1)))
-	const before = "stops record-type @1, stops quorum-state, "
-	for version, want := range map[string]string{
-		"3.7": before + "stops feature-level @2, stops record-type @5, stops feature-level @4",
-		"3.8": before + "stops record-type @5, stops feature-level @2, stops feature-level @4",
-		"4.4": before + "stops record-type @5, stops feature-level @2, stops feature-level @4",
-	} {
-		if got := ids(check(t, fsys, ".", version)); got != want {
-			t.Errorf("%s: %s; want %s", version, got, want)
-		}
+// Kafka 3.3 skips a whole batch that contains an unknown record, including the feature
+// levels before and after that record.
+func TestBatchWithUnknownRecord(t *testing.T) {
+	tests := []struct {
+		name    string
+		release string
+		batches [][]byte
+		want    string
+	}{
+		{
+			name:    "after a bad level",
+			release: "3.3",
+			batches: [][]byte{batch(1, metadataVersion(7)), batch(2, metadataVersion(8), unknownRecord)},
+			want:    "ignored record-type @3",
+		},
+		{
+			name:    "before a bad level",
+			release: "3.3",
+			batches: [][]byte{batch(1, metadataVersion(7)), batch(2, unknownRecord, metadataVersion(8))},
+			want:    "ignored record-type @2",
+		},
+		{
+			name:    "in another batch",
+			release: "3.3",
+			batches: [][]byte{
+				batch(1, metadataVersion(7)),
+				batch(2, unknownRecord),
+				batch(3, metadataVersion(8)),
+			},
+			want: "ignored record-type @2, stops feature-level @3",
+		},
+		{
+			name:    "the level is also in a valid batch",
+			release: "3.3",
+			batches: [][]byte{
+				batch(1, metadataVersion(7)),
+				batch(2, metadataVersion(8)),
+				batch(3, metadataVersion(8), unknownRecord),
+			},
+			want: "stops feature-level @2, ignored record-type @4",
+		},
+		{
+			name:    "later releases fail",
+			release: "3.4",
+			batches: [][]byte{batch(1, metadataVersion(7)), batch(2, metadataVersion(9), unknownRecord)},
+			want:    "stops record-type @3, stops feature-level @2",
+		},
 	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			report := check(t, newDirectory(nil, test.batches...), test.release)
+			assertFindings(t, report, test.want)
+			if firstWithEffect(report, preflight.Hides) != nil {
+				assertTextContains(t, report, "Kafka will log a fault and skip the whole batch")
+			}
+		})
+	}
+}
+
+// Up to 3.7, Kafka encounters faults batch by batch. Later releases first encounter all
+// records that they cannot decode.
+func TestFindingsAreInStartupOrder(t *testing.T) {
+	fsys := newDirectory(
+		files{quorumState: futureState, "bootstrap.checkpoint": snapshotOf(unknownRecord)},
+		batch(1, metadataVersion(7)),
+		batch(2, featureLevel("foo.version", 1), noOp()),
+		batch(4, featureLevel("bar.version", 1), unknownRecord),
+		batch(6, featureLevel("foo.version", 1)),
+	)
+	const (
+		beforeLog     = "stops record-type @1, stops quorum-state, "
+		batchByBatch  = beforeLog + "stops feature-level @2, stops record-type @5, stops feature-level @4"
+		decodingFirst = beforeLog + "stops record-type @5, stops feature-level @2, stops feature-level @4"
+	)
+	assertFindings(t, check(t, fsys, "3.7"), batchByBatch)
+	assertFindings(t, check(t, fsys, "3.8"), decodingFirst)
+	assertFindings(t, check(t, fsys, "4.4"), decodingFirst)
+
 	fsys["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\n")}
-	if got := ids(check(t, fsys, ".", "4.4")); !strings.HasPrefix(got, "stops meta-properties, "+before) {
-		t.Errorf("%s", got)
-	}
+	assertFindings(t, check(t, fsys, "4.4"), "stops meta-properties, "+decodingFirst)
 }
 
-// The migration from ZooKeeper: the last state counts, and only the two in which it runs.
+// Only the last state of a migration from ZooKeeper matters.
 func TestMigrationStates(t *testing.T) {
-	for _, c := range []struct {
-		name, release string
-		records       []versioned
-		want          string
+	tests := []struct {
+		name    string
+		release string
+		records []versionedRecord
+		want    string
 	}{
-		{"none", "4.0", []versioned{migration(0)}, ""},
-		{"pre-migration", "4.0", []versioned{migration(2)}, "ignored migration-unfinished @2"},
-		{"dual write", "4.0", []versioned{migration(2), migration(1)}, "ignored migration-unfinished @3"},
-		{"over", "4.0", []versioned{migration(2), migration(1), migration(3)}, ""},
-		{"dual write on a release that migrates", "3.9", []versioned{migration(1)}, ""},
-		{"a broker in ZooKeeper mode", "4.0", []versioned{zkBroker()}, "note zookeeper-broker @2"},
-		{"two of them", "4.0", []versioned{zkBroker(), zkBroker()}, "note zookeeper-broker @2"},
-		{"one on a release that has them", "3.9", []versioned{zkBroker()}, ""},
-	} {
-		r := check(t, newDirectory(nil, batch(1, mv(11)), batch(2, c.records...)), ".", c.release)
-		if got := ids(r); got != c.want {
-			t.Errorf("%s: %q; want %q", c.name, got, c.want)
-		}
+		{name: "none", release: "4.0", records: []versionedRecord{migrationState(noMigration)}, want: ""},
+		{
+			name:    "pre-migration",
+			release: "4.0",
+			records: []versionedRecord{migrationState(preMigration)},
+			want:    "ignored migration-unfinished @2",
+		},
+		{
+			name:    "dual write",
+			release: "4.0",
+			records: []versionedRecord{migrationState(preMigration), migrationState(dualWrite)},
+			want:    "ignored migration-unfinished @3",
+		},
+		{
+			name:    "finished",
+			release: "4.0",
+			records: []versionedRecord{
+				migrationState(preMigration),
+				migrationState(dualWrite),
+				migrationState(postMigration),
+			},
+			want: "",
+		},
+		{
+			name:    "dual write on a release that migrates",
+			release: "3.9",
+			records: []versionedRecord{migrationState(dualWrite)},
+			want:    "",
+		},
+		{
+			name:    "a broker in ZooKeeper mode",
+			release: "4.0",
+			records: []versionedRecord{zkBroker()},
+			want:    "note zookeeper-broker @2",
+		},
+		{
+			name:    "two brokers in ZooKeeper mode",
+			release: "4.0",
+			records: []versionedRecord{zkBroker(), zkBroker()},
+			want:    "note zookeeper-broker @2",
+		},
+		{
+			name:    "a broker in ZooKeeper mode on a release that supports it",
+			release: "3.9",
+			records: []versionedRecord{zkBroker()},
+			want:    "",
+		},
 	}
-	inSnapshot := check(t, newDirectory(map[string]string{snapshot(3): snapshotOf(mv(11), migration(2))}), ".", "4.0")
-	if f := finding(t, inSnapshot, "migration-unfinished"); f.Offset != nil || !strings.HasSuffix(f.File, "0003-0000000001.checkpoint") {
-		t.Errorf("unexpected report:\n%s", inSnapshot.Text())
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			fsys := newDirectory(nil, batch(1, metadataVersion(11)), batch(2, test.records...))
+			assertFindings(t, check(t, fsys, test.release), test.want)
+		})
 	}
-	assertTextContains(t, inSnapshot, "the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
 }
 
-// A kraft.version of 0 in the log is no dynamic quorum, nor is a control record of another kind.
+func TestMigrationStateInSnapshot(t *testing.T) {
+	report := check(
+		t,
+		newDirectory(files{snapshotPath(3): snapshotOf(metadataVersion(11), migrationState(preMigration))}),
+		"4.0",
+	)
+	if f := requireFinding(t, report, "migration-unfinished"); f.Offset != nil || f.File != snapshotPath(3) {
+		t.Errorf("finding is in %s at offset %v, want %s and no offset", f.File, f.Offset, snapshotPath(3))
+	}
+	assertTextContains(t, report,
+		"the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
+}
+
+// Only control records that set kraft.version to 1 or list voters make a quorum dynamic.
 func TestControlRecords(t *testing.T) {
-	version, voters := metadata.NewKRaftVersionRecord(), metadata.NewVotersRecord()
+	version0 := metadata.NewKRaftVersionRecord()
+	version1 := metadata.NewKRaftVersionRecord()
+	version1.KRaftVersion = 1
+	voters := metadata.NewVotersRecord()
 	voters.Voters = []metadata.Voter{{VoterId: 1}, {VoterId: 2}}
-	static := newDirectory(nil, batch(1, mv(19)), control(2, version), control(3, metadata.NewLeaderChangeMessage()))
-	if r := check(t, static, ".", "3.8"); r.Verdict != preflight.Loads {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	up := metadata.NewKRaftVersionRecord()
-	up.KRaftVersion = 1
-	dynamic := newDirectory(nil, batch(1, mv(19)), control(2, up, voters))
-	if r := check(t, dynamic, ".", "3.8"); ids(r) != "stops dynamic-quorum @2" || *r.Findings[0].LastOffset != 3 {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	if r := check(t, dynamic, ".", "3.9"); r.Verdict != preflight.Loads || r.Features[0].Name != "kraft.version" || r.Features[0].Level != 1 {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	lowered := newDirectory(nil, batch(1, mv(19)), control(2, up), control(3, version))
-	if r := check(t, lowered, ".", "3.9"); len(r.Features) != 1 {
-		t.Errorf("%v", r.Features)
-	}
-}
+	first := batch(1, metadataVersion(19))
 
-// A damaged quorum-state is reported once, as damage; one of a newer Kafka is none.
-func TestQuorumStateThatIsNone(t *testing.T) {
-	for text, want := range map[string]string{
-		"{}":                 "damaged damage",
-		"":                   "damaged damage",
-		`{"data_version":9}`: "stops quorum-state",
-		strings.Replace(staticState, `"leaderEpoch":1,`, "", 1): "damaged damage",
-	} {
-		fsys := newDirectory(nil, batch(1, mv(7)))
-		fsys[quorumState] = &fstest.MapFile{Data: []byte(text)}
-		if r := check(t, fsys, ".", "4.4"); ids(r) != want {
-			t.Errorf("%q: %s; want %s", text, ids(r), want)
-		}
-	}
-}
+	t.Run("static quorum", func(t *testing.T) {
+		fsys := newDirectory(nil, first, controlBatch(2, version0), controlBatch(3, metadata.NewLeaderChangeMessage()))
+		assertVerdict(t, check(t, fsys, "3.8"), preflight.Loads)
+	})
 
-// A data directory of a broker, and a metadata directory that has the broker's files too.
-func TestDataDirectory(t *testing.T) {
-	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint", "other"} {
-		data := newDirectory(map[string]string{name: "0\n0\n"})
-		if r := check(t, data, ".", "4.4"); (r.Reads.Bootstrap == "elsewhere") != (name != "other") || len(r.Features) > 0 != (name == "other") {
-			t.Errorf("%s: %+v", name, r.Reads)
+	dynamic := newDirectory(nil, first, controlBatch(2, version1, voters))
+	t.Run("dynamic quorum on 3.8", func(t *testing.T) {
+		report := check(t, dynamic, "3.8")
+		assertFindings(t, report, "stops dynamic-quorum @2")
+		if got := *requireFinding(t, report, "dynamic-quorum").LastOffset; got != 3 {
+			t.Errorf("LastOffset = %d, want 3", got)
 		}
-		if r := check(t, newDirectory(map[string]string{name: "0\n0\n"}, batch(1, mv(7))), ".", "4.4"); r.Reads.Records != 1 {
-			t.Errorf("%s: %+v", name, r.Reads)
+	})
+
+	t.Run("dynamic quorum on 3.9", func(t *testing.T) {
+		report := check(t, dynamic, "3.9")
+		assertVerdict(t, report, preflight.Loads)
+		if got := report.Features[0]; got.Name != "kraft.version" || got.Level != 1 {
+			t.Errorf("first feature = %+v, want kraft.version 1", got)
 		}
-	}
-	log, err := metalog.OpenLog(newDirectory(map[string]string{"recovery-point-offset-checkpoint": "0\n0\n"}), ".", "there")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r, err := preflight.Check(log, preflight.Options{Release: release.V4_4}); err != nil || r.Directory != "there" {
-		t.Errorf("%+v, %v", r, err)
-	}
+	})
+
+	t.Run("kraft.version reset to 0", func(t *testing.T) {
+		fsys := newDirectory(nil, first, controlBatch(2, version1), controlBatch(3, version0))
+		if got := check(t, fsys, "3.9").Features; len(got) != 1 {
+			t.Errorf("features = %v, want only metadata.version", got)
+		}
+	})
 }

@@ -6,71 +6,134 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// A broker of its own takes nothing from bootstrap.checkpoint, though 3.x looks at it; a further data directory is not looked at at all.
-func TestNotTheMetadataOfAController(t *testing.T) {
-	broker := configured(config.Node{Roles: config.Roles{Broker: true}})
-	fsys := newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(30))})
-	r := check(t, fsys, ".", "4.2", broker)
-	if r.Verdict != preflight.Loads {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	assertTextContains(t, r, "the node fetches its initial records from the active controller")
-	if r := check(t, fsys, ".", "3.9", broker); r.Verdict != preflight.Fails {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	assertTextContains(t, check(t, fsys, ".", "4.2"), "Broker-only nodes and controllers that join an existing cluster do not use this file")
-	fsys["recovery-point-offset-checkpoint"] = &fstest.MapFile{Data: []byte("0\n0\n")}
-	r = check(t, fsys, ".", "3.9")
-	if r.Verdict != preflight.Loads {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
-	assertTextContains(t, r, "this is not the node's metadata log directory", "ignored bootstrap.checkpoint")
+// A broker-only node does not apply bootstrap.checkpoint, although Kafka 3.x validates it.
+func TestBrokerDoesNotApplyBootstrapCheckpoint(t *testing.T) {
+	broker := withConfig(config.Node{Roles: config.Roles{Broker: true}})
+	fsys := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(30))})
+
+	report := check(t, fsys, "4.2", broker)
+	assertVerdict(t, report, preflight.Loads)
+	assertTextContains(t, report, "the node fetches its initial records from the active controller")
+
+	assertVerdict(t, check(t, fsys, "3.9", broker), preflight.Fails)
+
+	// Without a configuration the role is unknown, so the report mentions the exception.
+	assertTextContains(t, check(t, fsys, "4.2"),
+		"Broker-only nodes and controllers that join an existing cluster do not use this file")
 }
 
-// A controller that joins a quorum never begins the log, so what would begin it does not count (seen with leaders of 4.1.2 and 4.3.1);
-// but 3.6 … 4.2 load a 0-0 snapshot with records before they have the leader's.
-func TestControllerThatJoins(t *testing.T) {
-	joining := configured(config.Node{Roles: config.Roles{Controller: true}, BootstrapServers: []string{"c1:9093"}})
-	by42 := newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29), level("share.version", 1))})
-	by44 := newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(0, mv(33))})
-	at39 := newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(0, mv(21))})
-	first := newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29)), zeroSnapshot: bootstrapSnapshotOf(1)})
-	for _, c := range []struct {
-		name, release string
-		fsys          fstest.MapFS
-		verdict       preflight.Verdict
+func TestBootstrapCheckpointInDataDirectoryIsIgnored(t *testing.T) {
+	fsys := newDirectory(files{
+		"bootstrap.checkpoint":             snapshotOf(metadataVersion(30)),
+		"recovery-point-offset-checkpoint": "0\n0\n",
+	})
+	report := check(t, fsys, "3.9")
+	assertVerdict(t, report, preflight.Loads)
+	assertTextContains(t, report, "this is not the node's metadata log directory", "ignored bootstrap.checkpoint")
+}
+
+// A broker's checkpoint files identify a data directory, unless it has a metadata log.
+func TestDataDirectoryDetection(t *testing.T) {
+	isBrokerFileByName := map[string]bool{
+		"recovery-point-offset-checkpoint": true,
+		"log-start-offset-checkpoint":      true,
+		"replication-offset-checkpoint":    true,
+		"cleaner-offset-checkpoint":        true,
+		"other":                            false,
+	}
+	for name, want := range isBrokerFileByName {
+		t.Run(name, func(t *testing.T) {
+			checkpoint := files{name: "0\n0\n"}
+			report := check(t, newDirectory(checkpoint), "4.4")
+			if got := report.Reads.Bootstrap == "elsewhere"; got != want {
+				t.Errorf("detected as a data directory = %t, want %t: %+v", got, want, report.Reads)
+			}
+			if got := len(report.Features) == 0; got != want {
+				t.Errorf("features = %v, want empty = %t", report.Features, want)
+			}
+
+			withLog := check(t, newDirectory(checkpoint, batch(1, metadataVersion(7))), "4.4")
+			if withLog.Reads.Records != 1 {
+				t.Errorf("with a metadata log, Reads = %+v, want 1 record", withLog.Reads)
+			}
+		})
+	}
+}
+
+func TestReportNamesDataDirectory(t *testing.T) {
+	fsys := newDirectory(files{"recovery-point-offset-checkpoint": "0\n0\n"})
+	log, err := metalog.OpenLog(fsys, ".", "data")
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := preflight.Check(log, preflight.Options{Release: release.V4_4})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if report.Directory != "data" {
+		t.Errorf("Directory = %q, want %q", report.Directory, "data")
+	}
+}
+
+// A controller that joins a quorum never initializes the log, so its bootstrap records do
+// not matter (observed with leaders on 4.1.2 and 4.3.1). However, Kafka 3.6 to 4.2 load the
+// records of a bootstrap snapshot before they fetch from the leader.
+func TestJoiningController(t *testing.T) {
+	joining := withConfig(config.Node{Roles: config.Roles{Controller: true}, BootstrapServers: []string{"c1:9093"}})
+	formattedBy42 := newDirectory(
+		files{"bootstrap.checkpoint": snapshotOf(metadataVersion(29), featureLevel("share.version", 1))},
+	)
+	formattedBy44 := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(0, metadataVersion(33))})
+	formattedFor39 := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(0, metadataVersion(21))})
+	firstVoter := newDirectory(
+		files{
+			"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
+			bootstrapSnapshot:      bootstrapSnapshotOf(1),
+		},
+	)
+
+	tests := []struct {
+		name    string
+		release string
+		fsys    fstest.MapFS
+		want    preflight.Verdict
 	}{
-		{"by 4.2", "4.0", by42, preflight.Loads},
-		{"by 4.2", "4.4", by42, preflight.Loads},
-		{"by 4.2", "3.9", by42, preflight.Fails},
-		{"by 4.4", "4.1", by44, preflight.Fails},
-		{"by 4.4", "4.3", by44, preflight.Loads},
-		{"by 4.4", "4.4", by44, preflight.Loads},
-		{"by 4.4 at 3.9", "4.1", at39, preflight.Loads},
-		{"the first voter by 4.2", "4.0", first, preflight.Fails},
-	} {
-		if r := check(t, c.fsys, ".", c.release, joining); r.Verdict != c.verdict {
-			t.Errorf("%s on %s:\n%s", c.name, c.release, r.Text())
-		}
+		{name: "formatted by 4.2", release: "4.0", fsys: formattedBy42, want: preflight.Loads},
+		{name: "formatted by 4.2", release: "4.4", fsys: formattedBy42, want: preflight.Loads},
+		{name: "formatted by 4.2", release: "3.9", fsys: formattedBy42, want: preflight.Fails},
+		{name: "formatted by 4.4", release: "4.1", fsys: formattedBy44, want: preflight.Fails},
+		{name: "formatted by 4.4", release: "4.3", fsys: formattedBy44, want: preflight.Loads},
+		{name: "formatted by 4.4", release: "4.4", fsys: formattedBy44, want: preflight.Loads},
+		{name: "formatted by 4.4 for 3.9", release: "4.1", fsys: formattedFor39, want: preflight.Loads},
+		{name: "first voter, formatted by 4.2", release: "4.0", fsys: firstVoter, want: preflight.Fails},
 	}
-	if r := check(t, by44, ".", "4.3"); r.Verdict != preflight.Loads {
-		t.Errorf("the snapshot alone shows it:\n%s", r.Text())
+
+	for _, test := range tests {
+		t.Run(test.name+" on "+test.release, func(t *testing.T) {
+			assertVerdict(t, check(t, test.fsys, test.release, joining), test.want)
+		})
 	}
-	assertTextContains(t, check(t, by44, ".", "4.4"), "not applied; the node fetches its initial records from the active controller")
+
+	t.Run("a snapshot without voters implies joining", func(t *testing.T) {
+		assertVerdict(t, check(t, formattedBy44, "4.3"), preflight.Loads)
+		assertTextContains(t, check(t, formattedBy44, "4.4"),
+			"not applied; the node fetches its initial records from the active controller")
+	})
 }
 
-// One of several voters keeps what it loads from the 0-0 snapshot to itself: the others never come up.
-func TestSeveralVotersAreApart(t *testing.T) {
-	for voters, want := range map[int]preflight.Verdict{1: preflight.Loads, 3: preflight.LoadsIgnoring} {
-		fsys := newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(voters, mv(21))})
-		if r := check(t, fsys, ".", "4.1"); r.Verdict != want {
-			t.Errorf("%d voters:\n%s", voters, r.Text())
-		}
-	}
-	static := newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(21))})
-	if r := check(t, static, ".", "4.1", withVoters(1, 2, 3)); r.Verdict != preflight.LoadsIgnoring {
-		t.Errorf("unexpected report:\n%s", r.Text())
-	}
+// Kafka 4.1 does not replicate the records that it loads from a bootstrap snapshot, which
+// matters only if there are other voters.
+func TestBootstrapSnapshotRecordsDoNotReachOtherVoters(t *testing.T) {
+	oneVoter := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(1, metadataVersion(21))})
+	assertVerdict(t, check(t, oneVoter, "4.1"), preflight.Loads)
+
+	threeVoters := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(3, metadataVersion(21))})
+	assertVerdict(t, check(t, threeVoters, "4.1"), preflight.LoadsIgnoring)
+
+	staticQuorum := newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(21))})
+	assertVerdict(t, check(t, staticQuorum, "4.1", withVoters(1, 2, 3)), preflight.LoadsIgnoring)
 }

@@ -1,0 +1,218 @@
+package preflight_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// bootstrap.checkpoint remains after the log is initialized, and Kafka 3.x rejects an
+// unknown level in it (observed with 3.7.2 on a directory of 3.9.2).
+func TestNewerLevelInBootstrapCheckpoint(t *testing.T) {
+	fsys := newDirectory(
+		files{"bootstrap.checkpoint": snapshotOf(metadataVersion(21))},
+		batch(1, metadataVersion(19)),
+		batch(2, noOp()),
+	)
+
+	report := check(t, fsys, "3.7")
+	assertVerdict(t, report, preflight.Fails)
+	assertFatalMessage(t, report, "No MetadataVersion with metadata version 21")
+	assertTextContains(t, report, "mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old")
+
+	for _, version := range []string{"3.8", "4.0", "4.4"} {
+		assertVerdict(t, check(t, fsys, version), preflight.Loads)
+	}
+
+	delete(fsys, "bootstrap.checkpoint")
+	assertVerdict(t, check(t, fsys, "3.7"), preflight.Loads)
+}
+
+// If the node has never run, the bootstrap records determine the verdict.
+func TestNewlyFormattedDirectory(t *testing.T) {
+	formattedBy43 := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(30), scramUser("alice"))})
+	formattedBy44 := newDirectory(
+		files{
+			bootstrapSnapshot: snapshotOf(
+				metadataVersion(29),
+				featureLevel("group.version", 1),
+				scramUser("alice"),
+			),
+		},
+	)
+
+	tests := []struct {
+		fsys     fstest.MapFS
+		release  string
+		want     preflight.Verdict
+		wantText string
+	}{
+		{
+			fsys:     formattedBy43,
+			release:  "4.4",
+			want:     preflight.Loads,
+			wantText: "would initialize it from bootstrap.checkpoint",
+		},
+		{
+			fsys:     formattedBy43,
+			release:  "4.2",
+			want:     preflight.Fails,
+			wantText: "kraftctl format --portable --release-version 4.2",
+		},
+		{
+			fsys:     formattedBy43,
+			release:  "3.9",
+			want:     preflight.Fails,
+			wantText: "No MetadataVersion with feature level 30",
+		},
+		{
+			fsys:     formattedBy43,
+			release:  "3.4",
+			want:     preflight.Fails,
+			wantText: "Kafka 3.4 and earlier cannot read the current format",
+		},
+		{
+			fsys:     formattedBy44,
+			release:  "4.4",
+			want:     preflight.Loads,
+			wantText: "would initialize it from 00000000000000000000-0000000000.checkpoint",
+		},
+		{
+			fsys:     formattedBy44,
+			release:  "4.3",
+			want:     preflight.LoadsIgnoring,
+			wantText: "/users/alice/SCRAM-SHA-256",
+		},
+		{
+			fsys:     formattedBy44,
+			release:  "4.2",
+			want:     preflight.Loads,
+			wantText: "never writes them to the metadata log",
+		},
+		{fsys: formattedBy44, release: "4.1", want: preflight.Fails, wantText: "4.1 supports levels 7 to 27"},
+		{
+			fsys:     formattedBy44,
+			release:  "3.5",
+			want:     preflight.LoadsIgnoring,
+			wantText: "metadata.version 11 (3.5-IV2) and no other feature",
+		},
+	}
+
+	for _, test := range tests {
+		report := check(t, test.fsys, test.release)
+		assertVerdict(t, report, test.want)
+		assertTextContains(t, report, test.wantText)
+	}
+}
+
+// If Kafka 4.2 runs on a directory that 4.4 formatted, it never writes the bootstrap records
+// to the log. Kafka 4.3 and 4.4 then fail to start (observed on both).
+func TestBootstrapRecordsMissingFromLog(t *testing.T) {
+	records := snapshotOf(metadataVersion(29), featureLevel("group.version", 1))
+	fsys := newDirectory(files{bootstrapSnapshot: records}, batch(1, noOp()), batch(2, noOp()))
+
+	for _, version := range []string{"4.3", "4.4"} {
+		report := check(t, fsys, version)
+		assertVerdict(t, report, preflight.Fails)
+		assertEffect(t, report, "no-metadata-version", preflight.Stops)
+		assertFatalMessage(t, report, "Unknown metadata version for FeaturesImage: metadataVersion(Optional.empty)")
+		assertTextContains(t, report,
+			"/features/group.version = 1",
+			"Run the node on its previous Kafka version until it writes a snapshot")
+	}
+
+	report := check(t, fsys, "4.2")
+	assertVerdict(t, report, preflight.Loads)
+	assertEffect(t, report, "records-not-in-log", preflight.Note)
+
+	controllerOnly := withConfig(config.Node{Roles: config.Roles{Controller: true}})
+	assertVerdict(t, check(t, fsys, "4.2", controllerOnly), preflight.LoadsIgnoring)
+
+	// A later snapshot contains the records and resolves the problem.
+	fsys[snapshotPath(3)] = &fstest.MapFile{Data: []byte(records)}
+	assertVerdict(t, check(t, fsys, "4.4"), preflight.Loads)
+}
+
+// The finding lists only the records that no other file has, and advises running the
+// previous version only if that can preserve them.
+func TestIgnoredBootstrapRecords(t *testing.T) {
+	const runPrevious = "Run the node on its previous Kafka version"
+
+	t.Run("empty log", func(t *testing.T) {
+		fsys := newDirectory(files{
+			"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
+			bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
+		})
+		f := requireFinding(t, check(t, fsys, "4.3"), "records-ignored")
+
+		const wantSuffix = "no other file has them " +
+			"(Kafka will initialize the metadata log from bootstrap.checkpoint instead)"
+		if got := f.MessageWithEvidence(); !strings.HasSuffix(got, wantSuffix) {
+			t.Errorf("message = %q, want suffix %q", got, wantSuffix)
+		}
+		if want := []string{"/users/alice/SCRAM-SHA-256"}; !slices.Equal(f.Details, want) {
+			t.Errorf("details = %q, want %q", f.Details, want)
+		}
+		if strings.HasPrefix(f.Fix, "Run the node") {
+			t.Errorf("fix = %q, want no advice to run the node", f.Fix)
+		}
+	})
+
+	t.Run("log with metadata.version", func(t *testing.T) {
+		fsys := newDirectory(
+			files{bootstrapSnapshot: snapshotOf(metadataVersion(7), scramUser("alice"))},
+			batch(1, metadataVersion(7)),
+		)
+		f := requireFinding(t, check(t, fsys, "4.3"), "records-ignored")
+		got := f.MessageWithEvidence()
+		want := "no other file has them"
+		if !strings.HasSuffix(got, want) {
+			t.Errorf("message = %q, want suffix %q", got, want)
+		}
+		if !strings.HasPrefix(f.Fix, runPrevious) {
+			t.Errorf("fix = %q, want prefix %q", f.Fix, runPrevious)
+		}
+	})
+
+	t.Run("log without metadata.version", func(t *testing.T) {
+		fsys := newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(7))}, batch(1, noOp()))
+		f := requireFinding(t, check(t, fsys, "3.5"), "records-ignored")
+		if strings.HasPrefix(f.Fix, "Run the node") {
+			t.Errorf("fix = %q, want no advice to run the node", f.Fix)
+		}
+	})
+
+	t.Run("no metadata.version in any file", func(t *testing.T) {
+		fsys := newDirectory(files{bootstrapSnapshot: snapshotOf(featureLevel("group.version", 1))}, batch(1, noOp()))
+		f := requireFinding(t, check(t, fsys, "4.2"), "no-metadata-version")
+		if got := f.MessageWithEvidence(); strings.Contains(got, "bootstrap snapshot") {
+			t.Errorf("message = %q, want no mention of the bootstrap snapshot", got)
+		}
+		if want := "The metadata log was created before Kafka 3.3"; !strings.HasPrefix(f.Fix, want) {
+			t.Errorf("fix = %q, want prefix %q", f.Fix, want)
+		}
+	})
+}
+
+func TestIgnoredConfigsDoNotRevealSecrets(t *testing.T) {
+	brokerConfig := func(name, value string) versionedRecord {
+		r := metadata.NewConfigRecord()
+		r.ResourceType = 4 // broker
+		r.ResourceName = "1"
+		r.Name = name
+		r.Value = metadata.Str(value)
+		return atVersion(r, 0)
+	}
+	records := snapshotOf(metadataVersion(30),
+		brokerConfig("ssl.keystore.password", "hunter2"),
+		brokerConfig("log.cleaner.threads", "7"))
+
+	report := check(t, newDirectory(files{bootstrapSnapshot: records}), "4.3")
+	assertTextContains(t, report, "ssl.keystore.password", "log.cleaner.threads = 7")
+	assertTextOmits(t, report, "hunter2")
+}

@@ -1,0 +1,180 @@
+package preflight_test
+
+import (
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// An option modifies the options of a check. A nil option has no effect.
+type option func(*preflight.Options)
+
+// withConfig supplies a node configuration that the release accepts.
+func withConfig(node config.Node) option {
+	return func(opts *preflight.Options) {
+		opts.Config = &config.Verdict{Node: &node}
+	}
+}
+
+// withVoters supplies a configuration with the given IDs in controller.quorum.voters.
+func withVoters(ids ...int32) option {
+	var node config.Node
+	for _, id := range ids {
+		node.Voters = append(node.Voters, config.Voter{ID: id})
+	}
+	return withConfig(node)
+}
+
+// check checks the log directory at the root of fsys against a Kafka version.
+func check(t *testing.T, fsys fs.FS, version string, options ...option) *preflight.Report {
+	t.Helper()
+	return checkAt(t, fsys, ".", version, options...)
+}
+
+// checkAt checks the log directory dir against a Kafka version. It also verifies that
+// CheckAndLoad returns the same report as Check.
+func checkAt(t *testing.T, fsys fs.FS, dir, version string, options ...option) *preflight.Report {
+	t.Helper()
+	found, err := metalog.Find(fsys, dir, dir)
+	if err != nil || len(found) > 1 {
+		t.Fatalf("Find(%q) = %v, %v; want at most one log", dir, found, err)
+	}
+	log, err := metalog.OpenLog(fsys, dir, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(found) > 0 {
+		log = found[0].Log
+	}
+
+	opts := preflight.Options{Release: parseRelease(t, version)}
+	for _, apply := range options {
+		if apply != nil {
+			apply(&opts)
+		}
+	}
+
+	report, err := preflight.Check(log, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	compareWithSinglePass(t, log, opts, report)
+	return report
+}
+
+func parseRelease(t *testing.T, version string) release.Release {
+	t.Helper()
+	rel, err := release.Parse(version)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return rel
+}
+
+// firstWithEffect returns the first finding with the given effect, or nil.
+func firstWithEffect(r *preflight.Report, effect preflight.Effect) *preflight.Finding {
+	for i := range r.Findings {
+		if r.Findings[i].Effect == effect {
+			return &r.Findings[i]
+		}
+	}
+	return nil
+}
+
+// requireFinding returns the first finding of a rule, and ends the test if there is none.
+func requireFinding(t *testing.T, r *preflight.Report, rule string) *preflight.Finding {
+	t.Helper()
+	for i := range r.Findings {
+		if r.Findings[i].Rule == rule {
+			return &r.Findings[i]
+		}
+	}
+	t.Fatalf("the report has no finding %s:\n%s", rule, r.Text())
+	return nil
+}
+
+// hasFinding reports whether the report has a finding of the rule.
+func hasFinding(r *preflight.Report, rule string) bool {
+	return slices.ContainsFunc(r.Findings, func(f preflight.Finding) bool { return f.Rule == rule })
+}
+
+// hasUpgrade reports whether the report suggests an upgrade of the feature.
+func hasUpgrade(r *preflight.Report, feature string) bool {
+	return slices.ContainsFunc(r.Raises, func(u preflight.Raise) bool { return u.Name == feature })
+}
+
+// summarizeFindings lists the effect, rule and offset (if any) of each finding, as in
+// "stops quorum-state, ignored record-type @2".
+func summarizeFindings(r *preflight.Report) string {
+	var summaries []string
+	for _, f := range r.Findings {
+		summary := string(f.Effect) + " " + f.Rule
+		if f.Offset != nil {
+			summary += fmt.Sprintf(" @%d", *f.Offset)
+		}
+		summaries = append(summaries, summary)
+	}
+	return strings.Join(summaries, ", ")
+}
+
+// assertFindings compares all findings with want, in the format of summarizeFindings.
+func assertFindings(t *testing.T, r *preflight.Report, want string) {
+	t.Helper()
+	if got := summarizeFindings(r); got != want {
+		t.Errorf("findings on Kafka %s = %q, want %q:\n%s", r.Release, got, want, r.Text())
+	}
+}
+
+func assertVerdict(t *testing.T, r *preflight.Report, want preflight.Verdict) {
+	t.Helper()
+	if r.Verdict != want {
+		t.Errorf("verdict on Kafka %s = %s, want %s:\n%s", r.Release, r.Verdict, want, r.Text())
+	}
+}
+
+// assertEffect checks the effect of the first finding of a rule.
+func assertEffect(t *testing.T, r *preflight.Report, rule string, want preflight.Effect) {
+	t.Helper()
+	if got := requireFinding(t, r, rule).Effect; got != want {
+		t.Errorf("effect of %s on Kafka %s = %s, want %s:\n%s", rule, r.Release, got, want, r.Text())
+	}
+}
+
+// assertFatalMessage checks the first Kafka log message of the first fatal finding.
+// If want is empty, there must be no fatal finding.
+func assertFatalMessage(t *testing.T, r *preflight.Report, want string) {
+	t.Helper()
+	got := ""
+	if fatal := firstWithEffect(r, preflight.Stops); fatal != nil {
+		got = fatal.Log[0]
+	}
+	if got != want {
+		t.Errorf("fatal message on Kafka %s = %q, want %q:\n%s", r.Release, got, want, r.Text())
+	}
+}
+
+// assertTextContains checks that the report contains each part, ignoring line breaks and
+// alignment.
+func assertTextContains(t *testing.T, r *preflight.Report, parts ...string) {
+	t.Helper()
+	flat := strings.Join(strings.Fields(r.Text()), " ")
+	for _, p := range parts {
+		if !strings.Contains(flat, p) {
+			t.Errorf("the report does not contain %q:\n%s", p, r.Text())
+		}
+	}
+}
+
+func assertTextOmits(t *testing.T, r *preflight.Report, part string) {
+	t.Helper()
+	if strings.Contains(r.Text(), part) {
+		t.Errorf("the report unexpectedly contains %q:\n%s", part, r.Text())
+	}
+}
