@@ -1,14 +1,10 @@
 package migration_test
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -16,235 +12,253 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
-// TestGivenUp: a copy that is given up takes no effect and is reported; the one after it counts.
-func TestGivenUp(t *testing.T) {
-	l := newLog(t).bootstrap(21, 2).controller(3000, true).broker(1, true)
-	l.begin("ZK Migration").topic("half", 1).abort("Controller failover")
-	r := examine(t, migration.Input{Logs: l.logs()})
-	if r.Stage != migration.PreMigration || len(r.Aborted) != 1 || r.Aborted[0].Reason != "Controller failover" || r.Transfer != nil {
-		t.Errorf("%s, given up %+v, transfer %+v", r.Stage, r.Aborted, r.Transfer)
+// An aborted copy has no effect and is reported, and the next copy counts.
+func TestAbortedCopy(t *testing.T) {
+	l := atStage(t, migration.PreMigration).zkBroker(1)
+	l.beginCopy().topic("half", 1).abort("Controller failover")
+
+	report := examineLog(t, l)
+	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+	assertEqual(t, "Transfer", report.Transfer, nil)
+	assertRules(t, report.Warnings, "copy-given-up")
+	if len(report.Aborted) != 1 || report.Aborted[0].Reason != "Controller failover" {
+		t.Errorf("aborted copies = %+v, want one because of a controller failover", report.Aborted)
 	}
-	if got := rulesOf(r.Warnings); !slices.Equal(got, []string{"copy-given-up"}) {
-		t.Errorf("%v", got)
-	}
-	l.begin("ZK Migration").topic("whole", 1).topic("other", 1).state(1).end()
-	r = examine(t, migration.Input{Logs: l.logs()})
-	if r.Stage != migration.DualWrite || !r.Hybrid || r.Transfer.Records != 4 {
-		t.Errorf("%s, transfer %+v", r.Stage, r.Transfer)
-	}
+
+	l.beginCopy().topic("whole", 1).topic("other", 1).state(stateMigration).end()
+	report = examineLog(t, l)
+	assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+	assertEqual(t, "Hybrid", report.Hybrid, true)
+	assertEqual(t, "Transfer.Records", report.Transfer.Records, 4)
 }
 
-// TestUnfinished: a copy that has begun is reported, and is no stage of its own.
-func TestUnfinished(t *testing.T) {
-	l := newLog(t).bootstrap(21, 2).controller(3000, true).broker(1, true).begin("ZK Migration").topic("a", 1)
-	r := examine(t, migration.Input{Logs: l.logs()})
-	if r.Stage != migration.PreMigration || r.Transfer == nil || r.Transfer.End != nil || r.Transfer.Records != 2 || !strings.Contains(r.Why, "not finished") {
-		t.Errorf("%s, %s, %+v", r.Stage, r.Why, r.Transfer)
-	}
-	if got := rulesOf(r.Warnings); !slices.Equal(got, []string{"copy-unfinished"}) {
-		t.Errorf("%v", got)
-	}
+// A copy in progress is reported, but is not a stage of its own.
+func TestUnfinishedCopy(t *testing.T) {
+	report := examineLog(t, atStage(t, migration.PreMigration).zkBroker(1).beginCopy().topic("a", 1))
+	transfer := requireTransfer(t, report)
+	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+	assertEqual(t, "transfer.End", transfer.End, nil)
+	assertEqual(t, "transfer.Records", transfer.Records, 2)
+	assertContains(t, report.Why, "not finished")
+	assertRules(t, report.Warnings, "copy-unfinished")
 }
 
-// TestOtherTransactions: a transaction of another name is no copy.
-func TestOtherTransactions(t *testing.T) {
-	l := newLog(t).bootstrap(21, 0).begin("Bootstrap records").topic("a", 1).end()
-	if r := examine(t, migration.Input{Logs: l.logs()}); r.Transfer != nil || r.Stage != migration.None {
-		t.Errorf("%s, %+v", r.Stage, r.Transfer)
-	}
+func TestOtherTransactionIsNotACopy(t *testing.T) {
+	l := newLog(t).metadataVersion(level39).state(stateNone)
+	report := examineLog(t, l.begin("Bootstrap records").topic("a", 1).end())
+	assertEqual(t, "Stage", report.Stage, migration.None)
+	assertEqual(t, "Transfer", report.Transfer, nil)
 }
 
-// TestBeforeTransactions: up to metadata.version 3.6-IV0 the copy is what lies between the two states, and controllers do not
-// register.
-func TestBeforeTransactions(t *testing.T) {
-	l := newLog(t).bootstrap(11, 2).broker(1, true).topic("a", 1)
-	r := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_5})
-	if r.Stage != migration.PreMigration || len(r.Blockers) != 0 || r.Transfer == nil || r.Transfer.Transaction || r.Transfer.End != nil {
-		t.Errorf("%s, %+v, %+v", r.Stage, r.Blockers, r.Transfer)
-	}
-	r = examine(t, migration.Input{Logs: l.state(1).topic("later", 1).logs(), Release: release.V3_5})
-	if r.Stage != migration.DualWrite || r.Transfer.Transaction || r.Transfer.Records != 2 {
-		t.Errorf("%s, %+v", r.Stage, r.Transfer)
-	}
+// In Kafka 3.5 the copy is not a transaction, and controllers do not register.
+func TestMigrationOnKafka35(t *testing.T) {
+	l := newLog(t).metadataVersion(level35).state(statePreMigration).zkBroker(1).topic("a", 1)
+	report := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_5})
+	transfer := requireTransfer(t, report)
+	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+	assertEqual(t, "transfer.Transaction", transfer.Transaction, false)
+	assertEqual(t, "transfer.End", transfer.End, nil)
+	assertRules(t, report.Blockers)
+
+	l.state(stateMigration).topic("later", 1)
+	report = examine(t, migration.Input{Logs: l.logs(), Release: release.V3_5})
+	transfer = requireTransfer(t, report)
+	assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+	assertEqual(t, "transfer.Transaction", transfer.Transaction, false)
+	assertEqual(t, "transfer.Records", transfer.Records, 2)
 }
 
-// TestKafka34: 3.4 wrote 1 when its controllers began to wait, and never that the copy was done.
-func TestKafka34(t *testing.T) {
-	l := newLog(t).bootstrap(8, 1)
-	if r := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_4}); r.Stage != migration.PreMigration {
-		t.Errorf("without a topic: %s", r.Stage)
-	}
-	if r := examine(t, migration.Input{Logs: l.broker(1, true).topic("a", 1).logs(), Release: release.V3_4}); r.Stage != migration.DualWrite || !r.Hybrid {
-		t.Errorf("with a topic: %s", r.Stage)
-	}
+// Kafka 3.4 writes state 1 when its controllers begin to wait, and does not record the end
+// of the copy. Only the presence of topics distinguishes the stages.
+func TestMigrationOnKafka34(t *testing.T) {
+	l := newLog(t).metadataVersion(level34).state(stateMigration)
+	report := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_4})
+	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+
+	l.zkBroker(1).topic("a", 1)
+	report = examine(t, migration.Input{Logs: l.logs(), Release: release.V3_4})
+	assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+	assertEqual(t, "Hybrid", report.Hybrid, true)
 }
 
-// TestVoters: each voter has to register, and to have the migration enabled.
-func TestVoters(t *testing.T) {
-	l := newLog(t).bootstrap(21, 2)
-	if got := rulesOf(examine(t, migration.Input{Logs: l.logs()}).Blockers); !slices.Equal(got, []string{"controller-not-registered"}) {
-		t.Errorf("%v", got)
-	}
-	if got := rulesOf(examine(t, migration.Input{Logs: l.controller(3000, false).logs()}).Blockers); !slices.Equal(got, []string{"controller-not-ready"}) {
-		t.Errorf("%v", got)
-	}
-	if got := examine(t, migration.Input{Logs: l.controller(3000, true).logs()}).Blockers; len(got) != 0 {
-		t.Errorf("%v", got)
-	}
-	l.broker(1, true).state(1).controller(3000, false)
-	if got := rulesOf(examine(t, migration.Input{Logs: l.logs()}).Blockers); !slices.Equal(got, []string{"broker-on-zookeeper", "controller-would-finalise"}) {
-		t.Errorf("%v", got)
-	}
+func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
+	l := newLog(t).metadataVersion(level39).state(statePreMigration)
+	assertRules(t, examineLog(t, l).Blockers, "controller-not-registered")
+
+	l.unreadyController(3000)
+	assertRules(t, examineLog(t, l).Blockers, "controller-not-ready")
+
+	l.readyController(3000)
+	assertRules(t, examineLog(t, l).Blockers)
+
+	l.zkBroker(1).state(stateMigration).unreadyController(3000)
+	assertRules(t, examineLog(t, l).Blockers, "broker-on-zookeeper", "controller-would-finalise")
 }
 
-// TestLowMetadataVersion: 3.4-IV0 is the first with which a migration works.
+// A migration requires metadata.version 3.4-IV0 or later.
 func TestLowMetadataVersion(t *testing.T) {
-	fsys := real(t)
-	in := migration.Input{Logs: newLog(t).bootstrap(7, -1).logs(), Configs: []*migration.Config{readConfig(t, fsys, zk, release.V3_9)}}
-	r := examine(t, in)
-	if r.Origin != migration.FromKRaft || !slices.Equal(rulesOf(r.Blockers), []string{"born-in-kraft"}) {
-		t.Errorf("%s: %v", r.Origin, r.Blockers)
-	}
-	l := newLog(t).bootstrap(7, 2).controller(3000, true)
-	if got := rulesOf(examine(t, migration.Input{Logs: l.logs()}).Blockers); !slices.Equal(got, []string{"metadata-version-too-low"}) {
-		t.Errorf("%v", got)
-	}
+	l := newLog(t).metadataVersion(level33)
+	report := examineLog(t, l, configSpec{zkBroker})
+	assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
+	assertRules(t, report.Blockers, "born-in-kraft")
+
+	l.state(statePreMigration).readyController(3000)
+	assertRules(t, examineLog(t, l).Blockers, "metadata-version-too-low")
 }
 
-// TestReplicasOnUnknownBroker: replicas on a broker that never registered are reported.
-func TestReplicasOnUnknownBroker(t *testing.T) {
-	l := newLog(t).bootstrap(21, 2).controller(3000, true).broker(1, false).state(1).topic("a", 1).topic("b", 9)
-	r := examine(t, migration.Input{Logs: l.logs()})
-	if len(r.Warnings) != 1 || r.Warnings[0].Rule != "replicas-on-unknown-broker" || *r.Warnings[0].NodeID != 9 {
-		t.Errorf("%+v", r.Warnings)
-	}
+func TestReplicasOnUnregisteredBroker(t *testing.T) {
+	l := atStage(t, migration.PreMigration).kraftBroker(1).state(stateMigration)
+	report := examineLog(t, l.topic("a", 1).topic("b", 9))
+	assertRules(t, report.Warnings, "replicas-on-unknown-broker")
+	assertNodeIDs(t, report.Warnings, 9)
 }
 
-// TestStageFromSnapshot: where only a snapshot shows a stage, it is reported to have begun there or earlier.
+// A stage that only a snapshot shows began at or before the snapshot's last offset.
 func TestStageFromSnapshot(t *testing.T) {
-	l := newLog(t)
-	var list []record.Record
-	for i, r := range []metadata.Record{
-		&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21},
-		&metadata.ZkMigrationStateRecord{ZkMigrationState: 1},
+	snapshot := snapshotOf(
+		metadataVersionRecord(level39),
+		&metadata.ZkMigrationStateRecord{ZkMigrationState: stateMigration},
 		&metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5},
-	} {
-		list = append(list, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, r, 0)})
-	}
-	header := &metadata.SnapshotHeaderRecord{}
-	b := record.NewBatch(0, 1, 1795000000000)
-	b.Attributes = record.ControlAttributes
-	data := record.AppendBatch(nil, b, []record.Record{{Key: record.ControlKey(header.ControlType()), Value: header.Append(nil, 0)}})
-	data = finished(record.AppendBatch(data, record.NewBatch(1, 1, 1795000000000), list), len(list)+1)
+	)
+	segment := record.AppendBatch(nil, record.NewBatch(200, 3, startTimeMs), encodeRecords(&metadata.NoOpRecord{}))
 	fsys := fstest.MapFS{
-		"node/__cluster_metadata-0/00000000000000000200-0000000003.checkpoint": {Data: data},
-		"node/__cluster_metadata-0/00000000000000000200.log":                   {Data: record.AppendBatch(nil, record.NewBatch(200, 3, 1795000300000), noOp())},
+		partitionDir + "00000000000000000200-0000000003.checkpoint": {Data: snapshot},
+		partitionDir + "00000000000000000200.log":                   {Data: segment},
 	}
-	r := examine(t, migration.Input{Logs: openLogs(l.t, fsys, "node")})
-	if len(r.Stages) != 1 || !r.Stages[0].AtOrBefore || r.Stages[0].Offset != 199 || r.Stage != migration.DualWrite || r.Hybrid {
-		t.Errorf("%s, %+v", r.Stage, r.Stages)
-	}
-	if r.Log.LastOffset != 200 || r.Transfer != nil {
-		t.Errorf("read up to %d, transfer %+v", r.Log.LastOffset, r.Transfer)
+
+	report := examine(t, migration.Input{Logs: openLogs(t, fsys, "node")})
+	assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+	assertEqual(t, "Hybrid", report.Hybrid, false)
+	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 200)
+	assertEqual(t, "Transfer", report.Transfer, nil)
+	if got := report.Stages; len(got) != 1 || !got[0].AtOrBefore || got[0].Offset != 199 {
+		t.Errorf("stages = %+v, want one that began at or before offset 199", got)
 	}
 }
 
-func noOp() []record.Record {
-	return []record.Record{{Value: metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)}}
+// If the start of the log was deleted, the history combines the snapshot before the first
+// segment with the segments.
+func TestLogWithDeletedStart(t *testing.T) {
+	const (
+		snapshot50  = partitionDir + "00000000000000000050-0000000001.checkpoint"
+		snapshot100 = partitionDir + "00000000000000000100-0000000001.checkpoint"
+		segment100  = partitionDir + "00000000000000000100.log"
+	)
+	records := []metadata.Record{
+		metadataVersionRecord(level39),
+		&metadata.ZkMigrationStateRecord{ZkMigrationState: statePreMigration},
+		&metadata.RegisterControllerRecord{ControllerId: controllerID, ZkMigrationReady: true},
+		&metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5, IsMigratingZkBroker: true},
+	}
+	snapshot := &fstest.MapFile{Data: snapshotOf(records...)}
+	tail := &logBuilder{t: t, nextOffset: 100}
+	tail.beginCopy().topic("a", 1).state(stateMigration).end().kraftBroker(1)
+	segment := &fstest.MapFile{Data: tail.segment}
+
+	directories := map[string]fstest.MapFS{
+		"one snapshot":  {snapshot100: snapshot, segment100: segment},
+		"two snapshots": {snapshot50: {Data: snapshotOf(records[:2]...)}, snapshot100: snapshot, segment100: segment},
+	}
+	for name, fsys := range directories {
+		t.Run(name, func(t *testing.T) {
+			report := examine(t, migration.Input{Logs: openLogs(t, fsys, "node")})
+			assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+			assertEqual(t, "Hybrid", report.Hybrid, false)
+			assertEqual(t, "len(Stages)", len(report.Stages), 2)
+			assertRules(t, report.Blockers)
+			assertContains(
+				t,
+				textOf(t, report),
+				"pre-migration  at or before  offset 99 ",
+				"dual-write     since         offset 103 ",
+			)
+
+			transfer := requireTransfer(t, report)
+			assertEqual(t, "transfer.Records", transfer.Records, 2)
+			assertEqual(t, "transfer.Begin.Offset", transfer.Begin.Offset, 100)
+			assertEqual(t, "transfer.End.Offset", transfer.End.Offset, 104)
+		})
+	}
+
+	// The missing history is a finding, and no evidence that the cluster started on KRaft.
+	t.Run("no snapshot", func(t *testing.T) {
+		l := &logBuilder{t: t, nextOffset: 100}
+		fsys := fstest.MapFS{segment100: {Data: l.topic("a", 1).segment}}
+		report := examine(t, migration.Input{Logs: openLogs(t, fsys, "node")})
+		assertEqual(t, "Stage", report.Stage, migration.None)
+		assertEqual(t, "Origin", report.Origin, migration.FromUnknown)
+		assertEqual(t, "Done", report.Done, false)
+		assertEqual(t, "Valid()", report.Valid(), false)
+	})
+
+	t.Run("only a snapshot, as in a backup", func(t *testing.T) {
+		report := examine(t, migration.Input{Logs: openLogs(t, fstest.MapFS{snapshot100: snapshot}, "node")})
+		assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 99)
+		assertEqual(t, "len(Stages)", len(report.Stages), 1)
+	})
 }
 
-// TestForgotten: Kafka 4.x leaves the state out of its snapshots; only a log from its beginning means that there was no migration.
-func TestForgotten(t *testing.T) {
-	fsys := corpus.Load(t, "../../testdata/corpus", "upgrade", "snapshots")
-	r := examine(t, migration.Input{Logs: openLogs(t, fsys, "upgrade/3.3.2-to-4.3.1/stage5-4.3.1")})
-	if r.Stage != migration.None || r.Origin != migration.FromKRaft || !r.Kafka4.Ready {
-		t.Errorf("from its beginning: %s, %s", r.Origin, r.Why)
-	}
-	r = examine(t, migration.Input{Logs: openLogs(t, fsys, "snapshots/4.3.1")})
-	if r.Stage != migration.None || r.Origin != migration.FromUnknown || !r.Valid() {
-		t.Errorf("from a snapshot: %s, %s", r.Origin, r.Why)
-	}
+// Kafka 4 omits the migration state from snapshots, so only a log that starts at offset 0
+// proves that there was no migration.
+func TestOriginOnKafka4(t *testing.T) {
+	fsys := loadCorpus(t, "upgrade", "snapshots")
+
+	complete := examine(t, migration.Input{Logs: openLogs(t, fsys, "upgrade/3.3.2-to-4.3.1/stage5-4.3.1")})
+	assertEqual(t, "complete.Stage", complete.Stage, migration.None)
+	assertEqual(t, "complete.Origin", complete.Origin, migration.FromKRaft)
+	assertEqual(t, "complete.Kafka4.Ready", complete.Kafka4.Ready, true)
+
+	truncated := examine(t, migration.Input{Logs: openLogs(t, fsys, "snapshots/4.3.1")})
+	assertEqual(t, "truncated.Stage", truncated.Stage, migration.None)
+	assertEqual(t, "truncated.Origin", truncated.Origin, migration.FromUnknown)
+	assertEqual(t, "truncated.Valid()", truncated.Valid(), true)
 }
 
-// TestDamaged: damage is a blocker; a batch that is being written at the end is not.
-func TestDamaged(t *testing.T) {
-	fsys := real(t)
-	name := ctl + "3-kraft-broker/__cluster_metadata-0/00000000000000000000.log"
-	data := slices.Clone(fsys[name].Data)
-	data[5000] ^= 1
-	fsys[name] = &fstest.MapFile{Data: data}
-	r := examine(t, migration.Input{Logs: openLogs(t, fsys, ctl+"3-kraft-broker")})
-	if !slices.Contains(rulesOf(r.Blockers), "log-damaged") {
-		t.Errorf("%v", r.Blockers)
-	}
-	fsys[name] = &fstest.MapFile{Data: data[:len(data)-10]}
-	data[5000] ^= 1
-	if r = examine(t, migration.Input{Logs: openLogs(t, fsys, ctl+"3-kraft-broker")}); len(r.Blockers) != 0 {
-		t.Errorf("%v", r.Blockers)
-	}
+// Corruption is a blocker, but an incomplete last batch may just be a write in progress.
+func TestDamageInRealLog(t *testing.T) {
+	const segment = stage3 + "/__cluster_metadata-0/00000000000000000000.log"
+	fsys := migrationCorpus(t)
+	original := fsys[segment].Data
+
+	corrupt := slices.Clone(original)
+	corrupt[5000] ^= 1
+	fsys[segment] = &fstest.MapFile{Data: corrupt}
+	requireFinding(t, examine(t, migration.Input{Logs: openLogs(t, fsys, stage3)}).Blockers, "log-damaged")
+
+	fsys[segment] = &fstest.MapFile{Data: original[:len(original)-10]}
+	assertRules(t, examine(t, migration.Input{Logs: openLogs(t, fsys, stage3)}).Blockers)
 }
 
-// TestDamagedBirth: a damaged log without a state does not prove that the cluster was born in KRaft.
-func TestDamagedBirth(t *testing.T) {
-	l := newLog(t).bootstrap(21, -1).topic("a", 1).topic("b", 1)
-	l.log[len(l.log)-100] ^= 1
-	r := examine(t, migration.Input{Logs: l.logs()})
-	text := textOf(t, r)
-	if r.Origin != migration.FromUnknown || r.Done || r.Valid() || r.Kafka4.Ready || !strings.Contains(text, "TO FIX FIRST") || strings.Contains(text, "nothing to migrate") {
-		t.Errorf("%+v\n%s", r, text)
-	}
-	if n := len(r.Blockers); n != 1 {
-		t.Errorf("one place is reported %d times: %+v", n, r.Blockers)
-	}
+// A damaged log without a migration state does not prove that the cluster started on KRaft.
+func TestOriginOfDamagedLogIsUnknown(t *testing.T) {
+	l := newLog(t).metadataVersion(level39).topic("a", 1).topic("b", 1)
+	l.segment[len(l.segment)-100] ^= 1
+
+	report := examineLog(t, l)
+	assertEqual(t, "Origin", report.Origin, migration.FromUnknown)
+	assertEqual(t, "Done", report.Done, false)
+	assertEqual(t, "Valid()", report.Valid(), false)
+	assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
+	assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
+	assertContains(t, textOf(t, report), "TO FIX FIRST")
+	assertOmits(t, textOf(t, report), "nothing to migrate")
 }
 
-// FuzzLog: whatever bytes a segment has, a report comes out, and it can be written.
+// FuzzLog verifies that any segment results in a report that can be printed.
 func FuzzLog(f *testing.F) {
-	fsys := corpus.Load(f, "../../testdata/corpus", "zk-migration")
-	for _, stage := range []string{"1-pre-migration", "2-dual-write", "4-finalised"} {
-		f.Add(fsys[ctl+stage+"/__cluster_metadata-0/00000000000000000000.log"].Data)
+	fsys := migrationCorpus(f)
+	for _, dir := range []string{stage1, stage2, stage4} {
+		f.Add(fsys[dir+"/__cluster_metadata-0/00000000000000000000.log"].Data)
 	}
-	f.Add(newLog(f).bootstrap(21, 2).begin("ZK Migration").topic("a", 1).abort("").begin("ZK Migration").log)
+	retried := newLog(f).metadataVersion(level39).state(statePreMigration)
+	f.Add(retried.beginCopy().topic("a", 1).abort("").beginCopy().segment)
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		log, err := metalog.OpenLog(fstest.MapFS{"00000000000000000000.log": {Data: data}}, ".", "node")
 		if err != nil {
 			t.Skip()
 		}
-		r, err := migration.Examine(migration.Input{Logs: []*metalog.Log{log}, Release: release.V3_9})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := migration.WriteText(&strings.Builder{}, r); err != nil {
-			t.Fatal(err)
-		}
-	})
-}
-
-// FuzzReadConfig: whatever a file has, its secrets are in no finding.
-func FuzzReadConfig(f *testing.F) {
-	fsys := corpus.Load(f, "../../testdata/corpus", "zk-migration")
-	for _, name := range []string{zk, hybrid, kraft, guiding, plain} {
-		f.Add(fsys[name].Data)
-	}
-	f.Add([]byte("process.roles=\nbroker.id=x\nzookeeper.metadata.migration.enable=\\u12"))
-	const secret = "s3cr3t-Of-The-Lab"
-	f.Fuzz(func(t *testing.T, text []byte) {
-		if strings.Contains(string(text), secret) {
-			t.Skip()
-		}
-		text = append(text, "\nbroker.id=1\npassword.encoder.secret="+secret+"\nssl.key.password="+secret+"\n"...)
-		c, err := migration.ReadConfig(text, config.Options{File: "server.properties", Release: release.V3_9})
-		if err != nil {
-			return
-		}
-		for _, logs := range [][]*metalog.Log{nil, newLog(t).bootstrap(21, 2).logs(), newLog(t).bootstrap(21, 1).broker(1, true).logs(), newLog(t).bootstrap(21, 3).logs()} {
-			r, err := migration.Examine(migration.Input{Logs: logs, Configs: []*migration.Config{c}, Release: release.V3_9})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if all := fmt.Sprintf("%+v", r); strings.Contains(all, secret) {
-				t.Fatalf("a secret is shown: %s", all)
-			}
-		}
+		textOf(t, examine(t, migration.Input{Logs: []*metalog.Log{log}}))
 	})
 }

@@ -2,198 +2,246 @@ package migration_test
 
 import (
 	"errors"
-	"io/fs"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
-const (
-	root = "zk-migration/3.9.2/"
-	ctl  = root + "controller3000-stage"
-)
-
-// real are the directories and configurations of a migration that went well.
-func real(t testing.TB) fstest.MapFS {
-	t.Helper()
-	return corpus.Load(t, "../../testdata/corpus", "zk-migration")
-}
-
-// blocked are those of testdata/blocked.tar.gz.
-func blocked(t testing.TB) fstest.MapFS {
-	t.Helper()
-	return corpus.Load(t, "testdata", "blocked")
-}
-
-// openLogs opens the metadata logs in directories.
-func openLogs(t testing.TB, fsys fs.FS, dirs ...string) []*metalog.Log {
-	t.Helper()
-	var logs []*metalog.Log
-	for _, dir := range dirs {
-		found, err := metalog.Find(fsys, dir, dir)
-		if err != nil || len(found) == 0 {
-			t.Fatalf("%s: %v, %v", dir, found, err)
-		}
-		for _, at := range found {
-			logs = append(logs, at.Log)
-		}
-	}
-	return logs
-}
-
-// readConfig reads a configuration; edits are lines to append, or "-key" to remove one.
-func readConfig(t testing.TB, fsys fs.FS, name string, rel release.Release, edits ...string) *migration.Config {
-	t.Helper()
-	text, err := fs.ReadFile(fsys, name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := strings.Split(string(text), "\n")
-	for _, e := range edits {
-		if key, ok := strings.CutPrefix(e, "-"); ok {
-			lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, key+"=") })
-		} else {
-			lines = append(lines, e)
-		}
-	}
-	c, err := migration.ReadConfig([]byte(strings.Join(lines, "\n")), config.Options{File: path.Base(name), Release: rel})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
-func examine(t testing.TB, in migration.Input) *migration.Report {
-	t.Helper()
-	if in.Release == 0 {
-		in.Release = release.V3_9
-	}
-	r, err := migration.Examine(in)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
-// rulesOf are the rules of findings, sorted.
-func rulesOf(list []finding.Finding) []string {
-	set := map[string]bool{}
-	for _, f := range list {
-		set[f.Rule] = true
-	}
-	return slices.Sorted(maps.Keys(set))
-}
-
-// TestStages holds the stages of a real migration against what is known of it: the offsets are those kafka-dump-log shows.
-func TestStages(t *testing.T) {
-	fsys := real(t)
-	for _, test := range []struct {
-		dir      string
-		stage    migration.Stage
-		hybrid   bool
-		since    []int64
-		copied   int
-		node1    migration.Mode
-		valid    bool
-		kafka4   bool
-		backTo   bool
-		finality bool
+// TestStagesOfRealMigration uses the offsets that kafka-dump-log shows for each directory.
+func TestStagesOfRealMigration(t *testing.T) {
+	tests := []struct {
+		dir            string
+		stage          migration.Stage
+		isHybrid       bool
+		stageOffsets   []int64 // where each stage so far began
+		copiedRecords  int
+		broker1Mode    migration.Mode
+		isValid        bool
+		readyForKafka4 bool
+		canRollBack    bool
+		nextIsFinal    bool
 	}{
-		{ctl + "0-formatted", migration.None, false, nil, 0, "", true, true, false, false},
-		{ctl + "1-pre-migration", migration.PreMigration, false, []int64{3}, 0, "", true, false, true, false},
-		{ctl + "2-dual-write", migration.DualWrite, true, []int64{3, 67}, 34, migration.ZooKeeperMigrating, false, false, true, true},
-		{root + "broker1-stage2-dual-write", migration.DualWrite, true, []int64{3, 67}, 34, migration.ZooKeeperMigrating, false, false, true, true},
-		{ctl + "3-kraft-broker", migration.DualWrite, false, []int64{3, 67}, 34, migration.KRaft, true, false, true, true},
-		{ctl + "4-finalised", migration.Finalised, false, []int64{3, 67, 157}, 34, migration.KRaft, true, true, false, false},
-		{root + "broker1-stage4-finalised", migration.Finalised, false, []int64{3, 67, 157}, 34, migration.KRaft, true, true, false, false},
-	} {
+		{dir: stage0, stage: migration.None, copiedRecords: 0, isValid: true, readyForKafka4: true},
+		{
+			dir:           stage1,
+			stage:         migration.PreMigration,
+			stageOffsets:  []int64{3},
+			copiedRecords: 0,
+			isValid:       true,
+			canRollBack:   true,
+		},
+		{
+			dir:           stage2,
+			stage:         migration.DualWrite,
+			isHybrid:      true,
+			stageOffsets:  []int64{3, 67},
+			copiedRecords: 34,
+			broker1Mode:   migration.ZooKeeperMigrating,
+			canRollBack:   true,
+			nextIsFinal:   true,
+		},
+		{
+			dir:           corpusRoot + "broker1-stage2-dual-write",
+			stage:         migration.DualWrite,
+			isHybrid:      true,
+			stageOffsets:  []int64{3, 67},
+			copiedRecords: 34,
+			broker1Mode:   migration.ZooKeeperMigrating,
+			canRollBack:   true,
+			nextIsFinal:   true,
+		},
+		{
+			dir:           stage3,
+			stage:         migration.DualWrite,
+			stageOffsets:  []int64{3, 67},
+			copiedRecords: 34,
+			broker1Mode:   migration.KRaft,
+			isValid:       true,
+			canRollBack:   true,
+			nextIsFinal:   true,
+		},
+		{
+			dir:            stage4,
+			stage:          migration.Finalised,
+			stageOffsets:   []int64{3, 67, 157},
+			copiedRecords:  34,
+			broker1Mode:    migration.KRaft,
+			isValid:        true,
+			readyForKafka4: true,
+		},
+		{
+			dir:            corpusRoot + "broker1-stage4-finalised",
+			stage:          migration.Finalised,
+			stageOffsets:   []int64{3, 67, 157},
+			copiedRecords:  34,
+			broker1Mode:    migration.KRaft,
+			isValid:        true,
+			readyForKafka4: true,
+		},
+	}
+
+	fsys := migrationCorpus(t)
+	for _, test := range tests {
 		t.Run(path.Base(test.dir), func(t *testing.T) {
-			r := examine(t, migration.Input{Logs: openLogs(t, fsys, test.dir)})
-			var since []int64
-			for _, s := range r.Stages {
-				since = append(since, s.Offset)
+			report := examine(t, migration.Input{Logs: openLogs(t, fsys, test.dir)})
+			assertEqual(t, "Stage", report.Stage, test.stage)
+			assertEqual(t, "Hybrid", report.Hybrid, test.isHybrid)
+			assertEqual(t, "Valid()", report.Valid(), test.isValid)
+			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, test.readyForKafka4)
+			assertEqual(t, "Back.Possible", report.Back.Possible, test.canRollBack)
+			assertEqual(t, "Next.Final", report.Next.Final, test.nextIsFinal)
+			if report.Next.Final {
+				assertContains(t, strings.Join(report.Next.Notes, " "), "cannot be undone")
 			}
-			if r.Stage != test.stage || r.Hybrid != test.hybrid || !slices.Equal(since, test.since) {
-				t.Errorf("%s, hybrid %v, since %v", r.Stage, r.Hybrid, since)
+
+			var offsets []int64
+			for _, stage := range report.Stages {
+				offsets = append(offsets, stage.Offset)
 			}
+			if !slices.Equal(offsets, test.stageOffsets) {
+				t.Errorf("stages began at offsets %v, want %v", offsets, test.stageOffsets)
+			}
+
 			copied := 0
-			if r.Transfer != nil {
-				copied = r.Transfer.Records
+			if report.Transfer != nil {
+				copied = report.Transfer.Records
 			}
-			if copied != test.copied || r.Valid() != test.valid || r.Kafka4.Ready != test.kafka4 {
-				t.Errorf("copied %d, valid %v, ready for Kafka 4 %v", copied, r.Valid(), r.Kafka4.Ready)
+			assertEqual(t, "copied records", copied, test.copiedRecords)
+
+			var mode migration.Mode
+			for _, node := range report.Nodes {
+				if node.ID == 1 {
+					mode = node.Runs
+				}
 			}
-			mode := migration.Mode("")
-			if i := slices.IndexFunc(r.Nodes, func(n migration.Node) bool { return n.ID == 1 }); i >= 0 {
-				mode = r.Nodes[i].Runs
-			}
-			if mode != test.node1 || r.Back.Possible != test.backTo || r.Next.Final != test.finality {
-				t.Errorf("broker 1 runs %q, way back %v, next is final %v", mode, r.Back.Possible, r.Next.Final)
-			}
-			if r.Next.Final && !strings.Contains(strings.Join(r.Next.Notes, " "), "cannot be undone") {
-				t.Error("the point of no return is not said before it is passed")
-			}
+			assertEqual(t, "mode of broker 1", mode, test.broker1Mode)
 		})
 	}
 }
 
-// TestTransfer holds the counts of the copy against the records that are in it.
-func TestTransfer(t *testing.T) {
-	r := examine(t, migration.Input{Logs: openLogs(t, real(t), ctl+"2-dual-write")})
-	want := map[string]int{
-		"TOPIC_RECORD": 4, "PARTITION_RECORD": 11, "CONFIG_RECORD": 10, "ACCESS_CONTROL_ENTRY_RECORD": 3, "CLIENT_QUOTA_RECORD": 4,
-		"USER_SCRAM_CREDENTIAL_RECORD": 1, "PRODUCER_IDS_RECORD": 1,
+func TestTransferOfRealMigration(t *testing.T) {
+	transfer := examine(t, migration.Input{Logs: openLogs(t, migrationCorpus(t), stage2)}).Transfer
+
+	wantTypes := map[string]int{
+		"TOPIC_RECORD":                 4,
+		"PARTITION_RECORD":             11,
+		"CONFIG_RECORD":                10,
+		"ACCESS_CONTROL_ENTRY_RECORD":  3,
+		"CLIENT_QUOTA_RECORD":          4,
+		"USER_SCRAM_CREDENTIAL_RECORD": 1,
+		"PRODUCER_IDS_RECORD":          1,
 	}
-	if !maps.Equal(r.Transfer.Types, want) {
-		t.Errorf("%v, want %v", r.Transfer.Types, want)
+	if !maps.Equal(transfer.Types, wantTypes) {
+		t.Errorf("record types = %v, want %v", transfer.Types, wantTypes)
 	}
-	if !r.Transfer.Transaction || r.Transfer.Begin.Offset != 31 || r.Transfer.End.Offset != 68 || r.Transfer.End.Time != "2026-11-21T06:41:51.161Z" {
-		t.Errorf("%+v", r.Transfer)
+	assertEqual(t, "transfer.Transaction", transfer.Transaction, true)
+	assertEqual(t, "transfer.Begin.Offset", transfer.Begin.Offset, 31)
+	assertEqual(t, "transfer.End.Offset", transfer.End.Offset, 68)
+	assertEqual(t, "transfer.End.Time", transfer.End.Time, "2026-11-21T06:41:51.161Z")
+}
+
+// The report is based on the most recent copy of the log, even if that is an observer's.
+func TestMostRecentCopyIsUsed(t *testing.T) {
+	fsys := migrationCorpus(t)
+
+	report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
+	assertSuffix(t, report.Log.Name, "4-finalised")
+	assertEqual(t, "Stage", report.Stage, migration.Finalised)
+	assertEqual(t, "len(Copies)", len(report.Copies), 3)
+
+	report = examine(t, migration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
+	assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
+	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 94)
+}
+
+func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
+	own := openLogs(t, migrationCorpus(t), stage1)
+	foreign := openLogs(t, blockedCorpus(t), "stage1-ibp38")
+	inputs := map[string]migration.Input{
+		"foreign copy":   {Logs: slices.Concat(own, foreign), Release: release.V3_9},
+		"foreign backup": {Logs: own, Backup: foreign, Release: release.V3_9},
+	}
+	for name, in := range inputs {
+		if _, err := migration.Examine(in); !errors.Is(err, copies.ErrForeign) {
+			t.Errorf("%s: error = %v, want %v", name, err, copies.ErrForeign)
+		}
 	}
 }
 
-// TestFurthestCopy: of several copies the one that goes furthest counts, an observer's too; strangers are refused.
-func TestFurthestCopy(t *testing.T) {
-	fsys := real(t)
-	r := examine(t, migration.Input{Logs: openLogs(t, fsys, ctl+"1-pre-migration", ctl+"4-finalised", ctl+"2-dual-write")})
-	if r.Stage != migration.Finalised || !strings.HasSuffix(r.Log.Name, "4-finalised") || len(r.Copies) != 3 {
-		t.Errorf("%s from %s", r.Stage, r.Log.Name)
-	}
-	r = examine(t, migration.Input{Logs: openLogs(t, fsys, ctl+"2-dual-write", root+"broker1-stage2-dual-write")})
-	if !strings.HasSuffix(r.Log.Name, "broker1-stage2-dual-write") || r.Log.LastOffset != 94 {
-		t.Errorf("read from %s up to %d", r.Log.Name, r.Log.LastOffset)
-	}
-	logs := append(openLogs(t, fsys, ctl+"1-pre-migration"), openLogs(t, blocked(t), "stage1-ibp38")...)
-	if _, err := migration.Examine(migration.Input{Logs: logs, Release: release.V3_9}); !errors.Is(err, copies.ErrForeign) {
-		t.Errorf("copies of two clusters: %v", err)
-	}
-	_, err := migration.Examine(migration.Input{
-		Logs: openLogs(t, fsys, ctl+"1-pre-migration"), Backup: openLogs(t, blocked(t), "stage1-ibp38"), Release: release.V3_9,
-	})
-	if !errors.Is(err, copies.ErrForeign) {
-		t.Errorf("a backup of another cluster: %v", err)
-	}
-}
-
-// directory is a log directory of a broker on ZooKeeper.
-func directory(id int32, cluster string) metaprops.Directory {
-	return metaprops.Directory{Path: "broker", Properties: metaprops.Properties{ClusterID: cluster, NodeID: id}}
-}
-
-// clusters are the directories of clusters that never migrated.
-func clusters(t testing.TB, scenarios ...string) fstest.MapFS {
+// assertRelations checks how each copy, by name, relates to the copy that the report uses.
+func assertRelations(t *testing.T, report *migration.Report, want map[string]string) {
 	t.Helper()
-	return corpus.Load(t, "../../testdata/corpus", scenarios...)
+	got := map[string]string{}
+	for _, c := range report.Copies {
+		got[c.Name] = string(c.Relation)
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("relations = %v, want %v", got, want)
+	}
+}
+
+func TestObserverAheadOfVoters(t *testing.T) {
+	l := atStage(t, migration.DualWrite)
+	logs := l.openAt("late")
+	l.topic("b", 1)
+	logs = slices.Concat(logs, l.openAt("voter"), l.openAt("same"))
+	logs = append(logs, l.topic("c", 1).openAs("observer", 1)...)
+	logs = append(logs, l.kraftBroker(1).openAs("furthest", 2)...)
+
+	report := examine(t, migration.Input{Logs: logs})
+	assertEqual(t, "Log.Name", report.Log.Name, "furthest")
+	assertEqual(t, "Hybrid", report.Hybrid, false)
+	assertRules(t, report.Blockers)
+	assertRelations(
+		t,
+		report,
+		map[string]string{
+			"late":     "behind",
+			"voter":    "behind",
+			"same":     "behind",
+			"observer": "behind",
+			"furthest": "reference",
+		},
+	)
+}
+
+func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
+	good := atStage(t, migration.DualWrite)
+	position := good.topic("b", 1).lastBatchByte()
+	good.topic("c", 1).topic("d", 1)
+	bad := good.clone()
+	bad.segment[position] ^= 1
+
+	report := examine(t, migration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
+	blocker := requireFinding(t, report.Blockers, "copies-disagree")
+	assertEqual(t, "Log.Name", report.Log.Name, "good")
+	assertEqual(t, "blocker.File", blocker.File, "bad")
+	assertEqual(t, "Message", blocker.Message, "this metadata log is corrupt")
+	assertRelations(t, report, map[string]string{"bad": "damaged", "good": "reference"})
+}
+
+// Records after the damage do not make a copy more recent.
+func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
+	bad := atStage(t, migration.DualWrite)
+	position := bad.topic("b", 1).lastBatchByte()
+	short := bad.clone()
+	bad.topic("c", 1).kraftBroker(1)
+	bad.segment[position] ^= 1
+
+	report := examine(t, migration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
+	assertEqual(t, "Log.Name", report.Log.Name, "short")
+	requireFinding(t, report.Blockers, "copies-disagree")
+}
+
+func TestDivergedCopyIsReported(t *testing.T) {
+	l := atStage(t, migration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
+	report := examine(t, migration.Input{Logs: append(l.logs(), divergedCopies(l)...)})
+	assertPrefix(t, requireFinding(t, report.Blockers, "copies-disagree").Message,
+		"this metadata log differs from the log that this report is based on (")
 }

@@ -1,7 +1,6 @@
 package migration_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -10,311 +9,474 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
-const (
-	zk       = root + "broker1.stage1-zk.properties"
-	hybrid   = root + "broker1.stage2-migrating.properties"
-	kraft    = root + "broker1.stage3-kraft.properties"
-	guiding  = root + "controller3000.stage1to3-migration.properties"
-	plain    = root + "controller3000.properties"
-	stage0   = ctl + "0-formatted"
-	stage1   = ctl + "1-pre-migration"
-	stage2   = ctl + "2-dual-write"
-	stage3   = ctl + "3-kraft-broker"
-	stage4   = ctl + "4-finalised"
-	cluster  = "5T71ObZJSAOxEStSI3tGeg"
-	flagLine = "zookeeper.metadata.migration.enable=true"
-)
+// TestRulesOnRealDirectories combines the directories of a real migration with
+// configurations that have at most one mistake each.
+func TestRulesOnRealDirectories(t *testing.T) {
+	tests := map[string]struct {
+		dir     string
+		configs []configSpec
+		dirs    []metaprops.Directory
+		release release.Release // defaults to Kafka 3.9
 
-// one is a configuration with edits, as config takes them.
-type one []string
-
-// TestRules gives directories of real stages configurations with one mistake each.
-func TestRules(t *testing.T) {
-	fsys := real(t)
-	for name, test := range map[string]struct {
-		dir      string
-		configs  []one
-		metas    []metaprops.Directory
-		release  release.Release
-		blockers []string
-		warnings []string
-		where    string
+		blockers []string // expected rules, sorted
+		warnings []string // expected rules, sorted
+		where    string   // expected location of the first blocker; not checked if empty
 	}{
-		"ready to begin": {dir: stage0, configs: []one{{zk}, {guiding}}},
+		"ready to begin": {dir: stage0, configs: []configSpec{{zkBroker}, {migratingController}}},
 		"controller without the flag": {
-			dir: stage0, configs: []one{{zk}, {plain}},
-			blockers: []string{"controller-flag-missing"}, where: "controller3000.properties:1",
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker}, {plainController}},
+			blockers: []string{"controller-flag-missing"},
+			where:    "controller3000.properties:1",
 		},
 		"a flag without zookeeper.connect": {
-			dir: stage0, configs: []one{{zk}, {plain, flagLine}},
-			blockers: []string{"configuration-refused"}, warnings: []string{"encoder-secret-missing"}, where: "controller3000.properties:11",
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker}, {plainController, enableMigration}},
+			blockers: []string{"configuration-refused"},
+			warnings: []string{"encoder-secret-missing"},
+			where:    "controller3000.properties:11",
 		},
 		"an old protocol": {
-			dir: stage0, configs: []one{{zk, "-inter.broker.protocol.version", "inter.broker.protocol.version=3.3"}, {guiding}},
-			blockers: []string{"ibp-too-low"}, where: "broker1.stage1-zk.properties:19",
+			dir: stage0,
+			configs: []configSpec{
+				{zkBroker, "-inter.broker.protocol.version", "inter.broker.protocol.version=3.3"},
+				{migratingController},
+			},
+			blockers: []string{"ibp-too-low"},
+			where:    "broker1.stage1-zk.properties:19",
 		},
 		"several directories": {
-			dir: stage0, configs: []one{{zk, "log.dirs=/a,/b", "inter.broker.protocol.version=3.6"}, {guiding}},
-			blockers: []string{"jbod"}, where: "broker1.stage1-zk.properties:21",
+			dir: stage0,
+			configs: []configSpec{
+				{zkBroker, "log.dirs=/a,/b", "inter.broker.protocol.version=3.6"},
+				{migratingController},
+			},
+			blockers: []string{"jbod"},
+			where:    "broker1.stage1-zk.properties:21",
 		},
 		"several directories in 3.6": {
-			dir: stage0, configs: []one{{zk, "log.dirs=/a,/b", "inter.broker.protocol.version=3.6"}, {guiding}}, release: release.V3_6,
-			blockers: []string{"jbod"}, where: "broker1.stage1-zk.properties:20",
+			dir: stage0,
+			configs: []configSpec{
+				{zkBroker, "log.dirs=/a,/b", "inter.broker.protocol.version=3.6"},
+				{migratingController},
+			},
+			release:  release.V3_6,
+			blockers: []string{"jbod"},
+			where:    "broker1.stage1-zk.properties:20",
 		},
 		"an ID from ZooKeeper": {
-			dir: stage0, configs: []one{{zk, "-broker.id"}, {guiding}},
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker, "-broker.id"}, {migratingController}},
 			blockers: []string{"broker-id-generated"},
 		},
 		"a broker with the controller's ID": {
-			dir: stage0, configs: []one{{zk, "-broker.id", "broker.id=3000"}, {guiding}},
-			blockers: []string{"configuration-refused", "node-id-taken"}, where: "broker1.stage1-zk.properties:19",
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker, "-broker.id", "broker.id=3000"}, {migratingController}},
+			blockers: []string{"configuration-refused", "node-id-taken"},
+			where:    "broker1.stage1-zk.properties:19",
 		},
 		"another cluster ID": {
-			dir: stage0, configs: []one{{zk}, {guiding}}, metas: []metaprops.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg")},
-			blockers: []string{"cluster-id-differs"}, where: "broker",
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker}, {migratingController}},
+			dirs:     []metaprops.Directory{zkDirectory(1, builtClusterID)},
+			blockers: []string{"cluster-id-differs"},
+			where:    "broker",
 		},
 		"another ZooKeeper": {
-			dir: stage0, configs: []one{{zk, "-zookeeper.connect", "zookeeper.connect=127.0.0.1:19800/kafka"}, {guiding}},
-			blockers: []string{"zookeeper-differs"}, where: "controller3000.stage1to3-migration.properties:11",
+			dir: stage0,
+			configs: []configSpec{
+				{zkBroker, "-zookeeper.connect", "zookeeper.connect=127.0.0.1:19800/kafka"},
+				{migratingController},
+			},
+			blockers: []string{"zookeeper-differs"},
+			where:    "controller3000.stage1to3-migration.properties:11",
 		},
 		"4.0 cannot migrate": {
-			dir: stage0, configs: []one{{zk}}, release: release.V4_0,
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker}},
+			release:  release.V4_0,
 			blockers: []string{"configuration-refused", "release-cannot-migrate"},
 		},
-		"a ZooKeeper that is known where the node runs": {
-			dir: stage0, configs: []one{{zk, "-zookeeper.connect", "zookeeper.connect=${env:ZK}"}, {guiding}},
+		"a ZooKeeper from a config provider": {
+			dir: stage0,
+			configs: []configSpec{
+				{zkBroker, "-zookeeper.connect", "zookeeper.connect=${env:ZK}"},
+				{migratingController},
+			},
 		},
-		"an ID that is known where the node runs": {
-			dir: stage0, configs: []one{{zk, "-broker.id", "broker.id=${env:ID}", "config.providers=env", "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider"}, {guiding}},
+		"an ID from a config provider": {
+			dir: stage0,
+			configs: []configSpec{
+				{
+					zkBroker,
+					"-broker.id",
+					"broker.id=${env:ID}",
+					"config.providers=env",
+					"config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+				},
+				{migratingController},
+			},
 			warnings: []string{"config-unresolved"},
 		},
 		"an ID that no provider has": {
-			dir: stage0, configs: []one{{zk, "-broker.id", "broker.id=${env:ID}"}, {guiding}},
-			blockers: []string{"configuration-refused"}, where: "broker1.stage1-zk.properties:19",
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker, "-broker.id", "broker.id=${env:ID}"}, {migratingController}},
+			blockers: []string{"configuration-refused"},
+			where:    "broker1.stage1-zk.properties:19",
 		},
 		"a controller that is a broker as well": {
-			dir: stage0, configs: []one{{zk}, {guiding, "-process.roles", "process.roles=broker,controller", "-listeners", "listeners=CONTROLLER://h:1,PLAINTEXT://h:2"}},
+			dir: stage0,
+			configs: []configSpec{
+				{zkBroker},
+				{
+					migratingController,
+					"-process.roles",
+					"process.roles=broker,controller",
+					"-listeners",
+					"listeners=CONTROLLER://h:1,PLAINTEXT://h:2",
+				},
+			},
 			blockers: []string{"controller-combined"},
 		},
 		"a controller that is a broker as well, and waits": {
-			dir: stage1, configs: []one{{guiding, "-process.roles", "process.roles=broker,controller", "-listeners", "listeners=CONTROLLER://h:1,PLAINTEXT://h:2"}},
+			dir: stage1,
+			configs: []configSpec{
+				{
+					migratingController,
+					"-process.roles",
+					"process.roles=broker,controller",
+					"-listeners",
+					"listeners=CONTROLLER://h:1,PLAINTEXT://h:2",
+				},
+			},
 			blockers: []string{"controller-combined"},
 		},
 		"no secret to decode with": {
-			dir: stage0, configs: []one{{zk}, {guiding, "-password.encoder.secret"}},
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker}, {migratingController, "-password.encoder.secret"}},
 			warnings: []string{"encoder-secret-missing"},
 		},
 		"no authorizer on the controller": {
-			dir: stage0, configs: []one{{zk}, {guiding, "-authorizer.class.name"}},
+			dir:      stage0,
+			configs:  []configSpec{{zkBroker}, {migratingController, "-authorizer.class.name"}},
 			warnings: []string{"controller-authorizer-missing"},
 		},
-		"a broker that takes no part": {
-			dir: stage1, configs: []one{{zk}, {guiding}},
-			blockers: []string{"broker-not-prepared"}, where: "broker1.stage1-zk.properties:1",
+		"a broker without migration settings": {
+			dir:      stage1,
+			configs:  []configSpec{{zkBroker}, {migratingController}},
+			blockers: []string{"broker-not-prepared"},
+			where:    "broker1.stage1-zk.properties:1",
 		},
 		"a broker that has not registered": {
-			dir: stage1, configs: []one{{hybrid}, {guiding}},
-			blockers: []string{"broker-not-registered"}, where: "broker1.stage2-migrating.properties:22",
+			dir:      stage1,
+			configs:  []configSpec{{migratingBroker}, {migratingController}},
+			blockers: []string{"broker-not-registered"},
+			where:    "broker1.stage2-migrating.properties:22",
 		},
 		"a directory whose broker has not registered": {
-			dir: stage1, metas: []metaprops.Directory{directory(7, cluster)},
-			blockers: []string{"broker-not-registered"}, where: "broker",
+			dir:      stage1,
+			dirs:     []metaprops.Directory{zkDirectory(7, corpusClusterID)},
+			blockers: []string{"broker-not-registered"},
+			where:    "broker",
 		},
 		"a listener without a protocol": {
-			dir: stage1, configs: []one{{hybrid, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT"}, {guiding}},
+			dir: stage1,
+			configs: []configSpec{
+				{migratingBroker, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT"},
+				{migratingController},
+			},
 			blockers: []string{"broker-not-registered", "listener-unmapped"},
 		},
 		"no protocol map at all": {
-			dir: stage1, configs: []one{{hybrid, "-listener.security.protocol.map"}, {guiding}},
+			dir:      stage1,
+			configs:  []configSpec{{migratingBroker, "-listener.security.protocol.map"}, {migratingController}},
 			blockers: []string{"broker-not-registered", "listener-unmapped"},
 		},
 		"no voters": {
-			dir: stage1, configs: []one{{hybrid, "-controller.quorum.voters"}, {guiding}},
+			dir:      stage1,
+			configs:  []configSpec{{migratingBroker, "-controller.quorum.voters"}, {migratingController}},
 			blockers: []string{"broker-not-registered", "configuration-refused"},
 		},
 		"a KRaft broker before its time": {
-			dir: stage1, configs: []one{{kraft}, {guiding}},
-			blockers: []string{"broker-too-early"}, where: "broker1.stage3-kraft.properties:17",
+			dir:      stage1,
+			configs:  []configSpec{{kraftBroker}, {migratingController}},
+			blockers: []string{"broker-too-early"},
+			where:    "broker1.stage3-kraft.properties:17",
 		},
 		"a voter that has not registered": {
-			dir: stage1, configs: []one{{guiding, "-controller.quorum.voters", "controller.quorum.voters=3000@h0:1,3001@h1:1,3002@h2:1"}},
-			blockers: []string{"controller-not-registered"}, where: "controller3000.stage1to3-migration.properties:14",
+			dir: stage1,
+			configs: []configSpec{
+				{
+					migratingController,
+					"-controller.quorum.voters",
+					"controller.quorum.voters=3000@h0:1,3001@h1:1,3002@h2:1",
+				},
+			},
+			blockers: []string{"controller-not-registered"},
+			where:    "controller3000.stage1to3-migration.properties:14",
 		},
 		"a controller that lost the flag": {
-			dir: stage1, configs: []one{{plain}},
-			blockers: []string{"controller-flag-missing"}, where: "controller3000.properties:1",
+			dir:      stage1,
+			configs:  []configSpec{{plainController}},
+			blockers: []string{"controller-flag-missing"},
+			where:    "controller3000.properties:1",
 		},
 		"a broker still on ZooKeeper": {
-			dir: stage2, configs: []one{{hybrid}, {guiding}},
-			blockers: []string{"broker-on-zookeeper"}, where: "offset 29",
+			dir:      stage2,
+			configs:  []configSpec{{migratingBroker}, {migratingController}},
+			blockers: []string{"broker-on-zookeeper"},
+			where:    "offset 29",
 		},
 		"a broker to restart": {
-			dir: stage2, configs: []one{{kraft}, {guiding}},
-			blockers: []string{"broker-on-zookeeper"}, where: "offset 29",
+			dir:      stage2,
+			configs:  []configSpec{{kraftBroker}, {migratingController}},
+			blockers: []string{"broker-on-zookeeper"},
+			where:    "offset 29",
 		},
-		"a broker that took no part": {
-			dir: stage2, configs: []one{{kraft}, {zk, "-broker.id", "broker.id=2"}, {guiding}},
-			blockers: []string{"broker-not-prepared", "broker-on-zookeeper"}, where: "broker1.stage1-zk.properties:19",
+		"a broker without migration settings after the copy": {
+			dir: stage2,
+			configs: []configSpec{
+				{kraftBroker},
+				{zkBroker, "-broker.id", "broker.id=2"},
+				{migratingController},
+			},
+			blockers: []string{"broker-not-prepared", "broker-on-zookeeper"},
+			where:    "broker1.stage1-zk.properties:19",
 		},
 		"one broker in KRaft mode, one behind, one not there": {
-			dir: stage3, configs: []one{{kraft}, {hybrid, "-broker.id", "broker.id=2"}, {kraft, "-node.id", "node.id=3"}, {guiding}},
+			dir: stage3,
+			configs: []configSpec{
+				{kraftBroker},
+				{migratingBroker, "-broker.id", "broker.id=2"},
+				{kraftBroker, "-node.id", "node.id=3"},
+				{migratingController},
+			},
 			blockers: []string{"broker-not-registered"},
 		},
 		"finalising before the brokers left ZooKeeper": {
-			dir: stage2, configs: []one{{kraft}, {plain}},
+			dir:      stage2,
+			configs:  []configSpec{{kraftBroker}, {plainController}},
 			blockers: []string{"broker-on-zookeeper", "controller-would-finalise"},
 		},
-		"all is ready":       {dir: stage3, configs: []one{{kraft}, {guiding}}},
-		"finalising is next": {dir: stage3, configs: []one{{kraft}, {plain}}, warnings: []string{"finalising-has-begun"}},
+		"all is ready": {dir: stage3, configs: []configSpec{{kraftBroker}, {migratingController}}},
+		"finalising is next": {
+			dir:      stage3,
+			configs:  []configSpec{{kraftBroker}, {plainController}},
+			warnings: []string{"finalising-has-begun"},
+		},
 		"a restart into ZooKeeper": {
-			dir: stage3, configs: []one{{hybrid}, {guiding}},
-			blockers: []string{"config-on-zookeeper"}, where: "broker1.stage2-migrating.properties:1",
+			dir:      stage3,
+			configs:  []configSpec{{migratingBroker}, {migratingController}},
+			blockers: []string{"config-on-zookeeper"},
+			where:    "broker1.stage2-migrating.properties:1",
 		},
 		"ACLs from ZooKeeper": {
-			dir: stage3, configs: []one{{kraft, "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"}},
-			blockers: []string{"zookeeper-authorizer"}, where: "broker1.stage3-kraft.properties:21",
+			dir: stage3,
+			configs: []configSpec{
+				{kraftBroker, "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"},
+			},
+			blockers: []string{"zookeeper-authorizer"},
+			where:    "broker1.stage3-kraft.properties:21",
 		},
 		"zookeeper.connect left on a broker": {
-			dir: stage3, configs: []one{{kraft, "zookeeper.connect=127.0.0.1:19800"}},
+			dir:      stage3,
+			configs:  []configSpec{{kraftBroker, "zookeeper.connect=127.0.0.1:19800"}},
 			warnings: []string{"zookeeper-leftover"},
 		},
-		"finalised": {dir: stage4, configs: []one{{kraft}, {plain}}, warnings: []string{"broker-fenced"}},
-		"left behind on ZooKeeper": {
-			dir: stage4, configs: []one{{hybrid}, {plain}},
-			blockers: []string{"config-on-zookeeper"}, warnings: []string{"broker-fenced"},
+		"finalised": {
+			dir:      stage4,
+			configs:  []configSpec{{kraftBroker}, {plainController}},
+			warnings: []string{"broker-fenced"},
 		},
-		"leftovers": {dir: stage4, configs: []one{{kraft}, {guiding}}, warnings: []string{"broker-fenced", "zookeeper-leftover"}},
-	} {
+		"left behind on ZooKeeper": {
+			dir:      stage4,
+			configs:  []configSpec{{migratingBroker}, {plainController}},
+			blockers: []string{"config-on-zookeeper"},
+			warnings: []string{"broker-fenced"},
+		},
+		"leftovers": {
+			dir:      stage4,
+			configs:  []configSpec{{kraftBroker}, {migratingController}},
+			warnings: []string{"broker-fenced", "zookeeper-leftover"},
+		},
+	}
+
+	fsys := migrationCorpus(t)
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			rel := max(test.release, release.V3_6)
-			if test.release == 0 {
+			rel := test.release
+			if rel == 0 {
 				rel = release.V3_9
 			}
-			in := migration.Input{Logs: openLogs(t, fsys, test.dir), Directories: test.metas, Release: rel}
-			for _, c := range test.configs {
-				in.Configs = append(in.Configs, readConfig(t, fsys, c[0], rel, c[1:]...))
+			report := examine(t, migration.Input{
+				Logs:        openLogs(t, fsys, test.dir),
+				Configs:     readConfigsFor(t, fsys, rel, test.configs...),
+				Directories: test.dirs,
+				Release:     rel,
+			})
+
+			assertRules(t, report.Blockers, test.blockers...)
+			assertRules(t, report.Warnings, test.warnings...)
+			assertActionable(t, report)
+			if test.where != "" && len(report.Blockers) > 0 {
+				assertEqual(t, "location of the first blocker", report.Blockers[0].Place.String(), test.where)
 			}
-			r := examine(t, in)
-			if got := rulesOf(r.Blockers); !slices.Equal(got, test.blockers) {
-				t.Errorf("blockers %v, want %v: %+v", got, test.blockers, r.Blockers)
-			}
-			if got := rulesOf(r.Warnings); !slices.Equal(got, test.warnings) {
-				t.Errorf("warnings %v, want %v: %+v", got, test.warnings, r.Warnings)
-			}
-			if test.where != "" && (len(r.Blockers) == 0 || r.Blockers[0].Place.String() != test.where) {
-				t.Errorf("%+v, want it at %s", r.Blockers, test.where)
-			}
-			everyFindingHelps(t, r)
 		})
 	}
 }
 
-// everyFindingHelps: each finding says where and what to do, and no secret is in any.
-func everyFindingHelps(t *testing.T, r *migration.Report) {
-	t.Helper()
-	for _, f := range slices.Concat(r.Blockers, r.Warnings, r.Kafka4.Obstacles) {
-		if f.Rule == "" || f.Message == "" || f.Fix == "" || f.Place.String() == "" {
-			t.Errorf("%+v", f)
-		}
-		if strings.Contains(f.Message+f.Fix, "lab-encoder-secret") {
-			t.Errorf("a secret is shown: %+v", f)
-		}
-	}
-}
+// The directories come from real migrations that went wrong.
+func TestFailedMigrations(t *testing.T) {
+	fsys := blockedCorpus(t)
 
-// TestBlocked: what real Kafka refused is found before, and what it let happen is found afterwards.
-func TestBlocked(t *testing.T) {
-	fsys := blocked(t)
-	r := examine(t, migration.Input{
-		Logs: openLogs(t, fsys, "stage1-ibp38"), Configs: []*migration.Config{readConfig(t, fsys, "broker1-ibp38.properties", release.V3_9)},
+	t.Run("Kafka rejected the registration", func(t *testing.T) {
+		report := examine(t, migration.Input{
+			Logs:    openLogs(t, fsys, "stage1-ibp38"),
+			Configs: readConfigs(t, fsys, configSpec{"broker1-ibp38.properties"}),
+		})
+		assertRules(t, report.Blockers, "broker-not-registered", "ibp-differs")
 	})
-	if got := rulesOf(r.Blockers); !slices.Equal(got, []string{"broker-not-registered", "ibp-differs"}) {
-		t.Errorf("%v", got)
-	}
-	r = examine(t, migration.Input{
-		Logs: openLogs(t, fsys, "stage4-early"), Configs: []*migration.Config{readConfig(t, fsys, "controller3000-without-flag.properties", release.V3_9)},
+
+	t.Run("Kafka finalized the migration too early", func(t *testing.T) {
+		report := examine(t, migration.Input{
+			Logs:    openLogs(t, fsys, "stage4-early"),
+			Configs: readConfigs(t, fsys, configSpec{"controller3000-without-flag.properties"}),
+		})
+		assertRules(t, report.Blockers, "broker-left-behind")
+		assertEqual(t, "Stage", report.Stage, migration.Finalised)
+		assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
 	})
-	if got := rulesOf(r.Blockers); r.Stage != migration.Finalised || !slices.Equal(got, []string{"broker-left-behind"}) || r.Kafka4.Ready {
-		t.Errorf("%s: %v", r.Stage, got)
-	}
 }
 
-// TestBornInKRaft: a quorum that ran once without the flag never migrates.
-func TestBornInKRaft(t *testing.T) {
-	fsys := real(t)
-	logs := newLog(t).bootstrap(21, 0).logs()
-	r := examine(t, migration.Input{Logs: logs})
-	if r.Stage != migration.None || r.Origin != migration.FromKRaft || !r.Valid() || r.Next.Possible || r.Back.Possible {
-		t.Errorf("%+v", r)
-	}
-	r = examine(t, migration.Input{Logs: logs, Configs: []*migration.Config{readConfig(t, fsys, guiding, release.V3_9), readConfig(t, fsys, zk, release.V3_9)}})
-	if got := rulesOf(r.Blockers); !slices.Equal(got, []string{"born-in-kraft"}) || len(r.Blockers) != 2 {
-		t.Errorf("%v", r.Blockers)
-	}
+// A quorum that has run once with the migration disabled can never migrate.
+func TestClusterCreatedInKRaftMode(t *testing.T) {
+	l := newLog(t).metadataVersion(level39).state(stateNone)
+
+	report := examineLog(t, l)
+	assertEqual(t, "Stage", report.Stage, migration.None)
+	assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
+	assertEqual(t, "Valid()", report.Valid(), true)
+	assertEqual(t, "Next.Possible", report.Next.Possible, false)
+	assertEqual(t, "Back.Possible", report.Back.Possible, false)
+
+	report = examineLog(t, l, configSpec{migratingController}, configSpec{zkBroker})
+	assertRules(t, report.Blockers, "born-in-kraft")
+	assertEqual(t, "len(Blockers)", len(report.Blockers), 2)
 }
 
-// TestDone: a cluster that runs Kafka 4 has nothing left to migrate, and its configurations are not checked by a release it has left.
-func TestDone(t *testing.T) {
-	fsys := real(t)
-	later := readConfig(t, fsys, kraft, release.V3_9, "group.coordinator.rebalance.protocols=classic,consumer,streams", "log.segment.bytes=1")
-	for name, log := range map[string]*lab{"none": newLog(t).bootstrap(27, -1), "finalised": newLog(t).bootstrap(21, 2).state(1).state(3).bootstrap(27, -1)} {
-		r := examine(t, migration.Input{Logs: log.logs(), Configs: []*migration.Config{later}})
-		text := textOf(t, r)
-		label := strings.Replace(name, "finalised", "finalized", 1) // only the JSON value has the British spelling
-		if string(r.Stage) != name || !r.Done || !r.Valid() || len(r.Warnings) != 0 || r.Next.Possible || !r.Kafka4.Ready || !r.Kafka4.Reached ||
-			!strings.Contains(text, "Migration stage: "+label+" (") || !strings.Contains(text, "KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4") {
-			t.Errorf("%s: %+v\n%s", name, r, text)
-		}
+// A cluster that runs Kafka 4 has nothing left to migrate, so its configurations are not
+// checked against Kafka 3.9.
+func TestClusterOnKafka4IsDone(t *testing.T) {
+	rejectedBy39 := configSpec{
+		kraftBroker,
+		"group.coordinator.rebalance.protocols=classic,consumer,streams",
+		"log.segment.bytes=1",
 	}
-}
-
-// TestBack: as soon as brokers know of the controllers, the way back has to free /controller, which a controller takes before it copies.
-func TestBack(t *testing.T) {
-	fsys := real(t)
-	alone := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1)})
-	unprepared := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1), Configs: []*migration.Config{readConfig(t, fsys, zk, release.V3_9), readConfig(t, fsys, guiding, release.V3_9)}})
-	if len(alone.Back.Steps) != 1 || len(unprepared.Back.Steps) != 1 {
-		t.Errorf("%q, %q", alone.Back.Steps, unprepared.Back.Steps)
-	}
-	for name, in := range map[string]migration.Input{
-		"registered": {Logs: newLog(t).bootstrap(21, 2).broker(1, true).logs()},
-		"configured": {Logs: openLogs(t, fsys, stage1), Configs: []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9)}},
-	} {
-		if steps := strings.Join(examine(t, in).Back.Steps, "\n"); !strings.Contains(steps, "deleteall /controller") || !strings.Contains(steps, "delete /migration") {
-			t.Errorf("%s: %s", name, steps)
-		}
-	}
-}
-
-// TestKafka4 shows what stands between a cluster and Kafka 4.
-func TestKafka4(t *testing.T) {
-	fsys := real(t)
-	for name, test := range map[string]struct {
-		dir       string
-		configs   []one
-		obstacles []string
+	tests := []struct {
+		log       *logBuilder
+		wantStage string // the JSON value
+		wantLabel string // in the text
 	}{
-		"ready":             {dir: stage4, configs: []one{{kraft}, {plain}}},
-		"dual write":        {dir: stage3, obstacles: []string{"migration-unfinished"}},
-		"hybrid":            {dir: stage2, configs: []one{{hybrid}}, obstacles: []string{"config-on-zookeeper", "migration-unfinished"}},
-		"not begun":         {dir: stage0, configs: []one{{zk}}, obstacles: []string{"config-on-zookeeper", "not-migrated"}},
-		"refused by 4.0":    {dir: stage4, configs: []one{{kraft, "log.segment.bytes=1000"}}, obstacles: []string{"configuration-refused"}},
-		"waiting for 3.9.x": {dir: stage1, obstacles: []string{"migration-unfinished"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			in := migration.Input{Logs: openLogs(t, fsys, test.dir), Release: release.V3_9}
-			for _, c := range test.configs {
-				in.Configs = append(in.Configs, readConfig(t, fsys, c[0], in.Release, c[1:]...))
-			}
-			r := examine(t, in)
-			if got := rulesOf(r.Kafka4.Obstacles); !slices.Equal(got, test.obstacles) || r.Kafka4.Ready != (len(test.obstacles) == 0) {
-				t.Errorf("obstacles %v, want %v", got, test.obstacles)
-			}
-			everyFindingHelps(t, r)
+		{log: newLog(t).metadataVersion(level41), wantStage: "none", wantLabel: "none"},
+		{
+			log: newLog(t).metadataVersion(level39).state(statePreMigration).
+				state(stateMigration).state(statePostMigration).metadataVersion(level41),
+			wantStage: "finalised",
+			wantLabel: "finalized",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.wantStage, func(t *testing.T) {
+			report := examineLog(t, test.log, rejectedBy39)
+			assertEqual(t, "string(Stage)", string(report.Stage), test.wantStage)
+			assertEqual(t, "Done", report.Done, true)
+			assertEqual(t, "Valid()", report.Valid(), true)
+			assertEqual(t, "Next.Possible", report.Next.Possible, false)
+			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, true)
+			assertEqual(t, "Kafka4.Reached", report.Kafka4.Reached, true)
+			assertRules(t, report.Warnings)
+			assertContains(
+				t,
+				textOf(t, report),
+				"Migration stage: "+test.wantLabel+" (",
+				"KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4",
+			)
 		})
 	}
-	r := examine(t, migration.Input{Logs: newLog(t).bootstrap(4, -1).logs()})
-	if got := rulesOf(r.Kafka4.Obstacles); !slices.Equal(got, []string{"feature-level"}) {
-		t.Errorf("metadata.version 3.3-IV0: %v", got)
+}
+
+// A controller claims the /controller znode before it copies the metadata. Once brokers
+// know about the controllers, a rollback must therefore delete that znode.
+func TestRollbackBeforeCopy(t *testing.T) {
+	fsys := migrationCorpus(t)
+	logs := openLogs(t, fsys, stage1)
+
+	withoutBrokers := map[string]migration.Input{
+		"no configurations": {Logs: logs},
+		"unprepared broker": {
+			Logs:    logs,
+			Configs: readConfigs(t, fsys, configSpec{zkBroker}, configSpec{migratingController}),
+		},
 	}
+	for name, in := range withoutBrokers {
+		if steps := examine(t, in).Back.Steps; len(steps) != 1 {
+			t.Errorf("%s: rollback = %q, want a single step", name, steps)
+		}
+	}
+
+	withBrokers := map[string]migration.Input{
+		"registered broker": {Logs: newLog(t).metadataVersion(level39).state(statePreMigration).zkBroker(1).logs()},
+		"configured broker": {Logs: logs, Configs: readConfigs(t, fsys, configSpec{migratingBroker})},
+	}
+	for name, in := range withBrokers {
+		t.Run(name, func(t *testing.T) {
+			steps := strings.Join(examine(t, in).Back.Steps, "\n")
+			assertContains(t, steps, "deleteall /controller", "delete /migration")
+		})
+	}
+}
+
+func TestObstaclesToKafka4(t *testing.T) {
+	tests := map[string]struct {
+		dir       string
+		configs   []configSpec
+		obstacles []string // expected rules, sorted
+	}{
+		"ready":      {dir: stage4, configs: []configSpec{{kraftBroker}, {plainController}}},
+		"dual write": {dir: stage3, obstacles: []string{"migration-unfinished"}},
+		"hybrid": {
+			dir:       stage2,
+			configs:   []configSpec{{migratingBroker}},
+			obstacles: []string{"config-on-zookeeper", "migration-unfinished"},
+		},
+		"not begun": {
+			dir:       stage0,
+			configs:   []configSpec{{zkBroker}},
+			obstacles: []string{"config-on-zookeeper", "not-migrated"},
+		},
+		"refused by 4.0": {
+			dir:       stage4,
+			configs:   []configSpec{{kraftBroker, "log.segment.bytes=1000"}},
+			obstacles: []string{"configuration-refused"},
+		},
+		"waiting for 3.9.x": {dir: stage1, obstacles: []string{"migration-unfinished"}},
+	}
+
+	fsys := migrationCorpus(t)
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			report := examine(t, migration.Input{
+				Logs:    openLogs(t, fsys, test.dir),
+				Configs: readConfigs(t, fsys, test.configs...),
+			})
+			assertRules(t, report.Kafka4.Obstacles, test.obstacles...)
+			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, len(test.obstacles) == 0)
+			assertActionable(t, report)
+		})
+	}
+
+	t.Run("metadata.version 3.3-IV0", func(t *testing.T) {
+		assertRules(t, examineLog(t, newLog(t).metadataVersion(4)).Kafka4.Obstacles, "feature-level")
+	})
 }
