@@ -162,8 +162,11 @@ func TestQuotasHaveNoExponent(t *testing.T) {
 // Internal topics are always exported as documents, but created only on request.
 func TestInternalTopics(t *testing.T) {
 	isInternal := map[string]bool{
-		"__consumer_offsets": true, "__transaction_state": true, "__share_group_state": true, "__remote_log_metadata": true,
-		"__cluster_metadata": false, "_schemas": false, "__my_own": false, "consumer_offsets": false,
+		"__consumer_offsets":    true,
+		"__transaction_state":   true,
+		"__share_group_state":   true,
+		"__remote_log_metadata": true,
+		"__cluster_metadata":    false, "_schemas": false, "__my_own": false, "consumer_offsets": false,
 	}
 	for name, want := range isInternal {
 		t.Run(name, func(t *testing.T) {

@@ -19,14 +19,31 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
-// asYAML is what a YAML reader makes of the documents.
-func asYAML(t testing.TB, img *image.Image, o export.Options) []any {
+// writers maps the name of each output form to the function that writes it.
+var writers = map[string]func(io.Writer, *image.Image, export.Options) error{
+	"yaml": export.WriteYAML,
+	"json": export.WriteJSON,
+	"commands": func(w io.Writer, img *image.Image, opts export.Options) error {
+		_, err := export.WriteCommands(w, img, opts)
+		return err
+	},
+}
+
+// render returns the export of img in one of the forms in writers.
+func render(t testing.TB, form string, img *image.Image, opts export.Options) string {
 	t.Helper()
-	in := yaml.NewDecoder(strings.NewReader(captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, img, o) })))
+	return captureOutput(t, func(b *strings.Builder) error { return writers[form](b, img, opts) })
+}
+
+// asYAML exports img as YAML and returns the decoded documents.
+func asYAML(t testing.TB, img *image.Image, opts export.Options) []any {
+	t.Helper()
+	decoder := yaml.NewDecoder(strings.NewReader(render(t, "yaml", img, opts)))
+
 	var docs []any
 	for {
 		var doc any
-		err := in.Decode(&doc)
+		err := decoder.Decode(&doc)
 		if errors.Is(err, io.EOF) {
 			return docs
 		}
@@ -37,23 +54,32 @@ func asYAML(t testing.TB, img *image.Image, o export.Options) []any {
 	}
 }
 
-// asJSON is what a JSON reader makes of the items.
-func asJSON(t testing.TB, img *image.Image, o export.Options) []any {
+// asJSON exports img as JSON and returns the decoded items.
+func asJSON(t testing.TB, img *image.Image, opts export.Options) []any {
 	t.Helper()
 	var list struct {
-		APIVersion, Kind string
-		Items            []any
+		APIVersion string
+		Kind       string
+		Items      []any
 	}
-	if err := json.Unmarshal([]byte(captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, img, o) })), &list); err != nil {
+	if err := json.Unmarshal([]byte(render(t, "json", img, opts)), &list); err != nil {
 		t.Fatal(err)
 	}
 	if list.APIVersion != export.APIVersion || list.Kind != "List" {
-		t.Fatalf("the list is %s %s", list.APIVersion, list.Kind)
+		t.Fatalf("got %s %s, want %s List", list.APIVersion, list.Kind, export.APIVersion)
 	}
 	return list.Items
 }
 
-// normalizeNumbers gives numbers one type, so that YAML's and JSON's can be compared.
+// field returns the value at a path of keys in a decoded document.
+func field(doc any, keys ...string) any {
+	for _, key := range keys {
+		doc = doc.(map[string]any)[key]
+	}
+	return doc
+}
+
+// normalizeNumbers converts the integers in v to float64, the type of all JSON numbers.
 func normalizeNumbers(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -70,87 +96,106 @@ func normalizeNumbers(v any) any {
 	return v
 }
 
-// Whatever the names and values are, readers of YAML and JSON read the same documents, and in them those names and values.
+// checkFormsAgree checks that YAML and JSON decode to the same documents.
+func checkFormsAgree(t *testing.T, img *image.Image, opts export.Options) {
+	t.Helper()
+	fromYAML := normalizeNumbers(asYAML(t, img, opts))
+	fromJSON := normalizeNumbers(asJSON(t, img, opts))
+	if !reflect.DeepEqual(fromYAML, fromJSON) {
+		t.Errorf("YAML decodes to\n%v\nbut JSON to\n%v", fromYAML, fromJSON)
+	}
+}
+
+// Arbitrary names and values survive both YAML and JSON unchanged.
 func TestFormsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
+		name := nameGenerator().Draw(rt, "name")
+		key := nameGenerator().Draw(rt, "key")
+		value := nameGenerator().Draw(rt, "value")
+
 		s := newState()
-		name, key, value := nameGenerator().Draw(rt, "name"), nameGenerator().Draw(rt, "key"), nameGenerator().Draw(rt, "value")
 		s.topic("t", [][]int32{{1, 2}, {2}}, key, value)
 		s.config(image.GroupConfig, name, "k", value)
 		if name != "" {
 			s.quota("producer_byte_rate", rapid.Float64Range(0, 1e18).Draw(rt, "rate"), "user", name)
 		}
-		s.acl(2, 3, name, value, key, 3, 3)
+		s.acl(topicResource, literal, name, value, key, opRead, allow)
 		s.user(name, image.ScramSHA256)
 		s.token(name)
-		o := export.Options{Kinds: allKinds, ShowSecrets: true, Origin: name, Tool: value}
-		a, b := normalizeNumbers(asYAML(t, s.Image, o)), normalizeNumbers(asJSON(t, s.Image, o))
-		if !reflect.DeepEqual(a, b) {
-			rt.Fatalf("YAML reads\n%v\nand JSON\n%v", a, b)
+
+		opts := export.Options{Kinds: allKinds, ShowSecrets: true, Origin: name, Tool: value}
+		docs := asYAML(t, s.Image, opts)
+		items := asJSON(t, s.Image, opts)
+		if !reflect.DeepEqual(normalizeNumbers(docs), normalizeNumbers(items)) {
+			rt.Fatalf("YAML decodes to\n%v\nbut JSON to\n%v", docs, items)
 		}
-		topic := a.([]any)[1].(map[string]any)["spec"].(map[string]any)
-		if got := topic["configs"].(map[string]any)[key]; got != value {
-			rt.Fatalf("configuration %q reads %q, not %q", key, got, value)
+
+		if got := field(docs[1], "spec", "configs", key); got != value {
+			rt.Fatalf("topic config %q = %q, want %q", key, got, value)
 		}
-		last := a.([]any)[len(a.([]any))-1].(map[string]any)["spec"].(map[string]any)
-		if last["resourceName"] != name || last["principal"] != value || last["host"] != key {
-			rt.Fatalf("the ACL reads %v", last)
+		acl := field(docs[len(docs)-1], "spec")
+		if field(acl, "resourceName") != name || field(acl, "principal") != value || field(acl, "host") != key {
+			rt.Fatalf("ACL = %v, want resource %q, principal %q and host %q", acl, name, value, key)
 		}
 	})
 }
 
-func TestHardNames(t *testing.T) {
+func TestHardNamesRoundTrip(t *testing.T) {
+	opts := export.Options{Kinds: allKinds}
 	for _, name := range hardNames {
 		s := newState()
 		s.user(name, image.ScramSHA512)
-		for _, docs := range [][]any{asYAML(t, s.Image, export.Options{Kinds: allKinds}), asJSON(t, s.Image, export.Options{Kinds: allKinds})} {
-			if got := docs[1].(map[string]any)["metadata"].(map[string]any)["name"]; got != name {
-				t.Errorf("%q reads %q", name, got)
+		for _, docs := range [][]any{asYAML(t, s.Image, opts), asJSON(t, s.Image, opts)} {
+			if got := field(docs[1], "metadata", "name"); got != name {
+				t.Errorf("user name = %q, want %q", got, name)
 			}
 		}
 	}
 }
 
-// What other readers of YAML take for something else is quoted, and a text that is no UTF-8 reads the same in both forms.
-func TestQuoted(t *testing.T) {
+// Strings that some YAML parsers take for other types are quoted, and both forms replace
+// invalid UTF-8 in the same way.
+func TestAmbiguousValuesAreQuoted(t *testing.T) {
 	s := newState()
 	s.config(image.GroupConfig, "g", "=", "\ta\n\tb", "b", "\xff", "c", "yes", "d", "1:30", "e", "1e3")
 	s.quota("producer_byte_rate", 1e6, "user", "u")
 	s.quota("consumer_byte_rate", math.NaN(), "user", "u")
-	got := captureOutput(t, func(b *strings.Builder) error {
-		return export.WriteYAML(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true})
-	})
-	for _, want := range []string{`    "=": "\ta\n\tb"`, `    b: \uFFFD`, `    c: "yes"`, `    d: "1:30"`, `    e: "1e3"`, "    producer_byte_rate: 1000000\n", "    consumer_byte_rate: NaN\n"} {
-		if !strings.Contains(strings.ReplaceAll(got, "\uFFFD", `\uFFFD`), want) {
-			t.Errorf("%s is not in\n%s", want, got)
-		}
-	}
-	got = captureOutput(t, func(b *strings.Builder) error {
-		return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true})
-	})
-	for _, want := range []string{`"b":"\ufffd"`, `"consumer_byte_rate":"NaN","producer_byte_rate":1000000`} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%s is not in\n%s", want, got)
-		}
-	}
+	opts := export.Options{Kinds: allKinds, ShowSecrets: true}
+
+	checkContents(
+		t,
+		render(t, "yaml", s.Image, opts),
+		`    "=": "\ta\n\tb"`,
+		"    b: \uFFFD",
+		`    c: "yes"`,
+		`    d: "1:30"`,
+		`    e: "1e3"`,
+		"    producer_byte_rate: 1000000\n",
+		"    consumer_byte_rate: NaN\n",
+	)
+	checkContents(
+		t,
+		render(t, "json", s.Image, opts),
+		`"b":"\ufffd"`,
+		`"consumer_byte_rate":"NaN","producer_byte_rate":1000000`,
+	)
 }
 
-// An export of any length is a document for each object.
-func TestManyDocuments(t *testing.T) {
+func TestLargeExportHasOneDocumentPerObject(t *testing.T) {
+	const acls = 2000
 	s := newState()
-	for i := range 2000 {
-		s.acl(2, 3, "topic-"+strconv.Itoa(i), "User:a", "*", 3, 3)
+	for i := range acls {
+		s.acl(topicResource, literal, "topic-"+strconv.Itoa(i), "User:a", "*", opRead, allow)
 	}
-	docs := asYAML(t, s.Image, export.Options{Kinds: allKinds})
-	if len(docs) != 2001 {
-		t.Fatalf("%d documents", len(docs))
+
+	opts := export.Options{Kinds: allKinds}
+	if got := len(asYAML(t, s.Image, opts)); got != 1+acls {
+		t.Fatalf("got %d documents, want a header and %d ACLs", got, acls)
 	}
-	if !reflect.DeepEqual(normalizeNumbers(docs), normalizeNumbers(asJSON(t, s.Image, export.Options{Kinds: allKinds}))) {
-		t.Error("YAML and JSON differ")
-	}
+	checkFormsAgree(t, s.Image, opts)
 }
 
-// richState is a state with every kind of object.
+// richState returns a cluster with every kind of object.
 func richState() *state {
 	s := newState()
 	s.apply(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 29})
@@ -166,65 +211,57 @@ func richState() *state {
 	s.user("alice", image.ScramSHA256)
 	s.user("alice", image.ScramSHA512)
 	s.token("tok")
-	s.acl(2, 4, "ord", "User:alice", "*", 3, 3)
-	s.acl(2, 4, "ord", "User:alice", "*", 8, 3)
+	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opRead, allow)
+	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opDescribe, allow)
 	return s
 }
 
 func TestYAML(t *testing.T) {
-	got := captureOutput(t, func(b *strings.Builder) error {
-		return export.WriteYAML(b, richState().Image, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", Damaged: 2})
-	})
-	golden.Check(t, "rich.yaml", got)
-	if strings.Contains(got, "sesame") || strings.Contains(got, "salt") {
-		t.Error("a secret is shown")
-	}
-	got = captureOutput(t, func(b *strings.Builder) error {
-		return export.WriteYAML(b, richState().Image, export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true})
-	})
-	for _, want := range []string{"    ssl.keystore.password: sesame\n", "    salt: c2FsdHNhbHQ=\n"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not in\n%s", want, got)
-		}
-	}
-	if strings.Contains(got, "kind: Topic") || strings.Contains(got, "hiddenConfigs") {
-		t.Errorf("what was not asked for is in\n%s", got)
-	}
+	img := richState().Image
+	all := render(t, "yaml", img, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", Damaged: 2})
+	golden.Check(t, "rich.yaml", all)
+	checkContents(t, all, "!sesame", "!salt")
+
+	withSecrets := export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true}
+	checkContents(
+		t,
+		render(t, "yaml", img, withSecrets),
+		"    ssl.keystore.password: sesame\n",
+		"    salt: c2FsdHNhbHQ=\n",
+		"!kind: Topic",
+		"!hiddenConfigs",
+	)
 }
 
-// A reassignment is reported with what is added and removed; the factor is that after it.
-func TestReassigning(t *testing.T) {
+// A partition that is being reassigned is exported with its target replicas.
+func TestOngoingReassignment(t *testing.T) {
 	s := newState()
 	id := metadata.UUID{1}
 	s.apply(&metadata.TopicRecord{Name: "t", TopicId: id})
 	s.partition(id, 0, []int32{3, 4, 1, 2}, []int32{3, 4}, []int32{1, 2})
-	got := captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, export.Options{Kinds: allKinds}) })
-	for _, want := range []string{"  replicationFactor: 2\n", "  - {partition: 0, replicas: [3, 4, 1, 2], adding: [3, 4], removing: [1, 2]}\n"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not in\n%s", want, got)
-		}
-	}
+
+	checkContents(
+		t,
+		render(t, "yaml", s.Image, export.Options{Kinds: allKinds}),
+		"  replicationFactor: 2\n",
+		"  - {partition: 0, replicas: [3, 4, 1, 2], adding: [3, 4], removing: [1, 2]}\n",
+	)
 	script, _ := exportScript(t, s, export.Options{})
-	if !strings.Contains(script, "--replica-assignment 3:4\n") || !strings.Contains(script, `# topic "t" was being reassigned`) {
-		t.Error(script)
-	}
+	checkContents(t, script, "--replica-assignment 3:4\n", `# topic "t" was being reassigned`)
 }
 
-// failing accepts no byte.
-type failing struct{}
+var errDiskFull = errors.New("disk full")
 
-var errFull = errors.New("disk full")
+// failingWriter fails every write with errDiskFull.
+type failingWriter struct{}
 
-func (failing) Write([]byte) (int, error) { return 0, errFull }
+func (failingWriter) Write([]byte) (int, error) { return 0, errDiskFull }
 
-func TestWriteErrors(t *testing.T) {
-	img, o := richState().Image, export.Options{Kinds: allKinds}
-	_, err := export.WriteCommands(failing{}, img, o)
-	for form, err := range map[string]error{
-		"yaml": export.WriteYAML(failing{}, img, o), "json": export.WriteJSON(failing{}, img, o), "commands": err,
-	} {
-		if !errors.Is(err, errFull) {
-			t.Errorf("%s: %v", form, err)
+func TestWriteErrorsAreReturned(t *testing.T) {
+	for form, write := range writers {
+		err := write(failingWriter{}, richState().Image, export.Options{Kinds: allKinds})
+		if !errors.Is(err, errDiskFull) {
+			t.Errorf("%s: error = %v, want %v", form, err, errDiskFull)
 		}
 	}
 }

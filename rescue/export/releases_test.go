@@ -10,172 +10,198 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
-// firsts are words and the release whose tools took them first; until is the last that did, the newest when it is empty: KIP-937 and
-// KIP-724 (timestamps, message formats), KIP-390 (levels of compression), KIP-950 (remote.log), KIP-714 (client-metrics), KIP-848,
-// KIP-932 and KIP-1071 (groups).
-var firsts = []struct {
-	kind         int8
-	key          string
-	since, until string
+// configLifetimes lists the releases whose tools accept some configs. The sources are
+// KIP-937 and KIP-724 (timestamps and message formats), KIP-390 (compression levels),
+// KIP-950 (remote.log), KIP-714 (client metrics), and KIP-848, KIP-932 and KIP-1071 (groups).
+var configLifetimes = []struct {
+	kind  int8
+	key   string
+	since release.Release
+	until release.Release // zero if the newest release accepts the key
 }{
-	{image.TopicConfig, "retention.ms", "3.3", ""},
-	{image.TopicConfig, "remote.storage.enable", "3.3", ""},
-	{image.TopicConfig, "message.format.version", "3.3", "3.9"},
-	{image.TopicConfig, "message.timestamp.difference.max.ms", "3.3", "3.9"},
-	{image.TopicConfig, "message.downconversion.enable", "3.3", "3.9"},
-	{image.TopicConfig, "message.timestamp.after.max.ms", "3.6", ""},
-	{image.TopicConfig, "message.timestamp.before.max.ms", "3.6", ""},
-	{image.TopicConfig, "compression.zstd.level", "3.8", ""},
-	{image.TopicConfig, "remote.log.copy.disable", "3.9", ""},
-	{image.TopicConfig, "remote.log.delete.on.disable", "3.9", ""},
-	{image.ClientMetricsConfig, "interval.ms", "3.7", ""},
-	{image.ClientMetricsConfig, "match", "3.7", ""},
-	{image.ClientMetricsConfig, "metrics", "3.7", ""},
-	{image.GroupConfig, "consumer.session.timeout.ms", "4.0", ""},
-	{image.GroupConfig, "share.auto.offset.reset", "4.0", ""},
-	{image.GroupConfig, "share.isolation.level", "4.1", ""},
-	{image.GroupConfig, "streams.session.timeout.ms", "4.1", ""},
-	{image.GroupConfig, "streams.initial.rebalance.delay.ms", "4.2", ""},
-	{image.BrokerConfig, "num.io.threads", "3.3", ""},
-	{image.BrokerConfig, "log.message.downconversion.enable", "3.3", "3.9"},
-	{image.BrokerConfig, "my.plugin.setting", "3.3", ""},
-	{image.BrokerLoggerConfig, "kafka.server", "3.3", ""},
+	{kind: image.TopicConfig, key: "retention.ms", since: release.V3_3},
+	{kind: image.TopicConfig, key: "remote.storage.enable", since: release.V3_3},
+	{kind: image.TopicConfig, key: "message.format.version", since: release.V3_3, until: release.V3_9},
+	{
+		kind:  image.TopicConfig,
+		key:   "message.timestamp.difference.max.ms",
+		since: release.V3_3,
+		until: release.V3_9,
+	},
+	{kind: image.TopicConfig, key: "message.downconversion.enable", since: release.V3_3, until: release.V3_9},
+	{kind: image.TopicConfig, key: "message.timestamp.after.max.ms", since: release.V3_6},
+	{kind: image.TopicConfig, key: "message.timestamp.before.max.ms", since: release.V3_6},
+	{kind: image.TopicConfig, key: "compression.zstd.level", since: release.V3_8},
+	{kind: image.TopicConfig, key: "remote.log.copy.disable", since: release.V3_9},
+	{kind: image.TopicConfig, key: "remote.log.delete.on.disable", since: release.V3_9},
+	{kind: image.ClientMetricsConfig, key: "interval.ms", since: release.V3_7},
+	{kind: image.ClientMetricsConfig, key: "match", since: release.V3_7},
+	{kind: image.ClientMetricsConfig, key: "metrics", since: release.V3_7},
+	{kind: image.GroupConfig, key: "consumer.session.timeout.ms", since: release.V4_0},
+	{kind: image.GroupConfig, key: "share.auto.offset.reset", since: release.V4_0},
+	{kind: image.GroupConfig, key: "share.isolation.level", since: release.V4_1},
+	{kind: image.GroupConfig, key: "streams.session.timeout.ms", since: release.V4_1},
+	{kind: image.GroupConfig, key: "streams.initial.rebalance.delay.ms", since: release.V4_2},
+	{kind: image.BrokerConfig, key: "num.io.threads", since: release.V3_3},
+	{
+		kind:  image.BrokerConfig,
+		key:   "log.message.downconversion.enable",
+		since: release.V3_3,
+		until: release.V3_9,
+	},
+	{kind: image.BrokerConfig, key: "my.plugin.setting", since: release.V3_3},
+	{kind: image.BrokerLoggerConfig, key: "kafka.server", since: release.V3_3},
 }
 
-// TestSinceAndUntil: a configuration is in the commands for the releases that know it, and reported as lost for all others.
-func TestSinceAndUntil(t *testing.T) {
-	for _, first := range firsts {
-		s := newState()
-		if first.kind == image.TopicConfig {
-			s.topic("1", [][]int32{{1}})
-		}
-		s.config(first.kind, "1", first.key, "1")
-		since, err := release.Parse(first.since)
-		if err != nil {
-			t.Fatal(err)
-		}
-		until := release.Newest()
-		if first.until != "" {
-			if until, err = release.Parse(first.until); err != nil {
-				t.Fatal(err)
+// A config is set for the releases that support it, and reported as lost for all others.
+func TestConfigsDependOnRelease(t *testing.T) {
+	isLostConfig := func(loss export.Loss) bool { return !strings.HasPrefix(loss.What, "topic ID") }
+	for _, test := range configLifetimes {
+		t.Run(test.key, func(t *testing.T) {
+			s := newState()
+			if test.kind == image.TopicConfig {
+				s.topic("1", [][]int32{{1}})
 			}
-		}
-		for _, rel := range release.All() {
-			script, result := exportScriptFor(t, s, rel)
-			named := strings.Contains(script, first.key+"=1\n")
-			lost := slices.ContainsFunc(result.Losses, func(l export.Loss) bool { return !strings.HasPrefix(l.What, "topic ID") })
-			if want := rel >= since && rel <= until; named != want || lost == want {
-				t.Errorf("%s for Kafka %s: named %v, lost %v, want %v\n%s", first.key, rel, named, lost, want, script)
+			s.config(test.kind, "1", test.key, "1")
+
+			for _, rel := range release.All() {
+				script, result := exportScriptFor(t, s, rel)
+				isSet := strings.Contains(script, test.key+"=1\n")
+				isLost := slices.ContainsFunc(result.Losses, isLostConfig)
+				want := rel >= test.since && (test.until == 0 || rel <= test.until)
+				if isSet != want || isLost == want {
+					t.Errorf("Kafka %s: set = %t and lost = %t, want %t and %t:\n%s",
+						rel, isSet, isLost, want, !want, script)
+				}
 			}
-		}
+		})
 	}
 }
 
-// exportScriptFor writes the commands for the tools of a release, 3.3 too, whose number is 0.
-func exportScriptFor(t testing.TB, s *state, rel release.Release) (script string, result export.Result) {
+// exportScriptFor returns the script for all objects of s, including secrets. Unlike
+// exportScript, it can select Kafka 3.3, which is the zero Release.
+func exportScriptFor(t testing.TB, s *state, rel release.Release) (string, export.Result) {
 	t.Helper()
-	script = captureOutput(t, func(b *strings.Builder) (err error) {
-		result, err = export.WriteCommands(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true, Release: rel})
-		return err
-	})
-	return script, result
+	return writeScript(t, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true, Release: rel})
 }
 
-// TestTopicConfigsOfReleases holds the names of topic configurations against those that the brokers' own configurations are the defaults
-// of, which were read from other classes of the jars.
-func TestTopicConfigsOfReleases(t *testing.T) {
+// writeScript returns the script for img with exactly the given options.
+func writeScript(t testing.TB, img *image.Image, opts export.Options) (string, export.Result) {
+	t.Helper()
+	var script strings.Builder
+	result, err := export.WriteCommands(&script, img, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return script.String(), result
+}
+
+// Every topic config for which a broker config provides the default must be exported. The
+// two lists of names come from different classes of Kafka, so they check each other.
+func TestTopicConfigsWithBrokerDefaultsAreSupported(t *testing.T) {
+	const value = "1048576" // also valid for segment.bytes
 	for _, rel := range release.All() {
-		known := map[string]bool{}
-		s := newState()
-		s.topic("t", [][]int32{{1}})
-		for _, key := range release.ConfigKeys(rel) {
-			for name := range strings.FieldsSeq(key.Topic) {
-				known[name] = true
-				s.config(image.TopicConfig, "t", name, "1048576") // valid for segment.bytes
+		t.Run(rel.String(), func(t *testing.T) {
+			s := newState()
+			s.topic("t", [][]int32{{1}})
+			names := map[string]bool{}
+			for _, key := range release.ConfigKeys(rel) {
+				for name := range strings.FieldsSeq(key.Topic) {
+					names[name] = true
+					s.config(image.TopicConfig, "t", name, value)
+				}
 			}
-		}
-		if len(known) < 15 {
-			t.Fatalf("Kafka %s: %d names prove nothing", rel, len(known))
-		}
-		script, _ := exportScriptFor(t, s, rel)
-		for name := range known {
-			if !strings.Contains(script, " --config "+name+"=1048576") {
-				t.Errorf("Kafka %s knows %s, and the commands leave it out", rel, name)
+			if len(names) < 15 {
+				t.Fatalf("found %d topic configs, want at least 15", len(names))
 			}
-		}
+
+			script, _ := exportScriptFor(t, s, rel)
+			for name := range names {
+				checkContents(t, script, " --config "+name+"="+value)
+			}
+		})
 	}
 }
 
-// TestBrokerModes: what a broker takes only from its file is lost, what it takes while it runs is not.
-func TestBrokerModes(t *testing.T) {
+// Dynamic broker configs are set, and read-only ones are reported as lost.
+func TestReadOnlyBrokerConfigsAreLost(t *testing.T) {
 	for _, rel := range []release.Release{release.V3_3, release.V3_9, release.V4_0, release.Newest()} {
 		s := newState()
-		want := map[string]bool{}
+		isDynamic := map[string]bool{}
 		for _, key := range release.ConfigKeys(rel) {
 			if !release.Sensitive(key.Name) {
-				want[key.Name] = key.Mode != release.ReadOnly
+				isDynamic[key.Name] = key.Mode != release.ReadOnly
 				s.config(image.BrokerConfig, "1", key.Name, "1")
 			}
 		}
+
 		script, result := exportScriptFor(t, s, rel)
-		lost := 0
-		for name, dynamic := range want {
-			if named := strings.Contains(script, " "+name+"=1") || strings.Contains(script, ","+name+"=1"); named != dynamic {
-				t.Errorf("Kafka %s: %s named %v", rel, name, named)
+		readOnly := 0
+		for name, want := range isDynamic {
+			isSet := strings.Contains(script, " "+name+"=1") || strings.Contains(script, ","+name+"=1")
+			if isSet != want {
+				t.Errorf("Kafka %s: %s is set = %t, want %t", rel, name, isSet, want)
 			}
-			if !dynamic {
-				lost++
+			if !want {
+				readOnly++
 			}
 		}
-		if len(result.Losses) != 1 || result.Losses[0].Count != lost || lost == len(want) {
-			t.Errorf("Kafka %s: %v, want %d", rel, result.Losses, lost)
+
+		if readOnly == len(isDynamic) {
+			t.Errorf("Kafka %s has no dynamic broker configs", rel)
+		}
+		if len(result.Losses) != 1 || result.Losses[0].Count != readOnly {
+			t.Errorf("Kafka %s: losses = %v, want %d configs", rel, result.Losses, readOnly)
 		}
 	}
 }
 
-// TestOperationsOfReleases: an operation is in the commands for the releases whose kafka-acls.sh takes it for the type of resource.
-func TestOperationsOfReleases(t *testing.T) {
-	numbers := map[string]int8{}
-	for number, name := range image.Operations {
-		numbers[name] = int8(number)
-	}
-	never := release.Release(100)
-	for _, test := range []struct {
-		kind      int8
+// An ACL is created only if the release's kafka-acls.sh accepts its operation for its
+// resource type.
+func TestACLOperationsDependOnRelease(t *testing.T) {
+	never := release.Newest() + 1
+	tests := []struct {
+		resource  int8
 		operation string
 		since     release.Release
 	}{
-		{2, "READ", release.V3_3},
-		{2, "ALTER_CONFIGS", release.V3_3},
-		{2, "IDEMPOTENT_WRITE", never},
-		{3, "READ", release.V3_3},
-		{3, "WRITE", never},
-		{3, "DESCRIBE_CONFIGS", release.V4_0},
-		{3, "ALTER_CONFIGS", release.V4_0},
-		{4, "CLUSTER_ACTION", release.V3_3},
-		{4, "IDEMPOTENT_WRITE", release.V3_3},
-		{4, "READ", never},
-		{5, "WRITE", release.V3_3},
-		{5, "TWO_PHASE_COMMIT", release.V4_1},
-		{5, "READ", never},
-		{6, "DESCRIBE", release.V3_3},
-		{6, "ALTER", never},
-		{7, "CREATE_TOKENS", release.V3_3},
-		{7, "DESCRIBE_TOKENS", release.V3_3},
-		{7, "DESCRIBE", never},
-		{2, "ALL", release.V3_3},
-		{7, "ALL", release.V3_3},
-	} {
+		{resource: topicResource, operation: "READ", since: release.V3_3},
+		{resource: topicResource, operation: "ALTER_CONFIGS", since: release.V3_3},
+		{resource: topicResource, operation: "IDEMPOTENT_WRITE", since: never},
+		{resource: groupResource, operation: "READ", since: release.V3_3},
+		{resource: groupResource, operation: "WRITE", since: never},
+		{resource: groupResource, operation: "DESCRIBE_CONFIGS", since: release.V4_0},
+		{resource: groupResource, operation: "ALTER_CONFIGS", since: release.V4_0},
+		{resource: clusterResource, operation: "CLUSTER_ACTION", since: release.V3_3},
+		{resource: clusterResource, operation: "IDEMPOTENT_WRITE", since: release.V3_3},
+		{resource: clusterResource, operation: "READ", since: never},
+		{resource: transactionalIDResource, operation: "WRITE", since: release.V3_3},
+		{resource: transactionalIDResource, operation: "TWO_PHASE_COMMIT", since: release.V4_1},
+		{resource: transactionalIDResource, operation: "READ", since: never},
+		{resource: tokenResource, operation: "DESCRIBE", since: release.V3_3},
+		{resource: tokenResource, operation: "ALTER", since: never},
+		{resource: userResource, operation: "CREATE_TOKENS", since: release.V3_3},
+		{resource: userResource, operation: "DESCRIBE_TOKENS", since: release.V3_3},
+		{resource: userResource, operation: "DESCRIBE", since: never},
+		{resource: topicResource, operation: "ALL", since: release.V3_3},
+		{resource: userResource, operation: "ALL", since: release.V3_3},
+	}
+
+	for _, test := range tests {
 		name := "x"
-		if test.kind == 4 {
+		if test.resource == clusterResource {
 			name = "kafka-cluster"
 		}
+		operation := int8(slices.Index(image.Operations, test.operation))
 		s := newState()
-		s.acl(test.kind, 3, name, "User:a", "*", numbers[test.operation], 3)
+		s.acl(test.resource, literal, name, "User:a", "*", operation, allow)
+
 		for _, rel := range release.All() {
 			_, result := exportScriptFor(t, s, rel)
-			if want := rel >= test.since; (result.Commands == 1) != want || (len(result.Losses) == 0) != want {
-				t.Errorf("%s on %d, Kafka %s: %+v", test.operation, test.kind, rel, result)
+			want := rel >= test.since
+			if (result.Commands == 1) != want || (len(result.Losses) == 0) != want {
+				t.Errorf("%s on resource type %d, Kafka %s: result = %+v, want created = %t",
+					test.operation, test.resource, rel, result, want)
 			}
 		}
 	}
