@@ -19,11 +19,23 @@ func TestStopOnImpact(t *testing.T) {
 		restarted map[int32]bool
 		want      string // empty if the restart continues
 	}{
-		{"no impact", "2", []int32{1, 2, 3}, controllersDone, ""},
-		{"writes are blocked", "3", []int32{1, 2, 3}, controllersDone, "will reject writes with acks=all"},
-		{"safe nodes come first", "3", []int32{1, 2, 3}, nil, ""},
-		{"two voters", "2", []int32{1, 2}, brokersDone, "the quorum will lose its majority"},
-		{"unknown voters", "2", nil, nil, "its voters are unknown"},
+		{name: "no impact", minISR: "2", voters: []int32{1, 2, 3}, restarted: controllersDone},
+		{
+			name:      "writes are blocked",
+			minISR:    "3",
+			voters:    []int32{1, 2, 3},
+			restarted: controllersDone,
+			want:      "will reject writes with acks=all",
+		},
+		{name: "safe nodes come first", minISR: "3", voters: []int32{1, 2, 3}},
+		{
+			name:      "two voters",
+			minISR:    "2",
+			voters:    []int32{1, 2},
+			restarted: brokersDone,
+			want:      "the quorum will lose its majority",
+		},
+		{name: "unknown voters", minISR: "2", want: "its voters are unknown"},
 	}
 
 	for _, test := range tests {

@@ -11,14 +11,24 @@ import (
 
 func TestValidPartIncludesEpochWithLateLeaderChange(t *testing.T) {
 	noOp := &metadata.NoOpRecord{}
-	for _, test := range []struct {
+	tests := []struct {
 		name    string
 		node    *lab.Node
 		wantEnd int64
 	}{
-		{"late LeaderChange", lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Elect(2, 1, 1).Append(2, noOp), 4},
-		{"no LeaderChange", lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Elect(3, 1, 1), 1},
-	} {
+		{
+			name:    "late LeaderChange",
+			node:    lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Elect(2, 1, 1).Append(2, noOp),
+			wantEnd: 4,
+		},
+		{
+			name:    "no LeaderChange",
+			node:    lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Elect(3, 1, 1),
+			wantEnd: 1,
+		},
+	}
+
+	for _, test := range tests {
 		read, err := copies.Read([]*metalog.Log{test.node.Log(t)})
 		if err != nil {
 			t.Fatal(err)

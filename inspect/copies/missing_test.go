@@ -10,12 +10,15 @@ import (
 )
 
 func TestCopyWithDeletedSegmentIsIncomplete(t *testing.T) {
-	// The log of the node ends before offset 2.
-	for leftover, wantWhole := range map[string]bool{
+	// The log of the node ends before offset 2. A leftover file can show that a later
+	// segment once existed.
+	wantCompleteByLeftover := map[string]bool{
 		"00000000000000000002.snapshot": true,
 		"00000000000000000009.snapshot": false,
 		"00000000000000000002.index":    false,
-	} {
+	}
+
+	for leftover, wantComplete := range wantCompleteByLeftover {
 		node := lab.NewNode(1).Elect(1, 1, 1).Append(1, &metadata.NoOpRecord{})
 		node.Extra[metalog.PartitionDir+"/"+leftover] = nil
 
@@ -23,8 +26,8 @@ func TestCopyWithDeletedSegmentIsIncomplete(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := assessment.Best(); c.Whole() != wantWhole {
-			t.Errorf("with %s: got findings %v, want a complete copy: %t", leftover, c.Findings, wantWhole)
+		if c := assessment.Best(); c.Whole() != wantComplete {
+			t.Errorf("with %s: got findings %v, want a complete copy: %t", leftover, c.Findings, wantComplete)
 		}
 	}
 }
