@@ -106,15 +106,9 @@ func TestNamesCannotEscapeComments(t *testing.T) {
 }
 
 func TestJSONHasOneUnescapedItemPerLine(t *testing.T) {
-	const (
-		topic   = 2
-		literal = 3
-		read    = 3
-		allow   = 3
-	)
 	s := newState()
-	s.acl(topic, literal, "<a>&b", "User:a", "*", read, allow)
-	s.acl(topic, literal, "t", "User:a", "*", read, allow)
+	s.acl(topicResource, literal, "<a>&b", "User:a", "*", opRead, allow)
+	s.acl(topicResource, literal, "t", "User:a", "*", opRead, allow)
 	got := captureOutput(t, func(b *strings.Builder) error {
 		return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds})
 	})
