@@ -120,8 +120,8 @@ func (app *App) jvmFromEnvironment(authority fsx.Authority) config.JVM {
 	return config.JVM{Properties: properties, ReadFile: authority.ReadFile}
 }
 
-// jvmFinder returns [config.Options.FindJVM]. A running node knows best which JAAS file it
-// uses: start scripts and systemd units set a KAFKA_OPTS that kraftctl does not inherit.
+// jvmFinder returns [config.Options.FindJVM]. It prefers the JAAS file of the running node,
+// because start scripts and systemd units set a KAFKA_OPTS that kraftctl does not inherit.
 func (app *App) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
 	return func(node *config.Node) config.JVM {
 		if process := collect.FindProcess(node.File, node.MetadataLogDir); process != nil {
@@ -133,8 +133,10 @@ func (app *App) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM
 	}
 }
 
+// jvmOfProcess returns the JVM of a running node. Files that its system properties name are
+// read with the permissions of the node's user.
 func jvmOfProcess(process *collect.Process, authority fsx.Authority) config.JVM {
-	// Whoever can write the configuration chooses the servers that receive the credentials,
+	// A user who can write the configuration chooses the servers that receive the credentials,
 	// so that user's permissions apply even if root runs the node.
 	if process.User.UID == 0 {
 		return process.JVM(authority.ReadFile)

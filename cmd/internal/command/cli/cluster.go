@@ -3,14 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"syscall"
-	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -22,7 +16,8 @@ import (
 // IsCluster reports whether an argument is the address of a running cluster:
 // kafka://HOST:PORT or k8s://NAMESPACE/NAME.
 func IsCluster(argument string) bool {
-	return strings.HasPrefix(argument, remote.Scheme) || kube.IsAddress(argument) && !kube.IsPodAddress(argument)
+	isWorkload := kube.IsAddress(argument) && !kube.IsPodAddress(argument)
+	return strings.HasPrefix(argument, remote.Scheme) || isWorkload
 }
 
 // RejectVolumeAddress returns an error for k8s://NAMESPACE/pod/NAME, for commands that
@@ -36,7 +31,7 @@ func RejectVolumeAddress(argument string) error {
 		"use "+strings.Replace(argument, "/pod/", "/", 1)+" to connect to the pod")
 }
 
-// ClusterOptions returns the way to the cluster at an address. For a k8s:// address, the
+// ClusterOptions returns the connection options for an address. For a k8s:// address, the
 // servers are its controllers, and the first call opens their port-forwards. That call must
 // precede [App.EndInTime], and must not run concurrently with another.
 func (app *App) ClusterOptions(address string) (remote.Options, error) {
@@ -76,7 +71,8 @@ func (app *App) BrokerOptions(address string) (remote.Options, error) {
 		"%s has no running broker whose listeners are known", address)
 }
 
-// ForwardTo returns the way to some servers of a workload; see [App.ClusterOptions].
+// ForwardTo returns the connection options for some servers of a workload, and opens their
+// port-forwards. The restrictions of [App.ClusterOptions] apply.
 func (app *App) ForwardTo(workload *kube.Workload, role remote.Role, servers []string) (remote.Options, error) {
 	if workload.Members[0].IsStrimzi() && app.remote.clientFileFor(role).name == "" {
 		return remote.Options{}, UsageError(
@@ -114,6 +110,7 @@ func (app *App) ForwardToBrokers(workload *kube.Workload, limit int) map[int32]s
 	return addresses
 }
 
+// noteAssumedPort prints a note if the port of a controller had to be guessed.
 func (app *App) noteAssumedPort(workload *kube.Workload) {
 	for _, listener := range workload.ControllerListeners() {
 		if listener.Assumption != "" {
@@ -130,51 +127,6 @@ func (state *kubernetesState) closeForwards() {
 		_ = state.forwarder.Close() // never fails
 		state.stopWatching()
 	}
-}
-
-// signalHandlers counts the contexts of [Interruptible] that are active or were interrupted.
-var signalHandlers atomic.Int32
-
-// closeOnSignal closes a forwarder before Ctrl-C or SIGTERM ends the process. If the command
-// handles the signal itself, the forwarder stays open until the command returns.
-func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
-	signals := make(chan os.Signal, 1)
-	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
-		if !signal.Ignored(sig) {
-			signal.Notify(signals, sig)
-		}
-	}
-
-	stopped := make(chan struct{})
-	var watcher sync.WaitGroup
-	watcher.Go(func() {
-		defer signal.Stop(signals)
-		select {
-		case <-stopped:
-		case sig := <-signals:
-			if signalHandlers.Load() == 0 {
-				_ = forwarder.Close() // never fails
-				signal.Stop(signals)
-				raise(sig)
-			}
-		}
-	})
-
-	// The command fails as soon as its port-forwards are closed, but must not exit before the
-	// signal has been raised.
-	return func() {
-		close(stopped)
-		watcher.Wait()
-	}
-}
-
-// raise ends the process with a signal, so that a calling shell sees the interrupt.
-func raise(sig os.Signal) {
-	self, err := os.FindProcess(os.Getpid())
-	if err == nil && self.Signal(sig) == nil { // Windows cannot send signals
-		time.Sleep(time.Second) // the signal is delivered asynchronously
-	}
-	os.Exit(int(ExitFailure))
 }
 
 // RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.

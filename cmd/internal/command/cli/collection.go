@@ -29,7 +29,11 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
+// This file reads nodes on other machines. It runs kraftctl collect on each machine and opens
+// the resulting archive, which is called a collection, like a local one.
+
 const (
+	// remoteCommandVariable provides the default of --remote-command.
 	remoteCommandVariable = "KRAFTCTL_REMOTE_COMMAND"
 
 	// maxParallelHosts keeps a large cluster from exhausting this machine's processes.
@@ -39,7 +43,7 @@ const (
 	maxRemoteFiles = 100_000
 )
 
-// hostFlags say how to run kraftctl on other machines.
+// hostFlags holds the flags that control how to run kraftctl on other machines.
 type hostFlags struct {
 	command string
 	timeout time.Duration
@@ -104,12 +108,13 @@ func (app *App) FetchHosts(arguments []string) error {
 	var hosts, pods []string
 	for _, argument := range arguments {
 		address, _ := SplitPoint(argument)
-		switch {
-		case !IsHost(address), app.archives[address] != nil:
-		case slices.Contains(hosts, address), slices.Contains(pods, address):
-		case kube.IsAddress(address):
+		isKnown := app.archives[address] != nil || slices.Contains(hosts, address) || slices.Contains(pods, address)
+		if !IsHost(address) || isKnown {
+			continue
+		}
+		if kube.IsAddress(address) {
 			pods = append(pods, address)
-		default:
+		} else {
 			hosts = append(hosts, address)
 		}
 	}
@@ -120,6 +125,7 @@ func (app *App) FetchHosts(arguments []string) error {
 	return app.fetchPods(pods)
 }
 
+// fetchOverSSH is [App.FetchHosts] for ssh:// addresses.
 func (app *App) fetchOverSSH(addresses []string) error {
 	var downloads []*download
 	for _, address := range addresses {
@@ -142,7 +148,7 @@ func (app *App) fetchOverSSH(addresses []string) error {
 	var group sync.WaitGroup
 	for _, d := range downloads {
 		d.spool = source.NewSpool("")
-		app.keep(d.spool)
+		app.closeWithScope(d.spool)
 		group.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
@@ -171,6 +177,8 @@ func (app *App) fetchOverSSH(addresses []string) error {
 	return nil
 }
 
+// download runs kraftctl collect on a host, and stores the output in d.spool and any error
+// in d.err. It discards the output of an earlier attempt.
 func (app *App) download(ctx context.Context, d *download, options transport.Options) {
 	app.logCommand(d.endpoint.CommandLine(options))
 	if err := d.spool.Reset(); err != nil {
@@ -183,11 +191,13 @@ func (app *App) download(ctx context.Context, d *download, options transport.Opt
 	d.err = transport.Fetch(ctx, d.endpoint, options, d.spool)
 }
 
+// isInteractive reports whether the user can answer prompts on a terminal.
 func (app *App) isInteractive() bool {
 	in, isFile := app.In.(io.Writer)
 	return isFile && output.Terminal(in) && output.Terminal(app.rawErr)
 }
 
+// unpack opens and verifies the archive that d has received.
 func (app *App) unpack(d *download) *openedArchive {
 	if d.err != nil {
 		return &openedArchive{err: d.err}
@@ -198,7 +208,7 @@ func (app *App) unpack(d *download) *openedArchive {
 	if err != nil {
 		return &openedArchive{err: err}
 	}
-	app.keep(src)
+	app.closeWithScope(src)
 
 	opened := app.verifyArchive(src)
 	if opened.err == nil && opened.collection == nil {
@@ -265,7 +275,7 @@ func OpenCollection(app *App, argument string) (*Target, error) {
 		}
 	}
 
-	target, err := OpenTarget(app, argument, whatPath)
+	target, err := OpenTarget(app, argument, pathHint)
 	if err != nil || target.Collection == nil {
 		return nil, err
 	}
@@ -295,13 +305,4 @@ func CombineCollections(targets []*Target, detected whichkafka.Answer, overrides
 		nodes = append(nodes, node)
 	}
 	return collect.Combine(nodes, version, overrides)
-}
-
-// Warn prints an error that does not end the command. consequence says what it means for
-// the result.
-func (app *App) Warn(err error, consequence string) {
-	fmt.Fprintf(app.Err, "kraftctl: warning: %s\n  %s\n", text.Escape(err.Error()), text.Escape(consequence))
-	if explained, ok := errors.AsType[*ExitError](err); ok && explained.Hint != "" {
-		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(explained.Hint))
-	}
 }

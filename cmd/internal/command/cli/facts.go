@@ -2,11 +2,8 @@ package cli
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
@@ -14,65 +11,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// Overrides holds the values of the --set flag, which corresponds to --override of
-// kafka-server-start.sh.
-type Overrides struct {
-	values []string
-}
-
-// Register adds the flag to a command.
-func (o *Overrides) Register(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&o.values, "set", nil,
-		"override a setting in the configuration file, as `key=value` (repeatable)")
-}
-
-// Properties returns the overrides in the order in which they were passed.
-func (o *Overrides) Properties() ([]config.Property, error) {
-	var properties []config.Property
-	for i, text := range o.values {
-		key, value, found := strings.Cut(text, "=")
-		if !found || key == "" {
-			// The argument is not quoted, because it may be or contain a password.
-			err := fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value", i+1)
-			return nil, UsageError(err, "for example, --set node.id=2")
-		}
-		properties = append(properties, config.Property{Key: key, Value: value})
-	}
-	return properties, nil
-}
-
-// LocationKeys are the settings that locate a node's log directories.
-var LocationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
-
-// ReadNodeConfigs reads the configuration files of some nodes. It returns an error for a
-// file of any other kind.
-func (app *App) ReadNodeConfigs(names []string) ([]*Configuration, error) {
-	var files []*Configuration
-	for _, name := range names {
-		file, err := app.ReadConfig(name)
-		if err != nil {
-			return nil, err
-		}
-		if filepath.Base(name) == metaprops.Name || !config.OfNode(file.Text) {
-			return nil, UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", name),
-				"pass the node's server.properties or its log directory")
-		}
-		files = append(files, file)
-	}
-	return files, nil
-}
-
-// Parse interprets the configuration as a Kafka version does.
-func (c *Configuration) Parse(version release.Release, overrides []config.Property) *collect.Config {
-	return collect.ParseConfig(c.Text, c.Options(version, overrides...))
-}
+// This file turns what kraftctl observes in its own environment into facts for the checks.
 
 // VersionFact returns a detected Kafka version as an observed fact. If none was detected, it
 // assumes the newest version that accepts all of the files, or else the newest version.
-func VersionFact(answer whichkafka.Answer, files []*Configuration, overrides []config.Property) collect.Fact[release.Release] {
+func VersionFact(
+	answer whichkafka.Answer, files []*Configuration, overrides []config.Property,
+) collect.Fact[release.Release] {
 	if answer.Guess == "" {
 		return collect.Observe(answer.Release)
 	}
@@ -94,7 +41,10 @@ func (app *App) UsesJAASFile() collect.Fact[bool] {
 	if options, _ := app.LookupEnv("KAFKA_OPTS"); strings.Contains(options, "java.security.auth.login.config") {
 		return collect.Observe(true)
 	}
-	return collect.NotKnown[bool](collect.Reason{Cause: collect.NotAvailable, Message: "KAFKA_OPTS does not name a JAAS file"})
+	return collect.NotKnown[bool](collect.Reason{
+		Cause:   collect.NotAvailable,
+		Message: "KAFKA_OPTS does not name a JAAS file",
+	})
 }
 
 // ClassPath returns the class path of the Kafka installation that a configuration file

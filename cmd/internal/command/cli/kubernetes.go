@@ -81,6 +81,7 @@ func (app *App) RefreshWorkload(address kube.Address) (*kube.Workload, error) {
 	return workload, nil
 }
 
+// logCommand logs the command line of a child process for --verbose.
 func (app *App) logCommand(words []string) {
 	app.verbose.printf("running %s", strings.Join(text.Each(words, text.ShellQuote), " "))
 }
@@ -142,6 +143,8 @@ func (app *App) RunOnVolumes(tasks []*kube.Task) error {
 	return nil
 }
 
+// confirmHelpers lists the changes to the Kubernetes cluster, and reports whether the user
+// allows them, either with a flag or at a prompt. Consent lasts for the rest of the command.
 func (app *App) confirmHelpers(interrupted <-chan struct{}, changes []string) bool {
 	state := app.kubernetes
 	if !state.allowHelpers && !app.isInteractive() {
@@ -184,7 +187,7 @@ func (app *App) fetchPods(addresses []string) error {
 			return err
 		}
 		spool := source.NewSpool("")
-		app.keep(spool)
+		app.closeWithScope(spool)
 		spools = append(spools, spool)
 		tasks = append(tasks, kube.CollectTask(member, spool))
 	}

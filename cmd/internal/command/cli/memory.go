@@ -11,6 +11,9 @@ import (
 // what is allocated while the garbage collector runs.
 const softMemoryLimit = 208 << 20
 
+// relaxedGCPercent is the garbage collection target of [App.CollectLessOften].
+const relaxedGCPercent = 300
+
 // collectsLessOften keeps a log that is opened after [App.CollectLessOften] from lowering the
 // garbage collection target. Like that target, it belongs to the process.
 var collectsLessOften atomic.Bool
@@ -29,7 +32,8 @@ func (app *App) LimitMemory() (stop func()) {
 		defer debug.SetMemoryLimit(previous)
 
 		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-		for ticks := time.Tick(100 * time.Millisecond); ; {
+		ticks := time.Tick(100 * time.Millisecond)
+		for {
 			select {
 			case <-done:
 				return
@@ -37,6 +41,7 @@ func (app *App) LimitMemory() (stop func()) {
 			}
 
 			// With a fixed limit, the collector would run continuously for a larger cluster.
+			// The limit therefore stays 20% above the live heap.
 			metrics.Read(sample)
 			live := int64(sample[0].Value.Uint64()) //nolint:gosec // a heap size
 			debug.SetMemoryLimit(max(softMemoryLimit, live+live/5))
@@ -51,11 +56,12 @@ func (app *App) LimitMemory() (stop func()) {
 func (app *App) CollectLessOften() (stop func()) {
 	if app.controlsMemory() {
 		collectsLessOften.Store(true)
-		debug.SetGCPercent(300)
+		debug.SetGCPercent(relaxedGCPercent)
 	}
 	return app.LimitMemory()
 }
 
+// controlsMemory reports whether the command may change the garbage collector's settings.
 func (app *App) controlsMemory() bool {
 	limit, _ := app.LookupEnv("GOMEMLIMIT")
 	return limit == "" && app.GivesWay

@@ -1,14 +1,15 @@
 package cli
 
-import (
-	"testing"
-
-	"golang.org/x/sys/unix"
-)
+import "testing"
 
 func TestLowerPriority(t *testing.T) {
 	lowerPriority()
-	if now, err := unix.Getpriority(unix.PRIO_PROCESS, 0); err != nil || 20-now < lowNice {
-		t.Errorf("nice is %d, %v", 20-now, err)
+
+	nice, err := niceValue(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if nice < lowNice {
+		t.Errorf("nice value after lowerPriority() = %d, want at least %d", nice, lowNice)
 	}
 }

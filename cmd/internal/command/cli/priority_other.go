@@ -2,4 +2,5 @@
 
 package cli
 
+// lowerPriority does nothing: kraftctl changes its scheduling priority only on Linux.
 func lowerPriority() {}

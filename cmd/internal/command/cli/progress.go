@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"strings"
 	"sync"
@@ -14,9 +13,11 @@ import (
 )
 
 const (
-	// longWork is how long a command must print nothing before its progress is shown.
-	longWork = time.Second
-	refresh  = 200 * time.Millisecond
+	// progressDelay is how long a command must print nothing before its progress is shown.
+	progressDelay = time.Second
+
+	// refreshInterval is how often the progress is redrawn.
+	refreshInterval = 200 * time.Millisecond
 )
 
 // progress shows on a terminal that a command is working, whenever the command has printed
@@ -46,7 +47,7 @@ type progress struct {
 func startProgress(out io.Writer, ownsTerminal func() bool) *progress {
 	now := time.Now()
 	p := &progress{out: out, start: now, lastOutput: now, ownsTerminal: ownsTerminal}
-	time.AfterFunc(longWork, p.tick)
+	time.AfterFunc(progressDelay, p.tick)
 	return p
 }
 
@@ -61,16 +62,9 @@ func (app *App) showProgress() {
 	app.Progress = startProgress(terminal, func() bool { return isLineMode(fd) })
 	for _, stream := range []*io.Writer{&app.Out, &app.Err} {
 		if file, ok := (*stream).(*os.File); ok && output.Terminal(file) {
-			*stream = besideBar{file, app.Progress}
+			*stream = progressTerminal{file: file, p: app.Progress}
 		}
 	}
-}
-
-func (p *progress) count(fsys fs.FS) fs.FS {
-	if p == nil {
-		return fsys
-	}
-	return countedFS{fsys, p}
 }
 
 // tick redraws the line, and schedules the next tick.
@@ -80,13 +74,13 @@ func (p *progress) tick() {
 	if p.stopped {
 		return
 	}
-	time.AfterFunc(refresh, p.tick)
+	time.AfterFunc(refreshInterval, p.tick)
 
 	read := p.read.Load()
 	isReading := read > p.lastRead
 	p.lastRead = read
 
-	isSilent := time.Since(p.lastOutput) >= longWork
+	isSilent := time.Since(p.lastOutput) >= progressDelay
 	if !isSilent || p.midLine || p.pauses > 0 || !p.ownsTerminal() {
 		return
 	}
@@ -106,7 +100,7 @@ const eraseLine = "\x1b[K"
 
 func spinnerLine(elapsed time.Duration) string {
 	const frames = `|/-\`
-	frame := frames[int(elapsed/refresh)%len(frames)]
+	frame := frames[int(elapsed/refreshInterval)%len(frames)]
 	return fmt.Sprintf("%c Working (%s)", frame, elapsed.Truncate(time.Second))
 }
 
@@ -155,17 +149,17 @@ func (p *progress) Stop() {
 	}
 }
 
-// besideBar is a terminal that the bar is on, too.
-type besideBar struct {
+// progressTerminal is an output stream on the terminal that also shows the progress.
+type progressTerminal struct {
 	file *os.File
 	p    *progress
 }
 
 // Fd returns the file descriptor of the terminal.
-func (s besideBar) Fd() uintptr { return s.file.Fd() }
+func (s progressTerminal) Fd() uintptr { return s.file.Fd() }
 
-// Write writes in the place of the bar.
-func (s besideBar) Write(text []byte) (int, error) {
+// Write erases the progress line, and then writes text.
+func (s progressTerminal) Write(text []byte) (int, error) {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
 	if len(text) == 0 {
@@ -175,52 +169,4 @@ func (s besideBar) Write(text []byte) (int, error) {
 	s.p.lastOutput = time.Now()
 	s.p.midLine = text[len(text)-1] != '\n'
 	return s.file.Write(text)
-}
-
-type countedFS struct {
-	fs.FS
-	p *progress
-}
-
-// Open opens a file.
-func (c countedFS) Open(name string) (fs.File, error) {
-	f, err := c.FS.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	at, ok := f.(io.ReaderAt)
-	info, err := f.Stat()
-	if err != nil || !ok || !info.Mode().IsRegular() {
-		return f, nil //nolint:nilerr // whoever reads it will see
-	}
-	c.p.size.Add(info.Size())
-	return countedFile{f, at, c.p}, nil
-}
-
-// Stat needs no permission to open the file.
-func (c countedFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
-
-// ReadFile reads a small file, which does not count.
-func (c countedFS) ReadFile(name string) ([]byte, error) { return fs.ReadFile(c.FS, name) }
-
-// ReadDir lists a directory.
-func (c countedFS) ReadDir(name string) ([]fs.DirEntry, error) { return fs.ReadDir(c.FS, name) }
-
-type countedFile struct {
-	fs.File
-	at io.ReaderAt
-	p  *progress
-}
-
-func (f countedFile) Read(b []byte) (int, error) {
-	n, err := f.File.Read(b)
-	f.p.read.Add(int64(n))
-	return n, err
-}
-
-// ReadAt reads at a position.
-func (f countedFile) ReadAt(b []byte, pos int64) (int, error) {
-	n, err := f.at.ReadAt(b, pos)
-	f.p.read.Add(int64(n))
-	return n, err
 }

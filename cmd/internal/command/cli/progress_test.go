@@ -37,6 +37,7 @@ func (s *screen) after(d time.Duration) string {
 	return text
 }
 
+// TestProgress follows one progress line through the phases of a command, on a fake clock.
 func TestProgress(t *testing.T) { synctest.Test(t, testProgress) }
 
 func testProgress(t *testing.T) {
@@ -58,45 +59,45 @@ func testProgress(t *testing.T) {
 	defer out.Close()
 	write := func(text string) {
 		t.Helper()
-		if _, err := (besideBar{out, p}).Write([]byte(text)); err != nil {
+		if _, err := (progressTerminal{file: out, p: p}).Write([]byte(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	const erased = "\r\x1b[K"
 
-	expect("short command", longWork-refresh, "")
-	expect("computing", refresh, "/ Working (1s)\x1b[K\r")
+	expect("short command", progressDelay-refreshInterval, "")
+	expect("computing", refreshInterval, "/ Working (1s)\x1b[K\r")
 
 	fsys := p.count(fstest.MapFS{"a.log": {Data: make([]byte, 64<<20)}})
-	read(t, fsys)
-	expect("reading", refresh, "[==============================] 0.1 of 0.1 GiB read\x1b[K\r")
-	expect("computing after reading", refresh, "\\ Working (1s)\x1b[K\r")
+	readLog(t, fsys)
+	expect("reading", refreshInterval, "[==============================] 0.1 of 0.1 GiB read\x1b[K\r")
+	expect("computing after reading", refreshInterval, "\\ Working (1s)\x1b[K\r")
 
 	write("a line\n")
-	expect("just printed", longWork-refresh, erased)
-	expect("silent again", refresh, "| Working (2s)\x1b[K\r")
+	expect("just printed", progressDelay-refreshInterval, erased)
+	expect("silent again", refreshInterval, "| Working (2s)\x1b[K\r")
 
 	write("half a line")
-	read(t, fsys)
-	expect("incomplete line", 2*longWork, erased)
+	readLog(t, fsys)
+	expect("incomplete line", 2*progressDelay, erased)
 
 	resume := p.Pause()
 	write("\n")
-	expect("paused", 2*longWork, "")
+	expect("paused", 2*progressDelay, "")
 	write("Continue? ")
 	resume()
 
 	hasPager.Store(true)
-	expect("pager", 2*longWork, "")
+	expect("pager", 2*progressDelay, "")
 	hasPager.Store(false)
-	expect("prompt answered", refresh, "\\ Working (8s)\x1b[K\r")
+	expect("prompt answered", refreshInterval, "\\ Working (8s)\x1b[K\r")
 
 	p.Stop()
-	expect("stopped", 2*longWork, erased)
+	expect("stopped", 2*progressDelay, erased)
 }
 
-// read reads a log as it is read: in pieces.
-func read(t *testing.T, fsys fs.FS) {
+// readLog reads a.log through Open, because ReadFile does not count as progress.
+func readLog(t *testing.T, fsys fs.FS) {
 	t.Helper()
 	f, err := fsys.Open("a.log")
 	if err != nil {

@@ -63,7 +63,7 @@ func (app *App) RegisterVerbose(root *cobra.Command) {
 		log := &verboseLog{out: app.rawErr}
 		log.stopObserving = fsx.ObserveReads(func(name string) { log.printf("reading %s", name) })
 		app.verbose = log
-		app.keep(log)
+		app.closeWithScope(log)
 	}
 }
 

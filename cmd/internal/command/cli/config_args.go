@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// This file tells configuration files from other arguments, for commands that accept both.
+
+// sniffLength is the number of bytes that [IsConfig] examines.
+const sniffLength = 512
+
+// IsConfig reports whether name is a regular text file, and thus a configuration file rather
+// than a directory, an archive or a log segment. It returns false for a file that cannot be
+// read; the caller reports that error when it opens the file.
+func IsConfig(name string) bool {
+	info, err := os.Stat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+
+	f, err := fsx.OS{}.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	head := make([]byte, sniffLength)
+	n, err := io.ReadFull(f, head)
+	isShortFile := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	if err != nil && !isShortFile {
+		return false
+	}
+	return !bytes.ContainsFunc(head[:n], isBinaryControl)
+}
+
+// isBinaryControl reports whether r is a control character that text files do not contain.
+func isBinaryControl(r rune) bool {
+	return r < ' ' && !strings.ContainsRune("\t\n\r\f", r)
+}
+
+// SplitConfigs separates the configuration files in args, which must not be empty, from the
+// log directories, archives and addresses. It returns a usage error if there are only
+// configuration files.
+func SplitConfigs(args []string) (paths, configs []string, err error) {
+	for _, arg := range args {
+		if IsConfig(arg) {
+			configs = append(configs, arg)
+		} else {
+			paths = append(paths, arg)
+		}
+	}
+
+	if len(paths) == 0 {
+		return nil, nil, UsageError(
+			fmt.Errorf("missing log directory argument (%s is a configuration file)", configs[0]),
+			"also specify the node's log directory, such as /var/lib/kafka")
+	}
+	return paths, configs, nil
+}
+
+// OneConfig is [SplitConfigs] for a command that accepts at most one configuration file.
+// On entry, *file is the value of --config. If args contain a configuration file, OneConfig
+// stores it in *file. It returns the remaining arguments.
+func OneConfig(args []string, file *string) ([]string, error) {
+	paths, configs, err := SplitConfigs(args)
+	if err != nil {
+		return nil, err
+	}
+
+	if *file != "" {
+		configs = append([]string{*file}, configs...)
+	}
+	if len(configs) > 1 {
+		return nil, GivenTwice(configs)
+	}
+	if len(configs) == 1 {
+		*file = configs[0]
+	}
+	return paths, nil
+}
+
+// GivenTwice returns the usage error for two or more configuration files where only one
+// is allowed.
+func GivenTwice(configs []string) error {
+	return UsageError(fmt.Errorf("expected one configuration file, but got %s and %s", configs[0], configs[1]),
+		"specify only one configuration file")
+}

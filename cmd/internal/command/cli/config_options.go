@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// ConfigOptions holds the flags of a command that reads one node's configuration.
+type ConfigOptions struct {
+	File         string // the value of --config, or the command's argument
+	KafkaVersion string // the value of --kafka-version; empty to detect the version
+	overrides    Overrides
+
+	file *Configuration // cached by Read
+}
+
+// Register adds the flags to cmd. It also sets cmd.Args and cmd.PreRunE, so that the file
+// can be passed as the only argument instead of with --config.
+func (o *ConfigOptions) Register(cmd *cobra.Command) {
+	cmd.Flags().StringVarP(&o.File, "config", "c", "",
+		"node configuration `file`, such as server.properties (can also be passed as an argument)")
+	o.overrides.Register(cmd)
+	RegisterKafkaVersion(cmd, &o.KafkaVersion)
+	_ = cmd.MarkFlagRequired("config") // fails only for an undefined flag
+
+	cmd.Args = cobra.MaximumNArgs(1)
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) == 0:
+			return nil
+		case o.File != "":
+			return GivenTwice([]string{o.File, args[0]})
+		}
+		return cmd.Flags().Set("config", args[0])
+	}
+}
+
+// Read returns the configuration file and the overrides. The file is read only once,
+// because it can be a pipe.
+func (o *ConfigOptions) Read(app *App) (*Configuration, []config.Property, error) {
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return nil, nil, err
+	}
+	if o.file == nil {
+		o.file, err = app.ReadConfig(o.File)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	return o.file, overrides, nil
+}
+
+// Node parses the configuration as the given Kafka version does. If Kafka would reject the
+// file, the error names the offending line. An unresolved config provider reference is an
+// error only for the keys that formatting depends on, and a warning otherwise.
+func (o *ConfigOptions) Node(app *App, version release.Release) (*config.Node, error) {
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return nil, err
+	}
+
+	verdict := file.Check(version, overrides...)
+	for _, reference := range verdict.Unresolved {
+		if format.Reads(reference.Key) {
+			return nil, o.UnresolvedError(reference)
+		}
+		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n",
+			o.describeUnresolved(reference))
+	}
+
+	if verdict.Refusal != nil {
+		return nil, rejectedConfigError(o.File, version, verdict)
+	}
+	return verdict.Node, nil
+}
+
+// UseStoredNodeID overrides the node ID in the configuration file with the one in
+// meta.properties, and prints a note if they differ. Kafka does not start unless they
+// match, so a running node must have been given the stored ID in another way, such as
+// --override. An ID that the user passed with --set takes precedence.
+func (o *ConfigOptions) UseStoredNodeID(app *App, version release.Release) error {
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return err
+	}
+	isNodeID := func(p config.Property) bool { return p.Key == "node.id" || p.Key == "broker.id" }
+	if slices.ContainsFunc(overrides, isNodeID) {
+		return nil
+	}
+
+	node := file.Check(version, overrides...).Node
+	if node.MetadataLogDir == "" {
+		return nil
+	}
+	stored := collect.ReadMeta(node.Disk, node.MetadataLogDir).Value.NodeID
+	if stored == nil || *stored == node.NodeID {
+		return nil
+	}
+
+	o.overrides.values = append(o.overrides.values, fmt.Sprintf("node.id=%d", *stored))
+	if _, hasBrokerID := node.Props.Lookup("broker.id"); hasBrokerID {
+		// Kafka rejects a broker.id that differs from node.id.
+		o.overrides.values = append(o.overrides.values, fmt.Sprintf("broker.id=%d", *stored))
+	}
+
+	configured := "has no valid node.id"
+	if node.NodeID >= 0 {
+		configured = fmt.Sprintf("has node.id=%d", node.NodeID)
+	}
+	fmt.Fprintf(app.Err, "kraftctl: note: using node ID %d from %s (%s %s); to use another ID, pass --set node.id=ID\n",
+		*stored, metaprops.FileIn(node.MetadataLogDir), o.File, configured)
+	return nil
+}
+
+// UnresolvedError returns the error for an unresolved reference whose value is required.
+func (o *ConfigOptions) UnresolvedError(reference config.Unresolved) error {
+	hint := reference.Hint + ", or pass the value with --set " + reference.Key + "=VALUE"
+	return unusableConfigError(o.describeUnresolved(reference), hint)
+}
+
+func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
+	return fmt.Errorf("%s: cannot resolve %s in %s: %s",
+		Located(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
+}
+
+// Overrides holds the values of the --set flag, which corresponds to --override of
+// kafka-server-start.sh.
+type Overrides struct {
+	values []string
+}
+
+// Register adds the flag to a command.
+func (o *Overrides) Register(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&o.values, "set", nil,
+		"override a setting in the configuration file, as `key=value` (repeatable)")
+}
+
+// Properties returns the overrides in the order in which they were passed.
+func (o *Overrides) Properties() ([]config.Property, error) {
+	var properties []config.Property
+	for i, text := range o.values {
+		key, value, found := strings.Cut(text, "=")
+		if !found || key == "" {
+			// The argument is not quoted, because it may be or contain a password.
+			err := fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value", i+1)
+			return nil, UsageError(err, "for example, --set node.id=2")
+		}
+		properties = append(properties, config.Property{Key: key, Value: value})
+	}
+	return properties, nil
+}

@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// remoteFlags holds the settings for connections to a running cluster.
+type remoteFlags struct {
+	config           string // --command-config
+	brokerConfig     string // --broker-command-config
+	controllerConfig string // --controller-command-config
+
+	resolve []string      // --resolve, each as HOST:PORT=ADDRESS:PORT
+	timeout time.Duration // --timeout
+	until   time.Time     // the deadline for all requests; zero until EndInTime is called
+}
+
+// RegisterRemote adds the flags that [App.Connect] uses to reach a running cluster.
+func (app *App) RegisterRemote(flags *pflag.FlagSet) {
+	f := &app.remote
+	flags.StringVar(&f.config, "command-config", "",
+		"client properties `file` with the TLS and SASL settings, as in Kafka's tools")
+	flags.StringArrayVar(&f.resolve, "resolve", nil,
+		"replace an advertised address with one that this machine can reach, as `HOST:PORT=ADDRESS:PORT` "+
+			"(repeatable)")
+	flags.DurationVar(&f.timeout, "timeout", remote.DefaultTimeout,
+		"maximum time to wait for a connection or a response")
+}
+
+// CommandConfig returns the value of --command-config.
+func (app *App) CommandConfig() string { return app.remote.config }
+
+// EndInTime starts a deadline: all requests of clients that are created from now on must
+// complete within a single --timeout.
+func (app *App) EndInTime() {
+	app.remote.until = app.Now().Add(cmp.Or(app.remote.timeout, remote.DefaultTimeout))
+}
+
+// Half returns a copy of app whose deadline is half of the time that remains until the
+// deadline of [App.EndInTime].
+func (app *App) Half() *App {
+	remaining := app.remote.until.Sub(app.Now())
+	half := (remaining / 2).Round(100 * time.Millisecond)
+
+	limited := *app
+	limited.remote.until = app.Now().Add(half)
+	limited.remote.timeout = min(half, app.remote.timeout)
+	return &limited
+}
+
+// Connect returns a client for the cluster that o describes. The flags take precedence over
+// o. The client does not use the network until its first request.
+func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
+	o.Timeout = app.remote.timeout
+	o.Until = app.remote.until
+	o.OnDial = app.logDial
+
+	if o.Resolve == nil {
+		o.Resolve = map[string]string{}
+	}
+	for _, mapping := range app.remote.resolve {
+		advertised, reachable, ok := strings.Cut(mapping, "=")
+		if !ok {
+			err := fmt.Errorf("invalid value %q for --resolve: must be HOST:PORT=ADDRESS:PORT", mapping)
+			return nil, UsageError(err, "for example, --resolve controller1:9093=localhost:19093")
+		}
+		o.Resolve[advertised] = reachable
+	}
+
+	if len(o.Servers) > 0 {
+		if err := app.applyClientFiles(&o); err != nil {
+			return nil, err
+		}
+	}
+	return remote.Connect(o)
+}
+
+// ConnectTo is [App.Connect] for an address such as kafka://controller1:9093.
+func (app *App) ConnectTo(address string) (*remote.Cluster, error) {
+	options, err := app.ClusterOptions(address)
+	if err != nil {
+		return nil, err
+	}
+	return app.Connect(options)
+}
+
+// AllUnreachable reports whether every one of the servers is unreachable, as defined by
+// [remote.IsUnreachable]. It needs no security settings, so it also works if they are unusable.
+func (app *App) AllUnreachable(servers []string) bool {
+	plain := *app
+	plain.remote.config = ""
+	plain.remote.brokerConfig = ""
+	plain.remote.controllerConfig = ""
+	cluster, err := plain.Connect(remote.Options{Servers: servers})
+	if err != nil {
+		return false
+	}
+	defer cluster.Close()
+
+	probe := func(ctx context.Context, server string) (struct{}, error) {
+		return struct{}{}, cluster.Probe(ctx, server)
+	}
+	answers := remote.First(context.Background(), servers, probe)
+	return !slices.ContainsFunc(answers, func(answer remote.Answer[struct{}]) bool {
+		return !remote.IsUnreachable(answer.Err)
+	})
+}

@@ -1,0 +1,17 @@
+// Package cli contains the infrastructure that all kraftctl commands share.
+//
+// An [App] is the environment of a command: its standard streams, environment variables,
+// clock and the values of common flags. Commands use the App instead of global state, so
+// tests can run them in process. [App.Scope] bounds the lifetime of everything that a
+// command opens.
+//
+// A typical command goes through these steps:
+//
+//  1. It adds common flags with the Register functions, such as [App.RegisterOutput].
+//  2. It resolves its arguments. [ConfigOptions] reads a node's configuration file.
+//     [OpenTargets] opens metadata logs in directories, in archives, on other hosts, in pods
+//     or in a running cluster. [App.Connect] returns a client for a running cluster.
+//  3. It prints a report with [App.Print], or a sequence of records with a [Stream].
+//  4. It returns nil or an error. An [ExitError] carries the exit code and a hint, and
+//     [ExitCode] maps any error to an exit code.
+package cli

@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"cmp"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Values of the --output flag.
+const (
+	OutputText  = "text"
+	OutputJSON  = "json"
+	OutputYAML  = "yaml"
+	OutputLines = "jsonl" // JSON Lines: one object for each record or event
+)
+
+// RegisterOutput adds the --output flag with the formats text, JSON and YAML, followed by
+// any others that the command supports.
+func (app *App) RegisterOutput(cmd *cobra.Command, others ...string) {
+	app.RegisterForms(cmd, append([]string{OutputText, OutputJSON, OutputYAML}, others...)...)
+}
+
+// RegisterForms adds the --output flag with exactly the given formats. The first format is
+// the default.
+func (app *App) RegisterForms(cmd *cobra.Command, forms ...string) {
+	RegisterChoice(cmd, &app.Output, "output", "o", "output `format`: "+text.Or(forms), forms...)
+}
+
+// PrintSafely replaces app.Out and app.Err with writers that escape control characters and
+// wrap long lines. The caller must call flush after the command has finished.
+func (app *App) PrintSafely() (flush func()) {
+	stdout := &output.SafeWriter{
+		Out:     app.Out,
+		Colored: output.Colored(app.Out, app.LookupEnv),
+		Width:   cmp.Or(app.Width, output.Width(app.Out, app.LookupEnv)),
+	}
+	stderr := &output.SafeWriter{
+		Out:   app.Err,
+		Width: cmp.Or(app.Width, output.Width(app.Err, app.LookupEnv)),
+	}
+
+	app.rawErr = app.Err
+	app.Out = stdout
+	app.Err = output.Wrapped(stderr)
+
+	return func() {
+		// There is no stream left on which to report a failure.
+		_ = stdout.Close()
+		_ = stderr.Close()
+	}
+}
+
+// Data returns standard output without the escaping of [App.PrintSafely], for data that
+// another program parses. Output to a terminal is still escaped.
+func (app *App) Data() io.Writer {
+	if safe, ok := app.Out.(*output.SafeWriter); ok && !output.Terminal(safe) {
+		return safe.Out
+	}
+	return app.Out
+}
+
+// Print prints a report in the format that --output selects. It encodes value for JSON and
+// YAML, and calls writeText for any other format.
+func (app *App) Print(value any, writeText func(io.Writer) error) error {
+	switch app.Output {
+	case OutputJSON:
+		return encode.Indented(app.Out, value)
+	case OutputYAML:
+		return encode.YAML(app.Out, value)
+	}
+	return writeText(output.Highlighted(app.Out, app.LookupEnv))
+}
+
+// Text returns a function for [App.Print] that writes s unchanged.
+func Text(s string) func(io.Writer) error {
+	return func(out io.Writer) error {
+		_, err := io.WriteString(out, s)
+		return err
+	}
+}
+
+// Lines returns a function for [App.Print] that writes each line followed by a newline.
+// Control characters within the lines are escaped.
+func Lines(lines []string) func(io.Writer) error {
+	return Text(strings.Join(append(text.Escaped(lines), ""), "\n"))
+}
+
+// NewFile atomically creates a file at path with the content that write produces. It fails
+// if the file exists. If hasSecrets is true, only the owner can read the file.
+func NewFile(path string, hasSecrets bool, write func(io.Writer) error) error {
+	ctx, stop := Interruptible()
+	defer stop()
+
+	file := stage.Result{Path: path, Mode: stage.Shared, Write: write}
+	if hasSecrets {
+		file.Mode = stage.Secret
+	}
+	return stage.NewFile(ctx, fsx.OS{}, file)
+}

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+)
+
+// This file handles Ctrl-C and SIGTERM.
+
+// signalHandlers counts the contexts of [Interruptible] that are active or were interrupted.
+var signalHandlers atomic.Int32
+
+// Interruptible returns a context that is canceled by Ctrl-C or SIGTERM, so that work in
+// progress can be rolled back. Neither signal ends the process until stop is called.
+func Interruptible() (ctx context.Context, stop context.CancelFunc) {
+	signalHandlers.Add(1)
+	ctx, stopNotifying := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+
+	return ctx, sync.OnceFunc(func() {
+		// After a signal the handler stays counted, so that closeOnSignal leaves it to the
+		// command to exit.
+		if ctx.Err() == nil {
+			signalHandlers.Add(-1)
+		}
+		stopNotifying()
+	})
+}
+
+// closeOnSignal closes a forwarder before Ctrl-C or SIGTERM ends the process. If the command
+// handles the signal itself, the forwarder stays open until the command returns.
+func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
+	signals := make(chan os.Signal, 1)
+	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
+		if !signal.Ignored(sig) {
+			signal.Notify(signals, sig)
+		}
+	}
+
+	stopped := make(chan struct{})
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer signal.Stop(signals)
+		select {
+		case <-stopped:
+		case sig := <-signals:
+			if signalHandlers.Load() == 0 {
+				_ = forwarder.Close() // never fails
+				signal.Stop(signals)
+				raise(sig)
+			}
+		}
+	})
+
+	// The command fails as soon as its port-forwards are closed, but must not exit before the
+	// signal has been raised.
+	return func() {
+		close(stopped)
+		watcher.Wait()
+	}
+}
+
+// raise ends the process with a signal, so that a calling shell sees the interrupt.
+func raise(sig os.Signal) {
+	self, err := os.FindProcess(os.Getpid())
+	if err == nil && self.Signal(sig) == nil { // Windows cannot send signals
+		time.Sleep(time.Second) // the signal is delivered asynchronously
+	}
+	os.Exit(int(ExitFailure))
+}

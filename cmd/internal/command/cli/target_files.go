@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"errors"
+	"io/fs"
+	"iter"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// This file opens the segments and snapshots of [Targets].
+
+// fileSeq is a sequence of files that are opened on demand.
+type fileSeq = iter.Seq2[*metalog.File, error]
+
+// Open wraps a call that opens a file of a target. It keeps the file open until the end of
+// the [App.Scope], and converts an error to a usage error.
+func (t *Targets) Open(f *metalog.File, err error) (*metalog.File, error) {
+	if err != nil {
+		return nil, UsageError(err, "")
+	}
+	t.app.closeWithScope(f)
+	return f, nil
+}
+
+// OpenAll opens each target that is a single file, and the files that names selects from
+// each log.
+func (t *Targets) OpenAll(names func(*metalog.Log) []metalog.Name) ([]*metalog.File, error) {
+	var files []*metalog.File
+	for f, err := range t.Files(names, nil) {
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	return files, nil
+}
+
+// Files is like [Targets.OpenAll], but opens each file only when the iteration reaches it.
+// If part is not nil, only that part of a running cluster's log is fetched, and
+// part.Backward reverses the order of all files.
+func (t *Targets) Files(names func(*metalog.Log) []metalog.Name, part *remote.Part) iter.Seq2[*metalog.File, error] {
+	var all []fileSeq
+	for _, target := range t.List {
+		all = append(all, t.filesOf(target, names, part)...)
+	}
+	if part != nil && part.Backward {
+		slices.Reverse(all)
+	}
+
+	return func(yield func(*metalog.File, error) bool) {
+		for _, files := range all {
+			for f, err := range files {
+				if !yield(f, err) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// filesOf returns the sequences that one target contributes to [Targets.Files].
+func (t *Targets) filesOf(target Target, names func(*metalog.Log) []metalog.Name, part *remote.Part) []fileSeq {
+	var files []fileSeq
+	if target.File != "" {
+		files = append(files, t.openLazily(func() (*metalog.File, error) {
+			return metalog.OpenFile(target.Src.FS, target.File, target.Src.Path(target.File))
+		}))
+	}
+
+	// The fetched pieces of a running cluster's log take the place of its segments.
+	view, isCluster := target.Src.FS.(*remote.View)
+	fetchesPieces := isCluster && part != nil
+	for _, log := range target.Logs {
+		for _, name := range names(log) {
+			if fetchesPieces && name.Kind == metalog.Segment {
+				continue
+			}
+			files = append(files, t.openLazily(func() (*metalog.File, error) { return log.Open(name) }))
+		}
+	}
+	if fetchesPieces {
+		files = append(files, view.Pieces(*part))
+	}
+	return files
+}
+
+// openLazily returns a sequence that calls open and yields the result. The sequence is
+// empty if a running node has deleted the file from its disk since the file was listed.
+func (t *Targets) openLazily(open func() (*metalog.File, error)) fileSeq {
+	return func(yield func(*metalog.File, error) bool) {
+		f, err := open()
+
+		// A file that is missing from a running cluster has an ExitError, which is reported.
+		_, isExplained := errors.AsType[*ExitError](err)
+		if errors.Is(err, fs.ErrNotExist) && !isExplained {
+			return
+		}
+		yield(t.Open(f, err))
+	}
+}

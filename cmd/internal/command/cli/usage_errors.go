@@ -1,0 +1,186 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// This file rewrites the errors of cobra and pflag, and suggests corrections for typos.
+
+// maxTypoDistance is the largest edit distance at which a name is suggested.
+const maxTypoDistance = 2
+
+// Nearest returns the name that word is most likely a misspelling or an abbreviation of,
+// or "" if no name is similar enough.
+func Nearest(word string, names []string) string {
+	best := ""
+	bestDistance := maxTypoDistance + 1
+	for _, name := range names {
+		distance := text.Distance(word, name)
+		if strings.HasPrefix(name, word) && len(word) > 1 {
+			distance = 1 // an abbreviation counts as one typo
+		}
+		if distance < bestDistance && distance < len(name) {
+			best = name
+			bestDistance = distance
+		}
+	}
+	return best
+}
+
+// ForCommands is the RunE function of a command that only groups subcommands. It prints the
+// help, or reports an unknown subcommand.
+func ForCommands(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 || args[0] == "help" {
+		return cmd.Help()
+	}
+	return UnknownCommand(cmd, args[0])
+}
+
+// UnknownCommand returns the usage error for an unknown subcommand of cmd. The hint suggests
+// a similar command at any depth below cmd.
+func UnknownCommand(cmd *cobra.Command, word string) error {
+	err := fmt.Errorf("unknown command %q", word)
+
+	// "upgrade" is an alias of "quorum make-dynamic", but the user probably means Kafka.
+	if word == "upgrade" {
+		return UsageError(err, "run 'kraftctl preflight DIR --kafka-version VERSION' to check upgrade "+
+			"compatibility; see docs/guides/upgrade.md")
+	}
+
+	var names []string
+	paths := map[string]string{} // the full command for each name or alias
+	for _, sub := range descendants(cmd) {
+		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
+			if sub.IsAvailableCommand() && paths[name] == "" {
+				names = append(names, name)
+				paths[name] = sub.CommandPath()
+			}
+		}
+	}
+
+	if near := Nearest(word, names); near != "" {
+		return UsageError(err, fmt.Sprintf("did you mean '%s'?", paths[near]))
+	}
+	return UsageError(err, SeeHelp(cmd))
+}
+
+// descendants returns all commands below parent, starting with its direct subcommands.
+func descendants(parent *cobra.Command) []*cobra.Command {
+	all := slices.Clone(parent.Commands())
+	for _, sub := range parent.Commands() {
+		all = append(all, descendants(sub)...)
+	}
+	return all
+}
+
+// SeeHelp returns a hint that refers to the help of cmd.
+func SeeHelp(cmd *cobra.Command) string {
+	what := "available flags"
+	if cmd.HasSubCommands() {
+		what = "available commands"
+	}
+	return fmt.Sprintf("run '%s --help' for the %s", cmd.CommandPath(), what)
+}
+
+// flagGroupPattern matches cobra's untyped errors about groups of flags. The submatches are
+// the flag names and the violated constraint.
+var flagGroupPattern = text.LazyRegexp(`\[([\w -]+)\] (is required|were all set)$`)
+
+// InPlainWords converts an error from cobra or pflag to a usage error with a hint. It
+// returns nil and any [ExitError] unchanged.
+func InPlainWords(cmd *cobra.Command, err error) error {
+	if _, hasCode := errors.AsType[*ExitError](err); err == nil || hasCode {
+		return err
+	}
+
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		return unknownFlagError(cmd, unknown)
+	}
+	if bare, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
+		return UsageError(fmt.Errorf("--%s requires a value", bare.GetFlag().Name), SeeHelp(cmd))
+	}
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		return invalidValueError(cmd, invalid)
+	}
+	if missing := missingFlags(cmd); len(missing) > 0 {
+		verb := "are"
+		if len(missing) == 1 {
+			verb = "is"
+		}
+		return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), SeeHelp(cmd))
+	}
+
+	match := flagGroupPattern().FindStringSubmatch(err.Error())
+	if match == nil {
+		return UsageError(err, SeeHelp(cmd))
+	}
+	flags := strings.Fields(match[1])
+	if match[2] == "is required" {
+		return UsageError(fmt.Errorf("--%s is required", strings.Join(flags, " or --")), SeeHelp(cmd))
+	}
+	return UsageError(fmt.Errorf("--%s cannot be used together", strings.Join(flags, " and --")),
+		"specify only one of these flags")
+}
+
+// missingFlags returns the required flags of cmd that were not passed.
+func missingFlags(cmd *cobra.Command) []string {
+	var missing []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if f.Annotations[cobra.BashCompOneRequiredFlag] != nil && !f.Changed {
+			missing = append(missing, "--"+f.Name)
+		}
+	})
+	return missing
+}
+
+func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
+	name := "--" + e.GetSpecifiedName()
+	if e.GetSpecifiedShortnames() != "" {
+		name = name[1:] // a shorthand has only one dash
+	}
+
+	var names []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	hint := SeeHelp(cmd)
+	if near := Nearest(e.GetSpecifiedName(), names); near != "" {
+		hint = "did you mean --" + near + "?"
+	}
+	return UsageError(fmt.Errorf("unknown flag %s", name), hint)
+}
+
+func invalidValueError(cmd *cobra.Command, e *pflag.InvalidValueError) error {
+	name := e.GetFlag().Name
+	hint := ""
+	if name == "output" && cmd.Flags().Lookup("out") != nil {
+		hint = "to write to a file, use --out " + text.ShellQuote(e.GetValue())
+	}
+	return UsageError(fmt.Errorf("invalid value %q for --%s: %s", e.GetValue(), name, describeInvalidValue(e)), hint)
+}
+
+// describeInvalidValue returns what is wrong with a value, without strconv's terminology.
+func describeInvalidValue(e *pflag.InvalidValueError) string {
+	number, ok := errors.AsType[*strconv.NumError](e)
+	if !ok {
+		return errors.Unwrap(e).Error()
+	}
+
+	kind := e.GetFlag().Value.Type()
+	switch {
+	case kind == "bool":
+		return "must be true or false"
+	case errors.Is(number, strconv.ErrRange):
+		return "the number is out of range"
+	case strings.HasPrefix(kind, "float"):
+		return "must be a number"
+	}
+	return "must be an integer"
+}
