@@ -21,6 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
+// disksOptions holds the flags of inspect disks.
 type disksOptions struct {
 	configs      []string
 	overrides    cli.Overrides
@@ -62,7 +63,8 @@ The exit code is 1 if a problem was found, or if the disks differ from the metad
 			var dirs []string
 			for _, arg := range args {
 				switch {
-				case cli.IsCluster(arg) && opts.metadata == "": // as from --bootstrap-controller
+				case cli.IsCluster(arg) && opts.metadata == "":
+					// The value of --bootstrap-controller also arrives as an argument.
 					opts.metadata = arg
 				case cli.IsConfig(arg):
 					opts.configs = append(opts.configs, arg)
@@ -103,6 +105,7 @@ func runInspectDisks(app *cli.App, opts *disksOptions, dirs []string) error {
 	return reportDisks(app, cluster)
 }
 
+// collect gathers the facts about the brokers from either their configuration files or dirs.
 func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, error) {
 	switch {
 	case len(dirs) == 0 && len(o.configs) == 0:
@@ -151,6 +154,7 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 	return collect.Collect(request), nil
 }
 
+// collectDirectories gathers the facts about brokers whose configuration is not available.
 func collectDirectories(
 	app *cli.App, paths []string, detected whichkafka.Answer, overrides []config.Property,
 ) (*collect.Cluster, error) {
@@ -172,10 +176,13 @@ func collectDirectories(
 	var dirs []*collect.Directory
 	for _, path := range paths {
 		// A directory that is passed twice does not have duplicate replicas.
-		if slices.ContainsFunc(dirs, func(dir *collect.Directory) bool { return fsx.Same(fsx.OS{}, dir.Path, path) }) {
+		isSame := func(dir *collect.Directory) bool { return fsx.Same(fsx.OS{}, dir.Path, path) }
+		if slices.ContainsFunc(dirs, isSame) {
 			continue
 		}
-		dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
+
+		const withReplicas = true
+		dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
 		if err := disks.CheckComparable(dir); err != nil {
 			return nil, err
 		}
@@ -218,6 +225,7 @@ func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
 	return collections, nil
 }
 
+// reportDisks compares the disks with the metadata, and prints the report.
 func reportDisks(app *cli.App, cluster *collect.Cluster) error {
 	report := forecast.InspectDisks(cluster)
 	if report == nil {
@@ -226,6 +234,7 @@ func reportDisks(app *cli.App, cluster *collect.Cluster) error {
 	return cli.Verdict(app.Print(report, cli.Text(disksText(app, report))), report.OK())
 }
 
+// missingMetadataError explains why no source of cluster metadata could be used.
 func missingMetadataError(cluster *collect.Cluster) error {
 	err := &cli.ExitError{
 		Code: cli.ExitUsage,
@@ -246,13 +255,15 @@ func missingMetadataError(cluster *collect.Cluster) error {
 // maxOfflinePartitions limits the number of offline partitions in the text report.
 const maxOfflinePartitions = 20
 
+// orphanDescriptions explains each kind of leftover replica directory, by its name suffix.
 var orphanDescriptions = map[string]string{
-	"stray": "marked as stray and kept by the broker. The directory may hold the only copy of its records, so read " +
-		"docs/runbooks/stray-replicas.md before you delete it or rename it back",
+	"stray": "marked as stray and kept by the broker. The directory may hold the only copy of its records, " +
+		"so read docs/runbooks/stray-replicas.md before you delete it or rename it back",
 	"delete": "already scheduled for deletion by Kafka; no action is needed",
 	"future": "being moved between log directories",
 }
 
+// disksText returns the text form of a report.
 func disksText(app *cli.App, report *forecast.DiskReport) string {
 	var b strings.Builder
 	b.WriteString(output.Findings(report.Findings, output.Colored(app.Out, app.LookupEnv)))
@@ -275,7 +286,8 @@ func disksText(app *cli.App, report *forecast.DiskReport) string {
 
 	for i, partition := range report.Offline {
 		if i == maxOfflinePartitions {
-			fmt.Fprintf(&b, "... and %d more offline partitions; use --output json to list all\n", len(report.Offline)-i)
+			fmt.Fprintf(&b, "... and %d more offline partitions; use --output json to list all\n",
+				len(report.Offline)-i)
 			break
 		}
 		replicas := strings.Join(text.Strings(partition.Replicas), ", ")

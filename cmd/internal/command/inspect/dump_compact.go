@@ -18,7 +18,8 @@ const outputCompact = "compact"
 // because scripts parse the format of kafka-dump-log.
 func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 	if app.Output == outputCompact && f.HeadersOnly {
-		return cli.UsageError(errors.New("--headers-only cannot be used with --output compact, which does not print batches"),
+		return cli.UsageError(
+			errors.New("--headers-only cannot be used with --output compact, which does not print batches"),
 			"use --output text or --output jsonl")
 	}
 
@@ -31,14 +32,16 @@ func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 	return nil
 }
 
-// learnTopicNames reads the topic names in advance if the dump will not come across them in time.
-// A dump of a whole log in order sees every TopicRecord before the records that refer to it.
+// learnTopicNames reads the topic names in advance if the dump will not encounter them in
+// time. A dump of a whole log in order sees every TopicRecord before the records that refer
+// to it.
 func learnTopicNames(t *cli.Targets, paths []string, opts *dump.Options) {
-	hasSingleFile := slices.ContainsFunc(t.List, func(one cli.Target) bool { return one.File != "" })
+	hasSingleFile := slices.ContainsFunc(t.List, func(target cli.Target) bool { return target.File != "" })
 	skipsTopicRecords := opts.Reverse || opts.Filter.Range != nil || opts.Filter.Epoch != nil || hasSingleFile
-	isMetadata := slices.ContainsFunc(paths, func(path string) bool { return partitionOf(path) == "" })
+	isMetadata := slices.ContainsFunc(paths, func(path string) bool { return coordinatorPartitionOf(path) == "" })
 	if opts.Compact && !opts.NoData && skipsTopicRecords && isMetadata {
-		// Without the names the dump prints topic IDs, and it reports errors in the files that it prints.
+		// The error can be ignored: without the names the dump prints topic IDs, and it
+		// reports any errors in the files that it prints.
 		_ = learnTopic(t, opts)
 	}
 }

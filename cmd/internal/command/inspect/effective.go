@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// effectiveHelp is appended to the help of inspect configs.
 const effectiveHelp = `
 
 With --effective FILE, the command instead shows the values that the broker with that configuration
@@ -41,9 +42,9 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 			return listDynamicConfigs(cmd, args)
 		}
 		flags.names = args[1:]
-		flags.noPartitions = true
-		return withState(app, args[0], &flags.stateFlags, func(h *Chronicle, state *image.Image) error {
-			effective, err := resolveBroker(app, file, h.Release, state)
+		flags.skipPartitions = true
+		return withState(app, args[0], &flags.stateFlags, func(loader *Chronicle, state *image.Image) error {
+			effective, err := resolveBroker(app, file, loader.Release, state)
 			if err != nil {
 				return err
 			}
@@ -91,6 +92,7 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 	return effective, nil
 }
 
+// effectiveView returns the view of a broker's effective configuration, sorted by key.
 func effectiveView(effective *config.Effective) *view {
 	type row struct {
 		config.Setting
@@ -103,13 +105,13 @@ func effectiveView(effective *config.Effective) *view {
 		if slices.Contains(effective.Returned, setting) {
 			state = "deleted"
 		}
-		rows = append(rows, row{setting, state})
+		rows = append(rows, row{Setting: setting, state: state})
 	}
 	for _, setting := range effective.Lost {
-		rows = append(rows, row{setting, "discarded"})
+		rows = append(rows, row{Setting: setting, state: "discarded"})
 	}
 	for _, setting := range effective.Ignored {
-		rows = append(rows, row{setting, "ignored"})
+		rows = append(rows, row{Setting: setting, state: "ignored"})
 	}
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.Key, b.Key) })
 
@@ -119,15 +121,19 @@ func effectiveView(effective *config.Effective) *view {
 		rows: func(_ *image.Image, flags *viewFlags, add func(...any)) {
 			for _, r := range rows {
 				value := r.Value
-				switch {
-				case flags.secrets:
-				case release.Sensitive(r.Key):
-					value = release.Redacted
-				default:
-					value = release.HideSecrets(value)
+				if !flags.showSecrets {
+					value = maskSecrets(r.Key, value)
 				}
 				add(r.Key, string(r.Source), r.state, value)
 			}
 		},
 	}
+}
+
+// maskSecrets returns a configuration value with any secrets in it replaced.
+func maskSecrets(key, value string) string {
+	if release.Sensitive(key) {
+		return release.Redacted
+	}
+	return release.HideSecrets(value)
 }

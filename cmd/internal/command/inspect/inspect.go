@@ -1,23 +1,23 @@
-// Package inspect has the commands that read metadata logs and change nothing.
+// Package inspect implements the read-only commands that examine metadata logs: the
+// subcommands of "kraftctl inspect", and "kraftctl restart".
+//
+// Commands that work on records or files (dump, ls, verify, compare, timeline) open their
+// arguments with package cli and pass the logs to the packages under /inspect. Commands that
+// work on the cluster state (state, diff, shell, impact and the resource lists) replay a log
+// into an [image.Image] with a [Chronicle]. The resource lists, such as "inspect topics", are
+// generated from the table in views_table.go.
 package inspect
 
 import (
-	"fmt"
-	"io"
 	"os"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/inspect/shell"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// NewInspect builds the command inspect.
+// NewInspect returns the inspect command and its subcommands.
 func NewInspect(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "inspect [DIR...]",
@@ -38,10 +38,8 @@ DIR is usually a node's log directory. You can also pass:
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				if _, err := os.Stat(args[0]); err == nil || strings.ContainsAny(args[0], "/.") {
-					return LogDirs(app, args)
-				}
+			if len(args) > 0 && looksLikePath(args[0]) {
+				return LogDirs(app, args)
 			}
 			return cli.ForCommands(cmd, args)
 		},
@@ -62,6 +60,12 @@ DIR is usually a node's log directory. You can also pass:
 	return cmd
 }
 
+// looksLikePath reports whether arg is a path or address rather than a mistyped subcommand.
+func looksLikePath(arg string) bool {
+	_, err := os.Stat(arg)
+	return err == nil || strings.ContainsAny(arg, "/.")
+}
+
 // IncidentGroup is the ID and title of the help section about incidents.
 const IncidentGroup = "Investigate an incident:"
 
@@ -72,57 +76,4 @@ func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
 		cmd.GroupID = title
 		parent.AddCommand(cmd)
 	}
-}
-
-// patience is how long a person waits for words after pressing Tab.
-const patience = time.Second
-
-// fromLog makes the shell offer words from the state of the log that the first argument names; none when that cannot be read, or takes
-// too long.
-func fromLog(app *cli.App, words func(img *image.Image, args []string, word string) []string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, word string) ([]string, cobra.ShellCompDirective) {
-		if len(args) == 0 {
-			return cli.CompletePath(cmd, args, word)
-		}
-		quiet := *app
-		quiet.Err = io.Discard
-		found := make(chan []string, 1)
-		go func() {
-			var list []string
-			_ = withState(&quiet, args[0], &stateFlags{}, func(_ *Chronicle, img *image.Image) error {
-				list = words(img, args[1:], word)
-				return nil
-			})
-			found <- slices.DeleteFunc(list, func(name string) bool { return strings.ContainsFunc(name, text.Hidden) })
-		}()
-		select {
-		case list := <-found:
-			if slices.ContainsFunc(list, func(name string) bool { return strings.HasSuffix(name, "/") }) {
-				return list, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
-			}
-			return list, cobra.ShellCompDirectiveNoFileComp
-		case <-time.After(patience):
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-	}
-}
-
-// CompleteTopic makes the shell offer the topics of the log that the first argument names.
-func CompleteTopic(app *cli.App) cobra.CompletionFunc {
-	return fromLog(app, func(img *image.Image, _ []string, _ string) []string { return img.Topics.Names() })
-}
-
-func pathWords(img *image.Image, _ []string, word string) []string {
-	return shellWords(img, []string{"ls"}, word)
-}
-
-func shellWords(img *image.Image, line []string, word string) []string {
-	p := shell.Session{Root: img.Root(), Dir: "/"}
-	return p.Complete(strings.Join(append(slices.Clone(line), word), " "))
-}
-
-func (v *view) firstColumn(img *image.Image, _ []string, _ string) []string {
-	var names []string
-	v.rows(img, &viewFlags{broker: -1}, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
-	return slices.Compact(names)
 }

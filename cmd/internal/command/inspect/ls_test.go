@@ -3,9 +3,20 @@ package inspect
 import "testing"
 
 func TestByteSize(t *testing.T) {
-	for n, want := range map[int64]string{0: "0 B", 1023: "1023 B", 1024: "1.0 KiB", 19968: "19.5 KiB", 1 << 30: "1.0 GiB", 5 << 50: "5120.0 TiB"} {
-		if got := ByteSize(n); got != want {
-			t.Errorf("%d: %s", n, got)
+	tests := []struct {
+		bytes int64
+		want  string
+	}{
+		{bytes: 0, want: "0 B"},
+		{bytes: 1023, want: "1023 B"},
+		{bytes: 1024, want: "1.0 KiB"},
+		{bytes: 19968, want: "19.5 KiB"},
+		{bytes: 1 << 30, want: "1.0 GiB"},
+		{bytes: 5 << 50, want: "5120.0 TiB"}, // TiB is the largest unit
+	}
+	for _, test := range tests {
+		if got := ByteSize(test.bytes); got != test.want {
+			t.Errorf("ByteSize(%d) = %q, want %q", test.bytes, got, test.want)
 		}
 	}
 }

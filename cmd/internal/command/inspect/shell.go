@@ -2,19 +2,17 @@ package inspect
 
 import (
 	"bufio"
-	"cmp"
 	"errors"
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/reeflective/readline"
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	changes "github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -43,7 +41,7 @@ standard input. On a terminal, press Tab to complete commands and paths.`,
   kraftctl inspect shell /var/lib/kafka --at 1295 cat '/brokers/*'
   kraftctl inspect shell /var/lib/kafka log /topics/byName/orders/0`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: fromLog(app, shellWords),
+		ValidArgsFunction: completeFromState(app, completeShellLine),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runInspectShell(app, args[0], args[1:], &flags)
 		},
@@ -53,35 +51,50 @@ standard input. On a terminal, press Tab to complete commands and paths.`,
 	return cmd
 }
 
+// runInspectShell runs one shell command, or an interactive session if words is empty.
 func runInspectShell(app *cli.App, path string, words []string, flags *stateFlags) error {
-	h, err := flags.open(app, path)
+	loader, err := flags.open(app, path)
 	if err != nil {
 		return err
 	}
+
 	session := &shell.Session{
-		Dir: "/", Secrets: flags.secrets, Colored: output.Colored(app.Out, app.LookupEnv), State: h.At,
-		History: func(path string, found func(*changes.Change) error) error {
-			return h.history(path, metalog.Whole(), found)
+		Dir:     "/",
+		Secrets: flags.showSecrets,
+		Colored: output.Colored(app.Out, app.LookupEnv),
+		State:   loader.At,
+		History: func(path string, found func(*history.Change) error) error {
+			return loader.replayChanges(path, metalog.Whole(), found)
 		},
 	}
 	if err := session.Open(flags.at); err != nil {
 		return err
 	}
-	h.quiet = true
+	loader.quiet = true // opening the session has reported any corruption
+
 	if len(words) == 0 {
 		return Talk(app, session)
 	}
+
 	out := bufio.NewWriter(app.Out)
-	err = session.Run(out, words...)
-	return cmp.Or(out.Flush(), cli.UsageError(err, ""), h.verdict())
+	runErr := session.Run(out, words...)
+	if err := out.Flush(); err != nil {
+		return err
+	}
+	if runErr != nil {
+		return cli.UsageError(runErr, "")
+	}
+	return loader.verdict()
 }
 
-// Talk reads lines until exit or the end of the input: with an editor on a terminal, else as they come.
+// Talk runs the commands on standard input until "exit" or the end of the input. It uses a
+// line editor if both standard input and standard output are terminals.
 func Talk(app *cli.App, session *shell.Session) error {
 	app.Progress.Stop() // waiting for a line is not work, and the editor writes to the terminal itself
 	if in, ok := app.In.(*os.File); ok && output.Terminal(in) && output.Terminal(app.Out) {
 		return editLines(app, session)
 	}
+
 	lines := bufio.NewScanner(app.In)
 	for lines.Scan() {
 		if done, err := session.Line(app.Out, lines.Text()); done || err != nil {
@@ -91,27 +104,12 @@ func Talk(app *cli.App, session *shell.Session) error {
 	return lines.Err()
 }
 
-// editLines reads lines with an editor: history, completion, and a prompt with the working directory.
+// editLines is [Talk] for a terminal.
 func editLines(app *cli.App, session *shell.Session) error {
-	editor := readline.NewShell()
-	_ = editor.Config.Set("menu-complete-display-prefix", true) // Tab completes what is certain and lists the candidates; again, it goes through them
-	for _, keys := range []string{"emacs", "emacs-standard", "vi-insert"} {
-		_ = editor.Config.Bind(keys, "\t", "menu-complete", false)
-	}
-	editor.Prompt.Primary(func() string {
-		dir := text.Escape(session.Dir)
-		if session.Colored {
-			return "\x1b[1;34m" + dir + "\x1b[0m >> "
-		}
-		return dir + " >> "
-	})
-	editor.Completer = func(line []rune, cursor int) readline.Completions {
-		names := slices.DeleteFunc(session.Complete(string(line[:cursor])), func(name string) bool { return strings.ContainsFunc(name, text.Hidden) })
-		return readline.CompleteValues(names...).NoSpace('/')
-	}
+	editor := newLineEditor(session)
 	for {
 		line, err := editor.Readline()
-		session.Width = output.Width(app.Out, app.LookupEnv)
+		session.Width = output.Width(app.Out, app.LookupEnv) // the window may have been resized
 		switch {
 		case errors.Is(err, readline.ErrInterrupt):
 			continue // the editor has cleared the line
@@ -120,8 +118,36 @@ func editLines(app *cli.App, session *shell.Session) error {
 		case err != nil:
 			return err
 		}
+
 		if done, err := session.Line(app.Out, line); done || err != nil {
 			return err
 		}
 	}
+}
+
+// newLineEditor returns an editor with history, completion, and a prompt that shows the
+// working directory of session.
+func newLineEditor(session *shell.Session) *readline.Shell {
+	editor := readline.NewShell()
+
+	// The first Tab completes the common prefix and lists the candidates, and further Tabs
+	// cycle through them. The shell is still usable if these settings fail.
+	const isMacro = false
+	_ = editor.Config.Set("menu-complete-display-prefix", true)
+	for _, keymap := range []string{"emacs", "emacs-standard", "vi-insert"} {
+		_ = editor.Config.Bind(keymap, "\t", "menu-complete", isMacro)
+	}
+
+	editor.Prompt.Primary(func() string {
+		dir := text.Escape(session.Dir)
+		if session.Colored {
+			return "\x1b[1;34m" + dir + "\x1b[0m >> " // bold blue
+		}
+		return dir + " >> "
+	})
+	editor.Completer = func(line []rune, cursor int) readline.Completions {
+		names := slices.DeleteFunc(session.Complete(string(line[:cursor])), hasControlCharacter)
+		return readline.CompleteValues(names...).NoSpace('/')
+	}
+	return editor
 }

@@ -20,6 +20,8 @@ func topicNode(partitions []image.Partition) *image.Node {
 	return img.Root().Find("/topics/byName/orders")
 }
 
+// TestTopicEncodingMatchesTree checks that the fast path for topics produces the same JSON
+// and YAML as the generic walk through the tree.
 func TestTopicEncodingMatchesTree(t *testing.T) {
 	partition := rapid.Make[image.Partition]()
 	partitions := rapid.SliceOfDistinct(partition, func(p image.Partition) int32 { return p.ID })
@@ -36,8 +38,10 @@ func TestTopicEncodingMatchesTree(t *testing.T) {
 
 		topic := topicNode(partitions.Draw(t, "partitions"))
 		plainDirectory := image.Dir(topic.Names, topic.Child)
-		if got, want := encoded(topic), encoded(plainDirectory); got != want {
-			t.Fatalf("got:\n%s\nwant:\n%s", got, want)
+		got := encoded(topic)
+		want := encoded(plainDirectory)
+		if got != want {
+			t.Fatalf("the topic is encoded as:\n%s\nwant the encoding of a plain directory:\n%s", got, want)
 		}
 	})
 }

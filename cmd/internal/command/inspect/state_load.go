@@ -16,104 +16,139 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// AtUsage is the help of --at for commands that show a state.
+// AtUsage is the help of the --at flag.
 const AtUsage = "use the metadata as it was at this `position`: an offset, an RFC 3339 time, " +
 	"or an age (15m is 15 minutes ago)"
 
-// stateFlags say which state of which cluster to look at, and as whom.
+// stateFlags holds the flags of commands that load the cluster state at some point.
 type stateFlags struct {
-	at, kafka    string // without kafka, the version is detected
-	secrets      bool
-	noPartitions bool // set for what can be shown without the partitions of topics
+	at           string // the log position; empty for the end of the log
+	kafkaVersion string // empty to detect the version
+	showSecrets  bool
+
+	// skipPartitions is not a flag. A command sets it if it does not need the partitions of
+	// topics, to save time and memory.
+	skipPartitions bool
 }
 
 func (f *stateFlags) register(cmd *cobra.Command) {
 	f.registerAt(cmd)
-	f.registerRest(cmd)
+	f.registerVersionAndSecrets(cmd)
 }
 
 func (f *stateFlags) registerAt(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.at, "at", "", AtUsage)
 }
 
-func (f *stateFlags) registerRest(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.kafka, "kafka-version", "",
+func (f *stateFlags) registerVersionAndSecrets(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.kafkaVersion, "kafka-version", "",
 		"Kafka `version` to check the feature levels against (default: auto-detect, or else the latest)")
-	cmd.Flags().BoolVar(&f.secrets, "show-secrets", false, "print secrets instead of masking them")
+	cmd.Flags().BoolVar(&f.showSecrets, "show-secrets", false, "print secrets instead of masking them")
 }
 
 // open opens path for the Kafka version that is specified or detected.
 func (f *stateFlags) open(app *cli.App, path string) (*Chronicle, error) {
-	rel, err := app.ReleaseOr(f.kafka, release.Newest())
+	rel, err := app.ReleaseOr(f.kafkaVersion, release.Newest())
 	if err != nil {
 		return nil, err
 	}
 	return OpenChronicle(app, path, rel)
 }
 
-// Chronicle is a log, or a file of records, whose states can be looked at.
+// withState loads the state that f selects from path, calls use with it, and closes the log.
+// If use succeeds but the log is corrupt, the result is an error with exit code 1.
+func withState(app *cli.App, path string, f *stateFlags, use func(*Chronicle, *image.Image) error) error {
+	app, end := app.Scope()
+	defer end()
+
+	loader, err := f.open(app, path)
+	if err != nil {
+		return err
+	}
+	if f.skipPartitions {
+		loader.Skip = metadata.OfPartition
+	}
+	img, err := loader.At(f.at)
+	if err != nil {
+		return err
+	}
+	loader.addStaticVoters(img)
+
+	if err := use(loader, img); err != nil {
+		return err
+	}
+	return loader.verdict()
+}
+
+// A Chronicle loads the cluster state at any point of a metadata log, or of a single segment
+// or snapshot. It reports corruption and inconsistent records on standard error.
 type Chronicle struct {
-	image.States // its Log is nil when the path means a single file
-	app          *cli.App
-	target       cli.Target
-	Path         string
-	point        string // that of DIR@POINT; "" for the end
-	// Damages and problems count what was found while loading.
-	Damages, Problems int
-	quiet             bool // they were reported before
+	image.States // Log is nil for a single file
+
+	Path     string // the path that was opened, without @POINT
+	Damages  int    // the number of corrupt parts found so far
+	Problems int    // the number of inconsistent records found so far
+
+	app    *cli.App
+	target cli.Target
+	point  string // the POINT of DIR@POINT; empty for the end of the log
+	quiet  bool   // suppresses reports when the log is read a second time
 }
 
-// OpenChronicle opens what path means: one log, the one of several copies that goes furthest, or one file; with @POINT behind it, up to
-// there.
-func OpenChronicle(app *cli.App, path string, rel release.Release) (*Chronicle, error) {
-	h := &Chronicle{app: app}
-	h.Path, h.point = cli.SplitPoint(path)
-	h.Options = image.Options{Release: rel, OnProblem: h.problem, Damaged: h.damage}
-	t, err := cli.OpenTargets(app, []string{h.Path})
+// OpenChronicle opens the log or single file at path, which may have the form DIR@POINT. If
+// path contains the logs of several nodes, it uses the most recent. Feature levels are
+// checked against the given Kafka version.
+func OpenChronicle(app *cli.App, path string, version release.Release) (*Chronicle, error) {
+	l := &Chronicle{app: app}
+	l.Path, l.point = cli.SplitPoint(path)
+	l.Options = image.Options{Release: version, OnProblem: l.reportProblem, Damaged: l.reportDamage}
+
+	t, err := cli.OpenTargets(app, []string{l.Path})
 	if err != nil {
-		return h, err
+		return l, err
 	}
-	if h.target = t.List[0]; h.target.File != "" {
-		return h, nil
+	l.target = t.List[0]
+	if l.target.File != "" {
+		return l, nil
 	}
-	h.Log = h.target.Logs[0]
-	if len(h.target.Logs) > 1 {
-		return h, h.choose(h.target.Logs)
+
+	l.Log = l.target.Logs[0]
+	if len(l.target.Logs) > 1 {
+		return l, l.chooseLog(l.target.Logs)
 	}
-	return h, nil
+	return l, nil
 }
 
-// choose takes, of several copies of one cluster's log, the one that inspect compare and recover take, and says so.
-func (h *Chronicle) choose(logs []*metalog.Log) error {
-	answer, err := copies.AssessLogs(logs)
+// chooseLog selects the most recent of several copies of a log, by the same rules as inspect
+// compare and recover, and prints a note about the choice.
+func (l *Chronicle) chooseLog(logs []*metalog.Log) error {
+	assessment, err := copies.AssessLogs(logs)
 	if err != nil {
-		return fmt.Errorf("%s: %w", h.Path, err)
+		return fmt.Errorf("%s: %w", l.Path, err)
 	}
-	best := answer.Best()
-	h.Log = best.Log
-	fmt.Fprintf(h.app.Err, "kraftctl: note: %s contains %d metadata logs; using the most recent, %s (epoch %d, end offset %d)\n",
-		h.Path, len(logs), best.Name, best.LastEpoch, best.End)
-	if answer.Conflict != nil {
-		fmt.Fprintf(h.app.Err, "kraftctl: warning: the metadata logs diverged at offset %d, so the selected log may be wrong; "+
-			"run kraftctl inspect compare %s\n",
-			answer.Conflict.Offset, text.ShellQuote(h.Path))
+	best := assessment.Best()
+	l.Log = best.Log
+
+	fmt.Fprintf(l.app.Err, "kraftctl: note: %s contains %d metadata logs; "+
+		"using the most recent, %s (epoch %d, end offset %d)\n",
+		l.Path, len(logs), best.Name, best.LastEpoch, best.End)
+	if assessment.Conflict != nil {
+		fmt.Fprintf(l.app.Err, "kraftctl: warning: the metadata logs diverged at offset %d, "+
+			"so the selected log may be wrong; run kraftctl inspect compare %s\n",
+			assessment.Conflict.Offset, text.ShellQuote(l.Path))
 	}
 	return nil
 }
 
-// At returns the state at a point; "" is that of DIR@POINT, else the end.
-func (h *Chronicle) At(point string) (img *image.Image, err error) {
-	end := int64(image.End)
-	if point = cmp.Or(point, h.point); point != "" {
-		if end, err = cli.EndAt(h.app, h.Log, point); err != nil {
-			return nil, err
-		}
+// At returns the state at a point in the syntax of [cli.ParsePoint]. An empty point means the
+// POINT of DIR@POINT if there was one, and otherwise the end of the log.
+func (l *Chronicle) At(point string) (*image.Image, error) {
+	end, err := l.endOffset(cmp.Or(point, l.point))
+	if err != nil {
+		return nil, err
 	}
-	if h.Log == nil {
-		img, err = h.loadFile(end)
-	} else {
-		img, err = h.Before(end)
-	}
+
+	img, err := l.load(end)
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
 			"snapshot) or later, or use an older backup", unknown.Before-1))
@@ -121,31 +156,64 @@ func (h *Chronicle) At(point string) (img *image.Image, err error) {
 	if err != nil {
 		return nil, err
 	}
-	switch nothing := img.Provenance.Offset < 0 && img.Leader.Offset < 0; {
-	case nothing && h.Damages > 0:
-		return nil, &cli.ExitError{
-			Code: cli.ExitFindings, Err: fmt.Errorf("the metadata log in %s contains no readable records", h.Path),
-			Hint: "make sure that the file is a metadata log segment or snapshot, and check it with 'kraftctl inspect verify'",
-		}
-	case nothing:
-		return nil, cli.UsageError(fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", h.Path),
-			"run 'kraftctl inspect ls' to see which offsets the log covers")
+	if isEmpty := img.Provenance.Offset < 0 && img.Leader.Offset < 0; isEmpty {
+		return nil, l.noRecordsError()
 	}
-	if end == image.End && img.Leader.Offset < 0 { // the part of the log that was read does not name the active controller
-		if q := h.quorum(); q.LeaderID >= 0 && q.LeaderEpoch >= img.Provenance.Epoch {
+
+	// If the replayed records contain no election, the quorum-state file may name the leader.
+	// That file describes only the present, so it is not used for earlier points.
+	if end == image.End && img.Leader.Offset < 0 {
+		if q := l.quorumState(); q.LeaderID >= 0 && q.LeaderEpoch >= img.Provenance.Epoch {
 			img.Leader = image.Leader{ID: q.LeaderID, Epoch: q.LeaderEpoch, Offset: -1}
 		}
 	}
 	return img, nil
 }
 
-// staticVoters adds the voters of a static quorum, which no record has: the node's quorum-state names them, their addresses are those that
-// the controllers registered.
-func (h *Chronicle) staticVoters(img *image.Image) {
+// endOffset returns the exclusive end offset for a point, or [image.End] if point is empty.
+func (l *Chronicle) endOffset(point string) (int64, error) {
+	if point == "" {
+		return image.End, nil
+	}
+	return cli.EndAt(l.app, l.Log, point)
+}
+
+// load replays the records before the offset end.
+func (l *Chronicle) load(end int64) (*image.Image, error) {
+	if l.Log != nil {
+		return l.Before(end)
+	}
+
+	f, err := metalog.OpenFile(l.target.Src.FS, l.target.File, l.target.Src.Path(l.target.File))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return image.LoadFile(f, end, l.Options)
+}
+
+func (l *Chronicle) noRecordsError() error {
+	if l.Damages > 0 {
+		return &cli.ExitError{
+			Code: cli.ExitFindings,
+			Err:  fmt.Errorf("the metadata log in %s contains no readable records", l.Path),
+			Hint: "make sure that the file is a metadata log segment or snapshot, " +
+				"and check it with 'kraftctl inspect verify'",
+		}
+	}
+	return cli.UsageError(
+		fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", l.Path),
+		"run 'kraftctl inspect ls' to see which offsets the log covers")
+}
+
+// addStaticVoters adds the voters of a static quorum to img, because no record lists them.
+// The IDs come from the quorum-state file, and the endpoints from the controllers'
+// registrations.
+func (l *Chronicle) addStaticVoters(img *image.Image) {
 	if len(img.Voters) > 0 {
 		return
 	}
-	for _, id := range h.quorum().Voters {
+	for _, id := range l.quorumState().Voters {
 		img.Voters[id] = &image.Voter{ID: id}
 		if c := img.Controllers[id]; c != nil {
 			img.Voters[id].Endpoints = c.Endpoints
@@ -153,73 +221,50 @@ func (h *Chronicle) staticVoters(img *image.Image) {
 	}
 }
 
-// quorum returns what the node knows of the quorum; without a leader and voters when it has no quorum-state that can be read.
-func (h *Chronicle) quorum() metalog.Quorum {
-	if h.Log != nil {
-		if q, err := h.Log.Quorum(); err == nil {
+// quorumState returns the node's quorum-state file. If there is no readable file, the result
+// has no leader and no voters.
+func (l *Chronicle) quorumState() metalog.Quorum {
+	if l.Log != nil {
+		if q, err := l.Log.Quorum(); err == nil {
 			return q
 		}
 	}
 	return metalog.Quorum{LeaderID: -1}
 }
 
-func (h *Chronicle) loadFile(end int64) (*image.Image, error) {
-	f, err := metalog.OpenFile(h.target.Src.FS, h.target.File, h.target.Src.Path(h.target.File))
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return image.LoadFile(f, end, h.Options)
-}
+// maxReported is the number of problems that are printed. Further problems are only counted.
+const maxReported = 20
 
-// most is how many problems are reported; the rest is counted.
-const most = 20
-
-func (h *Chronicle) damage(d *metalog.Damage) {
+func (l *Chronicle) reportDamage(d *metalog.Damage) {
 	if d.Tail {
-		return
+		return // an incomplete last batch is normal while the node is writing
 	}
-	h.Damages++
-	h.Report("%s [%s]", d.Describe(), d.Kind)
+	l.Damages++
+	l.Report("%s [%s]", d.Describe(), d.Kind)
 }
 
-func (h *Chronicle) problem(p image.Problem) {
-	h.Problems++
-	h.Report("problem with the metadata record at offset %d: %s\n  effect on nodes: %s",
+func (l *Chronicle) reportProblem(p image.Problem) {
+	l.Problems++
+	l.Report("problem with the metadata record at offset %d: %s\n  effect on nodes: %s",
 		p.Offset, p.Message, p.Consequence)
 }
 
-// Report reports a problem on standard error, unless there were many.
-func (h *Chronicle) Report(format string, args ...any) {
-	switch n := h.Damages + h.Problems; {
-	case h.quiet:
-	case n <= most:
-		fmt.Fprintf(h.app.Err, "kraftctl: "+format+"\n", args...)
-	case n == most+1:
-		fmt.Fprintln(h.app.Err, "kraftctl: more problems were found; run 'kraftctl inspect verify --replay' to list them all")
+// Report prints a problem on standard error, unless more than 20 problems have been counted.
+// It does not count the problem itself.
+func (l *Chronicle) Report(format string, args ...any) {
+	if l.quiet {
+		return
+	}
+
+	count := l.Damages + l.Problems
+	switch {
+	case count <= maxReported:
+		fmt.Fprintf(l.app.Err, "kraftctl: "+format+"\n", args...)
+	case count == maxReported+1:
+		fmt.Fprintln(l.app.Err,
+			"kraftctl: more problems were found; run 'kraftctl inspect verify --replay' to list them all")
 	}
 }
 
-func (h *Chronicle) verdict() error { return cli.Verdict(nil, h.Damages == 0) }
-
-// withState opens a path, loads the state at a point, and lets do print it.
-func withState(app *cli.App, path string, f *stateFlags, do func(*Chronicle, *image.Image) error) error {
-	app, end := app.Scope()
-	defer end()
-	h, err := f.open(app, path)
-	if err != nil {
-		return err
-	}
-	if f.noPartitions {
-		h.Skip = metadata.OfPartition
-	}
-	img, err := h.At(f.at)
-	if err != nil {
-		return err
-	}
-	h.staticVoters(img)
-	if err := do(h, img); err != nil {
-		return err
-	}
-	return h.verdict()
-}
+// verdict returns an error with exit code 1 if corrupt data was found.
+func (l *Chronicle) verdict() error { return cli.Verdict(nil, l.Damages == 0) }

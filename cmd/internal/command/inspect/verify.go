@@ -36,6 +36,8 @@ The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
 	return cmd
 }
 
+// runVerify checks the files at paths. With replay, it also checks that the records and
+// snapshots of each log are consistent. quiet omits valid files from the text report.
 func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
 	t, err := cli.OpenPartitions(app, paths)
 	if err != nil {
@@ -44,16 +46,17 @@ func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
 	if quiet {
 		app.Progress.Stop()
 	}
+
 	report := verify.NewReport()
-	for _, one := range t.List {
-		if one.File != "" {
-			r, err := verify.One(one.Src.FS, one.File, one.Src.Path(one.File))
+	for _, target := range t.List {
+		if target.File != "" {
+			r, err := verify.One(target.Src.FS, target.File, target.Src.Path(target.File))
 			if err != nil {
 				return err
 			}
 			report.Add(r)
 		}
-		for _, log := range one.Logs {
+		for _, log := range target.Logs {
 			report.Add(verify.Log(log))
 			if !replay {
 				continue
@@ -63,14 +66,8 @@ func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
 			}
 		}
 	}
-	fits := !slices.ContainsFunc(report.Replays, func(r *verify.Replay) bool { return len(r.Problems) > 0 })
-	return cli.Verdict(app.Print(report, cli.Text(report.Text(quiet))), report.Valid && fits)
-}
 
-// known returns a number that is left out when it is negative.
-func known(n int64) *int64 {
-	if n < 0 {
-		return nil
-	}
-	return &n
+	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 }
+	isConsistent := !slices.ContainsFunc(report.Replays, hasProblems)
+	return cli.Verdict(app.Print(report, cli.Text(report.Text(quiet))), report.Valid && isConsistent)
 }

@@ -1,0 +1,169 @@
+package inspect
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// outputUnified is the --output format that resembles diff -u.
+const outputUnified = "unified"
+
+// diffFlags holds the flags of inspect diff.
+type diffFlags struct {
+	stateFlags
+	path     string // the part of the metadata tree to compare
+	from     string
+	to       string
+	exitCode bool
+}
+
+func newInspectDiff(app *cli.App) *cobra.Command {
+	var flags diffFlags
+	cmd := &cobra.Command{
+		Use:   "diff DIR --from POINT [--to POINT] | diff A B",
+		Short: "Show metadata differences between two points in time or two nodes",
+		Long: `Show which cluster metadata was added (+), removed (-) or changed (~). You can compare two points in
+one node's metadata log, or the metadata of two nodes:
+  diff DIR --from POINT             from POINT to the end of the log in the log directory DIR
+  diff DIR --from POINT --to POINT  between two points in that log
+  diff A B                          between two log directories or snapshots
+
+POINT is an offset (1200), a time (2026-01-31T12:00:00Z) or an age (15m means 15 minutes ago).
+
+To use A or B as it was at an earlier point, append @POINT, as in controller1@1200.`,
+		Example: `  kraftctl inspect diff /var/lib/kafka --from 1200 --to 1295
+  kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
+  kraftctl inspect diff controller1/ controller2/ --output unified`,
+		Args: cobra.RangeArgs(1, 3),
+		RunE: func(_ *cobra.Command, args []string) error {
+			from, to, err := flags.operands(app, args)
+			if err != nil {
+				return err
+			}
+			return runDiff(app, from, to, &flags)
+		},
+	}
+
+	flags.registerVersionAndSecrets(cmd)
+	app.RegisterOutput(cmd, outputUnified)
+	cmd.Flags().StringVar(&flags.from, "from", "",
+		"compare from this `point`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)")
+	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `point` (default: the end of the log)")
+	cmd.Flags().StringVar(&flags.path, "path", "",
+		"compare only the metadata under this `path`, such as /brokers or /topics/byName/orders")
+	cmd.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with code 1 if there are differences")
+	return cmd
+}
+
+// operands converts each accepted form of the arguments to two paths of the form DIR[@POINT].
+func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err error) {
+	dir := args[0]
+	switch {
+	case len(args) == 2 && isPoint(app, args[1]): // DIR POINT
+		return dir + "@" + args[1], dir, nil
+	case len(args) == 3: // DIR POINT POINT
+		return dir + "@" + args[1], dir + "@" + args[2], nil
+	case len(args) == 1 && f.from != "" && f.to != "":
+		return dir + "@" + f.from, dir + "@" + f.to, nil
+	case len(args) == 1 && f.from != "":
+		return dir + "@" + f.from, dir, nil
+	case len(args) == 2 && f.from == "" && f.to == "":
+		return args[0], args[1], nil
+	}
+	return "", "", cli.UsageError(
+		errors.New("expected either one directory with --from, or two directories without --from and --to"),
+		"usage: kraftctl inspect diff DIR --from POINT [--to POINT] | diff A B")
+}
+
+// isPoint reports whether arg is a log position and not the name of an existing file.
+func isPoint(app *cli.App, arg string) bool {
+	_, statErr := os.Lstat(arg)
+	_, parseErr := cli.ParsePoint(arg, app.Now())
+	return statErr != nil && parseErr == nil
+}
+
+// diffSide is one of the two states that are compared.
+type diffSide struct {
+	path string
+	img  *image.Image
+}
+
+// label identifies the state in the header of a text report.
+func (s *diffSide) label() string {
+	provenance := s.img.Provenance
+	return fmt.Sprintf("%s (offset %d, %s)", s.path, provenance.Offset, image.Time(provenance.Timestamp))
+}
+
+// jsonObject identifies the state in a JSON report.
+func (s *diffSide) jsonObject() map[string]any {
+	object := provenanceJSON(s.img)
+	object["path"] = s.path
+	return object
+}
+
+func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
+	// Two points in the same log share a loader, so that the log is opened only once.
+	loaders := map[string]*Chronicle{}
+	var sides []*diffSide
+	for _, arg := range []string{from, to} {
+		path, point := cli.SplitPoint(arg)
+		if loaders[path] == nil {
+			loader, err := flags.open(app, path)
+			if err != nil {
+				return err
+			}
+			loaders[path] = loader
+		}
+
+		img, err := loaders[path].At(point)
+		if err != nil {
+			return err
+		}
+		sides = append(sides, &diffSide{path: path, img: img})
+	}
+
+	count, err := printDiff(app, sides[0], sides[1], flags)
+	ok := count == 0 || !flags.exitCode
+	for _, loader := range loaders {
+		if loader.Damages > 0 {
+			ok = false
+		}
+	}
+	return cli.Verdict(err, ok)
+}
+
+// printDiff prints the changes from a to b, and returns their number.
+func printDiff(app *cli.App, a, b *diffSide, flags *diffFlags) (int, error) {
+	changes := history.Between(a.img, b.img, flags.path)
+	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
+		count := 0
+		items := encode.Items(func(add func(any)) {
+			for c := range changes {
+				count++
+				add(image.Masked([]image.Change{c}, flags.showSecrets)[0])
+			}
+		})
+		report := map[string]any{"version": 1, "a": a.jsonObject(), "b": b.jsonObject(), "changes": items}
+		err := app.Print(encode.Sorted(report), nil) // sets count
+		return count, err
+	}
+
+	out := bufio.NewWriter(app.Out)
+	w := history.Writer{Out: out, ShowSecrets: flags.showSecrets, Colored: output.Colored(app.Out, app.LookupEnv)}
+	write := w.Difference
+	if app.Output == outputUnified {
+		write = w.Unified
+	}
+	count, err := write(a.label(), b.label(), changes)
+	return count, errors.Join(err, out.Flush())
+}

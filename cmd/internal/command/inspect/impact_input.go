@@ -1,0 +1,108 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file gathers the input of the predictions of inspect impact and restart.
+
+// impactCluster returns the cluster with the state img. The brokers' static settings come
+// from brokerConfig, which is a file, the address of a running broker, or empty.
+func (l *Chronicle) impactCluster(img *image.Image, brokerConfig string) (*impact.Cluster, error) {
+	cluster := &impact.Cluster{State: img, Voters: l.quorumState().Voters, Defaults: map[string]string{}}
+	switch {
+	case brokerConfig == "":
+		return cluster, nil
+	case cli.IsCluster(brokerConfig):
+		return cluster, configureFromBroker(l.app, cluster, brokerConfig)
+	default:
+		return cluster, configureFromFile(l.app, cluster, brokerConfig)
+	}
+}
+
+// configureFromBroker sets the defaults of cluster to the settings of a running broker.
+func configureFromBroker(app *cli.App, cluster *impact.Cluster, address string) error {
+	options, err := app.BrokerOptions(address)
+	if err != nil {
+		return err
+	}
+	conn, err := app.Connect(options)
+	if err != nil {
+		return err
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	brokers := slices.Collect(maps.Keys(cluster.State.Brokers))
+	settings, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], brokers, impact.MinISR, impact.Unclean)
+	for key, setting := range settings {
+		if setting.Value != nil {
+			cluster.Defaults[key] = *setting.Value
+		}
+	}
+	return err
+}
+
+// configureFromFile sets the defaults of cluster to the settings in a server.properties file.
+func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error {
+	file, err := app.ReadConfig(name)
+	if err != nil {
+		return err
+	}
+	version, err := app.ReleaseOr("", release.Newest(), name)
+	if err != nil {
+		return err
+	}
+
+	// Even if Kafka rejects the file, the few settings that matter here may be correct. Only
+	// a file that cannot be parsed at all is an error.
+	verdict := file.Check(version)
+	if problem := verdict.Refusal; problem != nil && problem.Code == config.BadEscape {
+		return cli.UsageError(fmt.Errorf("%s: %w", name, problem), problem.Hint)
+	}
+	cluster.Configure(verdict.Node)
+	return nil
+}
+
+// addLiveStatus queries the quorum at address, and records in c the leader and the nodes
+// that are not fetching from it. isServing is false while the leader is loading metadata.
+func addLiveStatus(app *cli.App, address string, c *impact.Cluster) (status *quorum.Status, isServing bool, err error) {
+	conn, err := app.ConnectTo(address)
+	if err != nil {
+		return nil, false, err
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	ctx := context.Background()
+	status, err = quorum.Describe(ctx, conn, conn.Servers()...)
+	if err != nil {
+		return nil, false, err
+	}
+
+	// The LeaderChange record that lists static voters may no longer be in the log.
+	if len(c.Voters) == 0 {
+		for _, voter := range status.Voters {
+			c.Voters = append(c.Voters, voter.ID)
+		}
+	}
+	for _, step := range c.Nodes() {
+		// A voter that came back with a new disk fetches as an observer, and cannot vote.
+		voter := status.Voter(step.Node)
+		if status.Silent(step.Node) || (voter != nil && !voter.Follows()) {
+			c.Silent = append(c.Silent, step.Node)
+		}
+	}
+	c.State.Leader.ID = status.LeaderID
+
+	isServing, err = quorum.Serves(ctx, conn, status)
+	return status, isServing, err
+}

@@ -1,0 +1,265 @@
+package inspect
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// This file implements the summary that "kraftctl inspect DIR" prints.
+
+// logDirsReport is the JSON form of the summary.
+type logDirsReport struct {
+	Version     int             `json:"version"`
+	Directories []*logDirReport `json:"directories"`
+}
+
+// logDirReport describes the identity and the contents of one log directory.
+type logDirReport struct {
+	Directory   string              `json:"directory"`
+	ClusterID   *string             `json:"clusterId,omitempty"`
+	NodeID      *int32              `json:"nodeId,omitempty"`
+	DirectoryID string              `json:"directoryId,omitempty"`
+	Roles       []string            `json:"roles"`
+	Metadata    string              `json:"metadataVersion,omitempty"`
+	Releases    string              `json:"releases,omitempty"` // the Kafka versions that support Metadata
+	Features    []format.NamedLevel `json:"features,omitempty"`
+	Log         *logExtent          `json:"log,omitempty"`
+	Valid       int                 `json:"validFileCount"`
+	Damaged     int                 `json:"damagedFileCount"`
+	Notes       []string            `json:"notes"`
+}
+
+// logExtent describes the range of a metadata log.
+type logExtent struct {
+	FirstOffset    int64  `json:"firstOffset"`
+	EndOffset      int64  `json:"endOffset"` // exclusive
+	LastEpoch      int32  `json:"lastEpoch"`
+	LastTime       string `json:"lastTime,omitempty"`
+	Segments       int    `json:"segmentCount"`
+	Snapshots      int    `json:"snapshotCount"`
+	NewestSnapshot int64  `json:"newestSnapshotEndOffset"` // -1 if there is no snapshot
+}
+
+// LogDirs prints a summary of each log directory in or below the paths. The exit code is 1
+// if a file is corrupt.
+func LogDirs(app *cli.App, paths []string) error {
+	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
+	if err != nil {
+		return err
+	}
+
+	reports := []*logDirReport{}
+	damaged := 0
+	for _, log := range logs {
+		r := newLogDirReport(log.LogDir())
+		reports = append(reports, r)
+		damaged += r.Damaged
+	}
+
+	report := logDirsReport{Version: 1, Directories: reports}
+	err = app.Print(report, func(out io.Writer) error { return writeLogDirs(out, reports) })
+	return cli.Verdict(err, damaged == 0)
+}
+
+// newLogDirReport examines a log directory. Errors become notes in the report.
+func newLogDirReport(dir metalog.LogDir) *logDirReport {
+	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
+
+	p, err := dir.Properties()
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		r.Notes = append(r.Notes, "meta.properties is missing, so the cluster ID and node ID are unknown")
+	case err != nil:
+		r.Notes = append(r.Notes, err.Error())
+	default:
+		if !p.NoClusterID {
+			r.ClusterID = &p.ClusterID
+		}
+		if !p.NoNodeID {
+			r.NodeID = &p.NodeID
+		}
+		r.DirectoryID = p.Directory()
+	}
+
+	for _, f := range verify.Log(dir.Log).Files {
+		switch f.Verdict {
+		case verify.Damaged:
+			r.Damaged++
+		case verify.Ignored:
+		default:
+			r.Valid++
+		}
+	}
+
+	switch {
+	case !dir.HasMetadata():
+		r.Notes = append(r.Notes,
+			"no metadata log found; it is in another log directory, or the node has never been started")
+	case dir.Log.OfTopic:
+		r.Notes = append(r.Notes, "this directory contains a topic partition, not the metadata log")
+	default:
+		extent, extentErr := readExtent(dir.Log)
+		r.Log = extent
+		stateErr := r.addRolesAndFeatures(dir.Log)
+		if err := errors.Join(extentErr, stateErr); err != nil {
+			r.Notes = append(r.Notes, err.Error())
+		}
+	}
+	return r
+}
+
+// readExtent returns the range of log. If the end of the log cannot be read, it returns the
+// remaining fields along with the error.
+func readExtent(log *metalog.Log) (*logExtent, error) {
+	end, err := log.End()
+	extent := &logExtent{
+		EndOffset:      end.Offset,
+		LastEpoch:      end.Epoch,
+		LastTime:       image.Time(max(end.Time, -1)),
+		Segments:       len(log.Segments),
+		Snapshots:      len(log.Snapshots),
+		NewestSnapshot: -1,
+	}
+
+	if len(log.Segments) > 0 {
+		extent.FirstOffset = log.Segments[0].Offset
+	}
+	if n := len(log.Snapshots); n > 0 {
+		extent.NewestSnapshot = log.Snapshots[n-1].Offset
+	}
+	return extent, err
+}
+
+// skipAllButNodes skips the records that do not affect the nodes or the feature levels.
+var skipAllButNodes = metadata.Except(
+	(*metadata.FeatureLevelRecord)(nil),
+	(*metadata.RegisterBrokerRecord)(nil),
+	(*metadata.UnregisterBrokerRecord)(nil),
+	(*metadata.RegisterControllerRecord)(nil),
+	(*metadata.UnregisterControllerRecord)(nil),
+	(*metadata.BeginTransactionRecord)(nil),
+	(*metadata.EndTransactionRecord)(nil),
+	(*metadata.AbortTransactionRecord)(nil),
+)
+
+// addRolesAndFeatures sets the feature levels and the node's roles from the state at the end
+// of log. The roles stay empty unless r.NodeID is set.
+func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
+	states := image.States{Log: log, Skip: skipAllButNodes}
+	img, err := states.Before(image.End)
+	if err != nil {
+		return err
+	}
+
+	r.Metadata = metadataVersionName(img)
+	r.Features = featureList(img)
+	r.Releases = describeSupportingVersions(img.Features[image.MetadataVersionFeature])
+	if r.NodeID == nil {
+		return nil
+	}
+
+	id := *r.NodeID
+	if img.Brokers[id] != nil {
+		r.Roles = append(r.Roles, "broker")
+	}
+	quorumState, _ := log.Quorum() // has no voters if it cannot be read
+	if img.Voters[id] != nil || img.Controllers[id] != nil || slices.Contains(quorumState.Voters, id) {
+		r.Roles = append(r.Roles, "controller")
+	}
+	return nil
+}
+
+// describeSupportingVersions returns the range of Kafka versions that support a level of
+// metadata.version in production, such as "3.7 and later".
+func describeSupportingVersions(level int16) string {
+	supporting := sliceutil.Filter(release.All(), func(r release.Release) bool {
+		version, ok := r.MetadataVersionAt(level)
+		return ok && version.Stable(r)
+	})
+	if len(supporting) == 0 {
+		return fmt.Sprintf("later than %v, or not for production", release.Newest())
+	}
+
+	first := supporting[0]
+	last := supporting[len(supporting)-1]
+	if last == release.Newest() {
+		return fmt.Sprintf("%v and later", first)
+	}
+	return fmt.Sprintf("%v to %v", first, last)
+}
+
+func writeLogDirs(out io.Writer, reports []*logDirReport) error {
+	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for i, r := range text.Escaped(reports) {
+		if i > 0 {
+			fmt.Fprintln(tab)
+		}
+		r.writeText(tab)
+	}
+	return tab.Flush()
+}
+
+// writeText writes the directory, and a tab-separated line for each property that is known.
+func (r *logDirReport) writeText(out io.Writer) {
+	fmt.Fprintln(out, r.Directory)
+	add := func(name, value string) {
+		if value != "" {
+			fmt.Fprintf(out, "  %s\t%s\n", name, value)
+		}
+	}
+
+	if r.NodeID != nil {
+		node := fmt.Sprint(*r.NodeID)
+		if len(r.Roles) > 0 {
+			node += ", " + strings.Join(r.Roles, " and ")
+		}
+		add("node", node)
+	}
+	if r.ClusterID != nil {
+		add("cluster", metaprops.ShowClusterID(*r.ClusterID))
+	}
+	add("directory ID", r.DirectoryID)
+	if r.Metadata != "" {
+		add("metadata.version", fmt.Sprintf("%s (Kafka %s)", r.Metadata, r.Releases))
+	}
+	add("features", strings.Join(featureTexts(r.Features), ", "))
+
+	if log := r.Log; log != nil {
+		if log.Segments > 0 {
+			segments := text.Count(log.Segments, "segment")
+			add("log", fmt.Sprintf("offsets %d to %d in %s", log.FirstOffset, log.EndOffset-1, segments))
+		}
+		if log.Snapshots > 0 {
+			add("snapshots", fmt.Sprintf("%d (the newest has end offset %d)", log.Snapshots, log.NewestSnapshot))
+		}
+		if log.LastTime != "" {
+			add("last record", fmt.Sprintf("%s, epoch %d", log.LastTime, log.LastEpoch))
+		}
+	}
+
+	integrity := text.Count(r.Valid, "file") + " valid"
+	if r.Damaged > 0 {
+		integrity += fmt.Sprintf(", %d damaged; for details, run kraftctl inspect verify %s",
+			r.Damaged, text.ShellQuote(r.Directory))
+	}
+	add("integrity", integrity)
+	for _, note := range r.Notes {
+		add("note", note)
+	}
+}

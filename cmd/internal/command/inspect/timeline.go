@@ -1,0 +1,142 @@
+package inspect
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// timelineFlags holds the flags of inspect timeline.
+type timelineFlags struct {
+	timeline.Options
+	html  string   // the file to write, or "-" for standard output
+	kinds []string // the unvalidated form of Options.Kinds
+}
+
+func newInspectTimeline(app *cli.App) *cobra.Command {
+	var flags timelineFlags
+	cmd := &cobra.Command{
+		Use:   "timeline DIR...",
+		Short: "Show a timeline of cluster events, such as elections and ISR changes",
+		Long: `Show the metadata log as a timeline of events. Use this command to reconstruct an incident.
+
+DIR is a node's log directory, a backup archive, or a running cluster (kafka://HOST:PORT or
+k8s://NAMESPACE/NAME). If you pass the directories of several nodes, the timeline marks events that
+are missing from some of their logs.
+
+The timeline includes:
+  - controller elections, and fenced and restarted brokers
+  - ISR changes, partition leader changes and reassignments (unclean elections are shown in red)
+  - failed log directories, and metadata snapshots
+  - changes to topics, configurations, ACLs, quotas, users, features and voters
+
+Each line shows the time, the offsets, the quorum's epoch and leader, the kind of event and a
+description. The epoch and leader are abbreviated, so "e3 c1" means epoch 3, controller 1.
+
+Similar partition changes within one second are grouped into one line. Use --fold to change that
+interval.
+
+To get the timeline as a self-contained web page with search and filters, pass --html FILE.`,
+		Example: `  kraftctl inspect timeline /var/lib/kafka --from 1h
+  kraftctl inspect timeline controller1 controller2 controller3 --html incident.html
+  kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline --output jsonl`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			return runTimeline(app, args, &flags)
+		},
+	}
+	flags.register(app, cmd)
+	return cmd
+}
+
+func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
+	app.RegisterForms(cmd, streamFormats...)
+	cli.RegisterRange(app, cmd, &f.Range)
+
+	flags := cmd.Flags()
+	flags.StringSliceVar(&f.kinds, "kind", nil,
+		"show only events of these `kinds`, such as leader-unclean,broker-fenced")
+	flags.DurationVar(&f.Fold, "fold", time.Second,
+		"group similar partition changes within this interval; 0 disables grouping")
+	flags.StringVar(&f.html, "html", "", "write an HTML page to this new `FILE` (- for standard output)")
+	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
+}
+
+// check validates the flags and sets f.Kinds. It checks the HTML file now, so that the user
+// does not wait for a long log to be read only to learn that the file cannot be created.
+func (f *timelineFlags) check() error {
+	if f.Fold < 0 {
+		return cli.UsageError(fmt.Errorf("invalid value %s for --fold: must not be negative", f.Fold), "")
+	}
+
+	for _, name := range f.kinds {
+		kind := timeline.Kind(name)
+		if !slices.Contains(timeline.Kinds(), kind) {
+			return cli.UsageError(fmt.Errorf("unknown event kind %q", name),
+				"valid kinds are "+text.And(text.Strings(timeline.Kinds())))
+		}
+		f.Kinds = append(f.Kinds, kind)
+	}
+
+	if f.html == "" || f.html == source.Stdin {
+		return nil
+	}
+	return stage.CheckFile(fsx.OS{}, f.html)
+}
+
+func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
+	if err := flags.check(); err != nil {
+		return err
+	}
+
+	_, logs, err := cli.Logs(cli.OpenTargets(app, paths))
+	if err != nil {
+		return err
+	}
+	events, err := timeline.Read(logs, flags.Options)
+	if err != nil {
+		return err
+	}
+
+	writeHTML := func(w io.Writer) error { return timeline.WriteHTML(w, events) }
+	switch flags.html {
+	case "":
+		err = printEvents(app, events, logs)
+	case source.Stdin: // "-" means standard output here
+		err = writeHTML(app.Out)
+	default:
+		err = cli.NewFile(flags.html, flags.ShowSecrets, writeHTML)
+	}
+	return cli.Verdict(err, !events.Damaged)
+}
+
+// printEvents prints the timeline of logs in the format that --output selects.
+func printEvents(app *cli.App, events *timeline.Timeline, logs []*metalog.Log) (err error) {
+	out := cli.NewStream(app)
+	if app.Output == cli.OutputText {
+		err = timeline.WriteText(out, events, output.Colored(app.Out, app.LookupEnv), output.LineWrapper(app.Out))
+	} else {
+		err = timeline.WriteJSONLines(out, events)
+	}
+	if err := errors.Join(err, out.Close()); err != nil {
+		return err
+	}
+
+	if out.Empty() {
+		noteEmpty(app, "events", logs...)
+	}
+	return nil
+}

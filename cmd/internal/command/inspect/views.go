@@ -1,0 +1,228 @@
+package inspect
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// A view is a list of cluster resources, such as "kraftctl inspect topics". Its rows can be
+// printed as a table or as JSON objects.
+type view struct {
+	name    string // the name of the command, a plural noun
+	short   string // the one-line help
+	example string // flags for the first example in the help, with a leading space
+
+	// nameHelp completes the help sentence "NAME is ..." with the values that select a row.
+	nameHelp string
+
+	// columns are the headings. A heading is followed by a colon and its JSON key if the key
+	// is not the heading in camel case: "partitions:partitionCount".
+	columns []string
+
+	// wideOnly are the headings that only --output wide shows, so that the default table fits
+	// in 120 columns.
+	wideOnly []string
+
+	needsPartitions     bool // the rows depend on the partitions of topics
+	hasTopicFilter      bool // the command has --topic
+	hasPartitionFilters bool // the command has --broker, --offline and similar flags
+
+	// rows calls add for each row. The cells are valid only during the call.
+	rows func(img *image.Image, f *viewFlags, add func(row ...any))
+}
+
+// A rowSource calls visit for each selected row of a view. It can be called repeatedly.
+type rowSource func(visit func(row []any))
+
+// listsPartitions reports whether each row starts with a topic and a partition number.
+func (v *view) listsPartitions() bool { return v.columns[1] == "partition" }
+
+// noun returns the plural noun that messages use for the rows of the view.
+func (v *view) noun() string {
+	switch v.name {
+	case "acls":
+		return "ACLs"
+	case "configs":
+		return "dynamic configurations"
+	case "effective-configs":
+		return "effective configurations"
+	case "tokens":
+		return "delegation tokens"
+	case "users":
+		return "SCRAM users"
+	}
+	return v.name
+}
+
+// newInspectView returns the command that prints v.
+func newInspectView(app *cli.App, v *view) *cobra.Command {
+	flags := viewFlags{broker: -1}
+	partitionHelp := ""
+	if v.listsPartitions() {
+		partitionHelp = "\nTo select one partition, pass TOPIC-PARTITION, such as orders-0."
+	}
+
+	cmd := &cobra.Command{
+		Use:     v.name + " DIR [NAME...]",
+		Aliases: []string{strings.TrimSuffix(v.name, "s")},
+		Short:   v.short,
+		Long: v.short + `, as recorded in the cluster's KRaft metadata.
+
+DIR is a node's log directory, a metadata snapshot, a backup archive, or a running cluster
+(kafka://HOST:PORT or k8s://NAMESPACE/NAME). By default, the command shows the latest state. To see
+an earlier state, pass an offset or a time with --at.
+
+To filter the list, pass one or more NAME arguments, which can contain the wildcards * and ?.
+NAME is ` + v.nameHelp + `.` + partitionHelp + `
+
+With --output json, the list is in the "rows" array. Each row has these keys:
+  ` + strings.Join(v.keys(), ", "),
+		Example: "  kraftctl inspect " + v.name + " /var/lib/kafka" + v.example + "\n" +
+			"  kraftctl inspect " + v.name + " /var/lib/kafka --at 2026-01-31T12:00:00Z\n" +
+			"  kraftctl inspect " + v.name + " kafka://controller1:9093 --output json",
+		Args:              cobra.MinimumNArgs(1),
+		ValidArgsFunction: completeFromState(app, v.completeName),
+		RunE: func(_ *cobra.Command, args []string) error {
+			flags.names = args[1:]
+			flags.skipPartitions = !v.needsPartitions
+			return withState(app, args[0], &flags.stateFlags, func(_ *Chronicle, img *image.Image) error {
+				return printView(app, img, v, &flags)
+			})
+		},
+	}
+
+	flags.register(cmd)
+	flags.registerFilters(cmd, v)
+	cmd.Flags().BoolVar(&flags.noHeaders, "no-headers", false, "omit the column headings")
+	app.RegisterOutput(cmd, cli.OutputLines, outputWide)
+	cmd.Flags().Lookup("output").Usage += " (a table with all columns)"
+
+	if v.name == "configs" {
+		addEffectiveFlag(app, cmd, &flags)
+	}
+
+	// In the list of topics, the partition filters select whole topics.
+	if v.name == "topics" {
+		for _, name := range []string{"broker", "offline", "under-replicated", "reassigning"} {
+			flag := cmd.Flags().Lookup(name)
+			flag.Usage = strings.Replace(flag.Usage, "only partitions", "only topics that have partitions", 1)
+		}
+	}
+	return cmd
+}
+
+// printView prints the rows of v that flags select. The exit code is 1 if there are NAME
+// arguments and no row matches.
+func printView(app *cli.App, img *image.Image, v *view, flags *viewFlags) error {
+	flags.resolveNames(img, v)
+
+	hasRows := false
+	rows := func(visit func(row []any)) {
+		v.rows(img, flags, func(row ...any) {
+			if flags.matchesRow(row) {
+				hasRows = true
+				visit(row)
+			}
+		})
+	}
+	if err := printRows(app, img, v, flags, rows); err != nil {
+		return err
+	}
+
+	if hasRows {
+		return nil
+	}
+	return reportNoRows(app, img, v, flags)
+}
+
+// printRows prints rows in the format that --output selects.
+func printRows(app *cli.App, img *image.Image, v *view, flags *viewFlags, rows rowSource) error {
+	if app.Output == cli.OutputLines {
+		return encode.Lines(app.Out, v.objects(rows))
+	}
+
+	layout := v.layout(app.Output, flags.noHeaders)
+	if flags.showSecrets { // a partial secret is useless
+		layout.shortenLast = false
+	}
+	report := map[string]any{"version": 1, "view": v.name, "provenance": provenanceJSON(img), "rows": v.objects(rows)}
+	return app.Print(encode.Sorted(report), func(out io.Writer) error { return writeView(out, v, layout, rows) })
+}
+
+// reportNoRows explains an empty list.
+func reportNoRows(app *cli.App, img *image.Image, v *view, flags *viewFlags) error {
+	noun := v.noun()
+	offset := img.Provenance.Offset
+	if len(flags.names) > 0 {
+		names := text.Or(sliceutil.Map(flags.names, strconv.Quote))
+		return &cli.ExitError{
+			Code: cli.ExitFindings,
+			Err:  fmt.Errorf("no %s match %s in the metadata as of offset %d", noun, names, offset),
+			Hint: "omit the name to list all " + noun,
+		}
+	}
+
+	// A script that passes --no-headers may count the lines, so it must not get any.
+	isTable := app.Output == cli.OutputText || app.Output == outputWide
+	if flags.noHeaders || !isTable {
+		return nil
+	}
+
+	if flags.topic != "" || (v.hasPartitionFilters && flags.hasPartitionFilter()) {
+		noun = "matching " + noun
+	}
+	_, err := fmt.Fprintf(app.Out, "no %s in the metadata as of offset %d\n", noun, offset)
+	return err
+}
+
+// objects returns the rows as JSON objects with sorted keys. Empty cells are omitted.
+func (v *view) objects(rows rowSource) encode.Items {
+	keys := v.keys()
+	var order []int
+	for _, key := range slices.Sorted(slices.Values(keys)) {
+		order = append(order, slices.Index(keys, key))
+	}
+
+	return func(addItem func(any)) {
+		rows(func(row []any) {
+			addItem(encode.Members(func(addMember func(string, any)) {
+				for _, i := range order {
+					if row[i] != nil {
+						addMember(keys[i], row[i])
+					}
+				}
+			}))
+		})
+	}
+}
+
+// keys returns the JSON key of each column.
+func (v *view) keys() []string {
+	return sliceutil.Map(v.columns, columnKey)
+}
+
+// columnKey returns the explicit key of a column, or else its heading in camel case:
+// "leader epoch" becomes "leaderEpoch".
+func columnKey(column string) string {
+	heading, key, hasKey := strings.Cut(column, ":")
+	if hasKey {
+		return key
+	}
+
+	words := strings.Fields(heading)
+	for i := 1; i < len(words); i++ {
+		words[i] = strings.ToUpper(words[i][:1]) + words[i][1:]
+	}
+	return strings.Join(words, "")
+}

@@ -1,0 +1,266 @@
+package inspect
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file has the row functions of the views. Each function passes the cells of a row to
+// add in the order of the view's columns in views_table.go. A nil cell is empty.
+
+func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
+	var p image.Partition // declared here so that it is not allocated for each partition
+	for _, topic := range TopicsNamed(img, f.topic) {
+		var counts partitionCounts
+		minReplicas := math.MaxInt
+		maxReplicas := 0
+		hasMatch := false
+		for p = range topic.Partitions() {
+			counts.count(&p)
+			minReplicas = min(minReplicas, len(p.Replicas))
+			maxReplicas = max(maxReplicas, len(p.Replicas))
+			hasMatch = hasMatch || f.matchesPartition(&p)
+		}
+		if f.hasPartitionFilter() && !hasMatch {
+			continue
+		}
+
+		replication := strconv.Itoa(maxReplicas)
+		if minReplicas < maxReplicas {
+			replication = fmt.Sprintf("%d-%d", minReplicas, maxReplicas)
+		}
+		configs := len(img.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}])
+		add(topic.Name, topic.ID.String(), counts.All, replication,
+			counts.Offline, counts.UnderReplicated, counts.Reassigning, configs)
+	}
+}
+
+func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
+	// There can be millions of rows. To avoid allocations, all rows share p and row, and the
+	// lists are passed as pointers into p.
+	const columns = 10
+	var p image.Partition
+	row := make([]any, columns)
+
+	for _, topic := range TopicsNamed(img, f.topic) {
+		row[0] = topic.Name
+		for p = range topic.Partitions() {
+			if !f.matchesPartition(&p) {
+				continue
+			}
+			copy(row[1:], []any{
+				p.ID, cellIf(p.Leader, !p.Offline()), p.LeaderEpoch,
+				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, partitionState(&p),
+			})
+			add(row...)
+		}
+	}
+}
+
+// cellIf returns value if isPresent is true, and an empty cell otherwise.
+func cellIf[T any](value T, isPresent bool) any {
+	if !isPresent {
+		return nil
+	}
+	return value
+}
+
+// partitionState returns the abnormal conditions of p, or "ok". The result is a string in an
+// interface, so that the usual constant result needs no allocation.
+func partitionState(p *image.Partition) any {
+	var state []string
+	for i := range partitionConditions {
+		if partitionConditions[i].applies(p) {
+			state = append(state, partitionConditions[i].name)
+		}
+	}
+
+	if state == nil {
+		return "ok"
+	}
+	return strings.Join(state, ",")
+}
+
+func reassignmentRows(img *image.Image, f *viewFlags, add func(...any)) {
+	for _, topic := range TopicsNamed(img, f.topic) {
+		for p := range topic.Partitions() {
+			if !p.Reassigning() {
+				continue
+			}
+
+			// During a reassignment, Replicas is the union of the old and the new replicas.
+			from := without(p.Replicas, p.Adding)
+			to := without(p.Replicas, p.Removing)
+			catchingUp := without(p.Adding, p.ISR)
+			add(topic.Name, p.ID, from, to, p.Adding, p.Removing, p.ISR, catchingUp)
+		}
+	}
+}
+
+// without returns a copy of list without the elements of other.
+func without(list, other []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(list), func(n int32) bool { return slices.Contains(other, n) })
+}
+
+func brokerRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	leaderCounts := map[int32]int{}
+	replicaCounts := map[int32]int{}
+	for id := range img.Topics.IDs() {
+		for p := range img.Topics.ByID(id).Partitions() {
+			leaderCounts[p.Leader]++
+			for _, broker := range p.Replicas {
+				replicaCounts[broker]++
+			}
+		}
+	}
+
+	for _, id := range sliceutil.SortedKeys(img.Brokers) {
+		b := img.Brokers[id]
+		add(b.ID, b.Epoch, b.State(), cellIf(b.Rack.String, b.Rack.Valid), text.Strings(b.Endpoints),
+			len(b.Directories), leaderCounts[id], replicaCounts[id],
+			b.Features[image.MetadataVersionFeature].String(), b.Incarnation.String())
+	}
+}
+
+func controllerRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	for _, id := range sliceutil.SortedKeys(img.Controllers) {
+		c := img.Controllers[id]
+		role := "standby"
+		if id == img.Leader.ID {
+			role = "active"
+		}
+		versions := c.Features[image.MetadataVersionFeature].String()
+		add(c.ID, role, text.Strings(c.Endpoints), versions, c.MigrationReady, c.Incarnation.String())
+	}
+}
+
+func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	for _, id := range sliceutil.SortedKeys(img.Voters) {
+		v := img.Voters[id]
+		directory := cellIf(v.Directory.String(), v.Directory != clusterid.Zero) // static voters have none
+		add(v.ID, directory, text.Strings(v.Endpoints), v.Versions.String(), id == img.Leader.ID)
+	}
+}
+
+func configRows(img *image.Image, f *viewFlags, add func(...any)) {
+	configs := img.Root().Child("configs")
+	for _, kind := range configs.Sorted() {
+		resources := configs.Child(kind)
+		for _, name := range resources.Sorted() {
+			matchesTopic, _ := path.Match(f.topic, name) // an invalid pattern matches nothing
+			if f.topic != "" && (kind != "topic" || !matchesTopic) {
+				continue
+			}
+
+			keys := resources.Child(name)
+			for _, key := range keys.Sorted() {
+				add(kind, name, key, keys.Child(key).Fields()[0].Text(f.showSecrets))
+			}
+		}
+	}
+}
+
+func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	for _, key := range sliceutil.SortedKeys(img.Quotas) {
+		q := img.Quotas[key]
+		cells := map[string]any{}
+		for _, e := range q.Entity {
+			cells[e.Type] = "<default>"
+			if !e.Default {
+				cells[e.Type] = *e.Name
+			}
+		}
+		for _, name := range sliceutil.SortedKeys(q.Values) {
+			add(cells["user"], cells["client-id"], cells["ip"], name, q.Values[name])
+		}
+	}
+}
+
+func userRows(img *image.Image, f *viewFlags, add func(...any)) {
+	sortKey := func(u image.User) string { return u.Name + "\x00" + image.Mechanisms[u.Mechanism] }
+	users := slices.SortedFunc(maps.Keys(img.Users), func(a, b image.User) int {
+		return strings.Compare(sortKey(a), sortKey(b))
+	})
+
+	secret := func(key []byte) string { return image.Field{Value: key, Secret: true}.Text(f.showSecrets) }
+	for _, user := range users {
+		credential := img.Users[user]
+		add(user.Name, image.Mechanisms[user.Mechanism], credential.Iterations,
+			secret(credential.Salt), secret(credential.StoredKey), secret(credential.ServerKey))
+	}
+}
+
+func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	for _, acl := range slices.SortedFunc(maps.Values(img.ACLs), compareACLs) {
+		add(acl.Principal, acl.Permission, acl.Operation,
+			acl.ResourceType, acl.ResourceName, acl.PatternType, acl.Host, acl.ID.String())
+	}
+}
+
+func compareACLs(a, b *image.ACL) int {
+	return cmp.Or(
+		cmp.Compare(a.Principal, b.Principal),
+		image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType),
+		cmp.Compare(a.ResourceName, b.ResourceName),
+		image.ByPlace(image.Operations, a.Operation, b.Operation),
+		cmp.Compare(a.ID.String(), b.ID.String()),
+	)
+}
+
+// featureRows adds a row for each feature that is finalized or that some node supports.
+func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	var brokers, controllers []map[string]image.Range
+	for _, b := range img.Brokers {
+		brokers = append(brokers, b.Features)
+	}
+	for _, c := range img.Controllers {
+		controllers = append(controllers, c.Features)
+	}
+
+	names := slices.Collect(maps.Keys(img.Features))
+	for _, features := range slices.Concat(brokers, controllers) {
+		names = slices.AppendSeq(names, maps.Keys(features))
+	}
+	slices.Sort(names)
+
+	for _, name := range slices.Compact(names) {
+		level := img.Features[name]
+		if name == "kraft.version" {
+			level = img.KRaftVersion // stored in a control record, unlike the other features
+		}
+		versionName := cellIf(metadataVersionName(img), name == image.MetadataVersionFeature)
+		add(name, level, versionName, commonLevels(brokers, name), commonLevels(controllers, name))
+	}
+}
+
+// commonLevels returns the range of levels of a feature that all nodes support. The cell is
+// empty if there are no nodes, or if a node does not know the feature.
+func commonLevels(nodes []map[string]image.Range, name string) any {
+	all := image.Range{Max: math.MaxInt16}
+	for _, features := range nodes {
+		r, ok := features[name]
+		if !ok {
+			return nil
+		}
+		all = image.Range{Min: max(all.Min, r.Min), Max: min(all.Max, r.Max)}
+	}
+	return cellIf(all.String(), len(nodes) > 0)
+}
+
+func tokenRows(img *image.Image, _ *viewFlags, add func(...any)) {
+	for _, id := range sliceutil.SortedKeys(img.Tokens) {
+		t := img.Tokens[id]
+		add(t.ID, t.Owner, t.Requester, t.Renewers, t.Issued.String(), t.Expires.String(), t.Max.String())
+	}
+}
