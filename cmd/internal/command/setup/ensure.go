@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -29,7 +30,7 @@ type Start struct {
 	DryRun    bool
 }
 
-// Recovery says how a recovery plan affects a node that is about to start.
+// Recovery describes how a recovery plan affects a node that is about to start.
 type Recovery struct {
 	HasPlan bool
 	// StartsFirst is true if the plan requires the node to start before the quorum has a leader.
@@ -74,7 +75,7 @@ Exit codes:
   3  the node must not start, and nothing was changed
   4  a local error occurred, or writing was interrupted; run the command again to finish`
 
-// NewEnsure builds the ensure command.
+// NewEnsure returns the ensure command.
 func NewEnsure(app *cli.App, resumeRecovery ResumeRecovery) *cobra.Command {
 	o := &ensureOptions{resumeRecovery: resumeRecovery}
 	cmd := &cobra.Command{
@@ -84,7 +85,8 @@ func NewEnsure(app *cli.App, resumeRecovery ResumeRecovery) *cobra.Command {
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"
-  kraftctl ensure -c server.properties -t auto --quorum auto --first-voter 1 --first-deployment-until 2026-01-31T12:00:00Z`,
+  kraftctl ensure -c server.properties -t auto --quorum auto --first-voter 1 ` +
+			`--first-deployment-until 2026-01-31T12:00:00Z`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return refuseUnusableConfig(app, o.req.ClusterID, o.run(app, cmd))
 		},
@@ -93,11 +95,12 @@ func NewEnsure(app *cli.App, resumeRecovery ResumeRecovery) *cobra.Command {
 	return cmd
 }
 
+// ensureOptions holds the flags of ensure.
 type ensureOptions struct {
 	formatOptions
-	quorum     string
-	firstVoter int32
-	until      time.Time
+	quorum     string    // "manual" or "auto"
+	firstVoter int32     // -1 if --first-voter was not passed
+	until      time.Time // --first-deployment-until; zero if it was not passed
 	wait       time.Duration
 	strict     bool
 	allow      []string
@@ -112,7 +115,9 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.formatOptions.register(app, cmd)
 	app.RegisterRemote(cmd.Flags())
 	f := cmd.Flags()
-	f.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; \"auto\" reads the ID from disk or from the running cluster"
+	f.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; " +
+		"\"auto\" reads the ID from disk or from the running cluster"
+
 	cli.RegisterChoice(cmd, &o.quorum, "quorum", "",
 		"how to set up a dynamic quorum; `mode` \"auto\" bootstraps or joins as needed, and \"manual\" follows "+
 			"--standalone, --initial-controllers or --no-initial-controllers",
@@ -147,6 +152,8 @@ const (
 	fencingTimeout = 20 * time.Second
 )
 
+// run validates the flags, resumes any recovery in progress, and then calls ensure. It retries
+// while another process is working on the same directories.
 func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 	if err := checkClusterID(cmd, o.req.ClusterID); err != nil {
 		return err
@@ -196,15 +203,18 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 
 	// A directory of another cluster or node is reported by the checks, not by the planner.
 	var formatting plannedFormatting
-	if slices.ContainsFunc(facts.Directories, (*collect.Directory).NeedsFormatting) && !forecast.HasForeignDirectory(cluster) {
+	needsFormatting := slices.ContainsFunc(facts.Directories, (*collect.Directory).NeedsFormatting)
+	if needsFormatting && !forecast.HasForeignDirectory(cluster) {
 		var err error
-		if formatting, err = o.planFormatting(app, cmd, node, cluster); err != nil {
+		formatting, err = o.planFormatting(app, cmd, node, cluster)
+		if err != nil {
 			return err
 		}
 		if len(formatting.Conflicts()) > 0 {
 			return refuseConflicts(app, cluster, formatting.Assessment)
 		}
 	} else if o.usesAuto() {
+		// Nothing will be formatted, so a misuse of "auto" must not keep the node from starting.
 		if !forecast.HasForeignDirectory(cluster) {
 			cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, facts.ClusterID())
 		}
@@ -216,17 +226,29 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 	policy := forecast.Policy{Strict: o.strict, Allow: o.allowedTokens(app), HasRecoveryPlan: recovery.HasPlan}
 	report, decision := o.awaitDecision(app, cluster, policy)
 	printDiagnosis(app, decision, report.NotChecked)
-	summary := newDecisionJSON(decision, report.NotChecked)
+	return o.applyDecision(app, cluster, formatting, decision, report.NotChecked)
+}
+
+// applyDecision formats the node if the decision requires that, and prints the report. It
+// returns an error if the node must not start.
+func (o *ensureOptions) applyDecision(
+	app *cli.App, cluster *collect.Cluster, formatting plannedFormatting,
+	decision forecast.Decision, notChecked []finding.Skipped,
+) error {
+	summary := newDecisionJSON(decision, notChecked)
 
 	switch decision.Action {
 	case forecast.Format:
 		if formatting.explanation != "" {
 			fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(formatting.explanation))
 		}
-		return o.carryOut(app, formatting.Plan, func(plan planJSON) any { return formattedJSON{plan, summary} })
+		return o.applyPlan(app, formatting.Plan, func(plan planJSON) any {
+			return formattedJSON{planJSON: plan, decisionJSON: summary}
+		})
 
 	case forecast.Start:
-		return app.Print(newUnchangedJSON(cluster, summary), cli.Text("All of the log directories are already formatted.\n"))
+		return app.Print(newUnchangedJSON(cluster, summary),
+			cli.Text("All of the log directories are already formatted.\n"))
 
 	default:
 		unchanged := newUnchangedJSON(cluster, summary)
@@ -234,13 +256,15 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 		if err := app.Print(unchanged, cli.Text("")); err != nil {
 			return err
 		}
-		return blockedError(facts.Settings().Title(), decision, o.strict)
+		return blockedError(cluster.Nodes[0].Settings().Title(), decision, o.strict)
 	}
 }
 
 // awaitDecision runs the checks, and queries the controllers if the checks need them. While
 // the decision is to wait, it repeats the query until --wait has elapsed.
-func (o *ensureOptions) awaitDecision(app *cli.App, cluster *collect.Cluster, policy forecast.Policy) (*forecast.Report, forecast.Decision) {
+func (o *ensureOptions) awaitDecision(
+	app *cli.App, cluster *collect.Cluster, policy forecast.Policy,
+) (*forecast.Report, forecast.Decision) {
 	report := forecast.Run(cluster, forecast.Ensure)
 	if !report.NeedsControllers {
 		return report, forecast.DecideStart(cluster, report, policy)
@@ -254,12 +278,13 @@ func (o *ensureOptions) awaitDecision(app *cli.App, cluster *collect.Cluster, po
 		report = forecast.Run(cluster, forecast.Ensure)
 		decision := forecast.DecideStart(cluster, report, policy)
 
-		patience := o.wait
-		if patience == 0 && cluster.LiveMetadata.Known() {
-			patience = fencingTimeout
+		timeout := o.wait
+		if timeout == 0 && cluster.LiveMetadata.Known() {
+			timeout = fencingTimeout
 		}
-		waitingMayHelp := decision.Action == forecast.Wait && waitExitCode(decision.Blockers[0].Cause) == cli.ExitFindings
-		if !waitingMayHelp || app.Now().Sub(started) >= patience {
+		waitingMayHelp := decision.Action == forecast.Wait &&
+			waitExitCode(decision.Blockers[0].Cause) == cli.ExitFindings
+		if !waitingMayHelp || app.Now().Sub(started) >= timeout {
 			return report, decision
 		}
 		if isFirstQuery && o.wait > 0 {
@@ -274,6 +299,7 @@ func noteWaiting(app *cli.App, wait time.Duration, reason string) {
 	fmt.Fprintf(app.Err, "kraftctl: note: waiting up to %s for other nodes (%s)\n", wait, text.Escape(reason))
 }
 
+// allowedTokens returns the override tokens from --allow and the environment.
 func (o *ensureOptions) allowedTokens(app *cli.App) []string {
 	variable, _ := app.LookupEnv(allowVariable)
 	return slices.Concat(o.allow, strings.FieldsFunc(variable, func(r rune) bool { return r == ',' || r == ' ' }))
@@ -287,16 +313,20 @@ type plannedFormatting struct {
 
 // planFormatting plans how to format the directories that need it. If there is no conflict,
 // it changes cluster to the state that formatting will produce.
-func (o *ensureOptions) planFormatting(app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster) (plannedFormatting, error) {
+func (o *ensureOptions) planFormatting(
+	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
+) (plannedFormatting, error) {
 	facts := cluster.Nodes[0]
 	req := o.req
 	req.Rand = app.Rand
 
 	var err error
-	if req.Release, err = o.formattingVersion(app, cmd, node, facts); err != nil {
+	req.Release, err = o.formattingVersion(app, cmd, node, facts)
+	if err != nil {
 		return plannedFormatting{}, err
 	}
-	if req.Node, err = o.config.Node(app, req.Release); err != nil {
+	req.Node, err = o.config.Node(app, req.Release)
+	if err != nil {
 		return plannedFormatting{}, err
 	}
 
@@ -311,13 +341,15 @@ func (o *ensureOptions) planFormatting(app *cli.App, cmd *cobra.Command, node *e
 
 	var result plannedFormatting
 	if o.usesAuto() {
-		if result.explanation, err = o.resolveAuto(app, &req); err != nil {
+		result.explanation, err = o.resolveAuto(app, &req)
+		if err != nil {
 			return plannedFormatting{}, err
 		}
 	}
 
 	req.Now = app.Now()
-	if result.Assessment, err = format.Ensure(req); err != nil {
+	result.Assessment, err = format.Ensure(req)
+	if err != nil {
 		return plannedFormatting{}, err
 	}
 	cluster.Time = req.Now

@@ -24,7 +24,7 @@ import (
 type ensuredNode struct {
 	config   *collect.Config
 	version  collect.Fact[release.Release]
-	detected whichkafka.Answer
+	detected whichkafka.Answer // the result of version detection, which may be a guess
 }
 
 // loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
@@ -41,7 +41,8 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 
 	version := cli.VersionFact(detected, []*cli.Configuration{file}, overrides)
 	if version.Certainty == collect.Observed {
-		version = collect.Assume(version.Value, fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, detected.From))
+		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, detected.From)
+		version = collect.Assume(version.Value, assumption)
 	}
 
 	options := file.Options(version.Value, overrides...)
@@ -54,7 +55,8 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 
 	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 {
 		for _, property := range inferred {
-			warn(app, []string{fmt.Sprintf("%s does not set %s; assuming %[2]s=%s, based on the log directories",
+			warn(app, []string{fmt.Sprintf(
+				"%s does not set %s; assuming %[2]s=%s, based on the log directories",
 				o.config.File, property.Key, property.Value)})
 		}
 		options.Overrides = slices.Concat(overrides, inferred)
@@ -75,7 +77,8 @@ func inferFromDisk(settings *config.Node) []config.Property {
 
 	var inferred []config.Property
 	for _, path := range settings.Directories() {
-		dir := collect.ReadDirectory(settings.Disk, path, false)
+		const withReplicas = false
+		dir := collect.ReadDirectory(settings.Disk, path, withReplicas)
 		if id := dir.Meta.Value.NodeID; lacksID && id != nil {
 			inferred = append(inferred, config.Property{Key: "node.id", Value: strconv.Itoa(int(*id))})
 			lacksID = false
@@ -92,12 +95,14 @@ func inferFromDisk(settings *config.Node) []config.Property {
 	return inferred
 }
 
+// listensAsController reports whether the node binds the controller listener.
 func listensAsController(settings *config.Node) bool {
 	return slices.ContainsFunc(settings.Listeners, func(listener config.Endpoint) bool {
 		return strings.EqualFold(listener.Name, settings.ControllerListenerName())
 	})
 }
 
+// collect reads the node's disks, and returns a partial cluster that has only this node.
 func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect.Cluster {
 	cluster := collect.Collect(collect.Request{
 		Kinds:   forecast.Needs(forecast.Ensure),
@@ -116,13 +121,16 @@ func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect
 
 // formattingVersion returns the Kafka version whose file layout to write. If the node has
 // run before, its metadata.version overrules a version that is missing or outdated.
-func (o *ensureOptions) formattingVersion(app *cli.App, cmd *cobra.Command, node *ensuredNode, facts *collect.Node) (release.Release, error) {
+func (o *ensureOptions) formattingVersion(
+	app *cli.App, cmd *cobra.Command, node *ensuredNode, facts *collect.Node,
+) (release.Release, error) {
 	answer := node.detected
 	if facts.MetadataLog.Known() {
 		level := facts.MetadataLog.Value.State.Features[release.MetadataVersionFeature]
 		_, isSupported := answer.Release.MetadataVersionAt(level)
 		if level > 0 && (answer.Guess != "" || !isSupported) {
-			if fromDisk := versionForLevel(app, &o.config, level, facts.Settings().MetadataLogDir); fromDisk.From != "" {
+			fromDisk := versionForLevel(app, &o.config, level, facts.Settings().MetadataLogDir)
+			if fromDisk.From != "" {
 				answer = fromDisk
 			}
 		}

@@ -78,6 +78,7 @@ func newUnchangedJSON(cluster *collect.Cluster, decision decisionJSON) unchanged
 	return report
 }
 
+// describeDirectory returns the state of dir from the viewpoint of the given cluster and node.
 func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) format.Directory {
 	meta := dir.Meta.Value
 	described := format.Directory{Path: dir.Path, State: format.StateConflict}
@@ -120,7 +121,8 @@ func printDiagnosis(app *cli.App, decision forecast.Decision, notChecked []findi
 	for _, blocker := range decision.Blockers {
 		findings = append(findings, blocker.Finding)
 	}
-	fmt.Fprint(app.Err, output.Findings(findings, false))
+	const colored = false
+	fmt.Fprint(app.Err, output.Findings(findings, colored))
 }
 
 // blockedError returns the error for the decisions Wait and Refuse.

@@ -20,6 +20,7 @@ func (o *ensureOptions) usesAuto() bool {
 	return o.quorum == auto || o.req.ClusterID == auto
 }
 
+// isDynamicController reports whether node is a controller without controller.quorum.voters.
 func isDynamicController(node *config.Node) bool {
 	return node.IsController() && len(node.Voters) == 0
 }
@@ -32,19 +33,23 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) erro
 			"pass --first-voter with the node ID of the controller that bootstraps the cluster; use the "+
 				"same ID on every node")
 	case o.quorum == auto && len(node.Voters) > 0:
-		return cli.UsageError(errors.New(
-			"--quorum auto requires a dynamic quorum, but controller.quorum.voters configures a static quorum"), "remove --quorum auto")
+		return cli.UsageError(
+			errors.New("--quorum auto requires a dynamic quorum, "+
+				"but controller.quorum.voters configures a static quorum"),
+			"remove --quorum auto")
 	case o.quorum != auto && isDynamicController(node) && !joinsQuorum:
-		return cli.UsageError(errors.New(
-			"--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
+		return cli.UsageError(
+			errors.New("--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
 			"add --quorum auto, or add --no-initial-controllers to join an existing cluster")
 	case o.firstVoter == node.NodeID && !node.IsController():
-		return cli.UsageError(fmt.Errorf(
-			"invalid --first-voter: node %d does not have the controller role in process.roles",
-			o.firstVoter), "set --first-voter to the node ID of a controller")
+		return cli.UsageError(
+			fmt.Errorf("invalid --first-voter: node %d does not have the controller role in process.roles",
+				o.firstVoter),
+			"set --first-voter to the node ID of a controller")
 	case o.firstVoter >= 0 && len(node.Voters) > 1:
-		return cli.UsageError(errors.New(
-			"--cluster-id auto cannot bootstrap a static quorum that has more than one voter"), newClusterID)
+		return cli.UsageError(
+			errors.New("--cluster-id auto cannot bootstrap a static quorum that has more than one voter"),
+			clusterIDHint)
 	}
 	return nil
 }
@@ -87,7 +92,10 @@ func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanat
 
 // decideBootstrap queries the other controllers if the decision depends on them. It repeats
 // the query for the duration of --wait as long as waiting may help.
-func (o *ensureOptions) decideBootstrap(app *cli.App, node *config.Node, newcomer quorum.Newcomer) (quorum.Decision, error) {
+func (o *ensureOptions) decideBootstrap(
+	app *cli.App, node *config.Node, newcomer quorum.Newcomer,
+) (quorum.Decision, error) {
+	// A decision to join that holds without any peers needs no query.
 	if decision, err := newcomer.Decide(nil); err == nil && !decision.Found {
 		return decision, nil
 	}

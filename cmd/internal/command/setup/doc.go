@@ -1,0 +1,11 @@
+// Package setup implements the commands that prepare a node's log directories and describe
+// them: format, ensure, info, install, random-uuid, version-mapping and feature-dependencies.
+//
+// The format command turns its flags into a [format.Request], obtains a [format.Plan] for it,
+// and applies or prints the plan. The ensure command shares those flags, but runs before every
+// start of Kafka. It collects facts about the node's disks, plans any formatting that is
+// needed, lets package forecast decide whether the node may start, and writes only after that
+// decision.
+//
+// [RegisterRequest] and [Lookup] are also used by the drop-in replacement for kafka-storage.
+package setup

@@ -1,0 +1,104 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// parseOwner parses the value of --owner, USER[:GROUP]. Each part is a name or a numeric ID.
+// The default group is the user's primary group, or -1 (unchanged) for a numeric user ID
+// that has no account.
+func parseOwner(value string) (fsx.Owned, error) {
+	name, group, hasGroup := strings.Cut(value, ":")
+	account := lookupUser(name)
+	uid, err := strconv.Atoi(account.Uid)
+	if err != nil || uid < 0 {
+		return fsx.Owned{}, fmt.Errorf("invalid --owner: unknown user %q", name)
+	}
+
+	if !hasGroup {
+		group = account.Gid
+	} else if named, err := user.LookupGroup(group); err == nil {
+		group = named.Gid
+	}
+	gid, err := strconv.Atoi(group)
+	if err != nil || (hasGroup && gid < 0) {
+		return fsx.Owned{}, fmt.Errorf("invalid --owner: unknown group %q", group)
+	}
+	return fsx.Owned{UID: uid, GID: gid}, nil
+}
+
+// lookupUser returns the account with the given name or ID. If there is none, it treats name
+// as a user ID, because a file's owner does not need an account.
+func lookupUser(name string) *user.User {
+	if account, err := user.Lookup(name); err == nil {
+		return account
+	}
+	if account, err := user.LookupId(name); err == nil {
+		return account
+	}
+	return &user.User{Uid: name, Gid: "-1"}
+}
+
+// targetDisk returns the file system to format on. With --owner, it assigns all new files
+// and directories to that owner.
+func (o *formatOptions) targetDisk(node *config.Node) (fsx.FS, error) {
+	if o.owner == "" {
+		return node.Disk, nil
+	}
+
+	owned, err := parseOwner(o.owner)
+	if err != nil {
+		return nil, cli.UsageError(err, "set --owner to the name or numeric ID of the user (and group) that runs Kafka")
+	}
+	owned.OS, _ = node.Disk.(fsx.OS)
+	return owned, nil
+}
+
+// warnAboutRootOwner warns if root is about to create files in another user's directory. A
+// node that runs as that user could not write to them.
+func (o *formatOptions) warnAboutRootOwner(app *cli.App, plan *format.Plan) {
+	writesAsRoot := o.owner == "" && os.Geteuid() == 0 && plan.Node.Disk == (fsx.OS{})
+	if !writesAsRoot {
+		return
+	}
+
+	for _, work := range plan.Directories {
+		existing, info, err := statNearestExisting(work.Dir)
+		if err != nil {
+			continue
+		}
+		uid, ok := fsx.OwnerOf(info)
+		if !ok || uid == 0 {
+			continue
+		}
+
+		name := strconv.Itoa(uid)
+		if account, err := user.LookupId(name); err == nil {
+			name = account.Username
+		}
+		warning := fmt.Sprintf("the new files in %[1]s will be owned by root, but %[2]s is owned by %[3]s. "+
+			"If Kafka runs as %[3]s, it cannot write to them; add --owner %[3]s", work.Dir, existing, name)
+		warn(app, []string{warning})
+		return
+	}
+}
+
+// statNearestExisting returns path, or its nearest ancestor that exists, with its file info.
+func statNearestExisting(path string) (string, os.FileInfo, error) {
+	info, err := os.Stat(path)
+	for errors.Is(err, os.ErrNotExist) && path != fsx.Parent(path) {
+		path = fsx.Parent(path)
+		info, err = os.Stat(path)
+	}
+	return path, info, err
+}
