@@ -1,0 +1,80 @@
+package quorum
+
+import (
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// target is the subject of a command. Its File is either a node's configuration file or the
+// address of a running cluster.
+type target struct {
+	cli.ConfigOptions
+
+	// usesStoredNodeID makes the node ID in meta.properties overrule the configuration file.
+	usesStoredNodeID bool
+}
+
+// register adds the flags that select the target and configure the connection. outputs
+// are additional formats for --output.
+func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
+	t.Register(cmd)
+	app.RegisterRemote(cmd.Flags())
+	app.RegisterRoleConfigs(cmd.Flags())
+	app.RegisterKubernetes(cmd.Flags())
+	app.RegisterOutput(cmd, outputs...)
+}
+
+// read returns the node's configuration if the target is a file. For an address, it returns
+// a nil node and the options for connecting to that address.
+func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
+	if cli.IsCluster(t.File) {
+		options, err := app.ClusterOptions(t.File)
+		return nil, options, err
+	}
+	if err := cli.RejectVolumeAddress(t.File); err != nil {
+		return nil, remote.Options{}, err
+	}
+
+	version, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)
+	if err != nil {
+		return nil, remote.Options{}, err
+	}
+	if t.usesStoredNodeID {
+		if err := t.UseStoredNodeID(app, version); err != nil {
+			return nil, remote.Options{}, err
+		}
+	}
+	node, err := t.Node(app, version)
+	return node, remote.Options{}, err
+}
+
+// connect returns a client for the address, or for the controllers in the configuration file.
+// The node is nil for an address.
+func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
+	node, options, err := t.read(app)
+	if err != nil {
+		return nil, nil, err
+	}
+	if node != nil {
+		options = quorum.Controllers(node)
+	}
+
+	cluster, err := app.Connect(options)
+	return cluster, node, err
+}
+
+// Member returns the quorum's view of a node that runs on this machine.
+func Member(node *config.Node) (quorum.Member, error) {
+	host, err := os.Hostname()
+	if err != nil {
+		return quorum.Member{}, err
+	}
+	return quorum.MemberOf(node, host)
+}
