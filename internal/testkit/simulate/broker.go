@@ -45,14 +45,14 @@ func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
 	}
 	logDir := func(disk int) string { return filepath.Join(out, fmt.Sprintf("disk%d", disk)) }
 
-	c, err := play(logDir(0), opts.Log)
+	c, err := runCluster(logDir(0), opts.Log)
 	if err != nil {
 		return nil, err
 	}
 
 	result := &Broker{
 		ConfigFile: filepath.Join(out, "server.properties"),
-		ClusterID:  cmp.Or(opts.ClusterID, c.uuid().String()),
+		ClusterID:  cmp.Or(opts.ClusterID, c.randomUUID().String()),
 	}
 	for disk := range c.brokers[0].disks {
 		result.LogDirs = append(result.LogDirs, logDir(disk))
@@ -65,6 +65,7 @@ func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
 	return result, os.WriteFile(result.ConfigFile, []byte(settings), 0o600)
 }
 
+// brokerSettings is the format of server.properties. Its argument is the value of log.dirs.
 const brokerSettings = `process.roles=broker
 node.id=0
 controller.quorum.voters=100@127.0.0.1:19600,101@127.0.0.1:19601,102@127.0.0.1:19602
@@ -96,6 +97,7 @@ func (c *cluster) writeDisk(result *Broker, disk int, opts BrokerOptions) error 
 		}
 	}
 
+	// An offset checkpoint has a version, an entry count, and one line per partition.
 	checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(offsets), strings.Join(offsets, ""))
 	err := writeFiles(dir, map[string][]byte{
 		"meta.properties": fmt.Appendf(nil, "version=1\nnode.id=0\ncluster.id=%s\ndirectory.id=%s\n",
@@ -123,7 +125,11 @@ func writeReplica(dir string, topicID clusterid.ID, segments int) error {
 		"partition.metadata":      fmt.Appendf(nil, "version: 0\ntopic_id: %s", topicID),
 		"leader-epoch-checkpoint": metalog.MarshalEpochs([]metalog.EpochStart{{Epoch: 0, Offset: 0}}),
 	}
-	timeIndex := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, startMillis), 0)
+
+	// Each time index has one entry: the timestamp of the record, and relative offset 0.
+	timeIndex := binary.BigEndian.AppendUint64(nil, startMillis)
+	timeIndex = binary.BigEndian.AppendUint32(timeIndex, 0)
+
 	for offset := range int64(segments) {
 		batches := metalog.Batches{Next: offset}
 		batches.Values(startMillis, []byte("x"))
@@ -136,6 +142,7 @@ func writeReplica(dir string, topicID clusterid.ID, segments int) error {
 	return writeFiles(dir, files)
 }
 
+// writeFiles writes each file into dir, and returns the errors of all failed writes.
 func writeFiles(dir string, files map[string][]byte) error {
 	var err error
 	for name, data := range files {

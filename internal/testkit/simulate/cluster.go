@@ -1,4 +1,3 @@
-// Package simulate plays the life of a cluster and writes the metadata log that its controllers would have written.
 package simulate
 
 import (
@@ -9,153 +8,207 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// The simulated cluster is that of Kafka 4.3.
 const (
-	replication = 3
-	// startMillis is when the cluster was started: 2026-01-01.
-	startMillis = 1767225600000
-	// metadataVersion is the feature level of 4.3.
-	metadataVersion = 30
+	replicationFactor = 3
+	rackCount         = 3
 
-	partitionVersion = 2
-	changeVersion    = 2
-	brokerVersion    = 3
+	// largeClusterDisks is the number of log directories of a broker in a large cluster.
+	largeClusterDisks = 4
+
+	// The controllers have consecutive node IDs.
+	firstControllerID = 100
+	controllerCount   = 3
+
+	// startMillis is the time at which the cluster starts: 2026-01-01T00:00:00Z.
+	startMillis = 1767225600000
+
+	// metadataVersion is the metadata.version feature level of Kafka 4.3.
+	metadataVersion = 30
 )
 
-// topic is a live topic.
+// The record versions that Kafka 4.3 writes. All other records are written at version 0.
+const (
+	partitionRecordVersion       = 2
+	partitionChangeRecordVersion = 2
+	registerBrokerRecordVersion  = 3
+)
+
+// metadataVersionRecord is the first feature record of the log and of each snapshot.
+var metadataVersionRecord = &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: metadataVersion}
+
+// topic is a topic that has not been deleted.
 type topic struct {
 	name       string
 	id         metadata.UUID
 	partitions []partition
-	configs    settings
+	configs    latestRecords
 }
 
-// partition is the state of a partition.
+// partition is the current state of a partition.
 type partition struct {
-	replicas [replication]int32
-	// disk is on which of its disks each of these brokers has it.
-	disk                       int
-	leader, leaderEpoch, epoch int32
-	isr                        []int32
+	replicas [replicationFactor]int32
+	isr      []int32
+	// disk, modulo a broker's number of disks, selects the directory of its replica.
+	disk           int
+	leader         int32
+	leaderEpoch    int32
+	partitionEpoch int32
 }
 
 // broker is a registered broker.
 type broker struct {
 	disks []metadata.UUID
-	// registration is its last one; the offset of that is the broker's epoch.
+	// registration is the latest registration. Its offset is the broker epoch.
 	registration metadata.RegisterBrokerRecord
 }
 
-// settings are records that stay as they are until another one replaces them, by what they are about.
-type settings map[string][]byte
+// latestRecords maps a key, such as the name of a configuration, to the latest encoded
+// record for that key. Snapshots repeat these records unchanged.
+type latestRecords map[string][]byte
 
-// cluster is a running cluster. Its methods append what the active controller appends.
+// cluster is the state of a simulated cluster. Its methods change the state and append
+// the records that the active controller would append.
 type cluster struct {
-	*rand.Rand
-	log *log
+	random *rand.Rand
+	log    *logWriter
+	// pending holds the encoded records of the next batch.
+	pending [][]byte
+
+	// now is the active controller's clock, in milliseconds since the Unix epoch.
 	now int64
-	// behind is that of [Options].
-	behind int64
+	// clockSkew is the number of milliseconds by which each election sets now back.
+	clockSkew int64
 
-	topics []topic
-	// mostTopics is how many there are at most, created how many there ever were.
-	mostTopics, created int
-	nextPID             int64
-	brokers             []broker
-	// settings are those of the cluster; topics have their own.
-	settings settings
-
-	// values are the records of the batch being made.
-	values [][]byte
+	brokers        []broker
+	topics         []topic
+	maxTopics      int
+	topicsCreated  int // includes deleted topics
+	nextProducerID int64
+	// settings holds broker configurations, quotas, ACLs, credentials and producer IDs.
+	settings latestRecords
 }
 
-func (c *cluster) uuid() metadata.UUID {
-	id := metadata.UUID(c.bytes(16))
-	id[0] &= 0x7f // never one whose text begins with a dash, as Kafka does it
+// randomUUID returns a UUID whose text, like that of Kafka's UUIDs, never starts with "-".
+func (c *cluster) randomUUID() metadata.UUID {
+	id := metadata.UUID(c.randomBytes(16))
+	id[0] &= 0x7f
 	return id
 }
 
-func (c *cluster) bytes(n int) []byte {
-	b := make([]byte, n)
-	for i := range b {
-		b[i] = byte(c.Uint32())
+func (c *cluster) randomBytes(n int) []byte {
+	data := make([]byte, n)
+	for i := range data {
+		data[i] = byte(c.random.Uint32())
 	}
-	return b
+	return data
 }
 
-// add adds a record to the batch being made.
+// add adds a record to the pending batch.
 func (c *cluster) add(rec metadata.Record, version int16) {
-	c.values = append(c.values, metadata.AppendFramed(nil, rec, version))
+	c.pending = append(c.pending, metadata.AppendFramed(nil, rec, version))
 }
 
-// set adds a record that replaces the one about the same.
-func (c *cluster) set(among settings, about string, rec metadata.Record) {
+// addLatest adds a record to the pending batch and stores it in latest under key.
+func (c *cluster) addLatest(latest latestRecords, key string, rec metadata.Record) {
 	c.add(rec, 0)
-	among[about] = c.values[len(c.values)-1]
+	latest[key] = c.pending[len(c.pending)-1]
 }
 
-// flush appends the batch that was made, if any.
+// flush appends the pending batch to the log, unless the batch is empty.
 func (c *cluster) flush() {
-	if len(c.values) > 0 {
-		c.log.Values(c.now, c.values...)
-		c.log.write(c.now)
+	if len(c.pending) == 0 {
+		return
 	}
-	c.values = c.values[:0]
+	c.log.Values(c.now, c.pending...)
+	c.log.writeBatch(c.now)
+	c.pending = c.pending[:0]
 }
 
-// elect begins an epoch.
-func (c *cluster) elect() {
+// electLeader starts a new epoch with a random controller as the leader.
+func (c *cluster) electLeader() {
+	electionMillis := 800 + c.random.Int64N(3000)
+	c.now += electionMillis - c.clockSkew
 	c.log.Epoch++
-	c.now += 800 + c.Int64N(3000) - c.behind
-	voters := []metadata.LeaderChangeVoter{{VoterId: 100}, {VoterId: 101}, {VoterId: 102}}
-	c.log.Control(c.now, &metadata.LeaderChangeMessage{LeaderId: 100 + int32(c.IntN(3)), Voters: voters, GrantingVoters: voters[:2]})
-	c.log.write(c.now)
+
+	voters := make([]metadata.LeaderChangeVoter, controllerCount)
+	for i := range voters {
+		voters[i].VoterId = firstControllerID + int32(i)
+	}
+	c.log.Control(c.now, &metadata.LeaderChangeMessage{
+		LeaderId:       firstControllerID + int32(c.random.IntN(controllerCount)),
+		Voters:         voters,
+		GrantingVoters: voters[:controllerCount/2+1],
+	})
+	c.log.writeBatch(c.now)
 }
 
-// start is the first epoch: the bootstrap records, and the brokers.
-func (c *cluster) start(brokers, disks int) {
-	c.brokers = make([]broker, brokers)
-	c.elect()
+// bootstrap writes the first election, the bootstrap records and the broker registrations.
+func (c *cluster) bootstrap(brokerCount, disksPerBroker int) {
+	c.electLeader()
+
 	c.add(&metadata.BeginTransactionRecord{Name: metadata.Str("Bootstrap records")}, 0)
-	c.add(level, 0)
+	c.add(metadataVersionRecord, 0)
 	c.add(&metadata.EndTransactionRecord{}, 0)
 	c.flush()
+
+	c.brokers = make([]broker, brokerCount)
 	for id := range c.brokers {
-		for range disks {
-			c.brokers[id].disks = append(c.brokers[id].disks, c.uuid())
+		for range disksPerBroker {
+			c.brokers[id].disks = append(c.brokers[id].disks, c.randomUUID())
 		}
-		c.register(int32(id))
+		c.registerBroker(int32(id))
 	}
 }
 
-// grow starts a large cluster, and creates topics until it has a number of partitions.
-func (c *cluster) grow(brokers, partitions int) {
-	c.log.removed, c.mostTopics = true, math.MaxInt
-	for c.start(brokers, 4); partitions > 0; c.flush() {
+// bootstrapLarge bootstraps a cluster and creates topics until it has at least
+// partitionCount partitions. The records are discarded, because a snapshot replaces them.
+func (c *cluster) bootstrapLarge(brokerCount, partitionCount int) {
+	c.log.discard = true
+	c.maxTopics = math.MaxInt
+	c.bootstrap(brokerCount, largeClusterDisks)
+
+	for created := 0; created < partitionCount; {
 		c.createTopic()
-		partitions -= len(c.topics[len(c.topics)-1].partitions)
+		c.flush()
+		created += len(c.topics[len(c.topics)-1].partitions)
 	}
-	c.log.removed, c.mostTopics = false, len(c.topics)
+
+	c.log.discard = false
+	c.maxTopics = len(c.topics)
 }
 
-// level is the first record of a log and of each snapshot.
-var level = &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: metadataVersion}
+// registerBroker registers a broker as fenced, and unfences it shortly afterward.
+func (c *cluster) registerBroker(id int32) {
+	const (
+		catchUpMillis = 300
+		unfence       = -1 // value of BrokerRegistrationChangeRecord.Fenced
+	)
 
-// register starts a broker.
-func (c *cluster) register(id int32) {
 	b := &c.brokers[id]
 	b.registration = metadata.RegisterBrokerRecord{
-		BrokerId: id, IncarnationId: c.uuid(), BrokerEpoch: c.log.Next, Fenced: true, Rack: metadata.Str(fmt.Sprintf("rack-%d", id%3)),
-		EndPoints: []metadata.BrokerEndpoint{{Name: "PLAINTEXT", Host: fmt.Sprintf("broker-%d.example.org", id), Port: 9092}},
+		BrokerId:      id,
+		IncarnationId: c.randomUUID(),
+		BrokerEpoch:   c.log.Next,
+		Fenced:        true,
+		Rack:          metadata.Str(fmt.Sprintf("rack-%d", id%rackCount)),
+		EndPoints: []metadata.BrokerEndpoint{
+			{Name: "PLAINTEXT", Host: fmt.Sprintf("broker-%d.example.org", id), Port: 9092},
+		},
 		Features: []metadata.BrokerFeature{
-			{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: metadataVersion}, {Name: "kraft.version", MaxSupportedVersion: 1},
+			{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: metadataVersion},
+			{Name: "kraft.version", MaxSupportedVersion: 1},
 		},
 		LogDirs: b.disks,
 	}
-	c.add(&b.registration, brokerVersion)
+	c.add(&b.registration, registerBrokerRecordVersion)
 	c.flush()
-	c.now += 300
-	c.add(&metadata.BrokerRegistrationChangeRecord{BrokerId: id, BrokerEpoch: b.registration.BrokerEpoch, Fenced: -1}, 0)
+
+	c.now += catchUpMillis
+	c.add(&metadata.BrokerRegistrationChangeRecord{
+		BrokerId:    id,
+		BrokerEpoch: b.registration.BrokerEpoch,
+		Fenced:      unfence,
+	}, 0)
 	c.flush()
 	b.registration.Fenced = false
 }

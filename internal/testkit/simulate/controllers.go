@@ -10,76 +10,97 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Replica is a controller or broker that follows the metadata log.
+// The state of the leader that [Controllers] reports.
+const (
+	leaderEndOffset = 90_000
+	leaderEpoch     = 7
+)
+
+// controllerEndpointType is the EndpointType of a DescribeCluster request for controllers.
+const controllerEndpointType = 2
+
+// Replica is a controller or broker that replicates the metadata log.
 type Replica struct {
 	ID int32
-	// Disk is its directory ID; zero in a static quorum.
+	// Disk is the directory ID. It is zero in a static quorum.
 	Disk [16]byte
-	// Behind is for how many milliseconds, and by how many records, it is behind; -1 when it was never heard of.
+	// Behind is the replica's lag, both in milliseconds and in records. It is -1 if the
+	// replica has never fetched from the leader.
 	Behind int64
 	// Host and Port are the endpoint of a voter.
 	Host string
 	Port uint16
 }
 
-// Controllers are a listener of a running cluster, as far as its controllers go.
+// Controllers is a fake listener of a running cluster that describes and changes the
+// controller quorum. Once it is serving, access its fields only inside [Do].
 type Controllers struct {
 	ClusterID string
-	// Leader is 0 for a controller that does not lead.
-	Leader            int32
-	HighWatermark     int64
-	Voters, Observers []Replica
-	// Brokers are those that are not fenced; nil makes it the listener of a controller.
+	// Leader is the leader's node ID, or 0 to respond as a controller that is not the leader.
+	Leader        int32
+	HighWatermark int64
+	Voters        []Replica
+	Observers     []Replica
+	// Brokers are the IDs of the unfenced brokers. If it is nil, [Controllers.Serve]
+	// imitates a controller listener, and otherwise a broker listener.
 	Brokers []int32
-	// Level is the newest metadata.version that the server knows; 0 does not say.
+	// Level is the highest metadata.version that the server supports, or 0 if unspecified.
 	Level int16
-	// Silent is a broker that has no leader to ask, Denied a server that we may ask nothing.
-	Silent, Denied bool
-	// Loading is a leader that is elected and still replays its log.
+	// Silent drops DescribeQuorum requests, like a broker with no leader to forward them to.
+	Silent bool
+	// Denied rejects DescribeQuorum requests as unauthorized.
+	Denied bool
+	// Loading imitates a leader that has been elected but is still replaying its log.
 	Loading bool
 	// Registered are the IDs of the registered controllers. If it is nil, the server predates
 	// Kafka 4.4 and does not support UnregisterController.
 	Registered []int32
 }
 
-// Serve answers at a new port until the test ends.
-func (q *Controllers) Serve(t testing.TB) (server string) {
+// Serve listens on a new loopback port until the test ends, and returns its HOST:PORT.
+func (c *Controllers) Serve(t testing.TB) (address string) {
 	t.Helper()
-	return q.ServeAs(t, q.Brokers != nil)
+	return c.ServeAs(t, c.Brokers != nil)
 }
 
-// ServeAs is Serve for one of several listeners, a broker's or a controller's.
-func (q *Controllers) ServeAs(t testing.TB, broker bool) (server string) {
+// ServeAs is like [Controllers.Serve], but the caller chooses between a broker listener
+// and a controller listener. Several listeners can share the state in c.
+func (c *Controllers) ServeAs(t testing.TB, isBroker bool) (address string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = listener.Close() })
-	answers := Server{
-		int16(kmsg.DescribeQuorum): q.describe, int16(kmsg.DescribeCluster): q.nodes,
-		int16(kmsg.AddRaftVoter): q.add, int16(kmsg.RemoveRaftVoter): q.remove, int16(kmsg.UpdateFeatures): q.upgrade,
+
+	server := Server{
+		int16(kmsg.DescribeQuorum):  c.describeQuorum,
+		int16(kmsg.DescribeCluster): c.describeCluster,
+		int16(kmsg.AddRaftVoter):    c.addVoter,
+		int16(kmsg.RemoveRaftVoter): c.removeVoter,
+		int16(kmsg.UpdateFeatures):  c.updateFeatures,
 	}
-	if q.Registered != nil {
-		answers[int16(kmsg.UnregisterController)] = q.unregister
+	if c.Registered != nil {
+		server[int16(kmsg.UnregisterController)] = c.unregisterController
 	}
-	if broker {
-		answers[int16(kmsg.Metadata)] = func(kmsg.Request) kmsg.Response { return nil }
+	// Clients tell the two kinds of listener apart by the APIs that they advertise.
+	if isBroker {
+		server[int16(kmsg.Metadata)] = func(kmsg.Request) kmsg.Response { return nil }
 	} else {
-		answers[int16(kmsg.BrokerHeartbeat)] = q.heartbeat
+		server[int16(kmsg.BrokerHeartbeat)] = c.brokerHeartbeat
 	}
-	versions := answers.versions()
-	versions.FinalizedFeaturesEpoch = end
+
 	feature := kmsg.NewApiVersionsResponseSupportedFeature()
-	feature.Name, feature.MaxVersion = "metadata.version", q.Level
+	feature.Name = "metadata.version"
+	feature.MaxVersion = c.Level
+	versions := server.apiVersions()
+	versions.FinalizedFeaturesEpoch = leaderEndOffset
 	versions.SupportedFeatures = append(versions.SupportedFeatures, feature)
-	answers[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response { return versions }
-	go answers.Serve(listener)
+	server[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response { return versions }
+
+	go server.Serve(listener)
 	return listener.Addr().String()
 }
-
-// end is the end offset of the leader's log.
-const end = 90_000
 
 // leaderTime returns the time by the leader's clock, in milliseconds. It is the real time,
 // because doctor would report any other as clock skew.
@@ -87,132 +108,190 @@ func leaderTime() int64 {
 	return time.Now().UnixMilli() //nolint:forbidigo // a simulated server has no caller to pass a clock
 }
 
-func (q *Controllers) describe(kmsg.Request) kmsg.Response {
-	resp := kmsg.NewPtrDescribeQuorumResponse()
-	switch {
-	case q.Silent:
+func (c *Controllers) describeQuorum(kmsg.Request) kmsg.Response {
+	if c.Silent {
 		return nil
-	case q.Denied:
+	}
+	resp := kmsg.NewPtrDescribeQuorumResponse()
+	if c.Denied {
 		resp.ErrorCode = kerr.ClusterAuthorizationFailed.Code
 		return resp
 	}
-	p := kmsg.NewDescribeQuorumResponseTopicPartition()
-	p.LeaderID, p.LeaderEpoch, p.HighWatermark = q.Leader, 7, q.HighWatermark
-	if q.Leader == 0 {
-		p.ErrorCode = kerr.NotLeaderForPartition.Code
+
+	partition := kmsg.NewDescribeQuorumResponseTopicPartition()
+	partition.LeaderID = c.Leader
+	partition.LeaderEpoch = leaderEpoch
+	partition.HighWatermark = c.HighWatermark
+	partition.CurrentVoters = replicaStates(c.Voters)
+	partition.Observers = replicaStates(c.Observers)
+	if c.Leader == 0 {
+		partition.ErrorCode = kerr.NotLeaderForPartition.Code
 	}
-	p.CurrentVoters, p.Observers = rows(q.Voters), rows(q.Observers)
+	resp.Topics = quorumTopics(partition)
+
+	for _, voter := range c.Voters {
+		resp.Nodes = append(resp.Nodes, quorumNode(voter.ID, voter.Host, voter.Port))
+	}
+	return resp
+}
+
+// quorumTopics returns the topics of a DescribeQuorum response for the metadata partition.
+func quorumTopics(partition kmsg.DescribeQuorumResponseTopicPartition) []kmsg.DescribeQuorumResponseTopic {
 	topic := kmsg.NewDescribeQuorumResponseTopic()
-	topic.Topic, topic.Partitions = "__cluster_metadata", []kmsg.DescribeQuorumResponseTopicPartition{p}
-	resp.Topics = append(resp.Topics, topic)
-	for _, voter := range q.Voters {
-		node, at := kmsg.NewDescribeQuorumResponseNode(), kmsg.NewDescribeQuorumResponseNodeListener()
-		at.Name, at.Host, at.Port = "CONTROLLER", voter.Host, voter.Port
-		if node.NodeID = voter.ID; voter.Port > 0 {
-			node.Listeners = append(node.Listeners, at)
-		}
-		resp.Nodes = append(resp.Nodes, node)
-	}
-	return resp
+	topic.Topic = "__cluster_metadata"
+	topic.Partitions = append(topic.Partitions, partition)
+	return []kmsg.DescribeQuorumResponseTopic{topic}
 }
 
-// heartbeat refuses each, as a controller does for brokers that it does not know.
-func (q *Controllers) heartbeat(kmsg.Request) kmsg.Response {
-	resp := kmsg.NewPtrBrokerHeartbeatResponse()
-	if resp.ErrorCode = kerr.StaleBrokerEpoch.Code; q.Loading {
-		resp.ErrorCode = kerr.NotController.Code
+// quorumNode returns a node of a DescribeQuorum response. It has no listener if port is 0.
+func quorumNode(id int32, host string, port uint16) kmsg.DescribeQuorumResponseNode {
+	node := kmsg.NewDescribeQuorumResponseNode()
+	node.NodeID = id
+	if port > 0 {
+		listener := kmsg.NewDescribeQuorumResponseNodeListener()
+		listener.Name = "CONTROLLER"
+		listener.Host = host
+		listener.Port = port
+		node.Listeners = append(node.Listeners, listener)
 	}
-	return resp
+	return node
 }
 
-func rows(replicas []Replica) (states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) {
+func replicaStates(replicas []Replica) []kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
 	now := leaderTime()
-	for _, r := range replicas {
+	var states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState
+	for _, replica := range replicas {
 		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
-		state.ReplicaID, state.ReplicaDirectoryID, state.LogEndOffset = r.ID, r.Disk, -1
-		if r.Behind >= 0 {
-			state.LastFetchTimestamp, state.LastCaughtUpTimestamp, state.LogEndOffset = now, now-r.Behind, end-r.Behind
+		state.ReplicaID = replica.ID
+		state.ReplicaDirectoryID = replica.Disk
+		state.LogEndOffset = -1
+		if replica.Behind >= 0 {
+			state.LastFetchTimestamp = now
+			state.LastCaughtUpTimestamp = now - replica.Behind
+			state.LogEndOffset = leaderEndOffset - replica.Behind
 		}
 		states = append(states, state)
 	}
 	return states
 }
 
-func (q *Controllers) nodes(req kmsg.Request) kmsg.Response {
-	resp := kmsg.NewPtrDescribeClusterResponse()
-	resp.ClusterID = q.ClusterID
-	if req.(*kmsg.DescribeClusterRequest).EndpointType == 2 {
-		for _, voter := range q.Voters {
-			node := kmsg.NewDescribeClusterResponseBroker()
-			node.NodeID, node.Host, node.Port = voter.ID, voter.Host, int32(voter.Port)
-			resp.Brokers, resp.ControllerID = append(resp.Brokers, node), q.Voters[0].ID
-		}
-		return resp
-	}
-	for _, id := range q.Brokers {
-		broker := kmsg.NewDescribeClusterResponseBroker()
-		broker.NodeID = id
-		resp.Brokers = append(resp.Brokers, broker)
+// brokerHeartbeat rejects every heartbeat, as a controller does for an unknown broker.
+func (c *Controllers) brokerHeartbeat(kmsg.Request) kmsg.Response {
+	resp := kmsg.NewPtrBrokerHeartbeatResponse()
+	resp.ErrorCode = kerr.StaleBrokerEpoch.Code
+	if c.Loading {
+		resp.ErrorCode = kerr.NotController.Code
 	}
 	return resp
 }
 
-// static reports whether the voters are fixed by the configuration.
-func (q *Controllers) static() bool { return q.Voters[0].Disk == [16]byte{} }
+// describeCluster lists the voters or the brokers, depending on the requested endpoint type.
+func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
+	resp := kmsg.NewPtrDescribeClusterResponse()
+	resp.ClusterID = c.ClusterID
 
-// upgrade gives the voters of a static quorum their directory IDs.
-func (q *Controllers) upgrade(kmsg.Request) kmsg.Response {
-	for i := range q.Voters {
-		q.Voters[i].Disk = [16]byte{'a' + byte(i)}
+	if req.(*kmsg.DescribeClusterRequest).EndpointType != controllerEndpointType {
+		for _, id := range c.Brokers {
+			node := kmsg.NewDescribeClusterResponseBroker()
+			node.NodeID = id
+			resp.Brokers = append(resp.Brokers, node)
+		}
+		return resp
+	}
+
+	for _, voter := range c.Voters {
+		node := kmsg.NewDescribeClusterResponseBroker()
+		node.NodeID = voter.ID
+		node.Host = voter.Host
+		node.Port = int32(voter.Port)
+		resp.Brokers = append(resp.Brokers, node)
+	}
+	if len(c.Voters) > 0 {
+		resp.ControllerID = c.Voters[0].ID
+	}
+	return resp
+}
+
+// isStatic reports whether the voters are fixed by the configuration.
+func (c *Controllers) isStatic() bool {
+	return c.Voters[0].Disk == [16]byte{}
+}
+
+// updateFeatures treats every request as an upgrade to a dynamic quorum, which assigns
+// directory IDs to the voters.
+func (c *Controllers) updateFeatures(kmsg.Request) kmsg.Response {
+	for i := range c.Voters {
+		c.Voters[i].Disk = [16]byte{'a' + byte(i)}
 	}
 	return kmsg.NewPtrUpdateFeaturesResponse()
 }
 
-func (q *Controllers) add(req kmsg.Request) kmsg.Response {
-	add, resp := req.(*kmsg.AddRaftVoterRequest), kmsg.NewPtrAddRaftVoterResponse()
-	running := slices.IndexFunc(q.Observers, func(r Replica) bool { return r.ID == add.VoterID && r.Disk == add.VoterDirectoryID })
+// addVoter promotes an observer. The request times out if no such observer is fetching.
+func (c *Controllers) addVoter(request kmsg.Request) kmsg.Response {
+	req := request.(*kmsg.AddRaftVoterRequest)
+	isVoter := slices.ContainsFunc(c.Voters, func(r Replica) bool { return r.ID == req.VoterID })
+	index := indexOfReplica(c.Observers, req.VoterID, req.VoterDirectoryID)
+
+	resp := kmsg.NewPtrAddRaftVoterResponse()
 	switch {
-	case q.static():
+	case c.isStatic():
 		resp.ErrorCode = kerr.UnsupportedVersion.Code
-	case slices.ContainsFunc(q.Voters, func(r Replica) bool { return r.ID == add.VoterID }):
+	case isVoter:
 		resp.ErrorCode = kerr.DuplicateVoter.Code
-	case running < 0:
+	case index < 0:
 		resp.ErrorCode = kerr.RequestTimedOut.Code
 	default:
-		voter := q.Observers[running]
-		voter.Host, voter.Port = add.Listeners[0].Host, add.Listeners[0].Port
-		q.Voters, q.Observers = append(q.Voters, voter), slices.Delete(slices.Clone(q.Observers), running, running+1)
+		voter := c.Observers[index]
+		voter.Host = req.Listeners[0].Host
+		voter.Port = req.Listeners[0].Port
+		c.Voters = append(c.Voters, voter)
+		c.Observers = withoutIndex(c.Observers, index)
 	}
 	return resp
 }
 
-func (q *Controllers) remove(req kmsg.Request) kmsg.Response {
-	remove, resp := req.(*kmsg.RemoveRaftVoterRequest), kmsg.NewPtrRemoveRaftVoterResponse()
-	voter := slices.IndexFunc(q.Voters, func(r Replica) bool { return r.ID == remove.VoterID && r.Disk == remove.VoterDirectoryID })
+// removeVoter demotes a voter to an observer.
+func (c *Controllers) removeVoter(request kmsg.Request) kmsg.Response {
+	req := request.(*kmsg.RemoveRaftVoterRequest)
+	index := indexOfReplica(c.Voters, req.VoterID, req.VoterDirectoryID)
+
+	resp := kmsg.NewPtrRemoveRaftVoterResponse()
 	switch {
-	case q.static():
+	case c.isStatic():
 		resp.ErrorCode = kerr.UnsupportedVersion.Code
-	case voter < 0:
+	case index < 0:
 		resp.ErrorCode = kerr.VoterNotFound.Code
 	default:
-		q.Observers, q.Voters = append(slices.Clone(q.Observers), q.Voters[voter]), slices.Delete(slices.Clone(q.Voters), voter, voter+1)
+		c.Observers = append(slices.Clone(c.Observers), c.Voters[index])
+		c.Voters = withoutIndex(c.Voters, index)
 	}
 	return resp
 }
 
-// unregister deletes a registration. A loading leader refuses one request and is then active.
-func (q *Controllers) unregister(req kmsg.Request) kmsg.Response {
-	id := req.(*kmsg.UnregisterControllerRequest).ControllerID
+// unregisterController deletes a registration. A loading leader rejects one request and
+// then becomes active.
+func (c *Controllers) unregisterController(request kmsg.Request) kmsg.Response {
+	req := request.(*kmsg.UnregisterControllerRequest)
+	index := slices.Index(c.Registered, req.ControllerID)
+
 	resp := kmsg.NewPtrUnregisterControllerResponse()
-	registration := slices.Index(q.Registered, id)
 	switch {
-	case q.Loading:
-		q.Loading = false
+	case c.Loading:
+		c.Loading = false
 		resp.ErrorCode = kerr.NotController.Code
-	case registration < 0:
+	case index < 0:
 		resp.ErrorCode = kerr.ControllerIDNotRegistered.Code
 	default:
-		q.Registered = slices.Delete(slices.Clone(q.Registered), registration, registration+1)
+		c.Registered = withoutIndex(c.Registered, index)
 	}
 	return resp
+}
+
+func indexOfReplica(replicas []Replica, id int32, directoryID [16]byte) int {
+	return slices.IndexFunc(replicas, func(r Replica) bool { return r.ID == id && r.Disk == directoryID })
+}
+
+// withoutIndex returns a copy of items without items[i]. Tests may share the original slice.
+func withoutIndex[T any](items []T, i int) []T {
+	return slices.Delete(slices.Clone(items), i, i+1)
 }

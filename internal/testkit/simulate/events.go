@@ -1,210 +1,335 @@
 package simulate
 
+// This file defines the random events in the life of a simulated cluster.
+
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// events are what happens, besides elections, and how often compared with the others. Most batches of a real log are NoOpRecords and
-// changes of in-sync replicas.
+// events lists every event except elections, with its relative frequency. Most batches of
+// a real log are NoOpRecords and ISR changes.
 var events = []struct {
 	weight int
-	do     func(c *cluster)
+	apply  func(*cluster)
 }{
-	{300, (*cluster).idle},
-	{240, (*cluster).shrinkOrExpand},
+	{300, (*cluster).addNoOp},
+	{240, (*cluster).alterPartitions},
 	{60, (*cluster).createTopic},
 	{20, (*cluster).deleteTopic},
-	{30, (*cluster).configure},
-	{15, (*cluster).quota},
-	{12, (*cluster).grant},
-	{5, (*cluster).credential},
-	{20, (*cluster).producers},
-	{2, (*cluster).restart},
+	{30, (*cluster).alterConfig},
+	{15, (*cluster).alterQuota},
+	{12, (*cluster).createACL},
+	{5, (*cluster).alterCredential},
+	{20, (*cluster).allocateProducerIDs},
+	{2, (*cluster).restartBroker},
 }
 
 const (
-	// totalWeight is the sum of their weights.
+	// totalWeight is the sum of the weights in events.
 	totalWeight = 704
-	// electionEvery is how many events there are, on average, between two elections.
-	electionEvery = 20000
+	// eventsPerElection is the average number of events between two elections.
+	eventsPerElection = 20000
+	// maxEventGapMillis bounds the time between two events.
+	maxEventGapMillis = 900
 )
 
-// step lets something happen.
+// Codes of Kafka's enumerations, as they appear in metadata records.
+const (
+	configResourceTopic  = 2
+	configResourceBroker = 4
+
+	aclResourceTopic   = 2
+	aclPatternLiteral  = 3
+	aclPatternPrefixed = 4
+	aclOperationRead   = 3 // WRITE is the next code
+	aclPermissionAllow = 3
+
+	scramSHA256 = 1
+)
+
+var topicPrefixes = []string{
+	"orders", "payments.settled", "clickstream", "inventory-changes", "audit", "connect-offsets", "app.logs.raw",
+}
+
+// step advances the clock and applies one random event.
 func (c *cluster) step() {
-	c.now += c.Int64N(900)
-	if c.IntN(electionEvery) == 0 {
-		c.elect()
+	c.now += c.random.Int64N(maxEventGapMillis)
+	if c.random.IntN(eventsPerElection) == 0 {
+		c.electLeader()
 		return
 	}
-	pick := c.IntN(totalWeight)
-	for _, e := range events {
-		if pick -= e.weight; pick < 0 {
-			e.do(c)
+
+	remaining := c.random.IntN(totalWeight)
+	for _, event := range events {
+		remaining -= event.weight
+		if remaining < 0 {
+			event.apply(c)
 			break
 		}
 	}
 	c.flush()
 }
 
-// idle is the record that the active controller appends every 500 ms.
-func (c *cluster) idle() { c.add(&metadata.NoOpRecord{}, 0) }
+// addNoOp adds the record that the active controller appends every 500 ms.
+func (c *cluster) addNoOp() {
+	c.add(&metadata.NoOpRecord{}, 0)
+}
 
-func (c *cluster) createTopic() { c.createTopicUpTo(24) }
+func (c *cluster) createTopic() {
+	const maxPartitions = 24
+	c.createTopicUpTo(maxPartitions)
+}
 
-// createTopicUpTo creates a topic with a random number of partitions.
+// createTopicUpTo creates a topic with 1 to maxPartitions partitions. If the cluster
+// already has its maximum number of topics, it deletes a topic instead.
 func (c *cluster) createTopicUpTo(maxPartitions int) {
-	if len(c.topics) >= c.mostTopics {
+	if len(c.topics) >= c.maxTopics {
 		c.deleteTopic()
 		return
 	}
-	c.created++
-	t := topic{name: fmt.Sprintf("%s-%06d", topicPrefixes[c.IntN(len(topicPrefixes))], c.created), id: c.uuid(), configs: settings{}}
-	c.add(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, 0)
-	if c.IntN(3) == 0 {
-		c.configureTopic(&t, "retention.ms", "604800000")
+
+	c.topicsCreated++
+	t := topic{
+		name:    fmt.Sprintf("%s-%06d", c.randomTopicPrefix(), c.topicsCreated),
+		id:      c.randomUUID(),
+		configs: latestRecords{},
 	}
-	t.partitions = make([]partition, 1+c.IntN(maxPartitions))
+	c.add(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, 0)
+	if c.random.IntN(3) == 0 {
+		c.setTopicConfig(&t, "retention.ms", "604800000")
+	}
+
+	t.partitions = make([]partition, 1+c.random.IntN(maxPartitions))
 	for i := range t.partitions {
-		first, p := c.IntN(len(c.brokers)), &t.partitions[i]
+		p := &t.partitions[i]
+		firstBroker := c.random.IntN(len(c.brokers))
 		for j := range p.replicas {
-			p.replicas[j] = int32((first + j) % len(c.brokers))
+			p.replicas[j] = int32((firstBroker + j) % len(c.brokers))
 		}
-		p.disk, p.leader, p.isr = i, p.replicas[0], slices.Clone(p.replicas[:])
-		c.add(c.partition(&t, i), partitionVersion)
+		p.disk = i
+		p.leader = p.replicas[0]
+		p.isr = slices.Clone(p.replicas[:])
+		c.add(c.partitionRecord(&t, i), partitionRecordVersion)
 	}
 	c.topics = append(c.topics, t)
 }
 
-// partition returns what a controller writes of a partition when it is new, and into each snapshot.
-func (c *cluster) partition(t *topic, i int) *metadata.PartitionRecord {
-	p := &t.partitions[i]
-	rec := &metadata.PartitionRecord{
-		PartitionId: int32(i), TopicId: t.id, Replicas: p.replicas[:], Isr: p.isr, RemovingReplicas: []int32{}, AddingReplicas: []int32{},
-		Leader: p.leader, LeaderEpoch: p.leaderEpoch, PartitionEpoch: p.epoch, Directories: make([]metadata.UUID, replication),
+// partitionRecord returns the full state of a partition, which a controller writes when
+// the partition is created and in every snapshot.
+func (c *cluster) partitionRecord(t *topic, index int) *metadata.PartitionRecord {
+	p := &t.partitions[index]
+	directories := make([]metadata.UUID, replicationFactor)
+	for i, brokerID := range p.replicas {
+		disks := c.brokers[brokerID].disks
+		directories[i] = disks[p.disk%len(disks)]
 	}
-	for j, id := range p.replicas {
-		disks := c.brokers[id].disks
-		rec.Directories[j] = disks[p.disk%len(disks)]
-	}
-	return rec
-}
 
-var topicPrefixes = []string{"orders", "payments.settled", "clickstream", "inventory-changes", "audit", "connect-offsets", "app.logs.raw"}
+	return &metadata.PartitionRecord{
+		PartitionId:      int32(index),
+		TopicId:          t.id,
+		Replicas:         p.replicas[:],
+		Isr:              p.isr,
+		RemovingReplicas: []int32{},
+		AddingReplicas:   []int32{},
+		Leader:           p.leader,
+		LeaderEpoch:      p.leaderEpoch,
+		PartitionEpoch:   p.partitionEpoch,
+		Directories:      directories,
+	}
+}
 
 func (c *cluster) deleteTopic() {
 	if len(c.topics) == 0 {
-		c.idle()
+		c.addNoOp()
 		return
 	}
-	i, last := c.IntN(len(c.topics)), len(c.topics)-1
+
+	i := c.random.IntN(len(c.topics))
 	c.add(&metadata.RemoveTopicRecord{TopicId: c.topics[i].id}, 0)
+
+	last := len(c.topics) - 1
 	c.topics[i] = c.topics[last]
 	c.topics = c.topics[:last]
 }
 
-// shrinkOrExpand is an AlterPartition request of a leader, with some of its partitions.
-func (c *cluster) shrinkOrExpand() {
+// alterPartitions simulates an AlterPartition request for a few random partitions. A
+// complete ISR loses one replica, and an incomplete ISR becomes complete.
+func (c *cluster) alterPartitions() {
+	const maxPartitionsPerRequest = 16
+
 	if len(c.topics) == 0 {
 		c.createTopic()
 		return
 	}
-	for range 1 + c.IntN(16) {
-		t := &c.topics[c.IntN(len(c.topics))]
-		i := c.IntN(len(t.partitions))
-		p := &t.partitions[i]
-		if len(p.isr) == replication {
-			out := p.replicas[1+c.IntN(replication-1)]
-			p.isr = slices.DeleteFunc(p.isr, func(id int32) bool { return id == out })
+
+	for range 1 + c.random.IntN(maxPartitionsPerRequest) {
+		t := c.randomTopic()
+		index := c.random.IntN(len(t.partitions))
+		p := &t.partitions[index]
+		if len(p.isr) == replicationFactor {
+			lagging := c.randomNonPreferredReplica(p)
+			p.isr = slices.DeleteFunc(p.isr, func(id int32) bool { return id == lagging })
 		} else {
 			p.isr = append(p.isr[:0], p.replicas[:]...)
 		}
-		c.change(t, i, p.leader)
+		c.addPartitionChange(t, index, p.leader)
 	}
 }
 
-// change adds the new in-sync replicas of a partition, and its leader if that is another one.
-func (c *cluster) change(t *topic, i int, leader int32) {
-	p, rec := &t.partitions[i], metadata.NewPartitionChangeRecord()
-	rec.PartitionId, rec.TopicId, rec.Isr = int32(i), t.id, p.isr
+// addPartitionChange records the current ISR of a partition, and its leader if it differs.
+func (c *cluster) addPartitionChange(t *topic, index int, leader int32) {
+	p := &t.partitions[index]
+	p.partitionEpoch++
+
+	rec := metadata.NewPartitionChangeRecord()
+	rec.PartitionId = int32(index)
+	rec.TopicId = t.id
+	rec.Isr = p.isr
 	if leader != p.leader {
-		rec.Leader, p.leader = leader, leader
+		rec.Leader = leader
+		p.leader = leader
 		p.leaderEpoch++
 	}
-	p.epoch++
-	c.add(rec, changeVersion)
+	c.add(rec, partitionChangeRecordVersion)
 }
 
-// restart is a broker that goes away and comes back: its partitions get other leaders.
-func (c *cluster) restart() {
-	id := int32(c.IntN(len(c.brokers)))
+// restartBroker fences a random broker, moves its leaderships in the first topics to
+// other replicas, and registers the broker again.
+func (c *cluster) restartBroker() {
+	const (
+		maxAffectedTopics = 100
+		downtimeMillis    = 20000
+	)
+
+	id := int32(c.random.IntN(len(c.brokers)))
 	c.add(&metadata.FenceBrokerRecord{Id: id, Epoch: c.brokers[id].registration.BrokerEpoch}, 0)
-	for at := range c.topics[:min(len(c.topics), 100)] {
-		t := &c.topics[at]
-		for i := range t.partitions {
-			p := &t.partitions[i]
-			if p.leader != id {
-				continue
-			}
-			leader := p.replicas[1+c.IntN(replication-1)]
-			if leader == id {
-				leader = p.replicas[0]
-			}
-			p.isr = append(p.isr[:0], leader)
-			c.change(t, i, leader)
-		}
+	for i := range min(len(c.topics), maxAffectedTopics) {
+		c.moveLeaderships(&c.topics[i], id)
 	}
 	c.flush()
-	c.now += 20000
-	c.register(id)
+
+	c.now += downtimeMillis
+	c.registerBroker(id)
 }
 
-func (c *cluster) configure() {
-	if len(c.topics) > 0 {
-		c.configureTopic(&c.topics[c.IntN(len(c.topics))], "max.message.bytes", fmt.Sprint(1<<(16+c.IntN(6))))
+// moveLeaderships elects another leader for each partition of t that oldLeader leads.
+func (c *cluster) moveLeaderships(t *topic, oldLeader int32) {
+	for index := range t.partitions {
+		p := &t.partitions[index]
+		if p.leader != oldLeader {
+			continue
+		}
+
+		leader := c.randomNonPreferredReplica(p)
+		if leader == oldLeader {
+			leader = p.replicas[0]
+		}
+		p.isr = append(p.isr[:0], leader)
+		c.addPartitionChange(t, index, leader)
+	}
+}
+
+// alterConfig changes a topic configuration, or a broker default if there are no topics.
+func (c *cluster) alterConfig() {
+	if len(c.topics) == 0 {
+		c.addLatest(c.settings, "config", &metadata.ConfigRecord{
+			ResourceType: configResourceBroker,
+			Name:         "log.cleaner.threads",
+			Value:        metadata.Str("2"),
+		})
 		return
 	}
-	c.set(c.settings, "config", &metadata.ConfigRecord{ResourceType: 4, Name: "log.cleaner.threads", Value: metadata.Str("2")})
+
+	t := c.randomTopic()
+	maxMessageBytes := 1 << (16 + c.random.IntN(6)) // 64 KiB to 2 MiB
+	c.setTopicConfig(t, "max.message.bytes", strconv.Itoa(maxMessageBytes))
 }
 
-func (c *cluster) configureTopic(t *topic, name, value string) {
-	c.set(t.configs, name, &metadata.ConfigRecord{ResourceType: 2, ResourceName: t.name, Name: name, Value: metadata.Str(value)})
+func (c *cluster) setTopicConfig(t *topic, name, value string) {
+	c.addLatest(t.configs, name, &metadata.ConfigRecord{
+		ResourceType: configResourceTopic,
+		ResourceName: t.name,
+		Name:         name,
+		Value:        metadata.Str(value),
+	})
 }
 
-func (c *cluster) quota() {
-	user := c.user()
+// alterQuota sets the quota of a random user or, one time in eight, removes it.
+func (c *cluster) alterQuota() {
+	user := c.randomUser()
 	rec := &metadata.ClientQuotaRecord{
-		Entity: []metadata.QuotaEntity{{EntityType: "user", EntityName: metadata.Str(user)}}, Key: "producer_byte_rate",
-		Value: float64(c.IntN(1 << 24)), Remove: c.IntN(8) == 0,
+		Entity: []metadata.QuotaEntity{{EntityType: "user", EntityName: metadata.Str(user)}},
+		Key:    "producer_byte_rate",
+		Value:  float64(c.random.IntN(1 << 24)),
+		Remove: c.random.IntN(8) == 0,
 	}
-	if c.set(c.settings, "quota "+user, rec); rec.Remove {
-		delete(c.settings, "quota "+user)
+
+	key := "quota " + user
+	c.addLatest(c.settings, key, rec)
+	if rec.Remove {
+		delete(c.settings, key)
 	}
 }
 
-func (c *cluster) user() string { return fmt.Sprintf("service-%03d", c.IntN(500)) }
-
-func (c *cluster) grant() {
-	id := c.uuid()
-	c.set(c.settings, "acl "+id.String(), &metadata.AccessControlEntryRecord{
-		Id: id, ResourceType: 2, ResourceName: topicPrefixes[c.IntN(len(topicPrefixes))] + "-", PatternType: 4,
-		Principal: "User:" + c.user(), Host: "*", Operation: int8(3 + c.IntN(2)), PermissionType: 3,
+func (c *cluster) createACL() {
+	id := c.randomUUID()
+	c.addLatest(c.settings, "acl "+id.String(), &metadata.AccessControlEntryRecord{
+		Id:             id,
+		ResourceType:   aclResourceTopic,
+		ResourceName:   c.randomTopicPrefix() + "-",
+		PatternType:    aclPatternPrefixed,
+		Principal:      "User:" + c.randomUser(),
+		Host:           "*",
+		Operation:      c.randomReadOrWrite(),
+		PermissionType: aclPermissionAllow,
 	})
 }
 
-func (c *cluster) credential() {
-	user := c.user()
-	c.set(c.settings, "user "+user, &metadata.UserScramCredentialRecord{
-		Name: user, Mechanism: 1, Salt: c.bytes(24), StoredKey: c.bytes(32), ServerKey: c.bytes(32), Iterations: 4096,
+func (c *cluster) alterCredential() {
+	user := c.randomUser()
+	c.addLatest(c.settings, "user "+user, &metadata.UserScramCredentialRecord{
+		Name:       user,
+		Mechanism:  scramSHA256,
+		Salt:       c.randomBytes(24),
+		StoredKey:  c.randomBytes(32),
+		ServerKey:  c.randomBytes(32),
+		Iterations: 4096,
 	})
 }
 
-func (c *cluster) producers() {
-	c.nextPID += 1000
-	id := int32(c.IntN(len(c.brokers)))
-	c.set(c.settings, "producers", &metadata.ProducerIdsRecord{
-		BrokerId: id, BrokerEpoch: c.brokers[id].registration.BrokerEpoch, NextProducerId: c.nextPID,
+func (c *cluster) allocateProducerIDs() {
+	const blockSize = 1000
+
+	c.nextProducerID += blockSize
+	id := int32(c.random.IntN(len(c.brokers)))
+	c.addLatest(c.settings, "producers", &metadata.ProducerIdsRecord{
+		BrokerId:       id,
+		BrokerEpoch:    c.brokers[id].registration.BrokerEpoch,
+		NextProducerId: c.nextProducerID,
 	})
+}
+
+func (c *cluster) randomTopic() *topic {
+	return &c.topics[c.random.IntN(len(c.topics))]
+}
+
+func (c *cluster) randomTopicPrefix() string {
+	return topicPrefixes[c.random.IntN(len(topicPrefixes))]
+}
+
+func (c *cluster) randomNonPreferredReplica(p *partition) int32 {
+	return p.replicas[1+c.random.IntN(replicationFactor-1)]
+}
+
+func (c *cluster) randomUser() string {
+	const userCount = 500
+	return fmt.Sprintf("service-%03d", c.random.IntN(userCount))
+}
+
+func (c *cluster) randomReadOrWrite() int8 {
+	return int8(aclOperationRead + c.random.IntN(2))
 }

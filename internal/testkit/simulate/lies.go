@@ -3,9 +3,8 @@ package simulate
 import (
 	"bytes"
 	"encoding/binary"
+	"maps"
 	"math"
-	"math/rand/v2"
-	"net"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,76 +12,154 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// A Lie changes an answer before it is sent, as a controller may whose disk is damaged, or that means harm.
+// A Lie modifies a response before it is sent. It imitates a controller that is malicious
+// or has a corrupt disk.
 type Lie func(req kmsg.Request, resp kmsg.Response)
 
-// Lies returns all kinds that there are. Those that spoil records do so at an offset.
+// Lies returns every kind of faulty response, by name. The lies that corrupt a record
+// batch corrupt the batch that contains offset.
 func Lies(offset int64) map[string]Lie {
+	lies := map[string]Lie{
+		"FetchSnapshot fails":        failFetchSnapshot,
+		"response without topics":    omitTopics,
+		"redirect to unknown leader": redirectToUnknownLeader,
+	}
+	maps.Copy(lies, logLies())
+	maps.Copy(lies, batchLies(offset))
+	maps.Copy(lies, snapshotLies())
+	return lies
+}
+
+// logLies returns the lies about the state of the log.
+func logLies() map[string]Lie {
 	return map[string]Lie{
-		"it cannot read its disk": inLog(func(p *kmsg.FetchResponseTopicPartition) {
-			p.ErrorCode, p.RecordBatches = kerr.KafkaStorageError.Code, nil
+		"storage error": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+			p.ErrorCode = kerr.KafkaStorageError.Code
+			p.RecordBatches = nil
 		}),
-		"it does not know what is committed": inLog(func(p *kmsg.FetchResponseTopicPartition) { p.HighWatermark = -1 }),
-		"it sends no records":                inLog(func(p *kmsg.FetchResponseTopicPartition) { p.RecordBatches = nil }),
-		"its log never ends":                 inLog(func(p *kmsg.FetchResponseTopicPartition) { p.HighWatermark = math.MaxInt64 }),
-		"all was removed": inLog(func(p *kmsg.FetchResponseTopicPartition) {
-			p.SnapshotID.EndOffset, p.SnapshotID.Epoch = math.MaxInt64, 1
+		"unknown high watermark": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+			p.HighWatermark = -1
 		}),
-		"all is another history":       inLog(func(p *kmsg.FetchResponseTopicPartition) { p.DivergingEpoch.EndOffset, p.DivergingEpoch.Epoch = 0, 0 }),
-		"512 bytes are zero":           spoiled(offset, func(batch []byte) { clear(batch[:min(512, len(batch))]) }),
-		"a length is negative":         spoiled(offset, func(batch []byte) { batch[8] ^= 0x80 }),
-		"a length is that of nothing":  spoiled(offset, func(batch []byte) { binary.BigEndian.PutUint32(batch[8:], 0xFFFFFFF4) }),
-		"a length is huge":             spoiled(offset, func(batch []byte) { binary.BigEndian.PutUint32(batch[8:], 0x7FFFFFFF) }),
-		"one bit of a record is wrong": spoiled(offset, func(batch []byte) { batch[len(batch)-1] ^= 1 }),
-		"offsets jump back":            spoiled(offset, func(batch []byte) { binary.BigEndian.PutUint64(batch, 1) }),
-		"its snapshot has no bytes":    inSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) { p.Bytes = nil }),
-		"its snapshot never ends": inSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
-			p.Size, p.Bytes = math.MaxInt64, make([]byte, 8<<20)
+		"no records": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+			p.RecordBatches = nil
 		}),
-		"its snapshot grows":   inSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) { p.Size += p.Position + 1 }),
-		"its snapshot is zero": inSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) { p.Bytes = make([]byte, len(p.Bytes)) }),
-		"it has no snapshot": func(_ kmsg.Request, resp kmsg.Response) {
-			if r, ok := resp.(*kmsg.FetchSnapshotResponse); ok {
-				r.ErrorCode, r.Topics = kerr.UnknownServerError.Code, nil
-			}
-		},
-		"it names no topic": func(_ kmsg.Request, resp kmsg.Response) {
-			switch r := resp.(type) {
-			case *kmsg.FetchResponse:
-				r.Topics = nil
-			case *kmsg.DescribeQuorumResponse:
-				r.Topics = nil
-			}
-		},
-		"somebody else leads": func(_ kmsg.Request, resp kmsg.Response) {
-			if r, ok := resp.(*kmsg.FetchResponse); ok && len(r.Topics) > 0 {
-				p := &r.Topics[0].Partitions[0]
-				p.ErrorCode, p.CurrentLeader.LeaderID = kerr.NotLeaderForPartition.Code, 99
-			}
-		},
+		"endless log": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+			p.HighWatermark = math.MaxInt64
+		}),
+		"snapshot at the highest offset": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+			p.SnapshotID.EndOffset = math.MaxInt64
+			p.SnapshotID.Epoch = 1
+		}),
+		"divergence at offset 0": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+			p.DivergingEpoch.EndOffset = 0
+			p.DivergingEpoch.Epoch = 0
+		}),
 	}
 }
 
-// inLog changes the answers that have records, or should.
-func inLog(lie func(*kmsg.FetchResponseTopicPartition)) Lie {
+// batchLies returns the lies that corrupt the batch that contains offset.
+func batchLies(offset int64) map[string]Lie {
+	// A batch starts with an 8-byte base offset and a 4-byte length of the remainder.
+	const lengthPosition = 8
+
+	return map[string]Lie{
+		"512 bytes are zero": onBatch(offset, func(batch []byte) {
+			clear(batch[:min(512, len(batch))])
+		}),
+		"negative batch length": onBatch(offset, func(batch []byte) {
+			batch[lengthPosition] ^= 0x80
+		}),
+		"batch of size zero": onBatch(offset, func(batch []byte) {
+			// A length of -12 makes the total size of the batch zero.
+			binary.BigEndian.PutUint32(batch[lengthPosition:], 0xFFFFFFF4)
+		}),
+		"huge batch length": onBatch(offset, func(batch []byte) {
+			binary.BigEndian.PutUint32(batch[lengthPosition:], math.MaxInt32)
+		}),
+		"flipped bit in a record": onBatch(offset, func(batch []byte) {
+			batch[len(batch)-1] ^= 1
+		}),
+		"offsets jump back": onBatch(offset, func(batch []byte) {
+			binary.BigEndian.PutUint64(batch, 1)
+		}),
+	}
+}
+
+// snapshotLies returns the lies about the size and the contents of a snapshot.
+func snapshotLies() map[string]Lie {
+	return map[string]Lie{
+		"snapshot without bytes": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
+			p.Bytes = nil
+		}),
+		"endless snapshot": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
+			p.Size = math.MaxInt64
+			p.Bytes = make([]byte, 8<<20)
+		}),
+		"growing snapshot": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
+			p.Size += p.Position + 1
+		}),
+		"snapshot of zeros": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
+			p.Bytes = make([]byte, len(p.Bytes))
+		}),
+	}
+}
+
+func failFetchSnapshot(_ kmsg.Request, resp kmsg.Response) {
+	if resp, ok := resp.(*kmsg.FetchSnapshotResponse); ok {
+		resp.ErrorCode = kerr.UnknownServerError.Code
+		resp.Topics = nil
+	}
+}
+
+func omitTopics(_ kmsg.Request, resp kmsg.Response) {
+	switch resp := resp.(type) {
+	case *kmsg.FetchResponse:
+		resp.Topics = nil
+	case *kmsg.DescribeQuorumResponse:
+		resp.Topics = nil
+	}
+}
+
+func redirectToUnknownLeader(_ kmsg.Request, resp kmsg.Response) {
+	const unknownNodeID = 99
+
+	if resp, ok := resp.(*kmsg.FetchResponse); ok && len(resp.Topics) > 0 {
+		partition := &resp.Topics[0].Partitions[0]
+		partition.ErrorCode = kerr.NotLeaderForPartition.Code
+		partition.CurrentLeader.LeaderID = unknownNodeID
+	}
+}
+
+// onFetch returns a Lie that modifies the responses to requests for records.
+func onFetch(modify func(*kmsg.FetchResponseTopicPartition)) Lie {
 	return func(req kmsg.Request, resp kmsg.Response) {
-		if r, ok := resp.(*kmsg.FetchResponse); ok && req.(*kmsg.FetchRequest).Topics[0].Partitions[0].FetchOffset != math.MaxInt64 {
-			lie(&r.Topics[0].Partitions[0])
+		fetchResp, ok := resp.(*kmsg.FetchResponse)
+		if !ok {
+			return
+		}
+
+		// A fetch at the highest possible offset only queries the state of the log.
+		fetchOffset := req.(*kmsg.FetchRequest).Topics[0].Partitions[0].FetchOffset
+		if fetchOffset != math.MaxInt64 {
+			modify(&fetchResp.Topics[0].Partitions[0])
 		}
 	}
 }
 
-// spoiled changes the batch with the record at an offset, wherever it is sent.
-func spoiled(offset int64, lie func(batch []byte)) Lie {
-	return inLog(func(p *kmsg.FetchResponseTopicPartition) {
+// onBatch returns a Lie that modifies the batch that contains offset whenever it is sent.
+func onBatch(offset int64, modify func(batch []byte)) Lie {
+	return onFetch(func(p *kmsg.FetchResponseTopicPartition) {
+		// The response shares its memory with the quorum's log, which must stay intact.
 		p.RecordBatches = bytes.Clone(p.RecordBatches)
-		for rest := p.RecordBatches; ; {
-			b, batch, err := record.Parse(rest)
+
+		rest := p.RecordBatches
+		for {
+			header, batch, err := record.Parse(rest)
 			if err != nil {
 				return
 			}
-			if b.BaseOffset <= offset && offset < b.NextOffset() {
-				lie(batch)
+			if header.BaseOffset <= offset && offset < header.NextOffset() {
+				modify(batch)
 				return
 			}
 			rest = rest[len(batch):]
@@ -90,41 +167,11 @@ func spoiled(offset int64, lie func(batch []byte)) Lie {
 	})
 }
 
-func inSnapshot(lie func(*kmsg.FetchSnapshotResponseTopicPartition)) Lie {
+// onFetchSnapshot returns a Lie that modifies successful FetchSnapshot responses.
+func onFetchSnapshot(modify func(*kmsg.FetchSnapshotResponseTopicPartition)) Lie {
 	return func(_ kmsg.Request, resp kmsg.Response) {
-		if r, ok := resp.(*kmsg.FetchSnapshotResponse); ok && len(r.Topics) > 0 {
-			lie(&r.Topics[0].Partitions[0])
+		if resp, ok := resp.(*kmsg.FetchSnapshotResponse); ok && len(resp.Topics) > 0 {
+			modify(&resp.Topics[0].Partitions[0])
 		}
 	}
-}
-
-// Garbled returns a listener that sends some wrong bytes in a third of all answers, but none in their sizes.
-func Garbled(l net.Listener, seed uint64) net.Listener {
-	return &garbled{l, rand.New(rand.NewPCG(seed, 0))}
-}
-
-type garbled struct {
-	net.Listener
-	*rand.Rand
-}
-
-type garbledConn struct {
-	net.Conn
-	*rand.Rand
-}
-
-func (g *garbled) Accept() (net.Conn, error) {
-	conn, err := g.Listener.Accept()
-	return garbledConn{conn, rand.New(rand.NewPCG(g.Uint64(), 0))}, err
-}
-
-func (g garbledConn) Write(answer []byte) (int, error) {
-	if len(answer) > 12 && g.IntN(3) == 0 {
-		answer = bytes.Clone(answer)
-		for range 1 + g.IntN(3) {
-			at := 8 + g.IntN(min(len(answer)-8, 60<<g.IntN(10)))
-			answer[at] = []byte{answer[at] ^ 1<<g.IntN(8), 0, 1, 0x7f, 0x80, 0xff}[g.IntN(6)]
-		}
-	}
-	return g.Conn.Write(answer)
 }

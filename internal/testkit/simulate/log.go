@@ -2,11 +2,9 @@ package simulate
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,145 +12,146 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Options say what to write.
-type Options struct {
-	// Size is the size of the log in bytes, which it exceeds by less than a batch; SegmentSize that of a segment at most.
-	Size, SegmentSize int64
-	// Seed chooses one of the possible logs.
-	Seed uint64
-	// Behind is by how many ms the clock of each controller is behind that of the one before.
-	Behind int64
-	// Partitions is about how many partitions the cluster has all the time. It has 60 brokers then, and the log, which begins with a snapshot, has
-	// another one in the middle. With 0 there are 12 brokers, few topics in the beginning, and no snapshots.
-	Partitions int
-	// Brokers replaces the default number of brokers. It must be 0 or at least 3.
-	Brokers int
-	// Tenants replaces Partitions if it has topics. The brokers and snapshots are the same.
-	Tenants Tenants
-}
+const (
+	// indexInterval is the number of bytes between two index entries. It is the default
+	// of log.index.interval.bytes.
+	indexInterval = 4096
 
-// Write writes a log to the directory out, or to the one segment out if its name ends in .log.
-func Write(out string, o Options) error {
-	_, err := play(out, o)
-	return err
-}
+	writeBufferSize = 1 << 20
+)
 
-// play is like [Write], and also returns the cluster as it is at the end of the log.
-func play(out string, o Options) (*cluster, error) {
-	if o.Brokers != 0 && o.Brokers < replication {
-		return nil, fmt.Errorf("invalid number of brokers %d: must be at least %d", o.Brokers, replication)
-	}
-
-	l := &log{dir: filepath.Join(out, metalog.PartitionDir), most: o.SegmentSize}
-	if strings.HasSuffix(out, ".log") {
-		l.dir, l.single, l.most = filepath.Dir(out), strings.TrimSuffix(filepath.Base(out), ".log"), o.Size+(1<<30)
-	}
-	if err := os.MkdirAll(l.dir, 0o750); err != nil {
-		return nil, err
-	}
-	c := &cluster{
-		Rand: rand.New(rand.NewPCG(o.Seed, 0x6b72616674)), log: l, now: startMillis, behind: o.Behind, mostTopics: 4000, settings: settings{},
-	}
-	switch {
-	case o.Tenants.Topics > 0:
-		c.growTenants(cmp.Or(o.Brokers, 60), o.Tenants)
-	case o.Partitions > 0:
-		c.grow(cmp.Or(o.Brokers, 60), o.Partitions)
-	default:
-		c.start(cmp.Or(o.Brokers, 12), 1)
-	}
-	hasSnapshots := len(c.topics) > 0
-	for snapshots := int64(0); l.err == nil && l.total < o.Size; c.step() {
-		if hasSnapshots && l.total >= snapshots*o.Size/2 {
-			c.snapshot()
-			snapshots++
-		}
-	}
-	l.close()
-	if l.err == nil && l.single == "" {
-		l.surround(out, c)
-	}
-	return c, l.err
-}
-
-// indexInterval is how many bytes lie between two index entries (log.index.interval.bytes).
-const indexInterval = 4096
-
-// log writes segments and indexes like a controller does. After an error it does nothing.
-type log struct {
+// logWriter writes segments and their indexes as a controller does. The caller encodes a
+// batch with the embedded Batches and then calls writeBatch. After an error, which is
+// kept in err, further batches are dropped.
+type logWriter struct {
 	metalog.Batches
-	dir, single string
-	most, total int64
-	// removed is set while what is written is older than the first snapshot, so that a controller has removed it since.
-	removed bool
-	epochs  []metalog.EpochStart
-	err     error
 
-	segment    *bufio.Writer
-	file       *os.File
-	base, size int64
-	// index and times are what its indexes hold; indexed is where the batch of the last entry ended.
-	index, times []byte
-	indexed      int64
-	lastTime     int64
+	dir string
+	// singleSegment is the name, without extension, of the only segment. If it is empty,
+	// segments are named after their base offsets.
+	singleSegment  string
+	maxSegmentSize int64
+	// discard drops batches. It is set for records that precede the first snapshot, which
+	// a controller would have deleted.
+	discard bool
+
+	active    *segment // nil before the first batch
+	totalSize int64    // bytes in all segments
+	epochs    []metalog.EpochStart
+	err       error
 }
 
-// write writes the batch that was made.
-func (l *log) write(now int64) {
-	if l.err != nil || l.removed {
-		l.Data = l.Data[:0]
+// segment is a log segment that is open for writing. Its indexes are kept in memory until
+// it is closed.
+type segment struct {
+	stem   string // the path without extension
+	file   *os.File
+	writer *bufio.Writer
+
+	baseOffset   int64
+	size         int64
+	maxTimestamp int64
+
+	offsetIndex []byte
+	timeIndex   []byte
+	// lastIndexed is the file position of the batch that was indexed last.
+	lastIndexed int64
+}
+
+// newLogWriter returns a writer for the destination out, as described at [Write].
+func newLogWriter(out string, opts Options) *logWriter {
+	if !strings.HasSuffix(out, ".log") {
+		return &logWriter{dir: filepath.Join(out, metalog.PartitionDir), maxSegmentSize: opts.SegmentSize}
+	}
+	return &logWriter{
+		dir:            filepath.Dir(out),
+		singleSegment:  strings.TrimSuffix(filepath.Base(out), ".log"),
+		maxSegmentSize: opts.Size + (1 << 30), // never reached
+	}
+}
+
+// writeBatch moves the batch in l.Data to the active segment. timestamp is the batch's
+// time in milliseconds since the Unix epoch.
+func (l *logWriter) writeBatch(timestamp int64) {
+	batch := l.Data
+	l.Data = l.Data[:0]
+	if l.err != nil || l.discard {
 		return
 	}
-	first := int64(binary.BigEndian.Uint64(l.Data))
-	if l.segment == nil || l.size+int64(len(l.Data)) > l.most {
-		l.close()
-		l.base, l.size, l.indexed, l.lastTime, l.index, l.times = first, 0, 0, 0, nil, nil
-		if l.file, l.err = os.Create(l.path(".log")); l.err != nil {
+
+	baseOffset := int64(binary.BigEndian.Uint64(batch))
+	if l.active == nil || l.active.size+int64(len(batch)) > l.maxSegmentSize {
+		l.roll(baseOffset)
+		if l.err != nil {
 			return
 		}
-		l.segment = bufio.NewWriterSize(l.file, 1<<20)
 	}
-	if l.size-l.indexed > indexInterval {
-		last := uint32(l.Next - 1 - l.base)
-		l.index = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(l.index, last), uint32(l.size))
-		if now > l.lastTime {
-			l.times = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(l.times, uint64(now)), last)
+
+	startsEpoch := len(l.epochs) == 0 || l.epochs[len(l.epochs)-1].Epoch != l.Epoch
+	if startsEpoch {
+		l.epochs = append(l.epochs, metalog.EpochStart{Epoch: l.Epoch, Offset: baseOffset})
+	}
+
+	l.err = l.active.append(batch, l.Next-1, timestamp)
+	l.totalSize += int64(len(batch))
+}
+
+// roll closes the active segment and starts a new segment at baseOffset.
+func (l *logWriter) roll(baseOffset int64) {
+	l.closeSegment()
+
+	name := l.singleSegment
+	if name == "" {
+		name = fmt.Sprintf("%020d", baseOffset)
+	}
+	stem := filepath.Join(l.dir, name)
+	file, err := os.Create(stem + ".log")
+	if err != nil {
+		l.err = err
+		return
+	}
+
+	l.active = &segment{
+		stem:       stem,
+		file:       file,
+		writer:     bufio.NewWriterSize(file, writeBufferSize),
+		baseOffset: baseOffset,
+	}
+}
+
+// closeSegment closes the active segment, if there is one, and writes its indexes.
+func (l *logWriter) closeSegment() {
+	s := l.active
+	if s == nil {
+		return
+	}
+	l.active = nil
+	l.err = errors.Join(
+		l.err,
+		s.writer.Flush(),
+		s.file.Close(),
+		os.WriteFile(s.stem+".index", s.offsetIndex, 0o600),
+		os.WriteFile(s.stem+".timeindex", s.timeIndex, 0o600),
+	)
+}
+
+// append writes a batch whose last record has lastOffset, and indexes it if an entry is due.
+func (s *segment) append(batch []byte, lastOffset, timestamp int64) error {
+	if s.size-s.lastIndexed > indexInterval {
+		relativeOffset := uint32(lastOffset - s.baseOffset)
+		s.offsetIndex = binary.BigEndian.AppendUint32(s.offsetIndex, relativeOffset)
+		s.offsetIndex = binary.BigEndian.AppendUint32(s.offsetIndex, uint32(s.size))
+
+		// The timestamps in a time index must increase, even if the clock goes back.
+		if timestamp > s.maxTimestamp {
+			s.timeIndex = binary.BigEndian.AppendUint64(s.timeIndex, uint64(timestamp))
+			s.timeIndex = binary.BigEndian.AppendUint32(s.timeIndex, relativeOffset)
 		}
-		l.indexed = l.size
+		s.lastIndexed = s.size
 	}
-	if n := len(l.epochs); n == 0 || l.epochs[n-1].Epoch != l.Epoch {
-		l.epochs = append(l.epochs, metalog.EpochStart{Epoch: l.Epoch, Offset: first})
-	}
-	_, l.err = l.segment.Write(l.Data)
-	l.lastTime = max(l.lastTime, now)
-	l.size += int64(len(l.Data))
-	l.total += int64(len(l.Data))
-	l.Data = l.Data[:0]
-}
 
-// path is that of a file of the present segment.
-func (l *log) path(extension string) string {
-	return filepath.Join(l.dir, cmp.Or(l.single, fmt.Sprintf("%020d", l.base))+extension)
-}
-
-// close ends a segment.
-func (l *log) close() {
-	if l.segment != nil {
-		l.err = errors.Join(l.err, l.segment.Flush(), l.file.Close(),
-			os.WriteFile(l.path(".index"), l.index, 0o600), os.WriteFile(l.path(".timeindex"), l.times, 0o600))
-	}
-}
-
-// surround writes the small files of a node.
-func (l *log) surround(out string, c *cluster) {
-	id, directory := c.uuid(), c.uuid()
-	quorum := metalog.Quorum{DataVersion: 1, LeaderID: 100, LeaderEpoch: l.Epoch, VotedID: -1}
-	for path, text := range map[string][]byte{
-		filepath.Join(l.dir, "leader-epoch-checkpoint"): metalog.MarshalEpochs(l.epochs),
-		filepath.Join(l.dir, "partition.metadata"):      []byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"),
-		filepath.Join(l.dir, "quorum-state"):            quorum.Marshal(),
-		filepath.Join(out, "meta.properties"):           fmt.Appendf(nil, "version=1\nnode.id=101\ncluster.id=%s\ndirectory.id=%s", id, directory),
-	} {
-		l.err = errors.Join(l.err, os.WriteFile(path, text, 0o600))
-	}
+	s.maxTimestamp = max(s.maxTimestamp, timestamp)
+	s.size += int64(len(batch))
+	_, err := s.writer.Write(batch)
+	return err
 }

@@ -8,8 +8,14 @@ import (
 	"strings"
 )
 
-// filesPerService is the number of files that [serviceFiles] returns.
-const filesPerService = 10
+const (
+	// filesPerService is the number of files that [serviceFiles] returns.
+	filesPerService = 10
+
+	servicesPerKafkaClient = 10
+	servicesPerLockFile    = 200
+	teamCount              = 100
+)
 
 // WriteMonorepo writes a company's repository into dir. It has about fileCount YAML and
 // properties files that do not configure a Kafka node: Kubernetes manifests, Spring settings,
@@ -19,11 +25,15 @@ func WriteMonorepo(dir string, fileCount int) error {
 	random := rand.New(rand.NewPCG(1, 1))
 	for i := range fileCount / filesPerService {
 		service := fmt.Sprintf("svc%d", i)
-		files := serviceFiles(service, i%10 == 0, random)
-		if i%200 == 0 {
+		isKafkaClient := i%servicesPerKafkaClient == 0
+		files := serviceFiles(service, isKafkaClient, random)
+		if i%servicesPerLockFile == 0 {
+			// Only the size of a lock file matters, so any large YAML document will do.
 			files["pnpm-lock.yaml"] = openAPIDocument(service, 5000)
 		}
-		if err := writeTextFiles(filepath.Join(dir, "teams", fmt.Sprintf("t%d", i%100), service), files); err != nil {
+
+		team := fmt.Sprintf("t%d", i%teamCount)
+		if err := writeTextFiles(filepath.Join(dir, "teams", team, service), files); err != nil {
 			return err
 		}
 	}
@@ -35,6 +45,7 @@ func WriteMonorepo(dir string, fileCount int) error {
 	return writeTextFiles(filepath.Join(dir, "infra", "kafka"), nodes)
 }
 
+// writeTextFiles creates dir and writes files, which maps names to contents, into it.
 func writeTextFiles(dir string, files map[string]string) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return err
@@ -84,6 +95,7 @@ func serviceFiles(service string, isKafkaClient bool, random *rand.Rand) map[str
 	}
 }
 
+// openAPIDocument returns the YAML description of an API with pathCount endpoints.
 func openAPIDocument(service string, pathCount int) string {
 	var b strings.Builder
 	b.WriteString("openapi: 3.0.0\npaths:\n")

@@ -2,10 +2,8 @@ package simulate
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"net"
 	"path"
 
@@ -15,192 +13,293 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// Quorum is the controllers of a running cluster, which serve its metadata log as those of Kafka 4.3 do. What follows may be changed, with
-// [Do].
+// Quorum is a set of fake controllers that serve a metadata log as Kafka 4.3 does. Once a
+// controller is serving, access the fields only inside [Do].
 type Quorum struct {
-	// Committed is the offset up to which a majority has the log.
+	// Committed is the high watermark.
 	Committed int64
-	// Leader is the ID of the leader, -1 for none, Epoch its epoch.
-	Leader, Epoch int32
-	// ClusterID is the cluster's.
+	// Leader is the leader's node ID, or -1 if there is no leader.
+	Leader int32
+	// Epoch is the current leader epoch.
+	Epoch     int32
 	ClusterID string
-	// Host is where the controllers say that they are; "" for where they are.
+	// Host is the host that the controllers advertise. The default is their real address.
 	Host string
-	// Piece is how many bytes of a snapshot are sent at a time, at most; 0 for as many as are asked for.
+	// Piece limits the snapshot bytes in one response. If it is 0, only the request does.
 	Piece int64
-	// Lie changes answers; nil for the truth.
+	// Lie, if not nil, modifies each response before it is sent.
 	Lie Lie
 
-	// log begins at offset start, where the snapshot oldest ends if that is not 0.
-	log            []byte
-	start          int64
-	snapshots      map[snapshotID][]byte
+	log []byte // the batches of all segments
+	// startOffset is the log start offset: 0, or the end offset of the oldest snapshot.
+	startOffset int64
+	snapshots   map[snapshotID][]byte
+	// Only the snapshots from oldest to newest are served.
 	oldest, newest snapshotID
-	addresses      map[int32]*net.TCPAddr
+	addresses      map[int32]*net.TCPAddr // by node ID
 }
 
-// snapshotID is the offset after the last record of a snapshot, and the epoch of that.
+// snapshotID identifies a snapshot.
 type snapshotID struct {
-	end   int64
-	epoch int32
+	endOffset int64 // exclusive
+	epoch     int32 // of the last record
 }
 
-// NewQuorum serves the log in a directory, which is wholly committed.
+// NewQuorum returns a quorum that serves the segments and snapshots in the partition
+// directory dir. All records are committed.
 func NewQuorum(fsys fs.FS, dir string) (*Quorum, error) {
+	// Glob sorts the names, which start with zero-padded offsets.
+	names, err := fs.Glob(fsys, path.Join(dir, "0*"))
+	if err != nil {
+		return nil, err
+	}
+
 	q := &Quorum{snapshots: map[snapshotID][]byte{}, addresses: map[int32]*net.TCPAddr{}}
-	names, err := fs.Glob(fsys, path.Join(dir, "0*")) // in the order of their offsets
 	for _, name := range names {
-		data, failed := fs.ReadFile(fsys, name)
-		err = errors.Join(err, failed)
+		if err := q.loadFile(fsys, name); err != nil {
+			return nil, err
+		}
+	}
+
+	for position := 0; position < len(q.log); {
+		batch, err := record.ParseHeader(q.log[position:])
+		if err != nil {
+			return nil, err
+		}
+		if position == 0 && batch.BaseOffset > 0 {
+			q.startOffset = q.oldest.endOffset
+		}
+		q.Committed = batch.NextOffset()
+		q.Epoch = batch.LeaderEpoch
+		position += batch.Size()
+	}
+	return q, nil
+}
+
+// loadFile adds a segment or a snapshot to q, and ignores other files. It must be called
+// in the order of the offsets.
+func (q *Quorum) loadFile(fsys fs.FS, name string) error {
+	data, err := fs.ReadFile(fsys, name)
+	if err != nil {
+		return err
+	}
+
+	switch path.Ext(name) {
+	case ".log":
+		q.log = append(q.log, data...)
+	case ".checkpoint":
 		var id snapshotID
-		switch base := path.Base(name); path.Ext(name) {
-		case ".log":
-			q.log = append(q.log, data...)
-		case ".checkpoint":
-			_, failed = fmt.Sscanf(base, "%d-%d.checkpoint", &id.end, &id.epoch)
-			err = errors.Join(err, failed)
-			if q.snapshots[id] = data; len(q.snapshots) == 1 {
-				q.oldest = id
-			}
+		if _, err := fmt.Sscanf(path.Base(name), "%d-%d.checkpoint", &id.endOffset, &id.epoch); err != nil {
+			return err
+		}
+		if len(q.snapshots) == 0 {
+			q.oldest = id
+		}
+		q.newest = id
+		q.snapshots[id] = data
+	}
+	return nil
+}
+
+// Keep makes the snapshot that ends at endOffset the only one that is served, and moves
+// the log start offset there. A later call can select any other snapshot.
+func (q *Quorum) Keep(endOffset int64) {
+	for id := range q.snapshots {
+		if id.endOffset == endOffset {
+			q.startOffset = endOffset
+			q.oldest = id
 			q.newest = id
 		}
 	}
-	for rest := q.log; err == nil && len(rest) > 0; {
-		var b record.Batch
-		if b, err = record.ParseHeader(rest); err == nil {
-			if len(rest) == len(q.log) && b.BaseOffset > 0 {
-				q.start = q.oldest.end
-			}
-			q.Committed, q.Epoch, rest = b.NextOffset(), b.LeaderEpoch, rest[b.Size():]
-		}
-	}
-	return q, err
 }
 
-// Keep removes the log before a snapshot, and all other snapshots for as long as only that one is kept.
-func (q *Quorum) Keep(end int64) {
-	for id := range q.snapshots {
-		if id.end == end {
-			q.start, q.oldest, q.newest = end, id, id
-		}
-	}
-}
-
-// Controller serves the requests to the controller with an ID.
+// Controller serves requests as the controller with the given node ID until the listener
+// is closed.
 func (q *Quorum) Controller(id int32, listener net.Listener) {
 	Do(func() { q.addresses[id] = listener.Addr().(*net.TCPAddr) })
+
+	handler := func(req kmsg.Request) kmsg.Response { return q.handle(id, req) }
 	server := Server{
-		int16(kmsg.Fetch):           func(req kmsg.Request) kmsg.Response { return q.fetch(id, req.(*kmsg.FetchRequest)) },
-		int16(kmsg.FetchSnapshot):   func(req kmsg.Request) kmsg.Response { return q.snapshot(id, req.(*kmsg.FetchSnapshotRequest)) },
-		int16(kmsg.DescribeCluster): q.describe,
-		int16(kmsg.DescribeQuorum):  func(kmsg.Request) kmsg.Response { return q.status(id) },
-	}
-	for key, answer := range server {
-		server[key] = func(req kmsg.Request) kmsg.Response {
-			resp := answer(req)
-			if q.Lie != nil {
-				q.Lie(req, resp)
-			}
-			return resp
-		}
+		int16(kmsg.Fetch):           handler,
+		int16(kmsg.FetchSnapshot):   handler,
+		int16(kmsg.DescribeCluster): handler,
+		int16(kmsg.DescribeQuorum):  handler,
 	}
 	server.Serve(listener)
 }
 
-// status lists the controllers as voters of a static quorum.
-func (q *Quorum) status(id int32) kmsg.Response {
-	p := kmsg.NewDescribeQuorumResponseTopicPartition()
-	p.LeaderID, p.LeaderEpoch, p.HighWatermark = q.Leader, q.Epoch, q.Committed
-	if id != q.Leader {
-		p.ErrorCode = kerr.NotLeaderForPartition.Code
+// handle returns the response of controller id to req.
+func (q *Quorum) handle(id int32, req kmsg.Request) kmsg.Response {
+	var resp kmsg.Response
+	switch req := req.(type) {
+	case *kmsg.FetchRequest:
+		resp = q.fetch(id, req)
+	case *kmsg.FetchSnapshotRequest:
+		resp = q.fetchSnapshot(id, req)
+	case *kmsg.DescribeClusterRequest:
+		resp = q.describeCluster()
+	case *kmsg.DescribeQuorumRequest:
+		resp = q.describeQuorum(id)
 	}
-	resp := kmsg.NewPtrDescribeQuorumResponse()
-	now := leaderTime()
-	for voter, at := range q.addresses {
-		r, node, endpoint := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState(), kmsg.NewDescribeQuorumResponseNode(), kmsg.NewDescribeQuorumResponseNodeListener()
-		r.ReplicaID, r.LogEndOffset, r.LastFetchTimestamp, r.LastCaughtUpTimestamp = voter, q.Committed, now, now
-		p.CurrentVoters = append(p.CurrentVoters, r)
-		endpoint.Name, endpoint.Host, endpoint.Port = "CONTROLLER", cmp.Or(q.Host, at.IP.String()), uint16(at.Port) //nolint:gosec // it is a port
-		node.NodeID, node.Listeners = voter, append(node.Listeners, endpoint)
-		resp.Nodes = append(resp.Nodes, node)
+
+	if q.Lie != nil {
+		q.Lie(req, resp)
 	}
-	topic := kmsg.NewDescribeQuorumResponseTopic()
-	topic.Topic, topic.Partitions = "__cluster_metadata", append(topic.Partitions, p)
-	resp.Topics = append(resp.Topics, topic)
 	return resp
 }
 
-func (q *Quorum) describe(kmsg.Request) kmsg.Response {
+// advertisedEndpoint returns the host and port that are advertised for a listener.
+func (q *Quorum) advertisedEndpoint(address *net.TCPAddr) (host string, port uint16) {
+	return cmp.Or(q.Host, address.IP.String()), address.AddrPort().Port()
+}
+
+// describeQuorum lists the controllers as caught-up voters of a static quorum.
+func (q *Quorum) describeQuorum(id int32) kmsg.Response {
+	partition := kmsg.NewDescribeQuorumResponseTopicPartition()
+	partition.LeaderID = q.Leader
+	partition.LeaderEpoch = q.Epoch
+	partition.HighWatermark = q.Committed
+	if id != q.Leader {
+		partition.ErrorCode = kerr.NotLeaderForPartition.Code
+	}
+
+	resp := kmsg.NewPtrDescribeQuorumResponse()
+	now := leaderTime()
+	for voterID, address := range q.addresses {
+		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
+		state.ReplicaID = voterID
+		state.LogEndOffset = q.Committed
+		state.LastFetchTimestamp = now
+		state.LastCaughtUpTimestamp = now
+		partition.CurrentVoters = append(partition.CurrentVoters, state)
+
+		host, port := q.advertisedEndpoint(address)
+		resp.Nodes = append(resp.Nodes, quorumNode(voterID, host, port))
+	}
+	resp.Topics = quorumTopics(partition)
+	return resp
+}
+
+func (q *Quorum) describeCluster() kmsg.Response {
 	resp := kmsg.NewPtrDescribeClusterResponse()
-	resp.ClusterID, resp.ControllerID = q.ClusterID, q.Leader
+	resp.ClusterID = q.ClusterID
+	resp.ControllerID = q.Leader
 	return resp
 }
 
 func (q *Quorum) fetch(id int32, req *kmsg.FetchRequest) kmsg.Response {
-	asked := req.Topics[0].Partitions[0]
-	p := kmsg.NewFetchResponseTopicPartition()
-	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = q.Leader, q.Epoch
-	resp := kmsg.NewPtrFetchResponse()
-	if at := q.addresses[q.Leader]; at != nil {
-		broker := kmsg.NewFetchResponseBroker()
-		broker.NodeID, broker.Host, broker.Port = q.Leader, cmp.Or(q.Host, at.IP.String()), int32(at.Port) //nolint:gosec // it is a port
-		resp.Brokers = append(resp.Brokers, broker)
-	}
+	requested := req.Topics[0].Partitions[0]
+	partition := kmsg.NewFetchResponseTopicPartition()
 	switch {
-	case asked.CurrentLeaderEpoch < q.Epoch:
-		p.ErrorCode = kerr.FencedLeaderEpoch.Code
+	case requested.CurrentLeaderEpoch < q.Epoch:
+		partition.ErrorCode = kerr.FencedLeaderEpoch.Code
 	case id != q.Leader:
-		p.ErrorCode = kerr.NotLeaderForPartition.Code
+		partition.ErrorCode = kerr.NotLeaderForPartition.Code
 	default:
-		q.read(asked, req.MaxBytes, &p)
+		partition = q.fetchAsLeader(requested, int(req.MaxBytes))
 	}
+
+	// Every response identifies the leader, so that the client can redirect its requests.
+	partition.CurrentLeader.LeaderID = q.Leader
+	partition.CurrentLeader.LeaderEpoch = q.Epoch
+	resp := kmsg.NewPtrFetchResponse()
+	if address := q.addresses[q.Leader]; address != nil {
+		host, port := q.advertisedEndpoint(address)
+		leader := kmsg.NewFetchResponseBroker()
+		leader.NodeID = q.Leader
+		leader.Host = host
+		leader.Port = int32(port)
+		resp.Brokers = append(resp.Brokers, leader)
+	}
+
 	topic := kmsg.NewFetchResponseTopic()
-	topic.TopicID, topic.Partitions = req.Topics[0].TopicID, append(topic.Partitions, p)
+	topic.TopicID = req.Topics[0].TopicID
+	topic.Partitions = append(topic.Partitions, partition)
 	resp.Topics = append(resp.Topics, topic)
 	return resp
 }
 
-// read answers as org.apache.kafka.raft.KafkaRaftClient.tryCompleteFetchRequest does.
-func (q *Quorum) read(asked kmsg.FetchRequestTopicPartition, most int32, p *kmsg.FetchResponseTopicPartition) {
-	p.HighWatermark, p.LogStartOffset = q.Committed, q.start
-	last, data := record.Batch{}, q.log
-	from, to := len(data), len(data)
-	for rest := data; len(rest) > 0; rest = rest[last.Size():] {
-		b, err := record.ParseHeader(rest)
-		if err != nil {
-			panic(err)
-		}
-		last = b
-		if at := len(data) - len(rest); from == len(data) && b.NextOffset() > asked.FetchOffset {
-			from, to = at, min(len(data), max(at+b.Size(), at+int(most)))
-		}
-	}
+// fetchAsLeader responds as org.apache.kafka.raft.KafkaRaftClient.tryCompleteFetchRequest
+// does: with a snapshot ID, a diverging epoch or records.
+func (q *Quorum) fetchAsLeader(req kmsg.FetchRequestTopicPartition, maxBytes int) kmsg.FetchResponseTopicPartition {
+	resp := kmsg.NewFetchResponseTopicPartition()
+	resp.HighWatermark = q.Committed
+	resp.LogStartOffset = q.startOffset
+
+	records, lastBatch := q.readLog(req.FetchOffset, maxBytes)
 	switch {
-	case q.newest.end > 0 && (asked.FetchOffset == 0 || asked.FetchOffset < q.start || asked.LastFetchedEpoch < q.oldest.epoch ||
-		asked.FetchOffset == q.start && asked.LastFetchedEpoch != q.oldest.epoch):
-		p.SnapshotID.EndOffset, p.SnapshotID.Epoch = q.newest.end, q.newest.epoch
-	case asked.FetchOffset > last.NextOffset():
-		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = last.LeaderEpoch, last.NextOffset()
+	case q.needsSnapshot(req.FetchOffset, req.LastFetchedEpoch):
+		resp.SnapshotID.EndOffset = q.newest.endOffset
+		resp.SnapshotID.Epoch = q.newest.epoch
+	case req.FetchOffset > lastBatch.NextOffset():
+		resp.DivergingEpoch.Epoch = lastBatch.LeaderEpoch
+		resp.DivergingEpoch.EndOffset = lastBatch.NextOffset()
 	default:
-		p.RecordBatches = data[from:to]
+		resp.RecordBatches = records
 	}
+	return resp
 }
 
-func (q *Quorum) snapshot(id int32, req *kmsg.FetchSnapshotRequest) kmsg.Response {
-	asked := req.Topics[0].Partitions[0]
-	data := q.snapshots[snapshotID{asked.SnapshotID.EndOffset, asked.SnapshotID.Epoch}]
+// needsSnapshot reports whether a replica at the given position must fetch a snapshot
+// instead of records.
+func (q *Quorum) needsSnapshot(offset int64, lastEpoch int32) bool {
+	if q.newest.endOffset == 0 {
+		return false
+	}
+	isBeforeStart := offset < q.startOffset || lastEpoch < q.oldest.epoch
+	divergesAtStart := offset == q.startOffset && lastEpoch != q.oldest.epoch
+	return offset == 0 || isBeforeStart || divergesAtStart
+}
+
+// readLog returns up to maxBytes of the log, starting with the batch that contains offset.
+// That batch is always complete, but the final one may be cut off. readLog also returns
+// the header of the last batch of the whole log.
+func (q *Quorum) readLog(offset int64, maxBytes int) (records []byte, lastBatch record.Batch) {
+	records = q.log[len(q.log):]
+	for rest := q.log; len(rest) > 0; rest = rest[lastBatch.Size():] {
+		batch, err := record.ParseHeader(rest)
+		if err != nil {
+			panic(err) // NewQuorum has parsed every header
+		}
+		if len(records) == 0 && batch.NextOffset() > offset {
+			size := max(batch.Size(), maxBytes)
+			records = rest[:min(size, len(rest))]
+		}
+		lastBatch = batch
+	}
+	return records, lastBatch
+}
+
+func (q *Quorum) fetchSnapshot(id int32, req *kmsg.FetchSnapshotRequest) kmsg.Response {
+	requested := req.Topics[0].Partitions[0]
+	snapshot := snapshotID{endOffset: requested.SnapshotID.EndOffset, epoch: requested.SnapshotID.Epoch}
+	data := q.snapshots[snapshot]
+	size := int64(len(data))
+
 	resp := kmsg.NewPtrFetchSnapshotResponse()
-	gone := asked.SnapshotID.EndOffset < q.oldest.end || asked.SnapshotID.EndOffset > q.newest.end
-	if gone || id != q.Leader || asked.CurrentLeaderEpoch != q.Epoch || asked.Position >= int64(len(data)) {
-		resp.ErrorCode = kerr.UnknownServerError.Code // for every mistake
+	isServed := q.oldest.endOffset <= snapshot.endOffset && snapshot.endOffset <= q.newest.endOffset
+	isCurrentLeader := id == q.Leader && requested.CurrentLeaderEpoch == q.Epoch
+	if !isServed || !isCurrentLeader || requested.Position >= size {
+		// All invalid requests get the same error code.
+		resp.ErrorCode = kerr.UnknownServerError.Code
 		return resp
 	}
-	p := kmsg.NewFetchSnapshotResponseTopicPartition()
-	p.SnapshotID.EndOffset, p.SnapshotID.Epoch = asked.SnapshotID.EndOffset, asked.SnapshotID.Epoch
-	p.Position, p.Size = asked.Position, int64(len(data))
-	p.Bytes = data[asked.Position:min(asked.Position+min(int64(req.MaxBytes), cmp.Or(q.Piece, math.MaxInt32)), p.Size)]
+
+	length := min(int64(req.MaxBytes), size-requested.Position)
+	if q.Piece > 0 {
+		length = min(length, q.Piece)
+	}
+
+	partition := kmsg.NewFetchSnapshotResponseTopicPartition()
+	partition.SnapshotID.EndOffset = snapshot.endOffset
+	partition.SnapshotID.Epoch = snapshot.epoch
+	partition.Position = requested.Position
+	partition.Size = size
+	partition.Bytes = data[requested.Position : requested.Position+length]
+
 	topic := kmsg.NewFetchSnapshotResponseTopic()
-	topic.Topic, topic.Partitions = req.Topics[0].Topic, append(topic.Partitions, p)
+	topic.Topic = req.Topics[0].Topic
+	topic.Partitions = append(topic.Partitions, partition)
 	resp.Topics = append(resp.Topics, topic)
 	return resp
 }

@@ -10,91 +10,126 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Server answers Kafka requests: each kind by the function under its key. It lists those kinds, and closes the connection for others and
-// where the function returns nil.
+// sizePrefixLength is the length of the size that precedes every request and response.
+const sizePrefixLength = 4
+
+// Server is a fake Kafka server. It maps API keys to handlers.
+//
+// Unless it has a handler for ApiVersions, it answers that request with the keys in the
+// map. It closes the connection if a request has no handler or the handler returns nil.
 type Server map[int16]func(kmsg.Request) kmsg.Response
 
-// one is held while a server makes its answer.
-var one sync.Mutex
+// handlerMu is held while any handler of any Server runs.
+var handlerMu sync.Mutex
 
-// Do changes what servers answer, between two requests.
-func Do(change func()) {
-	one.Lock()
-	defer one.Unlock()
-	change()
+// Do calls f while no handler is running, so that f can safely read or change the state
+// that the handlers use. It must not be called from a handler.
+func Do(f func()) {
+	handlerMu.Lock()
+	defer handlerMu.Unlock()
+	f()
 }
 
-// Serve answers the requests of all connections until the listener is closed.
+// Serve accepts connections and answers their requests until the listener is closed.
 func (s Server) Serve(listener net.Listener) {
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
-		go func() {
-			defer conn.Close()
-			for s.answer(conn) {
-			}
-		}()
+		go s.serveConn(conn)
 	}
 }
 
-// answer answers one request and reports whether there can be another.
-func (s Server) answer(conn net.Conn) bool {
-	var size [4]byte
-	if _, err := io.ReadFull(conn, size[:]); err != nil || size[0] != 0 { // TLS begins with a larger number
-		return false
+func (s Server) serveConn(conn net.Conn) {
+	defer conn.Close()
+
+	for {
+		req, correlationID, ok := readRequest(conn)
+		if !ok {
+			return
+		}
+
+		var resp kmsg.Response
+		Do(func() { resp = s.handle(req) })
+		if resp == nil {
+			return
+		}
+
+		if _, err := conn.Write(encodeResponse(req, correlationID, resp)); err != nil {
+			return
+		}
 	}
+}
+
+// readRequest reads one request. ok is false if r has ended or does not hold a valid request.
+func readRequest(r io.Reader) (req kmsg.Request, correlationID int32, ok bool) {
+	var size [sizePrefixLength]byte
+	if _, err := io.ReadFull(r, size[:]); err != nil {
+		return nil, 0, false
+	}
+	// A TLS handshake starts with a non-zero byte, which would be read as a huge size.
+	if size[0] != 0 {
+		return nil, 0, false
+	}
+
 	in := kbin.Reader{Src: make([]byte, binary.BigEndian.Uint32(size[:]))}
-	if _, err := io.ReadFull(conn, in.Src); err != nil {
-		return false
+	if _, err := io.ReadFull(r, in.Src); err != nil {
+		return nil, 0, false
 	}
-	key, version, correlation := in.Int16(), in.Int16(), in.Int32()
-	in.NullableString() // the client's name
-	req := kmsg.RequestForKey(key)
+	key := in.Int16()
+	version := in.Int16()
+	correlationID = in.Int32()
+	in.NullableString() // client ID
+
+	req = kmsg.RequestForKey(key)
 	if req == nil {
-		return false
+		return nil, 0, false
 	}
 	req.SetVersion(version)
 	if req.IsFlexible() {
 		kmsg.SkipTags(&in)
 	}
 	if err := req.ReadFrom(in.Src); err != nil {
-		return false
+		return nil, 0, false
 	}
-	var resp kmsg.Response
-	Do(func() { resp = s.respond(req) })
-	if resp == nil {
-		return false
+	return req, correlationID, true
+}
+
+// encodeResponse returns resp, with its size and header, in the version of req.
+func encodeResponse(req kmsg.Request, correlationID int32, resp kmsg.Response) []byte {
+	out := kbin.AppendInt32(make([]byte, sizePrefixLength), correlationID)
+
+	// The header of an ApiVersions response never has tagged fields.
+	if req.IsFlexible() && req.Key() != int16(kmsg.ApiVersions) {
+		out = append(out, 0) // number of tagged fields
 	}
-	resp.SetVersion(version)
-	out := kbin.AppendInt32(make([]byte, 4), correlation)
-	if req.IsFlexible() && key != int16(kmsg.ApiVersions) {
-		out = append(out, 0) // no tags
-	}
+
+	resp.SetVersion(req.GetVersion())
 	out = resp.AppendTo(out)
-	binary.BigEndian.PutUint32(out, uint32(len(out)-4))
-	_, err := conn.Write(out)
-	return err == nil
+	binary.BigEndian.PutUint32(out, uint32(len(out)-sizePrefixLength))
+	return out
 }
 
-func (s Server) respond(req kmsg.Request) kmsg.Response {
-	if handle := s[req.Key()]; handle != nil {
-		return handle(req)
+// handle returns the response to req, or nil if the connection is to be closed.
+func (s Server) handle(req kmsg.Request) kmsg.Response {
+	if handler := s[req.Key()]; handler != nil {
+		return handler(req)
 	}
-	if req.Key() != int16(kmsg.ApiVersions) {
-		return nil
+	if req.Key() == int16(kmsg.ApiVersions) {
+		return s.apiVersions()
 	}
-	return s.versions()
+	return nil
 }
 
-// versions lists the requests that have an answer.
-func (s Server) versions() *kmsg.ApiVersionsResponse {
-	versions := kmsg.NewPtrApiVersionsResponse()
+// apiVersions advertises every version of each request that has a handler.
+func (s Server) apiVersions() *kmsg.ApiVersionsResponse {
+	resp := kmsg.NewPtrApiVersionsResponse()
 	for key := range s {
-		one := kmsg.NewApiVersionsResponseApiKey()
-		one.ApiKey, one.MaxVersion = key, kmsg.RequestForKey(key).MaxVersion()
-		versions.ApiKeys = append(versions.ApiKeys, one)
+		api := kmsg.NewApiVersionsResponseApiKey()
+		api.ApiKey = key
+		api.MaxVersion = kmsg.RequestForKey(key).MaxVersion()
+		resp.ApiKeys = append(resp.ApiKeys, api)
 	}
-	return versions
+	return resp
 }

@@ -15,55 +15,59 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestValid writes a directory of several segments in which nothing is wrong.
-func TestValid(t *testing.T) {
+func TestWriteProducesValidFiles(t *testing.T) {
 	dir := t.TempDir()
 	if err := simulate.Write(dir, simulate.Options{Size: 4 << 20, SegmentSize: 1 << 20, Seed: 7}); err != nil {
 		t.Fatal(err)
 	}
 	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, "log")
 	if err != nil || len(log.Segments) != 5 {
-		t.Fatalf("%+v, %v", log, err)
+		t.Fatalf("OpenLog() = %+v, %v, want 5 segments", log, err)
 	}
-	r := verify.Log(log)
+
+	report := verify.Log(log)
 	total := int64(0)
-	for _, f := range r.Files {
+	for _, f := range report.Files {
 		if f.Verdict != verify.Valid {
-			t.Errorf("%s: %s %+v", f.Path, f.Verdict, f.Problems)
+			t.Errorf("%s is %s, want valid; problems: %+v", f.Path, f.Verdict, f.Problems)
 		}
 		if f.Kind == metalog.Segment {
 			total += int64(f.Size)
 		}
 	}
-	if len(r.Files) != 5*3+4 || total < 4<<20 || total > 5<<20 {
-		t.Errorf("%d files, %d bytes", len(r.Files), total)
+
+	const wantFiles = 5*3 + 4 // five segments with two indexes each, and four state files
+	if len(report.Files) != wantFiles || total < 4<<20 || total > 5<<20 {
+		t.Errorf("got %d files and %d bytes, want %d files and 4 to 5 MiB", len(report.Files), total, wantFiles)
 	}
 }
 
-// TestSnapshots starts from one snapshot, and the log leads to what the next one has.
-func TestSnapshots(t *testing.T) {
+// TestSnapshotsMatchLog checks that replaying the log from the first snapshot yields the second.
+func TestSnapshotsMatchLog(t *testing.T) {
 	dir := t.TempDir()
-	if err := simulate.Write(dir, simulate.Options{Size: 4 << 20, SegmentSize: 1 << 20, Seed: 7, Partitions: 5000}); err != nil {
+	options := simulate.Options{Size: 4 << 20, SegmentSize: 1 << 20, Seed: 7, Partitions: 5000}
+	if err := simulate.Write(dir, options); err != nil {
 		t.Fatal(err)
 	}
 	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, "log")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	opts := image.Options{Release: release.Newest()}
 	opts.OnProblem = func(p image.Problem) { t.Error(&p) }
 	opts.Damaged = func(d *metalog.Damage) { t.Error(d) }
 	img, checked, err := image.CheckSnapshots(log, opts)
 	if err != nil || len(checked) != 2 || !checked[1].Compared {
-		t.Fatalf("%+v, %v", checked, err)
+		t.Fatalf("CheckSnapshots() = %+v, %v, want 2 snapshots and the second compared", checked, err)
 	}
+
 	if n := img.Topics.Partitions(); n < 4000 || n > 6000 || len(img.Brokers) != 60 {
-		t.Errorf("%d partitions on %d brokers", n, len(img.Brokers))
+		t.Errorf("got %d partitions on %d brokers, want 4000 to 6000 on 60", n, len(img.Brokers))
 	}
 }
 
-// TestSame writes the same bytes for the same seed, and others for another.
-func TestSame(t *testing.T) {
+func TestSeedDeterminesOutput(t *testing.T) {
 	write := func(seed uint64) []byte {
 		path := filepath.Join(t.TempDir(), "00000000000000000000.log")
 		if err := simulate.Write(path, simulate.Options{Size: 1 << 20, SegmentSize: 1 << 10, Seed: seed}); err != nil {
@@ -75,17 +79,20 @@ func TestSame(t *testing.T) {
 		}
 		return data
 	}
-	one := write(1)
-	if !bytes.Equal(one, write(1)) || bytes.Equal(one, write(2)) {
-		t.Error("the seed does not decide")
+
+	log := write(1)
+	if !bytes.Equal(log, write(1)) {
+		t.Error("two logs with seed 1 differ, want them equal")
 	}
-	if len(one) < 1<<20 || len(one) > 1<<20+64<<10 {
-		t.Errorf("%d bytes", len(one))
+	if bytes.Equal(log, write(2)) {
+		t.Error("the logs with seeds 1 and 2 are equal, want them different")
+	}
+	if len(log) < 1<<20 || len(log) > 1<<20+64<<10 {
+		t.Errorf("the log has %d bytes, want 1 MiB plus at most 64 KiB", len(log))
 	}
 }
 
-// TestConsistent changes only what exists: topics are created before their partitions, and gone once they are removed.
-func TestConsistent(t *testing.T) {
+func TestRecordsReferToExistingTopics(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "00000000000000000000.log")
 	if err := simulate.Write(path, simulate.Options{Size: 3 << 20, SegmentSize: 1 << 30, Seed: 3}); err != nil {
@@ -96,11 +103,13 @@ func TestConsistent(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	type partition struct {
 		topic metadata.UUID
 		id    int32
 	}
-	topics, partitions := map[metadata.UUID]bool{}, map[partition]bool{}
+	topics := map[metadata.UUID]bool{}
+	partitions := map[partition]bool{}
 	for r, err := range f.Records(0) {
 		if err != nil {
 			t.Fatal(err)
@@ -110,32 +119,33 @@ func TestConsistent(t *testing.T) {
 			topics[rec.TopicId] = true
 		case *metadata.RemoveTopicRecord:
 			if !topics[rec.TopicId] {
-				t.Fatalf("offset %d removes a topic that is not there", r.Offset)
+				t.Fatalf("offset %d removes a topic that does not exist", r.Offset)
 			}
 			delete(topics, rec.TopicId)
 		case *metadata.PartitionRecord:
 			if !topics[rec.TopicId] || len(rec.Directories) != len(rec.Replicas) {
-				t.Fatalf("offset %d: %+v", r.Offset, rec)
+				t.Fatalf("offset %d: got %+v, want an existing topic and a directory per replica", r.Offset, rec)
 			}
 			partitions[partition{rec.TopicId, rec.PartitionId}] = true
 		case *metadata.PartitionChangeRecord:
 			if !topics[rec.TopicId] || !partitions[partition{rec.TopicId, rec.PartitionId}] {
-				t.Fatalf("offset %d changes a partition that is not there", r.Offset)
+				t.Fatalf("offset %d changes a partition that does not exist", r.Offset)
 			}
 		}
 	}
 	if len(topics) < 100 {
-		t.Errorf("%d topics are left", len(topics))
+		t.Errorf("%d topics remain, want at least 100", len(topics))
 	}
 }
 
-func TestUnwritable(t *testing.T) {
+func TestWriteFailsIfOutputIsAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	err := simulate.Write(file, simulate.Options{Size: 1, SegmentSize: 1 << 20})
-	if _, ok := err.(*fs.PathError); !ok { //nolint:errorlint // returned bare
-		t.Errorf("%v", err)
+	if _, ok := err.(*fs.PathError); !ok { //nolint:errorlint // the error must not be wrapped
+		t.Errorf("Write(%q) = %v, want an *fs.PathError", file, err)
 	}
 }

@@ -3,74 +3,104 @@ package simulate
 import (
 	"bufio"
 	"errors"
-	"maps"
+	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// fullBatch is how many bytes of records a batch of a snapshot has: it takes 8 MiB at most (org.apache.kafka.raft.KafkaRaftClient).
-const fullBatch = (8 << 20) * 9 / 10
+// snapshotBatchBytes is the size of the records at which a snapshot batch is ended. It
+// leaves room for headers below the limit of 8 MiB in org.apache.kafka.raft.KafkaRaftClient.
+const snapshotBatchBytes = (8 << 20) * 9 / 10
 
-// snapshot writes what the cluster is like now, in the order in which org.apache.kafka.image.MetadataImage does.
-func (c *cluster) snapshot() {
-	if c.log.err != nil {
-		return
-	}
-	f, err := os.Create(filepath.Join(c.log.dir, metalog.SnapshotName(c.log.Next, c.log.Epoch)))
+// writeSnapshot writes the current state of the cluster as a snapshot at the log end offset.
+func (c *cluster) writeSnapshot() error {
+	file, err := os.Create(filepath.Join(c.log.dir, metalog.SnapshotName(c.log.Next, c.log.Epoch)))
 	if err != nil {
-		c.log.err = err
-		return
+		return err
 	}
-	size := 0
-	out, batches := bufio.NewWriterSize(f, 1<<20), metalog.Batches{Epoch: c.log.Epoch}
-	flush := func() {
-		if len(c.values) > 0 {
-			batches.Values(c.now, c.values...)
-		}
-		_, err = out.Write(batches.Data)
-		size, c.values, batches.Data, c.log.err = 0, c.values[:0], batches.Data[:0], errors.Join(c.log.err, err)
-	}
-	batches.Control(c.now, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: c.now})
-	for value := range c.state {
-		c.values = append(c.values, value)
-		if size += len(value); size > fullBatch {
-			flush()
-		}
-	}
-	flush()
-	batches.Control(c.now, &metadata.SnapshotFooterRecord{})
-	flush()
-	c.log.err = errors.Join(c.log.err, out.Flush(), f.Close())
+
+	out := bufio.NewWriterSize(file, writeBufferSize)
+	w := &snapshotWriter{out: out, batches: metalog.Batches{Epoch: c.log.Epoch}, timestamp: c.now}
+	w.writeControl(&metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: c.now})
+	c.addState(w)
+	w.writeControl(&metadata.SnapshotFooterRecord{})
+
+	return errors.Join(w.err, out.Flush(), file.Close())
 }
 
-// state iterates over the records that the cluster can be made of.
-func (c *cluster) state(yield func(value []byte) bool) {
-	more := true
-	put := func(rec metadata.Record, version int16) {
-		more = more && yield(metadata.AppendFramed(nil, rec, version))
-	}
-	kept := func(s settings) {
-		for _, about := range slices.Sorted(maps.Keys(s)) {
-			more = more && yield(s[about])
-		}
-	}
-	put(level, 0)
+// addState adds the records that recreate the cluster's state, in the order in which
+// org.apache.kafka.image.MetadataImage writes them.
+func (c *cluster) addState(w *snapshotWriter) {
+	w.addRecord(metadataVersionRecord, 0)
 	for i := range c.brokers {
-		put(&c.brokers[i].registration, brokerVersion)
+		w.addRecord(&c.brokers[i].registration, registerBrokerRecordVersion)
 	}
-	for at := range c.topics {
-		t := &c.topics[at]
-		put(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, 0)
-		for i := range t.partitions {
-			put(c.partition(t, i), partitionVersion)
+
+	for i := range c.topics {
+		t := &c.topics[i]
+		w.addRecord(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, 0)
+		for index := range t.partitions {
+			w.addRecord(c.partitionRecord(t, index), partitionRecordVersion)
 		}
 	}
+
 	for _, t := range c.topics {
-		kept(t.configs)
+		w.addLatest(t.configs)
 	}
-	kept(c.settings)
+	w.addLatest(c.settings)
+}
+
+// snapshotWriter groups the records of a snapshot into batches and writes them to out.
+type snapshotWriter struct {
+	out       io.Writer
+	batches   metalog.Batches
+	timestamp int64 // of all batches, in milliseconds since the Unix epoch
+
+	pending     [][]byte // the encoded records of the next batch
+	pendingSize int
+	err         error // the first write error
+}
+
+func (w *snapshotWriter) addRecord(rec metadata.Record, version int16) {
+	w.addEncoded(metadata.AppendFramed(nil, rec, version))
+}
+
+// addLatest adds records in the order of their keys, so that snapshots are reproducible.
+func (w *snapshotWriter) addLatest(records latestRecords) {
+	for _, key := range sliceutil.SortedKeys(records) {
+		w.addEncoded(records[key])
+	}
+}
+
+func (w *snapshotWriter) addEncoded(value []byte) {
+	w.pending = append(w.pending, value)
+	w.pendingSize += len(value)
+	if w.pendingSize > snapshotBatchBytes {
+		w.flush()
+	}
+}
+
+// writeControl writes the pending records, and then a batch with one control record.
+func (w *snapshotWriter) writeControl(rec metadata.Control) {
+	w.flush()
+	w.batches.Control(w.timestamp, rec)
+	w.flush()
+}
+
+// flush encodes the pending records as a batch and writes all encoded batches.
+func (w *snapshotWriter) flush() {
+	if len(w.pending) > 0 {
+		w.batches.Values(w.timestamp, w.pending...)
+	}
+	if w.err == nil {
+		_, w.err = w.out.Write(w.batches.Data)
+	}
+
+	w.batches.Data = w.batches.Data[:0]
+	w.pending = w.pending[:0]
+	w.pendingSize = 0
 }

@@ -15,36 +15,45 @@ type Tenants struct {
 	ACLs   int
 }
 
-// growTenants starts a large cluster, and creates the topics and ACLs of its tenants.
-func (c *cluster) growTenants(brokers int, tenants Tenants) {
-	c.log.removed = true
-	c.mostTopics = math.MaxInt
-	c.start(brokers, 4)
+// bootstrapTenants bootstraps a large cluster and creates the topics and ACLs of its
+// tenants. The records are discarded, because a snapshot replaces them.
+func (c *cluster) bootstrapTenants(brokerCount int, tenants Tenants) {
+	const (
+		maxPartitions     = 3
+		millisPerHour     = 3600000
+		maxRetentionHours = 168
+		aclsPerPrincipal  = 10
+	)
+	cleanupPolicies := []string{"delete", "compact", "compact,delete"}
+
+	c.log.discard = true
+	c.maxTopics = math.MaxInt
+	c.bootstrap(brokerCount, largeClusterDisks)
 
 	for range tenants.Topics {
-		c.createTopicUpTo(3)
+		c.createTopicUpTo(maxPartitions)
 		t := &c.topics[len(c.topics)-1]
-		c.configureTopic(t, "retention.ms", strconv.Itoa(3600000*(1+c.IntN(168))))
-		c.configureTopic(t, "cleanup.policy", []string{"delete", "compact", "compact,delete"}[c.IntN(3)])
-		c.configureTopic(t, "min.insync.replicas", "2")
+		c.setTopicConfig(t, "retention.ms", strconv.Itoa(millisPerHour*(1+c.random.IntN(maxRetentionHours))))
+		c.setTopicConfig(t, "cleanup.policy", cleanupPolicies[c.random.IntN(len(cleanupPolicies))])
+		c.setTopicConfig(t, "min.insync.replicas", "2")
 		c.flush()
 	}
 
 	for range tenants.ACLs {
 		acl := &metadata.AccessControlEntryRecord{
-			Id:             c.uuid(),
-			ResourceType:   2, // TOPIC
-			ResourceName:   c.topics[c.IntN(len(c.topics))].name,
-			PatternType:    3, // LITERAL
-			Principal:      fmt.Sprintf("User:tenant-%05d", c.IntN(tenants.ACLs)/10),
+			Id:             c.randomUUID(),
+			ResourceType:   aclResourceTopic,
+			ResourceName:   c.randomTopic().name,
+			PatternType:    aclPatternLiteral,
+			Principal:      fmt.Sprintf("User:tenant-%05d", c.random.IntN(tenants.ACLs)/aclsPerPrincipal),
 			Host:           "*",
-			Operation:      int8(3 + c.IntN(2)), // READ or WRITE
-			PermissionType: 3,                   // ALLOW
+			Operation:      c.randomReadOrWrite(),
+			PermissionType: aclPermissionAllow,
 		}
-		c.set(c.settings, "acl "+acl.Id.String(), acl)
+		c.addLatest(c.settings, "acl "+acl.Id.String(), acl)
 		c.flush()
 	}
 
-	c.log.removed = false
-	c.mostTopics = len(c.topics)
+	c.log.discard = false
+	c.maxTopics = len(c.topics)
 }

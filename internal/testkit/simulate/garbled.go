@@ -1,0 +1,63 @@
+package simulate
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"net"
+)
+
+const (
+	// intactPrefix is the length of a response's size and correlation ID. They are never
+	// corrupted, so that the client goes on to decode the body.
+	intactPrefix = 8
+	// maxIntactResponse is the length up to which a response is too short to corrupt.
+	maxIntactResponse = 12
+)
+
+// Garbled wraps listener so that one to three bytes are overwritten in about a third of
+// all responses. The seed determines which. Each Write must be one whole response.
+func Garbled(listener net.Listener, seed uint64) net.Listener {
+	return &garbledListener{Listener: listener, random: rand.New(rand.NewPCG(seed, 0))}
+}
+
+type garbledListener struct {
+	net.Listener
+	random *rand.Rand
+}
+
+// Accept implements [net.Listener]. Connections are served concurrently, so each gets its
+// own random generator.
+func (l *garbledListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return garbledConn{Conn: conn, random: rand.New(rand.NewPCG(l.random.Uint64(), 0))}, nil
+}
+
+type garbledConn struct {
+	net.Conn
+	random *rand.Rand
+}
+
+// Write implements [net.Conn].
+func (c garbledConn) Write(response []byte) (int, error) {
+	if len(response) > maxIntactResponse && c.random.IntN(3) == 0 {
+		response = bytes.Clone(response)
+		for range 1 + c.random.IntN(3) {
+			c.corruptByte(response[intactPrefix:])
+		}
+	}
+	return c.Conn.Write(response)
+}
+
+// corruptByte flips a bit in one byte of body, or replaces the byte with a boundary value.
+func (c garbledConn) corruptByte(body []byte) {
+	// Prefer the start of the body, which holds fields rather than opaque record data.
+	window := 60 << c.random.IntN(10)
+	position := c.random.IntN(min(len(body), window))
+
+	flipped := body[position] ^ (1 << c.random.IntN(8))
+	replacements := []byte{flipped, 0, 1, 0x7f, 0x80, 0xff}
+	body[position] = replacements[c.random.IntN(len(replacements))]
+}

@@ -1,0 +1,119 @@
+package simulate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// The default sizes of a cluster that starts empty, and of one that starts with topics.
+const (
+	smallClusterBrokers   = 12
+	smallClusterMaxTopics = 4000
+	largeClusterBrokers   = 60
+)
+
+// randomStream is the fixed half of the random generator's seed: "kraft" in ASCII.
+const randomStream = 0x6b72616674
+
+// Options describe the metadata log that [Write] generates.
+type Options struct {
+	// Size is the minimum size of the log in bytes. Writing stops once it is reached.
+	Size int64
+	// SegmentSize is the maximum size of a segment in bytes.
+	SegmentSize int64
+	// Seed selects one of the possible logs.
+	Seed uint64
+	// Behind is the number of milliseconds by which the clock of each leader is behind
+	// the clock of the previous leader.
+	Behind int64
+	// Partitions is the approximate number of partitions throughout the log. If it is
+	// set, the cluster has 60 brokers, and the log has a snapshot at its start and another
+	// in the middle. Otherwise the cluster has 12 brokers and starts without topics, and
+	// the log has no snapshots.
+	Partitions int
+	// Brokers replaces the default number of brokers. It must be 0 or at least 3.
+	Brokers int
+	// Tenants replaces Partitions if it has topics. The brokers and snapshots are the same.
+	Tenants Tenants
+}
+
+// Write generates the log directory of a controller in the directory out. If out ends in
+// ".log", Write instead generates a single segment of that name, with its indexes.
+func Write(out string, opts Options) error {
+	_, err := runCluster(out, opts)
+	return err
+}
+
+// runCluster is like [Write], and also returns the cluster's state at the end of the log.
+func runCluster(out string, opts Options) (*cluster, error) {
+	if opts.Brokers != 0 && opts.Brokers < replicationFactor {
+		return nil, fmt.Errorf("invalid number of brokers %d: must be at least %d", opts.Brokers, replicationFactor)
+	}
+
+	log := newLogWriter(out, opts)
+	if err := os.MkdirAll(log.dir, 0o750); err != nil {
+		return nil, err
+	}
+
+	c := newCluster(log, opts)
+	hasSnapshots := len(c.topics) > 0
+	var snapshotCount int64
+	for log.err == nil && log.totalSize < opts.Size {
+		// One snapshot is due at the start of the log, and one in the middle.
+		if hasSnapshots && log.totalSize >= snapshotCount*opts.Size/2 {
+			log.err = c.writeSnapshot()
+			snapshotCount++
+		}
+		c.step()
+	}
+	log.closeSegment()
+
+	if log.err != nil || log.singleSegment != "" {
+		return c, log.err
+	}
+	return c, c.writeNodeFiles(out)
+}
+
+// newCluster returns a bootstrapped cluster that appends to log.
+func newCluster(log *logWriter, opts Options) *cluster {
+	c := &cluster{
+		random:    rand.New(rand.NewPCG(opts.Seed, randomStream)),
+		log:       log,
+		now:       startMillis,
+		clockSkew: opts.Behind,
+		maxTopics: smallClusterMaxTopics,
+		settings:  latestRecords{},
+	}
+	switch {
+	case opts.Tenants.Topics > 0:
+		c.bootstrapTenants(cmp.Or(opts.Brokers, largeClusterBrokers), opts.Tenants)
+	case opts.Partitions > 0:
+		c.bootstrapLarge(cmp.Or(opts.Brokers, largeClusterBrokers), opts.Partitions)
+	default:
+		c.bootstrap(cmp.Or(opts.Brokers, smallClusterBrokers), 1)
+	}
+	return c
+}
+
+// writeNodeFiles writes the files that a controller keeps in logDir in addition to
+// segments, indexes and snapshots.
+func (c *cluster) writeNodeFiles(logDir string) error {
+	clusterID := c.randomUUID()
+	directoryID := c.randomUUID()
+	properties := fmt.Appendf(nil, "version=1\nnode.id=101\ncluster.id=%s\ndirectory.id=%s", clusterID, directoryID)
+	propertiesErr := os.WriteFile(filepath.Join(logDir, "meta.properties"), properties, 0o600)
+
+	quorum := metalog.Quorum{DataVersion: 1, LeaderID: firstControllerID, LeaderEpoch: c.log.Epoch, VotedID: -1}
+	partitionErr := writeFiles(c.log.dir, map[string][]byte{
+		"leader-epoch-checkpoint": metalog.MarshalEpochs(c.log.epochs),
+		"partition.metadata":      []byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"),
+		"quorum-state":            quorum.Marshal(),
+	})
+	return errors.Join(propertiesErr, partitionErr)
+}
