@@ -1,9 +1,10 @@
 package raft
 
+// This file converts the state of the model to log directories in Kafka's format.
+
 import (
 	"fmt"
 	"hash/crc32"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -15,132 +16,163 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Disk is the directory that a node leaves.
+const (
+	// metadataVersion is the metadata.version feature level in every snapshot.
+	metadataVersion = 25
+	// replacedDiskShift is added to a node ID to derive the directory ID of its new disk.
+	replacedDiskShift = 50
+)
+
+// Disk is the log directory of one node.
 type Disk struct {
 	ID  int32
 	Log *metalog.Log
-	// Damaged is set when a byte of its log was flipped.
+	// Damaged reports that a bit in the log was flipped.
 	Damaged bool
 }
 
-// Disks returns the directories of all nodes, or of some, with snapshots of what is committed, and perhaps a damaged one.
+// Disks returns the log directories of all nodes, or of a random subset if all is false.
+// Some have a snapshot, and one call in five damages the log of one node.
 func (q *Quorum) Disks(t *rapid.T, tb testing.TB, all bool) []Disk {
-	var disks []Disk
-	damaged := -1
+	damagedID := noNode
 	if rapid.IntRange(0, 4).Draw(t, "damage") == 0 {
-		damaged = rapid.IntRange(0, len(q.Nodes)-1).Draw(t, "damaged")
+		damagedID = q.drawNode(t, "damaged")
 	}
-	for i := range q.Nodes {
+
+	var disks []Disk
+	for id := range q.Nodes {
 		if !all && !rapid.Bool().Draw(t, "disk") {
 			continue
 		}
-		n, d := q.Disk(i, q.Snapshot(t, i)), Disk{ID: int32(i)}
-		if i == damaged && n.Size() > 0 {
-			n.Flip(rapid.IntRange(1, n.Size()).Draw(t, "byte"))
-			d.Damaged = true
+
+		dir := q.Disk(id, q.Snapshot(t, id))
+		damaged := id == damagedID && dir.Size() > 0
+		if damaged {
+			dir.Flip(rapid.IntRange(1, dir.Size()).Draw(t, "byte"))
 		}
-		d.Log = n.Log(tb)
-		disks = append(disks, d)
+		disks = append(disks, Disk{ID: int32(id), Log: dir.Log(tb), Damaged: damaged})
 	}
 	return disks
 }
 
-// Snapshot draws the offset of a snapshot that a node may have made: of what it has and what is committed.
-func (q *Quorum) Snapshot(t *rapid.T, i int) int {
+// Snapshot draws the end offset of a snapshot that node id could have taken, or 0 for no
+// snapshot. A snapshot covers only committed entries.
+func (q *Quorum) Snapshot(t *rapid.T, id int) int {
 	if rapid.IntRange(0, 2).Draw(t, "has snapshot") > 0 {
 		return 0
 	}
-	return rapid.IntRange(0, q.commonWith(q.Nodes[i].Log)).Draw(t, "snapshot")
+	return rapid.IntRange(0, q.committedLength(q.Nodes[id].Log)).Draw(t, "snapshot")
 }
 
-// Disk returns the directory of a node, with a snapshot at the offset from on, unless that is 0, and the log from there. Node IDs are
-// the indexes.
-func (q *Quorum) Disk(i, from int) *lab.Node {
-	one := q.Nodes[i]
-	n := lab.NewNode(int32(i))
-	n.Directory = directoryOf(int32(i)).String()
-	if one.Replaced {
-		n.Directory = directoryOf(int32(i + 50)).String()
+// Disk returns the log directory of node id. Unless startOffset is 0, a snapshot replaces
+// the entries before startOffset.
+func (q *Quorum) Disk(id, startOffset int) *lab.Node {
+	node := q.Nodes[id]
+	dir := lab.NewNode(int32(id))
+	dir.Directory = directoryID(int32(id)).String()
+	if node.Replaced {
+		dir.Directory = directoryID(int32(id + replacedDiskShift)).String()
 	}
-	state := metalog.Quorum{LeaderID: -1, LeaderEpoch: one.Epoch, VotedID: int32(one.Voted), DataVersion: 1}
+	dir.Quorum = q.quorumState(node)
+
+	// Every node has the bootstrap snapshot at offset 0.
+	dir.SnapshotOf(snapshotRecords(nil), 0, 0, q.snapshotControls(nil)...)
+	if startOffset > 0 {
+		covered := node.Log[:startOffset]
+		dir.SnapshotOf(snapshotRecords(covered), int64(startOffset), lastEpoch(covered), q.snapshotControls(covered)...)
+		dir.From(int64(startOffset))
+	}
+
+	q.appendLog(dir, node.Log, startOffset)
+	return dir
+}
+
+// quorumState returns the contents of a node's quorum-state file.
+func (q *Quorum) quorumState(node *Node) string {
+	state := metalog.Quorum{LeaderID: noNode, LeaderEpoch: node.Epoch, VotedID: int32(node.Voted), DataVersion: 1}
 	if !q.InLog {
-		state.DataVersion, state.Voters = 0, q.First.IDs()
+		// Only the format of a static quorum lists the voters.
+		state.DataVersion = 0
+		state.Voters = q.First.IDs()
 	}
-	n.Quorum = string(state.Marshal())
-	image := []metadata.Record{&metadata.FeatureLevelRecord{Name: release.MetadataVersionFeature, FeatureLevel: 25}}
-	n.SnapshotOf(image, 0, 0, q.controls(nil)...)
-	if from > 0 {
-		for at, e := range one.Log[:from] {
-			if e.Granted == 0 && e.Voters == 0 {
-				image = append(image, e.topic(at))
-			}
+	return string(state.Marshal())
+}
+
+// appendLog appends a batch to dir for each entry of log from startOffset on.
+func (q *Quorum) appendLog(dir *lab.Node, log []Entry, startOffset int) {
+	epochStart := 0
+	for offset, entry := range log {
+		if entry.Epoch != log[epochStart].Epoch {
+			epochStart = offset
 		}
-		n.SnapshotOf(image, int64(from), one.Log[from-1].Epoch, q.controls(one.Log[:from])...).From(int64(from))
-	}
-	began := 0
-	for at, e := range one.Log {
-		if e.Epoch != one.Log[began].Epoch {
-			began = at
+
+		// Two leaders never write an offset in the same millisecond, not even a leader that
+		// has forgotten an earlier term in the same epoch. A delay that depends on the log
+		// up to the election gives each term its own timestamps.
+		dir.Late = int64(crc32.ChecksumIEEE(fmt.Append(nil, log[:epochStart+1])) % 1000)
+		if offset < startOffset {
+			continue
 		}
-		// No two leaders write an offset in the same instant, not even one that has forgotten that it led this epoch before.
-		n.Late = int64(crc32.ChecksumIEEE(fmt.Append(nil, one.Log[:began+1])) % 1000)
+
 		switch {
-		case at < from:
-		case e.Granted != 0:
-			set, _ := q.VotersOf(one.Log[:at])
-			n.ElectBy(e.Epoch, int32(e.Leader), e.Granted.IDs(), set.IDs()...)
-		case e.Voters != 0:
-			n.Control(e.Epoch, votersRecord(e.Voters))
+		case entry.Granted != 0:
+			voters, _ := q.VotersOf(log[:offset])
+			dir.ElectBy(entry.Epoch, int32(entry.Leader), entry.Granted.IDs(), voters.IDs()...)
+		case entry.Voters != 0:
+			dir.Control(entry.Epoch, votersRecord(entry.Voters))
 		default:
-			n.Append(e.Epoch, e.topic(at))
+			dir.Append(entry.Epoch, entry.topicRecord(offset))
 		}
 	}
-	return n
 }
 
-// topic returns what an entry at an offset creates, unless it is an election or changes the voters.
-func (e Entry) topic(at int) metadata.Record {
-	return &metadata.TopicRecord{Name: fmt.Sprintf("t%d-%d-%d", at, e.Epoch, e.Leader), TopicId: clusterid.ID{byte(at) + 1, byte(e.Epoch), byte(e.Leader)}}
+// topicRecord returns the record that represents an ordinary entry: the creation of a
+// topic whose name and ID are unique to the entry.
+func (e Entry) topicRecord(offset int) metadata.Record {
+	return &metadata.TopicRecord{
+		Name:    fmt.Sprintf("t%d-%d-%d", offset, e.Epoch, e.Leader),
+		TopicId: clusterid.ID{byte(offset) + 1, byte(e.Epoch), byte(e.Leader)},
+	}
 }
 
-// controls returns the records about voters in a snapshot of a log.
-func (q *Quorum) controls(log []Entry) []metadata.Control {
+// snapshotRecords returns the metadata records in a snapshot of log.
+func snapshotRecords(log []Entry) []metadata.Record {
+	records := []metadata.Record{
+		&metadata.FeatureLevelRecord{Name: release.MetadataVersionFeature, FeatureLevel: metadataVersion},
+	}
+	for offset, entry := range log {
+		if entry.Granted == 0 && entry.Voters == 0 {
+			records = append(records, entry.topicRecord(offset))
+		}
+	}
+	return records
+}
+
+// snapshotControls returns the control records that describe the voters in a snapshot of
+// log. A static quorum has none.
+func (q *Quorum) snapshotControls(log []Entry) []metadata.Control {
 	if !q.InLog {
 		return nil
 	}
-	set, _ := q.VotersOf(log)
-	return []metadata.Control{&metadata.KRaftVersionRecord{KRaftVersion: 1}, votersRecord(set)}
+	voters, _ := q.VotersOf(log)
+	return []metadata.Control{&metadata.KRaftVersionRecord{KRaftVersion: 1}, votersRecord(voters)}
 }
 
-func directoryOf(id int32) clusterid.ID { return clusterid.ID{0: 7, 15: byte(id) + 100} }
+// directoryID returns an arbitrary directory ID that is unique to nodeID.
+func directoryID(nodeID int32) clusterid.ID {
+	return clusterid.ID{0: 7, 15: byte(nodeID) + 100}
+}
 
 func votersRecord(voters Set) *metadata.VotersRecord {
-	set := &metadata.VotersRecord{}
-	for _, v := range voters.IDs() {
-		set.Voters = append(set.Voters, metadata.Voter{
-			VoterId: v, VoterDirectoryId: directoryOf(v), KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
-			Endpoints: []metadata.VoterEndpoint{{Name: "CONTROLLER", Host: fmt.Sprintf("c%d", v), Port: 9093}},
+	rec := &metadata.VotersRecord{}
+	for _, id := range voters.IDs() {
+		endpoint := metadata.VoterEndpoint{Name: "CONTROLLER", Host: fmt.Sprintf("c%d", id), Port: 9093}
+		rec.Voters = append(rec.Voters, metadata.Voter{
+			VoterId:             id,
+			VoterDirectoryId:    directoryID(id),
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+			Endpoints:           []metadata.VoterEndpoint{endpoint},
 		})
 	}
-	return set
-}
-
-// Epochs returns those of a log by offset.
-func Epochs(log []Entry) []int32 {
-	out := []int32{}
-	for _, e := range log {
-		out = append(out, e.Epoch)
-	}
-	return out
-}
-
-// Chosen returns the only history that was committed; nil when nothing was. Of a quorum that forgot something, it is the longest.
-func (q *Quorum) Chosen() []Entry {
-	var chosen []Entry
-	for _, h := range q.Committed {
-		if len(h) > len(chosen) {
-			chosen = h
-		}
-	}
-	return slices.Clone(chosen)
+	return rec
 }

@@ -1,6 +1,10 @@
-// Package raft is a quorum of Kafka's Raft in small, for tests: nodes elect, fetch, truncate and change who votes at random,
-// lose or damage their disks, or get an older state of them back. What is said of their copies can be checked against what was
-// really committed.
+// Package raft is a small model of Kafka's Raft protocol for property-based tests.
+//
+// A test creates a [Quorum] and calls [Quorum.Run], which makes the nodes hold elections,
+// fetch, truncate and change the voter set at random. [Quorum.Spoil] then damages disks
+// or rolls them back, and [Quorum.Disks] converts the nodes' state to real log
+// directories. The model records what was committed, so a test can check the conclusions
+// that kraftctl draws from those directories against the truth.
 package raft
 
 import (
@@ -10,300 +14,308 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Set is a set of node IDs, as bits.
+// noNode stands for the absence of a vote or a leader.
+const noNode = -1
+
+// Set is a bit set of node IDs from 0 to 15.
 type Set uint16
 
-// Has reports whether a node is in the set.
-func (s Set) Has(i int) bool { return s&(1<<i) != 0 }
+// Has reports whether the set contains id.
+func (s Set) Has(id int) bool { return s&(1<<id) != 0 }
 
-func (s Set) majority() int { return bits.OnesCount16(uint16(s))/2 + 1 }
+func (s Set) size() int { return bits.OnesCount16(uint16(s)) }
 
-// IDs lists the nodes.
+func (s Set) majority() int { return s.size()/2 + 1 }
+
+// IDs returns the members of the set in ascending order.
 func (s Set) IDs() []int32 {
-	var list []int32
-	for i := range 16 {
-		if s.Has(i) {
-			list = append(list, int32(i))
+	var ids []int32
+	for id := range bits.Len16(uint16(s)) {
+		if s.Has(id) {
+			ids = append(ids, int32(id))
 		}
 	}
-	return list
+	return ids
 }
 
-// Entry is one record of a log. Epoch, leader and offset name it; in Raft the epoch has one leader, unless a voter forgets its vote.
+// Entry is one record of a log. Its epoch, leader and offset identify it. The leader is
+// needed because an epoch can have two leaders if a voter forgets its vote.
 type Entry struct {
 	Epoch  int32
 	Leader int
-	// Voters is the new voter set of a record that changes it, Granted the votes of a record that begins an epoch; else 0.
-	Voters, Granted Set
+	// Voters is the new voter set if the record changes it, and otherwise empty.
+	Voters Set
+	// Granted holds the votes for the leader if the record starts an epoch.
+	Granted Set
 }
 
-// Quorum is the model.
+// Node is the state of one controller or observer.
+type Node struct {
+	Epoch int32
+	// Voted is the node that received the vote in Epoch, or -1.
+	Voted int
+	Log   []Entry
+	// Replaced reports that the node was given an empty disk. It then has a new directory
+	// ID, which makes it a different voter in a dynamic quorum.
+	Replaced bool
+
+	// leader is the leader that the node knows for Epoch, or noNode. A restart resets it.
+	leader int
+	// backups are earlier states of the disk, to which it can be rolled back. They share
+	// memory with Log, so a log is never modified in place.
+	backups []Node
+}
+
+// enterEpoch moves the node to a later epoch, in which it has no vote and no leader yet.
+func (n *Node) enterEpoch(epoch int32) {
+	n.Epoch = epoch
+	n.Voted = noNode
+	n.leader = noNode
+}
+
+// Quorum is a set of nodes together with the history of what they committed.
 type Quorum struct {
+	// Nodes is indexed by node ID.
 	Nodes []*Node
-	// First are the voters at the beginning; InLog is set when the log may change them.
+	// First is the initial voter set.
 	First Set
+	// InLog reports that the quorum is dynamic, so records can change the voter set.
 	InLog bool
-	// Committed are the histories that leaders have committed. There is more than one only if a voter forgot something.
+	// Committed holds the logs that leaders have committed. There is more than one only
+	// if a voter has lost data.
 	Committed [][]Entry
-	// Forgot are the nodes whose directory was put back to an older state.
+	// Forgot holds the nodes whose disks were damaged or rolled back.
 	Forgot Set
 
+	// acked holds, for each term, the highest end offset that each node has reached.
 	acked map[term]map[int]int
 }
 
-// term is a leader's epoch.
+// term is the leadership of one node in one epoch.
 type term struct {
 	epoch  int32
 	leader int
 }
 
-// Node is a node with what its disk holds.
-type Node struct {
-	Epoch int32
-	Voted int
-	Log   []Entry
-	// leader is whom it follows in its epoch, -1 for nobody; it is lost at a restart.
-	leader int
-	saved  []Node
-	// Replaced is set when the node got an empty disk, which is another voter where the log names them.
-	Replaced bool
-}
-
-// New makes a quorum whose first voters are the nodes 0 to voters-1.
-func New(voters, observers int, inLog bool) *Quorum {
-	q := &Quorum{First: 1<<voters - 1, InLog: inLog, acked: map[term]map[int]int{}}
+// New returns a quorum with empty logs. Nodes 0 to voters-1 are the initial voters, and
+// the observers have the following IDs.
+func New(voters, observers int, dynamic bool) *Quorum {
+	q := &Quorum{First: 1<<voters - 1, InLog: dynamic, acked: map[term]map[int]int{}}
 	for range voters + observers {
-		q.Nodes = append(q.Nodes, &Node{Voted: -1, leader: -1})
+		q.Nodes = append(q.Nodes, &Node{Voted: noNode, leader: noNode})
 	}
 	return q
 }
 
-func last(log []Entry) int32 {
+// lastEpoch returns the epoch of the last entry, or -1 if log is empty.
+func lastEpoch(log []Entry) int32 {
 	if len(log) == 0 {
 		return -1
 	}
 	return log[len(log)-1].Epoch
 }
 
-// Further compares logs as voters do.
-func Further(a, b []Entry) bool {
-	return last(a) > last(b) || last(a) == last(b) && len(a) > len(b)
+func commonPrefixLength(a, b []Entry) int {
+	n := 0
+	for n < len(a) && n < len(b) && a[n] == b[n] {
+		n++
+	}
+	return n
 }
 
-// VotersOf returns the voters at the end of a log, and where it names them; -1 for the first voters.
-func (q *Quorum) VotersOf(log []Entry) (set Set, at int) {
-	for i, e := range slices.Backward(log) {
-		if e.Voters != 0 {
-			return e.Voters, i
+// Further reports whether log a is more up to date than log b by the rule that voters
+// apply: the later last epoch wins, and then the longer log.
+func Further(a, b []Entry) bool {
+	if lastEpoch(a) != lastEpoch(b) {
+		return lastEpoch(a) > lastEpoch(b)
+	}
+	return len(a) > len(b)
+}
+
+// Epochs returns the epoch of each entry in log.
+func Epochs(log []Entry) []int32 {
+	epochs := make([]int32, len(log))
+	for offset, entry := range log {
+		epochs[offset] = entry.Epoch
+	}
+	return epochs
+}
+
+// VotersOf returns the voter set at the end of log and the offset of the entry that
+// established it. The offset is -1 for the initial voter set.
+func (q *Quorum) VotersOf(log []Entry) (voters Set, offset int) {
+	for i, entry := range slices.Backward(log) {
+		if entry.Voters != 0 {
+			return entry.Voters, i
 		}
 	}
 	return q.First, -1
 }
 
-func (q *Quorum) elect(candidate int, reached []bool) {
-	own := q.Nodes[candidate]
-	set, _ := q.VotersOf(own.Log)
-	if !set.Has(candidate) {
+// Chosen returns a copy of the committed log, or nil if nothing was committed. If data
+// loss has led to several committed logs, it returns the longest.
+func (q *Quorum) Chosen() []Entry {
+	var longest []Entry
+	for _, log := range q.Committed {
+		if len(log) > len(longest) {
+			longest = log
+		}
+	}
+	return slices.Clone(longest)
+}
+
+// committedLength returns the number of entries at the start of log that are committed.
+func (q *Quorum) committedLength(log []Entry) int {
+	length := 0
+	for _, committed := range q.Committed {
+		length = max(length, commonPrefixLength(committed, log))
+	}
+	return length
+}
+
+// isLeader reports whether node id considers itself the leader of its epoch.
+func (q *Quorum) isLeader(id int) bool { return q.Nodes[id].leader == id }
+
+// holdElection makes a voter stand for its next epoch. reachable, which is indexed by
+// node ID, selects the nodes that receive the vote request.
+func (q *Quorum) holdElection(candidateID int, reachable []bool) {
+	candidate := q.Nodes[candidateID]
+	voters, _ := q.VotersOf(candidate.Log)
+	if !voters.Has(candidateID) {
 		return
 	}
-	epoch, granted := own.Epoch+1, Set(0)
-	for i, v := range q.Nodes {
-		if !set.Has(i) || i != candidate && (!reached[i] || v.Epoch > epoch) {
+
+	epoch := candidate.Epoch + 1
+	candidate.enterEpoch(epoch)
+	candidate.Voted = candidateID
+	granted := Set(1) << candidateID
+
+	for id, voter := range q.Nodes {
+		isAsked := id != candidateID && voters.Has(id) && reachable[id]
+		if !isAsked || voter.Epoch > epoch {
 			continue
 		}
-		if v.Epoch < epoch {
-			v.Epoch, v.Voted, v.leader = epoch, -1, -1
+		if voter.Epoch < epoch {
+			voter.enterEpoch(epoch)
 		}
-		if i == candidate || !Further(v.Log, own.Log) && v.leader < 0 && (v.Voted < 0 || v.Voted == candidate) {
-			v.Voted = candidate
-			granted |= 1 << i
+
+		canVote := voter.leader == noNode && (voter.Voted == noNode || voter.Voted == candidateID)
+		if canVote && !Further(voter.Log, candidate.Log) {
+			voter.Voted = candidateID
+			granted |= 1 << id
 		}
 	}
-	if bits.OnesCount16(uint16(granted)) >= set.majority() {
-		own.leader = candidate
-		own.Log = append(slices.Clone(own.Log), Entry{Epoch: epoch, Leader: candidate, Granted: granted})
+
+	if granted.size() >= voters.majority() {
+		candidate.leader = candidateID
+		q.appendEntry(candidateID, Entry{Granted: granted})
 	}
 }
 
-func (q *Quorum) leads(i int) bool { return q.Nodes[i].leader == i }
-
-func (q *Quorum) write(leader int, voters Set) {
-	l := q.Nodes[leader]
-	l.Log = append(slices.Clone(l.Log), Entry{Epoch: l.Epoch, Leader: leader, Voters: voters})
+// appendEntry appends entry to a leader's log, after setting its epoch and leader.
+func (q *Quorum) appendEntry(leaderID int, entry Entry) {
+	leader := q.Nodes[leaderID]
+	entry.Epoch = leader.Epoch
+	entry.Leader = leaderID
+	leader.Log = append(slices.Clone(leader.Log), entry)
 }
 
-// change lets a leader add or remove one voter, once the last change and something of its own epoch are committed.
-func (q *Quorum) change(leader, who int) {
-	l := q.Nodes[leader]
-	set, at := q.VotersOf(l.Log)
-	known := q.commonWith(l.Log)
-	if q.InLog && q.leads(leader) && at < known && last(l.Log[:known]) == l.Epoch && set != 1<<who {
-		q.write(leader, set^1<<who)
-	}
-}
-
-// commonWith returns how much of a log is committed.
-func (q *Quorum) commonWith(log []Entry) int {
-	most := 0
-	for _, h := range q.Committed {
-		n := 0
-		for n < len(h) && n < len(log) && h[n] == log[n] {
-			n++
-		}
-		most = max(most, n)
-	}
-	return most
-}
-
-func (q *Quorum) fetch(follower, leader, n int) {
-	f, l := q.Nodes[follower], q.Nodes[leader]
-	if !q.leads(leader) || l.Epoch < f.Epoch || follower == leader || f.Epoch == l.Epoch && f.leader >= 0 && f.leader != leader {
+// toggleVoter makes a leader add nodeID to the voter set or remove it, if Raft allows that.
+func (q *Quorum) toggleVoter(leaderID, nodeID int) {
+	if !q.InLog || !q.isLeader(leaderID) {
 		return
 	}
-	if f.Epoch < l.Epoch {
-		f.Epoch, f.Voted = l.Epoch, -1
+
+	leader := q.Nodes[leaderID]
+	voters, changeOffset := q.VotersOf(leader.Log)
+	committed := leader.Log[:q.committedLength(leader.Log)]
+	newVoters := voters ^ (1 << nodeID)
+
+	previousChangeCommitted := changeOffset < len(committed)
+	ownEpochCommitted := lastEpoch(committed) == leader.Epoch
+	if previousChangeCommitted && ownEpochCommitted && newVoters != 0 {
+		q.appendEntry(leaderID, Entry{Voters: newVoters})
 	}
-	f.leader = leader
-	same := 0
-	for same < len(f.Log) && same < len(l.Log) && f.Log[same] == l.Log[same] {
-		same++
-	}
-	f.Log = append(slices.Clone(f.Log[:same]), l.Log[same:min(len(l.Log), same+n)]...)
 }
 
-// commit lets the leaders commit what a majority of their voters has.
+// fetch makes a follower truncate its log where it diverges from the leader's, and then
+// copy up to maxEntries entries. It does nothing if the follower would reject the leader.
+func (q *Quorum) fetch(followerID, leaderID, maxEntries int) {
+	follower := q.Nodes[followerID]
+	leader := q.Nodes[leaderID]
+	if followerID == leaderID || !q.isLeader(leaderID) || leader.Epoch < follower.Epoch {
+		return
+	}
+
+	if follower.Epoch < leader.Epoch {
+		follower.enterEpoch(leader.Epoch)
+	}
+	if follower.leader != noNode && follower.leader != leaderID {
+		return
+	}
+	follower.leader = leaderID
+
+	common := commonPrefixLength(follower.Log, leader.Log)
+	end := min(len(leader.Log), common+maxEntries)
+	follower.Log = append(slices.Clone(follower.Log[:common]), leader.Log[common:end]...)
+}
+
+// commit makes each leader commit the entries that a majority of its voters has.
 func (q *Quorum) commit(t *rapid.T) {
-	for i, v := range q.Nodes {
-		if v.leader < 0 || last(v.Log) != v.Epoch {
+	q.recordAcks()
+
+	for id, node := range q.Nodes {
+		if !q.isLeader(id) {
 			continue
 		}
-		of := term{v.Epoch, v.leader}
-		if q.acked[of] == nil {
-			q.acked[of] = map[int]int{}
-		}
-		q.acked[of][i] = max(q.acked[of][i], len(v.Log))
-	}
-	for i, v := range q.Nodes {
-		if !q.leads(i) {
-			continue
-		}
-		set, _ := q.VotersOf(v.Log)
-		var ends []int
-		for node, end := range q.acked[term{v.Epoch, i}] {
-			if set.Has(node) {
-				ends = append(ends, end)
+
+		voters, _ := q.VotersOf(node.Log)
+		var endOffsets []int
+		for voterID, end := range q.acked[term{epoch: node.Epoch, leader: id}] {
+			if voters.Has(voterID) {
+				endOffsets = append(endOffsets, end)
 			}
 		}
-		slices.Sort(ends)
-		if k := len(ends) - set.majority(); k >= 0 {
-			q.committed(t, v.Log[:min(ends[k], len(v.Log))])
+		if len(endOffsets) < voters.majority() {
+			continue
 		}
+
+		slices.Sort(endOffsets)
+		highWatermark := endOffsets[len(endOffsets)-voters.majority()]
+		q.recordCommitted(t, node.Log[:min(highWatermark, len(node.Log))])
 	}
 }
 
-// committed notes what a leader has committed.
-func (q *Quorum) committed(t *rapid.T, log []Entry) {
-	for i, h := range q.Committed {
-		n := min(len(h), len(log))
-		if slices.Equal(h[:n], log[:n]) {
-			if len(log) > len(h) {
-				q.Committed[i] = slices.Clone(log)
-			}
+// recordAcks notes how far each node has replicated its leader's log. A node counts only
+// once it has an entry of the current epoch, because a leader cannot commit before that.
+func (q *Quorum) recordAcks() {
+	for id, node := range q.Nodes {
+		if node.leader == noNode || lastEpoch(node.Log) != node.Epoch {
+			continue
+		}
+		current := term{epoch: node.Epoch, leader: node.leader}
+		if q.acked[current] == nil {
+			q.acked[current] = map[int]int{}
+		}
+		q.acked[current][id] = max(q.acked[current][id], len(node.Log))
+	}
+}
+
+// recordCommitted adds log to q.Committed. It fails the test if log conflicts with an
+// earlier commit although no node has lost data, which would be a bug in the model.
+func (q *Quorum) recordCommitted(t *rapid.T, log []Entry) {
+	for i, committed := range q.Committed {
+		switch commonPrefixLength(committed, log) {
+		case len(log):
+			return
+		case len(committed):
+			q.Committed[i] = slices.Clone(log)
 			return
 		}
 	}
+
 	if len(q.Committed) > 0 && q.Forgot == 0 {
 		t.Fatalf("the model is not Raft: %v was committed, then %v", q.Committed, log)
 	}
 	q.Committed = append(q.Committed, slices.Clone(log))
-}
-
-// Forget puts a node's disk back to an older state between the terms of some leaders.
-func (q *Quorum) Forget(t *rapid.T) {
-	for range rapid.IntRange(1, 4).Draw(t, "terms before") {
-		q.round(t)
-	}
-	i := rapid.IntRange(0, len(q.Nodes)-1).Draw(t, "put back")
-	if n := q.Nodes[i]; len(n.saved) > 0 {
-		old := n.saved[rapid.IntRange(0, len(n.saved)-1).Draw(t, "saved")]
-		n.Epoch, n.Voted, n.Log, n.leader = old.Epoch, old.Voted, old.Log, -1
-		q.Forgot |= 1 << i
-	}
-	for range rapid.IntRange(0, 2).Draw(t, "terms after") {
-		q.round(t)
-	}
-}
-
-// Spoil damages the disks of up to so many nodes: one is put back to an older state, empty, cut, or without the node's vote.
-func (q *Quorum) Spoil(t *rapid.T, most int) {
-	for range rapid.IntRange(0, most).Draw(t, "spoiled") {
-		i := rapid.IntRange(0, len(q.Nodes)-1).Draw(t, "node")
-		n := q.Nodes[i]
-		switch rapid.IntRange(0, 4).Draw(t, "how") {
-		case 0:
-			*n = Node{Voted: -1, leader: -1, Replaced: true}
-		case 1:
-			n.Log = n.Log[:rapid.IntRange(0, len(n.Log)).Draw(t, "cut")]
-		case 2:
-			n.Epoch, n.Voted = max(0, last(n.Log)), -1
-		default:
-			q.Forget(t)
-			continue
-		}
-		q.Forgot |= 1 << i
-	}
-}
-
-// round is a leader's term in one step: it is elected, writes, and all but up to two nodes that are cut off fetch.
-func (q *Quorum) round(t *rapid.T) {
-	node := rapid.IntRange(0, len(q.Nodes)-1)
-	leader, reached := node.Draw(t, "leader"), make([]bool, len(q.Nodes))
-	one, other := node.Draw(t, "cut off"), node.Draw(t, "cut off too")
-	for i := range reached {
-		reached[i] = i != one && (i != other || len(reached) < 4)
-	}
-	for i, v := range q.Nodes {
-		if l := q.Nodes[leader]; reached[i] && v.Epoch > l.Epoch {
-			l.Epoch, l.Voted, l.leader = v.Epoch, -1, -1
-		}
-	}
-	if q.elect(leader, reached); !q.leads(leader) {
-		return
-	}
-	for _, n := range q.Nodes {
-		n.saved = append(n.saved, Node{Epoch: n.Epoch, Voted: n.Voted, Log: n.Log})
-	}
-	for range rapid.IntRange(0, 2).Draw(t, "records") {
-		q.write(leader, 0)
-	}
-	for i := range q.Nodes {
-		if reached[i] {
-			q.fetch(i, leader, rapid.IntRange(1, 9).Draw(t, "entries"))
-		}
-		q.commit(t)
-	}
-}
-
-// Run lets the quorum do up to so many things at random.
-func (q *Quorum) Run(t *rapid.T, steps int) {
-	node := rapid.IntRange(0, len(q.Nodes)-1)
-	for range rapid.IntRange(1, steps).Draw(t, "steps") {
-		switch rapid.IntRange(0, 13).Draw(t, "what") {
-		case 12, 13:
-			q.round(t)
-		case 0, 1:
-			q.elect(node.Draw(t, "candidate"), rapid.SliceOfN(rapid.Bool(), len(q.Nodes), len(q.Nodes)).Draw(t, "reached"))
-		case 2, 3:
-			if i := node.Draw(t, "leader"); q.leads(i) {
-				q.write(i, 0)
-			}
-		case 4:
-			q.change(node.Draw(t, "leader"), node.Draw(t, "who"))
-		case 5:
-			q.Nodes[node.Draw(t, "restarted")].leader = -1
-		default:
-			q.fetch(node.Draw(t, "follower"), node.Draw(t, "leader"), rapid.IntRange(1, 3).Draw(t, "entries"))
-		}
-		q.commit(t)
-	}
 }
