@@ -1,4 +1,8 @@
-// Package crash is a file system in memory, for tests: its operations fail on demand, and it knows what a power cut may leave behind.
+// Package crash provides an in-memory file system for testing how code copes with I/O
+// errors and power failures.
+//
+// A [Fault] makes chosen operations of a [Disk] fail. The disk also tracks which data has
+// been synced, so that [Disk.States] can list what a power failure could leave behind.
 package crash
 
 import (
@@ -17,349 +21,359 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// Disk is a file system in memory that distinguishes what is there from what is durable. It is a double for tests:
-// after each operation States gives every state in which a power cut at that moment may leave the disk.
+// Disk is an in-memory [fsx.FS] that distinguishes visible data from durable data.
 //
-// What it assumes of a disk: an fsynced file keeps its content, an fsynced directory keeps its entries. Everything else is
-// kept or lost one by one and in any combination, except that a rename is kept or lost as a whole. Modes are not modelled
-// as lost, there are no links, and paths are cleaned.
+// It assumes that a synced file keeps its contents and that a synced directory keeps its
+// entries. All other changes are kept or lost independently of each other, and a rename
+// is atomic. File modes are never lost, links are not supported, and paths are cleaned
+// lexically. A Disk is not safe for concurrent use.
 type Disk struct {
-	// After, if set, is called after each operation that changes something.
+	// After, if not nil, is called after each operation that modifies or syncs the disk.
 	After func(Operation)
-	// Fault, if set, makes operations fail.
+	// Fault, if not nil, makes operations fail.
 	Fault *Fault
 
 	root   *node
-	locked map[string]bool
+	locked map[string]bool // by clean path
 }
 
 var _ fsx.FS = (*Disk)(nil)
 
-// node is a file or a directory.
-type node struct {
-	dir  bool
-	perm fs.FileMode
-
-	data    []byte // what a reader sees
-	durable []byte // what fsync has seen
-
-	entries map[string]*node // what a reader sees
-	settled map[string]*node // what the directory's fsync has seen
-	pending []change         // what came since, in order
-}
-
-// change is one change of a directory's entries, which is kept or lost as a whole; a nil node is a removed name.
-type change map[string]*node
-
 // New returns an empty file system.
-func New() *Disk { return &Disk{root: newDir(0o755), locked: map[string]bool{}} }
-
-func newDir(perm fs.FileMode) *node {
-	return &node{dir: true, perm: perm, entries: map[string]*node{}, settled: map[string]*node{}}
+func New() *Disk {
+	return &Disk{root: newDir(0o755), locked: map[string]bool{}}
 }
 
-func (n *node) apply(c change) {
-	applyChange(n.entries, c)
-	n.pending = append(n.pending, c)
-}
+// Settle makes all data durable, as the operating system eventually does without a sync.
+func (d *Disk) Settle() { d.root.syncTree() }
 
-func applyChange(entries map[string]*node, c change) {
-	for name, target := range c {
-		if target == nil {
-			delete(entries, name)
-		} else {
-			entries[name] = target
+// find returns the node at name. Any error is a bare [syscall.Errno].
+func (d *Disk) find(name string) (*node, error) {
+	current := d.root
+	for element := range strings.SplitSeq(strings.Trim(cleanPath(name), "/"), "/") {
+		if element == "" {
+			break // name is the root
 		}
-	}
-}
-
-// Settle makes everything durable, as a disk left alone does in time.
-func (c *Disk) Settle() { c.root.settle() }
-
-func (n *node) settle() {
-	n.durable = slices.Clone(n.data)
-	n.pending = nil
-	clear(n.settled)
-	for name, child := range n.entries {
-		n.settled[name] = child
-		child.settle()
-	}
-}
-
-// find walks to name. The error is an errno.
-func (c *Disk) find(name string) (*node, error) {
-	at := c.root
-	for step := range strings.SplitSeq(strings.Trim(cleaned(name), "/"), "/") {
-		if step == "" {
-			break
-		}
-		if !at.dir {
+		if !current.isDir {
 			return nil, syscall.ENOTDIR
 		}
-		next, ok := at.entries[step]
+		child, ok := current.entries[element]
 		if !ok {
 			return nil, syscall.ENOENT
 		}
-		at = next
+		current = child
 	}
-	return at, nil
+	return current, nil
 }
 
-// parent returns the directory name stands in, and its last element.
-func (c *Disk) parent(name string) (*node, string, error) {
-	dir, base := path.Split(cleaned(name))
-	parent, err := c.find(dir)
-	if err == nil && !parent.dir {
-		err = syscall.ENOTDIR
+// findParent returns the directory that contains name, and the last element of name.
+func (d *Disk) findParent(name string) (parent *node, base string, err error) {
+	dir, base := path.Split(cleanPath(name))
+	parent, err = d.find(dir)
+	if err != nil {
+		return nil, "", err
 	}
-	return parent, base, err
+	if !parent.isDir {
+		return nil, "", syscall.ENOTDIR
+	}
+	return parent, base, nil
 }
 
-func cleaned(name string) string {
-	if name = filepath.ToSlash(name); strings.HasPrefix(name, "/") {
-		return path.Clean(name) // which takes no memory where there is nothing to clean
+// cleanPath returns name as a clean absolute path. The working directory is the root.
+func cleanPath(name string) string {
+	name = filepath.ToSlash(name)
+	if strings.HasPrefix(name, "/") {
+		return path.Clean(name) // unlike Join, does not allocate if name is already clean
 	}
 	return path.Join("/", name)
 }
 
-// look finds what name leads to, for an operation that changes nothing.
-func (c *Disk) look(op, name string, dir bool) (*node, error) {
-	if err := c.Fault.fail(op, name); err != nil {
+// lookup starts the operation op on an existing file or directory, and returns its node.
+func (d *Disk) lookup(op, name string) (*node, error) {
+	if err := d.Fault.inject(op, name); err != nil {
 		return nil, err
 	}
-	found, err := c.find(name)
-	if err == nil && found.dir != dir {
-		err = map[bool]syscall.Errno{true: syscall.ENOTDIR, false: syscall.EISDIR}[dir]
-	}
-	return found, named(op, name, err)
+	found, err := d.find(name)
+	return found, wrapErrno(op, name, err)
 }
 
-// change runs an operation that changes something, and informs After.
-func (c *Disk) change(op, name string, do func(parent *node, base string) error) error {
-	if err := c.Fault.fail(op, name); err != nil {
+// lookupDir is like lookup, but fails unless name is a directory.
+func (d *Disk) lookupDir(op, name string) (*node, error) {
+	found, err := d.lookup(op, name)
+	if err == nil && !found.isDir {
+		return nil, wrapErrno(op, name, syscall.ENOTDIR)
+	}
+	return found, err
+}
+
+// modify performs the operation op on the directory entry for name by calling apply.
+func (d *Disk) modify(op, name string, apply func(parent *node, base string) error) error {
+	if err := d.Fault.inject(op, name); err != nil {
 		return err
 	}
-	parent, base, err := c.parent(name)
-	if err == nil {
-		err = do(parent, base)
+	parent, base, err := d.findParent(name)
+	if err != nil {
+		return wrapErrno(op, name, err)
 	}
-	if err == nil {
-		c.done(op, name)
+	if err := apply(parent, base); err != nil {
+		return wrapErrno(op, name, err)
 	}
-	return named(op, name, err)
+
+	d.notify(op, name)
+	return nil
 }
 
-func (c *Disk) done(op, name string) {
-	if c.After != nil {
-		c.After(Operation{op, name})
+// notify calls the After hook.
+func (d *Disk) notify(op, name string) {
+	if d.After != nil {
+		d.After(Operation{Name: op, Path: name})
 	}
 }
 
-// named adds to an errno what it is about.
-func named(op, name string, err error) error {
-	if errno, ok := err.(syscall.Errno); ok { //nolint:errorlint // it is wrapped here
+// wrapErrno wraps a bare errno in an [fs.PathError], and returns other errors unchanged.
+func wrapErrno(op, name string, err error) error {
+	if errno, ok := err.(syscall.Errno); ok { //nolint:errorlint // a wrapped errno already has its path
 		return &fs.PathError{Op: op, Path: name, Err: errno}
 	}
 	return err
 }
 
-// Stat implements FS.
-func (c *Disk) Stat(name string) (fs.FileInfo, error) {
-	if err := c.Fault.fail("stat", name); err != nil {
+// Stat implements [fsx.FS].
+func (d *Disk) Stat(name string) (fs.FileInfo, error) {
+	found, err := d.lookup("stat", name)
+	if err != nil {
 		return nil, err
 	}
-	found, err := c.find(name)
-	if err != nil {
-		return nil, named("stat", name, err)
-	}
-	return nodeInfo{path.Base(name), found}, nil
+	return nodeInfo{name: path.Base(name), node: found}, nil
 }
 
-// Lstat implements FS.
-func (c *Disk) Lstat(name string) (fs.FileInfo, error) { return c.Stat(name) }
+// Lstat implements [fsx.FS].
+func (d *Disk) Lstat(name string) (fs.FileInfo, error) { return d.Stat(name) }
 
-// ReadFile implements FS.
-func (c *Disk) ReadFile(name string) ([]byte, error) {
-	found, err := c.look("read", name, false)
+// ReadFile implements [fsx.FS].
+func (d *Disk) ReadFile(name string) ([]byte, error) {
+	found, err := d.lookup("read", name)
 	if err != nil {
 		return nil, err
+	}
+	if found.isDir {
+		return nil, wrapErrno("read", name, syscall.EISDIR)
 	}
 	return slices.Clone(found.data), nil
 }
 
-// Open implements FS. What is read is the content at this moment. Each reading can fail.
-func (c *Disk) Open(name string) (io.ReadCloser, error) {
-	data, err := c.ReadFile(name)
+// Open implements [fsx.FS]. The reader does not see later changes to the file.
+func (d *Disk) Open(name string) (io.ReadCloser, error) {
+	data, err := d.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	return &reader{io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), c, name}, nil
+	contents := io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))
+	return &reader{SectionReader: contents, disk: d, name: name}, nil
 }
 
-// ReadDir implements FS.
-func (c *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
-	found, err := c.look("readdir", name, true)
+// ReadDir implements [fsx.FS].
+func (d *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
+	found, err := d.lookupDir("readdir", name)
 	if err != nil {
 		return nil, err
 	}
+
 	var list []fs.DirEntry
 	for _, base := range slices.Sorted(maps.Keys(found.entries)) {
-		list = append(list, fs.FileInfoToDirEntry(nodeInfo{base, found.entries[base]}))
+		list = append(list, fs.FileInfoToDirEntry(nodeInfo{name: base, node: found.entries[base]}))
 	}
 	return list, nil
 }
 
-// Writable implements FS.
-func (c *Disk) Writable(name string) error {
-	_, err := c.ReadDir(name)
+// Writable implements [fsx.FS].
+func (d *Disk) Writable(name string) error {
+	_, err := d.ReadDir(name)
 	return err
 }
 
-// Mkdir implements FS.
-func (c *Disk) Mkdir(name string, perm fs.FileMode) error {
-	return c.change("mkdir", name, func(parent *node, base string) error {
+// Mkdir implements [fsx.FS].
+func (d *Disk) Mkdir(name string, perm fs.FileMode) error {
+	return d.modify("mkdir", name, func(parent *node, base string) error {
 		if base == "" || parent.entries[base] != nil {
 			return syscall.EEXIST
 		}
-		parent.apply(change{base: newDir(perm)})
+		parent.update(entryUpdate{base: newDir(perm)})
 		return nil
 	})
 }
 
-// OpenFile implements FS.
-func (c *Disk) OpenFile(name string, flag int, perm fs.FileMode) (fsx.File, error) {
-	file := &file{fsys: c, name: name}
-	err := c.change("open", name, func(parent *node, base string) error {
-		file.node = parent.entries[base]
+// OpenFile implements [fsx.FS].
+func (d *Disk) OpenFile(name string, flag int, perm fs.FileMode) (fsx.File, error) {
+	opened := &file{disk: d, name: name}
+	err := d.modify("open", name, func(parent *node, base string) error {
+		target := parent.entries[base]
+		exists := target != nil
 		switch {
-		case base == "" || file.node != nil && file.node.dir:
+		case base == "", exists && target.isDir:
 			return syscall.EISDIR
-		case file.node == nil && flag&os.O_CREATE == 0:
+		case !exists && flag&os.O_CREATE == 0:
 			return syscall.ENOENT
-		case file.node != nil && flag&os.O_EXCL != 0:
+		case exists && flag&os.O_EXCL != 0:
 			return syscall.EEXIST
-		case file.node == nil:
-			file.node = &node{perm: perm}
-			parent.apply(change{base: file.node})
+		}
+
+		if !exists {
+			target = &node{perm: perm}
+			parent.update(entryUpdate{base: target})
 		}
 		if flag&os.O_TRUNC != 0 {
-			file.node.data = nil
+			target.data = nil
 		}
+		opened.node = target
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	return file, nil
+	return opened, nil
 }
 
-// Rename implements FS. Old and new name must be in one directory.
-func (c *Disk) Rename(from, to string) error { return c.rename(from, to, false) }
+// Rename implements [fsx.FS]. Both names must be in the same directory.
+func (d *Disk) Rename(from, to string) error {
+	return d.rename(from, to, replaceTarget)
+}
 
-// RenameNew implements FS. Old and new name must be in one directory.
-func (c *Disk) RenameNew(from, to string) error { return c.rename(from, to, true) }
+// RenameNew implements [fsx.FS]. Both names must be in the same directory.
+func (d *Disk) RenameNew(from, to string) error {
+	return d.rename(from, to, keepTarget)
+}
 
-func (c *Disk) rename(from, to string, free bool) error {
-	return c.change("rename", from, func(parent *node, base string) error {
-		target, targetBase, err := c.parent(to)
-		moved := parent.entries[base]
-		switch {
-		case err != nil:
-		case moved == nil:
-			err = syscall.ENOENT
-		case target != parent:
-			err = syscall.EXDEV
-		case free && target.entries[targetBase] != nil:
-			err = syscall.EEXIST
-		case target.entries[targetBase] != nil && target.entries[targetBase].dir && !moved.dir:
-			err = syscall.EISDIR
-		}
-		if err != nil {
+// renameMode determines what a rename does if its target exists.
+type renameMode int
+
+const (
+	replaceTarget renameMode = iota
+	keepTarget               // fail with EEXIST
+)
+
+func (d *Disk) rename(from, to string, mode renameMode) error {
+	return d.modify("rename", from, func(parent *node, base string) error {
+		if err := d.moveEntry(parent, base, to, mode); err != nil {
 			return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 		}
-		parent.apply(change{base: nil, targetBase: moved})
 		return nil
 	})
 }
 
-// Remove implements FS.
-func (c *Disk) Remove(name string) error {
-	return c.change("remove", name, func(parent *node, base string) error {
-		switch target := parent.entries[base]; {
+// moveEntry moves the entry base of parent to the path to. Any error is a bare errno.
+func (d *Disk) moveEntry(parent *node, base, to string, mode renameMode) error {
+	targetParent, targetBase, err := d.findParent(to)
+	if err != nil {
+		return err
+	}
+
+	source := parent.entries[base]
+	target := targetParent.entries[targetBase]
+	switch {
+	case source == nil:
+		return syscall.ENOENT
+	case targetParent != parent:
+		return syscall.EXDEV
+	case target != nil && mode == keepTarget:
+		return syscall.EEXIST
+	case target != nil && target.isDir && !source.isDir:
+		return syscall.EISDIR
+	}
+
+	parent.update(entryUpdate{base: nil, targetBase: source})
+	return nil
+}
+
+// Remove implements [fsx.FS].
+func (d *Disk) Remove(name string) error {
+	return d.modify("remove", name, func(parent *node, base string) error {
+		target := parent.entries[base]
+		switch {
 		case target == nil:
 			return syscall.ENOENT
 		case len(target.entries) > 0:
 			return syscall.ENOTEMPTY
 		}
-		parent.apply(change{base: nil})
+		parent.update(entryUpdate{base: nil})
 		return nil
 	})
 }
 
-// SyncDir implements FS.
-func (c *Disk) SyncDir(name string) error {
-	found, err := c.look("sync", name, true)
+// SyncDir implements [fsx.FS].
+func (d *Disk) SyncDir(name string) error {
+	found, err := d.lookupDir("sync", name)
 	if err != nil {
 		return err
 	}
-	for _, pending := range found.pending {
-		applyChange(found.settled, pending)
-	}
-	found.pending = nil
-	c.done("sync", name)
+	found.syncEntries()
+	d.notify("sync", name)
 	return nil
 }
 
-// LockDir implements FS.
-func (c *Disk) LockDir(name string) (io.Closer, error) {
-	_, err := c.look("lock", name, true)
-	return c.lock(name, err)
+// LockDir implements [fsx.FS].
+func (d *Disk) LockDir(name string) (io.Closer, error) {
+	if _, err := d.lookupDir("lock", name); err != nil {
+		return nil, err
+	}
+	return d.lock(name)
 }
 
-// LockFile implements FS.
-func (c *Disk) LockFile(name string, perm fs.FileMode) (fsx.Draft, error) {
-	d := &draft{file: file{fsys: c, name: name, node: &node{perm: perm}}}
-	err := c.change("lock", name, func(parent *node, base string) (err error) {
-		if d.lock, err = c.lock(name, nil); err != nil {
+// LockFile implements [fsx.FS]. It replaces any unlocked file at name with an empty one.
+func (d *Disk) LockFile(name string, perm fs.FileMode) (fsx.Draft, error) {
+	created := &draft{file: file{disk: d, name: name, node: &node{perm: perm}}}
+	err := d.modify("lock", name, func(parent *node, base string) error {
+		lock, err := d.lock(name)
+		if err != nil {
 			return err
 		}
+		created.lock = lock
+
+		// Removal and creation are separate updates, so a crash can keep only one of them.
 		if parent.entries[base] != nil {
-			parent.apply(change{base: nil})
+			parent.update(entryUpdate{base: nil})
 		}
-		parent.apply(change{base: d.node})
+		parent.update(entryUpdate{base: created.node})
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	return d, nil
+	return created, nil
 }
 
-// lock notes that a path is locked, unless there was an error.
-func (c *Disk) lock(name string, err error) (io.Closer, error) {
-	if err == nil && c.locked[cleaned(name)] {
-		err = &fsx.LockedError{Path: name}
-	}
-	if err != nil {
+// LockNode implements [fsx.FS]. To other callers, the holder of the lock looks like a running node.
+func (d *Disk) LockNode(name string) (io.Closer, error) {
+	lockPath := fsx.Join(name, fsx.NodeLockName)
+	if err := d.Fault.inject("lock", lockPath); err != nil {
 		return nil, err
 	}
-	c.locked[cleaned(name)] = true
-	return closerFunc(func() error {
-		delete(c.locked, cleaned(name))
-		return nil
-	}), nil
-}
 
-// LockNode implements FS. Whoever has the lock is a node to all others.
-func (c *Disk) LockNode(name string) (io.Closer, error) {
-	path := fsx.Join(name, fsx.NodeLockName)
-	lock, err := c.lock(path, c.Fault.fail("lock", path))
+	lock, err := d.lock(lockPath)
 	if _, held := errors.AsType[*fsx.LockedError](err); held {
 		return nil, &fsx.HeldError{Path: name}
 	}
 	return lock, err
 }
 
-type closerFunc func() error
+// lock acquires the lock on a path, or returns an [fsx.LockedError] if it is held.
+func (d *Disk) lock(name string) (io.Closer, error) {
+	key := cleanPath(name)
+	if d.locked[key] {
+		return nil, &fsx.LockedError{Path: name}
+	}
+	d.locked[key] = true
+	return pathLock{disk: d, key: key}, nil
+}
 
-func (c closerFunc) Close() error { return c() }
+// pathLock is a lock that has been acquired.
+type pathLock struct {
+	disk *Disk
+	key  string // in disk.locked
+}
+
+// Close releases the lock.
+func (l pathLock) Close() error {
+	delete(l.disk.locked, l.key)
+	return nil
+}

@@ -12,15 +12,23 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
-const manyStates = 10_000
+// stateLimit is high enough that the tests see every state instead of a sample.
+const stateLimit = 10_000
 
-// put writes a file with or without the two syncs.
-func put(t *testing.T, fsys fsx.FS, name, text string, syncFile bool) {
+// Values for the syncFile parameter of writeFile.
+const (
+	synced   = true
+	unsynced = false
+)
+
+// writeFile creates or replaces a file. It never syncs the directory.
+func writeFile(t *testing.T, fsys fsx.FS, name, text string, syncFile bool) {
 	t.Helper()
 	file, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := file.Write([]byte(text)); err != nil {
 		t.Fatal(err)
 	}
@@ -34,10 +42,11 @@ func put(t *testing.T, fsys fsx.FS, name, text string, syncFile bool) {
 	}
 }
 
-// contents lists what the states hold under name, sorted and without repeats; "-" is its absence.
-func contents(disk *crash.Disk, name string) []string {
+// possibleContents returns the distinct contents that a file can have after a power
+// failure, sorted. "-" stands for a missing file.
+func possibleContents(disk *crash.Disk, name string) []string {
 	var found []string
-	for state := range disk.States(manyStates, 1) {
+	for state := range disk.States(stateLimit, 1) {
 		text := "-"
 		if data, err := state.ReadFile(name); err == nil {
 			text = string(data)
@@ -54,21 +63,21 @@ func TestStatesOfAFile(t *testing.T) {
 		syncFile, syncDir bool
 		want              []string
 	}{
-		{"nothing synced", false, false, []string{"", "-", "ab", "abcd"}},
-		{"file synced", true, false, []string{"-", "abcd"}},
-		{"directory synced", false, true, []string{"", "ab", "abcd"}},
-		{"both synced", true, true, []string{"abcd"}},
+		{name: "nothing synced", syncFile: false, syncDir: false, want: []string{"", "-", "ab", "abcd"}},
+		{name: "file synced", syncFile: true, syncDir: false, want: []string{"-", "abcd"}},
+		{name: "directory synced", syncFile: false, syncDir: true, want: []string{"", "ab", "abcd"}},
+		{name: "both synced", syncFile: true, syncDir: true, want: []string{"abcd"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			disk := crash.New()
-			put(t, disk, "/f", "abcd", test.syncFile)
+			writeFile(t, disk, "/f", "abcd", test.syncFile)
 			if test.syncDir {
 				if err := disk.SyncDir("/"); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if got := contents(disk, "/f"); !slices.Equal(got, test.want) {
+			if got := possibleContents(disk, "/f"); !slices.Equal(got, test.want) {
 				t.Errorf("states hold %q; want %q", got, test.want)
 			}
 		})
@@ -77,32 +86,36 @@ func TestStatesOfAFile(t *testing.T) {
 
 func TestStatesOfARename(t *testing.T) {
 	disk := crash.New()
-	put(t, disk, "/f", "old", true)
+	writeFile(t, disk, "/f", "old", synced)
 	disk.Settle()
-	put(t, disk, "/f.tmp", "new", true)
+	writeFile(t, disk, "/f.tmp", "new", synced)
 	if err := disk.Rename("/f.tmp", "/f"); err != nil {
 		t.Fatal(err)
 	}
-	if got := contents(disk, "/f"); !slices.Equal(got, []string{"new", "old"}) {
+
+	if got := possibleContents(disk, "/f"); !slices.Equal(got, []string{"new", "old"}) {
 		t.Errorf("an unsynced rename leaves %q; want old or new", got)
 	}
 	if err := disk.SyncDir("/"); err != nil {
 		t.Fatal(err)
 	}
-	if got := contents(disk, "/f"); !slices.Equal(got, []string{"new"}) {
+
+	if got := possibleContents(disk, "/f"); !slices.Equal(got, []string{"new"}) {
 		t.Errorf("a synced rename leaves %q; want new", got)
 	}
 }
 
 func TestStatesOfARenameWithoutFsync(t *testing.T) {
 	disk := crash.New()
-	put(t, disk, "/f", "old", true)
+	writeFile(t, disk, "/f", "old", synced)
 	disk.Settle()
-	put(t, disk, "/f.tmp", "text", false)
+	writeFile(t, disk, "/f.tmp", "text", unsynced)
 	if err := disk.Rename("/f.tmp", "/f"); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := contents(disk, "/f"), []string{"", "old", "te", "text"}; !slices.Equal(got, want) {
+
+	want := []string{"", "old", "te", "text"}
+	if got := possibleContents(disk, "/f"); !slices.Equal(got, want) {
 		t.Errorf("states hold %q; want %q", got, want)
 	}
 }
@@ -112,19 +125,20 @@ func TestStatesOfADirectory(t *testing.T) {
 	if _, err := fsx.MkdirAll(disk, "/a/b", 0o777); err != nil {
 		t.Fatal(err)
 	}
-	put(t, disk, "/a/b/f", "text", true)
+	writeFile(t, disk, "/a/b/f", "text", synced)
 	if err := disk.SyncDir("/a/b"); err != nil {
 		t.Fatal(err)
 	}
-	if got := contents(disk, "/a/b/f"); !slices.Equal(got, []string{"-", "text"}) {
-		t.Errorf("states hold %q; a directory that was not synced into its parent may be lost", got)
+
+	if got := possibleContents(disk, "/a/b/f"); !slices.Equal(got, []string{"-", "text"}) {
+		t.Errorf("states hold %q; want - and text, because the parent directories were not synced", got)
 	}
 	for _, dir := range []string{"/a", "/"} {
 		if err := disk.SyncDir(dir); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got := contents(disk, "/a/b/f"); !slices.Equal(got, []string{"text"}) {
+	if got := possibleContents(disk, "/a/b/f"); !slices.Equal(got, []string{"text"}) {
 		t.Errorf("states hold %q; want text alone", got)
 	}
 }
@@ -132,7 +146,7 @@ func TestStatesOfADirectory(t *testing.T) {
 func TestStatesAreSampledAboveTheLimit(t *testing.T) {
 	disk := crash.New()
 	for _, name := range strings.Split("abcdefghij", "") {
-		put(t, disk, "/"+name, "text", false)
+		writeFile(t, disk, "/"+name, "text", unsynced)
 	}
 	count := 0
 	for range disk.States(100, 7) {
@@ -143,52 +157,66 @@ func TestStatesAreSampledAboveTheLimit(t *testing.T) {
 	}
 }
 
-func TestCrashErrors(t *testing.T) {
+func TestInvalidOperationsReturnErrno(t *testing.T) {
 	disk := crash.New()
-	put(t, disk, "/f", "text", true)
+	writeFile(t, disk, "/f", "text", synced)
 	if err := disk.Mkdir("/d", 0o777); err != nil {
 		t.Fatal(err)
 	}
-	put(t, disk, "/d/g", "text", true)
-	open := func(name string, flag int) error { _, err := disk.OpenFile(name, flag, 0o666); return err }
-	stat := func(name string) error { _, err := disk.Stat(name); return err }
-	list := func(name string) error { _, err := disk.ReadDir(name); return err }
-	read := func(name string) error { _, err := disk.ReadFile(name); return err }
+	writeFile(t, disk, "/d/g", "text", synced)
+	open := func(name string, flag int) error {
+		_, err := disk.OpenFile(name, flag, 0o666)
+		return err
+	}
+	stat := func(name string) error {
+		_, err := disk.Stat(name)
+		return err
+	}
+	list := func(name string) error {
+		_, err := disk.ReadDir(name)
+		return err
+	}
+	read := func(name string) error {
+		_, err := disk.ReadFile(name)
+		return err
+	}
+
 	tests := []struct {
 		name  string
 		err   error
 		errno syscall.Errno
 	}{
-		{"mkdir that is there", disk.Mkdir("/d", 0o777), syscall.EEXIST},
-		{"mkdir below a file", disk.Mkdir("/f/d", 0o777), syscall.ENOTDIR},
-		{"mkdir below nothing", disk.Mkdir("/x/d", 0o777), syscall.ENOENT},
-		{"open a directory", open("/d", os.O_WRONLY), syscall.EISDIR},
-		{"open nothing", open("/x", os.O_WRONLY), syscall.ENOENT},
-		{"create what is there", open("/f", os.O_CREATE|os.O_EXCL), syscall.EEXIST},
-		{"remove a full directory", disk.Remove("/d"), syscall.ENOTEMPTY},
-		{"remove nothing", disk.Remove("/x"), syscall.ENOENT},
-		{"rename onto a directory", disk.Rename("/f", "/d"), syscall.EISDIR},
-		{"rename nothing", disk.Rename("/x", "/y"), syscall.ENOENT},
-		{"rename into nothing", disk.Rename("/f", "/x/y"), syscall.ENOENT},
-		{"rename across directories", disk.Rename("/f", "/d/f"), syscall.EXDEV},
-		{"sync a file as directory", disk.SyncDir("/f"), syscall.ENOTDIR},
-		{"stat nothing", stat("/x"), syscall.ENOENT},
-		{"list a file", list("/f"), syscall.ENOTDIR},
-		{"read a directory", read("/d"), syscall.EISDIR},
+		{name: "mkdir of an existing path", err: disk.Mkdir("/d", 0o777), errno: syscall.EEXIST},
+		{name: "mkdir below a file", err: disk.Mkdir("/f/d", 0o777), errno: syscall.ENOTDIR},
+		{name: "mkdir below a missing path", err: disk.Mkdir("/x/d", 0o777), errno: syscall.ENOENT},
+		{name: "open a directory", err: open("/d", os.O_WRONLY), errno: syscall.EISDIR},
+		{name: "open a missing path", err: open("/x", os.O_WRONLY), errno: syscall.ENOENT},
+		{name: "create an existing file", err: open("/f", os.O_CREATE|os.O_EXCL), errno: syscall.EEXIST},
+		{name: "remove a full directory", err: disk.Remove("/d"), errno: syscall.ENOTEMPTY},
+		{name: "remove a missing path", err: disk.Remove("/x"), errno: syscall.ENOENT},
+		{name: "rename onto a directory", err: disk.Rename("/f", "/d"), errno: syscall.EISDIR},
+		{name: "rename a missing path", err: disk.Rename("/x", "/y"), errno: syscall.ENOENT},
+		{name: "rename into a missing path", err: disk.Rename("/f", "/x/y"), errno: syscall.ENOENT},
+		{name: "rename across directories", err: disk.Rename("/f", "/d/f"), errno: syscall.EXDEV},
+		{name: "sync a file as directory", err: disk.SyncDir("/f"), errno: syscall.ENOTDIR},
+		{name: "stat a missing path", err: stat("/x"), errno: syscall.ENOENT},
+		{name: "list a file", err: list("/f"), errno: syscall.ENOTDIR},
+		{name: "read a directory", err: read("/d"), errno: syscall.EISDIR},
 	}
 	for _, test := range tests {
 		if !errors.Is(test.err, test.errno) {
-			t.Errorf("%s: %v; want %v", test.name, test.err, test.errno)
+			t.Errorf("%s: error = %v; want %v", test.name, test.err, test.errno)
 		}
 	}
 }
 
-func TestCrashLocksOnce(t *testing.T) {
+func TestLockIsExclusive(t *testing.T) {
 	disk := crash.New()
 	lock, err := disk.LockDir("/")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var locked *fsx.LockedError
 	if _, err := disk.LockDir("/"); !errors.As(err, &locked) {
 		t.Errorf("a second lock: %v; want a LockedError", err)
@@ -196,7 +224,8 @@ func TestCrashLocksOnce(t *testing.T) {
 	if err := lock.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := disk.LockDir("/"); err != nil {
-		t.Errorf("after the first was released: %v", err)
+		t.Errorf("LockDir after the lock was released: %v; want success", err)
 	}
 }

@@ -5,105 +5,91 @@ import (
 	"io"
 	"io/fs"
 	"slices"
-	"time"
 )
 
-// file is an open file of a Disk.
+// file is a file of a [Disk] that is open for writing.
 type file struct {
-	fsys *Disk
+	disk *Disk
 	node *node
 	name string
 }
 
-// Write appends. When it fails, half is written, as on a full disk.
+// Write appends data to the file. A failing write stores half of data, as on a full disk.
 func (f *file) Write(data []byte) (int, error) {
-	fault := f.fsys.Fault.fail("write", f.name)
+	fault := f.disk.Fault.inject("write", f.name)
 	if fault != nil {
 		data = data[:len(data)/2]
 	}
+
+	// Crash states share memory with the file, so its contents are never changed in place.
 	f.node.data = append(slices.Clip(f.node.data), data...)
-	f.fsys.done("write", f.name)
+	f.disk.notify("write", f.name)
 	return len(data), fault
 }
 
-// Sync implements File.
+// Sync implements [fsx.File].
 func (f *file) Sync() error {
-	if err := f.fsys.Fault.fail("sync", f.name); err != nil {
+	if err := f.disk.Fault.inject("sync", f.name); err != nil {
 		return err
 	}
-	f.node.durable = slices.Clone(f.node.data)
-	f.fsys.done("sync", f.name)
+	f.node.syncData()
+	f.disk.notify("sync", f.name)
 	return nil
 }
 
-// Close implements File.
-func (f *file) Close() error { return f.fsys.Fault.fail("close", f.name) }
+// Close implements [fsx.File].
+func (f *file) Close() error { return f.disk.Fault.inject("close", f.name) }
 
-// draft is a file of LockFile.
+// draft is the locked file that [Disk.LockFile] returns.
 type draft struct {
 	file
 	lock io.Closer
 }
 
-// ReadAt reads what was written. Each reading can fail.
-func (d *draft) ReadAt(into []byte, at int64) (int, error) {
-	if err := d.fsys.Fault.fail("read", d.name); err != nil {
+// ReadAt implements [io.ReaderAt]. Each call is an operation that can fail.
+func (d *draft) ReadAt(p []byte, offset int64) (int, error) {
+	if err := d.disk.Fault.inject("read", d.name); err != nil {
 		return 0, err
 	}
-	return bytes.NewReader(d.node.data).ReadAt(into, at)
+	return bytes.NewReader(d.node.data).ReadAt(p, offset)
 }
 
-// Own has no owners to change.
+// Own copies the permissions of like. A Disk does not model owners.
 func (d *draft) Own(like fs.FileInfo) error {
-	if err := d.fsys.Fault.fail("chmod", d.name); err != nil {
+	if err := d.disk.Fault.inject("chmod", d.name); err != nil {
 		return err
 	}
 	d.node.perm = like.Mode().Perm()
-	d.fsys.done("chmod", d.name)
+	d.disk.notify("chmod", d.name)
 	return nil
 }
 
+// Has reports whether name currently refers to this file.
 func (d *draft) Has(name string) (bool, error) {
-	found, err := d.fsys.find(name)
+	found, err := d.disk.find(name)
 	return found == d.node, err
 }
 
-// Close lets go of the file. What was synced is safe, so that closing it never fails.
+// Close releases the lock. It never fails, because closing cannot lose synced data.
 func (d *draft) Close() error { return d.lock.Close() }
 
-// reader is a file that is open for reading. What was read is not in doubt, so that closing it never fails.
+// reader is a file of a [Disk] that is open for reading.
 type reader struct {
 	*io.SectionReader
-	fsys *Disk
+	disk *Disk
 	name string
 }
 
-func (r *reader) Stat() (fs.FileInfo, error) { return r.fsys.Stat(r.name) }
-func (*reader) Close() error                 { return nil }
+// Stat describes the file that currently has the reader's name.
+func (r *reader) Stat() (fs.FileInfo, error) { return r.disk.Stat(r.name) }
 
-// Read reads nothing when it fails.
-func (r *reader) Read(into []byte) (int, error) {
-	if err := r.fsys.Fault.fail("read", r.name); err != nil {
+// Close never fails, because closing cannot affect data that was already read.
+func (*reader) Close() error { return nil }
+
+// Read implements [io.Reader]. A failing call reads no data.
+func (r *reader) Read(p []byte) (int, error) {
+	if err := r.disk.Fault.inject("read", r.name); err != nil {
 		return 0, err
 	}
-	return r.SectionReader.Read(into)
-}
-
-// nodeInfo describes a node.
-type nodeInfo struct {
-	name string
-	node *node
-}
-
-func (i nodeInfo) Name() string       { return i.name }
-func (i nodeInfo) Size() int64        { return int64(len(i.node.data)) }
-func (i nodeInfo) IsDir() bool        { return i.node.dir }
-func (i nodeInfo) ModTime() time.Time { return time.Time{} }
-func (i nodeInfo) Sys() any           { return nil }
-
-func (i nodeInfo) Mode() fs.FileMode {
-	if i.node.dir {
-		return i.node.perm | fs.ModeDir
-	}
-	return i.node.perm
+	return r.SectionReader.Read(p)
 }

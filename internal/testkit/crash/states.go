@@ -2,135 +2,130 @@ package crash
 
 import (
 	"bytes"
-	"io/fs"
 	"iter"
 	"maps"
 	"math/rand/v2"
 	"slices"
 )
 
-// States gives the states a power cut now may leave, each a file system of its own that has settled. Where there are more
-// than limit of them, the one that loses everything, the one that keeps everything, and a sample of the others drawn with
-// seed are given.
-func (c *Disk) States(limit int, seed uint64) iter.Seq[*Disk] {
-	total := 1
-	kept := c.after(func(ways int) int {
-		total = min(total*ways, limit+1)
-		return ways - 1
+// States returns the states in which a power failure at this moment could leave the disk.
+// Each is a separate Disk on which all data is durable.
+//
+// If there are more than limit states, the result is a sample of that size. It has the
+// state that loses all unsynced changes, the state that keeps them all, and random states
+// that depend on seed.
+func (d *Disk) States(limit int, seed uint64) iter.Seq[*Disk] {
+	// Keeping everything visits the most nodes, so this pass also estimates the number of
+	// states. The count is capped to prevent overflow.
+	count := 1
+	keepsAll := d.crash(func(options int) int {
+		count = min(count*options, limit+1)
+		return options - 1
 	})
-	if total <= limit {
-		var all []*Disk
-		for o := (odometer{}); len(all) == 0 || o.turn(); {
-			all = append(all, c.after(o.choose))
-		}
-		return slices.Values(all)
+	if count <= limit {
+		return slices.Values(d.allStates())
 	}
-	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same sample in every run
-	states := []*Disk{c.after(func(int) int { return 0 }), kept}
+
+	losesAll := d.crash(func(int) int { return 0 })
+	states := []*Disk{losesAll, keepsAll}
+	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the sample must be reproducible
 	for len(states) < limit {
-		states = append(states, c.after(random.IntN))
+		states = append(states, d.crash(random.IntN))
 	}
 	return slices.Values(states)
 }
 
-// odometer goes through all combinations of choices.
-type odometer struct {
-	chosen, ways []int
-	at           int
-}
-
-// choose returns the next choice of this combination, out of so many ways.
-func (o *odometer) choose(ways int) int {
-	if o.at == len(o.chosen) {
-		o.chosen, o.ways = append(o.chosen, 0), append(o.ways, ways)
+func (d *Disk) allStates() []*Disk {
+	var choices odometer
+	states := []*Disk{d.crash(choices.choose)}
+	for choices.advance() {
+		states = append(states, d.crash(choices.choose))
 	}
-	o.at++
-	return o.chosen[o.at-1]
+	return states
 }
 
-// turn goes on to the next combination; false after the last one.
-func (o *odometer) turn() bool {
-	o.at = 0
-	for last := len(o.chosen) - 1; last >= 0; last-- {
-		if o.chosen[last]++; o.chosen[last] < o.ways[last] {
-			return true
-		}
-		o.chosen, o.ways = o.chosen[:last], o.ways[:last]
-	}
-	return false
-}
+// A chooser decides the fate of one unsynced change. It returns a number below options,
+// where 0 loses the whole change and the highest number keeps it.
+type chooser func(options int) int
 
-// after returns the state that a power cut leaves. Of everything that is not durable, choose decides what becomes of it: its last way keeps
-// all of it, and 0 loses all.
-func (c *Disk) after(choose func(ways int) int) *Disk {
+// crash returns the state after a power failure in which choose decides what survives.
+func (d *Disk) crash(choose chooser) *Disk {
 	state := New()
-	state.root = c.root.after(choose, map[*node]*node{})
+	state.root = d.root.crash(choose, map[*node]*node{})
 	return state
 }
 
-// after returns what is left of a node. One that has two names, because a rename was lost, is still one.
-func (n *node) after(choose func(ways int) int, done map[*node]*node) *node {
-	if done[n] != nil {
-		return done[n]
+// crash returns what survives of n. A lost rename can leave a node with two names, so
+// survivors remembers the result for each node that has been visited.
+func (n *node) crash(choose chooser, survivors map[*node]*node) *node {
+	if survivor := survivors[n]; survivor != nil {
+		return survivor
 	}
-	left := newDir(n.perm)
-	done[n] = left
-	if !n.dir {
-		left.dir, left.data = false, n.data
-		if !bytes.Equal(n.data, n.durable) {
-			left.data = [][]byte{n.durable, nil, n.data[:len(n.data)/2], n.data}[choose(4)]
-		}
-		left.durable = left.data
-		return left
+
+	if !n.isDir {
+		data := n.survivingData(choose)
+		survivors[n] = &node{perm: n.perm, data: data, syncedData: data}
+		return survivors[n]
 	}
-	entries := maps.Clone(n.settled)
-	for _, pending := range n.pending {
+
+	survivor := newDir(n.perm)
+	survivors[n] = survivor
+
+	entries := maps.Clone(n.syncedEntries)
+	for _, update := range n.pending {
 		if choose(2) == 1 {
-			applyChange(entries, pending)
+			update.applyTo(entries)
 		}
 	}
+	// The choices must be made in the same order in every pass.
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
-		left.entries[name] = entries[name].after(choose, done)
+		survivor.entries[name] = entries[name].crash(choose, survivors)
 	}
-	left.settled = maps.Clone(left.entries)
-	return left
+	survivor.syncedEntries = maps.Clone(survivor.entries)
+	return survivor
 }
 
-// Operation is one thing asked of a file system.
-type Operation struct {
-	Name string // the operation, such as "rename"
-	Path string // what it was asked of; of a rename, the old path
+// survivingData returns the contents of a file after a power failure. A file with unsynced
+// changes has its old contents, is empty, or has half or all of its new contents.
+func (n *node) survivingData(choose chooser) []byte {
+	if bytes.Equal(n.data, n.syncedData) {
+		return n.data
+	}
+	options := [][]byte{n.syncedData, nil, n.data[:len(n.data)/2], n.data}
+	return options[choose(len(options))]
 }
 
-// Fault makes one operation of a [Disk] fail, or several.
-type Fault struct {
-	Errno error // the error
-	At    int   // the number of the operation that fails, from 1; 0 fails none
-	// Stuck fails every operation from At on as well, as a disk does that is gone; otherwise the fault passes.
-	Stuck bool
-	Alike bool        // keeps a stuck fault to operations of the name of the first that failed
-	Trace []Operation // what was asked for so far, the failed operation included
+// odometer enumerates all sequences of choices, where earlier choices may determine which
+// later ones arise. The zero value is at the first sequence.
+type odometer struct {
+	digits []digit
+	next   int // index of the digit that choose returns next
 }
 
-// fail notes an operation and returns its error when it is one to fail.
-func (f *Fault) fail(name, path string) error {
-	if f == nil {
-		return nil
-	}
-	f.Trace = append(f.Trace, Operation{name, path})
-	switch {
-	case f.At == 0, len(f.Trace) < f.At:
-		return nil
-	case len(f.Trace) > f.At && (!f.Stuck || f.Alike && name != f.Trace[f.At-1].Name):
-		return nil
-	}
-	return &fs.PathError{Op: name, Path: path, Err: f.Errno}
+// digit is one choice in a sequence.
+type digit struct {
+	value, options int
 }
 
-// Failed returns the operation that failed, and whether the run came that far.
-func (f *Fault) Failed() (Operation, bool) {
-	if f.At == 0 || f.At > len(f.Trace) {
-		return Operation{}, false
+// choose is a [chooser] that returns the next choice of the current sequence.
+func (o *odometer) choose(options int) int {
+	if o.next == len(o.digits) {
+		o.digits = append(o.digits, digit{options: options})
 	}
-	return f.Trace[f.At-1], true
+	value := o.digits[o.next].value
+	o.next++
+	return value
+}
+
+// advance moves to the next sequence, and reports whether there is one.
+func (o *odometer) advance() bool {
+	o.next = 0
+	for i := len(o.digits) - 1; i >= 0; i-- {
+		o.digits[i].value++
+		if o.digits[i].value < o.digits[i].options {
+			return true
+		}
+		o.digits = o.digits[:i]
+	}
+	return false
 }
