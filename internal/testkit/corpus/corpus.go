@@ -1,5 +1,9 @@
-// Package corpus gives tests the files that real Kafka clusters wrote: the archives in testdata/corpus, whose ORIGIN.md
-// names the release and scenario of each.
+// Package corpus gives tests access to files that real Kafka clusters wrote.
+//
+// The files are stored as one archive per scenario, mostly in testdata/corpus, where
+// ORIGIN.md describes the Kafka version and the history of each. [Load] unpacks archives
+// into memory. [SpoiledDirectories] lists ways to corrupt one such directory, together
+// with the observed reaction of Kafka.
 package corpus
 
 import (
@@ -15,63 +19,73 @@ import (
 	"testing/fstest"
 )
 
-// suffix ends the name of every archive.
-const suffix = ".tar.gz"
+const archiveSuffix = ".tar.gz"
 
-// Load unpacks archives of the folder dir into memory: those of the given scenarios, or all. Paths begin with the scenario,
-// such as "upgrade/stage1-3.3.2/node1/__cluster_metadata-0/00000000000000000000.log".
+// Load unpacks the archives of the given scenarios from dir into memory, or all archives
+// in dir if no scenario is given. Each path starts with its scenario, as in
+// "upgrade/stage1-3.3.2/node1/__cluster_metadata-0/00000000000000000000.log".
 func Load(tb testing.TB, dir string, scenarios ...string) fstest.MapFS {
 	tb.Helper()
-	files := fstest.MapFS{}
+
+	var archives []string
+	for _, scenario := range scenarios {
+		archives = append(archives, filepath.Join(dir, scenario+archiveSuffix))
+	}
 	if len(scenarios) == 0 {
-		archives, err := filepath.Glob(filepath.Join(dir, "*"+suffix))
+		var err error
+		archives, err = filepath.Glob(filepath.Join(dir, "*"+archiveSuffix))
 		if err != nil || len(archives) == 0 {
 			tb.Fatalf("no archives in %s (%v)", dir, err)
 		}
-		for _, a := range archives {
-			scenarios = append(scenarios, strings.TrimSuffix(filepath.Base(a), suffix))
-		}
 	}
-	for _, s := range scenarios {
-		if err := unpack(files, filepath.Join(dir, s+suffix)); err != nil {
+
+	files := fstest.MapFS{}
+	for _, archive := range archives {
+		if err := unpack(files, archive); err != nil {
 			tb.Fatal(err)
 		}
 	}
 	return files
 }
 
-// unpack adds the regular files of one archive.
+// unpack adds the regular files in the archive at path to files.
 func unpack(files fstest.MapFS, path string) error {
-	f, err := os.Open(path)
+	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	z, err := gzip.NewReader(f)
+	defer file.Close()
+
+	decompressed, err := gzip.NewReader(file)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	for t := tar.NewReader(z); ; {
-		h, err := t.Next()
+
+	archive := tar.NewReader(decompressed)
+	for {
+		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		if h.Typeflag != tar.TypeReg {
+		if header.Typeflag != tar.TypeReg {
 			continue
 		}
-		data, err := io.ReadAll(t)
+
+		data, err := io.ReadAll(archive)
 		if err != nil {
-			return fmt.Errorf("%s: %s: %w", path, h.Name, err)
+			return fmt.Errorf("%s: %s: %w", path, header.Name, err)
 		}
-		files[h.Name] = &fstest.MapFile{Data: data, Mode: h.FileInfo().Mode(), ModTime: h.ModTime}
+		files[header.Name] = &fstest.MapFile{Data: data, Mode: header.FileInfo().Mode(), ModTime: header.ModTime}
 	}
 }
 
-// IsRecords reports whether a file of the corpus holds record batches: a segment or snapshot, also a deleted one.
+// IsRecords reports whether path names a file of record batches: a segment or a snapshot,
+// including one that is incomplete or marked for deletion.
 func IsRecords(path string) bool {
-	path = strings.TrimSuffix(strings.TrimSuffix(path, ".deleted"), ".part")
+	path = strings.TrimSuffix(path, ".deleted")
+	path = strings.TrimSuffix(path, ".part")
 	return strings.HasSuffix(path, ".log") || strings.HasSuffix(path, ".checkpoint")
 }

@@ -9,31 +9,38 @@ import (
 
 func TestLoad(t *testing.T) {
 	files := corpus.Load(t, "../../../testdata/corpus", "upgrade")
-	segments := 0
+
+	recordFiles := 0
 	for path := range files {
 		if corpus.IsRecords(path) {
-			segments++
+			recordFiles++
 		}
 	}
-	if segments < 5 {
-		t.Errorf("%d files of records, expected some of each of five stages", segments)
+	const stages = 5 // of the upgrade scenario
+	if recordFiles < stages {
+		t.Errorf("Load(upgrade) returned %d segments and snapshots, want at least %d", recordFiles, stages)
 	}
+
 	if _, err := fs.Sub(files, "upgrade"); err != nil {
-		t.Error(err)
+		t.Errorf("fs.Sub(upgrade) failed: %v", err)
 	}
 }
 
 func TestIsRecords(t *testing.T) {
-	for path, want := range map[string]bool{
-		"n/__cluster_metadata-0/00000000000000000000.log":                           true,
-		"n/bootstrap.checkpoint":                                                    true,
-		"n/__cluster_metadata-0/00000000000000000007-0000000001.checkpoint.deleted": true,
-		"n/__cluster_metadata-0/00000000000000000000.index":                         false,
-		"n/__cluster_metadata-0/00000000000000000000.snapshot":                      false,
-		"n/recovery-point-offset-checkpoint":                                        false,
-	} {
-		if got := corpus.IsRecords(path); got != want {
-			t.Errorf("IsRecords(%q) = %t", path, got)
+	tests := []struct {
+		path string
+		want bool
+	}{
+		{path: "n/__cluster_metadata-0/00000000000000000000.log", want: true},
+		{path: "n/bootstrap.checkpoint", want: true},
+		{path: "n/__cluster_metadata-0/00000000000000000007-0000000001.checkpoint.deleted", want: true},
+		{path: "n/__cluster_metadata-0/00000000000000000000.index", want: false},
+		{path: "n/__cluster_metadata-0/00000000000000000000.snapshot", want: false},
+		{path: "n/recovery-point-offset-checkpoint", want: false},
+	}
+	for _, test := range tests {
+		if got := corpus.IsRecords(test.path); got != test.want {
+			t.Errorf("IsRecords(%q) = %t, want %t", test.path, got, test.want)
 		}
 	}
 }

@@ -11,131 +11,201 @@ import (
 	"testing/fstest"
 )
 
-// Spoiled is a damaged copy of the directory in inspect/verify/testdata/startup-damage.tar.gz, and what a controller of Kafka 4.3.1 did that
-// started on it. The directory has 13 segments from offset 0, 8 snapshots up to offset 11636, and records up to offset 11835, all of epoch 1.
-// The test StartUpOnDamage in conformance starts Kafka on each.
+// Spoiled is one way to corrupt the log directory in
+// inspect/verify/testdata/startup-damage.tar.gz, together with what a Kafka 4.3.1
+// controller did when it was started on the result. TestStartUpOnDamage in the
+// conformance suite repeats these experiments.
+//
+// The intact directory has 13 segments from offset 0, 8 snapshots up to offset 11636, and
+// records up to offset 11835, all in epoch 1.
 type Spoiled struct {
 	Name string
-	// Starts reports whether the controller started, End the offset at which it went on with the log, in epoch 2, and Topics how many topics it then
-	// had; both 0 when it did not start.
+	// Starts reports whether the controller started.
 	Starts bool
-	End    int64
+	// End is the offset at which the controller began epoch 2, or 0 if it did not start.
+	End int64
+	// Topics is the number of topics after startup, or 0 if the controller did not start.
 	Topics int
 
-	spoil func(d dir)
+	spoil func(logDir)
 }
 
-const (
-	partition = "node/__cluster_metadata-0/"
-	active    = 11277
-	newest    = 11636
-)
-
-// Spoil returns the damaged copy of the directory's files.
+// Spoil returns a corrupted copy of the intact directory. It does not modify files.
 func (s Spoiled) Spoil(files fstest.MapFS) fstest.MapFS {
 	files = maps.Clone(files)
-	s.spoil(dir{files})
+	s.spoil(logDir{files: files})
 	return files
 }
 
-// dir is a directory that is being damaged.
-type dir struct{ files fstest.MapFS }
+// Positions of the fields in a record batch, in bytes from its start.
+const (
+	baseOffsetField  = 0
+	lengthField      = 8
+	leaderEpochField = 12 // the first field that the length includes
+	magicField       = 16
+	crcField         = 17
+	attributesField  = 21 // the first field that the CRC covers
+	firstRecord      = 61
+)
 
-func segment(offset int) string  { return fmt.Sprintf("%020d.log", offset) }
-func snapshot(offset int) string { return fmt.Sprintf("%020d-0000000001.checkpoint", offset) }
+// Positions of the fields in the value of a metadata record.
+const (
+	frameVersionField = 0
+	recordTypeField   = 1
+)
 
-func (d dir) read(name string) []byte { return bytes.Clone(d.files[partition+name].Data) }
+const partitionDir = "node/__cluster_metadata-0/"
 
-func (d dir) write(name string, data []byte) {
-	d.files[partition+name] = &fstest.MapFile{Data: data, Mode: 0o644}
+func segmentName(baseOffset int) string {
+	return fmt.Sprintf("%020d.log", baseOffset)
 }
 
-func (d dir) remove(match func(name string) bool) {
-	maps.DeleteFunc(d.files, func(name string, _ *fstest.MapFile) bool {
-		base, ok := strings.CutPrefix(name, partition)
-		return ok && match(base)
+func snapshotName(endOffset int) string {
+	return fmt.Sprintf("%020d-0000000001.checkpoint", endOffset)
+}
+
+// logDir edits the files in partitionDir. Its methods take base names.
+type logDir struct {
+	files fstest.MapFS
+}
+
+// read returns a copy of a file's contents.
+func (d logDir) read(name string) []byte {
+	return bytes.Clone(d.files[partitionDir+name].Data)
+}
+
+func (d logDir) write(name string, data []byte) {
+	d.files[partitionDir+name] = &fstest.MapFile{Data: data, Mode: 0o644}
+}
+
+// truncateBy removes the last n bytes of a file.
+func (d logDir) truncateBy(name string, n int) {
+	data := d.read(name)
+	d.write(name, data[:len(data)-n])
+}
+
+func (d logDir) appendZeros(name string, n int) {
+	d.write(name, append(d.read(name), make([]byte, n)...))
+}
+
+func (d logDir) remove(name string) {
+	delete(d.files, partitionDir+name)
+}
+
+func (d logDir) removeMatching(matches func(name string) bool) {
+	maps.DeleteFunc(d.files, func(path string, _ *fstest.MapFile) bool {
+		name, ok := strings.CutPrefix(path, partitionDir)
+		return ok && matches(name)
 	})
 }
 
-// removeSegment removes a segment with its indexes.
-func (d dir) removeSegment(offset int) {
-	d.remove(func(name string) bool { return strings.HasPrefix(name, fmt.Sprintf("%020d.", offset)) })
+// removeSegment removes a segment and the other files that have its base offset.
+func (d logDir) removeSegment(baseOffset int) {
+	prefix := fmt.Sprintf("%020d.", baseOffset)
+	d.removeMatching(func(name string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-func (d dir) removeSnapshots() {
-	d.remove(func(name string) bool { return strings.HasSuffix(name, ".checkpoint") })
+// removeSegments removes every file that is named after a base offset.
+func (d logDir) removeSegments() {
+	const offsetDigits = 20
+	d.removeMatching(func(name string) bool { return strings.IndexByte(name, '.') == offsetDigits })
 }
 
-// span is where a batch lies in a file.
-type span struct{ at, end int }
-
-func spans(data []byte) []span {
-	var list []span
-	for at := 0; at+61 <= len(data); {
-		end := at + 12 + int(binary.BigEndian.Uint32(data[at+8:]))
-		list = append(list, span{at, end})
-		at = end
-	}
-	return list
+func (d logDir) removeSnapshots() {
+	d.removeMatching(func(name string) bool { return strings.HasSuffix(name, ".checkpoint") })
 }
 
-// at changes a batch of a file: the one at the given part of its batches, or the first after it that has 100 bytes.
-func (d dir) at(name string, part float64, change func(data []byte, b span) []byte) {
+// editBatchAt edits the batch that follows the given fraction of a file's batches. It
+// skips batches that are too small to hold a record other than a NoOpRecord.
+func (d logDir) editBatchAt(name string, fraction float64, edit batchEdit) {
+	const minBatchSize = 100
+
 	data := d.read(name)
-	list := spans(data)
-	i := int(float64(len(list)) * part)
-	for list[i].end-list[i].at < 100 {
+	batches := findBatches(data)
+	i := int(float64(len(batches)) * fraction)
+	for batches[i].end-batches[i].start < minBatchSize {
 		i++
 	}
-	d.write(name, change(data, list[i]))
+	d.write(name, edit(data, batches[i]))
 }
 
-// last changes the batch that is n-th from the end; 0 is the last.
-func (d dir) last(name string, n int, change func(data []byte, b span) []byte) {
+// editBatchFromEnd edits the batch that has n batches after it.
+func (d logDir) editBatchFromEnd(name string, n int, edit batchEdit) {
 	data := d.read(name)
-	list := spans(data)
-	d.write(name, change(data, list[len(list)-1-n]))
+	batches := findBatches(data)
+	d.write(name, edit(data, batches[len(batches)-1-n]))
 }
 
-// set sets bytes of a batch.
-func set(at int, value ...byte) func([]byte, span) []byte {
-	return func(data []byte, b span) []byte {
-		copy(data[b.at+at:], value)
+// span is the byte range of a batch in a file. end is exclusive.
+type span struct {
+	start, end int
+}
+
+// findBatches returns the position of each batch in data.
+func findBatches(data []byte) []span {
+	var batches []span
+	for start := 0; start+firstRecord <= len(data); {
+		length := int(binary.BigEndian.Uint32(data[start+lengthField:]))
+		end := start + leaderEpochField + length
+		batches = append(batches, span{start: start, end: end})
+		start = end
+	}
+	return batches
+}
+
+// A batchEdit changes one batch in the contents of a file, and returns the new contents.
+type batchEdit func(data []byte, batch span) []byte
+
+// setBytes overwrites bytes at a position in the batch. It does not update the CRC.
+func setBytes(position int, value ...byte) batchEdit {
+	return func(data []byte, batch span) []byte {
+		copy(data[batch.start+position:], value)
 		return data
 	}
 }
 
-// flip flips bits of a byte of a batch.
-func flip(at int, bits byte) func([]byte, span) []byte {
-	return func(data []byte, b span) []byte {
-		data[b.at+at] ^= bits
+// flipBits inverts the bits in mask at a position in the batch. It does not update the CRC.
+func flipBits(position int, mask byte) batchEdit {
+	return func(data []byte, batch span) []byte {
+		data[batch.start+position] ^= mask
 		return data
 	}
 }
 
-func drop(data []byte, b span) []byte { return slices.Delete(data, b.at, b.end) }
-
-func twice(data []byte, b span) []byte {
-	return slices.Insert(data, b.at, bytes.Clone(data[b.at:b.end])...)
+func deleteBatch(data []byte, batch span) []byte {
+	return slices.Delete(data, batch.start, batch.end)
 }
 
-// value sets a byte of the first record's value, and corrects the CRC.
-func value(at int, to byte) func([]byte, span) []byte {
-	return func(data []byte, b span) []byte {
-		p := b.at + 61
-		field := func() {
-			for data[p]&0x80 != 0 {
-				p++
-			}
-			p++
-		}
-		field() // length
-		p++     // attributes
-		for range 4 {
-			field() // timestamp, offset, lengths of key and value
-		}
-		data[p+at] = to
-		binary.BigEndian.PutUint32(data[b.at+17:], crc32.Checksum(data[b.at+21:b.end], crc32.MakeTable(crc32.Castagnoli)))
+func duplicateBatch(data []byte, batch span) []byte {
+	return slices.Insert(data, batch.start, bytes.Clone(data[batch.start:batch.end])...)
+}
+
+// coverNextTwoBatches increases the batch's length so that it includes the next two batches.
+func coverNextTwoBatches(data []byte, batch span) []byte {
+	size := findBatches(data[batch.start:])[2].end
+	binary.BigEndian.PutUint32(data[batch.start+lengthField:], uint32(size-leaderEpochField))
+	return data
+}
+
+// setValueByte overwrites a byte in the value of the batch's first record, and updates the
+// CRC so that only decoding the record reveals the change.
+func setValueByte(position int, value byte) batchEdit {
+	return func(data []byte, batch span) []byte {
+		rest := skipVarint(data[batch.start+firstRecord:]) // record length
+		rest = rest[1:]                                    // attributes
+		rest = skipVarint(rest)                            // timestamp delta
+		rest = skipVarint(rest)                            // offset delta
+		rest = skipVarint(rest)                            // key length; there is no key
+		rest = skipVarint(rest)                            // value length
+		rest[position] = value
+
+		crc := crc32.Checksum(data[batch.start+attributesField:batch.end], crc32.MakeTable(crc32.Castagnoli))
+		binary.BigEndian.PutUint32(data[batch.start+crcField:], crc)
 		return data
 	}
+}
+
+func skipVarint(data []byte) []byte {
+	_, n := binary.Varint(data)
+	return data[n:]
 }

@@ -2,101 +2,369 @@ package corpus
 
 import "bytes"
 
-// SpoiledDirectories are the damaged copies, and what Kafka did.
-var SpoiledDirectories = []Spoiled{
-	// Those about which kraftctl was wrong at first, among others.
-	{"nothing", true, 11836, 27, func(dir) {}},
-	{"CRC in an old segment", true, 11636, 26, func(d dir) { d.at(segment(3757), .5, flip(70, 1)) }},
-	{"CRC after the newest snapshot", true, 11771, 27, func(d dir) { d.at(segment(active), .85, flip(70, 1)) }},
-	{"CRC in an old segment without snapshots", true, 4240, 12, func(d dir) { d.removeSnapshots(); d.at(segment(3757), .5, flip(70, 1)) }},
-	{"CRC in the newest snapshot", false, 0, 0, func(d dir) { d.at(snapshot(newest), .4, flip(300, 1)) }},
-	{"newest snapshot cut off", false, 0, 0, func(d dir) { data := d.read(snapshot(newest)); d.write(snapshot(newest), data[:len(data)-200]) }},
-	{"newest snapshot empty", false, 0, 0, func(d dir) { d.write(snapshot(newest), nil) }},
-	{"magic 3 in an old segment", true, 11836, 27, func(d dir) { d.at(segment(3757), .5, set(16, 3)) }},
-	{"batch missing in an old segment", true, 11836, 27, func(d dir) { d.at(segment(3757), .5, drop) }},
-	{"batches missing after the newest snapshot", true, 11836, 27, func(d dir) {
-		d.last(segment(active), 5, drop)
-		d.last(segment(active), 4, drop)
-	}},
-	{"segment missing", true, 11836, 27, func(d dir) { d.removeSegment(5638) }},
-	{"frame version 9 in an old segment", true, 11836, 27, func(d dir) { d.at(segment(3757), .5, value(0, 9)) }},
-	{"frame version 9 in the newest snapshot", false, 0, 0, func(d dir) { d.at(snapshot(newest), .5, value(0, 9)) }},
-	{"leader epoch back", true, 11836, 27, func(d dir) { d.at(segment(active), .5, set(12, 0, 0, 0, 0)) }},
-	{"zeros at the end", true, 11836, 27, func(d dir) { d.write(segment(active), append(d.read(segment(active)), make([]byte, 4096)...)) }},
-	{"length leads to a later batch", true, 11636, 26, func(d dir) { d.last(segment(active), 7, swallow) }},
-	{"footer of the newest snapshot missing", true, 11836, 27, func(d dir) { d.last(snapshot(newest), 0, drop) }},
-	{"header of the newest snapshot missing", false, 0, 0, func(d dir) { d.last(snapshot(newest), 2, drop) }},
-	{"CRC in an old snapshot", true, 11836, 27, func(d dir) { d.at(snapshot(4324), .4, flip(300, 1)) }},
-	{"first segments and all snapshots missing", false, 0, 0, func(d dir) {
-		d.removeSnapshots()
-		d.removeSegment(0)
-		d.removeSegment(938)
-		d.removeSegment(1881)
-	}},
-	{"leader-epoch-checkpoint garbage", false, 0, 0, func(d dir) { d.write("leader-epoch-checkpoint", []byte("garbage\n")) }},
-	{"index garbage", true, 11836, 27, func(d dir) { d.write("00000000000000003757.index", bytes.Repeat([]byte{0xff}, 96)) }},
-	{"batch twice in the active segment", true, 11836, 27, func(d dir) { d.at(segment(active), .5, twice) }},
-	// More ways in which segments are damaged.
-	{"base offset off by one in an old segment", true, 11836, 27, func(d dir) { d.at(segment(3757), .5, flip(7, 1)) }},
-	{"base offset beyond all in an old segment", false, 0, 0, func(d dir) { d.at(segment(3757), .5, flip(2, 1)) }},
-	{"base offset off by one after the newest snapshot", true, 11836, 27, func(d dir) { d.last(segment(active), 3, flip(7, 1)) }},
-	{"base offset of the last batch", true, 77372, 27, func(d dir) { d.last(segment(active), 0, flip(5, 1)) }},
-	{"base offset of the last batch beyond all", true, 2305843009213705788, 27, func(d dir) { d.last(segment(active), 0, flip(0, 0x20)) }},
-	{"page of another segment in the active one", true, 11700, 27, func(d dir) {
-		data := d.read(segment(active))
-		copy(data[28672:32768], d.read(segment(0))[8192:])
-		d.write(segment(active), data)
-	}},
-	{"garbage just before the end of the newest snapshot", true, 11636, 26, func(d dir) {
-		data := d.read(segment(active))
-		list := spans(data)
-		d.write(segment(active), append(data[:list[8].at], bytes.Repeat([]byte{0xa5}, 100)...))
-	}},
-	{"leader epoch ahead", true, 11836, 27, func(d dir) { d.at(segment(3757), .5, flip(14, 1)) }},
-	{"length negative", true, 11636, 26, func(d dir) { d.at(segment(5638), .5, flip(8, 0x80)) }},
-	{"length past the end", true, 11636, 26, func(d dir) { d.at(segment(5638), .5, flip(9, 1)) }},
-	{"magic 3 after the newest snapshot", false, 0, 0, func(d dir) { d.last(segment(active), 3, set(16, 3)) }},
-	{"magic 0 in an old segment", true, 11636, 26, func(d dir) { d.at(segment(3757), .5, set(16, 0)) }},
-	{"magic 1 after the newest snapshot", true, 11770, 27, func(d dir) { d.last(segment(active), 3, set(16, 1)) }},
-	{"last batch cut off", true, 11835, 27, func(d dir) { data := d.read(segment(active)); d.write(segment(active), data[:len(data)-20]) }},
-	{"old segment cut off", true, 11636, 26, func(d dir) { data := d.read(segment(5638)); d.write(segment(5638), data[:len(data)-20]) }},
-	{"frame version 9 after the newest snapshot", false, 0, 0, func(d dir) { d.at(segment(active), .85, value(0, 9)) }},
-	{"unknown record after the newest snapshot", false, 0, 0, func(d dir) { d.at(segment(active), .85, value(1, 99)) }},
-	{"batch twice after the newest snapshot", true, 11836, 27, func(d dir) { d.at(segment(active), .85, twice) }},
-	{"active segment missing", true, 11636, 26, func(d dir) { d.removeSegment(active) }},
-	{"active segment empty", true, 11636, 26, func(d dir) { d.write(segment(active), nil) }},
-	{"first segment missing", true, 11836, 27, func(d dir) { d.removeSegment(0) }},
-	{"all segments missing", true, 11636, 26, func(d dir) {
-		d.remove(func(name string) bool { return len(name) > 20 && name[20] == '.' })
-	}},
-	{"all snapshots missing", true, 11836, 27, func(d dir) { d.removeSnapshots() }},
-	{"batch missing in an old segment without snapshots", true, 11836, 27, func(d dir) { d.removeSnapshots(); d.at(segment(3757), .5, drop) }},
-	// More ways in which snapshots and small files are damaged.
-	{"records of the newest snapshot missing", false, 0, 0, func(d dir) { d.last(snapshot(newest), 1, drop) }},
-	{"zeros at the end of the newest snapshot", false, 0, 0, func(d dir) {
-		d.write(snapshot(newest), append(d.read(snapshot(newest)), make([]byte, 100)...))
-	}},
-	{"newest snapshot missing", true, 11836, 27, func(d dir) { d.remove(func(name string) bool { return name == snapshot(newest) }) }},
-	{"newest snapshot of a later epoch", true, 11636, 26, func(d dir) {
-		d.write("00000000000000011636-0000000002.checkpoint", d.read(snapshot(newest)))
-	}},
-	{"newest snapshot ahead of the log", true, 20000, 26, func(d dir) { d.write(snapshot(20000), d.read(snapshot(newest))) }},
-	{"quorum-state garbage", false, 0, 0, func(d dir) { d.write("quorum-state", []byte("garbage")) }},
-	{"quorum-state missing", true, 11836, 27, func(d dir) { d.remove(func(name string) bool { return name == "quorum-state" }) }},
-	{"partition.metadata garbage", false, 0, 0, func(d dir) { d.write("partition.metadata", []byte("garbage\n")) }},
-	{"partition.metadata of another topic", false, 0, 0, func(d dir) {
-		d.write("partition.metadata", []byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"))
-	}},
-	{"leader-epoch-checkpoint empty", true, 11836, 27, func(d dir) { d.write("leader-epoch-checkpoint", nil) }},
-	{"leader-epoch-checkpoint missing", true, 11836, 27, func(d dir) { d.remove(func(name string) bool { return name == "leader-epoch-checkpoint" }) }},
-	{"leader-epoch-checkpoint of a later epoch", true, 11836, 27, func(d dir) { d.write("leader-epoch-checkpoint", []byte("0\n2\n1 0\n7 5000\n")) }},
-	{"producer state garbage", true, 11836, 27, func(d dir) { d.write("00000000000000011277.snapshot", []byte("garbage")) }},
-}
+// Landmarks in the intact directory that is described at [Spoiled].
+const (
+	// The base offsets of the last segment, and of two that the newest snapshot covers.
+	activeSegment   = 11277
+	oldSegment      = 3757
+	otherOldSegment = 5638
 
-// swallow makes the length of a batch lead past the two after it.
-func swallow(data []byte, b span) []byte {
-	next := spans(data[b.at:])
-	length := next[2].end - 12
-	copy(data[b.at+8:], []byte{byte(length >> 24), byte(length >> 16), byte(length >> 8), byte(length)})
-	return data
+	// newestSnapshot is the end offset of the newest snapshot.
+	newestSnapshot = 11636
+
+	// afterNewestSnapshot is a fraction of the active segment that lies past that offset.
+	afterNewestSnapshot = 0.85
+)
+
+const pageSize = 4096
+
+// SpoiledDirectories lists the corruptions that were tried, and how Kafka reacted to each.
+// Starts, End and Topics were observed on a real controller.
+var SpoiledDirectories = []Spoiled{
+	{
+		Name:   "nothing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(logDir) {},
+	},
+	{
+		Name:   "CRC in an old segment",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, flipBits(firstRecord+9, 1)) },
+	},
+	{
+		Name:   "CRC after the newest snapshot",
+		Starts: true, End: 11771, Topics: 27,
+		spoil: func(d logDir) {
+			d.editBatchAt(segmentName(activeSegment), afterNewestSnapshot, flipBits(firstRecord+9, 1))
+		},
+	},
+	{
+		Name:   "CRC in an old segment without snapshots",
+		Starts: true, End: 4240, Topics: 12,
+		spoil: func(d logDir) {
+			d.removeSnapshots()
+			d.editBatchAt(segmentName(oldSegment), 0.5, flipBits(firstRecord+9, 1))
+		},
+	},
+	{
+		Name:   "CRC in the newest snapshot",
+		Starts: false,
+		spoil:  func(d logDir) { d.editBatchAt(snapshotName(newestSnapshot), 0.4, flipBits(firstRecord+239, 1)) },
+	},
+	{
+		Name:   "newest snapshot cut off",
+		Starts: false,
+		spoil:  func(d logDir) { d.truncateBy(snapshotName(newestSnapshot), 200) },
+	},
+	{
+		Name:   "newest snapshot empty",
+		Starts: false,
+		spoil:  func(d logDir) { d.write(snapshotName(newestSnapshot), nil) },
+	},
+	{
+		Name:   "magic 3 in an old segment",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, setBytes(magicField, 3)) },
+	},
+	{
+		Name:   "batch missing in an old segment",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, deleteBatch) },
+	},
+	{
+		Name:   "batches missing after the newest snapshot",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) {
+			d.editBatchFromEnd(segmentName(activeSegment), 5, deleteBatch)
+			d.editBatchFromEnd(segmentName(activeSegment), 4, deleteBatch)
+		},
+	},
+	{
+		Name:   "segment missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.removeSegment(otherOldSegment) },
+	},
+	{
+		Name:   "frame version 9 in an old segment",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, setValueByte(frameVersionField, 9)) },
+	},
+	{
+		Name:   "frame version 9 in the newest snapshot",
+		Starts: false,
+		spoil: func(d logDir) {
+			d.editBatchAt(snapshotName(newestSnapshot), 0.5, setValueByte(frameVersionField, 9))
+		},
+	},
+	{
+		Name:   "leader epoch back",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) {
+			d.editBatchAt(segmentName(activeSegment), 0.5, setBytes(leaderEpochField, 0, 0, 0, 0))
+		},
+	},
+	{
+		Name:   "zeros at the end",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.appendZeros(segmentName(activeSegment), 4096) },
+	},
+	{
+		Name:   "length leads to a later batch",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.editBatchFromEnd(segmentName(activeSegment), 7, coverNextTwoBatches) },
+	},
+	{
+		Name:   "footer of the newest snapshot missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchFromEnd(snapshotName(newestSnapshot), 0, deleteBatch) },
+	},
+	{
+		Name:   "header of the newest snapshot missing",
+		Starts: false,
+		spoil:  func(d logDir) { d.editBatchFromEnd(snapshotName(newestSnapshot), 2, deleteBatch) },
+	},
+	{
+		Name:   "CRC in an old snapshot",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(snapshotName(4324), 0.4, flipBits(firstRecord+239, 1)) },
+	},
+	{
+		Name:   "first segments and all snapshots missing",
+		Starts: false,
+		spoil: func(d logDir) {
+			d.removeSnapshots()
+			d.removeSegment(0)
+			d.removeSegment(938)
+			d.removeSegment(1881)
+		},
+	},
+	{
+		Name:   "leader-epoch-checkpoint garbage",
+		Starts: false,
+		spoil:  func(d logDir) { d.write("leader-epoch-checkpoint", []byte("garbage\n")) },
+	},
+	{
+		Name:   "index garbage",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.write("00000000000000003757.index", bytes.Repeat([]byte{0xff}, 96)) },
+	},
+	{
+		Name:   "batch twice in the active segment",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(activeSegment), 0.5, duplicateBatch) },
+	},
+
+	// Further damage to segments.
+	{
+		Name:   "base offset off by one in an old segment",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, flipBits(baseOffsetField+7, 1)) },
+	},
+	{
+		Name:   "base offset beyond all in an old segment",
+		Starts: false,
+		spoil:  func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, flipBits(baseOffsetField+2, 1)) },
+	},
+	{
+		Name:   "base offset off by one after the newest snapshot",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) {
+			d.editBatchFromEnd(segmentName(activeSegment), 3, flipBits(baseOffsetField+7, 1))
+		},
+	},
+	{
+		Name:   "base offset of the last batch",
+		Starts: true, End: 77372, Topics: 27,
+		spoil: func(d logDir) {
+			d.editBatchFromEnd(segmentName(activeSegment), 0, flipBits(baseOffsetField+5, 1))
+		},
+	},
+	{
+		Name:   "base offset of the last batch beyond all",
+		Starts: true, End: 2305843009213705788, Topics: 27,
+		spoil: func(d logDir) {
+			d.editBatchFromEnd(segmentName(activeSegment), 0, flipBits(baseOffsetField, 0x20))
+		},
+	},
+	{
+		Name:   "page of another segment in the active one",
+		Starts: true, End: 11700, Topics: 27,
+		spoil: func(d logDir) {
+			data := d.read(segmentName(activeSegment))
+			copy(data[7*pageSize:8*pageSize], d.read(segmentName(0))[2*pageSize:])
+			d.write(segmentName(activeSegment), data)
+		},
+	},
+	{
+		Name:   "garbage just before the end of the newest snapshot",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) {
+			data := d.read(segmentName(activeSegment))
+			batches := findBatches(data)
+			d.write(segmentName(activeSegment), append(data[:batches[8].start], bytes.Repeat([]byte{0xa5}, 100)...))
+		},
+	},
+	{
+		Name:   "leader epoch ahead",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, flipBits(leaderEpochField+2, 1)) },
+	},
+	{
+		Name:   "length negative",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(otherOldSegment), 0.5, flipBits(lengthField, 0x80)) },
+	},
+	{
+		Name:   "length past the end",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(otherOldSegment), 0.5, flipBits(lengthField+1, 1)) },
+	},
+	{
+		Name:   "magic 3 after the newest snapshot",
+		Starts: false,
+		spoil:  func(d logDir) { d.editBatchFromEnd(segmentName(activeSegment), 3, setBytes(magicField, 3)) },
+	},
+	{
+		Name:   "magic 0 in an old segment",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(oldSegment), 0.5, setBytes(magicField, 0)) },
+	},
+	{
+		Name:   "magic 1 after the newest snapshot",
+		Starts: true, End: 11770, Topics: 27,
+		spoil: func(d logDir) { d.editBatchFromEnd(segmentName(activeSegment), 3, setBytes(magicField, 1)) },
+	},
+	{
+		Name:   "last batch cut off",
+		Starts: true, End: 11835, Topics: 27,
+		spoil: func(d logDir) { d.truncateBy(segmentName(activeSegment), 20) },
+	},
+	{
+		Name:   "old segment cut off",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.truncateBy(segmentName(otherOldSegment), 20) },
+	},
+	{
+		Name:   "frame version 9 after the newest snapshot",
+		Starts: false,
+		spoil: func(d logDir) {
+			d.editBatchAt(segmentName(activeSegment), afterNewestSnapshot, setValueByte(frameVersionField, 9))
+		},
+	},
+	{
+		Name:   "unknown record after the newest snapshot",
+		Starts: false,
+		spoil: func(d logDir) {
+			d.editBatchAt(segmentName(activeSegment), afterNewestSnapshot, setValueByte(recordTypeField, 99))
+		},
+	},
+	{
+		Name:   "batch twice after the newest snapshot",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.editBatchAt(segmentName(activeSegment), afterNewestSnapshot, duplicateBatch) },
+	},
+	{
+		Name:   "active segment missing",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.removeSegment(activeSegment) },
+	},
+	{
+		Name:   "active segment empty",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.write(segmentName(activeSegment), nil) },
+	},
+	{
+		Name:   "first segment missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.removeSegment(0) },
+	},
+	{
+		Name:   "all segments missing",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) { d.removeSegments() },
+	},
+	{
+		Name:   "all snapshots missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.removeSnapshots() },
+	},
+	{
+		Name:   "batch missing in an old segment without snapshots",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) {
+			d.removeSnapshots()
+			d.editBatchAt(segmentName(oldSegment), 0.5, deleteBatch)
+		},
+	},
+
+	// Further damage to snapshots and state files.
+	{
+		Name:   "records of the newest snapshot missing",
+		Starts: false,
+		spoil:  func(d logDir) { d.editBatchFromEnd(snapshotName(newestSnapshot), 1, deleteBatch) },
+	},
+	{
+		Name:   "zeros at the end of the newest snapshot",
+		Starts: false,
+		spoil:  func(d logDir) { d.appendZeros(snapshotName(newestSnapshot), 100) },
+	},
+	{
+		Name:   "newest snapshot missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.remove(snapshotName(newestSnapshot)) },
+	},
+	{
+		Name:   "newest snapshot of a later epoch",
+		Starts: true, End: 11636, Topics: 26,
+		spoil: func(d logDir) {
+			d.write("00000000000000011636-0000000002.checkpoint", d.read(snapshotName(newestSnapshot)))
+		},
+	},
+	{
+		Name:   "newest snapshot ahead of the log",
+		Starts: true, End: 20000, Topics: 26,
+		spoil: func(d logDir) { d.write(snapshotName(20000), d.read(snapshotName(newestSnapshot))) },
+	},
+	{
+		Name:   "quorum-state garbage",
+		Starts: false,
+		spoil:  func(d logDir) { d.write("quorum-state", []byte("garbage")) },
+	},
+	{
+		Name:   "quorum-state missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.remove("quorum-state") },
+	},
+	{
+		Name:   "partition.metadata garbage",
+		Starts: false,
+		spoil:  func(d logDir) { d.write("partition.metadata", []byte("garbage\n")) },
+	},
+	{
+		Name:   "partition.metadata of another topic",
+		Starts: false,
+		spoil: func(d logDir) {
+			d.write("partition.metadata", []byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"))
+		},
+	},
+	{
+		Name:   "leader-epoch-checkpoint empty",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.write("leader-epoch-checkpoint", nil) },
+	},
+	{
+		Name:   "leader-epoch-checkpoint missing",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.remove("leader-epoch-checkpoint") },
+	},
+	{
+		Name:   "leader-epoch-checkpoint of a later epoch",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.write("leader-epoch-checkpoint", []byte("0\n2\n1 0\n7 5000\n")) },
+	},
+	{
+		Name:   "producer state garbage",
+		Starts: true, End: 11836, Topics: 27,
+		spoil: func(d logDir) { d.write("00000000000000011277.snapshot", []byte("garbage")) },
+	},
 }
