@@ -1,5 +1,6 @@
-// Package golden holds outputs against files that people have read and found right. It is for tests only: importing it adds the
-// flag -update to a test binary, which rewrites the files.
+// Package golden compares the output of a test with a reviewed file in testdata.
+//
+// Import it only from tests. It defines the flag -update, which rewrites the files.
 package golden
 
 import (
@@ -9,13 +10,14 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the golden files with what is printed now; read what changed")
+var update = flag.Bool("update", false, "rewrite the golden files with the current output")
 
 // Updating reports whether -update was passed. It is for tests whose expected output is
 // only a part of a file.
 func Updating() bool { return *update }
 
-// Check compares got with the file called name in testdata.
+// Check compares got with the file called name in testdata, and fails the test if they
+// differ. With -update, it first writes got to the file.
 func Check(tb testing.TB, name, got string) {
 	tb.Helper()
 	file := filepath.Join("testdata", name)
@@ -24,11 +26,12 @@ func Check(tb testing.TB, name, got string) {
 			tb.Fatal(err)
 		}
 	}
+
 	want, err := os.ReadFile(file)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	if got != string(want) {
-		tb.Errorf("%s differs; it is now\n%s", file, got)
+		tb.Errorf("output differs from %s\ngot:\n%s\nwant:\n%s", file, got, want)
 	}
 }

@@ -6,22 +6,38 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 )
 
-// recorder is a test whose failure is what is looked for.
-type recorder struct {
+// failureCounter is a testing.TB that counts failures instead of reporting them.
+type failureCounter struct {
 	testing.TB
 	errors, fatals int
 }
 
-func (r *recorder) Helper()               {}
-func (r *recorder) Errorf(string, ...any) { r.errors++ }
-func (r *recorder) Fatal(...any)          { r.fatals++ }
+func (c *failureCounter) Helper()               {}
+func (c *failureCounter) Errorf(string, ...any) { c.errors++ }
 
-func TestCheck(t *testing.T) {
-	same, other, missing := &recorder{TB: t}, &recorder{TB: t}, &recorder{TB: t}
-	golden.Check(same, "greeting.txt", "hello\n")
-	golden.Check(other, "greeting.txt", "hullo\n")
-	golden.Check(missing, "no-such.txt", "hello\n")
-	if same.errors+same.fatals != 0 || other.errors != 1 || missing.fatals != 1 {
-		t.Errorf("same %+v, other %+v, missing %+v", same, other, missing)
+// Fatal counts the call. Unlike the real method, it returns.
+func (c *failureCounter) Fatal(...any) { c.fatals++ }
+
+func TestCheckAcceptsEqualOutput(t *testing.T) {
+	counter := &failureCounter{TB: t}
+	golden.Check(counter, "greeting.txt", "hello\n")
+	if counter.errors != 0 || counter.fatals != 0 {
+		t.Errorf("Check reported %d errors and %d fatal errors, want none", counter.errors, counter.fatals)
+	}
+}
+
+func TestCheckRejectsDifferentOutput(t *testing.T) {
+	counter := &failureCounter{TB: t}
+	golden.Check(counter, "greeting.txt", "hullo\n")
+	if counter.errors != 1 {
+		t.Errorf("Check reported %d errors, want 1", counter.errors)
+	}
+}
+
+func TestCheckFailsWithoutFile(t *testing.T) {
+	counter := &failureCounter{TB: t}
+	golden.Check(counter, "no-such.txt", "hello\n")
+	if counter.fatals != 1 {
+		t.Errorf("Check reported %d fatal errors, want 1", counter.fatals)
 	}
 }
