@@ -1,8 +1,14 @@
-// Package lab makes metadata logs for tests, record by record, where no real cluster wrote the one that is needed.
+// Package lab builds metadata logs record by record, for tests that need a log that is
+// not in the corpus of real clusters.
+//
+// The methods of [Node] can be chained:
+//
+//	log := lab.NewNode(1).Elect(epoch, leader, voters...).Append(epoch, records...).Log(t)
 package lab
 
 import (
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -13,176 +19,202 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// ClusterID is the cluster of all logs made here.
+// ClusterID is the cluster ID of every [Node].
 const ClusterID = "AAAAAAAAQACAAAAAAAAAAg"
 
-// Base is the time of offset 0 in ms since 1970; each offset is a second later.
+// Base is the timestamp of offset 0, in milliseconds since the Unix epoch. Each further
+// offset is one second later.
 const Base = 1795000000000
 
-// Node is the directory of a node that is being made.
+const millisPerOffset = 1000
+
+// Node builds the log directory of one node. Its metadata log has a single segment.
 type Node struct {
-	ID  int32
-	log []byte
-	// first is the first offset of the log, next the one after its last.
-	first, next int64
-	// Late is how much later than planned the next batches are written, in ms.
+	ID int32
+	// Late is the number of milliseconds added to the timestamps of subsequent batches.
 	Late int64
-	// Directory is the directory ID, empty for none.
+	// Directory is the directory ID in meta.properties. It is omitted if empty.
 	Directory string
-	// Quorum is its quorum-state; Extra are further files by path.
+	// Quorum is the contents of the quorum-state file. The file is omitted if empty.
 	Quorum string
-	Extra  map[string][]byte
+	// Extra holds additional files by their paths relative to the log directory.
+	Extra map[string][]byte
+
+	segment     []byte
+	startOffset int64
+	endOffset   int64 // exclusive
 }
 
-// NewNode begins a directory.
-func NewNode(id int32) *Node { return &Node{ID: id, Extra: map[string][]byte{}} }
+// NewNode returns a node with an empty log.
+func NewNode(id int32) *Node {
+	return &Node{ID: id, Extra: map[string][]byte{}}
+}
 
-// Append appends a batch of metadata records at version 0.
+// From sets the offset at which the log starts. The log must be empty.
+func (n *Node) From(offset int64) *Node {
+	n.startOffset = offset
+	n.endOffset = offset
+	return n
+}
+
+// Append appends one batch with the given metadata records, encoded at version 0.
 func (n *Node) Append(epoch int32, records ...metadata.Record) *Node {
-	var list []record.Record
-	for i, r := range records {
-		list = append(list, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, r, 0)})
+	var encoded []record.Record
+	for i, rec := range records {
+		encoded = append(encoded, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, rec, 0)})
 	}
-	return n.batch(record.NewBatch(n.next, epoch, Base+n.next*1000+n.Late), list)
+	return n.appendBatch(n.nextBatch(epoch), encoded...)
 }
 
-// Elect appends the record of an election, which names no other vote than the leader's own.
+// Control appends a batch with one control record.
+func (n *Node) Control(epoch int32, body metadata.Control) *Node {
+	batch := n.nextBatch(epoch)
+	batch.Attributes = record.ControlAttributes
+	return n.appendBatch(batch, record.Record{
+		Key:   record.ControlKey(body.ControlType()),
+		Value: body.Append(nil, metadata.ControlVersion),
+	})
+}
+
+// nextBatch returns the header of a batch at the end of the log.
+func (n *Node) nextBatch(epoch int32) record.Batch {
+	return record.NewBatch(n.endOffset, epoch, Base+n.endOffset*millisPerOffset+n.Late)
+}
+
+func (n *Node) appendBatch(batch record.Batch, records ...record.Record) *Node {
+	n.segment = record.AppendBatch(n.segment, batch, records)
+	n.endOffset += int64(len(records))
+	return n
+}
+
+// Elect appends a LeaderChange record that lists only the leader's own vote as granted.
 func (n *Node) Elect(epoch, leader int32, voters ...int32) *Node {
 	return n.ElectBy(epoch, leader, []int32{leader}, voters...)
 }
 
-// ElectBy appends the record of an election that the given voters decided.
+// ElectBy appends a LeaderChange record that lists the voters in granted as having voted
+// for the leader.
 func (n *Node) ElectBy(epoch, leader int32, granted []int32, voters ...int32) *Node {
-	body := &metadata.LeaderChangeMessage{LeaderId: leader}
-	for _, v := range voters {
-		body.Voters = append(body.Voters, metadata.LeaderChangeVoter{VoterId: v})
+	message := &metadata.LeaderChangeMessage{LeaderId: leader}
+	for _, id := range voters {
+		message.Voters = append(message.Voters, metadata.LeaderChangeVoter{VoterId: id})
 	}
-	for _, v := range granted {
-		body.GrantingVoters = append(body.GrantingVoters, metadata.LeaderChangeVoter{VoterId: v})
+	for _, id := range granted {
+		message.GrantingVoters = append(message.GrantingVoters, metadata.LeaderChangeVoter{VoterId: id})
 	}
-	return n.Control(epoch, body)
+	return n.Control(epoch, message)
 }
 
-// From lets the log, which must be empty, begin at an offset.
-func (n *Node) From(offset int64) *Node {
-	n.first, n.next = offset, offset
-	return n
+// Snapshot adds a complete snapshot that has only control records.
+func (n *Node) Snapshot(endOffset int64, epoch int32, controls ...metadata.Control) *Node {
+	return n.SnapshotOf(nil, endOffset, epoch, controls...)
 }
 
-// Snapshot adds a finished snapshot of nothing but control records.
-func (n *Node) Snapshot(offset int64, epoch int32, bodies ...metadata.Control) *Node {
-	return n.SnapshotOf(nil, offset, epoch, bodies...)
-}
-
-// SnapshotOf adds a finished snapshot of records.
-func (n *Node) SnapshotOf(records []metadata.Record, offset int64, epoch int32, bodies ...metadata.Control) *Node {
-	s := &Node{}
-	s.Control(0, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: Base + offset*1000})
-	for _, b := range bodies {
-		s.Control(0, b)
+// SnapshotOf adds a complete snapshot that has the control records and then the metadata
+// records between its header and footer.
+func (n *Node) SnapshotOf(records []metadata.Record, endOffset int64, epoch int32, controls ...metadata.Control) *Node {
+	// A snapshot has the format of a segment that starts at offset 0.
+	snapshot := &Node{}
+	snapshot.Control(0, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: Base + endOffset*millisPerOffset})
+	for _, control := range controls {
+		snapshot.Control(0, control)
 	}
 	if len(records) > 0 {
-		s.Append(0, records...)
+		snapshot.Append(0, records...)
 	}
-	s.Control(0, &metadata.SnapshotFooterRecord{})
-	n.Extra[metalog.PartitionDir+"/"+metalog.SnapshotName(offset, epoch)] = s.log
+	snapshot.Control(0, &metadata.SnapshotFooterRecord{})
+
+	n.Extra[path.Join(metalog.PartitionDir, metalog.SnapshotName(endOffset, epoch))] = snapshot.segment
 	return n
 }
 
-// Size returns how many bytes the log has.
-func (n *Node) Size() int { return len(n.log) }
-
-// Control appends a batch with a control record.
-func (n *Node) Control(epoch int32, body metadata.Control) *Node {
-	b := record.NewBatch(n.next, epoch, Base+n.next*1000+n.Late)
-	b.Attributes = record.ControlAttributes
-	return n.batch(b, []record.Record{{Key: record.ControlKey(body.ControlType()), Value: body.Append(nil, metadata.ControlVersion)}})
-}
-
-func (n *Node) batch(b record.Batch, list []record.Record) *Node {
-	n.log = record.AppendBatch(n.log, b, list)
-	n.next += int64(len(list))
-	return n
-}
-
-// Flip flips a bit of the log, at a position from its end.
-func (n *Node) Flip(fromEnd int) *Node {
-	n.log[len(n.log)-fromEnd] ^= 1
-	return n
-}
-
-// Clone returns a copy of the directory for another node, whose log then goes its own way.
-func (n *Node) Clone(id int32) *Node {
-	c := NewNode(id)
-	c.log, c.first, c.next, c.Quorum = append([]byte{}, n.log...), n.first, n.next, n.Quorum
-	return c
-}
-
-// Heard writes a quorum-state with what the node has heard.
+// Heard sets the quorum-state file to the given epoch, leader ID and vote.
 func (n *Node) Heard(epoch, leader, voted int32) *Node {
-	n.Quorum = fmt.Sprintf(`{"leaderId":%d,"leaderEpoch":%d,"votedId":%d,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`, leader, epoch, voted)
+	const format = `{"leaderId":%d,"leaderEpoch":%d,"votedId":%d,` +
+		`"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
+	n.Quorum = fmt.Sprintf(format, leader, epoch, voted)
 	return n
 }
 
-// Dir returns the path of the directory in Files.
+// Size returns the size of the segment in bytes.
+func (n *Node) Size() int { return len(n.segment) }
+
+// Flip inverts one bit of the segment. fromEnd selects the byte, and is 1 for the last.
+func (n *Node) Flip(fromEnd int) *Node {
+	n.segment[len(n.segment)-fromEnd] ^= 1
+	return n
+}
+
+// Clone returns a node with the given ID and an independent copy of n's segment and
+// quorum state. Snapshots, other extra files and the directory ID are not copied.
+func (n *Node) Clone(id int32) *Node {
+	clone := NewNode(id)
+	clone.segment = append([]byte{}, n.segment...) // never nil, so the clone has a segment file
+	clone.startOffset = n.startOffset
+	clone.endOffset = n.endOffset
+	clone.Quorum = n.Quorum
+	return clone
+}
+
+// Dir returns the path of the log directory in the result of [Node.Files].
 func (n *Node) Dir() string { return fmt.Sprintf("node%d", n.ID) }
 
-// Files returns the files of the directory.
+// Files returns a file system that contains the log directory.
 func (n *Node) Files() fstest.MapFS {
-	dir := n.Dir()
-	files := fstest.MapFS{
-		dir + "/meta.properties": {Data: fmt.Appendf(nil, "version=1\ncluster.id=%s\nnode.id=%d\n", ClusterID, n.ID)},
+	files := fstest.MapFS{}
+	add := func(name string, data []byte) {
+		files[n.Dir()+"/"+name] = &fstest.MapFile{Data: data, Mode: 0o644}
 	}
+
+	properties := fmt.Appendf(nil, "version=1\ncluster.id=%s\nnode.id=%d\n", ClusterID, n.ID)
 	if n.Directory != "" {
-		meta := files[dir+"/meta.properties"]
-		meta.Data = fmt.Appendf(meta.Data, "directory.id=%s\n", n.Directory)
+		properties = fmt.Appendf(properties, "directory.id=%s\n", n.Directory)
 	}
-	if n.log != nil {
-		files[dir+"/"+metalog.PartitionDir+"/"+metalog.SegmentName(n.first)] = &fstest.MapFile{Data: n.log}
+	add("meta.properties", properties)
+
+	if n.segment != nil {
+		add(path.Join(metalog.PartitionDir, metalog.SegmentName(n.startOffset)), n.segment)
 	}
 	if n.Quorum != "" {
-		files[dir+"/"+metalog.PartitionDir+"/quorum-state"] = &fstest.MapFile{Data: []byte(n.Quorum)}
+		add(path.Join(metalog.PartitionDir, "quorum-state"), []byte(n.Quorum))
 	}
 	for name, data := range n.Extra {
-		files[dir+"/"+name] = &fstest.MapFile{Data: data}
-	}
-	for _, f := range files {
-		f.Mode = 0o644
+		add(name, data)
 	}
 	return files
 }
 
-// Log returns the directory as a log.
+// Log opens the node's metadata log. A node that has only meta.properties is opened as a
+// formatted directory that Kafka has never used.
 func (n *Node) Log(tb testing.TB) *metalog.Log {
 	tb.Helper()
-	files, partition := n.Files(), n.Dir()+"/"+metalog.PartitionDir
+	files := n.Files()
+	dir := path.Join(n.Dir(), metalog.PartitionDir)
 	if len(files) == 1 {
-		files[n.Dir()+"/bootstrap.checkpoint"] = &fstest.MapFile{}
-		partition = n.Dir()
+		dir = n.Dir()
+		files[path.Join(dir, "bootstrap.checkpoint")] = &fstest.MapFile{}
 	}
-	return open(tb, files, partition)
-}
 
-// Logs returns the logs below a folder of the corpus of real clusters, by the name of the node's directory.
-func Logs(tb testing.TB, corpusDir, scenario, below string) map[string]*metalog.Log {
-	tb.Helper()
-	files := corpus.Load(tb, corpusDir, scenario)
-	dirs, err := metalog.Find(files, scenario+"/"+below, scenario+"/"+below)
-	if err != nil || len(dirs) == 0 {
-		tb.Fatalf("%s/%s: %d logs, %v", scenario, below, len(dirs), err)
-	}
-	logs := map[string]*metalog.Log{}
-	for _, dir := range dirs {
-		logs[strings.TrimPrefix(dir.Path, scenario+"/"+below+"/")] = dir.Log
-	}
-	return logs
-}
-
-func open(tb testing.TB, files fstest.MapFS, dir string) *metalog.Log {
-	tb.Helper()
 	log, err := metalog.OpenLog(files, dir, dir)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	return log
+}
+
+// Logs opens every metadata log in subdir of a scenario in the corpus of real clusters.
+// The keys are the paths of the log directories relative to subdir.
+func Logs(tb testing.TB, corpusDir, scenario, subdir string) map[string]*metalog.Log {
+	tb.Helper()
+	root := scenario + "/" + subdir
+	dirs, err := metalog.Find(corpus.Load(tb, corpusDir, scenario), root, root)
+	if err != nil || len(dirs) == 0 {
+		tb.Fatalf("found %d logs in %s, want at least 1 (error: %v)", len(dirs), root, err)
+	}
+
+	logs := map[string]*metalog.Log{}
+	for _, dir := range dirs {
+		logs[strings.TrimPrefix(dir.Path, root+"/")] = dir.Log
+	}
+	return logs
 }
