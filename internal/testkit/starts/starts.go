@@ -1,20 +1,19 @@
-// Package starts has situations in which Kafka nodes are started, for tests: a healthy cluster, what people, machines and power failures did to its
-// files, and what released servers then did. ORIGIN.md in testdata/starts explains the fields.
+// Package starts provides recorded experiments in which Kafka nodes were started on
+// modified files.
+//
+// Each [Situation] begins with a healthy cluster, its base. A list of operations then
+// imitates an operator's mistake, a hardware fault or a power failure. The situation also
+// records what a released Kafka version did when it was started on the result.
+// testdata/starts/ORIGIN.md describes the data.
 package starts
 
 import (
-	"bufio"
-	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -22,30 +21,42 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 )
 
-// Situation is a healthy cluster and the changes made to it, with what Kafka did when the nodes were started.
+// Situation is one experiment.
 type Situation struct {
-	ID, Release, Base string
-	Nodes             []string
-	// Changes are what happened, in words, and Ops what this did to the files.
+	ID string
+	// Release is the Kafka version that was started.
+	Release string
+	// Base is the key of the healthy cluster in [Bases].
+	Base string
+	// Nodes are the names of the nodes.
+	Nodes []string
+
+	// Changes describe in words what happened to the cluster.
 	Changes []string
-	Ops     []Op
-	// Outcome and Message are what Kafka did. Free is set where a warning is as good as silence.
-	Outcome, Message, Free string
+	// Ops are the effects of those changes on the files.
+	Ops []Op
+
+	// Outcome classifies what Kafka did, and Message is what it logged.
+	Outcome string
+	Message string
+	// Free is not empty if a prediction may either warn or stay silent.
+	Free string
 }
 
-// Bases are healthy clusters by their names, TOPOLOGY-RELEASE, each with its files.
+// Bases holds the files of each healthy cluster. The keys have the form TOPOLOGY-RELEASE.
 type Bases map[string]fstest.MapFS
 
-// Load reads the healthy clusters and the situations in testdata/starts, which is the directory dir.
+// Load reads the healthy clusters and the generated situations. dir is the path of
+// testdata/starts.
 func Load(tb testing.TB, dir string) (Bases, []*Situation) {
 	tb.Helper()
 	bases := Bases{}
-	for name, file := range corpus.Load(tb, dir, "bases") {
-		base, rest, _ := strings.Cut(name, "/")
+	for path, file := range corpus.Load(tb, dir, "bases") {
+		base, name, _ := strings.Cut(path, "/")
 		if bases[base] == nil {
 			bases[base] = fstest.MapFS{}
 		}
-		bases[base][rest] = file
+		bases[base][name] = file
 	}
 	return bases, readSituations(tb, filepath.Join(dir, "cases.jsonl.gz"))
 }
@@ -56,131 +67,53 @@ func LoadHandMade(tb testing.TB, dir string) []*Situation {
 	return readSituations(tb, filepath.Join(dir, "handmade.jsonl.gz"))
 }
 
-func readSituations(tb testing.TB, file string) []*Situation {
+// readSituations reads a gzip-compressed file with one JSON object per line.
+func readSituations(tb testing.TB, path string) []*Situation {
 	tb.Helper()
-	data, err := os.ReadFile(file)
+	file, err := os.Open(path)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	unpacked, err := gzip.NewReader(bytes.NewReader(data))
+	defer file.Close()
+
+	decompressed, err := gzip.NewReader(file)
 	if err != nil {
-		tb.Fatal(err)
+		tb.Fatalf("%s: %v", path, err)
 	}
-	var all []*Situation
-	for lines := json.NewDecoder(bufio.NewReader(unpacked)); ; {
-		s := &Situation{}
-		switch err := lines.Decode(s); {
-		case errors.Is(err, io.EOF):
-			return all
-		case err != nil:
-			tb.Fatal(err)
+
+	var situations []*Situation
+	decoder := json.NewDecoder(decompressed)
+	for {
+		situation := &Situation{}
+		err := decoder.Decode(situation)
+		if errors.Is(err, io.EOF) {
+			return situations
 		}
-		all = append(all, s)
+		if err != nil {
+			tb.Fatalf("%s: %v", path, err)
+		}
+		situations = append(situations, situation)
 	}
 }
 
-// Files returns the files of the situation before the nodes start: NODE.properties, and NODE/DIRECTORY/… for their disks.
+// Files returns the files on which the nodes were started: the configuration of each node
+// as NODE.properties, and its log directories as NODE/DIRECTORY.
 func (s *Situation) Files(bases Bases) fstest.MapFS {
-	base, files := bases[s.Base], fstest.MapFS{}
-	for name, file := range base {
-		if rest, ok := strings.CutPrefix(name, "now/"); ok {
-			files[rest] = file
-		} else if strings.HasSuffix(name, ".properties") && !strings.Contains(name, "/") {
+	base := bases[s.Base]
+
+	// A base has the configurations at its root, and the latest state of the disks in now/.
+	files := fstest.MapFS{}
+	for path, file := range base {
+		isConfig := strings.HasSuffix(path, ".properties") && !strings.Contains(path, "/")
+		if name, ok := strings.CutPrefix(path, "now/"); ok {
 			files[name] = file
+		} else if isConfig {
+			files[path] = file
 		}
 	}
+
 	for _, op := range s.Ops {
 		op.apply(files, base)
 	}
 	return files
-}
-
-// Op is a change to a file, as a name, a path and what it needs:
-//
-//	set NODE KEY VALUE, meta FILE KEY VALUE       a line of a configuration or of a meta.properties; null takes it out
-//	write FILE TEXT, mkdir PATH, remove PATH
-//	copy PATH SOURCE, move FROM TO                the source is in the base: fresh/… is only formatted, old/… an older state, now/… the last one
-//	cut FILE SIZE, zero FILE FROM                 the rest is gone, or NUL bytes
-//	pad FILE COUNT, flip FILE AT                  NUL bytes more, or one wrong byte
-type Op []any
-
-func (o Op) text(i int) string {
-	s, _ := o[i].(string)
-	return s
-}
-
-func (o Op) apply(files, base fstest.MapFS) {
-	name := o.text(1)
-	switch o[0] {
-	case "set":
-		name += ".properties"
-		write(files, name, property(files[name].Data, o.text(2), o[3]))
-	case "write":
-		write(files, name, []byte(o.text(2)))
-	case "mkdir":
-		files[name] = &fstest.MapFile{Mode: fs.ModeDir | 0o755}
-	case "remove":
-		remove(files, name)
-	case "copy":
-		remove(files, name)
-		put(files, name, o.text(2), base)
-	case "move":
-		moved := maps.Clone(files)
-		remove(files, o.text(2))
-		put(files, o.text(2), name, moved)
-		remove(files, name)
-	default:
-		if f := files[name]; f != nil { // an operation before may have taken it away
-			write(files, name, o.damage(bytes.Clone(f.Data)))
-		}
-	}
-}
-
-// damage changes the content of a file.
-func (o Op) damage(data []byte) []byte {
-	number, _ := o[2].(float64)
-	at := min(int(number), len(data))
-	switch o[0] {
-	case "meta":
-		return property(data, o.text(2), o[3])
-	case "cut":
-		return data[:at]
-	case "zero":
-		clear(data[at:])
-	case "pad":
-		return append(data, make([]byte, int(number))...)
-	case "flip":
-		if at < len(data) {
-			data[at] ^= 0xFF
-		}
-	default:
-		panic(fmt.Sprintf("there is no operation %v", o))
-	}
-	return data
-}
-
-func write(files fstest.MapFS, name string, data []byte) {
-	files[name] = &fstest.MapFile{Data: data, Mode: 0o644}
-}
-
-func remove(files fstest.MapFS, name string) {
-	maps.DeleteFunc(files, func(other string, _ *fstest.MapFile) bool { return other == name || strings.HasPrefix(other, name+"/") })
-}
-
-// put copies what is at a path of source.
-func put(files fstest.MapFS, to, from string, source fstest.MapFS) {
-	for name, file := range source {
-		if rest, ok := strings.CutPrefix(name, from); ok && (rest == "" || rest[0] == '/') {
-			files[to+rest] = file
-		}
-	}
-}
-
-// property sets a line of a properties file; nil takes it out.
-func property(data []byte, key string, value any) []byte {
-	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(string(data)), "\n"), func(line string) bool { return strings.HasPrefix(line, key+"=") })
-	if value != nil {
-		lines = append(lines, fmt.Sprintf("%s=%v", key, value))
-	}
-	return []byte(strings.Join(lines, "\n") + "\n")
 }
