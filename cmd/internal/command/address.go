@@ -70,7 +70,8 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 
 // normalizeAddresses returns args with every address in the kafka:// form. bootstrap, the
 // value of a --bootstrap flag, is inserted at sourceIndex, or appended if there are fewer
-// arguments. An existing file takes precedence over an address of the same name.
+// arguments. If onlyFirst is set, the arguments after the first are left unchanged. An
+// existing file takes precedence over an address of the same name.
 func normalizeAddresses(args []string, bootstrap string, sourceIndex int, onlyFirst bool) []string {
 	if bootstrap != "" {
 		if !cli.IsCluster(bootstrap) {

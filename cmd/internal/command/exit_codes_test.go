@@ -30,7 +30,8 @@ func exitCodes(session string) []string {
 // that the page shows. Tests call it even with -update, which would otherwise record a new
 // failure as the expected output.
 func checkExitCodes(shown, printed string) error {
-	got, want := exitCodes(printed), exitCodes(shown)
+	got := exitCodes(printed)
+	want := exitCodes(shown)
 	if slices.Equal(got, want) {
 		return nil
 	}
@@ -44,9 +45,9 @@ func TestCheckExitCodesComparesEachCommand(t *testing.T) {
 		printed string
 		wantErr bool
 	}{
-		{"$ a\nanother error\n(exit code 3)\n$ b\n", false},
-		{"$ a\nok\n$ b\nok\n", true},
-		{"$ a\nok\n$ b\nerror\n(exit code 3)\n", true},
+		{printed: "$ a\nanother error\n(exit code 3)\n$ b\n", wantErr: false},
+		{printed: "$ a\nok\n$ b\nok\n", wantErr: true},
+		{printed: "$ a\nok\n$ b\nerror\n(exit code 3)\n", wantErr: true},
 	}
 	for _, test := range tests {
 		if err := checkExitCodes(firstFails, test.printed); (err != nil) != test.wantErr {
@@ -62,13 +63,44 @@ func TestUpdateKeepsExitCodes(t *testing.T) {
 		printed string
 		want    string // empty if the update must fail
 	}{
-		{"new output", "old\n", "new\n", "new\n"},
-		{"new output of a failure", "old\n(exit code 1)\n", "new\n(exit code 1)\n", "new\n(exit code 1)\n"},
-		{"shortened failure", "a\n…\n(exit code 1)\n", "a\nb\n(exit code 1)\n", "a\n…\n(exit code 1)\n"},
-		{"starts to fail", "ok\n", "error\n(exit code 3)\n", ""},
-		{"starts to succeed", "error\n(exit code 3)\n", "ok\n", ""},
-		{"fails differently", "error\n(exit code 1)\n", "error\n(exit code 2)\n", ""},
-		{"failure hidden by an ellipsis", "a\n…\n", "a\nerror\n(exit code 3)\n", ""},
+		{
+			name:    "new output",
+			shown:   "old\n",
+			printed: "new\n",
+			want:    "new\n",
+		},
+		{
+			name:    "new output of a failure",
+			shown:   "old\n(exit code 1)\n",
+			printed: "new\n(exit code 1)\n",
+			want:    "new\n(exit code 1)\n",
+		},
+		{
+			name:    "shortened failure",
+			shown:   "a\n…\n(exit code 1)\n",
+			printed: "a\nb\n(exit code 1)\n",
+			want:    "a\n…\n(exit code 1)\n",
+		},
+		{
+			name:    "starts to fail",
+			shown:   "ok\n",
+			printed: "error\n(exit code 3)\n",
+		},
+		{
+			name:    "starts to succeed",
+			shown:   "error\n(exit code 3)\n",
+			printed: "ok\n",
+		},
+		{
+			name:    "fails differently",
+			shown:   "error\n(exit code 1)\n",
+			printed: "error\n(exit code 2)\n",
+		},
+		{
+			name:    "failure hidden by an ellipsis",
+			shown:   "a\n…\n",
+			printed: "a\nerror\n(exit code 3)\n",
+		},
 	}
 	page := func(output string) string { return "```console\n$ kraftctl x\n" + output + "```\n" }
 	for _, test := range tests {

@@ -2,6 +2,7 @@ package command_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -11,54 +12,64 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 )
 
-// grammar are the flags that mean the same in every command, with their shorthands, and the names that other tools have for them.
-var grammar = []struct {
-	name, shorthand string
-	not             []string
+// standardFlags lists the flags that have the same meaning in every command.
+var standardFlags = []struct {
+	name string
+	// shorthand is reserved for this flag.
+	shorthand      string
+	needsShorthand bool
+	// synonyms are names from other tools, which no flag may have.
+	synonyms []string
 }{
-	{"output", "o", nil},
-	{"out", "", []string{"output-file", "file", "dest"}},
-	{"dry-run", "", []string{"print", "preview", "plan-only"}},
-	{"config", "c", []string{"properties", "server-properties"}},
-	{"at", "", []string{"time", "when"}},
-	{"from", "", []string{"since", "start", "after"}},
-	{"to", "", []string{"end", "before"}},
-	{"cluster-id", "t", nil},
-	{"kafka-version", "", []string{"kafka"}},
-	{"topic", "", []string{"topics"}},
+	{name: "output", shorthand: "o", needsShorthand: true},
+	{name: "out", synonyms: []string{"output-file", "file", "dest"}},
+	{name: "dry-run", synonyms: []string{"print", "preview", "plan-only"}},
+	{name: "config", shorthand: "c", needsShorthand: true, synonyms: []string{"properties", "server-properties"}},
+	{name: "at", synonyms: []string{"time", "when"}},
+	{name: "from", synonyms: []string{"since", "start", "after"}},
+	{name: "to", synonyms: []string{"end", "before"}},
+	{name: "cluster-id", shorthand: "t"},
+	{name: "kafka-version", synonyms: []string{"kafka"}},
+	{name: "topic", synonyms: []string{"topics"}},
 }
 
-// TestGrammar walks the command tree: a flag means the same everywhere.
-func TestGrammar(t *testing.T) {
-	var visit func(cmd *cobra.Command)
-	visit = func(cmd *cobra.Command) {
-		if cmd.Name() == "completion" {
-			return
+func TestFlagsAreConsistent(t *testing.T) {
+	for _, cmd := range allCommands(command.Tree()) {
+		if strings.HasPrefix(commandName(cmd), "completion") {
+			continue // defined by cobra
 		}
-		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { checkFlag(t, cmd, f) })
-		for _, sub := range cmd.Commands() {
-			visit(sub)
-		}
+		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+			checkFlagName(t, cmd, flag)
+			if flag.Name == "output" && !hasStandardFormats(flag) {
+				t.Errorf("%s --output: register it with cli.RegisterOutput", cmd.CommandPath())
+			}
+		})
 	}
-	visit(command.Tree())
 }
 
-func checkFlag(t *testing.T, cmd *cobra.Command, f *pflag.Flag) {
-	for _, g := range grammar {
+// checkFlagName compares the name and the shorthand of flag with standardFlags.
+func checkFlagName(t *testing.T, cmd *cobra.Command, flag *pflag.Flag) {
+	t.Helper()
+	for _, standard := range standardFlags {
+		sameName := flag.Name == standard.name
+		sameShorthand := flag.Shorthand == standard.shorthand
 		switch {
-		case slices.Contains(g.not, f.Name):
-			t.Errorf("%s --%s: call it --%s", cmd.CommandPath(), f.Name, g.name)
-		case f.Name == g.name && f.Shorthand != "" && f.Shorthand != g.shorthand, f.Name != g.name && f.Shorthand != "" && f.Shorthand == g.shorthand:
-			t.Errorf("%s: -%s is not --%s", cmd.CommandPath(), f.Shorthand, f.Name)
-		case f.Name == g.name && (f.Name == "output" || f.Name == "config") && f.Shorthand == "":
-			t.Errorf("%s --%s has no -%s", cmd.CommandPath(), f.Name, g.shorthand)
+		case slices.Contains(standard.synonyms, flag.Name):
+			t.Errorf("%s has the flag --%s, want --%s", cmd.CommandPath(), flag.Name, standard.name)
+		case flag.Shorthand != "" && sameName != sameShorthand:
+			t.Errorf("%s: --%s has the shorthand %q, but the standard is %q for --%s",
+				cmd.CommandPath(), flag.Name, flag.Shorthand, standard.shorthand, standard.name)
+		case flag.Shorthand == "" && sameName && standard.needsShorthand:
+			t.Errorf("%s: --%s has no shorthand, want -%s", cmd.CommandPath(), flag.Name, standard.shorthand)
 		}
 	}
-	if f.Name != "output" {
-		return
+}
+
+// hasStandardFormats reports whether an --output flag offers JSON, and text or YAML first.
+func hasStandardFormats(flag *pflag.Flag) bool {
+	choice, ok := flag.Value.(*cli.Value)
+	if !ok || !slices.Contains(choice.Words, cli.OutputJSON) {
+		return false
 	}
-	forms, ok := f.Value.(*cli.Value)
-	if !ok || !slices.Contains(forms.Words, cli.OutputJSON) || !slices.Contains([]string{cli.OutputText, cli.OutputYAML}, forms.Words[0]) {
-		t.Errorf("%s --output: register it with cli.RegisterOutput", cmd.CommandPath())
-	}
+	return choice.Words[0] == cli.OutputText || choice.Words[0] == cli.OutputYAML
 }

@@ -56,8 +56,9 @@ func runNotingHeadlines(args []string, app *cli.App) int {
 
 	var notes strings.Builder
 	for line := range strings.Lines(printed.String()) {
-		if line = strings.TrimSpace(line); hasLongHeadline(line) {
-			fmt.Fprintf(&notes, "wrong headline, longer than %d characters: %s\n", maxHeadline, line)
+		line = strings.TrimSpace(line)
+		if hasLongHeadline(line) {
+			fmt.Fprintf(&notes, "%sheadline, longer than %d characters: %s\n", problemNote, maxHeadline, line)
 		}
 	}
 	if notes.Len() > 0 {
@@ -78,7 +79,8 @@ func hasLongHeadline(line string) bool {
 	if match == nil {
 		return false
 	}
-	headline, rule := match[1], match[2]
+	headline := match[1]
+	rule := match[2]
 	if _, ok := finding.Lookup(rule); !ok {
 		return false
 	}

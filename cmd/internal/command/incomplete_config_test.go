@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
@@ -61,7 +59,8 @@ inter.broker.listener.name=INTERNAL
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=INTERNAL:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT
 sasl.mechanism.controller.protocol=PLAIN
-listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";
+listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule` +
+	` required username="a" password="b";
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 log.dirs=/var/lib/kafka/data
 `
@@ -75,12 +74,14 @@ func TestIncompleteConfigurations(t *testing.T) {
 	}
 
 	for _, sample := range []struct{ name, text, formatFlags string }{
-		{"combined", string(combined), ""},
+		{name: "combined", text: string(combined)},
 		{
-			"dynamic controller", dynamicControllerSample,
-			"--initial-controllers 1@127.0.0.1:1:AAAAAAAAQACAAAAAAAAAAQ,2@127.0.0.1:3:AAAAAAAAQACAAAAAAAAAAw",
+			name: "dynamic controller",
+			text: dynamicControllerSample,
+			formatFlags: "--initial-controllers " +
+				"1@127.0.0.1:1:AAAAAAAAQACAAAAAAAAAAQ,2@127.0.0.1:3:AAAAAAAAQACAAAAAAAAAAw",
 		},
-		{"SASL broker", saslBrokerSample, ""},
+		{name: "SASL broker", text: saslBrokerSample},
 	} {
 		t.Run(sample.name, func(t *testing.T) {
 			t.Parallel()
@@ -127,19 +128,14 @@ func TestIncompleteConfigurations(t *testing.T) {
 }
 
 func TestConfigCommandsAreComplete(t *testing.T) {
-	var visit func(cmd *cobra.Command)
-	visit = func(cmd *cobra.Command) {
+	for _, cmd := range allCommands(command.Tree()) {
 		listed := slices.ContainsFunc(configCommands, func(invocation string) bool {
 			return strings.HasPrefix(invocation, cmd.CommandPath()+" ")
 		})
 		if cmd.Flag("config") != nil && !listed {
 			t.Errorf("%s has a --config flag, but is missing from configCommands", cmd.CommandPath())
 		}
-		for _, sub := range cmd.Commands() {
-			visit(sub)
-		}
 	}
-	visit(command.Tree())
 }
 
 // localSample returns the lines of a sample for the node with an ID, with its log directory

@@ -1,7 +1,6 @@
 package command_test
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -15,20 +14,25 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 )
 
-// guides are the pages whose sessions run in the folder static.
-var guides = []string{"runbooks/incident-guide.md", "guides/inspect-compare.md", "guides/inspect-timeline.md", "guides/inspect-history.md", "guides/inspect-state.md"}
+// inspectGuides lists the pages whose sessions run in the practice directory "static".
+var inspectGuides = []string{
+	"runbooks/incident-guide.md",
+	"guides/inspect-compare.md",
+	"guides/inspect-timeline.md",
+	"guides/inspect-history.md",
+	"guides/inspect-state.md",
+}
 
-// session is a fenced block of one command and its output.
+// session matches a fenced block, and captures its one command and the output.
 var session = regexp.MustCompile("(?m)^```console\n\\$ (.*)\n((?:.*\n)*?)```$")
 
 // TestGuides runs the sessions of the guides and compares their output with the pages.
 // With -update it rewrites the output, but never an exit code.
 func TestGuides(t *testing.T) {
-	docs := practice(t, "static")
-	for _, name := range guides {
+	docs := enterPracticeDir(t, "static")
+	for _, name := range inspectGuides {
 		compareGuide(t, filepath.Join(docs, name))
 	}
 }
@@ -51,7 +55,7 @@ func compareGuide(t *testing.T, path string) {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("%s shows what commands no longer print; run this test with -update and read what changed", path)
+		t.Errorf("%s is out of date; run this test with -update and read the diff", path)
 	}
 }
 
@@ -66,7 +70,8 @@ func refreshSessions(page string, run func(line string) string) (string, error) 
 	current := session.ReplaceAllStringFunc(page, func(block string) string {
 		parts := session.FindStringSubmatch(block)
 		line := withCurrentPlanHash(parts[1], run)
-		shown, printed := parts[2], run(line)
+		shown := parts[2]
+		printed := run(line)
 		if err := checkExitCodes(shown, printed); err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", line, err))
 			return block
@@ -76,15 +81,15 @@ func refreshSessions(page string, run func(line string) string) (string, error) 
 		exit := exitCodeLine.FindString(printed)
 		shown = strings.TrimSuffix(shown, exit)
 		printed = strings.TrimSuffix(printed, exit)
-		if !shortened(shown, printed) {
-			shown = shorten(printed, shown)
+		if !isShortened(shown, printed) {
+			shown = shortenLike(printed, shown)
 		}
 		return "```console\n$ " + line + "\n" + shown + exit + "```"
 	})
 	return current, errors.Join(failures...)
 }
 
-// applyFlag matches the flag with which recover carries out a plan.
+// applyFlag matches the flag with which recover applies a plan.
 var applyFlag = regexp.MustCompile(` --apply [0-9a-f]{64}\b`)
 
 // withCurrentPlanHash replaces the value of --apply in a command line with the hash that the
@@ -98,79 +103,97 @@ func withCurrentPlanHash(line string, run func(line string) string) string {
 	return strings.Replace(line, stale, cmp.Or(current, stale), 1)
 }
 
-// shortened reports whether a text is the output with some of its lines left out, each time with "…" on a line in their place.
-func shortened(text, output string) bool {
+// isShortened reports whether text equals output with runs of lines replaced by a line
+// "…". text must have at least one such line and at least one other.
+func isShortened(text, output string) bool {
+	// Leading line breaks make every match start at the beginning of a line.
 	pieces := strings.Split("\n"+text, "\n…\n")
 	if len(pieces) == 1 || strings.TrimSpace(strings.Join(pieces, "")) == "" {
 		return false
 	}
-	rest, found := strings.CutPrefix("\n"+output, pieces[0]+"\n")
-	for _, piece := range pieces[1 : len(pieces)-1] {
-		at := strings.Index("\n"+rest, "\n"+piece+"\n")
-		if !found || at < 0 {
+
+	rest, ok := strings.CutPrefix("\n"+output, pieces[0]+"\n")
+	if !ok {
+		return false
+	}
+	last := len(pieces) - 1
+	for _, piece := range pieces[1:last] {
+		_, rest, ok = strings.Cut("\n"+rest, "\n"+piece+"\n")
+		if !ok {
 			return false
 		}
-		rest = rest[at+len(piece)+1:]
 	}
-	return found && strings.HasSuffix("\n"+rest, "\n"+pieces[len(pieces)-1])
+	return strings.HasSuffix("\n"+rest, "\n"+pieces[last])
 }
 
-// hash is a digest, which changes with every text of a plan.
-var hash = regexp.MustCompile("[0-9a-f]{64}")
+// planHash matches the hash of a recovery plan, which changes with any text in the plan.
+var planHash = regexp.MustCompile("[0-9a-f]{64}")
 
-// shorten leaves out of each paragraph of an output what comes before the first line that an older, shortened text has as well.
-func shorten(output, old string) string {
+// shortenLike shortens output in the way that old was shortened, if it was. In each
+// paragraph after the first, it omits the lines before the first line that old also has.
+func shortenLike(output, old string) string {
 	if !strings.Contains("\n"+old, "\n…\n") {
 		return output
 	}
-	shown := map[string]bool{}
+
+	inOld := map[string]bool{}
 	for line := range strings.Lines(old) {
-		shown[hash.ReplaceAllString(line, "")] = line != "\n"
+		inOld[planHash.ReplaceAllString(line, "")] = line != "\n"
 	}
+
 	var b strings.Builder
-	keep, left := true, false
+	keeping := true
+	afterEllipsis := false
 	for line := range strings.Lines(output) {
-		keep = keep || shown[hash.ReplaceAllString(line, "")]
-		if keep {
+		if inOld[planHash.ReplaceAllString(line, "")] {
+			keeping = true
+		}
+		if keeping {
 			b.WriteString(line)
-		} else if !left {
+		} else if !afterEllipsis {
 			b.WriteString("…\n")
 		}
-		left = !keep
-		keep = keep && line != "\n"
+
+		afterEllipsis = !keeping
+		if line == "\n" {
+			keeping = false
+		}
 	}
 	return b.String()
 }
 
-// runLine runs a command line, words apart by blanks, and is its output, errors last; a code other than 0 has a line of its own.
+// runLine runs a command line, which is split at spaces, in a reproducible environment.
+// It returns standard output, standard error and, unless it is 0, the exit code.
 func runLine(line string) string {
-	var out, errs bytes.Buffer
-	app := cli.System()
-	app.In, app.Out, app.Err = strings.NewReader(""), &out, &errs
+	app, stdout, stderr := newCapturingApp()
 	app.LookupEnv = func(string) (string, bool) { return "", false }
 	app.Width = 120
 	app.Rand = rand.NewChaCha8([32]byte{})
 	app.Now = func() time.Time { return time.Date(2026, 11, 21, 6, 30, 0, 0, time.UTC) }
+
 	if code := command.Main(strings.Fields(line), app); code != 0 {
-		fmt.Fprintf(&errs, "(exit code %d)\n", code)
+		fmt.Fprintf(stderr, "(exit code %d)\n", code)
 	}
-	return out.String() + errs.String()
+	return stdout.String() + stderr.String()
 }
 
-// practice enters a folder below the directories that testdata/examples/practice.sh unpacks, as a reader of the guides does.
-func practice(t *testing.T, folder string) (docs string) {
+// enterPracticeDir runs testdata/examples/practice.sh, as a reader of the guides does, and
+// changes to subdir of the result. It returns the absolute path of the documentation.
+func enterPracticeDir(t *testing.T, subdir string) (docs string) {
 	t.Helper()
-	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("practice.sh requires sh")
+	}
+	docs, err := filepath.Abs(repoPath("docs"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("no shell to unpack the directories with")
-	}
+	script := filepath.Join(filepath.Dir(docs), "testdata", "examples", "practice.sh")
+
 	dir := filepath.Join(t.TempDir(), "practice")
-	if out, err := exec.Command("sh", filepath.Join(root, "testdata", "examples", "practice.sh"), dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command("sh", script, dir).CombinedOutput(); err != nil {
 		t.Fatalf("practice.sh: %v\n%s", err, out)
 	}
-	t.Chdir(filepath.Join(dir, folder))
-	return filepath.Join(root, "docs")
+	t.Chdir(filepath.Join(dir, subdir))
+	return docs
 }

@@ -1,5 +1,8 @@
 package command_test
 
+// This file checks the JSON that commands print during TestScripts. Each command runs in
+// its own process, so it writes notes to a file, and checkKeys evaluates them at the end.
+
 import (
 	"bytes"
 	"encoding/json"
@@ -7,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -24,189 +28,280 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/keys"
 )
 
-// keysLog is the environment variable with the directory in which the commands of scripts note the keys of the JSON that they print.
+// keysLog names the environment variable that holds the directory for the notes.
 const keysLog = "KRAFTCTL_TEST_KEYS"
 
-// runNotingKeys runs a command as main does, and notes the keys of its report if it prints one as JSON.
+// Each line of the notes starts with one of these prefixes.
+const (
+	commandNote = "command " // a command printed JSON
+	exampleNote = "example " // a jq example in a command's help worked on that JSON
+	problemNote = "wrong "   // the rest of the line is a test failure
+)
+
+// jqExample matches the end of a help example that pipes a report to jq, and captures the
+// jq program.
+var jqExample = regexp.MustCompile(`(?m)\| jq (?:-r )?'?(.*?)'?$`)
+
+// runNotingKeys runs a command, and writes notes about its output if that is a JSON report.
 func runNotingKeys(args []string, app *cli.App) int {
 	dir := os.Getenv(keysLog)
-	if dir == "" || !slices.ContainsFunc(args, func(arg string) bool { return strings.HasSuffix(arg, "json") || strings.HasSuffix(arg, "jsonl") }) {
+	mayPrintJSON := slices.ContainsFunc(args, func(arg string) bool {
+		return strings.HasSuffix(arg, "json") || strings.HasSuffix(arg, "jsonl")
+	})
+	if dir == "" || !mayPrintJSON {
 		return command.Main(args, app)
 	}
+
 	var printed bytes.Buffer
 	app.Out = io.MultiWriter(app.Out, &printed)
 	code := command.Main(args, app)
-	if cmd, _, err := command.Tree().Find(args[1:]); err == nil && cmd.Name() != "export" && !slices.Contains(args, "--jq") {
-		_ = os.WriteFile(filepath.Join(dir, fmt.Sprint(os.Getpid())), []byte(notes(cmd, args, &printed)), 0o600) // the test misses what is not there
+
+	cmd, _, err := command.Tree().Find(args[1:])
+	if err == nil && printsReports(cmd) && !slices.Contains(args, "--jq") {
+		// If the write fails, checkKeys reports the notes as missing.
+		_ = os.WriteFile(filepath.Join(dir, fmt.Sprint(os.Getpid())), []byte(notesOnOutput(cmd, args, &printed)), 0o600)
 	}
 	return code
 }
 
-// notes are lines with what was seen: a command, and what is wrong with the keys that it prints.
-func notes(cmd *cobra.Command, args []string, printed io.Reader) string {
-	var b strings.Builder
-	for documents := json.NewDecoder(printed); ; {
+// printsReports reports whether the table of keys applies to the JSON that cmd prints.
+func printsReports(cmd *cobra.Command) bool {
+	return cmd.Name() != "export"
+}
+
+// notesOnOutput returns the notes about each JSON document that cmd has printed.
+func notesOnOutput(cmd *cobra.Command, args []string, printed io.Reader) string {
+	invocation := strings.Join(args, " ")
+	decoder := json.NewDecoder(printed)
+
+	var notes strings.Builder
+	for {
 		var report any
-		if err := documents.Decode(&report); err != nil {
-			if !errors.Is(err, io.EOF) && b.Len() > 0 {
-				fmt.Fprintf(&b, "wrong %s prints no JSON: %v\n", strings.Join(args, " "), err)
+		if err := decoder.Decode(&report); err != nil {
+			// Output that is not JSON from the start is not a report.
+			if !errors.Is(err, io.EOF) && notes.Len() > 0 {
+				fmt.Fprintf(&notes, "%s%s prints invalid JSON: %v\n", problemNote, invocation, err)
 			}
-			return b.String()
+			return notes.String()
 		}
-		fmt.Fprintln(&b, "command", cmd.CommandPath())
+
+		fmt.Fprintf(&notes, "%s%s\n", commandNote, cmd.CommandPath())
 		for _, example := range jqExample.FindAllStringSubmatch(cmd.Example, -1) {
-			if findsValues(example[1], report) {
-				fmt.Fprintln(&b, "example", cmd.CommandPath(), example[0])
+			if jqFindsValues(example[1], report) {
+				fmt.Fprintf(&notes, "%s%s %s\n", exampleNote, cmd.CommandPath(), example[0])
 			}
 		}
-		for _, wrong := range wrongKeys(report) {
-			fmt.Fprintf(&b, "wrong %s: %s\n", strings.Join(args, " "), wrong)
+		for _, problem := range keyProblems(report) {
+			fmt.Fprintf(&notes, "%s%s: %s\n", problemNote, invocation, problem)
 		}
 	}
 }
 
-// jqExample is the end of an example in a help text that gives a report to jq.
-var jqExample = regexp.MustCompile(`(?m)\| jq (?:-r )?'?(.*?)'?$`)
-
-// findsValues reports whether a jq program prints something of a report, and no null: that is what jq makes of a key that is not there.
-func findsValues(program string, report any) bool {
+// jqFindsValues reports whether a jq program produces output for report, and that output
+// has no null, which jq yields for a missing key.
+func jqFindsValues(program string, report any) bool {
 	query, err := gojq.Parse("[" + program + `] | length > 0 and (tojson | contains("null") | not)`)
 	if err != nil {
 		return false
 	}
-	found, _ := query.Run(report).Next()
-	return found == true
+	result, _ := query.Run(report).Next()
+	return result == true
 }
 
-// checkKeys looks, once all scripts have run, at what they noted in dir: each key is in the table and has its type there, each command that
-// can print JSON has done so, and the examples in its help work on that.
+// checkKeys reports the problems in the notes in dir. If all scripts have run, it also
+// checks that they covered the JSON output and the jq examples of every command.
 func checkKeys(t *testing.T, dir string) {
-	seen := map[string]bool{}
+	t.Helper()
+	notes := readNotes(t, dir)
+	for note := range notes {
+		if strings.HasPrefix(note, problemNote) {
+			t.Error(note)
+		}
+	}
+
+	filter := flag.Lookup("test.run").Value.String()
+	if filter != "" && filter != "TestScripts" {
+		return
+	}
+
+	for _, cmd := range allCommands(command.Tree()) {
+		if !printsReports(cmd) {
+			continue
+		}
+		output := cmd.Flags().Lookup("output")
+		supportsJSON := output != nil && strings.Contains(output.Usage, "json")
+		if supportsJSON && !notes[commandNote+cmd.CommandPath()] {
+			t.Errorf("no script runs %s --output json", cmd.CommandPath())
+		}
+		for _, example := range jqExample.FindAllString(cmd.Example, -1) {
+			if !notes[exampleNote+cmd.CommandPath()+" "+example] {
+				t.Errorf("%s: the example %s finds nothing in any report of the scripts", cmd.CommandPath(), example)
+			}
+		}
+	}
+}
+
+// readNotes returns the set of lines in the files in dir.
+func readNotes(t *testing.T, dir string) map[string]bool {
+	t.Helper()
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	notes := map[string]bool{}
 	for _, file := range files {
-		noted, err := os.ReadFile(filepath.Join(dir, file.Name()))
+		data, err := os.ReadFile(filepath.Join(dir, file.Name()))
 		if err != nil {
 			t.Fatal(err)
 		}
-		for line := range strings.Lines(string(noted)) {
-			if line = strings.TrimSpace(line); strings.HasPrefix(line, "wrong ") && !seen[line] {
-				t.Error(line)
-			}
-			seen[line] = true
+		for line := range strings.Lines(string(data)) {
+			notes[strings.TrimSpace(line)] = true
 		}
 	}
-	if some := flag.Lookup("test.run").Value.String(); some != "" && some != "TestScripts" {
-		return
-	}
-	var visit func(cmd *cobra.Command)
-	visit = func(cmd *cobra.Command) {
-		if form := cmd.Flags().Lookup("output"); form != nil && strings.Contains(form.Usage, "json") && cmd.Name() != "export" && !seen["command "+cmd.CommandPath()] {
-			t.Errorf("no script runs %s --output json", cmd.CommandPath())
-		}
-		for _, example := range jqExample.FindAllString(cmd.Example, -1) {
-			if cmd.Name() != "export" && !seen["example "+cmd.CommandPath()+" "+example] {
-				t.Errorf("%s: the example %s finds nothing in any report of the scripts", cmd.CommandPath(), example)
-			}
-		}
-		for _, sub := range cmd.Commands() {
-			visit(sub)
-		}
-	}
-	visit(command.Tree())
+	return notes
 }
 
-// wrongKeys finds the keys of a report that the table does not have, or with another type.
-func wrongKeys(report any) (wrong []string) {
-	switch v := report.(type) {
+// keyProblems describes each key in report that is missing from the table of keys or has
+// a different type there.
+func keyProblems(report any) []string {
+	var problems []string
+	switch report := report.(type) {
 	case []any:
-		for _, element := range v {
-			wrong = append(wrong, wrongKeys(element)...)
+		for _, element := range report {
+			problems = append(problems, keyProblems(element)...)
 		}
 	case map[string]any:
-		for name, value := range v {
-			i, known := slices.BinarySearchFunc(keys.Table, name, func(k keys.Key, name string) int { return strings.Compare(k.Name, name) })
+		for name, value := range report {
+			key, known := lookupKey(name)
 			switch {
 			case !known:
-				wrong = append(wrong, fmt.Sprintf("%s is not in the table of keys", name))
-			case !fits(keys.Table[i].Type, value):
-				wrong = append(wrong, fmt.Sprintf("%s is no %s: %v", name, keys.Table[i].Type, value))
-			case keys.Table[i].Type == keys.Object || keys.Table[i].Type == keys.Objects:
-				wrong = append(wrong, wrongKeys(value)...)
+				problems = append(problems, name+" is not in the table of keys")
+			case !hasType(value, key.Type):
+				problems = append(problems, fmt.Sprintf("%s is %v, want type %q", name, value, key.Type))
+			case key.Type == keys.Object || key.Type == keys.Objects:
+				problems = append(problems, keyProblems(value)...)
 			}
 		}
 	}
-	return wrong
+	return problems
 }
 
-// fits reports whether a decoded value has a type.
-func fits(t keys.Type, value any) bool {
-	elements := func(of keys.Type) bool {
-		list, ok := value.([]any)
-		return ok && !slices.ContainsFunc(list, func(v any) bool { return !fits(of, v) })
+func lookupKey(name string) (keys.Key, bool) {
+	i, found := slices.BinarySearchFunc(keys.Table, name, func(key keys.Key, name string) int {
+		return strings.Compare(key.Name, name)
+	})
+	if !found {
+		return keys.Key{}, false
 	}
-	named := func(of keys.Type) bool {
-		object, ok := value.(map[string]any)
-		for _, v := range object {
-			ok = ok && fits(of, v)
-		}
-		return ok
-	}
-	ok := false
-	switch t {
+	return keys.Table[i], true
+}
+
+// hasType reports whether a decoded JSON value has the given type.
+func hasType(value any, typ keys.Type) bool {
+	switch typ {
 	case keys.Text:
-		_, ok = value.(string)
+		return is[string](value)
 	case keys.Number:
-		_, ok = value.(float64)
+		return is[float64](value)
 	case keys.Bool:
-		_, ok = value.(bool)
+		return is[bool](value)
 	case keys.Time:
 		text, _ := value.(string)
 		_, err := time.Parse(time.RFC3339, text)
-		ok = err == nil
+		return err == nil
 	case keys.Object:
-		_, ok = value.(map[string]any)
+		return is[map[string]any](value)
 	case keys.Texts:
-		ok = elements(keys.Text)
+		return isListOf[string](value)
 	case keys.Numbers:
-		ok = elements(keys.Number)
+		return isListOf[float64](value)
 	case keys.Objects:
-		ok = elements(keys.Object)
+		return isListOf[map[string]any](value)
 	case keys.TextByName:
-		ok = named(keys.Text)
+		return isMapOf[string](value)
 	case keys.NumberByName:
-		ok = named(keys.Number)
+		return isMapOf[float64](value)
 	case keys.Any:
-		ok = true
+		return true
 	}
+	return false
+}
+
+func is[T any](value any) bool {
+	_, ok := value.(T)
 	return ok
 }
 
-func TestWrongKeys(t *testing.T) {
-	schema, err := keys.Schema("https://example.com/schema")
+func isListOf[T any](value any) bool {
+	list, ok := value.([]any)
+	return ok && !slices.ContainsFunc(list, func(element any) bool { return !is[T](element) })
+}
+
+func isMapOf[T any](value any) bool {
+	object, ok := value.(map[string]any)
+	return ok && isListOf[T](slices.Collect(maps.Values(object)))
+}
+
+// TestKeyProblems checks that keyProblems and the published schema agree on what is valid.
+func TestKeyProblems(t *testing.T) {
+	tests := []struct {
+		name         string
+		report       any
+		wantProblems int
+	}{
+		{
+			name: "valid",
+			report: map[string]any{
+				"nodeId":   1.0,
+				"roles":    []any{"broker"},
+				"time":     "2026-01-02T03:04:05.678Z",
+				"types":    map[string]any{"X": 1.0},
+				"findings": []any{map[string]any{"line": 1.0}},
+			},
+		},
+		{
+			name: "every key invalid",
+			report: []any{map[string]any{
+				"nodeId":   "1",
+				"roles":    "broker",
+				"time":     5.0,
+				"nonsense": true,
+				"findings": []any{map[string]any{"line": nil}},
+			}},
+			wantProblems: 5,
+		},
+	}
+
+	schema := compileReportSchema(t)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := keyProblems(test.report); len(got) != test.wantProblems {
+				t.Errorf("keyProblems(%v) = %q, want %d problems", test.report, got, test.wantProblems)
+			}
+			wantErr := test.wantProblems > 0
+			if err := schema.Validate(test.report); (err != nil) != wantErr {
+				t.Errorf("Validate(%v) = %v, want error: %t", test.report, err, wantErr)
+			}
+		})
+	}
+}
+
+func compileReportSchema(t *testing.T) *jsonschema.Schema {
+	t.Helper()
+	const id = "https://example.com/schema"
+
+	data, err := keys.Schema(id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
+	parsed, err := jsonschema.UnmarshalJSON(bytes.NewReader(data))
 	if err != nil {
 		t.Fatal(err)
 	}
 	compiler := jsonschema.NewCompiler()
-	if err := compiler.AddResource("https://example.com/schema", parsed); err != nil {
+	if err := compiler.AddResource(id, parsed); err != nil {
 		t.Fatal(err)
 	}
-	compiled, err := compiler.Compile("https://example.com/schema")
-	if err != nil {
-		t.Fatal(err)
-	}
-	good := map[string]any{"nodeId": 1.0, "roles": []any{"broker"}, "time": "2026-01-02T03:04:05.678Z", "types": map[string]any{"X": 1.0}, "findings": []any{map[string]any{"line": 1.0}}}
-	if wrong := wrongKeys(good); len(wrong) > 0 || compiled.Validate(good) != nil {
-		t.Errorf("%q, %v", wrong, compiled.Validate(good))
-	}
-	bad := []any{map[string]any{"nodeId": "1", "roles": "broker", "time": 5.0, "nonsense": true, "findings": []any{map[string]any{"line": nil}}}}
-	if wrong := wrongKeys(bad); len(wrong) != 5 || compiled.Validate(bad) == nil {
-		t.Errorf("%q", wrong)
-	}
+	return compiler.MustCompile(id)
 }

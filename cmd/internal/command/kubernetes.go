@@ -27,11 +27,12 @@ func acceptKubernetesAddresses(app *cli.App, cmd *cobra.Command) {
 		acceptKubernetesAddresses(app, sub)
 	}
 
+	isInspect := cmd.Name() == "inspect" || (cmd.HasParent() && cmd.Parent().Name() == "inspect")
 	var resolve func(args []string) ([]string, error)
 	switch {
 	case slices.Contains(readEveryVolume, cmd.CommandPath()):
 		resolve = app.ExpandWorkloads
-	case cmd.Name() == "inspect" || cmd.HasParent() && cmd.Parent().Name() == "inspect":
+	case isInspect:
 		resolve = func(args []string) ([]string, error) { return resolveSinglePods(app, args) }
 	default:
 		return

@@ -16,11 +16,14 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 )
 
-// readers are the commands that read a metadata log. None may take more than 256 MiB. A lower limit for a small log would fail by chance: Linux
-// counts the memory that this test has when it starts them.
-var readers = []struct {
+// maxMemoryMiB is the limit for the peak memory of every command. A lower limit for small
+// logs would be flaky, because Linux counts the test's own memory when it starts a child.
+const maxMemoryMiB = 256
+
+// logReaders lists the commands that read a metadata log. DIR is the log directory.
+var logReaders = []struct {
 	line string
-	// always means that it runs in every test, as it goes through all records.
+	// always runs the command even without KRAFTCTL_BIG_LOG, because it visits every record.
 	always bool
 }{
 	{line: "backup DIR --out DIR.tar.zst", always: true},
@@ -58,43 +61,66 @@ var readers = []struct {
 	{line: "recover DIR --dead 100,102 --out DIR-seed"},
 }
 
-// TestMemoryIsBounded runs the commands that read a metadata log on a large one, and looks at the most memory that each had. With
-// KRAFTCTL_BIG_LOG, as in 'make conformance-all', the cluster has a million partitions.
+// TestMemoryIsBounded checks the peak memory of the commands on a large metadata log. If
+// KRAFTCTL_BIG_LOG is set, as in 'make conformance-all', the log has a million partitions.
 func TestMemoryIsBounded(t *testing.T) {
-	dir, big := filepath.Join(t.TempDir(), "node"), os.Getenv("KRAFTCTL_BIG_LOG") != ""
-	kraftctl := filepath.Join(filepath.Dir(dir), "kraftctl")
-	// What is made and printed elsewhere takes no memory here: a child begins with that of its parent.
-	generate := exec.Command("go", "run", "../gen/biglog", "--size", "32MiB", dir)
-	if big {
-		generate.Args = append(generate.Args[:3], "--partitions", "1000000", dir)
+	useBigLog := os.Getenv("KRAFTCTL_BIG_LOG") != ""
+	kraftctl := buildKraftctl(t)
+
+	// The log is generated in another process, so that this process stays small.
+	dir := filepath.Join(t.TempDir(), "node")
+	if useBigLog {
+		runGo(t, "run", "../gen/biglog", "--partitions", "1000000", dir)
+	} else {
+		runGo(t, "run", "../gen/biglog", "--size", "32MiB", dir)
 	}
-	for _, cmd := range []*exec.Cmd{generate, exec.Command("go", "build", "-o", kraftctl, "../../kraftctl")} {
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-	}
-	known := map[string]bool{}
-	for _, r := range readers {
-		known[strings.Join(strings.Fields(r.line)[:2], " ")] = true
-		if !big && !r.always {
+
+	for _, reader := range logReaders {
+		if !useBigLog && !reader.always {
 			continue
 		}
-		t.Run(strings.ReplaceAll(r.line, "DIR", ""), func(t *testing.T) {
-			checkMemory(t, exec.Command(kraftctl, strings.Fields(strings.ReplaceAll(r.line, "DIR", dir))...))
+		t.Run(strings.ReplaceAll(reader.line, "DIR", ""), func(t *testing.T) {
+			args := strings.Fields(strings.ReplaceAll(reader.line, "DIR", dir))
+			checkMemory(t, exec.Command(kraftctl, args...))
 		})
 	}
+}
+
+func TestLogReadersAreComplete(t *testing.T) {
+	listed := map[string]bool{}
+	for _, reader := range logReaders {
+		name, _, _ := strings.Cut(reader.line, " DIR")
+		listed[name] = true
+	}
+
 	inspect, _, err := command.Tree().Find([]string{"inspect"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, sub := range inspect.Commands() {
-		if name := "inspect " + sub.Name(); !sub.Hidden && !known[name] {
-			t.Errorf("%s is missing here", name)
+		if !sub.Hidden && !listed[commandName(sub)] {
+			t.Errorf("%s is missing from logReaders", commandName(sub))
 		}
 	}
 }
 
-// checkMemory runs a command, and reports an error if its peak memory exceeds 256 MiB.
+// buildKraftctl builds the binary and returns its path.
+func buildKraftctl(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "kraftctl")
+	runGo(t, "build", "-o", path, "../../kraftctl")
+	return path
+}
+
+func runGo(t *testing.T, args ...string) {
+	t.Helper()
+	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+		t.Fatalf("go %q: %v\n%s", args, err, out)
+	}
+}
+
+// checkMemory runs a command, and reports an error if its peak memory exceeds the limit.
+// Exit code 1, which means that the command found problems, is accepted.
 func checkMemory(t *testing.T, child *exec.Cmd) {
 	t.Helper()
 	var errs bytes.Buffer
@@ -104,10 +130,10 @@ func checkMemory(t *testing.T, child *exec.Cmd) {
 	}
 
 	state := child.ProcessState
-	used := state.SysUsage().(*syscall.Rusage).Maxrss >> 10
+	used := state.SysUsage().(*syscall.Rusage).Maxrss >> 10 // Maxrss is in KiB
 	t.Logf("%d MiB, %v", used, state.UserTime()+state.SystemTime())
-	if used > 256 {
-		t.Errorf("peak memory = %d MiB, want at most 256 MiB", used)
+	if used > maxMemoryMiB {
+		t.Errorf("peak memory = %d MiB, want at most %d MiB", used, maxMemoryMiB)
 	}
 }
 
@@ -117,21 +143,15 @@ func TestRecoverMemoryIsBounded(t *testing.T) {
 	if os.Getenv("KRAFTCTL_BIG_LOG") == "" {
 		t.Skip("set KRAFTCTL_BIG_LOG=1 to run this test")
 	}
-	kraftctl := filepath.Join(t.TempDir(), "kraftctl")
-	if out, err := exec.Command("go", "build", "-o", kraftctl, "../../kraftctl").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	kraftctl := buildKraftctl(t)
 
 	// After a backup is restored, the replicas have later leader epochs than the metadata.
 	for _, epochsAhead := range []string{"0", "2"} {
 		t.Run("epochs ahead "+epochsAhead, func(t *testing.T) {
 			dir := t.TempDir()
 			node := filepath.Join(dir, "node")
-			generate := exec.Command("go", "run", "../gen/biglog",
+			runGo(t, "run", "../gen/biglog",
 				"--partitions", "1000000", "--collections", dir, "--epochs-ahead", epochsAhead, node)
-			if out, err := generate.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
 			archives, err := filepath.Glob(filepath.Join(dir, "*.tar.zst"))
 			if err != nil || len(archives) != 60 {
 				t.Fatalf("found %d archives, want 60: %v", len(archives), err)

@@ -19,7 +19,9 @@ import (
 //	stale    the pod was replaced by pods/POD.next after the port-forward was opened
 //	hangs    the pod accepts connections and never responds
 func fakePortForward() {
-	file, port := "pods/"+os.Args[1], os.Args[2]
+	file := "pods/" + os.Args[1]
+	port := os.Args[2]
+
 	exit := func(format string, args ...any) {
 		fmt.Fprintf(os.Stderr, format+"\n", args...)
 		os.Exit(1)
@@ -45,7 +47,8 @@ func fakePortForward() {
 
 		const failure = `E0101 00:00:00.000000 1 portforward.go:424] "Unhandled Error" ` +
 			"err=\"an error occurred forwarding 1 -> %s: %s\"\nerror: lost connection to pod"
-		switch target := strings.TrimSpace(string(content)); target {
+		target := strings.TrimSpace(string(content))
+		switch target {
 		case "refuses":
 			exit(failure, port, "dial tcp4 127.0.0.1:"+port+": connect: connection refused")
 		case "stale":

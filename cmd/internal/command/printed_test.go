@@ -17,68 +17,100 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 )
 
-// printed is a command of ours within a message, up to the end of the quote, line or sentence that it stands in, with the quote it may begin with.
-var printed = regexp.MustCompile(`(['\x60]?)\bkraftctl ([a-z][^'"\x60\n;:()]*)`)
+// mentionedCommand matches a kraftctl command in a text, up to the end of the quotation,
+// line or clause. It captures the opening quotation mark, if any, and the arguments.
+var mentionedCommand = regexp.MustCompile(`(['\x60]?)\bkraftctl ([a-z][^'"\x60\n;:()]*)`)
 
-// longFlag is a long flag within a command.
+// longFlag captures the name of a long flag.
 var longFlag = regexp.MustCompile(`\s--([a-z][a-z-]+)`)
 
-// TestPrintedCommandsExist looks through all messages and docs for commands of ours: people type exactly what we print.
+// TestPrintedCommandsExist checks every command that a message or a page mentions, because
+// users type exactly what they read.
 func TestPrintedCommandsExist(t *testing.T) {
-	tree := command.Tree()
-	found := 0
-	check := func(place, text string) {
-		for _, one := range printed.FindAllStringSubmatch(text, -1) {
-			found++
-			if problem := misprinted(tree, one[2], one[1] != ""); problem != "" {
-				t.Errorf("%s: kraftctl %s: %s", place, one[2], problem)
+	const minMentions = 500 // guards against a pattern that no longer matches
+
+	root := command.Tree()
+	mentions := 0
+	for _, source := range repositoryTexts(t) {
+		for _, match := range mentionedCommand.FindAllStringSubmatch(source.text, -1) {
+			mentions++
+			isQuoted := match[1] != ""
+			if problem := mentionProblem(root, match[2], isQuoted); problem != "" {
+				t.Errorf("%s: kraftctl %s: %s", source.location, match[2], problem)
 			}
 		}
 	}
-	err := filepath.WalkDir(filepath.Join("..", "..", ".."), func(path string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case filepath.Ext(path) == ".md" && d.Name() != "CHANGELOG.md":
-			text, err := os.ReadFile(path)
-			check(path, string(text))
-			return err
-		case filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go"):
-			return nil
-		}
-		files := token.NewFileSet()
-		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+	if mentions < minMentions {
+		t.Errorf("found %d mentions of commands, want at least %d", mentions, minMentions)
+	}
+}
+
+// locatedText is a Markdown page or a Go string literal.
+type locatedText struct {
+	location, text string
+}
+
+// repositoryTexts returns all pages except the changelog, and the string literals of all
+// Go files except tests.
+func repositoryTexts(t *testing.T) []locatedText {
+	t.Helper()
+	var texts []locatedText
+	err := filepath.WalkDir(repoPath("."), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		ast.Inspect(file, func(n ast.Node) bool {
-			if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING {
-				text, _ := strconv.Unquote(literal.Value) // the parser has checked it
-				check(files.Position(literal.Pos()).String(), text)
+		switch {
+		case filepath.Ext(path) == ".md" && entry.Name() != "CHANGELOG.md":
+			page, err := os.ReadFile(path)
+			if err != nil {
+				return err
 			}
-			return true
-		})
+			texts = append(texts, locatedText{location: path, text: string(page)})
+		case filepath.Ext(path) == ".go" && !strings.HasSuffix(path, "_test.go"):
+			texts = append(texts, stringLiterals(t, path)...)
+		}
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if found < 500 {
-		t.Errorf("only %d commands were found", found)
-	}
+	return texts
 }
 
-// misprinted says what a printed command names that does not exist. Without quotes it may be a sentence about kraftctl.
-func misprinted(tree *cobra.Command, line string, quoted bool) string {
-	line, _, _ = strings.Cut(line, ", ")
-	cmd, _, err := tree.Find(strings.Fields(line))
-	if err != nil || cmd == tree {
-		return map[bool]string{true: "no such command"}[quoted]
+func stringLiterals(t *testing.T, path string) []locatedText {
+	t.Helper()
+	fset := token.NewFileSet()
+	file, err := parser.ParseFile(fset, path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
 	}
+
+	var texts []locatedText
+	for node := range ast.Preorder(file) {
+		if literal, ok := node.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+			text, _ := strconv.Unquote(literal.Value) // the parser has validated the literal
+			texts = append(texts, locatedText{location: fset.Position(literal.Pos()).String(), text: text})
+		}
+	}
+	return texts
+}
+
+// mentionProblem describes the unknown command or flag in args, or returns "". Unquoted
+// text that names no command is accepted, because it may be a sentence about kraftctl.
+func mentionProblem(root *cobra.Command, args string, isQuoted bool) string {
+	args, _, _ = strings.Cut(args, ", ")
+	cmd, _, err := root.Find(strings.Fields(args))
+	if err != nil || cmd == root {
+		if isQuoted {
+			return "no such command"
+		}
+		return ""
+	}
+
 	cmd.InitDefaultHelpFlag()
-	for _, name := range longFlag.FindAllStringSubmatch(line, -1) {
-		if cmd.Flag(name[1]) == nil {
-			return "unknown flag --" + name[1]
+	for _, match := range longFlag.FindAllStringSubmatch(args, -1) {
+		if cmd.Flag(match[1]) == nil {
+			return "unknown flag --" + match[1]
 		}
 	}
 	return ""

@@ -14,8 +14,8 @@ var (
 	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```$")
 
 	// The free ports and the warning about /tmp depend on the machine that runs the test.
-	port      = regexp.MustCompile(`localhost:\d+`)
-	temporary = regexp.MustCompile(`(?m)^kraftctl: warning: .*/tmp\b.*\n`)
+	localPort  = regexp.MustCompile(`localhost:\d+`)
+	tmpWarning = regexp.MustCompile(`(?m)^kraftctl: warning: .*/tmp\b.*\n`)
 )
 
 // TestReadme pastes the console blocks of the pages for newcomers into a shell and compares
@@ -53,7 +53,7 @@ func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("%s has no console block", args[0])
 	}
 
-	normalize := func(output string) string { return port.ReplaceAllString(mask(ts, output), "") }
+	normalize := func(output string) string { return localPort.ReplaceAllString(mask(ts, output), "") }
 	current := consoleBlock.ReplaceAllStringFunc(page, func(block string) string {
 		want := consoleBlock.FindStringSubmatch(block)[1]
 		got := runSession(ts, want)
@@ -69,7 +69,8 @@ func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
 	case *update:
 		ts.Check(os.WriteFile(args[0], []byte(current), 0o600))
 	default:
-		ts.Fatalf("%s is out of date; run TestReadme with -update and read the diff. Current output:\n%s", args[0], current)
+		ts.Fatalf("%s is out of date; run TestReadme with -update and read the diff. Current output:\n%s",
+			args[0], current)
 	}
 }
 
@@ -87,5 +88,5 @@ func runSession(ts *testscript.TestScript, block string) string {
 	ts.Check(ts.Exec("sh", "session.sh"))
 
 	transcript := strings.ReplaceAll(ts.ReadFile("stdout"), ts.Getenv("WORK"), "/home/me")
-	return temporary.ReplaceAllString(transcript, "")
+	return tmpWarning.ReplaceAllString(transcript, "")
 }

@@ -5,21 +5,46 @@ import (
 	"testing"
 )
 
-// TestRunbook runs the sessions of the guides for bad days, and compares what they show; -update writes what the commands print now.
+// TestRunbook runs the sessions of the backup and recovery guides, each page in a fresh
+// practice directory, and compares their output with the pages. -update rewrites the output.
 func TestRunbook(t *testing.T) {
-	for _, name := range []string{"guides/backup", "guides/bundle", "guides/collect", "guides/ensure", "guides/export", "guides/migrate", "guides/preflight", "runbooks/recovery", "runbooks/recovery-cases", "guides/staging"} {
-		t.Run(name, func(t *testing.T) { compareGuide(t, filepath.Join(practice(t, "."), name+".md")) })
+	pages := []string{
+		"guides/backup", "guides/bundle", "guides/collect", "guides/ensure", "guides/export", "guides/migrate",
+		"guides/preflight", "guides/staging", "runbooks/recovery", "runbooks/recovery-cases",
+	}
+	for _, page := range pages {
+		t.Run(page, func(t *testing.T) {
+			docs := enterPracticeDir(t, ".")
+			compareGuide(t, filepath.Join(docs, page+".md"))
+		})
 	}
 }
 
-func TestShortened(t *testing.T) {
+func TestIsShortened(t *testing.T) {
 	const output = "a\nb\nc\nd\n"
-	for text, want := range map[string]bool{
-		"a\n…\nd\n": true, "…\nd\n": true, "a\n…\n": true, "a\n…\nc\n…\n": true, "a\nb\n…\nc\nd\n": true, "…\nb\n…\nd\n": true,
-		output: false, "…\n": false, "b\n…\n": false, "a\n…\nc\n": false, "a\n…\nx\n…\nd\n": false, "a\n…\nc\n…\nb\n…\n": false,
-	} {
-		if got := shortened(text, output); got != want {
-			t.Errorf("%q: %v", text, got)
-		}
+	tests := []struct {
+		name string
+		text string
+		want bool
+	}{
+		{name: "middle omitted", text: "a\n…\nd\n", want: true},
+		{name: "start omitted", text: "…\nd\n", want: true},
+		{name: "end omitted", text: "a\n…\n", want: true},
+		{name: "middle and end omitted", text: "a\n…\nc\n…\n", want: true},
+		{name: "ellipsis for no lines", text: "a\nb\n…\nc\nd\n", want: true},
+		{name: "start and middle omitted", text: "…\nb\n…\nd\n", want: true},
+		{name: "no ellipsis", text: output},
+		{name: "only an ellipsis", text: "…\n"},
+		{name: "wrong first line", text: "b\n…\n"},
+		{name: "wrong last line", text: "a\n…\nc\n"},
+		{name: "unknown line", text: "a\n…\nx\n…\nd\n"},
+		{name: "wrong order", text: "a\n…\nc\n…\nb\n…\n"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := isShortened(test.text, output); got != test.want {
+				t.Errorf("isShortened(%q, %q) = %t, want %t", test.text, output, got, test.want)
+			}
+		})
 	}
 }

@@ -1,7 +1,9 @@
 package command_test
 
+// This file checks that hostile names in logs, configurations and paths cannot control the
+// terminal or forge output.
+
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,198 +13,269 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// forged is a line that an attacker wants to see in the output, on a line of its own: here an annotation of GitHub's.
-const forged = "::error::forged"
+const (
+	// forgedLine is a GitHub Actions annotation that an attacker wants on a line of its own.
+	forgedLine = "::error::forged"
+	// forgedCell would add a column to a table.
+	forgedCell = "\tforged cell"
 
-// planted is a name that sets the title of a terminal, clears it, forges a line and a cell, and turns the direction of writing.
-func planted(name string) string {
-	return name + "\x1b]0;owned\x07\x1b[2J\u009b31m\r\n" + forged + "\n\u202e\u2028\tforged cell"
+	// hostileClusterID is the cluster ID of the nodes that writeHostileNode writes.
+	hostileClusterID = "GZ8gtnAYQ2yTDILTfrCFrg"
+)
+
+// hostile extends name so that it sets a terminal's title, clears the screen, changes the
+// color, forges a line and a table cell, and reverses the direction of the text.
+func hostile(name string) string {
+	return name + "\x1b]0;owned\x07\x1b[2J\u009b31m\r\n" + forgedLine + "\n\u202e\u2028" + forgedCell
 }
 
-// plant puts planted names into all texts of a record.
-func plant(v reflect.Value) {
+// TestHostileNamesAreEscaped runs every command that reads files on hostile input.
+func TestHostileNamesAreEscaped(t *testing.T) {
+	// These commands, including their subcommands, do not read files.
+	exempt := []string{
+		"completion", "help", "random-uuid", "version", "version-mapping", "feature-dependencies", "init",
+	}
+
+	parent := t.TempDir()
+	node1 := writeHostileNode(t, parent, 1)
+	node2 := writeHostileNode(t, parent, 2)
+	runs := hostileInvocations(t, parent, node1, node2)
+
+	// The subtests run in the order of the tree, in which backup precedes its readers.
+	for _, cmd := range allCommands(command.Tree()) {
+		name := commandName(cmd)
+		words := strings.Fields(name)
+		if !cmd.HasParent() || slices.Contains(exempt, words[0]) {
+			continue
+		}
+
+		invocations := runs[name]
+		if invocations == nil && words[0] == "inspect" {
+			invocations = [][]string{{node1}}
+		}
+		if invocations == nil {
+			t.Errorf("%s is missing from hostileInvocations", name)
+		}
+		for _, args := range invocations {
+			t.Run(name, func(t *testing.T) { checkOutputIsSafe(t, slices.Concat(words, args)) })
+		}
+	}
+}
+
+// hostileInvocations returns the argument lists to try, by command. It omits the
+// subcommands of inspect that need only a log directory.
+func hostileInvocations(t *testing.T, parent, node1, node2 string) map[string][][]string {
+	t.Helper()
+	config := writeHostileConfig(t, parent, node1)
+	backup := filepath.Join(parent, "backup.tar.zst")
+	leader := &simulate.Controllers{
+		ClusterID: hostile("id"),
+		Leader:    1,
+		Voters:    []simulate.Replica{{ID: 1, Host: hostile("host"), Port: 1}},
+		Brokers:   []int32{1},
+	}
+	cluster := "kafka://" + leader.Serve(t)
+
+	return map[string][][]string{
+		"backup":        {{node1, "--out", backup}},
+		"backup ls":     {{backup}},
+		"backup verify": {{backup}},
+		"collect": {
+			{node1, "--out", filepath.Join(parent, "dir.tar.zst")},
+			{config, "--out", filepath.Join(parent, "config.tar.zst")},
+		},
+		"ensure": {
+			{"-c", config, "-t", hostile("id"), "--kafka-version", "4.0"},
+			{"-c", config, "-t", hostileClusterID, "--kafka-version", "4.0"},
+		},
+		"explain":         {{hostile("No security protocol defined for listener")}},
+		"export":          {{"all", node1}, {"all", node1, "-o", "json"}},
+		"format":          {{"-c", config, "-t", hostile("id"), "--kafka-version", "4.0"}},
+		"info":            {{"-c", config}},
+		"inspect":         {{node1}},
+		"inspect bundle":  {{node1, node2, "--out", filepath.Join(parent, "bundle.tar.zst")}},
+		"inspect compare": {{node1, node2}},
+		"inspect diff":    {{node1, node2}, {node1, node2, "-o", "unified"}, {node1, "2", "20"}},
+		"inspect dump":    {{node1}, {node1, "-o", "json"}},
+		"inspect history": {{node1, "/topics"}, {node1, "/"}},
+		"inspect ls":      {{node1}},
+		"inspect shell": {
+			{node1, "tree"},
+			{node1, "ls", "/topics/byName"},
+			{node1, "find", "/"},
+			{node1, "cat", "/configs"},
+			{node1, "log", "/topics"},
+		},
+		"inspect state":       {{node1}, {node1, "/"}, {node1, "/topics"}, {node1, "--all"}},
+		"inspect timeline":    {{node1}, {node1, node2}},
+		"inspect verify":      {{node1}, {node1, "--replay"}},
+		"migrate":             {{node1}},
+		"preflight":           {{node1, "--kafka-version", "4.0"}},
+		"recover":             {{node1, "--dead", "2"}},
+		"restore":             {{backup, filepath.Join(parent, hostile("restored")), "--kafka-version", "4.0"}},
+		"validate":            {{config}, {config, "-o", "github"}, {config, "--fix"}},
+		"ready":               {{"-c", config}, {cluster}},
+		"doctor":              {{"-c", config}, {node1, node2, cluster}},
+		"restart":             {{cluster, "--next"}},
+		"quorum":              {{hostile("join")}},
+		"quorum status":       {{cluster}, {cluster, "-o", "openmetrics"}},
+		"quorum join":         {{"-c", config, "--wait", "1ms"}},
+		"quorum make-dynamic": {{cluster, "--dry-run"}},
+		"quorum leave":        {{cluster, "--node", "1"}},
+		"install":             {{filepath.Join(parent, hostile("bin"))}},
+		"agent":               {{hostile("idle")}},
+		"agent idle":          {{hostile("1s")}},
+		"agent collect":       {{hostile("request")}},
+		"agent receive":       {{node1}},
+	}
+}
+
+// checkOutputIsSafe runs a command, and checks its output for control characters and
+// forged text.
+func checkOutputIsSafe(t *testing.T, args []string) {
+	t.Helper()
+	app, stdout, stderr := newCapturingApp()
+	command.Main(append([]string{"kraftctl"}, args...), app)
+	if stdout.Len()+stderr.Len() == 0 {
+		t.Fatalf("kraftctl %q printed nothing", args)
+	}
+
+	for stream, output := range map[string]string{"stdout": stdout.String(), "stderr": stderr.String()} {
+		for line := range strings.SplitSeq(output, "\n") {
+			if i := strings.IndexFunc(line, controlsTerminal); i >= 0 {
+				t.Errorf("%s has a control character at byte %d of %q", stream, i, line)
+			}
+
+			// A genuine annotation is not a table, so it may contain a tab.
+			isAnnotation := strings.HasPrefix(line, "::")
+			hasForgedCell := !isAnnotation && strings.Contains(line, forgedCell)
+			if hasForgedCell || strings.HasPrefix(strings.TrimSpace(line), forgedLine) {
+				t.Errorf("%s has a forged line or cell: %q", stream, line)
+			}
+		}
+	}
+
+	// Output that failed the check must not reach the terminal through the test log.
+	if testing.Verbose() && !t.Failed() {
+		t.Logf("%s\n%s", stdout, stderr)
+	}
+}
+
+func controlsTerminal(r rune) bool {
+	const lineSeparator = '\u2028'
+	return (unicode.IsControl(r) && r != '\t') || unicode.Is(unicode.Bidi_Control, r) || r == lineSeparator
+}
+
+// writeHostileConfig writes the configuration of a controller that uses logDir, and returns
+// its path.
+func writeHostileConfig(t *testing.T, parent, logDir string) string {
+	t.Helper()
+	const format = `process.roles=controller
+node.id=1
+controller.listener.names=C
+listeners=C://:9093
+controller.quorum.voters=1@a:9093,2@b:9093
+log.dirs=%s
+my.key\nforged=%s
+`
+	escapedDir := strings.NewReplacer("\n", `\n`, "\r", `\r`, "\t", `\t`).Replace(logDir)
+	escapedValue := strings.ReplaceAll(hostile("x"), "\n", `\n`)
+
+	path := filepath.Join(parent, hostile("server")+".properties")
+	writeFile(t, path, fmt.Appendf(nil, format, escapedDir, escapedValue))
+	return path
+}
+
+// writeHostileNode writes a log directory in whose path and metadata every string is
+// hostile, and returns its path. The logs of different nodes differ.
+func writeHostileNode(t *testing.T, parent string, id int32) string {
+	t.Helper()
+	const quorumState = `{"clusterId":"","leaderId":%d,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,` +
+		`"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}`
+
+	dir := filepath.Join(parent, hostile(fmt.Sprint("node", id)))
+	partition := filepath.Join(dir, "__cluster_metadata-0")
+	if err := os.MkdirAll(partition, 0o750); err != nil {
+		t.Skip("the file system does not allow control characters in names:", err)
+	}
+
+	writeFile(t, filepath.Join(partition, "00000000000000000000.log"), hostileSegment(id))
+	writeFile(t, filepath.Join(partition, "leader-epoch-checkpoint"), []byte("0\n1\n1 0\n"))
+	writeFile(t, filepath.Join(partition, "quorum-state"), fmt.Appendf(nil, quorumState, id))
+	writeFile(t, filepath.Join(dir, "meta.properties"),
+		fmt.Appendf(nil, "version=1\nnode.id=%d\ncluster.id=%s\n", id, hostileClusterID))
+	return dir
+}
+
+// hostileSegment returns a segment in which node id is elected and writes hostileRecords.
+func hostileSegment(id int32) []byte {
+	const electedAt = 1767225600000 // 2026-01-01, in milliseconds
+
+	election := &metadata.LeaderChangeMessage{LeaderId: id}
+	controlBatch := record.NewBatch(0, 1, electedAt)
+	controlBatch.Attributes |= record.ControlAttributes
+	segment := record.AppendBatch(nil, controlBatch, []record.Record{{
+		Key:   record.ControlKey(election.ControlType()),
+		Value: election.Append(nil, metadata.ControlVersion),
+	}})
+
+	return record.AppendBatch(segment, record.NewBatch(1, 1, electedAt+1000+int64(id)), hostileRecords(id))
+}
+
+// hostileRecords returns a record with hostile strings for each type of metadata record,
+// except the types that would remove or hide the state that the others create.
+func hostileRecords(brokerID int32) []record.Record {
+	const topicResource = 2
+
+	var records []record.Record
+	add := func(rec metadata.Record, version int16) {
+		value := metadata.AppendFramed(nil, rec, version)
+		records = append(records, record.Record{OffsetDelta: int64(len(records)), Value: value})
+	}
+
+	add(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25}, 0)
+	for _, typ := range metadata.Types() {
+		removesState := strings.HasPrefix(typ.Name, "Remove") || strings.HasPrefix(typ.Name, "Unregister")
+		if removesState || strings.HasSuffix(typ.Name, "TransactionRecord") {
+			continue
+		}
+
+		rec := typ.New()
+		fillWithHostileStrings(reflect.ValueOf(rec).Elem())
+		switch rec := rec.(type) {
+		case *metadata.ConfigRecord:
+			rec.ResourceType = topicResource
+		case *metadata.RegisterBrokerRecord:
+			rec.BrokerId = brokerID
+		}
+		add(rec, typ.Highest())
+	}
+	return records
+}
+
+// fillWithHostileStrings sets every string in v, and gives each list one element.
+func fillWithHostileStrings(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		if v.Type() == reflect.TypeFor[metadata.NullString]() {
-			v.Set(reflect.ValueOf(metadata.Str(planted("null"))))
+			v.Set(reflect.ValueOf(metadata.Str(hostile("null"))))
 			return
 		}
 		for i := range v.NumField() {
-			plant(v.Field(i))
+			fillWithHostileStrings(v.Field(i))
 		}
 	case reflect.Slice:
 		if v.Type().Elem().Kind() != reflect.Uint8 && v.Type() != reflect.TypeFor[[]metadata.Tag]() {
 			v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-			plant(v.Index(0))
+			fillWithHostileStrings(v.Index(0))
 		}
 	case reflect.String:
-		v.SetString(planted("name"))
-	}
-}
-
-// plantedNode writes the log directory of a node in whose metadata every text was planted, and returns it. The log of another seed
-// differs.
-func plantedNode(t *testing.T, parent string, id int32) string {
-	t.Helper()
-	dir := filepath.Join(parent, planted(fmt.Sprint("node", id)))
-	log := filepath.Join(dir, "__cluster_metadata-0")
-	if err := os.MkdirAll(log, 0o750); err != nil {
-		t.Skip("this file system has no such names:", err)
-	}
-	var records []record.Record
-	add := func(rec metadata.Record, version int16) {
-		records = append(records, record.Record{OffsetDelta: int64(len(records)), Value: metadata.AppendFramed(nil, rec, version)})
-	}
-	add(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25}, 0)
-	for _, typ := range metadata.Types() {
-		switch typ.Name {
-		case "BeginTransactionRecord", "EndTransactionRecord", "AbortTransactionRecord":
-			continue
-		}
-		if strings.HasPrefix(typ.Name, "Remove") || strings.HasPrefix(typ.Name, "Unregister") {
-			continue
-		}
-		rec := typ.New()
-		plant(reflect.ValueOf(rec).Elem())
-		switch rec := rec.(type) {
-		case *metadata.ConfigRecord:
-			rec.ResourceType = 2
-		case *metadata.RegisterBrokerRecord:
-			rec.BrokerId = id
-		}
-		add(rec, typ.Highest())
-	}
-	leader := &metadata.LeaderChangeMessage{LeaderId: id}
-	control := record.Record{Key: record.ControlKey(leader.ControlType()), Value: leader.Append(nil, metadata.ControlVersion)}
-	first := record.NewBatch(0, 1, 1767225600000)
-	first.Attributes |= record.ControlAttributes
-	segment := record.AppendBatch(nil, first, []record.Record{control})
-	segment = record.AppendBatch(segment, record.NewBatch(1, 1, 1767225601000+int64(id)), records)
-	for name, text := range map[string]string{
-		filepath.Join(log, "00000000000000000000.log"): string(segment),
-		filepath.Join(log, "leader-epoch-checkpoint"):  "0\n1\n1 0\n",
-		filepath.Join(log, "quorum-state"): fmt.Sprintf(
-			`{"clusterId":"","leaderId":%d,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}`, id),
-		filepath.Join(dir, "meta.properties"): fmt.Sprintf("version=1\nnode.id=%d\ncluster.id=GZ8gtnAYQ2yTDILTfrCFrg\n", id),
-	} {
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
-}
-
-// TestNothingReachesTheTerminalButText runs every command that shows metadata over logs, and directories, with planted names.
-func TestNothingReachesTheTerminalButText(t *testing.T) {
-	parent := t.TempDir()
-	a, b := plantedNode(t, parent, 1), plantedNode(t, parent, 2)
-	config := filepath.Join(parent, planted("server")+".properties")
-	properties := "process.roles=controller\nnode.id=1\ncontroller.listener.names=C\nlisteners=C://:9093\ncontroller.quorum.voters=1@a:9093,2@b:9093\n" +
-		"log.dirs=" + strings.NewReplacer("\n", `\n`, "\r", `\r`, "\t", `\t`).Replace(a) + "\nmy.key\\nforged=" + strings.ReplaceAll(planted("x"), "\n", `\n`) + "\n"
-	if err := os.WriteFile(config, []byte(properties), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	backup := filepath.Join(parent, "backup.tar.zst")
-	runs := map[string][][]string{
-		"backup":           {{a, "--out", backup}},
-		"backup ls":        {{backup}},
-		"backup verify":    {{backup}},
-		"collect":          {{a, "--out", filepath.Join(parent, "dir.tar.zst")}, {config, "--out", filepath.Join(parent, "config.tar.zst")}},
-		"ensure":           {{"-c", config, "-t", planted("id"), "--kafka-version", "4.0"}, {"-c", config, "-t", "GZ8gtnAYQ2yTDILTfrCFrg", "--kafka-version", "4.0"}},
-		"explain":          {{planted("No security protocol defined for listener")}},
-		"export":           {{"all", a}, {"all", a, "-o", "json"}},
-		"format":           {{"-c", config, "-t", planted("id"), "--kafka-version", "4.0"}},
-		"info":             {{"-c", config}},
-		"inspect":          {{a}},
-		"inspect bundle":   {{a, b, "--out", filepath.Join(parent, "bundle.tar.zst")}},
-		"inspect compare":  {{a, b}},
-		"inspect diff":     {{a, b}, {a, b, "-o", "unified"}, {a, "2", "20"}},
-		"inspect dump":     {{a}, {a, "-o", "json"}},
-		"inspect history":  {{a, "/topics"}, {a, "/"}},
-		"inspect ls":       {{a}},
-		"inspect shell":    {{a, "tree"}, {a, "ls", "/topics/byName"}, {a, "find", "/"}, {a, "cat", "/configs"}, {a, "log", "/topics"}},
-		"inspect state":    {{a}, {a, "/"}, {a, "/topics"}, {a, "--all"}},
-		"inspect timeline": {{a}, {a, b}},
-		"inspect verify":   {{a}, {a, "--replay"}},
-		"migrate":          {{a}},
-		"preflight":        {{a, "--kafka-version", "4.0"}},
-		"recover":          {{a, "--dead", "2"}},
-		"restore":          {{backup, filepath.Join(parent, planted("restored")), "--kafka-version", "4.0"}},
-		"validate":         {{config}, {config, "-o", "github"}, {config, "--fix"}},
-	}
-	leader := &simulate.Controllers{ClusterID: planted("id"), Leader: 1, Voters: []simulate.Replica{{ID: 1, Host: planted("host"), Port: 1}}, Brokers: []int32{1}}
-	cluster := "kafka://" + leader.Serve(t)
-	runs["ready"] = [][]string{{"-c", config}, {cluster}}
-	runs["doctor"] = [][]string{{"-c", config}, {a, b, cluster}}
-	runs["restart"] = [][]string{{cluster, "--next"}}
-	runs["quorum"] = [][]string{{planted("join")}}
-	runs["quorum status"] = [][]string{{cluster}, {cluster, "-o", "openmetrics"}}
-	runs["quorum join"] = [][]string{{"-c", config, "--wait", "1ms"}}
-	runs["quorum make-dynamic"] = [][]string{{cluster, "--dry-run"}}
-	runs["quorum leave"] = [][]string{{cluster, "--node", "1"}}
-	runs["install"] = [][]string{{filepath.Join(parent, planted("bin"))}}
-	runs["agent"] = [][]string{{planted("idle")}}
-	runs["agent idle"] = [][]string{{planted("1s")}}
-	runs["agent collect"] = [][]string{{planted("request")}}
-	runs["agent receive"] = [][]string{{a}}
-	harmless := []string{"completion", "help", "random-uuid", "version", "version-mapping", "feature-dependencies", "init"} // they read no file
-	var visit func(cmd *cobra.Command, path string)
-	visit = func(cmd *cobra.Command, path string) {
-		for _, sub := range cmd.Commands() {
-			name := strings.TrimSpace(path + " " + sub.Name())
-			if slices.Contains(harmless, name) {
-				continue
-			}
-			if runs[name] == nil && strings.HasPrefix(name, "inspect ") { // the views of a state
-				runs[name] = [][]string{{a}}
-			}
-			if runs[name] == nil {
-				t.Errorf("no run of %s is tried here", name)
-			}
-			for _, args := range runs[name] {
-				t.Run(name, func(t *testing.T) { onlyText(t, append(strings.Fields(name), args...)) })
-			}
-			visit(sub, name)
-		}
-	}
-	visit(command.Tree(), "")
-}
-
-// onlyText runs a command and looks for what would do something in a terminal.
-func onlyText(t *testing.T, args []string) {
-	var out, errs bytes.Buffer
-	app := cli.System()
-	app.In, app.Out, app.Err = strings.NewReader(""), &out, &errs
-	command.Main(append([]string{"kraftctl"}, args...), app)
-	if out.Len()+errs.Len() == 0 {
-		t.Fatal("nothing was printed")
-	}
-	for stream, text := range map[string]string{"standard output": out.String(), "standard error": errs.String()} {
-		for line := range strings.Lines(text) {
-			bad := strings.IndexFunc(strings.TrimSuffix(line, "\n"), func(r rune) bool {
-				return r != '\t' && unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028'
-			})
-			if bad >= 0 {
-				t.Errorf("%s has a control character at %d of %q", stream, bad, line)
-			}
-			if strings.HasPrefix(strings.TrimSpace(line), forged) || !strings.HasPrefix(line, "::") && strings.Contains(line, "\tforged cell") {
-				t.Errorf("%s has a forged line: %q", stream, line)
-			}
-		}
-		if t.Failed() {
-			return
-		}
-	}
-	if testing.Verbose() {
-		t.Logf("%s\n%s", out.String(), errs.String())
+		v.SetString(hostile("name"))
 	}
 }

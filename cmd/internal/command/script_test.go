@@ -22,19 +22,27 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-var update = flag.Bool("update", false, "rewrite the expected outputs in testdata/scripts with what the commands print now")
+var update = flag.Bool("update", false, "rewrite the expected output in scripts and guides")
 
-// programs are the names scripts may start the binary under; each but the first is one of Kafka's tools.
-var programs = []string{"kraftctl", "kafka-storage", "kafka-storage.sh", "kafka-dump-log", "kafka-dump-log.sh", "kafka-metadata-shell", "kafka-metadata-shell.sh"}
+// programs lists the names under which scripts can run the binary. All but the first
+// select the imitation of a Kafka tool.
+var programs = []string{
+	"kraftctl",
+	"kafka-storage", "kafka-storage.sh",
+	"kafka-dump-log", "kafka-dump-log.sh",
+	"kafka-metadata-shell", "kafka-metadata-shell.sh",
+}
 
 func TestMain(m *testing.M) {
-	// testscript shortens os.Args[0] to the program's name; the tools look for Kafka's jars beside the real path.
+	// testscript shortens os.Args[0] to the program's name, but the imitated tools need
+	// the real path to find Kafka's jars.
 	executable := os.Args[0]
 	run := func() {
 		app := cli.System()
 		app.Executable = executable
 		os.Exit(runNotingHeadlines(os.Args, app))
 	}
+
 	entries := make(map[string]func(), len(programs))
 	for _, name := range programs {
 		entries[name] = run
@@ -46,24 +54,33 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, entries)
 }
 
+// TestScripts runs the end-to-end scripts in testdata/scripts. Set CONTINUE=1 to see all
+// failing lines of a script instead of only the first.
 func TestScripts(t *testing.T) {
-	noted := t.TempDir()
-	t.Cleanup(func() { checkKeys(t, noted) })
+	notesDir := t.TempDir()
+	t.Cleanup(func() { checkKeys(t, notesDir) })
+
 	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, Disk: [16]byte{byte(id)}} }
-	quorum := simulate.Controllers{ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", Leader: 1, Voters: []simulate.Replica{node(1), node(2), node(3)}, Observers: []simulate.Replica{node(4)}}
+	quorum := simulate.Controllers{
+		ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ",
+		Leader:    1,
+		Voters:    []simulate.Replica{node(1), node(2), node(3)},
+		Observers: []simulate.Replica{node(4)},
+	}
 	controllers := quorum.Serve(t)
 	scaledDown := serveScaledDownQuorum(t)
+
 	testscript.Run(t, testscript.Params{
-		Dir:                filepath.Join("..", "..", "..", "testdata", "scripts"),
+		Dir:                repoPath("testdata/scripts"),
 		UpdateScripts:      *update,
 		RequireUniqueNames: true,
 		ContinueOnError:    os.Getenv("CONTINUE") != "",
 		Setup: func(env *testscript.Env) error {
-			env.Setenv(keysLog, noted)
-			env.Setenv("GORACE", os.Getenv("GORACE")) // else each command sleeps a second before it ends
+			env.Setenv(keysLog, notesDir)
+			env.Setenv("GORACE", os.Getenv("GORACE")) // otherwise -race delays each exit by a second
 			env.Setenv("CONTROLLERS", controllers)
 			env.Setenv("SCALED_DOWN", scaledDown)
-			return pointAtExamples(env)
+			return setExamplesDir(env)
 		},
 		Condition: func(name string) (bool, error) {
 			if name != "root" {
@@ -72,7 +89,7 @@ func TestScripts(t *testing.T) {
 			return os.Geteuid() == 0, nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exitcode":         exitCodeIs,
+			"exitcode":         checkExitCode,
 			"mask":             maskFile,
 			"cmpnorm":          compareMasked,
 			"cluster":          serveCluster,
@@ -81,19 +98,24 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// pointAtExamples lets scripts find testdata/examples as $EXAMPLES.
-func pointAtExamples(env *testscript.Env) error {
-	examples, err := filepath.Abs(filepath.Join("..", "..", "..", "testdata", "examples"))
+// setExamplesDir sets $EXAMPLES to the absolute path of testdata/examples.
+func setExamplesDir(env *testscript.Env) error {
+	examples, err := filepath.Abs(repoPath("testdata/examples"))
+	if err != nil {
+		return err
+	}
 	env.Setenv("EXAMPLES", filepath.ToSlash(examples))
-	return err
+	return nil
 }
 
-// serveCluster runs "cluster DIR [ID [OFFSET]]": a controller that serves the metadata log in a log directory, or in an archive, at
-// $SERVER, which is $CLUSTER as the address of a cluster. It says the cluster's ID if one is given. The log is committed up to the offset, or all of it.
+// serveCluster implements "cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]". It starts a controller
+// that serves the metadata log in DIR, which is a log directory or an archive. By default,
+// the whole log is committed. It sets $SERVER to HOST:PORT and $CLUSTER to kafka://HOST:PORT.
 func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	src, err := source.Open(ts.MkAbs(args[0]), source.Options{})
 	ts.Check(err)
 	ts.Defer(func() { _ = src.Close() })
+
 	quorum, err := simulate.NewQuorum(src.FS, metalog.PartitionDir)
 	ts.Check(err)
 	quorum.Leader = 1
@@ -104,6 +126,7 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 		quorum.Committed, err = strconv.ParseInt(args[2], 10, 64)
 		ts.Check(err)
 	}
+
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	ts.Check(err)
 	ts.Defer(func() { _ = listener.Close() })
@@ -112,14 +135,15 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv("CLUSTER", remote.Scheme+listener.Addr().String())
 }
 
-// exitCodeIs runs "exitcode N program args…" and fails unless the program exits with N.
-// Its output is there for stdout, stderr and cmp, as after exec.
-func exitCodeIs(ts *testscript.TestScript, neg bool, args []string) {
+// checkExitCode implements "exitcode N PROGRAM [ARG...]", which fails unless the program
+// exits with code N. As after exec, its output is available to stdout, stderr and cmp.
+func checkExitCode(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exitcode N program [args…]")
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
+
 	got := 0
 	err = ts.Exec(args[1], args[2:]...)
 	var exited *exec.ExitError
@@ -129,13 +153,14 @@ func exitCodeIs(ts *testscript.TestScript, neg bool, args []string) {
 	case err != nil:
 		ts.Fatalf("could not run %s: %v", args[1], err)
 	}
+
 	if got != want {
 		ts.Fatalf("%s exited with %d, want %d", args[1], got, want)
 	}
 }
 
-// maskFile runs "mask SRC DST": DST is SRC with everything masked that differs from run to run.
-// "mask stdout got" and then "cmp got want" lets -update maintain want.
+// maskFile implements "mask SRC DST", which copies a file and masks the text that varies
+// between runs. Unlike cmpnorm, "mask stdout got" and "cmp got want" work with -update.
 func maskFile(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: mask SRC DST")
@@ -143,21 +168,22 @@ func maskFile(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(mask(ts, ts.ReadFile(args[0]))), 0o600))
 }
 
-// compareMasked runs "cmpnorm GOT WANT": both are equal once masked.
+// compareMasked implements "cmpnorm GOT WANT", which compares two files after masking.
 func compareMasked(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) != 2 {
 		ts.Fatalf("usage: [!] cmpnorm GOT WANT")
 	}
-	got, want := mask(ts, ts.ReadFile(args[0])), mask(ts, ts.ReadFile(args[1]))
+	got := mask(ts, ts.ReadFile(args[0]))
+	want := mask(ts, ts.ReadFile(args[1]))
 	if (got == want) == neg {
 		ts.Fatalf("masked, %s is:\n%s\nand %s is:\n%s", args[0], got, args[1], want)
 	}
 }
 
-// masks hide, in this order, what differs from run to run.
+// masks lists the times that vary between runs, in the order in which they are replaced.
 var masks = []struct {
-	pattern *regexp.Regexp
-	by      string
+	pattern     *regexp.Regexp
+	placeholder string
 }{
 	// java.util.Date.toString, as in the comment of meta.properties.
 	{regexp.MustCompile(`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d \S+ \d{4}\b`), "@DATE@"},
@@ -167,21 +193,24 @@ var masks = []struct {
 	{regexp.MustCompile(`\b1\d{12}\b`), "@MILLIS@"},
 }
 
-// word is a longest run of base64url characters.
-var word = regexp.MustCompile(`[A-Za-z0-9_-]+`)
+// base64Word matches a run of base64url characters.
+var base64Word = regexp.MustCompile(`[A-Za-z0-9_-]+`)
 
-// isUUID reports whether a word is a Kafka UUID's text: 22 characters, the last of which holds only two bits.
-// Hyphenated lower-case names of that length are none.
-func isUUID(text string) bool {
-	return len(text) == 22 && strings.ContainsRune("AQgw", rune(text[21])) && strings.ContainsAny(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
+// isUUID reports whether word looks like a Kafka UUID: 22 characters, the last of which
+// encodes only two bits. Lower-case names of that length are excluded.
+func isUUID(word string) bool {
+	return len(word) == 22 &&
+		strings.ContainsRune("AQgw", rune(word[21])) &&
+		strings.ContainsAny(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
 }
 
+// mask replaces the work directory, times and UUIDs in text with placeholders.
 func mask(ts *testscript.TestScript, text string) string {
 	text = strings.ReplaceAll(text, ts.Getenv("WORK"), "@WORK@")
 	for _, m := range masks {
-		text = m.pattern.ReplaceAllString(text, m.by)
+		text = m.pattern.ReplaceAllString(text, m.placeholder)
 	}
-	return word.ReplaceAllStringFunc(text, func(found string) string {
+	return base64Word.ReplaceAllStringFunc(text, func(found string) string {
 		if isUUID(found) {
 			return "@UUID@"
 		}

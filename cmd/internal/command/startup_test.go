@@ -18,7 +18,8 @@ func TestFrequentCommandsAreBuiltAlone(t *testing.T) {
 			t.Fatalf("the tree for %s has the command %s (%v)", name, alone.Name(), err)
 		}
 		inFullTree, _, _ := newRoot(app).Find(args)
-		if got, want := alone.UsageString(), inFullTree.UsageString(); got != want {
+		want := inFullTree.UsageString()
+		if got := alone.UsageString(); got != want {
 			t.Errorf("usage of %s alone:\n%s\nwant:\n%s", name, got, want)
 		}
 

@@ -1,0 +1,79 @@
+package command
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
+	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// flagValues maps the name of a flag to a function that lists the values that the shell
+// offers for it. The lists are computed only when a completion is requested.
+var flagValues = map[string]func() []string{
+	"kafka-version":   kafkaVersions,
+	"release-version": kafkaVersions,
+	"upgrade-to":      kafkaVersions,
+	"type":            recordTypes,
+	"kind":            eventKinds,
+	"ignore":          validate.Slugs,
+}
+
+func kafkaVersions() []string { return text.Strings(release.All()) }
+
+func eventKinds() []string { return text.Strings(timeline.Kinds()) }
+
+// recordTypes returns the record types in their short form, such as "partition-change".
+func recordTypes() []string {
+	names := dump.TypeNames()
+	for i, name := range names {
+		name = strings.TrimSuffix(name, "_RECORD")
+		names[i] = strings.ToLower(strings.ReplaceAll(name, "_", "-"))
+	}
+	return names
+}
+
+// registerFlagCompletions lets the shell complete flag values in cmd and its subcommands.
+func registerFlagCompletions(app *cli.App, cmd *cobra.Command) {
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		if complete := flagCompletion(app, flag); complete != nil {
+			// Registration fails only for an unknown flag or one that has a completion.
+			_ = cmd.RegisterFlagCompletionFunc(flag.Name, complete)
+		}
+	})
+	for _, sub := range cmd.Commands() {
+		registerFlagCompletions(app, sub)
+	}
+}
+
+// flagCompletion returns the completion for the values of flag, or nil if there is none.
+func flagCompletion(app *cli.App, flag *pflag.Flag) cobra.CompletionFunc {
+	if choice, ok := flag.Value.(*cli.Value); ok && choice.Words != nil {
+		return cobra.FixedCompletions(choice.Words, cobra.ShellCompDirectiveNoFileComp)
+	}
+	if listValues := flagValues[flag.Name]; listValues != nil {
+		return cobra.FixedCompletions(listValues(), cobra.ShellCompDirectiveNoFileComp)
+	}
+	if flag.Name == "topic" {
+		return inspect.CompleteTopic(app)
+	}
+	return nil
+}
+
+// registerPathCompletions lets the shell complete kafka:// in the arguments of cmd and its
+// subcommands if they can read a running cluster. Such commands have the flag --resolve.
+func registerPathCompletions(cmd *cobra.Command) {
+	if cmd.ValidArgsFunction == nil && cmd.Flag("resolve") != nil {
+		cmd.ValidArgsFunction = cli.CompletePath
+	}
+	for _, sub := range cmd.Commands() {
+		registerPathCompletions(sub)
+	}
+}

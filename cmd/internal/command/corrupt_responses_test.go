@@ -1,0 +1,198 @@
+package command_test
+
+import (
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command"
+	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// TestCorruptResponses runs every command that can query a cluster against a controller
+// that sends corrupt responses. No command may hang or panic, and an inspect command must
+// either fail or print what it prints for a healthy controller.
+func TestCorruptResponses(t *testing.T) {
+	const (
+		healthyTimeout = "20s" // generous, because the machine may be busy
+		faultyTimeout  = "100ms"
+		corruptOffset  = 2112
+		minCommands    = 25
+	)
+
+	want := runClusterCommands(t, serveController(t, listenOnLoopback(t), nil), healthyTimeout)
+	if len(want) < minCommands {
+		t.Fatalf("%d commands succeed with a healthy controller, want at least %d", len(want), minCommands)
+	}
+
+	for name, lie := range simulate.Lies(corruptOffset) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server := serveController(t, listenOnLoopback(t), lie)
+			for cmd, got := range runClusterCommands(t, server, faultyTimeout) {
+				if strings.HasPrefix(cmd, "inspect") && got != want[cmd] {
+					t.Errorf("%s succeeded with the output:\n%s\nwant a failure or:\n%s", cmd, got, want[cmd])
+				}
+			}
+		})
+	}
+
+	// Random bytes can form a valid response, so the output cannot be compared.
+	for seed := range uint64(3) {
+		t.Run(fmt.Sprint("garbled bytes ", seed), func(t *testing.T) {
+			t.Parallel()
+			listener := simulate.Garbled(listenOnLoopback(t), seed)
+			runClusterCommands(t, serveController(t, listener, nil), faultyTimeout)
+		})
+	}
+}
+
+func listenOnLoopback(t *testing.T) net.Listener {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = listener.Close() })
+	return listener
+}
+
+// serveController serves a log from the corpus as controller 1, and returns its HOST:PORT.
+// lie may be nil.
+func serveController(t *testing.T, listener net.Listener, lie simulate.Lie) string {
+	t.Helper()
+	files := corpus.Load(t, repoPath("testdata/corpus"), "snapshots")
+	quorum, err := simulate.NewQuorum(files, "snapshots/4.3.1/node1/__cluster_metadata-0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	quorum.Leader = 1
+	quorum.ClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+	quorum.Lie = lie
+
+	go quorum.Controller(1, listener)
+	return listener.Addr().String()
+}
+
+// runClusterCommands runs every command that can query a cluster against server. It returns
+// the output of the commands that succeeded, by name, with the server's address masked.
+func runClusterCommands(t *testing.T, server, timeout string) map[string]string {
+	t.Helper()
+	argsByCommand := clusterCommandArgs(t, server)
+
+	outputs := map[string]string{}
+	for _, cmd := range allCommands(command.Tree()) {
+		name := commandName(cmd)
+		args := argsByCommand[name]
+		connects := cmd.Flag("command-config") != nil
+		isOnlyGroup := cmd.HasSubCommands() && args == nil
+		if !connects || isOnlyGroup {
+			continue
+		}
+
+		if args == nil && strings.HasPrefix(name, "inspect ") {
+			args = []string{remote.Scheme + server}
+		}
+		if args == nil {
+			t.Fatalf("%s is missing from clusterCommandArgs", name)
+		}
+
+		stdout, code := runWithDeadline(t, slices.Concat(strings.Fields(name), args, []string{"--timeout", timeout})...)
+		if code == 0 {
+			outputs[name] = strings.ReplaceAll(stdout, server, "SERVER")
+		}
+	}
+	return outputs
+}
+
+// clusterCommandArgs returns arguments that make each command query server. It omits the
+// subcommands of inspect that need only the address.
+func clusterCommandArgs(t *testing.T, server string) map[string][]string {
+	t.Helper()
+	const configFormat = `process.roles=controller
+node.id=1
+controller.listener.names=C
+listeners=C://%[1]s
+controller.quorum.bootstrap.servers=%[1]s
+log.dirs=%[2]s
+`
+	dir := t.TempDir()
+	config := filepath.Join(dir, "server.properties")
+	writeFile(t, config, fmt.Appendf(nil, configFormat, server, filepath.ToSlash(filepath.Join(dir, "data"))))
+
+	cluster := remote.Scheme + server
+	return map[string][]string{
+		"backup": {cluster, "--out", filepath.Join(dir, "backup.tar.zst")},
+		"doctor": {cluster, config},
+		"ensure": {
+			"-c", config, "-t", "auto", "--quorum", "auto", "--first-voter", "1", "--kafka-version", "4.3", "--dry-run",
+		},
+		"export":              {"all", cluster},
+		"inspect bundle":      {cluster, "--out", filepath.Join(dir, "bundle.tar.zst")},
+		"inspect compare":     {cluster, cluster},
+		"inspect diff":        {cluster, "1000", "2000"},
+		"inspect history":     {cluster, "/brokers/1"},
+		"inspect impact":      {cluster, "--down", "1"},
+		"inspect shell":       {cluster, "ls", "/"},
+		"inspect timeline":    {cluster},
+		"migrate":             {cluster},
+		"preflight":           {cluster, "--kafka-version", "4.3"},
+		"quorum join":         {"-c", config, "--wait", "100ms"},
+		"quorum leave":        {cluster, "--node", "1", "--wait", "100ms"},
+		"quorum make-dynamic": {cluster, "--yes", "--wait", "100ms"},
+		"quorum status":       {cluster},
+		"ready":               {cluster},
+		"recover":             {"--continue", writeRecoveryPlan(t, dir), "-c", config, "--dry-run"},
+		"restart":             {cluster, "--next"},
+		"restore": {
+			writeVoterBackup(t, dir), filepath.Join(dir, "restored"), "--dry-run",
+			"--resolve", "127.0.0.1:19201=" + server,
+		},
+	}
+}
+
+// writeVoterBackup writes a backup in which controller 1 has the address 127.0.0.1:19201,
+// and returns its path.
+func writeVoterBackup(t *testing.T, dir string) string {
+	t.Helper()
+	voter := repoPath("testdata/examples/incident/controller1.tar.gz")
+	path := filepath.Join(dir, "voter.tar.zst")
+	if _, code := runWithDeadline(t, "backup", voter, "--out", path); code != 0 {
+		t.Fatalf("backup of %s exited with %d, want 0", voter, code)
+	}
+	return path
+}
+
+// writeRecoveryPlan writes a plan to recover the served cluster, and returns its path.
+func writeRecoveryPlan(t *testing.T, dir string) string {
+	t.Helper()
+	logDir := repoPath("testdata/corpus/snapshots.tar.gz/snapshots/4.3.1/node1")
+	plan, _ := runWithDeadline(t, "recover", logDir, "--dead", "1", "--as-node", "1", "--output", "json")
+	path := filepath.Join(dir, "seed.report.json")
+	writeFile(t, path, []byte(plan))
+	return path
+}
+
+// runWithDeadline runs kraftctl in this process, and fails the test if it hangs.
+func runWithDeadline(t *testing.T, args ...string) (output string, code int) {
+	t.Helper()
+	const deadline = 30 * time.Second
+
+	app, stdout, stderr := newCapturingApp()
+	done := make(chan int, 1)
+	go func() { done <- command.Main(append([]string{"kraftctl"}, args...), app) }()
+
+	select {
+	case code = <-done:
+	case <-time.After(deadline):
+		t.Fatalf("kraftctl %q did not exit within %v", args, deadline)
+	}
+	t.Logf("kraftctl %q exited with %d: %.300s", args, code, stderr)
+	return stdout.String(), code
+}

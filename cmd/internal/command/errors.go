@@ -1,0 +1,123 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// wrapErrors classifies the errors of cmd and its subcommands.
+//
+// An error from running a command becomes a [cli.ExitError], by default with the code for
+// a failure. That distinguishes it from cobra's own errors, which all concern the usage.
+// An error about the number of arguments is replaced with a more specific message.
+func wrapErrors(cmd *cobra.Command) {
+	if run := cmd.RunE; run != nil {
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			return withExitCode(run(cmd, args))
+		}
+	}
+	if checkArgs := cmd.Args; checkArgs != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if err := checkArgs(cmd, args); err != nil {
+				return argumentsError(cmd, args, checkArgs)
+			}
+			return nil
+		}
+	}
+
+	for _, sub := range cmd.Commands() {
+		wrapErrors(sub)
+	}
+}
+
+// withExitCode gives err the exit code for a failure, unless it is nil or has a code.
+func withExitCode(err error) error {
+	_, hasCode := errors.AsType[*cli.ExitError](err)
+	if err == nil || hasCode {
+		return err
+	}
+	return &cli.ExitError{Code: cli.ExitFailure, Err: err}
+}
+
+// argumentsError explains why checkArgs rejects args. A cobra validator does not expose
+// its limits, so argumentsError finds them by trying longer and shorter argument lists.
+func argumentsError(cmd *cobra.Command, args []string, checkArgs cobra.PositionalArgs) error {
+	const maxMissing = 3
+
+	usage := "usage: " + strings.TrimSuffix(cmd.UseLine(), " [flags]")
+
+	padded := slices.Clone(args)
+	for missing := 1; missing <= maxMissing; missing++ {
+		padded = append(padded, "x")
+		if checkArgs(cmd, padded) == nil {
+			return cli.UsageError(fmt.Errorf("missing %s", formatRequiredArguments(missing)), usage)
+		}
+	}
+
+	for i, arg := range slices.Backward(args) {
+		if checkArgs(cmd, args[:i]) == nil {
+			return cli.UsageError(fmt.Errorf("unexpected argument %q", arg), usage)
+		}
+	}
+	return cli.UsageError(checkArgs(cmd, args), usage)
+}
+
+func formatRequiredArguments(n int) string {
+	if n == 1 {
+		return "1 required argument"
+	}
+	return strconv.Itoa(n) + " required arguments"
+}
+
+// printError writes err, which must be a result of [cli.InPlainWords], to standard error.
+// Each message, detail and hint takes one line, even if it quotes a name with a line
+// break. Flags are spelled as the user typed them.
+func printError(app *cli.App, err error, aliases flagAliases) {
+	exit, _ := errors.AsType[*cli.ExitError](err)
+	if err == nil || exit.Err == nil {
+		return
+	}
+
+	for _, message := range errorMessages(err) {
+		fmt.Fprintf(app.Err, "kraftctl: %s\n", aliases.respell(message))
+	}
+	for _, line := range exit.Details {
+		fmt.Fprintf(app.Err, "  %s\n", text.Escape(aliases.respell(line)))
+	}
+
+	hint := exit.Hint
+	if hint == "" && errors.Is(err, fs.ErrPermission) {
+		hint = fsx.PermissionHintFor(err)
+	}
+	if hint != "" {
+		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(aliases.respell(hint)))
+	}
+}
+
+// errorMessages returns the escaped message of each error that is joined in err. Errors
+// that are joined inside a wrapper are part of the wrapper's message, and are not split.
+func errorMessages(err error) []string {
+	if exit, ok := err.(*cli.ExitError); ok { //nolint:errorlint // wrappers must not be skipped
+		err = exit.Err
+	}
+	joined, ok := err.(interface{ Unwrap() []error }) //nolint:errorlint // wrappers must not be skipped
+	if !ok {
+		return []string{text.Escape(err.Error())}
+	}
+
+	var messages []string
+	for _, member := range joined.Unwrap() {
+		messages = append(messages, errorMessages(member)...)
+	}
+	return messages
+}

@@ -1,0 +1,91 @@
+package command
+
+import (
+	_ "embed"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// usageTemplate renders the usage line, examples and flags of a command.
+//
+//go:embed usage.tmpl
+var usageTemplate string
+
+// softLineBreak matches a line break inside a paragraph of a help text.
+var softLineBreak = text.LazyRegexp(`(\S)\n\b`)
+
+// configureHelp sets up two levels of help. --help prints a summary that fits on a screen,
+// and "kraftctl help COMMAND" prints the full description.
+func configureHelp(root *cobra.Command) {
+	root.SetVersionTemplate("kraftctl {{.Version}}\n")
+	root.SetUsageTemplate(usageTemplate)
+	root.SetHelpFunc(printBriefHelp)
+	root.SetHelpCommand(&cobra.Command{
+		Use:   "help [COMMAND | TOPIC]",
+		Short: "Show the full help for a command or topic",
+		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+			return helpSubjects(root, args), cobra.ShellCompDirectiveNoFileComp
+		},
+		RunE: printFullHelp,
+	})
+}
+
+// printBriefHelp implements --help.
+func printBriefHelp(cmd *cobra.Command, _ []string) {
+	out := output.Wrapped(cmd.OutOrStdout())
+	fmt.Fprintf(out, "%s\n\n%s", cmd.Short, cmd.UsageString())
+
+	switch {
+	case cmd.HasAvailableSubCommands():
+		fmt.Fprintf(out, "\nRun '%s COMMAND --help' for more information about a command.\n", cmd.CommandPath())
+	case cmd.Long != "":
+		program := cmd.Root().Name()
+		subcommands := strings.TrimPrefix(cmd.CommandPath(), program)
+		fmt.Fprintf(out, "\nRun '%s help%s' for the full description.\n", program, subcommands)
+	}
+}
+
+// printFullHelp implements the help command. args name a help topic or a command.
+func printFullHelp(help *cobra.Command, args []string) error {
+	out := output.Wrapped(help.OutOrStdout())
+	if len(args) == 1 && helpTopics[args[0]] != "" {
+		_, err := fmt.Fprint(out, helpTopics[args[0]])
+		return err
+	}
+
+	root := help.Root()
+	cmd, rest, err := root.Find(args)
+	if err != nil || len(rest) > 0 {
+		return cli.UnknownCommand(cmd, args[len(args)-1])
+	}
+	if cmd == root || cmd.Long == "" {
+		return cmd.Help()
+	}
+
+	// Join the lines of each paragraph, so that out can wrap them at the terminal width.
+	description := softLineBreak().ReplaceAllString(cmd.Long, "$1 ")
+	_, err = fmt.Fprintf(out, "%s\n\n%s", description, cmd.UsageString())
+	return err
+}
+
+// helpSubjects returns the topics and commands that can follow args in the help command.
+func helpSubjects(root *cobra.Command, args []string) []string {
+	var names []string
+	if len(args) == 0 {
+		names = slices.Sorted(maps.Keys(helpTopics))
+	}
+	if cmd, _, err := root.Find(args); err == nil {
+		for _, sub := range cmd.Commands() {
+			names = append(names, sub.Name())
+		}
+	}
+	return names
+}
