@@ -1,5 +1,7 @@
 package main
 
+// This file tests the GitHub Action, the pre-commit hooks and their launcher, .ci/kraftctl.
+
 import (
 	"bytes"
 	"errors"
@@ -14,16 +16,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-const root = "../.."
+const repoRoot = "../.."
 
-// workspace is a repository with a valid Compose file and, when it is broken, a configuration that Kafka refuses.
-func workspace(t *testing.T, broken bool) string {
+// newWorkspace creates a repository with a valid Compose file and, if broken is set, a
+// configuration that Kafka rejects.
+func newWorkspace(t *testing.T, broken bool) string {
 	t.Helper()
 	dir := t.TempDir()
 	files := map[string]string{"README.md": "# Kafka\n", "compose.yaml": "services: {redis: {image: redis}}\n"}
 	if broken {
 		files["conf/server.properties"] = "process.roles=broker\nnode.id=one\n"
 	}
+
 	for name, text := range files {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
@@ -36,17 +40,19 @@ func workspace(t *testing.T, broken bool) string {
 	return dir
 }
 
-func read(t *testing.T, name string, into any) {
+// readYAML decodes a file in the repository root.
+func readYAML(t *testing.T, name string, into any) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, name))
-	if err == nil {
-		err = yaml.Unmarshal(text, into)
-	}
+	text, err := os.ReadFile(filepath.Join(repoRoot, name))
 	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(text, into); err != nil {
 		t.Fatal(err)
 	}
 }
 
+// exitCode returns the exit code of a process, given the result of running it.
 func exitCode(t *testing.T, err error) int {
 	t.Helper()
 	var exit *exec.ExitError
@@ -59,144 +65,224 @@ func exitCode(t *testing.T, err error) int {
 	return 0
 }
 
-// The steps of action.yml are run one after the other as GitHub's runner does, with the defaults of the inputs.
-func TestAction(t *testing.T) {
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("the action needs bash")
-	}
-	var action struct {
-		Inputs map[string]struct{ Default string }
-		Runs   struct {
-			Steps []struct {
-				Run string
-				Env map[string]string
-			}
+func requirePrograms(t *testing.T, programs ...string) {
+	t.Helper()
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("%s is not installed", program)
 		}
 	}
-	read(t, "action.yml", &action)
-	path, err := filepath.Abs(root)
+}
+
+// repoPath returns the absolute path of a file in the repository.
+func repoPath(t *testing.T, name string) string {
+	t.Helper()
+	path, err := filepath.Abs(filepath.Join(repoRoot, name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	expression := regexp.MustCompile(`\$\{\{ *([\w.-]+) *\}\}`)
-	expand := func(text string) string {
-		return expression.ReplaceAllStringFunc(text, func(found string) string {
-			name := expression.FindStringSubmatch(found)[1]
-			if input, is := strings.CutPrefix(name, "inputs."); is {
-				return action.Inputs[input].Default
+	return path
+}
+
+// action is the part of action.yml that is needed to run it.
+type action struct {
+	Inputs map[string]struct{ Default string }
+	Runs   struct {
+		Steps []struct {
+			Run string
+			Env map[string]string
+		}
+	}
+}
+
+// actionExpression captures the name in an expression such as ${{ inputs.path }}.
+var actionExpression = regexp.MustCompile(`\$\{\{ *([\w.-]+) *\}\}`)
+
+// expand evaluates the expressions in text, with the default value for each input.
+func (a *action) expand(t *testing.T, text string) string {
+	t.Helper()
+	return actionExpression.ReplaceAllStringFunc(text, func(expression string) string {
+		name := actionExpression.FindStringSubmatch(expression)[1]
+		if input, ok := strings.CutPrefix(name, "inputs."); ok {
+			return a.Inputs[input].Default
+		}
+		if name != "github.action_ref" {
+			t.Fatalf("the test does not support the expression %s", expression)
+		}
+		return "main"
+	})
+}
+
+// run runs the shell steps in workspace until one fails, as GitHub's runner does.
+func (a *action) run(t *testing.T, workspace, runnerTemp string) (code int, output string) {
+	t.Helper()
+	var out bytes.Buffer
+	for _, step := range a.Runs.Steps {
+		if step.Run == "" {
+			continue
+		}
+		script := filepath.Join(runnerTemp, "step.sh")
+		if err := os.WriteFile(script, []byte(a.expand(t, step.Run)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		cmd := exec.Command("bash", "--noprofile", "--norc", "-eo", "pipefail", script)
+		cmd.Dir = workspace
+		cmd.Stdout = &out
+		cmd.Stderr = &out
+		cmd.Env = append(os.Environ(),
+			"GITHUB_ACTION_PATH="+repoPath(t, "."),
+			"RUNNER_TEMP="+runnerTemp,
+			"GITHUB_WORKSPACE="+workspace,
+			"GITHUB_OUTPUT="+filepath.Join(workspace, "output"),
+			"GITHUB_STEP_SUMMARY="+filepath.Join(workspace, "summary"),
+		)
+		for name, value := range step.Env {
+			cmd.Env = append(cmd.Env, name+"="+a.expand(t, value))
+		}
+
+		if code := exitCode(t, cmd.Run()); code != 0 {
+			return code, out.String()
+		}
+	}
+	return 0, out.String()
+}
+
+func TestAction(t *testing.T) {
+	requirePrograms(t, "bash")
+	var definition action
+	readYAML(t, "action.yml", &definition)
+	runnerTemp := t.TempDir()
+
+	tests := []struct {
+		name       string
+		broken     bool
+		wantCode   int
+		wantOutput string
+	}{
+		{name: "valid"},
+		{name: "broken", broken: true, wantCode: 1, wantOutput: "::error file=conf/server.properties,line="},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			workspace := newWorkspace(t, test.broken)
+			code, output := definition.run(t, workspace, runnerTemp)
+			if code != test.wantCode || !strings.Contains(output, test.wantOutput) {
+				t.Errorf("exit code %d, want %d and %q; output:\n%s", code, test.wantCode, test.wantOutput, output)
 			}
-			if name != "github.action_ref" {
-				t.Fatalf("%s is not known here", name)
+
+			summary, err := os.ReadFile(filepath.Join(workspace, "summary"))
+			if err != nil || !strings.Contains(string(summary), "Kafka") {
+				t.Errorf("job summary = %q, %v, want a text that mentions Kafka", summary, err)
 			}
-			return "main"
 		})
 	}
-	temp := t.TempDir()
-	for _, c := range []struct {
-		broken bool
-		want   int
-		says   string
-	}{{false, 0, ""}, {true, 1, "::error file=conf/server.properties,line="}} {
-		dir := workspace(t, c.broken)
-		var out bytes.Buffer
-		code := 0
-		for _, step := range action.Runs.Steps {
-			if step.Run == "" || code != 0 {
+}
+
+// hook is an entry of .pre-commit-hooks.yaml.
+type hook struct {
+	ID, Entry, Files string
+	Args             []string
+	PassFilenames    *bool `yaml:"pass_filenames"` // defaults to true
+}
+
+// command returns the command that pre-commit runs in workspace, or nil if it skips the
+// hook because no file matches.
+func (h hook) command(t *testing.T, workspace string) *exec.Cmd {
+	t.Helper()
+	pattern := regexp.MustCompile(h.Files)
+	var matching []string
+	for _, name := range []string{"README.md", "compose.yaml", "conf/server.properties"} {
+		if _, err := os.Stat(filepath.Join(workspace, name)); err == nil && pattern.MatchString(name) {
+			matching = append(matching, name)
+		}
+	}
+	if len(matching) == 0 {
+		return nil
+	}
+
+	entry := strings.Fields(h.Entry)
+	args := slices.Concat(entry[1:], h.Args)
+	if h.PassFilenames == nil || *h.PassFilenames {
+		args = append(args, matching...)
+	}
+	cmd := exec.Command(repoPath(t, entry[0]), args...)
+	cmd.Dir = workspace
+	return cmd
+}
+
+func TestHooks(t *testing.T) {
+	var hooks []hook
+	readYAML(t, ".pre-commit-hooks.yaml", &hooks)
+	requirePrograms(t, "bash")
+
+	tests := []struct {
+		broken   bool
+		wantCode int
+	}{
+		{broken: false, wantCode: 0},
+		{broken: true, wantCode: 1},
+	}
+	for _, h := range hooks {
+		for _, test := range tests {
+			cmd := h.command(t, newWorkspace(t, test.broken))
+			if cmd == nil {
 				continue
 			}
-			script := filepath.Join(temp, "step.sh")
-			if err := os.WriteFile(script, []byte(expand(step.Run)), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			cmd := exec.Command("bash", "--noprofile", "--norc", "-eo", "pipefail", script)
-			cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &out, &out
-			cmd.Env = append(os.Environ(), "GITHUB_ACTION_PATH="+path, "RUNNER_TEMP="+temp, "GITHUB_WORKSPACE="+dir,
-				"GITHUB_OUTPUT="+filepath.Join(dir, "output"), "GITHUB_STEP_SUMMARY="+filepath.Join(dir, "summary"))
-			for name, value := range step.Env {
-				cmd.Env = append(cmd.Env, name+"="+expand(value))
-			}
-			code = exitCode(t, cmd.Run())
-		}
-		if code != c.want || !strings.Contains(out.String(), c.says) {
-			t.Errorf("exit code %d, want %d:\n%s", code, c.want, out.String())
-		}
-		if summary, err := os.ReadFile(filepath.Join(dir, "summary")); err != nil || !strings.Contains(string(summary), "Kafka") {
-			t.Errorf("the job's summary is %q, %v", summary, err)
-		}
-	}
-}
-
-// The hooks are run as pre-commit runs them: the entry with its arguments, and the files that match where it passes them on.
-func TestHooks(t *testing.T) {
-	var hooks []struct {
-		ID, Entry, Files string
-		Args             []string
-		Pass             *bool `yaml:"pass_filenames"`
-	}
-	read(t, ".pre-commit-hooks.yaml", &hooks)
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("the hooks need bash")
-	}
-	for _, hook := range hooks {
-		for _, broken := range []bool{false, true} {
-			dir := workspace(t, broken)
-			entry := strings.Fields(hook.Entry)
-			program, err := filepath.Abs(filepath.Join(root, entry[0]))
-			if err != nil {
-				t.Fatal(err)
-			}
-			args := slices.Concat(entry[1:], hook.Args)
-			matching := 0
-			for _, file := range []string{"README.md", "compose.yaml", "conf/server.properties"} {
-				if _, err := os.Stat(filepath.Join(dir, file)); err == nil && regexp.MustCompile(hook.Files).MatchString(file) {
-					matching++
-					if hook.Pass == nil || *hook.Pass {
-						args = append(args, file)
-					}
-				}
-			}
-			if matching == 0 {
-				continue // pre-commit skips it
-			}
-			cmd := exec.Command(program, args...)
-			cmd.Dir = dir
 			out, err := cmd.CombinedOutput()
-			if code := exitCode(t, err); (code == 1) != broken || code > 1 {
-				t.Errorf("%s: exit code %d:\n%s", hook.ID, code, out)
+			if code := exitCode(t, err); code != test.wantCode {
+				t.Errorf("%s (broken: %t): exit code %d, want %d\n%s", h.ID, test.broken, code, test.wantCode, out)
 			}
 		}
 	}
 }
 
-// A checkout of a release runs its binary, if that is the one the release has; there is no source here to build another one from.
-func TestReleasedBinary(t *testing.T) {
-	for _, program := range []string{"bash", "curl", "tar"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skip("it needs " + program)
-		}
-	}
-	dir := t.TempDir()
-	prepare := exec.Command("bash", "-ec", `mkdir -p checkout/.ci releases/v1.0.0 && cp "$SCRIPT" checkout/.ci/ && cd releases/v1.0.0
-printf '#!/bin/sh\necho released "$@"\n' >kraftctl && chmod +x kraftctl
-for os in linux darwin; do for arch in amd64 arm64; do tar -czf kraftctl_${os}_$arch.tar.gz kraftctl; done; done
-$(command -v sha256sum || echo shasum -a 256) *.tar.gz >checksums.txt && cp -r . ../v1.0.1 && sed -i.bak 's/^...../00000/' ../v1.0.1/checksums.txt`)
-	prepare.Dir, prepare.Env = dir, append(os.Environ(), "SCRIPT="+must(filepath.Abs(root+"/.ci/kraftctl")))
-	if out, err := prepare.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	for tag, want := range map[string]bool{"v1.0.0": true, "v1.0.1": false, "v2.0.0": false} {
-		cmd := exec.Command(filepath.Join(dir, "checkout/.ci/kraftctl"), "validate", ".")
-		cmd.Env = append(os.Environ(), "KRAFTCTL_TAG="+tag, "KRAFTCTL_RELEASES=file://"+dir+"/releases")
-		out, err := cmd.Output()
-		if got := string(out) == "released validate .\n"; got != want || (err == nil) != want {
-			t.Errorf("%s: %q, %v", tag, out, err)
-		}
-	}
-}
+// prepareReleases creates a checkout that has only the launcher, a valid release v1.0.0,
+// and a release v1.0.1 whose checksums are wrong.
+const prepareReleases = `
+mkdir -p checkout/.ci releases/v1.0.0
+cp "$SCRIPT" checkout/.ci/
+cd releases/v1.0.0
+printf '#!/bin/sh\necho released "$@"\n' >kraftctl
+chmod +x kraftctl
+for os in linux darwin; do
+	for arch in amd64 arm64; do tar -czf kraftctl_${os}_$arch.tar.gz kraftctl; done
+done
+$(command -v sha256sum || echo shasum -a 256) *.tar.gz >checksums.txt
+cp -r . ../v1.0.1
+sed -i.bak 's/^...../00000/' ../v1.0.1/checksums.txt
+`
 
-func must(path string, err error) string {
-	if err != nil {
-		panic(err)
+// TestReleasedBinary checks that the launcher runs a released binary only if its checksum
+// matches. The checkout has no source code, so the launcher cannot fall back to building.
+func TestReleasedBinary(t *testing.T) {
+	requirePrograms(t, "bash", "curl", "tar")
+	dir := t.TempDir()
+	prepare := exec.Command("bash", "-ec", prepareReleases)
+	prepare.Dir = dir
+	prepare.Env = append(os.Environ(), "SCRIPT="+repoPath(t, ".ci/kraftctl"))
+	if out, err := prepare.CombinedOutput(); err != nil {
+		t.Fatalf("preparing the releases: %v\n%s", err, out)
 	}
-	return path
+
+	tests := []struct {
+		name, tag string
+		wantRun   bool
+	}{
+		{name: "valid release", tag: "v1.0.0", wantRun: true},
+		{name: "wrong checksum", tag: "v1.0.1"},
+		{name: "missing release", tag: "v2.0.0"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			cmd := exec.Command(filepath.Join(dir, "checkout/.ci/kraftctl"), "validate", ".")
+			cmd.Env = append(os.Environ(), "KRAFTCTL_TAG="+test.tag, "KRAFTCTL_RELEASES=file://"+dir+"/releases")
+			out, err := cmd.Output()
+
+			ran := string(out) == "released validate .\n"
+			if ran != test.wantRun || (err == nil) != test.wantRun {
+				t.Errorf("%s: output %q, error %v; want the binary to run: %t", test.tag, out, err, test.wantRun)
+			}
+		})
+	}
 }

@@ -10,6 +10,9 @@ import (
 
 func main() {
 	app := cli.System()
+
+	// The process ends with the command, so a long scan may lower its priority permanently.
 	app.GivesWay = true
+
 	os.Exit(command.Main(os.Args, app))
 }
