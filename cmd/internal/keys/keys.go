@@ -1,10 +1,14 @@
-// Package keys says what each key of kraftctl's JSON reports means. A key has one type and one meaning in all commands.
+// Package keys documents the keys of kraftctl's JSON reports. A key has the same type and
+// meaning in every command. The reference page and the JSON Schema are generated from
+// [Table], and tests compare the table with the source code and with real output.
 //
-// The rules for names:
-//   - firstOffset and lastOffset are inclusive, every …EndOffset is exclusive.
-//   - Every time is RFC 3339 text, and has Time in its name or says when in one word: created, expires.
-//   - A number of things ends in Count, an ID in Id, several in Ids.
-//   - A key without a value is left out: no report has null.
+// Keys follow these conventions:
+//   - firstOffset and lastOffset are inclusive. A key that ends in EndOffset is exclusive.
+//   - A time is an RFC 3339 string. Its key contains Time, or is a single word such as
+//     created or expires.
+//   - The key of a quantity ends in Count, that of an ID in Id, and that of a list of IDs
+//     in Ids.
+//   - A key without a value is omitted. Reports never contain null.
 package keys
 
 import (
@@ -12,17 +16,18 @@ import (
 	"maps"
 )
 
-// Key is a key of the reports.
+// Key describes one key of the JSON reports.
 type Key struct {
-	Name  string
-	Type  Type
+	Name string
+	Type Type
+	// Means describes the value, as a noun phrase or a clause that starts with "whether".
 	Means string
 }
 
-// Type is the type of a key's value.
+// Type is the type of a key's value. Its text is shown in the documentation.
 type Type string
 
-// The types.
+// The types that a value can have.
 const (
 	Text         Type = "text"
 	Number       Type = "number"
@@ -34,13 +39,18 @@ const (
 	Objects      Type = "list of objects"
 	TextByName   Type = "texts by name"
 	NumberByName Type = "numbers by name"
-	Any          Type = "any" // what Kafka's records and states hold
+	Any          Type = "any" // data in Kafka's own format, such as a record
 )
 
+// object is a JSON object.
 type object = map[string]any
 
+// schemas holds the JSON Schema of each type.
 var schemas = map[Type]object{
-	Text: {"type": "string"}, Number: {"type": "number"}, Bool: {"type": "boolean"}, Time: {"type": "string", "format": "date-time"},
+	Text:         {"type": "string"},
+	Number:       {"type": "number"},
+	Bool:         {"type": "boolean"},
+	Time:         {"type": "string", "format": "date-time"},
 	Object:       {"$ref": "#/$defs/object"},
 	Texts:        {"type": "array", "items": object{"type": "string"}},
 	Numbers:      {"type": "array", "items": object{"type": "number"}},
@@ -50,7 +60,8 @@ var schemas = map[Type]object{
 	Any:          {},
 }
 
-// Schema returns a JSON Schema that every report fits: as each key has one type, one schema does for all.
+// Schema returns a JSON Schema with the given $id. It is valid for the reports of all
+// commands, because a key has the same type everywhere.
 func Schema(id string) ([]byte, error) {
 	properties := object{}
 	for _, key := range Table {
@@ -58,10 +69,14 @@ func Schema(id string) ([]byte, error) {
 		maps.Copy(property, schemas[key.Type])
 		properties[key.Name] = property
 	}
+
 	return json.MarshalIndent(object{
-		"$schema": "https://json-schema.org/draft/2020-12/schema", "$id": id, "title": "The JSON reports of kraftctl",
-		"description": "Reports are objects, or lists of objects where a command prints one thing after the other. Keys are added, never changed, while version is 1.",
-		"oneOf":       []object{schemas[Object], schemas[Objects]},
-		"$defs":       object{"object": object{"type": "object", "properties": properties}},
+		"$schema": "https://json-schema.org/draft/2020-12/schema",
+		"$id":     id,
+		"title":   "The JSON reports of kraftctl",
+		"description": "Reports are objects, or lists of objects where a command prints one thing after the other. " +
+			"Keys are added, never changed, while version is 1.",
+		"oneOf": []object{schemas[Object], schemas[Objects]},
+		"$defs": object{"object": object{"type": "object", "properties": properties}},
 	}, "", "  ")
 }

@@ -1,6 +1,7 @@
 package keys
 
-// Table has every key of the JSON reports, sorted. Kafka's own names, below keys of the type Any, are not ours.
+// Table lists the name, type and meaning of every key in the JSON reports, sorted by name.
+// It does not list the keys inside values of type [Any], which Kafka defines.
 var Table = []Key{
 	{"a", Object, "the first of two compared states"},
 	{"abandonedEpochs", Numbers, "the Raft epochs of the earlier recoveries that a recovery plan replaces"},
@@ -16,7 +17,10 @@ var Table = []Key{
 	{"advance", Object, "how a recovered or restored log advances producer IDs, leader epochs and partition epochs"},
 	{"after", Any, "the value after a change"},
 	{"allowTokens", Texts, "the tokens that override the findings that block a node, for --allow"},
-	{"alreadyAffectedCount", Number, "the number of partitions that are already affected before any of the nodes goes down"},
+	{
+		"alreadyAffectedCount", Number,
+		"the number of partitions that are already affected before any of the nodes goes down",
+	},
 	{"answered", Text, "the server that responded"},
 	{"archive", Text, "the archive that was written"},
 	{"assessment", Object, "the overall assessment of all copies of the metadata log"},
@@ -79,7 +83,10 @@ var Table = []Key{
 	{"conflict", Bool, "whether a directory has a conflict and must not be modified"},
 	{"consequence", Text, "how Kafka reacts to the problem"},
 	{"continue", Bool, "whether it is safe to continue with the next step"},
-	{"contradiction", Object, "evidence that the logs have diverged and that more than one branch may contain committed records"},
+	{
+		"contradiction", Object,
+		"evidence that the logs have diverged and that more than one branch may contain committed records",
+	},
 	{"contradictions", Objects, "metadata records that are inconsistent with the preceding state"},
 	{"control", Bool, "whether a record or batch is a control record or control batch"},
 	{"controllerCount", Number, "the number of controllers"},
@@ -119,7 +126,10 @@ var Table = []Key{
 	{"directoryCount", Number, "the number of log directories of a broker"},
 	{"directoryId", Text, "the ID of a log directory"},
 	{"done", Bool, "whether an operation or step has finished"},
-	{"doubtEndOffset", Number, "the end of the offset range in which records may be missing; -1 if the range is unbounded"},
+	{
+		"doubtEndOffset", Number,
+		"the end of the offset range in which records may be missing; -1 if the range is unbounded",
+	},
 	{"doubtFirstOffset", Number, "the first offset at which a committed record may be missing; -1 for none"},
 	{"downNodeIds", Numbers, "the IDs of nodes that are down or assumed to be down"},
 	{"dryRun", Bool, "whether --dry-run was set, so that nothing was written"},
@@ -181,7 +191,10 @@ var Table = []Key{
 	{"history", Number, "the index of the log branch that an event belongs to; 0 is the most up-to-date branch"},
 	{"hitCount", Number, "the number of secrets that remain after redaction"},
 	{"hits", Objects, "the secrets that remain after redaction"},
-	{"holdNodeIds", Numbers, "the IDs of nodes that must not be started, or must be started only after the other nodes"},
+	{
+		"holdNodeIds", Numbers,
+		"the IDs of nodes that must not be started, or must be started only after the other nodes",
+	},
 	{"host", Text, "a hostname, or the hosts that an ACL applies to"},
 	{"hybrid", Bool, "whether brokers still run on ZooKeeper while others run in KRaft mode"},
 	{"impact", Object, "what stops working while a node is down"},
@@ -205,7 +218,10 @@ var Table = []Key{
 	{"kafkaOldest", Text, "the oldest Kafka version that kraftctl supports"},
 	{"kafkaVersion", Text, "a Kafka version"},
 	{"kafkaVersionFrom", Text, "the source from which the Kafka version was determined"},
-	{"keptEndOffset", Number, "the offset below which the recovered metadata log matches the copy that it was built from"},
+	{
+		"keptEndOffset", Number,
+		"the offset below which the recovered metadata log matches the copy that it was built from",
+	},
 	{"key", Text, "a configuration key"},
 	{"kind", Text, "the type of an item"},
 	{"knownLeaderEpoch", Number, "the leader epoch known to a replica"},
@@ -229,7 +245,10 @@ var Table = []Key{
 	{"leftOut", Objects, "files that were excluded from a bundle"},
 	{"length", Number, "a length in bytes"},
 	{"level", Number, "the level of a feature"},
-	{"limitedCount", Number, "the number of counters that are too close to their maximum to advance by the full margin"},
+	{
+		"limitedCount", Number,
+		"the number of counters that are too close to their maximum to advance by the full margin",
+	},
 	{"line", Number, "the line number, starting at 1"},
 	{"listener", Text, "the name of a listener"},
 	{"listeners", Texts, "the listeners of a node"},
@@ -284,7 +303,10 @@ var Table = []Key{
 	{"origin", Text, "the source of an item"},
 	{"orphaned", Objects, "directories that do not belong to any replica assigned to the broker"},
 	{"out", Text, "the output directory to create"},
-	{"outdatedPartitionCount", Number, "the number of partitions that have a later leader epoch on disk than in the metadata"},
+	{
+		"outdatedPartitionCount", Number,
+		"the number of partitions that have a later leader epoch on disk than in the metadata",
+	},
 	{"overridden", Bool, "whether the user selected a copy other than the best one"},
 	{"overwritten", Objects, "the locations where secrets were overwritten"},
 	{"owner", Text, "the owner of a delegation token"},
@@ -304,7 +326,10 @@ var Table = []Key{
 	{"possible", Bool, "whether an operation is possible"},
 	{"possibleEffect", Text, "how a change can stop clients or lose records"},
 	{"possibleEndOffset", Number, "the offset at and above which no record can be committed; -1 if unknown"},
-	{"previousPartitionCount", Number, "the number of partitions that an adopted topic had in the metadata; 0 for a new topic"},
+	{
+		"previousPartitionCount", Number,
+		"the number of partitions that an adopted topic had in the metadata; 0 for a new topic",
+	},
 	{"previousStage", Object, "how to roll back to the previous migration stage"},
 	{"principal", Text, "the principal that an ACL applies to"},
 	{"problems", Texts, "the problems reported by Kafka's tool or recorded in an archive"},
@@ -444,7 +469,10 @@ var Table = []Key{
 	{"uncommitted", Bool, "whether a record might be uncommitted"},
 	{"undecided", Bool, "whether the user must choose between diverged logs"},
 	{"underReplicatedCount", Number, "the number of partitions that have an out-of-sync replica"},
-	{"underReplicatedPartitions", Texts, "partitions in which a replica on a surviving or rejoined broker is not in sync"},
+	{
+		"underReplicatedPartitions", Texts,
+		"partitions in which a replica on a surviving or rejoined broker is not in sync",
+	},
 	{"unknownFrom", Numbers, "the IDs of voters whose metadata logs were not provided"},
 	{"unknownRecordCount", Number, "the number of unrecognized records in a file"},
 	{"unqueried", Bool, "whether no node or controller of a cluster could be queried"},

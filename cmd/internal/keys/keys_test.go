@@ -10,51 +10,97 @@ import (
 	"testing"
 )
 
-// elsewhere are the files whose JSON is no report: formats of Kafka and others, settings, and the page of the timeline.
+// elsewhere lists the path prefixes of the files whose JSON is not a report: formats of
+// Kafka, Kubernetes and other programs, settings, the input of checks, and the data of the
+// timeline's HTML page.
 var elsewhere = []string{
-	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "inspect/preflight/files.go",
-	"validate/baseline.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
-	"collect/", "kraft/quorum/findings.go", "kraft/quorum/origin.go", "forecast/decide.go", // the input of checks, not a report
-	"inspect/timeline/recent.go",                         // likewise
-	"kraft/config/dynamic.go", "kraft/remote/brokers.go", // likewise
-	"kraft/remote/oauth.go",                         // the response of a token endpoint
-	"cmd/internal/kube/", "internal/fsx/mounted.go", // Kubernetes objects and requests to the agent
+	"cmd/internal/gen/",
+	"cmd/internal/kube/",
+	"cmd/internal/output/ci.go",
+	"collect/",
+	"forecast/decide.go",
+	"inspect/preflight/files.go",
+	"inspect/timeline/history.go",
+	"inspect/timeline/html.go",
+	"inspect/timeline/recent.go",
+	"internal/fsx/mounted.go",
+	"kraft/config/dynamic.go",
+	"kraft/coordinator/",
+	"kraft/image/image.go",
+	"kraft/metalog/state.go",
+	"kraft/quorum/findings.go",
+	"kraft/quorum/origin.go",
+	"kraft/remote/brokers.go",
+	"kraft/remote/oauth.go",
+	"rescue/export/",
+	"validate/baseline.go",
 }
 
-// TestTable compares the table with the source: every tag of a report is a row, and every row is in the source. That a key has its type in what
-// commands print is tested with all scripts, in package command.
-func TestTable(t *testing.T) {
-	if !slices.IsSortedFunc(Table, func(a, b Key) int { return strings.Compare(a.Name, b.Name) }) {
-		t.Error("it is not sorted")
+var (
+	// jsonTag captures the key in a struct tag.
+	jsonTag = regexp.MustCompile(`json:"([a-zA-Z0-9_]+)`)
+
+	// possibleKey captures text that can become a key: a struct tag, a string literal, or
+	// a column heading of a command such as "inspect topics", which may contain spaces.
+	possibleKey = regexp.MustCompile(`[":]([a-zA-Z0-9 ]+)[",]`)
+)
+
+func TestTableIsSorted(t *testing.T) {
+	for i := 1; i < len(Table); i++ {
+		if Table[i-1].Name > Table[i].Name {
+			t.Errorf("key %s is listed before %s, want the opposite order", Table[i-1].Name, Table[i].Name)
+		}
 	}
-	tag := regexp.MustCompile(`json:"([a-zA-Z0-9_]+)`)
-	// A key is a tag, a text, or a heading of "inspect topics" and the like, whose words are apart there.
-	text, printed := regexp.MustCompile(`[":]([a-zA-Z0-9 ]+)[",]`), map[string]bool{}
-	root := filepath.Join("..", "..", "..")
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		name, _ := filepath.Rel(root, path)
-		name = filepath.ToSlash(name)
-		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(name, "cmd/internal/keys/") ||
-			slices.ContainsFunc(elsewhere, func(one string) bool { return strings.HasPrefix(name, one) }) {
-			return err
-		}
-		source, err := os.ReadFile(path)
-		for _, found := range text.FindAllSubmatch(source, -1) {
-			printed[strings.ToLower(strings.ReplaceAll(string(found[1]), " ", ""))] = true
-		}
-		for _, found := range tag.FindAllSubmatch(source, -1) {
-			if key := string(found[1]); !slices.ContainsFunc(Table, func(k Key) bool { return k.Name == key }) {
-				t.Errorf("%s prints the key %s, which is not in the table: see the rules for names, then add it", name, key)
+}
+
+// TestTableHasEveryTag checks only names. The scripts in package command check the types.
+func TestTableHasEveryTag(t *testing.T) {
+	for path, source := range reportSources(t) {
+		for _, match := range jsonTag.FindAllStringSubmatch(source, -1) {
+			name := match[1]
+			if !slices.ContainsFunc(Table, func(key Key) bool { return key.Name == name }) {
+				t.Errorf("%s prints the key %s; check the conventions in keys.go and add it to Table", path, name)
 			}
 		}
+	}
+}
+
+func TestTableHasNoUnusedKeys(t *testing.T) {
+	used := map[string]bool{}
+	for _, source := range reportSources(t) {
+		for _, match := range possibleKey.FindAllStringSubmatch(source, -1) {
+			used[strings.ToLower(strings.ReplaceAll(match[1], " ", ""))] = true
+		}
+	}
+
+	for _, key := range Table {
+		if !used[strings.ToLower(key.Name)] {
+			t.Errorf("key %s is in Table, but no command prints it", key.Name)
+		}
+	}
+}
+
+// reportSources returns the Go files that may define reports, by their paths in the repository.
+func reportSources(t *testing.T) map[string]string {
+	t.Helper()
+	repository := os.DirFS(filepath.Join("..", "..", ".."))
+	sources := map[string]string{}
+	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || !mayDefineReports(path) {
+			return err
+		}
+		source, err := fs.ReadFile(repository, path)
+		sources[path] = string(source)
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, key := range Table {
-		if !printed[strings.ToLower(key.Name)] {
-			t.Errorf("nothing prints the key %s", key.Name)
-		}
-	}
+	return sources
+}
+
+func mayDefineReports(path string) bool {
+	isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
+	isExcluded := slices.ContainsFunc(elsewhere, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
+	return isProductCode && !isExcluded && !strings.HasPrefix(path, "cmd/internal/keys/")
 }
