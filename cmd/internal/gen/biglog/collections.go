@@ -26,7 +26,7 @@ const epochsPerReplica = 3
 
 // collectionOptions describe the archives of 'kraftctl collect' to generate.
 type collectionOptions struct {
-	dir string
+	dir string // the output directory
 	// logCount is the number of brokers whose archive includes the metadata log.
 	logCount int
 	// epochsAhead is the number of leader elections in each partition after the end of the log.
@@ -44,6 +44,7 @@ func writeCollections(logDir string, opts collectionOptions) error {
 	if err != nil {
 		return err
 	}
+
 	data, err := os.ReadFile(filepath.Join(logDir, metaprops.Name))
 	if err != nil {
 		return err
@@ -52,6 +53,7 @@ func writeCollections(logDir string, opts collectionOptions) error {
 	if err != nil {
 		return err
 	}
+
 	logFiles, err := readLogFiles(logDir)
 	if err != nil {
 		return err
@@ -66,10 +68,11 @@ func writeCollections(logDir string, opts collectionOptions) error {
 		var files archive.Files
 		if int(id) < opts.logCount {
 			disks[0].HasMetadataLog = true
-			own := metaprops.Properties{
+			brokerProperties := metaprops.Properties{
 				Version: 1, ClusterID: properties.ClusterID, NodeID: id, DirectoryID: &broker.Directories[0],
 			}
-			files = append(slices.Clone(logFiles), newFile(metaprops.Name, own.Marshal(release.Newest(), time.Time{})))
+			encoded := brokerProperties.Marshal(release.Newest(), time.Time{})
+			files = append(slices.Clone(logFiles), newFile(metaprops.Name, encoded))
 		}
 
 		node := collect.NodeOfDirectories(disks, release.Newest(), nil)
@@ -84,6 +87,7 @@ func newFile(name string, data []byte) archive.File {
 	return archive.File{Name: name, Mode: 0o600, Content: source.Bytes(data, time.Time{})}
 }
 
+// readLogFiles reads all files in the metadata partition of logDir into memory.
 func readLogFiles(logDir string) (archive.Files, error) {
 	entries, err := os.ReadDir(filepath.Join(logDir, metalog.PartitionDir))
 	if err != nil {
@@ -101,7 +105,8 @@ func readLogFiles(logDir string) (archive.Files, error) {
 	return files, nil
 }
 
-// listDisks returns the log directories of a broker.
+// listDisks returns the log directories of a broker, with the replicas that state assigns
+// to them. The leader epochs of the replicas exceed those in state by epochsAhead.
 func listDisks(state *image.Image, broker *image.Broker, clusterID string, epochsAhead int) []*collect.Directory {
 	var disks []*collect.Directory
 	for i := range broker.Directories {
@@ -122,7 +127,8 @@ func listDisks(state *image.Image, broker *image.Broker, clusterID string, epoch
 			continue
 		}
 		replica := newReplica(topic.Name, topic.ID, partition.ID, partition.LeaderEpoch+int32(epochsAhead))
-		contents := disks[max(0, slices.Index(broker.Directories, partition.Directories[index]))].Contents.Value
+		diskIndex := max(0, slices.Index(broker.Directories, partition.Directories[index]))
+		contents := disks[diskIndex].Contents.Value
 		contents.Replicas = append(contents.Replicas, replica)
 		contents.Checkpoints[replica.Name] = collect.Checkpoint{
 			RecoveryPoint: replica.EndOffset,
@@ -150,6 +156,8 @@ func newReplica(topic string, topicID clusterid.ID, number, leaderEpoch int32) *
 		LastBatchEpoch: leaderEpoch,
 		LatestEpoch:    leaderEpoch,
 	}
+
+	// Each of the most recent epochs has 100 million records.
 	for epoch := max(0, leaderEpoch-epochsPerReplica+1); epoch <= leaderEpoch; epoch++ {
 		start := replica.EndOffset - 100_000_000*int64(leaderEpoch-epoch+1)
 		replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: epoch, Offset: start})
@@ -157,6 +165,7 @@ func newReplica(topic string, topicID clusterid.ID, number, leaderEpoch int32) *
 	return replica
 }
 
+// writeArchive writes the collection of one node, with files in addition to its facts.
 func writeArchive(path string, node *collect.Node, files archive.Files) error {
 	facts, err := json.Marshal(&collect.Cluster{Nodes: []*collect.Node{node}, Partial: true})
 	if err != nil {

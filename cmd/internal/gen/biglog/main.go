@@ -5,10 +5,12 @@
 //	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --acls 100000 OUT
 //	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --brokers 300 OUT
 //
-// OUT becomes a node's log directory, with segments, indexes and the small files beside them; if it ends in .log it is one
-// segment with its indexes. The same size and seed give the same bytes.
+// OUT becomes a node's log directory, with segments, indexes and state files. If OUT ends
+// in .log, it becomes a single segment with its indexes. The same flags always produce the
+// same bytes.
 //
-// With --collections DIR, it also writes the archive that 'kraftctl collect' would create on each broker.
+// With --collections DIR, it also writes the archive that 'kraftctl collect' would
+// create on each broker.
 //
 // With --broker-segments N, OUT instead becomes broker 0 of that cluster, with a server.properties
 // file and a replica of N segments for each of its partitions. The cluster ID is printed.
@@ -26,7 +28,8 @@ import (
 
 func main() {
 	size := flag.String("size", "64MiB", "size of the log, such as 64MiB or 1GiB")
-	partitions := flag.Int("partitions", 0, "partitions that the cluster has from the start; the log begins with a snapshot of them")
+	partitions := flag.Int("partitions", 0,
+		"partitions that the cluster has from the start; the log begins with a snapshot of them")
 	brokers := flag.Int("brokers", 0, "number of brokers (default 12, or 60 with --partitions or --topics)")
 	seed := flag.Uint64("seed", 1, "seed of the random generator")
 
@@ -43,13 +46,14 @@ func main() {
 	flag.IntVar(&broker.Segments, "broker-segments", 0, "write a broker whose replicas have this number of segments")
 	flag.BoolVar(&broker.Crashed, "broker-crashed", false, "write that broker as it is after an unclean shutdown")
 	flag.Parse()
+	out := flag.Arg(0)
 
-	bytes, err := units.RAMInBytes(*size)
+	sizeBytes, err := units.RAMInBytes(*size)
 	if err != nil {
 		log.Fatal("biglog: ", err)
 	}
 	options := simulate.Options{
-		Size:        bytes,
+		Size:        sizeBytes,
 		SegmentSize: 1 << 30,
 		Seed:        *seed,
 		Partitions:  *partitions,
@@ -59,7 +63,7 @@ func main() {
 
 	if broker.Segments > 0 {
 		broker.Log = options
-		written, err := simulate.WriteBroker(flag.Arg(0), broker)
+		written, err := simulate.WriteBroker(out, broker)
 		if err != nil {
 			log.Fatal("biglog: ", err)
 		}
@@ -67,11 +71,12 @@ func main() {
 		return
 	}
 
-	err = simulate.Write(flag.Arg(0), options)
-	if err == nil && collections.dir != "" {
-		err = writeCollections(flag.Arg(0), collections)
-	}
-	if err != nil {
+	if err := simulate.Write(out, options); err != nil {
 		log.Fatal("biglog: ", err)
+	}
+	if collections.dir != "" {
+		if err := writeCollections(out, collections); err != nil {
+			log.Fatal("biglog: ", err)
+		}
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// excerpt matches a fenced block that follows a comment such as <!-- From deploy/compose/compose.yaml -->.
+// excerpt matches a fenced block that follows a comment such as
+// <!-- From deploy/compose/compose.yaml -->.
 var excerpt = regexp.MustCompile("(?s)<!-- From (\\S+) -->\\s*```\\w*\n(.*?)\n *```")
 
 // TestExcerpts checks that each excerpt in a guide is identical to a part of its file, except
@@ -26,7 +27,8 @@ func TestExcerpts(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, match := range excerpt.FindAllStringSubmatch(string(text), -1) {
-			name, block := match[1], match[2]
+			name := match[1]
+			block := match[2]
 			source, err := os.ReadFile(filepath.Join(filepath.Dir(docs), name))
 			if err != nil {
 				t.Fatal(err)
@@ -42,6 +44,7 @@ func TestExcerpts(t *testing.T) {
 	}
 }
 
+// containsLines reports whether block occurs in source as whole lines, at any indentation.
 func containsLines(source, block string) bool {
 	lines := strings.Split(source, "\n")
 	want := strings.Split(block, "\n")

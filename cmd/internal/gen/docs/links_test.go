@@ -9,12 +9,14 @@ import (
 )
 
 var (
-	link    = regexp.MustCompile(`\]\(([^)#:\s]*)(#[^)\s]+)?\)`)
-	heading = regexp.MustCompile("(?m)^#+ (.*)$")
-	noise   = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	// relativeLink captures the path and the anchor of a link that has no scheme.
+	relativeLink = regexp.MustCompile(`\]\(([^)#:\s]*)(#[^)\s]+)?\)`)
+	heading      = regexp.MustCompile("(?m)^#+ (.*)$")
+	// notInAnchor matches the characters that GitHub drops from a heading's anchor.
+	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// TestLinks follows every link between pages, to the heading it names.
+// TestLinks checks that the file and the heading of every link between pages exist.
 func TestLinks(t *testing.T) {
 	root := filepath.Dir(docs)
 	var pages []string
@@ -29,23 +31,33 @@ func TestLinks(t *testing.T) {
 		}
 		pages = append(pages, found...)
 	}
+
 	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, l := range link.FindAllStringSubmatch(string(text), -1) {
-			target := filepath.Join(filepath.Dir(page), l[1])
-			if l[1] == "" {
-				target = page
-			}
-			to, err := os.Stat(target)
-			if err != nil {
-				t.Errorf("%s: dead link %s", page, l[0])
-			} else if l[2] != "" && !to.IsDir() && !hasHeading(t, target, l[2][1:]) {
-				t.Errorf("%s: no such heading: %s", page, l[0])
-			}
+		for _, match := range relativeLink.FindAllStringSubmatch(string(text), -1) {
+			checkLink(t, page, match[1], strings.TrimPrefix(match[2], "#"))
 		}
+	}
+}
+
+// checkLink checks a link from page to a relative path and an anchor. Either may be empty.
+func checkLink(t *testing.T, page, path, anchor string) {
+	t.Helper()
+	target := page
+	if path != "" {
+		target = filepath.Join(filepath.Dir(page), path)
+	}
+
+	info, err := os.Stat(target)
+	if err != nil {
+		t.Errorf("%s: broken link to %s: %v", page, path, err)
+		return
+	}
+	if anchor != "" && !info.IsDir() && !hasHeading(t, target, anchor) {
+		t.Errorf("%s: %s has no heading with the anchor #%s", page, target, anchor)
 	}
 }
 
@@ -56,8 +68,10 @@ func hasHeading(t *testing.T, page, anchor string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, h := range heading.FindAllStringSubmatch(string(text), -1) {
-		if strings.ReplaceAll(noise.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == anchor {
+
+	for _, match := range heading.FindAllStringSubmatch(string(text), -1) {
+		title := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
+		if strings.ReplaceAll(title, " ", "-") == anchor {
 			return true
 		}
 	}

@@ -1,5 +1,8 @@
-// Command docs writes the man pages and shell completions of a release, which are not committed. The pages of docs/ that follow from the code are
-// golden files of the tests here; "make docs" brings them up to date.
+// Command docs writes the man pages and shell completions for a release. They are not
+// committed.
+//
+// The generated pages in docs/ are instead golden files of this package's tests. Run
+// "make docs" to update them.
 package main
 
 import (
@@ -19,23 +22,52 @@ import (
 func main() {
 	out := flag.String("out", ".", "the folder to write into")
 	flag.Parse()
-	if err := write(command.Tree(), *out); err != nil {
+
+	if err := writeManuals(command.Tree(), *out); err != nil {
 		log.Fatal("docs: ", err)
 	}
 }
 
-// manDate stands in every man page. It is fixed so that the same commands always give the same bytes.
+// manDate is the date in every man page. It is fixed so that builds are reproducible.
 var manDate = time.Date(2026, time.November, 1, 0, 0, 0, 0, time.UTC)
 
-// write replaces the folders man and completions.
-func write(root *cobra.Command, dir string) error {
-	root.DisableAutoGenTag = true
-	man, completions := filepath.Join(dir, "man"), filepath.Join(dir, "completions")
-	name := filepath.Join(completions, root.Name())
+// writeManuals replaces the subdirectories man and completions of dir.
+func writeManuals(root *cobra.Command, dir string) error {
 	return errors.Join(
-		os.RemoveAll(man), os.RemoveAll(completions), os.MkdirAll(man, 0o755), os.MkdirAll(completions, 0o755),
-		doc.GenManTree(root, &doc.GenManHeader{Section: "1", Date: &manDate, Source: "kraftctl", Manual: "kraftctl manual"}, man),
-		root.GenBashCompletionFileV2(name+".bash", true), root.GenZshCompletionFile(filepath.Join(completions, "_"+root.Name())),
-		root.GenFishCompletionFile(name+".fish", true), root.GenPowerShellCompletionFileWithDesc(name+".ps1"),
+		writeManPages(root, filepath.Join(dir, "man")),
+		writeCompletions(root, filepath.Join(dir, "completions")),
 	)
+}
+
+func writeManPages(root *cobra.Command, dir string) error {
+	if err := recreateDir(dir); err != nil {
+		return err
+	}
+
+	root.DisableAutoGenTag = true
+	header := &doc.GenManHeader{Section: "1", Date: &manDate, Source: "kraftctl", Manual: "kraftctl manual"}
+	return doc.GenManTree(root, header, dir)
+}
+
+func writeCompletions(root *cobra.Command, dir string) error {
+	if err := recreateDir(dir); err != nil {
+		return err
+	}
+
+	const withDescriptions = true
+	stem := filepath.Join(dir, root.Name())
+	return errors.Join(
+		root.GenBashCompletionFileV2(stem+".bash", withDescriptions),
+		root.GenZshCompletionFile(filepath.Join(dir, "_"+root.Name())),
+		root.GenFishCompletionFile(stem+".fish", withDescriptions),
+		root.GenPowerShellCompletionFileWithDesc(stem+".ps1"),
+	)
+}
+
+// recreateDir replaces dir with an empty directory.
+func recreateDir(dir string) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	return os.MkdirAll(dir, 0o755)
 }

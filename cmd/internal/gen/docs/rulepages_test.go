@@ -17,15 +17,15 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// reporters says which commands report the rules outside package validate, and when.
+// reporters lists which commands report the rules outside package validate, and when.
 // A rule must be listed either here or in the rules field of a check in package forecast.
 var reporters = []struct {
 	commands string
 	rules    []string
 }{
 	{
-		"`kraftctl migrate`, which checks the progress of a migration from ZooKeeper to KRaft",
-		[]string{
+		commands: "`kraftctl migrate`, which checks the progress of a migration from ZooKeeper to KRaft",
+		rules: []string{
 			"born-in-kraft", "broker-fenced", "broker-id-generated", "broker-left-behind", "broker-not-prepared",
 			"broker-not-registered", "broker-on-zookeeper", "broker-too-early", "config-on-zookeeper",
 			"config-unresolved", "controller-authorizer-missing", "controller-combined", "controller-flag-missing",
@@ -36,34 +36,35 @@ var reporters = []struct {
 		},
 	},
 	{
-		"`kraftctl doctor`, when you pass a `k8s://NAMESPACE/NAME` address",
-		[]string{"pod-failed", "pod-not-ready", "service-missing"},
+		commands: "`kraftctl doctor`, when you pass a `k8s://NAMESPACE/NAME` address",
+		rules:    []string{"pod-failed", "pod-not-ready", "service-missing"},
 	},
 	{
-		"`kraftctl inspect compare`, which compares the metadata logs of several nodes, for example after an outage",
-		[]string{
+		commands: "`kraftctl inspect compare`, which compares the metadata logs of several nodes, " +
+			"for example after an outage",
+		rules: []string{
 			"copy-backup", "copy-damaged", "copy-empty", "copy-epoch-unconfirmed", "copy-outdated", "copy-replaced",
 			"copy-truncated",
 		},
 	},
 	{
-		"`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
-		[]string{
+		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
+		rules: []string{
 			"controller-never-votes", "controller-unreachable", "leader-loading", "no-spare-voter", "second-cluster",
 			"voter-behind", "voter-other-disk",
 		},
 	},
 	{
-		"`kraftctl doctor`, when it diagnoses a node or a cluster",
-		[]string{
+		commands: "`kraftctl doctor`, when it diagnoses a node or a cluster",
+		rules: []string{
 			"advertised-address", "broker-down", "broker-for-controller", "controllers", "damaged-leader",
 			"edited-configuration", "endless-move", "internal-topic-needs-brokers", "node-log", "node-stopped",
 			"not-ready", "overridden-configuration", "replicas", "replicas-not-in-sync",
 		},
 	},
 	{
-		"`kraftctl preflight` and `kraftctl ensure`, before you start a node, and `kraftctl doctor`",
-		[]string{
+		commands: "`kraftctl preflight` and `kraftctl ensure`, before you start a node, and `kraftctl doctor`",
+		rules: []string{
 			"broker-login-refused", "certificate", "directory-not-formatted", "disk-full", "file-owner",
 			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
 			"log-directory-offline", "login-missing", "meta-properties-damaged", "metadata-log-elsewhere",
@@ -73,25 +74,26 @@ var reporters = []struct {
 		},
 	},
 	{
-		"`kraftctl ensure`, before a node starts",
-		[]string{"check-failed"},
+		commands: "`kraftctl ensure`, before a node starts",
+		rules:    []string{"check-failed"},
 	},
 	{
-		"`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
+		commands: "`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
 			"from a log directory",
-		[]string{
+		rules: []string{
 			"bootstrap-damaged", "bootstrap-level", "damage", "dynamic-quorum", "feature-level", "meta-properties",
 			"migration-unfinished", "no-metadata-version", "quorum-state", "record-layout", "record-type",
 			"record-version", "records-ignored", "records-not-in-log",
 		},
 	},
 	{
-		"`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
-		[]string{"kraft-version-record", "zookeeper-broker"},
+		commands: "`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
+		rules:    []string{"kraft-version-record", "zookeeper-broker"},
 	},
 	{
-		"`kraftctl preflight` and `kraftctl migrate`, when they check a configuration file against a Kafka version",
-		[]string{"configuration-refused"},
+		commands: "`kraftctl preflight` and `kraftctl migrate`, when they check a configuration file " +
+			"against a Kafka version",
+		rules: []string{"configuration-refused"},
 	},
 }
 
@@ -202,7 +204,7 @@ func diffLines(before, after []byte) string {
 
 func TestValidateRulePagesHaveExamples(t *testing.T) {
 	files := map[string][]byte{}
-	if err := addPages(files); err != nil {
+	if err := addRulePages(files); err != nil {
 		t.Fatal(err)
 	}
 

@@ -2,21 +2,80 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// TestSettingsSchema: what the schema takes, kraftctl takes, and the other way round.
+// settingsSchemaPage is the path of the JSON Schema that editors use for the settings file.
+const settingsSchemaPage = "json/settings.schema.json"
+
+// object is a JSON object.
+type object = map[string]any
+
+// addSettingsSchema adds the schema of the file that [validate.ParseSettings] reads.
+func addSettingsSchema(pages map[string][]byte) error {
+	severities := []any{"off", false} // YAML 1.1 reads an unquoted off as false
+	for severity := finding.Info; severity <= finding.Error; severity++ {
+		severities = append(severities, severity.String())
+	}
+
+	severityByRule := object{}
+	slugs := []string{"*"}
+	for _, rule := range validate.Rules() {
+		severityByRule[rule.Slug] = object{"description": rule.What, "enum": severities}
+		slugs = append(slugs, rule.Slug)
+	}
+	slugs = append(slugs, validate.NotCheckedRule)
+
+	ignoreEntry := closedObject(object{
+		"rule":   object{"description": "the rule whose findings are accepted; * for all", "enum": slugs},
+		"path":   object{"description": "a file, a directory or a pattern; all files without it", "type": "string"},
+		"reason": object{"description": "why they are accepted", "type": "string"},
+	})
+	ignoreEntry["required"] = []string{"rule"}
+
+	schema := closedObject(object{
+		"kafka-version": object{
+			"description": `the Kafka release of the nodes, such as "3.9"`,
+			"type":        []string{"string", "number"},
+		},
+		"profile": object{
+			"description": "which rules apply",
+			"enum":        []validate.Profile{validate.DefaultProfile, validate.Production},
+		},
+		"severities":        closedObject(severityByRule),
+		"fail-on-unchecked": object{"description": "fail if a node was not checked", "type": "boolean"},
+		"ignore":            object{"type": "array", "items": ignoreEntry},
+	})
+	schema["$schema"] = "https://json-schema.org/draft/2020-12/schema"
+	schema["title"] = "Settings of kraftctl validate: " + validate.SettingsName
+
+	data, err := json.MarshalIndent(schema, "", "  ")
+	if err != nil {
+		return err
+	}
+	pages[settingsSchemaPage] = append(data, '\n')
+	return nil
+}
+
+// closedObject returns the schema of an object that allows only the given properties.
+func closedObject(properties object) object {
+	return object{"type": "object", "additionalProperties": false, "properties": properties}
+}
+
+// TestSettingsSchema checks that the schema and kraftctl accept the same settings.
 func TestSettingsSchema(t *testing.T) {
 	pages := map[string][]byte{}
-	if err := addSettings(pages); err != nil {
+	if err := addSettingsSchema(pages); err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := jsonschema.UnmarshalJSON(bytes.NewReader(pages[settingsSchema]))
+	parsed, err := jsonschema.UnmarshalJSON(bytes.NewReader(pages[settingsSchemaPage]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,22 +87,32 @@ func TestSettingsSchema(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]bool{
-		"kafka-version: \"3.9\"\nprofile: production\nseverities: {rack-unbalanced: warning, foreign-key: off}": true,
-		"kafka-version: 4.1\nignore:\n  - {rule: '*', path: dev/*, reason: thrown away every night}":            true,
-		"severity: {rack-unbalanced: warning}":  false,
-		"severities: {rack-unbalanced: bad}":    false,
-		"severities: {rack-balanced: warning}":  false,
-		"ignore: [{rule: nonsense-altogether}]": false,
-		"ignore: [{path: dev/*}]":               false,
-	} {
+
+	tests := []struct {
+		text    string
+		wantErr bool
+	}{
+		{
+			text: "kafka-version: \"3.9\"\nprofile: production\n" +
+				"severities: {rack-unbalanced: warning, foreign-key: off}",
+		},
+		{text: "kafka-version: 4.1\nignore:\n  - {rule: '*', path: dev/*, reason: thrown away every night}"},
+		{text: "severity: {rack-unbalanced: warning}", wantErr: true},
+		{text: "severities: {rack-unbalanced: bad}", wantErr: true},
+		{text: "severities: {rack-balanced: warning}", wantErr: true},
+		{text: "ignore: [{rule: nonsense-altogether}]", wantErr: true},
+		{text: "ignore: [{path: dev/*}]", wantErr: true},
+	}
+	for _, test := range tests {
 		var settings any
-		if err := yaml.Unmarshal([]byte(text), &settings); err != nil {
+		if err := yaml.Unmarshal([]byte(test.text), &settings); err != nil {
 			t.Fatal(err)
 		}
-		invalid := schema.Validate(settings)
-		if _, err := validate.ParseSettings([]byte(text)); (err == nil) != want || (invalid == nil) != want {
-			t.Errorf("%s: kraftctl says %v, the schema %v", text, err, invalid)
+		if err := schema.Validate(settings); (err != nil) != test.wantErr {
+			t.Errorf("schema.Validate(%q) = %v, want error: %t", test.text, err, test.wantErr)
+		}
+		if _, err := validate.ParseSettings([]byte(test.text)); (err != nil) != test.wantErr {
+			t.Errorf("ParseSettings(%q) = %v, want error: %t", test.text, err, test.wantErr)
 		}
 	}
 }

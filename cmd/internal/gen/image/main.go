@@ -1,5 +1,7 @@
-// Command image writes a container image for several platforms, which holds nothing but kraftctl, as an OCI archive. It needs no
-// container runtime.
+// Command image writes a multi-platform container image that contains only kraftctl. The
+// output is a tar archive of an OCI image layout, and no container runtime is needed.
+//
+// Each argument names an architecture and the Linux binary for it:
 //
 //	image -out kraftctl-image.tar -version 1.2.3 amd64=dist/kraftctl_linux_amd64 arm64=dist/kraftctl_linux_arm64
 package main
@@ -9,7 +11,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -22,7 +23,8 @@ func main() {
 	out := flag.String("out", "kraftctl-image.tar", "the archive to write")
 	version := flag.String("version", "dev", "the version of kraftctl")
 	flag.Parse()
-	archive, err := build(*version, flag.Args())
+
+	archive, err := buildArchive(*version, flag.Args())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -31,75 +33,125 @@ func main() {
 	}
 }
 
+// Media types from the OCI image specification.
+const (
+	indexMediaType    = "application/vnd.oci.image.index.v1+json"
+	manifestMediaType = "application/vnd.oci.image.manifest.v1+json"
+	configMediaType   = "application/vnd.oci.image.config.v1+json"
+	layerMediaType    = "application/vnd.oci.image.layer.v1.tar"
+)
+
+// imageUser is the user and group of Kafka's own images. Kafka must be able to write to
+// the directories that kraftctl formats.
+const imageUser = "1000:1000"
+
+// object is a JSON object.
 type object = map[string]any
 
-const mediaType = "application/vnd.oci.image."
-
+// file is an entry of a tar archive.
 type file struct {
 	name string
 	data []byte
 }
 
-// layout is an OCI image layout: blobs named by their digests, and an index of them.
-type layout []file
-
-// blob adds data and gives its descriptor.
-func (l *layout) blob(kind string, data []byte) object {
-	digest := fmt.Sprintf("%x", sha256.Sum256(data))
-	*l = append(*l, file{"blobs/sha256/" + digest, data})
-	return object{"mediaType": mediaType + kind, "digest": "sha256:" + digest, "size": len(data)}
+// layout is an OCI image layout: blobs that are named after their digests, and an index.
+type layout struct {
+	files []file
 }
 
-func encode(value object) []byte {
-	data, err := json.Marshal(value)
-	if err != nil {
-		panic(err) // texts and numbers always have a JSON form
-	}
-	return data
-}
-
-func build(version string, binaries []string) ([]byte, error) {
+// buildArchive returns the image, tagged with version. Each element of binaries has the
+// form ARCHITECTURE=PATH.
+func buildArchive(version string, binaries []string) ([]byte, error) {
 	var l layout
-	var images []object
-	for _, one := range binaries {
-		arch, path, _ := strings.Cut(one, "=")
+	var manifests []object
+	for _, arg := range binaries {
+		arch, path, _ := strings.Cut(arg, "=")
 		binary, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
-		layer, err := pack(file{"kraftctl", binary})
+		manifest, err := l.addPlatform(arch, binary)
 		if err != nil {
 			return nil, err
 		}
-		config := l.blob("config.v1+json", encode(object{
-			"os": "linux", "architecture": arch,
-			// Kafka's images run as this user, and must be able to write what kraftctl formats.
-			"config": object{"Entrypoint": []string{"/kraftctl"}, "User": "1000:1000"},
-			"rootfs": object{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
-		}))
-		image := l.blob("manifest.v1+json", encode(object{
-			"schemaVersion": 2, "mediaType": mediaType + "manifest.v1+json", "config": config, "layers": []object{l.blob("layer.v1.tar", layer)},
-		}))
-		image["platform"] = object{"os": "linux", "architecture": arch}
-		images = append(images, image)
+		manifests = append(manifests, manifest)
 	}
-	all := l.blob("index.v1+json", encode(object{"schemaVersion": 2, "mediaType": mediaType + "index.v1+json", "manifests": images}))
-	all["annotations"] = object{"org.opencontainers.image.ref.name": version}
-	return pack(append(l,
-		file{"index.json", encode(object{"schemaVersion": 2, "manifests": []object{all}})},
-		file{"oci-layout", encode(object{"imageLayoutVersion": "1.0.0"})})...)
+
+	// The tag refers to a nested index, so that one name covers all platforms.
+	index := l.addBlob(indexMediaType, mustMarshal(object{
+		"schemaVersion": 2,
+		"mediaType":     indexMediaType,
+		"manifests":     manifests,
+	}))
+	index["annotations"] = object{"org.opencontainers.image.ref.name": version}
+
+	l.addFile("index.json", mustMarshal(object{"schemaVersion": 2, "manifests": []object{index}}))
+	l.addFile("oci-layout", mustMarshal(object{"imageLayoutVersion": "1.0.0"}))
+	return tarFiles(l.files...)
 }
 
-// pack returns a tar archive of files that may be run.
-func pack(files ...file) ([]byte, error) {
+// addPlatform adds the image for one architecture, and returns its manifest's descriptor.
+func (l *layout) addPlatform(arch string, binary []byte) (object, error) {
+	layerData, err := tarFiles(file{name: "kraftctl", data: binary})
+	if err != nil {
+		return nil, err
+	}
+
+	config := l.addBlob(configMediaType, mustMarshal(object{
+		"os":           "linux",
+		"architecture": arch,
+		"config":       object{"Entrypoint": []string{"/kraftctl"}, "User": imageUser},
+		"rootfs":       object{"type": "layers", "diff_ids": []string{"sha256:" + sha256Hex(layerData)}},
+	}))
+	layer := l.addBlob(layerMediaType, layerData)
+
+	manifest := l.addBlob(manifestMediaType, mustMarshal(object{
+		"schemaVersion": 2,
+		"mediaType":     manifestMediaType,
+		"config":        config,
+		"layers":        []object{layer},
+	}))
+	manifest["platform"] = object{"os": "linux", "architecture": arch}
+	return manifest, nil
+}
+
+// addBlob adds data as a blob and returns its descriptor.
+func (l *layout) addBlob(mediaType string, data []byte) object {
+	digest := sha256Hex(data)
+	l.addFile("blobs/sha256/"+digest, data)
+	return object{"mediaType": mediaType, "digest": "sha256:" + digest, "size": len(data)}
+}
+
+func (l *layout) addFile(name string, data []byte) {
+	l.files = append(l.files, file{name: name, data: data})
+}
+
+func sha256Hex(data []byte) string {
+	return fmt.Sprintf("%x", sha256.Sum256(data))
+}
+
+func mustMarshal(value object) []byte {
+	data, err := json.Marshal(value)
+	if err != nil {
+		panic(err) // the objects contain only strings and numbers
+	}
+	return data
+}
+
+// tarFiles returns a tar archive in which every file is executable.
+func tarFiles(files ...file) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range files {
-		err := w.WriteHeader(&tar.Header{Name: f.name, Mode: 0o755, Size: int64(len(f.data))})
-		if _, err2 := w.Write(f.data); errors.Join(err, err2) != nil {
-			return nil, errors.Join(err, err2)
+		if err := w.WriteHeader(&tar.Header{Name: f.name, Mode: 0o755, Size: int64(len(f.data))}); err != nil {
+			return nil, err
+		}
+		if _, err := w.Write(f.data); err != nil {
+			return nil, err
 		}
 	}
-	err := w.Close()
-	return out.Bytes(), err
+	if err := w.Close(); err != nil {
+		return nil, err
+	}
+	return out.Bytes(), nil
 }
