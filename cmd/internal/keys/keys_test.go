@@ -20,6 +20,7 @@ var elsewhere = []string{
 	"collect/",
 	"forecast/decide.go",
 	"inspect/preflight/files.go",
+	"inspect/timeline/health.go",
 	"inspect/timeline/history.go",
 	"inspect/timeline/html.go",
 	"inspect/timeline/recent.go",
