@@ -9,7 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// podWithClaim has no storage problem.
+// podWithClaim is a valid Deployment that keeps its log directory on a
+// PersistentVolumeClaim.
 const podWithClaim = `apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: disk}
@@ -49,84 +50,90 @@ spec:
         - {name: data, persistentVolumeClaim: {claimName: data}}
 `
 
+// TestClaims edits podWithClaim and verifies the findings about its storage. A claim is
+// hidden if the image declares a VOLUME between the mount path and the log directory.
 func TestClaims(t *testing.T) {
-	type edit struct{ old, new string }
+	type edit struct{ from, to string }
 	initContainer := func(fields string) edit {
 		const mounts = ", volumeMounts: [{name: data, mountPath: /var/lib/kafka}]"
-		return edit{"initContainers: []", "initContainers: [{" + fields + mounts + "}]"}
+		return edit{from: "initContainers: []", to: "initContainers: [{" + fields + mounts + "}]"}
 	}
 
 	var (
-		atParent     = edit{"mountPath: /var/lib/kafka/data}", "mountPath: /var/lib/kafka}"}
-		withSubPath  = edit{"/data}", "/data, subPath: data}"}
-		atRoot       = edit{"data/logs", "data"}
-		noFSGroup    = edit{", fsGroup: 1000", ""}
-		noUser       = edit{"runAsUser: 1000", "runAsNonRoot: false"}
-		onDisk       = edit{"storageClassName: other", "storageClassName: disk"}
-		onLocalPath  = edit{"storageClassName: other", "storageClassName: local-path"}
-		onXFS        = edit{"parameters: {}", "parameters: {csi.storage.k8s.io/fstype: xfs}"}
-		confluent    = edit{"apache/kafka:4.1.0", "confluentinc/cp-kafka:8.1.0"}
-		unknownImage = edit{"apache/kafka:4.1.0", "example.com/kafka:1"}
+		atParent     = edit{from: "mountPath: /var/lib/kafka/data}", to: "mountPath: /var/lib/kafka}"}
+		withSubPath  = edit{from: "/data}", to: "/data, subPath: data}"}
+		atRoot       = edit{from: "data/logs", to: "data"}
+		noFSGroup    = edit{from: ", fsGroup: 1000", to: ""}
+		noUser       = edit{from: "runAsUser: 1000", to: "runAsNonRoot: false"}
+		onDisk       = edit{from: "storageClassName: other", to: "storageClassName: disk"}
+		onLocalPath  = edit{from: "storageClassName: other", to: "storageClassName: local-path"}
+		onXFS        = edit{from: "parameters: {}", to: "parameters: {csi.storage.k8s.io/fstype: xfs}"}
+		confluent    = edit{from: "apache/kafka:4.1.0", to: "confluentinc/cp-kafka:8.1.0"}
+		unknownImage = edit{from: "apache/kafka:4.1.0", to: "example.com/kafka:1"}
 		ensure       = initContainer("image: ghcr.io/kraftctl/kraftctl:1, args: [ensure]")
 		busybox      = initContainer("image: busybox")
 		rootBusybox  = initContainer("image: busybox, securityContext: {runAsUser: 0}")
 		format       = initContainer("image: 'apache/kafka:4.1.0', command: [kafka-storage.sh, format]")
 	)
-	const (
-		hidden = " data-not-on-volume"
-		owner  = " bind-mount-owner"
-		root   = " disk-root-as-log-dir"
-	)
+	storageRules := []string{"data-not-on-volume", "bind-mount-owner", "disk-root-as-log-dir", "data-in-pod"}
 
 	tests := []struct {
 		name  string
 		edits []edit
-		want  string
+		want  string // severity and rule of each storage finding
 	}{
 		{name: "no problem", edits: []edit{onDisk}, want: ""},
 
-		{name: "hidden claim", edits: []edit{atParent}, want: "warning" + hidden},
-		{name: "hidden claim in Confluent's image", edits: []edit{atParent, confluent}, want: "warning" + hidden},
+		{name: "hidden claim", edits: []edit{atParent}, want: "warning data-not-on-volume"},
+		{
+			name:  "hidden claim in Confluent's image",
+			edits: []edit{atParent, confluent},
+			want:  "warning data-not-on-volume",
+		},
 		{
 			name:  "hidden claim with a subPath",
-			edits: []edit{withSubPath, {"/data, subPath", ", subPath"}},
-			want:  "warning" + hidden,
+			edits: []edit{withSubPath, {from: "/data, subPath", to: ", subPath"}},
+			want:  "warning data-not-on-volume",
 		},
-		{name: "hidden claim that ensure formats", edits: []edit{atParent, ensure}, want: "warning" + hidden},
+		{name: "hidden claim that ensure formats", edits: []edit{atParent, ensure}, want: "warning data-not-on-volume"},
 		{
 			name:  "claim hidden only from kafka-storage",
 			edits: []edit{withSubPath, format},
-			want:  "warning" + hidden,
+			want:  "warning data-not-on-volume",
 		},
 		{name: "ensure has no VOLUME", edits: []edit{withSubPath, ensure}, want: ""},
 		{name: "unknown image may have no VOLUME", edits: []edit{atParent, unknownImage}, want: ""},
-		{name: "log directory next to the VOLUME", edits: []edit{atParent, {"data/logs", "logs"}}, want: ""},
+		{name: "log directory next to the VOLUME", edits: []edit{atParent, {from: "data/logs", to: "logs"}}, want: ""},
 
-		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning" + owner},
-		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning" + owner},
-		{name: "no fsGroup in an unknown image", edits: []edit{noFSGroup, unknownImage}, want: "warning" + owner},
-		{name: "no fsGroup on a disk", edits: []edit{noFSGroup, onDisk}, want: "error" + owner},
+		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning bind-mount-owner"},
+		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning bind-mount-owner"},
+		{
+			name:  "no fsGroup in an unknown image",
+			edits: []edit{noFSGroup, unknownImage},
+			want:  "warning bind-mount-owner",
+		},
+		{name: "no fsGroup on a disk", edits: []edit{noFSGroup, onDisk}, want: "error bind-mount-owner"},
 		{
 			name:  "no fsGroup and no user on a disk",
 			edits: []edit{noFSGroup, onDisk, noUser},
-			want:  "warning" + owner,
+			want:  "warning bind-mount-owner",
 		},
-		{name: "no fsGroup on local-path", edits: []edit{noFSGroup, onLocalPath}, want: "info" + owner},
-		{name: "no fsGroup as root", edits: []edit{noFSGroup, {"runAsUser: 1000", "runAsUser: 0"}}, want: ""},
-		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensure}, want: "warning" + owner},
-		{name: "init container inherits the user", edits: []edit{noFSGroup, busybox}, want: "warning" + owner},
+		{name: "no fsGroup on local-path", edits: []edit{noFSGroup, onLocalPath}, want: "info bind-mount-owner"},
+		{name: "no fsGroup as root", edits: []edit{noFSGroup, {from: "runAsUser: 1000", to: "runAsUser: 0"}}, want: ""},
+		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensure}, want: "warning bind-mount-owner"},
+		{name: "init container inherits the user", edits: []edit{noFSGroup, busybox}, want: "warning bind-mount-owner"},
 		{name: "init container is root by default", edits: []edit{noFSGroup, noUser, busybox}, want: ""},
 		{name: "init container is root", edits: []edit{noFSGroup, rootBusybox}, want: ""},
 
-		{name: "volume root", edits: []edit{atRoot}, want: "warning" + root},
-		{name: "root of a disk", edits: []edit{atRoot, onDisk, ensure}, want: "error" + root},
+		{name: "volume root", edits: []edit{atRoot}, want: "warning disk-root-as-log-dir"},
+		{name: "root of a disk", edits: []edit{atRoot, onDisk, ensure}, want: "error disk-root-as-log-dir"},
 		{
 			name:  "root of a disk that a program may clean",
 			edits: []edit{atRoot, onDisk, rootBusybox},
-			want:  "warning" + root,
+			want:  "warning disk-root-as-log-dir",
 		},
-		{name: "root of an XFS disk", edits: []edit{atRoot, onDisk, onXFS}, want: "info" + root},
-		{name: "root of a local-path volume", edits: []edit{atRoot, onLocalPath}, want: "info" + root},
+		{name: "root of an XFS disk", edits: []edit{atRoot, onDisk, onXFS}, want: "info disk-root-as-log-dir"},
+		{name: "root of a local-path volume", edits: []edit{atRoot, onLocalPath}, want: "info disk-root-as-log-dir"},
 		{name: "root of a subPath", edits: []edit{atRoot, onDisk, withSubPath}, want: ""},
 	}
 
@@ -134,21 +141,21 @@ func TestClaims(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			text := podWithClaim
 			for _, e := range test.edits {
-				if !strings.Contains(text, e.old) {
-					t.Fatalf("the manifest does not contain %q", e.old)
+				if !strings.Contains(text, e.from) {
+					t.Fatalf("the manifest does not contain %q", e.from)
 				}
-				text = strings.Replace(text, e.old, e.new, 1)
+				text = strings.Replace(text, e.from, e.to, 1)
 			}
 
 			files := []exampleFile{{Name: "kafka.yaml", Text: text}}
 			var got []string
 			for _, f := range checkFiles(t, files, validate.Options{Release: release.V4_1}).Findings {
-				if slices.Contains([]string{hidden, owner, root, " data-in-pod"}, " "+f.Rule) {
+				if slices.Contains(storageRules, f.Rule) {
 					got = append(got, f.Severity.String()+" "+f.Rule)
 				}
 			}
 			if strings.Join(got, ", ") != test.want {
-				t.Errorf("got findings %q, want %q", got, test.want)
+				t.Errorf("got findings %q, want %q for:\n%s", got, test.want, text)
 			}
 		})
 	}

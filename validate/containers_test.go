@@ -9,92 +9,153 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// rulesIn returns the severity and rule of each finding in one file.
-func rulesIn(t *testing.T, name, text string) string {
+// composeRules returns the errors and warnings in a Compose file as a comma-separated list
+// of distinct "severity rule" entries.
+func composeRules(t *testing.T, text string) string {
 	t.Helper()
-	report := checkFiles(t, []exampleFile{{Name: name, Text: text}}, validate.Options{Release: release.V4_1})
+
+	files := []exampleFile{{Name: "compose.yaml", Text: text}}
+	report := checkFiles(t, files, validate.Options{Release: release.V4_1})
+
 	var rules []string
-	for _, f := range summarizeFindings(report) {
-		rules = append(rules, strings.Join(strings.Fields(f)[:2], " "))
+	for _, summary := range summarizeFindings(report) {
+		severityAndRule := strings.Fields(summary)[:2]
+		rules = append(rules, strings.Join(severityAndRule, " "))
 	}
 	return strings.Join(slices.Compact(rules), ", ")
 }
 
+// TestPublishedPorts varies the ports of a node that advertises localhost:9092.
 func TestPublishedPorts(t *testing.T) {
-	const found = "warning advertised-port-not-published"
-
-	tests := []struct{ ports, other, want string }{
-		{ports: "['127.0.0.1:9092:9092/tcp']", want: ""},
-		{ports: "['9090-9094:9090-9094']", want: ""},
-		{ports: "['29092:9092', '9092:9092']", want: ""},
-		{ports: "['${PORT}:9092']", want: ""},
-		{ports: "['9101:9101']", want: ""},
-		{ports: "['29092:9092']", other: "  proxy: {image: example/proxy, ports: ['9092:80']}\n", want: ""},
-		{ports: "['29092:9092']", want: found},
-		{ports: "['${PORT:-29092}:9092']", want: found},
-		{ports: "[{target: 9092, published: 29092}]", want: found},
-		{ports: "['9092']", want: found},
-		{ports: "['9092:29092']", want: found},
-	}
-
-	for _, test := range tests {
-		text := strings.Replace(singleNodeCompose, "['9092:9092']", test.ports, 1) + test.other
-		if got := rulesIn(t, "compose.yaml", text); got != test.want {
-			t.Errorf("ports %s %s: got %q, want %q", test.ports, test.other, got, test.want)
-		}
-	}
-}
-
-func TestHealthChecks(t *testing.T) {
-	const (
-		found   = "warning health-check-fails"
-		topics  = "kafka-topics.sh --bootstrap-server localhost:9092 --list"
-		waiting = "  app: {image: example/app, depends_on: {kafka: {condition: service_healthy}}}\n"
-	)
-	bound := []string{"PLAINTEXT://:9092", "PLAINTEXT://kafka:9092"}
+	const notPublished = "warning advertised-port-not-published"
 
 	tests := []struct {
-		check       string
-		changes     []string
-		other, want string
+		name   string
+		ports  string
+		suffix string // YAML to append to the Compose file
+		want   string
 	}{
-		{check: "nc -z localhost 9092", other: waiting, want: ""},
-		{check: "nc -z localhost 9092", changes: bound, want: found},
+		{name: "with address and protocol", ports: "['127.0.0.1:9092:9092/tcp']"},
+		{name: "port range", ports: "['9090-9094:9090-9094']"},
+		{name: "published twice", ports: "['29092:9092', '9092:9092']"},
+		{name: "unknown host port", ports: "['${PORT}:9092']"},
+		{name: "only an unrelated port", ports: "['9101:9101']"},
 		{
-			check:   "nc -z localhost 9092 || exit 1",
-			changes: bound,
-			other:   waiting,
-			want:    "error health-check-fails",
+			name:   "published by a proxy",
+			ports:  "['29092:9092']",
+			suffix: "  proxy: {image: example/proxy, ports: ['9092:80']}\n",
 		},
-		{check: "nc -z localhost 9092 || exit 0", changes: bound, other: waiting, want: ""},
-		{check: "nc -z kafka 9092", changes: bound, other: waiting, want: ""},
-		{check: "echo > /dev/tcp/127.0.0.1/9092", changes: bound, want: found},
-		{check: "nc -z localhost 29092", want: found},
-		{check: "nc -z localhost 9999", other: "      JMX_PORT: 9999\n", want: ""},
-		{check: topics, want: found},
-		{check: "/opt/kafka/bin/" + topics, want: ""},
-		{check: "/opt/kafka/bin/" + topics, changes: []string{"apache/kafka", "apache/kafka-native"}, want: found},
+		{name: "different host port", ports: "['29092:9092']", want: notPublished},
+		{name: "different default host port", ports: "['${PORT:-29092}:9092']", want: notPublished},
+		{name: "long syntax", ports: "[{target: 9092, published: 29092}]", want: notPublished},
+		{name: "random host port", ports: "['9092']", want: notPublished},
+		{name: "different container port", ports: "['9092:29092']", want: notPublished},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			text := strings.Replace(singleNodeCompose, "['9092:9092']", test.ports, 1) + test.suffix
+			if got := composeRules(t, text); got != test.want {
+				t.Errorf("got findings %q, want %q for:\n%s", got, test.want, text)
+			}
+		})
+	}
+}
+
+// TestHealthChecks verifies that a health check that can never pass is a warning, or an
+// error if another service waits for the check.
+func TestHealthChecks(t *testing.T) {
+	const (
+		checkFails   = "warning health-check-fails"
+		listTopics   = "kafka-topics.sh --bootstrap-server localhost:9092 --list"
+		dependentApp = "  app: {image: example/app, depends_on: {kafka: {condition: service_healthy}}}\n"
+	)
+	bindToHostName := []string{"PLAINTEXT://:9092", "PLAINTEXT://kafka:9092"}
+
+	tests := []struct {
+		name         string
+		command      string
+		replacements []string // pairs of old and new text in singleNodeCompose
+		suffix       string   // YAML to append to the Compose file
+		want         string
+	}{
+		{name: "open port", command: "nc -z localhost 9092", suffix: dependentApp},
 		{
-			check:   "/opt/kafka/bin/" + topics,
-			changes: []string{"localhost:9092", "localhost:29092", "9092:9092", "29092:9092"},
-			want:    found,
+			name:         "not bound to localhost",
+			command:      "nc -z localhost 9092",
+			replacements: bindToHostName,
+			want:         checkFails,
+		},
+		{
+			name:         "failure blocks another service",
+			command:      "nc -z localhost 9092 || exit 1",
+			replacements: bindToHostName,
+			suffix:       dependentApp,
+			want:         "error health-check-fails",
+		},
+		{
+			name:         "failure is ignored",
+			command:      "nc -z localhost 9092 || exit 0",
+			replacements: bindToHostName,
+			suffix:       dependentApp,
+		},
+		{name: "bound host name", command: "nc -z kafka 9092", replacements: bindToHostName, suffix: dependentApp},
+		{
+			name:         "bash redirection",
+			command:      "echo > /dev/tcp/127.0.0.1/9092",
+			replacements: bindToHostName,
+			want:         checkFails,
+		},
+		{name: "port without a listener", command: "nc -z localhost 29092", want: checkFails},
+		{name: "JMX port", command: "nc -z localhost 9999", suffix: "      JMX_PORT: 9999\n"},
+		{name: "tool is not in PATH", command: listTopics, want: checkFails},
+		{name: "tool with an absolute path", command: "/opt/kafka/bin/" + listTopics},
+		{
+			name:         "tool in the native image",
+			command:      "/opt/kafka/bin/" + listTopics,
+			replacements: []string{"apache/kafka", "apache/kafka-native"},
+			want:         checkFails,
+		},
+		{
+			name:         "advertised port exists only on the host",
+			command:      "/opt/kafka/bin/" + listTopics,
+			replacements: []string{"localhost:9092", "localhost:29092", "9092:9092", "29092:9092"},
+			want:         checkFails,
 		},
 	}
 
 	for _, test := range tests {
-		text := strings.NewReplacer(test.changes...).Replace(singleNodeCompose) + test.other
-		text = strings.Replace(text, "    ports:", "    healthcheck: {test: '"+test.check+"'}\n    ports:", 1)
-		if got := rulesIn(t, "compose.yaml", text); got != test.want {
-			t.Errorf("%s\ngot %q, want %q", text, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			text := strings.NewReplacer(test.replacements...).Replace(singleNodeCompose) + test.suffix
+			text = strings.Replace(text, "    ports:", "    healthcheck: {test: '"+test.command+"'}\n    ports:", 1)
+
+			if got := composeRules(t, text); got != test.want {
+				t.Errorf("got findings %q, want %q for:\n%s", got, test.want, text)
+			}
+		})
 	}
 }
 
+// TestPatchInImageTag verifies that the patch version of the image is taken into account.
+// A controller listener on 0.0.0.0 is an error for 3.9.0, but not for 3.9.1.
 func TestPatchInImageTag(t *testing.T) {
-	for tag, want := range map[string]string{"3.9.0": "error advertised-unroutable", "3.9.1": "", "3.9": ""} {
-		text := strings.NewReplacer("4.1.0", tag, "CONTROLLER://:", "CONTROLLER://0.0.0.0:").Replace(singleNodeCompose)
-		if got := rulesIn(t, "compose.yaml", text); got != want {
-			t.Errorf("tag %s: got %q, want %q", tag, got, want)
-		}
+	tests := []struct {
+		tag  string
+		want string
+	}{
+		{tag: "3.9.0", want: "error advertised-unroutable"},
+		{tag: "3.9.1"},
+		{tag: "3.9"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.tag, func(t *testing.T) {
+			text := strings.Replace(singleNodeCompose, "4.1.0", test.tag, 1)
+			text = strings.Replace(text, "CONTROLLER://:", "CONTROLLER://0.0.0.0:", 1)
+
+			if got := composeRules(t, text); got != test.want {
+				t.Errorf("got findings %q, want %q for:\n%s", got, test.want, text)
+			}
+		})
 	}
 }

@@ -12,33 +12,39 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// TestFindingsPointToTheOriginal verifies that findings in generated properties point to
-// the manifest, and that syntax rules skip such properties.
-func TestFindingsPointToTheOriginal(t *testing.T) {
-	src := validate.Source{
-		Path: "compose.yaml#kafka", Text: []byte("process.roles=broker,controller\nlog.dirs=/tmp/x\nlog.dirs=/tmp/y\n"),
+// TestFindingsPointToTheManifest verifies that findings in properties that were generated
+// from a manifest point to the manifest, and that syntax rules skip such properties.
+func TestFindingsPointToTheManifest(t *testing.T) {
+	source := validate.Source{
+		Path: "compose.yaml#kafka",
+		Text: []byte("process.roles=broker,controller\nlog.dirs=/tmp/x\nlog.dirs=/tmp/y\n"),
 		Container: manifest.Node{Lines: []finding.Place{
 			{File: "compose.yaml", Line: 7, Column: 9},
 			{File: "compose.yaml", Line: 8, Column: 9},
 			{File: "compose.yaml", Line: 9, Column: 9, Excerpt: "KAFKA_LOG_DIRS: /tmp/y"},
 		}},
 	}
+	report := validate.Check([]validate.Source{source}, validate.Options{Release: release.V4_3})
 
-	report := validate.Check([]validate.Source{src}, validate.Options{Release: release.V4_3})
-	found := false
 	for _, f := range report.Findings {
-		if f.File != "compose.yaml" || f.Line < 7 || f.Edit != nil {
-			t.Errorf("got finding %+v, want one in compose.yaml from line 7 on, without an edit", f)
+		if f.File != "compose.yaml" || f.Line < 7 {
+			t.Errorf("%s points to %s:%d, want line 7 or later of compose.yaml", f.Rule, f.File, f.Line)
 		}
-		found = found || f.Rule == "log-dir-in-tmp" && f.Line == 9 && f.Excerpt != ""
+		if f.Edit != nil {
+			t.Errorf("%s has the edit %+v, want none", f.Rule, f.Edit)
+		}
 	}
-	if !found || hasFinding(report, "duplicate-key") {
-		t.Errorf("got findings %+v, want log-dir-in-tmp on line 9 and no duplicate-key", report.Findings)
+
+	quotesLastLine := func(f finding.Finding) bool { return f.Line == 9 && f.Excerpt != "" }
+	if !slices.ContainsFunc(findingsOfRule(report.Findings, "log-dir-in-tmp"), quotesLastLine) {
+		t.Errorf("got findings %+v, want log-dir-in-tmp with an excerpt of line 9", report.Findings)
+	}
+	if hasFinding(report, "duplicate-key") {
+		t.Errorf("got findings %q, want no duplicate-key", summarizeFindings(report))
 	}
 }
 
-// TestOrderDoesNotMatter verifies that the order of sources does not affect the findings.
-func TestOrderDoesNotMatter(t *testing.T) {
+func TestSourceOrderDoesNotAffectFindings(t *testing.T) {
 	sources := generateFleet(200)
 	opts := validate.Options{Release: release.V4_3, Profile: validate.Production}
 	want := validate.Check(sources, opts).Findings
@@ -49,72 +55,113 @@ func TestOrderDoesNotMatter(t *testing.T) {
 	}
 }
 
-func TestUpgrade(t *testing.T) {
-	to := release.V4_3
-	text := broker + "zookeeper.session.timeout.ms=1\nlog.segment.bytes=1000\nnum.netwrok.threads=3\n"
-	report := validate.Check([]validate.Source{{Path: "a", Text: []byte(text)}},
-		validate.Options{Release: release.V3_9, Partial: true, UpgradeTo: &to})
-	if report.Upgrade == nil || report.Release != release.V3_9 || report.Upgrade.To != to {
-		t.Fatalf("got report %+v, want an upgrade from 3.9 to %s", report, to)
+func TestUpgradeReportsNewFindingsAndChangedDefaults(t *testing.T) {
+	const text = broker +
+		"zookeeper.session.timeout.ms=1\n" +
+		"log.segment.bytes=1000\n" +
+		"num.netwrok.threads=3\n"
+	target := release.V4_3
+	sources := []validate.Source{{Path: "server.properties", Text: []byte(text)}}
+
+	report := validate.Check(sources, validate.Options{Release: release.V3_9, Partial: true, UpgradeTo: &target})
+	if report.Upgrade == nil || report.Release != release.V3_9 || report.Upgrade.To != target {
+		t.Fatalf("got report %+v, want an upgrade from %s to %s", report, release.V3_9, target)
 	}
 
+	// The findings that already exist in 3.9 must not be attributed to the upgrade.
 	var rules []string
 	for _, f := range report.Upgrade.Findings {
 		rules = append(rules, f.Rule)
 	}
-	if got := strings.Join(rules, " "); got != "kafka-rejects" { // the other findings exist in 3.9
-		t.Errorf("the upgrade adds the findings %q, want kafka-rejects", got)
+	if want := []string{"kafka-rejects"}; !slices.Equal(rules, want) {
+		t.Errorf("the upgrade adds the findings %q, want %q", rules, want)
 	}
 
-	changed := false
-	for _, d := range report.Upgrade.Defaults {
-		changed = changed || d.Key == "num.recovery.threads.per.data.dir" && d.From == "1" && d.To == "2"
+	var changes []string
+	for _, change := range report.Upgrade.Defaults {
+		changes = append(changes, change.Key+": "+change.From+" to "+change.To)
 	}
-	if !changed {
-		t.Errorf("got changed defaults %+v, want num.recovery.threads.per.data.dir from 1 to 2",
-			report.Upgrade.Defaults)
+	if want := "num.recovery.threads.per.data.dir: 1 to 2"; !slices.Contains(changes, want) {
+		t.Errorf("got changed defaults %q, want them to include %q", changes, want)
 	}
 }
 
-// TestSecretsAreNotShown verifies that no message, excerpt or edit contains a secret.
+// TestSecretsAreNotShown verifies that no message, excerpt or edit contains a secret, even
+// if the secret is on a continuation line or its key is misspelled.
 func TestSecretsAreNotShown(t *testing.T) {
-	const secret = "hunter2"
-	text := "process.roles=broker\nssl.keystore.password=" + secret + "\nssl.keystore.password=" + secret + " # x\n" +
-		"listener.name.NOPE.sasl.jaas.config=x required password=\\\n  " + secret + ";\nacme.api.token=\"" + secret +
-		"\"\n" +
-		"num.io.threads=8\\\nssl.key.password=" + secret + "\ndelegation.token.secret.key=" + secret +
-		"\nssl.truststore.password=${" + secret + "}\n" +
-		"ssl.keystore.pasword=" + secret + "\nlistener.name.nope.ssl.kye.pasword=" + secret + "\n"
+	const (
+		secret   = "hunter2"
+		template = `process.roles=broker
+ssl.keystore.password=SECRET
+ssl.keystore.password=SECRET # x
+listener.name.NOPE.sasl.jaas.config=x required password=\
+  SECRET;
+acme.api.token="SECRET"
+num.io.threads=8\
+ssl.key.password=SECRET
+delegation.token.secret.key=SECRET
+ssl.truststore.password=${SECRET}
+ssl.keystore.pasword=SECRET
+listener.name.nope.ssl.kye.pasword=SECRET
+`
+	)
 	files := []exampleFile{
-		{Name: "a.properties", Text: text},
-		{Name: "b.properties", Text: strings.ReplaceAll(text, secret, "other")},
+		{Name: "a.properties", Text: strings.ReplaceAll(template, "SECRET", secret)},
+		{Name: "b.properties", Text: strings.ReplaceAll(template, "SECRET", "other")},
 	}
 	report := checkFiles(t, files, validate.Options{Release: release.V4_3, Profile: validate.Production})
+
+	// The test is only meaningful if rules report on the lines with secrets.
+	for _, rule := range []string{"delegation-secret-differs", "duplicate-key"} {
+		if !hasFinding(report, rule) {
+			t.Errorf("got findings %q, want them to include %s", summarizeFindings(report), rule)
+		}
+	}
+
 	for _, f := range report.Findings {
-		shown := f.Message + f.Excerpt + f.Fix
-		if f.Edit != nil {
-			shown += f.Edit.Text
-		}
-
-		for _, r := range f.Related {
-			shown += r.Message + r.Excerpt
-		}
-		if strings.Contains(shown, secret) {
-			t.Errorf("%s shows a secret: %s", f.Rule, shown)
+		if text := visibleText(f); strings.Contains(text, secret) {
+			t.Errorf("%s shows the secret %q:\n%s", f.Rule, secret, text)
 		}
 	}
-
-	for _, f := range report.Files {
-		if f.Kafka.Accepted || strings.Contains(f.Kafka.Error+f.Kafka.Hint, secret) {
-			t.Errorf("the verdict shows a secret: %+v", f.Kafka)
+	for _, file := range report.Files {
+		if file.Kafka.Accepted {
+			t.Errorf("%s is accepted by Kafka, want it rejected", file.Path)
 		}
-	}
-	if !hasFinding(report, "delegation-secret-differs") || !hasFinding(report, "duplicate-key") {
-		t.Errorf("got findings %v, want delegation-secret-differs and duplicate-key", summarizeFindings(report))
+		if strings.Contains(file.Kafka.Error+file.Kafka.Hint, secret) {
+			t.Errorf("the verdict on %s shows the secret %q: %+v", file.Path, secret, file.Kafka)
+		}
 	}
 }
 
-// FuzzCheck verifies that no input causes a panic, and that every finding has a valid location.
+// visibleText returns the parts of a finding that can quote the configuration.
+func visibleText(f finding.Finding) string {
+	parts := []string{f.Message, f.Excerpt, f.Fix}
+	if f.Edit != nil {
+		parts = append(parts, f.Edit.Text)
+	}
+	for _, related := range f.Related {
+		parts = append(parts, related.Message, related.Excerpt)
+	}
+	return strings.Join(parts, "\n")
+}
+
+func TestNonASCIINamesTheCharacter(t *testing.T) {
+	const (
+		text = "broker.rack=zürich\n"
+		want = "contains the non-ASCII character U+00FC"
+	)
+	sources := []validate.Source{{Path: "server.properties", Text: []byte(text)}}
+	report := validate.Check(sources, validate.Options{Release: release.V4_3, Partial: true})
+
+	namesCharacter := func(f finding.Finding) bool { return strings.Contains(f.Message, want) }
+	if !slices.ContainsFunc(findingsOfRule(report.Findings, "non-ascii"), namesCharacter) {
+		t.Errorf("Check(%q) found %+v, want non-ascii with the message %q", text, report.Findings, want)
+	}
+}
+
+// FuzzCheck verifies that no input causes a panic, and that every finding has a message
+// and a valid location. Each text is used as the configuration of one node and as the
+// meta.properties file of the other.
 func FuzzCheck(f *testing.F) {
 	for _, rule := range validate.Rules() {
 		for _, file := range filesOf(rule.Bad) {
@@ -122,33 +169,39 @@ func FuzzCheck(f *testing.F) {
 		}
 	}
 
-	f.Fuzz(func(t *testing.T, a, b string, rel byte) {
-		sources := []validate.Source{{Path: "a", Text: []byte(a)}, {Path: "b", Text: []byte(b)}}
-		at := release.Release(int(rel) % len(release.All()))
+	f.Fuzz(func(t *testing.T, textA, textB string, releaseIndex byte) {
+		sources := []validate.Source{
+			{Path: "a", Text: []byte(textA)},
+			{Path: "b", Text: []byte(textB)},
+		}
 		report := validate.Check(sources, validate.Options{
-			Release: at, Profile: validate.Production,
-			Metas: []validate.Meta{{Path: "m", Text: []byte(b), Owner: "a"}, {Path: "n", Text: []byte(a), Owner: "b"}},
+			Release: release.Release(int(releaseIndex) % len(release.All())),
+			Profile: validate.Production,
+			Metas: []validate.Meta{
+				{Path: "meta-a", Text: []byte(textB), Owner: "a"},
+				{Path: "meta-b", Text: []byte(textA), Owner: "b"},
+			},
 		})
-		maxLines := func(s string) int { return strings.Count(s, "\n") + strings.Count(s, "\r") + 1 }
-		lines := map[string]int{"a": maxLines(a), "b": maxLines(b)}
-		lines["m"] = lines["b"]
-		lines["n"] = lines["a"]
-		for _, f := range report.Findings {
-			if f.Line < 1 || f.Line > lines[f.File] || f.Message == "" {
-				t.Errorf("got finding %+v, want a message and a line within the file", f)
+
+		lastLines := map[string]int{
+			"a":      maxLineNumber(textA),
+			"b":      maxLineNumber(textB),
+			"meta-a": maxLineNumber(textB),
+			"meta-b": maxLineNumber(textA),
+		}
+		for _, got := range report.Findings {
+			if lastLine := lastLines[got.File]; got.Line < 1 || got.Line > lastLine {
+				t.Errorf("got finding %+v, want a line from 1 to %d", got, lastLine)
+			}
+			if got.Message == "" {
+				t.Errorf("got finding %+v, want a message", got)
 			}
 		}
 	})
 }
 
-func TestNonASCIINamesTheCharacter(t *testing.T) {
-	report := validate.Check([]validate.Source{{Path: "a", Text: []byte("broker.rack=zürich\n")}},
-		validate.Options{Release: release.V4_3, Partial: true})
-	for _, f := range report.Findings {
-		if f.Rule == "non-ascii" && strings.Contains(f.Message, "contains the non-ASCII character U+00FC") {
-			return
-		}
-	}
-
-	t.Errorf("got findings %+v, want non-ascii for U+00FC", report.Findings)
+// maxLineNumber returns an upper bound for the number of lines in a properties file, in
+// which both LF and CR end a line.
+func maxLineNumber(text string) int {
+	return strings.Count(text, "\n") + strings.Count(text, "\r") + 1
 }

@@ -9,63 +9,81 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func TestFindPaths(t *testing.T) {
-	tree := memoryFS{
-		"etc/server.properties":              "process.roles=broker\nnode.id=1\n",
-		"etc/connect.properties":             "bootstrap.servers=a:1\nlisteners=HTTP://:8083\n",
-		"etc/weak.properties":                "listeners=PLAINTEXT://:9092\n",
-		"etc/data/deep/meta.properties":      "version=1\n",
-		"etc/other/meta.properties":          "version=1\n",
-		"etc/other.properties":               "node.id=2\n",
-		"etc/notes.txt":                      "node.id=3\n",
-		"elsewhere/lost/meta.properties":     "version=1\n",
-		"elsewhere/named-otherwise.anything": "node.id=4\n",
-	}
+// propertiesTree mixes node configurations, meta.properties files and unrelated files.
+var propertiesTree = memoryFS{
+	"etc/server.properties":              "process.roles=broker\nnode.id=1\n",
+	"etc/connect.properties":             "bootstrap.servers=a:1\nlisteners=HTTP://:8083\n",
+	"etc/weak.properties":                "listeners=PLAINTEXT://:9092\n",
+	"etc/data/deep/meta.properties":      "version=1\n",
+	"etc/other/meta.properties":          "version=1\n",
+	"etc/other.properties":               "node.id=2\n",
+	"etc/notes.txt":                      "node.id=3\n",
+	"elsewhere/lost/meta.properties":     "version=1\n",
+	"elsewhere/named-otherwise.anything": "node.id=4\n",
+}
 
-	found, err := validate.Find(tree.fs(), nil, nil, []string{"etc", "elsewhere/named-otherwise.anything", "elsewhere"})
+// TestFindPaths verifies which files are treated as node configurations, and to which
+// configuration each meta.properties file is assigned.
+func TestFindPaths(t *testing.T) {
+	args := []string{"etc", "elsewhere/named-otherwise.anything", "elsewhere"}
+	found, err := validate.Find(propertiesTree.fs(), nil, nil, args)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("Find(%q): %v", args, err)
 	}
 
 	var paths []string
-	for _, s := range found.Sources {
-		paths = append(paths, s.Path)
+	for _, source := range found.Sources {
+		paths = append(paths, source.Path)
 	}
-
-	want := []string{
-		"elsewhere/named-otherwise.anything", "etc/other.properties", "etc/server.properties", "etc/weak.properties",
+	wantPaths := []string{
+		"elsewhere/named-otherwise.anything",
+		"etc/other.properties",
+		"etc/server.properties",
+		"etc/weak.properties",
 	}
-	if !slices.Equal(paths, want) {
-		t.Errorf("found %v, want %v", paths, want)
+	if !slices.Equal(paths, wantPaths) {
+		t.Errorf("Find(%q) found %q, want %q", args, paths, wantPaths)
 	}
 
 	owners := map[string]string{}
-	for _, m := range found.Metas {
-		owners[m.Path] = m.Owner
+	for _, meta := range found.Metas {
+		owners[meta.Path] = meta.Owner
 	}
-
 	wantOwners := map[string]string{
 		"etc/data/deep/meta.properties":  "etc/server.properties",
 		"etc/other/meta.properties":      "etc/other.properties",
 		"elsewhere/lost/meta.properties": "",
 	}
 	if !maps.Equal(owners, wantOwners) {
-		t.Errorf("got owners %v, want %v", owners, wantOwners)
+		t.Errorf("got owners %q, want %q", owners, wantOwners)
 	}
-	if summary := found.Summary(); len(summary) != 0 {
-		t.Errorf("files of other programs are mentioned: %v", summary)
+
+	if notes := found.Summary(); len(notes) != 0 {
+		t.Errorf("Summary() = %q, want no notes on the files of other programs", notes)
 	}
 	if found.Partial {
 		t.Error("Partial = true for two directories, want false")
 	}
+}
 
-	one, err := validate.Find(tree.fs(), nil, strings.NewReader("node.id=9\n"), []string{"-"})
-	if err != nil || len(one.Sources) != 1 || !one.Partial || string(one.Sources[0].Text) != "node.id=9\n" {
-		t.Errorf("Find of standard input = %+v, %v; want one partial source with that text", one, err)
+func TestFindReadsStandardInput(t *testing.T) {
+	const input = "node.id=9\n"
+	found, err := validate.Find(propertiesTree.fs(), nil, strings.NewReader(input), []string{validate.Stdin})
+	if err != nil {
+		t.Fatal(err)
 	}
 
+	if len(found.Sources) != 1 || string(found.Sources[0].Text) != input {
+		t.Errorf("got sources %+v, want one with the text %q", found.Sources, input)
+	}
+	if !found.Partial {
+		t.Error("Partial = false for a single file, want true")
+	}
+}
+
+func TestFindRejectsPatternsWithoutMatches(t *testing.T) {
 	for _, pattern := range []string{"etc/*.conf", "*/x.properties", "etc/[.properties"} {
-		if _, err := validate.Find(tree.fs(), nil, nil, []string{pattern}); err == nil {
+		if _, err := validate.Find(propertiesTree.fs(), nil, nil, []string{pattern}); err == nil {
 			t.Errorf("Find(%q) succeeded, want an error", pattern)
 		}
 	}

@@ -10,94 +10,95 @@ import (
 
 func TestFixes(t *testing.T) {
 	tests := []struct {
-		name, before string
-		line         int
-		edit         finding.Edit
-		after        string
+		name   string
+		before string
+		line   int // line of the finding
+		edit   finding.Edit
+		want   string
 	}{
 		{
 			name:   "set",
 			before: "a=1\nb = 2\nc=3\n",
 			line:   2,
 			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "x"},
-			after:  "a=1\nb = x\nc=3\n",
+			want:   "a=1\nb = x\nc=3\n",
 		},
 		{
 			name:   "set keeps the separator",
 			before: "b: 2\r\nc=3\r\n",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "SSL://h:1"},
-			after:  "b: SSL://h:1\r\nc=3\r\n",
+			want:   "b: SSL://h:1\r\nc=3\r\n",
 		},
 		{
 			name:   "set an empty value",
 			before: "b\nc=3",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "x"},
-			after:  "b=x\nc=3",
+			want:   "b=x\nc=3",
 		},
 		{
 			name:   "set a continued value",
 			before: "# note\nb=1,\\\n  2\nc=3\n",
 			line:   2,
 			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "9"},
-			after:  "# note\nb=9\nc=3\n",
+			want:   "# note\nb=9\nc=3\n",
 		},
 		{
 			name:   "set an absent key",
 			before: "a=1",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "2"},
-			after:  "a=1\nb=2\n",
+			want:   "a=1\nb=2\n",
 		},
 		{
-			name:   "set what needs escapes",
+			name:   "set a value that needs escaping",
 			before: "b=1\n",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: `a\b`},
-			after:  "b=a\\\\b\n",
+			want:   "b=a\\\\b\n",
 		},
 		{
 			name:   "rename",
 			before: "  a.b=1\nc=3\n",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.RenameKey, Key: "a.b", Text: "A"},
-			after:  "  A=1\nc=3\n",
+			want:   "  A=1\nc=3\n",
 		},
 		{
 			name:   "delete",
 			before: "a=1\nb=2\\\n 3\nc=3\n",
 			line:   2,
 			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "b"},
-			after:  "a=1\nc=3\n",
+			want:   "a=1\nc=3\n",
 		},
 		{
 			name:   "delete the last line",
 			before: "a=1\nb=2",
 			line:   2,
 			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "b"},
-			after:  "a=1\n",
+			want:   "a=1\n",
 		},
 		{
-			name:   "delete the one at the line",
+			name:   "delete the duplicate on the line of the finding",
 			before: "a=1\na=2\na=3\n",
 			line:   2,
 			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "a"},
-			after:  "a=1\na=3\n",
+			want:   "a=1\na=3\n",
 		},
 		{
-			name:   "another key than the line's",
+			name:   "delete a key on another line",
 			before: "node.id=1\nbroker.id=2\n",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "broker.id"},
-			after:  "node.id=1\n",
+			want:   "node.id=1\n",
 		},
 		{
 			name:   "nothing to delete",
 			before: "a=1\n",
 			line:   1,
 			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "b"},
-			after:  "a=1\n",
+			want:   "a=1\n",
 		},
 	}
 
@@ -109,8 +110,8 @@ func TestFixes(t *testing.T) {
 			if len(fixes) > 0 {
 				after = string(fixes[0].After)
 			}
-			if after != test.after {
-				t.Errorf("%q becomes %q, want %q", test.before, after, test.after)
+			if after != test.want {
+				t.Errorf("%q becomes %q, want %q", test.before, after, test.want)
 			}
 		})
 	}
@@ -166,42 +167,46 @@ func TestFixDiff(t *testing.T) {
 // TestEditsRemoveFindings verifies that the automatic fixes remove the findings from the
 // rules' bad examples.
 func TestEditsRemoveFindings(t *testing.T) {
-	rules := 0
-	for _, r := range validate.Rules() {
-		opts := validate.Options{Release: r.Until, Profile: r.Profile}
+	const minFixableRules = 10 // guards against a test that checks nothing
+
+	fixableRules := 0
+	for _, rule := range validate.Rules() {
 		var sources []validate.Source
-		for _, f := range filesOf(r.Bad) {
-			if strings.HasSuffix(f.Name, "meta.properties") {
-				continue
+		for _, file := range filesOf(rule.Bad) {
+			if !strings.HasSuffix(file.Name, "meta.properties") {
+				sources = append(sources, validate.Source{Path: file.Name, Text: []byte(file.Text)})
 			}
-			sources = append(sources, validate.Source{Path: f.Name, Text: []byte(f.Text)})
 		}
 
-		fixed := false
-		left := findingsOfRule(validate.Check(sources, opts).Findings, r.Slug)
-		// Some rules report only the first affected file, so fixing takes several rounds.
-		for range filesOf(r.Bad) {
-			fixes := validate.Fixes(sources, left)
-			for _, fix := range fixes {
-				fixed = true
-				for i := range sources {
-					if sources[i].Path == fix.Path {
-						sources[i] = validate.Source{Path: fix.Path, Text: fix.After}
-					}
-				}
-			}
-			left = findingsOfRule(validate.Check(sources, opts).Findings, r.Slug)
-		}
-
-		if !fixed {
+		opts := validate.Options{Release: rule.Until, Profile: rule.Profile}
+		remaining := findingsOfRule(validate.Check(sources, opts).Findings, rule.Slug)
+		if len(validate.Fixes(sources, remaining)) == 0 {
 			continue
 		}
-		rules++
-		if len(left) > 0 {
-			t.Errorf("%s: its edits leave %v", r.Slug, left)
+		fixableRules++
+
+		// Some rules report only the first affected file, so fixing takes several rounds.
+		for range filesOf(rule.Bad) {
+			applyFixes(sources, remaining)
+			remaining = findingsOfRule(validate.Check(sources, opts).Findings, rule.Slug)
+		}
+		if len(remaining) > 0 {
+			t.Errorf("%s: got findings %v after fixing, want none", rule.Slug, remaining)
 		}
 	}
-	if rules < 10 {
-		t.Errorf("%d rules have automatic fixes, want at least 10", rules)
+
+	if fixableRules < minFixableRules {
+		t.Errorf("%d rules have automatic fixes, want at least %d", fixableRules, minFixableRules)
+	}
+}
+
+// applyFixes replaces each source that the findings have edits for with its fixed version.
+func applyFixes(sources []validate.Source, findings []finding.Finding) {
+	for _, fix := range validate.Fixes(sources, findings) {
+		for i, source := range sources {
+			if source.Path == fix.Path {
+				sources[i] = validate.Source{Path: fix.Path, Text: fix.After}
+			}
+		}
 	}
 }

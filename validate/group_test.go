@@ -2,85 +2,104 @@ package validate_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// clusterFiles returns 3 controllers and 2 brokers in the directory name, whose hosts
-// start with name. change edits the text of the node with ID i.
-func clusterFiles(name string, change func(i int, text string) string) (files []exampleFile) {
-	for i := 1; i <= 5; i++ {
-		role := "controller"
-		listener := "CONTROLLER://%s%d:9093"
-		if i > 3 {
-			role = "broker"
-			listener = "PLAINTEXT://%s%d:9092\n" +
-				"offsets.topic.replication.factor=2\n" +
-				"transaction.state.log.replication.factor=2"
+// clusterFiles returns the files of controllers 1 to 3 and brokers 4 and 5 in the directory
+// name. The host of each node is name followed by the node ID. If edit is not nil, it
+// changes the text of each file.
+func clusterFiles(name string, edit func(id int, text string) string) []exampleFile {
+	const (
+		commonSettings = `node.id=%[2]d
+controller.quorum.voters=1@%[1]s1:9093,2@%[1]s2:9093,3@%[1]s3:9093
+controller.listener.names=CONTROLLER
+log.dirs=/data
+`
+		controllerFormat = "process.roles=controller\n" + commonSettings +
+			"listeners=CONTROLLER://%[1]s%[2]d:9093\n"
+		brokerFormat = "process.roles=broker\n" + commonSettings +
+			"listeners=PLAINTEXT://%[1]s%[2]d:9092\n" +
+			"offsets.topic.replication.factor=2\n" +
+			"transaction.state.log.replication.factor=2\n"
+	)
+
+	var files []exampleFile
+	for id := 1; id <= 5; id++ {
+		format := controllerFormat
+		if id > 3 {
+			format = brokerFormat
 		}
 
-		text := fmt.Sprintf("process.roles=%s\n"+
-			"node.id=%d\n"+
-			"controller.quorum.voters=1@%s1:9093,2@%[3]s2:9093,3@%[3]s3:9093\n"+
-			"controller.listener.names=CONTROLLER\nlog.dirs=/data\nlisteners="+listener+"\n", role, i, name, name, i)
-		files = append(files, exampleFile{Name: fmt.Sprintf("%s/%d/server.properties", name, i), Text: change(i, text)})
+		text := fmt.Sprintf(format, name, id)
+		if edit != nil {
+			text = edit(id, text)
+		}
+		files = append(files, exampleFile{Name: fmt.Sprintf("%s/%d/server.properties", name, id), Text: text})
 	}
 	return files
 }
 
-// TestTwoClusters verifies that an address copied from another cluster is reported, and
-// does not cause the clusters to be merged.
+// TestTwoClusters verifies that a voter address that was copied from cluster a to cluster
+// b is reported, and does not cause the clusters to be merged.
 func TestTwoClusters(t *testing.T) {
-	same := func(_ int, text string) string { return text }
-	copied := func(nodes, address string) func(int, string) string {
-		return func(i int, text string) string {
-			if strings.Contains(nodes, fmt.Sprint(i)) {
-				for _, id := range strings.Split(address, "") {
-					text = strings.ReplaceAll(text, id+"@b", id+"@a")
-				}
-			}
-			return text
-		}
-	}
-
 	tests := []struct {
 		name   string
-		change func(int, string) string
-		want   string
+		nodes  []int    // the nodes of cluster b that have copied addresses
+		voters []string // the IDs of the voters whose addresses were copied
+		want   string   // the file and rule of each error
 	}{
-		{name: "two valid ones", change: same, want: ""},
+		{name: "no copied address"},
 		{
-			name:   "an address of the other on one node",
-			change: copied("2", "3"),
+			name:   "one address on one node",
+			nodes:  []int{2},
+			voters: []string{"3"},
 			want:   "b/2/server.properties voters-differ",
 		},
 		{
-			name:   "an address of the other on all nodes",
-			change: copied("12345", "3"),
+			name:   "one address on all nodes",
+			nodes:  []int{1, 2, 3, 4, 5},
+			voters: []string{"3"},
 			want:   "b/3/server.properties voter-endpoint-mismatch",
 		},
 		{
-			name:   "all addresses of the other on one node",
-			change: copied("5", "123"),
+			name:   "all addresses on one node",
+			nodes:  []int{5},
+			voters: []string{"1", "2", "3"},
 			want:   "b/5/server.properties voters-differ",
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			files := append(clusterFiles("a", same), clusterFiles("b", test.change)...)
+			copyAddresses := func(id int, text string) string {
+				if !slices.Contains(test.nodes, id) {
+					return text
+				}
+				for _, voter := range test.voters {
+					text = strings.ReplaceAll(text, voter+"@b", voter+"@a")
+				}
+				return text
+			}
+			files := slices.Concat(clusterFiles("a", nil), clusterFiles("b", copyAddresses))
 			report := checkFiles(t, files, validate.Options{Release: release.V4_1})
-			var got []string
+
+			var errs []string
 			for _, f := range report.Findings {
-				if f.Severity.String() == "error" {
-					got = append(got, f.File+" "+f.Rule)
+				if f.Severity == finding.Error {
+					errs = append(errs, f.File+" "+f.Rule)
 				}
 			}
-			if strings.Join(got, ", ") != test.want || len(report.Clusters) != 2 {
-				t.Errorf("got %d clusters with errors %q, want 2 with %q", len(report.Clusters), got, test.want)
+			if got := strings.Join(errs, ", "); got != test.want {
+				t.Errorf("got errors %q, want %q", got, test.want)
+			}
+			if got := len(report.Clusters); got != 2 {
+				t.Errorf("got %d clusters, want 2", got)
 			}
 		})
 	}
@@ -89,18 +108,28 @@ func TestTwoClusters(t *testing.T) {
 // TestPartOfACluster verifies that replication factors are compared with the number of
 // brokers only if the whole cluster is present.
 func TestPartOfACluster(t *testing.T) {
+	// Two replication factors exceed the number of brokers.
 	files := clusterFiles("a", func(_ int, text string) string {
 		return strings.ReplaceAll(text, "replication.factor=2", "replication.factor=3")
 	})
-	for name, part := range map[string][]exampleFile{
-		"a controller": files[:1], "a broker": files[4:],
-		"brokers": files[3:],
-	} {
-		if got := summarizeFindings(checkFiles(t, part, validate.Options{Release: release.V4_1})); len(got) > 0 {
-			t.Errorf("%s: got findings %q, want none", name, got)
-		}
+
+	tests := []struct {
+		name         string
+		files        []exampleFile
+		wantFindings int
+	}{
+		{name: "one controller", files: files[:1]},
+		{name: "one broker", files: files[4:]},
+		{name: "all brokers", files: files[3:]},
+		{name: "all nodes", files: files, wantFindings: 2},
 	}
-	if got := summarizeFindings(checkFiles(t, files, validate.Options{Release: release.V4_1})); len(got) != 2 {
-		t.Errorf("all files: got findings %q, want 2", got)
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			report := checkFiles(t, test.files, validate.Options{Release: release.V4_1})
+			if got := summarizeFindings(report); len(got) != test.wantFindings {
+				t.Errorf("got findings %q, want %d", got, test.wantFindings)
+			}
+		})
 	}
 }

@@ -27,8 +27,8 @@ const (
 		"listeners=CONTROLLER://c1:9093\n"
 )
 
-// alone sets the replication factors of Kafka's internal topics for a single broker.
-const alone = "offsets.topic.replication.factor=1\n" +
+// singleBrokerFactors sets the replication factors of Kafka's internal topics for a single broker.
+const singleBrokerFactors = "offsets.topic.replication.factor=1\n" +
 	"transaction.state.log.replication.factor=1\n" +
 	"transaction.state.log.min.isr=1\n"
 

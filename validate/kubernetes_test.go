@@ -52,6 +52,8 @@ spec:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
 `
 
+// TestKubernetes edits statefulSetCluster and verifies the findings about clusters that
+// cannot form a quorum or keep their data. A finding is written "severity rule key:line".
 func TestKubernetes(t *testing.T) {
 	const (
 		parallel = "  podManagementPolicy: Parallel\n"
@@ -100,17 +102,17 @@ func TestKubernetes(t *testing.T) {
 		{name: "names of ready pods only", change: []string{early, ""}, want: dnsDeadlock + "27"},
 		{name: "names of ready pods only, without a probe", change: []string{early, "", probe, ""}, want: ""},
 		{
-			name:   "names below a Service with an address",
+			name:   "DNS names under a Service with an address",
 			change: []string{early, "", headless, ""},
 			want:   dnsDeadlock + "26",
 		},
 		{
-			name:   "names below a Service with an address, without a probe",
+			name:   "DNS names under a Service with an address, without a probe",
 			change: []string{headless, "", probe, ""},
 			want:   "warning voter-unreachable controller.quorum.voters:27",
 		},
 		{
-			name:   "names below another Service",
+			name:   "DNS names under another Service",
 			change: []string{"serviceName: kafka", "serviceName: brokers"},
 			want:   unreachable + "28",
 		},
@@ -125,7 +127,7 @@ func TestKubernetes(t *testing.T) {
 			want:   dnsDeadlock + "26",
 		},
 		{
-			name:   "one node behind a Service that leads to it at once",
+			name:   "one node behind a Service that publishes unready pods",
 			change: single("0@kafka:9093", headless, ""),
 			want:   "",
 		},
@@ -162,7 +164,7 @@ func TestKubernetes(t *testing.T) {
 			text := statefulSetCluster
 			for i := 0; i < len(test.change); i += 2 {
 				if !strings.Contains(text, test.change[i]) {
-					t.Fatalf("there is no %q to change", test.change[i])
+					t.Fatalf("the manifest does not contain %q", test.change[i])
 				}
 				text = strings.Replace(text, test.change[i], test.change[i+1], 1)
 			}
@@ -171,7 +173,7 @@ func TestKubernetes(t *testing.T) {
 				validate.Options{Release: release.V4_1})
 			got := strings.Join(summarizeFindings(report), ", ")
 			if got != test.want {
-				t.Errorf("got  %s\nwant %s\n%+v", got, test.want, report.Findings)
+				t.Errorf("got findings %q, want %q for:\n%s", got, test.want, text)
 			}
 		})
 	}

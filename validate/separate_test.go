@@ -21,8 +21,10 @@ func localNode(name, roles string, id, voter int, logDir string) exampleFile {
 	return exampleFile{Name: name, Text: fmt.Sprintf(format, roles, id, voter, listeners[roles], logDir)}
 }
 
+// TestSeparateSamplesAndDirectories verifies that nodes with the same voter on localhost
+// form separate clusters if they are sample files or complete directories.
 func TestSeparateSamplesAndDirectories(t *testing.T) {
-	pair := func(dir string) []exampleFile {
+	directoryFiles := func(dir string) []exampleFile {
 		return []exampleFile{
 			localNode(dir+"/c.properties", "controller", 1, 1, "/data/c"),
 			localNode(dir+"/b.properties", "broker", 2, 1, "/data/b"),
@@ -35,27 +37,24 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 		localNode("config/server.properties", "broker,controller", 1, 1, "/tmp/kraft-combined-logs"),
 	}
 
-	own := clusterFiles("a", func(_ int, text string) string { return text })
-
 	tests := []struct {
-		name      string
-		files     []exampleFile
-		clusters  int
-		duplicate bool
+		name            string
+		files           []exampleFile
+		wantClusters    int
+		wantDuplicateID bool
 	}{
-		{name: "samples", files: samples, clusters: 2, duplicate: false},
-		{name: "samples next to a cluster", files: append(own, samples...), clusters: 3, duplicate: false},
+		{name: "samples", files: samples, wantClusters: 2},
+		{name: "samples next to a cluster", files: append(clusterFiles("a", nil), samples...), wantClusters: 3},
 		{
-			name:      "two complete directories",
-			files:     append(pair("east"), pair("west")...),
-			clusters:  2,
-			duplicate: false,
+			name:         "two complete directories",
+			files:        append(directoryFiles("east"), directoryFiles("west")...),
+			wantClusters: 2,
 		},
 		{
-			name:      "an incomplete directory",
-			files:     append(pair("east"), pair("west")[1]),
-			clusters:  1,
-			duplicate: true,
+			name:            "an incomplete directory",
+			files:           append(directoryFiles("east"), directoryFiles("west")[1]),
+			wantClusters:    1,
+			wantDuplicateID: true,
 		},
 	}
 
@@ -63,9 +62,9 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			report := checkFiles(t, test.files, validate.Options{Release: release.V4_1})
 			duplicate := hasFinding(report, "duplicate-node-id")
-			if len(report.Clusters) != test.clusters || duplicate != test.duplicate {
+			if len(report.Clusters) != test.wantClusters || duplicate != test.wantDuplicateID {
 				t.Errorf("got %d clusters and duplicate ID %t, want %d and %t",
-					len(report.Clusters), duplicate, test.clusters, test.duplicate)
+					len(report.Clusters), duplicate, test.wantClusters, test.wantDuplicateID)
 			}
 		})
 	}

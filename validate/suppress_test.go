@@ -12,8 +12,8 @@ import (
 // tmpDirConfig is a broker with two findings: log-dir-in-tmp and unknown-key.
 const tmpDirConfig = "process.roles=broker\nlog.dirs=/tmp/x\nnum.netwrok.threads=3\n"
 
-// checkOne checks text as the file dev/a.properties.
-func checkOne(text string, settings *validate.Settings) *validate.Report {
+// checkDevFile checks text as the file dev/a.properties.
+func checkDevFile(text string, settings *validate.Settings) *validate.Report {
 	sources := []validate.Source{{Path: "dev/a.properties", Text: []byte(text)}}
 	return validate.Check(sources, validate.Options{Release: release.V4_3, Partial: true, Settings: settings})
 }
@@ -33,7 +33,7 @@ func TestIgnoreComments(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.comment, func(t *testing.T) {
-			report := checkOne(test.comment+"\n"+tmpDirConfig, nil)
+			report := checkDevFile(test.comment+"\n"+tmpDirConfig, nil)
 			if ignored := !hasFinding(report, "log-dir-in-tmp"); ignored != test.ignored {
 				t.Fatalf("ignored = %t, want %t", ignored, test.ignored)
 			}
@@ -48,7 +48,7 @@ func TestIgnoreComments(t *testing.T) {
 }
 
 func TestMisspelledIgnoreCommentIsReported(t *testing.T) {
-	report := checkOne("# kraftctl:ignore log-dir-in-temp it is a test\n"+
+	report := checkDevFile("# kraftctl:ignore log-dir-in-temp it is a test\n"+
 		"# kraftctl:ignore * why not\n"+tmpDirConfig, nil)
 	want := `dev/a.properties: kraftctl:ignore has no effect: unknown rule "log-dir-in-temp"; ` +
 		`did you mean log-dir-in-tmp?`
@@ -71,7 +71,7 @@ ignore:
 		t.Fatalf("ParseSettings = %+v, %v; want version 3.9 and the production profile", settings, err)
 	}
 
-	report := checkOne(tmpDirConfig+"acme.x=1\n", settings)
+	report := checkDevFile(tmpDirConfig+"acme.x=1\n", settings)
 	if got := strings.Join(summarizeFindings(report), ", "); !strings.Contains(got, "error unknown-key") {
 		t.Errorf("got findings %q, want unknown-key as an error", got)
 	}
@@ -84,24 +84,41 @@ ignore:
 }
 
 func TestParseSettingsErrors(t *testing.T) {
-	for input, want := range map[string]string{
-		"severities: {log-dir-in-temp: error}":  "did you mean log-dir-in-tmp?",
-		"severities: {unknown-key: bad}":        "no severity",
-		"ignore: [{rule: nonsense-altogether}]": "--list-rules",
-		"severity: {unknown-key: error}":        `unknown key "severity"`,
-		"ignore: 7":                             "cannot unmarshal",
-	} {
-		if _, err := validate.ParseSettings([]byte(input)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("ParseSettings(%q) returned error %v, want one that contains %q", input, err, want)
-		}
+	tests := []struct {
+		name    string
+		input   string
+		wantErr string
+	}{
+		{
+			name:    "misspelled rule",
+			input:   "severities: {log-dir-in-temp: error}",
+			wantErr: "did you mean log-dir-in-tmp?",
+		},
+		{name: "invalid severity", input: "severities: {unknown-key: bad}", wantErr: "no severity"},
+		{name: "unknown rule", input: "ignore: [{rule: nonsense-altogether}]", wantErr: "--list-rules"},
+		{name: "unknown key", input: "severity: {unknown-key: error}", wantErr: `unknown key "severity"`},
+		{name: "wrong type", input: "ignore: 7", wantErr: "cannot unmarshal"},
 	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := validate.ParseSettings([]byte(test.input))
+			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("ParseSettings(%q) returned error %v, want one that contains %q",
+					test.input, err, test.wantErr)
+			}
+		})
+	}
+}
+
+func TestParseSettingsAcceptsEmptyFile(t *testing.T) {
 	if _, err := validate.ParseSettings(nil); err != nil {
-		t.Errorf("ParseSettings of an empty file returned error %v, want none", err)
+		t.Errorf("ParseSettings(nil) returned error %v, want none", err)
 	}
 }
 
 func TestIgnoredPaths(t *testing.T) {
-	for pattern, want := range map[string]bool{
+	wantIgnored := map[string]bool{
 		"":                 true,
 		"dev/*":            true,
 		"dev":              true,
@@ -111,16 +128,18 @@ func TestIgnoredPaths(t *testing.T) {
 		"prod/*":           false,
 		"dev/b.properties": false,
 		"v":                false,
-	} {
+	}
+
+	for pattern, want := range wantIgnored {
 		settings := &validate.Settings{Ignores: []validate.Ignore{{Rule: "log-dir-in-tmp", Path: pattern}}}
-		if got := !hasFinding(checkOne(tmpDirConfig, settings), "log-dir-in-tmp"); got != want {
+		if got := !hasFinding(checkDevFile(tmpDirConfig, settings), "log-dir-in-tmp"); got != want {
 			t.Errorf("pattern %q ignores dev/a.properties = %t, want %t", pattern, got, want)
 		}
 	}
 }
 
 func TestBaseline(t *testing.T) {
-	report := checkOne(tmpDirConfig, nil)
+	report := checkDevFile(tmpDirConfig, nil)
 	text := report.Baseline()
 	if strings.Contains(string(text), "/tmp/x") {
 		t.Fatalf("the baseline contains a configuration value:\n%s", text)
@@ -131,16 +150,16 @@ func TestBaseline(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	moved := checkOne("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
-	gone := baseline.Apply(moved)
-	if len(gone) > 0 || len(moved.Findings) != 1 || moved.Findings[0].Rule != "foreign-key" {
+	moved := checkDevFile("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
+	stale := baseline.Apply(moved)
+	if len(stale) > 0 || len(moved.Findings) != 1 || moved.Findings[0].Rule != "foreign-key" {
 		t.Errorf("after moving lines: got findings %+v and stale entries %v, want only foreign-key", moved.Findings,
-			gone)
+			stale)
 	}
 
-	fixed := checkOne(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
-	if gone := baseline.Apply(fixed); len(gone) != 1 || gone[0].Rule != "log-dir-in-tmp" {
-		t.Errorf("after a fix: got stale entries %v, want only log-dir-in-tmp", gone)
+	fixed := checkDevFile(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
+	if stale := baseline.Apply(fixed); len(stale) != 1 || stale[0].Rule != "log-dir-in-tmp" {
+		t.Errorf("after a fix: got stale entries %v, want only log-dir-in-tmp", stale)
 	}
 
 	for _, bad := range []string{"", "[]", `{"version":2}`} {

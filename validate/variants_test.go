@@ -9,14 +9,14 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// login is a broker with a SASL listener whose JAAS configuration lacks the final options.
-// tls is a broker that uses TLS between brokers.
+// saslBroker is a broker with a SASL listener whose JAAS configuration lacks the final options.
+// tlsBroker is a broker that uses TLS between brokers.
 const (
-	login = broker + "listeners=CLIENT://b1:9092,PLAINTEXT://b1:9093\n" +
+	saslBroker = broker + "listeners=CLIENT://b1:9092,PLAINTEXT://b1:9093\n" +
 		"listener.security.protocol.map=CLIENT:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT\n" +
 		"sasl.enabled.mechanisms=PLAIN\n" +
 		"listener.name.client.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
-	tls = broker + "listeners=CLIENT://b1:9092,PLAIN://b1:9093\n" +
+	tlsBroker = broker + "listeners=CLIENT://b1:9092,PLAIN://b1:9093\n" +
 		"listener.security.protocol.map=CLIENT:SSL,PLAIN:PLAINTEXT,CONTROLLER:PLAINTEXT\n" +
 		"ssl.keystore.location=/k\nssl.keystore.password=x\ninter.broker.listener.name=CLIENT\n"
 )
@@ -32,7 +32,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 		{name: "valid broker", release: release.V4_3, text: broker + "listeners=PLAINTEXT://b1:9092\n", want: ""},
 		{name: "valid controller", release: release.V4_3, text: controller, want: ""},
 		{
-			name:    "controller at localhost that others look for",
+			name:    "voter that listens only on localhost",
 			release: release.V4_3,
 			text: strings.NewReplacer("1@c1:9093", "1@c1:9093,2@c2:9093,3@c3:9093", "//c1", "//localhost").
 				Replace(controller),
@@ -119,20 +119,20 @@ func TestVariantsOfOneFile(t *testing.T) {
 		{
 			name:    "login without a semicolon",
 			release: release.V4_3,
-			text:    login + "a=\"b\"\n",
+			text:    saslBroker + "a=\"b\"\n",
 			want:    "error login-unreadable listener.name.client.plain.sasl.jaas.config:9",
 		},
 		{
 			name:    "login with a quotation mark in the password",
 			release: release.V4_3,
-			text:    login + "a=\"b\"c\";\n",
+			text:    saslBroker + "a=\"b\"c\";\n",
 			want:    "error login-unreadable listener.name.client.plain.sasl.jaas.config:9",
 		},
-		{name: "login with a # in the password", release: release.V4_3, text: login + "a=\"b # c\";\n", want: ""},
+		{name: "login with a # in the password", release: release.V4_3, text: saslBroker + "a=\"b # c\";\n", want: ""},
 		{
 			name:    "unused login",
 			release: release.V4_3,
-			text:    strings.ReplaceAll(login, "CLIENT:SASL_PLAINTEXT", "CLIENT:PLAINTEXT") + "a=b\n",
+			text:    strings.ReplaceAll(saslBroker, "CLIENT:SASL_PLAINTEXT", "CLIENT:PLAINTEXT") + "a=b\n",
 			want:    "warning login-unreadable listener.name.client.plain.sasl.jaas.config:9",
 		},
 		{
@@ -156,19 +156,19 @@ func TestVariantsOfOneFile(t *testing.T) {
 		{
 			name:    "no trust store in a template, with TLS",
 			release: release.V4_3,
-			text:    tls + "ssl.truststore.location=None\n",
+			text:    tlsBroker + "ssl.truststore.location=None\n",
 			want:    "error null-value ssl.truststore.location:11",
 		},
 		{
-			name:    "check of host names that Java does not have",
+			name:    "unknown endpoint identification algorithm",
 			release: release.V4_3,
-			text:    tls + "ssl.endpoint.identification.algorithm=null\n",
+			text:    tlsBroker + "ssl.endpoint.identification.algorithm=null\n",
 			want:    "error host-check-unknown ssl.endpoint.identification.algorithm:11",
 		},
 		{
-			name:    "check of host names for clients only",
+			name:    "unknown endpoint identification algorithm on a client listener",
 			release: release.V4_3,
-			text: strings.Replace(tls, "name=CLIENT", "name=PLAIN", 1) +
+			text: strings.Replace(tlsBroker, "name=CLIENT", "name=PLAIN", 1) +
 				"ssl.endpoint.identification.algorithm=none\n",
 			want: "",
 		},
@@ -181,7 +181,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 			want:    "warning windows-path log.dirs:5",
 		},
 		{
-			name:    "Windows path well written",
+			name:    "Windows path with forward slashes",
 			release: release.V4_3,
 			text:    strings.Replace(broker, "/data", `C:/kafka/data`, 1),
 			want:    "",
@@ -205,13 +205,13 @@ func TestVariantsOfOneFile(t *testing.T) {
 			want:    "",
 		},
 		{
-			name:    "volatile directory in disguise",
+			name:    "path that resolves to /tmp",
 			release: release.V4_3,
 			text:    strings.Replace(broker, "/data", "/var/../tmp/kafka", 1),
 			want:    "warning log-dir-in-tmp log.dirs:5",
 		},
 		{
-			name:    "a comma too many",
+			name:    "empty entry in the directory list",
 			release: release.V3_9,
 			text:    strings.Replace(broker, "/data", "/data,,/more", 1),
 			want:    "",
@@ -241,7 +241,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 			want:    "warning log-dir-overlap log.dirs:5",
 		},
 		{
-			name:    "one directory twice before",
+			name:    "one directory twice before 4.2",
 			release: release.V4_1,
 			text:    strings.Replace(broker, "/data", "/data,/data", 1),
 			want:    "error log-dir-overlap log.dirs:5",
@@ -281,7 +281,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 
 		// Addresses
 		{
-			name:    "advertised wildcard, spelt otherwise",
+			name:    "advertised wildcard, in IPv6 notation",
 			release: release.V4_3,
 			text:    broker + "advertised.listeners=PLAINTEXT://[::]:9092\n",
 			want:    "warning advertised-unroutable advertised.listeners:6",
@@ -333,8 +333,9 @@ func TestVariantsOfOneFile(t *testing.T) {
 		{
 			name:    "combined node with the controller listener only",
 			release: release.V4_3,
-			text:    strings.Replace(controller, "roles=controller", "roles=broker,controller", 1) + alone,
-			want:    "error controller-port-shared listeners:6",
+			text: strings.Replace(controller, "roles=controller", "roles=broker,controller", 1) +
+				singleBrokerFactors,
+			want: "error controller-port-shared listeners:6",
 		},
 		{
 			name:    "controller without listeners",
@@ -427,7 +428,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 			report := checkFiles(t, []exampleFile{{Name: "server.properties", Text: test.text}},
 				validate.Options{Release: test.release, Partial: true})
 			if got := strings.Join(summarizeFindings(report), ", "); got != test.want {
-				t.Errorf("got  %s\nwant %s\n%+v", got, test.want, report.Findings)
+				t.Errorf("got findings %q, want %q\nall findings: %+v", got, test.want, report.Findings)
 			}
 		})
 	}
@@ -468,9 +469,9 @@ func replaceOn(target int, oldnew ...string) func(int, string) string {
 // TestVariantsOfFleets verifies the comparison of nodes in separate files.
 func TestVariantsOfFleets(t *testing.T) {
 	const (
-		voters    = "controller.quorum.voters=" + threeVoters + "\n"
-		oneOfTwo  = voters + "offsets.topic.replication.factor=2\ntransaction.state.log.replication.factor=2\n"
-		withAdmin = oneOfTwo +
+		voters      = "controller.quorum.voters=" + threeVoters + "\n"
+		twoReplicas = voters + "offsets.topic.replication.factor=2\ntransaction.state.log.replication.factor=2\n"
+		withAdmin   = twoReplicas +
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,ADMIN:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 	)
 	const fromEnvironment = `config.providers=env
@@ -514,7 +515,8 @@ log.dirs=${env:DIRS}
 			name:    "another port of one voter",
 			release: release.V4_3,
 			files: append(quorumFiles(nil),
-				nodeFile("d1", "broker", 11, "controller.quorum.voters=1@c1:9093,2@c2:9094,3@c3:9093\n"+alone)),
+				nodeFile("d1", "broker", 11,
+					"controller.quorum.voters=1@c1:9093,2@c2:9094,3@c3:9093\n"+singleBrokerFactors)),
 			want: "error voters-differ controller.quorum.voters:5",
 		},
 		{name: "port mapped and advertised", release: release.V4_0, files: quorumFiles(mapPort)},
@@ -545,14 +547,14 @@ log.dirs=${env:DIRS}
 			name:    "retention in other units",
 			release: release.V4_3,
 			files: []exampleFile{
-				nodeFile("d1", "broker", 11, oneOfTwo+"log.retention.hours=24\nlisteners=PLAINTEXT://d1:9092\n"),
-				nodeFile("d2", "broker", 12, oneOfTwo+"log.retention.ms=86400000\nlisteners=PLAINTEXT://d2:9092\n"),
+				nodeFile("d1", "broker", 11, twoReplicas+"log.retention.hours=24\nlisteners=PLAINTEXT://d1:9092\n"),
+				nodeFile("d2", "broker", 12, twoReplicas+"log.retention.ms=86400000\nlisteners=PLAINTEXT://d2:9092\n"),
 			},
 		},
 		{
 			name:    "session and heartbeat on different nodes",
 			release: release.V4_3,
-			files:   append(quorumFiles(shortenSession), nodeFile("d1", "broker", 11, voters+alone)),
+			files:   append(quorumFiles(shortenSession), nodeFile("d1", "broker", 11, voters+singleBrokerFactors)),
 			want:    "warning session-timeout-too-short broker.heartbeat.interval.ms:1",
 		},
 	}
@@ -561,7 +563,7 @@ log.dirs=${env:DIRS}
 		t.Run(test.name, func(t *testing.T) {
 			report := checkFiles(t, test.files, validate.Options{Release: test.release})
 			if got := strings.Join(summarizeFindings(report), ", "); got != test.want {
-				t.Errorf("got  %s\nwant %s\n%+v", got, test.want, report.Findings)
+				t.Errorf("got findings %q, want %q\nall findings: %+v", got, test.want, report.Findings)
 			}
 		})
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// A key that is not set has no line to show, so the text of the finding itself must name the key.
+// TestFindingsNameTheirKey verifies that the text of every finding names its key, because a
+// key that is not set has no line to show.
 func TestFindingsNameTheirKey(t *testing.T) {
 	// Advice for a container names the environment variable instead of the key.
 	asVariable := func(s string) string { return strings.ToUpper(strings.ReplaceAll(s, ".", "_")) }
@@ -25,42 +26,66 @@ func TestFindingsNameTheirKey(t *testing.T) {
 }
 
 func TestFindingsPointAtTheListEntry(t *testing.T) {
-	tests := []struct{ rule, config, want string }{
-		{rule: "log-dir-relative", config: "log.dirs=data,/b", want: "data"},
-		{rule: "log-dir-in-tmp", config: "log.dirs=/a, /tmp/b,/c", want: "/tmp/b"},
-		{rule: "log-dir-in-tmp", config: "log.dirs=/a,\\\n  /tmp/b", want: "/tmp/b"},
+	tests := []struct {
+		name   string
+		rule   string
+		config string
+		want   string
+	}{
+		{name: "first entry", rule: "log-dir-relative", config: "log.dirs=data,/b", want: "data"},
+		{name: "after a space", rule: "log-dir-in-tmp", config: "log.dirs=/a, /tmp/b,/c", want: "/tmp/b"},
+		{name: "continuation line", rule: "log-dir-in-tmp", config: "log.dirs=/a,\\\n  /tmp/b", want: "/tmp/b"},
 		{
+			name:   "voter",
 			rule:   "duplicate-voter-id",
 			config: "controller.quorum.voters=1@a:9093,1@B:9093,3@c:9093",
 			want:   "1@B:9093",
 		},
-		{rule: "port-out-of-range", config: "listeners=PLAINTEXT://:9092,SSL://:99999", want: "SSL://:99999"},
+		{
+			name:   "listener",
+			rule:   "port-out-of-range",
+			config: "listeners=PLAINTEXT://:9092,SSL://:99999",
+			want:   "SSL://:99999",
+		},
 	}
 
 	for _, test := range tests {
-		files := []exampleFile{{Name: "server.properties", Text: "process.roles=broker\nnode.id=9\n" + test.config +
-			"\n"}}
-		got := ""
-		for _, f := range checkFiles(t, files, validate.Options{Release: release.Newest()}).Findings {
-			if f.Rule == test.rule {
-				at := f.Place
-				if len(f.Related) > 0 { // an entry on a continuation line
-					at = f.Related[0].Place
+		t.Run(test.name, func(t *testing.T) {
+			files := filesOf("process.roles=broker\nnode.id=9\n" + test.config + "\n")
+			report := checkFiles(t, files, validate.Options{Release: release.Newest()})
+
+			got := ""
+			for _, f := range findingsOfRule(report.Findings, test.rule) {
+				// An entry on a continuation line is reported as a related place.
+				place := f.Place
+				if len(f.Related) > 0 {
+					place = f.Related[0].Place
 				}
-				got = at.Excerpt[at.Column-1:][:at.Length]
+				got = place.Excerpt[place.Column-1:][:place.Length]
 			}
-		}
-		if got != test.want {
-			t.Errorf("%s underlines %q in %q, want %q", test.rule, got, test.config, test.want)
-		}
+			if got != test.want {
+				t.Errorf("%s underlines %q in %q, want %q", test.rule, got, test.config, test.want)
+			}
+		})
 	}
 }
 
 func TestAdviceForUnknownKeys(t *testing.T) {
-	tests := []struct{ rule, config, want string }{
-		{rule: "unknown-key", config: "logs.dir=/b\n", want: "Rename logs.dir to log.dir."},
-		{rule: "unknown-key", config: "log.dir=/a\nlogs.dir=/b\n", want: "Remove logs.dir."},
+	tests := []struct {
+		name   string
+		rule   string
+		config string
+		want   string
+	}{
+		{name: "misspelled key", rule: "unknown-key", config: "logs.dir=/b\n", want: "Rename logs.dir to log.dir."},
 		{
+			name:   "correct key is set",
+			rule:   "unknown-key",
+			config: "log.dir=/a\nlogs.dir=/b\n",
+			want:   "Remove logs.dir.",
+		},
+		{
+			name:   "second line of a JAAS configuration",
 			rule:   "foreign-key",
 			config: "sasl.jaas.config=a.Module required\n  password=\"secret\";\n",
 			want:   "missing trailing backslash",
@@ -68,14 +93,16 @@ func TestAdviceForUnknownKeys(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		got := ""
-		for _, f := range checkFiles(t, filesOf(test.config), validate.Options{Release: release.Newest()}).Findings {
-			if f.Rule == test.rule {
+		t.Run(test.name, func(t *testing.T) {
+			report := checkFiles(t, filesOf(test.config), validate.Options{Release: release.Newest()})
+
+			got := ""
+			for _, f := range findingsOfRule(report.Findings, test.rule) {
 				got = f.Fix
 			}
-		}
-		if !strings.Contains(got, test.want) {
-			t.Errorf("%s advises %q for %q, want %q", test.rule, got, test.config, test.want)
-		}
+			if !strings.Contains(got, test.want) {
+				t.Errorf("%s advises %q for %q, want %q", test.rule, got, test.config, test.want)
+			}
+		})
 	}
 }

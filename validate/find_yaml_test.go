@@ -1,0 +1,116 @@
+package validate
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// yamlTree holds manifests next to YAML files that are unrelated, invalid or templates.
+var yamlTree = MapFiles{Files: fstest.MapFS{
+	"d/compose.yaml":        {Data: []byte(threeNodeCompose)},
+	"d/ci.yml":              {Data: []byte("on: push\n")},
+	"d/other/broken.yaml":   {Data: []byte("a: [kafka\n b: {\n")},
+	"d/other/broken-k.yaml": {Data: []byte("a:\n  KAFKA_NODE_ID: 1\n b: {\n")},
+	"d/other/helm.yaml":     {Data: []byte("{{ if kafka }}\nkind: Kafka\na: [\n")},
+	"e/compose.yaml":        {Data: []byte("services: {k: {image: apache/kafka, env_file: k.env}}\n")},
+	"e/k.env":               {Data: []byte("KAFKA_NODE_ID=${ID}\n")},
+}}
+
+// findInYAMLTree calls Find on yamlTree, with threeNodeCompose as the standard input.
+func findInYAMLTree(t *testing.T, lookupEnv func(string) (string, bool), paths ...string) *Found {
+	t.Helper()
+
+	found, err := Find(yamlTree, lookupEnv, strings.NewReader(threeNodeCompose), paths)
+	if err != nil {
+		t.Fatalf("Find(%q): %v", paths, err)
+	}
+	return found
+}
+
+func TestFindYAMLInDirectory(t *testing.T) {
+	found := findInYAMLTree(t, nil, "d")
+
+	var paths []string
+	for _, source := range found.Sources {
+		paths = append(paths, source.Path)
+		if source.Err != nil {
+			t.Errorf("%s: unexpected error: %v", source.Path, source.Err)
+		}
+	}
+	wantPaths := []string{"d/compose.yaml#k1", "d/compose.yaml#k2", "d/compose.yaml#k3"}
+	if !slices.Equal(paths, wantPaths) {
+		t.Errorf("got sources %q, want %q", paths, wantPaths)
+	}
+	if len(found.Metas) != len(wantPaths) {
+		t.Errorf("Metas = %v, want one for each of the %d nodes", found.Metas, len(wantPaths))
+	}
+
+	notes := found.Summary()
+	if len(notes) != 3 {
+		t.Fatalf("Summary() = %q, want 3 notes", notes)
+	}
+	if want := "d/other/broken-k.yaml (line 3"; !strings.Contains(notes[1], want) {
+		t.Errorf("second note = %q, want it to contain %q", notes[1], want)
+	}
+	if want := "1 template was not checked: d/other/helm.yaml"; !strings.Contains(notes[2], want) {
+		t.Errorf("third note = %q, want it to contain %q", notes[2], want)
+	}
+}
+
+func TestOneReleaseNeedsAVersionForEverySource(t *testing.T) {
+	found := findInYAMLTree(t, nil, "d")
+	if got := found.OneRelease(); got == nil || *got != release.V4_1 {
+		t.Errorf("OneRelease() = %v, want %v", got, release.V4_1)
+	}
+
+	found.Sources[0].Release = nil
+	if got := found.OneRelease(); got != nil {
+		t.Errorf("with a source of unknown version, OneRelease() = %v, want nil", *got)
+	}
+}
+
+// TestFindNamedYAMLFiles verifies that an invalid file is an error if the user names it,
+// and that variables in an env_file are expanded.
+func TestFindNamedYAMLFiles(t *testing.T) {
+	lookupEnv := func(string) (string, bool) { return "7", true }
+	found := findInYAMLTree(t, lookupEnv, "e/compose.yaml", "d/other/broken.yaml")
+	if len(found.Sources) != 2 {
+		t.Fatalf("got sources %+v, want 2", found.Sources)
+	}
+
+	if invalid := found.Sources[0]; invalid.Err == nil {
+		t.Errorf("%s has no error, want a syntax error", invalid.Path)
+	}
+	if node := found.Sources[1]; !strings.Contains(string(node.Text), "node.id=7") {
+		t.Errorf("%s has the properties %q, want them to contain node.id=7", node.Path, node.Text)
+	}
+}
+
+func TestFindYAMLOnStandardInput(t *testing.T) {
+	found := findInYAMLTree(t, nil, Stdin)
+	if len(found.Sources) != 3 {
+		t.Fatalf("got sources %+v, want 3", found.Sources)
+	}
+
+	if got := found.Sources[0].Path; got != "-#k1" {
+		t.Errorf("path of the first source = %q, want %q", got, "-#k1")
+	}
+	if found.Partial {
+		t.Error("Partial = true, want false")
+	}
+}
+
+func TestFindUnrelatedYAMLFile(t *testing.T) {
+	found := findInYAMLTree(t, nil, "d/ci.yml")
+
+	if len(found.Sources) != 0 {
+		t.Errorf("got sources %+v, want none", found.Sources)
+	}
+	if len(found.Notes) != 1 {
+		t.Errorf("got notes %q, want 1", found.Notes)
+	}
+}
