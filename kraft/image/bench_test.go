@@ -14,27 +14,31 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
+const recordsPerBatch = 500
+
 // logWriter writes a segment of metadata records.
 type logWriter struct {
-	out     []byte
-	records []record.Record
-	next    int64
+	segment []byte          // the batches written so far
+	records []record.Record // the records of the next batch
+	next    int64           // base offset of the next batch
 }
 
+// add appends a record, and writes the batch when it is full.
 func (w *logWriter) add(rec metadata.Record, version int16) {
 	value := metadata.AppendFramed(nil, rec, version)
 	w.records = append(w.records, record.Record{OffsetDelta: int64(len(w.records)), Value: value})
-	if len(w.records) == 500 {
+	if len(w.records) == recordsPerBatch {
 		w.flush()
 	}
 }
 
+// flush writes the pending records as one batch.
 func (w *logWriter) flush() {
 	if len(w.records) == 0 {
 		return
 	}
-	w.out = record.AppendBatch(w.out, record.NewBatch(w.next, 1, 1000+w.next), w.records)
-	w.next = w.next + int64(len(w.records))
+	w.segment = record.AppendBatch(w.segment, record.NewBatch(w.next, 1, 1000+w.next), w.records)
+	w.next += int64(len(w.records))
 	w.records = w.records[:0]
 }
 
@@ -44,11 +48,13 @@ func writeLargeLog(tb testing.TB, topics, partitions int) string {
 	tb.Helper()
 	w := &logWriter{}
 	w.add(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25}, 0)
+
 	for t := range topics {
 		var id, dir metadata.UUID
 		binary.BigEndian.PutUint64(id[:], uint64(t)+1)
 		w.add(&metadata.TopicRecord{Name: "topic-" + strconv.Itoa(t), TopicId: id}, 0)
 		for p := range partitions {
+			// The multipliers vary the replica sets between partitions.
 			replicas := []int32{int32((t + p) % 100), int32((t + 3*p + 1) % 100), int32((t*7 + p + 2) % 100)}
 			dirs := make([]metadata.UUID, len(replicas))
 			for i, r := range replicas {
@@ -74,7 +80,7 @@ func writeLargeLog(tb testing.TB, topics, partitions int) string {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		tb.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "00000000000000000000.log"), w.out, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "00000000000000000000.log"), w.segment, 0o600); err != nil {
 		tb.Fatal(err)
 	}
 	return dir

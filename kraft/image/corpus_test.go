@@ -28,6 +28,7 @@ func openLog(t testing.TB, files fs.FS, node string) *metalog.Log {
 	return log
 }
 
+// load returns the state before the offset end. Any damage in the log fails the test.
 func load(t testing.TB, log *metalog.Log, end int64) *image.Image {
 	t.Helper()
 	img, err := image.Load(log, end, func(d *metalog.Damage) { t.Error(d) })
@@ -54,7 +55,7 @@ func corpusNodes(files fs.FS) []string {
 // configurations that were loaded together with the removal.
 const orphanedConfig = "/configs/topic/topic-0107/retention.ms"
 
-// TestRealLogsAreValid checks that logs of real clusters replay firstSnapshotOnly
+// TestRealLogsAreValid checks that logs of real clusters replay without
 // problems, and that their snapshots match the log except for orphanedConfig.
 func TestRealLogsAreValid(t *testing.T) {
 	files := corpus.Load(t, corpusDir)
@@ -68,7 +69,7 @@ func TestRealLogsAreValid(t *testing.T) {
 				orphans++
 				return
 			}
-			t.Errorf("%s: %v %s", node, &p, p.Path)
+			t.Errorf("%s: unexpected problem %v at %s", node, &p, p.Path)
 		}
 
 		_, checked, err := image.CheckSnapshots(log, opts)
@@ -89,7 +90,7 @@ func TestRealLogsAreValid(t *testing.T) {
 		}
 	}
 	if compared < 3 || orphans != 4 {
-		t.Errorf("compared %d snapshots and found %d orphans, want at least 3 and exactly 4edConfig", compared, orphans)
+		t.Errorf("compared %d snapshots and found %d orphans, want at least 3 and exactly 4", compared, orphans)
 	}
 }
 
@@ -121,42 +122,46 @@ func TestStateAtAnOffset(t *testing.T) {
 func TestStatesMatchIndependentLoads(t *testing.T) {
 	files := corpus.Load(t, corpusDir)
 	for _, node := range corpusNodes(files) {
-		log := openLog(t, files, node)
-		logEnd, err := log.End()
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		states := image.States{Log: log}
-		var ends []int64
-		var images []*image.Image
-		for end := logEnd.Offset % 7; end <= logEnd.Offset; end += 1 + logEnd.Offset/7 {
-			img, err := states.Before(end)
-			if errors.As(err, new(*metalog.UnknownError)) {
-				continue
-			}
+		t.Run(node, func(t *testing.T) {
+			log := openLog(t, files, node)
+			logEnd, err := log.End()
 			if err != nil {
 				t.Fatal(err)
 			}
-			ends = append(ends, end)
-			images = append(images, img)
-		}
 
-		for i, end := range ends {
-			independent, err := image.Load(log, end, nil)
-			if err != nil {
-				t.Fatal(err)
+			states := image.States{Log: log}
+			var ends []int64
+			var images []*image.Image
+			for end := logEnd.Offset % 7; end <= logEnd.Offset; end += 1 + logEnd.Offset/7 {
+				img, err := states.Before(end)
+				if errors.As(err, new(*metalog.UnknownError)) {
+					continue
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				ends = append(ends, end)
+				images = append(images, img)
 			}
-			independent.Leader = images[i].Leader // a snapshot does not have it
-			changes := image.Diff(independent, images[i])
-			if len(changes) > 0 || independent.Provenance != images[i].Provenance {
-				t.Errorf("%s before %d: %d changes; got %+v, want %+v",
-					node, end, len(changes), images[i].Provenance, independent.Provenance)
+
+			for i, end := range ends {
+				independent, err := image.Load(log, end, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				independent.Leader = images[i].Leader // a snapshot does not have it
+				changes := image.Diff(independent, images[i])
+				if len(changes) > 0 || independent.Provenance != images[i].Provenance {
+					t.Errorf("%s before %d: %d changes; got %+v, want %+v",
+						node, end, len(changes), images[i].Provenance, independent.Provenance)
+				}
 			}
-		}
+		})
 	}
 }
 
+// TestEndAt checks that Log.EndAt converts the timestamp of a state back to an end offset
+// that includes the state.
 func TestEndAt(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "quorum-3c2b")
 	log := openLog(t, files, "quorum-3c2b/4.3.1/controller1")
@@ -164,7 +169,7 @@ func TestEndAt(t *testing.T) {
 		img := load(t, log, want)
 		end, err := log.EndAt(img.Provenance.Timestamp)
 		if err != nil || end < want {
-			t.Errorf("offset %d: end at its time is %d, %v", want, end, err)
+			t.Errorf("EndAt(%d) = %d, %v; want at least %d", img.Provenance.Timestamp, end, err, want)
 		}
 		if later := load(t, log, end); later.Provenance.Timestamp != img.Provenance.Timestamp {
 			t.Errorf("offset %d: time %d, want %d", want, later.Provenance.Timestamp, img.Provenance.Timestamp)
@@ -245,26 +250,28 @@ func anyPathExists(img *image.Image, paths []string) bool {
 func TestTree(t *testing.T) {
 	files := corpus.Load(t, corpusDir)
 	for _, node := range corpusNodes(files) {
-		root := load(t, openLog(t, files, node), image.End).Root()
-		leaves := 0
-		for p, leaf := range leavesOf("/", root) {
-			if again := root.Find(p); again == nil || len(again.Fields()) != len(leaf.Fields()) {
-				t.Errorf("%s: %s is not found again", node, p)
+		t.Run(node, func(t *testing.T) {
+			root := load(t, openLog(t, files, node), image.End).Root()
+			leaves := 0
+			for p, leaf := range leavesOf("/", root) {
+				if again := root.Find(p); again == nil || len(again.Fields()) != len(leaf.Fields()) {
+					t.Errorf("%s: Find(%q) = %v, want %v", node, p, again, leaf)
+				}
+				leaves++
 			}
-			leaves++
-		}
-		if leaves < 5 {
-			t.Errorf("%s: got %d leaves, want at least 5", node, leaves)
-		}
+			if leaves < 5 {
+				t.Errorf("%s: got %d leaves, want at least 5", node, leaves)
+			}
+		})
 	}
 }
 
 func TestDiff(t *testing.T) {
-	p := replay(foo, partition(1, 0, 1, 2), broker(1, 5))
-	q := replay(foo, partition(1, 0, 1, 2), partition(1, 1, 2, 1),
+	before := replay(foo, partition(1, 0, 1, 2), broker(1, 5))
+	after := replay(foo, partition(1, 0, 1, 2), partition(1, 1, 2, 1),
 		change(1, 0, func(r *metadata.PartitionChangeRecord) { r.Isr = []int32{1} }), broker(2, 6))
 	var got []string
-	for _, c := range image.Diff(p.Image(), q.Image()) {
+	for _, c := range image.Diff(before.Image(), after.Image()) {
 		got = append(got, string(c.Operation)+" "+c.Path)
 	}
 
@@ -274,12 +281,12 @@ func TestDiff(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got changes %q, want %q", got, want)
 	}
-	if len(image.Diff(p.Image(), p.Image())) != 0 {
-		t.Error("an image differs from itself")
+	if changes := image.Diff(before.Image(), before.Image()); len(changes) != 0 {
+		t.Errorf("Diff of an image with itself = %+v, want no changes", changes)
 	}
 
-	again := replay(&metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}, partition(2, 0, 1, 2), broker(1, 5))
-	changes := image.Diff(p.Image(), again.Image())
+	recreated := replay(&metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}, partition(2, 0, 1, 2), broker(1, 5))
+	changes := image.Diff(before.Image(), recreated.Image())
 	if len(changes) != 1 || changes[0].Path != "/topics/byName/foo/id" {
 		t.Errorf("recreated topic: got changes %+v, want only a changed ID", changes)
 	}

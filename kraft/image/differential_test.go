@@ -15,7 +15,10 @@ import (
 // randomRecord returns a record about one of two topics. It often contradicts the state.
 func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
 	topic := metadata.UUID{0: 9, 15: byte(1 + r.IntN(2))}
-	switch k := r.IntN(12); {
+
+	// The ranges of k weight the record types, so that half of the records are partitions.
+	k := r.IntN(12)
+	switch {
 	case k < 2:
 		return &metadata.TopicRecord{Name: fmt.Sprint("t", topic[15]), TopicId: topic}
 	case k < 8:
@@ -36,6 +39,7 @@ func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
 	return &metadata.AbortTransactionRecord{}
 }
 
+// partitionRecord returns a partition whose replicas, brokers 1 and 2, are both in sync.
 func partitionRecord(topic metadata.UUID, number, leader int32) metadata.Record {
 	return &metadata.PartitionRecord{
 		TopicId: topic, PartitionId: number, Replicas: []int32{1, 2}, Isr: []int32{1, 2}, Leader: leader,
@@ -83,6 +87,8 @@ func plainReplay(log *metalog.Log, end int64) *image.Image {
 	return b.Image()
 }
 
+// TestOptimizedReplayEqualsPlainReplay checks on random logs that the shortcuts of States
+// and Builder.Repeated do not change the resulting image.
 func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 	for seed := range uint64(1000) {
 		r := rand.New(rand.NewPCG(seed, 1))

@@ -13,22 +13,29 @@ import (
 // TestEarlierLogs checks that the view of a log before an offset ends at a batch boundary
 // and replays to the state at that boundary.
 func TestEarlierLogs(t *testing.T) {
+	const sampleInterval = 50 // checking every batch would take too long
+
 	files := corpus.Load(t, corpusDir, "snapshots", "quorum-3c2b")
 	for _, node := range corpusNodes(files) {
-		log := openLog(t, files, node)
-		batchStart := int64(0)
-		n := 0
-		for b, err := range log.Batches(0) {
-			if err != nil {
-				t.Fatal(err)
+		t.Run(node, func(t *testing.T) {
+			log := openLog(t, files, node)
+
+			batches := 0
+			for batch, err := range log.Batches(0) {
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				batches++
+				if batches%sampleInterval != 0 {
+					continue
+				}
+
+				// A view includes a batch only if it includes the batch's last record.
+				checkEarlier(t, log, files, node, batch.NextOffset(), batch.NextOffset())
+				checkEarlier(t, log, files, node, batch.LastOffset(), batch.BaseOffset)
 			}
-			batchStart = b.BaseOffset
-			n = n + 1
-			if n%50 == 0 {
-				checkEarlier(t, log, files, node, b.NextOffset(), b.NextOffset())
-				checkEarlier(t, log, files, node, b.NextOffset()-1, batchStart)
-			}
-		}
+		})
 	}
 }
 
@@ -38,18 +45,20 @@ func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end,
 	view, err := log.Earlier(files, end)
 	var unknown *metalog.UnknownError
 	if errors.As(err, &unknown) && end < unknown.Before {
+		// The log no longer reaches back to this offset.
 		return
 	}
 	if err != nil {
 		t.Fatalf("%s before %d: %v", node, end, err)
 	}
 	defer view.Close()
+
 	earlier := openLog(t, view, node)
 	logEnd, err := earlier.End()
 	if err != nil || logEnd.Offset != wantEnd {
 		t.Errorf("%s before %d: got end offset %d, want %d (%v)", node, end, logEnd.Offset, wantEnd, err)
 	}
 	if changes := image.Diff(load(t, log, wantEnd), load(t, earlier, image.End)); len(changes) > 0 {
-		t.Errorf("%s before %d: %d changes, %s first", node, end, len(changes), changes[0].Path)
+		t.Errorf("%s before %d: got %d differences starting at %s, want none", node, end, len(changes), changes[0].Path)
 	}
 }

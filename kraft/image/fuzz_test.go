@@ -38,19 +38,25 @@ func FuzzReplay(f *testing.F) {
 			}
 		}
 		b.Finish()
-		leaves := 0
-		for range leavesOf("/", b.Image().Root()) {
-			leaves++
+
+		img := b.Image()
+		if len(leavesOf("/", img.Root())) == 0 {
+			t.Error("the image has no leaves, want at least one")
 		}
-		if leaves == 0 || len(image.Diff(b.Image(), b.Image())) != 0 {
-			t.Errorf("got %d leaves, want a non-empty image that equals itself", leaves)
+		if changes := image.Diff(img, img); len(changes) != 0 {
+			t.Errorf("Diff of the image with itself = %+v, want no changes", changes)
 		}
-		image.Diff(image.New(), b.Image())
+
+		// The comparison with an empty image must not panic.
+		image.Diff(image.New(), img)
 	})
 }
 
-// realRecords returns runs of 40 records from a real log, encoded for FuzzReplay.
+// realRecords returns runs of records from a real log, encoded for FuzzReplay.
 func realRecords(f *testing.F) [][]byte {
+	f.Helper()
+	const recordsPerSeed = 40
+
 	log := openLog(f, corpus.Load(f, corpusDir, "combined-1node"), "combined-1node/4.3.1/node1")
 	var seeds [][]byte
 	var seed []byte
@@ -63,7 +69,7 @@ func realRecords(f *testing.F) [][]byte {
 		value := metadata.AppendFramed(nil, r.Record, r.Version)
 		seed = append(binary.BigEndian.AppendUint16(seed, uint16(len(value))), value...)
 		n++
-		if n%40 == 0 {
+		if n%recordsPerSeed == 0 {
 			seeds = append(seeds, seed)
 			seed = nil
 		}

@@ -22,26 +22,29 @@ func TestSharesEndTogether(t *testing.T) {
 	}
 
 	for end := int64(100); end < 3000; end += 100 {
-		r, err := log.Read(metalog.Since(0))
+		reader, err := log.Read(metalog.Since(0))
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Until(end)
-		b := NewBuilder(Options{})
-		ok := b.replayInShares(r, make([]share, 3), nil)
-		r.Close()
+		reader.Until(end)
+
+		builder := NewBuilder(Options{})
+		completed := builder.replayInShares(reader, make([]share, 3), nil)
+		reader.Close()
 
 		want, err := Load(log, end, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !ok {
-			if !b.inTransaction {
-				t.Fatalf("offset %d: the parallel replay failed", end)
+
+		// The parallel replay may give up, but only inside a transaction.
+		if !completed {
+			if !builder.inTransaction {
+				t.Fatalf("offset %d: replayInShares() = false outside a transaction, want true", end)
 			}
 			continue
 		}
-		if changes := Diff(want, b.Image()); len(changes) > 0 {
+		if changes := Diff(want, builder.Image()); len(changes) > 0 {
 			t.Fatalf("offset %d: got %d differences, want none; first: %+v", end, len(changes), changes[0])
 		}
 	}

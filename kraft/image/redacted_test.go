@@ -6,6 +6,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// TestRedacted checks that Image.Redacted names the first entry whose secret was replaced
+// by the redaction marker.
 func TestRedacted(t *testing.T) {
 	type users = map[User]*Credential
 	marker := []byte(release.Redacted)
@@ -46,9 +48,11 @@ func TestRedacted(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		if got := test.img.Redacted(); got != test.want {
-			t.Errorf("%s: Redacted() = %q, want %q", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.img.Redacted(); got != test.want {
+				t.Errorf("Redacted() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 

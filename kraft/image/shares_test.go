@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
@@ -21,21 +21,26 @@ type replayResult struct {
 	reports []string
 }
 
-func replayOnCores(t *testing.T, log *metalog.Log, cores int) (s replayResult) {
+// replayOnCores replays log with GOMAXPROCS set to cores.
+func replayOnCores(t *testing.T, log *metalog.Log, cores int) replayResult {
 	t.Helper()
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
+	previous := runtime.GOMAXPROCS(cores)
+	defer runtime.GOMAXPROCS(previous)
+
+	var result replayResult
 	opts := image.Options{Release: release.Newest()}
-	opts.OnProblem = func(p image.Problem) { s.reports = append(s.reports, fmt.Sprint(&p)) }
-	opts.Damaged = func(d *metalog.Damage) { s.reports = append(s.reports, fmt.Sprint(d)) }
+	opts.OnProblem = func(p image.Problem) { result.reports = append(result.reports, fmt.Sprint(&p)) }
+	opts.Damaged = func(d *metalog.Damage) { result.reports = append(result.reports, fmt.Sprint(d)) }
+
 	states := image.States{Log: log, Options: opts}
 	for i, end := range []int64{200_000, image.End} {
 		img, err := states.Before(end)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.images[i] = img
+		result.images[i] = img
 	}
-	return s
+	return result
 }
 
 // TestReplayOnSeveralCores checks that a parallel replay gives the same states and
@@ -52,23 +57,27 @@ func TestReplayOnSeveralCores(t *testing.T) {
 	}
 
 	check := func(state string, wantReports bool) {
-		one := replayOnCores(t, log, 1)
-		four := replayOnCores(t, log, 4)
-		for i := range one.images {
-			a := one.images[i]
-			b := four.images[i]
+		sequential := replayOnCores(t, log, 1)
+		parallel := replayOnCores(t, log, 4)
+		for i := range sequential.images {
+			a := sequential.images[i]
+			b := parallel.images[i]
 			if changes := image.Diff(a, b); len(changes) > 0 || a.Provenance != b.Provenance {
 				t.Errorf("%s log, state %d: got %d differences, want none; provenances %+v and %+v",
 					state, i, len(changes), a.Provenance, b.Provenance)
 			}
 		}
-		if !reflect.DeepEqual(one.reports, four.reports) || (len(one.reports) > 0) != wantReports {
+
+		hasReports := len(sequential.reports) > 0
+		if !slices.Equal(sequential.reports, parallel.reports) || hasReports != wantReports {
 			t.Errorf("%s log: got %d reports on one core and %d on four, want equal reports (any: %t)",
-				state, len(one.reports), len(four.reports), wantReports)
+				state, len(sequential.reports), len(parallel.reports), wantReports)
 		}
 	}
 
 	check("valid", false)
+
+	// Zero 100 bytes in the first segment.
 	f, err := os.OpenFile(filepath.Join(dir, metalog.PartitionDir, log.Segments[0].Base), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +102,10 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Truncate(name, 17<<20); err != nil {
+
+	// Cut off the end of the segment, and append it again during the replay.
+	const initialSize = 17 << 20
+	if err := os.Truncate(name, initialSize); err != nil {
 		t.Fatal(err)
 	}
 
@@ -103,25 +115,37 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 	}
 
 	done := make(chan error)
-	go func() {
-		f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
-		for at := 17 << 20; at < len(data) && err == nil; at += 4096 {
-			_, err = f.Write(data[at:min(at+4096, len(data))])
-		}
-		done <- errors.Join(err, f.Close())
-	}()
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
+	go func() { done <- appendInPages(name, data[initialSize:]) }()
+
+	previous := runtime.GOMAXPROCS(4)
+	defer runtime.GOMAXPROCS(previous)
 	img, err := image.Load(log, image.End, nil)
 	if err := errors.Join(err, <-done); err != nil {
 		t.Fatal(err)
 	}
+
 	runtime.GOMAXPROCS(1)
-	alone, err := image.Load(log, img.Provenance.Offset+1, nil)
+	want, err := image.Load(log, img.Provenance.Offset+1, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if changes := image.Diff(alone, img); len(changes) > 0 || alone.Provenance != img.Provenance {
+	if changes := image.Diff(want, img); len(changes) > 0 || want.Provenance != img.Provenance {
 		t.Errorf("got %d differences, want none; provenances %+v and %+v",
-			len(changes), alone.Provenance, img.Provenance)
+			len(changes), want.Provenance, img.Provenance)
 	}
+}
+
+// appendInPages appends data to the named file in writes of 4 KiB.
+func appendInPages(name string, data []byte) error {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+
+	for page := range slices.Chunk(data, 4096) {
+		if _, err := f.Write(page); err != nil {
+			return errors.Join(err, f.Close())
+		}
+	}
+	return f.Close()
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
+// TestAllSortsOnlyAfterAChange checks that the cached order of Topics.All follows additions
+// and removals, is independent in a clone, and is reused while nothing changes.
 func TestAllSortsOnlyAfterAChange(t *testing.T) {
 	state := New()
 	put := func(id byte, name string) {
@@ -48,6 +50,8 @@ func TestAllSortsOnlyAfterAChange(t *testing.T) {
 	}
 }
 
+// TestUnsettled checks that a partition is unsettled if it has no leader, has a replica
+// outside the ISR, or is being reassigned.
 func TestUnsettled(t *testing.T) {
 	both := []int32{1, 2}
 	state := New()
@@ -71,6 +75,8 @@ func TestUnsettled(t *testing.T) {
 	}
 }
 
+// TestPlacedEvaluatesEachPlacementOnce spreads 600 partitions over 3 brokers with 2 disks
+// each, which makes 6 distinct placements.
 func TestPlacedEvaluatesEachPlacementOnce(t *testing.T) {
 	var partitions []Partition
 	for id := range int32(600) {
@@ -102,6 +108,8 @@ func TestPlacedEvaluatesEachPlacementOnce(t *testing.T) {
 	}
 }
 
+// TestUnsettledSearchesOnlyAfterAChange checks that every kind of change invalidates the
+// cached result of Topics.Unsettled.
 func TestUnsettledSearchesOnlyAfterAChange(t *testing.T) {
 	both := []int32{1, 2}
 	state := New()
