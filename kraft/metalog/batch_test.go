@@ -19,16 +19,16 @@ func TestValidCorpus(t *testing.T) {
 	files := corpus.Load(t, corpusDir, validScenarios...)
 	count := 0
 	for _, path := range recordFiles(files) {
-		var again []byte
+		var joined []byte
 		for b, err := range openFile(t, files, path).Batches(0) {
 			if err != nil {
 				t.Errorf("%s: %v", path, err)
 			}
-			again = append(again, b.Data...)
+			joined = append(joined, b.Data...)
 			count++
 		}
-		if !bytes.Equal(again, files[path].Data) {
-			t.Errorf("%s: %d bytes of batches, %d bytes in the file", path, len(again), len(files[path].Data))
+		if !bytes.Equal(joined, files[path].Data) {
+			t.Errorf("%s: %d bytes of batches, %d bytes in the file", path, len(joined), len(files[path].Data))
 		}
 	}
 	if count < 1000 {
@@ -60,27 +60,41 @@ func TestDamagedCorpus(t *testing.T) {
 
 // TestTail verifies that an unfinished batch is marked as Tail only in an active segment.
 func TestTail(t *testing.T) {
-	whole := encodeBatches(3, 2)
-	for name, tail := range map[string][]byte{
-		"half a batch":  encodeBatch(6, 1, 4)[:70],
-		"half a header": encodeBatch(6, 1, 4)[:20],
-		"zeros":         make([]byte, 4096),
-	} {
+	const nextOffset = 6
+	complete := encodeBatches(3, 2)
+	next := encodeBatch(nextOffset, 1, 4)
+
+	tests := []struct {
+		name string
+		tail []byte
+	}{
+		{name: "partial batch", tail: next[:70]},
+		{name: "partial header", tail: next[:20]},
+		{name: "zeros", tail: make([]byte, 4096)},
+	}
+
+	for _, test := range tests {
 		for _, active := range []bool{true, false} {
-			f := openSegment(t, slices.Concat(whole, tail))
-			f.Active = active
-			var found []*metalog.Damage
-			for _, err := range f.Batches(0) {
-				if err != nil {
-					found = append(found, err.(*metalog.Damage)) //nolint:errorlint // yielded bare
+			t.Run(fmt.Sprintf("%s/active=%t", test.name, active), func(t *testing.T) {
+				f := openSegment(t, slices.Concat(complete, test.tail))
+				f.Active = active
+
+				var found []*metalog.Damage
+				for _, err := range f.Batches(0) {
+					if err != nil {
+						found = append(found, asDamage(t, err))
+					}
 				}
-			}
-			if len(found) != 1 {
-				t.Fatalf("%s, active %t: damage = %v, want one region", name, active, found)
-			}
-			if d := found[0]; d.Tail != active || d.Position != int64(len(whole)) || d.FirstOffset != 6 {
-				t.Errorf("%s: damage = %#v, want Tail %t at byte %d and offset 6", name, d, active, len(whole))
-			}
+				if len(found) != 1 {
+					t.Fatalf("damage = %v, want one region", found)
+				}
+
+				got := found[0]
+				if got.Tail != active || got.Position != int64(len(complete)) || got.FirstOffset != nextOffset {
+					t.Errorf("damage = %#v, want Tail %t at byte %d and offset %d",
+						got, active, len(complete), nextOffset)
+				}
+			})
 		}
 	}
 }
@@ -103,8 +117,8 @@ func TestResyncAnywhere(t *testing.T) {
 			broken := bytes.Clone(data)
 			broken[2*size+at] ^= flip
 			lines := describeFile(t, openSegment(t, broken))
-			if !strings.Contains(strings.Join(lines, "\n"), "!") && !hasDamage(lines) {
-				t.Errorf("byte %d ^ %x: no damage found", at, flip)
+			if !hasDamage(lines) {
+				t.Errorf("byte %d ^ %x: entries = %q, want damage", at, flip, lines)
 			}
 			last := lines[len(lines)-1]
 			if !strings.HasPrefix(last, fmt.Sprintf("%d+%d batch 15 to 17", 5*size, size)) {
@@ -114,6 +128,7 @@ func TestResyncAnywhere(t *testing.T) {
 	}
 }
 
+// hasDamage reports whether a result of describeFile includes a damaged region.
 func hasDamage(lines []string) bool {
 	return slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, " tail=") })
 }
@@ -122,8 +137,15 @@ func hasDamage(lines []string) bool {
 // each of which invites an expensive CRC check.
 func TestHostileHeaders(t *testing.T) {
 	data := bytes.Repeat([]byte{0, 0, 2, 0}, 1<<19)
-	for i := 0; i+100 < len(data); i += 61 {
-		copy(data[i:], []byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0x1f, 0, 0, 0, 0, 0, 1, 2})
+	const headerSize = 61
+	headerStart := []byte{
+		0, 0, 0, 0, 0, 0, 0, 1, // base offset
+		0, 0x1f, 0, 0, // length, almost 2 MiB
+		0, 0, 0, 1, // leader epoch
+		2, // magic
+	}
+	for i := 0; i+100 < len(data); i += headerSize {
+		copy(data[i:], headerStart)
 	}
 
 	lines := describeFile(t, openSegment(t, slices.Concat(data, encodeBatches(2, 2))))
@@ -139,20 +161,7 @@ func TestChunks(t *testing.T) {
 	for round := range 300 {
 		data := encodeBatches(40, 1+rnd.IntN(6))
 		for range rnd.IntN(6) {
-			at := rnd.IntN(len(data))
-			switch rnd.IntN(4) {
-			case 0:
-				data[at] ^= 1 << rnd.IntN(8)
-			case 1:
-				data = slices.Delete(data, at, min(len(data), at+rnd.IntN(400)))
-			case 2:
-				data = slices.Insert(data, at, make([]byte, rnd.IntN(300))...)
-			case 3:
-				copy(data[at:], data[:rnd.IntN(400)])
-			}
-			if len(data) == 0 {
-				data = []byte{0}
-			}
+			data = corruptRandomly(rnd, data)
 		}
 
 		want := describeFile(t, openSegment(t, data))
@@ -163,6 +172,27 @@ func TestChunks(t *testing.T) {
 			}
 		}
 	}
+}
+
+// corruptRandomly flips a bit of data, or deletes, inserts or overwrites a range of bytes.
+// It modifies data, and never returns an empty slice.
+func corruptRandomly(rnd *rand.Rand, data []byte) []byte {
+	at := rnd.IntN(len(data))
+	switch rnd.IntN(4) {
+	case 0:
+		data[at] ^= 1 << rnd.IntN(8)
+	case 1:
+		data = slices.Delete(data, at, min(len(data), at+rnd.IntN(400)))
+	case 2:
+		data = slices.Insert(data, at, make([]byte, rnd.IntN(300))...)
+	case 3:
+		copy(data[at:], data[:rnd.IntN(400)])
+	}
+
+	if len(data) == 0 {
+		return []byte{0}
+	}
+	return data
 }
 
 // describeChunks is like describeFile, but reads f in chunks of about size bytes.

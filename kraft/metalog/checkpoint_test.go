@@ -11,7 +11,7 @@ import (
 
 func TestParsePartitionOffsets(t *testing.T) {
 	// A nil result means that the input is invalid.
-	for input, want := range map[string]map[string]int64{
+	tests := map[string]map[string]int64{
 		"":                   {},
 		"0\n":                {},
 		"0\n1\na-b 3 17\n":   {"a-b-3": 17},
@@ -19,7 +19,9 @@ func TestParsePartitionOffsets(t *testing.T) {
 		"\x00\x00\x00":       nil,
 		"0\n1\norders 3\n":   nil,
 		"0\n2\norders 3 1\n": nil,
-	} {
+	}
+
+	for input, want := range tests {
 		got, err := metalog.ParsePartitionOffsets([]byte(input))
 		wantErr := want == nil
 		if !maps.Equal(got, want) || (err != nil) != wantErr || errors.Is(err, metalog.ErrCheckpointNumber) {
@@ -28,7 +30,8 @@ func TestParsePartitionOffsets(t *testing.T) {
 	}
 }
 
-// Kafka 4.3.1 throws a NumberFormatException for both inputs.
+// TestParseEpochsReportsInvalidNumbers uses inputs for which Kafka 4.3.1 throws a
+// NumberFormatException.
 func TestParseEpochsReportsInvalidNumbers(t *testing.T) {
 	for _, input := range []string{"0\n2\nx 1\n", "0\n1\n99999999999 1\n"} {
 		if _, err := metalog.ParseEpochs([]byte(input)); !errors.Is(err, metalog.ErrCheckpointNumber) {
@@ -37,6 +40,8 @@ func TestParseEpochsReportsInvalidNumbers(t *testing.T) {
 	}
 }
 
+// FuzzParseCheckpoint verifies that the parsers return either an error or at most one
+// entry per line.
 func FuzzParseCheckpoint(f *testing.F) {
 	f.Add("0\n1\norders 0 2\n")
 	f.Add("0\n2\n3 0\n4 2\n")

@@ -11,81 +11,94 @@ import (
 
 // positionWorker is a Worker that delivers the byte position of each chunk.
 type positionWorker struct {
-	active *atomic.Int32 // number of running deliveries, shared by all workers
-	out    *[]int64      // delivered positions, shared by all workers
-	limit  int           // if positive, stop after this many deliveries
-	fail   int64         // if positive, fail at this position
-	at     int64         // position of the current chunk
+	active    *atomic.Int32 // number of running deliveries, shared by all workers
+	delivered *[]int64      // delivered positions, shared by all workers
+	limit     int           // if positive, stop after this many deliveries
+	failAt    int64         // if positive, fail at this position
+	position  int64         // position of the current chunk
 }
 
 var errTest = errors.New("test")
 
-func (e *positionWorker) Work(c *metalog.Chunk) error {
+func (w *positionWorker) Work(c *metalog.Chunk) error {
 	err := c.Entries(func(first *metalog.Entry) bool {
-		e.at = first.Batch.Position
+		w.position = first.Batch.Position
 		return false
 	})
 	if err != nil {
 		return err
 	}
 
-	// Make the workers finish out of order.
-	time.Sleep(time.Duration(e.at%7) * 100 * time.Microsecond)
-	if e.fail > 0 && e.at >= e.fail {
+	// Make the workers finish delivered of order.
+	time.Sleep(time.Duration(w.position%7) * 100 * time.Microsecond)
+	if w.failAt > 0 && w.position >= w.failAt {
 		return errTest
 	}
 	return nil
 }
 
-func (e *positionWorker) Deliver() (bool, error) {
-	if e.active.Add(1) != 1 {
+func (w *positionWorker) Deliver() (bool, error) {
+	if w.active.Add(1) != 1 {
 		panic("two deliveries at once")
 	}
 
-	*e.out = append(*e.out, e.at)
-	e.active.Add(-1)
-	return e.limit == 0 || len(*e.out) < e.limit, nil
+	*w.delivered = append(*w.delivered, w.position)
+	w.active.Add(-1)
+	return w.limit == 0 || len(*w.delivered) < w.limit, nil
 }
 
-// runWorkers runs five workers and verifies that they deliver in file order.
-func runWorkers(t *testing.T, limit int, fail int64) ([]int64, error) {
+// runWorkers runs five workers and returns the delivered positions, after verifying that
+// they are in file order. See positionWorker for limit and failAt.
+func runWorkers(t *testing.T, limit int, failAt int64) ([]int64, error) {
 	t.Helper()
 	chunks := newChunkReader(t, openSegment(t, encodeBatches(400, 5)), 500)
-	var out []int64
+	var delivered []int64
 	var active atomic.Int32
 	workers := make([]*positionWorker, 5)
 	for i := range workers {
-		workers[i] = &positionWorker{active: &active, out: &out, limit: limit, fail: fail}
+		workers[i] = &positionWorker{active: &active, delivered: &delivered, limit: limit, failAt: failAt}
 	}
 
 	err := metalog.Work(workers, chunks.Next)
-	for i := 1; i < len(out); i++ {
-		if out[i] <= out[i-1] {
-			t.Fatalf("chunk at %d after the one at %d", out[i], out[i-1])
+	for i := 1; i < len(delivered); i++ {
+		if delivered[i] <= delivered[i-1] {
+			t.Fatalf("got the chunk at byte %d after the chunk at byte %d, want file order",
+				delivered[i], delivered[i-1])
 		}
 	}
-	return out, err
+	return delivered, err
 }
 
-func TestWork(t *testing.T) {
-	if out, err := runWorkers(t, 0, 0); err != nil || len(out) < 50 {
-		t.Errorf("full run: got %d chunks, %v; want at least 50", len(out), err)
+func TestWorkDeliversAllChunks(t *testing.T) {
+	delivered, err := runWorkers(t, 0, 0)
+	if err != nil || len(delivered) < 50 {
+		t.Errorf("got %d chunks, %v; want at least 50", len(delivered), err)
 	}
-	if out, err := runWorkers(t, 3, 0); err != nil || len(out) != 3 {
-		t.Errorf("limit of 3: got %d chunks, %v; want 3", len(out), err)
+}
+
+func TestWorkStopsOnRequest(t *testing.T) {
+	const limit = 3
+	delivered, err := runWorkers(t, limit, 0)
+	if err != nil || len(delivered) != limit {
+		t.Errorf("got %d chunks, %v; want %d", len(delivered), err, limit)
 	}
-	if out, err := runWorkers(t, 0, 5000); !errors.Is(err, errTest) || len(out) == 0 {
-		t.Errorf("failing worker: got %d chunks, %v; want some chunks and errTest", len(out), err)
+}
+
+func TestWorkReturnsWorkerError(t *testing.T) {
+	const failAt = 5000
+	delivered, err := runWorkers(t, 0, failAt)
+	if !errors.Is(err, errTest) || len(delivered) == 0 {
+		t.Errorf("got %d chunks, %v; want the chunks before byte %d and %v", len(delivered), err, failAt, errTest)
 	}
 }
 
 // TestWorkReadFailure verifies that the chunks before a read error are delivered.
 func TestWorkReadFailure(t *testing.T) {
 	chunks := newChunkReader(t, openSegment(t, encodeBatches(400, 5)), 500)
-	var out []int64
+	var delivered []int64
 	var active atomic.Int32
 	n := 0
-	workers := []*positionWorker{{active: &active, out: &out}, {active: &active, out: &out}}
+	workers := []*positionWorker{{active: &active, delivered: &delivered}, {active: &active, delivered: &delivered}}
 	err := metalog.Work(workers, func() (*metalog.Chunk, error) {
 		n++
 		if n > 4 {
@@ -93,7 +106,7 @@ func TestWorkReadFailure(t *testing.T) {
 		}
 		return chunks.Next()
 	})
-	if !errors.Is(err, errTest) || len(out) != 4 {
-		t.Errorf("got %d chunks, %v; want 4 chunks and errTest", len(out), err)
+	if !errors.Is(err, errTest) || len(delivered) != 4 {
+		t.Errorf("got %d chunks, %v; want 4 chunks and errTest", len(delivered), err)
 	}
 }

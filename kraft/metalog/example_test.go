@@ -12,8 +12,8 @@ import (
 // This example reads a log from memory. For a real node, use os.DirFS("/var/lib/kafka").
 func Example() {
 	topic := metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "orders"}, 0)
-	encodeBatch := record.AppendBatch(nil, record.NewBatch(0, 1, 1767225600000), []record.Record{{Value: topic}})
-	files := fstest.MapFS{"__cluster_metadata-0/00000000000000000000.log": {Data: encodeBatch}}
+	batch := record.AppendBatch(nil, record.NewBatch(0, 1, 1767225600000), []record.Record{{Value: topic}})
+	files := fstest.MapFS{"__cluster_metadata-0/00000000000000000000.log": {Data: batch}}
 
 	log, err := metalog.OpenLog(files, "__cluster_metadata-0", "example")
 	if err != nil {

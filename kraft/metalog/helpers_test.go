@@ -92,6 +92,16 @@ func describeEntry(tb testing.TB, b metalog.Batch, err error) string {
 	return strings.Join(parts, " ! ")
 }
 
+// asDamage returns the damage that err holds, and fails the test for any other error.
+func asDamage(tb testing.TB, err error) *metalog.Damage {
+	tb.Helper()
+	damage, ok := errors.AsType[*metalog.Damage](err)
+	if !ok {
+		tb.Fatalf("got error %v, want a *metalog.Damage", err)
+	}
+	return damage
+}
+
 // checkGolden compares got with the file at path, or rewrites the file with -update.
 func checkGolden(t *testing.T, path, got string) {
 	t.Helper()

@@ -14,7 +14,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-const snapshotsNode = "snapshots/4.3.1/node1"
+const (
+	// snapshotsNode is a node of the corpus with several segments and snapshots.
+	snapshotsNode = "snapshots/4.3.1/node1"
+
+	// snapshotsLogEnd is the log end offset of snapshotsNode.
+	snapshotsLogEnd = 2114
+)
 
 func openLog(tb testing.TB, files fstest.MapFS, dir string) *metalog.Log {
 	tb.Helper()
@@ -27,12 +33,14 @@ func openLog(tb testing.TB, files fstest.MapFS, dir string) *metalog.Log {
 
 func TestFind(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots", "damage")
-	for dir, want := range map[string][]string{
+	tests := map[string][]string{
 		snapshotsNode: {snapshotsNode},
 		snapshotsNode + "/" + metalog.PartitionDir: {snapshotsNode},
 		"damage/4.3.1/00-original":                 {"damage/4.3.1/00-original"},
 		"damage":                                   nil,
-	} {
+	}
+
+	for dir, want := range tests {
 		got, err := metalog.Find(files, dir, dir)
 		if err != nil || !slices.Equal(paths(got), want) {
 			t.Errorf("Find(%q) = %q, %v; want %q", dir, paths(got), err, want)
@@ -62,12 +70,13 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 				t.Fatal(err)
 			}
 			if b.LastOffset() < from || b.BaseOffset > next {
-				t.Fatalf("from %d: batch %d to %d, expected %d", from, b.BaseOffset, b.LastOffset(), next)
+				t.Fatalf("Batches(%d) yielded offsets %d to %d, want offset %d",
+					from, b.BaseOffset, b.LastOffset(), next)
 			}
 			next = b.NextOffset()
 		}
-		if next != 2114 {
-			t.Errorf("Batches(%d) ended at offset %d, want 2114", from, next)
+		if next != snapshotsLogEnd {
+			t.Errorf("Batches(%d) ended at offset %d, want %d", from, next, snapshotsLogEnd)
 		}
 	}
 }
@@ -77,7 +86,9 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 func TestRecordsAt(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
-	for end, snapshot := range map[int64]int64{1422: 1422, 1500: 1422, 1578: 1578, 2000: 1767, math.MaxInt64: 2110} {
+
+	snapshotByEnd := map[int64]int64{1422: 1422, 1500: 1422, 1578: 1578, 2000: 1767, math.MaxInt64: 2110}
+	for end, snapshot := range snapshotByEnd {
 		first := int64(-1)
 		last := int64(-1)
 		topics := 0
@@ -97,9 +108,11 @@ func TestRecordsAt(t *testing.T) {
 				t.Fatalf("Until(%d): InSnapshot() = %t at offset %d, want the opposite", end, r.InSnapshot(), r.Offset)
 			}
 		}
-		if first != snapshot-1 || last != min(end, 2114)-1 || topics < 100 {
+
+		wantLast := min(end, snapshotsLogEnd) - 1
+		if first != snapshot-1 || last != wantLast || topics < 100 {
 			t.Errorf("Until(%d): got offsets %d to %d with %d topics, want %d to %d with at least 100",
-				end, first, last, topics, snapshot-1, min(end, 2114)-1)
+				end, first, last, topics, snapshot-1, wantLast)
 		}
 	}
 }
@@ -133,7 +146,7 @@ func TestRecordsWithoutSnapshot(t *testing.T) {
 // TestAcrossSegments verifies that offsets and epochs are checked between segments.
 func TestAcrossSegments(t *testing.T) {
 	tests := map[string]struct {
-		second string
+		second string // name of the segment that follows offsets 0 to 9
 		data   []byte
 		want   metalog.DamageKind
 	}{
@@ -159,20 +172,20 @@ func TestAcrossSegments(t *testing.T) {
 		},
 	}
 
-	for name, c := range tests {
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			log := openLog(t, fstest.MapFS{
 				"d/" + segmentName: {Data: encodeBatches(5, 2)},
-				"d/" + c.second:    {Data: c.data},
+				"d/" + test.second: {Data: test.data},
 			}, "d")
 			var got metalog.DamageKind
 			for _, err := range log.Batches(0) {
 				if err != nil {
-					got = err.(*metalog.Damage).Kind //nolint:errorlint // yielded bare
+					got = asDamage(t, err).Kind
 				}
 			}
-			if got != c.want {
-				t.Errorf("damage kind = %q, want %q", got, c.want)
+			if got != test.want {
+				t.Errorf("damage kind = %q, want %q", got, test.want)
 			}
 		})
 	}
@@ -190,18 +203,18 @@ func TestDamagedRecords(t *testing.T) {
 	for dir, want := range wantRecords {
 		f := openFile(t, files, "damage/4.3.1/"+dir+"/"+segmentName)
 		count := int64(0)
-		found := 0
+		errorCount := 0
 		for r, err := range f.Records(0) {
 			if err != nil {
-				found++
+				errorCount++
 			}
 			hasBadFrame := err != nil && strings.Contains(err.Error(), "frame")
 			if r.Record != nil || r.Control != nil || hasBadFrame {
 				count++
 			}
 		}
-		if count != want || found != 1 {
-			t.Errorf("%s: got %d records and %d errors, want %d and 1", dir, count, found, want)
+		if count != want || errorCount != 1 {
+			t.Errorf("%s: got %d records and %d errors, want %d and 1", dir, count, errorCount, want)
 		}
 	}
 }

@@ -30,34 +30,32 @@ const node7Properties = "version=1\nnode.id=7\ncluster.id=AAAAAAAAQACAAAAAAAAABg
 func TestLogDir(t *testing.T) {
 	tests := map[string]struct {
 		files      []string
-		dir, shown string
-		path       string
-		nested     bool
-		nodeID     int32
+		dir        string // the directory to search
+		shown      string // the name of dir in messages
+		wantPath   string
+		wantNested bool
 	}{
-		"a node": {
+		"log directory of a node": {
 			files: []string{
 				"meta.properties",
 				"__cluster_metadata-0/" + segmentName,
 				"bootstrap.checkpoint",
 			},
-			dir:    ".",
-			shown:  "/data",
-			path:   "/data",
-			nested: true,
-			nodeID: 7,
+			dir:        ".",
+			shown:      "/data",
+			wantPath:   "/data",
+			wantNested: true,
 		},
-		"its log": {
+		"metadata partition of a node": {
 			files: []string{
 				"meta.properties",
 				"__cluster_metadata-0/" + segmentName,
 				"bootstrap.checkpoint",
 			},
-			dir:    "__cluster_metadata-0",
-			shown:  ".",
-			path:   "..",
-			nested: true,
-			nodeID: 7,
+			dir:        "__cluster_metadata-0",
+			shown:      ".",
+			wantPath:   "..",
+			wantNested: true,
 		},
 		"a flat copy": {
 			files: []string{
@@ -65,35 +63,29 @@ func TestLogDir(t *testing.T) {
 				segmentName,
 				"bootstrap.checkpoint",
 			},
-			dir:    ".",
-			shown:  "/c/node1__cluster_metadata-0",
-			path:   "/c/node1__cluster_metadata-0",
-			nested: false,
-			nodeID: 7,
+			dir:      ".",
+			shown:    "/c/node1__cluster_metadata-0",
+			wantPath: "/c/node1__cluster_metadata-0",
 		},
-		"flat, called the log": {
+		"flat copy named like the metadata partition": {
 			files: []string{
 				"c/__cluster_metadata-0/meta.properties",
 				"c/__cluster_metadata-0/" + segmentName,
 				"c/__cluster_metadata-0/bootstrap.checkpoint",
 			},
-			dir:    "c",
-			shown:  "c",
-			path:   "c/__cluster_metadata-0",
-			nested: false,
-			nodeID: 7,
+			dir:      "c",
+			shown:    "c",
+			wantPath: "c/__cluster_metadata-0",
 		},
-		"below": {
+		"flat copy in a subdirectory": {
 			files: []string{
 				"a/n__cluster_metadata-0/meta.properties",
 				"a/n__cluster_metadata-0/" + segmentName,
 				"a/n__cluster_metadata-0/bootstrap.checkpoint",
 			},
-			dir:    ".",
-			shown:  ".",
-			path:   "a/n__cluster_metadata-0",
-			nested: false,
-			nodeID: 7,
+			dir:      ".",
+			shown:    ".",
+			wantPath: "a/n__cluster_metadata-0",
 		},
 	}
 
@@ -106,17 +98,16 @@ func TestLogDir(t *testing.T) {
 
 			dirs, err := metalog.Find(files, test.dir, test.shown)
 			if err != nil || len(dirs) != 1 {
-				t.Errorf("Find(%q) = %v, %v; want one directory", test.dir, dirs, err)
-				return
+				t.Fatalf("Find(%q) = %v, %v; want one directory", test.dir, dirs, err)
 			}
 
 			d := dirs[0]
 			p, err := d.Properties()
-			if err != nil || p.NodeID != test.nodeID {
-				t.Errorf("Properties() = %+v, %v; want node ID %d", p, err, test.nodeID)
+			if err != nil || p.NodeID != 7 {
+				t.Errorf("Properties() = %+v, %v; want node ID 7", p, err)
 			}
-			if d.Path != test.path || d.Nested != test.nested {
-				t.Errorf("Path, Nested = %q, %t; want %q, %t", d.Path, d.Nested, test.path, test.nested)
+			if d.Path != test.wantPath || d.Nested != test.wantNested {
+				t.Errorf("Path, Nested = %q, %t; want %q, %t", d.Path, d.Nested, test.wantPath, test.wantNested)
 			}
 			if !d.HasMetadata() || d.Log.Bootstrap.Kind != metalog.Bootstrap {
 				t.Errorf("log = %+v, want metadata and a bootstrap snapshot", d.Log)
@@ -136,7 +127,8 @@ func TestLogDirWithMissingFiles(t *testing.T) {
 
 	for dir, want := range map[string]string{
 		"copy": "file does not exist",
-		"bare": "", "odd": "odd/meta.properties: ",
+		"bare": "",
+		"odd":  "odd/meta.properties: ",
 	} {
 		dirs, err := metalog.Find(files, dir, dir)
 		if err != nil || len(dirs) != 1 {
@@ -168,9 +160,13 @@ func TestFindLinks(t *testing.T) {
 
 	writeFile("node1/meta.properties")
 	writeFile("fast/metadata/" + segmentName)
-	for link, to := range map[string]string{
-		"node1/__cluster_metadata-0": "../fast/metadata", "current": "node1", "loop": ".", "node1/up": "..",
-	} {
+	links := map[string]string{
+		"node1/__cluster_metadata-0": "../fast/metadata",
+		"current":                    "node1",
+		"loop":                       ".",
+		"node1/up":                   "..",
+	}
+	for link, to := range links {
 		if err := os.Symlink(to, filepath.Join(root, link)); err != nil {
 			t.Skip(err)
 		}
@@ -201,8 +197,10 @@ func TestFindLinks(t *testing.T) {
 func TestFindPermissionDenied(t *testing.T) {
 	files := fstest.MapFS{"lost+found/x": {}, "node1/__cluster_metadata-0/" + segmentName: {}}
 	for name, want := range map[string]string{
-		".": "open /data: permission denied", "node1": "open /data/node1: permission denied",
-		"node1/__cluster_metadata-0": "open /data/node1/__cluster_metadata-0: permission denied", "lost+found": "",
+		".":                          "open /data: permission denied",
+		"node1":                      "open /data/node1: permission denied",
+		"node1/__cluster_metadata-0": "open /data/node1/__cluster_metadata-0: permission denied",
+		"lost+found":                 "",
 	} {
 		_, err := metalog.Find(failingDirFS{MapFS: files, dir: name, err: fs.ErrPermission}, ".", "/data")
 		isWantedErr := errors.Is(err, fs.ErrPermission) && err.Error() == want

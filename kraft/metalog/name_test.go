@@ -70,13 +70,15 @@ func TestSnapshotName(t *testing.T) {
 }
 
 func TestKindRecords(t *testing.T) {
-	for kind, want := range map[metalog.Kind]bool{
+	tests := map[metalog.Kind]bool{
 		metalog.Segment:       true,
 		metalog.Snapshot:      true,
 		metalog.Bootstrap:     true,
 		metalog.OffsetIndex:   false,
 		metalog.ProducerState: false,
-	} {
+	}
+
+	for kind, want := range tests {
 		if got := kind.Records(); got != want {
 			t.Errorf("%s: Records() = %t, want %t", kind, got, want)
 		}

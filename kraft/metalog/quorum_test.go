@@ -14,7 +14,7 @@ import (
 // reproduced byte for byte.
 func TestQuorumMarshalAsKafka(t *testing.T) {
 	versions := map[int16]int{}
-	for name, file := range corpus.Load(t, "../../testdata/corpus") {
+	for name, file := range corpus.Load(t, corpusDir) {
 		if path.Base(name) != "quorum-state" {
 			continue
 		}

@@ -59,6 +59,7 @@ func TestReplayTransactions(t *testing.T) {
 	begin := &metadata.BeginTransactionRecord{}
 	end := &metadata.EndTransactionRecord{}
 	abort := &metadata.AbortTransactionRecord{}
+
 	tests := map[string]struct {
 		records []metadata.Record
 		want    []string
@@ -126,51 +127,49 @@ func flipBit(files fstest.MapFS, name string) {
 func TestStart(t *testing.T) {
 	newest := metalog.SnapshotName(2110, 1)
 	older := metalog.SnapshotName(1767, 1)
+
 	tests := map[string]struct {
-		change func(fstest.MapFS)
-		from   int64
-		want   metalog.Base
-		passed int
+		change      func(fstest.MapFS)
+		from        int64
+		want        metalog.Base
+		wantSkipped int // number of unusable snapshots
 	}{
 		"the newest": {
 			change: func(fstest.MapFS) {},
 			from:   metalog.End,
 			want:   metalog.Base{Offset: 2110, HasSnapshot: true},
-			passed: 0,
 		},
 		"in the middle": {
 			change: func(fstest.MapFS) {},
 			from:   1600,
 			want:   metalog.Base{Offset: 1578, HasSnapshot: true},
-			passed: 0,
 		},
 		"before the first": {
 			change: func(fstest.MapFS) {},
 			from:   0,
 			want:   metalog.Base{Offset: 1422, HasSnapshot: true},
-			passed: 0,
 		},
 
 		"the newest is damaged": {
-			change: func(f fstest.MapFS) { flipBit(f, newest) },
-			from:   metalog.End,
-			want:   metalog.Base{Offset: 1767, HasSnapshot: true},
-			passed: 1,
+			change:      func(f fstest.MapFS) { flipBit(f, newest) },
+			from:        metalog.End,
+			want:        metalog.Base{Offset: 1767, HasSnapshot: true},
+			wantSkipped: 1,
 		},
 		"the two newest are damaged": {
 			change: func(f fstest.MapFS) {
 				flipBit(f, newest)
 				flipBit(f, older)
 			},
-			from:   metalog.End,
-			want:   metalog.Base{Offset: 1578, HasSnapshot: true},
-			passed: 2,
+			from:        metalog.End,
+			want:        metalog.Base{Offset: 1578, HasSnapshot: true},
+			wantSkipped: 2,
 		},
 		"the newest has no footer": {
-			change: func(f fstest.MapFS) { removeFooter(t, f, newest) },
-			from:   metalog.End,
-			want:   metalog.Base{Offset: 1767, HasSnapshot: true},
-			passed: 1,
+			change:      func(f fstest.MapFS) { removeFooter(t, f, newest) },
+			from:        metalog.End,
+			want:        metalog.Base{Offset: 1767, HasSnapshot: true},
+			wantSkipped: 1,
 		},
 		"there is no snapshot": {
 			change: func(f fstest.MapFS) {
@@ -178,21 +177,20 @@ func TestStart(t *testing.T) {
 					return strings.HasSuffix(name, ".checkpoint")
 				})
 			},
-			from:   metalog.End,
-			want:   metalog.Base{Offset: 1295, Unknown: true},
-			passed: 0,
+			from: metalog.End,
+			want: metalog.Base{Offset: 1295, Unknown: true},
 		},
 	}
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			got, err := openModifiedLog(t, test.change).Start(metalog.Since(test.from))
-			passed := len(got.Passed)
+			skipped := len(got.Passed)
 			if err != nil {
 				t.Fatalf("Start(Since(%d)): %v", test.from, err)
 			}
-			if passed != test.passed {
-				t.Errorf("Start(Since(%d)) skipped %d snapshots, want %d", test.from, passed, test.passed)
+			if skipped != test.wantSkipped {
+				t.Errorf("Start(Since(%d)) skipped %d snapshots, want %d", test.from, skipped, test.wantSkipped)
 			}
 			got.Passed = nil
 			got.Snapshot = metalog.Name{}
@@ -223,7 +221,10 @@ func removeFooter(t *testing.T, files fstest.MapFS, name string) {
 // unknown, even if segments reach back further.
 func TestUnknownBefore(t *testing.T) {
 	log := openModifiedLog(t, func(fstest.MapFS) {})
-	for end, want := range map[int64]int64{0: 1422, 1300: 1422, 1421: 1422, 1422: 0, 1500: 0} {
+
+	// A value of 0 means that the state is known.
+	wantBefore := map[int64]int64{0: 1422, 1300: 1422, 1421: 1422, 1422: 0, 1500: 0}
+	for end, want := range wantBefore {
 		before := int64(0)
 		for _, err := range log.Records(metalog.Until(end)) {
 			var unknown *metalog.UnknownError
@@ -285,8 +286,8 @@ func TestFileDeletedAfterListing(t *testing.T) {
 			}
 			next = r.Offset + 1
 		}
-		if !done || next != 2114 {
-			t.Errorf("%s: removed = %t, end offset = %d; want true, 2114", name, done, next)
+		if !done || next != snapshotsLogEnd {
+			t.Errorf("%s: removed = %t, end offset = %d; want true, %d", name, done, next, snapshotsLogEnd)
 		}
 	}
 }
@@ -297,10 +298,12 @@ func TestReplayReportsMissingData(t *testing.T) {
 	header := &metalog.Batches{}
 	header.Control(1, &metadata.SnapshotHeaderRecord{})
 	unfinished := &fstest.MapFile{Data: header.Data}
-	whole := &metalog.Batches{Data: slices.Clone(header.Data), Next: header.Next}
-	whole.Control(1, &metadata.SnapshotFooterRecord{})
+	complete := &metalog.Batches{Data: slices.Clone(header.Data), Next: header.Next}
+	complete.Control(1, &metadata.SnapshotFooterRecord{})
+
 	const dir = metalog.PartitionDir + "/"
 	later := &fstest.MapFile{Data: encodeRecords(8, topic("i"), topic("j"))}
+
 	tests := map[string]struct {
 		files fstest.MapFS
 		until int64
@@ -332,7 +335,7 @@ func TestReplayReportsMissingData(t *testing.T) {
 		},
 		"nothing is missing": {
 			files: fstest.MapFS{
-				dir + "00000000000000000008-0000000001.checkpoint": {Data: whole.Data},
+				dir + "00000000000000000008-0000000001.checkpoint": {Data: complete.Data},
 				dir + "00000000000000000008.log":                   later,
 			},
 			until: metalog.End,

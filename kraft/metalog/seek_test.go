@@ -8,6 +8,18 @@ import (
 	"testing/fstest"
 )
 
+const (
+	// seekBatches is the number of batches in the segments that the tests seek in.
+	seekBatches = 20000
+
+	// maxSeekDistance is how many bytes before its target a seek may stop.
+	maxSeekDistance = 300 << 10
+
+	// firstTimestamp is the timestamp that encodeBatch gives to offset 0. Each offset adds
+	// one millisecond.
+	firstTimestamp = 1767225600000
+)
+
 // encodeSmallBatches returns a segment of count batches with three records each, and the
 // byte position of each batch.
 func encodeSmallBatches(count int) (data []byte, positions []int64) {
@@ -30,7 +42,7 @@ func encodeOffsetIndex(positions []int64) []byte {
 
 // TestSeekOffset verifies that seeking works with a valid, missing or corrupt index.
 func TestSeekOffset(t *testing.T) {
-	data, positions := encodeSmallBatches(20000)
+	data, positions := encodeSmallBatches(seekBatches)
 	good := encodeOffsetIndex(positions)
 	random := make([]byte, len(good))
 	rnd := rand.New(rand.NewPCG(1, 1))
@@ -38,36 +50,42 @@ func TestSeekOffset(t *testing.T) {
 		random[i] = byte(rnd.Uint32())
 	}
 
-	for name, index := range map[string][]byte{
+	tests := map[string][]byte{
 		"good":         good,
 		"none":         nil,
-		"preallocated": append(good[:len(good):len(good)], make([]byte, 4096)...),
+		"preallocated": slices.Concat(good, make([]byte, 4096)),
 		"random":       random,
 		"truncated":    good[:13],
 		"zeros":        make([]byte, 800),
-	} {
-		files := fstest.MapFS{segmentName: {Data: data}}
-		if index != nil {
-			files["00000000000000000000.index"] = &fstest.MapFile{Data: index}
-		}
+	}
 
-		f := openFile(t, files, segmentName)
-		for _, offset := range []int64{0, 1, 2, 3, 119, 120, 122, 29999, 30000, 45677, 59998, 59999, 60000, 1 << 40} {
-			pos, err := f.SeekOffset(offset)
-			if err != nil {
-				t.Fatal(err)
+	for name, index := range tests {
+		t.Run(name, func(t *testing.T) {
+			files := fstest.MapFS{segmentName: {Data: data}}
+			if index != nil {
+				files["00000000000000000000.index"] = &fstest.MapFile{Data: index}
 			}
-			if at := min(offset/3, 19999); pos > positions[at] || positions[at]-pos > 300<<10 {
-				t.Errorf("%s index: SeekOffset(%d) = %d, want at or shortly before %d",
-					name, offset, pos, positions[at])
+
+			f := openFile(t, files, segmentName)
+			offsets := []int64{0, 1, 2, 3, 119, 120, 122, 29999, 30000, 45677, 59998, 59999, 60000, 1 << 40}
+			for _, offset := range offsets {
+				pos, err := f.SeekOffset(offset)
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				at := min(offset/3, seekBatches-1)
+				if pos > positions[at] || positions[at]-pos > maxSeekDistance {
+					t.Errorf("SeekOffset(%d) = %d, want at or shortly before %d", offset, pos, positions[at])
+				}
 			}
-		}
+		})
 	}
 }
 
 // TestSeekDamaged verifies that random corruption never makes a seek overshoot.
 func TestSeekDamaged(t *testing.T) {
-	data, positions := encodeSmallBatches(20000)
+	data, positions := encodeSmallBatches(seekBatches)
 	rnd := rand.New(rand.NewPCG(3, 1))
 	for range 200 {
 		data[rnd.IntN(len(data))] ^= 0xff
@@ -75,7 +93,7 @@ func TestSeekDamaged(t *testing.T) {
 
 	f := openSegment(t, data)
 	for range 200 {
-		offset := rnd.Int64N(60000)
+		offset := rnd.Int64N(3 * seekBatches)
 		pos, err := f.SeekOffset(offset)
 		if err != nil || pos > positions[offset/3] {
 			t.Errorf("SeekOffset(%d) = %d, %v; want at most %d", offset, pos, err, positions[offset/3])
@@ -105,10 +123,10 @@ func TestSeekWithZeroedHeader(t *testing.T) {
 // TestSeekTime verifies that SeekTime stops at or before the first batch with the
 // timestamp.
 func TestSeekTime(t *testing.T) {
-	data, positions := encodeSmallBatches(20000)
+	data, positions := encodeSmallBatches(seekBatches)
 	var times []byte
-	for i := 40; i < 20000; i += 40 {
-		times = binary.BigEndian.AppendUint64(times, uint64(1767225600000+3*i))
+	for i := 40; i < seekBatches; i += 40 {
+		times = binary.BigEndian.AppendUint64(times, uint64(firstTimestamp+3*i))
 		times = binary.BigEndian.AppendUint32(times, uint32(3*i+2))
 	}
 
@@ -119,19 +137,21 @@ func TestSeekTime(t *testing.T) {
 		"reversed": slices.Concat(times[half:], times[:half]),
 	}
 	for name, index := range indexes {
-		files := fstest.MapFS{segmentName: {Data: data}}
-		if index != nil {
-			files["00000000000000000000.timeindex"] = &fstest.MapFile{Data: index}
-		}
-
-		f := openFile(t, files, segmentName)
-		for _, i := range []int64{0, 1, 41, 12345, 19999} {
-			pos, err := f.SeekTime(1767225600000 + 3*i)
-			tooEarly := name == "good" && positions[i]-pos > 300<<10
-			if err != nil || pos > positions[i] || tooEarly {
-				t.Errorf("%s index: SeekTime(batch %d) = %d, %v; want at or before %d", name, i, pos, err, positions[i])
+		t.Run(name, func(t *testing.T) {
+			files := fstest.MapFS{segmentName: {Data: data}}
+			if index != nil {
+				files["00000000000000000000.timeindex"] = &fstest.MapFile{Data: index}
 			}
-		}
+
+			f := openFile(t, files, segmentName)
+			for _, i := range []int64{0, 1, 41, 12345, 19999} {
+				pos, err := f.SeekTime(firstTimestamp + 3*i)
+				tooEarly := name == "good" && positions[i]-pos > maxSeekDistance
+				if err != nil || pos > positions[i] || tooEarly {
+					t.Errorf("SeekTime(batch %d) = %d, %v; want at or before %d", i, pos, err, positions[i])
+				}
+			}
+		})
 	}
 }
 

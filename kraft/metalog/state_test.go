@@ -123,6 +123,7 @@ func TestParsePartitionMetadata(t *testing.T) {
 }
 
 func TestParseProducerState(t *testing.T) {
+	// Version 1, the CRC, and an entry count of 0.
 	empty := []byte{0, 1, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0}
 	if entries, err := metalog.ParseProducerState(empty); err != nil || len(entries) != 0 {
 		t.Errorf("ParseProducerState = %v, %v; want no entries", entries, err)
@@ -146,17 +147,23 @@ func TestParseProducerState(t *testing.T) {
 		},
 	}
 
-	for name, c := range tests {
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			if _, err := metalog.ParseProducerState(c.data); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("ParseProducerState(%x): error = %v, want %q", c.data, err, c.want)
+			_, err := metalog.ParseProducerState(test.data)
+			if err == nil || !strings.Contains(err.Error(), test.want) {
+				t.Errorf("ParseProducerState(%x): error = %v, want %q", test.data, err, test.want)
 			}
 		})
 	}
 }
 
-func TestReadIndex(t *testing.T) {
-	data := []byte{0, 0, 0, 5, 0, 0, 0, 100, 0, 0, 0, 9, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+func TestReadOffsetIndex(t *testing.T) {
+	data := []byte{
+		0, 0, 0, 5, 0, 0, 0, 100, // relative offset and position
+		0, 0, 0, 9, 0, 0, 1, 0,
+		0, 0, 0, 0, 0, 0, 0, 0, // preallocated space
+	}
+
 	var got []metalog.IndexEntry
 	for e, err := range metalog.ReadIndex(bytes.NewReader(data), metalog.OffsetIndex, 1000) {
 		if err != nil {
@@ -170,17 +177,38 @@ func TestReadIndex(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("offset index = %+v, want %+v", got, want)
 	}
+}
 
-	for _, err := range metalog.ReadIndex(bytes.NewReader(data[:13]), metalog.OffsetIndex, 0) {
-		if err != nil && !strings.Contains(err.Error(), "entry is truncated (5 of 8") {
-			t.Error(err)
-		}
+func TestReadTruncatedIndex(t *testing.T) {
+	data := []byte{0, 0, 0, 5, 0, 0, 0, 100, 0, 0, 0, 9, 0}
+
+	var lastErr error
+	for _, err := range metalog.ReadIndex(bytes.NewReader(data), metalog.OffsetIndex, 0) {
+		lastErr = err
 	}
 
-	timeIndex := []byte{0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 3}
-	for e, err := range metalog.ReadIndex(bytes.NewReader(timeIndex), metalog.TimeIndex, 10) {
-		if err != nil || e != (metalog.IndexEntry{Timestamp: 256, Offset: 13}) {
-			t.Errorf("time index entry = %+v, %v; want timestamp 256 and offset 13", e, err)
+	const want = "entry is truncated (5 of 8"
+	if lastErr == nil || !strings.Contains(lastErr.Error(), want) {
+		t.Errorf("ReadIndex(%x): error = %v, want %q", data, lastErr, want)
+	}
+}
+
+func TestReadTimeIndex(t *testing.T) {
+	data := []byte{
+		0, 0, 0, 0, 0, 0, 1, 0, // timestamp
+		0, 0, 0, 3, // relative offset
+	}
+
+	var got []metalog.IndexEntry
+	for entry, err := range metalog.ReadIndex(bytes.NewReader(data), metalog.TimeIndex, 10) {
+		if err != nil {
+			t.Fatal(err)
 		}
+		got = append(got, entry)
+	}
+
+	want := []metalog.IndexEntry{{Timestamp: 256, Offset: 13}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("ReadIndex(%x) = %+v, want %+v", data, got, want)
 	}
 }
