@@ -12,16 +12,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// NewPlan and Ensure both reject directories that a node cannot start on. In the table,
-// "@" stands for a temporary directory.
+// TestDirectoryLayouts verifies that NewPlan and Ensure both reject directories that a
+// node cannot start on. In the table, "@" stands for a temporary directory.
 func TestDirectoryLayouts(t *testing.T) {
 	const controller = "process.roles=controller\nnode.id=1\n" +
 		"controller.quorum.voters=1@localhost:9093\n" +
 		"listeners=CONTROLLER://localhost:9093\n" +
 		"controller.listener.names=CONTROLLER\n"
-	for name, test := range map[string]struct {
-		config, dirs string
-		want         string // part of the error, or "" for success
+	tests := map[string]struct {
+		config string
+		dirs   string // the value of log.dirs
+		want   string // part of the error, or "" for success
 	}{
 		"side by side": {
 			config: staticConfig,
@@ -69,15 +70,18 @@ func TestDirectoryLayouts(t *testing.T) {
 			dirs:   "@/other/a",
 			want:   "@/other/a is inside @/other, which is another node's log directory",
 		},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			makeDir(t, root+"/real")
 			makeDir(t, root+"/other")
 			createFile(t, root+"/other/meta.properties")
 			if err := os.Symlink("real", filepath.Join(root, "link")); err != nil {
-				t.Skip("no symbolic links here")
+				t.Skipf("cannot create a symbolic link: %v", err)
 			}
+
 			expand := func(s string) string { return strings.ReplaceAll(s, "@", root) }
 			r := release.Newest()
 			config := strings.ReplaceAll(test.config, "dir=@", "dir="+root)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The ensure command skips its check for data loss when a disk has failed, so a resource
-// limit of this process must not count as a disk failure.
+// TestResourceLimitIsNotDiskFailure verifies that a resource limit of this process does not
+// count as a disk failure, for which the ensure command would skip its check for data loss.
 func TestResourceLimitIsNotDiskFailure(t *testing.T) {
 	tests := []struct {
 		errno syscall.Errno

@@ -13,10 +13,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// ensureRequest returns a request for a node with the log directories a and b under root.
 func ensureRequest(t *testing.T, r release.Release, root string) format.Request {
+	t.Helper()
 	return newRequest(t, r, staticConfig, root+"/a", root+"/b")
 }
 
+// mustEnsure returns the assessment for req.
 func mustEnsure(t *testing.T, req format.Request) *format.Assessment {
 	t.Helper()
 	a, err := format.Ensure(seeded(req))
@@ -26,6 +29,12 @@ func mustEnsure(t *testing.T, req format.Request) *format.Assessment {
 	return a
 }
 
+// plansOnly reports whether the assessment plans to format dir and no other directory.
+func plansOnly(a *format.Assessment, dir string) bool {
+	return a.Plan != nil && len(a.Plan.Directories) == 1 && a.Plan.Directories[0].Dir == dir
+}
+
+// mustApply writes the files of plan to the real file system.
 func mustApply(t *testing.T, plan *format.Plan) {
 	t.Helper()
 	if err := plan.Apply(t.Context(), fsx.OS{}); err != nil {
@@ -33,29 +42,33 @@ func mustApply(t *testing.T, plan *format.Plan) {
 	}
 }
 
+// TestEnsureOnEveryRelease verifies that Ensure formats new directories, leaves formatted
+// ones alone, and formats a directory again after it is removed.
 func TestEnsureOnEveryRelease(t *testing.T) {
 	for _, r := range release.All() {
-		root := t.TempDir()
-		req := ensureRequest(t, r, root)
-		if r < release.V3_7 {
-			req.Node.Roles.Broker = r >= release.V3_4
-		}
-		a := mustEnsure(t, req)
-		if a.Plan == nil || len(a.Plan.Directories) != 2 {
-			t.Fatalf("Kafka %s: Ensure() = %+v, want a plan for 2 directories", r, a)
-		}
-		mustApply(t, a.Plan)
-		if again := mustEnsure(t, req); again.Plan != nil || len(again.Conflicts()) != 0 {
-			t.Errorf("%s: second Ensure() = %+v, want no plan and no conflicts", r, again.Directories)
-		}
+		t.Run(r.String(), func(t *testing.T) {
+			root := t.TempDir()
+			req := ensureRequest(t, r, root)
+			if r < release.V3_7 {
+				req.Node.Roles.Broker = r >= release.V3_4
+			}
+			a := mustEnsure(t, req)
+			if a.Plan == nil || len(a.Plan.Directories) != 2 {
+				t.Fatalf("Kafka %s: Ensure() = %+v, want a plan for 2 directories", r, a)
+			}
+			mustApply(t, a.Plan)
+			if again := mustEnsure(t, req); again.Plan != nil || len(again.Conflicts()) != 0 {
+				t.Errorf("%s: second Ensure() = %+v, want no plan and no conflicts", r, again.Directories)
+			}
 
-		if err := os.RemoveAll(root + "/b"); err != nil {
-			t.Fatal(err)
-		}
-		after := mustEnsure(t, req)
-		if after.Plan == nil || len(after.Plan.Directories) != 1 || after.Plan.Directories[0].Dir != root+"/b" {
-			t.Errorf("%s: Ensure() after removing b = %+v, want a plan for b", r, after)
-		}
+			if err := os.RemoveAll(root + "/b"); err != nil {
+				t.Fatal(err)
+			}
+			after := mustEnsure(t, req)
+			if !plansOnly(after, root+"/b") {
+				t.Errorf("%s: Ensure() after removing b = %+v, want a plan for b", r, after)
+			}
+		})
 	}
 }
 
@@ -70,6 +83,7 @@ func TestEnsureConflicts(t *testing.T) {
 			}
 		}
 	}
+
 	v1 := "version=1\nnode.id=1\ncluster.id=" + testCluster + "\n"
 	tests := map[string]struct {
 		prepare func(t *testing.T, dir string)
@@ -95,11 +109,11 @@ func TestEnsureConflicts(t *testing.T) {
 			prepare: write(v1 + "directory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"),
 			want:    "reserved by Kafka",
 		},
-		"a file": {
+		"log directory is a file": {
 			prepare: func(t *testing.T, dir string) { createFile(t, dir) },
 			want:    "cannot read",
 		},
-		"a directory there": {
+		"meta.properties is a directory": {
 			prepare: func(t *testing.T, dir string) { makeDir(t, dir+"/meta.properties") },
 			want:    "cannot read meta.properties",
 		},
@@ -111,7 +125,7 @@ func TestEnsureConflicts(t *testing.T) {
 			test.prepare(t, root+"/b")
 			a := mustEnsure(t, ensureRequest(t, release.Newest(), root))
 			if a.Plan != nil || len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, test.want) {
-				t.Fatalf("Directories = %+v, want one matching conflict", a.Directories)
+				t.Fatalf("Directories = %+v, want no plan and one conflict about %q", a.Directories, test.want)
 			}
 			if _, err := os.Stat(root + "/a"); err == nil {
 				t.Error("directory a was created despite the conflict in b")
@@ -147,8 +161,9 @@ func TestEnsureFindsCopies(t *testing.T) {
 	}
 
 	a := mustEnsure(t, req)
-	if len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, "one directory is a copy of the other") {
-		t.Errorf("Directories = %+v, want one matching conflict", a.Directories)
+	const want = "one directory is a copy of the other"
+	if len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, want) {
+		t.Errorf("Directories = %+v, want one conflict about %q", a.Directories, want)
 	}
 }
 
@@ -165,41 +180,47 @@ func (d failedDisk) ReadFile(name string) ([]byte, error) {
 	return d.FS.ReadFile(name)
 }
 
-// Since Kafka 3.7, a broker starts without a failed disk unless it held the metadata log.
+// TestEnsureWithoutAFailedDisk verifies that since Kafka 3.7, a broker starts without a
+// failed disk unless it held the metadata log.
 func TestEnsureWithoutAFailedDisk(t *testing.T) {
 	for _, r := range release.All() {
-		root := t.TempDir()
-		req := newRequest(t, r, staticConfig, root+"/a", root+"/b", root+"/c")
-		if r < release.V3_7 {
-			req.Node.Roles.Broker = false
-		}
-		mustApply(t, mustEnsure(t, req).Plan)
+		t.Run(r.String(), func(t *testing.T) {
+			root := t.TempDir()
+			req := newRequest(t, r, staticConfig, root+"/a", root+"/b", root+"/c")
+			if r < release.V3_7 {
+				req.Node.Roles.Broker = false
+			}
+			mustApply(t, mustEnsure(t, req).Plan)
 
-		if err := os.RemoveAll(root + "/c"); err != nil {
-			t.Fatal(err)
-		}
-
-		for _, failed := range []string{"/a", "/b"} {
-			req.Node.Disk = failedDisk{fsx.OS{}, root + failed}
-			a, err := format.Ensure(seeded(req))
-			if err != nil {
+			if err := os.RemoveAll(root + "/c"); err != nil {
 				t.Fatal(err)
 			}
-			if failed == "/a" || r < release.V3_7 {
-				if len(a.Conflicts()) != 1 || a.Plan != nil {
-					t.Errorf("Kafka %s with failed disk %s: unexpected assessment %+v", r, failed, a)
+
+			for _, failed := range []string{"/a", "/b"} {
+				req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: root + failed}
+				a, err := format.Ensure(seeded(req))
+				if err != nil {
+					t.Fatal(err)
 				}
-				continue
+
+				holdsMetadataLog := failed == "/a"
+				if holdsMetadataLog || r < release.V3_7 {
+					if len(a.Conflicts()) != 1 || a.Plan != nil {
+						t.Errorf("failed disk %s: Ensure() = %+v, want one conflict and no plan", failed, a)
+					}
+					continue
+				}
+
+				if !plansOnly(a, root+"/c") || a.Directories[1].State != format.StateFailed {
+					t.Errorf("failed disk %s: Ensure() = %+v, want StateFailed and a plan for c", failed, a)
+				}
 			}
-			if a.Plan == nil || len(a.Plan.Directories) != 1 || a.Plan.Directories[0].Dir != root+"/c" ||
-				a.Directories[1].State != format.StateFailed {
-				t.Errorf("Kafka %s with failed disk %s: unexpected assessment %+v", r, failed, a)
-			}
-		}
+		})
 	}
 }
 
-// A node with formatted directories must not bootstrap the quorum a second time.
+// TestEnsureDoesNotBootstrapTwice verifies that a node with formatted directories does not
+// bootstrap the quorum a second time.
 func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	root := t.TempDir()
 	r := release.Newest()
@@ -212,7 +233,7 @@ func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	}
 	a := mustEnsure(t, req)
 	if len(a.Conflicts()) != 1 || a.Conflicts()[0].Path != root+"/m" || a.Plan != nil {
-		t.Fatalf("Directories = %+v, want one matching conflict", a.Directories)
+		t.Fatalf("Directories = %+v, want no plan and one conflict in the metadata directory", a.Directories)
 	}
 
 	req.Standalone = false
@@ -222,7 +243,8 @@ func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	}
 }
 
-// Ensure completes the formatting after a power failure at any point.
+// TestEnsureCompletesAfterPowerCut verifies that Ensure completes the formatting after a
+// power failure at any point.
 func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	r := release.Newest()
 	req := newRequest(t, r, dynamicConfig+"metadata.log.dir=/m\n", "/d", "/e")
@@ -246,7 +268,7 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	if checked < 50 {
-		t.Fatalf("only %d states were tried", checked)
+		t.Fatalf("checked %d crash states, want at least 50", checked)
 	}
 }
 
@@ -256,7 +278,7 @@ func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 	req.Node.Disk = state
 	a, err := format.Ensure(seeded(req))
 	if err != nil || len(a.Conflicts()) > 0 {
-		t.Fatalf("after a power cut: %v, %+v", err, a)
+		t.Fatalf("Ensure() after a power failure = %+v, %v; want no conflicts", a, err)
 	}
 	if a.Plan != nil {
 		if err := a.Plan.Apply(t.Context(), state); err != nil {
@@ -266,6 +288,6 @@ func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 
 	a, err = format.Ensure(seeded(req))
 	if err != nil || a.Plan != nil || len(a.Conflicts()) > 0 {
-		t.Fatalf("ensure did not complete the node: %v, %+v", err, a)
+		t.Fatalf("second Ensure() = %+v, %v; want no plan and no conflicts", a, err)
 	}
 }

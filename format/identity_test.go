@@ -62,10 +62,11 @@ func readProperties(t *testing.T, dir string) metaprops.Properties {
 	return p
 }
 
-// A directory that lost its meta.properties gets its previous directory ID back, from the
-// voter set or from the replica assignments. No other file is written.
+// TestLostProperties verifies that a directory that lost its meta.properties gets its
+// previous directory ID back, from the voter set or from the replica assignments. No other
+// file is written.
 func TestLostProperties(t *testing.T) {
-	for name, captured := range map[string]capturedNode{
+	tests := map[string]capturedNode{
 		"an initial voter": {
 			release:  release.V4_1,
 			scenario: "dynamic-initial-controllers",
@@ -94,7 +95,9 @@ func TestLostProperties(t *testing.T) {
 			id:       12,
 			dirs:     []string{"3.9.2/broker12/d1", "3.9.2/broker12/d2"},
 		},
-	} {
+	}
+
+	for name, captured := range tests {
 		t.Run(name, func(t *testing.T) {
 			req := captured.restore(t)
 			for _, standalone := range []bool{false, true} {
@@ -122,7 +125,8 @@ func TestLostProperties(t *testing.T) {
 	}
 }
 
-// A directory whose partitions are assigned to another broker must not be formatted.
+// TestForeignPartitions verifies that a directory whose partitions are assigned to another
+// broker is not formatted.
 func TestForeignPartitions(t *testing.T) {
 	req := capturedNode{
 		release:  release.V3_9,
@@ -137,7 +141,7 @@ func TestForeignPartitions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, plan := range map[string]func() error{
+	tests := map[string]func() error{
 		"format": func() error {
 			_, err := format.NewPlan(seeded(req))
 			return err
@@ -146,7 +150,9 @@ func TestForeignPartitions(t *testing.T) {
 			_, err := format.Ensure(seeded(req))
 			return err
 		},
-	} {
+	}
+
+	for name, plan := range tests {
 		var refused *fault.Error
 		err := plan()
 		if !errors.As(err, &refused) || refused.Code != fault.Conflict ||

@@ -20,24 +20,28 @@ import (
 
 // formatRun is a recorded run of `kafka-storage format`; see testdata/storage/ORIGIN.md.
 type formatRun struct {
-	ID, Area, Version string
-	Args              []string
-	Files             map[string]string
-	Expected          struct {
-		Exit           int
-		Stdout, Stderr string
+	ID       string
+	Area     string // the subject of the run, such as "feature"
+	Version  string // the Kafka version
+	Args     []string
+	Files    map[string]string
+	Expected struct {
+		Exit   int
+		Stdout string
+		Stderr string
 	}
 }
 
 // request converts the run's arguments. ok is false unless the run is only about the
 // metadata.version and the feature levels.
-func (c *formatRun) request() (req format.Request, ok bool) {
-	isFormat := len(c.Args) >= 5 && c.Args[0] == "format" && c.Args[1] == "-c" && c.Args[3] == "-t"
-	if !isFormat || (c.Area != "release" && c.Area != "feature") {
+func (run *formatRun) request() (req format.Request, ok bool) {
+	// The arguments start with "format -c FILE -t CLUSTER_ID".
+	isFormat := len(run.Args) >= 5 && run.Args[0] == "format" && run.Args[1] == "-c" && run.Args[3] == "-t"
+	if !isFormat || (run.Area != "release" && run.Area != "feature") {
 		return req, false
 	}
 
-	args := c.Args[5:]
+	args := run.Args[5:]
 	for ; len(args) > 1; args = args[2:] {
 		switch args[0] {
 		case "-f":
@@ -51,6 +55,7 @@ func (c *formatRun) request() (req format.Request, ok bool) {
 	return req, len(args) == 0
 }
 
+// These patterns extract the choices of kafka-storage from its output.
 var (
 	chosenVersion = regexp.MustCompile(`with metadata\.version (\S+)\.\n`)
 	chosenLevel   = regexp.MustCompile(`FeatureLevelRecord\(name='([^']+)', featureLevel=(\d+)\)`)
@@ -67,7 +72,8 @@ func formatLevels(plan *format.Plan) string {
 	return text.String()
 }
 
-// The chosen metadata.version and feature levels must match those of kafka-storage.
+// TestChosenLevelsMatchKafka verifies that the chosen metadata.version and feature levels
+// match those of kafka-storage.
 func TestChosenLevelsMatchKafka(t *testing.T) {
 	file, err := os.Open("../testdata/storage/cases.jsonl.gz")
 	if err != nil {
@@ -82,21 +88,22 @@ func TestChosenLevelsMatchKafka(t *testing.T) {
 	chosen := map[release.Release]int{}
 	refused := 0
 	dir := t.TempDir()
-	for runs := json.NewDecoder(bufio.NewReader(unzipped)); runs.More(); {
-		var c formatRun
-		if err := runs.Decode(&c); err != nil {
+	runs := json.NewDecoder(bufio.NewReader(unzipped))
+	for runs.More() {
+		var run formatRun
+		if err := runs.Decode(&run); err != nil {
 			t.Fatal(err)
 		}
-		req, ok := c.request()
+		req, ok := run.request()
 		if !ok {
 			continue
 		}
 
-		req.Release, err = release.Parse(c.Version)
+		req.Release, err = release.Parse(run.Version)
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := strings.ReplaceAll(c.Files["c.properties"], "@DIR@", dir)
+		text := strings.ReplaceAll(run.Files["c.properties"], "@DIR@", dir)
 		verdict := config.Check([]byte(text), config.Options{File: "c.properties", Release: req.Release})
 		if verdict.Refusal != nil {
 			continue
@@ -104,7 +111,7 @@ func TestChosenLevelsMatchKafka(t *testing.T) {
 
 		req.Node = verdict.Node
 		req.ClusterID = testCluster
-		if c.compare(t, req) {
+		if run.compare(t, req) {
 			chosen[req.Release]++
 		} else {
 			refused++
@@ -112,33 +119,39 @@ func TestChosenLevelsMatchKafka(t *testing.T) {
 	}
 
 	if len(chosen) < 12 || refused < 100 {
-		t.Errorf("choices of %v and %d refusals were compared", chosen, refused)
+		t.Errorf("compared accepted runs of %d versions and %d refusals, want at least 12 and 100",
+			len(chosen), refused)
 	}
 }
 
 // compare checks the plan for req against the run, and reports whether Kafka accepted it.
-func (c *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
+func (run *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
 	t.Helper()
 	plan, err := format.NewPlan(seeded(req))
-	if c.Expected.Exit != 0 {
+	if run.Expected.Exit != 0 {
 		var refusal *fault.Error
 		if !errors.As(err, &refusal) {
-			t.Errorf("%s %q: %v; want %s", c.ID, c.Args, err, c.Expected.Stderr)
+			t.Errorf("%s %q: error = %v, want a refusal like %q", run.ID, run.Args, err, run.Expected.Stderr)
 		}
 		return false
 	}
 
-	version := chosenVersion.FindStringSubmatch(c.Expected.Stdout)
-	if err != nil || version == nil || version[1] != plan.MetadataVersion.Name {
-		t.Errorf("%s %q: metadata.version %s, %v; want %q", c.ID, c.Args, plan.MetadataVersion.Name, err, version)
+	if err != nil {
+		t.Errorf("%s %q: NewPlan: %v", run.ID, run.Args, err)
+		return true
+	}
+
+	version := chosenVersion.FindStringSubmatch(run.Expected.Stdout)
+	if version == nil || version[1] != plan.MetadataVersion.Name {
+		t.Errorf("%s %q: metadata.version %s, want %q", run.ID, run.Args, plan.MetadataVersion.Name, version)
 	}
 
 	want := ""
-	for _, level := range chosenLevel.FindAllStringSubmatch(c.Expected.Stdout, -1) {
+	for _, level := range chosenLevel.FindAllStringSubmatch(run.Expected.Stdout, -1) {
 		want += level[1] + "=" + level[2] + " "
 	}
 	if got := formatLevels(plan); want != "" && got != want {
-		t.Errorf("%s %q: levels %s; want %s", c.ID, c.Args, got, want)
+		t.Errorf("%s %q: levels %s; want %s", run.ID, run.Args, got, want)
 	}
 	return true
 }

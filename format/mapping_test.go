@@ -1,10 +1,10 @@
 package format_test
 
 import (
-	"bufio"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -28,80 +28,101 @@ func TestLevelsMatchKafka(t *testing.T) {
 	}
 
 	count := 0
-	for scanner := bufio.NewScanner(unzipped); scanner.Scan(); count++ {
-		var row struct {
-			Version, Command, Stdout, Error string
-			Values                          []string
-		}
-		if err := json.Unmarshal(scanner.Bytes(), &row); err != nil {
+	decoder := json.NewDecoder(unzipped)
+	for decoder.More() {
+		var run lookupRun
+		if err := decoder.Decode(&run); err != nil {
 			t.Fatal(err)
 		}
-		r, err := release.Parse(row.Version)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		lines, lookupErr := mappingLines(r, row.Values)
-		if row.Command == "feature-dependencies" {
-			lines, lookupErr = dependencyLines(r, row.Values)
-		}
-		message := ""
-		if lookupErr != nil {
-			message = lookupErr.Error()
-			if known, ok := errors.AsType[*fault.Error](lookupErr); !ok || known.Hint == "" {
-				t.Errorf("%s %s %q: no hint", row.Version, row.Command, row.Values)
-			}
-		}
-
-		got := strings.Join(append(lines, ""), "\n")
-		if got != row.Stdout || (message == "") != (row.Error == "") {
-			t.Errorf("%s %s %q: got\n%s%s\nwant\n%s%s", row.Version, row.Command, row.Values,
-				got, message, row.Stdout, row.Error)
-		}
+		checkLookup(t, run)
+		count++
 	}
 
 	if count == 0 {
-		t.Error("no cases")
+		t.Error("the recording has no runs, want at least one")
+	}
+}
+
+// lookupRun is a recorded run of a kafka-storage subcommand that looks up feature levels.
+type lookupRun struct {
+	Version string   // the Kafka version
+	Command string   // "version-mapping" or "feature-dependencies"
+	Values  []string // the values to look up
+	Stdout  string
+	Error   string // empty if the run succeeded
+}
+
+// checkLookup verifies that a lookup prints the same output as Kafka, and that it fails,
+// with a hint, if and only if Kafka failed.
+func checkLookup(t *testing.T, run lookupRun) {
+	t.Helper()
+	r, err := release.Parse(run.Version)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	lookup := mappingLines
+	if run.Command == "feature-dependencies" {
+		lookup = dependencyLines
+	}
+	lines, err := lookup(r, run.Values)
+
+	name := fmt.Sprintf("Kafka %s: %s %q", run.Version, run.Command, run.Values)
+	if got := strings.Join(append(lines, ""), "\n"); got != run.Stdout {
+		t.Errorf("%s printed:\n%s\nwant:\n%s", name, got, run.Stdout)
+	}
+	if (err != nil) != (run.Error != "") {
+		t.Errorf("%s: error = %v, want %q", name, err, run.Error)
+	}
+	if err == nil {
+		return
+	}
+
+	faultErr, ok := errors.AsType[*fault.Error](err)
+	if !ok || faultErr.Hint == "" {
+		t.Errorf("%s: error = %#v, want a *fault.Error with a hint", name, err)
 	}
 }
 
 // mappingLines returns the output of version-mapping, which uses only the last value.
 func mappingLines(r release.Release, values []string) ([]string, error) {
-	var asked *string
+	var version *string
 	if len(values) > 0 {
-		asked = &values[len(values)-1]
+		version = &values[len(values)-1]
 	}
-	mapping, lookupErr := format.VersionMapping(r, asked)
-	if lookupErr != nil {
-		return nil, lookupErr
+	mapping, err := format.VersionMapping(r, version)
+	if err != nil {
+		return nil, err
 	}
 	return mapping.Lines(), nil
 }
 
 // dependencyLines returns the output of feature-dependencies up to the first error.
-func dependencyLines(r release.Release, values []string) (lines []string, lookupErr error) {
+func dependencyLines(r release.Release, values []string) ([]string, error) {
+	var lines []string
 	for _, value := range values {
-		dependency, lookupErr := format.Dependencies(r, value)
-		if lookupErr != nil {
-			return lines, lookupErr
+		dependency, err := format.Dependencies(r, value)
+		if err != nil {
+			return lines, err
 		}
 		lines = append(lines, dependency.Lines()...)
 	}
 	return lines, nil
 }
 
-// Kafka versions before 4.0 have neither subcommand, but the functions support them too.
+// TestLevelsOfReleasesWithoutTheCommands verifies that the lookups also support Kafka
+// versions before 4.0, which have neither subcommand.
 func TestLevelsOfReleasesWithoutTheCommands(t *testing.T) {
 	for _, r := range release.All() {
-		mapping, lookupErr := format.VersionMapping(r, nil)
-		if lookupErr != nil || mapping.MetadataVersion != r.LatestStableMetadataVersion().Name {
-			t.Errorf("VersionMapping(%s, nil) = %+v, %v; want the latest stable version", r, mapping, lookupErr)
+		mapping, err := format.VersionMapping(r, nil)
+		if err != nil || mapping.MetadataVersion != r.LatestStableMetadataVersion().Name {
+			t.Errorf("VersionMapping(%s, nil) = %+v, %v; want the latest stable version", r, mapping, err)
 		}
 		old := "2.8-IV1"
-		if _, lookupErr := format.VersionMapping(r, &old); lookupErr == nil {
+		if _, err := format.VersionMapping(r, &old); err == nil {
 			t.Errorf("VersionMapping(%s, %s) succeeded, want an error", r, old)
 		}
-		if _, lookupErr := format.Dependencies(r, "metadata.version=-1"); lookupErr == nil {
+		if _, err := format.Dependencies(r, "metadata.version=-1"); err == nil {
 			t.Errorf("Dependencies(%s, metadata.version=-1) succeeded, want an error", r)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
+// contentOf returns the content of a planned file.
 func contentOf(t *testing.T, file stage.File) []byte {
 	t.Helper()
 	in, err := file.Open()
@@ -29,6 +30,7 @@ func contentOf(t *testing.T, file stage.File) []byte {
 	return data
 }
 
+// metaPropertiesOf parses the planned meta.properties, which is the last file of work.
 func metaPropertiesOf(t *testing.T, work stage.Work) metaprops.Properties {
 	t.Helper()
 	properties, err := metaprops.Parse(contentOf(t, work.Files[len(work.Files)-1]))
@@ -50,63 +52,74 @@ func fileNames(work stage.Work) []string {
 func TestFilesByRelease(t *testing.T) {
 	const snapshot = "00000000000000000000-0000000000.checkpoint"
 	tests := []struct {
+		name     string
 		releases release.Range
 		dynamic  bool
 		portable bool
 		want     []string
 	}{
 		{
+			name:     "static quorum before 4.4",
 			releases: release.Until(release.V4_3),
 			want:     []string{"bootstrap.checkpoint", "meta.properties"},
 		},
 		{
+			name:     "dynamic quorum before 4.4",
 			releases: release.Range{Since: release.V3_9, Until: release.V4_3},
 			dynamic:  true,
 			want:     []string{"bootstrap.checkpoint", snapshot, "meta.properties"},
 		},
 		{
+			name:     "static quorum",
 			releases: release.Since(release.V4_4),
 			want:     []string{snapshot, "meta.properties"},
 		},
 		{
+			name:     "dynamic quorum",
 			releases: release.Since(release.V4_4),
 			dynamic:  true,
 			want:     []string{snapshot, "meta.properties"},
 		},
 		{
+			name:     "portable static quorum",
 			releases: release.Since(release.V4_4),
 			portable: true,
 			want:     []string{"bootstrap.checkpoint", "meta.properties"},
 		},
 		{
+			name:     "portable dynamic quorum",
 			releases: release.Since(release.V4_4),
 			dynamic:  true,
 			portable: true,
 			want:     []string{"bootstrap.checkpoint", snapshot, "meta.properties"},
 		},
 	}
-	for _, test := range tests {
-		for _, r := range release.All() {
-			if !test.releases.Contains(r) {
-				continue
-			}
-			config := staticConfig
-			if test.dynamic {
-				config = dynamicConfig
-			}
-			req := newRequest(t, r, config, t.TempDir()+"/d")
-			req.Standalone = test.dynamic
-			req.Portable = test.portable
 
-			plan := mustPlan(t, req)
-			if got := fileNames(plan.Directories[0]); !slices.Equal(got, test.want) {
-				t.Errorf("%s dynamic %v portable %v: %q; want %q", r, test.dynamic, test.portable, got, test.want)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			for _, r := range release.All() {
+				if !test.releases.Contains(r) {
+					continue
+				}
+				config := staticConfig
+				if test.dynamic {
+					config = dynamicConfig
+				}
+				req := newRequest(t, r, config, t.TempDir()+"/d")
+				req.Standalone = test.dynamic
+				req.Portable = test.portable
+
+				plan := mustPlan(t, req)
+				if got := fileNames(plan.Directories[0]); !slices.Equal(got, test.want) {
+					t.Errorf("Kafka %s: got files %q, want %q", r, got, test.want)
+				}
 			}
-		}
+		})
 	}
 }
 
-// Every planned snapshot is a valid sequence of batches between a header and a footer.
+// TestSnapshotsAreValid verifies that every planned snapshot is a valid sequence of
+// batches between a header and a footer.
 func TestSnapshotsAreValid(t *testing.T) {
 	for _, r := range release.All() {
 		plan := mustPlan(t, newRequest(t, r, staticConfig, t.TempDir()+"/d"))
@@ -143,8 +156,7 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		for iterator.Next() {
 			r := iterator.Record()
 			if batch.Control() {
-				kind := r.ControlType()
-				control = append(control, kind)
+				control = append(control, r.ControlType())
 				continue
 			}
 			decoded, _, err := metadata.Decode(r.Value)
@@ -160,7 +172,11 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		data = data[batch.Size():]
 	}
 
-	if len(control) < 2 || control[0] != 3 || control[len(control)-1] != 4 {
+	const (
+		headerType = 3
+		footerType = 4
+	)
+	if len(control) < 2 || control[0] != headerType || control[len(control)-1] != footerType {
 		t.Fatalf("control records %d; want a header (3) first and a footer (4) last", control)
 	}
 	return records
@@ -194,24 +210,30 @@ func TestWarnings(t *testing.T) {
 
 	plan := mustPlan(t, req)
 	text := strings.Join(plan.Warnings, "\n")
-	for _, want := range []string{
-		"is not a canonical base64 UUID", "contains lost+found", "which may be cleared on reboot",
+	wantWarnings := []string{
+		"is not a canonical base64 UUID",
+		"contains lost+found",
+		"which may be cleared on reboot",
 		"stores the bootstrap records only in",
-	} {
+	}
+
+	for _, want := range wantWarnings {
 		if !strings.Contains(text, want) {
 			t.Errorf("no warning contains %q:\n%s", want, text)
 		}
 	}
 }
 
-// Before Kafka 3.7, any meta.properties marks a directory as formatted. The plan warns if
-// the file does not match the node.
+// TestForeignDirectoryWarning verifies that before Kafka 3.7, any meta.properties marks a
+// directory as formatted. The plan warns if the file does not match the node.
 func TestForeignDirectoryWarning(t *testing.T) {
-	for content, want := range map[string]string{
+	tests := map[string]string{
 		"version=1\nnode.id=1\ncluster.id=" + otherID + "\n":     "belongs to cluster " + otherID,
 		"version=1\nnode.id=7\ncluster.id=" + testCluster + "\n": "belongs to node 7",
 		"version=9\n": "cannot be read",
-	} {
+	}
+
+	for content, want := range tests {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)

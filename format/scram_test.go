@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// scramRequest returns a request with the given values of --add-scram.
 func scramRequest(t *testing.T, r release.Release, arguments ...string) format.Request {
 	t.Helper()
 	req := newRequest(t, r, staticConfig, t.TempDir()+"/d")
@@ -22,6 +23,7 @@ func scramRequest(t *testing.T, r release.Release, arguments ...string) format.R
 	return req
 }
 
+// scramUsers returns the SCRAM credentials among the plan's bootstrap records.
 func scramUsers(plan *format.Plan) []*metadata.UserScramCredentialRecord {
 	var found []*metadata.UserScramCredentialRecord
 	for _, record := range plan.Records {
@@ -32,7 +34,8 @@ func scramUsers(plan *format.Plan) []*metadata.UserScramCredentialRecord {
 	return found
 }
 
-// The keys are compared with an independent implementation of RFC 5802.
+// TestScramKeys verifies that the derived keys match those of an independent
+// implementation of RFC 5802.
 func TestScramKeys(t *testing.T) {
 	r := release.Newest()
 	base := loadNode(t, r, staticConfig, t.TempDir()+"/d")
@@ -66,8 +69,9 @@ func TestScramKeys(t *testing.T) {
 		}
 
 		got := scramUsers(plan)[0]
-		if got.Mechanism != mechanism.code || got.Iterations != 4097 || !bytes.Equal(got.Salt, salt) ||
-			!bytes.Equal(got.StoredKey, want.StoredKey) || !bytes.Equal(got.ServerKey, want.ServerKey) {
+		parametersMatch := got.Mechanism == mechanism.code && got.Iterations == 4097 && bytes.Equal(got.Salt, salt)
+		keysMatch := bytes.Equal(got.StoredKey, want.StoredKey) && bytes.Equal(got.ServerKey, want.ServerKey)
+		if !parametersMatch || !keysMatch {
 			t.Fatalf("%s: %+v; want %+v", argument, got, want)
 		}
 	})
@@ -77,19 +81,20 @@ func TestScramDefaults(t *testing.T) {
 	for _, r := range []release.Release{release.V3_5, release.V3_9} {
 		req := scramRequest(t, r, "SCRAM-SHA-256=[name=ann,password=x]", "SCRAM-SHA-512=[name=ann,password=x]")
 		plan := mustPlan(t, req)
-		both := scramUsers(plan)
-		if len(both) != 2 {
-			t.Fatalf("%s: users = %+v, want two", r, both)
+		users := scramUsers(plan)
+		if len(users) != 2 {
+			t.Fatalf("%s: users = %+v, want two", r, users)
 		}
-		if both[0].Iterations != 4096 || len(both[0].Salt) == 0 || bytes.Equal(both[0].Salt, both[1].Salt) {
-			t.Errorf("%s: users = %+v, want two with 4096 iterations and distinct salts", r, both)
+		if users[0].Iterations != 4096 || len(users[0].Salt) == 0 || bytes.Equal(users[0].Salt, users[1].Salt) {
+			t.Errorf("%s: users = %+v, want two with 4096 iterations and distinct salts", r, users)
 		}
 	}
 }
 
-// An error must never quote the argument, because it contains a password.
+// TestScramRefusals verifies that an invalid argument is rejected without being quoted,
+// because it contains a password.
 func TestScramRefusals(t *testing.T) {
-	for argument, want := range map[string]string{
+	tests := map[string]string{
 		"secret":                                 "must begin with SCRAM-SHA-256=",
 		"SCRAM-SHA-1=[name=ann,password=x]":      "must begin with SCRAM-SHA-256=",
 		"SCRAM-SHA-256=name=ann,password=secret": "must be enclosed in [ ]",
@@ -102,15 +107,20 @@ func TestScramRefusals(t *testing.T) {
 		"SCRAM-SHA-256=[name=ann,salt=N3E=,saltedpassword=!secret]":       "saltedpassword is not valid base64",
 		"SCRAM-SHA-256=[name=ann,salt=!,password=secret]":                 "salt is not valid base64",
 		"SCRAM-SHA-256=[name=ann,salt=N3E=,iterations=1,password=secret]": "from 4096 to 16384",
-	} {
+	}
+
+	for argument, want := range tests {
 		req := scramRequest(t, release.Newest(), argument)
 		req.ScramPlaces = map[int]string{0: "users:3: "}
 		got := mustReject(t, req)
 		text := got.Error() + got.Hint
 		if !strings.HasPrefix(text, "users:3: ") || !strings.Contains(text, want) || strings.Contains(text, "secret") {
-			t.Errorf("%q: %+v; want %q", argument, got, want)
+			t.Errorf("%q: error = %+v, want the location and %q without the password", argument, got, want)
 		}
 	}
+}
+
+func TestScramNeedsMetadataVersion(t *testing.T) {
 	req := scramRequest(t, release.Newest(), "SCRAM-SHA-256=[name=ann,password=x]")
 	req.ReleaseVersion = new("3.4")
 	if got := mustReject(t, req); !strings.Contains(got.Error(), "does not support SCRAM users") {

@@ -24,16 +24,19 @@ func quorumRequest(t *testing.T, voters string) format.Request {
 	return req
 }
 
-// The expected hosts are the ones that kafka-storage 4.3.1 wrote to the snapshot.
+// TestVoterHosts verifies that the hosts are normalized to the forms that kafka-storage
+// 4.3.1 wrote to the snapshot.
 func TestVoterHosts(t *testing.T) {
-	for host, want := range map[string]string{
+	tests := map[string]string{
 		"Kafka1.Example":   "Kafka1.Example",
 		"10.0.0.1":         "10.0.0.1",
 		"[::1]":            "0:0:0:0:0:0:0:1",
 		"":                 "localhost",
 		"[::ffff:1.2.3.4]": "1.2.3.4",
 		"a b":              "a b",
-	} {
+	}
+
+	for host, want := range tests {
 		plan := mustPlan(t, quorumRequest(t, fmt.Sprintf("1@%s:9093:%s", host, voterDirectory)))
 		if got := plan.Voters[0].Host; got != want {
 			t.Errorf("host %q became %q; want %q", host, got, want)
@@ -42,22 +45,37 @@ func TestVoterHosts(t *testing.T) {
 }
 
 func TestVoterRefusals(t *testing.T) {
-	for _, text := range []string{
-		"", " , ",
-		"1", "@a:1:" + voterDirectory,
-		"x@a:1:" + voterDirectory,
-		"-1@a:1:" + voterDirectory,
-		"1@", "1@[::1:1:" + voterDirectory,
-		"1@a",
-		"1@[::1]x:1:" + voterDirectory,
-		"1@a:1", "1@a:b:" + voterDirectory,
-		"1@a:65536:" + voterDirectory,
-		"1@a:1:short",
-		strings.Repeat("1@a:1:"+voterDirectory+",", 2),
-	} {
-		if got := mustReject(t, quorumRequest(t, text)); !strings.Contains(got.Hint, "ID@HOST:PORT:DIRECTORY-ID") {
-			t.Errorf("voters %q: hint = %q, want one that shows the syntax", text, got.Hint)
-		}
+	const directory = ":" + voterDirectory
+
+	tests := []struct {
+		name   string
+		voters string
+	}{
+		{name: "empty", voters: ""},
+		{name: "only a separator", voters: " , "},
+		{name: "only an ID", voters: "1"},
+		{name: "missing ID", voters: "@a:1" + directory},
+		{name: "ID is not a number", voters: "x@a:1" + directory},
+		{name: "negative ID", voters: "-1@a:1" + directory},
+		{name: "missing address", voters: "1@"},
+		{name: "unclosed bracket", voters: "1@[::1:1" + directory},
+		{name: "text after the bracket", voters: "1@[::1]x:1" + directory},
+		{name: "missing port", voters: "1@a"},
+		{name: "port is not a number", voters: "1@a:b" + directory},
+		{name: "port out of range", voters: "1@a:65536" + directory},
+		{name: "missing directory ID", voters: "1@a:1"},
+		{name: "invalid directory ID", voters: "1@a:1:short"},
+		{name: "duplicate voter", voters: strings.Repeat("1@a:1"+directory+",", 2)},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			const want = "ID@HOST:PORT:DIRECTORY-ID"
+			got := mustReject(t, quorumRequest(t, test.voters))
+			if !strings.Contains(got.Hint, want) {
+				t.Errorf("voters %q: hint = %q, want one that contains %q", test.voters, got.Hint, want)
+			}
+		})
 	}
 }
 
@@ -98,14 +116,15 @@ func TestVotersRoundTrip(t *testing.T) {
 	})
 }
 
-// Only the metadata directory of an initial voter gets the voter's directory ID.
+// TestVoterDirectoryID verifies that only the metadata directory of an initial voter gets
+// the voter's directory ID.
 func TestVoterDirectoryID(t *testing.T) {
 	plan := mustPlan(t, quorumRequest(t, "1@a:1:"+voterDirectory))
 	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() != voterDirectory {
-		t.Errorf("directory.id = %s; want the voter's", got.DirectoryID)
+		t.Errorf("directory.id = %s; want %s", got.DirectoryID, voterDirectory)
 	}
 	plan = mustPlan(t, quorumRequest(t, "2@a:1:"+voterDirectory))
 	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() == voterDirectory {
-		t.Error("a node that is not a voter got a voter's directory ID")
+		t.Errorf("directory.id of a node that is not a voter = %s, want a new ID", got.DirectoryID)
 	}
 }
