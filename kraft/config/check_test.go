@@ -21,13 +21,15 @@ log.dirs=/var/lib/kafka
 
 func at(line, column int) java.Position { return java.Position{Line: line, Column: column} }
 
+// TestProblemPlaces checks the key, position, message and hint of the first problem.
 func TestProblemPlaces(t *testing.T) {
 	tests := []struct {
-		name, text string
-		release    release.Release
-		key        string
-		pos        java.Position
-		message    string // a substring of the message
+		name    string
+		text    string
+		release release.Release
+		key     string
+		pos     java.Position
+		message string // a substring of the message
 	}{
 		{
 			name:    "value of a key",
@@ -54,7 +56,7 @@ func TestProblemPlaces(t *testing.T) {
 			message: "{id}@{host}:{port}",
 		},
 		{
-			name:    "synonym stands in the file",
+			name:    "error names a synonym of the key",
 			text:    strings.Replace(combined, "node.id=1", "node.id=one", 1),
 			release: release.V4_4,
 			key:     "node.id",
@@ -70,7 +72,7 @@ func TestProblemPlaces(t *testing.T) {
 			message: "No security protocol defined for listener CTRL",
 		},
 		{
-			name:    "advertised nowhere",
+			name:    "advertised wildcard address",
 			text:    combined + "advertised.listeners=PLAINTEXT://0.0.0.0:1\n",
 			release: release.V4_4,
 			key:     advertisedKey,
@@ -111,6 +113,7 @@ func TestProblemPlaces(t *testing.T) {
 			message: "Malformed",
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, problem := load([]byte(test.text), Options{Release: test.release})
@@ -151,7 +154,7 @@ num.partitions=many
 	}
 	want := "node.id process.roles num.partitions controller.quorum.voters log.retention.ms queued.max.request.bytes"
 	if got := strings.Join(keys, " "); got != want {
-		t.Errorf("problems of %s\nwant        %s", got, want)
+		t.Errorf("got problems for the keys %q, want %q", got, want)
 	}
 }
 
@@ -166,22 +169,27 @@ controller.listener.names=CONTROLLER
 log.dirs=/a,/b
 num.partitions=many
 `
+
 	for _, r := range release.All() {
-		n := Check([]byte(text), Options{Release: r}).Node
-		if n.NodeID != -1 || n.Roles != (Roles{Broker: true}) || len(n.LogDirs) != 2 {
-			t.Errorf("%s: got node %d, roles %v, directories %q; want -1, broker and 2 directories",
-				r, n.NodeID, n.Roles, n.LogDirs)
-		}
-		if len(n.Voters) != 2 || n.Voters[1].ID != 3 {
-			t.Errorf("%s: got voters %v, want [1,3]", r, n.Voters)
-		}
-		if len(n.Listeners) != 2 || n.Listeners[0].Port != 9092 ||
-			n.Listeners[0].Protocol != "" || n.Listeners[1].Protocol != "SASL_SSL" {
-			t.Errorf("%s: got listeners %v, want port 9092 without a protocol, then SASL_SSL", r, n.Listeners)
-		}
-		if _, ok := n.Int("num.partitions"); ok {
-			t.Errorf("%s: Int(num.partitions) succeeded for the value many", r)
-		}
+		t.Run(r.String(), func(t *testing.T) {
+			n := Check([]byte(text), Options{Release: r}).Node
+			if n.NodeID != -1 || n.Roles != (Roles{Broker: true}) || len(n.LogDirs) != 2 {
+				t.Errorf("%s: got node %d, roles %v, directories %q; want -1, broker and 2 directories",
+					r, n.NodeID, n.Roles, n.LogDirs)
+			}
+
+			if len(n.Voters) != 2 || n.Voters[1].ID != 3 {
+				t.Errorf("%s: got voters %v, want [1,3]", r, n.Voters)
+			}
+
+			if len(n.Listeners) != 2 || n.Listeners[0].Port != 9092 ||
+				n.Listeners[0].Protocol != "" || n.Listeners[1].Protocol != "SASL_SSL" {
+				t.Errorf("%s: got listeners %v, want port 9092 without a protocol, then SASL_SSL", r, n.Listeners)
+			}
+			if _, ok := n.Int("num.partitions"); ok {
+				t.Errorf("%s: Int(num.partitions) succeeded for the value many", r)
+			}
+		})
 	}
 }
 
@@ -334,7 +342,7 @@ func FuzzCheck(f *testing.F) {
 		}
 		for _, p := range verdict.Problems {
 			if p != nil && p.Message == "" {
-				t.Fatalf("incomplete problem %+v", p)
+				t.Fatalf("Check(%q) returned the problem %+v, want a message", text, p)
 			}
 		}
 	})

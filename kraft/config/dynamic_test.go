@@ -38,10 +38,14 @@ func summarize(effective *config.Effective) string {
 	if effective.Rejection != nil {
 		parts = append(parts, "rejects "+effective.Rejection.Key)
 	}
-	for i, settings := range [][]config.Setting{effective.Lost, effective.Returned, effective.Ignored} {
-		for _, setting := range settings {
-			parts = append(parts, []string{"loses ", "returns ", "ignores "}[i]+setting.Key)
-		}
+	for _, setting := range effective.Lost {
+		parts = append(parts, "loses "+setting.Key)
+	}
+	for _, setting := range effective.Returned {
+		parts = append(parts, "returns "+setting.Key)
+	}
+	for _, setting := range effective.Ignored {
+		parts = append(parts, "ignores "+setting.Key)
 	}
 	if effective.DependsOnOrder {
 		parts = append(parts, "depends on the order")
@@ -51,12 +55,17 @@ func summarize(effective *config.Effective) string {
 
 func TestResolve(t *testing.T) {
 	tests := []struct {
-		name                            string
-		version                         release.Release
-		file                            string
-		snapshotDefault, snapshotBroker string
-		currentDefault, currentBroker   string
-		want                            string
+		name    string
+		version release.Release // Kafka 4.4 if zero
+		file    string          // appended to dynamicTestFile
+
+		// The cluster-wide and per-broker dynamic settings, in the format of parseSettings.
+		snapshotDefault string
+		snapshotBroker  string
+		currentDefault  string
+		currentBroker   string
+
+		want string // in the format of summarize
 	}{
 		{
 			name:           "the broker's value wins",
@@ -174,7 +183,8 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-// The metadata must not be able to read a secret through the file's config providers.
+// TestResolveLeavesReferences checks that a dynamic setting cannot read
+// a secret through the file's config providers.
 func TestResolveLeavesReferences(t *testing.T) {
 	const providers = `config.providers=env
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider

@@ -12,7 +12,7 @@ import (
 // TestEffective compares the Node of each accepted file with what Kafka's configuration object held.
 func TestEffective(t *testing.T) {
 	compared := 0
-	for _, path := range oracleFiles(t) {
+	for _, path := range oracleFiles() {
 		for _, row := range readRows(t, path) {
 			if row.Effective == nil || row.Effective.Mode != "kraft" {
 				continue
@@ -26,11 +26,14 @@ func TestEffective(t *testing.T) {
 			want := row.Effective.summary()
 			got := summarizeNode(node)
 			if want != got {
-				t.Errorf("%s\n  Kafka: %s\n   ours: %s", row.ID, want, got)
+				t.Errorf("%s:\n got: %s\nwant: %s", row.ID, got, want)
 			}
 		}
 	}
-	t.Logf("%d configurations", compared)
+
+	if compared == 0 {
+		t.Error("compared no configurations, want at least one")
+	}
 }
 
 // summary formats the values for comparison, with the roles and voters sorted.

@@ -22,14 +22,19 @@ sasl.mechanism.controller.protocol=PLAIN
 sasl.mechanism.inter.broker.protocol=PLAIN
 `
 
+// TestConnectionProperties checks how the credentials for a listener are selected from
+// sasl.jaas.config and the JAAS file.
 func TestConnectionProperties(t *testing.T) {
 	module := func(user string) string { return plainModule + ` required username="` + user + `" password="x";` }
 	section := func(name, modules string) string { return name + " {\n" + modules + "\n};\n" }
 	global := section("KafkaServer", module("global"))
 
 	tests := []struct {
-		name, option, settings, file string
-		want                         string // the username, or the error
+		name     string
+		option   string // the value of JAASFileProperty, if not /etc/jaas.conf
+		settings string // appended to saslBroker
+		file     string // the content of /etc/jaas.conf
+		want     string // the username, or the error
 	}{
 		{name: "KafkaServer", file: section("KafkaClient", module("client")) + global, want: "global"},
 		{name: "own listener", file: global + section("internal.KafkaServer", module("own")), want: "own"},
@@ -79,26 +84,30 @@ func TestConnectionProperties(t *testing.T) {
 			want: "invalid JAAS file /etc/jaas.conf: line 4: expected a section name that is not used yet",
 		},
 	}
-	for _, test := range tests {
-		jvm := JVM{Properties: map[string]string{JAASFileProperty: "/etc/jaas.conf", "who": "me"}, Dir: "/etc"}
-		if test.option != "" {
-			jvm.Properties[JAASFileProperty] = test.option
-		}
-		jvm.ReadFile = func(name string) ([]byte, error) {
-			if strings.ReplaceAll(name, `\`, "/") != "/etc/jaas.conf" {
-				return nil, fs.ErrNotExist
-			}
-			return []byte(test.file), nil
-		}
-		options := Options{Release: release.Newest(), FindJVM: func(*Node) JVM { return jvm }}
-		node := Check([]byte(saslBroker+test.settings), options).Node
 
-		if got := usernameOrError(node); got != test.want {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			jvm := JVM{Properties: map[string]string{JAASFileProperty: "/etc/jaas.conf", "who": "me"}, Dir: "/etc"}
+			if test.option != "" {
+				jvm.Properties[JAASFileProperty] = test.option
+			}
+			jvm.ReadFile = func(name string) ([]byte, error) {
+				if strings.ReplaceAll(name, `\`, "/") != "/etc/jaas.conf" {
+					return nil, fs.ErrNotExist
+				}
+				return []byte(test.file), nil
+			}
+			options := Options{Release: release.Newest(), FindJVM: func(*Node) JVM { return jvm }}
+			node := Check([]byte(saslBroker+test.settings), options).Node
+
+			if got := usernameOrError(node); got != test.want {
+				t.Errorf("got %q, want %q for the JAAS file:\n%s", got, test.want, test.file)
+			}
+		})
 	}
 }
 
+// usernameOrError returns the SASL username for the INTERNAL listener, or the error message.
 func usernameOrError(node *Node) string {
 	properties, _, err := node.ConnectionProperties("INTERNAL")
 	if err != nil {

@@ -1,7 +1,6 @@
 package config_test
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"fmt"
@@ -27,42 +26,48 @@ func TestParseLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for lines := bufio.NewScanner(bytes.NewReader(data)); lines.Scan(); {
+	for line := range bytes.Lines(data) {
 		var row [2]string
-		if err := json.Unmarshal(lines.Bytes(), &row); err != nil {
+		if err := json.Unmarshal(line, &row); err != nil {
 			t.Fatal(err)
 		}
 
-		var got string
-		if login, err := config.ParseLogin(row[0]); err != nil {
-			got = "error: " + err.Error()
-		} else {
-			var options []string
-			for _, key := range slices.Sorted(maps.Keys(login.Options)) {
-				options = append(options, key+"="+login.Options[key])
-			}
-			got = fmt.Sprintf("%s {%s}", login.Module, strings.Join(options, ", "))
-		}
-
+		input := row[0]
 		want := row[1]
 		if strings.HasPrefix(want, "error: ") {
 			want = quotedToken.ReplaceAllString(want, "…")
 		}
-		if got != want {
-			t.Errorf("%q\n got  %q\n want %q", row[0], got, want)
+		if got := describeLogin(input); got != want {
+			t.Errorf("ParseLogin(%q) = %q, want %q", input, got, want)
 		}
 	}
+}
+
+// describeLogin parses text and formats the result like the entries of testdata/jaas.jsonl.
+func describeLogin(text string) string {
+	login, err := config.ParseLogin(text)
+	if err != nil {
+		return "error: " + err.Error()
+	}
+
+	var options []string
+	for _, key := range slices.Sorted(maps.Keys(login.Options)) {
+		options = append(options, key+"="+login.Options[key])
+	}
+	return fmt.Sprintf("%s {%s}", login.Module, strings.Join(options, ", "))
 }
 
 func FuzzParseLogin(f *testing.F) {
 	f.Add(`org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b\"c" /* x */;`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if login, err := config.ParseLogin(text); err == nil && login.Module == "" {
-			t.Errorf("%q has no module", text)
+			t.Errorf("ParseLogin(%q) = %+v, want a module or an error", text, login)
 		}
 	})
 }
 
+// TestTypoNeverRevealsPassword deletes every substring of a valid login in turn, and checks
+// that neither the error nor the printable username contains the password.
 func TestTypoNeverRevealsPassword(t *testing.T) {
 	const valid = `a.Module required username="admin" password="Zq7hunter" user_bob="Zq7hunter";`
 	for start := range len(valid) {

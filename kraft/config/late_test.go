@@ -219,7 +219,8 @@ func TestRefusedLater(t *testing.T) {
 				}
 			}
 			if key != test.key || got != test.want {
-				t.Errorf("%s\ngot  %s %s\nwant %s %s", test.text, key, got, test.key, test.want)
+				t.Errorf("RefusedLater() = %q at key %q, want %q at key %q for:\n%s",
+					got, key, test.want, test.key, test.text)
 			}
 		})
 	}

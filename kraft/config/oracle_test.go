@@ -43,9 +43,12 @@ type effectiveRow struct {
 	QuorumVoters map[string]string  `json:"quorum_voters"`
 }
 
+// effectiveAddress is a listener as Kafka parsed it.
 type effectiveAddress struct {
-	Name, Host, Protocol string
-	Port                 int
+	Name     string
+	Host     string
+	Protocol string
+	Port     int
 }
 
 // classPathError matches errors that depend on the classpath, which a file does not reveal.
@@ -96,13 +99,14 @@ func readRows(t testing.TB, path string) []verdictRow {
 
 // oracleFiles returns the sample in testdata, or the complete recordings if
 // KRAFTCTL_ORACLE_DIR names their directory.
-func oracleFiles(t testing.TB) []string {
+func oracleFiles() []string {
 	if dir := os.Getenv("KRAFTCTL_ORACLE_DIR"); dir != "" {
 		return []string{filepath.Join(dir, "cases.jsonl.gz"), filepath.Join(dir, "keyprobes.jsonl.gz")}
 	}
 	return []string{filepath.Join("testdata", "verdicts.jsonl.gz")}
 }
 
+// options returns the Kafka version and the environment in which the verdict was recorded.
 func (r *verdictRow) options(t testing.TB) Options {
 	t.Helper()
 	line, err := release.Parse(r.Version)
@@ -138,21 +142,20 @@ func normalizeMessage(message string) string {
 // TestVerdicts replays files that a real Kafka checked, and compares verdicts and
 // messages.
 func TestVerdicts(t *testing.T) {
-	var total, refused, verdicts, messages int
-	for _, path := range oracleFiles(t) {
+	compared := 0
+	for _, path := range oracleFiles() {
 		for _, row := range readRows(t, path) {
 			if !row.isComparable() {
 				continue
 			}
 
-			total++
+			compared++
 			node, problem := load([]byte(row.Text), row.options(t))
 			if (problem != nil) != row.refused() {
-				t.Errorf("%s: Kafka: %q\n   ours: %v", row.ID, row.Error, problem)
+				t.Errorf("%s: got problem %v, want Kafka's verdict %q", row.ID, problem, row.Error)
 				continue
 			}
 
-			verdicts++
 			if problem == nil {
 				if node == nil {
 					t.Errorf("%s: accepted without a node", row.ID)
@@ -160,21 +163,21 @@ func TestVerdicts(t *testing.T) {
 				continue
 			}
 
-			refused++
 			if normalizeMessage(problem.Message) != normalizeMessage(row.Error) {
-				t.Errorf("%s\n  Kafka: %s\n   ours: %s", row.ID, row.Error, problem.Message)
-				continue
+				t.Errorf("%s: got message %q, want %q", row.ID, problem.Message, row.Error)
 			}
-			messages++
 		}
 	}
-	t.Logf("verdict %d of %d; message %d of %d refused", verdicts, total, messages, refused)
+
+	if compared == 0 {
+		t.Error("compared no verdicts, want at least one")
+	}
 }
 
 // TestUnknownValuesCauseNoRefusal marks each key of each accepted file as unknown in
 // turn. The file must still be accepted.
 func TestUnknownValuesCauseNoRefusal(t *testing.T) {
-	for _, path := range oracleFiles(t) {
+	for _, path := range oracleFiles() {
 		for _, row := range readRows(t, path) {
 			if !row.Accepted {
 				continue

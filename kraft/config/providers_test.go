@@ -71,7 +71,7 @@ func TestProvidersResolve(t *testing.T) {
 			continue
 		}
 		if got, _ := node.Text("broker.rack"); got != want {
-			t.Errorf("%s becomes %q, want %q", reference, got, want)
+			t.Errorf("broker.rack=%s resolves to %q, want %q", reference, got, want)
 		}
 	}
 }
@@ -99,9 +99,10 @@ func TestUnresolved(t *testing.T) {
 
 func TestProviderFailures(t *testing.T) {
 	tests := []struct {
-		name, lines string
-		release     release.Release
-		message     string
+		name    string
+		lines   string // appended to combined
+		release release.Release
+		message string
 	}{
 		{
 			name:    "file missing",
@@ -192,7 +193,7 @@ func TestProvidersWithoutSources(t *testing.T) {
 	failToRead := func(string) ([]byte, error) { return nil, errors.New("broken") }
 	opts := Options{Release: release.V4_4, Disk: disk{read: failToRead}}
 	if _, problem := load([]byte(combined+providerLines+"broker.rack=${file:/x:y}"), opts); problem == nil {
-		t.Error("an unreadable file is accepted")
+		t.Error("Check accepted a reference to an unreadable file, want a problem")
 	}
 }
 
