@@ -11,6 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+// TestOnlyClustersWithErrorsAreRepeatedPerVersion verifies that when the Kafka version is
+// only assumed, a cluster is checked against the other versions only if it has errors.
 func TestOnlyClustersWithErrorsAreRepeatedPerVersion(t *testing.T) {
 	const template = `process.roles=broker,controller
 node.id=1

@@ -24,7 +24,9 @@ func TestExamples(t *testing.T) {
 					t.Errorf("got finding %+v, want a message, fix, reason, file, line and key", f)
 				}
 			}
-			if good := checkFiles(t, filesOf(rule.Good), opts); hasFinding(good, rule.Slug) {
+
+			good := checkFiles(t, filesOf(rule.Good), opts)
+			if hasFinding(good, rule.Slug) {
 				t.Errorf("the good example has the findings %+v, want none of this rule", good.Findings)
 			}
 		})
@@ -40,10 +42,10 @@ func TestRulesAreDocumented(t *testing.T) {
 		}
 		seen[rule.Slug] = true
 		if slices.Contains([]string{rule.What, rule.Why, rule.Fix, rule.Bad, rule.Good}, "") {
-			t.Errorf("%s lacks documentation", rule.Slug)
+			t.Errorf("%s has an empty field, want What, Why, Fix, Bad and Good", rule.Slug)
 		}
 		if found, ok := validate.Lookup(rule.Slug); !ok || found != rule {
-			t.Errorf("%s cannot be looked up", rule.Slug)
+			t.Errorf("Lookup(%q) = %v, %t; want the rule", rule.Slug, found, ok)
 		}
 	}
 }

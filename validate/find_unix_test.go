@@ -46,15 +46,16 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 		}
 	}
 
-	want := map[string]string{
+	wantReasons := map[string]string{
 		"junk.properties":     "not a text file",
 		"large.properties":    "size limit of 16 MiB",
 		"pipe.properties":     "not a regular file",
 		"dangling.properties": "is a broken symbolic link",
 	}
 
-	locked := os.Getuid() != 0
-	if locked {
+	// File permissions do not apply to root.
+	hasLockedFile := os.Getuid() != 0
+	if hasLockedFile {
 		writeFile(t, dir+"/locked.properties", "node.id=2\n")
 		if err := os.Chmod(dir+"/locked.properties", 0); err != nil {
 			t.Fatal(err)
@@ -67,14 +68,15 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 	}
 
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9})
-	if report.Unreadable() != locked || len(report.Files) == 0 {
-		t.Errorf("Unreadable() = %t for files %+v, want %t", report.Unreadable(), report.Files, locked)
+	if report.Unreadable() != hasLockedFile || len(report.Files) == 0 {
+		t.Errorf("Unreadable() = %t for files %+v, want %t", report.Unreadable(), report.Files, hasLockedFile)
 	}
 
 	notes := strings.Join(found.Summary(), "\n")
-	for name, why := range want {
-		if _, after, found := strings.Cut(notes, name+" ("); !found || !strings.Contains(after, why) {
-			t.Errorf("want %s listed with the reason %q, got:\n%s", name, why, notes)
+	for name, reason := range wantReasons {
+		_, after, isListed := strings.Cut(notes, name+" (")
+		if !isListed || !strings.Contains(after, reason) {
+			t.Errorf("want %s listed with the reason %q, got:\n%s", name, reason, notes)
 		}
 	}
 }
@@ -108,7 +110,10 @@ func TestOnDiskLooksOnce(t *testing.T) {
 	}
 
 	metas := validate.OnDisk(disk, found, release.Newest(), nil)
-	if len(metas) > 0 || len(found.Metas) != len(nodes) || disk.stats > 2*len(nodes) {
+	if len(found.Metas) != len(nodes) {
+		t.Errorf("Find read %d meta.properties files, want %d", len(found.Metas), len(nodes))
+	}
+	if len(metas) > 0 || disk.stats > 2*len(nodes) {
 		t.Errorf("got %d new files after %d Stat calls, want 0 after at most %d", len(metas), disk.stats, 2*len(nodes))
 	}
 }

@@ -19,21 +19,35 @@ import (
 
 // expectation is the content of a case's expect.json.
 type expectation struct {
-	KafkaVersion string   `json:"kafka_version"`
-	Profile      string   `json:"profile"`
-	Args         []string `json:"args"`
-	Findings     []struct {
-		Rule     string   `json:"rule"`
-		Severity string   `json:"severity"`
-		Files    []string `json:"files"`
-		Key      string   `json:"key"`
-		Line     int      `json:"line"`
-	} `json:"findings"`
+	KafkaVersion string            `json:"kafka_version"`
+	Profile      string            `json:"profile"`
+	Args         []string          `json:"args"`
+	Findings     []expectedFinding `json:"findings"`
+
+	// Allowed lists further rules that may report errors, as "RULE" or "RULE@FILE".
 	Allowed []string `json:"allowed"`
-	Clean   bool     `json:"clean"`
+
+	// Clean reports whether the case must have no errors or warnings.
+	Clean bool `json:"clean"`
 }
 
-// fleetCase is one labelled set of files.
+// expectedFinding describes the finding for one seeded mistake.
+type expectedFinding struct {
+	Rule     string   `json:"rule"`
+	Severity string   `json:"severity"`
+	Files    []string `json:"files"`
+	Key      string   `json:"key"`
+	Line     int      `json:"line"`
+}
+
+// matches reports whether f is the expected finding.
+func (e expectedFinding) matches(f finding.Finding) bool {
+	isSameKind := f.Rule == e.Rule && f.Severity.String() == e.Severity
+	isSamePlace := f.Key == e.Key && f.Line == e.Line && involvesFiles(f, e.Files)
+	return isSameKind && isSamePlace
+}
+
+// fleetCase is one labeled set of files.
 type fleetCase struct {
 	files  memoryFS
 	expect expectation
@@ -46,15 +60,16 @@ func fleetCases(t testing.TB) map[string]*fleetCase {
 	if err != nil {
 		t.Fatal(err)
 	}
-
 	defer file.Close()
+
 	unzipped, err := gzip.NewReader(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	cases := map[string]*fleetCase{}
-	for archive := tar.NewReader(unzipped); ; {
+	archive := tar.NewReader(unzipped)
+	for {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			return cases
@@ -86,6 +101,7 @@ func fleetCases(t testing.TB) map[string]*fleetCase {
 	}
 }
 
+// check validates the files of the case with the options in its expect.json.
 func (c *fleetCase) check(t testing.TB) *validate.Report {
 	t.Helper()
 	rel, err := release.Parse(c.expect.KafkaVersion)
@@ -115,11 +131,8 @@ func TestFleet(t *testing.T) {
 			known := slices.Clone(c.expect.Allowed)
 			for _, want := range c.expect.Findings {
 				known = append(known, want.Rule)
-				if !slices.ContainsFunc(report.Findings, func(f finding.Finding) bool {
-					return f.Rule == want.Rule && f.Severity.String() == want.Severity && f.Line == want.Line &&
-						f.Key == want.Key && involvesFiles(f, want.Files)
-				}) {
-					t.Errorf("missing: %+v\nfound: %+v", want, report.Findings)
+				if !slices.ContainsFunc(report.Findings, want.matches) {
+					t.Errorf("got findings %+v, want them to include %+v", report.Findings, want)
 				}
 			}
 
@@ -130,10 +143,11 @@ func TestFleet(t *testing.T) {
 				}
 
 				file := strings.TrimPrefix(f.File, "fleet/")
-				expected := !c.expect.Clean &&
-					(slices.Contains(known, f.Rule) || slices.Contains(known, f.Rule+"@"+file))
-				if !expected && (f.Severity == finding.Error || c.expect.Clean && f.Severity == finding.Warning) {
-					t.Errorf("unexpected finding: %+v", f)
+				isKnown := slices.Contains(known, f.Rule) || slices.Contains(known, f.Rule+"@"+file)
+				if c.expect.Clean && f.Severity > finding.Info {
+					t.Errorf("got finding %+v, want no errors or warnings in a clean case", f)
+				} else if f.Severity == finding.Error && !isKnown {
+					t.Errorf("got error %+v, want only errors of the rules %q", f, known)
 				}
 			}
 		})
