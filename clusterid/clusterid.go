@@ -90,8 +90,8 @@ func Parse(text string) (ID, error) {
 	return ID(raw), nil
 }
 
-// Canonical reports whether text is exactly what [ID.String] returns for some ID.
-func Canonical(text string) bool {
+// IsCanonical reports whether text is exactly what [ID.String] returns for some ID.
+func IsCanonical(text string) bool {
 	id, err := Parse(text)
 	return err == nil && id.String() == text
 }

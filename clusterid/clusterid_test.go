@@ -40,7 +40,7 @@ func TestCanonical(t *testing.T) {
 		"XcZZOzUqS4yHOjhMQB6JLQ==": false,
 		"my cluster":               false,
 	} {
-		if got := clusterid.Canonical(text); got != want {
+		if got := clusterid.IsCanonical(text); got != want {
 			t.Errorf("Canonical(%q) = %v; want %v", text, got, want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestTextRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		id := clusterid.ID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "id"))
 		back, err := clusterid.Parse(id.String())
-		if err != nil || back != id || !clusterid.Canonical(id.String()) {
+		if err != nil || back != id || !clusterid.IsCanonical(id.String()) {
 			t.Fatalf("Parse(%s) = %s, %v", id, back, err)
 		}
 	})

@@ -126,7 +126,7 @@ func classifyConnectionError(err error) Cause {
 		return TimedOut
 	case remote.IsLocal(err), remote.IsUnusable(err):
 		return LocalError
-	case remote.RefusesLogin(err):
+	case remote.IsAuthenticationFailure(err):
 		return LoginRefused
 	case remote.IsUnknownHost(err):
 		return UnknownHost

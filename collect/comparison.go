@@ -40,10 +40,10 @@ type LogComparison struct {
 func summarizeComparison(assessment *copies.Assessment) *LogComparison {
 	comparison := &LogComparison{
 		Voters:        assessment.Voters,
-		DynamicQuorum: assessment.InLog,
+		DynamicQuorum: assessment.HasDynamicQuorum,
 		SafeVoters:    assessment.Start,
 		UnsafeVoters:  assessment.Hold,
-		Advice:        assessment.SayStart(),
+		Advice:        assessment.StartAdvice(),
 	}
 	if assessment.Conflict != nil {
 		comparison.Diverged = true
@@ -53,7 +53,7 @@ func summarizeComparison(assessment *copies.Assessment) *LogComparison {
 	for _, log := range assessment.Ranked {
 		comparison.Paths = append(comparison.Paths, log.Name)
 		if slices.Contains(assessment.Hold, log.NodeID) && slices.ContainsFunc(log.Findings, provesLostRecords) {
-			comparison.HasIncompleteVoter = !assessment.Even()
+			comparison.HasIncompleteVoter = !assessment.StartLogsAreEqual()
 		}
 	}
 	return comparison

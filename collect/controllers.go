@@ -47,7 +47,7 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 		}
 	}()
 
-	controllers := quorum.Controllers(settings)
+	controllers := quorum.ControllerOptions(settings)
 	state, readErr := connector.ClusterState(controllers)
 	if readErr == nil {
 		return Observe(&Metadata{state})

@@ -44,7 +44,7 @@ func (s *Survey) runLinter(dynamic map[string][]config.Property) Fact[*validate.
 
 	return gather(func() (*validate.Report, error) {
 		version := s.request.Version.Value
-		onDisk := validate.OnDisk(linterDisk{nodes: s.nodes}, &found, version, reading)
+		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: s.nodes}, &found, version, reading)
 		report := validate.Check(found.Sources, validate.Options{
 			Release:  version,
 			Reading:  reading,

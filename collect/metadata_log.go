@@ -280,7 +280,12 @@ func FindDeletedTopics(log *metalog.Log, candidates map[clusterid.ID]bool) ([]cl
 	}
 
 	var deleted []clusterid.ID
-	span := metalog.Span{From: log.Segments[0].Offset, To: metalog.End, Known: true, Skip: metadata.OfPartition}
+	span := metalog.Span{
+		From:  log.Segments[0].Offset,
+		To:    metalog.End,
+		Known: true,
+		Skip:  metadata.IsValidPartitionRecord,
+	}
 	for record, err := range log.Records(span) {
 		if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
 			continue // reported by verify

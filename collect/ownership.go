@@ -78,7 +78,7 @@ func (s *ownershipScan) examine(subdirectory string, entries []fs.DirEntry) {
 		if err != nil || entry.Name() == lostAndFound {
 			continue
 		}
-		if owner, _ := fsx.OwnerOf(info); owner == s.user.UID || s.user.May(info, isWrittenInPlace(info)) {
+		if owner, _ := fsx.OwnerOf(info); owner == s.user.UID || s.user.CanAccess(info, isWrittenInPlace(info)) {
 			continue
 		}
 		s.found = &InaccessibleFile{

@@ -61,7 +61,7 @@ func FindProcess(configFile, dir string) *Process {
 		return nil
 	}
 	for _, process := range findProcesses() {
-		if process.User.May(info, true) && process.uses(configFile) {
+		if process.User.CanAccess(info, true) && process.uses(configFile) {
 			return process
 		}
 	}

@@ -49,7 +49,7 @@ type route struct {
 
 // addRoute adds the controllers in a node's configuration, unless another node has the same.
 func (c *surveyedCluster) addRoute(settings *config.Node) {
-	options := quorum.Controllers(settings)
+	options := quorum.ControllerOptions(settings)
 	for _, r := range c.routes {
 		if len(options.Servers) > 0 && slices.Equal(r.options.Servers, options.Servers) {
 			r.ConfigFiles = append(r.ConfigFiles, settings.File)
@@ -92,13 +92,13 @@ func describeQuorum(connector Connector, options remote.Options) Fact[*quorum.St
 func quorumErrorReason(err error) Reason {
 	explained, isExplained := errors.AsType[*fault.Error](err)
 	switch {
-	case remote.RefusesLogin(err):
+	case remote.IsAuthenticationFailure(err):
 		return ReasonOf(LoginRefused, err)
 	case remote.IsLate(err):
 		return ReasonOf(TimedOut, err)
 	case !isExplained, remote.IsClientError(err):
 		return ReasonOf(classifyQueryError(err), err)
-	case remote.Closed(err):
+	case remote.IsClosedByServer(err):
 		return ReasonOf(ConnectionClosed, err)
 	default:
 		reason := ReasonOf(NoLeader, explained)

@@ -99,7 +99,7 @@ func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time)
 // readReadiness queries a node's listeners once.
 func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readiness] {
 	checks, err := CheckListeners(connector, listeners)
-	if remote.RefusesLogin(err) {
+	if remote.IsAuthenticationFailure(err) {
 		return Observe(Readiness{Listening: true, LoginError: err.Error()})
 	}
 	if err != nil {
@@ -135,7 +135,7 @@ func acceptsConnections(connector Connector, listener quorum.Listener) bool {
 func (n *surveyedNode) noteObserver(status *quorum.Status) {
 	isThisNode := func(replica quorum.Replica) bool {
 		hasSameDisk := n.member.DirectoryID == "" || replica.DirectoryID == n.member.DirectoryID
-		return replica.ID == n.member.ID && hasSameDisk && replica.Follows()
+		return replica.ID == n.member.ID && hasSameDisk && replica.IsCaughtUp()
 	}
 	n.IsObserver = n.settings().IsController() && slices.ContainsFunc(status.Observers, isThisNode)
 

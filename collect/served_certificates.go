@@ -115,7 +115,7 @@ func (c *surveyedCluster) registeredTLSListeners() []*TLSListener {
 		}
 	}
 	for id, controller := range metadata.Controllers {
-		if !status.Silent(id) {
+		if !status.IsSilent(id) {
 			endpoints[id] = append(endpoints[id], controller.Endpoints...)
 		}
 	}
@@ -153,7 +153,7 @@ func readCertificate(connector Connector, server string, dial remote.DialFunc) F
 		return NotKnown[ServedCertificate](ReasonOf(classifyConnectionError(err), err))
 	}
 	return Observe(ServedCertificate{
-		Subject:     text.Shortened(certificate.Subject.String(), maxSubjectLength),
+		Subject:     text.Truncate(certificate.Subject.String(), maxSubjectLength),
 		NotBefore:   certificate.NotBefore,
 		NotAfter:    certificate.NotAfter,
 		Fingerprint: Fingerprint(certificate),

@@ -204,7 +204,7 @@ func findLogErrors(log string, nodes []*config.Node) []LogError {
 	for _, blame := range blames {
 		entry := LogError{
 			Source:   blame.Source,
-			Message:  redact(blame.Said, nodes),
+			Message:  redact(blame.Quote, nodes),
 			Harmless: blame.Harmless,
 			NonFatal: !blame.Fatal,
 		}
@@ -234,7 +234,7 @@ func redact(message string, nodes []*config.Node) string {
 	const minSecretLength = 6
 
 	for _, node := range nodes {
-		for _, entry := range node.Props.Deciding() {
+		for _, entry := range node.Props.EffectiveEntries() {
 			value, ok := node.Text(entry.Key)
 			if ok && len(value) >= minSecretLength && release.Sensitive(entry.Key) {
 				message = strings.ReplaceAll(message, value, release.Redacted)

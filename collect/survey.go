@@ -395,7 +395,7 @@ func (s *Survey) LookAgain() {
 		look := &SecondLook{Metadata: fetchMetadata(s.request.Connector, leader.options)}
 		if status := describeQuorum(s.request.Connector, leader.options); status.Known() {
 			for _, broker := range c.facts.Advertised.Value.Brokers {
-				if !status.Value.Silent(broker.NodeID) {
+				if !status.Value.IsSilent(broker.NodeID) {
 					look.ActiveBrokers = append(look.ActiveBrokers, broker.NodeID)
 				}
 			}

@@ -107,7 +107,7 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 
 	count := len(t.Configs) + len(t.lintSources.Sources) + len(t.directories) + len(t.Addresses) + len(t.logs)
 	if count == 0 && !request.HasOtherInputs {
-		quoted := strings.Join(text.Each(request.Args, strconv.Quote), ", ")
+		quoted := strings.Join(text.FormatEach(request.Args, strconv.Quote), ", ")
 		return nil, fault.New(fault.Usage, TargetsHint, "no configuration files or log directories found in %s", quoted)
 	}
 	return t, nil

@@ -36,7 +36,7 @@ var storageSettings = []string{
 func (c *Config) StorageSettings() *Config {
 	var text strings.Builder
 	line := 1
-	for _, entry := range c.Node.Props.Deciding() {
+	for _, entry := range c.Node.Props.EffectiveEntries() {
 		hasPrefix := func(prefix string) bool { return strings.HasPrefix(entry.Key, prefix) }
 		_, isKnown := release.ConfigKeyReleases(entry.Key)
 		if !isKnown || release.Sensitive(entry.Key) || !slices.ContainsFunc(storageSettings, hasPrefix) {

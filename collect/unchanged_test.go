@@ -236,7 +236,7 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 
 func stateWithISR(t *testing.T, replica *Replica, isr, elr []int32) *image.Image {
 	t.Helper()
-	var batches metalog.Batches
+	var batches metalog.BatchBuilder
 	batches.Values(0,
 		metadata.AppendFramed(nil, &metadata.TopicRecord{Name: replica.Topic, TopicId: replica.TopicID}, 0),
 		metadata.AppendFramed(nil, &metadata.PartitionRecord{

@@ -137,7 +137,7 @@ func (d *DumpLog) reportDamage(err error) {
 // printIndex verifies an offset or time index against its segment and prints it.
 func (d *DumpLog) printIndex(file *metalog.File) error {
 	fsys, name := d.FS(file.Path)
-	report, err := verify.One(fsys, name, file.Path)
+	report, err := verify.SingleFile(fsys, name, file.Path)
 	if err != nil {
 		return err
 	}

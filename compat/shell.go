@@ -196,14 +196,15 @@ func partitionText(p *image.Partition) string {
 	return fmt.Sprintf("PartitionRegistration(replicas=[%s], directories=%s, isr=[%s], "+
 		"removingReplicas=[%s], addingReplicas=[%s], elr=[%s], lastKnownElr=[%s], "+
 		"leader=%d, leaderRecoveryState=%s, leaderEpoch=%d, partitionEpoch=%d)",
-		image.Numbers(p.Replicas), idList(p.Directories), image.Numbers(p.ISR),
-		image.Numbers(p.Removing), image.Numbers(p.Adding), image.Numbers(p.ELR), image.Numbers(p.LastKnownELR),
-		p.Leader, image.Name(image.RecoveryStates, p.Recovery), p.LeaderEpoch, p.Epoch)
+		image.FormatNumbers(p.Replicas), idList(p.Directories), image.FormatNumbers(p.ISR),
+		image.FormatNumbers(p.Removing), image.FormatNumbers(p.Adding),
+		image.FormatNumbers(p.ELR), image.FormatNumbers(p.LastKnownELR),
+		p.Leader, image.EnumName(image.RecoveryStates, p.Recovery), p.LeaderEpoch, p.Epoch)
 }
 
 // idList formats ids like a Java list.
 func idList(ids []clusterid.ID) string {
-	return "[" + strings.Join(image.IDTexts(ids), ", ") + "]"
+	return "[" + strings.Join(image.FormatIDs(ids), ", ") + "]"
 }
 
 // brokerText matches org.apache.kafka.metadata.BrokerRegistration.toString.

@@ -60,7 +60,7 @@ func FormatLines(plan *format.Plan) []string {
 	}
 
 	// Kafka lists the unreadable directories in the order of a Java hash table.
-	skipped := plan.Skipped.In(metaprops.Unreadable)
+	skipped := plan.Skipped.PathsInState(metaprops.Unreadable)
 	buckets := max(java.CopyBuckets(len(skipped)), java.DefaultBuckets)
 	for _, dir := range java.HashOrder(skipped, java.StringHash, buckets) {
 		lines = append(lines, fmt.Sprintf("I/O error trying to read log directory %s. Ignoring...", dir))
@@ -84,7 +84,7 @@ func FormatLines(plan *format.Plan) []string {
 // printedDirectories returns the directory of each "Formatting" line, in Kafka's order.
 func printedDirectories(plan *format.Plan) []string {
 	dirs := sliceutil.Map(plan.Directories, func(work stage.Work) string { return work.Dir })
-	dirs = append(dirs, plan.Again...)
+	dirs = append(dirs, plan.Aliases...)
 	slices.Sort(dirs)
 
 	switch {

@@ -92,7 +92,7 @@ func readLogBatches(t *testing.T, path string) []byte {
 		t.Fatal(err)
 	}
 	defer src.Close()
-	dirs, err := metalog.Find(src.FS, src.Dir, src.Shown)
+	dirs, err := metalog.Find(src.FS, src.Dir, src.DisplayPath)
 	if err != nil || len(dirs) != 1 {
 		t.Fatalf("%v, %v", dirs, err)
 	}

@@ -20,17 +20,17 @@ import (
 )
 
 // TestStartUpOnDamage starts a controller on damaged directories, and verifies that it
-// behaves as corpus.SpoiledDirectories records. kraftctl's predictions are tested against
+// behaves as corpus.Corruptions records. kraftctl's predictions are tested against
 // the same table.
 func TestStartUpOnDamage(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
 	files := corpus.Load(t, filepath.Join("..", "inspect", "verify", "testdata"), "startup-damage")
-	for _, c := range sample(20, corpus.SpoiledDirectories) {
+	for _, c := range sample(20, corpus.Corruptions) {
 		t.Run(c.Name, func(t *testing.T) {
 			n := newNode(t, k, 1, "controller")
 			staticQuorum(t, n)
-			for name, file := range c.Spoil(files) {
+			for name, file := range c.Apply(files) {
 				to := filepath.Join(n.logDir, strings.TrimPrefix(name, "node/"))
 				if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 					t.Fatal(err)
@@ -49,9 +49,9 @@ func TestStartUpOnDamage(t *testing.T) {
 			if starts {
 				end, topics = lastEpochState(t, n)
 			}
-			if starts != c.Starts || end != c.End || topics != c.Topics {
+			if starts != c.Starts || end != c.EndOffset || topics != c.Topics {
 				t.Errorf("started %t, continued at offset %d with %d topics; want %t, %d, %d",
-					starts, end, topics, c.Starts, c.End, c.Topics)
+					starts, end, topics, c.Starts, c.EndOffset, c.Topics)
 			}
 		})
 	}

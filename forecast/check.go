@@ -162,8 +162,8 @@ func (c *check) appliesTo(n *node) bool {
 	}
 }
 
-// Reports reports whether a command runs a check that lists the rule with the given slug.
-func Reports(command Command, slug string) bool {
+// CommandReportsRule reports whether a command runs a check that lists the rule with the given slug.
+func CommandReportsRule(command Command, slug string) bool {
 	return slices.ContainsFunc(registered, func(c *check) bool {
 		return c.runsIn(command) && slices.ContainsFunc(c.rules, func(r *finding.Rule) bool { return r.Slug == slug })
 	})

@@ -179,7 +179,7 @@ func checkDenyAllACLs(p *pass) {
 		}
 
 		f := everyoneDenied.At(place, "an ACL denies %s on %s %s (%s) to all principals",
-			acl.Operation, acl.ResourceType, text.Shortened(acl.ResourceName, maxNameLength), acl.PatternType)
+			acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
 		if command := aclCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
 			f.Fix = "Remove the ACL: " + command
 		}

@@ -71,7 +71,7 @@ func checkAuthorization(p *pass, controller *node) {
 // deniesEveryPrincipal reports whether a controller has nothing that could authorize a node.
 func deniesEveryPrincipal(controller *node) bool {
 	const allowKey = "allow.everyone.if.no.acl.found"
-	allowEveryone, _ := controller.Given(allowKey)
+	allowEveryone, _ := controller.ExplicitValue(allowKey)
 	mayAllowEveryone := controller.Unresolved(allowKey) || strings.EqualFold(allowEveryone, "true")
 	mayHaveACLs := !controller.facts.MetadataLog.Known() || len(controller.log.State.ACLs) > 0
 	return !controller.IsSet("super.users") && !mayAllowEveryone && !mayHaveACLs
@@ -128,7 +128,7 @@ func principalOn(client *node, listener string, server *node, serverListener str
 		if stores == nil || server.IsSet("ssl.principal.mapping.rules") {
 			return "", false
 		}
-		return stores.User(), stores.User() != ""
+		return stores.Principal(), stores.Principal() != ""
 
 	default:
 		return anonymous, true
@@ -160,14 +160,14 @@ func allowsClusterAction(server *node, principal string, metadata *image.Image) 
 		}
 	}
 
-	allowEveryone, _ := server.Given("allow.everyone.if.no.acl.found")
+	allowEveryone, _ := server.ExplicitValue("allow.everyone.if.no.acl.found")
 	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
 }
 
 // isSuperUser reports whether principal is in the server's super.users, which is separated
 // by semicolons.
 func isSuperUser(server *node, principal string) bool {
-	superUsers, _ := server.Given("super.users")
+	superUsers, _ := server.ExplicitValue("super.users")
 	for user := range strings.SplitSeq(superUsers, ";") {
 		if strings.TrimSpace(user) == principal {
 			return true

@@ -35,7 +35,7 @@ func checkBrokerKnowsVoters(p *pass, n *node) {
 		"controller.quorum.bootstrap.servers is sufficient only for a dynamic quorum."
 	f.Fix = fmt.Sprintf("Copy %s from a controller's configuration file to %s.", key, n.File)
 	if leader := p.election.leader; leader != nil {
-		entries := text.Each(leader.Voters, func(voter config.Voter) string {
+		entries := text.FormatEach(leader.Voters, func(voter config.Voter) string {
 			return fmt.Sprintf("%d@%s", voter.ID, voter.HostPort)
 		})
 		f.Fix = fmt.Sprintf("Set %s=%s in %s.", key, strings.Join(entries, ","), n.File)

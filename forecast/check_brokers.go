@@ -222,7 +222,7 @@ func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) find
 	metadata := health.metadata
 	f := brokerDown.At(place, "broker %d is down", id)
 	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
-		id, metadata.Provenance.Offset, image.Time(metadata.Provenance.Timestamp))
+		id, metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
 	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, adviceForLostBroker(id, metadata))
 
 	affected := health.affectedBy(id)
@@ -255,7 +255,7 @@ func describeEffects(partitions []impact.Partition) []string {
 		}
 		if len(names) > 0 {
 			count := text.Count(len(names), "partition")
-			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.Some(names)))
+			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.JoinFirstTen(names)))
 		}
 	}
 	return lines

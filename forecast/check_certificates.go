@@ -227,7 +227,7 @@ func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stor
 		return
 	}
 	for _, endpoint := range slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners) {
-		if endpoint.Host == "" || !strings.EqualFold(endpoint.Name, listener) || stores.Names(endpoint.Host) {
+		if endpoint.Host == "" || !strings.EqualFold(endpoint.Name, listener) || stores.MatchesHost(endpoint.Host) {
 			continue
 		}
 		f := Certificate.At(keystorePlace(n, listener),

@@ -43,7 +43,7 @@ func reportClientChange(p *pass, source finding.Place) {
 			return
 		}
 
-		f := clientChange.At(source, "possible cause: %s", text.Shortened(summary.Text, maxCauseLength))
+		f := clientChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
 		f.Changes = []finding.Change{summary}
 		f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
 		f.Fix = "If clients have been failing since the change, " + adviceForChange(change)

@@ -114,5 +114,5 @@ func (b clientBound) rejectionFinding(limit int64, brokers []int32, place findin
 	f.Fix = fmt.Sprintf("Set %s to %s %d on the affected brokers and restart them, or set %s=%d in the clients.",
 		b.brokerKey, direction, b.clientDefault, b.clientKey, limit)
 
-	return f.WithEvidence("affected brokers: " + text.Some(text.Strings(brokers)))
+	return f.WithEvidence("affected brokers: " + text.JoinFirstTen(text.Strings(brokers)))
 }

@@ -74,7 +74,7 @@ func checkDuplicateLogDirs(p *pass, n *node) {
 // checkSettingsRejectedLater covers the settings that KafkaConfig accepts, but that a
 // component rejects when it starts.
 func checkSettingsRejectedLater(p *pass, n *node) {
-	for _, problem := range n.RefusedLater() {
+	for _, problem := range n.LateFailures() {
 		f := validate.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Message)
 		f.Key = problem.Key
 		f.Fix = problem.Hint

@@ -244,9 +244,9 @@ func harmlessSetting(n *node) string {
 func alterThroughController(n *node, source config.Source) string {
 	server := "CONTROLLER:9093"
 	if len(n.Voters) > 0 {
-		server = config.Address(n.Voters[0].HostPort.String(), server)
+		server = config.AddressOrPlaceholder(n.Voters[0].HostPort.String(), server)
 	} else if len(n.BootstrapServers) > 0 {
-		server = config.Address(n.BootstrapServers[0], server)
+		server = config.AddressOrPlaceholder(n.BootstrapServers[0], server)
 	}
 	if n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())] != "PLAINTEXT" {
 		server += " --command-config client.properties"
@@ -305,8 +305,8 @@ func describeSettings(version release.Release, settings []config.Setting) string
 	sorted := slices.SortedFunc(slices.Values(settings), func(a, b config.Setting) int {
 		return topicDefaultsFirst(version, a.Key, b.Key)
 	})
-	return text.Some(text.Each(sorted, func(s config.Setting) string {
-		return text.Shortened(s.Key, maxShownValue) + "=" + shownValue(s.Key, s.Value)
+	return text.JoinFirstTen(text.FormatEach(sorted, func(s config.Setting) string {
+		return text.Truncate(s.Key, maxShownValue) + "=" + shownValue(s.Key, s.Value)
 	}))
 }
 
@@ -315,5 +315,5 @@ func shownValue(key, value string) string {
 	if release.Sensitive(key) {
 		return release.Redacted
 	}
-	return text.Shortened(release.HideSecrets(value), maxShownValue)
+	return text.Truncate(release.HideSecrets(value), maxShownValue)
 }

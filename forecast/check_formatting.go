@@ -92,7 +92,7 @@ func checkFormatting(p *pass, n *node) {
 
 func recreateMetaPropertiesFix(n *node, file string) string {
 	return "Rename meta.properties and recreate it (existing data is kept): " +
-		text.Aside(file) + " && " + n.ensureCommand()
+		text.MoveAsideCommand(file) + " && " + n.ensureCommand()
 }
 
 // exitUnformatted records that a node will exit because dir has no meta.properties. The

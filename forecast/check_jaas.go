@@ -41,7 +41,7 @@ func checkJAAS(p *pass, n *node) {
 			continue
 		}
 		mechanisms := initial.List("sasl.enabled.mechanisms")
-		if own, ok := n.Given(listenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
+		if own, ok := n.ExplicitValue(listenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
 			mechanisms = strings.Split(own, ",")
 		}
 		for _, mechanism := range mechanisms {
@@ -54,7 +54,7 @@ func checkJAAS(p *pass, n *node) {
 func checkJAASEntry(p *pass, n *node, listener, mechanism string) {
 	subject := "the SASL credentials of " + n.Title()
 	key := mechanismPrefix(listener, mechanism) + "sasl.jaas.config"
-	entry, isSet := n.Given(key)
+	entry, isSet := n.ExplicitValue(key)
 	jaasFile := n.facts.UsesJAASFile
 
 	switch {

@@ -68,7 +68,7 @@ func checkLastReplicas(p *pass, n *node) {
 
 	partitions := map[leadershipRisk][]string{}
 	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
-	for topic, partition := range p.metadata.Topics.Placed(isOnNode) {
+	for topic, partition := range p.metadata.Topics.WithPlacement(isOnNode) {
 		if !slices.Contains(partition.Candidates(), n.NodeID) {
 			continue
 		}
@@ -154,7 +154,7 @@ func (p *pass) hasRunningCandidate(n *node, partition *image.Partition) bool {
 func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []string) {
 	count := text.Count(len(partitions), "partition")
 	place := finding.Place{File: n.File}
-	evidence := "partitions: " + text.Some(partitions)
+	evidence := "partitions: " + text.JoinFirstTen(partitions)
 
 	switch risk {
 	case unflushedTail:

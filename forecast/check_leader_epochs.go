@@ -37,7 +37,7 @@ func checkLeaderEpochs(p *pass, n *node) {
 		if len(ahead) > 0 {
 			f := disks.EpochAhead.At(finding.Place{File: dir.Path},
 				"%s has topic records with a newer leader epoch than the cluster metadata", n.Title())
-			p.report(f.WithEvidence(text.Some(ahead)))
+			p.report(f.WithEvidence(text.JoinFirstTen(ahead)))
 		}
 	}
 }

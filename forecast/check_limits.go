@@ -100,7 +100,7 @@ func ownerName(resource image.Resource) string {
 	if resource.Name == "" {
 		return "all brokers"
 	}
-	return image.NameOr(image.ConfigTypes, resource.Type) + " " + resource.Name
+	return image.NameOrNumber(image.ConfigTypes, resource.Type) + " " + resource.Name
 }
 
 // hasNoEffect detects a value for a broker that no longer exists, and the retention of a
@@ -128,7 +128,7 @@ func assessLimit(stored storedValue) *finding.Finding {
 	}
 
 	const maxOwnerLength = 60
-	owner := text.Shortened(stored.owner, maxOwnerLength)
+	owner := text.Truncate(stored.owner, maxOwnerLength)
 	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, owner)
 	f.Why = sentenceOf(l.effect) + " The limit is so low that no client can work."
 	if number >= l.blocksBelow {

@@ -135,7 +135,7 @@ func (p *pass) isMistakenForPartition(r *collect.Replica) bool {
 // offline, whereas any other exception makes the broker exit.
 func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFile) {
 	place := finding.Place{File: file.Path}
-	renameFix := "Rename the corrupt file so that Kafka recreates it: " + text.Aside(file.Path)
+	renameFix := "Rename the corrupt file so that Kafka recreates it: " + text.MoveAsideCommand(file.Path)
 
 	switch file.Fault {
 	case collect.ReadFailed:
@@ -161,7 +161,9 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
 		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
 			"offset on can become unreadable."
-		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " + text.Aside(file.Path)
+		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " + text.MoveAsideCommand(
+			file.Path,
+		)
 		p.report(f)
 	}
 }
@@ -171,7 +173,7 @@ func exitOnForeignFile(p *pass, n *node, path string) {
 	name := filepath.Base(path)
 	f := foreignSegment.At(finding.Place{File: path}, "Kafka will mistake file %s for one of its own files", name)
 	f.Why = "The node will exit because it cannot parse the file name as an offset."
-	f.Fix = "Rename the file so that Kafka ignores it: " + text.Aside(path)
+	f.Fix = "Rename the file so that Kafka ignores it: " + text.MoveAsideCommand(path)
 
 	// The exception for a snapshot depends on the length of the name.
 	var kafkaMessage string

@@ -189,7 +189,7 @@ func recoverFromNodes(nodes []*node, lost []int32, isDynamic bool) string {
 // recoverAdvice returns a sentence with the command that plans a recovery. If no voter
 // survives, the first lost voter is recreated.
 func recoverAdvice(paths []string, lost []int32, hasSurvivingVoter, isDynamic bool) string {
-	args := slices.Concat([]string{"kraftctl", "recover"}, text.Each(paths, text.ShellQuote))
+	args := slices.Concat([]string{"kraftctl", "recover"}, text.FormatEach(paths, text.ShellQuote))
 	args = append(args, "--dead", strings.Join(text.Strings(lost), ","))
 	if !hasSurvivingVoter {
 		args = append(args, "--as-node", fmt.Sprint(lost[0]))

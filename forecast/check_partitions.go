@@ -37,7 +37,7 @@ func partitionsByBroker(metadata *image.Image) map[int32][]string {
 	}
 
 	names := map[int32][]string{}
-	for topic, partition := range metadata.Topics.Placed(hasUnavailable) {
+	for topic, partition := range metadata.Topics.WithPlacement(hasUnavailable) {
 		for _, id := range partition.Replicas {
 			if isUnavailable(id) {
 				names[id] = append(names[id], partitionName(topic, &partition))
@@ -50,7 +50,7 @@ func partitionsByBroker(metadata *image.Image) map[int32][]string {
 // isReplicatingMetadata reports whether the quorum leader has just heard from a node.
 func (p *pass) isReplicatingMetadata(id int32) bool {
 	leader := p.cluster.LeaderQuery()
-	return leader != nil && !leader.Status.Value.Silent(id)
+	return leader != nil && !leader.Status.Value.IsSilent(id)
 }
 
 // reportUnregisteredBrokers reports the brokers that have replicas or are running, but
@@ -92,7 +92,7 @@ func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
 
 		if names := candidates[id]; len(names) > 0 {
 			f = f.WithEvidence(fmt.Sprintf("%s with a replica on broker %d (%s)",
-				text.Count(len(names), "partition"), id, text.Some(names)))
+				text.Count(len(names), "partition"), id, text.JoinFirstTen(names)))
 		}
 		p.report(f.WithEvidence(health.describe(health.affectedBy(id))...))
 	}
@@ -116,7 +116,7 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 		f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
 		f.Why = "Clients cannot read from or write to a partition without a leader."
 		f.Fix = "Start or repair the brokers that had the last in-sync replicas."
-		if command := disks.ElectWithoutCandidates(health.metadata); command != "" {
+		if command := disks.UncleanElectionCommand(health.metadata); command != "" {
 			f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
 			f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " + command
 		}
@@ -131,10 +131,10 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 }
 
 func listPartitions(partitions []impact.Partition) string {
-	names := text.Each(partitions, func(partition impact.Partition) string {
+	names := text.FormatEach(partitions, func(partition impact.Partition) string {
 		return fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)
 	})
-	return "affected: " + text.Some(names)
+	return "affected: " + text.JoinFirstTen(names)
 }
 
 // partitionID identifies a partition.
@@ -151,7 +151,7 @@ func idOf(partition impact.Partition) partitionID {
 // counts as offline even if the controller could elect one.
 func affectedPartitions(model impact.Cluster) []impact.Partition {
 	var leaderless []impact.Partition
-	predicted := model.Now()
+	predicted := model.AffectedPartitions()
 	isPredicted := map[partitionID]bool{}
 	for _, partition := range predicted {
 		if partition.Effect == impact.Offline {

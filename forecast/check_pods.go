@@ -89,7 +89,7 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 	for _, g := range groups {
 		subject := "pod " + g.names[0]
 		if len(g.names) > 1 {
-			subject = "pods " + text.Some(g.names)
+			subject = "pods " + text.JoinFirstTen(g.names)
 		}
 		f := g.rule.At(finding.Place{File: g.first.Address}, "%s: %s", subject, g.claim)
 		f.Why = cmp.Or(g.why, f.Why)
@@ -328,7 +328,10 @@ func adviseRecoveringPods(findings []finding.Finding, pods []*collect.Pod) {
 			words = append(words, pod.Workload)
 		}
 	}
-	command := strings.Join(text.Each(slices.Concat(words, pods[0].ClusterFlags), text.ShellQuote), " ") + " --dead"
+	command := strings.Join(
+		text.FormatEach(slices.Concat(words, pods[0].ClusterFlags), text.ShellQuote),
+		" ",
+	) + " --dead"
 
 	for i := range findings {
 		findings[i].Fix = recoverSources().ReplaceAllLiteralString(findings[i].Fix, command)

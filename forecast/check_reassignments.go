@@ -175,7 +175,7 @@ func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker in
 func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image) (finding.Finding, bool) {
 	slices.Sort(move.partitions)
 	progress := fmt.Sprintf("%s left to copy for %s (%s)",
-		formatBytes(move.remaining), text.Count(len(move.partitions), "partition"), text.Some(move.partitions))
+		formatBytes(move.remaining), text.Count(len(move.partitions), "partition"), text.JoinFirstTen(move.partitions))
 
 	if len(move.throttles) == 0 {
 		f := stalledReassignment.At(finding.Place{}, "the reassignment to broker %d is possibly stalled", broker)
@@ -196,7 +196,7 @@ func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image)
 	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
 	f := stalledReassignment.At(finding.Place{},
 		"the reassignment to broker %d is held back by a replication throttle of %s/s", broker, formatBytes(lowest))
-	f = f.WithEvidence(progress, "throttles: "+text.Some(throttles))
+	f = f.WithEvidence(progress, "throttles: "+text.JoinFirstTen(throttles))
 	f.Fix = fmt.Sprintf("Raise the throttle, for example to %s/s: %s",
 		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
 	return f, true

@@ -258,7 +258,7 @@ func suspectFinding(found *suspect, source finding.Place) finding.Finding {
 	summary := found.change.summary
 	delay := timeBetween(found.change.Time, found.degradation.Time).Round(time.Second)
 
-	f := suspectChange.At(source, "possible cause: %s", text.Shortened(summary.Text, maxCauseLength))
+	f := suspectChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
 	f = f.WithEvidence(fmt.Sprintf("%s after this change, %s", delay, found.degradation.Text))
 	f.Changes = []finding.Change{summary}
 	if summary.Revert != "" {

@@ -42,13 +42,13 @@ func init() {
 
 // checkRunningConfig compares a running broker's settings with its configuration file.
 func checkRunningConfig(p *pass, n *node) {
-	edited, overridden := remote.Edited(n.Node, n.facts.RunningConfig.Value)
+	edited, overridden := remote.CompareConfigs(n.Node, n.facts.RunningConfig.Value)
 
 	if len(edited) > 0 {
 		f := editedConfiguration.At(n.Place(edited[0].Key),
 			"the configuration file of %s was changed after the node started", n.Title())
 		f.Fix = fmt.Sprintf("Restart %s to apply the change, or revert the file.", n.Title())
-		p.report(f.WithEvidence(text.Some(text.Strings(edited))))
+		p.report(f.WithEvidence(text.JoinFirstTen(text.Strings(edited))))
 	}
 
 	if len(overridden) > 0 {
@@ -57,10 +57,10 @@ func checkRunningConfig(p *pass, n *node) {
 		f.Fix = "Copy the dynamic values into the configuration file, or delete the dynamic configs"
 		if live := p.cluster.LiveMetadata; live.Known() {
 			appliesToNode := func(entity string) bool { return entity == "" || entity == strconv.Itoa(int(n.NodeID)) }
-			keys := text.Each(overridden, func(difference remote.Difference) string { return difference.Key })
+			keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
 			f.Fix += ": " + deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...)
 		}
-		p.report(f.WithEvidence(text.Some(text.Strings(overridden))))
+		p.report(f.WithEvidence(text.JoinFirstTen(text.Strings(overridden))))
 	}
 }
 

@@ -73,8 +73,15 @@ func findReplicaMismatches(p *pass, dir *collect.Directory, metadata *image.Imag
 
 	mismatches := inventory.Warnings()
 	if missing := inventory.Missing; len(missing) > 0 {
-		mismatches = append(mismatches,
-			text.Are("assigned replica", len(missing))+" missing from this log directory. Missing: "+text.Some(missing))
+		mismatches = append(
+			mismatches,
+			text.CountWithVerb(
+				"assigned replica",
+				len(missing),
+			)+" missing from this log directory. Missing: "+text.JoinFirstTen(
+				missing,
+			),
+		)
 	}
 
 	var strays []string
@@ -84,8 +91,8 @@ func findReplicaMismatches(p *pass, dir *collect.Directory, metadata *image.Imag
 		}
 	}
 	if len(strays) > 0 {
-		mismatches = append(mismatches, text.Are("replica", len(strays))+
-			" marked as stray. These may be the only replicas that have the records: "+text.Some(strays))
+		mismatches = append(mismatches, text.CountWithVerb("replica", len(strays))+
+			" marked as stray. These may be the only replicas that have the records: "+text.JoinFirstTen(strays))
 	}
 	return mismatches
 }

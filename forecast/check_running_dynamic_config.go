@@ -266,10 +266,10 @@ func (b runningBroker) returnFinding(returned []mismatch) finding.Finding {
 func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
 	first := ignored[0]
 	f := dynamicConfigIgnored.At(b.place, "broker %d does not use the dynamic config %s",
-		b.id, text.Shortened(first.Key, maxShownValue))
+		b.id, text.Truncate(first.Key, maxShownValue))
 	f = f.WithEvidence(describeMismatches(ignored)...)
 	if reason := config.WhyIgnored(b.version, first.Setting); reason != "" {
-		f = f.WithEvidence(text.Shortened(reason, 2*maxShownValue))
+		f = f.WithEvidence(text.Truncate(reason, 2*maxShownValue))
 		f.Fix = fmt.Sprintf("Set a valid value, or delete the dynamic config: %s --delete-config %s",
 			alterThroughBroker(b.metadata, b.id, first.Source), text.ShellQuote(first.Key))
 	}
@@ -301,7 +301,7 @@ func describeMismatches(mismatches []mismatch) []string {
 			running = shownValue(m.Key, m.running)
 		}
 		lines = append(lines, fmt.Sprintf("%s should be %s, but the broker has %s",
-			text.Shortened(m.Key, maxShownValue), shownValue(m.Key, m.Value), running))
+			text.Truncate(m.Key, maxShownValue), shownValue(m.Key, m.Value), running))
 	}
 	if len(mismatches) > maxLines {
 		lines = append(lines, "and "+text.Count(len(mismatches)-maxLines, "more value"))

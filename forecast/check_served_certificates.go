@@ -41,8 +41,8 @@ func checkServedCertificates(p *pass) {
 	}
 
 	if len(unknown) > 0 {
-		addresses := text.Each(unknown, func(listener *collect.TLSListener) string { return listener.Address })
-		p.skip("the certificates served at "+text.Some(addresses), unknown[0].Certificate.Reason.String())
+		addresses := text.FormatEach(unknown, func(listener *collect.TLSListener) string { return listener.Address })
+		p.skip("the certificates served at "+text.JoinFirstTen(addresses), unknown[0].Certificate.Reason.String())
 	}
 }
 

@@ -54,7 +54,7 @@ func checkElectedLog(p *pass) {
 				c.Title(), text.Count(len(topics), "topic"))
 			p.report(f.WithEvidence(
 				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.log.EndOffset),
-				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.Some(topics))))
+				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.JoinFirstTen(topics))))
 			break
 		}
 	}
@@ -96,7 +96,7 @@ func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
 		"a controller could be elected leader without all committed metadata records")
 	f = f.WithEvidence(comparison.Advice).WithEvidence(comparison.DivergenceEvidence...)
 	f.Fix = "Before you start any node, compare the metadata logs: kraftctl inspect compare " +
-		strings.Join(text.Each(comparison.Paths, text.ShellQuote), " ")
+		strings.Join(text.FormatEach(comparison.Paths, text.ShellQuote), " ")
 
 	remaining := len(comparison.Voters) - len(comparison.UnsafeVoters)
 	switch {

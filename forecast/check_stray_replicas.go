@@ -79,7 +79,7 @@ func checkStrayReplicas(p *pass, n *node) {
 
 	if len(lastCopies) > 0 {
 		p.askControllers()
-		names := text.Each(lastCopies, func(s strayCandidate) string { return s.Name })
+		names := text.FormatEach(lastCopies, func(s strayCandidate) string { return s.Name })
 		p.hazard(Hazard{Finding: p.describeStrays(n, lastCopies, "will"), Affected: names})
 	}
 
@@ -202,7 +202,7 @@ func (p *pass) describeStrays(n *node, strays []strayCandidate, verb string) fin
 	}
 	for cause := missingTopicID; cause <= staleAssignment; cause++ {
 		if len(names[cause]) > 0 {
-			f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.Some(names[cause])))
+			f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.JoinFirstTen(names[cause])))
 		}
 	}
 

@@ -58,5 +58,5 @@ func checkTieredStorage(p *pass, n *node) {
 		"%s is not true on %s, but tiered storage is enabled for %s",
 		brokerKey, n.Title(), text.Count(len(topics), "topic"))
 	f.Key = brokerKey
-	p.report(f.WithEvidence("topics: " + text.Some(topics)))
+	p.report(f.WithEvidence("topics: " + text.JoinFirstTen(topics)))
 }

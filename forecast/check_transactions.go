@@ -200,7 +200,7 @@ func oldTransactionFinding(
 	f = f.WithEvidence(describeOpenTransaction(open),
 		fmt.Sprintf("transactional ID %s is in state %s", state.ID, state.State),
 		"the transaction's timeout expired at "+expiryOf(state).UTC().Format(time.RFC3339),
-		"partitions in the transaction: "+text.Some(slices.Sorted(slices.Values(state.Partitions))))
+		"partitions in the transaction: "+text.JoinFirstTen(slices.Sorted(slices.Values(state.Partitions))))
 
 	// The coordinator has already decided such a transaction, and only has to write the markers.
 	if strings.HasPrefix(state.State, "Prepare") {

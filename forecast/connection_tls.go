@@ -30,9 +30,9 @@ func (n *node) stores(listener string) *remote.Stores {
 // or "none". A SASL listener uses only the setting with its own prefix (KIP-684).
 func (n *node) clientAuth(listener string) string {
 	const key = "ssl.client.auth"
-	value, _ := n.Given(listenerPrefix(listener) + key)
+	value, _ := n.ExplicitValue(listenerPrefix(listener) + key)
 	if !strings.HasPrefix(n.ProtocolMap[strings.ToUpper(listener)], "SASL") {
-		general, _ := n.Given(key)
+		general, _ := n.ExplicitValue(key)
 		value = cmp.Or(value, general)
 	}
 	return strings.ToLower(cmp.Or(value, "none"))
@@ -62,11 +62,11 @@ func handshakeFailure(l link) *connectionFailure {
 		}
 	}
 
-	if err := clientStores.Trust(serverStores, x509.ExtKeyUsageServerAuth, l.client.now); err != nil {
+	if err := clientStores.VerifyPeer(serverStores, x509.ExtKeyUsageServerAuth, l.client.now); err != nil {
 		return untrustedCertificate(err, l.client, l.server, l.serverListener, "server")
 	}
 	if clientAuth != "none" && len(clientStores.Own) > 0 {
-		if err := serverStores.Trust(clientStores, x509.ExtKeyUsageClientAuth, l.server.now); err != nil {
+		if err := serverStores.VerifyPeer(clientStores, x509.ExtKeyUsageClientAuth, l.server.now); err != nil {
 			return untrustedCertificate(err, l.server, l.client, l.clientListener, "client")
 		}
 	}
@@ -106,7 +106,7 @@ func controllerHandshakeFailure(l link) *connectionFailure {
 		return nil
 	}
 	for _, address := range l.client.Voters {
-		if address.ID == l.server.NodeID && !serverStores.Names(address.Host) {
+		if address.ID == l.server.NodeID && !serverStores.MatchesHost(address.Host) {
 			return &connectionFailure{
 				detail: fmt.Sprintf("the certificate of %s does not match the host %s, which %s connects to",
 					l.server.Title(), address.Host, l.client.Title()),

@@ -85,7 +85,7 @@ func drawRestart(t *rapid.T, isDynamic bool) (q *raft.Quorum, starting raft.Set,
 	observers := rapid.IntRange(0, 1).Draw(t, "observers")
 	q = raft.New(voters, observers, isDynamic)
 	q.Run(t, maxSteps)
-	q.Spoil(t, maxDamages)
+	q.DamageDisks(t, maxDamages)
 
 	// Node 0 always starts, and the others do in most cases.
 	starting = raft.Set(1)
@@ -97,7 +97,7 @@ func drawRestart(t *rapid.T, isDynamic bool) (q *raft.Quorum, starting raft.Set,
 
 	snapshots = map[int32]int{}
 	for _, id := range starting.IDs() {
-		snapshots[id] = q.Snapshot(t, int(id))
+		snapshots[id] = q.DrawSnapshotOffset(t, int(id))
 	}
 	return q, starting, snapshots
 }
@@ -116,12 +116,12 @@ log.dirs=/%[4]s
 // Each node's log begins at its offset in snapshots.
 func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *collect.Cluster {
 	var voters, servers []string
-	for _, id := range q.First.IDs() {
+	for _, id := range q.InitialVoters.IDs() {
 		servers = append(servers, fmt.Sprintf("c%d:9093", id))
 		voters = append(voters, fmt.Sprintf("%d@c%d:9093", id, id))
 	}
 	quorumSetting := "controller.quorum.voters=" + strings.Join(voters, ",")
-	if q.InLog {
+	if q.Dynamic {
 		quorumSetting = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 	}
 
@@ -131,7 +131,7 @@ func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *col
 		// In a static quorum, only brokers can be observers.
 		role := "controller"
 		listener := "CONTROLLER"
-		if !q.InLog && !q.First.Has(int(id)) {
+		if !q.Dynamic && !q.InitialVoters.Has(int(id)) {
 			role = "broker"
 			listener = "PLAINTEXT"
 		}
@@ -170,8 +170,8 @@ func canWinElection(q *raft.Quorum, starting raft.Set, candidate int) bool {
 		node := q.Nodes[id]
 
 		// A dynamic quorum does not recognize a voter whose disk was replaced.
-		hasNewDirectoryID := q.InLog && node.Replaced
-		if voters.Has(int(id)) && !hasNewDirectoryID && !raft.Further(node.Log, candidateLog) {
+		hasNewDirectoryID := q.Dynamic && node.Replaced
+		if voters.Has(int(id)) && !hasNewDirectoryID && !raft.IsMoreUpToDate(node.Log, candidateLog) {
 			votes |= 1 << id
 		}
 	}

@@ -71,7 +71,7 @@ func revertCommand(change timeline.Change, metadata *image.Image, connection str
 	case timeline.FeatureChanged:
 		return revertFeatureCommand(connection, edit)
 	case timeline.ReassignmentBegun:
-		return disks.CancelReassignmentsOf(change.Topics, metadata)
+		return disks.CancelReassignmentsCommand(change.Topics, metadata)
 	default:
 		return ""
 	}
@@ -84,7 +84,7 @@ func toolCommand(tool, connection string, args ...string) string {
 	if slices.ContainsFunc(args, isUnprintable) {
 		return ""
 	}
-	return tool + " " + connection + " " + strings.Join(text.Each(args, text.ShellQuote), " ")
+	return tool + " " + connection + " " + strings.Join(text.FormatEach(args, text.ShellQuote), " ")
 }
 
 // configEntity returns the arguments of kafka-configs.sh for a resource, or nil.
@@ -208,7 +208,10 @@ func controllerConnection(metadata *image.Image) string {
 	}
 
 	endpoint := controller.Endpoints[0]
-	flags := "--bootstrap-controller " + config.Address(remote.Server(endpoint.Host, endpoint.Port), "CONTROLLER:PORT")
+	flags := "--bootstrap-controller " + config.AddressOrPlaceholder(
+		remote.Server(endpoint.Host, endpoint.Port),
+		"CONTROLLER:PORT",
+	)
 	if endpoint.Protocol != plaintext {
 		flags += " --command-config client.properties"
 	}

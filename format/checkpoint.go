@@ -68,7 +68,7 @@ func (p *Plan) initialSnapshot(records []metadata.Record) stage.File {
 //
 // Source: org.apache.kafka.snapshot.RecordsSnapshotWriter.
 func (p *Plan) encodeSnapshot(lastTimestamp int64, control []metadata.Control, records []metadata.Record) []byte {
-	var batches metalog.Batches
+	var batches metalog.BatchBuilder
 	now := p.Now.UnixMilli()
 
 	header := &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: lastTimestamp}

@@ -73,8 +73,8 @@ func (p *Plan) scanByProperties() (directoryScan, error) {
 	}
 
 	scan := directoryScan{
-		formatted:   ensemble.In(metaprops.Formatted),
-		unformatted: ensemble.In(metaprops.Empty),
+		formatted:   ensemble.PathsInState(metaprops.Formatted),
+		unformatted: ensemble.PathsInState(metaprops.Empty),
 		usedIDs:     map[clusterid.ID]bool{},
 	}
 	if len(scan.formatted) > 0 && !p.IgnoreFormatted {
@@ -162,7 +162,7 @@ func (r *Request) checkNestedDirs() error {
 // checkOutsideOtherNodes rejects a new directory inside another node's log directory,
 // because that broker would no longer start.
 func (r *Request) checkOutsideOtherNodes(dir string) error {
-	outer, breaksBroker, found := metaprops.Host(r.Node.Disk, dir)
+	outer, breaksBroker, found := metaprops.EnclosingLogDir(r.Node.Disk, dir)
 	if !found || !breaksBroker || r.Exact {
 		return nil
 	}

@@ -113,7 +113,7 @@ func (r *Request) assessDirectories(clusterID string) []Directory {
 	mismatches := ensemble.Conflicts(clusterID, r.Node.NodeID)
 
 	// A formatted directory proves that the node has been formatted before.
-	wasFormatted := len(ensemble.In(metaprops.Formatted)) > 0
+	wasFormatted := len(ensemble.PathsInState(metaprops.Formatted)) > 0
 
 	var dirs []Directory
 	for _, loaded := range ensemble {
@@ -166,7 +166,7 @@ func (r *Request) assessFormatted(loaded metaprops.Directory, clusterID, mismatc
 	case mismatch != "":
 		dir.Reason = "the directory " + mismatch
 		dir.Hint = "mount the correct disk, or correct the path in log.dirs"
-		if properties.Differs(clusterID, r.Node.NodeID) != "" {
+		if properties.DescribeMismatch(clusterID, r.Node.NodeID) != "" {
 			dir.Hint = "mount the correct disk, or correct --cluster-id, node.id or log.dirs; " +
 				"'kraftctl info -c FILE' shows the IDs on disk"
 		}

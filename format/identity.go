@@ -128,7 +128,7 @@ func (m *localMetadata) replay(fsys fsx.FS, dir, subdir string, scope replayScop
 		}
 	}
 	if scope == skipPartitions {
-		states.Skip = metadata.OfPartition
+		states.Skip = metadata.IsValidPartitionRecord
 	}
 	state, err := states.Before(image.End)
 	if err != nil {
@@ -219,17 +219,17 @@ func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partit
 	return 0, false
 }
 
-// Level returns the level of metadata.version in the metadata log directory dir. It falls
+// ReadMetadataVersion returns the level of metadata.version in the metadata log directory dir. It falls
 // back to the level that dir was formatted with, and returns 0 if there is none.
-func Level(fsys fsx.FS, dir string) (int16, error) {
+func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
 	local, err := loadLocalMetadata(fsys, dir, skipPartitions)
 	return local.metadataVersion(), err
 }
 
-// Holds returns the cluster ID in the node's log directories, or "" if none is formatted.
+// ReadClusterID returns the cluster ID in the node's log directories, or "" if none is formatted.
 // The ID in the metadata log directory takes precedence. blank reports whether the
 // directories hold no data of any cluster, ignoring leftovers of an interrupted format.
-func Holds(node *config.Node) (clusterID string, blank bool) {
+func ReadClusterID(node *config.Node) (clusterID string, blank bool) {
 	blank = true
 	for _, dir := range metaprops.Load(node.Disk, sortedDirectories(node)) {
 		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))

@@ -171,7 +171,7 @@ func TestLevelOfALaterRelease(t *testing.T) {
 		dirs:     []string{"4.3.1/controller1"},
 	}.restore(t)
 
-	level, err := format.Level(fsx.OS{}, req.Node.MetadataLogDir)
+	level, err := format.ReadMetadataVersion(fsx.OS{}, req.Node.MetadataLogDir)
 	if err != nil || release.MetadataVersionName(level) != "4.3-IV0" {
 		t.Errorf("Level() = %d, %v; want the level of 4.3-IV0", level, err)
 	}

@@ -49,7 +49,7 @@ func (r *Request) requestedVersionName() (string, bool) {
 	if r.ReleaseVersion != nil {
 		return *r.ReleaseVersion, true
 	}
-	name, isSet := r.Node.Given("inter.broker.protocol.version")
+	name, isSet := r.Node.ExplicitValue("inter.broker.protocol.version")
 	return name, isSet && r.Release <= release.V3_9
 }
 

@@ -34,7 +34,7 @@ type Plan struct {
 	Skipped     metaprops.Ensemble // directories that are skipped because they are unreadable
 	Formatted   []string           // directories that are already formatted
 	Directories []stage.Work       // directories to format, starting with the metadata directory
-	Again       []string           // aliases of Directories, which Kafka's tool formats a second time
+	Aliases     []string           // aliases of Directories, which Kafka's tool formats a second time
 	Warnings    []string           // problems that do not prevent formatting
 
 	properties map[string]metaprops.Properties // the planned meta.properties, by directory
@@ -143,7 +143,7 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 			return p.isSameDir(work.Dir, dir)
 		})
 		if isAlias {
-			p.Again = append(p.Again, dir)
+			p.Aliases = append(p.Aliases, dir)
 			continue
 		}
 
@@ -183,7 +183,7 @@ func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
 
 	// meta.properties marks the directory as formatted, so it must be the last file.
 	files = append(files, replacingFile(metaprops.Name, regularFileMode, properties.Marshal(p.Release, p.Now)))
-	p.Directories = append(p.Directories, stage.Work{Dir: dir, Temp: ".tmp", Files: files})
+	p.Directories = append(p.Directories, stage.Work{Dir: dir, TempSuffix: ".tmp", Files: files})
 	return nil
 }
 

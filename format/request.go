@@ -22,9 +22,9 @@ type Request struct {
 	Scram           []string        // --add-scram, each as MECHANISM=[FIELD=VALUE,...]
 	IgnoreFormatted bool            // --ignore-formatted
 
-	// ScramPlaces maps an index of Scram to the position that the value was read from,
+	// ScramSources maps an index of Scram to the position that the value was read from,
 	// formatted as an error prefix such as "users.txt:3: ".
-	ScramPlaces map[int]string
+	ScramSources map[int]string
 
 	// These fields choose the initial voters of a dynamic quorum (KIP-853).
 	Standalone           bool    // --standalone
@@ -50,8 +50,8 @@ var relevantKeys = []string{
 	"inter.broker.protocol.version", "unstable.feature.versions.enable", "unstable.metadata.versions.enable",
 }
 
-// Reads reports whether formatting depends on the given configuration key.
-func Reads(key string) bool {
+// DependsOnKey reports whether formatting depends on the given configuration key.
+func DependsOnKey(key string) bool {
 	return slices.Contains(relevantKeys, key)
 }
 

@@ -47,7 +47,7 @@ func (r *Request) scramRecords(version release.MetadataVersion) ([]metadata.Reco
 	for i, argument := range r.Scram {
 		user, err := r.parseScramUser(argument)
 		if err != nil {
-			return nil, usageErrorf(hint, "%sinvalid SCRAM user: %s", r.ScramPlaces[i], err)
+			return nil, usageErrorf(hint, "%sinvalid SCRAM user: %s", r.ScramSources[i], err)
 		}
 		records = append(records, user)
 	}

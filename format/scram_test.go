@@ -111,7 +111,7 @@ func TestScramRefusals(t *testing.T) {
 
 	for argument, want := range tests {
 		req := scramRequest(t, release.Newest(), argument)
-		req.ScramPlaces = map[int]string{0: "users:3: "}
+		req.ScramSources = map[int]string{0: "users:3: "}
 		got := mustReject(t, req)
 		text := got.Error() + got.Hint
 		if !strings.HasPrefix(text, "users:3: ") || !strings.Contains(text, want) || strings.Contains(text, "secret") {

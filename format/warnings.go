@@ -58,7 +58,7 @@ func (p *Plan) warnLostProperties(dir string, id *clusterid.ID) {
 func (p *Plan) warnClusterID() {
 	id := p.Request.ClusterID
 	switch {
-	case !clusterid.Canonical(id):
+	case !clusterid.IsCanonical(id):
 		p.warnf("cluster ID %q is not a canonical base64 UUID; Kafka %s accepts it, but older versions and "+
 			"many tools reject it. Generate a valid ID with 'kraftctl random-uuid'", id, p.Release)
 	case strings.HasPrefix(id, "-"):
@@ -154,7 +154,7 @@ func (p *Plan) warnForeignDir(dir string) {
 		p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v", dir, found.Err)
 		return
 	}
-	mismatch := found.Properties.Differs(p.ClusterID, p.Node.NodeID)
+	mismatch := found.Properties.DescribeMismatch(p.ClusterID, p.Node.NodeID)
 	if found.State == metaprops.Formatted && mismatch != "" {
 		p.warnf("log directory %s %s; the node will fail to start", dir, mismatch)
 	}

@@ -59,10 +59,10 @@ func Load(fsys FS, dirs []string) Ensemble {
 	return ensemble
 }
 
-// Held is the suffix that a recovery appends to the name of meta.properties while it
+// RecoveringSuffix is the suffix that a recovery appends to the name of meta.properties while it
 // replaces the metadata log. It keeps Kafka from starting, and shows that the directory
 // must not be formatted as a new one.
-const Held = ".recovering"
+const RecoveringSuffix = ".recovering"
 
 // ErrRecoveryUnfinished is the error of a directory in which a recovery was interrupted.
 var ErrRecoveryUnfinished = errors.New(
@@ -72,7 +72,7 @@ var ErrRecoveryUnfinished = errors.New(
 func load(fsys FS, path string) Directory {
 	data, err := fsys.ReadFile(FileIn(path))
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := fsys.Stat(FileIn(path) + Held); err == nil {
+		if _, err := fsys.Stat(FileIn(path) + RecoveringSuffix); err == nil {
 			return Directory{Path: path, State: Unreadable, Err: ErrRecoveryUnfinished}
 		}
 		return Directory{Path: path, State: Empty}
@@ -88,8 +88,8 @@ func load(fsys FS, path string) Directory {
 	return Directory{Path: path, State: Formatted, Properties: properties}
 }
 
-// In returns the paths of the directories that are in the given state.
-func (e Ensemble) In(state State) []string {
+// PathsInState returns the paths of the directories that are in the given state.
+func (e Ensemble) PathsInState(state State) []string {
 	var paths []string
 	for _, dir := range e {
 		if dir.State == state {
@@ -111,7 +111,7 @@ func (e Ensemble) Conflicts(cluster string, node int32) map[string]string {
 		}
 
 		id := dir.Properties.DirectoryID
-		mismatch := dir.Properties.Differs(cluster, node)
+		mismatch := dir.Properties.DescribeMismatch(cluster, node)
 		switch {
 		case mismatch != "":
 			conflicts[dir.Path] = mismatch
@@ -141,11 +141,11 @@ func (e Ensemble) Verify(cluster string, node int32) error {
 	return nil
 }
 
-// Host searches the ancestors of dir for a formatted log directory and returns its path.
+// EnclosingLogDir searches the ancestors of dir for a formatted log directory and returns its path.
 //
 // A broker does not start if its log directory has an unknown subdirectory. The result
 // breaks is true if creating dir would add a new subdirectory to host.
-func Host(fsys FS, dir string) (host string, breaks, found bool) {
+func EnclosingLogDir(fsys FS, dir string) (host string, breaks, found bool) {
 	child := dir
 	for {
 		parent := fsx.Parent(child)

@@ -129,7 +129,7 @@ func (i *inspection) compareRaw(file string, raw *java.Properties) error {
 	}
 
 	entries := map[string]string{}
-	for _, entry := range raw.Deciding() {
+	for _, entry := range raw.EffectiveEntries() {
 		entries[entry.Key] = entry.Value
 	}
 	metadata := formatEntries(entries)

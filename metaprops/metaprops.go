@@ -165,10 +165,10 @@ func JavaPath(path string) string {
 	return strings.TrimSuffix(path, "/")
 }
 
-// Differs explains why the directory does not belong to the given cluster and node, as
+// DescribeMismatch explains why the directory does not belong to the given cluster and node, as
 // in "belongs to node 2, not to node 1". It returns "" if the directory does belong to
 // them.
-func (p Properties) Differs(cluster string, node int32) string {
+func (p Properties) DescribeMismatch(cluster string, node int32) string {
 	switch {
 	case !p.NoClusterID && p.ClusterID != cluster:
 		return fmt.Sprintf("belongs to cluster %s, not to cluster %s", p.ClusterID, cluster)

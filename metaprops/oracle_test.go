@@ -90,7 +90,7 @@ func TestVerifyAsKafka(t *testing.T) {
 		}
 
 		if row.Unreadable != nil {
-			unreadable := ensemble.In(metaprops.Unreadable)
+			unreadable := ensemble.PathsInState(metaprops.Unreadable)
 			for i := range unreadable {
 				unreadable[i] = strings.ReplaceAll(unreadable[i], "/case", "@DIR@")
 			}

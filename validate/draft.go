@@ -129,7 +129,7 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 
 	f.Message = mask(f.Message)
 	f.Fix = f.node.src.adaptAdvice(mask(f.Fix), f.Key)
-	f.Evidence = text.Each(f.Evidence, mask)
+	f.Evidence = text.FormatEach(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = mask(f.Related[i].Message)
 	}

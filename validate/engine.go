@@ -108,7 +108,7 @@ func (n *node) check(profile Profile) {
 		f.Fix = cmp.Or(fault.Fix, f.Fix)
 	}
 
-	if n.src.Container.Hopeless {
+	if n.src.Container.ExitsBeforeKafka {
 		return
 	}
 

@@ -167,13 +167,13 @@ func isTemplate(text []byte) bool {
 	}
 	return slices.ContainsFunc(literalKeys, func(key string) bool {
 		value, _ := props.Get(key)
-		return manifest.Hole(value) != ""
+		return manifest.TemplateMarker(value) != ""
 	})
 }
 
-// OneRelease returns the Kafka version that all readable sources specify, for example in
+// CommonRelease returns the Kafka version that all readable sources specify, for example in
 // image tags. It returns nil if a source specifies none or if they differ.
-func (f *Found) OneRelease() *release.Release {
+func (f *Found) CommonRelease() *release.Release {
 	var common *release.Release
 	for _, s := range f.Sources {
 		if s.Err != nil {

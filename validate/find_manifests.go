@@ -37,7 +37,7 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 	manifests := make([]manifest.File, len(files))
 	for i, file := range files {
 		manifests[i] = manifest.File{Name: file.name, Data: file.text}
-		if manifest.Mentions(file.text) {
+		if manifest.MentionsKafka(file.text) {
 			f.restrict(file.authority)
 		}
 	}
@@ -141,7 +141,7 @@ func (f *Found) addNodes(result manifest.Result) {
 		if n.ClusterID != "" {
 			meta := "version=0\ncluster.id=" + n.ClusterID + "\n" // version 0 does not require a node ID
 			f.Metas = append(f.Metas,
-				Meta{Path: result.File, Owner: name, Text: []byte(meta), Given: &n.ClusterIDPlace})
+				Meta{Path: result.File, Owner: name, Text: []byte(meta), ClusterIDPlace: &n.ClusterIDPlace})
 		}
 	}
 

@@ -68,8 +68,8 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 	}
 
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9})
-	if report.Unreadable() != hasLockedFile || len(report.Files) == 0 {
-		t.Errorf("Unreadable() = %t for files %+v, want %t", report.Unreadable(), report.Files, hasLockedFile)
+	if report.HasUnreadableFiles() != hasLockedFile || len(report.Files) == 0 {
+		t.Errorf("HasUnreadableFiles() = %t for files %+v, want %t", report.HasUnreadableFiles(), report.Files, hasLockedFile)
 	}
 
 	notes := strings.Join(found.Summary(), "\n")
@@ -92,7 +92,7 @@ func (c *statCountingFS) Stat(name string) (os.FileInfo, error) {
 	return c.OS.Stat(name)
 }
 
-// TestOnDiskLooksOnce verifies that OnDisk skips the files that Find has read, with a
+// TestOnDiskLooksOnce verifies that ReadMetasOnDisk skips the files that Find has read, with a
 // number of Stat calls that is linear in the number of nodes.
 func TestOnDiskLooksOnce(t *testing.T) {
 	const nodes = "abcdefghij"
@@ -109,7 +109,7 @@ func TestOnDiskLooksOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	metas := validate.OnDisk(disk, found, release.Newest(), nil)
+	metas := validate.ReadMetasOnDisk(disk, found, release.Newest(), nil)
 	if len(found.Metas) != len(nodes) {
 		t.Errorf("Find read %d meta.properties files, want %d", len(found.Metas), len(nodes))
 	}

@@ -63,12 +63,12 @@ func TestFindYAMLInDirectory(t *testing.T) {
 
 func TestOneReleaseNeedsAVersionForEverySource(t *testing.T) {
 	found := findInYAMLTree(t, nil, "d")
-	if got := found.OneRelease(); got == nil || *got != release.V4_1 {
+	if got := found.CommonRelease(); got == nil || *got != release.V4_1 {
 		t.Errorf("OneRelease() = %v, want %v", got, release.V4_1)
 	}
 
 	found.Sources[0].Release = nil
-	if got := found.OneRelease(); got != nil {
+	if got := found.CommonRelease(); got != nil {
 		t.Errorf("with a source of unknown version, OneRelease() = %v, want nil", *got)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // disagreement between nodes is not hidden. Two Compose files or manifests are usually
 // alternatives, so they are joined only if they complete each other.
 func clustersOf(nodes []*node, opts Options) []*cluster {
-	nodes = sliceutil.Filter(nodes, func(n *node) bool { return !n.src.Container.Hopeless })
+	nodes = sliceutil.Filter(nodes, func(n *node) bool { return !n.src.Container.ExitsBeforeKafka })
 	if len(nodes) == 0 {
 		return nil
 	}

@@ -141,7 +141,7 @@ func mergeOverlapping(candidates [][]*node) [][]*node {
 func clusterIDOf(nodes []*node) string {
 	var metas []*metaFile
 	for _, n := range nodes {
-		metas = append(metas, sliceutil.Filter(n.metas, func(m *metaFile) bool { return m.Given == nil })...)
+		metas = append(metas, sliceutil.Filter(n.metas, func(m *metaFile) bool { return m.ClusterIDPlace == nil })...)
 	}
 	return mostCommonID(metas)
 }

@@ -35,11 +35,11 @@ func (f *Found) assignMetaOwners() {
 	}
 }
 
-// OnDisk reads the meta.properties files in the log directories of the sources, except
+// ReadMetasOnDisk reads the meta.properties files in the log directories of the sources, except
 // those that found already has. If several sources configure the same directory, its file
 // belongs to the node with the matching ID, or else is skipped. reading is
 // [Options.Reading].
-func OnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
+func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
 	users := map[string][]*node{} // the nodes that configure each local directory
 	for _, n := range readNodes(found.Sources, Options{Release: rel, Reading: reading}) {
 		n.forEachDataDir(func(_, dir string) {
@@ -99,8 +99,8 @@ type metaFile struct {
 
 // place returns the location of key, or the first line if the key is missing.
 func (m *metaFile) place(key string) finding.Place {
-	if m.Given != nil {
-		return *m.Given
+	if m.ClusterIDPlace != nil {
+		return *m.ClusterIDPlace
 	}
 
 	at := java.Position{Line: 1, Column: 1}

@@ -97,7 +97,7 @@ func newNode(src *Source, opts Options) *node {
 	}
 
 	n.fragments = config.SecretFragments(src.Text)
-	for _, e := range n.props.Deciding() {
+	for _, e := range n.props.EffectiveEntries() {
 		if n.fragments[e.KeyPos.Line] {
 			n.fragmentKeys = append(n.fragmentKeys, e.Key)
 		} else {
@@ -198,7 +198,7 @@ func (n *node) servesClients() bool { return n.broker || n.zkBroker }
 
 // isUnknown reports whether the value of key contains an unresolved reference or template.
 func (n *node) isUnknown(key string) bool {
-	text, _ := n.Given(key)
+	text, _ := n.ExplicitValue(key)
 	return config.HasReference(text)
 }
 
@@ -206,8 +206,8 @@ func (n *node) isUnknown(key string) bool {
 // unknown or null, or if neither Kafka nor a known plugin reads the key.
 func (n *node) text(key string) string {
 	text, ok := n.Text(key)
-	if !ok && release.ReadElsewhere(key) {
-		text, _ = n.Given(key)
+	if !ok && release.IsReadOutsideConfigDef(key) {
+		text, _ = n.ExplicitValue(key)
 	}
 
 	if config.HasReference(text) {

@@ -104,7 +104,7 @@ func findEndpoint(all []config.Endpoint, name string) (config.Endpoint, bool) {
 // listener.name.NAME.KEY takes precedence over KEY.
 func (n *node) listenerSetting(listener, key string) (string, string) {
 	key = n.firstSetKey(listenerPrefix+strings.ToLower(listener)+"."+key, key)
-	text, given := n.Given(key)
+	text, given := n.ExplicitValue(key)
 	if !given {
 		text = n.text(key)
 	}
@@ -124,7 +124,7 @@ func (n *node) controllerEndpoint() (key string, e config.Endpoint, ok bool) {
 
 // hosts returns the hosts in the node's own listeners, except loopback and wildcard addresses.
 func (n *node) hosts() []string {
-	hosts := text.Each(slices.Concat(n.listeners, n.advertised), func(e config.Endpoint) string { return e.Host })
+	hosts := text.FormatEach(slices.Concat(n.listeners, n.advertised), func(e config.Endpoint) string { return e.Host })
 	return sortedSet(sliceutil.Filter(hosts, isNamed))
 }
 

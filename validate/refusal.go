@@ -106,7 +106,7 @@ func isSuperseded(problem *config.Problem, findings []*draft) bool {
 // resolvesOnlyOnHost reports whether the value of key has a reference that is unresolved
 // here, but that a declared config provider may resolve on the node's host.
 func (n *node) resolvesOnlyOnHost(key string) bool {
-	text, _ := n.Given(key)
+	text, _ := n.ExplicitValue(key)
 	return config.HasReference(text) && n.firstUnresolvable(text) == ""
 }
 

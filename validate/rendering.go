@@ -108,12 +108,12 @@ func (f *finder) coverProject(project render.Project) {
 
 // listUnrendered lists projects of the same kind, with one command that renders them all.
 func (f *finder) listUnrendered(projects []render.Project) {
-	targets := text.Each(projects, render.Project.Dir)
+	targets := text.FormatEach(projects, render.Project.Dir)
 	if len(targets) > 3 {
 		targets = slices.Compact(slices.Clone(f.roots))
 	}
 
-	fix := "Run: kraftctl validate --render " + strings.Join(text.Each(targets, render.Argument), " ")
+	fix := "Run: kraftctl validate --render " + strings.Join(text.FormatEach(targets, render.Argument), " ")
 	for _, project := range projects {
 		f.listProject(project, "rendering is not enabled", fix)
 	}
@@ -238,7 +238,7 @@ func locateFinding(f *finding.Finding, output *render.Output) string {
 	f.Place = source
 	origin := "rendered from " + producer
 	if excerpt := strings.TrimSpace(rendered.Excerpt); source.Excerpt == "" && excerpt != "" {
-		origin += " as: " + text.Shortened(excerpt, 100)
+		origin += " as: " + text.Truncate(excerpt, 100)
 	}
 	return origin
 }

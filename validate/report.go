@@ -41,8 +41,8 @@ func (r *Report) Count() (errors, warnings, infos int) {
 	return counts[finding.Error], counts[finding.Warning], counts[finding.Info]
 }
 
-// Unreadable reports whether a source could not be read.
-func (r *Report) Unreadable() bool {
+// HasUnreadableFiles reports whether a source could not be read.
+func (r *Report) HasUnreadableFiles() bool {
 	return slices.ContainsFunc(r.Files, func(f File) bool { return f.Error != "" })
 }
 
@@ -137,7 +137,7 @@ func (n *node) describe() File {
 		file.NodeID = &n.id
 	}
 
-	if n.src.Container.Hopeless && len(n.entries) == 0 {
+	if n.src.Container.ExitsBeforeKafka && len(n.entries) == 0 {
 		return file // there is no configuration that Kafka could reject
 	}
 

@@ -62,7 +62,7 @@ func Rules() []*Rule { return allRules() }
 
 // Slugs returns the names of all rules.
 func Slugs() []string {
-	return text.Each(Rules(), func(r *Rule) string { return r.Slug })
+	return text.FormatEach(Rules(), func(r *Rule) string { return r.Slug })
 }
 
 // Lookup returns the rule with the given slug, and reports whether it exists.

@@ -150,7 +150,7 @@ func checkClientsSentToLocalhost(n *node, r *Rule) {
 		}
 		host := clients[0].Host
 		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach", l.Name, e.HostPort).
-			evidence("services that connect to %s:%d: %s", host, l.Port, text.Some(names)).
+			evidence("services that connect to %s:%d: %s", host, l.Port, text.JoinFirstTen(names)).
 			pointAt(listenerEntry(l.Name)).
 			advise("Use %s://%s:%d in advertised.listeners. For clients on the host, add a listener on a "+
 				"separate port, such as HOST://localhost:29092.", l.Name, host, l.Port).

@@ -64,7 +64,7 @@ func checkSSLKeystoreMissing(n *node, r *Rule) {
 func checkLoginUnreadable(n *node, r *Rule) {
 	for _, e := range n.entries {
 		listener, key := n.splitListenerKey(e.Key)
-		value, _ := n.Given(e.Key)
+		value, _ := n.ExplicitValue(e.Key)
 		if !strings.HasSuffix(key, jaasConfigKey) || config.HasReference(value) || e.KeyPos.IsZero() {
 			continue
 		}

@@ -68,7 +68,7 @@ func checkAuthorizerMissing(n *node, r *Rule) {
 // checkAllowEveryone reports nodes that allow any access to resources without ACLs.
 func checkAllowEveryone(n *node, r *Rule) {
 	const key = "allow.everyone.if.no.acl.found"
-	if text, _ := n.Given(key); strings.EqualFold(text, "true") {
+	if text, _ := n.ExplicitValue(key); strings.EqualFold(text, "true") {
 		r.at(n, key, "allow.everyone.if.no.acl.found is true").edit(finding.DeleteKey, key, "")
 	}
 }
@@ -93,7 +93,7 @@ var commaBeforePrincipal = text.LazyRegexp(`,\s*[A-Za-z]+:`)
 
 // checkSuperUsersSeparator reports super users that are separated by commas.
 func checkSuperUsersSeparator(n *node, r *Rule) {
-	value, ok := n.Given(superUsersKey)
+	value, ok := n.ExplicitValue(superUsersKey)
 	if !ok || !commaBeforePrincipal().MatchString(value) {
 		return
 	}

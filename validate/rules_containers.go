@@ -18,7 +18,7 @@ import (
 // immediately.
 func (n *node) readinessNeedsQuorum() bool {
 	return n.broker && slices.ContainsFunc(n.brokerEndpoints(n.listeners), func(e config.Endpoint) bool {
-		return slices.Contains(n.src.Container.Probed, e.Port)
+		return slices.Contains(n.src.Container.ProbedPorts, e.Port)
 	})
 }
 
@@ -98,8 +98,8 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
 	unpublished := sliceutil.Filter(pods, func(n *node) bool {
 		voter, _ := ref.voter(n.id)
 		route := n.src.Container.Routes[voter.Host]
-		needsOnlyItself := size == 1 && route.Own
-		return route.Service != nil && !route.Service.Early && !needsOnlyItself
+		needsOnlyItself := size == 1 && route.InOwnHostsFile
+		return route.Service != nil && !route.Service.PublishesNotReady && !needsOnlyItself
 	})
 
 	if len(unpublished) == 0 || size > 1 && !lacksMajority(size, len(unpublished)-1) {
@@ -136,7 +136,7 @@ func checkVoterUnreachable(c *cluster, r *Rule) {
 			// A voter outside the deployment may run on a machine of that name.
 			target := c.ids[v.ID]
 			isSameDeployment := target != nil && target.src.Deployment == n.src.Deployment
-			reason := n.src.Container.Network.Nowhere[v.Host]
+			reason := n.src.Container.Network.UnresolvableHosts[v.Host]
 			if reason != "" && isSameDeployment && !seen[v.String()] {
 				seen[v.String()] = true
 				r.at(n, votersKey, "this container cannot resolve host %s in controller.quorum.voters", v.Host).
@@ -148,7 +148,7 @@ func checkVoterUnreachable(c *cluster, r *Rule) {
 			}
 
 			route := n.src.Container.Routes[v.Host]
-			if (route.Service != nil || route.Nowhere != "") && !seen[v.String()] {
+			if (route.Service != nil || route.WhyUnresolvable != "") && !seen[v.String()] {
 				seen[v.String()] = true
 				checkKubernetesRoute(n, r, v)
 			}
@@ -160,15 +160,15 @@ func checkVoterUnreachable(c *cluster, r *Rule) {
 // not lead to it.
 func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 	route := n.src.Container.Routes[v.Host]
-	if route.Nowhere != "" {
+	if route.WhyUnresolvable != "" {
 		r.at(n, votersKey, "host %s in controller.quorum.voters does not exist", v.Host).
-			evidence("%s", route.Nowhere).
+			evidence("%s", route.WhyUnresolvable).
 			pointAt(voterEntry(v))
 		return
 	}
 
 	service := route.Service
-	if route.Own || service.Headless {
+	if route.InOwnHostsFile || service.Headless {
 		return
 	}
 
@@ -179,7 +179,7 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 			pointAt(voterEntry(v)).
 			advise("Add port %d to Service %s.", v.Port, service.Name).
 			addRelated(service.Place, "the Service is defined here")
-	case route.Pod != "" && (service.Early || !n.readinessNeedsQuorum()): // otherwise pods-never-ready applies
+	case route.Pod != "" && (service.PublishesNotReady || !n.readinessNeedsQuorum()): // otherwise pods-never-ready applies
 		r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
 			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
 			pointAt(voterEntry(v)).

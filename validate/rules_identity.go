@@ -48,7 +48,7 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 		}
 	}
 
-	generatesID := func(n *node) bool { return n.kraft && n.src.Container.OwnCluster }
+	generatesID := func(n *node) bool { return n.kraft && n.src.Container.GeneratesClusterID }
 	if n, found := sliceutil.Find(c.nodes, generatesID); found && len(c.nodes) > 1 {
 		r.at(n, "cluster.id", "no cluster.id is set, so the image generates a different ID for each node").
 			advise("Generate an ID with kraftctl random-uuid, and set it on all nodes as " +
@@ -76,13 +76,13 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 // reportForeignDisk reports a container whose configured cluster ID differs from the ID on
 // its disk. It returns true if it recorded a finding.
 func reportForeignDisk(n *node, r *Rule) bool {
-	configured, found := sliceutil.Find(n.metas, func(m *metaFile) bool { return m.Given != nil })
+	configured, found := sliceutil.Find(n.metas, func(m *metaFile) bool { return m.ClusterIDPlace != nil })
 	if !found {
 		return false
 	}
 
 	for _, m := range n.metas {
-		if m.Given == nil && m.ClusterID != configured.ClusterID {
+		if m.ClusterIDPlace == nil && m.ClusterID != configured.ClusterID {
 			r.atMeta(configured, "cluster.id", "cluster.id is %s, but the node's disk has %s",
 				configured.ClusterID, m.ClusterID).
 				because("Kafka's storage tool will reject the disk, and the container will exit.").

@@ -28,7 +28,7 @@ func (n *node) unreadKeys() []unreadKey {
 	var keys []unreadKey
 	for _, e := range n.entries {
 		_, isKnown := release.LookupConfigKey(n.Release, e.Key)
-		if isKnown || e.Key == "" || e.KeyPos.IsZero() || release.ReadElsewhere(e.Key) {
+		if isKnown || e.Key == "" || e.KeyPos.IsZero() || release.IsReadOutsideConfigDef(e.Key) {
 			continue
 		}
 		isPrefix := func(prefix string) bool { return strings.HasPrefix(e.Key, prefix) }
@@ -94,7 +94,7 @@ func checkForeignKey(n *node, r *Rule) {
 	default:
 		others := text.Count(len(keys)-1, "other key")
 		f = r.at(n, keys[0], "%s and %s are not Kafka configuration keys", names[0], others).
-			evidence("keys: %s", text.Some(names))
+			evidence("keys: %s", text.JoinFirstTen(names))
 	}
 
 	f.Key = names[0]

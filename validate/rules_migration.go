@@ -60,7 +60,7 @@ func checkMigrationBridge(c *cluster, r *Rule) {
 
 // checkMigrationUnsupported reports a migration on Kafka 4, which has no ZooKeeper support.
 func checkMigrationUnsupported(n *node, r *Rule) {
-	if text, _ := n.Given(migrationKey); strings.EqualFold(text, "true") {
+	if text, _ := n.ExplicitValue(migrationKey); strings.EqualFold(text, "true") {
 		r.at(n, migrationKey, "Kafka %s cannot migrate from ZooKeeper", n.Release)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // checkDuplicateKey reports keys that are set twice with different values. Java keeps the last.
 func checkDuplicateKey(n *node, r *Rule) {
-	for _, earlier := range n.props.Hidden() {
+	for _, earlier := range n.props.OverriddenEntries() {
 		last, _ := n.props.Lookup(earlier.Key)
 		isSameValue := java.Trim(last.Value) == java.Trim(earlier.Value)
 		if isSameValue || last.KeyPos.IsZero() || n.fragments[last.KeyPos.Line] {
@@ -61,7 +61,7 @@ func checkTrailingBackslash(n *node, r *Rule) {
 // isSetting reports whether any Kafka version or known plugin reads key.
 func isSetting(key string) bool {
 	_, known := release.ConfigKeyReleases(key)
-	return known || release.ReadElsewhere(key)
+	return known || release.IsReadOutsideConfigDef(key)
 }
 
 // checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.

@@ -76,7 +76,7 @@ func checkNullValue(n *node, r *Rule) {
 // a component uses them.
 func checkRefusedAtStart(n *node, r *Rule) {
 	isVersionGuessed := n.src.Deployment != nil && n.src.Release == nil
-	for _, failure := range n.RefusedLater() {
+	for _, failure := range n.LateFailures() {
 		if failure.Stops {
 			r.at(n, failure.Key, "Kafka will exit during startup because of %s", failure.Key).
 				evidence("%s", failure.Message).

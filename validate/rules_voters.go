@@ -174,7 +174,7 @@ func checkVoterNotAController(c *cluster, r *Rule) {
 		if ref.src.Deployment != nil && isIP(v.Host) {
 			continue // another file may start the voter on that machine
 		}
-		if ref.src.Container.Routes[v.Host].Nowhere != "" {
+		if ref.src.Container.Routes[v.Host].WhyUnresolvable != "" {
 			continue // reported by voter-unreachable
 		}
 		if c.ids[v.ID] == nil && !slices.Contains(missing, v.ID) {
@@ -237,7 +237,7 @@ func checkBootstrapEndpointMismatch(c *cluster, r *Rule) {
 		}
 
 		if len(wrong) > 0 {
-			r.at(n, bootstrapKey, "no controller listens on %s", text.Some(slices.Compact(wrong))).
+			r.at(n, bootstrapKey, "no controller listens on %s", text.JoinFirstTen(slices.Compact(wrong))).
 				pointAt(addressEntry(wrong[0])).
 				severityIf(len(wrong) < len(n.bootstrap), finding.Warning).
 				compareWith(c.controllers[0], c.controllers[0].advertisedBy, "a controller's address is set here")

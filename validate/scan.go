@@ -94,7 +94,7 @@ func (s *scanner) scan(name string) *inputFile {
 		file.format = metaFormat
 	case err != nil || len(content) > fsx.MaxRead:
 		file.format = propertiesFormat // reading the file reports the error
-	case byName == filekind.Properties && containsAny(content, propertyWords) && config.OfNode(content):
+	case byName == filekind.Properties && containsAny(content, propertyWords) && config.IsNodeConfig(content):
 		file.format = propertiesFormat
 	case mayBeManifest(name, content, file.kind):
 		file.format = manifestFormat
@@ -112,7 +112,7 @@ func (s *scanner) scan(name string) *inputFile {
 // mayBeManifest reports whether a file is worth passing to the manifest reader.
 func mayBeManifest(name string, content []byte, kind *filekind.Kind) bool {
 	isSupported := manifest.IsYAML(name) || manifest.IsScript(name)
-	if !isSupported || !manifest.Mentions(content) {
+	if !isSupported || !manifest.MentionsKafka(content) {
 		return false
 	}
 	return kind != nil || containsAny(content, containerWords) || containsAny(content, nodeWords)
@@ -188,7 +188,7 @@ func readNamed(fsys fsx.FS, in io.Reader, file *inputFile) {
 		file.format = manifestFormat
 	case file.kind == nil || file.kind == filekind.Properties || file.kind == filekind.Config:
 		file.format = propertiesFormat
-	case file.kind == filekind.Template && config.OfNode(file.text) && !isTemplate(file.text):
+	case file.kind == filekind.Template && config.IsNodeConfig(file.text) && !isTemplate(file.text):
 		file.format = propertiesFormat
 	}
 }

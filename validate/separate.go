@@ -77,7 +77,7 @@ const defaultZooKeeperPort = 2181
 // ensemble returns the ZooKeeper servers of a node, each followed by the chroot.
 // It returns nil if zookeeper.connect is not set or not known.
 func (n *node) ensemble() []string {
-	connect, _ := n.Given(zookeeperKey)
+	connect, _ := n.ExplicitValue(zookeeperKey)
 	if connect == "" || n.isUnknown(zookeeperKey) {
 		return nil
 	}
@@ -301,5 +301,5 @@ func splitRepeatedBrokers(nodes []*node) [][]*node {
 
 // portsOf returns the listener ports of a node as a [trait].
 func portsOf(n *node) string {
-	return asSet(text.Each(n.listeners, func(e config.Endpoint) string { return strconv.Itoa(e.Port) }))
+	return asSet(text.FormatEach(n.listeners, func(e config.Endpoint) string { return strconv.Itoa(e.Port) }))
 }

@@ -63,9 +63,9 @@ type Meta struct {
 	Text []byte
 	// Owner is the Path of the Source whose log directory contains the file, or "" if unknown.
 	Owner string
-	// Given is set if Text was generated from the cluster ID of a container. It is the
+	// ClusterIDPlace is set if Text was generated from the cluster ID of a container. It is the
 	// location of that ID in the manifest.
-	Given *finding.Place
+	ClusterIDPlace *finding.Place
 }
 
 // Options control how [Check] checks sources.

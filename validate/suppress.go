@@ -94,7 +94,7 @@ func textsOf(sources []Source, metas []Meta) map[string][]byte {
 	}
 
 	for _, m := range metas {
-		if m.Given == nil {
+		if m.ClusterIDPlace == nil {
 			texts[m.Path] = m.Text
 		}
 	}

@@ -71,10 +71,10 @@ func summarizeFiles(files []finding.Skipped) []string {
 	for _, same := range sliceutil.GroupBy(files, key) {
 		first := same[0]
 		subject := text.Count(len(same), first.Kind) + " " + wasOrWere(len(same)) + " not checked"
-		names := text.Each(same, func(s finding.Skipped) string { return s.File })
+		names := text.FormatEach(same, func(s finding.Skipped) string { return s.File })
 
 		if slices.ContainsFunc(same, func(s finding.Skipped) bool { return s.Because != first.Because }) {
-			names = text.Each(same, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
+			names = text.FormatEach(same, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
 			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, firstFew(names, 5), first.Fix))
 		} else {
 			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, firstFew(names, 3), first.Because, first.Fix))
@@ -97,14 +97,14 @@ func summarizeNodes(skipped []finding.Skipped) []string {
 
 		byFile := sliceutil.GroupBy(sameReason, func(s finding.Skipped) string { return s.File })
 		if len(byFile) > maxFiles {
-			files := text.Each(byFile, func(same []finding.Skipped) string { return same[0].File })
+			files := text.FormatEach(byFile, func(same []finding.Skipped) string { return same[0].File })
 			count := text.Count(len(sameReason), cmp.Or(first.Kind, "setting"))
 			lines = append(lines, fmt.Sprintf("%s in %s were not checked: %s",
 				count, firstFew(files, maxFiles), explanation))
 			continue
 		}
 		for _, same := range byFile {
-			names := text.Each(same, func(s finding.Skipped) string { return s.What })
+			names := text.FormatEach(same, func(s finding.Skipped) string { return s.What })
 			lines = append(lines, fmt.Sprintf("%s: %s %s not checked: %s",
 				same[0].File, firstFew(names, 6), wasOrWere(len(names)), explanation))
 		}

@@ -369,7 +369,7 @@ func TestContainersIgnoreTheLocalMachine(t *testing.T) {
 	}
 
 	disk := MapFiles{Files: fstest.MapFS{"/var/lib/kafka/data/meta.properties": {Data: []byte("version=1\n")}}}
-	if metas := OnDisk(disk, found, release.Newest(), readOptions); len(metas) > 0 {
+	if metas := ReadMetasOnDisk(disk, found, release.Newest(), readOptions); len(metas) > 0 {
 		t.Errorf("OnDisk() = %v, want no files", metas)
 	}
 }
@@ -389,7 +389,7 @@ func TestBindMountOfAnotherCluster(t *testing.T) {
 	disk := MapFiles{Files: fstest.MapFS{"d/disk/meta.properties": {Data: []byte(meta)}}}
 
 	found := readYAML(t, "d/compose.yaml", text)
-	metas := slices.Concat(found.Metas, OnDisk(disk, found, release.Newest(), nil))
+	metas := slices.Concat(found.Metas, ReadMetasOnDisk(disk, found, release.Newest(), nil))
 	report := Check(found.Sources, Options{Release: release.Newest(), Metas: metas})
 
 	if len(report.Findings) != 1 || report.Findings[0].Rule != "cluster-id-differs" {

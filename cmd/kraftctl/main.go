@@ -12,7 +12,7 @@ func main() {
 	app := cli.System()
 
 	// The process ends with the command, so a long scan may lower its priority permanently.
-	app.GivesWay = true
+	app.OwnsProcess = true
 
 	os.Exit(command.Main(os.Args, app))
 }

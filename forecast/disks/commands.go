@@ -60,9 +60,9 @@ func cancelReassignmentCommand(partitions []toolPartition, metadata *image.Image
 		"--reassignment-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--command-config"))
 }
 
-// CancelReassignmentsOf returns a command that cancels the running reassignments of some
+// CancelReassignmentsCommand returns a command that cancels the running reassignments of some
 // topics, or "" if there are none.
-func CancelReassignmentsOf(topics []string, metadata *image.Image) string {
+func CancelReassignmentsCommand(topics []string, metadata *image.Image) string {
 	var moves []toolPartition
 	for _, name := range topics {
 		topic := metadata.Topics.ByName(name)
@@ -81,9 +81,9 @@ func CancelReassignmentsOf(topics []string, metadata *image.Image) string {
 	return cancelReassignmentCommand(moves, metadata)
 }
 
-// ElectWithoutCandidates returns a command that runs an unclean election for the offline
+// UncleanElectionCommand returns a command that runs an unclean election for the offline
 // partitions that have no replica that Kafka would elect. It returns "" if there are none.
-func ElectWithoutCandidates(metadata *image.Image) string {
+func UncleanElectionCommand(metadata *image.Image) string {
 	stuck := selectUnsettled(metadata, func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 })
 	if len(stuck) == 0 {
 		return ""
@@ -114,7 +114,10 @@ func BootstrapServer(metadata *image.Image, configFlag string) string {
 		}
 
 		endpoint := broker.Endpoints[max(0, slices.IndexFunc(broker.Endpoints, isPlaintext))]
-		server := config.Address(remote.Server(endpoint.Host, endpoint.Port), fmt.Sprintf("BROKER%d:PORT", id))
+		server := config.AddressOrPlaceholder(
+			remote.Server(endpoint.Host, endpoint.Port),
+			fmt.Sprintf("BROKER%d:PORT", id),
+		)
 		if !isPlaintext(endpoint) {
 			server += " " + configFlag + " client.properties"
 		}

@@ -224,7 +224,7 @@ func (c *Comparison) Warnings() []string {
 	}
 	if len(c.Unreadable) > 0 {
 		warnf("Cannot read the topic ID of %s in %s. Not checked: %s.",
-			text.Count(len(c.Unreadable), "partition directory"), c.Directory, text.Some(c.Unreadable))
+			text.Count(len(c.Unreadable), "partition directory"), c.Directory, text.JoinFirstTen(c.Unreadable))
 	}
 	if f := c.Expiring; f != nil {
 		warnf("Broker %d (%s): %s. %s", c.NodeID, c.Directory, f.MessageWithEvidence(), f.Fix)
@@ -237,7 +237,7 @@ func (c *Comparison) Warnings() []string {
 	for _, description := range dangerDescriptions {
 		if names := partitions[description.danger]; len(names) > 0 {
 			warnf("Broker %d (%s) has %s %s. Affected: %s. %s", c.NodeID, c.Directory,
-				text.Count(len(names), "partition"), description.problem, text.Some(names), description.advice)
+				text.Count(len(names), "partition"), description.problem, text.JoinFirstTen(names), description.advice)
 		}
 	}
 	return warnings

@@ -43,7 +43,7 @@ func PredictErasure(
 	isReplicatedOnBroker := func(placement *image.Partition) bool {
 		return len(placement.Replicas) > 1 && slices.Contains(placement.Replicas, broker)
 	}
-	for topic, partition := range metadata.Topics.Placed(isReplicatedOnBroker) {
+	for topic, partition := range metadata.Topics.WithPlacement(isReplicatedOnBroker) {
 		name := partitionName(topic, &partition)
 		candidates := partition.Candidates()
 		mayBeLast := slices.Contains(candidates, broker) && (isUnsettled || !slices.ContainsFunc(candidates, isOther))
@@ -86,14 +86,14 @@ func PredictErasure(
 func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
 	isOnFailedDisk := func(id int32, partition *image.Partition) bool {
 		broker := metadata.Brokers[id]
-		return broker != nil && !broker.Keeps(partition)
+		return broker != nil && !broker.HasOnlineReplica(partition)
 	}
 	hasFailedDisk := func(placement *image.Partition) bool {
 		return slices.ContainsFunc(placement.Replicas, func(id int32) bool { return isOnFailedDisk(id, placement) })
 	}
 
 	brokers := map[int32]bool{}
-	for _, partition := range metadata.Topics.Placed(hasFailedDisk) {
+	for _, partition := range metadata.Topics.WithPlacement(hasFailedDisk) {
 		for _, id := range partition.Replicas {
 			if isOnFailedDisk(id, &partition) {
 				brokers[id] = true
@@ -106,7 +106,7 @@ func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
 // FindLastReplicasOnFailedDisk reports the partitions whose last in-sync replica is on a
 // failed disk of a running broker. It returns nil if there are none.
 func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *finding.Finding {
-	isOnFailedDisk := func(partition *image.Partition, _ string) bool { return !broker.Keeps(partition) }
+	isOnFailedDisk := func(partition *image.Partition, _ string) bool { return !broker.HasOnlineReplica(partition) }
 	erasure := PredictErasure(broker.ID, false, metadata, isOnFailedDisk)
 	if erasure == nil {
 		return nil
@@ -114,7 +114,7 @@ func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *
 
 	f := LastReplica.At(finding.Place{}, "broker %d has the last in-sync replica of %s on a failed disk",
 		broker.ID, text.Count(len(erasure.Partitions), "partition"))
-	f = f.WithEvidence("partitions: " + text.Some(erasure.Partitions))
+	f = f.WithEvidence("partitions: " + text.JoinFirstTen(erasure.Partitions))
 	f.Why = "With a new, empty disk, the broker would become leader with an empty log, and the other replicas " +
 		"would delete their records."
 	f.Fix = fmt.Sprintf("If the disk is usable again, restart broker %d; no records are lost. Otherwise, before you "+
@@ -158,7 +158,7 @@ func FindEndlessReassignments(metadata *image.Image) *finding.Finding {
 
 	count := text.Count(len(moves), "partition")
 	f := endlessMove.At(finding.Place{}, "the reassignment of %s will never complete", count)
-	f = f.WithEvidence("partitions: " + text.Some(text.Strings(moves)))
+	f = f.WithEvidence("partitions: " + text.JoinFirstTen(text.Strings(moves)))
 	f.Fix = "Cancel the reassignment: " + cancelReassignmentCommand(moves, metadata)
 	return &f
 }

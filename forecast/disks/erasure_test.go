@@ -94,7 +94,7 @@ func TestFailedDisk(t *testing.T) {
 
 	t.Run("impact", func(t *testing.T) {
 		cluster := &impact.Cluster{State: state}
-		got := cluster.Now()
+		got := cluster.AffectedPartitions()
 		if got[0].Partition != 0 || got[0].Effect != impact.Offline || got[1].Effect == impact.Offline {
 			t.Errorf("got %+v, want only partition 0 to be offline", got)
 		}

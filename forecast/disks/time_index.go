@@ -47,9 +47,9 @@ func FindUntrimmedIndexes(
 	f := UntrimmedIndex.At(finding.Place{File: dir.Path},
 		"retention will delete the newest records of %s because of an untrimmed time index",
 		text.Count(len(partitions), "partition"))
-	f = f.WithEvidence("partitions: " + text.Some(partitions))
+	f = f.WithEvidence("partitions: " + text.JoinFirstTen(partitions))
 	f.Fix = "Before you start the broker, delete the index files so that Kafka rebuilds them: rm -f " +
-		strings.Join(text.Each(files, text.ShellQuote), " ")
+		strings.Join(text.FormatEach(files, text.ShellQuote), " ")
 	return &f, partitions
 }
 

@@ -1,6 +1,6 @@
 // Package impact predicts what a cluster loses while some of its nodes are down.
 //
-// A [Cluster] wraps the state from the metadata log. [Cluster.Of] returns a [Report] with
+// A [Cluster] wraps the state from the metadata log. [Cluster.PredictOutage] returns a [Report] with
 // the [Effect] of an outage on each partition and on the controller quorum.
 // [Cluster.Rolling], [Cluster.Parallel] and [Cluster.Next] use such reports to order the
 // steps of a rolling restart. The package does not contact the cluster.
@@ -62,7 +62,7 @@ const (
 // must not be nil.
 func (c *Cluster) Configure(node *config.Node) {
 	for _, key := range []string{MinISR, Unclean} {
-		if value, ok := node.Given(key); ok {
+		if value, ok := node.ExplicitValue(key); ok {
 			c.Defaults[key] = value
 		}
 	}
@@ -141,8 +141,8 @@ func (l losses) isLessThan(other losses) bool {
 
 func (r *Report) losses() losses { return lossesOf(r.Quorum, r.worst, len(r.Partitions)) }
 
-// Of predicts the outage of the nodes in down.
-func (c *Cluster) Of(down []int32) *Report {
+// PredictOutage predicts the outage of the nodes in down.
+func (c *Cluster) PredictOutage(down []int32) *Report {
 	before := c.newScenario()
 	after := c.newScenario(down...)
 	for topic, p := range c.State.Topics.All() {
@@ -153,8 +153,8 @@ func (c *Cluster) Of(down []int32) *Report {
 	return after.report()
 }
 
-// Now returns the partitions that are affected without any further outage, worst first.
-func (c *Cluster) Now() []Partition {
+// AffectedPartitions returns the partitions that are affected without any further outage, worst first.
+func (c *Cluster) AffectedPartitions() []Partition {
 	now := c.newScenario()
 	for topic, p := range c.State.Topics.Unsettled() {
 		if p.Offline() || len(p.ISR) < len(p.Replicas) {

@@ -169,7 +169,7 @@ func TestEffectOfOutageOnPartition(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			partition := newPartition(test.replicas, test.isr)
 			partition.EligibleLeaderReplicas = test.elr
-			report := newCluster(partition, test.configs, test.fenced...).Of(test.down)
+			report := newCluster(partition, test.configs, test.fenced...).PredictOutage(test.down)
 
 			var got impact.Partition
 			if len(report.Partitions) > 0 {
@@ -196,7 +196,7 @@ func TestConfigureKeepsEarlierValues(t *testing.T) {
 		cluster.Configure(config.Check([]byte(properties), config.Options{Release: release.Newest()}).Node)
 	}
 
-	if got := cluster.Now(); len(got) != 1 || got[0].Effect != impact.RefusesWrites {
+	if got := cluster.AffectedPartitions(); len(got) != 1 || got[0].Effect != impact.RefusesWrites {
 		t.Errorf("affected partitions = %+v, want one that refuses writes", got)
 	}
 }
@@ -211,7 +211,7 @@ func TestQuorumMajority(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		report := newInSyncCluster(11).Of(test.down)
+		report := newInSyncCluster(11).PredictOutage(test.down)
 		if report.Quorum.Majority != test.wantMajority || report.Loss() == test.wantMajority {
 			t.Errorf("voters %v down: majority = %t and loss = %t, want %t and %t",
 				test.down, report.Quorum.Majority, report.Loss(), test.wantMajority, !test.wantMajority)

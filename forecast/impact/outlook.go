@@ -173,7 +173,7 @@ func (p *predictions) reportFor(name string, nodes []int32) *Report {
 	// The first candidate is usually harmless, and one pass over the partitions is cheaper
 	// than an outlook. Otherwise, every node may have to be tried.
 	if len(p.byName) == 0 || len(nodes) != 1 {
-		p.byName[name] = p.cluster.Of(nodes)
+		p.byName[name] = p.cluster.PredictOutage(nodes)
 		return p.byName[name]
 	}
 	if p.outlook == nil {

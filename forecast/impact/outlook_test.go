@@ -37,7 +37,7 @@ func TestOutlookMatchesFullEvaluation(t *testing.T) {
 			for _, step := range cluster.Nodes() {
 				node := step.Node
 				got := outlook.without(node)
-				want := cluster.Of([]int32{node})
+				want := cluster.PredictOutage([]int32{node})
 				if losses := outlook.lossesWithout(node); losses != want.losses() {
 					t.Fatalf("losses of node %d after %v = %+v, want %+v",
 						node, cluster.restarted, losses, want.losses())

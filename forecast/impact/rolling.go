@@ -61,7 +61,7 @@ func (c *Cluster) Rolling() []Step {
 func (c *Cluster) Parallel() []*Next {
 	pending := c.nodesInService()
 	if reasons := c.reasonsToWait(pending); len(reasons) > 0 {
-		return []*Next{Wait(text.Some(reasons))}
+		return []*Next{Wait(text.JoinFirstTen(reasons))}
 	}
 
 	var steps []*Next
@@ -149,7 +149,7 @@ func (n *Next) StopOnImpact() *Next {
 		verb = "could" // the voters are unknown
 	}
 	reason := fmt.Sprintf("restarting %s %s affect availability, and no remaining node is safer: %s",
-		text.Nodes("node", n.Nodes), verb, strings.Join(text.Each(n.Report.lines(), strings.TrimSpace), "; "))
+		text.Nodes("node", n.Nodes), verb, strings.Join(text.FormatEach(n.Report.lines(), strings.TrimSpace), "; "))
 	return &Next{Version: 1, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
 }
 
@@ -166,7 +166,7 @@ func (n *Next) IsStopped() bool {
 func (c *Cluster) Next(restarted map[int32]bool, racks bool) *Next {
 	nodes := c.nodesInService()
 	if reasons := c.reasonsToWait(nodes); len(reasons) > 0 {
-		return Wait(text.Some(reasons))
+		return Wait(text.JoinFirstTen(reasons))
 	}
 
 	pending := slices.DeleteFunc(nodes, func(s Step) bool { return restarted[s.Node] })
@@ -258,7 +258,7 @@ func (c *Cluster) reasonsToWait(inService []Step) []string {
 	var reasons []string
 	if len(moving) > 0 {
 		reasons = append(reasons, fmt.Sprintf("a reassignment is still copying %s (%s) to %s",
-			text.Count(len(moving), "partition"), text.Some(moving),
+			text.Count(len(moving), "partition"), text.JoinFirstTen(moving),
 			text.Nodes("broker", sliceutil.SortedKeys(receivers))))
 	}
 	for _, id := range c.Silent {

@@ -37,7 +37,7 @@ type brokerState struct {
 }
 
 // canServe reports whether the broker is up and its replica of a partition is on a working disk.
-func (b brokerState) canServe(p *image.Partition) bool { return b.isUp && b.Keeps(p) }
+func (b brokerState) canServe(p *image.Partition) bool { return b.isUp && b.HasOnlineReplica(p) }
 
 // brokerStates returns the state of each registered broker, by ID.
 func (c *Cluster) brokerStates() map[int32]brokerState {

@@ -33,7 +33,7 @@ func (r *Report) Text() string {
 
 	if r.Already > 0 {
 		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage; see 'kraftctl inspect partitions "+
-			"--under-replicated'.\n", text.Are("other partition", r.Already))
+			"--under-replicated'.\n", text.CountWithVerb("other partition", r.Already))
 	}
 	if r.Pausing > 0 {
 		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session "+

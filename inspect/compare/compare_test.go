@@ -198,9 +198,9 @@ func TestMissingAndCorruptSnapshots(t *testing.T) {
 	original := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
 	openWithDamage := func(damages ...string) *metalog.Log {
 		files := original
-		for _, damage := range corpus.SpoiledDirectories {
+		for _, damage := range corpus.Corruptions {
 			if slices.Contains(damages, damage.Name) {
-				files = damage.Spoil(files)
+				files = damage.Apply(files)
 			}
 		}
 		log, err := metalog.OpenLog(files, "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
@@ -260,9 +260,9 @@ func TestDivergedLogs(t *testing.T) {
 	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a"))
 	second := first.Clone(2)
 	third := first.Clone(3)
-	first.Append(1, scramCredential(), topic("lost")).Heard(1, 1, 1)
-	second.Elect(2, 2, 1, 2, 3).Append(2, topic("kept")).Heard(2, 2, 2)
-	third.Elect(2, 2, 1, 2, 3).Heard(2, 2, 2)
+	first.Append(1, scramCredential(), topic("lost")).SetQuorumState(1, 1, 1)
+	second.Elect(2, 2, 1, 2, 3).Append(2, topic("kept")).SetQuorumState(2, 2, 2)
+	third.Elect(2, 2, 1, 2, 3).SetQuorumState(2, 2, 2)
 	logs := []*metalog.Log{first.Log(t), second.Log(t), third.Log(t)}
 
 	report := compareLogs(t, compare.Options{}, logs...)
@@ -287,7 +287,7 @@ func TestDivergedLogs(t *testing.T) {
 	for _, candidate := range report.Election {
 		chances[candidate.Voter] = candidate.Chance
 	}
-	wantChances := map[int32]copies.Chance{1: copies.Cannot, 2: copies.Can, 3: copies.Can}
+	wantChances := map[int32]copies.Chance{1: copies.CannotWin, 2: copies.CanWin, 3: copies.CanWin}
 	if !maps.Equal(chances, wantChances) {
 		t.Errorf("election chances = %v, want %v", chances, wantChances)
 	}
@@ -310,7 +310,7 @@ func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 
 	var logs []*metalog.Log
 	for _, name := range []string{"a", "b"} {
-		batch := record.AppendBatch(nil, record.NewBatch(0, 1, lab.Base), []record.Record{
+		batch := record.AppendBatch(nil, record.NewBatch(0, 1, lab.BaseTimestamp), []record.Record{
 			{Value: credential},
 			{Value: metadata.AppendFramed(nil, topic(name), 0), OffsetDelta: 1},
 		})
@@ -328,8 +328,8 @@ func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 
 func TestDamagedAndEmptyLogs(t *testing.T) {
 	intact := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
-	intact.Append(1, topic("a")).Append(1, topic("b")).Append(1, topic("c")).Heard(1, 1, -1)
-	damaged := intact.Clone(2).Flip(100)
+	intact.Append(1, topic("a")).Append(1, topic("b")).Append(1, topic("c")).SetQuorumState(1, 1, -1)
+	damaged := intact.Clone(2).FlipBit(100)
 	empty := lab.NewNode(3)
 
 	report := compareLogs(t, compare.Options{}, intact.Log(t), damaged.Log(t), empty.Log(t))
@@ -362,7 +362,7 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 // Node 2 has an empty disk and node 3 is behind. The snapshot of dead node 1 proves that a
 // record that both lack was committed.
 func TestLostMajority(t *testing.T) {
-	behind := lab.NewNode(3).Elect(1, 1, 1, 2, 3).Append(1, topic("a"), topic("b")).Heard(1, 1, 1)
+	behind := lab.NewNode(3).Elect(1, 1, 1, 2, 3).Append(1, topic("a"), topic("b")).SetQuorumState(1, 1, 1)
 	ahead := behind.Clone(1).Append(1, topic("c"))
 	ahead.Snapshot(4, 1)
 	empty := lab.NewNode(2)
@@ -376,7 +376,7 @@ func TestLostMajority(t *testing.T) {
 }
 
 func TestObserverAheadOfVoters(t *testing.T) {
-	voter := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a")).Heard(1, 1, -1)
+	voter := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a")).SetQuorumState(1, 1, -1)
 	broker := voter.Clone(9).Append(1, topic("b"))
 
 	report := compareLogs(t, compare.Options{}, voter.Log(t), voter.Clone(2).Log(t), broker.Log(t))
@@ -407,12 +407,12 @@ func TestInvalidInput(t *testing.T) {
 	}
 
 	_, err = compare.Copies(all, compare.Options{})
-	if !errors.Is(err, copies.ErrForeign) {
-		t.Errorf("logs of two clusters: error = %v, want %v", err, copies.ErrForeign)
+	if !errors.Is(err, copies.ErrDifferentClusters) {
+		t.Errorf("logs of two clusters: error = %v, want %v", err, copies.ErrDifferentClusters)
 	}
 	_, err = compare.Copies(all[:1], compare.Options{Dead: []int32{7}})
-	if !errors.Is(err, compare.ErrNoVoter) {
-		t.Errorf("dead node that is not a voter: error = %v, want %v", err, compare.ErrNoVoter)
+	if !errors.Is(err, compare.ErrNotVoter) {
+		t.Errorf("dead node that is not a voter: error = %v, want %v", err, compare.ErrNotVoter)
 	}
 }
 

@@ -119,11 +119,11 @@ func (r *Report) Agree() bool {
 	return r.Verdict.Complete && !r.hasCorruptSnapshot && !statesDiffer
 }
 
-// ErrNoVoter is returned if [Options.Dead] lists a node that is not a voter.
-var ErrNoVoter error = fault.New(fault.Usage, "pass only the IDs of voters to --dead", "not a voter")
+// ErrNotVoter is returned if [Options.Dead] lists a node that is not a voter.
+var ErrNotVoter error = fault.New(fault.Usage, "pass only the IDs of voters to --dead", "not a voter")
 
 // Copies compares the copies from one call to [copies.Read]. It returns an error that wraps
-// [copies.ErrForeign] or [ErrNoVoter], or an error from reading a log.
+// [copies.ErrDifferentClusters] or [ErrNotVoter], or an error from reading a log.
 func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 	a, err := copies.Assess(all, opts.Dead)
 	if err != nil {
@@ -131,7 +131,7 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 	}
 	for _, id := range opts.Dead {
 		if !slices.Contains(a.Voters, id) {
-			return nil, fmt.Errorf("node %d in --dead is %w (voters %s)", id, ErrNoVoter, text.IDList(a.Voters))
+			return nil, fmt.Errorf("node %d in --dead is %w (voters %s)", id, ErrNotVoter, text.IDList(a.Voters))
 		}
 	}
 
@@ -148,7 +148,7 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 		Committed:          a.Committed,
 		Conflict:           a.Conflict,
 		States:             []StateDifference{},
-		hasCorruptSnapshot: len(a.SayBroken()) > 0,
+		hasCorruptSnapshot: len(a.CorruptSnapshotAdvice()) > 0,
 	}
 	for _, c := range all {
 		report := newCopyReport(c, a)

@@ -172,7 +172,7 @@ func hashSnapshot(log *metalog.Log, name metalog.Name) uint64 {
 		}
 	}
 
-	if unfinished, err := f.Unfinished(); unfinished != nil || err != nil {
+	if unfinished, err := f.CheckFooter(); unfinished != nil || err != nil {
 		return 0
 	}
 	return sum

@@ -85,8 +85,8 @@ func tableRow(c CopyReport) []string {
 			c.AgreesUntil, text.Count(c.Lacks, "batch"), c.Extra)
 	}
 
-	offsets := copies.Span(c.StartOffset, c.EndOffset)
-	lastTime := cmp.Or(image.Time(int64(c.LastTime)), "-")
+	offsets := copies.FormatOffsets(c.StartOffset, c.EndOffset)
+	lastTime := cmp.Or(image.FormatTime(int64(c.LastTime)), "-")
 	return []string{node, role, offsets, fmt.Sprint(c.LastEpoch), lastTime, leader, votedFor, relation, c.Name}
 }
 
@@ -113,7 +113,7 @@ func (r *Report) writeLeaders(out io.Writer) {
 			if e.Leader >= 0 {
 				leader = fmt.Sprintf("node %d", e.Leader)
 			}
-			fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", e.Epoch, leader, copies.Span(e.Start, end))
+			fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", e.Epoch, leader, copies.FormatOffsets(e.Start, end))
 		}
 		return
 	}
@@ -147,7 +147,7 @@ func (r *Report) writeDifference(out io.Writer) {
 		v := s.Batch
 		fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n",
 			s.Copy, v.BaseOffset, v.LastOffset, v.LeaderEpoch,
-			image.Time(int64(v.Time)), v.Size, v.Position, v.File, v.CRC)
+			image.FormatTime(int64(v.Time)), v.Size, v.Position, v.File, v.CRC)
 		if v.Damage != "" {
 			fmt.Fprintf(out, "    corrupt: %s\n", v.Damage)
 		}
@@ -188,7 +188,7 @@ func formatChange(c image.Change) string {
 		return "- " + c.Path
 	}
 
-	fields := text.Each(c.Fields, func(f image.FieldChange) string {
+	fields := text.FormatEach(c.Fields, func(f image.FieldChange) string {
 		return strings.TrimSpace(fmt.Sprintf("%s %v → %v", f.Name, valueOrNone(f.Old), valueOrNone(f.New)))
 	})
 	return "~ " + c.Path + ": " + strings.Join(fields, ", ")
@@ -211,7 +211,7 @@ func (r *Report) writeElection(out io.Writer) {
 	unpredictable := false
 	for _, c := range r.Election {
 		why := text.Nodes("node", c.Grants) + " would vote for it"
-		if c.Chance == copies.Cannot {
+		if c.Chance == copies.CannotWin {
 			why = fmt.Sprintf("too few votes (%d needed); only %s", r.Majority, why)
 		}
 		if len(c.Refuses) > 0 {

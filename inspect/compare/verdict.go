@@ -37,7 +37,7 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		Missing:     append([]int32{}, a.Missing...),
 		Start:       append([]int32{}, a.Start...),
 		Hold:        append([]int32{}, a.Hold...),
-		Words:       a.Words(),
+		Words:       a.Explain(),
 	}
 	if a.Conflict == nil {
 		v.Trust = a.Best().Name
@@ -73,7 +73,7 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 	isStopped := func(id int32) bool { return !slices.Contains(running, id) }
 	allVotersRun := len(running) > 0 && !slices.ContainsFunc(a.Voters, isStopped)
 	if a.Conflict != nil || len(a.Hold) > 0 || !allVotersRun {
-		v.Words = append(v.Words, a.SayStart())
+		v.Words = append(v.Words, a.StartAdvice())
 	}
 	return v
 }

@@ -18,12 +18,12 @@ type Assessment struct {
 	// Ranked lists the copies, most recent first, regardless of the order of the input.
 	Ranked []*Copy
 
-	Voters    []int32 // voters according to the best copy that lists any
-	Dead      []int32 // voters that will not vote again
-	Surviving []int32 // voters that are not dead
-	Missing   []int32 // voters without a complete copy
-	Majority  int     // number of voters that form a majority
-	InLog     bool    // whether the log defines the voters (kraft.version 1)
+	Voters           []int32 // voters according to the best copy that lists any
+	Dead             []int32 // voters that will not vote again
+	Surviving        []int32 // voters that are not dead
+	Missing          []int32 // voters without a complete copy
+	Majority         int     // number of voters that form a majority
+	HasDynamicQuorum bool    // whether the log defines the voters (kraft.version 1)
 
 	// Earlier lists the voters before the last voter change if that change may not have
 	// been committed. In that case, both voter sets can have committed records.
@@ -49,12 +49,12 @@ type Assessment struct {
 	agreements map[[2]*Copy]Agreement // cached results of Agree
 }
 
-// ErrForeign is returned for copies that belong to different clusters.
-var ErrForeign error = fault.New(fault.Usage, "pass only log directories or archives from the same cluster",
+// ErrDifferentClusters is returned for copies that belong to different clusters.
+var ErrDifferentClusters error = fault.New(fault.Usage, "pass only log directories or archives from the same cluster",
 	"the metadata logs belong to different clusters")
 
 // AssessLogs reads and assesses logs, assuming that no node is dead. It returns an error
-// that wraps [ErrForeign], or an error from reading a log.
+// that wraps [ErrDifferentClusters], or an error from reading a log.
 func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 	copies, err := Read(logs)
 	if err != nil {
@@ -65,7 +65,7 @@ func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 
 // Assess compares the copies from one call to [Read] and sets their Findings. There must
 // be at least one copy. dead lists the nodes that will not run again; their copies still
-// count as evidence, and IDs of non-voters are ignored. The only error wraps [ErrForeign].
+// count as evidence, and IDs of non-voters are ignored. The only error wraps [ErrDifferentClusters].
 func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 	clusterID, err := commonClusterID(copies)
 	if err != nil {
@@ -114,7 +114,7 @@ func commonClusterID(copies []*Copy) (string, error) {
 			id = c.ClusterID
 		}
 		if c.ClusterID != "" && c.ClusterID != id {
-			return "", fmt.Errorf("%w (cluster ID %s, but %s in %s)", ErrForeign, id, c.ClusterID, c.Name)
+			return "", fmt.Errorf("%w (cluster ID %s, but %s in %s)", ErrDifferentClusters, id, c.ClusterID, c.Name)
 		}
 	}
 	return id, nil
@@ -123,8 +123,8 @@ func commonClusterID(copies []*Copy) (string, error) {
 // Best returns the most recent copy.
 func (a *Assessment) Best() *Copy { return a.Ranked[0] }
 
-// Has reports whether one of the copies belongs to node.
-func (a *Assessment) Has(node int32) bool {
+// HasCopyOf reports whether one of the copies belongs to node.
+func (a *Assessment) HasCopyOf(node int32) bool {
 	return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == node })
 }
 
@@ -152,10 +152,10 @@ func (a *Assessment) agree(ref, c *Copy) Agreement {
 	return agreement
 }
 
-// Further compares the valid parts of two copies by last epoch and end offset. The result
+// CompareRecency compares the valid parts of two copies by last epoch and end offset. The result
 // is positive if a is more recent than b, negative if it is older, and zero otherwise. A
 // copy that no node could start from is older than any usable copy.
-func Further(a, b *Copy) int {
+func CompareRecency(a, b *Copy) int {
 	return cmp.Or(compareBools(a.Prefix != nil, b.Prefix != nil), a.logEnd().Compare(b.logEnd()))
 }
 
@@ -163,12 +163,12 @@ func Further(a, b *Copy) int {
 // undamaged copies, then voters, then surviving nodes.
 func (a *Assessment) rank() {
 	// The tie-breakers need the voters, which come from the most recent copy.
-	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int { return Further(y, x) })
+	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int { return CompareRecency(y, x) })
 	a.selectVoters()
 
 	slices.SortFunc(a.Ranked, func(x, y *Copy) int {
 		return cmp.Or(
-			Further(y, x),
+			CompareRecency(y, x),
 			compareBools(x.isDamagedOrTruncated(), y.isDamagedOrTruncated()),
 			compareBools(!a.isVoter(x.NodeID), !a.isVoter(y.NodeID)),
 			compareBools(a.isDead(x.NodeID), a.isDead(y.NodeID)),
@@ -178,7 +178,7 @@ func (a *Assessment) rank() {
 	})
 }
 
-// selectVoters sets Voters, InLog, Majority and Surviving from the best copy that lists
+// selectVoters sets Voters, HasDynamicQuorum, Majority and Surviving from the best copy that lists
 // any voters. It prefers copies whose epochs are confirmed.
 func (a *Assessment) selectVoters() {
 	var source *Copy
@@ -194,7 +194,7 @@ func (a *Assessment) selectVoters() {
 	a.Voters = []int32{}
 	if source != nil {
 		a.Voters = sortedSet(source.Voters)
-		a.InLog = source.InLog
+		a.HasDynamicQuorum = source.HasDynamicQuorum
 	}
 	a.Majority = len(a.Voters)/2 + 1
 	a.Surviving = sliceutil.Reject(a.Voters, a.isDead)
@@ -207,7 +207,7 @@ func (a *Assessment) selectVoters() {
 // is enough: a leader among them can add or remove a voter and commit that change with a
 // majority of the new set (KIP-853). For example, voter 2 of [1,2] can remove voter 1.
 func (a *Assessment) canCommitAlone(subset, voters []int32) bool {
-	if a.InLog {
+	if a.HasDynamicQuorum {
 		return len(subset) >= (len(voters)+1)/2
 	}
 	return len(subset) >= len(voters)/2+1
@@ -216,7 +216,7 @@ func (a *Assessment) canCommitAlone(subset, voters []int32) bool {
 // withoutCompleteCopy returns those voters for which there is no complete copy.
 func (a *Assessment) withoutCompleteCopy(voters []int32) []int32 {
 	return sliceutil.Reject(voters, func(id int32) bool {
-		return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == id && c.Whole() })
+		return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == id && c.IsComplete() })
 	})
 }
 
@@ -277,7 +277,7 @@ type Loss struct {
 func (a *Assessment) Loss(c *Copy) Loss {
 	best := a.Best()
 	commonEnd := a.agree(best, c).Until
-	equalsBest := c == best || (Further(best, c) == 0 && commonEnd >= c.End)
+	equalsBest := c == best || (CompareRecency(best, c) == 0 && commonEnd >= c.End)
 
 	switch {
 	case a.Conflict != nil:

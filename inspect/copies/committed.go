@@ -192,7 +192,7 @@ func (a *Assessment) completeCopyEnds(voters []int32) map[int32]int64 {
 	ends := map[int32]int64{}
 	for _, id := range voters {
 		c := byVoter[id]
-		if c == nil || !c.Whole() {
+		if c == nil || !c.IsComplete() {
 			continue
 		}
 

@@ -147,8 +147,8 @@ func (a *Assessment) historyOf(ref *Copy, divergedAt int64) History {
 	return history
 }
 
-// Words returns paragraphs that describe the conflict and how to resolve it.
-func (c *Conflict) Words() []string {
+// Explain returns paragraphs that describe the conflict and how to resolve it.
+func (c *Conflict) Explain() []string {
 	headline := fmt.Sprintf("SPLIT BRAIN: the metadata logs diverge at offset %d into %d versions, and more "+
 		"than one version may contain committed records.", c.Offset, len(c.Histories))
 	lines := []string{headline}
@@ -160,7 +160,7 @@ func (c *Conflict) Words() []string {
 		}
 		lines = append(lines, fmt.Sprintf("The version of the log on %s has offsets %d to %d, ends in epoch %d, and "+
 			"was last written at %s.",
-			owners, c.Offset, history.End-1, history.LastEpoch, image.Time(int64(history.LastTime))))
+			owners, c.Offset, history.End-1, history.LastEpoch, image.FormatTime(int64(history.LastTime))))
 	}
 
 	lines = append(lines, c.Proofs...)

@@ -39,9 +39,9 @@ type Copy struct {
 	// Voters lists the voters at the end of the valid part, according to the last record
 	// that names them, or else according to the quorum-state file.
 	Voters []int32
-	// InLog reports whether the log, rather than the configuration, defines the voters
+	// HasDynamicQuorum reports whether the log, rather than the configuration, defines the voters
 	// (kraft.version 1).
-	InLog bool
+	HasDynamicQuorum bool
 	// Quorum is the node's quorum-state file, or nil if it is missing or unreadable.
 	Quorum *metalog.Quorum
 
@@ -175,7 +175,7 @@ func (c *Copy) resolveVoters(snapshots []metalog.Name, snapshotVoters map[metalo
 	switch {
 	case len(c.voterSets) > 0:
 		c.Voters = c.voterSets[len(c.voterSets)-1].ids
-		c.InLog = true
+		c.HasDynamicQuorum = true
 	case len(c.elections) > 0:
 		c.Voters = c.elections[len(c.elections)-1].voters
 	case c.Quorum != nil && len(c.Quorum.Voters) > 0:

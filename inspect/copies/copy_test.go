@@ -68,7 +68,7 @@ func TestVoteWhileReading(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	leader := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).Heard(2, 1, 1).Log(t)
+	leader := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).SetQuorumState(2, 1, 1).Log(t)
 
 	all, _ := readAndAssess(t, voter, leader)
 	if isOutdated(all[0]) {
@@ -96,9 +96,9 @@ func TestVoteInDamagedEpoch(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			node := func(id int32) *lab.Node { return lab.NewNode(id).ElectBy(test.first, 1, []int32{1, 2}, 1, 2, 3) }
 			all, assessment := readAndAssess(t,
-				node(1).ElectBy(test.corrupt, 1, []int32{1, 2}, 1, 2, 3).Heard(test.elected, 1, 1).Log(t),
-				node(2).Heard(test.restored, 1, 1).Log(t),
-				node(3).Heard(test.restored, 1, 1).Log(t),
+				node(1).ElectBy(test.corrupt, 1, []int32{1, 2}, 1, 2, 3).SetQuorumState(test.elected, 1, 1).Log(t),
+				node(2).SetQuorumState(test.restored, 1, 1).Log(t),
+				node(3).SetQuorumState(test.restored, 1, 1).Log(t),
 			)
 
 			if !isOutdated(all[1]) {
@@ -135,18 +135,18 @@ func TestRollbackWithoutLostVote(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			all, assessment := readAndAssess(t,
-				oldState(1).Heard(1, 3, -1).Log(t),
-				test.node2.Heard(1, 3, 3).Log(t),
-				current.Heard(1, 3, 3).Log(t),
+				oldState(1).SetQuorumState(1, 3, -1).Log(t),
+				test.node2.SetQuorumState(1, 3, 3).Log(t),
+				current.SetQuorumState(1, 3, 3).Log(t),
 			)
 
 			if !slices.Equal(assessment.Start, test.wantStart) {
 				t.Errorf("Start = %v, want %v", assessment.Start, test.wantStart)
 			}
-			if all[0].Whole() {
+			if all[0].IsComplete() {
 				t.Error("the copy of node 1 has no findings, want it to be incomplete")
 			}
-			if !all[2].Whole() {
+			if !all[2].IsComplete() {
 				t.Errorf("findings of node 3 = %v, want none", all[2].Findings)
 			}
 		})

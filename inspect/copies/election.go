@@ -5,9 +5,9 @@ type Chance string
 
 // The possible outcomes of an election for a candidate.
 const (
-	Can    Chance = "can-win"    // a majority of the voters is known to grant its vote
-	Might  Chance = "might-win"  // the outcome depends on voters whose copies are missing
-	Cannot Chance = "cannot-win" // the candidate is dead, or too few voters would grant their vote
+	CanWin    Chance = "can-win"    // a majority of the voters is known to grant its vote
+	MightWin  Chance = "might-win"  // the outcome depends on voters whose copies are missing
+	CannotWin Chance = "cannot-win" // the candidate is dead, or too few voters would grant their vote
 )
 
 // A Candidate is the predicted result for one voter if an election were held now.
@@ -67,11 +67,11 @@ func (a *Assessment) predictVotes(id int32, byVoter map[int32]*Copy) Candidate {
 	possibleVotes := len(candidate.Grants) + len(candidate.Unknown)
 	switch {
 	case candidate.Dead || possibleVotes < a.Majority:
-		candidate.Chance = Cannot
+		candidate.Chance = CannotWin
 	case len(candidate.Grants) >= a.Majority:
-		candidate.Chance = Can
+		candidate.Chance = CanWin
 	default:
-		candidate.Chance = Might
+		candidate.Chance = MightWin
 	}
 	return candidate
 }
@@ -84,8 +84,8 @@ func (a *Assessment) planStart() (start, hold []int32) {
 	for _, id := range a.Surviving {
 		// On startup, Kafka also removes valid batches if there is damage before them.
 		c := byVoter[id]
-		keepsAllRecords := c != nil && c.Whole() && c.logEnd().Compare(c.endAfterStartup) <= 0
-		if keepsAllRecords || !a.Has(id) {
+		keepsAllRecords := c != nil && c.IsComplete() && c.logEnd().Compare(c.endAfterStartup) <= 0
+		if keepsAllRecords || !a.HasCopyOf(id) {
 			start = append(start, id)
 		} else {
 			hold = append(hold, id)
@@ -98,14 +98,14 @@ func (a *Assessment) planStart() (start, hold []int32) {
 	return start, hold
 }
 
-// Even reports whether a.Start is not empty and the logs of all its voters are known to be
+// StartLogsAreEqual reports whether a.Start is not empty and the logs of all its voters are known to be
 // equally recent. Whichever of them wins then has every committed record, regardless of
 // which other nodes vote.
-func (a *Assessment) Even() bool {
+func (a *Assessment) StartLogsAreEqual() bool {
 	byVoter := a.voterCopies()
 	for _, id := range a.Start {
 		c := byVoter[id]
-		if c == nil || Further(c, byVoter[a.Start[0]]) != 0 {
+		if c == nil || CompareRecency(c, byVoter[a.Start[0]]) != 0 {
 			return false
 		}
 	}

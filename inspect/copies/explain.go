@@ -10,14 +10,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Words returns paragraphs that explain whether the best copy contains every committed
+// Explain returns paragraphs that explain whether the best copy contains every committed
 // record, and why.
-func (a *Assessment) Words() []string {
+func (a *Assessment) Explain() []string {
 	if len(a.Voters) == 0 {
 		return []string{"None of the metadata logs lists the voters, so it is unknown which records are committed."}
 	}
 	if a.Conflict != nil {
-		return a.Conflict.Words()
+		return a.Conflict.Explain()
 	}
 
 	lines := []string{a.describeCompleteness()}
@@ -196,9 +196,9 @@ func (a *Assessment) describeEpochWithoutRecords() string {
 	return ""
 }
 
-// SayStart returns a paragraph that explains which surviving voters can be started now,
+// StartAdvice returns a paragraph that explains which surviving voters can be started now,
 // and in which order.
-func (a *Assessment) SayStart() string {
+func (a *Assessment) StartAdvice() string {
 	voterCount := len(a.Voters)
 	survivors := "any voter"
 	if len(a.Surviving) > 0 {
@@ -243,16 +243,16 @@ func (a *Assessment) describeSafeStart() string {
 			"committed record.", nodes)
 	}
 
-	if unchecked := sliceutil.Reject(a.Start, a.Has); len(unchecked) > 0 {
+	if unchecked := sliceutil.Reject(a.Start, a.HasCopyOf); len(unchecked) > 0 {
 		advice += fmt.Sprintf(" This advice assumes a complete metadata log on %s, which kraftctl could not check "+
 			"because no log was provided.", text.Nodes("node", unchecked))
 	}
-	return strings.Join(append([]string{advice}, a.SayBroken()...), " ")
+	return strings.Join(append([]string{advice}, a.CorruptSnapshotAdvice()...), " ")
 }
 
-// SayBroken returns an instruction for each voter in a.Start whose newest snapshot is
+// CorruptSnapshotAdvice returns an instruction for each voter in a.Start whose newest snapshot is
 // corrupt. Such a node fails to start until the snapshot is removed.
-func (a *Assessment) SayBroken() []string {
+func (a *Assessment) CorruptSnapshotAdvice() []string {
 	var lines []string
 	byVoter := a.voterCopies()
 	for _, id := range a.Start {
@@ -265,8 +265,8 @@ func (a *Assessment) SayBroken() []string {
 	return lines
 }
 
-// Span formats the offsets from start up to end (exclusive), for example as "0-41".
-func Span(start, end int64) string {
+// FormatOffsets formats the offsets from start up to end (exclusive), for example as "0-41".
+func FormatOffsets(start, end int64) string {
 	switch {
 	case end <= 0:
 		return "none"
@@ -281,5 +281,5 @@ func formatTopics(names []string) string {
 	if len(names) == 1 {
 		return "topic " + names[0]
 	}
-	return "topics " + text.Some(names)
+	return "topics " + text.JoinFirstTen(names)
 }

@@ -62,9 +62,9 @@ func rule(slug, what, why, fix string) *finding.Rule {
 	return finding.Register(finding.Rule{Slug: slug, Severity: finding.Warning, What: what, Why: why, Fix: fix})
 }
 
-// Whole reports whether the copy is complete, that is, whether nothing suggests that its
+// IsComplete reports whether the copy is complete, that is, whether nothing suggests that its
 // node once had more records. The result is valid only after [Assess].
-func (c *Copy) Whole() bool { return len(c.Findings) == 0 }
+func (c *Copy) IsComplete() bool { return len(c.Findings) == 0 }
 
 func (c *Copy) hasFinding(r *finding.Rule) bool {
 	return slices.ContainsFunc(c.Findings, func(f finding.Finding) bool { return f.Rule == r.Slug })

@@ -26,7 +26,7 @@ func TestCopyWithDeletedSegmentIsIncomplete(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := assessment.Best(); c.Whole() != wantComplete {
+		if c := assessment.Best(); c.IsComplete() != wantComplete {
 			t.Errorf("with %s: got findings %v, want a complete copy: %t", leftover, c.Findings, wantComplete)
 		}
 	}

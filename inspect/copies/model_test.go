@@ -68,7 +68,7 @@ func checkRandomQuorum(t *testing.T, rt *rapid.T, isDynamic bool, counts map[str
 
 	// No checksum covers epochs, so a flipped bit can fabricate a vote.
 	if a.Conflict != nil && !anyDamaged(disks) {
-		rt.Fatalf("no node lost any state, but a conflict is reported: %v", a.Conflict.Words())
+		rt.Fatalf("no node lost any state, but a conflict is reported: %v", a.Conflict.Explain())
 	}
 	checkCommitted(rt, quorum, a)
 	checkLosses(rt, quorum, a)
@@ -124,7 +124,7 @@ func checkCommitted(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 	if a.Best().NodeID < 0 {
 		rt.Fatalf("the best copy %s has no node ID", a.Best().Name)
 	}
-	committed := raft.Epochs(quorum.Chosen())
+	committed := raft.Epochs(quorum.CommittedLog())
 	best := epochsOf(quorum, a.Best())
 
 	certain := int(a.Committed.Certain)
@@ -136,13 +136,13 @@ func checkCommitted(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 		rt.Fatalf("Possible = %d, but %v is committed", possible, committed)
 	}
 	if a.Complete && !hasPrefix(best, committed) {
-		rt.Fatalf("%v is reported as complete (%v), but %v is committed", best, a.Words(), committed)
+		rt.Fatalf("%v is reported as complete (%v), but %v is committed", best, a.Explain(), committed)
 	}
 }
 
 // checkLosses checks that each committed record that a copy lacks is in its reported loss.
 func checkLosses(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
-	committed := raft.Epochs(quorum.Chosen())
+	committed := raft.Epochs(quorum.CommittedLog())
 	for _, c := range a.Ranked {
 		loss := a.Loss(c)
 		epochs := epochsOf(quorum, c)
@@ -160,12 +160,12 @@ func checkLosses(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 // checkStart checks that any voter that can win an election among the voters that are safe
 // to start has all committed records.
 func checkStart(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
-	committed := raft.Epochs(quorum.Chosen())
+	committed := raft.Epochs(quorum.CommittedLog())
 	for _, candidate := range a.Start {
 		log := quorum.Nodes[candidate].Log
 		votes := 0
 		for _, voter := range a.Start {
-			if !raft.Further(quorum.Nodes[voter].Log, log) {
+			if !raft.IsMoreUpToDate(quorum.Nodes[voter].Log, log) {
 				votes++
 			}
 		}
@@ -187,13 +187,13 @@ func TestForgottenVotesInModel(t *testing.T) {
 			voters := rapid.IntRange(2, 5).Draw(rt, "voters")
 			observers := rapid.IntRange(0, 1).Draw(rt, "observers")
 			quorum := raft.New(voters, observers, false)
-			quorum.Forget(rt)
+			quorum.RollBackDisk(rt)
 			disks := quorum.Disks(rt, t, true)
 			if len(disks) == 0 {
 				return
 			}
 			a := assess(rt, disks)
-			if quorum.Forgot == 0 {
+			if quorum.LostData == 0 {
 				return
 			}
 

@@ -23,9 +23,9 @@ type Prefix struct {
 	Truncated bool
 }
 
-// Valid returns the valid part of the copy as a log of its own, which reads from the files
+// ValidLog returns the valid part of the copy as a log of its own, which reads from the files
 // of the copy. c.Prefix must not be nil.
-func (c *Copy) Valid() (*metalog.Log, error) {
+func (c *Copy) ValidLog() (*metalog.Log, error) {
 	files := map[string]source.Content{}
 	addFile := func(name string, piece Piece) {
 		files[path.Join(metalog.PartitionDir, name)] = source.Content{
@@ -180,7 +180,7 @@ func (c *Copy) readSnapshot(name metalog.Name) (sets []voterSet, isValid bool, e
 		}
 	}
 
-	unfinished, err := file.Unfinished()
+	unfinished, err := file.CheckFooter()
 	return sets, unfinished == nil, err
 }
 

@@ -30,7 +30,7 @@ func TestRecoveryInModel(t *testing.T) {
 				rapid.Check(t, func(rt *rapid.T) {
 					quorum := drawQuorum(rt, isDynamic)
 					if rapid.IntRange(0, 4).Draw(rt, "forget") == 0 {
-						quorum.Forget(rt)
+						quorum.RollBackDisk(rt)
 					}
 					counts[checkRecovery(t, rt, quorum)]++
 				})
@@ -45,7 +45,7 @@ func TestRecoveryInModel(t *testing.T) {
 func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.Options {
 	var newestLog []raft.Entry
 	for _, disk := range disks {
-		if log := quorum.Nodes[disk.ID].Log; raft.Further(log, newestLog) {
+		if log := quorum.Nodes[disk.ID].Log; raft.IsMoreUpToDate(log, newestLog) {
 			newestLog = log
 		}
 	}
@@ -80,7 +80,7 @@ func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) string {
 
 	var refusal *fault.Error
 	switch {
-	case errors.Is(err, compare.ErrNoVoter):
+	case errors.Is(err, compare.ErrNotVoter):
 		// Damage can hide the record that added a dead voter.
 		return "hidden voter"
 	case errors.As(err, &refusal):
@@ -98,7 +98,7 @@ func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) string {
 	}
 
 	checkAgreement(rt, plan, report)
-	if quorum.Forgot == 0 {
+	if quorum.LostData == 0 {
 		seed := openSeed(t, plan)
 		checkLossOfPlan(rt, quorum, plan, seed, anyDamaged(disks))
 		checkSeed(rt, quorum, plan, seed, anyDamaged(disks))
@@ -139,7 +139,7 @@ func differByAtMostOneBit(a, b []int32) bool {
 
 // checkLossOfPlan compares the loss that a plan reports with what was committed.
 func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *metalog.Log, isDamaged bool) {
-	committed := raft.Epochs(quorum.Chosen())
+	committed := raft.Epochs(quorum.CommittedLog())
 
 	// The records before the start of the seed's log are in a snapshot, and thus committed.
 	epochs := slices.Clone(committed[:plan.Seed.StartOffset])

@@ -12,8 +12,8 @@ import (
 // at which Kafka continued. See TestStartUpOnDamage in package conformance.
 func TestEndAfterStartupMatchesKafka(t *testing.T) {
 	files := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
-	for _, c := range corpus.SpoiledDirectories {
-		log, err := metalog.OpenLog(c.Spoil(files), "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
+	for _, c := range corpus.Corruptions {
+		log, err := metalog.OpenLog(c.Apply(files), "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -22,8 +22,8 @@ func TestEndAfterStartupMatchesKafka(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if got := copies[0].endAfterStartup.Offset; c.Starts && got != c.End {
-			t.Errorf("%s: end offset after startup = %d, want %d", c.Name, got, c.End)
+		if got := copies[0].endAfterStartup.Offset; c.Starts && got != c.EndOffset {
+			t.Errorf("%s: end offset after startup = %d, want %d", c.Name, got, c.EndOffset)
 		}
 	}
 }

@@ -217,7 +217,7 @@ func appendFields(line, object []byte, omitted []string) []byte {
 // isPlain reports whether s can be printed without quotes, because it cannot be mistaken
 // for another field or for null.
 func isPlain(s string) bool {
-	return s != "" && s != "null" && text.Plain(s) == len(s) && !strings.ContainsAny(s, ` "\=`)
+	return s != "" && s != "null" && text.PrintablePrefixLen(s) == len(s) && !strings.ContainsAny(s, ` "\=`)
 }
 
 func quoteUnlessPlain(s string) string {

@@ -8,7 +8,7 @@
 // masked unless [Options.ShowSecrets] is set.
 //
 // Most records identify a topic only by its ID. To filter or print by topic name, first
-// call [Learn] on the files that [Naming] returns.
+// call [LearnTopics] on the files that [TopicSourceFiles] returns.
 //
 // A log can have hundreds of millions of records, so the text and JSON formats append to
 // reused buffers and avoid allocating for each record.

@@ -29,7 +29,7 @@ type Options struct {
 	Limit   int64 // the maximum number of records, or of batches with HeadersOnly; 0 means no limit
 	Workers int   // the number of formatting goroutines; values below 1 mean 1
 
-	// TopicNames receives the names that [Learn] and a compact dump find. If it is nil,
+	// TopicNames receives the names that [LearnTopics] and a compact dump find. If it is nil,
 	// topics are printed by ID.
 	TopicNames TopicNames
 }
@@ -98,9 +98,9 @@ func (d *dumper) printFile(f *metalog.File) error {
 	switch {
 	case kind == metalog.OffsetIndex || kind == metalog.TimeIndex:
 		return d.printIndex(f)
-	case kind != metalog.Other && !kind.Records():
+	case kind != metalog.Other && !kind.HasRecords():
 		return fault.New(fault.Usage, otherToolsHint, "cannot dump %s: %s files contain no records", f.Path, kind)
-	case f.OfTopic && coordinatorTopicOf(f) == nil:
+	case f.IsTopic && coordinatorTopicOf(f) == nil:
 		return fault.New(fault.Usage, otherToolsHint,
 			"cannot dump %s: the file belongs to a regular topic, not the metadata log", f.Path)
 	}
@@ -177,7 +177,7 @@ func (d *dumper) reportUnfinished(f *metalog.File) error {
 	if d.reachedLimit() {
 		return nil
 	}
-	damage, err := f.Unfinished()
+	damage, err := f.CheckFooter()
 	if damage == nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (d *dumper) preparePrinters() []*printer {
 		p := &printer{dumper: d, view: newRecordView(d.topic)}
 		// A record that is printed from the cache is not decoded.
 		if d.topic == nil && !d.opts.Filter.needsFields() && !d.opts.Compact {
-			p.view.partitionCache = new(metadata.Alike[[]byte])
+			p.view.partitionCache = new(metadata.PartitionCache[[]byte])
 		}
 		d.printers = append(d.printers, p)
 	}

@@ -37,10 +37,10 @@ func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *dump.Topic {
 	t.Helper()
 	topic := dump.NewTopic(pattern)
 	opts := &dump.Options{Filter: dump.Filter{Topic: topic}, Workers: 2}
-	if err := dump.Learn([]*metalog.File{openFile(t, fsys, logFile)}, opts); err != nil {
+	if err := dump.LearnTopics([]*metalog.File{openFile(t, fsys, logFile)}, opts); err != nil {
 		t.Fatal(err)
 	}
-	if !topic.Known() {
+	if !topic.HasID() {
 		t.Fatalf("topic %s was not found", pattern)
 	}
 	return topic

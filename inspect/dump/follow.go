@@ -117,7 +117,7 @@ func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval t
 
 // listThroughNextSegment lists log again, up to the first segment that starts after offset.
 func listThroughNextSegment(log *metalog.Log, offset int64) (*metalog.Log, error) {
-	log, err := log.Again()
+	log, err := log.Reopen()
 	if err != nil {
 		return nil, err
 	}

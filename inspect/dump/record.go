@@ -32,7 +32,7 @@ type recordView struct {
 
 	// Many partition records differ only in their topic and partition IDs. partitionCache,
 	// if not nil, holds the JSON of their other fields, so that they need not be decoded.
-	partitionCache *metadata.Alike[[]byte]
+	partitionCache *metadata.PartitionCache[[]byte]
 	cachedFields   []byte // the cache entry for the current record, or nil
 
 	envelope envelopeCache
@@ -97,7 +97,7 @@ func (r *recordView) identify() {
 func (r *recordView) loadCachedFields() (found bool) {
 	r.cachedFields = nil
 	if r.partitionCache != nil && !r.typ.Control {
-		r.cachedFields, found = r.partitionCache.Of(r.rec.Value)
+		r.cachedFields, found = r.partitionCache.Get(r.rec.Value)
 	}
 	return found
 }
@@ -156,7 +156,7 @@ func (r *recordView) appendData(dst []byte, showSecrets bool) []byte {
 	start := len(dst)
 	dst = r.value.Record.AppendJSON(dst, r.value.Version)
 	if r.partitionCache != nil {
-		r.partitionCache.Keep(r.rec.Value, func() []byte {
+		r.partitionCache.Put(r.rec.Value, func() []byte {
 			var buf [80]byte // enough for the JSON of the two IDs
 			ids := metadata.AppendPartition(buf[:0], r.rec.Value)
 			return bytes.Clone(dst[start+len(ids):])

@@ -100,7 +100,7 @@ func testSeeking(t *testing.T, clockSkew time.Duration) {
 		maxOverhead = 5 << 20 // bytes that may be read in addition to the selected records
 	)
 	dir := t.TempDir()
-	simulation := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 5, Behind: clockSkew.Milliseconds()}
+	simulation := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 5, ClockSkew: clockSkew.Milliseconds()}
 	if err := simulate.Write(filepath.Join(dir, name), simulation); err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ type Topic struct {
 	ids   map[metadata.UUID]bool
 }
 
-// NewTopic returns a selector for a topic name, topic ID or glob pattern. Call [Learn] to
+// NewTopic returns a selector for a topic name, topic ID or glob pattern. Call [LearnTopics] to
 // resolve it to the names and IDs in a log.
 func NewTopic(pattern string) *Topic {
 	t := &Topic{glob: pattern, names: map[string]bool{pattern: true}, ids: map[metadata.UUID]bool{}}
@@ -40,8 +40,8 @@ func NewTopic(pattern string) *Topic {
 	return t
 }
 
-// Known reports whether t has at least one topic ID, either given or found by [Learn].
-func (t *Topic) Known() bool { return len(t.ids) > 0 }
+// HasID reports whether t has at least one topic ID, either given or found by [LearnTopics].
+func (t *Topic) HasID() bool { return len(t.ids) > 0 }
 
 // matchesName reports whether t selects the topic with the given name.
 func (t *Topic) matchesName(name string) bool {
@@ -72,10 +72,10 @@ func (t *Topic) matchesRecord(rec metadata.Record) bool {
 	return false
 }
 
-// Naming returns the files that [Learn] must read to resolve the topics in the records that
+// TopicSourceFiles returns the files that [LearnTopics] must read to resolve the topics in the records that
 // filter selects: the newest valid snapshot before the selection, and the segments from
 // there to the end of the selection. Without such a snapshot, all snapshots are included.
-func Naming(log *metalog.Log, filter *Filter) []metalog.Name {
+func TopicSourceFiles(log *metalog.Log, filter *Filter) []metalog.Name {
 	selectionStart := int64(-1)
 	needed := metalog.Whole()
 	if selected := filter.Range; selected != nil {
@@ -89,7 +89,7 @@ func Naming(log *metalog.Log, filter *Filter) []metalog.Name {
 	}
 
 	// Errors are ignored, because reading more files gives the same result.
-	if selectionStart >= 0 && !log.OfTopic {
+	if selectionStart >= 0 && !log.IsTopic {
 		base, err := log.Start(metalog.Until(selectionStart))
 		if err == nil && base.HasSnapshot && base.Offset <= selectionStart {
 			needed.From = base.Offset
@@ -99,9 +99,9 @@ func Naming(log *metalog.Log, filter *Filter) []metalog.Name {
 	return append(Files(log, &Filter{Range: &needed}), log.Snapshots...)
 }
 
-// Learn scans files for pairs of topic name and ID, and adds them to opts.TopicNames and
+// LearnTopics scans files for pairs of topic name and ID, and adds them to opts.TopicNames and
 // opts.Filter.Topic, either of which may be nil. Damaged batches are skipped.
-func Learn(files []*metalog.File, opts *Options) error {
+func LearnTopics(files []*metalog.File, opts *Options) error {
 	for _, f := range files {
 		end, err := f.Size()
 		if err == nil && f.Name.Kind == metalog.Segment {
@@ -126,7 +126,7 @@ func Learn(files []*metalog.File, opts *Options) error {
 	return nil
 }
 
-// A topicScanner is the [metalog.Work] worker of [Learn].
+// A topicScanner is the [metalog.Work] worker of [LearnTopics].
 type topicScanner struct {
 	topic *Topic // nil if only the names are wanted
 	names TopicNames

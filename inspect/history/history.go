@@ -2,7 +2,7 @@
 // can be a topic, partition, broker, configuration, user, voter or anything else that has a
 // path in the tree of an [image.Image].
 //
-// [Path] expands what a user types into such a path. [Of] replays the metadata log and compares
+// [ExpandPath] expands what a user types into such a path. [Replay] replays the metadata log and compares
 // the subtree at the path before and after each record that can affect it. [Between] compares two
 // states instead, and [Writer] prints the results of both.
 package history
@@ -39,10 +39,10 @@ type Change struct {
 	Paths   []image.Change `json:"changes"`
 }
 
-// Of replays a range of a log and calls onChange for each change at or below path. It skips
+// Replay replays a range of a log and calls onChange for each change at or below path. It skips
 // corrupt regions after passing them to onDamage. It returns the first I/O error, or the first
 // error that onChange returns.
-func Of(
+func Replay(
 	log *metalog.Log, path string, within metalog.Range,
 	onDamage func(*metalog.Damage), onChange func(*Change) error,
 ) error {
@@ -74,7 +74,7 @@ func Of(
 func Between(from, to *image.Image, path string) iter.Seq[image.Change] {
 	return func(yield func(image.Change) bool) {
 		for change := range image.Changes(from, to) {
-			if Under(change.Path, path) && !yield(change) {
+			if IsAtOrBelow(change.Path, path) && !yield(change) {
 				return
 			}
 		}
@@ -112,7 +112,7 @@ func newWatcher(path string, onChange func(*Change) error) *watcher {
 		return w.overlaps("/" + top)
 	}
 	for _, recordType := range metadata.Types() {
-		touched := w.builder.Image().Touches(recordType.New())
+		touched := w.builder.Image().AffectedPaths(recordType.New())
 		w.irrelevantTypes[recordType.APIKey] = len(touched) > 0 && !slices.ContainsFunc(touched, sharesTopDirectory)
 	}
 	return w
@@ -120,7 +120,7 @@ func newWatcher(path string, onChange func(*Change) error) *watcher {
 
 // overlaps reports whether a change to path can change the watched path.
 func (w *watcher) overlaps(path string) bool {
-	return Under(path, w.path) || Under(w.path, path)
+	return IsAtOrBelow(path, w.path) || IsAtOrBelow(w.path, path)
 }
 
 // canSkip reports whether an encoded record does not have to be replayed. Most records of a log
@@ -142,7 +142,7 @@ func (w *watcher) canSkip(value []byte) bool {
 
 	rec, _, _ := w.decoder.Decode(value) // the replay reports a corrupt record
 	topic, ok := rec.(*metadata.TopicRecord)
-	if ok && slices.ContainsFunc(w.builder.Image().Touches(topic), w.overlaps) {
+	if ok && slices.ContainsFunc(w.builder.Image().AffectedPaths(topic), w.overlaps) {
 		w.relevantTopics[topic.TopicId] = true
 	}
 	return false
@@ -225,13 +225,13 @@ func (w *watcher) affectedPaths(step *metalog.Step) []string {
 	}
 
 	var paths []string
-	for _, touched := range w.builder.Image().Touches(rec) {
+	for _, touched := range w.builder.Image().AffectedPaths(rec) {
 		switch {
-		case Under(touched, topicsByID) && !Under(w.path, topicsByID):
+		case IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID):
 			// The tree lists each topic twice. Report the change only under the topic's name.
-		case Under(touched, w.path):
+		case IsAtOrBelow(touched, w.path):
 			paths = append(paths, touched)
-		case Under(w.path, touched):
+		case IsAtOrBelow(w.path, touched):
 			paths = append(paths, w.path)
 		}
 	}

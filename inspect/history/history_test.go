@@ -41,7 +41,7 @@ func writeHistory(t *testing.T, writer history.Writer, log *metalog.Log, path st
 	}
 	ignoreDamage := func(*metalog.Damage) {}
 
-	if err := history.Of(log, history.Path(path), metalog.Whole(), ignoreDamage, write); err != nil {
+	if err := history.Replay(log, history.ExpandPath(path), metalog.Whole(), ignoreDamage, write); err != nil {
 		t.Fatalf("Of(%q): %v", path, err)
 	}
 	return out.String()
@@ -141,7 +141,7 @@ func TestPathExpandsShortForms(t *testing.T) {
 		"user":                     "/users",
 	}
 	for input, want := range wantByInput {
-		if got := history.Path(input); got != want {
+		if got := history.ExpandPath(input); got != want {
 			t.Errorf("Path(%q) = %q, want %q", input, got, want)
 		}
 	}

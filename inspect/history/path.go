@@ -40,7 +40,7 @@ var kafkaShellPrefixes = []struct{ kafka, kraftctl string }{
 	{kafka: "/producerIds/nextProducerId", kraftctl: "/producerIds"},
 }
 
-// Path expands a path that a user typed into a path in the tree of an [image.Image]. For example,
+// ExpandPath expands a path that a user typed into a path in the tree of an [image.Image]. For example,
 // all of the following become "/topics/byName/orders/0":
 //
 //	orders/0
@@ -48,7 +48,7 @@ var kafkaShellPrefixes = []struct{ kafka, kraftctl string }{
 //	partition/orders-0
 //	/topics/orders/0
 //	/image/topics/byName/orders/0  (as in kafka-metadata-shell)
-func Path(input string) string {
+func ExpandPath(input string) string {
 	isAbsolute := strings.HasPrefix(input, "/")
 	path := "/" + strings.Trim(input, "/")
 	first, rest, _ := strings.Cut(path[1:], "/")
@@ -112,8 +112,8 @@ func PartitionPath(path string) (string, bool) {
 	return fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition), true
 }
 
-// Under reports whether path is dir or a descendant of dir.
-func Under(path, dir string) bool {
+// IsAtOrBelow reports whether path is dir or a descendant of dir.
+func IsAtOrBelow(path, dir string) bool {
 	dir = strings.TrimSuffix(dir, "/")
 	return path == dir || strings.HasPrefix(path, dir+"/")
 }

@@ -124,14 +124,14 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 		count++
 		rec := c.records.Record()
 
-		isFirstInChunk := c.chunk.First == ""
+		isFirstInChunk := c.chunk.FirstType == ""
 		if recordType := batch.TypeOf(rec); recordType != c.currentType || isFirstInChunk {
 			c.switchType(recordType)
 		}
 		*c.currentCount++
 
-		// metadata.Plain confirms most records much faster than decoding them does.
-		if c.decodesRecords && (batch.Control() || !metadata.Plain(rec.Value)) {
+		// metadata.IsCertainlyValid confirms most records much faster than decoding them does.
+		if c.decodesRecords && (batch.Control() || !metadata.IsCertainlyValid(rec.Value)) {
 			c.decodeRecord(batch, rec)
 		}
 	}
@@ -139,7 +139,7 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 
 	// Compaction leaves gaps in the batches of a topic, but the metadata log is never compacted.
 	err := c.records.Err()
-	if err == nil && count != int64(batch.LastOffsetDelta)+1 && !batch.File.OfTopic {
+	if err == nil && count != int64(batch.LastOffsetDelta)+1 && !batch.File.IsTopic {
 		err = fmt.Errorf("the batch covers offsets %d to %d, but its record count is %d",
 			batch.BaseOffset, batch.LastOffset(), count)
 	}
@@ -152,10 +152,10 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 // switchType makes recordType the type whose records are being counted.
 func (c *counter) switchType(recordType metalog.RecordType) {
 	name := recordType.String()
-	if c.chunk.First == "" {
-		c.chunk.First = name
+	if c.chunk.FirstType == "" {
+		c.chunk.FirstType = name
 	}
-	c.chunk.Last = name
+	c.chunk.LastType = name
 
 	if c.countByType[name] == nil {
 		c.countByType[name] = new(int64)
@@ -176,7 +176,7 @@ func (c *counter) decodeRecord(batch *metalog.Batch, rec *record.Record) {
 	} else if unknown, ok := decoded.Record.(*metadata.Unknown); ok {
 		unsupported = errors.New(unknown.String())
 	} else if name := userChosenName(decoded.Record); !utf8.ValidString(name) {
-		corruption = fmt.Errorf("the name %q in a %s %w", name, batch.TypeOf(rec), ErrText)
+		corruption = fmt.Errorf("the name %q in a %s %w", name, batch.TypeOf(rec), ErrInvalidUTF8)
 	}
 
 	offset := batch.Offset(rec)
@@ -221,10 +221,10 @@ func (c *counter) Deliver() (bool, error) {
 		if total.FirstOffset < 0 {
 			total.FirstOffset = chunk.FirstOffset
 			total.FirstTime = chunk.FirstTime
-			total.First = chunk.First
+			total.FirstType = chunk.FirstType
 		}
 		total.NextOffset = chunk.NextOffset
-		total.Last = chunk.Last
+		total.LastType = chunk.LastType
 		total.FirstTime = min(total.FirstTime, chunk.FirstTime)
 		total.LastTime = max(total.LastTime, chunk.LastTime)
 		total.Batches += chunk.Batches

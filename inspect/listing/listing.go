@@ -22,14 +22,14 @@ const (
 	Active  State = "active"  // the segment to which the node appends
 	Deleted State = "deleted" // Kafka has marked the file for deletion
 	Partial State = "partial" // a snapshot that is being written or was never finished
-	Broken  State = "damaged" // the file contains corrupt data
+	Corrupt State = "damaged" // the file contains corrupt data
 )
 
 // MaxDamage is the maximum length of [Summary.Damage].
 const MaxDamage = 1000
 
-// ErrText reports that a name in a record is not valid UTF-8.
-var ErrText = errors.New("is not valid UTF-8")
+// ErrInvalidUTF8 reports that a name in a record is not valid UTF-8.
+var ErrInvalidUTF8 = errors.New("is not valid UTF-8")
 
 // Summary describes the content of a segment or snapshot.
 type Summary struct {
@@ -72,8 +72,8 @@ type Summary struct {
 	Unknown      *metalog.Damage
 	UnknownCount int64
 
-	// First and Last are the types of the first and last record, or "" if there are no records.
-	First, Last string
+	// FirstType and LastType are the types of the first and last record, or "" if there are no records.
+	FirstType, LastType string
 }
 
 // Epoch is a leader epoch with its first offset in a file.
@@ -187,7 +187,7 @@ func stateOf(summary *Summary) State {
 	case summary.Name.Partial:
 		return Partial
 	case summary.DamageCount > 0:
-		return Broken
+		return Corrupt
 	default:
 		return Sealed
 	}

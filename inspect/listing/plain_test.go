@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// Summarize does not decode the records that metadata.Plain accepts. The tests in this file
+// Summarize does not decode the records that metadata.IsCertainlyValid accepts. The tests in this file
 // verify that this shortcut never hides a corrupt or unknown record.
 
 // A record value starts with the frame version, the API key and the record version.
@@ -48,9 +48,9 @@ func realRecordValues(tb testing.TB) [][]byte {
 	return values
 }
 
-// checkPlainIsDecodable fails if metadata.Plain accepts a value that the decoder does not.
+// checkPlainIsDecodable fails if metadata.IsCertainlyValid accepts a value that the decoder does not.
 func checkPlainIsDecodable(t *testing.T, value []byte) {
-	if len(value) < headerLength || !metadata.Plain(value) {
+	if len(value) < headerLength || !metadata.IsCertainlyValid(value) {
 		return
 	}
 	rec, _, err := metadata.Decode(value)
@@ -88,7 +88,7 @@ func TestPlainRejectsCorruptedRecords(t *testing.T) {
 func TestPlainAcceptsFrequentRecordTypes(t *testing.T) {
 	acceptedAPIKeys := map[int16]bool{}
 	for _, value := range realRecordValues(t) {
-		if metadata.Plain(value) {
+		if metadata.IsCertainlyValid(value) {
 			acceptedAPIKeys[int16(value[apiKeyIndex])] = true
 		}
 	}

@@ -82,7 +82,7 @@ func (c *checker) corruptCheckpointFinding() Finding {
 
 	f.Fix = "The node has never run, so delete the files that formatting created and format the node again."
 	if !c.logIsEmpty() || c.fetchesInitialRecords() {
-		f.Fix = "Rename bootstrap.checkpoint, which the metadata log no longer needs: " + text.Aside(path)
+		f.Fix = "Rename bootstrap.checkpoint, which the metadata log no longer needs: " + text.MoveAsideCommand(path)
 	}
 	return f
 }

@@ -62,7 +62,7 @@ func newChecker(log *metalog.Log, opts Options) *checker {
 			Findings:  []Finding{},
 			Files:     []FileUse{},
 			Steps:     []Step{},
-			Raises:    []Raise{},
+			Raises:    []FeatureUpgrade{},
 		},
 		rel:  opts.Release,
 		node: &config.Node{},

@@ -46,8 +46,8 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	topics := slices.Sorted(maps.Keys(invalid))
 
 	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but %s below that",
-		version, key, minimum, text.Are("topic", len(topics)))
-	f = f.WithEvidence(text.Some(text.Each(topics, func(topic string) string {
+		version, key, minimum, text.CountWithVerb("topic", len(topics)))
+	f = f.WithEvidence(text.JoinFirstTen(text.FormatEach(topics, func(topic string) string {
 		return fmt.Sprintf("topic %s has %s=%s", topic, key, invalid[topic])
 	})))
 
@@ -57,7 +57,7 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	}
 	command := alter(text.ShellQuote(topics[0]))
 	if len(topics) > 1 {
-		listed := text.Each(topics[:min(len(topics), maxTopicsInFix)], text.ShellQuote)
+		listed := text.FormatEach(topics[:min(len(topics), maxTopicsInFix)], text.ShellQuote)
 		command = fmt.Sprintf("for topic in %s; do %s; done", strings.Join(listed, " "), alter(`"$topic"`))
 	}
 	f.Fix = "Raise " + key + " while the brokers run Kafka 4.0 or earlier, then repeat this check: " + command
@@ -96,7 +96,7 @@ func (c *checker) checkTopics() error {
 	if !c.loaded.sawInvalidTopicConfig || c.loaded.damaged {
 		return nil
 	}
-	states := image.States{Log: c.log, Skip: metadata.OfPartition}
+	states := image.States{Log: c.log, Skip: metadata.IsValidPartitionRecord}
 	state, err := states.Before(image.End)
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ func damageFinding(path string, kind metalog.Kind, problem *verify.Problem) Find
 	}
 
 	if advice, ok := renameAdvice[kind]; ok {
-		f.Fix = advice + ": " + text.Aside(path)
+		f.Fix = advice + ": " + text.MoveAsideCommand(path)
 	}
 	if problem.Kind == verify.MissingSegment {
 		f.Fix = "If the active controller has the complete metadata log, start this node to fetch the missing " +

@@ -159,7 +159,7 @@ func TestLogLargerThanReadBuffer(t *testing.T) {
 
 func TestSuggestedUpgrades(t *testing.T) {
 	report := check(t, newDirectory(nil, batch(1, metadataVersion(25))), "4.2")
-	want := []preflight.Raise{
+	want := []preflight.FeatureUpgrade{
 		{Name: "metadata.version", From: 25, To: 29, Back: true},
 		{Name: "kraft.version", From: 0, To: 1, Back: false},
 		{Name: "transaction.version", From: 0, To: 2, Back: true},

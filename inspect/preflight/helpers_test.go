@@ -107,7 +107,7 @@ func hasFinding(r *preflight.Report, rule string) bool {
 
 // hasUpgrade reports whether the report suggests an upgrade of the feature.
 func hasUpgrade(r *preflight.Report, feature string) bool {
-	return slices.ContainsFunc(r.Raises, func(u preflight.Raise) bool { return u.Name == feature })
+	return slices.ContainsFunc(r.Raises, func(u preflight.FeatureUpgrade) bool { return u.Name == feature })
 }
 
 // summarizeFindings lists the effect, rule and offset (if any) of each finding, as in

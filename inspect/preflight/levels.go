@@ -98,8 +98,8 @@ func (c *checker) acceptRegisteredLevel() {
 
 // possibleUpgrades returns the features that can be upgraded once all nodes run the
 // release, starting with metadata.version. The result is never nil.
-func (c *checker) possibleUpgrades() []Raise {
-	upgrades := []Raise{}
+func (c *checker) possibleUpgrades() []FeatureUpgrade {
+	upgrades := []FeatureUpgrade{}
 	current, hasVersion := c.loaded.levels[release.MetadataVersionFeature]
 	if c.Verdict == Fails || !hasVersion {
 		return upgrades
@@ -107,7 +107,7 @@ func (c *checker) possibleUpgrades() []Raise {
 
 	target := defaultLevel(c.rel)
 	if current < target {
-		upgrades = append(upgrades, Raise{
+		upgrades = append(upgrades, FeatureUpgrade{
 			Name:      release.MetadataVersionFeature,
 			From:      current,
 			To:        target,
@@ -125,7 +125,7 @@ func (c *checker) possibleUpgrades() []Raise {
 		from := c.loaded.levels[feature.Name]
 		to := feature.Default(c.rel, target)
 		if from < to {
-			upgrades = append(upgrades, Raise{Name: feature.Name, From: from, To: to, Back: !isKRaftVersion})
+			upgrades = append(upgrades, FeatureUpgrade{Name: feature.Name, From: from, To: to, Back: !isKRaftVersion})
 		}
 	}
 	return upgrades

@@ -44,7 +44,7 @@ func (c *checker) spanToScan() metalog.Span {
 	}
 
 	span.LeaveEncoded = func(value []byte) bool {
-		return c.loaded.isSupportedPartition(value) && c.builder.Repeated(value)
+		return c.loaded.isSupportedPartition(value) && c.builder.IsRepeatedPartition(value)
 	}
 	return span
 }

@@ -109,7 +109,7 @@ func (s *scanner) isSupportedPartition(value []byte) bool {
 // skipPartition reports whether value is a partition record that need not be decoded, and
 // counts it if so. Such records make up most of a log.
 func (s *scanner) skipPartition(value []byte) bool {
-	if !s.isSupportedPartition(value) || !metadata.Plain(value) {
+	if !s.isSupportedPartition(value) || !metadata.IsCertainlyValid(value) {
 		return false
 	}
 	s.records++
@@ -371,7 +371,7 @@ func (s *scanner) checkMigrationState(r *metalog.Record, state int8) {
 	}
 
 	f := zkMigration.at("", "the ZooKeeper migration is not finished (state %s)",
-		image.Name(image.MigrationStates, state))
+		image.EnumName(image.MigrationStates, state))
 	f.Evidence = []string{
 		fmt.Sprintf("Kafka %s will ignore the migration and continue in KRaft mode", s.rel),
 		"the cluster will lose the brokers that are still in ZooKeeper mode, and you cannot roll back to ZooKeeper",

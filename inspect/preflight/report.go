@@ -15,7 +15,7 @@ const (
 	LoadsIgnoring Verdict = "loads-but-ignores" // the release starts but ignores some metadata
 	Damaged       Verdict = "damaged"           // damaged files are the only obstacle
 	Fails         Verdict = "does-not-load"     // the release fails to start
-	MustNot       Verdict = "must-not-start"    // the node would start, but lose data or never become ready
+	MustNotStart  Verdict = "must-not-start"    // the node would start, but lose data or never become ready
 )
 
 // An Effect is the consequence of a finding for the node.
@@ -44,19 +44,19 @@ const (
 // A Report is the result of checking one directory against one release. Its JSON form is
 // stable at version 1.
 type Report struct {
-	Version   int       `json:"version"`
-	Directory string    `json:"directory"`    // path of the log directory, for messages
-	Release   string    `json:"kafkaVersion"` // release that was checked, such as "4.3"
-	Observed  string    `json:"observed"`     // patch release on which the behavior was observed
-	Verdict   Verdict   `json:"verdict"`
-	NodeID    *int32    `json:"nodeId,omitempty"`
-	ClusterID string    `json:"clusterId,omitempty"`
-	Reads     Reads     `json:"reads"`    // what the release would load
-	Features  []Feature `json:"features"` // feature levels that the release would load, by name
-	Findings  []Finding `json:"findings"` // in the order in which the node encounters them
-	Files     []FileUse `json:"files"`    // how the release would use each file
-	Steps     []Step    `json:"steps"`    // what to do before starting the release
-	Raises    []Raise   `json:"raises"`   // optional upgrades once all nodes run the release
+	Version   int              `json:"version"`
+	Directory string           `json:"directory"`    // path of the log directory, for messages
+	Release   string           `json:"kafkaVersion"` // release that was checked, such as "4.3"
+	Observed  string           `json:"observed"`     // patch release on which the behavior was observed
+	Verdict   Verdict          `json:"verdict"`
+	NodeID    *int32           `json:"nodeId,omitempty"`
+	ClusterID string           `json:"clusterId,omitempty"`
+	Reads     Reads            `json:"reads"`    // what the release would load
+	Features  []Feature        `json:"features"` // feature levels that the release would load, by name
+	Findings  []Finding        `json:"findings"` // in the order in which the node encounters them
+	Files     []FileUse        `json:"files"`    // how the release would use each file
+	Steps     []Step           `json:"steps"`    // what to do before starting the release
+	Raises    []FeatureUpgrade `json:"raises"`   // optional upgrades once all nodes run the release
 
 	snapshotConfigs map[string]map[string]string
 }
@@ -185,8 +185,8 @@ const (
 	Impossible = "impossible" // Kafka would reject the command
 )
 
-// A Raise is a feature level upgrade that becomes possible with the release.
-type Raise struct {
+// A FeatureUpgrade is a feature level upgrade that becomes possible with the release.
+type FeatureUpgrade struct {
 	Name string `json:"name"`
 	From int16  `json:"fromLevel"`
 	To   int16  `json:"toLevel"`
@@ -222,7 +222,7 @@ var verdicts = []struct {
 	verdict Verdict
 }{
 	{Stops, Fails},
-	{Harms, MustNot},
+	{Harms, MustNotStart},
 	{Breaks, Damaged},
 	{Hides, LoadsIgnoring},
 }

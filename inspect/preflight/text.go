@@ -23,7 +23,7 @@ var verdictLabels = map[Verdict]string{
 	LoadsIgnoring: "LOADS, BUT IGNORES METADATA",
 	Damaged:       "HAS DAMAGED FILES",
 	Fails:         "DOES NOT LOAD",
-	MustNot:       "UNSAFE TO START",
+	MustNotStart:  "UNSAFE TO START",
 }
 
 // effectLabels name the effects in the text report. JSON has the Effect values themselves.
@@ -234,7 +234,7 @@ func (r *Report) writeSteps(b *strings.Builder) {
 
 func (r *Report) writeUpgrades(b *strings.Builder) {
 	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
-	text.Table(b, title, "", r.Raises, func(upgrade Raise) string {
+	text.Table(b, title, "", r.Raises, func(upgrade FeatureUpgrade) string {
 		reversibility := "can be downgraded later"
 		if !upgrade.Back {
 			reversibility = "cannot be downgraded later"

@@ -73,7 +73,11 @@ func TestBrowsingCommands(t *testing.T) {
 			want:    "is 9\ncat: /a: Is a directory\ncat: /c: No such file or directory.\n",
 		},
 		{session: exact, line: "cat /b/kept", want: "open: 1\nhidden: (redacted)\n"},
-		{session: Session{Dir: "/", Exact: true, Secrets: true}, line: "cat /b/kept", want: "open: 1\nhidden: a2V5\n"},
+		{
+			session: Session{Dir: "/", Exact: true, ShowSecrets: true},
+			line:    "cat /b/kept",
+			want:    "open: 1\nhidden: a2V5\n",
+		},
 		{session: exact, line: "cat /{a,b}/[9x]", want: "cat: /{a,b}/[9x]: No such file or directory.\n"},
 		{
 			session: exact,

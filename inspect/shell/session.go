@@ -35,8 +35,8 @@ type Session struct {
 	Exact bool
 	// Colored highlights directories and changes with ANSI escape sequences.
 	Colored bool
-	// Secrets prints passwords and keys instead of redacting them.
-	Secrets bool
+	// ShowSecrets prints passwords and keys instead of redacting them.
+	ShowSecrets bool
 
 	// State returns the state at a point in the log, in the syntax of "inspect state --at". An
 	// empty point means the end of the log. If State is nil, at, diff and log are unavailable.
@@ -65,9 +65,9 @@ func (s *Session) Open(point string) error {
 	return nil
 }
 
-// Line runs a line of interactive input. If the command fails, Line prints the error to w, so it
+// RunLine runs a line of interactive input. If the command fails, Line prints the error to w, so it
 // returns only write errors. done is true after the exit command.
-func (s *Session) Line(w io.Writer, line string) (done bool, err error) {
+func (s *Session) RunLine(w io.Writer, line string) (done bool, err error) {
 	words := splitWords(line)
 	if len(words) == 0 {
 		return false, nil

@@ -41,7 +41,7 @@ func newSession(t *testing.T) *Session {
 		},
 		History: func(path string, found func(*history.Change) error) error {
 			onDamage := func(damage *metalog.Damage) { t.Errorf("unexpected corruption: %v", damage) }
-			return history.Of(log, path, metalog.Whole(), onDamage, found)
+			return history.Replay(log, path, metalog.Whole(), onDamage, found)
 		},
 	}
 	if err := session.Open(""); err != nil {
@@ -54,7 +54,7 @@ func newSession(t *testing.T) *Session {
 func enter(t *testing.T, session *Session, line string) string {
 	t.Helper()
 	var out bytes.Buffer
-	if done, err := session.Line(&out, line); done || err != nil {
+	if done, err := session.RunLine(&out, line); done || err != nil {
 		t.Fatalf("Line(%q) = %t, %v; want false, nil", line, done, err)
 	}
 	return out.String()
@@ -113,7 +113,7 @@ func TestInteractiveSession(t *testing.T) {
 }
 
 func TestExitEndsTheSession(t *testing.T) {
-	if done, err := newSession(t).Line(io.Discard, " exit "); !done || err != nil {
+	if done, err := newSession(t).RunLine(io.Discard, " exit "); !done || err != nil {
 		t.Errorf("Line(exit) = %t, %v; want true, nil", done, err)
 	}
 }

@@ -72,13 +72,13 @@ func (s *Session) log(args []string) error {
 }
 
 func (s *Session) changeWriter() *history.Writer {
-	return &history.Writer{Out: s.out, ShowSecrets: s.Secrets, Colored: s.Colored}
+	return &history.Writer{Out: s.out, ShowSecrets: s.ShowSecrets, Colored: s.Colored}
 }
 
 // describePosition returns the offset, epoch and time of the last record in a state.
 func describePosition(state *image.Image) string {
 	position := state.Provenance
-	return fmt.Sprintf("offset %d, epoch %d, %s", position.Offset, position.Epoch, image.Time(position.Timestamp))
+	return fmt.Sprintf("offset %d, epoch %d, %s", position.Offset, position.Epoch, image.FormatTime(position.Timestamp))
 }
 
 // optionalArgument returns the first argument, or "" if there is none.

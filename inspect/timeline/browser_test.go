@@ -170,7 +170,7 @@ func eventually(condition func() bool) bool {
 func readAllControllers(t *testing.T, scenario string) *eventLog {
 	t.Helper()
 	logs := lab.Logs(t, corpusDir, scenario, "4.3.1")
-	return readEvents(t, timeline.Everything(), logs["controller1"], logs["controller2"], logs["controller3"])
+	return readEvents(t, timeline.DefaultOptions(), logs["controller1"], logs["controller2"], logs["controller3"])
 }
 
 // TestPageInBrowser exercises the chart, the search, the detail view and the filters.
@@ -213,7 +213,7 @@ func TestPageInBrowser(t *testing.T) {
 
 // TestPageZooms verifies that the mouse wheel narrows the period and the list of events.
 func TestPageZooms(t *testing.T) {
-	page := openPage(t, readEvents(t, timeline.Everything(), quorumLog(t)))
+	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
 	before := page.text("#count")
 
 	eval[int](page, `for (let i = 0; i < 8; i++) {
@@ -236,7 +236,7 @@ func TestPageWithManyEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	events := readEvents(t, timeline.Everything(), log)
+	events := readEvents(t, timeline.DefaultOptions(), log)
 	total := len(events.Events)
 	if total < 90_000 || total > 100_000 {
 		t.Fatalf("the simulated log has %d events, want 90,000 to 100,000", total)
@@ -308,7 +308,7 @@ func TestPageWithDivergingCopies(t *testing.T) {
 // TestPageSearchesAllPartitions verifies that a folded event is also found by the
 // partitions that its text omits.
 func TestPageSearchesAllPartitions(t *testing.T) {
-	events := readEvents(t, timeline.Everything(), quorumLog(t))
+	events := readEvents(t, timeline.DefaultOptions(), quorumLog(t))
 	page := openPage(t, events)
 
 	const searchFindsEvent = `$("search").value = "%s-%s";
@@ -330,7 +330,7 @@ func TestPageSearchesAllPartitions(t *testing.T) {
 
 func TestPageOnNarrowScreens(t *testing.T) {
 	const width = 400
-	page := openPage(t, readEvents(t, timeline.Everything(), quorumLog(t)))
+	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
 	page.do(chromedp.EmulateViewport(width, 800))
 
 	isStacked := eval[bool](page, `rows(); (() => {

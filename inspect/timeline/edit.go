@@ -65,7 +65,7 @@ func configEdit(r *metadata.ConfigRecord, state *image.Image) Edit {
 }
 
 func quotaEdit(r *metadata.ClientQuotaRecord, state *image.Image) Edit {
-	name := image.QuotaOf(r)
+	name := image.QuotaEntityName(r)
 	edit := Edit{Subject: fmt.Sprintf("quota %q %q", name, r.Key), Key: strings.Clone(r.Key)}
 	for _, part := range r.Entity {
 		entity := image.QuotaEntity{Type: strings.Clone(part.EntityType), Default: !part.EntityName.Valid}

@@ -31,10 +31,10 @@ func TestCombiningCopiesLosesNoElections(t *testing.T) {
 			want := 0
 			for _, log := range lab.Logs(t, corpusDir, scenario, version) {
 				logs = append(logs, log)
-				want = max(want, readEvents(t, timeline.Everything(), log).count(timeline.ControllerElected))
+				want = max(want, readEvents(t, timeline.DefaultOptions(), log).count(timeline.ControllerElected))
 			}
 
-			got := readEvents(t, timeline.Everything(), logs...).count(timeline.ControllerElected)
+			got := readEvents(t, timeline.DefaultOptions(), logs...).count(timeline.ControllerElected)
 			if got < want {
 				t.Errorf("got %d elections in all copies, want at least the %d of a single copy", got, want)
 			}
@@ -59,7 +59,7 @@ func TestDivergedCopiesWithSecrets(t *testing.T) {
 
 	const useColor = true
 	var out bytes.Buffer
-	events := readEvents(t, timeline.Everything(), logs...)
+	events := readEvents(t, timeline.DefaultOptions(), logs...)
 	if err := timeline.WriteText(&out, events.Timeline, useColor, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestDivergedCopiesWithSecrets(t *testing.T) {
 		"\x1b[33mcontroller-elected",
 	)
 
-	opts := timeline.Everything()
+	opts := timeline.DefaultOptions()
 	opts.ShowSecrets = true
 	checkContains(t, readEvents(t, opts, logs...).String(),
 		`ssl.keystore.password changed from default to "new-secret"`)
@@ -83,10 +83,10 @@ func TestDamagedCopy(t *testing.T) {
 	topic := func(name string) metadata.Record { return &metadata.TopicRecord{Name: name} }
 	short := lab.NewNode(1).Elect(1, 1, 1, 2).Append(1, topic("a"))
 	complete := short.Clone(2).Append(1, topic("b")).Append(1, topic("c"))
-	damaged := short.Clone(3).Append(1, topic("b")).Flip(3).Append(1, topic("c"))
+	damaged := short.Clone(3).Append(1, topic("b")).FlipBit(3).Append(1, topic("c"))
 
 	t.Run("damage is reported although another copy is complete", func(t *testing.T) {
-		events := readEvents(t, timeline.Everything(), complete.Log(t), damaged.Log(t))
+		events := readEvents(t, timeline.DefaultOptions(), complete.Log(t), damaged.Log(t))
 		checkContains(t, events.String(), damageAtOffset2)
 		if !events.Damaged || len(events.Notes) != 1 {
 			t.Fatalf("got damaged = %t and notes %q, want true and one note", events.Damaged, events.Notes)
@@ -96,7 +96,7 @@ func TestDamagedCopy(t *testing.T) {
 	})
 
 	t.Run("events after the damage belong to one copy", func(t *testing.T) {
-		for _, e := range readEvents(t, timeline.Everything(), short.Log(t), damaged.Log(t)).Events {
+		for _, e := range readEvents(t, timeline.DefaultOptions(), short.Log(t), damaged.Log(t)).Events {
 			if e.Offset >= 2 && len(e.Copies) != 1 {
 				t.Errorf("offset %d (%s): got copies %q, want one", e.Offset, e.Text, e.Copies)
 			}
@@ -109,7 +109,7 @@ func TestDamagedCopy(t *testing.T) {
 func TestRestoredVoter(t *testing.T) {
 	const divergenceOffset = 493
 	logs := lab.Logs(t, corpusDir, "restored-voter", "4.3.1")
-	events := readEvents(t, timeline.Everything(), logs["controller3"], logs["controller1"], logs["controller2"])
+	events := readEvents(t, timeline.DefaultOptions(), logs["controller3"], logs["controller1"], logs["controller2"])
 
 	seen := map[string]bool{}
 	for i, e := range events.Events {
@@ -149,13 +149,19 @@ func TestRestoredVoter(t *testing.T) {
 func TestTwoLeadersAtOnce(t *testing.T) {
 	noOp := &metadata.NoOpRecord{}
 	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, noOp)
-	second := first.Clone(2).Elect(2, 2, 1, 2, 3).Append(2, noOp).Append(2, noOp).Heard(2, 2, 2)
+	second := first.Clone(2).Elect(2, 2, 1, 2, 3).Append(2, noOp).Append(2, noOp).SetQuorumState(2, 2, 2)
 	third := second.Clone(3)
 	for range 4 {
 		first.Append(1, noOp)
 	}
 
-	events := readEvents(t, timeline.Everything(), first.Heard(1, 1, 1).Log(t), second.Log(t), third.Log(t))
+	events := readEvents(
+		t,
+		timeline.DefaultOptions(),
+		first.SetQuorumState(1, 1, 1).Log(t),
+		second.Log(t),
+		third.Log(t),
+	)
 	checkContains(t, events.String(),
 		"SPLIT BRAIN: controller 2 (epoch 2) and controller 1 (epoch 1) were leaders at the same time",
 		"never committed",

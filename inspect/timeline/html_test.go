@@ -21,7 +21,7 @@ func renderPage(t *testing.T, events *eventLog) string {
 }
 
 func TestPageContainsNodesAndHealth(t *testing.T) {
-	page := renderPage(t, readEvents(t, timeline.Everything(), quorumLog(t)))
+	page := renderPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
 	checkContains(t, page, `"controllers":[1,2,3],"brokers":[11,12]`)
 
 	peak := 0
@@ -40,7 +40,7 @@ func TestPageContainsNodesAndHealth(t *testing.T) {
 // TestPageShowsFencingBeforeSelection selects a range that starts while broker 12 is
 // fenced, and a kind of event that excludes fencing.
 func TestPageShowsFencingBeforeSelection(t *testing.T) {
-	opts := timeline.Everything()
+	opts := timeline.DefaultOptions()
 	opts.From = 345
 	opts.Kinds = []timeline.Kind{timeline.BrokerUnregistered}
 
@@ -55,6 +55,6 @@ func TestPageCountsPartitionThatNeverHadLeader(t *testing.T) {
 		&metadata.PartitionRecord{TopicId: id, Replicas: []int32{1}, Leader: -1},
 	)
 
-	page := renderPage(t, readEvents(t, timeline.Everything(), node.Log(t)))
+	page := renderPage(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)))
 	checkContains(t, page, `"offline":1}`)
 }

@@ -153,7 +153,7 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.reportCredential(r)
 	case *metadata.RemoveUserScramCredentialRecord:
 		o.emit(UserChanged, nil, "the %s credential of user %s was removed",
-			image.NameOr(image.Mechanisms, r.Mechanism), r.Name)
+			image.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name)
 	case *metadata.DelegationTokenRecord:
 		o.reportToken(r)
 	case *metadata.RemoveDelegationTokenRecord:

@@ -131,7 +131,7 @@ func LoadWithRecent(log *metalog.Log) (*image.Image, *Recent, bool) {
 
 // recentOptions selects the changes and degradations shortly before end.
 func recentOptions(log *metalog.Log, end image.Provenance) Options {
-	options := Everything()
+	options := DefaultOptions()
 	options.Kinds = slices.Concat(changeKinds, degradationKinds)
 	options.From = recentStart(log, end.Offset)
 	return options
@@ -252,7 +252,7 @@ func (n *newestChanges) add(event *Event) (dropped bool) {
 		Time:   image.Timestamp(event.Time),
 		Offset: event.Offset,
 		Kind:   event.Kind,
-		Text:   strings.Clone(text.Shortened(event.Text, maxRecentText)),
+		Text:   strings.Clone(text.Truncate(event.Text, maxRecentText)),
 		Nodes:  append(entry.Nodes[:0], event.Nodes...),
 		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
 		Edit:   event.Edit,
@@ -270,7 +270,7 @@ func (n *newestChanges) list() []Change {
 	for i := range n.ring {
 		entry := n.ring[(n.added+i)%len(n.ring)]
 		if len(entry.line) > 0 {
-			entry.Text = text.Shortened(string(entry.line), maxRecentText)
+			entry.Text = text.Truncate(string(entry.line), maxRecentText)
 		}
 		list = append(list, entry.Change)
 	}

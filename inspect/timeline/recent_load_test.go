@@ -88,7 +88,7 @@ func TestRecentKeepsTheNewestEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	line, err := Read([]*metalog.Log{log}, Everything())
+	line, err := Read([]*metalog.Log{log}, DefaultOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		e.Nodes = []int32{int32(nodeID)}
 	}
 	e.Text = fmt.Sprintf("%s %s: %s changed from %s to %s",
-		image.NameOr(image.ConfigTypes, r.ResourceType), name, r.Name, before, after)
+		image.NameOrNumber(image.ConfigTypes, r.ResourceType), name, r.Name, before, after)
 }
 
 func formatConfigValue(value string, isSet, isMasked bool) string {
@@ -59,7 +59,7 @@ func formatConfigValue(value string, isSet, isMasked bool) string {
 }
 
 func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
-	entity := image.QuotaOf(r)
+	entity := image.QuotaEntityName(r)
 
 	before := "none"
 	if quota := o.state().Quotas[entity]; quota != nil {
@@ -117,7 +117,7 @@ func (o *observer) reportCredential(r *metadata.UserScramCredentialRecord) {
 		action = "changed"
 	}
 	o.emit(UserChanged, nil, "the %s credential of user %s was %s",
-		image.NameOr(image.Mechanisms, r.Mechanism), r.Name, action)
+		image.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name, action)
 }
 
 func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
@@ -126,7 +126,7 @@ func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
 		action = "renewed"
 	}
 	o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",
-		r.TokenId, r.Owner, action, image.Time(r.ExpirationTimestamp))
+		r.TokenId, r.Owner, action, image.FormatTime(r.ExpirationTimestamp))
 }
 
 // observeMigration applies a ZkMigrationStateRecord and reports a change of the state.
@@ -139,9 +139,9 @@ func (o *observer) observeMigration() {
 	}
 
 	if before == nil {
-		o.emit(Migration, nil, "ZooKeeper migration state was set to %s", image.Name(image.MigrationStates, *after))
+		o.emit(Migration, nil, "ZooKeeper migration state was set to %s", image.EnumName(image.MigrationStates, *after))
 	} else if *before != *after {
 		o.emit(Migration, nil, "ZooKeeper migration state changed from %s to %s",
-			image.Name(image.MigrationStates, *before), image.Name(image.MigrationStates, *after))
+			image.EnumName(image.MigrationStates, *before), image.EnumName(image.MigrationStates, *after))
 	}
 }

@@ -27,8 +27,8 @@ type Options struct {
 	trustsSnapshots bool // see [metalog.Span.Unchecked]
 }
 
-// Everything returns options that select all events and fold changes within one second.
-func Everything() Options {
+// DefaultOptions returns options that select all events and fold changes within one second.
+func DefaultOptions() Options {
 	return Options{Range: metalog.Whole(), Fold: time.Second}
 }
 
@@ -214,13 +214,13 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
 
 	span := p.span
 	if !t.tracksHealth && !slices.ContainsFunc(partitionKinds, t.opts.wants) {
-		span.Skip = metadata.OfPartition
+		span.Skip = metadata.IsValidPartitionRecord
 	}
 	// A snapshot produces no events. Its records must be observed only for the health of
 	// the partitions, and for a series of created topics that continues in the log.
 	onlyLoadsSnapshot := !t.tracksHealth && !t.opts.wants(TopicCreated)
 	if onlyLoadsSnapshot {
-		span.LeaveEncoded = o.builder.Repeated
+		span.LeaveEncoded = o.builder.IsRepeatedPartition
 	}
 
 	for step, err := range p.log.Replay(span) {

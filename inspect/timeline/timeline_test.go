@@ -85,7 +85,7 @@ func checkContains(t *testing.T, got string, substrings ...string) {
 }
 
 func TestEventsOfRealCluster(t *testing.T) {
-	events := readEvents(t, timeline.Everything(), quorumLog(t))
+	events := readEvents(t, timeline.DefaultOptions(), quorumLog(t))
 	checkCount(t, events, timeline.ControllerElected, 4)
 	checkContains(t, events.String(),
 		"62 controller-elected controller 1 was elected leader for epoch 3 (votes from [1,2] of voters [1,2,3]; "+
@@ -126,14 +126,14 @@ func TestOnlyFirstTopicsOfSeriesHaveOwnEvents(t *testing.T) {
 	}
 	log := lab.NewNode(1).Elect(1, 1, 1).Append(1, records...).Log(t)
 
-	events := readEvents(t, timeline.Everything(), log)
+	events := readEvents(t, timeline.DefaultOptions(), log)
 	checkCount(t, events, timeline.TopicCreated, 11)
 	checkContains(t, events.String(),
 		"28 topic-created topic t09 was created with 2 partitions\n",
 		"31 topic-created 30 more topics (t10, t11, t12, ...) were created with 60 partitions in total\n",
 	)
 
-	unfolded := timeline.Everything()
+	unfolded := timeline.DefaultOptions()
 	unfolded.Fold = 0
 	checkCount(t, readEvents(t, unfolded, log), timeline.TopicCreated, topicCount)
 }
@@ -142,14 +142,14 @@ func TestOptions(t *testing.T) {
 	log := quorumLog(t)
 
 	t.Run("no folding", func(t *testing.T) {
-		opts := timeline.Everything()
+		opts := timeline.DefaultOptions()
 		opts.Fold = 0
 		const partitionsOfFoldedEvents = 13 + 16 + 15 + 18 + 15
 		checkCount(t, readEvents(t, opts, log), timeline.ISRShrunk, partitionsOfFoldedEvents)
 	})
 
 	t.Run("offset range", func(t *testing.T) {
-		opts := timeline.Everything()
+		opts := timeline.DefaultOptions()
 		opts.From = 94
 		opts.To = 150
 		for _, e := range readEvents(t, opts, log).Events {
@@ -160,7 +160,7 @@ func TestOptions(t *testing.T) {
 	})
 
 	t.Run("last two seconds", func(t *testing.T) {
-		opts := timeline.Everything()
+		opts := timeline.DefaultOptions()
 		opts.FromTime = time.Date(2026, 11, 21, 6, 21, 59, 0, time.UTC).UnixMilli()
 		const wantFirst = "489 broker-unregistered"
 		got := readEvents(t, opts, log)
@@ -170,7 +170,7 @@ func TestOptions(t *testing.T) {
 	})
 
 	t.Run("one kind", func(t *testing.T) {
-		opts := timeline.Everything()
+		opts := timeline.DefaultOptions()
 		opts.Kinds = []timeline.Kind{timeline.BrokerUnregistered}
 		if got := readEvents(t, opts, log); len(got.Events) != 1 {
 			t.Errorf("got:\n%swant 1 event", got)
@@ -229,7 +229,7 @@ func TestScenarios(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.scenario, func(t *testing.T) {
 			log := lab.Logs(t, corpusDir, test.scenario, test.version)[test.node]
-			events := readEvents(t, timeline.Everything(), log)
+			events := readEvents(t, timeline.DefaultOptions(), log)
 			checkContains(t, events.String(), test.want...)
 
 			for _, e := range events.Events {
@@ -247,16 +247,16 @@ const damageAtOffset2 = "2 damage cannot read metadata records because file "
 func TestDamageIsAnEvent(t *testing.T) {
 	node := lab.NewNode(1).Elect(1, 1, 1)
 	node.Append(1, &metadata.TopicRecord{Name: "a"})
-	node.Append(1, &metadata.TopicRecord{Name: "b"}).Flip(3)
+	node.Append(1, &metadata.TopicRecord{Name: "b"}).FlipBit(3)
 	node.Append(1, &metadata.NoOpRecord{})
 
-	checkContains(t, readEvents(t, timeline.Everything(), node.Log(t)).String(), damageAtOffset2)
+	checkContains(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)).String(), damageAtOffset2)
 }
 
 // TestJSONLines writes text first, to verify that the fields that WriteText skips are
 // still set in a later pass over the same timeline.
 func TestJSONLines(t *testing.T) {
-	events := readEvents(t, timeline.Everything(), lab.Logs(t, corpusDir, "quorum-3c2b", "3.9.2")["controller1"])
+	events := readEvents(t, timeline.DefaultOptions(), lab.Logs(t, corpusDir, "quorum-3c2b", "3.9.2")["controller1"])
 	const useColor = false
 	if err := timeline.WriteText(io.Discard, events.Timeline, useColor, nil); err != nil {
 		t.Fatal(err)

@@ -47,7 +47,7 @@ func WriteText(w io.Writer, t *Timeline, useColor bool, wrap func(line string) s
 
 	// Consecutive events often have the same time, which is then formatted only once.
 	var lastTime int64
-	formattedTime := image.Time(lastTime)
+	formattedTime := image.FormatTime(lastTime)
 
 	var line []byte
 	for e, err := range t.rawEvents() {
@@ -59,7 +59,7 @@ func WriteText(w io.Writer, t *Timeline, useColor bool, wrap func(line string) s
 		}
 		if e.Time != lastTime {
 			lastTime = e.Time
-			formattedTime = image.Time(e.Time)
+			formattedTime = image.FormatTime(e.Time)
 		}
 
 		line = append(line[:0], formattedTime...)

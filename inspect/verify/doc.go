@@ -9,5 +9,5 @@
 //  3. If there is a problem, [Forecast] simulates a controller's startup on these files.
 //
 // The result is a [Report] with one [File] for each file and one [Problem] for each fault.
-// [One] checks a single file, and [Report.Replay] adds consistency checks of the metadata.
+// [SingleFile] checks a single file, and [Report.Replay] adds consistency checks of the metadata.
 package verify

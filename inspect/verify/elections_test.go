@@ -26,7 +26,7 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 
 	twoSegments := lab.NewNode(1).Append(1, noOp)
 	second := metalog.PartitionDir + "/" + metalog.SegmentName(1)
-	twoSegments.Extra[second] = lab.NewNode(1).From(1).Elect(1, 1, 1).Files()["node1/"+second].Data
+	twoSegments.Extra[second] = lab.NewNode(1).StartAt(1).Elect(1, 1, 1).Files()["node1/"+second].Data
 
 	// A file is read in chunks of 256 KiB.
 	twoChunks := lab.NewNode(1)

@@ -20,11 +20,11 @@ const (
 	Ignored    Verdict = "ignored"    // not checked, for example because the file is marked for deletion
 )
 
-// A Known is an optional size, position or offset. It is -1 if absent or unknown.
-type Known int64
+// A OptionalInt is an optional size, position or offset. It is -1 if absent or unknown.
+type OptionalInt int64
 
 // IsZero reports whether n is absent, so that the omitzero option omits it from JSON.
-func (n Known) IsZero() bool { return n < 0 }
+func (n OptionalInt) IsZero() bool { return n < 0 }
 
 // The kinds of problems that this package adds to those of package metalog.
 const (
@@ -50,10 +50,10 @@ type Problem struct {
 
 	// Position and Length locate the affected bytes. FirstOffset and LastOffset are the
 	// inclusive range of affected offsets.
-	Position    Known `json:"position,omitzero"`
-	Length      int64 `json:"length,omitzero"`
-	FirstOffset Known `json:"firstOffset,omitzero"`
-	LastOffset  Known `json:"lastOffset,omitzero"`
+	Position    OptionalInt `json:"position,omitzero"`
+	Length      int64       `json:"length,omitzero"`
+	FirstOffset OptionalInt `json:"firstOffset,omitzero"`
+	LastOffset  OptionalInt `json:"lastOffset,omitzero"`
 
 	Message string `json:"message"`
 	Lost    string `json:"lost,omitempty"` // the data that can no longer be read, if any
@@ -70,14 +70,14 @@ type Problem struct {
 func newProblem(d *metalog.Damage) *Problem {
 	p := &Problem{
 		Kind:        d.Kind,
-		Position:    Known(d.Position),
+		Position:    OptionalInt(d.Position),
 		Length:      d.Length,
-		FirstOffset: Known(d.FirstOffset),
-		LastOffset:  Known(d.LastOffset),
+		FirstOffset: OptionalInt(d.FirstOffset),
+		LastOffset:  OptionalInt(d.LastOffset),
 		Message:     d.Err.Error(),
 		Lost:        describeLoss(d),
 	}
-	if errors.Is(d.Err, listing.ErrText) {
+	if errors.Is(d.Err, listing.ErrInvalidUTF8) {
 		p.Kind = kindText
 	}
 	return p
@@ -91,7 +91,7 @@ func describeLoss(d *metalog.Damage) string {
 	}
 
 	switch {
-	case d.Whole:
+	case d.Intact:
 		return ""
 	case d.FirstOffset >= 0 && d.LastOffset >= d.FirstOffset:
 		return formatOffsets(d.FirstOffset, d.LastOffset)
@@ -108,7 +108,7 @@ type File struct {
 	Path    string       `json:"file"` // the path as shown to the user
 	Kind    metalog.Kind `json:"kind"`
 	Verdict Verdict      `json:"verdict"`
-	Size    Known        `json:"size,omitzero"` // in bytes
+	Size    OptionalInt  `json:"size,omitzero"` // in bytes
 
 	*Contents // nil if the file has no records
 
@@ -123,10 +123,10 @@ type File struct {
 
 // Contents summarizes the records of a file.
 type Contents struct {
-	FirstOffset int64 `json:"firstOffset"`
-	LastOffset  Known `json:"lastOffset,omitzero"`
-	Batches     int64 `json:"batchCount"`
-	Records     int64 `json:"recordCount,omitzero"`
+	FirstOffset int64       `json:"firstOffset"`
+	LastOffset  OptionalInt `json:"lastOffset,omitzero"`
+	Batches     int64       `json:"batchCount"`
+	Records     int64       `json:"recordCount,omitzero"`
 }
 
 // newFile returns a result without problems. size is -1 if unknown.
@@ -135,7 +135,7 @@ func newFile(path string, kind metalog.Kind, size int64) *File {
 		Path:    path,
 		Kind:    kind,
 		Verdict: Valid,
-		Size:    Known(size),
+		Size:    OptionalInt(size),
 		// Empty lists are encoded as [], not as null.
 		Problems: []*Problem{},
 		Notes:    []string{},
@@ -172,8 +172,8 @@ func (f *File) addProblemAt(kind metalog.DamageKind, first, last int64, format s
 	return f.add(&Problem{
 		Kind:        kind,
 		Position:    -1,
-		FirstOffset: Known(first),
-		LastOffset:  Known(last),
+		FirstOffset: OptionalInt(first),
+		LastOffset:  OptionalInt(last),
 		Message:     fmt.Sprintf(format, args...),
 	})
 }

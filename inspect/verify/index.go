@@ -56,7 +56,7 @@ func (v *verifier) addIndexes(indexes indexSet, segmentSize, endOffset int64) {
 // returns an error.
 func (x *index) load(f *metalog.File) error {
 	size, err := f.Size()
-	x.Size = Known(size)
+	x.Size = OptionalInt(size)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (x *index) entryDamage(i int, format string, args ...any) *metalog.Damage {
 		Length:      int64(size),
 		FirstOffset: offset,
 		LastOffset:  offset,
-		Whole:       true,
+		Intact:      true,
 		Err:         fmt.Errorf("entry %d: "+format, append([]any{i}, args...)...),
 	}
 }

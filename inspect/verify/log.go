@@ -17,10 +17,10 @@ import (
 // is reported as a problem of the file that caused it.
 func Log(log *metalog.Log) *Report {
 	v := newVerifier(log)
-	v.isTopicLog = log.OfTopic
+	v.isTopicLog = log.IsTopic
 
 	// Unless the log is nested in a log directory, meta.properties is among log.Files.
-	if !log.OfTopic && log.LogDir().Nested {
+	if !log.IsTopic && log.LogDir().Nested {
 		v.checkStateFile(log.LogDir().FileName(metaprops.Name), metalog.MetaProperties)
 	}
 
@@ -37,7 +37,7 @@ func Log(log *metalog.Log) *Report {
 	v.addIgnoredFiles()
 
 	report := NewReport(v.files...)
-	if !report.Valid && !log.OfTopic {
+	if !report.Valid && !log.IsTopic {
 		startUp, _ := Forecast(log, v.files) //nolint:errcheck // an unreadable file is already reported
 		report.StartUps = append(report.StartUps, startUp)
 	}
@@ -270,7 +270,7 @@ func (v *verifier) addIgnoredFiles() {
 			f.addNote("incomplete snapshot; Kafka will delete this file at startup (KafkaRaftLog.recoverSnapshots)")
 		case logDirFiles[name.Base]:
 			continue
-		case v.log.OfTopic:
+		case v.log.IsTopic:
 			f.addNote("not checked")
 		case name.Kind == metalog.OffsetIndex || name.Kind == metalog.TimeIndex:
 			f.addNote("this index was not checked, because its log segment is missing")

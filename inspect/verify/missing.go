@@ -35,8 +35,8 @@ func (v *verifier) checkMissingSegments() {
 	p := v.reportMissing(missing)
 	p.Lost = fmt.Sprintf("any metadata records from offset %d on", end)
 	if missing.reached > end {
-		p.FirstOffset = Known(end)
-		p.LastOffset = Known(missing.reached - 1)
+		p.FirstOffset = OptionalInt(end)
+		p.LastOffset = OptionalInt(missing.reached - 1)
 		p.Lost = "at least " + formatOffsets(end, missing.reached-1)
 	}
 }

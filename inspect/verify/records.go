@@ -37,7 +37,7 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 	if summary.FirstOffset >= 0 {
 		result.Contents = &Contents{
 			FirstOffset: summary.FirstOffset,
-			LastOffset:  Known(summary.NextOffset - 1),
+			LastOffset:  OptionalInt(summary.NextOffset - 1),
 			Batches:     summary.Batches,
 			Records:     summary.Records,
 		}
@@ -132,15 +132,15 @@ func recoveryConsequence(segment *metalog.File, d *metalog.Damage) consequence {
 // with its only footer record.
 func checkHeaderAndFooter(snapshot *File) {
 	summary := snapshot.Summary
-	if summary.First != snapshotHeader {
+	if summary.FirstType != snapshotHeader {
 		p := snapshot.addProblem(kindNoHeader, "the first record is %s; expected SNAPSHOT_HEADER",
-			cmp.Or(summary.First, "missing"))
+			cmp.Or(summary.FirstType, "missing"))
 		p.Position = 0
 	}
-	if summary.Last != snapshotFooter {
+	if summary.LastType != snapshotFooter {
 		p := snapshot.addProblem(kindNoFooter,
 			"the snapshot is incomplete: the last record is %s; expected SNAPSHOT_FOOTER",
-			cmp.Or(summary.Last, "missing"))
+			cmp.Or(summary.LastType, "missing"))
 		p.Position = snapshot.Size
 		p.Lost = "the rest of the snapshot"
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// One verifies the file with the given name in fsys, which messages call displayPath.
+// SingleFile verifies the file with the given name in fsys, which messages call displayPath.
 // It ignores the other files of the directory, except that an index is compared with its
 // segment. A file with an unrecognized name is assumed to contain record batches.
-func One(fsys fs.FS, name, displayPath string) (*Report, error) {
+func SingleFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 	parsed := metalog.ParseName(name)
-	if parsed.Kind.Records() || parsed.Kind == metalog.Other {
+	if parsed.Kind.HasRecords() || parsed.Kind == metalog.Other {
 		f, err := metalog.OpenFile(fsys, name, displayPath)
 		if err != nil {
 			return nil, err

@@ -14,9 +14,9 @@ func TestForecast(t *testing.T) {
 	const dir = "node/" + metalog.PartitionDir
 	files := corpus.Load(t, "testdata", "startup-damage")
 
-	for _, observed := range corpus.SpoiledDirectories {
+	for _, observed := range corpus.Corruptions {
 		t.Run(observed.Name, func(t *testing.T) {
-			log, err := metalog.OpenLog(observed.Spoil(files), dir, dir)
+			log, err := metalog.OpenLog(observed.Apply(files), dir, dir)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -32,8 +32,8 @@ func TestForecast(t *testing.T) {
 			if !starts {
 				return
 			}
-			if forecast.End != observed.End {
-				t.Errorf("got end offset %d, want %d", forecast.End, observed.End)
+			if forecast.End != observed.EndOffset {
+				t.Errorf("got end offset %d, want %d", forecast.End, observed.EndOffset)
 			}
 			if got := forecast.State.Topics.Len(); got != observed.Topics {
 				t.Errorf("got %d topics, want %d", got, observed.Topics)

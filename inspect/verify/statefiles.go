@@ -59,7 +59,7 @@ func (*verifier) checkMetaProperties(f *File, data []byte) error {
 // checkProducerState checks a producer snapshot.
 func (v *verifier) checkProducerState(f *File, data []byte) error {
 	entries, err := metalog.ParseProducerState(data)
-	if err == nil && len(entries) > 0 && !v.log.OfTopic {
+	if err == nil && len(entries) > 0 && !v.log.IsTopic {
 		f.addNote("unexpected producer entries (%d); a metadata log has no producers", len(entries))
 	}
 	return err
@@ -82,7 +82,7 @@ func (v *verifier) checkEpochCheckpoint(f *File, data []byte) error {
 		}
 	}
 
-	if v.startOffset >= 0 && !v.log.OfTopic {
+	if v.startOffset >= 0 && !v.log.IsTopic {
 		v.compareEpochs(f, entries)
 	}
 	return nil
@@ -151,7 +151,7 @@ func (v *verifier) checkQuorumState(f *File, data []byte) error {
 // checkPartitionMetadata checks that partition.metadata has the metadata log's topic ID.
 func (v *verifier) checkPartitionMetadata(f *File, data []byte) error {
 	id, err := metalog.ParsePartitionMetadata(data)
-	if err == nil && id != metalog.TopicID && !v.log.OfTopic {
+	if err == nil && id != metalog.TopicID && !v.log.IsTopic {
 		f.addProblem(kindTopicID, "invalid topic ID %s for the metadata log; expected %s", id, metalog.TopicID)
 	}
 	return err

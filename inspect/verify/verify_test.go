@@ -138,7 +138,7 @@ func TestOne(t *testing.T) {
 	original := corpus.Load(t, corpusDir, "snapshots")
 	verifyOne := func(t *testing.T, files fs.FS, name string) *verify.Report {
 		t.Helper()
-		report, err := verify.One(files, name, "shown/"+path.Base(name))
+		report, err := verify.SingleFile(files, name, "shown/"+path.Base(name))
 		if err != nil {
 			t.Fatalf("One(%s): %v", name, err)
 		}
@@ -179,7 +179,7 @@ func TestOne(t *testing.T) {
 	})
 
 	t.Run("missing file", func(t *testing.T) {
-		if _, err := verify.One(original, "nothing.log", "x"); err == nil {
+		if _, err := verify.SingleFile(original, "nothing.log", "x"); err == nil {
 			t.Error("got no error")
 		}
 	})

@@ -125,7 +125,7 @@ func marshalScalar(raw []byte, inFlow bool) []byte {
 
 	// The library mishandles control characters and the special values of YAML 1.1. Double
 	// quotes also allow escapes (\u202e) for characters that a terminal would not display.
-	if notText().MatchString(scalar.Value) || strings.ContainsFunc(scalar.Value, text.Hidden) {
+	if notText().MatchString(scalar.Value) || strings.ContainsFunc(scalar.Value, text.IsControl) {
 		scalar.Style = yaml.DoubleQuotedStyle
 	}
 

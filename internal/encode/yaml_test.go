@@ -93,7 +93,7 @@ func toYAMLNode(in *json.Decoder) *yaml.Node {
 		// Force quotes for hidden characters, which the library mishandles, and for
 		// strings that only YAML 1.1 reads as another type.
 		isAmbiguous := strings.ContainsAny(t[:min(1, len(t))], "=<yYoOnN+-0123456789") && notText().MatchString(t)
-		if isAmbiguous || strings.ContainsFunc(t, text.Hidden) {
+		if isAmbiguous || strings.ContainsFunc(t, text.IsControl) {
 			n.Style = yaml.DoubleQuotedStyle
 		}
 		return n

@@ -55,7 +55,7 @@ func (a Authority) Disk() (OS, error) {
 	if a.owner == 0 {
 		return OS{}, nil
 	}
-	return As(UserWithID(a.owner).Who(a.reason))
+	return As(UserWithID(a.owner).WithReason(a.reason))
 }
 
 // ReadFile reads a file that the configuration refers to. For a shared configuration, it

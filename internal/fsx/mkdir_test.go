@@ -77,7 +77,7 @@ func TestMkdirAllOfARelativePath(t *testing.T) {
 func TestMkdirAllStopsAtAFault(t *testing.T) {
 	for operation := 1; ; operation++ {
 		disk := crash.New()
-		fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Stuck: true}
+		fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Persistent: true}
 		disk.Fault = fault
 		created, err := fsx.MkdirAll(disk, "/a/b/c", 0o777)
 		disk.Fault = nil

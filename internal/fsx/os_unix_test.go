@@ -78,8 +78,8 @@ func TestMay(t *testing.T) {
 		info, err := os.Stat(name)
 		must(t, err)
 
-		read := test.user.May(info, false)
-		write := test.user.May(info, true)
+		read := test.user.CanAccess(info, false)
+		write := test.user.CanAccess(info, true)
 		if read != test.read || write != test.write {
 			t.Errorf("mode %v for %v: read, write = %t, %t; want %t, %t",
 				test.mode, test.user, read, write, test.read, test.write)

@@ -46,8 +46,8 @@ func UserWithID(uid int) User {
 	return u
 }
 
-// Who returns u with the given Reason.
-func (u User) Who(reason string) User {
+// WithReason returns u with the given Reason.
+func (u User) WithReason(reason string) User {
 	u.Reason = reason
 	return u
 }
@@ -60,9 +60,9 @@ func (u User) String() string {
 	return fmt.Sprintf("user %d", u.UID)
 }
 
-// May reports whether the permission bits of a file allow u to read it and, if write is true,
+// CanAccess reports whether the permission bits of a file allow u to read it and, if write is true,
 // also to write it. Access control lists are ignored.
-func (u User) May(info fs.FileInfo, write bool) bool {
+func (u User) CanAccess(info fs.FileInfo, write bool) bool {
 	const (
 		readBit    = 0o4
 		writeBit   = 0o2

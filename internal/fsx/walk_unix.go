@@ -202,7 +202,7 @@ func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error
 	}
 
 	if symlinkAs, ok := errors.AsType[*ForeignLinkError](err); ok && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
-		owner, switchErr := As(UserWithID(symlinkAs.UID).Who("owns a symbolic link in the path"))
+		owner, switchErr := As(UserWithID(symlinkAs.UID).WithReason("owns a symbolic link in the path"))
 		if switchErr == nil {
 			return owner.openAs(name, flag, perm)
 		}

@@ -98,11 +98,11 @@ func TestProperties(t *testing.T) {
 		t.Error("Lookup found the missing key x")
 	}
 
-	if hidden := props.Hidden(); len(hidden) != 1 || hidden[0].Value != "1" {
+	if hidden := props.OverriddenEntries(); len(hidden) != 1 || hidden[0].Value != "1" {
 		t.Errorf("overridden entries = %+v, want a=1", hidden)
 	}
-	if len(props.Deciding()) != 3 || len(props.Entries()) != 4 {
-		t.Errorf("%d of %d entries are effective, want 3 of 4", len(props.Deciding()), len(props.Entries()))
+	if len(props.EffectiveEntries()) != 3 || len(props.Entries()) != 4 {
+		t.Errorf("%d of %d entries are effective, want 3 of 4", len(props.EffectiveEntries()), len(props.Entries()))
 	}
 	if v, ok := props.Get("b"); !ok || v != "${c}" {
 		t.Errorf("Get(b) = %q, want ${c}", v)

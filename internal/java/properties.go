@@ -50,11 +50,11 @@ func (p *Properties) Lookup(key string) (Entry, bool) {
 // not modify the slice.
 func (p *Properties) Entries() []Entry { return p.entries }
 
-// Deciding returns the last entry for each key, in file order.
-func (p *Properties) Deciding() []Entry { return p.filter(p.isLast) }
+// EffectiveEntries returns the last entry for each key, in file order.
+func (p *Properties) EffectiveEntries() []Entry { return p.filter(p.isLast) }
 
-// Hidden returns the entries that a later entry with the same key overrides.
-func (p *Properties) Hidden() []Entry {
+// OverriddenEntries returns the entries that a later entry with the same key overrides.
+func (p *Properties) OverriddenEntries() []Entry {
 	return p.filter(func(i int) bool { return !p.isLast(i) })
 }
 

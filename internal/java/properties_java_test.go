@@ -69,7 +69,7 @@ func TestScanLikeJava(t *testing.T) {
 				want = append(want, key+"→"+string(unhex(t, row[i+1])))
 			}
 		}
-		for _, e := range props.Deciding() {
+		for _, e := range props.EffectiveEntries() {
 			if !strings.ContainsAny(e.Key, "?\uFFFD") {
 				got = append(got, e.Key+"→"+strings.ReplaceAll(e.Value, "\uFFFD", "?"))
 			}

@@ -22,7 +22,7 @@ func loadLibrary(data []byte) (map[string]string, error) {
 func parseToMap(data []byte) (map[string]string, error) {
 	p, err := ParseProperties(data)
 	all := make(map[string]string)
-	for _, e := range p.Deciding() {
+	for _, e := range p.EffectiveEntries() {
 		all[e.Key] = e.Value
 	}
 	return all, err

@@ -78,11 +78,11 @@ func (s *Source) openContent(content Content, name string) error {
 
 		r, extension, err := newDecompressor(detected, content)
 		if err != nil {
-			return fmt.Errorf("%s: %w", s.Shown, err)
+			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 		if decompressed {
 			_ = r.Close()
-			return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.Shown)
+			return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.DisplayPath)
 		}
 		inner, err := s.copyToSpool(r)
 		_ = r.Close() // Read errors were already returned by the copy.
@@ -149,7 +149,7 @@ func (s *Source) openTar(archive Content) error {
 			return s.unpackError(err)
 		}
 		if limit := s.opts.MaxEntries; limit > 0 && number > limit {
-			return fmt.Errorf("%s: the archive has more than %d entries", s.Shown, limit)
+			return fmt.Errorf("%s: the archive has more than %d entries", s.DisplayPath, limit)
 		}
 		if header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse {
 			continue
@@ -158,7 +158,7 @@ func (s *Source) openTar(archive Content) error {
 		// The tar reader has consumed exactly the headers, so the file starts here.
 		start, err := section.Seek(0, io.SeekCurrent)
 		if err != nil {
-			return fmt.Errorf("%s: %w", s.Shown, err)
+			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 		content := Content{
 			R:        io.NewSectionReader(archive.R, start, header.Size),
@@ -171,7 +171,7 @@ func (s *Source) openTar(archive Content) error {
 			open = sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, number) })
 		}
 		if err := files.add(header.Name, content, open); err != nil {
-			return fmt.Errorf("%s: %w", s.Shown, err)
+			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 	}
 }
@@ -210,7 +210,7 @@ func isSparse(header *tar.Header) bool {
 func (s *Source) openZip(archive Content) error {
 	r, err := zip.NewReader(archive.R, archive.Size)
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.Shown, err)
+		return fmt.Errorf("%s: %w", s.DisplayPath, err)
 	}
 
 	files := s.initArchive()
@@ -221,7 +221,7 @@ func (s *Source) openZip(archive Content) error {
 		content := Content{Size: int64(entry.UncompressedSize64), Modified: entry.Modified}
 		open := sync.OnceValues(func() (Content, error) { return s.openZipEntry(archive, entry) })
 		if err := files.add(entry.Name, content, open); err != nil {
-			return fmt.Errorf("%s: %w", s.Shown, err)
+			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 	}
 	return nil

@@ -170,10 +170,10 @@ func TestRootIsEntireArchive(t *testing.T) {
 	defer part.Close()
 	for _, s := range []*source.Source{whole, part} {
 		if s.Root == nil {
-			t.Fatalf("%s: Root = nil, want the archive", s.Shown)
+			t.Fatalf("%s: Root = nil, want the archive", s.DisplayPath)
 		}
 		if _, err := fs.Stat(s.Root, inner); err != nil {
-			t.Errorf("%s: %v", s.Shown, err)
+			t.Errorf("%s: %v", s.DisplayPath, err)
 		}
 	}
 

@@ -41,11 +41,11 @@ type Options struct {
 
 // Source is an open input. The caller must close it.
 type Source struct {
-	FS    fs.FS  // its files implement [io.ReaderAt]
-	Name  string // path in FS if the source is a single file, and "." otherwise
-	Dir   string // path in FS of the requested directory: "." or [Options.Part]
-	Shown string // name of the source in messages
-	Root  fs.FS  // the entire archive, or nil if the source is not in an archive
+	FS          fs.FS  // its files implement [io.ReaderAt]
+	Name        string // path in FS if the source is a single file, and "." otherwise
+	Dir         string // path in FS of the requested directory: "." or [Options.Part]
+	DisplayPath string // name of the source in messages
+	Root        fs.FS  // the entire archive, or nil if the source is not in an archive
 
 	closers      []io.Closer
 	opts         Options
@@ -54,10 +54,10 @@ type Source struct {
 
 // Path returns the name that messages use for a file in FS.
 func (s *Source) Path(name string) string {
-	displayPath := filepath.ToSlash(s.Shown)
+	displayPath := filepath.ToSlash(s.DisplayPath)
 	if s.Dir == "." {
 		if name == s.Name {
-			return s.Shown
+			return s.DisplayPath
 		}
 		return Join(displayPath, name)
 	}
@@ -79,9 +79,9 @@ func (s *Source) Close() error {
 	return err
 }
 
-// Of wraps an existing file system in a source. Closing the source closes closer.
-func Of(fsys fs.FS, displayPath string, closer io.Closer) *Source {
-	return &Source{FS: fsys, Name: ".", Dir: ".", Shown: displayPath, closers: []io.Closer{closer}}
+// FromFS wraps an existing file system in a source. Closing the source closes closer.
+func FromFS(fsys fs.FS, displayPath string, closer io.Closer) *Source {
+	return &Source{FS: fsys, Name: ".", Dir: ".", DisplayPath: displayPath, closers: []io.Closer{closer}}
 }
 
 // Open opens a directory, a file, [Stdin], or a path inside an archive, such as
@@ -119,7 +119,7 @@ func Join(displayPath string, elements ...string) string {
 // newSource creates a source and initializes it with open. It closes the source on failure.
 func newSource(displayPath string, opts Options, open func(*Source) error) (*Source, error) {
 	opts.MaxUnpacked = cmp.Or(opts.MaxUnpacked, defaultMaxUnpacked)
-	s := &Source{Dir: ".", Shown: displayPath, opts: opts, unpackBudget: opts.MaxUnpacked}
+	s := &Source{Dir: ".", DisplayPath: displayPath, opts: opts, unpackBudget: opts.MaxUnpacked}
 	if err := open(s); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -249,7 +249,7 @@ func (s *Source) copyToSpool(r io.Reader) (Content, error) {
 	s.unpackBudget -= n
 	if s.unpackBudget < 0 {
 		return Content{}, fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes",
-			s.Shown, s.opts.MaxUnpacked)
+			s.DisplayPath, s.opts.MaxUnpacked)
 	}
 	return Content{R: spool, Size: n}, nil
 }
@@ -257,13 +257,13 @@ func (s *Source) copyToSpool(r io.Reader) (Content, error) {
 // unpackError turns an error from unpacking into a message with a hint for the user.
 func (s *Source) unpackError(err error) error {
 	if storage, ok := errors.AsType[*SpoolError](err); ok {
-		return fault.New(fault.Failure, storage.Hint(), "cannot unpack %s: %w", s.Shown, err)
+		return fault.New(fault.Failure, storage.Hint(), "cannot unpack %s: %w", s.DisplayPath, err)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return fault.New(fault.Usage,
 			"copy the archive from its source again; the previous copy may have been interrupted",
-			"%s: the archive is truncated and cannot be unpacked", s.Shown)
+			"%s: the archive is truncated and cannot be unpacked", s.DisplayPath)
 	}
 	return fault.New(fault.Usage, "copy the archive from its source again",
-		"%s: the archive is corrupt and cannot be unpacked: %w", s.Shown, err)
+		"%s: the archive is corrupt and cannot be unpacked: %w", s.DisplayPath, err)
 }

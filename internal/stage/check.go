@@ -52,7 +52,7 @@ func (t *dirTxn) checkDir() error {
 	case errors.Is(err, fs.ErrNotExist):
 		return checkCreatable(t.fsys, t.Dir)
 	case err != nil:
-		return Failed("access", err)
+		return WrapError("access", err)
 	case !info.IsDir():
 		return existsError(t.Dir)
 	}
@@ -71,7 +71,7 @@ func (t *dirTxn) lockAndExamine() error {
 		return nil
 	}
 	if err := t.fsys.Writable(t.Dir); err != nil {
-		return Failed("write to the directory", err)
+		return WrapError("write to the directory", err)
 	}
 
 	err := t.locks.acquire(t.fsys, t.Dir)
@@ -92,7 +92,7 @@ func (t *dirTxn) examine() error {
 	_, err := t.fsys.Lstat(t.marker)
 	t.resumed = err == nil
 
-	if t.Alone {
+	if t.RequireEmpty {
 		if err := t.checkEmpty(); err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (t *dirTxn) examine() error {
 		case errors.Is(err, fs.ErrNotExist):
 			continue
 		case err != nil:
-			return Failed("access", err)
+			return WrapError("access", err)
 		case info.IsDir():
 			return operationError("create", finalPath, syscall.EISDIR)
 		}
@@ -144,10 +144,10 @@ func (t *dirTxn) checkEmpty() error {
 		return fault.New(fault.Conflict,
 			"move those files away and run the same command again, or remove the directory",
 			"directory %q is left over from an interrupted run and contains unexpected files: %s",
-			t.Dir, text.Some(unexpected))
+			t.Dir, text.JoinFirstTen(unexpected))
 	}
 	return fault.New(fault.Conflict, "specify an empty or new directory",
-		"directory %q is not empty: it contains %s", t.Dir, text.Some(unexpected))
+		"directory %q is not empty: it contains %s", t.Dir, text.JoinFirstTen(unexpected))
 }
 
 // unexpectedEntries returns the entries below subdir that an earlier run of the same work
@@ -155,7 +155,7 @@ func (t *dirTxn) checkEmpty() error {
 func (t *dirTxn) unexpectedEntries(subdir string) ([]string, error) {
 	entries, err := t.fsys.ReadDir(t.path(subdir))
 	if err != nil {
-		return nil, Failed("read", err)
+		return nil, WrapError("read", err)
 	}
 
 	var unexpected []string

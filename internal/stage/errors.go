@@ -44,9 +44,9 @@ func NothingWritten(err error) error {
 	return out
 }
 
-// Failed converts a file system error to "cannot OP PATH: REASON" with a hint, using the
+// WrapError converts a file system error to "cannot OP PATH: REASON" with a hint, using the
 // path in err. Other errors, such as a [*fsx.LockedError], and nil are returned unchanged.
-func Failed(op string, err error) error {
+func WrapError(op string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return operationError(op, pathErr.Path, pathErr.Err)
 	}

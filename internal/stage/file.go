@@ -48,7 +48,7 @@ func checkDestination(fsys fsx.FS, path string, overwrite bool) error {
 	if err := checkFree(fsys, path, overwrite); err != nil {
 		return err
 	}
-	return Failed("write to the directory", fsys.Writable(fsx.Parent(path)))
+	return WrapError("write to the directory", fsys.Writable(fsx.Parent(path)))
 }
 
 // hasPartFile reports whether an interrupted run left a temporary file for path. Existing
@@ -127,7 +127,7 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 // temporary file thus outlives the reports, which lets the next run replace them.
 func removeInReverse(fsys fsx.FS, paths []string) {
 	for _, path := range slices.Backward(paths) {
-		if RemoveIfThere(fsys, path) != nil {
+		if RemoveIfExists(fsys, path) != nil {
 			return
 		}
 	}

@@ -103,7 +103,7 @@ func TestNewFileCleansUpAfterAnError(t *testing.T) {
 		// Fail each operation in turn, until NewFile finishes before it reaches that operation.
 		for operation := 1; ; operation++ {
 			disk := newDisk(t, withoutArchive)
-			fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Stuck: keepsFailing}
+			fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Persistent: keepsFailing}
 			disk.Fault = fault
 			err := createArchive(t.Context(), disk)
 			disk.Fault = nil

@@ -14,10 +14,10 @@ import (
 // This file wraps the file system operations that the package is built from, and converts
 // their errors to messages for users.
 
-// RemoveIfThere removes a file. A missing file is not an error.
-func RemoveIfThere(fsys fsx.FS, path string) error {
+// RemoveIfExists removes a file. A missing file is not an error.
+func RemoveIfExists(fsys fsx.FS, path string) error {
 	if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Failed("remove", err)
+		return WrapError("remove", err)
 	}
 	return nil
 }
@@ -30,7 +30,7 @@ func checkFree(fsys fsx.FS, path string, overwrite bool) error {
 		return nil
 	}
 	if err != nil {
-		return Failed("access", err)
+		return WrapError("access", err)
 	}
 	if !overwrite {
 		return existsError(path)
@@ -46,7 +46,7 @@ func checkCreatable(fsys fsx.FS, dir string) error {
 		// "x/.." cannot be resolved while x is missing, so it has no usable parent.
 		hasParent := dir != fsx.Parent(dir) && !strings.HasSuffix(dir, "..")
 		if !errors.Is(err, fs.ErrNotExist) || !hasParent {
-			return Failed("write to the directory", err)
+			return WrapError("write to the directory", err)
 		}
 		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
 			return operationError("write to the directory", dir, errors.New("the path is a broken symbolic link"))
@@ -61,7 +61,7 @@ func openDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
 	if errors.Is(err, fs.ErrExist) {
 		return nil, existsError(part)
 	}
-	return draft, Failed("lock", err)
+	return draft, WrapError("lock", err)
 }
 
 // checkSameFile verifies that path refers to the open draft. Another user with write access
@@ -69,7 +69,7 @@ func openDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
 func checkSameFile(draft fsx.Draft, path string) error {
 	isSame, err := draft.Has(path)
 	if isSame || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
-		return Failed("access", err)
+		return WrapError("access", err)
 	}
 	return fault.New(fault.Conflict, "remove the file, and use a directory that other users cannot write to",
 		"%s was changed by another process while kraftctl was writing it", path)
@@ -81,7 +81,7 @@ func writeAndSync(ctx context.Context, path string, file fsx.File, write func(io
 	if err := write(interruptibleWriter{ctx: ctx, path: path, out: file}); err != nil {
 		return err
 	}
-	return Failed("sync", file.Sync())
+	return WrapError("sync", file.Sync())
 }
 
 // interruptibleWriter is a writer that fails once its context is canceled.
@@ -97,14 +97,14 @@ func (w interruptibleWriter) Write(data []byte) (int, error) {
 		return 0, err
 	}
 	n, err := w.out.Write(data)
-	return n, Failed("write", err)
+	return n, WrapError("write", err)
 }
 
 // syncDirs makes the entries of the directories durable, in the order given.
 func syncDirs(fsys fsx.FS, dirs ...string) error {
 	for _, dir := range dirs {
 		if err := fsys.SyncDir(dir); err != nil {
-			return Failed("sync the directory", err)
+			return WrapError("sync the directory", err)
 		}
 	}
 	return nil
@@ -116,7 +116,7 @@ func rename(renameFunc func(from, to string) error, from, to string) error {
 	if errors.Is(err, fs.ErrExist) {
 		return existsError(to)
 	}
-	return Failed("rename", err)
+	return WrapError("rename", err)
 }
 
 // dirLocks holds the locks that keep Kafka and other kraftctl processes out of a directory.
@@ -127,7 +127,7 @@ func (l *dirLocks) acquire(fsys fsx.FS, dir string) error {
 	for _, lockFunc := range []func(string) (io.Closer, error){fsys.LockDir, fsys.LockNode} {
 		lock, err := lockFunc(dir)
 		if err != nil {
-			return Failed("lock", err)
+			return WrapError("lock", err)
 		}
 		*l = append(*l, lock)
 	}

@@ -134,7 +134,7 @@ func cancelAfter(disk *crash.Disk, operations int, cancel func()) (stop func() b
 // formatDataDir returns the work that the format command plans for a data directory. Each file
 // starts with tag, which distinguishes the files of concurrent runs.
 func formatDataDir(dir, tag string) stage.Work {
-	return stage.Work{Dir: dir, Temp: ".tmp", Files: []stage.File{
+	return stage.Work{Dir: dir, TempSuffix: ".tmp", Files: []stage.File{
 		taggedFile("bootstrap.checkpoint", 0o666, tag),
 		taggedFile("meta.properties", 0o666, tag),
 	}}
@@ -142,7 +142,7 @@ func formatDataDir(dir, tag string) stage.Work {
 
 // formatMetadataDir is like formatDataDir, but adds the snapshot of a dynamic quorum.
 func formatMetadataDir(dir, tag string) stage.Work {
-	return stage.Work{Dir: dir, Temp: ".tmp", Files: []stage.File{
+	return stage.Work{Dir: dir, TempSuffix: ".tmp", Files: []stage.File{
 		taggedFile("bootstrap.checkpoint", 0o666, tag),
 		taggedFile(snapshotName, 0o400, tag),
 		taggedFile("meta.properties", 0o666, tag),
@@ -161,9 +161,9 @@ func taggedFile(name string, mode fs.FileMode, tag string) stage.File {
 // writes reports next to it.
 func restoreDir(dir string) stage.Work {
 	return stage.Work{
-		Dir:     dir,
-		Alone:   true,
-		Reports: stage.Reports(dir, "what was done", map[string]string{"did": "<this>"}),
+		Dir:          dir,
+		RequireEmpty: true,
+		Reports:      stage.Reports(dir, "what was done", map[string]string{"did": "<this>"}),
 		Files: []stage.File{
 			stage.Bytes("__cluster_metadata-0/00000000000000000000.log", 0o666, []byte("batches")),
 			stage.Bytes("__cluster_metadata-0/quorum-state", 0o666, nil),

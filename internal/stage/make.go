@@ -18,14 +18,14 @@ type Work struct {
 	// Dir is the directory. It is created if necessary.
 	Dir string
 
-	// Alone requires Dir to be empty, apart from lost+found and the leftovers of an
+	// RequireEmpty requires Dir to be empty, apart from lost+found and the leftovers of an
 	// interrupted run. A new Dir is then accessible only to its owner, because a metadata
 	// log contains credentials.
-	Alone bool
+	RequireEmpty bool
 
-	// Temp overrides the suffix of temporary files, so that the leftovers of another tool
+	// TempSuffix overrides the suffix of temporary files, so that the leftovers of another tool
 	// are replaced.
-	Temp string
+	TempSuffix string
 
 	// Files must not be empty. The last file marks the directory as complete.
 	Files []File
@@ -144,8 +144,8 @@ func (t *dirTxn) path(name string) string {
 
 // tempPath returns the full path that file has until it is committed.
 func (t *dirTxn) tempPath(file File) string {
-	if t.Temp != "" {
-		return t.path(file.Path) + t.Temp
+	if t.TempSuffix != "" {
+		return t.path(file.Path) + t.TempSuffix
 	}
 	return t.path(file.Path) + partSuffix
 }
@@ -192,7 +192,7 @@ func (t *dirTxn) prepare() error {
 		placed, err := writeReport(t.ctx, t.fsys, report, t.resumed)
 		if placed {
 			t.onRollBack(func() error {
-				return errors.Join(RemoveIfThere(t.fsys, report.Path), t.fsys.SyncDir(fsx.Parent(report.Path)))
+				return errors.Join(RemoveIfExists(t.fsys, report.Path), t.fsys.SyncDir(fsx.Parent(report.Path)))
 			})
 		}
 		if err != nil {
@@ -208,7 +208,7 @@ const maxMkdirAttempts = 5
 // makeDir durably creates dir and its parents, and locks t.Dir if it is not locked yet.
 func (t *dirTxn) makeDir(dir string) error {
 	perm := fs.FileMode(0o777)
-	if t.Alone && dir == t.Dir {
+	if t.RequireEmpty && dir == t.Dir {
 		perm = 0o700
 	}
 
@@ -227,7 +227,7 @@ func (t *dirTxn) makeDir(dir string) error {
 			return syncParents(t.fsys, created)
 		}
 		if !errors.Is(err, fs.ErrNotExist) || attempt == maxMkdirAttempts {
-			return Failed("create the directory", err)
+			return WrapError("create the directory", err)
 		}
 	}
 }
@@ -268,10 +268,10 @@ func (t *dirTxn) writeMarker() error {
 
 // writeTemp writes file to tempPath, replacing any leftover.
 func (t *dirTxn) writeTemp(tempPath string, file File) error {
-	if err := RemoveIfThere(t.fsys, tempPath); err != nil {
+	if err := RemoveIfExists(t.fsys, tempPath); err != nil {
 		return err
 	}
-	t.onRollBack(func() error { return RemoveIfThere(t.fsys, tempPath) })
+	t.onRollBack(func() error { return RemoveIfExists(t.fsys, tempPath) })
 	return file.create(t.ctx, t.fsys, tempPath, t.path(file.Path))
 }
 
@@ -304,7 +304,7 @@ func (t *dirTxn) commit() error {
 	t.committed = true
 
 	for _, file := range t.Files {
-		if err := RemoveIfThere(t.fsys, t.path(file.Path)+replacedSuffix); err != nil {
+		if err := RemoveIfExists(t.fsys, t.path(file.Path)+replacedSuffix); err != nil {
 			return err
 		}
 	}
@@ -317,7 +317,7 @@ func (t *dirTxn) publish(file File, replace bool) error {
 	finalPath := t.path(file.Path)
 	if replace {
 		backup := finalPath + replacedSuffix
-		if err := RemoveIfThere(t.fsys, backup); err != nil {
+		if err := RemoveIfExists(t.fsys, backup); err != nil {
 			return err
 		}
 		if err := t.move(finalPath, backup); err != nil && !errors.Is(err, fs.ErrNotExist) {

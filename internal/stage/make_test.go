@@ -153,8 +153,8 @@ func TestMakeSurvivesPowerFailuresOnAFailingDisk(t *testing.T) {
 	const finalStates = 4
 	faults := map[string]crash.Fault{
 		"one operation fails":             {Errno: syscall.EIO},
-		"all later operations fail":       {Errno: syscall.EIO, Stuck: true},
-		"all operations of one kind fail": {Errno: syscall.EIO, Stuck: true, Alike: true},
+		"all later operations fail":       {Errno: syscall.EIO, Persistent: true},
+		"all operations of one kind fail": {Errno: syscall.EIO, Persistent: true, SameOperationOnly: true},
 	}
 	for _, s := range scenarios {
 		for faultName, template := range faults {

@@ -39,7 +39,7 @@ func InstallProgram(
 		err = rename(fsys.Rename, part, path)
 	}
 	if err != nil {
-		_ = RemoveIfThere(fsys, part) // the next run replaces a leftover file
+		_ = RemoveIfExists(fsys, part) // the next run replaces a leftover file
 		return false, err
 	}
 	return true, errors.Join(checkSameFile(draft, path), syncDirs(fsys, fsx.Parent(path)))
@@ -52,7 +52,7 @@ func isInstalled(fsys fsx.FS, path string, open func() (io.ReadCloser, error)) (
 	case errors.Is(err, fs.ErrNotExist):
 		return false, nil
 	case err != nil:
-		return false, Failed("access", err)
+		return false, WrapError("access", err)
 	case !info.Mode().IsRegular():
 		return false, operationError("replace", path, fsx.ErrNotRegular)
 	case info.Mode()&0o100 == 0: // not executable
@@ -61,8 +61,8 @@ func isInstalled(fsys fsx.FS, path string, open func() (io.ReadCloser, error)) (
 
 	_, want, err := Copy(io.Discard, open)
 	if err != nil {
-		return false, Failed("read", err)
+		return false, WrapError("read", err)
 	}
 	_, got, err := Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(path) })
-	return got == want, Failed("read", err)
+	return got == want, WrapError("read", err)
 }

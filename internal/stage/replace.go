@@ -16,7 +16,7 @@ import (
 func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	info, err := fsys.Lstat(path)
 	if err != nil {
-		return Failed("access", err)
+		return WrapError("access", err)
 	}
 	if !info.Mode().IsRegular() {
 		return operationError("replace", path, errors.New("not a regular file"))
@@ -30,7 +30,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = RemoveIfThere(fsys, part) // The next run replaces a leftover file.
+			_ = RemoveIfExists(fsys, part) // The next run replaces a leftover file.
 		}
 		_ = draft.Close() // The content was already synced.
 	}()
@@ -38,7 +38,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	// Compare while holding the draft's lock, which excludes other kraftctl processes.
 	current, err := fsys.ReadFile(path)
 	if err != nil {
-		return Failed("read", err)
+		return WrapError("read", err)
 	}
 	if !bytes.Equal(current, before) {
 		return fmt.Errorf("file %s has changed since it was read; run the command again", path)
@@ -52,7 +52,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 		return err
 	}
 	if err := draft.Own(info); err != nil {
-		return fmt.Errorf("cannot preserve the owner and permissions of %s: %w", path, Failed("change", err))
+		return fmt.Errorf("cannot preserve the owner and permissions of %s: %w", path, WrapError("change", err))
 	}
 
 	if err := rename(fsys.Rename, part, path); err != nil {

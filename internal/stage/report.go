@@ -9,22 +9,22 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// JSONReport is the suffix of a machine-readable report.
-const JSONReport = ".report.json"
+// JSONReportSuffix is the suffix of a machine-readable report.
+const JSONReportSuffix = ".report.json"
 
 // textReport is the suffix of a human-readable report.
 const textReport = ".report.txt"
 
 // ReportPaths returns the paths of the files that [Reports] returns for prefix.
 func ReportPaths(prefix string) []string {
-	return []string{prefix + textReport, prefix + JSONReport}
+	return []string{prefix + textReport, prefix + JSONReportSuffix}
 }
 
 // Reports returns the two forms of a report: PREFIX.report.txt holds text, and
 // PREFIX.report.json holds value as indented JSON. An [encode.Members] value is evaluated
 // again when the report is written, and must not change.
 func Reports(prefix, text string, value any) []File {
-	report := File{Path: prefix + JSONReport, Mode: Shared, Open: jsonOpener(value)}
+	report := File{Path: prefix + JSONReportSuffix, Mode: Shared, Open: jsonOpener(value)}
 	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // writing reports the error
 	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
 }
@@ -51,12 +51,12 @@ func jsonOpener(value any) func() (io.ReadCloser, error) {
 // is set. placed reports whether the file has its final name, and can be true with an error.
 func writeReport(ctx context.Context, fsys fsx.FS, report File, overwrite bool) (placed bool, err error) {
 	part := report.Path + partSuffix
-	if err := RemoveIfThere(fsys, part); err != nil {
+	if err := RemoveIfExists(fsys, part); err != nil {
 		return false, err
 	}
 	defer func() {
 		if !placed {
-			_ = RemoveIfThere(fsys, part) // The next run replaces a leftover file.
+			_ = RemoveIfExists(fsys, part) // The next run replaces a leftover file.
 		}
 	}()
 

@@ -73,7 +73,7 @@ func Copy(out io.Writer, open func() (io.ReadCloser, error)) (size int64, sum st
 func (f *File) create(ctx context.Context, fsys fsx.FS, tempPath, finalPath string) error {
 	file, err := fsys.OpenFile(tempPath, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.Mode)
 	if err != nil {
-		return Failed("create", err)
+		return WrapError("create", err)
 	}
 
 	err = writeAndSync(ctx, tempPath, file, func(out io.Writer) error {
@@ -89,7 +89,7 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, tempPath, finalPath stri
 	if err != nil {
 		return err
 	}
-	return Failed("close", closeErr)
+	return WrapError("close", closeErr)
 }
 
 // existsAt reports whether path is a regular file with the content of f.

@@ -90,9 +90,9 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 	return nil
 }
 
-// PutAside renames the old directory to s.Before without installing a new one. It returns
+// MoveOldAside renames the old directory to s.Before without installing a new one. It returns
 // the same errors as [Swap.Run].
-func (s *Swap) PutAside(fsys fsx.FS) error {
+func (s *Swap) MoveOldAside(fsys fsx.FS) error {
 	var locks dirLocks
 	defer locks.release()
 	if err := locks.acquire(fsys, s.Dir); err != nil {
@@ -150,7 +150,7 @@ func (s *Swap) prepare(ctx context.Context, fsys fsx.FS) (err error) {
 		perm |= oldDir.Mode().Perm()
 	}
 	if err := fsys.Mkdir(next, perm); err != nil {
-		return Failed("create the directory", err)
+		return WrapError("create the directory", err)
 	}
 	defer func() {
 		if err != nil {
@@ -188,7 +188,7 @@ func (s *Swap) statOldDir(fsys fsx.FS) fs.FileInfo {
 func checkSameOwner(fsys fsx.FS, oldDir fs.FileInfo, newDir string) error {
 	info, err := fsys.Lstat(newDir)
 	if err != nil {
-		return Failed("access", err)
+		return WrapError("access", err)
 	}
 
 	oldOwner, _ := fsx.OwnerOf(oldDir)
@@ -208,13 +208,13 @@ func removeFlatDir(fsys fsx.FS, dir string) error {
 		return nil
 	}
 	if err != nil {
-		return Failed("read", err)
+		return WrapError("read", err)
 	}
 
 	for _, entry := range entries {
-		if err := RemoveIfThere(fsys, fsx.Join(dir, entry.Name())); err != nil {
+		if err := RemoveIfExists(fsys, fsx.Join(dir, entry.Name())); err != nil {
 			return err
 		}
 	}
-	return RemoveIfThere(fsys, dir)
+	return RemoveIfExists(fsys, dir)
 }

@@ -130,7 +130,12 @@ func TestSwapSurvivesAFullDisk(t *testing.T) {
 		// Fail each operation in turn, until the swap finishes before it reaches that operation.
 		for operation := 1; ; operation++ {
 			disk := newSwapDisk(t, oldLog)
-			diskFull := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Stuck: keepsFailing, Alike: true}
+			diskFull := &crash.Fault{
+				Errno:             syscall.ENOSPC,
+				At:                operation,
+				Persistent:        keepsFailing,
+				SameOperationOnly: true,
+			}
 			disk.Fault = diskFull
 			err := newSwap().Run(t.Context(), disk)
 			disk.Fault = nil

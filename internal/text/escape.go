@@ -12,15 +12,15 @@ import (
 // other control characters, bidirectional controls and invalid UTF-8 with escapes such
 // as \n, \u001b and \x9b.
 func Escape(s string) string {
-	rest := s[Plain(s):]
-	if rest == "" || !strings.ContainsFunc(rest, Hidden) && utf8.ValidString(rest) {
+	rest := s[PrintablePrefixLen(s):]
+	if rest == "" || !strings.ContainsFunc(rest, IsControl) && utf8.ValidString(rest) {
 		return s
 	}
 	return string(AppendEscaped(nil, []byte(s)))
 }
 
-// Plain returns the length of the longest prefix of s that consists of printable ASCII.
-func Plain[T string | []byte](s T) int {
+// PrintablePrefixLen returns the length of the longest prefix of s that consists of printable ASCII.
+func PrintablePrefixLen[T string | []byte](s T) int {
 	// Test eight bytes at a time. Multiplying by ones repeats a byte across the word.
 	const ones = 0x0101010101010101
 	i := 0
@@ -45,7 +45,7 @@ func Plain[T string | []byte](s T) int {
 // AppendEscaped appends text to b, escaped as by [Escape].
 func AppendEscaped(b, text []byte) []byte {
 	for {
-		n := Plain(text)
+		n := PrintablePrefixLen(text)
 		b = append(b, text[:n]...)
 		text = text[n:]
 		if len(text) == 0 {
@@ -56,7 +56,7 @@ func AppendEscaped(b, text []byte) []byte {
 		switch {
 		case r == utf8.RuneError && size == 1:
 			b = fmt.Appendf(b, `\x%02x`, text[0])
-		case !Hidden(r):
+		case !IsControl(r):
 			b = append(b, text[:size]...)
 		case r == '\n':
 			b = append(b, `\n`...)
@@ -71,9 +71,9 @@ func AppendEscaped(b, text []byte) []byte {
 	}
 }
 
-// Hidden reports whether r is a control character, a bidirectional control, or a line or
+// IsControl reports whether r is a control character, a bidirectional control, or a line or
 // paragraph separator. A terminal acts on such characters instead of showing them.
-func Hidden(r rune) bool {
+func IsControl(r rune) bool {
 	if r < 0x7f {
 		return r < ' '
 	}

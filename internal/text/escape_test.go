@@ -34,7 +34,7 @@ func TestPlainStopsAtUnprintableByte(t *testing.T) {
 			if c >= ' ' && c < 0x7f {
 				want = len(line)
 			}
-			if got := text.Plain(line); got != want {
+			if got := text.PrintablePrefixLen(line); got != want {
 				t.Errorf("Plain(%q) = %d, want %d", line, got, want)
 			}
 		}

@@ -17,7 +17,7 @@ func needsQuoting(r rune) bool {
 	return !isAlphanumeric && !strings.ContainsRune("%+,-./:=@_", r)
 }
 
-// Aside returns a shell command that renames a damaged file by appending ".damaged".
-func Aside(file string) string {
+// MoveAsideCommand returns a shell command that renames a damaged file by appending ".damaged".
+func MoveAsideCommand(file string) string {
 	return "mv " + ShellQuote(file) + " " + ShellQuote(file+".damaged")
 }

@@ -49,16 +49,16 @@ func joinWith(list []string, conjunction string) string {
 	}
 }
 
-// Some joins the first ten items and counts the rest, as in "a, b and 7 more".
-func Some(list []string) string {
+// JoinFirstTen joins the first ten items and counts the rest, as in "a, b and 7 more".
+func JoinFirstTen(list []string) string {
 	sample := Sample{first: list[:min(len(list), sampleSize)], count: len(list)}
 	return sample.String()
 }
 
-// sampleSize is the number of items that [Some] and [Sample] print.
+// sampleSize is the number of items that [JoinFirstTen] and [Sample] print.
 const sampleSize = 10
 
-// Sample is a list for [Some] that keeps only the items that are printed. The zero value is empty.
+// Sample is a list for [JoinFirstTen] that keeps only the items that are printed. The zero value is empty.
 type Sample struct {
 	first []string
 	count int
@@ -83,8 +83,8 @@ func (s *Sample) String() string {
 	return strings.Join(s.first, ", ")
 }
 
-// Are is like [Count], but adds a verb: "1 partition is", "2 partitions are".
-func Are(noun string, n int) string {
+// CountWithVerb is like [Count], but adds a verb: "1 partition is", "2 partitions are".
+func CountWithVerb(noun string, n int) string {
 	if n == 1 {
 		return Count(n, noun) + " is"
 	}
@@ -100,11 +100,11 @@ func IDList(ids []int32) string { return "[" + strings.Join(Strings(ids), ",") +
 
 // Strings formats each item of list with [fmt.Sprint].
 func Strings[T any](list []T) []string {
-	return Each(list, func(v T) string { return fmt.Sprint(v) })
+	return FormatEach(list, func(v T) string { return fmt.Sprint(v) })
 }
 
-// Each returns the result of format for each item of list. The result is never nil.
-func Each[T any](list []T, format func(T) string) []string {
+// FormatEach returns the result of format for each item of list. The result is never nil.
+func FormatEach[T any](list []T, format func(T) string) []string {
 	texts := make([]string, len(list))
 	for i, item := range list {
 		texts[i] = format(item)
@@ -120,9 +120,9 @@ func Nodes(noun string, list []int32) string {
 	return noun + " " + IDs(list)
 }
 
-// Shortened returns the first limit characters of s followed by an ellipsis, or s itself if
+// Truncate returns the first limit characters of s followed by an ellipsis, or s itself if
 // it is not longer than that.
-func Shortened(s string, limit int) string {
+func Truncate(s string, limit int) string {
 	if runes := []rune(s); len(runes) > limit {
 		return string(runes[:limit]) + "…"
 	}

@@ -97,10 +97,10 @@ func (r *Reader) take(n int, field string) []byte {
 // Bytes returns the next n bytes.
 func (r *Reader) Bytes(n int) []byte { return r.take(n, "") }
 
-// Ahead returns the remaining bytes without consuming them.
-func (r *Reader) Ahead() []byte { return r.buf[r.pos:] }
+// Peek returns the remaining bytes without consuming them.
+func (r *Reader) Peek() []byte { return r.buf[r.pos:] }
 
-// Skip consumes n bytes, which must not exceed the length of [Reader.Ahead].
+// Skip consumes n bytes, which must not exceed the length of [Reader.Peek].
 func (r *Reader) Skip(n int) { r.pos += n }
 
 // Rest consumes and returns the remaining bytes.

@@ -28,10 +28,10 @@ var hostPattern = text.LazyRegexp(`^` + hostChars + `$`)
 // isValidHost reports whether host has only the characters that Kafka allows in a host.
 func isValidHost(host string) bool { return hostPattern().MatchString(host) }
 
-// Address returns server if it is a valid HOST:PORT, and placeholder otherwise. Use it for
+// AddressOrPlaceholder returns server if it is a valid HOST:PORT, and placeholder otherwise. Use it for
 // an address in a command or setting that the user will copy: a host name from a log or a
 // server can contain characters that a shell would interpret.
-func Address(server, placeholder string) string {
+func AddressOrPlaceholder(server, placeholder string) string {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil || host == "" || !isValidHost(host) {
 		return placeholder

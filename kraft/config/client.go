@@ -9,10 +9,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// Client reads a client.properties file as Kafka's tools do, and resolves its provider
+// ParseClientProperties reads a client.properties file as Kafka's tools do, and resolves its provider
 // references. An unresolved reference in a security setting is an error, because its text
 // would be mistaken for a password or a path. All errors have the kind [fault.Usage].
-func Client(text []byte, opts Options) (map[string]string, error) {
+func ParseClientProperties(text []byte, opts Options) (map[string]string, error) {
 	props, err := java.ParseProperties(text)
 	if err != nil {
 		return nil, fault.New(fault.Usage, "", "%s: %w", opts.File, err)
@@ -26,7 +26,7 @@ func Client(text []byte, opts Options) (map[string]string, error) {
 	}
 
 	settings := map[string]string{}
-	for _, entry := range props.Deciding() {
+	for _, entry := range props.EffectiveEntries() {
 		if ref := c.unresolvedRefs[entry.Key]; ref != "" && isSecuritySetting(entry.Key) {
 			return nil, unresolvedClientSettingError(opts, entry.Key, ref)
 		}

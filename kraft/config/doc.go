@@ -15,7 +15,7 @@
 // skips a check that reads a key that has already failed, so each mistake is reported
 // once. Even for an invalid file, the Node contains every value that could be read.
 //
-// Some settings pass these phases and fail later during start-up; see [Node.RefusedLater].
+// Some settings pass these phases and fail later during start-up; see [Node.LateFailures].
 //
 // Config providers see only the files and environment variables that [Options] supplies.
 package config

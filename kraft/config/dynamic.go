@@ -176,7 +176,7 @@ func (e *Effective) Settings() []Setting {
 	}
 
 	settings := map[string]Setting{}
-	for _, entry := range e.Node.Props.Deciding() {
+	for _, entry := range e.Node.Props.EffectiveEntries() {
 		definition, ok := release.LookupConfigKey(e.Node.Release, entry.Key)
 		if !ok || !replacedTopicKeys[definition.Topic] {
 			settings[entry.Key] = Setting{Key: entry.Key, Value: java.Trim(entry.Value), Source: FromFile}

@@ -9,25 +9,25 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Late is a setting that passes KafkaConfig's validation, but that a component of the node
+// LateFailure is a setting that passes KafkaConfig's validation, but that a component of the node
 // rejects during or after start-up.
-type Late struct {
+type LateFailure struct {
 	*Problem
 	Listener string // the affected listener; empty if the setting is not specific to one
 	Stops    bool   // the process exits; if false, it runs but connections to Listener fail
 	Removed  bool   // earlier Kafka versions accept the setting
 }
 
-// RefusedLater returns the settings that will stop the node or break a listener even
+// LateFailures returns the settings that will stop the node or break a listener even
 // though Kafka accepts the file. It skips values that contain a reference.
 //
 // Source: SslChannelBuilder, SslPrincipalMapper, DefaultSslEngineFactory and SslFactory.
-func (n *Node) RefusedLater() []Late {
-	var found []Late
+func (n *Node) LateFailures() []LateFailure {
+	var found []LateFailure
 	for _, problem := range n.componentProblems() {
 		if n.IsSet(problem.Key) && !HasReference(n.originals[problem.Key]) {
 			problem.Pos = n.Pos(problem.Key)
-			found = append(found, Late{Problem: problem, Stops: true})
+			found = append(found, LateFailure{Problem: problem, Stops: true})
 		}
 	}
 

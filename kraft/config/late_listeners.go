@@ -13,15 +13,18 @@ import (
 // This file finds the SASL and TLS settings that fail only when a listener uses them.
 
 // listenerFailures returns at most one SASL failure and one TLS failure of a listener.
-func (n *Node) listenerFailures(listener string) []Late {
+func (n *Node) listenerFailures(listener string) []LateFailure {
 	settings, err := n.ClientProperties(listener)
 	protocol := settings["security.protocol"]
 
-	var failures []Late
+	var failures []LateFailure
 	if strings.HasPrefix(protocol, "SASL") {
 		if problem, wasRemoved := n.findMissingSASLClass(listener); problem != nil {
 			problem.Pos = n.Pos(problem.Key)
-			failures = append(failures, Late{Problem: problem, Listener: listener, Stops: true, Removed: wasRemoved})
+			failures = append(
+				failures,
+				LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: wasRemoved},
+			)
 		}
 	}
 
@@ -45,7 +48,7 @@ func (n *Node) listenerFailures(listener string) []Late {
 		problem.Key = listenerKey
 	}
 	problem.Pos = n.Pos(problem.Key)
-	return append(failures, Late{Problem: problem, Listener: listener, Stops: stops})
+	return append(failures, LateFailure{Problem: problem, Listener: listener, Stops: stops})
 }
 
 // loginPackage is the Java package that contains Kafka's loginModules.

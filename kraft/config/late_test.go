@@ -208,7 +208,7 @@ func TestRefusedLater(t *testing.T) {
 			}
 
 			var key, got string
-			for _, late := range verdict.Node.RefusedLater() {
+			for _, late := range verdict.Node.LateFailures() {
 				key = late.Key
 				got = late.Listener + ": " + late.Message
 				if late.Stops {

@@ -172,9 +172,9 @@ func (n *Node) Directories() []string {
 	return slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
 }
 
-// Given returns the trimmed value that the file or an override sets for key, with provider
+// ExplicitValue returns the trimmed value that the file or an override sets for key, with provider
 // references resolved. Unlike [Node.Text], it ignores defaults and works for any key.
-func (n *Node) Given(key string) (string, bool) {
+func (n *Node) ExplicitValue(key string) (string, bool) {
 	value, ok := n.originals[key]
 	return java.Trim(value), ok && n.IsSet(key)
 }

@@ -183,7 +183,7 @@ func TestUnknownValuesCauseNoRefusal(t *testing.T) {
 				continue
 			}
 			opts := row.options(t)
-			for _, e := range Check([]byte(row.Text), opts).Node.Props.Deciding() {
+			for _, e := range Check([]byte(row.Text), opts).Node.Props.EffectiveEntries() {
 				opts.Overrides = []Property{{Key: e.Key, Value: "${X}"}}
 				opts.Unknown = []string{e.Key}
 				if v := Check([]byte(row.Text), opts); v.Refusal != nil {

@@ -86,7 +86,7 @@ func (c *checker) resolveProviders() {
 		classes[name] = class
 	}
 
-	for _, entry := range c.Props.Deciding() {
+	for _, entry := range c.Props.EffectiveEntries() {
 		if !strings.HasPrefix(entry.Key, providersKey+".") {
 			c.originals[entry.Key] = c.resolveValue(entry, classes)
 		}

@@ -213,7 +213,7 @@ func TestAddress(t *testing.T) {
 		"":                     "HOST:PORT",
 	}
 	for server, want := range tests {
-		if got := Address(server, "HOST:PORT"); got != want {
+		if got := AddressOrPlaceholder(server, "HOST:PORT"); got != want {
 			t.Errorf("Address(%q) = %q, want %q", server, got, want)
 		}
 	}
@@ -232,7 +232,10 @@ func TestClient(t *testing.T) {
 		"${file:/none:id}":                 "",
 	}
 	for value, want := range tests {
-		found, err := Client([]byte("ssl.truststore.password="+value+"\n"+providerLines), providerOptions(release.V4_4))
+		found, err := ParseClientProperties(
+			[]byte("ssl.truststore.password="+value+"\n"+providerLines),
+			providerOptions(release.V4_4),
+		)
 		if found["ssl.truststore.password"] != want || (err == nil) != (want != "") {
 			t.Errorf("Client with password %s = %v, %v, want %q", value, found, err, want)
 		}

@@ -26,12 +26,12 @@ var (
 	sharedPrefixes = []string{"ssl.", "sasl.", "security.", "confluent.", "metric", "config.providers", "zookeeper."}
 )
 
-// OfNode reports whether a properties file configures a Kafka node rather than another program.
+// IsNodeConfig reports whether a properties file configures a Kafka node rather than another program.
 //
 // One shared key is not enough: Trino has node.id, Schema Registry has listeners, and Cruise
 // Control has zookeeper.connect. A file without a KRaft key must therefore have several of the
 // keys that are typical of a node, or consist mostly of broker settings.
-func OfNode(text []byte) bool {
+func IsNodeConfig(text []byte) bool {
 	props, _ := java.ParseProperties(text) // the readable part of a malformed file is enough
 	has := func(key string) bool {
 		_, ok := props.Get(key)
@@ -70,7 +70,7 @@ func OfNode(text []byte) bool {
 
 // countBrokerKeys counts the keys that some Kafka version reads, and the keys that none reads.
 func countBrokerKeys(props *java.Properties) (own, foreign int) {
-	for _, entry := range props.Deciding() {
+	for _, entry := range props.EffectiveEntries() {
 		hasPrefix := func(prefix string) bool { return strings.HasPrefix(entry.Key, prefix) }
 		_, isKnown := release.ConfigKeyReleases(entry.Key)
 		switch {
@@ -78,7 +78,7 @@ func countBrokerKeys(props *java.Properties) (own, foreign int) {
 			continue
 		case isKnown:
 			own++
-		case !release.ReadElsewhere(entry.Key):
+		case !release.IsReadOutsideConfigDef(entry.Key):
 			foreign++
 		}
 	}

@@ -80,7 +80,7 @@ func TestOfNodeTellsProgramsApart(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			text := strings.ReplaceAll(test.settings, " ", "\n")
-			if got := config.OfNode([]byte(text)); got != test.want {
+			if got := config.IsNodeConfig([]byte(text)); got != test.want {
 				t.Errorf("OfNode(%q) = %t, want %t", text, got, test.want)
 			}
 		})

@@ -116,7 +116,7 @@ func splitOnCommas(value string) []listItem {
 
 // itemTexts returns the text of each item. The result is never nil.
 func itemTexts(items []listItem) []string {
-	return text.Each(items, func(item listItem) string { return item.text })
+	return text.FormatEach(items, func(item listItem) string { return item.text })
 }
 
 // parseList applies parse to each item of a list. It returns all non-zero results and the

@@ -199,7 +199,7 @@ func TestTouches(t *testing.T) {
 				continue
 			}
 
-			paths := slices.Clone(b.Image().Touches(r.Record.Record))
+			paths := slices.Clone(b.Image().AffectedPaths(r.Record.Record))
 			for i := range paths {
 				paths[i] = strings.Clone(paths[i])
 			}

@@ -117,7 +117,7 @@ func diffNodes(path string, a, b *Node, emit func(Change)) {
 	}
 
 	names := slices.Concat(a.Names(), b.Names())
-	slices.SortFunc(names, Natural)
+	slices.SortFunc(names, CompareNatural)
 	for _, name := range slices.Compact(names) {
 		diffNodes(Join(path, name), a.Child(name), b.Child(name), emit)
 	}

@@ -71,7 +71,7 @@ func randomLog(r *rand.Rand) (*lab.Node, int64) {
 		}
 	}
 	if r.IntN(4) == 0 {
-		node.Flip(1 + r.IntN(node.Size()))
+		node.FlipBit(1 + r.IntN(node.Size()))
 	}
 	return node, int64(1 + len(history))
 }
@@ -88,7 +88,7 @@ func plainReplay(log *metalog.Log, end int64) *image.Image {
 }
 
 // TestOptimizedReplayEqualsPlainReplay checks on random logs that the shortcuts of States
-// and Builder.Repeated do not change the resulting image.
+// and Builder.IsRepeatedPartition do not change the resulting image.
 func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 	for seed := range uint64(1000) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -119,7 +119,7 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 		}
 
 		b := image.NewBuilder(image.Options{})
-		span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.Repeated}
+		span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.IsRepeatedPartition}
 		for step, err := range log.Replay(span) {
 			if err == nil {
 				b.Step(step)
@@ -133,14 +133,14 @@ func TestRepeatedDoesNotChangeTheImage(t *testing.T) {
 	topic := metadata.UUID{0: 9}
 	node := lab.NewNode(1).Append(1, &metadata.TopicRecord{Name: "t", TopicId: topic}, partitionRecord(topic, 0, 1))
 	b := image.NewBuilder(image.Options{})
-	for r, err := range node.Log(t).Records(metalog.Span{To: metalog.End, LeaveEncoded: b.Repeated}) {
+	for r, err := range node.Log(t).Records(metalog.Span{To: metalog.End, LeaveEncoded: b.IsRepeatedPartition}) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		b.Apply(r)
 	}
 
-	if !b.Repeated(metadata.AppendFramed(nil, partitionRecord(topic, 1, 1), 0)) {
+	if !b.IsRepeatedPartition(metadata.AppendFramed(nil, partitionRecord(topic, 1, 1), 0)) {
 		t.Error("Repeated(partition 1) = false, want true")
 	}
 	if got := b.Image().Topics.Partitions(); got != 1 {

@@ -64,20 +64,22 @@ var (
 	RecoveryStates = []string{"RECOVERED", "RECOVERING"}
 )
 
-// Name returns names[number] for an enumeration such as [Operations]. A number out of
+// EnumName returns names[number] for an enumeration such as [Operations]. A number out of
 // range yields the first name, which is UNKNOWN in the ACL enumerations.
-func Name(names []string, number int8) string {
+func EnumName(names []string, number int8) string {
 	if number < 0 || int(number) >= len(names) {
 		return names[0]
 	}
 	return names[number]
 }
 
-// ByPlace compares a and b by their positions in an enumeration such as [Operations].
-func ByPlace(names []string, a, b string) int { return slices.Index(names, a) - slices.Index(names, b) }
+// CompareEnumNames compares a and b by their positions in an enumeration such as [Operations].
+func CompareEnumNames(names []string, a, b string) int {
+	return slices.Index(names, a) - slices.Index(names, b)
+}
 
-// NameOr returns names[number], or the number in decimal if it has no name.
-func NameOr(names map[int8]string, number int8) string {
+// NameOrNumber returns names[number], or the number in decimal if it has no name.
+func NameOrNumber(names map[int8]string, number int8) string {
 	if name, ok := names[number]; ok {
 		return name
 	}

@@ -47,13 +47,13 @@ type topicMatcher struct {
 	mismatch       bool // some record did not match topics
 
 	decoder metadata.Decoder
-	alike   metadata.Alike[partition] // avoids decoding similar PartitionRecords again
+	alike   metadata.PartitionCache[partition] // avoids decoding similar PartitionRecords again
 }
 
 // leavesTopicsUnchanged reports whether an encoded record cannot change topics or
 // partitions. BeginTransaction counts as a change: records are compared as they are read,
 // but those of a transaction may never take effect.
-var leavesTopicsUnchanged = metadata.Except(
+var leavesTopicsUnchanged = metadata.SkipAllExcept(
 	(*metadata.TopicRecord)(nil),
 	(*metadata.RemoveTopicRecord)(nil),
 	(*metadata.PartitionRecord)(nil),
@@ -74,7 +74,7 @@ func (m *topicMatcher) match(value []byte) bool {
 		m.partitionCount++
 		p = m.topics.ByID(id).find(number)
 	}
-	if state, ok := m.alike.Of(value); ok && p != nil && *p == state {
+	if state, ok := m.alike.Get(value); ok && p != nil && *p == state {
 		return true
 	}
 
@@ -88,7 +88,7 @@ func (m *topicMatcher) match(value []byte) bool {
 	case *metadata.PartitionRecord:
 		same = p != nil && *p == m.topics.lists.fromRecord(r)
 		if same {
-			m.alike.Keep(value, func() partition { return *p })
+			m.alike.Put(value, func() partition { return *p })
 		}
 	}
 	m.mismatch = !same

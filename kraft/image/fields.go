@@ -16,7 +16,7 @@ func (img *Image) provenanceFields() []Field {
 	return []Field{
 		{Name: "offset", Value: p.Offset},
 		{Name: "epoch", Value: int64(p.Epoch)},
-		{Name: "time", Value: Time(p.Timestamp)},
+		{Name: "time", Value: FormatTime(p.Timestamp)},
 	}
 }
 
@@ -33,7 +33,7 @@ func (img *Image) migrationFields() []Field {
 	if img.Migration == nil {
 		return []Field{{Value: ""}}
 	}
-	return []Field{{Value: Name(MigrationStates, *img.Migration)}}
+	return []Field{{Value: EnumName(MigrationStates, *img.Migration)}}
 }
 
 func (img *Image) producerFields() []Field {
@@ -63,10 +63,10 @@ func (b *Broker) fields() []Field {
 		{Name: "rack", Value: nullable(b.Rack)},
 		{Name: "listeners", Value: text.Strings(b.Endpoints)},
 		{Name: "features", Value: rangeTexts(b.Features)},
-		{Name: "directories", Value: IDTexts(b.Directories)},
+		{Name: "directories", Value: FormatIDs(b.Directories)},
 	}
 	if len(b.Cordoned) > 0 {
-		fields = append(fields, Field{Name: "cordoned", Value: IDTexts(b.Cordoned)})
+		fields = append(fields, Field{Name: "cordoned", Value: FormatIDs(b.Cordoned)})
 	}
 	if b.MigratingZK {
 		fields = append(fields, Field{Name: "migratingZk", Value: true})
@@ -105,7 +105,7 @@ func (p *Partition) fields() []Field {
 		Field{Name: "partitionEpoch", Value: int64(p.Epoch)},
 		Field{Name: "replicas", Value: p.Replicas},
 		Field{Name: "isr", Value: p.ISR},
-		Field{Name: "recovery", Value: Name(RecoveryStates, p.Recovery)},
+		Field{Name: "recovery", Value: EnumName(RecoveryStates, p.Recovery)},
 	)
 
 	fields = appendIfNotEmpty(fields, "adding", p.Adding)
@@ -113,7 +113,7 @@ func (p *Partition) fields() []Field {
 	fields = appendIfNotEmpty(fields, "elr", p.ELR)
 	fields = appendIfNotEmpty(fields, "lastKnownElr", p.LastKnownELR)
 	if p.HasDirectories() {
-		fields = append(fields, Field{Name: "directories", Value: IDTexts(p.Directories)})
+		fields = append(fields, Field{Name: "directories", Value: FormatIDs(p.Directories)})
 	}
 	return fields
 }
@@ -188,10 +188,10 @@ func (e Endpoint) String() string {
 
 // rangeTexts formats each feature as "name min-max", sorted by name.
 func rangeTexts(ranges map[string]Range) []string {
-	return text.Each(sliceutil.SortedKeys(ranges), func(name string) string {
+	return text.FormatEach(sliceutil.SortedKeys(ranges), func(name string) string {
 		return name + " " + ranges[name].String()
 	})
 }
 
-// IDTexts formats each ID in base64url, as Kafka does.
-func IDTexts(ids []metadata.UUID) []string { return text.Each(ids, metadata.UUID.String) }
+// FormatIDs formats each ID in base64url, as Kafka does.
+func FormatIDs(ids []metadata.UUID) []string { return text.FormatEach(ids, metadata.UUID.String) }

@@ -11,9 +11,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Shown returns the value to print. A secret is redacted unless showSecrets is set, and a
+// DisplayValue returns the value to print. A secret is redacted unless showSecrets is set, and a
 // nil list of brokers becomes an empty list so that JSON does not show null.
-func (f Field) Shown(showSecrets bool) any {
+func (f Field) DisplayValue(showSecrets bool) any {
 	if f.Secret && !showSecrets && f.Value != nil {
 		return release.Redacted
 	}
@@ -23,9 +23,9 @@ func (f Field) Shown(showSecrets bool) any {
 	return f.Value
 }
 
-// Text formats the result of [Field.Shown] for humans. A nil value is "-".
+// Text formats the result of [Field.DisplayValue] for humans. A nil value is "-".
 func (f Field) Text(showSecrets bool) string {
-	switch v := f.Shown(showSecrets).(type) {
+	switch v := f.DisplayValue(showSecrets).(type) {
 	case nil:
 		return "-"
 	case string:
@@ -37,7 +37,7 @@ func (f Field) Text(showSecrets bool) string {
 	case []byte:
 		return base64.StdEncoding.EncodeToString(v)
 	case []int32:
-		return "[" + Numbers(v) + "]"
+		return "[" + FormatNumbers(v) + "]"
 	case []string:
 		return "[" + strings.Join(v, ", ") + "]"
 	}
@@ -52,10 +52,10 @@ func (f Field) Line(separator string, showSecrets bool) string {
 	return f.Name + separator + f.Text(showSecrets)
 }
 
-// jsonValue is like [Field.Shown], but converts infinities and NaN to strings, because
+// jsonValue is like [Field.DisplayValue], but converts infinities and NaN to strings, because
 // JSON has no such numbers.
 func (f Field) jsonValue(showSecrets bool) any {
-	value := f.Shown(showSecrets)
+	value := f.DisplayValue(showSecrets)
 	if n, ok := value.(float64); ok && (math.IsInf(n, 0) || math.IsNaN(n)) {
 		return fmt.Sprint(n)
 	}
@@ -78,8 +78,8 @@ func Masked(changes []Change, showSecrets bool) []Change {
 	return masked
 }
 
-// Numbers joins numbers with commas.
-func Numbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
+// FormatNumbers joins numbers with commas.
+func FormatNumbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
 
 // AppendNumbers appends numbers with a separator between them.
 func AppendNumbers(text []byte, list []int32, separator string) []byte {

@@ -19,7 +19,7 @@ type States struct {
 	Log *metalog.Log
 
 	// Skip, if not nil, selects encoded records that need not be replayed. An example is
-	// [metadata.OfPartition].
+	// [metadata.IsValidPartitionRecord].
 	Skip func(value []byte) bool
 
 	last *Builder // the builder of the previous state, or nil
@@ -82,7 +82,7 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 	defer r.Close()
 
 	shares := make([]share, 1)
-	if s.Skip == nil && r.Long() {
+	if s.Skip == nil && r.IsLong() {
 		shares = make([]share, min(runtime.GOMAXPROCS(0), maxShares))
 
 		// A running node may keep appending, but all shares must stop at the same offset.

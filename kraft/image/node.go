@@ -100,8 +100,8 @@ func (n *Node) Names() []string {
 	return n.list()
 }
 
-// Sorted returns the names of the children in [Natural] order.
-func (n *Node) Sorted() []string { return slices.SortedFunc(slices.Values(n.Names()), Natural) }
+// Sorted returns the names of the children in [CompareNatural] order.
+func (n *Node) Sorted() []string { return slices.SortedFunc(slices.Values(n.Names()), CompareNatural) }
 
 // Child returns the named child, or nil if there is none.
 func (n *Node) Child(name string) *Node {
@@ -138,9 +138,9 @@ func Join(path, name string) string {
 	return path + "/" + name
 }
 
-// Natural is a comparison function that sorts numbers first, by value, and then other
+// CompareNatural is a comparison function that sorts numbers first, by value, and then other
 // names lexically.
-func Natural(a, b string) int {
+func CompareNatural(a, b string) int {
 	aIsNumber := isNumber(a)
 	bIsNumber := isNumber(b)
 	switch {

@@ -88,10 +88,10 @@ func (p *Partition) Elect(isRunning func(broker int32) bool) int32 {
 	return NoLeader
 }
 
-// Keeps reports whether the broker's replica of p is in an online log directory. An
+// HasOnlineReplica reports whether the broker's replica of p is in an online log directory. An
 // unassigned directory counts as online, as in
 // org.apache.kafka.common.DirectoryId.isOnline.
-func (b *Broker) Keeps(p *Partition) bool {
+func (b *Broker) HasOnlineReplica(p *Partition) bool {
 	i := slices.Index(p.Replicas, b.ID)
 	if i < 0 || i >= len(p.Directories) || len(b.Directories) == 0 {
 		// No directory is recorded. Up to Kafka 3.6, directories have no IDs.

@@ -8,10 +8,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// Touches returns the paths that a metadata record or control record affects. The image
+// AffectedPaths returns the paths that a metadata record or control record affects. The image
 // must be the state before the record, because it supplies the topic names. Transaction
 // markers and records that do not change the state have no paths.
-func (img *Image) Touches(rec any) []string {
+func (img *Image) AffectedPaths(rec any) []string {
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
 		return topicPaths(r.Name, r.TopicId, "")
@@ -47,15 +47,15 @@ func (img *Image) Touches(rec any) []string {
 	return fixedPaths(rec)
 }
 
-// fixedPaths implements [Image.Touches] for records that concern neither topics nor node
+// fixedPaths implements [Image.AffectedPaths] for records that concern neither topics nor node
 // registrations. Their paths do not depend on the image.
 func fixedPaths(rec any) []string {
 	switch r := rec.(type) {
 	case *metadata.ConfigRecord:
 		resource := cmp.Or(r.ResourceName, defaultName)
-		return []string{"/configs/" + NameOr(ConfigTypes, r.ResourceType) + "/" + resource + "/" + r.Name}
+		return []string{"/configs/" + NameOrNumber(ConfigTypes, r.ResourceType) + "/" + resource + "/" + r.Name}
 	case *metadata.ClientQuotaRecord:
-		return []string{"/quotas/" + QuotaOf(r) + "/" + r.Key}
+		return []string{"/quotas/" + QuotaEntityName(r) + "/" + r.Key}
 	case *metadata.FeatureLevelRecord:
 		return []string{"/features/" + r.Name}
 	case *metadata.ProducerIdsRecord:
@@ -65,9 +65,9 @@ func fixedPaths(rec any) []string {
 	case *metadata.RemoveAccessControlEntryRecord:
 		return []string{"/acls/" + r.Id.String()}
 	case *metadata.UserScramCredentialRecord:
-		return []string{"/users/" + r.Name + "/" + NameOr(Mechanisms, r.Mechanism)}
+		return []string{"/users/" + r.Name + "/" + NameOrNumber(Mechanisms, r.Mechanism)}
 	case *metadata.RemoveUserScramCredentialRecord:
-		return []string{"/users/" + r.Name + "/" + NameOr(Mechanisms, r.Mechanism)}
+		return []string{"/users/" + r.Name + "/" + NameOrNumber(Mechanisms, r.Mechanism)}
 	case *metadata.DelegationTokenRecord:
 		return []string{"/tokens/" + r.TokenId}
 	case *metadata.RemoveDelegationTokenRecord:

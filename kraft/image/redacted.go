@@ -20,7 +20,7 @@ func (img *Image) Redacted() string {
 	}
 	for _, configs := range img.Configs {
 		for name, value := range configs {
-			if RedactedValue(value) {
+			if IsRedactedValue(value) {
 				found = append(found, "configuration "+name)
 			}
 		}
@@ -37,6 +37,6 @@ func (c *Credential) Redacted() bool {
 	return bytes.HasPrefix(c.StoredKey, marker) || bytes.HasPrefix(c.Salt, marker)
 }
 
-// RedactedValue reports whether all or part of a configuration value was replaced with
+// IsRedactedValue reports whether all or part of a configuration value was replaced with
 // [release.Redacted].
-func RedactedValue(value string) bool { return strings.Contains(value, release.Redacted) }
+func IsRedactedValue(value string) bool { return strings.Contains(value, release.Redacted) }

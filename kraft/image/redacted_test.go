@@ -64,7 +64,7 @@ func TestRedactedValue(t *testing.T) {
 		"https://joe:" + release.Redacted + "@host": true,
 	}
 	for value, want := range tests {
-		if got := RedactedValue(value); got != want {
+		if got := IsRedactedValue(value); got != want {
 			t.Errorf("RedactedValue(%q) = %t, want %t", value, got, want)
 		}
 	}

@@ -32,7 +32,7 @@ type Builder struct {
 	interned     map[string]string // see [Builder.intern]
 
 	// alike caches the partition state that an encoded PartitionRecord produces.
-	alike metadata.Alike[partition]
+	alike metadata.PartitionCache[partition]
 }
 
 // NewBuilder returns a builder that starts with an empty image.

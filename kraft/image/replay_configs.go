@@ -34,7 +34,7 @@ func (b *Builder) replayConfig(r *metadata.ConfigRecord) {
 
 // replayQuota sets or removes one quota. An entity is deleted with its last quota.
 func (b *Builder) replayQuota(r *metadata.ClientQuotaRecord) {
-	key := QuotaOf(r)
+	key := QuotaEntityName(r)
 	q := b.img.Quotas[key]
 	if r.Remove {
 		if q != nil {
@@ -66,9 +66,9 @@ func entityOf(r *metadata.ClientQuotaRecord) []QuotaEntity {
 	return entity
 }
 
-// QuotaOf returns the name that the entity of r has in paths and in Image.Quotas, such as
+// QuotaEntityName returns the name that the entity of r has in paths and in Image.Quotas, such as
 // "client-id(app)_user(<default>)".
-func QuotaOf(r *metadata.ClientQuotaRecord) string {
+func QuotaEntityName(r *metadata.ClientQuotaRecord) string {
 	components := sliceutil.Map(entityOf(r), func(e QuotaEntity) string {
 		if e.Default {
 			return e.Type + "(" + defaultName + ")"

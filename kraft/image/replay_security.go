@@ -14,13 +14,13 @@ import (
 func (b *Builder) addACL(r *metadata.AccessControlEntryRecord) {
 	b.img.ACLs[r.Id] = &ACL{
 		ID:           r.Id,
-		ResourceType: Name(ResourceTypes, r.ResourceType),
+		ResourceType: EnumName(ResourceTypes, r.ResourceType),
 		ResourceName: b.intern(r.ResourceName),
-		PatternType:  Name(PatternTypes, r.PatternType),
+		PatternType:  EnumName(PatternTypes, r.PatternType),
 		Principal:    b.intern(r.Principal),
 		Host:         b.intern(r.Host),
-		Operation:    Name(Operations, r.Operation),
-		Permission:   Name(Permissions, r.PermissionType),
+		Operation:    EnumName(Operations, r.Operation),
+		Permission:   EnumName(Permissions, r.PermissionType),
 	}
 }
 
@@ -47,7 +47,7 @@ func (b *Builder) putToken(r *metadata.DelegationTokenRecord) {
 		ID:        strings.Clone(r.TokenId),
 		Owner:     b.intern(r.Owner),
 		Requester: b.intern(r.Requester),
-		Renewers:  text.Each(r.Renewers, b.intern),
+		Renewers:  text.FormatEach(r.Renewers, b.intern),
 		Issued:    Timestamp(r.IssueTimestamp),
 		Max:       Timestamp(r.MaxTimestamp),
 		Expires:   Timestamp(r.ExpirationTimestamp),

@@ -80,24 +80,24 @@ func (b *Builder) replayPartition(r *metadata.PartitionRecord) {
 	p := topic.put(r.PartitionId)
 	*p = topic.lists.fromRecord(r)
 	b.checkLeader(topic, r.PartitionId, p)
-	b.alike.Keep(b.current.Value, func() partition { return *p })
+	b.alike.Put(b.current.Value, func() partition { return *p })
 }
 
-// Repeated reports whether value is a PartitionRecord that differs from an earlier one
+// IsRepeatedPartition reports whether value is a PartitionRecord that differs from an earlier one
 // only in its topic ID and partition number, as nearly all records of a snapshot do.
 // The builder can apply such a record without decoding it, so Repeated is meant to be
 // the [metalog.Span.LeaveEncoded] function of the records that the builder is given.
 // It does not change the builder.
-func (b *Builder) Repeated(value []byte) bool {
-	_, ok := b.alike.Of(value)
+func (b *Builder) IsRepeatedPartition(value []byte) bool {
+	_, ok := b.alike.Get(value)
 	return ok
 }
 
-// replayRepeatedPartition applies an encoded record that [Builder.Repeated] selected.
+// replayRepeatedPartition applies an encoded record that [Builder.IsRepeatedPartition] selected.
 func (b *Builder) replayRepeatedPartition(value []byte) {
 	topicID, number, _ := metadata.PartitionOf(value)
 	topic := b.img.Topics.ByID(topicID)
-	state, cached := b.alike.Of(value)
+	state, cached := b.alike.Get(value)
 	if cached && topic != nil && topic.find(number) == nil {
 		p := topic.put(number)
 		*p = state

@@ -41,7 +41,7 @@ func boundary(i, shares int) int { return 256 * max(0, 8*i-3) / (8*shares - 3) }
 
 // isOnlyForFirstShare reports whether the other shares can skip an encoded record. They
 // need only the records that affect whole topics, and the transaction markers.
-var isOnlyForFirstShare = metadata.Except(
+var isOnlyForFirstShare = metadata.SkipAllExcept(
 	(*metadata.TopicRecord)(nil),
 	(*metadata.RemoveTopicRecord)(nil),
 	(*metadata.ClearElrRecord)(nil),
@@ -96,7 +96,7 @@ func (b *Builder) replayInShares(r *metalog.Reader, shares []share, skip func([]
 		}
 		wg.Go(func() {
 			s.begin(b)
-			if _, err := s.load(r.Records(skip, s.Repeated), End); err != nil {
+			if _, err := s.load(r.Records(skip, s.IsRepeatedPartition), End); err != nil {
 				s.failed = true
 			}
 		})

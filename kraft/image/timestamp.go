@@ -2,9 +2,9 @@ package image
 
 import "time"
 
-// Time formats milliseconds since the Unix epoch as RFC 3339 in UTC, with three
+// FormatTime formats milliseconds since the Unix epoch as RFC 3339 in UTC, with three
 // fractional digits. It returns "" for -1, which means that the time is unknown.
-func Time(ms int64) string {
+func FormatTime(ms int64) string {
 	if ms == -1 {
 		return ""
 	}
@@ -28,8 +28,8 @@ func (t Timestamp) IsZero() bool {
 	return t <= 0 || t >= year10000
 }
 
-// String returns the time as [Time] does.
-func (t Timestamp) String() string { return Time(int64(t)) }
+// String returns the time as [FormatTime] does.
+func (t Timestamp) String() string { return FormatTime(int64(t)) }
 
 // MarshalText returns the time as RFC 3339 text.
 func (t Timestamp) MarshalText() ([]byte, error) { return []byte(t.String()), nil }

@@ -174,10 +174,10 @@ func (l *listPool) forgetUnsettled() {
 	}
 }
 
-// Placed is like [Topics.All], but yields only the partitions whose placement matches. The
+// WithPlacement is like [Topics.All], but yields only the partitions whose placement matches. The
 // argument of matches has only Replicas and Directories, and is valid only during the call.
 // Many partitions share a placement, so matches is called for few of them.
-func (t *Topics) Placed(matches func(placement *Partition) bool) iter.Seq2[*Topic, Partition] {
+func (t *Topics) WithPlacement(matches func(placement *Partition) bool) iter.Seq2[*Topic, Partition] {
 	return func(yield func(*Topic, Partition) bool) {
 		// The cache has a fixed size. A placement replaces any other that has the same slot.
 		var cache [4096]struct {

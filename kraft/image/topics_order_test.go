@@ -97,7 +97,7 @@ func TestPlacedEvaluatesEachPlacementOnce(t *testing.T) {
 		return placement.Replicas[0] == 0 && placement.Directories[0] == metadata.UUID{1}
 	}
 
-	for _, partition := range state.Topics.Placed(matches) {
+	for _, partition := range state.Topics.WithPlacement(matches) {
 		yielded++
 		if partition.ID%6 != 0 {
 			t.Errorf("got partition %d, want only multiples of 6", partition.ID)

@@ -97,11 +97,11 @@ func distinctNames[K comparable, V any](m map[K]V, name func(K) string) func() [
 
 // configsNode returns /configs, which has a directory for each resource type in use.
 func (img *Image) configsNode() *Node {
-	list := distinctNames(img.Configs, func(r Resource) string { return NameOr(ConfigTypes, r.Type) })
+	list := distinctNames(img.Configs, func(r Resource) string { return NameOrNumber(ConfigTypes, r.Type) })
 
 	child := func(name string) *Node {
 		for r := range img.Configs {
-			if NameOr(ConfigTypes, r.Type) == name {
+			if NameOrNumber(ConfigTypes, r.Type) == name {
 				return img.resourcesNode(r.Type)
 			}
 		}

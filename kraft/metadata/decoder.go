@@ -61,7 +61,7 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 // readHeader reads the frame version, the API key and the version.
 func (d *Decoder) readHeader() (key, version int16, err error) {
 	// In all existing releases, each of the three varints takes one byte.
-	if b := d.rd.Ahead(); len(b) >= headerSize && b[0] == frameVersion && b[1]|b[2] < continuationBit {
+	if b := d.rd.Peek(); len(b) >= headerSize && b[0] == frameVersion && b[1]|b[2] < continuationBit {
 		d.rd.Skip(headerSize)
 		return int16(b[1]), int16(b[2]), nil
 	}

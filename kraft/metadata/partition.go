@@ -31,10 +31,10 @@ func PartitionOf(value []byte) (topic UUID, partition int32, ok bool) {
 	return UUID(value[topicIDOffset:partitionStateOffset]), int32(binary.BigEndian.Uint32(value[headerSize:])), true
 }
 
-// OfPartition reports whether value is certain to be a valid partition record.
-func OfPartition(value []byte) bool {
+// IsValidPartitionRecord reports whether value is certain to be a valid partition record.
+func IsValidPartitionRecord(value []byte) bool {
 	_, _, ok := PartitionOf(value)
-	return ok && Plain(value)
+	return ok && IsCertainlyValid(value)
 }
 
 // AppendPartition appends the start of the JSON object of an encoded partition record:
@@ -45,10 +45,10 @@ func AppendPartition(dst, value []byte) []byte {
 	return appendUUID(append(dst, `,"topicId":`...), topic)
 }
 
-// Alike caches one value for each group of partition records that differ only in their
+// PartitionCache caches one value for each group of partition records that differ only in their
 // topic ID and partition number. Nearly all records of a snapshot fall into few such
 // groups. The zero value is an empty cache.
-type Alike[T any] struct {
+type PartitionCache[T any] struct {
 	byAPIKey [partitionChangeKey + 1]struct {
 		version byte
 		byState map[string]T
@@ -59,8 +59,8 @@ type Alike[T any] struct {
 // combinations of replicas, epochs and leaders.
 const maxAlikeEntries = 1 << 14
 
-// Of returns the cached value for the group of an encoded record.
-func (a *Alike[T]) Of(value []byte) (found T, ok bool) {
+// Get returns the cached value for the group of an encoded record.
+func (a *PartitionCache[T]) Get(value []byte) (found T, ok bool) {
 	if _, _, isPartition := PartitionOf(value); !isPartition {
 		return found, false
 	}
@@ -70,10 +70,10 @@ func (a *Alike[T]) Of(value []byte) (found T, ok bool) {
 	return found, ok
 }
 
-// Keep caches the result of compute for the group of an encoded record. It does nothing
+// Put caches the result of compute for the group of an encoded record. It does nothing
 // if value is not a partition record or the cache is full. A record of another version
 // empties the cache.
-func (a *Alike[T]) Keep(value []byte, compute func() T) {
+func (a *PartitionCache[T]) Put(value []byte, compute func() T) {
 	if _, _, isPartition := PartitionOf(value); !isPartition {
 		return
 	}

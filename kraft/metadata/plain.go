@@ -4,7 +4,7 @@ import "unicode/utf8"
 
 // This file validates encoded records without decoding them.
 
-// part describes the encoding of a field for [Plain]. A positive value is a fixed size in
+// part describes the encoding of a field for [IsCertainlyValid]. A positive value is a fixed size in
 // bytes, and the negative values are the constants below.
 type part int
 
@@ -41,10 +41,10 @@ const (
 // continuationBit is set in every byte of a varint except the last.
 const continuationBit = 0x80
 
-// Plain reports whether value is certain to decode as a known record type whose strings
+// IsCertainlyValid reports whether value is certain to decode as a known record type whose strings
 // are valid UTF-8. It is several times faster than decoding. A false result is
 // inconclusive, because Plain handles only the common encodings.
-func Plain(value []byte) bool {
+func IsCertainlyValid(value []byte) bool {
 	if len(value) < headerSize || value[0] != frameVersion || int(value[1]) >= len(shapes) {
 		return false
 	}
@@ -143,10 +143,10 @@ func (f part) size(b []byte) int {
 	return -1
 }
 
-// Except returns a function that reports whether an encoded record has none of the given
+// SkipAllExcept returns a function that reports whether an encoded record has none of the given
 // types. It is meant as a skip function for reading a log. The arguments may be nil
 // pointers.
-func Except(types ...Record) func(value []byte) bool {
+func SkipAllExcept(types ...Record) func(value []byte) bool {
 	var wanted [256]bool
 	for _, t := range types {
 		wanted[t.APIKey()] = true

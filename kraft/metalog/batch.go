@@ -83,16 +83,16 @@ func (f *File) yieldBatchesFrom(from int64, seq *sequence, yield func(Batch, err
 	return s.err == nil
 }
 
-// Batches builds the content of a segment or snapshot, encoded as a controller would write
+// BatchBuilder builds the content of a segment or snapshot, encoded as a controller would write
 // it. Timestamps are in Unix milliseconds. The zero value starts at offset 0.
-type Batches struct {
+type BatchBuilder struct {
 	Data  []byte // the batches appended so far
 	Next  int64  // offset of the next record
 	Epoch int32  // leader epoch of the next batch
 }
 
 // Control appends a batch of control records.
-func (b *Batches) Control(timestamp int64, bodies ...metadata.Control) {
+func (b *BatchBuilder) Control(timestamp int64, bodies ...metadata.Control) {
 	records := make([]record.Record, len(bodies))
 	for i, body := range bodies {
 		records[i].Key = record.ControlKey(body.ControlType())
@@ -102,7 +102,7 @@ func (b *Batches) Control(timestamp int64, bodies ...metadata.Control) {
 }
 
 // Values appends a batch of metadata records that were encoded by [metadata.AppendFramed].
-func (b *Batches) Values(timestamp int64, values ...[]byte) {
+func (b *BatchBuilder) Values(timestamp int64, values ...[]byte) {
 	records := make([]record.Record, len(values))
 	for i, value := range values {
 		records[i].Value = value
@@ -110,7 +110,7 @@ func (b *Batches) Values(timestamp int64, values ...[]byte) {
 	b.appendBatch(timestamp, 0, records)
 }
 
-func (b *Batches) appendBatch(timestamp int64, attributes int16, records []record.Record) {
+func (b *BatchBuilder) appendBatch(timestamp int64, attributes int16, records []record.Record) {
 	for i := range records {
 		records[i].OffsetDelta = int64(i)
 	}

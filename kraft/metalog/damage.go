@@ -36,8 +36,8 @@ type Damage struct {
 	// Tail reports that the region is an unfinished write at the end of the active segment:
 	// the node is writing the batch, or crashed while doing so.
 	Tail bool
-	// Whole reports that the batch is otherwise intact and that its records are read.
-	Whole bool
+	// Intact reports that the batch is otherwise intact and that its records are read.
+	Intact bool
 	// Err describes the damage without its location.
 	Err error
 

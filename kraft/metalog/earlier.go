@@ -31,7 +31,7 @@ func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 	if err != nil {
 		return nil, err
 	}
-	if base.Offset > end || base.Unknown && !l.OfTopic {
+	if base.Offset > end || base.Unknown && !l.IsTopic {
 		return nil, &UnknownError{Log: l.LogDir().Path, Before: base.Offset}
 	}
 

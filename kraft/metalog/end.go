@@ -95,15 +95,15 @@ func (f *File) End() (end OffsetAndEpoch, found bool, err error) {
 // the previous segment. It returns nil for other files and for topics, which may be
 // compacted.
 func (f *File) GapBefore(previousEnd int64) *Damage {
-	if f.Name.Kind != Segment || f.Name.Offset <= previousEnd || f.OfTopic {
+	if f.Name.Kind != Segment || f.Name.Offset <= previousEnd || f.IsTopic {
 		return nil
 	}
 	return newGap(f.Path, 0, previousEnd, f.Name.Offset-1)
 }
 
-// Unfinished returns damage if f is a snapshot that does not end with a SnapshotFooter. It
+// CheckFooter returns damage if f is a snapshot that does not end with a SnapshotFooter. It
 // returns nil if the end is damaged in another way, which [File.Batches] already reports.
-func (f *File) Unfinished() (*Damage, error) {
+func (f *File) CheckFooter() (*Damage, error) {
 	if f.Name.Kind != Snapshot {
 		return nil, nil
 	}

@@ -19,7 +19,7 @@ type File struct {
 	Path        string // name of the file in messages
 	Active      bool   // a node may be appending, so an incomplete last batch is expected
 	Uncommitted bool   // the records are not committed yet and may be lost
-	OfTopic     bool   // the file belongs to a topic, where compaction may leave gaps
+	IsTopic     bool   // the file belongs to a topic, where compaction may leave gaps
 
 	file   fs.File
 	reader io.ReaderAt // the same object as file
@@ -35,7 +35,7 @@ func OpenFile(fsys fs.FS, name, displayPath string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.OfTopic = isTopicPartition(fsys, path.Dir(name))
+	f.IsTopic = isTopicPartition(fsys, path.Dir(name))
 	return f, nil
 }
 
@@ -58,7 +58,7 @@ func OpenTopicSegment(fsys fs.FS, name, displayPath string) (*File, error) {
 	return &File{
 		Name:    ParseName(name),
 		Path:    displayPath,
-		OfTopic: true,
+		IsTopic: true,
 		file:    file,
 		reader:  reader,
 		fsys:    fsys,

@@ -170,7 +170,7 @@ func (f *framer) damagedFrameAt(pos int64) frame {
 			d.Length = size
 			d.FirstOffset = ext.baseOffset
 			d.LastOffset = ext.lastOffset
-			d.Whole = true
+			d.Intact = true
 			d.newerMagic = magic > record.Magic
 			d.Err = fmt.Errorf("invalid magic byte %d (expected 2); the rest of the batch is intact", magic)
 			return frame{pos: pos, size: size, extent: ext, damage: d, isBatch: true, crcVerified: true}

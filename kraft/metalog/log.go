@@ -36,7 +36,7 @@ type Log struct {
 	Snapshots []Name // sorted by offset and epoch, without deleted and partial snapshots
 	Bootstrap Name   // bootstrap snapshot in or next to Dir; its Kind is Other if there is none
 	Files     []Name // all files in Dir
-	OfTopic   bool   // partition.metadata identifies a topic other than __cluster_metadata
+	IsTopic   bool   // partition.metadata identifies a topic other than __cluster_metadata
 
 	fsys          fs.FS
 	displayPath   string // name of Dir in messages
@@ -60,7 +60,7 @@ func OpenLog(fsys fs.FS, dir, displayPath string) (*Log, error) {
 	}
 	slices.SortFunc(l.Segments, compareNames)
 	slices.SortFunc(l.Snapshots, compareNames)
-	l.OfTopic = isTopicPartition(fsys, dir)
+	l.IsTopic = isTopicPartition(fsys, dir)
 
 	// A node keeps meta.properties and the bootstrap snapshot in the parent directory. Some
 	// copies have all files in one directory.
@@ -120,8 +120,8 @@ func compareNames(a, b Name) int {
 	return cmp.Or(cmp.Compare(a.Offset, b.Offset), cmp.Compare(a.Epoch, b.Epoch))
 }
 
-// Again returns a fresh listing of the same directory.
-func (l *Log) Again() (*Log, error) { return OpenLog(l.fsys, l.Dir, l.displayPath) }
+// Reopen returns a fresh listing of the same directory.
+func (l *Log) Reopen() (*Log, error) { return OpenLog(l.fsys, l.Dir, l.displayPath) }
 
 // Path returns the name that messages use for a file in the log's directory.
 func (l *Log) Path(base string) string { return source.Join(l.displayPath, base) }

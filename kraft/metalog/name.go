@@ -45,8 +45,8 @@ func (k Kind) String() string { return kindNames[k] }
 // MarshalText returns the name of the kind.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Records reports whether files of this kind consist of record batches.
-func (k Kind) Records() bool { return k == Segment || k == Snapshot || k == Bootstrap }
+// HasRecords reports whether files of this kind consist of record batches.
+func (k Kind) HasRecords() bool { return k == Segment || k == Snapshot || k == Bootstrap }
 
 // Name is a parsed file name.
 type Name struct {

@@ -79,7 +79,7 @@ func TestKindRecords(t *testing.T) {
 	}
 
 	for kind, want := range tests {
-		if got := kind.Records(); got != want {
+		if got := kind.HasRecords(); got != want {
 			t.Errorf("%s: Records() = %t, want %t", kind, got, want)
 		}
 	}

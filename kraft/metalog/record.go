@@ -88,7 +88,7 @@ func (d *recordDecoder) yieldFile(f *File, pos int64) bool {
 		}
 	}
 
-	damage, err := f.Unfinished()
+	damage, err := f.CheckFooter()
 	if damage != nil {
 		err = damage
 	}

@@ -18,7 +18,7 @@ const (
 	// maxOpenAttempts limits how often [Log.Read] tries to open the files of a span.
 	maxOpenAttempts = 10
 
-	// longLogSize is the threshold of [Reader.Long] in bytes. Reading that much takes a few
+	// longLogSize is the threshold of [Reader.IsLong] in bytes. Reading that much takes a few
 	// hundredths of a second.
 	longLogSize = 16 << 20
 )
@@ -85,7 +85,7 @@ func (l *Log) Read(span Span) (*Reader, error) {
 		if !errors.Is(err, fs.ErrNotExist) || attempt == maxOpenAttempts {
 			return nil, err
 		}
-		log, err = log.Again()
+		log, err = log.Reopen()
 		if err != nil {
 			return nil, err
 		}
@@ -145,9 +145,9 @@ func (r *Reader) Close() {
 	r.files = nil
 }
 
-// Long reports whether the span is large enough to benefit from concurrent iterations. It
+// IsLong reports whether the span is large enough to benefit from concurrent iterations. It
 // is always false for files that are not on a local disk.
-func (r *Reader) Long() bool {
+func (r *Reader) IsLong() bool {
 	var netSize int64
 	for _, f := range r.files {
 		size, err := f.Size()
@@ -170,7 +170,7 @@ func (r *Reader) Long() bool {
 // [Span.Skip] and [Span.LeaveEncoded], so that concurrent iterations can each have their own.
 func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		for _, d := range r.base.Passed {
+		for _, d := range r.base.Skipped {
 			skipped := *d
 			skipped.Err = fmt.Errorf("%w; loading the metadata from %v instead", d.Err, r.base)
 			if !yield(&Record{}, &skipped) {
@@ -201,7 +201,7 @@ func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*
 // trailingGap returns a [Gap] if reading ended at the offset end, before the end of the
 // span, although a later segment or snapshot proves that more records existed.
 func (r *Reader) trailingGap(end int64) *Damage {
-	if end >= r.span.To || r.log.OfTopic {
+	if end >= r.span.To || r.log.IsTopic {
 		return nil
 	}
 	for _, name := range slices.Concat(r.log.Segments, r.log.Snapshots) {

@@ -185,14 +185,14 @@ func TestStart(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			got, err := openModifiedLog(t, test.change).Start(metalog.Since(test.from))
-			skipped := len(got.Passed)
+			skipped := len(got.Skipped)
 			if err != nil {
 				t.Fatalf("Start(Since(%d)): %v", test.from, err)
 			}
 			if skipped != test.wantSkipped {
 				t.Errorf("Start(Since(%d)) skipped %d snapshots, want %d", test.from, skipped, test.wantSkipped)
 			}
-			got.Passed = nil
+			got.Skipped = nil
 			got.Snapshot = metalog.Name{}
 			if !reflect.DeepEqual(got, test.want) {
 				t.Errorf("Start(Since(%d)) = %#v, want %#v", test.from, got, test.want)
@@ -295,10 +295,10 @@ func TestFileDeletedAfterListing(t *testing.T) {
 // TestReplayReportsMissingData verifies that an incomplete snapshot is reported even if
 // there is no alternative, and so are missing records before the requested offset.
 func TestReplayReportsMissingData(t *testing.T) {
-	header := &metalog.Batches{}
+	header := &metalog.BatchBuilder{}
 	header.Control(1, &metadata.SnapshotHeaderRecord{})
 	unfinished := &fstest.MapFile{Data: header.Data}
-	complete := &metalog.Batches{Data: slices.Clone(header.Data), Next: header.Next}
+	complete := &metalog.BatchBuilder{Data: slices.Clone(header.Data), Next: header.Next}
 	complete.Control(1, &metadata.SnapshotFooterRecord{})
 
 	const dir = metalog.PartitionDir + "/"

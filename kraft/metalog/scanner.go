@@ -23,7 +23,7 @@ func (f *File) newScanner(pos, readSize int64) *scanner {
 		framer: framer{window: window{file: f, readSize: readSize}, crcBudget: maxCRCBudget},
 		pos:    pos,
 	}
-	if pos == 0 && f.Name.Kind.Records() {
+	if pos == 0 && f.Name.Kind.HasRecords() {
 		s.seq = sequence{started: true, nextOffset: f.Name.firstOffset(), epoch: -1}
 	}
 	s.end, s.err = f.Size()
@@ -66,7 +66,7 @@ func (s *scanner) advance(fr *frame) bool {
 
 	// Gaps are normal in a topic, which may be compacted.
 	damage := s.seq.advance(s.file.Path, fr.extent, fr.pos)
-	if damage != nil && (damage.Kind != Gap || !s.file.OfTopic) {
+	if damage != nil && (damage.Kind != Gap || !s.file.IsTopic) {
 		s.pending = *fr
 		*fr = frame{pos: fr.pos, damage: damage}
 	}
@@ -93,7 +93,7 @@ func (s *scanner) repairBaseOffset(fr *frame) bool {
 		FirstOffset: expected,
 		LastOffset:  next - 1,
 		Kind:        BadOffset,
-		Whole:       true,
+		Intact:      true,
 		Err: fmt.Errorf("the batch has base offset %d, but the adjacent batches imply offset %d",
 			fr.baseOffset, expected),
 	}

@@ -68,7 +68,7 @@ func (s *scanner) nextBatchConfirms(pos int64, batch *extent, isBefore func(exte
 		return false
 	}
 	next := parseExtent(header)
-	return isBefore(next) && (next.baseOffset == batch.lastOffset+1 || s.file.OfTopic)
+	return isBefore(next) && (next.baseOffset == batch.lastOffset+1 || s.file.IsTopic)
 }
 
 // SeekBack returns the position of a batch about distance bytes before the position end, or

@@ -53,7 +53,7 @@ type Base struct {
 	Snapshot    Name  // holds the state before Offset if HasSnapshot is set
 	HasSnapshot bool
 	Unknown     bool      // the log starts after offset 0, and no snapshot covers the difference
-	Passed      []*Damage // damage of the preferred snapshots that were skipped
+	Skipped     []*Damage // damage of the preferred snapshots that were skipped
 }
 
 // snapshotBase returns the base for a replay that starts with a snapshot.
@@ -100,7 +100,7 @@ func (l *Log) Start(span Span) (Base, error) {
 	var skipped []*Damage
 	for _, candidate := range l.baseCandidates(span.From) {
 		if candidate.Kind == Segment {
-			return Base{Offset: logStart, Passed: skipped}, nil
+			return Base{Offset: logStart, Skipped: skipped}, nil
 		}
 		if candidate.Offset < logStart {
 			continue // Records are missing between the snapshot and the log.
@@ -109,7 +109,7 @@ func (l *Log) Start(span Span) (Base, error) {
 		damage, err := l.checkSnapshot(candidate, span)
 		if damage == nil {
 			base := snapshotBase(candidate)
-			base.Passed = skipped
+			base.Skipped = skipped
 			return base, err
 		}
 		skipped = append(skipped, damage)
@@ -121,7 +121,7 @@ func (l *Log) Start(span Span) (Base, error) {
 	if !base.HasSnapshot && len(l.Snapshots) > 0 {
 		base = snapshotBase(l.Snapshots[0])
 	}
-	base.Passed = slices.DeleteFunc(skipped, func(d *Damage) bool { return d.File == l.Path(base.Snapshot.Base) })
+	base.Skipped = slices.DeleteFunc(skipped, func(d *Damage) bool { return d.File == l.Path(base.Snapshot.Base) })
 	return base, nil
 }
 
@@ -177,7 +177,7 @@ func (l *Log) checkSnapshot(snapshot Name, span Span) (*Damage, error) {
 		}
 		return err == nil
 	}
-	decoder := recordDecoder{skip: metadata.Plain, yield: stopAtFirstError}
+	decoder := recordDecoder{skip: metadata.IsCertainlyValid, yield: stopAtFirstError}
 	decoder.yieldFile(f, 0)
 	return damage, readErr
 }

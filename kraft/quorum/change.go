@@ -32,7 +32,7 @@ func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*
 		voter := s.Voter(member.ID)
 		observer := findReplica(s.Observers, member.ID, member.DirectoryID)
 		switch {
-		case !s.Dynamic():
+		case !s.IsDynamic():
 			return nil, errStaticQuorum
 		case s.ClusterID != "" && s.ClusterID != member.ClusterID:
 			return nil, fault.New(fault.Conflict,
@@ -41,7 +41,7 @@ func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*
 				member.ID, member.ClusterID, s.ClusterID)
 		case voter != nil && voter.DirectoryID == member.DirectoryID:
 			return nil, nil
-		case voter != nil && voter.Follows():
+		case voter != nil && voter.IsCaughtUp():
 			return nil, fmt.Errorf(
 				"another node is running as voter %d (directory ID %s); stop that node, or change this node's node.id",
 				member.ID, voter.DirectoryID)
@@ -49,7 +49,7 @@ func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*
 			return nil, fmt.Errorf(
 				"the quorum leader (node %d) has not heard from node %d (directory ID %s); check that the "+
 					"node is running", s.LeaderID, member.ID, member.DirectoryID)
-		case !observer.Follows():
+		case !observer.IsCaughtUp():
 			return nil, fmt.Errorf("node %d is still %d records behind the leader", member.ID, observer.Lag)
 		case voter != nil:
 			return removalStep(ctx, c, s, voter, ", which belongs to the replaced disk")
@@ -68,7 +68,7 @@ func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*
 func Leave(ctx context.Context, c *remote.Cluster, id int32, dryRun bool) (*Change, error) {
 	result, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
 		voter := s.Voter(id)
-		if !s.Dynamic() {
+		if !s.IsDynamic() {
 			return nil, errStaticQuorum
 		}
 		if voter == nil {
@@ -98,7 +98,7 @@ func removalStep(ctx context.Context, c *remote.Cluster, s *Status, voter *Repli
 	case len(rest.Voters) == 0:
 		return nil, fault.New(fault.Conflict, "add another voter first with 'kraftctl quorum join'",
 			"cannot remove node %d because it is the only voter", voter.ID)
-	case rest.Spare() < 0:
+	case rest.SpareVoters() < 0:
 		return nil, fault.New(fault.Conflict,
 			"start the voters that are down first; 'kraftctl quorum status' lists them",
 			"cannot remove voter %d because too few of the remaining voters are caught up to form a majority", voter.ID)
@@ -186,7 +186,7 @@ func AddVoter(ctx context.Context, c *remote.Cluster, server string, member Memb
 	if err != nil {
 		return err
 	}
-	return c.Refused(server, "Alter", resp.ErrorCode, resp.ErrorMessage)
+	return c.ResponseError(server, "Alter", resp.ErrorCode, resp.ErrorMessage)
 }
 
 // RemoveVoter sends one RemoveRaftVoter request to server, which is the leader or a broker.
@@ -204,5 +204,5 @@ func RemoveVoter(ctx context.Context, c *remote.Cluster, server string, id int32
 	if err != nil {
 		return err
 	}
-	return c.Refused(server, "Alter", resp.ErrorCode, resp.ErrorMessage)
+	return c.ResponseError(server, "Alter", resp.ErrorCode, resp.ErrorMessage)
 }

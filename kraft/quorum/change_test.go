@@ -41,7 +41,7 @@ func leave(id int32) changeFunc {
 func formatVoters(voters []simulate.Replica) string {
 	var words []string
 	for _, voter := range voters {
-		words = append(words, fmt.Sprintf("%d%c", voter.ID, voter.Disk[0]))
+		words = append(words, fmt.Sprintf("%d%c", voter.ID, voter.DirectoryID[0]))
 	}
 	return strings.Join(words, " ")
 }

@@ -62,7 +62,7 @@ func queryStatus(ctx context.Context, c *remote.Cluster, server string) (*Status
 	if partition.ErrorCode == kerr.NotLeaderForPartition.Code {
 		return nil, &notLeaderError{server: server}
 	}
-	if err := c.Refused(server, "Describe", partition.ErrorCode, partition.ErrorMessage); err != nil {
+	if err := c.ResponseError(server, "Describe", partition.ErrorCode, partition.ErrorMessage); err != nil {
 		return nil, err
 	}
 	return newStatus(server, partition, resp.Nodes), nil
@@ -123,7 +123,7 @@ func noLeaderError(errs []error) error {
 		if detail := err.Error(); !slices.Contains(combined.Details, detail) {
 			combined.Details = append(combined.Details, detail)
 		}
-		allClosed = allClosed && remote.Closed(err)
+		allClosed = allClosed && remote.IsClosedByServer(err)
 	}
 
 	// Servers that close the connection usually require other security settings.

@@ -20,7 +20,7 @@ func MakeDynamic(ctx context.Context, c *remote.Cluster, dryRun bool) (*Change, 
 	var latest *Status
 	change, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
 		latest = s
-		if s.Dynamic() {
+		if s.IsDynamic() {
 			return nil, nil
 		}
 		for i := range s.Voters {
@@ -42,7 +42,7 @@ func MakeDynamic(ctx context.Context, c *remote.Cluster, dryRun bool) (*Change, 
 // checkConvertible checks that a voter is caught up and runs Kafka 4.1 or later. Kafka 3.9
 // and 4.0 also advertise kraft.version 1, but ignore the upgrade.
 func checkConvertible(ctx context.Context, c *remote.Cluster, voter *Replica) error {
-	if !voter.Follows() {
+	if !voter.IsCaughtUp() {
 		return fmt.Errorf("voter %d is not caught up with the leader; check that it is running", voter.ID)
 	}
 	servers := voter.Servers()
@@ -78,7 +78,7 @@ func upgradeKRaftVersion(ctx context.Context, c *remote.Cluster, server string) 
 	if err != nil {
 		return err
 	}
-	return c.Refused(server, "Alter", resp.ErrorCode, resp.ErrorMessage)
+	return c.ResponseError(server, "Alter", resp.ErrorCode, resp.ErrorMessage)
 }
 
 // restartInstructions returns an instruction for each node whose configuration may still

@@ -19,7 +19,7 @@ const (
 // staticQuorum starts a static quorum whose only voter supports metadata.version maxLevel.
 func staticQuorum(t *testing.T, maxLevel int16) (*simulate.Controllers, *remote.Cluster) {
 	t.Helper()
-	address, err := net.ResolveTCPAddr("tcp", (&simulate.Controllers{Level: maxLevel}).Serve(t))
+	address, err := net.ResolveTCPAddr("tcp", (&simulate.Controllers{MaxMetadataVersion: maxLevel}).Serve(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestMakeDynamic(t *testing.T) {
 	if err != nil || !change.Changed || len(change.Next) != 1 {
 		t.Errorf("MakeDynamic = %+v, %v; want a change and one restart", change, err)
 	}
-	if leader.Voters[0].Disk == [16]byte{} {
+	if leader.Voters[0].DirectoryID == [16]byte{} {
 		t.Error("the voter has no directory ID, so the quorum is still static")
 	}
 
@@ -53,7 +53,7 @@ func TestMakeDynamicRejectsKafka40(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), want) || change.Changed {
 		t.Errorf("MakeDynamic = %+v, %v; want no change and an error with %q", change, err, want)
 	}
-	if leader.Voters[0].Disk != [16]byte{} {
+	if leader.Voters[0].DirectoryID != [16]byte{} {
 		t.Error("the voter has a directory ID, so the quorum was converted")
 	}
 }

@@ -34,9 +34,9 @@ func ExampleDescribe() {
 	}
 	fmt.Println("leader:", status.LeaderID)
 	for _, voter := range status.Voters {
-		fmt.Printf("voter %d: lag %d, caught up: %t\n", voter.ID, voter.Lag, voter.Follows())
+		fmt.Printf("voter %d: lag %d, caught up: %t\n", voter.ID, voter.Lag, voter.IsCaughtUp())
 	}
-	fmt.Println("tolerated failures:", status.Spare())
+	fmt.Println("tolerated failures:", status.SpareVoters())
 	// Output:
 	// leader: 1
 	// voter 1: lag 0, caught up: true

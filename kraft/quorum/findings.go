@@ -17,7 +17,7 @@ type Probes struct {
 	// NonVoters are the registered controllers of a dynamic quorum that are not voters.
 	NonVoters []int32 `json:"nonVoters,omitempty"`
 
-	// LeaderIsLoading is true if the leader does not serve requests yet; see [Serves].
+	// LeaderIsLoading is true if the leader does not serve requests yet; see [LeaderIsServing].
 	LeaderIsLoading bool `json:"leaderIsLoading,omitempty"`
 
 	// Endpoints has the endpoints of the voters, followed by the bootstrap servers.
@@ -54,7 +54,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 	}
 
 	var probes Probes
-	if s.Dynamic() {
+	if s.IsDynamic() {
 		for _, node := range s.nonVoters(ctx, c, remote.Controller) {
 			probes.NonVoters = append(probes.NonVoters, node.NodeID)
 		}
@@ -71,7 +71,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 	var group sync.WaitGroup
 	group.Go(func() {
 		// A leader that has stopped answering is a different problem.
-		serves, err := Serves(ctx, c, s)
+		serves, err := LeaderIsServing(ctx, c, s)
 		probes.LeaderIsLoading = err == nil && !serves
 	})
 	probes.Endpoints = make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
@@ -112,7 +112,7 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) (
 		findings = append(findings, aboutNode(id, f))
 	}
 	for _, voter := range s.Voters {
-		if voter.Follows() || slices.Contains(gone, voter.ID) {
+		if voter.IsCaughtUp() || slices.Contains(gone, voter.ID) {
 			continue
 		}
 		f := laggingVoterFinding(s, voter, place)
@@ -129,7 +129,7 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) (
 			findings = append(findings, aboutNode(id, f))
 		}
 	}
-	if len(s.Voters) > 2 && s.Spare() <= 0 {
+	if len(s.Voters) > 2 && s.SpareVoters() <= 0 {
 		findings = append(findings, ruleNoSpare.At(place, "the quorum will lose its majority if one more voter fails"))
 	}
 
@@ -193,7 +193,7 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 	skipped := []Skipped{}
 	for _, problem := range sliceutil.SortedKeys(serversByProblem) {
 		servers := serversByProblem[problem]
-		what := "the controllers at " + text.Some(servers)
+		what := "the controllers at " + text.JoinFirstTen(servers)
 		skipped = append(skipped, Skipped{What: what, Because: servers[0] + problem})
 	}
 	return findings, skipped
@@ -201,6 +201,6 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 
 func (s *Status) hasLaggingVoterAt(server string) bool {
 	return slices.ContainsFunc(s.Voters, func(voter Replica) bool {
-		return !voter.Follows() && slices.Contains(voter.Servers(), server)
+		return !voter.IsCaughtUp() && slices.Contains(voter.Servers(), server)
 	})
 }

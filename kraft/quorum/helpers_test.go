@@ -20,7 +20,7 @@ func diskID(letter byte) [16]byte {
 
 // replica returns a simulated replica that is lag records, and as many milliseconds, behind.
 func replica(id int32, disk byte, lag int64) simulate.Replica {
-	return simulate.Replica{ID: id, Disk: diskID(disk), Behind: lag}
+	return simulate.Replica{ID: id, DirectoryID: diskID(disk), Lag: lag}
 }
 
 // threeVoters are a leader, a voter that is caught up, and a voter that is far behind.

@@ -45,9 +45,9 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 	return member, nil
 }
 
-// Controllers returns the addresses and security settings with which node connects to the
+// ControllerOptions returns the addresses and security settings with which node connects to the
 // controllers. If the configuration has no controllers, [remote.Connect] reports the error.
-func Controllers(node *config.Node) remote.Options {
+func ControllerOptions(node *config.Node) remote.Options {
 	options := remote.Options{Servers: slices.Clone(node.BootstrapServers)}
 	for _, voter := range node.Voters {
 		if server := voter.HostPort.String(); !slices.Contains(options.Servers, server) {
@@ -112,7 +112,7 @@ func Listeners(node *config.Node) ([]Listener, error) {
 	}
 
 	if node.IsController() && len(node.AdvertisedControllerListeners) > 0 {
-		peers := Controllers(node)
+		peers := ControllerOptions(node)
 		if len(peers.Servers) == 0 {
 			return nil, peers.Unusable
 		}

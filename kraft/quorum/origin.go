@@ -29,13 +29,13 @@ func (o Origin) GoneVoters(s *Status) []int32 {
 
 // removableVoters returns the silent voters that may have been shut down on purpose.
 func (o Origin) removableVoters(s *Status) []int32 {
-	if !s.Dynamic() || o.Arguments == "" {
+	if !s.IsDynamic() || o.Arguments == "" {
 		return nil
 	}
 	var ids []int32
 	for _, voter := range s.Voters {
 		// A voter with a new disk is running, but fetches as an observer.
-		isGone := voter.hasStopped() && s.Silent(voter.ID)
+		isGone := voter.hasStopped() && s.IsSilent(voter.ID)
 		if isGone && !slices.Contains(o.Expected, voter.ID) {
 			ids = append(ids, voter.ID)
 		}
@@ -62,7 +62,7 @@ func (o Origin) conditionalLeaveAdvice(id int32) string {
 }
 
 func (o Origin) leaveCommands(ids []int32) string {
-	commands := text.Each(ids, func(id int32) string {
+	commands := text.FormatEach(ids, func(id int32) string {
 		return fmt.Sprintf("kraftctl quorum leave %s --node %d", o.Arguments, id)
 	})
 	return strings.Join(commands, " && ")

@@ -68,7 +68,7 @@ func queryPeer(ctx context.Context, c *remote.Cluster, server string) Peer {
 // queryClusterID returns the cluster ID that a controller reports. The ID is empty if the
 // controller is older than Kafka 3.7, or has not loaded any metadata since it started.
 func queryClusterID(ctx context.Context, c *remote.Cluster, server string) (string, error) {
-	if supported, err := c.Takes(ctx, server, kmsg.DescribeCluster); err != nil || !supported {
+	if supported, err := c.Supports(ctx, server, kmsg.DescribeCluster); err != nil || !supported {
 		return "", err
 	}
 	cluster, err := c.DescribeCluster(ctx, server)

@@ -153,7 +153,7 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 	if check.State != Ready {
 		return check, nil
 	}
-	if serves, err := Serves(ctx, c, status); err != nil || !serves {
+	if serves, err := LeaderIsServing(ctx, c, status); err != nil || !serves {
 		return newCheck(NotReady,
 			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
 			status.LeaderID), err
@@ -175,7 +175,7 @@ func checkReplication(status *Status, replicas []Replica, self Member) Check {
 		return newCheck(NotReady, "the quorum leader (node %d) has not heard from node %d", leaderID, self.ID)
 	case replica.CaughtUpAgo < 0:
 		return newCheck(NotReady, "node %d has not caught up with the quorum leader (node %d) yet", self.ID, leaderID)
-	case !replica.Follows():
+	case !replica.IsCaughtUp():
 		return newCheck(NotReady, "node %d is %s behind and last caught up %s ago",
 			self.ID, text.Count(replica.Lag, "record"), replica.timeBehind())
 	case replica.ID == leaderID:
@@ -191,14 +191,14 @@ const (
 	pollInterval = 50 * time.Millisecond
 )
 
-// Serves reports whether the leader in the recent status s serves requests. A new leader
+// LeaderIsServing reports whether the leader in the recent status s serves requests. A new leader
 // first replays the whole log, which takes a minute with a million partitions, and rejects
 // the requests of brokers and administrators until then.
 //
 // If s came through a broker, the leader cannot be tested and counts as serving. An idle
 // leader that the client lacks the permission to test counts as loading.
-func Serves(ctx context.Context, c *remote.Cluster, s *Status) (bool, error) {
-	if isController, err := c.Takes(ctx, s.Answered, kmsg.BrokerHeartbeat); err != nil || !isController {
+func LeaderIsServing(ctx context.Context, c *remote.Cluster, s *Status) (bool, error) {
+	if isController, err := c.Supports(ctx, s.Answered, kmsg.BrokerHeartbeat); err != nil || !isController {
 		return true, err
 	}
 

@@ -51,8 +51,8 @@ const (
 	maxSilenceMillis = 2000 // after this time without a fetch, a replica counts as silent
 )
 
-// Follows reports whether the replica was caught up within the last few seconds.
-func (r *Replica) Follows() bool {
+// IsCaughtUp reports whether the replica was caught up within the last few seconds.
+func (r *Replica) IsCaughtUp() bool {
 	return r.CaughtUpAgo >= 0 && r.CaughtUpAgo <= maxLagMillis
 }
 
@@ -85,15 +85,15 @@ func (s *Status) Voter(id int32) *Replica {
 // if there is none.
 func (s *Status) Follower(id int32) *Replica {
 	for _, replica := range slices.Concat(s.Voters, s.Observers) {
-		if replica.ID == id && replica.Follows() {
+		if replica.ID == id && replica.IsCaughtUp() {
 			return &replica
 		}
 	}
 	return nil
 }
 
-// Silent reports whether a node is not caught up or has stopped fetching from the leader.
-func (s *Status) Silent(id int32) bool {
+// IsSilent reports whether a node is not caught up or has stopped fetching from the leader.
+func (s *Status) IsSilent(id int32) bool {
 	replica := s.Follower(id)
 	return replica == nil || replica.FetchedAgo < 0 || replica.FetchedAgo > maxSilenceMillis
 }
@@ -104,24 +104,24 @@ func (s *Status) BootstrapServers() string {
 	var servers []string
 	for _, voter := range s.Voters {
 		for _, server := range voter.Servers() {
-			servers = append(servers, config.Address(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
+			servers = append(servers, config.AddressOrPlaceholder(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
 		}
 	}
 	return strings.Join(servers, ",")
 }
 
-// Dynamic reports whether voters can be added and removed. Only the voters of a dynamic
+// IsDynamic reports whether voters can be added and removed. Only the voters of a dynamic
 // quorum have directory IDs.
-func (s *Status) Dynamic() bool {
+func (s *Status) IsDynamic() bool {
 	return len(s.Voters) > 0 && s.Voters[0].DirectoryID != ""
 }
 
-// Spare returns how many more voters can fail without the quorum losing its majority. It
+// SpareVoters returns how many more voters can fail without the quorum losing its majority. It
 // returns -1 if the voters that are caught up are not a majority.
-func (s *Status) Spare() int {
+func (s *Status) SpareVoters() int {
 	caughtUp := 0
 	for _, voter := range s.Voters {
-		if voter.Follows() {
+		if voter.IsCaughtUp() {
 			caughtUp++
 		}
 	}

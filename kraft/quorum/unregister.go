@@ -64,6 +64,6 @@ func tryUnregister(ctx context.Context, c *remote.Cluster, id int32) (retry bool
 	if err != nil {
 		return false, err
 	}
-	err = c.Refused(status.Answered, "Alter", resp.ErrorCode, resp.ErrorMessage)
+	err = c.ResponseError(status.Answered, "Alter", resp.ErrorCode, resp.ErrorMessage)
 	return errors.Is(err, kerr.NotController) || errors.Is(err, kerr.RequestTimedOut), err
 }

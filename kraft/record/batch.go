@@ -171,7 +171,7 @@ func (b *Batch) Timestamp(r *Record) int64 {
 // bytes. It ignores the magic byte, because Kafka reads every magic from 2 on in the same way.
 func ParseHeader(data []byte) (Batch, error) {
 	if len(data) < HeaderSize {
-		return Batch{}, &CutError{Want: HeaderSize, Have: int64(len(data))}
+		return Batch{}, &TruncatedError{Want: HeaderSize, Have: int64(len(data))}
 	}
 
 	be := binary.BigEndian
@@ -209,7 +209,7 @@ func Parse(data []byte) (Batch, []byte, error) {
 		return b, nil, fmt.Errorf("byte 8: batch length %d is below the minimum of %d bytes",
 			b.Length, HeaderSize-LogOverhead)
 	case size > int64(len(data)):
-		return b, nil, &CutError{Want: size, Have: int64(len(data))}
+		return b, nil, &TruncatedError{Want: size, Have: int64(len(data))}
 	}
 	return b, data[:size:size], nil
 }
@@ -222,7 +222,7 @@ func Checksum(batch []byte) uint32 { return crc32.Checksum(batch[attributesPos:]
 // CheckCRC verifies the stored CRC of a complete batch.
 func CheckCRC(batch []byte) error {
 	if len(batch) < HeaderSize {
-		return &CutError{Want: HeaderSize, Have: int64(len(batch))}
+		return &TruncatedError{Want: HeaderSize, Have: int64(len(batch))}
 	}
 
 	stored := binary.BigEndian.Uint32(batch[crcPos:])
@@ -254,12 +254,12 @@ func (r *Record) ControlType() int16 {
 	return int16(binary.BigEndian.Uint16(r.Key[2:]))
 }
 
-// A CutError reports that data ends within a batch.
-type CutError struct {
+// A TruncatedError reports that data ends within a batch.
+type TruncatedError struct {
 	Want int64 // number of bytes that the batch needs
 	Have int64 // number of bytes available
 }
 
-func (e *CutError) Error() string {
+func (e *TruncatedError) Error() string {
 	return fmt.Sprintf("byte 0: the batch is truncated (expected %d bytes, found %d)", e.Want, e.Have)
 }

@@ -66,7 +66,7 @@ type Decompressor struct {
 // data or is overwritten by the next call.
 func (d *Decompressor) Records(b *Batch, data []byte) ([]byte, error) {
 	if len(data) < HeaderSize {
-		return nil, &CutError{Want: HeaderSize, Have: int64(len(data))}
+		return nil, &TruncatedError{Want: HeaderSize, Have: int64(len(data))}
 	}
 	return d.Decompress(b.Compression(), data[HeaderSize:])
 }

@@ -98,7 +98,7 @@ func (it *Iterator) readSimple() bool {
 		minSize       = 7  // size of a record with a one-byte value, excluding its length
 		nullLength    = 1  // zigzag encoding of -1
 	)
-	b := it.rd.Ahead()
+	b := it.rd.Peek()
 	if len(b) < maxPrefixSize {
 		return false
 	}

@@ -120,10 +120,10 @@ var pluginPrefixes = []string{providersKey + ".", "listener.name.", "rlmm.config
 
 const providersKey = "config.providers"
 
-// ReadElsewhere reports whether a broker uses a key although it is not in [ConfigKeys],
+// IsReadOutsideConfigDef reports whether a broker uses a key although it is not in [ConfigKeys],
 // because a built-in plugin reads the key or it can be set dynamically.
-func ReadElsewhere(name string) bool {
-	return otherBrokerConfigs.Ever(name) || name == providersKey ||
+func IsReadOutsideConfigDef(name string) bool {
+	return otherBrokerConfigs.KnownToAnyRelease(name) || name == providersKey ||
 		slices.ContainsFunc(pluginPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 

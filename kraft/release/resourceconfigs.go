@@ -31,8 +31,8 @@ func (c ResourceConfigs) Knows(r Release, name string) bool {
 	return slices.Contains(c.Names(r), name)
 }
 
-// Ever reports whether any release knows a name.
-func (c ResourceConfigs) Ever(name string) bool {
+// KnownToAnyRelease reports whether any release knows a name.
+func (c ResourceConfigs) KnownToAnyRelease(name string) bool {
 	return slices.ContainsFunc(c, func(row resourceRow) bool {
 		return slices.Contains(strings.Fields(row.names), name)
 	})

@@ -93,8 +93,8 @@ func classifyConfig(name string) (known, secret bool) {
 		_, candidate, _ = strings.Cut(candidate, ".")
 	}
 
-	known = TopicConfigs.Ever(name) || GroupConfigs.Ever(name) ||
-		ClientMetricsConfigs.Ever(name) || otherBrokerConfigs.Ever(name)
+	known = TopicConfigs.KnownToAnyRelease(name) || GroupConfigs.KnownToAnyRelease(name) ||
+		ClientMetricsConfigs.KnownToAnyRelease(name) || otherBrokerConfigs.KnownToAnyRelease(name)
 	return known, false
 }
 

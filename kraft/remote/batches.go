@@ -48,7 +48,7 @@ func validateBatches(data []byte, next int64) (size int, nextOffset int64, err e
 
 // isTruncatedBatch reports whether err is about a batch that more data could complete.
 func isTruncatedBatch(err error) bool {
-	cut, ok := errors.AsType[*record.CutError](err)
+	cut, ok := errors.AsType[*record.TruncatedError](err)
 	return ok && cut.Want <= maxLogResponseBytes
 }
 

@@ -8,7 +8,7 @@ import (
 
 // FuzzChecked verifies that validateBatches accepts only whole, consecutive batches.
 func FuzzChecked(f *testing.F) {
-	b := metalog.Batches{Next: 7}
+	b := metalog.BatchBuilder{Next: 7}
 	b.Values(1, []byte{1, 2, 3}, []byte{4})
 	b.Values(2, []byte{5})
 	f.Add(b.Data, int64(7))

@@ -59,7 +59,7 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []Topic
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Refused(server, "Describe", response.ErrorCode, nil); err != nil {
+	if err := c.ResponseError(server, "Describe", response.ErrorCode, nil); err != nil {
 		return nil, err
 	}
 
@@ -251,7 +251,13 @@ func (c *Cluster) Transactions(ctx context.Context, server string, producerIDs [
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Refused(server, "Describe", listed.ErrorCode, nil); err != nil || len(listed.TransactionStates) == 0 {
+	if err := c.ResponseError(
+		server,
+		"Describe",
+		listed.ErrorCode,
+		nil,
+	); err != nil ||
+		len(listed.TransactionStates) == 0 {
 		return nil, err
 	}
 
@@ -266,7 +272,7 @@ func (c *Cluster) Transactions(ctx context.Context, server string, producerIDs [
 
 	var transactions []Transaction
 	for _, state := range described.TransactionStates {
-		if err := c.Refused(server, "Describe", state.ErrorCode, nil); err != nil {
+		if err := c.ResponseError(server, "Describe", state.ErrorCode, nil); err != nil {
 			return nil, err
 		}
 		transaction := Transaction{

@@ -99,8 +99,8 @@ func dialError(err error) error {
 	return failed.error
 }
 
-// RefusesLogin reports whether a server rejected the SASL mechanism or the credentials.
-func RefusesLogin(err error) bool { return errors.Is(err, errLogin) }
+// IsAuthenticationFailure reports whether a server rejected the SASL mechanism or the credentials.
+func IsAuthenticationFailure(err error) bool { return errors.Is(err, errLogin) }
 
 // IsLate reports whether a request started so close to [Options.Until] that the lack of a
 // response proves nothing about the server.
@@ -112,9 +112,9 @@ func IsUnknownHost(err error) bool {
 	return ok && name.IsNotFound
 }
 
-// Closed reports whether a server accepted the connection and closed it without responding.
+// IsClosedByServer reports whether a server accepted the connection and closed it without responding.
 // Usually the listener requires other security settings.
-func Closed(err error) bool {
+func IsClosedByServer(err error) bool {
 	_, isPartial := errors.AsType[*partialResponseError](err)
 	return !isPartial && isClosed(err)
 }

@@ -54,7 +54,7 @@ func (c *Cluster) BrokerConfigs(
 
 	lastErr := fmt.Errorf("%s is not a broker of this cluster", server)
 	for _, resource := range resp.Resources {
-		if err := c.Refused(server, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
+		if err := c.ResponseError(server, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
 			lastErr = err
 			continue
 		}
@@ -112,12 +112,12 @@ func (d Difference) String() string {
 		d.Key, cmp.Or(d.Runs, "no value"), cmp.Or(d.File, "no value"))
 }
 
-// Edited compares a node's configuration file with the result of [Cluster.BrokerConfigs].
+// CompareConfigs compares a node's configuration file with the result of [Cluster.BrokerConfigs].
 // It returns the keys that were edited after the node started, sorted by key, and those that
 // a dynamic value overrides. For a secret, only its presence can be compared.
-func Edited(node *config.Node, running map[string]BrokerConfig) (edited, overridden []Difference) {
+func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited, overridden []Difference) {
 	inFile := map[string]bool{}
-	for _, entry := range node.Props.Deciding() {
+	for _, entry := range node.Props.EffectiveEntries() {
 		inFile[entry.Key] = true
 		live, isReported := running[entry.Key]
 		fileValue, isComparable := node.Text(entry.Key)

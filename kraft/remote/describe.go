@@ -20,8 +20,8 @@ func (c *Cluster) Versions(ctx context.Context, server string) (*kmsg.ApiVersion
 	return versions, err
 }
 
-// Takes reports whether server supports a type of request.
-func (c *Cluster) Takes(ctx context.Context, server string, key kmsg.Key) (bool, error) {
+// Supports reports whether server supports a type of request.
+func (c *Cluster) Supports(ctx context.Context, server string, key kmsg.Key) (bool, error) {
 	versions, err := c.Versions(ctx, server)
 	if err != nil {
 		return false, err
@@ -34,7 +34,7 @@ func (c *Cluster) Takes(ctx context.Context, server string, key kmsg.Key) (bool,
 // IsBroker reports whether server is a broker listener. Controller listeners do not support
 // Metadata requests.
 func (c *Cluster) IsBroker(ctx context.Context, server string) (bool, error) {
-	return c.Takes(ctx, server, kmsg.Metadata)
+	return c.Supports(ctx, server, kmsg.Metadata)
 }
 
 // DescribeCluster lists the unfenced brokers if server is a broker, and the controllers if it
@@ -57,7 +57,7 @@ func (c *Cluster) DescribeCluster(ctx context.Context, server string) (*kmsg.Des
 	if err != nil {
 		return nil, err
 	}
-	return resp, c.Refused(server, operation, resp.ErrorCode, resp.ErrorMessage)
+	return resp, c.ResponseError(server, operation, resp.ErrorCode, resp.ErrorMessage)
 }
 
 // DescribeQuorum requests the state of the metadata quorum from the leader, or from a broker,
@@ -75,7 +75,7 @@ func (c *Cluster) DescribeQuorum(ctx context.Context, server string) (*kmsg.Desc
 		return nil, err
 	}
 
-	if err := c.Refused(server, "Describe", resp.ErrorCode, resp.ErrorMessage); err != nil {
+	if err := c.ResponseError(server, "Describe", resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {

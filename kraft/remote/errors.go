@@ -69,7 +69,7 @@ var (
 	errLate  = errors.New("could not be queried before the timeout expired")
 )
 
-// loginError returns a usage error that satisfies [RefusesLogin].
+// loginError returns a usage error that satisfies [IsAuthenticationFailure].
 func loginError(hint, format string, args ...any) error {
 	return fault.New(fault.Usage, hint, "%w", &describedError{message: fmt.Sprintf(format, args...), cause: errLogin})
 }
@@ -214,10 +214,10 @@ func explainTLSFailure(server string, err error) *fault.Error {
 	return usageError("", "failed the TLS handshake")
 }
 
-// Refused converts the error code and message of a response into an error, or nil for code 0.
+// ResponseError converts the error code and message of a response into an error, or nil for code 0.
 // operation is the ACL operation on the cluster that the request requires, such as Describe,
 // Alter or ClusterAction.
-func (c *Cluster) Refused(server, operation string, code int16, message *string) error {
+func (c *Cluster) ResponseError(server, operation string, code int16, message *string) error {
 	switch code {
 	case 0:
 		return nil

@@ -221,7 +221,7 @@ func (c *Cluster) fetchLog(
 	if err != nil {
 		return nil, "", err
 	}
-	if err := c.Refused(server, "ClusterAction", resp.ErrorCode, nil); err != nil {
+	if err := c.ResponseError(server, "ClusterAction", resp.ErrorCode, nil); err != nil {
 		return nil, "", err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {

@@ -163,7 +163,7 @@ func (c *Cluster) confirmLeader(ctx context.Context, candidate leaderInfo) error
 	if err != nil {
 		return fault.New(fault.Failure,
 			"specify a reachable address of the leader, or pass --resolve "+
-				config.Address(candidate.server, "NAME:PORT")+"=HOST:PORT",
+				config.AddressOrPlaceholder(candidate.server, "NAME:PORT")+"=HOST:PORT",
 			"cannot query the quorum leader (node %d at %s): %w", candidate.id, candidate.server, err)
 	}
 	return nil

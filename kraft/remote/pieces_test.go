@@ -51,7 +51,7 @@ func TestPieces(t *testing.T) {
 	}
 	q.Leader = 1
 	var sent atomic.Int64
-	server := serve(t, func(l net.Listener) { q.Controller(1, countingListener{Listener: l, sent: &sent}) })
+	server := serve(t, func(l net.Listener) { q.ServeController(1, countingListener{Listener: l, sent: &sent}) })
 
 	cluster, err := remote.Connect(remote.Options{Servers: []string{server}})
 	if err != nil {

@@ -60,19 +60,19 @@ func (s *Stores) Truststore() (anchors []*x509.Certificate, exists bool) {
 	return s.anchors, s.hasTruststore
 }
 
-// Names reports whether the node's certificate is valid for host. Own must not be empty.
-func (s *Stores) Names(host string) bool { return matchesHost(s.Own[0], host) }
+// MatchesHost reports whether the node's certificate is valid for host. Own must not be empty.
+func (s *Stores) MatchesHost(host string) bool { return matchesHost(s.Own[0], host) }
 
-// Trust returns why the node would reject the certificate of other for the given usage, or nil
+// VerifyPeer returns why the node would reject the certificate of other for the given usage, or nil
 // if it would accept it. Host names are not checked. Validity periods are compared with now,
 // or with the system clock if now is zero.
-func (s *Stores) Trust(other *Stores, usage x509.ExtKeyUsage, now time.Time) error {
+func (s *Stores) VerifyPeer(other *Stores, usage x509.ExtKeyUsage, now time.Time) error {
 	return s.check(other.Own, usage, now)
 }
 
-// User returns the principal that the node's certificate has without mapping rules, which is
+// Principal returns the principal that the node's certificate has without mapping rules, which is
 // its subject in Java's notation. It returns "" if Java might format the subject differently.
-func (s *Stores) User() string {
+func (s *Stores) Principal() string {
 	if len(s.Own) == 0 {
 		return "User:ANONYMOUS"
 	}

@@ -34,15 +34,15 @@ func TestStoresVerification(t *testing.T) {
 	other, err := open(expired, expired)
 	must(t, err)
 
-	if err := node.Trust(other, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
+	if err := node.VerifyPeer(other, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
 		t.Errorf("Trust of an expired certificate in the truststore = %v, want nil", err)
 	}
-	if node.Trust(node, x509.ExtKeyUsageServerAuth, time.Time{}) == nil {
+	if node.VerifyPeer(node, x509.ExtKeyUsageServerAuth, time.Time{}) == nil {
 		t.Error("the node trusts an authority that is not in its truststore")
 	}
 
 	for host, want := range map[string]bool{"127.0.0.1": true, "10.0.0.1": false, "node": true, "broker1": false} {
-		if node.Names(host) != want {
+		if node.MatchesHost(host) != want {
 			t.Errorf("Names(%q) = %t, want %t", host, !want, want)
 		}
 	}
@@ -97,7 +97,7 @@ func TestHostNameMatching(t *testing.T) {
 
 		var got []string
 		for _, host := range hosts {
-			if (&remote.Stores{Own: []*x509.Certificate{cert}}).Names(host) {
+			if (&remote.Stores{Own: []*x509.Certificate{cert}}).MatchesHost(host) {
 				got = append(got, host)
 			}
 		}

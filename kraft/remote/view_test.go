@@ -39,7 +39,7 @@ func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 
 	var servers []string
 	for id := range int32(3) {
-		servers = append(servers, serve(t, func(l net.Listener) { q.Controller(id+1, l) }))
+		servers = append(servers, serve(t, func(l net.Listener) { q.ServeController(id+1, l) }))
 	}
 	return q, files, servers
 }
@@ -153,8 +153,8 @@ func TestLeaderByBroker(t *testing.T) {
 
 func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
 	q, _, servers := newQuorum(t)
-	end := q.Committed
-	simulate.Do(func() { q.Committed = end - 10 })
+	end := q.HighWatermark
+	simulate.Do(func() { q.HighWatermark = end - 10 })
 	log, err := openView(t, 0, servers...)
 	if err != nil {
 		t.Fatal(err)
@@ -176,12 +176,12 @@ func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
 
 	// New records become visible only when the directory is listed again.
 	simulate.Do(func() {
-		q.Committed = end
+		q.HighWatermark = end
 		q.Leader = 3
 		q.Epoch++
 	})
 	checkEnd(end - 10)
-	log, err = log.Again()
+	log, err = log.Reopen()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,15 +196,15 @@ func TestSnapshotInPieces(t *testing.T) {
 	want := ""
 	for _, replaced := range []bool{false, true} {
 		q, _, servers := newQuorum(t)
-		q.Piece = 1000
+		q.MaxSnapshotChunk = 1000
 		if replaced {
-			q.Keep(1422)
+			q.KeepOnlySnapshot(1422)
 			requests := 0
 			q.Lie = func(req kmsg.Request, _ kmsg.Response) {
 				if _, ok := req.(*kmsg.FetchSnapshotRequest); ok {
 					requests++
 					if requests == 5 {
-						q.Keep(1767)
+						q.KeepOnlySnapshot(1767)
 					}
 				}
 			}
@@ -232,15 +232,15 @@ func TestSnapshotInPieces(t *testing.T) {
 // If each snapshot is deleted before it has been read, the view gives up and explains why.
 func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	q, _, servers := newQuorum(t)
-	q.Piece = 1000
+	q.MaxSnapshotChunk = 1000
 	requests := 0
 	ends := []int64{1109, 1267, 1422, 1578, 1767} // the end offsets of the snapshots in the corpus
-	q.Keep(ends[0])
+	q.KeepOnlySnapshot(ends[0])
 	q.Lie = func(req kmsg.Request, _ kmsg.Response) {
 		if _, ok := req.(*kmsg.FetchSnapshotRequest); ok {
 			requests++
 			if requests%5 == 0 {
-				q.Keep(ends[min(requests/5, len(ends)-1)])
+				q.KeepOnlySnapshot(ends[min(requests/5, len(ends)-1)])
 			}
 		}
 	}
@@ -284,7 +284,11 @@ func TestSlowConnection(t *testing.T) {
 	q, err := simulate.NewQuorum(os.DirFS(dir), metalog.PartitionDir)
 	must(t, err)
 	q.Leader = 1
-	log, err := openView(t, 400*time.Millisecond, serve(t, func(l net.Listener) { q.Controller(1, slowListener{l}) }))
+	log, err := openView(
+		t,
+		400*time.Millisecond,
+		serve(t, func(l net.Listener) { q.ServeController(1, slowListener{l}) }),
+	)
 	must(t, err)
 	start := time.Now()
 	if n := len(readAllBatches(t, log)); n < 1<<20 || time.Since(start) < time.Second {

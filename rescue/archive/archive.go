@@ -26,28 +26,28 @@ func Read(r io.Reader, displayName string, opts source.Options) (*Archive, error
 	if err != nil {
 		return nil, err
 	}
-	return Of(src)
+	return FromSource(src)
 }
 
-// Of verifies src with [Verify] and returns it as an archive. It takes ownership of src,
+// FromSource verifies src with [Verify] and returns it as an archive. It takes ownership of src,
 // which is closed with the archive, or immediately if verification fails.
-func Of(src *source.Source) (*Archive, error) {
-	manifest, err := Verify(src.FS, src.Shown)
+func FromSource(src *source.Source) (*Archive, error) {
+	manifest, err := Verify(src.FS, src.DisplayPath)
 	if err != nil {
 		return nil, errors.Join(err, src.Close())
 	}
 	return &Archive{Manifest: *manifest, Source: src}, nil
 }
 
-// Expect returns a usage error unless the archive has the given digest, which is the
+// CheckDigest returns a usage error unless the archive has the given digest, which is the
 // value of the --digest flag. An empty digest matches every archive.
-func (a *Archive) Expect(digest string) error {
+func (a *Archive) CheckDigest(digest string) error {
 	if digest == "" || digest == a.Manifest.Digest {
 		return nil
 	}
 	return fault.New(fault.Usage,
 		"check that this is the correct file; 'kraftctl backup ls' shows the digest and contents of each archive",
-		"%s: the archive has digest %s, but --digest expects %s", a.Shown, a.Manifest.Digest, digest)
+		"%s: the archive has digest %s, but --digest expects %s", a.DisplayPath, a.Manifest.Digest, digest)
 }
 
 // Verify checks the unpacked archive in fsys and returns its manifest. It returns a usage

@@ -87,10 +87,10 @@ func TestRoundTrip(t *testing.T) {
 		}
 	}
 
-	if a.Expect("") != nil || a.Expect(a.Manifest.Digest) != nil {
+	if a.CheckDigest("") != nil || a.CheckDigest(a.Manifest.Digest) != nil {
 		t.Error("Expect failed for an empty or matching digest, want no error")
 	}
-	checkError(t, "another digest", a.Expect(strings.Repeat("0", 64)), "but --digest expects")
+	checkError(t, "another digest", a.CheckDigest(strings.Repeat("0", 64)), "but --digest expects")
 	if err := fstest.TestFS(a.FS, archive.ManifestName, sampleFiles[1].name); err != nil {
 		t.Error(err)
 	}

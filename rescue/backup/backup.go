@@ -41,7 +41,7 @@ type Plan struct {
 }
 
 // Take plans a backup of the metadata log in the directory dir of fsys, and passes the
-// plan to use, which may call [Plan.Write] and [Fits]. Messages refer to the root of fsys
+// plan to use, which may call [Plan.Write] and [Verify]. Messages refer to the root of fsys
 // as displayRoot.
 //
 // If planning or use fails because the node changed its files, Take repeats both. It also

@@ -28,7 +28,7 @@ func readBack(t testing.TB, r io.Reader) (archive.Manifest, error) {
 		return archive.Manifest{}, err
 	}
 	defer a.Close()
-	return a.Manifest, backup.Fits(a)
+	return a.Manifest, backup.Verify(a)
 }
 
 // openBackup is a backup that a test has created and opened.

@@ -17,9 +17,9 @@ type Findings struct {
 	Notes    []string `json:"notes"`              // anomalies that do not make it invalid
 }
 
-// Fits verifies an archive that [Plan.Write] wrote. It returns a [fault.Findings] error
+// Verify verifies an archive that [Plan.Write] wrote. It returns a [fault.Findings] error
 // for the first problem that [Check] finds.
-func Fits(a *archive.Archive) error {
+func Verify(a *archive.Archive) error {
 	findings, err := Check(a)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func Fits(a *archive.Archive) error {
 // Defects are reported as findings; an error means that the archive could not be read.
 func Check(a *archive.Archive) (*Findings, error) {
 	findings := &Findings{Problems: []string{}, Notes: []string{}}
-	dirs, err := metalog.Find(a.FS, ".", a.Shown)
+	dirs, err := metalog.Find(a.FS, ".", a.DisplayPath)
 	if err != nil {
 		return findings, err
 	}

@@ -17,7 +17,7 @@
 // which part of it is valid, as it does for 'kraftctl recover'.
 //
 // [Take] opens the files and passes a [Plan] to its caller, which writes the archive with
-// [Plan.Write], reads it back and verifies it with [Fits]. The manifest of the archive
+// [Plan.Write], reads it back and verifies it with [Verify]. The manifest of the archive
 // contains a summary of the backup, the [Details].
 //
 // # Backing up a running node

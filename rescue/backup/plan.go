@@ -80,7 +80,7 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 		Warnings:        node.warnings,
 	}
 	if len(log.segments) > 0 {
-		details.LastTime = image.Time(log.extent.LastTime)
+		details.LastTime = image.FormatTime(log.extent.LastTime)
 	}
 
 	files := slices.Concat(

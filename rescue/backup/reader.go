@@ -160,7 +160,7 @@ func (r *nodeReader) readSmallFile(name string) (archive.File, []byte, error) {
 // findCorruption verifies an open file. If the file is corrupt, it returns the message of
 // the first problem that is not tolerable.
 func (r *nodeReader) findCorruption(file archive.File) (message string, isCorrupt bool, err error) {
-	report, err := verify.One(archive.Files{file}.FS(), file.Name, r.log.Path(path.Base(file.Name)))
+	report, err := verify.SingleFile(archive.Files{file}.FS(), file.Name, r.log.Path(path.Base(file.Name)))
 	if err != nil {
 		return "", false, err
 	}

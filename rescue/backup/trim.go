@@ -145,7 +145,7 @@ func (l *trimmedLog) replay() (*image.Image, error) {
 	// A node that was only formatted has no valid prefix, and nothing that could be corrupt.
 	log := l.extent.Log
 	if l.extent.Prefix != nil {
-		valid, err := l.extent.Valid()
+		valid, err := l.extent.ValidLog()
 		if err != nil {
 			return nil, err
 		}

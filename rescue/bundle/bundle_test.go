@@ -197,7 +197,7 @@ func TestBundleOfRealNode(t *testing.T) {
 
 			secrets := append(secretsOf(t, fsys, dir+"/node1"), "admin-secret", "alice-secret", "lab-secret-key")
 			for name, data := range files {
-				if metalog.ParseName(path.Base(name)).Kind.Records() {
+				if metalog.ParseName(path.Base(name)).Kind.HasRecords() {
 					data = withDecompressed(t, segment, data)
 				}
 				for _, secret := range secrets {

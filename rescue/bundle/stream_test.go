@@ -328,7 +328,7 @@ func TestRedactionOfCorpus(t *testing.T) {
 	fileCount := 0
 	for name, file := range corpus.Load(t, "../../testdata/corpus") {
 		base := path.Base(name)
-		if !metalog.ParseName(base).Kind.Records() || strings.Contains(name, "/oracle/") {
+		if !metalog.ParseName(base).Kind.HasRecords() || strings.Contains(name, "/oracle/") {
 			continue
 		}
 

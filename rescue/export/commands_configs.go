@@ -190,7 +190,7 @@ func formatAddConfig(settings []setting) (string, bool) {
 	var pairs []string
 	for _, config := range settings {
 		value := config.value
-		if text.Plain(value) < len(value) || hasOuterSpace(value) || strings.ContainsAny(value, "[]") {
+		if text.PrintablePrefixLen(value) < len(value) || hasOuterSpace(value) || strings.ContainsAny(value, "[]") {
 			return "", false
 		}
 		if strings.ContainsAny(value, ",=") {

@@ -20,12 +20,12 @@ func TestCommands(t *testing.T) {
 	golden.Check(t, "rich.losses", strings.Join(sliceutil.Map(result.Losses, export.Loss.String), "\n")+"\n")
 
 	script, _ = exportScript(t, s, export.Options{
-		Kinds:         []export.Kind{export.KindTopic, export.KindConfig},
-		ShowSecrets:   true,
-		Bootstrap:     "a:1,b:2",
-		CommandConfig: "my client.properties",
-		Internal:      true,
-		FactorOnly:    true,
+		Kinds:           []export.Kind{export.KindTopic, export.KindConfig},
+		ShowSecrets:     true,
+		Bootstrap:       "a:1,b:2",
+		CommandConfig:   "my client.properties",
+		IncludeInternal: true,
+		FactorOnly:      true,
 	})
 	golden.Check(t, "rich-options.sh", script)
 }

@@ -23,7 +23,7 @@ const (
 // addTo writes the commands that create the topic, place its replicas and configure it.
 func (t *topic) addTo(s *script) {
 	name := t.Metadata.Name
-	if t.Spec.Internal && !s.options.Internal {
+	if t.Spec.Internal && !s.options.IncludeInternal {
 		s.writeComment("skipped internal topic " + name + ", which brokers create automatically; " +
 			"use --include-internal to create it")
 		return
@@ -81,7 +81,7 @@ func isSafeForTopicsTool(value string) bool {
 	if value == "" || len(value) >= maxCommandLength {
 		return false
 	}
-	return text.Plain(value) == len(value) && !hasOuterSpace(value) && !strings.Contains(value, "=")
+	return text.PrintablePrefixLen(value) == len(value) && !hasOuterSpace(value) && !strings.Contains(value, "=")
 }
 
 // replicaAssignment returns the value for --replica-assignment, or "" if that flag cannot

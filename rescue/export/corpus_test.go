@@ -136,7 +136,7 @@ func TestIncompleteExportIsMarked(t *testing.T) {
 
 	s := richState()
 	for damagedParts, warning := range warningByDamagedParts {
-		opts := export.Options{Kinds: allKinds, Damaged: damagedParts}
+		opts := export.Options{Kinds: allKinds, DamagedParts: damagedParts}
 		script, _ := exportScript(t, s, opts)
 		document := render(t, "yaml", s.Image, opts)
 		wantComplete := damagedParts == 0

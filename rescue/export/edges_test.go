@@ -179,7 +179,7 @@ func TestInternalTopics(t *testing.T) {
 				checkContents(t, script, "--topic "+name, "!# skipped internal topic "+name)
 			}
 
-			script, _ = exportScript(t, s, export.Options{Internal: true})
+			script, _ = exportScript(t, s, export.Options{IncludeInternal: true})
 			checkContents(t, script, "--topic "+name)
 		})
 	}

@@ -45,17 +45,17 @@ type Options struct {
 	Origin string // human-readable source of the image
 	Tool   string // name and version of the exporting program, such as "kraftctl 1.2"
 
-	// Damaged is the number of unreadable or inconsistent parts of the metadata log. If it
+	// DamagedParts is the number of unreadable or inconsistent parts of the metadata log. If it
 	// is not zero, the export is marked as incomplete.
-	Damaged int
+	DamagedParts int
 
 	// The remaining fields apply only to WriteCommands.
 
-	Release       release.Release // version of the Kafka tools that run the script
-	Bootstrap     string          // value of --bootstrap-server; empty means $BOOTSTRAP_SERVER
-	CommandConfig string          // value of --command-config; empty omits the flag
-	Internal      bool            // also create internal topics, such as __consumer_offsets
-	FactorOnly    bool            // keep the replication factor, but not the replica assignment
+	Release         release.Release // version of the Kafka tools that run the script
+	Bootstrap       string          // value of --bootstrap-server; empty means $BOOTSTRAP_SERVER
+	CommandConfig   string          // value of --command-config; empty omits the flag
+	IncludeInternal bool            // also create internal topics, such as __consumer_offsets
+	FactorOnly      bool            // keep the replication factor, but not the replica assignment
 }
 
 // WriteYAML writes the objects of img as a stream of YAML documents. It returns the first
@@ -66,8 +66,8 @@ func WriteYAML(out io.Writer, img *image.Image, opts Options) error {
 		separator:  "\n---\n",
 		suffix:     "\n",
 	}
-	if opts.Damaged > 0 {
-		format.prefix = incompleteComment(opts.Damaged)
+	if opts.DamagedParts > 0 {
+		format.prefix = incompleteComment(opts.DamagedParts)
 	}
 	return format.write(out, img, &opts)
 }

@@ -218,7 +218,7 @@ func richState() *state {
 
 func TestYAML(t *testing.T) {
 	img := richState().Image
-	all := render(t, "yaml", img, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", Damaged: 2})
+	all := render(t, "yaml", img, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", DamagedParts: 2})
 	golden.Check(t, "rich.yaml", all)
 	checkContents(t, all, "!sesame", "!salt")
 

@@ -73,8 +73,8 @@ func newOrigin(img *image.Image, opts *Options) *origin {
 	doc.Spec.Source = opts.Origin
 	doc.Spec.Offset = img.Provenance.Offset
 	doc.Spec.Epoch = img.Provenance.Epoch
-	doc.Spec.Time = image.Time(img.Provenance.Timestamp)
-	doc.Spec.Complete = opts.Damaged == 0
+	doc.Spec.Time = image.FormatTime(img.Provenance.Timestamp)
+	doc.Spec.Complete = opts.DamagedParts == 0
 	doc.Spec.Kinds = slices.Sorted(slices.Values(opts.Kinds))
 	doc.Spec.Features = img.Features
 	return doc
@@ -192,7 +192,7 @@ func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	// The values of broker loggers are log levels, which are never secret.
 	showSensitive := opts.ShowSecrets || r.Type == image.BrokerLoggerConfig
 	for key, value := range all {
-		isRedacted := image.RedactedValue(value)
+		isRedacted := image.IsRedactedValue(value)
 		if !isRedacted && (showSensitive || !release.Sensitive(key)) {
 			continue
 		}
@@ -231,7 +231,7 @@ func visitResources(img *image.Image, opts *Options, yield func(object)) {
 
 	for _, r := range list {
 		doc := &resource{header: newHeader(KindConfig), Spec: configsOf(img, r, opts)}
-		doc.Metadata.Type = image.NameOr(image.ConfigTypes, r.Type)
+		doc.Metadata.Type = image.NameOrNumber(image.ConfigTypes, r.Type)
 		doc.Metadata.Name = r.Name
 		doc.Metadata.Default = r.Name == ""
 		yield(doc)
@@ -247,7 +247,7 @@ func compareResources(a, b image.Resource) int {
 	case a.Name == "" || b.Name == "":
 		return strings.Compare(a.Name, b.Name)
 	default:
-		return image.Natural(a.Name, b.Name)
+		return image.CompareNatural(a.Name, b.Name)
 	}
 }
 
@@ -325,7 +325,10 @@ func visitUsers(img *image.Image, opts *Options, yield func(object)) {
 		}
 
 		stored := img.Users[key]
-		exported := credential{Mechanism: image.NameOr(image.Mechanisms, key.Mechanism), Iterations: stored.Iterations}
+		exported := credential{
+			Mechanism:  image.NameOrNumber(image.Mechanisms, key.Mechanism),
+			Iterations: stored.Iterations,
+		}
 		if opts.ShowSecrets && !stored.Redacted() {
 			exported.Salt = base64.StdEncoding.EncodeToString(stored.Salt)
 			exported.StoredKey = base64.StdEncoding.EncodeToString(stored.StoredKey)
@@ -378,19 +381,19 @@ func visitACLs(img *image.Image, _ *Options, yield func(object)) {
 // returns avoid looking up the position of every enum value in millions of comparisons.
 func compareACLs(a, b *image.ACL) int {
 	if a.ResourceType != b.ResourceType {
-		return image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType)
+		return image.CompareEnumNames(image.ResourceTypes, a.ResourceType, b.ResourceType)
 	}
 	if a.PatternType != b.PatternType {
-		return image.ByPlace(image.PatternTypes, a.PatternType, b.PatternType)
+		return image.CompareEnumNames(image.PatternTypes, a.PatternType, b.PatternType)
 	}
 	if a.ResourceName != b.ResourceName {
 		return strings.Compare(a.ResourceName, b.ResourceName)
 	}
 	return cmp.Or(
-		image.ByPlace(image.Permissions, b.Permission, a.Permission),
+		image.CompareEnumNames(image.Permissions, b.Permission, a.Permission),
 		strings.Compare(a.Principal, b.Principal),
 		strings.Compare(a.Host, b.Host),
-		image.ByPlace(image.Operations, a.Operation, b.Operation),
+		image.CompareEnumNames(image.Operations, a.Operation, b.Operation),
 		slices.Compare(a.ID[:], b.ID[:]),
 	)
 }

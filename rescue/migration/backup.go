@@ -31,7 +31,7 @@ type Comparison struct {
 }
 
 // compareWithBackup compares the current metadata with the most recent log in backup. The
-// error wraps [copies.ErrForeign] if the backup belongs to another cluster.
+// error wraps [copies.ErrDifferentClusters] if the backup belongs to another cluster.
 func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
 	log, report, err := selectLatestLog(backup)
 	if err != nil {
@@ -39,7 +39,7 @@ func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
 	}
 	if report.ClusterID != "" && f.clusterID != "" && report.ClusterID != f.clusterID {
 		return nil, fmt.Errorf("%w: %s and %s (%s)",
-			copies.ErrForeign, f.clusterID, report.ClusterID, log.LogDir().Path)
+			copies.ErrDifferentClusters, f.clusterID, report.ClusterID, log.LogDir().Path)
 	}
 
 	old, err := readHistory(log, f.input.Release)
@@ -68,7 +68,7 @@ func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
 	return &Comparison{
 		Backup:     log.LogDir().Path,
 		LastOffset: end.Offset,
-		Time:       image.Time(end.Timestamp),
+		Time:       image.FormatTime(end.Timestamp),
 		Stage:      old.currentStage(),
 		Younger:    end.Timestamp > f.img.Provenance.Timestamp,
 		Lost:       image.Masked(lost, showSecrets),

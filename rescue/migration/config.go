@@ -49,8 +49,8 @@ const (
 	kraftAuthorizer     = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
 
-// ErrNoNode means that a properties file is not the configuration of a Kafka node.
-var ErrNoNode = errors.New("not a Kafka node configuration file")
+// ErrNotNodeConfig means that a properties file is not the configuration of a Kafka node.
+var ErrNotNodeConfig = errors.New("not a Kafka node configuration file")
 
 // Config is the configuration file of one node. Use [ReadConfig] to create it.
 type Config struct {
@@ -69,7 +69,7 @@ type Config struct {
 }
 
 // ReadConfig parses a server.properties file as the Kafka version in opts would. It
-// returns an error if data is not a valid properties file, and wraps [ErrNoNode] if data
+// returns an error if data is not a valid properties file, and wraps [ErrNotNodeConfig] if data
 // does not configure a node. Invalid settings are left for [Examine] to report.
 func ReadConfig(data []byte, opts config.Options) (*Config, error) {
 	c := &Config{File: opts.File, verdict: config.Check(data, opts)}
@@ -78,8 +78,8 @@ func ReadConfig(data []byte, opts config.Options) (*Config, error) {
 	}
 
 	// A ZooKeeper broker requires only zookeeper.connect, because its ID can be generated.
-	if !config.OfNode(data) && c.value(connectKey) == "" {
-		return nil, fmt.Errorf("%s: %w", opts.File, ErrNoNode)
+	if !config.IsNodeConfig(data) && c.value(connectKey) == "" {
+		return nil, fmt.Errorf("%s: %w", opts.File, ErrNotNodeConfig)
 	}
 
 	opts.Release = release.V4_0
@@ -119,7 +119,7 @@ func (c *Config) isSet(key string) bool {
 
 // value returns the value of key with config providers resolved, or "" if it is not set.
 func (c *Config) value(key string) string {
-	value, _ := c.node().Given(key)
+	value, _ := c.node().ExplicitValue(key)
 	return value
 }
 

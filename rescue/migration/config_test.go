@@ -111,8 +111,8 @@ func TestReadConfigRejectsOtherFiles(t *testing.T) {
 		"Kafka Connect": "bootstrap.servers=a:1\ngroup.id=x",
 	}
 	for name, text := range textByName {
-		if _, err := migration.ReadConfig([]byte(text), configOptions); !errors.Is(err, migration.ErrNoNode) {
-			t.Errorf("%s: error = %v, want %v", name, err, migration.ErrNoNode)
+		if _, err := migration.ReadConfig([]byte(text), configOptions); !errors.Is(err, migration.ErrNotNodeConfig) {
+			t.Errorf("%s: error = %v, want %v", name, err, migration.ErrNotNodeConfig)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func momentOf(r *metalog.Record) *Moment {
 	return &Moment{
 		Offset:      r.Offset,
 		LeaderEpoch: r.Epoch,
-		Time:        image.Time(r.Timestamp),
+		Time:        image.FormatTime(r.Timestamp),
 		AtOrBefore:  r.InSnapshot(),
 		File:        r.File.Path,
 	}

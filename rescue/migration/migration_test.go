@@ -168,8 +168,8 @@ func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
 		"foreign backup": {Logs: own, Backup: foreign, Release: release.V3_9},
 	}
 	for name, in := range inputs {
-		if _, err := migration.Examine(in); !errors.Is(err, copies.ErrForeign) {
-			t.Errorf("%s: error = %v, want %v", name, err, copies.ErrForeign)
+		if _, err := migration.Examine(in); !errors.Is(err, copies.ErrDifferentClusters) {
+			t.Errorf("%s: error = %v, want %v", name, err, copies.ErrDifferentClusters)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (r *Report) Valid() bool {
 }
 
 // Examine determines the state of the migration. It returns an error if a log cannot be
-// read, and wraps [copies.ErrForeign] if the logs belong to different clusters.
+// read, and wraps [copies.ErrDifferentClusters] if the logs belong to different clusters.
 func Examine(input Input) (*Report, error) {
 	f, err := gatherFacts(input)
 	if err != nil {
@@ -145,6 +145,6 @@ func (h *logHistory) describeLog() *LogRead {
 		Name:       h.log.LogDir().Path,
 		LastOffset: end.Offset,
 		LastEpoch:  end.Epoch,
-		Time:       image.Time(end.Timestamp),
+		Time:       image.FormatTime(end.Timestamp),
 	}
 }

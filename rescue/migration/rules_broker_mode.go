@@ -157,7 +157,7 @@ func (f *facts) describeConversion(c *Config) string {
 	}
 
 	var obsolete []string
-	for _, entry := range c.node().Props.Deciding() {
+	for _, entry := range c.node().Props.EffectiveEntries() {
 		if strings.HasPrefix(entry.Key, "zookeeper.") || entry.Key == ibpKey || entry.Key == controlPlaneKey {
 			obsolete = append(obsolete, fmt.Sprintf("%s (line %d)", entry.Key, entry.KeyPos.Line))
 		}

@@ -26,9 +26,9 @@ type Cluster struct {
 	EndOffsets *EndOffsets
 }
 
-// See reads the log of the quorum leader. It refuses a leader whose log does not continue
+// ReadCluster reads the log of the quorum leader. It refuses a leader whose log does not continue
 // the seed, because a node that follows that leader deletes the recovered records.
-func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
+func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
 		return nil, conflictError("pass the configuration file of a node in the recovered cluster with -c",
 			"the running controllers belong to cluster %s, but the recovery plan is for cluster %s",
@@ -102,7 +102,7 @@ func batchAt(log *metalog.Log, offset int64) (*metalog.Batch, error) {
 // isActiveVoter reports whether the node is a voter that follows the leader.
 func (c *Cluster) isActiveVoter(id int32) bool {
 	voter := c.Voter(id)
-	return voter != nil && voter.Follows()
+	return voter != nil && voter.IsCaughtUp()
 }
 
 // isFenced is also true for a broker that has never registered.

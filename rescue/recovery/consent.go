@@ -29,9 +29,9 @@ func (p *Plan) RequiredConsent() Consent {
 	}
 }
 
-// Agree returns an error unless the plan has the given hash, can be applied, and has the
+// CheckApplicable returns an error unless the plan has the given hash, can be applied, and has the
 // consent that it requires.
-func (p *Plan) Agree(hash string, given Consent) error {
+func (p *Plan) CheckApplicable(hash string, given Consent) error {
 	required := p.RequiredConsent()
 	undecided := p.TopicData.undecided()
 	running := p.Running()

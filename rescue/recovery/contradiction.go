@@ -52,7 +52,7 @@ func (p *Plan) findContradiction(machine *Machine, cluster *Cluster) *contradict
 
 	// A running broker accepts records without a quorum, and a broker that has rejoined
 	// receives new records and topics. Changing addresses does not affect replicas.
-	if machine.Runs || p.Mode == Endpoints || p.hasFollowedSeed(machine, cluster) {
+	if machine.Running || p.Mode == Endpoints || p.hasFollowedSeed(machine, cluster) {
 		return nil
 	}
 

@@ -65,7 +65,7 @@ func addToArchive(archive *tar.Writer, name string, file stage.File) error {
 }
 
 // Receive stores a delivery in dir. Each file appears atomically. A file that already exists
-// is kept, so that an interrupted delivery can be repeated; [Plan.Place] verifies the seed
+// is kept, so that an interrupted delivery can be repeated; [Plan.InstallSeed] verifies the seed
 // before it is used.
 func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
 	archive := tar.NewReader(r)
@@ -88,7 +88,7 @@ func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
 		if err := storeOnce(ctx, disk, fsx.Join(dir, header.Name), archive); err != nil {
 			return err
 		}
-		hasPlan = strings.HasSuffix(header.Name, stage.JSONReport)
+		hasPlan = strings.HasSuffix(header.Name, stage.JSONReportSuffix)
 	}
 }
 

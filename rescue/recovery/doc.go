@@ -5,10 +5,10 @@
 // the recovered metadata log, with which one node can be elected leader. [Plan.Work]
 // returns the files of the seed for package stage to write.
 //
-// After that, the nodes are brought back one step at a time. [Plan.Look] reads the state of
-// a [Machine], and [Plan.See] reads the state of the [Cluster] from its leader. From these,
-// [Plan.Turn] derives the next step, which is carried out by [Plan.Place], by
-// [Plan.PutAside] or by the operator. Progress is not stored anywhere.
+// After that, the nodes are brought back one step at a time. [Plan.ReadMachine] reads the state of
+// a [Machine], and [Plan.ReadCluster] reads the state of the [Cluster] from its leader. From these,
+// [Plan.Turn] derives the next step, which is carried out by [Plan.InstallSeed], by
+// [Plan.SetAsideLog] or by the operator. Progress is not stored anywhere.
 // docs/contributing/recovery-design.md explains the steps and their order.
 //
 // # Why returning nodes can safely follow the seed

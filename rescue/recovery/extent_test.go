@@ -220,7 +220,7 @@ func TestUsableExtent(t *testing.T) {
 				}
 			}
 
-			valid, err := c.Valid()
+			valid, err := c.ValidLog()
 			if err != nil {
 				t.Fatal(err)
 			}

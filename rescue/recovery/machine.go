@@ -45,8 +45,8 @@ type Machine struct {
 	// IsSuperseded is true if the plan's seed was installed, and another plan has replaced it.
 	IsSuperseded bool
 
-	Runs bool // a process has locked one of the directories
-	Bare bool // all directories are empty
+	Running bool // a process has locked one of the directories
+	Bare    bool // all directories are empty
 }
 
 // Disk is the state of the directory that holds a node's metadata log.
@@ -61,15 +61,15 @@ const (
 	Recovered   Disk = "recovered"   // the log continues the seed, or is being fetched from one that does
 )
 
-// Look examines the directories of a node. It refuses those of another node or cluster.
-func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
+// ReadMachine examines the directories of a node. It refuses those of another node or cluster.
+func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	isRunning, err := isAnyLocked(fsys, node.Directories())
 	if err != nil {
-		return nil, stage.Failed("look at", err)
+		return nil, stage.WrapError("look at", err)
 	}
-	machine := &Machine{Node: node, FS: fsys, Runs: isRunning}
+	machine := &Machine{Node: node, FS: fsys, Running: isRunning}
 
-	if _, err := fsys.Lstat(metaprops.FileIn(node.MetadataLogDir) + metaprops.Held); err == nil {
+	if _, err := fsys.Lstat(metaprops.FileIn(node.MetadataLogDir) + metaprops.RecoveringSuffix); err == nil {
 		machine.Disk = Unfinished
 		return machine, nil
 	}
@@ -244,7 +244,7 @@ func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
 	// The plan ignores the records after an invalid batch, so they must not make a replica
 	// count as longer. Validating only those replicas keeps a normal start fast.
 	seemsLonger := func(replica *collect.Replica) bool {
-		return !machine.Runs && p.wouldTruncate(machine.Node.NodeID, replica, false)
+		return !machine.Running && p.wouldTruncate(machine.Node.NodeID, replica, false)
 	}
 
 	var dirs []*collect.Directory
@@ -254,7 +254,7 @@ func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
 		switch {
 		case dir.Contents.Known():
 			dirs = append(dirs, dir)
-		case !machine.Runs: // the replicas of a running broker are not compared with the plan
+		case !machine.Running: // the replicas of a running broker are not compared with the plan
 			return nil, fault.New(fault.Failure, "run this command as the user that runs Kafka, or as root",
 				"cannot compare log directory %s with the recovery plan: %s", name, dir.Contents.Reason.Message)
 		}
@@ -285,8 +285,8 @@ func (p *Plan) Kept(machine *Machine) string {
 	return filepath.Join(machine.Node.MetadataLogDir, p.swap(machine).Before)
 }
 
-// Place atomically replaces a node's metadata log with the seed in the directory seedDir.
-func (p *Plan) Place(ctx context.Context, machine *Machine, seedDir string) error {
+// InstallSeed atomically replaces a node's metadata log with the seed in the directory seedDir.
+func (p *Plan) InstallSeed(ctx context.Context, machine *Machine, seedDir string) error {
 	var all, log, properties []stage.File
 	for _, file := range p.Files {
 		if len(file.SHA256) != 2*sha256.Size {
@@ -322,9 +322,9 @@ func (p *Plan) Place(ctx context.Context, machine *Machine, seedDir string) erro
 	return swap.Run(ctx, machine.FS)
 }
 
-// PutAside renames a node's metadata log, so that the node fetches the leader's log.
-func (p *Plan) PutAside(machine *Machine) error {
-	return p.swap(machine).PutAside(machine.FS)
+// SetAsideLog renames a node's metadata log, so that the node fetches the leader's log.
+func (p *Plan) SetAsideLog(machine *Machine) error {
+	return p.swap(machine).MoveOldAside(machine.FS)
 }
 
 // swap uses names that Kafka ignores. It treats both as inactive replicas, and skips those of
@@ -334,7 +334,7 @@ func (p *Plan) swap(machine *Machine) *stage.Swap {
 		Dir:    machine.Node.MetadataLogDir,
 		Name:   metalog.PartitionDir,
 		Guard:  metaprops.Name,
-		Held:   metaprops.Name + metaprops.Held,
+		Held:   metaprops.Name + metaprops.RecoveringSuffix,
 		Next:   fmt.Sprintf("%s.%.8s-future", metalog.PartitionDir, p.Hash),
 		Before: fmt.Sprintf("%s.%.8s-stray", metalog.PartitionDir, p.Hash),
 	}

@@ -22,7 +22,7 @@ func assessMetadataLoss(logs *copies.Assessment, source *copies.Copy, isOverridd
 	if isOverridden {
 		words = append(words, explainSkippedRecords(logs.Best(), loss)...)
 	}
-	words = append(words, logs.Words()...)
+	words = append(words, logs.Explain()...)
 
 	hasUncertainEnd := loss.CertainEnd < loss.Kept
 	if !loss.Safe && hasUncertainEnd && logs.Conflict == nil {
@@ -76,7 +76,7 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 	for _, log := range logs.Ranked {
 		isOtherObserver := log != source && !slices.Contains(logs.Voters, log.NodeID)
 		wasCaughtUp := log.Prefix != nil && log.CurrentEpoch() <= log.LastEpoch
-		if isOtherObserver && wasCaughtUp && copies.Further(source, log) >= 0 {
+		if isOtherObserver && wasCaughtUp && copies.CompareRecency(source, log) >= 0 {
 			words.addf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
 				"If that node was running until the quorum failed, it is less likely that records are missing.",
 				log.Title(), log.End-1)

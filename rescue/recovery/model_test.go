@@ -341,7 +341,7 @@ func (m *model) observeCluster() (_ *Cluster, waiting bool) {
 		}
 	}
 
-	cluster, err := m.plan.See(status, m.leader.metalog())
+	cluster, err := m.plan.ReadCluster(status, m.leader.metalog())
 	if err != nil {
 		m.fatalf("See failed with leader %d: %v", m.leader.id, err)
 	}
@@ -353,7 +353,7 @@ func (m *model) observeCluster() (_ *Cluster, waiting bool) {
 // the operator stops.
 func (m *model) runContinue(c *machine) Task {
 	for range 10 {
-		here, err := m.plan.Look(c.conf, c.disk)
+		here, err := m.plan.ReadMachine(c.conf, c.disk)
 		if err != nil {
 			m.fatalf("node %d: %v", c.id, err)
 		}
@@ -366,7 +366,7 @@ func (m *model) runContinue(c *machine) Task {
 
 		m.logf("node %d: %s: %v", c.id, turn.Task, turn.Next)
 		if m.chance(10) {
-			c.disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: 1 + m.random.IntN(40), Stuck: m.chance(50)}
+			c.disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: 1 + m.random.IntN(40), Persistent: m.chance(50)}
 		}
 		if m.chance(10) {
 			remaining := m.random.IntN(40)
@@ -382,9 +382,9 @@ func (m *model) runContinue(c *machine) Task {
 
 		switch turn.Task {
 		case PlaceSeed:
-			err = m.plan.Place(context.Background(), here, m.seed)
+			err = m.plan.InstallSeed(context.Background(), here, m.seed)
 		case SetAside:
-			err = m.plan.PutAside(here)
+			err = m.plan.SetAsideLog(here)
 		case Join:
 			set := votersRecord(append(m.leader.voters(), c.id)...)
 			for i := range set.Voters {

@@ -124,7 +124,7 @@ func (s *situation) decide() nextStep {
 	}
 
 	switch {
-	case !s.machine.Runs:
+	case !s.machine.Running:
 		return s.decideStopped()
 	case s.hasAbandonedLog():
 		// A running node exits instead of truncating records that it knows to be committed.
@@ -170,7 +170,7 @@ func (s *situation) installSeed() nextStep {
 	switch {
 	case isOtherDirectory:
 		return nextStep{task: refuseNode, reason: WrongDirectoryID}
-	case s.machine.Runs:
+	case s.machine.Running:
 		return nextStep{task: Stop, reason: SeedNotInstalled}
 	case s.seedIsRunning && s.machine.Disk != Unfinished:
 		// Another controller has seen the seed's epoch, so the seed was here before.

@@ -196,9 +196,9 @@ func (p *Plan) Work(out, prefix string) stage.Work {
 		"following the plan below. "+
 		"The cluster is not recovered until you complete the remaining steps.\n\n", out, p.Seed.NodeID)
 	return stage.Work{
-		Dir:     out,
-		Alone:   true,
-		Files:   p.Files,
-		Reports: stage.Reports(prefix, headline+Text(p), p.Report()),
+		Dir:          out,
+		RequireEmpty: true,
+		Files:        p.Files,
+		Reports:      stage.Reports(prefix, headline+Text(p), p.Report()),
 	}
 }

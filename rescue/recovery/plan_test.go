@@ -262,8 +262,8 @@ func TestForeignCopiesAreRefused(t *testing.T) {
 	b := newNode(4).elect(1, 1, 1, 2, 3)
 	b.files["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\ncluster.id=other\nnode.id=4\n")}
 	if _, err := NewPlan(copiesOf(t, a, b),
-		Options{Dead: []int32{2, 3}, Node: -1}); !errors.Is(err, copies.ErrForeign) {
-		t.Errorf("NewPlan error = %v, want %v", err, copies.ErrForeign)
+		Options{Dead: []int32{2, 3}, Node: -1}); !errors.Is(err, copies.ErrDifferentClusters) {
+		t.Errorf("NewPlan error = %v, want %v", err, copies.ErrDifferentClusters)
 	}
 }
 

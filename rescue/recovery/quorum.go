@@ -154,7 +154,7 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 			conflictError(compare, "%s, but do not start them because their metadata logs have diverged", survived),
 			"More than one of the diverged logs may contain committed records.", logs.Conflict.Proofs[0])
 	case len(logs.Start) == 0 && len(logs.Hold) == 0:
-		return conflictError(compare, "%s. %s", survived, logs.SayStart())
+		return conflictError(compare, "%s. %s", survived, logs.StartAdvice())
 	case len(logs.Start) == 0:
 		hint := fmt.Sprintf("run the command again with --dead %s, and pass the log directories of all controllers "+
 			"and brokers; kraftctl still reads the logs of nodes in --dead", joinIDs(union(logs.Dead, logs.Hold)))
@@ -186,7 +186,7 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 		}
 	}
 
-	for _, sentence := range logs.SayBroken() {
+	for _, sentence := range logs.CorruptSnapshotAdvice() {
 		refusal.Hint += ". " + strings.TrimSuffix(sentence, ".")
 	}
 	if len(logs.Hold) > 0 {
@@ -200,7 +200,7 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 // explainIncompleteLog returns the reason why the log of voter is incomplete.
 func explainIncompleteLog(logs *copies.Assessment, voter int32) string {
 	for _, log := range logs.Ranked {
-		if log.NodeID == voter && !log.Whole() {
+		if log.NodeID == voter && !log.IsComplete() {
 			return log.Findings[0].MessageWithEvidence()
 		}
 	}
@@ -211,7 +211,7 @@ func explainIncompleteLog(logs *copies.Assessment, voter int32) string {
 // available, and it may be the most recent one.
 func checkSurvivorLogsGiven(logs *copies.Assessment) error {
 	for _, id := range logs.Surviving {
-		if logs.Has(id) {
+		if logs.HasCopyOf(id) {
 			continue
 		}
 		hint := fmt.Sprintf("also pass the log directory of voter %d, or use --dead %s if its disk is permanently lost",
@@ -275,7 +275,7 @@ func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, e
 
 // checkVoter refuses a voter that cannot be written to the voter set of a dynamic quorum.
 func checkVoter(voter Voter, mode Mode) error {
-	isInvalid := func(endpoint Endpoint) bool { return config.Address(endpoint.Address(), "") == "" }
+	isInvalid := func(endpoint Endpoint) bool { return config.AddressOrPlaceholder(endpoint.Address(), "") == "" }
 	flag := fmt.Sprintf("--set-endpoint %d=CONTROLLER://host:port", voter.ID)
 
 	switch {

@@ -27,7 +27,7 @@ import (
 
 // readSourceLog returns the valid part of the source log, and the state at its end.
 func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
-	valid, err := source.Valid()
+	valid, err := source.ValidLog()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -66,7 +66,7 @@ func findDeletedTopics(
 		if log.Prefix == nil {
 			continue
 		}
-		valid, err := log.Valid()
+		valid, err := log.ValidLog()
 		if err != nil {
 			return nil, err
 		}
@@ -80,10 +80,10 @@ func findDeletedTopics(
 
 		// The record of the deletion may have been replaced by a snapshot. A topic that exists
 		// in an earlier state of the same log must have been deleted too.
-		if copies.Further(chosen, log) <= 0 || copies.Agree(chosen, log).Diverged {
+		if copies.CompareRecency(chosen, log) <= 0 || copies.Agree(chosen, log).Diverged {
 			continue
 		}
-		states := image.States{Log: valid, Skip: metadata.OfPartition}
+		states := image.States{Log: valid, Skip: metadata.IsValidPartitionRecord}
 		earlier, err := states.Before(image.End)
 		if err != nil {
 			return nil, err

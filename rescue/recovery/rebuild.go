@@ -382,7 +382,7 @@ func emptyClusterLog(
 	}
 	values = append(values, metadata.AppendFramed(nil, producerIDs, 0))
 
-	batches := metalog.Batches{Epoch: epoch}
+	batches := metalog.BatchBuilder{Epoch: epoch}
 	batches.Control(generatedTime, control...)
 	batches.Values(generatedTime, values...)
 

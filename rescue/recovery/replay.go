@@ -29,7 +29,7 @@ type replayed struct {
 func replay(log *metalog.Log) (*replayed, error) {
 	result := &replayed{open: -1, left: map[reconcile.PartitionID]int32{}}
 	builder := image.NewBuilder(image.Options{})
-	span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: builder.Repeated}
+	span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: builder.IsRepeatedPartition}
 
 	for step, err := range log.Replay(span) {
 		if err != nil {

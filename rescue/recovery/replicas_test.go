@@ -170,7 +170,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	}
 	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Inventories: inventoriesOf(dirs...)}
 	p := mustPlan(t, opts, n)
-	err := p.Agree(p.Hash, Consent{DataLoss: true, UnseenBrokers: true})
+	err := p.CheckApplicable(p.Hash, Consent{DataLoss: true, UnseenBrokers: true})
 	if err == nil || !strings.Contains(Text(p), "t-0 (survives on brokers 4, 5 and 1)") {
 		t.Errorf("replica 5 may go further, but got error %v and the plan:\n%s", err, Text(p))
 	}

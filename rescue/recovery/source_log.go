@@ -26,7 +26,7 @@ func chooseSourceLog(logs *copies.Assessment, selector string) (*copies.Copy, Ch
 
 	chosen := Chosen{
 		Name:       source.Name,
-		Overridden: copies.Further(logs.Best(), source) != 0,
+		Overridden: copies.CompareRecency(logs.Best(), source) != 0,
 		Undecided:  logs.Conflict != nil && selector == "",
 	}
 	chosen.Why = explainChoice(logs, source, chosen)
@@ -71,7 +71,7 @@ func explainChoice(logs *copies.Assessment, source *copies.Copy, chosen Chosen) 
 	case chosen.Overridden:
 		return fmt.Sprintf("selected with --copy, although the metadata log of %s is more recent (epoch %d, offset %d)",
 			best.Title(), best.LastEpoch, best.End-1)
-	case len(logs.Ranked) > 1 && copies.Further(best, logs.Ranked[1]) > 0:
+	case len(logs.Ranked) > 1 && copies.CompareRecency(best, logs.Ranked[1]) > 0:
 		return fmt.Sprintf("the most recent of the given logs (epoch %d, offset %d)", source.LastEpoch, source.End-1)
 	default:
 		return fmt.Sprintf("no other given log is more recent (epoch %d, offset %d)", source.LastEpoch, source.End-1)

@@ -152,7 +152,7 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 		case node.ID == plan.Seed.NodeID:
 			first = append(first, Command{node.ID, continueCommand(opts, "", file)})
 		case node.Dead, isController, slices.Contains(plan.TopicData.StoppedBrokers, node.ID):
-			rest = append(rest, Command{node.ID, continueCommand(opts, stage.JSONReport, file)})
+			rest = append(rest, Command{node.ID, continueCommand(opts, stage.JSONReportSuffix, file)})
 			ids = append(ids, node.ID)
 		}
 	}
@@ -164,7 +164,7 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 			"that the recovery is complete.", first...)}
 	if len(rest) > 0 {
 		detail := fmt.Sprintf("Wait until the command in the previous step tells you to continue on a node. "+
-			"Then copy the file %s to that node and run the command below there.", quoteOut(opts, stage.JSONReport))
+			"Then copy the file %s to that node and run the command below there.", quoteOut(opts, stage.JSONReportSuffix))
 		steps = append(steps, newStep("Recover "+text.Nodes("node", ids), detail+explainDisks(plan, ids), rest...))
 	}
 	return steps

@@ -63,7 +63,7 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 	if backup.Prefix == nil {
 		return nil, nil
 	}
-	valid, err := backup.Valid()
+	valid, err := backup.ValidLog()
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func unchangedPartitions(state *image.Image) iter.Seq[reconcile.Partition] {
 
 // batches yields the encoded batches. Each is valid until the next one is yielded.
 func (t *Tail) batches(yield func([]byte) bool) {
-	out := metalog.Batches{Next: t.Offset, Epoch: t.Epoch}
+	out := metalog.BatchBuilder{Next: t.Offset, Epoch: t.Epoch}
 	out.Control(t.time, t.control...)
 	if !yield(out.Data) {
 		return

@@ -92,8 +92,14 @@ func (w *planWriter) writeSummary(p *Plan) {
 
 	seed := &p.Seed
 	fmt.Fprintf(w, "Source   %s\n", describeSource(p))
-	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
-		seed.NodeID, cmp.Or(seed.DirectoryID, "none"), copies.Span(seed.StartOffset, seed.EndOffset), seed.Epoch)
+	fmt.Fprintf(
+		w,
+		"Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
+		seed.NodeID,
+		cmp.Or(seed.DirectoryID, "none"),
+		copies.FormatOffsets(seed.StartOffset, seed.EndOffset),
+		seed.Epoch,
+	)
 	if p.CopyOf == "" {
 		fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
 		fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
@@ -124,11 +130,11 @@ func (w *planWriter) writeCopies(p *Plan) {
 		usable := "none"
 		lastEpoch := "-"
 		if c.EndOffset >= 0 {
-			usable = copies.Span(c.StartOffset, c.EndOffset)
+			usable = copies.FormatOffsets(c.StartOffset, c.EndOffset)
 			lastEpoch = fmt.Sprint(c.LastEpoch)
 		}
 
-		lastTime := cmp.Or(image.Time(int64(c.LastTime)), "-")
+		lastTime := cmp.Or(image.FormatTime(int64(c.LastTime)), "-")
 		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, lastEpoch, lastTime, c.CurrentEpoch,
 			c.Name)
 	}

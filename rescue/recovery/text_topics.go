@@ -56,7 +56,7 @@ func describeMetadataLoss(p *Plan) string {
 		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
 	}
 	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
-		p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
+		p.Loss.Kept-1, cmp.Or(image.FormatTime(int64(p.chosen().LastTime)), "at an unknown time"))
 
 	switch p.TopicData.MetadataLoss {
 	case reconcile.None:

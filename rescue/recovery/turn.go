@@ -228,7 +228,7 @@ func (s *situation) explainProgress(step *nextStep) string {
 		return fmt.Sprintf("Starting node %d would erase %s for which it was the only in-sync replica: %s. "+
 			"Create a new plan with the disks of the surviving brokers, so that a surviving replica becomes "+
 			"the leader.",
-			id, text.Count(len(step.partitions), "partition"), text.Some(step.partitions))
+			id, text.Count(len(step.partitions), "partition"), text.JoinFirstTen(step.partitions))
 	case LeaderJustElected:
 		return fmt.Sprintf("Node %d was just elected leader and needs up to %v to detect which brokers are running.",
 			s.cluster.LeaderID, step.delay.Round(time.Second)+time.Second)
@@ -268,11 +268,11 @@ func (s *situation) explainProgress(step *nextStep) string {
 		return fmt.Sprintf("%s offline: %s. If this lasts more than a minute, only lost brokers had the latest "+
 			"records. In that case, stop the nodes that rejoined with empty disks, because Kafka could elect them as "+
 			"leaders. Then run 'kraftctl doctor %s' to see how to elect a surviving replica.",
-			text.Are("partition", len(step.partitions)), text.Some(step.partitions),
+			text.CountWithVerb("partition", len(step.partitions)), text.JoinFirstTen(step.partitions),
 			text.ShellQuote(s.machine.Node.File))
 	case ReplicasOutOfSync:
 		return fmt.Sprintf("Some replicas of %s are still catching up with their leader: %s.",
-			text.Count(len(step.partitions), "partition"), text.Some(step.partitions))
+			text.Count(len(step.partitions), "partition"), text.JoinFirstTen(step.partitions))
 	case OffsetsNotQueried:
 		return "The next step asks the partition leaders for their end offsets."
 	default:
@@ -317,7 +317,7 @@ func (s *situation) explainOffsets(check *offsetCheck) string {
 		return fmt.Sprintf("The end offsets of %s were NOT checked (%s). The query failed: %s. "+
 			"To check that no topic records were lost, run this command again, or compare the output of "+
 			"kafka-get-offsets.sh with \"partitionEnds\" in the plan's JSON report.",
-			unchecked, text.Some(check.unchecked), s.cluster.EndOffsets.Failure)
+			unchecked, text.JoinFirstTen(check.unchecked), s.cluster.EndOffsets.Failure)
 	case check.passedCount == 0:
 		return "The end offsets were not checked, because the plan has no end offsets to compare them with."
 	case check.passedCount < s.health.count:
@@ -335,7 +335,7 @@ func explainShortPartitions(short []ShortPartition) []string {
 	const listed = 10
 
 	lines := []string{fmt.Sprintf("TOPIC RECORDS WERE LOST: %s now shorter than on the surviving disks.",
-		text.Are("partition", len(short)))}
+		text.CountWithVerb("partition", len(short)))}
 	for _, partition := range short[:min(listed, len(short))] {
 		lines = append(lines, fmt.Sprintf("  %s: end offset %d, expected at least %d",
 			partition.Partition, partition.EndOffset, partition.Expected))

@@ -37,7 +37,7 @@ func newTestMachine(t *testing.T, id string, roles string, disk Disk, runs bool)
 	if verdict.Refusal != nil {
 		t.Fatal(verdict.Refusal.Message)
 	}
-	return &Machine{Node: verdict.Node, Disk: disk, Runs: runs}
+	return &Machine{Node: verdict.Node, Disk: disk, Running: runs}
 }
 
 // clusterLedBy returns a cluster that runs with the seed of p, and whose voters and
@@ -165,7 +165,7 @@ func TestSeeRejectsLeaderWithoutSeed(t *testing.T) {
 	}
 
 	for log, want := range tests {
-		if _, err := p.See(&quorum.Status{LeaderID: log.id}, log.open(t)); err == nil ||
+		if _, err := p.ReadCluster(&quorum.Status{LeaderID: log.id}, log.open(t)); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("leader %d: See error = %v, want %q", log.id, err, want)
 		}
@@ -181,7 +181,7 @@ func TestSeeReadsLeaderSnapshot(t *testing.T) {
 		leader.base = p.Seed.EndOffset + 5
 		leader.next = p.Seed.EndOffset + 5
 		leader.addNoOps(epoch, 2)
-		if c, err := p.See(&quorum.Status{LeaderID: 1}, leader.open(t)); (err == nil) != want {
+		if c, err := p.ReadCluster(&quorum.Status{LeaderID: 1}, leader.open(t)); (err == nil) != want {
 			t.Errorf("epoch %d: See = %+v, %v; want success = %t", epoch, c, err, want)
 		}
 	}
@@ -212,7 +212,15 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	}
 
 	for p, want := range tests {
-		if _, err := p.See(&quorum.Status{LeaderID: 1}, leader.open(t)); fmt.Sprint(err) != cmp.Or(want, "<nil>") {
+		if _, err := p.ReadCluster(
+			&quorum.Status{LeaderID: 1},
+			leader.open(t),
+		); fmt.Sprint(
+			err,
+		) != cmp.Or(
+			want,
+			"<nil>",
+		) {
 			t.Errorf("See error = %v, want %q", err, want)
 		}
 		machine := newTestMachine(t, "1", roleController, Before, false)
@@ -220,7 +228,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 		if err := os.CopyFS(machine.Node.MetadataLogDir, leader.files); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := p.Look(machine.Node, fsx.OS{}); (err == nil) != (want == "") {
+		if _, err := p.ReadMachine(machine.Node, fsx.OS{}); (err == nil) != (want == "") {
 			t.Errorf("Look error = %v, want failure = %t", err, want != "")
 		}
 	}
@@ -330,7 +338,7 @@ func TestOutdatedBootstrapServers(t *testing.T) {
 func TestPlaceRefusesADamagedChecksum(t *testing.T) {
 	for _, digits := range []int{0, 63, 66} {
 		p := &Plan{Files: []stage.File{{Path: "meta.properties", SHA256: strings.Repeat("a", digits)}}}
-		if err := p.Place(t.Context(), &Machine{}, "seed"); err == nil ||
+		if err := p.InstallSeed(t.Context(), &Machine{}, "seed"); err == nil ||
 			!strings.Contains(err.Error(), "the recovery plan is corrupt") {
 			t.Errorf("checksum of %d digits: Place error = %v, want a corrupt plan", digits, err)
 		}

@@ -22,7 +22,7 @@ func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
 		if log.Prefix == nil {
 			continue
 		}
-		valid, err := log.Valid()
+		valid, err := log.ValidLog()
 		if err != nil {
 			return nil, err
 		}

@@ -165,7 +165,7 @@ func allowUnclean(entities []string) string {
 	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s",
 		impact.Unclean, entities[0])
 	if len(entities) > 1 {
-		command += "; repeat the command with " + text.Some(entities[1:])
+		command += "; repeat the command with " + text.JoinFirstTen(entities[1:])
 	}
 	return command
 }

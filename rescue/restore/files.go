@@ -117,10 +117,10 @@ func (p *Plan) Work() (stage.Work, *Plan, error) {
 
 	reportPrefix := cmp.Or(p.opts.Report, filepath.Clean(p.Directory))
 	work := stage.Work{
-		Dir:     p.Directory,
-		Alone:   true,
-		Files:   append(slices.Clone(p.staged), propertiesFile),
-		Reports: stage.Reports(reportPrefix, report.Text(), &report),
+		Dir:          p.Directory,
+		RequireEmpty: true,
+		Files:        append(slices.Clone(p.staged), propertiesFile),
+		Reports:      stage.Reports(reportPrefix, report.Text(), &report),
 	}
 	return work, &report, nil
 }

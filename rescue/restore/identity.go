@@ -12,8 +12,8 @@ import (
 
 // Special values of [Options.DirectoryID].
 const (
-	Keep = "keep" // use the directory ID of the backup
-	New  = "new"  // generate a directory ID
+	KeepDirectoryID = "keep" // use the directory ID of the backup
+	NewDirectoryID  = "new"  // generate a directory ID
 )
 
 // Values of Plan.DirectoryChoice.
@@ -46,14 +46,14 @@ func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (id,
 	isSameNode := nodeID == details.NodeID
 	requested := opts.DirectoryID
 	if requested == "" {
-		requested = Keep
+		requested = KeepDirectoryID
 		if details.DirectoryID != "" && !isSameNode {
-			requested = New // two nodes must not share a directory ID
+			requested = NewDirectoryID // two nodes must not share a directory ID
 		}
 	}
 
 	if !release.DirectoryIDs.Contains(opts.Release) {
-		if requested != Keep {
+		if requested != KeepDirectoryID {
 			return "", "", usageError("remove --directory-id, or pass --kafka-version 3.7 or later",
 				"Kafka %s does not support directory IDs in meta.properties", opts.Release)
 		}
@@ -61,10 +61,10 @@ func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (id,
 	}
 
 	switch requested {
-	case New:
+	case NewDirectoryID:
 		return "", choiceNew, nil
 
-	case Keep:
+	case KeepDirectoryID:
 		if details.DirectoryID == "" {
 			return "", choiceNone, nil
 		}

@@ -61,7 +61,7 @@ func TestNewPlanRejectsInvalidInput(t *testing.T) {
 		},
 		{
 			name:    "kept directory ID for another node",
-			options: asNode(2, restore.Keep),
+			options: asNode(2, restore.KeepDirectoryID),
 			want:    "directory ID " + directoryID1 + " already belongs to node 1; directory IDs must be unique",
 		},
 		{
@@ -93,7 +93,7 @@ func TestNewPlanRejectsInvalidInput(t *testing.T) {
 			name: "a new directory ID for an old release",
 			options: func(o *restore.Options) {
 				o.Release = release.V3_6
-				o.DirectoryID = restore.New
+				o.DirectoryID = restore.NewDirectoryID
 			},
 			want: "Kafka 3.6 does not support directory IDs in meta.properties",
 		},

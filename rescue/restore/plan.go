@@ -25,7 +25,7 @@ type Options struct {
 	Dir  string // the log directory to create
 	Node int32  // the ID of the restored node, or SameNode
 
-	// DirectoryID is [Keep], [New] or a directory ID. The default is Keep for the node
+	// DirectoryID is [KeepDirectoryID], [NewDirectoryID] or a directory ID. The default is Keep for the node
 	// that was backed up, and New for any other node if the backup has a directory ID.
 	DirectoryID string
 	// ClusterID is used only if the backup has no cluster ID.

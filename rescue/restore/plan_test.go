@@ -95,7 +95,7 @@ var roleTests = []roleTest{
 	{
 		name:            "static, new directory ID",
 		change:          keepFirstVoter,
-		options:         asNode(restore.SameNode, restore.New),
+		options:         asNode(restore.SameNode, restore.NewDirectoryID),
 		wantNodeID:      1,
 		wantDirectoryID: "new",
 		wantRole:        restore.StaticVoter,
@@ -160,7 +160,7 @@ var roleTests = []roleTest{
 		name:            "dynamic, only voter, new directory ID",
 		dynamic:         true,
 		change:          keepFirstVoter,
-		options:         asNode(1, restore.New),
+		options:         asNode(1, restore.NewDirectoryID),
 		wantNodeID:      1,
 		wantDirectoryID: "new",
 		wantRole:        restore.FormerVoter,
@@ -170,7 +170,7 @@ var roleTests = []roleTest{
 	{
 		name:            "dynamic, new directory ID",
 		dynamic:         true,
-		options:         asNode(1, restore.New),
+		options:         asNode(1, restore.NewDirectoryID),
 		wantNodeID:      1,
 		wantDirectoryID: "new",
 		wantRole:        restore.FormerVoter,

@@ -92,13 +92,13 @@ func TestStepsForEachRole(t *testing.T) {
 			name:    "the only voter, with another directory ID",
 			dynamic: true,
 			change:  keepFirstVoter,
-			options: asNode(1, restore.New),
+			options: asNode(1, restore.NewDirectoryID),
 			want:    "Make this node the only voter of the quorum:\nkraftctl recover /data --force-standalone",
 		},
 		{
 			name:    "one of three, with another directory ID",
 			dynamic: true,
-			options: asNode(1, restore.New),
+			options: asNode(1, restore.NewDirectoryID),
 			want:    "Start node 1.",
 		},
 		{
@@ -173,12 +173,12 @@ func TestTextDescribesDecisions(t *testing.T) {
 		{
 			name:    "kept where there was none",
 			change:  withoutDirectoryID,
-			options: asNode(1, restore.Keep),
+			options: asNode(1, restore.KeepDirectoryID),
 			want:    "\ndirectory ID  none; Kafka 3.7 and later generate one on startup\n",
 		},
 		{
 			name:    "new",
-			options: asNode(1, restore.New),
+			options: asNode(1, restore.NewDirectoryID),
 			want:    "\ndirectory ID  will be generated during the restore\n",
 		},
 		{
@@ -256,7 +256,7 @@ func TestMissingDirectoryIDMatchesNoVoter(t *testing.T) {
 // TestJSONReport checks the format of the report, and that Work does not modify the
 // original plan.
 func TestJSONReport(t *testing.T) {
-	plan := newPlan(t, dynamicQuorum, nil, asNode(2, restore.New))
+	plan := newPlan(t, dynamicQuorum, nil, asNode(2, restore.NewDirectoryID))
 	disk := crash.New()
 	work, done, err := plan.Work()
 	if err != nil {
@@ -327,7 +327,7 @@ func (failingReader) Read([]byte) (int, error) { return 0, errors.New("no entrop
 
 func TestWorkFailsWithoutRandomness(t *testing.T) {
 	plan := newPlan(t, dynamicQuorum, nil, func(o *restore.Options) {
-		o.DirectoryID = restore.New
+		o.DirectoryID = restore.NewDirectoryID
 		o.Rand = failingReader{}
 	})
 

@@ -12,8 +12,8 @@ import (
 type Blame struct {
 	// Source names the node if the log combines several nodes, as the log of Docker Compose does.
 	Source string
-	// Said quotes the logged line and its exception.
-	Said string
+	// Quote quotes the logged line and its exception.
+	Quote string
 	// Known explains the entry. It is nil if the catalog does not have the message.
 	Known *Message
 
@@ -323,19 +323,19 @@ func (e entry) explain() (Blame, relevance) {
 
 	for _, exception := range slices.Backward(e.exceptions) {
 		if known := Explain(exception); len(known) > 0 && !known[0].Wrapper {
-			return Blame{Said: joinQuotes(line, exception, deepest), Known: known[0]}, explained
+			return Blame{Quote: joinQuotes(line, exception, deepest), Known: known[0]}, explained
 		}
 	}
 
 	switch {
 	case len(own) > 0 && !isWrapper:
-		return Blame{Said: joinQuotes(line, deepest), Known: own[0]}, explained
+		return Blame{Quote: joinQuotes(line, deepest), Known: own[0]}, explained
 	case len(e.exceptions) > 0:
-		return Blame{Said: joinQuotes(line, e.exceptions[len(e.exceptions)-1])}, explained
+		return Blame{Quote: joinQuotes(line, e.exceptions[len(e.exceptions)-1])}, explained
 	case isWrapper:
-		return Blame{Said: joinQuotes(line), Known: own[0]}, wrapperOnly
+		return Blame{Quote: joinQuotes(line), Known: own[0]}, wrapperOnly
 	default:
-		return Blame{Said: joinQuotes(line), Harmless: true}, unexplained
+		return Blame{Quote: joinQuotes(line), Harmless: true}, unexplained
 	}
 }
 
@@ -357,4 +357,4 @@ func joinQuotes(parts ...string) string {
 // maxQuoteLength is the maximum number of characters that are quoted from one line.
 const maxQuoteLength = 400
 
-func truncateLine(line string) string { return text.Shortened(line, maxQuoteLength) }
+func truncateLine(line string) string { return text.Truncate(line, maxQuoteLength) }

@@ -28,9 +28,9 @@ func checkBlame(t *testing.T, name, log, want string, wantFatal bool) {
 	case want == "" && len(blames) == 0:
 	case want == "" || len(blames) != 1:
 		t.Errorf("%s: ReadLog() = %+v, want %q", name, blames, want)
-	case !strings.Contains(blames[0].Said, want) || blames[0].Fatal != wantFatal:
+	case !strings.Contains(blames[0].Quote, want) || blames[0].Fatal != wantFatal:
 		t.Errorf("%s: blamed %q (fatal: %t), want %q (fatal: %t)",
-			name, blames[0].Said, blames[0].Fatal, want, wantFatal)
+			name, blames[0].Quote, blames[0].Fatal, want, wantFatal)
 	}
 }
 

@@ -60,7 +60,7 @@ func (want expectedBlame) matches(got explain.Blame) bool {
 		return false
 	}
 	if want.template == "" {
-		return got.Known == nil && strings.Contains(got.Said, want.quote)
+		return got.Known == nil && strings.Contains(got.Quote, want.quote)
 	}
 	return got.Known != nil && strings.Contains(got.Known.Text, want.template)
 }

@@ -381,7 +381,7 @@ func (t *tree) readGitLabScripts(r *Result, job gitlabJob, seen map[string]bool)
 		env[v.name] = expandGitLab(v.value, variables)
 	}
 	script := scriptIn(commands[first], job.name, env)
-	script.text = strings.Join(text.Each(commands, func(n *node) string { return n.value }), "\n")
+	script.text = strings.Join(text.FormatEach(commands, func(n *node) string { return n.value }), "\n")
 	script.isVerbatim = false
 	if identity := fmt.Sprint(script.text, env); !seen[identity] {
 		seen[identity] = true

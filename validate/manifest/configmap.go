@@ -135,8 +135,8 @@ func whyIncomplete(properties []byte) string {
 		return "the file has no node.id, so a script probably completes it"
 	}
 	props, _ := java.ParseProperties(properties) // the linter reports malformed escapes
-	for _, entry := range props.Deciding() {
-		if marker := Hole(entry.Value); marker != "" && entry.Value != unknownValue {
+	for _, entry := range props.EffectiveEntries() {
+		if marker := TemplateMarker(entry.Value); marker != "" && entry.Value != unknownValue {
 			return "the file is a template that contains " + marker
 		}
 	}

@@ -276,7 +276,7 @@ func (c *container) readClusterID() {
 		c.ClusterID = f.defaultClusterID
 		c.ClusterIDPlace = c.imagePlace
 		generatesID := f.defaultClusterID == "" && len(f.requirements) == 0
-		c.OwnCluster = generatesID && !slices.ContainsFunc(f.clusterIDVariables, c.env.isSet)
+		c.GeneratesClusterID = generatesID && !slices.ContainsFunc(f.clusterIDVariables, c.env.isSet)
 	}
 }
 

@@ -31,14 +31,14 @@ func (c *container) checkKnownImage(props settings) {
 			c.Image+" runs Kafka 4, which does not support zookeeper.connect",
 			"Pin "+c.image.name+":"+c.family.lastZooKeeperTag+
 				" to stay with ZooKeeper, or configure the node for KRaft.")
-		c.Hopeless = true
+		c.ExitsBeforeKafka = true
 		return
 	}
 	if c.missingScript != nil {
 		c.addFault(ContainerExits, "command", c.missingScript.place,
 			"the container will exit because its start script "+c.missingScript.source+" does not exist",
 			"Create the script or correct its path. Docker mounts an empty directory in place of a missing file.")
-		c.Hopeless = true
+		c.ExitsBeforeKafka = true
 		return
 	}
 

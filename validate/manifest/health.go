@@ -25,7 +25,7 @@ type healthCheck struct {
 // setHealthCheck takes the words of a check, with or without Docker's CMD or CMD-SHELL.
 func (c *container) setHealthCheck(words []string, at finding.Place) {
 	c.probe = words
-	c.Probed = portsIn(words)
+	c.ProbedPorts = portsIn(words)
 	if len(words) > 0 && (words[0] == "CMD" || words[0] == "CMD-SHELL") {
 		words = words[1:]
 	}

@@ -65,7 +65,7 @@ func readOverlays(files []File, around Surroundings) *overlays {
 	}
 	dirs := map[string]bool{}
 	for _, f := range files {
-		if IsYAML(f.Name) && bytes.Contains(f.Data, []byte("apiVersion")) && Mentions(f.Data) {
+		if IsYAML(f.Name) && bytes.Contains(f.Data, []byte("apiVersion")) && MentionsKafka(f.Data) {
 			dirs[path.Dir(f.Name)] = true
 		}
 	}
@@ -313,7 +313,7 @@ func (o *overlays) leaveOutPatch(r *Result) bool {
 		return false
 	}
 	r.PatchOf = by
-	if Certain(r.Data) {
+	if IsAboutKafka(r.Data) {
 		r.LeftOut = append(r.LeftOut, finding.Skipped{
 			File:    r.File,
 			What:    "the Kustomize patch",

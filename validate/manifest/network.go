@@ -24,9 +24,9 @@ type Network struct {
 	Published []int
 	// Clients are the other containers that connect to this one by name.
 	Clients []Client
-	// Nowhere maps the host of a voter to the reason why the container cannot resolve it.
+	// UnresolvableHosts maps the host of a voter to the reason why the container cannot resolve it.
 	// The reason is empty if the name may be defined outside of the file.
-	Nowhere map[string]string
+	UnresolvableHosts map[string]string
 
 	// Names are the host names of a Docker container in its networks.
 	Names []string

@@ -35,8 +35,8 @@ type Node struct {
 	ClusterID string
 	// ClusterIDPlace is where ClusterID is set.
 	ClusterIDPlace finding.Place
-	// OwnCluster is true if no cluster ID is set and the image generates one for this node.
-	OwnCluster bool
+	// GeneratesClusterID is true if no cluster ID is set and the image generates one for this node.
+	GeneratesClusterID bool
 
 	// Profile is the Compose profile that must be activated for the node to start. It is
 	// empty if the node always starts.
@@ -51,9 +51,9 @@ type Node struct {
 	// package validate report them. The Key of a fault is a variable or a YAML field, and
 	// its Severity applies if it is higher than the rule's.
 	Faults []finding.Finding
-	// Hopeless is true if the container exits before Kafka reads the properties, which
+	// ExitsBeforeKafka is true if the container exits before Kafka reads the properties, which
 	// makes findings about the properties irrelevant.
-	Hopeless bool
+	ExitsBeforeKafka bool
 
 	// Resolved maps each value that was taken from the environment to its reference, such
 	// as "${HOST}". Output should show the reference instead of the value.
@@ -65,8 +65,8 @@ type Node struct {
 
 	// Storage maps each data directory to the volume that holds it.
 	Storage map[string]Volume
-	// Probed lists the ports that must respond before the container is ready or healthy.
-	Probed []int
+	// ProbedPorts lists the ports that must respond before the container is ready or healthy.
+	ProbedPorts []int
 	// After maps the names of the services that must be healthy before this node starts to
 	// the position of the dependency.
 	After map[string]finding.Place

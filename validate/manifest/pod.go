@@ -197,7 +197,7 @@ func (c *container) readProbes() {
 		port := c.spec.text(kind, "tcpSocket", "port")
 		port = cmp.Or(portsByName[port], port)
 		c.probe = append(c.probe, command...)
-		c.Probed = append(c.Probed, portsIn(append(command, port))...)
+		c.ProbedPorts = append(c.ProbedPorts, portsIn(append(command, port))...)
 	}
 	c.probe = append(c.probe, c.spec.texts("livenessProbe", "exec", "command")...)
 }

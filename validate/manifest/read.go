@@ -106,7 +106,7 @@ func Read(files []File, around Surroundings) []Result {
 	for i, file := range files {
 		r := &results[i]
 		*r = Result{File: file.Name, Data: file.Data}
-		if !Mentions(file.Data) || overlays.leaveOutPatch(r) {
+		if !MentionsKafka(file.Data) || overlays.leaveOutPatch(r) {
 			continue
 		}
 		if IsScript(file.Name) {
@@ -198,16 +198,16 @@ func IsScript(name string) bool {
 // kafkaMarkers are strings that occur only in files about Kafka nodes or clients.
 var kafkaMarkers = []string{"KAFKA_", "kafka.strimzi.io", "process.roles"}
 
-// Certain reports whether data is certainly about Kafka, so that a syntax error in it is
+// IsAboutKafka reports whether data is certainly about Kafka, so that a syntax error in it is
 // worth reporting.
-func Certain(data []byte) bool {
+func IsAboutKafka(data []byte) bool {
 	return slices.ContainsFunc(kafkaMarkers, func(marker string) bool { return bytes.Contains(data, []byte(marker)) })
 }
 
-// Mentions reports whether data may define a Kafka node. It is a fast test that avoids
+// MentionsKafka reports whether data may define a Kafka node. It is a fast test that avoids
 // parsing most files.
-func Mentions(data []byte) bool {
-	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || Certain(data)
+func MentionsKafka(data []byte) bool {
+	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || IsAboutKafka(data)
 }
 
 // manifestStart matches the start of a JSON document, or a line that only manifests have.
@@ -222,7 +222,7 @@ func LooksLikeYAML(data []byte) bool {
 // that they fill in later. The last alternative is for Python's str.format.
 var templateMarker = text.LazyRegexp(`\$\{|\$\(|\{\{|@@|<%|__|\{[A-Za-z_][\w.]*\}`)
 
-// Hole returns the first template marker in value, such as "${", or "" if there is none.
-func Hole(value string) string {
+// TemplateMarker returns the first template marker in value, such as "${", or "" if there is none.
+func TemplateMarker(value string) string {
 	return templateMarker().FindString(value)
 }

@@ -154,10 +154,10 @@ func TestContentDetection(t *testing.T) {
 		input  string
 		want   bool
 	}{
-		{name: "Certain", detect: Certain, input: "- use kafka: [\n", want: false},
+		{name: "Certain", detect: IsAboutKafka, input: "- use kafka: [\n", want: false},
 		{name: "LooksLikeYAML", detect: LooksLikeYAML, input: "---\nservices:\n", want: true},
 		{name: "LooksLikeYAML", detect: LooksLikeYAML, input: "node.id=1\n", want: false},
-		{name: "Mentions", detect: Mentions, input: "a: {{\n", want: false},
+		{name: "Mentions", detect: MentionsKafka, input: "a: {{\n", want: false},
 	}
 	for _, test := range tests {
 		if got := test.detect([]byte(test.input)); got != test.want {

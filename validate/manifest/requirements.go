@@ -136,7 +136,7 @@ func (c *container) checkScriptRequirements() {
 		c.addFault(ContainerExits, bitnamiRoles.name, bitnamiRoles.place,
 			"image "+c.image.name+" does not support Bitnami's KAFKA_CFG_ variables",
 			"Replace the prefix KAFKA_CFG_ with KAFKA_ in "+bitnamiRoles.name+" and similar variables.")
-		c.Hopeless = true
+		c.ExitsBeforeKafka = true
 		return
 	}
 

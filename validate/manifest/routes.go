@@ -13,28 +13,28 @@ import (
 // Route describes how a host name resolves in Kubernetes. If the files do not determine
 // that, Service is nil and Nowhere is empty.
 type Route struct {
-	Service *Service // the Service that provides the name
-	Pod     string   // the pod that the name refers to; empty for the Service's own name
-	Own     bool     // the name is in the pod's own hosts file
-	Nowhere string   // why the name does not exist; empty if it may exist
+	Service         *Service // the Service that provides the name
+	Pod             string   // the pod that the name refers to; empty for the Service's own name
+	InOwnHostsFile  bool     // the name is in the pod's own hosts file
+	WhyUnresolvable string   // why the name does not exist; empty if it may exist
 }
 
 // Service is a Kubernetes Service.
 type Service struct {
 	Name string
 	finding.Place
-	Headless bool // the Service has no cluster IP, so its name resolves to the pods
-	Early    bool // publishNotReadyAddresses is set
-	Ports    []int
+	Headless          bool // the Service has no cluster IP, so its name resolves to the pods
+	PublishesNotReady bool // publishNotReadyAddresses is set
+	Ports             []int
 }
 
 // resolveVoters records how the container resolves the host of each voter.
 func (c *container) resolveVoters(voters []config.Voter) {
 	c.Routes = map[string]Route{}
-	c.Network.Nowhere = map[string]string{}
+	c.Network.UnresolvableHosts = map[string]string{}
 	for _, voter := range voters {
 		if c.whyUnresolvable != nil {
-			c.Network.Nowhere[voter.Host] = c.whyUnresolvable(voter)
+			c.Network.UnresolvableHosts[voter.Host] = c.whyUnresolvable(voter)
 			continue
 		}
 
@@ -57,7 +57,10 @@ func (p pod) route(host string) Route {
 	// Two labels can be SERVICE.NAMESPACE or POD.SERVICE.
 	isServiceName := len(labels) == 1 || (len(labels) == 2 && (hasSvcLabel || labels[1] == p.namespace()))
 	if isServiceName {
-		return Route{Service: p.findService(labels[0], labels[1:]), Own: startsWithOwnName && len(labels) == 1}
+		return Route{
+			Service:        p.findService(labels[0], labels[1:]),
+			InOwnHostsFile: startsWithOwnName && len(labels) == 1,
+		}
 	}
 
 	// The pods of a StatefulSet are named SET-ORDINAL.
@@ -72,16 +75,18 @@ func (p pod) route(host string) Route {
 
 	if serviceName != labels[1] {
 		reason := fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", set.name(), serviceName)
-		return Route{Nowhere: reason}
+		return Route{WhyUnresolvable: reason}
 	}
 	replicas := set.number(maxReplicas, "spec", "replicas")
 	if ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
-		return Route{Nowhere: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica"))}
+		return Route{
+			WhyUnresolvable: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica")),
+		}
 	}
 	return Route{
-		Service: p.findService(serviceName, labels[2:]),
-		Pod:     podName,
-		Own:     startsWithOwnName && domain != "", // the kubelet writes only the fully qualified name
+		Service:        p.findService(serviceName, labels[2:]),
+		Pod:            podName,
+		InOwnHostsFile: startsWithOwnName && domain != "", // the kubelet writes only the fully qualified name
 	}
 }
 
@@ -96,10 +101,10 @@ func (p pod) findService(name string, namespace []string) *Service {
 	}
 
 	service := &Service{
-		Name:     name,
-		Place:    res.get("spec").Place,
-		Headless: res.text("spec", "clusterIP") == "None",
-		Early:    res.text("spec", "publishNotReadyAddresses") == "true",
+		Name:              name,
+		Place:             res.get("spec").Place,
+		Headless:          res.text("spec", "clusterIP") == "None",
+		PublishesNotReady: res.text("spec", "publishNotReadyAddresses") == "true",
 	}
 	for _, port := range res.list("spec", "ports") {
 		service.Ports = append(service.Ports, port.number(0, "port"))

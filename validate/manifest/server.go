@@ -194,9 +194,9 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 	_, hasProviders := props.Get("config.providers")
 
 	var unknown settings
-	for _, entry := range props.Deciding() {
+	for _, entry := range props.EffectiveEntries() {
 		reason := cmp.Or(reasons[entry.KeyPos.Line], computedInContainer)
-		hole := Hole(entry.Value)
+		hole := TemplateMarker(entry.Value)
 		switch {
 		case strings.Contains(entry.Key, unknownValue):
 			return nil, errors.New("the container's command adds unknown lines to the configuration")
@@ -232,7 +232,7 @@ func (c *container) readClusterIDOfEnsure(r *Result) {
 			continue
 		}
 		id := flagValue(cmd.starts[0].Args, "--cluster-id")
-		if id != "" && id != "auto" && shell.IsKnown(id) && Hole(id) == "" {
+		if id != "" && id != "auto" && shell.IsKnown(id) && TemplateMarker(id) == "" {
 			c.ClusterID = id
 			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
 		}

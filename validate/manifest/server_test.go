@@ -51,7 +51,7 @@ func readServerPod(t *testing.T, command string, replacements ...string) Result 
 func effectiveSettings(n Node) string {
 	props, _ := java.ParseProperties(n.Text)
 	var all []string
-	for _, entry := range props.Deciding() {
+	for _, entry := range props.EffectiveEntries() {
 		all = append(all, entry.Key+"="+entry.Value)
 	}
 	return strings.Join(all, " ")

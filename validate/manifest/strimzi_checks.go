@@ -27,7 +27,7 @@ func (res resource) usesZooKeeper() bool {
 // addClusterWithoutControllers reports a Kafka resource whose pools have no controller. The
 // finding is a warning, because another repository may define the missing pool.
 func (res resource) addClusterWithoutControllers(pool resource) {
-	n := Node{Name: "Kafka/" + res.name(), Hopeless: true}
+	n := Node{Name: "Kafka/" + res.name(), ExitsBeforeKafka: true}
 	n.Release, _ = apacheFamily.releaseOf(res.text("spec", "kafka", "version"))
 	n.writeProperties(n.Name, res.Place, nil, res.result)
 	n.Faults = append(n.Faults, finding.Finding{
@@ -62,7 +62,7 @@ var metadataVersionForm = text.LazyRegexp(`^(\d+)\.(\d+)(-IV\d+|\..*)?$`)
 // of Strimzi: the version must exist, be 3.3 or later, and not be newer than Kafka.
 func (res resource) checkMetadataVersion(n *Node) {
 	field := res.get("spec", "kafka", "metadataVersion")
-	if field.text() == "" || Hole(field.value) != "" || res.usesZooKeeper() {
+	if field.text() == "" || TemplateMarker(field.value) != "" || res.usesZooKeeper() {
 		return
 	}
 

@@ -122,7 +122,7 @@ func (n *node) list(keys ...string) []*node {
 
 // texts is like list, but returns the values of the elements.
 func (n *node) texts(keys ...string) []string {
-	return text.Each(n.list(keys...), func(item *node) string { return item.value })
+	return text.FormatEach(n.list(keys...), func(item *node) string { return item.value })
 }
 
 // document is a parsed YAML file.

@@ -64,7 +64,7 @@ func (o *overlay) load(file string) {
 	}
 	if k.unsafeField != "" {
 		o.refuse("%s uses the field %q, which may run plugins or download files", file,
-			text.Shortened(k.unsafeField, 40))
+			text.Truncate(k.unsafeField, 40))
 	}
 	o.hasRemoteKafka = o.hasRemoteKafka || k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka)
 	o.usesHelm = o.usesHelm || k.usesHelm

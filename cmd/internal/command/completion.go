@@ -55,8 +55,8 @@ func registerFlagCompletions(app *cli.App, cmd *cobra.Command) {
 
 // flagCompletion returns the completion for the values of flag, or nil if there is none.
 func flagCompletion(app *cli.App, flag *pflag.Flag) cobra.CompletionFunc {
-	if choice, ok := flag.Value.(*cli.Value); ok && choice.Words != nil {
-		return cobra.FixedCompletions(choice.Words, cobra.ShellCompDirectiveNoFileComp)
+	if choice, ok := flag.Value.(*cli.Value); ok && choice.Choices != nil {
+		return cobra.FixedCompletions(choice.Choices, cobra.ShellCompDirectiveNoFileComp)
 	}
 	if listValues := flagValues[flag.Name]; listValues != nil {
 		return cobra.FixedCompletions(listValues(), cobra.ShellCompDirectiveNoFileComp)

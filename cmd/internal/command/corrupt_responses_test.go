@@ -76,7 +76,7 @@ func serveController(t *testing.T, listener net.Listener, lie simulate.Lie) stri
 	quorum.ClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 	quorum.Lie = lie
 
-	go quorum.Controller(1, listener)
+	go quorum.ServeController(1, listener)
 	return listener.Addr().String()
 }
 

@@ -79,7 +79,7 @@ func formatRequiredArguments(n int) string {
 	return strconv.Itoa(n) + " required arguments"
 }
 
-// printError writes err, which must be a result of [cli.InPlainWords], to standard error.
+// printError writes err, which must be a result of [cli.ExplainFlagError], to standard error.
 // Each message, detail and hint takes one line, even if it quotes a name with a line
 // break. Flags are spelled as the user typed them.
 func printError(app *cli.App, err error, aliases flagAliases) {

@@ -68,8 +68,8 @@ func checkFlagName(t *testing.T, cmd *cobra.Command, flag *pflag.Flag) {
 // hasStandardFormats reports whether an --output flag offers JSON, and text or YAML first.
 func hasStandardFormats(flag *pflag.Flag) bool {
 	choice, ok := flag.Value.(*cli.Value)
-	if !ok || !slices.Contains(choice.Words, cli.OutputJSON) {
+	if !ok || !slices.Contains(choice.Choices, cli.OutputJSON) {
 		return false
 	}
-	return choice.Words[0] == cli.OutputText || choice.Words[0] == cli.OutputYAML
+	return choice.Choices[0] == cli.OutputText || choice.Choices[0] == cli.OutputYAML
 }

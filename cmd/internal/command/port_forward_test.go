@@ -77,9 +77,14 @@ func serveScaledDownQuorum(t *testing.T) string {
 	t.Helper()
 	quorum := simulate.Controllers{ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", Leader: 1}
 	for id := int32(1); id <= 4; id++ {
-		voter := simulate.Replica{ID: id, Disk: [16]byte{byte(id)}, Host: fmt.Sprintf("kafka-%d.kafka", id), Port: 9093}
+		voter := simulate.Replica{
+			ID:          id,
+			DirectoryID: [16]byte{byte(id)},
+			Host:        fmt.Sprintf("kafka-%d.kafka", id),
+			Port:        9093,
+		}
 		if id == 4 {
-			voter.Behind = -1
+			voter.Lag = -1
 		}
 		quorum.Voters = append(quorum.Voters, voter)
 	}

@@ -95,7 +95,7 @@ func Main(argv []string, app *cli.App) int {
 
 	cmd, err := root.ExecuteC()
 	app.Progress.Stop()
-	err = cli.InPlainWords(cmd, err)
+	err = cli.ExplainFlagError(cmd, err)
 	printError(app, err, typedAliases(cmd, args))
 	return cli.ExitCode(err)
 }
@@ -106,7 +106,7 @@ func readsTypedInput(app *cli.App, args []string) bool {
 		return arg == "-" || strings.HasSuffix(arg, "=-") || strings.HasSuffix(arg, "/dev/stdin")
 	})
 	in, isFile := app.In.(*os.File)
-	return namesStdin && isFile && output.Terminal(in)
+	return namesStdin && isFile && output.IsTerminal(in)
 }
 
 // addImplicitInspect prepends "inspect" to args if they start with the name of a command
@@ -188,11 +188,11 @@ func newEmptyRoot(app *cli.App) *cobra.Command {
 		SilenceErrors:         true,
 		SilenceUsage:          true,
 		Args:                  cobra.ArbitraryArgs,
-		RunE:                  cli.ForCommands,
+		RunE:                  cli.RunGroup,
 		Version:               cli.VersionText(),
 	}
 	root.SetIn(app.In)
-	root.SetOut(app.Data())
+	root.SetOut(app.RawOut())
 	root.SetErr(app.Err)
 	return root
 }

@@ -60,7 +60,7 @@ func TestScripts(t *testing.T) {
 	notesDir := t.TempDir()
 	t.Cleanup(func() { checkKeys(t, notesDir) })
 
-	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, Disk: [16]byte{byte(id)}} }
+	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, DirectoryID: [16]byte{byte(id)}} }
 	quorum := simulate.Controllers{
 		ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ",
 		Leader:    1,
@@ -123,14 +123,14 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 		quorum.ClusterID = args[1]
 	}
 	if len(args) > 2 {
-		quorum.Committed, err = strconv.ParseInt(args[2], 10, 64)
+		quorum.HighWatermark, err = strconv.ParseInt(args[2], 10, 64)
 		ts.Check(err)
 	}
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	ts.Check(err)
 	ts.Defer(func() { _ = listener.Close() })
-	go quorum.Controller(quorum.Leader, listener)
+	go quorum.ServeController(quorum.Leader, listener)
 	ts.Setenv("SERVER", listener.Addr().String())
 	ts.Setenv("CLUSTER", remote.Scheme+listener.Addr().String())
 }

@@ -50,7 +50,7 @@ func (p argParser) parse(cmd *cobra.Command, args []string) (selected *cobra.Com
 	if err == nil {
 		err = cmd.ValidateFlagGroups()
 	}
-	return selected, operands, cli.InPlainWords(cmd, err)
+	return selected, operands, cli.ExplainFlagError(cmd, err)
 }
 
 // findSubcommand returns the only subcommand whose name starts with the first operand.
@@ -160,7 +160,7 @@ func (p argParser) setFlag(cmd *cobra.Command, flag *pflag.Flag, value string) e
 	if p == joptSimple && !isBoolFlag(flag) && flag.Changed {
 		return fmt.Errorf("--%s is given twice", flag.Name)
 	}
-	return cli.InPlainWords(cmd, cmd.Flags().Set(flag.Name, value))
+	return cli.ExplainFlagError(cmd, cmd.Flags().Set(flag.Name, value))
 }
 
 // parseShortFlags parses combined short flags, such as -gcFILE. It sets all but the last

@@ -80,7 +80,7 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 	inv := &invocation{App: app, name: name, args: args}
 
 	// The tool is part of a Kafka installation, so kraftctl's settings file does not apply.
-	sources := whichkafka.Question{
+	sources := whichkafka.Sources{
 		LookupEnv: inv.LookupEnv,
 		Paths:     append([]string{inv.programPath()}, sliceutil.Filter(args, isRegularFile)...),
 	}
@@ -100,7 +100,7 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 	}
 
 	// Output is escaped only on a terminal. Elsewhere, it must be identical to Kafka's.
-	if output.Terminal(app.Out) {
+	if output.IsTerminal(app.Out) {
 		restore := app.PrintSafely()
 		defer restore()
 	}

@@ -92,12 +92,12 @@ func TestRemoveControllerUnregister(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := &simulate.Controllers{
 				Leader:     1,
-				Voters:     []simulate.Replica{{ID: 1, Disk: [16]byte{1}}},
+				Voters:     []simulate.Replica{{ID: 1, DirectoryID: [16]byte{1}}},
 				Registered: test.registered,
 				Loading:    test.leaderLoading,
 			}
 			if !test.isNotVoter {
-				cluster.Voters = append(cluster.Voters, simulate.Replica{ID: 3, Disk: directoryID})
+				cluster.Voters = append(cluster.Voters, simulate.Replica{ID: 3, DirectoryID: directoryID})
 			}
 			args := []string{"--bootstrap-controller", cluster.Serve(t)}
 			args = append(args, "remove-controller", "-i", "3", "-d", directoryID.String())

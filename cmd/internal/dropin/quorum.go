@@ -204,7 +204,7 @@ func (q *quorumTool) removeVoter(id int32, directoryID clusterid.ID, unregister 
 	defer cluster.Close()
 
 	err = quorum.RemoveVoter(context.Background(), cluster, status.Answered, id, directoryID.String())
-	isNotRemovable := status.Voter(id) == nil || !status.Dynamic()
+	isNotRemovable := status.Voter(id) == nil || !status.IsDynamic()
 	if err != nil && unregister && isNotRemovable {
 		return fmt.Errorf("cannot remove voter %d: %w\nTo unregister the controller without removing a voter, run: %s",
 			id, err, q.unregisterCommand(id))

@@ -150,7 +150,7 @@ func newStaticQuorum(opts labOptions) *simulate.Controllers {
 	// The voters of a static quorum have no directory IDs.
 	voters := []simulate.Replica{labReplica(5), labReplica(6)}
 	for i := range voters {
-		voters[i].Disk = [16]byte{}
+		voters[i].DirectoryID = [16]byte{}
 	}
 
 	static := &simulate.Controllers{
@@ -167,7 +167,7 @@ func newStaticQuorum(opts labOptions) *simulate.Controllers {
 }
 
 func labReplica(id int32) simulate.Replica {
-	return simulate.Replica{ID: id, Disk: labDirectoryID(id), Host: "127.0.0.1", Port: uint16(basePort + id)}
+	return simulate.Replica{ID: id, DirectoryID: labDirectoryID(id), Host: "127.0.0.1", Port: uint16(basePort + id)}
 }
 
 func labDirectoryID(nodeID int32) clusterid.ID {

@@ -38,7 +38,7 @@ func (inv *invocation) shellCommand() *cobra.Command {
 		}
 
 		fmt.Fprintln(inv.Out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")
-		return inspect.Talk(inv.App, session)
+		return inspect.RunShell(inv.App, session)
 	}
 	return cmd
 }
@@ -58,7 +58,7 @@ func (inv *invocation) openShell(path string) (*shell.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &shell.Session{Root: root, Dir: "/", Secrets: true, Exact: true}, nil
+	return &shell.Session{Root: root, Dir: "/", ShowSecrets: true, Exact: true}, nil
 }
 
 // runShellCommand runs one command non-interactively. Like Kafka, it reports an invalid

@@ -87,7 +87,7 @@ func (inv *invocation) randomUUIDCommand() *cobra.Command {
 // the results for the preceding arguments are still printed.
 func (inv *invocation) lookupCommand(lookup setup.Lookup) *cobra.Command {
 	lookup.RunE = func(*cobra.Command, []string) error {
-		_, lines, err := lookup.Look(inv.release)
+		_, lines, err := lookup.Answer(inv.release)
 		return errors.Join(cli.Lines(lines)(inv.Out), err)
 	}
 	return lookup.Command
@@ -108,7 +108,7 @@ func (inv *invocation) withNodeConfig(cmd *cobra.Command, run func(node *config.
 
 		// A third-party config provider is a Java class, which kraftctl cannot load.
 		for _, value := range verdict.Unresolved {
-			if value.Class != "" && format.Reads(value.Key) {
+			if value.Class != "" && format.DependsOnKey(value.Key) {
 				err := fmt.Errorf("%s: %s needs %s, which only Kafka can run", value.Key, value.Reference, value.Class)
 				return needsJavaError{err}
 			}

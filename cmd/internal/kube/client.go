@@ -53,9 +53,9 @@ func (c *Client) commandLine(namespace string, args ...string) []string {
 	return slices.Concat([]string{kubectl}, c.Flags(), []string{"--namespace=" + namespace}, args)
 }
 
-// Command returns a kubectl command for the user to paste into a shell.
-func (c *Client) Command(namespace string, args ...string) string {
-	return strings.Join(text.Each(c.commandLine(namespace, args...), text.ShellQuote), " ")
+// ShellCommand returns a kubectl command for the user to paste into a shell.
+func (c *Client) ShellCommand(namespace string, args ...string) string {
+	return strings.Join(text.FormatEach(c.commandLine(namespace, args...), text.ShellQuote), " ")
 }
 
 // stream runs kubectl until it exits or ctx ends. stdin may be nil. The error is a
@@ -72,7 +72,7 @@ func (c *Client) stream(ctx context.Context, namespace string, args []string, st
 	case err == nil:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return fault.New(fault.Failure, "check the connection with '"+c.Command(namespace, "get", "pods")+"'",
+		return fault.New(fault.Failure, "check the connection with '"+c.ShellCommand(namespace, "get", "pods")+"'",
 			"'kubectl %s' timed out", args[0])
 	case ctx.Err() != nil:
 		return ctx.Err()

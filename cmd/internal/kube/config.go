@@ -281,7 +281,7 @@ func (w *Workload) FirstDeploymentDeadline(member *Member) Deadline {
 			if cm.Metadata.Name == source.Name {
 				value = cm.Data[source.Key]
 				patch := fmt.Sprintf(`{"data":{%q:"2000-01-01T00:00:00Z"}}`, source.Key)
-				deadline.ExpireCommand = w.client.Command(w.Address.Namespace,
+				deadline.ExpireCommand = w.client.ShellCommand(w.Address.Namespace,
 					"patch", "configmap", source.Name, "--patch", patch)
 			}
 		}

@@ -188,7 +188,7 @@ func (f *Forwarder) run(current *forward, target podPort) {
 // explainExit decides whether kubectl ended because of the pod, or because of a problem on our side.
 func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool) *remote.TunnelError {
 	down := func(format string, args ...any) *remote.TunnelError {
-		hint := "check the pods with '" + f.client.Command(target.namespace, "get", "pods") + "'"
+		hint := "check the pods with '" + f.client.ShellCommand(target.namespace, "get", "pods") + "'"
 		return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...), ServerIsDown: true}
 	}
 	reported := &commandError{verb: "port-forward", namespace: target.namespace, stderr: stderr}

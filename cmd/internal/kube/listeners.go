@@ -150,7 +150,7 @@ func (w *Workload) assumedControllerListener(member *Member) Listener {
 // single pod or a StatefulSet of brokers, they include controllers outside of the workload.
 func (w *Workload) ControllerServers() []string {
 	listeners := w.ControllerListeners()
-	servers := text.Each(listeners, func(listener Listener) string { return listener.Server })
+	servers := text.FormatEach(listeners, func(listener Listener) string { return listener.Server })
 	if len(servers) > 0 && w.Kind != SinglePod {
 		return servers
 	}
@@ -167,7 +167,7 @@ func (w *Workload) ControllerServers() []string {
 
 // quorumServers returns the controller addresses in a configuration.
 func quorumServers(settings *config.Node) []string {
-	voters := text.Each(settings.Voters, func(voter config.Voter) string { return voter.HostPort.String() })
+	voters := text.FormatEach(settings.Voters, func(voter config.Voter) string { return voter.HostPort.String() })
 	return append(voters, settings.BootstrapServers...)
 }
 
@@ -341,30 +341,30 @@ func (w *Workload) Prepare(f *Forwarder, servers []string) error {
 	return slices.MinFunc(failures, func(a, b error) int { return cmp.Compare(a.Error(), b.Error()) })
 }
 
-// PodFate describes whether Kubernetes is meant to run the pod at an address.
-type PodFate int
+// PodExpectation describes whether Kubernetes is meant to run the pod at an address.
+type PodExpectation int
 
 const (
-	FateUnknown    PodFate = iota
-	FateExpected           // the pod is a member of the workload
-	FateScaledDown         // the pod is gone, and its ordinal is beyond the StatefulSet's replica count
+	PodUnknown    PodExpectation = iota
+	PodExpected                  // the pod is a member of the workload
+	PodScaledDown                // the pod is gone, and its ordinal is beyond the StatefulSet's replica count
 )
 
-// FateOf returns the fate of the pod at a HOST:PORT.
-func (w *Workload) FateOf(server string) PodFate {
+// ExpectationFor returns the fate of the pod at a HOST:PORT.
+func (w *Workload) ExpectationFor(server string) PodExpectation {
 	target, ok := w.route(server)
 	switch {
 	case !ok:
-		return FateUnknown
+		return PodUnknown
 	case w.member(target.pod) != nil:
-		return FateExpected
+		return PodExpected
 	case w.set == nil:
-		return FateUnknown
+		return PodUnknown
 	}
 
 	ordinal, belongsToSet := ordinalOf(target.pod, w.set.Metadata.Name+"-")
 	if belongsToSet && ordinal >= w.set.Spec.Ordinals.Start+w.set.Spec.Replicas {
-		return FateScaledDown
+		return PodScaledDown
 	}
-	return FateUnknown
+	return PodUnknown
 }

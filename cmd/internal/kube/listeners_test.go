@@ -33,21 +33,21 @@ advertised.listeners=PLAINTEXT://shared.example.com:9092,EXTERNAL://lb.example.c
 	tests := []struct {
 		server string
 		want   string // POD:PORT, or empty if there is no route
-		fate   PodFate
+		fate   PodExpectation
 	}{
-		{server: "kafka-1.kafka:9093", want: "kafka-1:9093", fate: FateExpected},
-		{server: "kafka-1.kafka.prod.svc.cluster.local:9093", want: "kafka-1:9093", fate: FateExpected},
-		{server: "10.0.0.2:9093", want: "kafka-1:9093", fate: FateExpected},
-		{server: "lb.example.com:30001", want: "kafka-1:9094", fate: FateExpected},
-		{server: "kafka-2.kafka:9093", want: "kafka-2:9093", fate: FateScaledDown},
-		{server: "kafka-controller-2.controllers:9093", want: "kafka-controller-2:9093", fate: FateUnknown},
-		{server: "kafka-2.kafka.staging.svc:9093", want: "", fate: FateUnknown},
-		{server: "kafka-1.example.com:9093", want: "", fate: FateUnknown},
-		{server: "shared.example.com:9092", want: "", fate: FateUnknown},
-		{server: "kafka:9093", want: "", fate: FateUnknown},
-		{server: "10.0.0.9:9093", want: "", fate: FateUnknown},
-		{server: "localhost:9092", want: "", fate: FateUnknown},
-		{server: "--server=evil-1:9093", want: "", fate: FateUnknown},
+		{server: "kafka-1.kafka:9093", want: "kafka-1:9093", fate: PodExpected},
+		{server: "kafka-1.kafka.prod.svc.cluster.local:9093", want: "kafka-1:9093", fate: PodExpected},
+		{server: "10.0.0.2:9093", want: "kafka-1:9093", fate: PodExpected},
+		{server: "lb.example.com:30001", want: "kafka-1:9094", fate: PodExpected},
+		{server: "kafka-2.kafka:9093", want: "kafka-2:9093", fate: PodScaledDown},
+		{server: "kafka-controller-2.controllers:9093", want: "kafka-controller-2:9093", fate: PodUnknown},
+		{server: "kafka-2.kafka.staging.svc:9093", want: "", fate: PodUnknown},
+		{server: "kafka-1.example.com:9093", want: "", fate: PodUnknown},
+		{server: "shared.example.com:9092", want: "", fate: PodUnknown},
+		{server: "kafka:9093", want: "", fate: PodUnknown},
+		{server: "10.0.0.9:9093", want: "", fate: PodUnknown},
+		{server: "localhost:9092", want: "", fate: PodUnknown},
+		{server: "--server=evil-1:9093", want: "", fate: PodUnknown},
 	}
 
 	for _, test := range tests {
@@ -55,7 +55,7 @@ advertised.listeners=PLAINTEXT://shared.example.com:9092,EXTERNAL://lb.example.c
 		if target, ok := workload.route(test.server); ok {
 			got = fmt.Sprintf("%s:%d", target.pod, target.port)
 		}
-		if fate := workload.FateOf(test.server); got != test.want || fate != test.fate {
+		if fate := workload.ExpectationFor(test.server); got != test.want || fate != test.fate {
 			t.Errorf("%s: got route %q and fate %d, want %q and %d", test.server, got, fate, test.want, test.fate)
 		}
 	}

@@ -292,7 +292,7 @@ func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 			}
 		}
 		if err != nil {
-			failures = append(failures, fault.New(fault.Failure, "run '"+s.Client.Command(namespace, args...)+"'",
+			failures = append(failures, fault.New(fault.Failure, "run '"+s.Client.ShellCommand(namespace, args...)+"'",
 				"cannot delete the temporary pod %s: %s", text.And(names), err.Error()))
 		}
 	}

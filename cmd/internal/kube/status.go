@@ -26,10 +26,10 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 	facts.ClusterFlags = w.ClusterFlags()
 	namespace := member.Address.Namespace
 
-	facts.DescribeCommand = w.client.Command(namespace, "describe", "pod", member.Name())
+	facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "pod", member.Name())
 	if facts.State == collect.PodAbsent {
 		setName := member.Name()[:strings.LastIndexByte(member.Name(), '-')]
-		facts.DescribeCommand = w.client.Command(namespace, "describe", "statefulset", setName)
+		facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "statefulset", setName)
 	}
 
 	if facts.State == collect.PodAbsent || facts.State == collect.PodStarting && member.lacksSandbox() {
@@ -48,7 +48,7 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 	if facts.State == collect.PodExited && isRunning {
 		args = append(args, "--previous")
 	}
-	facts.LogCommand = w.client.Command(namespace, args...)
+	facts.LogCommand = w.client.ShellCommand(namespace, args...)
 
 	log, err := w.client.request(ctx, namespace, nil, append(args, "--tail=2000")...)
 	if err != nil {

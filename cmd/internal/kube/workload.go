@@ -78,7 +78,7 @@ func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 		wanted = "pod"
 	}
 	return nil, fault.New(fault.Usage,
-		"list the names with '"+c.Command(address.Namespace, "get", "statefulsets,pods")+"'",
+		"list the names with '"+c.ShellCommand(address.Namespace, "get", "statefulsets,pods")+"'",
 		"no %s named %s was found in namespace %s", wanted, address.Name, address.Namespace)
 }
 
@@ -310,7 +310,7 @@ func (w *Workload) ReplicasToInclude(member *Member) int {
 
 // ScaleCommand returns the command that sets the replica count of a StatefulSet.
 func (w *Workload) ScaleCommand(replicas int) string {
-	return w.client.Command(w.Address.Namespace,
+	return w.client.ShellCommand(w.Address.Namespace,
 		"scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas))
 }
 

@@ -60,10 +60,10 @@ func NewRuleInfo(rule *finding.Rule) RuleInfo {
 	return info
 }
 
-// Holds describes the releases and the profile to which a rule applies, for example
+// Applicability describes the releases and the profile to which a rule applies, for example
 // "Kafka 3.4 to 3.9, with --profile production". It returns "" for rules of commands other
 // than validate.
-func (r RuleInfo) Holds() string {
+func (r RuleInfo) Applicability() string {
 	if r.Range == nil {
 		return ""
 	}
@@ -105,7 +105,7 @@ var scopeDescriptions = map[validate.Scope]string{
 func (t *textReport) writeRule(r RuleInfo) {
 	t.printf("%s  %s", t.rule(r.Slug), t.severity[r.Severity](r.Severity.String()))
 	if r.Range != nil {
-		t.printf("-level rule that %s; applies to %s", scopeDescriptions[r.Scope], r.Holds())
+		t.printf("-level rule that %s; applies to %s", scopeDescriptions[r.Scope], r.Applicability())
 	}
 	t.b.WriteString("\n\n")
 

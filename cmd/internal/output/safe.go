@@ -94,7 +94,7 @@ func (w *SafeWriter) safePrefix(b []byte) int {
 	case !utf8.FullRune(b):
 		return incomplete
 	}
-	return text.Plain(b)
+	return text.PrintablePrefixLen(b)
 }
 
 // plainLines returns the length of a prefix of b that has only printable ASCII and line breaks.
@@ -114,7 +114,7 @@ func plainLines(b []byte) int {
 			break
 		}
 	}
-	return len(b) - len(rest) + text.Plain(rest)
+	return len(b) - len(rest) + text.PrintablePrefixLen(rest)
 }
 
 // colorSequenceLength returns the length of the color sequence (ESC [ parameters m) at the

@@ -40,7 +40,7 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 
 	driver := object{"name": "kraftctl", "version": o.Version, "informationUri": projectURL, "rules": rules}
 	invocation := object{
-		"executionSuccessful":        !report.Unreadable(),
+		"executionSuccessful":        !report.HasUnreadableFiles(),
 		"toolExecutionNotifications": sarifNotifications(report),
 	}
 	run := object{

@@ -23,8 +23,8 @@ type fileWriter interface {
 	Fd() uintptr
 }
 
-// Terminal reports whether out is a terminal.
-func Terminal(out io.Writer) bool {
+// IsTerminal reports whether out is a terminal.
+func IsTerminal(out io.Writer) bool {
 	file, ok := out.(fileWriter)
 	return ok && isatty.IsTerminal(file.Fd())
 }
@@ -33,7 +33,7 @@ func Terminal(out io.Writer) bool {
 // COLUMNS overrides the terminal's own size.
 func Width(out io.Writer, lookupEnv func(string) (string, bool)) int {
 	file, ok := out.(fileWriter)
-	if !ok || !Terminal(out) {
+	if !ok || !IsTerminal(out) {
 		return 0
 	}
 
@@ -63,7 +63,7 @@ func Colored(out io.Writer, lookupEnv func(string) (string, bool)) bool {
 	case getenv("CLICOLOR") == "0", getenv("TERM") == "dumb":
 		return false
 	}
-	return Terminal(out)
+	return IsTerminal(out)
 }
 
 // style wraps text in color sequences.

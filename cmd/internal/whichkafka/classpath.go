@@ -13,8 +13,8 @@ import (
 //
 // If several installations are found, the result covers all of them, so that a class is
 // missing from it only if it is missing whichever installation runs.
-func (q Question) ClassPath(version release.Release) []string {
-	var installations []Answer
+func (q Sources) ClassPath(version release.Release) []string {
+	var installations []Result
 	for _, path := range q.Paths {
 		installations = append(installations, installationOf(path))
 	}

@@ -32,7 +32,7 @@ func TestClassPath(t *testing.T) {
 			"CLASSPATH":  "plugin.jar",
 			"KAFKA_OPTS": "-Da=b -javaagent:agent.jar=7071",
 		}
-		question := whichkafka.Question{LookupEnv: lookupIn(env)}
+		question := whichkafka.Sources{LookupEnv: lookupIn(env)}
 		if got := question.ClassPath(test.version); !slices.Equal(got, test.want) {
 			t.Errorf("KAFKA_HOME=%s, Kafka %s: got %q, want %q", test.home, test.version, got, test.want)
 		}

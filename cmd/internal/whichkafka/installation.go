@@ -69,20 +69,20 @@ func Links(path string) []string {
 
 // installationOf returns the version of the installation that contains path or a target of
 // its symbolic links.
-func installationOf(path string) Answer {
+func installationOf(path string) Result {
 	for _, link := range Links(path) {
 		if answer := searchParents(link); answer.From != "" {
 			return answer
 		}
 	}
-	return Answer{}
+	return Result{}
 }
 
 // searchParents looks for an installation in the directories that contain path.
-func searchParents(path string) Answer {
+func searchParents(path string) Result {
 	dir, err := filepath.Abs(path)
 	if err != nil {
-		return Answer{}
+		return Result{}
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		dir = filepath.Dir(dir)
@@ -100,26 +100,26 @@ func searchParents(path string) Answer {
 		}
 		dir = parent
 	}
-	return Answer{}
+	return Result{}
 }
 
 // findClientsJAR returns the version in the first of libDirs below root that contains a
 // kafka-clients JAR.
-func findClientsJAR(root string, libDirs []string) Answer {
+func findClientsJAR(root string, libDirs []string) Result {
 	for _, libDir := range libDirs {
 		if answer := newestClientsJAR(filepath.Join(root, filepath.FromSlash(libDir))); answer.From != "" {
 			return answer
 		}
 	}
-	return Answer{}
+	return Result{}
 }
 
 // newestClientsJAR returns the newest supported kafka-clients version in dir. If there are
 // only unsupported versions, it returns a guess.
-func newestClientsJAR(dir string) Answer {
+func newestClientsJAR(dir string) Result {
 	entries, _ := fsx.OS{}.ReadDir(dir) // Most candidate directories do not exist.
 
-	var best Answer
+	var best Result
 	for _, entry := range entries {
 		versionText, hasPrefix := strings.CutPrefix(entry.Name(), "kafka-clients-")
 		versionText, hasSuffix := strings.CutSuffix(versionText, ".jar")
@@ -132,11 +132,11 @@ func newestClientsJAR(dir string) Answer {
 		hasSupported := best.From != "" && best.Guess == ""
 		switch {
 		case err == nil && (!hasSupported || version > best.Release):
-			best = Answer{Release: version, Patch: release.PatchOf(versionText), From: jar}
+			best = Result{Release: version, Patch: release.PatchOf(versionText), From: jar}
 		case best.From == "":
 			guess := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
 				jar, release.Oldest(), release.Newest())
-			best = Answer{Release: release.Newest(), From: jar, Guess: guess}
+			best = Result{Release: release.Newest(), From: jar, Guess: guess}
 		}
 	}
 	return best

@@ -27,8 +27,8 @@ const (
 	Home     = "KAFKA_HOME"
 )
 
-// Question holds the sources of the Kafka version. All fields except LookupEnv are optional.
-type Question struct {
+// Sources holds the sources of the Kafka version. All fields except LookupEnv are optional.
+type Sources struct {
 	Flag         string                          // the value of --kafka-version
 	LookupEnv    func(key string) (string, bool) // like [os.LookupEnv]
 	Settings     string                          // the value of kafka-version in the settings file
@@ -41,11 +41,11 @@ type Question struct {
 
 	// Directory reads the version from the log directory. It returns an Answer with an
 	// empty From if there is none.
-	Directory func() Answer
+	Directory func() Result
 }
 
-// Answer is a Kafka version and its source.
-type Answer struct {
+// Result is a Kafka version and its source.
+type Result struct {
 	Release release.Release
 	Patch   release.Patch // the zero value if the source has no patch number
 	From    string        // a flag, a variable, a file or "image tags", to be printed after "from"
@@ -57,7 +57,7 @@ type Answer struct {
 
 // Find returns the version from the first source that has one. It returns a
 // [*release.UnknownError] if the flag, the variable or the setting is invalid.
-func (q Question) Find() (Answer, error) {
+func (q Sources) Find() (Result, error) {
 	explicit := []struct{ value, source string }{
 		{value: q.Flag, source: Flag},
 		{value: q.getenv(Variable), source: Variable},
@@ -69,13 +69,13 @@ func (q Question) Find() (Answer, error) {
 		}
 		version, err := release.Parse(setting.value)
 		if err != nil {
-			return Answer{}, fmt.Errorf("%s: %w", setting.source, err)
+			return Result{}, fmt.Errorf("%s: %w", setting.source, err)
 		}
-		return Answer{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, nil
+		return Result{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, nil
 	}
 
 	if q.Images != nil {
-		return Answer{Release: *q.Images, From: "image tags"}, nil
+		return Result{Release: *q.Images, From: "image tags"}, nil
 	}
 	if answer := q.findInstallation(); answer.From != "" {
 		return answer, nil
@@ -85,12 +85,12 @@ func (q Question) Find() (Answer, error) {
 			return answer, nil
 		}
 	}
-	return Answer{Release: release.Newest(), Guess: "cannot detect the Kafka version"}, nil
+	return Result{Release: release.Newest(), Guess: "cannot detect the Kafka version"}, nil
 }
 
 // findInstallation returns the version of the first installation found through q.Paths,
 // $KAFKA_HOME or $PATH, or the zero Answer.
-func (q Question) findInstallation() Answer {
+func (q Sources) findInstallation() Result {
 	for _, path := range q.Paths {
 		if answer := installationOf(path); answer.From != "" {
 			return answer
@@ -104,10 +104,10 @@ func (q Question) findInstallation() Answer {
 	if script := StartScriptOnPath(q.getenv("PATH")); script != "" {
 		return installationOf(script)
 	}
-	return Answer{}
+	return Result{}
 }
 
-func (q Question) getenv(key string) string {
+func (q Sources) getenv(key string) string {
 	value, _ := q.LookupEnv(key)
 	return value
 }

@@ -45,9 +45,9 @@ func createTree(t *testing.T, entries ...string) string {
 }
 
 // findByPath returns the version that is detected from one file below dir.
-func findByPath(t *testing.T, dir, name string) whichkafka.Answer {
+func findByPath(t *testing.T, dir, name string) whichkafka.Result {
 	t.Helper()
-	question := whichkafka.Question{
+	question := whichkafka.Sources{
 		LookupEnv: lookupIn(nil),
 		Paths:     []string{filepath.Join(dir, filepath.FromSlash(name))},
 	}
@@ -152,14 +152,14 @@ func TestFindPrecedence(t *testing.T) {
 	const homeJAR = "home/libs/kafka-clients-3.6.2.jar"
 	dir := createTree(t, "kafka/config/server.properties", configJAR, homeJAR)
 	env := map[string]string{whichkafka.Variable: "4.1.1", whichkafka.Home: filepath.Join(dir, "home")}
-	q := whichkafka.Question{
+	q := whichkafka.Sources{
 		Flag:         "4.2",
 		LookupEnv:    lookupIn(env),
 		Settings:     "3.9",
 		SettingsName: ".kraftctl.yaml",
 		Images:       new(release.V3_8),
 		Paths:        []string{filepath.Join(dir, "kafka/config/server.properties")},
-		Directory:    func() whichkafka.Answer { return whichkafka.Answer{Release: release.V3_5, From: "the log"} },
+		Directory:    func() whichkafka.Result { return whichkafka.Result{Release: release.V3_5, From: "the log"} },
 	}
 
 	steps := []struct {
@@ -190,7 +190,7 @@ func TestFindPrecedence(t *testing.T) {
 }
 
 func TestInvalidFlagDoesNotFallBack(t *testing.T) {
-	question := whichkafka.Question{LookupEnv: lookupIn(nil), Flag: "2.8", Settings: "3.9"}
+	question := whichkafka.Sources{LookupEnv: lookupIn(nil), Flag: "2.8", Settings: "3.9"}
 	_, err := question.Find()
 
 	_, isUnknown := errors.AsType[*release.UnknownError](err)
@@ -201,7 +201,7 @@ func TestInvalidFlagDoesNotFallBack(t *testing.T) {
 
 func TestUnsupportedJARIsAGuess(t *testing.T) {
 	dir := createTree(t, "bin/kafka-storage", "libs/kafka-clients-9.0.0.jar")
-	question := whichkafka.Question{
+	question := whichkafka.Sources{
 		LookupEnv: lookupIn(map[string]string{whichkafka.Home: dir}),
 		Paths:     []string{filepath.Join(dir, "bin", "kafka-storage")},
 	}

@@ -2,7 +2,7 @@
 //
 // The files are stored as one archive per scenario, mostly in testdata/corpus, where
 // ORIGIN.md describes the Kafka version and the history of each. [Load] unpacks archives
-// into memory. [SpoiledDirectories] lists ways to corrupt one such directory, together
+// into memory. [Corruptions] lists ways to corrupt one such directory, together
 // with the observed reaction of Kafka.
 package corpus
 

@@ -11,27 +11,27 @@ import (
 	"testing/fstest"
 )
 
-// Spoiled is one way to corrupt the log directory in
+// Corruption is one way to corrupt the log directory in
 // inspect/verify/testdata/startup-damage.tar.gz, together with what a Kafka 4.3.1
 // controller did when it was started on the result. TestStartUpOnDamage in the
 // conformance suite repeats these experiments.
 //
 // The intact directory has 13 segments from offset 0, 8 snapshots up to offset 11636, and
 // records up to offset 11835, all in epoch 1.
-type Spoiled struct {
+type Corruption struct {
 	Name string
 	// Starts reports whether the controller started.
 	Starts bool
-	// End is the offset at which the controller began epoch 2, or 0 if it did not start.
-	End int64
+	// EndOffset is the offset at which the controller began epoch 2, or 0 if it did not start.
+	EndOffset int64
 	// Topics is the number of topics after startup, or 0 if the controller did not start.
 	Topics int
 
 	spoil func(logDir)
 }
 
-// Spoil returns a corrupted copy of the intact directory. It does not modify files.
-func (s Spoiled) Spoil(files fstest.MapFS) fstest.MapFS {
+// Apply returns a corrupted copy of the intact directory. It does not modify files.
+func (s Corruption) Apply(files fstest.MapFS) fstest.MapFS {
 	files = maps.Clone(files)
 	s.spoil(logDir{files: files})
 	return files

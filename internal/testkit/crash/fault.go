@@ -18,10 +18,10 @@ type Fault struct {
 	// At is the number of the first operation that fails, counting from 1. If it is 0, no
 	// operation fails.
 	At int
-	// Stuck makes all later operations fail too, as on a disk that has gone offline.
-	Stuck bool
-	// Alike limits Stuck to operations that have the same name as the first failed one.
-	Alike bool
+	// Persistent makes all later operations fail too, as on a disk that has gone offline.
+	Persistent bool
+	// SameOperationOnly limits Stuck to operations that have the same name as the first failed one.
+	SameOperationOnly bool
 
 	// Trace records every operation so far, including those that failed.
 	Trace []Operation
@@ -48,7 +48,7 @@ func (f *Fault) inject(name, path string) error {
 		return nil
 	}
 	isFirst := len(f.Trace) == f.At
-	persists := f.Stuck && (!f.Alike || name == first.Name)
+	persists := f.Persistent && (!f.SameOperationOnly || name == first.Name)
 	if !isFirst && !persists {
 		return nil
 	}

@@ -121,7 +121,7 @@ func TestFailedWriteIsTorn(t *testing.T) {
 
 func TestOnlyStuckFaultPersists(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
-		disk := newFaultyDisk(&crash.Fault{Errno: syscall.EIO, At: 1, Stuck: stuck})
+		disk := newFaultyDisk(&crash.Fault{Errno: syscall.EIO, At: 1, Persistent: stuck})
 		first := disk.Mkdir("/a", 0o777)
 		second := disk.Mkdir("/b", 0o777)
 		if first == nil || (second != nil) != stuck {
@@ -131,7 +131,7 @@ func TestOnlyStuckFaultPersists(t *testing.T) {
 }
 
 func TestStuckFaultLimitedToOneOperation(t *testing.T) {
-	disk := newFaultyDisk(&crash.Fault{Errno: syscall.EIO, At: 1, Stuck: true, Alike: true})
+	disk := newFaultyDisk(&crash.Fault{Errno: syscall.EIO, At: 1, Persistent: true, SameOperationOnly: true})
 	if err := disk.SyncDir("/"); err == nil {
 		t.Error("the first SyncDir succeeded; want an error")
 	}

@@ -22,21 +22,21 @@ import (
 // ClusterID is the cluster ID of every [Node].
 const ClusterID = "AAAAAAAAQACAAAAAAAAAAg"
 
-// Base is the timestamp of offset 0, in milliseconds since the Unix epoch. Each further
+// BaseTimestamp is the timestamp of offset 0, in milliseconds since the Unix epoch. Each further
 // offset is one second later.
-const Base = 1795000000000
+const BaseTimestamp = 1795000000000
 
 const millisPerOffset = 1000
 
 // Node builds the log directory of one node. Its metadata log has a single segment.
 type Node struct {
 	ID int32
-	// Late is the number of milliseconds added to the timestamps of subsequent batches.
-	Late int64
-	// Directory is the directory ID in meta.properties. It is omitted if empty.
-	Directory string
-	// Quorum is the contents of the quorum-state file. The file is omitted if empty.
-	Quorum string
+	// DelayMillis is the number of milliseconds added to the timestamps of subsequent batches.
+	DelayMillis int64
+	// DirectoryID is the directory ID in meta.properties. It is omitted if empty.
+	DirectoryID string
+	// QuorumState is the contents of the quorum-state file. The file is omitted if empty.
+	QuorumState string
 	// Extra holds additional files by their paths relative to the log directory.
 	Extra map[string][]byte
 
@@ -50,8 +50,8 @@ func NewNode(id int32) *Node {
 	return &Node{ID: id, Extra: map[string][]byte{}}
 }
 
-// From sets the offset at which the log starts. The log must be empty.
-func (n *Node) From(offset int64) *Node {
+// StartAt sets the offset at which the log starts. The log must be empty.
+func (n *Node) StartAt(offset int64) *Node {
 	n.startOffset = offset
 	n.endOffset = offset
 	return n
@@ -78,7 +78,7 @@ func (n *Node) Control(epoch int32, body metadata.Control) *Node {
 
 // nextBatch returns the header of a batch at the end of the log.
 func (n *Node) nextBatch(epoch int32) record.Batch {
-	return record.NewBatch(n.endOffset, epoch, Base+n.endOffset*millisPerOffset+n.Late)
+	return record.NewBatch(n.endOffset, epoch, BaseTimestamp+n.endOffset*millisPerOffset+n.DelayMillis)
 }
 
 func (n *Node) appendBatch(batch record.Batch, records ...record.Record) *Node {
@@ -115,7 +115,10 @@ func (n *Node) Snapshot(endOffset int64, epoch int32, controls ...metadata.Contr
 func (n *Node) SnapshotOf(records []metadata.Record, endOffset int64, epoch int32, controls ...metadata.Control) *Node {
 	// A snapshot has the format of a segment that starts at offset 0.
 	snapshot := &Node{}
-	snapshot.Control(0, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: Base + endOffset*millisPerOffset})
+	snapshot.Control(
+		0,
+		&metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: BaseTimestamp + endOffset*millisPerOffset},
+	)
 	for _, control := range controls {
 		snapshot.Control(0, control)
 	}
@@ -128,19 +131,19 @@ func (n *Node) SnapshotOf(records []metadata.Record, endOffset int64, epoch int3
 	return n
 }
 
-// Heard sets the quorum-state file to the given epoch, leader ID and vote.
-func (n *Node) Heard(epoch, leader, voted int32) *Node {
+// SetQuorumState sets the quorum-state file to the given epoch, leader ID and vote.
+func (n *Node) SetQuorumState(epoch, leader, voted int32) *Node {
 	const format = `{"leaderId":%d,"leaderEpoch":%d,"votedId":%d,` +
 		`"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
-	n.Quorum = fmt.Sprintf(format, leader, epoch, voted)
+	n.QuorumState = fmt.Sprintf(format, leader, epoch, voted)
 	return n
 }
 
 // Size returns the size of the segment in bytes.
 func (n *Node) Size() int { return len(n.segment) }
 
-// Flip inverts one bit of the segment. fromEnd selects the byte, and is 1 for the last.
-func (n *Node) Flip(fromEnd int) *Node {
+// FlipBit inverts one bit of the segment. fromEnd selects the byte, and is 1 for the last.
+func (n *Node) FlipBit(fromEnd int) *Node {
 	n.segment[len(n.segment)-fromEnd] ^= 1
 	return n
 }
@@ -152,7 +155,7 @@ func (n *Node) Clone(id int32) *Node {
 	clone.segment = append([]byte{}, n.segment...) // never nil, so the clone has a segment file
 	clone.startOffset = n.startOffset
 	clone.endOffset = n.endOffset
-	clone.Quorum = n.Quorum
+	clone.QuorumState = n.QuorumState
 	return clone
 }
 
@@ -167,16 +170,16 @@ func (n *Node) Files() fstest.MapFS {
 	}
 
 	properties := fmt.Appendf(nil, "version=1\ncluster.id=%s\nnode.id=%d\n", ClusterID, n.ID)
-	if n.Directory != "" {
-		properties = fmt.Appendf(properties, "directory.id=%s\n", n.Directory)
+	if n.DirectoryID != "" {
+		properties = fmt.Appendf(properties, "directory.id=%s\n", n.DirectoryID)
 	}
 	add("meta.properties", properties)
 
 	if n.segment != nil {
 		add(path.Join(metalog.PartitionDir, metalog.SegmentName(n.startOffset)), n.segment)
 	}
-	if n.Quorum != "" {
-		add(path.Join(metalog.PartitionDir, "quorum-state"), []byte(n.Quorum))
+	if n.QuorumState != "" {
+		add(path.Join(metalog.PartitionDir, "quorum-state"), []byte(n.QuorumState))
 	}
 	for name, data := range n.Extra {
 		add(name, data)

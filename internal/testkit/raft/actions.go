@@ -72,9 +72,9 @@ func (q *Quorum) runTerm(t *rapid.T) {
 	}
 }
 
-// Forget runs a few terms, rolls the disk of one node back to an earlier state, and runs
+// RollBackDisk runs a few terms, rolls the disk of one node back to an earlier state, and runs
 // up to two more terms.
-func (q *Quorum) Forget(t *rapid.T) {
+func (q *Quorum) RollBackDisk(t *rapid.T) {
 	for range rapid.IntRange(1, 4).Draw(t, "terms before") {
 		q.runTerm(t)
 	}
@@ -87,7 +87,7 @@ func (q *Quorum) Forget(t *rapid.T) {
 		node.Voted = backup.Voted
 		node.Log = backup.Log
 		node.leader = noNode
-		q.Forgot |= 1 << id
+		q.LostData |= 1 << id
 	}
 
 	for range rapid.IntRange(0, 2).Draw(t, "terms after") {
@@ -95,9 +95,9 @@ func (q *Quorum) Forget(t *rapid.T) {
 	}
 }
 
-// Spoil causes up to maxFaults disk faults. Each fault replaces a disk with an empty one,
-// truncates a log, erases a vote, or rolls a disk back as [Quorum.Forget] does.
-func (q *Quorum) Spoil(t *rapid.T, maxFaults int) {
+// DamageDisks causes up to maxFaults disk faults. Each fault replaces a disk with an empty one,
+// truncates a log, erases a vote, or rolls a disk back as [Quorum.RollBackDisk] does.
+func (q *Quorum) DamageDisks(t *rapid.T, maxFaults int) {
 	const (
 		replaceDisk = iota
 		truncateLog
@@ -118,10 +118,10 @@ func (q *Quorum) Spoil(t *rapid.T, maxFaults int) {
 			node.Epoch = max(0, lastEpoch(node.Log))
 			node.Voted = noNode
 		default:
-			q.Forget(t) // chooses and records its own node
+			q.RollBackDisk(t) // chooses and records its own node
 			continue
 		}
-		q.Forgot |= 1 << id
+		q.LostData |= 1 << id
 	}
 }
 

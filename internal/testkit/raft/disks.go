@@ -45,19 +45,19 @@ func (q *Quorum) Disks(t *rapid.T, tb testing.TB, all bool) []Disk {
 			continue
 		}
 
-		dir := q.Disk(id, q.Snapshot(t, id))
+		dir := q.Disk(id, q.DrawSnapshotOffset(t, id))
 		damaged := id == damagedID && dir.Size() > 0
 		if damaged {
-			dir.Flip(rapid.IntRange(1, dir.Size()).Draw(t, "byte"))
+			dir.FlipBit(rapid.IntRange(1, dir.Size()).Draw(t, "byte"))
 		}
 		disks = append(disks, Disk{ID: int32(id), Log: dir.Log(tb), Damaged: damaged})
 	}
 	return disks
 }
 
-// Snapshot draws the end offset of a snapshot that node id could have taken, or 0 for no
+// DrawSnapshotOffset draws the end offset of a snapshot that node id could have taken, or 0 for no
 // snapshot. A snapshot covers only committed entries.
-func (q *Quorum) Snapshot(t *rapid.T, id int) int {
+func (q *Quorum) DrawSnapshotOffset(t *rapid.T, id int) int {
 	if rapid.IntRange(0, 2).Draw(t, "has snapshot") > 0 {
 		return 0
 	}
@@ -69,18 +69,18 @@ func (q *Quorum) Snapshot(t *rapid.T, id int) int {
 func (q *Quorum) Disk(id, startOffset int) *lab.Node {
 	node := q.Nodes[id]
 	dir := lab.NewNode(int32(id))
-	dir.Directory = directoryID(int32(id)).String()
+	dir.DirectoryID = directoryID(int32(id)).String()
 	if node.Replaced {
-		dir.Directory = directoryID(int32(id + replacedDiskShift)).String()
+		dir.DirectoryID = directoryID(int32(id + replacedDiskShift)).String()
 	}
-	dir.Quorum = q.quorumState(node)
+	dir.QuorumState = q.quorumState(node)
 
 	// Every node has the bootstrap snapshot at offset 0.
 	dir.SnapshotOf(snapshotRecords(nil), 0, 0, q.snapshotControls(nil)...)
 	if startOffset > 0 {
 		covered := node.Log[:startOffset]
 		dir.SnapshotOf(snapshotRecords(covered), int64(startOffset), lastEpoch(covered), q.snapshotControls(covered)...)
-		dir.From(int64(startOffset))
+		dir.StartAt(int64(startOffset))
 	}
 
 	q.appendLog(dir, node.Log, startOffset)
@@ -90,10 +90,10 @@ func (q *Quorum) Disk(id, startOffset int) *lab.Node {
 // quorumState returns the contents of a node's quorum-state file.
 func (q *Quorum) quorumState(node *Node) string {
 	state := metalog.Quorum{LeaderID: noNode, LeaderEpoch: node.Epoch, VotedID: int32(node.Voted), DataVersion: 1}
-	if !q.InLog {
+	if !q.Dynamic {
 		// Only the format of a static quorum lists the voters.
 		state.DataVersion = 0
-		state.Voters = q.First.IDs()
+		state.Voters = q.InitialVoters.IDs()
 	}
 	return string(state.Marshal())
 }
@@ -109,7 +109,7 @@ func (q *Quorum) appendLog(dir *lab.Node, log []Entry, startOffset int) {
 		// Two leaders never write an offset in the same millisecond, not even a leader that
 		// has forgotten an earlier term in the same epoch. A delay that depends on the log
 		// up to the election gives each term its own timestamps.
-		dir.Late = int64(crc32.ChecksumIEEE(fmt.Append(nil, log[:epochStart+1])) % 1000)
+		dir.DelayMillis = int64(crc32.ChecksumIEEE(fmt.Append(nil, log[:epochStart+1])) % 1000)
 		if offset < startOffset {
 			continue
 		}
@@ -151,7 +151,7 @@ func snapshotRecords(log []Entry) []metadata.Record {
 // snapshotControls returns the control records that describe the voters in a snapshot of
 // log. A static quorum has none.
 func (q *Quorum) snapshotControls(log []Entry) []metadata.Control {
-	if !q.InLog {
+	if !q.Dynamic {
 		return nil
 	}
 	voters, _ := q.VotersOf(log)

@@ -1,7 +1,7 @@
 // Package raft is a small model of Kafka's Raft protocol for property-based tests.
 //
 // A test creates a [Quorum] and calls [Quorum.Run], which makes the nodes hold elections,
-// fetch, truncate and change the voter set at random. [Quorum.Spoil] then damages disks
+// fetch, truncate and change the voter set at random. [Quorum.DamageDisks] then damages disks
 // or rolls them back, and [Quorum.Disks] converts the nodes' state to real log
 // directories. The model records what was committed, so a test can check the conclusions
 // that kraftctl draws from those directories against the truth.
@@ -77,15 +77,15 @@ func (n *Node) enterEpoch(epoch int32) {
 type Quorum struct {
 	// Nodes is indexed by node ID.
 	Nodes []*Node
-	// First is the initial voter set.
-	First Set
-	// InLog reports that the quorum is dynamic, so records can change the voter set.
-	InLog bool
+	// InitialVoters is the initial voter set.
+	InitialVoters Set
+	// Dynamic reports that the quorum is dynamic, so records can change the voter set.
+	Dynamic bool
 	// Committed holds the logs that leaders have committed. There is more than one only
 	// if a voter has lost data.
 	Committed [][]Entry
-	// Forgot holds the nodes whose disks were damaged or rolled back.
-	Forgot Set
+	// LostData holds the nodes whose disks were damaged or rolled back.
+	LostData Set
 
 	// acked holds, for each term, the highest end offset that each node has reached.
 	acked map[term]map[int]int
@@ -100,7 +100,7 @@ type term struct {
 // New returns a quorum with empty logs. Nodes 0 to voters-1 are the initial voters, and
 // the observers have the following IDs.
 func New(voters, observers int, dynamic bool) *Quorum {
-	q := &Quorum{First: 1<<voters - 1, InLog: dynamic, acked: map[term]map[int]int{}}
+	q := &Quorum{InitialVoters: 1<<voters - 1, Dynamic: dynamic, acked: map[term]map[int]int{}}
 	for range voters + observers {
 		q.Nodes = append(q.Nodes, &Node{Voted: noNode, leader: noNode})
 	}
@@ -123,9 +123,9 @@ func commonPrefixLength(a, b []Entry) int {
 	return n
 }
 
-// Further reports whether log a is more up to date than log b by the rule that voters
+// IsMoreUpToDate reports whether log a is more up to date than log b by the rule that voters
 // apply: the later last epoch wins, and then the longer log.
-func Further(a, b []Entry) bool {
+func IsMoreUpToDate(a, b []Entry) bool {
 	if lastEpoch(a) != lastEpoch(b) {
 		return lastEpoch(a) > lastEpoch(b)
 	}
@@ -149,12 +149,12 @@ func (q *Quorum) VotersOf(log []Entry) (voters Set, offset int) {
 			return entry.Voters, i
 		}
 	}
-	return q.First, -1
+	return q.InitialVoters, -1
 }
 
-// Chosen returns a copy of the committed log, or nil if nothing was committed. If data
+// CommittedLog returns a copy of the committed log, or nil if nothing was committed. If data
 // loss has led to several committed logs, it returns the longest.
-func (q *Quorum) Chosen() []Entry {
+func (q *Quorum) CommittedLog() []Entry {
 	var longest []Entry
 	for _, log := range q.Committed {
 		if len(log) > len(longest) {
@@ -200,7 +200,7 @@ func (q *Quorum) holdElection(candidateID int, reachable []bool) {
 		}
 
 		canVote := voter.leader == noNode && (voter.Voted == noNode || voter.Voted == candidateID)
-		if canVote && !Further(voter.Log, candidate.Log) {
+		if canVote && !IsMoreUpToDate(voter.Log, candidate.Log) {
 			voter.Voted = candidateID
 			granted |= 1 << id
 		}
@@ -222,7 +222,7 @@ func (q *Quorum) appendEntry(leaderID int, entry Entry) {
 
 // toggleVoter makes a leader add nodeID to the voter set or remove it, if Raft allows that.
 func (q *Quorum) toggleVoter(leaderID, nodeID int) {
-	if !q.InLog || !q.isLeader(leaderID) {
+	if !q.Dynamic || !q.isLeader(leaderID) {
 		return
 	}
 
@@ -314,7 +314,7 @@ func (q *Quorum) recordCommitted(t *rapid.T, log []Entry) {
 		}
 	}
 
-	if len(q.Committed) > 0 && q.Forgot == 0 {
+	if len(q.Committed) > 0 && q.LostData == 0 {
 		t.Fatalf("the model is not Raft: %v was committed, then %v", q.Committed, log)
 	}
 	q.Committed = append(q.Committed, slices.Clone(log))

@@ -131,7 +131,7 @@ func writeReplica(dir string, topicID clusterid.ID, segments int) error {
 	timeIndex = binary.BigEndian.AppendUint32(timeIndex, 0)
 
 	for offset := range int64(segments) {
-		batches := metalog.Batches{Next: offset}
+		batches := metalog.BatchBuilder{Next: offset}
 		batches.Values(startMillis, []byte("x"))
 
 		stem := fmt.Sprintf("%020d", offset)

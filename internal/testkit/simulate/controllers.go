@@ -22,11 +22,11 @@ const controllerEndpointType = 2
 // Replica is a controller or broker that replicates the metadata log.
 type Replica struct {
 	ID int32
-	// Disk is the directory ID. It is zero in a static quorum.
-	Disk [16]byte
-	// Behind is the replica's lag, both in milliseconds and in records. It is -1 if the
+	// DirectoryID is the directory ID. It is zero in a static quorum.
+	DirectoryID [16]byte
+	// Lag is the replica's lag, both in milliseconds and in records. It is -1 if the
 	// replica has never fetched from the leader.
-	Behind int64
+	Lag int64
 	// Host and Port are the endpoint of a voter.
 	Host string
 	Port uint16
@@ -44,8 +44,8 @@ type Controllers struct {
 	// Brokers are the IDs of the unfenced brokers. If it is nil, [Controllers.Serve]
 	// imitates a controller listener, and otherwise a broker listener.
 	Brokers []int32
-	// Level is the highest metadata.version that the server supports, or 0 if unspecified.
-	Level int16
+	// MaxMetadataVersion is the highest metadata.version that the server supports, or 0 if unspecified.
+	MaxMetadataVersion int16
 	// Silent drops DescribeQuorum requests, like a broker with no leader to forward them to.
 	Silent bool
 	// Denied rejects DescribeQuorum requests as unauthorized.
@@ -92,7 +92,7 @@ func (c *Controllers) ServeAs(t testing.TB, isBroker bool) (address string) {
 
 	feature := kmsg.NewApiVersionsResponseSupportedFeature()
 	feature.Name = "metadata.version"
-	feature.MaxVersion = c.Level
+	feature.MaxVersion = c.MaxMetadataVersion
 	versions := server.apiVersions()
 	versions.FinalizedFeaturesEpoch = leaderEndOffset
 	versions.SupportedFeatures = append(versions.SupportedFeatures, feature)
@@ -163,12 +163,12 @@ func replicaStates(replicas []Replica) []kmsg.DescribeQuorumResponseTopicPartiti
 	for _, replica := range replicas {
 		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 		state.ReplicaID = replica.ID
-		state.ReplicaDirectoryID = replica.Disk
+		state.ReplicaDirectoryID = replica.DirectoryID
 		state.LogEndOffset = -1
-		if replica.Behind >= 0 {
+		if replica.Lag >= 0 {
 			state.LastFetchTimestamp = now
-			state.LastCaughtUpTimestamp = now - replica.Behind
-			state.LogEndOffset = leaderEndOffset - replica.Behind
+			state.LastCaughtUpTimestamp = now - replica.Lag
+			state.LogEndOffset = leaderEndOffset - replica.Lag
 		}
 		states = append(states, state)
 	}
@@ -214,14 +214,14 @@ func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
 
 // isStatic reports whether the voters are fixed by the configuration.
 func (c *Controllers) isStatic() bool {
-	return c.Voters[0].Disk == [16]byte{}
+	return c.Voters[0].DirectoryID == [16]byte{}
 }
 
 // updateFeatures treats every request as an upgrade to a dynamic quorum, which assigns
 // directory IDs to the voters.
 func (c *Controllers) updateFeatures(kmsg.Request) kmsg.Response {
 	for i := range c.Voters {
-		c.Voters[i].Disk = [16]byte{'a' + byte(i)}
+		c.Voters[i].DirectoryID = [16]byte{'a' + byte(i)}
 	}
 	return kmsg.NewPtrUpdateFeaturesResponse()
 }
@@ -288,7 +288,7 @@ func (c *Controllers) unregisterController(request kmsg.Request) kmsg.Response {
 }
 
 func indexOfReplica(replicas []Replica, id int32, directoryID [16]byte) int {
-	return slices.IndexFunc(replicas, func(r Replica) bool { return r.ID == id && r.Disk == directoryID })
+	return slices.IndexFunc(replicas, func(r Replica) bool { return r.ID == id && r.DirectoryID == directoryID })
 }
 
 // withoutIndex returns a copy of items without items[i]. Tests may share the original slice.

@@ -24,7 +24,7 @@ const (
 // batch with the embedded Batches and then calls writeBatch. After an error, which is
 // kept in err, further batches are dropped.
 type logWriter struct {
-	metalog.Batches
+	metalog.BatchBuilder
 
 	dir string
 	// singleSegment is the name, without extension, of the only segment. If it is empty,

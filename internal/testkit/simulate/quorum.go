@@ -16,8 +16,8 @@ import (
 // Quorum is a set of fake controllers that serve a metadata log as Kafka 4.3 does. Once a
 // controller is serving, access the fields only inside [Do].
 type Quorum struct {
-	// Committed is the high watermark.
-	Committed int64
+	// HighWatermark is the high watermark.
+	HighWatermark int64
 	// Leader is the leader's node ID, or -1 if there is no leader.
 	Leader int32
 	// Epoch is the current leader epoch.
@@ -25,8 +25,8 @@ type Quorum struct {
 	ClusterID string
 	// Host is the host that the controllers advertise. The default is their real address.
 	Host string
-	// Piece limits the snapshot bytes in one response. If it is 0, only the request does.
-	Piece int64
+	// MaxSnapshotChunk limits the snapshot bytes in one response. If it is 0, only the request does.
+	MaxSnapshotChunk int64
 	// Lie, if not nil, modifies each response before it is sent.
 	Lie Lie
 
@@ -69,7 +69,7 @@ func NewQuorum(fsys fs.FS, dir string) (*Quorum, error) {
 		if position == 0 && batch.BaseOffset > 0 {
 			q.startOffset = q.oldest.endOffset
 		}
-		q.Committed = batch.NextOffset()
+		q.HighWatermark = batch.NextOffset()
 		q.Epoch = batch.LeaderEpoch
 		position += batch.Size()
 	}
@@ -101,9 +101,9 @@ func (q *Quorum) loadFile(fsys fs.FS, name string) error {
 	return nil
 }
 
-// Keep makes the snapshot that ends at endOffset the only one that is served, and moves
+// KeepOnlySnapshot makes the snapshot that ends at endOffset the only one that is served, and moves
 // the log start offset there. A later call can select any other snapshot.
-func (q *Quorum) Keep(endOffset int64) {
+func (q *Quorum) KeepOnlySnapshot(endOffset int64) {
 	for id := range q.snapshots {
 		if id.endOffset == endOffset {
 			q.startOffset = endOffset
@@ -113,9 +113,9 @@ func (q *Quorum) Keep(endOffset int64) {
 	}
 }
 
-// Controller serves requests as the controller with the given node ID until the listener
+// ServeController serves requests as the controller with the given node ID until the listener
 // is closed.
-func (q *Quorum) Controller(id int32, listener net.Listener) {
+func (q *Quorum) ServeController(id int32, listener net.Listener) {
 	Do(func() { q.addresses[id] = listener.Addr().(*net.TCPAddr) })
 
 	handler := func(req kmsg.Request) kmsg.Response { return q.handle(id, req) }
@@ -158,7 +158,7 @@ func (q *Quorum) describeQuorum(id int32) kmsg.Response {
 	partition := kmsg.NewDescribeQuorumResponseTopicPartition()
 	partition.LeaderID = q.Leader
 	partition.LeaderEpoch = q.Epoch
-	partition.HighWatermark = q.Committed
+	partition.HighWatermark = q.HighWatermark
 	if id != q.Leader {
 		partition.ErrorCode = kerr.NotLeaderForPartition.Code
 	}
@@ -168,7 +168,7 @@ func (q *Quorum) describeQuorum(id int32) kmsg.Response {
 	for voterID, address := range q.addresses {
 		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 		state.ReplicaID = voterID
-		state.LogEndOffset = q.Committed
+		state.LogEndOffset = q.HighWatermark
 		state.LastFetchTimestamp = now
 		state.LastCaughtUpTimestamp = now
 		partition.CurrentVoters = append(partition.CurrentVoters, state)
@@ -223,7 +223,7 @@ func (q *Quorum) fetch(id int32, req *kmsg.FetchRequest) kmsg.Response {
 // does: with a snapshot ID, a diverging epoch or records.
 func (q *Quorum) fetchAsLeader(req kmsg.FetchRequestTopicPartition, maxBytes int) kmsg.FetchResponseTopicPartition {
 	resp := kmsg.NewFetchResponseTopicPartition()
-	resp.HighWatermark = q.Committed
+	resp.HighWatermark = q.HighWatermark
 	resp.LogStartOffset = q.startOffset
 
 	records, lastBatch := q.readLog(req.FetchOffset, maxBytes)
@@ -286,8 +286,8 @@ func (q *Quorum) fetchSnapshot(id int32, req *kmsg.FetchSnapshotRequest) kmsg.Re
 	}
 
 	length := min(int64(req.MaxBytes), size-requested.Position)
-	if q.Piece > 0 {
-		length = min(length, q.Piece)
+	if q.MaxSnapshotChunk > 0 {
+		length = min(length, q.MaxSnapshotChunk)
 	}
 
 	partition := kmsg.NewFetchSnapshotResponseTopicPartition()

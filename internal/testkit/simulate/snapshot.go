@@ -24,7 +24,7 @@ func (c *cluster) writeSnapshot() error {
 	}
 
 	out := bufio.NewWriterSize(file, writeBufferSize)
-	w := &snapshotWriter{out: out, batches: metalog.Batches{Epoch: c.log.Epoch}, timestamp: c.now}
+	w := &snapshotWriter{out: out, batches: metalog.BatchBuilder{Epoch: c.log.Epoch}, timestamp: c.now}
 	w.writeControl(&metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: c.now})
 	c.addState(w)
 	w.writeControl(&metadata.SnapshotFooterRecord{})
@@ -57,7 +57,7 @@ func (c *cluster) addState(w *snapshotWriter) {
 // snapshotWriter groups the records of a snapshot into batches and writes them to out.
 type snapshotWriter struct {
 	out       io.Writer
-	batches   metalog.Batches
+	batches   metalog.BatchBuilder
 	timestamp int64 // of all batches, in milliseconds since the Unix epoch
 
 	pending     [][]byte // the encoded records of the next batch

@@ -29,9 +29,9 @@ type Options struct {
 	SegmentSize int64
 	// Seed selects one of the possible logs.
 	Seed uint64
-	// Behind is the number of milliseconds by which the clock of each leader is behind
+	// ClockSkew is the number of milliseconds by which the clock of each leader is behind
 	// the clock of the previous leader.
-	Behind int64
+	ClockSkew int64
 	// Partitions is the approximate number of partitions throughout the log. If it is
 	// set, the cluster has 60 brokers, and the log has a snapshot at its start and another
 	// in the middle. Otherwise the cluster has 12 brokers and starts without topics, and
@@ -86,7 +86,7 @@ func newCluster(log *logWriter, opts Options) *cluster {
 		random:    rand.New(rand.NewPCG(opts.Seed, randomStream)),
 		log:       log,
 		now:       startMillis,
-		clockSkew: opts.Behind,
+		clockSkew: opts.ClockSkew,
 		maxTopics: smallClusterMaxTopics,
 		settings:  latestRecords{},
 	}

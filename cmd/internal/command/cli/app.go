@@ -28,10 +28,10 @@ type App struct {
 	// of the terminal, if there is one.
 	Width int
 
-	// GivesWay allows commands to change process-wide settings so that they do not compete
+	// OwnsProcess allows commands to change process-wide settings so that they do not compete
 	// with a Kafka node: the scheduling priority and the garbage collector's limits. The
 	// priority cannot be restored, so in-process tests leave the field false.
-	GivesWay bool
+	OwnsProcess bool
 
 	Output   string    // the value of --output
 	Progress *progress // nil unless standard error is a terminal

@@ -100,7 +100,7 @@ func (app *App) readClientFile(file clientFile) (remote.Settings, error) {
 	}
 
 	options := content.Options(release.Newest())
-	properties, err := config.Client(content.Text, options)
+	properties, err := config.ParseClientProperties(content.Text, options)
 	if err != nil {
 		return remote.Settings{}, err
 	}
@@ -143,7 +143,7 @@ func jvmOfProcess(process *collect.Process, authority fsx.Authority) config.JVM 
 	}
 
 	return process.JVM(func(name string) ([]byte, error) {
-		disk, err := fsx.As(process.User.Who("runs the Kafka process"))
+		disk, err := fsx.As(process.User.WithReason("runs the Kafka process"))
 		if err != nil {
 			return nil, err
 		}

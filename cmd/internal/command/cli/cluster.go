@@ -33,7 +33,7 @@ func RejectVolumeAddress(argument string) error {
 
 // ClusterOptions returns the connection options for an address. For a k8s:// address, the
 // servers are its controllers, and the first call opens their port-forwards. That call must
-// precede [App.EndInTime], and must not run concurrently with another.
+// precede [App.StartDeadline], and must not run concurrently with another.
 func (app *App) ClusterOptions(address string) (remote.Options, error) {
 	if !kube.IsAddress(address) {
 		servers, err := remote.ParseAddress(address)
@@ -156,7 +156,7 @@ func (app *App) Arguments(source string) string {
 			words = append(words, "--resolve", mapping)
 		}
 	}
-	return strings.Join(text.Each(words, text.ShellQuote), " ")
+	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
 }
 
 // OriginOf describes the quorum at an address for which [App.ClusterOptions] has succeeded.
@@ -171,14 +171,14 @@ func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
 	}
 
 	for _, voter := range status.Voters {
-		var fates []kube.PodFate
+		var fates []kube.PodExpectation
 		for _, server := range voter.Servers() {
-			fates = append(fates, workload.FateOf(server))
+			fates = append(fates, workload.ExpectationFor(server))
 		}
 		switch {
-		case slices.Contains(fates, kube.FateExpected):
+		case slices.Contains(fates, kube.PodExpected):
 			origin.Expected = append(origin.Expected, voter.ID)
-		case slices.Contains(fates, kube.FateScaledDown):
+		case slices.Contains(fates, kube.PodScaledDown):
 			origin.ScaledDown = append(origin.ScaledDown, voter.ID)
 		}
 	}

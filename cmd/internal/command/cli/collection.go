@@ -194,7 +194,7 @@ func (app *App) download(ctx context.Context, d *download, options transport.Opt
 // isInteractive reports whether the user can answer prompts on a terminal.
 func (app *App) isInteractive() bool {
 	in, isFile := app.In.(io.Writer)
-	return isFile && output.Terminal(in) && output.Terminal(app.rawErr)
+	return isFile && output.IsTerminal(in) && output.IsTerminal(app.rawErr)
 }
 
 // unpack opens and verifies the archive that d has received.
@@ -229,9 +229,9 @@ func (app *App) verifyArchive(src *source.Source) *openedArchive {
 		return opened
 	}
 
-	manifest, err := archive.Verify(src.Root, src.Shown)
+	manifest, err := archive.Verify(src.Root, src.DisplayPath)
 	if err == nil && manifest.Kind == archive.Collection {
-		opened.collection, err = collection.Read(src.Root, manifest, src.Shown)
+		opened.collection, err = collection.Read(src.Root, manifest, src.DisplayPath)
 	}
 	if err == nil && opened.collection != nil && app.replicaSpool != nil {
 		err = opened.collection.Spill(app.replicaSpool)
@@ -262,7 +262,7 @@ func (app *App) requireHosts(arguments []string) error {
 			failures = append(failures, err)
 		}
 	}
-	return Joined(failures)
+	return JoinErrors(failures)
 }
 
 // OpenCollection returns the target of an argument if it is an archive of kraftctl collect,
@@ -284,7 +284,7 @@ func OpenCollection(app *App, argument string) (*Target, error) {
 
 // CombineCollections returns the facts about the nodes of some collections. Unless a Kafka
 // version was detected on this machine, it uses one that was detected on a node.
-func CombineCollections(targets []*Target, detected whichkafka.Answer, overrides []config.Property) *collect.Cluster {
+func CombineCollections(targets []*Target, detected whichkafka.Result, overrides []config.Property) *collect.Cluster {
 	version := VersionFact(detected, nil, nil)
 	var nodes []collect.TransferredNode
 	for _, target := range targets {
@@ -297,7 +297,7 @@ func CombineCollections(targets []*Target, detected whichkafka.Answer, overrides
 		if message := target.Collection.LogError; message != "" {
 			node.Log = collect.NotKnown[*metalog.Log](collect.Reason{
 				Cause:   collect.LocalError,
-				Message: fmt.Sprintf("%s: cannot read the metadata log: %s", target.Src.Shown, message),
+				Message: fmt.Sprintf("%s: cannot read the metadata log: %s", target.Src.DisplayPath, message),
 			})
 		} else if len(target.Logs) > 0 {
 			node.Log.Value = target.Logs[0]

@@ -55,7 +55,7 @@ func (app *App) ReadNodeConfigs(names []string) ([]*Configuration, error) {
 		if err != nil {
 			return nil, err
 		}
-		if filepath.Base(name) == metaprops.Name || !config.OfNode(file.Text) {
+		if filepath.Base(name) == metaprops.Name || !config.IsNodeConfig(file.Text) {
 			return nil, UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", name),
 				"pass the node's server.properties or its log directory")
 		}
@@ -151,16 +151,19 @@ func UnreadableConfig(err error) error {
 func rejectedConfigError(file string, version release.Release, verdict *config.Verdict) error {
 	problem := verdict.Refusal
 	err := fmt.Errorf("%s: Kafka %s rejects this configuration: %s",
-		Located(file, problem.Pos.Line), version, problem.Message)
+		FormatPosition(file, problem.Pos.Line), version, problem.Message)
 
 	var details []string
 	for _, other := range verdict.Problems[1:] {
-		details = append(details, fmt.Sprintf("another error in %s: %s", Located(file, other.Pos.Line), other.Message))
+		details = append(
+			details,
+			fmt.Sprintf("another error in %s: %s", FormatPosition(file, other.Pos.Line), other.Message),
+		)
 	}
 	return &ExitError{Code: ExitUsage, Err: &ConfigError{err}, Details: details, Hint: problem.Hint}
 }
 
-// Located formats a position as FILE:LINE, or as FILE if line is 0.
-func Located(file string, line int) string {
+// FormatPosition formats a position as FILE:LINE, or as FILE if line is 0.
+func FormatPosition(file string, line int) string {
 	return finding.Place{File: file, Line: line}.String()
 }

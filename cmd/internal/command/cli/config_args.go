@@ -65,10 +65,10 @@ func SplitConfigs(args []string) (paths, configs []string, err error) {
 	return paths, configs, nil
 }
 
-// OneConfig is [SplitConfigs] for a command that accepts at most one configuration file.
-// On entry, *file is the value of --config. If args contain a configuration file, OneConfig
+// ExtractConfig is [SplitConfigs] for a command that accepts at most one configuration file.
+// On entry, *file is the value of --config. If args contain a configuration file, ExtractConfig
 // stores it in *file. It returns the remaining arguments.
-func OneConfig(args []string, file *string) ([]string, error) {
+func ExtractConfig(args []string, file *string) ([]string, error) {
 	paths, configs, err := SplitConfigs(args)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func OneConfig(args []string, file *string) ([]string, error) {
 		configs = append([]string{*file}, configs...)
 	}
 	if len(configs) > 1 {
-		return nil, GivenTwice(configs)
+		return nil, MultipleConfigsError(configs)
 	}
 	if len(configs) == 1 {
 		*file = configs[0]
@@ -86,9 +86,9 @@ func OneConfig(args []string, file *string) ([]string, error) {
 	return paths, nil
 }
 
-// GivenTwice returns the usage error for two or more configuration files where only one
+// MultipleConfigsError returns the usage error for two or more configuration files where only one
 // is allowed.
-func GivenTwice(configs []string) error {
+func MultipleConfigsError(configs []string) error {
 	return UsageError(fmt.Errorf("expected one configuration file, but got %s and %s", configs[0], configs[1]),
 		"specify only one configuration file")
 }

@@ -38,7 +38,7 @@ func (o *ConfigOptions) Register(cmd *cobra.Command) {
 		case len(args) == 0:
 			return nil
 		case o.File != "":
-			return GivenTwice([]string{o.File, args[0]})
+			return MultipleConfigsError([]string{o.File, args[0]})
 		}
 		return cmd.Flags().Set("config", args[0])
 	}
@@ -71,7 +71,7 @@ func (o *ConfigOptions) Node(app *App, version release.Release) (*config.Node, e
 
 	verdict := file.Check(version, overrides...)
 	for _, reference := range verdict.Unresolved {
-		if format.Reads(reference.Key) {
+		if format.DependsOnKey(reference.Key) {
 			return nil, o.UnresolvedError(reference)
 		}
 		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n",
@@ -130,7 +130,7 @@ func (o *ConfigOptions) UnresolvedError(reference config.Unresolved) error {
 
 func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
 	return fmt.Errorf("%s: cannot resolve %s in %s: %s",
-		Located(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
+		FormatPosition(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
 }
 
 // Overrides holds the values of the --set flag, which corresponds to --override of

@@ -21,7 +21,7 @@ type remoteFlags struct {
 
 	resolve []string      // --resolve, each as HOST:PORT=ADDRESS:PORT
 	timeout time.Duration // --timeout
-	until   time.Time     // the deadline for all requests; zero until EndInTime is called
+	until   time.Time     // the deadline for all requests; zero until StartDeadline is called
 }
 
 // RegisterRemote adds the flags that [App.Connect] uses to reach a running cluster.
@@ -39,15 +39,15 @@ func (app *App) RegisterRemote(flags *pflag.FlagSet) {
 // CommandConfig returns the value of --command-config.
 func (app *App) CommandConfig() string { return app.remote.config }
 
-// EndInTime starts a deadline: all requests of clients that are created from now on must
+// StartDeadline starts a deadline: all requests of clients that are created from now on must
 // complete within a single --timeout.
-func (app *App) EndInTime() {
+func (app *App) StartDeadline() {
 	app.remote.until = app.Now().Add(cmp.Or(app.remote.timeout, remote.DefaultTimeout))
 }
 
-// Half returns a copy of app whose deadline is half of the time that remains until the
-// deadline of [App.EndInTime].
-func (app *App) Half() *App {
+// WithHalfDeadline returns a copy of app whose deadline is half of the time that remains until the
+// deadline of [App.StartDeadline].
+func (app *App) WithHalfDeadline() *App {
 	remaining := app.remote.until.Sub(app.Now())
 	half := (remaining / 2).Round(100 * time.Millisecond)
 

@@ -47,9 +47,9 @@ func Verdict(err error, ok bool) error {
 	return err
 }
 
-// Joined combines errs into one error with the highest exit code and the last hint. It
+// JoinErrors combines errs into one error with the highest exit code and the last hint. It
 // returns nil if errs is empty.
-func Joined(errs []error) error {
+func JoinErrors(errs []error) error {
 	if len(errs) == 0 {
 		return nil
 	}

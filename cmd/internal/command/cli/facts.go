@@ -18,7 +18,7 @@ import (
 // VersionFact returns a detected Kafka version as an observed fact. If none was detected, it
 // assumes the newest version that accepts all of the files, or else the newest version.
 func VersionFact(
-	answer whichkafka.Answer, files []*Configuration, overrides []config.Property,
+	answer whichkafka.Result, files []*Configuration, overrides []config.Property,
 ) collect.Fact[release.Release] {
 	if answer.Guess == "" {
 		return collect.Observe(answer.Release)
@@ -50,7 +50,7 @@ func (app *App) UsesJAASFile() collect.Fact[bool] {
 // ClassPath returns the class path of the Kafka installation that a configuration file
 // belongs to, or that the environment points to.
 func (app *App) ClassPath(configFile string, version release.Release) collect.Fact[[]string] {
-	question := whichkafka.Question{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
+	question := whichkafka.Sources{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
 	if entries := question.ClassPath(version); entries != nil {
 		return collect.Observe(entries)
 	}
@@ -63,5 +63,5 @@ func (app *App) ClassPath(configFile string, version release.Release) collect.Fa
 
 // ClusterState implements [collect.Connector].
 func (app *App) ClusterState(controllers remote.Options) (*image.Image, error) {
-	return StateOf(app, controllers)
+	return FetchState(app, controllers)
 }

@@ -16,9 +16,9 @@ import (
 )
 
 // Value is a [pflag.Value] that is parsed by a function. Unlike the value of a pflag Func
-// flag, it remembers its text, so that [Retyped] can reproduce the command line.
+// flag, it remembers its text, so that [CommandLine] can reproduce the command line.
 type Value struct {
-	Words []string // the valid values if the flag is an enumeration; otherwise nil
+	Choices []string // the valid values if the flag is an enumeration; otherwise nil
 
 	text  string
 	parse func(value string) error
@@ -61,7 +61,7 @@ func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage str
 	}
 
 	*into = choices[0]
-	cmd.Flags().VarP(&Value{Words: choices, text: choices[0], parse: parse}, name, shorthand, usage)
+	cmd.Flags().VarP(&Value{Choices: choices, text: choices[0], parse: parse}, name, shorthand, usage)
 }
 
 // RegisterClusterID adds the --cluster-id flag of commands that can clone a cluster. It
@@ -106,16 +106,16 @@ func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
 	flags.Lookup(name).DefValue = "0" // pflag omits a zero default from the help
 }
 
-// Retyped reconstructs the shell-quoted command line of cmd for use in a hint. It masks
+// CommandLine reconstructs the shell-quoted command line of cmd for use in a hint. It masks
 // SCRAM credentials, and omits the flags named in without.
-func Retyped(cmd *cobra.Command, args []string, without ...string) string {
+func CommandLine(cmd *cobra.Command, args []string, without ...string) string {
 	words := append(strings.Fields(cmd.CommandPath()), args...)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(without, f.Name) {
 			words = append(words, flagWords(f)...)
 		}
 	})
-	return strings.Join(text.Each(words, text.ShellQuote), " ")
+	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
 }
 
 // flagWords returns the command-line words that set f to its current value.

@@ -23,12 +23,12 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 			release.Oldest(), release.Newest()))
 }
 
-// Which detects the Kafka version from the sources in q, the environment, and the kraftctl
+// DetectKafkaVersion detects the Kafka version from the sources in q, the environment, and the kraftctl
 // settings file in the working directory.
-func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
+func (app *App) DetectKafkaVersion(q whichkafka.Sources) (whichkafka.Result, error) {
 	settings, err := LoadSettings("")
 	if err != nil {
-		return whichkafka.Answer{}, err
+		return whichkafka.Result{}, err
 	}
 
 	q.LookupEnv = app.LookupEnv
@@ -41,15 +41,15 @@ func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
 	return answer, UsageError(err, "")
 }
 
-// OrNewest takes the results of [App.Which] for a command that can fall back to the newest
+// OrNewest takes the results of [App.DetectKafkaVersion] for a command that can fall back to the newest
 // version. It prints a note if the version was not detected.
-func (app *App) OrNewest(answer whichkafka.Answer, err error) (release.Release, error) {
+func (app *App) OrNewest(answer whichkafka.Result, err error) (release.Release, error) {
 	app.NoteAssumedVersion(answer)
 	return answer.Release, err
 }
 
 // NoteAssumedVersion tells the user if the Kafka version is only a guess.
-func (app *App) NoteAssumedVersion(answer whichkafka.Answer) {
+func (app *App) NoteAssumedVersion(answer whichkafka.Result) {
 	if answer.Guess != "" {
 		fmt.Fprintf(app.Err, "kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
 			answer.Guess, answer.Release)
@@ -59,13 +59,13 @@ func (app *App) NoteAssumedVersion(answer whichkafka.Answer) {
 // KafkaRelease detects the Kafka version, and falls back to the newest with a note. flag is
 // the value of --kafka-version, and paths are files that may belong to a Kafka installation.
 func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, error) {
-	return app.OrNewest(app.Which(whichkafka.Question{Flag: flag, Paths: paths}))
+	return app.OrNewest(app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths}))
 }
 
 // ReleaseOr is like [App.KafkaRelease], but silently falls back to otherwise. It is for
 // commands whose help states the default version.
 func (app *App) ReleaseOr(flag string, otherwise release.Release, configs ...string) (release.Release, error) {
-	answer, err := app.Which(whichkafka.Question{Flag: flag, Paths: configs})
+	answer, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: configs})
 	if answer.Guess != "" {
 		return otherwise, nil
 	}

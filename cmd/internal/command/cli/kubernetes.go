@@ -83,7 +83,7 @@ func (app *App) RefreshWorkload(address kube.Address) (*kube.Workload, error) {
 
 // logCommand logs the command line of a child process for --verbose.
 func (app *App) logCommand(words []string) {
-	app.verbose.printf("running %s", strings.Join(text.Each(words, text.ShellQuote), " "))
+	app.verbose.printf("running %s", strings.Join(text.FormatEach(words, text.ShellQuote), " "))
 }
 
 // findMember returns the node of a pod's address. It prefers the workloads that have already
@@ -105,7 +105,7 @@ func (app *App) findMember(podAddress string) (*kube.Member, error) {
 
 // PodAddresses returns the address of each member of a workload.
 func PodAddresses(workload *kube.Workload) []string {
-	return text.Each(workload.Members, func(member *kube.Member) string { return member.Address.String() })
+	return text.FormatEach(workload.Members, func(member *kube.Member) string { return member.Address.String() })
 }
 
 // LimitHelperStart sets how long to wait for a helper container, for a command that is still

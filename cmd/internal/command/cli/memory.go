@@ -64,5 +64,5 @@ func (app *App) CollectLessOften() (stop func()) {
 // controlsMemory reports whether the command may change the garbage collector's settings.
 func (app *App) controlsMemory() bool {
 	limit, _ := app.LookupEnv("GOMEMLIMIT")
-	return limit == "" && app.GivesWay
+	return limit == "" && app.OwnsProcess
 }

@@ -25,12 +25,12 @@ const (
 // RegisterOutput adds the --output flag with the formats text, JSON and YAML, followed by
 // any others that the command supports.
 func (app *App) RegisterOutput(cmd *cobra.Command, others ...string) {
-	app.RegisterForms(cmd, append([]string{OutputText, OutputJSON, OutputYAML}, others...)...)
+	app.RegisterFormats(cmd, append([]string{OutputText, OutputJSON, OutputYAML}, others...)...)
 }
 
-// RegisterForms adds the --output flag with exactly the given formats. The first format is
+// RegisterFormats adds the --output flag with exactly the given formats. The first format is
 // the default.
-func (app *App) RegisterForms(cmd *cobra.Command, forms ...string) {
+func (app *App) RegisterFormats(cmd *cobra.Command, forms ...string) {
 	RegisterChoice(cmd, &app.Output, "output", "o", "output `format`: "+text.Or(forms), forms...)
 }
 
@@ -58,10 +58,10 @@ func (app *App) PrintSafely() (flush func()) {
 	}
 }
 
-// Data returns standard output without the escaping of [App.PrintSafely], for data that
+// RawOut returns standard output without the escaping of [App.PrintSafely], for data that
 // another program parses. Output to a terminal is still escaped.
-func (app *App) Data() io.Writer {
-	if safe, ok := app.Out.(*output.SafeWriter); ok && !output.Terminal(safe) {
+func (app *App) RawOut() io.Writer {
+	if safe, ok := app.Out.(*output.SafeWriter); ok && !output.IsTerminal(safe) {
 		return safe.Out
 	}
 	return app.Out

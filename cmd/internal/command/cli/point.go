@@ -154,9 +154,9 @@ func narrowTo(r *metalog.Range, p Point) {
 	setEnd(r, p)
 }
 
-// UpTo returns args without their @POINT suffixes, and makes r end at those points. If
+// ApplyEndPoints returns args without their @POINT suffixes, and makes r end at those points. If
 // there are several offsets or several times, the last one applies.
-func UpTo(app *App, r *metalog.Range, args []string) ([]string, error) {
+func ApplyEndPoints(app *App, r *metalog.Range, args []string) ([]string, error) {
 	paths := make([]string, len(args))
 	for i, arg := range args {
 		path, point := SplitPoint(arg)

@@ -54,14 +54,14 @@ func startProgress(out io.Writer, ownsTerminal func() bool) *progress {
 // showProgress makes the app show progress if standard error is a terminal that can erase a line.
 func (app *App) showProgress() {
 	terminal, isFile := app.Err.(*os.File)
-	if name, _ := app.LookupEnv("TERM"); name == "dumb" || !isFile || !output.Terminal(terminal) {
+	if name, _ := app.LookupEnv("TERM"); name == "dumb" || !isFile || !output.IsTerminal(terminal) {
 		return
 	}
 
 	fd := terminal.Fd()
 	app.Progress = startProgress(terminal, func() bool { return isLineMode(fd) })
 	for _, stream := range []*io.Writer{&app.Out, &app.Err} {
-		if file, ok := (*stream).(*os.File); ok && output.Terminal(file) {
+		if file, ok := (*stream).(*os.File); ok && output.IsTerminal(file) {
 			*stream = progressTerminal{file: file, p: app.Progress}
 		}
 	}

@@ -31,7 +31,7 @@ func openSource(app *App, path, hint string) (*source.Source, error) {
 		}
 		src, err := openClusterSource(app, options)
 		if err == nil && options.Dial != nil {
-			src.Shown = path // the leader's own address is of no use on this machine
+			src.DisplayPath = path // the leader's own address is of no use on this machine
 		}
 		return src, app.suggestVolume(path, err)
 	}
@@ -57,7 +57,7 @@ func openSource(app *App, path, hint string) (*source.Source, error) {
 	}
 
 	// A Kafka node may be running on this machine, and must not be starved.
-	if app.GivesWay {
+	if app.OwnsProcess {
 		if !collectsLessOften.Load() {
 			debug.SetGCPercent(readingGCPercent)
 		}
@@ -99,7 +99,7 @@ func OpenArchive(app *App, path string) (*archive.Archive, error) {
 		const hint = "specify an archive created by 'kraftctl backup' or 'kraftctl inspect bundle'"
 		return nil, explainOpenError(path, err, hint)
 	}
-	return archive.Of(src)
+	return archive.FromSource(src)
 }
 
 // SpillReplicas keeps the replica lists of collections that are opened from now on out of
@@ -120,7 +120,7 @@ func openClusterSource(app *App, o remote.Options) (*source.Source, error) {
 		return nil, errors.Join(err, view.Close())
 	}
 	app.closeWithScope(view)
-	return source.Of(view, view.Name, view), nil
+	return source.FromFS(view, view.Name, view), nil
 }
 
 // OpenCluster opens the metadata log of a running cluster's leader.
@@ -140,8 +140,8 @@ func OpenCluster(app *App, o remote.Options) (*metalog.Log, error) {
 	return target.Logs[0], nil
 }
 
-// StateOf fetches the current metadata of a running cluster, and closes the connections.
-func StateOf(app *App, controllers remote.Options) (*image.Image, error) {
+// FetchState fetches the current metadata of a running cluster, and closes the connections.
+func FetchState(app *App, controllers remote.Options) (*image.Image, error) {
 	app, end := app.Scope()
 	defer end()
 	log, err := OpenCluster(app, controllers)

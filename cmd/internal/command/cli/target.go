@@ -58,7 +58,7 @@ func OpenTargets(app *App, paths []string) (*Targets, error) {
 // OpenMetadata is like [OpenTargets], but keeps every log directory of a node that contains
 // metadata, even if that is only bootstrap.checkpoint.
 func OpenMetadata(app *App, paths []string) (*Targets, error) {
-	isMetadata := func(log *metalog.Log) bool { return !log.OfTopic && log.LogDir().HasMetadata() }
+	isMetadata := func(log *metalog.Log) bool { return !log.IsTopic && log.LogDir().HasMetadata() }
 	return openTargets(app, paths, isMetadata, noMetadataMessage, metadataHint)
 }
 
@@ -90,7 +90,7 @@ func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missi
 
 		target.Logs = slices.DeleteFunc(target.Logs, func(log *metalog.Log) bool { return !wanted(log) })
 		if target.File == "" && len(target.Logs) == 0 {
-			return t, UsageError(fmt.Errorf("%s: %s", target.Src.Shown, missing), hint)
+			return t, UsageError(fmt.Errorf("%s: %s", target.Src.DisplayPath, missing), hint)
 		}
 		t.List = append(t.List, target)
 	}
@@ -127,7 +127,7 @@ func OpenTarget(app *App, path, hint string) (Target, error) {
 // is empty.
 func findLogs(app *App, src *source.Source, point string) (Target, error) {
 	target := Target{Src: src, Earlier: point != ""}
-	dirs, err := metalog.Find(src.FS, src.Dir, src.Shown)
+	dirs, err := metalog.Find(src.FS, src.Dir, src.DisplayPath)
 	if target.Earlier && err == nil {
 		dirs, err = rewindSource(app, src, dirs, point)
 	}
@@ -158,8 +158,8 @@ func rewindSource(app *App, src *source.Source, dirs []metalog.LogDir, point str
 		src.FS = earlier
 	}
 
-	src.Shown += "@" + point
-	return metalog.Find(src.FS, src.Dir, src.Shown)
+	src.DisplayPath += "@" + point
+	return metalog.Find(src.FS, src.Dir, src.DisplayPath)
 }
 
 // Rewind replaces log, which belongs to the target t.List[index], with a view of the log as it
@@ -174,7 +174,7 @@ func (t *Targets) Rewind(index int, log *metalog.Log, offset int64) error {
 	target.Src.FS = earlier
 	target.Earlier = true
 
-	dirs, err := metalog.Find(target.Src.FS, target.Src.Dir, target.Src.Shown)
+	dirs, err := metalog.Find(target.Src.FS, target.Src.Dir, target.Src.DisplayPath)
 	for _, dir := range dirs {
 		if dir.Log.Dir == log.Dir {
 			target.Logs[slices.Index(target.Logs, log)] = dir.Log

@@ -36,9 +36,9 @@ func Nearest(word string, names []string) string {
 	return best
 }
 
-// ForCommands is the RunE function of a command that only groups subcommands. It prints the
+// RunGroup is the RunE function of a command that only groups subcommands. It prints the
 // help, or reports an unknown subcommand.
-func ForCommands(cmd *cobra.Command, args []string) error {
+func RunGroup(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 || args[0] == "help" {
 		return cmd.Help()
 	}
@@ -95,9 +95,9 @@ func SeeHelp(cmd *cobra.Command) string {
 // the flag names and the violated constraint.
 var flagGroupPattern = text.LazyRegexp(`\[([\w -]+)\] (is required|were all set)$`)
 
-// InPlainWords converts an error from cobra or pflag to a usage error with a hint. It
+// ExplainFlagError converts an error from cobra or pflag to a usage error with a hint. It
 // returns nil and any [ExitError] unchanged.
-func InPlainWords(cmd *cobra.Command, err error) error {
+func ExplainFlagError(cmd *cobra.Command, err error) error {
 	if _, hasCode := errors.AsType[*ExitError](err); err == nil || hasCode {
 		return err
 	}

@@ -80,7 +80,7 @@ func (app *App) logDial(server, address string, err error) {
 }
 
 // FindKafkaVersion answers a question about the Kafka version, and logs the source of the answer.
-func (app *App) FindKafkaVersion(q whichkafka.Question) (whichkafka.Answer, error) {
+func (app *App) FindKafkaVersion(q whichkafka.Sources) (whichkafka.Result, error) {
 	answer, err := q.Find()
 	switch {
 	case err != nil: // the command reports the error

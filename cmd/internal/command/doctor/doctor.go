@@ -120,7 +120,7 @@ func (o *options) run(app *cli.App, args []string) error {
 
 	var combined []*collect.Cluster
 	if len(collected.targets)+len(workloads.pods) > 0 {
-		detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion})
+		detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion})
 		if err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (o *options) run(app *cli.App, args []string) error {
 	}
 
 	defer app.CollectLessOften()() // most allocations are the metadata, which stays in use
-	app.EndInTime()
+	app.StartDeadline()
 
 	survey := collect.NewSurvey(request)
 	preferLiveMetadata(app, survey.Clusters)
@@ -165,7 +165,7 @@ func (o *options) newRequest(
 		UsesJAASFile: app.UsesJAASFile(),
 		Now:          app.Now,
 		Connector:    app,
-		HalfTime:     func() collect.Connector { return app.Half() },
+		HalfTime:     func() collect.Connector { return app.WithHalfDeadline() },
 		OptionsOf:    app.ClusterOptions,
 		OriginOf:     app.OriginOf,
 		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
@@ -209,7 +209,9 @@ func (o *options) newRequest(
 	if err != nil {
 		return request, err
 	}
-	detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion, Paths: targets.InstallationPaths()})
+	detected, err := app.DetectKafkaVersion(
+		whichkafka.Sources{Flag: o.kafkaVersion, Paths: targets.InstallationPaths()},
+	)
 	if err != nil {
 		return request, err
 	}
@@ -252,7 +254,7 @@ func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Confi
 			return file, process, err
 		}
 
-		user, err := fsx.As(process.User.Who("runs the Kafka process"))
+		user, err := fsx.As(process.User.WithReason("runs the Kafka process"))
 		if err != nil {
 			return nil, nil, err
 		}

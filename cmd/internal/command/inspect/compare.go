@@ -56,7 +56,7 @@ Exit codes:
 }
 
 func runCompare(app *cli.App, args []string, opts compare.Options) error {
-	paths, nodes := Owners(args)
+	paths, nodes := SplitNodeIDs(args)
 	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	rest := all
 	for _, target := range t.List {
 		for _, c := range rest[:len(target.Logs)] {
-			c.Backup = c.Backup && (target.Earlier || !cli.IsHost(target.Src.Shown))
+			c.Backup = c.Backup && (target.Earlier || !cli.IsHost(target.Src.DisplayPath))
 		}
 		rest = rest[len(target.Logs):]
 	}
@@ -91,9 +91,9 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 // nodeDirPattern matches ID=DIR. The ID has at most nine digits, so it fits in an int32.
 var nodeDirPattern = text.LazyRegexp(`^(\d{1,9})=(.+)$`)
 
-// Owners splits arguments of the form [ID=]DIR into parallel lists of paths and node IDs.
+// SplitNodeIDs splits arguments of the form [ID=]DIR into parallel lists of paths and node IDs.
 // The ID is -1 for an argument without one.
-func Owners(args []string) (paths []string, nodes []int32) {
+func SplitNodeIDs(args []string) (paths []string, nodes []int32) {
 	for _, arg := range args {
 		path := arg
 		node := int32(-1)

@@ -55,7 +55,7 @@ func loadCandidates(app *cli.App, complete completer, args []string, word string
 	quiet.Err = io.Discard
 
 	var candidates []string
-	_ = withState(&quiet, args[0], &stateFlags{}, func(_ *Chronicle, img *image.Image) error {
+	_ = withState(&quiet, args[0], &stateFlags{}, func(_ *StateLoader, img *image.Image) error {
 		candidates = complete(img, args[1:], word)
 		return nil
 	})
@@ -64,7 +64,7 @@ func loadCandidates(app *cli.App, complete completer, args []string, word string
 
 // hasControlCharacter reports whether name is unsafe to insert into a command line.
 func hasControlCharacter(name string) bool {
-	return strings.ContainsFunc(name, text.Hidden)
+	return strings.ContainsFunc(name, text.IsControl)
 }
 
 // CompleteTopic returns a shell completion for the topics in the log that the first argument

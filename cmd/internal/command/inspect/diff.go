@@ -101,7 +101,7 @@ type diffSide struct {
 // label identifies the state in the header of a text report.
 func (s *diffSide) label() string {
 	provenance := s.img.Provenance
-	return fmt.Sprintf("%s (offset %d, %s)", s.path, provenance.Offset, image.Time(provenance.Timestamp))
+	return fmt.Sprintf("%s (offset %d, %s)", s.path, provenance.Offset, image.FormatTime(provenance.Timestamp))
 }
 
 // jsonObject identifies the state in a JSON report.
@@ -113,7 +113,7 @@ func (s *diffSide) jsonObject() map[string]any {
 
 func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 	// Two points in the same log share a loader, so that the log is opened only once.
-	loaders := map[string]*Chronicle{}
+	loaders := map[string]*StateLoader{}
 	var sides []*diffSide
 	for _, arg := range []string{from, to} {
 		path, point := cli.SplitPoint(arg)

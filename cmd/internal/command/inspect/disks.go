@@ -92,7 +92,7 @@ func runInspectDisks(app *cli.App, opts *disksOptions, dirs []string) error {
 	}
 
 	if opts.metadata != "" {
-		return withState(app, opts.metadata, &stateFlags{}, func(_ *Chronicle, state *image.Image) error {
+		return withState(app, opts.metadata, &stateFlags{}, func(_ *StateLoader, state *image.Image) error {
 			cluster.LiveMetadata = collect.Observe(&collect.Metadata{Image: state})
 			return reportDisks(app, cluster)
 		})
@@ -116,7 +116,7 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 			"pass only one of the two; to change a file's log directories, pass --set log.dirs=DIR")
 	}
 
-	detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion, Paths: o.configs})
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion, Paths: o.configs})
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 
 // collectDirectories gathers the facts about brokers whose configuration is not available.
 func collectDirectories(
-	app *cli.App, paths []string, detected whichkafka.Answer, overrides []config.Property,
+	app *cli.App, paths []string, detected whichkafka.Result, overrides []config.Property,
 ) (*collect.Cluster, error) {
 	for _, override := range overrides {
 		if override.Key == "process.roles" || slices.Contains(cli.LocationKeys, override.Key) {
@@ -214,7 +214,7 @@ func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
 
 	switch {
 	case len(failures) > 0 || len(collections) == 0:
-		return nil, cli.Joined(failures)
+		return nil, cli.JoinErrors(failures)
 	case len(collections) < len(paths):
 		return nil, cli.UsageError(errors.New("cannot inspect both local log directories and collected nodes"),
 			"run 'kraftctl collect' on the local directories too, or pass a controller's directory with --metadata")
@@ -276,7 +276,7 @@ func disksText(app *cli.App, report *forecast.DiskReport) string {
 		}
 		if len(dir.Missing) > 0 {
 			fmt.Fprintf(&b, "  Assigned replicas that are missing from disk: %s. At startup, the broker will fetch "+
-				"each replica from the partition's leader, if there is one.\n", text.Some(dir.Missing))
+				"each replica from the partition's leader, if there is one.\n", text.JoinFirstTen(dir.Missing))
 		}
 		for _, orphan := range dir.Orphans {
 			mebibytes := float64(orphan.Bytes) / (1 << 20)

@@ -59,7 +59,7 @@ code 1.`,
   kraftctl inspect dump /var/lib/kafka --output jsonl --jq 'select(.data.leader == 3) | .offset'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			paths, err := cli.UpTo(app, &flags.within, args)
+			paths, err := cli.ApplyEndPoints(app, &flags.within, args)
 			if err != nil {
 				return err
 			}
@@ -181,7 +181,7 @@ func noteNoRecords(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter)
 	}
 
 	isCoordinator := func(path string) bool { return coordinatorPartitionOf(path) != "" }
-	if f.Topic != nil && !f.Topic.Known() && slices.ContainsFunc(paths, isCoordinator) {
+	if f.Topic != nil && !f.Topic.HasID() && slices.ContainsFunc(paths, isCoordinator) {
 		fmt.Fprintln(app.Err, "kraftctl: note: cannot resolve the topic name to a topic ID; "+
 			"some records contain only the ID, so pass the ID to --topic")
 	}
@@ -202,6 +202,6 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 			continue
 		}
 		fmt.Fprintf(app.Err, "kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
-			noun, dir, end.Offset-1, image.Time(end.Time))
+			noun, dir, end.Offset-1, image.FormatTime(end.Time))
 	}
 }

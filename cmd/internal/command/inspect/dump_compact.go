@@ -23,7 +23,7 @@ func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 			"use --output text or --output jsonl")
 	}
 
-	compactByDefault := !flags.Changed("output") && !f.HeadersOnly && output.Terminal(app.Out)
+	compactByDefault := !flags.Changed("output") && !f.HeadersOnly && output.IsTerminal(app.Out)
 	f.Compact = app.Output == outputCompact || compactByDefault
 	f.JSON = app.Output == cli.OutputJSON || app.Output == cli.OutputLines
 	if f.Compact {

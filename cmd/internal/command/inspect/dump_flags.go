@@ -34,7 +34,7 @@ type dumpFlags struct {
 
 func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
-	app.RegisterForms(cmd, append(slices.Clone(streamFormats), outputCompact)...)
+	app.RegisterFormats(cmd, append(slices.Clone(streamFormats), outputCompact)...)
 
 	// The default format depends on where the output goes, so the description states it.
 	format := flags.Lookup("output")

@@ -104,7 +104,7 @@ func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options)
 // learnTopic reads the TopicRecords of the targets into opts, so that records that refer to
 // a topic only by its ID can be matched and named.
 func learnTopic(t *cli.Targets, opts *dump.Options) error {
-	naming := func(log *metalog.Log) []metalog.Name { return dump.Naming(log, &opts.Filter) }
+	naming := func(log *metalog.Log) []metalog.Name { return dump.TopicSourceFiles(log, &opts.Filter) }
 	files, err := t.OpenAll(naming)
 	if err != nil {
 		return err
@@ -132,5 +132,5 @@ func learnTopic(t *cli.Targets, opts *dump.Options) error {
 			files = append(files, f)
 		}
 	}
-	return dump.Learn(files, opts)
+	return dump.LearnTopics(files, opts)
 }

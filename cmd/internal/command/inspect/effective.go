@@ -43,7 +43,7 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 		}
 		flags.names = args[1:]
 		flags.skipPartitions = true
-		return withState(app, args[0], &flags.stateFlags, func(loader *Chronicle, state *image.Image) error {
+		return withState(app, args[0], &flags.stateFlags, func(loader *StateLoader, state *image.Image) error {
 			effective, err := resolveBroker(app, file, loader.Release, state)
 			if err != nil {
 				return err

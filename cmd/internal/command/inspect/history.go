@@ -41,10 +41,10 @@ Secrets are masked unless you pass --show-secrets. The exit code is 1 if no chan
 		Args:              cobra.MinimumNArgs(2),
 		ValidArgsFunction: completeFromState(app, completeStatePath),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runHistory(app, args[0], history.Path(strings.Join(args[1:], "/")), &within, showSecrets)
+			return runHistory(app, args[0], history.ExpandPath(strings.Join(args[1:], "/")), &within, showSecrets)
 		},
 	}
-	app.RegisterForms(cmd, streamFormats...)
+	app.RegisterFormats(cmd, streamFormats...)
 	cli.RegisterRange(app, cmd, &within)
 	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "print secrets instead of masking them")
 	return cmd
@@ -52,11 +52,11 @@ Secrets are masked unless you pass --show-secrets. The exit code is 1 if no chan
 
 // runHistory prints the changes to the resource at path in the metadata tree.
 func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecrets bool) error {
-	paths, err := cli.UpTo(app, within, []string{dir})
+	paths, err := cli.ApplyEndPoints(app, within, []string{dir})
 	if err != nil {
 		return err
 	}
-	loader, err := OpenChronicle(app, paths[0], release.Newest())
+	loader, err := OpenStateLoader(app, paths[0], release.Newest())
 	if err != nil {
 		return err
 	}
@@ -107,10 +107,10 @@ func noChangesError(log *metalog.Log, path string, within metalog.Range) error {
 }
 
 // replayChanges replays the log and calls visit for each change to the resource at path.
-func (l *Chronicle) replayChanges(path string, within metalog.Range, visit func(*history.Change) error) error {
+func (l *StateLoader) replayChanges(path string, within metalog.Range, visit func(*history.Change) error) error {
 	if l.Log == nil {
 		return cli.UsageError(fmt.Errorf("cannot show history: %s is a single file", l.Path),
 			"pass the directory that contains the file")
 	}
-	return history.Of(l.Log, path, within, l.reportDamage, visit)
+	return history.Replay(l.Log, path, within, l.reportDamage, visit)
 }

@@ -82,7 +82,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 			"for example, pass --down 3 or --down rack=b")
 	}
 
-	paths, err := cli.OneConfig(args, &flags.config)
+	paths, err := cli.ExtractConfig(args, &flags.config)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 	}
 
 	path := paths[0]
-	return withState(app, path, &flags.stateFlags, func(loader *Chronicle, img *image.Image) error {
+	return withState(app, path, &flags.stateFlags, func(loader *StateLoader, img *image.Image) error {
 		cluster, err := loader.impactCluster(img, flags.config)
 		if err != nil {
 			return err
@@ -127,7 +127,7 @@ func printOutage(app *cli.App, cluster *impact.Cluster, selectors []string) erro
 	}
 	slices.Sort(nodes)
 
-	report := cluster.Of(slices.Compact(nodes))
+	report := cluster.PredictOutage(slices.Compact(nodes))
 	return cli.Verdict(app.Print(report, cli.Text(report.Text())), !report.Loss())
 }
 

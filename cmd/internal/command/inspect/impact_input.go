@@ -18,7 +18,7 @@ import (
 
 // impactCluster returns the cluster with the state img. The brokers' static settings come
 // from brokerConfig, which is a file, the address of a running broker, or empty.
-func (l *Chronicle) impactCluster(img *image.Image, brokerConfig string) (*impact.Cluster, error) {
+func (l *StateLoader) impactCluster(img *image.Image, brokerConfig string) (*impact.Cluster, error) {
 	cluster := &impact.Cluster{State: img, Voters: l.quorumState().Voters, Defaults: map[string]string{}}
 	switch {
 	case brokerConfig == "":
@@ -97,12 +97,12 @@ func addLiveStatus(app *cli.App, address string, c *impact.Cluster) (status *quo
 	for _, step := range c.Nodes() {
 		// A voter that came back with a new disk fetches as an observer, and cannot vote.
 		voter := status.Voter(step.Node)
-		if status.Silent(step.Node) || (voter != nil && !voter.Follows()) {
+		if status.IsSilent(step.Node) || (voter != nil && !voter.IsCaughtUp()) {
 			c.Silent = append(c.Silent, step.Node)
 		}
 	}
 	c.State.Leader.ID = status.LeaderID
 
-	isServing, err = quorum.Serves(ctx, conn, status)
+	isServing, err = quorum.LeaderIsServing(ctx, conn, status)
 	return status, isServing, err
 }

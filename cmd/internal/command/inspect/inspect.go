@@ -4,7 +4,7 @@
 // Commands that work on records or files (dump, ls, verify, compare, timeline) open their
 // arguments with package cli and pass the logs to the packages under /inspect. Commands that
 // work on the cluster state (state, diff, shell, impact and the resource lists) replay a log
-// into an [image.Image] with a [Chronicle]. The resource lists, such as "inspect topics", are
+// into an [image.Image] with a [StateLoader]. The resource lists, such as "inspect topics", are
 // generated from the table in views_table.go.
 package inspect
 
@@ -39,9 +39,9 @@ DIR is usually a node's log directory. You can also pass:
   kraftctl inspect topics kafka://controller1:9093`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && looksLikePath(args[0]) {
-				return LogDirs(app, args)
+				return PrintLogDirs(app, args)
 			}
-			return cli.ForCommands(cmd, args)
+			return cli.RunGroup(cmd, args)
 		},
 	}
 	app.RegisterOutput(cmd)

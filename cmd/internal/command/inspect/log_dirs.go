@@ -56,9 +56,9 @@ type logExtent struct {
 	NewestSnapshot int64  `json:"newestSnapshotEndOffset"` // -1 if there is no snapshot
 }
 
-// LogDirs prints a summary of each log directory in or below the paths. The exit code is 1
+// PrintLogDirs prints a summary of each log directory in or below the paths. The exit code is 1
 // if a file is corrupt.
-func LogDirs(app *cli.App, paths []string) error {
+func PrintLogDirs(app *cli.App, paths []string) error {
 	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	case !dir.HasMetadata():
 		r.Notes = append(r.Notes,
 			"no metadata log found; it is in another log directory, or the node has never been started")
-	case dir.Log.OfTopic:
+	case dir.Log.IsTopic:
 		r.Notes = append(r.Notes, "this directory contains a topic partition, not the metadata log")
 	default:
 		extent, extentErr := readExtent(dir.Log)
@@ -131,7 +131,7 @@ func readExtent(log *metalog.Log) (*logExtent, error) {
 	extent := &logExtent{
 		EndOffset:      end.Offset,
 		LastEpoch:      end.Epoch,
-		LastTime:       image.Time(max(end.Time, -1)),
+		LastTime:       image.FormatTime(max(end.Time, -1)),
 		Segments:       len(log.Segments),
 		Snapshots:      len(log.Snapshots),
 		NewestSnapshot: -1,
@@ -147,7 +147,7 @@ func readExtent(log *metalog.Log) (*logExtent, error) {
 }
 
 // skipAllButNodes skips the records that do not affect the nodes or the feature levels.
-var skipAllButNodes = metadata.Except(
+var skipAllButNodes = metadata.SkipAllExcept(
 	(*metadata.FeatureLevelRecord)(nil),
 	(*metadata.RegisterBrokerRecord)(nil),
 	(*metadata.UnregisterBrokerRecord)(nil),

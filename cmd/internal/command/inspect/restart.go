@@ -210,7 +210,7 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 
 	if r.initial == nil && r.since != "" {
 		atStart := stateFlags{at: r.since, skipPartitions: true}
-		err := withState(r.app, r.address, &atStart, func(_ *Chronicle, img *image.Image) error {
+		err := withState(r.app, r.address, &atStart, func(_ *StateLoader, img *image.Image) error {
 			r.initial = img
 			return nil
 		})
@@ -219,7 +219,7 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 		}
 	}
 
-	err = withState(r.app, r.address, &stateFlags{}, func(loader *Chronicle, img *image.Image) (err error) {
+	err = withState(r.app, r.address, &stateFlags{}, func(loader *StateLoader, img *image.Image) (err error) {
 		next, err = r.evaluate(loader, img)
 		return err
 	})
@@ -227,7 +227,7 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 }
 
 // evaluate combines the metadata with the live status of the quorum to select the next step.
-func (r *rollingRestart) evaluate(loader *Chronicle, img *image.Image) (*impact.Next, error) {
+func (r *rollingRestart) evaluate(loader *StateLoader, img *image.Image) (*impact.Next, error) {
 	cluster, err := loader.impactCluster(img, r.config)
 	if err != nil {
 		return nil, err
@@ -259,8 +259,13 @@ func (r *rollingRestart) checkStartTime(clusterNow int64) error {
 		return nil
 	}
 	return cli.UsageError(
-		fmt.Errorf("--from %s is in the future; the controllers' clock shows %s", r.since, image.Time(clusterNow)),
-		"check the clocks of this machine and the controllers, then pass a --from time in the past")
+		fmt.Errorf(
+			"--from %s is in the future; the controllers' clock shows %s",
+			r.since,
+			image.FormatTime(clusterNow),
+		),
+		"check the clocks of this machine and the controllers, then pass a --from time in the past",
+	)
 }
 
 // selectNext returns the next step, and records the nodes that are currently down.

@@ -59,10 +59,10 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 	}
 
 	session := &shell.Session{
-		Dir:     "/",
-		Secrets: flags.showSecrets,
-		Colored: output.Colored(app.Out, app.LookupEnv),
-		State:   loader.At,
+		Dir:         "/",
+		ShowSecrets: flags.showSecrets,
+		Colored:     output.Colored(app.Out, app.LookupEnv),
+		State:       loader.At,
 		History: func(path string, found func(*history.Change) error) error {
 			return loader.replayChanges(path, metalog.Whole(), found)
 		},
@@ -73,7 +73,7 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 	loader.quiet = true // opening the session has reported any corruption
 
 	if len(words) == 0 {
-		return Talk(app, session)
+		return RunShell(app, session)
 	}
 
 	out := bufio.NewWriter(app.Out)
@@ -87,24 +87,24 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 	return loader.verdict()
 }
 
-// Talk runs the commands on standard input until "exit" or the end of the input. It uses a
+// RunShell runs the commands on standard input until "exit" or the end of the input. It uses a
 // line editor if both standard input and standard output are terminals.
-func Talk(app *cli.App, session *shell.Session) error {
+func RunShell(app *cli.App, session *shell.Session) error {
 	app.Progress.Stop() // waiting for a line is not work, and the editor writes to the terminal itself
-	if in, ok := app.In.(*os.File); ok && output.Terminal(in) && output.Terminal(app.Out) {
+	if in, ok := app.In.(*os.File); ok && output.IsTerminal(in) && output.IsTerminal(app.Out) {
 		return editLines(app, session)
 	}
 
 	lines := bufio.NewScanner(app.In)
 	for lines.Scan() {
-		if done, err := session.Line(app.Out, lines.Text()); done || err != nil {
+		if done, err := session.RunLine(app.Out, lines.Text()); done || err != nil {
 			return err
 		}
 	}
 	return lines.Err()
 }
 
-// editLines is [Talk] for a terminal.
+// editLines is [RunShell] for a terminal.
 func editLines(app *cli.App, session *shell.Session) error {
 	editor := newLineEditor(session)
 	for {
@@ -119,7 +119,7 @@ func editLines(app *cli.App, session *shell.Session) error {
 			return err
 		}
 
-		if done, err := session.Line(app.Out, line); done || err != nil {
+		if done, err := session.RunLine(app.Out, line); done || err != nil {
 			return err
 		}
 	}

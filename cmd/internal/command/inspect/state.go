@@ -69,16 +69,16 @@ command reports them on standard error.`,
 // runState prints an overview for the arguments DIR, or a subtree for DIR PATH.
 func runState(app *cli.App, args []string, flags *stateFlags) error {
 	if len(args) == 1 {
-		return withState(app, args[0], flags, func(_ *Chronicle, img *image.Image) error {
+		return withState(app, args[0], flags, func(_ *StateLoader, img *image.Image) error {
 			report := newOverview(img)
 			return app.Print(report, func(out io.Writer) error { return writeOverview(out, img, &report) })
 		})
 	}
 
-	path := history.Path(args[1])
-	overlapsTopics := history.Under("/topics", path) || history.Under(path, "/topics")
+	path := history.ExpandPath(args[1])
+	overlapsTopics := history.IsAtOrBelow("/topics", path) || history.IsAtOrBelow(path, "/topics")
 	flags.skipPartitions = !overlapsTopics
-	return withState(app, args[0], flags, func(_ *Chronicle, img *image.Image) error {
+	return withState(app, args[0], flags, func(_ *StateLoader, img *image.Image) error {
 		return printState(app, img, path, flags.showSecrets)
 	})
 }
@@ -100,7 +100,7 @@ func printState(app *cli.App, img *image.Image, path string, showSecrets bool) e
 
 	switch app.Output {
 	case cli.OutputText:
-		session := &shell.Session{Root: node, Dir: "/", Secrets: showSecrets}
+		session := &shell.Session{Root: node, Dir: "/", ShowSecrets: showSecrets}
 		return session.Run(app.Out, "tree", "/")
 	case outputTable:
 		out := bufio.NewWriter(app.Out)
@@ -146,7 +146,7 @@ func printLeaves(out io.Writer, path string, node *image.Node, showSecrets bool)
 	for _, name := range node.Sorted() {
 		printLeaves(out, image.Join(path, name), node.Child(name), showSecrets)
 	}
-	values := text.Each(node.Fields(), func(f image.Field) string { return f.Line("=", showSecrets) })
+	values := text.FormatEach(node.Fields(), func(f image.Field) string { return f.Line("=", showSecrets) })
 	if len(values) > 0 {
 		fmt.Fprintf(out, "%s\t%s\n", text.Escape(path), text.Escape(strings.Join(values, " ")))
 	}
@@ -155,5 +155,5 @@ func printLeaves(out io.Writer, path string, node *image.Node, showSecrets bool)
 // provenanceJSON returns the log position of a state, for JSON reports.
 func provenanceJSON(img *image.Image) map[string]any {
 	p := img.Provenance
-	return map[string]any{"offset": p.Offset, "epoch": p.Epoch, "time": image.Time(p.Timestamp)}
+	return map[string]any{"offset": p.Offset, "epoch": p.Epoch, "time": image.FormatTime(p.Timestamp)}
 }

@@ -25,13 +25,13 @@ func (e *treeEncoder) value(node *image.Node) any {
 
 	fields := node.Fields()
 	if len(fields) == 1 && fields[0].Name == "" {
-		return fields[0].Shown(e.showSecrets)
+		return fields[0].DisplayValue(e.showSecrets)
 	}
 	slices.SortFunc(fields, func(a, b image.Field) int { return strings.Compare(a.Name, b.Name) })
 
 	return encode.Members(func(add func(string, any)) {
 		for _, f := range fields {
-			add(f.Name, f.Shown(e.showSecrets))
+			add(f.Name, f.DisplayValue(e.showSecrets))
 		}
 		for _, name := range slices.Sorted(slices.Values(node.Names())) {
 			if child := node.Child(name); child != nil {
@@ -80,7 +80,7 @@ func (e *partitionEncoder) addMembers(add func(string, any)) {
 		}
 	}
 	p := &e.current
-	e.recovery = image.Name(image.RecoveryStates, p.Recovery)
+	e.recovery = image.EnumName(image.RecoveryStates, p.Recovery)
 
 	addUnlessEmpty("adding", &p.Adding)
 	if p.HasDirectories() {

@@ -47,17 +47,17 @@ func (f *stateFlags) registerVersionAndSecrets(cmd *cobra.Command) {
 }
 
 // open opens path for the Kafka version that is specified or detected.
-func (f *stateFlags) open(app *cli.App, path string) (*Chronicle, error) {
+func (f *stateFlags) open(app *cli.App, path string) (*StateLoader, error) {
 	rel, err := app.ReleaseOr(f.kafkaVersion, release.Newest())
 	if err != nil {
 		return nil, err
 	}
-	return OpenChronicle(app, path, rel)
+	return OpenStateLoader(app, path, rel)
 }
 
 // withState loads the state that f selects from path, calls use with it, and closes the log.
 // If use succeeds but the log is corrupt, the result is an error with exit code 1.
-func withState(app *cli.App, path string, f *stateFlags, use func(*Chronicle, *image.Image) error) error {
+func withState(app *cli.App, path string, f *stateFlags, use func(*StateLoader, *image.Image) error) error {
 	app, end := app.Scope()
 	defer end()
 
@@ -66,7 +66,7 @@ func withState(app *cli.App, path string, f *stateFlags, use func(*Chronicle, *i
 		return err
 	}
 	if f.skipPartitions {
-		loader.Skip = metadata.OfPartition
+		loader.Skip = metadata.IsValidPartitionRecord
 	}
 	img, err := loader.At(f.at)
 	if err != nil {
@@ -80,9 +80,9 @@ func withState(app *cli.App, path string, f *stateFlags, use func(*Chronicle, *i
 	return loader.verdict()
 }
 
-// A Chronicle loads the cluster state at any point of a metadata log, or of a single segment
+// A StateLoader loads the cluster state at any point of a metadata log, or of a single segment
 // or snapshot. It reports corruption and inconsistent records on standard error.
-type Chronicle struct {
+type StateLoader struct {
 	image.States // Log is nil for a single file
 
 	Path     string // the path that was opened, without @POINT
@@ -95,11 +95,11 @@ type Chronicle struct {
 	quiet  bool   // suppresses reports when the log is read a second time
 }
 
-// OpenChronicle opens the log or single file at path, which may have the form DIR@POINT. If
+// OpenStateLoader opens the log or single file at path, which may have the form DIR@POINT. If
 // path contains the logs of several nodes, it uses the most recent. Feature levels are
 // checked against the given Kafka version.
-func OpenChronicle(app *cli.App, path string, version release.Release) (*Chronicle, error) {
-	l := &Chronicle{app: app}
+func OpenStateLoader(app *cli.App, path string, version release.Release) (*StateLoader, error) {
+	l := &StateLoader{app: app}
 	l.Path, l.point = cli.SplitPoint(path)
 	l.Options = image.Options{Release: version, OnProblem: l.reportProblem, Damaged: l.reportDamage}
 
@@ -121,7 +121,7 @@ func OpenChronicle(app *cli.App, path string, version release.Release) (*Chronic
 
 // chooseLog selects the most recent of several copies of a log, by the same rules as inspect
 // compare and recover, and prints a note about the choice.
-func (l *Chronicle) chooseLog(logs []*metalog.Log) error {
+func (l *StateLoader) chooseLog(logs []*metalog.Log) error {
 	assessment, err := copies.AssessLogs(logs)
 	if err != nil {
 		return fmt.Errorf("%s: %w", l.Path, err)
@@ -142,7 +142,7 @@ func (l *Chronicle) chooseLog(logs []*metalog.Log) error {
 
 // At returns the state at a point in the syntax of [cli.ParsePoint]. An empty point means the
 // POINT of DIR@POINT if there was one, and otherwise the end of the log.
-func (l *Chronicle) At(point string) (*image.Image, error) {
+func (l *StateLoader) At(point string) (*image.Image, error) {
 	end, err := l.endOffset(cmp.Or(point, l.point))
 	if err != nil {
 		return nil, err
@@ -171,7 +171,7 @@ func (l *Chronicle) At(point string) (*image.Image, error) {
 }
 
 // endOffset returns the exclusive end offset for a point, or [image.End] if point is empty.
-func (l *Chronicle) endOffset(point string) (int64, error) {
+func (l *StateLoader) endOffset(point string) (int64, error) {
 	if point == "" {
 		return image.End, nil
 	}
@@ -179,7 +179,7 @@ func (l *Chronicle) endOffset(point string) (int64, error) {
 }
 
 // load replays the records before the offset end.
-func (l *Chronicle) load(end int64) (*image.Image, error) {
+func (l *StateLoader) load(end int64) (*image.Image, error) {
 	if l.Log != nil {
 		return l.Before(end)
 	}
@@ -192,7 +192,7 @@ func (l *Chronicle) load(end int64) (*image.Image, error) {
 	return image.LoadFile(f, end, l.Options)
 }
 
-func (l *Chronicle) noRecordsError() error {
+func (l *StateLoader) noRecordsError() error {
 	if l.Damages > 0 {
 		return &cli.ExitError{
 			Code: cli.ExitFindings,
@@ -209,7 +209,7 @@ func (l *Chronicle) noRecordsError() error {
 // addStaticVoters adds the voters of a static quorum to img, because no record lists them.
 // The IDs come from the quorum-state file, and the endpoints from the controllers'
 // registrations.
-func (l *Chronicle) addStaticVoters(img *image.Image) {
+func (l *StateLoader) addStaticVoters(img *image.Image) {
 	if len(img.Voters) > 0 {
 		return
 	}
@@ -223,7 +223,7 @@ func (l *Chronicle) addStaticVoters(img *image.Image) {
 
 // quorumState returns the node's quorum-state file. If there is no readable file, the result
 // has no leader and no voters.
-func (l *Chronicle) quorumState() metalog.Quorum {
+func (l *StateLoader) quorumState() metalog.Quorum {
 	if l.Log != nil {
 		if q, err := l.Log.Quorum(); err == nil {
 			return q
@@ -235,7 +235,7 @@ func (l *Chronicle) quorumState() metalog.Quorum {
 // maxReported is the number of problems that are printed. Further problems are only counted.
 const maxReported = 20
 
-func (l *Chronicle) reportDamage(d *metalog.Damage) {
+func (l *StateLoader) reportDamage(d *metalog.Damage) {
 	if d.Tail {
 		return // an incomplete last batch is normal while the node is writing
 	}
@@ -243,7 +243,7 @@ func (l *Chronicle) reportDamage(d *metalog.Damage) {
 	l.Report("%s [%s]", d.Describe(), d.Kind)
 }
 
-func (l *Chronicle) reportProblem(p image.Problem) {
+func (l *StateLoader) reportProblem(p image.Problem) {
 	l.Problems++
 	l.Report("problem with the metadata record at offset %d: %s\n  effect on nodes: %s",
 		p.Offset, p.Message, p.Consequence)
@@ -251,7 +251,7 @@ func (l *Chronicle) reportProblem(p image.Problem) {
 
 // Report prints a problem on standard error, unless more than 20 problems have been counted.
 // It does not count the problem itself.
-func (l *Chronicle) Report(format string, args ...any) {
+func (l *StateLoader) Report(format string, args ...any) {
 	if l.quiet {
 		return
 	}
@@ -267,4 +267,4 @@ func (l *Chronicle) Report(format string, args ...any) {
 }
 
 // verdict returns an error with exit code 1 if corrupt data was found.
-func (l *Chronicle) verdict() error { return cli.Verdict(nil, l.Damages == 0) }
+func (l *StateLoader) verdict() error { return cli.Verdict(nil, l.Damages == 0) }

@@ -68,7 +68,7 @@ func newOverview(img *image.Image) overview {
 		Version:     1,
 		Offset:      img.Provenance.Offset,
 		Epoch:       img.Provenance.Epoch,
-		Time:        image.Time(img.Provenance.Timestamp),
+		Time:        image.FormatTime(img.Provenance.Timestamp),
 		Leader:      img.Leader.ID,
 		KRaft:       img.KRaftVersion,
 		Metadata:    metadataVersionName(img),
@@ -84,7 +84,7 @@ func newOverview(img *image.Image) overview {
 		Tokens:      len(img.Tokens),
 	}
 	if img.Migration != nil {
-		o.Migration = image.Name(image.MigrationStates, *img.Migration)
+		o.Migration = image.EnumName(image.MigrationStates, *img.Migration)
 	}
 	for _, b := range img.Brokers {
 		o.Brokers[b.State()]++

@@ -63,7 +63,7 @@ To get the timeline as a self-contained web page with search and filters, pass -
 }
 
 func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
-	app.RegisterForms(cmd, streamFormats...)
+	app.RegisterFormats(cmd, streamFormats...)
 	cli.RegisterRange(app, cmd, &f.Range)
 
 	flags := cmd.Flags()

@@ -50,7 +50,7 @@ func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
 	report := verify.NewReport()
 	for _, target := range t.List {
 		if target.File != "" {
-			r, err := verify.One(target.Src.FS, target.File, target.Src.Path(target.File))
+			r, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
 			if err != nil {
 				return err
 			}

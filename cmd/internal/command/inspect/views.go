@@ -96,7 +96,7 @@ With --output json, the list is in the "rows" array. Each row has these keys:
 		RunE: func(_ *cobra.Command, args []string) error {
 			flags.names = args[1:]
 			flags.skipPartitions = !v.needsPartitions
-			return withState(app, args[0], &flags.stateFlags, func(_ *Chronicle, img *image.Image) error {
+			return withState(app, args[0], &flags.stateFlags, func(_ *StateLoader, img *image.Image) error {
 				return printView(app, img, v, &flags)
 			})
 		},

@@ -211,9 +211,9 @@ func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
 func compareACLs(a, b *image.ACL) int {
 	return cmp.Or(
 		cmp.Compare(a.Principal, b.Principal),
-		image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType),
+		image.CompareEnumNames(image.ResourceTypes, a.ResourceType, b.ResourceType),
 		cmp.Compare(a.ResourceName, b.ResourceName),
-		image.ByPlace(image.Operations, a.Operation, b.Operation),
+		image.CompareEnumNames(image.Operations, a.Operation, b.Operation),
 		cmp.Compare(a.ID.String(), b.ID.String()),
 	)
 }

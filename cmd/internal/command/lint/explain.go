@@ -93,7 +93,7 @@ func notExplained(input string) error {
 		}
 	}
 	if similar := explain.Closest(input, 3); len(hints) == 0 && len(similar) > 0 {
-		quoted := text.Each(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
+		quoted := text.FormatEach(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
 		hints = append(hints, "did you mean "+text.Or(quoted)+"?")
 	}
 	if len(hints) == 0 {
@@ -103,11 +103,11 @@ func notExplained(input string) error {
 
 	return &cli.ExitError{
 		Code: cli.ExitFindings,
-		Err:  fmt.Errorf("%q does not match a rule or a known Kafka error message", text.Shortened(input, 80)),
+		Err:  fmt.Errorf("%q does not match a rule or a known Kafka error message", text.Truncate(input, 80)),
 		Hint: strings.Join(hints, " "),
 	}
 }
 
 func ruleNames() []string {
-	return text.Each(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
+	return text.FormatEach(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
 }

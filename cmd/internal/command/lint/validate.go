@@ -51,7 +51,7 @@ type validateOptions struct {
 
 	listRules bool
 
-	detected whichkafka.Answer // set by detectRelease
+	detected whichkafka.Result // set by detectRelease
 }
 
 // NewValidate returns the "kraftctl validate" command.
@@ -147,7 +147,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 		"error", "warning", "info")
 	flags.BoolVar(&o.failOnUnchecked, "fail-on-unchecked", false,
 		"exit with code 1 if a node could not be checked, or if no node was found")
-	app.RegisterForms(cmd, output.Names...)
+	app.RegisterFormats(cmd, output.Names...)
 	flags.StringVar(&o.ClusterID, "cluster-id", "",
 		"require this cluster `ID` in every meta.properties (implies --cluster)")
 	flags.StringVar(&o.settings, "settings", "",
@@ -270,7 +270,7 @@ func printReport(app *cli.App, report *validate.Report, failLevel finding.Severi
 // exitError returns an error that carries only the exit code for a report that has already
 // been printed, or nil if the run passed.
 func exitError(report *validate.Report, failLevel finding.Severity) error {
-	if report.Unreadable() {
+	if report.HasUnreadableFiles() {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}
 	isFailure := func(f finding.Finding) bool { return f.Severity >= failLevel }
@@ -323,7 +323,7 @@ func (o *validateOptions) complete(
 	}
 
 	if o.disk {
-		o.Metas = append(o.Metas, validate.OnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
+		o.Metas = append(o.Metas, validate.ReadMetasOnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
 		checker := &diskChecker{app: app, detected: o.detected, overrides: overrides, metas: o.Metas}
 		o.Forecast = checker.check
 	}
@@ -407,10 +407,10 @@ func isFromManifest(source validate.Source) bool {
 // detectRelease sets the Kafka release to check against. It returns where the release was
 // detected, or "" if it came from --kafka-version or had to be assumed.
 func (o *validateOptions) detectRelease(app *cli.App, found *validate.Found, paths []string) (string, error) {
-	question := whichkafka.Question{
+	question := whichkafka.Sources{
 		Flag:      o.kafkaVersion,
 		LookupEnv: app.LookupEnv,
-		Images:    found.OneRelease(),
+		Images:    found.CommonRelease(),
 		Paths:     paths,
 	}
 	if o.Settings != nil {

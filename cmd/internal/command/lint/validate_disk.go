@@ -16,7 +16,7 @@ import (
 // diskChecker implements --disk.
 type diskChecker struct {
 	app       *cli.App
-	detected  whichkafka.Answer
+	detected  whichkafka.Result
 	overrides []config.Property
 	metas     []validate.Meta
 }
@@ -31,7 +31,7 @@ func (c *diskChecker) check(
 	// An image tag can name the version of a cluster even if none was detected overall.
 	detected := c.detected
 	if detected.Guess == "" || slices.ContainsFunc(sources, func(s *validate.Source) bool { return s.Release != nil }) {
-		detected = whichkafka.Answer{Release: version}
+		detected = whichkafka.Result{Release: version}
 	}
 	request := collect.Request{
 		Kinds:             forecast.Needs(forecast.Validate),

@@ -22,7 +22,7 @@ voters.
 
 Adding and removing voters requires a dynamic quorum (kraft.version 1). To convert a static quorum,
 use 'kraftctl quorum make-dynamic'.`,
-		RunE: cli.ForCommands,
+		RunE: cli.RunGroup,
 	}
 	cmd.AddCommand(newStatus(app), newJoin(app), newLeave(app), newMakeDynamic(app))
 	return cmd

@@ -103,7 +103,7 @@ func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Opti
 		return readyJSON{}, err
 	}
 
-	app.EndInTime()
+	app.StartDeadline()
 	checks, err := collect.CheckListeners(app, listeners)
 	if err != nil {
 		return readyJSON{}, err

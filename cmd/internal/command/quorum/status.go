@@ -84,7 +84,7 @@ func runStatus(app *cli.App, t *target) error {
 		}
 	}
 
-	app.EndInTime()
+	app.StartDeadline()
 	c, node, err := t.connect(app)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func runStatus(app *cli.App, t *target) error {
 		return err
 	}
 
-	report := statusJSON{Version: 1, Status: status, FaultTolerance: max(0, status.Spare())}
+	report := statusJSON{Version: 1, Status: status, FaultTolerance: max(0, status.SpareVoters())}
 	origin := app.OriginOf(t.File, status)
 	place := finding.Place{File: remote.Scheme + c.Servers()[0]}
 	if kube.IsAddress(t.File) {

@@ -63,7 +63,7 @@ func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
 		return nil, nil, err
 	}
 	if node != nil {
-		options = quorum.Controllers(node)
+		options = quorum.ControllerOptions(node)
 	}
 
 	cluster, err := app.Connect(options)

@@ -54,7 +54,7 @@ func NewAgent(app *cli.App) *cobra.Command {
 		Short:  "Access a pod's volumes on behalf of a k8s:// address",
 		Hidden: true,
 		Args:   cobra.ArbitraryArgs,
-		RunE:   cli.ForCommands,
+		RunE:   cli.RunGroup,
 	}
 	cmd.AddCommand(idle, collectNode, receive)
 	return cmd
@@ -79,7 +79,7 @@ func idleFor(duration string) error {
 // collectForAgent reads a kube.CollectRequest from standard input and writes the node's
 // collection archive to standard output.
 func collectForAgent(app *cli.App) error {
-	if output.Terminal(app.Out) {
+	if output.IsTerminal(app.Out) {
 		return cli.UsageError(errors.New("refusing to write the archive to a terminal"), "")
 	}
 
@@ -94,7 +94,7 @@ func collectForAgent(app *cli.App) error {
 	request.Time = app.Now()
 	request.Tool = "kraftctl " + cli.VersionText()
 
-	_, err = collection.Write(app.Data(), request)
+	_, err = collection.Write(app.RawOut(), request)
 	return err
 }
 

@@ -179,7 +179,7 @@ func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *bac
 		report.Created = written.Manifest.Created
 		report.Digest = written.Manifest.Digest
 		report.Files = written.Manifest.Files
-		return backup.Fits(written)
+		return backup.Verify(written)
 	}
 	return paths.writeArchive(stage.Secret, report, write, check)
 }
@@ -195,7 +195,7 @@ func openBackupSource(app *cli.App, path string) (*cli.Targets, *metalog.Log, er
 	if len(logs) > 1 {
 		dirs := sliceutil.Map(logs, func(log *metalog.Log) string { return log.LogDir().Path })
 		err := fmt.Errorf("path %q contains %d metadata logs, but a backup can include only one: %s",
-			path, len(logs), text.Some(dirs))
+			path, len(logs), text.JoinFirstTen(dirs))
 		return nil, nil, cli.UsageError(err, "pass one of these log directories")
 	}
 	return targets, logs[0], nil

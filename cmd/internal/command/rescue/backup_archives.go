@@ -78,7 +78,7 @@ func runBackupLs(app *cli.App, paths []string) error {
 	if err := app.Print(list, list.writeText); err != nil {
 		return err
 	}
-	return cli.Joined(failures)
+	return cli.JoinErrors(failures)
 }
 
 // writeText writes a summary and a table of files for each archive.
@@ -180,7 +180,7 @@ func runBackupVerify(app *cli.App, paths []string, digest string) error {
 
 	err := app.Print(report, cli.Lines(describeVerified(report.Backups)))
 	if err == nil && len(failures) > 0 {
-		return cli.Joined(failures)
+		return cli.JoinErrors(failures)
 	}
 	return cli.Verdict(err, report.Valid)
 }
@@ -200,7 +200,7 @@ func verifyBackup(app *cli.App, path, digest string) (verifiedFile, error) {
 	file.Kind = opened.Manifest.Kind
 	file.Digest = opened.Manifest.Digest
 	file.Files = len(opened.Manifest.Files)
-	if err := opened.Expect(digest); err != nil {
+	if err := opened.CheckDigest(digest); err != nil {
 		return file, err
 	}
 	file.Usable = true

@@ -103,7 +103,7 @@ func (s *backupSeries) prune(app *cli.App, now string, latest *backup.Details) (
 		}
 
 		for _, name := range append(stage.ReportPaths(old.reportPrefix()), old.out) {
-			if err := stage.RemoveIfThere(fsx.OS{}, name); err != nil {
+			if err := stage.RemoveIfExists(fsx.OS{}, name); err != nil {
 				return removed, err
 			}
 		}

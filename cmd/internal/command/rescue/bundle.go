@@ -230,7 +230,7 @@ func writeComparison(logs []*metalog.Log, asText, asJSON io.Writer) error {
 
 // writeTimeline is the reportWriter for inspect timeline.
 func writeTimeline(logs []*metalog.Log, asText, asJSON io.Writer) error {
-	opts := timeline.Everything()
+	opts := timeline.DefaultOptions()
 	for _, log := range logs {
 		end, err := log.End()
 		if err != nil {

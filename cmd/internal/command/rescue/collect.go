@@ -94,12 +94,12 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 
 	toStdout := o.out == "" || o.out == source.Stdin
 	switch {
-	case toStdout && output.Terminal(app.Out):
+	case toStdout && output.IsTerminal(app.Out):
 		return cli.UsageError(
 			errors.New("refusing to write the archive to a terminal, because it is binary and contains credentials"),
 			"pass the file to create, for example --out node1.tar.zst")
 	case toStdout:
-		err = write(app.Data())
+		err = write(app.RawOut())
 	default:
 		err = o.writeFile(request, write)
 	}
@@ -141,7 +141,7 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 	case err != nil:
 		return request, err
 	case len(configs) > 1:
-		return request, cli.GivenTwice(configs)
+		return request, cli.MultipleConfigsError(configs)
 	case len(configs)+len(request.Directories) == 0:
 		return request, cli.UsageError(errors.New("missing configuration file or log directory"),
 			"pass the node's configuration file: kraftctl collect -c server.properties --out node1.tar.zst")
@@ -153,7 +153,7 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 			"pass the node's configuration file with -c instead of its log directories")
 	}
 
-	detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion, Paths: configs})
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion, Paths: configs})
 	if err != nil {
 		return request, err
 	}

@@ -128,7 +128,7 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 		"broker `HOST:PORT` that the generated script connects to (default: $BOOTSTRAP_SERVER)")
 	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false,
 		"make the script set only the replication factor, so that the target cluster assigns the replicas")
-	flags.BoolVar(&f.Internal, "include-internal", false, "make the script also create internal topics")
+	flags.BoolVar(&f.IncludeInternal, "include-internal", false, "make the script also create internal topics")
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "include SCRAM keys and secret configuration values")
 }
 
@@ -163,7 +163,7 @@ func (f *exportFlags) rejectScriptFlags() error {
 			clusterHint)
 	case f.FactorOnly:
 		return cli.UsageError(errors.New("--replication-factor-only requires --output commands"), hint)
-	case f.Internal:
+	case f.IncludeInternal:
 		return cli.UsageError(errors.New("--include-internal requires --output commands"), hint)
 	default:
 		return nil
@@ -189,7 +189,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error
 		}
 	}
 
-	history, err := inspect.OpenChronicle(app, path, release.Newest())
+	history, err := inspect.OpenStateLoader(app, path, release.Newest())
 	if err != nil {
 		return err
 	}
@@ -225,12 +225,12 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error
 	f.Tool = "kraftctl " + cli.VersionText()
 
 	// Inconsistent and unknown records can make the state incomplete, as corruption can.
-	f.Damaged = history.Damages + history.Problems
+	f.DamagedParts = history.Damages + history.Problems
 
 	if err := writeExport(app, img, f); err != nil {
 		return err
 	}
-	if f.Damaged == 0 {
+	if f.DamagedParts == 0 {
 		return nil
 	}
 	return &cli.ExitError{
@@ -288,7 +288,7 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 		err = cli.NewFile(f.out, f.ShowSecrets, write)
 	case f.format == formatCommands:
 		// app.Out escapes control characters, and a shell would not undo that.
-		err = write(app.Data())
+		err = write(app.RawOut())
 	default:
 		err = write(app.Out)
 	}

@@ -179,11 +179,11 @@ func (m *migrateInput) addPath(path string) error {
 		return err
 	}
 	if target.File != "" {
-		err := fmt.Errorf("path %s is not a directory, archive or configuration file", target.Src.Shown)
+		err := fmt.Errorf("path %s is not a directory, archive or configuration file", target.Src.DisplayPath)
 		return cli.UsageError(err, hint)
 	}
 	if len(target.Logs) == 0 {
-		return m.addConfigsIn(path, target.Src.Shown)
+		return m.addConfigsIn(path, target.Src.DisplayPath)
 	}
 
 	for _, log := range target.Logs {
@@ -213,7 +213,7 @@ func (m *migrateInput) addConfigsIn(dir, displayPath string) error {
 
 	before := len(m.Configs)
 	for _, file := range files {
-		if err := m.addConfig(file); err != nil && !errors.Is(err, migration.ErrNoNode) {
+		if err := m.addConfig(file); err != nil && !errors.Is(err, migration.ErrNotNodeConfig) {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ import (
 const maxPlanSize = 1 << 30
 
 // defaultPlanName is the name of the plan file unless --out or --report changed it.
-const defaultPlanName = recovery.DefaultOut + stage.JSONReport
+const defaultPlanName = recovery.DefaultOut + stage.JSONReportSuffix
 
 // errBrokenLink reports that the plan file is a symbolic link whose target does not exist.
 var errBrokenLink = errors.New("a broken symbolic link")
@@ -35,10 +35,10 @@ var errBrokenLink = errors.New("a broken symbolic link")
 // readPlanFile reads and verifies a plan. name is either the plan file or the seed
 // directory next to it. The result seed is the path of that directory, which need not exist.
 func readPlanFile(name string) (plan *recovery.Plan, seed string, err error) {
-	seed, isReport := strings.CutSuffix(name, stage.JSONReport)
+	seed, isReport := strings.CutSuffix(name, stage.JSONReportSuffix)
 	if !isReport {
 		paths := outputPaths{out: name}
-		name = paths.reportPrefix() + stage.JSONReport
+		name = paths.reportPrefix() + stage.JSONReportSuffix
 	}
 
 	file, err := fsx.OS{}.Open(name)
@@ -74,7 +74,7 @@ func planHint(err error) string {
 	case errors.Is(err, recovery.ErrUnsupportedPlan):
 		return "use the version of kraftctl that wrote the plan"
 	default:
-		return "use an unmodified copy of the " + stage.JSONReport + " file that 'kraftctl recover --apply' " +
+		return "use an unmodified copy of the " + stage.JSONReportSuffix + " file that 'kraftctl recover --apply' " +
 			"wrote next to its --out directory"
 	}
 }
@@ -169,7 +169,7 @@ func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 
 	var files []string
 	for _, entry := range entries {
-		if strings.HasSuffix(entry.Name(), stage.JSONReport) {
+		if strings.HasSuffix(entry.Name(), stage.JSONReportSuffix) {
 			files = append(files, filepath.Join(dir, entry.Name()))
 		}
 	}

@@ -83,7 +83,7 @@ Exit codes:
 			case len(paths) == 0:
 				return runForecast(app, &opts)
 			case len(opts.configs) > 1:
-				return cli.GivenTwice(opts.configs)
+				return cli.MultipleConfigsError(opts.configs)
 			}
 			return runPreflight(app, paths, &opts)
 		},
@@ -108,7 +108,7 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 		return release.All(), nil
 	}
 
-	answer, err := app.Which(whichkafka.Question{Flag: opts.kafkaVersion, Paths: opts.configs})
+	answer, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
 		return nil, err
 	}
@@ -263,7 +263,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 
 // forecastRequest reads the configuration files of the nodes that are about to start.
 func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, error) {
-	detected, err := app.Which(whichkafka.Question{Flag: opts.kafkaVersion, Paths: opts.configs})
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
 		return collect.Request{}, err
 	}

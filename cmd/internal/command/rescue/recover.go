@@ -148,7 +148,7 @@ Exit codes for step 3 (--continue):
 			}
 
 			// The plan repeats the command line, and adds its own values for these flags.
-			o.Command = cli.Retyped(cmd, args,
+			o.Command = cli.CommandLine(cmd, args,
 				"apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
 			o.Command += app.InheritedHostFlags()
 			return runRecover(app, args, o)
@@ -268,7 +268,7 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
 
-	answer, err := app.Which(whichkafka.Question{Paths: []string{name}})
+	answer, err := app.DetectKafkaVersion(whichkafka.Sources{Paths: []string{name}})
 	if err != nil {
 		return nil, err
 	}
@@ -362,7 +362,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	sources.addConfigs(o.Configs)
 
 	brokerLogs := brokerLogDirs(args, sources.brokerDirs, o.rebuild.withoutMetadata)
-	paths, nodes := inspect.Owners(slices.Concat(sources.logs, brokerLogs))
+	paths, nodes := inspect.SplitNodeIDs(slices.Concat(sources.logs, brokerLogs))
 	if len(paths) == 0 && sources.hasFailedHost {
 		return errNoLogs
 	}
@@ -476,7 +476,7 @@ func brokerLogDirs(args, brokerDirs []string, includeAll bool) []string {
 // createSeed writes the recovered metadata log to --out, provided that --apply matches the
 // plan's hash and the operator has accepted the plan's risks.
 func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
-	if err := plan.Agree(o.apply, o.consent); err != nil {
+	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
 		return err
 	}
 

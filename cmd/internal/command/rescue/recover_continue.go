@@ -97,7 +97,7 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	plan, seed, err := readPlanFile(o.continueFrom)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
-			stage.JSONReport+" file next to that directory, to --continue")
+			stage.JSONReportSuffix+" file next to that directory, to --continue")
 	}
 	if err != nil {
 		return nil, cli.UsageError(err, planHint(err))
@@ -106,7 +106,7 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	verdict, err := readNodeConfig(app, file)
 	if err == nil && verdict.Refusal != nil {
 		err = fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
-			cli.Located(file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
+			cli.FormatPosition(file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
 	}
 	if err != nil {
 		return nil, cli.UsageError(err, "")
@@ -177,7 +177,7 @@ func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 
 // nextTurn examines the machine and the cluster, and returns the node's next step.
 func (r *nodeRecovery) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
-	machine, err := r.plan.Look(r.node, r.disk)
+	machine, err := r.plan.ReadMachine(r.node, r.disk)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -190,7 +190,7 @@ func (r *nodeRecovery) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
 	}
 
 	// Kafka locks its directories only some seconds after its process has started.
-	machine.Runs = machine.Runs || collect.HasProcess(r.file, r.node.MetadataLogDir)
+	machine.Running = machine.Running || collect.HasProcess(r.file, r.node.MetadataLogDir)
 
 	// If this run has installed the log, no other plan can have replaced it.
 	machine.IsSuperseded = machine.IsSuperseded && len(r.done) == 0
@@ -202,7 +202,7 @@ func (r *nodeRecovery) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
 // queryControllers asks the controllers in the node's configuration. If there is no leader,
 // cluster is nil, and seedIsRunning reports whether a controller has reached the seed's epoch.
 func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
-	controllers := quorum.Controllers(r.node)
+	controllers := quorum.ControllerOptions(r.node)
 	client, err := r.app.Connect(controllers)
 	if err != nil {
 		return nil, false, err
@@ -226,7 +226,7 @@ func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunn
 	if err != nil {
 		return nil, false, err
 	}
-	cluster, err = r.plan.See(status, log)
+	cluster, err = r.plan.ReadCluster(status, log)
 	return cluster, false, err
 }
 
@@ -306,15 +306,15 @@ func (r *nodeRecovery) perform(task recovery.Task, machine *recovery.Machine) er
 		if info, err := os.Stat(r.seed); err != nil || !info.IsDir() {
 			return cli.UsageError(fmt.Errorf("cannot find the directory %q with the recovered metadata log", r.seed),
 				"copy the directory created by 'kraftctl recover --apply' and its "+
-					stage.JSONReport+" file to this machine")
+					stage.JSONReportSuffix+" file to this machine")
 		}
-		if err := r.plan.Place(ctx, machine, r.seed); err != nil {
+		if err := r.plan.InstallSeed(ctx, machine, r.seed); err != nil {
 			return err
 		}
 		r.done = append(r.done, "installed the recovered metadata log in log directory "+r.node.MetadataLogDir)
 
 	case recovery.SetAside:
-		if err := r.plan.PutAside(machine); err != nil {
+		if err := r.plan.SetAsideLog(machine); err != nil {
 			return err
 		}
 		r.done = append(r.done, "moved the old metadata log to "+r.plan.Kept(machine))
@@ -327,7 +327,7 @@ func (r *nodeRecovery) perform(task recovery.Task, machine *recovery.Machine) er
 
 // join adds the node to the voters of a dynamic quorum.
 func (r *nodeRecovery) join(ctx context.Context) error {
-	client, err := r.app.Connect(quorum.Controllers(r.node))
+	client, err := r.app.Connect(quorum.ControllerOptions(r.node))
 	if err != nil {
 		return err
 	}
@@ -429,11 +429,11 @@ func (r *nodeRecovery) findOwner() error {
 	}
 	if uid, _ := fsx.OwnerOf(info); uid != 0 {
 		r.owner = strconv.Itoa(uid)
-		r.disk, err = fsx.As(fsx.UserWithID(uid).Who("owns directory " + dir))
+		r.disk, err = fsx.As(fsx.UserWithID(uid).WithReason("owns directory " + dir))
 		return err
 	}
 
-	for _, name := range []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.Held} {
+	for _, name := range []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.RecoveringSuffix} {
 		if info, err := os.Lstat(fsx.Join(r.node.MetadataLogDir, name)); err == nil {
 			uid, _ := fsx.OwnerOf(info)
 			r.owner = strconv.Itoa(uid)
@@ -478,7 +478,7 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		return false, err
 	}
 
-	machine, err := r.plan.Look(r.node, r.disk)
+	machine, err := r.plan.ReadMachine(r.node, r.disk)
 	switch {
 	case fault.KindOf(err) == fault.Conflict:
 		// The plan does not apply to these directories. For example, they belong to
@@ -486,8 +486,8 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
-			r.node.NodeID, r.seed+stage.JSONReport, err)
-	case machine.Runs:
+			r.node.NodeID, r.seed+stage.JSONReportSuffix, err)
+	case machine.Running:
 		return false, nil
 	case machine.Disk == recovery.Recovered, !r.plan.HasNode(r.node.NodeID):
 		// The node has no steps to take, but it may have exited because of its newer log.
@@ -510,6 +510,6 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
 			turn.NodeID, strings.Join(turn.Next, " ")),
 		Hint: "retry after that step is complete; if the recovery has already finished, remove " +
-			text.ShellQuote(r.seed+stage.JSONReport),
+			text.ShellQuote(r.seed+stage.JSONReportSuffix),
 	}
 }

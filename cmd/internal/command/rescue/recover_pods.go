@@ -84,7 +84,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 			withData = append(withData, address)
 		}
 	}
-	return nodes, append(withData, others...), cli.Joined(failures)
+	return nodes, append(withData, others...), cli.JoinErrors(failures)
 }
 
 // awaitTermination returns a workload once none of its pods is terminating. kubectl scale
@@ -165,7 +165,7 @@ func (nodes podNodes) workloadsOf(nodeIDs []int32) []*kube.Workload {
 
 // StopCommands returns the kubectl commands that stop the workloads of the given nodes.
 func (nodes podNodes) StopCommands(nodeIDs []int32) []string {
-	return text.Each(nodes.workloadsOf(nodeIDs), func(w *kube.Workload) string { return w.ScaleCommand(0) })
+	return text.FormatEach(nodes.workloadsOf(nodeIDs), func(w *kube.Workload) string { return w.ScaleCommand(0) })
 }
 
 // StartCommands returns the kubectl commands that scale up the stopped workloads of the
@@ -359,7 +359,7 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 		return fault.New(obstacle.Code, obstacle.Hint,
 			"cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
 	}
-	if err := plan.Agree(o.apply, o.consent); err != nil {
+	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
 		return err
 	}
 

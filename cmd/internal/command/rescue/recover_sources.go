@@ -26,7 +26,7 @@ type recoverySources struct {
 // that cannot be collected is left out with a warning, because lost hosts are the reason
 // for a recovery. The planner then treats its disks as unseen.
 func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) (*recoverySources, error) {
-	positional, _ := inspect.Owners(args)
+	positional, _ := inspect.SplitNodeIDs(args)
 	arguments := slices.Concat(args, brokerDirs)
 	paths := slices.Concat(positional, brokerDirs)
 	if err := app.FetchHosts(paths); err != nil {
@@ -71,7 +71,7 @@ func (s *recoverySources) addCollection(app *cli.App, argument string, target *c
 		s.logs = append(s.logs, argument)
 	}
 	if collected.LogError != "" {
-		app.Warn(fmt.Errorf("%s: cannot read the metadata log: %s", target.Src.Shown, collected.LogError),
+		app.Warn(fmt.Errorf("%s: cannot read the metadata log: %s", target.Src.DisplayPath, collected.LogError),
 			"Continuing without this metadata log.")
 	}
 }
@@ -91,7 +91,7 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 		collected := target.Collection.Inventory()
 		for _, unusable := range collected.Unusable {
 			// The hint of the error is about arguments, but this directory is from a configuration.
-			app.Warn(fmt.Errorf("%s: %s", target.Src.Shown, unusable.Error()),
+			app.Warn(fmt.Errorf("%s: %s", target.Src.DisplayPath, unusable.Error()),
 				"Continuing without this directory. "+
 					"If its disk is only unmounted, mount it and collect the node again.")
 		}
@@ -100,7 +100,7 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 			if isInventoried(inventories, dir) {
 				duplicate := fmt.Errorf("log directory %q of broker %d is contained in two arguments",
 					dir.Path, *dir.Meta.Value.NodeID)
-				app.Warn(duplicate, "Ignoring its replicas in "+target.Src.Shown+
+				app.Warn(duplicate, "Ignoring its replicas in "+target.Src.DisplayPath+
 					", because the other argument has a newer state of it.")
 				continue
 			}
@@ -121,8 +121,8 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
 // plan does not depend on which of them answered first.
 func mostRecentFirst(a, b *cli.Target) int {
-	aIsHost := cli.IsHost(a.Src.Shown)
-	bIsHost := cli.IsHost(b.Src.Shown)
+	aIsHost := cli.IsHost(a.Src.DisplayPath)
+	bIsHost := cli.IsHost(b.Src.DisplayPath)
 
 	switch {
 	case aIsHost && bIsHost:

@@ -129,7 +129,7 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		return stage.NothingWritten(err)
 	}
 	defer func() { err = errors.Join(err, opened.Close()) }()
-	if err := opened.Expect(flags.digest); err != nil {
+	if err := opened.CheckDigest(flags.digest); err != nil {
 		return stage.NothingWritten(err)
 	}
 
@@ -202,7 +202,7 @@ func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) er
 // metadata log, so it creates and applies a recovery plan.
 func restoreClone(app *cli.App, file, dir string, flags *restoreFlags) error {
 	switch {
-	case flags.DirectoryID != "" && flags.DirectoryID != restore.New:
+	case flags.DirectoryID != "" && flags.DirectoryID != restore.NewDirectoryID:
 		return cli.UsageError(errors.New("cannot use --directory-id with --cluster-id because a clone always gets a "+
 			"new directory ID"), "remove --directory-id")
 	case len(flags.brokers) > 0:
@@ -278,7 +278,7 @@ func checkOutsideLogDirs(dir string) error {
 		return cli.UsageError(err, "")
 	}
 
-	logDir, breaksLogDir, found := metaprops.Host(fsx.OS{}, abs)
+	logDir, breaksLogDir, found := metaprops.EnclosingLogDir(fsx.OS{}, abs)
 	if !found || !breaksLogDir {
 		return nil
 	}

@@ -24,13 +24,15 @@ import (
 type ensuredNode struct {
 	config   *collect.Config
 	version  collect.Fact[release.Release]
-	detected whichkafka.Answer // the result of version detection, which may be a guess
+	detected whichkafka.Result // the result of version detection, which may be a guess
 }
 
 // loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
 // because a formatted node must not be kept from starting by a guess.
 func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
-	detected, err := app.Which(whichkafka.Question{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}})
+	detected, err := app.DetectKafkaVersion(
+		whichkafka.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
+	)
 	if err != nil {
 		return nil, err
 	}

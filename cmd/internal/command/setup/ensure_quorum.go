@@ -63,7 +63,7 @@ func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanat
 	}
 
 	newcomer := quorum.Newcomer{ID: node.NodeID, FirstVoter: o.firstVoter, Until: o.until}
-	newcomer.ClusterID, newcomer.Blank = format.Holds(node)
+	newcomer.ClusterID, newcomer.Blank = format.ReadClusterID(node)
 	if o.req.ClusterID != auto {
 		newcomer.ClusterID = o.req.ClusterID
 	}
@@ -100,7 +100,7 @@ func (o *ensureOptions) decideBootstrap(
 		return decision, nil
 	}
 
-	cluster, err := app.Connect(quorum.Controllers(node))
+	cluster, err := app.Connect(quorum.ControllerOptions(node))
 	if err != nil {
 		return quorum.Decision{}, err
 	}

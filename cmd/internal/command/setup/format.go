@@ -156,7 +156,7 @@ func checkClusterID(cmd *cobra.Command, id string) error {
 // readScramFiles appends the users in the files of --add-scram-file to req.Scram, and records
 // their positions for error messages. It skips blank lines and comments.
 func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error {
-	req.ScramPlaces = map[int]string{}
+	req.ScramSources = map[int]string{}
 	for _, name := range o.scramFiles {
 		content, err := app.ReadFile(name)
 		if err != nil {
@@ -168,7 +168,7 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 			if line == "" || strings.HasPrefix(line, "#") {
 				continue
 			}
-			req.ScramPlaces[len(req.Scram)] = cli.Located(name, i+1) + ": "
+			req.ScramSources[len(req.Scram)] = cli.FormatPosition(name, i+1) + ": "
 			req.Scram = append(req.Scram, line)
 		}
 	}

@@ -64,7 +64,7 @@ Exit codes:
 		RunE: func(_ *cobra.Command, args []string) error {
 			// A directory or an archive has no configuration to check, so it is only summarized.
 			if _, err := os.Stat(o.File); err == nil && !cli.IsConfig(o.File) {
-				return inspect.LogDirs(app, []string{o.File})
+				return inspect.PrintLogDirs(app, []string{o.File})
 			}
 
 			version, err := app.OrNewest(detectVersion(app, o))

@@ -16,9 +16,9 @@ import (
 type Lookup struct {
 	*cobra.Command
 
-	// Look returns the answer both as a JSON report and as the lines that kafka-storage prints.
+	// Answer returns the answer both as a JSON report and as the lines that kafka-storage prints.
 	// After an error, lines has the answers for the arguments that preceded the invalid one.
-	Look func(release.Release) (report any, lines []string, err error)
+	Answer func(release.Release) (report any, lines []string, err error)
 }
 
 // nativeCommand completes l as a kraftctl command with the given help texts.
@@ -35,7 +35,7 @@ func (l Lookup) nativeCommand(app *cli.App, long, example string) *cobra.Command
 		if err != nil {
 			return err
 		}
-		report, lines, err := l.Look(version)
+		report, lines, err := l.Answer(version)
 		if err != nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func VersionMapping() Lookup {
 		report := versionMappingJSON{Version: 1, KafkaVersion: r.String(), Mapping: mapping}
 		return report, mapping.Lines(), nil
 	}
-	return Lookup{Command: cmd, Look: look}
+	return Lookup{Command: cmd, Answer: look}
 }
 
 // NewFeatureDependencies returns the feature-dependencies command.
@@ -126,5 +126,5 @@ func FeatureDependencies() Lookup {
 		}
 		return report, lines, nil
 	}
-	return Lookup{Command: cmd, Look: look}
+	return Lookup{Command: cmd, Answer: look}
 }

@@ -18,39 +18,41 @@ import (
 
 // detectVersion returns the Kafka version of a node. As a last resort, it infers the version
 // from the metadata.version on disk.
-func detectVersion(app *cli.App, o *cli.ConfigOptions) (whichkafka.Answer, error) {
-	fromDisk := func() whichkafka.Answer {
+func detectVersion(app *cli.App, o *cli.ConfigOptions) (whichkafka.Result, error) {
+	fromDisk := func() whichkafka.Result {
 		file, overrides, err := o.Read(app)
 		if err != nil {
-			return whichkafka.Answer{} // reported when the command reads the configuration
+			return whichkafka.Result{} // reported when the command reads the configuration
 		}
 		node := file.Check(release.Newest(), overrides...).Node
-		level, err := format.Level(node.Disk, node.MetadataLogDir)
+		level, err := format.ReadMetadataVersion(node.Disk, node.MetadataLogDir)
 		if err != nil || level <= 0 {
-			return whichkafka.Answer{}
+			return whichkafka.Result{}
 		}
 		return versionForLevel(app, o, level, node.MetadataLogDir)
 	}
-	return app.Which(whichkafka.Question{Flag: o.KafkaVersion, Paths: []string{o.File}, Directory: fromDisk})
+	return app.DetectKafkaVersion(
+		whichkafka.Sources{Flag: o.KafkaVersion, Paths: []string{o.File}, Directory: fromDisk},
+	)
 }
 
 // versionForLevel returns the oldest Kafka version that accepts the configuration and supports
 // a metadata.version in production. Every later version can read the files that it writes.
 // If all versions reject the configuration, it returns the newest, so that the caller reports why.
-func versionForLevel(app *cli.App, o *cli.ConfigOptions, level int16, dir string) whichkafka.Answer {
+func versionForLevel(app *cli.App, o *cli.ConfigOptions, level int16, dir string) whichkafka.Result {
 	file, overrides, err := o.Read(app)
 	if err != nil {
-		return whichkafka.Answer{}
+		return whichkafka.Result{}
 	}
 
-	var answer whichkafka.Answer
+	var answer whichkafka.Result
 	for _, version := range release.All() {
 		metadataVersion, isKnown := version.MetadataVersionAt(level)
 		isSupported := isKnown && (metadataVersion.Stable(version) || version == release.Newest())
 		if !isSupported {
 			continue
 		}
-		answer = whichkafka.Answer{Release: version, From: "metadata.version in " + dir}
+		answer = whichkafka.Result{Release: version, From: "metadata.version in " + dir}
 		if file.Check(version, overrides...).Refusal == nil {
 			break
 		}
@@ -60,7 +62,7 @@ func versionForLevel(app *cli.App, o *cli.ConfigOptions, level int16, dir string
 
 // requireVersion returns an error if the Kafka version is only a guess, because a node does
 // not start on files that were written for a newer version.
-func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, answer whichkafka.Answer) error {
+func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, answer whichkafka.Result) error {
 	switch {
 	case answer.From == "" && isPortableToAnyVersion(req):
 		fmt.Fprintf(app.Err,
@@ -69,7 +71,7 @@ func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, answer
 	case answer.Guess != "":
 		return cli.UsageError(errors.New(answer.Guess),
 			"set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): "+
-				cli.Retyped(cmd, nil)+" --kafka-version VERSION")
+				cli.CommandLine(cmd, nil)+" --kafka-version VERSION")
 	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
 		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", answer.Release, answer.From)
 	}

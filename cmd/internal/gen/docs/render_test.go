@@ -176,7 +176,7 @@ func trimWhitespace(text string) []byte {
 // "" if it always applies.
 func formatLimits(rule output.RuleInfo) string {
 	allVersions := "Kafka " + release.Oldest().String() + "+"
-	limits := strings.TrimPrefix(rule.Holds(), allVersions)
+	limits := strings.TrimPrefix(rule.Applicability(), allVersions)
 	return strings.TrimPrefix(limits, ", ")
 }
 

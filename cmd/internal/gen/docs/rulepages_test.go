@@ -128,16 +128,16 @@ func reportedBy(r output.RuleInfo) (string, error) {
 // reportedByChecks is like reportedBy, for a rule that a check in package forecast lists.
 func reportedByChecks(slug string) (string, error) {
 	var beforeStart, phrases []string
-	if forecast.Reports(forecast.Preflight, slug) {
+	if forecast.CommandReportsRule(forecast.Preflight, slug) {
 		beforeStart = append(beforeStart, "`kraftctl preflight`")
 	}
-	if forecast.Reports(forecast.Ensure, slug) {
+	if forecast.CommandReportsRule(forecast.Ensure, slug) {
 		beforeStart = append(beforeStart, "`kraftctl ensure`")
 	}
 	if len(beforeStart) > 0 {
 		phrases = append(phrases, strings.Join(beforeStart, " and ")+", before you start a node")
 	}
-	if forecast.Reports(forecast.Doctor, slug) {
+	if forecast.CommandReportsRule(forecast.Doctor, slug) {
 		phrases = append(phrases, "`kraftctl doctor`")
 	}
 

@@ -235,7 +235,7 @@ func (s *schema) Secrets() (names []string) {
 	return names
 }
 
-// HasShape reports whether metadata.Plain can validate the record without decoding it.
+// HasShape reports whether metadata.IsCertainlyValid can validate the record without decoding it.
 func (s *schema) HasShape() bool {
 	return !slices.ContainsFunc(s.Fields, func(f *field) bool { return f.Part() == "" })
 }
