@@ -11,38 +11,57 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 )
 
+// TestParse uses the results of `kafka-storage format -t X` in Kafka 3.6.2.
 func TestParse(t *testing.T) {
-	// The results of `kafka-storage format -t X` in Kafka 3.6.2. "" stands for an error.
-	tests := map[string]string{
-		"XcZZOzUqS4yHOjhMQB6JLQ":    "XcZZOzUqS4yHOjhMQB6JLQ",
-		"XcZZOzUqS4yHOjhMQB6JLQ==":  "XcZZOzUqS4yHOjhMQB6JLQ",
-		"XcZZOzUqS4yHOjhMQB6JLR":    "XcZZOzUqS4yHOjhMQB6JLQ",
-		"AAAAAAAAAAAAAAAAAAAAAA":    "AAAAAAAAAAAAAAAAAAAAAA",
-		"XcZZOzUqS4yHOjhMQB6JLQXXX": "",
-		"abcd":                      "",
-		"XcZZOzUqS4yHOjhMQB6J+Q":    "",
-		"XcZZOzUqS4yHOjhMQB6JL\nQ":  "",
-		"":                          "",
+	const canonical = "XcZZOzUqS4yHOjhMQB6JLQ"
+	tests := []struct {
+		name    string
+		input   string
+		want    string
+		wantErr bool
+	}{
+		{name: "canonical", input: canonical, want: canonical},
+		{name: "padded", input: canonical + "==", want: canonical},
+		{name: "unused bits set", input: "XcZZOzUqS4yHOjhMQB6JLR", want: canonical},
+		{name: "zero", input: "AAAAAAAAAAAAAAAAAAAAAA", want: "AAAAAAAAAAAAAAAAAAAAAA"},
+		{name: "too long", input: canonical + "XXX", wantErr: true},
+		{name: "too short", input: "abcd", wantErr: true},
+		{name: "not URL-safe", input: "XcZZOzUqS4yHOjhMQB6J+Q", wantErr: true},
+		{name: "line break", input: "XcZZOzUqS4yHOjhMQB6JL\nQ", wantErr: true},
+		{name: "empty", input: "", wantErr: true},
 	}
-	for text, want := range tests {
-		id, err := clusterid.Parse(text)
-		wantErr := want == ""
-		if (err != nil) != wantErr || err == nil && id.String() != want {
-			t.Errorf("Parse(%q) = %s, %v; want %q", text, id, err, want)
-		}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			id, err := clusterid.Parse(test.input)
+			if gotErr := err != nil; gotErr != test.wantErr {
+				t.Fatalf("Parse(%q) error = %v; want an error: %t", test.input, err, test.wantErr)
+			}
+			if !test.wantErr && id.String() != test.want {
+				t.Errorf("Parse(%q) = %s; want %s", test.input, id, test.want)
+			}
+		})
 	}
 }
 
-func TestCanonical(t *testing.T) {
-	for text, want := range map[string]bool{
-		"XcZZOzUqS4yHOjhMQB6JLQ":   true,
-		"XcZZOzUqS4yHOjhMQB6JLR":   false,
-		"XcZZOzUqS4yHOjhMQB6JLQ==": false,
-		"my cluster":               false,
-	} {
-		if got := clusterid.IsCanonical(text); got != want {
-			t.Errorf("Canonical(%q) = %v; want %v", text, got, want)
-		}
+func TestIsCanonical(t *testing.T) {
+	tests := []struct {
+		name  string
+		input string
+		want  bool
+	}{
+		{name: "canonical", input: "XcZZOzUqS4yHOjhMQB6JLQ", want: true},
+		{name: "unused bits set", input: "XcZZOzUqS4yHOjhMQB6JLR", want: false},
+		{name: "padded", input: "XcZZOzUqS4yHOjhMQB6JLQ==", want: false},
+		{name: "not base64", input: "my cluster", want: false},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := clusterid.IsCanonical(test.input); got != test.want {
+				t.Errorf("IsCanonical(%q) = %t, want %t", test.input, got, test.want)
+			}
+		})
 	}
 }
 
@@ -50,12 +69,20 @@ func TestTextRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		id := clusterid.ID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "id"))
 		back, err := clusterid.Parse(id.String())
-		if err != nil || back != id || !clusterid.IsCanonical(id.String()) {
-			t.Fatalf("Parse(%s) = %s, %v", id, back, err)
+		if err != nil {
+			t.Fatalf("Parse(%s): %v", id, err)
+		}
+		if back != id {
+			t.Errorf("Parse(%s) = %s; want the same ID", id, back)
+		}
+		if !clusterid.IsCanonical(id.String()) {
+			t.Errorf("IsCanonical(%s) = false; want true", id)
 		}
 	})
 }
 
+// TestReservedDirectory verifies that an ID is reserved if its first 8 bytes are zero and
+// its last 8 bytes, read as a signed number, are less than 100.
 func TestReservedDirectory(t *testing.T) {
 	tests := []struct {
 		id   clusterid.ID
@@ -71,7 +98,7 @@ func TestReservedDirectory(t *testing.T) {
 	}
 	for _, test := range tests {
 		if got := test.id.ReservedDirectory(); got != test.want {
-			t.Errorf("%x reserved = %v; want %v", test.id[:], got, test.want)
+			t.Errorf("ID(%x).ReservedDirectory() = %v; want %v", test.id[:], got, test.want)
 		}
 	}
 }
@@ -85,11 +112,18 @@ func dashFirstSource() *bytes.Reader {
 
 func TestRandomIDsNeverBeginWithDash(t *testing.T) {
 	id, err := clusterid.New(dashFirstSource())
-	if err != nil || id.String()[0] == '-' {
-		t.Errorf("New = %s, %v; want no leading dash", id, err)
+	if err != nil {
+		t.Fatalf("New: %v", err)
 	}
-	if id[6]>>4 != 4 || id[8]>>6 != 2 {
-		t.Errorf("New = %x, not a version-4 UUID", id[:])
+	if id.String()[0] == '-' {
+		t.Errorf("New = %s; want no leading dash", id)
+	}
+	// RFC 4122 stores the version in the top of byte 6, and the variant in the top of byte 8.
+	if version := id[6] >> 4; version != 4 {
+		t.Errorf("New = %x with UUID version %d; want 4", id[:], version)
+	}
+	if variant := id[8] >> 6; variant != 2 {
+		t.Errorf("New = %x with UUID variant %d; want 2", id[:], variant)
 	}
 
 	dir, err := clusterid.NewDirectory(dashFirstSource())

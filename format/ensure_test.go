@@ -34,6 +34,28 @@ func plansOnly(a *format.Assessment, dir string) bool {
 	return a.Plan != nil && len(a.Plan.Directories) == 1 && a.Plan.Directories[0].Dir == dir
 }
 
+// checkNothingToDo verifies that the assessment has no plan and no conflicts.
+func checkNothingToDo(t *testing.T, a *format.Assessment) {
+	t.Helper()
+	if a.Plan != nil {
+		t.Errorf("Ensure() of a formatted node: plan = %+v, want none", a.Plan)
+	}
+	if conflicts := a.Conflicts(); len(conflicts) != 0 {
+		t.Errorf("Ensure() of a formatted node: conflicts = %+v, want none", conflicts)
+	}
+}
+
+// requireOneConflict stops the test unless the assessment has one conflict and no plan.
+func requireOneConflict(t *testing.T, a *format.Assessment) {
+	t.Helper()
+	if a.Plan != nil {
+		t.Fatalf("Ensure() plan = %+v, want none", a.Plan)
+	}
+	if conflicts := a.Conflicts(); len(conflicts) != 1 {
+		t.Fatalf("Ensure() conflicts = %+v, want exactly one", conflicts)
+	}
+}
+
 // mustApply writes the files of plan to the real file system.
 func mustApply(t *testing.T, plan *format.Plan) {
 	t.Helper()
@@ -57,9 +79,7 @@ func TestEnsureOnEveryRelease(t *testing.T) {
 				t.Fatalf("Kafka %s: Ensure() = %+v, want a plan for 2 directories", r, a)
 			}
 			mustApply(t, a.Plan)
-			if again := mustEnsure(t, req); again.Plan != nil || len(again.Conflicts()) != 0 {
-				t.Errorf("%s: second Ensure() = %+v, want no plan and no conflicts", r, again.Directories)
-			}
+			checkNothingToDo(t, mustEnsure(t, req))
 
 			if err := os.RemoveAll(root + "/b"); err != nil {
 				t.Fatal(err)
@@ -124,8 +144,9 @@ func TestEnsureConflicts(t *testing.T) {
 			root := t.TempDir()
 			test.prepare(t, root+"/b")
 			a := mustEnsure(t, ensureRequest(t, release.Newest(), root))
-			if a.Plan != nil || len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, test.want) {
-				t.Fatalf("Directories = %+v, want no plan and one conflict about %q", a.Directories, test.want)
+			requireOneConflict(t, a)
+			if got := a.Conflicts()[0].Reason; !strings.Contains(got, test.want) {
+				t.Errorf("conflict reason = %q, want it to contain %q", got, test.want)
 			}
 			if _, err := os.Stat(root + "/a"); err == nil {
 				t.Error("directory a was created despite the conflict in b")
@@ -162,8 +183,9 @@ func TestEnsureFindsCopies(t *testing.T) {
 
 	a := mustEnsure(t, req)
 	const want = "one directory is a copy of the other"
-	if len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, want) {
-		t.Errorf("Directories = %+v, want one conflict about %q", a.Directories, want)
+	requireOneConflict(t, a)
+	if got := a.Conflicts()[0].Reason; !strings.Contains(got, want) {
+		t.Errorf("conflict reason = %q, want it to contain %q", got, want)
 	}
 }
 
@@ -205,14 +227,17 @@ func TestEnsureWithoutAFailedDisk(t *testing.T) {
 
 				holdsMetadataLog := failed == "/a"
 				if holdsMetadataLog || r < release.V3_7 {
-					if len(a.Conflicts()) != 1 || a.Plan != nil {
-						t.Errorf("failed disk %s: Ensure() = %+v, want one conflict and no plan", failed, a)
-					}
+					t.Logf("failed disk %s must be a conflict", failed)
+					requireOneConflict(t, a)
 					continue
 				}
 
-				if !plansOnly(a, root+"/c") || a.Directories[1].State != format.StateFailed {
-					t.Errorf("failed disk %s: Ensure() = %+v, want StateFailed and a plan for c", failed, a)
+				if !plansOnly(a, root+"/c") {
+					t.Errorf("failed disk %s: plan = %+v, want a plan only for c", failed, a.Plan)
+				}
+				const indexOfB = 1
+				if got := a.Directories[indexOfB].State; got != format.StateFailed {
+					t.Errorf("failed disk %s: state = %v, want %v", failed, got, format.StateFailed)
 				}
 			}
 		})
@@ -232,14 +257,19 @@ func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := mustEnsure(t, req)
-	if len(a.Conflicts()) != 1 || a.Conflicts()[0].Path != root+"/m" || a.Plan != nil {
-		t.Fatalf("Directories = %+v, want no plan and one conflict in the metadata directory", a.Directories)
+	requireOneConflict(t, a)
+	if got, want := a.Conflicts()[0].Path, root+"/m"; got != want {
+		t.Fatalf("conflict in %s, want the metadata directory %s", got, want)
 	}
 
 	req.Standalone = false
 	req.NoInitialControllers = true
-	if a := mustEnsure(t, req); a.Plan == nil || len(a.Conflicts()) != 0 {
-		t.Errorf("Ensure() with --no-initial-controllers = %+v, want a plan", a.Directories)
+	a = mustEnsure(t, req)
+	if a.Plan == nil {
+		t.Error("Ensure() with --no-initial-controllers returned no plan, want one")
+	}
+	if conflicts := a.Conflicts(); len(conflicts) != 0 {
+		t.Errorf("Ensure() with --no-initial-controllers: conflicts = %+v, want none", conflicts)
 	}
 }
 
@@ -257,9 +287,13 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	const (
+		statesPerOperation = 8
+		minStates          = 50 // guards against a simulation that checks almost nothing
+	)
 	checked := 0
 	disk.After = func(crash.Operation) {
-		for state := range disk.States(8, uint64(checked)) {
+		for state := range disk.States(statesPerOperation, uint64(checked)) {
 			checked++
 			checkRecovery(t, req, state)
 		}
@@ -267,8 +301,8 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	if err := plan.Apply(t.Context(), disk); err != nil {
 		t.Fatal(err)
 	}
-	if checked < 50 {
-		t.Fatalf("checked %d crash states, want at least 50", checked)
+	if checked < minStates {
+		t.Fatalf("checked %d crash states, want at least %d", checked, minStates)
 	}
 }
 
@@ -276,9 +310,9 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 	t.Helper()
 	req.Node.Disk = state
-	a, err := format.Ensure(seeded(req))
-	if err != nil || len(a.Conflicts()) > 0 {
-		t.Fatalf("Ensure() after a power failure = %+v, %v; want no conflicts", a, err)
+	a := mustEnsure(t, req)
+	if conflicts := a.Conflicts(); len(conflicts) > 0 {
+		t.Fatalf("Ensure() after a power failure: conflicts = %+v, want none", conflicts)
 	}
 	if a.Plan != nil {
 		if err := a.Plan.Apply(t.Context(), state); err != nil {
@@ -286,8 +320,5 @@ func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 		}
 	}
 
-	a, err = format.Ensure(seeded(req))
-	if err != nil || a.Plan != nil || len(a.Conflicts()) > 0 {
-		t.Fatalf("second Ensure() = %+v, %v; want no plan and no conflicts", a, err)
-	}
+	checkNothingToDo(t, mustEnsure(t, req))
 }

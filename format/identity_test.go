@@ -49,6 +49,7 @@ func (n capturedNode) restore(t *testing.T) format.Request {
 	return req
 }
 
+// readProperties parses the meta.properties file in dir.
 func readProperties(t *testing.T, dir string) metaprops.Properties {
 	t.Helper()
 	data, err := os.ReadFile(metaprops.FileIn(dir))
@@ -62,10 +63,18 @@ func readProperties(t *testing.T, dir string) metaprops.Properties {
 	return p
 }
 
-// TestLostProperties verifies that a directory that lost its meta.properties gets its
-// previous directory ID back, from the voter set or from the replica assignments. No other
-// file is written.
-func TestLostProperties(t *testing.T) {
+// removeProperties deletes the meta.properties file in dir.
+func removeProperties(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.Remove(metaprops.FileIn(dir)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestEnsureRestoresLostDirectoryID verifies that a directory that lost its
+// meta.properties gets its previous directory ID back, from the voter set or from the
+// replica assignments.
+func TestEnsureRestoresLostDirectoryID(t *testing.T) {
 	tests := map[string]capturedNode{
 		"an initial voter": {
 			release:  release.V4_1,
@@ -97,82 +106,117 @@ func TestLostProperties(t *testing.T) {
 		},
 	}
 
+	quorumFlags := []struct {
+		name       string
+		standalone bool
+	}{
+		{name: "no-initial-controllers", standalone: false},
+		{name: "standalone", standalone: true},
+	}
+
 	for name, captured := range tests {
-		t.Run(name, func(t *testing.T) {
-			req := captured.restore(t)
-			for _, standalone := range []bool{false, true} {
-				for _, dir := range req.Node.LogDirs {
-					before := readProperties(t, dir)
-					if err := os.Remove(metaprops.FileIn(dir)); err != nil {
-						t.Fatal(err)
-					}
-
-					req.Standalone = standalone && req.Node.IsController()
-					req.NoInitialControllers = !standalone && req.Node.IsController()
-					a := mustEnsure(t, req)
-					if a.Plan == nil || len(a.Plan.Directories) != 1 || len(a.Plan.Directories[0].Files) != 1 {
-						t.Fatalf("Ensure without meta.properties in %s = %+v, want a plan with one file", dir, a)
-					}
-					mustApply(t, a.Plan)
-
-					after := readProperties(t, dir)
-					if *after.DirectoryID != *before.DirectoryID || after.NodeID != before.NodeID {
-						t.Errorf("%s: directory ID %s, want %s", dir, after.DirectoryID, before.DirectoryID)
-					}
+		for _, flag := range quorumFlags {
+			t.Run(name+"/"+flag.name, func(t *testing.T) {
+				req := captured.restore(t)
+				// The quorum flags apply only to controllers.
+				if req.Node.IsController() {
+					req.Standalone = flag.standalone
+					req.NoInitialControllers = !flag.standalone
 				}
-			}
-		})
+
+				for _, dir := range req.Node.LogDirs {
+					checkIdentityRestored(t, req, dir)
+				}
+			})
+		}
 	}
 }
 
-// TestForeignPartitions verifies that a directory whose partitions are assigned to another
-// broker is not formatted.
-func TestForeignPartitions(t *testing.T) {
-	req := capturedNode{
+// checkIdentityRestored deletes meta.properties in dir, and verifies that Ensure recreates
+// the file with the same IDs and writes no other file.
+func checkIdentityRestored(t *testing.T, req format.Request, dir string) {
+	t.Helper()
+	want := readProperties(t, dir)
+	removeProperties(t, dir)
+
+	plan := mustEnsure(t, req).Plan
+	if plan == nil {
+		t.Fatalf("%s: Ensure returned no plan, want one", dir)
+	}
+	if got := len(plan.Directories); got != 1 {
+		t.Fatalf("%s: Ensure planned %d directories, want 1", dir, got)
+	}
+	if files := fileNames(plan.Directories[0]); len(files) != 1 {
+		t.Fatalf("%s: Ensure planned the files %q, want only %s", dir, files, metaprops.Name)
+	}
+	mustApply(t, plan)
+
+	got := readProperties(t, dir)
+	if *got.DirectoryID != *want.DirectoryID {
+		t.Errorf("%s: directory ID = %s, want %s", dir, got.DirectoryID, want.DirectoryID)
+	}
+	if got.NodeID != want.NodeID {
+		t.Errorf("%s: node ID = %v, want %v", dir, got.NodeID, want.NodeID)
+	}
+}
+
+// TestPartitionsOfAnotherBrokerAreAConflict verifies that a directory whose partitions are
+// assigned to another broker is not formatted.
+func TestPartitionsOfAnotherBrokerAreAConflict(t *testing.T) {
+	// Broker 13 is configured with the disks of broker 12.
+	node := capturedNode{
 		release:  release.V3_9,
 		scenario: "jbod",
 		config:   brokerConfig,
 		id:       13,
 		dirs:     []string{"3.9.2/broker12/d1", "3.9.2/broker12/d2"},
-	}.restore(t)
-
+	}
+	req := node.restore(t)
 	for _, dir := range req.Node.LogDirs {
-		if err := os.Remove(metaprops.FileIn(dir)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	tests := map[string]func() error{
-		"format": func() error {
-			_, err := format.NewPlan(seeded(req))
-			return err
-		},
-		"ensure": func() error {
-			_, err := format.Ensure(seeded(req))
-			return err
-		},
+		removeProperties(t, dir)
 	}
 
-	for name, plan := range tests {
-		var refused *fault.Error
-		err := plan()
-		if !errors.As(err, &refused) || refused.Code != fault.Conflict ||
-			!strings.Contains(err.Error(), "assigned to broker 12") {
-			t.Errorf("%s: error = %v, want a conflict that names broker 12", name, err)
-		}
+	t.Run("NewPlan", func(t *testing.T) {
+		_, err := format.NewPlan(seeded(req))
+		checkConflictError(t, err, "assigned to broker 12")
+	})
+	t.Run("Ensure", func(t *testing.T) {
+		_, err := format.Ensure(seeded(req))
+		checkConflictError(t, err, "assigned to broker 12")
+	})
+}
+
+// checkConflictError verifies that err is a conflict whose message contains want.
+func checkConflictError(t *testing.T, err error, want string) {
+	t.Helper()
+	refusal, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		t.Fatalf("error = %v, want a *fault.Error", err)
+	}
+	if refusal.Code != fault.Conflict {
+		t.Errorf("error code = %v, want %v", refusal.Code, fault.Conflict)
+	}
+	if !strings.Contains(err.Error(), want) {
+		t.Errorf("error = %q, want it to contain %q", err, want)
 	}
 }
 
-func TestLevelOfALaterRelease(t *testing.T) {
-	req := capturedNode{
+func TestReadMetadataVersionWrittenByNewerKafka(t *testing.T) {
+	node := capturedNode{
 		release:  release.V4_1,
 		scenario: "dynamic-standalone",
 		config:   controllerConfig,
 		id:       1,
 		dirs:     []string{"4.3.1/controller1"},
-	}.restore(t)
+	}
+	req := node.restore(t)
 
 	level, err := format.ReadMetadataVersion(fsx.OS{}, req.Node.MetadataLogDir)
-	if err != nil || release.MetadataVersionName(level) != "4.3-IV0" {
-		t.Errorf("Level() = %d, %v; want the level of 4.3-IV0", level, err)
+	if err != nil {
+		t.Fatalf("ReadMetadataVersion: %v", err)
+	}
+	const want = "4.3-IV0"
+	if got := release.MetadataVersionName(level); got != want {
+		t.Errorf("ReadMetadataVersion() = %d (%s), want %s", level, got, want)
 	}
 }

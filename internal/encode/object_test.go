@@ -2,18 +2,34 @@ package encode_test
 
 import (
 	"bytes"
-	"errors"
+	"io"
 	"math"
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/encode"
 	"pgregory.net/rapid"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
 )
 
-// TestLongReports checks that Members and Items produce the same output as the equivalent
-// maps and slices in every format.
-func TestLongReports(t *testing.T) {
+// reportEncoder writes a report in one output format.
+type reportEncoder func(out io.Writer, report any) error
+
+// mustEncode returns the output of encoder for report.
+func mustEncode(t rapid.TB, encoder reportEncoder, report any) string {
+	t.Helper()
+	var out bytes.Buffer
+	if err := encoder(&out, report); err != nil {
+		t.Fatalf("encoding %v: %v", report, err)
+	}
+	return out.String()
+}
+
+// randomFields returns a generator of objects whose values are scalars, lists and maps.
+func randomFields() *rapid.Generator[map[string]any] {
+	const noByteLimit = -1
+	key := rapid.StringN(1, 5, noByteLimit)
+	shortString := rapid.StringN(0, 3, noByteLimit)
 	value := rapid.OneOf(
 		rapid.Int32().AsAny(),
 		rapid.Int64().AsAny(),
@@ -21,46 +37,91 @@ func TestLongReports(t *testing.T) {
 		rapid.String().AsAny(),
 		rapid.Bool().AsAny(),
 		rapid.SliceOf(rapid.Int32()).AsAny(),
-		rapid.SliceOf(rapid.StringN(0, 3, -1)).AsAny(),
-		rapid.MapOf(rapid.StringN(0, 3, -1), rapid.Int()).AsAny(),
+		rapid.SliceOf(shortString).AsAny(),
+		rapid.MapOf(shortString, rapid.Int()).AsAny(),
 	)
+	return rapid.MapOf(key, value)
+}
 
-	rapid.Check(t, func(t *rapid.T) {
-		fields := rapid.MapOf(rapid.StringN(1, 5, -1), value).Draw(t, "fields")
-		count := rapid.IntRange(0, 3).Draw(t, "count")
-		items := encode.Items(func(add func(any)) {
-			for range count {
-				add(encode.Sorted(fields))
-			}
-		})
-
-		inner := encode.Sorted(map[string]any{"inner": encode.Sorted(fields), "list": items})
-		streamed := encode.Sorted(map[string]any{"object": inner, "list": items})
-		list := append([]any{}, slices.Repeat([]any{fields}, count)...)
-		plain := map[string]any{"object": map[string]any{"inner": fields, "list": list}, "list": list}
-
-		var got, want bytes.Buffer
-		err := errors.Join(
-			encode.Indented(&got, streamed),
-			encode.YAML(&got, streamed),
-			encode.Lines(&got, items),
-			encode.Indented(&want, plain),
-			encode.YAML(&want, plain),
-		)
-		for _, item := range list {
-			err = errors.Join(err, encode.JSON(&want, "").Encode(item))
+// drawList returns the same random list of objects twice: as a stream and as a slice.
+func drawList(t *rapid.T) (streamed encode.Items, plain []any) {
+	fields := randomFields().Draw(t, "item")
+	count := rapid.IntRange(0, 3).Draw(t, "count")
+	streamed = func(add func(any)) {
+		for range count {
+			add(encode.Sorted(fields))
 		}
-		if err != nil || got.String() != want.String() {
-			t.Fatalf("got %q, want %q (error: %v)", got.String(), want.String(), err)
+	}
+	return streamed, slices.Repeat([]any{fields}, count)
+}
+
+// TestStreamedReportMatchesPlainReport verifies that Members and Items produce the same
+// output as the equivalent maps and slices.
+func TestStreamedReportMatchesPlainReport(t *testing.T) {
+	formats := []struct {
+		name    string
+		encoder reportEncoder
+	}{
+		{name: "JSON", encoder: encode.Indented},
+		{name: "YAML", encoder: encode.YAML},
+	}
+
+	for _, format := range formats {
+		t.Run(format.name, func(t *testing.T) {
+			rapid.Check(t, func(t *rapid.T) {
+				fields := randomFields().Draw(t, "fields")
+				items, list := drawList(t)
+				inner := encode.Sorted(map[string]any{"inner": encode.Sorted(fields), "list": items})
+				streamed := encode.Sorted(map[string]any{"object": inner, "list": items})
+				plain := map[string]any{"object": map[string]any{"inner": fields, "list": list}, "list": list}
+
+				got := mustEncode(t, format.encoder, streamed)
+				want := mustEncode(t, format.encoder, plain)
+				if got != want {
+					t.Fatalf("streamed report = %q, want %q", got, want)
+				}
+			})
+		})
+	}
+}
+
+func TestLinesWritesOneJSONValuePerItem(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		items, list := drawList(t)
+
+		var want bytes.Buffer
+		for _, item := range list {
+			if err := encode.JSON(&want, "").Encode(item); err != nil {
+				t.Fatalf("Encode(%v): %v", item, err)
+			}
+		}
+
+		var got bytes.Buffer
+		if err := encode.Lines(&got, items); err != nil {
+			t.Fatalf("Lines(%v): %v", list, err)
+		}
+		if got.String() != want.String() {
+			t.Fatalf("Lines(%v) = %q, want %q", list, got.String(), want.String())
 		}
 	})
 }
 
-func TestAnInfiniteNumberIsNull(t *testing.T) {
-	var got bytes.Buffer
-	report := encode.Sorted(map[string]any{"a": math.Inf(1), "b": 1})
-	err := errors.Join(encode.Indented(&got, report), encode.YAML(&got, report))
-	if want := "{\n  \"a\": null,\n  \"b\": 1\n}\na: null\nb: 1\n"; err != nil || got.String() != want {
-		t.Errorf("got %q, want %q (error: %v)", got.String(), want, err)
+func TestInfinityIsEncodedAsNull(t *testing.T) {
+	report := map[string]any{"a": math.Inf(1), "b": 1}
+	tests := []struct {
+		name    string
+		encoder reportEncoder
+		want    string
+	}{
+		{name: "JSON", encoder: encode.Indented, want: "{\n  \"a\": null,\n  \"b\": 1\n}\n"},
+		{name: "YAML", encoder: encode.YAML, want: "a: null\nb: 1\n"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := mustEncode(t, test.encoder, encode.Sorted(report)); got != test.want {
+				t.Errorf("encoding %v = %q, want %q", report, got, test.want)
+			}
+		})
 	}
 }

@@ -30,12 +30,16 @@ func readGolden(t *testing.T, name string) [][]string {
 	for lines.Scan() {
 		rows = append(rows, strings.Split(lines.Text(), "\t"))
 	}
+	if err := lines.Err(); err != nil {
+		t.Fatalf("reading %s: %v", name, err)
+	}
 	if len(rows) == 0 {
-		t.Fatal("the table is empty")
+		t.Fatalf("%s has no rows", name)
 	}
 	return rows
 }
 
+// unhex decodes a hexadecimal column, which may start with "x".
 func unhex(t *testing.T, text string) []byte {
 	t.Helper()
 	data, err := hex.DecodeString(strings.TrimPrefix(text, "x"))
@@ -45,64 +49,140 @@ func unhex(t *testing.T, text string) []byte {
 	return data
 }
 
-// TestScanLikeJava compares with the results of Properties.load for selected and random
-// files. Java prints a lone surrogate as ?, whereas this package uses U+FFFD.
-func TestScanLikeJava(t *testing.T) {
+// loadCase is a recorded call of java.util.Properties.load.
+type loadCase struct {
+	input    []byte
+	rejected bool              // Java threw an exception
+	message  string            // the message of the exception
+	entries  map[string]string // the properties, if Java accepted the input
+}
+
+// readLoadCases returns the recorded calls of Properties.load. A row has the input and a
+// status. The status "!" marks an exception and is followed by the message. Any other
+// status is followed by alternating keys and values.
+func readLoadCases(t *testing.T) []loadCase {
+	t.Helper()
+	const exceptionStatus = "!"
+
+	var cases []loadCase
 	for _, row := range readGolden(t, "props-load.tsv.gz") {
 		input := unhex(t, row[0])
-		props, err := ParseProperties(input)
-		if row[1] == "!" {
-			if err == nil || err.Error() != row[2] {
-				t.Errorf("%q: error %v, Java says %s", input, err, row[2])
-			}
-			continue
-		}
-		if err != nil {
-			t.Errorf("%q: %v, Java reads it", input, err)
+		status := row[1]
+		result := row[2:]
+		if status == exceptionStatus {
+			cases = append(cases, loadCase{input: input, rejected: true, message: result[0]})
 			continue
 		}
 
-		var want, got []string
-		for i := 2; i+1 < len(row); i += 2 {
-			// Skip keys with lone surrogates, which all become the same character in Go.
-			if key := string(unhex(t, row[i])); !strings.Contains(key, "?") {
-				want = append(want, key+"→"+string(unhex(t, row[i+1])))
-			}
+		entries := map[string]string{}
+		for pair := range slices.Chunk(result, 2) {
+			key := string(unhex(t, pair[0]))
+			entries[key] = string(unhex(t, pair[1]))
 		}
-		for _, e := range props.EffectiveEntries() {
-			if !strings.ContainsAny(e.Key, "?\uFFFD") {
-				got = append(got, e.Key+"→"+strings.ReplaceAll(e.Value, "\uFFFD", "?"))
-			}
-		}
-
-		slices.Sort(want)
-		slices.Sort(got)
-		if !slices.Equal(want, got) {
-			t.Errorf("%q\n Java: %q\n ours: %q", input, want, got)
-		}
+		cases = append(cases, loadCase{input: input, entries: entries})
 	}
+	return cases
 }
 
-// TestEscapeLikeJava compares with what java.util.Properties.store wrote.
-func TestEscapeLikeJava(t *testing.T) {
+// storeCase is a recorded call of java.util.Properties.store for one property.
+type storeCase struct {
+	text       string // both the key and the value
+	writerLine string // the line that Java wrote to a Writer
+	streamLine string // the line that Java wrote to an OutputStream
+}
+
+// readStoreCases returns the recorded calls of Properties.store.
+func readStoreCases(t *testing.T) []storeCase {
+	t.Helper()
+	var cases []storeCase
 	for _, row := range readGolden(t, "props-store.tsv.gz") {
-		text := string(unhex(t, row[0]))
-		for i, escaping := range []Escaping{ToWriter, ToStream} {
-			want := string(unhex(t, row[i+1]))
-			if got := EscapeKey(text, escaping) + "=" + EscapeValue(text, escaping); got != want {
-				t.Errorf("%q: wrote %q, Java %q", text, got, want)
-			}
+		cases = append(cases, storeCase{
+			text:       string(unhex(t, row[0])),
+			writerLine: string(unhex(t, row[1])),
+			streamLine: string(unhex(t, row[2])),
+		})
+	}
+	return cases
+}
+
+// TestParsePropertiesMatchesJava compares ParseProperties with Properties.load for selected
+// and random files.
+func TestParsePropertiesMatchesJava(t *testing.T) {
+	for _, test := range readLoadCases(t) {
+		checkLoadCase(t, test)
+	}
+}
+
+// checkLoadCase verifies that ParseProperties returns the same error or entries as Java.
+func checkLoadCase(t *testing.T, test loadCase) {
+	t.Helper()
+	props, err := ParseProperties(test.input)
+	if test.rejected {
+		if err == nil || err.Error() != test.message {
+			t.Errorf("ParseProperties(%q) error = %v, want %q", test.input, err, test.message)
+		}
+		return
+	}
+	if err != nil {
+		t.Errorf("ParseProperties(%q) error = %v, want nil", test.input, err)
+		return
+	}
+
+	// Java prints a lone surrogate as "?", whereas this package uses U+FFFD. Keys with
+	// lone surrogates are skipped, because distinct keys become equal in Go.
+	var got, want []string
+	for key, value := range test.entries {
+		if !strings.Contains(key, "?") {
+			want = append(want, key+"→"+value)
+		}
+	}
+	for _, entry := range props.EffectiveEntries() {
+		if !strings.ContainsAny(entry.Key, "?\uFFFD") {
+			got = append(got, entry.Key+"→"+strings.ReplaceAll(entry.Value, "\uFFFD", "?"))
+		}
+	}
+
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("ParseProperties(%q) = %q, want %q", test.input, got, want)
+	}
+}
+
+// escapedLine returns a line, without a terminator, that has text as its key and value.
+func escapedLine(text string, escaping Escaping) string {
+	return EscapeKey(text, escaping) + "=" + EscapeValue(text, escaping)
+}
+
+// TestEscapeMatchesJava compares EscapeKey and EscapeValue with Properties.store.
+func TestEscapeMatchesJava(t *testing.T) {
+	for _, test := range readStoreCases(t) {
+		if got := escapedLine(test.text, ToWriter); got != test.writerLine {
+			t.Errorf("escapedLine(%q, ToWriter) = %q, want %q", test.text, got, test.writerLine)
+		}
+		if got := escapedLine(test.text, ToStream); got != test.streamLine {
+			t.Errorf("escapedLine(%q, ToStream) = %q, want %q", test.text, got, test.streamLine)
 		}
 	}
 }
 
-// TestEscapeRoundTrip reads back what was escaped for a stream.
+// TestEscapeRoundTrip verifies that ScanProperties reverses the escaping for a stream.
 func TestEscapeRoundTrip(t *testing.T) {
-	for _, row := range readGolden(t, "props-store.tsv.gz") {
-		text := string(unhex(t, row[0]))
-		entries, err := ScanProperties([]byte(EscapeKey(text, ToStream) + "=" + EscapeValue(text, ToStream) + "\n"))
-		if err != nil || len(entries) != 1 || entries[0].Key != text || entries[0].Value != text {
-			t.Errorf("%q came back as %+v, %v", text, entries, err)
+	for _, test := range readStoreCases(t) {
+		line := escapedLine(test.text, ToStream) + "\n"
+		entries, err := ScanProperties([]byte(line))
+		if err != nil {
+			t.Fatalf("ScanProperties(%q): %v", line, err)
+		}
+		if len(entries) != 1 {
+			t.Fatalf("ScanProperties(%q) = %+v, want 1 entry", line, entries)
+		}
+
+		if got := entries[0].Key; got != test.text {
+			t.Errorf("ScanProperties(%q) key = %q, want %q", line, got, test.text)
+		}
+		if got := entries[0].Value; got != test.text {
+			t.Errorf("ScanProperties(%q) value = %q, want %q", line, got, test.text)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package text_test
 
 import (
+	"math"
 	"reflect"
 	"testing"
 	"unicode"
@@ -9,49 +10,62 @@ import (
 )
 
 func TestEscape(t *testing.T) {
-	for given, want := range map[string]string{
-		"orders-1 größe 注文":        "orders-1 größe 注文",
-		"a\nb\tc\r":                `a\nb\tc\r`,
-		"\x1b]0;title\x07":         `\u001b]0;title\u0007`,
-		"\u009b31m\x7f":            `\u009b31m\u007f`,
-		"user\u202egnp.exe\u2069":  `user\u202egnp.exe\u2069`,
-		"one\u2028two\u2029three":  `one\u2028two\u2029three`,
-		"\x9b31m, which is no UTF": `\x9b31m, which is no UTF`,
-		"\ufffd":                   "\ufffd",
-	} {
-		if got := text.Escape(given); got != want {
-			t.Errorf("Escape(%q) = %s, want %s", given, got, want)
-		}
+	tests := []struct {
+		name  string
+		input string
+		want  string
+	}{
+		{name: "printable Unicode", input: "orders-1 größe 注文", want: "orders-1 größe 注文"},
+		{name: "whitespace controls", input: "a\nb\tc\r", want: `a\nb\tc\r`},
+		{name: "terminal title sequence", input: "\x1b]0;title\x07", want: `\u001b]0;title\u0007`},
+		{name: "C1 control and DEL", input: "\u009b31m\x7f", want: `\u009b31m\u007f`},
+		{name: "bidirectional controls", input: "user\u202egnp.exe\u2069", want: `user\u202egnp.exe\u2069`},
+		{name: "Unicode separators", input: "one\u2028two\u2029three", want: `one\u2028two\u2029three`},
+		{name: "invalid UTF-8", input: "\x9b31m, which is no UTF", want: `\x9b31m, which is no UTF`},
+		{name: "replacement character", input: "\ufffd", want: "\ufffd"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := text.Escape(test.input); got != test.want {
+				t.Errorf("Escape(%q) = %q, want %q", test.input, got, test.want)
+			}
+		})
 	}
 }
 
-func TestPlainStopsAtUnprintableByte(t *testing.T) {
-	for at := range 20 {
-		for c := range 256 {
-			line := []byte("~ twenty characters ")
-			line[at] = byte(c)
-			want := at
-			if c >= ' ' && c < 0x7f {
+// TestPrintablePrefixLen tries every byte value at every position of a printable line.
+func TestPrintablePrefixLen(t *testing.T) {
+	const printableLine = "~ twenty characters "
+	for position := range len(printableLine) {
+		for value := range math.MaxUint8 + 1 {
+			line := []byte(printableLine)
+			line[position] = byte(value)
+
+			want := position
+			isPrintableASCII := value >= ' ' && value <= '~'
+			if isPrintableASCII {
 				want = len(line)
 			}
 			if got := text.PrintablePrefixLen(line); got != want {
-				t.Errorf("Plain(%q) = %d, want %d", line, got, want)
+				t.Errorf("PrintablePrefixLen(%q) = %d, want %d", line, got, want)
 			}
 		}
 	}
 }
 
+// FuzzEscape verifies that Escape leaves no control characters and is idempotent.
 func FuzzEscape(f *testing.F) {
 	f.Add("a\x1b[2Jb\u202e")
 	f.Fuzz(func(t *testing.T, given string) {
 		got := text.Escape(given)
 		for _, r := range got {
 			if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
-				t.Errorf("%q keeps %q", got, r)
+				t.Errorf("Escape(%q) = %q, want no control character %q", given, got, r)
 			}
 		}
 		if again := text.Escape(got); again != got {
-			t.Errorf("%q: escaped twice it is %q", got, again)
+			t.Errorf("Escape(Escape(%q)) = %q, want %q", given, again, got)
 		}
 	})
 }
@@ -70,16 +84,16 @@ func TestEscapedReachesNestedStrings(t *testing.T) {
 
 	given := report{
 		Name:   "a\n",
-		List:   []inner{{"b\n"}},
-		Map:    map[string]*inner{"c\n": {"d\n"}},
+		List:   []inner{{Name: "b\n"}},
+		Map:    map[string]*inner{"c\n": {Name: "d\n"}},
 		Any:    []any{"e\n", 1},
 		Bytes:  []byte("f\n"),
 		hidden: "g\n",
 	}
 	want := report{
 		Name:   `a\n`,
-		List:   []inner{{`b\n`}},
-		Map:    map[string]*inner{`c\n`: {`d\n`}},
+		List:   []inner{{Name: `b\n`}},
+		Map:    map[string]*inner{`c\n`: {Name: `d\n`}},
 		Any:    []any{`e\n`, 1},
 		Bytes:  []byte("f\n"),
 		hidden: "g\n",
@@ -88,7 +102,12 @@ func TestEscapedReachesNestedStrings(t *testing.T) {
 	if got := text.Escaped(&given); !reflect.DeepEqual(got, &want) {
 		t.Errorf("Escaped = %+v, want %+v", got, want)
 	}
-	if given.List[0].Name != "b\n" || given.Map["c\n"].Name != "d\n" {
-		t.Errorf("the report itself was changed: %+v", given)
+
+	// Escaped must copy the values that it reaches through slices and pointers.
+	if got, want := given.List[0].Name, "b\n"; got != want {
+		t.Errorf("after Escaped, the input has List[0].Name = %q, want %q", got, want)
+	}
+	if got, want := given.Map["c\n"].Name, "d\n"; got != want {
+		t.Errorf("after Escaped, the input has the map value %q, want %q", got, want)
 	}
 }

@@ -7,29 +7,38 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// TestLazyRegexp checks that an expression is compiled once, on first use.
-func TestLazyRegexp(t *testing.T) {
+func TestLazyRegexpUsesTheExpression(t *testing.T) {
 	digits := text.LazyRegexp(`^\d+$`)
-	if !digits().MatchString("42") || digits().MatchString("x") {
-		t.Error("the expression must match 42 and must not match x")
+	if !digits().MatchString("42") {
+		t.Error(`MatchString("42") = false, want true`)
 	}
+	if digits().MatchString("x") {
+		t.Error(`MatchString("x") = true, want false`)
+	}
+}
+
+func TestLazyRegexpCompilesOnce(t *testing.T) {
+	const goroutines = 8
+	digits := text.LazyRegexp(`^\d+$`)
+	first := digits()
 
 	var wg sync.WaitGroup
-	first := digits()
-	for range 8 {
+	for range goroutines {
 		wg.Go(func() {
-			if digits() != first {
-				t.Error("the expression was compiled more than once")
+			if got := digits(); got != first {
+				t.Errorf("later call returned %p, want the first result %p", got, first)
 			}
 		})
 	}
 	wg.Wait()
+}
 
-	bad := text.LazyRegexp(`(`)
+func TestLazyRegexpPanicsOnFirstUseIfInvalid(t *testing.T) {
+	invalid := text.LazyRegexp(`(`)
 	defer func() {
 		if recover() == nil {
-			t.Error("a bad expression does not panic when it is used")
+			t.Error("using an invalid expression succeeded, want a panic")
 		}
 	}()
-	bad()
+	invalid()
 }

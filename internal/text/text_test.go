@@ -28,9 +28,22 @@ func TestCount(t *testing.T) {
 }
 
 func TestIDs(t *testing.T) {
-	for want, ids := range map[string][]int32{"none": nil, "7": {7}, "1 and 2": {1, 2}, "3, 1 and 2": {3, 1, 2}} {
-		if got := text.IDs(ids); got != want {
-			t.Errorf("IDs(%v) = %q, want %q", ids, got, want)
-		}
+	tests := []struct {
+		name  string
+		input []int32
+		want  string
+	}{
+		{name: "no IDs", input: nil, want: "none"},
+		{name: "one ID", input: []int32{7}, want: "7"},
+		{name: "two IDs", input: []int32{1, 2}, want: "1 and 2"},
+		{name: "order is kept", input: []int32{3, 1, 2}, want: "3, 1 and 2"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := text.IDs(test.input); got != test.want {
+				t.Errorf("IDs(%v) = %q, want %q", test.input, got, test.want)
+			}
+		})
 	}
 }

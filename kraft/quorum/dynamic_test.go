@@ -28,20 +28,29 @@ func staticQuorum(t *testing.T, maxLevel int16) (*simulate.Controllers, *remote.
 	return leader, connect(t, leader.Serve(t))
 }
 
-func TestMakeDynamic(t *testing.T) {
+func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
 	leader, cluster := staticQuorum(t, maxLevelOfKafka41)
 
 	change, err := quorum.MakeDynamic(t.Context(), cluster, false)
-	if err != nil || !change.Changed || len(change.Next) != 1 {
-		t.Errorf("MakeDynamic = %+v, %v; want a change and one restart", change, err)
+	if err != nil {
+		t.Fatalf("MakeDynamic: %v", err)
+	}
+	if !change.Changed {
+		t.Error("MakeDynamic: Changed = false, want true")
+	}
+	if len(change.Next) != 1 {
+		t.Errorf("MakeDynamic: Next = %v, want one restart", change.Next)
 	}
 	if leader.Voters[0].DirectoryID == [16]byte{} {
 		t.Error("the voter has no directory ID, so the quorum is still static")
 	}
 
 	change, err = quorum.MakeDynamic(t.Context(), cluster, false)
-	if err != nil || change.Changed {
-		t.Errorf("second MakeDynamic = %+v, %v; want no change", change, err)
+	if err != nil {
+		t.Fatalf("second MakeDynamic: %v", err)
+	}
+	if change.Changed {
+		t.Error("second MakeDynamic: Changed = true, want false")
 	}
 }
 
@@ -50,8 +59,11 @@ func TestMakeDynamicRejectsKafka40(t *testing.T) {
 
 	const want = "4.0 or older"
 	change, err := quorum.MakeDynamic(t.Context(), cluster, false)
-	if err == nil || !strings.Contains(err.Error(), want) || change.Changed {
-		t.Errorf("MakeDynamic = %+v, %v; want no change and an error with %q", change, err, want)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("MakeDynamic error = %v, want it to contain %q", err, want)
+	}
+	if change.Changed {
+		t.Error("MakeDynamic: Changed = true, want false")
 	}
 	if leader.Voters[0].DirectoryID != [16]byte{} {
 		t.Error("the voter has a directory ID, so the quorum was converted")

@@ -11,6 +11,7 @@ import (
 )
 
 func TestCheckListener(t *testing.T) {
+	// The arguments of replica are the node ID, a letter that identifies the disk, and the lag.
 	observers := []simulate.Replica{replica(4, 'd', 0), replica(11, 'k', 100), replica(12, 'l', 4000)}
 	leader := &simulate.Controllers{Leader: 1, HighWatermark: 9, Voters: threeVoters, Observers: observers}
 	leaderAddress := leader.Serve(t)
@@ -100,8 +101,14 @@ func TestCheckListener(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := connect(t, test.server.Serve(t), leaderAddress)
 			check, err := quorum.CheckListener(t.Context(), cluster, "", test.self)
-			if err != nil || check.State != test.want || !strings.Contains(check.Reason, test.wantReason) {
-				t.Errorf("CheckListener = %+v, %v; want %s: %s", check, err, test.want, test.wantReason)
+			if err != nil {
+				t.Fatalf("CheckListener: %v", err)
+			}
+			if check.State != test.want {
+				t.Errorf("CheckListener state = %s, want %s", check.State, test.want)
+			}
+			if !strings.Contains(check.Reason, test.wantReason) {
+				t.Errorf("CheckListener reason = %q, want it to contain %q", check.Reason, test.wantReason)
 			}
 		})
 	}
@@ -110,7 +117,10 @@ func TestCheckListener(t *testing.T) {
 func TestCheckListenerOfStoppedNode(t *testing.T) {
 	cluster := connect(t, remote.Server("127.0.0.1", closedPort(t)))
 	check, err := quorum.CheckListener(t.Context(), cluster, "broker", quorum.Member{ID: 1})
-	if err != nil || check.State != quorum.NotReady {
-		t.Errorf("CheckListener = %+v, %v; want %s", check, err, quorum.NotReady)
+	if err != nil {
+		t.Fatalf("CheckListener: %v", err)
+	}
+	if check.State != quorum.NotReady {
+		t.Errorf("CheckListener state = %s, want %s", check.State, quorum.NotReady)
 	}
 }

@@ -48,14 +48,18 @@ func TestClassifyErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range tests {
-		err := cluster.explain(context.Background(), "controller:9093", test.err)
-		unreachable := IsUnreachable(err)
-		local := IsLocal(err)
-		client := IsClientError(err)
-		if unreachable != test.unreachable || local != test.local || client != test.client {
-			t.Errorf("%s (%v): unreachable, local, client = %t, %t, %t, want %t, %t, %t",
-				test.name, err, unreachable, local, client, test.unreachable, test.local, test.client)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			err := cluster.explain(t.Context(), "controller:9093", test.err)
+			if got := IsUnreachable(err); got != test.unreachable {
+				t.Errorf("IsUnreachable(%v) = %t, want %t", err, got, test.unreachable)
+			}
+			if got := IsLocal(err); got != test.local {
+				t.Errorf("IsLocal(%v) = %t, want %t", err, got, test.local)
+			}
+			if got := IsClientError(err); got != test.client {
+				t.Errorf("IsClientError(%v) = %t, want %t", err, got, test.client)
+			}
+		})
 	}
 }
 
@@ -68,7 +72,10 @@ func TestConnectTimeoutIsNotAnInterrupt(t *testing.T) {
 	cancel(os.ErrDeadlineExceeded)
 
 	_, err = cluster.dial(ctx, "127.0.0.1:1")
-	if !IsUnreachable(err) || errors.Is(err, context.Canceled) {
+	if errors.Is(err, context.Canceled) {
+		t.Errorf("dial after the timeout returned %v, want no context.Canceled", err)
+	}
+	if !IsUnreachable(err) {
 		t.Errorf("dial after the timeout returned %v, want an unreachable server", err)
 	}
 }
