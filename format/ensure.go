@@ -59,6 +59,7 @@ func (a *Assessment) Conflicts() []Directory {
 	return a.inState(StateConflict)
 }
 
+// inState returns the directories that are in the given state.
 func (a *Assessment) inState(state DirectoryState) []Directory {
 	return slices.DeleteFunc(slices.Clone(a.Directories), func(dir Directory) bool { return dir.State != state })
 }

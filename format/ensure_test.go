@@ -258,8 +258,8 @@ func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	}
 	a := mustEnsure(t, req)
 	requireOneConflict(t, a)
-	if got, want := a.Conflicts()[0].Path, root+"/m"; got != want {
-		t.Fatalf("conflict in %s, want the metadata directory %s", got, want)
+	if got := a.Conflicts()[0].Path; got != root+"/m" {
+		t.Fatalf("conflict in %s, want the metadata directory %s", got, root+"/m")
 	}
 
 	req.Standalone = false

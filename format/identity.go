@@ -54,6 +54,8 @@ func (r *Request) recoverIdentity(dir string) (directoryIdentity, error) {
 			dir, err)
 	}
 
+	// The voter set records the ID of a voter's metadata log directory. Any other
+	// directory can be identified only by the assignments of its partitions.
 	voter := local.Voters[r.Node.NodeID]
 	if dir == metadataDir && local.hasRecords && voter != nil {
 		return directoryIdentity{hasData: true, id: &voter.Directory}, nil
@@ -219,8 +221,9 @@ func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partit
 	return 0, false
 }
 
-// ReadMetadataVersion returns the level of metadata.version in the metadata log directory dir. It falls
-// back to the level that dir was formatted with, and returns 0 if there is none.
+// ReadMetadataVersion returns the level of metadata.version in the metadata log directory
+// dir. It falls back to the level that dir was formatted with, and returns 0 if there is
+// none.
 func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
 	local, err := loadLocalMetadata(fsys, dir, skipPartitions)
 	return local.metadataVersion(), err

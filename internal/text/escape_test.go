@@ -104,10 +104,10 @@ func TestEscapedReachesNestedStrings(t *testing.T) {
 	}
 
 	// Escaped must copy the values that it reaches through slices and pointers.
-	if got, want := given.List[0].Name, "b\n"; got != want {
-		t.Errorf("after Escaped, the input has List[0].Name = %q, want %q", got, want)
+	if got := given.List[0].Name; got != "b\n" {
+		t.Errorf("after Escaped, the input has List[0].Name = %q, want %q", got, "b\n")
 	}
-	if got, want := given.Map["c\n"].Name, "d\n"; got != want {
-		t.Errorf("after Escaped, the input has the map value %q, want %q", got, want)
+	if got := given.Map["c\n"].Name; got != "d\n" {
+		t.Errorf("after Escaped, the input has the map value %q, want %q", got, "d\n")
 	}
 }

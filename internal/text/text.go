@@ -58,7 +58,8 @@ func JoinFirstTen(list []string) string {
 // sampleSize is the number of items that [JoinFirstTen] and [Sample] print.
 const sampleSize = 10
 
-// Sample is a list for [JoinFirstTen] that keeps only the items that are printed. The zero value is empty.
+// Sample is a list for [JoinFirstTen] that keeps only the items that are printed.
+// The zero value is empty.
 type Sample struct {
 	first []string
 	count int

@@ -97,6 +97,7 @@ func TestCheckListener(t *testing.T) {
 			want: quorum.Unclear, wantReason: "its ID is unknown because no broker",
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := connect(t, test.server.Serve(t), leaderAddress)

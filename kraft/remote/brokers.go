@@ -18,6 +18,7 @@ func (p TopicPartition) String() string {
 	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 }
 
+// groupByTopic returns the partition numbers of each topic.
 func groupByTopic(partitions []TopicPartition) map[string][]int32 {
 	groups := map[string][]int32{}
 	for _, partition := range partitions {
@@ -75,6 +76,7 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []Topic
 		}
 		for _, topic := range described.Topics {
 			for _, replica := range topic.Partitions {
+				// A future replica is the incomplete target of a move between directories.
 				if !replica.IsFuture {
 					size := ReplicaSize{Topic: topic.Topic, Partition: replica.Partition, Bytes: replica.Size}
 					dir.Replicas = append(dir.Replicas, size)
@@ -125,7 +127,9 @@ func (c *Cluster) UnstableOffsets(
 	return unstable, firstErr
 }
 
-// latestOffsets returns a nil map if the whole request failed.
+// latestOffsets returns the end offset of each partition at the given isolation level.
+// The map is nil if the whole request failed. Otherwise the error, if any, is that of
+// the first partition that failed.
 func (c *Cluster) latestOffsets(
 	ctx context.Context, server string, partitions []TopicPartition, isolation int8,
 ) (map[TopicPartition]int64, error) {
@@ -213,6 +217,7 @@ func (c *Cluster) OpenTransactions(
 				err = partitionError(server, "Read", topic.Topic, partition.ErrorCode)
 			}
 			for _, producer := range partition.ActiveProducers {
+				// A negative offset means that the producer has no open transaction.
 				if producer.CurrentTxnStartOffset < 0 {
 					continue
 				}

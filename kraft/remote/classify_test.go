@@ -43,6 +43,7 @@ func TestClassifyErrors(t *testing.T) {
 		{name: "authentication", err: loginError("", "wrong password"), client: true},
 		{name: "settings", err: fault.New(fault.Usage, "", "unreadable key store"), client: true},
 	}
+
 	cluster, err := Connect(Options{Servers: []string{"controller:9093"}})
 	if err != nil {
 		t.Fatal(err)

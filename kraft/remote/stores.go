@@ -77,6 +77,7 @@ func (s *store) certificates() ([]*x509.Certificate, error) {
 	return decodeOnce(s, "", s.decodeCertificates)
 }
 
+// decodeCertificates implements certificates without the cache.
 func (s *store) decodeCertificates() ([]*x509.Certificate, error) {
 	var entries [][]byte
 	var err error
@@ -134,6 +135,7 @@ func (s *store) keyPair(keyPassword string) (tls.Certificate, error) {
 	return decodeOnce(s, keyPassword, func() (tls.Certificate, error) { return s.decodeKeyPair(keyPassword) })
 }
 
+// decodeKeyPair implements keyPair without the cache.
 func (s *store) decodeKeyPair(keyPassword string) (pair tls.Certificate, err error) {
 	switch {
 	case s.isPEM:
@@ -151,6 +153,7 @@ func (s *store) decodeKeyPair(keyPassword string) (pair tls.Certificate, err err
 	return pair, err
 }
 
+// pkcs12KeyPair returns the private key and certificate chain in a PKCS12 file.
 func pkcs12KeyPair(data []byte, password string) (tls.Certificate, error) {
 	key, cert, issuers, err := pkcs12.DecodeChain(data, password)
 	if err != nil {
@@ -178,6 +181,7 @@ func pemPattern(name string) string {
 // decodePEM returns the decoded content of each block that matches pattern.
 func decodePEM(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
 	var result [][]byte
+	// The pattern requires whitespace after the END line, which the input may lack.
 	for _, match := range pattern.FindAllSubmatch(append(slices.Clip(pem), '\n'), -1) {
 		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(match[1])), ""))
 		if err != nil {
@@ -193,6 +197,7 @@ func decodePEM(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
 var ErrDependsOnJava = errors.New("the private key is encrypted with PBES2, which Kafka can read only on recent " +
 	"Java versions")
 
+// hasPBES2Key reports whether s is a PEM store whose first key is encrypted with PBES2.
 func (s *store) hasPBES2Key() bool {
 	if !s.isPEM {
 		return false
@@ -205,6 +210,7 @@ func (s *store) hasPBES2Key() bool {
 	return key != nil && key.usesPBES2()
 }
 
+// pemKeyPair returns the only private key in pem, with all certificates as its chain.
 func pemKeyPair(pem []byte, password string) (result tls.Certificate, err error) {
 	keys, err := decodePEM(pem, keyPattern())
 	if err != nil {
@@ -242,6 +248,7 @@ func parsePrivateKey(der []byte, password string) (any, error) {
 	return key, nil
 }
 
+// jksKeyPair returns the first private key in a JKS file, with its certificate chain.
 func jksKeyPair(data []byte, password, keyPassword string) (result tls.Certificate, err error) {
 	jks, err := loadJKS(data, password)
 	if err != nil {
