@@ -148,7 +148,9 @@ func isBinary(text []byte) bool {
 // branch at the end of each line of a repository.
 var controlBytes = func() (table [256]uint8) {
 	for b := range byte(' ') {
-		if b < '\t' || b > '\r' && b != 0x1b {
+		const escape = 0x1b // starts a terminal color sequence
+		isSpace := '\t' <= b && b <= '\r'
+		if !isSpace && b != escape {
 			table[b] = 1
 		}
 	}

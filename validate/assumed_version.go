@@ -84,8 +84,10 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 func (n *node) hasAssumedVersion() bool {
 	image := n.src.Container.Image
 	name := image[strings.LastIndexByte(image, '/')+1:]
-	isLatest := strings.HasSuffix(name, ":latest") || name != "" && !strings.ContainsAny(name, ":@$")
-	return n.src.releaseAssumed || n.src.Release == nil && !isLatest
+	isUntagged := name != "" && !strings.ContainsAny(name, ":@$")
+	isLatest := isUntagged || strings.HasSuffix(name, ":latest")
+	lacksVersion := n.src.Release == nil && !isLatest
+	return n.src.releaseAssumed || lacksVersion
 }
 
 // errors returns the findings of the node that are errors.

@@ -88,7 +88,9 @@ func mayHaveMoreNodes(nodes []*node, opts Options) bool {
 func (n *node) isStandalone(others []*node) bool {
 	isOnlyVoter := len(n.voters) == 1 && n.hasID && n.voters[0].ID == n.id
 	isOnlyDynamicVoter := len(n.voters) == 0 && len(n.knownControllers()) == 1
-	if !n.broker || !n.controller || !isOnlyVoter && !isOnlyDynamicVoter {
+	isOnlyController := isOnlyVoter || isOnlyDynamicVoter
+	isCombined := n.broker && n.controller
+	if !isCombined || !isOnlyController {
 		return false
 	}
 	return !slices.ContainsFunc(others, func(other *node) bool {

@@ -99,7 +99,9 @@ func (f *draft) advise(format string, args ...any) *draft {
 // edit attaches an automatic fix. It does nothing if the source is not a properties file,
 // or if the edit would reveal a secret.
 func (f *draft) edit(kind, key, text string) {
-	if f.node.src.Container.Lines == nil && (kind != finding.SetValue || !release.LooksSecret(key)) {
+	isGenerated := f.node.src.Container.Lines != nil
+	revealsSecret := kind == finding.SetValue && release.LooksSecret(key)
+	if !isGenerated && !revealsSecret {
 		f.Edit = &finding.Edit{Kind: kind, Key: key, Text: text}
 	}
 }

@@ -117,7 +117,10 @@ func (n *node) check(profile Profile) {
 	isMalformed := n.verdict.Refusal != nil && n.verdict.Refusal.Code == config.BadEscape
 	isGenerated := n.src.Container.Lines != nil
 	for _, rule := range Rules() {
-		isSkipped := rule.Textual && isGenerated || !rule.Textual && isMalformed
+		isSkipped := isMalformed
+		if rule.Textual {
+			isSkipped = isGenerated
+		}
 		if rule.file != nil && !isSkipped && rule.appliesTo(n.Release, profile) {
 			rule.file(n, rule)
 		}

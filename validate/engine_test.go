@@ -45,7 +45,8 @@ func TestFindingsPointToTheManifest(t *testing.T) {
 }
 
 func TestSourceOrderDoesNotAffectFindings(t *testing.T) {
-	sources := generateFleet(200)
+	const fleetSize = 200
+	sources := generateFleet(fleetSize)
 	opts := validate.Options{Release: release.V4_3, Profile: validate.Production}
 	want := validate.Check(sources, opts).Findings
 
@@ -64,8 +65,14 @@ func TestUpgradeReportsNewFindingsAndChangedDefaults(t *testing.T) {
 	sources := []validate.Source{{Path: "server.properties", Text: []byte(text)}}
 
 	report := validate.Check(sources, validate.Options{Release: release.V3_9, Partial: true, UpgradeTo: &target})
-	if report.Upgrade == nil || report.Release != release.V3_9 || report.Upgrade.To != target {
-		t.Fatalf("got report %+v, want an upgrade from %s to %s", report, release.V3_9, target)
+	if report.Release != release.V3_9 {
+		t.Errorf("Release = %s, want %s", report.Release, release.V3_9)
+	}
+	if report.Upgrade == nil {
+		t.Fatalf("Upgrade = nil, want an upgrade to %s", target)
+	}
+	if report.Upgrade.To != target {
+		t.Errorf("Upgrade.To = %s, want %s", report.Upgrade.To, target)
 	}
 
 	// The findings that already exist in 3.9 must not be attributed to the upgrade.

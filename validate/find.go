@@ -126,7 +126,8 @@ func (f *finder) load(in io.Reader) []*inputFile {
 func (f *finder) addProperties(files []*inputFile) {
 	for _, file := range files {
 		// A properties or YAML file without read permission may be the one that matters.
-		isFatal := file.named || file.format != noReader && errors.Is(file.err, fs.ErrPermission)
+		isDeniedConfig := file.format != noReader && errors.Is(file.err, fs.ErrPermission)
+		isFatal := file.named || isDeniedConfig
 		switch {
 		case file.err != nil && isFatal:
 			f.Sources = append(f.Sources, Source{Path: file.name, Err: withoutPath(file.err)})
@@ -179,7 +180,10 @@ func (f *Found) CommonRelease() *release.Release {
 		if s.Err != nil {
 			continue
 		}
-		if s.Release == nil || common != nil && *common != *s.Release {
+		if s.Release == nil {
+			return nil
+		}
+		if common != nil && *common != *s.Release {
 			return nil
 		}
 		common = s.Release

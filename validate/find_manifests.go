@@ -74,12 +74,14 @@ var nodeWords = []string{
 
 // reportUnread reports a manifest that could not be read, completely or in part.
 func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
+	isNamedWithoutKind := file.kind == nil && file.named
+
 	switch {
 	case result.Err != nil && file.named:
 		f.Sources = append(f.Sources, Source{Path: file.name, Err: result.Err})
 	case result.Err != nil && manifest.IsYAML(file.name) && (file.kind != nil || containsAny(file.text, nodeWords)):
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.InvalidYAML, result.Err.Error()))
-	case result.Template && (file.kind == filekind.YAML || file.kind == nil && file.named):
+	case result.Template && (file.kind == filekind.YAML || isNamedWithoutKind):
 		file.kind = filekind.Template
 	case len(result.Unread) > 0:
 		kinds := slices.Compact(slices.Sorted(slices.Values(result.Unread)))

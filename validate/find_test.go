@@ -82,7 +82,8 @@ func TestFindReadsStandardInput(t *testing.T) {
 }
 
 func TestFindRejectsPatternsWithoutMatches(t *testing.T) {
-	for _, pattern := range []string{"etc/*.conf", "*/x.properties", "etc/[.properties"} {
+	patterns := []string{"etc/*.conf", "*/x.properties", "etc/[.properties"}
+	for _, pattern := range patterns {
 		if _, err := validate.Find(propertiesTree.fs(), nil, nil, []string{pattern}); err == nil {
 			t.Errorf("Find(%q) succeeded, want an error", pattern)
 		}
@@ -93,7 +94,15 @@ func TestFindRejectsPatternsWithoutMatches(t *testing.T) {
 func TestEnvFileCalledDash(t *testing.T) {
 	tree := memoryFS{"compose.yaml": "services: {k: {image: apache/kafka, env_file: '-'}}\n", "-": "KAFKA_NODE_ID=7\n"}
 	found, err := validate.Find(tree.fs(), nil, nil, []string{"compose.yaml"})
-	if err != nil || len(found.Sources) != 1 || !strings.Contains(string(found.Sources[0].Text), "node.id=7") {
-		t.Errorf("Find = %+v, %v; want one source with node.id=7", found, err)
+	if err != nil {
+		t.Fatalf("Find(compose.yaml): %v", err)
+	}
+	if len(found.Sources) != 1 {
+		t.Fatalf("got sources %+v, want one", found.Sources)
+	}
+
+	const want = "node.id=7"
+	if got := string(found.Sources[0].Text); !strings.Contains(got, want) {
+		t.Errorf("got properties %q, want them to contain %q", got, want)
 	}
 }

@@ -69,7 +69,8 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9})
 	if report.HasUnreadableFiles() != hasLockedFile || len(report.Files) == 0 {
-		t.Errorf("HasUnreadableFiles() = %t for files %+v, want %t", report.HasUnreadableFiles(), report.Files, hasLockedFile)
+		t.Errorf("HasUnreadableFiles() = %t for files %+v, want %t",
+			report.HasUnreadableFiles(), report.Files, hasLockedFile)
 	}
 
 	notes := strings.Join(found.Summary(), "\n")

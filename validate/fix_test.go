@@ -111,12 +111,13 @@ func TestFixes(t *testing.T) {
 				after = string(fixes[0].After)
 			}
 			if after != test.want {
-				t.Errorf("%q becomes %q, want %q", test.before, after, test.want)
+				t.Errorf("applying %+v to %q gives %q, want %q", test.edit, test.before, after, test.want)
 			}
 		})
 	}
 }
 
+// TestFixDiff verifies the hunks of a unified diff, and that the diff hides secrets.
 func TestFixDiff(t *testing.T) {
 	text := "log.dir=1\n" +
 		"log.dirs=2\n" +
@@ -140,8 +141,11 @@ func TestFixDiff(t *testing.T) {
 	}
 
 	fixes := validate.Fixes([]validate.Source{{Path: "f", Text: []byte(text)}}, findings)
-	if len(fixes) != 1 || len(fixes[0].Findings) != 3 {
-		t.Fatalf("Fixes = %v, want one fix for 3 findings", fixes)
+	if len(fixes) != 1 {
+		t.Fatalf("Fixes = %v, want one fix", fixes)
+	}
+	if got := len(fixes[0].Findings); got != len(findings) {
+		t.Errorf("the fix covers %d findings, want %d", got, len(findings))
 	}
 
 	const want = `--- f

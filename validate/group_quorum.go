@@ -24,7 +24,8 @@ func splitByQuorum(nodes []*node) [][]*node {
 	var complete [][]*node
 	var rest []*node
 	for _, group := range groups {
-		if hasAllVoters(group) || hasSeveralIDs && isFormatted(group) {
+		hasOwnClusterID := hasSeveralIDs && isFormatted(group)
+		if hasAllVoters(group) || hasOwnClusterID {
 			complete = append(complete, group)
 		} else {
 			rest = append(rest, group...)

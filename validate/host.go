@@ -39,7 +39,10 @@ func isIP(host string) bool {
 // isLoopback reports whether host is a loopback address or a name for one.
 func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.IsLoopback() || host == "localhost" || strings.HasPrefix(host, "localhost.")
+	if err == nil && ip.IsLoopback() {
+		return true
+	}
+	return host == "localhost" || strings.HasPrefix(host, "localhost.")
 }
 
 const maxPort = 65535
@@ -58,5 +61,6 @@ func hostsDiffer(a, b string) bool {
 	if a == b || isIP(a) != isIP(b) {
 		return false
 	}
-	return isIP(a) || !strings.HasPrefix(a, b+".") && !strings.HasPrefix(b, a+".")
+	oneIsShortName := strings.HasPrefix(a, b+".") || strings.HasPrefix(b, a+".")
+	return isIP(a) || !oneIsShortName
 }

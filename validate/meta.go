@@ -66,7 +66,9 @@ func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading fun
 		m, err := metaprops.Parse(text)
 		hasNodeID := err == nil && !m.NoNodeID
 		isOwner := func(n *node) bool {
-			return len(users[dir]) == 1 || hasNodeID && n.hasID && m.NodeID == n.id
+			isOnlyUser := len(users[dir]) == 1
+			hasSameID := hasNodeID && n.hasID && m.NodeID == n.id
+			return isOnlyUser || hasSameID
 		}
 		if owner, ok := sliceutil.Find(users[dir], isOwner); ok {
 			metas = append(metas, Meta{Path: name, Text: text, Owner: owner.src.Path})

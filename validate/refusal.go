@@ -51,45 +51,87 @@ func (n *node) reportRefusals() {
 
 // reportRefusal reports one of Kafka's errors. isLater means that Kafka reports another
 // error first.
-func (r *Rule) reportRefusal(n *node, p *config.Problem, isLater bool) {
-	f := r.at(n, p.Key, "%s", p.Message)
+func (r *Rule) reportRefusal(n *node, problem *config.Problem, isLater bool) {
+	f := r.at(n, problem.Key, "%s", problem.Message)
+	explainRefusal(f, problem, isLater)
+	refineRefusalPlace(f, n, problem)
+	addRefusalEdit(f, n, problem)
+
+	if n.mayBeAcceptedOnHost(problem) {
+		downgradeRefusal(f)
+	}
+}
+
+// explainRefusal adds the context that Kafka's message lacks to f.
+func explainRefusal(f *draft, problem *config.Problem, isLater bool) {
 	if isLater {
 		f.evidence("Kafka reports one error at a time, so it shows a different error for this node first")
 	}
 
-	if p.Code == config.PortOutOfRange {
+	// The rule's general explanation is about failed connections, but a node whose port
+	// Kafka rejects does not get that far.
+	if problem.Code == config.PortOutOfRange {
 		f.Why = "The node will fail to start."
 	}
 
-	if p.Hint != "" {
-		f.Fix = release.HideSecrets(p.Hint)
+	if problem.Hint != "" {
+		f.Fix = release.HideSecrets(problem.Hint)
 	}
 
-	// Use the exact position of the error, unless the properties text was generated.
-	if n.src.Container.Lines == nil && (p.Pos.Line == f.Line || p.Code == config.BadEscape) {
-		f.Place = n.at(p.Pos.Line, p.Pos.Column)
+	// Kafka's messages do not always name the key.
+	if !strings.Contains(f.Message+f.Fix, problem.Key) {
+		f.evidence("the affected key is %s", problem.Key)
+	}
+}
+
+// refineRefusalPlace moves f from its key to the exact position of the error, if that
+// position is meaningful to the user.
+func refineRefusalPlace(f *draft, n *node, problem *config.Problem) {
+	// Properties that were generated from a manifest have columns that the user never sees.
+	isGenerated := n.src.Container.Lines != nil
+	if isGenerated {
+		return
 	}
 
-	if !strings.Contains(f.Message+f.Fix, p.Key) { // Kafka's messages do not always name the key
-		f.evidence("the affected key is %s", p.Key)
+	// A malformed escape prevents the file from being parsed, so only the error has its line.
+	isParseError := problem.Code == config.BadEscape
+	isOnKeyLine := problem.Pos.Line == f.Line
+	if isOnKeyLine || isParseError {
+		f.Place = n.at(problem.Pos.Line, problem.Pos.Column)
 	}
+}
 
-	name := n.controllerName()
-	switch {
-	case p.Code == config.IDsDiffer:
+// addRefusalEdit adds an automatic fix to f for the errors that have an obvious one.
+func addRefusalEdit(f *draft, n *node, problem *config.Problem) {
+	switch problem.Code {
+	case config.IDsDiffer:
+		// In KRaft mode, node.id replaces broker.id.
 		f.edit(finding.DeleteKey, brokerIDKey, "")
-	case p.Code == config.ControllerListenerMissing && name != strings.ToUpper(name):
-		f.edit(finding.SetValue, controllerKey, strings.ToUpper(strings.Join(n.controllerNames, ",")))
-	}
 
-	// An error that involves several keys may be caused by a reference in any of them.
-	mayDependOnOthers := !p.Single && slices.ContainsFunc(structuralKeys, n.resolvesOnlyOnHost)
-	if n.resolvesOnlyOnHost(p.Key) || mayDependOnOthers {
-		f.Severity = finding.Info
-		f.evidence("this error applies only if the ${...} references are unresolved, as they are on this machine")
-		f.Why = "The node will fail to start if the references cannot be resolved on its host either."
-		f.Fix = "Check that the references resolve on the node's host. If they do, no change is needed."
+	case config.ControllerListenerMissing:
+		// Kafka converts the names in listeners to upper case, so a controller listener name
+		// with lower-case letters does not match any of them.
+		name := n.controllerName()
+		if name != strings.ToUpper(name) {
+			f.edit(finding.SetValue, controllerKey, strings.ToUpper(strings.Join(n.controllerNames, ",")))
+		}
 	}
+}
+
+// mayBeAcceptedOnHost reports whether Kafka's error may be caused by a ${...} reference
+// that can be resolved only on the node's host.
+func (n *node) mayBeAcceptedOnHost(problem *config.Problem) bool {
+	// An error that involves several keys may be caused by a reference in any of them.
+	mayDependOnOthers := !problem.Single && slices.ContainsFunc(structuralKeys, n.resolvesOnlyOnHost)
+	return n.resolvesOnlyOnHost(problem.Key) || mayDependOnOthers
+}
+
+// downgradeRefusal makes f informational, for an error that may not occur on the node's host.
+func downgradeRefusal(f *draft) {
+	f.Severity = finding.Info
+	f.evidence("this error applies only if the ${...} references are unresolved, as they are on this machine")
+	f.Why = "The node will fail to start if the references cannot be resolved on its host either."
+	f.Fix = "Check that the references resolve on the node's host. If they do, no change is needed."
 }
 
 // isSuperseded reports whether one of findings already explains Kafka's error.
@@ -99,7 +141,8 @@ func isSuperseded(problem *config.Problem, findings []*draft) bool {
 			return true
 		}
 		areRelated := slices.Contains(structuralKeys, f.Key) && slices.Contains(structuralKeys, problem.Key)
-		return supersedingRules[f.Rule] && f.Severity == finding.Error && (f.Key == problem.Key || areRelated)
+		namesCause := supersedingRules[f.Rule] && f.Severity == finding.Error
+		return namesCause && (f.Key == problem.Key || areRelated)
 	})
 }
 
@@ -112,5 +155,9 @@ func (n *node) resolvesOnlyOnHost(key string) bool {
 
 // isRejectedFor reports whether the value of key may be the reason why Kafka rejects the node.
 func (n *node) isRejectedFor(key string) bool {
-	return n.verdict.Refusal != nil && slices.Contains(structuralKeys, key) || n.verdict.ProblemOf(key) != nil
+	isRejected := n.verdict.Refusal != nil
+	if isRejected && slices.Contains(structuralKeys, key) {
+		return true
+	}
+	return n.verdict.ProblemOf(key) != nil
 }

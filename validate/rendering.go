@@ -80,7 +80,8 @@ func (f *finder) dropMembers(project render.Project, isRendered bool) {
 			data, err := f.fsys.ReadFile(name)
 			isManifest = err != nil || !strings.Contains(string(data), "{{")
 		}
-		if isRendered || !isManifest && f.named[name] == nil {
+		needsOwnCheck := isManifest || f.named[name] != nil
+		if isRendered || !needsOwnCheck {
 			f.consumed[name] = true
 		}
 	}
@@ -227,8 +228,9 @@ func locateFinding(f *finding.Finding, output *render.Output) string {
 	rendered := f.Place
 
 	// Host names that are written out may be correct for the real release name and namespace.
-	if output.Tool == render.Helm && f.Rule == voterUnreachableSlug && f.Severity == finding.Error &&
-		!strings.Contains(output.Line(rendered.Line), render.ReleaseName) {
+	isVoterError := f.Rule == voterUnreachableSlug && f.Severity == finding.Error
+	usesReleaseName := strings.Contains(output.Line(rendered.Line), render.ReleaseName)
+	if output.Tool == render.Helm && isVoterError && !usesReleaseName {
 		f.Severity = finding.Warning
 		f.Evidence = append(f.Evidence,
 			`assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)

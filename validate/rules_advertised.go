@@ -45,7 +45,9 @@ func checkWildcardControllerListener(n *node, r *Rule) {
 
 	for _, l := range n.listeners {
 		_, isAdvertised := findEndpoint(n.advertised, l.Name)
-		if l.Host != "0.0.0.0" || !n.isControllerName(l.Name) || isAdvertised && n.hasAdvertised {
+		isWildcardController := l.Host == "0.0.0.0" && n.isControllerName(l.Name)
+		isExplicitlyAdvertised := isAdvertised && n.hasAdvertised
+		if !isWildcardController || isExplicitlyAdvertised {
 			continue
 		}
 		r.at(n, listenersKey, "controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
@@ -60,7 +62,8 @@ func checkWildcardControllerListener(n *node, r *Rule) {
 // checkAdvertisedLocalhost reports brokers that advertise a loopback address in a cluster
 // that spans several machines.
 func checkAdvertisedLocalhost(c *cluster, r *Rule) {
-	if !c.named || len(c.nodes) < 2 && !c.partial {
+	mayHaveSeveralNodes := len(c.nodes) > 1 || c.partial
+	if !c.named || !mayHaveSeveralNodes {
 		return
 	}
 

@@ -59,7 +59,8 @@ func checkAuthorizerMissing(n *node, r *Rule) {
 
 	for _, e := range n.listeners {
 		_, clientAuth := n.listenerSetting(e.Name, "ssl.client.auth")
-		if n.usesSASL(e.Name) || e.Protocol == "SSL" && strings.EqualFold(clientAuth, "required") {
+		usesMutualTLS := e.Protocol == "SSL" && strings.EqualFold(clientAuth, "required")
+		if n.usesSASL(e.Name) || usesMutualTLS {
 			r.at(n, authorizerKey, "listener %s authenticates clients, but authorizer.class.name is not set", e.Name)
 		}
 	}

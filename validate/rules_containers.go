@@ -102,7 +102,10 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
 		return route.Service != nil && !route.Service.PublishesNotReady && !needsOnlyItself
 	})
 
-	if len(unpublished) == 0 || size > 1 && !lacksMajority(size, len(unpublished)-1) {
+	if len(unpublished) == 0 {
+		return
+	}
+	if size > 1 && !lacksMajority(size, len(unpublished)-1) {
 		return
 	}
 
@@ -148,7 +151,8 @@ func checkVoterUnreachable(c *cluster, r *Rule) {
 			}
 
 			route := n.src.Container.Routes[v.Host]
-			if (route.Service != nil || route.WhyUnresolvable != "") && !seen[v.String()] {
+			isKubernetesRoute := route.Service != nil || route.WhyUnresolvable != ""
+			if isKubernetesRoute && !seen[v.String()] {
 				seen[v.String()] = true
 				checkKubernetesRoute(n, r, v)
 			}
@@ -179,7 +183,8 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 			pointAt(voterEntry(v)).
 			advise("Add port %d to Service %s.", v.Port, service.Name).
 			addRelated(service.Place, "the Service is defined here")
-	case route.Pod != "" && (service.PublishesNotReady || !n.readinessNeedsQuorum()): // otherwise pods-never-ready applies
+	case route.Pod != "" && (service.PublishesNotReady || !n.readinessNeedsQuorum()):
+		// If the Service waits for readiness that needs a quorum, pods-never-ready applies instead.
 		r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
 			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
 			pointAt(voterEntry(v)).

@@ -64,7 +64,8 @@ func checkNullValue(n *node, r *Rule) {
 		usesTLS := slices.ContainsFunc(n.listeners, func(l config.Endpoint) bool {
 			return strings.HasSuffix(l.Protocol, "SSL")
 		})
-		if e.Key == authorizerKey || usesTLS && strings.HasPrefix(setting, "ssl.") {
+		affectsTLS := usesTLS && strings.HasPrefix(setting, "ssl.")
+		if e.Key == authorizerKey || affectsTLS {
 			f.Severity = finding.Error
 			f.because("Kafka treats the string as a real name and will not find it, so the node will exit " +
 				"or TLS connections will fail.")

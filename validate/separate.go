@@ -105,7 +105,8 @@ func splitByEnsemble(nodes []*node) [][]*node {
 			migrated[server] = migrated[server] || n.migrating
 		}
 		for _, voter := range n.voters {
-			missingVoters[voter.ID] = missingVoters[voter.ID] || n.kraft && controllers[voter.ID] == 0
+			isMissing := n.kraft && controllers[voter.ID] == 0
+			missingVoters[voter.ID] = missingVoters[voter.ID] || isMissing
 		}
 	}
 
@@ -225,7 +226,8 @@ func (n *node) isOwnQuorum() bool {
 	if len(n.voters) == 0 {
 		return isOwnHost
 	}
-	return n.voters[0].ID == n.id && (isOwnHost || len(hosts) == 0 && n.isPropertiesFile())
+	mayRunOnAnyHost := len(hosts) == 0 && n.isPropertiesFile()
+	return n.voters[0].ID == n.id && (isOwnHost || mayRunOnAnyHost)
 }
 
 // splitOffSingleNodes makes a cluster of each complete single node that no other node needs.

@@ -9,9 +9,11 @@ import (
 )
 
 // localNode returns the file of a node whose only controller is at localhost:9093.
+// id is the node's own ID, and voter is the ID of the controller.
 func localNode(name, roles string, id, voter int, logDir string) exampleFile {
+	const brokerBasePort = 9100 // brokers on the same host need distinct ports
 	listeners := map[string]string{
-		"broker":            fmt.Sprintf("PLAINTEXT://:%d", 9100+id),
+		"broker":            fmt.Sprintf("PLAINTEXT://:%d", brokerBasePort+id),
 		"controller":        "CONTROLLER://:9093",
 		"broker,controller": "PLAINTEXT://:9092,CONTROLLER://:9093",
 	}
@@ -52,7 +54,7 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 		},
 		{
 			name:            "an incomplete directory",
-			files:           append(directoryFiles("east"), directoryFiles("west")[1]),
+			files:           append(directoryFiles("east"), localNode("west/b.properties", "broker", 2, 1, "/data/b")),
 			wantClusters:    1,
 			wantDuplicateID: true,
 		},
@@ -61,10 +63,11 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := checkFiles(t, test.files, validate.Options{Release: release.V4_1})
-			duplicate := hasFinding(report, "duplicate-node-id")
-			if len(report.Clusters) != test.wantClusters || duplicate != test.wantDuplicateID {
-				t.Errorf("got %d clusters and duplicate ID %t, want %d and %t",
-					len(report.Clusters), duplicate, test.wantClusters, test.wantDuplicateID)
+			if got := len(report.Clusters); got != test.wantClusters {
+				t.Errorf("got %d clusters, want %d", got, test.wantClusters)
+			}
+			if got := hasFinding(report, "duplicate-node-id"); got != test.wantDuplicateID {
+				t.Errorf("duplicate-node-id reported = %t, want %t", got, test.wantDuplicateID)
 			}
 		})
 	}

@@ -40,8 +40,16 @@ func TestIgnoreComments(t *testing.T) {
 			if !test.ignored {
 				return
 			}
-			if got := report.Suppressed; len(got) == 0 || got[0].By != "comment" || got[0].Reason != test.reason {
-				t.Errorf("Suppressed = %+v, want a comment with the reason %q", got, test.reason)
+			if len(report.Suppressed) == 0 {
+				t.Fatal("Suppressed is empty, want the ignored finding")
+			}
+
+			got := report.Suppressed[0]
+			if got.By != "comment" {
+				t.Errorf("By = %q, want %q", got.By, "comment")
+			}
+			if got.Reason != test.reason {
+				t.Errorf("Reason = %q, want %q", got.Reason, test.reason)
 			}
 		})
 	}
@@ -67,8 +75,14 @@ ignore:
   - {rule: log-dir-in-tmp, path: dev/*, reason: tests}
 `
 	settings, err := validate.ParseSettings([]byte(file))
-	if err != nil || settings.KafkaVersion != "3.9" || settings.Profile != "production" {
-		t.Fatalf("ParseSettings = %+v, %v; want version 3.9 and the production profile", settings, err)
+	if err != nil {
+		t.Fatalf("ParseSettings(%q): %v", file, err)
+	}
+	if want := "3.9"; settings.KafkaVersion != want {
+		t.Errorf("KafkaVersion = %q, want %q", settings.KafkaVersion, want)
+	}
+	if settings.Profile != "production" {
+		t.Errorf("Profile = %q, want %q", settings.Profile, "production")
 	}
 
 	report := checkDevFile(tmpDirConfig+"acme.x=1\n", settings)
@@ -150,21 +164,30 @@ func TestBaseline(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	moved := checkDevFile("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
-	stale := baseline.Apply(moved)
-	if len(stale) > 0 || len(moved.Findings) != 1 || moved.Findings[0].Rule != "foreign-key" {
-		t.Errorf("after moving lines: got findings %+v and stale entries %v, want only foreign-key", moved.Findings,
-			stale)
-	}
+	t.Run("moved lines stay suppressed", func(t *testing.T) {
+		moved := checkDevFile("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
+		if stale := baseline.Apply(moved); len(stale) > 0 {
+			t.Errorf("got stale entries %v, want none", stale)
+		}
+		if len(moved.Findings) != 1 || moved.Findings[0].Rule != "foreign-key" {
+			t.Errorf("got findings %+v, want only foreign-key", moved.Findings)
+		}
+	})
 
-	fixed := checkDevFile(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
-	if stale := baseline.Apply(fixed); len(stale) != 1 || stale[0].Rule != "log-dir-in-tmp" {
-		t.Errorf("after a fix: got stale entries %v, want only log-dir-in-tmp", stale)
-	}
+	t.Run("fixed finding becomes stale", func(t *testing.T) {
+		fixed := checkDevFile(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
+		stale := baseline.Apply(fixed)
+		if len(stale) != 1 || stale[0].Rule != "log-dir-in-tmp" {
+			t.Errorf("got stale entries %v, want only log-dir-in-tmp", stale)
+		}
+	})
+}
 
-	for _, bad := range []string{"", "[]", `{"version":2}`} {
-		if _, err := validate.ParseBaseline([]byte(bad)); err == nil {
-			t.Errorf("ParseBaseline(%q) succeeded, want an error", bad)
+func TestParseBaselineRejectsInvalidInput(t *testing.T) {
+	inputs := []string{"", "[]", `{"version":2}`}
+	for _, input := range inputs {
+		if _, err := validate.ParseBaseline([]byte(input)); err == nil {
+			t.Errorf("ParseBaseline(%q) succeeded, want an error", input)
 		}
 	}
 }
@@ -183,9 +206,11 @@ func TestCommentInAnotherFile(t *testing.T) {
 	}
 
 	report := validate.Check(found.Sources, validate.Options{Release: release.V4_3})
-	if hasFinding(report, "unknown-key") || len(report.Suppressed) != 1 || report.Suppressed[0].File != "k.env" {
-		t.Errorf("got findings %+v and suppressed %+v, want unknown-key suppressed in k.env", report.Findings,
-			report.Suppressed)
+	if hasFinding(report, "unknown-key") {
+		t.Errorf("got findings %+v, want no unknown-key", report.Findings)
+	}
+	if len(report.Suppressed) != 1 || report.Suppressed[0].File != "k.env" {
+		t.Errorf("Suppressed = %+v, want one finding in k.env", report.Suppressed)
 	}
 }
 

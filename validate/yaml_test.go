@@ -370,7 +370,7 @@ func TestContainersIgnoreTheLocalMachine(t *testing.T) {
 
 	disk := MapFiles{Files: fstest.MapFS{"/var/lib/kafka/data/meta.properties": {Data: []byte("version=1\n")}}}
 	if metas := ReadMetasOnDisk(disk, found, release.Newest(), readOptions); len(metas) > 0 {
-		t.Errorf("OnDisk() = %v, want no files", metas)
+		t.Errorf("ReadMetasOnDisk() = %v, want no files", metas)
 	}
 }
 

@@ -2,6 +2,7 @@ package filekind
 
 import (
 	"bytes"
+	"math"
 	"testing"
 )
 
@@ -45,6 +46,7 @@ var examples = []struct {
 	{name: "pool.tf", content: `manifest = { kind = "KafkaNodePool" }`, want: Terraform},
 	{name: "apply.sh", content: "kubectl apply -f - <<EOF\nkind: KRaftController\nEOF", want: Script},
 
+	// Files that do not configure a node
 	{name: "pom.xml", content: "<artifactId>kafka-clients</artifactId>", want: nil},
 	{name: "wait.sh", content: "kubectl get kafkanodepool", want: nil},
 	{name: "README.md", content: "process.roles=broker", want: nil},
@@ -89,10 +91,15 @@ func FuzzClassify(f *testing.F) {
 }
 
 func TestAppendLowerConvertsOnlyASCIILetters(t *testing.T) {
-	for value := range 256 {
-		for _, neighbor := range []byte{0, '@', 'z', 0xff} {
-			for position := range 9 {
-				content := bytes.Repeat([]byte{neighbor}, 9)
+	// appendLower converts 8 bytes at a time, so this length covers a word and a remainder.
+	const length = 8 + 1
+	// The surrounding bytes reveal a carry from one byte of a word into the next.
+	neighbors := []byte{0, '@', 'z', 0xff}
+
+	for value := range math.MaxUint8 + 1 {
+		for _, neighbor := range neighbors {
+			for position := range length {
+				content := bytes.Repeat([]byte{neighbor}, length)
 				content[position] = byte(value)
 				want := bytes.Clone(content)
 				if value >= 'A' && value <= 'Z' {

@@ -93,8 +93,13 @@ func (t *tree) readContainer(r *Result, c container) {
 		c.reportUnclearServerStart(r, cmd)
 		return
 	}
-	if c.known && c.pod != nil && (t.addPrepared(r, c, cmd) || c.addFromConfigMap()) {
-		return
+	if c.known && c.pod != nil {
+		if t.addPrepared(r, c, cmd) {
+			return
+		}
+		if c.addFromConfigMap() {
+			return
+		}
 	}
 
 	// Kafka's images are also used to run tools.

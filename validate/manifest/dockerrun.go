@@ -113,7 +113,8 @@ func groupOf(r *Result, job string, c *container) string {
 
 // runArguments returns the arguments after "docker run", or nil for any other command.
 func runArguments(args []string) []string {
-	for len(args) > 0 && (slices.Contains([]string{"sudo", "command", "time"}, args[0]) || args[0] == "-E") {
+	wrappers := []string{"sudo", "-E", "command", "time"} // -E is an option of sudo
+	for len(args) > 0 && slices.Contains(wrappers, args[0]) {
 		args = args[1:]
 	}
 	if len(args) < 3 {

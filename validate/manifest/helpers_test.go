@@ -78,8 +78,11 @@ func onlyNode(t *testing.T, result Result) Node {
 func checkResult(t *testing.T, result Result, properties []string, note string) {
 	t.Helper()
 	notes := result.notes()
-	if !strings.Contains(notes, note) || (note == "" && notes != "") {
-		t.Errorf("notes = %q, want %q\ninput:\n%s", notes, note, result.Data)
+	if note == "" && notes != "" {
+		t.Errorf("notes = %q, want none\ninput:\n%s", notes, result.Data)
+	}
+	if !strings.Contains(notes, note) {
+		t.Errorf("notes = %q, want them to contain %q\ninput:\n%s", notes, note, result.Data)
 	}
 
 	if len(properties) == 0 {

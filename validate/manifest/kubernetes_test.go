@@ -213,9 +213,11 @@ func TestPodVolumes(t *testing.T) {
       volumes: [{name: data, `+test.volume+`}]
 `))
 		got := onlyNode(t, result).Storage["/data"]
-		if got.Source != test.wantSource || got.Root != test.wantRoot {
-			t.Errorf("%s%s: Source = %q, Root = %t; want %q, %t",
-				test.volume, test.mountOptions, got.Source, got.Root, test.wantSource, test.wantRoot)
+		if got.Source != test.wantSource {
+			t.Errorf("%s%s: Source = %q, want %q", test.volume, test.mountOptions, got.Source, test.wantSource)
+		}
+		if got.Root != test.wantRoot {
+			t.Errorf("%s%s: Root = %t, want %t", test.volume, test.mountOptions, got.Root, test.wantRoot)
 		}
 	}
 }
@@ -249,14 +251,16 @@ spec: {containers: [{image: 'apache/kafka:4.1.0', envFrom: [{configMapRef: {name
 		{Name: "base/kafka.yaml", Data: pod},
 	}, Surroundings{})
 
-	prod := results[0]
+	prod := results[0] // prod/kafka.yaml
+	base := results[3] // base/kafka.yaml
 	checkResult(t, prod, []string{"node.id=1"}, "")
-	if got := onlyNode(t, prod).Lines[1].File; got != "prod/settings.yaml" {
+	const nodeIDLine = 1 // the generated text starts with a comment
+	if got := onlyNode(t, prod).Lines[nodeIDLine].File; got != "prod/settings.yaml" {
 		t.Errorf("node.id comes from %s, want prod/settings.yaml", got)
 	}
 
 	// Both ConfigMaps are equally far from the directory base.
-	checkResult(t, results[3], nil, "defined in more than one file")
+	checkResult(t, base, nil, "defined in more than one file")
 }
 
 func TestExpandReferences(t *testing.T) {
@@ -287,8 +291,11 @@ func TestWhyIncomplete(t *testing.T) {
 	}
 	for properties, want := range tests {
 		got := whyIncomplete([]byte(properties))
-		if !strings.HasPrefix(got, want) || (want == "" && got != "") {
-			t.Errorf("whyIncomplete(%q) = %q, want %q", properties, got, want)
+		if want == "" && got != "" {
+			t.Errorf("whyIncomplete(%q) = %q, want no reason", properties, got)
+		}
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("whyIncomplete(%q) = %q, want prefix %q", properties, got, want)
 		}
 	}
 }

@@ -51,7 +51,10 @@ func portRange(text string) (first, count int) {
 	}
 	low, lowErr := strconv.ParseUint(from, 10, 16)
 	high, highErr := strconv.ParseUint(to, 10, 16)
-	if lowErr != nil || highErr != nil || high < low || high-low >= maxPortRange {
+	if lowErr != nil || highErr != nil {
+		return 0, 0
+	}
+	if high < low || high-low >= maxPortRange {
 		return 0, 0
 	}
 	return int(low), int(high-low) + 1

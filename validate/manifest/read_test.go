@@ -85,6 +85,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
+// checkGolden compares got with the file at path, which it first rewrites if -update is set.
 func checkGolden(t *testing.T, path, got string) {
 	t.Helper()
 	if *update {
@@ -110,10 +111,14 @@ func checkNode(t *testing.T, n Node) {
 		}
 	}
 
-	isIncomplete := n.Name == "service custom" || len(n.Unknown) > 0
-	if isIncomplete {
+	// The service "custom" in testdata/compose/bitnami.yml tests that a locally built image
+	// is recognized by its variables. It sets only the roles and the ID, which is not enough
+	// for Kafka. A node with unknown values cannot be judged either.
+	isPartialFixture := n.Name == "service custom"
+	if isPartialFixture || len(n.Unknown) > 0 {
 		return
 	}
+
 	checked := config.Check(n.Text, config.Options{Release: n.effectiveRelease(), Unknown: n.Unknown})
 	if refusal := checked.Refusal; refusal != nil {
 		t.Errorf("%s: Kafka rejects %s: %s", n.Name, refusal.Key, refusal.Message)
@@ -147,21 +152,25 @@ func TestReadIgnoresUnrelatedFiles(t *testing.T) {
 	}
 }
 
-func TestContentDetection(t *testing.T) {
-	tests := []struct {
-		name   string
-		detect func([]byte) bool
-		input  string
-		want   bool
-	}{
-		{name: "Certain", detect: IsAboutKafka, input: "- use kafka: [\n", want: false},
-		{name: "LooksLikeYAML", detect: LooksLikeYAML, input: "---\nservices:\n", want: true},
-		{name: "LooksLikeYAML", detect: LooksLikeYAML, input: "node.id=1\n", want: false},
-		{name: "Mentions", detect: MentionsKafka, input: "a: {{\n", want: false},
+func TestIsAboutKafkaIgnoresMereMention(t *testing.T) {
+	const input = "- use kafka: [\n"
+	if IsAboutKafka([]byte(input)) {
+		t.Errorf("IsAboutKafka(%q) = true, want false", input)
 	}
-	for _, test := range tests {
-		if got := test.detect([]byte(test.input)); got != test.want {
-			t.Errorf("%s(%q) = %t, want %t", test.name, test.input, got, test.want)
+}
+
+func TestMentionsKafkaIgnoresUnrelatedTemplate(t *testing.T) {
+	const input = "a: {{\n"
+	if MentionsKafka([]byte(input)) {
+		t.Errorf("MentionsKafka(%q) = true, want false", input)
+	}
+}
+
+func TestLooksLikeYAML(t *testing.T) {
+	tests := map[string]bool{"---\nservices:\n": true, "node.id=1\n": false}
+	for input, want := range tests {
+		if got := LooksLikeYAML([]byte(input)); got != want {
+			t.Errorf("LooksLikeYAML(%q) = %t, want %t", input, got, want)
 		}
 	}
 }
@@ -195,40 +204,60 @@ func TestTemplateDetection(t *testing.T) {
 	}
 	for _, test := range tests {
 		result := readFile("kafka.yaml", test.input)
-		if result.Err != nil || result.Template != test.want {
-			t.Errorf("Read(%q): Template = %t, Err = %v; want %t, nil",
-				test.input, result.Template, result.Err, test.want)
+		if result.Err != nil {
+			t.Errorf("Read(%q) failed: %v", test.input, result.Err)
+		}
+		if result.Template != test.want {
+			t.Errorf("Read(%q).Template = %t, want %t", test.input, result.Template, test.want)
 		}
 	}
 }
 
-// TestReadRejectsUnboundedInput covers small files that would exhaust memory or time.
-func TestReadRejectsUnboundedInput(t *testing.T) {
-	var merges strings.Builder
-	merges.WriteString("x0: &x0 {a: KAFKA_, KAFKA_A: b}\n")
-	for i := 1; i < 40; i++ {
-		fmt.Fprintf(&merges, "x%[1]d: &x%[1]d {<<: [*x%[2]d, *x%[2]d, *x%[2]d]}\n", i, i-1)
-	}
-	merges.WriteString("services: {k: {image: apache/kafka, environment: *x39}}\n")
+// composeWithExponentialMerges returns a Compose file in which each anchor merges the
+// previous one three times, so that the work to expand it triples with each level.
+func composeWithExponentialMerges() string {
+	const levels = 39
 
+	var b strings.Builder
+	b.WriteString("x0: &x0 {a: KAFKA_, KAFKA_A: b}\n")
+	for i := 1; i <= levels; i++ {
+		fmt.Fprintf(&b, "x%[1]d: &x%[1]d {<<: [*x%[2]d, *x%[2]d, *x%[2]d]}\n", i, i-1)
+	}
+	fmt.Fprintf(&b, "services: {k: {image: apache/kafka, environment: *x%d}}\n", levels)
+	return b.String()
+}
+
+// composeWithTooManyVariables returns a Compose file whose service has twice the allowed
+// number of distinct variables.
+func composeWithTooManyVariables() string {
 	var variables strings.Builder
 	for i := range 2 * maxVariables {
-		variables.WriteString("KAFKA_" + strings.Repeat("A", i%100) + strings.Repeat("_B", i/100) + "=1,")
+		fmt.Fprintf(&variables, "KAFKA_A%d=1,", i)
 	}
+	return "services: {k: {image: apache/kafka, environment: [" + variables.String() + "]}}"
+}
 
-	var replicas strings.Builder
-	replicas.WriteString("services:\n" +
-		"  a: &a {image: 'apache/kafka:4.1.0', scale: 100, environment: {KAFKA_PROCESS_ROLES: broker}}\n")
+// composeWithTooManyNodes returns a Compose file whose services are each within
+// maxReplicas, but together exceed maxNodes.
+func composeWithTooManyNodes() string {
+	const service = "{image: 'apache/kafka:4.1.0', scale: %d, environment: {KAFKA_PROCESS_ROLES: broker}}"
+
+	var b strings.Builder
+	fmt.Fprintf(&b, "services:\n  a: &a "+service+"\n", maxReplicas)
 	for i := range maxNodes / maxReplicas {
-		fmt.Fprintf(&replicas, "  s%d: *a\n", i)
+		fmt.Fprintf(&b, "  s%d: *a\n", i)
 	}
+	return b.String()
+}
 
+// TestReadRejectsUnboundedInput covers small files that would exhaust memory or time.
+func TestReadRejectsUnboundedInput(t *testing.T) {
 	tests := map[string]string{
-		"exponential merges": merges.String(),
+		"exponential merges": composeWithExponentialMerges(),
 		"circular merge":     "services: &s {kafka: {image: apache/kafka, environment: &e {<<: *e, KAFKA_A: b}}}\n",
 		"circular extends":   "services: {a: {extends: b, image: apache/kafka}, b: {extends: a}}\n",
-		"too many variables": "services: {k: {image: apache/kafka, environment: [" + variables.String() + "]}}",
-		"too many nodes":     replicas.String(),
+		"too many variables": composeWithTooManyVariables(),
+		"too many nodes":     composeWithTooManyNodes(),
 	}
 	for name, input := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -257,7 +286,8 @@ func TestExcerptsHideSecrets(t *testing.T) {
 		}
 	}
 	const want = "      KAFKA_PROCESS_ROLES: broker"
-	if got := separateLines.Lines[1].Excerpt; got != want {
+	const rolesLine = 1 // the generated text starts with a comment
+	if got := separateLines.Lines[rolesLine].Excerpt; got != want {
 		t.Errorf("excerpt of a line without secrets = %q, want %q", got, want)
 	}
 }

@@ -197,6 +197,7 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 	for _, entry := range props.EffectiveEntries() {
 		reason := cmp.Or(reasons[entry.KeyPos.Line], computedInContainer)
 		hole := TemplateMarker(entry.Value)
+		isProviderReference := hole == "${" && hasProviders
 		switch {
 		case strings.Contains(entry.Key, unknownValue):
 			return nil, errors.New("the container's command adds unknown lines to the configuration")
@@ -204,7 +205,7 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 			return nil, errors.New("process.roles is unknown because " + reason)
 		case strings.Contains(entry.Value, unknownValue):
 			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
-		case hole != "" && !(hole == "${" && hasProviders) && !release.Sensitive(entry.Key):
+		case hole != "" && !isProviderReference && !release.Sensitive(entry.Key):
 			// A deployment tool may fill in the template before it applies the manifest.
 			reason = "the value is a template that contains " + hole
 			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
@@ -216,7 +217,10 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 // isEnsure reports whether a command is "kraftctl ensure". In kraftctl's own image, the
 // program is the entry point and does not appear in the manifest.
 func isEnsure(args []string) bool {
-	return args[0] == "ensure" || path.Base(args[0]) == "kraftctl" && slices.Contains(args, "ensure")
+	if args[0] == "ensure" {
+		return true
+	}
+	return path.Base(args[0]) == "kraftctl" && slices.Contains(args, "ensure")
 }
 
 // readClusterIDOfEnsure sets the cluster ID to the one with which an init container formats

@@ -37,6 +37,7 @@ spec:
       command: COMMAND
 `
 
+// directCommand starts Kafka without a shell.
 const directCommand = `[/opt/kafka/bin/kafka-server-start.sh, /config/kafka.conf, --override, "node.id=$(ID)"]`
 
 // readServerPod reads serverPod with a command, after applying pairs of old and new
@@ -62,7 +63,7 @@ func TestServerStart(t *testing.T) {
 	tests := []struct {
 		name         string
 		command      string
-		replacements []string
+		replacements []string // pairs of old and new text in serverPod
 		want         string
 		wantUnknown  []string
 	}{
@@ -108,49 +109,100 @@ func TestServerStart(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			result := readServerPod(t, test.command, test.replacements...)
-			if len(result.Nodes) != 1 || len(result.LeftOut) > 0 {
-				t.Fatalf("got %d nodes and skipped %v, want 1 node", len(result.Nodes), result.LeftOut)
+			if len(result.LeftOut) > 0 {
+				t.Fatalf("LeftOut = %v, want none", result.LeftOut)
 			}
-			n := result.Nodes[0]
+
+			n := onlyNode(t, result)
 			if got := effectiveSettings(n); got != test.want {
 				t.Errorf("got settings %q, want %q", got, test.want)
 			}
-			if !slices.Equal(n.Unknown, test.wantUnknown) || len(n.Faults) > 0 {
-				t.Errorf("got unknown keys %q and faults %v, want only %q", n.Unknown, n.Faults, test.wantUnknown)
+			if !slices.Equal(n.Unknown, test.wantUnknown) {
+				t.Errorf("Unknown = %q, want %q", n.Unknown, test.wantUnknown)
+			}
+			if len(n.Faults) > 0 {
+				t.Errorf("Faults = %v, want none", n.Faults)
 			}
 		})
 	}
 }
 
 func TestServerStartNotChecked(t *testing.T) {
-	for script, want := range map[string]string{
-		"cp /config/kafka.conf /k; /prepare; kafka-server-start.sh /k":         "has no node.id",
-		"kafka-server-start.sh /config/missing":                                "content of the file",
-		"kafka-server-start.sh /config/kafka.conf $MORE":                       "argument that is unknown",
-		"kafka-server-start.sh /config/kafka.conf --override process.roles=$R": "process.roles is unknown",
-		"cat /config/kafka.conf /more > /k; kafka-server-start.sh /k":          "adds unknown lines",
-		"if check; then kafka-server-start /a; else kafka-server-start /b; fi": "depend on a condition",
-		"kafka-server-start.sh /config/kafka.conf; fi":                         "not a valid shell script",
-	} {
-		result := readServerPod(t, "[sh, -c, '"+script+"']")
-		if len(result.Nodes) > 0 || !strings.Contains(result.notes(), want) {
-			t.Errorf("script %q: got %d nodes and notes %q, want %q", script, len(result.Nodes), result.notes(), want)
-		}
+	tests := []struct {
+		name     string
+		script   string
+		wantNote string
+	}{
+		{
+			name:     "unknown program may add the ID",
+			script:   "cp /config/kafka.conf /k; /prepare; kafka-server-start.sh /k",
+			wantNote: "has no node.id",
+		},
+		{
+			name:     "missing file",
+			script:   "kafka-server-start.sh /config/missing",
+			wantNote: "content of the file",
+		},
+		{
+			name:     "unknown argument",
+			script:   "kafka-server-start.sh /config/kafka.conf $MORE",
+			wantNote: "argument that is unknown",
+		},
+		{
+			name:     "unknown roles",
+			script:   "kafka-server-start.sh /config/kafka.conf --override process.roles=$R",
+			wantNote: "process.roles is unknown",
+		},
+		{
+			name:     "unknown lines",
+			script:   "cat /config/kafka.conf /more > /k; kafka-server-start.sh /k",
+			wantNote: "adds unknown lines",
+		},
+		{
+			name:     "conditional start",
+			script:   "if check; then kafka-server-start /a; else kafka-server-start /b; fi",
+			wantNote: "depend on a condition",
+		},
+		{
+			name:     "syntax error",
+			script:   "kafka-server-start.sh /config/kafka.conf; fi",
+			wantNote: "not a valid shell script",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			result := readServerPod(t, "[sh, -c, '"+test.script+"']")
+			if len(result.Nodes) > 0 {
+				t.Errorf("script %q: got %d nodes, want none", test.script, len(result.Nodes))
+			}
+			if got := result.notes(); !strings.Contains(got, test.wantNote) {
+				t.Errorf("script %q: notes = %q, want them to contain %q", test.script, got, test.wantNote)
+			}
+		})
 	}
 }
 
+// TestServerStartPlaces verifies that each setting points to its line in the manifest, and
+// that no excerpt shows a password.
 func TestServerStartPlaces(t *testing.T) {
-	n := readServerPod(t, `
+	result := readServerPod(t, `
         - sh
         - -c
         - >-
           kafka-server-start.sh /config/kafka.conf
           --override advertised.listeners=A://a:1
           --override listeners=A://:1
-          --override node.id=1 --override "sasl.jaas.config=M required password=\"hunter2\";"`).Nodes[0]
+          --override node.id=1 --override "sasl.jaas.config=M required password=\"hunter2\";"`)
+	n := onlyNode(t, result)
 
 	props, _ := java.ParseProperties(n.Text)
-	for key, want := range map[string]int{"num.partitions": 7, "advertised.listeners": 31, "listeners": 32} {
+	wantLines := map[string]int{
+		"num.partitions":       7,  // in the ConfigMap of serverPod
+		"advertised.listeners": 31, // the first --override
+		"listeners":            32, // the second --override
+	}
+	for key, want := range wantLines {
 		entry, _ := props.Lookup(key)
 		if got := n.Lines[entry.KeyPos.Line-1].Line; got != want {
 			t.Errorf("%s: got line %d, want %d", key, got, want)
@@ -164,17 +216,50 @@ func TestServerStartPlaces(t *testing.T) {
 }
 
 func TestClusterIDOfEnsure(t *testing.T) {
-	for initContainer, want := range map[string]string{
-		"args: [ensure, --cluster-id, abc]":                              "abc",
-		"command: [sh, -c, '/tools/kraftctl ensure --cluster-id=abc']":   "abc",
-		"args: [ensure, --cluster-id, $(C)], env: [{name: C, value: x}]": "x",
-		"args: [ensure, --cluster-id, $(C)]":                             "",
-		"args: [ensure, --cluster-id, auto]":                             "",
-		"args: [other, --cluster-id, abc]":                               "",
-	} {
-		result := readServerPod(t, directCommand, "initContainers: []", "initContainers: [{"+initContainer+"}]")
-		if got := result.Nodes[0].ClusterID; got != want {
-			t.Errorf("init container %q: got cluster ID %q, want %q", initContainer, got, want)
-		}
+	tests := []struct {
+		name          string
+		initContainer string
+		want          string // empty if the cluster ID is unknown
+	}{
+		{
+			name:          "argument",
+			initContainer: "args: [ensure, --cluster-id, abc]",
+			want:          "abc",
+		},
+		{
+			name:          "shell script",
+			initContainer: "command: [sh, -c, '/tools/kraftctl ensure --cluster-id=abc']",
+			want:          "abc",
+		},
+		{
+			name:          "variable",
+			initContainer: "args: [ensure, --cluster-id, $(C)], env: [{name: C, value: x}]",
+			want:          "x",
+		},
+		{
+			name:          "undefined variable",
+			initContainer: "args: [ensure, --cluster-id, $(C)]",
+			want:          "",
+		},
+		{
+			name:          "automatic ID",
+			initContainer: "args: [ensure, --cluster-id, auto]",
+			want:          "",
+		},
+		{
+			name:          "other command",
+			initContainer: "args: [other, --cluster-id, abc]",
+			want:          "",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			initContainers := "initContainers: [{" + test.initContainer + "}]"
+			result := readServerPod(t, directCommand, "initContainers: []", initContainers)
+			if got := onlyNode(t, result).ClusterID; got != test.want {
+				t.Errorf("init container %q: ClusterID = %q, want %q", test.initContainer, got, test.want)
+			}
+		})
 	}
 }

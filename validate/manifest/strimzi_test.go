@@ -61,8 +61,11 @@ spec: {kafka: {version: 4.1.0}}
 		{Name: "strimzi/pools/b.yaml", Data: []byte(nodePool("broker", "my", "broker"))},
 	}, Surroundings{})[0]
 
-	if len(result.Nodes) != 2 || !result.Scattered {
-		t.Errorf("got %d nodes and Scattered = %t, want 2 and true", len(result.Nodes), result.Scattered)
+	if len(result.Nodes) != 2 {
+		t.Errorf("got %d nodes, want 2 (one for each pool)", len(result.Nodes))
+	}
+	if !result.Scattered {
+		t.Error("Scattered = false for pools in separate files, want true")
 	}
 }
 

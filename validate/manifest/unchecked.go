@@ -29,7 +29,10 @@ func (t *tree) add(r *Result, c container) {
 		r.LeftOut = r.LeftOut[:leftOut]
 		r.addMounted(c.Name, source)
 	}
-	if r.Err != nil || r.containerCount() > before || !c.looksLikeNode() || c.mountsNodeConfigMap() {
+	if r.Err != nil || r.containerCount() > before {
+		return
+	}
+	if !c.looksLikeNode() || c.mountsNodeConfigMap() {
 		return
 	}
 

@@ -27,18 +27,12 @@ type Output struct {
 func NewOutput(job *Job, stdout []byte) (*Output, error) {
 	var kept strings.Builder
 	for _, document := range documentStart().Split(string(stdout), -1) {
-		var content any
-		if yaml.Unmarshal([]byte(document), &content) != nil {
-			// The manifest reader reports duplicate keys, which only a yaml.Node can hold.
-			var tree yaml.Node
-			if yaml.Unmarshal([]byte(document), &tree) != nil {
-				return nil, &Problem{Reason: string(job.Tool) + " printed invalid YAML"}
-			}
-			if secretKind().MatchString(document) {
-				continue
-			}
+		isSecret, err := isSecretDocument(document)
+		if err != nil {
+			// The parser's error is not passed on, because it may quote a secret.
+			return nil, &Problem{Reason: string(job.Tool) + " printed invalid YAML"}
 		}
-		if document != "" && !hasSecret(content) {
+		if document != "" && !isSecret {
 			kept.WriteString("---\n" + strings.Trim(document, "\n") + "\n")
 		}
 	}
@@ -52,12 +46,33 @@ func NewOutput(job *Job, stdout []byte) (*Output, error) {
 var (
 	documentStart = text.LazyRegexp(`(?m)^---(?:\s|$)`)
 	secretKind    = text.LazyRegexp(`kind["']?\s*:\s*["']?Secret`)
-	settingLine   = text.LazyRegexp(`^[\s-]*(?:export |echo )?["']?([A-Za-z_][\w.-]*)["']?\s*(?::\s|:$|=)\s*(.*)$`)
+
+	// settingLine captures the key and the value of a line of YAML, properties or shell.
+	settingLine = text.LazyRegexp(`^[\s-]*(?:export |echo )?["']?([A-Za-z_][\w.-]*)["']?\s*(?::\s|:$|=)\s*(.*)$`)
 )
+
+// isSecretDocument reports whether a YAML document contains a Kubernetes Secret. It returns
+// an error if the document has a syntax error.
+func isSecretDocument(document string) (bool, error) {
+	var content any
+	if err := yaml.Unmarshal([]byte(document), &content); err == nil {
+		return hasSecret(content), nil
+	}
+
+	// A document with duplicate keys can be decoded only into a yaml.Node. It is not an
+	// error here, because the manifest reader reports the duplicates. The decoded content
+	// is incomplete, so the text is searched as well.
+	var tree yaml.Node
+	if err := yaml.Unmarshal([]byte(document), &tree); err != nil {
+		return false, err
+	}
+	return secretKind().MatchString(document) || hasSecret(content), nil
+}
 
 // hasSecret reports whether a document is a Secret or a list with a Secret.
 func hasSecret(content any) bool {
-	if kinds := stringsAt(content, "kind"); slices.Contains(kinds, "Secret") || slices.Contains(kinds, "SecretList") {
+	kinds := stringsAt(content, "kind")
+	if slices.Contains(kinds, "Secret") || slices.Contains(kinds, "SecretList") {
 		return true
 	}
 	fields, _ := content.(map[string]any)
@@ -77,23 +92,31 @@ type setting struct {
 func readSettings(lines []string) []setting {
 	settings := make([]setting, len(lines))
 	start := 0
-	var kind, name string
-	endDocument := func(end int) {
-		for i := start; i < end; i++ {
-			settings[i].kind = kind
-			settings[i].name = name
-		}
+	for _, end := range documentEnds(lines) {
+		readDocumentSettings(settings[start:end], lines[start:end], start)
 		start = end
-		kind = ""
-		name = ""
 	}
+	return settings
+}
 
+// documentEnds returns, for each YAML document in lines, the index after its last line.
+func documentEnds(lines []string) []int {
+	var ends []int
+	for i, line := range lines {
+		if strings.HasPrefix(line, "---") {
+			ends = append(ends, i)
+		}
+	}
+	return append(ends, len(lines))
+}
+
+// readDocumentSettings stores the setting of each line of one document in settings.
+// offset is the index of the document's first line in its file.
+func readDocumentSettings(settings []setting, lines []string, offset int) {
+	var kind, name string
 	inMetadata := false
 	previous := "" // the key of the previous line, as written
 	for i, line := range lines {
-		if strings.HasPrefix(line, "---") {
-			endDocument(i)
-		}
 		match := settingLine().FindStringSubmatch(withoutComment(line))
 		if match == nil {
 			previous = ""
@@ -101,10 +124,11 @@ func readSettings(lines []string) []setting {
 		}
 		key := match[1]
 		value := strings.Trim(match[2], `"' `)
-		settings[i] = setting{key: normalizeKey(key), value: value, line: i}
+		settings[i] = setting{key: normalizeKey(key), value: value, line: offset + i}
 
+		isTopLevel := strings.HasPrefix(line, key)
 		switch {
-		case strings.HasPrefix(line, key):
+		case isTopLevel:
 			inMetadata = key == "metadata"
 			if key == "kind" {
 				kind = value
@@ -118,10 +142,15 @@ func readSettings(lines []string) []setting {
 		}
 		previous = key
 	}
-	endDocument(len(lines))
-	return settings
+
+	// The kind and the name can follow the lines that they apply to.
+	for i := range settings {
+		settings[i].kind = kind
+		settings[i].name = name
+	}
 }
 
+// withoutComment removes a trailing comment and trailing spaces from line.
 func withoutComment(line string) string {
 	line, _, _ = strings.Cut(line, " #")
 	return strings.TrimRight(line, " \r")
@@ -170,7 +199,8 @@ func (o *Output) Locate(rendered finding.Place) (source finding.Place, producer 
 		if source, found := s.run(); found {
 			// A line that was masked in the manifests contains a secret.
 			wasMasked := rendered.Excerpt != o.Line(rendered.Line)
-			if wasMasked || release.LooksSecret(wanted.key) || release.HideSecrets(source.Excerpt) != source.Excerpt {
+			sourceHasSecret := release.HideSecrets(source.Excerpt) != source.Excerpt
+			if wasMasked || sourceHasSecret || release.LooksSecret(wanted.key) {
 				source.Excerpt = ""
 			}
 			return source, producer
@@ -232,6 +262,17 @@ func (o *Output) overlaySearches(wanted setting) []search {
 	}
 }
 
+// These limits keep chartSearches from matching unrelated lines by coincidence.
+const (
+	// minPartialKeyLength is the length from which a key in a values file may match a part
+	// of a rendered key. Shorter keys, such as "name" and "port", are part of too many.
+	minPartialKeyLength = 6
+
+	// minDistinctiveValueLength is the length from which a value identifies a line without
+	// its key. It excludes booleans and short numbers.
+	minDistinctiveValueLength = 6
+)
+
 // chartSearches returns the ways to find a rendered setting in a chart's values and
 // template, from the most to the least reliable.
 func (o *Output) chartSearches(wanted setting, template File) []search {
@@ -254,11 +295,9 @@ func (o *Output) chartSearches(wanted setting, template File) []search {
 	hasValue := func(s setting) bool { return s.value == wanted.value && s.value != "" }
 	isEqual := func(s setting) bool { return hasKey(s) && hasValue(s) }
 	isSimilar := func(s setting) bool {
-		const shortestWord = 6
-		return hasValue(s) && len(s.key) >= shortestWord && strings.Contains(wanted.key, s.key)
+		return hasValue(s) && len(s.key) >= minPartialKeyLength && strings.Contains(wanted.key, s.key)
 	}
-	// Short numbers and booleans are equal by coincidence too often.
-	isDistinctive := func(s setting) bool { return hasValue(s) && len(s.value) > len("false") }
+	isDistinctive := func(s setting) bool { return hasValue(s) && len(s.value) >= minDistinctiveValueLength }
 
 	return []search{
 		{files: overrides, matches: isEqual, showsLine: true},

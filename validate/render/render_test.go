@@ -57,28 +57,82 @@ func TestDiscover(t *testing.T) {
 }
 
 func TestPrepareRefusesUnsafeOverlays(t *testing.T) {
-	for base, want := range map[string]string{
-		"resources: [https://example.com/a.yaml]":                 "remote",
-		"ReSourceſ: [git@example.com:a/b]":                        "remote",
-		"bases: [github.com/a/b]":                                 "remote",
-		"patches: [{1: 2, PATH: 'http://example.com'}]":           "remote",
-		"<<: {openapi: {path: 'http://example.com'}}":             "remote",
-		"configMapGenerator: [{files: ['a=http://example.com']}]": "remote",
-		"transformers: [plugin.yaml]":                             "may run plugins",
-		"helmCharts: [{name: a}]":                                 "may run plugins",
-		"resources: [/etc/passwd]":                                "absolute",
-		"resources: [../outside.yaml]":                            "outside",
-		"resources: [" + strings.Repeat("../", 50) + "etc]":       "above the root",
-	} {
-		writeTree(t, map[string]string{
-			"prod/kustomization.yaml": "resources: [../base]",
-			"base/kustomization.yaml": base,
-			"outside.yaml":            kafkaPod,
+	tests := []struct {
+		name    string
+		base    string // the kustomization that the overlay includes
+		wantErr string
+	}{
+		{
+			name:    "remote resource",
+			base:    "resources: [https://example.com/a.yaml]",
+			wantErr: "remote",
+		},
+		{
+			name:    "key that matches by Unicode case folding",
+			base:    "ReSourceſ: [git@example.com:a/b]",
+			wantErr: "remote",
+		},
+		{
+			name:    "remote base",
+			base:    "bases: [github.com/a/b]",
+			wantErr: "remote",
+		},
+		{
+			name:    "remote patch next to a numeric key",
+			base:    "patches: [{1: 2, PATH: 'http://example.com'}]",
+			wantErr: "remote",
+		},
+		{
+			name:    "remote schema in a merged mapping",
+			base:    "<<: {openapi: {path: 'http://example.com'}}",
+			wantErr: "remote",
+		},
+		{
+			name:    "remote generator file",
+			base:    "configMapGenerator: [{files: ['a=http://example.com']}]",
+			wantErr: "remote",
+		},
+		{
+			name:    "transformer plugin",
+			base:    "transformers: [plugin.yaml]",
+			wantErr: "may run plugins",
+		},
+		{
+			name:    "Helm chart",
+			base:    "helmCharts: [{name: a}]",
+			wantErr: "may run plugins",
+		},
+		{
+			name:    "absolute path",
+			base:    "resources: [/etc/passwd]",
+			wantErr: "absolute",
+		},
+		{
+			name:    "file outside the base",
+			base:    "resources: [../outside.yaml]",
+			wantErr: "outside",
+		},
+		{
+			name:    "path above the root",
+			base:    "resources: [" + strings.Repeat("../", 50) + "etc]",
+			wantErr: "above the root",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			writeTree(t, map[string]string{
+				"prod/kustomization.yaml": "resources: [../base]",
+				"base/kustomization.yaml": test.base,
+				"outside.yaml":            kafkaPod,
+			})
+			project := Project{Tool: Kustomize, File: "prod/kustomization.yaml"}
+
+			_, err := Prepare(fsx.OS{}, project, nil, []string{"."})
+			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("Prepare with base %q: error = %v, want it to contain %q", test.base, err, test.wantErr)
+			}
 		})
-		_, err := Prepare(fsx.OS{}, Project{Tool: Kustomize, File: "prod/kustomization.yaml"}, nil, []string{"."})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("base %q: got error %v, want %q", base, err, want)
-		}
 	}
 }
 
@@ -90,57 +144,98 @@ func TestPrepareConfinesChart(t *testing.T) {
 	project := Project{Tool: Helm, File: "chart/Chart.yaml"}
 
 	if _, err := Prepare(fsx.OS{}, project, nil, []string{"chart"}); err == nil {
-		t.Error("a link that leads out of the paths was followed")
+		t.Error("Prepare succeeded with a link that leaves the allowed paths, want an error")
 	}
 	if _, err := Prepare(fsx.OS{}, project, nil, []string{"."}); err != nil {
-		t.Errorf("a link within the paths was refused: %v", err)
+		t.Errorf("Prepare with a link within the allowed paths: error = %v, want none", err)
 	}
 }
 
 func TestNewOutputDropsSecrets(t *testing.T) {
-	for _, secret := range []string{
-		"kind: Secret\ndata: {a: hunter2}",
-		`{"kind": "Secret", "data": {"a": "hunter2"}}`,
-		"kind: List\nitems: [{kind: Secret, data: {a: hunter2}}]",
-		"kind: Secret\ndata: {a: hunter2, a: hunter2}",
-	} {
-		output, err := NewOutput(&Job{}, []byte(kafkaPod+"---\n"+secret))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := string(output.Manifests); got != "---\n"+kafkaPod {
-			t.Errorf("with %q, got manifests %q, want only the pod", secret, got)
-		}
+	secrets := map[string]string{
+		"YAML":           "kind: Secret\ndata: {a: hunter2}",
+		"JSON":           `{"kind": "Secret", "data": {"a": "hunter2"}}`,
+		"list item":      "kind: List\nitems: [{kind: Secret, data: {a: hunter2}}]",
+		"duplicate keys": "kind: Secret\ndata: {a: hunter2, a: hunter2}",
+	}
+	const want = "---\n" + kafkaPod
+
+	for name, secret := range secrets {
+		t.Run(name, func(t *testing.T) {
+			input := kafkaPod + "---\n" + secret
+			output, err := NewOutput(&Job{}, []byte(input))
+			if err != nil {
+				t.Fatalf("NewOutput(%q): %v", input, err)
+			}
+			if got := string(output.Manifests); got != want {
+				t.Errorf("NewOutput(%q).Manifests = %q, want %q", input, got, want)
+			}
+		})
 	}
 }
 
 func TestLocateInChart(t *testing.T) {
+	const (
+		header          = "---\n# Source: name/templates/t.yaml\n"
+		lineAfterHeader = 3
+	)
 	job := &Job{
 		Project: Project{Tool: Helm, File: "c/Chart.yaml"},
 		Files: []File{
-			{"c/values.yaml", []byte("logDirs: /data\na:\n  threads: 1\nb:\n  threads: 1\n")},
-			{"c/templates/t.yaml", []byte("fixed: 7\ncomputed: {{ add 1 2 }}\n")},
+			{Name: "c/values.yaml", Data: []byte("logDirs: /data\na:\n  threads: 1\nb:\n  threads: 1\n")},
+			{Name: "c/templates/t.yaml", Data: []byte("fixed: 7\ncomputed: {{ add 1 2 }}\n")},
 		},
-		Values: []File{{"prod.yaml", []byte("heap: -Xmx9G\n")}},
+		Values: []File{{Name: "prod.yaml", Data: []byte("heap: -Xmx9G\n")}},
 	}
-	for rendered, want := range map[string]string{
-		"- name: KAFKA_LOG_DIRS\n  value: \"/data\"": "c/values.yaml:1",
-		"- name: KAFKA_HEAP_OPTS\n  value: -Xmx9G":   "prod.yaml:1",
-		"fixed: 7":    "c/templates/t.yaml:1",
-		"computed: 3": "c/templates/t.yaml:2",
-		"threads: 1":  "c/templates/t.yaml", // ambiguous
-	} {
-		output, err := NewOutput(job, []byte("---\n# Source: name/templates/t.yaml\n"+rendered))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, _ := output.Locate(finding.Place{Line: 3}); got.String() != want {
-			t.Errorf("%q is located at %s, want %s", rendered, got, want)
-		}
+	tests := []struct {
+		name     string
+		rendered string
+		want     string
+	}{
+		{
+			name:     "default value",
+			rendered: "- name: KAFKA_LOG_DIRS\n  value: \"/data\"",
+			want:     "c/values.yaml:1",
+		},
+		{
+			name:     "overridden value",
+			rendered: "- name: KAFKA_HEAP_OPTS\n  value: -Xmx9G",
+			want:     "prod.yaml:1",
+		},
+		{
+			name:     "literal in the template",
+			rendered: "fixed: 7",
+			want:     "c/templates/t.yaml:1",
+		},
+		{
+			name:     "computed in the template",
+			rendered: "computed: 3",
+			want:     "c/templates/t.yaml:2",
+		},
+		{
+			name:     "ambiguous value has no line",
+			rendered: "threads: 1",
+			want:     "c/templates/t.yaml",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			output, err := NewOutput(job, []byte(header+test.rendered))
+			if err != nil {
+				t.Fatalf("NewOutput(%q): %v", test.rendered, err)
+			}
+			if got, _ := output.Locate(finding.Place{Line: lineAfterHeader}); got.String() != test.want {
+				t.Errorf("Locate(%q) = %s, want %s", test.rendered, got, test.want)
+			}
+		})
 	}
 }
 
+// FuzzRender verifies that no input causes a panic, and that Locate always names a file.
 func FuzzRender(f *testing.F) {
+	const linesToLocate = 10
+
 	f.Add([]byte("# Source: c/templates/t.yaml\nenv:\n- name: A\n  value: b\n---\nkind: Secret\n"))
 	f.Add([]byte("resources: [a]\npatches: [{path: b}]\nsecretGenerator: [{files: [a=b]}]\nkind: Component\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -148,12 +243,15 @@ func FuzzRender(f *testing.F) {
 		IsKafkaValues("values.yaml", data)
 
 		for _, tool := range []Tool{Helm, Kustomize} {
-			job := &Job{Project: Project{Tool: tool, File: "c/Chart.yaml"}, Files: []File{{"c/templates/t.yaml", data}}}
+			job := &Job{
+				Project: Project{Tool: tool, File: "c/Chart.yaml"},
+				Files:   []File{{Name: "c/templates/t.yaml", Data: data}},
+			}
 			output, err := NewOutput(job, data)
 			if err != nil {
 				return
 			}
-			for line := range 10 {
+			for line := range linesToLocate {
 				if place, _ := output.Locate(finding.Place{Line: line}); place.File == "" {
 					t.Errorf("line %d has no source file", line)
 				}

@@ -192,7 +192,10 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 	case "printf":
 		in.printf(args)
 	case "hostname":
-		if len(args) == 0 || args[0] == "-s" && !strings.Contains(in.container.Hostname, ".") {
+		// The option -s removes the domain, so it has no effect on a name without one.
+		isShortName := !strings.Contains(in.container.Hostname, ".")
+		hasRedundantOption := len(args) > 0 && args[0] == "-s" && isShortName
+		if len(args) == 0 || hasRedundantOption {
 			in.print(in.container.Hostname + "\n")
 		} else {
 			in.print(Computed + "\n")
@@ -453,7 +456,8 @@ func (in *interpreter) test(args []string) status {
 		}
 	}
 	// A text with a known part is not empty.
-	if len(args) == 2 && (args[0] == "-z" || args[0] == "-n") && strings.TrimFunc(args[1], isPlaceholder) != "" {
+	testsEmptiness := len(args) == 2 && (args[0] == "-z" || args[0] == "-n")
+	if testsEmptiness && strings.TrimFunc(args[1], isPlaceholder) != "" {
 		return statusOf(args[0] == "-n")
 	}
 	return evaluateTest(args)

@@ -145,7 +145,8 @@ func (e *expansion) resolveExpansion(part syntax.WordPart) syntax.WordPart {
 
 	// An operator such as ${NAME##*-} would cut through a placeholder as if it were text.
 	_, isCommand := part.(*syntax.CmdSubst)
-	if err != nil || len(value) > maxValue || e.unknown != "" && !isCommand {
+	mayCutPlaceholder := e.unknown != "" && !isCommand
+	if err != nil || len(value) > maxValue || mayCutPlaceholder {
 		value = cmp.Or(e.unknown, Computed)
 	}
 	name := "result " + strconv.Itoa(len(e.results))

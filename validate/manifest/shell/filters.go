@@ -149,7 +149,8 @@ func (in *interpreter) tr(args []string) (output string, ok bool) {
 	}
 
 	from, ok := characterSet(args[0])
-	if !ok || len(args[0]) > 1 && args[0][0] == '-' {
+	isOption := len(args[0]) > 1 && args[0][0] == '-'
+	if !ok || isOption {
 		return "", false
 	}
 	return strings.Map(func(r rune) rune {
@@ -172,7 +173,10 @@ func characterSet(set string) (characters string, ok bool) {
 		`\n`, "\n", `\r`, "\r",
 	).Replace(set)
 	hasOtherRange := strings.Contains(strings.Trim(set, "-"), "-")
-	return set, set != "" && len(set) < 128 && !hasOtherRange && !strings.ContainsAny(set, `[\`)
+	const maxSetLength = 127
+	hasValidLength := set != "" && len(set) <= maxSetLength
+	hasOtherSyntax := hasOtherRange || strings.ContainsAny(set, `[\`)
+	return set, hasValidLength && !hasOtherSyntax
 }
 
 // headOrTail supports the options -1 and -n COUNT.

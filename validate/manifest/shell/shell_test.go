@@ -7,6 +7,7 @@ import (
 	"time"
 )
 
+// testFiles are the files in the container of interpretScript, by path.
 var testFiles = map[string]string{
 	"/config/base":      "a=1\nb=2\n",
 	"/scripts/start.sh": "#!/bin/bash\nexec target \"$@\" \"$EXPORTED\" \"$PRIVATE\"\n",
@@ -14,7 +15,8 @@ var testFiles = map[string]string{
 	"/scripts/loop.sh":  "/scripts/loop.sh\n",
 }
 
-// interpretScript interprets a Bash script until it runs the program "target".
+// interpretScript interprets a Bash script until it runs the program "target". The
+// variable GIVEN has a known value, and SECRET has an unknown one.
 func interpretScript(script string) (Result, error) {
 	return Interpret([]string{"bash", "-ec", script}, Container{
 		Env:      map[string]string{"GIVEN": "given", "SECRET": Placeholder(0)},
@@ -31,8 +33,11 @@ func interpretScript(script string) (Result, error) {
 func startOf(t *testing.T, script string) Start {
 	t.Helper()
 	result, err := interpretScript(script)
-	if err != nil || len(result.Starts) != 1 {
-		t.Fatalf("script %q: got %d starts and error %v, want 1 start", script, len(result.Starts), err)
+	if err != nil {
+		t.Fatalf("script %q: %v", script, err)
+	}
+	if len(result.Starts) != 1 {
+		t.Fatalf("script %q: got %d starts, want 1", script, len(result.Starts))
 	}
 	return result.Starts[0]
 }
@@ -43,6 +48,7 @@ func showUnknown(text string) string {
 }
 
 // argumentTests are scripts with the arguments that the target gets, separated by "|".
+// A "?" stands for text that is unknown without running the script.
 var argumentTests = []struct{ script, want string }{
 	{`exec target a "b c" 'd $GIVEN' $GIVEN`, "a|b c|d $GIVEN|given"},
 	{`ID=${HOSTNAME##*-}; target $((ID * 10 + 1)) $(hostname)`, "21|kafka-2"},
@@ -80,7 +86,7 @@ var argumentTests = []struct{ script, want string }{
 	{`target a | tee /log`, "a"},
 }
 
-func TestArguments(t *testing.T) {
+func TestInterpretExpandsArguments(t *testing.T) {
 	for _, test := range argumentTests {
 		got := showUnknown(strings.Join(startOf(t, test.script).Args[1:], "|"))
 		if got != test.want {
@@ -89,7 +95,8 @@ func TestArguments(t *testing.T) {
 	}
 }
 
-// fileTests are scripts with the resulting content of the file /f.
+// fileTests are scripts with the resulting content of the file /f. A "?" stands for
+// unknown text.
 var fileTests = []struct{ script, want string }{
 	{"cat > /f <<EOF\nid=${HOSTNAME##*-}\nx=$SECRET \"q\" \\$y\nEOF", "id=2\nx=? \"q\" $y\n"},
 	{"cat <<'EOF' > /f\nid=$GIVEN\nEOF", "id=$GIVEN\n"},
@@ -111,7 +118,7 @@ var fileTests = []struct{ script, want string }{
 	{`echo a=1 >> /f`, "?a=1\n"},
 }
 
-func TestFiles(t *testing.T) {
+func TestInterpretTracksFileContent(t *testing.T) {
 	for _, test := range fileTests {
 		got := showUnknown(startOf(t, test.script+"\ntarget").ReadFile("/f"))
 		if got != test.want {
@@ -120,7 +127,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-func TestEnvironment(t *testing.T) {
+func TestInterpretPassesOnlyExportedVariables(t *testing.T) {
 	const script = `A=1; export B=2 "C=3"; unset SECRET; GIVEN=changed; set -a; D=4; E=5 target`
 	env := startOf(t, script).Env
 	want := map[string]string{"A": "", "B": "2", "C": "3", "D": "4", "E": "5", "SECRET": "", "GIVEN": "changed"}
@@ -131,29 +138,48 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-// hostileTests maps scripts that must be rejected to the expected error.
-var hostileTests = map[string]error{
-	`if then`:                   ErrSyntax,
-	`f() { f; f; }; f`:          ErrTooComplex,
-	`/scripts/loop.sh`:          ErrTooComplex,
-	`E='eval $E'; eval $E`:      ErrTooComplex,
-	`echo {1..9999}{1..99}`:     ErrTooComplex,
-	strings.Repeat("a;", 1<<20): ErrTooComplex,
+func TestInterpretRejectsHostileScripts(t *testing.T) {
+	tests := []struct {
+		name   string
+		script string
+		want   error
+	}{
+		{name: "syntax error", script: `if then`, want: ErrSyntax},
+		{name: "recursive function", script: `f() { f; f; }; f`, want: ErrTooComplex},
+		{name: "recursive script", script: `/scripts/loop.sh`, want: ErrTooComplex},
+		{name: "recursive eval", script: `E='eval $E'; eval $E`, want: ErrTooComplex},
+		{name: "large brace expansion", script: `echo {1..9999}{1..99}`, want: ErrTooComplex},
+		{name: "long script", script: strings.Repeat("a;", 1<<20), want: ErrTooComplex},
+		{
+			name:   "exponential growth",
+			script: `A=x; for i in {1..200}; do A=$A$A; echo $A >> /f; cat /f /f >> /f; done`,
+			want:   ErrTooComplex,
+		},
+		{
+			name:   "deeply nested expansions",
+			script: strings.Repeat("${a:-", 15000) + strings.Repeat("}", 15000),
+			want:   ErrTooComplex,
+		},
+		{
+			name:   "deeply nested loops",
+			script: strings.Repeat("while a; do ", 40) + "b" + strings.Repeat("; done", 40),
+			want:   ErrTooComplex,
+		},
+	}
 
-	`A=x; for i in {1..200}; do A=$A$A; echo $A >> /f; cat /f /f >> /f; done`: ErrTooComplex,
-	strings.Repeat("${a:-", 15000) + strings.Repeat("}", 15000):               ErrTooComplex,
-	strings.Repeat("while a; do ", 40) + "b" + strings.Repeat("; done", 40):   ErrTooComplex,
-}
-
-func TestHostileScripts(t *testing.T) {
-	for script, want := range hostileTests {
-		if _, err := interpretScript(script); !errors.Is(err, want) {
-			t.Errorf("script %.80q: got error %v, want %v", script, err, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := interpretScript(test.script); !errors.Is(err, test.want) {
+				t.Errorf("script %.80q: got error %v, want %v", test.script, err, test.want)
+			}
+		})
 	}
 }
 
+// FuzzInterpret verifies that no script causes a panic or exceeds the limits on time and work.
 func FuzzInterpret(f *testing.F) {
+	const timeLimit = 5 * time.Second
+
 	for _, test := range append(argumentTests, fileTests...) {
 		f.Add(test.script)
 	}
@@ -163,8 +189,8 @@ func FuzzInterpret(f *testing.F) {
 	f.Fuzz(func(t *testing.T, script string) {
 		started := time.Now()
 		result, err := interpretScript(script)
-		if elapsed := time.Since(started); elapsed > 5*time.Second {
-			t.Errorf("script %q: took %s", script, elapsed)
+		if elapsed := time.Since(started); elapsed > timeLimit {
+			t.Errorf("script %q: took %s, want at most %s", script, elapsed, timeLimit)
 		}
 		if err == nil && result.Work > maxWork {
 			t.Errorf("script %q: got no error after %d units of work", script, result.Work)
