@@ -85,26 +85,44 @@ func TestDecodeTombstone(t *testing.T) {
 	topic := coordinator.TopicOf("__consumer_offsets")
 	shareGroup := unhex(t, "0009000567726f7570")
 	r, err := coordinator.NewDecoder(topic).Decode(shareGroup, nil)
-	if err != nil || r.Value != nil || string(r.Key) != `{"groupId":"group"}` {
-		t.Errorf("Decode(%x, nil) = %+v, %v; want a tombstone for the group", shareGroup, r, err)
+	if err != nil {
+		t.Fatalf("Decode(%x, nil): %v", shareGroup, err)
+	}
+	if r.Value != nil {
+		t.Errorf("Decode(%x, nil): Value = %s, want nil", shareGroup, r.Value)
+	}
+	if want := `{"groupId":"group"}`; string(r.Key) != want {
+		t.Errorf("Decode(%x, nil): Key = %s, want %s", shareGroup, r.Key, want)
 	}
 }
 
 func TestTopicOf(t *testing.T) {
-	for _, dir := range []string{"orders-3", "__cluster_metadata-0"} {
-		if got := coordinator.TopicOf(dir); got != nil {
-			t.Errorf("TopicOf(%q) = %s, want nil", dir, got.Name)
-		}
+	tests := []struct {
+		name string
+		dir  string
+		want string // empty if dir does not belong to a coordinator's topic
+	}{
+		{name: "ordinary topic", dir: "orders-3"},
+		{name: "metadata log", dir: "__cluster_metadata-0"},
+		{name: "copy with a prefix", dir: "/tmp/node-1__transaction_state-49", want: "__transaction_state"},
 	}
 
-	const copyDir = "/tmp/node-1__transaction_state-49"
-	if got := coordinator.TopicOf(copyDir); got == nil || got.Name != "__transaction_state" {
-		t.Errorf("TopicOf(%q) = %+v, want __transaction_state", copyDir, got)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var got string
+			if topic := coordinator.TopicOf(test.dir); topic != nil {
+				got = topic.Name
+			}
+			if got != test.want {
+				t.Errorf("TopicOf(%q) = %q, want %q", test.dir, got, test.want)
+			}
+		})
 	}
 }
 
 // FuzzDecode verifies that any input yields either valid JSON or an error.
 func FuzzDecode(f *testing.F) {
+	// The last argument is an index into coordinator.Topics.
 	f.Add(unhex(f, commitKey), unhex(f, commitValue), uint8(0))
 	f.Add(unhex(f, "0005000567726f757000016d"),
 		unhex(f, "00000000026300026801000000ea6000010a00000bb80102700101"), uint8(0))

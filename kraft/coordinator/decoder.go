@@ -55,6 +55,10 @@ func (e *UnknownError) Error() string {
 	return fmt.Sprintf("unknown version %d of record type %d", e.Version, e.Type)
 }
 
+// keyVersion is the version with which all keys are read. A key starts with its record
+// type and has no version of its own, so each type has only one key layout.
+const keyVersion = 0
+
 // Decode decodes a record. The error is an [*UnknownError] or describes malformed data.
 func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 	r := &d.rec
@@ -82,7 +86,7 @@ func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 		return r, err
 	}
 	d.flexible = false
-	r.Key = d.appendObject(r.Key, r.Type.Key, 0)
+	r.Key = d.appendObject(r.Key, r.Type.Key, keyVersion)
 	if err := d.rd.Err(); err != nil {
 		return r, fmt.Errorf("key of type %s: %w", r.Type.Name, err)
 	}
@@ -161,6 +165,10 @@ const maxFields = 16
 
 // appendObject reads a structure and appends it to dst as a JSON object. Like the other
 // append methods, it leaves errors in d.rd.
+//
+// Each field's jsonKey starts with a comma, as in `,"name":`, so that a field can be
+// appended or inserted without knowing whether it is the first. The comma of the first
+// field becomes the opening brace at the end.
 func (d *Decoder) appendObject(dst []byte, fields []field, version int16) []byte {
 	var positions [maxFields]int // where each field belongs in dst
 	start := len(dst)
@@ -217,8 +225,12 @@ func (d *Decoder) appendTagged(dst []byte, fields []field, positions *[maxFields
 
 // appendField reads the value of a field, which may be an array or null, and appends its JSON.
 func (d *Decoder) appendField(dst []byte, f *field, version int16) []byte {
-	if f.kind == "struct" && !f.isArray && f.Nullable && d.readNullMarker(f) {
-		return append(dst, "null"...)
+	hasNullMarker := f.kind == "struct" && !f.isArray && f.Nullable
+	if hasNullMarker {
+		isNull := d.readNullMarker(f)
+		if isNull {
+			return append(dst, "null"...)
+		}
 	}
 	if !f.isArray {
 		return d.appendElement(dst, f, version)
@@ -265,7 +277,8 @@ func (d *Decoder) appendElement(dst []byte, f *field, version int16) []byte {
 		return d.appendBytes(dst, f, d.rd.Bytes(n))
 	case "uuid":
 		id := clusterid.ID(d.rd.UUID())
-		if f.Names != "" && id != clusterid.Zero {
+		isTopicID := f.entityKind != "" // Topics are the only entities that are collected by UUID.
+		if isTopicID && id != clusterid.Zero {
 			d.rec.TopicIDs = append(d.rec.TopicIDs, id)
 		}
 		dst = base64.RawURLEncoding.AppendEncode(append(dst, '"'), id[:])
@@ -280,7 +293,8 @@ func (d *Decoder) appendElement(dst []byte, f *field, version int16) []byte {
 		return strconv.AppendInt(dst, int64(d.rd.Uint16()), 10)
 	case "int32":
 		n := d.rd.Int32()
-		if f.Names != "" {
+		isPartition := f.entityKind != "" // Partitions are the only entities that are collected by number.
+		if isPartition {
 			d.rec.Partitions = append(d.rec.Partitions, n)
 		}
 		return strconv.AppendInt(dst, int64(n), 10)
@@ -300,6 +314,7 @@ func (d *Decoder) readLength(f *field, width int) int {
 	var n int
 	switch {
 	case d.flexible:
+		// A compact length is stored plus one, so that 0 can stand for null.
 		n = int(int32(d.rd.Uvarint() - 1))
 	case width == int16Size:
 		n = int(d.rd.Int16())
@@ -321,7 +336,7 @@ func (d *Decoder) appendString(dst []byte, f *field) []byte {
 	}
 
 	s := wire.AliasString(d.rd.Bytes(n))
-	switch f.Names {
+	switch f.entityKind {
 	case "group":
 		d.rec.Groups = append(d.rec.Groups, s)
 	case "topic":
@@ -335,24 +350,33 @@ func (d *Decoder) appendString(dst []byte, f *field) []byte {
 // appendBytes appends the structure that b contains as JSON. If the structure is unknown or
 // malformed, it appends b in base64.
 func (d *Decoder) appendBytes(dst []byte, f *field, b []byte) []byte {
-	if f.Holds != nil && d.isConsumerGroup && !d.rd.Failed() {
-		outerReader := d.rd
-		outerFlexible := d.flexible
-		d.rd = wire.NewReader(b)
-		d.flexible = false
-
-		// A newer version is read with the highest known layout.
-		version := d.rd.Int16()
-		inner := d.appendObject(dst, f.Holds.Fields, min(version, f.Holds.Highest))
-		ok := !d.rd.Failed() && version >= 0
-
-		d.rd = outerReader
-		d.flexible = outerFlexible
+	hasKnownLayout := f.Holds != nil && d.isConsumerGroup
+	if hasKnownLayout && !d.rd.Failed() {
+		extended, ok := d.appendEmbedded(dst, f.Holds, b)
 		if ok {
-			return inner
+			return extended
 		}
 	}
 
 	dst = base64.StdEncoding.AppendEncode(append(dst, '"'), b)
 	return append(dst, '"')
+}
+
+// appendEmbedded appends the JSON of the versioned structure in data, and reports whether
+// the structure is valid. It uses a temporary reader, so that malformed data affects
+// neither the position nor the error of the enclosing record.
+func (d *Decoder) appendEmbedded(dst []byte, schema *layout, data []byte) ([]byte, bool) {
+	outerReader := d.rd
+	outerFlexible := d.flexible
+	d.rd = wire.NewReader(data)
+	d.flexible = false
+
+	// A newer version is read with the highest known layout.
+	version := d.rd.Int16()
+	dst = d.appendObject(dst, schema.Fields, min(version, schema.Highest))
+	ok := !d.rd.Failed() && version >= 0
+
+	d.rd = outerReader
+	d.flexible = outerFlexible
+	return dst, ok
 }

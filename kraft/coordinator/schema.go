@@ -66,6 +66,7 @@ type field struct {
 	// These fields are computed by prepare.
 	jsonKey     string // a comma, the quoted name and a colon
 	kind        string // Type without "[]", or "struct" for any structure
+	entityKind  string // kind of entity that the value identifies, from Names; may be empty
 	isArray     bool
 	defaultJSON string
 }
@@ -138,6 +139,7 @@ func prepare(fields []field) {
 		f := &fields[i]
 		f.jsonKey = `,"` + strings.ToLower(f.Name[:1]) + f.Name[1:] + `":`
 		f.kind, f.isArray = strings.CutPrefix(f.Type, "[]")
+		f.entityKind = f.Names
 		if f.Until == 0 {
 			f.Until = math.MaxInt16
 		}
