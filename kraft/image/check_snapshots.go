@@ -35,31 +35,40 @@ func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, 
 			continue
 		}
 
-		for ; !r.InSnapshot() && next < len(checked) && log.Snapshots[next].Offset <= r.Offset; next++ {
+		if r.InSnapshot() {
+			b.Apply(r)
+			continue
+		}
+
+		for next < len(checked) && log.Snapshots[next].Offset <= r.Offset {
 			// A snapshot before the first log record is the start of the replay or is
 			// older, so there is no state to compare it with.
-			if !sawLogRecord {
-				continue
+			if sawLogRecord {
+				if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
+					return nil, nil, err
+				}
 			}
-			if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
-				return nil, nil, err
-			}
+			next++
 		}
-		sawLogRecord = sawLogRecord || !r.InSnapshot()
+		sawLogRecord = true
 		b.Apply(r)
 	}
 	b.Finish()
 
 	// The loop does not reach a snapshot that was taken at the very end of the log.
-	if sawLogRecord && next < len(checked) && log.Snapshots[next].Offset == b.img.Provenance.Offset+1 {
-		return b.img, checked, b.compareSnapshot(log, log.Snapshots[next], &checked[next])
+	endOffset := b.img.Provenance.Offset + 1
+	hasSnapshotAtEnd := next < len(checked) && log.Snapshots[next].Offset == endOffset
+	if sawLogRecord && hasSnapshotAtEnd {
+		if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
+			return b.img, checked, err
+		}
 	}
 	return b.img, checked, nil
 }
 
-// compareSnapshot compares snapshot n with the current state and stores the result in c.
-func (b *Builder) compareSnapshot(log *metalog.Log, n metalog.Name, c *CheckedSnapshot) error {
-	f, err := log.Open(n)
+// compareSnapshot compares a snapshot with the current state and fills in result.
+func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, result *CheckedSnapshot) error {
+	f, err := log.Open(snapshot)
 	if errors.Is(err, fs.ErrNotExist) { // a running node removed it
 		return nil
 	}
@@ -80,14 +89,14 @@ func (b *Builder) compareSnapshot(log *metalog.Log, n metalog.Name, c *CheckedSn
 		img.KRaftVersion = b.img.KRaftVersion
 	}
 
-	c.Compared = true
-	c.Changes = Diff(b.img, img)
-	for _, change := range c.Changes {
+	result.Compared = true
+	result.Changes = Diff(b.img, img)
+	for _, change := range result.Changes {
 		b.opts.OnProblem(Problem{
-			Offset:  n.Offset - 1,
+			Offset:  snapshot.Offset - 1,
 			Kind:    SnapshotDiffers,
 			Path:    change.Path,
-			Message: describeSnapshotChange(log.Path(n.Base), change.Operation),
+			Message: describeSnapshotChange(log.Path(snapshot.Base), change.Operation),
 			Consequence: "a node that loads the snapshot will have different metadata " +
 				"than a node that replayed the log",
 		})

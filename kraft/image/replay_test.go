@@ -76,7 +76,7 @@ func broker(id int32, epoch int64) *metadata.RegisterBrokerRecord {
 // foo creates the topic "foo" with the ID uuid(1).
 var foo = &metadata.TopicRecord{Name: "foo", TopicId: uuid(1)}
 
-func TestProblems(t *testing.T) {
+func TestReplayReportsInvalidRecords(t *testing.T) {
 	type records = []metadata.Record
 	noEdit := func(*metadata.PartitionChangeRecord) {}
 	setLeader7 := func(r *metadata.PartitionChangeRecord) { r.Leader = 7 }
@@ -252,19 +252,31 @@ func TestProblems(t *testing.T) {
 
 			got := problems[len(problems)-1]
 			offset := int64(len(test.records)) - 1
-			isWantedProblem := got.Kind == test.wantKind && got.Skipped == test.wantSkipped
-			if !isWantedProblem || got.Offset != offset || got.Consequence == "" {
-				t.Errorf("got %+v, want %s at offset %d with a consequence and Skipped=%t",
-					got, test.wantKind, offset, test.wantSkipped)
+			if got.Kind != test.wantKind {
+				t.Errorf("Kind = %s, want %s", got.Kind, test.wantKind)
 			}
-			if text := got.Error(); !strings.HasPrefix(text, "offset ") || strings.Contains(text, "%!") {
-				t.Errorf("Error() = %q, want an offset and a well-formed message", text)
+			if got.Skipped != test.wantSkipped {
+				t.Errorf("Skipped = %t, want %t", got.Skipped, test.wantSkipped)
+			}
+			if got.Offset != offset {
+				t.Errorf("Offset = %d, want %d", got.Offset, offset)
+			}
+			if got.Consequence == "" {
+				t.Errorf("problem = %+v, want a consequence", got)
+			}
+
+			text := got.Error()
+			if !strings.HasPrefix(text, "offset ") {
+				t.Errorf("Error() = %q, want it to start with the offset", text)
+			}
+			if strings.Contains(text, "%!") {
+				t.Errorf("Error() = %q, want no formatting errors", text)
 			}
 		})
 	}
 }
 
-func TestTransactions(t *testing.T) {
+func TestTransactionAppliesOnlyWhenEnded(t *testing.T) {
 	begin := &metadata.BeginTransactionRecord{}
 	removeFoo := &metadata.RemoveTopicRecord{TopicId: foo.TopicId}
 
@@ -298,8 +310,14 @@ func TestTransactions(t *testing.T) {
 	check("unfinished", 1, 7)
 
 	problems := builder.problems
-	if len(problems) != 1 || problems[0].Kind != image.UnfinishedTransaction || problems[0].Offset != 8 {
-		t.Errorf("got problems %+v, want an unfinished transaction at offset 8", problems)
+	if len(problems) != 1 {
+		t.Fatalf("problems = %+v, want exactly one", problems)
+	}
+	if got := problems[0].Kind; got != image.UnfinishedTransaction {
+		t.Errorf("problem kind = %v, want image.UnfinishedTransaction", got)
+	}
+	if got := problems[0].Offset; got != 8 {
+		t.Errorf("problem offset = %v, want 8", got)
 	}
 }
 
@@ -314,24 +332,50 @@ func TestPartitionChanges(t *testing.T) {
 			r.Replicas = []int32{1, 2, 3, 4}
 			r.AddingReplicas = []int32{4}
 		}))
+
 	got, ok := builder.Image().Topics.ByName("foo").Partition(0)
-	if !ok || got.Leader != 2 || got.LeaderEpoch != 1 || got.Epoch != 2 {
-		t.Errorf("got %+v, want leader 2, leader epoch 1 and epoch 2", got)
+	if !ok {
+		t.Fatalf("Partition(0) of topic %s was not found", foo.Name)
 	}
-	if !slices.Equal(got.ISR, []int32{2}) || !slices.Equal(got.ELR, []int32{1, 3}) {
-		t.Errorf("got %+v, want ISR [2] and ELR [1 3]", got)
+	if got.Leader != 2 {
+		t.Errorf("Leader = %v, want 2", got.Leader)
 	}
-	if !got.Reassigning() || !got.UnderReplicated() || got.Offline() || len(got.Directories) != 4 {
-		t.Errorf("got %+v, want an online, under-replicated reassignment with 4 directories", got)
+	if got.LeaderEpoch != 1 {
+		t.Errorf("LeaderEpoch = %v, want 1", got.LeaderEpoch)
+	}
+	if got.Epoch != 2 {
+		t.Errorf("Epoch = %v, want 2", got.Epoch)
+	}
+	if want := []int32{2}; !slices.Equal(got.ISR, want) {
+		t.Errorf("ISR = %v, want %v", got.ISR, want)
+	}
+	if want := []int32{1, 3}; !slices.Equal(got.ELR, want) {
+		t.Errorf("ELR = %v, want %v", got.ELR, want)
+	}
+
+	if !got.Reassigning() {
+		t.Errorf("Reassigning() = false for %+v, want true", got)
+	}
+	if !got.UnderReplicated() {
+		t.Errorf("UnderReplicated() = false for %+v, want true", got)
+	}
+	if got.Offline() {
+		t.Errorf("Offline() = true for %+v, want false", got)
+	}
+	if len(got.Directories) != 4 {
+		t.Errorf("Directories = %v, want one for each of the 4 replicas", got.Directories)
 	}
 
 	builder.apply(&metadata.ClearElrRecord{})
 	got, _ = builder.Image().Topics.ByName("foo").Partition(0)
-	if len(got.ELR) != 0 || got.Epoch != 3 {
-		t.Errorf("after ClearElr: got %+v, want no ELR and epoch 3", got)
+	if len(got.ELR) != 0 {
+		t.Errorf("after ClearElr: ELR = %v, want none", got.ELR)
+	}
+	if got.Epoch != 3 {
+		t.Errorf("after ClearElr: Epoch = %d, want 3", got.Epoch)
 	}
 	if len(builder.problems) != 0 {
-		t.Errorf("got problems %v and brokers %v, want none", builder.problems, builder.Image().Brokers)
+		t.Errorf("problems = %v, want none", builder.problems)
 	}
 }
 
@@ -344,27 +388,37 @@ func TestSparsePartitions(t *testing.T) {
 	if got := topic.IDs(); !slices.Equal(got, want) {
 		t.Errorf("IDs() = %v, want %v", got, want)
 	}
-	if topic.Len() != 5 || builder.Image().Topics.Partitions() != 5 {
-		t.Errorf("got %d partitions, %d in total; want 5", topic.Len(), builder.Image().Topics.Partitions())
+	if got := topic.Len(); got != len(want) {
+		t.Errorf("Len() = %d, want %d", got, len(want))
+	}
+	if got := builder.Image().Topics.Partitions(); got != len(want) {
+		t.Errorf("Topics.Partitions() = %d, want %d", got, len(want))
 	}
 
 	n := 0
 	for range topic.Partitions() {
 		n++
 	}
-	if _, ok := topic.Partition(7); ok || n != 5 {
-		t.Errorf("got %d partitions (partition 7 exists: %t), want 5 without partition 7", n, ok)
+	if n != len(want) {
+		t.Errorf("Partitions() yielded %d partitions, want %d", n, len(want))
+	}
+	if got, ok := topic.Partition(7); ok {
+		t.Errorf("Partition(7) = %+v, want no partition", got)
 	}
 }
 
-func TestBrokers(t *testing.T) {
+func TestBrokerLifecycle(t *testing.T) {
 	r := broker(1, 5)
 	r.LogDirs = []metadata.UUID{{0: 0x80}, {0: 0x01}}
 
 	builder := replay(r)
 	b := builder.Image().Brokers[1]
-	if b.State() != "fenced" || b.Directories[0][0] != 0x80 {
-		t.Errorf("got %+v, want a fenced broker with directories in signed order", b)
+	if b.State() != "fenced" {
+		t.Errorf("State() = %v, want fenced", b.State())
+	}
+	// Directories are sorted as signed numbers, so the ID that starts with 0x80 is first.
+	if b.Directories[0][0] != 0x80 {
+		t.Errorf("Directories = %v, want signed order", b.Directories)
 	}
 
 	builder.apply(&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 5})
@@ -377,17 +431,26 @@ func TestBrokers(t *testing.T) {
 		LogDirs:         []metadata.UUID{uuid(4)},
 		CordonedLogDirs: []metadata.UUID{},
 	})
-	if b.State() != "shutting-down" || len(b.Directories) != 1 || b.Cordoned == nil {
-		t.Errorf("got %+v, want a broker in shutdown with one directory and an empty Cordoned", b)
+	if b.State() != "shutting-down" {
+		t.Errorf("State() = %v, want shutting-down", b.State())
+	}
+	if len(b.Directories) != 1 {
+		t.Errorf("Directories = %v, want one", b.Directories)
+	}
+	if b.Cordoned == nil {
+		t.Errorf("Cordoned = nil for %+v, want an empty list", b)
 	}
 
 	builder.apply(&metadata.UnregisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5})
-	if len(builder.Image().Brokers) != 0 || len(builder.problems) != 0 {
-		t.Errorf("got problems %v and brokers %v, want none", builder.problems, builder.Image().Brokers)
+	if got := builder.Image().Brokers; len(got) != 0 {
+		t.Errorf("brokers after unregistering = %v, want none", got)
+	}
+	if len(builder.problems) != 0 {
+		t.Errorf("problems = %v, want none", builder.problems)
 	}
 }
 
-func TestConfigsAndQuotas(t *testing.T) {
+func TestConfigsAndQuotasAreSetAndRemoved(t *testing.T) {
 	set := func(name, value string) *metadata.ConfigRecord {
 		return &metadata.ConfigRecord{
 			ResourceType: image.TopicConfig, ResourceName: "foo", Name: name, Value: metadata.Str(value),
@@ -404,8 +467,11 @@ func TestConfigsAndQuotas(t *testing.T) {
 
 	builder := replay(foo, set("a", "1"), set("b", "2"), quota)
 	root := builder.Image().Root()
-	if len(root.Find("/configs/topic/foo").Names()) != 2 || root.Find("/configs/topic/foo/b").Fields()[0].Value != "2" {
-		t.Errorf("got configs %v, want a, and b with the value 2", root.Find("/configs/topic/foo").Names())
+	if got := root.Find("/configs/topic/foo").Names(); len(got) != 2 {
+		t.Errorf("configs of topic foo = %v, want a and b", got)
+	}
+	if got := root.Find("/configs/topic/foo/b").Fields()[0].Value; got != "2" {
+		t.Errorf("config b = %v, want 2", got)
 	}
 	if root.Find(`/quotas/client-id(a\(b\))_user(<default>)/k`) == nil {
 		t.Errorf("got quotas %v, want one with an escaped client ID and the default user",
@@ -417,8 +483,11 @@ func TestConfigsAndQuotas(t *testing.T) {
 	builder.apply(&removed,
 		&metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "foo", Name: "a"},
 		&metadata.RemoveTopicRecord{TopicId: uuid(1)})
-	if len(builder.Image().Configs) != 0 || len(builder.Image().Quotas) != 0 {
-		t.Errorf("got configs %v and quotas %v, want none", builder.Image().Configs, builder.Image().Quotas)
+	if got := builder.Image().Configs; len(got) != 0 {
+		t.Errorf("configs after removal = %v, want none", got)
+	}
+	if got := builder.Image().Quotas; len(got) != 0 {
+		t.Errorf("quotas after removal = %v, want none", got)
 	}
 }
 
@@ -431,14 +500,18 @@ func TestFeatureLevels(t *testing.T) {
 	}
 
 	builder := newTestBuilder(image.Options{Release: release.V3_3}).apply(latest)
-	if len(builder.problems) != 1 || len(builder.Image().Features) != 1 {
-		t.Errorf("Kafka 3.3: got problems %v and features %v, want one of each",
-			builder.problems, builder.Image().Features)
+	if len(builder.problems) != 1 {
+		t.Errorf("Kafka 3.3: problems = %v, want one", builder.problems)
+	}
+	if got := builder.Image().Features; len(got) != 1 {
+		t.Errorf("Kafka 3.3: features = %v, want one", got)
 	}
 
 	builder = replay(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1})
-	if len(builder.problems) != 0 || len(builder.Image().Features) != 2 {
-		t.Errorf("got problems %v and features %v, want only two features",
-			builder.problems, builder.Image().Features)
+	if len(builder.problems) != 0 {
+		t.Errorf("problems = %v, want none", builder.problems)
+	}
+	if got := builder.Image().Features; len(got) != 2 {
+		t.Errorf("newest Kafka version: features = %v, want two", got)
 	}
 }
