@@ -131,14 +131,23 @@ func FuzzJAASFile(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, content string) {
 		sections, err := parseJAASFile(content)
-		if err != nil && len(content) <= maxJAASFileSize && !fixedText.MatchString(err.Error()) {
+		isSyntaxError := err != nil && len(content) <= maxJAASFileSize
+		if isSyntaxError && !fixedText.MatchString(err.Error()) {
 			t.Fatalf("%q: got the error %q, want one of the fixed texts", content, err)
 		}
 		for _, section := range sections {
 			for _, login := range section {
-				parsed, err := ParseLogin(login.format())
-				if login.Module != "" && (err != nil || !maps.Equal(parsed.Options, login.Options)) {
-					t.Fatalf("%q: got %v and error %v after formatting, want %v", content, parsed, err, login)
+				if login.Module == "" {
+					continue
+				}
+
+				formatted := login.format()
+				parsed, err := ParseLogin(formatted)
+				if err != nil {
+					t.Fatalf("file %q: ParseLogin(%q): %v", content, formatted, err)
+				}
+				if !maps.Equal(parsed.Options, login.Options) {
+					t.Fatalf("file %q: options after formatting = %v, want %v", content, parsed.Options, login.Options)
 				}
 			}
 		}

@@ -66,6 +66,9 @@ func FuzzParseLogin(f *testing.F) {
 	})
 }
 
+// passwordPrefix is the start of the password in the tests below.
+const passwordPrefix = "Zq7"
+
 // TestTypoNeverRevealsPassword deletes every substring of a valid login in turn, and checks
 // that neither the error nor the printable username contains the password.
 func TestTypoNeverRevealsPassword(t *testing.T) {
@@ -77,20 +80,26 @@ func TestTypoNeverRevealsPassword(t *testing.T) {
 			}
 			text := valid[:start] + valid[end:]
 			login, err := config.ParseLogin(text)
-			if err != nil && strings.Contains(err.Error(), "Zq7") {
+			if err != nil && strings.Contains(err.Error(), passwordPrefix) {
 				t.Errorf("ParseLogin(%q) reveals the password: %v", text, err)
 			}
-			if err == nil && strings.Contains(login.PrintableUsername(), "Zq7") {
+			if err == nil && strings.Contains(login.PrintableUsername(), passwordPrefix) {
 				t.Errorf("the username of %q reveals the password: %s", text, login.PrintableUsername())
 			}
 		}
 	}
+}
 
+func TestPrintableUsernameHidesSwallowedPassword(t *testing.T) {
 	login, err := config.ParseLogin(`a.Module required username="admin password=Zq7hunter";`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := login.PrintableUsername(); !strings.HasPrefix(got, "admin") || strings.Contains(got, "Zq7") {
-		t.Errorf("PrintableUsername() = %q, want admin without the password", got)
+	got := login.PrintableUsername()
+	if !strings.HasPrefix(got, "admin") {
+		t.Errorf("PrintableUsername() = %q, want it to start with admin", got)
+	}
+	if strings.Contains(got, passwordPrefix) {
+		t.Errorf("PrintableUsername() = %q, want no part of the password", got)
 	}
 }

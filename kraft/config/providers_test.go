@@ -76,24 +76,37 @@ func TestProvidersResolve(t *testing.T) {
 	}
 }
 
-func TestUnresolved(t *testing.T) {
+func TestCheckListsUnresolvedReferences(t *testing.T) {
 	text := combined + providerLines +
 		"broker.rack=a${env:NOPE}\nmetrics.jmx.include=${none:x}\nnum.io.threads=${env:NODE_ID}\n"
 	verdict := Check([]byte(text), providerOptions(release.V4_4))
-	if verdict.Refusal != nil || len(verdict.Unresolved) != 2 {
-		t.Fatalf("got refusal %v and unresolved %+v, want only 2 unresolved references",
-			verdict.Refusal, verdict.Unresolved)
+	if verdict.Refusal != nil {
+		t.Fatalf("Check: Refusal = %v, want nil", verdict.Refusal)
+	}
+	if len(verdict.Unresolved) != 2 {
+		t.Fatalf("Check: Unresolved = %+v, want 2 references", verdict.Unresolved)
 	}
 
 	first := verdict.Unresolved[0]
-	if first.Key != "broker.rack" || first.Pos != at(11, 14) || first.Reference != "${env:NOPE}" ||
-		!strings.Contains(first.Reason, "no such value") {
-		t.Errorf("got %+v, want ${env:NOPE} in broker.rack at 11:14 without a value", first)
+	if want := "broker.rack"; first.Key != want {
+		t.Errorf("first reference: Key = %v, want %v", first.Key, want)
+	}
+	if want := at(11, 14); first.Pos != want {
+		t.Errorf("first reference: Pos = %v, want %v", first.Pos, want)
+	}
+	if want := "${env:NOPE}"; first.Reference != want {
+		t.Errorf("first reference: Reference = %v, want %v", first.Reference, want)
+	}
+	if want := "no such value"; !strings.Contains(first.Reason, want) {
+		t.Errorf("first reference: Reason = %q, want it to contain %q", first.Reason, want)
 	}
 
 	second := verdict.Unresolved[1]
-	if second.Key != "metrics.jmx.include" || !strings.Contains(second.Reason, "does not list the provider none") {
-		t.Errorf("got %+v, want an unlisted provider in metrics.jmx.include", second)
+	if want := "metrics.jmx.include"; second.Key != want {
+		t.Errorf("second reference: Key = %v, want %v", second.Key, want)
+	}
+	if want := "does not list the provider none"; !strings.Contains(second.Reason, want) {
+		t.Errorf("second reference: Reason = %q, want it to contain %q", second.Reason, want)
 	}
 }
 
@@ -152,8 +165,11 @@ func TestProviderFailures(t *testing.T) {
 // copied to broker.id.
 func TestProviderFailsForID(t *testing.T) {
 	verdict := Check([]byte(combined+providerLines+"node.id=${file:/no:id}"), providerOptions(release.V4_4))
-	if len(verdict.Problems) != 1 || verdict.Refusal.Key != "node.id" {
-		t.Errorf("got problems %v, want one for node.id", verdict.Problems)
+	if len(verdict.Problems) != 1 {
+		t.Fatalf("Check: Problems = %v, want one", verdict.Problems)
+	}
+	if got := verdict.Refusal.Key; got != "node.id" {
+		t.Errorf("Check: Refusal.Key = %v, want node.id", got)
 	}
 }
 
@@ -175,10 +191,16 @@ func TestForeignProvider(t *testing.T) {
 	text := combined + "config.providers=vault,lost\nconfig.providers.vault.class=com.example.Vault\n" +
 		"broker.rack=${vault:a:b}\n"
 	verdict := Check([]byte(text), Options{Release: release.V4_4})
-	if verdict.Refusal != nil || len(verdict.Unresolved) != 1 ||
-		!strings.Contains(verdict.Unresolved[0].Reason, "cannot run com.example.Vault") {
-		t.Errorf("got refusal %v and unresolved %+v, want only a provider that cannot be run",
-			verdict.Refusal, verdict.Unresolved)
+	if verdict.Refusal != nil {
+		t.Fatalf("Check: Refusal = %v, want nil", verdict.Refusal)
+	}
+	if len(verdict.Unresolved) != 1 {
+		t.Fatalf("Check: Unresolved = %+v, want one reference", verdict.Unresolved)
+	}
+
+	vault := verdict.Unresolved[0]
+	if want := "cannot run com.example.Vault"; !strings.Contains(vault.Reason, want) {
+		t.Errorf("vault reference: Reason = %q, want it to contain %q", vault.Reason, want)
 	}
 }
 
@@ -197,8 +219,8 @@ func TestProvidersWithoutSources(t *testing.T) {
 	}
 }
 
-// TestAddress checks that an address with shell metacharacters is replaced.
-func TestAddress(t *testing.T) {
+// TestAddressOrPlaceholder checks that an address with shell metacharacters is replaced.
+func TestAddressOrPlaceholder(t *testing.T) {
 	tests := map[string]string{
 		"host-1.example:9093":  "host-1.example:9093",
 		"[2001:db8::1%eth0]:1": "[2001:db8::1%eth0]:1",
@@ -214,14 +236,14 @@ func TestAddress(t *testing.T) {
 	}
 	for server, want := range tests {
 		if got := AddressOrPlaceholder(server, "HOST:PORT"); got != want {
-			t.Errorf("Address(%q) = %q, want %q", server, got, want)
+			t.Errorf("AddressOrPlaceholder(%q) = %q, want %q", server, got, want)
 		}
 	}
 }
 
-// TestClient checks that an unresolved reference is not mistaken for a password. An
-// empty expected value stands for an error.
-func TestClient(t *testing.T) {
+// TestParseClientProperties checks that an unresolved reference is not mistaken for a
+// password. An empty expected value stands for an error.
+func TestParseClientProperties(t *testing.T) {
 	tests := map[string]string{
 		"${file:/etc/ids.properties:id}":   "5",
 		"${dir:/run/secrets:node.id}":      "6",
@@ -236,8 +258,11 @@ func TestClient(t *testing.T) {
 			[]byte("ssl.truststore.password="+value+"\n"+providerLines),
 			providerOptions(release.V4_4),
 		)
-		if found["ssl.truststore.password"] != want || (err == nil) != (want != "") {
-			t.Errorf("Client with password %s = %v, %v, want %q", value, found, err, want)
+		if wantErr := want == ""; (err != nil) != wantErr {
+			t.Errorf("ParseClientProperties with password %s: error = %v, want error: %t", value, err, wantErr)
+		}
+		if got := found["ssl.truststore.password"]; got != want {
+			t.Errorf("ParseClientProperties with password %s: password = %q, want %q", value, got, want)
 		}
 	}
 }
