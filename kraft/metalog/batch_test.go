@@ -58,8 +58,9 @@ func TestDamagedCorpus(t *testing.T) {
 	checkGolden(t, "testdata/damage.golden", out.String())
 }
 
-// TestTail verifies that an unfinished batch is marked as Tail only in an active segment.
-func TestTail(t *testing.T) {
+// TestTailOnlyInActiveSegment verifies that an unfinished batch is marked as Tail
+// only in an active segment.
+func TestTailOnlyInActiveSegment(t *testing.T) {
 	const nextOffset = 6
 	complete := encodeBatches(3, 2)
 	next := encodeBatch(nextOffset, 1, 4)
@@ -90,38 +91,54 @@ func TestTail(t *testing.T) {
 				}
 
 				got := found[0]
-				if got.Tail != active || got.Position != int64(len(complete)) || got.FirstOffset != nextOffset {
-					t.Errorf("damage = %#v, want Tail %t at byte %d and offset %d",
-						got, active, len(complete), nextOffset)
+				if got.Tail != active {
+					t.Errorf("Tail = %t, want %t", got.Tail, active)
+				}
+				if got.Position != int64(len(complete)) {
+					t.Errorf("Position = %d, want %d", got.Position, len(complete))
+				}
+				if got.FirstOffset != nextOffset {
+					t.Errorf("FirstOffset = %d, want %d", got.FirstOffset, nextOffset)
 				}
 			})
 		}
 	}
 }
 
-// TestSegmentStart verifies that a segment must start at the offset in its name.
-func TestSegmentStart(t *testing.T) {
-	f := openFile(t, fstest.MapFS{"00000000000000000005.log": {Data: encodeBatch(7, 1, 1)}}, "00000000000000000005.log")
-	if got := describeFile(t, f); len(got) != 2 || !strings.Contains(got[0], "gap 5 to 6") {
-		t.Errorf("entries = %q, want a gap from 5 to 6 and one batch", got)
+// TestSegmentMustStartAtNamedOffset verifies that a segment must start at the offset in its name.
+func TestSegmentMustStartAtNamedOffset(t *testing.T) {
+	const name = "00000000000000000005.log"
+	f := openFile(t, fstest.MapFS{name: {Data: encodeBatch(7, 1, 1)}}, name)
+
+	got := describeFile(t, f)
+	if len(got) != 2 {
+		t.Fatalf("entries = %q, want a gap and a batch", got)
+	}
+	if want := "gap 5 to 6"; !strings.Contains(got[0], want) {
+		t.Errorf("first entry = %q, want %q", got[0], want)
 	}
 }
 
 // TestResyncAnywhere corrupts each byte of a batch in turn and verifies that the later
 // batches are still read.
 func TestResyncAnywhere(t *testing.T) {
-	data := encodeBatches(6, 3)
-	size := len(data) / 6
+	const (
+		batchCount   = 6
+		corruptBatch = 2
+		lastBatch    = batchCount - 1
+	)
+	data := encodeBatches(batchCount, 3)
+	size := len(data) / batchCount
 	for at := range size {
 		for _, flip := range []byte{1, 0x80, 0xff} {
 			broken := bytes.Clone(data)
-			broken[2*size+at] ^= flip
+			broken[corruptBatch*size+at] ^= flip
 			lines := describeFile(t, openSegment(t, broken))
 			if !hasDamage(lines) {
 				t.Errorf("byte %d ^ %x: entries = %q, want damage", at, flip, lines)
 			}
 			last := lines[len(lines)-1]
-			if !strings.HasPrefix(last, fmt.Sprintf("%d+%d batch 15 to 17", 5*size, size)) {
+			if !strings.HasPrefix(last, fmt.Sprintf("%d+%d batch 15 to 17", lastBatch*size, size)) {
 				t.Errorf("byte %d ^ %x: last entry = %q, want batch 15 to 17", at, flip, last)
 			}
 		}
@@ -154,9 +171,9 @@ func TestHostileHeaders(t *testing.T) {
 	}
 }
 
-// TestChunks verifies that the chunk reader and the iterator agree on randomly damaged
+// TestChunksMatchIterator verifies that the chunk reader and the iterator agree on randomly damaged
 // files, for several chunk sizes.
-func TestChunks(t *testing.T) {
+func TestChunksMatchIterator(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for round := range 300 {
 		data := encodeBatches(40, 1+rnd.IntN(6))

@@ -10,33 +10,56 @@ import (
 )
 
 func TestParsePartitionOffsets(t *testing.T) {
-	// A nil result means that the input is invalid.
-	tests := map[string]map[string]int64{
-		"":                   {},
-		"0\n":                {},
-		"0\n1\na-b 3 17\n":   {"a-b-3": 17},
-		"1\n0\n":             nil,
-		"\x00\x00\x00":       nil,
-		"0\n1\norders 3\n":   nil,
-		"0\n2\norders 3 1\n": nil,
+	// A checkpoint has a version line, a line with the entry count, and one line per entry.
+	tests := []struct {
+		name    string
+		input   string
+		want    map[string]int64
+		wantErr bool
+	}{
+		{name: "empty file", input: ""},
+		{name: "version only", input: "0\n"},
+		{name: "topic name with a dash", input: "0\n1\na-b 3 17\n", want: map[string]int64{"a-b-3": 17}},
+		{name: "unknown version", input: "1\n0\n", wantErr: true},
+		{name: "zero bytes", input: "\x00\x00\x00", wantErr: true},
+		{name: "entry without an offset", input: "0\n1\norders 3\n", wantErr: true},
+		{name: "fewer entries than the count", input: "0\n2\norders 3 1\n", wantErr: true},
 	}
 
-	for input, want := range tests {
-		got, err := metalog.ParsePartitionOffsets([]byte(input))
-		wantErr := want == nil
-		if !maps.Equal(got, want) || (err != nil) != wantErr || errors.Is(err, metalog.ErrCheckpointNumber) {
-			t.Errorf("ParsePartitionOffsets(%q) = %v, %v; want %v", input, got, err, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			got, err := metalog.ParsePartitionOffsets([]byte(test.input))
+			if gotErr := err != nil; gotErr != test.wantErr {
+				t.Fatalf("ParsePartitionOffsets(%q): error = %v, want error: %t", test.input, err, test.wantErr)
+			}
+			if errors.Is(err, metalog.ErrCheckpointNumber) {
+				t.Errorf("ParsePartitionOffsets(%q): error = %v, want no ErrCheckpointNumber", test.input, err)
+			}
+			if !maps.Equal(got, test.want) {
+				t.Errorf("ParsePartitionOffsets(%q) = %v, want %v", test.input, got, test.want)
+			}
+		})
 	}
 }
 
 // TestParseEpochsReportsInvalidNumbers uses inputs for which Kafka 4.3.1 throws a
 // NumberFormatException.
 func TestParseEpochsReportsInvalidNumbers(t *testing.T) {
-	for _, input := range []string{"0\n2\nx 1\n", "0\n1\n99999999999 1\n"} {
-		if _, err := metalog.ParseEpochs([]byte(input)); !errors.Is(err, metalog.ErrCheckpointNumber) {
-			t.Errorf("ParseEpochs(%q) returned %v, want %v", input, err, metalog.ErrCheckpointNumber)
-		}
+	tests := []struct {
+		name  string
+		input string
+	}{
+		{name: "epoch is not a number", input: "0\n2\nx 1\n"},
+		{name: "epoch overflows int32", input: "0\n1\n99999999999 1\n"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := metalog.ParseEpochs([]byte(test.input))
+			if !errors.Is(err, metalog.ErrCheckpointNumber) {
+				t.Errorf("ParseEpochs(%q): error = %v, want %v", test.input, err, metalog.ErrCheckpointNumber)
+			}
+		})
 	}
 }
 
@@ -49,14 +72,22 @@ func FuzzParseCheckpoint(f *testing.F) {
 		lines := strings.Count(input, "\n")
 
 		offsets, err := metalog.ParsePartitionOffsets([]byte(input))
-		if (err == nil) == (offsets == nil) || len(offsets) > lines {
-			t.Errorf("ParsePartitionOffsets(%q) = %v, %v; want an error or at most %d entries",
-				input, offsets, err, lines)
+		if err != nil && offsets != nil {
+			t.Errorf("ParsePartitionOffsets(%q) = %v, %v; want no entries with an error", input, offsets, err)
+		}
+		if err == nil && offsets == nil {
+			t.Errorf("ParsePartitionOffsets(%q) = nil, nil; want a map or an error", input)
+		}
+		if len(offsets) > lines {
+			t.Errorf("ParsePartitionOffsets(%q) = %v, want at most %d entries", input, offsets, lines)
 		}
 
 		epochs, err := metalog.ParseEpochs([]byte(input))
-		if err != nil && epochs != nil || len(epochs) > lines {
-			t.Errorf("ParseEpochs(%q) = %v, %v; want an error or at most %d entries", input, epochs, err, lines)
+		if err != nil && epochs != nil {
+			t.Errorf("ParseEpochs(%q) = %v, %v; want no entries with an error", input, epochs, err)
+		}
+		if len(epochs) > lines {
+			t.Errorf("ParseEpochs(%q) = %v, want at most %d entries", input, epochs, lines)
 		}
 	})
 }

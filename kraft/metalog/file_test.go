@@ -20,7 +20,8 @@ func TestOpenRejectsSpecialFiles(t *testing.T) {
 
 	_, segmentErr := log.Open(log.Segments[0])
 	_, stateErr := log.ReadFile("quorum-state")
-	for name, err := range map[string]error{segmentName: segmentErr, "quorum-state": stateErr} {
+	errorsByFile := map[string]error{segmentName: segmentErr, "quorum-state": stateErr}
+	for name, err := range errorsByFile {
 		want := "somewhere/" + name + ": not a regular file"
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("opening %s: error = %v, want %q", name, err, want)

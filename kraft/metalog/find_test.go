@@ -31,12 +31,17 @@ func TestFindWithDeletedDirectory(t *testing.T) {
 		"node1/orders-0/00000000000000000000.log":             {},
 	}
 
-	dirs, err := metalog.Find(failingDirFS{MapFS: files, dir: "node1/orders-0", err: fs.ErrNotExist}, ".", "backup")
-	if want := []string{"backup/node1"}; err != nil || !slices.Equal(paths(dirs), want) {
-		t.Errorf("Find with a deleted partition = %q, %v; want %q", paths(dirs), err, want)
+	deletedPartition := failingDirFS{MapFS: files, dir: "node1/orders-0", err: fs.ErrNotExist}
+	dirs, err := metalog.Find(deletedPartition, ".", "backup")
+	if err != nil {
+		t.Fatalf("Find with a deleted partition: %v", err)
+	}
+	if want := []string{"backup/node1"}; !slices.Equal(paths(dirs), want) {
+		t.Errorf("Find with a deleted partition = %q, want %q", paths(dirs), want)
 	}
 
-	if _, err := metalog.Find(failingDirFS{MapFS: files, dir: ".", err: fs.ErrNotExist}, ".", "."); err == nil {
+	deletedRoot := failingDirFS{MapFS: files, dir: ".", err: fs.ErrNotExist}
+	if _, err := metalog.Find(deletedRoot, ".", "."); err == nil {
 		t.Error("Find with a missing root succeeded, want an error")
 	}
 }

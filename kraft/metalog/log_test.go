@@ -42,13 +42,22 @@ func TestFind(t *testing.T) {
 
 	for dir, want := range tests {
 		got, err := metalog.Find(files, dir, dir)
-		if err != nil || !slices.Equal(paths(got), want) {
-			t.Errorf("Find(%q) = %q, %v; want %q", dir, paths(got), err, want)
+		if err != nil {
+			t.Fatalf("Find(%q): %v", dir, err)
+		}
+		if !slices.Equal(paths(got), want) {
+			t.Errorf("Find(%q) = %q, want %q", dir, paths(got), want)
 		}
 	}
-	if all, err := metalog.Find(files, ".", "."); err != nil || len(all) < 2 {
-		t.Errorf("Find in the root = %v, %v; want at least 2 directories", all, err)
+
+	all, err := metalog.Find(files, ".", ".")
+	if err != nil {
+		t.Fatalf("Find in the root: %v", err)
 	}
+	if len(all) < 2 {
+		t.Errorf("Find in the root = %q, want at least 2 directories", paths(all))
+	}
+
 	if _, err := metalog.Find(files, "missing", "missing"); err == nil {
 		t.Error("Find in a missing directory succeeded, want an error")
 	}
@@ -59,11 +68,19 @@ func TestFind(t *testing.T) {
 func TestLogBatchesSpansSegments(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
-	if len(log.Segments) < 2 || len(log.Snapshots) < 2 || log.Bootstrap.Kind != metalog.Bootstrap {
-		t.Fatalf("log = %+v, want several segments, several snapshots and a bootstrap snapshot", log)
+	if len(log.Segments) < 2 {
+		t.Fatalf("Segments = %v, want several", log.Segments)
+	}
+	if len(log.Snapshots) < 2 {
+		t.Errorf("Snapshots = %v, want several", log.Snapshots)
+	}
+	if got := log.Bootstrap.Kind; got != metalog.Bootstrap {
+		t.Errorf("Bootstrap.Kind = %v, want metalog.Bootstrap", got)
 	}
 
-	for _, from := range []int64{0, 1295, 1296, 1551, 1552, 1700, 2113} {
+	// The first segment starts at offset 1295.
+	startOffsets := []int64{0, 1295, 1296, 1551, 1552, 1700, snapshotsLogEnd - 1}
+	for _, from := range startOffsets {
 		next := max(from, log.Segments[0].Offset)
 		for b, err := range log.Batches(from) {
 			if err != nil {
@@ -81,9 +98,9 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 	}
 }
 
-// TestRecordsAt verifies that reading starts with the newest snapshot at or before the
-// requested offset.
-func TestRecordsAt(t *testing.T) {
+// TestRecordsStartAtNewestSnapshot verifies that reading starts with the newest
+// snapshot at or before the requested offset.
+func TestRecordsStartAtNewestSnapshot(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
 
@@ -94,7 +111,7 @@ func TestRecordsAt(t *testing.T) {
 		topics := 0
 		for r, err := range log.Records(metalog.Until(end)) {
 			if err != nil {
-				t.Fatalf("%d: %v", end, err)
+				t.Fatalf("Records(Until(%d)): %v", end, err)
 			}
 			if first < 0 {
 				first = r.Offset
@@ -110,9 +127,14 @@ func TestRecordsAt(t *testing.T) {
 		}
 
 		wantLast := min(end, snapshotsLogEnd) - 1
-		if first != snapshot-1 || last != wantLast || topics < 100 {
-			t.Errorf("Until(%d): got offsets %d to %d with %d topics, want %d to %d with at least 100",
-				end, first, last, topics, snapshot-1, wantLast)
+		if first != snapshot-1 {
+			t.Errorf("Until(%d): first offset = %d, want %d", end, first, snapshot-1)
+		}
+		if last != wantLast {
+			t.Errorf("Until(%d): last offset = %d, want %d", end, last, wantLast)
+		}
+		if topics < 100 {
+			t.Errorf("Until(%d): got %d topics, want at least 100", end, topics)
 		}
 	}
 }
@@ -143,8 +165,8 @@ func TestRecordsWithoutSnapshot(t *testing.T) {
 	}
 }
 
-// TestAcrossSegments verifies that offsets and epochs are checked between segments.
-func TestAcrossSegments(t *testing.T) {
+// TestDamageBetweenSegments verifies that offsets and epochs are checked between segments.
+func TestDamageBetweenSegments(t *testing.T) {
 	tests := map[string]struct {
 		second string // name of the segment that follows offsets 0 to 9
 		data   []byte
@@ -213,8 +235,11 @@ func TestDamagedRecords(t *testing.T) {
 				count++
 			}
 		}
-		if count != want || errorCount != 1 {
-			t.Errorf("%s: got %d records and %d errors, want %d and 1", dir, count, errorCount, want)
+		if count != want {
+			t.Errorf("%s: got %d records, want %d", dir, count, want)
+		}
+		if errorCount != 1 {
+			t.Errorf("%s: got %d errors, want 1", dir, errorCount)
 		}
 	}
 }

@@ -25,6 +25,18 @@ func paths(dirs []metalog.LogDir) []string {
 
 const node7Properties = "version=1\nnode.id=7\ncluster.id=AAAAAAAAQACAAAAAAAAABg\n"
 
+// checkNode7Properties verifies that dir finds a meta.properties file with node7Properties.
+func checkNode7Properties(t *testing.T, dir metalog.LogDir) {
+	t.Helper()
+	properties, err := dir.Properties()
+	if err != nil {
+		t.Fatalf("Properties() of %s: %v", dir.Path, err)
+	}
+	if properties.NodeID != 7 {
+		t.Errorf("Properties() of %s: NodeID = %d, want 7", dir.Path, properties.NodeID)
+	}
+}
+
 // TestLogDir verifies that meta.properties and the bootstrap snapshot are found in both
 // the nested and the flat layout.
 func TestLogDir(t *testing.T) {
@@ -97,20 +109,26 @@ func TestLogDir(t *testing.T) {
 			}
 
 			dirs, err := metalog.Find(files, test.dir, test.shown)
-			if err != nil || len(dirs) != 1 {
-				t.Fatalf("Find(%q) = %v, %v; want one directory", test.dir, dirs, err)
+			if err != nil {
+				t.Fatalf("Find(%q): %v", test.dir, err)
+			}
+			if len(dirs) != 1 {
+				t.Fatalf("Find(%q) = %v, want one directory", test.dir, dirs)
 			}
 
 			d := dirs[0]
-			p, err := d.Properties()
-			if err != nil || p.NodeID != 7 {
-				t.Errorf("Properties() = %+v, %v; want node ID 7", p, err)
+			checkNode7Properties(t, d)
+			if d.Path != test.wantPath {
+				t.Errorf("Path = %q, want %q", d.Path, test.wantPath)
 			}
-			if d.Path != test.wantPath || d.Nested != test.wantNested {
-				t.Errorf("Path, Nested = %q, %t; want %q, %t", d.Path, d.Nested, test.wantPath, test.wantNested)
+			if d.Nested != test.wantNested {
+				t.Errorf("Nested = %t, want %t", d.Nested, test.wantNested)
 			}
-			if !d.HasMetadata() || d.Log.Bootstrap.Kind != metalog.Bootstrap {
-				t.Errorf("log = %+v, want metadata and a bootstrap snapshot", d.Log)
+			if !d.HasMetadata() {
+				t.Errorf("HasMetadata() = false for %+v, want true", d)
+			}
+			if got := d.Log.Bootstrap.Kind; got != metalog.Bootstrap {
+				t.Errorf("Bootstrap.Kind = %v, want metalog.Bootstrap", got)
 			}
 		})
 	}
@@ -125,23 +143,38 @@ func TestLogDirWithMissingFiles(t *testing.T) {
 		"odd/meta.properties":  {Data: []byte("version=9\n")},
 	}
 
-	for dir, want := range map[string]string{
-		"copy": "file does not exist",
-		"bare": "",
-		"odd":  "odd/meta.properties: ",
-	} {
-		dirs, err := metalog.Find(files, dir, dir)
-		if err != nil || len(dirs) != 1 {
-			t.Fatalf("Find(%q) = %v, %v; want one directory", dir, dirs, err)
-		}
-		if dirs[0].HasMetadata() != (dir == "copy") {
-			t.Errorf("%s: HasMetadata() = %t, want the opposite", dir, dirs[0].HasMetadata())
-		}
+	tests := []struct {
+		name         string
+		dir          string
+		wantMetadata bool
+		wantErr      string // part of the error from Properties; empty for no error
+	}{
+		{name: "no meta.properties", dir: "copy", wantMetadata: true, wantErr: "file does not exist"},
+		{name: "no records", dir: "bare"},
+		{name: "invalid meta.properties", dir: "odd", wantErr: "odd/meta.properties: "},
+	}
 
-		_, err = dirs[0].Properties()
-		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: Properties() error = %v, want %q", dir, err, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			dirs, err := metalog.Find(files, test.dir, test.dir)
+			if err != nil {
+				t.Fatalf("Find(%q): %v", test.dir, err)
+			}
+			if len(dirs) != 1 {
+				t.Fatalf("Find(%q) = %v, want one directory", test.dir, dirs)
+			}
+			if got := dirs[0].HasMetadata(); got != test.wantMetadata {
+				t.Errorf("HasMetadata() = %t, want %t", got, test.wantMetadata)
+			}
+
+			_, err = dirs[0].Properties()
+			if test.wantErr == "" && err != nil {
+				t.Errorf("Properties(): error = %v, want nil", err)
+			}
+			if !strings.Contains(fmt.Sprint(err), test.wantErr) {
+				t.Errorf("Properties(): error = %v, want %q", err, test.wantErr)
+			}
+		})
 	}
 }
 
@@ -173,12 +206,16 @@ func TestFindLinks(t *testing.T) {
 	}
 
 	dirs, err := metalog.Find(os.DirFS(root), ".", "/r")
-	if err != nil || !slices.Equal(paths(dirs), []string{"/r/node1"}) || len(dirs[0].Log.Segments) != 1 {
-		t.Fatalf("Find = %q, %v; want only /r/node1, with one segment", paths(dirs), err)
+	if err != nil {
+		t.Fatalf("Find: %v", err)
 	}
-	if p, err := dirs[0].Properties(); err != nil || p.NodeID != 7 {
-		t.Errorf("Properties() = %+v, %v; want node ID 7", p, err)
+	if want := []string{"/r/node1"}; !slices.Equal(paths(dirs), want) {
+		t.Fatalf("Find = %q, want %q", paths(dirs), want)
 	}
+	if got := dirs[0].Log.Segments; len(got) != 1 {
+		t.Errorf("Segments = %v, want one", got)
+	}
+	checkNode7Properties(t, dirs[0])
 
 	// A dangling link must not be mistaken for an empty log.
 	if err := os.RemoveAll(filepath.Join(root, "fast")); err != nil {
@@ -187,8 +224,11 @@ func TestFindLinks(t *testing.T) {
 
 	const linkPath = "/r/node1/__cluster_metadata-0"
 	_, err = metalog.Find(os.DirFS(root), ".", "/r")
-	if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), linkPath) {
-		t.Errorf("dangling link: error = %v, want fs.ErrNotExist with the path of the link", err)
+	if !errors.Is(err, fs.ErrNotExist) {
+		t.Fatalf("Find with a dangling link: error = %v, want fs.ErrNotExist", err)
+	}
+	if !strings.Contains(err.Error(), linkPath) {
+		t.Errorf("Find with a dangling link: error = %v, want the path %s", err, linkPath)
 	}
 }
 
@@ -196,16 +236,38 @@ func TestFindLinks(t *testing.T) {
 // is found elsewhere.
 func TestFindPermissionDenied(t *testing.T) {
 	files := fstest.MapFS{"lost+found/x": {}, "node1/__cluster_metadata-0/" + segmentName: {}}
-	for name, want := range map[string]string{
-		".":                          "open /data: permission denied",
-		"node1":                      "open /data/node1: permission denied",
-		"node1/__cluster_metadata-0": "open /data/node1/__cluster_metadata-0: permission denied",
-		"lost+found":                 "",
-	} {
-		_, err := metalog.Find(failingDirFS{MapFS: files, dir: name, err: fs.ErrPermission}, ".", "/data")
-		isWantedErr := errors.Is(err, fs.ErrPermission) && err.Error() == want
-		if (err != nil || want != "") && !isWantedErr {
-			t.Errorf("Find with %s unreadable: error = %v, want %q", name, err, want)
-		}
+	tests := []struct {
+		name       string
+		unreadable string
+		wantErr    string // empty for no error
+	}{
+		{name: "root", unreadable: ".", wantErr: "open /data: permission denied"},
+		{name: "log directory", unreadable: "node1", wantErr: "open /data/node1: permission denied"},
+		{
+			name:       "metadata partition",
+			unreadable: "node1/__cluster_metadata-0",
+			wantErr:    "open /data/node1/__cluster_metadata-0: permission denied",
+		},
+		{name: "unrelated directory", unreadable: "lost+found"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			fsys := failingDirFS{MapFS: files, dir: test.unreadable, err: fs.ErrPermission}
+			_, err := metalog.Find(fsys, ".", "/data")
+			if test.wantErr == "" {
+				if err != nil {
+					t.Errorf("Find: error = %v, want nil", err)
+				}
+				return
+			}
+
+			if !errors.Is(err, fs.ErrPermission) {
+				t.Fatalf("Find: error = %v, want fs.ErrPermission", err)
+			}
+			if err.Error() != test.wantErr {
+				t.Errorf("Find: error = %q, want %q", err, test.wantErr)
+			}
+		})
 	}
 }

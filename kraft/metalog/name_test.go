@@ -7,23 +7,34 @@ import (
 )
 
 func TestParseName(t *testing.T) {
+	const noEpoch = -1 // Only the names of snapshots contain an epoch.
+
 	tests := []struct {
 		file string
 		want metalog.Name // an empty Base stands for file
 	}{
-		{file: "00000000000000002110.log", want: metalog.Name{Kind: metalog.Segment, Offset: 2110, Epoch: -1}},
+		{
+			file: "00000000000000002110.log",
+			want: metalog.Name{Kind: metalog.Segment, Offset: 2110, Epoch: noEpoch},
+		},
 		{
 			file: "a/b/00000000000000002110.log.deleted",
 			want: metalog.Name{
 				Base: "00000000000000002110.log.deleted",
-				Kind: metalog.Segment, Offset: 2110, Epoch: -1, Deleted: true,
+				Kind: metalog.Segment, Offset: 2110, Epoch: noEpoch, Deleted: true,
 			},
 		},
-		{file: "00000000000000000007.index", want: metalog.Name{Kind: metalog.OffsetIndex, Offset: 7, Epoch: -1}},
-		{file: "00000000000000000007.timeindex", want: metalog.Name{Kind: metalog.TimeIndex, Offset: 7, Epoch: -1}},
+		{
+			file: "00000000000000000007.index",
+			want: metalog.Name{Kind: metalog.OffsetIndex, Offset: 7, Epoch: noEpoch},
+		},
+		{
+			file: "00000000000000000007.timeindex",
+			want: metalog.Name{Kind: metalog.TimeIndex, Offset: 7, Epoch: noEpoch},
+		},
 		{
 			file: "00000000000000000007.snapshot",
-			want: metalog.Name{Kind: metalog.ProducerState, Offset: 7, Epoch: -1},
+			want: metalog.Name{Kind: metalog.ProducerState, Offset: 7, Epoch: noEpoch},
 		},
 		{
 			file: "00000000000000002110-0000000003.checkpoint",
@@ -37,28 +48,32 @@ func TestParseName(t *testing.T) {
 			file: "00000000000000002110-00000000031234567.checkpoint.part",
 			want: metalog.Name{Kind: metalog.Snapshot, Offset: 2110, Epoch: 3, Partial: true},
 		},
-		{file: "bootstrap.checkpoint", want: metalog.Name{Kind: metalog.Bootstrap, Epoch: -1}},
-		{file: "leader-epoch-checkpoint", want: metalog.Name{Kind: metalog.EpochCheckpoint, Epoch: -1}},
-		{file: "quorum-state", want: metalog.Name{Kind: metalog.QuorumState, Epoch: -1}},
-		{file: "partition.metadata", want: metalog.Name{Kind: metalog.PartitionMetadata, Epoch: -1}},
-		{file: "meta.properties", want: metalog.Name{Kind: metalog.MetaProperties, Epoch: -1}},
-		{file: "x.log", want: metalog.Name{Epoch: -1}},
-		{file: "-5.log", want: metalog.Name{Epoch: -1}},
-		{file: "99999999999999999999.log", want: metalog.Name{Epoch: -1}},
-		{file: "00000000000000002110-x.checkpoint", want: metalog.Name{Epoch: -1}},
-		{file: "00000000000000002110.checkpoint", want: metalog.Name{Epoch: -1}},
-		{file: "quorum-state.tmp", want: metalog.Name{Epoch: -1}},
-		{file: "", want: metalog.Name{Base: ".", Epoch: -1}},
+		{file: "bootstrap.checkpoint", want: metalog.Name{Kind: metalog.Bootstrap, Epoch: noEpoch}},
+		{file: "leader-epoch-checkpoint", want: metalog.Name{Kind: metalog.EpochCheckpoint, Epoch: noEpoch}},
+		{file: "quorum-state", want: metalog.Name{Kind: metalog.QuorumState, Epoch: noEpoch}},
+		{file: "partition.metadata", want: metalog.Name{Kind: metalog.PartitionMetadata, Epoch: noEpoch}},
+		{file: "meta.properties", want: metalog.Name{Kind: metalog.MetaProperties, Epoch: noEpoch}},
+
+		// Unrecognized names have no Kind.
+		{file: "x.log", want: metalog.Name{Epoch: noEpoch}},
+		{file: "-5.log", want: metalog.Name{Epoch: noEpoch}},
+		{file: "99999999999999999999.log", want: metalog.Name{Epoch: noEpoch}},
+		{file: "00000000000000002110-x.checkpoint", want: metalog.Name{Epoch: noEpoch}},
+		{file: "00000000000000002110.checkpoint", want: metalog.Name{Epoch: noEpoch}},
+		{file: "quorum-state.tmp", want: metalog.Name{Epoch: noEpoch}},
+		{file: "", want: metalog.Name{Base: ".", Epoch: noEpoch}},
 	}
 
 	for _, test := range tests {
-		want := test.want
-		if want.Base == "" {
-			want.Base = test.file
-		}
-		if got := metalog.ParseName(test.file); got != want {
-			t.Errorf("ParseName(%q) = %#v, want %#v", test.file, got, want)
-		}
+		t.Run(test.file, func(t *testing.T) {
+			want := test.want
+			if want.Base == "" {
+				want.Base = test.file
+			}
+			if got := metalog.ParseName(test.file); got != want {
+				t.Errorf("ParseName(%q) = %#v, want %#v", test.file, got, want)
+			}
+		})
 	}
 }
 
@@ -69,7 +84,7 @@ func TestSnapshotName(t *testing.T) {
 	}
 }
 
-func TestKindRecords(t *testing.T) {
+func TestKindHasRecords(t *testing.T) {
 	tests := map[metalog.Kind]bool{
 		metalog.Segment:       true,
 		metalog.Snapshot:      true,
@@ -80,7 +95,7 @@ func TestKindRecords(t *testing.T) {
 
 	for kind, want := range tests {
 		if got := kind.HasRecords(); got != want {
-			t.Errorf("%s: Records() = %t, want %t", kind, got, want)
+			t.Errorf("%s: HasRecords() = %t, want %t", kind, got, want)
 		}
 	}
 }

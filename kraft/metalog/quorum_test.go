@@ -10,10 +10,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestQuorumMarshalAsKafka verifies that every quorum-state file in the corpus is
+// TestQuorumMarshalMatchesKafka verifies that every quorum-state file in the corpus is
 // reproduced byte for byte.
-func TestQuorumMarshalAsKafka(t *testing.T) {
-	versions := map[int16]int{}
+func TestQuorumMarshalMatchesKafka(t *testing.T) {
+	filesByVersion := map[int16]int{}
 	for name, file := range corpus.Load(t, corpusDir) {
 		if path.Base(name) != "quorum-state" {
 			continue
@@ -25,13 +25,18 @@ func TestQuorumMarshalAsKafka(t *testing.T) {
 			continue
 		}
 
-		versions[q.DataVersion]++
+		filesByVersion[q.DataVersion]++
 		if got := q.Marshal(); string(got) != string(file.Data) {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, file.Data)
 		}
 	}
-	if versions[0] < 10 || versions[1] < 4 {
-		t.Errorf("files by version = %v, want at least 10 of version 0 and 4 of version 1", versions)
+
+	// Make sure that the corpus covers both formats.
+	if got := filesByVersion[0]; got < 10 {
+		t.Errorf("compared %d files of version 0, want at least 10", got)
+	}
+	if got := filesByVersion[1]; got < 4 {
+		t.Errorf("compared %d files of version 1, want at least 4", got)
 	}
 }
 
@@ -52,9 +57,13 @@ func TestQuorumRoundTrip(t *testing.T) {
 			q.Voters = rapid.SliceOfN(number, 1, 5).Draw(t, "voters")
 		}
 
-		again, err := metalog.ParseQuorum(q.Marshal())
-		if err != nil || string(again.Marshal()) != string(q.Marshal()) {
-			t.Fatalf("ParseQuorum(%s) = %+v, %v; want %+v", q.Marshal(), again, err, q)
+		encoded := q.Marshal()
+		parsed, err := metalog.ParseQuorum(encoded)
+		if err != nil {
+			t.Fatalf("ParseQuorum(%s): %v", encoded, err)
+		}
+		if got := parsed.Marshal(); string(got) != string(encoded) {
+			t.Fatalf("Marshal() after ParseQuorum = %s, want %s", got, encoded)
 		}
 	})
 }

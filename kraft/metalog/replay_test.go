@@ -124,7 +124,7 @@ func flipBit(files fstest.MapFS, name string) {
 	files[snapshotsLogDir+"/"+name] = &fstest.MapFile{Data: data}
 }
 
-func TestStart(t *testing.T) {
+func TestStartChoosesUsableSnapshot(t *testing.T) {
 	newest := metalog.SnapshotName(2110, 1)
 	older := metalog.SnapshotName(1767, 1)
 
@@ -217,9 +217,9 @@ func removeFooter(t *testing.T, files fstest.MapFS, name string) {
 	files[snapshotsLogDir+"/"+name] = &fstest.MapFile{Data: files[snapshotsLogDir+"/"+name].Data[:last]}
 }
 
-// TestUnknownBefore verifies that a state before the oldest snapshot is reported as
+// TestStateBeforeOldestSnapshotIsUnknown verifies that a state before the oldest snapshot is reported as
 // unknown, even if segments reach back further.
-func TestUnknownBefore(t *testing.T) {
+func TestStateBeforeOldestSnapshotIsUnknown(t *testing.T) {
 	log := openModifiedLog(t, func(fstest.MapFS) {})
 
 	// A value of 0 means that the state is known.
@@ -243,13 +243,13 @@ func TestUnknownBefore(t *testing.T) {
 // removingFS deletes a file when it is first accessed, as a running node might.
 type removingFS struct {
 	fstest.MapFS
-	name string
-	done *bool
+	name    string
+	removed *bool
 }
 
 func (r removingFS) Open(name string) (fs.File, error) {
-	if name == r.name && !*r.done {
-		*r.done = true
+	if name == r.name && !*r.removed {
+		*r.removed = true
 		delete(r.MapFS, name)
 	}
 	return r.MapFS.Open(name)
@@ -268,11 +268,11 @@ func (r removingFS) Stat(name string) (fs.FileInfo, error) {
 // has disappeared.
 func TestFileDeletedAfterListing(t *testing.T) {
 	for _, name := range []string{metalog.SnapshotName(1422, 1), "00000000000000001295.log"} {
-		done := false
+		removed := false
 		files := removingFS{
-			MapFS: maps.Clone(corpus.Load(t, corpusDir, "snapshots")),
-			name:  snapshotsLogDir + "/" + name,
-			done:  &done,
+			MapFS:   maps.Clone(corpus.Load(t, corpusDir, "snapshots")),
+			name:    snapshotsLogDir + "/" + name,
+			removed: &removed,
 		}
 		log, err := metalog.OpenLog(files, snapshotsLogDir, snapshotsLogDir)
 		if err != nil {
@@ -286,8 +286,11 @@ func TestFileDeletedAfterListing(t *testing.T) {
 			}
 			next = r.Offset + 1
 		}
-		if !done || next != snapshotsLogEnd {
-			t.Errorf("%s: removed = %t, end offset = %d; want true, %d", name, done, next, snapshotsLogEnd)
+		if !removed {
+			t.Errorf("%s was never opened, so it was not removed", name)
+		}
+		if next != snapshotsLogEnd {
+			t.Errorf("after removing %s: end offset = %d, want %d", name, next, snapshotsLogEnd)
 		}
 	}
 }
@@ -302,6 +305,7 @@ func TestReplayReportsMissingData(t *testing.T) {
 	complete.Control(1, &metadata.SnapshotFooterRecord{})
 
 	const dir = metalog.PartitionDir + "/"
+	const truncatedSnapshot = "truncated -1--1" // The first and last offset are both -1.
 	later := &fstest.MapFile{Data: encodeRecords(8, topic("i"), topic("j"))}
 
 	tests := map[string]struct {
@@ -315,7 +319,7 @@ func TestReplayReportsMissingData(t *testing.T) {
 				dir + "00000000000000000008.log":                   later,
 			},
 			until: metalog.End,
-			want:  []string{"truncated -1--1", "i 8@8", "j 9@9"},
+			want:  []string{truncatedSnapshot, "i 8@8", "j 9@9"},
 		},
 		"missing segment": {
 			files: fstest.MapFS{
@@ -331,7 +335,7 @@ func TestReplayReportsMissingData(t *testing.T) {
 				dir + "00000000000000000008-0000000001.checkpoint": unfinished,
 			},
 			until: metalog.End,
-			want:  []string{"truncated -1--1", "a 0@0", "b 1@1", "gap 2-7"},
+			want:  []string{truncatedSnapshot, "a 0@0", "b 1@1", "gap 2-7"},
 		},
 		"nothing is missing": {
 			files: fstest.MapFS{

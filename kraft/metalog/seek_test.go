@@ -12,6 +12,12 @@ const (
 	// seekBatches is the number of batches in the segments that the tests seek in.
 	seekBatches = 20000
 
+	// recordsPerBatch is the number of records in each of those batches.
+	recordsPerBatch = 3
+
+	// indexInterval is the number of batches between two index entries.
+	indexInterval = 40
+
 	// maxSeekDistance is how many bytes before its target a seek may stop.
 	maxSeekDistance = 300 << 10
 
@@ -25,16 +31,21 @@ const (
 func encodeSmallBatches(count int) (data []byte, positions []int64) {
 	for i := range count {
 		positions = append(positions, int64(len(data)))
-		data = append(data, encodeBatch(int64(3*i), 1, 3)...)
+		data = append(data, encodeBatch(int64(recordsPerBatch*i), 1, recordsPerBatch)...)
 	}
 	return data, positions
+}
+
+// lastOffsetOfBatch returns the last offset in batch i of encodeSmallBatches.
+func lastOffsetOfBatch(i int) uint32 {
+	return uint32((i+1)*recordsPerBatch - 1)
 }
 
 // encodeOffsetIndex returns a valid offset index for the result of encodeSmallBatches.
 func encodeOffsetIndex(positions []int64) []byte {
 	var index []byte
-	for i := 40; i < len(positions); i += 40 {
-		index = binary.BigEndian.AppendUint32(index, uint32(3*i+2))
+	for i := indexInterval; i < len(positions); i += indexInterval {
+		index = binary.BigEndian.AppendUint32(index, lastOffsetOfBatch(i))
 		index = binary.BigEndian.AppendUint32(index, uint32(positions[i]))
 	}
 	return index
@@ -74,7 +85,7 @@ func TestSeekOffset(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				at := min(offset/3, seekBatches-1)
+				at := min(offset/recordsPerBatch, seekBatches-1)
 				if pos > positions[at] || positions[at]-pos > maxSeekDistance {
 					t.Errorf("SeekOffset(%d) = %d, want at or shortly before %d", offset, pos, positions[at])
 				}
@@ -93,10 +104,13 @@ func TestSeekDamaged(t *testing.T) {
 
 	f := openSegment(t, data)
 	for range 200 {
-		offset := rnd.Int64N(3 * seekBatches)
+		offset := rnd.Int64N(recordsPerBatch * seekBatches)
 		pos, err := f.SeekOffset(offset)
-		if err != nil || pos > positions[offset/3] {
-			t.Errorf("SeekOffset(%d) = %d, %v; want at most %d", offset, pos, err, positions[offset/3])
+		if err != nil {
+			t.Fatalf("SeekOffset(%d): %v", offset, err)
+		}
+		if limit := positions[offset/recordsPerBatch]; pos > limit {
+			t.Errorf("SeekOffset(%d) = %d, want at most %d", offset, pos, limit)
 		}
 	}
 }
@@ -111,11 +125,22 @@ func TestSeekWithZeroedHeader(t *testing.T) {
 		clear(data[at : at+8])     // base offset
 		clear(data[at+12 : at+16]) // leader epoch
 		f := openSegment(t, data)
+
+		// Offset 4 is in the second batch, and epoch 1 starts with the first.
 		byOffset, err := f.SeekOffset(4)
-		byEpoch, epochErr := f.SeekEpoch(1)
-		if err != nil || epochErr != nil || byOffset > int64(size) || byEpoch > 0 {
-			t.Errorf("zeroed header at %d: SeekOffset(4) = %d, %v and SeekEpoch(1) = %d, %v; want at most %d and 0",
-				at, byOffset, err, byEpoch, epochErr, size)
+		if err != nil {
+			t.Fatalf("zeroed header at byte %d: SeekOffset(4): %v", at, err)
+		}
+		if byOffset > int64(size) {
+			t.Errorf("zeroed header at byte %d: SeekOffset(4) = %d, want at most %d", at, byOffset, size)
+		}
+
+		byEpoch, err := f.SeekEpoch(1)
+		if err != nil {
+			t.Fatalf("zeroed header at byte %d: SeekEpoch(1): %v", at, err)
+		}
+		if byEpoch > 0 {
+			t.Errorf("zeroed header at byte %d: SeekEpoch(1) = %d, want 0", at, byEpoch)
 		}
 	}
 }
@@ -125,9 +150,9 @@ func TestSeekWithZeroedHeader(t *testing.T) {
 func TestSeekTime(t *testing.T) {
 	data, positions := encodeSmallBatches(seekBatches)
 	var times []byte
-	for i := 40; i < seekBatches; i += 40 {
-		times = binary.BigEndian.AppendUint64(times, uint64(firstTimestamp+3*i))
-		times = binary.BigEndian.AppendUint32(times, uint32(3*i+2))
+	for i := indexInterval; i < seekBatches; i += indexInterval {
+		times = binary.BigEndian.AppendUint64(times, uint64(firstTimestamp+recordsPerBatch*i))
+		times = binary.BigEndian.AppendUint32(times, lastOffsetOfBatch(i))
 	}
 
 	const half = 249 * 12 // 249 of the 499 entries, in bytes
@@ -145,10 +170,17 @@ func TestSeekTime(t *testing.T) {
 
 			f := openFile(t, files, segmentName)
 			for _, i := range []int64{0, 1, 41, 12345, 19999} {
-				pos, err := f.SeekTime(firstTimestamp + 3*i)
-				tooEarly := name == "good" && positions[i]-pos > maxSeekDistance
-				if err != nil || pos > positions[i] || tooEarly {
-					t.Errorf("SeekTime(batch %d) = %d, %v; want at or before %d", i, pos, err, positions[i])
+				pos, err := f.SeekTime(firstTimestamp + recordsPerBatch*i)
+				if err != nil {
+					t.Fatalf("SeekTime(batch %d): %v", i, err)
+				}
+				if pos > positions[i] {
+					t.Errorf("SeekTime(batch %d) = %d, want at most %d", i, pos, positions[i])
+				}
+
+				// Only a valid index guarantees that the seek ends close to the batch.
+				if earliest := positions[i] - maxSeekDistance; name == "good" && pos < earliest {
+					t.Errorf("SeekTime(batch %d) = %d, want at least %d", i, pos, earliest)
 				}
 			}
 		})
@@ -156,7 +188,11 @@ func TestSeekTime(t *testing.T) {
 }
 
 func TestSeekEmpty(t *testing.T) {
-	if pos, err := openSegment(t, nil).SeekOffset(5); pos != 0 || err != nil {
-		t.Errorf("SeekOffset(5) in an empty segment = %d, %v; want 0", pos, err)
+	pos, err := openSegment(t, nil).SeekOffset(5)
+	if err != nil {
+		t.Fatalf("SeekOffset(5) in an empty segment: %v", err)
+	}
+	if pos != 0 {
+		t.Errorf("SeekOffset(5) in an empty segment = %d, want 0", pos)
 	}
 }

@@ -18,23 +18,35 @@ func TestSnapshotTime(t *testing.T) {
 	var times []int64
 	for _, n := range log.Snapshots {
 		at, err := log.SnapshotTime(n)
-		if err != nil || at <= 0 {
-			t.Fatalf("SnapshotTime(%s) = %d, %v; want a positive time", n, at, err)
+		if err != nil {
+			t.Fatalf("SnapshotTime(%s): %v", n, err)
+		}
+		if at <= 0 {
+			t.Errorf("SnapshotTime(%s) = %d, want a positive time", n, at)
 		}
 
 		times = append(times, at)
 	}
-	if len(times) == 0 || !slices.IsSorted(times) {
-		t.Errorf("snapshot times = %v, want a non-empty increasing list", times)
+	if len(times) == 0 {
+		t.Fatalf("%s has no snapshots, want at least one", dir)
+	}
+	if !slices.IsSorted(times) {
+		t.Errorf("snapshot times = %v, want an increasing list", times)
 	}
 
 	broken := maps.Clone(files)
 	first := log.Snapshots[0]
 	file := *files[path.Join(dir, first.Base)]
 	file.Data = slices.Clone(file.Data)
-	file.Data[70] ^= 0xff // Corrupt the header record.
+	const byteInHeaderRecord = 70 // The first record follows the 61-byte batch header.
+	file.Data[byteInHeaderRecord] ^= 0xff
 	broken[path.Join(dir, first.Base)] = &file
-	if at, err := openLog(t, broken, dir).SnapshotTime(first); at != -1 || err != nil {
-		t.Errorf("SnapshotTime with a corrupt header = %d, %v; want -1, nil", at, err)
+
+	at, err := openLog(t, broken, dir).SnapshotTime(first)
+	if err != nil {
+		t.Fatalf("SnapshotTime with a corrupt header: %v", err)
+	}
+	if at != -1 {
+		t.Errorf("SnapshotTime with a corrupt header = %d, want -1", at)
 	}
 }

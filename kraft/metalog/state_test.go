@@ -49,8 +49,11 @@ func TestParseQuorum(t *testing.T) {
 		`"currentVoters":[{"voterId":1}],"data_version":0}`
 	got, err := metalog.ParseQuorum([]byte(v0))
 	want := metalog.Quorum{LeaderID: 1, LeaderEpoch: 4, VotedID: -1, Voters: []int32{1}}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("ParseQuorum = %+v, %v; want %+v", got, err, want)
+	if err != nil {
+		t.Fatalf("ParseQuorum(%s): %v", v0, err)
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("ParseQuorum(%s) = %+v, want %+v", v0, got, want)
 	}
 
 	v1 := `{"leaderId":2,"leaderEpoch":3,"votedId":5,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAQ","data_version":1}`
@@ -62,8 +65,11 @@ func TestParseQuorum(t *testing.T) {
 		VotedID:          5,
 		VotedDirectoryID: clusterid.ID{15: 1},
 	}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("ParseQuorum = %+v, %v; want %+v", got, err, want)
+	if err != nil {
+		t.Fatalf("ParseQuorum(%s): %v", v1, err)
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("ParseQuorum(%s) = %+v, want %+v", v1, got, want)
 	}
 
 	wantErrors := map[string]string{
@@ -74,16 +80,21 @@ func TestParseQuorum(t *testing.T) {
 		strings.Replace(v1, "AQ\"", "AQA\"", 1): "votedDirectoryId",
 	}
 	for text, want := range wantErrors {
-		if _, err := metalog.ParseQuorum([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("parsing %s: error = %v, want %q", text, err, want)
+		_, err := metalog.ParseQuorum([]byte(text))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ParseQuorum(%q): error = %v, want %q", text, err, want)
 		}
 	}
 }
 
 func TestParseEpochs(t *testing.T) {
 	got, err := metalog.ParseEpochs([]byte("0\n2\n1 0\n4 412\n"))
-	if want := []metalog.EpochStart{{Epoch: 1}, {Epoch: 4, Offset: 412}}; err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("ParseEpochs = %v, %v; want %v", got, err, want)
+	if err != nil {
+		t.Fatalf("ParseEpochs: %v", err)
+	}
+	want := []metalog.EpochStart{{Epoch: 1}, {Epoch: 4, Offset: 412}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("ParseEpochs = %v, want %v", got, want)
 	}
 
 	wantErrors := map[string]string{
@@ -97,16 +108,20 @@ func TestParseEpochs(t *testing.T) {
 		"0\n1\n1 y\n": "line 3",
 	}
 	for text, want := range wantErrors {
-		if _, err := metalog.ParseEpochs([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("parsing %q: error = %v, want %q", text, err, want)
+		_, err := metalog.ParseEpochs([]byte(text))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ParseEpochs(%q): error = %v, want %q", text, err, want)
 		}
 	}
 }
 
 func TestParsePartitionMetadata(t *testing.T) {
 	id, err := metalog.ParsePartitionMetadata([]byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"))
-	if err != nil || id != (clusterid.ID{15: 1}) {
-		t.Errorf("ParsePartitionMetadata = %v, %v; want %v", id, err, metalog.TopicID)
+	if err != nil {
+		t.Fatalf("ParsePartitionMetadata: %v", err)
+	}
+	if want := (clusterid.ID{15: 1}); id != want {
+		t.Errorf("ParsePartitionMetadata = %v, want %v", id, want)
 	}
 
 	wantErrors := map[string]string{
@@ -116,8 +131,9 @@ func TestParsePartitionMetadata(t *testing.T) {
 		"version: 0\ntopic_id: x": "line 2",
 	}
 	for text, want := range wantErrors {
-		if _, err := metalog.ParsePartitionMetadata([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("parsing %q: error = %v, want %q", text, err, want)
+		_, err := metalog.ParsePartitionMetadata([]byte(text))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ParsePartitionMetadata(%q): error = %v, want %q", text, err, want)
 		}
 	}
 }
@@ -125,8 +141,12 @@ func TestParsePartitionMetadata(t *testing.T) {
 func TestParseProducerState(t *testing.T) {
 	// Version 1, the CRC, and an entry count of 0.
 	empty := []byte{0, 1, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0}
-	if entries, err := metalog.ParseProducerState(empty); err != nil || len(entries) != 0 {
-		t.Errorf("ParseProducerState = %v, %v; want no entries", entries, err)
+	entries, err := metalog.ParseProducerState(empty)
+	if err != nil {
+		t.Fatalf("ParseProducerState(%x): %v", empty, err)
+	}
+	if len(entries) != 0 {
+		t.Errorf("ParseProducerState(%x) = %v, want no entries", empty, entries)
 	}
 
 	tests := map[string]struct {
