@@ -27,10 +27,17 @@ func TestRoundTripAll(t *testing.T) {
 			"new":    metadata.Decode,
 			"shared": shared.Decode,
 		}
+
 		for name, decode := range tests {
 			got, v, err := decode(value)
-			if err != nil || v != version || got.APIKey() != typ.APIKey {
-				t.Fatalf("%s: type %d version %d: %v", name, got.APIKey(), v, err)
+			if err != nil {
+				t.Fatalf("%s decoder: Decode(%x): %v", name, value, err)
+			}
+			if v != version {
+				t.Fatalf("%s decoder: Decode(%x): version = %d, want %d", name, value, v, version)
+			}
+			if got.APIKey() != typ.APIKey {
+				t.Fatalf("%s decoder: Decode(%x): type = %d, want %d", name, value, got.APIKey(), typ.APIKey)
 			}
 			if again := metadata.AppendFramed(nil, got, version); string(again) != string(value) {
 				t.Fatalf("%s %s version %d:\n got %x\nwant %x", name, typ.Name, version, again, value)
@@ -81,23 +88,26 @@ func TestControlRoundTrip(t *testing.T) {
 			randomFiller{rand.New(rand.NewPCG(seed, 1))}.fill(reflect.ValueOf(body).Elem())
 			value := body.Append(nil, metadata.ControlVersion)
 			got, err := metadata.DecodeControl(typ.Number, value)
-			if err != nil || got.ControlType() != typ.Number {
-				t.Fatalf("%s: %v", typ.Name, err)
+			if err != nil {
+				t.Fatalf("DecodeControl(%s, %x): %v", typ.Name, value, err)
+			}
+			if got.ControlType() != typ.Number {
+				t.Fatalf("%s: ControlType() = %d, want %d", typ.Name, got.ControlType(), typ.Number)
 			}
 			if again := got.Append(nil, metadata.ControlVersion); string(again) != string(value) {
 				t.Fatalf("%s:\n got %x\nwant %x", typ.Name, again, value)
 			}
 			for cut := range value {
 				if _, err := metadata.DecodeControl(typ.Number, value[:cut]); err == nil {
-					t.Errorf("%s: %d of %d bytes decode", typ.Name, cut, len(value))
+					t.Errorf("DecodeControl(%s) accepted %d of %d bytes, want an error", typ.Name, cut, len(value))
 				}
 			}
 		}
 	}
 }
 
-func TestUnknown(t *testing.T) {
-	for name, c := range map[string]struct{ value, text, json string }{
+func TestUnknownRecordsArePreserved(t *testing.T) {
+	tests := map[string]struct{ value, text, json string }{
 		"type": {
 			value: "\x01\x7e\x03body",
 			text:  "unknown record type 126 version 3 (4 bytes)",
@@ -108,32 +118,50 @@ func TestUnknown(t *testing.T) {
 			text:  "TopicRecord of unknown version 1 (4 bytes)",
 			json:  `{"type":"TOPIC_RECORD","version":1,"data":{"raw":"Ym9keQ=="}}`,
 		},
-	} {
-		rec, version, err := metadata.Decode([]byte(c.value))
-		u, ok := rec.(*metadata.Unknown)
-		if err != nil || !ok {
-			t.Fatalf("%s: %T, %v", name, rec, err)
-		}
-		if u.String() != c.text {
-			t.Errorf("%s: String() = %q, want %q", name, u, c.text)
-		}
-		if json := string(metadata.AppendDump(nil, rec, version)); json != c.json {
-			t.Errorf("%s: AppendDump() = %s, want %s", name, json, c.json)
-		}
-		if again := metadata.AppendFramed(nil, rec, version); string(again) != c.value {
-			t.Errorf("%s: AppendFramed() = %q, want %q", name, again, c.value)
-		}
 	}
 
-	body, err := metadata.DecodeControl(9, []byte("body"))
-	if err != nil || body.ControlType() != 9 || string(body.Append(nil, 0)) != "body" ||
-		string(body.AppendJSON(nil, 0)) != `{"raw":"Ym9keQ=="}` {
-		t.Errorf("control type 9: %+v, %v", body, err)
+	for name, test := range tests {
+		rec, version, err := metadata.Decode([]byte(test.value))
+		if err != nil {
+			t.Fatalf("%s: Decode(%q): %v", name, test.value, err)
+		}
+		u, ok := rec.(*metadata.Unknown)
+		if !ok {
+			t.Fatalf("%s: Decode(%q) returned a %T, want *metadata.Unknown", name, test.value, rec)
+		}
+		if u.String() != test.text {
+			t.Errorf("%s: String() = %q, want %q", name, u, test.text)
+		}
+		if json := string(metadata.AppendDump(nil, rec, version)); json != test.json {
+			t.Errorf("%s: AppendDump() = %s, want %s", name, json, test.json)
+		}
+		if again := metadata.AppendFramed(nil, rec, version); string(again) != test.value {
+			t.Errorf("%s: AppendFramed() = %q, want %q", name, again, test.value)
+		}
+	}
+}
+
+func TestUnknownControlRecordIsPreserved(t *testing.T) {
+	const unknownType = 9
+	body, err := metadata.DecodeControl(unknownType, []byte("body"))
+	if err != nil {
+		t.Fatalf("DecodeControl(%d): %v", unknownType, err)
+	}
+	if got := body.ControlType(); got != unknownType {
+		t.Errorf("ControlType() = %d, want %d", got, unknownType)
+	}
+	encoded := string(body.Append(nil, 0))
+	if want := "body"; encoded != want {
+		t.Errorf("Append() = %q, want %q", encoded, want)
+	}
+	json := string(body.AppendJSON(nil, 0))
+	if want := `{"raw":"Ym9keQ=="}`; json != want {
+		t.Errorf("AppendJSON() = %s, want %s", json, want)
 	}
 }
 
 func TestDecodeErrors(t *testing.T) {
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		value, text   string
 		isHeaderError bool
 	}{
@@ -185,17 +213,29 @@ func TestDecodeErrors(t *testing.T) {
 			value: "\x01\x11\x00" + strings.Repeat("\x00", 12) + "\x01\x01\x01\x01",
 			text:  "byte 18 (field inControlledShutdown): tagged field 1 does not exist in version 0",
 		},
-	} {
-		_, _, err := metadata.Decode([]byte(c.value))
-		isHeaderError := errors.As(err, new(*metadata.HeaderError))
-		if isHeaderError != c.isHeaderError || err == nil || !strings.Contains(err.Error(), c.text) {
-			t.Errorf("%s: got error %v, want %q (header error: %t)", name, err, c.text, c.isHeaderError)
-		}
 	}
 
-	_, err := metadata.DecodeControl(2, nil)
-	if err == nil || !strings.Contains(err.Error(), "LeaderChangeMessage version 0: byte 0: needs 2 bytes") {
-		t.Error(err)
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			_, _, err := metadata.Decode([]byte(test.value))
+			if err == nil || !strings.Contains(err.Error(), test.text) {
+				t.Errorf("Decode(%q): error = %v, want %q", test.value, err, test.text)
+			}
+			if got := errors.As(err, new(*metadata.HeaderError)); got != test.isHeaderError {
+				t.Errorf("Decode(%q): error is a HeaderError = %t, want %t", test.value, got, test.isHeaderError)
+			}
+		})
+	}
+}
+
+func TestDecodeControlRejectsEmptyValue(t *testing.T) {
+	const (
+		leaderChangeType = 2
+		want             = "LeaderChangeMessage version 0: byte 0: needs 2 bytes"
+	)
+	_, err := metadata.DecodeControl(leaderChangeType, nil)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("DecodeControl(%d, nil): error = %v, want %q", leaderChangeType, err, want)
 	}
 }
 
@@ -205,26 +245,34 @@ func TestTypes(t *testing.T) {
 	}
 
 	for _, typ := range metadata.Types() {
-		if got, ok := metadata.TypeOf(typ.APIKey); !ok || got.Name != typ.Name || typ.New().APIKey() != typ.APIKey {
-			t.Errorf("%s is not type %d", typ.Name, typ.APIKey)
+		found, ok := metadata.TypeOf(typ.APIKey)
+		if !ok {
+			t.Fatalf("TypeOf(%d) found no type, want %s", typ.APIKey, typ.Name)
+		}
+		if found.Name != typ.Name {
+			t.Errorf("TypeOf(%d) = %s, want %s", typ.APIKey, found.Name, typ.Name)
+		}
+		if got := typ.New().APIKey(); got != typ.APIKey {
+			t.Errorf("%s: New().APIKey() = %d, want %d", typ.Name, got, typ.APIKey)
 		}
 	}
 
-	for _, key := range []int16{-1, 13, 16, 30, 32767} {
+	unassignedKeys := []int16{-1, 13, 16, 30, math.MaxInt16}
+	for _, key := range unassignedKeys {
 		if typ, ok := metadata.TypeOf(key); ok {
-			t.Errorf("type %d is %s", key, typ.Name)
+			t.Errorf("TypeOf(%d) = %s, want no type", key, typ.Name)
 		}
 	}
 
 	for _, typ := range metadata.ControlTypes() {
-		if typ.New().ControlType() != typ.Number {
-			t.Errorf("control type %s", typ.Name)
+		if got := typ.New().ControlType(); got != typ.Number {
+			t.Errorf("%s: New().ControlType() = %d, want %d", typ.Name, got, typ.Number)
 		}
 	}
 }
 
 func TestHighestIn(t *testing.T) {
-	for _, c := range []struct {
+	tests := []struct {
 		name string
 		in   release.Release
 		want int16
@@ -238,21 +286,34 @@ func TestHighestIn(t *testing.T) {
 		{name: "UnregisterController", in: release.V4_4, want: 0, ok: true},
 		{name: "AccessControl", in: release.V3_4, want: 0, ok: true},
 		{name: "AccessControl", in: release.V3_5, want: 0, ok: false},
-	} {
+	}
+
+	for _, test := range tests {
 		types := metadata.Types()
 		typ := types[slices.IndexFunc(types, func(t metadata.Type) bool {
-			return t.Name == c.name || t.Name == c.name+"Record"
+			return t.Name == test.name || t.Name == test.name+"Record"
 		})]
-		if got, ok := typ.HighestIn(c.in); ok != c.ok || ok && got != c.want {
-			t.Errorf("%s.HighestIn(%s) = %d, %t; want %d, %t", c.name, c.in, got, ok, c.want, c.ok)
+
+		got, ok := typ.HighestIn(test.in)
+		if ok != test.ok {
+			t.Errorf("%s.HighestIn(%s): ok = %t, want %t", test.name, test.in, ok, test.ok)
+		}
+		if ok && got != test.want {
+			t.Errorf("%s.HighestIn(%s) = %d, want %d", test.name, test.in, got, test.want)
 		}
 	}
 }
 
 func TestDefaults(t *testing.T) {
 	change := metadata.NewPartitionChangeRecord()
-	if change.Leader != -2 || change.LeaderRecoveryState != -1 || change.Isr != nil {
-		t.Errorf("got %+v, want leader -2, recovery state -1 and a nil ISR", change)
+	if change.Leader != -2 {
+		t.Errorf("Leader = %v, want -2", change.Leader)
+	}
+	if change.LeaderRecoveryState != -1 {
+		t.Errorf("LeaderRecoveryState = %v, want -1", change.LeaderRecoveryState)
+	}
+	if change.Isr != nil {
+		t.Errorf("Isr = %v, want nil", change.Isr)
 	}
 
 	json := string(metadata.AppendDump(nil, change, 2))
@@ -262,6 +323,6 @@ func TestDefaults(t *testing.T) {
 		t.Errorf("got %s, want %s", json, want)
 	}
 	if !metadata.NewRegisterBrokerRecord().Fenced {
-		t.Error("a broker is not fenced by default")
+		t.Error("NewRegisterBrokerRecord().Fenced = false, want true")
 	}
 }
