@@ -13,6 +13,16 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
+// Positions of the fields in a batch header, in bytes. All fields are big-endian.
+const (
+	lengthAt      = 8  // int32
+	leaderEpochAt = 12 // int32, the first field that the length covers
+	magicAt       = 16 // int8
+	crcAt         = 17 // uint32
+	attributesAt  = 21 // int16, with the codec in the lowest bits
+	countAt       = 57 // int32
+)
+
 // errorContains reports whether err is not nil and its message contains text.
 func errorContains(err error, text string) bool {
 	return err != nil && strings.Contains(err.Error(), text)
@@ -40,7 +50,7 @@ func TestNewBatch(t *testing.T) {
 
 	want := record.Batch{
 		BaseOffset:      18,
-		Length:          int32(len(data) - 12),
+		Length:          int32(len(data) - leaderEpochAt),
 		LeaderEpoch:     4,
 		Magic:           2,
 		CRC:             b.CRC,
@@ -55,10 +65,11 @@ func TestNewBatch(t *testing.T) {
 	if b != want {
 		t.Errorf("got %+v\nwant %+v", b, want)
 	}
-	last := b.LastSequence()
-	third := b.Sequence(&record.Record{OffsetDelta: 3})
-	if last != -1 || third != -1 {
-		t.Errorf("sequences without a producer = %d and %d, want -1", last, third)
+	if got := b.LastSequence(); got != -1 {
+		t.Errorf("LastSequence() without a producer = %v, want -1", got)
+	}
+	if got := b.Sequence(&record.Record{OffsetDelta: 3}); got != -1 {
+		t.Errorf("Sequence() without a producer = %v, want -1", got)
 	}
 
 	b.BaseSequence = math.MaxInt32
@@ -68,24 +79,40 @@ func TestNewBatch(t *testing.T) {
 }
 
 func TestAttributes(t *testing.T) {
-	b := record.Batch{Attributes: 0x7F, BaseTimestamp: 7, MaxTimestamp: 9}
-	if !b.Control() || !b.Transactional() || !b.LogAppendTime() {
-		t.Errorf("attributes 0x7F: Control, Transactional, LogAppendTime = %t, %t, %t; want all true",
-			b.Control(), b.Transactional(), b.LogAppendTime())
+	const allAttributes = 0x7F // every flag, and the undefined codec 7
+	b := record.Batch{Attributes: allAttributes, BaseTimestamp: 7, MaxTimestamp: 9}
+	if !b.Control() {
+		t.Errorf("Control() = false for %+v, want true", b)
 	}
+	if !b.Transactional() {
+		t.Errorf("Transactional() = false for %+v, want true", b)
+	}
+	if !b.LogAppendTime() {
+		t.Errorf("LogAppendTime() = false for %+v, want true", b)
+	}
+
 	if horizon, ok := b.DeleteHorizon(); !ok || horizon != 7 {
 		t.Errorf("DeleteHorizon() = %d, %t; want 7, true", horizon, ok)
 	}
 	if got := b.Timestamp(&record.Record{TimestampDelta: 5}); got != 9 {
 		t.Errorf("Timestamp with log append time = %d, want 9", got)
 	}
-	if c := b.Compression(); c.Known() || c.String() != "unknown" {
-		t.Errorf("codec 7: String() = %q, Known() = %t; want unknown", c, c.Known())
+	if b.Compression().Known() {
+		t.Errorf("Compression().Known() = true for %+v, want false", b)
+	}
+	if got := b.Compression().String(); got != "unknown" {
+		t.Errorf("Compression().String() = %v, want unknown", got)
 	}
 
 	b.Attributes = record.ControlAttributes
-	if !b.Control() || b.Transactional() || b.Compression() != record.Uncompressed {
-		t.Errorf("ControlAttributes = %#x, want only the control bit", b.Attributes)
+	if !b.Control() {
+		t.Errorf("Control() = false for %+v, want true", b)
+	}
+	if b.Transactional() {
+		t.Errorf("Transactional() = true for %+v, want false", b)
+	}
+	if got := b.Compression(); got != record.Uncompressed {
+		t.Errorf("Compression() = %v, want record.Uncompressed", got)
 	}
 }
 
@@ -110,7 +137,7 @@ func TestParseDamage(t *testing.T) {
 			kind: "invalid magic byte",
 			text: "byte 16: invalid magic byte 1",
 			damage: func(b []byte) []byte {
-				b[16] = 1
+				b[magicAt] = 1
 				return b
 			},
 		},
@@ -119,7 +146,7 @@ func TestParseDamage(t *testing.T) {
 			kind: "below the minimum",
 			text: "byte 8: batch length 48",
 			damage: func(b []byte) []byte {
-				b[11] = 48
+				b[lengthAt+3] = 48
 				return b
 			},
 		},
@@ -127,7 +154,7 @@ func TestParseDamage(t *testing.T) {
 			kind: "below the minimum",
 			text: "length -1",
 			damage: func(b []byte) []byte {
-				binary.BigEndian.PutUint32(b[8:], math.MaxUint32)
+				binary.BigEndian.PutUint32(b[lengthAt:], math.MaxUint32)
 				return b
 			},
 		},
@@ -135,31 +162,31 @@ func TestParseDamage(t *testing.T) {
 			kind: "batch is truncated",
 			text: "expected 2147483659 bytes",
 			damage: func(b []byte) []byte {
-				binary.BigEndian.PutUint32(b[8:], math.MaxInt32)
+				binary.BigEndian.PutUint32(b[lengthAt:], math.MaxInt32)
 				return b
 			},
 		},
 	}
 
-	for name, c := range tests {
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			_, _, err := record.Parse(c.damage(bytes.Clone(whole)))
-			if !errorContains(err, c.kind) || !strings.Contains(err.Error(), c.text) {
-				t.Errorf("Parse: error = %v, want %q and %q", err, c.kind, c.text)
+			_, _, err := record.Parse(test.damage(bytes.Clone(whole)))
+			if !errorContains(err, test.kind) || !strings.Contains(err.Error(), test.text) {
+				t.Errorf("Parse: error = %v, want %q and %q", err, test.kind, test.text)
 			}
 		})
 	}
-	if _, err := record.ParseHeader(whole[:60]); !errorContains(err, "batch is truncated") {
-		t.Errorf("ParseHeader of 60 bytes: error = %v, want a truncated batch", err)
+	if _, err := record.ParseHeader(whole[:record.HeaderSize-1]); !errorContains(err, "batch is truncated") {
+		t.Errorf("ParseHeader of a partial header: error = %v, want a truncated batch", err)
 	}
-	if err := record.CheckCRC(whole[:60]); !errorContains(err, "batch is truncated") {
-		t.Errorf("CheckCRC of 60 bytes: error = %v, want a truncated batch", err)
+	if err := record.CheckCRC(whole[:record.HeaderSize-1]); !errorContains(err, "batch is truncated") {
+		t.Errorf("CheckCRC of a partial header: error = %v, want a truncated batch", err)
 	}
 }
 
 func TestCRC(t *testing.T) {
 	whole := sampleBatch()
-	for i := 17; i < len(whole); i++ {
+	for i := crcAt; i < len(whole); i++ {
 		whole[i] ^= 0x40
 		if err := record.CheckCRC(whole); !errorContains(err, "CRC mismatch") {
 			t.Errorf("bit flipped in byte %d: error = %v, want a CRC mismatch", i, err)
@@ -168,7 +195,7 @@ func TestCRC(t *testing.T) {
 		whole[i] ^= 0x40
 	}
 
-	for _, outside := range []int{0, 11, 12, 16} {
+	for _, outside := range []int{0, lengthAt + 3, leaderEpochAt, magicAt} {
 		whole[outside] ^= 0x40
 		if err := record.CheckCRC(whole); err != nil {
 			t.Errorf("bit flipped in byte %d, outside the CRC: error = %v, want nil", outside, err)
@@ -179,46 +206,52 @@ func TestCRC(t *testing.T) {
 }
 
 func TestIteratorDamage(t *testing.T) {
-	const first = record.HeaderSize
+	// Positions in the first record of sampleBatch. Its lengths and counts are zigzag
+	// varints, so the byte 1 means -1 and the byte 120 means 60.
+	const (
+		recordAt      = record.HeaderSize
+		valueLengthAt = recordAt + 5
+		headerCountAt = valueLengthAt + 1 + len("first")
+	)
 	tests := map[string]struct {
 		kind   string
 		damage func(b []byte)
 	}{
 		"count too large": {
 			kind:   "batch ends after",
-			damage: func(b []byte) { b[60] = 3 },
+			damage: func(b []byte) { b[countAt+3] = 3 },
 		},
 		"count too small": {
 			kind:   "left after the last record",
-			damage: func(b []byte) { b[60] = 1 },
+			damage: func(b []byte) { b[countAt+3] = 1 },
 		},
 		"count negative": {
 			kind:   "record count -1",
-			damage: func(b []byte) { copy(b[57:], "\xff\xff\xff\xff") },
+			damage: func(b []byte) { copy(b[countAt:], "\xff\xff\xff\xff") },
 		},
 		"record too large": {
 			kind:   "but only",
-			damage: func(b []byte) { b[first] = 120 },
+			damage: func(b []byte) { b[recordAt] = 120 },
 		},
 		"record too small": {
 			kind:   "but its fields take",
-			damage: func(b []byte) { b[first] = 20 },
+			damage: func(b []byte) { b[recordAt] = 20 },
 		},
 		"value too long": {
 			kind:   "lengths do not match the record size",
-			damage: func(b []byte) { b[first+5] = 120 },
+			damage: func(b []byte) { b[valueLengthAt] = 120 },
 		},
 		"varint endless": {
 			kind:   "lengths do not match the record size",
-			damage: func(b []byte) { copy(b[first:], "\xff\xff\xff\xff\xff\xff") },
+			damage: func(b []byte) { copy(b[recordAt:], "\xff\xff\xff\xff\xff\xff") },
 		},
 		"headers -1": {
 			kind:   "invalid header count",
-			damage: func(b []byte) { b[first+11] = 1 },
+			damage: func(b []byte) { b[headerCountAt] = 1 },
 		},
 		"headers 60": {
 			kind:   "invalid header count",
-			damage: func(b []byte) { b[first+11] = 120 },
+			damage: func(b []byte) { b[headerCountAt] = 120 },
 		},
 		"header key -1": {
 			kind:   "invalid header key length",
@@ -226,14 +259,14 @@ func TestIteratorDamage(t *testing.T) {
 		},
 		"codec 7": {
 			kind:   "unknown compression codec",
-			damage: func(b []byte) { b[22] = 7 },
+			damage: func(b []byte) { b[attributesAt+1] = 7 },
 		},
 	}
 
-	for name, c := range tests {
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			data := sampleBatch()
-			c.damage(data)
+			test.damage(data)
 			b, err := record.ParseHeader(data)
 			if err != nil {
 				t.Fatal(err)
@@ -243,8 +276,8 @@ func TestIteratorDamage(t *testing.T) {
 			it.Start(&b, data)
 			for it.Next() {
 			}
-			if !errorContains(it.Err(), c.kind) {
-				t.Errorf("Err() = %v, want %q", it.Err(), c.kind)
+			if !errorContains(it.Err(), test.kind) {
+				t.Errorf("Err() = %v, want %q", it.Err(), test.kind)
 			}
 			if it.Next() {
 				t.Error("Next() = true after an error, want false")
@@ -264,8 +297,8 @@ func TestControlKey(t *testing.T) {
 	if got := (&record.Record{Key: key}).ControlType(); got != 6 {
 		t.Errorf("ControlType() = %d, want 6", got)
 	}
-	if (&record.Record{Key: key[:3]}).ControlType() != record.None {
-		t.Error("a key of three bytes was accepted")
+	if got := (&record.Record{Key: key[:3]}).ControlType(); got != record.None {
+		t.Errorf("ControlType() of a truncated key = %v, want record.None", got)
 	}
 }
 
@@ -299,8 +332,14 @@ func TestRoundTrip(t *testing.T) {
 		prefix := []byte("before")
 		data := record.AppendBatch(prefix, b, records)[len(prefix):]
 		got, whole, err := record.Parse(append(data, "after"...))
-		if err != nil || len(whole) != len(data) || record.CheckCRC(whole) != nil {
-			t.Fatalf("Parse returned %d bytes, %v; want %d bytes with a valid CRC", len(whole), err, len(data))
+		if err != nil {
+			t.Fatalf("Parse: %v", err)
+		}
+		if len(whole) != len(data) {
+			t.Fatalf("Parse returned %d bytes, want %d", len(whole), len(data))
+		}
+		if err := record.CheckCRC(whole); err != nil {
+			t.Fatalf("CheckCRC: %v", err)
 		}
 
 		var it record.Iterator
@@ -314,8 +353,11 @@ func TestRoundTrip(t *testing.T) {
 				t.Fatalf("record %d:\n got %s\nwant %s", i, got, want)
 			}
 		}
-		if it.Next() || it.Err() != nil {
-			t.Fatalf("the batch does not end after %d records: Err() = %v", len(records), it.Err())
+		if it.Next() {
+			t.Fatalf("Next() = true after all %d records, want false", len(records))
+		}
+		if err := it.Err(); err != nil {
+			t.Fatalf("Err() = %v after the last record, want nil", err)
 		}
 	})
 }

@@ -35,8 +35,11 @@ func TestDecompressionLimit(t *testing.T) {
 				t.Errorf("Decompress of %d bytes: error = %v, want %q", len(bomb), err, want)
 			}
 			small, err := d.Decompress(c, compressRecord(c, []byte("afterwards")))
-			if err != nil || !bytes.Contains(small, []byte("afterwards")) {
-				t.Errorf("next Decompress = %q, %v; want the original value", small, err)
+			if err != nil {
+				t.Fatalf("Decompress after the failure: %v", err)
+			}
+			if !bytes.Contains(small, []byte("afterwards")) {
+				t.Errorf("Decompress after the failure = %q, want the original value", small)
 			}
 		})
 	}
@@ -54,8 +57,11 @@ func TestSnappyRejectsFalseSize(t *testing.T) {
 func TestSnappyFraming(t *testing.T) {
 	var d record.Decompressor
 	plain, err := d.Decompress(record.Snappy, snappy.Encode(nil, []byte("without framing")))
-	if err != nil || string(plain) != "without framing" {
-		t.Errorf("unframed block = %q, %v; want the original text", plain, err)
+	if err != nil {
+		t.Fatalf("Decompress of an unframed block: %v", err)
+	}
+	if want := "without framing"; string(plain) != want {
+		t.Errorf("Decompress of an unframed block = %q, want %q", plain, want)
 	}
 
 	framed := compressRecord(record.Snappy, bytes.Repeat([]byte("framed "), 20_000))
@@ -75,8 +81,9 @@ func TestDecompressErrors(t *testing.T) {
 		t.Errorf("batch of 60 bytes: error = %v, want a truncated batch", err)
 	}
 
+	invalidInputs := []string{"", "x", "not compressed at all, and long enough for every header"}
 	for _, c := range codecs {
-		for _, src := range []string{"", "x", "not compressed at all, and long enough for every header"} {
+		for _, src := range invalidInputs {
 			if src == "" && c == record.Zstd {
 				continue // Empty input is valid zstd with no frames.
 			}
@@ -109,8 +116,11 @@ func TestDecompressorReuse(t *testing.T) {
 
 		it := record.Iterator{Decompressor: d}
 		it.Start(&b, data)
-		if !it.Next() || !bytes.Equal(it.Record().Value, value) {
-			t.Fatalf("%s: a value of %d bytes did not survive a round trip: %v", c, len(value), it.Err())
+		if !it.Next() {
+			t.Fatalf("%s: Next() = false with error %v, want a record", c, it.Err())
+		}
+		if got := it.Record().Value; !bytes.Equal(got, value) {
+			t.Fatalf("%s: value after a round trip = %x, want %x", c, got, value)
 		}
 
 		d = it.Decompressor

@@ -26,9 +26,14 @@ func FuzzPlain(f *testing.F) {
 			return
 		}
 
-		err := slow.read()
-		if err != nil || fast.rd.Pos() != slow.rd.Pos() || !reflect.DeepEqual(fast.rec, slow.rec) {
-			t.Errorf("record % x: readSimple returned %+v, but read returned %+v, %v", body, fast.rec, slow.rec, err)
+		if err := slow.read(); err != nil {
+			t.Fatalf("record % x: readSimple accepted it, but read returned %v", body, err)
+		}
+		if fast.rd.Pos() != slow.rd.Pos() {
+			t.Errorf("record % x: readSimple stopped at byte %d, want %d", body, fast.rd.Pos(), slow.rd.Pos())
+		}
+		if !reflect.DeepEqual(fast.rec, slow.rec) {
+			t.Errorf("record % x: readSimple decoded %+v, want %+v", body, fast.rec, slow.rec)
 		}
 	})
 }
