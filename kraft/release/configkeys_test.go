@@ -6,44 +6,56 @@ import (
 	"testing"
 )
 
-func TestConfigKeysAreInOrder(t *testing.T) {
+func TestConfigKeysMatchTable(t *testing.T) {
 	for _, r := range All() {
 		keys := ConfigKeys(r)
 		for i := range configKeys {
-			if key := &configKeys[i]; key.Contains(r) != slices.Contains(keys, key) {
-				t.Errorf("%s: row %d, %s, is missing or does not belong there", r, i, key.Name)
+			key := &configKeys[i]
+			got := slices.Contains(keys, key)
+			if want := key.Contains(r); got != want {
+				t.Errorf("ConfigKeys(%s) contains row %d (%s) = %t, want %t", r, i, key.Name, got, want)
 			}
 		}
 
 		for _, key := range keys {
 			if found, ok := LookupConfigKey(r, key.Name); !ok || found != key {
-				t.Errorf("%s: %s is not found by its name", r, key.Name)
+				t.Errorf("LookupConfigKey(%s, %q) = %+v, %t; want %+v, true", r, key.Name, found, ok, key)
 			}
 		}
 	}
 }
 
 func TestConfigKeysAreSorted(t *testing.T) {
-	if !slices.IsSortedFunc(configKeys[:], func(a, b ConfigKey) int {
+	byNameAndRelease := func(a, b ConfigKey) int {
 		if c := strings.Compare(a.Name, b.Name); c != 0 {
 			return c
 		}
 		return int(a.Since) - int(b.Since)
-	}) {
-		t.Error("a binary search needs the rows sorted by name and release")
+	}
+	if !slices.IsSortedFunc(configKeys[:], byNameAndRelease) {
+		t.Error("configKeys is not sorted by name and release, which the binary search requires")
 	}
 
 	for i, key := range configKeys {
 		if key.Until < key.Since {
-			t.Errorf("row %d is %+v", i, key)
+			t.Errorf("row %d (%s): Until = %s, want at least %s", i, key.Name, key.Until, key.Since)
 		}
 	}
 }
 
 func TestLookupConfigKey(t *testing.T) {
 	key, ok := LookupConfigKey(V4_0, "log.segment.bytes")
-	if !ok || key.Type != TypeInt || key.Check != CheckRange || key.Min != "1048576" {
-		t.Errorf("log.segment.bytes in 4.0 is %+v, want an INT of at least 1048576", key)
+	if !ok {
+		t.Fatalf("LookupConfigKey(%s, log.segment.bytes) found no key", V4_0)
+	}
+	if key.Type != TypeInt {
+		t.Errorf("log.segment.bytes in 4.0: Type = %v, want TypeInt", key.Type)
+	}
+	if key.Check != CheckRange {
+		t.Errorf("log.segment.bytes in 4.0: Check = %v, want CheckRange", key.Check)
+	}
+	if key.Min != "1048576" {
+		t.Errorf("log.segment.bytes in 4.0: Min = %v, want 1048576", key.Min)
 	}
 	if key, _ := LookupConfigKey(V3_9, "log.segment.bytes"); key.Min != "14" {
 		t.Errorf("log.segment.bytes in 3.9 is %+v, want the minimum 14", key)
@@ -51,7 +63,7 @@ func TestLookupConfigKey(t *testing.T) {
 
 	for _, name := range []string{"", "zzz", "LOG.DIRS", "zookeeper.connect"} {
 		if key, ok := LookupConfigKey(V4_0, name); ok {
-			t.Errorf("4.0 knows %q: %+v", name, key)
+			t.Errorf("LookupConfigKey(4.0, %q) = %+v, want no key", name, key)
 		}
 	}
 	if key, _ := LookupConfigKey(V4_2, "listeners"); key.Type != TypeList || key.EmptyAllowed {
@@ -99,15 +111,21 @@ func TestRequiredConfigKeys(t *testing.T) {
 				names = append(names, key.Name)
 			}
 		}
-		if have := strings.Join(names, " "); have != want {
-			t.Errorf("%s requires %q, want %q", r, have, want)
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("%s requires %q, want %q", r, got, want)
 		}
 	}
 }
 
 func TestConfigTypeNames(t *testing.T) {
-	if TypeString.String() != "STRING" || TypeClass.String() != "CLASS" || TypeDouble.String() != "DOUBLE" {
-		t.Errorf("got %s, %s and %s; want STRING, CLASS and DOUBLE", TypeString, TypeClass, TypeDouble)
+	if got := TypeString.String(); got != "STRING" {
+		t.Errorf("TypeString.String() = %v, want STRING", got)
+	}
+	if got := TypeClass.String(); got != "CLASS" {
+		t.Errorf("TypeClass.String() = %v, want CLASS", got)
+	}
+	if got := TypeDouble.String(); got != "DOUBLE" {
+		t.Errorf("TypeDouble.String() = %v, want DOUBLE", got)
 	}
 }
 

@@ -7,7 +7,8 @@ import (
 )
 
 func TestPatchDefectAffects(t *testing.T) {
-	for version, want := range map[string]bool{
+	// The defect exists only in Kafka 3.9.0 and in the builds that correspond to it.
+	wantByVersion := map[string]bool{
 		"3.9.0":              true,
 		"v3.9.0":             true,
 		"3.9.0-debian-12-r4": true,
@@ -19,13 +20,17 @@ func TestPatchDefectAffects(t *testing.T) {
 		"3.9.0.redhat-00001": false,
 		"3.8.0":              false,
 		"4.0.0":              false,
-	} {
-		line, err := release.Parse(version)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := release.AdvertisesWildcardController.Affects(line, release.PatchOf(version)); got != want {
-			t.Errorf("Affects(%s) = %t, want %t", version, got, want)
-		}
+	}
+
+	for version, want := range wantByVersion {
+		t.Run(version, func(t *testing.T) {
+			line, err := release.Parse(version)
+			if err != nil {
+				t.Fatalf("Parse(%q): %v", version, err)
+			}
+			if got := release.AdvertisesWildcardController.Affects(line, release.PatchOf(version)); got != want {
+				t.Errorf("Affects(%s) = %t, want %t", version, got, want)
+			}
+		})
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestParse(t *testing.T) {
-	for text, want := range map[string]release.Release{
+	tests := map[string]release.Release{
 		"3.3":                release.V3_3,
 		"3.3.2":              release.V3_3,
 		"4.4.0":              release.V4_4,
@@ -18,25 +18,46 @@ func TestParse(t *testing.T) {
 		"3.7.2.1":            release.V3_7,
 		"7.9.1-ccs":          release.V3_9,
 		"8.1.0-ce":           release.V4_1,
-	} {
-		if got, err := release.Parse(text); err != nil || got != want {
-			t.Errorf("Parse(%q) = %s, %v; want %s", text, got, err, want)
-		}
 	}
 
+	for text, want := range tests {
+		t.Run(text, func(t *testing.T) {
+			checkParse(t, text, want)
+		})
+	}
+}
+
+// checkParse verifies that text is parsed as the release want.
+func checkParse(t *testing.T, text string, want release.Release) {
+	t.Helper()
+	got, err := release.Parse(text)
+	if err != nil {
+		t.Fatalf("Parse(%q): %v", text, err)
+	}
+	if got != want {
+		t.Errorf("Parse(%q) = %s, want %s", text, got, want)
+	}
+}
+
+func TestParseErrorListsValidVersions(t *testing.T) {
 	validRange := "3.3 to " + release.Newest().String()
 	invalid := []string{"", "4", "3.2", "9.9", "4.4.x", "latest", "4..1", "7.9.1", "7.2.0-ccs", "7.9.1-ccs-test"}
 	for _, text := range invalid {
-		if _, err := release.Parse(text); err == nil || !strings.Contains(err.Error(), validRange) {
-			t.Errorf("Parse(%q) error = %v, want one that lists the valid versions", text, err)
-		}
-	}
-
-	for _, r := range release.All() {
-		for _, name := range []string{r.String(), r.Observed()} {
-			if got, err := release.Parse(name); err != nil || got != r {
-				t.Errorf("Parse(%q) = %s, %v; want %s", name, got, err, r)
+		t.Run(text, func(t *testing.T) {
+			_, err := release.Parse(text)
+			if err == nil {
+				t.Fatalf("Parse(%q) succeeded, want an error", text)
 			}
-		}
+			if !strings.Contains(err.Error(), validRange) {
+				t.Errorf("Parse(%q): error = %q, want it to contain %q", text, err, validRange)
+			}
+		})
+	}
+}
+
+func TestParseAcceptsNamesOfAllReleases(t *testing.T) {
+	for _, r := range release.All() {
+		checkParse(t, r.String(), r)
+		checkParse(t, r.Observed(), r)
 	}
 }
