@@ -78,7 +78,8 @@ func (c *surveyedCluster) findBroker(connector Connector) (options remote.Option
 		}
 	}
 	for _, r := range c.routes {
-		if r.Address != "" && !r.IsForwarded && isBrokerListener(connector, r.options) {
+		isDirect := r.Address != "" && !r.IsForwarded
+		if isDirect && isBrokerListener(connector, r.options) {
 			return r.options, nil, true
 		}
 	}

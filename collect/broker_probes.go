@@ -146,7 +146,8 @@ func (c *surveyedCluster) brokerTargets(only func(id int32) bool) []*brokerTarge
 	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
 		node := c.localNode(id)
 		isUnready := node != nil && node.Readiness.Known() && !node.ready
-		if metadata.Brokers[id].Fenced || isUnready || only != nil && !only(id) {
+		isExcluded := only != nil && !only(id)
+		if metadata.Brokers[id].Fenced || isUnready || isExcluded {
 			continue
 		}
 		byID[id] = &brokerTarget{BrokerProbe: &BrokerProbe{NodeID: id}, broker: metadata.Brokers[id]}

@@ -62,7 +62,8 @@ func (c *Cluster) NodeWithNewestLog() *Node {
 	for _, node := range c.Nodes {
 		log := node.MetadataLog
 		isForeign := clusterID != "" && node.ClusterID() != clusterID
-		if !log.Known() || log.Value.EndOffset == 0 || isForeign {
+		lacksRecords := !log.Known() || log.Value.EndOffset == 0
+		if lacksRecords || isForeign {
 			continue
 		}
 		if best == nil || log.Value.End().Compare(best.MetadataLog.Value.End()) > 0 {

@@ -30,15 +30,22 @@ func TestReadersAreConcurrentAndBounded(t *testing.T) {
 }
 
 func TestPanicOfReaderMakesFactUnknown(t *testing.T) {
+	const (
+		reads         = 100
+		panickingRead = reads / 2
+	)
 	fact := gather(func() (bool, error) {
-		forEachRead(100, func(i int) {
-			if i == 50 {
+		forEachRead(reads, func(i int) {
+			if i == panickingRead {
 				panic("hostile file")
 			}
 		})
 		return true, nil
 	})
-	if fact.Known() || fact.Reason.Cause != InternalError {
-		t.Errorf("the fact is %+v, want an internal error", fact)
+	if fact.Known() {
+		t.Errorf("gather() = %+v, want an unknown fact", fact)
+	}
+	if got := fact.Reason.Cause; got != InternalError {
+		t.Errorf("Cause = %s, want %s", got, InternalError)
 	}
 }

@@ -103,7 +103,8 @@ func (c *Cluster) QueryOtherControllers(connector Connector) {
 	for _, node := range c.Nodes {
 		settings := node.Settings()
 		isStatic := len(settings.Voters) > 0
-		if node.Config.Value.Refusal != nil || isStatic && containsAll(local, settings.VoterIDs()) {
+		areAllVotersLocal := isStatic && containsAll(local, settings.VoterIDs())
+		if node.Config.Value.Refusal != nil || areAllVotersLocal {
 			continue
 		}
 

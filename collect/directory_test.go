@@ -109,8 +109,17 @@ func TestReadDirectory(t *testing.T) {
 	disk := newTestDisk(files)
 
 	dir := ReadDirectory(disk, "/data", true)
-	if dir.NeedsFormatting() || !dir.UsedByBroker || !dir.CleanShutdown || dir.HasMetadataLog {
-		t.Errorf("got %+v, want a formatted, used and clean directory without a metadata log", dir)
+	if dir.NeedsFormatting() {
+		t.Error("NeedsFormatting() = true, want false")
+	}
+	if !dir.UsedByBroker {
+		t.Error("UsedByBroker = false, want true")
+	}
+	if !dir.CleanShutdown {
+		t.Error("CleanShutdown = false, want true")
+	}
+	if dir.HasMetadataLog {
+		t.Error("HasMetadataLog = true, want false")
 	}
 
 	want := &Contents{
@@ -125,7 +134,7 @@ func TestReadDirectory(t *testing.T) {
 		ForeignDirectories: []string{"lost+found"},
 	}
 	if got := dir.Contents.Value; !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+		t.Errorf("Contents = %+v, want %+v", got, want)
 	}
 
 	for name := range brokerFiles() {
@@ -140,47 +149,101 @@ func TestReadDirectory(t *testing.T) {
 
 func TestReadAbsentDirectory(t *testing.T) {
 	dir := ReadDirectory(newTestDisk(nil), "/data", true)
-	if !dir.Absent || !dir.NeedsFormatting() || !dir.Contents.Known() {
-		t.Errorf("got %+v, want an absent directory that is known to be empty", dir)
+	if !dir.Absent {
+		t.Error("Absent = false, want true")
+	}
+	if !dir.NeedsFormatting() {
+		t.Error("NeedsFormatting() = false, want true")
+	}
+	if !dir.Contents.Known() {
+		t.Errorf("Contents = %+v, want a known fact", dir.Contents)
 	}
 }
 
-func TestBadFiles(t *testing.T) {
+func TestReadDirectoryReportsBadFiles(t *testing.T) {
 	tests := []struct {
-		file, content string
-		want          FileFault
+		name, file, content string
+		want                FileFault
 	}{
-		{file: highWatermarkFile, content: "0\n2\norders 0 2\n", want: CorruptCheckpoint},
-		{file: "orders-0/" + topicIDFile, content: "", want: EmptyTopicIDFile},
-		{file: "orders-0/" + topicIDFile, content: "\x00\x00", want: CorruptTopicIDFile},
-		{file: "orders-0/" + leaderEpochFile, content: "0\n1\nx 0\n", want: NonNumericLeaderEpoch},
-		{file: "orders-0/dump.log", content: "text", want: InvalidSegmentName},
+		{
+			name:    "wrong entry count",
+			file:    highWatermarkFile,
+			content: "0\n2\norders 0 2\n",
+			want:    CorruptCheckpoint,
+		},
+		{
+			name:    "empty topic ID file",
+			file:    "orders-0/" + topicIDFile,
+			content: "",
+			want:    EmptyTopicIDFile,
+		},
+		{
+			name:    "zeroed topic ID file",
+			file:    "orders-0/" + topicIDFile,
+			content: "\x00\x00",
+			want:    CorruptTopicIDFile,
+		},
+		{
+			name:    "epoch is not a number",
+			file:    "orders-0/" + leaderEpochFile,
+			content: "0\n1\nx 0\n",
+			want:    NonNumericLeaderEpoch,
+		},
+		{
+			name:    "segment name is not an offset",
+			file:    "orders-0/dump.log",
+			content: "text",
+			want:    InvalidSegmentName,
+		},
 	}
 
 	for _, test := range tests {
-		files := brokerFiles()
-		files[test.file] = test.content
-		got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.BadFiles
-		if len(got) != 1 || got[0].Fault != test.want || got[0].Path != "/data/"+test.file {
-			t.Errorf("%s with %q: got %+v, want %s", test.file, test.content, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			files := brokerFiles()
+			files[test.file] = test.content
+			got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.BadFiles
+			if len(got) != 1 {
+				t.Fatalf("BadFiles = %+v, want 1 file", got)
+			}
+			if got[0].Fault != test.want {
+				t.Errorf("Fault = %s, want %s", got[0].Fault, test.want)
+			}
+			if want := "/data/" + test.file; got[0].Path != want {
+				t.Errorf("Path = %s, want %s", got[0].Path, want)
+			}
+		})
 	}
 }
 
-func TestReadErrors(t *testing.T) {
-	const name = "/data/orders-0/" + topicIDFile
+// contentsWithFailure reads a broker's directory in which opening one file fails with err.
+func contentsWithFailure(err error) Fact[*Contents] {
 	disk := newTestDisk(brokerFiles())
+	disk.failures["/data/orders-0/"+topicIDFile] = err
+	return ReadDirectory(disk, "/data", true).Contents
+}
 
-	disk.failures[name] = syscall.EIO
-	got := ReadDirectory(disk, "/data", true).Contents
-	if !got.Known() || len(got.Value.BadFiles) != 1 || got.Value.BadFiles[0].Fault != ReadFailed {
-		t.Errorf("EIO: got %+v, want an observed disk failure", got)
+func TestIOErrorIsObservedDiskFailure(t *testing.T) {
+	contents := contentsWithFailure(syscall.EIO)
+	if !contents.Known() {
+		t.Fatalf("Contents = %+v, want a known fact", contents)
 	}
+	badFiles := contents.Value.BadFiles
+	if len(badFiles) != 1 {
+		t.Fatalf("BadFiles = %+v, want 1 file", badFiles)
+	}
+	if got := badFiles[0].Fault; got != ReadFailed {
+		t.Errorf("Fault = %s, want %s", got, ReadFailed)
+	}
+}
 
-	// Kafka may have permissions that kraftctl lacks.
-	disk.failures[name] = fs.ErrPermission
-	if got := ReadDirectory(disk, "/data", true).Contents; got.Known() || got.Reason.Cause != PermissionDenied {
-		t.Errorf("EACCES: got %+v, want an unknown fact", got)
+// Kafka may have permissions that kraftctl lacks.
+func TestPermissionErrorLeavesContentsUnknown(t *testing.T) {
+	contents := contentsWithFailure(fs.ErrPermission)
+	if contents.Known() {
+		t.Errorf("Contents = %+v, want an unknown fact", contents)
+	}
+	if got := contents.Reason.Cause; got != PermissionDenied {
+		t.Errorf("Cause = %s, want %s", got, PermissionDenied)
 	}
 }
 
@@ -210,7 +273,7 @@ func TestEndOfReplica(t *testing.T) {
 		{
 			name:          "torn batch",
 			file:          firstSegment + ".log",
-			content:       batch(0, 3, nil) + batch(1, 3, nil)[:30],
+			content:       batch(0, 3, nil) + batch(1, 3, nil)[:30], // ends within the header
 			wantEnd:       1,
 			wantRecords:   true,
 			wantUntrimmed: "",
@@ -218,7 +281,7 @@ func TestEndOfReplica(t *testing.T) {
 		{
 			name:          "untrimmed index",
 			file:          firstSegment + ".timeindex",
-			content:       strings.Repeat("\x00", 24),
+			content:       strings.Repeat("\x00", 24), // two zeroed entries
 			wantEnd:       2,
 			wantRecords:   true,
 			wantUntrimmed: firstSegment,
@@ -231,10 +294,14 @@ func TestEndOfReplica(t *testing.T) {
 			files["orders-0/"+test.file] = test.content
 
 			got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.Replicas[0]
-			hasEnd := got.EndOffset == test.wantEnd && got.HasRecords == test.wantRecords
-			if !hasEnd || got.UntrimmedSegment != test.wantUntrimmed {
-				t.Errorf("got %+v, want end offset %d, records %t and untrimmed segment %q",
-					got, test.wantEnd, test.wantRecords, test.wantUntrimmed)
+			if got.EndOffset != test.wantEnd {
+				t.Errorf("EndOffset = %d, want %d", got.EndOffset, test.wantEnd)
+			}
+			if got.HasRecords != test.wantRecords {
+				t.Errorf("HasRecords = %t, want %t", got.HasRecords, test.wantRecords)
+			}
+			if got.UntrimmedSegment != test.wantUntrimmed {
+				t.Errorf("UntrimmedSegment = %q, want %q", got.UntrimmedSegment, test.wantUntrimmed)
 			}
 		})
 	}
@@ -248,15 +315,20 @@ func TestFindDeletedTopics(t *testing.T) {
 		)
 		return slices.Concat([]byte{frameVersion, removeTopicRecord, 0}, id[:], []byte{0})
 	}
-	segment := batch(0, 1, removal(clusterid.ID{8})) + batch(1, 1, removal(ordersID))
+	unrequestedID := clusterid.ID{8}
+	undeletedID := metadata.UUID{9}
+	segment := batch(0, 1, removal(unrequestedID)) + batch(1, 1, removal(ordersID))
 	files := fstest.MapFS{metalog.PartitionDir + "/" + firstSegment + ".log": {Data: []byte(segment)}}
 	log, err := metalog.OpenLog(files, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	got, err := FindDeletedTopics(log, map[metadata.UUID]bool{ordersID: true, {9}: true})
-	if err != nil || !slices.Equal(got, []clusterid.ID{ordersID}) {
-		t.Errorf("got %v (error: %v), want [%v]", got, err, ordersID)
+	got, err := FindDeletedTopics(log, map[metadata.UUID]bool{ordersID: true, undeletedID: true})
+	if err != nil {
+		t.Fatalf("FindDeletedTopics() failed: %v", err)
+	}
+	if want := []clusterid.ID{ordersID}; !slices.Equal(got, want) {
+		t.Errorf("FindDeletedTopics() = %v, want %v", got, want)
 	}
 }

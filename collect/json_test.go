@@ -9,44 +9,65 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-func TestFactJSON(t *testing.T) {
-	tests := map[string]Fact[bool]{
-		`false`:                             Observe(false),
-		`{"assumed":true,"assumption":"a"}`: Assume(true, "a"),
-		`{"unknown":{"cause":"no-answer"}}`: NotKnown[bool](Reason{Cause: NoAnswer}),
+func TestFactSurvivesJSONRoundTrip(t *testing.T) {
+	tests := []struct {
+		name string
+		fact Fact[bool]
+		json string
+	}{
+		{name: "observed", fact: Observe(false), json: `false`},
+		{name: "assumed", fact: Assume(true, "a"), json: `{"assumed":true,"assumption":"a"}`},
+		{name: "unknown", fact: NotKnown[bool](Reason{Cause: NoAnswer}), json: `{"unknown":{"cause":"no-answer"}}`},
 	}
-	for text, fact := range tests {
-		if got, err := json.Marshal(fact); err != nil || string(got) != text {
-			t.Errorf("%+v is encoded as %s (error: %v), want %s", fact, got, err, text)
-		}
 
-		var got Fact[bool]
-		if err := json.Unmarshal([]byte(text), &got); err != nil || !reflect.DeepEqual(got, fact) {
-			t.Errorf("%s is decoded as %+v (error: %v), want %+v", text, got, err, fact)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			encoded, err := json.Marshal(test.fact)
+			if err != nil {
+				t.Fatalf("Marshal(%+v) failed: %v", test.fact, err)
+			}
+			if string(encoded) != test.json {
+				t.Errorf("Marshal(%+v) = %s, want %s", test.fact, encoded, test.json)
+			}
+
+			var decoded Fact[bool]
+			if err := json.Unmarshal([]byte(test.json), &decoded); err != nil {
+				t.Fatalf("Unmarshal(%s) failed: %v", test.json, err)
+			}
+			if !reflect.DeepEqual(decoded, test.fact) {
+				t.Errorf("Unmarshal(%s) = %+v, want %+v", test.json, decoded, test.fact)
+			}
+		})
 	}
 }
 
-func TestInvalidClusterJSON(t *testing.T) {
-	const node = `{"nodes":[{"config":{"kafkaVersion":"4.3"},`
-	for _, text := range []string{
-		`{"nodse":[]}`,
-		`{"nodes":[null]}`,
-		`{"nodes":[{"config":{"unknown":{}}}]}`,
-		`{"nodes":[{"config":{}}]}`,
-		`{"kafkaVersion":"0.8"}`,
-		`{"kafkaVersion":{"assumed":"4.3","unknown":{}}}`,
-		`{"liveMetadata":null}`,
-		`{"liveMetadata":{"topics":{"a":{},"b":{}}}}`,
-		`{"logComparison":{"diverged":true}}`,
-		node + `"directories":[null]}]}`,
-		node + `"directories":[{"contents":{"replicas":[null]}}]}]}`,
-		node + `"metadataLog":{}}]}`,
-		node + `"stores":{"SSL":{"chain":["AAAA"]}}}]}`,
-	} {
-		if json.Unmarshal([]byte(text), new(Cluster)) == nil {
-			t.Errorf("Unmarshal(%s) succeeded, want an error", text)
-		}
+func TestInvalidClusterJSONIsRejected(t *testing.T) {
+	nodeWith := func(field string) string { return `{"nodes":[{"config":{"kafkaVersion":"4.3"},` + field + `}]}` }
+	tests := []struct {
+		name string
+		json string
+	}{
+		{name: "misspelled key", json: `{"nodse":[]}`},
+		{name: "null node", json: `{"nodes":[null]}`},
+		{name: "unknown config", json: `{"nodes":[{"config":{"unknown":{}}}]}`},
+		{name: "config without a version", json: `{"nodes":[{"config":{}}]}`},
+		{name: "unsupported version", json: `{"kafkaVersion":"0.8"}`},
+		{name: "both assumed and unknown", json: `{"kafkaVersion":{"assumed":"4.3","unknown":{}}}`},
+		{name: "null metadata", json: `{"liveMetadata":null}`},
+		{name: "topics without IDs", json: `{"liveMetadata":{"topics":{"a":{},"b":{}}}}`},
+		{name: "divergence without details", json: `{"logComparison":{"diverged":true}}`},
+		{name: "null directory", json: nodeWith(`"directories":[null]`)},
+		{name: "null replica", json: nodeWith(`"directories":[{"contents":{"replicas":[null]}}]`)},
+		{name: "metadata log without state", json: nodeWith(`"metadataLog":{}`)},
+		{name: "invalid certificate", json: nodeWith(`"stores":{"SSL":{"chain":["AAAA"]}}`)},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if err := json.Unmarshal([]byte(test.json), new(Cluster)); err == nil {
+				t.Errorf("Unmarshal(%s) succeeded, want an error", test.json)
+			}
+		})
 	}
 }
 
@@ -73,10 +94,19 @@ func TestConfigJSONReplaysProviders(t *testing.T) {
 	if err := json.Unmarshal(data, &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Node.NodeID != 7 || got.Node.MetadataLogDir != "/data" || string(got.Text) != text {
-		t.Errorf("%s is decoded as %+v, want node 7 in /data", data, got.Node)
+	if want := int32(7); got.Node.NodeID != want {
+		t.Errorf("NodeID = %d, want %d from the provider", got.Node.NodeID, want)
 	}
-	if !reflect.DeepEqual(got.Problems, original.Problems) || !reflect.DeepEqual(got.Unresolved, original.Unresolved) {
-		t.Errorf("%s is decoded as %+v, want %+v", data, got.Verdict, original.Verdict)
+	if want := "/data"; got.Node.MetadataLogDir != want {
+		t.Errorf("MetadataLogDir = %q, want %q from the override", got.Node.MetadataLogDir, want)
+	}
+	if string(got.Text) != text {
+		t.Errorf("Text = %q, want %q", got.Text, text)
+	}
+	if !reflect.DeepEqual(got.Problems, original.Problems) {
+		t.Errorf("Problems = %+v, want %+v", got.Problems, original.Problems)
+	}
+	if !reflect.DeepEqual(got.Unresolved, original.Unresolved) {
+		t.Errorf("Unresolved = %+v, want %+v", got.Unresolved, original.Unresolved)
 	}
 }

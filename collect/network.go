@@ -111,7 +111,9 @@ func probeBind(host string, port int) Fact[Bind] {
 
 	// Debian maps the machine's host name to 127.0.1.1 in /etc/hosts.
 	isHostName := net.ParseIP(host) == nil && !strings.HasPrefix(host, "localhost")
-	if address, ok := listener.Addr().(*net.TCPAddr); ok && address.IP.IsLoopback() && isHostName {
+	address, isTCP := listener.Addr().(*net.TCPAddr)
+	bindsToLoopback := isTCP && address.IP.IsLoopback()
+	if bindsToLoopback && isHostName {
 		return Observe(Bind{Result: BindsToLoopback, Detail: address.IP.String()})
 	}
 

@@ -129,7 +129,8 @@ func mostCommonOwner(entries []fs.DirEntry) fsx.User {
 	best := 0
 	for uid, groups := range fileGroups {
 		lead := len(groups) - len(fileGroups[best])
-		if lead > 0 || lead == 0 && uid < best {
+		winsTie := lead == 0 && uid < best
+		if lead > 0 || winsTie {
 			best = uid
 		}
 	}

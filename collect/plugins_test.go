@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-func TestPlugins(t *testing.T) {
+func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 	root := t.TempDir()
 	files := map[string][]byte{
 		"libs/kafka.jar":                     jarWith(t, "kafka/Kafka.class"),
@@ -35,33 +35,50 @@ func TestPlugins(t *testing.T) {
 	parsed := collect.ParseConfig([]byte(settings), config.Options{Release: release.V4_3})
 
 	tests := []struct {
+		name        string
 		classPath   []string // nil if it is unknown
 		isKnown     bool
 		isInstalled bool
 	}{
-		{classPath: nil},
-		{classPath: []string{"libs/*", "absent/*", "absent.jar"}, isKnown: true},
-		{classPath: []string{"libs/*", "plugins"}, isKnown: true}, // without *, Java ignores the JAR files
-		{classPath: []string{"libs/*", "plugins/*"}, isKnown: true, isInstalled: true},
-		{classPath: []string{"plugins/reporter.jar"}, isKnown: true, isInstalled: true},
-		{classPath: []string{"classes"}, isKnown: true, isInstalled: true},
-		{classPath: []string{"corrupt/*"}},
-		{classPath: []string{"corrupt/*", "plugins/*"}, isKnown: true, isInstalled: true},
+		{name: "unknown class path", classPath: nil},
+		{name: "missing entries", classPath: []string{"libs/*", "absent/*", "absent.jar"}, isKnown: true},
+		{
+			name:      "JAR files are ignored without a wildcard",
+			classPath: []string{"libs/*", "plugins"},
+			isKnown:   true,
+		},
+		{name: "wildcard", classPath: []string{"libs/*", "plugins/*"}, isKnown: true, isInstalled: true},
+		{name: "JAR file", classPath: []string{"plugins/reporter.jar"}, isKnown: true, isInstalled: true},
+		{name: "class directory", classPath: []string{"classes"}, isKnown: true, isInstalled: true},
+		{name: "corrupt JAR file", classPath: []string{"corrupt/*"}},
+		{
+			name:        "found despite a corrupt JAR file",
+			classPath:   []string{"corrupt/*", "plugins/*"},
+			isKnown:     true,
+			isInstalled: true,
+		},
 	}
 
 	for _, test := range tests {
-		node := collect.NodeRequest{Config: collect.Observe(parsed)}
-		for _, entry := range test.classPath {
-			node.ClassPath = collect.Observe(append(node.ClassPath.Value, filepath.Join(root, entry)))
-		}
+		t.Run(test.name, func(t *testing.T) {
+			node := collect.NodeRequest{Config: collect.Observe(parsed)}
+			for _, entry := range test.classPath {
+				node.ClassPath = collect.Observe(append(node.ClassPath.Value, filepath.Join(root, entry)))
+			}
 
-		request := collect.Request{Kinds: collect.KindPlugins, Nodes: []collect.NodeRequest{node}}
-		plugins := collect.Collect(request).Nodes[0].Plugins
-		if len(plugins) != 1 || plugins[0].IsInstalled.Known() != test.isKnown ||
-			plugins[0].IsInstalled.Value != test.isInstalled {
-			t.Errorf("class path %q: got %+v, want one plugin with known=%t, installed=%t",
-				test.classPath, plugins, test.isKnown, test.isInstalled)
-		}
+			request := collect.Request{Kinds: collect.KindPlugins, Nodes: []collect.NodeRequest{node}}
+			plugins := collect.Collect(request).Nodes[0].Plugins
+			if len(plugins) != 1 {
+				t.Fatalf("Plugins = %+v, want 1 plugin", plugins)
+			}
+			got := plugins[0].IsInstalled
+			if got.Known() != test.isKnown {
+				t.Errorf("IsInstalled.Known() = %t, want %t", got.Known(), test.isKnown)
+			}
+			if got.Value != test.isInstalled {
+				t.Errorf("IsInstalled.Value = %t, want %t", got.Value, test.isInstalled)
+			}
+		})
 	}
 }
 

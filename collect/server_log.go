@@ -141,7 +141,8 @@ func attributeLogs(logs []*logFile, nodes []*surveyedNode) []*logFile {
 	for _, log := range logs {
 		id, found := log.nodeID()
 		owners := nodesByID[id]
-		if !found || len(owners) != 1 || owners[0].ready {
+		hasSingleOwner := found && len(owners) == 1
+		if !hasSingleOwner || owners[0].ready {
 			remaining = append(remaining, log)
 			continue
 		}

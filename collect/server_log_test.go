@@ -24,13 +24,15 @@ func TestNodeIDOfFloodedLog(t *testing.T) {
 		{name: "a changed node ID", log: started("2") + flood + started("3"), want: "3"},
 	}
 	for _, test := range tests {
-		path := filepath.Join(t.TempDir(), serverLogName)
-		if err := os.WriteFile(path, []byte(test.log), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		log := &logFile{disk: fsx.OS{}, path: path}
-		if got, _ := log.nodeID(); got != test.want {
-			t.Errorf("%s: got node ID %q, want %q", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), serverLogName)
+			if err := os.WriteFile(path, []byte(test.log), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			log := &logFile{disk: fsx.OS{}, path: path}
+			if got, _ := log.nodeID(); got != test.want {
+				t.Errorf("nodeID() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// newSpillExample returns a directory whose first replica has no zero fields.
 func newSpillExample(path string) *Directory {
 	return &Directory{Path: path, Contents: Observe(&Contents{
 		Replicas: []*Replica{
@@ -29,9 +30,12 @@ func newSpillExample(path string) *Directory {
 	})}
 }
 
+// A field that is added later must be set in the example, so that the round trip covers it.
 func TestSpillExampleSetsEveryField(t *testing.T) {
 	contents := newSpillExample("a").Contents.Value
-	for _, example := range []any{*contents.Replicas[0], contents.Replicas[0].Epochs[0], contents.Checkpoints["t-0"]} {
+	replica := contents.Replicas[0]
+	examples := []any{*replica, replica.Epochs[0], contents.Checkpoints["t-0"]}
+	for _, example := range examples {
 		for field, value := range reflect.ValueOf(example).Fields() {
 			if value.IsZero() {
 				t.Errorf("%T.%s is zero; set it in the example, and make Spill store it", example, field.Name)
@@ -59,8 +63,17 @@ func TestLoadRestoresSpilledDirectories(t *testing.T) {
 		if want := newSpillExample(dir.Path); !reflect.DeepEqual(loaded, want) {
 			t.Errorf("Load(%s) = %+v, want %+v", dir.Path, loaded.Contents.Value, want.Contents.Value)
 		}
-		if left := dir.Contents.Value; left.Replicas != nil || left.Checkpoints != nil || left.ReplicaCount() != 3 {
-			t.Errorf("spilled contents of %s = %+v, want only a count of 3 replicas", dir.Path, left)
+
+		spilled := dir.Contents.Value
+		if spilled.Replicas != nil {
+			t.Errorf("spilled directory %s keeps the replicas %v, want nil", dir.Path, spilled.Replicas)
+		}
+		if spilled.Checkpoints != nil {
+			t.Errorf("spilled directory %s keeps the checkpoints %v, want nil", dir.Path, spilled.Checkpoints)
+		}
+		want := len(loaded.Contents.Value.Replicas)
+		if got := spilled.ReplicaCount(); got != want {
+			t.Errorf("ReplicaCount() of spilled directory %s = %d, want %d", dir.Path, got, want)
 		}
 	}
 

@@ -200,7 +200,8 @@ func (s *Survey) addNodes() []*logFile {
 
 		// A file that Kafka rejects is still useful if it says where the directories are.
 		settings := parsed.Node
-		if parsed.Refusal != nil && !settings.IsSet("log.dirs") && !settings.IsSet("log.dir") {
+		namesDirectories := settings.IsSet("log.dirs") || settings.IsSet("log.dir")
+		if parsed.Refusal != nil && !namesDirectories {
 			continue
 		}
 		node := &surveyedNode{config: parsed}

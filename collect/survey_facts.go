@@ -109,7 +109,8 @@ type Lint struct {
 // Owns reports whether a path is the node's configuration file, its server log, or in
 // one of its log directories.
 func (n *Node) Owns(path string) bool {
-	if path == n.Settings().File || n.ServerLog != nil && path == n.ServerLog.Path {
+	isServerLog := n.ServerLog != nil && path == n.ServerLog.Path
+	if path == n.Settings().File || isServerLog {
 		return true
 	}
 	return slices.ContainsFunc(n.Settings().Directories(), func(dir string) bool {

@@ -93,7 +93,10 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 	if want := []string{healthy}; !slices.Equal(query.BrokerListeners, want) {
 		t.Errorf("BrokerListeners = %v, want %v", query.BrokerListeners, want)
 	}
-	if readAt.IsZero() || !readAt.Before(connector.until) {
+	if readAt.IsZero() {
+		t.Fatal("the recent changes were never read")
+	}
+	if !readAt.Before(connector.until) {
 		t.Errorf("the recent changes were read at %v, want before %v", readAt, connector.until)
 	}
 }
@@ -101,15 +104,27 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 func TestLookUpAdvertisedHost(t *testing.T) {
 	// The resolver rejects a name with an empty label without asking a name server.
 	connector := timedConnector{resolve: map[string]string{"mapped..name:9092": listenSilently(t).Addr().String()}}
-	for name, want := range map[string]Fact[bool]{
-		"127.0.0.1":    Observe(true),
-		"no..name":     Observe(false),
-		"mapped..name": {},
-	} {
-		host := &AdvertisedHost{Host: name, Port: 9092}
-		if got := host.lookUp(t.Context(), connector); got.Value != want.Value || got.Known() != want.Known() {
-			t.Errorf("lookUp(%s) = %+v, want %+v", name, got, want)
-		}
+	tests := []struct {
+		name string
+		host string
+		want Fact[bool]
+	}{
+		{name: "IP address", host: "127.0.0.1", want: Observe(true)},
+		{name: "unresolvable name", host: "no..name", want: Observe(false)},
+		{name: "mapped name stays unknown", host: "mapped..name", want: Fact[bool]{}},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			host := &AdvertisedHost{Host: test.host, Port: 9092}
+			got := host.lookUp(t.Context(), connector)
+			if got.Known() != test.want.Known() {
+				t.Errorf("lookUp(%s).Known() = %t, want %t", test.host, got.Known(), test.want.Known())
+			}
+			if got.Value != test.want.Value {
+				t.Errorf("lookUp(%s).Value = %t, want %t", test.host, got.Value, test.want.Value)
+			}
+		})
 	}
 }
 
@@ -128,14 +143,18 @@ func TestAttributeLogs(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
-		node := &surveyedNode{config: &Config{Verdict: verdict}, ready: test.ready}
-		log := &logFile{isRead: true, tail: test.log}
+		t.Run(test.name, func(t *testing.T) {
+			verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
+			node := &surveyedNode{config: &Config{Verdict: verdict}, ready: test.ready}
+			log := &logFile{isRead: true, tail: test.log}
 
-		remaining := attributeLogs([]*logFile{log}, []*surveyedNode{node})
-		if (node.log == log) != test.isAttributed || (len(remaining) == 0) != test.isAttributed {
-			t.Errorf("%s: attributed = %t with %d remaining logs, want %t",
-				test.name, node.log == log, len(remaining), test.isAttributed)
-		}
+			remaining := attributeLogs([]*logFile{log}, []*surveyedNode{node})
+			if got := node.log == log; got != test.isAttributed {
+				t.Errorf("log %q is attributed to node 3: %t, want %t", test.log, got, test.isAttributed)
+			}
+			if isEmpty := len(remaining) == 0; isEmpty != test.isAttributed {
+				t.Errorf("attributeLogs() left %d logs, want none: %t", len(remaining), test.isAttributed)
+			}
+		})
 	}
 }

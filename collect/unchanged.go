@@ -61,7 +61,8 @@ func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirE
 	// may have been recreated since, so the metadata does not tell the replicas' topic IDs.
 	shutdown, ok := readCleanShutdown(files)
 	registration := m.state.Brokers[m.nodeID]
-	if !ok || registration == nil || registration.Epoch != shutdown.brokerEpoch {
+	isFromLatestRun := ok && registration != nil && registration.Epoch == shutdown.brokerEpoch
+	if !isFromLatestRun {
 		return false
 	}
 

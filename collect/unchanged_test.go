@@ -70,8 +70,9 @@ func writeBroker(t *testing.T, crashed bool) *simulate.Broker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(broker.Replicas) < 20 {
-		t.Fatalf("the broker has %d replicas, want at least 20", len(broker.Replicas))
+	const minReplicas = 20
+	if len(broker.Replicas) < minReplicas {
+		t.Fatalf("the broker has %d replicas, want at least %d", len(broker.Replicas), minReplicas)
 	}
 	return broker
 }
@@ -217,32 +218,37 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 	checkpoints := node.Directories[0].Contents.Value.Checkpoints
 
 	tests := []struct {
+		name     string
 		isr, elr []int32
 		wantRead bool
 	}{
-		{isr: []int32{0}, wantRead: true},
-		{isr: []int32{0}, elr: []int32{1}, wantRead: true},
-		{elr: []int32{0, 1}, wantRead: true},
-		{isr: []int32{0, 1}},
-		{isr: []int32{1}},
+		{name: "only ISR member", isr: []int32{0}, wantRead: true},
+		{name: "only ISR member, with an ELR", isr: []int32{0}, elr: []int32{1}, wantRead: true},
+		{name: "ELR member, empty ISR", elr: []int32{0, 1}, wantRead: true},
+		{name: "one of two ISR members", isr: []int32{0, 1}},
+		{name: "out of sync", isr: []int32{1}},
 	}
 	for _, test := range tests {
-		own := brokerMetadata{nodeID: 0, state: stateWithISR(t, replica, test.isr, test.elr)}
-		if isRead := own.inferReplica(parsed, checkpoints) == nil; isRead != test.wantRead {
-			t.Errorf("ISR %v, ELR %v: the replica is read = %t, want %t", test.isr, test.elr, isRead, test.wantRead)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			own := brokerMetadata{nodeID: 0, state: stateWithISR(t, replica, test.isr, test.elr)}
+			if isRead := own.inferReplica(parsed, checkpoints) == nil; isRead != test.wantRead {
+				t.Errorf("the replica of broker 0 is read: %t, want %t", isRead, test.wantRead)
+			}
+		})
 	}
 }
 
+// stateWithISR returns metadata in which brokers 0 and 1 host the replica's partition.
 func stateWithISR(t *testing.T, replica *Replica, isr, elr []int32) *image.Image {
 	t.Helper()
+	const partitionRecordVersion = 2 // the first version with an ELR
 	var batches metalog.BatchBuilder
 	batches.Values(0,
 		metadata.AppendFramed(nil, &metadata.TopicRecord{Name: replica.Topic, TopicId: replica.TopicID}, 0),
 		metadata.AppendFramed(nil, &metadata.PartitionRecord{
 			TopicId: replica.TopicID, PartitionId: replica.Partition, Replicas: []int32{0, 1}, Leader: image.NoLeader,
 			Isr: isr, EligibleLeaderReplicas: elr,
-		}, 2))
+		}, partitionRecordVersion))
 
 	files := fstest.MapFS{"log/00000000000000000000.log": {Data: batches.Data}}
 	log, err := metalog.OpenLog(files, "log", "log")
