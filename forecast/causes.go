@@ -99,7 +99,9 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 	}
 
 	// Kafka does not touch a disk until it has accepted the configuration.
-	if n := a.ownerOf(f); n != nil && n.Config.Value.Refusal != nil && f.File == n.Settings().File {
+	owner := a.ownerOf(f)
+	isConfigRejected := owner != nil && owner.Config.Value.Refusal != nil
+	if isConfigRejected && f.File == owner.Settings().File {
 		return 0
 	}
 	return len(rootCauseRules)
@@ -122,7 +124,8 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	inSameCluster := cause.Cluster == f.Cluster
 
 	hasSameMessage := cause.MessageWithEvidence() == f.MessageWithEvidence()
-	isRepetition := cause.Rule == f.Rule && (hasSameMessage || cause.Place == f.Place && f.Line > 0)
+	isOnSameLine := cause.Place == f.Place && f.Line > 0
+	isRepetition := cause.Rule == f.Rule && (hasSameMessage || isOnSameLine)
 	hasSameEffect := cause.Why == f.Why && (onSameNode || cause.File == f.File)
 	needsOwnFix := cause.Rule == f.Rule && cause.Fix != f.Fix
 
@@ -150,16 +153,21 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	case hasRule(f, quorumRules...):
 		return failedNode != nil && failedNode.Settings().IsController()
 	case hasRule(f, replicasNotInSync):
-		return onSameNode || hasRule(cause, BrokerLoginRefused) && inSameCluster
+		isLoginRefused := hasRule(cause, BrokerLoginRefused) && inSameCluster
+		return onSameNode || isLoginRefused
 	case hasRule(f, brokerUnregistered, partitionUnavailable):
-		isBrokerFailure := hasRule(cause, brokerDown) || failedNode != nil && failedNode.IsDown()
-		return hasRule(cause, StaleLeader) || hasRule(f, partitionUnavailable) && isBrokerFailure && inSameCluster
+		isNodeDown := failedNode != nil && failedNode.IsDown()
+		isBrokerFailure := hasRule(cause, brokerDown) || isNodeDown
+		lostItsBroker := hasRule(f, partitionUnavailable) && isBrokerFailure && inSameCluster
+		return hasRule(cause, StaleLeader) || lostItsBroker
 	case hasRule(f, nodeStopped, advertisedAddress):
 		return onSameNode
 	case hasRule(f, nodeLog, notReady):
-		return onSameNode || hasRule(cause, leaderlessRules...) && inSameCluster
+		isLeaderless := hasRule(cause, leaderlessRules...) && inSameCluster
+		return onSameNode || isLeaderless
 	case hasRule(f, brokerDown):
-		return onSameNode && f.File == failedNode.Settings().File || hasRule(cause, advertisedAddress, StaleLeader)
+		isSameBroker := onSameNode && f.File == failedNode.Settings().File
+		return isSameBroker || hasRule(cause, advertisedAddress, StaleLeader)
 	default:
 		return false
 	}

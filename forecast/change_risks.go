@@ -68,7 +68,10 @@ func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
 	before, hadNumber := numberOf(edit.Before)
 	after, hasNumber := numberOf(edit.After)
 	if l := limitOf(edit.Key); l != nil {
-		isRaised := hasNumber && (after < 0 || hadNumber && before >= 0 && after >= before)
+		isUnlimited := after < 0
+		wasLimited := hadNumber && before >= 0
+		isNoLower := wasLimited && after >= before
+		isRaised := hasNumber && (isUnlimited || isNoLower)
 		isLifted := edit.After == nil && !strings.Contains(edit.Key, "retention")
 		if isRaised || isLifted {
 			return ""

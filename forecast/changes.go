@@ -94,8 +94,9 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 
 		// Removing the only ACL of a resource soon after adding it restores the earlier access.
 		addedAt, wasAdded := addedACLs[change.Edit.Subject]
-		isWithdrawnACL := change.Kind == timeline.ACLRemoved && change.Edit.ACL != nil && wasAdded &&
-			timeBetween(addedAt, change.Time) <= maxClientChangeAge && currentACLs[resourceOf(change.Edit.ACL)] == 0
+		removesAddedACL := change.Kind == timeline.ACLRemoved && change.Edit.ACL != nil && wasAdded
+		isRecent := timeBetween(addedAt, change.Time) <= maxClientChangeAge
+		isWithdrawnACL := removesAddedACL && isRecent && currentACLs[resourceOf(change.Edit.ACL)] == 0
 		isCorrection := isWithdrawnACL || change.correctsPassword
 		change.canFailClients = change.summary.Risk != "" && !isCorrection && canFailClients(change.Change, metadata)
 
@@ -124,7 +125,8 @@ func isRepair(change *recentChange, metadata *image.Image) bool {
 		inverse.Before = edit.After
 		inverse.After = edit.Before
 		isRevertHarmful := riskOfValue(inverse, metadata) != "" && canValueFailClients(inverse)
-		return change.restoresValue || wasTooLow || change.summary.Risk == "" && isRevertHarmful
+		removesRisk := change.summary.Risk == "" && isRevertHarmful
+		return change.restoresValue || wasTooLow || removesRisk
 	default:
 		return change.restoresValue
 	}
@@ -148,7 +150,8 @@ func markReplacedChanges(changes []recentChange) {
 
 		// A restart with the same endpoints leaves an earlier change of the endpoints in force.
 		subject := edit.Subject
-		if current.Kind == timeline.BrokerRegistered && edit.Before != nil && !hasNewEndpoints(current.Change) {
+		isReregistration := current.Kind == timeline.BrokerRegistered && edit.Before != nil
+		if isReregistration && !hasNewEndpoints(current.Change) {
 			if previous := latest[subject]; previous != nil && hasNewEndpoints(previous.Change) {
 				subject += " restart"
 			}

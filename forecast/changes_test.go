@@ -31,7 +31,11 @@ func brokerConfigChange(second int64, key string, before, after *string) timelin
 // TestFindSuspect checks which changes are blamed for a degradation of broker 3 at second
 // 1000.
 func TestFindSuspect(t *testing.T) {
-	const key = "max.connections.per.ip"
+	const (
+		key        = "max.connections.per.ip"
+		broker     = 3
+		degradedAt = 1000 // in seconds
+	)
 	limit := brokerConfigChange(960, key, nil, new("1"))
 	tests := []struct {
 		name        string
@@ -69,43 +73,64 @@ func TestFindSuspect(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		degradations := []timeline.Change{{Time: 1_000_000, Offset: 1000, Kind: test.degradation, Nodes: []int32{3}}}
-		found := findSuspect(3, assessChanges(test.changes, image.New()), degradations)
-		if got := found != nil; got != test.want {
-			t.Errorf("%s: found a suspect: %v, want %v", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			degradations := []timeline.Change{{
+				Time:   image.Timestamp(degradedAt * time.Second.Milliseconds()),
+				Offset: degradedAt,
+				Kind:   test.degradation,
+				Nodes:  []int32{broker},
+			}}
+			found := findSuspect(broker, assessChanges(test.changes, image.New()), degradations)
+			if got := found != nil; got != test.want {
+				t.Errorf("findSuspect() = %+v, want a suspect: %t", found, test.want)
+			}
+		})
 	}
 }
 
 func TestRevertCommand(t *testing.T) {
 	const prefix = "kafka-configs.sh CONNECTION --alter --entity-type brokers --entity-default "
 	tests := []struct {
+		name     string
 		key      string
 		before   *string
 		isSecret bool
 		want     string
 	}{
-		{key: "log.retention.ms", before: new("1000"), want: prefix + "--add-config log.retention.ms=1000"},
-		{key: "a", before: new("compact,delete"), want: prefix + "--add-config 'a=[compact,delete]'"},
-		{key: "a", before: new("$(id)'"), want: prefix + `--add-config 'a=$(id)'\'''`},
-		{key: "ssl.key.password", isSecret: true, want: prefix + "--delete-config ssl.key.password"},
+		{
+			name:   "plain value",
+			key:    "log.retention.ms",
+			before: new("1000"),
+			want:   prefix + "--add-config log.retention.ms=1000",
+		},
+		{name: "list", key: "a", before: new("compact,delete"), want: prefix + "--add-config 'a=[compact,delete]'"},
+		{name: "shell syntax", key: "a", before: new("$(id)'"), want: prefix + `--add-config 'a=$(id)'\'''`},
+		{
+			name:     "new secret",
+			key:      "ssl.key.password",
+			isSecret: true,
+			want:     prefix + "--delete-config ssl.key.password",
+		},
 
 		// No command can be printed safely for these changes.
-		{key: "a", before: new("\x1b[2J")},
-		{key: "a", before: new("x\ny")},
-		{key: "a,b"},
-		{key: "ssl.key.password", before: new(""), isSecret: true},
+		{name: "escape sequence", key: "a", before: new("\x1b[2J")},
+		{name: "newline", key: "a", before: new("x\ny")},
+		{name: "comma in the key", key: "a,b"},
+		{name: "replaced secret", key: "ssl.key.password", before: new(""), isSecret: true},
 	}
 
 	for _, test := range tests {
-		change := brokerConfigChange(1, test.key, test.before, new("new"))
-		change.Edit.IsSecret = test.isSecret
-		if got := revertCommand(change, image.New(), "CONNECTION"); got != test.want {
-			t.Errorf("key %q: got %q, want %q", test.key, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			change := brokerConfigChange(1, test.key, test.before, new("new"))
+			change.Edit.IsSecret = test.isSecret
+			if got := revertCommand(change, image.New(), "CONNECTION"); got != test.want {
+				t.Errorf("revertCommand() for key %q = %q, want %q", test.key, got, test.want)
+			}
+		})
 	}
 }
 
+// aclChange returns the addition or removal of an ACL for a consumer group.
 func aclChange(second int64, kind timeline.Kind, permission string) timeline.Change {
 	acl := &image.ACL{ResourceType: "GROUP", ResourceName: "billing", Permission: permission}
 	return timeline.Change{
@@ -115,6 +140,7 @@ func aclChange(second int64, kind timeline.Kind, permission string) timeline.Cha
 	}
 }
 
+// registration returns a registration of broker 3, with its previous and new endpoints.
 func registration(second int64, before, after string) timeline.Change {
 	return timeline.Change{
 		Time:  image.Timestamp(second * time.Second.Milliseconds()),
@@ -124,13 +150,15 @@ func registration(second int64, before, after string) timeline.Change {
 	}
 }
 
+// quotaChange returns a change of a producer quota, in bytes per second.
 func quotaChange(second int64, before, after *string) timeline.Change {
 	change := brokerConfigChange(second, "producer_byte_rate", before, after)
 	change.Kind = timeline.QuotaChanged
 	return change
 }
 
-func password(second int64) timeline.Change {
+// passwordChange returns the replacement of a user's SCRAM credential.
+func passwordChange(second int64) timeline.Change {
 	return timeline.Change{
 		Time: image.Timestamp(second * time.Second.Milliseconds()),
 		Kind: timeline.UserChanged,
@@ -187,11 +215,17 @@ func TestRepairHasNoRevertCommand(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		for _, change := range assessChanges(test.changes, image.New()) {
-			if got := change.summary.Revert; !change.summary.Superseded && (got != "") != test.wantRevert {
-				t.Errorf("%s: got the command %q, want a command: %v", test.name, got, test.wantRevert)
+		t.Run(test.name, func(t *testing.T) {
+			for _, change := range assessChanges(test.changes, image.New()) {
+				if change.summary.Superseded {
+					continue
+				}
+				got := change.summary.Revert
+				if hasRevert := got != ""; hasRevert != test.wantRevert {
+					t.Errorf("Revert = %q, want a command: %t", got, test.wantRevert)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -234,16 +268,16 @@ func TestChangesThatCanFailClients(t *testing.T) {
 			want:    "authenticate",
 		},
 		{name: "a deleted credential", changes: changes{deletedUser}, want: "as this user"},
-		{name: "a new password", changes: changes{password(1)}, want: "previous password"},
-		{name: "a corrected password", changes: changes{password(1), password(2)}, want: ""},
+		{name: "a new password", changes: changes{passwordChange(1)}, want: "previous password"},
+		{name: "a corrected password", changes: changes{passwordChange(1), passwordChange(2)}, want: ""},
 		{
 			name:    "a third password",
-			changes: changes{password(1), password(2), password(3)},
+			changes: changes{passwordChange(1), passwordChange(2), passwordChange(3)},
 			want:    "previous password",
 		},
 		{
 			name:    "another password much later",
-			changes: changes{password(1), password(9000)},
+			changes: changes{passwordChange(1), passwordChange(9000)},
 			want:    "previous password",
 		},
 		{name: "a low quota", changes: changes{quotaChange(1, nil, new("10240"))}, want: "throttle"},
@@ -270,23 +304,28 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		},
 		{name: "an added listener", changes: changes{registration(1, old, old+",C://c:3")}, want: ""},
 		{
-			"a moved listener, undone",
-			changes{registration(1, old, moved), registration(2, moved, moved), registration(3, moved, old)},
-			"",
+			name:    "a moved listener, undone",
+			changes: changes{registration(1, old, moved), registration(2, moved, moved), registration(3, moved, old)},
+			want:    "",
 		},
 	}
 
 	for _, test := range tests {
-		got := ""
-		for _, change := range assessChanges(test.changes, image.New()) {
-			if change.canFailClients && got == "" {
-				got = change.summary.Risk
+		t.Run(test.name, func(t *testing.T) {
+			got := ""
+			for _, change := range assessChanges(test.changes, image.New()) {
+				if change.canFailClients && got == "" {
+					got = change.summary.Risk
+				}
 			}
-		}
 
-		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
-			t.Errorf("%s: got the effect %q, want %q", test.name, got, test.want)
-		}
+			if test.want == "" && got != "" {
+				t.Errorf("Risk = %q, want no change that can fail clients", got)
+			}
+			if !strings.Contains(got, test.want) {
+				t.Errorf("Risk = %q, want it to contain %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -300,7 +339,7 @@ func TestHarmfulChangeComesFirst(t *testing.T) {
 func TestEndpointChangeNamesOneListener(t *testing.T) {
 	const want = "broker 3: listener B changed from b:2 to c:2"
 	if got := summarizeChange(registration(1, "A://a:1,B://b:2", "B://c:2,A://a:1")).Text; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("summarizeChange().Text = %q, want %q", got, want)
 	}
 }
 
@@ -313,17 +352,32 @@ func TestUndoneCordonHasNoEffect(t *testing.T) {
 		Edit:  timeline.Edit{After: new(directory.String())},
 	}
 
-	for _, cordoned := range []metadata.UUID{directory, other} {
-		state := image.New()
-		state.Brokers[3] = &image.Broker{Cordoned: []metadata.UUID{cordoned}}
-		got := assessChanges([]timeline.Change{cordon}, state)[0].summary
-		if isUndone := cordoned != directory; got.Superseded != isUndone || (got.Risk == "") != isUndone {
-			t.Errorf("directory %s is cordoned: got %+v, want undone: %v", cordoned, got, isUndone)
-		}
+	tests := []struct {
+		name       string
+		cordoned   metadata.UUID // in the current metadata
+		wantUndone bool
+	}{
+		{name: "still cordoned", cordoned: directory, wantUndone: false},
+		{name: "only another directory is cordoned", cordoned: other, wantUndone: true},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			state := image.New()
+			state.Brokers[3] = &image.Broker{Cordoned: []metadata.UUID{test.cordoned}}
+
+			got := assessChanges([]timeline.Change{cordon}, state)[0].summary
+			if got.Superseded != test.wantUndone {
+				t.Errorf("Superseded = %t, want %t", got.Superseded, test.wantUndone)
+			}
+			if isHarmless := got.Risk == ""; isHarmless != test.wantUndone {
+				t.Errorf("Risk = %q, want it to be empty: %t", got.Risk, test.wantUndone)
+			}
+		})
 	}
 }
 
-func TestCanCause(t *testing.T) {
+func TestOnlyPossibleCausesAreRelevantToFinding(t *testing.T) {
 	lag := replicasNotInSync.At(finding.Place{}, "broker 3 lags").WithEvidence("partitions: new-orders-1")
 	skew := clockSkew.At(finding.Place{}, "the clock is wrong")
 	connections := brokerConfigChange(1, "max.connections", nil, new("9"))
@@ -349,7 +403,7 @@ func TestCanCause(t *testing.T) {
 			want:    false,
 		},
 		{name: "a connection limit", change: connections, finding: lag, want: true},
-		{name: "a connection limit", change: connections, finding: skew, want: false},
+		{name: "a connection limit and clock skew", change: connections, finding: skew, want: false},
 		{
 			name:    "a moved listener",
 			change:  registration(1, "A://a:1", "A://b:1"),
@@ -361,9 +415,11 @@ func TestCanCause(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		changes := assessChanges([]timeline.Change{test.change}, image.New())
-		if got := len(relevantChanges(test.finding, new(int32(3)), changes)) > 0; got != test.want {
-			t.Errorf("%s is attached to %s: %v, want %v", test.name, test.finding.Rule, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			changes := assessChanges([]timeline.Change{test.change}, image.New())
+			if got := len(relevantChanges(test.finding, new(int32(3)), changes)) > 0; got != test.want {
+				t.Errorf("the change is relevant to %s: %t, want %t", test.finding.Rule, got, test.want)
+			}
+		})
 	}
 }

@@ -144,8 +144,9 @@ func lockoutFinding(
 // rule for a single host, because a broker's address is not known.
 func deniesClusterAction(acl *image.ACL, principal string) bool {
 	coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
-	return acl.Permission == "DENY" && acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL" &&
-		acl.Host == "*" && coversPrincipal && coversClusterAction(acl)
+	coversCluster := acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL"
+	deniesAllHosts := acl.Permission == "DENY" && acl.Host == "*"
+	return deniesAllHosts && coversCluster && coversPrincipal && coversClusterAction(acl)
 }
 
 // denyRules returns the DENY rules in a stable order.
@@ -174,7 +175,8 @@ func checkDenyAllACLs(p *pass) {
 	reported := 0
 	for _, acl := range denyRules(metadata) {
 		isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
-		if acl.Principal != "User:*" || acl.Host != "*" || !isEssential || reported == maxValueFindings {
+		deniesEveryone := acl.Principal == "User:*" && acl.Host == "*"
+		if !deniesEveryone || !isEssential || reported == maxValueFindings {
 			continue
 		}
 
@@ -187,7 +189,8 @@ func checkDenyAllACLs(p *pass) {
 		withoutID := *acl
 		withoutID.ID = clusterid.Zero
 		for _, change := range p.recentChanges() {
-			if change.Edit.ACL != nil && *change.Edit.ACL == withoutID && !change.summary.Superseded {
+			concernsACL := change.Edit.ACL != nil && *change.Edit.ACL == withoutID
+			if concernsACL && !change.summary.Superseded {
 				f.Changes = append(f.Changes, change.summary)
 			}
 		}

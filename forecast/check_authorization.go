@@ -44,14 +44,16 @@ func checkAuthorization(p *pass, controller *node) {
 
 	for _, client := range p.nodes {
 		// A controller connects to itself only for its broker role.
-		if client.exits() || client == controller && !client.IsBroker() {
+		needsNoConnection := client == controller && !client.IsBroker()
+		if client.exits() || needsNoConnection {
 			continue
 		}
 
 		principal, isKnown := principalOf(client, controller)
 		if !isKnown || controller.IsSet("principal.builder.class") {
 			// Other controllers may have ACLs that this one has not replicated yet.
-			if p.isPartial || p.cluster.LiveMetadata.Known() || !deniesEveryPrincipal(controller) {
+			hasOtherControllers := p.isPartial || p.cluster.LiveMetadata.Known()
+			if hasOtherControllers || !deniesEveryPrincipal(controller) {
 				continue
 			}
 			principal = ""
@@ -179,7 +181,8 @@ func isSuperUser(server *node, principal string) bool {
 // rejectsVotesAtStart reports whether a controller's authorizer rejects other controllers
 // with the same principal until the quorum has a leader.
 func rejectsVotesAtStart(n *node) bool {
-	hasPeers := len(n.Voters) > 1 || len(n.Voters) == 0 && len(n.BootstrapServers) > 1
+	hasDynamicPeers := len(n.Voters) == 0 && len(n.BootstrapServers) > 1
+	hasPeers := len(n.Voters) > 1 || hasDynamicPeers
 	return n.IsController() && hasPeers && rejectsBeforeLoadingACLs(n, n)
 }
 

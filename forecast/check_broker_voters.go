@@ -24,7 +24,11 @@ func init() {
 // is static. The broker replicates the metadata log, but it looks up the address at which to
 // register in its set of voters, which stays empty (seen on 3.9.2 and 4.3.1).
 func checkBrokerKnowsVoters(p *pass, n *node) {
-	if n.outcome != Starts || len(n.Voters) > 0 || len(n.BootstrapServers) == 0 || len(p.metadata.Voters) > 0 {
+	usesOnlyBootstrapServers := len(n.Voters) == 0 && len(n.BootstrapServers) > 0
+	if n.outcome != Starts || !usesOnlyBootstrapServers {
+		return
+	}
+	if isDynamicQuorum := len(p.metadata.Voters) > 0; isDynamicQuorum {
 		return
 	}
 

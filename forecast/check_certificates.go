@@ -227,7 +227,8 @@ func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stor
 		return
 	}
 	for _, endpoint := range slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners) {
-		if endpoint.Host == "" || !strings.EqualFold(endpoint.Name, listener) || stores.MatchesHost(endpoint.Host) {
+		isHostOfListener := endpoint.Host != "" && strings.EqualFold(endpoint.Name, listener)
+		if !isHostOfListener || stores.MatchesHost(endpoint.Host) {
 			continue
 		}
 		f := Certificate.At(keystorePlace(n, listener),
@@ -248,7 +249,8 @@ func checkMutualTrust(p *pass) {
 			if server.IsController() {
 				failure = controllerHandshakeFailure(controllerLink(client, server))
 			}
-			if failure == nil && server.IsBroker() && client.IsBroker() {
+			areBrokers := server.IsBroker() && client.IsBroker()
+			if failure == nil && areBrokers {
 				failure = handshakeFailure(brokerLink(client, server))
 			}
 

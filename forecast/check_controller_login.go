@@ -54,7 +54,8 @@ func (n *node) authenticatesWithSCRAM() bool {
 // checkSCRAMBetweenVoters finds voters that cannot authenticate to each other, because they
 // load SCRAM credentials only once a leader is elected (seen on 3.9.2 and 4.3.1).
 func checkSCRAMBetweenVoters(p *pass, n *node) {
-	if !p.isPartial || !n.isVoter() || len(n.voterIDs()) < 2 || !n.authenticatesWithSCRAM() {
+	isOneOfSeveralVoters := n.isVoter() && len(n.voterIDs()) > 1
+	if !p.isPartial || !isOneOfSeveralVoters || !n.authenticatesWithSCRAM() {
 		return
 	}
 
@@ -69,12 +70,15 @@ func checkSCRAMBetweenVoters(p *pass, n *node) {
 // JAAS entry. The other controllers usually define the same users.
 func checkOwnPLAINLogin(p *pass, n *node) {
 	hasOtherVoters := len(n.voterIDs()) > 1
-	if p.election.leader != nil || n.outcome != Starts || !n.IsController() || !hasOtherVoters {
+	isLeaderKnown := p.election.leader != nil
+	isStartingController := n.outcome == Starts && n.IsController()
+	if isLeaderKnown || !isStartingController || !hasOtherVoters {
 		return
 	}
 
 	// A broker role connects to the node's own listener, which checkJoin examines.
-	if n.controllerMechanism() != "PLAIN" || n.IsBroker() && p.metadata != nil {
+	isCheckedByJoin := n.IsBroker() && p.metadata != nil
+	if n.controllerMechanism() != "PLAIN" || isCheckedByJoin {
 		return
 	}
 
@@ -91,7 +95,9 @@ func checkOwnPLAINLogin(p *pass, n *node) {
 // checkSCRAMUser looks up a broker's SCRAM credentials in the metadata when no controller's
 // configuration is known.
 func checkSCRAMUser(p *pass, n *node) {
-	if p.election.leader != nil || n.outcome != Starts || n.IsController() || !n.authenticatesWithSCRAM() {
+	isLeaderKnown := p.election.leader != nil
+	isStartingBroker := n.outcome == Starts && !n.IsController()
+	if isLeaderKnown || !isStartingBroker || !n.authenticatesWithSCRAM() {
 		return
 	}
 

@@ -178,7 +178,8 @@ func checkClusterIDOfLeader(p *pass, n *node) {
 
 	own := n.metadataDirectory().Meta.Value.ClusterID
 	expected := leader.Status.Value.ClusterID
-	if own == "" || expected == "" || own == expected {
+	isEitherUnknown := own == "" || expected == ""
+	if isEitherUnknown || own == expected {
 		return
 	}
 

@@ -48,6 +48,7 @@ func init() {
 }
 
 const (
+	// ownCopyIsCurrent is the assumption behind findings that rest on a node's own metadata log.
 	ownCopyIsCurrent = "the node's own copy of the cluster metadata is up to date"
 
 	// harmlessKey can be set dynamically in every version. Setting it to its present value
@@ -55,6 +56,7 @@ const (
 	harmlessKey     = "log.cleaner.backoff.ms"
 	harmlessDefault = "15000"
 
+	// maxShownValue is the length at which keys and values are truncated in findings.
 	maxShownValue = 80
 )
 
@@ -90,8 +92,12 @@ func checkDynamicConfigs(p *pass, n *node) {
 	if p.metadata == nil {
 		return
 	}
-	if p.metadataSource == fromOwnCopy && p.assumption == "" && p.command != VersionChange {
-		p.assumption = ownCopyIsCurrent
+
+	// The broker's own copy may lack later changes of the configs. The assumption downgrades
+	// the errors below to warnings.
+	mayBeStale := p.metadataSource == fromOwnCopy
+	if mayBeStale && p.command != VersionChange {
+		p.assume(ownCopyIsCurrent)
 	}
 
 	effective := n.facts.EffectiveConfig(p.metadata)
@@ -99,7 +105,7 @@ func checkDynamicConfigs(p *pass, n *node) {
 		p.report(predictRejection(p, n, effective))
 	}
 	if len(effective.Returned) > 0 {
-		p.report(predictReturn(n, effective.Returned))
+		p.report(predictDeletedConfigs(n, effective.Returned))
 	}
 	checkDynamicListeners(p, n, effective)
 }
@@ -150,6 +156,7 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if value == "" {
 		value = "VALUE"
 	} else if strings.Contains(value, ",") {
+		// kafka-configs.sh splits its argument at commas outside of brackets.
 		value = "[" + value + "]"
 	}
 	f.Fix = fmt.Sprintf("%s To change %s, edit the dynamic config instead of the file: %s --add-config %s",
@@ -157,12 +164,13 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	return f
 }
 
-// assumeCurrentConfigs makes the following findings warnings if a key may be set differently
-// in metadata that kraftctl has not seen.
+// assumeCurrentConfigs downgrades the check's remaining errors to warnings if a key may be
+// set differently in metadata that kraftctl has not seen.
 func (p *pass) assumeCurrentConfigs(n *node, key string) {
 	_, isDynamic := n.effective.Applied[key]
-	if isDynamic && p.isPartial && !p.cluster.LiveMetadata.Known() && p.assumption == "" {
-		p.assumption = ownCopyIsCurrent
+	mayHaveNewerMetadata := p.isPartial && !p.cluster.LiveMetadata.Known()
+	if isDynamic && mayHaveNewerMetadata {
+		p.assume(ownCopyIsCurrent)
 	}
 }
 
@@ -187,34 +195,41 @@ func predictRejection(p *pass, n *node, effective *config.Effective) finding.Fin
 		f = f.WithEvidence("some of these values may be applied, depending on the order in which Kafka loads them")
 	}
 
-	alter := alterThroughController(n, rejection.Source)
-	switch {
-	case rejection.Source.IsSnapshot():
-		f.Fix = replaceSnapshotValuesFix(n, rejection.Source)
-	case rejection.Kind == config.ThreadCountJump && !effective.Applied[rejection.Key].Source.IsSnapshot():
-		line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
-		f.Fix = fmt.Sprintf(`Set %s in the configuration file before you start broker %d: printf '\n%s\n' >> %s`,
-			line, n.NodeID, line, text.ShellQuote(n.File))
-	case rejection.Kind == config.ThreadCountJump:
-		// The count in the snapshot takes precedence over the file.
-		f.Fix = fmt.Sprintf("Set a count that broker %d accepts before you start it: %s --add-config %s=%d",
-			n.NodeID, alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
-	case rejection.Kind == config.UnknownCordon:
-		// Deleting the broker's last config would bring the cordon back from the snapshot.
-		f.Fix = fmt.Sprintf("Remove the cordon before you start broker %d: %s --delete-config %s --add-config %s",
-			n.NodeID, alter, rejection.Key, harmlessSetting(n))
-	case rejection.Kind == config.UnusableStore:
-		f.Fix = fmt.Sprintf("Restore the file, or correct the dynamic config %s of broker %d.", rejection.Key, n.NodeID)
-	default:
-		f.Fix = fmt.Sprintf("Change the configuration file of broker %d so that it is valid together with the "+
-			"dynamic configs, or delete the conflicting dynamic config.", n.NodeID)
-	}
+	f.Fix = rejectionFix(n, effective)
 	return f
 }
 
-// predictReturn describes the deleted dynamic configs that a broker will load from its
-// snapshot. returned must not be empty.
-func predictReturn(n *node, returned []config.Setting) finding.Finding {
+// rejectionFix returns the advice for effective.Rejection, which must not be nil.
+func rejectionFix(n *node, effective *config.Effective) string {
+	rejection := effective.Rejection
+	isSetInSnapshot := effective.Applied[rejection.Key].Source.IsSnapshot()
+
+	switch {
+	case rejection.Source.IsSnapshot():
+		return replaceSnapshotValuesFix(n, rejection.Source)
+	case rejection.Kind == config.ThreadCountJump && !isSetInSnapshot:
+		line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
+		return fmt.Sprintf(`Set %s in the configuration file before you start broker %d: printf '\n%s\n' >> %s`,
+			line, n.NodeID, line, text.ShellQuote(n.File))
+	case rejection.Kind == config.ThreadCountJump:
+		// The count in the snapshot takes precedence over the file.
+		return fmt.Sprintf("Set a count that broker %d accepts before you start it: %s --add-config %s=%d",
+			n.NodeID, alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
+	case rejection.Kind == config.UnknownCordon:
+		// Deleting the broker's last config would bring the cordon back from the snapshot.
+		return fmt.Sprintf("Remove the cordon before you start broker %d: %s --delete-config %s --add-config %s",
+			n.NodeID, alterThroughController(n, rejection.Source), rejection.Key, harmlessSetting(n))
+	case rejection.Kind == config.UnusableStore:
+		return fmt.Sprintf("Restore the file, or correct the dynamic config %s of broker %d.", rejection.Key, n.NodeID)
+	default:
+		return fmt.Sprintf("Change the configuration file of broker %d so that it is valid together with the "+
+			"dynamic configs, or delete the conflicting dynamic config.", n.NodeID)
+	}
+}
+
+// predictDeletedConfigs describes the deleted dynamic configs that a broker will load
+// from its snapshot. returned must not be empty.
+func predictDeletedConfigs(n *node, returned []config.Setting) finding.Finding {
 	f := deletedConfigReturns.At(n.Place(), "broker %d will start with the deleted dynamic config %s",
 		n.NodeID, returned[0].Key)
 	f = f.WithEvidence("still in the broker's newest metadata snapshot: " + describeSettings(n.version, returned))
@@ -227,11 +242,13 @@ func predictReturn(n *node, returned []config.Setting) finding.Finding {
 	return f
 }
 
+// replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
 	return fmt.Sprintf("Before you start broker %d, set a harmless config so that Kafka replaces the values from "+
 		"the snapshot: %s --add-config %s", n.NodeID, alterThroughController(n, source), harmlessSetting(n))
 }
 
+// harmlessSetting returns a KEY=VALUE pair that does not change the broker's behavior.
 func harmlessSetting(n *node) string {
 	if value, ok := n.Int(harmlessKey); ok {
 		return fmt.Sprintf("%s=%d", harmlessKey, value)
@@ -242,16 +259,20 @@ func harmlessSetting(n *node) string {
 // alterThroughController returns the start of a command that changes the dynamic configs of a
 // stopped broker. With --bootstrap-server, the tool would wait for that broker.
 func alterThroughController(n *node, source config.Source) string {
-	server := "CONTROLLER:9093"
+	const placeholder = "CONTROLLER:9093"
+	address := placeholder
 	if len(n.Voters) > 0 {
-		server = config.AddressOrPlaceholder(n.Voters[0].HostPort.String(), server)
+		address = config.AddressOrPlaceholder(n.Voters[0].HostPort.String(), placeholder)
 	} else if len(n.BootstrapServers) > 0 {
-		server = config.AddressOrPlaceholder(n.BootstrapServers[0], server)
+		address = config.AddressOrPlaceholder(n.BootstrapServers[0], placeholder)
 	}
-	if n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())] != "PLAINTEXT" {
-		server += " --command-config client.properties"
+
+	connection := "--bootstrap-controller " + address
+	protocol := n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())]
+	if protocol != "PLAINTEXT" {
+		connection += " --command-config client.properties"
 	}
-	return alterBrokerConfigs("--bootstrap-controller "+server, n.NodeID, source)
+	return alterBrokerConfigs(connection, n.NodeID, source)
 }
 
 // alterThroughBroker returns the start of a command that changes the dynamic configs of a
@@ -290,10 +311,12 @@ func isTopicDefault(version release.Release, key string) bool {
 
 // topicDefaultsFirst orders keys so that a shortened list keeps the most important ones.
 func topicDefaultsFirst(version release.Release, a, b string) int {
-	switch isFirst := isTopicDefault(version, a); {
-	case isFirst == isTopicDefault(version, b):
+	aIsDefault := isTopicDefault(version, a)
+	bIsDefault := isTopicDefault(version, b)
+	switch {
+	case aIsDefault == bIsDefault:
 		return strings.Compare(a, b)
-	case isFirst:
+	case aIsDefault:
 		return -1
 	default:
 		return 1

@@ -31,13 +31,16 @@ func init() {
 // voters have elected a leader. This is a race, which the new controller lost in 4 of 5
 // recorded starts on 3.9.2 and 4.3.1. New brokers were not affected.
 func checkEarlyObserver(p *pass, n *node) {
-	if !n.IsController() || n.hasMetadataRecords() || len(n.voterIDs()) > 0 {
+	isNewController := n.IsController() && !n.hasMetadataRecords()
+	if !isNewController || len(n.voterIDs()) > 0 {
 		return
 	}
 
 	for _, other := range p.nodes {
 		state := other.log.QuorumState
-		if !other.isVoter() || !other.hasDynamicQuorum() || state == nil || state.LeaderID < 0 {
+		isDynamicVoter := other.isVoter() && other.hasDynamicQuorum()
+		remembersLeader := state != nil && state.LeaderID >= 0
+		if !isDynamicVoter || !remembersLeader {
 			continue
 		}
 		// A sole voter elects itself before it answers any request.

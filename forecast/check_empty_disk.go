@@ -71,10 +71,11 @@ func checkEmptyDisk(p *pass, n *node) {
 
 	hasDeadline := !intent.FirstDeploymentUntil.IsZero()
 	clusterWasSeen := cause == collect.NoLeader || cause == collect.NoAnswer
-	mustWait := p.cluster.IsDeployed() ||
-		formatsEmptyDisk && cause != collect.Unreachable ||
-		// Before the deadline, a formatted node must be able to restart in a new cluster.
-		!hasDeadline && clusterWasSeen
+	mayFormatInExistingCluster := formatsEmptyDisk && cause != collect.Unreachable
+
+	// Before the deadline, a formatted node must be able to restart in a new cluster.
+	mayJoinExistingCluster := !hasDeadline && clusterWasSeen
+	mustWait := p.cluster.IsDeployed() || mayFormatInExistingCluster || mayJoinExistingCluster
 
 	subject := "whether " + n.Title() + " is missing topic records"
 	switch {

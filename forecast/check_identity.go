@@ -77,7 +77,8 @@ func checkDirectoryOwners(p *pass, n *node) {
 				file, n.facts.ClusterID(), meta.ClusterID))
 		}
 
-		if meta.NodeID != nil && n.NodeID >= 0 && *meta.NodeID != n.NodeID {
+		areBothIDsKnown := meta.NodeID != nil && n.NodeID >= 0
+		if areBothIDsKnown && *meta.NodeID != n.NodeID {
 			f := validate.MetaNodeIDDiffers.Finding(place,
 				"the log directory belongs to node %d, but %s has node.id=%d",
 				*meta.NodeID, n.File, n.NodeID)

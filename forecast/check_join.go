@@ -32,7 +32,8 @@ func checkJoin(p *pass, n *node) {
 	leader := p.election.leader
 
 	// The leader connects to itself only for its broker role.
-	if p.metadata == nil || n == leader && !n.IsBroker() {
+	isDedicatedLeader := n == leader && !n.IsBroker()
+	if p.metadata == nil || isDedicatedLeader {
 		return
 	}
 

@@ -69,7 +69,8 @@ func checkLimits(p *pass) {
 			}
 			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
 			assess(stored, assessLimit(stored))
-			if hasOlderBroker && key == impact.MinISR && resource.Type == image.TopicConfig {
+			isTopicMinISR := key == impact.MinISR && resource.Type == image.TopicConfig
+			if hasOlderBroker && isTopicMinISR {
 				assess(stored, assessMinISR(stored, metadata.Topics.ByName(resource.Name)))
 			}
 		}

@@ -79,7 +79,8 @@ func (p *pass) attributeLint(f finding.Finding) finding.Finding {
 
 // suggestedValue returns a value that fixes a finding about a dynamic config, or "".
 func suggestedValue(n *node, f finding.Finding) string {
-	if f.Edit != nil && f.Edit.Kind == finding.SetValue && f.Edit.Key == f.Key {
+	setsValue := f.Edit != nil && f.Edit.Kind == finding.SetValue
+	if setsValue && f.Edit.Key == f.Key {
 		return f.Edit.Text
 	}
 	if definition := config.Definition(n.version, f.Key); definition != nil && definition.Type == release.TypeBoolean {

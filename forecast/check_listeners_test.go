@@ -51,8 +51,12 @@ log.dirs=/d
 			if len(report.Findings) != 1 {
 				t.Fatalf("findings = %+v, want exactly one", report.Findings)
 			}
-			if got := report.Findings[0]; got.Rule != "cannot-listen" || got.Severity != test.want {
-				t.Errorf("finding = %+v, want rule cannot-listen with severity %v", got, test.want)
+			got := report.Findings[0]
+			if want := "cannot-listen"; got.Rule != want {
+				t.Errorf("rule = %s, want %s", got.Rule, want)
+			}
+			if got.Severity != test.want {
+				t.Errorf("severity = %v, want %v", got.Severity, test.want)
 			}
 		})
 	}

@@ -31,7 +31,8 @@ func init() {
 // has a metadata log. It follows kafka.server.KafkaRaftServer.initializeLogDirs.
 func checkMetadataLocation(p *pass, n *node) {
 	for _, dir := range n.facts.Directories {
-		if !dir.HasMetadataLog || dir.Path == n.MetadataLogDir || dir.Meta.Value.State != collect.Formatted {
+		hasMisplacedLog := dir.HasMetadataLog && dir.Path != n.MetadataLogDir
+		if !hasMisplacedLog || dir.Meta.Value.State != collect.Formatted {
 			continue
 		}
 		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),

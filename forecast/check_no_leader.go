@@ -74,7 +74,8 @@ func checkLeaderExists(p *pass) {
 // isWholeQuorum reports whether a node is a controller without voters that has no other
 // controller to turn to, so that nodes that are not known here cannot provide a leader.
 func (p *pass) isWholeQuorum(n *node) bool {
-	if !n.IsController() || n.exits() || !n.facts.MetadataLog.Known() || len(n.voterIDs()) > 0 {
+	isStartingController := n.IsController() && !n.exits()
+	if !isStartingController || !n.facts.MetadataLog.Known() || len(n.voterIDs()) > 0 {
 		return false
 	}
 	if state := n.log.QuorumState; state != nil && slices.Equal(state.Voters, []int32{n.NodeID}) {
@@ -143,7 +144,8 @@ func reportMissingDisks(p *pass) bool {
 	voters := reference.voterIDs()
 	var missing []int32
 	for _, n := range p.nodes {
-		if n.isUnformatted && !n.metadataDirectory().HasMetadataLog && slices.Contains(voters, n.NodeID) {
+		hasEmptyDisk := n.isUnformatted && !n.metadataDirectory().HasMetadataLog
+		if hasEmptyDisk && slices.Contains(voters, n.NodeID) {
 			missing = append(missing, n.NodeID)
 		}
 	}

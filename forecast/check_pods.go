@@ -268,7 +268,8 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 	var lost []int32
 	var names []string
 	for _, pod := range cluster.Pods {
-		if pod.HasEmptyVolume && pod.NodeID != nil && slices.Contains(voters, *pod.NodeID) {
+		isVoter := pod.NodeID != nil && slices.Contains(voters, *pod.NodeID)
+		if pod.HasEmptyVolume && isVoter {
 			lost = append(lost, *pod.NodeID)
 			names = append(names, pod.Name)
 		}

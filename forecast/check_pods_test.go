@@ -17,7 +17,7 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		Container:   "ensure",
 		IsInit:      true,
 		RunsEnsure:  true,
-		ExitCode:    2,
+		ExitCode:    2, // ensure refuses; it exits with 1 while it waits
 		ClaimMounts: []string{"/data"},
 	}
 	kafka := collect.Pod{Container: "kafka", ExitCode: 1}
@@ -91,8 +91,11 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 			pod.SetLog(test.log, nil)
 
 			findings, _ := checkPods([]*collect.Pod{&pod, {Name: "kafka-1", State: collect.PodReady}})
-			if len(findings) != 1 || !strings.Contains(findings[0].String()+findings[0].Why, test.want) {
-				t.Errorf("checkPods() = %v, want one finding with %q", findings, test.want)
+			if len(findings) != 1 {
+				t.Fatalf("checkPods() = %v, want 1 finding", findings)
+			}
+			if got := findings[0].String() + findings[0].Why; !strings.Contains(got, test.want) {
+				t.Errorf("finding = %q, want it to contain %q", got, test.want)
 			}
 		})
 	}

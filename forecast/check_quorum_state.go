@@ -33,13 +33,16 @@ func init() {
 func checkQuorumState(p *pass, n *node) {
 	for _, other := range p.nodes {
 		theirs := other.log.QuorumState
-		if other == n || !other.isVoter() || theirs == nil || theirs.LeaderID < 0 {
+		isOtherVoter := other != n && other.isVoter()
+		remembersLeader := theirs != nil && theirs.LeaderID >= 0
+		if !isOtherVoter || !remembersLeader {
 			continue
 		}
 
 		// The former leader is affected even if a new disk has cost it its vote.
 		wasLeader := n.IsController() && theirs.LeaderID == n.NodeID
-		if !n.isVoterFor(other) && !wasLeader || !contradictsLeader(n, theirs) {
+		isAffected := n.isVoterFor(other) || wasLeader
+		if !isAffected || !contradictsLeader(n, theirs) {
 			continue
 		}
 
@@ -65,7 +68,8 @@ func contradictsLeader(n *node, theirs *metalog.Quorum) bool {
 
 	// The node cannot become leader of an epoch by being told that it is.
 	if theirs.LeaderID == n.NodeID {
-		return theirs.LeaderEpoch > own.LeaderEpoch || sameEpoch && own.LeaderID != n.NodeID
+		disagreesOnLeader := sameEpoch && own.LeaderID != n.NodeID
+		return theirs.LeaderEpoch > own.LeaderEpoch || disagreesOnLeader
 	}
 	if !sameEpoch || own.LeaderID < 0 || own.LeaderID == theirs.LeaderID {
 		return false

@@ -189,7 +189,9 @@ func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image)
 	for _, quota := range move.throttles {
 		lowest = min(lowest, max(1, quota.rate))
 	}
-	if move.remaining/lowest <= tolerableSeconds || move.hasGrown && lowest >= crawlingRate {
+	endsSoon := move.remaining/lowest <= tolerableSeconds
+	makesProgress := move.hasGrown && lowest >= crawlingRate
+	if endsSoon || makesProgress {
 		return finding.Finding{}, false
 	}
 

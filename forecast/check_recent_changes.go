@@ -106,7 +106,8 @@ func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) [
 	var relevant []finding.Change
 	for _, change := range changes {
 		isOtherBroker := broker != nil && len(change.Nodes) > 0 && !slices.Contains(change.Nodes, *broker)
-		if !change.summary.Superseded && !change.restoresValue && !isOtherBroker && canCause(change, f) {
+		isInEffect := !change.summary.Superseded && !change.restoresValue
+		if isInEffect && !isOtherBroker && canCause(change, f) {
 			relevant = append(relevant, change.summary)
 		}
 		if len(relevant) == maxChangesPerFinding {
@@ -187,7 +188,8 @@ func (p *pass) suspectFor(broker int32) *suspect {
 		return nil
 	}
 	for _, advertised := range p.cluster.Advertised.Value.Brokers {
-		if advertised.NodeID == broker && advertised.Failure != nil && !p.isReplicatingMetadata(broker) {
+		isUnreachable := advertised.NodeID == broker && advertised.Failure != nil
+		if isUnreachable && !p.isReplicatingMetadata(broker) {
 			return nil
 		}
 	}
@@ -205,7 +207,8 @@ func findSuspect(broker int32, changes []recentChange, degradations []timeline.C
 		for _, change := range changes {
 			delay := timeBetween(change.Time, degradation.Time)
 			precedes := change.Offset < degradation.Offset && delay <= maxSymptomDelay
-			if !precedes || change.summary.Superseded || change.restoresValue || !canBreakBrokers(change) {
+			isUndone := change.summary.Superseded || change.restoresValue
+			if !precedes || isUndone || !canBreakBrokers(change) {
 				continue
 			}
 
@@ -236,7 +239,8 @@ func canBreakBrokers(change recentChange) bool {
 	edit := change.Edit
 	switch change.Kind {
 	case timeline.ACLAdded, timeline.ACLRemoved:
-		if edit.ACL == nil || edit.ACL.ResourceType != "CLUSTER" || change.summary.Risk == "" {
+		isClusterACL := edit.ACL != nil && edit.ACL.ResourceType == "CLUSTER"
+		if !isClusterACL || change.summary.Risk == "" {
 			return false
 		}
 		isFirstACL := change.Kind == timeline.ACLAdded && edit.ACL.Permission == "ALLOW"

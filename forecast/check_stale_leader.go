@@ -88,7 +88,8 @@ func topicsNeverSeen(controller, other *node) []string {
 // unsafeElection returns a finding if starting all voters could elect a leader that lacks
 // committed records. It returns nil if starting them is safe, or if comparison is nil.
 func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
-	if comparison == nil || !comparison.Diverged && !comparison.HasIncompleteVoter {
+	hasConflict := comparison != nil && (comparison.Diverged || comparison.HasIncompleteVoter)
+	if !hasConflict {
 		return nil
 	}
 

@@ -17,22 +17,28 @@ func init() {
 	})
 }
 
-// checkTopicConfigs reports one finding for all brokers. Each broker validates the configs of
-// every topic in the cluster when it starts its log manager.
+// checkTopicConfigs finds topic configs that the Kafka version rejects. Each broker validates
+// the configs of every topic in the cluster when it starts its log manager, so one finding
+// covers all brokers.
+//
+// Brokers that are about to start are predicted to exit. If there are none, preflight still
+// reports the finding, but no node's outcome changes.
 func checkTopicConfigs(p *pass) {
 	if p.metadata == nil {
 		return
 	}
 
-	// Running brokers prove that the current version accepts the configs. Only preflight
-	// asks about another version.
 	var starting []*node
 	for _, n := range p.nodes {
 		if n.IsBroker() && n.outcome == Starts {
 			starting = append(starting, n)
 		}
 	}
-	if len(starting) == 0 && (p.command != Preflight || len(p.allNodes) == 0) {
+
+	// Running brokers prove that the current version accepts the configs. Only preflight
+	// asks about another version.
+	mayTargetOtherVersion := p.command == Preflight && len(p.allNodes) > 0
+	if len(starting) == 0 && !mayTargetOtherVersion {
 		return
 	}
 
@@ -41,15 +47,20 @@ func checkTopicConfigs(p *pass) {
 	if f == nil {
 		return
 	}
-	if p.metadataSource == fromOwnCopy && p.assumption == "" {
-		p.assumption = ownCopyIsCurrent
+
+	// The config may have been corrected since the node's own copy was written. Under this
+	// assumption, the finding is only a warning, and no broker is predicted to exit.
+	if p.metadataSource == fromOwnCopy {
+		p.assume(ownCopyIsCurrent)
 	}
 
 	if len(starting) == 0 {
+		// The finding concerns the whole cluster, so any node's file can serve as its place.
 		f.Place = finding.Place{File: p.allNodes[0].File}
 		p.report(*f)
 		return
 	}
+
 	f.Place = finding.Place{File: starting[0].File}
 	for _, n := range starting {
 		p.exit(n, *f, kafkaMessage)

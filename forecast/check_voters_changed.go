@@ -67,7 +67,8 @@ func checkStaticVoters(p *pass, n *node) {
 
 	// A sole voter elects itself before it tells anyone about the former leader.
 	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
-	if !isSoleVoter && state.LeaderID >= 0 && !slices.Contains(configured, state.LeaderID) {
+	wasLeaderRemoved := state.LeaderID >= 0 && !slices.Contains(configured, state.LeaderID)
+	if !isSoleVoter && wasLeaderRemoved {
 		f.Severity = finding.Error
 		f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the "+
 			"leader. Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".",

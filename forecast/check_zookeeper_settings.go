@@ -31,7 +31,8 @@ func checkZooKeeperAuthorizer(p *pass, n *node) {
 	const key = "authorizer.class.name"
 	class, _ := n.Text(key)
 	name, needsZooKeeper := validate.ZooKeeperAuthorizerName(class)
-	if !needsZooKeeper || !n.IsBroker() && !n.IsController() {
+	hasKRaftRole := n.IsBroker() || n.IsController()
+	if !needsZooKeeper || !hasKRaftRole {
 		return
 	}
 
@@ -57,7 +58,8 @@ func checkMigrationFlag(p *pass, n *node) {
 	const neverMigrated = 0 // ZkMigrationState.NONE
 
 	state := n.log.State.Migration
-	if !n.IsController() || !n.Bool(key) || state == nil || *state != neverMigrated {
+	wasNeverMigrated := state != nil && *state == neverMigrated
+	if !n.IsController() || !n.Bool(key) || !wasNeverMigrated {
 		return
 	}
 

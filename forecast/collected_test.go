@@ -9,6 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// Brokers on different machines may use the same path. Their full disks must be grouped in
+// one finding, without losing either broker.
 func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 	cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
 	for _, id := range []int32{4, 5} {
@@ -16,7 +18,7 @@ func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 			Path:         "/data",
 			Meta:         collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &id}),
 			UsedByBroker: true,
-			TotalBytes:   1 << 40,
+			TotalBytes:   1 << 40, // no bytes are free
 		}
 		node := collect.NodeOfDirectories([]*collect.Directory{dir}, release.Newest(), nil)
 		node.Running = true
@@ -25,11 +27,19 @@ func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 
 	cluster.Combined = true
 	report := Diagnose([]*collect.Cluster{cluster})
-	if f := report.Findings; len(f) != 1 || f[0].Rule != DiskFull.Slug || len(f[0].Related) != 1 {
-		t.Errorf("got %+v, want a finding about one full disk, with the other broker's disk related to it", f)
+	if len(report.Findings) != 1 {
+		t.Fatalf("Diagnose() found %+v, want 1 finding", report.Findings)
 	}
+	got := report.Findings[0]
+	if got.Rule != DiskFull.Slug {
+		t.Errorf("Rule = %s, want %s", got.Rule, DiskFull.Slug)
+	}
+	if len(got.Related) != 1 {
+		t.Errorf("Related = %+v, want 1 finding about the other broker's disk", got.Related)
+	}
+
 	isBroker5 := func(skipped finding.Skipped) bool { return skipped.What == "the replicas of broker 5" }
 	if !slices.ContainsFunc(report.NotChecked, isBroker5) {
-		t.Errorf("got %+v, want the replicas of broker 5 to be listed as not checked", report.NotChecked)
+		t.Errorf("NotChecked = %+v, want it to list the replicas of broker 5", report.NotChecked)
 	}
 }

@@ -128,7 +128,8 @@ const maxSCRAMIterations = 1 << 17
 // isWrongPassword reports whether a password certainly does not match a SCRAM credential.
 func isWrongPassword(credential *image.Credential, mechanism scram.Mechanism, password string) bool {
 	mayNeedNormalization := strings.ContainsFunc(password, func(r rune) bool { return r > '~' })
-	if credential.Iterations < 1 || credential.Iterations > maxSCRAMIterations || mayNeedNormalization {
+	hasUnusableIterations := credential.Iterations < 1 || credential.Iterations > maxSCRAMIterations
+	if hasUnusableIterations || mayNeedNormalization {
 		return false
 	}
 	salted, err := mechanism.Salted(password, credential.Salt, int(credential.Iterations))

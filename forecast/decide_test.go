@@ -59,8 +59,8 @@ func TestDecideStart(t *testing.T) {
 		policy   Policy
 		change   change
 		want     Action
-		warnings int
-		tokens   int
+		warnings int // expected number of warnings
+		tokens   int // expected number of override tokens that are offered
 	}{
 		{name: "healthy", want: Start},
 		{name: "empty disk", change: planned, want: Format},
@@ -123,9 +123,14 @@ func TestDecideStart(t *testing.T) {
 			got := DecideStart(cluster, &test.report, test.policy)
 			description := describeDecision(got)
 			tokens := strings.Count(description, "--allow")
-			if got.Action != test.want || len(got.Warnings) != test.warnings || tokens != test.tokens {
-				t.Errorf("got %swant %s with %d warnings and %d tokens",
-					description, test.want, test.warnings, test.tokens)
+			if got.Action != test.want {
+				t.Errorf("Action = %s, want %s; decision:\n%s", got.Action, test.want, description)
+			}
+			if len(got.Warnings) != test.warnings {
+				t.Errorf("got %d warnings, want %d; decision:\n%s", len(got.Warnings), test.warnings, description)
+			}
+			if tokens != test.tokens {
+				t.Errorf("got %d override tokens, want %d; decision:\n%s", tokens, test.tokens, description)
 			}
 		})
 	}
@@ -208,8 +213,11 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 					got.warnings++
 				}
 			}
-			if got != test.want || !laterCheckRan {
-				t.Errorf("got %+v (later check ran: %t), want %+v", got, laterCheckRan, test.want)
+			if got != test.want {
+				t.Errorf("runChecks() = %+v, want %+v", got, test.want)
+			}
+			if !laterCheckRan {
+				t.Error("the later check did not run, or inherited the assumption")
 			}
 		})
 	}
@@ -241,7 +249,7 @@ func FuzzRunOnJSON(f *testing.F) {
 			}
 		}
 		if _, err := json.Marshal(&cluster); err != nil {
-			t.Error(err)
+			t.Errorf("cannot encode the decoded facts again: %v", err)
 		}
 	})
 }

@@ -31,7 +31,7 @@ func TestReportsSurviveJSON(t *testing.T) {
 				got := forecast.Run(&decoded, command)
 				want := forecast.Run(original, command)
 				if !reflect.DeepEqual(got, want) {
-					t.Errorf("after a round trip, the report is\n%+v\nwant\n%+v", got, want)
+					t.Errorf("Run(%v) after a round trip =\n%+v\nwant\n%+v", command, got, want)
 				}
 			}
 		})

@@ -80,6 +80,14 @@ func newPass(cluster *collect.Cluster) *pass {
 	return p
 }
 
+// assume makes the current check's remaining findings rest on an assumption, which
+// downgrades errors to warnings. An earlier assumption takes precedence.
+func (p *pass) assume(assumption string) {
+	if p.assumption == "" {
+		p.assumption = assumption
+	}
+}
+
 // report records a finding that does not affect whether a node starts.
 func (p *pass) report(f finding.Finding) {
 	if p.assumption != "" {

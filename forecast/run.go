@@ -33,7 +33,8 @@ func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass 
 		}
 
 		concernsElection := c.stage >= stageQuorumState && c.stage <= stageElected
-		if !c.runsIn(command) || concernsElection && cluster.LiveMetadata.Known() {
+		isElectionOver := concernsElection && cluster.LiveMetadata.Known()
+		if !c.runsIn(command) || isElectionOver {
 			continue
 		}
 		if c.cluster != nil {
@@ -172,7 +173,8 @@ func (p *pass) buildReport() *Report {
 		outcome := n.outcome
 		const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
 		certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
-		if outcome == Starts && certainty == collect.Unknown && reason.Cause != collect.NotCollected {
+		failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
+		if outcome == Starts && failedToCollect {
 			outcome = OutcomeUnknown
 		}
 		report.Nodes = append(report.Nodes, NodeOutcome{

@@ -109,7 +109,7 @@ func toKey(name string) string { return strings.TrimPrefix(path.Clean(name), "/"
 
 func (m memoryDisk) Writable(string) error                 { return nil }
 func (m memoryDisk) Stat(name string) (fs.FileInfo, error) { return m.files.Stat(toKey(name)) }
-func (m memoryDisk) ReadFile(name string) ([]byte, error) { return m.files.ReadFile(toKey(name)) }
+func (m memoryDisk) ReadFile(name string) ([]byte, error)  { return m.files.ReadFile(toKey(name)) }
 
 func (m memoryDisk) ReadDir(name string) ([]fs.DirEntry, error) { return m.files.ReadDir(toKey(name)) }
 func (m memoryDisk) Open(name string) (io.ReadCloser, error)    { return m.files.Open(toKey(name)) }

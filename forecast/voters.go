@@ -85,7 +85,8 @@ func (n *node) controllerAddresses() []config.Voter {
 
 // mayListenAt reports whether the node is a controller that an address may lead to.
 func (n *node) mayListenAt(address config.Voter) bool {
-	if !n.IsController() || address.ID != anyVoterID && address.ID != n.NodeID {
+	isForOtherNode := address.ID != anyVoterID && address.ID != n.NodeID
+	if !n.IsController() || isForOtherNode {
 		return false
 	}
 	endpoints := slices.Concat(n.Listeners, n.AdvertisedControllerListeners)

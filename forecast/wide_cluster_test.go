@@ -1,6 +1,7 @@
 package forecast_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"testing"
 
@@ -20,12 +21,20 @@ func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
 	for id := range brokers {
 		state.Brokers[id] = &image.Broker{ID: id}
 	}
+
+	logDir := metadata.UUID{1}
 	for i := range topics {
 		name := fmt.Sprint("topic", i)
 		replicas := []int32{i % brokers, (i + 1) % brokers, (i + 2) % brokers}
-		state.Topics.Put(metadata.UUID{14: byte(i >> 8), 15: byte(i)}, name, []image.Partition{{
-			Leader: replicas[0], Replicas: replicas, ISR: replicas[:2], Directories: []metadata.UUID{{1}, {1}, {1}},
-		}})
+		partition := image.Partition{
+			Leader:      replicas[0],
+			Replicas:    replicas,
+			ISR:         replicas[:2], // the third replica is out of sync
+			Directories: []metadata.UUID{logDir, logDir, logDir},
+		}
+		var topicID metadata.UUID
+		binary.BigEndian.PutUint32(topicID[12:], uint32(i))
+		state.Topics.Put(topicID, name, []image.Partition{partition})
 		state.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{impact.MinISR: "2"}
 	}
 

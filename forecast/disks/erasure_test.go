@@ -1,6 +1,7 @@
 package disks_test
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -66,8 +67,9 @@ func TestFailedDisk(t *testing.T) {
 	state := imageWithFailedDisk()
 
 	t.Run("BrokersWithFailedDisk", func(t *testing.T) {
-		if got := disks.BrokersWithFailedDisk(state); len(got) != 1 || !got[11] {
-			t.Errorf("got %v, want only broker 11", got)
+		want := map[int32]bool{11: true}
+		if got := disks.BrokersWithFailedDisk(state); !maps.Equal(got, want) {
+			t.Errorf("BrokersWithFailedDisk() = %v, want %v", got, want)
 		}
 	})
 
@@ -95,8 +97,20 @@ func TestFailedDisk(t *testing.T) {
 	t.Run("impact", func(t *testing.T) {
 		cluster := &impact.Cluster{State: state}
 		got := cluster.AffectedPartitions()
-		if got[0].Partition != 0 || got[0].Effect != impact.Offline || got[1].Effect == impact.Offline {
-			t.Errorf("got %+v, want only partition 0 to be offline", got)
+		if len(got) != 2 {
+			t.Fatalf("AffectedPartitions() = %+v, want 2 partitions", got)
+		}
+
+		worst := got[0]
+		other := got[1]
+		if worst.Partition != 0 {
+			t.Errorf("the worst partition is %d, want 0", worst.Partition)
+		}
+		if worst.Effect != impact.Offline {
+			t.Errorf("partition %d has the effect %v, want %v", worst.Partition, worst.Effect, impact.Offline)
+		}
+		if other.Effect == impact.Offline {
+			t.Errorf("partition %d is offline, want it to have a leader", other.Partition)
 		}
 	})
 }

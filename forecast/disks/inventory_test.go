@@ -16,25 +16,31 @@ import (
 // recovery keeps the old metadata log under a name that looks like that of a stray replica.
 func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 	const meta = "version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n"
+	const logBytes = 100
+	const indexBytes = 8
 	root := t.TempDir()
 	err := os.CopyFS(root, fstest.MapFS{
 		"meta.properties":                         {Data: []byte(meta)},
 		"__cluster_metadata-0.b60ebbf9-stray/log": {},
-		"orders-0.b60ebbf9-stray/0.log":           {Data: make([]byte, 100)},
-		"orders-0.b60ebbf9-stray/0.index":         {Data: make([]byte, 8)},
+		"orders-0.b60ebbf9-stray/0.log":           {Data: make([]byte, logBytes)},
+		"orders-0.b60ebbf9-stray/0.index":         {Data: make([]byte, indexBytes)},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	inventory, err := disks.TakeInventory(collect.ReadDirectory(fsx.OS{}, root, true), image.New())
-	want := []disks.Orphan{{Name: "orders-0.b60ebbf9-stray", Kind: "stray", Bytes: 108}}
-	if err != nil || !slices.Equal(inventory.Orphans, want) {
-		t.Errorf("TakeInventory() = %+v, %v; want orphans %+v", inventory, err, want)
+	if err != nil {
+		t.Fatalf("TakeInventory() failed: %v", err)
+	}
+	want := []disks.Orphan{{Name: "orders-0.b60ebbf9-stray", Kind: "stray", Bytes: logBytes + indexBytes}}
+	if !slices.Equal(inventory.Orphans, want) {
+		t.Errorf("Orphans = %+v, want %+v", inventory.Orphans, want)
 	}
 }
 
-func TestRankReplicas(t *testing.T) {
+// Replicas are ranked by leader epoch, then by end offset. Unreadable replicas are omitted.
+func TestRankReplicasPutsMostCompleteFirst(t *testing.T) {
 	directory := func(broker int32, replica collect.Replica, badFiles ...collect.BadFile) *collect.Directory {
 		replica.Name = "t-0"
 		return &collect.Directory{
@@ -56,8 +62,8 @@ func TestRankReplicas(t *testing.T) {
 	want := []disks.ReplicaEnd{
 		{Broker: 4, LeaderEpoch: 3, EndOffset: 10},
 		{Broker: 3, LeaderEpoch: 2, EndOffset: 40},
-		{Broker: 2, LeaderEpoch: 2, EndOffset: 30},
-		{Broker: 1, LeaderEpoch: -1},
+		{Broker: 2, LeaderEpoch: 2, EndOffset: 30}, // without the trailing gap
+		{Broker: 1, LeaderEpoch: -1},               // no batch, so no epoch
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("RankReplicas() = %v, want %v", got, want)

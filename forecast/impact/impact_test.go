@@ -196,26 +196,35 @@ func TestConfigureKeepsEarlierValues(t *testing.T) {
 		cluster.Configure(config.Check([]byte(properties), config.Options{Release: release.Newest()}).Node)
 	}
 
-	if got := cluster.AffectedPartitions(); len(got) != 1 || got[0].Effect != impact.RefusesWrites {
-		t.Errorf("affected partitions = %+v, want one that refuses writes", got)
+	got := cluster.AffectedPartitions()
+	if len(got) != 1 {
+		t.Fatalf("AffectedPartitions() = %+v, want 1 partition", got)
+	}
+	if got[0].Effect != impact.RefusesWrites {
+		t.Errorf("Effect = %v, want %v", got[0].Effect, impact.RefusesWrites)
 	}
 }
 
 func TestQuorumMajority(t *testing.T) {
 	tests := []struct {
+		name         string
 		down         []int32
 		wantMajority bool
 	}{
-		{down: []int32{3}, wantMajority: true},
-		{down: []int32{2, 3}, wantMajority: false},
+		{name: "one of three voters down", down: []int32{3}, wantMajority: true},
+		{name: "two of three voters down", down: []int32{2, 3}, wantMajority: false},
 	}
 
 	for _, test := range tests {
-		report := newInSyncCluster(11).PredictOutage(test.down)
-		if report.Quorum.Majority != test.wantMajority || report.Loss() == test.wantMajority {
-			t.Errorf("voters %v down: majority = %t and loss = %t, want %t and %t",
-				test.down, report.Quorum.Majority, report.Loss(), test.wantMajority, !test.wantMajority)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			report := newInSyncCluster(11).PredictOutage(test.down)
+			if report.Quorum.Majority != test.wantMajority {
+				t.Errorf("Majority = %t, want %t", report.Quorum.Majority, test.wantMajority)
+			}
+			if wantLoss := !test.wantMajority; report.Loss() != wantLoss {
+				t.Errorf("Loss() = %t, want %t", report.Loss(), wantLoss)
+			}
+		})
 	}
 }
 
@@ -237,14 +246,18 @@ func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
 
 func TestRollingRestartsOnlyReplicaLast(t *testing.T) {
 	steps := newInSyncCluster(11).Rolling()
-	if last := steps[len(steps)-1]; last.Node != 11 || !last.Report.Loss() {
-		t.Errorf("last step = %+v, want node 11 with a loss", last)
+	last := steps[len(steps)-1]
+	if last.Node != 11 {
+		t.Errorf("the last step restarts node %d, want 11", last.Node)
+	}
+	if !last.Report.Loss() {
+		t.Errorf("the last step has the report %+v, want a loss", last.Report)
 	}
 }
 
 // No node may stop while a replica or a voter is missing. Otherwise, the restart with the
 // smallest loss comes first.
-func TestNext(t *testing.T) {
+func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 	const allRestarted = "all nodes have restarted"
 
 	inSync := newInSyncCluster(11, 12)
@@ -337,26 +350,37 @@ func TestNext(t *testing.T) {
 // The brokers of a rack restart together, unless that takes a partition offline.
 func TestParallelGroupsBrokersByRack(t *testing.T) {
 	tests := []struct {
+		name  string
 		racks []string // of brokers 11, 12 and 13
 		want  [][]int32
 	}{
-		{racks: []string{"a", "b", "b"}, want: [][]int32{{1}, {2}, {3}, {11}, {12, 13}}},
-		{racks: []string{"a", "a", "b"}, want: [][]int32{{1}, {2}, {3}, {13}, {11}, {12}}},
+		{
+			name:  "replicas in different racks",
+			racks: []string{"a", "b", "b"},
+			want:  [][]int32{{1}, {2}, {3}, {11}, {12, 13}},
+		},
+		{
+			name:  "both replicas in one rack",
+			racks: []string{"a", "a", "b"},
+			want:  [][]int32{{1}, {2}, {3}, {13}, {11}, {12}},
+		},
 	}
 
 	for _, test := range tests {
-		cluster := newInSyncCluster(11, 12)
-		for i, rack := range test.racks {
-			cluster.State.Brokers[int32(11+i)].Rack = metadata.Str(rack)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			cluster := newInSyncCluster(11, 12)
+			for i, rack := range test.racks {
+				cluster.State.Brokers[int32(11+i)].Rack = metadata.Str(rack)
+			}
 
-		var got [][]int32
-		for _, step := range cluster.Parallel() {
-			got = append(got, step.Nodes)
-		}
-		if !reflect.DeepEqual(got, test.want) {
-			t.Errorf("racks %v: steps = %v, want %v", test.racks, got, test.want)
-		}
+			var got [][]int32
+			for _, step := range cluster.Parallel() {
+				got = append(got, step.Nodes)
+			}
+			if !reflect.DeepEqual(got, test.want) {
+				t.Errorf("racks %v: steps = %v, want %v", test.racks, got, test.want)
+			}
+		})
 	}
 }
 
@@ -366,8 +390,10 @@ func TestRestartedDetectsNewRegistrations(t *testing.T) {
 	after.Brokers[12].Incarnation = metadata.UUID{1}
 	after.Controllers[1] = &image.Controller{ID: 1}
 
-	if got := impact.Restarted(before, after); got[11] || !got[12] || !got[1] {
-		t.Errorf("Restarted() = %v, want nodes 1 and 12 but not 11", got)
+	got := impact.Restarted(before, after)
+	want := map[int32]bool{1: true, 11: false, 12: true, 13: false}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("Restarted() = %v, want %v", got, want)
 	}
 }
 

@@ -160,6 +160,7 @@ type predictions struct {
 	outlook *outlook
 }
 
+// predictions returns an empty cache for the cluster.
 func (c *Cluster) predictions() *predictions {
 	return &predictions{cluster: c, byName: map[string]*Report{}}
 }

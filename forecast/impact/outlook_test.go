@@ -138,21 +138,29 @@ func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
 	const brokers = 100
 	const partitions = 3000
-	for _, test := range []struct {
+	tests := []struct {
 		name       string
 		isDegraded bool
 		plan       func(*Cluster)
-		limit      int // evaluations per partition
+		limit      int // evaluations per partition; far below the number of brokers
 	}{
 		{name: "Rolling", isDegraded: true, plan: func(c *Cluster) { c.Rolling() }, limit: 9},
 		{name: "Next", plan: func(c *Cluster) { c.Next(nil, false) }, limit: 4},
 		{name: "Parallel", plan: func(c *Cluster) { c.Parallel() }, limit: 4},
-	} {
-		cluster := wideCluster(brokers, partitions, test.isDegraded)
-		test.plan(cluster)
-		if got := *cluster.evaluations; got < partitions || got > test.limit*partitions {
-			t.Errorf("%s with %d brokers and %d partitions: %d evaluations, want 1 to %d per partition",
-				test.name, brokers, partitions, got, test.limit)
-		}
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			cluster := wideCluster(brokers, partitions, test.isDegraded)
+			test.plan(cluster)
+
+			got := *cluster.evaluations
+			if got < partitions {
+				t.Errorf("%d evaluations for %d partitions, want at least 1 per partition", got, partitions)
+			}
+			if got > test.limit*partitions {
+				t.Errorf("%d evaluations for %d partitions, want at most %d per partition", got, partitions, test.limit)
+			}
+		})
 	}
 }

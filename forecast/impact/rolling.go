@@ -140,7 +140,11 @@ func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
 // StopOnImpact returns n if its nodes can restart without affecting availability. Otherwise,
 // it returns an answer that has no nodes and explains the impact.
 func (n *Next) StopOnImpact() *Next {
-	if len(n.Nodes) == 0 || (!n.Report.Loss() && n.Report.Quorum != nil) {
+	if len(n.Nodes) == 0 {
+		return n
+	}
+	isQuorumKnown := n.Report.Quorum != nil
+	if isQuorumKnown && !n.Report.Loss() {
 		return n
 	}
 
@@ -187,7 +191,8 @@ func (c *Cluster) safestStep(pending []Step, group grouping, cache *predictions)
 	tried := map[string]bool{}
 	for _, step := range pending {
 		broker := c.State.Brokers[step.Node]
-		isRackStep := group == byRack && broker != nil && broker.Rack.Valid && len(step.Roles) == 1
+		isDedicatedBroker := broker != nil && len(step.Roles) == 1
+		isRackStep := group == byRack && isDedicatedBroker && broker.Rack.Valid
 		name := fmt.Sprintf("node %d (%s)", step.Node, strings.Join(step.Roles, ", "))
 		if isRackStep {
 			name = "the brokers of rack " + broker.Rack.String
@@ -223,7 +228,8 @@ func (c *Cluster) brokersInRack(rack metadata.NullString, nodes []Step) []int32 
 	var ids []int32
 	for _, s := range nodes {
 		broker := c.State.Brokers[s.Node]
-		if broker != nil && broker.Rack == rack && !slices.Contains(c.voters(), s.Node) {
+		isInRack := broker != nil && broker.Rack == rack
+		if isInRack && !slices.Contains(c.voters(), s.Node) {
 			ids = append(ids, s.Node)
 		}
 	}

@@ -12,8 +12,9 @@ import (
 
 // A scenario builds the report for one outage, one partition at a time.
 type scenario struct {
-	*Cluster
-	Report
+	Report // the result so far
+
+	cluster *Cluster
 	brokers map[int32]brokerState // states before the nodes in Down stop
 	assumed map[string]bool       // set of entries for Report.Assumed
 
@@ -58,7 +59,7 @@ func (c *Cluster) newScenario(down ...int32) *scenario {
 // newScenarioWith is like newScenario, but lets many scenarios share the broker states.
 func (c *Cluster) newScenarioWith(brokers map[int32]brokerState, down ...int32) *scenario {
 	return &scenario{
-		Cluster:   c,
+		cluster:   c,
 		Report:    Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
 		brokers:   brokers,
 		assumed:   map[string]bool{},
@@ -103,8 +104,10 @@ func (s *scenario) report() *Report {
 // predict returns the state of a partition during the outage. To avoid an allocation, it
 // leaves InSync empty if the partition is not affected.
 func (s *scenario) predict(topic string, p *image.Partition) Partition {
-	if s.evaluations != nil {
-		*s.evaluations++
+	// Tests set this counter to verify that the work per partition does not grow with the
+	// number of brokers, which is more reliable than measuring time.
+	if s.cluster.evaluations != nil {
+		*s.cluster.evaluations++
 	}
 
 	var buffer [8]int32 // keeps the ISR on the stack for common replication factors
@@ -136,7 +139,7 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 	}
 
 	// A leader that is elected from outside the ISR becomes its only member.
-	if len(inSync) == 0 && result.Leader >= 0 {
+	if len(inSync) == 0 && result.Leader != image.NoLeader {
 		inSync = append(inSync, result.Leader)
 	}
 
@@ -173,7 +176,7 @@ func leaderCandidates(p *image.Partition) []int32 {
 // allowsUncleanElection reports whether the active controller, which applies this config,
 // may elect an out-of-sync replica of the topic.
 func (s *scenario) allowsUncleanElection(topic string) bool {
-	return s.topicConfig(topic, Unclean, "false", s.State.Leader.ID) == "true"
+	return s.topicConfig(topic, Unclean, "false", s.cluster.State.Leader.ID) == "true"
 }
 
 // selectTopic provides the configs of a topic, so that topicConfig need not look them up.
@@ -185,7 +188,7 @@ func (s *scenario) selectTopic(name string, configs map[string]string) {
 // topicConfig returns the effective value of a topic config on the node that applies it.
 func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) string {
 	if topic != s.topic {
-		s.selectTopic(topic, s.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
+		s.selectTopic(topic, s.cluster.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
 	}
 	if value, ok := s.topicConfigs[key]; ok {
 		return value
@@ -201,14 +204,15 @@ func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) stri
 }
 
 // brokerConfig returns the first value of key among the node's dynamic configs, the
-// cluster-wide dynamic configs and s.Defaults. Otherwise, it assumes kafkaDefault.
+// cluster-wide dynamic configs and [Cluster.Defaults]. Otherwise, it assumes kafkaDefault.
 func (s *scenario) brokerConfig(key, kafkaDefault string, node int32) string {
-	for _, name := range []string{strconv.Itoa(int(node)), ""} {
-		if value, ok := s.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
+	const clusterWide = "" // the resource name of the defaults for all brokers
+	for _, name := range []string{strconv.Itoa(int(node)), clusterWide} {
+		if value, ok := s.cluster.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
 			return value
 		}
 	}
-	if value, ok := s.Defaults[key]; ok {
+	if value, ok := s.cluster.Defaults[key]; ok {
 		return value
 	}
 

@@ -17,7 +17,7 @@ func TestStopOnImpact(t *testing.T) {
 		minISR    string
 		voters    []int32
 		restarted map[int32]bool
-		want      string // empty if the restart continues
+		want      string // a part of the sentence; empty if the restart continues
 	}{
 		{name: "no impact", minISR: "2", voters: []int32{1, 2, 3}, restarted: controllersDone},
 		{
@@ -39,16 +39,22 @@ func TestStopOnImpact(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		c := newCluster(newPartition(brokers, brokers), map[string]string{impact.MinISR: test.minISR})
-		c.Voters = test.voters
-		next := c.Next(test.restarted, false).StopOnImpact()
+		t.Run(test.name, func(t *testing.T) {
+			c := newCluster(newPartition(brokers, brokers), map[string]string{impact.MinISR: test.minISR})
+			c.Voters = test.voters
+			next := c.Next(test.restarted, false).StopOnImpact()
 
-		wantStop := test.want != ""
-		hasNodes := len(next.Nodes) > 0
-		if next.IsStopped() != wantStop || hasNodes == wantStop || !strings.Contains(next.Sentence(), test.want) {
-			t.Errorf("%s: got nodes %v and %q; want stop=%t and %q",
-				test.name, next.Nodes, next.Sentence(), wantStop, test.want)
-		}
+			wantStop := test.want != ""
+			if next.IsStopped() != wantStop {
+				t.Errorf("IsStopped() = %t, want %t", next.IsStopped(), wantStop)
+			}
+			if isEmpty := len(next.Nodes) == 0; isEmpty != wantStop {
+				t.Errorf("Nodes = %v, want no nodes: %t", next.Nodes, wantStop)
+			}
+			if got := next.Sentence(); !strings.Contains(got, test.want) {
+				t.Errorf("Sentence() = %q, want it to contain %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -59,7 +65,10 @@ func TestNextNamesReassignment(t *testing.T) {
 	next := newCluster(moving, nil).Next(nil, false).StopOnImpact()
 
 	const want = "do not restart any node yet: a reassignment is still copying 1 partition (orders-0) to broker 13"
-	if got := next.Sentence(); got != want || next.IsStopped() {
-		t.Errorf("got %q, stopped=%t; want %q", got, next.IsStopped(), want)
+	if got := next.Sentence(); got != want {
+		t.Errorf("Sentence() = %q, want %q", got, want)
+	}
+	if next.IsStopped() {
+		t.Error("IsStopped() = true, want false because waiting resolves a reassignment")
 	}
 }
