@@ -12,12 +12,19 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// Positions of bytes in the first entry of an index. Its numbers are big-endian.
+const (
+	indexOffsetByte   = 2 // in the relative offset of an offset index
+	indexPositionByte = 7 // lowest byte of the file position in an offset index
+	timestampByte     = 7 // lowest byte of the timestamp in a time index
+)
+
 // A damageTest makes one change to a valid log and names the problem that it causes.
 type damageTest struct {
 	name     string
 	damage   func(fstest.MapFS)
 	wantFile string
-	wantKind metalog.DamageKind // of the first problem in wantFile; "" accepts any result
+	wantKind metalog.DamageKind // of the first problem in wantFile
 }
 
 // check verifies that only the expected file is damaged, and that each problem has a
@@ -42,7 +49,7 @@ func (test damageTest) check(t *testing.T, report *verify.Report) {
 			}
 		}
 	}
-	if test.wantKind != "" && gotKind != test.wantKind {
+	if gotKind != test.wantKind {
 		t.Errorf("%s: got problem %q, want %q", test.wantFile, gotKind, test.wantKind)
 	}
 }
@@ -59,10 +66,15 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		partitionMetadata  = logDir + "/partition.metadata"
 		metaProperties     = nodeDir + "/meta.properties"
 
+		footerBatchSize      = 75 // in bytes
+		producerStateCRCByte = 3  // position of a byte of the checksum
+
 		staleQuorumState = `{"leaderId":1,"leaderEpoch":0,"votedId":-1,` +
 			`"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
 		reservedDirectory = "version=1\nnode.id=1\ncluster.id=x\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAA\n"
 	)
+
+	// leader-epoch-checkpoint has a version, a count and one "EPOCH OFFSET" line per entry.
 	tests := []damageTest{
 		{
 			name:     "segment deleted",
@@ -78,19 +90,19 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		},
 		{
 			name:     "wrong position in index",
-			damage:   flipBits(index, 7, 1),
+			damage:   flipBits(index, indexPositionByte, 1),
 			wantFile: index,
 			wantKind: "index-entry",
 		},
 		{
 			name:     "wrong offset in index",
-			damage:   flipBits(index, 2, 0x10),
+			damage:   flipBits(index, indexOffsetByte, 0x10),
 			wantFile: index,
 			wantKind: "index-entry",
 		},
 		{
 			name:     "wrong timestamp in time index",
-			damage:   flipBits(timeIndex, 7, 1),
+			damage:   flipBits(timeIndex, timestampByte, 1),
 			wantFile: timeIndex,
 			wantKind: "index-entry",
 		},
@@ -102,13 +114,13 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		},
 		{
 			name:     "snapshot without footer",
-			damage:   truncateBy(newestSnapshot, 75),
+			damage:   truncateBy(newestSnapshot, footerBatchSize),
 			wantFile: newestSnapshot,
 			wantKind: "snapshot-footer",
 		},
 		{
 			name:     "snapshot truncated inside a batch",
-			damage:   truncateBy(newestSnapshot, 100),
+			damage:   truncateBy(newestSnapshot, footerBatchSize+25),
 			wantFile: newestSnapshot,
 			wantKind: "truncated",
 		},
@@ -137,9 +149,11 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 			wantKind: "unreadable",
 		},
 		{
+			// No snapshot covers offset 2112, so it cannot be the log start offset.
 			name:     "epoch at another offset",
-			damage:   overwrite(epochCheckpoint, "0\n1\n1 1500\n"),
+			damage:   overwrite(epochCheckpoint, "0\n1\n1 2112\n"),
 			wantFile: epochCheckpoint,
+			wantKind: "leader-epochs",
 		},
 		{
 			name:     "epoch missing",
@@ -161,7 +175,7 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		},
 		{
 			name:     "corrupt producer state",
-			damage:   flipBits(producerState, 3, 1),
+			damage:   flipBits(producerState, producerStateCRCByte, 1),
 			wantFile: producerState,
 			wantKind: "unreadable",
 		},
@@ -175,6 +189,7 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 			name:     "reserved directory ID",
 			damage:   overwrite(metaProperties, reservedDirectory),
 			wantFile: metaProperties,
+			wantKind: "identity",
 		},
 	}
 
@@ -185,6 +200,17 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 			test.damage(files)
 			test.check(t, verifyDir(t, files, logDir))
 		})
+	}
+}
+
+// Kafka can move the log start offset to any offset that a snapshot covers, and the first
+// entry of leader-epoch-checkpoint moves with it.
+func TestFirstEpochMayStartAtOffsetCoveredBySnapshot(t *testing.T) {
+	files := corpus.Load(t, corpusDir, "snapshots")
+	overwrite(logDir+"/leader-epoch-checkpoint", "0\n1\n1 1500\n")(files)
+
+	if got := problemKinds(verifyDir(t, files, logDir)); len(got) > 0 {
+		t.Errorf("epoch 1 at offset 1500: got problems %v, want none", got)
 	}
 }
 

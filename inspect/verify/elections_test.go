@@ -25,18 +25,20 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 	noOp := &metadata.NoOpRecord{}
 
 	twoSegments := lab.NewNode(1).Append(1, noOp)
-	second := metalog.PartitionDir + "/" + metalog.SegmentName(1)
-	twoSegments.Extra[second] = lab.NewNode(1).StartAt(1).Elect(1, 1, 1).Files()["node1/"+second].Data
+	secondSegment := metalog.PartitionDir + "/" + metalog.SegmentName(1)
+	electedAtOffset1 := lab.NewNode(1).StartAt(1).Elect(1, 1, 1)
+	twoSegments.Extra[secondSegment] = electedAtOffset1.Files()["node1/"+secondSegment].Data
 
-	// A file is read in chunks of 256 KiB.
-	twoChunks := lab.NewNode(1)
-	for twoChunks.Size() < 600<<10 {
-		twoChunks.Append(1, noOp)
+	// A file is read in chunks, and the leader change must not be in the first chunk.
+	const chunkSize = 256 << 10
+	severalChunks := lab.NewNode(1)
+	for severalChunks.Size() < 2*chunkSize+chunkSize/2 {
+		severalChunks.Append(1, noOp)
 	}
-	twoChunks.Elect(1, 1, 1)
+	severalChunks.Elect(1, 1, 1)
 
 	missing := []metalog.DamageKind{"no-leader-change"}
-	for _, test := range []struct {
+	tests := []struct {
 		name string
 		node *lab.Node
 		want []metalog.DamageKind
@@ -58,7 +60,7 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 		},
 		{
 			name: "in a later chunk",
-			node: twoChunks,
+			node: severalChunks,
 			want: nil,
 		},
 		{
@@ -71,7 +73,8 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 			node: lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp),
 			want: missing,
 		},
-	} {
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := problemKinds(verify.Log(test.node.Log(t))); !slices.Equal(got, test.want) {
 				t.Errorf("got problems %v, want %v", got, test.want)

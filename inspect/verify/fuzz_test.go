@@ -39,8 +39,11 @@ func FuzzLog(f *testing.F) {
 
 		for _, file := range verifyDir(t, files, dir).Files {
 			for _, p := range file.Problems {
-				if p.Message == "" || p.Kind == "" {
-					t.Errorf("%s: got problem %+v, want a kind and a message", file.Path, p)
+				if p.Kind == "" {
+					t.Errorf("%s: problem %+v has no kind", file.Path, p)
+				}
+				if p.Message == "" {
+					t.Errorf("%s: problem %+v has no message", file.Path, p)
 				}
 			}
 		}

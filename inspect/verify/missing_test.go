@@ -14,15 +14,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestMissingSegments deletes files from a real metadata log, and verifies that a missing
-// segment is reported exactly when the remaining files prove that records are lost.
-func TestMissingSegments(t *testing.T) {
+// Each case deletes files from a real metadata log. A missing segment must be reported
+// exactly when the remaining files prove that records are lost.
+func TestMissingSegmentIsReportedOnlyIfRecordsAreLost(t *testing.T) {
 	const dir = "node/" + metalog.PartitionDir
 	original := corpus.Load(t, "testdata", "startup-damage")
 	original[dir] = &fstest.MapFile{Mode: fs.ModeDir}
 	original["node/recovery-point-offset-checkpoint"] = &fstest.MapFile{}
 
-	for _, test := range []struct {
+	tests := []struct {
 		name        string
 		deleted     string // matches the names of the files to delete
 		emptied     string // matches the names of the files to truncate
@@ -44,7 +44,8 @@ func TestMissingSegments(t *testing.T) {
 		{name: "oldest segment, which a snapshot covers", deleted: `^0+\.log$`},
 		{name: "indexes", deleted: `index$`},
 		{name: "all but snapshots and quorum-state", deleted: `(log|index|snapshot|-checkpoint)$`},
-	} {
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			files := maps.Clone(original)
 			for name := range files {
@@ -62,8 +63,11 @@ func TestMissingSegments(t *testing.T) {
 
 			report := verifyDir(t, files, dir)
 			kinds := problemKinds(report)
-			if slices.Contains(kinds, verify.MissingSegment) != test.wantMissing || report.Valid == test.wantMissing {
-				t.Errorf("got problems %v, want a missing segment: %t", kinds, test.wantMissing)
+			if got := slices.Contains(kinds, verify.MissingSegment); got != test.wantMissing {
+				t.Errorf("missing segment reported = %t, want %t; problems: %v", got, test.wantMissing, kinds)
+			}
+			if wantValid := !test.wantMissing; report.Valid != wantValid {
+				t.Errorf("Valid = %t, want %t; problems: %v", report.Valid, wantValid, kinds)
 			}
 		})
 	}

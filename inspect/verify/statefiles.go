@@ -59,10 +59,14 @@ func (*verifier) checkMetaProperties(f *File, data []byte) error {
 // checkProducerState checks a producer snapshot.
 func (v *verifier) checkProducerState(f *File, data []byte) error {
 	entries, err := metalog.ParseProducerState(data)
-	if err == nil && len(entries) > 0 && !v.log.IsTopic {
+	if err != nil {
+		return err
+	}
+
+	if len(entries) > 0 && !v.log.IsTopic {
 		f.addNote("unexpected producer entries (%d); a metadata log has no producers", len(entries))
 	}
-	return err
+	return nil
 }
 
 // checkEpochCheckpoint checks that leader-epoch-checkpoint is ordered and matches the log.
@@ -82,7 +86,8 @@ func (v *verifier) checkEpochCheckpoint(f *File, data []byte) error {
 		}
 	}
 
-	if v.startOffset >= 0 && !v.log.IsTopic {
+	hasStartOffset := v.startOffset >= 0
+	if hasStartOffset && !v.log.IsTopic {
 		v.compareEpochs(f, entries)
 	}
 	return nil
@@ -114,7 +119,8 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart) {
 
 		// For the epoch that contains the log start offset, any offset up to there is valid.
 		offset, isListed := checkpointed[e.Epoch]
-		isValid := offset == e.Offset || e.Offset <= logStart && offset <= logStart
+		bothPrecedeLogStart := e.Offset <= logStart && offset <= logStart
+		isValid := offset == e.Offset || bothPrecedeLogStart
 		switch {
 		case !isListed:
 			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
@@ -126,7 +132,8 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart) {
 	}
 
 	for _, e := range entries {
-		if !isInLog[e.Epoch] && e.Offset > logStart && e.Offset < v.endOffset {
+		startsInsideLog := logStart < e.Offset && e.Offset < v.endOffset
+		if startsInsideLog && !isInLog[e.Epoch] {
 			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
 				"this file lists epoch %d at offset %d, but the log does not contain that epoch", e.Epoch, e.Offset)
 		}
@@ -136,8 +143,11 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart) {
 // checkQuorumState checks that the epoch in quorum-state is not behind the log.
 func (v *verifier) checkQuorumState(f *File, data []byte) error {
 	state, err := metalog.ParseQuorum(data)
-	if err != nil || len(v.epochs) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(v.epochs) == 0 {
+		return nil // An empty log has no epoch to compare with.
 	}
 
 	logEpoch := v.epochs[len(v.epochs)-1].Epoch
@@ -151,8 +161,12 @@ func (v *verifier) checkQuorumState(f *File, data []byte) error {
 // checkPartitionMetadata checks that partition.metadata has the metadata log's topic ID.
 func (v *verifier) checkPartitionMetadata(f *File, data []byte) error {
 	id, err := metalog.ParsePartitionMetadata(data)
-	if err == nil && id != metalog.TopicID && !v.log.IsTopic {
+	if err != nil {
+		return err
+	}
+
+	if id != metalog.TopicID && !v.log.IsTopic {
 		f.addProblem(kindTopicID, "invalid topic ID %s for the metadata log; expected %s", id, metalog.TopicID)
 	}
-	return err
+	return nil
 }

@@ -19,9 +19,11 @@ func TestTopicPartition(t *testing.T) {
 
 	t.Run("compacted", func(t *testing.T) {
 		report := verifyDir(t, original, dir)
-		if !report.Valid || len(report.Files) < 10 {
-			t.Errorf("got %d files with problems %v, want at least 10 valid files",
-				len(report.Files), problemKinds(report))
+		if !report.Valid {
+			t.Errorf("got problems %v, want none", problemKinds(report))
+		}
+		if len(report.Files) < 10 {
+			t.Errorf("verified %d files, want at least 10", len(report.Files))
 		}
 	})
 
@@ -33,10 +35,17 @@ func TestTopicPartition(t *testing.T) {
 		}
 	})
 
-	for _, test := range []damageTest{
-		{name: "corrupt batch", damage: flipBits(segment, 400, 1), wantFile: segment, wantKind: "bad-crc"},
-		{name: "corrupt index", damage: flipBits(index, 7, 1), wantFile: index, wantKind: "index-entry"},
-	} {
+	const batchByte = 400 // a position that the checksum of a batch covers
+	tests := []damageTest{
+		{name: "corrupt batch", damage: flipBits(segment, batchByte, 1), wantFile: segment, wantKind: "bad-crc"},
+		{
+			name:     "corrupt index",
+			damage:   flipBits(index, indexPositionByte, 1),
+			wantFile: index,
+			wantKind: "index-entry",
+		},
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			files := maps.Clone(original)
 			test.damage(files)

@@ -47,12 +47,14 @@ func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
 	return verify.Log(log)
 }
 
-// TestValidCorpus verifies that the files of real clusters, including killed nodes, cause
-// no false alarms.
-func TestValidCorpus(t *testing.T) {
+// The files of real clusters, including those of killed nodes, must cause no false alarms.
+func TestValidCorpusHasNoProblems(t *testing.T) {
 	dirs, err := metalog.Find(corpus.Load(t, corpusDir, validScenarios...), ".", ".")
-	if err != nil || len(dirs) < 40 {
-		t.Fatalf("found %d directories (error: %v), want at least 40", len(dirs), err)
+	if err != nil {
+		t.Fatalf("Find: %v", err)
+	}
+	if len(dirs) < 40 {
+		t.Fatalf("found %d directories, want at least 40", len(dirs))
 	}
 
 	count := 0
@@ -118,9 +120,14 @@ func writeGoldenEntry(w io.Writer, f *verify.File) {
 
 func TestIncompleteLastBatchIsNotDamage(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
+	const (
+		logEndOffset = 2114
+		writtenBytes = 70 // the batch header and a part of the record
+	)
+	// The value has frame version 1, type 20 (NoOpRecord), version 0 and no tagged fields.
 	noOp := record.Record{Value: []byte{1, 20, 0, 0}}
-	nextBatch := record.AppendBatch(nil, record.NewBatch(2114, 1, 0), []record.Record{noOp})
-	files[lastSegment] = &fstest.MapFile{Data: slices.Concat(files[lastSegment].Data, nextBatch[:70])}
+	nextBatch := record.AppendBatch(nil, record.NewBatch(logEndOffset, 1, 0), []record.Record{noOp})
+	files[lastSegment] = &fstest.MapFile{Data: slices.Concat(files[lastSegment].Data, nextBatch[:writtenBytes])}
 
 	report := verifyDir(t, files, logDir)
 	for _, f := range report.Files {
@@ -134,13 +141,13 @@ func TestIncompleteLastBatchIsNotDamage(t *testing.T) {
 	}
 }
 
-func TestOne(t *testing.T) {
+func TestSingleFile(t *testing.T) {
 	original := corpus.Load(t, corpusDir, "snapshots")
-	verifyOne := func(t *testing.T, files fs.FS, name string) *verify.Report {
+	verifyFile := func(t *testing.T, files fs.FS, name string) *verify.Report {
 		t.Helper()
 		report, err := verify.SingleFile(files, name, "shown/"+path.Base(name))
 		if err != nil {
-			t.Fatalf("One(%s): %v", name, err)
+			t.Fatalf("SingleFile(%s): %v", name, err)
 		}
 		return report
 	}
@@ -150,21 +157,25 @@ func TestOne(t *testing.T) {
 			if !strings.HasPrefix(name, logDir) || metalog.ParseName(name).Deleted {
 				continue
 			}
-			report := verifyOne(t, original, name)
+			report := verifyFile(t, original, name)
 			if len(report.Files) != 1 {
-				t.Fatalf("One(%s) reported %d files, want 1", name, len(report.Files))
+				t.Fatalf("SingleFile(%s) reported %d files, want 1", name, len(report.Files))
 			}
 			wantPath := "shown/" + path.Base(name)
-			if f := report.Files[0]; f.Verdict != verify.Valid || f.Path != wantPath {
-				t.Errorf("One(%s) = %s %s, want valid %s", name, f.Verdict, f.Path, wantPath)
+			f := report.Files[0]
+			if f.Verdict != verify.Valid {
+				t.Errorf("SingleFile(%s): verdict = %s, want %s", name, f.Verdict, verify.Valid)
+			}
+			if f.Path != wantPath {
+				t.Errorf("SingleFile(%s): path = %s, want %s", name, f.Path, wantPath)
 			}
 		}
 	})
 
 	t.Run("index that contradicts its segment", func(t *testing.T) {
 		files := maps.Clone(original)
-		flipBits(middleStem+".index", 7, 1)(files)
-		if verifyOne(t, files, middleStem+".index").Valid {
+		flipBits(middleStem+".index", indexPositionByte, 1)(files)
+		if verifyFile(t, files, middleStem+".index").Valid {
 			t.Error("got a valid report, want damage")
 		}
 	})
@@ -172,15 +183,18 @@ func TestOne(t *testing.T) {
 	t.Run("index without its segment", func(t *testing.T) {
 		files := maps.Clone(original)
 		delete(files, middleStem+".log")
-		report := verifyOne(t, files, middleStem+".timeindex")
-		if !report.Valid || len(report.Files[0].Notes) != 1 {
-			t.Errorf("got %+v, want a valid file with one note", report.Files[0])
+		report := verifyFile(t, files, middleStem+".timeindex")
+		if !report.Valid {
+			t.Errorf("got problems %v, want none", problemKinds(report))
+		}
+		if notes := report.Files[0].Notes; len(notes) != 1 {
+			t.Errorf("got notes %q, want exactly one", notes)
 		}
 	})
 
 	t.Run("missing file", func(t *testing.T) {
 		if _, err := verify.SingleFile(original, "nothing.log", "x"); err == nil {
-			t.Error("got no error")
+			t.Error("SingleFile(nothing.log) succeeded, want an error")
 		}
 	})
 }
