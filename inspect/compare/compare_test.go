@@ -61,6 +61,17 @@ func assertComplete(t *testing.T, report *compare.Report, want bool) {
 	}
 }
 
+// assertCommittedUntil checks that both bounds of the committed offset equal want.
+func assertCommittedUntil(t *testing.T, report *compare.Report, want int64) {
+	t.Helper()
+	if got := report.Committed.Certain; got != want {
+		t.Errorf("Committed.Certain = %d, want %d", got, want)
+	}
+	if got := report.Committed.Possible; got != want {
+		t.Errorf("Committed.Possible = %d, want %d", got, want)
+	}
+}
+
 func topic(name string) *metadata.TopicRecord {
 	return &metadata.TopicRecord{Name: name}
 }
@@ -77,13 +88,16 @@ func scramCredential() *metadata.UserScramCredentialRecord {
 
 // The logs come from a real cluster whose active controller was killed twice. Controller 1
 // won epoch 5 just before they were copied, and no other node has its first record yet.
-func TestHealthyQuorum(t *testing.T) {
+func TestHealthyQuorumAgrees(t *testing.T) {
 	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
 	report := compareLogs(t, compare.Options{},
 		nodes["controller1"], nodes["controller2"], nodes["controller3"], nodes["broker11"], nodes["broker12"])
 
-	if !slices.Equal(report.Voters, []int32{1, 2, 3}) || report.Majority != 2 {
-		t.Errorf("voters = %v with majority %d, want [1 2 3] with majority 2", report.Voters, report.Majority)
+	if want := []int32{1, 2, 3}; !slices.Equal(report.Voters, want) {
+		t.Errorf("Voters = %v, want %v", report.Voters, want)
+	}
+	if report.Majority != 2 {
+		t.Errorf("Majority = %d, want 2", report.Majority)
 	}
 
 	type summary struct {
@@ -106,12 +120,13 @@ func TestHealthyQuorum(t *testing.T) {
 		}
 	}
 
-	if report.CommonUntil != 486 || report.Difference != nil {
-		t.Errorf("CommonUntil = %d and Difference = %v, want 486 and nil", report.CommonUntil, report.Difference)
+	if report.CommonUntil != 486 {
+		t.Errorf("CommonUntil = %d, want 486, the end of the shortest log", report.CommonUntil)
 	}
-	if got := report.Committed; got.Certain != 493 || got.Possible != 493 {
-		t.Errorf("Committed = %+v, want 493 for both bounds", got)
+	if report.Difference != nil {
+		t.Errorf("Difference = %+v, want nil", report.Difference)
 	}
+	assertCommittedUntil(t, report, 493)
 	wantEpochs := []copies.Epoch{
 		{Epoch: 1, Leader: 3, Start: 0},
 		{Epoch: 3, Leader: 1, Start: 62},
@@ -133,7 +148,7 @@ func TestHealthyQuorum(t *testing.T) {
 	)
 }
 
-func TestDeadVoters(t *testing.T) {
+func TestVerdictWithDeadVoters(t *testing.T) {
 	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
 
 	t.Run("majority survives", func(t *testing.T) {
@@ -189,8 +204,12 @@ func TestStatesDifferAtSameOffset(t *testing.T) {
 		t.Fatalf("state differences = %+v, want one at the same offset", report.States)
 	}
 	const want = "/configs/topic/topic-0107/retention.ms"
-	if got := report.States[i].Changes; len(got) != 1 || got[0].Path != want {
-		t.Errorf("changes = %v, want only %s", got, want)
+	changes := report.States[i].Changes
+	if len(changes) != 1 {
+		t.Fatalf("changes = %v, want only %s", changes, want)
+	}
+	if got := changes[0].Path; got != want {
+		t.Errorf("changed path = %s, want %s", got, want)
 	}
 }
 
@@ -243,14 +262,22 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 		return r
 	}
 	node := lab.NewNode(1).Control(1, voters(1, 2)).Append(1, topic("a"))
-	node.Snapshot(10, 2, voters(1, 2, 3))
+	const (
+		snapshotEnd   = 10
+		snapshotEpoch = 2
+	)
+	node.Snapshot(snapshotEnd, snapshotEpoch, voters(1, 2, 3))
 
 	all, err := copies.Read([]*metalog.Log{node.Log(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := all[0]; got.End != 10 || !slices.Equal(got.Voters, []int32{1, 2, 3}) {
-		t.Errorf("copy ends at %d with voters %v, want 10 and [1 2 3]", got.End, got.Voters)
+	got := all[0]
+	if got.End != snapshotEnd {
+		t.Errorf("End = %d, want %d", got.End, snapshotEnd)
+	}
+	if want := []int32{1, 2, 3}; !slices.Equal(got.Voters, want) {
+		t.Errorf("Voters = %v, want %v", got.Voters, want)
 	}
 }
 
@@ -267,20 +294,31 @@ func TestDivergedLogs(t *testing.T) {
 
 	report := compareLogs(t, compare.Options{}, logs...)
 	diff := report.Difference
-	if diff == nil || diff.Kind != compare.Diverged || diff.Offset != 2 {
-		t.Fatalf("difference = %+v, want a divergence at offset 2", diff)
+	if diff == nil {
+		t.Fatalf("Difference = nil, want kind %s", compare.Diverged)
 	}
-	a := diff.Sides[0].Batch.LeaderEpoch
-	b := diff.Sides[1].Batch.LeaderEpoch
-	if a != 2 || b != 1 {
-		t.Errorf("epochs of the differing batches = %d and %d, want 2 and 1", a, b)
+	if diff.Kind != compare.Diverged {
+		t.Fatalf("Difference.Kind = %s, want %s", diff.Kind, compare.Diverged)
 	}
-	if got := report.Copies[0]; got.Relation != compare.Diverged || got.Lacks != 2 || got.Extra != 1 {
-		t.Errorf("copy of node 1 = %+v, want diverged with Lacks = 2 and Extra = 1", got)
+	if diff.Offset != 2 {
+		t.Errorf("Difference.Offset = %d, want 2", diff.Offset)
 	}
-	if got := report.Committed; got.Certain != 3 || got.Possible != 3 {
-		t.Errorf("Committed = %+v, want 3 for both bounds", got)
+	epochs := []int32{diff.Sides[0].Batch.LeaderEpoch, diff.Sides[1].Batch.LeaderEpoch}
+	if want := []int32{2, 1}; !slices.Equal(epochs, want) {
+		t.Errorf("epochs of the differing batches = %v, want %v", epochs, want)
 	}
+
+	node1 := report.Copies[0]
+	if node1.Relation != compare.Diverged {
+		t.Errorf("node 1: Relation = %s, want %s", node1.Relation, compare.Diverged)
+	}
+	if node1.Lacks != 2 {
+		t.Errorf("node 1: Lacks = %d, want 2", node1.Lacks)
+	}
+	if node1.Extra != 1 {
+		t.Errorf("node 1: Extra = %d, want 1", node1.Extra)
+	}
+	assertCommittedUntil(t, report, 3)
 	assertAgreement(t, report, false)
 
 	chances := map[int32]copies.Chance{}
@@ -334,14 +372,21 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 
 	report := compareLogs(t, compare.Options{}, intact.Log(t), damaged.Log(t), empty.Log(t))
 	diff := report.Difference
-	if diff == nil || diff.Kind != compare.Damaged {
-		t.Fatalf("difference = %+v, want damage", diff)
+	if diff == nil {
+		t.Fatalf("Difference = nil, want kind %s", compare.Damaged)
 	}
-	a := diff.Sides[0].Batch
-	b := diff.Sides[1].Batch
-	if a.Damage != "" || b == nil || b.Damage == "" {
-		t.Errorf("differing batches = %+v and %+v, want only the second to be damaged", a, b)
+	if diff.Kind != compare.Damaged {
+		t.Fatalf("Difference.Kind = %s, want %s", diff.Kind, compare.Damaged)
 	}
+	intactBatch := diff.Sides[0].Batch
+	damagedBatch := diff.Sides[1].Batch
+	if intactBatch.Damage != "" {
+		t.Errorf("batch of node 1 = %+v, want no damage", intactBatch)
+	}
+	if damagedBatch == nil || damagedBatch.Damage == "" {
+		t.Errorf("batch of node 2 = %+v, want damage", damagedBatch)
+	}
+
 	if got := report.Verdict.Missing; !slices.Equal(got, []int32{2, 3}) {
 		t.Errorf("Verdict.Missing = %v, want [2 3]", got)
 	}
@@ -361,7 +406,7 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 
 // Node 2 has an empty disk and node 3 is behind. The snapshot of dead node 1 proves that a
 // record that both lack was committed.
-func TestLostMajority(t *testing.T) {
+func TestSnapshotOfDeadVoterProvesCommit(t *testing.T) {
 	behind := lab.NewNode(3).Elect(1, 1, 1, 2, 3).Append(1, topic("a"), topic("b")).SetQuorumState(1, 1, 1)
 	ahead := behind.Clone(1).Append(1, topic("c"))
 	ahead.Snapshot(4, 1)
@@ -369,8 +414,11 @@ func TestLostMajority(t *testing.T) {
 
 	opts := compare.Options{Dead: []int32{1}, NoStates: true}
 	report := compareLogs(t, opts, ahead.Log(t), empty.Log(t), behind.Log(t))
-	if got := report.Committed; got.Certain != 4 || !strings.Contains(got.Why, "snapshot") {
-		t.Errorf("Committed = %+v, want Certain = 4 because of a snapshot", got)
+	if got := report.Committed.Certain; got != 4 {
+		t.Errorf("Committed.Certain = %d, want 4, the end of the snapshot", got)
+	}
+	if got := report.Committed.Why; !strings.Contains(got, "snapshot") {
+		t.Errorf("Committed.Why = %q, want it to mention the snapshot", got)
 	}
 	assertTextContains(t, report, "Do not start nodes 2 and 3: the metadata log is incomplete on node 2,")
 }
@@ -397,7 +445,7 @@ func TestObserverAheadOfVoters(t *testing.T) {
 	)
 }
 
-func TestInvalidInput(t *testing.T) {
+func TestCopiesRejectsInvalidInput(t *testing.T) {
 	node := lab.NewNode(1).Elect(1, 1, 1)
 	foreign := lab.NewNode(2).Elect(1, 1, 1)
 	foreign.Extra["meta.properties"] = []byte("version=1\ncluster.id=elsewhere\nnode.id=2\n")
@@ -448,8 +496,11 @@ func assertComparable(t *testing.T, logs ...*metalog.Log) {
 	if len(report.Copies) != len(logs) {
 		t.Errorf("the report has %d copies, want %d", len(report.Copies), len(logs))
 	}
-	if len(report.Verdict.Words) == 0 || strings.TrimSpace(report.Text()) == "" {
-		t.Errorf("the report has no explanation: %+v", report.Verdict)
+	if len(report.Verdict.Words) == 0 {
+		t.Errorf("Verdict = %+v, want an explanation", report.Verdict)
+	}
+	if text := report.Text(); strings.TrimSpace(text) == "" {
+		t.Errorf("Text() = %q, want a report", text)
 	}
 }
 

@@ -91,8 +91,9 @@ func (a *Assessment) checkCopies() {
 			c.addEvidence("snapshot %s", c.corruptSnapshot.Base)
 		}
 
+		hasValidRecords := c.Prefix != nil && c.End > 0
 		switch {
-		case c.Prefix != nil && c.End > 0:
+		case hasValidRecords:
 			c.checkLogEnd()
 			a.checkEpochs(c)
 			a.checkOrigin(c)
@@ -125,7 +126,8 @@ func (c *Copy) checkLogEnd() {
 		c.addEvidence("%v", c.missingSegments)
 	}
 
-	if c.Damage != nil && c.Damage.Kind == metalog.Overlap && !c.hasFinding(Damaged) {
+	hasOverlap := c.Damage != nil && c.Damage.Kind == metalog.Overlap
+	if hasOverlap && !c.hasFinding(Damaged) {
 		c.report(Damaged, "the end of the metadata log is unknown because two batches have the same offset")
 		c.addEvidence("%v", c.Damage)
 	}
@@ -133,8 +135,8 @@ func (c *Copy) checkLogEnd() {
 
 // describeTail summarizes c.Tail, which must not be nil.
 func (c *Copy) describeTail() string {
-	description := fmt.Sprintf("Kafka cannot read %[3]s between offset %[1]d and offset %[2]d",
-		c.End, c.Tail.Until-1, text.Count(c.Tail.Records, "record"))
+	description := fmt.Sprintf("Kafka cannot read %s between offset %d and offset %d",
+		text.Count(c.Tail.Records, "record"), c.End, c.Tail.Until-1)
 	if len(c.Tail.Topics) > 0 {
 		description += ", which affect " + formatTopics(c.Tail.Topics)
 	}
@@ -152,7 +154,8 @@ func (a *Assessment) checkEpochs(c *Copy) {
 	for _, other := range a.Ranked {
 		agreement := a.agree(c, other)
 		at := agreement.At
-		if other != c && agreement.SameContent && c.EpochAt(at) > other.EpochAt(at) {
+		differsOnlyInEpoch := other != c && agreement.SameContent
+		if differsOnlyInEpoch && c.EpochAt(at) > other.EpochAt(at) {
 			c.report(Unconfirmed, "the epoch of the batch at offset %d is corrupt", at)
 			c.addEvidence("the batch has epoch %d here, but %s has the same batch in epoch %d",
 				c.EpochAt(at), other.Title(), other.EpochAt(at))
@@ -172,7 +175,8 @@ func (a *Assessment) checkOrigin(c *Copy) {
 	}
 
 	registeredID := a.Best().voterDirectoryID(c.NodeID)
-	if registeredID != "" && c.DirectoryID != "" && registeredID != c.DirectoryID {
+	bothIDsKnown := registeredID != "" && c.DirectoryID != ""
+	if bothIDsKnown && registeredID != c.DirectoryID {
 		c.report(Replaced, "this disk replaced the original disk of voter %d", c.NodeID)
 		c.addEvidence("its directory ID is %s, but the voter set lists %s", c.DirectoryID, registeredID)
 	}
@@ -182,7 +186,8 @@ func (a *Assessment) checkOrigin(c *Copy) {
 // once had a later epoch or offset. It checks only voters, because other nodes are not
 // certain to have stored what they read.
 func (a *Assessment) checkLostProgress(c *Copy) {
-	if c.Backup || c.hasFinding(Outdated) || c.hasFinding(Replaced) || !a.isVoter(c.NodeID) {
+	isKnownToBeStale := c.Backup || c.hasFinding(Outdated) || c.hasFinding(Replaced)
+	if isKnownToBeStale || !a.isVoter(c.NodeID) {
 		return
 	}
 
@@ -192,7 +197,8 @@ func (a *Assessment) checkLostProgress(c *Copy) {
 				continue
 			}
 
-			if c.Quorum != nil && c.CurrentEpoch() < proof.epoch && other.confirmsEpoch(proof.epoch) {
+			hasOlderEpoch := c.Quorum != nil && c.CurrentEpoch() < proof.epoch
+			if hasOlderEpoch && other.confirmsEpoch(proof.epoch) {
 				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
 				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
 					"directory has only reached epoch %d",
@@ -276,8 +282,9 @@ func (c *Copy) checkLostVotes(votes []vote) {
 		if !slices.Contains(v.nodes, c.NodeID) {
 			continue
 		}
+		isLatestSoFar := lost == nil || lost.minEpoch < v.minEpoch
 		switch {
-		case c.CurrentEpoch() < v.minEpoch && (lost == nil || lost.minEpoch < v.minEpoch):
+		case c.CurrentEpoch() < v.minEpoch && isLatestSoFar:
 			lost = v
 		case c.CurrentEpoch() < v.maxEpoch:
 			possiblyLost = v

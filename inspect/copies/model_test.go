@@ -128,7 +128,10 @@ func checkCommitted(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 	best := epochsOf(quorum, a.Best())
 
 	certain := int(a.Committed.Certain)
-	if certain > len(committed) || !hasPrefix(best, committed[:certain]) {
+	if certain > len(committed) {
+		rt.Fatalf("Certain = %d (%s), but only %v is committed", certain, a.Committed.Why, committed)
+	}
+	if !hasPrefix(best, committed[:certain]) {
 		rt.Fatalf("Certain = %d (%s), but %v is committed and the best copy has %v",
 			certain, a.Committed.Why, committed, best)
 	}
@@ -148,7 +151,10 @@ func checkLosses(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 		epochs := epochsOf(quorum, c)
 		for offset, epoch := range committed {
 			isLost := offset >= len(epochs) || epochs[offset] != epoch
-			isReported := loss.From >= 0 && offset >= int(loss.From) && (loss.Until < 0 || offset < int(loss.Until))
+			// A negative From means no loss, and a negative Until means no upper bound.
+			isAfterStart := loss.From >= 0 && offset >= int(loss.From)
+			isBeforeEnd := loss.Until < 0 || offset < int(loss.Until)
+			isReported := isAfterStart && isBeforeEnd
 			if isLost && !isReported && c.Prefix != nil {
 				rt.Fatalf("%v lacks offset %d of %v, but the reported loss is from %d to %d",
 					epochs, offset, committed, loss.From, loss.Until)
@@ -182,11 +188,12 @@ func checkStart(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 // may be called complete while it lacks committed records that another copy has.
 func TestForgottenVotesInModel(t *testing.T) {
 	counts := map[string]int{}
+	const isDynamic = false
 	for range 4 * modelRounds {
 		rapid.Check(t, func(rt *rapid.T) {
 			voters := rapid.IntRange(2, 5).Draw(rt, "voters")
 			observers := rapid.IntRange(0, 1).Draw(rt, "observers")
-			quorum := raft.New(voters, observers, false)
+			quorum := raft.New(voters, observers, isDynamic)
 			quorum.RollBackDisk(rt)
 			disks := quorum.Disks(rt, t, true)
 			if len(disks) == 0 {
@@ -235,7 +242,9 @@ func lostHistory(quorum *raft.Quorum, a *copies.Assessment) []raft.Entry {
 func hasForgottenVote(quorum *raft.Quorum, a *copies.Assessment) bool {
 	for _, c := range a.Ranked {
 		log := quorum.Nodes[c.NodeID].Log
-		for _, entry := range log[min(int(c.Start), len(log)):min(int(c.End), len(log))] {
+		start := min(int(c.Start), len(log))
+		end := min(int(c.End), len(log))
+		for _, entry := range log[start:end] {
 			for _, voter := range a.Ranked {
 				if entry.Granted.Has(int(voter.NodeID)) && quorum.Nodes[voter.NodeID].Epoch < entry.Epoch {
 					return true

@@ -51,7 +51,8 @@ func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.O
 	}
 	voters, _ := quorum.VotersOf(newestLog)
 
-	opts := recovery.Options{Node: -1, Standalone: true}
+	const unspecifiedNode = -1
+	opts := recovery.Options{Node: unspecifiedNode, Standalone: true}
 	for _, id := range voters.IDs() {
 		hasDisk := slices.ContainsFunc(disks, func(disk raft.Disk) bool { return disk.ID == id })
 		if !hasDisk || rapid.Bool().Draw(rt, "dead") {
@@ -122,7 +123,13 @@ func checkAgreement(rt *rapid.T, plan *recovery.Plan, report *compare.Report) {
 
 	// Another copy, even an equally recent one, may have a different history.
 	usesReference := !plan.Chosen.Overridden && plan.Chosen.Name == report.Reference
-	if usesReference && (loss.Safe != verdict.Complete || loss.Words[0] != verdict.Words[0]) {
+	if !usesReference {
+		return
+	}
+	if loss.Safe != verdict.Complete {
+		rt.Fatalf("recover has Safe = %t, but compare has Complete = %t", loss.Safe, verdict.Complete)
+	}
+	if loss.Words[0] != verdict.Words[0] {
 		rt.Fatalf("recover concludes %q, but compare %q", loss.Words, verdict.Words)
 	}
 }
@@ -189,7 +196,8 @@ func checkSeed(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *meta
 			continue
 		}
 		// A flipped bit in the epoch of an election can also keep the epochs in order.
-		if !isDamaged || file.Problems[0].Kind != "no-leader-change" {
+		isCausedByFlippedEpoch := isDamaged && file.Problems[0].Kind == "no-leader-change"
+		if !isCausedByFlippedEpoch {
 			rt.Fatalf("the seed is invalid: %+v", file)
 		}
 	}

@@ -16,9 +16,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestLikeKafka compares the text format with the output that kafka-dump-log 4.3.1
+// secondBatchPosition is the byte position of the second batch in logFile.
+const secondBatchPosition = 91
+
+// TestTextMatchesKafka compares the text format with the output that kafka-dump-log 4.3.1
 // produced for the files of the corpus.
-func TestLikeKafka(t *testing.T) {
+func TestTextMatchesKafka(t *testing.T) {
 	files := corpus.Load(t, corpusDir)
 	usesOtherFlags := regexp.MustCompile(`\.(skipmeta|shallow|deep|printdata)\.dump`)
 
@@ -52,24 +55,36 @@ func TestLikeKafka(t *testing.T) {
 	}
 }
 
-func TestJSON(t *testing.T) {
+func TestJSONDescribesEveryRecord(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 	records := dumpObjects(t, files, dump.Options{Workers: 3}, logFile)
 	if want := 1144; len(records) != want {
 		t.Fatalf("got %d records, want %d", len(records), want)
 	}
 	for i, got := range records {
-		if got.Offset != int64(i) || got.File != logFile || got.Type == "" || got.Data == nil {
-			t.Fatalf("got %+v, want offset %d in %s with a type and data", got, i, logFile)
+		if got.Offset != int64(i) {
+			t.Fatalf("record %d has offset %d, want %d", i, got.Offset, i)
+		}
+		if got.File != logFile {
+			t.Fatalf("record %d has file %q, want %q", i, got.File, logFile)
+		}
+		if got.Type == "" {
+			t.Fatalf("record %d has no type: %+v", i, got)
+		}
+		if got.Data == nil {
+			t.Fatalf("record %d has no data: %+v", i, got)
 		}
 	}
 
-	if got := records[0]; !got.Control || got.Type != "LEADER_CHANGE" {
-		t.Errorf("got first record %+v, want a LEADER_CHANGE control record", got)
+	if !records[0].Control {
+		t.Errorf("record 0 = %+v, want a control record", records[0])
+	}
+	if want := "LEADER_CHANGE"; records[0].Type != want {
+		t.Errorf("record 0 has type %s, want %s", records[0].Type, want)
 	}
 	want := object{
 		File:     logFile,
-		Position: 91,
+		Position: secondBatchPosition,
 		Offset:   2,
 		Epoch:    1,
 		Time:     time.UnixMilli(1795241914568).UTC(),
@@ -81,7 +96,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-func TestReverse(t *testing.T) {
+func TestReverseListsNewestRecordFirst(t *testing.T) {
 	const dir = "snapshots/4.3.1/node1/" + metalog.PartitionDir + "/"
 	files := corpus.Load(t, corpusDir, "snapshots")
 	paths := []string{
@@ -91,7 +106,11 @@ func TestReverse(t *testing.T) {
 	}
 
 	forward := dumpObjects(t, files, dump.Options{}, paths...)
-	if want := 2114 - 1295; len(forward) != want {
+	const (
+		startOffset = 1295
+		endOffset   = 2114
+	)
+	if want := endOffset - startOffset; len(forward) != want {
 		t.Errorf("got %d records, want %d", len(forward), want)
 	}
 	slices.Reverse(forward)
@@ -109,7 +128,7 @@ func TestReverse(t *testing.T) {
 	}
 }
 
-func TestHeadersOnly(t *testing.T) {
+func TestHeadersOnlyListsBatches(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 
 	const oracle = scenario + "oracle/node1__00000000000000000000.log.shallow.dump.txt"
@@ -118,12 +137,15 @@ func TestHeadersOnly(t *testing.T) {
 	}
 
 	batches := dumpObjects(t, files, dump.Options{HeadersOnly: true, Limit: 3}, logFile)
-	if len(batches) != 3 || batches[1].Position != 91 {
-		t.Errorf("got %+v, want 3 batches with the second at position 91", batches)
+	if len(batches) != 3 {
+		t.Fatalf("got %d batches, want the limit of 3", len(batches))
+	}
+	if got := batches[1].Position; got != secondBatchPosition {
+		t.Errorf("the second batch is at position %d, want %d", got, secondBatchPosition)
 	}
 }
 
-func TestNoData(t *testing.T) {
+func TestNoDataOmitsRecordContents(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 
 	// Unlike NoData, kafka-dump-log still prints the contents of control records.
@@ -135,8 +157,11 @@ func TestNoData(t *testing.T) {
 	}
 
 	for _, got := range dumpObjects(t, files, dump.Options{NoData: true, Limit: 5}, logFile) {
-		if got.Data != nil || got.Type == "" {
-			t.Errorf("got %+v, want a type and no data", got)
+		if got.Data != nil {
+			t.Errorf("offset %d: got data %v, want none", got.Offset, got.Data)
+		}
+		if got.Type == "" {
+			t.Errorf("offset %d: the record has no type", got.Offset)
 		}
 	}
 }
@@ -187,7 +212,13 @@ func TestFileWithoutRecordsIsUsageError(t *testing.T) {
 	f := openFile(t, files, scenario+"node1/"+metalog.PartitionDir+"/quorum-state")
 
 	err := dump.Run(sequenceOf(f), dump.Options{}, io.Discard, nil)
-	if err == nil || fault.KindOf(err) != fault.Usage || !strings.Contains(err.Error(), "quorum state") {
-		t.Errorf("got error %v, want a usage error that names the kind of file", err)
+	if err == nil {
+		t.Fatal("Run(quorum-state) succeeded, want a usage error")
+	}
+	if got := fault.KindOf(err); got != fault.Usage {
+		t.Errorf("error %q has kind %v, want %v", err, got, fault.Usage)
+	}
+	if want := "quorum state"; !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %q, want it to contain %q", err, want)
 	}
 }

@@ -46,7 +46,7 @@ func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *dump.Topic {
 	return topic
 }
 
-func TestFilters(t *testing.T) {
+func TestFiltersSelectRecords(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 	tests := []struct {
 		name        string
@@ -175,22 +175,46 @@ func TestParseTypesAcceptsAllSpellings(t *testing.T) {
 func TestQueryResultsReplaceJSONRecords(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 	tests := []struct {
+		name       string
 		expression string
 		limit      int64
 		want       string
 	}{
-		{expression: `select(.type == "TOPIC_RECORD") | .data.name`, limit: 2, want: "\"plain-0\"\n\"plain-1\"\n"},
-		{expression: `select(.offset == 9) | .data.controllerId, .epoch`, want: "1\n1\n"},
-		{expression: `empty`, want: ""},
-		{expression: `select(.offset == 163) | .data.value`, want: "2097152.0\n"},
-		{expression: `select(.offset == 3) | .time`, want: "\"2026-11-21T06:18:34.568Z\"\n"},
+		{
+			name:       "limit",
+			expression: `select(.type == "TOPIC_RECORD") | .data.name`,
+			limit:      2,
+			want:       "\"plain-0\"\n\"plain-1\"\n",
+		},
+		{
+			name:       "several results",
+			expression: `select(.offset == 9) | .data.controllerId, .epoch`,
+			want:       "1\n1\n",
+		},
+		{
+			name:       "no result",
+			expression: `empty`,
+			want:       "",
+		},
+		{
+			name:       "floating-point number",
+			expression: `select(.offset == 163) | .data.value`,
+			want:       "2097152.0\n",
+		},
+		{
+			name:       "time",
+			expression: `select(.offset == 3) | .time`,
+			want:       "\"2026-11-21T06:18:34.568Z\"\n",
+		},
 	}
 	for _, test := range tests {
-		filter := dump.Filter{Query: mustCompileQuery(t, test.expression)}
-		got := dumpText(t, files, dump.Options{JSON: true, Limit: test.limit, Filter: filter}, logFile)
-		if got != test.want {
-			t.Errorf("%s: got %q, want %q", test.expression, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			filter := dump.Filter{Query: mustCompileQuery(t, test.expression)}
+			got := dumpText(t, files, dump.Options{JSON: true, Limit: test.limit, Filter: filter}, logFile)
+			if got != test.want {
+				t.Errorf("query %s: got %q, want %q", test.expression, got, test.want)
+			}
+		})
 	}
 }
 
@@ -199,8 +223,11 @@ func TestQuerySelectsTextRecords(t *testing.T) {
 	filter := dump.Filter{Query: mustCompileQuery(t, `.offset == 5`)}
 
 	got := dumpText(t, files, dump.Options{Filter: filter}, logFile)
-	if strings.Count(got, "\n| offset:") != 1 || !strings.Contains(got, "| offset: 5 ") {
-		t.Errorf("got %q, want only the record at offset 5", got)
+	if count := strings.Count(got, "\n| offset:"); count != 1 {
+		t.Errorf("got %d records, want 1:\n%s", count, got)
+	}
+	if !strings.Contains(got, "| offset: 5 ") {
+		t.Errorf("got %q, want the record at offset 5", got)
 	}
 }
 

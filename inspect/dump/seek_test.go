@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-func TestFiles(t *testing.T) {
+func TestFilesSelectsSegmentsByOffset(t *testing.T) {
 	dir := t.TempDir()
 	if err := simulate.Write(dir, simulate.Options{Size: 40 << 10, SegmentSize: 10 << 10, Seed: 1}); err != nil {
 		t.Fatal(err)
@@ -41,9 +41,11 @@ func TestFiles(t *testing.T) {
 		{name: "times", selected: timeRange(0, 0), want: segments},
 	}
 	for _, test := range tests {
-		if got := dump.Files(log, &dump.Filter{Range: test.selected}); !slices.Equal(got, test.want) {
-			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := dump.Files(log, &dump.Filter{Range: test.selected}); !slices.Equal(got, test.want) {
+				t.Errorf("Files(%+v) = %v, want %v", test.selected, got, test.want)
+			}
+		})
 	}
 }
 

@@ -72,9 +72,10 @@ func (t *Topic) matchesRecord(rec metadata.Record) bool {
 	return false
 }
 
-// TopicSourceFiles returns the files that [LearnTopics] must read to resolve the topics in the records that
-// filter selects: the newest valid snapshot before the selection, and the segments from
-// there to the end of the selection. Without such a snapshot, all snapshots are included.
+// TopicSourceFiles returns the files that [LearnTopics] must read to resolve the topics in
+// the records that filter selects: the newest valid snapshot before the selection, and the
+// segments from there to the end of the selection. Without such a snapshot, all snapshots
+// are included.
 func TopicSourceFiles(log *metalog.Log, filter *Filter) []metalog.Name {
 	selectionStart := int64(-1)
 	needed := metalog.Whole()

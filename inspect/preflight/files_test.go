@@ -11,7 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// fileUseCases lists how releases use the files of a directory.
+// fileUseCases lists how releases use the files of a directory. Most cases use
+// metadata.version 7 (3.3-IV3), which all of the releases support.
 var fileUseCases = []struct {
 	name     string
 	releases string // separated by spaces
@@ -253,7 +254,7 @@ var fileUseCases = []struct {
 	},
 }
 
-func TestFileUses(t *testing.T) {
+func TestReportListsHowEachFileIsUsed(t *testing.T) {
 	for _, test := range fileUseCases {
 		for _, version := range strings.Fields(test.releases) {
 			t.Run(test.name+" on "+version, func(t *testing.T) {
@@ -264,7 +265,8 @@ func TestFileUses(t *testing.T) {
 				for _, file := range check(t, test.fsys, version).Files {
 					name := strings.TrimPrefix(file.File, metalog.PartitionDir+"/")
 					line := file.Use + " " + name + ": " + file.Why
-					if wantsMetaProperties || !strings.HasPrefix(line, "read meta.properties: version 1") {
+					isValidMetaProperties := strings.HasPrefix(line, "read meta.properties: version 1")
+					if wantsMetaProperties || !isValidMetaProperties {
 						lines = append(lines, line)
 					}
 				}
@@ -391,8 +393,11 @@ func TestUnreadableFileIsAnError(t *testing.T) {
 			}
 
 			report, err := preflight.Check(log, preflight.Options{Release: release.V4_1})
-			if err == nil || !strings.Contains(err.Error(), "permission denied") {
-				t.Errorf("Check() = %+v, %v; want a permission error", report, err)
+			if err == nil {
+				t.Fatalf("Check() = %+v, want a permission error", report)
+			}
+			if want := "permission denied"; !strings.Contains(err.Error(), want) {
+				t.Errorf("Check() error = %q, want it to contain %q", err, want)
 			}
 		})
 	}

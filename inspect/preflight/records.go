@@ -290,7 +290,8 @@ func (s *scanner) unsupportedLevelFinding(name string, level int16, supported im
 
 	// If a bootstrap file is not applied, at most its metadata.version is looked up.
 	isOnlyDecoded := s.isBootstrapFile && !s.initializesLog
-	if isOnlyDecoded && (isKnown || !validatesCheckpointLevel.Contains(s.rel)) {
+	lookupFails := !isKnown && validatesCheckpointLevel.Contains(s.rel)
+	if isOnlyDecoded && !lookupFails {
 		return Finding{}, false
 	}
 
@@ -417,10 +418,11 @@ func (s *scanner) phaseOf(f *Finding) phase {
 	// A controller that initializes the log notices an unsupported level only when it replays
 	// the record, unless the release validates the level while reading the file.
 	failsOnlyWhenApplied := f.isAboutLevel() && s.initializesLog && !validatesCheckpointLevel.Contains(s.rel)
+	failsWhenDecoded := !f.isAboutLevel() && f.Effect == Stops
 	switch {
 	case s.isBootstrapFile && !failsOnlyWhenApplied:
 		return atBootstrap
-	case decodesBeforeReplay.Contains(s.rel) && !f.isAboutLevel() && f.Effect == Stops:
+	case decodesBeforeReplay.Contains(s.rel) && failsWhenDecoded:
 		return atScan
 	default:
 		return atReplay

@@ -16,7 +16,8 @@ func TestHighestVersionOfEveryRecordType(t *testing.T) {
 	for _, recordType := range metadata.Types() {
 		for _, rel := range release.All() {
 			highest, isKnown := recordType.HighestIn(rel)
-			if !isKnown || highest == recordType.Highest() || recordType.Name == "FeatureLevelRecord" {
+			hasNewerVersion := isKnown && highest != recordType.Highest()
+			if !hasNewerVersion || recordType.Name == "FeatureLevelRecord" {
 				continue
 			}
 
@@ -53,9 +54,14 @@ func assertNewerVersionReported(t *testing.T, report *preflight.Report, typeName
 	if got := f.MessageWithEvidence(); got != want {
 		t.Errorf("message = %q, want %q", got, want)
 	}
-	if f.Type != typeName || *f.RecordVersion != highest+1 || *f.Offset != 2 {
-		t.Errorf("got %s version %d at offset %d, want %s version %d at offset 2",
-			f.Type, *f.RecordVersion, *f.Offset, typeName, highest+1)
+	if f.Type != typeName {
+		t.Errorf("Type = %s, want %s", f.Type, typeName)
+	}
+	if *f.RecordVersion != highest+1 {
+		t.Errorf("RecordVersion = %d, want %d", *f.RecordVersion, highest+1)
+	}
+	if *f.Offset != 2 {
+		t.Errorf("Offset = %d, want 2", *f.Offset)
 	}
 	if got := f.Effect == preflight.Hides; got != isReadable {
 		t.Errorf("effect = %s, want ignored = %t", f.Effect, isReadable)
@@ -165,12 +171,12 @@ func TestEffectOfNewerRecords(t *testing.T) {
 
 // Kafka 3.3 skips a whole batch that contains an unknown record, including the feature
 // levels before and after that record.
-func TestBatchWithUnknownRecord(t *testing.T) {
+func TestKafka33SkipsBatchWithUnknownRecord(t *testing.T) {
 	tests := []struct {
 		name    string
 		release string
 		batches [][]byte
-		want    string
+		want    string // "EFFECT RULE @OFFSET" for each finding
 	}{
 		{
 			name:    "after a bad level",
@@ -247,12 +253,12 @@ func TestFindingsAreInStartupOrder(t *testing.T) {
 }
 
 // Only the last state of a migration from ZooKeeper matters.
-func TestMigrationStates(t *testing.T) {
+func TestOnlyLastMigrationStateIsReported(t *testing.T) {
 	tests := []struct {
 		name    string
 		release string
 		records []versionedRecord
-		want    string
+		want    string // "EFFECT RULE @OFFSET" for each finding
 	}{
 		{name: "none", release: "4.0", records: []versionedRecord{migrationState(noMigration)}, want: ""},
 		{
@@ -317,15 +323,19 @@ func TestMigrationStateInSnapshot(t *testing.T) {
 		newDirectory(files{snapshotPath(3): snapshotOf(metadataVersion(11), migrationState(preMigration))}),
 		"4.0",
 	)
-	if f := requireFinding(t, report, "migration-unfinished"); f.Offset != nil || f.File != snapshotPath(3) {
-		t.Errorf("finding is in %s at offset %v, want %s and no offset", f.File, f.Offset, snapshotPath(3))
+	f := requireFinding(t, report, "migration-unfinished")
+	if f.Offset != nil {
+		t.Errorf("Offset = %d, want none for a snapshot", *f.Offset)
+	}
+	if want := snapshotPath(3); f.File != want {
+		t.Errorf("File = %s, want %s", f.File, want)
 	}
 	assertTextContains(t, report,
 		"the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
 }
 
 // Only control records that set kraft.version to 1 or list voters make a quorum dynamic.
-func TestControlRecords(t *testing.T) {
+func TestControlRecordsDetermineQuorumKind(t *testing.T) {
 	version0 := metadata.NewKRaftVersionRecord()
 	version1 := metadata.NewKRaftVersionRecord()
 	version1.KRaftVersion = 1
@@ -350,8 +360,12 @@ func TestControlRecords(t *testing.T) {
 	t.Run("dynamic quorum on 3.9", func(t *testing.T) {
 		report := check(t, dynamic, "3.9")
 		assertVerdict(t, report, preflight.Loads)
-		if got := report.Features[0]; got.Name != "kraft.version" || got.Level != 1 {
-			t.Errorf("first feature = %+v, want kraft.version 1", got)
+		feature := report.Features[0]
+		if feature.Name != "kraft.version" {
+			t.Errorf("first feature = %s, want kraft.version", feature.Name)
+		}
+		if feature.Level != 1 {
+			t.Errorf("level of %s = %d, want 1", feature.Name, feature.Level)
 		}
 	})
 

@@ -11,7 +11,7 @@ import (
 )
 
 // Steps and parts of steps that several cases expect. A step is written as
-// "risk command: text", or as "risk text" if it has no command. In these strings, "%s"
+// "risk command: text", or as "risk text" if it has no command. In these strings, "$RELEASE"
 // stands for the release, and a final "…" matches any remaining text.
 const (
 	featuresTool   = "kafka-features.sh --bootstrap-server HOST:PORT "
@@ -19,17 +19,17 @@ const (
 
 	waitForSnapshot  = "safe Wait until every node has written a snapshot that "
 	waitForDowngrade = waitForSnapshot + "includes the feature level downgrade, " +
-		"because Kafka %s rejects some of the earlier records. By default, …"
+		"because Kafka $RELEASE rejects some of the earlier records. By default, …"
 
-	checkAgain = "safe kraftctl preflight . --kafka-version %s: " +
-		"Run preflight again on the log directory of every node before you start Kafka %s."
+	checkAgain = "safe kraftctl preflight . --kafka-version $RELEASE: " +
+		"Run preflight again on the log directory of every node before you start Kafka $RELEASE."
 
 	restoreBackup = "loses kraftctl restore BACKUP.tar.zst DIR: " +
 		"Alternatively, restore a pre-upgrade backup on all controllers. " +
 		"All metadata changes since the backup will be permanently lost."
 
 	newCluster = "loses kraftctl export topics . --output commands: " +
-		"Alternatively, create a new cluster on Kafka %s, " +
+		"Alternatively, create a new cluster on Kafka $RELEASE, " +
 		"recreate the topics, configs, ACLs, quotas and users, and copy the data. " +
 		"The following command prints the commands that recreate the topics."
 
@@ -41,12 +41,14 @@ const (
 		"kraft.version cannot be downgraded. Kafka responds with " +
 		`"Invalid update version 0 for feature kraft.version. Can't downgrade the version of this feature."`
 
-	formatAgain = "safe kraftctl format --portable --release-version %s -c server.properties " +
+	formatAgain = "safe kraftctl format --portable --release-version $RELEASE -c server.properties " +
 		"-t XcZZOzUqS4yHOjhMQB6JLQ: The node has never run, so delete the files that formatting created " +
-		"and format the node again for Kafka %s. …"
+		"and format the node again for Kafka $RELEASE. …"
 )
 
-// stepCases lists the complete advice for a directory and a release.
+// stepCases lists the complete advice for a directory and a release. The numbers are
+// levels of metadata.version: 7 is 3.3-IV3, 21 is 3.9-IV0, 23 is 4.0-IV1, 29 is 4.2-IV1,
+// 30 is 4.3-IV0 and 33 is 4.4-IV2. Level 34 is unstable, and no release has level 99.
 var stepCases = []struct {
 	name    string
 	release string
@@ -279,7 +281,7 @@ var stepCases = []struct {
 		want: []string{
 			"safe mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old: " +
 				"Rename bootstrap.checkpoint on every node while the node is stopped. " +
-				"The metadata log no longer needs the file, " + "but Kafka 3.7 reads it at every start.",
+				"The metadata log no longer needs the file, but Kafka 3.7 reads it at every start.",
 			checkAgain,
 		},
 	},
@@ -393,7 +395,7 @@ func TestAdvisedSteps(t *testing.T) {
 
 			for i, step := range report.Steps {
 				got := formatStep(step)
-				want := strings.ReplaceAll(test.want[i], "%s", test.release)
+				want := strings.ReplaceAll(test.want[i], "$RELEASE", test.release)
 				if !matchesStep(got, want) {
 					t.Errorf("step %d:\n%s\nwant:\n%s", i+1, got, want)
 				}
@@ -430,9 +432,11 @@ func TestFormatStepHasPlaceholderForUnknownClusterID(t *testing.T) {
 func TestStepsAreNotRedundant(t *testing.T) {
 	assertOnlyFix := func(t *testing.T, report *preflight.Report, findingIndex int) {
 		t.Helper()
-		if len(report.Findings) != 2 || len(report.Steps) != 2 {
-			t.Fatalf("got %d findings and %d steps, want 2 of each:\n%s",
-				len(report.Findings), len(report.Steps), report.Text())
+		if len(report.Findings) != 2 {
+			t.Fatalf("got %d findings, want 2:\n%s", len(report.Findings), report.Text())
+		}
+		if len(report.Steps) != 2 {
+			t.Fatalf("got %d steps, want 2:\n%s", len(report.Steps), report.Text())
 		}
 		got := report.Steps[0].Text
 		want := report.Findings[findingIndex].Fix
@@ -446,7 +450,8 @@ func TestStepsAreNotRedundant(t *testing.T) {
 			files{bootstrapSnapshot: bootstrapSnapshotOf(1)},
 			controlBatch(1, metadata.NewVotersRecord()),
 		)
-		assertOnlyFix(t, check(t, fsys, "3.7"), 1)
+		const secondFinding = 1
+		assertOnlyFix(t, check(t, fsys, "3.7"), secondFinding)
 	})
 
 	t.Run("a note has no step", func(t *testing.T) {
@@ -463,7 +468,8 @@ func TestStepsAreNotRedundant(t *testing.T) {
 			rejectedConfig,
 		)
 		assertVerdict(t, report, preflight.Fails)
-		assertOnlyFix(t, report, 0)
+		const firstFinding = 0
+		assertOnlyFix(t, report, firstFinding)
 		if report.Raises == nil || len(report.Raises) > 0 {
 			t.Errorf("Raises = %#v, want an empty, non-nil slice", report.Raises)
 		}

@@ -119,39 +119,45 @@ func openPage(t *testing.T, events *eventLog) *tab {
 	return page
 }
 
-func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
-	b.t.Helper()
-	if err := chromedp.Do(b.ctx, steps...); err != nil {
-		b.t.Fatal(err)
+func (page *tab) do(steps ...chromedp.Action[chromedp.Void]) {
+	page.t.Helper()
+	if err := chromedp.Do(page.ctx, steps...); err != nil {
+		page.t.Fatal(err)
 	}
 }
 
-func (b *tab) text(selector string) string {
-	b.t.Helper()
-	text, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS(selector)))
+func (page *tab) text(selector string) string {
+	page.t.Helper()
+	text, err := chromedp.Run(page.ctx, chromedp.Text(chromedp.CSS(selector)))
 	if err != nil {
-		b.t.Fatal(err)
+		page.t.Fatal(err)
 	}
 	return text
 }
 
 // checkEventCount checks the counter of shown events.
-func (b *tab) checkEventCount(when string, shown, total int) {
-	b.t.Helper()
+func (page *tab) checkEventCount(when string, shown, total int) {
+	page.t.Helper()
 	want := fmt.Sprintf("%d of %d events", shown, total)
-	if got := b.text("#count"); got != want {
-		b.t.Errorf("%s: got %q, want %q", when, got, want)
+	if got := page.text("#count"); got != want {
+		page.t.Errorf("%s: got %q, want %q", when, got, want)
 	}
 }
 
 // eval runs script in the page and returns the value of its last expression.
-func eval[T any](b *tab, script string) T {
-	b.t.Helper()
-	value, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](script))
+func eval[T any](page *tab, script string) T {
+	page.t.Helper()
+	value, err := chromedp.Run(page.ctx, chromedp.Evaluate[T](script))
 	if err != nil {
-		b.t.Fatal(err)
+		page.t.Fatal(err)
 	}
 	return value
+}
+
+// run runs script in the page for its side effects.
+func (page *tab) run(script string) {
+	page.t.Helper()
+	eval[int](page, script+"; 0") // Evaluate needs a value to decode.
 }
 
 // eventually reports whether condition becomes true within 20 seconds.
@@ -180,6 +186,7 @@ func TestPageInBrowser(t *testing.T) {
 	page := openPage(t, events)
 	page.checkEventCount("after loading", total, total)
 
+	// Look for a color component, other than alpha, that is neither black nor almost white.
 	hasDrawing := eval[bool](page, `(() => {
 		const canvas = $("lanes");
 		const rgba = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data;
@@ -197,11 +204,11 @@ func TestPageInBrowser(t *testing.T) {
 	page.do(chromedp.Click(chromedp.CSS("#rows .row")))
 	checkContains(t, page.text("#detail"), "2026-11-21T06:20:33.974Z")
 
-	eval[int](page, `$("search").value = ""; $("level").value = "3"; filter(); 0`)
+	page.run(`$("search").value = ""; $("level").value = "3"; filter()`)
 	badEvents := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
 	page.checkEventCount("with only the worst level", badEvents, total)
 
-	eval[int](page, `$("level").value = "0"; $("node").value = "2"; filter(); 0`)
+	page.run(`$("level").value = "0"; $("node").value = "2"; filter()`)
 	shown := eval[int](page, `parseInt($("count").textContent)`)
 	if shown == 0 || shown == total {
 		t.Errorf("got %d events for node 2, want some but not all of %d", shown, total)
@@ -216,9 +223,9 @@ func TestPageZooms(t *testing.T) {
 	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
 	before := page.text("#count")
 
-	eval[int](page, `for (let i = 0; i < 8; i++) {
+	page.run(`for (let i = 0; i < 8; i++) {
 		$("lanes").dispatchEvent(new WheelEvent("wheel", {deltaY: -1, clientX: 600, clientY: 150, cancelable: true}));
-	}; 0`)
+	}`)
 	if !eventually(func() bool { return page.text("#count") != before }) {
 		t.Errorf("after zooming in, the page still shows %s", before)
 	}
@@ -297,7 +304,10 @@ func TestPageWithDivergingCopies(t *testing.T) {
 	// The axis compresses periods without events.
 	busy := eval[float64](page, `x(Date.parse("2026-11-21T06:22:00Z")) - x(Date.parse("2026-11-21T06:18:00Z"))`)
 	idle := eval[float64](page, `x(Date.parse("2026-12-17T06:03:27Z")) - x(Date.parse("2026-11-21T06:22:01Z"))`)
-	if idle <= 0 || idle > busy/3 {
+	if idle <= 0 {
+		t.Errorf("26 idle days take %.0f pixels, want more than 0", idle)
+	}
+	if idle > busy/3 {
 		t.Errorf("26 idle days take %.0f pixels, want at most a third of the %.0f for 4 busy minutes", idle, busy)
 	}
 	if !eval[bool](page, `terms.every((t) => t.to < Date.parse("2026-11-22") || t.from > Date.parse("2026-12-17"))`) {

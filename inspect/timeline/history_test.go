@@ -42,7 +42,7 @@ func TestCombiningCopiesLosesNoElections(t *testing.T) {
 	}
 }
 
-func TestDivergedCopiesWithSecrets(t *testing.T) {
+func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 	setPassword := func(password string) *metadata.ConfigRecord {
 		return &metadata.ConfigRecord{
 			ResourceType: image.BrokerConfig,
@@ -88,8 +88,11 @@ func TestDamagedCopy(t *testing.T) {
 	t.Run("damage is reported although another copy is complete", func(t *testing.T) {
 		events := readEvents(t, timeline.DefaultOptions(), complete.Log(t), damaged.Log(t))
 		checkContains(t, events.String(), damageAtOffset2)
-		if !events.Damaged || len(events.Notes) != 1 {
-			t.Fatalf("got damaged = %t and notes %q, want true and one note", events.Damaged, events.Notes)
+		if !events.Damaged {
+			t.Error("Damaged = false, want true")
+		}
+		if len(events.Notes) != 1 {
+			t.Fatalf("Notes = %q, want one note", events.Notes)
 		}
 		checkContains(t, events.Notes[0],
 			"corrupt at offset 2, so its later records (up to offset 3) are treated as missing")
@@ -104,9 +107,9 @@ func TestDamagedCopy(t *testing.T) {
 	})
 }
 
-// TestRestoredVoter reads three real controllers whose logs have two committed histories.
-// Each event must appear once, in order of time.
-func TestRestoredVoter(t *testing.T) {
+// TestEventsOfTwoHistoriesAreMerged reads three real controllers whose logs have two
+// committed histories. Each event must appear once, in order of time.
+func TestEventsOfTwoHistoriesAreMerged(t *testing.T) {
 	const divergenceOffset = 493
 	logs := lab.Logs(t, corpusDir, "restored-voter", "4.3.1")
 	events := readEvents(t, timeline.DefaultOptions(), logs["controller3"], logs["controller1"], logs["controller2"])
@@ -136,11 +139,19 @@ func TestRestoredVoter(t *testing.T) {
 	if len(events.Histories) != 2 {
 		t.Fatalf("got histories %+v, want 2", events.Histories)
 	}
-	if got := events.Histories[0]; len(got.Copies) != 1 || got.Trusted {
-		t.Errorf("got first history %+v, want an untrusted history with 1 copy", got)
+	first := events.Histories[0]
+	second := events.Histories[1]
+	if len(first.Copies) != 1 {
+		t.Errorf("first history: Copies = %v, want 1 copy", first.Copies)
 	}
-	if got := events.Histories[1]; len(got.Copies) != 2 || got.Offset != divergenceOffset {
-		t.Errorf("got second history %+v, want 2 copies from offset %d", got, divergenceOffset)
+	if first.Trusted {
+		t.Error("first history: Trusted = true, want false")
+	}
+	if len(second.Copies) != 2 {
+		t.Errorf("second history: Copies = %v, want 2 copies", second.Copies)
+	}
+	if second.Offset != divergenceOffset {
+		t.Errorf("second history: Offset = %d, want %d", second.Offset, divergenceOffset)
 	}
 }
 
@@ -167,8 +178,14 @@ func TestTwoLeadersAtOnce(t *testing.T) {
 		"never committed",
 	)
 	for _, e := range events.Events {
-		if e.Kind == timeline.TwoLeaders && (e.Level != timeline.Bad || e.LastTime-e.Time != 2000) {
-			t.Errorf("got level %s for %d ms, want bad for 2000 ms", e.Level, e.LastTime-e.Time)
+		if e.Kind != timeline.TwoLeaders {
+			continue
+		}
+		if e.Level != timeline.Bad {
+			t.Errorf("level of the split brain = %s, want %s", e.Level, timeline.Bad)
+		}
+		if got := e.LastTime - e.Time; got != 2000 {
+			t.Errorf("the split brain lasted %d ms, want 2000 ms", got)
 		}
 	}
 }

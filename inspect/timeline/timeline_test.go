@@ -127,7 +127,11 @@ func TestOnlyFirstTopicsOfSeriesHaveOwnEvents(t *testing.T) {
 	log := lab.NewNode(1).Elect(1, 1, 1).Append(1, records...).Log(t)
 
 	events := readEvents(t, timeline.DefaultOptions(), log)
-	checkCount(t, events, timeline.TopicCreated, 11)
+	const (
+		ownEvents     = 10
+		summaryEvents = 1
+	)
+	checkCount(t, events, timeline.TopicCreated, ownEvents+summaryEvents)
 	checkContains(t, events.String(),
 		"28 topic-created topic t09 was created with 2 partitions\n",
 		"31 topic-created 30 more topics (t10, t11, t12, ...) were created with 60 partitions in total\n",
@@ -138,7 +142,7 @@ func TestOnlyFirstTopicsOfSeriesHaveOwnEvents(t *testing.T) {
 	checkCount(t, readEvents(t, unfolded, log), timeline.TopicCreated, topicCount)
 }
 
-func TestOptions(t *testing.T) {
+func TestOptionsSelectEvents(t *testing.T) {
 	log := quorumLog(t)
 
 	t.Run("no folding", func(t *testing.T) {
@@ -164,8 +168,11 @@ func TestOptions(t *testing.T) {
 		opts.FromTime = time.Date(2026, 11, 21, 6, 21, 59, 0, time.UTC).UnixMilli()
 		const wantFirst = "489 broker-unregistered"
 		got := readEvents(t, opts, log)
-		if len(got.Events) != 2 || !strings.HasPrefix(got.String(), wantFirst) {
-			t.Errorf("got:\n%swant 2 events, starting with %q", got, wantFirst)
+		if len(got.Events) != 2 {
+			t.Errorf("got:\n%swant 2 events", got)
+		}
+		if !strings.HasPrefix(got.String(), wantFirst) {
+			t.Errorf("got:\n%swant the first event to start with %q", got, wantFirst)
 		}
 	})
 
@@ -233,9 +240,14 @@ func TestScenarios(t *testing.T) {
 			checkContains(t, events.String(), test.want...)
 
 			for _, e := range events.Events {
-				lacksCount := e.Count == 0 && e.Kind != timeline.TopicDeleted
-				if e.Text == "" || e.Level == "" || lacksCount {
-					t.Errorf("got %+v, want a text, a level and a count", e)
+				if e.Text == "" {
+					t.Errorf("event %+v has no text", e)
+				}
+				if e.Level == "" {
+					t.Errorf("event %+v has no level", e)
+				}
+				if e.Count == 0 && e.Kind != timeline.TopicDeleted {
+					t.Errorf("event %+v has no count", e)
 				}
 			}
 		})
@@ -271,8 +283,11 @@ func TestJSONLines(t *testing.T) {
 		if err := json.Unmarshal([]byte(line), &got); err != nil {
 			t.Fatalf("cannot parse %s: %v", line, err)
 		}
-		if want := events.Events[i].Partitions; got.Text == "" || !maps.Equal(got.Partitions, want) {
-			t.Fatalf("got %s, want a text and partitions %v", line, want)
+		if got.Text == "" {
+			t.Errorf("event %s has no text", line)
+		}
+		if want := events.Events[i].Partitions; !maps.Equal(got.Partitions, want) {
+			t.Errorf("event %s has partitions %v, want %v", line, got.Partitions, want)
 		}
 	}
 }

@@ -159,8 +159,14 @@ func TestFSMatchesWrittenFiles(t *testing.T) {
 
 	for name, want := range files {
 		got, err := fs.ReadFile(fsys, name)
-		if err != nil || !bytes.Equal(got, want) || bytes.Contains(got, []byte(`secret"`)) {
-			t.Errorf("ReadFile(%q) = %q, %v, want %q without the secret", name, got, err, want)
+		if err != nil {
+			t.Fatalf("ReadFile(%q): %v", name, err)
+		}
+		if !bytes.Equal(got, want) {
+			t.Errorf("ReadFile(%q) = %q, want %q", name, got, want)
+		}
+		if bytes.Contains(got, []byte(`secret"`)) {
+			t.Errorf("ReadFile(%q) = %q, want the secret redacted", name, got)
 		}
 	}
 }
@@ -201,7 +207,7 @@ func TestBundleOfRealNode(t *testing.T) {
 					data = withDecompressed(t, segment, data)
 				}
 				for _, secret := range secrets {
-					if len(secret) >= 8 && leaks(data, secret) {
+					if len(secret) >= minLeakLength && leaks(data, secret) {
 						t.Errorf("%s contains the secret %q", name, secret)
 					}
 				}
@@ -223,16 +229,32 @@ func TestBundleOfRealNode(t *testing.T) {
 // checkManifest checks the manifest of a bundle of node 1, whose log has secrets.
 func checkManifest(t *testing.T, files map[string][]byte) {
 	t.Helper()
-	var m archive.Manifest
-	var s Summary
-	if err := errors.Join(json.Unmarshal(files[archive.ManifestName], &m), json.Unmarshal(m.Details, &s)); err != nil {
-		t.Fatal(err)
+	var manifest archive.Manifest
+	if err := json.Unmarshal(files[archive.ManifestName], &manifest); err != nil {
+		t.Fatalf("parsing the manifest: %v", err)
 	}
-	if m.Kind != archive.Bundle || len(s.Nodes) != 1 || *s.Nodes[0].NodeID != 1 {
-		t.Errorf("kind = %v, nodes = %+v, want a bundle of node 1", m.Kind, s.Nodes)
+	var summary Summary
+	if err := json.Unmarshal(manifest.Details, &summary); err != nil {
+		t.Fatalf("parsing the summary: %v", err)
 	}
-	if !s.Scan.Done || s.Scan.HitCount != 0 || s.Scan.Secrets == 0 {
-		t.Errorf("scan = %+v, want a completed scan with secrets and no hits", s.Scan)
+
+	if manifest.Kind != archive.Bundle {
+		t.Errorf("Kind = %v, want %v", manifest.Kind, archive.Bundle)
+	}
+	if len(summary.Nodes) != 1 {
+		t.Fatalf("Nodes = %+v, want one node", summary.Nodes)
+	}
+	if got := *summary.Nodes[0].NodeID; got != 1 {
+		t.Errorf("NodeID = %d, want 1", got)
+	}
+	if !summary.Scan.Done {
+		t.Error("Scan.Done = false, want true")
+	}
+	if got := summary.Scan.HitCount; got != 0 {
+		t.Errorf("Scan.HitCount = %d, want 0", got)
+	}
+	if summary.Scan.Secrets == 0 {
+		t.Error("Scan.Secrets = 0, want at least 1")
 	}
 
 	total := int64(0)
@@ -241,12 +263,16 @@ func checkManifest(t *testing.T, files map[string][]byte) {
 			total += int64(len(data))
 		}
 	}
-	if s.Scan.Bytes < total {
-		t.Errorf("scanned %d bytes, want at least %d", s.Scan.Bytes, total)
+	if summary.Scan.Bytes < total {
+		t.Errorf("scanned %d bytes, want at least %d", summary.Scan.Bytes, total)
 	}
 
-	log, ok := sliceutil.Find(s.Files, func(f *FileReport) bool { return strings.HasSuffix(f.File, "-0/"+segment) })
-	if !ok || log.Secrets == 0 {
+	isSegment := func(f *FileReport) bool { return strings.HasSuffix(f.File, "-0/"+segment) }
+	log, ok := sliceutil.Find(summary.Files, isSegment)
+	if !ok {
+		t.Fatalf("the summary has no report for %s", segment)
+	}
+	if log.Secrets == 0 {
 		t.Errorf("report for the segment = %+v, want redacted secrets", log)
 	}
 }
@@ -257,8 +283,11 @@ func TestWriteWithLeftoverSecret(t *testing.T) {
 	opts := testOptions(findLogs(t, newNodeFS(passwordRecord(secret), topicRecord(secret)), "n"))
 	_, err := newBundle(t, opts).Write(io.Discard)
 	var hit *Hit
-	if !errors.As(err, &hit) || strings.Contains(err.Error(), secret) {
-		t.Fatalf("Write() = %v, want a *Hit that does not reveal the secret", err)
+	if !errors.As(err, &hit) {
+		t.Fatalf("Write() = %v, want a *Hit", err)
+	}
+	if strings.Contains(err.Error(), secret) {
+		t.Errorf("Write() = %v, want an error that does not reveal the secret", err)
 	}
 
 	opts.AcceptHits = true
@@ -274,8 +303,11 @@ func TestWriteScansFileNames(t *testing.T) {
 	logs := findLogs(t, newNodeFS(passwordRecord("Zq7-4711")), "n")
 	b := newBundle(t, testOptions(logs, Config{Source: "/etc/Zq7-4711.properties", Data: []byte("node.id=7\n")}))
 	var hit *Hit
-	if _, err := b.Write(io.Discard); !errors.As(err, &hit) || hit.File != "the name of a file" {
-		t.Errorf("Write() = %v, want a hit in the name of a file", err)
+	if _, err := b.Write(io.Discard); !errors.As(err, &hit) {
+		t.Fatalf("Write() = %v, want a *Hit", err)
+	}
+	if want := "the name of a file"; hit.File != want {
+		t.Errorf("Hit.File = %q, want %q", hit.File, want)
 	}
 }
 
@@ -306,8 +338,11 @@ func TestIncompleteLastBatch(t *testing.T) {
 	delete(fsys, partitionDir+"quorum-state")
 	b = newBundle(t, testOptions(findLogs(t, fsys, "n")))
 	got := writeAndUnpack(t, b)[bundledSegment]
-	if !bytes.Contains(got, []byte(Marker)) || bytes.Contains(got, []byte("4711")) {
-		t.Errorf("segment = %q, want the last batch overwritten", got)
+	if !bytes.Contains(got, []byte(Marker)) {
+		t.Errorf("segment = %q, want the last batch overwritten with %q", got, Marker)
+	}
+	if bytes.Contains(got, []byte("4711")) {
+		t.Errorf("segment = %q, want no part of the password", got)
 	}
 	checkSummaryContains(t, b, fmt.Sprintf("corrupt bytes at byte %d (truncated)", len(complete)))
 }
@@ -316,7 +351,7 @@ func TestNodeFolderNames(t *testing.T) {
 	fsys := fstest.MapFS{}
 	for _, dir := range []string{"a", "b"} {
 		for name, file := range newNodeFS(topicRecord("a")) {
-			fsys[dir+name[1:]] = file
+			fsys[dir+strings.TrimPrefix(name, "n")] = file
 		}
 	}
 	for _, name := range []string{"x y/__cluster_metadata-0/", "config/__cluster_metadata-0/", "formatted/"} {
@@ -334,13 +369,14 @@ func TestNodeFolderNames(t *testing.T) {
 	}
 
 	files := writeAndUnpack(t, b)
-	for _, name := range []string{
+	wantFiles := []string{
 		"formatted/__cluster_metadata-0/" + segment,
 		"formatted/meta.properties",
 		"only/bootstrap.checkpoint",
 		"only/meta.properties",
 		"x_y/__cluster_metadata-0/" + segment,
-	} {
+	}
+	for _, name := range wantFiles {
 		if _, ok := files[name]; !ok {
 			t.Errorf("files = %v, want them to include %s", sliceutil.SortedKeys(files), name)
 		}
@@ -352,14 +388,24 @@ func TestValidateQuorumState(t *testing.T) {
 		`"currentVoters":[{"voterId":1}],"data_version":0}`
 	const v1 = `{"leaderId":1,"leaderEpoch":5,"votedId":-1,` +
 		`"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
-	for text, want := range map[string]bool{
-		v0: true, v1: true, v1[:20]: false,
-		strings.Replace(v0, "appliedOffset", "appliedhunter2", 1):       false,
-		strings.Replace(v0, `"voterId":1`, `"voterId":1,"pw" : "x"`, 1): false,
-	} {
-		if err := validateQuorumState([]byte(text)); (err == nil) != want {
-			t.Errorf("validateQuorumState(%s) = %v, want valid: %t", text, err, want)
-		}
+	tests := []struct {
+		name      string
+		text      string
+		wantValid bool
+	}{
+		{name: "version 0", text: v0, wantValid: true},
+		{name: "version 1", text: v1, wantValid: true},
+		{name: "truncated", text: v1[:20]},
+		{name: "unknown key", text: strings.Replace(v0, "appliedOffset", "appliedhunter2", 1)},
+		{name: "unknown key in a voter", text: strings.Replace(v0, `"voterId":1`, `"voterId":1,"pw" : "x"`, 1)},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			err := validateQuorumState([]byte(test.text))
+			if isValid := err == nil; isValid != test.wantValid {
+				t.Errorf("validateQuorumState(%s) = %v, want valid: %t", test.text, err, test.wantValid)
+			}
+		})
 	}
 }
 
@@ -375,8 +421,14 @@ func TestUnknownMetaPropertiesLinesAreOverwritten(t *testing.T) {
 	}
 	i := slices.IndexFunc(b.Summary.Files, func(f *FileReport) bool { return f.File == "n/meta.properties" })
 	got := b.Summary.Files[i].Overwritten
-	if len(got) != 2 || got[0].Position != int64(len(before)) || got[0].Length != 17 {
-		t.Errorf("Overwritten = %+v, want 2 regions, the first with 17 bytes at %d", got, len(before))
+	if len(got) != 2 {
+		t.Fatalf("Overwritten = %+v, want 2 regions", got)
+	}
+	if want := int64(len(before)); got[0].Position != want {
+		t.Errorf("the first region starts at byte %d, want %d", got[0].Position, want)
+	}
+	if want := len("hunter22node.id=7"); int(got[0].Length) != want {
+		t.Errorf("the first region has %d bytes, want %d", got[0].Length, want)
 	}
 }
 
@@ -407,10 +459,15 @@ func TestNewRejectsFilesThatAreNotConfigs(t *testing.T) {
 		"an escape": "node.id=\\u12\n",
 	}
 	for name, text := range refused {
-		_, err := New(testOptions(nil, Config{Source: "x", Data: []byte(text)}))
-		if err == nil || !strings.HasPrefix(err.Error(), "x: ") {
-			t.Errorf("New(%s) = %v, want an error that names the file x", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			_, err := New(testOptions(nil, Config{Source: "x", Data: []byte(text)}))
+			if err == nil {
+				t.Fatalf("New(%q) succeeded, want an error", text)
+			}
+			if !strings.HasPrefix(err.Error(), "x: ") {
+				t.Errorf("New(%q) = %v, want an error that names the file x", text, err)
+			}
+		})
 	}
 }
 

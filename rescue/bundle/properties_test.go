@@ -116,8 +116,11 @@ func TestMaskProperties(t *testing.T) {
 			}
 
 			again, secretLines, _ := mustMask(t, got)
-			if again != got || secretLines > 0 {
-				t.Errorf("maskProperties(%q) = %q with %d secret lines, want no change", got, again, secretLines)
+			if again != got {
+				t.Errorf("maskProperties(%q) = %q, want no change", got, again)
+			}
+			if secretLines > 0 {
+				t.Errorf("maskProperties(%q) found %d secret lines, want 0", got, secretLines)
 			}
 		})
 	}
@@ -129,8 +132,11 @@ func TestMaskPropertiesReportsSecretsAndLines(t *testing.T) {
 	want := []string{jaas, "admin-pw", "bob-pw"}
 
 	_, secretLines, secrets := mustMask(t, input)
-	if secretLines != 1 || !slices.Equal(secrets, want) {
-		t.Errorf("maskProperties(%q) found %q in %d lines, want %q in 1 line", input, secrets, secretLines, want)
+	if secretLines != 1 {
+		t.Errorf("maskProperties(%q) found %d secret lines, want 1", input, secretLines)
+	}
+	if !slices.Equal(secrets, want) {
+		t.Errorf("maskProperties(%q) found secrets %q, want %q", input, secrets, want)
 	}
 }
 
@@ -143,31 +149,37 @@ func TestMaskPropertiesRejectsMalformedEscape(t *testing.T) {
 
 func TestFolderForConfig(t *testing.T) {
 	tests := []struct {
+		name  string
 		input string
 		want  string // empty if the file is rejected
 	}{
-		{input: "node.id=7\n", want: "node-7/config"},
-		{input: "broker.id=8\n", want: "node-8/config"},
-		{input: "broker.id=8\nnode.id=7\n", want: "node-7/config"},
-		{input: "KAFKA_NODE_ID=7\n", want: "node-7/config"},
-		{input: "node.id: 7\nlog.dirs:\n", want: "node-7/config"},
-		{input: "node.id=7\nlog.dirs=\\\n  /a\n", want: "node-7/config"},
-		{input: "log.dirs=/a\n", want: "config"},
-		{input: "node.id=x\n", want: "config"},
-		{input: "a=b\n"},
-		{input: "services:\n  kafka:\n    KAFKA_NODE_ID: 1\n"},
-		{input: "- name: x\nnode.id: 1\n"},
-		{input: "data: |\n  node.id=1\n"},
-		{input: "-----BEGIN X-----\n"},
-		{input: "node.id=1\x00"},
-		{input: "node.id=\\u1"},
+		{name: "node ID", input: "node.id=7\n", want: "node-7/config"},
+		{name: "broker ID", input: "broker.id=8\n", want: "node-8/config"},
+		{name: "both IDs", input: "broker.id=8\nnode.id=7\n", want: "node-7/config"},
+		{name: "environment variable", input: "KAFKA_NODE_ID=7\n", want: "node-7/config"},
+		{name: "colon as separator", input: "node.id: 7\nlog.dirs:\n", want: "node-7/config"},
+		{name: "continued line", input: "node.id=7\nlog.dirs=\\\n  /a\n", want: "node-7/config"},
+		{name: "no ID", input: "log.dirs=/a\n", want: "config"},
+		{name: "non-numeric ID", input: "node.id=x\n", want: "config"},
+		{name: "no Kafka key", input: "a=b\n"},
+		{name: "Compose file", input: "services:\n  kafka:\n    KAFKA_NODE_ID: 1\n"},
+		{name: "YAML list", input: "- name: x\nnode.id: 1\n"},
+		{name: "YAML block", input: "data: |\n  node.id=1\n"},
+		{name: "PEM", input: "-----BEGIN X-----\n"},
+		{name: "NUL byte", input: "node.id=1\x00"},
+		{name: "malformed escape", input: "node.id=\\u1"},
 	}
 	for _, test := range tests {
-		got, err := folderForConfig([]byte(test.input))
-		wantErr := test.want == ""
-		if got != test.want || (err != nil) != wantErr {
-			t.Errorf("folderForConfig(%q) = %q, %v, want %q, error: %t", test.input, got, err, test.want, wantErr)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			got, err := folderForConfig([]byte(test.input))
+			wantErr := test.want == ""
+			if gotErr := err != nil; gotErr != wantErr {
+				t.Errorf("folderForConfig(%q) error = %v, want an error: %t", test.input, err, wantErr)
+			}
+			if got != test.want {
+				t.Errorf("folderForConfig(%q) = %q, want %q", test.input, got, test.want)
+			}
+		})
 	}
 }
 
@@ -198,9 +210,14 @@ func TestMaskPropertiesPreservesLayout(t *testing.T) {
 
 		got, _, _ := mustMask(t, input)
 		after, err := java.ScanProperties([]byte(got))
-		sameLineCount := len(java.Lines([]byte(got))) == len(java.Lines([]byte(input)))
-		if err != nil || len(after) != len(before) || !sameLineCount {
-			t.Fatalf("maskProperties(%q) = %q, want as many lines and entries (parse error: %v)", input, got, err)
+		if err != nil {
+			t.Fatalf("maskProperties(%q) = %q, which cannot be parsed: %v", input, got, err)
+		}
+		if len(after) != len(before) {
+			t.Fatalf("maskProperties(%q) = %q, want %d entries", input, got, len(before))
+		}
+		if want := len(java.Lines([]byte(input))); len(java.Lines([]byte(got))) != want {
+			t.Fatalf("maskProperties(%q) = %q, want %d lines", input, got, want)
 		}
 
 		isFragment := config.SecretFragments([]byte(input))
@@ -211,8 +228,11 @@ func TestMaskPropertiesPreservesLayout(t *testing.T) {
 				}
 				continue
 			}
-			if entry.Key != before[i].Key || entry.KeyPos != before[i].KeyPos {
+			if entry.Key != before[i].Key {
 				t.Fatalf("maskProperties(%q) = %q, want key %q unchanged", input, got, before[i].Key)
+			}
+			if entry.KeyPos != before[i].KeyPos {
+				t.Fatalf("maskProperties(%q) = %q, want key %q at %v", input, got, entry.Key, before[i].KeyPos)
 			}
 			isSensitive := entry.Key == "ssl.key.password" || entry.Key == "sasl.jaas.config"
 			if isSensitive && strings.Contains(entry.Value, "S3cret~") {
@@ -243,8 +263,11 @@ func FuzzMaskProperties(f *testing.F) {
 		}
 
 		again, _, err := new(redactor).maskProperties(masked, "f")
-		if err != nil || !bytes.Equal(again, masked) {
-			t.Fatalf("maskProperties(%q) = %q, %v, want no change (original: %q)", masked, again, err, data)
+		if err != nil {
+			t.Fatalf("maskProperties(%q): %v (original: %q)", masked, err, data)
+		}
+		if !bytes.Equal(again, masked) {
+			t.Fatalf("maskProperties(%q) = %q, want no change (original: %q)", masked, again, data)
 		}
 	})
 }
@@ -263,7 +286,8 @@ func checkOnlyValuesMasked(before []java.Entry, masked []byte) error {
 	for i, got := range after {
 		want := before[i]
 		isValueValid := got.Value == want.Value || got.Value == maskValue(want.Value)
-		if got.Key != want.Key || got.KeyPos != want.KeyPos || !isValueValid {
+		isKeyUnchanged := got.Key == want.Key && got.KeyPos == want.KeyPos
+		if !isKeyUnchanged || !isValueValid {
 			return fmt.Errorf("got entry %+v, want %+v or its masked form", got, want)
 		}
 	}

@@ -25,6 +25,10 @@ import (
 // segment is the name of the first segment of a log.
 const segment = "00000000000000000000.log"
 
+// minLeakLength is the number of consecutive bytes of a secret that count as a leak.
+// Shorter sequences can occur by chance.
+const minLeakLength = 8
+
 // fataler is the part of *testing.T and *rapid.T that the helpers use.
 type fataler interface {
 	Helper()
@@ -96,14 +100,19 @@ func checkSameLayout(t fataler, name string, original, redacted []byte) {
 	want, wantCorruption := readLayout(t, name, original)
 	got, gotCorruption := readLayout(t, name, redacted)
 	sameBatches := slices.EqualFunc(want, got, func(a, b record.Batch) bool {
-		if a.BaseOffset < 0 || a.BaseOffset >= maxOffset || b.BaseOffset < 0 {
+		isImplausible := a.BaseOffset < 0 || a.BaseOffset >= maxOffset || b.BaseOffset < 0
+		if isImplausible {
 			a.BaseOffset = b.BaseOffset
 		}
 		return a == b
 	})
-	if !sameBatches || (len(gotCorruption) > 0) != (len(wantCorruption) > 0) {
-		t.Fatalf("%s: batches = %v with corruption %v, want %v with corruption %v",
-			name, got, gotCorruption, want, wantCorruption)
+	if !sameBatches {
+		t.Fatalf("%s: batches = %v, want %v", name, got, want)
+	}
+	isCorrupt := len(gotCorruption) > 0
+	wasCorrupt := len(wantCorruption) > 0
+	if isCorrupt != wasCorrupt {
+		t.Fatalf("%s: corruption = %v, want %v", name, gotCorruption, wantCorruption)
 	}
 }
 
@@ -126,12 +135,11 @@ func withDecompressed(t fataler, name string, data []byte) []byte {
 	return all
 }
 
-// leaks reports whether all contains 8 consecutive bytes of secret, or its hexadecimal or
-// base64 form. It is independent of the scanner under test.
+// leaks reports whether all contains minLeakLength consecutive bytes of secret, or its
+// hexadecimal or base64 form. It is independent of the scanner under test.
 func leaks(all []byte, secret string) bool {
-	const piece = 8
-	for i := 0; i+piece <= len(secret); i++ {
-		if bytes.Contains(all, []byte(secret[i:i+piece])) {
+	for i := 0; i+minLeakLength <= len(secret); i++ {
+		if bytes.Contains(all, []byte(secret[i:i+minLeakLength])) {
 			return true
 		}
 	}
@@ -153,35 +161,39 @@ type logGenerator struct {
 	offset  int64 // of the next batch
 }
 
-func (w *logGenerator) secret() string {
-	s := fmt.Sprintf("%s#%04d", rapid.StringMatching(`[A-Z0-9~^]{12,40}`).Draw(w.T, "secret"), len(w.secrets))
-	w.secrets = append(w.secrets, s)
+func (g *logGenerator) secret() string {
+	s := fmt.Sprintf("%s#%04d", rapid.StringMatching(`[A-Z0-9~^]{12,40}`).Draw(g.T, "secret"), len(g.secrets))
+	g.secrets = append(g.secrets, s)
 	return s
 }
 
 // value returns the value of a random metadata record.
-func (w *logGenerator) value() []byte {
-	switch rapid.IntRange(0, 6).Draw(w.T, "kind") {
-	case 0:
+func (g *logGenerator) value() []byte {
+	kinds := []string{
+		"credential", "secret config", "plain config", "unknown type", "bad frame", "unknown tag", "no-op",
+	}
+	switch rapid.SampledFrom(kinds).Draw(g.T, "kind") {
+	case "credential":
 		return metadata.AppendFramed(nil, &metadata.UserScramCredentialRecord{
 			Name:       "alice",
 			Mechanism:  image.ScramSHA256,
-			Salt:       []byte(w.secret()),
-			StoredKey:  []byte(w.secret()),
-			ServerKey:  []byte(w.secret()),
+			Salt:       []byte(g.secret()),
+			StoredKey:  []byte(g.secret()),
+			ServerKey:  []byte(g.secret()),
 			Iterations: 4096,
 		}, 0)
-	case 1:
+	case "secret config":
 		keys := []string{"ssl.key.password", "sasl.jaas.config", "listener.name.a.ssl.keystore.password"}
-		return configRecord(image.BrokerConfig, "1", rapid.SampledFrom(keys).Draw(w.T, "name"), w.secret())
-	case 2:
+		return configRecord(image.BrokerConfig, "1", rapid.SampledFrom(keys).Draw(g.T, "name"), g.secret())
+	case "plain config":
 		return configRecord(image.TopicConfig, "t", "retention.ms", "1000")
-	case 3: // an unknown record type
-		return metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Version: 1, Raw: []byte(w.secret())}, 1)
-	case 4: // an invalid frame
-		return append([]byte{0x77}, w.secret()...)
-	case 5:
-		tags := []metadata.Tag{{Number: 40, Data: []byte(w.secret())}}
+	case "unknown type":
+		return metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Version: 1, Raw: []byte(g.secret())}, 1)
+	case "bad frame":
+		const invalidFrameVersion = 0x77
+		return append([]byte{invalidFrameVersion}, g.secret()...)
+	case "unknown tag":
+		tags := []metadata.Tag{{Number: 40, Data: []byte(g.secret())}}
 		return metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "t", UnknownTags: tags}, 0)
 	default:
 		return metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
@@ -199,48 +211,48 @@ func configRecord(resourceType int8, resourceName, key, value string) []byte {
 }
 
 // batch returns a random batch. Some have secrets in keys, headers or control records.
-func (w *logGenerator) batch() []byte {
-	b := record.NewBatch(w.offset, int32(w.offset/20), 1_700_000_000_000+w.offset)
-	b.Attributes = int16(rapid.IntRange(0, 4).Draw(w.T, "compression"))
+func (g *logGenerator) batch() []byte {
+	b := record.NewBatch(g.offset, int32(g.offset/20), 1_700_000_000_000+g.offset)
+	b.Attributes = int16(rapid.IntRange(0, 4).Draw(g.T, "compression"))
 	var records []record.Record
-	for i := range rapid.IntRange(1, 6).Draw(w.T, "records") {
-		rec := record.Record{OffsetDelta: int64(i), TimestampDelta: int64(i % 3), Value: w.value()}
-		if rapid.IntRange(0, 9).Draw(w.T, "header") == 0 {
-			rec.Headers = []record.Header{{Key: w.secret(), Value: []byte(w.secret())}}
-			rec.Key = []byte(w.secret())
+	for i := range rapid.IntRange(1, 6).Draw(g.T, "records") {
+		rec := record.Record{OffsetDelta: int64(i), TimestampDelta: int64(i % 3), Value: g.value()}
+		if rapid.IntRange(0, 9).Draw(g.T, "header") == 0 {
+			rec.Headers = []record.Header{{Key: g.secret(), Value: []byte(g.secret())}}
+			rec.Key = []byte(g.secret())
 		}
 		records = append(records, rec)
 	}
 
-	if rapid.IntRange(0, 5).Draw(w.T, "control") == 0 {
+	if rapid.IntRange(0, 5).Draw(g.T, "control") == 0 {
 		b.Attributes |= record.ControlAttributes
 		leader := (&metadata.LeaderChangeMessage{LeaderId: 3}).Append(nil, 0)
 		const leaderChangeType = 2
 		const unknownType = 77
 		records = []record.Record{
-			{Key: record.ControlKey(leaderChangeType), Value: append(leader, w.secret()...)},
-			{OffsetDelta: 1, Key: append(record.ControlKey(unknownType), w.secret()...), Value: []byte(w.secret())},
+			{Key: record.ControlKey(leaderChangeType), Value: append(leader, g.secret()...)},
+			{OffsetDelta: 1, Key: append(record.ControlKey(unknownType), g.secret()...), Value: []byte(g.secret())},
 		}
 	}
-	w.offset += int64(len(records))
+	g.offset += int64(len(records))
 	return record.AppendBatch(nil, b, records)
 }
 
-func (w *logGenerator) log() []byte {
+func (g *logGenerator) log() []byte {
 	var data []byte
-	for range rapid.IntRange(1, 12).Draw(w.T, "batches") {
-		data = append(data, w.batch()...)
+	for range rapid.IntRange(1, 12).Draw(g.T, "batches") {
+		data = append(data, g.batch()...)
 	}
 	return data
 }
 
 // checkNoLeaks fails if the segment redacted contains any of the generated secrets.
-func (w *logGenerator) checkNoLeaks(redacted []byte) {
-	w.Helper()
-	all := withDecompressed(w.T, segment, redacted)
-	for _, secret := range w.secrets {
+func (g *logGenerator) checkNoLeaks(redacted []byte) {
+	g.Helper()
+	all := withDecompressed(g.T, segment, redacted)
+	for _, secret := range g.secrets {
 		if leaks(all, secret) {
-			w.Fatalf("the redacted segment contains the secret %q", secret)
+			g.Fatalf("the redacted segment contains the secret %q", secret)
 		}
 	}
 }
@@ -252,16 +264,17 @@ func corrupt(t *rapid.T, data []byte) []byte {
 	at := rapid.IntRange(0, len(data)-1).Draw(t, "at")
 	end := min(len(data), at+rapid.IntRange(1, 200).Draw(t, "length"))
 
-	switch rapid.IntRange(0, 4).Draw(t, "damage") {
-	case 0:
+	damages := []string{"flipped bit", "zeroed region", "truncated end", "missing region", "trailing zeros"}
+	switch rapid.SampledFrom(damages).Draw(t, "damage") {
+	case "flipped bit":
 		data[at] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
-	case 1:
+	case "zeroed region":
 		clear(data[at:end])
-	case 2:
+	case "truncated end":
 		return data[:max(1, at)]
-	case 3:
+	case "missing region":
 		return append(data[:at:at], data[end:]...)
-	case 4:
+	case "trailing zeros":
 		return append(data, make([]byte, 100)...)
 	}
 	return data
@@ -269,18 +282,18 @@ func corrupt(t *rapid.T, data []byte) []byte {
 
 func TestRedactionPreservesValidLog(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := &logGenerator{T: t}
-		data := w.log()
+		g := &logGenerator{T: t}
+		data := g.log()
 		out, report, secrets := redactFile(t, segment, data)
 
 		checkSameLayout(t, segment, data, out)
 		if _, corruption := readLayout(t, segment, out); len(corruption) > 0 {
 			t.Fatalf("corruption = %v, want none", corruption)
 		}
-		w.checkNoLeaks(out)
+		g.checkNoLeaks(out)
 
-		if changes := report.Secrets + report.Unknown; (changes > 0) != (len(w.secrets) > 0) {
-			t.Fatalf("reported %d changes for %d secrets, want both or neither to be 0", changes, len(w.secrets))
+		if changes := report.Secrets + report.Unknown; (changes > 0) != (len(g.secrets) > 0) {
+			t.Fatalf("reported %d changes for %d secrets, want both or neither to be 0", changes, len(g.secrets))
 		}
 		if position, match := secrets.newScanner().find(withDecompressed(t, segment, out), 0); match != nil {
 			t.Fatalf("the scanner found a secret at byte %d, want none", position)
@@ -293,14 +306,14 @@ func TestRedactionPreservesValidLog(t *testing.T) {
 
 func TestCorruptLogLeaksNoSecrets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := &logGenerator{T: t}
-		data := w.log()
+		g := &logGenerator{T: t}
+		data := g.log()
 		for range rapid.IntRange(1, 3).Draw(t, "damages") {
 			data = corrupt(t, data)
 		}
 
 		out, _, _ := redactFile(t, segment, data)
-		w.checkNoLeaks(out)
+		g.checkNoLeaks(out)
 		checkSameLayout(t, segment, data, out)
 	})
 }
@@ -314,8 +327,11 @@ func TestUnknownDataIsOverwritten(t *testing.T) {
 	})
 
 	out, report, _ := redactFile(t, segment, data)
-	if bytes.Contains(out, []byte("tomorrow")) || len(out) != len(data) {
-		t.Errorf("redacted batch = %q, want %d bytes without %q", out, len(data), payload)
+	if bytes.Contains(out, []byte("tomorrow")) {
+		t.Errorf("redacted batch = %q, want %q overwritten", out, payload)
+	}
+	if len(out) != len(data) {
+		t.Errorf("the redacted batch has %d bytes, want %d", len(out), len(data))
 	}
 	if report.Unknown != 2 {
 		t.Errorf("Unknown = %d, want 2", report.Unknown)
@@ -339,15 +355,18 @@ func TestRedactionOfCorpus(t *testing.T) {
 			checkSameLayout(t, base, file.Data, out)
 			all := withDecompressed(t, base, out)
 			for secret, origin := range secrets.origins {
-				if len(secret) >= 8 && bytes.Contains(all, []byte(secret)) {
+				if len(secret) >= minLeakLength && bytes.Contains(all, []byte(secret)) {
 					t.Errorf("the redacted file contains the secret from %s", origin)
 				}
 			}
 		})
 	}
 
-	if fileCount < 50 || secretCount < 20 {
-		t.Errorf("the corpus has %d files with %d secrets, want at least 50 and 20", fileCount, secretCount)
+	if fileCount < 50 {
+		t.Errorf("the corpus has %d files, want at least 50", fileCount)
+	}
+	if secretCount < 20 {
+		t.Errorf("the corpus has %d secrets, want at least 20", secretCount)
 	}
 }
 
@@ -359,10 +378,17 @@ func FuzzRedact(f *testing.F) {
 	}
 	credential := &metadata.UserScramCredentialRecord{Name: "u", Salt: []byte("salt-salt"), StoredKey: []byte("key")}
 	scram := metadata.AppendFramed(nil, credential, 0)
-	f.Add(batch(0, scram))
-	f.Add(append(batch(4, scram), batch(2, scram)[:70]...))
+	// The batch attributes for each kind of compression.
+	const (
+		uncompressed = 0
+		gzip         = 1
+		snappy       = 2
+		zstd         = 4
+	)
+	f.Add(batch(uncompressed, scram))
+	f.Add(append(batch(zstd, scram), batch(snappy, scram)[:70]...))
 	f.Add(batch(record.ControlAttributes, scram))
-	f.Add(append(batch(1, []byte("nothing")), make([]byte, 80)...))
+	f.Add(append(batch(gzip, []byte("nothing")), make([]byte, 80)...))
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		out, _, _ := redactFile(t, segment, data)
@@ -373,8 +399,14 @@ func FuzzRedact(f *testing.F) {
 		}
 
 		again, report, secrets := redactFile(t, segment, out)
-		if len(secrets.origins) > 0 || report.Secrets+report.Unknown > 0 || len(again) != len(out) {
-			t.Fatalf("redacting %q again reported %+v, want no changes", out, report)
+		if len(secrets.origins) > 0 {
+			t.Errorf("redacting %q again found %d secrets, want none", out, len(secrets.origins))
+		}
+		if report.Secrets+report.Unknown > 0 {
+			t.Errorf("redacting %q again reported %+v, want no changes", out, report)
+		}
+		if len(again) != len(out) {
+			t.Errorf("redacting %q again returned %d bytes, want %d", out, len(again), len(out))
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
-func TestCommands(t *testing.T) {
+func TestCommandsMatchGoldenFiles(t *testing.T) {
 	s := richState()
 	script, result := exportScript(t, s, export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
 	golden.Check(t, "rich.sh", script)
@@ -60,31 +60,19 @@ func checkLineLength(t *testing.T, script string, maxBytes int) {
 
 func TestCommandsOmitWhatReleaseDoesNotSupport(t *testing.T) {
 	s := newState()
-	s.topic(
-		"t",
-		[][]int32{{1}},
-		"message.format.version",
-		"3.0",
-		"compression.zstd.level",
-		"3",
-		"retention.ms",
-		"1",
-		"no.such.config",
-		"x",
+	s.topic("t", [][]int32{{1}},
+		"message.format.version", "3.0",
+		"compression.zstd.level", "3",
+		"retention.ms", "1",
+		"no.such.config", "x",
 	)
 	s.config(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000", "streams.num.standby.replicas", "1")
 	s.config(image.ClientMetricsConfig, "m", "interval.ms", "1000")
-	s.config(
-		image.BrokerConfig,
-		"1",
-		"log.message.format.version",
-		"3.0",
-		"num.io.threads",
-		"9",
-		"node.id",
-		"1",
-		"plugin.x",
-		"y",
+	s.config(image.BrokerConfig, "1",
+		"log.message.format.version", "3.0",
+		"num.io.threads", "9",
+		"node.id", "1",
+		"plugin.x", "y",
 	)
 	s.acl(groupResource, literal, "g", "User:a", "*", opDescribeConfigs, allow)
 	s.acl(transactionalIDResource, literal, "tx", "User:a", "*", opTwoPhaseCommit, allow)
@@ -166,13 +154,16 @@ func TestTopicsWithUnusualPartitions(t *testing.T) {
 	)
 	// "wide" is created, extended and reassigned in 11 parts. "mixed" is created and reassigned.
 	checkCommandCount(t, result, 2+11+2)
-	if result.Losses[0].Count != 2 || result.Losses[1].Count != 1 {
-		t.Errorf("losses = %v, want 2 topics with gaps and 1 without replicas", result.Losses)
+	if got := result.Losses[0]; got.Count != 2 {
+		t.Errorf("first loss = %v, want 2 topics with gaps", got)
+	}
+	if got := result.Losses[1]; got.Count != 1 {
+		t.Errorf("second loss = %v, want 1 topic without replicas", got)
 	}
 }
 
 // An assignment that is too long for one argument is applied by a reassignment.
-func TestLongAssignment(t *testing.T) {
+func TestLongAssignmentBecomesReassignment(t *testing.T) {
 	s := newState()
 	replicas := make([][]int32, 9_000)
 	for i := range replicas {
@@ -188,17 +179,25 @@ func TestLongAssignment(t *testing.T) {
 		`"partition":8999,"replicas":[100001,100002]}]}`,
 		"!--replica-assignment",
 	)
-	checkLineLength(t, script, 128<<10)
+	const maxArgumentBytes = 128 << 10 // the limit of Linux
+	checkLineLength(t, script, maxArgumentBytes)
 }
 
 // Objects that Kafka's tools cannot create are explained in comments.
-func TestUnusualObjects(t *testing.T) {
+func TestUnsupportedObjectsBecomeComments(t *testing.T) {
+	const (
+		unknownConfigResource = 64
+		unknownPattern        = 5
+		unknownACLResource    = 9
+		anyPermission         = 1 // valid only in an ACL filter
+	)
+
 	s := newState()
 	s.config(image.TopicConfig, "gone", "retention.ms", "1")
 	s.config(image.GroupConfig, "", "consumer.session.timeout.ms", "1")
 	s.config(image.GroupConfig, "a\x00b", "consumer.session.timeout.ms", "1")
 	s.config(image.BrokerConfig, "1", "bad name", "1")
-	s.config(64, "x", "k", "v")
+	s.config(unknownConfigResource, "x", "k", "v")
 	s.config(image.BrokerConfig, "3", "background.threads", "9")
 	s.config(image.BrokerConfig, "2", "long.plugin.value", strings.Repeat("x", 120_000))
 
@@ -207,12 +206,12 @@ func TestUnusualObjects(t *testing.T) {
 	s.quota("tea_rate", 1, "user", "u")
 	s.quota("request_percentage", 1, "planet", "earth")
 
-	s.acl(topicResource, 5, "t", "User:a", "*", opRead, allow)
-	s.acl(9, literal, "t", "User:a", "*", opRead, allow)
+	s.acl(topicResource, unknownPattern, "t", "User:a", "*", opRead, allow)
+	s.acl(unknownACLResource, literal, "t", "User:a", "*", opRead, allow)
 	s.acl(topicResource, literal, "t", "nobody", "*", opRead, allow)
 	s.acl(topicResource, literal, " t", "User:a", "*", opRead, allow)
 	s.acl(topicResource, literal, "t", "User:a", "", opRead, allow)
-	s.acl(topicResource, literal, "t", "User:a", "*", opRead, 1)
+	s.acl(topicResource, literal, "t", "User:a", "*", opRead, anyPermission)
 	s.acl(clusterResource, prefixed, "kafka-", "User:a", "*", opRead, allow)
 	s.acl(topicResource, literal, "t", "User:a", "*", opClusterAction, allow)
 	s.acl(transactionalIDResource, literal, " tx ", "User:a", "*", opWrite, allow)
@@ -241,6 +240,7 @@ func TestUnusualObjects(t *testing.T) {
 		"--operation Write --transactional-id ' tx '",
 	)
 	checkContents(t, script, "!\x00", "!\r")
+	// Only the configuration of broker 2 and the last ACL can be recreated.
 	checkCommandCount(t, result, 2)
 }
 

@@ -53,12 +53,14 @@ func TestValuesThatNeedConfigFile(t *testing.T) {
 		" x": true, "x ": true, "x\t": true, "[x": true, "x]": true, "é": true, "a\nb": true, "a\x7fb": true,
 	}
 	for value, want := range needsFile {
-		s := newState()
-		s.config(image.BrokerConfig, "1", "my.plugin", value)
-		script, _ := exportScript(t, s, export.Options{ShowSecrets: true})
-		if got := strings.Contains(script, "/dev/stdin"); got != want {
-			t.Errorf("value %q: uses a file = %t, want %t\n%s", value, got, want, script)
-		}
+		t.Run(strconv.Quote(value), func(t *testing.T) {
+			s := newState()
+			s.config(image.BrokerConfig, "1", "my.plugin", value)
+			script, _ := exportScript(t, s, export.Options{ShowSecrets: true})
+			if got := strings.Contains(script, "/dev/stdin"); got != want {
+				t.Errorf("value %q: uses a file = %t, want %t\n%s", value, got, want, script)
+			}
+		})
 	}
 }
 
@@ -69,19 +71,23 @@ func TestTopicValuesThatNeedConfigsTool(t *testing.T) {
 		"": true, "a=b": true, " x": true, "x ": true, "é": true, "a\nb": true, "a\x7fb": true,
 	}
 	for value, want := range needsConfigsTool {
-		s := newState()
-		s.topic("t", [][]int32{{1}}, "cleanup.policy", value)
-		script, result := exportScript(t, s, export.Options{})
+		t.Run(strconv.Quote(value), func(t *testing.T) {
+			s := newState()
+			s.topic("t", [][]int32{{1}}, "cleanup.policy", value)
+			script, result := exportScript(t, s, export.Options{})
 
-		usesConfigsTool := strings.Contains(script, "kafka-configs.sh")
-		usesConfigFlag := strings.Contains(script, " --config ")
-		if usesConfigsTool != want || usesConfigFlag == want {
-			t.Errorf("value %q: uses kafka-configs.sh = %t and --config = %t, want %t and %t\n%s",
-				value, usesConfigsTool, usesConfigFlag, want, !want, script)
-		}
-		if len(result.Losses) != 1 {
-			t.Errorf("value %q: losses = %v, want only the topic ID", value, result.Losses)
-		}
+			usesConfigsTool := strings.Contains(script, "kafka-configs.sh")
+			usesConfigFlag := strings.Contains(script, " --config ")
+			if usesConfigsTool != want {
+				t.Errorf("value %q: uses kafka-configs.sh = %t, want %t\n%s", value, usesConfigsTool, want, script)
+			}
+			if usesConfigFlag == want {
+				t.Errorf("value %q: uses --config = %t, want %t\n%s", value, usesConfigFlag, !want, script)
+			}
+			if len(result.Losses) != 1 {
+				t.Errorf("value %q: losses = %v, want only the topic ID", value, result.Losses)
+			}
+		})
 	}
 }
 
@@ -114,16 +120,29 @@ func TestJSONHasOneUnescapedItemPerLine(t *testing.T) {
 	})
 	checkContents(t, got, "<a>&b")
 
-	lines := strings.Split(got, "\n")
-	if len(lines) != 6 || lines[0] != `{"apiVersion":"kraftctl/v1","kind":"List","items":[` || lines[4] != "]}" {
-		t.Fatalf("WriteJSON wrote\n%s\nwant a List with 3 lines of items", got)
+	const opening = `{"apiVersion":"kraftctl/v1","kind":"List","items":[` + "\n"
+	const closing = "\n]}\n"
+	body, ok := strings.CutPrefix(got, opening)
+	if !ok {
+		t.Fatalf("WriteJSON wrote %q, want prefix %q", got, opening)
 	}
-	items := lines[1:4]
+	body, ok = strings.CutSuffix(body, closing)
+	if !ok {
+		t.Fatalf("WriteJSON wrote %q, want suffix %q", got, closing)
+	}
+
+	items := strings.Split(body, "\n")
+	if len(items) != 3 {
+		t.Fatalf("got items %q, want a header and 2 ACLs", items)
+	}
 	for i, line := range items {
 		item, hasComma := strings.CutSuffix(line, ",")
 		wantComma := i < len(items)-1
-		if !json.Valid([]byte(item)) || hasComma != wantComma {
-			t.Errorf("item %d = %q, want valid JSON with trailing comma: %t", i, line, wantComma)
+		if !json.Valid([]byte(item)) {
+			t.Errorf("item %d = %q, want valid JSON", i, item)
+		}
+		if hasComma != wantComma {
+			t.Errorf("item %d = %q, want trailing comma: %t", i, line, wantComma)
 		}
 	}
 }
@@ -141,15 +160,17 @@ func TestQuotasHaveNoExponent(t *testing.T) {
 	}
 	opts := export.Options{Kinds: allKinds}
 	for _, test := range tests {
-		s := newState()
-		s.quota("producer_byte_rate", test.value, "user", "u")
-		yamlOutput := captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, opts) })
-		jsonOutput := captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, opts) })
-		script, _ := exportScript(t, s, opts)
+		t.Run(test.want, func(t *testing.T) {
+			s := newState()
+			s.quota("producer_byte_rate", test.value, "user", "u")
+			yamlOutput := render(t, "yaml", s.Image, opts)
+			jsonOutput := render(t, "json", s.Image, opts)
+			script, _ := exportScript(t, s, opts)
 
-		checkContents(t, yamlOutput, ": "+test.want+"\n")
-		checkContents(t, jsonOutput, `":`+test.json+"}")
-		checkContents(t, script, "="+test.want+"\n")
+			checkContents(t, yamlOutput, ": "+test.want+"\n")
+			checkContents(t, jsonOutput, `":`+test.json+"}")
+			checkContents(t, script, "="+test.want+"\n")
+		})
 	}
 }
 
@@ -160,15 +181,18 @@ func TestInternalTopics(t *testing.T) {
 		"__transaction_state":   true,
 		"__share_group_state":   true,
 		"__remote_log_metadata": true,
-		"__cluster_metadata":    false, "_schemas": false, "__my_own": false, "consumer_offsets": false,
+		"__cluster_metadata":    false,
+		"_schemas":              false,
+		"__my_own":              false,
+		"consumer_offsets":      false,
 	}
 	for name, want := range isInternal {
 		t.Run(name, func(t *testing.T) {
 			s := newState()
 			s.topic(name, [][]int32{{1}})
 
-			doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1].(map[string]any)
-			if got := doc["spec"].(map[string]any)["internal"]; got != want {
+			doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1] // after the header
+			if got := field(doc, "spec", "internal"); got != want {
 				t.Errorf("spec.internal = %v, want %t", got, want)
 			}
 
@@ -186,7 +210,7 @@ func TestInternalTopics(t *testing.T) {
 }
 
 // A topic with more partitions than one request allows is created in several steps.
-func TestManyPartitions(t *testing.T) {
+func TestLargeTopicIsCreatedInSteps(t *testing.T) {
 	wantByCount := map[int][]string{
 		10_000: {"!If you rerun these", "!--alter --if-exists"},
 		10_001: {

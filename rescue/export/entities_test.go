@@ -12,56 +12,78 @@ import (
 
 // Each kind of client entity is selected with its flags, the user before the client ID.
 func TestClientQuotaEntities(t *testing.T) {
-	entityByFlags := map[string][]string{
-		"--entity-type users --entity-name u":    {"user", "u"},
-		"--entity-type users --entity-default":   {"user", ""},
-		"--entity-type clients --entity-name c":  {"client-id", "c"},
-		"--entity-type clients --entity-default": {"client-id", ""},
-		"--entity-type users --entity-name u --entity-type clients --entity-name c": {
-			"client-id",
-			"c",
-			"user",
-			"u",
+	tests := []struct {
+		name      string
+		entity    []string // alternating types and names; an empty name is the default
+		wantFlags string
+	}{
+		{
+			name:      "user",
+			entity:    []string{"user", "u"},
+			wantFlags: "--entity-type users --entity-name u",
 		},
-		"--entity-type users --entity-name u --entity-type clients --entity-default": {
-			"client-id",
-			"",
-			"user",
-			"u",
+		{
+			name:      "default user",
+			entity:    []string{"user", ""},
+			wantFlags: "--entity-type users --entity-default",
 		},
-		"--entity-type users --entity-default --entity-type clients --entity-name c": {
-			"client-id",
-			"c",
-			"user",
-			"",
+		{
+			name:      "client",
+			entity:    []string{"client-id", "c"},
+			wantFlags: "--entity-type clients --entity-name c",
 		},
-		"--entity-type users --entity-default --entity-type clients --entity-default": {
-			"client-id",
-			"",
-			"user",
-			"",
+		{
+			name:      "default client",
+			entity:    []string{"client-id", ""},
+			wantFlags: "--entity-type clients --entity-default",
+		},
+		{
+			name:      "user and client",
+			entity:    []string{"client-id", "c", "user", "u"},
+			wantFlags: "--entity-type users --entity-name u --entity-type clients --entity-name c",
+		},
+		{
+			name:      "user and default client",
+			entity:    []string{"client-id", "", "user", "u"},
+			wantFlags: "--entity-type users --entity-name u --entity-type clients --entity-default",
+		},
+		{
+			name:      "default user and client",
+			entity:    []string{"client-id", "c", "user", ""},
+			wantFlags: "--entity-type users --entity-default --entity-type clients --entity-name c",
+		},
+		{
+			name:      "default user and default client",
+			entity:    []string{"client-id", "", "user", ""},
+			wantFlags: "--entity-type users --entity-default --entity-type clients --entity-default",
 		},
 	}
-	for flags, entity := range entityByFlags {
-		s := newState()
-		s.quota("request_percentage", 12.5, entity...)
-		s.quota("producer_byte_rate", 1e6, entity...)
-		s.quota("consumer_byte_rate", 0.1, entity...)
-		s.quota("controller_mutation_rate", 3, entity...)
-		s.quota("connection_creation_rate", 3, entity...)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			s := newState()
+			s.quota("request_percentage", 12.5, test.entity...)
+			s.quota("producer_byte_rate", 1e6, test.entity...)
+			s.quota("consumer_byte_rate", 0.1, test.entity...)
+			s.quota("controller_mutation_rate", 3, test.entity...)
+			s.quota("connection_creation_rate", 3, test.entity...)
 
-		script, result := exportScript(t, s, export.Options{})
-		const quotas = "consumer_byte_rate=0.1,controller_mutation_rate=3," +
-			"producer_byte_rate=1000000,request_percentage=12.5"
-		checkContents(
-			t,
-			script,
-			"--alter "+flags+" --add-config "+quotas+"\n",
-			`cannot be recreated: quota "connection_creation_rate" of `,
-		)
-		if result.Commands != 1 || len(result.Losses) != 1 || result.Losses[0].Count != 1 {
-			t.Errorf("entity %q: result = %+v, want one command and one lost quota", entity, result)
-		}
+			script, result := exportScript(t, s, export.Options{})
+			const quotas = "consumer_byte_rate=0.1,controller_mutation_rate=3," +
+				"producer_byte_rate=1000000,request_percentage=12.5"
+			checkContents(
+				t,
+				script,
+				"--alter "+test.wantFlags+" --add-config "+quotas+"\n",
+				`cannot be recreated: quota "connection_creation_rate" of `,
+			)
+			checkCommandCount(t, result, 1)
+			if len(result.Losses) != 1 {
+				t.Fatalf("losses = %v, want one", result.Losses)
+			}
+			if got := result.Losses[0].Count; got != 1 {
+				t.Errorf("got %d lost quotas, want 1", got)
+			}
+		})
 	}
 }
 
@@ -78,11 +100,20 @@ func TestIPQuotaEntities(t *testing.T) {
 	}
 }
 
+// Codes that Kafka does not define, or that are valid only in an ACL filter.
+const (
+	undefinedResourceType = 99
+	undefinedMechanism    = 9
+	filterAny             = 1 // ANY, as a resource type or a permission
+	filterMatch           = 2 // the pattern type MATCH
+)
+
 // lossCases lists the reasons why an object cannot be recreated.
 var lossCases = []struct {
 	name        string
 	addLost     func(s *state) // adds an object that cannot be recreated
 	addSimilar  func(s *state) // adds a similar object that can be; optional
+	hideSecrets bool           // exports without Options.ShowSecrets
 	wantComment string         // a part of the comment in the script
 	wantLoss    string         // the start of the summary of losses
 }{
@@ -109,6 +140,7 @@ var lossCases = []struct {
 	},
 	{
 		name:        "a secret",
+		hideSecrets: true,
 		addLost:     func(s *state) { s.config(image.BrokerConfig, "1", "ssl.keystore.password", "x") },
 		addSimilar:  func(s *state) { s.config(image.BrokerConfig, "1", "ssl.keystore.location", "/x") },
 		wantComment: `broker "1", ssl.keystore.password, because the value is secret`,
@@ -151,7 +183,7 @@ var lossCases = []struct {
 	},
 	{
 		name:        "an unknown resource type",
-		addLost:     func(s *state) { s.config(99, "m", "metrics", "x") },
+		addLost:     func(s *state) { s.config(undefinedResourceType, "m", "metrics", "x") },
 		addSimilar:  func(s *state) { s.config(image.BrokerLoggerConfig, "1", "metrics", "x") },
 		wantComment: "does not support the resource type",
 		wantLoss:    "1 resource configuration, because ",
@@ -199,7 +231,7 @@ var lossCases = []struct {
 	},
 	{
 		name:        "an unknown mechanism",
-		addLost:     func(s *state) { s.user("u", 9) },
+		addLost:     func(s *state) { s.user("u", undefinedMechanism) },
 		wantComment: `user "u", 9, because kafka-configs.sh requires the password`,
 		wantLoss:    "1 SCRAM credential, because ",
 	},
@@ -211,21 +243,21 @@ var lossCases = []struct {
 	},
 	{
 		name:        "an invalid permission",
-		addLost:     func(s *state) { s.acl(topicResource, literal, "t", "User:a", "*", opRead, 1) },
+		addLost:     func(s *state) { s.acl(topicResource, literal, "t", "User:a", "*", opRead, filterAny) },
 		addSimilar:  func(s *state) { s.acl(topicResource, literal, "t", "User:a", "*", opRead, deny) },
 		wantComment: "neither ALLOW nor DENY",
 		wantLoss:    "1 ACL, because kafka-acls.sh",
 	},
 	{
 		name:        "an invalid ACL resource type",
-		addLost:     func(s *state) { s.acl(1, literal, "t", "User:a", "*", opRead, allow) },
+		addLost:     func(s *state) { s.acl(filterAny, literal, "t", "User:a", "*", opRead, allow) },
 		addSimilar:  func(s *state) { s.acl(groupResource, literal, "t", "User:a", "*", opRead, allow) },
 		wantComment: "does not support the resource type",
 		wantLoss:    "1 ACL, because kafka-acls.sh",
 	},
 	{
 		name:        "an invalid pattern type",
-		addLost:     func(s *state) { s.acl(topicResource, 2, "t", "User:a", "*", opRead, allow) },
+		addLost:     func(s *state) { s.acl(topicResource, filterMatch, "t", "User:a", "*", opRead, allow) },
 		addSimilar:  func(s *state) { s.acl(topicResource, prefixed, "t", "User:a", "*", opRead, allow) },
 		wantComment: "cannot add ACLs with this pattern type",
 		wantLoss:    "1 ACL, because kafka-acls.sh",
@@ -294,10 +326,13 @@ func TestObjectsThatCannotBeRecreated(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s := newState()
 			test.addLost(s)
-			script, result := exportScript(t, s, export.Options{ShowSecrets: test.name != "a secret"})
+			script, result := exportScript(t, s, export.Options{ShowSecrets: !test.hideSecrets})
 			checkContents(t, script, "# cannot be recreated: ", test.wantComment)
-			if len(result.Losses) == 0 || !strings.HasPrefix(result.Losses[0].String(), test.wantLoss) {
-				t.Errorf("losses = %v, want the first to start with %q", result.Losses, test.wantLoss)
+			if len(result.Losses) == 0 {
+				t.Fatalf("got no losses, want one that starts with %q", test.wantLoss)
+			}
+			if got := result.Losses[0].String(); !strings.HasPrefix(got, test.wantLoss) {
+				t.Errorf("first loss = %q, want it to start with %q", got, test.wantLoss)
 			}
 			if result.Commands == 0 {
 				checkContents(t, script, "!\nkafka-")
@@ -371,7 +406,7 @@ func TestMixedReplicationFactors(t *testing.T) {
 }
 
 // The script sets a UTF-8 locale once, before the first name that is not ASCII.
-func TestLocale(t *testing.T) {
+func TestLocaleIsSetBeforeNonASCIINames(t *testing.T) {
 	s := newState()
 	s.config(image.GroupConfig, "plain", "consumer.session.timeout.ms", "50000")
 	script, _ := exportScript(t, s, export.Options{})
@@ -381,8 +416,10 @@ func TestLocale(t *testing.T) {
 		s.config(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
 	}
 	script, _ = exportScript(t, s, export.Options{})
-	count := strings.Count(script, "\nexport LC_ALL=C.UTF-8\n")
-	if count != 1 || strings.Index(script, "LC_ALL") > strings.Index(script, "é") {
-		t.Errorf("the locale is set %d times, want once before the first use:\n%s", count, script)
+	if count := strings.Count(script, "\nexport LC_ALL=C.UTF-8\n"); count != 1 {
+		t.Errorf("the locale is set %d times, want once:\n%s", count, script)
+	}
+	if strings.Index(script, "LC_ALL") > strings.Index(script, "é") {
+		t.Errorf("the locale is set after the first non-ASCII name, want it before:\n%s", script)
 	}
 }

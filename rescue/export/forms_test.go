@@ -35,7 +35,8 @@ func render(t testing.TB, form string, img *image.Image, opts export.Options) st
 	return captureOutput(t, func(b *strings.Builder) error { return writers[form](b, img, opts) })
 }
 
-// asYAML exports img as YAML and returns the decoded documents.
+// asYAML exports img as YAML and returns the decoded documents. Document 0 is the header,
+// so the first object is at index 1.
 func asYAML(t testing.TB, img *image.Image, opts export.Options) []any {
 	t.Helper()
 	decoder := yaml.NewDecoder(strings.NewReader(render(t, "yaml", img, opts)))
@@ -65,8 +66,11 @@ func asJSON(t testing.TB, img *image.Image, opts export.Options) []any {
 	if err := json.Unmarshal([]byte(render(t, "json", img, opts)), &list); err != nil {
 		t.Fatal(err)
 	}
-	if list.APIVersion != export.APIVersion || list.Kind != "List" {
-		t.Fatalf("got %s %s, want %s List", list.APIVersion, list.Kind, export.APIVersion)
+	if list.APIVersion != export.APIVersion {
+		t.Fatalf("apiVersion = %q, want %q", list.APIVersion, export.APIVersion)
+	}
+	if list.Kind != "List" {
+		t.Fatalf("kind = %q, want List", list.Kind)
 	}
 	return list.Items
 }
@@ -134,8 +138,11 @@ func TestFormsRoundTrip(t *testing.T) {
 			rt.Fatalf("topic config %q = %q, want %q", key, got, value)
 		}
 		acl := field(docs[len(docs)-1], "spec")
-		if field(acl, "resourceName") != name || field(acl, "principal") != value || field(acl, "host") != key {
-			rt.Fatalf("ACL = %v, want resource %q, principal %q and host %q", acl, name, value, key)
+		wantACL := map[string]string{"resourceName": name, "principal": value, "host": key}
+		for aclField, want := range wantACL {
+			if got := field(acl, aclField); got != want {
+				rt.Fatalf("%s of the ACL = %q, want %q", aclField, got, want)
+			}
 		}
 	})
 }
@@ -216,7 +223,7 @@ func richState() *state {
 	return s
 }
 
-func TestYAML(t *testing.T) {
+func TestYAMLShowsSecretsOnlyOnRequest(t *testing.T) {
 	img := richState().Image
 	all := render(t, "yaml", img, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", DamagedParts: 2})
 	golden.Check(t, "rich.yaml", all)
@@ -234,7 +241,7 @@ func TestYAML(t *testing.T) {
 }
 
 // A partition that is being reassigned is exported with its target replicas.
-func TestOngoingReassignment(t *testing.T) {
+func TestOngoingReassignmentUsesTargetReplicas(t *testing.T) {
 	s := newState()
 	id := metadata.UUID{1}
 	s.apply(&metadata.TopicRecord{Name: "t", TopicId: id})
@@ -259,9 +266,11 @@ func (failingWriter) Write([]byte) (int, error) { return 0, errDiskFull }
 
 func TestWriteErrorsAreReturned(t *testing.T) {
 	for form, write := range writers {
-		err := write(failingWriter{}, richState().Image, export.Options{Kinds: allKinds})
-		if !errors.Is(err, errDiskFull) {
-			t.Errorf("%s: error = %v, want %v", form, err, errDiskFull)
-		}
+		t.Run(form, func(t *testing.T) {
+			err := write(failingWriter{}, richState().Image, export.Options{Kinds: allKinds})
+			if !errors.Is(err, errDiskFull) {
+				t.Errorf("writing to a full disk: error = %v, want %v", err, errDiskFull)
+			}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package export_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -68,10 +69,13 @@ func TestConfigsDependOnRelease(t *testing.T) {
 				script, result := exportScriptFor(t, s, rel)
 				isSet := strings.Contains(script, test.key+"=1\n")
 				isLost := slices.ContainsFunc(result.Losses, isLostConfig)
-				want := rel >= test.since && (test.until == 0 || rel <= test.until)
-				if isSet != want || isLost == want {
-					t.Errorf("Kafka %s: set = %t and lost = %t, want %t and %t:\n%s",
-						rel, isSet, isLost, want, !want, script)
+				isRemoved := test.until != 0 && rel > test.until
+				want := rel >= test.since && !isRemoved
+				if isSet != want {
+					t.Errorf("Kafka %s: set = %t, want %t:\n%s", rel, isSet, want, script)
+				}
+				if isLost == want {
+					t.Errorf("Kafka %s: lost = %t, want %t:\n%s", rel, isLost, !want, script)
 				}
 			}
 		})
@@ -126,33 +130,38 @@ func TestTopicConfigsWithBrokerDefaultsAreSupported(t *testing.T) {
 // Dynamic broker configs are set, and read-only ones are reported as lost.
 func TestReadOnlyBrokerConfigsAreLost(t *testing.T) {
 	for _, rel := range []release.Release{release.V3_3, release.V3_9, release.V4_0, release.Newest()} {
-		s := newState()
-		isDynamic := map[string]bool{}
-		for _, key := range release.ConfigKeys(rel) {
-			if !release.Sensitive(key.Name) {
-				isDynamic[key.Name] = key.Mode != release.ReadOnly
-				s.config(image.BrokerConfig, "1", key.Name, "1")
+		t.Run(rel.String(), func(t *testing.T) {
+			s := newState()
+			isDynamic := map[string]bool{}
+			for _, key := range release.ConfigKeys(rel) {
+				if !release.Sensitive(key.Name) {
+					isDynamic[key.Name] = key.Mode != release.ReadOnly
+					s.config(image.BrokerConfig, "1", key.Name, "1")
+				}
 			}
-		}
 
-		script, result := exportScriptFor(t, s, rel)
-		readOnly := 0
-		for name, want := range isDynamic {
-			isSet := strings.Contains(script, " "+name+"=1") || strings.Contains(script, ","+name+"=1")
-			if isSet != want {
-				t.Errorf("Kafka %s: %s is set = %t, want %t", rel, name, isSet, want)
+			script, result := exportScriptFor(t, s, rel)
+			readOnly := 0
+			for name, want := range isDynamic {
+				isSet := strings.Contains(script, " "+name+"=1") || strings.Contains(script, ","+name+"=1")
+				if isSet != want {
+					t.Errorf("Kafka %s: %s is set = %t, want %t", rel, name, isSet, want)
+				}
+				if !want {
+					readOnly++
+				}
 			}
-			if !want {
-				readOnly++
-			}
-		}
 
-		if readOnly == len(isDynamic) {
-			t.Errorf("Kafka %s has no dynamic broker configs", rel)
-		}
-		if len(result.Losses) != 1 || result.Losses[0].Count != readOnly {
-			t.Errorf("Kafka %s: losses = %v, want %d configs", rel, result.Losses, readOnly)
-		}
+			if readOnly == len(isDynamic) {
+				t.Errorf("Kafka %s has no dynamic broker configs", rel)
+			}
+			if len(result.Losses) != 1 {
+				t.Fatalf("Kafka %s: losses = %v, want one", rel, result.Losses)
+			}
+			if got := result.Losses[0].Count; got != readOnly {
+				t.Errorf("Kafka %s: %d configs are lost, want %d", rel, got, readOnly)
+			}
+		})
 	}
 }
 
@@ -188,21 +197,25 @@ func TestACLOperationsDependOnRelease(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		name := "x"
-		if test.resource == clusterResource {
-			name = "kafka-cluster"
-		}
-		operation := int8(slices.Index(image.Operations, test.operation))
-		s := newState()
-		s.acl(test.resource, literal, name, "User:a", "*", operation, allow)
-
-		for _, rel := range release.All() {
-			_, result := exportScriptFor(t, s, rel)
-			want := rel >= test.since
-			if (result.Commands == 1) != want || (len(result.Losses) == 0) != want {
-				t.Errorf("%s on resource type %d, Kafka %s: result = %+v, want created = %t",
-					test.operation, test.resource, rel, result, want)
+		t.Run(fmt.Sprintf("%s on resource type %d", test.operation, test.resource), func(t *testing.T) {
+			name := "x"
+			if test.resource == clusterResource {
+				name = "kafka-cluster"
 			}
-		}
+			operation := int8(slices.Index(image.Operations, test.operation))
+			s := newState()
+			s.acl(test.resource, literal, name, "User:a", "*", operation, allow)
+
+			for _, rel := range release.All() {
+				_, result := exportScriptFor(t, s, rel)
+				want := rel >= test.since
+				if isCreated := result.Commands == 1; isCreated != want {
+					t.Errorf("Kafka %s: got %d commands, want created = %t", rel, result.Commands, want)
+				}
+				if isLost := len(result.Losses) > 0; isLost == want {
+					t.Errorf("Kafka %s: losses = %v, want lost = %t", rel, result.Losses, !want)
+				}
+			}
+		})
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // An aborted copy has no effect and is reported, and the next copy counts.
-func TestAbortedCopy(t *testing.T) {
+func TestAbortedCopyHasNoEffect(t *testing.T) {
 	l := atStage(t, migration.PreMigration).zkBroker(1)
 	l.beginCopy().topic("half", 1).abort("Controller failover")
 
@@ -21,19 +21,20 @@ func TestAbortedCopy(t *testing.T) {
 	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
 	assertEqual(t, "Transfer", report.Transfer, nil)
 	assertRules(t, report.Warnings, "copy-given-up")
-	if len(report.Aborted) != 1 || report.Aborted[0].Reason != "Controller failover" {
-		t.Errorf("aborted copies = %+v, want one because of a controller failover", report.Aborted)
+	if len(report.Aborted) != 1 {
+		t.Fatalf("aborted copies = %+v, want one", report.Aborted)
 	}
+	assertEqual(t, "reason for the abort", report.Aborted[0].Reason, "Controller failover")
 
 	l.beginCopy().topic("whole", 1).topic("other", 1).state(stateMigration).end()
 	report = examineLog(t, l)
 	assertEqual(t, "Stage", report.Stage, migration.DualWrite)
 	assertEqual(t, "Hybrid", report.Hybrid, true)
-	assertEqual(t, "Transfer.Records", report.Transfer.Records, 4)
+	assertEqual(t, "Transfer.Records", report.Transfer.Records, 4) // two topics with one partition each
 }
 
 // A copy in progress is reported, but is not a stage of its own.
-func TestUnfinishedCopy(t *testing.T) {
+func TestUnfinishedCopyIsNotAStage(t *testing.T) {
 	report := examineLog(t, atStage(t, migration.PreMigration).zkBroker(1).beginCopy().topic("a", 1))
 	transfer := requireTransfer(t, report)
 	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
@@ -96,7 +97,7 @@ func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 }
 
 // A migration requires metadata.version 3.4-IV0 or later.
-func TestLowMetadataVersion(t *testing.T) {
+func TestLowMetadataVersionBlocksMigration(t *testing.T) {
 	l := newLog(t).metadataVersion(level33)
 	report := examineLog(t, l, configSpec{zkBroker})
 	assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
@@ -106,7 +107,7 @@ func TestLowMetadataVersion(t *testing.T) {
 	assertRules(t, examineLog(t, l).Blockers, "metadata-version-too-low")
 }
 
-func TestReplicasOnUnregisteredBroker(t *testing.T) {
+func TestReplicasOnUnregisteredBrokerCauseWarning(t *testing.T) {
 	l := atStage(t, migration.PreMigration).kraftBroker(1).state(stateMigration)
 	report := examineLog(t, l.topic("a", 1).topic("b", 9))
 	assertRules(t, report.Warnings, "replicas-on-unknown-broker")
@@ -131,9 +132,11 @@ func TestStageFromSnapshot(t *testing.T) {
 	assertEqual(t, "Hybrid", report.Hybrid, false)
 	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 200)
 	assertEqual(t, "Transfer", report.Transfer, nil)
-	if got := report.Stages; len(got) != 1 || !got[0].AtOrBefore || got[0].Offset != 199 {
-		t.Errorf("stages = %+v, want one that began at or before offset 199", got)
+	if len(report.Stages) != 1 {
+		t.Fatalf("stages = %+v, want one", report.Stages)
 	}
+	assertEqual(t, "Stages[0].AtOrBefore", report.Stages[0].AtOrBefore, true)
+	assertEqual(t, "Stages[0].Offset", report.Stages[0].Offset, 199)
 }
 
 // If the start of the log was deleted, the history combines the snapshot before the first
@@ -222,7 +225,8 @@ func TestDamageInRealLog(t *testing.T) {
 	original := fsys[segment].Data
 
 	corrupt := slices.Clone(original)
-	corrupt[5000] ^= 1
+	const positionInsideBatch = 5000
+	corrupt[positionInsideBatch] ^= 1
 	fsys[segment] = &fstest.MapFile{Data: corrupt}
 	requireFinding(t, examine(t, migration.Input{Logs: openLogs(t, fsys, stage3)}).Blockers, "log-damaged")
 

@@ -10,7 +10,8 @@ import (
 )
 
 // TestRulesOnRealDirectories combines the directories of a real migration with
-// configurations that have at most one mistake each.
+// configurations that have at most one mistake each. A configSpec names a file of the
+// corpus and then lists edits: "-key" removes a key, and "key=value" appends a line.
 func TestRulesOnRealDirectories(t *testing.T) {
 	tests := map[string]struct {
 		dir     string
@@ -124,7 +125,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			blockers: []string{"configuration-refused"},
 			where:    "broker1.stage1-zk.properties:19",
 		},
-		"a controller that is a broker as well": {
+		"a combined controller": {
 			dir: stage0,
 			configs: []configSpec{
 				{zkBroker},
@@ -138,7 +139,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			},
 			blockers: []string{"controller-combined"},
 		},
-		"a controller that is a broker as well, and waits": {
+		"a combined controller in pre-migration": {
 			dir: stage1,
 			configs: []configSpec{
 				{
@@ -151,7 +152,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			},
 			blockers: []string{"controller-combined"},
 		},
-		"no secret to decode with": {
+		"no password encoder secret on the controller": {
 			dir:      stage0,
 			configs:  []configSpec{{zkBroker}, {migratingController, "-password.encoder.secret"}},
 			warnings: []string{"encoder-secret-missing"},
@@ -197,7 +198,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			configs:  []configSpec{{migratingBroker, "-controller.quorum.voters"}, {migratingController}},
 			blockers: []string{"broker-not-registered", "configuration-refused"},
 		},
-		"a KRaft broker before its time": {
+		"a KRaft broker before the metadata is copied": {
 			dir:      stage1,
 			configs:  []configSpec{{kraftBroker}, {migratingController}},
 			blockers: []string{"broker-too-early"},
@@ -243,7 +244,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			blockers: []string{"broker-not-prepared", "broker-on-zookeeper"},
 			where:    "broker1.stage1-zk.properties:19",
 		},
-		"one broker in KRaft mode, one behind, one not there": {
+		"brokers that are configured but not registered": {
 			dir: stage3,
 			configs: []configSpec{
 				{kraftBroker},
@@ -258,7 +259,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			configs:  []configSpec{{kraftBroker}, {plainController}},
 			blockers: []string{"broker-on-zookeeper", "controller-would-finalise"},
 		},
-		"all is ready": {dir: stage3, configs: []configSpec{{kraftBroker}, {migratingController}}},
+		"ready to finalize": {dir: stage3, configs: []configSpec{{kraftBroker}, {migratingController}}},
 		"finalising is next": {
 			dir:      stage3,
 			configs:  []configSpec{{kraftBroker}, {plainController}},
@@ -294,7 +295,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			blockers: []string{"config-on-zookeeper"},
 			warnings: []string{"broker-fenced"},
 		},
-		"leftovers": {
+		"ZooKeeper settings left on a controller": {
 			dir:      stage4,
 			configs:  []configSpec{{kraftBroker}, {migratingController}},
 			warnings: []string{"broker-fenced", "zookeeper-leftover"},
@@ -420,9 +421,11 @@ func TestRollbackBeforeCopy(t *testing.T) {
 		},
 	}
 	for name, in := range withoutBrokers {
-		if steps := examine(t, in).Back.Steps; len(steps) != 1 {
-			t.Errorf("%s: rollback = %q, want a single step", name, steps)
-		}
+		t.Run(name, func(t *testing.T) {
+			if steps := examine(t, in).Back.Steps; len(steps) != 1 {
+				t.Errorf("rollback = %q, want a single step", steps)
+			}
+		})
 	}
 
 	withBrokers := map[string]migration.Input{
@@ -477,6 +480,8 @@ func TestObstaclesToKafka4(t *testing.T) {
 	}
 
 	t.Run("metadata.version 3.3-IV0", func(t *testing.T) {
-		assertRules(t, examineLog(t, newLog(t).metadataVersion(4)).Kafka4.Obstacles, "feature-level")
+		const level33IV0 = 4
+		report := examineLog(t, newLog(t).metadataVersion(level33IV0))
+		assertRules(t, report.Kafka4.Obstacles, "feature-level")
 	})
 }
