@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// ordersID is the ID of the topic "orders".
 var ordersID = metadata.UUID{0: 1, 15: 1}
 
 // voterWithTopic returns voter 1 of a static quorum of three, with the topic "orders".
@@ -23,14 +24,20 @@ func voterWithTopic(records ...metadata.Record) *node {
 	return n.setQuorumState(1, 1, -1, 1, 2, 3)
 }
 
+// ordersPartition returns a partition of "orders" that broker 4 leads.
 func ordersPartition(id, leaderEpoch, partitionEpoch int32) *metadata.PartitionRecord {
 	return &metadata.PartitionRecord{
-		TopicId: ordersID, PartitionId: id, Replicas: []int32{4, 5, 6}, Isr: []int32{4, 5}, Leader: 4,
-		LeaderEpoch: leaderEpoch, PartitionEpoch: partitionEpoch,
+		TopicId:        ordersID,
+		PartitionId:    id,
+		Replicas:       []int32{4, 5, 6},
+		Isr:            []int32{4, 5},
+		Leader:         4,
+		LeaderEpoch:    leaderEpoch,
+		PartitionEpoch: partitionEpoch,
 	}
 }
 
-var withoutVoters2And3 = Options{Dead: []int32{2, 3}, Node: -1}
+var withoutVoters2And3 = Options{Dead: []int32{2, 3}, Node: defaultSeedNode}
 
 // loadStrictly returns the state of a log, and fails the test on any record that does not fit.
 func loadStrictly(t *testing.T, log *metalog.Log) *image.Image {
@@ -66,21 +73,19 @@ func TestSeedAdvancesCounters(t *testing.T) {
 		name    string
 		records []metadata.Record
 		want    counters
-		limited int
+		limited int   // the number of counters that cannot advance by the whole margin
 		added   int64 // the number of records after the LeaderChange
 	}{
 		{
 			name:    "usual",
 			records: []metadata.Record{producerIDs(3000), ordersPartition(0, 3, 5)},
 			want:    counters{producerID: 1e12 + 3000, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
-			limited: 0,
 			added:   2,
 		},
 		{
 			name:    "no ProducerIdsRecord",
 			records: []metadata.Record{ordersPartition(0, 0, 0)},
 			want:    counters{producerID: 1e12, leaderEpoch: 1e6, partitionEpoch: 1e6},
-			limited: 0,
 			added:   2,
 		},
 		{
@@ -90,9 +95,8 @@ func TestSeedAdvancesCounters(t *testing.T) {
 				&metadata.BeginTransactionRecord{},
 				ordersPartition(1, 0, 0),
 			},
-			want:    counters{producerID: 1e12, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
-			limited: 0,
-			added:   3,
+			want:  counters{producerID: 1e12, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
+			added: 3,
 		},
 		{
 			name:    "near the limit",
@@ -125,8 +129,11 @@ func TestSeedAdvancesCounters(t *testing.T) {
 			}
 
 			warned := strings.Contains(Text(p), "would overflow")
-			if p.Advance.Limited != test.limited || warned != (test.limited > 0) {
-				t.Errorf("limited = %d, warned = %t; want %d limited counters", p.Advance.Limited, warned, test.limited)
+			if p.Advance.Limited != test.limited {
+				t.Errorf("Advance.Limited = %d, want %d", p.Advance.Limited, test.limited)
+			}
+			if want := test.limited > 0; warned != want {
+				t.Errorf("warns of an overflow = %t, want %t", warned, want)
 			}
 		})
 	}
@@ -201,7 +208,9 @@ func TestTailBatchesAreBounded(t *testing.T) {
 		wide[i] = 4 + int32(i)
 	}
 
-	for name, replicas := range map[string][]int32{"many records": {4}, "large records": wide} {
+	const maxBatchSize = 1 << 20
+	tests := map[string][]int32{"many records": {4}, "large records": wide}
+	for name, replicas := range tests {
 		t.Run(name, func(t *testing.T) {
 			const partitions = batchRecords + 200
 			source := voterWithTopic()
@@ -218,12 +227,15 @@ func TestTailBatchesAreBounded(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if b.Count > batchRecords || b.Size() > 1<<20 {
-					t.Errorf("the batch at offset %d has %d records and %d bytes", b.BaseOffset, b.Count, b.Size())
+				if b.Count > batchRecords {
+					t.Errorf("batch at offset %d has %d records, want at most %d", b.BaseOffset, b.Count, batchRecords)
+				}
+				if b.Size() > maxBatchSize {
+					t.Errorf("batch at offset %d has %d bytes, want at most %d", b.BaseOffset, b.Size(), maxBatchSize)
 				}
 			}
 			if same, err := p.continuesSeed(seed); !same || err != nil {
-				t.Errorf("goesOn(seed) = %t, %v; want true", same, err)
+				t.Errorf("continuesSeed(seed) = %t, %v; want true", same, err)
 			}
 
 			for _, part := range loadStrictly(t, seed).Topics.All() {
@@ -257,9 +269,9 @@ func TestRestoreTailsOfDifferentBackupsHaveDifferentEpochs(t *testing.T) {
 		t.Errorf("the same log on another node has epoch %d, want %d", same, epoch)
 	}
 	if longer := epochOf(one.clone(2).addNoOps(1, 1)); longer == epoch {
-		t.Errorf("a longer log also has epoch %d", epoch)
+		t.Errorf("a longer log also has epoch %d, want a different epoch", epoch)
 	}
 	if recovered := mustPlan(t, withoutVoters2And3, one).Seed.Epoch; recovered == epoch {
-		t.Errorf("recover and restore both use epoch %d", epoch)
+		t.Errorf("recover and restore both use epoch %d, want different epochs", epoch)
 	}
 }

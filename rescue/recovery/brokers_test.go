@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -75,10 +76,11 @@ func TestBrokerDiskIsComparedWithSeed(t *testing.T) {
 	dir["odd-0/00000000000000000000.log"] = &fstest.MapFile{}
 	dir["__cluster_metadata-0/quorum-state"] = &fstest.MapFile{}
 
-	p := mustPlan(t,
-		Options{Dead: []int32{2, 3}, Node: -1, Inventories: inventoriesOf(collectDirectory(t, "broker4", dir))}, a)
+	inventories := inventoriesOf(collectDirectory(t, "broker4", dir))
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Inventories: inventories}, a)
+	broker := p.Brokers[0]
 	got := map[string]disks.Danger{}
-	for _, e := range p.Brokers[0].Endangered {
+	for _, e := range broker.Endangered {
 		got[e.Partition] = e.Danger
 	}
 
@@ -91,20 +93,33 @@ func TestBrokerDiskIsComparedWithSeed(t *testing.T) {
 	if got := strings.Join(adopted, " "); got != wantAdopted {
 		t.Errorf("adopted %q, want %q", got, wantAdopted)
 	}
-	if data := p.TopicData; data.OutdatedCount != 1 || data.MetadataLoss != reconcile.Certain {
-		t.Errorf("got %+v, want one outdated partition and a certain loss of metadata", data)
+	if p.TopicData.OutdatedCount != 1 {
+		t.Errorf("outdated partitions = %d, want 1", p.TopicData.OutdatedCount)
+	}
+	if p.TopicData.MetadataLoss != reconcile.Certain {
+		t.Errorf("metadata loss = %v, want %v", p.TopicData.MetadataLoss, reconcile.Certain)
 	}
 
 	want := map[string]disks.Danger{"foo-1": disks.NotReplica}
-	if fmt.Sprint(got) != fmt.Sprint(want) {
+	if !maps.Equal(got, want) {
 		t.Errorf("endangered %v, want %v", got, want)
 	}
-	if b := p.Brokers[0]; b.NodeID != 4 || b.Registered || b.Partitions != 7 || len(b.Unreadable) != 1 {
-		t.Errorf("broker = %+v, want unregistered broker 4 with 7 partitions, 1 of them unreadable", b)
+	if broker.NodeID != 4 {
+		t.Errorf("broker ID = %d, want 4", broker.NodeID)
+	}
+	if broker.Partitions != 7 {
+		t.Errorf("partitions = %d, want 7", broker.Partitions)
+	}
+	if len(broker.Unreadable) != 1 {
+		t.Errorf("unreadable partitions = %d, want 1", len(broker.Unreadable))
+	}
+	if broker.Registered {
+		t.Error("Registered = true, want false")
 	}
 
 	message := strings.Join(p.Warnings, "\n")
-	for _, text := range []string{"foo-1", ") is not registered in the metadata", "Broker 4 ("} {
+	wantParts := []string{"foo-1", ") is not registered in the metadata", "Broker 4 ("}
+	for _, text := range wantParts {
 		if !strings.Contains(message, text) {
 			t.Errorf("the warnings lack %q:\n%s", text, message)
 		}
@@ -115,7 +130,8 @@ func TestBrokerDiskIsComparedWithSeed(t *testing.T) {
 }
 
 func TestUnformattedBrokerDirIsRejected(t *testing.T) {
-	opts := Options{Dead: []int32{2, 3}, Node: -1, Inventories: inventoriesOf(collectDirectory(t, "x", fstest.MapFS{}))}
+	unformatted := collectDirectory(t, "x", fstest.MapFS{})
+	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Inventories: inventoriesOf(unformatted)}
 	_, err := NewPlan(copiesOf(t, staticQuorumOfThree()[0]), opts)
 	if want := `cannot use "x" as a broker's log directory: `; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("NewPlan error = %v, want %q", err, want)

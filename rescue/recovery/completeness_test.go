@@ -63,19 +63,31 @@ func TestHalfOfAnEvenVoterSet(t *testing.T) {
 			}
 
 			p := mustPlan(t, opts, nodes[:test.copies]...)
-			if p.Loss.Safe != test.safe || test.safe != (p.Loss.From < 0) {
-				t.Errorf("loss = %+v, want safe = %t", p.Loss, test.safe)
+			if p.Loss.Safe != test.safe {
+				t.Errorf("Loss.Safe = %t, want %t", p.Loss.Safe, test.safe)
 			}
+			if isRangeEmpty := p.Loss.From < 0; isRangeEmpty != test.safe {
+				t.Errorf("Loss.From = %d, want negative = %t", p.Loss.From, test.safe)
+			}
+
+			// The comparison of the same logs must agree with the plan.
 			copies := copiesOf(t, nodes[:test.copies]...)
 			r, err := compare.Copies(copies, compare.Options{Dead: opts.Dead, NoStates: true})
-			if err != nil || r.Verdict.Complete != test.safe || r.Verdict.Words[0] != p.Loss.Words[0] {
-				t.Errorf("compare reports %q, want the same verdict as the plan: %q", r.Verdict.Words, p.Loss.Words)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r.Verdict.Complete != test.safe {
+				t.Errorf("Verdict.Complete = %t, want %t", r.Verdict.Complete, test.safe)
+			}
+			if r.Verdict.Words[0] != p.Loss.Words[0] {
+				t.Errorf("verdict of compare = %q, want %q", r.Verdict.Words[0], p.Loss.Words[0])
 			}
 
 			mentionsHalf := strings.Contains(strings.Join(p.Loss.Words, "\n"),
 				fmt.Sprintf("half of %d voters", test.voters))
-			if mentionsHalf != (test.dynamic && test.voters%2 == 0 && !test.safe) {
-				t.Errorf("explanation = %q, want half of the voters mentioned = %t", p.Loss.Words, !mentionsHalf)
+			wantHalf := test.dynamic && test.voters%2 == 0 && !test.safe
+			if mentionsHalf != wantHalf {
+				t.Errorf("explanation = %q, want half of the voters mentioned = %t", p.Loss.Words, wantHalf)
 			}
 		})
 	}
@@ -86,7 +98,8 @@ func TestHalfOfAnEvenVoterSet(t *testing.T) {
 func TestVoterThatWasRemoved(t *testing.T) {
 	nodes := identicalVoters(2, true)
 	nodes[1].addVoterSet(1, 2).addNoOps(1, 10)
-	if p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: -1}, nodes[0]); p.Loss.Safe {
+	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}, nodes[0])
+	if p.Loss.Safe {
 		t.Errorf("explanation = %q, want a loss because node 2 reached offset %d", p.Loss.Words, nodes[1].next-1)
 	}
 }
@@ -109,10 +122,16 @@ func (n *node) replaceDisk(t *testing.T, id int32) *node {
 func TestReplacedDiskIsNoVoter(t *testing.T) {
 	nodes := identicalVoters(3, true)
 	nodes[1].replaceDisk(t, 77)
-	opts := Options{Dead: []int32{1, 2}, Standalone: true, Node: -1}
+	opts := Options{Dead: []int32{1, 2}, Standalone: true, Node: defaultSeedNode}
 	p := mustPlan(t, opts, nodes[1], nodes[2])
-	if p.Loss.Safe || p.Loss.CertainEnd != 0 || p.Seed.NodeID != 3 {
-		t.Errorf("loss = %+v, seed node = %d; want no certain record and node 3", p.Loss, p.Seed.NodeID)
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false")
+	}
+	if p.Loss.CertainEnd != 0 {
+		t.Errorf("Loss.CertainEnd = %d, want 0", p.Loss.CertainEnd)
+	}
+	if p.Seed.NodeID != 3 {
+		t.Errorf("seed node = %d, want 3", p.Seed.NodeID)
 	}
 
 	for _, c := range p.Copies {
@@ -130,8 +149,8 @@ func TestReplacedDiskIsNoVoter(t *testing.T) {
 	}
 
 	original := identicalVoters(3, true)[1] // the original disk of node 2
-	if p := mustPlan(t, Options{Dead: []int32{1, 2}, Standalone: true, Node: -1}, nodes[1],
-		nodes[2], original); !p.Loss.Safe {
+	opts.Dead = []int32{1, 2}
+	if p := mustPlan(t, opts, nodes[1], nodes[2], original); !p.Loss.Safe {
 		t.Errorf("with the original disk: explanation = %q, want no loss", p.Loss.Words)
 	}
 }
@@ -144,9 +163,15 @@ func TestSnapshotThatContradictsTheSeed(t *testing.T) {
 	b.base = 1
 	b.next = 1
 	b.elect(11, 2, 1, 2, 3).corruptByte(0)
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, a, b)
-	if p.Loss.Safe || p.Loss.From != 0 || p.Loss.CertainEnd != 0 {
-		t.Errorf("loss = %+v, want a possible loss from offset 0", p.Loss)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a, b)
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false")
+	}
+	if p.Loss.From != 0 {
+		t.Errorf("Loss.From = %d, want 0", p.Loss.From)
+	}
+	if p.Loss.CertainEnd != 0 {
+		t.Errorf("Loss.CertainEnd = %d, want 0", p.Loss.CertainEnd)
 	}
 
 	message := strings.Join(p.Loss.Words, "\n")
@@ -159,15 +184,23 @@ func TestSnapshotThatContradictsTheSeed(t *testing.T) {
 // that the leader of epoch 2 lacked. The leader of epoch 3 may have committed that
 // record. If the broker has seen no epoch after 1, however, a voter must have lost data.
 func TestRecordCommittedLaterIsNoConflict(t *testing.T) {
-	for seenEpoch, conflict := range map[int32]bool{3: false, 1: true} {
-		a := newNode(1).elect(2, 1, 1, 2, 3)
-		b := newNode(4).snapshot(1, 1).setQuorumState(seenEpoch, 3, -1, 1, 2, 3)
-		p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, a, b)
-		message := strings.Join(p.Loss.Words, "\n")
-		if p.Loss.Safe || strings.Contains(message, "SPLIT BRAIN") != conflict ||
-			!strings.Contains(message, "(node 4 has the snapshot") {
-			t.Errorf("node 4 in epoch %d: loss = %+v, want a loss with split brain = %t", seenEpoch, p.Loss, conflict)
-		}
+	isConflictByEpoch := map[int32]bool{3: false, 1: true}
+	for seenEpoch, conflict := range isConflictByEpoch {
+		t.Run(fmt.Sprintf("broker in epoch %d", seenEpoch), func(t *testing.T) {
+			a := newNode(1).elect(2, 1, 1, 2, 3)
+			b := newNode(4).snapshot(1, 1).setQuorumState(seenEpoch, 3, -1, 1, 2, 3)
+			p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a, b)
+			message := strings.Join(p.Loss.Words, "\n")
+			if p.Loss.Safe {
+				t.Error("Loss.Safe = true, want false")
+			}
+			if got := strings.Contains(message, "SPLIT BRAIN"); got != conflict {
+				t.Errorf("reports a split brain = %t, want %t:\n%s", got, conflict, message)
+			}
+			if want := "(node 4 has the snapshot"; !strings.Contains(message, want) {
+				t.Errorf("the explanation lacks %q:\n%s", want, message)
+			}
+		})
 	}
 }
 
@@ -187,8 +220,14 @@ func TestDamagedCopyThatContradictsTheSeed(t *testing.T) {
 			Endpoints:  []Endpoint{newEndpoint(2, "CONTROLLER", "h", 1)},
 		},
 		a, b)
-	if p.Chosen.Name != "node2" || p.Loss.Safe || p.Loss.From > 3 {
-		t.Errorf("chosen = %s, loss = %+v; want node2 and a loss from offset 3 or earlier", p.Chosen.Name, p.Loss)
+	if p.Chosen.Name != "node2" {
+		t.Errorf("source = %q, want %q", p.Chosen.Name, "node2")
+	}
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false")
+	}
+	if p.Loss.From > 3 {
+		t.Errorf("Loss.From = %d, want at most 3", p.Loss.From)
 	}
 }
 
@@ -200,8 +239,11 @@ func TestCorruptBaseOffsetProvesNothing(t *testing.T) {
 	a.addNoOps(1, 1)
 	a.corruptByte(at)
 	p := mustPlan(t, Options{Dead: []int32{1}, Node: 1}, a)
-	if p.Loss.Safe || p.Loss.CertainEnd > 1 {
-		t.Errorf("loss = %+v, want a possible loss and at most 1 certain record", p.Loss)
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false")
+	}
+	if p.Loss.CertainEnd > 1 {
+		t.Errorf("Loss.CertainEnd = %d, want at most 1", p.Loss.CertainEnd)
 	}
 }
 
@@ -209,9 +251,15 @@ func TestCorruptBaseOffsetProvesNothing(t *testing.T) {
 // epoch does not limit the range of the possible loss.
 func TestDoubtfulCopyBoundsNothing(t *testing.T) {
 	a := newNode(1).elect(15, 1, 1, 2).addVoterSet(15, 1, 2).addNoOps(15, 3).setQuorumState(15, 1, -1)
-	b := newNode(9).elect(15, 1, 1, 2).overwriteEpoch(0, 1<<20).setQuorumState(15, 1, -1)
-	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: -1, From: "1"}, a, b)
-	if p.Loss.Safe || p.Loss.Until >= 0 || p.Loss.From != 0 {
-		t.Errorf("loss = %+v, want an unbounded loss from offset 0", p.Loss)
+	b := newNode(9).elect(15, 1, 1, 2).overwriteEpoch(0, implausibleEpoch).setQuorumState(15, 1, -1)
+	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, From: "1"}, a, b)
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false")
+	}
+	if p.Loss.From != 0 {
+		t.Errorf("Loss.From = %d, want 0", p.Loss.From)
+	}
+	if p.Loss.Until >= 0 {
+		t.Errorf("Loss.Until = %d, want no bound", p.Loss.Until)
 	}
 }

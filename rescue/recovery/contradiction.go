@@ -52,7 +52,8 @@ func (p *Plan) findContradiction(machine *Machine, cluster *Cluster) *contradict
 
 	// A running broker accepts records without a quorum, and a broker that has rejoined
 	// receives new records and topics. Changing addresses does not affect replicas.
-	if machine.Running || p.Mode == Endpoints || p.hasFollowedSeed(machine, cluster) {
+	changesOnlyAddresses := p.Mode == Endpoints
+	if machine.Running || changesOnlyAddresses || p.hasFollowedSeed(machine, cluster) {
 		return nil
 	}
 
@@ -95,7 +96,8 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 	// A surviving broker whose disks are all empty is refused as DiskNotMounted.
 	node := p.findNode(brokerID)
 	isUnmounted := machine.Bare && node != nil && !node.Dead
-	if len(machine.LogDirs) == 0 || isUnmounted || !slices.Contains(data.StoppedBrokers, brokerID) {
+	wasStopped := slices.Contains(data.StoppedBrokers, brokerID)
+	if len(machine.LogDirs) == 0 || isUnmounted || !wasStopped {
 		return nil
 	}
 
@@ -139,7 +141,8 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 // it hears of the leader, and then exits because it would have to truncate its log.
 func (p *Plan) isUnknownNewerLog(nodeID int32, end metalog.OffsetAndEpoch) bool {
 	isFromRecovery := end.Epoch >= p.Seed.Epoch || p.isAbandoned(end.Epoch)
-	if end.Offset == 0 || isFromRecovery || end.Compare(logEndOf(p.chosen())) <= 0 {
+	isEmpty := end.Offset == 0
+	if isEmpty || isFromRecovery || end.Compare(logEndOf(p.chosen())) <= 0 {
 		return false
 	}
 
@@ -156,6 +159,7 @@ func (p *Plan) isUnknownNewerLog(nodeID int32, end metalog.OffsetAndEpoch) bool 
 	})
 }
 
+// logEndOf returns the end offset and the last epoch of a log that the plan compared.
 func logEndOf(log RankedCopy) metalog.OffsetAndEpoch {
 	return metalog.OffsetAndEpoch{Offset: log.EndOffset, Epoch: log.LastEpoch}
 }
@@ -303,7 +307,7 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 			"If the plan used a 'kraftctl collect' file or a duplicate of this broker's disks, replace that "+
 				"argument with the current disks in the command below.")
 
-	default:
+	default: // LongerReplica
 		err = conflictError(hint, "broker %d is ahead of the planned leader in %s",
 			node.NodeID, text.Count(len(found.replicas), "partition"))
 		err.Details = p.describeReplicaContradiction(found, "Kafka would delete the records that the leader lacks.")
@@ -316,6 +320,7 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 	return err
 }
 
+// describeSourceEnd returns a sentence about where the plan's source log ends.
 func (p *Plan) describeSourceEnd() string {
 	source := p.chosen()
 	if source.EndOffset <= 0 {

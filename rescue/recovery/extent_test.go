@@ -6,16 +6,19 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// implausibleEpoch is a corrupt leader epoch, far above the epoch of any test node.
+const implausibleEpoch = 1 << 20
+
 // overwriteEpoch changes the leader epoch of the batch at byte position pos. The CRC does
 // not cover this field.
 func (n *node) overwriteEpoch(pos int, epoch uint32) *node {
+	const epochPosition = 12 // after the base offset and the length
 	n.log = slices.Clone(n.log)
-	binary.BigEndian.PutUint32(n.log[pos+12:], epoch)
+	binary.BigEndian.PutUint32(n.log[pos+epochPosition:], epoch)
 	return n
 }
 
@@ -26,8 +29,6 @@ func (n *node) split(pos int, offset int64) *node {
 	n.log = n.log[:pos:pos]
 	return n
 }
-
-func extentOf(t *testing.T, n *node) *copies.Prefix { return copiesOf(t, n)[0].Prefix }
 
 // TestUsableExtent checks which part of a damaged log a node can start from.
 func TestUsableExtent(t *testing.T) {
@@ -66,35 +67,32 @@ func TestUsableExtent(t *testing.T) {
 		snapshots  int
 		cut, torn  bool
 	}{
-		{name: "valid", node: valid(), start: 0, end: 8, epoch: 3, snapshots: 0},
+		{name: "valid", node: valid(), start: 0, end: 8, epoch: 3},
 		{
-			name:      "two segments",
-			node:      valid().split(positions[3], 3),
-			start:     0,
-			end:       8,
-			epoch:     3,
-			snapshots: 0,
+			name:  "two segments",
+			node:  valid().split(positions[3], 3),
+			start: 0,
+			end:   8,
+			epoch: 3,
 		},
 		{
-			name:      "a torn end",
-			node:      torn,
-			start:     0,
-			end:       7,
-			epoch:     3,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "a torn end",
+			node:  torn,
+			start: 0,
+			end:   7,
+			epoch: 3,
+			cut:   true,
+			torn:  true,
 		},
-		{name: "zeros at the end", node: padded, start: 0, end: 8, epoch: 3, snapshots: 0},
+		{name: "zeros at the end", node: padded, start: 0, end: 8, epoch: 3},
 		{
-			name:      "damage in the middle",
-			node:      corruptBatch(valid(), 2),
-			start:     0,
-			end:       2,
-			epoch:     1,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "damage in the middle",
+			node:  corruptBatch(valid(), 2),
+			start: 0,
+			end:   2,
+			epoch: 1,
+			cut:   true,
+			torn:  true,
 		},
 		{
 			name:      "damage before a snapshot",
@@ -135,12 +133,11 @@ func TestUsableExtent(t *testing.T) {
 			cut:       true,
 		},
 		{
-			name:      "a snapshot without a footer",
-			node:      valid().file(metalog.PartitionDir+"/"+metalog.SnapshotName(4, 1), headerOnly),
-			start:     0,
-			end:       8,
-			epoch:     3,
-			snapshots: 0,
+			name:  "a snapshot without a footer",
+			node:  valid().file(metalog.PartitionDir+"/"+metalog.SnapshotName(4, 1), headerOnly),
+			start: 0,
+			end:   8,
+			epoch: 3,
 		},
 		{
 			name:      "the snapshot of a dynamic quorum",
@@ -151,72 +148,85 @@ func TestUsableExtent(t *testing.T) {
 			snapshots: 2,
 		},
 		{
-			name:      "an epoch too high in the middle",
-			node:      valid().overwriteEpoch(positions[2], 1<<20),
-			start:     0,
-			end:       2,
-			epoch:     1,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "an epoch too high in the middle",
+			node:  valid().overwriteEpoch(positions[2], implausibleEpoch),
+			start: 0,
+			end:   2,
+			epoch: 1,
+			cut:   true,
+			torn:  true,
 		},
 		{
-			name:      "an epoch too high at its beginning",
-			node:      valid().overwriteEpoch(positions[5], 1<<20),
-			start:     0,
-			end:       5,
-			epoch:     1,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "an epoch too high at its beginning",
+			node:  valid().overwriteEpoch(positions[5], implausibleEpoch),
+			start: 0,
+			end:   5,
+			epoch: 1,
+			cut:   true,
+			torn:  true,
 		},
 		{
-			name:      "an epoch too high at a voter set",
-			node:      newNode(1).elect(1, 1, 1, 2).addNoOps(1, 1).addVoterSet(1<<20, 1, 2),
-			start:     0,
-			end:       2,
-			epoch:     1,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "an epoch too high at a voter set",
+			node:  newNode(1).elect(1, 1, 1, 2).addNoOps(1, 1).addVoterSet(implausibleEpoch, 1, 2),
+			start: 0,
+			end:   2,
+			epoch: 1,
+			cut:   true,
+			torn:  true,
 		},
 		{
-			name:      "an epoch that goes back",
-			node:      valid().overwriteEpoch(positions[6], 1),
-			start:     0,
-			end:       6,
-			epoch:     3,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "an epoch that goes back",
+			node:  valid().overwriteEpoch(positions[6], 1),
+			start: 0,
+			end:   6,
+			epoch: 3,
+			cut:   true,
+			torn:  true,
 		},
 		{
-			name:      "an epoch too high at the end",
-			node:      valid().overwriteEpoch(positions[7], 1<<20),
-			start:     0,
-			end:       7,
-			epoch:     3,
-			snapshots: 0,
-			cut:       true,
-			torn:      true,
+			name:  "an epoch too high at the end",
+			node:  valid().overwriteEpoch(positions[7], implausibleEpoch),
+			start: 0,
+			end:   7,
+			epoch: 3,
+			cut:   true,
+			torn:  true,
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := copiesOf(t, test.node)[0]
-			e := c.Prefix
-			if e == nil {
+			prefix := c.Prefix
+			if prefix == nil {
 				t.Fatal("the log has no usable prefix")
 			}
 
-			got := fmt.Sprint(c.Start, c.End, c.LastEpoch, len(e.Snapshots), e.Cut > 0, e.Truncated)
-			if want := fmt.Sprint(test.start, test.end, test.epoch, test.snapshots, test.cut, test.torn); got != want {
-				t.Errorf("start, end, epoch, snapshots, cut, torn: %s, want %s", got, want)
+			if c.Start != test.start {
+				t.Errorf("start offset = %d, want %d", c.Start, test.start)
 			}
-			for i, p := range c.Pieces {
-				if p.From >= p.To || i > 0 && p.Base <= c.Pieces[i-1].Base {
-					t.Errorf("pieces = %+v, want non-empty ranges in ascending order", c.Pieces)
+			if c.End != test.end {
+				t.Errorf("end offset = %d, want %d", c.End, test.end)
+			}
+			if c.LastEpoch != test.epoch {
+				t.Errorf("last epoch = %d, want %d", c.LastEpoch, test.epoch)
+			}
+			if len(prefix.Snapshots) != test.snapshots {
+				t.Errorf("number of snapshots = %d, want %d", len(prefix.Snapshots), test.snapshots)
+			}
+			if prefix.Truncated != test.torn {
+				t.Errorf("Truncated = %t, want %t", prefix.Truncated, test.torn)
+			}
+			if isCut := prefix.Cut > 0; isCut != test.cut {
+				t.Errorf("%d bytes are cut, want a cut = %t", prefix.Cut, test.cut)
+			}
+
+			for i, piece := range c.Pieces {
+				if piece.From >= piece.To {
+					t.Errorf("piece %d = %+v, want a non-empty range", i, piece)
+				}
+				if i > 0 && piece.Base <= c.Pieces[i-1].Base {
+					t.Errorf("pieces = %+v, want ascending order", c.Pieces)
 				}
 			}
 
@@ -224,8 +234,15 @@ func TestUsableExtent(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r, err := replay(valid); err != nil || r.open >= 0 || r.undecodable > 0 {
-				t.Errorf("replay = %+v, %v; want no open transaction and no undecodable record", r, err)
+			replayed, err := replay(valid)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if replayed.open >= 0 {
+				t.Errorf("a transaction is open at offset %d, want none", replayed.open)
+			}
+			if replayed.undecodable > 0 {
+				t.Errorf("%d records are undecodable, want none", replayed.undecodable)
 			}
 		})
 	}
@@ -239,7 +256,7 @@ func TestNoUsableExtent(t *testing.T) {
 	late.next = 100
 	late.elect(4, 1, 1, 2, 3).addNoOps(4, 3)
 	broken := newNode(1).elect(1, 1, 1, 2, 3)
-	broken.corruptByte(70)
+	broken.corruptByte(70) // within the first batch
 	tests := map[string]*node{
 		"late":           late,
 		"broken":         broken,
@@ -247,9 +264,11 @@ func TestNoUsableExtent(t *testing.T) {
 	}
 
 	for name, n := range tests {
-		if e := extentOf(t, n); e != nil {
-			t.Errorf("%s: usable prefix = %+v, want none", name, e)
-		}
+		t.Run(name, func(t *testing.T) {
+			if prefix := copiesOf(t, n)[0].Prefix; prefix != nil {
+				t.Errorf("usable prefix = %+v, want none", prefix)
+			}
+		})
 	}
 }
 
@@ -257,17 +276,28 @@ func TestNoUsableExtent(t *testing.T) {
 // that exceeds the epoch in its quorum-state.
 func TestDoubtfulEpochDoesNotWin(t *testing.T) {
 	nodes := staticQuorumOfThree()
-	nodes[0].overwriteEpoch(0, 1<<20)
+	nodes[0].overwriteEpoch(0, implausibleEpoch)
 	nodes[0].log = nodes[0].log[:newNode(1).elect(1, 1, 1, 2, 3).size()]
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, nodes...)
-	if p.Chosen.Name != "node3" || !p.Loss.Safe || p.Seed.NodeID != 1 {
-		t.Errorf("chosen = %+v, loss = %+v; want a seed for node 1 from node3 without loss", p.Chosen, p.Loss)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes...)
+	if p.Chosen.Name != "node3" {
+		t.Errorf("source = %q, want %q", p.Chosen.Name, "node3")
+	}
+	if p.Seed.NodeID != 1 {
+		t.Errorf("seed node = %d, want 1", p.Seed.NodeID)
+	}
+	if !p.Loss.Safe {
+		t.Errorf("loss = %q, want none", p.Loss.Words)
 	}
 
-	alone := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, nodes[0])
-	if alone.Loss.Safe || alone.Loss.CertainEnd != 0 || len(alone.Copies[0].Troubles) == 0 {
-		t.Errorf("node 1 alone: loss = %+v, copies = %+v; want no certain record and a problem", alone.Loss,
-			alone.Copies)
+	alone := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes[0])
+	if alone.Loss.Safe {
+		t.Error("node 1 alone: Loss.Safe = true, want false")
+	}
+	if alone.Loss.CertainEnd != 0 {
+		t.Errorf("node 1 alone: Loss.CertainEnd = %d, want 0", alone.Loss.CertainEnd)
+	}
+	if len(alone.Copies[0].Troubles) == 0 {
+		t.Error("node 1 alone: the log has no problems, want at least one")
 	}
 }
 

@@ -27,5 +27,10 @@ func formatOffsets(from, end int64) string {
 
 // union returns the sorted, distinct IDs that occur in any of the lists.
 func union(lists ...[]int32) []int32 {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+	return sortedDistinct(slices.Concat(lists...))
+}
+
+// sortedDistinct returns a sorted copy of ids without duplicates.
+func sortedDistinct(ids []int32) []int32 {
+	return slices.Compact(slices.Sorted(slices.Values(ids)))
 }

@@ -9,64 +9,76 @@ import (
 // assessMetadataLoss returns which committed metadata records the source log may lack.
 // isOverridden is true if the operator selected it although another log is more recent.
 func assessMetadataLoss(logs *copies.Assessment, source *copies.Copy, isOverridden bool) Loss {
-	doubt := logs.Loss(source)
+	atRisk := logs.Loss(source)
 	loss := Loss{
-		Safe:       doubt.From < 0,
+		Safe:       atRisk.From < 0, // From is -1 if no committed record can be missing
 		CertainEnd: logs.Committed.Certain,
 		Kept:       source.End,
-		From:       doubt.From,
-		Until:      doubt.Until,
+		From:       atRisk.From,
+		Until:      atRisk.Until,
 	}
+	loss.Words = explainMetadataLoss(logs, source, loss, isOverridden)
+	return loss
+}
 
-	words := sentences{}
+// explainMetadataLoss returns the sentences that describe loss to the operator. The other
+// arguments are those of assessMetadataLoss.
+func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss, isOverridden bool) sentences {
+	explanation := sentences{}
 	if isOverridden {
-		words = append(words, explainSkippedRecords(logs.Best(), loss)...)
+		explanation = append(explanation, explainSkippedRecords(logs.Best(), loss)...)
 	}
-	words = append(words, logs.Explain()...)
+	explanation = append(explanation, logs.Explain()...)
 
+	mayLoseRecords := !loss.Safe
 	hasUncertainEnd := loss.CertainEnd < loss.Kept
-	if !loss.Safe && hasUncertainEnd && logs.Conflict == nil {
-		words.addf("The voters whose logs are missing or incomplete may have elected a leader that %s did not follow. "+
-			"If that leader committed different records at %s, those records will be lost.",
+	hasConflict := logs.Conflict != nil
+	divergesBeforeCertainEnd := loss.From < min(loss.CertainEnd, loss.Kept)
+
+	if mayLoseRecords && hasUncertainEnd && !hasConflict {
+		explanation.addf("The voters whose logs are missing or incomplete may have elected a leader that %s "+
+			"did not follow. If that leader committed different records at %s, those records will be lost.",
 			source.Title(), formatOffsets(loss.CertainEnd, loss.Kept))
 	}
-	if !loss.Safe && !isOverridden && loss.From < min(loss.CertainEnd, loss.Kept) {
-		words.addf("Another metadata log diverges from the recovered log at offset %d. "+
+	if mayLoseRecords && !isOverridden && divergesBeforeCertainEnd {
+		explanation.addf("Another metadata log diverges from the recovered log at offset %d. "+
 			"It is unknown which of the two logs has the committed records.", loss.From)
 	}
 	if hasUncertainEnd {
-		words.addf("The metadata at %s may not have been committed. The new leader will commit it, so a change that "+
-			"was never acknowledged may take effect.", formatOffsets(loss.CertainEnd, loss.Kept))
+		explanation.addf("The metadata at %s may not have been committed. The new leader will commit it, "+
+			"so a change that was never acknowledged may take effect.", formatOffsets(loss.CertainEnd, loss.Kept))
 	}
-	if !loss.Safe {
-		words = append(words, explainWhyLossIsUnlikely(logs, source)...)
+	if mayLoseRecords {
+		explanation = append(explanation, explainWhyLossIsUnlikely(logs, source)...)
 	}
-
-	loss.Words = words
-	return loss
+	return explanation
 }
 
 // explainSkippedRecords describes what is lost by not recovering from the best log.
 func explainSkippedRecords(best *copies.Copy, loss Loss) sentences {
-	var words sentences
-	words.addf("The log selected with --copy does not contain all records in the metadata log of %s. "+
+	var explanation sentences
+	explanation.addf("The log selected with --copy does not contain all records in the metadata log of %s. "+
 		"Those records, up to offset %d, may have been committed. The two logs are identical before offset %d.",
 		best.Title(), best.End-1, loss.From)
-	if loss.From >= 0 && loss.From < loss.CertainEnd {
-		words.addf("WARNING: Records were committed at %s. Any of them that the selected log lacks will be "+
+
+	skipsCommittedRecords := !loss.Safe && loss.From < loss.CertainEnd
+	if skipsCommittedRecords {
+		explanation.addf("WARNING: Records were committed at %s. Any of them that the selected log lacks will be "+
 			"permanently lost.", formatOffsets(loss.From, loss.CertainEnd))
 	}
-	return words
+	return explanation
 }
 
 // explainWhyLossIsUnlikely lists the signs that the source log is complete. None is a proof.
 func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sentences {
-	var words sentences
+	var explanation sentences
 
-	if len(source.Epochs) > 0 && source.Tail == nil && logs.Conflict == nil {
+	isUndisputed := source.Tail == nil && logs.Conflict == nil
+	if isUndisputed && len(source.Epochs) > 0 {
 		last := source.Epochs[len(source.Epochs)-1]
-		if last.Leader == source.NodeID && last.Epoch == logs.CurrentEpoch() {
-			words.addf("%s was the leader in epoch %d, the latest epoch in any of the given logs. "+
+		wasLastLeader := last.Leader == source.NodeID && last.Epoch == logs.CurrentEpoch()
+		if wasLastLeader {
+			explanation.addf("%s was the leader in epoch %d, the latest epoch in any of the given logs. "+
 				"A leader has every record committed in its epoch. Records are missing only if the other voters "+
 				"elected a new leader after %s failed.",
 				capitalize(source.Title()), last.Epoch, source.Title())
@@ -75,14 +87,14 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 
 	for _, log := range logs.Ranked {
 		isOtherObserver := log != source && !slices.Contains(logs.Voters, log.NodeID)
-		wasCaughtUp := log.Prefix != nil && log.CurrentEpoch() <= log.LastEpoch
+		wasCaughtUp := isUsableLog(log) && log.CurrentEpoch() <= log.LastEpoch
 		if isOtherObserver && wasCaughtUp && copies.CompareRecency(source, log) >= 0 {
-			words.addf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
+			explanation.addf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
 				"If that node was running until the quorum failed, it is less likely that records are missing.",
 				log.Title(), log.End-1)
 		}
 	}
-	return words
+	return explanation
 }
 
 // checkAddressChangeIsLossless refuses to risk committed records when no voter is lost.
@@ -90,9 +102,11 @@ func checkAddressChangeIsLossless(mode Mode, loss Loss, source *copies.Copy) err
 	if mode != Endpoints || loss.Safe {
 		return nil
 	}
-	return conflictError("remove --copy, or pass the complete log directory of every voter; if a voter's disk is "+
-		"corrupt, pass --dead IDS --force-standalone",
-		"cannot change voter addresses because all voters would replicate the metadata log in %s, which may lack "+
-			"committed records. %s",
-		source.Name, loss.Words[0])
+
+	const hint = "remove --copy, or pass the complete log directory of every voter; if a voter's disk is " +
+		"corrupt, pass --dead IDS --force-standalone"
+	const message = "cannot change voter addresses because all voters would replicate the metadata log in %s, " +
+		"which may lack committed records. %s"
+	mainReason := loss.Words[0]
+	return conflictError(hint, message, source.Name, mainReason)
 }

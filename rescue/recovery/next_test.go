@@ -42,8 +42,11 @@ var updateTurns = flag.Bool("update-turns", false, "rewrite the expected results
 // Lists of IDs are separated by commas, and "-" is the empty list.
 func TestTurnScenarios(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join("testdata", "turns", "*.txtar"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios found: %v", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) == 0 {
+		t.Fatal("found no scenarios in testdata/turns")
 	}
 
 	for _, file := range files {
@@ -73,6 +76,7 @@ func TestTurnScenarios(t *testing.T) {
 	}
 }
 
+// turnScenario holds the arguments of Plan.Turn that a section of a scenario file describes.
 type turnScenario struct {
 	t             *testing.T
 	plan          Plan
@@ -82,7 +86,9 @@ type turnScenario struct {
 	state         *image.Builder
 }
 
+// parseTurnScenario builds a scenario from a plan in JSON and from facts, one per line.
 func parseTurnScenario(t *testing.T, plan []byte, facts string) *turnScenario {
+	t.Helper()
 	s := &turnScenario{t: t, state: image.NewBuilder(image.Options{})}
 	s.decodePlan(string(plan))
 
@@ -97,6 +103,7 @@ func parseTurnScenario(t *testing.T, plan []byte, facts string) *turnScenario {
 	return s
 }
 
+// decodePlan overwrites the fields of the plan that occur in the JSON text.
 func (s *turnScenario) decodePlan(text string) {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.DisallowUnknownFields()
@@ -105,6 +112,7 @@ func (s *turnScenario) decodePlan(text string) {
 	}
 }
 
+// addFact applies one line of facts. See TestTurnScenarios for the syntax.
 func (s *turnScenario) addFact(keyword string, args []string) {
 	switch keyword {
 	case "node":
@@ -147,6 +155,7 @@ func (s *turnScenario) addFact(keyword string, args []string) {
 	}
 }
 
+// addReplica applies "replica PARTITION TOPIC EPOCH END".
 func (s *turnScenario) addReplica(args []string) {
 	topic, partition, _ := strings.Cut(args[0], "-")
 	contents := s.machine.LogDirs[0].Contents.Value
@@ -161,6 +170,7 @@ func (s *turnScenario) addReplica(args []string) {
 	})
 }
 
+// addLeader applies "leader ID VOTERS OBSERVERS".
 func (s *turnScenario) addLeader(args []string) {
 	status := &quorum.Status{LeaderID: s.number(args[0]), LeaderEpoch: s.plan.Seed.Epoch + 1}
 	for _, id := range s.ids(args[1]) {
@@ -174,6 +184,7 @@ func (s *turnScenario) addLeader(args []string) {
 	s.cluster.State.Leader.Offset = s.plan.Seed.EndOffset
 }
 
+// addPartition applies "partition PARTITION TOPIC REPLICAS ISR".
 func (s *turnScenario) addPartition(args []string) {
 	topic, partition, _ := strings.Cut(args[0], "-")
 	id := s.topicID(args[1])
@@ -194,6 +205,7 @@ func (s *turnScenario) addPartition(args []string) {
 	s.state.Apply(&metalog.Record{Record: record})
 }
 
+// number parses a decimal number.
 func (s *turnScenario) number(text string) int32 {
 	number, err := strconv.ParseInt(text, 10, 32)
 	if err != nil {
@@ -202,6 +214,7 @@ func (s *turnScenario) number(text string) int32 {
 	return int32(number)
 }
 
+// ids parses a comma-separated list of node IDs, or "-" for the empty list.
 func (s *turnScenario) ids(list string) []int32 {
 	var ids []int32
 	for text := range strings.SplitSeq(list, ",") {

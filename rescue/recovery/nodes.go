@@ -63,7 +63,7 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 				continue
 			}
 			node.Running = node.Running || log.InUse != ""
-			if !node.voter && !node.Dead && log != e.source && log.Prefix != nil {
+			if !node.voter && !node.Dead && log != e.source && isUsableLog(log) {
 				node.ahead = node.ahead || copies.Agree(e.source, log).Until < log.End
 			}
 		}

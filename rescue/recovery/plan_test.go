@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"context"
 	"errors"
 	"path"
 	"slices"
@@ -22,14 +21,17 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/bundle"
 )
 
-// corpusLogs opens the metadata logs of real nodes in the directory scenario/below of the
+// defaultSeedNode is the Options.Node that lets the planner choose the seed's node.
+const defaultSeedNode = -1
+
+// corpusLogs opens the metadata logs of real nodes in the directory scenario/version of the
 // corpus.
-func corpusLogs(t *testing.T, scenario, below string, nodes ...string) []*metalog.Log {
+func corpusLogs(t *testing.T, scenario, version string, nodes ...string) []*metalog.Log {
 	t.Helper()
 	files := corpus.Load(t, "../../testdata/corpus", scenario)
 	var logs []*metalog.Log
 	for _, name := range nodes {
-		dir := path.Join(scenario, below, name, metalog.PartitionDir)
+		dir := path.Join(scenario, version, name, metalog.PartitionDir)
 		log, err := metalog.OpenLog(files, dir, path.Join(name, metalog.PartitionDir))
 		if err != nil {
 			t.Fatal(err)
@@ -55,29 +57,29 @@ func loadImage(t *testing.T, log *metalog.Log) *image.Image {
 // controller 2, and compares the seed with that log.
 func TestSeedOfRealClusters(t *testing.T) {
 	tests := []struct {
-		scenario, below string
-		mode            Mode
-		only            []string // the paths that may differ, in addition to producer IDs and epochs
+		scenario, version string
+		mode              Mode
+		mayDiffer         []string // paths, in addition to producer IDs and epochs
 	}{
-		{scenario: "quorum-3c2b", below: "3.9.2", mode: Static, only: []string{"/quorum"}},
-		{scenario: "quorum-3c2b", below: "4.3.1", mode: Static, only: []string{"/quorum"}},
+		{scenario: "quorum-3c2b", version: "3.9.2", mode: Static, mayDiffer: []string{"/quorum"}},
+		{scenario: "quorum-3c2b", version: "4.3.1", mode: Static, mayDiffer: []string{"/quorum"}},
 		{
-			scenario: "dynamic-initial-controllers",
-			below:    "4.1.2",
-			mode:     Standalone,
-			only:     []string{"/quorum", "/voters/1", "/voters/3"},
+			scenario:  "dynamic-initial-controllers",
+			version:   "4.1.2",
+			mode:      Standalone,
+			mayDiffer: []string{"/quorum", "/voters/1", "/voters/3"},
 		},
 		{
-			scenario: "dynamic-standalone",
-			below:    "4.3.1",
-			mode:     Standalone,
-			only:     []string{"/quorum", "/voters/1", "/voters/3"},
+			scenario:  "dynamic-standalone",
+			version:   "4.3.1",
+			mode:      Standalone,
+			mayDiffer: []string{"/quorum", "/voters/1", "/voters/3"},
 		},
 	}
 
 	for _, test := range tests {
-		t.Run(test.scenario+" "+test.below, func(t *testing.T) {
-			logs := corpusLogs(t, test.scenario, test.below, "controller2")
+		t.Run(test.scenario+" "+test.version, func(t *testing.T) {
+			logs := corpusLogs(t, test.scenario, test.version, "controller2")
 			sources := copiesOfLogs(t, logs...)
 			var dead []int32
 			for _, id := range sources[0].Voters {
@@ -86,13 +88,18 @@ func TestSeedOfRealClusters(t *testing.T) {
 				}
 			}
 
-			p, err := NewPlan(sources, Options{Dead: dead, Standalone: true, Node: -1})
+			p, err := NewPlan(sources, Options{Dead: dead, Standalone: true, Node: defaultSeedNode})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if p.Mode != test.mode || p.Loss.Safe || p.Seed.NodeID != 2 {
-				t.Errorf("got mode %s, safe %t, node %d; want %s, false, 2", p.Mode, p.Loss.Safe, p.Seed.NodeID,
-					test.mode)
+			if p.Mode != test.mode {
+				t.Errorf("mode = %s, want %s", p.Mode, test.mode)
+			}
+			if p.Seed.NodeID != 2 {
+				t.Errorf("seed node = %d, want 2", p.Seed.NodeID)
+			}
+			if p.Loss.Safe {
+				t.Error("Loss.Safe = true, want false")
 			}
 
 			seed := seedLog(t, p)
@@ -100,7 +107,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 				t.Errorf("the seed does not verify: %+v", report)
 			}
 			for _, c := range image.Diff(loadImage(t, logs[0]), loadImage(t, seed)) {
-				if !slices.Contains(test.only, c.Path) && !isAdvance(c) {
+				if !slices.Contains(test.mayDiffer, c.Path) && !isAdvance(c) {
 					t.Errorf("the seed's state differs at %s", c.Path)
 				}
 			}
@@ -109,12 +116,21 @@ func TestSeedOfRealClusters(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if c := all[0]; c.End != p.Seed.EndOffset || c.DirectoryID != p.Seed.DirectoryID || c.Quorum == nil ||
-				c.Quorum.LeaderEpoch != p.Seed.Epoch {
-				t.Errorf("seed = %+v, want the planned %+v", c, p.Seed)
+			got := all[0]
+			if got.End != p.Seed.EndOffset {
+				t.Errorf("end offset = %d, want %d", got.End, p.Seed.EndOffset)
 			}
-			if p.Mode == Standalone && !slices.Equal(all[0].Voters, []int32{2}) {
-				t.Errorf("voters = %v, want [2]", all[0].Voters)
+			if got.DirectoryID != p.Seed.DirectoryID {
+				t.Errorf("directory ID = %q, want %q", got.DirectoryID, p.Seed.DirectoryID)
+			}
+			if got.Quorum == nil {
+				t.Fatal("the seed has no quorum-state")
+			}
+			if got.Quorum.LeaderEpoch != p.Seed.Epoch {
+				t.Errorf("epoch = %d, want %d", got.Quorum.LeaderEpoch, p.Seed.Epoch)
+			}
+			if p.Mode == Standalone && !slices.Equal(got.Voters, []int32{2}) {
+				t.Errorf("voters = %v, want [2]", got.Voters)
 			}
 		})
 	}
@@ -150,35 +166,35 @@ func TestNewPlanErrors(t *testing.T) {
 		opts  Options
 		want  string
 	}{
-		{name: "no voter is dead", nodes: three, opts: Options{Node: -1}, want: "nothing to recover"},
+		{name: "no voter is dead", nodes: three, opts: Options{Node: defaultSeedNode}, want: "nothing to recover"},
 		{
 			name:  "a majority survives",
 			nodes: three,
-			opts:  Options{Dead: []int32{2}, Node: -1},
+			opts:  Options{Dead: []int32{2}, Node: defaultSeedNode},
 			want:  "2 of 3 voters (nodes 1 and 3) survived",
 		},
 		{
 			name:  "a majority survives, forced",
 			nodes: dynamic,
-			opts:  Options{Dead: []int32{2}, Standalone: true, Node: -1},
+			opts:  Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode},
 			want:  "2 of 3 voters (nodes 1 and 3) survived",
 		},
 		{
 			name:  "not forced",
 			nodes: dynamic[:1],
-			opts:  Options{Dead: []int32{2, 3}, Node: -1},
+			opts:  Options{Dead: []int32{2, 3}, Node: defaultSeedNode},
 			want:  "has lost its majority with nodes 2 and 3 dead, so recovery requires --force-standalone",
 		},
 		{
 			name:  "a surviving voter's copy is missing",
 			nodes: dynamic[:2],
-			opts:  Options{Endpoints: []Endpoint{newEndpoint(1, "C", "h", 1)}, Node: -1},
+			opts:  Options{Endpoints: []Endpoint{newEndpoint(1, "C", "h", 1)}, Node: defaultSeedNode},
 			want:  "missing the metadata log of surviving voter 3",
 		},
 		{
 			name:  "an address for a non-voter",
 			nodes: dynamic,
-			opts:  Options{Endpoints: []Endpoint{newEndpoint(7, "C", "h", 1)}, Node: -1},
+			opts:  Options{Endpoints: []Endpoint{newEndpoint(7, "C", "h", 1)}, Node: defaultSeedNode},
 			want:  "not a voter",
 		},
 		{
@@ -188,7 +204,7 @@ func TestNewPlanErrors(t *testing.T) {
 				Endpoints:  []Endpoint{newEndpoint(2, "C", "h", 1)},
 				Dead:       []int32{2, 3},
 				Standalone: true,
-				Node:       -1,
+				Node:       defaultSeedNode,
 			},
 			want: "node 1 will be the only voter",
 		},
@@ -198,26 +214,26 @@ func TestNewPlanErrors(t *testing.T) {
 			opts: Options{
 				Endpoints: []Endpoint{newEndpoint(1, "C", "h", 1), newEndpoint(1, "C", "i", 1)},
 				Dead:      []int32{2, 3},
-				Node:      -1,
+				Node:      defaultSeedNode,
 			},
 			want: "sets a second address",
 		},
 		{
 			name:  "new addresses with an older log",
 			nodes: append([]*node{dynamic[0].clone(1).addNoOps(1, 1)}, dynamic[1:]...),
-			opts:  Options{Endpoints: []Endpoint{newEndpoint(1, "C", "h", 1)}, Node: -1, From: "2"},
+			opts:  Options{Endpoints: []Endpoint{newEndpoint(1, "C", "h", 1)}, Node: defaultSeedNode, From: "2"},
 			want:  "all voters would replicate",
 		},
 		{
 			name:  "no voter is left",
 			nodes: three[:1],
-			opts:  Options{Dead: []int32{1, 2, 3}, Node: -1},
+			opts:  Options{Dead: []int32{1, 2, 3}, Node: defaultSeedNode},
 			want:  "no voter survived",
 		},
 		{
 			name:  "no such copy",
 			nodes: three[:1],
-			opts:  Options{Dead: []int32{2, 3}, Node: -1, From: "9"},
+			opts:  Options{Dead: []int32{2, 3}, Node: defaultSeedNode, From: "9"},
 			want:  `invalid value "9" for --copy`,
 		},
 		{
@@ -231,13 +247,13 @@ func TestNewPlanErrors(t *testing.T) {
 						Value:        metadata.NullString{String: bundle.Marker, Valid: true},
 					}),
 			},
-			opts: Options{Dead: []int32{2, 3}, Node: -1},
+			opts: Options{Dead: []int32{2, 3}, Node: defaultSeedNode},
 			want: "secrets were removed (configuration ssl.keystore.password)",
 		},
 		{
 			name:  "empty log",
 			nodes: []*node{newNode(1).setQuorumState(0, -1, -1, 1, 2, 3)},
-			opts:  Options{Dead: []int32{2, 3}, Node: -1},
+			opts:  Options{Dead: []int32{2, 3}, Node: defaultSeedNode},
 			want:  "none of the given paths contains a usable metadata log",
 		},
 	}
@@ -261,8 +277,9 @@ func TestForeignCopiesAreRefused(t *testing.T) {
 	a := newNode(1).elect(1, 1, 1, 2, 3)
 	b := newNode(4).elect(1, 1, 1, 2, 3)
 	b.files["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\ncluster.id=other\nnode.id=4\n")}
-	if _, err := NewPlan(copiesOf(t, a, b),
-		Options{Dead: []int32{2, 3}, Node: -1}); !errors.Is(err, copies.ErrDifferentClusters) {
+
+	_, err := NewPlan(copiesOf(t, a, b), Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
+	if !errors.Is(err, copies.ErrDifferentClusters) {
 		t.Errorf("NewPlan error = %v, want %v", err, copies.ErrDifferentClusters)
 	}
 }
@@ -271,13 +288,21 @@ func TestEndpointsKeepTheVoters(t *testing.T) {
 	nodes := dynamicQuorumOfThree()
 	p := mustPlan(t,
 		Options{
-			Node:      -1,
+			Node:      defaultSeedNode,
 			Endpoints: []Endpoint{newEndpoint(2, "CONTROLLER", "new", 1), newEndpoint(2, "SECURE", "new", 2)},
 		},
 		nodes...)
-	if p.Mode != Endpoints || !p.Loss.Safe || p.Seed.NodeID != 1 || p.Chosen.Name != "node1" {
-		t.Errorf("got mode %s, safe %t, node %d, source %s; want endpoints, true, 1, node1", p.Mode, p.Loss.Safe,
-			p.Seed.NodeID, p.Chosen.Name)
+	if p.Mode != Endpoints {
+		t.Errorf("mode = %s, want %s", p.Mode, Endpoints)
+	}
+	if p.Seed.NodeID != 1 {
+		t.Errorf("seed node = %d, want 1", p.Seed.NodeID)
+	}
+	if p.Chosen.Name != "node1" {
+		t.Errorf("source = %q, want %q", p.Chosen.Name, "node1")
+	}
+	if !p.Loss.Safe {
+		t.Errorf("loss = %q, want none", p.Loss.Words)
 	}
 
 	voters := loadImage(t, seedLog(t, p)).Voters
@@ -288,9 +313,14 @@ func TestEndpointsKeepTheVoters(t *testing.T) {
 	}
 
 	for id, want := range tests {
-		if v := voters[id]; v == nil || v.Directory != directoryOf(id) {
-			t.Errorf("voter %d = %+v, want directory ID %s", id, v, directoryOf(id))
-		} else if got := "[" + strings.Join(text.Strings(v.Endpoints), " ") + "]"; got != want {
+		voter := voters[id]
+		if voter == nil {
+			t.Fatalf("voter %d is missing from the seed", id)
+		}
+		if voter.Directory != directoryOf(id) {
+			t.Errorf("directory ID of voter %d = %s, want %s", id, voter.Directory, directoryOf(id))
+		}
+		if got := "[" + strings.Join(text.Strings(voter.Endpoints), " ") + "]"; got != want {
 			t.Errorf("voter %d listens at %s, want %s", id, got, want)
 		}
 	}
@@ -300,10 +330,13 @@ func TestEndpointsKeepTheVoters(t *testing.T) {
 // the last one may not have been committed.
 func TestUncommittedVoterSetDoesNotDecide(t *testing.T) {
 	a := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3).addNoOps(1, 3).addVoterSet(1, 1, 2)
-	opts := Options{Dead: []int32{2}, Standalone: true, Node: -1}
-	if p := mustPlan(t, opts, a); p.Loss.Safe || !slices.Equal(p.Quorum.Voters, []int32{1, 2}) {
-		t.Errorf("got voters %v, safe %t; want [1 2], false, since 2 and 3 were a majority", p.Quorum.Voters,
-			p.Loss.Safe)
+	opts := Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}
+	p := mustPlan(t, opts, a)
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false because nodes 2 and 3 were a majority")
+	}
+	if want := []int32{1, 2}; !slices.Equal(p.Quorum.Voters, want) {
+		t.Errorf("voters = %v, want %v", p.Quorum.Voters, want)
 	}
 	if p := mustPlan(t, opts, a, a.clone(2)); !p.Loss.Safe {
 		t.Errorf("with the logs of 1 and 2: loss = %q, want none", p.Loss.Words)
@@ -312,10 +345,13 @@ func TestUncommittedVoterSetDoesNotDecide(t *testing.T) {
 	a = newNode(1).elect(1, 1, 1, 2, 3, 4).addVoterSet(1, 1, 2, 3, 4).addNoOps(1, 3)
 	b := a.clone(2)
 	a.addVoterSet(1, 1, 2, 3)
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, a, b)
+	p = mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, a, b)
 	message := strings.Join(p.Loss.Words, "\n")
-	if p.Loss.Safe || !strings.Contains(message, "the previous voters [1,2,3,4] also count") {
-		t.Errorf("want a possible loss that mentions the previous voters, got: %s", message)
+	if p.Loss.Safe {
+		t.Error("with four previous voters: Loss.Safe = true, want false")
+	}
+	if want := "the previous voters [1,2,3,4] also count"; !strings.Contains(message, want) {
+		t.Errorf("explanation = %q, want it to contain %q", message, want)
 	}
 }
 
@@ -325,26 +361,47 @@ func TestSeedFromBrokerLog(t *testing.T) {
 	broker := dynamicQuorumOfThree()[0].clone(9)
 	opts := Options{Dead: []int32{1, 2, 3}, Standalone: true, Node: 1}
 	p := mustPlan(t, opts, broker)
-	if !p.Seed.NewDirectoryID || p.Seed.DirectoryID == directoryOf(1).String() || p.Chosen.Name != "node9" {
-		t.Errorf("got seed %+v from %s, want a new directory ID and source node9", p.Seed, p.Chosen.Name)
+	if !p.Seed.NewDirectoryID {
+		t.Error("Seed.NewDirectoryID = false, want true")
+	}
+	if p.Seed.DirectoryID == directoryOf(1).String() {
+		t.Errorf("directory ID = %s as on the lost disk, want a new ID", p.Seed.DirectoryID)
+	}
+	if p.Chosen.Name != "node9" {
+		t.Errorf("source = %q, want %q", p.Chosen.Name, "node9")
 	}
 	if again := mustPlan(t, opts, broker); again.Hash != p.Hash {
 		t.Errorf("hash of the repeated plan = %s, want %s", again.Hash, p.Hash)
 	}
 
-	c, err := copies.Read([]*metalog.Log{seedLog(t, p)})
-	if err != nil || c[0].NodeID != 1 || c[0].ClusterID != labCluster {
-		t.Errorf("seed = %+v, %v; want node 1 of cluster %s", c[0], err, labCluster)
+	seeds, err := copies.Read([]*metalog.Log{seedLog(t, p)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	seed := seeds[0]
+	if seed.NodeID != 1 {
+		t.Errorf("node ID = %d, want 1", seed.NodeID)
+	}
+	if seed.ClusterID != labCluster {
+		t.Errorf("cluster ID = %s, want %s", seed.ClusterID, labCluster)
 	}
 }
 
 func TestFromOverridesBestCopy(t *testing.T) {
 	nodes := staticQuorumOfThree()
 	nodes[2].addNoOps(1, 2) // records that only node 3 has
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1, From: "2"}, nodes...)
-	hasWantedLoss := !p.Loss.Safe && p.Loss.From == 4 && p.Loss.Until == 7
-	if !p.Chosen.Overridden || p.Chosen.Name != "node2" || !hasWantedLoss {
-		t.Errorf("chosen = %+v, loss = %+v; want node2 by override and a loss in [4, 7)", p.Chosen, p.Loss)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode, From: "2"}, nodes...)
+	if !p.Chosen.Overridden {
+		t.Error("Chosen.Overridden = false, want true")
+	}
+	if p.Chosen.Name != "node2" {
+		t.Errorf("source = %q, want %q", p.Chosen.Name, "node2")
+	}
+	if p.Loss.Safe {
+		t.Error("Loss.Safe = true, want false")
+	}
+	if p.Loss.From != 4 || p.Loss.Until != 7 {
+		t.Errorf("offsets at risk = [%d, %d), want [4, 7)", p.Loss.From, p.Loss.Until)
 	}
 	if p.Seed.NodeID != 1 {
 		t.Errorf("the seed is for node %d, want node 1", p.Seed.NodeID)
@@ -359,15 +416,17 @@ func TestDamageCoveredBySnapshot(t *testing.T) {
 	a.addNoOps(1, 13).snapshot(6, 1)
 	whole := len(a.log)
 	a.corruptByte(before + 65) // within the batch at offset 2
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, a)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a)
 	if p.Seed.StartOffset != 3 || p.Seed.EndOffset != 16 {
 		t.Errorf("seed = %+v, want offsets [3, 16)", p.Seed)
 	}
 
 	seed := seedLog(t, p)
-	if len(seed.Segments) != 1 || seed.Segments[0].Offset != 3 || len(seed.Snapshots) != 1 ||
-		seed.Snapshots[0].Offset != 6 {
-		t.Errorf("segments = %v, snapshots = %v; want one each, at offsets 3 and 6", seed.Segments, seed.Snapshots)
+	if len(seed.Segments) != 1 || seed.Segments[0].Offset != 3 {
+		t.Errorf("segments = %v, want one at offset 3", seed.Segments)
+	}
+	if len(seed.Snapshots) != 1 || seed.Snapshots[0].Offset != 6 {
+		t.Errorf("snapshots = %v, want one at offset 6", seed.Snapshots)
 	}
 	if p.Copies[0].Cut == 0 || p.Copies[0].Cut >= int64(whole) {
 		t.Errorf("%d bytes are unusable, want more than 0 and fewer than %d", p.Copies[0].Cut, whole)
@@ -376,7 +435,7 @@ func TestDamageCoveredBySnapshot(t *testing.T) {
 
 func TestOpenTransactionIsReported(t *testing.T) {
 	a := staticQuorumOfThree()[0].add(1, &metadata.BeginTransactionRecord{}, &metadata.NoOpRecord{})
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, a)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a)
 	if !strings.Contains(strings.Join(p.Warnings, "\n"), "transaction that begins at offset 5") {
 		t.Errorf("warnings = %q, want one about the transaction at offset 5", p.Warnings)
 	}
@@ -385,16 +444,16 @@ func TestOpenTransactionIsReported(t *testing.T) {
 // TestHashCoversInputs checks that the hash depends on the files of every copy, but not
 // on the output directory.
 func TestHashCoversInputs(t *testing.T) {
-	opts := Options{Dead: []int32{2, 3}, Node: -1, Out: "a"}
-	copies := func() []*node {
+	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Out: "a"}
+	newNodes := func() []*node {
 		nodes := staticQuorumOfThree()
 		nodes[0].file("bootstrap.checkpoint", []byte("x")).snapshot(2, 1)
 		return nodes
 	}
 
-	before := mustPlan(t, opts, copies()...)
+	before := mustPlan(t, opts, newNodes()...)
 	opts.Out = "b"
-	if mustPlan(t, opts, copies()...).Hash != before.Hash {
+	if mustPlan(t, opts, newNodes()...).Hash != before.Hash {
 		t.Error("the hash depends on where the seed is to be made")
 	}
 
@@ -409,18 +468,20 @@ func TestHashCoversInputs(t *testing.T) {
 	}
 
 	for name, change := range tests {
-		nodes := copies()
-		change(nodes)
-		if mustPlan(t, opts, nodes...).Hash == before.Hash {
-			t.Errorf("%s changed, and the hash did not", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			nodes := newNodes()
+			change(nodes)
+			if got := mustPlan(t, opts, nodes...).Hash; got == before.Hash {
+				t.Errorf("hash = %s before and after the change, want different hashes", got)
+			}
+		})
 	}
 }
 
 // TestSeedSurvivesPowerCuts simulates a power failure after every disk operation. The
 // seed must then be complete, or be completed by applying the plan again.
 func TestSeedSurvivesPowerCuts(t *testing.T) {
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, dynamicQuorumOfThree()...)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, dynamicQuorumOfThree()...)
 	work := p.Work("/seed", "/seed")
 	disk := crash.New()
 	states := 0
@@ -436,7 +497,7 @@ func TestSeedSurvivesPowerCuts(t *testing.T) {
 			checkSeedComplete(t, state, p)
 		}
 	}
-	if err := stage.Make(context.Background(), disk, work); err != nil {
+	if err := stage.Make(t.Context(), disk, work); err != nil {
 		t.Fatal(err)
 	}
 	if states < 50 {

@@ -12,6 +12,7 @@ import (
 	"testing"
 )
 
+// encodePlan returns the JSON encoding of a plan or of its generic representation.
 func encodePlan(tb testing.TB, plan any) []byte {
 	tb.Helper()
 	data, err := json.Marshal(plan)
@@ -68,12 +69,13 @@ func changeEachValue(path string, value any, set func(any), visit func(path stri
 
 func TestParsePlanRejectsEveryChangedValue(t *testing.T) {
 	const displayOnly = `^/(out$|warnings$|steps/|brokers/|copies/inUse$|nodes/running$)`
-	fresh := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, dynamicQuorumOfThree()...)
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+	fresh := mustPlan(t, opts, dynamicQuorumOfThree()...)
 
 	tests := []struct {
 		name      string
 		data      []byte
-		uncovered string
+		uncovered string // matches the paths that the hash does not cover
 	}{
 		{"new", encodePlan(t, fresh), displayOnly},
 		{"hash version 1", storedPlan(t, "hash-version-1"), displayOnly},
@@ -118,13 +120,16 @@ func TestParsePlanErrors(t *testing.T) {
 		{"another program's report", `[1, 2]`, ErrNotPlan},
 	}
 	for _, test := range tests {
-		if _, err := ParsePlan([]byte(test.data)); !errors.Is(err, test.want) {
-			t.Errorf("%s: ParsePlan() = %v, want %v", test.name, err, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := ParsePlan([]byte(test.data)); !errors.Is(err, test.want) {
+				t.Errorf("ParsePlan() = %v, want %v", err, test.want)
+			}
+		})
 	}
 
 	// Callers skip a file that is not a plan, so a damaged plan must not look like one.
-	for _, data := range []string{"", current[:10], current[:1000], replace(`"version": 3`, `"version": "3"`)} {
+	damaged := []string{"", current[:10], current[:1000], replace(`"version": 3`, `"version": "3"`)}
+	for _, data := range damaged {
 		if _, err := ParsePlan([]byte(data)); err == nil || errors.Is(err, ErrNotPlan) {
 			t.Errorf("ParsePlan(%.40q) = %v, want an error other than ErrNotPlan", data, err)
 		}
@@ -148,7 +153,7 @@ func TestPlanWithUnusualPathVerifies(t *testing.T) {
 	for _, name := range []string{"latin1-\xe9", "replaced-\ufffd", "<a&b>"} {
 		sources := copiesOf(t, staticQuorumOfThree()[0])
 		sources[0].Name = name
-		plan, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Node: -1})
+		plan, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
 		if err != nil {
 			t.Fatal(err)
 		}

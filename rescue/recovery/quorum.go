@@ -44,7 +44,9 @@ func decideQuorum(e *evidence) (newQuorum, error) {
 
 	quorum := newQuorum{mode: mode, seedNode: seedNode}
 	for _, log := range e.logs.Ranked {
-		if log.NodeID == seedNode && (quorum.seedNodeLog == nil || log == e.source) {
+		// If the node has several logs, prefer the source log, and then the best-ranked log.
+		isPreferred := quorum.seedNodeLog == nil || log == e.source
+		if log.NodeID == seedNode && isPreferred {
 			quorum.seedNodeLog = log
 		}
 	}
@@ -67,7 +69,8 @@ func describeQuorum(logs *copies.Assessment, state *image.Image) Quorum {
 func checkDeadIDs(e *evidence) error {
 	for _, id := range e.opts.Dead {
 		_, isConfigured := e.opts.Configs[id]
-		if !isConfigured && !e.isVoter(id) && e.state.Brokers[id] == nil {
+		isRegisteredBroker := e.state.Brokers[id] != nil
+		if !isConfigured && !e.isVoter(id) && !isRegisteredBroker {
 			return usageError("pass only the IDs of controllers and brokers of this cluster to --dead",
 				"node %d in --dead is not a voter or a registered broker (voters %s, brokers %s)",
 				id, text.IDList(e.logs.Voters), text.IDList(sliceutil.SortedKeys(e.state.Brokers)))
@@ -105,6 +108,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 
 	isStatic := kraftVersion == 0
 	majoritySurvives := len(logs.Surviving) >= logs.Majority
+	isOnKubernetes := opts.Pods != nil
 	changesAddresses := !isStatic && !opts.Standalone && len(opts.Endpoints) > 0
 
 	var mode Mode
@@ -127,7 +131,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 		mode = Standalone
 	case majoritySurvives:
 		mode = Endpoints
-	case opts.Pods != nil:
+	case isOnKubernetes:
 		// Pods keep their addresses, so this is the only recovery of a dynamic quorum.
 		mode = Standalone
 	default:
@@ -165,7 +169,12 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 			fmt.Sprintf("The metadata log of node %d is incomplete: %s",
 				logs.Hold[0], explainIncompleteLog(logs, logs.Hold[0])))
 	}
+	return refuseUnneededRecovery(logs, isStatic, survived)
+}
 
+// refuseUnneededRecovery tells the operator to start the surviving voters, which is safe.
+// survived is the phrase that counts and lists them.
+func refuseUnneededRecovery(logs *copies.Assessment, isStatic bool, survived string) error {
 	refusal := conflictError("list the permanently lost voters in --dead. If no voter is lost, start all voters "+
 		"instead. If only the voters' addresses changed, pass --set-endpoint (dynamic quorum) or update "+
 		"controller.quorum.voters on every node (static quorum)",
@@ -262,7 +271,8 @@ func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, e
 		}
 
 		// The addresses in the log of a clone belong to the original cluster.
-		if len(voter.Endpoints) == 0 && quorum.mode != Static && !e.opts.isClone() {
+		canReuseAddresses := quorum.mode != Static && !e.opts.isClone()
+		if len(voter.Endpoints) == 0 && canReuseAddresses {
 			voter.Endpoints = recordedEndpoints(e.state, id)
 		}
 		if err := checkVoter(voter, quorum.mode); err != nil {

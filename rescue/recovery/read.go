@@ -63,7 +63,7 @@ func findDeletedTopics(
 		if len(deleted) == len(unknown) {
 			break
 		}
-		if log.Prefix == nil {
+		if !isUsableLog(log) {
 			continue
 		}
 		valid, err := log.ValidLog()

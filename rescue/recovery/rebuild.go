@@ -44,9 +44,9 @@ func NoMetadataError() error {
 		"none of the given paths contains a usable metadata log or snapshot")
 }
 
-// NewPlanWithoutMetadata plans a recovery from opts.Inventories alone. logs are what the given
-// directories have in place of a metadata log, and none of them may be usable. releaseVersion
-// is the value of --release-version, or empty.
+// NewPlanWithoutMetadata plans a recovery from opts.Inventories alone. logs are the remains
+// of the metadata logs in the given directories, and none of them may be usable.
+// releaseVersion is the value of --release-version, or empty.
 func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion string) (*Plan, error) {
 	if len(opts.AbandonedEpochs) > 0 {
 		logs = ignoreGeneratedLogs(logs)
@@ -87,20 +87,8 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 		empty.DirectoryID = id.String()
 	}
 
-	// No log lists the brokers, so any other dead node is assumed to have been one.
-	opts.Configs = maps.Collect(maps.All(opts.Configs))
-	for _, id := range union(opts.Dead) {
-		if _, isConfigured := opts.Configs[id]; !isConfigured && !slices.Contains(quorum.voters, id) {
-			opts.Configs[id] = config.Node{NodeID: id, Roles: config.Roles{Broker: true}}
-		}
-		node, isConfigured := opts.Configs[id]
-		if !isConfigured {
-			node = opts.Configs[quorum.first] // the voters usually have the same roles
-		}
-		if node.IsBroker() && !hasInventory(opts.Inventories, id) {
-			rebuild.LostBrokers = append(rebuild.LostBrokers, id)
-		}
-	}
+	opts.Configs = withAssumedBrokers(opts.Configs, opts.Dead, quorum.voters)
+	rebuild.LostBrokers = findLostBrokers(&opts, quorum.first)
 
 	opts.Node = quorum.first
 	opts.Standalone = quorum.isDynamic
@@ -114,12 +102,45 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 	return NewPlan(sources, opts)
 }
 
-// ignoreGeneratedLogs marks the logs as unusable that an abandoned recovery without metadata has
-// installed. With that recovery's records hidden, only its generated records remain.
+// withAssumedBrokers returns a copy of configs that also has a broker for each dead node
+// that is neither configured nor a voter. Without a metadata log, the roles of such a node
+// are unknown, so it is assumed to have been a broker.
+func withAssumedBrokers(configs map[int32]config.Node, dead, voters []int32) map[int32]config.Node {
+	extended := make(map[int32]config.Node, len(configs))
+	maps.Copy(extended, configs)
+	for _, id := range dead {
+		_, isConfigured := configs[id]
+		if !isConfigured && !slices.Contains(voters, id) {
+			extended[id] = config.Node{NodeID: id, Roles: config.Roles{Broker: true}}
+		}
+	}
+	return extended
+}
+
+// findLostBrokers returns the sorted IDs of the dead brokers whose topic data was not
+// passed. A node without a configuration is assumed to have the roles of firstVoter,
+// because the voters usually have the same roles.
+func findLostBrokers(opts *Options, firstVoter int32) []int32 {
+	var lost []int32
+	for _, id := range sortedDistinct(opts.Dead) {
+		node, isConfigured := opts.Configs[id]
+		if !isConfigured {
+			node = opts.Configs[firstVoter]
+		}
+		if node.IsBroker() && !hasInventory(opts.Inventories, id) {
+			lost = append(lost, id)
+		}
+	}
+	return lost
+}
+
+// ignoreGeneratedLogs returns a copy of logs in which every log that an abandoned rebuild
+// installed is unusable. The records of an abandoned recovery are hidden, so such a log
+// ends with a generated record, which has the timestamp generatedTime.
 func ignoreGeneratedLogs(logs []*copies.Copy) []*copies.Copy {
 	logs = slices.Clone(logs)
 	for i, log := range logs {
-		if log.Prefix != nil && log.LastTime == generatedTime {
+		if isUsableLog(log) && log.LastTime == generatedTime {
 			ignored := *log
 			ignored.Prefix = nil
 			logs[i] = &ignored
@@ -134,6 +155,7 @@ func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 	for _, log := range logs {
 		switch {
 		case len(log.Log.Segments) == 0:
+			// There are no files to move aside.
 		case slices.Contains(voters, log.NodeID):
 			r.unusableLogs = append(r.unusableLogs, RankedCopy{
 				Name:         log.Name,
@@ -158,7 +180,7 @@ func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 // checkNoMetadataSurvives refuses to discard metadata that still exists.
 func checkNoMetadataSurvives(logs []*copies.Copy, inventories []reconcile.Inventory) error {
 	for _, log := range logs {
-		if log.Prefix != nil {
+		if isUsableLog(log) {
 			return conflictError("remove --without-metadata to recover from that log; topics that it lacks are still "+
 				"added from the brokers' disks",
 				"cannot use --without-metadata because %s contains a usable metadata log", log.Name)
@@ -235,7 +257,8 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 		if node.IsController() {
 			controllers = append(controllers, id)
 		}
-		if node.IsBroker() && !hasInventory(opts.Inventories, id) && !slices.Contains(opts.Dead, id) {
+		isAccountedFor := hasInventory(opts.Inventories, id) || slices.Contains(opts.Dead, id)
+		if node.IsBroker() && !isAccountedFor {
 			return nil, conflictError("pass its log directories with --broker-dir, or add it to --dead if "+
 				"its disks are lost",
 				"missing the log directories of broker %d, which %s configures", id, node.File)
@@ -256,7 +279,7 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 		quorum.first = controllers[0]
 	}
 	node := opts.Configs[quorum.first]
-	quorum.voters = union(node.VoterIDs())
+	quorum.voters = sortedDistinct(node.VoterIDs())
 	if len(quorum.voters) == 0 {
 		if err := quorum.makeDynamic(controllers, opts); err != nil {
 			return nil, err
@@ -282,13 +305,16 @@ func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
 	q.isDynamic = true
 	q.voters = controllers
 
-	unconfigured := slices.DeleteFunc(union(opts.Dead), func(id int32) bool {
+	unconfigured := slices.DeleteFunc(sortedDistinct(opts.Dead), func(id int32) bool {
 		_, isConfigured := opts.Configs[id]
 		return isConfigured
 	})
-	switch missing := len(node.BootstrapServers) - len(controllers); {
+	missing := len(node.BootstrapServers) - len(controllers)
+	switch {
 	case missing <= 0:
+		// There is a configured controller for every address.
 	case missing == len(unconfigured):
+		// The unconfigured dead nodes account for exactly the remaining addresses.
 		q.voters = union(controllers, unconfigured)
 	case len(unconfigured) > 0:
 		return usageError("pass the configuration file of each controller with -c",
@@ -302,7 +328,8 @@ func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
 
 	for _, listener := range node.AdvertisedControllerListeners {
 		// A listener without a host binds every interface. Its address needs --set-endpoint.
-		if listener.Host != "" && listener.Port > 0 && listener.Port <= math.MaxUint16 {
+		hasValidPort := listener.Port > 0 && listener.Port <= math.MaxUint16
+		if listener.Host != "" && hasValidPort {
 			endpoint := metadata.VoterEndpoint{Name: listener.Name, Host: listener.Host, Port: uint16(listener.Port)}
 			q.endpoints = append(q.endpoints, endpoint)
 		}
@@ -310,12 +337,26 @@ func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
 	return nil
 }
 
-// rebuiltProducerIDs is above every producer ID of a cluster that has always had its metadata,
-// even after the 2,000 recoveries that the margins allow.
-const rebuiltProducerIDs = 4000 * producerIDMargin
+const (
+	// rebuiltProducerIDMargins is twice the roughly 2,000 ordinary recoveries that a
+	// cluster can go through. Each of them adds one producerIDMargin.
+	rebuiltProducerIDMargins = 4000
 
-// countEarlierRecoveries returns how many margins earlier recoveries have added to the producer
-// IDs. Each of them also added a margin to all leader epochs, and brokers store those on disk.
+	// rebuiltProducerIDs is the lowest producer ID of a rebuilt cluster. It is above every
+	// producer ID of a cluster that has never lost all of its metadata.
+	rebuiltProducerIDs = rebuiltProducerIDMargins * producerIDMargin
+
+	// epochStepsPerRecovery is the most that one recovery advances the Raft epoch, in units
+	// of epochStep.
+	epochStepsPerRecovery = 2
+
+	// maxCountedRecoveries keeps the estimated Raft epoch from overflowing an int32.
+	maxCountedRecoveries = 500
+)
+
+// countEarlierRecoveries estimates how often the cluster has been recovered. Every recovery
+// adds epochMargin to all partition leader epochs, which brokers store on disk, so the
+// highest stored epoch reveals the number.
 func countEarlierRecoveries(inventories []reconcile.Inventory) (int32, error) {
 	highest := int32(0)
 	for _, dir := range directoriesOf(inventories) {
@@ -343,48 +384,14 @@ func emptyClusterLog(
 		return nil, err
 	}
 
-	// The first epoch is later than any in a lost log. A node that still has part of such a log
-	// then truncates all of it. A recovery uses up to two steps; the limit prevents overflow.
-	latest := max(2*epochStep*min(recoveries, 500), opts.latestAbandonedEpoch())
-	for _, log := range unusable {
-		latest = max(latest, log.CurrentEpoch())
-	}
-	epoch, err := nextSeedEpoch(latest)
+	epoch, err := firstRebuiltEpoch(recoveries, unusable, opts)
 	if err != nil {
 		return nil, err
 	}
 
-	control := []metadata.Control{leaderChange(quorum.first, quorum.voters)}
-	if quorum.isDynamic {
-		// The recovery replaces this voter set with one that has the directory ID.
-		voter := metadata.Voter{
-			VoterId:             quorum.first,
-			Endpoints:           quorum.endpoints,
-			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
-		}
-		control = append(control,
-			&metadata.KRaftVersionRecord{KRaftVersion: 1}, &metadata.VotersRecord{Voters: []metadata.Voter{voter}})
-	}
-
-	// Kafka needs metadata.version before it can apply any other record.
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(features)), func(name string) bool {
-		return name == release.MetadataVersionFeature
-	})
-	var values [][]byte
-	for _, name := range slices.Insert(names, 0, release.MetadataVersionFeature) {
-		level := &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}
-		values = append(values, metadata.AppendFramed(nil, level, 0))
-	}
-	producerIDs := &metadata.ProducerIdsRecord{
-		BrokerId:       -1,
-		BrokerEpoch:    -1,
-		NextProducerId: rebuiltProducerIDs + int64(recoveries)*producerIDMargin,
-	}
-	values = append(values, metadata.AppendFramed(nil, producerIDs, 0))
-
 	batches := metalog.BatchBuilder{Epoch: epoch}
-	batches.Control(generatedTime, control...)
-	batches.Values(generatedTime, values...)
+	batches.Control(generatedTime, initialControlRecords(quorum)...)
+	batches.Values(generatedTime, initialMetadataRecords(features, recoveries)...)
 
 	files := source.Files(map[string]source.Content{
 		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
@@ -401,8 +408,56 @@ func emptyClusterLog(
 	return read[0], nil
 }
 
-// amend removes the generated log from a plan, because it is no evidence of what the cluster
-// contained. It does nothing if r is nil.
+// firstRebuiltEpoch returns the Raft epoch of the generated log. It is later than any epoch
+// in a lost log, so that a node that still has part of such a log truncates all of it.
+func firstRebuiltEpoch(recoveries int32, unusable []*copies.Copy, opts *Options) (int32, error) {
+	estimated := epochStepsPerRecovery * epochStep * min(recoveries, maxCountedRecoveries)
+	latest := max(estimated, opts.latestAbandonedEpoch())
+	for _, log := range unusable {
+		latest = max(latest, log.CurrentEpoch())
+	}
+	return nextSeedEpoch(latest)
+}
+
+// initialControlRecords returns the control records that establish the quorum.
+func initialControlRecords(quorum *lostQuorum) []metadata.Control {
+	control := []metadata.Control{leaderChange(quorum.first, quorum.voters)}
+	if quorum.isDynamic {
+		// The recovery replaces this voter set with one that has the directory ID.
+		voter := metadata.Voter{
+			VoterId:             quorum.first,
+			Endpoints:           quorum.endpoints,
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+		}
+		control = append(control,
+			&metadata.KRaftVersionRecord{KRaftVersion: 1}, &metadata.VotersRecord{Voters: []metadata.Voter{voter}})
+	}
+	return control
+}
+
+// initialMetadataRecords returns the encoded records that set the feature levels and the
+// next producer ID. recoveries is the number of earlier recoveries.
+func initialMetadataRecords(features map[string]int16, recoveries int32) [][]byte {
+	// Kafka needs metadata.version before it can apply any other record.
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(features)), func(name string) bool {
+		return name == release.MetadataVersionFeature
+	})
+	var values [][]byte
+	for _, name := range slices.Insert(names, 0, release.MetadataVersionFeature) {
+		level := &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}
+		values = append(values, metadata.AppendFramed(nil, level, 0))
+	}
+
+	producerIDs := &metadata.ProducerIdsRecord{
+		BrokerId:       -1,
+		BrokerEpoch:    -1,
+		NextProducerId: rebuiltProducerIDs + int64(recoveries)*producerIDMargin,
+	}
+	return append(values, metadata.AppendFramed(nil, producerIDs, 0))
+}
+
+// amend corrects a plan that was made from the generated log, which is no evidence of what
+// the cluster contained. It does nothing if r is nil, as it is in an ordinary recovery.
 func (r *Rebuild) amend(plan *Plan) {
 	if r == nil {
 		return
@@ -412,28 +467,38 @@ func (r *Rebuild) amend(plan *Plan) {
 	plan.Chosen = Chosen{Why: "no metadata log survived"}
 	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
 
-	// No broker is registered, which is harmless because all of their replicas are adopted.
+	removeUnregisteredBrokerWarnings(plan)
+	plan.Warnings = slices.Concat(rebuildWarnings, r.warnings, plan.Warnings)
+
+	plan.TopicData.MetadataLoss = reconcile.Certain
+	if len(r.LostBrokers) > 0 {
+		addLossOnLostBrokers(plan)
+	}
+}
+
+// removeUnregisteredBrokerWarnings removes the warnings about brokers that the generated
+// log does not register. That is harmless, because all of their replicas are adopted.
+func removeUnregisteredBrokerWarnings(plan *Plan) {
 	for _, broker := range plan.Brokers {
 		unregistered := &disks.Comparison{NodeID: broker.NodeID, Directory: broker.Directory}
 		plan.Warnings = slices.DeleteFunc(plan.Warnings, func(warning string) bool {
 			return slices.Contains(unregistered.Warnings(), warning)
 		})
 	}
-	plan.Warnings = slices.Concat(rebuildWarnings, r.warnings, plan.Warnings)
+}
 
+// addLossOnLostBrokers reports a possible loss for every adopted partition that has no
+// other loss. Without metadata, it is unknown which replicas the lost brokers had, and
+// whether the surviving replicas were in sync.
+func addLossOnLostBrokers(plan *Plan) {
 	data := &plan.TopicData
-	data.MetadataLoss = reconcile.Certain
-	if len(r.LostBrokers) == 0 {
-		return
-	}
-
-	// Nothing says which replicas the lost brokers had, or whether the others were in sync.
 	listed := map[string]bool{}
 	for _, loss := range data.Losses {
 		for _, name := range loss.Partitions {
 			listed[name] = true
 		}
 	}
+
 	loss := reconcile.Loss{Cause: reconcile.NewerOnLostDisks, Level: reconcile.Possible}
 	for _, topic := range data.Adoptions {
 		for number := range topic.Count {

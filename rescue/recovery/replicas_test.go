@@ -168,22 +168,37 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 		collectDirectory(t, "1", brokerFiles(1, 1)),
 		collectDirectory(t, "4", brokerFiles(4, 1)),
 	}
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Inventories: inventoriesOf(dirs...)}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Inventories: inventoriesOf(dirs...)}
 	p := mustPlan(t, opts, n)
 	err := p.CheckApplicable(p.Hash, Consent{DataLoss: true, UnseenBrokers: true})
-	if err == nil || !strings.Contains(Text(p), "t-0 (survives on brokers 4, 5 and 1)") {
-		t.Errorf("replica 5 may go further, but got error %v and the plan:\n%s", err, Text(p))
+	if err == nil {
+		t.Error("CheckApplicable succeeded, want an error because broker 5 was not examined")
+	}
+	if want := "t-0 (survives on brokers 4, 5 and 1)"; !strings.Contains(Text(p), want) {
+		t.Errorf("the plan lacks %q:\n%s", want, Text(p))
 	}
 
 	opts.Inventories = inventoriesOf(append(dirs, collectDirectory(t, "5", brokerFiles(5, 1)))...)
 	p = mustPlan(t, opts, n)
 	got := p.Replicas.Stale[0]
-	if got.Leader != 5 || got.Ends[0] != (disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) ||
-		got.Ends[2].Broker != 4 {
-		t.Errorf("got %+v, want broker 5 first and broker 4 last", got)
+	if got.Leader != 5 {
+		t.Errorf("leader = %d, want 5", got.Leader)
 	}
-	if !p.LosesData() || !p.RequiredConsent().DataLoss || !strings.Contains(Text(p), "t-0 (new leader: broker 5)") {
-		t.Errorf("the plan does not report the loss:\n%s", Text(p))
+	wantFirst := disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12}
+	if got.Ends[0] != wantFirst {
+		t.Errorf("most advanced replica = %+v, want %+v", got.Ends[0], wantFirst)
+	}
+	if got.Ends[2].Broker != 4 {
+		t.Errorf("broker of the least advanced replica = %d, want 4", got.Ends[2].Broker)
+	}
+	if !p.LosesData() {
+		t.Error("LosesData() = false, want true")
+	}
+	if !p.RequiredConsent().DataLoss {
+		t.Error("RequiredConsent().DataLoss = false, want true")
+	}
+	if want := "t-0 (new leader: broker 5)"; !strings.Contains(Text(p), want) {
+		t.Errorf("the plan lacks %q:\n%s", want, Text(p))
 	}
 }
 
@@ -225,7 +240,7 @@ func TestNoLostReplicaLeads(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		brokers := int32(rapid.IntRange(3, 5).Draw(rt, "brokers"))
 		n := drawCluster(rt, brokers, rapid.Bool().Draw(rt, "dynamic"), rapid.Bool().Draw(rt, "elr"))
-		opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}
+		opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
 		if brokers > 4 && rapid.Bool().Draw(rt, "a broker dies") {
 			opts.Dead = append(opts.Dead, 5)
 		}
@@ -256,7 +271,8 @@ func TestNoLostReplicaLeads(t *testing.T) {
 		}
 	})
 
-	for _, kind := range []string{"untouched", "in sync", "eligible", "stale", "stale leads", "lost"} {
+	kinds := []string{"untouched", "in sync", "eligible", "stale", "stale leads", "lost"}
+	for _, kind := range kinds {
 		if seen[kind] == 0 {
 			t.Errorf("the case %q was never drawn; drawn cases: %v", kind, seen)
 		}
@@ -274,8 +290,12 @@ func checkReplicas(t *rapid.T, opts Options, required Consent, before, after *im
 	survivors := func(list []int32) []int32 { return slices.DeleteFunc(slices.Clone(list), isLost) }
 	state := fmt.Sprintf("%+v became %+v", *before, *after)
 	mayLead := slices.Concat(after.ISR, after.ELR, after.LastKnownELR)
-	if after.Leader >= 0 && (!slices.Contains(after.ISR, after.Leader) || isLost(after.Leader)) {
-		t.Fatalf("the leader is lost, or not in sync: %s", state)
+	hasLeader := after.Leader != image.NoLeader
+	if hasLeader && !slices.Contains(after.ISR, after.Leader) {
+		t.Fatalf("the leader is not in sync: %s", state)
+	}
+	if hasLeader && isLost(after.Leader) {
+		t.Fatalf("the leader is lost: %s", state)
 	}
 	if len(survivors(before.Replicas)) == 0 {
 		if len(mayLead) == 0 && len(before.InSync()) > 0 {
@@ -288,8 +308,9 @@ func checkReplicas(t *rapid.T, opts Options, required Consent, before, after *im
 	}
 
 	trusted := survivors(before.InSync())
+	mayElectUncleanly := len(trusted) == 0 && required.DataLoss
 	for _, id := range after.InSync() {
-		if !slices.Contains(trusted, id) && (len(trusted) > 0 || !required.DataLoss) {
+		if !slices.Contains(trusted, id) && !mayElectUncleanly {
 			t.Fatalf("replica %d was not in sync: %s", id, state)
 		}
 	}
@@ -342,13 +363,22 @@ func TestSurvivingDirectoryOfDeadNode(t *testing.T) {
 		"t-1/00000000000000000000.log": {Data: (&node{}).addNoOps(0, 7).log},
 	})
 
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Inventories: inventoriesOf(left)}, n)
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Inventories: inventoriesOf(left)}
+	p := mustPlan(t, opts, n)
 	after, _ := loadImage(t, seedLog(t, p)).Topics.ByName("t").Partition(1)
 
 	isOnlyT0Stale := len(p.Replicas.Stale) == 1 && p.Replicas.Stale[0].Partition == "t-0"
-	if !isOnlyT0Stale || !slices.Equal(after.ISR, []int32{2}) || p.Nodes[1].Dead || !p.Nodes[2].Dead {
-		t.Errorf("replicas = %+v, t-1 = %+v, nodes = %+v; want t-0 stale, ISR [2] for t-1, and only node 3 dead",
-			p.Replicas, after, p.Nodes)
+	if !isOnlyT0Stale {
+		t.Errorf("stale partitions = %+v, want only t-0", p.Replicas.Stale)
+	}
+	if want := []int32{2}; !slices.Equal(after.ISR, want) {
+		t.Errorf("ISR of t-1 = %v, want %v", after.ISR, want)
+	}
+	if node2 := p.Nodes[1]; node2.Dead {
+		t.Errorf("node 2 = %+v, want it to survive", node2)
+	}
+	if node3 := p.Nodes[2]; !node3.Dead {
+		t.Errorf("node 3 = %+v, want it to be dead", node3)
 	}
 }
 
@@ -357,54 +387,70 @@ func TestSurvivingDirectoryOfDeadNode(t *testing.T) {
 // fencing, the others were still running and may have had more records.
 func TestStoppedSurvivorLeads(t *testing.T) {
 	for _, confirmed := range []bool{false, true} {
-		n := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3)
-		for id := int32(1); id <= 3; id++ {
-			r := metadata.NewRegisterBrokerRecord()
-			r.BrokerId = id
-			r.BrokerEpoch = 5
-			r.Fenced = false
-			n.addLatestVersion(1, r)
-		}
+		t.Run(fmt.Sprintf("confirmed=%t", confirmed), func(t *testing.T) {
+			n := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3)
+			for id := int32(1); id <= 3; id++ {
+				r := metadata.NewRegisterBrokerRecord()
+				r.BrokerId = id
+				r.BrokerEpoch = 5
+				r.Fenced = false
+				n.addLatestVersion(1, r)
+			}
 
-		topic := labTopicID
-		n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
-		part := metadata.NewPartitionRecord()
-		part.TopicId = topic
-		part.PartitionId = 0
-		part.Replicas = []int32{1, 2, 3}
-		part.Isr = []int32{1, 2, 3}
-		part.Leader = 1
-		n.add(1, part)
+			topic := labTopicID
+			n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
+			part := metadata.NewPartitionRecord()
+			part.TopicId = topic
+			part.PartitionId = 0
+			part.Replicas = []int32{1, 2, 3}
+			part.Isr = []int32{1, 2, 3}
+			part.Leader = 1
+			n.add(1, part)
 
-		stop := metadata.NewBrokerRegistrationChangeRecord()
-		stop.BrokerId = 1
-		stop.BrokerEpoch = 5
-		stop.InControlledShutdown = 1
-		leave := metadata.NewPartitionChangeRecord()
-		leave.TopicId = topic
-		leave.PartitionId = 0
-		leave.Isr = []int32{2, 3}
-		leave.Leader = 2
-		n.addLatestVersion(1, stop).add(1, leave)
-		if confirmed {
-			fence := metadata.NewBrokerRegistrationChangeRecord()
-			fence.BrokerId = 1
-			fence.BrokerEpoch = 5
-			fence.Fenced = 1
-			n.addLatestVersion(1, fence)
-		}
+			stop := metadata.NewBrokerRegistrationChangeRecord()
+			stop.BrokerId = 1
+			stop.BrokerEpoch = 5
+			stop.InControlledShutdown = 1
+			leave := metadata.NewPartitionChangeRecord()
+			leave.TopicId = topic
+			leave.PartitionId = 0
+			leave.Isr = []int32{2, 3}
+			leave.Leader = 2
+			n.addLatestVersion(1, stop).add(1, leave)
+			if confirmed {
+				fence := metadata.NewBrokerRegistrationChangeRecord()
+				fence.BrokerId = 1
+				fence.BrokerEpoch = 5
+				fence.Fenced = 1
+				n.addLatestVersion(1, fence)
+			}
 
-		p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, n.setQuorumState(1, 1, -1))
-		after, _ := loadImage(t, seedLog(t, p)).Topics.ByName("t").Partition(0)
+			opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+			p := mustPlan(t, opts, n.setQuorumState(1, 1, -1))
+			after, _ := loadImage(t, seedLog(t, p)).Topics.ByName("t").Partition(0)
 
-		if p.RequiredConsent().DataLoss != confirmed {
-			t.Errorf("confirmed is %v, but the plan requires %+v", confirmed, p.RequiredConsent())
-		}
-		if confirmed && (len(p.Replicas.Stale) != 1 || after.Recovery != image.Recovering) {
-			t.Errorf("the election of an out-of-sync replica is not marked as unclean: %+v, %+v", p.Replicas, after)
-		}
-		if !confirmed && (len(p.Replicas.Stopped) != 1 || after.Leader >= 0 || !slices.Equal(after.ISR, []int32{1})) {
-			t.Errorf("the replica that was stopped will not lead: %+v, %+v", p.Replicas, after)
-		}
+			if p.RequiredConsent().DataLoss != confirmed {
+				t.Errorf("RequiredConsent() = %+v, want DataLoss = %t", p.RequiredConsent(), confirmed)
+			}
+			if confirmed {
+				if len(p.Replicas.Stale) != 1 {
+					t.Errorf("number of stale partitions = %d, want 1", len(p.Replicas.Stale))
+				}
+				if after.Recovery != image.Recovering {
+					t.Errorf("leader recovery state = %v, want %v", after.Recovery, image.Recovering)
+				}
+				return
+			}
+
+			if len(p.Replicas.Stopped) != 1 {
+				t.Errorf("number of partitions with a stopped replica = %d, want 1", len(p.Replicas.Stopped))
+			}
+			if after.Leader >= 0 {
+				t.Errorf("leader = %d, want none until broker 1 starts", after.Leader)
+			}
+			if want := []int32{1}; !slices.Equal(after.ISR, want) {
+				t.Errorf("ISR = %v, want %v", after.ISR, want)
+			}
+		})
 	}
 }

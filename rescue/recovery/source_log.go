@@ -13,7 +13,7 @@ import (
 // (the value of --copy) names, or else the most recent one.
 func chooseSourceLog(logs *copies.Assessment, selector string) (*copies.Copy, Chosen, error) {
 	source := logs.Best()
-	if source.Prefix == nil {
+	if !isUsableLog(source) {
 		return nil, Chosen{}, NoMetadataError()
 	}
 	if selector != "" {
@@ -53,7 +53,7 @@ func findSelectedLog(logs []*copies.Copy, selector string) (*copies.Copy, error)
 	case len(found) > 1 && found[0].Name != selector:
 		return nil, usageError("pass the path of one of these logs to --copy",
 			"--copy %s is ambiguous: %d metadata logs belong to node %s", selector, len(found), selector)
-	case found[0].Prefix == nil:
+	case !isUsableLog(found[0]):
 		return nil, usageError("select the metadata log of another node with --copy",
 			"--copy %s selects a path that has no usable metadata log or snapshot", selector)
 	}
@@ -101,7 +101,7 @@ func describeLogs(logs *copies.Assessment) []RankedCopy {
 			ranked.Troubles = append(ranked.Troubles, "incomplete: "+finding.MessageWithEvidence())
 		}
 
-		if log.Prefix != nil {
+		if isUsableLog(log) {
 			ranked.StartOffset = log.Start
 			ranked.EndOffset = log.End
 			ranked.LastEpoch = log.LastEpoch
@@ -111,4 +111,9 @@ func describeLogs(logs *copies.Assessment) []RankedCopy {
 		described = append(described, ranked)
 	}
 	return described
+}
+
+// isUsableLog reports whether a node could start from the valid part of log.
+func isUsableLog(log *copies.Copy) bool {
+	return log.Prefix != nil
 }

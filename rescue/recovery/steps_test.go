@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -36,6 +37,24 @@ func checkHasCommands(t *testing.T, p *Plan, want ...string) {
 	}
 }
 
+// checkWarns checks that a warning of the plan contains want.
+func checkWarns(t *testing.T, p *Plan, want string) {
+	t.Helper()
+	if warnings := strings.Join(p.Warnings, "\n"); !strings.Contains(warnings, want) {
+		t.Errorf("the warnings lack %q:\n%s", want, warnings)
+	}
+}
+
+// mustPlanCopies returns the plan for sources, and fails the test if there is none.
+func mustPlanCopies(t *testing.T, sources []*copies.Copy, opts Options) *Plan {
+	t.Helper()
+	p, err := NewPlan(sources, opts)
+	if err != nil {
+		t.Fatalf("NewPlan failed: %v", err)
+	}
+	return p
+}
+
 // controllerConfigs returns the configurations of controllers 1 to 3, whose paths need
 // shell quoting.
 func controllerConfigs() map[int32]config.Node {
@@ -47,25 +66,28 @@ func controllerConfigs() map[int32]config.Node {
 }
 
 func TestStepsUseActualArguments(t *testing.T) {
-	for _, nodes := range [][]*node{staticQuorumOfThree(), dynamicQuorumOfThree()} {
-		opts := Options{
-			Dead:       []int32{2, 3},
-			Standalone: true,
-			Node:       -1,
-			Out:        "new",
-			Command:    "kraftctl recover node1 --dead 2,3",
-			Configs:    controllerConfigs(),
-		}
-
-		p := mustPlan(t, opts, nodes[0])
-		checkHasCommands(t, p, "kraftctl recover node1 --dead 2,3 --out new --apply "+p.Hash,
-			"kraftctl recover --continue new -c '/etc/kafka 1.properties'",
-			"kraftctl recover --continue new.report.json -c '/etc/kafka 3.properties'")
-		for _, s := range p.Steps {
-			if s.Title == "" || s.Text == "" || s.Commands == nil {
-				t.Errorf("step = %+v, want a title, a text and non-nil commands", s)
+	quorums := map[string][]*node{"static": staticQuorumOfThree(), "dynamic": dynamicQuorumOfThree()}
+	for name, nodes := range quorums {
+		t.Run(name, func(t *testing.T) {
+			opts := Options{
+				Dead:       []int32{2, 3},
+				Standalone: true,
+				Node:       defaultSeedNode,
+				Out:        "new",
+				Command:    "kraftctl recover node1 --dead 2,3",
+				Configs:    controllerConfigs(),
 			}
-		}
+
+			p := mustPlan(t, opts, nodes[0])
+			checkHasCommands(t, p, "kraftctl recover node1 --dead 2,3 --out new --apply "+p.Hash,
+				"kraftctl recover --continue new -c '/etc/kafka 1.properties'",
+				"kraftctl recover --continue new.report.json -c '/etc/kafka 3.properties'")
+			for _, s := range p.Steps {
+				if s.Title == "" || s.Text == "" || s.Commands == nil {
+					t.Errorf("step = %+v, want a title, a text and non-nil commands", s)
+				}
+			}
+		})
 	}
 }
 
@@ -76,18 +98,22 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 	controller.ControllerId = 1
 	controller.EndPoints = []metadata.ControllerEndpoint{{Name: "C", Host: "$(id)|e;#", Port: 1}}
 	for _, cluster := range []string{"", "AAAAAAAAQACAAAAAAAAAAw"} {
-		p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1, ClusterID: cluster},
+		p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode, ClusterID: cluster},
 			staticQuorumOfThree()[0].addLatestVersion(1, controller))
 		all := strings.Join(commandLines(p), "\n")
-		if strings.Contains(all, "id)") || strings.Contains(all, "=1@HOST:PORT") != (cluster != "") {
-			t.Errorf("cluster ID %q: want no unsafe host, and HOST:PORT only for a clone; got:\n%s", cluster, all)
+		if strings.Contains(all, "id)") {
+			t.Errorf("cluster ID %q: the commands contain the unsafe host:\n%s", cluster, all)
+		}
+		isClone := cluster != ""
+		if got := strings.Contains(all, "=1@HOST:PORT"); got != isClone {
+			t.Errorf("cluster ID %q: has placeholder = %t, want %t:\n%s", cluster, got, isClone, all)
 		}
 	}
 }
 
-func TestReleaseToFormatFor(t *testing.T) {
+func TestFormatReleaseMatchesMetadataVersion(t *testing.T) {
 	a := dynamicQuorumOfThree()[0].add(1, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25})
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, a)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, a)
 	if p.FormatRelease() != release.V4_0 {
 		t.Errorf("FormatRelease() = %s for %s, want 4.0", p.FormatRelease(), p.Quorum.MetadataVersion)
 	}
@@ -96,24 +122,29 @@ func TestReleaseToFormatFor(t *testing.T) {
 // TestConfigPathOfOtherNodes checks that the path of the only known configuration is
 // reused for other controllers, unless it is specific to one node or belongs to a broker.
 func TestConfigPathOfOtherNodes(t *testing.T) {
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
 	const others = "kraftctl recover --continue seed.report.json -c "
 	checkHasCommands(t, mustPlan(t, opts, dynamicQuorumOfThree()[0]), others+"server.properties")
 	opts.Configs = map[int32]config.Node{1: {File: "/etc/kafka.properties", Roles: config.Roles{Controller: true}}}
 	checkHasCommands(t, mustPlan(t, opts, dynamicQuorumOfThree()[0]), others+"/etc/kafka.properties")
-	for _, c := range []config.Node{
+
+	notReusable := []config.Node{
 		{File: "/etc/kafka1.properties", Roles: config.Roles{Controller: true}},
 		{File: "/etc/kafka.properties", Roles: config.Roles{Broker: true}},
-	} {
+	}
+	for _, c := range notReusable {
 		opts.Configs[1] = c
 		checkHasCommands(t, mustPlan(t, opts, dynamicQuorumOfThree()[0]), others+"server.properties")
 	}
 }
 
 func TestEndpointStepsNameTheAddresses(t *testing.T) {
-	p := mustPlan(t,
-		Options{Node: -1, Endpoints: []Endpoint{newEndpoint(2, "CONTROLLER", "new", 1)}, Configs: controllerConfigs()},
-		dynamicQuorumOfThree()...)
+	opts := Options{
+		Node:      defaultSeedNode,
+		Endpoints: []Endpoint{newEndpoint(2, "CONTROLLER", "new", 1)},
+		Configs:   controllerConfigs(),
+	}
+	p := mustPlan(t, opts, dynamicQuorumOfThree()...)
 	if text := Text(p); !strings.Contains(text, "controller.quorum.bootstrap.servers=c1:9093,new:1,c3:9093") {
 		t.Errorf("the plan lacks the new controller.quorum.bootstrap.servers:\n%s", text)
 	}
@@ -147,26 +178,25 @@ func TestUnfinishedRecovery(t *testing.T) {
 func TestRunningNodes(t *testing.T) {
 	registered := dynamicQuorumOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
 	sources := copiesOf(t, registered, registered.clone(9))
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Command: "kraftctl recover node1"}
-	plan := func() *Plan {
-		p, err := NewPlan(sources, opts)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return p
-	}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Command: "kraftctl recover node1"}
 
 	sources[1].InUse = "by process 7"
-	p := plan()
-	if all := strings.Join(commandLines(p), "\n"); len(p.Running()) > 0 || strings.Contains(all, "node9") {
-		t.Errorf("running = %v, want none and no command for the broker:\n%s", p.Running(), all)
+	p := mustPlanCopies(t, sources, opts)
+	if len(p.Running()) > 0 {
+		t.Errorf("running broker: Running() = %v, want none", p.Running())
+	}
+	if all := strings.Join(commandLines(p), "\n"); strings.Contains(all, "node9") {
+		t.Errorf("want no command for the running broker, got:\n%s", all)
 	}
 
 	sources[0].InUse = "by process 8"
-	got := commandLines(plan())
-	if len(plan().Running()) != 1 ||
-		!slices.Equal(got, []string{"SIGNAL=KILL kafka-server-stop.sh", "kraftctl recover node1 --out seed"}) {
-		t.Errorf("commands = %q, want only to stop the controller and plan again", got)
+	p = mustPlanCopies(t, sources, opts)
+	if len(p.Running()) != 1 {
+		t.Errorf("running controller: Running() = %v, want one node", p.Running())
+	}
+	want := []string{"SIGNAL=KILL kafka-server-stop.sh", "kraftctl recover node1 --out seed"}
+	if got := commandLines(p); !slices.Equal(got, want) {
+		t.Errorf("running controller: commands = %q, want %q", got, want)
 	}
 }
 
@@ -174,19 +204,14 @@ func TestRunningNodes(t *testing.T) {
 // running.
 func TestWarnsOfSecondQuorum(t *testing.T) {
 	sources := copiesOf(t, dynamicQuorumOfThree()[0])
-	p, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+	p := mustPlanCopies(t, sources, opts)
+	checkWarns(t, p, "If nodes 2 and 3 ever start with their old")
 
-	message := strings.Join(p.Warnings, "\n")
-	if want := "If nodes 2 and 3 ever start with their old"; !strings.Contains(message, want) {
-		t.Errorf("the warnings lack %q: %s", want, message)
-	}
 	sources[0].InUse = "by process 7"
-	again, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1})
-	if err != nil || again.Hash != p.Hash {
-		t.Errorf("planning with a running node failed or changed the hash (error %v)", err)
+	again := mustPlanCopies(t, sources, opts)
+	if again.Hash != p.Hash {
+		t.Errorf("hash with a running node = %s, want %s", again.Hash, p.Hash)
 	}
 }
 
@@ -194,14 +219,12 @@ func TestWarnsOfSecondQuorum(t *testing.T) {
 // well as dead ones, and is omitted if they cannot form a majority.
 func TestSecondQuorumIncludesSurvivors(t *testing.T) {
 	nodes := identicalVoters(5, true)
-	p := mustPlan(t, Options{Dead: []int32{3, 4, 5}, Standalone: true, Node: -1}, nodes[0], nodes[1])
-	if message := strings.Join(p.Warnings, "\n"); !strings.Contains(message,
-		"If any 3 of nodes 2, 3, 4 and 5 ever start with their old metadata logs and cannot reach node 1") {
-		t.Errorf("want a warning about any 3 of nodes 2 to 5, got:\n%s", message)
-	}
+	p := mustPlan(t, Options{Dead: []int32{3, 4, 5}, Standalone: true, Node: defaultSeedNode}, nodes[0], nodes[1])
+	checkWarns(t, p,
+		"If any 3 of nodes 2, 3, 4 and 5 ever start with their old metadata logs and cannot reach node 1")
 
 	two := identicalVoters(2, true)
-	p = mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: -1}, two[0])
+	p = mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}, two[0])
 	if message := strings.Join(p.Warnings, "\n"); strings.Contains(message, "ever start") {
 		t.Errorf("want no warning about a second quorum for one other voter, got:\n%s", message)
 	}
@@ -214,7 +237,8 @@ func TestReplacedBrokerDiskDoesNotSurvive(t *testing.T) {
 	broker.BrokerId = 9
 	broker.LogDirs = []metadata.UUID{diskOf(9, 0), diskOf(9, 1)}
 	fresh := newNode(9)
-	opts := Options{Dead: []int32{2, 3}, Node: -1, Inventories: inventoriesOf(collectDirectory(t, "new", fresh.files))}
+	inventories := inventoriesOf(collectDirectory(t, "new", fresh.files))
+	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Inventories: inventories}
 	_, err := NewPlan(copiesOf(t, staticQuorumOfThree()[0].addLatestVersion(1, broker)), opts)
 	lost := diskOf(9, 0).String() + "," + diskOf(9, 1).String()
 	if known, ok := errors.AsType[*fault.Error](err); !ok || !strings.Contains(known.Hint, "--dead 2,3,"+lost) {
@@ -237,39 +261,40 @@ func TestWarnsOfUnusualVoter(t *testing.T) {
 		Node:       9,
 		Endpoints:  []Endpoint{newEndpoint(9, "C", "h", 1)},
 	}
-	if message := strings.Join(mustPlan(t, opts, a.clone(9)).Warnings, "\n"); !strings.Contains(message,
-		"a controller only in combined mode") {
-		t.Errorf("want a warning about combined mode, got:\n%s", message)
-	}
+	checkWarns(t, mustPlan(t, opts, a.clone(9)),
+		"a controller only in combined mode")
 
 	opts = Options{
 		Dead:       []int32{2, 3},
 		Standalone: true,
-		Node:       -1,
+		Node:       defaultSeedNode,
 		Endpoints:  []Endpoint{newEndpoint(1, "SECRET", "h", 1)},
 	}
-	if message := strings.Join(mustPlan(t, opts, a).Warnings, "\n"); !strings.Contains(message,
-		"gives node 1 the new listener name SECRET (previous endpoint: CONTROLLER://c1:9093)") {
-		t.Errorf("want a warning about the new listener name, got:\n%s", message)
-	}
+	checkWarns(t, mustPlan(t, opts, a),
+		"gives node 1 the new listener name SECRET (previous endpoint: CONTROLLER://c1:9093)")
 }
 
 // TestBackupsDoNotProveCompleteness checks that a backup does not count toward the
 // majority, because the node may have had newer records.
 func TestBackupsDoNotProveCompleteness(t *testing.T) {
 	sources := copiesOf(t, staticQuorumOfThree()...)
-	opts := Options{Dead: []int32{2, 3}, Node: -1}
-	if p, err := NewPlan(sources, opts); err != nil || !p.Loss.Safe {
-		t.Errorf("no backup: want a plan without loss (error %v)", err)
+	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode}
+	if p := mustPlanCopies(t, sources, opts); !p.Loss.Safe {
+		t.Errorf("no backup: loss = %q, want none", p.Loss.Words)
 	}
 
 	sources[1].Backup = true
-	if p, err := NewPlan(sources, opts); err != nil || !p.Loss.Safe {
-		t.Errorf("one backup: want a plan without loss (error %v)", err)
+	if p := mustPlanCopies(t, sources, opts); !p.Loss.Safe {
+		t.Errorf("one backup: loss = %q, want none", p.Loss.Words)
 	}
+
 	sources[2].Backup = true
-	if p, err := NewPlan(sources, opts); err != nil || p.Loss.Safe || p.Loss.From != p.Loss.CertainEnd {
-		t.Errorf("two backups: want a possible loss after the certain records (error %v)", err)
+	p := mustPlanCopies(t, sources, opts)
+	if p.Loss.Safe {
+		t.Error("two backups: Loss.Safe = true, want false")
+	}
+	if p.Loss.From != p.Loss.CertainEnd {
+		t.Errorf("two backups: Loss.From = %d, want %d", p.Loss.From, p.Loss.CertainEnd)
 	}
 }
 

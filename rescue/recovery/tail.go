@@ -60,7 +60,7 @@ func nextSeedEpoch(last int32) (int32, error) {
 // at the same offset are identical up to there. The tail therefore depends only on the
 // backup, never on the node or the time of the restore.
 func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
-	if backup.Prefix == nil {
+	if !isUsableLog(backup) {
 		return nil, nil
 	}
 	valid, err := backup.ValidLog()
@@ -76,7 +76,7 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 		return nil, err
 	}
 
-	voters = union(voters)
+	voters = sortedDistinct(voters)
 	if len(voters) == 0 {
 		voters = []int32{backup.NodeID}
 	}

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -59,6 +58,24 @@ func clusterLedBy(t *testing.T, p *Plan, leader int32, voters, observers []int32
 	return c
 }
 
+// mustTurn returns the turn of machine, and fails the test if the plan refuses the machine.
+func mustTurn(t *testing.T, p *Plan, machine *Machine, cluster *Cluster) *Turn {
+	t.Helper()
+	turn, err := p.Turn(machine, cluster, false)
+	if err != nil {
+		t.Fatalf("Turn of node %d failed: %v", machine.Node.NodeID, err)
+	}
+	return turn
+}
+
+// checkErrorContains checks that the named call failed with an error that contains want.
+func checkErrorContains(t *testing.T, call string, err error, want string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%s error = %v, want it to contain %q", call, err, want)
+	}
+}
+
 // addReplicatedTopic appends a topic with one partition whose replicas are all in sync.
 func addReplicatedTopic(log *node, brokers ...int32) {
 	id := metadata.UUID{0: 1}
@@ -78,28 +95,40 @@ func TestEmptyBrokerWaitsForOthers(t *testing.T) {
 	}
 
 	addReplicatedTopic(log, 4, 5, 6)
-	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: -1}, log)
+	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	c := clusterLedBy(t, p, 1, []int32{1, 2, 3}, nil)
-	for id, want := range map[string]Task{"4": Start, "5": Wait, "6": Start} {
-		disk := Before
-		if id == "5" {
-			disk = Blank
-		}
 
-		turn, err := p.Turn(newTestMachine(t, id, roleBroker, disk, false), c, false)
-		if err != nil || turn.Task != want {
-			t.Errorf("broker %s: Turn = %+v, %v; want task %s", id, turn, err, want)
+	tests := []struct {
+		broker string
+		disk   Disk
+		want   Task
+	}{
+		{broker: "4", disk: Before, want: Start},
+		{broker: "5", disk: Blank, want: Wait},
+		{broker: "6", disk: Before, want: Start},
+	}
+	for _, test := range tests {
+		turn := mustTurn(t, p, newTestMachine(t, test.broker, roleBroker, test.disk, false), c)
+		if turn.Task != test.want {
+			t.Errorf("broker %s: task = %s, want %s", test.broker, turn.Task, test.want)
 		}
 	}
 
-	turn, err := p.Turn(newTestMachine(t, "5", roleBroker, Blank, false), c, false)
-	if err != nil || turn.Reason != OtherBrokersFirst || !slices.Equal(turn.Others, []int32{4, 6}) {
-		t.Errorf("broker 5: Turn = %+v, %v; want to wait for brokers 4 and 6", turn, err)
+	turn := mustTurn(t, p, newTestMachine(t, "5", roleBroker, Blank, false), c)
+	if turn.Reason != OtherBrokersFirst {
+		t.Errorf("broker 5: reason = %s, want %s", turn.Reason, OtherBrokersFirst)
 	}
+	if want := []int32{4, 6}; !slices.Equal(turn.Others, want) {
+		t.Errorf("broker 5: other nodes = %v, want %v", turn.Others, want)
+	}
+
 	// Waiting on node 1 would never end, so the operator is sent to the brokers.
-	turn, err = p.Turn(newTestMachine(t, "1", roleController, Recovered, true), c, false)
-	if err != nil || turn.Task != Continue || !slices.Equal(turn.Others, []int32{4, 6}) {
-		t.Errorf("node 1: Turn = %+v, %v; want to continue on brokers 4 and 6", turn, err)
+	turn = mustTurn(t, p, newTestMachine(t, "1", roleController, Recovered, true), c)
+	if turn.Task != Continue {
+		t.Errorf("node 1: task = %s, want %s", turn.Task, Continue)
+	}
+	if want := []int32{4, 6}; !slices.Equal(turn.Others, want) {
+		t.Errorf("node 1: other nodes = %v, want %v", turn.Others, want)
 	}
 }
 
@@ -115,11 +144,14 @@ func TestUnfencedBrokersAreNotAssumedRunning(t *testing.T) {
 	}
 
 	addReplicatedTopic(nodes[0], 4, 5, 6)
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, nodes[0])
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, nodes[0])
 	c := clusterLedBy(t, p, 1, []int32{1}, []int32{4})
-	turn, err := p.Turn(newTestMachine(t, "4", roleBroker, Recovered, true), c, false)
-	if err != nil || turn.Task == Finished || !slices.Equal(turn.Others, []int32{2, 3, 5, 6}) {
-		t.Errorf("Turn = %+v, %v; want nodes 2, 3, 5 and 6 to be pending", turn, err)
+	turn := mustTurn(t, p, newTestMachine(t, "4", roleBroker, Recovered, true), c)
+	if turn.Task == Finished {
+		t.Errorf("task = %s, want an unfinished recovery", turn.Task)
+	}
+	if want := []int32{2, 3, 5, 6}; !slices.Equal(turn.Others, want) {
+		t.Errorf("pending nodes = %v, want %v", turn.Others, want)
 	}
 }
 
@@ -136,13 +168,13 @@ func TestEmptyBrokerWaitsForRegistrations(t *testing.T) {
 	}
 
 	addReplicatedTopic(log, 4, 5, 6)
-	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: -1}, log)
+	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	c := clusterLedBy(t, p, 1, []int32{1, 2, 3}, []int32{4, 6})
 	c.Since = time.Second
 	for _, want := range []Task{Wait, Start} {
-		turn, err := p.Turn(newTestMachine(t, "5", roleBroker, Blank, false), c, false)
-		if err != nil || turn.Task != want {
-			t.Errorf("Turn = %+v, %v; want task %s", turn, err, want)
+		turn := mustTurn(t, p, newTestMachine(t, "5", roleBroker, Blank, false), c)
+		if turn.Task != want {
+			t.Errorf("task = %s, want %s", turn.Task, want)
 		}
 
 		for _, id := range []int32{4, 6} { // the brokers register
@@ -151,38 +183,49 @@ func TestEmptyBrokerWaitsForRegistrations(t *testing.T) {
 	}
 }
 
-// TestSeeRejectsLeaderWithoutSeed uses supposedly dead controllers that were started with
-// their old disks or with empty ones.
-func TestSeeRejectsLeaderWithoutSeed(t *testing.T) {
+// TestReadClusterRejectsLeaderWithoutSeed uses supposedly dead controllers that were
+// started with their old disks or with empty ones.
+func TestReadClusterRejectsLeaderWithoutSeed(t *testing.T) {
 	nodes := staticQuorumOfThree()
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, nodes[0])
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes[0])
 	old := newNode(2)
 	old.log = slices.Clone(nodes[0].log)
 	old.next = nodes[0].next
-	tests := map[*node]string{
-		old.elect(9, 2, 1, 2, 3):        "recovery is no longer needed",
-		newNode(3).elect(1, 3, 1, 2, 3): "elected leader without the recovered metadata log",
+	tests := []struct {
+		name   string
+		leader *node
+		want   string
+	}{
+		{name: "old disk", leader: old.elect(9, 2, 1, 2, 3), want: "recovery is no longer needed"},
+		{
+			name:   "empty disk",
+			leader: newNode(3).elect(1, 3, 1, 2, 3),
+			want:   "elected leader without the recovered metadata log",
+		},
 	}
 
-	for log, want := range tests {
-		if _, err := p.ReadCluster(&quorum.Status{LeaderID: log.id}, log.open(t)); err == nil ||
-			!strings.Contains(err.Error(), want) {
-			t.Errorf("leader %d: See error = %v, want %q", log.id, err, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := p.ReadCluster(&quorum.Status{LeaderID: test.leader.id}, test.leader.open(t))
+			checkErrorContains(t, "ReadCluster", err, test.want)
+		})
 	}
 }
 
-// TestSeeReadsLeaderSnapshot uses a leader whose log starts at a snapshot that was taken
+// TestReadClusterReadsLeaderSnapshot uses a leader whose log starts at a snapshot that was taken
 // after the recovery began.
-func TestSeeReadsLeaderSnapshot(t *testing.T) {
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, staticQuorumOfThree()[0])
-	for epoch, want := range map[int32]bool{p.Seed.Epoch + 1: true, 9: false} {
+func TestReadClusterReadsLeaderSnapshot(t *testing.T) {
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
+	const epochBeforeRecovery = 9
+	isAcceptedByEpoch := map[int32]bool{p.Seed.Epoch + 1: true, epochBeforeRecovery: false}
+
+	for epoch, want := range isAcceptedByEpoch {
 		leader := newNode(1).snapshot(p.Seed.EndOffset+5, epoch)
 		leader.base = p.Seed.EndOffset + 5
 		leader.next = p.Seed.EndOffset + 5
 		leader.addNoOps(epoch, 2)
 		if c, err := p.ReadCluster(&quorum.Status{LeaderID: 1}, leader.open(t)); (err == nil) != want {
-			t.Errorf("epoch %d: See = %+v, %v; want success = %t", epoch, c, err, want)
+			t.Errorf("epoch %d: ReadCluster = %+v, %v; want success = %t", epoch, c, err, want)
 		}
 	}
 }
@@ -195,8 +238,8 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	broker.BrokerId = 5
 	broker.Fenced = false
 	log.addLatestVersion(1, broker)
-	first := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, log)
-	second := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: -1}, log)
+	first := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, log)
+	second := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	data, err := fs.ReadFile(seedFiles(t, first), metadataFolder+metalog.SegmentName(0))
 	if err != nil {
 		t.Fatal(err)
@@ -206,90 +249,92 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	leader.log = data
 	leader.next = first.Seed.EndOffset
 	leader.elect(first.Seed.Epoch+1, 1, 1, 2, 3)
-	tests := map[*Plan]string{
-		first:  "",
-		second: "the quorum leader (node 1) uses the metadata log of a different recovery",
+	leaderLog := leader.open(t) // also adds the segment to leader.files
+
+	machine := newTestMachine(t, "1", roleController, Before, false)
+	machine.Node.MetadataLogDir = t.TempDir()
+	if err := os.CopyFS(machine.Node.MetadataLogDir, leader.files); err != nil {
+		t.Fatal(err)
+	}
+	status := &quorum.Status{LeaderID: 1}
+
+	if _, err := first.ReadCluster(status, leaderLog); err != nil {
+		t.Errorf("first plan: ReadCluster failed: %v", err)
+	}
+	if _, err := first.ReadMachine(machine.Node, fsx.OS{}); err != nil {
+		t.Errorf("first plan: ReadMachine failed: %v", err)
 	}
 
-	for p, want := range tests {
-		if _, err := p.ReadCluster(
-			&quorum.Status{LeaderID: 1},
-			leader.open(t),
-		); fmt.Sprint(
-			err,
-		) != cmp.Or(
-			want,
-			"<nil>",
-		) {
-			t.Errorf("See error = %v, want %q", err, want)
-		}
-		machine := newTestMachine(t, "1", roleController, Before, false)
-		machine.Node.MetadataLogDir = t.TempDir()
-		if err := os.CopyFS(machine.Node.MetadataLogDir, leader.files); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := p.ReadMachine(machine.Node, fsx.OS{}); (err == nil) != (want == "") {
-			t.Errorf("Look error = %v, want failure = %t", err, want != "")
-		}
+	const want = "the quorum leader (node 1) uses the metadata log of a different recovery"
+	if _, err := second.ReadCluster(status, leaderLog); err == nil || err.Error() != want {
+		t.Errorf("second plan: ReadCluster error = %v, want %q", err, want)
+	}
+	if _, err := second.ReadMachine(machine.Node, fsx.OS{}); err == nil {
+		t.Error("second plan: ReadMachine succeeded, want an error")
 	}
 }
 
 // TestUnmountedDiskIsRejected uses a surviving node whose log directory is empty.
 func TestUnmountedDiskIsRejected(t *testing.T) {
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, staticQuorumOfThree()[0])
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
 	m := newTestMachine(t, "1", "broker,controller", Blank, false)
 	m.Bare = true
-	if _, err := p.Turn(m, nil, false); err == nil ||
-		!strings.Contains(err.Error(), "/data is empty, but the recovery plan expects node 1 to have its data") {
-		t.Errorf("Turn error = %v, want an error about the empty directory", err)
-	}
+	_, err := p.Turn(m, nil, false)
+	checkErrorContains(t, "Turn", err, "/data is empty, but the recovery plan expects node 1 to have its data")
 
 	m.Bare = false // a different disk is mounted
-	if turn, err := p.Turn(m, nil, false); err != nil || turn.Task != PlaceSeed {
-		t.Errorf("Turn = %+v, %v; want task %s", turn, err, PlaceSeed)
+	if turn := mustTurn(t, p, m, nil); turn.Task != PlaceSeed {
+		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
 	}
-	if _, err := p.Turn(m, nil, true); err == nil ||
-		!strings.Contains(err.Error(), "was rolled back to an older state") {
-		t.Errorf("Turn error = %v, want an error about a rollback", err)
-	}
+
+	_, err = p.Turn(m, nil, true)
+	checkErrorContains(t, "Turn", err, "was rolled back to an older state")
 }
 
 // TestTemporarySoleVoterRestarts uses a static quorum in which the seed's node was
 // configured as the only voter until a second machine became available.
 func TestTemporarySoleVoterRestarts(t *testing.T) {
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: -1}, staticQuorumOfThree()[0])
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
 	one := newTestMachine(t, "1", roleController, Recovered, true)
 	two := newTestMachine(t, "2", roleController, Recovered, true)
 	tests := []struct {
-		m         *Machine
-		observers []int32
-		task      Task
-		next      []int32
+		name       string
+		machine    *Machine
+		observers  []int32
+		wantTask   Task
+		wantOthers []int32
 	}{
-		{m: one, task: Continue, next: []int32{2}},
-		{m: two, observers: []int32{2}, task: Continue, next: []int32{1}},
-		{m: one, observers: []int32{2}, task: Restart, next: []int32{}},
+		{name: "node 1 alone", machine: one, wantTask: Continue, wantOthers: []int32{2}},
+		{name: "node 2 follows", machine: two, observers: []int32{2}, wantTask: Continue, wantOthers: []int32{1}},
+		{name: "node 1 with a follower", machine: one, observers: []int32{2}, wantTask: Restart},
 	}
 
-	for _, step := range tests {
-		turn, err := p.Turn(step.m, clusterLedBy(t, p, 1, []int32{1}, step.observers), false)
-		if err != nil || turn.Task != step.task || !slices.Equal(turn.Others, step.next) {
-			t.Errorf("node %d: Turn = %+v, %v; want task %s and nodes %v", step.m.Node.NodeID, turn, err, step.task,
-				step.next)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			turn := mustTurn(t, p, test.machine, clusterLedBy(t, p, 1, []int32{1}, test.observers))
+			if turn.Task != test.wantTask {
+				t.Errorf("task = %s, want %s", turn.Task, test.wantTask)
+			}
+			if !slices.Equal(turn.Others, test.wantOthers) {
+				t.Errorf("other nodes = %v, want %v", turn.Others, test.wantOthers)
+			}
+		})
 	}
 }
 
-// TestRemovedVoter checks that a controller that was removed from the voter set rejoins
-// it only if an earlier recovery removed it.
-func TestRemovedVoter(t *testing.T) {
-	for epoch, want := range map[int32]Task{1: Continue, epochStep: Join} {
+// TestRemovedVoterRejoinsOnlyAfterRecovery checks that a controller that was removed from
+// the voter set rejoins it only if an earlier recovery removed it.
+func TestRemovedVoterRejoinsOnlyAfterRecovery(t *testing.T) {
+	// Only a recovery advances the epoch to epochStep.
+	taskByEpoch := map[int32]Task{1: Continue, epochStep: Join}
+	for epoch, want := range taskByEpoch {
 		log := newNode(1).elect(epoch, 1, 1, 2).addVoterSet(epoch, 1, 2)
-		p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: -1, Configs: controllerConfigs()}, log)
-		turn, err := p.Turn(newTestMachine(t, "3", roleController, Recovered, true),
-			clusterLedBy(t, p, 1, []int32{1}, []int32{3}), false)
-		if err != nil || turn.Task != want {
-			t.Errorf("epoch %d: Turn = %+v, %v; want task %s", epoch, turn, err, want)
+		opts := Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, Configs: controllerConfigs()}
+		p := mustPlan(t, opts, log)
+		machine := newTestMachine(t, "3", roleController, Recovered, true)
+		turn := mustTurn(t, p, machine, clusterLedBy(t, p, 1, []int32{1}, []int32{3}))
+		if turn.Task != want {
+			t.Errorf("epoch %d: task = %s, want %s", epoch, turn.Task, want)
 		}
 	}
 }
@@ -297,17 +342,16 @@ func TestRemovedVoter(t *testing.T) {
 // TestWrongDirectoryIDIsRejected uses a machine whose directory ID differs from that of
 // the voter in the seed.
 func TestWrongDirectoryIDIsRejected(t *testing.T) {
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, dynamicQuorumOfThree()[0])
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, dynamicQuorumOfThree()[0])
 	m := newTestMachine(t, "1", roleController, Empty, false)
 	m.DirectoryID = p.Seed.DirectoryID
-	if turn, err := p.Turn(m, nil, false); err != nil || turn.Task != PlaceSeed {
-		t.Errorf("same directory ID: Turn = %+v, %v; want task %s", turn, err, PlaceSeed)
+	if turn := mustTurn(t, p, m, nil); turn.Task != PlaceSeed {
+		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
 	}
 
 	m.DirectoryID = directoryOf(9).String()
-	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "the node would not be a voter") {
-		t.Errorf("different directory ID: Turn error = %v, want \"would not be a voter\"", err)
-	}
+	_, err := p.Turn(m, nil, false)
+	checkErrorContains(t, "Turn", err, "the node would not be a voter")
 }
 
 // TestOutdatedBootstrapServers checks that a node is told to update a configuration that
@@ -315,7 +359,7 @@ func TestWrongDirectoryIDIsRejected(t *testing.T) {
 func TestOutdatedBootstrapServers(t *testing.T) {
 	p := mustPlan(t,
 		Options{
-			Node: -1,
+			Node: defaultSeedNode,
 			Endpoints: []Endpoint{
 				newEndpoint(1, "C", "new", 1),
 				newEndpoint(2, "C", "new", 2),
@@ -324,23 +368,26 @@ func TestOutdatedBootstrapServers(t *testing.T) {
 		},
 		dynamicQuorumOfThree()...)
 	m := newTestMachine(t, "2", roleController, Before, false)
-	for servers, want := range map[string]bool{"old:1": true, "new:1": false} {
+
+	const newSetting = "controller.quorum.bootstrap.servers=new:1,new:2,new:3"
+	isOutdated := map[string]bool{"old:1": true, "new:1": false}
+	for servers, want := range isOutdated {
 		m.Node.BootstrapServers = []string{servers}
-		turn, err := p.Turn(m, nil, false)
-		if err != nil || turn.Task != Wait ||
-			strings.Contains(strings.Join(turn.Next, " "),
-				"controller.quorum.bootstrap.servers=new:1,new:2,new:3") != want {
-			t.Errorf("servers %s: Turn = %+v, %v; want to wait, with new addresses = %t", servers, turn, err, want)
+		turn := mustTurn(t, p, m, nil)
+		if turn.Task != Wait {
+			t.Errorf("servers %s: task = %s, want %s", servers, turn.Task, Wait)
+		}
+		if got := strings.Contains(strings.Join(turn.Next, " "), newSetting); got != want {
+			t.Errorf("servers %s: %q has the new setting = %t, want %t", servers, turn.Next, got, want)
 		}
 	}
 }
 
-func TestPlaceRefusesADamagedChecksum(t *testing.T) {
-	for _, digits := range []int{0, 63, 66} {
+func TestInstallSeedRejectsDamagedChecksum(t *testing.T) {
+	invalidLengths := []int{0, 63, 66} // a SHA-256 checksum has 64 digits
+	for _, digits := range invalidLengths {
 		p := &Plan{Files: []stage.File{{Path: "meta.properties", SHA256: strings.Repeat("a", digits)}}}
-		if err := p.InstallSeed(t.Context(), &Machine{}, "seed"); err == nil ||
-			!strings.Contains(err.Error(), "the recovery plan is corrupt") {
-			t.Errorf("checksum of %d digits: Place error = %v, want a corrupt plan", digits, err)
-		}
+		err := p.InstallSeed(t.Context(), &Machine{}, "seed")
+		checkErrorContains(t, fmt.Sprintf("InstallSeed with %d digits", digits), err, "the recovery plan is corrupt")
 	}
 }

@@ -19,7 +19,7 @@ func isUninitialized(state *image.Image) bool {
 func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
 	logs = slices.Clone(logs)
 	for i, log := range logs {
-		if log.Prefix == nil {
+		if !isUsableLog(log) {
 			continue
 		}
 		valid, err := log.ValidLog()
@@ -48,7 +48,7 @@ func refuseUninitializedLog(e *evidence) error {
 	}
 
 	var hint string
-	switch usable := slices.IndexFunc(logs, func(log *copies.Copy) bool { return log.Prefix != nil }); {
+	switch usable := slices.IndexFunc(logs, isUsableLog); {
 	case usable >= 0:
 		hint = "recover from a log that has metadata records, with --copy " + text.ShellQuote(logs[usable].Name)
 	case e.opts.From != "" || e.opts.Command == "":

@@ -8,33 +8,40 @@ import (
 // TestExplanationOfEpochWithoutRecords checks how the plan explains an epoch that occurs
 // in quorum-state but not in any log.
 func TestExplanationOfEpochWithoutRecords(t *testing.T) {
+	const none = -1 // no leader or no vote in quorum-state
 	tests := map[string]struct {
 		leader, voted int32
 		want          string
 	}{
 		"a leader is known": {
 			leader: 2,
-			voted:  -1,
+			voted:  none,
 			want:   "According to node 1, the leader of epoch 29 was node 2, but no provided log contains records",
 		},
-		"voted for itself": {leader: -1, voted: 1, want: "epoch 29, in which node 1 was a candidate"},
+		"voted for itself": {leader: none, voted: 1, want: "epoch 29, in which node 1 was a candidate"},
 		"voted for another": {
-			leader: -1,
+			leader: none,
 			voted:  2,
 			want:   "epoch 29, which node 1 reached without learning who the leader was",
 		},
 		"no leader and no vote": {
-			leader: -1,
-			voted:  -1,
+			leader: none,
+			voted:  none,
 			want:   "epoch 29, which node 1 reached without learning who the leader was",
 		},
 	}
 
 	for name, test := range tests {
-		n := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 3).setQuorumState(29, test.leader, test.voted, 1, 2, 3)
-		message := strings.Join(mustPlan(t, Options{Dead: []int32{2, 3}}, n).Loss.Words, "\n")
-		if !strings.Contains(message, test.want) || strings.Count(message, "epoch 29") != 1 {
-			t.Errorf("%s: want %q and one mention of epoch 29, got:\n%s", name, test.want, message)
-		}
+		t.Run(name, func(t *testing.T) {
+			n := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 3)
+			n.setQuorumState(29, test.leader, test.voted, 1, 2, 3)
+			message := strings.Join(mustPlan(t, Options{Dead: []int32{2, 3}}, n).Loss.Words, "\n")
+			if !strings.Contains(message, test.want) {
+				t.Errorf("the explanation lacks %q:\n%s", test.want, message)
+			}
+			if got := strings.Count(message, "epoch 29"); got != 1 {
+				t.Errorf("the explanation mentions epoch 29 %d times, want once:\n%s", got, message)
+			}
+		})
 	}
 }
