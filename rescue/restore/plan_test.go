@@ -15,34 +15,49 @@ import (
 )
 
 func TestRestoreSameNodeKeepsFiles(t *testing.T) {
-	for _, dynamic := range []bool{false, true} {
-		files, _ := node1Backup(dynamic, nil)
-		plan := newPlan(t, dynamic, nil, nil)
-		got := restoreFiles(t, plan)
-		for name, text := range files {
-			if name != metaprops.Name && got["/data/"+name] != text {
-				t.Errorf("%s holds %q; want %q", name, got["/data/"+name], text)
-			}
-		}
+	t.Run("static quorum", func(t *testing.T) { checkRestoreKeepsFiles(t, staticQuorum) })
+	t.Run("dynamic quorum", func(t *testing.T) { checkRestoreKeepsFiles(t, dynamicQuorum) })
+}
 
-		want := strings.Replace(files[metaprops.Name], "06:01:01", "12:00:00", 1)
-		if got["/data/meta.properties"] != want {
-			t.Errorf("meta.properties: %q; want %q", got["/data/meta.properties"], want)
-		}
-		if len(got) != len(files)+2 {
-			t.Errorf("restored files = %v, want the %d files of the backup and 2 reports", sortedNames(got), len(files))
-		}
+// checkRestoreKeepsFiles restores the backup of node 1 with the default options, and checks
+// the restored files and the reports.
+func checkRestoreKeepsFiles(t *testing.T, dynamic bool) {
+	t.Helper()
+	files, _ := node1Backup(dynamic, nil)
+	got := restoreFiles(t, newPlan(t, dynamic, nil, nil))
 
-		var report restore.Plan
-		err := json.Unmarshal([]byte(got["/data.report.json"]), &report)
-		if err != nil || !report.Restored || report.DirectoryID != directoryID1 {
-			t.Errorf("JSON report = %+v, %v; want a completed restore with directory ID %s", report, err, directoryID1)
+	for name, want := range files {
+		if name == metaprops.Name {
+			// The file is generated again, so its comment has the time of the restore.
+			want = strings.Replace(want, "06:01:01", "12:00:00", 1)
 		}
-		if text := got["/data.report.txt"]; !strings.Contains(text, "\n\nRestored into /data\n\n") {
-			t.Errorf("text report lacks the headline \"Restored into /data\":\n%s", text)
+		if content := got["/data/"+name]; content != want {
+			t.Errorf("restored %s = %q, want %q", name, content, want)
 		}
 	}
+
+	const reports = 2 // text and JSON
+	if len(got) != len(files)+reports {
+		t.Errorf("restored files = %v, want %d from the backup and %d reports", sortedNames(got), len(files), reports)
+	}
+
+	var report restore.Plan
+	if err := json.Unmarshal([]byte(got["/data.report.json"]), &report); err != nil {
+		t.Fatalf("parsing the JSON report: %v", err)
+	}
+	if !report.Restored {
+		t.Error("JSON report: restored = false, want true")
+	}
+	if report.DirectoryID != directoryID1 {
+		t.Errorf("JSON report: directory ID = %q, want %q", report.DirectoryID, directoryID1)
+	}
+	if text := got["/data.report.txt"]; !strings.Contains(text, "\n\nRestored into /data\n\n") {
+		t.Errorf("text report lacks the headline \"Restored into /data\":\n%s", text)
+	}
 }
+
+// anyNewDirectoryID is the expected directory ID if the restore must generate one.
+const anyNewDirectoryID = "new"
 
 // roleTest is a combination of a backup and restore options, with the expected decisions.
 type roleTest struct {
@@ -52,7 +67,7 @@ type roleTest struct {
 	options func(*restore.Options)
 
 	wantNodeID      int32
-	wantDirectoryID string // an ID, "new" for a generated ID, or "" for none
+	wantDirectoryID string // an ID, anyNewDirectoryID, or "" for none
 	wantRole        restore.Role
 	wantQuorumState string
 	wantWarnings    []string // the beginning of each specific warning
@@ -97,7 +112,7 @@ var roleTests = []roleTest{
 		change:          keepFirstVoter,
 		options:         asNode(restore.SameNode, restore.NewDirectoryID),
 		wantNodeID:      1,
-		wantDirectoryID: "new",
+		wantDirectoryID: anyNewDirectoryID,
 		wantRole:        restore.StaticVoter,
 		wantQuorumState: "kept",
 	},
@@ -114,7 +129,7 @@ var roleTests = []roleTest{
 		name:            "static as another voter",
 		options:         asNode(2, ""),
 		wantNodeID:      2,
-		wantDirectoryID: "new",
+		wantDirectoryID: anyNewDirectoryID,
 		wantRole:        restore.StaticVoter,
 		wantQuorumState: "next epoch",
 		wantWarnings:    []string{fmt.Sprintf(newerMetadataWarning, 2) + "1 and 3"},
@@ -162,7 +177,7 @@ var roleTests = []roleTest{
 		change:          keepFirstVoter,
 		options:         asNode(1, restore.NewDirectoryID),
 		wantNodeID:      1,
-		wantDirectoryID: "new",
+		wantDirectoryID: anyNewDirectoryID,
 		wantRole:        restore.FormerVoter,
 		wantQuorumState: "next epoch",
 		wantWarnings:    []string{"The only voter is node 1 with directory ID " + directoryID1},
@@ -172,7 +187,7 @@ var roleTests = []roleTest{
 		dynamic:         true,
 		options:         asNode(1, restore.NewDirectoryID),
 		wantNodeID:      1,
-		wantDirectoryID: "new",
+		wantDirectoryID: anyNewDirectoryID,
 		wantRole:        restore.FormerVoter,
 		wantQuorumState: "next epoch",
 		wantWarnings:    []string{"Voter 1 is registered with directory ID " + directoryID1},
@@ -193,7 +208,7 @@ var roleTests = []roleTest{
 		change:          keepFirstVoter,
 		options:         asNode(2, ""),
 		wantNodeID:      2,
-		wantDirectoryID: "new",
+		wantDirectoryID: anyNewDirectoryID,
 		wantRole:        restore.Observer,
 		wantQuorumState: "next epoch",
 	},
@@ -250,46 +265,59 @@ func TestIdentityRoleAndWarnings(t *testing.T) {
 			files, _ := node1Backup(test.dynamic, test.change)
 			plan := newPlan(t, test.dynamic, test.change, test.options)
 			got := restoreFiles(t, plan)
-			props, err := metaprops.Parse([]byte(got["/data/meta.properties"]))
-			if err != nil {
-				t.Fatal(err)
-			}
 
-			id := ""
-			if props.DirectoryID != nil {
-				id = props.DirectoryID.String()
+			checkIdentity(t, test, got)
+			if plan.Role != test.wantRole {
+				t.Errorf("role = %q, want %q", plan.Role, test.wantRole)
 			}
-			hasWantedID := id == test.wantDirectoryID
-			if test.wantDirectoryID == "new" {
-				hasWantedID = id != "" && id != directoryID1
+			if plan.QuorumState != test.wantQuorumState {
+				t.Errorf("quorum-state decision = %q, want %q", plan.QuorumState, test.wantQuorumState)
 			}
-			if !strings.Contains(got["/data.report.json"], id) {
-				t.Errorf("JSON report lacks directory ID %s:\n%s", id, got["/data.report.json"])
-			}
-			if props.NodeID != test.wantNodeID || props.ClusterID != clusterID || !hasWantedID {
-				t.Errorf("meta.properties = %s; want node %d and directory ID %q", props, test.wantNodeID,
-					test.wantDirectoryID)
-			}
-			if plan.Role != test.wantRole || plan.QuorumState != test.wantQuorumState {
-				t.Errorf("%s, quorum-state %s; want %s, %s", plan.Role, plan.QuorumState, test.wantRole,
-					test.wantQuorumState)
-			}
-
 			checkQuorumState(t, test, files[quorumStatePath], got["/data/"+quorumStatePath])
+
 			warnings := specificWarnings(t, plan)
 			if len(warnings) != len(test.wantWarnings) {
-				t.Fatalf("warnings %q; want %q", warnings, test.wantWarnings)
+				t.Fatalf("warnings = %q, want %q", warnings, test.wantWarnings)
 			}
-
 			for i, want := range test.wantWarnings {
 				if !strings.HasPrefix(warnings[i], want) {
-					t.Errorf("warning %q; want %q", warnings[i], want)
+					t.Errorf("warning %d = %q, want prefix %q", i, warnings[i], want)
 				}
 			}
 			if len(plan.Steps) < 3 {
 				t.Errorf("steps = %q, want at least 3", plan.Steps)
 			}
 		})
+	}
+}
+
+// checkIdentity checks the IDs in the restored meta.properties and in the JSON report.
+func checkIdentity(t *testing.T, test roleTest, restored map[string]string) {
+	t.Helper()
+	props, err := metaprops.Parse([]byte(restored["/data/meta.properties"]))
+	if err != nil {
+		t.Fatalf("parsing meta.properties: %v", err)
+	}
+	if props.NodeID != test.wantNodeID {
+		t.Errorf("node.id = %d, want %d", props.NodeID, test.wantNodeID)
+	}
+	if props.ClusterID != clusterID {
+		t.Errorf("cluster.id = %v, want %v", props.ClusterID, clusterID)
+	}
+
+	id := ""
+	if props.DirectoryID != nil {
+		id = props.DirectoryID.String()
+	}
+	if test.wantDirectoryID == anyNewDirectoryID {
+		if id == "" || id == directoryID1 {
+			t.Errorf("directory.id = %q, want a newly generated ID", id)
+		}
+	} else if id != test.wantDirectoryID {
+		t.Errorf("directory.id = %q, want %q", id, test.wantDirectoryID)
+	}
+	if report := restored["/data.report.json"]; !strings.Contains(report, id) {
+		t.Errorf("JSON report lacks directory ID %s:\n%s", id, report)
 	}
 }
 
@@ -334,27 +362,42 @@ func checkQuorumState(t *testing.T, test roleTest, before, after string) {
 		t.Fatal(err)
 	}
 
-	isCleared := restored.LeaderID == -1 && restored.VotedID == -1
-	if !isCleared || restored.LeaderEpoch != original.LeaderEpoch+1 ||
-		restored.DataVersion != original.DataVersion || len(restored.Voters) != len(original.Voters) {
-		t.Errorf("quorum-state = %s, want %s in the next epoch and without a leader or vote", after, before)
+	const noNode = -1
+	if restored.LeaderID != noNode {
+		t.Errorf("quorum-state: leader = %d, want %d", restored.LeaderID, noNode)
+	}
+	if restored.VotedID != noNode {
+		t.Errorf("quorum-state: vote = %d, want %d", restored.VotedID, noNode)
+	}
+	if restored.LeaderEpoch != original.LeaderEpoch+1 {
+		t.Errorf("quorum-state: epoch = %d, want %d", restored.LeaderEpoch, original.LeaderEpoch+1)
+	}
+	if restored.DataVersion != original.DataVersion {
+		t.Errorf("quorum-state: data version = %d, want %d", restored.DataVersion, original.DataVersion)
+	}
+	if len(restored.Voters) != len(original.Voters) {
+		t.Errorf("quorum-state: number of voters = %d, want %d", len(restored.Voters), len(original.Voters))
 	}
 }
 
 func TestStepsRestoreOtherVoters(t *testing.T) {
 	tests := []struct {
+		name    string
 		dynamic bool
 		options func(*restore.Options)
 		want    string
 	}{
 		{
+			name: "static",
 			want: "kraftctl restore node1.tar.zst DIR --as-node 2\nkraftctl restore node1.tar.zst DIR --as-node 3",
 		},
 		{
+			name:    "static as another voter",
 			options: asNode(2, ""),
 			want:    "kraftctl restore node1.tar.zst DIR\nkraftctl restore node1.tar.zst DIR --as-node 3",
 		},
 		{
+			name:    "dynamic",
 			dynamic: true,
 			want: "kraftctl restore node1.tar.zst DIR --as-node 2 --directory-id " + directoryID2 +
 				"\nkraftctl restore node1.tar.zst DIR --as-node 3 --directory-id " + directoryID3,
@@ -362,19 +405,23 @@ func TestStepsRestoreOtherVoters(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		plan := newPlan(t, test.dynamic, nil, test.options)
-		last := plan.Steps[len(plan.Steps)-1]
-		if !strings.Contains(last.Text, "a majority of the 3 voters") ||
-			strings.Join(last.Commands, "\n") != test.want {
-			t.Errorf("step %q; want %s", last, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			plan := newPlan(t, test.dynamic, nil, test.options)
+			last := plan.Steps[len(plan.Steps)-1]
+			if want := "a majority of the 3 voters"; !strings.Contains(last.Text, want) {
+				t.Errorf("last step = %q, want it to contain %q", last.Text, want)
+			}
+			if got := strings.Join(last.Commands, "\n"); got != test.want {
+				t.Errorf("commands of the last step = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 func TestTextOfDryRun(t *testing.T) {
 	plan := newPlan(t, dynamicQuorum, nil, asNode(2, ""))
 	text := plan.Text()
-	for _, want := range []string{
+	wantParts := []string{
 		"Would restore into /data\n\n",
 		"node ID       2 (the backup is from node 1)",
 		"directory ID  will be generated during the restore",
@@ -382,8 +429,13 @@ func TestTextOfDryRun(t *testing.T) {
 			"voters: node 1 (directory ID " + directoryID1 +
 			"), node 2 (directory ID " + directoryID2 + "), node 3 (directory ID " + directoryID3 + ")",
 		"rewritten with the backup's epoch plus one and no leader or vote, because the node's identity changes",
-		"  " + segmentPath + "  ", "generated", "\nwarnings\n", "\nnext steps\n",
-	} {
+		"  " + segmentPath + "  ",
+		"generated",
+		"\nwarnings\n",
+		"\nnext steps\n",
+	}
+
+	for _, want := range wantParts {
 		if !strings.Contains(text, want) {
 			t.Errorf("the text lacks %q:\n%s", want, text)
 		}

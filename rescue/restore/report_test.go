@@ -23,26 +23,36 @@ import (
 func TestNewerMetadataWarningSuggestsAlternative(t *testing.T) {
 	const wantPrefix = "DO NOT START NODE 1 IF ANOTHER VOTER (nodes 2 and 3) HAS NEWER METADATA. "
 	tests := []struct {
+		name       string
 		dynamic    bool
 		wantSuffix string
 	}{
 		{
+			name:    "dynamic quorum",
 			dynamic: true,
 			wantSuffix: "do not restore. Instead, format this node with --no-initial-controllers, start it, " +
 				"and run 'kraftctl quorum join' on it.",
 		},
 		{
-			dynamic: false,
+			name: "static quorum",
 			wantSuffix: "do not restore. Instead, format an empty log directory for this node and start it " +
 				"while the other voters have a leader.",
 		},
 	}
 
 	for _, test := range tests {
-		got := specificWarnings(t, newPlan(t, test.dynamic, nil, nil))
-		if len(got) != 1 || !strings.HasPrefix(got[0], wantPrefix) || !strings.HasSuffix(got[0], test.wantSuffix) {
-			t.Errorf("dynamic=%t: warnings = %q, want %q", test.dynamic, got, wantPrefix+"..."+test.wantSuffix)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			got := specificWarnings(t, newPlan(t, test.dynamic, nil, nil))
+			if len(got) != 1 {
+				t.Fatalf("warnings = %q, want exactly one", got)
+			}
+			if !strings.HasPrefix(got[0], wantPrefix) {
+				t.Errorf("warning = %q, want prefix %q", got[0], wantPrefix)
+			}
+			if !strings.HasSuffix(got[0], test.wantSuffix) {
+				t.Errorf("warning = %q, want suffix %q", got[0], test.wantSuffix)
+			}
+		})
 	}
 }
 
@@ -119,21 +129,26 @@ func TestStepsForEachRole(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		plan := newPlan(t, test.dynamic, test.change, test.options)
-		last := plan.Steps[len(plan.Steps)-1]
-		got := strings.Join(append([]string{last.Text}, last.Commands...), "\n")
-		if got != test.want || len(plan.Steps) != 3 {
-			t.Errorf("%s: step %d = %q; want step 3 = %q", test.name, len(plan.Steps), got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			plan := newPlan(t, test.dynamic, test.change, test.options)
+			last := plan.Steps[len(plan.Steps)-1]
+			got := strings.Join(append([]string{last.Text}, last.Commands...), "\n")
+			if got != test.want {
+				t.Errorf("last step = %q, want %q", got, test.want)
+			}
+			if len(plan.Steps) != 3 {
+				t.Fatalf("steps = %q, want 3", plan.Steps)
+			}
 
-		wantPrefix := fmt.Sprintf("Configure node %d to use the restored directory \"/data\": "+
-			"set node.id=%[1]d, and set metadata.log.dir ", plan.NodeID)
-		if !strings.HasPrefix(plan.Steps[0].Text, wantPrefix) {
-			t.Errorf("%s: step 1 = %q, want prefix %q", test.name, plan.Steps[0].Text, wantPrefix)
-		}
-		if want := "kraftctl ensure -c server.properties -t " + clusterID; plan.Steps[1].Commands[0] != want {
-			t.Errorf("%s: commands of step 2 = %q, want %q", test.name, plan.Steps[1].Commands, want)
-		}
+			wantPrefix := fmt.Sprintf("Configure node %d to use the restored directory \"/data\": "+
+				"set node.id=%[1]d, and set metadata.log.dir ", plan.NodeID)
+			if !strings.HasPrefix(plan.Steps[0].Text, wantPrefix) {
+				t.Errorf("step 1 = %q, want prefix %q", plan.Steps[0].Text, wantPrefix)
+			}
+			if want := "kraftctl ensure -c server.properties -t " + clusterID; plan.Steps[1].Commands[0] != want {
+				t.Errorf("commands of step 2 = %q, want %q", plan.Steps[1].Commands, want)
+			}
+		})
 	}
 }
 
@@ -207,9 +222,12 @@ func TestTextDescribesDecisions(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		if text := newPlan(t, staticQuorum, test.change, test.options).Text(); !strings.Contains(text, test.want) {
-			t.Errorf("%s: the text lacks %q:\n%s", test.name, test.want, text)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			text := newPlan(t, staticQuorum, test.change, test.options).Text()
+			if !strings.Contains(text, test.want) {
+				t.Errorf("the text lacks %q:\n%s", test.want, text)
+			}
+		})
 	}
 }
 
@@ -220,26 +238,50 @@ func TestQuorumStateInNextEpoch(t *testing.T) {
 	unusualState := replacer.Replace(quorumStateV0)
 	wantByLogEpoch := map[int32]int32{0: 5, 3: 5, 4: 5, 9: 10} // quorum-state is in epoch 4
 	for lastEpoch, want := range wantByLogEpoch {
-		change := func(files map[string]string, details *backup.Details) {
-			files[quorumStatePath] = unusualState
-			details.LastEpoch = lastEpoch
-		}
+		t.Run(fmt.Sprintf("log in epoch %d", lastEpoch), func(t *testing.T) {
+			change := func(files map[string]string, details *backup.Details) {
+				files[quorumStatePath] = unusualState
+				details.LastEpoch = lastEpoch
+			}
 
-		plan := newPlan(t, staticQuorum, change, asNode(2, ""))
+			plan := newPlan(t, staticQuorum, change, asNode(2, ""))
 
-		q, err := metalog.ParseQuorum([]byte(restoreFiles(t, plan)["/data/"+quorumStatePath]))
-		keepsOtherFields := q.ClusterID == "c" && q.AppliedOffset == 7 && slices.Equal(q.Voters, []int32{1, 2, 3})
-		isCleared := q.LeaderID == -1 && q.VotedID == -1
-		if err != nil || q.LeaderEpoch != want || !isCleared || !keepsOtherFields {
-			t.Errorf("log in epoch %d: quorum-state = %+v, %v; want epoch %d and no leader or vote", lastEpoch, q,
-				err, want)
-		}
+			q, err := metalog.ParseQuorum([]byte(restoreFiles(t, plan)["/data/"+quorumStatePath]))
+			if err != nil {
+				t.Fatalf("parsing quorum-state: %v", err)
+			}
+
+			const noNode = -1
+			if q.LeaderEpoch != want {
+				t.Errorf("epoch = %d, want %d", q.LeaderEpoch, want)
+			}
+			if q.LeaderID != noNode {
+				t.Errorf("leader = %d, want %d", q.LeaderID, noNode)
+			}
+			if q.VotedID != noNode {
+				t.Errorf("vote = %d, want %d", q.VotedID, noNode)
+			}
+			if q.ClusterID != "c" {
+				t.Errorf("cluster ID = %q, want %q", q.ClusterID, "c")
+			}
+			if q.AppliedOffset != 7 {
+				t.Errorf("applied offset = %d, want 7", q.AppliedOffset)
+			}
+			if wantVoters := []int32{1, 2, 3}; !slices.Equal(q.Voters, wantVoters) {
+				t.Errorf("voters = %v, want %v", q.Voters, wantVoters)
+			}
+		})
 	}
+}
 
+func TestDynamicQuorumStateDropsVoteOfOriginalNode(t *testing.T) {
 	plan := newPlan(t, dynamicQuorum, nil, asNode(2, directoryID2))
 	got := restoreFiles(t, plan)["/data/"+quorumStatePath]
-	if strings.Contains(got, directoryID1) || !strings.Contains(got, `"data_version":1`) {
-		t.Errorf("quorum-state of node 2 = %s, want version 1 without the vote of node 1", got)
+	if strings.Contains(got, directoryID1) {
+		t.Errorf("quorum-state of node 2 = %s, want no vote for directory %s", got, directoryID1)
+	}
+	if !strings.Contains(got, `"data_version":1`) {
+		t.Errorf("quorum-state of node 2 = %s, want data version 1", got)
 	}
 }
 
@@ -248,8 +290,11 @@ func TestQuorumStateInNextEpoch(t *testing.T) {
 func TestMissingDirectoryIDMatchesNoVoter(t *testing.T) {
 	clearVoterID := func(_ map[string]string, details *backup.Details) { details.Voters[0].DirectoryID = "" }
 	plan := newPlan(t, dynamicQuorum, clearVoterID, func(o *restore.Options) { o.Release = release.V3_6 })
-	if plan.Role != restore.FormerVoter || plan.DirectoryID != "" {
-		t.Errorf("role = %q, directory ID = %q; want %q and no ID", plan.Role, plan.DirectoryID, restore.FormerVoter)
+	if plan.Role != restore.FormerVoter {
+		t.Errorf("role = %q, want %q", plan.Role, restore.FormerVoter)
+	}
+	if plan.DirectoryID != "" {
+		t.Errorf("directory ID = %q, want none", plan.DirectoryID)
 	}
 }
 
@@ -270,10 +315,17 @@ func TestJSONReport(t *testing.T) {
 	golden.Check(t, "as-node-2.json", got)
 
 	dryRun, err := json.Marshal(plan)
-	if err != nil || bytes.Contains(dryRun, []byte(`"directoryId":"`+done.DirectoryID)) ||
-		!bytes.Contains(dryRun, []byte(`"restored":false`)) || done.DirectoryID == "" {
-		t.Errorf("plan after Work = %s, %v; want it unrestored and without the new ID %q", dryRun, err,
-			done.DirectoryID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if done.DirectoryID == "" {
+		t.Fatal("Work returned no directory ID, want a generated ID")
+	}
+	if bytes.Contains(dryRun, []byte(`"directoryId":"`+done.DirectoryID)) {
+		t.Errorf("plan after Work = %s, want it without the new ID %q", dryRun, done.DirectoryID)
+	}
+	if !bytes.Contains(dryRun, []byte(`"restored":false`)) {
+		t.Errorf("plan after Work = %s, want it unrestored", dryRun)
 	}
 	if kept := newPlan(t, dynamicQuorum, nil, nil); kept.DirectoryID != directoryID1 {
 		t.Errorf("directory ID of the original node = %q, want %q", kept.DirectoryID, directoryID1)
@@ -283,17 +335,36 @@ func TestJSONReport(t *testing.T) {
 // TestReportPaths checks that the reports are next to the directory unless Options.Report
 // is set.
 func TestReportPaths(t *testing.T) {
-	for report, want := range map[string]string{"": "/data", "/elsewhere/r": "/elsewhere/r"} {
-		plan := newPlan(t, dynamicQuorum, nil, func(o *restore.Options) {
-			o.Dir = "/data/"
-			o.Report = report
-		})
+	tests := []struct {
+		name       string
+		report     string
+		wantPrefix string
+	}{
+		{name: "default", wantPrefix: "/data"},
+		{name: "explicit", report: "/elsewhere/r", wantPrefix: "/elsewhere/r"},
+	}
 
-		work, _, err := plan.Work()
-		if err != nil || len(work.Reports) != 2 || work.Reports[0].Path != want+".report.txt" ||
-			work.Reports[1].Path != want+".report.json" {
-			t.Errorf("Report=%q: reports = %+v, %v; want the prefix %q", report, work.Reports, err, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			plan := newPlan(t, dynamicQuorum, nil, func(o *restore.Options) {
+				o.Dir = "/data/"
+				o.Report = test.report
+			})
+
+			work, _, err := plan.Work()
+			if err != nil {
+				t.Fatalf("Work: %v", err)
+			}
+
+			var got []string
+			for _, report := range work.Reports {
+				got = append(got, report.Path)
+			}
+			want := []string{test.wantPrefix + ".report.txt", test.wantPrefix + ".report.json"}
+			if !slices.Equal(got, want) {
+				t.Errorf("report paths = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
@@ -332,9 +403,14 @@ func TestWorkFailsWithoutRandomness(t *testing.T) {
 	})
 
 	_, _, err := plan.Work()
-	if err == nil || !strings.HasPrefix(err.Error(), "cannot generate a directory ID: ") ||
-		!strings.HasSuffix(err.Error(), "no entropy") {
-		t.Errorf("Work error = %v, want a failure to generate an ID that wraps the reader's error", err)
+	if err == nil {
+		t.Fatal("Work succeeded, want an error")
+	}
+	if want := "cannot generate a directory ID: "; !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("Work error = %q, want prefix %q", err, want)
+	}
+	if want := "no entropy"; !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("Work error = %q, want suffix %q", err, want)
 	}
 }
 
