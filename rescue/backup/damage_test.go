@@ -26,8 +26,75 @@ const (
 	lastSegment    = "00000000000000001625.log"
 )
 
-// recordByte is a position in a batch that is past the header and covered by the CRC.
-const recordByte = 70
+const (
+	olderSnapshotEnd  = 1422
+	betweenSnapshots  = 1500
+	newestSnapshotEnd = 1767
+	logEndOffset      = 1780
+	topicCount        = 131
+)
+
+const (
+	// recordByte is a position in a batch that is past the header and covered by the CRC.
+	recordByte = 70
+
+	// snapshotByte is an arbitrary position within the batches of either snapshot.
+	snapshotByte = 1000
+)
+
+// checkEndOffset checks the log end offset that a backup reports.
+func checkEndOffset(t *testing.T, got *openBackup, want int64) {
+	t.Helper()
+	if got.details.EndOffset != want {
+		t.Errorf("end offset = %d, want %d", got.details.EndOffset, want)
+	}
+}
+
+// onlyWarning returns the warning of a backup that must have exactly one.
+func onlyWarning(t *testing.T, got *openBackup) string {
+	t.Helper()
+	if len(got.details.Warnings) != 1 {
+		t.Fatalf("warnings = %q, want exactly one", got.details.Warnings)
+	}
+	return got.details.Warnings[0]
+}
+
+// checkWarning checks that a backup has exactly one warning, and that it contains want.
+func checkWarning(t *testing.T, got *openBackup, want string) {
+	t.Helper()
+	if warning := onlyWarning(t, got); !strings.Contains(warning, want) {
+		t.Errorf("warning = %q, want it to contain %q", warning, want)
+	}
+}
+
+// requireCut returns the cut of a backup that must have one.
+func requireCut(t *testing.T, got *openBackup) *backup.Cut {
+	t.Helper()
+	if got.details.Cut == nil {
+		t.Fatalf("details = %+v, want a cut", got.details)
+	}
+	return got.details.Cut
+}
+
+// requireDamage returns the damage that err must wrap.
+func requireDamage(t *testing.T, err error) *metalog.Damage {
+	t.Helper()
+	damage, ok := errors.AsType[*metalog.Damage](err)
+	if !ok {
+		t.Fatalf("error = %v, want a *metalog.Damage", err)
+	}
+	return damage
+}
+
+// checkCorruptAfter checks that err reports damage in a log that is valid below end.
+func checkCorruptAfter(t *testing.T, err error, end int64) {
+	t.Helper()
+	requireDamage(t, err)
+	want := fmt.Sprintf("is corrupt after offset %d", end-1)
+	if !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("error = %q, want suffix %q", err, want)
+	}
+}
 
 // loadNode returns the files of the test node and the directory of its metadata log.
 func loadNode(t *testing.T) (fstest.MapFS, string) {
@@ -60,7 +127,7 @@ func corruptByte(fsys fstest.MapFS, name string, at int) {
 
 func TestFallsBackFromCorruptSnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
-	corruptByte(fsys, path.Join(dir, newestSnapshot), 1000)
+	corruptByte(fsys, path.Join(dir, newestSnapshot), snapshotByte)
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
@@ -71,21 +138,28 @@ func TestFallsBackFromCorruptSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := log.Snapshots[len(log.Snapshots)-2].Base
-	if got.details.Snapshot != want || len(got.details.Warnings) != 1 ||
-		!strings.Contains(got.details.Warnings[0], "skipped snapshot "+newestSnapshot) {
-		t.Errorf("snapshot = %q, warnings = %q; want %q and a warning about the skipped snapshot",
-			got.details.Snapshot, got.details.Warnings, want)
+	if got.details.Snapshot != want {
+		t.Errorf("snapshot = %q, want %q", got.details.Snapshot, want)
 	}
-	if got.details.EndOffset != 1780 || got.details.Objects.Topics != 131 {
-		t.Errorf("details = %+v, want end offset 1780 and 131 topics", got.details)
+	checkWarning(t, got, "skipped snapshot "+newestSnapshot)
+	checkEndOffset(t, got, logEndOffset)
+	if got.details.Objects.Topics != topicCount {
+		t.Errorf("topics = %d, want %d", got.details.Objects.Topics, topicCount)
 	}
 
 	// A snapshot without a footer is also invalid, although all of its batches are valid.
 	fsys, dir = loadNode(t)
-	at := batchPositions(fsys[path.Join(dir, newestSnapshot)].Data)
-	fsys[path.Join(dir, newestSnapshot)].Data = fsys[path.Join(dir, newestSnapshot)].Data[:at[len(at)-2]]
-	if got, err := takeBackup(t, fsys, dir, backup.Options{Whole: true}); err != nil || got.details.Snapshot != want {
-		t.Errorf("without a footer: backup = %+v, %v; want snapshot %q", got, err, want)
+	snapshot := fsys[path.Join(dir, newestSnapshot)]
+	at := batchPositions(snapshot.Data)
+	footerStart := at[len(at)-2]
+	snapshot.Data = snapshot.Data[:footerStart]
+
+	got, err = takeBackup(t, fsys, dir, backup.Options{Whole: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.details.Snapshot != want {
+		t.Errorf("without a footer: snapshot = %q, want %q", got.details.Snapshot, want)
 	}
 }
 
@@ -97,27 +171,29 @@ func TestFailsWithoutValidSnapshot(t *testing.T) {
 	}
 
 	for _, n := range log.Snapshots {
-		corruptByte(fsys, path.Join(dir, n.Base), 1000)
+		corruptByte(fsys, path.Join(dir, n.Base), snapshotByte)
 	}
-	var damage *metalog.Damage
 	for _, untilDamage := range []bool{false, true} {
-		_, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: untilDamage})
-		if !errors.As(err, &damage) || !strings.HasPrefix(err.Error(), "cannot create a backup") {
-			t.Errorf("UntilDamage=%t: error = %v, want \"cannot create a backup\"", untilDamage, err)
-		}
+		t.Run(fmt.Sprintf("UntilDamage=%t", untilDamage), func(t *testing.T) {
+			_, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: untilDamage})
+			requireDamage(t, err)
+			if want := "cannot create a backup"; !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("error = %q, want prefix %q", err, want)
+			}
+		})
 	}
 }
 
-// TestGapAfterSnapshot checks that only the snapshot can be backed up if the log starts
-// after the end of the newest valid snapshot.
-func TestGapAfterSnapshot(t *testing.T) {
+// TestGapAfterSnapshotKeepsOnlySnapshot checks that only the snapshot can be backed up
+// if the log starts after the end of the newest valid snapshot.
+func TestGapAfterSnapshotKeepsOnlySnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	corruptByte(fsys, path.Join(dir, newestSnapshot), 1000)
+	corruptByte(fsys, path.Join(dir, newestSnapshot), snapshotByte)
 	older := log.Snapshots[len(log.Snapshots)-2]
 	for _, n := range log.Segments[:len(log.Segments)-1] {
 		delete(fsys, path.Join(dir, n.Base))
@@ -126,16 +202,16 @@ func TestGapAfterSnapshot(t *testing.T) {
 		t.Skip("the older snapshot reaches the last segment, so there is no gap")
 	}
 
-	var damage *metalog.Damage
-	want := fmt.Sprintf("is corrupt after offset %d", older.Offset-1)
 	_, err = takeBackup(t, fsys, dir, backup.Options{})
-	if !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), want) {
-		t.Errorf("error = %v, want suffix %q", err, want)
-	}
+	checkCorruptAfter(t, err, older.Offset)
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
-	if err != nil || got.details.EndOffset != older.Offset || got.details.LastTime != "" {
-		t.Fatalf("with UntilDamage: backup = %+v, %v; want only the snapshot at offset %d", got, err, older.Offset)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkEndOffset(t, got, older.Offset)
+	if got.details.LastTime != "" {
+		t.Errorf("time of the last record = %q, want none", got.details.LastTime)
 	}
 }
 
@@ -150,7 +226,7 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 
 	// A log that never got this far has no indexes or producer snapshots there either.
 	for _, n := range log.Files {
-		if n.Offset > 1500 && n.Kind != metalog.Snapshot {
+		if n.Offset > betweenSnapshots && n.Kind != metalog.Snapshot {
 			delete(fsys, path.Join(dir, n.Base))
 		}
 	}
@@ -159,10 +235,14 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.details.EndOffset != 1767 || got.details.LastEpoch != 1 || got.details.FirstOffset != 1767 ||
-		len(got.details.Warnings) != 1 {
-		t.Errorf("details = %+v, want an empty log at offset 1767 in epoch 1, and one warning", got.details)
+	checkEndOffset(t, got, newestSnapshotEnd)
+	if got.details.FirstOffset != newestSnapshotEnd {
+		t.Errorf("first offset = %d, want %d", got.details.FirstOffset, newestSnapshotEnd)
 	}
+	if got.details.LastEpoch != 1 {
+		t.Errorf("last epoch = %d, want 1", got.details.LastEpoch)
+	}
+	onlyWarning(t, got)
 }
 
 // TestDamageCoveredBySnapshot checks that the log after the snapshot can be backed up if
@@ -171,29 +251,29 @@ func TestDamageCoveredBySnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
 	corruptByte(fsys, name, batchPositions(fsys[name].Data)[2]+recordByte)
-	var damage *metalog.Damage
 	_, err := takeBackup(t, fsys, dir, backup.Options{})
-	if !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), "is corrupt after offset 1779") {
-		t.Fatalf("error = %v, want corruption after offset 1779", err)
-	}
+	checkCorruptAfter(t, err, logEndOffset)
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := got.details; d.Snapshot != newestSnapshot || d.EndOffset != 1780 || d.Cut == nil ||
-		!strings.Contains(d.Cut.Message, "CRC mismatch") {
-		t.Errorf("details = %+v, want the newest snapshot, end offset 1780 and a cut for a CRC mismatch", d)
+	if got.details.Snapshot != newestSnapshot {
+		t.Errorf("snapshot = %q, want %q", got.details.Snapshot, newestSnapshot)
+	}
+	checkEndOffset(t, got, logEndOffset)
+	if cut := requireCut(t, got); !strings.Contains(cut.Message, "CRC mismatch") {
+		t.Errorf("cut message = %q, want a CRC mismatch", cut.Message)
 	}
 }
 
-func TestLogStartsAfterSnapshot(t *testing.T) {
+func TestLogStartingAfterSnapshotIsOmitted(t *testing.T) {
 	fsys, dir := loadNode(t)
 
 	for base := range fsys {
 		name := metalog.ParseName(path.Base(base))
 		isOldSegment := name.Kind == metalog.Segment && name.Offset < 1700
-		isNewSnapshot := name.Kind == metalog.Snapshot && name.Offset > 1500
+		isNewSnapshot := name.Kind == metalog.Snapshot && name.Offset > betweenSnapshots
 		if isOldSegment || isNewSnapshot {
 			delete(fsys, base)
 		}
@@ -205,10 +285,8 @@ func TestLogStartsAfterSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := got.details; d.EndOffset != 1422 || len(d.Warnings) != 1 ||
-		!strings.Contains(d.Warnings[0], "only the snapshot is included, ") {
-		t.Errorf("details = %+v, want end offset 1422 and a warning that only the snapshot is included", d)
-	}
+	checkEndOffset(t, got, olderSnapshotEnd)
+	checkWarning(t, got, "only the snapshot is included, ")
 }
 
 func TestEmptyLogWarns(t *testing.T) {
@@ -224,9 +302,7 @@ func TestEmptyLogWarns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w := got.details.Warnings; len(w) != 1 || !strings.Contains(w[0], "the backup contains no metadata") {
-		t.Errorf("warnings = %q, want one about missing metadata", w)
-	}
+	checkWarning(t, got, "the backup contains no metadata")
 
 	// Even an empty log is backed up only if meta.properties identifies the node.
 	fsys[path.Join(snapshotsNode, "meta.properties")] = &fstest.MapFile{Data: []byte("garbage"), Mode: 0o644}
@@ -242,14 +318,21 @@ func TestIncompleteLastBatchIsOmitted(t *testing.T) {
 	data := fsys[name].Data
 	at := batchPositions(data)
 	n := len(at) - 2 // the last batch
-	for size := at[n] + 1; size < len(data); size += 7 {
+
+	const step = 7 // sampling the sizes keeps the test fast
+	for size := at[n] + 1; size < len(data); size += step {
 		fsys[name] = &fstest.MapFile{Data: data[:size], Mode: 0o644}
 		got, err := takeBackup(t, fsys, dir, backup.Options{})
 		if err != nil {
 			t.Fatalf("cut at %d: %v", size, err)
 		}
-		if c := got.details.Cut; c == nil || c.Reason != backup.Unfinished || c.Bytes != int64(size-at[n]) {
-			t.Fatalf("segment of %d bytes: cut = %+v, want %d unfinished bytes", size, c, size-at[n])
+
+		cut := requireCut(t, got)
+		if cut.Reason != backup.Unfinished {
+			t.Fatalf("cut at %d: reason = %v, want %v", size, cut.Reason, backup.Unfinished)
+		}
+		if want := int64(size - at[n]); cut.Bytes != want {
+			t.Fatalf("cut at %d: omitted %d bytes, want %d", size, cut.Bytes, want)
 		}
 	}
 }
@@ -264,28 +347,32 @@ func TestDamageAfterSnapshot(t *testing.T) {
 	middle := len(at) - 6 // after the snapshot's end
 	corruptByte(fsys, name, at[middle]+recordByte)
 
-	var damage *metalog.Damage
 	_, corruptErr := takeBackup(t, fsys, dir, backup.Options{})
-	if !errors.As(corruptErr, &damage) || damage.Position != int64(at[middle]) || damage.Kind != metalog.BadCRC {
-		t.Fatalf("error = %v, want a CRC mismatch at byte %d", corruptErr, at[middle])
+	damage := requireDamage(t, corruptErr)
+	if damage.Kind != metalog.BadCRC {
+		t.Errorf("kind of damage = %v, want %v", damage.Kind, metalog.BadCRC)
+	}
+	if damage.Position != int64(at[middle]) {
+		t.Errorf("position of the damage = %d, want %d", damage.Position, at[middle])
 	}
 
 	b, _, err := record.Parse(data[at[middle]:])
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasSuffix(corruptErr.Error(), fmt.Sprintf("is corrupt after offset %d", b.BaseOffset-1)) {
-		t.Errorf("%v: want the end offset %d", corruptErr, b.BaseOffset)
-	}
+	checkCorruptAfter(t, corruptErr, b.BaseOffset)
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := got.details.Cut; c == nil || c.Reason != backup.Damaged || got.details.EndOffset != b.BaseOffset ||
-		c.Bytes != int64(len(data)-at[middle]) {
-		t.Errorf("details = %+v with cut %+v, want end offset %d and %d damaged bytes", got.details, c,
-			b.BaseOffset, len(data)-at[middle])
+	checkEndOffset(t, got, b.BaseOffset)
+	cut := requireCut(t, got)
+	if cut.Reason != backup.Damaged {
+		t.Errorf("cut reason = %v, want %v", cut.Reason, backup.Damaged)
+	}
+	if want := int64(len(data) - at[middle]); cut.Bytes != want {
+		t.Errorf("omitted %d bytes, want %d", cut.Bytes, want)
 	}
 }
 
@@ -295,7 +382,7 @@ func TestUndecodableRecordFails(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
 	at := batchPositions(fsys[name].Data)
-	middle := len(at) - 6
+	middle := len(at) - 6 // after the snapshot's end
 	head, _, err := record.Parse(fsys[name].Data[at[middle]:])
 	if err != nil {
 		t.Fatal(err)
@@ -306,10 +393,10 @@ func TestUndecodableRecordFails(t *testing.T) {
 	data := record.AppendBatch(bytes.Clone(fsys[name].Data[:at[middle]]), head, []record.Record{malformed})
 	fsys[name] = &fstest.MapFile{Data: append(data, fsys[name].Data[at[middle+1]:]...), Mode: 0o644}
 
-	var damage *metalog.Damage
 	_, err = takeBackup(t, fsys, dir, backup.Options{})
-	if !errors.As(err, &damage) || damage.Kind != metalog.Undecodable {
-		t.Fatalf("error = %v, want an undecodable record", err)
+	damage := requireDamage(t, err)
+	if damage.Kind != metalog.Undecodable {
+		t.Errorf("kind of damage = %v, want %v", damage.Kind, metalog.Undecodable)
 	}
 }
 
@@ -326,8 +413,11 @@ func TestCorruptSmallFilesAreSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Manifest.Files) != 4 || len(got.details.Warnings) != 3 {
-		t.Errorf("files = %+v, warnings = %q; want 4 files and 3 warnings", got.Manifest.Files, got.details.Warnings)
+	if len(got.Manifest.Files) != 4 {
+		t.Errorf("files = %+v, want 4", got.Manifest.Files)
+	}
+	if len(got.details.Warnings) != len(names) {
+		t.Errorf("warnings = %q, want one for each of %q", got.details.Warnings, names)
 	}
 }
 
@@ -336,14 +426,20 @@ func TestCorruptSmallFilesAreSkipped(t *testing.T) {
 func TestSnapshotWithLaterEpochReplacesLog(t *testing.T) {
 	fsys, dir := loadNode(t)
 
+	const laterEpoch = 7
 	file := fsys[path.Join(dir, newestSnapshot)]
 	delete(fsys, path.Join(dir, newestSnapshot))
-	fsys[path.Join(dir, metalog.SnapshotName(1767, 7))] = file
+	fsys[path.Join(dir, metalog.SnapshotName(newestSnapshotEnd, laterEpoch))] = file
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{})
-	if err != nil || got.details.EndOffset != 1767 || got.details.LastEpoch != 7 || len(got.details.Warnings) != 1 {
-		t.Errorf("backup = %+v, %v; want end offset 1767, epoch 7 and one warning", got, err)
+	if err != nil {
+		t.Fatal(err)
 	}
+	checkEndOffset(t, got, newestSnapshotEnd)
+	if got.details.LastEpoch != laterEpoch {
+		t.Errorf("last epoch = %d, want %d", got.details.LastEpoch, laterEpoch)
+	}
+	onlyWarning(t, got)
 }
 
 func TestUnusableDirectoryFails(t *testing.T) {
@@ -397,11 +493,14 @@ func TestUnusableDirectoryFails(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		changed := maps.Clone(fsys)
-		test.change(changed)
-		if _, err := takeBackup(t, changed, dir, backup.Options{}); !strings.Contains(withDetails(err), test.want) {
-			t.Errorf("%s: error = %s, want %q", name, withDetails(err), test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			changed := maps.Clone(fsys)
+			test.change(changed)
+			_, err := takeBackup(t, changed, dir, backup.Options{})
+			if !strings.Contains(withDetails(err), test.want) {
+				t.Errorf("error = %s, want %q", withDetails(err), test.want)
+			}
+		})
 	}
 }
 

@@ -18,6 +18,13 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
+const (
+	liveNodeID = 7
+
+	// firstTimestamp is the time of the batch at offset 0, in Unix milliseconds.
+	firstTimestamp = 1_700_000_000_000
+)
+
 // liveNode writes a metadata log as Kafka does. It appends batches, rolls segments,
 // writes snapshots, deletes the files that they make obsolete, and truncates its log
 // after elections.
@@ -50,7 +57,7 @@ type batchInfo struct {
 	position int64 // in bytes
 }
 
-// newLiveNode creates the log directory of node 7 and starts its first epoch.
+// newLiveNode creates the log directory of a node and starts its first epoch.
 func newLiveNode(t *testing.T, seed uint64) *liveNode {
 	t.Helper()
 	root := t.TempDir()
@@ -62,7 +69,7 @@ func newLiveNode(t *testing.T, seed uint64) *liveNode {
 	}
 
 	must(t, os.Mkdir(n.dir, 0o755))
-	properties := "version=1\nnode.id=7\ncluster.id=AAAAAAAAQACAAAAAAAAACQ\n"
+	properties := fmt.Sprintf("version=1\nnode.id=%d\ncluster.id=AAAAAAAAQACAAAAAAAAACQ\n", liveNodeID)
 	must(t, os.WriteFile(filepath.Join(root, "meta.properties"), []byte(properties), 0o600))
 	topicID := "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"
 	must(t, os.WriteFile(n.path("partition.metadata"), []byte(topicID), 0o600))
@@ -92,7 +99,7 @@ func (n *liveNode) activeSegment() string {
 // appendBatch appends a batch in two writes, so that a reader can see an incomplete
 // batch.
 func (n *liveNode) appendBatch(attributes int16, records ...record.Record) {
-	b := record.NewBatch(n.next, int32(n.epoch), 1_700_000_000_000+n.next)
+	b := record.NewBatch(n.next, int32(n.epoch), firstTimestamp+n.next)
 	b.Attributes = attributes
 	for i := range records {
 		records[i].OffsetDelta = int64(i)
@@ -129,11 +136,16 @@ func (n *liveNode) recordState() {
 // elect starts a new epoch.
 func (n *liveNode) elect() {
 	n.epoch++
-	quorum := metalog.Quorum{LeaderID: 7, LeaderEpoch: int32(n.epoch), VotedID: -1, Voters: []int32{7}}
+	quorum := metalog.Quorum{
+		LeaderID:    liveNodeID,
+		LeaderEpoch: int32(n.epoch),
+		VotedID:     -1,
+		Voters:      []int32{liveNodeID},
+	}
 	must(n.t, os.WriteFile(n.path("quorum-state.tmp"), quorum.Marshal(), 0o600))
 	must(n.t, os.Rename(n.path("quorum-state.tmp"), n.path("quorum-state")))
 
-	message := &metadata.LeaderChangeMessage{LeaderId: 7}
+	message := &metadata.LeaderChangeMessage{LeaderId: liveNodeID}
 	control := record.Record{Key: record.ControlKey(message.ControlType()), Value: message.Append(nil, 0)}
 	n.appendBatch(record.ControlAttributes, control)
 }
@@ -210,7 +222,7 @@ func (n *liveNode) writeSnapshot() {
 	}
 
 	batch := func(dst []byte, offset int64, attributes int16, records []record.Record) []byte {
-		b := record.NewBatch(offset, name.Epoch, 1_700_000_000_000)
+		b := record.NewBatch(offset, name.Epoch, firstTimestamp)
 		b.Attributes = attributes
 		return record.AppendBatch(dst, b, records)
 	}
@@ -292,9 +304,12 @@ func TestBackupOfRunningNode(t *testing.T) {
 
 	root := os.DirFS(filepath.Dir(n.dir))
 	var retries, gaveUp, snapshots, cuts int
+
+	// Vary the options, so that the backups cover whole logs and different pauses.
 	deadline := time.Now().Add(4 * time.Second)
+	const minRounds = 20
 	rounds := 0
-	for ; time.Now().Before(deadline) || rounds < 20; rounds++ {
+	for ; time.Now().Before(deadline) || rounds < minRounds; rounds++ {
 		got, err := takeBackup(t, root, metalog.PartitionDir, backup.Options{
 			Whole: rounds%3 == 0,
 			Pause: func(int) {
@@ -324,30 +339,39 @@ func TestBackupOfRunningNode(t *testing.T) {
 	t.Logf("%d backups: %d with a snapshot, %d cut within a batch, %d attempts were repeated, %d given up, "+
 		"%d topics, epoch %d",
 		rounds, snapshots, cuts, retries, gaveUp, len(n.topics), n.epoch)
-	if gaveUp > rounds/2 || snapshots == 0 {
-		t.Errorf("%d of %d backups gave up and %d had a snapshot; want at most half and at least 1", gaveUp, rounds,
-			snapshots)
+	if gaveUp > rounds/2 {
+		t.Errorf("%d of %d backups gave up, want at most half", gaveUp, rounds)
+	}
+	if snapshots == 0 {
+		t.Errorf("none of %d backups had a snapshot, want at least 1", rounds)
 	}
 }
 
 // checkBackup checks that a backup has the topics that the node had at the same offset
 // and epoch.
 func (n *liveNode) checkBackup(got *openBackup) {
-	img := loadImage(n.t, got.FS, metalog.PartitionDir, 1<<62)
+	n.t.Helper()
+	const pastEndOfLog = 1 << 62
+	img := loadImage(n.t, got.FS, metalog.PartitionDir, pastEndOfLog)
 	names := img.Topics.Names()
 
+	end := logEnd{offset: got.details.EndOffset, epoch: int64(got.details.LastEpoch)}
 	n.mu.Lock()
-	want, known := n.states[logEnd{offset: got.details.EndOffset, epoch: int64(got.details.LastEpoch)}]
+	want, known := n.states[end]
 	want = slices.Clone(want)
 	n.mu.Unlock()
 
 	slices.Sort(names)
 	slices.Sort(want)
-	if !known || !slices.Equal(names, want) {
-		n.t.Errorf("the backup ends at offset %d, epoch %d, with %d topics; the node had %d there (%v)",
-			got.details.EndOffset, got.details.LastEpoch, len(names), len(want), known)
+	if !known {
+		n.t.Errorf("the backup ends at %+v, where the node's log never ended", end)
+	} else if !slices.Equal(names, want) {
+		n.t.Errorf("topics at %+v = %q, want %q", end, names, want)
 	}
-	if got.details.NodeID != 7 || got.details.Objects.Topics != len(names) {
-		n.t.Errorf("details = %+v, want node 7 and %d topics", got.details, len(names))
+	if got.details.NodeID != liveNodeID {
+		n.t.Errorf("node ID = %d, want %d", got.details.NodeID, liveNodeID)
+	}
+	if got.details.Objects.Topics != len(names) {
+		n.t.Errorf("number of topics = %d, want %d", got.details.Objects.Topics, len(names))
 	}
 }
