@@ -3,6 +3,8 @@ package archive_test
 import (
 	"archive/tar"
 	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -24,6 +26,9 @@ import (
 // created is the creation time of the test archives.
 var created = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
+// modified is the modification time of every file in the test archives.
+var modified = time.Date(2023, 11, 14, 22, 13, 20, 5, time.UTC)
+
 // testFile is the name and the content of a file in a test archive.
 type testFile struct {
 	name string
@@ -36,7 +41,7 @@ func writeArchive(t rapid.TB, files ...testFile) []byte {
 	var buf bytes.Buffer
 	var list archive.Files
 	for _, f := range files {
-		content := source.Bytes([]byte(f.data), time.Unix(1700000000, 5))
+		content := source.Bytes([]byte(f.data), modified)
 		list = append(list, archive.File{Name: f.name, Mode: 0o644, Content: content})
 	}
 
@@ -44,8 +49,11 @@ func writeArchive(t rapid.TB, files ...testFile) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(m.Files) != len(files) || len(m.Digest) != 64 {
-		t.Errorf("Write returned manifest %+v, want %d files and a SHA-256 digest", m, len(files))
+	if len(m.Files) != len(files) {
+		t.Errorf("number of files in the manifest = %d, want %d", len(m.Files), len(files))
+	}
+	if len(m.Digest) != hex.EncodedLen(sha256.Size) {
+		t.Errorf("digest = %q, want a hexadecimal SHA-256 digest", m.Digest)
 	}
 	return buf.Bytes()
 }
@@ -56,7 +64,7 @@ var sampleFiles = []testFile{
 	{name: "__cluster_metadata-0/quorum-state"},
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestReadReturnsWrittenFiles(t *testing.T) {
 	data := writeArchive(t, sampleFiles...)
 	if !bytes.Equal(data, writeArchive(t, sampleFiles...)) {
 		t.Error("writing the same files twice produced different bytes")
@@ -67,8 +75,12 @@ func TestRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a.Manifest.Kind != archive.Backup || a.Manifest.Files[0].Modified != "2023-11-14T22:13:20Z" {
-		t.Errorf("manifest = %+v, want a backup whose first file was modified at 2023-11-14T22:13:20Z", a.Manifest)
+	if a.Manifest.Kind != archive.Backup {
+		t.Errorf("kind = %v, want %v", a.Manifest.Kind, archive.Backup)
+	}
+	const wantModified = "2023-11-14T22:13:20Z"
+	if got := a.Manifest.Files[0].Modified; got != wantModified {
+		t.Errorf("modification time = %s, want %s", got, wantModified)
 	}
 
 	for _, f := range sampleFiles {
@@ -78,19 +90,27 @@ func TestRoundTrip(t *testing.T) {
 		}
 
 		got, err := io.ReadAll(r)
-		if err != nil || string(got) != f.data || r.Close() != nil {
-			t.Errorf("reading %s returned %d bytes, %v; want the %d bytes that were written", f.name, len(got), err,
-				len(f.data))
+		if err != nil {
+			t.Errorf("reading %s: %v", f.name, err)
+		}
+		if string(got) != f.data {
+			t.Errorf("content of %s = %q, want %q", f.name, got, f.data)
+		}
+		if err := r.Close(); err != nil {
+			t.Errorf("closing %s: %v", f.name, err)
 		}
 		if !slices.ContainsFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Name == f.name }) {
 			t.Errorf("the manifest does not have %s", f.name)
 		}
 	}
 
-	if a.CheckDigest("") != nil || a.CheckDigest(a.Manifest.Digest) != nil {
-		t.Error("Expect failed for an empty or matching digest, want no error")
+	if err := a.CheckDigest(""); err != nil {
+		t.Errorf("CheckDigest without a digest = %v, want nil", err)
 	}
-	checkError(t, "another digest", a.CheckDigest(strings.Repeat("0", 64)), "but --digest expects")
+	if err := a.CheckDigest(a.Manifest.Digest); err != nil {
+		t.Errorf("CheckDigest with the matching digest = %v, want nil", err)
+	}
+	checkError(t, a.CheckDigest(strings.Repeat("0", 64)), "but --digest expects")
 	if err := fstest.TestFS(a.FS, archive.ManifestName, sampleFiles[1].name); err != nil {
 		t.Error(err)
 	}
@@ -98,9 +118,7 @@ func TestRoundTrip(t *testing.T) {
 	if err := a.Close(); err != nil {
 		t.Error(err)
 	}
-	if leftovers, err := os.ReadDir(tempDir); err != nil || len(leftovers) > 0 {
-		t.Errorf("after Close, the temporary directory has %v (error %v), want no files", leftovers, err)
-	}
+	checkEmptyDir(t, tempDir)
 }
 
 // readManifest verifies the archive in data and returns its manifest.
@@ -130,8 +148,11 @@ func TestRoundTripOfArbitraryFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, f := range files {
-			if m.Files[i].Name != f.name || m.Files[i].Size != int64(len(f.data)) {
-				t.Errorf("entry %d = %+v, want name %q and size %d", i, m.Files[i], f.name, len(f.data))
+			if m.Files[i].Name != f.name {
+				t.Errorf("name of entry %d = %q, want %q", i, m.Files[i].Name, f.name)
+			}
+			if m.Files[i].Size != int64(len(f.data)) {
+				t.Errorf("size of entry %d = %d, want %d", i, m.Files[i].Size, len(f.data))
 			}
 		}
 	})
@@ -165,8 +186,11 @@ func TestEveryCorruptedByteIsDetected(t *testing.T) {
 		check("a byte added", i, append(append(bytes.Clone(data[:i]), 0), data[i:]...))
 		check("cut off", i, data[:i])
 	}
-	if harmless > len(data)/20 {
-		t.Errorf("%d changes to %d bytes were accepted, want at most %d", harmless, len(data), len(data)/20)
+
+	// A few changes do not affect the unpacked content, but they must be rare.
+	maxHarmless := len(data) / 20
+	if harmless > maxHarmless {
+		t.Errorf("%d changes to %d bytes were accepted, want at most %d", harmless, len(data), maxHarmless)
 	}
 }
 
@@ -329,17 +353,36 @@ func TestReadRejectsTamperedArchive(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		_, err := readManifest(repack(t, test.change, test.after))
-		checkError(t, test.name, err, test.want)
+		t.Run(test.name, func(t *testing.T) {
+			_, err := readManifest(repack(t, test.change, test.after))
+			checkError(t, err, test.want)
+		})
 	}
 }
 
-// checkError checks that err names the test archive and contains want. name identifies
-// the test case.
-func checkError(t *testing.T, name string, err error, want string) {
+// checkError checks that err names the test archive and contains want.
+func checkError(t *testing.T, err error, want string) {
 	t.Helper()
-	if err == nil || !namesArchive(err) || !strings.Contains(err.Error(), want) {
-		t.Errorf("%s: error = %v, want an error that names the archive and contains %q", name, err, want)
+	if err == nil {
+		t.Fatalf("got no error, want one that contains %q", want)
+	}
+	if !namesArchive(err) {
+		t.Errorf("error = %q, want it to begin with the name of the archive", err)
+	}
+	if !strings.Contains(err.Error(), want) {
+		t.Errorf("error = %q, want it to contain %q", err, want)
+	}
+}
+
+// checkEmptyDir checks that no temporary files remain in dir.
+func checkEmptyDir(t *testing.T, dir string) {
+	t.Helper()
+	leftovers, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(leftovers) > 0 {
+		t.Errorf("the temporary directory has %v, want no files", leftovers)
 	}
 }
 
@@ -363,12 +406,12 @@ func TestReadRejectsInvalidInput(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		tempDir := t.TempDir()
-		_, err := archive.Read(bytes.NewReader(test.data), "x.tar.zst", source.Options{TempDir: tempDir})
-		checkError(t, name, err, test.want)
-		if leftovers, err := os.ReadDir(tempDir); err != nil || len(leftovers) > 0 {
-			t.Errorf("%s: the temporary directory has %v (error %v), want no files", name, leftovers, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			tempDir := t.TempDir()
+			_, err := archive.Read(bytes.NewReader(test.data), "x.tar.zst", source.Options{TempDir: tempDir})
+			checkError(t, err, test.want)
+			checkEmptyDir(t, tempDir)
+		})
 	}
 }
 
@@ -398,11 +441,13 @@ func TestWriteFailsOnUnreadableFile(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		files := archive.Files{{Name: "a", Content: source.Content{R: test.content, Size: 5}}}
-		_, err := archive.Write(io.Discard, archive.Backup, "", created, files, nil)
-		if !errors.Is(err, test.want) {
-			t.Errorf("%s: Write error = %v, want %v", test.name, err, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			files := archive.Files{{Name: "a", Content: source.Content{R: test.content, Size: 5}}}
+			_, err := archive.Write(io.Discard, archive.Backup, "", created, files, nil)
+			if !errors.Is(err, test.want) {
+				t.Errorf("Write error = %v, want %v", err, test.want)
+			}
+		})
 	}
 }
 
