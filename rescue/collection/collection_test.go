@@ -27,6 +27,11 @@ import (
 const (
 	firstSegment = "00000000000000000000.log"
 	topicRecord  = "a topic record"
+
+	// The active segment of every replica starts at activeOffset, and its batches are in
+	// leaderEpoch.
+	activeOffset = 1000
+	leaderEpoch  = 7
 )
 
 // testDisk is the real file system, except that it serves every segment of a topic from
@@ -43,6 +48,7 @@ type testDisk struct {
 	isLocked   []bool // the results of the next calls of LockNode
 }
 
+// countingFile adds the number of bytes that are read from a file to count.
 type countingFile struct {
 	fs.File
 	count *atomic.Int64
@@ -90,13 +96,13 @@ func (d *testDisk) LockNode(string) (io.Closer, error) {
 }
 
 // newBroker creates a log directory. Each replica has an old segment, and an active segment
-// with the given number of batches of 1 KiB, which starts at offset 1000.
+// with the given number of batches of 1 KiB, which starts at activeOffset.
 func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
 	t.Helper()
 	disk := &testDisk{opened: map[string]int{}}
 	value := fmt.Appendf(nil, "%-950s", topicRecord)
 	for i := range batches {
-		header := record.NewBatch(int64(1000+i), 7, 0)
+		header := record.NewBatch(int64(activeOffset+i), leaderEpoch, 0)
 		disk.segment = record.AppendBatch(disk.segment, header, []record.Record{{Value: value}})
 	}
 
@@ -109,7 +115,7 @@ func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
 	}
 	for i := range replicas {
 		files[fmt.Sprintf("orders-%d/%s", i, firstSegment)] = ""
-		files[fmt.Sprintf("orders-%d/00000000000000001000.log", i)] = ""
+		files[fmt.Sprintf("orders-%d/%020d.log", i, activeOffset)] = ""
 	}
 
 	dir := filepath.ToSlash(t.TempDir())
@@ -147,6 +153,7 @@ func roundTrip(t *testing.T, request Request) (*Collection, *archive.Archive) {
 	return collection, opened
 }
 
+// fileNames returns the base names of the files in an archive, separated by spaces.
 func fileNames(opened *archive.Archive) string {
 	var names []string
 	for _, entry := range opened.Manifest.Files {
@@ -155,6 +162,7 @@ func fileNames(opened *archive.Archive) string {
 	return strings.Join(names, " ")
 }
 
+// readFacts returns the JSON text of the facts in an archive.
 func readFacts(t *testing.T, opened *archive.Archive) string {
 	t.Helper()
 	facts, err := fs.ReadFile(opened.FS, factsName)
@@ -166,25 +174,28 @@ func readFacts(t *testing.T, opened *archive.Archive) string {
 
 func TestValidatesLogsAfterUncleanShutdown(t *testing.T) {
 	tests := []struct {
+		name      string
 		isRunning bool
 		wantEnd   int64
 	}{
-		{isRunning: false, wantEnd: 1001},
-		{isRunning: true, wantEnd: 1003},
+		{name: "stopped node ends at the corrupt batch", wantEnd: activeOffset + 1},
+		{name: "running node is not validated", isRunning: true, wantEnd: activeOffset + 3},
 	}
 	for _, test := range tests {
-		disk, dir := newBroker(t, 1, 3)
-		disk.segment[len(disk.segment)/2]++ // in the second batch
-		disk.isLocked = []bool{test.isRunning, test.isRunning}
-		if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
-			t.Fatal(err)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			disk, dir := newBroker(t, 1, 3)
+			disk.segment[len(disk.segment)/2]++ // in the second batch
+			disk.isLocked = []bool{test.isRunning, test.isRunning}
+			if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
+				t.Fatal(err)
+			}
 
-		collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
-		got := collection.Inventory().Directories[0].Contents.Value.Replicas[0]
-		if got.EndOffset != test.wantEnd {
-			t.Errorf("running %t: got %+v, want end offset %d", test.isRunning, got, test.wantEnd)
-		}
+			collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
+			got := collection.Inventory().Directories[0].Contents.Value.Replicas[0]
+			if got.EndOffset != test.wantEnd {
+				t.Errorf("end offset = %d, want %d", got.EndOffset, test.wantEnd)
+			}
+		})
 	}
 }
 
@@ -201,34 +212,45 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 		t.Fatalf("got %d replicas, want %d", len(found), replicas)
 	}
 	for _, replica := range found {
-		if replica.EndOffset != 1000+batches || replica.LastBatchEpoch != 7 {
-			t.Fatalf("got %+v, want end offset %d in epoch 7", replica, 1000+batches)
+		if replica.EndOffset != activeOffset+batches {
+			t.Fatalf("%s: end offset = %d, want %d", replica.Name, replica.EndOffset, activeOffset+batches)
+		}
+		if replica.LastBatchEpoch != leaderEpoch {
+			t.Fatalf("%s: last epoch = %d, want %d", replica.Name, replica.LastBatchEpoch, leaderEpoch)
 		}
 	}
 
 	perReplica := int(disk.bytesRead.Load()) / replicas
 	t.Logf("read %d of %d bytes of each active segment", perReplica, len(disk.segment))
-	if limit := len(disk.segment) / 50; perReplica > limit || disk.opened[firstSegment] > 0 {
-		t.Errorf("read %d bytes per replica and opened %v; want at most %d bytes, and only of active segments",
-			perReplica, disk.opened, limit)
+	limit := len(disk.segment) / 50 // 2 % of the segment
+	if perReplica > limit {
+		t.Errorf("read %d bytes per replica, want at most %d", perReplica, limit)
+	}
+	if count := disk.opened[firstSegment]; count > 0 {
+		t.Errorf("opened %d old segments, want none", count)
 	}
 
 	want := "meta.properties 00000000000000000000.index " + firstSegment + " " + factsName
-	if got := fileNames(opened); got != want || strings.Contains(readFacts(t, opened), topicRecord) {
-		t.Errorf("got the files %q, want %q and no topic record", got, want)
+	if got := fileNames(opened); got != want {
+		t.Errorf("files = %q, want %q", got, want)
+	}
+	if strings.Contains(readFacts(t, opened), topicRecord) {
+		t.Errorf("the facts contain %q, want no topic records", topicRecord)
 	}
 }
 
-func TestRunningNode(t *testing.T) {
+func TestWriteWhileNodeStopsOrStarts(t *testing.T) {
 	disk, dir := newBroker(t, 1, 1)
 	request := Request{Disk: disk, Directories: []string{dir}}
 
 	// A node that stops meanwhile may have appended records after they were read.
 	disk.isLocked = []bool{true, false}
 	collection, opened := roundTrip(t, request)
-	if !collection.Node.Running || strings.Contains(fileNames(opened), ".index") {
-		t.Errorf("got running=%t and %q, want a running node without indexes",
-			collection.Node.Running, fileNames(opened))
+	if !collection.Node.Running {
+		t.Error("Running = false for a node that stopped during Write, want true")
+	}
+	if names := fileNames(opened); strings.Contains(names, ".index") {
+		t.Errorf("files = %q, want no indexes", names)
 	}
 
 	disk.isLocked = []bool{false, true}
@@ -243,8 +265,14 @@ func TestUnreadableMetadataLog(t *testing.T) {
 
 	disk.listingErr = syscall.EIO
 	collection, _ := roundTrip(t, request)
-	if collection.HasMetadataLog() || collection.LogError == "" || len(collection.Inventory().Directories) != 1 {
-		t.Errorf("got %+v after an I/O error, want the error and the inventory", collection)
+	if collection.HasMetadataLog() {
+		t.Error("HasMetadataLog() = true after an I/O error, want false")
+	}
+	if collection.LogError == "" {
+		t.Error("LogError is empty, want the I/O error")
+	}
+	if got := len(collection.Inventory().Directories); got != 1 {
+		t.Errorf("the inventory has %d directories, want 1", got)
 	}
 
 	disk.listingErr = fs.ErrPermission
@@ -286,8 +314,14 @@ log.dirs=`+dir))
 	}
 	settings := collection.Node.Settings()
 	retention, _ := settings.Text("log.retention.ms")
-	if line := settings.Place("log.dirs").Line; retention != "1234" || line != 16 {
-		t.Errorf("got log.retention.ms=%s and log.dirs on line %d, want 1234 and line 16", retention, line)
+	if retention != "1234" {
+		t.Errorf("log.retention.ms = %q, want 1234 from the environment", retention)
+	}
+
+	// Omitting secrets must not shift the line numbers.
+	const wantLine = 16
+	if line := settings.Place("log.dirs").Line; line != wantLine {
+		t.Errorf("log.dirs is on line %d, want %d", line, wantLine)
 	}
 }
 
@@ -303,14 +337,20 @@ func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		collection, _ := roundTrip(t, test.request)
-		if got := collection.Inventory(); got.IsComplete != test.complete || len(got.Directories) != 1 {
-			t.Errorf("%s: got %+v, want 1 directory and IsComplete=%t", name, got, test.complete)
-		}
+		t.Run(name, func(t *testing.T) {
+			collection, _ := roundTrip(t, test.request)
+			got := collection.Inventory()
+			if got.IsComplete != test.complete {
+				t.Errorf("IsComplete = %t, want %t", got.IsComplete, test.complete)
+			}
+			if len(got.Directories) != 1 {
+				t.Errorf("number of directories = %d, want 1", len(got.Directories))
+			}
+		})
 	}
 }
 
-func TestHostileFacts(t *testing.T) {
+func TestReadRejectsHostileFacts(t *testing.T) {
 	disk, dir := newBroker(t, 2, 1)
 	_, opened := roundTrip(t, configure(disk, "log.dirs="+dir))
 	valid := readFacts(t, opened)
@@ -332,9 +372,11 @@ func TestHostileFacts(t *testing.T) {
 	}
 
 	for name, facts := range tests {
-		files := fstest.MapFS{factsName: {Data: []byte(facts)}}
-		if _, err := Read(files, &archive.Manifest{Details: json.RawMessage("{}")}, "test"); err == nil {
-			t.Errorf("%s: the facts were accepted, want an error", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			files := fstest.MapFS{factsName: {Data: []byte(facts)}}
+			if _, err := Read(files, &archive.Manifest{Details: json.RawMessage("{}")}, "test"); err == nil {
+				t.Error("Read accepted the facts, want an error")
+			}
+		})
 	}
 }
