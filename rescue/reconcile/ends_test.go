@@ -7,7 +7,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-func TestPartitionEndText(t *testing.T) {
+func TestPartitionEndTextRoundTrip(t *testing.T) {
+	// The format is PARTITION:END_OFFSET:LEADER_EPOCH:LEADERS.
 	const text = "7:5000000000:-1:4,5"
 
 	var end reconcile.PartitionEnd
@@ -15,18 +16,38 @@ func TestPartitionEndText(t *testing.T) {
 		t.Fatal(err)
 	}
 	found, exists := reconcile.Ends{"orders": {end}}.Find("orders", 7)
+	if !exists {
+		t.Fatalf("Find did not return partition 7 of %q", text)
+	}
 	want := reconcile.Position{LeaderEpoch: -1, EndOffset: 5_000_000_000}
-	if !exists || found.Position() != want || !slices.Equal(found.PossibleLeaders(), []int32{4, 5}) {
-		t.Errorf("%s has end %v and leaders %v, want %v and [4 5]",
-			text, found.Position(), found.PossibleLeaders(), want)
+	if found.Position() != want {
+		t.Errorf("Position() = %v, want %v", found.Position(), want)
+	}
+	if want := []int32{4, 5}; !slices.Equal(found.PossibleLeaders(), want) {
+		t.Errorf("PossibleLeaders() = %v, want %v", found.PossibleLeaders(), want)
 	}
 	if got, err := end.MarshalText(); err != nil || string(got) != text {
 		t.Errorf("MarshalText() = %q, %v; want %q", got, err, text)
 	}
+}
 
-	for _, invalid := range []string{"", "0:1:2", "0:1:2:3:4", "x:1:2:3", "0::2:3", "0:1:5000000000:3", "0:1:2:3,x"} {
-		if err := end.UnmarshalText([]byte(invalid)); err == nil {
-			t.Errorf("UnmarshalText(%q) = nil, want an error", invalid)
-		}
+func TestPartitionEndRejectsInvalidText(t *testing.T) {
+	tests := map[string]string{
+		"empty":              "",
+		"too few fields":     "0:1:2",
+		"too many fields":    "0:1:2:3:4",
+		"invalid partition":  "x:1:2:3",
+		"missing end offset": "0::2:3",
+		"epoch out of range": "0:1:5000000000:3",
+		"invalid leader":     "0:1:2:3,x",
+	}
+
+	for name, text := range tests {
+		t.Run(name, func(t *testing.T) {
+			var end reconcile.PartitionEnd
+			if err := end.UnmarshalText([]byte(text)); err == nil {
+				t.Errorf("UnmarshalText(%q) = nil, want an error", text)
+			}
+		})
 	}
 }
