@@ -256,14 +256,11 @@ func (c *Cluster) Transactions(ctx context.Context, server string, producerIDs [
 	if err != nil {
 		return nil, err
 	}
-	if err := c.ResponseError(
-		server,
-		"Describe",
-		listed.ErrorCode,
-		nil,
-	); err != nil ||
-		len(listed.TransactionStates) == 0 {
+	if err := c.ResponseError(server, "Describe", listed.ErrorCode, nil); err != nil {
 		return nil, err
+	}
+	if len(listed.TransactionStates) == 0 {
+		return nil, nil
 	}
 
 	describe := kmsg.NewPtrDescribeTransactionsRequest()

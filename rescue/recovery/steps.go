@@ -164,7 +164,8 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 			"that the recovery is complete.", first...)}
 	if len(rest) > 0 {
 		detail := fmt.Sprintf("Wait until the command in the previous step tells you to continue on a node. "+
-			"Then copy the file %s to that node and run the command below there.", quoteOut(opts, stage.JSONReportSuffix))
+			"Then copy the file %s to that node and run the command below there.",
+			quoteOut(opts, stage.JSONReportSuffix))
 		steps = append(steps, newStep("Recover "+text.Nodes("node", ids), detail+explainDisks(plan, ids), rest...))
 	}
 	return steps

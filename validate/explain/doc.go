@@ -4,9 +4,9 @@
 // # The catalog
 //
 // The known messages are in messages.txt. Each is a template in which an ellipsis (…) stands for
-// a variable part, or for wording that differs between versions. The templates cover Kafka 3.3 to
-// 4.4. They were printed by real nodes and tools or extracted from the released jars, and include
-// some messages of the JDK and the operating system.
+// a variable part, or for wording that differs between versions. The templates cover
+// Kafka 3.3 to 4.4. They were printed by real nodes and tools or extracted from the released jars,
+// and include some messages of the JDK and the operating system.
 //
 // # Explaining text
 //

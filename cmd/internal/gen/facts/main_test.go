@@ -43,8 +43,8 @@ func TestNewestRelease(t *testing.T) {
 		"README.md":                          "Kafka 3.3 to " + r.String(),
 		"kraft/metadata/schema/README.md":    "Kafka 3.3 … " + r.String(),
 		"kraft/coordinator/schema/README.md": "Kafka 3.8 … " + r.String(),
-		"validate/explain/explain.go":        "Kafka 3.3 to " + r.String(),
-		"inspect/preflight/files.go":         r.Observed(),
+		"validate/explain/doc.go":            "Kafka 3.3 to " + r.String(),
+		"inspect/preflight/releases.go":      r.Observed(),
 	} {
 		data, err := os.ReadFile(filepath.Join("..", "..", "..", "..", filepath.FromSlash(file)))
 		if err != nil || !bytes.Contains(data, []byte(text)) {
