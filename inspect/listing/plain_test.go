@@ -56,7 +56,7 @@ func checkPlainIsDecodable(t *testing.T, value []byte) {
 	rec, _, err := metadata.Decode(value)
 	if _, isUnknown := rec.(*metadata.Unknown); isUnknown || err != nil {
 		t.Helper()
-		t.Fatalf("Plain(% x) = true, but Decode returned %T, %v; want a known record", value, rec, err)
+		t.Fatalf("IsCertainlyValid(% x) = true, but Decode returned %T, %v; want a known record", value, rec, err)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestPlainAcceptsFrequentRecordTypes(t *testing.T) {
 	}
 	for _, rec := range frequentTypes {
 		if !acceptedAPIKeys[rec.APIKey()] {
-			t.Errorf("Plain did not accept any real %T, want at least one", rec)
+			t.Errorf("IsCertainlyValid did not accept any real %T, want at least one", rec)
 		}
 	}
 }

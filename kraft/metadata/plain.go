@@ -43,7 +43,7 @@ const continuationBit = 0x80
 
 // IsCertainlyValid reports whether value is certain to decode as a known record type whose strings
 // are valid UTF-8. It is several times faster than decoding. A false result is
-// inconclusive, because Plain handles only the common encodings.
+// inconclusive, because IsCertainlyValid handles only the common encodings.
 func IsCertainlyValid(value []byte) bool {
 	if len(value) < headerSize || value[0] != frameVersion || int(value[1]) >= len(shapes) {
 		return false
