@@ -18,8 +18,8 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 	Slug:     "dynamic-config-rejected",
 	Severity: finding.Error,
 	What: "A broker rejects one of its dynamic configs, and therefore discards the others too. Typical causes are a " +
-		"thread count that was raised in several steps, a cordoned directory that is no longer in log.dirs, and " +
-		"a keystore that no longer exists.",
+		"thread count of more than twice the value in the configuration file, a cordoned directory that is no " +
+		"longer in log.dirs, and a keystore that no longer exists.",
 	Why: "The broker keeps serving clients with its previous values, usually those in its configuration file. If " +
 		"the retention was set dynamically, the broker may delete records that it should keep.",
 	Fix: "Correct the rejected value. For a thread count, write the count into the broker's configuration file.",
@@ -29,11 +29,11 @@ var deletedConfigReturns = finding.Register(finding.Rule{
 	Slug:     "deleted-config-returns",
 	Severity: finding.Error,
 	What: "A broker uses a dynamic config that was deleted. Since Kafka 4.1, a broker loads the dynamic configs in " +
-		"its own metadata snapshot at startup. If the last per-broker or the last cluster-wide config was deleted " +
+		"its own metadata snapshot at startup. If the only remaining per-broker or cluster-wide config was deleted " +
 		"after that snapshot, nothing replaces the loaded values.",
 	Why: "The deleted value is in effect again, and Kafka logs no warning. A short retention deletes records.",
 	Fix: "Set any dynamic config for the same broker, or for all brokers if the deleted config was cluster-wide. " +
-		"Kafka then replaces the values from the snapshot.",
+		"Kafka then discards the stale values that it loaded from the snapshot.",
 })
 
 func init() {

@@ -16,7 +16,7 @@ import (
 var leaderUnreachable = finding.Register(finding.Rule{
 	Slug:     "partition-leader-unreachable",
 	Severity: finding.Error,
-	What: "All replicas that are out of sync follow the same broker, so its inter-broker listener may be " +
+	What: "All out-of-sync replicas have the same leader. That leader's inter-broker listener may be " +
 		"unreachable.",
 	Why: "Followers fetch from the leader's inter-broker listener. A broker that they cannot reach remains the " +
 		"leader as long as it can reach the controllers.",

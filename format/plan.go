@@ -196,7 +196,8 @@ func (p *Plan) chooseDirectoryID(
 		if usedIDs[*previous] {
 			return nil, conflictErrorf(
 				"mount the disks of this node, or move the copied partitions out of the directory",
-				"log directory %s has no meta.properties, and its partitions belong to another log directory (ID %s)",
+				"log directory %s has no meta.properties, and the metadata assigns its partitions to "+
+					"another log directory (ID %s)",
 				dir, previous)
 		}
 		usedIDs[*previous] = true

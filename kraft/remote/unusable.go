@@ -107,7 +107,8 @@ func (s Settings) blamePlugin(err error) error {
 			continue
 		}
 		// The cause is not wrapped, so that it does not count as rejected credentials.
-		cause := fmt.Errorf("the plugin %s is %w (without the plugin: %s)", class, ErrUnsupported, err.Error())
+		cause := fmt.Errorf("the plugin %s is %w, and connecting without the plugin failed: %s",
+			class, ErrUnsupported, err.Error())
 		return s.explainUnusable(unusable(plugin.key, supportedSettings, cause))
 	}
 	return err

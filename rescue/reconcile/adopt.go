@@ -118,7 +118,7 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 	if missing := topic.Count - topic.PreviousCount - len(numbers); missing > maxMissingPartitions {
 		return adoptedTopic{}, fault.New(fault.Conflict,
 			"if that directory is not a real partition, move it out of the log directory and create the plan again",
-			"cannot adopt topic %s: directory %s-%d exists, but %d lower partitions do not",
+			"cannot recover topic %s: directory %s-%d exists, but %d lower-numbered partitions are missing",
 			name, name, topic.Count-1, missing)
 	}
 

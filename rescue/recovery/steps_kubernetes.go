@@ -42,7 +42,8 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 		return []Step{
 			newStep("Stop "+text.Nodes("node", mustStop),
 				"The recovered metadata log would lack any records that a running controller writes, and a broker "+
-					"with newer metadata cannot follow it. Scaling down keeps the claims.",
+					"with newer metadata cannot replicate the recovered log. Scaling down does not delete the "+
+					"PersistentVolumeClaims.",
 				localCommands(opts.Pods.StopCommands(mustStop)...)...),
 			newStep("Create the plan again",
 				"The command waits until the pods have stopped. The new plan lists the remaining steps.",

@@ -167,7 +167,7 @@ var lossExplanations = map[reconcile.Cause]string{
 	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +
 		"can still become the leader. To prevent this loss, stop all brokers and create the plan again.",
 	reconcile.LeftISRAtShutdown: "the new leader was in sync until its broker began to shut down. " +
-		"It lacks any records that the lost brokers acknowledged after that.",
+		"Records that were written to the lost brokers after that shutdown are missing.",
 	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +
 		"the topics were deleted after the end of the source log.",
 	reconcile.NewerOnLostDisks: "a replica was lost. If the surviving replicas fell out of sync after the end of the " +

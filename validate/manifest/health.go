@@ -119,7 +119,7 @@ func (c *container) checkHealthRedirect(node *config.Node, listener config.Endpo
 		isLocal := e.Host == "localhost" || e.Host == "127.0.0.1"
 		listens := slices.ContainsFunc(node.Listeners, func(l config.Endpoint) bool { return l.Port == e.Port })
 		if e.Name == listener.Name && isLocal && !listens {
-			c.failHealth(fmt.Sprintf("the healthcheck uses listener %s, whose address %s is closed in the container",
+			c.failHealth(fmt.Sprintf("the health check is sent to listener %s at %s, but nothing listens there",
 				e.Name, e.HostPort),
 				"Connect to a listener that advertises the name and port of the container in the health check.")
 		}

@@ -46,7 +46,7 @@ func (app *App) RegisterKubernetes(flags *pflag.FlagSet) {
 // registerHelpers adds the flags for reading the volumes of pods.
 func (app *App) registerHelpers(flags *pflag.FlagSet) {
 	flags.StringVar(&app.kubernetes.image, "image", "",
-		"kraftctl `image` with which to access the volumes of pods (default: the one that the pod uses)")
+		"kraftctl `image` with which to access the volumes of pods (default: the pod's kraftctl image)")
 	flags.BoolVar(&app.kubernetes.allowHelpers, strings.TrimPrefix(kube.ConsentFlag, "--"), false,
 		"add ephemeral containers and temporary pods to access volumes, without asking")
 }

@@ -35,7 +35,7 @@ func NewAgent(app *cli.App) *cobra.Command {
 
 	collectNode := &cobra.Command{
 		Use:   "collect",
-		Short: "Run 'kraftctl collect' as described by the request on standard input",
+		Short: "Run 'kraftctl collect' with options that are read from standard input",
 		Args:  cobra.NoArgs,
 		RunE:  func(*cobra.Command, []string) error { return collectForAgent(app) },
 	}

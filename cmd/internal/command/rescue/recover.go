@@ -182,7 +182,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
-		"start over, ignoring the metadata written since the recovery that began in this Raft `epoch` (repeatable)")
+		"discard an earlier recovery and its metadata; pass the `epoch` that recover reports (repeatable)")
 
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
 	f.StringVar(&o.apply, "apply", "", "apply the reviewed plan; pass the `HASH` that was printed with the plan")

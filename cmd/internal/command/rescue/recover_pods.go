@@ -231,7 +231,8 @@ func (nodes podNodes) find(id int32) *podNode {
 func (nodes podNodes) checkCanApply() error {
 	switch {
 	case slices.ContainsFunc(nodes, func(n *podNode) bool { return n.IsStrimzi() }):
-		return fault.New(fault.Usage, "use the plan, 'kraftctl doctor' and 'kraftctl inspect' for diagnosis only",
+		return fault.New(fault.Usage,
+			"run the command without --apply to see the plan, or diagnose the cluster with 'kraftctl doctor'",
 			"cannot apply a recovery plan to a Strimzi cluster, because its pods do not run 'kraftctl ensure'")
 	case !nodes.canApply():
 		return fault.New(fault.Usage, "pass the address of the StatefulSet, so that every node receives the plan",
