@@ -18,7 +18,8 @@ func (a Assumption) Affects(name string) bool {
 	return a.Only == nil || slices.Contains(a.Only, name)
 }
 
-// assumeFamily records that the meaning of the container's variables is a guess.
+// assumeFamily records the assumption that the container's image, which kraftctl does not
+// know, interprets its variables like the images of c.family.
 func (c *container) assumeFamily() {
 	image := "image " + c.image.name
 	if c.Image == "" {

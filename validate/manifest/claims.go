@@ -7,15 +7,15 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Likelihood is how certain the files make a fact about a volume.
+// Likelihood is the confidence with which a property of a volume follows from the files.
 type Likelihood int
 
 // The likelihoods, in ascending order.
@@ -40,7 +40,7 @@ func (l Likelihood) Severity() finding.Severity {
 // provisioning describes the root directory of a claim's volume.
 type provisioning struct {
 	ownedByRoot  Likelihood // only root can write to it
-	lostAndFound Likelihood
+	lostAndFound Likelihood // it contains the directory lost+found
 }
 
 // diskProvisioners create a file system on a new block device, which is ext4 by default.
@@ -54,7 +54,8 @@ var diskProvisioners = []string{
 // an existing file system, which is usually writable for all users.
 var directoryStorage = text.LazyRegexp(`(?i)local-?path|host-?path|nfs|\befs\b|azure-?file|file\.csi|filestore|cephfs`)
 
-// provisioningOf predicts the volume of a claim, which is nil if the files do not define it.
+// provisioningOf predicts the state of a claim's new volume. The claim is nil if the files
+// do not define it.
 func (p pod) provisioningOf(claim *node) provisioning {
 	className := claim.text("spec", "storageClassName")
 	class, _ := p.findResource("StorageClass", className)
@@ -71,6 +72,7 @@ func (p pod) provisioningOf(claim *node) provisioning {
 		result = provisioning{ownedByRoot: Proven, lostAndFound: Proven}
 	}
 
+	// Only the ext file systems are expected to have lost+found.
 	for _, parameter := range class.pairs("parameters") {
 		isFileSystem := strings.HasSuffix(strings.ToLower(parameter.key.value), "fstype")
 		if isFileSystem && !strings.HasPrefix(parameter.value.value, "ext") {
@@ -89,36 +91,40 @@ func (p pod) bindsToDirectory(claim *node) bool {
 	})
 }
 
-// runAsUser returns the user ID that the manifest sets for a container, or -1.
-func (p pod) runAsUser(container *node) int {
-	return container.number(p.spec.number(-1, "securityContext", "runAsUser"), "securityContext", "runAsUser")
+// runAsUser returns the user ID that the container or else the pod specifies, and whether
+// there is one.
+func (p pod) runAsUser(container *node) (user int, isSet bool) {
+	const unset = -1
+	podUser := p.spec.number(unset, "securityContext", "runAsUser")
+	user = container.number(podUser, "securityContext", "runAsUser")
+	return user, user >= 0
 }
 
 // mayRunAsRoot reports whether a container may be able to change the owner of a file.
 func (p pod) mayRunAsRoot(container *node) bool {
-	if user := p.runAsUser(container); user >= 0 {
+	if user, isSet := p.runAsUser(container); isSet {
 		return user == 0
 	}
 	nonRoot := cmp.Or(container.text("securityContext", "runAsNonRoot"), p.spec.text("securityContext", "runAsNonRoot"))
-	image := parseImage(container.text("image"))
-	_, isKafka := familyOf(image, nil)
-	return nonRoot != "true" && !isKafka && !isKraftctl(container)
+	hasNonRootImage := isKnownImage(container.text("image")) || isKraftctl(container)
+	return nonRoot != "true" && !hasNonRootImage
 }
 
+// isKraftctl reports whether a container uses kraftctl's own image.
 func isKraftctl(container *node) bool { return parseImage(container.text("image")).is("kraftctl") }
 
 // initContainersOf returns the init containers that mount a volume.
 func (p pod) initContainersOf(volume string) []*node {
 	mountsVolume := func(m *node) bool { return m.text("name") == volume }
-	return slices.DeleteFunc(slices.Clone(p.spec.list("initContainers")), func(container *node) bool {
-		return !slices.ContainsFunc(container.list("volumeMounts"), mountsVolume)
+	return sliceutil.Filter(p.spec.list("initContainers"), func(container *node) bool {
+		return slices.ContainsFunc(container.list("volumeMounts"), mountsVolume)
 	})
 }
 
 // mayCleanUp reports whether an unknown program can change a volume before Kafka starts.
 func (c *container) mayCleanUp(m mount) bool {
 	isBitnami := c.family == bitnamiFamily
-	hasUnknownScript := !c.known || c.scripted || isBitnami
+	hasUnknownScript := !c.hasKnownImage || c.hasCustomScript || isBitnami
 	if hasUnknownScript && !c.startsDirectly {
 		return true
 	}
@@ -130,18 +136,24 @@ func (p *pod) checkOwner(c *container) {
 	if p.spec.get("securityContext", "fsGroup") != nil || p.mayRunAsRoot(c.spec) {
 		return
 	}
-	i := slices.IndexFunc(c.mounts, func(m mount) bool {
-		return m.claim != nil && c.storesDataOn(m) && !slices.ContainsFunc(p.initContainersOf(m.name), p.mayRunAsRoot)
+	dataMount, found := sliceutil.Find(c.mounts, func(m mount) bool {
+		if m.claim == nil || !c.storesDataOn(m) {
+			return false
+		}
+		// An init container that runs as root may change the owner.
+		return !slices.ContainsFunc(p.initContainersOf(m.name), p.mayRunAsRoot)
 	})
-	user := p.runAsUser(c.spec)
-	isUserKnown := user >= 0 || c.known
-	if i < 0 || !isUserKnown {
+	if !found {
 		return
 	}
 
-	// OpenShift adds an fsGroup to the pods for which it chooses the user.
-	likelihood := c.mounts[i].claim.ownedByRoot
-	if user < 0 {
+	likelihood := dataMount.claim.ownedByRoot
+	user, isUserSet := p.runAsUser(c.spec)
+	if !isUserSet {
+		if !c.hasKnownImage {
+			return // the user of the image is unknown too
+		}
+		// OpenShift adds an fsGroup to the pods for which it chooses the user.
 		user = c.family.user
 		likelihood = min(likelihood, Likely)
 	}
@@ -154,7 +166,7 @@ func (p *pod) checkOwner(c *container) {
 		Rule:     BindMountOwner,
 		Severity: likelihood.Severity(),
 		Key:      "log.dirs",
-		Place:    c.mounts[i].place,
+		Place:    dataMount.place,
 		Message:  fmt.Sprintf("a new volume for log.dirs %s owned by root, but Kafka runs as user %d", verb, user),
 		Fix:      fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec.", user),
 	})
@@ -174,10 +186,13 @@ func (c *container) checkHiddenClaim() bool {
 		}
 		for _, spec := range c.pod.initContainersOf(c.mountOf(dir).name) {
 			formatter := c.pod.newContainer(spec, c.Name)
-			formatter.family, formatter.known = familyOf(parseImage(formatter.Image), nil)
-			formats := formatter.known && strings.Contains(strings.Join(formatter.words(), " "), "kafka-storage")
+			formatter.family, formatter.hasKnownImage = familyOf(parseImage(formatter.Image), nil)
+			runsFormat := strings.Contains(strings.Join(formatter.words(), " "), "kafka-storage")
+			if !formatter.hasKnownImage || !runsFormat {
+				continue
+			}
 			const why = "The init container formats a temporary directory, so Kafka will not find meta.properties."
-			if formats && c.reportHiddenClaim(&formatter, dir, why) {
+			if c.reportHiddenClaim(&formatter, dir, why) {
 				return true
 			}
 		}
@@ -185,10 +200,11 @@ func (c *container) checkHiddenClaim() bool {
 	return false
 }
 
-// reportHiddenClaim adds a fault to c if a volume is hidden at dir in one of the pod's containers.
-func (c *container) reportHiddenClaim(in *container, dir, why string) bool {
-	m := in.mountOf(dir)
-	imageVolume := in.anonymousVolumeBetween(m.target, dir)
+// reportHiddenClaim adds a fault to c and returns true if an image volume hides the mount
+// that should hold dir. The affected container is c itself or one of its init containers.
+func (c *container) reportHiddenClaim(affected *container, dir, why string) bool {
+	m := affected.mountOf(dir)
+	imageVolume := affected.anonymousVolumeBetween(m.target, dir)
 	if m.source == "" || imageVolume == "" {
 		return false
 	}
@@ -197,7 +213,7 @@ func (c *container) reportHiddenClaim(in *container, dir, why string) bool {
 	const assumption = "This assumes that the container runtime mounts image volumes, as containerd does by default."
 
 	// With this subPath, the files stay where the other containers of the pod expect them.
-	subPath := strings.TrimPrefix(path.Join("/", m.subPath, strings.TrimPrefix(imageVolume, m.target)), "/")
+	subPath := strings.TrimPrefix(m.pathInVolume(imageVolume), "/")
 	c.Faults = append(c.Faults, finding.Finding{
 		Rule:    DataNotOnVolume,
 		Key:     "log.dirs",

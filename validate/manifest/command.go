@@ -1,7 +1,8 @@
 package manifest
 
 // This file connects containers to package shell, which predicts how a container's command
-// starts Kafka.
+// starts Kafka. Package shell works on plain strings, so a value that is not in the files
+// is encoded as a placeholder before a command is interpreted, and decoded afterward.
 
 import (
 	"cmp"
@@ -23,8 +24,8 @@ const maxScriptWork = 24 << 20
 
 // command is the interpreted command of a container.
 type command struct {
-	starts []shell.Start
-	err    error
+	starts []shell.Start // one for each way in which the command may start the program
+	err    error         // why the command could not be followed
 
 	env      map[string]string  // the variables before the command runs
 	unknowns map[string]setting // what the placeholders stand for
@@ -44,7 +45,8 @@ func (c *container) interpret(r *Result, isTarget func(args []string) bool) *com
 	return cmd
 }
 
-// run interprets the container's command and stores the outcome in cmd.
+// run interprets the container's command and stores the outcome in cmd. It also returns the
+// interpreter's result, which has the files that the command writes.
 func (c *container) run(r *Result, cmd *command, isTarget func(args []string) bool) shell.Result {
 	cmd.env = map[string]string{}
 	words := c.words()
@@ -65,7 +67,7 @@ func (c *container) run(r *Result, cmd *command, isTarget func(args []string) bo
 	}
 	environment := shell.Container{
 		Env:        cmd.env,
-		HasMoreEnv: c.missing != "",
+		HasMoreEnv: c.whyEnvIncomplete != "",
 		Hostname:   cmd.encode(host),
 		IsTarget:   isTarget,
 		ReadFile:   func(name string) (string, bool) { return c.readFile(r, cmd, name) },
@@ -117,18 +119,20 @@ func (cmd *command) decode(encoded string) (value, unknown string) {
 	return value, cmp.Or(unknownVariable, unknown)
 }
 
+// computedInContainer is the default reason why a value is unknown.
 const computedInContainer = "the value is computed by a command in the container"
 
+// upperCaseName matches a conventional name of a variable, such as POD_NAME.
 var upperCaseName = text.LazyRegexp(`^[A-Z][A-Z0-9_]*$`)
 
 // expandReferences replaces $(NAME) in a word of a command, as Kubernetes does.
 func (cmd *command) expandReferences(word string) string {
-	length := len(word)
+	length := len(word) // an upper bound for the length of the result
 	return reference().ReplaceAllStringFunc(word, func(match string) string {
 		if match == "$$" {
 			return "$"
 		}
-		name := match[len("$(") : len(match)-1]
+		name := match[len("$(") : len(match)-len(")")]
 		value, defined := cmd.env[name]
 		length += len(value)
 		switch {
@@ -150,13 +154,13 @@ func (c *container) configMapFile(name string) *node {
 	if m.name == "" {
 		return nil
 	}
-	inVolume := strings.TrimPrefix(path.Join("/", m.subPath, strings.TrimPrefix(name, m.target)), "/")
+	inVolume := strings.TrimPrefix(m.pathInVolume(name), "/")
 
 	for _, volume := range c.pod.spec.list("volumes") {
 		if volume.text("name") != m.name {
 			continue
 		}
-		for _, source := range append([]*node{volume}, volume.list("projected", "sources")...) {
+		for _, source := range volumeSources(volume) {
 			if file := c.pod.projectedFile(source.get("configMap"), inVolume); file != nil {
 				return file
 			}
@@ -183,7 +187,8 @@ func (p pod) projectedFile(source *node, name string) *node {
 	return nil
 }
 
-// placeOf returns the line of the command or its scripts that contains word.
+// placeOf returns the position of the first occurrence of word in sources, or fallback if
+// no source contains word.
 func (t *tree) placeOf(word string, sources []*node, fallback finding.Place) finding.Place {
 	for _, source := range sources {
 		if indexOfWord(source.value, word) < 0 {
@@ -208,7 +213,9 @@ func (t *tree) placeOf(word string, sources []*node, fallback finding.Place) fin
 	return fallback
 }
 
-// indexOfWord finds "listeners=" without matching the end of "advertised.listeners=".
+// indexOfWord returns the index of the first occurrence of word that starts the line or
+// follows a separator, or -1. For example, "listeners=" is not found in
+// "advertised.listeners=".
 func indexOfWord(line, word string) int {
 	for offset := 0; offset < len(line); offset++ {
 		i := strings.Index(line[offset:], word)
@@ -225,10 +232,20 @@ func indexOfWord(line, word string) int {
 
 // startsKafka reports whether a command is kafka-server-start or a start script of the image.
 func (c *container) startsKafka(args []string) bool {
+	if isServerStart(args) {
+		return true
+	}
+	if c.family == nil {
+		return false
+	}
+
 	// Manifests also start Bitnami's image through these short names of its scripts.
-	isBitnamiLink := c.known && c.family == bitnamiFamily &&
-		(args[0] == "/run.sh" || slices.Equal(args, []string{"/entrypoint.sh", "/run.sh"}))
-	return isServerStart(args) || isBitnamiLink || (c.family != nil && c.family.startedBy(args[0]))
+	isBitnami := c.hasKnownImage && c.family == bitnamiFamily
+	usesShortName := args[0] == "/run.sh" || slices.Equal(args, []string{"/entrypoint.sh", "/run.sh"})
+	if isBitnami && usesShortName {
+		return true
+	}
+	return c.family.startedBy(args[0])
 }
 
 // startedBy reports whether command contains one of the family's start scripts.
@@ -236,11 +253,16 @@ func (f *family) startedBy(command string) bool {
 	return slices.ContainsFunc(f.scripts, func(script string) bool { return strings.Contains(command, script) })
 }
 
-// mayStartKafka distinguishes a Kafka node from a tool that runs in Kafka's image.
+// mayStartKafka reports whether the container may be a Kafka node, as opposed to a tool
+// that runs in Kafka's image.
 func (c *container) mayStartKafka(cmd *command) bool {
 	line := strings.Join(c.words(), " ")
-	namesStart := func(text string) bool { return mentionsServerStart(text) || c.family.startedBy(text) }
-	return len(cmd.starts) > 0 || line == "" || namesStart(line) || cmd.mentions(namesStart)
+	usesDefaultCommand := line == ""
+	if len(cmd.starts) > 0 || usesDefaultCommand {
+		return true
+	}
+	namesStartScript := func(text string) bool { return mentionsServerStart(text) || c.family.startedBy(text) }
+	return namesStartScript(line) || cmd.mentions(namesStartScript)
 }
 
 // applyCommand applies what the command does to the variables before it runs the image's
@@ -250,11 +272,11 @@ func (c *container) applyCommand(cmd *command) (change string) {
 	if len(cmd.starts) == 1 {
 		start := cmd.starts[0]
 		c.applyEnvironment(cmd, start)
-		c.scripted = c.scripted || len(start.Effects) > 0
+		c.hasCustomScript = c.hasCustomScript || len(start.Effects) > 0
 		return changeBy(start)
 	}
 
-	c.scripted = len(c.words()) > 0
+	c.hasCustomScript = len(c.words()) > 0
 	switch {
 	case len(cmd.starts) > 1:
 		return "it starts Kafka in several ways, depending on a condition"
@@ -271,6 +293,7 @@ func (c *container) applyCommand(cmd *command) (change string) {
 
 // applyEnvironment replaces the container's variables with those that Kafka is started with.
 func (c *container) applyEnvironment(cmd *command, start shell.Start) {
+	// Copies of the container share these slices.
 	c.env = slices.Clone(c.env)
 	c.serviceLinks = slices.Clone(c.serviceLinks)
 	for _, name := range start.Unset {
@@ -288,7 +311,7 @@ func (c *container) applyEnvironment(cmd *command, start shell.Start) {
 		c.env.set(v)
 
 		// After an unknown condition, the variable may not be set at all.
-		c.scripted = c.scripted || encoded == shell.Computed
+		c.hasCustomScript = c.hasCustomScript || encoded == shell.Computed
 	}
 }
 
@@ -301,4 +324,22 @@ var reconfiguringWords = []string{
 func mayReconfigure(args []string) bool {
 	line := strings.Join(args, " ")
 	return slices.ContainsFunc(reconfiguringWords, func(word string) bool { return strings.Contains(line, word) })
+}
+
+// unknownStartScript returns the name of the script with which a command ends, if its content
+// is unknown.
+func (cmd *command) unknownStartScript() string {
+	if len(cmd.effects) == 0 {
+		return ""
+	}
+	last := cmd.effects[len(cmd.effects)-1]
+	if path.Ext(last[0]) != ".sh" || strings.HasPrefix(path.Base(last[0]), "kafka-") {
+		return ""
+	}
+	return programOf(last)
+}
+
+// mentions reports whether the command or a file that it has read satisfies match.
+func (cmd *command) mentions(match func(text string) bool) bool {
+	return slices.ContainsFunc(cmd.sources, func(source *node) bool { return match(source.value) })
 }

@@ -36,7 +36,7 @@ type service struct {
 	replicas     int
 	hasLinks     bool // links or extra_hosts may let it resolve additional names
 	dependencies []dependency
-	configs      []*node
+	configs      []*node  // the entries of the service's configs section
 	envFiles     []*node  // the env_file entries, in ascending precedence
 	environment  settings // the variables of the environment sections
 }
@@ -64,7 +64,7 @@ func defaultComposeFiles(results []Result) (bases, overrides map[string]*Result)
 		}
 
 		byDir := bases
-		if match[1] != "" {
+		if isOverride := match[1] != ""; isOverride {
 			byDir = overrides
 		}
 		if byDir[dir] == nil {
@@ -139,14 +139,20 @@ func (p *project) read() {
 		}
 		s.Profile = p.requiredProfile(s.profiles)
 
-		for i := range min(max(s.replicas, 1), maxReplicas) {
-			replica := s.container
-			replica.env = slices.Clone(s.env)
-			if i > 0 {
-				replica.Name = fmt.Sprintf("%s[%d]", replica.Name, i)
-			}
-			p.add(p.result, replica)
+		p.addReplicas(s)
+	}
+}
+
+// addReplicas adds a container for each replica of s, and at least one.
+func (p *project) addReplicas(s service) {
+	count := min(max(s.replicas, 1), maxReplicas)
+	for i := range count {
+		replica := s.container
+		replica.env = slices.Clone(s.env)
+		if i > 0 {
+			replica.Name = fmt.Sprintf("%s[%d]", replica.Name, i)
 		}
+		p.add(p.result, replica)
 	}
 }
 
@@ -210,6 +216,20 @@ func (p *project) applyDefinition(services *node, name string, s *service, depth
 		p.applyExtends(services, extends, s, depth)
 	}
 
+	p.applyProcessOptions(definition, s)
+	s.applyRuntimeOptions(definition)
+	p.applyNetworkOptions(definition, s)
+	for _, volume := range definition.list("volumes") {
+		s.setMount(p.readVolume(volume))
+	}
+	s.profiles = append(s.profiles, definition.texts("profiles")...)
+	s.configs = append(s.configs, definition.list("configs")...)
+	s.envFiles = append(s.envFiles, definition.list("env_file")...)
+	p.readEnvironment(definition, &s.environment)
+}
+
+// applyProcessOptions merges the image, user, host name and command of a definition into s.
+func (p *project) applyProcessOptions(definition *node, s *service) {
 	if image := definition.get("image"); image != nil {
 		reference, unset := interpolate(image.value, p.lookup)
 		if unset != "" {
@@ -218,7 +238,9 @@ func (p *project) applyDefinition(services *node, name string, s *service, depth
 		s.Image = reference
 		s.imagePlace = image.Place
 	}
-	s.user = cmp.Or(definition.text("user"), s.user)
+	if user := definition.text("user"); user != "" {
+		s.user = user
+	}
 	if hostname := definition.text("hostname"); hostname != "" {
 		s.hostname, _ = interpolate(hostname, p.lookup)
 	}
@@ -228,16 +250,6 @@ func (p *project) applyDefinition(services *node, name string, s *service, depth
 	if command := definition.get("command"); command != nil {
 		s.command = p.commandWords(command)
 	}
-
-	s.profiles = append(s.profiles, definition.texts("profiles")...)
-	s.applyRuntimeOptions(definition)
-	p.applyNetworkOptions(definition, s)
-	for _, entry := range definition.list("volumes") {
-		s.setMount(p.readVolume(entry))
-	}
-	s.configs = append(s.configs, definition.list("configs")...)
-	s.envFiles = append(s.envFiles, definition.list("env_file")...)
-	p.readEnvironment(definition, &s.environment)
 }
 
 // applyExtends merges the definition that an extends entry refers to into s.
@@ -246,7 +258,7 @@ func (p *project) applyExtends(services, extends *node, s *service, depth int) {
 		path, lines := p.readReferencedFile(extends.File, file)
 		other, err := parse(path, []byte(strings.Join(lines, "\n")))
 		if err != nil || len(other.docs) == 0 {
-			s.missing = "the service extends a service in " + file + ", which cannot be read"
+			s.whyEnvIncomplete = "the service extends a service in " + file + ", which cannot be read"
 			return
 		}
 		services = other.docs[0].get("services")
@@ -293,6 +305,7 @@ func (p *project) requiredProfile(profiles []string) string {
 	return profiles[0]
 }
 
+// shellName matches sh, bash and dash, with or without a directory.
 var shellName = text.LazyRegexp(`^(/\S*/)?(ba|da)?sh$`)
 
 // findMissingScript returns the mount of the script that a KRaft node runs if the source
@@ -339,10 +352,11 @@ func splitCommand(command string) []string {
 		words   []string
 		word    strings.Builder
 		inWord  bool
-		quote   rune
+		quote   rune // the open quote, or 0 outside of quotes
 		escaped bool
 	)
 	for _, r := range command {
+		isQuote := r == '"' || r == '\''
 		switch {
 		case escaped:
 			word.WriteRune(r)
@@ -351,7 +365,7 @@ func splitCommand(command string) []string {
 			escaped = true
 		case quote != 0 && r == quote:
 			quote = 0
-		case quote == 0 && (r == '"' || r == '\''):
+		case quote == 0 && isQuote:
 			quote = r
 		case quote == 0 && unicode.IsSpace(r):
 			if inWord {
@@ -392,7 +406,12 @@ func (p *project) readVolume(entry *node) mount {
 		}
 	}
 
-	// A source that does not start like a path is the name of a volume.
-	m.volume = m.source != "" && !strings.ContainsAny(m.source[:1], "./~$")
+	m.isVolume = isVolumeName(m.source)
 	return m
+}
+
+// isVolumeName reports whether the source of a Docker mount is the name of a volume. That
+// is the case unless it starts like a path or a variable.
+func isVolumeName(source string) bool {
+	return source != "" && !strings.ContainsAny(source[:1], "./~$")
 }

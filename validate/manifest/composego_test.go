@@ -49,11 +49,12 @@ func compareEnvFile(t *testing.T, content string) {
 	emptyEnv := func(string) (string, bool) { return "", false }
 	want, wantErr := dotenv.ParseWithLookup(strings.NewReader(content), emptyEnv)
 	got, err := evaluateEnvFile(content)
-	if err != nil && wantErr != nil {
+	if (err != nil) != (wantErr != nil) {
+		t.Errorf("evaluateEnvFile(%q) error = %v; compose-go returns error %v", content, err, wantErr)
 		return
 	}
-	if err != nil || wantErr != nil || !maps.Equal(got, want) {
-		t.Errorf("evaluateEnvFile(%q) = %q, %v; compose-go returns %q, %v", content, got, err, want, wantErr)
+	if err == nil && !maps.Equal(got, want) {
+		t.Errorf("evaluateEnvFile(%q) = %q; compose-go returns %q", content, got, want)
 	}
 }
 
@@ -88,10 +89,14 @@ func TestReadDotenvTakesLinearTime(t *testing.T) {
 	if elapsed := time.Since(start); elapsed > timeLimit {
 		t.Errorf("readDotenv took %s, want at most %s", elapsed, timeLimit)
 	}
-	if err != nil || len(assignments) != 2 {
-		t.Fatalf("readDotenv = %+v, %v; want 2 assignments", assignments, err)
+	if err != nil {
+		t.Fatalf("readDotenv failed: %v", err)
 	}
-	if want := comments + 3; assignments[1].line != want {
+	if len(assignments) != 2 {
+		t.Fatalf("readDotenv = %+v, want the assignments of A and B", assignments)
+	}
+	const linesOfA = 2
+	if want := linesOfA + comments + 1; assignments[1].line != want {
 		t.Errorf("line of the last assignment = %d, want %d", assignments[1].line, want)
 	}
 }
@@ -202,10 +207,13 @@ func compareService(t *testing.T, got service, want types.ServiceConfig) {
 		t.Fatalf("mounts = %+v, want %+v", got.mounts, want.Volumes)
 	}
 	for i, volume := range want.Volumes {
-		// compose-go makes host paths absolute, so only the names of volumes are compared.
 		m := got.mounts[i]
-		if m.target != volume.Target || (m.volume && m.source != volume.Source) {
-			t.Errorf("mount %d = %+v, want %+v", i, m, volume)
+		if m.target != volume.Target {
+			t.Errorf("target of mount %d = %q, want %q", i, m.target, volume.Target)
+		}
+		// compose-go makes host paths absolute, so only the names of volumes are compared.
+		if m.isVolume && m.source != volume.Source {
+			t.Errorf("source of mount %d = %q, want %q", i, m.source, volume.Source)
 		}
 	}
 }

@@ -3,11 +3,13 @@ package manifest
 // This file reads nodes whose server.properties is stored in a ConfigMap.
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // addFromConfigMap adds the node of a container whose image reads a server.properties from
@@ -62,7 +64,11 @@ func (c *container) completeLikeBitnamiChart(firstID int) settings {
 	p := c.pod
 	host := p.name + "." + p.text("spec", "serviceName")
 	c.Text = []byte(strings.ReplaceAll(string(c.Text), "advertised-address-placeholder", host))
-	c.appendProperty(setting{name: "node.id", value: strconv.Itoa(firstID + max(p.ordinal, 0)), place: p.Place})
+	nodeID := firstID
+	if p.inStatefulSet() {
+		nodeID += p.ordinal
+	}
+	c.appendProperty(setting{name: "node.id", value: strconv.Itoa(nodeID), place: p.Place})
 
 	unknown := p.keysSetByBitnamiChart()
 	for _, property := range unknown {
@@ -85,13 +91,13 @@ func (p pod) bitnamiFirstNodeID() (int, bool) {
 }
 
 // findServerProperties returns the first server.properties in the ConfigMaps of the volumes
-// whose names match. The file is nil if there is none.
+// for whose names matches returns true. The file is nil if there is none.
 func (p pod) findServerProperties(matches func(volume string) bool) (configMap resource, file *node) {
 	for _, volume := range p.spec.list("volumes") {
 		if !matches(volume.text("name")) {
 			continue
 		}
-		for _, source := range append([]*node{volume}, volume.list("projected", "sources")...) {
+		for _, source := range volumeSources(volume) {
 			configMap, _ = p.findResource("ConfigMap", source.text("configMap", "name"))
 			file = configMap.get("data", "server.properties")
 			if file.isServerProperties() {
@@ -151,11 +157,33 @@ func (t *tree) textLines(scalar *node) []finding.Place {
 	for i, line := range lines {
 		at := scalar.Place
 		if scalar.literal {
-			at = newPlace(scalar.File, t.lines[scalar.File], scalar.Line+1+i, 1)
+			firstLine := scalar.Line + 1 // the text starts below the "|"
+			at = newPlace(scalar.File, t.lines[scalar.File], firstLine+i, 1)
 			indent := strings.Index(at.Excerpt, strings.TrimSuffix(line, "\r"))
 			at.Column += max(0, indent)
 		}
 		places[i] = at
 	}
 	return places
+}
+
+// bitnamiSetKey captures the key in a call of the shell functions with which Bitnami's
+// image edits server.properties: "kafka_server_conf_set KEY VALUE" and
+// "kafka_conf_set FILE KEY VALUE".
+var bitnamiSetKey = text.LazyRegexp(`\b(?:kafka_server_conf_set|kafka_conf_set +\S+) +"?([a-z][a-z0-9.-]*)"? `)
+
+// keysSetByBitnamiChart returns the keys other than node.id that the init containers of
+// Bitnami's chart add to server.properties, such as the passwords of keystores.
+func (p pod) keysSetByBitnamiChart() settings {
+	var keys settings
+	for _, spec := range p.spec.list("initContainers") {
+		for _, word := range slices.Concat(spec.list("command"), spec.list("args")) {
+			for _, match := range bitnamiSetKey().FindAllStringSubmatch(word.value, maxVariables) {
+				key := match[1]
+				keys.set(setting{name: key, place: word.Place, unknown: "an init container sets the value"})
+			}
+		}
+	}
+	keys.remove("node.id")
+	return keys
 }

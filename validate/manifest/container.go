@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -21,8 +22,9 @@ type container struct {
 	// serviceLinks are the variables that Kubernetes adds for Services. The value of each
 	// is the name of the Service.
 	serviceLinks settings
-	// missing explains which part of the environment is not in the files, if any.
-	missing string
+	// whyEnvIncomplete explains which part of the environment is not in the files. It is
+	// empty if env is complete.
+	whyEnvIncomplete string
 
 	entrypoint []string // replaces the image's ENTRYPOINT unless nil
 	command    []string // replaces the image's CMD unless nil
@@ -30,12 +32,12 @@ type container struct {
 	hostname   string   // empty if not known before the container runs
 	mounts     []mount
 	memory     *node // the memory limit, or nil
-	running    bool  // the container already exists, as reported by docker inspect
+	isRunning  bool  // the container already exists, as reported by docker inspect
 
 	// missingScript is the mount of the start script if its source file does not exist.
 	missingScript *mount
-	// scripted is true if the command does more than run the image's start script.
-	scripted bool
+	// hasCustomScript is true if the command does more than run the image's start script.
+	hasCustomScript bool
 	// startsDirectly is true if the container runs kafka-server-start and no unknown
 	// program before it.
 	startsDirectly bool
@@ -58,8 +60,9 @@ type container struct {
 	// The remaining fields are set by readContainer.
 	image            image
 	family           *family // nil if the container is not configured like a known image
-	known            bool    // the image belongs to family; otherwise the family is a guess
+	hasKnownImage    bool    // the image belongs to family; otherwise the family is a guess
 	isReleaseCertain bool    // the tag is a supported version, "latest" or absent
+	isTooOld         bool    // the tag is a version before the oldest supported Kafka release
 }
 
 // readContainer adds the Kafka node of a container to r, or the reason why the node cannot
@@ -69,15 +72,7 @@ func (t *tree) readContainer(r *Result, c container) {
 		return
 	}
 
-	c.image = parseImage(c.Image)
-	c.family, c.known = familyOf(c.image, c.env)
-	tooOld := false
-	if c.known {
-		c.Release, tooOld = c.family.releaseOf(c.image.tag)
-		c.Patch = release.PatchOf(c.image.tag)
-		c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
-	}
-
+	c.identifyImage()
 	cmd := c.interpret(r, c.startsKafka)
 	if len(cmd.starts) > 0 && len(r.Nodes) >= maxNodes {
 		r.Err = errTooLarge
@@ -86,14 +81,14 @@ func (t *tree) readContainer(r *Result, c container) {
 
 	// A configuration file takes precedence over variables. The command may name the file,
 	// an init container may prepare it, or a ConfigMap may provide it.
-	if t.addServer(r, c, cmd, tooOld) {
+	if t.addServer(r, c, cmd) {
 		return
 	}
 	if c.family == nil {
 		c.reportUnclearServerStart(r, cmd)
 		return
 	}
-	if c.known && c.pod != nil {
+	if c.hasKnownImage && c.pod != nil {
 		if t.addPrepared(r, c, cmd) {
 			return
 		}
@@ -103,7 +98,7 @@ func (t *tree) readContainer(r *Result, c container) {
 	}
 
 	// Kafka's images are also used to run tools.
-	if c.known && c.missingScript == nil && !c.mayStartKafka(cmd) {
+	if c.hasKnownImage && c.missingScript == nil && !c.mayStartKafka(cmd) {
 		c.reportUnknownStartScript(r, cmd)
 		return
 	}
@@ -111,7 +106,19 @@ func (t *tree) readContainer(r *Result, c container) {
 		r.Err = errTooLarge
 		return
 	}
-	t.addFromVariables(r, &c, cmd, tooOld)
+	t.addFromVariables(r, &c, cmd)
+}
+
+// identifyImage derives the family and the Kafka release from the container's image.
+func (c *container) identifyImage() {
+	c.image = parseImage(c.Image)
+	c.family, c.hasKnownImage = familyOf(c.image, c.env)
+	if !c.hasKnownImage {
+		return
+	}
+	c.Release, c.isTooOld = c.family.releaseOf(c.image.tag)
+	c.Patch = release.PatchOf(c.image.tag)
+	c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
 }
 
 // reportUnclearServerStart leaves out a container that appears to run kafka-server-start
@@ -136,7 +143,7 @@ func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
 	if !isKRaft(c.env) {
 		return
 	}
-	if c.running {
+	if c.isRunning {
 		r.leaveOut(c.Name, "the container uses an unknown start script")
 	} else if script := cmd.unknownStartScript(); script != "" {
 		r.leaveOut(c.Name, "the start script %s is not in the given files; %s", script, checkGeneratedFile)
@@ -145,28 +152,29 @@ func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
 
 // addFromVariables adds the node of a container whose image derives the properties from
 // variables, or the reason why the node cannot be checked.
-func (t *tree) addFromVariables(r *Result, c *container, cmd *command, tooOld bool) {
+func (t *tree) addFromVariables(r *Result, c *container, cmd *command) {
 	change := c.applyCommand(cmd)
 	c.applyLocalDefaults()
 	configMount := c.configMount()
 
 	props := c.family.translate(c.env, c.imagePlace)
-	if !c.known && props.get("log.dirs").place == c.imagePlace {
+	if !c.hasKnownImage && props.get("log.dirs").place == c.imagePlace {
 		// An unknown image need not share the family's default directory.
 		props.remove("log.dirs")
 	}
-	usesDefaults := c.known && c.missing == "" && change == "" && configMount == nil
-	if len(props) == 0 && usesDefaults && c.family.defaultFile != "" {
+	isUnmodified := c.whyEnvIncomplete == "" && change == "" && configMount == nil
+	usesDefaultFile := c.hasKnownImage && isUnmodified && c.family.defaultFile != ""
+	if len(props) == 0 && usesDefaultFile {
 		props = shippedProperties(c.family.defaultFile, c.imagePlace)
 	}
 
 	// A container without properties normally has its own server.properties, which is
 	// checked as a separate file.
 	if len(props) == 0 {
-		if c.known && c.missing != "" {
-			r.leaveOut(c.Name, "%s", c.missing)
-		} else if c.known && change != "" && configMount == nil {
-			r.leaveOut(c.Name, "%s", c.whyConfigUnknown(props, tooOld, change))
+		if c.hasKnownImage && c.whyEnvIncomplete != "" {
+			r.leaveOut(c.Name, "%s", c.whyEnvIncomplete)
+		} else if c.hasKnownImage && change != "" && configMount == nil {
+			r.leaveOut(c.Name, "%s", c.whyConfigUnknown(props, change))
 		}
 		return
 	}
@@ -174,11 +182,12 @@ func (t *tree) addFromVariables(r *Result, c *container, cmd *command, tooOld bo
 	if !c.isReleaseCertain && usesZooKeeperOnly(props) {
 		c.Release = new(release.V3_9) // the last release that supports ZooKeeper
 	}
-	if configMount != nil && configMount.isRelativeBind() && !tooOld && change == "" {
+	mountsHostFile := configMount != nil && configMount.isRelativeBind()
+	if mountsHostFile && !c.isTooOld && change == "" {
 		r.addMounted(c.Name, configMount.source)
 		return
 	}
-	if reason := c.whyConfigUnknown(props, tooOld, change); reason != "" {
+	if reason := c.whyConfigUnknown(props, change); reason != "" {
 		r.leaveOut(c.Name, "%s", reason)
 		return
 	}
@@ -194,7 +203,7 @@ func (t *tree) addWithProperties(r *Result, c *container, props settings) {
 	c.Prefix = c.family.prefix
 	c.readClusterID()
 
-	if c.known {
+	if c.hasKnownImage {
 		c.checkKnownImage(props)
 	} else {
 		c.assumeFamily()
@@ -219,10 +228,10 @@ func (t *tree) finish(r *Result, c *container) {
 	switch {
 	case c.pod != nil:
 		c.pod.checkOwner(c)
-		if c.known {
+		if c.hasKnownImage {
 			c.pod.checkRollingUpdate(c)
 		}
-	case c.known:
+	case c.hasKnownImage:
 		t.checkBindMountOwners(c)
 	}
 
@@ -237,25 +246,25 @@ func (t *tree) finish(r *Result, c *container) {
 // whyConfigUnknown returns why props may differ from the configuration that the node runs
 // with, or "" if they are reliable. The change describes how the container's command
 // modifies the configuration, and is empty if it does not.
-func (c *container) whyConfigUnknown(props settings, tooOld bool, change string) string {
+func (c *container) whyConfigUnknown(props settings, change string) string {
 	configMount := c.configMount()
 	roles := props.get("process.roles")
-	generated := slices.IndexFunc(c.family.generatedKeys, func(key string) bool { return !props.has(key) })
+	unsetKey, hasUnsetKey := sliceutil.Find(c.family.generatedKeys, func(key string) bool { return !props.has(key) })
 
 	switch {
-	case tooOld && props.has("process.roles"):
+	case c.isTooOld && props.has("process.roles"):
 		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft",
 			c.Image, release.Oldest())
-	case tooOld:
+	case c.isTooOld:
 		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
 	case change != "":
 		return "the container's command modifies the configuration (" + change + "); " + checkGeneratedFile
-	case c.missing != "":
-		return c.missing
+	case c.whyEnvIncomplete != "":
+		return c.whyEnvIncomplete
 	case configMount != nil:
 		return "a server.properties may be mounted at " + configMount.target
-	case generated >= 0 && c.effectiveRelease() < release.V3_5:
-		return "images older than Kafka 3.5 generate " + c.family.generatedKeys[generated]
+	case hasUnsetKey && c.effectiveRelease() < release.V3_5:
+		return "images older than Kafka 3.5 generate " + unsetKey
 	case roles.unknown != "":
 		return "process.roles is unknown because " + roles.unknown
 	}
@@ -277,9 +286,11 @@ func (c *container) readClusterID() {
 		return
 	}
 
-	if c.known {
+	if c.hasKnownImage {
 		c.ClusterID = f.defaultClusterID
 		c.ClusterIDPlace = c.imagePlace
+
+		// Without a default ID, only an image that requires no variables generates an ID.
 		generatesID := f.defaultClusterID == "" && len(f.requirements) == 0
 		c.GeneratesClusterID = generatesID && !slices.ContainsFunc(f.clusterIDVariables, c.env.isSet)
 	}

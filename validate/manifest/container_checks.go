@@ -48,7 +48,7 @@ func (c *container) checkKnownImage(props settings) {
 		c.checkJavaOptions()
 	}
 	c.checkConfluentClasses(props)
-	if !c.scripted && len(c.family.requirements) > 0 {
+	if !c.hasCustomScript && len(c.family.requirements) > 0 {
 		c.checkScriptRequirements()
 		c.checkEmptyClusterID()
 	}
@@ -60,6 +60,7 @@ func (c *container) runsKafka4() bool {
 	return c.isReleaseCertain && c.effectiveRelease() >= release.V4_0
 }
 
+// usesZooKeeperOnly reports whether props configure ZooKeeper mode and not KRaft.
 func usesZooKeeperOnly(props settings) bool {
 	return props.has("zookeeper.connect") && !props.has("process.roles")
 }
@@ -95,7 +96,8 @@ func (c *container) checkClusterIDFormat() {
 var (
 	// kafkaTool matches the name of one of Kafka's command-line tools.
 	kafkaTool = text.LazyRegexp(`kafka-[a-z][a-z-]*(\.sh)?(\s|$)`)
-	// metricsPortOption matches a JVM option that opens a port for metrics.
+	// metricsPortOption matches a JVM option that opens a port for metrics, such as
+	// -javaagent:exporter.jar=7071 or -Dcom.sun.management.jmxremote.port=9999.
 	metricsPortOption = text.LazyRegexp(`-javaagent:\S*=\S*\d|jmxremote\.port=\d`)
 )
 
@@ -126,7 +128,8 @@ func (c *container) checkProbePortConflict() {
 }
 
 var (
-	// byteSize matches a lower-case size in the notation of Kubernetes, Compose or Java.
+	// byteSize captures the number and the unit of a lower-case size in the notation of
+	// Kubernetes (1gi), Compose (1.5gb) or Java (512m).
 	byteSize = text.LazyRegexp(`^(\d{1,15}(?:\.\d+)?)([kmgt]?)(i?)b?$`)
 	// heapSize captures the value of the last -Xmx option, which is the one that Java uses.
 	heapSize = text.LazyRegexp(`(?s).*-Xmx(\d+[kKmMgG]?)`)
@@ -139,13 +142,18 @@ func parseBytes(size string) int {
 	if match == nil {
 		return 0
 	}
-	number, _ := strconv.ParseFloat(match[1], 64) // the pattern matches only numbers
+	digits := match[1]
+	unit := match[2]
+	number, _ := strconv.ParseFloat(digits, 64) // the pattern matches only numbers
 
-	exponent := 0
-	if unit := match[2]; unit != "" {
-		exponent = 10 * (strings.Index("kmgt", unit) + 1)
+	power := 0 // of 1024
+	if unit != "" {
+		power = strings.Index("kmgt", unit) + 1
 	}
-	return int(min(math.Ldexp(number, exponent), math.MaxInt/2))
+	byteCount := number * math.Pow(1024, float64(power))
+
+	// The limit keeps the conversion to int from overflowing.
+	return int(min(byteCount, math.MaxInt/2))
 }
 
 // checkExplicitHeap checks the heap of an unknown image. Kafka's own start script reads
@@ -163,13 +171,17 @@ func (c *container) checkHeap() {
 		options = c.env.value("KAFKA_HEAP_OPTS")
 	}
 
-	heap := heapSize().FindStringSubmatch(options)
+	match := heapSize().FindStringSubmatch(options)
+	if match == nil {
+		return
+	}
+	heap := match[1]
 	limit := parseBytes(c.memory.text())
-	if heap == nil || limit == 0 || parseBytes(heap[1]) < limit {
+	if limit == 0 || parseBytes(heap) < limit {
 		return
 	}
 	c.addFault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
-		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap[1], c.memory.value),
+		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap, c.memory.value),
 		"Set the heap in KAFKA_HEAP_OPTS to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or "+
 			"raise the limit.")
 }

@@ -6,16 +6,17 @@ import (
 	"testing"
 )
 
-// localRun is the start of a command line. The node ID and the image must follow.
-const localRun = "docker run -d --name k -e KAFKA_NODE_ID="
+// runWithNodeID is the start of a command line. The node ID and the image must follow.
+const runWithNodeID = "docker run -d --name k -e KAFKA_NODE_ID="
 
 // startedContainers are scripts and CI files with their expected nodes. Each node is written
 // as NAME=ID:LINE, where ID is the node.id ("?" if unknown) and LINE is where it is set.
+// A node that is left out is written as "not checked".
 var startedContainers = []struct{ name, file, text, want string }{
 	{
 		name: "literal ID",
 		file: "a.sh",
-		text: localRun + "7 " + confluentLocal,
+		text: runWithNodeID + "7 " + confluentLocal,
 		want: "container k=7:1",
 	},
 	{
@@ -33,13 +34,13 @@ var startedContainers = []struct{ name, file, text, want string }{
 	{
 		name: "function called from a case",
 		file: "a.sh",
-		text: "up() { " + localRun + "$1 " + confluentLocal + "; }\ncase $1 in up) up 7;; esac",
+		text: "up() { " + runWithNodeID + "$1 " + confluentLocal + "; }\ncase $1 in up) up 7;; esac",
 		want: "container k=7:1",
 	},
 	{
 		name: "ID from a script argument",
 		file: "a.sh",
-		text: localRun + "$1 " + confluentLocal,
+		text: runWithNodeID + "$1 " + confluentLocal,
 		want: "container k=?:1",
 	},
 	{
@@ -130,7 +131,7 @@ var startedContainers = []struct{ name, file, text, want string }{
 		name: "GitHub step with docker run",
 		file: "ci.yml",
 		text: "env: {ID: 7}\njobs:\n a:\n  steps:\n  - run: |\n     true\n     " +
-			localRun + "$ID " + confluentLocal,
+			runWithNodeID + "$ID " + confluentLocal,
 		want: "container k=7:7",
 	},
 	{
@@ -155,7 +156,7 @@ var startedContainers = []struct{ name, file, text, want string }{
 	{
 		name: "GitLab script with docker run",
 		file: ".gitlab-ci.yml",
-		text: "a:\n script:\n - ID=7\n - " + localRun + "$ID " + confluentLocal,
+		text: "a:\n script:\n - ID=7\n - " + runWithNodeID + "$ID " + confluentLocal,
 		want: "container k=7:4",
 	},
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
 
-// This file decides whether the commands that the interpreter could not follow matter for a
-// node that is configured through the variables of its image.
+// This file decides whether the effects of a container's command matter for a node that is
+// configured through the variables of its image. An effect is a command that the
+// interpreter could not follow, given as its name and arguments; see [shell.Start.Effects].
 
 // checkGeneratedFile is the next step for a node whose start script cannot be followed.
 const checkGeneratedFile = "copy the properties file from the running container and validate that file"
@@ -18,6 +19,7 @@ const checkGeneratedFile = "copy the properties file from the running container 
 // imageScripts are the directories of the images' start scripts.
 var imageScripts = []string{"/etc/confluent/docker/", "/etc/kafka/docker/", "/opt/bitnami/scripts/"}
 
+// The scripts that run before Kafka in Confluent's images, and the file that they write.
 const (
 	confluentConfigure  = "/etc/confluent/docker/configure"
 	confluentEnsure     = "/etc/confluent/docker/ensure"
@@ -55,21 +57,30 @@ func changeBy(start shell.Start) string {
 
 // changeByEffect is like changeBy for a single element of [shell.Start.Effects].
 func changeByEffect(effect []string) string {
-	switch {
-	case effect[0] == shell.SetsUnknownVariables:
+	name := effect[0]
+	args := effect[1:]
+	switch name {
+	case shell.SetsUnknownVariables:
 		return "it exports variables whose names are unknown"
-	case isSource(effect):
-		if !isImageScript(effect[1]) {
-			return "it sources " + showPath(effect[1]) + ", whose content is unknown"
+	case shell.SourcesFile:
+		if script := args[0]; !isImageScript(script) {
+			return "it sources " + showPath(script) + ", whose content is unknown"
 		}
-	case effect[0] == shell.WritesFile:
-		isWorkaround := (effect[1] == confluentEnsure || effect[1] == confluentConfigure) && onlyFormats(effect[2])
-		if affectsConfig(effect[1]) && !isWorkaround {
-			return "it writes to " + showPath(effect[1])
+		return ""
+	case shell.WritesFile:
+		// Adding a format command to Confluent's scripts leaves the configuration as it is.
+		file := args[0]
+		isConfluentScript := file == confluentEnsure || file == confluentConfigure
+		addsFormatCommand := isConfluentScript && onlyFormats(args[1])
+		if affectsConfig(file) && !addsFormatCommand {
+			return "it writes to " + showPath(file)
 		}
-	case isKafkaTool(effect), removesConfluentCheck(effect):
-		// These commands may name such a file, but do not change the configuration.
-	case slices.ContainsFunc(effect[1:], affectsConfig):
+		return ""
+	}
+
+	// These commands may name a configuration file or start script without changing it.
+	isHarmless := isKafkaTool(effect) || removesConfluentCheck(effect)
+	if !isHarmless && slices.ContainsFunc(args, affectsConfig) {
 		return "it runs " + programOf(effect) + " on a configuration file or start script"
 	}
 	return ""
@@ -79,33 +90,46 @@ func changeByEffect(effect []string) string {
 func onlyFormats(script string) bool {
 	for line := range strings.Lines(script) {
 		words := strings.Fields(line)
-		if len(words) > 0 && (!isKafkaTool(words) || strings.ContainsAny(line, ";>")) {
+		if len(words) == 0 {
+			continue
+		}
+		if !isKafkaTool(words) || strings.ContainsAny(line, ";>") {
 			return false
 		}
 	}
 	return true
 }
 
-func isKafkaTool(args []string) bool {
-	name := strings.TrimSuffix(path.Base(args[0]), ".sh")
-	return slices.Contains([]string{
-		"kafka-storage", "kafka-topics", "kafka-configs", "kafka-acls", "kafka-broker-api-versions",
-		"kafka-metadata-quorum", "kraftctl",
-	}, name)
+// kafkaToolNames are the programs that are known not to edit a node's configuration file.
+var kafkaToolNames = []string{
+	"kafka-storage", "kafka-topics", "kafka-configs", "kafka-acls", "kafka-broker-api-versions",
+	"kafka-metadata-quorum", "kraftctl",
 }
 
-// confluentCheckEdit matches the sed commands that disable a check in Confluent's scripts.
-// Images before version 7.4 require ZooKeeper without them.
+// isKafkaTool reports whether a command runs one of kafkaToolNames.
+func isKafkaTool(args []string) bool {
+	name := strings.TrimSuffix(path.Base(args[0]), ".sh")
+	return slices.Contains(kafkaToolNames, name)
+}
+
+// confluentCheckEdit matches the sed commands that disable a check in Confluent's scripts,
+// such as /KAFKA_ZOOKEEPER_CONNECT/d or s/cub zk-ready/true/. Images before version 7.4
+// require ZooKeeper without these edits.
 var confluentCheckEdit = text.LazyRegexp(
 	`^(/(dub ensure \w+|KAFKA_ZOOKEEPER_CONNECT|(cub )?zk-ready)/ ?d|s/cub zk-ready/[\w #-]*/g?)$`)
 
 // removesConfluentCheck reports whether a command is a sed call that only disables checks.
 func removesConfluentCheck(args []string) bool {
-	isExpected := func(arg string) bool {
-		return slices.Contains([]string{"-i", "-e", confluentConfigure, confluentEnsure}, arg) ||
-			confluentCheckEdit().MatchString(arg)
+	if args[0] != "sed" {
+		return false
 	}
-	return args[0] == "sed" && !slices.ContainsFunc(args[1:], func(arg string) bool { return !isExpected(arg) })
+	optionsAndFiles := []string{"-i", "-e", confluentConfigure, confluentEnsure}
+	for _, arg := range args[1:] {
+		if !slices.Contains(optionsAndFiles, arg) && !confluentCheckEdit().MatchString(arg) {
+			return false
+		}
+	}
+	return true
 }
 
 // programOf names a command without its arguments, which may contain secrets.
@@ -131,22 +155,7 @@ func lastUnknownProgram(effects [][]string) []string {
 	return nil
 }
 
-// unknownStartScript returns the name of the script with which a command ends, if its content
-// is unknown.
-func (cmd *command) unknownStartScript() string {
-	if len(cmd.effects) == 0 {
-		return ""
-	}
-	last := cmd.effects[len(cmd.effects)-1]
-	if path.Ext(last[0]) != ".sh" || strings.HasPrefix(path.Base(last[0]), "kafka-") {
-		return ""
-	}
-	return programOf(last)
-}
-
-// mentions reports whether the command or a file that it has read satisfies match.
-func (cmd *command) mentions(match func(text string) bool) bool {
-	return slices.ContainsFunc(cmd.sources, func(source *node) bool { return match(source.value) })
-}
-
 func mentionsServerStart(text string) bool { return strings.Contains(text, "kafka-server-start") }
+
+// isSource reports whether an effect loads an unknown script, whose functions can edit any file.
+func isSource(effect []string) bool { return effect[0] == shell.SourcesFile }

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
 
 // This file provides the files that a start script reads: those that init containers have
@@ -25,10 +23,11 @@ type volumeFile struct{ volume, path string }
 // volume is empty if the file is not on a volume of a pod.
 func (c *container) volumeFileAt(name string) volumeFile {
 	m := c.mountOf(name)
-	return volumeFile{m.name, path.Join("/", m.subPath, strings.TrimPrefix(name, m.target))}
+	return volumeFile{volume: m.name, path: m.pathInVolume(name)}
 }
 
-// readFile returns a file as it is before the container's command runs.
+// readFile returns the content that a file has before the container's command runs. A
+// mounted file is also added to cmd.sources.
 func (c *container) readFile(r *Result, cmd *command, name string) (content string, found bool) {
 	var file *node
 	if c.pod != nil {
@@ -64,13 +63,13 @@ func (c *container) runInitContainers(r *Result, cmd *command) {
 	}
 	for _, spec := range specs {
 		if spec == c.spec {
-			break
+			break // c is itself an init container, and the later ones have not run yet
 		}
 		if isKraftctl(spec) {
 			continue // it does not change the configuration
 		}
 
-		// All commands share their placeholders, which travel through the files.
+		// The files may contain placeholders, so all commands share one table of them.
 		initContainer := c.pod.newContainer(spec, c.Name)
 		initCmd := &command{unknowns: cmd.unknowns, prepared: cmd.prepared}
 		result := initContainer.run(r, initCmd, func([]string) bool { return false })
@@ -92,7 +91,7 @@ func (c *container) runInitContainers(r *Result, cmd *command) {
 	}
 }
 
-// filesOf returns a function that finds the files which Compose mounts into a service.
+// filesOf returns a function that finds and caches the files that Compose mounts into s.
 func (p *project) filesOf(s service) func(name string) *node {
 	files := map[string]*node{}
 	return func(name string) *node {
@@ -140,22 +139,13 @@ func (p *project) hostFile(name string) *node {
 	return &node{Place: finding.Place{File: file}, value: strings.Join(lines, "\n"), literal: true}
 }
 
-// interpolateScript replaces Compose's variables in a script. If one is not set, the references
-// remain for the interpreter, to which an undefined variable is an unknown value.
-func (p *project) interpolateScript(script string) string {
-	if strings.Count(script, "$") <= maxVariables {
-		if interpolated, unknown := interpolate(script, p.lookup); unknown == "" {
-			return interpolated
-		}
-	}
-	return strings.ReplaceAll(script, "$$", "$")
-}
-
 // addPrepared adds the node of a container whose image reads a server.properties that an init
 // container has written, and reports whether there is such a file.
 func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 	m := c.configMount()
-	if _, isBitnamiChart := c.pod.bitnamiFirstNodeID(); m == nil || isBitnamiChart || len(c.words()) > 0 {
+	_, isBitnamiChart := c.pod.bitnamiFirstNodeID() // addFromConfigMap handles that chart
+	hasCommand := len(c.words()) > 0
+	if m == nil || isBitnamiChart || hasCommand {
 		return false
 	}
 	name := m.target
@@ -163,7 +153,8 @@ func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 		name = path.Join(name, "server.properties")
 	}
 	content, _ := c.readFile(r, cmd, name)
-	if cmd.prepared == nil || !strings.Contains(content, "process.roles") || c.family.confluent {
+	ranInitContainers := cmd.prepared != nil
+	if !ranInitContainers || !strings.Contains(content, "process.roles") || c.family.isConfluent {
 		return false
 	}
 
@@ -174,6 +165,8 @@ func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 		}
 	}
 	unknown, err := t.writeServerConfig(&c, cmd, content, variables)
+
+	// The file is probably incomplete if it has no ID or if an unknown script was sourced.
 	lacksNodeID := err == nil && !hasNodeID(c.Text)
 	if lacksNodeID || slices.ContainsFunc(cmd.initEffects, isSource) {
 		return false
@@ -183,35 +176,9 @@ func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 		return true
 	}
 
-	for _, v := range unknown {
-		c.markUnknown(v, r)
-	}
-	for _, source := range cmd.sources {
-		t.used[source] = true
-	}
-	c.scripted = true
+	t.recordConfigSources(r, &c, cmd, unknown)
+	c.hasCustomScript = true
 	c.checkKnownImage(nil)
 	t.finish(r, &c)
 	return true
 }
-
-// bitnamiSetKey matches a call of a function of Bitnami's image that sets a key in server.properties.
-var bitnamiSetKey = text.LazyRegexp(`\b(?:kafka_server_conf_set|kafka_conf_set +\S+) +"?([a-z][a-z0-9.-]*)"? `)
-
-// keysSetByBitnamiChart returns the keys other than node.id that the init containers of
-// Bitnami's chart add to server.properties, such as the passwords of keystores.
-func (p pod) keysSetByBitnamiChart() settings {
-	var keys settings
-	for _, spec := range p.spec.list("initContainers") {
-		for _, word := range slices.Concat(spec.list("command"), spec.list("args")) {
-			for _, match := range bitnamiSetKey().FindAllStringSubmatch(word.value, maxVariables) {
-				keys.set(setting{name: match[1], place: word.Place, unknown: "an init container sets the value"})
-			}
-		}
-	}
-	keys.remove("node.id")
-	return keys
-}
-
-// isSource reports whether an effect loads an unknown script, whose functions can edit any file.
-func isSource(effect []string) bool { return effect[0] == shell.SourcesFile }

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 )
 
 // preparedPod has an init container that shares an emptyDir with Kafka's container.
+// preparedManifest replaces INIT and MAIN.
 const preparedPod = `apiVersion: v1
 kind: ConfigMap
 metadata: {name: kafka}
@@ -34,8 +36,10 @@ spec:
 `
 
 const (
+	// renderTemplate is an init script that fills in the ID and the rack of the template.
 	renderTemplate = `sed "s/@ID@/${HOSTNAME##*-}/" /in/server.properties | envsubst > /out/server.properties`
-	startPrepared  = "command: [kafka-server-start.sh, /mnt/shared/config/server.properties]"
+	// startPrepared is a command that starts Kafka with the file that renderTemplate writes.
+	startPrepared = "command: [kafka-server-start.sh, /mnt/shared/config/server.properties]"
 )
 
 // preparedManifest returns preparedPod with the script of the init container and one more
@@ -46,44 +50,64 @@ func preparedManifest(initScript, mainContainer string) string {
 
 func TestInitContainerFiles(t *testing.T) {
 	const rendered = "process.roles=broker node.id=4 broker.rack=${unknown}"
-	for _, test := range []struct{ initScript, mainContainer, want string }{
-		{renderTemplate, startPrepared, rendered},
-		{renderTemplate, `env: [{name: KAFKA_NUM_PARTITIONS, value: "2"}]`, rendered + " num.partitions=2"},
+	tests := []struct{ name, initScript, mainContainer, want string }{
 		{
-			renderTemplate + `; echo "export N=$((2 + 3))" > /out/env`,
-			`command: [sh, -c, 'cd /mnt/shared/config; . ./env;` +
-				` kafka-server-start.sh server.properties --override num.partitions=$N']`,
-			rendered + " num.partitions=5",
+			name:          "command names the file",
+			initScript:    renderTemplate,
+			mainContainer: startPrepared,
+			want:          rendered,
 		},
-	} {
-		result := mustRead(t, preparedManifest(test.initScript, test.mainContainer))
-		if len(result.Nodes) != 1 || len(result.LeftOut) > 0 {
-			t.Fatalf("%s: got %s, want 1 node", test.mainContainer, formatResult(result))
-		}
-		got := effectiveSettings(result.Nodes[0])
-		if got != test.want || !strings.Contains(result.notes(), "Secret s") {
-			t.Errorf("%s: got %q and notes %q, want %q", test.mainContainer, got, result.notes(), test.want)
-		}
+		{
+			name:          "image appends its variables to the file",
+			initScript:    renderTemplate,
+			mainContainer: `env: [{name: KAFKA_NUM_PARTITIONS, value: "2"}]`,
+			want:          rendered + " num.partitions=2",
+		},
+		{
+			name:       "command sources a generated script",
+			initScript: renderTemplate + `; echo "export N=$((2 + 3))" > /out/env`,
+			mainContainer: `command: [sh, -c, 'cd /mnt/shared/config; . ./env;` +
+				` kafka-server-start.sh server.properties --override num.partitions=$N']`,
+			want: rendered + " num.partitions=5",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			result := mustRead(t, preparedManifest(test.initScript, test.mainContainer))
+			if len(result.LeftOut) > 0 {
+				t.Fatalf("LeftOut = %v, want none", result.LeftOut)
+			}
+			if got := effectiveSettings(onlyNode(t, result)); got != test.want {
+				t.Errorf("settings = %q, want %q", got, test.want)
+			}
+			const rackSource = "Secret s"
+			if got := result.notes(); !strings.Contains(got, rackSource) {
+				t.Errorf("notes = %q, want them to contain %q", got, rackSource)
+			}
+		})
 	}
 }
 
 func TestInitContainerNotFollowed(t *testing.T) {
 	result := mustRead(t, preparedManifest(renderTemplate+"; perl -pi -e x /out/server.properties", startPrepared))
-	if len(result.Nodes) > 0 || !strings.Contains(result.notes(), "perl") {
-		t.Errorf("got %d nodes and notes %q, want a note that names perl", len(result.Nodes), result.notes())
-	}
+	checkResult(t, result, nil, "perl")
 }
 
 func TestKeysSetByBitnamiChart(t *testing.T) {
-	manifest := strings.NewReplacer(
-		"apache/kafka:4.1.1", "bitnamilegacy/kafka:4.0.0", "/mnt/shared/config", "/opt/bitnami/kafka/config",
-		"env: [{", `env: [{name: KAFKA_MIN_ID, value: "100"}, {`, "node.id=@ID@", "", "broker.rack=${RACK}", "",
-	).Replace(preparedManifest(`kafka_server_conf_set node.id $ID; kafka_server_conf_set "ssl.key.password" $P`, ""))
+	const initScript = `kafka_server_conf_set node.id $ID; kafka_server_conf_set "ssl.key.password" $P`
+	toBitnamiChart := strings.NewReplacer(
+		"apache/kafka:4.1.1", "bitnamilegacy/kafka:4.0.0",
+		"/mnt/shared/config", "/opt/bitnami/kafka/config",
+		"env: [{", `env: [{name: KAFKA_MIN_ID, value: "100"}, {`,
+		"node.id=@ID@", "",
+		"broker.rack=${RACK}", "",
+	)
+	result := mustRead(t, toBitnamiChart.Replace(preparedManifest(initScript, "")))
 
 	const want = "process.roles=broker node.id=100 ssl.key.password=${unknown}"
-	result := mustRead(t, manifest)
-	if len(result.Nodes) != 1 || effectiveSettings(result.Nodes[0]) != want {
-		t.Errorf("got %s, want one node with %q", formatResult(result), want)
+	if got := effectiveSettings(onlyNode(t, result)); got != want {
+		t.Errorf("settings = %q, want %q", got, want)
 	}
 }
 
@@ -102,6 +126,8 @@ configs:
   from-file: {file: ./scripts/start.sh}
 `
 
+// serviceScripts are the files in the directory that scriptedService mounts. kraft.sh is
+// the workaround that lets cp-kafka 7.3 start without ZooKeeper.
 var serviceScripts = map[string]string{
 	"d/scripts/start.sh": "#!/bin/sh\nexport KAFKA_NODE_ID=$(hostname | cut -d- -f2)\nexec /etc/confluent/docker/run\n",
 	"d/scripts/kraft.sh": `sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure
@@ -110,38 +136,72 @@ echo "kafka-storage format -t $(kafka-storage random-uuid) -c /etc/kafka/kafka.p
   >> /etc/confluent/docker/ensure`,
 }
 
-// TestComposeScripts checks, for each start script, the node.id of the resulting node or
-// the reason why the node is left out.
+// thenStartImage ends a script by running the start script of Confluent's image.
+const thenStartImage = "; /etc/confluent/docker/run"
+
+// readScriptedService reads scriptedService with a shell script as its command.
+func readScriptedService(t *testing.T, script string) Result {
+	t.Helper()
+	command := "[sh, -c, " + strconv.Quote(script) + "]"
+	return readWith(t, strings.Replace(scriptedService, "COMMAND", command, 1), serviceScripts, nil)
+}
+
 func TestComposeScripts(t *testing.T) {
-	const run = "; /etc/confluent/docker/run"
-	for script, want := range map[string]string{
-		"/scripts/start.sh":       "node.id=2",
-		"sh /from-file":           "node.id=2",
-		". /inline.sh" + run:      "node.id=12",
-		"/scripts/kraft.sh" + run: "node.id=1",
+	tests := []struct{ name, script, want string }{
+		{name: "bind mount", script: "/scripts/start.sh", want: "node.id=2"},
+		{name: "config from a file", script: "sh /from-file", want: "node.id=2"},
+		{name: "inline config", script: ". /inline.sh" + thenStartImage, want: "node.id=12"},
+		{name: "KRaft workaround", script: "/scripts/kraft.sh" + thenStartImage, want: "node.id=1"},
+		{name: "entrypoint wrapper", script: "/__cacert_entrypoint.sh /scripts/start.sh", want: "node.id=2"},
+		{
+			name:   "cleanup and waiting",
+			script: "rm -f /data/meta.properties; until nc -z db 1; do sleep 1; done" + thenStartImage,
+			want:   "node.id=1",
+		},
+		{
+			name:   "changes to unrelated files",
+			script: "echo $$KAFKA_NODE_ID > /tmp/client.properties; chown 1 /data" + thenStartImage,
+			want:   "node.id=1",
+		},
+	}
 
-		"/__cacert_entrypoint.sh /scripts/start.sh":                              "node.id=2",
-		"rm -f /data/meta.properties; until nc -z db 1; do sleep 1; done" + run:  "node.id=1",
-		"echo $$KAFKA_NODE_ID > /tmp/client.properties; chown 1 /data" + run:     "node.id=1",
-		"sed -i s/a/b/ /etc/confluent/docker/configure" + run:                    "it runs sed",
-		"echo 'export KAFKA_NODE_ID=2' >> /etc/confluent/docker/configure" + run: "it writes to",
-
-		". /other.env" + run: "it sources /other.env",
-		"exec /custom.sh":    "the start script custom.sh",
-	} {
-		command := "[sh, -c, " + strconv.Quote(script) + "]"
-		result := readWith(t, strings.Replace(scriptedService, "COMMAND", command, 1), serviceScripts, nil)
-		got := result.notes()
-		for _, n := range result.Nodes {
-			got += effectiveSettings(n)
-			// Without the workaround, this image really exits.
-			if strings.Contains(script, "kraft.sh") && len(n.Faults) > 0 {
-				t.Errorf("script %q: got faults %v, want none", script, n.Faults)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			got := effectiveSettings(onlyNode(t, readScriptedService(t, test.script)))
+			if !slices.Contains(strings.Fields(got), test.want) {
+				t.Errorf("script %q: settings = %q, want them to include %q", test.script, got, test.want)
 			}
-		}
-		if !strings.Contains(got+" ", want+" ") && !strings.Contains(got, want+",") {
-			t.Errorf("script %q: got %q, want %q", script, got, want)
-		}
+		})
+	}
+}
+
+func TestKRaftWorkaroundHasNoFaults(t *testing.T) {
+	n := onlyNode(t, readScriptedService(t, "/scripts/kraft.sh"+thenStartImage))
+	if len(n.Faults) > 0 {
+		t.Errorf("Faults = %v, want none", n.Faults)
+	}
+}
+
+func TestComposeScriptsNotFollowed(t *testing.T) {
+	tests := []struct{ name, script, wantNote string }{
+		{
+			name:     "edits a script of the image",
+			script:   "sed -i s/a/b/ /etc/confluent/docker/configure" + thenStartImage,
+			wantNote: "it runs sed ",
+		},
+		{
+			name:     "appends to a script of the image",
+			script:   "echo 'export KAFKA_NODE_ID=2' >> /etc/confluent/docker/configure" + thenStartImage,
+			wantNote: "it writes to ",
+		},
+		{name: "sources an unknown file", script: ". /other.env" + thenStartImage, wantNote: "it sources /other.env,"},
+		{name: "unknown start script", script: "exec /custom.sh", wantNote: "the start script custom.sh "},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			checkResult(t, readScriptedService(t, test.script), nil, test.wantNote)
+		})
 	}
 }
 
@@ -154,11 +214,17 @@ func TestConnectWorkerIsNotANode(t *testing.T) {
 }
 
 func TestHostileScriptInManyReplicas(t *testing.T) {
-	script := "echo " + strings.Repeat("$(echo ", 900) + strings.Repeat(")", 900) + "; kafka-server-start.sh /f"
+	const depth = 900    // of the nested command substitutions
+	const replicas = 100 // as in the manifest below
+	script := "echo " + strings.Repeat("$(echo ", depth) + strings.Repeat(")", depth) + "; kafka-server-start.sh /f"
 	result := mustRead(t, `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: kafka}, spec: {replicas: 100,
   template: {spec: {containers: [{image: streaming, command: [sh, -c, "`+script+`"]}]}}}}`)
-	if len(result.LeftOut) != 100 || result.scriptWork > 2*maxScriptWork {
-		t.Errorf("got %d skipped nodes after %d units of work, want 100", len(result.LeftOut), result.scriptWork)
+
+	if len(result.LeftOut) != replicas {
+		t.Errorf("got %d skipped nodes, want %d", len(result.LeftOut), replicas)
+	}
+	if limit := 2 * maxScriptWork; result.scriptWork > limit {
+		t.Errorf("scriptWork = %d, want at most %d", result.scriptWork, limit)
 	}
 }
 
@@ -179,15 +245,17 @@ func FuzzStartScripts(f *testing.F) {
 
 		started := time.Now()
 		results := Read(files, Surroundings{ReadFile: func(string) ([]byte, error) { return []byte(prepare), nil }})
-		if elapsed := time.Since(started); elapsed > 5*time.Second {
-			t.Errorf("scripts %q and %q: took %s", prepare, start, elapsed)
+		const timeLimit = 5 * time.Second
+		if elapsed := time.Since(started); elapsed > timeLimit {
+			t.Errorf("scripts %q and %q: took %s, want at most %s", prepare, start, elapsed, timeLimit)
 		}
 
 		for _, result := range results {
 			for _, n := range result.Nodes {
 				for _, at := range n.Lines {
 					if at.Line < 1 {
-						t.Errorf("scripts %q and %q: %s has the place %+v", prepare, start, n.Name, at)
+						t.Errorf("scripts %q and %q: %s has the place %+v, want a line number",
+							prepare, start, n.Name, at)
 					}
 				}
 			}

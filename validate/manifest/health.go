@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -22,24 +23,34 @@ type healthCheck struct {
 	awaited bool // another service or a CI job starts only after the check succeeds
 }
 
-// setHealthCheck takes the words of a check, with or without Docker's CMD or CMD-SHELL.
+// setHealthCheck sets the health check to a command, which may start with CMD or CMD-SHELL.
 func (c *container) setHealthCheck(words []string, at finding.Place) {
 	c.probe = words
 	c.ProbedPorts = portsIn(words)
-	if len(words) > 0 && (words[0] == "CMD" || words[0] == "CMD-SHELL") {
+	c.health.script = healthScript(words)
+	c.health.place = at
+}
+
+// healthScript returns the command line of a health check without the prefixes CMD,
+// CMD-SHELL and "sh -c".
+func healthScript(words []string) string {
+	if len(words) == 0 {
+		return ""
+	}
+	if words[0] == "CMD" || words[0] == "CMD-SHELL" {
 		words = words[1:]
 	}
 	if len(words) == 3 && shellName().MatchString(words[0]) && words[1] == "-c" {
 		words = words[2:]
 	}
-	c.health.script = strings.TrimSpace(strings.Join(words, " "))
-	c.health.place = at
+	return strings.TrimSpace(strings.Join(words, " "))
 }
 
 var (
 	// failureSuffix matches a trailing "|| exit 1", which keeps a failure a failure.
 	failureSuffix = text.LazyRegexp(`\s*\|\|\s*(exit -?[1-9]\d*|false)\s*;?$`)
-	// localAddress captures a loopback host and its port.
+	// localAddress captures a loopback host and its port, as in "localhost:9092",
+	// "nc -z localhost 9092" or "/dev/tcp/127.0.0.1/9092".
 	localAddress = text.LazyRegexp(`(?:^|[\s=/'"])(localhost|127\.0\.0\.1)[: /](\d{2,5})(?:$|[\s'"])`)
 	// commonTool matches the tools that health checks use, which all full distributions have.
 	commonTool = text.LazyRegexp(`^kafka-(topics|broker-api-versions|cluster|metadata-quorum|configs)(\.sh)?$`)
@@ -47,51 +58,84 @@ var (
 
 // checkHealth reports a health check whose first command always fails.
 func (c *container) checkHealth(node *config.Node) {
-	// With an alternative or a later command, the first command does not decide the result.
-	script := failureSuffix().ReplaceAllString(c.health.script, "")
-	if script == "" || strings.Contains(script, "||") || strings.ContainsAny(script, ";\n!") {
+	command := decisiveCommand(c.health.script)
+	words := strings.Fields(command)
+	if len(words) == 0 {
 		return
 	}
-	first, _, _ := strings.Cut(script, "&&")
-	words := strings.Fields(first)
-	if len(words) == 0 || c.checkHealthTool(words[0]) || slices.Contains(c.Unknown, "listeners") {
+	if reported := c.checkHealthTool(words[0]); reported {
 		return
 	}
 
+	knowsListeners := node.IsSet("listeners") && !slices.Contains(c.Unknown, "listeners")
+	if !knowsListeners || c.Network.Host {
+		return
+	}
 	program := path.Base(words[0])
-	connects := commonTool().MatchString(program) || program == "nc" || strings.Contains(first, "/dev/tcp/")
-	addresses := localAddress().FindAllStringSubmatch(first, -1)
-	if !connects || len(addresses) != 1 || c.Network.Host || !node.IsSet("listeners") {
+	target, found := localTarget(program, command)
+	if !found {
 		return
 	}
-	port, _ := strconv.Atoi(addresses[0][2]) // at most five digits
-	target := config.HostPort{Host: addresses[0][1], Port: port}
 
-	listeners := slices.DeleteFunc(slices.Clone(node.Listeners), func(l config.Endpoint) bool { return l.Port != port })
+	listeners := sliceutil.Filter(node.Listeners, func(l config.Endpoint) bool { return l.Port == target.Port })
 	switch {
 	case len(listeners) == 0:
-		c.checkHealthPort(port)
+		c.checkHealthPort(target.Port)
 	case len(listeners) > 1:
 		// It is unclear which of the listeners the check reaches.
 	case c.isOwnAddress(listeners[0].Host):
-		l := listeners[0]
-		f := c.failHealth(fmt.Sprintf("the healthcheck connects to %s, but listener %s binds only to %s",
-			target, l.Name, l.Host),
-			fmt.Sprintf("Use %s://:%d in listeners, or connect to %s in the health check.", l.Name, port, l.HostPort))
-
-		// The status of a pipeline is that of its last command, which may accept the failure.
-		if c.health.awaited && c.known && !strings.Contains(first, "|") {
-			f.Severity = finding.Error
-		}
+		c.reportHealthBinding(command, target, listeners[0])
 	case strings.HasPrefix(program, "kafka-topics"):
 		c.checkHealthRedirect(node, listeners[0])
+	}
+}
+
+// decisiveCommand returns the first command of a script if its failure makes the script
+// fail. It returns "" if an alternative, a later command or a negation may hide the failure.
+func decisiveCommand(script string) string {
+	script = failureSuffix().ReplaceAllString(script, "")
+	if strings.Contains(script, "||") || strings.ContainsAny(script, ";\n!") {
+		return ""
+	}
+	first, _, _ := strings.Cut(script, "&&")
+	return first
+}
+
+// localTarget returns the loopback address to which a command connects. It returns false
+// if the program is not known to connect, or if there is not exactly one such address.
+func localTarget(program, command string) (config.HostPort, bool) {
+	connects := commonTool().MatchString(program) || program == "nc" || strings.Contains(command, "/dev/tcp/")
+	matches := localAddress().FindAllStringSubmatch(command, -1)
+	if !connects || len(matches) != 1 {
+		return config.HostPort{}, false
+	}
+	host := matches[0][1]
+	digits := matches[0][2]
+	port, _ := strconv.Atoi(digits) // the pattern matches at most five digits
+	return config.HostPort{Host: host, Port: port}, true
+}
+
+// reportHealthBinding reports that command connects to the loopback address target, but
+// the listener on that port binds only to the container's network address.
+func (c *container) reportHealthBinding(command string, target config.HostPort, listener config.Endpoint) {
+	message := fmt.Sprintf("the healthcheck connects to %s, but listener %s binds only to %s",
+		target, listener.Name, listener.Host)
+	fix := fmt.Sprintf("Use %s://:%d in listeners, or connect to %s in the health check.",
+		listener.Name, target.Port, listener.HostPort)
+	fault := c.failHealth(message, fix)
+
+	// The status of a pipeline is that of its last command, which may accept the failure.
+	isPipeline := strings.Contains(command, "|")
+	if c.health.awaited && c.hasKnownImage && !isPipeline {
+		fault.Severity = finding.Error
 	}
 }
 
 // isOwnAddress reports whether host certainly stands for the container's address in a Docker network.
 func (c *container) isOwnAddress(host string) bool {
 	isOwn := slices.Contains(c.Network.Names, host) || slices.Contains(c.Network.Addresses, host)
-	return isOwn && host != "" && host != "localhost" && !c.hasExtraHosts
+	isSpecific := host != "" && host != "localhost"
+	return isOwn && isSpecific && !c.hasExtraHosts
 }
 
 // checkHealthPort reports a check of a port that neither Kafka nor an agent such as JMX opens.
@@ -101,7 +145,7 @@ func (c *container) checkHealthPort(port int) {
 	}
 	reportedAsNeverReady := localBootstrapPort().MatchString(c.health.script)
 	isServer := c.image.is("confluentinc/cp-server") // it has an HTTP server
-	mayHaveOtherPorts := !c.known || isServer || c.scripted || slices.ContainsFunc(c.env, mayOpen)
+	mayHaveOtherPorts := !c.hasKnownImage || isServer || c.hasCustomScript || slices.ContainsFunc(c.env, mayOpen)
 	if mayHaveOtherPorts || reportedAsNeverReady {
 		return
 	}
@@ -132,24 +176,28 @@ func (c *container) checkHealthRedirect(node *config.Node, listener config.Endpo
 // packages install the tools without the extension .sh.
 func (c *container) checkHealthTool(program string) (reported bool) {
 	tool := path.Base(program)
-	if !c.known || !commonTool().MatchString(tool) || c.env.has("PATH") || c.mountOf(program).target != "" {
+	mayBeCustom := c.env.has("PATH") || c.mountOf(program).target != ""
+	if !c.hasKnownImage || !commonTool().MatchString(tool) || mayBeCustom {
 		return false
 	}
 
 	name := strings.TrimSuffix(tool, ".sh")
+	hasExtension := tool != name
+	hasDirectory := tool != program
+
 	var exists bool
 	var replacement string
 	switch {
 	case c.image.is("apache/kafka-native"):
 		replacement = "nc -z localhost PORT"
 	case c.image.is("apache/kafka"):
-		exists = tool != name && tool != program && !strings.Contains(program, "/bitnami/")
+		exists = hasExtension && hasDirectory && !strings.Contains(program, "/bitnami/")
 		replacement = "/opt/kafka/bin/" + name + ".sh"
-	case c.family.confluent:
-		exists = tool == name
+	case c.family.isConfluent:
+		exists = !hasExtension
 		replacement = name
 	default:
-		exists = tool != name
+		exists = hasExtension
 		replacement = name + ".sh"
 	}
 	if !exists {
@@ -168,6 +216,7 @@ func (c *container) failHealth(message, fix string) *finding.Finding {
 // isAwaited reports whether a service that always starts waits for s to become healthy.
 func (s *service) isAwaited(services []service) bool {
 	return slices.ContainsFunc(services, func(other service) bool {
-		return len(other.profiles) == 0 && other.After[s.Name].Line > 0
+		waitsForHealth := other.After[s.Name].Line > 0
+		return len(other.profiles) == 0 && waitsForHealth
 	})
 }

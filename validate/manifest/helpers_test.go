@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/java"
 )
 
 // readFile reads a single file that has no access to other files or to the environment.
@@ -22,7 +24,8 @@ func mustRead(t *testing.T, text string) Result {
 	return result
 }
 
-// readWith reads text as d/compose.yaml, with other files by path and environment variables.
+// readWith reads text as d/compose.yaml. The files map the paths of other files to their
+// content, and env is the environment of docker compose.
 func readWith(t *testing.T, text string, files, env map[string]string) Result {
 	t.Helper()
 	around := Surroundings{
@@ -53,8 +56,8 @@ func lookupIn(env map[string]string) lookupFunc {
 // notes returns the result's notes and the reasons for everything that was not checked.
 func (r Result) notes() string {
 	notes := strings.Join(r.Notes, "\n")
-	for _, n := range slices.Concat(r.LeftOut, r.Unknown) {
-		notes += n.What + ": " + n.Because + "\n"
+	for _, skipped := range slices.Concat(r.LeftOut, r.Unknown) {
+		notes += skipped.What + ": " + skipped.Because + "\n"
 	}
 	return notes
 }
@@ -94,4 +97,14 @@ func checkResult(t *testing.T, result Result, properties []string, note string) 
 	if got := onlyNode(t, result).lines(); !slices.Equal(got, properties) {
 		t.Errorf("properties = %q, want %q\ninput:\n%s", got, properties, result.Data)
 	}
+}
+
+// effectiveSettings returns the last value of each key as KEY=VALUE, separated by spaces.
+func effectiveSettings(n Node) string {
+	props, _ := java.ParseProperties(n.Text) // a malformed text shows up in the comparison
+	var all []string
+	for _, entry := range props.EffectiveEntries() {
+		all = append(all, entry.Key+"="+entry.Value)
+	}
+	return strings.Join(all, " ")
 }

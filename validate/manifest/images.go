@@ -25,8 +25,9 @@ type family struct {
 	scripts []string
 	// configDirs are where a mounted server.properties replaces or extends the variables.
 	configDirs []string
-	// confluent is true if tags are versions of Confluent Platform instead of Kafka.
-	confluent bool
+	// isConfluent is true for Confluent's images, whose tags are versions of Confluent
+	// Platform instead of Kafka.
+	isConfluent bool
 
 	// clusterIDVariables hold the cluster ID. The first one that is set wins.
 	clusterIDVariables []string
@@ -83,9 +84,9 @@ func (i image) is(names ...string) bool {
 // familyOf returns the family of an image. For an unknown image, known is false and the
 // family is guessed from the variables, or is nil if they do not configure a KRaft node.
 func familyOf(img image, env settings) (f *family, known bool) {
-	for _, f := range families {
-		if img.is(f.names...) {
-			return f, true
+	for _, candidate := range families {
+		if img.is(candidate.names...) {
+			return candidate, true
 		}
 	}
 	switch {
@@ -95,6 +96,12 @@ func familyOf(img image, env settings) (f *family, known bool) {
 		return apacheFamily, false
 	}
 	return nil, false
+}
+
+// isKnownImage reports whether an image reference belongs to one of the families.
+func isKnownImage(reference string) bool {
+	_, known := familyOf(parseImage(reference), nil)
+	return known
 }
 
 // tagVersion captures the major and minor version at the start of a tag.
@@ -111,13 +118,16 @@ func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
 	// Atoi fails only on overflow, and release.Parse then rejects the result.
 	major, _ := strconv.Atoi(match[1])
 	minor, _ := strconv.Atoi(match[2])
-	if f.confluent {
+	if f.isConfluent {
 		major -= 4 // Confluent Platform 7.2 is Kafka 3.2
 	}
 
 	parsed, err := release.Parse(fmt.Sprintf("%d.%d", major, minor))
 	if err != nil {
-		return nil, major < 3 || (major == 3 && minor < 3)
+		if major == 3 {
+			return nil, minor < 3
+		}
+		return nil, major < 3
 	}
 	return &parsed, false
 }
@@ -127,7 +137,7 @@ func (c *container) configMount() *mount {
 	for _, m := range c.mounts {
 		dir := strings.TrimSuffix(m.target, "/server.properties")
 		dir = strings.TrimSuffix(dir, "/kafka.properties")
-		if !m.empty && slices.Contains(c.family.configDirs, dir) {
+		if !m.isEmpty && slices.Contains(c.family.configDirs, dir) {
 			return &m
 		}
 	}
@@ -139,7 +149,8 @@ func (c *container) configMount() *mount {
 //go:embed shipped
 var shippedFiles embed.FS
 
-// shippedProperties returns the properties of a file in shippedFiles, all positioned at at.
+// shippedProperties returns the properties of a file in shippedFiles. All of them get the
+// given position.
 func shippedProperties(file string, at finding.Place) settings {
 	// The files are embedded and the tests read each of them, so errors cannot occur.
 	data, _ := shippedFiles.ReadFile("shipped/" + file)
@@ -191,6 +202,7 @@ func scriptProperties(env settings, _ finding.Place) settings {
 		props.set(listeners)
 	}
 
+	// The password of the keystore is in a file, so a description stands in for the value.
 	keystore := env.get("KAFKA_SSL_KEYSTORE_FILENAME")
 	if keystore.value != "" && advertisesSSL(env) {
 		location := keystore
@@ -231,8 +243,8 @@ func bitnamiVariable(name string) string {
 	if renamed, ok := bitnamiRenamed[name]; ok {
 		return renamed
 	}
-	if rest, ok := strings.CutPrefix(name, "KAFKA_"); ok && slices.Contains(bitnamiAliases, rest) {
-		return "KAFKA_CFG_" + rest
+	if suffix, ok := strings.CutPrefix(name, "KAFKA_"); ok && slices.Contains(bitnamiAliases, suffix) {
+		return "KAFKA_CFG_" + suffix
 	}
 	return ""
 }
@@ -268,11 +280,16 @@ func bitnamiProperties(env settings, at finding.Place) settings {
 	if len(props) == 0 {
 		return nil
 	}
+	return withBitnamiDefaults(props, at)
+}
 
-	// The image derives more properties for TLS and SASL, but the rules read only these.
+// withBitnamiDefaults adds the properties that Bitnami's image sets unless a variable does.
+func withBitnamiDefaults(props settings, at finding.Place) settings {
 	setDefault := func(name, value string) {
 		props.setDefault(setting{name: name, value: value, place: at})
 	}
+
+	// The image derives more properties for TLS and SASL, but the rules read only these.
 	protocols := cmp.Or(props.value("listener.security.protocol.map"), props.value("listeners"))
 	if strings.Contains(protocols, "SSL") {
 		setDefault("ssl.keystore.location", "/opt/bitnami/kafka/config/certs/kafka.keystore.jks")

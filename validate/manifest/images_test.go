@@ -40,8 +40,9 @@ func TestVariableToKey(t *testing.T) {
 }
 
 func TestReleaseOfImage(t *testing.T) {
-	// An empty release means that the tag names no supported release.
 	newest := release.Newest().String()
+
+	// An empty release means that the tag names no supported release.
 	releases := map[string]string{
 		"apache/kafka:3.9.1":                                "3.9",
 		"apache/kafka:v4.0":                                 "4.0",

@@ -20,7 +20,7 @@ func inspectedContainer(item *node) container {
 		Node:       Node{Name: "container " + name, Image: config.text("Image")},
 		place:      item.Place,
 		imagePlace: config.at("Image"),
-		running:    true,
+		isRunning:  true,
 		hostname:   config.text("Hostname"),
 		entrypoint: config.texts("Entrypoint"),
 		command:    config.texts("Cmd"),
@@ -28,9 +28,9 @@ func inspectedContainer(item *node) container {
 
 	for _, entry := range config.list("Env") {
 		// Images declare variables without a value, which configure nothing.
-		name, value, _ := strings.Cut(entry.value, "=")
+		variable, value, _ := strings.Cut(entry.value, "=")
 		if value != "" {
-			c.env.set(setting{name: name, value: value, place: entry.Place})
+			c.env.set(setting{name: variable, value: value, place: entry.Place})
 		}
 	}
 
@@ -46,8 +46,12 @@ func inspectedContainer(item *node) container {
 
 // inspectedMount converts an entry of a container's Mounts.
 func inspectedMount(entry *node) mount {
-	m := mount{target: entry.text("Destination"), place: entry.Place, volume: entry.text("Type") == "volume"}
-	if !m.volume {
+	m := mount{
+		target:   entry.text("Destination"),
+		place:    entry.Place,
+		isVolume: entry.text("Type") == "volume",
+	}
+	if !m.isVolume {
 		m.source = entry.text("Source")
 	} else if name := entry.text("Name"); !isAnonymousVolume(name) {
 		m.source = name

@@ -50,11 +50,14 @@ func (res resource) namespace() string { return res.text("metadata", "namespace"
 // is reports whether the resource has the given kind, name and namespace. An empty name
 // matches any name, and an empty namespace on either side matches any namespace.
 func (res resource) is(kind, name, namespace string) bool {
-	if res.text("kind") != kind || (name != "" && res.name() != name) {
+	if res.text("kind") != kind {
 		return false
 	}
-	own := res.namespace()
-	return own == namespace || own == "" || namespace == ""
+	if name != "" && res.name() != name {
+		return false
+	}
+	ownNamespace := res.namespace()
+	return ownNamespace == namespace || ownNamespace == "" || namespace == ""
 }
 
 // findResources returns the candidates for a reference from res to a kind and name.
@@ -85,7 +88,7 @@ func (res resource) nearest(matches func(resource) bool) []resource {
 		if !matches(other) {
 			continue
 		}
-		closeness := math.MaxInt
+		closeness := math.MaxInt // the same file is closer than any directory
 		if other.File != res.File {
 			closeness = commonPathDepth(path.Dir(other.File), path.Dir(res.File))
 		}
@@ -182,7 +185,7 @@ func (res resource) readWorkload(kind string, podSpec *node) {
 
 // replica returns the pod with the given index in a workload, and its title for messages.
 func (res resource) replica(kind string, podSpec *node, index int) (p pod, title string) {
-	p = pod{resource: res, name: res.name(), spec: podSpec, ordinal: -1}
+	p = pod{resource: res, name: res.name(), spec: podSpec, ordinal: noOrdinal}
 	title = kind + "/" + res.name()
 	if kind == "StatefulSet" {
 		p.ordinal = res.number(0, "spec", "ordinals", "start") + index

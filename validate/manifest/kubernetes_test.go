@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// statefulSet returns a StatefulSet whose only pod is kafka-5. The rest is appended to the
-// specification of the pod's container, whose fields are indented by 10 spaces.
-func statefulSet(rest string) string {
+// statefulSet returns a StatefulSet whose only pod is kafka-5. The manifest ends with the
+// pod's container, so moreYAML can add fields to it with an indentation of 10 spaces.
+func statefulSet(moreYAML string) string {
 	return `apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: kafka}
@@ -18,7 +18,7 @@ spec:
     spec:
       containers:
         - image: apache/kafka:4.1.0
-` + rest
+` + moreYAML
 }
 
 // nodeIDFrom returns a StatefulSet that takes KAFKA_NODE_ID from a valueFrom source.
@@ -207,18 +207,20 @@ func TestPodVolumes(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		result := mustRead(t, statefulSet(`
+		t.Run(test.volume+test.mountOptions, func(t *testing.T) {
+			result := mustRead(t, statefulSet(`
           volumeMounts: [{name: data, mountPath: /data`+test.mountOptions+`}]
           env: [{name: KAFKA_PROCESS_ROLES, value: broker}, {name: KAFKA_LOG_DIRS, value: /data}]
       volumes: [{name: data, `+test.volume+`}]
 `))
-		got := onlyNode(t, result).Storage["/data"]
-		if got.Source != test.wantSource {
-			t.Errorf("%s%s: Source = %q, want %q", test.volume, test.mountOptions, got.Source, test.wantSource)
-		}
-		if got.Root != test.wantRoot {
-			t.Errorf("%s%s: Root = %t, want %t", test.volume, test.mountOptions, got.Root, test.wantRoot)
-		}
+			got := onlyNode(t, result).Storage["/data"]
+			if got.Source != test.wantSource {
+				t.Errorf("Source = %q, want %q", got.Source, test.wantSource)
+			}
+			if got.Root != test.wantRoot {
+				t.Errorf("Root = %t, want %t", got.Root, test.wantRoot)
+			}
+		})
 	}
 }
 
@@ -229,8 +231,11 @@ func TestReplicasAreLimited(t *testing.T) {
 	if len(result.Nodes) != maxReplicas {
 		t.Errorf("got %d nodes, want %d", len(result.Nodes), maxReplicas)
 	}
-	if want := "only the first"; len(result.Notes) != 1 || !strings.Contains(result.Notes[0], want) {
-		t.Errorf("notes = %q, want one that contains %q", result.Notes, want)
+	if len(result.Notes) != 1 {
+		t.Fatalf("notes = %q, want exactly one", result.Notes)
+	}
+	if want := "only the first"; !strings.Contains(result.Notes[0], want) {
+		t.Errorf("note = %q, want it to contain %q", result.Notes[0], want)
 	}
 }
 

@@ -2,10 +2,8 @@ package manifest
 
 import (
 	"bytes"
-	"cmp"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,23 +11,15 @@ import (
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
-// This file judges the effect of overlays without building them. A patch is not a complete
-// resource, so it is not checked. A base is checked, but an error in a base is certain only
-// if some overlay deploys the faulty setting unchanged.
+// This file judges the effect of Kustomize overlays without building them. A patch is not a
+// complete resource, so it is not checked. A base is checked, but an error in a base is
+// certain only if some overlay deploys the faulty setting unchanged.
 
 // kustomization is a kustomization file of an overlay, a base or a component.
 type kustomization struct {
 	file     string
 	includes []string // the paths of its resources, bases and components
 	changes  []change
-}
-
-// change is a modification that a kustomization makes to the resources that it includes.
-type change struct {
-	kind, name string // patterns for the target; empty for any
-	// only lists the keys, variables and rules that the change affects, unless affectsAll is true.
-	only       []string
-	affectsAll bool
 }
 
 // overlays are the kustomizations among some files.
@@ -83,22 +73,27 @@ func readOverlays(files []File, around Surroundings) *overlays {
 		dirs[path.Dir(name)] = true
 	}
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		for _, name := range render.KustomizationNames {
-			file := path.Join(dir, name)
-			data := o.content(file)
-			if parsed, err := render.ParseKustomization(data); err == nil && len(data) > 0 {
-				o.add(file, parsed)
-				break
-			}
-		}
+		o.readDir(dir)
 	}
 	return o
+}
+
+// readDir adds the first valid kustomization file in dir, if there is one.
+func (o *overlays) readDir(dir string) {
+	for _, name := range render.KustomizationNames {
+		file := path.Join(dir, name)
+		data := o.content(file)
+		if parsed, err := render.ParseKustomization(data); err == nil && len(data) > 0 {
+			o.add(file, parsed)
+			return
+		}
+	}
 }
 
 // documentsOf returns the documents of a YAML text, or nil if the text is malformed.
 func documentsOf(file string, data []byte) []*node {
 	if _, err := decode(data); err != nil {
-		return nil // spares the search for the broken line
+		return nil // parse would also fail, but only after a slow search for the broken line
 	}
 	d, err := parse(file, data)
 	if err != nil {
@@ -120,7 +115,9 @@ func (o *overlays) add(file string, parsed render.Kustomization) {
 		content := []byte(patch.Inline)
 		if patch.Path != "" {
 			patchFile := path.Join(dir, patch.Path)
-			o.patchedBy[patchFile] = cmp.Or(o.patchedBy[patchFile], file)
+			if o.patchedBy[patchFile] == "" {
+				o.patchedBy[patchFile] = file
+			}
 			content = o.content(patchFile)
 		}
 		k.changes = append(k.changes, changesOfPatch(documentsOf(file, content), patch.Target)...)
@@ -148,128 +145,11 @@ func (o *overlays) add(file string, parsed render.Kustomization) {
 	}
 }
 
-var (
-	// versionDependent are the findings that another tag of the same image can fix.
-	versionDependent = []string{ContainerExits, ZooKeeperGone, ClusterIDRefused, "advertised-unroutable"}
-
-	// serviceDependent are the findings that a change to a Service can fix.
-	serviceDependent = []string{"voter-unreachable", NeverReady, "KAFKA_PORT"}
-
-	// inertFields do not influence any error.
-	inertFields = strings.Fields(`apiVersion kind metadata name resources affinity tolerations nodeSelector
-		topologySpreadConstraints priorityClassName imagePullPolicy imagePullSecrets serviceAccountName`)
-
-	// interdependent are parts of the variables whose values Kafka checks against other variables.
-	interdependent = strings.Fields("ROLES _ID QUORUM LISTENER PROTOCOL SSL SASL ZOOKEEPER OPTS DIR PROVIDERS")
-)
-
-// changesOfPatch returns what a strategic merge patch or a JSON 6902 patch changes.
-func changesOfPatch(docs []*node, target *render.Target) []change {
-	if len(docs) == 0 { // the patch cannot be read
-		target = cmp.Or(target, &render.Target{})
-		return []change{{kind: target.Kind, name: target.Name, affectsAll: true}}
-	}
-
-	var changes []change
-	for _, doc := range docs {
-		c := change{kind: doc.text("kind"), name: doc.text("metadata", "name")}
-		if target != nil {
-			c = change{kind: target.Kind, name: target.Name}
-		}
-		for _, operation := range doc.items {
-			c.addOperation(operation)
-		}
-		c.addFields(doc)
-		if c.kind == "Service" {
-			c.only = serviceDependent
-			c.affectsAll = false
-		}
-		changes = append(changes, c)
-	}
-	return changes
-}
-
-// addOperation records the effect of one operation of a JSON 6902 patch.
-func (c *change) addOperation(operation *node) {
-	steps := strings.Split(operation.text("path"), "/")
-	isInert := func(step string) bool { return step != "name" && slices.Contains(inertFields, step) }
-	switch {
-	case slices.ContainsFunc(steps, isInert):
-		// The operation cannot affect a finding.
-	case operation.text("op") == "add" && strings.HasSuffix(operation.text("path"), "/env/-"):
-		c.addVariable(operation.text("value", "name"))
-	default:
-		c.affectsAll = true
-	}
-}
-
-// addFields records the effect of the fields of a strategic merge patch.
-func (c *change) addFields(patch *node) {
-	for _, f := range patch.pairs() {
-		name := f.key.value
-		switch {
-		case slices.Contains(inertFields, name):
-			// The field cannot affect a finding.
-		case name == "spec" || name == "template" || name == "containers":
-			for _, part := range f.value.list() {
-				c.addFields(part)
-			}
-		case name == "env":
-			for _, variable := range f.value.list() {
-				c.addVariable(variable.text("name"))
-			}
-		case name == "image" && isKnownImage(f.value.value):
-			c.only = append(c.only, versionDependent...)
-		default:
-			c.affectsAll = true
-		}
-	}
-}
-
-func isKnownImage(reference string) bool {
-	_, known := familyOf(parseImage(reference), nil)
-	return known
-}
-
-// addVariable records that a patch sets an environment variable.
-func (c *change) addVariable(name string) {
-	isPart := func(part string) bool { return strings.Contains(name, part) }
-	if !strings.HasPrefix(name, "KAFKA_") || slices.ContainsFunc(interdependent, isPart) {
-		c.affectsAll = true
-	}
-	c.only = append(c.only, name, scriptKey(name), bitnamiKey(name))
-}
-
-// reaches reports whether the change may apply to a node that is defined in a file.
-func (c change) reaches(n *Node, file []byte) bool {
-	kind, name, _ := strings.Cut(n.Name, "/")
-	name, _, _ = strings.Cut(name, "[")
-	switch c.kind {
-	case "Service":
-		return true
-	case "Kafka", "KafkaNodePool":
-		return kind == "KafkaNodePool"
-	case "ConfigMap":
-		return regexp.QuoteMeta(c.name) != c.name || bytes.Contains(file, []byte(c.name))
-	}
-	return matchesTarget(c.kind, kind) && matchesTarget(c.name, name)
-}
-
-// matchesTarget reports whether a pattern of a Kustomize target may select a value.
-func matchesTarget(pattern, value string) bool {
-	if regexp.QuoteMeta(pattern) == pattern {
-		// A base may have added a prefix or a suffix to the name.
-		return pattern == "" || pattern == value || strings.HasSuffix(pattern, "-"+value)
-	}
-	matches, err := regexp.MatchString("^(?:"+pattern+")$", value)
-	return matches || err != nil
-}
-
 // build is what "kustomize build" reads for an overlay that no other kustomization includes.
 type build struct {
-	file    string
-	paths   map[string]bool
-	changes []change
+	file    string          // the overlay's kustomization file
+	paths   map[string]bool // the files and directories that it includes, at any depth
+	changes []change        // the changes of all kustomizations among paths
 }
 
 // builds returns a build for each top-level overlay, ordered by directory.
@@ -306,7 +186,8 @@ func (o *overlays) include(b *build, name string) {
 	}
 }
 
-// leaveOutPatch reports whether a file is a patch, and lists it as not checked if it concerns Kafka.
+// leaveOutPatch reports whether the file of r is a patch. If so, it sets r.PatchOf, and
+// lists the patch as not checked if it concerns Kafka.
 func (o *overlays) leaveOutPatch(r *Result) bool {
 	by := o.patchedBy[path.Clean(r.File)]
 	if by == "" {
@@ -347,7 +228,8 @@ func assumeUnpatched(n *Node, r *Result, builds []build) (assumption Assumption,
 
 		isModified := false
 		for _, c := range b.changes {
-			if (c.affectsAll || len(c.only) > 0) && c.reaches(n, r.Data) {
+			hasEffect := c.affectsAll || len(c.only) > 0
+			if hasEffect && c.reaches(n, r.Data) {
 				isModified = true
 				affectsAll = affectsAll || c.affectsAll
 				assumption.Only = append(assumption.Only, c.only...)
@@ -356,7 +238,9 @@ func assumeUnpatched(n *Node, r *Result, builds []build) (assumption Assumption,
 		if !isModified {
 			return Assumption{}, false // this overlay deploys the node as it is
 		}
-		assumption.Text = cmp.Or(assumption.Text, "the changes that "+b.file+" applies do not fix the problem")
+		if assumption.Text == "" {
+			assumption.Text = "the changes that " + b.file + " applies do not fix the problem"
+		}
 	}
 
 	if affectsAll {

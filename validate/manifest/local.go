@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // confluentLocal is the image that runs a combined node and a REST Proxy for development.
@@ -32,12 +33,12 @@ var localDefaults = []struct{ name, value string }{
 	{"KAFKA_REST_LISTENERS", "http://0.0.0.0:8082"},
 }
 
-// applyLocalDefaults adds the default variables of confluent-local.
+// applyLocalDefaults adds localDefaults to the variables if the image is confluent-local.
 func (c *container) applyLocalDefaults() {
 	if !c.image.is(confluentLocal) {
 		return
 	}
-	c.env = slices.Clone(c.env)
+	c.env = slices.Clone(c.env) // copies of the container share the slice
 	for _, d := range localDefaults {
 		if !c.env.isSet(d.name) {
 			c.env.set(setting{name: d.name, value: d.value, place: c.imagePlace})
@@ -45,8 +46,9 @@ func (c *container) applyLocalDefaults() {
 	}
 }
 
-// localProperties returns what confluent-local writes to kafka.properties.
+// localProperties returns the properties that confluent-local writes to kafka.properties.
+// The KAFKA_REST_ variables configure the REST Proxy and are skipped.
 func localProperties(env settings, at finding.Place) settings {
 	isForRESTProxy := func(v setting) bool { return strings.HasPrefix(v.name, "KAFKA_REST_") }
-	return confluentProperties(slices.DeleteFunc(slices.Clone(env), isForRESTProxy), at)
+	return confluentProperties(sliceutil.Reject(env, isForRESTProxy), at)
 }

@@ -97,6 +97,7 @@ func (s *service) sharesNetworkWith(other *service) bool {
 	return slices.ContainsFunc(other.joinedNetworks(), func(name string) bool { return slices.Contains(own, name) })
 }
 
+// hostAndPort matches an address with a host name and a port, such as kafka-1:9092.
 var hostAndPort = text.LazyRegexp(`([A-Za-z][\w.-]*):(\d{2,5})\b`)
 
 // clientsByHost finds each HOST:PORT in the variables and commands of the services, and
@@ -113,17 +114,30 @@ func clientsByHost(services []service) map[string][]Client {
 		}
 
 		for _, source := range sources {
-			at := source.place
-			at.Excerpt = "" // the line may contain a password that is not recognized as one
-			for _, match := range hostAndPort().FindAllStringSubmatchIndex(source.value, -1) {
-				if strings.HasSuffix(source.value[:match[0]], "tcp://") {
-					continue
-				}
-				host := source.value[match[2]:match[3]]
-				port, _ := strconv.Atoi(source.value[match[4]:match[5]]) // the pattern matches only digits
-				clients[host] = append(clients[host], Client{Name: s.title(), Host: host, Port: port, Place: at})
+			for _, client := range clientsIn(source, s.title()) {
+				clients[client.Host] = append(clients[client.Host], client)
 			}
 		}
+	}
+	return clients
+}
+
+// clientsIn returns a Client for each HOST:PORT in a variable or command of the named
+// service, except for URLs of the form tcp://HOST:PORT.
+func clientsIn(source setting, serviceName string) []Client {
+	at := source.place
+	at.Excerpt = "" // the line may contain a password that is not recognized as one
+
+	var clients []Client
+	for _, span := range hostAndPort().FindAllStringIndex(source.value, -1) {
+		start := span[0]
+		end := span[1]
+		if strings.HasSuffix(source.value[:start], "tcp://") {
+			continue
+		}
+		host, digits, _ := strings.Cut(source.value[start:end], ":")
+		port, _ := strconv.Atoi(digits) // the pattern matches only digits
+		clients = append(clients, Client{Name: serviceName, Host: host, Port: port, Place: at})
 	}
 	return clients
 }
@@ -144,7 +158,8 @@ func (s *service) selectClients(byHost map[string][]Client) []Client {
 	return clients
 }
 
-// whyHostNotFound returns why s cannot resolve the host of a voter, or "" if it may.
+// whyHostNotFound returns why s cannot resolve the host of a voter, or "" if the host may
+// be resolvable.
 func (s *service) whyHostNotFound(services []service, voter config.Voter) string {
 	isServiceName := voter.Host != "" && voter.Host != "localhost" && !strings.ContainsAny(voter.Host, ".:")
 	if s.Network.Host || s.hasLinks || !isServiceName {

@@ -2,12 +2,10 @@ package manifest
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -121,8 +119,9 @@ func (n *Node) effectiveRelease() release.Release {
 	return *n.Release
 }
 
-// writeProperties sets the node's text to a comment with title, located at the given
-// place, followed by props. Unknown values are replaced by a placeholder and noted in r.
+// writeProperties sets the node's text to a comment line with the title, followed by
+// props. The comment gets the position at. Unknown values are replaced by a placeholder
+// and noted in r.
 func (n *Node) writeProperties(title string, at finding.Place, props settings, r *Result) {
 	title = strings.NewReplacer("\n", " ", "\r", " ").Replace(title)
 	n.Text = []byte("# " + title + "\n")
@@ -168,77 +167,4 @@ func (n *Node) appendProperty(property setting) {
 	for range java.Lines([]byte(line)) {
 		n.Lines = append(n.Lines, property.place)
 	}
-}
-
-// minSecretLength is the length from which a secret is redacted in every excerpt. A
-// shorter secret is redacted only on its own line.
-const minSecretLength = 4
-
-// redactSecrets removes secrets from the node's excerpts. It searches all excerpts for
-// every secret, because several variables can share a line of the source file.
-func (n *Node) redactSecrets() {
-	secrets := slices.Concat(n.secrets, n.redactSecretProperties())
-
-	// Several overrides can share a line, which must then be hidden for all of them.
-	type fileLine struct {
-		file string
-		line int
-	}
-	hiddenLines := map[fileLine]bool{}
-	for _, at := range n.Lines {
-		if at.Excerpt == "" {
-			hiddenLines[fileLine{at.File, at.Line}] = true
-		}
-	}
-
-	redact := func(at *finding.Place) {
-		if hiddenLines[fileLine{at.File, at.Line}] {
-			at.Excerpt = ""
-		}
-		for _, secret := range secrets {
-			if len(secret) >= minSecretLength {
-				at.Excerpt = strings.ReplaceAll(at.Excerpt, secret, release.Redacted)
-			}
-		}
-	}
-	redact(&n.ClusterIDPlace)
-	for i := range n.Lines {
-		redact(&n.Lines[i])
-	}
-	for i := range n.Faults {
-		redact(&n.Faults[i].Place)
-	}
-}
-
-// redactSecretProperties redacts each sensitive property in its own excerpt. It returns
-// the values that must also be redacted in the other excerpts.
-func (n *Node) redactSecretProperties() []string {
-	var secrets []string
-	isSecretFragment := config.SecretFragments(n.Text) // by line number
-	for i, line := range java.Lines(n.Text) {
-		if i >= len(n.Lines) {
-			break
-		}
-		at := &n.Lines[i]
-		if isSecretFragment[i+1] {
-			at.Excerpt = ""
-		}
-
-		value := string(line.Value())
-		if line.Comment || value == "" {
-			continue
-		}
-		if release.Sensitive(line.Key) {
-			if strings.Contains(at.Excerpt, value) {
-				at.Excerpt = strings.ReplaceAll(at.Excerpt, value, release.Redacted)
-			} else {
-				// The value is escaped or spans lines, so it cannot be located.
-				at.Excerpt = ""
-			}
-		}
-		if release.LooksSecret(line.Key) {
-			secrets = append(secrets, value)
-		}
-	}
-	return secrets
 }

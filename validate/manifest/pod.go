@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // pod is one replica of a Kubernetes workload.
@@ -19,7 +18,7 @@ type pod struct {
 	resource             // the workload
 	name          string // the pod's name, or the workload's name if hasRandomName is set
 	spec          *node  // the pod specification
-	ordinal       int    // the ordinal in a StatefulSet, or -1
+	ordinal       int    // the ordinal in a StatefulSet, or noOrdinal
 	hasRandomName bool   // Kubernetes chooses the name when it creates the pod
 }
 
@@ -28,6 +27,11 @@ const (
 	podIndexLabel = "metadata.labels['apps.kubernetes.io/pod-index']" // since Kubernetes 1.28
 	podNameLabel  = "metadata.labels['statefulset.kubernetes.io/pod-name']"
 )
+
+// noOrdinal is the ordinal of a pod that does not belong to a StatefulSet.
+const noOrdinal = -1
+
+func (p pod) inStatefulSet() bool { return p.ordinal >= 0 }
 
 // containers returns the specifications of the init containers and the regular containers.
 func (p pod) containers() []*node {
@@ -48,7 +52,8 @@ func (p pod) newContainer(spec *node, title string) container {
 	}
 	c.readProbes()
 
-	if p.ordinal >= 0 && p.text("spec", "podManagementPolicy") != "Parallel" {
+	if p.inStatefulSet() && p.text("spec", "podManagementPolicy") != "Parallel" {
+		// Use the position of the most specific field that the manifest has.
 		c.Ordered = cmp.Or(p.get("spec", "podManagementPolicy"), p.get("spec", "replicas"), p.get("spec")).Place
 	}
 	c.Network.Host = p.spec.text("hostNetwork") == "true"
@@ -96,12 +101,12 @@ func (p pod) serviceLinks() settings {
 func (p pod) readEnvFrom(entry *node, c *container) {
 	name := entry.text("configMapRef", "name")
 	if name == "" {
-		c.missing = "the container loads variables from Secret " + entry.text("secretRef", "name")
+		c.whyEnvIncomplete = "the container loads variables from Secret " + entry.text("secretRef", "name")
 		return
 	}
 	configMap, problem := p.findResource("ConfigMap", name)
 	if problem != "" {
-		c.missing = "the container loads variables from ConfigMap " + name + ", " + problem
+		c.whyEnvIncomplete = "the container loads variables from ConfigMap " + name + ", " + problem
 		return
 	}
 
@@ -149,13 +154,14 @@ func (p pod) resolveValueFrom(source *node) (value, unknown string) {
 // resolveFieldRef returns the value of a field of the pod. For an unknown field, it returns
 // the reason and a suffix that keeps the made-up host names of different pods distinct.
 func (p pod) resolveFieldRef(fieldPath string) (value, unknown string) {
-	inStatefulSet := p.ordinal >= 0
 	switch {
-	case fieldPath == "metadata.name" && !p.hasRandomName, fieldPath == podNameLabel && inStatefulSet:
+	case fieldPath == "metadata.name" && !p.hasRandomName:
+		return p.name, ""
+	case fieldPath == podNameLabel && p.inStatefulSet():
 		return p.name, ""
 	case fieldPath == "metadata.namespace" && p.namespace() != "":
 		return p.namespace(), ""
-	case fieldPath == podIndexLabel && inStatefulSet:
+	case fieldPath == podIndexLabel && p.inStatefulSet():
 		return strconv.Itoa(p.ordinal), ""
 	}
 	return "-" + p.name, "the value comes from " + fieldPath + " of the running pod"
@@ -180,58 +186,4 @@ func expandReferences(template string, env settings) (value, unknown string) {
 		return match
 	})
 	return pending.apply(marked)
-}
-
-// readProbes records the commands of all probes, and the ports that must respond before
-// the container is ready.
-func (c *container) readProbes() {
-	portsByName := map[string]string{}
-	for _, port := range c.spec.list("ports") {
-		if name := port.text("name"); name != "" {
-			portsByName[name] = port.text("containerPort")
-		}
-	}
-
-	for _, kind := range []string{"startupProbe", "readinessProbe"} {
-		command := c.spec.texts(kind, "exec", "command")
-		port := c.spec.text(kind, "tcpSocket", "port")
-		port = cmp.Or(portsByName[port], port)
-		c.probe = append(c.probe, command...)
-		c.ProbedPorts = append(c.ProbedPorts, portsIn(append(command, port))...)
-	}
-	c.probe = append(c.probe, c.spec.texts("livenessProbe", "exec", "command")...)
-}
-
-var portNumber = text.LazyRegexp(`\b\d{2,5}\b`)
-
-// portsIn returns the numbers in a command that may be ports.
-func portsIn(words []string) []int {
-	var ports []int
-	for _, number := range portNumber().FindAllString(strings.Join(words, " "), -1) {
-		port, _ := strconv.Atoi(number) // the pattern matches only digits
-		ports = append(ports, port)
-	}
-	return ports
-}
-
-// localBootstrapPort captures the local port to which a Kafka tool connects.
-var localBootstrapPort = text.LazyRegexp(`--bootstrap-server[ =](?:localhost|127\.0\.0\.1):(\d+)`)
-
-// checkProbeBootstrapPort reports a probe or health check that runs a Kafka tool against a
-// local port on which the node does not listen.
-func (c *container) checkProbeBootstrapPort(node *config.Node) {
-	match := localBootstrapPort().FindStringSubmatch(strings.Join(c.probe, " "))
-	if match == nil {
-		return
-	}
-	port, _ := strconv.Atoi(match[1]) // the pattern matches only digits
-	if slices.ContainsFunc(node.Listeners, func(listener config.Endpoint) bool { return listener.Port == port }) {
-		return
-	}
-
-	c.addFault(NeverReady, "listeners", c.place,
-		fmt.Sprintf("%s will never become healthy because its healthcheck uses port %d, which has no listener",
-			c.Name, port),
-		"Use a port from listeners in the healthcheck. For a dedicated controller, check only "+
-			"that the port is open: nc -z localhost 9093.")
 }

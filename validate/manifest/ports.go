@@ -14,36 +14,50 @@ type PortMapping struct {
 	Place     finding.Place
 }
 
-// maxPortRange is the size of the largest range of ports that is expanded.
-const maxPortRange = 100
+// These limits bound the work for a container that publishes many ports.
+const (
+	maxPortRange = 100  // ports in a range that is expanded
+	maxMappings  = 1000 // mappings above which no more ranges are added
+)
 
-// publish adds the ports of [[ADDRESS:]HOST:]CONTAINER[/PROTOCOL], where ports may be ranges.
+// publish adds the mappings of a port specification in Docker's syntax,
+// [[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]. HOST and CONTAINER are ports or ranges of ports.
 func (n *Network) publish(spec string, at finding.Place) {
-	spec, _, _ = strings.Cut(spec, "/")
-	parts := strings.Split(spec, ":")
-	target, count := portRange(parts[len(parts)-1])
-	if count == 0 || len(n.Mappings) > maxVariables {
+	hostPorts, containerPorts := splitPortSpec(spec)
+	firstContainerPort, count := portRange(containerPorts)
+	if count == 0 || len(n.Mappings) > maxMappings {
 		n.HasUnknownPorts = true
 		return
 	}
 
-	host := 0
-	if len(parts) > 1 && parts[len(parts)-2] != "" {
-		var hostCount int
-		host, hostCount = portRange(parts[len(parts)-2])
-		n.HasUnknownPorts = n.HasUnknownPorts || hostCount != count
+	firstHostPort, hostCount := portRange(hostPorts)
+	if hostPorts != "" && hostCount != count {
+		n.HasUnknownPorts = true
 	}
 	for i := range count {
-		mapping := PortMapping{Container: target + i, Place: at}
-		if host != 0 {
-			mapping.Host = host + i
+		mapping := PortMapping{Container: firstContainerPort + i, Place: at}
+		if firstHostPort != 0 {
+			mapping.Host = firstHostPort + i
 		}
 		n.Mappings = append(n.Mappings, mapping)
 		n.Published = append(n.Published, mapping.Container)
 	}
 }
 
-// portRange parses PORT or FIRST-LAST. The count is 0 for anything else.
+// splitPortSpec returns the HOST and CONTAINER parts of a port specification. HOST is empty
+// if the specification has none.
+func splitPortSpec(spec string) (hostPorts, containerPorts string) {
+	withoutProtocol, _, _ := strings.Cut(spec, "/")
+	parts := strings.Split(withoutProtocol, ":")
+	last := len(parts) - 1
+	if last == 0 {
+		return "", parts[last]
+	}
+	return parts[last-1], parts[last]
+}
+
+// portRange parses PORT or FIRST-LAST. The count is 0 if the text is invalid or the range
+// is larger than maxPortRange.
 func portRange(text string) (first, count int) {
 	from, to, isRange := strings.Cut(text, "-")
 	if !isRange {
@@ -61,14 +75,16 @@ func portRange(text string) (first, count int) {
 }
 
 // publishPorts reads the ports of a Compose service, in the short or the long syntax.
-func (p *project) publishPorts(from *node, s *service) {
-	for _, port := range from.list("ports") {
-		spec := port.value
-		if spec == "" {
-			spec = port.text("published") + ":" + port.text("target")
+func (p *project) publishPorts(definition *node, s *service) {
+	for _, port := range definition.list("ports") {
+		template := port.value
+		if template == "" {
+			template = port.text("published") + ":" + port.text("target")
 		}
-		spec, unknown := interpolate(spec, p.lookup)
-		s.Network.HasUnknownPorts = s.Network.HasUnknownPorts || unknown != ""
+		spec, unsetVariable := interpolate(template, p.lookup)
+		if unsetVariable != "" {
+			s.Network.HasUnknownPorts = true
+		}
 		s.Network.publish(spec, port.Place)
 	}
 }

@@ -1,14 +1,11 @@
 package manifest
 
 import (
-	"bytes"
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // File is an input of [Read].
@@ -28,6 +25,7 @@ type Surroundings struct {
 	// They are read with ReadFile.
 	Kustomizations []string
 	// Owner returns the user ID that owns a directory, or -1 if the directory does not exist.
+	// It returns false if the owner cannot be determined.
 	Owner func(path string) (uid int, known bool)
 }
 
@@ -106,7 +104,10 @@ func Read(files []File, around Surroundings) []Result {
 	for i, file := range files {
 		r := &results[i]
 		*r = Result{File: file.Name, Data: file.Data}
-		if !MentionsKafka(file.Data) || overlays.leaveOutPatch(r) {
+		if !MentionsKafka(file.Data) {
+			continue
+		}
+		if isPatch := overlays.leaveOutPatch(r); isPatch {
 			continue
 		}
 		if IsScript(file.Name) {
@@ -164,16 +165,13 @@ func (t *tree) parseFile(r *Result) {
 	t.collectResources(r)
 }
 
-func hasTemplateDelimiters(data []byte) bool {
-	return bytes.Contains(data, []byte("{{")) || bytes.Contains(data, []byte("{%"))
-}
-
-// readReferencedFile reads the file that the file from refers to as name, and returns its
-// resolved path and its lines. The lines are nil if the file cannot be read.
-func (t *tree) readReferencedFile(from, name string) (path string, lines []string) {
+// readReferencedFile reads the named file, resolving a relative name against the directory
+// of referrer. It returns the resolved path and the lines, which are nil if the file
+// cannot be read.
+func (t *tree) readReferencedFile(referrer, name string) (path string, lines []string) {
 	path = name
 	if !filepath.IsAbs(name) {
-		path = filepath.Join(filepath.Dir(from), name)
+		path = filepath.Join(filepath.Dir(referrer), name)
 	}
 	if t.lines[path] == nil && t.around.ReadFile != nil {
 		if data, err := t.around.ReadFile(path); err == nil {
@@ -181,48 +179,4 @@ func (t *tree) readReferencedFile(from, name string) (path string, lines []strin
 		}
 	}
 	return path, t.lines[path]
-}
-
-// IsYAML reports whether name is the name of a YAML file.
-func IsYAML(name string) bool {
-	extension := strings.ToLower(filepath.Ext(name))
-	return extension == ".yml" || extension == ".yaml" || filepath.Base(name) == "Kustomization"
-}
-
-// IsScript reports whether name is the name of a shell script, which [Read] also accepts.
-func IsScript(name string) bool {
-	extension := strings.ToLower(filepath.Ext(name))
-	return extension == ".sh" || extension == ".bash"
-}
-
-// kafkaMarkers are strings that occur only in files about Kafka nodes or clients.
-var kafkaMarkers = []string{"KAFKA_", "kafka.strimzi.io", "process.roles"}
-
-// IsAboutKafka reports whether data is certainly about Kafka, so that a syntax error in it is
-// worth reporting.
-func IsAboutKafka(data []byte) bool {
-	return slices.ContainsFunc(kafkaMarkers, func(marker string) bool { return bytes.Contains(data, []byte(marker)) })
-}
-
-// MentionsKafka reports whether data may define a Kafka node. It is a fast test that avoids
-// parsing most files.
-func MentionsKafka(data []byte) bool {
-	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || IsAboutKafka(data)
-}
-
-// manifestStart matches the start of a JSON document, or a line that only manifests have.
-var manifestStart = text.LazyRegexp(`^\s*[{\[]|(?m:^(?:apiVersion:|services:|%YAML))`)
-
-// LooksLikeYAML distinguishes a manifest from a properties file when the data has no name.
-func LooksLikeYAML(data []byte) bool {
-	return manifestStart().Match(data)
-}
-
-// templateMarker matches the ways in which scripts, templates and operators mark a value
-// that they fill in later. The last alternative is for Python's str.format.
-var templateMarker = text.LazyRegexp(`\$\{|\$\(|\{\{|@@|<%|__|\{[A-Za-z_][\w.]*\}`)
-
-// TemplateMarker returns the first template marker in value, such as "${", or "" if there is none.
-func TemplateMarker(value string) string {
-	return templateMarker().FindString(value)
 }

@@ -62,8 +62,11 @@ func formatNode(b *strings.Builder, n Node) {
 func TestGolden(t *testing.T) {
 	const pattern = "testdata/*/*.y*ml"
 	files, err := filepath.Glob(pattern)
-	if err != nil || len(files) == 0 {
-		t.Fatalf("Glob(%q) = %q, %v; want at least one file", pattern, files, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) == 0 {
+		t.Fatalf("no files match %q", pattern)
 	}
 
 	for _, file := range files {
@@ -106,8 +109,11 @@ func checkGolden(t *testing.T, path, got string) {
 func checkNode(t *testing.T, n Node) {
 	t.Helper()
 	for i, at := range n.Lines {
-		if at.File == "" || at.Line < 1 || at.Column < 1 {
-			t.Errorf("%s: line %d has the invalid position %+v", n.Name, i+1, at)
+		if at.File == "" {
+			t.Errorf("%s: line %d has the position %+v, want a file name", n.Name, i+1, at)
+		}
+		if at.Line < 1 || at.Column < 1 {
+			t.Errorf("%s: line %d has the position %+v, want a positive line and column", n.Name, i+1, at)
 		}
 	}
 
@@ -146,8 +152,11 @@ func TestReadIgnoresUnrelatedFiles(t *testing.T) {
 		if result.Err != nil && !strings.Contains(result.Err.Error(), " is not valid YAML: ") {
 			t.Errorf("Read(%q) error = %v, want none or a syntax error", input, result.Err)
 		}
-		if len(result.Nodes) > 0 || len(result.Notes) > 0 {
-			t.Errorf("Read(%q) has %d nodes and notes %q, want neither", input, len(result.Nodes), result.Notes)
+		if len(result.Nodes) > 0 {
+			t.Errorf("Read(%q) has %d nodes, want none", input, len(result.Nodes))
+		}
+		if len(result.Notes) > 0 {
+			t.Errorf("Read(%q) has the notes %q, want none", input, result.Notes)
 		}
 	}
 }
@@ -294,11 +303,16 @@ func TestExcerptsHideSecrets(t *testing.T) {
 
 // FuzzRead checks that Read never panics and that all positions are inside the file.
 func FuzzRead(f *testing.F) {
-	files, _ := filepath.Glob("testdata/*/*.y*ml") // none found: no seeds
+	files, err := filepath.Glob("testdata/*/*.y*ml")
+	if err != nil {
+		f.Fatal(err)
+	}
 	for _, file := range files {
-		if data, err := os.ReadFile(file); err == nil {
-			f.Add(data)
+		data, err := os.ReadFile(file)
+		if err != nil {
+			f.Fatal(err)
 		}
+		f.Add(data)
 	}
 	f.Add([]byte("services: &a {kafka: {image: apache/kafka, environment: *a, extends: kafka}}"))
 
@@ -307,10 +321,14 @@ func FuzzRead(f *testing.F) {
 		lastLine := len(splitLines(data)) + 1
 		for _, n := range result.Nodes {
 			for _, at := range n.Lines {
-				if at.Line < 1 || at.Line > lastLine || at.Column < 1 {
+				if at.Line < 1 || at.Line > lastLine {
 					t.Fatalf("%s has the position %+v, want one in lines 1 to %d", n.Name, at, lastLine)
 				}
+				if at.Column < 1 {
+					t.Fatalf("%s has the position %+v, want a positive column", n.Name, at)
+				}
 			}
+			// Checking the generated text must not panic either.
 			config.Check(n.Text, config.Options{Release: n.effectiveRelease()})
 		}
 	})

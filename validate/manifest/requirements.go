@@ -92,7 +92,8 @@ func isControllerOnly(env settings) bool {
 	return env.value("KAFKA_PROCESS_ROLES") == "controller"
 }
 
-// isBroker is also true in ZooKeeper mode, where no roles are set.
+// isBroker reports whether the node is a broker. That includes ZooKeeper mode, in which no
+// roles are set.
 func isBroker(env settings) bool {
 	return !isControllerOnly(env)
 }
@@ -115,7 +116,8 @@ func advertisesSASL(env settings) bool {
 
 func usesClientCertificates(env settings) bool {
 	auth := env.value("KAFKA_SSL_CLIENT_AUTH")
-	return advertisesSSL(env) && (strings.Contains(auth, "required") || strings.Contains(auth, "requested"))
+	asksForCertificate := strings.Contains(auth, "required") || strings.Contains(auth, "requested")
+	return advertisesSSL(env) && asksForCertificate
 }
 
 // appliesTo reports whether the start script of c's image enforces the requirement. A
@@ -124,7 +126,10 @@ func (req requirement) appliesTo(c *container) bool {
 	if req.when != nil && !req.when(c.env) {
 		return false
 	}
-	return req.releases == nil || (c.isReleaseCertain && req.releases(c.effectiveRelease()))
+	if req.releases == nil {
+		return true
+	}
+	return c.isReleaseCertain && req.releases(c.effectiveRelease())
 }
 
 // checkScriptRequirements reports the variables that make the image's start script exit.
@@ -146,12 +151,13 @@ func (c *container) checkScriptRequirements() {
 			continue
 		}
 		name := req.variable
+		isSetByService := c.serviceLinks.has(name) && !c.env.has(name)
 		switch {
 		case !req.forbidden && !c.env.isSet(name):
 			c.addFault(ContainerExits, name, c.place, exits+c.image.name+" requires "+name, req.fix)
 		case req.forbidden && c.env.isSet(name):
 			c.addFault(ContainerExits, name, c.env.get(name).place, exits+c.image.name+" does not allow "+name, req.fix)
-		case req.forbidden && c.serviceLinks.has(name) && !c.env.has(name):
+		case req.forbidden && isSetByService:
 			c.addFault(ContainerExits, name, c.place,
 				fmt.Sprintf(exits+"Kubernetes sets %s for Service %s, which %s does not allow",
 					name, c.serviceLinks.value(name), c.image.name),

@@ -11,7 +11,7 @@ import (
 )
 
 // Route describes how a host name resolves in Kubernetes. If the files do not determine
-// that, Service is nil and Nowhere is empty.
+// that, Service is nil and WhyUnresolvable is empty.
 type Route struct {
 	Service         *Service // the Service that provides the name
 	Pod             string   // the pod that the name refers to; empty for the Service's own name
@@ -55,7 +55,10 @@ func (p pod) route(host string) Route {
 	startsWithOwnName := !p.hasRandomName && labels[0] == p.name
 
 	// Two labels can be SERVICE.NAMESPACE or POD.SERVICE.
-	isServiceName := len(labels) == 1 || (len(labels) == 2 && (hasSvcLabel || labels[1] == p.namespace()))
+	isServiceName := len(labels) == 1
+	if len(labels) == 2 {
+		isServiceName = hasSvcLabel || labels[1] == p.namespace()
+	}
 	if isServiceName {
 		return Route{
 			Service:        p.findService(labels[0], labels[1:]),
@@ -63,35 +66,42 @@ func (p pod) route(host string) Route {
 		}
 	}
 
-	// The pods of a StatefulSet are named SET-ORDINAL.
+	const maxLabels = 3 // POD.SERVICE.NAMESPACE
 	podName := labels[0]
+	subdomain := labels[1]
+	namespace := labels[2:]
+
+	// The pods of a StatefulSet are named SET-ORDINAL.
 	dash := strings.LastIndexByte(podName, '-')
-	set, _ := p.findResource("StatefulSet", podName[:max(dash, 0)])
+	setName := podName[:max(dash, 0)]
 	ordinal, err := strconv.Atoi(podName[dash+1:])
+	set, _ := p.findResource("StatefulSet", setName)
 	serviceName := set.text("spec", "serviceName")
-	if serviceName == "" || err != nil || len(labels) > 3 {
+	if serviceName == "" || err != nil || len(labels) > maxLabels {
 		return Route{}
 	}
 
-	if serviceName != labels[1] {
+	if serviceName != subdomain {
 		reason := fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", set.name(), serviceName)
 		return Route{WhyUnresolvable: reason}
 	}
 	replicas := set.number(maxReplicas, "spec", "replicas")
-	if ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
+	firstOrdinal := set.number(0, "spec", "ordinals", "start")
+	if ordinal >= firstOrdinal+replicas {
 		return Route{
 			WhyUnresolvable: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica")),
 		}
 	}
 	return Route{
-		Service:        p.findService(serviceName, labels[2:]),
+		Service:        p.findService(serviceName, namespace),
 		Pod:            podName,
 		InOwnHostsFile: startsWithOwnName && domain != "", // the kubelet writes only the fully qualified name
 	}
 }
 
 // findService returns the named Service, or nil if the files do not have it or it does not
-// select pods. The namespace has the label that follows the name in the host, if any.
+// select pods. The namespace has one element if the host name includes a namespace, and is
+// empty otherwise.
 func (p pod) findService(name string, namespace []string) *Service {
 	inOtherNamespace := len(namespace) > 0 && p.namespace() != "" && namespace[0] != p.namespace()
 	res, _ := p.findResource("Service", name)

@@ -20,6 +20,7 @@ import (
 // unknownValue replaces an unknown value in [Node.Text].
 const unknownValue = "${unknown}"
 
+// isServerStart reports whether a command runs kafka-server-start.
 func isServerStart(args []string) bool {
 	return strings.TrimSuffix(path.Base(args[0]), ".sh") == "kafka-server-start"
 }
@@ -59,7 +60,7 @@ func parseServerArguments(args []string) (serverArguments, error) {
 // addServer adds the node of a container that runs kafka-server-start, or the reason why the
 // node cannot be checked. It returns false if the container's configuration must be looked
 // for elsewhere.
-func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool {
+func (t *tree) addServer(r *Result, c container, cmd *command) bool {
 	if len(cmd.starts) != 1 || !isServerStart(cmd.starts[0].Args) {
 		return false
 	}
@@ -67,59 +68,87 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	args, err := parseServerArguments(start.Args[1:])
 	content := start.ReadFile(args.file)
 
-	isKRaft := strings.Contains(content+strings.Join(args.overrides, " "), "process.roles")
-	if !isKRaft && !shell.IsKnown(content) {
-		// The file may be made from a template in a way that cannot be followed.
-		isKRaft = cmd.mentions(func(text string) bool { return strings.Contains(text, "process.roles") })
-	}
-	switch {
-	case !isKRaft && (c.family != nil || content != shell.Computed):
+	// An unknown file is still worth reporting if no image family can explain the node.
+	isContentUnknown := content == shell.Computed
+	isUnexplained := isContentUnknown && c.family == nil
+	if !cmd.configuresKRaft(content, args.overrides) && !isUnexplained {
 		return false
-	case content == shell.Computed:
-		err = fmt.Errorf("the content of the file %s that is passed to kafka-server-start is unknown",
-			showPath(args.file))
-	case tooOld:
-		err = fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft",
-			c.Image, release.Oldest())
 	}
 
 	var unknown settings
-	if err == nil {
+	switch {
+	case isContentUnknown:
+		err = fmt.Errorf("the content of the file %s that is passed to kafka-server-start is unknown",
+			showPath(args.file))
+	case c.isTooOld:
+		err = fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft",
+			c.Image, release.Oldest())
+	case err == nil:
 		unknown, err = t.writeServerConfig(&c, cmd, content, args.overrides)
 	}
-	if err == nil && (runsUnknownProgram(start) || len(cmd.initEffects) > 0) && !hasNodeID(c.Text) {
+	mayBeEdited := runsUnknownProgram(start) || len(cmd.initEffects) > 0
+	if err == nil && mayBeEdited && !hasNodeID(c.Text) {
 		err = errors.New("the file has no node.id, so a program in the container probably completes it")
 	}
 	if err != nil {
-		reason := err.Error()
-		if program := lastUnknownProgram(slices.Concat(cmd.initEffects, start.Effects)); program != nil && !tooOld {
-			reason += " (" + programOf(program) + " cannot be followed)"
-		}
-		if !tooOld {
-			reason += "; " + checkGeneratedFile
-		}
-		r.leaveOut(c.Name, "%s", reason)
+		r.leaveOut(c.Name, "%s", c.whyServerUnchecked(err, slices.Concat(cmd.initEffects, start.Effects)))
 		return true
 	}
 
-	for _, v := range unknown {
-		c.markUnknown(v, r)
+	t.recordConfigSources(r, &c, cmd, unknown)
+	c.applyServerStart(r, cmd, start)
+	t.finish(r, &c)
+	return true
+}
+
+// applyServerStart records the variables and the cluster ID of a container that runs
+// kafka-server-start, and runs the checks that do not concern the image's start script.
+func (c *container) applyServerStart(r *Result, cmd *command, start shell.Start) {
+	c.applyEnvironment(cmd, start)
+	c.hasCustomScript = true // the requirements of the image's start script do not apply
+	c.startsDirectly = !runsUnknownProgram(start)
+	c.readClusterIDOfEnsure(r)
+	if c.hasKnownImage {
+		c.checkKnownImage(nil)
+	} else {
+		c.checkExplicitHeap()
+		c.family = &family{} // no directories or volumes are known for the image
+	}
+}
+
+// configuresKRaft reports whether the content of the configuration file or the overrides
+// set process.roles.
+func (cmd *command) configuresKRaft(content string, overrides []string) bool {
+	mentionsRoles := func(text string) bool { return strings.Contains(text, "process.roles") }
+	if mentionsRoles(content + strings.Join(overrides, " ")) {
+		return true
+	}
+	// The file may be made from a template in a way that cannot be followed.
+	return !shell.IsKnown(content) && cmd.mentions(mentionsRoles)
+}
+
+// whyServerUnchecked returns the message for a node that cannot be checked because of err.
+// The effects are the commands that run before kafka-server-start.
+func (c *container) whyServerUnchecked(err error, effects [][]string) string {
+	reason := err.Error()
+	if c.isTooOld {
+		return reason // the generated file could not be checked either
+	}
+	if program := lastUnknownProgram(effects); program != nil {
+		reason += " (" + programOf(program) + " cannot be followed)"
+	}
+	return reason + "; " + checkGeneratedFile
+}
+
+// recordConfigSources marks the unknown properties of c. It also marks the files that cmd
+// has read as used, so that they are not checked again as separate nodes.
+func (t *tree) recordConfigSources(r *Result, c *container, cmd *command, unknown settings) {
+	for _, property := range unknown {
+		c.markUnknown(property, r)
 	}
 	for _, source := range cmd.sources {
 		t.used[source] = true
 	}
-	c.applyEnvironment(cmd, start)
-	c.scripted = true // the requirements of the image's start script do not apply
-	c.startsDirectly = !runsUnknownProgram(start)
-	c.readClusterIDOfEnsure(r)
-	if c.known {
-		c.checkKnownImage(nil)
-	} else {
-		c.checkExplicitHeap()
-		c.family = &family{}
-	}
-	t.finish(r, &c)
-	return true
 }
 
 // runsUnknownProgram reports whether anything other than a file write precedes the start.
@@ -127,6 +156,7 @@ func runsUnknownProgram(start shell.Start) bool {
 	return slices.ContainsFunc(start.Effects, func(effect []string) bool { return effect[0] != shell.WritesFile })
 }
 
+// hasNodeID reports whether a properties text sets node.id or broker.id.
 func hasNodeID(text []byte) bool {
 	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
 	return slices.ContainsFunc(props.Entries(), func(e java.Entry) bool {
@@ -148,13 +178,14 @@ func (t *tree) writeServerConfig(c *container, cmd *command, content string, ove
 		c.Lines = append(c.Lines, at)
 	}
 
-	if strings.Count(content, "\n")+len(overrides) > 10*maxVariables {
+	const maxLines = 10 * maxVariables
+	if strings.Count(content, "\n")+len(overrides) > maxLines {
 		return nil, shell.ErrTooComplex
 	}
-	copied := t.placesByLine(cmd.sources)
+	sourcePlaces := t.placesByLine(cmd.sources)
 	for line := range strings.Lines(content) {
 		line = strings.TrimSuffix(line, "\n")
-		at, found := copied[line]
+		at, found := sourcePlaces[line]
 		if !found {
 			key, _, _ := strings.Cut(line, "=")
 			at = t.placeOf(key+"=", cmd.sources, c.place)
@@ -188,7 +219,8 @@ func (t *tree) placesByLine(sources []*node) map[string]finding.Place {
 }
 
 // unknownSettings returns the effective settings of a configuration whose values are unknown.
-// It returns an error if too little is known to check the node.
+// It returns an error if too little is known to check the node. The reasons explain the
+// unknown values by line number.
 func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
 	_, hasProviders := props.Get("config.providers")
@@ -196,8 +228,8 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 	var unknown settings
 	for _, entry := range props.EffectiveEntries() {
 		reason := cmp.Or(reasons[entry.KeyPos.Line], computedInContainer)
-		hole := TemplateMarker(entry.Value)
-		isProviderReference := hole == "${" && hasProviders
+		marker := TemplateMarker(entry.Value)
+		isProviderReference := marker == "${" && hasProviders
 		switch {
 		case strings.Contains(entry.Key, unknownValue):
 			return nil, errors.New("the container's command adds unknown lines to the configuration")
@@ -205,53 +237,11 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 			return nil, errors.New("process.roles is unknown because " + reason)
 		case strings.Contains(entry.Value, unknownValue):
 			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
-		case hole != "" && !isProviderReference && !release.Sensitive(entry.Key):
+		case marker != "" && !isProviderReference && !release.Sensitive(entry.Key):
 			// A deployment tool may fill in the template before it applies the manifest.
-			reason = "the value is a template that contains " + hole
+			reason = "the value is a template that contains " + marker
 			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
 		}
 	}
 	return unknown, nil
-}
-
-// isEnsure reports whether a command is "kraftctl ensure". In kraftctl's own image, the
-// program is the entry point and does not appear in the manifest.
-func isEnsure(args []string) bool {
-	if args[0] == "ensure" {
-		return true
-	}
-	return path.Base(args[0]) == "kraftctl" && slices.Contains(args, "ensure")
-}
-
-// readClusterIDOfEnsure sets the cluster ID to the one with which an init container formats
-// the storage, if the manifest shows it.
-func (c *container) readClusterIDOfEnsure(r *Result) {
-	if c.pod == nil {
-		return
-	}
-	for _, spec := range c.pod.spec.list("initContainers") {
-		initContainer := c.pod.newContainer(spec, c.Name)
-		cmd := initContainer.interpret(r, isEnsure)
-		if len(cmd.starts) != 1 {
-			continue
-		}
-		id := flagValue(cmd.starts[0].Args, "--cluster-id")
-		if id != "" && id != "auto" && shell.IsKnown(id) && TemplateMarker(id) == "" {
-			c.ClusterID = id
-			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
-		}
-	}
-}
-
-// flagValue returns the last value of a flag, given as "--name VALUE" or "--name=VALUE".
-func flagValue(args []string, name string) string {
-	value := ""
-	for i, arg := range args {
-		if inline, ok := strings.CutPrefix(arg, name+"="); ok {
-			value = inline
-		} else if arg == name && i+1 < len(args) {
-			value = args[i+1]
-		}
-	}
-	return value
 }

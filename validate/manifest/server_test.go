@@ -8,7 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// serverPod runs kafka-server-start with a file from a ConfigMap.
+// serverPod runs kafka-server-start with a file from a ConfigMap. readServerPod replaces
+// COMMAND.
 const serverPod = `apiVersion: v1
 kind: ConfigMap
 metadata: {name: kafka}
@@ -46,16 +47,6 @@ func readServerPod(t *testing.T, command string, replacements ...string) Result 
 	t.Helper()
 	manifest := strings.Replace(serverPod, "COMMAND", command, 1)
 	return mustRead(t, strings.NewReplacer(replacements...).Replace(manifest))
-}
-
-// effectiveSettings returns the last value of each key as KEY=VALUE, separated by spaces.
-func effectiveSettings(n Node) string {
-	props, _ := java.ParseProperties(n.Text)
-	var all []string
-	for _, entry := range props.EffectiveEntries() {
-		all = append(all, entry.Key+"="+entry.Value)
-	}
-	return strings.Join(all, " ")
 }
 
 func TestServerStart(t *testing.T) {
@@ -196,14 +187,21 @@ func TestServerStartPlaces(t *testing.T) {
           --override node.id=1 --override "sasl.jaas.config=M required password=\"hunter2\";"`)
 	n := onlyNode(t, result)
 
-	props, _ := java.ParseProperties(n.Text)
+	props, err := java.ParseProperties(n.Text)
+	if err != nil {
+		t.Fatalf("cannot parse the node's properties: %v\n%s", err, n.Text)
+	}
 	wantLines := map[string]int{
 		"num.partitions":       7,  // in the ConfigMap of serverPod
 		"advertised.listeners": 31, // the first --override
 		"listeners":            32, // the second --override
 	}
 	for key, want := range wantLines {
-		entry, _ := props.Lookup(key)
+		entry, found := props.Lookup(key)
+		if !found {
+			t.Errorf("%s is missing from the properties:\n%s", key, n.Text)
+			continue
+		}
 		if got := n.Lines[entry.KeyPos.Line-1].Line; got != want {
 			t.Errorf("%s: got line %d, want %d", key, got, want)
 		}

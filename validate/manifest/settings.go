@@ -13,8 +13,8 @@ type setting struct {
 	place finding.Place
 
 	// unknown is the reason why the value cannot be determined from the files, or "" if it
-	// can. For an unknown setting, value is a suffix for the made-up host name that replaces
-	// the setting in an address (see substitutions.apply).
+	// can. If an unknown setting is used as the host of an address, substitutions.apply
+	// makes up a host name from name and value, so value may hold a distinguishing suffix.
 	unknown string
 }
 

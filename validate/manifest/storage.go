@@ -39,10 +39,10 @@ type mount struct {
 	source  string // the volume or host path; empty if it is deleted with the container
 	place   finding.Place
 
-	volume bool // the source is a volume instead of a host directory
-	disk   bool // the source is the root of a dedicated file system
-	empty  bool // the source is empty when the container starts
-	size   int  // in bytes; 0 if unknown
+	isVolume bool // the source is a volume instead of a host directory
+	isDisk   bool // the source is the root of a dedicated file system
+	isEmpty  bool // the source is empty when the container starts
+	size     int  // in bytes; 0 if unknown
 
 	claim *provisioning // nil unless the volume belongs to a PersistentVolumeClaim
 }
@@ -50,6 +50,12 @@ type mount struct {
 // isRelativeBind reports whether the source is a host path relative to the Compose file.
 func (m mount) isRelativeBind() bool {
 	return strings.HasPrefix(m.source, ".")
+}
+
+// pathInVolume converts a container path below m.target to the absolute path of the same
+// file within the mounted volume.
+func (m mount) pathInVolume(name string) string {
+	return path.Join("/", m.subPath, strings.TrimPrefix(name, m.target))
 }
 
 // checkDeployment compares the container's properties with the way it is deployed. It
@@ -68,7 +74,7 @@ func (c *container) checkDeployment() {
 // a volume for data but stores no data on any volume.
 func (c *container) checkStorage(node *config.Node) {
 	// The default data directory of an unknown image is unknown, too.
-	if !c.known && !node.IsSet("log.dirs") {
+	if !c.hasKnownImage && !node.IsSet("log.dirs") {
 		return
 	}
 
@@ -81,8 +87,10 @@ func (c *container) checkStorage(node *config.Node) {
 	}
 
 	hasUnknownDirs := slices.Contains(c.Unknown, "log.dirs") || slices.Contains(c.Unknown, "log.dir")
-	if c.pod != nil && !hasUnknownDirs && c.checkHiddenClaim() {
-		return
+	if c.pod != nil && !hasUnknownDirs {
+		if reported := c.checkHiddenClaim(); reported {
+			return
+		}
 	}
 
 	dataMount, found := sliceutil.Find(c.mounts, c.family.isDataMount)
@@ -116,7 +124,7 @@ func (c *container) storesDataOn(m mount) bool {
 
 // checkBindMountOwners reports host directories for data that the image's user does not own.
 func (t *tree) checkBindMountOwners(c *container) {
-	if c.running || c.user != "" || t.around.Owner == nil {
+	if c.isRunning || c.user != "" || t.around.Owner == nil {
 		return
 	}
 	for _, m := range c.mounts {
@@ -191,7 +199,7 @@ func (c *container) volumeOf(dir string) Volume {
 	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
 	volume := Volume{
 		Source: m.source + subdirectory,
-		Root:   m.disk && subdirectory == "",
+		Root:   m.isDisk && subdirectory == "",
 		Size:   m.size,
 		Place:  m.place,
 	}
@@ -216,7 +224,8 @@ func (c *container) anonymousVolumeBetween(target, dir string) string {
 	return ""
 }
 
-// dataDirName matches paths whose name suggests that they hold Kafka's data.
+// dataDirName matches paths whose name suggests that they hold Kafka's data, such as
+// /data, /mnt/kafka-logs-1 or /var/lib/kafka.
 var dataDirName = text.LazyRegexp(
 	`(?i)(^|[/_-])(data|logs?|storage)([/_-]?\d*)?$|^/var/lib/kafka$|^/bitnami(/kafka)?$|kafka$`)
 
@@ -230,97 +239,8 @@ func (f *family) isDataMount(m mount) bool {
 		}
 	}
 	isFile := path.Ext(m.target) != ""
-	return m.source != "" && !isFile && (m.volume || dataDirName().MatchString(m.target))
-}
-
-// readVolumeMount converts an entry of a container's volumeMounts. Claims, network file
-// systems and host directories outlive the pod and therefore get a source.
-func (p pod) readVolumeMount(entry *node) mount {
-	m := mount{
-		name:    entry.text("name"),
-		target:  entry.text("mountPath"),
-		subPath: entry.text("subPath"),
-		place:   entry.Place,
+	if m.source == "" || isFile {
+		return false
 	}
-	privateSource := p.name + "/" + m.name // differs from the sources of all other pods
-
-	for _, volume := range p.spec.list("volumes") {
-		if volume.text("name") != m.name {
-			continue
-		}
-		claimName := volume.text("persistentVolumeClaim", "claimName")
-		switch {
-		case claimName != "":
-			claim, _ := p.findResource("PersistentVolumeClaim", claimName)
-			m.source = "claim " + claimName
-			m.disk = true
-			m.size = requestedBytes(claim.node)
-			m.claim = new(p.provisioningOf(claim.node))
-		case volume.get("nfs") != nil:
-			m.source = volume.text("nfs", "server") + ":" + volume.text("nfs", "path")
-		case volume.get("ephemeral") != nil:
-			m.source = privateSource
-			m.disk = true
-			m.claim = new(p.provisioningOf(volume.get("ephemeral", "volumeClaimTemplate")))
-		case volume.get("hostPath") != nil, volume.get("csi") != nil:
-			m.source = privateSource
-		case volume.get("emptyDir") != nil:
-			// Another container that mounts the volume may have filled it.
-			m.place = volume.Place
-			m.empty = entry.get("subPath") == nil && p.countContainersMounting(m.name) == 1
-		}
-	}
-	for _, claim := range p.list("spec", "volumeClaimTemplates") {
-		if claim.text("metadata", "name") == m.name {
-			m.source = privateSource
-			m.disk = true
-			m.size = requestedBytes(claim)
-			m.claim = new(p.provisioningOf(claim))
-		}
-	}
-	if m.source == "" {
-		return m
-	}
-
-	m.volume = true
-	if m.subPath != "" {
-		m.source += "/" + m.subPath
-		m.disk = false
-	}
-	if entry.get("subPathExpr") != nil {
-		// The usual purpose of the expression is a separate directory for each pod.
-		m.source += "/" + p.name
-		m.disk = false
-	}
-	m.disk = m.disk && !p.mentionsLostAndFound()
-	return m
-}
-
-// requestedBytes returns the storage that a claim requests, or 0 if unknown.
-func requestedBytes(claim *node) int {
-	return parseBytes(claim.text("spec", "resources", "requests", "storage"))
-}
-
-// countContainersMounting returns how many containers of the pod mount the named volume.
-func (p pod) countContainersMounting(volume string) int {
-	isVolume := func(entry *node) bool { return entry.text("name") == volume }
-	count := 0
-	for _, spec := range p.containers() {
-		if slices.ContainsFunc(spec.list("volumeMounts"), isVolume) {
-			count++
-		}
-	}
-	return count
-}
-
-// mentionsLostAndFound reports whether a command of the pod mentions lost+found, which
-// suggests that the pod removes that directory from a new file system.
-func (p pod) mentionsLostAndFound() bool {
-	for _, spec := range p.containers() {
-		words := slices.Concat(spec.texts("command"), spec.texts("args"))
-		if strings.Contains(strings.Join(words, " "), "lost+found") {
-			return true
-		}
-	}
-	return false
+	return m.isVolume || dataDirName().MatchString(m.target)
 }

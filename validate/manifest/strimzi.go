@@ -48,8 +48,8 @@ var strimziAllowedKeys = []string{
 type strimziPod struct {
 	resource // the pool
 	config.Roles
-	index int // the position in the pool
-	host  string
+	index int    // the position in the pool
+	host  string // the pod's DNS name
 
 	// id only distinguishes the nodes. The operator assigns the real node IDs when it
 	// creates the pods.
@@ -60,22 +60,9 @@ type strimziPod struct {
 func (res resource) readStrimziCluster() {
 	cluster := res.name()
 	pools := res.strimziPools()
-
-	var pods []strimziPod
-	for _, pool := range pools {
-		if pool.File != res.File {
-			res.result.Scattered = true
-		}
-		roleNames := pool.texts("spec", "roles")
-		roles := config.Roles{
-			Broker:     slices.Contains(roleNames, "broker"),
-			Controller: slices.Contains(roleNames, "controller"),
-		}
-		for index := range min(pool.number(1, "spec", "replicas"), maxReplicas) {
-			id := len(pods)
-			host := fmt.Sprintf("%s-%s-%d.%[1]s-kafka-brokers", cluster, pool.name(), id)
-			pods = append(pods, strimziPod{resource: pool, Roles: roles, index: index, id: id, host: host})
-		}
+	pods := strimziPods(cluster, pools)
+	if slices.ContainsFunc(pools, func(pool resource) bool { return pool.File != res.File }) {
+		res.result.Scattered = true
 	}
 
 	switch {
@@ -90,9 +77,28 @@ func (res resource) readStrimziCluster() {
 	}
 }
 
-// strimziPools returns the node pools of a Kafka resource. If the nearest pools lack a
-// role, the nearest pools with that role complete them, unless those belong to another
-// copy of the Kafka resource.
+// strimziPods returns a pod for each replica in the node pools of the named cluster.
+func strimziPods(cluster string, pools []resource) []strimziPod {
+	var pods []strimziPod
+	for _, pool := range pools {
+		roleNames := pool.texts("spec", "roles")
+		roles := config.Roles{
+			Broker:     slices.Contains(roleNames, "broker"),
+			Controller: slices.Contains(roleNames, "controller"),
+		}
+		replicas := min(pool.number(1, "spec", "replicas"), maxReplicas)
+		for index := range replicas {
+			id := len(pods)
+			host := fmt.Sprintf("%s-%s-%d.%[1]s-kafka-brokers", cluster, pool.name(), id)
+			pods = append(pods, strimziPod{resource: pool, Roles: roles, index: index, id: id, host: host})
+		}
+	}
+	return pods
+}
+
+// strimziPools returns the node pools of a Kafka resource. It starts with the pools in the
+// nearest files. If none of them has a role, it adds the nearest pools with that role,
+// except for pools that are closer to another Kafka resource of the same name.
 func (res resource) strimziPools() []resource {
 	isPool := func(pool resource) bool {
 		return pool.is("KafkaNodePool", "", res.namespace()) &&
@@ -218,7 +224,9 @@ func (res resource) strimziListeners(p strimziPod) settings {
 	at := p.Place
 	for _, listener := range res.list("spec", "kafka", "listeners") {
 		port := listener.text("port")
-		if _, err := strconv.Atoi(port); err != nil || !p.Broker {
+		_, err := strconv.Atoi(port)
+		isValidPort := err == nil
+		if !p.Broker || !isValidPort {
 			continue
 		}
 		at = listener.Place

@@ -55,11 +55,14 @@ func (res resource) checkStrimziCluster(n *Node) {
 	}
 }
 
-// metadataVersionForm is the form of a metadata version. Kafka ignores a patch number.
+// metadataVersionForm matches a metadata version such as 4.1, 4.1-IV1 or 4.1.0, and
+// captures its major and minor number. Kafka ignores a patch number.
 var metadataVersionForm = text.LazyRegexp(`^(\d+)\.(\d+)(-IV\d+|\..*)?$`)
 
-// checkMetadataVersion follows KRaftUtils.validateMetadataVersion and KRaftVersionChangeCreator
-// of Strimzi: the version must exist, be 3.3 or later, and not be newer than Kafka.
+// checkMetadataVersion reports a metadataVersion that the operator rejects. The version
+// must exist, be 3.3 or later, and not be newer than Kafka.
+//
+// Source: KRaftUtils.validateMetadataVersion and KRaftVersionChangeCreator of Strimzi.
 func (res resource) checkMetadataVersion(n *Node) {
 	field := res.get("spec", "kafka", "metadataVersion")
 	if field.text() == "" || TemplateMarker(field.value) != "" || res.usesZooKeeper() {
@@ -86,15 +89,21 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 		return "expected a version such as 4.1 or 4.1-IV1"
 	}
 
-	line, tooOld := apacheFamily.releaseOf(value)
-	major, _ := strconv.Atoi(parts[1]) // too large for a number: newer than any version
-	switch {
-	case tooOld && major <= 3:
+	metadataRelease, tooOld := apacheFamily.releaseOf(value)
+	major, _ := strconv.Atoi(parts[1]) // an overflow yields the largest int, which is not too old
+	if tooOld && major <= 3 {
 		return "Strimzi requires 3.3 or later"
-	case kafka != nil && (line == nil || *line > *kafka):
-		return "must not be newer than Kafka " + kafka.String()
-	case line == nil:
-		return "" // newer than kraftctl
+	}
+
+	// A release that kraftctl does not know counts as newer than all that it knows.
+	isUnknownRelease := metadataRelease == nil
+	if kafka != nil {
+		if isUnknownRelease || *metadataRelease > *kafka {
+			return "must not be newer than Kafka " + kafka.String()
+		}
+	}
+	if isUnknownRelease {
+		return ""
 	}
 
 	// The operator uses the Kafka library that it was built with, which may be any version.
@@ -113,8 +122,11 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 func (res resource) checkStrimziHeap(n *Node, pool resource) {
 	heap := cmp.Or(pool.get("spec", "jvmOptions"), res.get("spec", "kafka", "jvmOptions")).get("-Xmx")
 	limit := cmp.Or(pool.get("spec", "resources"), res.get("spec", "kafka", "resources")).get("limits", "memory")
-	size := parseBytes(limit.text())
-	if size == 0 || parseBytes(heap.text()) < size || strings.HasSuffix(limit.value, "m") {
+	limitBytes := parseBytes(limit.text())
+
+	// In a Kubernetes quantity, "m" means milli, but parseBytes reads it as mebibytes.
+	isLimitUsable := limitBytes != 0 && !strings.HasSuffix(limit.text(), "m")
+	if !isLimitUsable || parseBytes(heap.text()) < limitBytes {
 		return
 	}
 	n.addFault(HeapTooLarge, "-Xmx", heap.Place,

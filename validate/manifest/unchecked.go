@@ -21,22 +21,25 @@ type Mounted struct {
 // add puts a container in the result if it is a Kafka node. A node that cannot be checked is
 // reported with the reason; it is never dropped.
 func (t *tree) add(r *Result, c container) {
-	before := r.containerCount()
-	leftOut := len(r.LeftOut)
+	countBefore := r.containerCount()
+	leftOutBefore := len(r.LeftOut)
 	t.readContainer(r, c)
-	if source := c.mountedFromHost(); source != "" && c.onlyStartsServer() && len(r.LeftOut) > leftOut {
+
+	source := c.mountedFromHost()
+	wasLeftOut := len(r.LeftOut) > leftOutBefore
+	if wasLeftOut && source != "" && c.onlyStartsServer() {
 		// The mounted file is the whole configuration, so checking that file checks the node.
-		r.LeftOut = r.LeftOut[:leftOut]
+		r.LeftOut = r.LeftOut[:leftOutBefore]
 		r.addMounted(c.Name, source)
 	}
-	if r.Err != nil || r.containerCount() > before {
+	if r.Err != nil || r.containerCount() > countBefore {
 		return
 	}
 	if !c.looksLikeNode() || c.mountsNodeConfigMap() {
 		return
 	}
 
-	if source := c.mountedFromHost(); source != "" {
+	if source != "" {
 		r.addMounted(c.Name, source)
 	} else {
 		r.leaveOut(c.Name, "%s", c.whyUnchecked())
@@ -57,6 +60,7 @@ var (
 	// toolImage matches the names of images that contain a client or a tool for Kafka.
 	toolImage = text.LazyRegexp(`(^|[-_.])(ui|console|manager|exporter|connect|rest|proxy|bridge|operator|registry|` +
 		`producer|consumer|client|cli|tools?|init|app|api|zookeeper)($|[-_.])|connect`)
+	// serverStart matches the script and the main class that start a Kafka server.
 	serverStart = text.LazyRegexp(`kafka-server-start|kafka\.Kafka\b`)
 	// imageStart matches the start scripts of images. Confluent's other images have the same one.
 	imageStart = text.LazyRegexp(`/docker/run\b|/kafka/run\.sh`)
@@ -72,10 +76,11 @@ func (c *container) looksLikeNode() bool {
 	}
 	hasRoles := hasVariable("PROCESS_ROLES") || hasVariable("CONTROLLER_QUORUM_VOTERS")
 	command := strings.Join(c.words(), " ")
+	usesZooKeeper := hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(command, "zookeeper")
 	isServerImage := c.hasServerImage()
 
 	switch {
-	case !hasRoles && (hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(command, "zookeeper")):
+	case !hasRoles && usesZooKeeper:
 		return false
 	case !hasRoles && !isServerImage && strings.Contains(c.Image, "confluentinc/cp-"):
 		return false // Connect and Confluent's other programs have a start script of the same name
@@ -87,8 +92,10 @@ func (c *container) looksLikeNode() bool {
 		return false // it may share the variables of a node through a YAML anchor
 	case command == "":
 		return hasRoles || isServerImage
+	case hasRoles:
+		return true
 	}
-	return hasRoles || (isServerImage && c.mountedFromHost() != "")
+	return isServerImage && c.mountedFromHost() != ""
 }
 
 // hasServerImage reports whether the container's image probably contains a Kafka server.
@@ -160,8 +167,8 @@ func (c *container) mountsNodeConfigMap() bool {
 		return false
 	}
 	for _, volume := range c.pod.spec.list("volumes") {
-		configMap, why := c.pod.findResource("ConfigMap", volume.text("configMap", "name"))
-		if why != "" {
+		configMap, problem := c.pod.findResource("ConfigMap", volume.text("configMap", "name"))
+		if problem != "" {
 			continue
 		}
 		for _, f := range configMap.pairs("data") {
@@ -175,15 +182,15 @@ func (c *container) mountsNodeConfigMap() bool {
 
 // whyUnchecked explains why a container that looks like a node yielded none.
 func (c *container) whyUnchecked() string {
-	family, _ := familyOf(parseImage(c.Image), c.env)
+	imageFamily, _ := familyOf(parseImage(c.Image), c.env)
 	switch {
-	case c.missing != "":
-		return c.missing
+	case c.whyEnvIncomplete != "":
+		return c.whyEnvIncomplete
 	case len(c.words()) > 0:
 		return "the configuration depends on the container's command"
-	case family == nil && c.Image == "":
+	case imageFamily == nil && c.Image == "":
 		return "the configuration depends on an image that the file does not name"
-	case family == nil:
+	case imageFamily == nil:
 		return "kraftctl does not know how image " + c.Image + " configures Kafka"
 	}
 	return "the configuration is in the image or in a volume"

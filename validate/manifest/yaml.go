@@ -242,8 +242,8 @@ func (d *document) convertAlias(alias *yaml.Node) (*node, error) {
 func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 	var fields []field
 	var merges []*node
-	firstKeys := map[string]*node{}
-	indexes := map[string]int{} // the index of each key in fields
+	firstKeys := map[string]*node{} // the first occurrence of each key
+	indexes := map[string]int{}     // the index of each key in fields
 	for i := 0; i+1 < len(children); i += 2 {
 		key := children[i]
 		value := children[i+1]
@@ -270,6 +270,7 @@ func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 		}
 	}
 
+	// A merged field applies only if the mapping or an earlier merge does not have its key.
 	for _, merged := range merges {
 		for _, f := range merged.fields {
 			if firstKeys[f.key.value] == nil {
@@ -289,19 +290,19 @@ var (
 
 // syntaxError converts an error of the YAML library into an error for the user.
 func syntaxError(data []byte, err error) error {
-	where := "it"
+	subject := "it"
 	reason := strings.TrimPrefix(err.Error(), "yaml: ")
 	if match := yamlLine().FindStringSubmatch(reason); match != nil {
-		where = "line " + match[1]
+		subject = "line " + match[1]
 		reason = match[2]
 	}
 	if line := firstBrokenLine(data); line > 0 {
-		where = fmt.Sprint("line ", line)
+		subject = fmt.Sprint("line ", line)
 	}
 
 	// An unquoted password that starts with * is parsed as an alias, which the error quotes.
 	reason = yamlAnchor().ReplaceAllString(reason, "anchor "+release.Redacted)
-	return fmt.Errorf("%s is not valid YAML: %s", where, reason)
+	return fmt.Errorf("%s is not valid YAML: %s", subject, reason)
 }
 
 // firstBrokenLine returns the number of the line after the longest prefix of data that is
@@ -327,8 +328,9 @@ func firstBrokenLine(data []byte) int {
 	validLines := 0
 	for next := 0; next < len(lines) && next <= validLines+lookahead; next++ {
 		if isValidPrefix(next) {
-			more := sort.Search(len(lines)-1-next, func(i int) bool { return !isValidPrefix(next + i + 1) })
-			validLines = next + more
+			// Find how many more lines keep the prefix valid, and skip the invalid prefix.
+			moreLines := sort.Search(len(lines)-1-next, func(i int) bool { return !isValidPrefix(next + i + 1) })
+			validLines = next + moreLines
 			next = validLines + 1
 		}
 	}

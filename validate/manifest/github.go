@@ -1,0 +1,156 @@
+package manifest
+
+// This file finds the Kafka containers that the jobs of GitHub Actions start.
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/manifest/shell"
+)
+
+// githubExpression matches an expression such as ${{ matrix.version }}.
+var githubExpression = text.LazyRegexp(`(?s)\$\{\{.*?\}\}`)
+
+// withoutExpressions replaces each ${{ ... }} with the placeholder for an unknown value.
+func withoutExpressions(value string) string {
+	return githubExpression().ReplaceAllLiteralString(value, shell.Computed)
+}
+
+// githubEnv returns a copy of base with the variables of the env mappings added. Later
+// mappings override earlier ones.
+func githubEnv(base map[string]string, mappings ...*node) map[string]string {
+	env := map[string]string{}
+	maps.Copy(env, base)
+	for _, mapping := range mappings {
+		for _, f := range mapping.pairs() {
+			env[f.key.value] = withoutExpressions(f.value.value)
+		}
+	}
+	return env
+}
+
+// readGitHubJob adds the Kafka nodes of a job's services, container and steps.
+func (t *tree) readGitHubJob(r *Result, workflow *node, job field) {
+	name := job.key.value
+	env := githubEnv(nil, workflow.get("env"), job.value.get("env"))
+
+	var services []service
+	for _, f := range job.value.pairs("services") {
+		if f.value.get("image") == nil {
+			continue
+		}
+		s := service{container: t.githubContainer(f)}
+		s.Network.Names = append(s.Network.Names, f.key.value)
+		s.health.awaited = true // the job fails if a service does not become healthy
+		services = append(services, s)
+	}
+
+	clients := clientsByHost(services)
+	proxied := proxiedPorts(services)
+	for _, s := range services {
+		s.Network.Clients = s.selectClients(clients)
+		s.Name = "service " + name + "." + s.title()
+		s.Group = name
+		s.Network.Proxied = proxied
+		t.add(r, s.container)
+	}
+
+	t.readGitHubJobContainer(r, job, env)
+	t.readGitHubSteps(r, name, job.value.list("steps"), env)
+}
+
+// githubContainer reads a service or the container of a job. The runner passes it to docker create.
+func (t *tree) githubContainer(f field) container {
+	// No script precedes the container, so no file has a known content.
+	readUnknownFile := func(string) string { return shell.Computed }
+	run := &dockerRun{tree: t, call: shell.Call{ReadFile: readUnknownFile}}
+	if options := f.value.get("options"); options != nil {
+		run.place = options.Place
+		run.lastLine = options.Line + strings.Count(options.value, " ") // YAML may fold at every space
+		unparsed := run.parseOptions(splitCommand(withoutExpressions(options.value)))
+		if len(unparsed) > 0 {
+			run.whyEnvIncomplete = "the options of the container cannot be determined"
+		}
+	}
+
+	image := cmp.Or(f.value.get("image"), f.value) // the short form is only the image
+	run.Name = "service " + f.key.value
+	run.place = f.key.Place
+	run.imagePlace = image.Place
+	if reference := withoutExpressions(image.value); !isOpaque(reference) {
+		run.Image = withReadablePlaceholders(reference)
+	}
+
+	if f.value.text("env") != "" {
+		run.whyEnvIncomplete = "env is an expression"
+	}
+	for _, v := range f.value.pairs("env") {
+		run.env.set(newSetting(v.key.value, withoutExpressions(v.value.value), v.key.Place))
+	}
+	for _, port := range f.value.list("ports") {
+		run.Network.publish(withoutExpressions(port.value), port.Place)
+	}
+	for _, volume := range f.value.list("volumes") {
+		run.applyOption("--volume", withoutExpressions(volume.value))
+	}
+	if entrypoint := f.value.text("entrypoint"); entrypoint != "" {
+		run.entrypoint = []string{withoutExpressions(entrypoint)}
+	}
+	run.command = splitCommand(withoutExpressions(f.value.text("command")))
+	return run.container
+}
+
+// readGitHubJobContainer adds the container of a job if a step starts Kafka in it. The runner
+// replaces the image's entrypoint, so the container does not start Kafka by itself.
+func (t *tree) readGitHubJobContainer(r *Result, job field, env map[string]string) {
+	definition := job.value.field("container")
+	if definition.key == nil {
+		return
+	}
+	c := t.githubContainer(definition)
+	f, known := familyOf(parseImage(c.Image), c.env)
+	if !known {
+		return
+	}
+
+	for _, step := range job.value.list("steps") {
+		if !f.startedBy(step.text("run")) {
+			continue
+		}
+		stepEnv := githubEnv(env, step.get("env"))
+		for _, name := range slices.Sorted(maps.Keys(stepEnv)) {
+			c.env.set(newSetting(name, stepEnv[name], step.Place))
+		}
+		c.Name = "container " + job.key.value
+		c.Group = job.key.value
+		c.entrypoint = []string{"bash", "-c", withoutExpressions(step.text("run"))}
+		t.add(r, c)
+		return
+	}
+}
+
+// readGitHubSteps adds the Kafka nodes that the steps of a job start with docker run.
+func (t *tree) readGitHubSteps(r *Result, job string, steps []*node, env map[string]string) {
+	for _, step := range steps {
+		commands := step.text("run")
+		program, _, _ := strings.Cut(step.text("shell"), " ")
+		usesPOSIXShell := program == "" || shellName().MatchString(program)
+
+		switch {
+		case usesPOSIXShell && runCommand().MatchString(commands):
+			script := scriptIn(step.get("run"), job, githubEnv(env, step.get("env")))
+			script.text = withoutExpressions(script.text)
+			script.dir = filepath.Join(script.dir, step.text("working-directory"))
+			t.readDockerRuns(r, script)
+		case roleVariable().MatchString(commands):
+			r.leaveOut(fmt.Sprintf("the step on line %d", step.Line),
+				"the step does not start Kafka with docker run in a POSIX shell")
+		}
+	}
+}

@@ -1,0 +1,251 @@
+package manifest
+
+// This file finds the Kafka containers that the jobs of GitLab CI start.
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/manifest/shell"
+)
+
+// isGitLab reports whether doc is a GitLab pipeline. Included files can have any name, so
+// a job with a script is also enough.
+func isGitLab(file string, doc *node) bool {
+	return strings.Contains(file, "gitlab-ci") || slices.ContainsFunc(doc.pairs(), func(f field) bool {
+		return f.value.get("script") != nil
+	})
+}
+
+// gitlabKeywords are the top-level keys that are not jobs.
+var gitlabKeywords = []string{
+	"after_script", "before_script", "cache", "default", "image", "include", "services", "spec", "stages",
+	"variables", "workflow",
+}
+
+// gitlabJob is a job with everything that it inherits.
+type gitlabJob struct {
+	name string
+	// layers are the whole pipeline, its defaults, the jobs that this job extends, and
+	// the job itself. Later layers override earlier ones.
+	layers []*node
+	// whyEnvIncomplete explains why the job may have more variables, or is empty.
+	whyEnvIncomplete string
+	// hasIncludes is true if the pipeline includes other files.
+	hasIncludes bool
+}
+
+// readGitLabPipeline adds the Kafka nodes of all jobs in a GitLab CI file.
+func (t *tree) readGitLabPipeline(r *Result, doc *node) {
+	if len(doc.pairs()) > maxJobs {
+		r.Err = errTooLarge
+		return
+	}
+
+	// Jobs often share their services and scripts, which are then checked only once.
+	seen := map[string]bool{}
+	for _, f := range doc.pairs() {
+		name := f.key.value
+		isHidden := strings.HasPrefix(name, ".")
+		if f.value.kind != yaml.MappingNode || isHidden || slices.Contains(gitlabKeywords, name) {
+			continue
+		}
+
+		job := gitlabJob{
+			name:        name,
+			layers:      []*node{doc, doc.get("default")},
+			hasIncludes: doc.get("include") != nil,
+		}
+		job.extend(doc, f.value, 0)
+		if f.value.get("inherit") != nil {
+			job.whyEnvIncomplete = "the job uses inherit"
+		}
+		t.readGitLabServices(r, job, seen)
+		t.readGitLabScripts(r, job, seen)
+	}
+
+	if len(r.Nodes)+len(r.LeftOut) == 0 && roleVariable().Match(r.Data) {
+		r.leaveOut("the pipeline", "no job in this file starts a Kafka service")
+	}
+}
+
+// extend appends the jobs that definition extends, and then definition itself, to the
+// layers. The depth counts the extends that led to definition.
+func (j *gitlabJob) extend(doc, definition *node, depth int) {
+	const maxLayers = 100
+	if definition == nil || depth > maxDepth || len(j.layers) > maxLayers {
+		j.whyEnvIncomplete = "the job extends a job that is not defined in this file"
+		return
+	}
+	for _, parent := range definition.texts("extends") {
+		j.extend(doc, doc.get(parent), depth+1)
+	}
+	j.layers = append(j.layers, definition)
+}
+
+// list returns the elements of a keyword in the last layer that has the keyword. Nested
+// lists are flattened.
+func (j *gitlabJob) list(keyword string) []*node {
+	var items []*node
+	for _, layer := range j.layers {
+		if layer.get(keyword) != nil {
+			items = layer.list(keyword)
+		}
+	}
+	var flat []*node
+	for _, item := range items {
+		flat = append(flat, item.list()...)
+	}
+	return flat
+}
+
+// gitlabReference matches a variable, an escaped dollar sign, or a $[[ ... ]] expression.
+var gitlabReference = text.LazyRegexp(`\$\$|\$\w+|\$\{\w+\}|\$\[\[.*?\]\]`)
+
+// expandGitLab replaces the references in value with the variables in env. A reference
+// that cannot be resolved becomes unknown, because the GitLab project may define it.
+func expandGitLab(value string, env settings) string {
+	return gitlabReference().ReplaceAllStringFunc(value, func(reference string) string {
+		if reference == "$$" {
+			return "$"
+		}
+		v := env.get(strings.Trim(reference, "${}"))
+		isNested := strings.Contains(v.value, "$")
+		mayGrowTooLarge := len(v.value)*len(value) > maxSize
+		if v.name == "" || isNested || mayGrowTooLarge {
+			return shell.Undefined
+		}
+		return v.value
+	})
+}
+
+// variables returns the variables of the job and of a service, before expansion.
+func (j *gitlabJob) variables(service *node) settings {
+	var env settings
+	for _, layer := range append(slices.Clip(j.layers), service) {
+		for _, f := range layer.pairs("variables") {
+			value := cmp.Or(f.value.text("value"), f.value.value)
+			if f.value.kind == yaml.SequenceNode { // a !reference tag, which is not resolved
+				value = shell.Undefined
+			}
+			env.set(setting{name: f.key.value, value: value, place: f.key.Place})
+		}
+	}
+	return env
+}
+
+// readGitLabServices adds the Kafka nodes among a job's services. It skips the services
+// that seen records for earlier jobs, and records the others.
+func (t *tree) readGitLabServices(r *Result, job gitlabJob, seen map[string]bool) {
+	// Expanding the variables of a service counts toward the work limit of the file.
+	const (
+		workPerService = 100 * maxVariables
+		maxWork        = 4 * maxScriptWork
+	)
+
+	for _, definition := range job.list("services") {
+		r.scriptWork += workPerService
+		if r.scriptWork > maxWork {
+			r.Err = errTooLarge
+			return
+		}
+
+		c, isKafka := job.kafkaContainer(definition)
+		if !isKafka {
+			continue
+		}
+		if identity := job.serviceIdentity(definition, &c); !seen[identity] {
+			seen[identity] = true
+			t.add(r, c)
+		}
+	}
+}
+
+// kafkaContainer converts the definition of one of the job's services. It returns false if
+// the service does not appear to be Kafka.
+func (j *gitlabJob) kafkaContainer(definition *node) (container, bool) {
+	env := j.variables(definition)
+	imageNode := cmp.Or(definition.get("name"), definition) // the short form is only the image
+	reference := withReadablePlaceholders(expandGitLab(imageNode.value, env))
+	baseName := path.Base(parseImage(reference).name)
+
+	// Every service gets the job's variables, so only its own make it a Kafka node.
+	hasOwnRoles := slices.ContainsFunc(definition.pairs("variables"), func(f field) bool {
+		return roleVariable().MatchString(f.key.value)
+	})
+	isKafka := isKnownImage(reference) || hasOwnRoles || strings.HasSuffix(baseName, "kafka")
+	if !isKafka {
+		return container{}, false
+	}
+
+	c := container{
+		Node: Node{
+			Name:  "service " + j.name + "." + cmp.Or(definition.text("alias"), baseName),
+			Image: reference,
+			Group: j.name,
+			// With the Kubernetes executor, all containers of a job share one network.
+			Network: Network{Host: true},
+		},
+		place:            definition.Place,
+		imagePlace:       imageNode.Place,
+		whyEnvIncomplete: j.whyEnvIncomplete,
+		entrypoint:       definition.texts("entrypoint"),
+		command:          definition.texts("command"),
+	}
+	for _, v := range env {
+		c.env.set(newSetting(v.name, expandGitLab(v.value, env), v.place))
+	}
+
+	if j.hasIncludes {
+		// Like a custom script, an included file may set the variables that the image requires.
+		c.hasCustomScript = true
+		hasRoles := slices.ContainsFunc(env, func(v setting) bool { return roleVariable().MatchString(v.name) })
+		if !hasRoles && c.whyEnvIncomplete == "" {
+			c.whyEnvIncomplete = "an included file may define more variables"
+		}
+	}
+	return c, true
+}
+
+// serviceIdentity returns a key that is the same for all jobs that start the service c in
+// the same way. It includes the position of the job's first service, so that the services
+// of a cluster stay together even if another job also has one of them.
+func (j *gitlabJob) serviceIdentity(definition *node, c *container) string {
+	identity := fmt.Sprint(c.Image, definition.texts("alias"), c.command, j.whyEnvIncomplete)
+	for _, v := range c.env {
+		if strings.HasPrefix(v.name, "KAFKA_") || v.name == "CLUSTER_ID" {
+			identity += "\n" + v.name + "=" + v.value
+		}
+	}
+	firstService := j.list("services")[0]
+	return identity + fmt.Sprint(firstService.Line, definition.Line, definition.Column)
+}
+
+// readGitLabScripts adds the Kafka nodes that before_script and script start. Both run in
+// one shell. A script that seen records for an earlier job is skipped.
+func (t *tree) readGitLabScripts(r *Result, job gitlabJob, seen map[string]bool) {
+	commands := slices.Concat(job.list("before_script"), job.list("script"))
+	first := slices.IndexFunc(commands, func(n *node) bool { return runCommand().MatchString(n.value) })
+	if first < 0 {
+		return
+	}
+
+	variables := job.variables(nil)
+	env := map[string]string{}
+	for _, v := range variables {
+		env[v.name] = expandGitLab(v.value, variables)
+	}
+	script := scriptIn(commands[first], job.name, env)
+	script.text = strings.Join(text.FormatEach(commands, func(n *node) string { return n.value }), "\n")
+	script.isVerbatim = false
+	if identity := fmt.Sprint(script.text, env); !seen[identity] {
+		seen[identity] = true
+		t.readDockerRuns(r, script)
+	}
+}

@@ -1,0 +1,88 @@
+package manifest
+
+// This file removes secrets from the excerpts of source lines that findings show.
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// minSecretLength is the length from which a secret is redacted in every excerpt. A
+// shorter secret is redacted only on its own line.
+const minSecretLength = 4
+
+// redactSecrets removes secrets from the node's excerpts. It searches all excerpts for
+// every secret, because several variables can share a line of the source file.
+func (n *Node) redactSecrets() {
+	propertySecrets := n.redactSecretProperties()
+	secrets := slices.Concat(n.secrets, propertySecrets)
+
+	// Several properties can come from one line. If the excerpt of one is hidden, the line
+	// must be hidden for all of them.
+	type fileLine struct {
+		file string
+		line int
+	}
+	hiddenLines := map[fileLine]bool{}
+	for _, at := range n.Lines {
+		if at.Excerpt == "" {
+			hiddenLines[fileLine{at.File, at.Line}] = true
+		}
+	}
+
+	redact := func(at *finding.Place) {
+		if hiddenLines[fileLine{at.File, at.Line}] {
+			at.Excerpt = ""
+		}
+		for _, secret := range secrets {
+			if len(secret) >= minSecretLength {
+				at.Excerpt = strings.ReplaceAll(at.Excerpt, secret, release.Redacted)
+			}
+		}
+	}
+	redact(&n.ClusterIDPlace)
+	for i := range n.Lines {
+		redact(&n.Lines[i])
+	}
+	for i := range n.Faults {
+		redact(&n.Faults[i].Place)
+	}
+}
+
+// redactSecretProperties redacts each sensitive property in its own excerpt. It returns
+// the values that must also be redacted in the other excerpts.
+func (n *Node) redactSecretProperties() []string {
+	var secrets []string
+	isSecretFragment := config.SecretFragments(n.Text) // by line number
+	for i, line := range java.Lines(n.Text) {
+		if i >= len(n.Lines) {
+			break
+		}
+		at := &n.Lines[i]
+		if isSecretFragment[i+1] {
+			at.Excerpt = ""
+		}
+
+		value := string(line.Value())
+		if line.Comment || value == "" {
+			continue
+		}
+		if release.Sensitive(line.Key) {
+			if strings.Contains(at.Excerpt, value) {
+				at.Excerpt = strings.ReplaceAll(at.Excerpt, value, release.Redacted)
+			} else {
+				// The value is escaped or spans lines, so it cannot be located.
+				at.Excerpt = ""
+			}
+		}
+		if release.LooksSecret(line.Key) {
+			secrets = append(secrets, value)
+		}
+	}
+	return secrets
+}
