@@ -21,15 +21,17 @@ import (
 // that predates the latest producers and leader changes. Unless producer IDs and epochs are
 // advanced, Kafka acknowledges records without writing them, and followers stall.
 func TestOldBackupOverNewerData(t *testing.T) {
-	commands := map[string]func(*rescue, *testing.T, string){
-		"recover": (*rescue).recoverFromBackup,
-		"restore": (*rescue).restoreEveryVoter,
-
-		"restore with broker directories": (*rescue).followRestoreRefusal,
+	tests := []struct {
+		name    string
+		rebuild func(r *rescue, t *testing.T, archive string)
+	}{
+		{name: "recover", rebuild: (*rescue).recoverFromBackup},
+		{name: "restore", rebuild: (*rescue).restoreEveryVoter},
+		{name: "restore with broker directories", rebuild: (*rescue).followRestoreRefusal},
 	}
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
-		for name, rebuild := range commands {
-			t.Run(version+" "+name, func(t *testing.T) {
+		for _, tt := range tests {
+			t.Run(version+" "+tt.name, func(t *testing.T) {
 				beginParallel(t)
 				const topic = "precious"
 				disaster := &disasterCase{roles: dedicatedNodes, lost: []int{1, 2, 3}, outage: true}
@@ -42,11 +44,11 @@ func TestOldBackupOverNewerData(t *testing.T) {
 				usedIDs := r.writeWithNewProducers(t, topic, "before")
 				r.inflict(t, disaster)
 
-				rebuild(r, t, archive)
+				tt.rebuild(r, t, archive)
 				r.mustBeInSync(t)
 				for id := range r.writeWithNewProducers(t, topic, "after") {
 					if usedIDs[id] {
-						t.Errorf("producer ID %d was assigned both before and after the %s", id, name)
+						t.Errorf("producer ID %d was assigned both before and after the %s", id, tt.name)
 					}
 				}
 
@@ -68,7 +70,7 @@ func (r *rescue) restartBrokers(t *testing.T) {
 		}
 		r.hosts[id].send(t, fmt.Sprintf("stop %d", id))
 		r.hosts[id].start(t, n)
-		eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return pingBroker(n.address()) })
+		waitForBroker(t, n)
 		r.mustBeInSync(t)
 	}
 }
@@ -98,8 +100,8 @@ func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[in
 }
 
 // recoverFromBackup follows the plan of a recovery whose only metadata log is the backup.
-// The plan does not see the brokers' disks, so only its safety margins prevent the reuse
-// of old values.
+// The plan is made without the brokers' disks, so only its safety margins prevent the
+// reuse of producer IDs and epochs.
 func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	t.Helper()
 	r.destroyMetadataLogs(t, 4, 5, 6)
@@ -108,7 +110,7 @@ func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	for _, id := range sliceutil.SortedKeys(r.nodes) {
 		args = append(args, "--config", r.nodes[id].conf)
 	}
-	if r.kafka.major() != "3" {
+	if r.usesDynamicQuorum() {
 		args = append(args, "--force-standalone")
 	}
 	plan := r.requestPlan(t, args)
@@ -134,8 +136,11 @@ func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
 
 	refusal := runCommand(t, r.dir, kraftctl(t), args...)
 	_, command, found := strings.Cut(refusal.stderr, ": kraftctl recover ")
-	if refusal.code != 3 || !found || exists(r.nodes[1].logDir) {
-		t.Fatalf("restore: exit code %d, want a refusal with a recover command:\n%s", refusal.code, refusal.stderr)
+	if refusal.code != exitRefused || !found {
+		t.Fatalf("restore must refuse and print a recover command, got %v", refusal)
+	}
+	if exists(r.nodes[1].logDir) {
+		t.Fatalf("restore refused, but created %s", r.nodes[1].logDir)
 	}
 
 	out := []string{"--out", filepath.Join(r.nodes[1].dir, "seed")}
@@ -159,12 +164,12 @@ func (r *rescue) restoreEveryVoter(t *testing.T, archive string) {
 
 	h := newHost(t, r.kafka)
 	h.start(t, r.nodes[2], r.nodes[3])
-	eventually(t, "a controller leads", func() error { return checkLeaderElected(h) })
+	waitForLeader(t, h)
 	h.start(t, r.nodes[1], r.nodes[4], r.nodes[5], r.nodes[6])
 	for id, n := range r.nodes {
 		r.hosts[id] = h
 		if n.isBroker() {
-			eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return pingBroker(n.address()) })
+			waitForBroker(t, n)
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,9 +18,12 @@ import (
 	"time"
 )
 
-// The first module with a username supplies the credentials, although its mechanism is not
-// the one that the node uses. Kafka would not start otherwise, and the same goes for the
-// precedence of the section with the listener's name.
+// nodeJAASFile tests two rules by which Kafka selects the node's credentials. The node
+// starts only if both hold:
+//
+//   - The section with the listener's name takes precedence over KafkaServer.
+//   - The first module with a username supplies the credentials, even if it belongs to
+//     another mechanism than the one that the node uses.
 const nodeJAASFile = `/* Credentials of the node. */
 KafkaServer {
   org.apache.kafka.common.security.plain.PlainLoginModule required username="unknown" password="wrong";
@@ -47,14 +49,7 @@ KafkaClient {
 func TestAuthentication(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
-	write := func(name string, lines ...string) {
-		t.Helper()
-		if err := os.WriteFile(filepath.Join(n.dir, name), []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("jaas.conf", nodeJAASFile)
-	const jaasOption = "-Djava.security.auth.login.config=jaas.conf"
+	mustWriteFile(t, filepath.Join(n.dir, "jaas.conf"), nodeJAASFile, 0o600)
 	provider := startIdentityProvider(t)
 	n.jvmFlags = []string{
 		jaasOption,
@@ -65,85 +60,110 @@ func TestAuthentication(t *testing.T) {
 	n.format(t, "--standalone")
 	n.start(t)
 
-	const anyCode = -1 // doctor warns if the log directory is under /tmp
+	// Without KAFKA_OPTS, kraftctl finds the JAAS file through the node's process. The exit
+	// code of doctor varies, because it warns if the log directory is under /tmp.
+	plain := authShell{dir: t.TempDir()}
+	plain.expect(t, exitOK, "broker ready", "ready", "-c", n.conf, "--wait", "120s", "--timeout", "20s")
+	plain.expect(t, exitOK, "Leader   node 1", "quorum", "status", "-c", n.conf, "--timeout", "20s")
+	plain.expect(t, anyExitCode, "running nodes, controllers", "doctor", n.conf, "--kafka-version=4.3", "--timeout=20s")
 
-	// Every command runs in another directory than the node, unless it has KAFKA_OPTS.
-	expect := func(kafkaOpts string, code int, want string, args ...string) {
-		t.Helper()
-		dir := t.TempDir()
-		if kafkaOpts != "" {
-			dir = n.dir
-		}
-		args = append([]string{"KAFKA_OPTS=" + kafkaOpts, kraftctl(t)}, args...)
-		got := runCommand(t, dir, "env", args...)
-		output := got.stdout + got.stderr
-		t.Logf("%v: exit code %d\n%s", args, got.code, output)
-		if code != anyCode && got.code != code || !strings.Contains(output, want) {
-			t.Errorf("%v: got exit code %d, want %d and %q", args, got.code, code, want)
-		}
-		for _, unwanted := range []string{"hunter", "error:", "not checked: the controllers"} {
-			if strings.Contains(output, unwanted) {
-				t.Errorf("%v: the output contains %q", args, unwanted)
-			}
-		}
-	}
-
-	// The node's process names the JAAS file.
-	expect("", 0, "broker ready", "ready", "-c", n.conf, "--wait", "120s", "--timeout", "20s")
-	expect("", 0, "Leader   node 1", "quorum", "status", "-c", n.conf, "--timeout", "20s")
-	expect("", anyCode, "running nodes, controllers", "doctor", n.conf, "--kafka-version=4.3", "--timeout=20s")
-
-	// KAFKA_OPTS names it for a new broker, which learns the cluster ID from the controller.
-	newBroker := []string{
+	// A new broker has no process yet, so it needs KAFKA_OPTS to query the cluster ID.
+	withJAAS := authShell{dir: n.dir, kafkaOpts: jaasOption}
+	ensureNewBroker := []string{
 		"ensure", "-c", n.conf, "--kafka-version", "4.3", "--cluster-id", "auto", "--timeout", "20s",
 		"--set", "process.roles=broker", "--set", "node.id=2", "--set", "log.dirs=" + filepath.Join(n.dir, "new"),
 		"--set", "listeners=OAUTH://127.0.0.1:1",
 	}
-	expect("", 2, "--command-config", newBroker...)
-	expect(jaasOption, 0, "already a member", newBroker...)
+	plain.expect(t, exitUsage, "--command-config", ensureNewBroker...)
+	withJAAS.expect(t, exitOK, "already a member", ensureNewBroker...)
 
-	// The controller's client takes its credentials from the KafkaClient section.
-	write("controller.properties", append(tlsSettings, "security.protocol=SASL_SSL", "sasl.mechanism=PLAIN")...)
+	// The two listeners need different client configurations.
+	writeCommandConfigs(t, n.dir, tlsSettings, provider.URL)
+	broker := "kafka://" + n.address()
+	configFlags := []string{
+		"--broker-command-config=broker.properties", "--controller-command-config=controller.properties",
+		"--timeout=20s",
+	}
+	withJAAS.expect(t, exitOK, "controller ready", append([]string{"ready", "-c", n.conf}, configFlags...)...)
+	withJAAS.expect(t, exitOK, "partitions", append([]string{"doctor", broker}, configFlags...)...)
+	withJAAS.expect(t, exitUsage, "rejected the OAUTHBEARER", "ready", broker, "--command-config=expired.properties")
+	withJAAS.expect(t, exitUsage, "401 (invalid_client)", "ready", broker, "--command-config=wrong.properties")
+
+	// Without a token, kraftctl must still tell a running node from a stopped one.
+	provider.Close()
+	plain.expect(t, exitUsage, "cannot get a token", "ready", "-c", n.conf, "--timeout", "20s")
+	n.stop(t)
+	plain.expect(t, exitProblem, "refused the connection", "ready", "-c", n.conf)
+}
+
+// jaasOption is the JVM flag that names the JAAS file, relative to the node's directory.
+const jaasOption = "-Djava.security.auth.login.config=jaas.conf"
+
+// An authShell is the environment in which TestAuthentication runs kraftctl.
+type authShell struct {
+	dir       string // working directory
+	kafkaOpts string // value of KAFKA_OPTS
+}
+
+// expect runs kraftctl and checks its exit code and that its output contains wantText. The
+// output must not contain a password, an error finding or a skipped controller check.
+func (s authShell) expect(t *testing.T, wantCode int, wantText string, args ...string) {
+	t.Helper()
+	command := append([]string{"KAFKA_OPTS=" + s.kafkaOpts, kraftctl(t)}, args...)
+	got := runCommand(t, s.dir, "env", command...)
+	t.Logf("%v: %v", command, got)
+
+	if wantCode != anyExitCode && got.code != wantCode {
+		t.Errorf("%v: got exit code %d, want %d", command, got.code, wantCode)
+	}
+	output := got.stdout + got.stderr
+	if !strings.Contains(output, wantText) {
+		t.Errorf("%v: the output does not contain %q", command, wantText)
+	}
+
+	const passwordPrefix = "hunter"
+	for _, unwanted := range []string{passwordPrefix, "error:", "not checked: the controllers"} {
+		if strings.Contains(output, unwanted) {
+			t.Errorf("%v: the output contains %q", command, unwanted)
+		}
+	}
+}
+
+// writeCommandConfigs writes the client configurations of TestAuthentication to dir.
+func writeCommandConfigs(t *testing.T, dir string, tlsSettings []string, providerURL string) {
+	t.Helper()
 	oauthClient := func(id, secret string) []string {
 		return []string{
 			"security.protocol=SASL_PLAINTEXT",
 			"sasl.mechanism=OAUTHBEARER",
-			"sasl.oauthbearer.token.endpoint.url=" + provider.URL + "/token",
+			"sasl.oauthbearer.token.endpoint.url=" + providerURL + "/token",
 			"sasl.oauthbearer.client.credentials.client.id=" + id,
 			"sasl.oauthbearer.client.credentials.client.secret=" + secret,
 			"sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
 		}
 	}
-	write("broker.properties", oauthClient("admin", "hunter+4")...)
-	write("expired.properties", oauthClient("expired", "hunter+4")...)
-	write("wrong.properties", oauthClient("admin", "hunter5")...)
-
-	broker := "kafka://" + n.address()
-	both := []string{
-		"--broker-command-config=broker.properties", "--controller-command-config=controller.properties",
-		"--timeout=20s",
+	files := map[string][]string{
+		// This client takes its credentials from the KafkaClient section of the JAAS file.
+		"controller.properties": append(tlsSettings, "security.protocol=SASL_SSL", "sasl.mechanism=PLAIN"),
+		"broker.properties":     oauthClient("admin", "hunter+4"),
+		"expired.properties":    oauthClient("expired", "hunter+4"),
+		"wrong.properties":      oauthClient("admin", "hunter5"),
 	}
-	expect(jaasOption, 0, "controller ready", append([]string{"ready", "-c", n.conf}, both...)...)
-	expect(jaasOption, 0, "partitions", append([]string{"doctor", broker}, both...)...)
-	expect(jaasOption, 2, "rejected the OAUTHBEARER", "ready", broker, "--command-config=expired.properties")
-	expect(jaasOption, 2, "401 (invalid_client)", "ready", broker, "--command-config=wrong.properties")
-
-	// Without a token, a running node is not reported as dead, and a dead node still is.
-	provider.Close()
-	expect("", 2, "cannot get a token", "ready", "-c", n.conf, "--timeout", "20s")
-	n.stop(t)
-	expect("", 1, "refused the connection", "ready", "-c", n.conf)
+	for name, lines := range files {
+		mustWriteFile(t, filepath.Join(dir, name), strings.Join(lines, "\n"), 0o600)
+	}
 }
 
 // configureAuthentication configures the node's listeners, and returns the TLS settings of
 // the controller listener.
 func configureAuthentication(t *testing.T, n *node, providerURL string) []string {
 	t.Helper()
-	for _, line := range []string{
+	opensslCommands := []string{
 		"req -x509 -newkey rsa:2048 -nodes -days 3650 -keyout key -out ca.pem " +
 			"-subj /CN=node -addext subjectAltName=IP:127.0.0.1",
 		"pkcs8 -topk8 -v1 PBE-SHA1-3DES -in key -out node.pem -passout pass:" + storePassword,
-	} {
+	}
+	for _, line := range opensslCommands {
 		runCommand(t, n.dir, "openssl", strings.Fields(line)...).mustSucceed(t, line)
 	}
 	runCommand(t, n.dir, "sh", "-c", "cat ca.pem >> node.pem").mustSucceed(t, "appending the certificate")

@@ -11,35 +11,38 @@ import (
 )
 
 // TestBigLog verifies that Kafka's dump tool reads a generated large log without errors,
-// and that the drop-in prints the same text. It logs the time that each one takes.
+// and that kraftctl prints the same text. It logs the time that each tool takes.
 func TestBigLog(t *testing.T) {
 	requireKafka(t)
+	const version = "4.3.1"
 	dir := t.TempDir()
-	file := filepath.Join(dir, "00000000000000000000.log")
-	runCommand(t, "..", "go", "run", "./cmd/internal/gen/biglog", "--size", "64MiB",
-		"--seed", "1", file).mustSucceed(t, "biglog")
+	segment := filepath.Join(dir, "00000000000000000000.log")
+	runCommand(t, "..", "go", "run", "./cmd/internal/gen/biglog", "--size", "64MiB", "--seed", "1", segment).
+		mustSucceed(t, "biglog")
+	args := []string{"--cluster-metadata-decoder", "--files", segment}
 
-	start := time.Now()
-	want := dumpTool(t, fetchKafka(t, "4.3.1"), "--cluster-metadata-decoder", "--files", file)
-	want.mustSucceed(t, "Kafka's dump")
-	theirs := time.Since(start)
+	kafkaStart := time.Now()
+	want := dumpTool(t, fetchKafka(t, version), args...).mustSucceed(t, "Kafka's dump")
+	t.Logf("Kafka's dump took %v", time.Since(kafkaStart).Round(time.Millisecond))
 	for _, complaint := range []string{"isvalid: false", "Error at", "Non-consecutive", "invalid bytes"} {
 		if strings.Contains(want.stdout, complaint) || strings.Contains(want.stderr, complaint) {
-			t.Errorf("Kafka's dump of the generated log says %q", complaint)
+			t.Errorf("Kafka's dump of the generated log contains %q", complaint)
 		}
 	}
 
+	// kraftctl acts as the Kafka tool under whose name it is run.
 	link := filepath.Join(dir, "kafka-dump-log")
 	if err := os.Symlink(kraftctl(t), link); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("KRAFTCTL_KAFKA_VERSION", "4.3.1")
-	start = time.Now()
-	got := runCommand(t, dir, link, "--cluster-metadata-decoder", "--files", file).mustSucceed(t, "our dump")
-	ours := time.Since(start)
+	t.Setenv("KRAFTCTL_KAFKA_VERSION", version)
+
+	kraftctlStart := time.Now()
+	got := runCommand(t, dir, link, args...).mustSucceed(t, "kraftctl's dump")
+	t.Logf("kraftctl's dump took %v", time.Since(kraftctlStart).Round(time.Millisecond))
+
+	// The dumps are too large to print.
 	if got.stdout != want.stdout {
-		t.Errorf("our text (%d bytes) is not Kafka's (%d bytes)", len(got.stdout), len(want.stdout))
+		t.Errorf("kraftctl's dump (%d bytes) differs from Kafka's (%d bytes)", len(got.stdout), len(want.stdout))
 	}
-	t.Logf("64 MiB: Kafka's tool %s, ours %s, both into a pipe",
-		theirs.Round(time.Millisecond), ours.Round(time.Millisecond))
 }

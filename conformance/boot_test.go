@@ -3,22 +3,16 @@
 package conformance
 
 import (
-	"errors"
-	"fmt"
 	"net"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // releases lists, for each minor version, the patch release whose behavior kraftctl's
 // tables record.
-var releases = func() (all []string) {
-	for _, r := range release.All() {
-		all = append(all, r.Observed())
-	}
-	return all
-}()
+var releases = sliceutil.Map(release.All(), release.Release.Observed)
 
 // TestBoot verifies that each release starts on a combined node that was formatted for it,
 // and still has a topic and a record after a restart.
@@ -35,7 +29,7 @@ func TestBoot(t *testing.T) {
 			n.stop(t)
 			startAll(t, n)
 			if got := consume(t, n.address(), "greetings"); got != "hello" {
-				t.Errorf("after the restart the record reads %q", got)
+				t.Errorf("consumed %q after the restart, want hello", got)
 			}
 		})
 	}
@@ -65,20 +59,22 @@ func TestPortsWithoutAQuorum(t *testing.T) {
 	n.format(t)
 
 	n.start(t)
-	eventually(t, "the broker waits for the controllers", func() error {
-		if !n.logContains("Waiting for the controller to acknowledge that we are caught up") {
-			return errors.New("not in the log")
-		}
-		return nil
-	})
+	n.waitForLog(t, "Waiting for the controller to acknowledge that we are caught up")
 
-	for port, opens := range map[int]bool{n.controllerPort: true, n.brokerPort: false} {
-		connection, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if (err == nil) != opens {
-			t.Errorf("port %d of %v: %v", port, n.props, err)
-		}
-		if err == nil {
-			_ = connection.Close()
-		}
+	if err := checkListening(n.controllerAddress()); err != nil {
+		t.Errorf("the controller port is closed, want it open: %v", err)
 	}
+	if err := checkListening(n.address()); err == nil {
+		t.Errorf("the client port %d is open, want it closed", n.brokerPort)
+	}
+}
+
+// checkListening returns an error unless a TCP connection to address succeeds.
+func checkListening(address string) error {
+	connection, err := net.Dial("tcp", address)
+	if err != nil {
+		return err
+	}
+	_ = connection.Close() // nothing was written
+	return nil
 }

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // A breakageCluster is a running cluster in one JVM. It has brokers 11, 12 and 13, and
@@ -123,9 +121,7 @@ var breakages = []breakage{
 		name: "a disk that is gone",
 		inject: func(t *testing.T, c *breakageCluster) {
 			c.send(t, "stop 13")
-			if err := os.RemoveAll(c.node(13).logDir); err != nil {
-				t.Fatal(err)
-			}
+			mustRemoveAll(t, c.node(13).logDir)
 		},
 		wantFirst: "directory-not-formatted: the log directory does not exist",
 		repair:    startBroker13,
@@ -207,17 +203,16 @@ var breakages = []breakage{
 	},
 	{
 		name: "one of two disks that failed",
-		inject: restartBroker(13, func(_ *breakageCluster, n *node) {
-			secondDir := n.logDir + "2"
-			n.set("log.dirs", n.logDir+","+secondDir)
-			err := errors.Join(
-				os.Mkdir(secondDir, 0o755),
-				os.WriteFile(filepath.Join(secondDir, "meta.properties"), []byte("version=1\nnode.id=x\n"), 0o644),
-			)
-			if err != nil {
-				panic(err)
-			}
-		}),
+		inject: func(t *testing.T, c *breakageCluster) {
+			restartBroker(13, func(_ *breakageCluster, n *node) {
+				secondDir := n.logDir + "2"
+				n.set("log.dirs", n.logDir+","+secondDir)
+				if err := os.Mkdir(secondDir, 0o755); err != nil {
+					t.Fatal(err)
+				}
+				mustWriteFile(t, filepath.Join(secondDir, "meta.properties"), "version=1\nnode.id=x\n", 0o644)
+			})(t, c)
+		},
 		wantFirst: "meta-properties-damaged: cannot read meta.properties: Unable to read node.id",
 		repair:    startBroker13,
 	},
@@ -257,7 +252,8 @@ func runBreakages(t *testing.T, c *breakageCluster) {
 		if !applies || !enabled {
 			continue
 		}
-		if !t.Run(b.name, func(t *testing.T) { c.breakAndRepair(t, &b) }) {
+		passed := t.Run(b.name, func(t *testing.T) { c.breakAndRepair(t, &b) })
+		if !passed {
 			return // the remaining cases need a repaired cluster
 		}
 	}
@@ -314,9 +310,6 @@ func (n *node) useSASL(t *testing.T) {
 	}
 }
 
-// printedFix matches the shell command at the end of the fix of a finding.
-var printedFix = regexp.MustCompile(`(?:^|: )((?:kraftctl|printf|mv|kafka-[a-z-]+\.sh) .*)$`)
-
 // breakAndRepair injects a fault, waits for doctor to report it, follows doctor's advice,
 // and waits for the finding to disappear.
 func (c *breakageCluster) breakAndRepair(t *testing.T, b *breakage) {
@@ -324,13 +317,14 @@ func (c *breakageCluster) breakAndRepair(t *testing.T, b *breakage) {
 	if b.inject != nil {
 		b.inject(t, c)
 	}
-	finding := waitForFirstFinding(t, c.nodes, b.wantFirst).Findings[0]
+	finding := waitForFirstFinding(t, c.nodes, b.wantFirst)
 
+	// Stopping the node is the only advice that must be followed before the command.
 	if strings.HasPrefix(finding.Fix, "Stop node 13") {
 		c.send(t, "stop 13")
 	}
-	if command := printedFix.FindStringSubmatch(finding.Fix); command != nil {
-		runScript(t, c.kafka, strings.ReplaceAll(command[1], "kraftctl ", kraftctl(t)+" "), "")
+	if printedFix.MatchString(finding.Fix) {
+		runScript(t, c.kafka, strings.ReplaceAll(finding.fixCommand(t), "kraftctl ", kraftctl(t)+" "), "")
 	} else if b.repair == nil {
 		t.Fatalf("the fix contains no command: %q", finding.Fix)
 	}
@@ -339,7 +333,8 @@ func (c *breakageCluster) breakAndRepair(t *testing.T, b *breakage) {
 	}
 
 	isUnresolved := func(f doctorFinding) bool {
-		return (f.Rule == finding.Rule && f.File == finding.File) || f.Rule == "not-ready"
+		isSameFinding := f.Rule == finding.Rule && f.File == finding.File
+		return isSameFinding || f.Rule == "not-ready"
 	}
 	eventually(t, "the finding is gone", func() error {
 		report := runDoctor(t, c.nodes)
@@ -348,78 +343,4 @@ func (c *breakageCluster) breakAndRepair(t *testing.T, b *breakage) {
 		}
 		return nil
 	})
-}
-
-// TestDoctorIsSilent verifies that doctor has no findings for healthy clusters: one with
-// TLS on the controller listener, one with two Kafka versions, one behind a port-forward,
-// and a single node, both right after its start and under load.
-func TestDoctorIsSilent(t *testing.T) {
-	requireFullSuite(t)
-	beginParallel(t)
-	k := fetchKafka(t, "4.3.1")
-	older := fetchKafka(t, "3.9.2")
-	h := newHost(t, k)
-	olderHost := newHost(t, older)
-
-	secured := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker"), newNode(t, k, 12, "broker")}
-	mixed := []*node{newNode(t, older, 1, "controller"), newNode(t, older, 11, "broker"), newNode(t, k, 12, "broker")}
-	single := newNode(t, k, 21, combinedRoles)
-	forwarded := newNode(t, k, 31, combinedRoles)
-	forwarded.set("advertised.listeners", fmt.Sprintf("PLAINTEXT://kafka-0.kafka.svc.invalid:%d", forwarded.brokerPort))
-
-	useTLS(t, secured)
-	staticQuorum(t, secured...)
-	staticQuorum(t, mixed...)
-	dynamicQuorum(t, single)
-	dynamicQuorum(t, forwarded)
-	for _, n := range append(mixed, secured...) {
-		n.format(t, "--release-version", "3.9")
-	}
-	single.format(t, "--standalone", "--cluster-id", "XcZZOzUqS4yHOjhMQB6JLQ")
-	forwarded.format(t, "--standalone", "--cluster-id", "oTtBWhLTSMe1bJMcSBRCzQ")
-
-	mustBeSilent := func(what string, nodes []*node, addresses ...string) {
-		t.Helper()
-		report := runDoctor(t, nodes, addresses...)
-		// Checks may be skipped only when doctor is given an address instead of files.
-		skippedChecks := len(report.NotChecked) > 0 && len(addresses) == 0
-		if len(report.Findings) > 0 || skippedChecks {
-			t.Errorf("%s: %s; not checked: %v", what, report.firstFinding(), report.NotChecked)
-		}
-	}
-
-	h.start(t, single)
-	waitForBroker(t, single)
-	mustBeSilent("a node that has just started", []*node{single})
-
-	h.start(t, append(secured, forwarded)...)
-	olderHost.start(t, mixed[:2]...)
-	h.start(t, mixed[2])
-	for _, n := range slices.Concat(secured[1:], mixed[1:], []*node{forwarded}) {
-		waitForBroker(t, n)
-	}
-	mustBeSilent("two clusters", append(secured, single))
-	mustBeSilent("two releases", mixed)
-	for _, port := range []int{forwarded.brokerPort, forwarded.controllerPort} {
-		address, _ := startPortForward(t, fmt.Sprintf("127.0.0.1:%d", port))
-		mustBeSilent("a cluster behind a port-forward", nil, "kafka://"+address)
-	}
-
-	client := connect(t, single.address())
-	createTopic(t, client, "load", 1)
-	go func() {
-		for {
-			record := &kgo.Record{Topic: "load", Value: make([]byte, 100_000)}
-			if client.ProduceSync(t.Context(), record).FirstErr() != nil {
-				return
-			}
-		}
-	}()
-	for i := range 10 {
-		_, err := kadm.NewClient(client).CreateTopic(requestContext(t), 1000, 1, nil, fmt.Sprint("many-", i))
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	mustBeSilent("10,000 partitions and a producer", []*node{single})
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -24,12 +23,13 @@ type changedCluster struct {
 	admin  *kadm.Client
 }
 
+// startChangedCluster starts the cluster and creates the topic "orders" on both brokers.
 func startChangedCluster(t *testing.T) *changedCluster {
 	t.Helper()
 	k := fetchKafka(t, "4.3.1")
-	p := &breakageCluster{jvmHost: newHost(t, k)}
-	p.nodes = []*node{newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker"), newNode(t, k, 12, "broker")}
-	for _, n := range p.nodes {
+	cluster := &breakageCluster{jvmHost: newHost(t, k)}
+	cluster.nodes = []*node{newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker"), newNode(t, k, 12, "broker")}
+	for _, n := range cluster.nodes {
 		if n.isBroker() {
 			n.useSASL(t)
 			n.set("listener.security.protocol.map",
@@ -43,21 +43,21 @@ func startChangedCluster(t *testing.T) *changedCluster {
 		n.set("controlled.shutdown.enable", "false")
 	}
 
-	dynamicQuorum(t, p.nodes...)
-	p.nodes[0].format(t, "--standalone")
-	for _, n := range p.nodes[1:] {
+	dynamicQuorum(t, cluster.nodes...)
+	cluster.nodes[0].format(t, "--standalone")
+	for _, n := range cluster.nodes[1:] {
 		n.format(t, "--no-initial-controllers")
 	}
 
-	p.start(t, p.nodes...)
-	for _, n := range p.nodes[1:] {
+	cluster.start(t, cluster.nodes...)
+	for _, n := range cluster.nodes[1:] {
 		waitForBroker(t, n)
 	}
 
-	client := connect(t, p.node(11).address())
+	client := connect(t, cluster.node(11).address())
 	createTopic(t, client, "orders", 2)
 	produce(t, client, "orders", "first")
-	return &changedCluster{breakageCluster: p, client: client, admin: kadm.NewClient(client)}
+	return &changedCluster{breakageCluster: cluster, client: client, admin: kadm.NewClient(client)}
 }
 
 // write sends one record through a new client, without waiting for the followers.
@@ -80,28 +80,10 @@ func (c *changedCluster) waitUntilWritesFail(t *testing.T) {
 	})
 }
 
-// diagnose waits until the first finding has a prefix, and returns that finding.
-func diagnose(t *testing.T, prefix string, nodes []*node, args ...string) doctorFinding {
-	t.Helper()
-	var d *doctorReport
-	eventually(t, "doctor names the cause first", func() error {
-		d = runDoctor(t, nodes, args...)
-		if !strings.HasPrefix(d.firstFinding(), prefix) {
-			return errors.New(d.firstFinding())
-		}
-		return nil
-	})
-	return d.Findings[0]
-}
-
 // pasteFix runs the command in a fix, and waits until the cluster works again.
 func (c *changedCluster) pasteFix(t *testing.T, f doctorFinding) {
 	t.Helper()
-	command := printedFix.FindStringSubmatch(f.Fix)
-	if command == nil {
-		t.Fatalf("no command is in %q", f.Fix)
-	}
-	runScript(t, c.kafka, command[1], "")
+	runScript(t, c.kafka, f.fixCommand(t), "")
 	c.waitUntilHealthy(t)
 }
 
@@ -109,15 +91,29 @@ func (c *changedCluster) waitUntilHealthy(t *testing.T) {
 	t.Helper()
 	eventually(t, "a write succeeds", func() error { return c.write(t) })
 	eventually(t, "doctor finds nothing", func() error {
-		if d := runDoctor(t, nil, "kafka://"+c.controllerAddress()); len(d.Findings) > 0 {
-			return errors.New(d.firstFinding())
+		if report := runDoctor(t, nil, c.url()); len(report.Findings) > 0 {
+			return errors.New(report.firstFinding())
 		}
 		return nil
 	})
 }
 
-func (c *changedCluster) controllerAddress() string {
-	return fmt.Sprintf("127.0.0.1:%d", c.node(1).controllerPort)
+// url returns the kafka:// URL of the controller.
+func (c *changedCluster) url() string {
+	return controllersURL(c.nodes...)
+}
+
+// diagnoseByAddress waits until doctor, given only the controller's address, first reports a
+// finding with the prefix.
+func (c *changedCluster) diagnoseByAddress(t *testing.T, prefix string) doctorFinding {
+	t.Helper()
+	return waitForFirstFinding(t, nil, prefix, c.url())
+}
+
+// diagnose is like diagnoseByAddress, but passes the nodes' configuration files to doctor.
+func (c *changedCluster) diagnose(t *testing.T, prefix string) doctorFinding {
+	t.Helper()
+	return waitForFirstFinding(t, c.nodes, prefix)
 }
 
 // lockOut creates an ACL, and waits until the follower has left the ISR.
@@ -131,8 +127,11 @@ func (c *changedCluster) lockOut(t *testing.T, acl *kadm.ACLBuilder) {
 			return err
 		}
 		topics, err := c.admin.ListTopics(requestContext(t), "orders")
-		if isr := topics["orders"].Partitions[0].ISR; err != nil || len(isr) != 1 {
-			return fmt.Errorf("the ISR is %v (error: %w)", isr, err)
+		if err != nil {
+			return err
+		}
+		if isr := topics["orders"].Partitions[0].ISR; len(isr) != 1 {
+			return fmt.Errorf("the ISR is %v, want only the leader", isr)
 		}
 		return nil
 	})
@@ -143,73 +142,83 @@ func (c *changedCluster) lockOut(t *testing.T, acl *kadm.ACLBuilder) {
 func TestDoctorNamesChanges(t *testing.T) {
 	beginParallel(t)
 	c := startChangedCluster(t)
-	address := "kafka://" + c.controllerAddress()
 	c.waitUntilHealthy(t)
 
-	t.Run("message.max.bytes=10", func(t *testing.T) {
-		c.setBrokerConfig(t, "message.max.bytes", "10")
-		c.waitUntilWritesFail(t)
-		const want = "value-blocks-clients: message.max.bytes is 10 for all brokers"
-		diagnose(t, want, nil, address)
-		c.pasteFix(t, diagnose(t, want, c.nodes))
-	})
+	// The subtests share the cluster. Each one waits until it is healthy again.
+	t.Run("message.max.bytes=10", c.testMessageSizeLimit)
+	t.Run("a DENY rule for the brokers", c.testDenyRule)
+	t.Run("the first ACL on the cluster, with an old throttle", c.testFirstClusterACL)
+	t.Run("a tiny quota", c.testTinyQuota)
+	t.Run("an unregistered running broker", c.testUnregisteredBroker)
+	t.Run("max.connections.per.ip=1", c.testConnectionLimit)
+}
 
-	t.Run("a DENY rule for the brokers", func(t *testing.T) {
-		requireFullSuite(t)
-		c.lockOut(t, kadm.NewACLs().Clusters().Deny("User:node").DenyHosts("*").Operations(kadm.OpClusterAction))
-		diagnose(t, "recent-change: possible cause: ACL added: User:node DENY", nil, address)
-		c.pasteFix(t, diagnose(t, "acl-locks-out-brokers: ", c.nodes))
-	})
+func (c *changedCluster) testMessageSizeLimit(t *testing.T) {
+	c.setBrokerConfig(t, "message.max.bytes", "10")
+	c.waitUntilWritesFail(t)
+	const want = "value-blocks-clients: message.max.bytes is 10 for all brokers"
+	c.diagnoseByAddress(t, want)
+	c.pasteFix(t, c.diagnose(t, want))
+}
 
-	t.Run("the first ACL on the cluster, with an old throttle", func(t *testing.T) {
-		requireFullSuite(t)
-		for _, side := range []string{"leader", "follower"} {
-			all := []kadm.AlterConfig{{Name: side + ".replication.throttled.replicas", Value: new("*")}}
-			if _, err := c.admin.AlterTopicConfigs(requestContext(t), all, "orders"); err != nil {
-				t.Fatal(err)
-			}
-			c.setBrokerConfig(t, side+".replication.throttled.rate", "50000000", 11, 12)
-		}
-		c.lockOut(t, kadm.NewACLs().Clusters().Allow("User:monitor").AllowHosts("*").Operations(kadm.OpDescribe))
+func (c *changedCluster) testDenyRule(t *testing.T) {
+	requireFullSuite(t)
+	c.lockOut(t, kadm.NewACLs().Clusters().Deny("User:node").DenyHosts("*").Operations(kadm.OpClusterAction))
+	c.diagnoseByAddress(t, "recent-change: possible cause: ACL added: User:node DENY")
+	c.pasteFix(t, c.diagnose(t, "acl-locks-out-brokers: "))
+}
 
-		diagnose(t, "acl-locks-out-brokers: ", c.nodes)
-		if slices.ContainsFunc(runDoctor(t, nil, address).Findings, func(f doctorFinding) bool {
-			return strings.Contains(f.Fix, "throttle")
-		}) {
-			t.Error("doctor blames the throttle")
-		}
-		c.pasteFix(t, diagnose(t, "recent-change: possible cause: ACL added: User:monitor ALLOW", nil, address))
-	})
-
-	t.Run("a tiny quota", func(t *testing.T) {
-		requireFullSuite(t)
-		_, err := c.admin.AlterClientQuotas(requestContext(t), []kadm.AlterClientQuotaEntry{{
-			Entity: kadm.ClientQuotaEntity{{Type: "user"}, {Type: "client-id", Name: new("billing app")}},
-			Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 10}},
-		}})
-		if err != nil {
+// testFirstClusterACL locks the brokers out with an ACL for another user: once the cluster
+// resource has an ACL, allow.everyone.if.no.acl.found no longer applies to it. A harmless
+// replication throttle must not be mistaken for the cause.
+func (c *changedCluster) testFirstClusterACL(t *testing.T) {
+	requireFullSuite(t)
+	for _, side := range []string{"leader", "follower"} {
+		all := []kadm.AlterConfig{{Name: side + ".replication.throttled.replicas", Value: new("*")}}
+		if _, err := c.admin.AlterTopicConfigs(requestContext(t), all, "orders"); err != nil {
 			t.Fatal(err)
 		}
-		c.pasteFix(t, diagnose(t, "value-blocks-clients: producer_byte_rate is 10", nil, address))
-	})
+		c.setBrokerConfig(t, side+".replication.throttled.rate", "50000000", 11, 12)
+	}
+	c.lockOut(t, kadm.NewACLs().Clusters().Allow("User:monitor").AllowHosts("*").Operations(kadm.OpDescribe))
 
-	t.Run("an unregistered running broker", func(t *testing.T) {
-		request := kmsg.NewPtrUnregisterBrokerRequest()
-		request.BrokerID = 12
-		if _, err := request.RequestWith(requestContext(t), c.client.Broker(11)); err != nil {
-			t.Fatal(err)
+	c.diagnose(t, "acl-locks-out-brokers: ")
+	for _, finding := range runDoctor(t, nil, c.url()).Findings {
+		if strings.Contains(finding.Fix, "throttle") {
+			t.Errorf("doctor blames the throttle instead of the ACL: %+v", finding)
 		}
-		const want = "broker-unregistered: broker 12 is running but is not registered"
-		diagnose(t, want, nil, address)
-		diagnose(t, want, c.nodes)
-		restartBroker(12, nil)(t, c.breakageCluster)
-		c.waitUntilHealthy(t)
-	})
+	}
+	c.pasteFix(t, c.diagnoseByAddress(t, "recent-change: possible cause: ACL added: User:monitor ALLOW"))
+}
 
-	t.Run("max.connections.per.ip=1", func(t *testing.T) {
-		requireFullSuite(t)
-		c.setBrokerConfig(t, "max.connections.per.ip", "1", 11)
-		c.waitUntilWritesFail(t)
-		c.pasteFix(t, diagnose(t, "value-blocks-clients: max.connections.per.ip is 1", nil, address))
-	})
+func (c *changedCluster) testTinyQuota(t *testing.T) {
+	requireFullSuite(t)
+	_, err := c.admin.AlterClientQuotas(requestContext(t), []kadm.AlterClientQuotaEntry{{
+		Entity: kadm.ClientQuotaEntity{{Type: "user"}, {Type: "client-id", Name: new("billing app")}},
+		Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 10}},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.pasteFix(t, c.diagnoseByAddress(t, "value-blocks-clients: producer_byte_rate is 10"))
+}
+
+func (c *changedCluster) testUnregisteredBroker(t *testing.T) {
+	request := kmsg.NewPtrUnregisterBrokerRequest()
+	request.BrokerID = 12
+	if _, err := request.RequestWith(requestContext(t), c.client.Broker(11)); err != nil {
+		t.Fatal(err)
+	}
+	const want = "broker-unregistered: broker 12 is running but is not registered"
+	c.diagnoseByAddress(t, want)
+	c.diagnose(t, want)
+	restartBroker(12, nil)(t, c.breakageCluster)
+	c.waitUntilHealthy(t)
+}
+
+func (c *changedCluster) testConnectionLimit(t *testing.T) {
+	requireFullSuite(t)
+	c.setBrokerConfig(t, "max.connections.per.ip", "1", 11)
+	c.waitUntilWritesFail(t)
+	c.pasteFix(t, c.diagnoseByAddress(t, "value-blocks-clients: max.connections.per.ip is 1"))
 }

@@ -46,9 +46,15 @@ func (k *kafkaRelease) major() string {
 // atLeast reports whether the release is the given minor version, such as "3.9", or newer.
 func (k *kafkaRelease) atLeast(version string) bool {
 	var major, minor, wantMajor, wantMinor int
+
+	// Both versions are literals in the tests, so they are known to be well-formed.
 	_, _ = fmt.Sscanf(k.version, "%d.%d", &major, &minor)
 	_, _ = fmt.Sscanf(version, "%d.%d", &wantMajor, &wantMinor)
-	return major > wantMajor || (major == wantMajor && minor >= wantMinor)
+
+	if major != wantMajor {
+		return major > wantMajor
+	}
+	return minor >= wantMinor
 }
 
 // cachedClasspath returns the class path of a Kafka version. It runs Maven unless the
@@ -94,6 +100,7 @@ func cacheDir() (string, error) {
 func resolveClasspath(version, file string) error {
 	profiles := []string{"tools"}
 	if !strings.HasPrefix(version, "3.") {
+		// Only Kafka 3.x brings its own logging backend.
 		profiles = append(profiles, "simplelogger")
 	}
 

@@ -209,11 +209,14 @@ func mustHaveVoters(t *testing.T, address string, ids ...int32) {
 func mustHaveVotersVia(t *testing.T, client *kgo.Client, ids ...int32) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("the voters are %v", ids), func() error {
-		q, err := describeQuorum(t, client)
-		if err == nil && (!slices.Equal(q.voters, ids) || !slices.Contains(ids, q.leader)) {
-			err = fmt.Errorf("leader %d, voters %v, observers %v", q.leader, q.voters, q.observers)
+		status, err := describeQuorum(t, client)
+		if err != nil {
+			return err
 		}
-		return err
+		if !slices.Equal(status.voters, ids) || !slices.Contains(ids, status.leader) {
+			return fmt.Errorf("leader %d, voters %v, observers %v", status.leader, status.voters, status.observers)
+		}
+		return nil
 	})
 }
 
@@ -222,8 +225,11 @@ func mustHaveVotersVia(t *testing.T, client *kgo.Client, ids ...int32) {
 func parseDirectoryID(t *testing.T, text string) [16]byte {
 	t.Helper()
 	raw, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(raw) != 16 {
-		t.Fatalf("directory ID %q: %v", text, err)
+	if err != nil {
+		t.Fatalf("invalid directory ID %q: %v", text, err)
+	}
+	if len(raw) != 16 {
+		t.Fatalf("directory ID %q has %d bytes, want 16", text, len(raw))
 	}
 	return [16]byte(raw)
 }

@@ -22,40 +22,30 @@ import (
 // docs/guides/deploy.md.
 func documentedBlock(t *testing.T, heading, language string) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/guides/deploy.md")
-	if err != nil {
-		t.Fatal(err)
+	page := mustReadFile(t, "../docs/guides/deploy.md")
+	section := textBetween(page, "\n## "+heading+"\n", "\n## ")
+	block := textBetween(section, "```"+language+"\n", "```")
+	if block == "" {
+		t.Fatalf("docs/guides/deploy.md has no %s block below %q", language, heading)
 	}
-	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	_, block, found := strings.Cut(section, "```"+language+"\n")
-	if !found {
-		t.Fatalf("docs/guides/deploy.md has no %s below %q", language, heading)
-	}
-	block, _, _ = strings.Cut(block, "```")
 	return block
 }
 
 // deployFile returns the content of a file in the deploy directory.
 func deployFile(t *testing.T, name string) string {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join("../deploy", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
+	return mustReadFile(t, filepath.Join("../deploy", name))
 }
 
 // unitSetting returns the value of a setting in a systemd unit, or "" if the unit does not
 // set it.
 func unitSetting(unit, key string) string {
-	_, rest, _ := strings.Cut(strings.ReplaceAll(unit, "\\\n", " "), "\n"+key+"=")
-	value, _, _ := strings.Cut(rest, "\n")
-	return value
+	joined := strings.ReplaceAll(unit, "\\\n", " ") // join continued lines
+	return textBetween(joined, "\n"+key+"=", "\n")
 }
 
-// installPythonTools installs packages from PyPI on first use, and returns the directory
-// of their programs.
+// installPythonTools installs packages from PyPI in a new virtual environment, and returns
+// the directory of their programs.
 func installPythonTools(t *testing.T, packages ...string) string {
 	t.Helper()
 	if _, err := exec.LookPath("python3"); err != nil {
@@ -76,25 +66,88 @@ func nearDeadline() string {
 
 // ensureAt runs an ensure command of an example on a node's configuration below dir, and
 // reports whether it changed something.
-func ensureAt(t *testing.T, dir, config string, words []string) bool {
+func ensureAt(t *testing.T, dir, config string, ensureArgs []string) bool {
 	t.Helper()
 	conf := filepath.Join(dir, "server.properties")
 	config = strings.ReplaceAll(config, "/var/lib/kafka", dir)
-	if err := os.WriteFile(conf, []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	args := slices.Clone(words)
+	mustWriteFile(t, conf, config, 0o600)
+	args := slices.Clone(ensureArgs)
 	for i, word := range args {
 		if strings.HasSuffix(word, "/server.properties") {
 			args[i] = "--config=" + conf
 		}
 	}
 	r := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...).mustSucceed(t, strings.Join(args, " "))
-	var answer struct{ Changed bool }
-	if err := json.Unmarshal([]byte(r.stdout), &answer); err != nil {
+	var report struct{ Changed bool }
+	if err := json.Unmarshal([]byte(r.stdout), &report); err != nil {
 		t.Fatal(err)
 	}
-	return answer.Changed
+	return report.Changed
+}
+
+// mustFormatOnlyOnce runs ensureAt twice, and checks that only the first run makes a change.
+func mustFormatOnlyOnce(t *testing.T, dir, config string, ensureArgs []string) {
+	t.Helper()
+	if changed := ensureAt(t, dir, config, ensureArgs); !changed {
+		t.Errorf("the first run of %q changed nothing, want it to format the node", ensureArgs)
+	}
+	if changed := ensureAt(t, dir, config, ensureArgs); changed {
+		t.Errorf("the second run of %q made a change, want none", ensureArgs)
+	}
+}
+
+// A podTemplate is what deploy/kubernetes/kafka.yaml specifies for every Kafka pod.
+type podTemplate struct {
+	config     string   // content of server.properties
+	ensureArgs []string // arguments of the init container that runs ensure
+}
+
+// readPodTemplate parses deploy/kubernetes/kafka.yaml.
+func readPodTemplate(t *testing.T) podTemplate {
+	t.Helper()
+	var configMap struct{ Data map[string]string }
+	var ignored struct{}
+	var statefulSet struct {
+		Spec struct {
+			Template struct {
+				Spec struct {
+					InitContainers []struct{ Args []string } `yaml:"initContainers"`
+				}
+			}
+		}
+	}
+
+	// The ConfigMap is the first document in the file, and the StatefulSet is the fourth.
+	decoder := yaml.NewDecoder(strings.NewReader(deployFile(t, "kubernetes/kafka.yaml")))
+	for _, document := range []any{&configMap, &ignored, &ignored, &statefulSet} {
+		if err := decoder.Decode(document); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ensureContainer := statefulSet.Spec.Template.Spec.InitContainers[1]
+	return podTemplate{config: configMap.Data["server.properties"], ensureArgs: ensureContainer.Args}
+}
+
+// runInitContainer adapts the template to node n of a cluster on loopback, and runs ensure.
+func (p podTemplate) runInitContainer(t *testing.T, n *node, cluster []*node) {
+	t.Helper()
+	replacements := []string{
+		"node.id=0", fmt.Sprintf("node.id=%d", n.id),
+		"//:9092", "//" + n.address(),
+		"//:9093", "//" + n.controllerAddress(),
+	}
+	for _, member := range cluster {
+		replacements = append(replacements, fmt.Sprintf("kafka-%d.kafka:9093", member.id), member.controllerAddress())
+	}
+	config := strings.NewReplacer(replacements...).Replace(p.config) + lightweightSettings
+
+	variables := strings.NewReplacer(
+		"$(NODE_ID)", fmt.Sprint(n.id),
+		"$(ADVERTISED_LISTENERS)", "PLAINTEXT://"+n.address()+",CONTROLLER://"+n.controllerAddress(),
+		"$(FIRST_DEPLOYMENT_UNTIL)", nearDeadline(),
+	)
+	args := strings.Fields(variables.Replace(strings.Join(p.ensureArgs, " ")))
+	mustFormatOnlyOnce(t, n.dir, config, args)
 }
 
 // TestDeployKubernetes checks the schemas of the manifests, and that the ensure command
@@ -106,52 +159,13 @@ func TestDeployKubernetes(t *testing.T) {
 	runCommand(t, "../deploy/kubernetes", validator, "--strict", "kafka.yaml", "backup.yaml", "role.yaml").
 		mustSucceed(t, "kubernetes-validate")
 
-	var configs struct{ Data map[string]string }
-	var set struct {
-		Spec struct {
-			Template struct {
-				Spec struct {
-					InitContainers []struct{ Args []string } `yaml:"initContainers"`
-				}
-			}
-		}
-	}
-	documents := yaml.NewDecoder(strings.NewReader(deployFile(t, "kubernetes/kafka.yaml")))
-	for _, into := range []any{&configs, &struct{}{}, &struct{}{}, &set} {
-		if err := documents.Decode(into); err != nil {
-			t.Fatal(err)
-		}
-	}
-
+	pod := readPodTemplate(t)
 	k := fetchKafka(t, "4.3.1")
 	h := newHost(t, k)
-	var nodes []*node
-	var hosts []string
-	for id := range 3 {
-		n := newNode(t, k, id, combinedRoles)
-		nodes = append(nodes, n)
-		hosts = append(hosts, fmt.Sprintf("kafka-%d.kafka:9093", id), fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
-	}
+	nodes := newNodes(t, k, combinedRoles, 0, 1, 2)
 
-	start := func(n *node) {
-		config := strings.NewReplacer(append([]string{
-			"node.id=0", fmt.Sprintf("node.id=%d", n.id), "//:9092", fmt.Sprintf("//127.0.0.1:%d", n.brokerPort),
-			"//:9093", fmt.Sprintf("//127.0.0.1:%d", n.controllerPort),
-		}, hosts...)...).Replace(configs.Data["server.properties"]) + lightweightSettings
-		listeners := fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", n.brokerPort, n.controllerPort)
-		args := strings.NewReplacer(
-			"$(NODE_ID)", fmt.Sprint(n.id),
-			"$(ADVERTISED_LISTENERS)", listeners,
-			"$(FIRST_DEPLOYMENT_UNTIL)", nearDeadline(),
-		).Replace(strings.Join(set.Spec.Template.Spec.InitContainers[1].Args, " "))
-		words := strings.Fields(args)
-		if !ensureAt(t, n.dir, config, words) || ensureAt(t, n.dir, config, words) {
-			t.Errorf("node %d is not formatted by the first run alone", n.id)
-		}
-		h.start(t, n)
-	}
-
-	voters := func() error {
+	// In the output of "quorum status", only voters have endpoints.
+	checkAllVote := func() error {
 		got := runCommand(t, "", kraftctl(t), "quorum", "status", "-c", nodes[1].conf, "--kafka-version", "4.3",
 			"--output", "json")
 		if got.code != 0 || strings.Count(got.stdout, `"endpoints"`) != len(nodes) {
@@ -161,31 +175,37 @@ func TestDeployKubernetes(t *testing.T) {
 	}
 
 	for _, n := range nodes {
-		start(n)
+		pod.runInitContainer(t, n, nodes)
+		h.start(t, n)
 	}
-	eventually(t, "all three vote", voters)
+	eventually(t, "all three vote", checkAllVote)
 
 	h.send(t, "stop 0")
-	if err := os.RemoveAll(filepath.Join(nodes[0].dir, "data")); err != nil {
-		t.Fatal(err)
-	}
-	start(nodes[0])
-	eventually(t, "node 0 votes again", voters)
+	mustRemoveAll(t, nodes[0].logDir)
+	pod.runInitContainer(t, nodes[0], nodes)
+	h.start(t, nodes[0])
+	eventually(t, "node 0 votes again", checkAllVote)
 }
 
 // TestDeployBackup checks that the cron entry and the systemd unit each create a new
 // backup at every run.
 func TestDeployBackup(t *testing.T) {
 	beginParallel(t)
-	cron := strings.SplitN(strings.TrimSpace(documentedBlock(t, "Schedule nightly backups", "cron")), " ", 7)
-	unit := unitSetting(deployFile(t, "systemd/kafka-backup.service"), "ExecStart")
+
+	// A cron entry has five time fields and a user before the command.
+	const cronCommandField = 6
+	cronEntry := strings.TrimSpace(documentedBlock(t, "Schedule nightly backups", "cron"))
+	commands := map[string]string{
+		"cron":    strings.SplitN(cronEntry, " ", cronCommandField+1)[cronCommandField],
+		"systemd": unitSetting(deployFile(t, "systemd/kafka-backup.service"), "ExecStart"),
+	}
 
 	k := fetchKafka(t, "4.3.1")
 	n := newNode(t, k, 1, combinedRoles)
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone")
 	startAll(t, n)
-	for name, command := range map[string]string{"cron": cron[6], "systemd": unit} {
+	for name, command := range commands {
 		dir := t.TempDir()
 		command = strings.NewReplacer(
 			"/usr/bin/kraftctl", kraftctl(t),
@@ -194,10 +214,10 @@ func TestDeployBackup(t *testing.T) {
 		).Replace(command)
 		for range 2 {
 			runCommand(t, "", "sh", "-c", command).mustSucceed(t, command)
-			time.Sleep(time.Second) // the time in the name has seconds
+			time.Sleep(time.Second) // the file name contains the time in whole seconds
 		}
-		if made, err := filepath.Glob(filepath.Join(dir, "*.tar.zst")); err != nil || len(made) != 2 {
-			t.Errorf("%s: %v, %v", name, made, err)
+		if backups := globFiles(t, dir, "*.tar.zst"); len(backups) != 2 {
+			t.Errorf("two runs of the %s command created %v, want 2 backups", name, backups)
 		}
 	}
 }
@@ -230,10 +250,7 @@ func TestDeployCompose(t *testing.T) {
 
 	// The example's controller is at localhost:9093, where another Kafka could be running.
 	config := strings.ReplaceAll(deployFile(t, "compose/server.properties"), ":9093", ":1")
-	words := project.Services["ensure"].Command
-	if !ensureAt(t, dir, config, words) || ensureAt(t, dir, config, words) {
-		t.Error("the node is not formatted by the first run alone")
-	}
+	mustFormatOnlyOnce(t, dir, config, project.Services["ensure"].Command)
 }
 
 // TestDeploySystemd runs the ExecStartPre line of kafka.service with the documented
@@ -266,11 +283,12 @@ func TestDeploySystemd(t *testing.T) {
 	if late.code != 1 {
 		t.Errorf("after the deadline, the exit code is %d, want 1: %s", late.code, late.stderr)
 	}
-	for key, want := range map[string]string{
+	restartSettings := map[string]string{
 		"Restart":               "on-failure",
 		"RestartSec":            "10s",
 		"StartLimitIntervalSec": "0",
-	} {
+	}
+	for key, want := range restartSettings {
 		if got := unitSetting(unit, key); got != want {
 			t.Errorf("%s is %q, want %q", key, got, want)
 		}
@@ -323,16 +341,14 @@ func TestDeployAnsible(t *testing.T) {
 		"    kafka_first_deployment_until: '" + nearDeadline() + "'\n" +
 		"  tasks:\n    " + strings.Replace(task, "[kraftctl,", "["+kraftctl(t)+",", 1) + "\n"
 	file := filepath.Join(n.dir, "play.yaml")
-	if err := os.WriteFile(file, []byte(play), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, file, play, 0o600)
 	programs := installPythonTools(t, "ansible-core==2.18.*")
 	for _, want := range []string{"changed=1", "changed=0"} {
 		r := runCommand(t, n.dir, filepath.Join(programs, "ansible-playbook"), "-e",
 			"ansible_python_interpreter="+filepath.Join(programs, "python3"), "-c", "local", "-i", "localhost,", file)
 		r.mustSucceed(t, "the play")
 		if !strings.Contains(r.stdout, want) {
-			t.Errorf("not %s:\n%s", want, r.stdout)
+			t.Errorf("the output of the playbook does not contain %q:\n%s", want, r.stdout)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,6 +44,7 @@ var disasterSettings = map[string]string{
 
 // layout describes the cluster that a disaster strikes.
 type layout struct {
+	// roles is the value of process.roles by node ID.
 	roles map[int]string
 	// twoDisks are the nodes with a second log directory. The first one has the metadata log.
 	twoDisks []int
@@ -97,20 +97,7 @@ func newDisasterCluster(t *testing.T, k *kafkaRelease, l layout) *disasterCluste
 	}
 	c.writeConfigs(t)
 	c.writeScripts(t)
-
-	for _, n := range c.sortedNodes() {
-		if n.isController() && k.major() != "3" {
-			n.format(t, "--initial-controllers", initialControllers(c.controllers()...))
-		} else {
-			n.format(t)
-		}
-	}
-
-	// A broker that started long before the first election never registered (4.3.1).
-	controllerHost.start(t, c.controllers()...)
-	eventually(t, "a controller leads", func() error { return checkLeaderElected(controllerHost) })
-	c.startNodes(t, slices.DeleteFunc(c.sortedNodes(), (*node).isController)...)
-	c.waitForBrokers(t, c.sortedNodes()...)
+	c.bootstrap(t, controllerHost)
 
 	c.createTopic(t, mainTopic, 3)
 	c.mustHaveFullISRs(t)
@@ -123,6 +110,26 @@ func newDisasterCluster(t *testing.T, k *kafkaRelease, l layout) *disasterCluste
 	return c
 }
 
+// bootstrap formats and starts all nodes. The controllers run in controllerHost.
+func (c *disasterCluster) bootstrap(t *testing.T, controllerHost *jvmHost) {
+	t.Helper()
+	for _, n := range c.sortedNodes() {
+		if n.isController() && c.usesDynamicQuorum() {
+			n.format(t, "--initial-controllers", initialControllers(c.controllers()...))
+		} else {
+			n.format(t)
+		}
+	}
+
+	// The controllers start first. On Kafka 4.3.1, a broker that started long before the
+	// first election never registered.
+	controllerHost.start(t, c.controllers()...)
+	waitForLeader(t, controllerHost)
+	c.startNodes(t, slices.DeleteFunc(c.sortedNodes(), (*node).isController)...)
+	c.waitForBrokers(t, c.sortedNodes()...)
+}
+
+// newDisasterNode returns a node with the disasterSettings.
 func newDisasterNode(t *testing.T, k *kafkaRelease, id int, roles string) *node {
 	t.Helper()
 	n := newNode(t, k, id, roles)
@@ -132,6 +139,7 @@ func newDisasterNode(t *testing.T, k *kafkaRelease, id int, roles string) *node 
 	return n
 }
 
+// secondDisk returns the path of the second log directory of a node that has two.
 func secondDisk(n *node) string {
 	return n.logDir + "-2"
 }
@@ -155,10 +163,10 @@ func (c *disasterCluster) controllers() []*node {
 
 func (c *disasterCluster) writeConfigs(t *testing.T) {
 	t.Helper()
-	if c.kafka.major() == "3" {
-		staticQuorum(t, c.sortedNodes()...)
-	} else {
+	if c.usesDynamicQuorum() {
 		dynamicQuorum(t, c.sortedNodes()...)
+	} else {
+		staticQuorum(t, c.sortedNodes()...)
 	}
 }
 
@@ -175,7 +183,7 @@ func (c *disasterCluster) waitForBrokers(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
 		if n.isBroker() {
-			eventually(t, fmt.Sprintf("broker %d answers", n.id), func() error { return pingBroker(n.address()) })
+			waitForBroker(t, n)
 		}
 	}
 }
@@ -188,9 +196,7 @@ func (c *disasterCluster) stopNode(t *testing.T, id int) {
 
 // cutPower kills all nodes at the same moment.
 func (c *disasterCluster) cutPower() {
-	for _, h := range c.allHosts() {
-		h.proc.stop(0)
-	}
+	c.killAllHosts()
 }
 
 // destroyFirstDisks deletes the log directory that has the metadata log. For most nodes, it is
@@ -198,9 +204,7 @@ func (c *disasterCluster) cutPower() {
 func (c *disasterCluster) destroyFirstDisks(t *testing.T, ids ...int) {
 	t.Helper()
 	for _, id := range ids {
-		if err := os.RemoveAll(c.nodes[id].logDir); err != nil {
-			t.Fatal(err)
-		}
+		mustRemoveAll(t, c.nodes[id].logDir)
 	}
 }
 
@@ -208,9 +212,7 @@ func (c *disasterCluster) destroyFirstDisks(t *testing.T, ids ...int) {
 func (r *rescue) destroyMetadataLogs(t *testing.T, ids ...int) {
 	t.Helper()
 	for _, id := range ids {
-		if err := os.RemoveAll(filepath.Join(r.nodes[id].logDir, metalog.PartitionDir)); err != nil {
-			t.Fatal(err)
-		}
+		mustRemoveAll(t, filepath.Join(r.nodes[id].logDir, metalog.PartitionDir))
 	}
 }
 
@@ -222,7 +224,7 @@ func (c *disasterCluster) client(t *testing.T, options ...kgo.Opt) *kgo.Client {
 		kgo.MetadataMinAge(200 * time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond }),
 		kgo.RequestRetries(150),
-		kgo.UnknownTopicRetries(-1),
+		kgo.UnknownTopicRetries(-1), // no limit
 		kgo.FetchMaxWait(500 * time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 	}
@@ -289,6 +291,7 @@ func (c *disasterCluster) produce(t *testing.T, topic string, count int) {
 	c.produceWith(t, client, topic, count)
 }
 
+// produceWith writes count records to each partition of a topic, and adds them to c.written.
 func (c *disasterCluster) produceWith(t *testing.T, client *kgo.Client, topic string, count int) {
 	t.Helper()
 	var records []*kgo.Record
@@ -339,6 +342,8 @@ func (c *disasterCluster) mustBeRecovered(t *testing.T) {
 	c.logPhase(t, "the cluster works after a rolling restart")
 }
 
+// mustWork checks that the cluster is healthy, that it accepts records and transactions, and
+// that consumers receive every record in c.written.
 func (c *disasterCluster) mustWork(t *testing.T) {
 	t.Helper()
 	c.mustHaveFullISRs(t)
@@ -346,7 +351,8 @@ func (c *disasterCluster) mustWork(t *testing.T) {
 
 	// A broker acknowledges and drops the first batch of a producer whose ID was used before.
 	// Only reading the records afterwards shows that.
-	for range 12 {
+	const newProducers = 12
+	for range newProducers {
 		c.produce(t, mainTopic, 1)
 	}
 	c.commitTransaction(t)
@@ -359,6 +365,7 @@ func (c *disasterCluster) mustWork(t *testing.T) {
 	c.mustResumeGroup(t)
 }
 
+// mustHaveAllVoters waits until every controller is a voter.
 func (c *disasterCluster) mustHaveAllVoters(t *testing.T) {
 	t.Helper()
 	var ids []int32
@@ -430,7 +437,7 @@ func (c *disasterCluster) mustResumeGroup(t *testing.T) {
 
 // mustRead checks that a consumer receives exactly the given values from each partition,
 // in order.
-func mustRead(t *testing.T, client *kgo.Client, what string, want map[int32][]string) {
+func mustRead(t *testing.T, client *kgo.Client, consumer string, want map[int32][]string) {
 	t.Helper()
 	remaining := maps.Clone(want)
 	isDone := func(_ int32, values []string) bool { return len(values) == 0 }
@@ -444,14 +451,14 @@ func mustRead(t *testing.T, client *kgo.Client, what string, want map[int32][]st
 			for partition, values := range remaining {
 				missing = append(missing, fmt.Sprintf("%d in partition %d", len(values), partition))
 			}
-			t.Fatalf("LOST: %s: %v; records not received: %s", what, err, strings.Join(missing, ", "))
+			t.Fatalf("LOST: %s: %v; records not received: %s", consumer, err, strings.Join(missing, ", "))
 		}
 
 		for _, record := range fetches.Records() {
 			values := remaining[record.Partition]
 			if len(values) == 0 || values[0] != string(record.Value) {
 				t.Fatalf("LOST: %s: partition %d has %q at offset %d, want %q",
-					what, record.Partition, record.Value, record.Offset, values[:min(1, len(values))])
+					consumer, record.Partition, record.Value, record.Offset, values[:min(1, len(values))])
 			}
 			remaining[record.Partition] = values[1:]
 		}

@@ -3,12 +3,12 @@
 package conformance
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 )
@@ -30,64 +30,80 @@ func TestDisks(t *testing.T) {
 	client.Close()
 	n.stop(t)
 
-	// Simulate a stale disk: it has a deleted topic and a topic that was since recreated,
-	// and it lacks a third topic.
-	at := func(name string) string { return filepath.Join(n.logDir, name) }
-	foreign := []byte("topic_id: 4L6g3nShT-eMCtK--X86sw")
-	if err := os.CopyFS(at("gone-0"), os.DirFS(at("kept-0"))); err != nil {
+	// Simulate a stale disk. It has a replica of the deleted topic "gone" and one of an
+	// earlier topic named "other", and it lacks the replica of "lost".
+	if err := os.CopyFS(filepath.Join(n.logDir, "gone-0"), os.DirFS(filepath.Join(n.logDir, "kept-0"))); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"gone-0", "other-0"} {
-		file := filepath.Join(at(name), "partition.metadata")
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		before, _, _ := bytes.Cut(text, []byte("topic_id"))
-		if err := os.WriteFile(file, append(before, foreign...), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := os.RemoveAll(at("lost-0")); err != nil {
-		t.Fatal(err)
-	}
+	assignUnknownTopicID(t, filepath.Join(n.logDir, "gone-0"))
+	assignUnknownTopicID(t, filepath.Join(n.logDir, "other-0"))
+	mustRemoveAll(t, filepath.Join(n.logDir, "lost-0"))
 
-	out := runCommand(t, n.dir, kraftctl(t), "inspect", "disks", n.logDir, "--output", "json")
-	var report struct {
-		Directories []struct {
-			Endangered []struct {
-				Partition string `json:"topicPartition"`
-				Danger    string
-			}
-			Missing []string
-		}
-	}
-	if err := json.Unmarshal([]byte(out.stdout), &report); err != nil || out.code != 1 {
-		t.Fatalf("exit %d, %v: %s%s", out.code, err, out.stdout, out.stderr)
-	}
-	if got := fmt.Sprint(report.Directories); got != "[{[{gone-0 unknown-topic} {other-0 other-topic-id}] [lost-0]}]" {
-		t.Fatalf("predicted %s", got)
+	wantPrediction := []diskPrediction{{
+		Endangered: []endangeredReplica{
+			{Partition: "gone-0", Danger: "unknown-topic"},
+			{Partition: "other-0", Danger: "other-topic-id"},
+		},
+		Missing: []string{"lost-0"},
+	}}
+	if got := inspectDisks(t, n); !reflect.DeepEqual(got, wantPrediction) {
+		t.Fatalf("inspect disks predicted %+v, want %+v", got, wantPrediction)
 	}
 
 	startAll(t, n)
+	wantMatches := map[string]int{
+		"gone-0":          0,
+		"gone-0.*-stray":  1,
+		"other-0":         1,
+		"other-0.*-stray": 1,
+		"lost-0":          1,
+		"kept-0":          1,
+	}
 	eventually(t, "the broker does as predicted", func() error {
-		for pattern, want := range map[string]int{
-			"gone-0":          0,
-			"gone-0.*-stray":  1,
-			"other-0":         1,
-			"other-0.*-stray": 1,
-			"lost-0":          1,
-			"kept-0":          1,
-		} {
-			if found, err := filepath.Glob(at(pattern)); err != nil || len(found) != want {
-				return fmt.Errorf("%s: %v %w", pattern, found, err)
+		for pattern, want := range wantMatches {
+			if found := globFiles(t, n.logDir, pattern); len(found) != want {
+				return fmt.Errorf("%s matches %v, want %d directories", pattern, found, want)
 			}
 		}
 		return nil
 	})
 	if got := consume(t, n.address(), "kept"); got != "kept" {
-		t.Errorf("kept has %q", got)
+		t.Errorf("consumed %q from topic kept, want kept", got)
 	}
+}
+
+// assignUnknownTopicID gives a replica a topic ID that the cluster does not have.
+func assignUnknownTopicID(t *testing.T, replicaDir string) {
+	t.Helper()
+	file := filepath.Join(replicaDir, "partition.metadata")
+	header, _, _ := strings.Cut(mustReadFile(t, file), "topic_id")
+	mustWriteFile(t, file, header+"topic_id: 4L6g3nShT-eMCtK--X86sw", 0o644)
+}
+
+// A diskPrediction is the entry for one log directory in the output of "inspect disks".
+type diskPrediction struct {
+	Endangered []endangeredReplica
+	Missing    []string
+}
+
+// An endangeredReplica is a replica that the broker will mark as stray.
+type endangeredReplica struct {
+	Partition string `json:"topicPartition"`
+	Danger    string
+}
+
+// inspectDisks runs "inspect disks" on a log directory that has problems.
+func inspectDisks(t *testing.T, n *node) []diskPrediction {
+	t.Helper()
+	got := runCommand(t, n.dir, kraftctl(t), "inspect", "disks", n.logDir, "--output", "json")
+	if got.code != exitProblem {
+		t.Fatalf("inspect disks: want exit code %d, got %v", exitProblem, got)
+	}
+	var report struct{ Directories []diskPrediction }
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
+		t.Fatalf("cannot parse the output of inspect disks: %v\n%v", err, got)
+	}
+	return report.Directories
 }
 
 // TestStrayPutBack restores stray replicas as docs/runbooks/stray-replicas.md describes,
@@ -100,57 +116,76 @@ func TestStrayPutBack(t *testing.T) {
 	staticQuorum(t, n)
 	n.format(t)
 
-	shell := func(line string) {
-		if out := runCommand(t, n.logDir, "sh", "-ec", line); out.code != 0 {
-			t.Fatalf("%s: %s", line, out.stderr)
-		}
-	}
-	for _, value := range []string{"old", ""} { // the second round recreates the topics
-		shell("rm -rf __cluster_metadata-0")
-		startAll(t, n)
-		client := connect(t, n.address())
-		for _, topic := range []string{"kept", "lost"} {
-			createTopic(t, client, topic, 1)
-			if value != "" {
-				produce(t, client, topic, value)
-			}
-		}
-		client.Close()
-		eventually(t, "the broker has both replicas", func() error {
-			_, err := os.Stat(filepath.Join(n.logDir, "lost-0", "partition.metadata"))
-			return err
-		})
-		n.stop(t)
-	}
+	// Recreating the topics with new IDs turns the first replicas into strays.
+	recreateTopics(t, n, "old")
+	recreateTopics(t, n, "")
 
-	putBack := func(p string) {
-		shell(fmt.Sprintf("cp %[1]s/partition.metadata %[1]s.*-stray/; rm -r %[1]s; mv %[1]s.*-stray %[1]s", p))
-	}
-	preflight := func(code int) string {
-		out := runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", "-c", n.conf)
-		if out.code != code || code != 0 && !strings.Contains(out.stdout, "[time-index-untrimmed]") {
-			t.Fatalf("exit %d: %s%s", out.code, out.stdout, out.stderr)
-		}
-		return out.stdout
-	}
+	// The indexes of kept-0 are removed as preflight advises.
+	restoreStrayReplica(t, n, "kept-0")
+	indexFiles := textBetween(mustReportUntrimmedIndex(t, n), "rm -f ", "\n")
+	runInLogDir(t, n, "rm "+indexFiles)
+	runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", "-c", n.conf).mustSucceed(t, "preflight")
 
-	putBack("kept-0")
-	_, files, _ := strings.Cut(preflight(1), "rm -f ")
-	files, _, _ = strings.Cut(files, "\n")
-	shell("rm " + files)
-	preflight(0)
-
-	putBack("lost-0")
-	preflight(1)
+	// The indexes of lost-0 stay.
+	restoreStrayReplica(t, n, "lost-0")
+	mustReportUntrimmedIndex(t, n)
 
 	startAll(t, n)
-	eventually(t, "retention deletes the records of lost", func() error {
-		if _, err := os.Stat(filepath.Join(n.logDir, "lost-0", "00000000000000000000.log")); err == nil {
-			return errors.New("they are still there")
+	eventually(t, "retention deletes the records of lost-0", func() error {
+		if exists(filepath.Join(n.logDir, "lost-0", "00000000000000000000.log")) {
+			return errors.New("the first segment still exists")
 		}
 		return nil
 	})
 	if got := consume(t, n.address(), "kept"); got != "old" {
-		t.Errorf("kept has %q", got)
+		t.Errorf("consumed %q from topic kept, want old", got)
 	}
+}
+
+// recreateTopics deletes the metadata log of a stopped node, and runs the node to create the
+// topics "kept" and "lost". Each topic gets one record, unless value is empty.
+func recreateTopics(t *testing.T, n *node, value string) {
+	t.Helper()
+	runInLogDir(t, n, "rm -rf __cluster_metadata-0")
+	startAll(t, n)
+
+	client := connect(t, n.address())
+	for _, topic := range []string{"kept", "lost"} {
+		createTopic(t, client, topic, 1)
+		if value != "" {
+			produce(t, client, topic, value)
+		}
+	}
+	client.Close()
+
+	eventually(t, "the broker has both replicas", func() error {
+		_, err := os.Stat(filepath.Join(n.logDir, "lost-0", "partition.metadata"))
+		return err
+	})
+	n.stop(t)
+}
+
+// restoreStrayReplica replaces a partition's replica with its stray predecessor, which
+// receives the current topic ID.
+func restoreStrayReplica(t *testing.T, n *node, partition string) {
+	t.Helper()
+	const script = "cp %[1]s/partition.metadata %[1]s.*-stray/; rm -r %[1]s; mv %[1]s.*-stray %[1]s"
+	runInLogDir(t, n, fmt.Sprintf(script, partition))
+}
+
+// mustReportUntrimmedIndex checks that preflight reports the rule time-index-untrimmed, and
+// returns its output.
+func mustReportUntrimmedIndex(t *testing.T, n *node) string {
+	t.Helper()
+	got := runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", "-c", n.conf)
+	if got.code != exitProblem || !strings.Contains(got.stdout, "[time-index-untrimmed]") {
+		t.Fatalf("preflight: want exit code %d and time-index-untrimmed, got %v", exitProblem, got)
+	}
+	return got.stdout
+}
+
+// runInLogDir runs a shell script in the node's log directory.
+func runInLogDir(t *testing.T, n *node, script string) {
+	t.Helper()
+	runCommand(t, n.logDir, "sh", "-ec", script).mustSucceed(t, script)
 }

@@ -3,7 +3,6 @@
 package conformance
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -16,86 +15,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 )
-
-// A doctorFinding is a finding in the JSON output of doctor.
-type doctorFinding struct {
-	Rule, Severity, Message, File, Fix string
-	Evidence                           []string
-}
-
-// A doctorReport is the output of "kraftctl doctor --output json".
-type doctorReport struct {
-	Findings   []doctorFinding
-	NotChecked []struct{ What, Because string }
-}
-
-// firstFinding returns the rule, headline and evidence of the first finding, separated by
-// colons.
-func (d *doctorReport) firstFinding() string {
-	if len(d.Findings) == 0 {
-		return "nothing found"
-	}
-	f := d.Findings[0]
-	return strings.Join(append([]string{f.Rule, f.Message}, f.Evidence...), ": ")
-}
-
-// runDoctor runs doctor on the configuration files of the nodes and returns the JSON
-// report. It logs the text report, and verifies that the exit code matches the findings
-// and that the JSON contains no password.
-func runDoctor(t *testing.T, nodes []*node, args ...string) *doctorReport {
-	t.Helper()
-	dir := t.TempDir()
-	const settings = "ignore:\n" +
-		"  - {rule: log-dir-in-tmp, reason: a test}\n" +
-		"  - {rule: key-not-yet-supported, reason: a test}\n"
-	mustWriteFile(t, filepath.Join(dir, ".kraftctl.yaml"), settings, 0o600)
-
-	args = append([]string{"doctor", "--kafka-version", "4.3"}, args...)
-	for _, n := range nodes {
-		args = append(args, "-c", n.conf)
-	}
-	t.Log(runCommand(t, dir, kraftctl(t), args...).stdout)
-
-	got := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...)
-	if strings.Contains(got.stdout, storePassword) {
-		t.Error("the output of doctor contains a password")
-	}
-
-	var d doctorReport
-	err := json.Unmarshal([]byte(got.stdout), &d)
-	hasProblem := slices.ContainsFunc(d.Findings, func(f doctorFinding) bool { return f.Severity != "info" })
-	if err != nil || got.code > 1 || (got.code == 1) != hasProblem {
-		t.Fatalf("exit %d, %v: %s%s", got.code, err, got.stdout, got.stderr)
-	}
-	return &d
-}
-
-// waitForCleanReport waits until doctor has no findings and skips no checks.
-func waitForCleanReport(t *testing.T, nodes []*node) {
-	t.Helper()
-	eventually(t, "doctor finds nothing", func() error {
-		report := runDoctor(t, nodes)
-		if len(report.Findings) > 0 || len(report.NotChecked) > 0 {
-			return fmt.Errorf("%s; not checked: %v", report.firstFinding(), report.NotChecked)
-		}
-		return nil
-	})
-}
-
-// waitForFirstFinding waits until doctor's first finding starts with prefix, and returns
-// the report.
-func waitForFirstFinding(t *testing.T, nodes []*node, prefix string) *doctorReport {
-	t.Helper()
-	var report *doctorReport
-	eventually(t, "doctor first reports "+prefix, func() error {
-		report = runDoctor(t, nodes)
-		if !strings.HasPrefix(report.firstFinding(), prefix) {
-			return errors.New(report.firstFinding())
-		}
-		return nil
-	})
-	return report
-}
 
 // replaceInFile returns a function that replaces the first occurrence of old in one of a
 // node's files. The name is relative to the node's directory.
@@ -275,11 +194,13 @@ var brokerFaults = []brokerFault{
 		name: "a directory that another process uses",
 		inject: func(t *testing.T, n *node) {
 			file, err := os.OpenFile(filepath.Join(n.logDir, ".lock"), os.O_RDWR|os.O_CREATE, 0o644)
-			if err == nil {
-				t.Cleanup(func() { _ = file.Close() })
-				err = syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK})
-			}
 			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = file.Close() })
+
+			lock := &syscall.Flock_t{Type: syscall.F_WRLCK}
+			if err := syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, lock); err != nil {
 				t.Fatal(err)
 			}
 		},
@@ -294,24 +215,20 @@ var brokerFaults = []brokerFault{
 func TestDoctor(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
-	nodes := []*node{
-		newNode(t, k, 1, "controller"),
-		newNode(t, k, 2, "controller"),
-		newNode(t, k, 3, "controller"),
-		newNode(t, k, 11, "broker"),
-		newNode(t, k, 12, "broker"),
-	}
+	controllers := newNodes(t, k, "controller", 1, 2, 3)
+	healthyBroker := newNode(t, k, 11, "broker")
+	broker := newNode(t, k, 12, "broker")
+	nodes := slices.Concat(controllers, []*node{healthyBroker, broker})
 	staticQuorum(t, nodes...)
 	for _, n := range nodes {
 		n.format(t)
 	}
 
 	// Only the broker under test needs a JVM of its own.
-	broker := nodes[4]
 	h := newHost(t, k)
-	h.start(t, nodes[:3]...)
+	h.start(t, controllers...)
 	waitForLeader(t, h)
-	h.start(t, nodes[3])
+	h.start(t, healthyBroker)
 	startAll(t, broker)
 
 	client := connect(t, broker.address())
@@ -341,9 +258,11 @@ func TestDoctor(t *testing.T) {
 	h.send(t, "stop 3")
 	eventually(t, "doctor reports only that the quorum has no leader", func() error {
 		report := runDoctor(t, nodes)
-		if !strings.HasPrefix(report.firstFinding(), "controllers: no quorum leader responded") ||
-			len(report.Findings) > 1 {
+		if !strings.HasPrefix(report.firstFinding(), "controllers: no quorum leader responded") {
 			return errors.New(report.firstFinding())
+		}
+		if len(report.Findings) > 1 {
+			return fmt.Errorf("there are further findings: %+v", report.Findings[1:])
 		}
 		return nil
 	})
@@ -400,7 +319,7 @@ func checkBrokerFaults(t *testing.T, nodes []*node, broker *node) {
 			fault.inject(t, broker)
 			broker.start(t)
 			defer func() {
-				broker.proc.stop(0)
+				broker.proc.kill()
 				broker.kafka = healthyKafka
 				broker.jvmFlags = healthyFlags
 				broker.writeConf(t)
@@ -410,12 +329,7 @@ func checkBrokerFaults(t *testing.T, nodes []*node, broker *node) {
 				}
 			}()
 
-			eventually(t, "the broker logs "+fault.wantLog, func() error {
-				if !broker.logContains(fault.wantLog) {
-					return errors.New("not in the log")
-				}
-				return nil
-			})
+			broker.waitForLog(t, fault.wantLog)
 			if err := os.Symlink(broker.proc.log, serverLog); err != nil {
 				t.Fatal(err)
 			}

@@ -132,6 +132,8 @@ func TestDropInDumpLog(t *testing.T) {
 	results := t.TempDir()
 	runs := unpackDumpCases(t, dir)
 
+	// DumpLogRuns.java runs all command lines in one JVM. It reads them from the file "runs",
+	// and writes the results of run N to N.out and N.exit.
 	var list bytes.Buffer
 	for _, args := range runs {
 		fmt.Fprintln(&list, strings.Join(args, "\t"))
@@ -147,11 +149,7 @@ func TestDropInDumpLog(t *testing.T) {
 	runCommand(t, dir, "java", jvm...).mustSucceed(t, "DumpLogRuns.java")
 
 	read := func(run int, extension string) string {
-		data, err := os.ReadFile(filepath.Join(results, strconv.Itoa(run)+extension))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(data)
+		return mustReadFile(t, filepath.Join(results, strconv.Itoa(run)+extension))
 	}
 	dumpLog := dropIn(t, k, dir, "kafka-dump-log")
 	for i, args := range runs {
@@ -165,7 +163,8 @@ func TestDropInDumpLog(t *testing.T) {
 }
 
 // quorumProgress matches the offsets, lags and timestamps in the output of describe, with
-// their padding.
+// their padding: a number in a table column, or a line such as "HighWatermark:   42". The
+// group captures the text before the number.
 var quorumProgress = regexp.MustCompile(`(?m)(\t|^(?:HighWatermark|MaxFollowerLag\w*): +)\d+ *`)
 
 // TestDropInMetadataQuorum compares kafka-metadata-quorum with the drop-in on a running
@@ -174,12 +173,11 @@ var quorumProgress = regexp.MustCompile(`(?m)(\t|^(?:HighWatermark|MaxFollowerLa
 func TestDropInMetadataQuorum(t *testing.T) {
 	beginParallel(t)
 	k := newestKafka(t)
-	var nodes []*node
-	for id := 1; id <= 4; id++ {
-		nodes = append(nodes, newNode(t, k, id, "controller"))
-	}
+	nodes := newNodes(t, k, "controller", 1, 2, 3, 4)
 	first := nodes[0]
 	second := nodes[1]
+	third := nodes[2]
+	fourth := nodes[3]
 	dynamicQuorum(t, nodes...)
 	first.format(t, "--standalone")
 	for _, n := range nodes[1:] {
@@ -187,56 +185,37 @@ func TestDropInMetadataQuorum(t *testing.T) {
 	}
 	h := newHost(t, k)
 	h.start(t, nodes...)
-	first.mustQuery(t, 0, "ready", "--wait", "60s")
+	first.mustQuery(t, exitOK, "ready", "--wait", "60s")
 
-	bootstrap := []string{"--bootstrap-controller", fmt.Sprintf("127.0.0.1:%d", first.controllerPort)}
-	metadataQuorum := dropIn(t, k, t.TempDir(), "kafka-metadata-quorum")
-	ours := func(args ...string) commandResult { return metadataQuorum(slices.Concat(bootstrap, args)...) }
-	theirs := func(args ...string) commandResult {
-		return k.tool(t, "org.apache.kafka.tools.MetadataQuorumCommand", slices.Concat(bootstrap, args)...)
-	}
-	compare := func(args ...string) {
-		got := ours(args...)
-		want := theirs(args...)
-		got.stdout = quorumProgress.ReplaceAllString(got.stdout, "${1}N")
-		want.stdout = quorumProgress.ReplaceAllString(want.stdout, "${1}N")
-		compareRuns(t, args, got, want)
-	}
-	remove := func(n *node, flags ...string) []string {
-		return append([]string{
-			"remove-controller",
-			"-i",
-			strconv.Itoa(n.id),
-			"-d",
-			n.formattedDirectoryID(t),
-		}, flags...)
-	}
-
+	tools := quorumTools{controller: first}
 	for _, n := range nodes[1:] {
-		n.mustQuery(t, 0, "quorum", "join")
+		n.mustQuery(t, exitOK, "quorum", "join")
 	}
 	waitForRegistrations(t, second, 1, 2, 3, 4)
-	compare("describe", "--status")
-	compare("describe", "--replication")
-	compare("--command-config", second.conf, "add-controller", "--dry-run")
-	compare(remove(second, "--unregister", "--dry-run")...)
+	tools.compare(t, "describe", "--status")
+	tools.compare(t, "describe", "--replication")
+	tools.compare(t, "--command-config", second.conf, "add-controller", "--dry-run")
+	tools.compare(t, append(unregisterArgs(t, second), "--dry-run")...)
 
 	// Each tool removes one controller. A running controller would register again.
 	h.send(t, "stop 4")
-	want := theirs(remove(nodes[3], "--unregister")...).mustSucceed(t, "Kafka's remove-controller")
+	want := tools.runKafka(t, unregisterArgs(t, fourth)...).mustSucceed(t, "Kafka's remove-controller")
 	waitForRegistrations(t, second, 1, 2, 3)
+
 	h.send(t, "stop 3")
-	args := remove(nodes[2], "--unregister")
+	removeThird := unregisterArgs(t, third)
 	want.stdout = strings.NewReplacer(
 		"controller 4", "controller 3",
-		nodes[3].formattedDirectoryID(t), nodes[2].formattedDirectoryID(t),
+		fourth.metaProperty(t, "directory.id"), third.metaProperty(t, "directory.id"),
 	).Replace(want.stdout)
-	compareRuns(t, args, ours(args...), want)
+	compareRuns(t, removeThird, tools.runDropIn(t, removeThird...), want)
 	waitForRegistrations(t, second, 1, 2)
-	compare(args...) // Controller 3 is no longer a voter, so both tools fail.
 
-	// Removing the leader causes an election between the two requests.
-	ours(remove(first, "--unregister")...).mustSucceed(t, "remove-controller of the leader")
+	// Controller 3 is no longer a voter, so both tools fail.
+	tools.compare(t, removeThird...)
+
+	// Removing the leader causes an election between the removal and the unregistration.
+	tools.runDropIn(t, unregisterArgs(t, first)...).mustSucceed(t, "remove-controller of the leader")
 	eventually(t, "the metadata log has the unregistration of controller 1", func() error {
 		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", second.logDir)
 		if !strings.Contains(dump.stdout, `"UNREGISTER_CONTROLLER_RECORD","version":0,"data":{"controllerId":1}`) {
@@ -245,34 +224,54 @@ func TestDropInMetadataQuorum(t *testing.T) {
 		return nil
 	})
 
-	// The log now has records that only Kafka 4.4 writes. A clean stop leaves its indexes preallocated.
+	// Also compare kafka-dump-log on this log. It has records that only Kafka 4.4 writes,
+	// and a clean stop leaves its indexes preallocated.
 	h.send(t, "stop 2")
 	segment := filepath.Join(second.logDir, "__cluster_metadata-0", "00000000000000000000")
-	args = []string{
-		"--cluster-metadata-decoder",
-		"--files",
-		segment + ".log," + segment + ".index," + segment + ".timeindex",
-	}
+	files := segment + ".log," + segment + ".index," + segment + ".timeindex"
+	args := []string{"--cluster-metadata-decoder", "--files", files}
 	compareRuns(t, args, dropIn(t, k, "", "kafka-dump-log")(args...), dumpTool(t, k, args...))
 }
 
-// formattedDirectoryID returns the directory.id in the node's meta.properties.
-func (n *node) formattedDirectoryID(t *testing.T) string {
+// quorumTools runs both implementations of kafka-metadata-quorum against one controller.
+type quorumTools struct {
+	controller *node
+}
+
+func (q quorumTools) withBootstrap(args []string) []string {
+	return append([]string{"--bootstrap-controller", q.controller.controllerAddress()}, args...)
+}
+
+func (q quorumTools) runDropIn(t *testing.T, args ...string) commandResult {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(n.logDir, "meta.properties"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(data)) {
-		if id, found := strings.CutPrefix(line, "directory.id="); found {
-			return strings.TrimSpace(id)
-		}
-	}
-	t.Fatalf("node %d has no directory.id:\n%s", n.id, data)
-	return ""
+	run := dropIn(t, q.controller.kafka, t.TempDir(), "kafka-metadata-quorum")
+	return run(q.withBootstrap(args)...)
+}
+
+func (q quorumTools) runKafka(t *testing.T, args ...string) commandResult {
+	t.Helper()
+	return q.controller.kafka.tool(t, "org.apache.kafka.tools.MetadataQuorumCommand", q.withBootstrap(args)...)
+}
+
+// compare runs both tools and compares their results, apart from the quorumProgress.
+func (q quorumTools) compare(t *testing.T, args ...string) {
+	t.Helper()
+	got := q.runDropIn(t, args...)
+	want := q.runKafka(t, args...)
+	got.stdout = quorumProgress.ReplaceAllString(got.stdout, "${1}N")
+	want.stdout = quorumProgress.ReplaceAllString(want.stdout, "${1}N")
+	compareRuns(t, args, got, want)
+}
+
+// unregisterArgs returns the arguments that remove and unregister a controller.
+func unregisterArgs(t *testing.T, n *node) []string {
+	t.Helper()
+	directoryID := n.metaProperty(t, "directory.id")
+	return []string{"remove-controller", "-i", strconv.Itoa(n.id), "-d", directoryID, "--unregister"}
 }
 
 // registrationRecord matches the records that register or unregister a controller in a dump.
+// The groups capture the prefix "UN", if any, and the controller's ID.
 var registrationRecord = regexp.MustCompile(
 	`"(UN)?REGISTER_CONTROLLER_RECORD","version":\d+,"data":\{"controllerId":(\d+)`)
 
@@ -289,7 +288,7 @@ func waitForRegistrations(t *testing.T, n *node, want ...int) {
 				return err
 			}
 			registered = slices.DeleteFunc(registered, func(other int) bool { return other == id })
-			if match[1] == "" {
+			if isUnregistration := match[1] == "UN"; !isUnregistration {
 				registered = append(registered, id)
 			}
 		}

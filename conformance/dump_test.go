@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestDumpCheckpoints verifies that Kafka's dump tool finds every checkpoint that format
-// writes valid, and prints the same text as inspect dump.
+// TestDumpCheckpoints verifies that Kafka's dump tool accepts every checkpoint that format
+// writes, and prints the same text as inspect dump.
 func TestDumpCheckpoints(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.3.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -19,7 +19,7 @@ func TestDumpCheckpoints(t *testing.T) {
 			dynamicQuorum(t, n)
 			n.format(t, "--standalone")
 			for _, checkpoint := range listCheckpoints(t, n.logDir) {
-				mustDumpAlike(t, n.kafka, checkpoint)
+				mustMatchKafkaDump(t, n.kafka, checkpoint)
 			}
 		})
 	}
@@ -35,7 +35,7 @@ func TestDumpLog(t *testing.T) {
 	startAll(t, n)
 	mustRoundTripRecord(t, n.address())
 	n.stop(t)
-	mustDumpAlike(t, n.kafka, filepath.Join(n.logDir, "__cluster_metadata-0", "00000000000000000000.log"))
+	mustMatchKafkaDump(t, n.kafka, filepath.Join(n.logDir, "__cluster_metadata-0", "00000000000000000000.log"))
 }
 
 // listCheckpoints lists the checkpoint files of a formatted directory.
@@ -55,18 +55,20 @@ func listCheckpoints(t *testing.T, dir string) []string {
 	return found
 }
 
-// mustDumpAlike compares the text of Kafka's dump tool with that of kraftctl inspect dump.
-func mustDumpAlike(t *testing.T, k *kafkaRelease, file string) {
+// mustMatchKafkaDump compares the text of Kafka's dump tool with that of kraftctl inspect dump.
+func mustMatchKafkaDump(t *testing.T, k *kafkaRelease, file string) {
 	t.Helper()
 	want := dumpTool(t, k, "--cluster-metadata-decoder", "--files", file).mustSucceed(t, "Kafka's dump").stdout
 	if strings.Contains(want, "isvalid: false") || !strings.Contains(want, "isvalid: true") {
-		t.Errorf("Kafka does not find our %s valid:\n%s", filepath.Base(file), want)
+		t.Errorf("Kafka's dump does not report %s as valid:\n%s", filepath.Base(file), want)
 	}
+
+	// A run that only checks the harness does not use kraftctl.
 	if os.Getenv("KRAFTCTL_CONFORMANCE_FORMATTER") == "kafka" {
 		return
 	}
 	got := runCommand(t, t.TempDir(), kraftctl(t), "inspect", "dump", file).mustSucceed(t, "inspect dump").stdout
 	if got != want {
-		t.Errorf("%s\nours:\n%s\nKafka's:\n%s", filepath.Base(file), got, want)
+		t.Errorf("the dumps of %s differ\nkraftctl:\n%s\nKafka's:\n%s", filepath.Base(file), got, want)
 	}
 }

@@ -15,11 +15,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// threadsKey is a dynamic config whose value Kafka allows at most to double in one change.
 const threadsKey = "num.recovery.threads.per.data.dir"
 
-// TestDynamicConfigFaults causes both ways in which a broker ends up with the wrong retention.
-// doctor must name the cause first, both before the broker starts and while it runs, and the
-// printed fix must restore the retention.
+// TestDynamicConfigFaults causes both ways in which a broker ends up with the wrong
+// retention: it discards all of its dynamic configs because one is invalid, or it loads a
+// deleted config from an old snapshot. doctor must name the cause first, both before the
+// broker starts and while it runs, and the printed fix must restore the retention.
 func TestDynamicConfigFaults(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
@@ -27,68 +29,66 @@ func TestDynamicConfigFaults(t *testing.T) {
 	controller := newNode(t, k, 1, "controller")
 	broker := newNode(t, k, 11, "broker")
 	nodes := []*node{controller, broker}
-	staticQuorum(t, nodes...)
-	for _, n := range nodes {
-		n.format(t)
-	}
+	lab := startConfigLab(t, controller, broker, nodes)
+	lab.expectFirst(t, noFindings)
 
-	h := newHost(t, k)
-	h.start(t, controller)
-	eventually(t, "a controller is the leader", func() error { return checkLeaderElected(h) })
-	lab := &configLab{host: h, nodes: nodes, broker: broker}
+	// Each subtest continues with the dynamic configs that the previous one left.
+	t.Run("rejected set, before the start", lab.testRejectedBeforeStart)
+	t.Run("rejected set, while running", lab.testRejectedWhileRunning)
+	t.Run("deleted value, while running", lab.testDeletedWhileRunning)
+	t.Run("deleted value, before the start", lab.testDeletedBeforeStart)
+}
+
+// testRejectedBeforeStart raises threadsKey to 8 in two valid steps. The broker has no
+// snapshot, so at its next start it compares 8 threads with the default of 2.
+func (lab *configLab) testRejectedBeforeStart(t *testing.T) {
+	lab.alter(t, kadm.SetConfig, "log.retention.ms", "-1")
+	lab.alter(t, kadm.SetConfig, threadsKey, "4")
+	lab.expectValue(t, threadsKey, "4")
+	lab.alter(t, kadm.SetConfig, threadsKey, "8")
+	lab.expectValue(t, threadsKey, "8")
+	lab.expectFirst(t, noFindings)
+
+	lab.host.send(t, "stop 11")
+	lab.runFix(t, lab.expectFirst(t, "dynamic-config-rejected: broker 11 will discard its dynamic configs"))
 	lab.startBroker(t)
-	lab.expectFirst(t, "nothing found")
+	lab.expectValue(t, "log.retention.ms", "-1")
+}
 
-	// The broker has no snapshot, so it compares 8 threads with the default of 2.
-	t.Run("rejected set, before the start", func(t *testing.T) {
-		lab.alter(t, kadm.SetConfig, "log.retention.ms", "-1")
-		lab.alter(t, kadm.SetConfig, threadsKey, "4")
-		lab.expectValue(t, threadsKey, "4")
-		lab.alter(t, kadm.SetConfig, threadsKey, "8")
-		lab.expectValue(t, threadsKey, "8")
-		lab.expectFirst(t, "nothing found")
+func (lab *configLab) testRejectedWhileRunning(t *testing.T) {
+	lab.host.send(t, "stop 11")
+	lab.broker.writeConf(t) // reverts the fix
+	lab.startBroker(t)
+	lab.expectValue(t, "log.retention.ms", "")
 
-		h.send(t, "stop 11")
-		lab.pasteFix(t, lab.expectFirst(t, "dynamic-config-rejected: broker 11 will discard its dynamic configs"))
-		lab.startBroker(t)
-		lab.expectValue(t, "log.retention.ms", "-1")
-	})
+	const want = "dynamic-config-rejected: broker 11 has discarded its dynamic configs because of " + threadsKey
+	lab.expectFirstByAddress(t, want)
+	lab.runFix(t, lab.expectFirst(t, want))
+	lab.expectValue(t, "log.retention.ms", "-1")
+	lab.expectFirst(t, noFindings)
+}
 
-	t.Run("rejected set, while running", func(t *testing.T) {
-		h.send(t, "stop 11")
-		broker.writeConf(t) // reverts the fix
-		lab.startBroker(t)
-		lab.expectValue(t, "log.retention.ms", "")
+func (lab *configLab) testDeletedWhileRunning(t *testing.T) {
+	lab.alter(t, kadm.SetConfig, threadsKey, "4")
+	lab.alter(t, kadm.DeleteConfig, threadsKey, "", 11)
+	lab.deleteAfterSnapshot(t)
+	lab.startBroker(t)
+	lab.expectValue(t, "log.retention.ms", "1000")
 
-		const want = "dynamic-config-rejected: broker 11 has discarded its dynamic configs because of " + threadsKey
-		lab.expectFirstByAddress(t, want)
-		lab.pasteFix(t, lab.expectFirst(t, want))
-		lab.expectValue(t, "log.retention.ms", "-1")
-		lab.expectFirst(t, "nothing found")
-	})
+	const want = "deleted-config-returns: broker 11 is running with the deleted dynamic config log.retention.ms"
+	lab.expectFirstByAddress(t, want)
+	lab.runFix(t, lab.expectFirst(t, want))
+	lab.expectValue(t, "log.retention.ms", "-1")
+	lab.expectFirst(t, noFindings)
+}
 
-	t.Run("deleted value, while running", func(t *testing.T) {
-		lab.alter(t, kadm.SetConfig, threadsKey, "4")
-		lab.alter(t, kadm.DeleteConfig, threadsKey, "", 11)
-		lab.deleteAfterSnapshot(t)
-		lab.startBroker(t)
-		lab.expectValue(t, "log.retention.ms", "1000")
-
-		const want = "deleted-config-returns: broker 11 is running with the deleted dynamic config log.retention.ms"
-		lab.expectFirstByAddress(t, want)
-		lab.pasteFix(t, lab.expectFirst(t, want))
-		lab.expectValue(t, "log.retention.ms", "-1")
-		lab.expectFirst(t, "nothing found")
-	})
-
-	t.Run("deleted value, before the start", func(t *testing.T) {
-		lab.alter(t, kadm.DeleteConfig, "log.cleaner.backoff.ms", "", 11)
-		lab.deleteAfterSnapshot(t)
-		lab.pasteFix(t, lab.expectFirst(t, "deleted-config-returns: broker 11 will start with the deleted"))
-		lab.startBroker(t)
-		lab.expectValue(t, "log.retention.ms", "-1")
-		lab.expectFirst(t, "nothing found")
-	})
+func (lab *configLab) testDeletedBeforeStart(t *testing.T) {
+	lab.alter(t, kadm.DeleteConfig, "log.cleaner.backoff.ms", "", 11)
+	lab.deleteAfterSnapshot(t)
+	lab.runFix(t, lab.expectFirst(t, "deleted-config-returns: broker 11 will start with the deleted"))
+	lab.startBroker(t)
+	lab.expectValue(t, "log.retention.ms", "-1")
+	lab.expectFirst(t, noFindings)
 }
 
 // configLab is a controller and broker 11 in one JVM.
@@ -98,16 +98,31 @@ type configLab struct {
 	broker *node
 }
 
-func (l *configLab) startBroker(t *testing.T) {
+// startConfigLab formats all nodes, and starts the controller and the broker among them.
+func startConfigLab(t *testing.T, controller, broker *node, nodes []*node) *configLab {
 	t.Helper()
-	l.host.start(t, l.broker)
-	waitForBroker(t, l.broker)
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+
+	lab := &configLab{host: newHost(t, controller.kafka), nodes: nodes, broker: broker}
+	lab.host.start(t, controller)
+	waitForLeader(t, lab.host)
+	lab.startBroker(t)
+	return lab
+}
+
+func (lab *configLab) startBroker(t *testing.T) {
+	t.Helper()
+	lab.host.start(t, lab.broker)
+	waitForBroker(t, lab.broker)
 }
 
 // alter changes a dynamic config of the given brokers, or else the cluster-wide default.
-func (l *configLab) alter(t *testing.T, op kadm.IncrementalOp, key, value string, brokers ...int32) {
+func (lab *configLab) alter(t *testing.T, op kadm.IncrementalOp, key, value string, brokers ...int32) {
 	t.Helper()
-	client := connect(t, l.broker.address())
+	client := connect(t, lab.broker.address())
 	defer client.Close()
 
 	change := []kadm.AlterConfig{{Op: op, Name: key, Value: &value}}
@@ -122,37 +137,37 @@ func (l *configLab) alter(t *testing.T, op kadm.IncrementalOp, key, value string
 
 // deleteAfterSnapshot leaves the broker stopped, with a deleted retention in its newest
 // snapshot.
-func (l *configLab) deleteAfterSnapshot(t *testing.T) {
+func (lab *configLab) deleteAfterSnapshot(t *testing.T) {
 	t.Helper()
-	l.alter(t, kadm.SetConfig, "log.retention.ms", "1000", 11)
-	l.expectValue(t, "log.retention.ms", "1000")
-	l.host.send(t, "stop 11")
+	lab.alter(t, kadm.SetConfig, "log.retention.ms", "1000", 11)
+	lab.expectValue(t, "log.retention.ms", "1000")
+	lab.host.send(t, "stop 11")
 
-	pattern := filepath.Join(l.broker.logDir, "__cluster_metadata-0", "*.checkpoint")
+	pattern := filepath.Join(lab.broker.logDir, "__cluster_metadata-0", "*.checkpoint")
 	before := len(globFiles(t, pattern))
-	l.broker.set("metadata.log.max.record.bytes.between.snapshots", "1")
-	l.broker.writeConf(t)
-	l.startBroker(t)
+	lab.broker.set("metadata.log.max.record.bytes.between.snapshots", "1")
+	lab.broker.writeConf(t)
+	lab.startBroker(t)
 	eventually(t, "the broker writes a snapshot", func() error {
 		if len(globFiles(t, pattern)) <= before {
 			return errors.New("there is no new snapshot")
 		}
 		return nil
 	})
-	l.host.send(t, "stop 11")
+	lab.host.send(t, "stop 11")
 
-	l.broker.set("metadata.log.max.record.bytes.between.snapshots", "20971520")
-	l.broker.writeConf(t)
-	l.startBroker(t)
-	l.alter(t, kadm.DeleteConfig, "log.retention.ms", "", 11)
-	l.expectValue(t, "log.retention.ms", "-1")
-	l.host.send(t, "stop 11")
+	lab.broker.set("metadata.log.max.record.bytes.between.snapshots", "20971520") // Kafka's default
+	lab.broker.writeConf(t)
+	lab.startBroker(t)
+	lab.alter(t, kadm.DeleteConfig, "log.retention.ms", "", 11)
+	lab.expectValue(t, "log.retention.ms", "-1")
+	lab.host.send(t, "stop 11")
 }
 
 // expectValue waits until the broker runs with a value. "" stands for no value.
-func (l *configLab) expectValue(t *testing.T, key, want string) {
+func (lab *configLab) expectValue(t *testing.T, key, want string) {
 	t.Helper()
-	client := connect(t, l.broker.address())
+	client := connect(t, lab.broker.address())
 	defer client.Close()
 
 	request := kmsg.NewPtrDescribeConfigsRequest()
@@ -178,38 +193,24 @@ func (l *configLab) expectValue(t *testing.T, key, want string) {
 	})
 }
 
-// expectFirst waits until the first finding of doctor begins with prefix.
-func (l *configLab) expectFirst(t *testing.T, prefix string) *doctorReport {
+// expectFirst waits until the first finding of doctor begins with prefix, and returns it.
+func (lab *configLab) expectFirst(t *testing.T, prefix string) doctorFinding {
 	t.Helper()
-	return awaitFirstFinding(t, prefix, l.nodes)
+	return waitForFirstFinding(t, lab.nodes, prefix)
 }
 
-func (l *configLab) expectFirstByAddress(t *testing.T, prefix string) {
+// expectFirstByAddress is like expectFirst, but passes doctor only an address: first the
+// broker's, then the controller's.
+func (lab *configLab) expectFirstByAddress(t *testing.T, prefix string) {
 	t.Helper()
-	awaitFirstFinding(t, prefix, nil, "kafka://"+l.broker.address())
-	awaitFirstFinding(t, prefix, nil, fmt.Sprintf("kafka://127.0.0.1:%d", l.nodes[0].controllerPort))
+	waitForFirstFinding(t, nil, prefix, "kafka://"+lab.broker.address())
+	waitForFirstFinding(t, nil, prefix, controllersURL(lab.nodes...))
 }
 
-func awaitFirstFinding(t *testing.T, prefix string, nodes []*node, args ...string) *doctorReport {
+// runFix runs the command in the fix of a finding.
+func (lab *configLab) runFix(t *testing.T, finding doctorFinding) {
 	t.Helper()
-	var d *doctorReport
-	eventually(t, "the first finding is "+prefix, func() error {
-		d = runDoctor(t, nodes, args...)
-		if !strings.HasPrefix(d.firstFinding(), prefix) {
-			return errors.New(d.firstFinding())
-		}
-		return nil
-	})
-	return d
-}
-
-func (l *configLab) pasteFix(t *testing.T, d *doctorReport) {
-	t.Helper()
-	command := printedFix.FindStringSubmatch(d.Findings[0].Fix)
-	if command == nil {
-		t.Fatalf("the fix %q does not end with a command", d.Findings[0].Fix)
-	}
-	runScript(t, l.broker.kafka, command[1], "")
+	runScript(t, lab.broker.kafka, finding.fixCommand(t), "")
 }
 
 // TestChecksUseDynamicConfigs verifies that doctor lints the values that are in effect,
@@ -225,17 +226,8 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 	broker.set("advertised.listeners", broker.property("listeners"))
 	broker.set("listener.security.protocol.map", broker.property("listener.security.protocol.map")+",NEW:PLAINTEXT")
 	broker.set("message.max.bytes", "2000000")
-	staticQuorum(t, nodes...)
-	for _, n := range nodes {
-		n.format(t)
-	}
-
-	h := newHost(t, k)
-	h.start(t, controller)
-	eventually(t, "a controller is the leader", func() error { return checkLeaderElected(h) })
-	lab := &configLab{host: h, nodes: nodes, broker: broker}
-	lab.startBroker(t)
-	h.start(t, other)
+	lab := startConfigLab(t, controller, broker, nodes)
+	lab.host.start(t, other)
 
 	expectDifference := func(t *testing.T, want bool) {
 		t.Helper()
@@ -266,23 +258,27 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 
 		address := holder.Addr().String()
 		lab.alter(t, kadm.SetConfig, "listeners", broker.property("listeners")+",NEW://"+address, 11)
-		h.send(t, "stop 11")
+		lab.host.send(t, "stop 11")
 		r := runCommand(t, broker.dir, kraftctl(t), "preflight", "-c", broker.conf, "--kafka-version", "4.3")
 		if want := broker.conf + ": error: node 11 cannot listen on " + address; !strings.Contains(r.stdout, want) {
 			t.Fatalf("preflight printed %q, want %q", r.stdout+r.stderr, want)
 		}
 
-		lab.pasteFix(t, preflightFindings(t, broker))
+		lab.runFix(t, firstPreflightFinding(t, broker))
 		lab.startBroker(t)
 	})
 }
 
-func preflightFindings(t *testing.T, n *node) *doctorReport {
+// firstPreflightFinding returns the first finding of preflight for a node.
+func firstPreflightFinding(t *testing.T, n *node) doctorFinding {
 	t.Helper()
-	r := runCommand(t, n.dir, kraftctl(t), "preflight", "-c", n.conf, "--kafka-version", "4.3", "--output", "json")
-	var d doctorReport
-	if err := json.Unmarshal([]byte(r.stdout), &d); err != nil || len(d.Findings) == 0 {
-		t.Fatalf("preflight printed %q, want findings (error: %v)", r.stdout+r.stderr, err)
+	got := runCommand(t, n.dir, kraftctl(t), "preflight", "-c", n.conf, "--kafka-version", "4.3", "--output", "json")
+	var report doctorReport
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
+		t.Fatalf("cannot parse the output of preflight: %v\n%v", err, got)
 	}
-	return &d
+	if len(report.Findings) == 0 {
+		t.Fatalf("preflight: want a finding, got %v", got)
+	}
+	return report.Findings[0]
 }

@@ -16,6 +16,12 @@ type ensureReport struct {
 	Directories []struct{ Directory, State string }
 }
 
+// Values for the wantChanged parameter of mustEnsure.
+const (
+	ensureReportsChange   = true
+	ensureReportsNoChange = false
+)
+
 // TestEnsure runs ensure before the first start of a node, before a restart, and after a
 // disk was replaced. Kafka must accept the newly formatted disk, and ensure must accept
 // the disks that Kafka has used.
@@ -24,21 +30,19 @@ func TestEnsure(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
-			second := n.logDir + "2"
-			n.set("log.dirs", n.logDir+","+second)
+			secondDir := n.logDir + "2"
+			n.set("log.dirs", n.logDir+","+secondDir)
 			staticQuorum(t, n)
-			mustEnsure(t, n, true)
+			mustEnsure(t, n, ensureReportsChange)
 			startAll(t, n)
 			mustRoundTripRecord(t, n.address())
-			mustEnsure(t, n, false) // while the node is running
+			mustEnsure(t, n, ensureReportsNoChange) // while the node is running
 			n.stop(t)
-			mustEnsure(t, n, false)
-			mustConflict(t, n)
+			mustEnsure(t, n, ensureReportsNoChange)
+			mustRefuseOtherCluster(t, n)
 
-			if err := os.RemoveAll(second); err != nil {
-				t.Fatal(err)
-			}
-			mustEnsure(t, n, true)
+			mustRemoveAll(t, secondDir)
+			mustEnsure(t, n, ensureReportsChange)
 			startAll(t, n)
 			createTopic(t, connect(t, n.address()), "afterwards", 1)
 		})
@@ -83,7 +87,7 @@ func TestEnsureKeepsIdentity(t *testing.T) {
 	mustHaveVoters(t, n.address(), 1)
 	for _, topic := range topics {
 		if got := consume(t, n.address(), topic); got != "kept "+topic {
-			t.Errorf("%s holds %q", topic, got)
+			t.Errorf("consumed %q from topic %s, want %q", got, topic, "kept "+topic)
 		}
 	}
 }
@@ -91,13 +95,7 @@ func TestEnsureKeepsIdentity(t *testing.T) {
 // readDirectoryID returns the directory ID in a meta.properties file.
 func readDirectoryID(t *testing.T, file string) string {
 	t.Helper()
-	data, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, id, _ := strings.Cut(string(data), "directory.id=")
-	id, _, _ = strings.Cut(id, "\n")
-	return id
+	return textBetween(mustReadFile(t, file), "directory.id=", "\n")
 }
 
 // mustEnsure runs ensure and checks whether it changed anything.
@@ -106,25 +104,26 @@ func mustEnsure(t *testing.T, n *node, wantChanged bool) {
 	out := runEnsure(t, n, clusterID).mustSucceed(t, "ensure")
 	var got ensureReport
 	if err := json.Unmarshal([]byte(out.stdout), &got); err != nil {
-		t.Fatalf("%v in\n%s", err, out.stdout)
+		t.Fatalf("cannot parse the output of ensure: %v\n%s", err, out.stdout)
 	}
 	if got.Changed != wantChanged {
 		t.Fatalf("changed is %v, want %v\n%s", got.Changed, wantChanged, out.stdout)
 	}
 	for _, directory := range got.Directories {
 		if directory.State != "formatted" {
-			t.Errorf("%s is %s", directory.Directory, directory.State)
+			t.Errorf("the state of %s is %s, want formatted", directory.Directory, directory.State)
 		}
 	}
 }
 
-// mustConflict checks that ensure for another cluster is refused and leaves the directory
-// as it is.
-func mustConflict(t *testing.T, n *node) {
+// mustRefuseOtherCluster checks that ensure for another cluster is refused and leaves
+// the directory unchanged.
+func mustRefuseOtherCluster(t *testing.T, n *node) {
 	t.Helper()
 	before := n.metaProperty(t, "cluster.id")
-	if out := runEnsure(t, n, "6T7tzqz1TfqDwRgDFjJ3rA"); out.code != 3 {
-		t.Errorf("ensure for another cluster: exit %d, want 3\n%s%s", out.code, out.stdout, out.stderr)
+	const otherClusterID = "6T7tzqz1TfqDwRgDFjJ3rA"
+	if got := runEnsure(t, n, otherClusterID); got.code != exitRefused {
+		t.Errorf("ensure for another cluster: want exit code %d, got %v", exitRefused, got)
 	}
 	if after := n.metaProperty(t, "cluster.id"); after != before {
 		t.Errorf("the directory belongs to cluster %s now, it was %s", after, before)

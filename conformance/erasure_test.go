@@ -5,7 +5,6 @@ package conformance
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -23,7 +22,7 @@ type diskLossCluster struct {
 	controller *node
 	others     []*node // brokers 11 and 12
 	doomed     *node   // broker 13
-	cluster    string  // cluster ID
+	clusterID  string
 }
 
 // newDiskLossCluster starts the controller, brokers 11 and 12, and broker 13 in the given
@@ -32,89 +31,96 @@ type diskLossCluster struct {
 func newDiskLossCluster(t *testing.T, version string, disks int, controller, others, doomed *jvmHost) *diskLossCluster {
 	t.Helper()
 	k := fetchKafka(t, version)
-	e := &diskLossCluster{
+	c := &diskLossCluster{
 		kafka:      k,
 		controller: newNode(t, k, 1, "controller"),
 		doomed:     newNode(t, k, 13, "broker"),
 		others:     []*node{newNode(t, k, 11, "broker"), newNode(t, k, 12, "broker")},
 	}
-	nodes := append([]*node{e.controller, e.doomed}, e.others...)
+	nodes := append([]*node{c.controller, c.doomed}, c.others...)
 	staticQuorum(t, nodes...)
 	if disks == 2 {
-		e.doomed.set("log.dirs", e.doomed.logDir+","+e.doomed.logDir+"2")
+		c.doomed.set("log.dirs", c.doomed.logDir+","+c.doomed.logDir+"2")
 	}
 	for _, n := range nodes {
 		n.writeConf(t)
 		n.format(t)
 	}
 
-	controller.start(t, e.controller)
-	eventually(t, "the controller leads", func() error { return checkLeaderElected(controller) })
-	others.start(t, e.others...)
-	doomed.start(t, e.doomed)
+	controller.start(t, c.controller)
+	waitForLeader(t, controller)
+	others.start(t, c.others...)
+	doomed.start(t, c.doomed)
 	for _, n := range nodes[1:] {
 		waitForBroker(t, n)
 	}
 
-	client := connect(t, e.doomed.address())
+	client := connect(t, c.doomed.address())
 	createAssignedTopic(t, client, "precious", map[string]string{"min.insync.replicas": "1"}, []int32{13, 11, 12})
 	waitForReplicas(t, client)
 	for i := range recordCount {
 		produce(t, client, "precious", fmt.Sprint(i))
 	}
-	e.cluster = e.doomed.metaProperty(t, "cluster.id")
-	return e
+	c.clusterID = c.doomed.metaProperty(t, "cluster.id")
+	return c
 }
 
 // loseDisk deletes broker 13's log directory that holds the topic.
-func (e *diskLossCluster) loseDisk(t *testing.T) {
+func (c *diskLossCluster) loseDisk(t *testing.T) {
 	t.Helper()
-	e.lostDir = e.doomed.logDir
-	if !exists(filepath.Join(e.lostDir, "precious-0")) {
-		e.lostDir += "2"
+	c.lostDir = c.doomed.logDir
+	if !exists(filepath.Join(c.lostDir, "precious-0")) {
+		c.lostDir += "2"
 	}
-	if err := os.RemoveAll(e.lostDir); err != nil {
-		t.Fatal(err)
-	}
+	mustRemoveAll(t, c.lostDir)
 }
 
 // startOthers starts brokers 11 and 12 in h and waits for them.
-func (e *diskLossCluster) startOthers(t *testing.T, h *jvmHost) {
+func (c *diskLossCluster) startOthers(t *testing.T, h *jvmHost) {
 	t.Helper()
-	h.start(t, e.others...)
-	for _, n := range e.others {
+	h.start(t, c.others...)
+	for _, n := range c.others {
 		waitForBroker(t, n)
 	}
 }
 
 // ensure runs "kraftctl ensure" for broker 13, after the end of the first deployment.
-func (e *diskLossCluster) ensure(t *testing.T) commandResult {
+func (c *diskLossCluster) ensure(t *testing.T) commandResult {
 	t.Helper()
-	return runCommand(t, e.doomed.dir, kraftctl(t), "ensure", "-c", e.doomed.conf, "-t", e.cluster,
-		"--kafka-version", e.kafka.version,
+	return runCommand(t, c.doomed.dir, kraftctl(t), "ensure", "-c", c.doomed.conf, "-t", c.clusterID,
+		"--kafka-version", c.kafka.version,
 		"--first-deployment-until", "2026-01-01")
 }
 
 // runPrintedElection runs the leader election command that a refusal of ensure printed,
 // and verifies that ensure then succeeds.
-func (e *diskLossCluster) runPrintedElection(t *testing.T, got commandResult) {
+func (c *diskLossCluster) runPrintedElection(t *testing.T, got commandResult) {
 	t.Helper()
 	_, command, ok := strings.Cut(got.stderr, ": echo ")
-	if got.code != 3 || !ok || exists(e.lostDir) {
-		t.Fatalf("ensure: exit %d: %s", got.code, got.stderr)
+	if got.code != exitRefused || !ok {
+		t.Fatalf("ensure must refuse and print an election command, got %v", got)
 	}
+	c.mustNotBeFormatted(t)
 	command, _, _ = strings.Cut(command, "\n")
-	runScript(t, e.kafka, "echo "+command, "")
-	e.ensure(t).mustSucceed(t, "ensure, when another replica leads")
+	runScript(t, c.kafka, "echo "+command, "")
+	c.ensure(t).mustSucceed(t, "ensure, when another replica leads")
+}
+
+// mustNotBeFormatted checks that ensure has not recreated the lost log directory.
+func (c *diskLossCluster) mustNotBeFormatted(t *testing.T) {
+	t.Helper()
+	if exists(c.lostDir) {
+		t.Fatalf("ensure created %s, although the broker must not start yet", c.lostDir)
+	}
 }
 
 // mustHaveAllRecords starts broker 13 on its new disk and verifies that the 20 records are
 // intact.
-func (e *diskLossCluster) mustHaveAllRecords(t *testing.T) {
+func (c *diskLossCluster) mustHaveAllRecords(t *testing.T) {
 	t.Helper()
-	newHost(t, e.kafka).start(t, e.doomed)
-	waitForBroker(t, e.doomed)
-	client := connect(t, e.doomed.address(), kgo.ConsumeTopics("precious"),
+	newHost(t, c.kafka).start(t, c.doomed)
+	waitForBroker(t, c.doomed)
+	client := connect(t, c.doomed.address(), kgo.ConsumeTopics("precious"),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	waitForReplicas(t, client)
 
@@ -137,7 +143,8 @@ func (e *diskLossCluster) mustHaveAllRecords(t *testing.T) {
 // replica has lost its disk. Kafka would elect the new, empty replica, and the other
 // replicas would delete their records.
 func TestEmptyDisk(t *testing.T) {
-	for version, disks := range map[string]int{"4.3.1": 1, "3.9.2": 2} {
+	diskCountByVersion := map[string]int{"4.3.1": 1, "3.9.2": 2}
+	for version, disks := range diskCountByVersion {
 		t.Run(version, func(t *testing.T) {
 			if version != "3.9.2" {
 				requireFullSuite(t)
@@ -145,20 +152,22 @@ func TestEmptyDisk(t *testing.T) {
 			beginParallel(t)
 			survivingHost := newHost(t, fetchKafka(t, version))
 			doomedHost := newHost(t, fetchKafka(t, version))
-			e := newDiskLossCluster(t, version, disks, survivingHost, survivingHost, doomedHost)
+			c := newDiskLossCluster(t, version, disks, survivingHost, survivingHost, doomedHost)
+
+			// Make broker 13 the last in-sync replica before it fails.
 			survivingHost.send(t, "stop 11")
 			survivingHost.send(t, "stop 12")
-			produce(t, connect(t, e.doomed.address()), "precious", "only on 13")
-			doomedHost.proc.stop(0)
-			e.loseDisk(t)
-			e.startOthers(t, survivingHost)
+			produce(t, connect(t, c.doomed.address()), "precious", "only on 13")
+			doomedHost.proc.kill()
+			c.loseDisk(t)
+			c.startOthers(t, survivingHost)
 
-			got := runCommand(t, e.doomed.dir, kraftctl(t), "doctor", e.doomed.conf)
+			got := runCommand(t, c.doomed.dir, kraftctl(t), "doctor", c.doomed.conf)
 			if first, _, _ := strings.Cut(got.stdout, "\n"); !strings.HasSuffix(first, "[last-replica]") {
-				t.Errorf("doctor does not begin with the danger:\n%s", got.stdout)
+				t.Errorf("the first finding of doctor is not last-replica:\n%s", got.stdout)
 			}
-			e.runPrintedElection(t, e.ensure(t))
-			e.mustHaveAllRecords(t)
+			c.runPrintedElection(t, c.ensure(t))
+			c.mustHaveAllRecords(t)
 		})
 	}
 }
@@ -169,22 +178,23 @@ func TestEmptyDisk(t *testing.T) {
 // had been in sync.
 func TestEmptyDiskAfterOutage(t *testing.T) {
 	beginParallel(t)
-	all := newHost(t, fetchKafka(t, "3.9.2"))
-	e := newDiskLossCluster(t, "3.9.2", 1, all, all, all)
-	all.proc.stop(0)
-	e.loseDisk(t)
-	got := e.ensure(t)
-	if got.code != 1 || exists(e.lostDir) {
-		t.Fatalf("ensure without a cluster: exit %d\n%s", got.code, got.stderr)
+	sharedHost := newHost(t, fetchKafka(t, "3.9.2"))
+	c := newDiskLossCluster(t, "3.9.2", 1, sharedHost, sharedHost, sharedHost)
+	sharedHost.proc.kill()
+	c.loseDisk(t)
+	got := c.ensure(t)
+	if got.code != exitProblem {
+		t.Fatalf("ensure without a cluster: want exit code %d, got %v", exitProblem, got)
 	}
+	c.mustNotBeFormatted(t)
 
-	again := newHost(t, e.kafka)
-	again.start(t, e.controller)
+	restartedHost := newHost(t, c.kafka)
+	restartedHost.start(t, c.controller)
 
 	// The restarted controller still has broker 13 in the ISR. Either the broker is not fenced
 	// yet (exit code 1), or it was fenced last (exit code 3).
 	eventually(t, "ensure gets the metadata from the controller", func() error {
-		got = e.ensure(t)
+		got = c.ensure(t)
 		if strings.Contains(got.stderr, "[empty-disk]") {
 			return errors.New(got.stderr)
 		}
@@ -192,22 +202,23 @@ func TestEmptyDiskAfterOutage(t *testing.T) {
 	})
 	t.Logf("ensure: exit %d\n%s", got.code, got.stderr)
 
-	waits := got.code == 1 && strings.Contains(got.stderr, "make sure that brokers 11 and 12 are running")
-	refuses := got.code == 3 && strings.Contains(got.stderr, "first start brokers 11 and 12")
-	if !waits && !refuses || exists(e.lostDir) {
-		t.Fatal("ensure did not ask for brokers 11 and 12 to be started before it formats the disk")
+	waits := got.code == exitProblem && strings.Contains(got.stderr, "make sure that brokers 11 and 12 are running")
+	refuses := got.code == exitRefused && strings.Contains(got.stderr, "first start brokers 11 and 12")
+	if !waits && !refuses {
+		t.Fatalf("ensure must ask for brokers 11 and 12 to be started, got %v", got)
 	}
+	c.mustNotBeFormatted(t)
 
-	e.startOthers(t, again)
+	c.startOthers(t, restartedHost)
 	eventually(t, "the controller fences broker 13", func() error {
-		got = e.ensure(t)
-		if got.code == 1 {
+		got = c.ensure(t)
+		if got.code == exitProblem {
 			return errors.New(got.stderr)
 		}
 		return nil
 	})
 	if got.code != 0 { // the broker was the last in-sync replica
-		e.runPrintedElection(t, got)
+		c.runPrintedElection(t, got)
 	}
-	e.mustHaveAllRecords(t)
+	c.mustHaveAllRecords(t)
 }

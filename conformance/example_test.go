@@ -20,17 +20,12 @@ import (
 func TestExample(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
-	sample, err := os.ReadFile(filepath.Join("testdata", "examples", "combined.properties"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	example := mustReadFile(t, filepath.Join("testdata", "examples", "combined.properties"))
 
 	nodes := []*node{exampleNode(t, k, 1), exampleNode(t, k, 2), exampleNode(t, k, 3)}
 	for _, n := range nodes {
-		text := adaptExample(string(sample), n, nodes) + lightweightSettings
-		if err := os.WriteFile(n.conf, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		text := adaptExample(example, n, nodes) + lightweightSettings
+		mustWriteFile(t, n.conf, text, 0o644)
 		n.format(t)
 	}
 
@@ -54,15 +49,13 @@ func exampleNode(t *testing.T, k *kafkaRelease, id int) *node {
 		t.Fatal(err)
 	}
 	text := "127.0.0.1 localhost\n127.0.0.1 " + machine + "\n127.0.0.1 kafka1\n127.0.0.1 kafka2\n127.0.0.1 kafka3\n"
-	if err := os.WriteFile(hosts, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, hosts, text, 0o644)
 	n.jvmFlags = []string{"-Djdk.net.hosts.file=" + hosts}
 	return n
 }
 
 // adaptExample adapts the sample configuration to node n, one of several on one machine.
-func adaptExample(sample string, n *node, nodes []*node) string {
+func adaptExample(example string, n *node, nodes []*node) string {
 	host := fmt.Sprintf("kafka%d", n.id)
 	text := strings.NewReplacer(
 		"node.id=1", fmt.Sprintf("node.id=%d", n.id),
@@ -70,7 +63,7 @@ func adaptExample(sample string, n *node, nodes []*node) string {
 		"CONTROLLER://:9093", fmt.Sprintf("CONTROLLER://%s:%d", host, n.controllerPort),
 		"PLAINTEXT://kafka1:9092", fmt.Sprintf("PLAINTEXT://%s:%d", host, n.brokerPort),
 		"/var/lib/kafka/data", n.logDir,
-	).Replace(sample)
+	).Replace(example)
 	for _, other := range nodes {
 		text = strings.ReplaceAll(text, fmt.Sprintf("@kafka%d:9093", other.id),
 			fmt.Sprintf("@kafka%d:%d", other.id, other.controllerPort))

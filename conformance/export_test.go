@@ -29,21 +29,21 @@ func TestExport(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
 
-			old := newExportCluster(t, k)
-			startAll(t, old...)
-			client := connect(t, old[0].address())
+			exported := newExportCluster(t, k)
+			startAll(t, exported...)
+			client := connect(t, exported[0].address())
 			populateForExport(t, k, client)
 			waitForReplicas(t, client)
 			client.Close()
-			stopAll(t, old)
+			stopAll(t, exported)
 
-			script := exportScript(t, k, old[0])
-			fresh := newExportCluster(t, k)
-			startAll(t, fresh...)
-			runScript(t, k, script, fresh[0].address())
-			waitForReplicas(t, connect(t, fresh[0].address()))
-			stopAll(t, fresh)
-			for _, c := range unexpectedChanges(t, old[0], fresh[0]) {
+			script := exportScript(t, k, exported[0])
+			recreated := newExportCluster(t, k)
+			startAll(t, recreated...)
+			runScript(t, k, script, recreated[0].address())
+			waitForReplicas(t, connect(t, recreated[0].address()))
+			stopAll(t, recreated)
+			for _, c := range unexpectedChanges(t, exported[0], recreated[0]) {
 				t.Errorf("the new cluster differs: %s %s %v", c.Operation, c.Path, c.Fields)
 			}
 		})
@@ -303,6 +303,7 @@ func waitForReplicas(t *testing.T, client *kgo.Client) {
 		}
 		for _, topic := range topics {
 			for _, p := range topic.Partitions {
+				// populateForExport shrinks partition 1 of the "mixed" topics to one replica.
 				isReassigning := strings.HasPrefix(topic.Topic, "mixed") && p.Partition == 1 && len(p.Replicas) != 1
 				if len(p.ISR) != len(p.Replicas) || isReassigning {
 					return fmt.Errorf("%s-%d: replicas %v, in sync %v", topic.Topic, p.Partition, p.Replicas, p.ISR)
@@ -321,15 +322,15 @@ func exportScript(t *testing.T, k *kafkaRelease, n *node) string {
 		"--kafka-version", k.version)
 	r.mustSucceed(t, "export")
 
-	lost := []string{}
+	notRecreated := []string{}
 	for line := range strings.Lines(r.stderr) {
 		if item, found := strings.CutPrefix(line, "kraftctl: note: the script cannot recreate "); found {
 			item, _, _ = strings.Cut(item, ", because ")
-			lost = append(lost, item)
+			notRecreated = append(notRecreated, item)
 		}
 	}
-	if want := []string{"1 SCRAM credential", "4 topic IDs"}; !slices.Equal(lost, want) {
-		t.Errorf("export reports that %q cannot be recreated, want %q", lost, want)
+	if want := []string{"1 SCRAM credential", "4 topic IDs"}; !slices.Equal(notRecreated, want) {
+		t.Errorf("export reports that %q cannot be recreated, want %q", notRecreated, want)
 	}
 	return r.stdout
 }
@@ -360,7 +361,7 @@ func diffState(t *testing.T, workDir, from, to string) []stateChange {
 
 // section returns the first element of the change's path, for example "topics".
 func (c stateChange) section() string {
-	return strings.Split(c.Path, "/")[1]
+	return textBetween(c.Path, "/", "/")
 }
 
 // changesOnly reports whether c modifies an existing object, and only in the given fields.
@@ -409,10 +410,12 @@ func unexpectedChanges(t *testing.T, exported, recreated *node) []stateChange {
 		unexpected = append(unexpected, c)
 	}
 
-	const minACLs = 15
-	if !aliceRemoved || len(aclBalance) < minACLs {
-		t.Errorf("inspect diff: alice removed = %t with %d ACLs, want true with at least %d",
-			aliceRemoved, len(aclBalance), minACLs)
+	const minACLs = 15 // guards against a comparison of two clusters without ACLs
+	if len(aclBalance) < minACLs {
+		t.Errorf("inspect diff lists %d ACLs, want at least %d", len(aclBalance), minACLs)
+	}
+	if !aliceRemoved {
+		t.Error("inspect diff does not list the SCRAM credential of alice as removed")
 	}
 	for acl, balance := range aclBalance {
 		if balance != 0 {

@@ -30,10 +30,11 @@ const retentionSettings = "log.retention.ms=-1\nlog.index.size.max.bytes=65536\n
 // trialNode is a node of a trial, with the state that its log shows.
 type trialNode struct {
 	*config.Node
-	name, conf string
-	epoch      string // most recent leader epoch in the log
-	leads      bool   // the node is the leader of epoch
-	ready      bool   // the node knows the leader and, if it is a broker, is unfenced
+	name  string
+	conf  string // path of the configuration file
+	epoch string // most recent leader epoch in the log
+	leads bool   // the node is the leader of epoch
+	ready bool   // the node knows the leader and, if it is a broker, is unfenced
 }
 
 // startTrials starts the nodes of all trials in one JVM and waits until every trial has an
@@ -58,39 +59,32 @@ func startTrials(t *testing.T, version string, trials []*trial) {
 			}
 		}
 	}
-	h.proc.stop(0)
+	h.proc.kill()
 }
 
 // updateOutcome sets c.Outcome once it is certain. testdata/starts/ORIGIN.md defines the
 // outcomes.
 func (c *trial) updateOutcome(t *testing.T) {
 	t.Helper()
-	ended, ready := c.readLogs(t)
-	if c.since.IsZero() || ready != c.ready {
-		c.since = time.Now()
+	exits, ready := c.readLogs(t)
+	if c.readyChangedAt.IsZero() || ready != c.ready {
+		c.readyChangedAt = time.Now()
 		c.ready = ready
 	}
-	if c.begun.IsZero() {
-		c.begun = c.since
-	}
-
-	settleTime := 5 * time.Second // time for followers to truncate to the leader
-	if !ready && c.predictsSuccess {
-		settleTime = waitTimeout
-	} else if !ready {
-		settleTime = 30 * time.Second
+	if c.firstObservedAt.IsZero() {
+		c.firstObservedAt = c.readyChangedAt
 	}
 
 	switch {
-	case len(ended) > 0:
+	case len(exits) > 0:
 		c.Outcome = "refuses"
-		c.Message = strings.Join(ended, "; ")
+		c.Message = strings.Join(exits, "; ")
 	case ready && c.describeLoss(t) != "":
 		c.Outcome = "loses"
 		c.Message = c.describeLoss(t)
-	case time.Since(c.begun) > 2*waitTimeout: // a repeatedly rejected node never settles
+	case time.Since(c.firstObservedAt) > 2*waitTimeout: // a repeatedly rejected node never settles
 		c.Outcome = "waits"
-	case time.Since(c.since) < settleTime:
+	case time.Since(c.readyChangedAt) < c.settleTime():
 		// Too early to tell.
 	case ready:
 		c.Outcome = "starts"
@@ -99,52 +93,91 @@ func (c *trial) updateOutcome(t *testing.T) {
 	}
 }
 
-// Patterns in the log of a node: a change of its Raft role, the report of
-// testdata/Multi.java that it has exited, and a Java exception.
+// settleTime returns how long the readiness of the nodes must stay the same to count as the
+// outcome.
+func (c *trial) settleTime() time.Duration {
+	switch {
+	case c.ready:
+		return 5 * time.Second // time for followers to truncate to the leader
+	case c.predictsSuccess:
+		return waitTimeout // a slow start must not fail the test
+	default:
+		return 30 * time.Second
+	}
+}
+
+// Patterns in the log of a node.
 var (
+	// transitionPattern captures the Raft role and the epoch in a line such as
+	// "Completed transition to FollowerState(fetchTimeoutMs=2000, epoch=3, ...".
 	transitionPattern = regexp.MustCompile(`Completed transition to (\w+?)(?:State)?\(.*?[( ]epoch=(\d+)`)
-	exitPattern       = regexp.MustCompile(`(?m)^MULTI (?:HALT|EXIT|.* failed to start).*$`)
-	exceptionPattern  = regexp.MustCompile(
+
+	// exitPattern matches the report of testdata/Multi.java that the node has exited.
+	exitPattern = regexp.MustCompile(`(?m)^MULTI (?:HALT|EXIT|.* failed to start).*$`)
+
+	// exceptionPattern captures "IOException: message" in a line such as
+	// "Caused by: java.io.IOException: message".
+	exceptionPattern = regexp.MustCompile(
 		`(?m)^(?:Caused by: )?(?:[\w$]+\.)+([\w$]*(?:Exception|Error|Fault)\b.*)$`)
 )
 
-// readLogs reads the nodes' logs. It returns the nodes that have exited, each with its last
-// exception, and whether all nodes are ready.
-func (c *trial) readLogs(t *testing.T) (ended []string, ready bool) {
+// readLogs updates the nodes from their logs. It returns a description of each node that has
+// exited, and whether all nodes are ready.
+func (c *trial) readLogs(t *testing.T) (exits []string, ready bool) {
 	t.Helper()
-	leader := ""
+	leaderEpoch := ""
 	for _, n := range c.nodes {
-		log, err := os.ReadFile(n.conf + ".log")
-		if err != nil {
-			t.Fatal(err)
-		}
-		role := ""
-		if all := transitionPattern.FindAllSubmatch(log, -1); len(all) > 0 {
-			role = string(all[len(all)-1][1])
-			n.epoch = string(all[len(all)-1][2])
+		log := mustReadFile(t, n.conf+".log")
+		role, epoch := lastTransition(log)
+		if role == "" {
+			c.readyChangedAt = time.Now() // the node is still starting
 		} else {
-			c.since = time.Now() // the node is still starting
+			n.epoch = epoch
 		}
 
 		n.leads = role == "Leader"
-		n.ready = (n.leads || role == "Follower") &&
-			(!n.IsBroker() || bytes.Contains(log, []byte("from RECOVERY to RUNNING")))
+		knowsLeader := n.leads || role == "Follower"
+		isFenced := n.IsBroker() && !strings.Contains(log, "from RECOVERY to RUNNING")
+		n.ready = knowsLeader && !isFenced
 
-		if at := exitPattern.FindIndex(log); at != nil {
-			why := log[at[0]:at[1]]
-			if all := exceptionPattern.FindAllSubmatch(log[:at[0]], -1); len(all) > 0 {
-				why = all[len(all)-1][1]
-			}
-			ended = append(ended, fmt.Sprintf("%s: %s", n.name, why))
+		if reason := exitReason(log); reason != "" {
+			exits = append(exits, n.name+": "+reason)
 		}
 		if n.leads {
-			leader = n.epoch
+			leaderEpoch = n.epoch
 		}
 	}
+
 	// An isolated node may still follow the leader of an old epoch, so the epochs must match.
-	return ended, leader != "" && !slices.ContainsFunc(c.nodes, func(n *trialNode) bool {
-		return !n.ready || n.epoch != leader
-	})
+	isLagging := func(n *trialNode) bool { return !n.ready || n.epoch != leaderEpoch }
+	return exits, leaderEpoch != "" && !slices.ContainsFunc(c.nodes, isLagging)
+}
+
+// lastTransition returns the latest Raft role in a node's log and its epoch. Both are empty
+// if the node has not taken a role yet.
+func lastTransition(log string) (role, epoch string) {
+	transitions := transitionPattern.FindAllStringSubmatch(log, -1)
+	if len(transitions) == 0 {
+		return "", ""
+	}
+	last := transitions[len(transitions)-1]
+	return last[1], last[2]
+}
+
+// exitReason returns the last exception before a node exited, or the report of the exit if
+// there was no exception. It returns "" if the node has not exited.
+func exitReason(log string) string {
+	location := exitPattern.FindStringIndex(log)
+	if location == nil {
+		return ""
+	}
+	start := location[0]
+	end := location[1]
+	exceptions := exceptionPattern.FindAllStringSubmatch(log[:start], -1)
+	if len(exceptions) == 0 {
+		return log[start:end]
+	}
+	return exceptions[len(exceptions)-1][1]
 }
 
 // describeLoss describes the data that the start has lost so far, or returns "" if there
@@ -152,7 +185,7 @@ func (c *trial) readLogs(t *testing.T) (ended []string, ready bool) {
 func (c *trial) describeLoss(t *testing.T) string {
 	t.Helper()
 	if now := scanContents(os.DirFS(c.dir), "."); now.strayCount > c.before.strayCount {
-		return fmt.Sprintf("%d replicas were put aside", now.strayCount-c.before.strayCount)
+		return fmt.Sprintf("%d replicas were marked as stray", now.strayCount-c.before.strayCount)
 	}
 
 	records := map[string]int64{}
@@ -166,19 +199,8 @@ func (c *trial) describeLoss(t *testing.T) string {
 		if !n.leads {
 			continue
 		}
-		log, err := metalog.OpenLog(os.DirFS(n.MetadataLogDir), metalog.PartitionDir, n.MetadataLogDir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		state, err := image.Load(log, image.End, func(*metalog.Damage) {})
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		for id, name := range c.healthy.topics {
-			if state.Topics.ByID(id) == nil && bytes.Contains(c.before.metadata, id[:]) {
-				return fmt.Sprintf("topic %s is forgotten", name)
-			}
+		if topic := c.forgottenTopic(t, n); topic != "" {
+			return fmt.Sprintf("topic %s is forgotten", topic)
 		}
 	}
 
@@ -188,6 +210,28 @@ func (c *trial) describeLoss(t *testing.T) string {
 			return fmt.Sprintf("%s has %d bytes of %d", name, records[name], c.before.records[name])
 		case records[name] < size:
 			c.Free = "no disk had all records of " + name
+		}
+	}
+	return ""
+}
+
+// forgottenTopic returns a topic that the leader's metadata lacks, although a metadata log
+// had it before the start. It returns "" if there is none.
+func (c *trial) forgottenTopic(t *testing.T, leader *trialNode) string {
+	t.Helper()
+	log, err := metalog.OpenLog(os.DirFS(leader.MetadataLogDir), metalog.PartitionDir, leader.MetadataLogDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ignoreDamage := func(*metalog.Damage) {}
+	state, err := image.Load(log, image.End, ignoreDamage)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for id, name := range c.healthy.topics {
+		if state.Topics.ByID(id) == nil && bytes.Contains(c.before.metadata, id[:]) {
+			return name
 		}
 	}
 	return ""
@@ -204,39 +248,43 @@ type diskContents struct {
 // partitionDir matches the directory name of a partition and captures the topic.
 var partitionDir = regexp.MustCompile(`^([a-z]+)-\d$`)
 
-// scanContents scans all files below dir.
-func scanContents(fsys fs.FS, dir string) *diskContents {
-	c := &diskContents{records: map[string]int64{}, topics: map[metadata.UUID]string{}}
-	sizes := map[string]int64{}
-	_ = fs.WalkDir(fsys, dir, func(name string, e fs.DirEntry, err error) error {
-		if err != nil { // a running broker renames and removes files
-			return nil //nolint:nilerr // the next look finds them
+// scanContents scans all files below root. It skips the files that it cannot read, because a
+// running broker renames and removes files.
+func scanContents(fsys fs.FS, root string) *diskContents {
+	contents := &diskContents{records: map[string]int64{}, topics: map[metadata.UUID]string{}}
+	sizeByDir := map[string]int64{}
+	_ = fs.WalkDir(fsys, root, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return nil //nolint:nilerr // the next scan finds the file
 		}
-		in := path.Dir(name)
-		partition := partitionDir.FindStringSubmatch(path.Base(in))
+		dir := path.Dir(name)
+		dirName := path.Base(dir)
+		match := partitionDir.FindStringSubmatch(dirName)
+		isReplica := match != nil
 
 		switch {
-		case path.Base(in) == metalog.PartitionDir && corpus.IsRecords(name):
+		case dirName == metalog.PartitionDir && corpus.IsRecords(name):
 			data, _ := fs.ReadFile(fsys, name)
-			c.metadata = append(c.metadata, data...)
+			contents.metadata = append(contents.metadata, data...)
 		case strings.HasSuffix(name, ".log"):
-			if strings.HasSuffix(in, "-stray") && sizes[in] == 0 && sizeOf(e) > 0 {
-				c.strayCount++
+			size := sizeOf(entry)
+			hasFirstRecords := sizeByDir[dir] == 0 && size > 0
+			if strings.HasSuffix(dir, "-stray") && hasFirstRecords {
+				contents.strayCount++
 			}
-			sizes[in] += sizeOf(e)
-			if partition != nil {
-				c.records[partition[0]] = max(c.records[partition[0]], sizes[in])
+			sizeByDir[dir] += size
+			if isReplica {
+				contents.records[dirName] = max(contents.records[dirName], sizeByDir[dir])
 			}
-		case partition == nil:
-		case path.Base(name) == "partition.metadata":
+		case isReplica && path.Base(name) == "partition.metadata":
 			data, _ := fs.ReadFile(fsys, name)
 			if id, err := metalog.ParsePartitionMetadata(data); err == nil {
-				c.topics[id] = partition[1]
+				contents.topics[id] = match[1]
 			}
 		}
 		return nil
 	})
-	return c
+	return contents
 }
 
 // sizeOf returns the size of a file, or 0 if it no longer exists.

@@ -29,7 +29,7 @@ var formatCases = []formatCase{
 	{
 		name:  "defaults",
 		since: "3.3",
-		roles: "broker,controller",
+		roles: combinedRoles,
 		args:  func(*node) []string { return nil },
 	},
 	{
@@ -43,21 +43,15 @@ var formatCases = []formatCase{
 		since: "3.5",
 		roles: "controller",
 		args: func(*node) []string {
-			return []string{
-				"--release-version",
-				"3.5",
-				"--add-scram",
-				alice,
-				"--add-scram",
-				strings.ReplaceAll(alice, "256", "512"),
-			}
+			aliceSHA512 := strings.ReplaceAll(alice, "256", "512")
+			return []string{"--release-version", "3.5", "--add-scram", alice, "--add-scram", aliceSHA512}
 		},
 	},
 	{
 		name:    "standalone",
 		since:   "3.9",
 		dynamic: true,
-		roles:   "broker,controller",
+		roles:   combinedRoles,
 		args:    func(*node) []string { return []string{"--standalone"} },
 	},
 	{
@@ -109,6 +103,7 @@ func compareFiles(t *testing.T, k *kafkaRelease, c formatCase) {
 	}
 	configure(t, ours)
 
+	// The copy keeps the ports, which appear in the files of a dynamic quorum.
 	theirs := *ours
 	theirs.dir = t.TempDir()
 	theirs.conf = filepath.Join(theirs.dir, "server.properties")
@@ -124,8 +119,8 @@ func compareFiles(t *testing.T, k *kafkaRelease, c formatCase) {
 		got := normalizedFiles(t, ours.logDir+suffix)
 		want := normalizedFiles(t, theirs.logDir+suffix)
 		for name := range got {
-			if _, known := want[name]; !known {
-				t.Errorf("data%s: we wrote %s, Kafka does not", suffix, name)
+			if _, ok := want[name]; !ok {
+				t.Errorf("data%s: kraftctl wrote %s, but Kafka did not", suffix, name)
 			}
 		}
 		for name, content := range want {
@@ -181,6 +176,7 @@ func normalizedFiles(t *testing.T, dir string) map[string]string {
 }
 
 var (
+	// dateComment matches a line such as "#Sat Dec 26 12:00:00 UTC 2026".
 	dateComment     = regexp.MustCompile(`(?m)^#\w{3} \w{3} \d\d \d\d:\d\d:\d\d .* \d{4}$`)
 	directoryIDLine = regexp.MustCompile(`directory\.id=([\w-]{22})`)
 )
@@ -189,38 +185,55 @@ var (
 // timestamps and the random directory ID. meta is the content of the directory's
 // meta.properties, which contains that ID.
 func normalize(name string, content, meta []byte) string {
-	id := directoryIDLine.FindSubmatch(meta)
 	if name == "meta.properties" {
-		content = dateComment.ReplaceAll(content, []byte("#DATE"))
-		return string(directoryIDLine.ReplaceAll(content, []byte("directory.id=RANDOM")))
+		masked := dateComment.ReplaceAll(content, []byte("#DATE"))
+		return string(directoryIDLine.ReplaceAll(masked, []byte("directory.id=RANDOM")))
 	}
 	if !strings.HasSuffix(name, ".checkpoint") {
 		return string(content)
 	}
 
-	// A checkpoint is a sequence of record batches.
-	const (
-		lengthOffset = 8  // position of the length field
-		lengthEnd    = 12 // the length counts the bytes after this position
-		headerSize   = 61
-	)
-	content = bytes.Clone(content)
-	for position := 0; position+headerSize <= len(content); {
-		length := lengthEnd + int(binary.BigEndian.Uint32(content[position+lengthOffset:]))
-		batch := content[position:min(position+length, len(content))]
-		clear(batch[17:21]) // CRC
-		clear(batch[27:43]) // base and maximum timestamp
-		if position == 0 && strings.HasPrefix(name, "__cluster_metadata-0") {
-			clear(batch[73:81]) // lastContainedLogTimestamp of the snapshot header; 0 in bootstrap.checkpoint
-		}
-		position += length
+	masked := maskCheckpoint(name, content)
+	if match := directoryIDLine.FindSubmatch(meta); match != nil {
+		// The pattern matches only valid base64url.
+		directoryID, _ := base64.RawURLEncoding.DecodeString(string(match[1]))
+		masked = bytes.ReplaceAll(masked, directoryID, make([]byte, len(directoryID)))
 	}
+	return fmt.Sprintf("%d bytes %x", len(masked), masked)
+}
 
-	if id != nil {
-		raw, _ := base64.RawURLEncoding.DecodeString(string(id[1]))
-		content = bytes.ReplaceAll(content, raw, make([]byte, 16))
+// Byte positions in a record batch.
+const (
+	batchLengthStart     = 8
+	batchLengthEnd       = 12 // the length counts the bytes after this position
+	batchCRCStart        = 17
+	batchCRCEnd          = 21 // the CRC covers the bytes after this position
+	batchTimestampsStart = 27 // base and maximum timestamp
+	batchTimestampsEnd   = 43
+	batchHeaderSize      = 61
+
+	// The first batch of a snapshot has a header record with lastContainedLogTimestamp.
+	snapshotTimestampStart = 73
+	snapshotTimestampEnd   = 81
+)
+
+// maskCheckpoint returns a copy of a checkpoint file in which the checksums and timestamps
+// of all record batches are zero.
+func maskCheckpoint(name string, content []byte) []byte {
+	masked := bytes.Clone(content)
+	for position := 0; position+batchHeaderSize <= len(masked); {
+		size := batchLengthEnd + int(binary.BigEndian.Uint32(masked[position+batchLengthStart:]))
+		batch := masked[position:min(position+size, len(masked))]
+		clear(batch[batchCRCStart:batchCRCEnd])
+		clear(batch[batchTimestampsStart:batchTimestampsEnd])
+
+		// In bootstrap.checkpoint, this timestamp is always 0 and must be compared.
+		if position == 0 && strings.HasPrefix(name, "__cluster_metadata-0") {
+			clear(batch[snapshotTimestampStart:snapshotTimestampEnd])
+		}
+		position += size
 	}
-	return fmt.Sprintf("%d bytes %x", len(content), content)
+	return masked
 }
 
 // TestInfo verifies that kraftctl, run as kafka-storage, prints the same info as Kafka for
@@ -230,16 +243,17 @@ func TestInfo(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			for name, format := range map[string]formatter{
+			formatters := map[string]formatter{
 				"our directory":     formatterUnderTest(),
 				"Kafka's directory": formatWithKafka,
-			} {
+			}
+			for name, format := range formatters {
 				n := newNode(t, k, 1, combinedRoles)
 				staticQuorum(t, n)
 				format(t, n).mustSucceed(t, "format")
 
 				want := k.storageTool(t, "info", "-c", n.conf).mustSucceed(t, "Kafka's info")
-				got := dropInStorageTool(t, k, "info", "-c", n.conf)
+				got := k.dropInStorageTool(t, "info", "-c", n.conf)
 				if got.code != want.code || got.stdout != want.stdout {
 					t.Errorf("%s: exit %d, Kafka exits %d\nours:\n%s%s\nKafka's:\n%s",
 						name, got.code, want.code, got.stdout, got.stderr, want.stdout)
@@ -251,7 +265,7 @@ func TestInfo(t *testing.T) {
 }
 
 // dropInStorageTool runs kraftctl as a drop-in replacement for a release's kafka-storage.
-func dropInStorageTool(t *testing.T, k *kafkaRelease, args ...string) commandResult {
+func (k *kafkaRelease) dropInStorageTool(t *testing.T, args ...string) commandResult {
 	t.Helper()
 	link := filepath.Join(t.TempDir(), "kafka-storage.sh")
 	if err := os.Symlink(kraftctl(t), link); err != nil {

@@ -26,29 +26,25 @@ func TestFirstHour(t *testing.T) {
 		bin := filepath.Dir(kraftctl(t))
 		return runCommand(t, work, "sh", "-ec", "PATH="+text.ShellQuote(bin)+":$PATH\n"+script)
 	}
-	printed := shell("kraftctl init --local demo --kafka-home "+text.ShellQuote(home)).mustSucceed(t, "init").stdout
-	_, lines, _ := strings.Cut(printed, "wait for the nodes:\n")
+
+	// Create three nodes, and start them with the commands that init prints.
+	created := shell("kraftctl init --local demo --kafka-home "+text.ShellQuote(home)).mustSucceed(t, "init")
+	_, startCommands, _ := strings.Cut(created.stdout, "wait for the nodes:\n")
 	t.Cleanup(func() { killByPIDFiles(t, filepath.Join(work, "demo")) })
-	if r := shell(lines); r.code != 0 || strings.Count(r.stdout, "ready") < 3 {
-		t.Fatalf("%s\nexit %d\n%s%s", printed, r.code, r.stdout, r.stderr)
+	started := shell(startCommands).mustSucceed(t, startCommands)
+	if strings.Count(started.stdout, "ready") < 3 {
+		t.Fatalf("%s\nwant 3 ready nodes, got %v", created.stdout, started)
 	}
 
-	page, err := os.ReadFile("../docs/getting-started.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, block, _ := strings.Cut(string(page), "\n```sh\n")
-	block, _, _ = strings.Cut(block, "```")
-	config, err := os.ReadFile(filepath.Join(work, "demo/kafka-1.properties"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := strings.Cut(string(config), "CONTROLLER://localhost:")
-	port, _, _ = strings.Cut(port, "\n")
-	// init may have chosen another port, because Kafka's default can be in use.
-	r := shell(strings.ReplaceAll(block, "localhost:9093", "localhost:"+port))
-	if r.code != 0 || !strings.Contains(r.stdout, "leader") || !strings.Contains(r.stdout, "No problems found") {
-		t.Errorf("%s\nexit %d\n%s%s", block, r.code, r.stdout, r.stderr)
+	// init may have chosen another port than the page, because Kafka's default can be in use.
+	block := textBetween(mustReadFile(t, "../docs/getting-started.md"), "\n```sh\n", "```")
+	config := mustReadFile(t, filepath.Join(work, "demo/kafka-1.properties"))
+	port := textBetween(config, "CONTROLLER://localhost:", "\n")
+	got := shell(strings.ReplaceAll(block, "localhost:9093", "localhost:"+port)).mustSucceed(t, block)
+	for _, want := range []string{"leader", "No problems found"} {
+		if !strings.Contains(got.stdout, want) {
+			t.Errorf("%s\nwant %q in the output, got %v", block, want, got)
+		}
 	}
 	if _, err := os.Stat(filepath.Join(work, "metadata.tar.zst")); err != nil {
 		t.Error(err)
@@ -59,10 +55,11 @@ func TestFirstHour(t *testing.T) {
 // directories there.
 func durableDir(t *testing.T) string {
 	t.Helper()
-	dir, err := cacheDir()
-	if err == nil {
-		dir, err = os.MkdirTemp(dir, "first-hour-")
+	parent, err := cacheDir()
+	if err != nil {
+		t.Fatal(err)
 	}
+	dir, err := os.MkdirTemp(parent, "first-hour-")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,17 +77,18 @@ test "$1" = -daemon && mkdir -p "$LOG_DIR" || exit 2
 nohup java $KAFKA_HEAP_OPTS %s -cp %s kafka.Kafka "$2" >"$LOG_DIR/server.log" 2>&1 </dev/null &
 echo $! >"$LOG_DIR/pid"
 `, strings.Join(k.loggingFlags(t, "info"), " "), text.ShellQuote(k.classpath))
-	for name, data := range map[string]string{
+
+	// The name of the jar shows the Kafka version.
+	files := map[string]string{
 		"bin/kafka-server-start.sh":                script,
 		"libs/kafka-clients-" + k.version + ".jar": "",
-	} {
-		name = filepath.Join(home, name)
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	}
+	for name, content := range files {
+		path := filepath.Join(home, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(name, []byte(data), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		mustWriteFile(t, path, content, 0o755)
 	}
 	return home
 }
@@ -99,9 +97,12 @@ echo $! >"$LOG_DIR/pid"
 // exit.
 func killByPIDFiles(t *testing.T, dir string) {
 	t.Helper()
-	pidFiles, _ := filepath.Glob(filepath.Join(dir, "*/logs/pid"))
-	for _, pidFile := range pidFiles {
-		data, _ := os.ReadFile(pidFile)
+	for _, pidFile := range globFiles(t, dir, "*/logs/pid") {
+		data, err := os.ReadFile(pidFile)
+		if err != nil {
+			t.Error(err)
+			continue
+		}
 		pid, err := strconv.Atoi(strings.TrimSpace(string(data)))
 		if err != nil {
 			t.Error(err)
@@ -110,6 +111,8 @@ func killByPIDFiles(t *testing.T, dir string) {
 		if t.Failed() {
 			t.Logf("%s\n%s", pidFile, lastLines(filepath.Join(filepath.Dir(pidFile), "server.log"), 20))
 		}
+
+		// The node may have exited already. Signal 0 only tests whether the process exists.
 		_ = syscall.Kill(pid, syscall.SIGKILL)
 		for syscall.Kill(pid, 0) == nil {
 			time.Sleep(100 * time.Millisecond)

@@ -5,8 +5,6 @@ package conformance
 import (
 	"errors"
 	"fmt"
-	"os"
-	"slices"
 	"testing"
 	"time"
 )
@@ -15,68 +13,91 @@ import (
 // every start order, and verifies that they form exactly one cluster. The first voter must
 // rejoin that cluster after losing its disk, even during the first deployment.
 func TestFoundOrJoin(t *testing.T) {
+	// Each order lists indexes of nodes.
+	startOrders := [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}}
+
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			nodes := []*node{
-				newNode(t, k, 1, "controller"),
-				newNode(t, k, 2, "controller"),
-				newNode(t, k, 3, "controller"),
-			}
+			nodes := newNodes(t, k, "controller", 1, 2, 3)
 			dynamicQuorum(t, nodes...)
 			h := newHost(t, k)
 
-			for i, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
-				for _, n := range nodes {
-					h.send(t, fmt.Sprintf("stop %d", n.id))
-					if err := os.RemoveAll(n.logDir); err != nil {
-						t.Fatal(err)
-					}
-				}
-
+			for i, order := range startOrders {
+				// Alternate between a generated and an explicit cluster ID.
 				id := "auto"
 				if i%2 == 1 {
 					id = clusterID
 				}
-				deadline := time.Now().Add(time.Hour)
-				for len(order) > 0 {
-					order = slices.DeleteFunc(order, func(i int) bool { return nodes[i].tryStart(t, h, id, deadline) })
-				}
-				mustFormOneCluster(t, nodes)
+				bootstrapInOrder(t, h, nodes, order, id)
 			}
-
-			first := nodes[0]
-			pastDeadline := time.Now().Add(-time.Hour)
-			wipeFirstVoter := func() {
-				if err := os.RemoveAll(first.logDir); err != nil {
-					t.Fatal(err)
-				}
-			}
-			h.send(t, "stop 1")
-			wipeFirstVoter()
-			if !first.tryStart(t, h, "auto", time.Now().Add(time.Hour)) {
-				t.Fatal("the first voter does not join the cluster that runs")
-			}
-			mustFormOneCluster(t, nodes)
-
-			for _, n := range nodes {
-				h.send(t, fmt.Sprintf("stop %d", n.id))
-			}
-			wipeFirstVoter()
-			if first.tryStart(t, h, clusterID, pastDeadline) {
-				t.Fatal("the first voter started although no controller could confirm whether a cluster exists")
-			}
-			h.start(t, nodes[1:]...)
-			eventually(t, "the first voter joins", func() error {
-				if !first.tryStart(t, h, "auto", pastDeadline) {
-					return errors.New("ensure is still waiting")
-				}
-				return nil
-			})
-			mustFormOneCluster(t, nodes)
+			rejoinRunningCluster(t, h, nodes)
+			rejoinStoppedCluster(t, h, nodes)
 		})
 	}
+}
+
+// bootstrapInOrder erases all nodes and starts them in the given order. A node for which
+// ensure waits is tried again after the others.
+func bootstrapInOrder(t *testing.T, h *jvmHost, nodes []*node, order []int, id string) {
+	t.Helper()
+	for _, n := range nodes {
+		h.send(t, fmt.Sprintf("stop %d", n.id))
+		mustRemoveAll(t, n.logDir)
+	}
+
+	deadline := time.Now().Add(time.Hour)
+	pending := order
+	for len(pending) > 0 {
+		var waiting []int
+		for _, i := range pending {
+			if started := nodes[i].tryStart(t, h, id, deadline); !started {
+				waiting = append(waiting, i)
+			}
+		}
+		pending = waiting
+	}
+	mustFormOneCluster(t, nodes)
+}
+
+// rejoinRunningCluster erases the first voter during the first deployment. The voter must
+// join the running cluster instead of bootstrapping another.
+func rejoinRunningCluster(t *testing.T, h *jvmHost, nodes []*node) {
+	t.Helper()
+	first := nodes[0]
+	h.send(t, "stop 1")
+	mustRemoveAll(t, first.logDir)
+
+	if started := first.tryStart(t, h, "auto", time.Now().Add(time.Hour)); !started {
+		t.Fatal("the first voter did not join the running cluster")
+	}
+	mustFormOneCluster(t, nodes)
+}
+
+// rejoinStoppedCluster erases the first voter after the first deployment, while all nodes
+// are stopped. The voter must wait for the other controllers.
+func rejoinStoppedCluster(t *testing.T, h *jvmHost, nodes []*node) {
+	t.Helper()
+	first := nodes[0]
+	for _, n := range nodes {
+		h.send(t, fmt.Sprintf("stop %d", n.id))
+	}
+	mustRemoveAll(t, first.logDir)
+
+	pastDeadline := time.Now().Add(-time.Hour)
+	if started := first.tryStart(t, h, clusterID, pastDeadline); started {
+		t.Fatal("the first voter started although no controller could confirm whether a cluster exists")
+	}
+
+	h.start(t, nodes[1:]...)
+	eventually(t, "the first voter joins", func() error {
+		if started := first.tryStart(t, h, "auto", pastDeadline); !started {
+			return errors.New("ensure is still waiting")
+		}
+		return nil
+	})
+	mustFormOneCluster(t, nodes)
 }
 
 // tryStart runs ensure with the given cluster ID and --first-deployment-until, starts the
@@ -87,10 +108,10 @@ func (n *node) tryStart(t *testing.T, h *jvmHost, id string, until time.Time) bo
 		"--quorum", "auto", "--first-voter", "1", "--first-deployment-until", until.Format(time.RFC3339))
 	t.Logf("node %d: %d\n%s%s", n.id, got.code, got.stdout, got.stderr)
 	switch got.code {
-	case 0:
+	case exitOK:
 		h.start(t, n)
 		return true
-	case 1:
+	case exitProblem: // other nodes must start first
 		time.Sleep(time.Second)
 		return false
 	}
@@ -104,11 +125,17 @@ func mustFormOneCluster(t *testing.T, nodes []*node) {
 	t.Helper()
 	clusters := map[string]bool{}
 	for _, n := range nodes {
-		n.mustQuery(t, 0, "quorum", "join", "--wait", "60s")
+		n.mustQuery(t, exitOK, "quorum", "join", "--wait", "60s")
 		clusters[n.metaProperty(t, "cluster.id")] = true
 	}
-	status := nodes[0].mustQuery(t, 0, "quorum", "status")
-	if len(clusters) != 1 || len(status.Voters) != len(nodes) || len(status.Problems) > 0 {
-		t.Fatalf("clusters %v, %+v", clusters, status)
+	status := nodes[0].mustQuery(t, exitOK, "quorum", "status")
+	if len(clusters) != 1 {
+		t.Fatalf("the nodes have the cluster IDs %v, want only one", clusters)
+	}
+	if len(status.Voters) != len(nodes) {
+		t.Fatalf("the voters are %+v, want all %d nodes", status.Voters, len(nodes))
+	}
+	if len(status.Problems) > 0 {
+		t.Fatalf("quorum status reports %+v, want no problems", status.Problems)
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestDoctorFullDisk fills a broker's disk to 98%.
+// TestDoctorFullDisk fills a broker's disk to 98%. doctor must report the full disk, and its
+// fix must free enough space.
 func TestDoctorFullDisk(t *testing.T) {
 	const diskBytes = 64 << 20
 
@@ -18,6 +19,8 @@ func TestDoctorFullDisk(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	mountPrivateDisk(t, n.logDir, "size=64m")
+
+	// Apply a changed retention quickly.
 	n.set("log.initial.task.delay.ms", "500")
 	n.set("log.retention.check.interval.ms", "500")
 	staticQuorum(t, n)
@@ -26,11 +29,15 @@ func TestDoctorFullDisk(t *testing.T) {
 
 	createTopicOn(t, n, "large", map[string]string{"segment.bytes": "1048576", "file.delete.delay.ms": "0"})
 	produceRandom(t, n, "large", 40<<20)
+
+	// Use up the remaining space with a file that is not Kafka's.
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(n.logDir, &disk); err != nil {
 		t.Fatal(err)
 	}
-	filler := make([]byte, int64(disk.Bavail)*int64(disk.Bsize)-diskBytes/50) //nolint:unconvert // 32-bit systems
+	const wantFreeBytes = diskBytes * 2 / 100
+	freeBytes := int64(disk.Bavail) * int64(disk.Bsize) //nolint:unconvert // needed on 32-bit systems
+	filler := make([]byte, freeBytes-wantFreeBytes)
 	if err := os.WriteFile(filepath.Join(n.logDir, "filler"), filler, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -48,14 +55,7 @@ func mountPrivateDisk(t *testing.T, dir, options string) {
 
 	// The thread is never unlocked, so it ends with the test, and its namespace with it.
 	runtime.LockOSThread()
-	err := syscall.Unshare(syscall.CLONE_NEWNS)
-	if err == nil {
-		err = syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, "")
-	}
-	if err == nil {
-		err = syscall.Mount("tmpfs", dir, "tmpfs", 0, options)
-	}
-	if err != nil {
+	if err := mountInNewNamespace(dir, options); err != nil {
 		printBanner("SKIPPED %s: cannot mount a tmpfs in a private mount namespace: %v", t.Name(), err)
 		t.Skip("mounting requires CAP_SYS_ADMIN")
 	}
@@ -64,4 +64,18 @@ func mountPrivateDisk(t *testing.T, dir, options string) {
 			t.Error(err)
 		}
 	})
+}
+
+// mountInNewNamespace moves the calling thread to a new mount namespace and mounts a tmpfs
+// at dir.
+func mountInNewNamespace(dir, options string) error {
+	if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
+		return err
+	}
+
+	// Keep the new mount from propagating to the original namespace.
+	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
+		return err
+	}
+	return syscall.Mount("tmpfs", dir, "tmpfs", 0, options)
 }

@@ -44,7 +44,7 @@ func newHost(t *testing.T, k *kafkaRelease) *jvmHost {
 	p := startJVM(t, dir, filepath.Join(dir, "host.log"), args)
 
 	t.Cleanup(func() {
-		p.stop(0)
+		p.kill()
 		if t.Failed() {
 			t.Logf("%s (Kafka %s), warnings and errors:\n%s\nlast lines:\n%s",
 				p.log, k.version, logProblems(p.log, 40), lastLines(p.log, 30))

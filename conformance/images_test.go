@@ -3,20 +3,26 @@
 package conformance
 
 import (
-	"os"
-	"reflect"
-	"regexp"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// startScripts lists how the start scripts of public images and playbooks call
-// kafka-storage, according to their repositories in December 2026.
-var startScripts = []struct {
-	name, version string
-	dynamic       bool
-	calls         []string
-}{
+// A startScript describes how the start script of a public image or playbook calls
+// kafka-storage.
+type startScript struct {
+	name    string // GitHub repository of the script
+	version string // Kafka version to test with
+	dynamic bool   // the quorum is dynamic
+
+	// calls holds the arguments of each call. CONF stands for the configuration file, ID for
+	// the cluster ID, and SCRAM for a user's credential.
+	calls []string
+}
+
+// startScripts reflects the repositories as of December 2026.
+var startScripts = []startScript{
 	// This script treats "already formatted" in the output as success.
 	{name: "confluentinc/cp-kafka", version: "3.9.2", calls: []string{"format --cluster-id=ID -c CONF"}},
 	{
@@ -44,53 +50,73 @@ var startScripts = []struct {
 	},
 }
 
-// alreadyFormatted matches the only text on stderr that the scripts look for.
-var alreadyFormatted = regexp.MustCompile("already formatted")
+// alreadyFormatted is the only text on stderr that the scripts look for.
+const alreadyFormatted = "already formatted"
 
 // TestStartScripts verifies that the startScripts get the same output and files from
 // kraftctl as from kafka-storage, both at the first start and at the second.
 func TestStartScripts(t *testing.T) {
-	for _, s := range startScripts {
-		t.Run(s.name, func(t *testing.T) {
+	for _, script := range startScripts {
+		t.Run(script.name, func(t *testing.T) {
 			beginParallel(t)
-			k := fetchKafka(t, s.version)
+			k := fetchKafka(t, script.version)
 			n := newNode(t, k, 1, combinedRoles)
-			if s.dynamic {
+			if script.dynamic {
 				dynamicQuorum(t, n)
 			} else {
 				staticQuorum(t, n)
 			}
 
-			start := func(tool func(*testing.T, ...string) commandResult) (answers []commandResult,
-				files map[string]string,
-			) {
-				for range 2 {
-					for _, call := range s.calls {
-						args := strings.Fields(strings.NewReplacer("CONF", n.conf, "ID", "MkU3OEVBNTcwNTJENDM2Qk",
-							"SCRAM", alice).Replace(call))
-						r := tool(t, args...)
-						r.stdout = directoryIDLine.ReplaceAllString(r.stdout, "directory.id=RANDOM")
-						r.stderr = alreadyFormatted.FindString(r.stderr) // drop Kafka's log messages
-						answers = append(answers, r)
-					}
-				}
-				files = normalizedFiles(t, n.logDir)
-				if err := os.RemoveAll(n.logDir); err != nil {
-					t.Fatal(err)
-				}
-				return answers, files
-			}
+			gotResults := script.runTwice(t, n, k.dropInStorageTool)
+			gotFiles := normalizedFiles(t, n.logDir)
 
-			ours, ourFiles := start(func(t *testing.T, args ...string) commandResult {
-				return dropInStorageTool(t, k, args...)
-			})
-			theirs, theirFiles := start(k.storageTool)
-			if !reflect.DeepEqual(ours, theirs) {
-				t.Errorf("answers\nours:    %+v\nKafka's: %+v", ours, theirs)
+			// Both tools use the same log directory, because its path appears in the output.
+			mustRemoveAll(t, n.logDir)
+			wantResults := script.runTwice(t, n, k.storageTool)
+			wantFiles := normalizedFiles(t, n.logDir)
+
+			if !slices.Equal(gotResults, wantResults) {
+				t.Errorf("the results of %q differ\nkraftctl: %v\nKafka: %v", script.calls, gotResults, wantResults)
 			}
-			if !reflect.DeepEqual(ourFiles, theirFiles) {
-				t.Errorf("files\nours:    %q\nKafka's: %q", ourFiles, theirFiles)
+			if !maps.Equal(gotFiles, wantFiles) {
+				t.Errorf("the files after %q differ\nkraftctl: %q\nKafka:    %q", script.calls, gotFiles, wantFiles)
 			}
 		})
 	}
+}
+
+// A storageRunner runs an implementation of kafka-storage.
+type storageRunner func(t *testing.T, args ...string) commandResult
+
+// runTwice makes the script's calls for a first and a second start of the node, and returns
+// the normalized result of each call.
+func (s startScript) runTwice(t *testing.T, n *node, run storageRunner) []commandResult {
+	t.Helper()
+	placeholders := strings.NewReplacer(
+		"CONF", n.conf,
+		"ID", "MkU3OEVBNTcwNTJENDM2Qk",
+		"SCRAM", alice,
+	)
+
+	var results []commandResult
+	for range 2 {
+		for _, call := range s.calls {
+			args := strings.Fields(placeholders.Replace(call))
+			results = append(results, normalizeStorageResult(run(t, args...)))
+		}
+	}
+	return results
+}
+
+// normalizeStorageResult masks the random directory ID on stdout, and removes everything
+// from stderr that the scripts ignore, such as Kafka's log messages.
+func normalizeStorageResult(result commandResult) commandResult {
+	normalized := commandResult{
+		code:   result.code,
+		stdout: directoryIDLine.ReplaceAllString(result.stdout, "directory.id=RANDOM"),
+	}
+	if strings.Contains(result.stderr, alreadyFormatted) {
+		normalized.stderr = alreadyFormatted
+	}
+	return normalized
 }

@@ -22,28 +22,23 @@ func TestInit(t *testing.T) {
 			{"--tls=false", "--sasl", "scram"},
 		},
 	}
-	for version, requests := range flagsByVersion {
+	for version, flagSets := range flagsByVersion {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			for _, flags := range requests {
+			for _, flags := range flagSets {
 				dir := filepath.Join(t.TempDir(), "cluster")
-				runCommand(t, ".", kraftctl(t), append([]string{
-					"init",
-					"--kafka-version",
-					version,
-					"--log-dir",
-					"/no-such/data",
-					"--metadata-dir",
-					"/no-such/metadata",
-					dir,
-				}, flags...)...).mustSucceed(t, "init")
-				for _, name := range firstOfEachRole(t, dir) {
-					r := k.storageTool(t, "info", "-c", name)
-					if r.code != 1 || !strings.Contains(r.stdout, "/no-such/") || !strings.Contains(r.stdout,
-						" does not exist") || strings.Contains(r.stdout+r.stderr, "Exception") {
-						t.Errorf("%s with %v: Kafka %s exits with %d\n%s%s",
-							filepath.Base(name), flags, version, r.code, r.stdout, r.stderr)
+				args := []string{
+					"init", "--kafka-version", version,
+					"--log-dir", "/no-such/data", "--metadata-dir", "/no-such/metadata", dir,
+				}
+				runCommand(t, ".", kraftctl(t), append(args, flags...)...).mustSucceed(t, "init")
+
+				for _, file := range firstOfEachRole(t, dir) {
+					result := k.storageTool(t, "info", "-c", file)
+					if !reportsOnlyMissingDirectories(result) {
+						t.Errorf("%s of init %v: Kafka must report only missing directories, got %v",
+							filepath.Base(file), flags, result)
 					}
 				}
 			}
@@ -51,12 +46,21 @@ func TestInit(t *testing.T) {
 	}
 }
 
+// reportsOnlyMissingDirectories reports whether "kafka-storage info" accepted the
+// configuration and then failed because the directories below /no-such do not exist.
+func reportsOnlyMissingDirectories(info commandResult) bool {
+	if info.code != 1 || strings.Contains(info.stdout+info.stderr, "Exception") {
+		return false
+	}
+	return strings.Contains(info.stdout, "/no-such/") && strings.Contains(info.stdout, " does not exist")
+}
+
 // firstOfEachRole returns the configuration file of the first node of each role in dir.
 func firstOfEachRole(t *testing.T, dir string) []string {
 	t.Helper()
-	names, err := filepath.Glob(filepath.Join(dir, "*-1.properties"))
-	if err != nil || len(names) == 0 {
-		t.Fatalf("%s: %v, %v", dir, names, err)
+	names := globFiles(t, dir, "*-1.properties")
+	if len(names) == 0 {
+		t.Fatalf("init wrote no configuration file to %s", dir)
 	}
 	return names
 }

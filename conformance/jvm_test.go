@@ -19,10 +19,24 @@ import (
 // smallJVM holds the JVM flags that make a node or tool small and quick to start.
 var smallJVM = []string{"-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"}
 
+// Exit codes of kraftctl.
+const (
+	exitOK      = 0
+	exitProblem = 1 // a check found a problem, or the command must be run again later
+	exitUsage   = 2 // the arguments or the security settings are invalid
+	exitRefused = 3 // the operation is unsafe
+	exitFailed  = 4 // a file or a server could not be accessed
+)
+
 // A commandResult is the output and exit code of a finished process.
 type commandResult struct {
 	stdout, stderr string
 	code           int
+}
+
+// String formats the result for a failure message.
+func (r commandResult) String() string {
+	return fmt.Sprintf("exit code %d\nstdout:\n%s\nstderr:\n%s", r.code, r.stdout, r.stderr)
 }
 
 // mustSucceed fails the test unless the exit code is 0, and returns r. The description
@@ -30,7 +44,7 @@ type commandResult struct {
 func (r commandResult) mustSucceed(t *testing.T, description string) commandResult {
 	t.Helper()
 	if r.code != 0 {
-		t.Fatalf("%s: exit %d\nstdout:\n%s\nstderr:\n%s", description, r.code, r.stdout, r.stderr)
+		t.Fatalf("%s failed with %v", description, r)
 	}
 	return r
 }
@@ -157,8 +171,6 @@ func runScript(t *testing.T, k *kafkaRelease, script, bootstrap string) {
 
 	path := "PATH=" + bin + ":" + os.Getenv("PATH")
 	got := runCommand(t, bin, "env", path, "BOOTSTRAP_SERVER="+bootstrap, "LC_ALL=C", "sh", file)
-	if got.code != 0 {
-		t.Fatalf("the script exited with %d\n%s\nstdout:\n%s\nstderr:\n%s", got.code, script, got.stdout, got.stderr)
-	}
+	got.mustSucceed(t, "the script\n"+script+"\n")
 	t.Logf("ran script:\n%s", script)
 }

@@ -20,12 +20,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
+
+// This file contains the cluster of TestLifecycle. A block is a start that ensure prevents.
+// It is justified if starting Kafka anyway causes harm; see judgeBlocks.
 
 // lifecycle is the cluster of TestLifecycle, together with the state that the test expects
 // it to have.
 type lifecycle struct {
-	binary string
+	binary string // path of kraftctl
 	nodes  []*lifecycleNode
 	topics []*lifecycleTopic
 	client *kgo.Client
@@ -54,17 +59,20 @@ type lifecycle struct {
 
 // lifecycleTotals counts the events of a run.
 type lifecycleTotals struct {
-	Starts, Waits, Warnings            int
-	JustifiedBlocks, UnjustifiedBlocks int
-	UnexpectedExits                    int
+	Starts            int // starts of a Kafka node
+	Waits             int // starts that ensure delayed
+	Warnings          int // starts that ensure allowed with a warning
+	JustifiedBlocks   int
+	UnjustifiedBlocks int
+	UnexpectedExits   int
 }
 
 // lifecycleNode is a node with a JVM of its own, so that it can be killed alone.
 type lifecycleNode struct {
 	*node
 
-	// probe sends requests to this node only.
-	probe *kgo.Broker
+	// directClient sends requests to this node only.
+	directClient *kgo.Broker
 
 	// metadataSizeAtStart is the size of each metadata log segment when the node last started.
 	metadataSizeAtStart map[string]int64
@@ -72,24 +80,24 @@ type lifecycleNode struct {
 
 // lifecycleSettings shorten Kafka's timeouts and intervals, so that a few seconds of traffic
 // produce the checkpoints, segments and snapshots of a long-running cluster.
-var lifecycleSettings = [][2]string{
-	{"auto.create.topics.enable", "false"},
-	{"background.threads", "2"},
-	{"broker.heartbeat.interval.ms", "400"},
-	{"broker.session.timeout.ms", "3000"},
-	{"log.flush.offset.checkpoint.interval.ms", "1000"},
-	{"log.index.size.max.bytes", "65536"},
-	{"log.initial.task.delay.ms", "500"},
-	{"log.roll.ms", "60000"},
-	{"metadata.log.max.record.bytes.between.snapshots", "30000"},
-	{"replica.fetch.backoff.ms", "200"},
-	{"replica.high.watermark.checkpoint.interval.ms", "500"},
-	{"replica.lag.time.max.ms", "10000"},
+var lifecycleSettings = map[string]string{
+	"auto.create.topics.enable":                       "false",
+	"background.threads":                              "2",
+	"broker.heartbeat.interval.ms":                    "400",
+	"broker.session.timeout.ms":                       "3000",
+	"log.flush.offset.checkpoint.interval.ms":         "1000",
+	"log.index.size.max.bytes":                        "65536",
+	"log.initial.task.delay.ms":                       "500",
+	"log.roll.ms":                                     "60000",
+	"metadata.log.max.record.bytes.between.snapshots": "30000",
+	"replica.fetch.backoff.ms":                        "200",
+	"replica.high.watermark.checkpoint.interval.ms":   "500",
+	"replica.lag.time.max.ms":                         "10000",
 
 	// If a broker on a new disk is unfenced before it has reported its new directory ID, it is
 	// not elected leader right away (observed on 3.9.2). The harm then occurs only at the next
 	// preferred leader election, which by default is up to five minutes later.
-	{"leader.imbalance.check.interval.seconds", "2"},
+	"leader.imbalance.check.interval.seconds": "2",
 }
 
 // newLifecycle configures three combined nodes and one broker-only node without starting them.
@@ -102,12 +110,12 @@ func newLifecycle(t *testing.T, seed uint64) *lifecycle {
 	c.useKafka(t, lifecycleOldVersion)
 	c.began = time.Now()
 
-	var seeds []string
+	var addresses []string
 	for id := 1; id <= 3; id++ {
-		seeds = append(seeds, c.addNode(t, id, "broker,controller").address())
+		addresses = append(addresses, c.addNode(t, id, combinedRoles).address())
 	}
 	c.addBrokerNode(t)
-	c.client = connect(t, seeds[0], append(quickRetries(), kgo.SeedBrokers(seeds...))...)
+	c.client = connect(t, addresses[0], append(quickRetries(), kgo.SeedBrokers(addresses...))...)
 	return c
 }
 
@@ -145,7 +153,10 @@ func classArchive(t *testing.T, k *kafkaRelease) string {
 	n.jvmFlags = []string{"-XX:ArchiveClassesAtExit=" + temporary}
 	staticQuorum(t, n)
 	n.format(t)
-	defer n.launch(t).stop(0)
+
+	// The JVM writes the archive when it exits after a typical run.
+	server := n.launch(t)
+	defer server.kill()
 	n.waitUntilReady(t)
 	mustRoundTripRecord(t, n.address())
 	n.proc.stop(waitTimeout)
@@ -161,9 +172,9 @@ func classArchive(t *testing.T, k *kafkaRelease) string {
 func (c *lifecycle) addNode(t *testing.T, id int, roles string) *lifecycleNode {
 	t.Helper()
 	n := &lifecycleNode{node: newNode(t, c.kafka, id, roles)}
-	n.probe = connect(t, n.address()).SeedBrokers()[0]
-	for _, setting := range lifecycleSettings {
-		n.set(setting[0], setting[1])
+	n.directClient = connect(t, n.address()).SeedBrokers()[0]
+	for _, key := range sliceutil.SortedKeys(lifecycleSettings) {
+		n.set(key, lifecycleSettings[key])
 	}
 	c.nodes = append(c.nodes, n)
 
@@ -215,10 +226,13 @@ func (c *lifecycle) bootstrap(t *testing.T) {
 	c.createRandomTopic(t, c.unusedTopicName())
 }
 
+// beginStep records the current step and reseeds the random choices.
 func (c *lifecycle) beginStep(t *testing.T, number int, name string) {
 	t.Helper()
 	c.stepNumber = number
 	c.stepName = name
+
+	// Each step has its own two random streams. Stream 0 belongs to planLifecycle.
 	c.random = rand.New(rand.NewPCG(c.seed, uint64(2*number+1)))
 	c.noise = rand.New(rand.NewPCG(c.seed, uint64(2*number+2)))
 	c.logf(t, "begin")
@@ -251,7 +265,7 @@ func (c *lifecycle) logf(t *testing.T, format string, args ...any) {
 
 // await retries condition until it returns nil. If that takes too long, await prints the
 // nodes' logs and ends the test.
-func (c *lifecycle) await(t *testing.T, what string, condition func(context.Context) error) {
+func (c *lifecycle) await(t *testing.T, description string, condition func(context.Context) error) {
 	t.Helper()
 	succeeded := false
 	defer func() {
@@ -265,7 +279,7 @@ func (c *lifecycle) await(t *testing.T, what string, condition func(context.Cont
 		}
 	}()
 
-	eventually(t, fmt.Sprintf("%s in %s", what, c.position()), func() error {
+	eventually(t, fmt.Sprintf("%s in %s", description, c.position()), func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
 		return condition(ctx)
@@ -311,7 +325,7 @@ func (c *lifecycle) checkHealth(ctx context.Context) error {
 
 // metadata returns the node's view of the brokers and all topics.
 func (n *lifecycleNode) metadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
-	response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, n.probe)
+	response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, n.directClient)
 	if err != nil {
 		return nil, fmt.Errorf("node %d: %w", n.id, err)
 	}
@@ -344,7 +358,7 @@ func (n *lifecycleNode) metadataVersions(ctx context.Context) (finalized, suppor
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName = "conformance"
 	request.ClientSoftwareVersion = "1"
-	response, err := request.RequestWith(ctx, n.probe)
+	response, err := request.RequestWith(ctx, n.directClient)
 	if err != nil {
 		return 0, 0, err
 	}

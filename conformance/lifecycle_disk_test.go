@@ -30,15 +30,7 @@ func (c *lifecycle) cutPower(t *testing.T, nodes ...*lifecycleNode) {
 		var cuts []string
 		for _, topic := range c.topics {
 			for _, partition := range topic.partitions {
-				for _, dir := range n.logDirs() {
-					segments := segmentFiles(t, filepath.Join(dir, partition.String()))
-					flushed := recoveryPoint(t, dir, partition)
-					isFlushed := func(batch batchLocation) bool { return batch.baseOffset < flushed }
-					if offset, ok := discardTail(t, c.noise, segments, isFlushed); ok {
-						partition.excuseFrom(offset)
-						cuts = append(cuts, fmt.Sprintf("%s at offset %d", partition, offset))
-					}
-				}
+				cuts = append(cuts, c.discardUnflushedRecords(t, n, partition)...)
 			}
 		}
 
@@ -52,6 +44,23 @@ func (c *lifecycle) cutPower(t *testing.T, nodes ...*lifecycleNode) {
 		}
 		c.logf(t, "node %d lost power; truncated [%s]", n.id, strings.Join(cuts, ", "))
 	}
+}
+
+// discardUnflushedRecords truncates the node's replica of a partition at or after its
+// recovery point, and returns a description of each truncation.
+func (c *lifecycle) discardUnflushedRecords(t *testing.T, n *lifecycleNode, partition *lifecyclePartition) []string {
+	t.Helper()
+	var cuts []string
+	for _, dir := range n.logDirs() {
+		segments := segmentFiles(t, filepath.Join(dir, partition.String()))
+		flushed := recoveryPoint(t, dir, partition)
+		isFlushed := func(batch batchLocation) bool { return batch.baseOffset < flushed }
+		if offset, ok := discardTail(t, c.noise, segments, isFlushed); ok {
+			partition.excuseFrom(offset)
+			cuts = append(cuts, fmt.Sprintf("%s at offset %d", partition, offset))
+		}
+	}
+	return cuts
 }
 
 // batchLocation is the location of a record batch in a segment file.
@@ -90,14 +99,13 @@ func discardTail(t *testing.T, random *rand.Rand, segments []string, isFlushed f
 		t.Fatal(err)
 	}
 
+	// Delete the later segments. Their names sort by base offset.
 	for _, segment := range segments {
 		if segment <= first.file {
 			continue
 		}
 		for _, extension := range []string{".log", ".index", ".timeindex"} {
-			if err := os.RemoveAll(strings.TrimSuffix(segment, ".log") + extension); err != nil {
-				t.Fatal(err)
-			}
+			mustRemoveAll(t, strings.TrimSuffix(segment, ".log")+extension)
 		}
 	}
 	return first.baseOffset, true
@@ -111,14 +119,12 @@ func locateBatches(t *testing.T, segment string) []batchLocation {
 		t.Fatal(err)
 	}
 
-	// A batch begins with its base offset (8 bytes) and the length of the remainder (4 bytes).
-	const prefix = 12
 	var batches []batchLocation
-	for position := int64(0); position+prefix <= int64(len(data)); {
+	for position := int64(0); position+batchLengthEnd <= int64(len(data)); {
 		batch := batchLocation{
 			file:       segment,
 			position:   position,
-			size:       prefix + int64(binary.BigEndian.Uint32(data[position+8:])),
+			size:       batchLengthEnd + int64(binary.BigEndian.Uint32(data[position+batchLengthStart:])),
 			baseOffset: int64(binary.BigEndian.Uint64(data[position:])),
 		}
 		position += batch.size
@@ -176,7 +182,10 @@ func (c *lifecycle) strayReplicas(t *testing.T) map[string]strayReplica {
 			if match == nil {
 				t.Fatalf("the name of stray directory %s does not match %s", dir, strayDirName)
 			}
-			partition, _ := strconv.Atoi(match[2])
+			partition, err := strconv.Atoi(match[2])
+			if err != nil {
+				t.Fatalf("invalid partition in the name of %s: %v", dir, err)
+			}
 			_, topicID, _ := strings.Cut(readIfExists(t, filepath.Join(dir, "partition.metadata")), "topic_id:")
 			strays[dir] = strayReplica{
 				node:      n,
@@ -203,6 +212,7 @@ func segmentFiles(t *testing.T, dir string) []string {
 	return globFiles(t, dir, "*.log")
 }
 
+// globFiles returns the files that match the pattern formed by joining the path elements.
 func globFiles(t *testing.T, elements ...string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(elements...))

@@ -20,6 +20,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// This file starts the nodes of TestLifecycle through "kraftctl ensure". A block is a start
+// that ensure refuses or delays for too long. A block is justified if starting Kafka anyway
+// causes harm: acknowledged records are lost, or an assigned replica is marked as stray.
+
 const (
 	// ensureWaitCode is the exit code with which ensure asks to be run again later.
 	ensureWaitCode = 1
@@ -54,14 +58,20 @@ func (c *lifecycle) start(t *testing.T, nodes ...*lifecycleNode) {
 	began := time.Now()
 	lastProgress := began
 	for {
-		before := len(pending)
-		pending = slices.DeleteFunc(pending, func(run *ensureRun) bool { return c.tryStart(t, run) })
+		var notStarted []*ensureRun
+		for _, run := range pending {
+			if started := c.tryStart(t, run); !started {
+				notStarted = append(notStarted, run)
+			}
+		}
+		startedAny := len(notStarted) < len(pending)
+		pending = notStarted
 		if len(pending) == 0 {
 			return
 		}
 
 		othersAreStarting := time.Since(began) < waitTimeout && c.nodesAreStarting(t)
-		if len(pending) < before || othersAreStarting {
+		if startedAny || othersAreStarting {
 			lastProgress = time.Now()
 		}
 		isRefused := slices.ContainsFunc(pending, func(run *ensureRun) bool {
@@ -127,7 +137,8 @@ func (c *lifecycle) nodesAreStarting(t *testing.T) bool {
 			allReady = false
 		}
 	}
-	return controllers >= 2 && !allReady
+	const majority = 2
+	return controllers >= majority && !allReady
 }
 
 // judgeBlocks starts the blocked nodes anyway, and fails the test unless that causes harm.
@@ -149,21 +160,22 @@ func (c *lifecycle) judgeBlocks(t *testing.T, blocks []*ensureRun) {
 	for _, topic := range c.topics {
 		topic.stopTraffic()
 	}
-	saved := c.copyCluster(t)
+	savedDir := c.copyCluster(t)
 
-	harm := c.startAnyway(t, blocks, saved, output)
+	harm := c.startAnyway(t, blocks, savedDir, output)
 	if len(harm) == 0 {
 		return
 	}
 	c.totals.JustifiedBlocks++
 	c.logf(t, "the block was justified: %s\n%s", strings.Join(harm, "; "), output)
-	c.restoreCluster(t, saved)
+	c.restoreCluster(t, savedDir)
 	c.repair(t, blocked)
 }
 
 // startAnyway starts the blocked nodes and returns the harm that this caused. If there is
-// none, it fails the test.
-func (c *lifecycle) startAnyway(t *testing.T, blocks []*ensureRun, saved, output string) (harm []string) {
+// none, it fails the test and keeps the cluster's copy in savedDir and ensure's output as
+// evidence.
+func (c *lifecycle) startAnyway(t *testing.T, blocks []*ensureRun, savedDir, output string) (harm []string) {
 	t.Helper()
 
 	// The failure is deferred so that it is also reported if Kafka does not come up, which
@@ -172,7 +184,7 @@ func (c *lifecycle) startAnyway(t *testing.T, blocks []*ensureRun, saved, output
 		if len(harm) == 0 {
 			c.totals.UnjustifiedBlocks++
 			t.Errorf("%s: ensure blocked a start, but starting Kafka anyway showed no harm\n%s", c.position(), output)
-			c.keepEvidence(t, saved, output)
+			c.keepEvidence(t, savedDir, output)
 		}
 	}()
 
@@ -189,6 +201,7 @@ func (c *lifecycle) startAnyway(t *testing.T, blocks []*ensureRun, saved, output
 	return append(harm, c.harmfulStrays(t, oldStrays)...)
 }
 
+// allowToken captures the value of each --allow flag that ensure suggests.
 var allowToken = regexp.MustCompile(`--allow[ =]([\w:.@/-]*\w)`)
 
 // overrideBlock prepares a blocked node's disks for a start. It uses the override that
@@ -241,7 +254,8 @@ func (c *lifecycle) harmfulStrays(t *testing.T, old map[string]strayReplica) []s
 func (stray strayReplica) isAssigned(metadata *kmsg.MetadataResponse) bool {
 	for _, topic := range metadata.Topics {
 		topicID := base64.RawURLEncoding.EncodeToString(topic.TopicID[:])
-		if *topic.Topic != stray.topic || (stray.topicID != "" && stray.topicID != topicID) {
+		hasOtherID := stray.topicID != "" && stray.topicID != topicID
+		if *topic.Topic != stray.topic || hasOtherID {
 			continue
 		}
 		for _, partition := range topic.Partitions {
@@ -312,27 +326,27 @@ func (c *lifecycle) copyCluster(t *testing.T) string {
 		defer func() { _ = process.Signal(syscall.SIGCONT) }()
 	}
 
-	saved := t.TempDir()
+	savedDir := t.TempDir()
 	for _, n := range c.nodes {
-		if err := os.CopyFS(n.savedDir(saved), os.DirFS(n.dir)); err != nil {
+		if err := os.CopyFS(n.dirIn(savedDir), os.DirFS(n.dir)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return saved
+	return savedDir
 }
 
-func (n *lifecycleNode) savedDir(saved string) string {
-	return filepath.Join(saved, fmt.Sprintf("node-%d", n.id))
+func (n *lifecycleNode) dirIn(savedDir string) string {
+	return filepath.Join(savedDir, fmt.Sprintf("node-%d", n.id))
 }
 
 // restoreCluster kills all nodes and replaces their log directories with those that
 // copyCluster saved.
-func (c *lifecycle) restoreCluster(t *testing.T, saved string) {
+func (c *lifecycle) restoreCluster(t *testing.T, savedDir string) {
 	t.Helper()
 	killTogether(c.nodes)
 	for _, n := range c.nodes {
 		for _, dir := range n.logDirs() {
-			source := filepath.Join(n.savedDir(saved), filepath.Base(dir))
+			source := filepath.Join(n.dirIn(savedDir), filepath.Base(dir))
 			if err := errors.Join(os.RemoveAll(dir), os.Rename(source, dir)); err != nil {
 				t.Fatal(err)
 			}
@@ -342,7 +356,7 @@ func (c *lifecycle) restoreCluster(t *testing.T, saved string) {
 
 // keepEvidence stores the saved cluster and ensure's output outside the test's temporary
 // directory.
-func (c *lifecycle) keepEvidence(t *testing.T, saved, output string) {
+func (c *lifecycle) keepEvidence(t *testing.T, savedDir, output string) {
 	t.Helper()
 	parent := os.Getenv(lifecycleKeepVariable)
 	if parent == "" {
@@ -358,7 +372,7 @@ func (c *lifecycle) keepEvidence(t *testing.T, saved, output string) {
 		t.Fatal(err)
 	}
 	err = errors.Join(
-		os.CopyFS(dir, os.DirFS(saved)),
+		os.CopyFS(dir, os.DirFS(savedDir)),
 		os.WriteFile(filepath.Join(dir, "ensure.txt"), []byte(output), 0o644),
 	)
 	if err != nil {

@@ -12,6 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
+// This file contains the steps of TestLifecycle, which lifecycleSteps lists. Each step
+// begins with a healthy cluster and starts every node that it stopped. c.start runs
+// "kraftctl ensure" before each start; a start that ensure prevents is called a block.
+
 func (c *lifecycle) restartNode(t *testing.T) {
 	n := pickOne(c.random, c.nodes)
 	n.stop(t)
@@ -140,7 +144,8 @@ func (c *lifecycle) addBrokerWhileStopped(t *testing.T) {
 func (c *lifecycle) wipeLastReplica(t *testing.T) {
 	leader := pickOne(c.random, c.brokerOnlyNodes())
 	follower := pickOne(c.random, c.nodesExcept(leader))
-	topic := c.createTopic(t, "fragile", 1, []*lifecycleNode{leader, follower})
+	const minISR = 1
+	topic := c.createTopic(t, "fragile", minISR, []*lifecycleNode{leader, follower})
 	c.finishStep(t)
 
 	// Later records may exist only on the leader. They are lost with the disk, whatever ensure does.
@@ -159,9 +164,9 @@ func (c *lifecycle) wipeLastReplica(t *testing.T) {
 	c.start(t, follower)
 	c.waitUntilFenced(t, leader)
 
-	before := c.totals.JustifiedBlocks
+	blocksBefore := c.totals.JustifiedBlocks
 	c.start(t, leader)
-	if c.totals.JustifiedBlocks == before {
+	if c.totals.JustifiedBlocks == blocksBefore {
 		t.Errorf("%s: starting node %d on an empty disk did not lead to a justified block", c.position(), leader.id)
 	}
 	c.finishStep(t)
@@ -188,9 +193,16 @@ func (c *lifecycle) upgrade(t *testing.T) {
 			return nil
 		}
 
-		update := kadm.FeatureUpdate{Feature: "metadata.version", MaxVersionLevel: supported, UpgradeType: 1}
-		results, err := kadm.NewClient(c.client).UpdateFeatures(ctx, false, update)
-		return fmt.Errorf("metadata.version is %d, want %d (response %v, error %w)", finalized, supported, results, err)
+		// The result is an error even if the request succeeds, so that the next attempt
+		// verifies the new level.
+		const upgradeOnly = 1
+		update := kadm.FeatureUpdate{Feature: "metadata.version", MaxVersionLevel: supported, UpgradeType: upgradeOnly}
+		const validateOnly = false
+		results, err := kadm.NewClient(c.client).UpdateFeatures(ctx, validateOnly, update)
+		if err != nil {
+			return fmt.Errorf("cannot upgrade metadata.version from %d to %d: %w", finalized, supported, err)
+		}
+		return fmt.Errorf("metadata.version is %d, want %d (response %v)", finalized, supported, results)
 	})
 }
 
@@ -200,6 +212,7 @@ type replicaMove struct {
 	from, to  *lifecycleNode
 }
 
+// planMove picks a random replica, and a broker that does not have its partition yet.
 func (c *lifecycle) planMove() replicaMove {
 	partition := pickOne(c.random, pickOne(c.random, c.topics).partitions)
 	return replicaMove{

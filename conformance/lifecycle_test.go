@@ -22,7 +22,7 @@ const (
 	lifecycleStepsVariable = "KRAFTCTL_LIFECYCLE_STEPS"
 
 	// lifecycleKeepVariable names a directory that receives the nodes' files as they were
-	// at each unjustified block.
+	// whenever ensure blocked a start that would have caused no harm.
 	lifecycleKeepVariable = "KRAFTCTL_LIFECYCLE_KEEP"
 
 	// lifecycleBinaryVariable names a kraftctl binary to test instead of the current source.

@@ -20,6 +20,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// This file produces records during TestLifecycle, remembers which ones Kafka acknowledged,
+// and checks after each step that they can still be read.
+
 // lifecycleTopicNames is short so that names are reused often.
 var lifecycleTopicNames = []string{"orders", "payments", "audit.log", "clicks-1"}
 
@@ -49,6 +52,7 @@ type lifecyclePartition struct {
 
 	// excusedFrom is the first offset that the current step itself may have destroyed.
 	// The loss of such records is not ensure's fault, and does not justify a block either.
+	// It is math.MaxInt64 if no loss is excused.
 	excusedFrom int64
 }
 
@@ -67,7 +71,8 @@ func (c *lifecycle) unusedTopicName() string {
 // createRandomTopic creates a topic with two partitions, each on three random brokers.
 func (c *lifecycle) createRandomTopic(t *testing.T, name string) {
 	t.Helper()
-	c.createTopic(t, name, 2, shuffled(c.random, c.nodes)[:3], shuffled(c.random, c.nodes)[:3])
+	const minISR = 2
+	c.createTopic(t, name, minISR, shuffled(c.random, c.nodes)[:3], shuffled(c.random, c.nodes)[:3])
 }
 
 // createTopic creates a topic with one partition for each list of replicas. Its traffic
@@ -196,13 +201,14 @@ func (p *lifecyclePartition) produce(ctx context.Context, client *kgo.Client) {
 // has acknowledged several more records.
 func (c *lifecycle) waitForTraffic(t *testing.T) {
 	t.Helper()
+	const newRecords = 3
 	want := map[*lifecyclePartition]int{}
 	for _, topic := range c.topics {
 		if topic.stopProducer == nil {
 			c.startTraffic(t, topic)
 		}
 		for _, partition := range topic.partitions {
-			want[partition] = len(partition.acknowledgedRecords()) + 3
+			want[partition] = len(partition.acknowledgedRecords()) + newRecords
 		}
 	}
 
@@ -256,6 +262,8 @@ func (c *lifecycle) readTopic(t *testing.T, topic *lifecycleTopic) missingRecord
 		if err := errors.Join(err, ends.Error()); err != nil {
 			return err
 		}
+
+		// unread has the end offset of each partition that is not read completely yet.
 		unread := map[int32]int64{}
 		for _, partition := range topic.partitions {
 			end, ok := ends.Lookup(topic.name, partition.index)

@@ -26,7 +26,7 @@ func controllersURL(nodes ...*node) string {
 	var controllers []string
 	for _, n := range nodes {
 		if n.isController() {
-			controllers = append(controllers, fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
+			controllers = append(controllers, n.controllerAddress())
 		}
 	}
 	return remote.Scheme + strings.Join(controllers, ",")
@@ -59,10 +59,14 @@ func TestLiveBackup(t *testing.T) {
 				"--out", archive).mustSucceed(t, "backup").stdout)
 			n.stop(t)
 
-			live := readLogBatches(t, archive)
-			disk := readLogBatches(t, n.logDir)
-			if len(live) < len(disk)/2 || !bytes.Contains(disk, live) {
-				t.Errorf("the %d bytes of the log are not those of the disk, which has %d", len(live), len(disk))
+			// The node kept writing after the backup, so the disk has more batches.
+			backedUp := readLogBatches(t, archive)
+			onDisk := readLogBatches(t, n.logDir)
+			if len(backedUp) < len(onDisk)/2 {
+				t.Errorf("the backup has %d bytes, want at least half of the %d on disk", len(backedUp), len(onDisk))
+			}
+			if !bytes.Contains(onDisk, backedUp) {
+				t.Error("the batches in the backup differ from those on disk")
 			}
 
 			id := n.metaProperty(t, "cluster.id")
@@ -94,7 +98,7 @@ func readLogBatches(t *testing.T, path string) []byte {
 	defer src.Close()
 	dirs, err := metalog.Find(src.FS, src.Dir, src.DisplayPath)
 	if err != nil || len(dirs) != 1 {
-		t.Fatalf("%v, %v", dirs, err)
+		t.Fatalf("metalog.Find(%s) = %v, %v; want one directory", path, dirs, err)
 	}
 	var all []byte
 	for b, err := range dirs[0].Log.Batches(0) {
@@ -119,12 +123,8 @@ func TestLiveFollow(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			nodes := []*node{
-				newNode(t, k, 1, "controller"),
-				newNode(t, k, 2, "controller"),
-				newNode(t, k, 3, "controller"),
-				newNode(t, k, 4, "broker"),
-			}
+			broker := newNode(t, k, 4, "broker")
+			nodes := append(newNodes(t, k, "controller", 1, 2, 3), broker)
 			staticQuorum(t, nodes...)
 			for _, n := range nodes {
 				n.set("metadata.log.max.record.bytes.between.snapshots", "100000")
@@ -133,70 +133,106 @@ func TestLiveFollow(t *testing.T) {
 			}
 
 			startAll(t, nodes...)
-			broker := nodes[3]
-
-			const projection = "[.offset, .epoch, .type, .data]"
-			var followed, stderr bytes.Buffer
-			follow := exec.Command(kraftctl(t), "inspect", "dump", controllersURL(nodes...), "--follow", "--from", "1",
-				"--output", "jsonl", "--jq", projection)
-			follow.Stdout = &followed
-			follow.Stderr = &stderr
-			follow.SysProcAttr = killOnParentExit()
-			if err := follow.Start(); err != nil {
-				t.Fatal(err)
-			}
-
-			client := connect(t, broker.address())
-			topics := 0
-			kills := 0
-			for end := time.Now().Add(duration); time.Now().Before(end); {
-				for range 20 {
-					createTopic(t, client, fmt.Sprintf("topic-%d", topics), 1)
-					topics++
-				}
-				if topics%400 != 100 {
-					continue
-				}
-				q, err := describeQuorum(t, client)
-				if err != nil || q.leader < 1 {
-					continue
-				}
-				leader := nodes[q.leader-1]
-				killNodes(leader)
-				kills++
-				createTopic(t, client, fmt.Sprintf("after-%d", kills), 1)
-
-				startAll(t, leader)
-			}
-
+			stopFollowing := followLog(t, controllersURL(nodes...))
+			topics, kills := createTopicsAndKillLeaders(t, nodes, broker, duration)
 			time.Sleep(2 * time.Second) // let the last records reach all nodes
-			if err := follow.Process.Signal(syscall.SIGINT); err != nil {
-				t.Fatal(err)
-			}
-			if err := follow.Wait(); err != nil || stderr.Len() > 0 {
-				t.Errorf("%v\n%s", err, &stderr)
-			}
+			followed := stopFollowing()
 			for _, n := range nodes {
 				n.stop(t)
 			}
 
-			lines := strings.Count(followed.String(), "\n")
 			onDisk := runCommand(t, broker.dir, kraftctl(t), "inspect", "dump", broker.logDir, "--from", "1",
-				"--output", "jsonl", "--jq", projection)
+				"--output", "jsonl", "--jq", recordFields)
 			onDisk.mustSucceed(t, "dump")
-			t.Logf("%d topics, %d leaders killed, %d records followed", topics, kills, lines)
-			if kills == 0 || lines < topics {
-				t.Error("want at least one killed leader, and at least one record per topic")
-			}
 
-			want := strings.SplitAfter(onDisk.stdout, "\n")
-			for i, line := range strings.SplitAfter(followed.String(), "\n")[:lines] {
-				if i >= len(want) || line != want[i] {
-					t.Fatalf("line %d is %s, and on the broker's disk, of %d lines, %s",
-						i, line, len(want), want[min(i, len(want)-1)])
-				}
+			records := strings.Count(followed, "\n")
+			t.Logf("%d topics, %d leaders killed, %d records followed", topics, kills, records)
+			if kills == 0 {
+				t.Error("no leader was killed, want at least one")
 			}
+			if records < topics {
+				t.Errorf("followed %d records, want at least one for each of the %d topics", records, topics)
+			}
+			mustBeginWithLines(t, onDisk.stdout, followed)
 		})
+	}
+}
+
+// recordFields is the jq expression for the fields that TestLiveFollow compares.
+const recordFields = "[.offset, .epoch, .type, .data]"
+
+// followLog starts "inspect dump --follow". The returned function interrupts the command and
+// returns its output, which has one line per record.
+func followLog(t *testing.T, url string) (stop func() string) {
+	t.Helper()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.Command(kraftctl(t), "inspect", "dump", url, "--follow", "--from", "1",
+		"--output", "jsonl", "--jq", recordFields)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	cmd.SysProcAttr = killOnParentExit()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+
+	return func() string {
+		if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
+			t.Fatal(err)
+		}
+		if err := cmd.Wait(); err != nil || stderr.Len() > 0 {
+			t.Errorf("inspect dump --follow ended with error %v and stderr %q, want neither", err, &stderr)
+		}
+		return stdout.String()
+	}
+}
+
+// createTopicsAndKillLeaders creates topics for the given duration, and now and then kills
+// and restarts the quorum leader. The nodes must be in the order of their IDs, starting at 1.
+func createTopicsAndKillLeaders(t *testing.T, nodes []*node, broker *node, duration time.Duration) (topics, kills int) {
+	t.Helper()
+	const (
+		topicsPerRound     = 20
+		topicsBeforeKill   = 100
+		topicsBetweenKills = 400
+	)
+
+	client := connect(t, broker.address())
+	deadline := time.Now().Add(duration)
+	for time.Now().Before(deadline) {
+		for range topicsPerRound {
+			createTopic(t, client, fmt.Sprintf("topic-%d", topics), 1)
+			topics++
+		}
+		if topics%topicsBetweenKills != topicsBeforeKill {
+			continue
+		}
+
+		status, err := describeQuorum(t, client)
+		if err != nil || status.leader < 1 {
+			continue // there is no known leader to kill
+		}
+		leader := nodes[status.leader-1]
+		killNodes(leader)
+		kills++
+		createTopic(t, client, fmt.Sprintf("after-%d", kills), 1)
+		startAll(t, leader)
+	}
+	return topics, kills
+}
+
+// mustBeginWithLines checks that the dump of the disk begins with the complete lines of the
+// followed output.
+func mustBeginWithLines(t *testing.T, onDisk, followed string) {
+	t.Helper()
+	want := strings.SplitAfter(onDisk, "\n")
+	got := strings.SplitAfter(followed, "\n")
+	for i := range strings.Count(followed, "\n") {
+		if i >= len(want) {
+			t.Fatalf("followed line %d is %q, but the dump of the disk has ended", i+1, got[i])
+		}
+		if got[i] != want[i] {
+			t.Fatalf("followed line %d is %q, want %q as on the disk", i+1, got[i], want[i])
+		}
 	}
 }
 
@@ -205,7 +241,7 @@ func TestLiveFollow(t *testing.T) {
 func TestLiveUncommitted(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
-	nodes := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 2, "controller"), newNode(t, k, 3, "controller")}
+	nodes := newNodes(t, k, "controller", 1, 2, 3)
 	staticQuorum(t, nodes...)
 	for _, n := range nodes {
 		n.set("controller.quorum.fetch.timeout.ms", "10000") // keeps an isolated leader in office
@@ -215,9 +251,9 @@ func TestLiveUncommitted(t *testing.T) {
 
 	startAll(t, nodes...)
 	for _, n := range nodes {
-		n.mustQuery(t, 0, "ready", "--wait", "60s")
+		n.mustQuery(t, exitOK, "ready", "--wait", "60s")
 	}
-	leader := nodes[0].mustQuery(t, 0, "quorum", "status").LeaderID
+	leader := nodes[0].mustQuery(t, exitOK, "quorum", "status").LeaderID
 
 	defer killNodes(nodes...) // a frozen node cannot shut down
 	for _, n := range nodes {
@@ -229,25 +265,17 @@ func TestLiveUncommitted(t *testing.T) {
 	}
 
 	time.Sleep(3 * time.Second) // the leader appends two records a second
-	lastRecords := func(args ...string) string {
-		args = append([]string{
-			"inspect",
-			"dump",
-			controllersURL(nodes[leader-1]),
-			"--reverse",
-			"--limit",
-			"3",
-			"--output",
-			"jsonl",
-			"--jq",
-			".uncommitted",
-		}, args...)
-		return runCommand(t, nodes[0].dir, kraftctl(t), args...).mustSucceed(t, "dump").stdout
+	lastRecords := func(flags ...string) string {
+		args := []string{
+			"inspect", "dump", controllersURL(nodes[leader-1]),
+			"--reverse", "--limit", "3", "--output", "jsonl", "--jq", ".uncommitted",
+		}
+		return runCommand(t, nodes[0].dir, kraftctl(t), append(args, flags...)...).mustSucceed(t, "dump").stdout
 	}
 	if committed := lastRecords(); committed != "null\nnull\nnull\n" {
-		t.Errorf("without --uncommitted:\n%s", committed)
+		t.Errorf("without --uncommitted, the last records have uncommitted=%q, want null three times", committed)
 	}
 	if all := lastRecords("--uncommitted"); all != "true\ntrue\ntrue\n" {
-		t.Errorf("with --uncommitted:\n%s", all)
+		t.Errorf("with --uncommitted, the last records have uncommitted=%q, want true three times", all)
 	}
 }

@@ -115,8 +115,10 @@ func sample[T any](n int, rows []T) []T {
 	}
 
 	selected := make([]T, n)
+	lastRow := len(rows) - 1
+	gaps := max(n-1, 1)
 	for i := range selected {
-		selected[i] = rows[i*(len(rows)-1)/max(n-1, 1)]
+		selected[i] = rows[i*lastRow/gaps]
 	}
 	return selected
 }
@@ -173,4 +175,26 @@ func mustWriteFile(t *testing.T, path, content string, perm fs.FileMode) {
 	if err := os.WriteFile(path, []byte(content), perm); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// mustRemoveAll deletes a file or directory tree, and fails the test on an error.
+func mustRemoveAll(t *testing.T, path string) {
+	t.Helper()
+	if err := os.RemoveAll(path); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// textBetween returns the text after the first occurrence of start, up to the next
+// occurrence of end or the end of s. It returns "" if s does not contain start.
+func textBetween(s, start, end string) string {
+	_, after, _ := strings.Cut(s, start)
+	between, _, _ := strings.Cut(after, end)
+	return between
+}
+
+// exists reports whether a file or directory exists at path.
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }

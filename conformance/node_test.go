@@ -124,6 +124,19 @@ func (n *node) address() string {
 	return loopback(n.brokerPort)
 }
 
+// controllerAddress returns the address of the controller's listener.
+func (n *node) controllerAddress() string {
+	return loopback(n.controllerPort)
+}
+
+// reusePorts gives the node the listeners of another node, which must not be running.
+func (n *node) reusePorts(other *node) {
+	n.set("listeners", other.property("listeners"))
+	n.brokerPort = other.brokerPort
+	n.saslPort = other.saslPort
+	n.controllerPort = other.controllerPort
+}
+
 // set adds or replaces a configuration property. The file changes at the next writeConf.
 func (n *node) set(key, value string) {
 	n.props = slices.DeleteFunc(n.props, func(line string) bool {

@@ -18,15 +18,17 @@ func TestPackages(t *testing.T) {
 		t.Skip("SKIPPED, NOT CHECKED: no dpkg")
 	}
 
-	root := t.TempDir()
-	runCommand(t, "", "git", "clone", "-q", "..", root).mustSucceed(t, "git clone")
-	runCommand(t, root, "make", "package").mustSucceed(t, "make package")
+	// Build in a clone, so that the working tree stays clean.
+	clone := t.TempDir()
+	runCommand(t, "", "git", "clone", "-q", "..", clone).mustSucceed(t, "git clone")
+	runCommand(t, clone, "make", "package").mustSucceed(t, "make package")
 	for _, pattern := range []string{"*.tar.gz", "*.zip", "*.deb", "*.rpm", "*.apk", "*.sbom.json", "checksums.txt"} {
-		if found, _ := filepath.Glob(filepath.Join(root, "dist", pattern)); len(found) == 0 {
+		if len(globFiles(t, clone, "dist", pattern)) == 0 {
 			t.Errorf("a release has no %s", pattern)
 		}
 	}
 
+	// Install into a temporary root, which needs an empty dpkg database.
 	target := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(target, "var", "lib", "dpkg", "updates"), 0o755); err != nil {
 		t.Fatal(err)
@@ -38,7 +40,8 @@ func TestPackages(t *testing.T) {
 	}
 
 	runCommand(t, "", "dpkg", "--root", target, "--force-architecture", "--force-not-root",
-		"--install", filepath.Join(root, "dist", "kraftctl_linux_amd64.deb")).mustSucceed(t, "dpkg")
+		"--install", filepath.Join(clone, "dist", "kraftctl_linux_amd64.deb")).mustSucceed(t, "dpkg")
+
 	got := runCommand(t, "", filepath.Join(target, "usr", "bin", "kraftctl"), "version")
 	got.mustSucceed(t, "the installed command")
 	if !strings.HasPrefix(got.stdout, "kraftctl ") {

@@ -12,7 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestPatchDefects compares kraftctl with the patch releases on both sides of each fix.
+// TestPatchDefects covers Kafka bugs that make only some patch releases reject a valid
+// configuration. kraftctl must agree with the releases before and after the fix. In
+// KAFKA-18281, Kafka 3.9.0 rejects a controller listener on 0.0.0.0 that is not advertised.
 func TestPatchDefects(t *testing.T) {
 	requireKafka(t)
 	const (
@@ -33,26 +35,31 @@ func TestPatchDefects(t *testing.T) {
 		{name: "KAFKA-18281 advertised", version: "3.9.0", settings: combined + ",CONTROLLER://localhost:9093"},
 	}
 
-	for _, row := range tests {
-		t.Run(row.name+"/"+row.version, func(t *testing.T) {
+	for _, tt := range tests {
+		t.Run(tt.name+"/"+tt.version, func(t *testing.T) {
 			dir := t.TempDir()
 			file := filepath.Join(dir, "server.properties")
-			text := []byte(common + row.settings + "\nlog.dirs=" + filepath.Join(dir, "data") + "\n")
+			text := []byte(common + tt.settings + "\nlog.dirs=" + filepath.Join(dir, "data") + "\n")
 			if err := os.WriteFile(file, text, 0o644); err != nil {
 				t.Fatal(err)
 			}
-			line, err := release.Parse(row.version)
+			minorVersion, err := release.Parse(tt.version)
 			if err != nil {
 				t.Fatal(err)
 			}
 
-			refusal := config.Check(text, config.Options{Release: line, Patch: release.PatchOf(row.version)}).Refusal
-			actual := fetchKafka(t, row.version).storageTool(t, "format", "-t", "q1Sh-9_ISia_zwGINzRvyQ", "-c", file)
-			if (refusal != nil) != row.rejected || (actual.code != 0) != row.rejected {
-				t.Fatalf("%s\nkraftctl: %v\nKafka: %+v\nwant rejected = %t", text, refusal, actual, row.rejected)
+			options := config.Options{Release: minorVersion, Patch: release.PatchOf(tt.version)}
+			refusal := config.Check(text, options).Refusal
+			if rejected := refusal != nil; rejected != tt.rejected {
+				t.Fatalf("kraftctl: rejected = %t (%v), want %t for\n%s", rejected, refusal, tt.rejected, text)
 			}
-			if refusal != nil && !strings.Contains(actual.stderr, refusal.Message) {
-				t.Errorf("Kafka printed %q, want %q", actual.stderr, refusal.Message)
+
+			kafka := fetchKafka(t, tt.version).storageTool(t, "format", "-t", "q1Sh-9_ISia_zwGINzRvyQ", "-c", file)
+			if rejected := kafka.code != 0; rejected != tt.rejected {
+				t.Fatalf("Kafka: rejected = %t, want %t for\n%s\n%v", rejected, tt.rejected, text, kafka)
+			}
+			if refusal != nil && !strings.Contains(kafka.stderr, refusal.Message) {
+				t.Errorf("Kafka printed %q, want %q", kafka.stderr, refusal.Message)
 			}
 		})
 	}

@@ -11,19 +11,30 @@ import (
 	"testing"
 )
 
+// Feature levels of metadata.version, named after the Kafka version that they belong to.
+const (
+	metadataLevel33 = 7
+	metadataLevel35 = 11
+	metadataLevel37 = 19
+	metadataLevel39 = 21
+	metadataLevel43 = 30
+)
+
 // TestPortableStatic verifies that one directory of a static quorum, formatted with
 // --portable at metadata version 3.7, gives every Kafka from 3.7 to 4.4 the same features
 // and users.
 func TestPortableStatic(t *testing.T) {
 	requireKafka(t)
-	want := featuresAndUsers{Features: map[string]int16{"metadata.version": 19}, Users: []string{aliceAsDescribed}}
+	want := featuresAndUsers{
+		Features: map[string]int16{"metadata.version": metadataLevel37},
+		Users:    []string{aliceAsDescribed},
+	}
 	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
 	staticQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.7", "--add-scram", alice)
 
-	for _, version := range sample(3, []string{
-		"3.7.2", "3.8.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0",
-	}) {
+	versions := []string{"3.7.2", "3.8.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}
+	for _, version := range sample(3, versions) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
@@ -53,9 +64,10 @@ func TestPortableOldest(t *testing.T) {
 			n.copyDirectoryFrom(t, template.logDir)
 
 			startAll(t, n)
+			want := map[string]int16{"metadata.version": metadataLevel33}
 			eventually(t, "metadata.version is 3.3-IV3", func() error {
-				if got := finalizedFeatures(t, n.address()); !maps.Equal(got, map[string]int16{"metadata.version": 7}) {
-					return fmt.Errorf("the features are %v", got)
+				if got := finalizedFeatures(t, n.address()); !maps.Equal(got, want) {
+					return fmt.Errorf("the features are %v, want %v", got, want)
 				}
 				return nil
 			})
@@ -77,7 +89,7 @@ func TestPortableWithoutDirectoryID(t *testing.T) {
 
 			startAll(t, n)
 			mustHaveFeaturesAndUsers(t, n, featuresAndUsers{
-				Features: map[string]int16{"metadata.version": 11},
+				Features: map[string]int16{"metadata.version": metadataLevel35},
 				Users:    []string{aliceAsDescribed},
 			})
 		})
@@ -90,7 +102,7 @@ func TestPortableWithoutDirectoryID(t *testing.T) {
 func TestPortableStandalone(t *testing.T) {
 	beginParallel(t)
 	want := featuresAndUsers{
-		Features: map[string]int16{"metadata.version": 21, "kraft.version": 1},
+		Features: map[string]int16{"metadata.version": metadataLevel39, "kraft.version": 1},
 		Users:    []string{aliceAsDescribed},
 	}
 	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
@@ -100,10 +112,7 @@ func TestPortableStandalone(t *testing.T) {
 	for _, version := range sample(2, []string{"3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}) {
 		t.Run(version, func(t *testing.T) {
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
-			n.set("listeners", template.property("listeners"))
-			n.brokerPort = template.brokerPort
-			n.saslPort = template.saslPort
-			n.controllerPort = template.controllerPort
+			n.reusePorts(template)
 			dynamicQuorum(t, n)
 			n.copyDirectoryFrom(t, template.logDir)
 
@@ -118,7 +127,10 @@ func TestPortableStandalone(t *testing.T) {
 // would fail if they were records in the snapshot at offset 0: only the controller that
 // holds it would see them, and up to Kafka 4.2 no broker would start.
 func TestPortableBroker(t *testing.T) {
-	want := featuresAndUsers{Features: map[string]int16{"metadata.version": 19}, Users: []string{aliceAsDescribed}}
+	want := featuresAndUsers{
+		Features: map[string]int16{"metadata.version": metadataLevel37},
+		Users:    []string{aliceAsDescribed},
+	}
 
 	for _, version := range []string{"3.7.2", "4.2.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -141,7 +153,7 @@ func TestPortableBroker(t *testing.T) {
 // --initial-controllers, a fourth that joins from --no-initial-controllers, and a broker.
 func TestPortableDynamic(t *testing.T) {
 	want := featuresAndUsers{
-		Features: map[string]int16{"metadata.version": 21, "kraft.version": 1},
+		Features: map[string]int16{"metadata.version": metadataLevel39, "kraft.version": 1},
 		Users:    []string{aliceAsDescribed},
 	}
 
@@ -182,14 +194,14 @@ func TestPortableWarning(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	staticQuorum(t, n)
-	said := kraftctlFormatterFor("4.4.0")(t, n, "--release-version", "3.7", "--add-scram", alice)
-	said.mustSucceed(t, "format")
-	if !strings.Contains(said.stderr, "--portable") {
-		t.Errorf("format as 4.4 does not warn: %s", said.stderr)
+	formatted := kraftctlFormatterFor("4.4.0")(t, n, "--release-version", "3.7", "--add-scram", alice)
+	formatted.mustSucceed(t, "format")
+	if !strings.Contains(formatted.stderr, "--portable") {
+		t.Errorf("format as 4.4 does not warn: %s", formatted.stderr)
 	}
 
 	startAll(t, n)
-	mustHaveFeaturesAndUsers(t, n, featuresAndUsers{Features: map[string]int16{"metadata.version": 30}})
+	mustHaveFeaturesAndUsers(t, n, featuresAndUsers{Features: map[string]int16{"metadata.version": metadataLevel43}})
 }
 
 // formatPortable formats the node with --portable for Kafka 4.4.

@@ -20,64 +20,74 @@ import (
 // preflightDir describes how to prepare a directory on which several Kafka versions are
 // started.
 type preflightDir struct {
-	// format is the Kafka version to format for. run, if set, is a version that then runs
-	// on the directory.
-	format, run string
-	dynamic     bool
-	// user means that the directory is formatted with the SCRAM user alice.
-	user bool
-	args []string
-	// levels are the feature levels to downgrade to during the run. With snapshots, the
-	// node writes a snapshot after nearly every record.
-	levels    map[string]int16
+	formatFor string   // Kafka version for which the directory is formatted
+	args      []string // additional arguments of format
+	dynamic   bool     // the quorum is dynamic
+	hasUser   bool     // the directory is formatted with the SCRAM user alice
+
+	// runWith, if set, is a Kafka version that runs on the directory after it is formatted.
+	runWith string
+	// levels are the feature levels to downgrade to during that run.
+	levels map[string]int16
+	// snapshots makes the node write a snapshot after nearly every record, so that a
+	// snapshot covers the records from before the downgrade.
 	snapshots bool
 }
 
 // preflightDirs are the directories of TestPreflight, by name.
 var preflightDirs = map[string]preflightDir{
-	"4.4 formatted":        {format: "4.4.0", user: true},
-	"4.4 formatted at 4.2": {format: "4.4.0", user: true, args: []string{"--release-version", "4.2"}},
-	"4.4 formatted and 4.2 run": {
-		format: "4.4.0",
-		run:    "4.2.1",
-		user:   true,
-		args:   []string{"--release-version", "4.2"},
+	"4.4 formatted": {formatFor: "4.4.0", hasUser: true},
+	"4.4 formatted at 4.2": {
+		formatFor: "4.4.0",
+		hasUser:   true,
+		args:      []string{"--release-version", "4.2"},
 	},
-	"4.3 run":         {format: "4.3.1", run: "4.3.1", user: true},
-	"4.2 run lowered": {format: "4.2.1", run: "4.2.1", user: true, levels: levelsOfKafka40},
+	"4.4 formatted and 4.2 run": {
+		formatFor: "4.4.0",
+		runWith:   "4.2.1",
+		hasUser:   true,
+		args:      []string{"--release-version", "4.2"},
+	},
+	"4.3 run": {formatFor: "4.3.1", runWith: "4.3.1", hasUser: true},
+	"4.2 run lowered": {
+		formatFor: "4.2.1",
+		runWith:   "4.2.1",
+		hasUser:   true,
+		levels:    levelsOfKafka40,
+	},
 	"4.2 run lowered and covered": {
-		format:    "4.2.1",
-		run:       "4.2.1",
-		user:      true,
+		formatFor: "4.2.1",
+		runWith:   "4.2.1",
+		hasUser:   true,
 		levels:    levelsOfKafka40,
 		snapshots: true,
 	},
 	"3.9 run lowered and covered": {
-		format:    "3.9.2",
-		run:       "3.9.2",
-		user:      true,
+		formatFor: "3.9.2",
+		runWith:   "3.9.2",
+		hasUser:   true,
 		levels:    map[string]int16{"metadata.version": 19},
 		snapshots: true,
 	},
 	"3.9 run dynamic": {
-		format:  "3.9.2",
-		run:     "3.9.2",
-		user:    true,
-		dynamic: true,
-		args:    []string{"--standalone"},
+		formatFor: "3.9.2",
+		runWith:   "3.9.2",
+		hasUser:   true,
+		dynamic:   true,
+		args:      []string{"--standalone"},
 	},
-	"3.6 run": {format: "3.6.2", run: "3.6.2", user: true},
-	"3.3 run": {format: "3.3.2", run: "3.3.2"},
+	"3.6 run": {formatFor: "3.6.2", runWith: "3.6.2", hasUser: true},
+	"3.3 run": {formatFor: "3.3.2", runWith: "3.3.2"},
 	// Combinations of feature levels that no release selects by default.
 	"4.4 run with share 2 at 4.3": {
-		format: "4.4.0",
-		run:    "4.4.0",
-		args:   []string{"--portable", "--feature", "metadata.version=30", "--feature", "share.version=2"},
+		formatFor: "4.4.0",
+		runWith:   "4.4.0",
+		args:      []string{"--portable", "--feature", "metadata.version=30", "--feature", "share.version=2"},
 	},
 	"4.3 run with transaction 2 at 3.9": {
-		format: "4.3.1",
-		run:    "4.3.1",
-		args:   []string{"--feature", "metadata.version=21", "--feature", "transaction.version=2"},
+		formatFor: "4.3.1",
+		runWith:   "4.3.1",
+		args:      []string{"--feature", "metadata.version=21", "--feature", "transaction.version=2"},
 	},
 }
 
@@ -92,7 +102,9 @@ var levelsOfKafka40 = map[string]int16{
 // preflightPair is the name of a directory, the Kafka version that is started on it, and
 // the expected verdict.
 type preflightPair struct {
-	dir, to, verdict string
+	dir     string // key in preflightDirs
+	to      string // Kafka version that is started
+	verdict string
 	// withoutBootstrap follows the advice to move bootstrap.checkpoint away.
 	withoutBootstrap bool
 }
@@ -157,7 +169,7 @@ func TestPreflightJoining(t *testing.T) {
 	leader.format(t, "--standalone")
 	kraftctlFormatterFor("4.2.1")(t, joiner, "--no-initial-controllers").mustSucceed(t, "format")
 	if r := runPreflight(t, joiner, "--config", joiner.conf); r.Verdict != "loads" {
-		t.Errorf("preflight says %s: %v", r.Verdict, r.Findings)
+		t.Errorf("preflight reports %s, want loads: %v", r.Verdict, r.Findings)
 	}
 	startAll(t, leader)
 	joiner.start(t)
@@ -168,19 +180,19 @@ func TestPreflightJoining(t *testing.T) {
 // prepare formats the directory, runs Kafka on it if requested, and returns the stopped node.
 func (d *preflightDir) prepare(t *testing.T) *node {
 	t.Helper()
-	version := d.run
+	version := d.runWith
 	if version == "" {
-		version = d.format
+		version = d.formatFor
 	}
 	n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 	d.setQuorum(t, n)
 
 	args := slices.Clone(d.args)
-	if d.user {
+	if d.hasUser {
 		args = append(args, "--add-scram", alice)
 	}
-	kraftctlFormatterFor(d.format)(t, n, args...).mustSucceed(t, "format")
-	if d.run == "" {
+	kraftctlFormatterFor(d.formatFor)(t, n, args...).mustSucceed(t, "format")
+	if d.runWith == "" {
 		return n
 	}
 
@@ -193,6 +205,7 @@ func (d *preflightDir) prepare(t *testing.T) *node {
 	lowerLevels(t, n, d.levels)
 
 	if d.snapshots {
+		// Trigger one more snapshot, and give the node time to write it.
 		createTopic(t, connect(t, n.address()), "covered", 1)
 		time.Sleep(time.Second)
 	}
@@ -257,10 +270,7 @@ type preflightReport struct {
 // check verifies preflight's verdict and a real start on a copy of template's directory.
 func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
 	n := newNode(t, fetchKafka(t, p.to), 1, combinedRoles)
-	n.set("listeners", template.property("listeners"))
-	n.brokerPort = template.brokerPort
-	n.saslPort = template.saslPort
-	n.controllerPort = template.controllerPort
+	n.reusePorts(template)
 	if d.dynamic && n.kafka.atLeast("3.9") {
 		dynamicQuorum(t, n)
 	} else {
@@ -275,12 +285,12 @@ func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
 
 	report := runPreflight(t, n)
 	if report.Verdict != p.verdict {
-		t.Errorf("preflight says %s, want %s: %v", report.Verdict, p.verdict, report.Findings)
+		t.Errorf("preflight reports %s, want %s: %v", report.Verdict, p.verdict, report.Findings)
 	}
 
 	n.start(t)
-	if got := n.waitForVerdict(t, d.user); got != p.verdict {
-		t.Errorf("the start of %s %s, want %s", p.to, got, p.verdict)
+	if got := n.waitForVerdict(t, d.hasUser); got != p.verdict {
+		t.Errorf("starting Kafka %s has the outcome %s, want %s", p.to, got, p.verdict)
 	}
 	report.mustMatchNode(t, n)
 	n.stop(t)
@@ -296,9 +306,9 @@ func runPreflight(t *testing.T, n *node, args ...string) *preflightReport {
 		t.Fatalf("preflight: exit %d, %v\n%s%s", r.code, err, r.stdout, r.stderr)
 	}
 	report := all.Reports[0]
-	want := 1
+	want := exitProblem
 	if report.Verdict == "loads" {
-		want = 0
+		want = exitOK
 	}
 	if r.code != want {
 		t.Errorf("exit code %d for %s, want %d", r.code, report.Verdict, want)
@@ -307,21 +317,22 @@ func runPreflight(t *testing.T, n *node, args ...string) *preflightReport {
 }
 
 // waitForVerdict waits until the node is ready or has exited, and returns the matching verdict.
-// user reports whether the directory was formatted with a SCRAM user.
-func (n *node) waitForVerdict(t *testing.T, user bool) string {
+// hasUser reports whether the directory was formatted with a SCRAM user.
+func (n *node) waitForVerdict(t *testing.T, hasUser bool) string {
 	t.Helper()
-	verdict := ""
-	eventually(t, "the node is ready or gone", func() error {
-		if n.proc.hasExited() {
-			verdict = "does-not-load"
+	var exited bool
+	eventually(t, "the node is ready or has exited", func() error {
+		exited = n.proc.hasExited()
+		if exited {
 			return nil
 		}
 		return pingBroker(n.address())
 	})
-	if verdict != "" {
-		return verdict
+
+	if exited {
+		return "does-not-load"
 	}
-	if user && len(describeFeaturesAndUsers(t, n.address()).Users) == 0 {
+	if hasUser && len(describeFeaturesAndUsers(t, n.address()).Users) == 0 {
 		return "loads-but-ignores"
 	}
 	return "loads"
@@ -337,7 +348,7 @@ func (r *preflightReport) mustMatchNode(t *testing.T, n *node) {
 			want[f.Name] = f.Level
 		}
 		if got := finalizedFeatures(t, n.address()); !maps.Equal(got, want) {
-			t.Errorf("the features are %v, preflight says %v", got, want)
+			t.Errorf("the features are %v, preflight reports %v", got, want)
 		}
 		return
 	}

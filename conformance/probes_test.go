@@ -36,12 +36,15 @@ func TestDoctorProbes(t *testing.T) {
 	second := newNode(t, k, 2, "broker")
 	nodes := []*node{first, second}
 
+	// The second broker starts with a certificate that expired two days ago.
 	keystore := filepath.Join(second.dir, "keystore.pem")
 	writePEMKeystore(t, keystore, time.Now().AddDate(0, 0, -2))
 	second.set("listeners", fmt.Sprintf("%s,EXTERNAL://127.0.0.1:%d", second.property("listeners"), freePort(t)))
 	second.set("listener.security.protocol.map", second.property("listener.security.protocol.map")+",EXTERNAL:SSL")
 	second.set("listener.name.external.ssl.keystore.type", "PEM")
 	second.set("listener.name.external.ssl.keystore.location", keystore)
+
+	// Disable the mechanisms by which Kafka prevents hanging transactions and aborts old ones.
 	first.set("transaction.partition.verification.enable", "false")
 	for _, n := range nodes {
 		n.set("transaction.abort.timed.out.transaction.cleanup.interval.ms", "3600000")
@@ -60,108 +63,100 @@ func TestDoctorProbes(t *testing.T) {
 		diagnoseAndFix(t, nodes, "certificate: listener EXTERNAL of node 2 serves a certificate that expired on")
 	})
 
-	t.Run("a hanging transaction", func(t *testing.T) {
-		path := "PATH=" + writeKubectl(t, nodes) + ":" + os.Getenv("PATH")
-		createTopicOn(t, first, "hanging", nil)
-		writeOutsideTransaction(t, first, "hanging")
-		eventually(t, "doctor finds the transaction through port-forwards", func() error {
-			r := runCommand(t, first.dir, "env", path, kraftctl(t), "doctor", "k8s://prod/kafka")
-			if !strings.Contains(r.stdout, "k8s://prod/kafka: error: partition hanging-0 has a hanging transaction") {
-				return errors.New(r.stdout + r.stderr)
-			}
-			return nil
-		})
-		diagnoseAndFix(t, nodes, "hanging-transaction: partition hanging-0 has a hanging transaction")
-	})
-
-	t.Run("a throttled reassignment", func(t *testing.T) {
-		requireFullSuite(t)
-		createTopicOn(t, first, "moving", map[string]string{"follower.replication.throttled.replicas": "0:2"})
-		produceRandom(t, first, "moving", 20<<20)
-
-		admin := kadm.NewClient(connect(t, first.address()))
-		rate := []kadm.AlterConfig{{Name: "follower.replication.throttled.rate", Value: new("1024")}}
-		if _, err := admin.AlterBrokerConfigs(requestContext(t), rate, 2); err != nil {
-			t.Fatal(err)
-		}
-		move := kadm.AlterPartitionAssignmentsReq{"moving": {0: {2}}}
-		if _, err := admin.AlterPartitionAssignments(requestContext(t), move); err != nil {
-			t.Fatal(err)
-		}
-
-		restart := runCommand(t, first.dir, kraftctl(t), "restart", "--next", "kafka://"+controllerAddress(first))
-		if want := "a reassignment is still copying 1 partition (moving-0)"; !strings.Contains(restart.stderr, want) {
-			t.Errorf("restart --next printed %q, want %q", restart.stderr, want)
-		}
-		diagnoseAndFix(t, nodes,
-			"stalled-reassignment: the reassignment to broker 2 is held back by a replication throttle of 1.0 KiB/s")
-	})
-
-	t.Run("a restart that affects availability", func(t *testing.T) {
-		createTopicOn(t, second, "single", nil)
-		r := runCommand(t, first.dir, kraftctl(t),
-			"restart", "--next", "--stop-on-impact", "--wait", "1m", "kafka://"+controllerAddress(first))
-		if r.code != 1 || r.stdout != "" || !strings.Contains(r.stderr, "would affect availability") {
-			t.Errorf("got exit code %d and %q, %q; want it to stop", r.code, r.stdout, r.stderr)
-		}
-	})
-
-	t.Run("a transaction that outlives its timeout", func(t *testing.T) {
-		requireFullSuite(t)
-		createTopicOn(t, first, "abandoned", nil)
-		producer := connect(t, first.address(),
-			kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(15*time.Second))
-		if err := producer.BeginTransaction(); err != nil {
-			t.Fatal(err)
-		}
-		produce(t, producer, "abandoned", "one")
-		opened := time.Now()
-
-		time.Sleep(10 * time.Second)
-		if d := runDoctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			t.Errorf("with a young transaction, got %s; not checked: %v", d.firstFinding(), d.NotChecked)
-		}
-		time.Sleep(time.Until(opened.Add(75 * time.Second)))
-		diagnoseAndFix(t, nodes, "old-transaction: a transaction has been open in partition abandoned-0")
-	})
+	t.Run("a hanging transaction", func(t *testing.T) { testHangingTransaction(t, first, nodes) })
+	t.Run("a throttled reassignment", func(t *testing.T) { testThrottledReassignment(t, first, nodes) })
+	t.Run("a restart that affects availability", func(t *testing.T) { testRestartWithImpact(t, first, second) })
+	t.Run("a transaction that outlives its timeout", func(t *testing.T) { testOldTransaction(t, first, nodes) })
 }
 
-func controllerAddress(n *node) string {
-	return fmt.Sprintf("127.0.0.1:%d", n.controllerPort)
-}
-
-// diagnoseAndFix expects a first finding, runs its fix, and then expects a clean result. The
-// first node must have both roles.
-func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
-	t.Helper()
-	var d *doctorReport
-	expect := func(nodes []*node, args ...string) {
-		t.Helper()
-		eventually(t, "doctor names the cause first", func() error {
-			d = runDoctor(t, nodes, args...)
-			if !strings.HasPrefix(d.firstFinding(), want) {
-				return errors.New(d.firstFinding())
-			}
-			return nil
-		})
-		if !printedFix.MatchString(d.Findings[0].Fix) {
-			t.Fatalf("with the arguments %q, the fix %q has no command", args, d.Findings[0].Fix)
-		}
-	}
-	if isFullSuite() {
-		expect(nil, "kafka://"+nodes[0].address())
-		expect(nil, "kafka://"+controllerAddress(nodes[0]))
-	}
-	expect(nodes)
-
-	command := printedFix.FindStringSubmatch(d.Findings[0].Fix)
-	runScript(t, nodes[0].kafka, command[1], "")
-	eventually(t, "doctor finds nothing", func() error {
-		if d := runDoctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
-			return fmt.Errorf("%s; not checked: %v", d.firstFinding(), d.NotChecked)
+// testHangingTransaction also checks that doctor can reach the brokers through kubectl.
+func testHangingTransaction(t *testing.T, first *node, nodes []*node) {
+	path := "PATH=" + writeKubectl(t, nodes) + ":" + os.Getenv("PATH")
+	createTopicOn(t, first, "hanging", nil)
+	writeOutsideTransaction(t, first, "hanging")
+	eventually(t, "doctor finds the transaction through port-forwards", func() error {
+		r := runCommand(t, first.dir, "env", path, kraftctl(t), "doctor", "k8s://prod/kafka")
+		if !strings.Contains(r.stdout, "k8s://prod/kafka: error: partition hanging-0 has a hanging transaction") {
+			return errors.New(r.stdout + r.stderr)
 		}
 		return nil
 	})
+	diagnoseAndFix(t, nodes, "hanging-transaction: partition hanging-0 has a hanging transaction")
+}
+
+// testThrottledReassignment moves 20 MiB from broker 1 to broker 2 at 1 KiB/s.
+func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
+	requireFullSuite(t)
+	createTopicOn(t, first, "moving", map[string]string{"follower.replication.throttled.replicas": "0:2"})
+	produceRandom(t, first, "moving", 20<<20)
+
+	admin := kadm.NewClient(connect(t, first.address()))
+	rate := []kadm.AlterConfig{{Name: "follower.replication.throttled.rate", Value: new("1024")}}
+	if _, err := admin.AlterBrokerConfigs(requestContext(t), rate, 2); err != nil {
+		t.Fatal(err)
+	}
+	move := kadm.AlterPartitionAssignmentsReq{"moving": {0: {2}}}
+	if _, err := admin.AlterPartitionAssignments(requestContext(t), move); err != nil {
+		t.Fatal(err)
+	}
+
+	restart := runCommand(t, first.dir, kraftctl(t), "restart", "--next", controllersURL(first))
+	if want := "a reassignment is still copying 1 partition (moving-0)"; !strings.Contains(restart.stderr, want) {
+		t.Errorf("restart --next printed %q, want %q", restart.stderr, want)
+	}
+	diagnoseAndFix(t, nodes,
+		"stalled-reassignment: the reassignment to broker 2 is held back by a replication throttle of 1.0 KiB/s")
+}
+
+// testRestartWithImpact checks that a rolling restart stops at a broker that has the only
+// replica of a partition.
+func testRestartWithImpact(t *testing.T, first, second *node) {
+	createTopicOn(t, second, "single", nil)
+	r := runCommand(t, first.dir, kraftctl(t),
+		"restart", "--next", "--stop-on-impact", "--wait", "1m", controllersURL(first))
+	if r.code != exitProblem || !strings.Contains(r.stderr, "would affect availability") {
+		t.Errorf("restart --next must stop because of the impact, got %v", r)
+	}
+	if r.stdout != "" {
+		t.Errorf("restart --next printed %q, want no node to restart", r.stdout)
+	}
+}
+
+// testOldTransaction leaves a transaction open for longer than its timeout.
+func testOldTransaction(t *testing.T, first *node, nodes []*node) {
+	requireFullSuite(t)
+	createTopicOn(t, first, "abandoned", nil)
+	producer := connect(t, first.address(),
+		kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(15*time.Second))
+	if err := producer.BeginTransaction(); err != nil {
+		t.Fatal(err)
+	}
+	produce(t, producer, "abandoned", "one")
+	opened := time.Now()
+
+	// Before the timeout, the open transaction is not a problem.
+	time.Sleep(10 * time.Second)
+	mustBeSilent(t, "a young transaction", nodes)
+
+	// A minute after the timeout, it is.
+	time.Sleep(time.Until(opened.Add(75 * time.Second)))
+	diagnoseAndFix(t, nodes, "old-transaction: a transaction has been open in partition abandoned-0")
+}
+
+// diagnoseAndFix waits until doctor's first finding begins with want, runs the fix of that
+// finding, and waits until doctor finds nothing. The first node must have both roles.
+func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
+	t.Helper()
+	if isFullSuite() {
+		// Given only an address, doctor must also print a command.
+		for _, address := range []string{nodes[0].address(), nodes[0].controllerAddress()} {
+			waitForFirstFinding(t, nil, want, "kafka://"+address).fixCommand(t)
+		}
+	}
+
+	finding := waitForFirstFinding(t, nodes, want)
+	runScript(t, nodes[0].kafka, finding.fixCommand(t), "")
+	waitForCleanReport(t, nodes)
 }
 
 // writeKubectl returns a directory with a stand-in for kubectl, which presents the nodes
@@ -198,9 +193,7 @@ esac
 `, len(nodes), spec, strings.Join(pods, ", "))
 
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "kubectl"), []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, filepath.Join(dir, "kubectl"), script, 0o755)
 	return dir
 }
 
@@ -234,6 +227,7 @@ func createTopicOn(t *testing.T, n *node, name string, configs map[string]string
 	t.Helper()
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic = name
+	// Both counts must be -1 when the assignment is explicit.
 	topic.NumPartitions = -1
 	topic.ReplicationFactor = -1
 	topic.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{int32(n.id)}}}
@@ -248,13 +242,13 @@ func createTopicOn(t *testing.T, n *node, name string, configs map[string]string
 	}
 }
 
-// produceRandom writes records that cannot be compressed.
-func produceRandom(t *testing.T, n *node, topic string, bytes int) {
+// produceRandom writes size bytes of records that cannot be compressed.
+func produceRandom(t *testing.T, n *node, topic string, size int) {
 	t.Helper()
 	client := connect(t, n.address())
 	value := make([]byte, 256<<10)
 	_, _ = rand.Read(value) // never fails
-	for range bytes / len(value) {
+	for range size / len(value) {
 		produce(t, client, topic, string(value))
 	}
 }
@@ -278,19 +272,20 @@ func writeOutsideTransaction(t *testing.T, n *node, topic string) {
 	}
 
 	record := kmsg.Record{Value: []byte("late")}
-	record.Length = int32(len(record.AppendTo(nil)) - 1)
+	record.Length = int32(len(record.AppendTo(nil)) - 1) // without the one-byte length itself
 	now := time.Now().UnixMilli()
 	batch := kmsg.RecordBatch{
 		Magic: 2, Attributes: isTransactional, FirstTimestamp: now, MaxTimestamp: now,
 		ProducerID: id, ProducerEpoch: epoch, NumRecords: 1, Records: record.AppendTo(nil),
 	}
 	encoded := batch.AppendTo(nil)
-	binary.BigEndian.PutUint32(encoded[8:], uint32(len(encoded)-12))
-	binary.BigEndian.PutUint32(encoded[17:], crc32.Checksum(encoded[21:], crc32.MakeTable(crc32.Castagnoli)))
+	checksum := crc32.Checksum(encoded[batchCRCEnd:], crc32.MakeTable(crc32.Castagnoli))
+	binary.BigEndian.PutUint32(encoded[batchLengthStart:], uint32(len(encoded)-batchLengthEnd))
+	binary.BigEndian.PutUint32(encoded[batchCRCStart:], checksum)
 
 	request := kmsg.NewPtrProduceRequest()
 	request.TransactionID = new(transactionalID)
-	request.Acks = -1
+	request.Acks = -1 // all in-sync replicas
 	request.Topics = []kmsg.ProduceRequestTopic{
 		{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: encoded}}},
 	}

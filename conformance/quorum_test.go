@@ -118,8 +118,9 @@ func initialControllers(nodes ...*node) string {
 	var voters []string
 	for _, n := range nodes {
 		if n.isController() {
+			// 22 base64 characters, such as "bbbbbbbbbbbbbbbbbbbbbA" for node 1.
 			directoryID := strings.Repeat(string(rune('a'+n.id)), 21) + "A"
-			voters = append(voters, fmt.Sprintf("%d@%s:%s", n.id, loopback(n.controllerPort), directoryID))
+			voters = append(voters, fmt.Sprintf("%d@%s:%s", n.id, n.controllerAddress(), directoryID))
 		}
 	}
 	return strings.Join(voters, ",")

@@ -19,7 +19,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// This file plays the operator who runs the commands of a recovery plan.
+// This file plays the operator who runs the commands of a recovery plan. The seed is the
+// recovered metadata log that a plan creates and installs on one controller.
 
 // recoveryPlan is the part of the JSON output of recover that the tests read.
 type recoveryPlan struct {
@@ -48,18 +49,14 @@ type nodeCommand struct {
 	Line string `json:"command"`
 }
 
-// exists reports whether a file or directory exists at path.
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
 // carryOut runs the commands of a plan as they are printed. It then runs --continue on one
 // node after the other and follows the instructions, until kraftctl reports that the
 // recovery is complete.
 func (r *rescue) carryOut(t *testing.T, plan recoveryPlan) {
 	t.Helper()
 	continueCommands := r.prepare(t, plan)
+
+	// Add the command for the nodes for which the plan does not print it.
 	for _, n := range plan.Nodes {
 		isDecommissioned := r.nodes[n.ID] == nil
 		hasCommand := slices.ContainsFunc(continueCommands, func(c nodeCommand) bool { return c.Node == n.ID })
@@ -75,25 +72,40 @@ func (r *rescue) carryOut(t *testing.T, plan recoveryPlan) {
 		r.runOnFullDisk(t, continueCommands[0])
 	}
 
-	deadline := time.Now().Add(3 * waitTimeout)
-	continuing := 0 // consecutive nodes that had nothing left to do
-	for i := 0; time.Now().Before(deadline); i++ {
-		switch r.runContinue(t, continueCommands[i%len(continueCommands)]) {
-		case "finished":
+	r.continueUntilFinished(t, continueCommands)
+}
+
+// continueUntilFinished runs the nodes' "recover --continue" commands in turn.
+func (r *rescue) continueUntilFinished(t *testing.T, commands []nodeCommand) {
+	t.Helper()
+	const timeout = 3 * waitTimeout
+	deadline := time.Now().Add(timeout)
+
+	current := 0
+	idleNodes := 0 // consecutive nodes that had nothing left to do
+	for time.Now().Before(deadline) {
+		task := r.runContinue(t, commands[current])
+		if task == "finished" {
 			return
-		case "continue":
-			// A recovery with absent nodes cannot finish. Stop when all others are done.
-			continuing++
-			if continuing == len(continueCommands) && len(r.absent) > 0 {
-				return
-			}
-			continue
-		case "stop", "restart":
-			i-- // stay on this node; after other tasks the next node may be ready
 		}
-		continuing = 0
+
+		if task == "continue" {
+			idleNodes++
+		} else {
+			idleNodes = 0
+		}
+
+		// A recovery with absent nodes cannot finish. Stop when all others are done.
+		if len(r.absent) > 0 && idleNodes == len(commands) {
+			return
+		}
+
+		// After a stop or a restart, the same node has more to do.
+		if task != "stop" && task != "restart" {
+			current = (current + 1) % len(commands)
+		}
 	}
-	t.Fatalf("the recovery did not finish within %v", 3*waitTimeout)
+	t.Fatalf("the recovery did not finish within %v", timeout)
 }
 
 // runOnFullDisk runs a command on a disk that has room for only some of the files that it
@@ -118,7 +130,7 @@ func (r *rescue) runOnFullDisk(t *testing.T, command nodeCommand) {
 	}
 
 	output, code := r.sh(t, command)
-	if code != 4 || !strings.Contains(string(output), "no space left") {
+	if code != exitFailed || !strings.Contains(string(output), "no space left") {
 		t.Errorf("exit %d on a full disk, want 4 and \"no space left\":\n%s", code, output)
 	}
 	if err := os.Remove(r.fillerFile); err != nil {
@@ -162,7 +174,7 @@ func (r *rescue) startPods(t *testing.T, plan recoveryPlan) {
 
 	ensure := fmt.Sprintf("kraftctl ensure -t %s --kafka-version %s "+
 		"--first-deployment-until 2020-01-01T00:00:00Z -c ", clusterID, r.kafka.version)
-	if r.kafka.major() != "3" {
+	if r.usesDynamicQuorum() {
 		ensure = strings.Replace(ensure, "-t", "--quorum auto --first-voter 1 -t", 1)
 	}
 	eventually(t, "every pod starts", func() error {
@@ -200,8 +212,8 @@ func (r *rescue) runContinue(t *testing.T, command nodeCommand) (task string) {
 		Commands []string
 	}
 	if err := json.Unmarshal(output, &instruction); err != nil {
-		if code != 1 && code != 4 {
-			t.Fatalf("exit %d, %v", code, err)
+		if code != exitProblem && code != exitFailed {
+			t.Fatalf("%s: exit %d without valid JSON (%v):\n%s", command.Line, code, err, output)
 		}
 		return "wait"
 	}
@@ -292,85 +304,4 @@ fi
 	if err := os.Symlink(kraftctl(t), filepath.Join(r.bin, "kraftctl")); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// TestNewAddresses changes the addresses of all controllers of a dynamic quorum at once.
-// Kafka cannot recover from that by itself, because the voters look for each other at the
-// old addresses in the log. The test verifies that --set-endpoint restores the quorum
-// without losing records.
-func TestNewAddresses(t *testing.T) {
-	requireFullSuite(t)
-	beginParallel(t)
-	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: dedicatedNodes})
-	r.write(t, "precious", 600)
-	var args []string
-	var nodes []*node
-	r.killAllHosts()
-
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		n := r.nodes[id]
-		nodes = append(nodes, n)
-		args = append(args, "--config", n.conf)
-		if n.isController() {
-			old := fmt.Sprint(n.controllerPort)
-			n.controllerPort = freePort(t)
-			n.set("listeners", strings.ReplaceAll(n.property("listeners"), old, fmt.Sprint(n.controllerPort)))
-			args = append(args, n.logDir,
-				"--set-endpoint", fmt.Sprintf("%d=CONTROLLER://127.0.0.1:%d", n.id, n.controllerPort))
-		}
-	}
-	dynamicQuorum(t, nodes...) // a step of the plan asks for this
-
-	plan := r.requestPlan(t, args)
-	if plan.Mode != "endpoints" || !plan.Loss.Safe {
-		t.Fatalf("the plan has mode %s and safe=%v, want endpoints and true", plan.Mode, plan.Loss.Safe)
-	}
-	r.carryOut(t, plan)
-	r.mustHaveAllRecords(t)
-}
-
-// TestTheDeadReturn declares two nodes dead that had only lost power. They return and
-// elect a leader after the seed was installed on the third node. The test verifies that
-// kraftctl notices this, and that the rollback in the runbook loses no records.
-func TestTheDeadReturn(t *testing.T) {
-	requireFullSuite(t)
-	beginParallel(t)
-	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: threeCombinedNodes})
-	r.write(t, "precious", 600)
-	r.killAllHosts()
-
-	survivor := r.nodes[1]
-
-	plan := r.requestPlan(t, []string{
-		survivor.logDir,
-		"--dead",
-		"2,3",
-		"--force-standalone",
-		"--config",
-		survivor.conf,
-		"--out",
-		filepath.Join(survivor.dir, "seed"),
-	})
-	next := r.prepare(t, plan)[0]
-	r.run(t, next) // installs the seed; the node is deliberately not started
-	for id := 2; id <= 3; id++ {
-		r.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + r.nodes[id].conf})
-	}
-	eventually(t, "kraftctl reports that the dead nodes have returned", func() error {
-		output, code := r.sh(t, next)
-		if code != 3 || !strings.Contains(string(output), "recovery is no longer needed") {
-			return fmt.Errorf("exit %d", code)
-		}
-		return nil
-	})
-
-	// Roll back: mark the seed as stray and restore the original log.
-	const log = "__cluster_metadata-0"
-	r.run(t, nodeCommand{
-		Node: 1,
-		Line: fmt.Sprintf("cd %s && mv %s %[2]s.recovered-stray && mv %[2]s.????????-stray %[2]s", survivor.logDir,
-			log),
-	})
-	r.run(t, nodeCommand{Node: 1, Line: "kafka-server-start.sh -daemon " + survivor.conf})
-	r.mustHaveAllRecords(t)
 }

@@ -21,6 +21,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+const mebibyte = 1 << 20
+
 // measureArgument is the first argument of the test binary when it runs as a wrapper that
 // measures a command's memory. A new wrapper process is needed because a child starts with
 // the peak memory of its parent, which is large for the running tests.
@@ -47,7 +49,7 @@ func (c *byteCounter) Write(data []byte) (int, error) {
 
 // startPortForward proxies connections to an address, like "kubectl port-forward". It
 // returns the address of the proxy and a counter of the bytes that the server has sent.
-func startPortForward(t *testing.T, to string) (address string, received *byteCounter) {
+func startPortForward(t *testing.T, target string) (address string, received *byteCounter) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -56,26 +58,28 @@ func startPortForward(t *testing.T, to string) (address string, received *byteCo
 	t.Cleanup(func() { _ = listener.Close() })
 
 	received = &byteCounter{}
-	pass := func(in net.Conn) {
-		defer in.Close()
-		out, err := net.Dial("tcp", to)
+	forward := func(client net.Conn) {
+		defer client.Close()
+		server, err := net.Dial("tcp", target)
 		if err != nil {
 			return
 		}
+
+		// A copy ends with an error when either side closes its connection.
 		go func() {
-			_, _ = io.Copy(out, in)
-			_ = out.Close()
+			_, _ = io.Copy(server, client)
+			_ = server.Close()
 		}()
-		_, _ = io.Copy(io.MultiWriter(received, in), out)
+		_, _ = io.Copy(io.MultiWriter(received, client), server)
 	}
 
 	go func() {
 		for {
-			in, err := listener.Accept()
+			client, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go pass(in)
+			go forward(client)
 		}
 	}()
 	return listener.Addr().String(), received
@@ -90,7 +94,7 @@ func TestLiveForward(t *testing.T) {
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone")
 	startAll(t, n)
-	address, _ := startPortForward(t, fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
+	address, _ := startPortForward(t, n.controllerAddress())
 	for _, command := range []string{"inspect features", "quorum status", "ready", "doctor"} {
 		got := runCommand(t, n.dir, kraftctl(t), append(strings.Fields(command), remote.Scheme+address)...)
 		t.Log(got.stdout, got.stderr)
@@ -102,22 +106,22 @@ func TestLiveForward(t *testing.T) {
 // and fetches only the requested part.
 func TestLiveLarge(t *testing.T) {
 	versions := []string{"4.3.1"}
-	size := int64(16 << 20)
+	size := int64(16 * mebibyte)
 	if isFullSuite() {
 		versions = []string{"4.1.2", "4.3.1"}
-		size = 200 << 20
+		size = 200 * mebibyte
 	}
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			smallFetch := int64(1 << 20)
+			smallFetch := int64(mebibyte)
 			if !k.atLeast("4.3") {
-				smallFetch = 80 << 20 // a response has up to 8 MiB, regardless of the request
+				smallFetch = 80 * mebibyte // a response has up to 8 MiB, regardless of the request
 			}
 
 			n := newNode(t, k, 1, combinedRoles)
-			n.set("metadata.max.retention.bytes", fmt.Sprint(1<<30))
+			n.set("metadata.max.retention.bytes", fmt.Sprint(1024*mebibyte))
 			for _, logger := range []string{"org.apache.kafka.server.quota", "kafka.server"} { // these log every record
 				n.jvmFlags = append(n.jvmFlags, "-Dorg.slf4j.simpleLogger.log."+logger+"=warn")
 			}
@@ -126,7 +130,7 @@ func TestLiveLarge(t *testing.T) {
 			startAll(t, n)
 
 			middle := fmt.Sprint(growMetadataLog(t, n, size) / 2)
-			address, fetched := startPortForward(t, fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
+			address, fetched := startPortForward(t, n.controllerAddress())
 
 			tests := []struct {
 				command  string
@@ -147,15 +151,19 @@ func TestLiveLarge(t *testing.T) {
 					"--resolve", fmt.Sprintf("127.0.0.1:%d=%s", n.controllerPort, address))
 				got := runCommand(t, "", os.Args[0], append([]string{measureArgument, kraftctl(t)}, args...)...)
 				got.mustSucceed(t, c.command)
-				memory, err := strconv.Atoi(got.stdout)
+				memoryKiB, err := strconv.Atoi(got.stdout)
 				if err != nil {
 					t.Fatal(err)
 				}
 
-				bytes := fetched.Load() - before
-				t.Logf("%s: %d bytes fetched, %d MiB of memory", c.command, bytes, memory>>10)
-				if bytes > c.maxBytes || memory > 150<<10 {
-					t.Errorf("%s: want at most %d bytes and 150 MiB", c.command, c.maxBytes)
+				fetchedBytes := fetched.Load() - before
+				t.Logf("%s: %d bytes fetched, %d KiB of memory", c.command, fetchedBytes, memoryKiB)
+				if fetchedBytes > c.maxBytes {
+					t.Errorf("%s fetched %d bytes, want at most %d", c.command, fetchedBytes, c.maxBytes)
+				}
+				const maxMemoryKiB = 150 * 1024
+				if memoryKiB > maxMemoryKiB {
+					t.Errorf("%s used %d KiB of memory, want at most %d", c.command, memoryKiB, maxMemoryKiB)
 				}
 			}
 		})
@@ -186,6 +194,7 @@ func growMetadataLog(t *testing.T, n *node, size int64) int {
 			return written
 		}
 		for i := range req.Entries {
+			// Kafka writes a record only for a value that has changed.
 			req.Entries[i].Ops[0].Value = float64(1 + written)
 		}
 

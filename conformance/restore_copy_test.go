@@ -17,25 +17,24 @@ import (
 // copy must lead its own quorum and have the topics. Production must be unaffected, even
 // if the copy's configuration still lists the production controller.
 func TestRestoreForStaging(t *testing.T) {
-	for version, dynamic := range map[string]bool{"3.9.2": false, "4.3.1": true} {
+	isDynamicByVersion := map[string]bool{"3.9.2": false, "4.3.1": true}
+	for version, dynamic := range isDynamicByVersion {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
 			production := newNode(t, k, 1, combinedRoles)
 			staging := newNode(t, k, 1, combinedRoles)
-			setQuorum := staticQuorum
 			if dynamic {
-				setQuorum = dynamicQuorum
-			}
-			setQuorum(t, production)
-			setQuorum(t, staging)
-			if dynamic {
+				dynamicQuorum(t, production)
 				production.format(t, "--standalone")
+
+				// The copy's configuration still lists the production controller.
 				staging.set("controller.quorum.bootstrap.servers",
-					production.property("controller.quorum.bootstrap.servers")+","+
-						staging.property("controller.quorum.bootstrap.servers"))
+					production.controllerAddress()+","+staging.controllerAddress())
 				staging.writeConf(t)
 			} else {
+				staticQuorum(t, production)
+				staticQuorum(t, staging)
 				production.format(t)
 			}
 
@@ -53,16 +52,20 @@ func TestRestoreForStaging(t *testing.T) {
 
 			for _, n := range []*node{production, staging} {
 				topics := listTopicNames(t, n)
-				if !slices.Contains(topics, "greetings") ||
-					slices.Contains(topics, "only-in-staging") == slices.Contains(topics, "only-in-production") {
-					t.Errorf("%s has the topics %v", n.dir, topics)
+				if !slices.Contains(topics, "greetings") {
+					t.Errorf("%s has the topics %v, want greetings among them", n.dir, topics)
+				}
+				hasStagingTopic := slices.Contains(topics, "only-in-staging")
+				hasProductionTopic := slices.Contains(topics, "only-in-production")
+				if hasStagingTopic == hasProductionTopic {
+					t.Errorf("%s has the topics %v, want exactly one of the two new topics", n.dir, topics)
 				}
 			}
 			if got := consume(t, production.address(), "greetings"); got != "hello" {
-				t.Errorf("production reads %q", got)
+				t.Errorf("consumed %q from production, want hello", got)
 			}
 			if after := countRegistrations(t, production); after != before {
-				t.Errorf("production had %d registrations before, %d after the copy came", before, after)
+				t.Errorf("production had %d registrations before the copy started, and %d after", before, after)
 			}
 		})
 	}
@@ -108,17 +111,23 @@ func TestRestoreAsksTheBrokersFirst(t *testing.T) {
 
 	got := runCommand(t, controller.dir, kraftctl(t), "restore", archive, controller.logDir,
 		"--broker-dir", broker.logDir)
-	found := regexp.MustCompile(`kraftctl (recover .* --dead .*)`).FindStringSubmatch(got.stderr)
-	if got.code != 3 || !strings.Contains(got.stderr, "over existing broker data") || found == nil ||
-		exists(filepath.Join(controller.logDir, "meta.properties")) {
-		t.Fatalf("exit %d: %s", got.code, got.stderr)
+	if got.code != exitRefused || !strings.Contains(got.stderr, "over existing broker data") {
+		t.Fatalf("restore must refuse because of the broker's data, got %v", got)
+	}
+	if exists(filepath.Join(controller.logDir, "meta.properties")) {
+		t.Fatalf("restore refused, but wrote to %s", controller.logDir)
+	}
+	suggestion := regexp.MustCompile(`kraftctl (recover .* --dead .*)`).FindStringSubmatch(got.stderr)
+	if suggestion == nil {
+		t.Fatalf("restore must print a recover command, got %v", got)
 	}
 
-	args := append(strings.Fields(found[1]), "--out", controller.logDir)
+	// Run the suggested command once to get the plan's hash, and again to apply the plan.
+	args := append(strings.Fields(suggestion[1]), "--out", controller.logDir)
 	plan := runCommand(t, controller.dir, kraftctl(t), args...)
 	hash := regexp.MustCompile(`--apply ([0-9a-f]{64})`).FindStringSubmatch(plan.stdout)
 	if hash == nil {
-		t.Fatalf("exit %d: %s%s", plan.code, plan.stdout, plan.stderr)
+		t.Fatalf("recover must print an --apply command, got %v", plan)
 	}
 	runCommand(t, controller.dir, kraftctl(t), append(args, "--apply", hash[1])...).mustSucceed(t, "recover")
 

@@ -20,7 +20,8 @@ import (
 // TestRestore backs up a running node, deletes its directory and restores it. The node
 // must have the same topics, topic IDs, configs, ACLs, quotas and users as before.
 func TestRestore(t *testing.T) {
-	for version, dynamic := range map[string]bool{"3.9.2": false, "4.3.1": true} {
+	isDynamicByVersion := map[string]bool{"3.9.2": false, "4.3.1": true}
+	for version, dynamic := range isDynamicByVersion {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newRestorableNode(t, fetchKafka(t, version), dynamic)
@@ -45,7 +46,7 @@ func TestRestore(t *testing.T) {
 			deleteTopic(t, n.address(), "greetings")
 			n.stop(t)
 			for _, c := range changedSince(t, archive, n) {
-				t.Errorf("%s %s %v", c.Operation, c.Path, c.Fields)
+				t.Errorf("the restored node differs from the backup: %s %s %v", c.Operation, c.Path, c.Fields)
 			}
 		})
 	}
@@ -60,33 +61,33 @@ func TestRestoreAsOtherStaticVoters(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			nodes := []*node{
-				newNode(t, k, 1, "controller"),
-				newNode(t, k, 2, "controller"),
-				newNode(t, k, 3, "controller"),
-				newNode(t, k, 4, "broker"),
-			}
+			voters := newNodes(t, k, "controller", 1, 2, 3)
+			survivor := voters[0]
+			lost := voters[1:]
+			broker := newNode(t, k, 4, "broker")
+			nodes := slices.Concat(voters, []*node{broker})
 			staticQuorum(t, nodes...)
 			for _, n := range nodes {
 				n.format(t)
 			}
 			startAll(t, nodes...)
-			survivor := nodes[0]
-			broker := nodes[3]
 			mustRoundTripRecord(t, broker.address())
 			killNodes(nodes...)
-			deleteLogDirs(t, nodes[1], nodes[2])
+			deleteLogDirs(t, lost...)
 
 			archive := backUp(t, survivor)
-			for _, n := range nodes[1:3] {
+			for _, n := range lost {
 				mustRestore(t, archive, n, "--as-node", fmt.Sprint(n.id), "--kafka-version", version)
 				state := n.quorumState(t)
-				if state.VotedID != -1 || state.LeaderID != -1 || len(state.CurrentVoters) != 3 {
-					t.Errorf("quorum-state of node %d is %+v, want no vote, no leader and 3 voters", n.id, state)
+				if state.VotedID != noNode || state.LeaderID != noNode {
+					t.Errorf("quorum-state of node %d is %+v, want no vote and no leader", n.id, state)
+				}
+				if len(state.CurrentVoters) != len(voters) {
+					t.Errorf("quorum-state of node %d is %+v, want %d voters", n.id, state, len(voters))
 				}
 			}
 			startAll(t, nodes...)
-			mustSurviveVoterLoss(t, broker, nodes[:3], survivor)
+			mustSurviveVoterLoss(t, broker, voters, survivor)
 		})
 	}
 }
@@ -97,43 +98,37 @@ func TestRestoreAsOtherStaticVoters(t *testing.T) {
 func TestRestoreWholeDynamicQuorum(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
-	nodes := []*node{
-		newNode(t, k, 1, "controller"),
-		newNode(t, k, 2, "controller"),
-		newNode(t, k, 3, "controller"),
-		newNode(t, k, 4, "broker"),
-		newNode(t, k, 5, "controller"),
-	}
-	voters := nodes[:3]
-	broker := nodes[3]
-	joiner := nodes[4]
-	dynamicQuorum(t, nodes[:4]...)
+	voters := newNodes(t, k, "controller", 1, 2, 3)
+	broker := newNode(t, k, 4, "broker")
+	joiner := newNode(t, k, 5, "controller")
+	original := slices.Concat(voters, []*node{broker})
+	dynamicQuorum(t, original...)
 	joiner.set("controller.quorum.bootstrap.servers", broker.property("controller.quorum.bootstrap.servers"))
 	joiner.writeConf(t)
 	for _, n := range voters {
 		n.format(t, "--initial-controllers", initialControllers(voters...))
 	}
 	broker.format(t)
-	startAll(t, nodes[:4]...)
+	startAll(t, original...)
 	mustRoundTripRecord(t, broker.address())
 
 	archive := backUp(t, voters[0])
-	ids := map[int]string{}
+	directoryIDs := map[int]string{}
 	for _, n := range voters {
-		ids[n.id] = n.metaProperty(t, "directory.id")
+		directoryIDs[n.id] = n.metaProperty(t, "directory.id")
 	}
-	killNodes(nodes[:4]...)
+	killNodes(original...)
 	deleteLogDirs(t, voters...)
 
 	mustRestore(t, archive, voters[0])
 	for _, n := range voters[1:] {
-		mustRestore(t, archive, n, "--as-node", fmt.Sprint(n.id), "--directory-id", ids[n.id])
+		mustRestore(t, archive, n, "--as-node", fmt.Sprint(n.id), "--directory-id", directoryIDs[n.id])
 	}
-	startAll(t, nodes[:4]...)
+	startAll(t, original...)
 	mustSurviveVoterLoss(t, broker, voters, voters[0])
 
 	mustRestore(t, archive, joiner, "--as-node", fmt.Sprint(joiner.id))
-	if id := joiner.metaProperty(t, "directory.id"); id == ids[1] {
+	if id := joiner.metaProperty(t, "directory.id"); id == directoryIDs[1] {
 		t.Errorf("the joiner has the directory ID of node 1, %s", id)
 	}
 	startAll(t, joiner)
@@ -179,10 +174,11 @@ func populateForBackup(t *testing.T, n *node) {
 	createQuotas(t, client)
 	createACLs(t, n.kafka, client)
 
-	for _, credential := range []kadm.UpsertSCRAM{
+	credentials := []kadm.UpsertSCRAM{
 		{User: "bob", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "builder"},
 		{User: "bob", Mechanism: kadm.ScramSha512, Iterations: 8192, Password: "can we fix it"},
-	} {
+	}
+	for _, credential := range credentials {
 		altered, err := kadm.NewClient(client).AlterUserSCRAMs(requestContext(t), nil, []kadm.UpsertSCRAM{credential})
 		if err == nil {
 			err = altered.Error()
@@ -277,30 +273,25 @@ func describeCluster(t *testing.T, address string) []string {
 // describeConfigs returns the configs of the topics, the broker defaults and broker 1.
 func describeConfigs(t *testing.T, client *kgo.Client, topics []string) []kmsg.DescribeConfigsResponseResource {
 	t.Helper()
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	add := func(kind kmsg.ConfigResourceType, name string) {
-		request.Resources = append(request.Resources,
-			kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
-	}
-	for _, topic := range topics {
-		add(kmsg.ConfigResourceTypeTopic, topic)
-	}
-	add(kmsg.ConfigResourceTypeBroker, "")
-
-	var resources []kmsg.DescribeConfigsResponseResource
-	send := func() {
+	describe := func(resources ...kmsg.DescribeConfigsRequestResource) []kmsg.DescribeConfigsResponseResource {
+		request := kmsg.NewPtrDescribeConfigsRequest()
+		request.Resources = resources
 		response, err := request.RequestWith(requestContext(t), client)
 		if err != nil {
 			t.Fatal(err)
 		}
-		resources = append(resources, response.Resources...)
+		return response.Resources
 	}
-	send()
 
-	request.Resources = nil
-	add(kmsg.ConfigResourceTypeBroker, "1")
-	send()
-	return resources
+	var clusterWide []kmsg.DescribeConfigsRequestResource
+	for _, topic := range topics {
+		clusterWide = append(clusterWide,
+			kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic})
+	}
+	brokerDefaults := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker}
+	clusterWide = append(clusterWide, brokerDefaults)
+	broker := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"}
+	return slices.Concat(describe(clusterWide...), describe(broker))
 }
 
 // describeACLs returns all ACLs of the cluster.
@@ -321,13 +312,15 @@ func describeACLs(t *testing.T, client *kgo.Client) []kmsg.DescribeACLsResponseR
 	return response.Resources
 }
 
-// mustLogInAsBob verifies that both SCRAM credentials that furnish creates for bob work.
+// mustLogInAsBob verifies both SCRAM credentials that populateForBackup creates for bob.
 func mustLogInAsBob(t *testing.T, n *node) {
 	t.Helper()
-	for _, login := range []kgo.Opt{
-		scramLogin("bob", "builder"), kgo.SASL(scram.Auth{User: "bob", Pass: "can we fix it"}.AsSha512Mechanism()),
-	} {
-		client := connect(t, fmt.Sprintf("127.0.0.1:%d", n.saslPort), login)
+	logins := []kgo.Opt{
+		scramLogin("bob", "builder"),
+		kgo.SASL(scram.Auth{User: "bob", Pass: "can we fix it"}.AsSha512Mechanism()),
+	}
+	for _, login := range logins {
+		client := connect(t, loopback(n.saslPort), login)
 		eventually(t, "bob logs in", func() error { return client.Ping(requestContext(t)) })
 	}
 }
@@ -355,7 +348,7 @@ func mustRefuseRunningNode(t *testing.T, archive string, n *node) {
 	t.Helper()
 	got := runCommand(t, n.dir, kraftctl(t), "restore", archive, n.logDir)
 	want := fmt.Sprintf("%s is locked by a running Kafka node (process %d)", n.logDir, n.proc.cmd.Process.Pid)
-	if got.code != 3 || !strings.Contains(got.stderr, want) {
+	if got.code != exitRefused || !strings.Contains(got.stderr, want) {
 		t.Errorf("restore into the directory of a running node: exit %d, want 3 and %q\n%s", got.code, want, got.stderr)
 	}
 }
@@ -364,9 +357,7 @@ func mustRefuseRunningNode(t *testing.T, archive string, n *node) {
 func deleteLogDirs(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		if err := os.RemoveAll(n.logDir); err != nil {
-			t.Fatal(err)
-		}
+		mustRemoveAll(t, n.logDir)
 	}
 }
 
@@ -375,6 +366,9 @@ type quorumStateFile struct {
 	LeaderID, LeaderEpoch, VotedID int32
 	CurrentVoters                  []struct{ VoterID int32 }
 }
+
+// noNode is the ID that the quorum-state file has in place of a missing leader or vote.
+const noNode = -1
 
 // quorumState reads the node's quorum-state file.
 func (n *node) quorumState(t *testing.T) quorumStateFile {
@@ -385,7 +379,7 @@ func (n *node) quorumState(t *testing.T) quorumStateFile {
 	}
 	var state quorumStateFile
 	if err := json.Unmarshal(text, &state); err != nil {
-		t.Fatalf("%v in %s", err, text)
+		t.Fatalf("cannot parse quorum-state %q: %v", text, err)
 	}
 	return state
 }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // A restartCase is a rolling restart or upgrade of a cluster.
@@ -67,61 +69,40 @@ func (c restartCase) formatNodes(t *testing.T, k *kafkaRelease) []*node {
 
 // run starts the cluster and the producer, and follows the guide.
 func (c restartCase) run(t *testing.T) {
-	before := fetchKafka(t, c.from)
-	nodes := c.formatNodes(t, before)
+	oldKafka := fetchKafka(t, c.from)
+	nodes := c.formatNodes(t, oldKafka)
+	hosts := startForRestart(t, oldKafka, nodes)
 
-	// Broker 13 has a JVM of its own, so that it can be killed alone.
-	oldHost := newHost(t, before)
-	broker13Host := newHost(t, before)
-	hosts := map[int]*jvmHost{}
-	for _, n := range nodes {
-		hosts[n.id] = oldHost
-		if n.id == 13 {
-			hosts[n.id] = broker13Host
-		}
-		hosts[n.id].start(t, n)
+	var brokers []string
+	for _, n := range sliceutil.Filter(nodes, (*node).isBroker) {
+		waitForBroker(t, n)
+		brokers = append(brokers, n.address())
 	}
-
-	var seeds []string
-	for _, n := range nodes {
-		if n.isBroker() {
-			waitForBroker(t, n)
-			seeds = append(seeds, n.address())
-		}
-	}
-
-	client := connect(t, seeds[0], kgo.SeedBrokers(seeds...))
-	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"},
-		brokerNodeIDs(nodes))
+	client := connect(t, brokers[0], kgo.SeedBrokers(brokers...))
+	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, brokerNodeIDs(nodes))
 	waitForReplicas(t, client)
 	stopProducer := startProducer(t, client, "orders")
 
-	after := oldHost
-	if c.to != c.from {
-		after = newHost(t, fetchKafka(t, c.to))
-		after.send(t, "list") // wait until the JVM listens
+	// A restarted node runs in the JVM of node 1, or in a new JVM after an upgrade.
+	isUpgrade := c.to != c.from
+	restartHost := hosts[1]
+	if isUpgrade {
+		restartHost = newHost(t, fetchKafka(t, c.to))
+		restartHost.send(t, "list") // wait until the JVM listens
 	}
 
-	guide := newGuideSession(t, nodes, after.kafka)
-	guide.writeRestartPrograms(t, nodes, hosts, after)
-
+	guide := newGuideSession(t, nodes, restartHost.kafka)
+	guide.writeRestartPrograms(t, nodes, hosts, restartHost)
 	if c.crash {
-		go func() {
-			for guide.restartedNodes() == nil && t.Context().Err() == nil {
-				time.Sleep(time.Second)
-			}
-			time.Sleep(rand.N(20 * time.Second))
-			broker13Host.proc.stop(0)
-			time.Sleep(15 * time.Second)
-			after.start(t, nodes[len(nodes)-1])
-		}()
+		broker13 := nodes[len(nodes)-1]
+		go guide.crashDuringLoop(t, broker13, hosts[broker13.id], restartHost)
 	}
 
-	if c.to != c.from {
+	if isUpgrade {
 		for _, n := range nodes {
-			guide.run(t, strings.ReplaceAll(guide.blocks[0], "/etc/kafka/server.properties", n.conf))
+			guide.run(t, strings.ReplaceAll(guide.blocks[checkBlock], "/etc/kafka/server.properties", n.conf))
 		}
-		guide.run(t, guide.blocks[1])
+		guide.run(t, guide.blocks[backupBlock])
 	}
 
 	// The loop records its start time in whole seconds, and the metadata log must reach
@@ -133,25 +114,51 @@ func (c restartCase) run(t *testing.T) {
 		t.Errorf("restarted %v, want each of the %d nodes once", order, len(nodes))
 	}
 
-	if c.to != c.from {
-		guide.run(t, guide.blocks[3])
-		if level := finalizedFeatures(t, seeds[0])["metadata.version"]; level != 30 {
-			t.Errorf("metadata.version is %d, want 30", level)
+	if isUpgrade {
+		guide.run(t, guide.blocks[finalizeBlock])
+		if level := finalizedFeatures(t, brokers[0])["metadata.version"]; level != metadataLevel43 {
+			t.Errorf("metadata.version is %d, want %d", level, metadataLevel43)
 		}
 	}
 
 	sent := stopProducer()
 	t.Logf("%v restarted in this order; %d records were written meanwhile", order, sent)
-	if got := countDistinctRecords(t, seeds, "orders", sent); got != sent {
-		t.Errorf("%d of %d records are left", got, sent)
+	if got := countDistinctRecords(t, brokers, "orders", sent); got != sent {
+		t.Errorf("read %d distinct records, want the %d that were written", got, sent)
 	}
 }
+
+// startForRestart starts the nodes and returns their JVMs by node ID. Broker 13 has a JVM
+// of its own, so that it can be killed alone.
+func startForRestart(t *testing.T, k *kafkaRelease, nodes []*node) map[int]*jvmHost {
+	t.Helper()
+	sharedHost := newHost(t, k)
+	broker13Host := newHost(t, k)
+	hosts := map[int]*jvmHost{}
+	for _, n := range nodes {
+		hosts[n.id] = sharedHost
+		if n.id == 13 {
+			hosts[n.id] = broker13Host
+		}
+		hosts[n.id].start(t, n)
+	}
+	return hosts
+}
+
+// Indexes of the shell blocks in docs/guides/upgrade.md.
+const (
+	checkBlock = iota
+	backupBlock
+	restartLoopBlock
+	finalizeBlock
+	guideBlockCount
+)
 
 // guideSession runs the shell blocks of docs/guides/upgrade.md against a test cluster.
 type guideSession struct {
 	dir       string            // working directory, which is also on the PATH
 	text      string            // Markdown source of the guide
-	blocks    []string          // shell blocks of the guide; the third is the restart loop
+	blocks    []string          // shell blocks of the guide
 	addresses *strings.Replacer // maps the guide's addresses to those of the cluster
 }
 
@@ -167,15 +174,14 @@ func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession
 		block, _, _ = strings.Cut(block, "```")
 		s.blocks = append(s.blocks, block)
 	}
-	if len(s.blocks) != 4 {
-		t.Fatalf("the guide has %d shell blocks, want 4", len(s.blocks))
+	if len(s.blocks) != guideBlockCount {
+		t.Fatalf("the guide has %d shell blocks, want %d", len(s.blocks), guideBlockCount)
 	}
 
 	var addresses []string
 	for _, n := range nodes {
 		if n.isController() {
-			addresses = append(addresses, fmt.Sprintf("controller%d:9093",
-				n.id), fmt.Sprintf("127.0.0.1:%d", n.controllerPort))
+			addresses = append(addresses, fmt.Sprintf("controller%d:9093", n.id), n.controllerAddress())
 		}
 	}
 	s.addresses = strings.NewReplacer(append(addresses, "broker1:9092", nodes[1].address())...)
@@ -186,11 +192,11 @@ func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession
 // run runs a shell block with the test cluster's addresses in place of the guide's.
 func (s *guideSession) run(t *testing.T, block string) {
 	t.Helper()
-	r := runCommand(t, s.dir, "bash",
-		"-ec", fmt.Sprintf("PATH=%s:%s:$PATH\n%s", s.dir, filepath.Dir(kraftctl(t)), s.addresses.Replace(block)))
-	t.Logf("%s\n%s%s", block, r.stdout, r.stderr)
-	if r.code != 0 {
-		t.Errorf("exit %d", r.code)
+	script := fmt.Sprintf("PATH=%s:%s:$PATH\n%s", s.dir, filepath.Dir(kraftctl(t)), s.addresses.Replace(block))
+	got := runCommand(t, s.dir, "bash", "-ec", script)
+	t.Logf("%s\n%s%s", block, got.stdout, got.stderr)
+	if got.code != 0 {
+		t.Errorf("this block of the guide exited with %d, want 0:\n%s", got.code, block)
 	}
 }
 
@@ -198,15 +204,21 @@ func (s *guideSession) run(t *testing.T, block string) {
 // program.
 func (s *guideSession) restartLoop(t *testing.T, program string) string {
 	t.Helper()
-	command := regexp.MustCompile("\\| `([^`]*\\b" + program + " [^`]*)`").FindStringSubmatch(s.text)
-	overSSH := regexp.MustCompile(`ssh .* \|\| exit`)
-	if program != "ssh" && command == nil || !overSSH.MatchString(s.blocks[2]) {
-		t.Fatalf("the page does not restart nodes with %s", program)
+	loop := s.blocks[restartLoopBlock]
+	sshCommand := regexp.MustCompile(`ssh .* \|\| exit`)
+	if !sshCommand.MatchString(loop) {
+		t.Fatalf("the guide's loop does not restart nodes with ssh:\n%s", loop)
 	}
 	if program == "ssh" {
-		return s.blocks[2]
+		return loop
 	}
-	return overSSH.ReplaceAllLiteralString(s.blocks[2], command[1]+" || exit")
+
+	// The alternatives are in a table, in cells such as "| `kubectl delete pod ...`".
+	cell := regexp.MustCompile("\\| `([^`]*\\b" + program + " [^`]*)`").FindStringSubmatch(s.text)
+	if cell == nil {
+		t.Fatalf("the guide has no restart command with %s", program)
+	}
+	return sshCommand.ReplaceAllLiteralString(loop, cell[1]+" || exit")
 }
 
 // writeRestartPrograms writes stand-ins for ssh, ansible, kubectl and docker that move a
@@ -236,16 +248,26 @@ case $node in
 		script += fmt.Sprintf("kafka-%d) %s; ask %d 'start %s' ;;\n", n.id, stop, after.port, n.conf)
 	}
 	for _, program := range []string{"ssh", "ansible", "kubectl", "docker"} {
-		if err := os.WriteFile(filepath.Join(s.dir, program), []byte(script+"esac\n"), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		mustWriteFile(t, filepath.Join(s.dir, program), script+"esac\n", 0o755)
 	}
 }
 
 // restartedNodes returns the IDs of the nodes that were restarted so far, in order.
 func (s *guideSession) restartedNodes() []string {
-	text, _ := os.ReadFile(filepath.Join(s.dir, "steps"))
+	text, _ := os.ReadFile(filepath.Join(s.dir, "steps")) // does not exist before the first restart
 	return strings.Fields(string(text))
+}
+
+// crashDuringLoop kills a node's JVM at a random time after the first restart, and later
+// starts the node in restartHost.
+func (s *guideSession) crashDuringLoop(t *testing.T, n *node, host, restartHost *jvmHost) {
+	for s.restartedNodes() == nil && t.Context().Err() == nil {
+		time.Sleep(time.Second)
+	}
+	time.Sleep(rand.N(20 * time.Second))
+	host.proc.kill()
+	time.Sleep(15 * time.Second)
+	restartHost.start(t, n)
 }
 
 // brokerNodeIDs returns the IDs of the brokers among nodes.
@@ -264,23 +286,23 @@ func startProducer(t *testing.T, client *kgo.Client, topic string) (stop func() 
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
-	n := 0
+	sent := 0
 	var done sync.WaitGroup
 	done.Go(func() {
-		for ; ctx.Err() == nil; n++ {
-			err := client.ProduceSync(context.Background(),
-				&kgo.Record{Topic: topic, Value: fmt.Append(nil, n)}).FirstErr()
-			if err != nil {
-				t.Errorf("record %d is refused: %v", n, err)
+		for ctx.Err() == nil {
+			record := &kgo.Record{Topic: topic, Value: fmt.Append(nil, sent)}
+			if err := client.ProduceSync(context.Background(), record).FirstErr(); err != nil {
+				t.Errorf("cannot produce record %d: %v", sent, err)
 				return
 			}
+			sent++
 			time.Sleep(20 * time.Millisecond)
 		}
 	})
 	return func() int {
 		cancel()
 		done.Wait()
-		return n
+		return sent
 	}
 }
 

@@ -27,7 +27,7 @@ type secureRequest struct {
 	wantText string // substring of stdout or stderr
 }
 
-// anyExitCode disables the check of the exit code in a secureRequest.
+// anyExitCode disables the check of the exit code.
 const anyExitCode = -1
 
 // scramLoginModule returns the value of sasl.jaas.config for a SCRAM user.
@@ -52,7 +52,7 @@ func TestSecureControllers(t *testing.T) {
 	n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 	n.set("super.users", "User:alice;User:ANONYMOUS")
 
-	expired := fmt.Sprintf("127.0.0.1:%d", freePort(t))
+	expired := loopback(freePort(t))
 	n.set("listeners", n.property("listeners")+",EXPIRED://"+expired)
 	keys, _ := keyStores(t, "-startdate", "-3d", "-validity", "1")
 	n.useStore("expired", "keystore", keys)
@@ -62,13 +62,13 @@ func TestSecureControllers(t *testing.T) {
 		"--add-scram", strings.Replace(alice, "name=alice", "name=bob", 1))
 	n.start(t)
 
-	ready := n.mustQuery(t, 0, "ready", "--wait", "120s")
+	ready := n.mustQuery(t, exitOK, "ready", "--wait", "120s")
 	if len(ready.Checks) != 2 || ready.Checks[1].State != "ready" {
 		t.Errorf("ready reported %+v, want 2 checks of which the second is ready", ready)
 	}
-	n.mustQuery(t, 0, "quorum", "status")
+	n.mustQuery(t, exitOK, "quorum", "status")
 
-	controller := fmt.Sprintf("127.0.0.1:%d", n.controllerPort)
+	controller := n.controllerAddress()
 	web := httptest.NewServer(nil)
 	t.Cleanup(web.Close)
 	asAlice := scramLoginModule("alice", "wonderland")
@@ -80,7 +80,7 @@ func TestSecureControllers(t *testing.T) {
 			protocol: "SASL_SSL",
 			jaas:     asAlice,
 			command:  "quorum status",
-			wantCode: 0,
+			wantCode: exitOK,
 			wantText: "node 1, epoch",
 		},
 		{
@@ -89,7 +89,7 @@ func TestSecureControllers(t *testing.T) {
 			protocol: "SASL_SSL",
 			jaas:     asAlice,
 			command:  "inspect features",
-			wantCode: 0,
+			wantCode: exitOK,
 			wantText: "metadata.version",
 		},
 		{
@@ -98,7 +98,7 @@ func TestSecureControllers(t *testing.T) {
 			protocol: "SASL_SSL",
 			jaas:     asBob,
 			command:  "quorum status",
-			wantCode: 2,
+			wantCode: exitUsage,
 			wantText: "--operation Describe --allow-principal User:bob",
 		},
 		{
@@ -107,7 +107,7 @@ func TestSecureControllers(t *testing.T) {
 			protocol: "SASL_SSL",
 			jaas:     scramLoginModule("alice", "guess"),
 			command:  "inspect features",
-			wantCode: 2,
+			wantCode: exitUsage,
 			wantText: "rejected the SCRAM-SHA-256 credentials",
 		},
 		{
@@ -115,7 +115,7 @@ func TestSecureControllers(t *testing.T) {
 			server:   controller,
 			protocol: "SSL",
 			command:  "inspect features",
-			wantCode: 4,
+			wantCode: exitFailed,
 			wantText: "may require SASL authentication",
 		},
 		{
@@ -123,7 +123,7 @@ func TestSecureControllers(t *testing.T) {
 			server:   controller,
 			protocol: "PLAINTEXT",
 			command:  "inspect features",
-			wantCode: 2,
+			wantCode: exitUsage,
 			wantText: "requires TLS",
 		},
 		{
@@ -131,7 +131,7 @@ func TestSecureControllers(t *testing.T) {
 			server:   expired,
 			protocol: "SSL",
 			command:  "inspect features",
-			wantCode: 2,
+			wantCode: exitUsage,
 			wantText: "is not trusted: the certificate of CN=localhost is only valid from",
 		},
 		{
@@ -139,7 +139,7 @@ func TestSecureControllers(t *testing.T) {
 			server:   n.address(),
 			protocol: "PLAINTEXT",
 			command:  "inspect features",
-			wantCode: 2,
+			wantCode: exitUsage,
 			wantText: "is a broker, and only controllers serve the metadata log",
 		},
 		{
@@ -147,7 +147,7 @@ func TestSecureControllers(t *testing.T) {
 			server:   web.Listener.Addr().String(),
 			protocol: "PLAINTEXT",
 			command:  "inspect features",
-			wantCode: 4,
+			wantCode: exitFailed,
 			wantText: "check that this is the port of a Kafka listener",
 		},
 		{
@@ -155,7 +155,7 @@ func TestSecureControllers(t *testing.T) {
 			server:   unresponsiveAddress(t),
 			protocol: "PLAINTEXT",
 			command:  "inspect features",
-			wantCode: 4,
+			wantCode: exitFailed,
 			wantText: "no connection within 5s",
 		},
 	}
@@ -163,18 +163,25 @@ func TestSecureControllers(t *testing.T) {
 		n.checkRequest(t, req)
 	}
 
-	// The kafka-acls.sh command in the error message must grant the missing permission.
+	checkPrintedGrant(t, n, asBob)
+}
+
+// checkPrintedGrant verifies that the kafka-acls.sh command in the error message for bob
+// grants the missing permission. asBob is bob's sasl.jaas.config.
+func checkPrintedGrant(t *testing.T, n *node, asBob string) {
+	t.Helper()
+	controller := n.controllerAddress()
 	refused := n.checkRequest(t, secureRequest{
 		name:     "a user without rights",
 		server:   controller,
 		protocol: "SASL_SSL",
 		jaas:     asBob,
 		command:  "inspect features",
-		wantCode: 2,
+		wantCode: exitUsage,
 		wantText: "kafka-acls.sh ",
 	})
-	_, grant, _ := strings.Cut(refused.stderr, "kafka-acls.sh ")
-	grant, _, _ = strings.Cut(grant, "\n")
+
+	grant := textBetween(refused.stderr, "kafka-acls.sh ", "\n")
 	grant = strings.NewReplacer("BROKER:9092", n.address(), "ADMIN.properties", os.DevNull).Replace(grant)
 	runScript(t, n.kafka, "kafka-acls.sh "+grant, n.address())
 	eventually(t, "bob has the right", func() error {
@@ -200,9 +207,7 @@ func (n *node) checkRequest(t *testing.T, req secureRequest) commandResult {
 	text := "security.protocol=" + req.protocol + "\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + req.jaas +
 		"\nssl.truststore.location=" + n.property("listener.name.controller.ssl.truststore.location") +
 		"\nssl.truststore.password=" + storePassword + "\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, file, text, 0o600)
 
 	before := time.Now()
 	got := runCommand(t, n.dir, kraftctl(t),
@@ -210,10 +215,16 @@ func (n *node) checkRequest(t *testing.T, req secureRequest) commandResult {
 	took := time.Since(before)
 	t.Logf("%s, %s: %d after %v\n%s%s",
 		req.name, req.command, got.code, took.Round(time.Millisecond), got.stdout, got.stderr)
-	wrongCode := req.wantCode != anyExitCode && got.code != req.wantCode
-	if wrongCode || !strings.Contains(got.stdout+got.stderr, req.wantText) || took > 6*time.Second {
-		t.Errorf("%s, %s: exit %d after %v, want exit %d and %q within 6s",
-			req.name, req.command, got.code, took, req.wantCode, req.wantText)
+
+	if req.wantCode != anyExitCode && got.code != req.wantCode {
+		t.Errorf("%s, %s: exit %d, want %d", req.name, req.command, got.code, req.wantCode)
+	}
+	if !strings.Contains(got.stdout+got.stderr, req.wantText) {
+		t.Errorf("%s, %s: the output does not contain %q", req.name, req.command, req.wantText)
+	}
+	const maxDuration = 6 * time.Second // kraftctl's timeout of 5 seconds and a margin
+	if took > maxDuration {
+		t.Errorf("%s, %s: took %v, want at most %v", req.name, req.command, took, maxDuration)
 	}
 	return got
 }
@@ -236,7 +247,9 @@ func unresponsiveAddress(t *testing.T) string {
 		t.Fatal(err)
 	}
 
-	address := fmt.Sprintf("127.0.0.1:%d", port)
+	address := loopback(port)
+
+	// Fill the backlog.
 	for {
 		conn, err := net.DialTimeout("tcp", address, 300*time.Millisecond)
 		if err != nil {

@@ -73,6 +73,11 @@ func (p *process) stop(grace time.Duration) {
 	}
 }
 
+// kill ends the process without leaving it time for a clean shutdown.
+func (p *process) kill() {
+	p.stop(0)
+}
+
 func (p *process) hasExited() bool {
 	select {
 	case <-p.exited:
@@ -163,7 +168,7 @@ func stopAll(t *testing.T, nodes []*node) {
 // killNodes kills the servers without a clean shutdown.
 func killNodes(nodes ...*node) {
 	for _, n := range nodes {
-		n.proc.stop(0)
+		n.proc.kill()
 	}
 }
 
@@ -171,6 +176,17 @@ func killNodes(nodes ...*node) {
 func (n *node) logContains(text string) bool {
 	log, err := os.ReadFile(n.proc.log)
 	return err == nil && bytes.Contains(log, []byte(text))
+}
+
+// waitForLog waits until the log of the node's most recent process contains text.
+func (n *node) waitForLog(t *testing.T, text string) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("node %d logs %q", n.id, text), func() error {
+		if !n.logContains(text) {
+			return errors.New("not in the log")
+		}
+		return nil
+	})
 }
 
 // printLog prints the warnings, the errors and the last lines that a process of the node
@@ -200,7 +216,10 @@ func logProblems(file string, limit int) []byte {
 				message = string(line[i:])
 			}
 		}
-		if message == "" || seen[message] || len(problems) == limit {
+		if len(problems) == limit {
+			break
+		}
+		if message == "" || seen[message] {
 			continue
 		}
 		seen[message] = true

@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,44 +16,49 @@ import (
 func TestSQL(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	page, err := os.ReadFile("../docs/guides/sql.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := mustReadFile(t, "../docs/guides/sql.md")
 
+	// The queries read the dumps of several clusters from the directory "fleet".
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "fleet"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range []string{"3.9.2", "4.3.1"} {
-		log := filepath.Join("..", "testdata", "corpus", "quorum-3c2b.tar.gz", "quorum-3c2b", release, "controller1")
+	for _, version := range []string{"3.9.2", "4.3.1"} {
+		log := filepath.Join("..", "testdata", "corpus", "quorum-3c2b.tar.gz", "quorum-3c2b", version, "controller1")
 		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", log, "--output", "jsonl").mustSucceed(t, "dump")
-		if err := os.WriteFile(filepath.Join(dir, "fleet", release+".jsonl"), []byte(dump.stdout), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		mustWriteFile(t, filepath.Join(dir, "fleet", version+".jsonl"), dump.stdout, 0o600)
 	}
 
-	programs := installPythonTools(t, "duckdb==2.0.1", "pyspark==4.*")
-	script := "import duckdb\n"
-	queries := regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	for i, q := range queries {
-		script += "answer = duckdb.sql(\"\"\"" + q[1] + "\"\"\")\n"
-		if i > 0 { // the first statement only creates the view
-			script += "assert len(answer) > 1, answer\n"
-		}
-	}
-
-	_, spark, _ := strings.Cut(string(page), "```python\n")
-	spark, _, _ = strings.Cut(spark, "```")
-
-	for name, text := range map[string]string{"duckdb.sql": script, "spark": spark} {
+	python := filepath.Join(installPythonTools(t, "duckdb==2.0.1", "pyspark==4.*"), "python3")
+	runPython := func(script string) commandResult {
 		file := filepath.Join(dir, "question.py")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		r := runCommand(t, dir, filepath.Join(programs, "python3"), file).mustSucceed(t, name)
-		if name == "spark" && strings.Count(r.stdout, ".jsonl") != 4 {
-			t.Errorf("Spark does not count the starts of 4 brokers:\n%s", r.stdout)
+		mustWriteFile(t, file, script, 0o600)
+		return runCommand(t, dir, python, file)
+	}
+
+	runPython(duckDBScript(page)).mustSucceed(t, "DuckDB")
+
+	// Spark prints one row per broker with the name of its dump. Each cluster has two brokers.
+	const wantRows = 4
+	spark := runPython(textBetween(page, "```python\n", "```")).mustSucceed(t, "Spark")
+	if rows := strings.Count(spark.stdout, ".jsonl"); rows != wantRows {
+		t.Errorf("Spark printed %d rows, want %d:\n%s", rows, wantRows, spark.stdout)
+	}
+}
+
+// sqlBlock captures the content of a fenced SQL block in Markdown.
+var sqlBlock = regexp.MustCompile("(?s)```sql\n(.*?)```")
+
+// duckDBScript returns a Python script that runs the SQL blocks of a page, and fails unless
+// each query returns several rows.
+func duckDBScript(page string) string {
+	var script strings.Builder
+	script.WriteString("import duckdb\n")
+	for i, match := range sqlBlock.FindAllStringSubmatch(page, -1) {
+		fmt.Fprintf(&script, `answer = duckdb.sql("""%s""")`+"\n", match[1])
+		if i > 0 { // the first statement only creates the view
+			script.WriteString("assert len(answer) > 1, answer\n")
 		}
 	}
+	return script.String()
 }

@@ -3,7 +3,6 @@
 package conformance
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -19,19 +18,23 @@ import (
 )
 
 // sshLab is a directory with an OpenSSH server on loopback, and an ssh program that is
-// configured for it. Every host name leads to that server, except for "down".
+// configured for it. Every host name leads to that server, except for "down". The
+// host "denied" rejects the user, and the host "newkey" has an unknown key.
 type sshLab struct {
 	dir string
-	env []string
+	env []string // environment of the shell scripts
 }
 
+// newSSHLab configures and starts the server. It skips the test if OpenSSH is not installed.
 func newSSHLab(t *testing.T) *sshLab {
 	t.Helper()
-	requireKafka(t) // the binary under test is built only then
-	client, _ := exec.LookPath("ssh")
-	onPath, _ := exec.LookPath("sshd")
-	server := cmp.Or(onPath, "/usr/sbin/sshd")
-	if client == "" || !exists(server) {
+	requireKafka(t) // TestMain creates the directory for the kraftctl binary only if Kafka can run
+	server, err := exec.LookPath("sshd")
+	if err != nil {
+		server = "/usr/sbin/sshd"
+	}
+	client, err := exec.LookPath("ssh")
+	if err != nil || !exists(server) {
 		printBanner("NOT PROVEN WITH REAL SSH: install the OpenSSH client and server. %s is SKIPPED.", t.Name())
 		t.Skip("SKIPPED, NOT PROVEN: ssh or sshd is not installed")
 	}
@@ -67,9 +70,17 @@ Host *
   RequestTTY force
 `, freePort(t), port, dir))
 	lab.write(t, "ssh", fmt.Sprintf("#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n", client, dir))
-	lab.run(t, 0, `for key in host_key user_key; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+	lab.run(t, exitOK, `for key in host_key user_key; do ssh-keygen -q -t ed25519 -N '' -f $key; done
 		echo "lab $(cat host_key.pub)" >known_hosts`)
 
+	startSSHServer(t, server, dir, port)
+	return lab
+}
+
+// startSSHServer runs sshd with the configuration in dir until the test ends, and waits until
+// it listens on port.
+func startSSHServer(t *testing.T, server, dir string, port int) {
+	t.Helper()
 	sshd := exec.Command(server, "-D", "-f", filepath.Join(dir, "sshd_config"), "-E", filepath.Join(dir, "sshd.log"))
 	sshd.SysProcAttr = killOnParentExit()
 	if err := sshd.Start(); err != nil {
@@ -83,20 +94,17 @@ Host *
 		}
 	})
 	eventually(t, "sshd listens", func() error {
-		connection, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", port), time.Second)
+		connection, err := net.DialTimeout("tcp", loopback(port), time.Second)
 		if err != nil {
 			return err
 		}
 		return connection.Close()
 	})
-	return lab
 }
 
 func (l *sshLab) write(t *testing.T, name, content string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(l.dir, name), []byte(content), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, filepath.Join(l.dir, name), content, 0o700)
 }
 
 // run runs a shell script, and checks its exit code and that its output has each of the texts.
@@ -125,11 +133,11 @@ func (l *sshLab) run(t *testing.T, wantCode int, script string, wantTexts ...str
 // them have the disks of a real cluster, and the sixth is a broker that has never started.
 func TestRecoverOverSSH(t *testing.T) {
 	lab := newSSHLab(t)
-	corpus, err := filepath.Abs(filepath.Join("..", "testdata", "corpus", "quorum-3c2b.tar.gz"))
+	archive, err := filepath.Abs(filepath.Join("..", "testdata", "corpus", "quorum-3c2b.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	lab.run(t, 0, `tar xzf '`+corpus+`' && mv quorum-3c2b/4.3.1 data && cd data
+	lab.run(t, exitOK, `tar xzf '`+archive+`' && mv quorum-3c2b/4.3.1 data && cd data
 		sed -e s/broker12/broker13/ -e s/node.id=12/node.id=13/ broker12.properties >broker13.properties
 		for file in *.properties; do sed "s|=data/|=$PWD/|" $file >../$file; done
 		id=$(sed -n s/^cluster.id=//p broker12/meta.properties)
@@ -140,29 +148,33 @@ func TestRecoverOverSSH(t *testing.T) {
 	for _, name := range []string{"controller1", "controller2", "controller3", "broker11", "broker12", "broker13"} {
 		command += fmt.Sprintf(" ssh://%s%s/%[1]s.properties", name, lab.dir)
 	}
-	applyCommand := regexp.MustCompile(`(?m)^ *(kraftctl recover .* --apply ([0-9a-f]{64}))$`)
 
-	plan := lab.run(t, 0, command+" || test $? = 1", "brokers 11, 12 and 13")
-	apply := applyCommand.FindStringSubmatch(plan)
-	if apply == nil || strings.Contains(plan, "warning:") {
-		t.Fatalf("got this plan, want an --apply command and no warning:\n%s", plan)
+	plan := lab.run(t, exitOK, command+" || test $? = 1", "brokers 11, 12 and 13")
+	if strings.Contains(plan, "warning:") {
+		t.Fatalf("the plan has a warning, want none:\n%s", plan)
 	}
+	match := regexp.MustCompile(`(?m)^ *(kraftctl recover .* --apply ([0-9a-f]{64}))$`).FindStringSubmatch(plan)
+	if match == nil {
+		t.Fatalf("the plan has no --apply command:\n%s", plan)
+	}
+	apply := match[1]
+	planHash := match[2]
 
 	// A controller that was started after the review prevents the recovery.
 	lock, err := fsx.OS{}.LockNode(filepath.Join(lab.dir, "data", "controller1"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	lab.run(t, 3, apply[1], "while a controller is running")
+	lab.run(t, exitRefused, apply, "while a controller is running")
 	if err := lock.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	lab.run(t, 0, apply[1], "Created the recovered metadata log")
-	lab.run(t, 0, "kraftctl inspect verify seed && cat seed.report.json", apply[2])
+	lab.run(t, exitOK, apply, "Created the recovered metadata log")
+	lab.run(t, exitOK, "kraftctl inspect verify seed && cat seed.report.json", planHash)
 
-	lab.run(t, 4, "kraftctl inspect verify --timeout 1m ssh://down/d ssh://denied/d ssh://newkey/d",
+	lab.run(t, exitFailed, "kraftctl inspect verify --timeout 1m ssh://down/d ssh://denied/d ssh://newkey/d",
 		"host down is unreachable", "SSH access to host denied was denied", "key of host newkey is unknown")
-	lab.run(t, 4, "kraftctl inspect verify --timeout 1m ssh://up/d --remote-command no-kraftctl",
+	lab.run(t, exitFailed, "kraftctl inspect verify --timeout 1m ssh://up/d --remote-command no-kraftctl",
 		"kraftctl was not found on host up")
 }

@@ -48,15 +48,17 @@ func TestStarts(t *testing.T) {
 	}
 
 	bases, recorded := starts.Load(t, filepath.Join("..", "testdata", "starts"))
+	versions := []string{"4.3.1", "3.9.2", "4.1.2", "4.4.0"}
 	for first := *firstSeed; first < *firstSeed+uint64(n); first += trialsPerHost {
-		release := []string{"4.3.1", "3.9.2", "4.1.2", "4.4.0"}[first/trialsPerHost%4]
-		t.Run(fmt.Sprintf("%s/%d", release, first), func(t *testing.T) {
+		// The seeds determine the version, so that they are enough to reproduce a failure.
+		version := versions[first/trialsPerHost%uint64(len(versions))]
+		t.Run(fmt.Sprintf("%s/%d", version, first), func(t *testing.T) {
 			beginParallel(t)
 			var trials []*trial
 			for seed := range uint64(trialsPerHost) {
-				trials = append(trials, newTrial(t, generateSituation(first+seed, release, recorded), bases))
+				trials = append(trials, newTrial(t, generateSituation(first+seed, version, recorded), bases))
 			}
-			startTrials(t, release, trials)
+			startTrials(t, version, trials)
 			for _, c := range trials {
 				c.compare(t)
 			}
@@ -67,18 +69,23 @@ func TestStarts(t *testing.T) {
 // generateSituation returns the situation for a seed. It combines the changes of one or
 // two recorded situations with the same kind of cluster, and moves their damage to random
 // positions.
-func generateSituation(seed uint64, release string, recorded []*starts.Situation) *starts.Situation {
+func generateSituation(seed uint64, version string, recorded []*starts.Situation) *starts.Situation {
 	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the seed decides
-	s := &starts.Situation{ID: fmt.Sprint(seed), Release: release}
+	s := &starts.Situation{ID: fmt.Sprint(seed), Release: version}
 	remaining := 1 + r.IntN(2)
 
 	for _, i := range r.Perm(len(recorded)) {
 		source := recorded[i]
-		if s.Base == "" && source.Release == release {
+		if s.Base == "" && source.Release == version {
 			s.Base = source.Base
 		}
-		kind, _, _ := strings.Cut(s.Base, "-")
-		if remaining == 0 || s.Base == "" || !strings.HasPrefix(source.Base, kind+"-") {
+		if remaining == 0 || s.Base == "" {
+			continue
+		}
+
+		// A base is named TOPOLOGY-RELEASE.
+		topology, _, _ := strings.Cut(s.Base, "-")
+		if !strings.HasPrefix(source.Base, topology+"-") {
 			continue
 		}
 
@@ -91,13 +98,24 @@ func generateSituation(seed uint64, release string, recorded []*starts.Situation
 		}
 
 		for _, op := range source.Ops {
-			if at, ok := op[len(op)-1].(float64); ok && op[0] != "meta" {
-				op = append(slices.Clone(op[:len(op)-1]), float64(r.IntN(2*int(at)+1)))
-			}
-			s.Ops = append(s.Ops, op)
+			s.Ops = append(s.Ops, withRandomPosition(r, op))
 		}
 	}
 	return s
+}
+
+// withRandomPosition returns op with a random position of up to twice the recorded one. An
+// operation is a JSON array that begins with its name. If it ends with a number, that number
+// is a position or size, except in the operation "meta".
+func withRandomPosition(random *rand.Rand, op starts.Op) starts.Op {
+	last := len(op) - 1
+	position, isNumber := op[last].(float64)
+	if !isNumber || op[0] == "meta" {
+		return op
+	}
+	moved := slices.Clone(op)
+	moved[last] = float64(random.IntN(2*int(position) + 1))
+	return moved
 }
 
 // trial is a situation that was written to disk, with kraftctl's prediction and the
@@ -113,10 +131,10 @@ type trial struct {
 	}
 	// healthy is the data before the damage, and before is the data just before the start.
 	healthy, before *diskContents
-	// ready is set while all nodes are ready, since is the time of its last change, and
-	// begun is the time of the first observation.
-	ready        bool
-	since, begun time.Time
+
+	ready           bool // all nodes are ready
+	readyChangedAt  time.Time
+	firstObservedAt time.Time
 }
 
 // newTrial writes the files of a situation and records the prediction of preflight.
@@ -127,23 +145,26 @@ func newTrial(t *testing.T, s *starts.Situation, bases starts.Bases) *trial {
 	base := withAddress(bases[s.Base], address)
 	files := s.Files(starts.Bases{s.Base: base})
 	args := []string{"preflight", "--kafka-version", s.Release, "--output", "json"}
-	for _, n := range s.Nodes {
-		text := strings.NewReplacer("@DIR@", c.dir, "127.0.0.1",
-			address).Replace(string(files[n+".properties"].Data)) + lightweightSettings + retentionSettings
-		files[n+".properties"] = &fstest.MapFile{Data: []byte(text), Mode: 0o644}
-		node := config.Check([]byte(text), config.Options{Release: release.Newest(), Disk: fsx.OS{}}).Node
-		c.nodes = append(c.nodes, &trialNode{Node: node, name: n, conf: filepath.Join(c.dir, n+".properties")})
-		args = append(args, "-c", c.nodes[len(c.nodes)-1].conf)
+	placeholders := strings.NewReplacer("@DIR@", c.dir, "127.0.0.1", address)
+	for _, name := range s.Nodes {
+		file := name + ".properties"
+		text := placeholders.Replace(string(files[file].Data)) + lightweightSettings + retentionSettings
+		files[file] = &fstest.MapFile{Data: []byte(text), Mode: 0o644}
+
+		checked := config.Check([]byte(text), config.Options{Release: release.Newest(), Disk: fsx.OS{}})
+		conf := filepath.Join(c.dir, file)
+		c.nodes = append(c.nodes, &trialNode{Node: checked.Node, name: name, conf: conf})
+		args = append(args, "-c", conf)
 	}
 	if err := os.CopyFS(c.dir, files); err != nil {
 		t.Fatal(err)
 	}
-	c.healthy = scanContents(base, "now")
+	c.healthy = scanContents(base, "now") // the cluster after its last clean stop
 	c.before = scanContents(os.DirFS(c.dir), ".")
 
 	got := runCommand(t, c.dir, kraftctl(t), args...)
-	if err := json.Unmarshal([]byte(got.stdout), &c.prediction); err != nil || got.code > 1 {
-		t.Fatalf("exit %d, %v: %s%s\n%s", got.code, err, got.stdout, got.stderr, c.Changes)
+	if err := json.Unmarshal([]byte(got.stdout), &c.prediction); err != nil || got.code > exitProblem {
+		t.Fatalf("preflight after %q: want a report, got %v\nJSON error: %v", c.Changes, got, err)
 	}
 	c.predictsSuccess = got.code == 0
 	return c
@@ -151,18 +172,32 @@ func newTrial(t *testing.T, s *starts.Situation, bases starts.Bases) *trial {
 
 // compare fails the test if the outcome contradicts the prediction.
 func (c *trial) compare(t *testing.T) {
-	var found strings.Builder
-	dependsOnRace := false
+	t.Logf("seed %s: %v of %s: %s\n Kafka: %s: %s\n kraftctl: predicts success %t: %+v",
+		c.ID, c.Nodes, c.Base, strings.Join(c.Changes, "; "), c.Outcome, c.Message,
+		c.predictsSuccess, c.prediction.Findings)
+
+	// c.Free is the reason why either prediction is acceptable.
+	if c.Free != "" {
+		return
+	}
+	started := c.Outcome == "starts"
+	if c.predictsSuccess && !started {
+		t.Errorf("seed %s: kraftctl predicted a successful start, but the outcome is %q", c.ID, c.Outcome)
+	}
+	if !c.predictsSuccess && started && !c.predictsRace() {
+		t.Errorf("seed %s: kraftctl predicted a problem, but Kafka started", c.ID)
+	}
+}
+
+// predictsRace reports whether a finding predicts a problem that depends on timing.
+func (c *trial) predictsRace() bool {
 	for _, f := range c.prediction.Findings {
-		fmt.Fprintf(&found, "\n  %s %s: %s", f.Severity, f.Rule, f.Message)
-		dependsOnRace = dependsOnRace || slices.Contains(raceRules, f.Rule) ||
-			f.Rule == "never-joins" && strings.Contains(f.Message, "will not join the cluster if ")
+		isConditional := f.Rule == "never-joins" && strings.Contains(f.Message, "will not join the cluster if ")
+		if isConditional || slices.Contains(raceRules, f.Rule) {
+			return true
+		}
 	}
-	t.Logf("seed %s: %v of %s: %s\n Kafka: %s: %s\n kraftctl: fine %t%s",
-		c.ID, c.Nodes, c.Base, strings.Join(c.Changes, "; "), c.Outcome, c.Message, c.predictsSuccess, found.String())
-	if c.predictsSuccess != (c.Outcome == "starts") && c.Free == "" && (c.predictsSuccess || !dependsOnRace) {
-		t.Errorf("seed %s: kraftctl and Kafka do not agree", c.ID)
-	}
+	return false
 }
 
 // raceRules lists the rules that predict a race, such as which node is elected first. A
@@ -175,8 +210,9 @@ var addressCounter atomic.Uint32
 // nextAddress returns a loopback address for one cluster. It has the same length as
 // 127.0.0.1, so that it can replace that address inside metadata records.
 func nextAddress() string {
-	at := addressCounter.Add(1)
-	return fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%9, at/10%10, at%10)
+	// The process ID makes it less likely that concurrent test processes collide.
+	count := addressCounter.Add(1)
+	return fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%9, count/10%10, count%10)
 }
 
 // withAddress returns a copy of base in whose metadata records address replaces 127.0.0.1.
@@ -187,14 +223,14 @@ func withAddress(base fstest.MapFS, address string) fstest.MapFS {
 			continue
 		}
 		data := bytes.ReplaceAll(file.Data, []byte("127.0.0.1"), []byte(address))
-		// Recompute the CRC of each batch, which is at byte 17.
-		for rest := data; len(rest) > 0; {
-			batch, err := record.ParseHeader(rest)
+		// Recompute the CRC of each batch.
+		for unread := data; len(unread) > 0; {
+			batch, err := record.ParseHeader(unread)
 			if err != nil {
 				break // the unwritten end of the file
 			}
-			binary.BigEndian.PutUint32(rest[17:], record.Checksum(rest[:batch.Size()]))
-			rest = rest[batch.Size():]
+			binary.BigEndian.PutUint32(unread[batchCRCStart:], record.Checksum(unread[:batch.Size()]))
+			unread = unread[batch.Size():]
 		}
 		base[name] = &fstest.MapFile{Data: data, Mode: file.Mode}
 	}

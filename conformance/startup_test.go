@@ -19,6 +19,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// A startupOutcome is what a controller made of a damaged directory.
+type startupOutcome struct {
+	started   bool
+	endOffset int64 // offset at which the controller continued its log
+	topics    int   // number of topics that it kept
+}
+
 // TestStartUpOnDamage starts a controller on damaged directories, and verifies that it
 // behaves as corpus.Corruptions records. kraftctl's predictions are tested against
 // the same table.
@@ -41,17 +48,16 @@ func TestStartUpOnDamage(t *testing.T) {
 			}
 
 			n.start(t)
-			starts := staysRunning(t, n)
+			var got startupOutcome
+			got.started = staysRunning(t, n)
 			n.proc.stop(time.Second)
-
-			var end int64
-			var topics int
-			if starts {
-				end, topics = lastEpochState(t, n)
+			if got.started {
+				got.endOffset, got.topics = lastEpochState(t, n)
 			}
-			if starts != c.Starts || end != c.EndOffset || topics != c.Topics {
-				t.Errorf("started %t, continued at offset %d with %d topics; want %t, %d, %d",
-					starts, end, topics, c.Starts, c.EndOffset, c.Topics)
+
+			want := startupOutcome{started: c.Starts, endOffset: c.EndOffset, topics: c.Topics}
+			if got != want {
+				t.Errorf("the outcome is %+v, want %+v", got, want)
 			}
 		})
 	}
@@ -69,80 +75,144 @@ func TestRefusals(t *testing.T) {
 	}
 	defer taken.Close() //nolint:errcheck // nothing depends on the result
 
-	broker := []string{"process.roles=broker,controller", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0"}
-	tls := append(slices.Clip(broker), "listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT")
+	for _, tt := range sample(7, refusalCases(t, taken.Addr().String())) {
+		t.Run(tt.name, func(t *testing.T) {
+			n := newNode(t, k, 1, "controller")
+			for _, line := range slices.Concat(tt.base, tt.settings) {
+				key, value, _ := strings.Cut(line, "=")
+				n.set(key, value)
+			}
+			staticQuorum(t, n)
+			n.format(t)
+			want := predictRefusal(t, n)
+
+			n.start(t)
+			eventually(t, "the node has stopped", func() error {
+				if !n.proc.hasExited() {
+					return errors.New("still running")
+				}
+				return nil
+			})
+			if !n.logContains(want) {
+				t.Errorf("the log does not contain %q", want)
+			}
+		})
+	}
+}
+
+// predictRefusal returns the message that, according to preflight, Kafka logs when the node
+// fails to start.
+func predictRefusal(t *testing.T, n *node) string {
+	t.Helper()
+	got := runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--output", "json")
+	var report struct {
+		Nodes []struct{ KafkaMessage string }
+	}
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
+		t.Fatalf("cannot parse the output of preflight: %v\n%v", err, got)
+	}
+	if got.code != exitProblem || report.Nodes[0].KafkaMessage == "" {
+		t.Fatalf("preflight: want exit code %d and Kafka's message, got %v", exitProblem, got)
+	}
+	return report.Nodes[0].KafkaMessage
+}
+
+// A refusalCase is a configuration with which Kafka fails to start. The settings are applied
+// after those in base.
+type refusalCase struct {
+	name           string
+	base, settings []string
+}
+
+// refusalCases returns the cases of TestRefusals. takenAddress must be in use.
+func refusalCases(t *testing.T, takenAddress string) []refusalCase {
+	t.Helper()
 	keys, trusted := keyStores(t)
 	expired, _ := keyStores(t, "-startdate", "-9d", "-validity", "1")
-	withPassword := append(slices.Clip(tls), "ssl.keystore.type=PKCS12", "ssl.keystore.password="+storePassword)
-	stores := append(slices.Clip(withPassword), "ssl.keystore.location="+keys, "ssl.truststore.type=PKCS12",
-		"ssl.truststore.location="+trusted, "ssl.truststore.password="+storePassword)
-	with := func(lines []string, more ...string) []string { return append(slices.Clip(lines), more...) }
 
-	configs := [][]string{
-		{"listeners=CONTROLLER://203.0.113.7:29093"},
+	// Each base configuration extends the previous one.
+	broker := []string{"process.roles=broker,controller", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0"}
+	tls := slices.Concat(broker, []string{"listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT"})
+	withPassword := slices.Concat(tls, []string{"ssl.keystore.type=PKCS12", "ssl.keystore.password=" + storePassword})
+	withStores := slices.Concat(withPassword, []string{
+		"ssl.keystore.location=" + keys,
+		"ssl.truststore.type=PKCS12",
+		"ssl.truststore.location=" + trusted,
+		"ssl.truststore.password=" + storePassword,
+	})
+
+	return []refusalCase{
+		{name: "address of another machine", settings: []string{"listeners=CONTROLLER://203.0.113.7:29093"}},
 		{
-			"listener.security.protocol.map=CONTROLLER:SSL",
-			"ssl.keystore.location=none.jks",
-			"ssl.keystore.password=none",
+			name: "missing keystore",
+			settings: []string{
+				"listener.security.protocol.map=CONTROLLER:SSL",
+				"ssl.keystore.location=none.jks",
+				"ssl.keystore.password=none",
+			},
 		},
-		with(withPassword, "ssl.keystore.location="+expired),
-		with(stores, "ssl.enabled.protocols=TLS1.2"),
-		with(stores, "ssl.protocol=TLS1.3"),
-		with(stores, "ssl.principal.mapping.rules=RULE:^CN=(.*?),.*"),
-		{"listeners=CONTROLLER://" + taken.Addr().String()},
-		with(withPassword, "ssl.keystore.location="+keys),
-		with(tls, "ssl.keystore.type=PEM", "ssl.keystore.location=none.pem", "ssl.keystore.password=none"),
-		with(withPassword, "ssl.keystore.location="+keys, "ssl.truststore.password="),
-		with(tls, "ssl.keystore.location="+keys),
-		with(broker, "remote.log.storage.system.enable=true"),
-		with(broker, "replica.selector.class=org.apache.kafka.common.replica.RackAwareSelector"),
-		with(broker, "metrics.recording.level=FINE"),
-		with(broker, "log.flush.interval.ms=-1"),
-		with(broker, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-			"super.users=User:ANONYMOUS;admin"),
-		with(broker, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-			"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN",
-			`listener.name.plaintext.plain.sasl.jaas.config=`+
-				`org.apache.kafka.common.security.plain.PlainLogin `+
-				`required username="a" password="b" user_a="b";`),
-		with(broker, "listeners=PLAINTEXT://127.0.0.1:0,OAUTH://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
-			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OAUTH:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-			"listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER",
-			"listener.name.oauth.oauthbearer.sasl.jaas.config="+
-				"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
-			"listener.name.oauth.oauthbearer.sasl.server.callback.handler.class="+
-				"org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler"),
-		tls,
-	}
-
-	for _, lines := range sample(7, configs) {
-		n := newNode(t, k, 1, "controller")
-		for _, line := range lines {
-			key, value, _ := strings.Cut(line, "=")
-			n.set(key, value)
-		}
-		staticQuorum(t, n)
-		n.format(t)
-
-		var report struct {
-			Nodes []struct{ KafkaMessage string }
-		}
-		got := runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--output", "json")
-		err := json.Unmarshal([]byte(got.stdout), &report)
-		if err != nil || got.code != 1 || report.Nodes[0].KafkaMessage == "" {
-			t.Fatalf("exit %d, %v: %s%s", got.code, err, got.stdout, got.stderr)
-		}
-
-		n.start(t)
-		eventually(t, "the controller has stopped", func() error {
-			if !n.proc.hasExited() {
-				return errors.New("still running")
-			}
-			return nil
-		})
-		if !n.logContains(report.Nodes[0].KafkaMessage) {
-			t.Errorf("with %q, the log does not contain %q", lines, report.Nodes[0].KafkaMessage)
-		}
+		{name: "expired certificate", base: withPassword, settings: []string{"ssl.keystore.location=" + expired}},
+		{name: "misspelled enabled protocol", base: withStores, settings: []string{"ssl.enabled.protocols=TLS1.2"}},
+		{name: "misspelled protocol", base: withStores, settings: []string{"ssl.protocol=TLS1.3"}},
+		{
+			name:     "invalid principal mapping",
+			base:     withStores,
+			settings: []string{"ssl.principal.mapping.rules=RULE:^CN=(.*?),.*"},
+		},
+		{name: "port in use", settings: []string{"listeners=CONTROLLER://" + takenAddress}},
+		{name: "no truststore", base: withPassword, settings: []string{"ssl.keystore.location=" + keys}},
+		{
+			name:     "PEM keystore with a password",
+			base:     tls,
+			settings: []string{"ssl.keystore.type=PEM", "ssl.keystore.location=none.pem", "ssl.keystore.password=none"},
+		},
+		{
+			name:     "truststore password without a truststore",
+			base:     withPassword,
+			settings: []string{"ssl.keystore.location=" + keys, "ssl.truststore.password="},
+		},
+		{name: "keystore without a password", base: tls, settings: []string{"ssl.keystore.location=" + keys}},
+		{name: "incomplete tiered storage", base: broker, settings: []string{"remote.log.storage.system.enable=true"}},
+		{
+			name:     "unknown replica selector",
+			base:     broker,
+			settings: []string{"replica.selector.class=org.apache.kafka.common.replica.RackAwareSelector"},
+		},
+		{name: "unknown recording level", base: broker, settings: []string{"metrics.recording.level=FINE"}},
+		{name: "negative flush interval", base: broker, settings: []string{"log.flush.interval.ms=-1"}},
+		{
+			name: "super user without a type",
+			base: broker,
+			settings: []string{
+				"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+				"super.users=User:ANONYMOUS;admin",
+			},
+		},
+		{
+			name: "misspelled login module",
+			base: broker,
+			settings: []string{
+				"listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+				"sasl.enabled.mechanisms=PLAIN",
+				"sasl.mechanism.inter.broker.protocol=PLAIN",
+				`listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLogin ` +
+					`required username="a" password="b" user_a="b";`,
+			},
+		},
+		{
+			name: "unknown callback handler",
+			base: broker,
+			settings: []string{
+				"listeners=PLAINTEXT://127.0.0.1:0,OAUTH://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
+				"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OAUTH:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+				"listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER",
+				"listener.name.oauth.oauthbearer.sasl.jaas.config=" +
+					"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
+				"listener.name.oauth.oauthbearer.sasl.server.callback.handler.class=" +
+					"org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
+			},
+		},
+		{name: "TLS without a keystore", base: tls},
 	}
 }
 
@@ -190,13 +260,14 @@ func TestFilesOfRoot(t *testing.T) {
 		{mode: "755", file: metalog.PartitionDir},
 	}
 	for _, c := range tests {
+		// The user nobody (65534) owns everything except for one file, which root (0) owns.
 		runCommand(t, sharedDir, "chown", "-R", "65534", ".").mustSucceed(t, "chown")
 		runCommand(t, sharedDir, "chown", "0", filepath.Join("data", c.file)).mustSucceed(t, "chown")
 		runCommand(t, sharedDir, "chmod", c.mode, filepath.Join("data", c.file)).mustSucceed(t, "chmod")
 
 		report := runCommand(t, sharedDir, kraftctl(t), "preflight", n.conf, "--kafka-version", "4.3")
-		if (report.code == 0) != c.starts {
-			t.Errorf("%s %s: preflight: exit %d\n%s%s", c.mode, c.file, report.code, report.stdout, report.stderr)
+		if predicted := report.code == exitOK; predicted != c.starts {
+			t.Errorf("%s %s: preflight predicts a start = %t, want %t: %v", c.mode, c.file, predicted, c.starts, report)
 		}
 
 		// If Kafka starts, timeout(1) ends it and exits with 124.
@@ -204,7 +275,8 @@ func TestFilesOfRoot(t *testing.T) {
 		server := []string{"-cp", filepath.Join(sharedDir, "jars", "*"), "kafka.Kafka", n.conf}
 		got := runCommand(t, sharedDir, "setpriv", slices.Concat(asNobody, smallJVM, server)...)
 		if started := got.code == 124; started != c.starts {
-			t.Errorf("%s %s: Kafka: exit %d\n%.3000s", c.mode, c.file, got.code, got.stderr)
+			t.Errorf("%s %s: Kafka started = %t, want %t: exit %d\n%.3000s",
+				c.mode, c.file, started, c.starts, got.code, got.stderr)
 		}
 	}
 }

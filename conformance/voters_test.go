@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -57,6 +56,7 @@ func TestVotersComeAndGo(t *testing.T) {
 	}
 }
 
+// votersComeAndGo runs TestVotersComeAndGo on one Kafka version.
 func votersComeAndGo(t *testing.T, version string) {
 	t.Helper()
 	beginParallel(t)
@@ -72,48 +72,37 @@ func votersComeAndGo(t *testing.T, version string) {
 	}
 
 	h := newHost(t, k)
-	broker.mustQuery(t, 1, "ready")
+	broker.mustQuery(t, exitProblem, "ready")
 	h.start(t, first, second, third, broker)
-	first.mustQuery(t, 0, "ready", "--wait", "60s")
-	broker.mustQuery(t, 0, "ready", "--wait", "60s")
+	first.mustQuery(t, exitOK, "ready", "--wait", "60s")
+	broker.mustQuery(t, exitOK, "ready", "--wait", "60s")
 
-	second.mustQuery(t, 1, "ready")
-	if !second.mustQuery(t, 0, "quorum", "join").Changed || second.mustQuery(t, 0, "quorum", "join").Changed {
-		t.Error("want the first join of node 2 to change the quorum, and the second not to")
-	}
-	second.mustQuery(t, 0, "ready", "--wait", "60s")
-	third.mustQuery(t, 0, "quorum", "join")
-	if status := broker.mustQuery(t, 0, "quorum", "status"); len(status.Voters) != 3 || status.FaultTolerance != 1 {
+	// A controller is ready only after it has become a voter.
+	second.mustQuery(t, exitProblem, "ready")
+	mustChangeQuorumOnce(t, second, "join")
+	second.mustQuery(t, exitOK, "ready", "--wait", "60s")
+	third.mustQuery(t, exitOK, "quorum", "join")
+	status := broker.mustQuery(t, exitOK, "quorum", "status")
+	if len(status.Voters) != 3 || status.FaultTolerance != 1 {
 		t.Errorf("status is %+v, want 3 voters and fault tolerance 1", status)
 	}
 
-	// Replace the disk of a voter.
-	h.send(t, "stop 3")
-	third.mustQuery(t, 1, "ready")
-	if err := os.RemoveAll(third.logDir); err != nil {
-		t.Fatal(err)
-	}
-	third.format(t, "--no-initial-controllers")
-	h.start(t, third)
-	if done := third.mustQuery(t, 0, "quorum", "join"); len(done.Steps) != 2 {
-		t.Errorf("joining with a replaced disk took the steps %q, want 2 steps", done.Steps)
-	}
-	third.mustQuery(t, 0, "ready", "--wait", "60s")
+	replaceVoterDisk(t, h, third)
 
 	h.send(t, "stop 11")
-	broker.mustQuery(t, 1, "ready")
+	broker.mustQuery(t, exitProblem, "ready")
 	h.start(t, broker)
-	broker.mustQuery(t, 0, "ready", "--wait", "60s")
+	broker.mustQuery(t, exitOK, "ready", "--wait", "60s")
 
-	if !first.mustQuery(t, 0, "quorum", "leave").Changed || first.mustQuery(t, 0, "quorum", "leave").Changed {
-		t.Error("want the first leave of node 1 to change the quorum, and the second not to")
-	}
-	third.mustQuery(t, 0, "ready", "--wait", "60s") // another leader was elected
+	mustChangeQuorumOnce(t, first, "leave")
+	third.mustQuery(t, exitOK, "ready", "--wait", "60s") // another leader was elected
 	eventually(t, "the new leader hears from node 1, which runs without a vote", func() error {
 		got := runCommand(t, "", kraftctl(t), "quorum", "status", "-c", broker.conf, "--output", "json")
-		if got.code != 1 || strings.Count(got.stdout, "endpoints") != 2 ||
-			!strings.Contains(got.stdout, "controller-never-votes") {
-			return errors.New(got.stdout)
+		if voters := strings.Count(got.stdout, "endpoints"); voters != 2 {
+			return fmt.Errorf("%d voters, want 2: %s", voters, got.stdout)
+		}
+		if got.code != exitProblem || !strings.Contains(got.stdout, "controller-never-votes") {
+			return fmt.Errorf("want the finding controller-never-votes, got %v", got)
 		}
 		return nil
 	})
@@ -121,32 +110,57 @@ func votersComeAndGo(t *testing.T, version string) {
 	h.send(t, "stop 3")
 	eventually(t, "node 2 steps down without a majority", func() error {
 		got := runCommand(t, "", kraftctl(t), "ready", "-c", second.conf, "--kafka-version", version)
-		if got.code != 1 {
+		if got.code != exitProblem {
 			return errors.New(got.stdout)
 		}
 		return nil
 	})
-	second.mustQuery(t, 1, "quorum", "status")
-	broker.mustQuery(t, 1, "ready")
+	second.mustQuery(t, exitProblem, "quorum", "status")
+	broker.mustQuery(t, exitProblem, "ready")
+}
+
+// mustChangeQuorumOnce runs "quorum join" or "quorum leave" twice, and checks that only the
+// first run changes the quorum.
+func mustChangeQuorumOnce(t *testing.T, n *node, command string) {
+	t.Helper()
+	if report := n.mustQuery(t, exitOK, "quorum", command); !report.Changed {
+		t.Errorf("the first %s of node %d did not change the quorum", command, n.id)
+	}
+	if report := n.mustQuery(t, exitOK, "quorum", command); report.Changed {
+		t.Errorf("the second %s of node %d changed the quorum, want no change", command, n.id)
+	}
+}
+
+// replaceVoterDisk gives a voter an empty disk, and checks that it can rejoin the quorum.
+func replaceVoterDisk(t *testing.T, h *jvmHost, voter *node) {
+	t.Helper()
+	h.send(t, fmt.Sprintf("stop %d", voter.id))
+	voter.mustQuery(t, exitProblem, "ready")
+	mustRemoveAll(t, voter.logDir)
+	voter.format(t, "--no-initial-controllers")
+	h.start(t, voter)
+
+	// One step removes the voter with the old directory ID, and one adds the new one.
+	if report := voter.mustQuery(t, exitOK, "quorum", "join"); len(report.Steps) != 2 {
+		t.Errorf("joining with a replaced disk took the steps %q, want 2 steps", report.Steps)
+	}
+	voter.mustQuery(t, exitOK, "ready", "--wait", "60s")
 }
 
 // TestUpgradeQuorum converts a static quorum to a dynamic one, and follows the steps that
 // make-dynamic prints until voters can be removed and added. make-dynamic must refuse on
 // the versions where Kafka reports success without converting the quorum.
 func TestUpgradeQuorum(t *testing.T) {
-	for version, supported := range map[string]bool{"3.9.2": false, "4.0.2": false, "4.1.2": true, "4.3.1": true} {
+	isSupportedByVersion := map[string]bool{"3.9.2": false, "4.0.2": false, "4.1.2": true, "4.3.1": true}
+	for version, supported := range isSupportedByVersion {
 		t.Run(version, func(t *testing.T) {
 			if version == "4.0.2" || version == "4.1.2" {
 				requireFullSuite(t)
 			}
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			nodes := []*node{
-				newNode(t, k, 1, "controller"),
-				newNode(t, k, 2, "controller"),
-				newNode(t, k, 3, "controller"),
-				newNode(t, k, 11, "broker"),
-			}
+			broker := newNode(t, k, 11, "broker")
+			nodes := append(newNodes(t, k, "controller", 1, 2, 3), broker)
 			staticQuorum(t, nodes...)
 			for _, n := range nodes {
 				n.format(t)
@@ -155,21 +169,20 @@ func TestUpgradeQuorum(t *testing.T) {
 			h := newHost(t, k)
 			h.start(t, nodes...)
 			first := nodes[0]
-			broker := "kafka://" + nodes[3].address()
 			for _, n := range nodes {
-				n.mustQuery(t, 0, "ready", "--wait", "60s")
+				n.mustQuery(t, exitOK, "ready", "--wait", "60s")
 			}
-			first.mustQuery(t, 2, "quorum", "leave")
+			first.mustQuery(t, exitUsage, "quorum", "leave")
 			if !supported {
-				first.mustQuery(t, 2, "quorum", "make-dynamic", "--yes")
+				first.mustQuery(t, exitUsage, "quorum", "make-dynamic", "--yes")
 				return
 			}
 
-			plan := first.mustQuery(t, 0, "quorum", "make-dynamic", "--dry-run")
+			plan := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--dry-run")
 			if len(plan.Steps) != 1 || len(plan.Next) != 3 {
 				t.Fatalf("the plan is %+v, want 1 action and 3 next steps", plan)
 			}
-			first.mustQuery(t, 0, "quorum", "make-dynamic", "--yes")
+			first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes")
 			for _, n := range nodes {
 				n.props = slices.DeleteFunc(n.props, func(line string) bool {
 					return strings.HasPrefix(line, "controller.quorum.voters=")
@@ -177,26 +190,40 @@ func TestUpgradeQuorum(t *testing.T) {
 			}
 			dynamicQuorum(t, nodes...)
 
-			for remaining := len(nodes); remaining > 0; remaining-- {
-				got := runCommand(t, "", kraftctl(t), "quorum", "make-dynamic", broker).mustSucceed(t, "make-dynamic")
-				t.Log(got.stdout)
-				if strings.Count(got.stdout, "next: ") != remaining {
-					t.Fatalf("want %d remaining steps", remaining)
-				}
-				for _, n := range nodes {
-					if strings.Contains(got.stdout, fmt.Sprintf("nothing to do\nnext: restart node %d ", n.id)) {
-						h.send(t, fmt.Sprintf("stop %d", n.id))
-						h.start(t, n)
-						n.mustQuery(t, 0, "ready", "--wait", "60s")
-						waitForBroker(t, nodes[3])
-					}
-				}
-			}
+			restartAsAdvised(t, h, nodes, broker)
 
-			if first.mustQuery(t, 0, "quorum", "make-dynamic", "--yes").Next != nil || !first.mustQuery(t, 0,
-				"quorum", "leave").Changed || !first.mustQuery(t, 0, "quorum", "join").Changed {
-				t.Error("want no remaining steps, and node 1 able to leave and rejoin")
+			if report := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes"); report.Next != nil {
+				t.Errorf("the remaining steps are %q, want none", report.Next)
+			}
+			for _, command := range []string{"leave", "join"} {
+				if report := first.mustQuery(t, exitOK, "quorum", command); !report.Changed {
+					t.Errorf("quorum %s of node 1 did not change the quorum", command)
+				}
 			}
 		})
+	}
+}
+
+// restartAsAdvised restarts one node at a time in the order that make-dynamic prints, and
+// checks that each restart leaves one step fewer.
+func restartAsAdvised(t *testing.T, h *jvmHost, nodes []*node, broker *node) {
+	t.Helper()
+	for remaining := len(nodes); remaining > 0; remaining-- {
+		got := runCommand(t, "", kraftctl(t), "quorum", "make-dynamic", "kafka://"+broker.address())
+		got.mustSucceed(t, "make-dynamic")
+		t.Log(got.stdout)
+		if steps := strings.Count(got.stdout, "next: "); steps != remaining {
+			t.Fatalf("make-dynamic printed %d remaining steps, want %d", steps, remaining)
+		}
+
+		for _, n := range nodes {
+			isNext := strings.Contains(got.stdout, fmt.Sprintf("nothing to do\nnext: restart node %d ", n.id))
+			if isNext {
+				h.send(t, fmt.Sprintf("stop %d", n.id))
+				h.start(t, n)
+				n.mustQuery(t, exitOK, "ready", "--wait", "60s")
+				waitForBroker(t, broker)
+			}
+		}
 	}
 }

@@ -4,7 +4,6 @@ package conformance
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -44,14 +43,18 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 		t.Run(test.version, func(t *testing.T) {
 			requireFullSuite(t)
 			beginParallel(t)
-			const topic = "precious"
+			const (
+				topic           = "precious"
+				committedOffset = 42
+			)
 
 			// The fields lost and lostDisk only lay out the cluster: all nodes share one JVM.
 			r := newRescue(t, fetchKafka(t, test.version), &test.cluster)
 			r.write(t, topic, 600)
 			usedIDs := r.writeWithNewProducers(t, topic, "before")
+			createTopic(t, connect(t, "", r.seedBrokers()), "ledger", 2)
 			r.commitInTransaction(t, "before")
-			r.commitGroupOffset(t, topic, 42)
+			r.commitGroupOffset(t, topic, committedOffset)
 
 			args := append(r.loseAllMetadata(t), test.flags...)
 			r.carryOut(t, r.requestPlan(t, args))
@@ -63,7 +66,7 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 				}
 			}
 			r.commitInTransaction(t, "after")
-			r.mustResumeGroupAt(t, topic, 42)
+			r.mustResumeGroupAt(t, topic, committedOffset)
 			r.restartBrokers(t)
 			r.mustHaveAllRecords(t)
 		})
@@ -88,21 +91,16 @@ func (r *rescue) loseAllMetadata(t *testing.T) []string {
 				args = append(args, "--broker-dir", dir)
 			}
 		}
-		if err := os.RemoveAll(lost); err != nil {
-			t.Fatal(err)
-		}
+		mustRemoveAll(t, lost)
 	}
 	return args
 }
 
 // commitInTransaction writes one record to the topic "ledger", always with the same
-// transactional ID, and checks that consumers can read the first committed record.
+// transactional ID, and checks that consumers can read the first committed record,
+// which must be "before".
 func (r *rescue) commitInTransaction(t *testing.T, value string) {
 	t.Helper()
-	if value == "before" {
-		createTopic(t, connect(t, "", r.seedBrokers()), "ledger", 2)
-	}
-
 	client := connect(t, "", r.seedBrokers(), kgo.TransactionalID("bookkeeper"))
 	if err := client.BeginTransaction(); err != nil {
 		t.Fatal(err)
@@ -118,14 +116,16 @@ func (r *rescue) commitInTransaction(t *testing.T, value string) {
 	}
 }
 
+// resumingGroup is the consumer group whose committed offset must survive the recovery.
 const resumingGroup = "readers"
 
 // commitGroupOffset commits an offset for partition 0 of topic.
 func (r *rescue) commitGroupOffset(t *testing.T, topic string, offset int64) {
 	t.Helper()
 	admin := kadm.NewClient(connect(t, "", r.seedBrokers()))
+	const noLeaderEpoch = -1
 	var offsets kadm.Offsets
-	offsets.AddOffset(topic, 0, offset, -1)
+	offsets.AddOffset(topic, 0, offset, noLeaderEpoch)
 	eventually(t, "the group commits an offset", func() error {
 		return admin.CommitAllOffsets(requestContext(t), resumingGroup, offsets)
 	})
@@ -138,7 +138,7 @@ func (r *rescue) mustResumeGroupAt(t *testing.T, topic string, want int64) {
 		kgo.ConsumerGroup(resumingGroup), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
 	defer client.LeaveGroup()
 
-	got := int64(-1)
+	var got int64
 	eventually(t, "the group reads partition 0", func() error {
 		fetches := client.PollFetches(requestContext(t))
 		for _, record := range fetches.Records() {

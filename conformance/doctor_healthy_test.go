@@ -1,0 +1,104 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// TestDoctorIsSilent verifies that doctor has no findings for healthy clusters: one with
+// TLS on the controller listener, one with two Kafka versions, one behind a port-forward,
+// and a single node, both right after its start and under load.
+func TestDoctorIsSilent(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	older := fetchKafka(t, "3.9.2")
+	h := newHost(t, k)
+	olderHost := newHost(t, older)
+
+	securedBrokers := newNodes(t, k, "broker", 11, 12)
+	secured := append([]*node{newNode(t, k, 1, "controller")}, securedBrokers...)
+	useTLS(t, secured)
+	staticQuorum(t, secured...)
+
+	oldController := newNode(t, older, 1, "controller")
+	oldBroker := newNode(t, older, 11, "broker")
+	newBroker := newNode(t, k, 12, "broker")
+	mixed := []*node{oldController, oldBroker, newBroker}
+	staticQuorum(t, mixed...)
+	for _, n := range slices.Concat(mixed, secured) {
+		n.format(t, "--release-version", "3.9")
+	}
+
+	single := newNode(t, k, 21, combinedRoles)
+	dynamicQuorum(t, single)
+	single.format(t, "--standalone", "--cluster-id", "XcZZOzUqS4yHOjhMQB6JLQ")
+
+	forwarded := newNode(t, k, 31, combinedRoles)
+	forwarded.set("advertised.listeners", fmt.Sprintf("PLAINTEXT://kafka-0.kafka.svc.invalid:%d", forwarded.brokerPort))
+	dynamicQuorum(t, forwarded)
+	forwarded.format(t, "--standalone", "--cluster-id", "oTtBWhLTSMe1bJMcSBRCzQ")
+
+	h.start(t, single)
+	waitForBroker(t, single)
+	mustBeSilent(t, "a node that has just started", []*node{single})
+
+	h.start(t, append(secured, forwarded)...)
+	olderHost.start(t, oldController, oldBroker)
+	h.start(t, newBroker)
+	for _, n := range append(securedBrokers, oldBroker, newBroker, forwarded) {
+		waitForBroker(t, n)
+	}
+	mustBeSilent(t, "two clusters", append(secured, single))
+	mustBeSilent(t, "two releases", mixed)
+	for _, target := range []string{forwarded.address(), forwarded.controllerAddress()} {
+		address, _ := startPortForward(t, target)
+		mustBeSilent(t, "a cluster behind a port-forward", nil, "kafka://"+address)
+	}
+
+	putUnderLoad(t, single)
+	mustBeSilent(t, "10,000 partitions and a producer", []*node{single})
+}
+
+// mustBeSilent checks that doctor has no findings for the nodes, or for the cluster at the
+// given addresses.
+func mustBeSilent(t *testing.T, description string, nodes []*node, addresses ...string) {
+	t.Helper()
+	report := runDoctor(t, nodes, addresses...)
+	if len(report.Findings) > 0 {
+		t.Errorf("%s: got the finding %q, want none", description, report.firstFinding())
+	}
+
+	// Checks may be skipped only when doctor is given an address instead of files.
+	if len(addresses) == 0 && len(report.NotChecked) > 0 {
+		t.Errorf("%s: doctor skipped the checks %v, want none", description, report.NotChecked)
+	}
+}
+
+// putUnderLoad starts a producer that runs until the test ends, and creates 10,000
+// partitions.
+func putUnderLoad(t *testing.T, broker *node) {
+	t.Helper()
+	client := connect(t, broker.address())
+	createTopic(t, client, "load", 1)
+	go func() {
+		for {
+			record := &kgo.Record{Topic: "load", Value: make([]byte, 100_000)}
+			if client.ProduceSync(t.Context(), record).FirstErr() != nil {
+				return
+			}
+		}
+	}()
+	for i := range 10 {
+		_, err := kadm.NewClient(client).CreateTopic(requestContext(t), 1000, 1, nil, fmt.Sprint("many-", i))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// This file runs "kraftctl doctor" and reads its findings.
+
+// A doctorFinding is a finding in the JSON output of doctor.
+type doctorFinding struct {
+	Rule, Severity, Message, File, Fix string
+	Evidence                           []string
+}
+
+// A doctorReport is the output of "kraftctl doctor --output json".
+type doctorReport struct {
+	Findings   []doctorFinding
+	NotChecked []struct{ What, Because string }
+}
+
+// noFindings is the result of firstFinding for a report without findings.
+const noFindings = "nothing found"
+
+// firstFinding returns the rule, headline and evidence of the first finding, separated by
+// colons.
+func (d *doctorReport) firstFinding() string {
+	if len(d.Findings) == 0 {
+		return noFindings
+	}
+	f := d.Findings[0]
+	return strings.Join(append([]string{f.Rule, f.Message}, f.Evidence...), ": ")
+}
+
+// runDoctor runs doctor on the configuration files of the nodes and returns the JSON
+// report. It logs the text report, and verifies that the exit code matches the findings
+// and that the JSON contains no password.
+func runDoctor(t *testing.T, nodes []*node, args ...string) *doctorReport {
+	t.Helper()
+	dir := t.TempDir()
+	const settings = "ignore:\n" +
+		"  - {rule: log-dir-in-tmp, reason: a test}\n" +
+		"  - {rule: key-not-yet-supported, reason: a test}\n"
+	mustWriteFile(t, filepath.Join(dir, ".kraftctl.yaml"), settings, 0o600)
+
+	args = append([]string{"doctor", "--kafka-version", "4.3"}, args...)
+	for _, n := range nodes {
+		args = append(args, "-c", n.conf)
+	}
+	t.Log(runCommand(t, dir, kraftctl(t), args...).stdout)
+
+	got := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...)
+	if strings.Contains(got.stdout, storePassword) {
+		t.Error("the output of doctor contains a password")
+	}
+
+	var report doctorReport
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
+		t.Fatalf("cannot parse the output of doctor: %v\n%v", err, got)
+	}
+	wantCode := exitOK
+	if slices.ContainsFunc(report.Findings, func(f doctorFinding) bool { return f.Severity != "info" }) {
+		wantCode = exitProblem
+	}
+	if got.code != wantCode {
+		t.Fatalf("doctor: want exit code %d, got %v", wantCode, got)
+	}
+	return &report
+}
+
+// waitForCleanReport waits until doctor has no findings and skips no checks.
+func waitForCleanReport(t *testing.T, nodes []*node) {
+	t.Helper()
+	eventually(t, "doctor finds nothing", func() error {
+		report := runDoctor(t, nodes)
+		if len(report.Findings) > 0 || len(report.NotChecked) > 0 {
+			return fmt.Errorf("%s; not checked: %v", report.firstFinding(), report.NotChecked)
+		}
+		return nil
+	})
+}
+
+// waitForFirstFinding waits until doctor's first finding starts with prefix, and returns
+// that finding. If prefix is noFindings, it returns the zero value.
+func waitForFirstFinding(t *testing.T, nodes []*node, prefix string, args ...string) doctorFinding {
+	t.Helper()
+	var report *doctorReport
+	eventually(t, "doctor first reports "+prefix, func() error {
+		report = runDoctor(t, nodes, args...)
+		if !strings.HasPrefix(report.firstFinding(), prefix) {
+			return errors.New(report.firstFinding())
+		}
+		return nil
+	})
+	if len(report.Findings) == 0 {
+		return doctorFinding{}
+	}
+	return report.Findings[0]
+}
+
+// printedFix captures the shell command at the end of the fix of a finding, as in
+// "Delete the config: kafka-configs.sh --alter ...".
+var printedFix = regexp.MustCompile(`(?:^|: )((?:kraftctl|printf|mv|kafka-[a-z-]+\.sh) .*)$`)
+
+// fixCommand returns the shell command at the end of the finding's fix. It fails the test
+// if there is none.
+func (f doctorFinding) fixCommand(t *testing.T) string {
+	t.Helper()
+	match := printedFix.FindStringSubmatch(f.Fix)
+	if match == nil {
+		t.Fatalf("the fix for %s does not end with a command: %q", f.Rule, f.Fix)
+	}
+	return match[1]
+}

@@ -1,0 +1,87 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// This file tests recoveries of a quorum that has not lost any disk. The seed is the
+// recovered metadata log that a plan creates and installs on one controller.
+
+// TestNewAddresses changes the addresses of all controllers of a dynamic quorum at once.
+// Kafka cannot recover from that by itself, because the voters look for each other at the
+// old addresses in the log. The test verifies that --set-endpoint restores the quorum
+// without losing records.
+func TestNewAddresses(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: dedicatedNodes})
+	r.write(t, "precious", 600)
+	r.killAllHosts()
+
+	var args []string
+	var nodes []*node
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
+		n := r.nodes[id]
+		nodes = append(nodes, n)
+		args = append(args, "--config", n.conf)
+		if n.isController() {
+			old := fmt.Sprint(n.controllerPort)
+			n.controllerPort = freePort(t)
+			n.set("listeners", strings.ReplaceAll(n.property("listeners"), old, fmt.Sprint(n.controllerPort)))
+			args = append(args, n.logDir,
+				"--set-endpoint", fmt.Sprintf("%d=CONTROLLER://127.0.0.1:%d", n.id, n.controllerPort))
+		}
+	}
+	dynamicQuorum(t, nodes...) // a step of the plan asks for this
+
+	plan := r.requestPlan(t, args)
+	if plan.Mode != "endpoints" || !plan.Loss.Safe {
+		t.Fatalf("the plan has mode %s and safe=%v, want endpoints and true", plan.Mode, plan.Loss.Safe)
+	}
+	r.carryOut(t, plan)
+	r.mustHaveAllRecords(t)
+}
+
+// TestTheDeadReturn declares two nodes dead that had only lost power. They return and
+// elect a leader after the seed was installed on the third node. The test verifies that
+// kraftctl notices this, and that the rollback in the runbook loses no records.
+func TestTheDeadReturn(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: threeCombinedNodes})
+	r.write(t, "precious", 600)
+	r.killAllHosts()
+
+	survivor := r.nodes[1]
+
+	plan := r.requestPlan(t, []string{
+		survivor.logDir, "--dead", "2,3", "--force-standalone",
+		"--config", survivor.conf, "--out", filepath.Join(survivor.dir, "seed"),
+	})
+	continueOnSurvivor := r.prepare(t, plan)[0]
+	r.run(t, continueOnSurvivor) // installs the seed; the node is deliberately not started
+	for id := 2; id <= 3; id++ {
+		r.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + r.nodes[id].conf})
+	}
+	eventually(t, "kraftctl reports that the dead nodes have returned", func() error {
+		output, code := r.sh(t, continueOnSurvivor)
+		if code != exitRefused || !strings.Contains(string(output), "recovery is no longer needed") {
+			return fmt.Errorf("exit %d", code)
+		}
+		return nil
+	})
+
+	// Roll back: mark the seed as stray and restore the original log.
+	const rollback = "cd %s && mv %s %[2]s.recovered-stray && mv %[2]s.????????-stray %[2]s"
+	r.run(t, nodeCommand{Node: 1, Line: fmt.Sprintf(rollback, survivor.logDir, metalog.PartitionDir)})
+	r.run(t, nodeCommand{Node: 1, Line: "kafka-server-start.sh -daemon " + survivor.conf})
+	r.mustHaveAllRecords(t)
+}
