@@ -14,22 +14,14 @@ import (
 // maxListedChanges limits the changes in the text output. The JSON output has all of them.
 const maxListedChanges = 8
 
-// formatHistory lists the recent changes that are still in effect, except those that were
-// printed with one of the findings. hasSuspect is true if a finding already names the change
-// to start with.
+// formatHistory lists the recent metadata changes that are still in effect, except those
+// that were already printed as part of a finding. hasSuspect is true if a finding already
+// names a change as the possible cause, so that no advice on where to start is needed.
 func formatHistory(history *forecast.RecentChanges, printed []finding.Finding, hasSuspect bool) string {
-	changes := slices.DeleteFunc(slices.Clone(history.Changes), func(change finding.Change) bool {
-		isPrinted := slices.ContainsFunc(printed, func(f finding.Finding) bool {
-			return slices.Contains(f.Changes, change)
-		})
-		return isPrinted || change.Superseded
-	})
+	changes := changesToList(history.Changes, printed)
 	if len(changes) == 0 {
 		return ""
 	}
-
-	// A rolling restart must not push the changes that an operator made out of the list.
-	slices.SortStableFunc(changes, func(a, b finding.Change) int { return routineRank(a) - routineRank(b) })
 	listed := changes[:min(len(changes), maxListedChanges)]
 
 	var b strings.Builder
@@ -59,10 +51,25 @@ func formatHistory(history *forecast.RecentChanges, printed []finding.Finding, h
 	return b.String()
 }
 
-// routineRank is 1 for the registration of a broker that has merely started, and otherwise 0.
-func routineRank(change finding.Change) int {
-	if change.Kind == string(timeline.BrokerRegistered) && change.Risk == "" {
-		return 1
+// changesToList returns the changes that are neither superseded nor part of a printed
+// finding. Routine broker registrations come last, because a rolling restart would
+// otherwise push an operator's changes out of the list.
+func changesToList(changes []finding.Change, printed []finding.Finding) []finding.Change {
+	var notable, routine []finding.Change
+	for _, change := range changes {
+		isPrinted := slices.ContainsFunc(printed, func(f finding.Finding) bool {
+			return slices.Contains(f.Changes, change)
+		})
+		if isPrinted || change.Superseded {
+			continue
+		}
+
+		isRoutine := change.Kind == string(timeline.BrokerRegistered) && change.Risk == ""
+		if isRoutine {
+			routine = append(routine, change)
+		} else {
+			notable = append(notable, change)
+		}
 	}
-	return 0
+	return slices.Concat(notable, routine)
 }

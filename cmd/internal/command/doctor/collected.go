@@ -9,19 +9,22 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-// collectedNodes are the arguments that are archives of kraftctl collect, or on other hosts.
+// collectedNodes holds the arguments that refer to collections. A collection is the state of
+// one node's disks, from an archive of 'kraftctl collect' or fetched from a host or pod.
 type collectedNodes struct {
+	// targets are the collections that were opened.
 	targets []*cli.Target
 
-	// withLogs are the arguments that can also be examined like a log directory.
+	// withLogs are the arguments whose collections contain a metadata log, and can
+	// therefore also be examined like a log directory.
 	withLogs []string
 
 	// unusable has an entry for each host that could not be collected.
 	unusable []collect.UnusableInput
 }
 
-// openCollected fetches the hosts and opens the collections among args. It also returns the
-// other arguments.
+// openCollected fetches the hosts and opens the collections among args. The second result
+// lists the arguments that are not collections.
 func openCollected(app *cli.App, args []string) (*collectedNodes, []string, error) {
 	if err := app.FetchHosts(args); err != nil {
 		return nil, nil, err
@@ -30,17 +33,17 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 	collected := &collectedNodes{}
 	var others []string
 	for _, arg := range args {
-		if kube.IsAddress(arg) && app.HostError(arg) != nil && app.IsEmptyPod(arg) {
-			continue // there is nothing to check, and the pod's finding mentions the empty volume
-		}
 		if err := app.HostError(arg); err != nil {
+			if kube.IsAddress(arg) && app.IsEmptyPod(arg) {
+				continue // there is nothing to check, and the pod's finding mentions the empty volume
+			}
 			reason := collect.ReasonOf(collect.NotAvailable, err)
 			collected.unusable = append(collected.unusable, collect.UnusableInput{Name: arg, Reason: reason})
 			continue
 		}
 
-		// A file that cannot be opened as an archive may be a compressed server log. If it
-		// is not, the error is reported together with those of other files.
+		// The error is ignored because a file that is not an archive may be a compressed
+		// server log. The caller reports the files that are neither.
 		var target *cli.Target
 		if cli.IsHost(arg) || mayBeArchive(arg) {
 			target, _ = cli.OpenCollection(app, arg)
@@ -63,10 +66,14 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 // log.
 func mayBeArchive(path string) bool {
 	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
 	extension := filepath.Ext(path)
-	return err == nil && info.Mode().IsRegular() && extension != ".properties" && extension != ".log"
+	return extension != ".properties" && extension != ".log"
 }
 
+// isEmpty reports whether there are no collections, not even unusable ones.
 func (c *collectedNodes) isEmpty() bool {
-	return len(c.targets)+len(c.unusable) == 0
+	return len(c.targets) == 0 && len(c.unusable) == 0
 }

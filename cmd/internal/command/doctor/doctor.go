@@ -1,5 +1,6 @@
-// Package doctor implements the doctor command. Package collect gathers its facts, and
-// package forecast turns them into a diagnosis.
+// Package doctor implements the doctor command. It uses package collect to read the
+// configurations, disks and running clusters that the arguments refer to, and package
+// forecast to turn the results into a diagnosis.
 package doctor
 
 import (
@@ -97,13 +98,13 @@ Exit codes:
 	return cmd
 }
 
-// run collects the facts about everything in args, and prints the diagnosis.
+// run examines everything that args refer to, and prints the diagnosis.
 func (o *options) run(app *cli.App, args []string) error {
-	workloads, args, err := readWorkloads(app, args)
+	workloads, expandedArgs, err := readWorkloads(app, args)
 	if err != nil {
 		return err
 	}
-	collected, otherArgs, err := openCollected(app, args)
+	collected, otherArgs, err := openCollected(app, expandedArgs)
 	if err != nil {
 		return err
 	}
@@ -118,70 +119,70 @@ func (o *options) run(app *cli.App, args []string) error {
 	workloads.addRunningClusters(app, request.Targets)
 	request.ForwardedBrokers = forwardToBrokers(app, request.Targets.Addresses)
 
-	var combined []*collect.Cluster
-	if len(collected.targets)+len(workloads.pods) > 0 {
+	// The collections and pods are examined together, as the nodes of one cluster.
+	var collectedClusters []*collect.Cluster
+	if len(collected.targets) > 0 || len(workloads.pods) > 0 {
 		detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion})
 		if err != nil {
 			return err
 		}
 		cluster := cli.CombineCollections(collected.targets, detected, request.Overrides)
 		cluster.Pods = workloads.pods
-		combined = append(combined, cluster)
+		collectedClusters = append(collectedClusters, cluster)
 	}
 
-	defer app.CollectLessOften()() // most allocations are the metadata, which stays in use
-	app.StartDeadline()
+	// Most allocations are cluster metadata that stays in use, so frequent garbage
+	// collection would free little.
+	restoreGC := app.CollectLessOften()
+	defer restoreGC()
 
+	return reportDiagnosis(app, diagnose(app, request, collectedClusters))
+}
+
+// diagnose reads the targets of request, and checks them together with collectedClusters.
+func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *forecast.Diagnosis {
+	app.StartDeadline()
 	survey := collect.NewSurvey(request)
 	preferLiveMetadata(app, survey.Clusters)
 
-	// Some findings may be changes in progress, which only a second query can rule out.
-	diagnosis := forecast.Diagnose(slices.Concat(survey.Clusters, combined))
-	if diagnosis.NeedsSecondLook {
-		survey.LookAgain()
-		diagnosis = forecast.Diagnose(slices.Concat(survey.Clusters, combined))
+	diagnosis := forecast.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+	if !diagnosis.NeedsSecondLook {
+		return diagnosis
 	}
 
-	if len(diagnosis.Checked)+len(diagnosis.Findings) == 0 {
+	// Some findings may be changes in progress, which only a second query can rule out.
+	survey.LookAgain()
+	return forecast.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+}
+
+// reportDiagnosis prints the diagnosis, and returns an error that carries the exit code.
+func reportDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
+	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 {
 		return nothingCheckedError(diagnosis)
 	}
-	err = app.Print(diagnosis, func(io.Writer) error { return printDiagnosis(app, diagnosis) })
-	if err == nil && diagnosis.Problems() == 0 && diagnosis.Unqueried {
+	if err := app.Print(diagnosis, func(io.Writer) error { return printDiagnosis(app, diagnosis) }); err != nil {
+		return err
+	}
+
+	switch {
+	case diagnosis.Problems() > 0:
+		return &cli.ExitError{Code: cli.ExitFindings}
+	case diagnosis.Unqueried:
 		return &cli.ExitError{
 			Code: cli.ExitUsage,
 			Err:  errors.New("cannot tell whether the cluster works, because no node or controller could be queried"),
 			Hint: `resolve the reasons under "not checked", then run the command again`,
 		}
+	default:
+		return nil
 	}
-	return cli.Verdict(err, diagnosis.Problems() == 0)
 }
 
 // newRequest classifies the local arguments and reads their configuration files.
 func (o *options) newRequest(
 	app *cli.App, args []string, collected *collectedNodes, manifests []manifest.File,
 ) (collect.SurveyRequest, error) {
-	request := collect.SurveyRequest{
-		Kinds:        forecast.Needs(forecast.Doctor),
-		UsesJAASFile: app.UsesJAASFile(),
-		Now:          app.Now,
-		Connector:    app,
-		HalfTime:     func() collect.Connector { return app.WithHalfDeadline() },
-		OptionsOf:    app.ClusterOptions,
-		OriginOf:     app.OriginOf,
-		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
-			_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
-			return logs, err
-		},
-		ReadClusterLog: func(controllers remote.Options, read func(*metalog.Log) error) error {
-			scoped, end := app.Scope()
-			defer end()
-			log, err := cli.OpenCluster(scoped, controllers)
-			if err != nil {
-				return err
-			}
-			return read(log)
-		},
-	}
+	request := newBaseRequest(app)
 
 	var err error
 	request.Overrides, err = o.overrides.Properties()
@@ -216,17 +217,54 @@ func (o *options) newRequest(
 		return request, err
 	}
 
+	err = addConfigs(app, &request, detected)
+	return request, err
+}
+
+// newBaseRequest returns a request that has no targets yet, and that uses app for all
+// access to disks and clusters.
+func newBaseRequest(app *cli.App) collect.SurveyRequest {
+	return collect.SurveyRequest{
+		Kinds:        forecast.Needs(forecast.Doctor),
+		UsesJAASFile: app.UsesJAASFile(),
+		Now:          app.Now,
+		Connector:    app,
+		HalfTime:     func() collect.Connector { return app.WithHalfDeadline() },
+		OptionsOf:    app.ClusterOptions,
+		OriginOf:     app.OriginOf,
+		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
+			_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
+			return logs, err
+		},
+		ReadClusterLog: func(controllers remote.Options, read func(*metalog.Log) error) error {
+			scoped, end := app.Scope()
+			defer end()
+			log, err := cli.OpenCluster(scoped, controllers)
+			if err != nil {
+				return err
+			}
+			return read(log)
+		},
+	}
+}
+
+// addConfigs reads the configuration files among request.Targets, and sets request.Configs
+// and request.Version. An unreadable file is an error only if the user passed it. If doctor
+// discovered the file, it is recorded as unusable instead.
+func addConfigs(app *cli.App, request *collect.SurveyRequest, detected whichkafka.Result) error {
+	targets := request.Targets
 	var files []*cli.Configuration
 	for _, name := range targets.Configs {
 		file, process, err := readConfig(app, targets, name)
-		if err != nil && !targets.Discovered {
-			return request, err
-		}
 		if err != nil {
+			if !targets.Discovered {
+				return err
+			}
 			reason := collect.ReasonOf(collect.LocalError, err)
 			targets.Unusable = append(targets.Unusable, collect.UnusableInput{Name: name, Reason: reason})
 			continue
 		}
+
 		files = append(files, file)
 		request.Configs = append(request.Configs, collect.ConfigFile{
 			Text:    file.Text,
@@ -235,7 +273,7 @@ func (o *options) newRequest(
 		})
 	}
 	request.Version = cli.VersionFact(detected, files, request.Overrides)
-	return request, nil
+	return nil
 }
 
 // readConfig reads a configuration with the permissions of the process that uses it, or
@@ -246,9 +284,10 @@ func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Confi
 		return nil, nil, cli.UnreadableConfig(err)
 	}
 
-	var denied error
+	var readErr error
 	for _, process := range processes {
-		// Even if root runs the node, another user may control the content of the file.
+		// Even if root runs the node, another user may control the content of the file,
+		// so the permissions of the file's owner apply.
 		if process.User.UID == 0 {
 			file, err := app.ReadConfig(name)
 			return file, process, err
@@ -262,13 +301,13 @@ func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Confi
 		if err == nil {
 			return file, process, nil
 		}
-		denied = err
+		readErr = err
 	}
 
 	// A process that cannot read the file is not a real node. It must not be able to make
 	// kraftctl read the file on its behalf.
-	if denied != nil && targets.Discovered {
-		return nil, nil, denied
+	if readErr != nil && targets.Discovered {
+		return nil, nil, readErr
 	}
 	file, err := app.ReadConfig(name)
 	return file, nil, err

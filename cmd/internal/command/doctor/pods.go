@@ -12,23 +12,25 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// helperStartTimeout keeps doctor quick when a volume cannot be mounted.
+// helperStartTimeout limits the wait for a helper that reads a pod's volumes, so that a
+// volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
 
-// workloadFacts are what Kubernetes reports about the k8s:// arguments.
-type workloadFacts struct {
+// workloadInfo is what Kubernetes reports about the workloads that the k8s:// arguments
+// refer to. A workload is a StatefulSet, a pod or a Strimzi cluster.
+type workloadInfo struct {
 	pods      []*collect.Pod
 	manifests []manifest.File
-	unusable  []collect.UnusableInput
-	running   []string // the addresses of the workloads in which Kafka is running
+	unusable  []collect.UnusableInput // the parts that cannot be checked, and why
+	running   []string                // the addresses of the workloads in which Kafka is running
 }
 
 // readWorkloads reads the specifications, states and logs of the pods that args refer to. It
 // returns args with each k8s:// address replaced by the addresses of the volumes to read.
-func readWorkloads(app *cli.App, args []string) (*workloadFacts, []string, error) {
+func readWorkloads(app *cli.App, args []string) (*workloadInfo, []string, error) {
 	app.LimitHelperStart(helperStartTimeout)
 
-	facts := &workloadFacts{}
+	info := &workloadInfo{}
 	var expanded []string
 	for _, arg := range args {
 		if !kube.IsAddress(arg) {
@@ -39,57 +41,64 @@ func readWorkloads(app *cli.App, args []string) (*workloadFacts, []string, error
 		if err != nil {
 			return nil, nil, err
 		}
-		facts.add(app, workload)
+		info.add(app, workload)
 		if cli.IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {
-			facts.running = append(facts.running, arg)
+			info.running = append(info.running, arg)
 		}
 		expanded = append(expanded, cli.PodAddresses(workload)...)
 	}
-	return facts, expanded, nil
+	return info, expanded, nil
 }
 
 // add records the pods and the manifests of one workload.
-func (f *workloadFacts) add(app *cli.App, workload *kube.Workload) {
+func (w *workloadInfo) add(app *cli.App, workload *kube.Workload) {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
+	// The pods and the manifests are fetched concurrently.
 	pods := make([]*collect.Pod, len(workload.Members))
 	var group sync.WaitGroup
 	for i, member := range workload.Members {
 		group.Go(func() { pods[i] = workload.Describe(ctx, member, app.Now()) })
 	}
-	manifests, err := workload.Manifests(ctx)
+	manifests, manifestsErr := workload.Manifests(ctx)
 	group.Wait()
 
 	for i, member := range workload.Members {
 		pods[i].MissingService = workload.MissingService(member)
 	}
-	f.pods = append(f.pods, pods...)
+	w.pods = append(w.pods, pods...)
 
 	name := "the configuration of " + workload.Address.String()
 	switch {
 	case workload.Members[0].IsStrimzi():
-		f.unusable = append(f.unusable, collect.UnusableInput{Name: name, Reason: collect.Reason{
+		w.unusable = append(w.unusable, collect.UnusableInput{Name: name, Reason: collect.Reason{
 			Cause:   collect.NotAvailable,
 			Message: "the Strimzi operator generates it",
 			Hint:    "pass the Kafka and KafkaNodePool resources to 'kraftctl validate'",
 		}})
-	case err != nil:
-		reason := collect.ReasonOf(collect.NotAvailable, err)
-		f.unusable = append(f.unusable, collect.UnusableInput{Name: name, Reason: reason})
+	case manifestsErr != nil:
+		reason := collect.ReasonOf(collect.NotAvailable, manifestsErr)
+		w.unusable = append(w.unusable, collect.UnusableInput{Name: name, Reason: reason})
 	default:
-		for _, file := range manifests {
-			if !slices.ContainsFunc(f.manifests, func(other manifest.File) bool { return other.Name == file.Name }) {
-				f.manifests = append(f.manifests, file)
-			}
+		w.addManifests(manifests)
+	}
+}
+
+// addManifests records the manifests that no other workload has already contributed.
+func (w *workloadInfo) addManifests(manifests []manifest.File) {
+	for _, file := range manifests {
+		hasSameName := func(other manifest.File) bool { return other.Name == file.Name }
+		if !slices.ContainsFunc(w.manifests, hasSameName) {
+			w.manifests = append(w.manifests, file)
 		}
 	}
 }
 
 // addRunningClusters opens the port-forwards to the controllers, and adds the workloads that
 // can be queried to the targets.
-func (f *workloadFacts) addRunningClusters(app *cli.App, targets *collect.Targets) {
-	for _, address := range f.running {
+func (w *workloadInfo) addRunningClusters(app *cli.App, targets *collect.Targets) {
+	for _, address := range w.running {
 		if _, err := app.ClusterOptions(address); err != nil {
 			targets.Unusable = append(targets.Unusable, collect.UnusableInput{
 				Name:   "the controllers and partitions of " + address,
@@ -102,7 +111,8 @@ func (f *workloadFacts) addRunningClusters(app *cli.App, targets *collect.Target
 }
 
 // forwardToBrokers opens the port-forwards to the brokers of the k8s:// addresses in advance,
-// so that the start of kubectl does not count toward the timeout.
+// so that the start of kubectl does not count toward the timeout. The result maps each
+// address and broker ID to the server that was forwarded.
 func forwardToBrokers(app *cli.App, addresses []string) map[string]map[int32]string {
 	forwarded := map[string]map[int32]string{}
 	for _, address := range addresses {
@@ -119,28 +129,29 @@ func forwardToBrokers(app *cli.App, addresses []string) map[string]map[int32]str
 // preferLiveMetadata discards the metadata from a workload's volumes if its active controller
 // has provided the current metadata. The older copy would only repeat or contradict the findings.
 func preferLiveMetadata(app *cli.App, clusters []*collect.Cluster) {
-	var pods []string
+	var queriedPods []string
 	for _, cluster := range clusters {
 		query := cluster.LeaderQuery()
 		if query == nil || !query.IsForwarded || !cluster.LiveMetadata.Known() {
 			continue
 		}
 		if workload, err := app.FindWorkload(query.Address); err == nil {
-			pods = append(pods, cli.PodAddresses(workload)...)
+			queriedPods = append(queriedPods, cli.PodAddresses(workload)...)
 		}
 	}
 
 	for _, cluster := range clusters {
 		directory := cluster.StoredMetadata.Value.Directory
-		if slices.ContainsFunc(pods, func(pod string) bool { return strings.HasPrefix(directory+"/", pod+"/") }) {
+		containsDirectory := func(pod string) bool { return strings.HasPrefix(directory+"/", pod+"/") }
+		if slices.ContainsFunc(queriedPods, containsDirectory) {
 			cluster.StoredMetadata = collect.Fact[collect.StoredMetadata]{}
 		}
 	}
 }
 
 // noteEmptyVolumes records which pods have no data. Their volumes must have been fetched.
-func (f *workloadFacts) noteEmptyVolumes(app *cli.App) {
-	for _, pod := range f.pods {
+func (w *workloadInfo) noteEmptyVolumes(app *cli.App) {
+	for _, pod := range w.pods {
 		pod.HasEmptyVolume = app.IsEmptyPod(pod.Address)
 	}
 }

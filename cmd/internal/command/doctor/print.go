@@ -24,6 +24,8 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	findings := diagnosis.Findings
 	listed := findings[:min(maxListedFindings, len(findings))]
 
+	// The first findings are printed in full. Related findings follow the evidence, so the
+	// last line of evidence serves as their heading.
 	detailed := slices.Clone(listed[:min(maxDetailedFindings, len(listed))])
 	for i, f := range detailed {
 		if len(f.Related) > 0 {
@@ -32,6 +34,7 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	}
 	b.WriteString(output.Findings(detailed, output.Colored(app.Out, app.LookupEnv)))
 
+	// The remaining findings are printed without their reason and fix.
 	for _, f := range listed[len(detailed):] {
 		fmt.Fprintf(&b, "%s: %s: %s [%s]\n", text.Escape(f.File), f.Severity, text.Escape(f.Message), f.Rule)
 		for _, line := range f.Evidence {
@@ -61,7 +64,7 @@ func formatSummary(diagnosis *forecast.Diagnosis) string {
 	switch {
 	case problems > 0:
 		summary = "Found " + text.Count(problems, "problem")
-	case diagnosis.Unqueried:
+	case diagnosis.Unqueried: // no running node or controller could be queried
 		summary = "No problems found in the files"
 	default:
 		summary = "No problems found"
