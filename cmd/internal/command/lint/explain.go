@@ -15,8 +15,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
-// maxPasted is the number of bytes that explain reads from standard input.
-const maxPasted = 1 << 20
+const (
+	maxPastedBytes     = 1 << 20 // how much explain reads from standard input
+	maxSimilarMessages = 3       // how many Kafka messages a hint suggests
+	maxQuotedInput     = 80      // how much of the input an error message repeats
+)
 
 // NewExplain returns the "kraftctl explain" command.
 func NewExplain(app *cli.App) *cobra.Command {
@@ -46,20 +49,29 @@ Exit codes:
 			return ruleNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			input := strings.Join(args, " ")
-			if input == "-" {
-				app.Progress.Stop() // the user may be pasting
-				pasted, err := io.ReadAll(io.LimitReader(app.In, maxPasted))
-				if err != nil {
-					return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
-				}
-				input = string(pasted)
+			input, err := readExplainInput(app, args)
+			if err != nil {
+				return err
 			}
 			return explainText(app, input)
 		},
 	}
 	app.RegisterOutput(cmd)
 	return cmd
+}
+
+// readExplainInput returns the arguments as one string, or standard input for "-".
+func readExplainInput(app *cli.App, args []string) (string, error) {
+	if input := strings.Join(args, " "); input != "-" {
+		return input, nil
+	}
+
+	app.Progress.Stop() // a progress indicator would disturb a user who is pasting text
+	pasted, err := io.ReadAll(io.LimitReader(app.In, maxPastedBytes))
+	if err != nil {
+		return "", &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
+	}
+	return string(pasted), nil
 }
 
 // explainText prints the rule that input names, or the Kafka messages that it contains.
@@ -69,45 +81,45 @@ func explainText(app *cli.App, input string) error {
 		return cli.UsageError(errors.New("no text to explain"), "pass a rule name or a Kafka error message")
 	}
 
-	e := output.Explanation{Version: 1}
+	explanation := output.Explanation{Version: 1}
 	if rule, ok := finding.Lookup(strings.ToLower(input)); ok {
-		e.Rules = append(e.Rules, output.NewRuleInfo(rule))
+		explanation.Rules = append(explanation.Rules, output.NewRuleInfo(rule))
 	} else {
-		e.Messages = explain.Pasted(input)
+		explanation.Messages = explain.Pasted(input)
 	}
-	if len(e.Rules)+len(e.Messages) == 0 {
-		return notExplained(input)
+	if len(explanation.Rules) == 0 && len(explanation.Messages) == 0 {
+		quoted := text.Truncate(input, maxQuotedInput)
+		return &cli.ExitError{
+			Code: cli.ExitFindings,
+			Err:  fmt.Errorf("%q does not match a rule or a known Kafka error message", quoted),
+			Hint: noMatchHint(input),
+		}
 	}
-	return app.Print(&e, func(io.Writer) error {
-		return e.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv))
+
+	return app.Print(&explanation, func(io.Writer) error {
+		return explanation.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv))
 	})
 }
 
-// notExplained returns the error for input that matches nothing, with a hint at similar
-// rules or messages.
-func notExplained(input string) error {
-	var hints []string
-	if !strings.ContainsAny(input, " \n") {
-		if slugs := text.Closest(strings.ToLower(input), ruleNames()); len(slugs) > 0 {
-			hints = append(hints, "similar rules: "+strings.Join(slugs, ", "))
+// noMatchHint returns the hint for input that matches nothing. It suggests similar rules or
+// Kafka messages, if there are any.
+func noMatchHint(input string) string {
+	isSingleWord := !strings.ContainsAny(input, " \n")
+	if isSingleWord {
+		if names := text.Closest(strings.ToLower(input), ruleNames()); len(names) > 0 {
+			return "similar rules: " + strings.Join(names, ", ")
 		}
 	}
-	if similar := explain.Closest(input, 3); len(hints) == 0 && len(similar) > 0 {
-		quoted := text.FormatEach(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
-		hints = append(hints, "did you mean "+text.Or(quoted)+"?")
-	}
-	if len(hints) == 0 {
-		hints = append(hints, "paste the unmodified log line, or run 'kraftctl validate' on the "+
-			"configuration files of all nodes")
-	}
 
-	return &cli.ExitError{
-		Code: cli.ExitFindings,
-		Err:  fmt.Errorf("%q does not match a rule or a known Kafka error message", text.Truncate(input, 80)),
-		Hint: strings.Join(hints, " "),
+	if similar := explain.Closest(input, maxSimilarMessages); len(similar) > 0 {
+		quoted := text.FormatEach(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
+		return "did you mean " + text.Or(quoted) + "?"
 	}
+	return "paste the unmodified log line, or run 'kraftctl validate' on the " +
+		"configuration files of all nodes"
 }
 
+// ruleNames returns the names of all rules, such as "voters-differ".
 func ruleNames() []string {
 	return text.FormatEach(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
 }

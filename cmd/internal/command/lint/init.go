@@ -74,6 +74,7 @@ Existing files are never overwritten. If a file already exists, the command exit
 	return cmd
 }
 
+// register defines the flags on cmd.
 func (o *initOptions) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
@@ -117,6 +118,7 @@ func (o *initOptions) checkFlags(cmd *cobra.Command) error {
 	return nil
 }
 
+// runInit generates the configuration files, and writes them or, for --dry-run, prints them.
 func runInit(app *cli.App, o *initOptions) error {
 	if err := o.completeRequest(app); err != nil {
 		return err
@@ -126,12 +128,12 @@ func runInit(app *cli.App, o *initOptions) error {
 		return cli.UsageError(err, "")
 	}
 
-	var message strings.Builder
 	if o.dryRun {
+		var listing strings.Builder
 		for _, file := range files {
-			fmt.Fprintf(&message, "-- %s --\n%s", fsx.Join(o.Dir, file.Name), file.Text)
+			fmt.Fprintf(&listing, "-- %s --\n%s", fsx.Join(o.Dir, file.Name), file.Text)
 		}
-		return cli.Text(message.String())(app.Out)
+		return cli.Text(listing.String())(app.Out)
 	}
 
 	work := stage.Work{Dir: o.Dir}
@@ -144,6 +146,7 @@ func runInit(app *cli.App, o *initOptions) error {
 		return err
 	}
 
+	var message strings.Builder
 	for _, file := range files {
 		fmt.Fprintf(&message, "wrote %s\n", fsx.Join(o.Dir, file.Name))
 	}
@@ -163,13 +166,13 @@ func (o *initOptions) completeRequest(app *cli.App) error {
 		}
 	}
 
-	// The installation that will run the nodes can reveal the release.
-	var programs []string
+	// With --local, o.Start is Kafka's start script, whose installation shows the release.
+	var startScripts []string
 	if o.Start != "" {
-		programs = []string{o.Start}
+		startScripts = []string{o.Start}
 	}
 	var err error
-	o.Release, err = app.KafkaRelease(o.kafkaVersion, programs...)
+	o.Release, err = app.KafkaRelease(o.kafkaVersion, startScripts...)
 	if err != nil {
 		return err
 	}
@@ -199,7 +202,8 @@ func (o *initOptions) configureLocalCluster(app *cli.App) error {
 	o.LogDir = filepath.ToSlash(dir) + "/{role}-{n}/data"
 	o.MetadataDir = o.LogDir
 
-	o.Local, err = findFreePorts(scaffold.PortsPerNode * (o.Controllers + o.Brokers))
+	portCount := scaffold.PortsPerNode * (o.Controllers + o.Brokers)
+	o.Local, err = findFreePorts(portCount)
 	if err != nil {
 		return err
 	}
@@ -211,7 +215,8 @@ func (o *initOptions) configureLocalCluster(app *cli.App) error {
 	return err
 }
 
-// ownCommandName returns the command with which a shell can run kraftctl.
+// ownCommandName returns the command with which a shell can run kraftctl: its name if it is
+// on the PATH, and otherwise the path of the running binary.
 func ownCommandName() (string, error) {
 	if _, err := exec.LookPath("kraftctl"); err != nil {
 		return os.Executable()
@@ -225,13 +230,19 @@ func findFreePorts(count int) ([]int, error) {
 		firstPort = 9092
 		lastPort  = 65535
 	)
+
+	// The result must not be nil, which would mean that the cluster is not local. count can
+	// be negative, because the numbers of nodes are validated later.
 	ports := make([]int, 0, max(0, count))
 	for port := firstPort; len(ports) < count; port++ {
 		if port > lastPort {
 			return nil, fmt.Errorf("cannot find %d free ports at or above %d", count, firstPort)
 		}
 		listener, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port))
-		if err == nil && listener.Close() == nil {
+		if err != nil {
+			continue // the port is not available
+		}
+		if err := listener.Close(); err == nil {
 			ports = append(ports, port)
 		}
 	}

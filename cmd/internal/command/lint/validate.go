@@ -4,7 +4,6 @@
 package lint
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,8 +22,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// validateOptions holds the flags of "kraftctl validate". The method complete derives the
-// embedded options of the linter from them.
+// validateOptions holds the flags of "kraftctl validate". The embedded Options configure the
+// linter. Some of them are set directly by flags, and the others by the method complete.
 type validateOptions struct {
 	validate.Options
 
@@ -50,8 +49,6 @@ type validateOptions struct {
 	write           bool
 
 	listRules bool
-
-	detected whichkafka.Result // set by detectRelease
 }
 
 // NewValidate returns the "kraftctl validate" command.
@@ -135,6 +132,7 @@ Exit codes:
 	return cmd
 }
 
+// register defines the flags on cmd.
 func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
@@ -197,13 +195,13 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	if err != nil {
 		return err
 	}
-	releaseSource, err := o.complete(app, isFlagSet, found, paths)
+	detected, err := o.complete(app, isFlagSet, found, paths)
 	if err != nil {
 		return err
 	}
 
 	report := validate.Check(found.Sources, o.Options)
-	report.ReleaseFrom = releaseSource
+	report.ReleaseFrom = releaseSource(detected)
 	found.Ignore(o.Settings)
 	report.Notes = append(report.Notes, found.Summary()...)
 	report.NotChecked = append(report.NotChecked, found.NotChecked...)
@@ -231,6 +229,7 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 
 // findSources reads the configurations under paths, and renders templates if requested.
 func (o *validateOptions) findSources(app *cli.App, paths []string) (*validate.Found, error) {
+	// Without --resolve, the linter has no access to the environment.
 	lookupEnv := app.LookupEnv
 	if !o.resolve {
 		lookupEnv = nil
@@ -274,60 +273,82 @@ func exitError(report *validate.Report, failLevel finding.Severity) error {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}
 	isFailure := func(f finding.Finding) bool { return f.Severity >= failLevel }
-	passed := !report.FailsAsIncomplete() && !slices.ContainsFunc(report.Findings, isFailure)
-	return cli.Verdict(nil, passed)
+	if report.FailsAsIncomplete() || slices.ContainsFunc(report.Findings, isFailure) {
+		return &cli.ExitError{Code: cli.ExitFindings}
+	}
+	return nil
 }
 
 // complete derives o.Options from the flags, the settings file and the files that were
-// found. It returns the source of the Kafka release, as detectRelease does.
+// found. It returns the result of detecting the Kafka release.
 func (o *validateOptions) complete(
 	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
-) (releaseSource string, err error) {
-	o.Settings, err = cli.LoadSettings(o.settings)
+) (whichkafka.Result, error) {
+	if err := o.loadSettings(); err != nil {
+		return whichkafka.Result{}, err
+	}
+	overrides, err := o.configureReading(app, found)
 	if err != nil {
-		return "", err
+		return whichkafka.Result{}, err
 	}
-	for _, slug := range o.Ignored {
-		if err := validate.CheckSlug(slug); err != nil {
-			return "", cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
-		}
-	}
-
-	if o.resolve {
-		o.enableReferences(app, found)
-	}
-	overrides, err := o.overrides.Properties()
-	if err != nil {
-		return "", err
-	}
-	if len(overrides) > 0 {
-		if err := o.applyOverrides(overrides, found); err != nil {
-			return "", err
-		}
+	if err := o.applySettings(isFlagSet); err != nil {
+		return whichkafka.Result{}, err
 	}
 	o.Partial = o.Partial || found.Partial
 	o.Metas = found.Metas
 
-	if err := o.applySettings(isFlagSet); err != nil {
-		return "", err
-	}
-	releaseSource, err = o.detectRelease(app, found, paths)
+	detected, err := o.detectRelease(app, found, paths)
 	if err != nil {
-		return "", err
+		return whichkafka.Result{}, err
 	}
 	if o.upgradeTo != "" {
 		o.UpgradeTo, err = parseUpgradeTarget(o.upgradeTo, o.Release)
 		if err != nil {
-			return "", err
+			return whichkafka.Result{}, err
 		}
 	}
 
 	if o.disk {
 		o.Metas = append(o.Metas, validate.ReadMetasOnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
-		checker := &diskChecker{app: app, detected: o.detected, overrides: overrides, metas: o.Metas}
+		checker := &diskChecker{app: app, detected: detected, overrides: overrides, metas: o.Metas}
 		o.Forecast = checker.check
 	}
-	return releaseSource, nil
+	return detected, nil
+}
+
+// loadSettings reads the settings file, and checks that --ignore names existing rules.
+func (o *validateOptions) loadSettings() error {
+	settings, err := cli.LoadSettings(o.settings)
+	if err != nil {
+		return err
+	}
+	o.Settings = settings
+
+	for _, rule := range o.Ignored {
+		if err := validate.CheckSlug(rule); err != nil {
+			return cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
+		}
+	}
+	return nil
+}
+
+// configureReading applies --resolve and --set to the way in which the linter reads each
+// file. It returns the values of --set.
+func (o *validateOptions) configureReading(app *cli.App, found *validate.Found) ([]config.Property, error) {
+	if o.resolve {
+		o.enableReferences(app, found)
+	}
+
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return nil, err
+	}
+	if len(overrides) > 0 {
+		if err := o.applyOverrides(overrides, found); err != nil {
+			return nil, err
+		}
+	}
+	return overrides, nil
 }
 
 // enableReferences makes the linter resolve ${...} references, with the permissions that
@@ -356,7 +377,10 @@ func (o *validateOptions) applySettings(isFlagSet func(string) bool) error {
 		}
 	}
 
-	o.Profile = cmp.Or(validate.Profile(o.profile), validate.DefaultProfile)
+	o.Profile = validate.DefaultProfile
+	if o.profile != "" {
+		o.Profile = validate.Profile(o.profile)
+	}
 	if o.Profile != validate.DefaultProfile && o.Profile != validate.Production {
 		return cli.UsageError(fmt.Errorf("invalid profile %q: must be default or production", o.profile), "")
 	}
@@ -404,51 +428,57 @@ func isFromManifest(source validate.Source) bool {
 	return source.Container.Lines != nil
 }
 
-// detectRelease sets the Kafka release to check against. It returns where the release was
-// detected, or "" if it came from --kafka-version or had to be assumed.
-func (o *validateOptions) detectRelease(app *cli.App, found *validate.Found, paths []string) (string, error) {
-	question := whichkafka.Sources{
+// detectRelease sets the Kafka release to check against, and returns how it was determined.
+func (o *validateOptions) detectRelease(
+	app *cli.App, found *validate.Found, paths []string,
+) (whichkafka.Result, error) {
+	hints := whichkafka.Sources{
 		Flag:      o.kafkaVersion,
 		LookupEnv: app.LookupEnv,
 		Images:    found.CommonRelease(),
 		Paths:     paths,
 	}
 	if o.Settings != nil {
-		question.Settings = o.Settings.KafkaVersion
-		question.SettingsName = validate.SettingsName
+		hints.Settings = o.Settings.KafkaVersion
+		hints.SettingsName = validate.SettingsName
 	}
-	answer, err := app.FindKafkaVersion(question)
-	o.detected = answer
-	o.Release = answer.Release
-	o.Patch = answer.Patch
+	detected, err := app.FindKafkaVersion(hints)
+	if err != nil {
+		return whichkafka.Result{}, cli.UsageError(err, "")
+	}
+	o.Release = detected.Release
+	o.Patch = detected.Patch
 
 	// The linter can work with a guess, so a failed detection is not an error here.
-	if answer.Guess != "" {
+	if detected.Guess != "" {
 		o.ReleaseAssumed = true
 		found.AssumeZooKeeperVersion()
 		usesGuess := func(source validate.Source) bool { return source.Err == nil && source.Release == nil }
 		if slices.ContainsFunc(found.Sources, usesGuess) {
 			found.Notes = append(found.Notes,
 				fmt.Sprintf("%s; assuming the latest version, Kafka %s (pass --kafka-version to change it)",
-					answer.Guess, o.Release))
+					detected.Guess, o.Release))
 		}
-		return "", nil
-	}
-	if err != nil {
-		return "", cli.UsageError(err, "")
+		return detected, nil
 	}
 
 	// A version that the user specified overrides the tags of individual images.
-	switch answer.From {
-	case whichkafka.Flag, whichkafka.Variable, question.SettingsName:
+	switch detected.From {
+	case whichkafka.Flag, whichkafka.Variable, hints.SettingsName:
 		for i := range found.Sources {
 			found.Sources[i].Release = nil
 		}
 	}
-	if answer.From == whichkafka.Flag {
-		return "", nil
+	return detected, nil
+}
+
+// releaseSource returns where the release was detected, for the report. It returns "" if the
+// release came from --kafka-version or had to be assumed.
+func releaseSource(detected whichkafka.Result) string {
+	if detected.Guess != "" || detected.From == whichkafka.Flag {
+		return ""
 	}
-	return answer.From, nil
+	return detected.From
 }
 
 // listRules prints the rules for --list-rules.

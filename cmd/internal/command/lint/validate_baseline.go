@@ -4,6 +4,7 @@ package lint
 // is a file that lists accepted findings.
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -45,25 +46,17 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	var existing []byte
-	path, err := fsx.OS{}.Resolve(name)
-	if err == nil {
-		existing, err = fsx.OS{}.ReadFile(path)
-	}
-
+	path, existing, err := readResolved(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		write := func(w io.Writer) error {
-			_, err := w.Write(report.Baseline())
-			return err
-		}
-		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
-	case err == nil:
-		if _, err := validate.ParseBaseline(existing); err != nil {
-			return fault.New(fault.Conflict,
-				"set --baseline to a new file name, or to a file that --write-baseline created",
-				"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
-		}
+		err = createFile(ctx, name, report.Baseline())
+	case err != nil:
+		return cli.FlagFileError("write", "--baseline", name, err)
+	case !isBaseline(existing):
+		return fault.New(fault.Conflict,
+			"set --baseline to a new file name, or to a file that --write-baseline created",
+			"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
+	default:
 		err = stage.Replace(fsx.OS{}, path, existing, report.Baseline())
 	}
 	if err != nil {
@@ -73,4 +66,29 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",
 		text.Count(len(report.Findings), "finding"), name)
 	return err
+}
+
+// readResolved follows any symbolic links in name, and returns the file's path and content.
+func readResolved(name string) (path string, content []byte, err error) {
+	path, err = fsx.OS{}.Resolve(name)
+	if err != nil {
+		return "", nil, err
+	}
+	content, err = fsx.OS{}.ReadFile(path)
+	return path, content, err
+}
+
+// isBaseline reports whether content is a valid baseline.
+func isBaseline(content []byte) bool {
+	_, err := validate.ParseBaseline(content)
+	return err == nil
+}
+
+// createFile atomically creates a file that must not exist yet.
+func createFile(ctx context.Context, name string, content []byte) error {
+	write := func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	}
+	return stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
 }

@@ -13,30 +13,27 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// diskChecker implements --disk.
+// diskChecker implements "kraftctl validate --disk", which also reads the log directories
+// that the configuration files refer to.
 type diskChecker struct {
 	app       *cli.App
-	detected  whichkafka.Result
-	overrides []config.Property
-	metas     []validate.Meta
+	detected  whichkafka.Result // the Kafka version that was detected for the whole run
+	overrides []config.Property // the values of --set
+	metas     []validate.Meta   // the meta.properties files that were found
 }
 
 // check predicts the start of one cluster from the log directories on this machine. It
-// implements [validate.Options.Forecast].
+// implements [validate.Options.Forecast]. isPartial is true if sources are known to be only
+// some of the cluster's nodes.
 func (c *diskChecker) check(
 	sources []*validate.Source, version release.Release, isPartial bool,
 ) ([]finding.Finding, []finding.Skipped) {
 	files, skipped := c.readFiles(sources)
 
-	// An image tag can name the version of a cluster even if none was detected overall.
-	detected := c.detected
-	if detected.Guess == "" || slices.ContainsFunc(sources, func(s *validate.Source) bool { return s.Release != nil }) {
-		detected = whichkafka.Result{Release: version}
-	}
 	request := collect.Request{
 		Kinds:             forecast.Needs(forecast.Validate),
 		Time:              c.app.Now(),
-		Version:           cli.VersionFact(detected, files, c.overrides),
+		Version:           cli.VersionFact(c.clusterVersion(sources, version), files, c.overrides),
 		VerifyAllSegments: true,
 	}
 
@@ -45,8 +42,9 @@ func (c *diskChecker) check(
 			Config:       collect.Observe(file.Parse(request.Version.Value, c.overrides)),
 			UsesJAASFile: c.app.UsesJAASFile(),
 		}
-		survey := collect.Collect(collect.Request{Kinds: collect.KindDirectories, Nodes: []collect.NodeRequest{node}})
 
+		// Only the nodes whose log directories are on this machine can be checked.
+		survey := collect.Collect(collect.Request{Kinds: collect.KindDirectories, Nodes: []collect.NodeRequest{node}})
 		locality := forecast.LocalityOf(survey.Nodes[0], c.metas)
 		if locality == forecast.Local {
 			request.Nodes = append(request.Nodes, node)
@@ -61,8 +59,20 @@ func (c *diskChecker) check(
 	return report.Findings, append(skipped, report.NotChecked...)
 }
 
-// readFiles reads the sources that are files again, this time with the permissions of the
-// node's user. The paths in a container's configuration are not paths on this machine.
+// clusterVersion returns the Kafka version of one cluster, given the version that the linter
+// uses for it. The result is marked as a guess only if no version was detected for the run
+// and none of the cluster's sources has one from an image tag.
+func (c *diskChecker) clusterVersion(sources []*validate.Source, version release.Release) whichkafka.Result {
+	hasOwnVersion := func(source *validate.Source) bool { return source.Release != nil }
+	if c.detected.Guess != "" && !slices.ContainsFunc(sources, hasOwnVersion) {
+		return c.detected
+	}
+	return whichkafka.Result{Release: version}
+}
+
+// readFiles reads the configuration files among sources again, this time with the
+// permissions of the node's user. It omits Compose files and manifests, because the paths in
+// a container's configuration are not paths on this machine.
 func (c *diskChecker) readFiles(sources []*validate.Source) (files []*cli.Configuration, skipped []finding.Skipped) {
 	for _, source := range sources {
 		if isFromManifest(*source) {
@@ -84,6 +94,7 @@ func (c *diskChecker) readFiles(sources []*validate.Source) (files []*cli.Config
 	return files, skipped
 }
 
+// skippedStorage records why the log directories of the node in path were not checked.
 func skippedStorage(path, reason string) finding.Skipped {
 	name := path
 	if path == validate.Stdin {

@@ -32,16 +32,19 @@ func fixFiles(
 	}
 	message := output.Diff(diff.String(), output.Colored(app.Out, app.LookupEnv))
 
+	remaining := report
 	if o.write {
 		if err := writeFixes(fixes); err != nil {
 			return nil, err
 		}
-		remaining := validate.Check(sources, o.Options)
+
+		// writeFixes has updated the sources. Checking them again cannot tell which other
+		// files were skipped, so that part of the report is carried over.
+		remaining = validate.Check(sources, o.Options)
 		remaining.NotChecked = report.NotChecked
 		remaining.FailOnUnchecked = report.FailOnUnchecked
-		report = remaining
 		message += fmt.Sprintf("Fixed %s in %s (%d remaining).\n",
-			text.Count(fixable, "finding"), text.Count(len(fixes), "file"), len(report.Findings))
+			text.Count(fixable, "finding"), text.Count(len(fixes), "file"), len(remaining.Findings))
 	} else {
 		message += describeFixable(fixable, len(report.Findings), len(fixes))
 	}
@@ -50,9 +53,9 @@ func fixFiles(
 		message += fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
 			".properties files.\n", text.Count(skipped, "node"))
 	}
-	message += output.Incomplete(report)
+	message += output.Incomplete(remaining)
 	_, err := io.WriteString(app.Out, message)
-	return report, err
+	return remaining, err
 }
 
 // describeFixable returns the summary of a run without --write, given the numbers of
@@ -70,18 +73,18 @@ func describeFixable(fixable, total, files int) string {
 }
 
 // writeFixes writes the fixed files. It also updates the text of the sources that the fixes
-// point to, so that those can be checked again.
+// point to, so that the sources can be checked again.
 func writeFixes(fixes []validate.Fix) error {
-	for i, fix := range fixes {
+	for written, fix := range fixes {
 		if fix.Path == validate.Stdin {
 			return cli.UsageError(errors.New("cannot apply fixes to standard input"),
 				"omit --write, or pass the path of the file")
 		}
 		if err := writeFix(fix); err != nil {
-			hint := text.Count(i, "file") + " already fixed; resolve the error and run the command again"
+			hint := text.Count(written, "file") + " already fixed; resolve the error and run the command again"
 			return fault.New(fault.Failure, hint, "cannot fix %s: %w", fix.Path, err)
 		}
-		fix.Text = fix.After
+		fix.Text = fix.After // Text is a field of the source that fix points to
 	}
 	return nil
 }

@@ -16,12 +16,13 @@ import (
 // renderOptions are the flags for Helm charts and Kustomize overlays. They have no
 // counterpart in .kraftctl.yaml, so that a repository cannot make kraftctl run a program.
 type renderOptions struct {
-	enabled bool
-	values  []string
+	enabled bool     // --render
+	values  []string // the files passed with --values
 
-	interrupted bool // a signal arrived while a tool was running
+	interrupted bool // a signal arrived while helm or kustomize was running
 }
 
+// register defines the flags on cmd.
 func (o *renderOptions) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.enabled, "render", false,
 		"run helm and kustomize to check the charts and overlays under PATH")
@@ -29,7 +30,7 @@ func (o *renderOptions) register(cmd *cobra.Command) {
 		"render Helm charts with this values `file` (repeatable; requires --render)")
 }
 
-// newRenderer returns nil unless the user passed --render.
+// newRenderer validates the flags and returns the renderer, or nil if --render is not set.
 func (o *renderOptions) newRenderer() (*validate.Renderer, error) {
 	if !o.enabled {
 		if len(o.values) > 0 {
@@ -37,6 +38,8 @@ func (o *renderOptions) newRenderer() (*validate.Renderer, error) {
 		}
 		return nil, nil
 	}
+
+	// Report an unreadable values file as a usage error, before any chart is rendered.
 	for _, name := range o.values {
 		if _, err := (fsx.OS{}).ReadFile(name); err != nil {
 			return nil, cli.UsageError(cli.FlagFileError("read", "--values", name, err), "")
@@ -45,12 +48,14 @@ func (o *renderOptions) newRenderer() (*validate.Renderer, error) {
 	return &validate.Renderer{Disk: fsx.OS{}, Values: o.values, Run: o.run}, nil
 }
 
+// run runs helm or kustomize for one job and returns the manifests. After an interrupt, it
+// fails all remaining jobs without starting them.
 func (o *renderOptions) run(job *render.Job) ([]byte, error) {
 	if o.interrupted {
 		return nil, context.Canceled
 	}
 
-	// The tool has its own process group, so Ctrl-C does not reach it.
+	// The tool has its own process group, so Ctrl-C reaches it only through ctx.
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	manifests, err := renderer.Run(ctx, job, renderer.Timeout)
