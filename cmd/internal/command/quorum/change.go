@@ -28,6 +28,7 @@ type changeFlags struct {
 	dryRun bool
 }
 
+// register defines the shared flags on cmd.
 func (f *changeFlags) register(app *cli.App, cmd *cobra.Command) {
 	f.target.register(app, cmd)
 	cmd.Flags().DurationVar(&f.wait, "wait", time.Minute, "maximum time to wait for the change to complete")
@@ -59,7 +60,10 @@ func (f *changeFlags) run(app *cli.App, apply changeFunc) error {
 
 	// If a change fails partway, the completed steps are printed along with the error.
 	change, err := apply(ctx, cluster, node)
-	if change == nil || (err != nil && !change.Changed) {
+	if change == nil {
+		return err
+	}
+	if err != nil && !change.Changed {
 		return err
 	}
 	report := changeJSON{Version: 1, Change: change}
@@ -83,6 +87,7 @@ func (f *changeFlags) describe(change *quorum.Change) []string {
 	return lines
 }
 
+// newJoin returns the quorum join command.
 func newJoin(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	cmd := &cobra.Command{
@@ -138,6 +143,7 @@ type leaveFlags struct {
 	nodeID int32 // -1 if --node was not passed
 }
 
+// newLeave returns the quorum leave command.
 func newLeave(app *cli.App) *cobra.Command {
 	f := &leaveFlags{}
 	cmd := &cobra.Command{
@@ -196,6 +202,7 @@ type makeDynamicFlags struct {
 	yes bool
 }
 
+// newMakeDynamic returns the quorum make-dynamic command.
 func newMakeDynamic(app *cli.App) *cobra.Command {
 	f := &makeDynamicFlags{}
 	cmd := &cobra.Command{
@@ -237,22 +244,20 @@ Exit codes:
 // makeDynamic converts the quorum after the user has confirmed. It starts with a dry run, so
 // that the user is not prompted if the quorum is already dynamic.
 func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *remote.Cluster) (*quorum.Change, error) {
-	const (
-		dryRun = true
-		apply  = false
-	)
-	planned, err := quorum.MakeDynamic(ctx, c, dryRun)
+	const planOnly = true
+	planned, err := quorum.MakeDynamic(ctx, c, planOnly)
 	isAlreadyDynamic := err == nil && !planned.Changed
 	if f.dryRun || isAlreadyDynamic {
 		return planned, err
 	}
 
+	// An error from the dry run is not returned, because the conversion repeats its checks.
 	if !f.yes {
 		if err := confirm(app, "Converting to a dynamic quorum cannot be undone."); err != nil {
 			return nil, err
 		}
 	}
-	return quorum.MakeDynamic(ctx, c, apply)
+	return quorum.MakeDynamic(ctx, c, f.dryRun)
 }
 
 // confirm prints a warning and asks the user whether to continue. It returns a usage error
@@ -264,7 +269,9 @@ func confirm(app *cli.App, warning string) error {
 			"pass --yes to confirm, or --dry-run to preview the change")
 	}
 
-	defer app.Progress.Pause()()
+	resumeProgress := app.Progress.Pause()
+	defer resumeProgress()
+
 	fmt.Fprintf(app.Err, "%s Continue? (yes/no) ", warning)
 	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
 	if strings.TrimSpace(answer) != "yes" {

@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -87,7 +86,8 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 			return err
 		}
 		if report.Ready || !app.Now().Before(deadline) {
-			return cli.Verdict(app.Print(report, cli.Lines(describeChecks(report.Checks))), report.Ready)
+			err := app.Print(report, cli.Lines(describeChecks(report.Checks)))
+			return cli.Verdict(err, report.Ready)
 		}
 		time.Sleep(pollInterval)
 	}
@@ -96,8 +96,8 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 // checkReady checks each listener of the target once. node and options are the results of
 // [target.read].
 func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Options) (readyJSON, error) {
-	// The listeners are determined for each check, because the node's process, which names its
-	// JAAS file, may start while the command waits.
+	// The listeners are determined anew for each check. Their credentials can come from the
+	// JAAS file of the node's process, which may start while the command waits.
 	listeners, unchecked, err := t.listeners(app, node, options)
 	if err != nil {
 		return readyJSON{}, err
@@ -134,8 +134,9 @@ func (t *target) listeners(
 	case node != nil:
 		listeners, err := quorum.Listeners(node)
 		return listeners, nil, err
-	case !kube.IsAddress(t.File): // the node ID behind a kafka:// address is not known
-		return []quorum.Listener{{Self: quorum.Member{ID: -1}, Options: options}}, nil, nil
+	case !kube.IsAddress(t.File):
+		const unknownID = -1 // a kafka:// address does not show the node ID
+		return []quorum.Listener{{Self: quorum.Member{ID: unknownID}, Options: options}}, nil, nil
 	}
 
 	workload, err := app.FindWorkload(t.File)
@@ -147,42 +148,48 @@ func (t *target) listeners(
 }
 
 // listenersOfPods is [target.listeners] for a Kubernetes workload. options describes the
-// connection to the workload's controllers.
+// connection to the workload's controllers. hasRoleConfig is true if the user passed
+// separate client settings for brokers or controllers.
 func listenersOfPods(
 	workload *kube.Workload, options remote.Options, hasRoleConfig bool,
-) ([]quorum.Listener, []quorum.Check) {
-	var listeners []quorum.Listener
-	var unchecked []quorum.Check
-	add := func(role string, listener kube.Listener) {
-		own := options
-		own.Role = remote.Role(role)
-		own.Servers = append([]string{listener.Server}, options.Servers...)
-		listeners = append(listeners,
-			quorum.Listener{Role: role, Self: quorum.Member{ID: listener.NodeID}, Options: own})
-	}
-	skipBroker := func(member *kube.Member, because string) {
-		reason := fmt.Sprintf("pod %s was not checked because %s", member.Name(), because)
-		unchecked = append(unchecked, quorum.Check{Role: "broker", State: quorum.Unclear, Reason: reason})
-	}
-
-	protocol := ""
+) (listeners []quorum.Listener, unchecked []quorum.Check) {
+	var controllerProtocol string
 	for _, controller := range workload.ControllerListeners() {
-		protocol = cmp.Or(protocol, controller.Protocol)
-		add("controller", controller)
+		if controllerProtocol == "" {
+			controllerProtocol = controller.Protocol
+		}
+		listeners = append(listeners, newPodListener("controller", controller, options))
 	}
 
 	// --command-config has the settings for only one security protocol.
+	requiresSameProtocol := !hasRoleConfig && controllerProtocol != ""
 	for _, broker := range workload.BrokerListeners() {
-		if hasRoleConfig || protocol == "" || broker.Protocol == protocol {
-			add("broker", broker)
-		} else {
-			skipBroker(broker.Member, "its broker listener uses "+broker.Protocol+", but the controllers use "+protocol)
+		if requiresSameProtocol && broker.Protocol != controllerProtocol {
+			cause := "its broker listener uses " + broker.Protocol + ", but the controllers use " + controllerProtocol
+			unchecked = append(unchecked, uncheckedBroker(broker.Member, cause))
+			continue
 		}
+		listeners = append(listeners, newPodListener("broker", broker, options))
 	}
+
 	for _, member := range workload.Members {
 		if !member.Config.Known() {
-			skipBroker(member, "its roles and listeners are not known")
+			unchecked = append(unchecked, uncheckedBroker(member, "its roles and listeners are not known"))
 		}
 	}
 	return listeners, unchecked
+}
+
+// newPodListener returns the listener to check for one role of a pod. The first server is
+// the pod itself, and the servers in options are used only to find the quorum leader.
+func newPodListener(role string, listener kube.Listener, options remote.Options) quorum.Listener {
+	options.Role = remote.Role(role)
+	options.Servers = append([]string{listener.Server}, options.Servers...)
+	return quorum.Listener{Role: role, Self: quorum.Member{ID: listener.NodeID}, Options: options}
+}
+
+// uncheckedBroker returns the result for a pod whose broker role cannot be checked.
+func uncheckedBroker(member *kube.Member, cause string) quorum.Check {
+	reason := fmt.Sprintf("pod %s was not checked because %s", member.Name(), cause)
+	return quorum.Check{Role: "broker", State: quorum.Unclear, Reason: reason}
 }

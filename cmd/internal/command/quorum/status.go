@@ -39,6 +39,7 @@ type statusJSON struct {
 	NotChecked []finding.Skipped `json:"notChecked"`
 }
 
+// newStatus returns the quorum status command.
 func newStatus(app *cli.App) *cobra.Command {
 	t := &target{}
 	cmd := &cobra.Command{
@@ -76,8 +77,10 @@ Exit codes:
 	return cmd
 }
 
+// runStatus queries the quorum, checks it for problems, and prints the report.
 func runStatus(app *cli.App, t *target) error {
-	// Opening port-forwards does not count toward --timeout.
+	// For a k8s:// address, ClusterOptions opens the port-forwards. It is called before the
+	// deadline starts, so that this does not count toward --timeout.
 	if cli.IsCluster(t.File) {
 		if _, err := app.ClusterOptions(t.File); err != nil {
 			return err
@@ -85,18 +88,19 @@ func runStatus(app *cli.App, t *target) error {
 	}
 
 	app.StartDeadline()
-	c, node, err := t.connect(app)
+	cluster, node, err := t.connect(app)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	defer cluster.Close()
 
 	ctx := context.Background()
-	status, err := quorum.Describe(ctx, c, c.Servers()...)
+	status, err := quorum.Describe(ctx, cluster, cluster.Servers()...)
 	if err != nil {
 		// Monitoring needs a metric for a quorum without a leader. A failure to write the
 		// metric is less important than err.
-		if app.Output == outputOpenMetrics && cli.ExitCode(err) == int(cli.ExitFindings) {
+		hasNoLeader := cli.ExitCode(err) == int(cli.ExitFindings)
+		if hasNoLeader && app.Output == outputOpenMetrics {
 			_ = writeMetrics(app.Out, statusJSON{})
 		}
 		return err
@@ -104,11 +108,13 @@ func runStatus(app *cli.App, t *target) error {
 
 	report := statusJSON{Version: 1, Status: status, FaultTolerance: max(0, status.SpareVoters())}
 	origin := app.OriginOf(t.File, status)
-	place := finding.Place{File: remote.Scheme + c.Servers()[0]}
+	place := finding.Place{File: remote.Scheme + cluster.Servers()[0]}
 	if kube.IsAddress(t.File) {
 		place.File = t.File
 	}
-	probes := quorum.Probe(ctx, c, status)
+	probes := quorum.Probe(ctx, cluster, status)
+
+	// With a node's configuration file, an unreachable controller is always a problem.
 	asNode := node != nil
 	report.Findings, report.NotChecked = quorum.Assess(status, probes, origin, place, asNode)
 
@@ -121,41 +127,53 @@ func runStatus(app *cli.App, t *target) error {
 }
 
 // printStatus writes the text form of a report whose strings have been escaped.
-func printStatus(out io.Writer, r statusJSON) error {
-	fmt.Fprintf(out, "Cluster  %s\n", cmp.Or(r.ClusterID, "(ID unknown)"))
-	fmt.Fprintf(out, "Leader   node %d, epoch %d, high watermark %d\n", r.LeaderID, r.LeaderEpoch, r.HighWatermark)
-	fmt.Fprintf(out, "Voters   %d (fault tolerance: %d)\n\n", len(r.Voters), r.FaultTolerance)
+func printStatus(out io.Writer, report statusJSON) error {
+	fmt.Fprintf(out, "Cluster  %s\n", cmp.Or(report.ClusterID, "(ID unknown)"))
+	fmt.Fprintf(out, "Leader   node %d, epoch %d, high watermark %d\n",
+		report.LeaderID, report.LeaderEpoch, report.HighWatermark)
+	fmt.Fprintf(out, "Voters   %d (fault tolerance: %d)\n\n", len(report.Voters), report.FaultTolerance)
 
-	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tab, "NODE\tROLE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
-	for i, row := range slices.Concat(r.Voters, r.Observers) {
-		role := "voter"
-		switch {
-		case row.ID == r.LeaderID:
-			role = "leader"
-		case i >= len(r.Voters):
-			role = "observer"
-		}
-		fmt.Fprintf(tab, "%d\t%s\t%d\t%s\t%s\t%s\n", row.ID, role, row.Lag, formatAge(row.FetchedAgo),
-			cmp.Or(row.DirectoryID, "-"), cmp.Or(strings.Join(row.Endpoints, " "), "-"))
-	}
-	if err := tab.Flush(); err != nil {
+	if err := printReplicaTable(out, report.Status); err != nil {
 		return err
 	}
 
-	for _, f := range r.Findings {
+	for _, f := range report.Findings {
 		fmt.Fprintf(out, "\n%s: %s [%s]", f.Severity, f.MessageWithEvidence(), f.Rule)
 		if f.Fix != "" {
 			fmt.Fprintf(out, "\n  fix: %s", f.Fix)
 		}
 	}
-	for _, skipped := range r.NotChecked {
+	for _, skipped := range report.NotChecked {
 		fmt.Fprintf(out, "\nnot checked: %s: %s", skipped.What, skipped.Because)
 	}
-	if len(r.Findings)+len(r.NotChecked) > 0 {
+	if len(report.Findings) > 0 || len(report.NotChecked) > 0 {
 		fmt.Fprintln(out)
 	}
 	return nil
+}
+
+// printReplicaTable writes one row for each voter, followed by one for each observer.
+func printReplicaTable(out io.Writer, status *quorum.Status) error {
+	const padding = 2
+	table := tabwriter.NewWriter(out, 0, 0, padding, ' ', 0)
+	fmt.Fprintln(table, "NODE\tROLE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
+	for i, replica := range slices.Concat(status.Voters, status.Observers) {
+		var role string
+		switch {
+		case replica.ID == status.LeaderID:
+			role = "leader"
+		case i < len(status.Voters):
+			role = "voter"
+		default:
+			role = "observer"
+		}
+
+		directoryID := cmp.Or(replica.DirectoryID, "-")
+		endpoints := cmp.Or(strings.Join(replica.Endpoints, " "), "-")
+		fmt.Fprintf(table, "%d\t%s\t%d\t%s\t%s\t%s\n",
+			replica.ID, role, replica.Lag, formatAge(replica.FetchedAgo), directoryID, endpoints)
+	}
+	return table.Flush()
 }
 
 // formatAge formats an age in milliseconds. A negative age is unknown.
@@ -163,7 +181,8 @@ func formatAge(millis int64) string {
 	if millis < 0 {
 		return "unknown"
 	}
-	return (time.Duration(millis) * time.Millisecond).Round(100*time.Millisecond).String() + " ago"
+	age := time.Duration(millis) * time.Millisecond
+	return age.Round(100*time.Millisecond).String() + " ago"
 }
 
 //go:embed metrics.tmpl

@@ -70,7 +70,8 @@ func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
 	return cluster, node, err
 }
 
-// Member returns the quorum's view of a node that runs on this machine.
+// Member returns the identity and endpoints with which a node on this machine takes part in
+// the quorum.
 func Member(node *config.Node) (quorum.Member, error) {
 	host, err := os.Hostname()
 	if err != nil {
