@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,7 +31,9 @@ type Start struct {
 
 // Recovery describes how a recovery plan affects a node that is about to start.
 type Recovery struct {
+	// HasPlan is true if a recovery plan lists the node.
 	HasPlan bool
+
 	// StartsFirst is true if the plan requires the node to start before the quorum has a leader.
 	StartsFirst bool
 }
@@ -103,36 +104,38 @@ type ensureOptions struct {
 	until      time.Time // --first-deployment-until; zero if it was not passed
 	wait       time.Duration
 	strict     bool
-	allow      []string
+	allow      []string // the override tokens from --allow
 
 	resumeRecovery ResumeRecovery
 }
 
-// allowVariable holds override tokens, separated by commas.
+// allowVariable is the environment variable that holds override tokens, separated by commas
+// or spaces.
 const allowVariable = "KRAFTCTL_ALLOW"
 
+// register defines the flags of format, and the additional flags of ensure, on cmd.
 func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.formatOptions.register(app, cmd)
 	app.RegisterRemote(cmd.Flags())
-	f := cmd.Flags()
-	f.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; " +
+	flags := cmd.Flags()
+	flags.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; " +
 		"\"auto\" reads the ID from disk or from the running cluster"
 
 	cli.RegisterChoice(cmd, &o.quorum, "quorum", "",
 		"how to set up a dynamic quorum; `mode` \"auto\" bootstraps or joins as needed, and \"manual\" follows "+
 			"--standalone, --initial-controllers or --no-initial-controllers",
 		"manual", auto)
-	cli.RegisterNodeID(f, &o.firstVoter, "first-voter",
+	cli.RegisterNodeID(flags, &o.firstVoter, "first-voter",
 		"node `ID` of the only controller that may bootstrap the cluster (the same on every node)")
 	cli.RegisterFunc(cmd, "first-deployment-until",
 		"after this `time` (RFC 3339), format an empty disk only if the cluster is running (recommended)",
-		func(text string) (err error) {
-			o.until, err = cli.ParseTime(text)
+		func(value string) (err error) {
+			o.until, err = cli.ParseTime(value)
 			return err
 		})
-	f.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
-	f.BoolVar(&o.strict, "strict", false, "exit with code 3 if there is any warning")
-	f.StringSliceVar(&o.allow, "allow", nil,
+	flags.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
+	flags.BoolVar(&o.strict, "strict", false, "exit with code 3 if there is any warning")
+	flags.StringSliceVar(&o.allow, "allow", nil,
 		"start the node despite the finding that this `token` identifies (repeatable; also "+allowVariable+")")
 	for _, flag := range []string{"standalone", "initial-controllers", "no-initial-controllers"} {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
@@ -166,7 +169,10 @@ func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 		return err
 	}
 
-	defer app.CollectLessOften()() // the cluster metadata stays in use until the decision is made
+	// The cluster metadata stays in use until the decision is made, so frequent garbage
+	// collection would free little.
+	restoreGC := app.CollectLessOften()
+	defer restoreGC()
 
 	start := &Start{Node: node.config.Node, Wait: o.wait, DryRun: o.dryRun}
 	if o.req.ClusterID != auto {
@@ -190,43 +196,56 @@ func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 	return err
 }
 
-// ensure collects the facts, plans any formatting, and carries out the decision.
+// ensure reads the node's disks, plans any formatting, decides whether the node may start,
+// and only then writes anything.
 func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNode, recovery Recovery) error {
 	// The broker is down while ensure runs, so a routine restart reads as little as possible.
 	isRoutine := !o.strict && !recovery.HasPlan
 	cluster := node.collect(app, isRoutine)
-	facts := cluster.Nodes[0]
 	cluster.Intent = collect.Intent{FirstDeploymentUntil: o.until, StartsRecovery: recovery.StartsFirst}
 	if o.req.ClusterID != auto {
 		cluster.Intent.ClusterID = o.req.ClusterID
 	}
 
-	// A directory of another cluster or node is reported by the checks, not by the planner.
-	var formatting plannedFormatting
-	needsFormatting := slices.ContainsFunc(facts.Directories, (*collect.Directory).NeedsFormatting)
-	if needsFormatting && !forecast.HasForeignDirectory(cluster) {
-		var err error
-		formatting, err = o.planFormatting(app, cmd, node, cluster)
-		if err != nil {
-			return err
-		}
-		if len(formatting.Conflicts()) > 0 {
-			return refuseConflicts(app, cluster, formatting.Assessment)
-		}
-	} else if o.usesAuto() {
-		// Nothing will be formatted, so a misuse of "auto" must not keep the node from starting.
-		if !forecast.HasForeignDirectory(cluster) {
-			cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, facts.ClusterID())
-		}
-		if err := o.checkAutoFlags(facts.Settings(), o.req.NoInitialControllers); err != nil {
-			warn(app, []string{err.Error() + ". This will become an error when a log directory has to be formatted"})
-		}
+	formatting, err := o.planIfNeeded(app, cmd, node, cluster)
+	if err != nil {
+		return err
+	}
+	if formatting.Assessment != nil && len(formatting.Conflicts()) > 0 {
+		return refuseConflicts(app, cluster, formatting.Assessment)
 	}
 
 	policy := forecast.Policy{Strict: o.strict, Allow: o.allowedTokens(app), HasRecoveryPlan: recovery.HasPlan}
 	report, decision := o.awaitDecision(app, cluster, policy)
 	printDiagnosis(app, decision, report.NotChecked)
 	return o.applyDecision(app, cluster, formatting, decision, report.NotChecked)
+}
+
+// planIfNeeded calls planFormatting if a directory has to be formatted, and otherwise returns
+// the zero value. In both cases, it resolves --cluster-id auto in cluster.Intent if possible.
+func (o *ensureOptions) planIfNeeded(
+	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
+) (plannedFormatting, error) {
+	stored := cluster.Nodes[0]
+	needsFormatting := slices.ContainsFunc(stored.Directories, (*collect.Directory).NeedsFormatting)
+
+	// A directory of another cluster or node is reported by the checks, not by the planner.
+	if needsFormatting && !forecast.HasForeignDirectory(cluster) {
+		return o.planFormatting(app, cmd, node, cluster)
+	}
+	if !o.usesAuto() {
+		return plannedFormatting{}, nil
+	}
+
+	if cluster.Intent.ClusterID == "" && !forecast.HasForeignDirectory(cluster) {
+		cluster.Intent.ClusterID = stored.ClusterID()
+	}
+
+	// Nothing will be formatted, so a misuse of "auto" must not keep the node from starting.
+	if err := o.checkAutoFlags(stored.Settings(), o.req.NoInitialControllers); err != nil {
+		warn(app, []string{err.Error() + ". This will become an error when a log directory has to be formatted"})
+	}
+	return plannedFormatting{}, nil
 }
 
 // applyDecision formats the node if the decision requires that, and prints the report. It
@@ -250,7 +269,7 @@ func (o *ensureOptions) applyDecision(
 		return app.Print(newUnchangedJSON(cluster, summary),
 			cli.Text("All of the log directories are already formatted.\n"))
 
-	default:
+	default: // forecast.Wait or forecast.Refuse
 		unchanged := newUnchangedJSON(cluster, summary)
 		unchanged.Reason = decision.Blockers[0].MessageWithEvidence()
 		if err := app.Print(unchanged, cli.Text("")); err != nil {
@@ -270,6 +289,8 @@ func (o *ensureOptions) awaitDecision(
 		return report, forecast.DecideStart(cluster, report, policy)
 	}
 
+	// A routine restart skips unchanged replicas, but the comparison with the controllers'
+	// metadata needs all of them.
 	cluster.Nodes[0].ReadSkippedReplicas()
 
 	started := app.Now()
@@ -277,14 +298,16 @@ func (o *ensureOptions) awaitDecision(
 		cluster.LiveMetadata = collect.QueryControllers(app, cluster.Nodes[0].Settings())
 		report = forecast.Run(cluster, forecast.Ensure)
 		decision := forecast.DecideStart(cluster, report, policy)
+		if !waitingMayHelp(decision) {
+			return report, decision
+		}
 
+		// Even without --wait, running controllers get the time to fence the stopped broker.
 		timeout := o.wait
 		if timeout == 0 && cluster.LiveMetadata.Known() {
 			timeout = fencingTimeout
 		}
-		waitingMayHelp := decision.Action == forecast.Wait &&
-			waitExitCode(decision.Blockers[0].Cause) == cli.ExitFindings
-		if !waitingMayHelp || app.Now().Sub(started) >= timeout {
+		if app.Now().Sub(started) >= timeout {
 			return report, decision
 		}
 		if isFirstQuery && o.wait > 0 {
@@ -294,7 +317,14 @@ func (o *ensureOptions) awaitDecision(
 	}
 }
 
-// noteWaiting explains the start of --wait, during which a container's log would otherwise be empty.
+// waitingMayHelp reports whether the decision is to wait for other nodes, as opposed to
+// waiting because of a local error or invalid client settings.
+func waitingMayHelp(decision forecast.Decision) bool {
+	return decision.Action == forecast.Wait && waitExitCode(decision.Blockers[0].Cause) == cli.ExitFindings
+}
+
+// noteWaiting prints why the command has started to wait. Without this note, a container's log
+// would stay empty for the duration of --wait.
 func noteWaiting(app *cli.App, wait time.Duration, reason string) {
 	fmt.Fprintf(app.Err, "kraftctl: note: waiting up to %s for other nodes (%s)\n", wait, text.Escape(reason))
 }
@@ -302,7 +332,8 @@ func noteWaiting(app *cli.App, wait time.Duration, reason string) {
 // allowedTokens returns the override tokens from --allow and the environment.
 func (o *ensureOptions) allowedTokens(app *cli.App) []string {
 	variable, _ := app.LookupEnv(allowVariable)
-	return slices.Concat(o.allow, strings.FieldsFunc(variable, func(r rune) bool { return r == ',' || r == ' ' }))
+	isSeparator := func(r rune) bool { return r == ',' || r == ' ' }
+	return slices.Concat(o.allow, strings.FieldsFunc(variable, isSeparator))
 }
 
 // plannedFormatting is the result of planFormatting.
@@ -316,12 +347,12 @@ type plannedFormatting struct {
 func (o *ensureOptions) planFormatting(
 	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
 ) (plannedFormatting, error) {
-	facts := cluster.Nodes[0]
+	stored := cluster.Nodes[0]
 	req := o.req
 	req.Rand = app.Rand
 
 	var err error
-	req.Release, err = o.formattingVersion(app, cmd, node, facts)
+	req.Release, err = o.formattingVersion(app, cmd, node, stored)
 	if err != nil {
 		return plannedFormatting{}, err
 	}
@@ -332,7 +363,7 @@ func (o *ensureOptions) planFormatting(
 
 	// A controller that has its metadata log is only getting another disk, so it does not need
 	// to be told how its quorum was bootstrapped.
-	hasLog := facts.MetadataLog.Known() && facts.MetadataLog.Value.EndOffset > 0
+	hasLog := stored.MetadataLog.Known() && stored.MetadataLog.Value.EndOffset > 0
 	if hasLog && isDynamicController(req.Node) && req.Release >= release.V3_9 {
 		req.Standalone = false
 		req.InitialControllers = nil
@@ -357,9 +388,9 @@ func (o *ensureOptions) planFormatting(
 
 	switch {
 	case result.Plan != nil:
-		cluster.AssumeFormatted(facts, result.Plan)
+		cluster.AssumeFormatted(stored, result.Plan)
 	case len(result.Conflicts()) == 0:
-		// Another process has formatted the node since the facts were collected.
+		// Another process has formatted the node since its disks were read.
 		return plannedFormatting{}, stage.ErrExists
 	}
 	return result, nil

@@ -18,9 +18,9 @@ import (
 
 // ensuredNode is the configuration of the node that ensure prepares.
 //
-// ensure often runs in another container than Kafka, with a command line that was written
-// long ago. It therefore only assumes that it sees the settings and the version that Kafka
-// will run with.
+// The ensure command often runs in a different container than Kafka, with a command line
+// that was written long ago. The settings and the version are therefore recorded as
+// assumptions, not as observations of what Kafka will run with.
 type ensuredNode struct {
 	config   *collect.Config
 	version  collect.Fact[release.Release]
@@ -28,7 +28,7 @@ type ensuredNode struct {
 }
 
 // loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
-// because a formatted node must not be kept from starting by a guess.
+// because that verdict may be wrong and must not keep a formatted node from starting.
 func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 	detected, err := app.DetectKafkaVersion(
 		whichkafka.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
@@ -49,6 +49,8 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 
 	options := file.Options(version.Value, overrides...)
 	parsed := collect.ParseConfig(file.Text, options)
+
+	// An unresolved ${...} reference is fatal only in a key that locates the node's data.
 	for _, reference := range parsed.Unresolved {
 		if slices.Contains(cli.LocationKeys, reference.Key) {
 			return nil, o.config.UnresolvedError(reference)
@@ -67,9 +69,9 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 	return &ensuredNode{config: parsed, version: version, detected: detected}, nil
 }
 
-// inferFromDisk returns the node ID and the broker role if the configuration lacks them. Only
-// Kafka's container may have them, for example through --override, but the checks of the
-// replicas depend on both.
+// inferFromDisk derives node.id and process.roles from the log directories if settings lacks
+// them. They may be set only in Kafka's container, for example with --override, but the
+// checks of the replicas depend on both.
 func inferFromDisk(settings *config.Node) []config.Property {
 	lacksID := settings.NodeID < 0
 	lacksRoles := !settings.IsBroker() && !settings.IsController()
@@ -121,21 +123,38 @@ func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect
 	return cluster
 }
 
-// formattingVersion returns the Kafka version whose file layout to write. If the node has
-// run before, its metadata.version overrules a version that is missing or outdated.
+// formattingVersion returns the Kafka version whose file layout to write, or an error if
+// that version can only be guessed.
 func (o *ensureOptions) formattingVersion(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, facts *collect.Node,
+	app *cli.App, cmd *cobra.Command, node *ensuredNode, stored *collect.Node,
 ) (release.Release, error) {
-	answer := node.detected
-	if facts.MetadataLog.Known() {
-		level := facts.MetadataLog.Value.State.Features[release.MetadataVersionFeature]
-		_, isSupported := answer.Release.MetadataVersionAt(level)
-		if level > 0 && (answer.Guess != "" || !isSupported) {
-			fromDisk := versionForLevel(app, &o.config, level, facts.Settings().MetadataLogDir)
-			if fromDisk.From != "" {
-				answer = fromDisk
-			}
-		}
+	detected := o.correctVersionFromLog(app, node.detected, stored)
+	if err := requireVersion(app, cmd, o.req, detected); err != nil {
+		return 0, err
 	}
-	return answer.Release, requireVersion(app, cmd, o.req, answer)
+	return detected.Release, nil
+}
+
+// correctVersionFromLog returns the version that the node's metadata log implies, if detected
+// is a guess or does not support the log's metadata.version. Otherwise, it returns detected.
+func (o *ensureOptions) correctVersionFromLog(
+	app *cli.App, detected whichkafka.Result, stored *collect.Node,
+) whichkafka.Result {
+	if !stored.MetadataLog.Known() {
+		return detected
+	}
+	level := stored.MetadataLog.Value.State.Features[release.MetadataVersionFeature]
+	if level <= 0 {
+		return detected // the log has no metadata.version
+	}
+	_, isSupported := detected.Release.MetadataVersionAt(level)
+	if isSupported && detected.Guess == "" {
+		return detected
+	}
+
+	fromDisk := versionForLevel(app, &o.config, level, stored.Settings().MetadataLogDir)
+	if fromDisk.From == "" {
+		return detected // no known version supports the level
+	}
+	return fromDisk
 }

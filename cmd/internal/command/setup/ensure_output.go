@@ -3,6 +3,7 @@ package setup
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -44,23 +45,34 @@ type formattedJSON struct {
 	decisionJSON
 }
 
+// newDecisionJSON returns the report of a decision. Its lists are never nil, so that they are
+// encoded as [] instead of null.
 func newDecisionJSON(decision forecast.Decision, notChecked []finding.Skipped) decisionJSON {
-	report := decisionJSON{
-		Decision:   decision.Action,
-		Findings:   []finding.Finding{},
-		NotChecked: append([]finding.Skipped{}, notChecked...),
-		Tokens:     []string{},
-	}
+	findings := []finding.Finding{}
 	for _, blocker := range decision.Blockers {
-		report.Findings = append(report.Findings, blocker.Finding)
-		if blocker.Token != "" {
-			report.Tokens = append(report.Tokens, blocker.Token)
-		}
+		findings = append(findings, blocker.Finding)
 	}
-	report.Findings = append(report.Findings, decision.Warnings...)
-	return report
+	return decisionJSON{
+		Decision:   decision.Action,
+		Findings:   append(findings, decision.Warnings...),
+		NotChecked: append([]finding.Skipped{}, notChecked...),
+		Tokens:     overrideTokens(decision),
+	}
 }
 
+// overrideTokens returns the --allow tokens of the blockers that can be overridden. A blocker
+// is a finding that keeps the node from starting. The result is never nil.
+func overrideTokens(decision forecast.Decision) []string {
+	tokens := []string{}
+	for _, blocker := range decision.Blockers {
+		if blocker.Token != "" {
+			tokens = append(tokens, blocker.Token)
+		}
+	}
+	return tokens
+}
+
+// newUnchangedJSON returns the report for the only node of cluster.
 func newUnchangedJSON(cluster *collect.Cluster, decision decisionJSON) unchangedJSON {
 	node := cluster.Nodes[0]
 	report := unchangedJSON{
@@ -81,15 +93,16 @@ func newUnchangedJSON(cluster *collect.Cluster, decision decisionJSON) unchanged
 // describeDirectory returns the state of dir from the viewpoint of the given cluster and node.
 func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) format.Directory {
 	meta := dir.Meta.Value
-	described := format.Directory{Path: dir.Path, State: format.StateConflict}
+	described := format.Directory{Path: dir.Path}
 	if meta.DirectoryID != nil && !dir.WillBeFormatted {
 		described.DirectoryID = meta.DirectoryID.String()
 	}
 
 	switch {
 	case !dir.Meta.Known():
+		described.State = format.StateConflict
 		described.Reason = "cannot read meta.properties: " + dir.Meta.Reason.Message
-	case dir.WillBeFormatted, dir.NeedsFormatting():
+	case dir.WillBeFormatted || dir.NeedsFormatting():
 		described.State = format.StateUnformatted
 		described.Reason = "meta.properties is missing or empty"
 	case meta.State != collect.Formatted:
@@ -99,9 +112,11 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 		described.State = format.StateFailed
 		described.Reason = "meta.properties lacks the node ID or the cluster ID"
 	case meta.ClusterID != clusterID:
+		described.State = format.StateConflict
 		described.Reason = fmt.Sprintf("the directory belongs to cluster %s, not to cluster %s",
 			metaprops.ShowClusterID(meta.ClusterID), metaprops.ShowClusterID(clusterID))
 	case *meta.NodeID != nodeID:
+		described.State = format.StateConflict
 		described.Reason = fmt.Sprintf("the directory belongs to node %d, not to node %d", *meta.NodeID, nodeID)
 	default:
 		described.State = format.StateFormatted
@@ -125,43 +140,36 @@ func printDiagnosis(app *cli.App, decision forecast.Decision, notChecked []findi
 	fmt.Fprint(app.Err, output.Findings(findings, colored))
 }
 
-// blockedError returns the error for the decisions Wait and Refuse.
+// blockedError returns the error for the decisions Wait and Refuse. node names the node in
+// the message.
 func blockedError(node string, decision forecast.Decision, isStrict bool) error {
-	blocked := &cli.ExitError{
-		Code: cli.ExitConflict,
-		Err:  fmt.Errorf("do not start %s until the problem above is fixed (nothing was changed)", node),
-	}
-	if len(decision.Blockers) > 1 {
-		blocked.Err = fmt.Errorf("do not start %s until the problems above are fixed (nothing was changed)", node)
-	}
-
-	var tokens []string
-	hasWarning := false
-	for _, blocker := range decision.Blockers {
-		hasWarning = hasWarning || blocker.Severity == finding.Warning
-		if blocker.Token != "" {
-			tokens = append(tokens, blocker.Token)
-		}
-	}
-	if isStrict && hasWarning {
-		blocked.Details = []string{"--strict treats warnings as errors"}
-	}
-
+	blocked := &cli.ExitError{Code: cli.ExitConflict}
 	if decision.Action == forecast.Wait {
 		blocked.Code = waitExitCode(decision.Blockers[0].Cause)
-		if blocked.Code == cli.ExitFindings {
-			blocked.Err = fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", node)
-		}
 	}
-	if len(tokens) > 0 {
-		list := strings.Join(tokens, ",")
+
+	switch {
+	case waitingMayHelp(decision):
+		blocked.Err = fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", node)
+	case len(decision.Blockers) > 1:
+		blocked.Err = fmt.Errorf("do not start %s until the problems above are fixed (nothing was changed)", node)
+	default:
+		blocked.Err = fmt.Errorf("do not start %s until the problem above is fixed (nothing was changed)", node)
+	}
+
+	isWarning := func(blocker forecast.Blocker) bool { return blocker.Severity == finding.Warning }
+	if isStrict && slices.ContainsFunc(decision.Blockers, isWarning) {
+		blocked.Details = []string{"--strict treats warnings as errors"}
+	}
+	if tokens := overrideTokens(decision); len(tokens) > 0 {
 		blocked.Hint = fmt.Sprintf("to accept the risk of data loss, add --allow %s to this command, or set %s=%[1]s",
-			list, allowVariable)
+			strings.Join(tokens, ","), allowVariable)
 	}
 	return blocked
 }
 
-// waitExitCode distinguishes a cluster that is down from errors that waiting will not cure.
+// waitExitCode returns the exit code for a Wait decision. It is ExitFindings if the cluster
+// is down, and another code for errors that waiting will not resolve.
 func waitExitCode(cause collect.Cause) fault.Kind {
 	switch cause {
 	case collect.ClientSettings:

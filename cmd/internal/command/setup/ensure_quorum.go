@@ -16,6 +16,7 @@ import (
 // auto is the value of --quorum and --cluster-id that leaves the choice to ensure.
 const auto = "auto"
 
+// usesAuto reports whether --quorum or --cluster-id is "auto".
 func (o *ensureOptions) usesAuto() bool {
 	return o.quorum == auto || o.req.ClusterID == auto
 }
@@ -25,10 +26,13 @@ func isDynamicController(node *config.Node) bool {
 	return node.IsController() && len(node.Voters) == 0
 }
 
-// checkAutoFlags rejects uses of "auto" that do not fit the node's configuration.
+// checkAutoFlags rejects uses of "auto" that do not fit the node's configuration. The
+// caller has checked usesAuto. joinsQuorum is true for --no-initial-controllers.
 func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
+	hasFirstVoter := o.firstVoter >= 0
+
 	switch {
-	case o.quorum == auto && o.firstVoter < 0:
+	case o.quorum == auto && !hasFirstVoter:
 		return cli.UsageError(errors.New("--quorum auto requires --first-voter"),
 			"pass --first-voter with the node ID of the controller that bootstraps the cluster; use the "+
 				"same ID on every node")
@@ -46,7 +50,7 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) erro
 			fmt.Errorf("invalid --first-voter: node %d does not have the controller role in process.roles",
 				o.firstVoter),
 			"set --first-voter to the node ID of a controller")
-	case o.firstVoter >= 0 && len(node.Voters) > 1:
+	case hasFirstVoter && len(node.Voters) > 1:
 		return cli.UsageError(
 			errors.New("--cluster-id auto cannot bootstrap a static quorum that has more than one voter"),
 			clusterIDHint)
@@ -80,11 +84,13 @@ func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanat
 		}
 		req.ClusterID = id.String()
 	}
-	req.Standalone = isDynamicController(node) && decision.Found
-	req.NoInitialControllers = isDynamicController(node) && !decision.Found
+
+	bootstraps := decision.Found
+	req.Standalone = isDynamicController(node) && bootstraps
+	req.NoInitialControllers = isDynamicController(node) && !bootstraps
 
 	action := "join the cluster"
-	if decision.Found {
+	if bootstraps {
 		action = "bootstrap a new cluster"
 	}
 	return fmt.Sprintf("node %d will %s: %s", node.NodeID, action, decision.Reason), nil
@@ -95,7 +101,8 @@ func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanat
 func (o *ensureOptions) decideBootstrap(
 	app *cli.App, node *config.Node, newcomer quorum.Newcomer,
 ) (quorum.Decision, error) {
-	// A decision to join that holds without any peers needs no query.
+	// Joining is always safe, so the peers are queried only if the node might bootstrap
+	// (decision.Found), or cannot decide alone.
 	if decision, err := newcomer.Decide(nil); err == nil && !decision.Found {
 		return decision, nil
 	}
@@ -111,7 +118,8 @@ func (o *ensureOptions) decideBootstrap(
 		peers := quorum.Peers(context.Background(), cluster)
 		newcomer.Now = app.Now()
 		decision, err := newcomer.Decide(peers)
-		if cli.ExitCode(err) != int(cli.ExitFindings) || !newcomer.Now.Before(deadline) {
+		mustWait := cli.ExitCode(err) == int(cli.ExitFindings)
+		if !mustWait || !newcomer.Now.Before(deadline) {
 			return decision, err
 		}
 		if isFirstQuery {

@@ -17,8 +17,8 @@ import (
 type formatOptions struct {
 	req        format.Request // the flags that kafka-storage also has, and --portable
 	config     cli.ConfigOptions
-	scramFiles []string
-	owner      string
+	scramFiles []string // the values of --add-scram-file
+	owner      string   // USER[:GROUP]; empty to keep the default owner
 	dryRun     bool
 }
 
@@ -64,44 +64,46 @@ Exit codes:
 	return cmd
 }
 
+// register defines the shared flags on cmd.
 func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.config.Register(cmd)
 	o.req.Release = release.Newest()
 	RegisterRequest(cmd, &o.req)
-	f := cmd.Flags()
-	f.StringArrayVar(&o.scramFiles, "add-scram-file", nil,
+	flags := cmd.Flags()
+	flags.StringArrayVar(&o.scramFiles, "add-scram-file", nil,
 		"read --add-scram values from this `file`, one per line (- for standard input)")
-	f.BoolVar(&o.req.Portable, "portable", false,
+	flags.BoolVar(&o.req.Portable, "portable", false,
 		"use a layout that Kafka 3.7 to 4.4 can all read, for when you do not know which version will start")
-	f.StringVar(&o.owner, "owner", "", "set the owner of the new files to `USER[:GROUP]` (requires root)")
-	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written without writing anything")
+	flags.StringVar(&o.owner, "owner", "", "set the owner of the new files to `USER[:GROUP]` (requires root)")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be written without writing anything")
 	app.RegisterOutput(cmd)
 }
 
 // RegisterRequest adds the flags that 'kafka-storage format' has in the Kafka version
 // req.Release. Their values are stored in req.
 func RegisterRequest(cmd *cobra.Command, req *format.Request) {
-	f := cmd.Flags()
-	f.StringVarP(&req.ClusterID, "cluster-id", "t", "",
+	flags := cmd.Flags()
+	flags.StringVarP(&req.ClusterID, "cluster-id", "t", "",
 		"cluster `ID`, the same on every node (generate one with 'kraftctl random-uuid')")
 	_ = cmd.MarkFlagRequired("cluster-id") // fails only for an undefined flag
-	f.VarP(cli.Optional(&req.ReleaseVersion), "release-version", "r",
+	flags.VarP(cli.Optional(&req.ReleaseVersion), "release-version", "r",
 		"start the cluster with the metadata.version and feature levels of this Kafka `version`")
 
 	if req.Release >= release.V3_5 {
-		f.StringArrayVarP(&req.Scram, "add-scram", "S", nil,
+		flags.StringArrayVarP(&req.Scram, "add-scram", "S", nil,
 			"add a SCRAM `user`, as 'SCRAM-SHA-256=[name=alice,password=...]' "+
 				"(repeatable; the password is visible in the process list)")
 	}
 	if req.Release >= release.V3_8 {
-		f.StringArrayVarP(&req.Features, "feature", "f", nil, "set a feature level, as `NAME=LEVEL` (repeatable)")
+		flags.StringArrayVarP(&req.Features, "feature", "f", nil,
+			"set a feature level, as `NAME=LEVEL` (repeatable)")
 	}
 	if req.Release >= release.V3_9 {
-		f.BoolVarP(&req.Standalone, "standalone", "s", false,
+		flags.BoolVarP(&req.Standalone, "standalone", "s", false,
 			"make this controller the only voter of a new dynamic quorum")
-		f.VarP(cli.Optional(&req.InitialControllers), "initial-controllers", "I",
+		flags.VarP(cli.Optional(&req.InitialControllers), "initial-controllers", "I",
 			"initial `voters` of a new dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,...")
-		f.BoolVarP(&req.NoInitialControllers, "no-initial-controllers", "N", false,
+		flags.BoolVarP(&req.NoInitialControllers, "no-initial-controllers", "N", false,
 			"format this controller to join an existing dynamic quorum")
 		cmd.MarkFlagsMutuallyExclusive("standalone", "initial-controllers", "no-initial-controllers")
 	}
@@ -117,14 +119,14 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 		return req, err
 	}
 
-	answer, err := detectVersion(app, &o.config)
+	detected, err := detectVersion(app, &o.config)
 	if err != nil {
 		return req, err
 	}
-	if err := requireVersion(app, cmd, req, answer); err != nil {
+	if err := requireVersion(app, cmd, req, detected); err != nil {
 		return req, err
 	}
-	req.Release = answer.Release
+	req.Release = detected.Release
 
 	req.Node, err = o.config.Node(app, req.Release)
 	if err != nil {
@@ -134,6 +136,7 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	return req, err
 }
 
+// clusterIDHint is the hint for a missing or unusable --cluster-id.
 const clusterIDHint = "pass the cluster ID to --cluster-id; for a new cluster, generate one with 'kraftctl random-uuid'"
 
 // checkClusterID rejects the cluster IDs that result from an unset shell variable: "" from
@@ -142,15 +145,22 @@ func checkClusterID(cmd *cobra.Command, id string) error {
 	if id == "" {
 		return cli.UsageError(errors.New("--cluster-id is empty; nothing was formatted"), clusterIDHint)
 	}
-
-	name, _, _ := strings.Cut(strings.TrimPrefix(id, "--"), "=")
-	isLongFlag := strings.HasPrefix(id, "--") && cmd.Flags().Lookup(name) != nil
-	isShortFlag := len(id) == 2 && id[0] == '-' && cmd.Flags().ShorthandLookup(id[1:]) != nil
-	if isLongFlag || isShortFlag {
+	if isFlag(cmd, id) {
 		err := fmt.Errorf("--cluster-id requires a value, but is followed by the flag %s; nothing was formatted", id)
 		return cli.UsageError(err, clusterIDHint)
 	}
 	return nil
+}
+
+// isFlag reports whether arg is one of cmd's flags, as in --name, --name=value or -n. A
+// leading dash is not enough, because a cluster ID can also start with one.
+func isFlag(cmd *cobra.Command, arg string) bool {
+	if long, ok := strings.CutPrefix(arg, "--"); ok && long != "" {
+		name, _, _ := strings.Cut(long, "=")
+		return cmd.Flags().Lookup(name) != nil
+	}
+	shorthand, ok := strings.CutPrefix(arg, "-")
+	return ok && len(shorthand) == 1 && cmd.Flags().ShorthandLookup(shorthand) != nil
 }
 
 // readScramFiles appends the users in the files of --add-scram-file to req.Scram, and records
@@ -168,7 +178,8 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 			if line == "" || strings.HasPrefix(line, "#") {
 				continue
 			}
-			req.ScramSources[len(req.Scram)] = cli.FormatPosition(name, i+1) + ": "
+			index := len(req.Scram)
+			req.ScramSources[index] = cli.FormatPosition(name, i+1) + ": "
 			req.Scram = append(req.Scram, line)
 		}
 	}
@@ -176,8 +187,8 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 }
 
 // applyPlan applies a plan and prints the result, or only prints the plan for --dry-run.
-// extend converts the plan's JSON form to the command's JSON report.
-func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, extend func(planJSON) any) error {
+// toReport converts the plan's JSON form to the command's JSON report.
+func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, toReport func(planJSON) any) error {
 	disk, err := o.targetDisk(plan.Node)
 	if err != nil {
 		return err
@@ -188,7 +199,7 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, extend func(p
 	if o.dryRun {
 		const changed = false
 		report := newPlanJSON(plan, changed)
-		return app.Print(extend(report), cli.Text(planText(text.Escaped(report))))
+		return app.Print(toReport(report), cli.Text(planText(text.Escaped(report))))
 	}
 
 	ctx, stop := cli.Interruptible()
@@ -197,7 +208,8 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, extend func(p
 		return err
 	}
 	changed := len(plan.Directories) > 0
-	return app.Print(extend(newPlanJSON(plan, changed)), cli.Lines(plan.Lines()))
+	report := newPlanJSON(plan, changed)
+	return app.Print(toReport(report), cli.Lines(plan.Lines()))
 }
 
 // warn prints each warning on standard error.

@@ -11,7 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// umask is the usual file mode mask, which is applied to the modes in a report.
+// umask is the usual file mode mask. A plan has the modes that are requested, and a report
+// shows them as they typically end up on disk.
 const umask = 0o022
 
 // planJSON is the JSON report of format. Its lists are never null.
@@ -124,31 +125,31 @@ func describePlannedDirectories(plan *format.Plan, changed bool) []format.Direct
 
 // planText returns the text that --dry-run prints.
 func planText(report planJSON) string {
-	w := &strings.Builder{}
-	fmt.Fprintf(w, "Dry run: format plan for node %d in cluster %s (Kafka %s). No files were written.\n",
+	out := &strings.Builder{}
+	fmt.Fprintf(out, "Dry run: format plan for node %d in cluster %s (Kafka %s). No files were written.\n",
 		report.NodeID, report.ClusterID, report.KafkaVersion)
 	for _, feature := range report.Features {
-		fmt.Fprintf(w, "  %s\n", &feature)
+		fmt.Fprintf(out, "  %s\n", &feature)
 	}
 	for _, user := range report.Users {
-		fmt.Fprintf(w, "  SCRAM user %s: %s, %d iterations\n", user.Name, user.Mechanism, user.Iterations)
+		fmt.Fprintf(out, "  SCRAM user %s: %s, %d iterations\n", user.Name, user.Mechanism, user.Iterations)
 	}
 	for _, voter := range report.Voters {
-		fmt.Fprintf(w, "  voter %d at %s, directory ID %s\n", voter.ID, voter.Endpoints[0], voter.DirectoryID)
+		fmt.Fprintf(out, "  voter %d at %s, directory ID %s\n", voter.ID, voter.Endpoints[0], voter.DirectoryID)
 	}
 
 	// Each bootstrap record is either a feature level or a SCRAM credential.
-	fmt.Fprintf(w, "  bootstrap records: %d FEATURE_LEVEL_RECORD", len(report.Records)-len(report.Users))
+	fmt.Fprintf(out, "  bootstrap records: %d FEATURE_LEVEL_RECORD", len(report.Records)-len(report.Users))
 	if len(report.Users) > 0 {
-		fmt.Fprintf(w, ", %d USER_SCRAM_CREDENTIAL_RECORD", len(report.Users))
+		fmt.Fprintf(out, ", %d USER_SCRAM_CREDENTIAL_RECORD", len(report.Users))
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintln(out)
 
 	for _, dir := range report.Directories {
-		fmt.Fprintf(w, "%s: %s\n", dir.Path, dir.State)
+		fmt.Fprintf(out, "%s: %s\n", dir.Path, dir.State)
 		for _, file := range dir.Files {
-			fmt.Fprintf(w, "  write %s (%d bytes, mode %s)\n", file.Path, file.Size, file.Mode)
+			fmt.Fprintf(out, "  write %s (%d bytes, mode %s)\n", file.Path, file.Size, file.Mode)
 		}
 	}
-	return w.String()
+	return out.String()
 }

@@ -40,7 +40,7 @@ type infoDirectoryJSON struct {
 
 // NewInfo returns the info command.
 func NewInfo(app *cli.App) *cobra.Command {
-	o := &cli.ConfigOptions{}
+	opts := &cli.ConfigOptions{}
 	cmd := &cobra.Command{
 		Use:   "info FILE|DIR",
 		Short: "Show which cluster and node a log directory belongs to",
@@ -63,22 +63,22 @@ Exit codes:
   kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			// A directory or an archive has no configuration to check, so it is only summarized.
-			if _, err := os.Stat(o.File); err == nil && !cli.IsConfig(o.File) {
-				return inspect.PrintLogDirs(app, []string{o.File})
+			if _, err := os.Stat(opts.File); err == nil && !cli.IsConfig(opts.File) {
+				return inspect.PrintLogDirs(app, []string{opts.File})
 			}
 
-			version, err := app.OrNewest(detectVersion(app, o))
+			version, err := app.OrNewest(detectVersion(app, opts))
 			if err != nil {
 				return err
 			}
-			node, err := o.Node(app, version)
+			node, err := opts.Node(app, version)
 			if err != nil {
 				return err
 			}
 			return runInfo(app, node)
 		},
 	}
-	o.Register(cmd)
+	opts.Register(cmd)
 	app.RegisterOutput(cmd)
 	return cmd
 }
@@ -125,34 +125,38 @@ func runInfo(app *cli.App, node *config.Node) error {
 // startupWarnings returns the problems that would keep the node from starting, but that
 // kafka-storage info does not report.
 func startupWarnings(node *config.Node, ensemble metaprops.Ensemble, info *metaprops.Info) []string {
-	formatted, found := sliceutil.Find(ensemble, func(dir metaprops.Directory) bool {
-		return dir.State == metaprops.Formatted
-	})
-	if len(info.Problems) > 0 || !found {
+	if len(info.Problems) > 0 {
 		return nil
 	}
 
+	// The cluster ID of the first formatted directory is expected in all others.
+	isFormatted := func(dir metaprops.Directory) bool { return dir.State == metaprops.Formatted }
+	formatted, found := sliceutil.Find(ensemble, isFormatted)
+	if !found {
+		return nil
+	}
 	if err := ensemble.Verify(formatted.Properties.ClusterID, node.NodeID); err != nil {
 		return []string{err.Error() + "; the node will fail to start"}
 	}
 	return nil
 }
 
+// newInfoDirectoryJSON describes dir. It omits the IDs that meta.properties does not have.
 func newInfoDirectoryJSON(dir metaprops.Directory) infoDirectoryJSON {
 	report := infoDirectoryJSON{Path: dir.Path, State: dir.State.String()}
-	p := dir.Properties
+	properties := dir.Properties
 	switch dir.State {
 	case metaprops.Unreadable:
 		report.Reason = dir.Err.Error()
 	case metaprops.Formatted:
-		report.Format = &p.Version
-		if !p.NoClusterID {
-			report.ClusterID = &p.ClusterID
+		report.Format = &properties.Version
+		if !properties.NoClusterID {
+			report.ClusterID = &properties.ClusterID
 		}
-		if !p.NoNodeID {
-			report.NodeID = &p.NodeID
+		if !properties.NoNodeID {
+			report.NodeID = &properties.NodeID
 		}
-		report.DirectoryID = p.Directory()
+		report.DirectoryID = properties.Directory()
 	}
 	return report
 }

@@ -35,6 +35,7 @@ the command at every start.`,
 	}
 }
 
+// install copies the running binary to dir, unless dir already has an identical copy.
 func install(app *cli.App, dir string) error {
 	source, err := os.Executable()
 	if err != nil {
@@ -52,10 +53,10 @@ func install(app *cli.App, dir string) error {
 		return err
 	}
 
-	message := "%s is already up to date.\n"
+	format := "%s is already up to date.\n"
 	if changed {
-		message = "Installed %s.\n"
+		format = "Installed %s.\n"
 	}
-	_, err = fmt.Fprintf(app.Out, message, text.Escape(target))
+	_, err = fmt.Fprintf(app.Out, format, text.Escape(target))
 	return err
 }

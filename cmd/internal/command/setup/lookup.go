@@ -10,9 +10,9 @@ import (
 
 // This file implements version-mapping and feature-dependencies.
 
-// A Lookup is a command that prints facts about a Kafka version. The embedded command has
-// only the flags of the kafka-storage subcommand, so that it can be completed either as a
-// kraftctl command or as a drop-in replacement.
+// A Lookup is a command that prints information about a Kafka version. The embedded command
+// has only the flags of the kafka-storage subcommand of the same name, and no run function.
+// The caller turns it into either a kraftctl command or a drop-in replacement.
 type Lookup struct {
 	*cobra.Command
 
@@ -60,6 +60,7 @@ determines the metadata versions and features that are available.`
 	return VersionMapping().nativeCommand(app, long, example)
 }
 
+// versionMappingJSON is the JSON report of version-mapping.
 type versionMappingJSON struct {
 	Version      int    `json:"version"`
 	KafkaVersion string `json:"kafkaVersion"`
@@ -68,23 +69,23 @@ type versionMappingJSON struct {
 
 // VersionMapping returns the lookup of the default feature levels for a --release-version.
 func VersionMapping() Lookup {
-	var version *string
+	var releaseVersion *string // nil if the flag was not passed
 	cmd := &cobra.Command{
 		Use:   "version-mapping",
 		Short: "Print the default metadata.version and feature levels of a Kafka version",
 	}
-	cmd.Flags().VarP(cli.Optional(&version), "release-version", "r",
+	cmd.Flags().VarP(cli.Optional(&releaseVersion), "release-version", "r",
 		"Kafka `version` or metadata.version to look up (default: the latest stable version)")
 
-	look := func(r release.Release) (any, []string, error) {
-		mapping, err := format.VersionMapping(r, version)
+	answer := func(kafkaVersion release.Release) (any, []string, error) {
+		mapping, err := format.VersionMapping(kafkaVersion, releaseVersion)
 		if err != nil {
 			return nil, nil, err
 		}
-		report := versionMappingJSON{Version: 1, KafkaVersion: r.String(), Mapping: mapping}
+		report := versionMappingJSON{Version: 1, KafkaVersion: kafkaVersion.String(), Mapping: mapping}
 		return report, mapping.Lines(), nil
 	}
-	return Lookup{Command: cmd, Answer: look}
+	return Lookup{Command: cmd, Answer: answer}
 }
 
 // NewFeatureDependencies returns the feature-dependencies command.
@@ -96,6 +97,7 @@ enable a feature, to see whether you must upgrade metadata.version first.`
 	return FeatureDependencies().nativeCommand(app, long, example)
 }
 
+// featureDependenciesJSON is the JSON report of feature-dependencies.
 type featureDependenciesJSON struct {
 	Version      int                  `json:"version"`
 	KafkaVersion string               `json:"kafkaVersion"`
@@ -113,11 +115,11 @@ func FeatureDependencies() Lookup {
 		"feature level to look up, as `NAME=LEVEL` (repeatable)")
 	_ = cmd.MarkFlagRequired("feature") // fails only for an undefined flag
 
-	look := func(r release.Release) (any, []string, error) {
-		report := featureDependenciesJSON{Version: 1, KafkaVersion: r.String()}
+	answer := func(kafkaVersion release.Release) (any, []string, error) {
+		report := featureDependenciesJSON{Version: 1, KafkaVersion: kafkaVersion.String()}
 		var lines []string
 		for _, feature := range features {
-			dependency, err := format.Dependencies(r, feature)
+			dependency, err := format.Dependencies(kafkaVersion, feature)
 			if err != nil {
 				return nil, lines, err
 			}
@@ -126,5 +128,5 @@ func FeatureDependencies() Lookup {
 		}
 		return report, lines, nil
 	}
-	return Lookup{Command: cmd, Answer: look}
+	return Lookup{Command: cmd, Answer: answer}
 }

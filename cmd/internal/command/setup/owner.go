@@ -25,14 +25,14 @@ func parseOwner(value string) (fsx.Owned, error) {
 		return fsx.Owned{}, fmt.Errorf("invalid --owner: unknown user %q", name)
 	}
 
-	if !hasGroup {
-		group = account.Gid
-	} else if named, err := user.LookupGroup(group); err == nil {
-		group = named.Gid
+	groupID := account.Gid
+	if hasGroup {
+		groupID = lookupGroupID(group)
 	}
-	gid, err := strconv.Atoi(group)
-	if err != nil || (hasGroup && gid < 0) {
-		return fsx.Owned{}, fmt.Errorf("invalid --owner: unknown group %q", group)
+	gid, err := strconv.Atoi(groupID)
+	isExplicitlyNegative := hasGroup && gid < 0 // only the default group may be -1
+	if err != nil || isExplicitlyNegative {
+		return fsx.Owned{}, fmt.Errorf("invalid --owner: unknown group %q", groupID)
 	}
 	return fsx.Owned{UID: uid, GID: gid}, nil
 }
@@ -49,6 +49,15 @@ func lookupUser(name string) *user.User {
 	return &user.User{Uid: name, Gid: "-1"}
 }
 
+// lookupGroupID returns the ID of the named group. If there is no such group, it treats name
+// as a group ID.
+func lookupGroupID(name string) string {
+	if group, err := user.LookupGroup(name); err == nil {
+		return group.Gid
+	}
+	return name
+}
+
 // targetDisk returns the file system to format on. With --owner, it assigns all new files
 // and directories to that owner.
 func (o *formatOptions) targetDisk(node *config.Node) (fsx.FS, error) {
@@ -60,13 +69,16 @@ func (o *formatOptions) targetDisk(node *config.Node) (fsx.FS, error) {
 	if err != nil {
 		return nil, cli.UsageError(err, "set --owner to the name or numeric ID of the user (and group) that runs Kafka")
 	}
-	owned.OS, _ = node.Disk.(fsx.OS)
+	if disk, ok := node.Disk.(fsx.OS); ok {
+		owned.OS = disk // keeps the permissions with which the node's disk is accessed
+	}
 	return owned, nil
 }
 
 // warnAboutRootOwner warns if root is about to create files in another user's directory. A
 // node that runs as that user could not write to them.
 func (o *formatOptions) warnAboutRootOwner(app *cli.App, plan *format.Plan) {
+	// The zero fsx.OS acts with the permissions of this process.
 	writesAsRoot := o.owner == "" && os.Geteuid() == 0 && plan.Node.Disk == (fsx.OS{})
 	if !writesAsRoot {
 		return
@@ -89,7 +101,7 @@ func (o *formatOptions) warnAboutRootOwner(app *cli.App, plan *format.Plan) {
 		warning := fmt.Sprintf("the new files in %[1]s will be owned by root, but %[2]s is owned by %[3]s. "+
 			"If Kafka runs as %[3]s, it cannot write to them; add --owner %[3]s", work.Dir, existing, name)
 		warn(app, []string{warning})
-		return
+		return // one warning is enough, because --owner applies to all directories
 	}
 }
 

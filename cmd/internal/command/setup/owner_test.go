@@ -9,6 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
+// unchangedGID is the group ID with which fsx.Owned leaves a file's group unchanged.
+const unchangedGID = -1
+
 func TestParseOwner(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no numeric user IDs")
@@ -24,24 +27,39 @@ func TestParseOwner(t *testing.T) {
 		{name: "user ID", input: "0", wantUID: 0, wantGID: 0},
 		{name: "user name and group ID", input: "root:7", wantUID: 0, wantGID: 7},
 		{name: "IDs without an account", input: "123456:654321", wantUID: 123456, wantGID: 654321},
-		{name: "no account and no group", input: "123456", wantUID: 123456, wantGID: -1},
+		{name: "no account and no group", input: "123456", wantUID: 123456, wantGID: unchangedGID},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got, err := parseOwner(test.input)
-			if err != nil || got.UID != test.wantUID || got.GID != test.wantGID {
-				t.Errorf("parseOwner(%q) = %+v, %v; want UID %d and GID %d",
-					test.input, got, err, test.wantUID, test.wantGID)
+			if err != nil {
+				t.Fatalf("parseOwner(%q) failed: %v", test.input, err)
+			}
+			want := fsx.Owned{UID: test.wantUID, GID: test.wantGID}
+			if got != want {
+				t.Errorf("parseOwner(%q) = %+v, want %+v", test.input, got, want)
 			}
 		})
 	}
 }
 
 func TestParseOwnerRejectsInvalidInput(t *testing.T) {
-	for _, input := range []string{"", ":0", "no-such-user", "root:no-such-group", "-1"} {
-		if got, err := parseOwner(input); err == nil {
-			t.Errorf("parseOwner(%q) = %+v, want an error", input, got)
-		}
+	tests := []struct {
+		name  string
+		input string
+	}{
+		{name: "empty", input: ""},
+		{name: "group without user", input: ":0"},
+		{name: "unknown user", input: "no-such-user"},
+		{name: "unknown group", input: "root:no-such-group"},
+		{name: "negative user ID", input: "-1"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got, err := parseOwner(test.input); err == nil {
+				t.Errorf("parseOwner(%q) = %+v, want an error", test.input, got)
+			}
+		})
 	}
 }
 
@@ -57,12 +75,13 @@ func TestOwned(t *testing.T) {
 		uid = otherUID
 	}
 
-	disk := fsx.Owned{UID: uid, GID: -1}
+	disk := fsx.Owned{UID: uid, GID: unchangedGID}
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	if _, err := fsx.MkdirAll(disk, dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	file, err := disk.OpenFile(filepath.Join(dir, "f"), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	path := filepath.Join(dir, "f")
+	file, err := disk.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +89,7 @@ func TestOwned(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, name := range []string{filepath.Dir(dir), dir, filepath.Join(dir, "f")} {
+	for _, name := range []string{filepath.Dir(dir), dir, path} {
 		info, err := os.Stat(name)
 		if err != nil {
 			t.Fatal(err)

@@ -19,61 +19,78 @@ import (
 // detectVersion returns the Kafka version of a node. As a last resort, it infers the version
 // from the metadata.version on disk.
 func detectVersion(app *cli.App, o *cli.ConfigOptions) (whichkafka.Result, error) {
-	fromDisk := func() whichkafka.Result {
-		file, overrides, err := o.Read(app)
-		if err != nil {
-			return whichkafka.Result{} // reported when the command reads the configuration
-		}
-		node := file.Check(release.Newest(), overrides...).Node
-		level, err := format.ReadMetadataVersion(node.Disk, node.MetadataLogDir)
-		if err != nil || level <= 0 {
-			return whichkafka.Result{}
-		}
-		return versionForLevel(app, o, level, node.MetadataLogDir)
-	}
-	return app.DetectKafkaVersion(
-		whichkafka.Sources{Flag: o.KafkaVersion, Paths: []string{o.File}, Directory: fromDisk},
-	)
+	return app.DetectKafkaVersion(whichkafka.Sources{
+		Flag:      o.KafkaVersion,
+		Paths:     []string{o.File},
+		Directory: func() whichkafka.Result { return versionFromDisk(app, o) },
+	})
 }
 
-// versionForLevel returns the oldest Kafka version that accepts the configuration and supports
-// a metadata.version in production. Every later version can read the files that it writes.
-// If all versions reject the configuration, it returns the newest, so that the caller reports why.
+// versionFromDisk infers the Kafka version from the metadata.version in the node's metadata
+// log directory. It returns the zero Result if that directory has none.
+func versionFromDisk(app *cli.App, o *cli.ConfigOptions) whichkafka.Result {
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return whichkafka.Result{} // reported when the command reads the configuration
+	}
+	node := file.Check(release.Newest(), overrides...).Node
+	level, err := format.ReadMetadataVersion(node.Disk, node.MetadataLogDir)
+	if err != nil || level <= 0 {
+		return whichkafka.Result{}
+	}
+	return versionForLevel(app, o, level, node.MetadataLogDir)
+}
+
+// versionForLevel returns the oldest Kafka version that supports the metadata.version level
+// found in dir and accepts the configuration. Every later version can read the files that
+// this version writes.
+//
+// If all such versions reject the configuration, it returns the newest, so that the caller
+// reports why. If no version supports level, it returns the zero Result.
 func versionForLevel(app *cli.App, o *cli.ConfigOptions, level int16, dir string) whichkafka.Result {
 	file, overrides, err := o.Read(app)
 	if err != nil {
-		return whichkafka.Result{}
+		return whichkafka.Result{} // reported when the command reads the configuration
 	}
 
-	var answer whichkafka.Result
+	var detected whichkafka.Result
 	for _, version := range release.All() {
-		metadataVersion, isKnown := version.MetadataVersionAt(level)
-		isSupported := isKnown && (metadataVersion.Stable(version) || version == release.Newest())
-		if !isSupported {
+		if !supportsLevel(version, level) {
 			continue
 		}
-		answer = whichkafka.Result{Release: version, From: "metadata.version in " + dir}
+		detected = whichkafka.Result{Release: version, From: "metadata.version in " + dir}
 		if file.Check(version, overrides...).Refusal == nil {
 			break
 		}
 	}
-	return answer
+	return detected
+}
+
+// supportsLevel reports whether version can run a metadata.version level in production. For
+// the newest version, an unstable level also counts, because there is no later candidate.
+func supportsLevel(version release.Release, level int16) bool {
+	metadataVersion, isKnown := version.MetadataVersionAt(level)
+	if !isKnown {
+		return false
+	}
+	return metadataVersion.Stable(version) || version == release.Newest()
 }
 
 // requireVersion returns an error if the Kafka version is only a guess, because a node does
-// not start on files that were written for a newer version.
-func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, answer whichkafka.Result) error {
+// not start on files that were written for a newer version. Otherwise, it prints a note
+// unless the user specified the version.
+func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, detected whichkafka.Result) error {
 	switch {
-	case answer.From == "" && isPortableToAnyVersion(req):
+	case detected.From == "" && isPortableToAnyVersion(req):
 		fmt.Fprintf(app.Err,
 			"kraftctl: note: no Kafka version was detected; checking the configuration against Kafka %s\n",
-			answer.Release)
-	case answer.Guess != "":
-		return cli.UsageError(errors.New(answer.Guess),
+			detected.Release)
+	case detected.Guess != "":
+		return cli.UsageError(errors.New(detected.Guess),
 			"set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): "+
 				cli.CommandLine(cmd, nil)+" --kafka-version VERSION")
-	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
-		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", answer.Release, answer.From)
+	case detected.From != whichkafka.Flag && detected.From != whichkafka.Variable:
+		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", detected.Release, detected.From)
 	}
 	return nil
 }
@@ -86,5 +103,6 @@ func isPortableToAnyVersion(req format.Request) bool {
 		name, _, _ := strings.Cut(feature, "=")
 		return strings.TrimSpace(name) == release.MetadataVersionFeature
 	}
-	return req.Portable && (req.ReleaseVersion != nil || slices.ContainsFunc(req.Features, setsMetadataVersion))
+	hasMetadataVersion := req.ReleaseVersion != nil || slices.ContainsFunc(req.Features, setsMetadataVersion)
+	return req.Portable && hasMetadataVersion
 }
