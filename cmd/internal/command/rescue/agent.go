@@ -110,10 +110,12 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 	assumption := fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version)
 	request := collection.Request{Disk: disk, Version: collect.Assume(version, assumption)}
 
-	// The configuration was derived from the pod's specification, and an unfamiliar image
-	// may use other directories. What the volumes contain takes precedence.
 	search := collection.FindLogDirectories(disk, received.SearchRoots)
 	found := search.Directories
+
+	// The configuration was derived from the pod's specification, but an unfamiliar image
+	// may use other directories. It is therefore ignored if the volumes contain log
+	// directories and it lists none of them.
 	if received.Config != "" {
 		options := config.Options{File: received.ConfigName, Release: version, Disk: disk}
 		parsed := collect.ParseConfig([]byte(received.Config), options)
@@ -127,19 +129,21 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 		}
 	}
 
-	if len(found) == 0 && !search.MayHaveOtherData {
-		return request, kube.ErrEmptyVolume
-	}
-	if len(found) == 0 {
+	switch {
+	case len(found) > 0:
+		request.Directories = found
+		return request, nil
+	case search.MayHaveOtherData:
 		return request, fault.New(fault.Usage, "", "no formatted log directory was found in %s",
 			strings.Join(received.SearchRoots, ", "))
+	default:
+		return request, kube.ErrEmptyVolume
 	}
-	request.Directories = found
-	return request, nil
 }
 
-// receivePlan stores the recovery files from standard input next to logDir. With
-// requireStopped, it holds Kafka's lock on logDir meanwhile, and fails if Kafka has it.
+// receivePlan stores the recovery files from standard input next to logDir. If
+// requireStopped is true, it fails if Kafka is running on logDir, and holds Kafka's lock on
+// that directory while it writes.
 func receivePlan(app *cli.App, logDir string, requireStopped bool) error {
 	if requireStopped {
 		lock, holder, err := lockNode(logDir)

@@ -20,8 +20,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// backupRetryPause is multiplied by the attempt number to get the pause before the files
-// of a running node are read again.
+// backupRetryPause is the pause before the files of a running node are read again because
+// they changed. It is multiplied by the number of attempts so far.
 const backupRetryPause = 20 * time.Millisecond
 
 // backupFlags holds the flags of the backup command.
@@ -29,7 +29,7 @@ type backupFlags struct {
 	backup.Options
 	series  backupSeries
 	dryRun  bool
-	stopped bool
+	stopped bool // require that Kafka is not running on the directory
 }
 
 // NewBackup returns the backup command, with its subcommands verify and ls.
@@ -91,27 +91,31 @@ Exit codes (no archive is written unless the code is 0):
 		},
 	}
 
-	f := cmd.Flags()
-	f.StringVar(&flags.series.pattern.out, "out", "",
-		"archive `file` to create, such as node1.tar.zst or 'kafka-{time}.tar.zst'")
-	f.IntVar(&flags.series.keep, "keep", 0,
-		"keep the newest `N` backups and delete older ones; requires {time} in --out (default: keep all)")
-	f.BoolVar(&flags.Whole, "all", false,
-		"also include older log segments and snapshots that the current state does not need")
-	f.BoolVar(&flags.UntilDamage, "until-damage", false,
-		"if the metadata log is corrupt, back up the records before the corruption instead of failing")
-	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be backed up without writing anything")
-	f.BoolVar(&flags.stopped, "stopped", false,
-		"fail if Kafka is still running on DIR, which ensures that you back up the node's final state")
-	f.StringVar(&flags.series.pattern.report, "report", "",
-		"write the summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without "+
-			".tar.zst)")
-
+	flags.register(cmd)
 	app.RegisterOutput(cmd)
 	cmd.AddCommand(newBackupVerify(app), newBackupLs(app))
 	app.RegisterRemote(cmd.Flags())
 	app.RegisterHosts(cmd.Flags())
 	return cmd
+}
+
+// register defines the flags on cmd.
+func (f *backupFlags) register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.series.pattern.out, "out", "",
+		"archive `file` to create, such as node1.tar.zst or 'kafka-{time}.tar.zst'")
+	flags.IntVar(&f.series.keep, "keep", 0,
+		"keep the newest `N` backups and delete older ones; requires {time} in --out (default: keep all)")
+	flags.BoolVar(&f.Whole, "all", false,
+		"also include older log segments and snapshots that the current state does not need")
+	flags.BoolVar(&f.UntilDamage, "until-damage", false,
+		"if the metadata log is corrupt, back up the records before the corruption instead of failing")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "show what would be backed up without writing anything")
+	flags.BoolVar(&f.stopped, "stopped", false,
+		"fail if Kafka is still running on DIR, which ensures that you back up the node's final state")
+	flags.StringVar(&f.series.pattern.report, "report", "",
+		"write the summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without "+
+			".tar.zst)")
 }
 
 // runBackup backs up the metadata log at dir, which may also be a cluster address, and
@@ -123,7 +127,7 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 
 	timestamp := app.Now().UTC().Format(timestampLayout)
 	paths := flags.series.pathsAt(timestamp)
-	if paths.out != "" {
+	if paths.out != "" { // a dry run does not need --out
 		if err := paths.checkArchive("backup", dir); err != nil {
 			return err
 		}
@@ -211,7 +215,7 @@ func (f *backupFlags) check(dir string) error {
 		return cli.UsageError(fmt.Errorf("cannot use --stopped with the running cluster %s", dir),
 			"remove --stopped, or pass the log directory of a stopped node")
 	case !hasOutput && f.dryRun:
-		return nil
+		return nil // there are no file names to check
 	case !hasOutput:
 		return cli.UsageError(errors.New("missing required flag --out"),
 			"pass the file to write (for example, --out controller1.tar.zst), or use --dry-run")
@@ -234,7 +238,7 @@ type backupReport struct {
 
 // text formats the report for a terminal.
 func (r *backupReport) text() string {
-	r = text.Escaped(r)
+	r = text.Escaped(r) // paths and metadata can contain control characters
 
 	var out strings.Builder
 	fmt.Fprintf(&out, "metadata backup of \"%s\"\n", r.Source)

@@ -83,7 +83,11 @@ func runBackupLs(app *cli.App, paths []string) error {
 
 // writeText writes a summary and a table of files for each archive.
 func (l listedBackups) writeText(w io.Writer) error {
-	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
+	const (
+		tabWidth = 8
+		padding  = 2
+	)
+	out := tabwriter.NewWriter(w, 0, tabWidth, padding, ' ', 0)
 	for i, listed := range l.Backups {
 		if i > 0 {
 			fmt.Fprintln(out)
@@ -153,13 +157,13 @@ type verifiedBackups struct {
 
 // verifiedFile is the result of verifying one archive.
 type verifiedFile struct {
-	File   string       `json:"file"`
-	Usable bool         `json:"usable"` // the archive matches its checksums and --digest
-	Valid  bool         `json:"valid"`  // in addition, its metadata logs are not corrupt
-	Error  string       `json:"error,omitempty"`
-	Kind   archive.Kind `json:"kind,omitempty"`
-	Digest string       `json:"digest,omitempty"`
-	Files  int          `json:"fileCount,omitempty"`
+	File      string       `json:"file"`
+	Usable    bool         `json:"usable"` // the archive matches its checksums and --digest
+	Valid     bool         `json:"valid"`  // in addition, its metadata logs are not corrupt
+	Error     string       `json:"error,omitempty"`
+	Kind      archive.Kind `json:"kind,omitempty"`
+	Digest    string       `json:"digest,omitempty"`
+	FileCount int          `json:"fileCount,omitempty"`
 	backup.Findings
 }
 
@@ -178,11 +182,10 @@ func runBackupVerify(app *cli.App, paths []string, digest string) error {
 		report.Valid = report.Valid && file.Valid
 	}
 
-	err := app.Print(report, cli.Lines(describeVerified(report.Backups)))
-	if err == nil && len(failures) > 0 {
-		return cli.JoinErrors(failures)
+	if err := app.Print(report, cli.Lines(describeVerified(report.Backups))); err != nil {
+		return err
 	}
-	return cli.Verdict(err, report.Valid)
+	return cli.Verdict(cli.JoinErrors(failures), report.Valid)
 }
 
 // verifyBackup checks the archive at path and the metadata logs in it. An empty digest
@@ -199,7 +202,7 @@ func verifyBackup(app *cli.App, path, digest string) (verifiedFile, error) {
 
 	file.Kind = opened.Manifest.Kind
 	file.Digest = opened.Manifest.Digest
-	file.Files = len(opened.Manifest.Files)
+	file.FileCount = len(opened.Manifest.Files)
 	if err := opened.CheckDigest(digest); err != nil {
 		return file, err
 	}
@@ -218,22 +221,22 @@ func verifyBackup(app *cli.App, path, digest string) (verifiedFile, error) {
 // could not be verified, because their errors are printed separately.
 func describeVerified(files []verifiedFile) []string {
 	var lines []string
-	for _, f := range files {
+	for _, file := range files {
 		switch {
-		case f.Error != "":
+		case file.Error != "":
 			continue
-		case f.Valid:
+		case file.Valid:
 			lines = append(lines, fmt.Sprintf("%s: valid %s (%s, %s), digest %s",
-				f.File, f.Kind, text.Count(f.Files, "file"), text.Count(f.Logs, "log"), f.Digest))
+				file.File, file.Kind, text.Count(file.FileCount, "file"), text.Count(file.Logs, "log"), file.Digest))
 		default:
 			lines = append(lines, fmt.Sprintf("%s: %s contains a corrupt metadata log, digest %s",
-				f.File, f.Kind, f.Digest))
+				file.File, file.Kind, file.Digest))
 		}
 
-		for _, problem := range f.Problems {
+		for _, problem := range file.Problems {
 			lines = append(lines, "  "+problem)
 		}
-		for _, note := range f.Notes {
+		for _, note := range file.Notes {
 			lines = append(lines, "  note: "+note)
 		}
 	}

@@ -34,12 +34,13 @@ func (s *backupSeries) check() error {
 	out := s.pattern.out
 	outHasTime := strings.Contains(out, timePlaceholder)
 	reportHasTime := strings.Contains(s.pattern.report, timePlaceholder)
+	isTimeMisplaced := strings.Contains(filepath.Dir(out), timePlaceholder) || strings.Count(out, timePlaceholder) > 1
 
 	switch {
 	case s.keep < 0:
 		return cli.UsageError(fmt.Errorf("invalid value %d for --keep: must be 0 or greater", s.keep),
 			"pass the number of backups to keep, for example --keep 14")
-	case strings.Contains(filepath.Dir(out), timePlaceholder) || strings.Count(out, timePlaceholder) > 1:
+	case isTimeMisplaced:
 		return cli.UsageError(
 			fmt.Errorf("invalid value %q for --out: {time} can appear only once, and only in the file name", out),
 			"for example, --out 'backups/kafka-{time}.tar.zst'")
@@ -66,17 +67,22 @@ func (s *backupSeries) pathsAt(timestamp string) outputPaths {
 // the series.
 func (s *backupSeries) parseTimestamp(name string) (string, bool) {
 	prefix, suffix, _ := strings.Cut(filepath.Base(s.pattern.out), timePlaceholder)
-	rest, hasPrefix := strings.CutPrefix(name, prefix)
-	timestamp, hasSuffix := strings.CutSuffix(rest, suffix)
+	afterPrefix, hasPrefix := strings.CutPrefix(name, prefix)
+	timestamp, hasSuffix := strings.CutSuffix(afterPrefix, suffix)
+	if !hasPrefix || !hasSuffix {
+		return "", false
+	}
 	_, err := time.Parse(timestampLayout, timestamp)
-	return timestamp, hasPrefix && hasSuffix && err == nil
+	return timestamp, err == nil
 }
 
 // prune deletes the oldest backups and their reports until s.keep backups remain, and
-// returns the paths of the deleted archives. latest describes the backup that was just
-// written with the timestamp now. Files that it does not supersede are neither counted
-// nor deleted.
-func (s *backupSeries) prune(app *cli.App, now string, latest *backup.Details) (removed []string, err error) {
+// returns the paths of the deleted archives. latest and latestTimestamp describe the backup
+// that was just written. Archives that the latest backup does not supersede are neither
+// counted nor deleted.
+func (s *backupSeries) prune(
+	app *cli.App, latestTimestamp string, latest *backup.Details,
+) (removed []string, err error) {
 	if s.keep == 0 {
 		return nil, nil
 	}
@@ -89,7 +95,7 @@ func (s *backupSeries) prune(app *cli.App, now string, latest *backup.Details) (
 	kept := 1 // the latest backup
 	for _, entry := range slices.Backward(entries) {
 		timestamp, isInSeries := s.parseTimestamp(entry.Name())
-		if !isInSeries || timestamp == now || !entry.Type().IsRegular() {
+		if !isInSeries || timestamp == latestTimestamp || !entry.Type().IsRegular() {
 			continue
 		}
 
@@ -125,7 +131,8 @@ func confirmSuperseded(app *cli.App, path string, latest *backup.Details) bool {
 			path, old.ClusterID)
 		return false
 	case old.EndOffset > latest.EndOffset:
-		// The older backup may be the only remaining copy of the lost records.
+		// The older backup may be the only remaining copy of the lost records. The message
+		// names the last offsets, which are one less than the end offsets.
 		fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
 			"offset %d, but an older backup reached offset %d (%s); --keep will not delete the older backup\n",
 			latest.EndOffset-1, old.EndOffset-1, path)

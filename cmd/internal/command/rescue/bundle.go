@@ -31,6 +31,7 @@ type bundleFlags struct {
 	dryRun  bool
 }
 
+// bundleLong is the help text of inspect bundle.
 const bundleLong = `Create an incident bundle: one archive with the metadata and configuration files of several nodes,
 with secrets redacted. Use it to share data with someone who is investigating an incident.
 
@@ -89,13 +90,9 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 		return err
 	}
 
-	options := flags.Options
-	for _, name := range slices.Concat(flags.configs, configArgs) {
-		data, err := app.ReadFile(name)
-		if err != nil {
-			return cli.UsageError(err, "")
-		}
-		options.Configs = append(options.Configs, bundle.Config{Source: name, Data: data})
+	configs, err := readBundleConfigs(app, slices.Concat(flags.configs, configArgs))
+	if err != nil {
+		return err
 	}
 	if err := flags.checkArchive("bundle", paths...); err != nil {
 		return err
@@ -105,6 +102,9 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 	if err != nil {
 		return err
 	}
+
+	options := flags.Options
+	options.Configs = configs
 	options.Logs = logs
 	options.Tool = "kraftctl " + cli.VersionText()
 	options.Created = app.Now()
@@ -118,7 +118,24 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 	if err := addReports(b); err != nil {
 		return err
 	}
+	return writeBundle(app, b, flags)
+}
 
+// readBundleConfigs reads the named configuration files.
+func readBundleConfigs(app *cli.App, names []string) ([]bundle.Config, error) {
+	var configs []bundle.Config
+	for _, name := range names {
+		data, err := app.ReadFile(name)
+		if err != nil {
+			return nil, cli.UsageError(err, "")
+		}
+		configs = append(configs, bundle.Config{Source: name, Data: data})
+	}
+	return configs, nil
+}
+
+// writeBundle writes the archive unless this is a dry run, and prints the report.
+func writeBundle(app *cli.App, b *bundle.Bundle, flags *bundleFlags) error {
 	report := &bundleReport{Archive: flags.out, DryRun: flags.dryRun, Bundled: b.Files.Entries(), Summary: &b.Summary}
 	if !flags.dryRun {
 		recordDigest := func(written *archive.Archive) error {
@@ -160,7 +177,7 @@ func (r *bundleReport) text() string {
 	for _, file := range r.Bundled {
 		fmt.Fprintf(&out, "  %12d  %s\n", file.Size, file.Name)
 	}
-	return out.String() + r.Text()
+	return out.String() + r.Text() // Text is a method of the embedded Summary
 }
 
 // maxTimelineOffsets limits the timeline in a bundle to the most recent offsets. The
@@ -212,7 +229,8 @@ func writeVerification(logs []*metalog.Log, asText, asJSON io.Writer) error {
 	for _, log := range logs {
 		report.Add(verify.Log(log))
 	}
-	return errors.Join(cli.Text(report.Text(false))(asText), encode.Indented(asJSON, report))
+	const quiet = false // list the valid files too
+	return errors.Join(cli.Text(report.Text(quiet))(asText), encode.Indented(asJSON, report))
 }
 
 // writeComparison is the reportWriter for inspect compare.
@@ -248,5 +266,6 @@ func writeTimeline(logs []*metalog.Log, asText, asJSON io.Writer) error {
 			"events before offset %d are omitted; run 'kraftctl inspect timeline' on the bundle to see them",
 			opts.From))
 	}
-	return errors.Join(timeline.WriteText(asText, report, false, nil), timeline.WriteJSONLines(asJSON, report))
+	const useColor = false
+	return errors.Join(timeline.WriteText(asText, report, useColor, nil), timeline.WriteJSONLines(asJSON, report))
 }

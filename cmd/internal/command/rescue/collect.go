@@ -14,10 +14,12 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
@@ -123,34 +125,16 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 // newRequest builds the request from either one configuration file or log directories.
 func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Request, error) {
 	request := collection.Request{Disk: fsx.OS{}, Time: app.Now(), Tool: "kraftctl " + cli.VersionText()}
-	configs := o.configs
-	for _, arg := range args {
-		switch {
-		case cli.IsHost(arg), cli.IsCluster(arg):
-			return request, cli.UsageError(errors.New("'kraftctl collect' reads only the files on this machine"),
-				"run the command on the node, or pass the address directly to recover, doctor or inspect")
-		case cli.IsConfig(arg):
-			configs = append(configs, arg)
-		default:
-			request.Directories = append(request.Directories, filepath.ToSlash(arg))
-		}
-	}
-
-	overrides, err := o.overrides.Properties()
-	switch {
-	case err != nil:
+	configs, dirs, err := o.splitArguments(args)
+	if err != nil {
 		return request, err
-	case len(configs) > 1:
-		return request, cli.MultipleConfigsError(configs)
-	case len(configs)+len(request.Directories) == 0:
-		return request, cli.UsageError(errors.New("missing configuration file or log directory"),
-			"pass the node's configuration file: kraftctl collect -c server.properties --out node1.tar.zst")
-	case len(configs) > 0 && len(request.Directories) > 0:
-		return request, cli.UsageError(errors.New("cannot collect both a configuration file and log directories"),
-			"pass only one of the two; to change the file's log directories, pass --set log.dirs=DIR")
-	case len(configs) == 0 && len(overrides) > 0:
-		return request, cli.UsageError(errors.New("--set requires a configuration file"),
-			"pass the node's configuration file with -c instead of its log directories")
+	}
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return request, err
+	}
+	if err := checkCollectInputs(configs, dirs, overrides); err != nil {
+		return request, err
 	}
 
 	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion, Paths: configs})
@@ -163,22 +147,69 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 	}
 	request.Version = cli.VersionFact(detected, files, overrides)
 	if len(files) == 0 {
+		request.Directories = dirs
 		return request, nil
 	}
 
-	// A file that Kafka rejects is still useful, as long as it locates the directories.
-	request.Disk = files[0].Disk
-	request.Config = files[0].Parse(request.Version.Value, overrides)
-	for _, reference := range request.Config.Unresolved {
-		if reference.Key == "process.roles" || slices.Contains(cli.LocationKeys, reference.Key) {
-			return request, (&cli.ConfigOptions{File: configs[0]}).UnresolvedError(reference)
+	file := files[0] // checkCollectInputs allows only one
+	request.Disk = file.Disk
+	request.Config = file.Parse(request.Version.Value, overrides)
+	return request, checkLocatesDirectories(configs[0], request.Config)
+}
+
+// splitArguments returns the configuration files, including those passed with -c, and the
+// log directories.
+func (o *collectOptions) splitArguments(args []string) (configs, dirs []string, err error) {
+	configs = slices.Clone(o.configs)
+	for _, arg := range args {
+		if cli.IsHost(arg) || cli.IsCluster(arg) {
+			return nil, nil, cli.UsageError(errors.New("'kraftctl collect' reads only the files on this machine"),
+				"run the command on the node, or pass the address directly to recover, doctor or inspect")
+		}
+		if cli.IsConfig(arg) {
+			configs = append(configs, arg)
+		} else {
+			dirs = append(dirs, filepath.ToSlash(arg))
 		}
 	}
-	if settings := request.Config.Node; len(settings.Roles.Names()) == 0 || len(settings.LogDirs) == 0 {
-		return request, cli.UsageError(fmt.Errorf("%s: process.roles or log.dirs is missing or invalid", configs[0]),
+	return configs, dirs, nil
+}
+
+// checkCollectInputs returns a usage error unless the inputs are either one configuration
+// file with optional overrides, or log directories.
+func checkCollectInputs(configs, dirs []string, overrides []config.Property) error {
+	switch {
+	case len(configs) > 1:
+		return cli.MultipleConfigsError(configs)
+	case len(configs) == 0 && len(dirs) == 0:
+		return cli.UsageError(errors.New("missing configuration file or log directory"),
+			"pass the node's configuration file: kraftctl collect -c server.properties --out node1.tar.zst")
+	case len(configs) > 0 && len(dirs) > 0:
+		return cli.UsageError(errors.New("cannot collect both a configuration file and log directories"),
+			"pass only one of the two; to change the file's log directories, pass --set log.dirs=DIR")
+	case len(configs) == 0 && len(overrides) > 0:
+		return cli.UsageError(errors.New("--set requires a configuration file"),
+			"pass the node's configuration file with -c instead of its log directories")
+	default:
+		return nil
+	}
+}
+
+// checkLocatesDirectories returns an error unless the configuration in file determines the
+// node's roles and log directories. That is all that collect needs, so a file that Kafka
+// would reject for another reason is accepted.
+func checkLocatesDirectories(file string, parsed *collect.Config) error {
+	for _, reference := range parsed.Unresolved {
+		if reference.Key == "process.roles" || slices.Contains(cli.LocationKeys, reference.Key) {
+			options := cli.ConfigOptions{File: file}
+			return options.UnresolvedError(reference)
+		}
+	}
+	if len(parsed.Node.Roles.Names()) == 0 || len(parsed.Node.LogDirs) == 0 {
+		return cli.UsageError(fmt.Errorf("%s: process.roles or log.dirs is missing or invalid", file),
 			"pass the missing setting with --set, or pass the node's log directories instead")
 	}
-	return request, nil
+	return nil
 }
 
 // writeFile creates the --out file with write, after checking that it is outside the
@@ -209,7 +240,7 @@ func (o *collectOptions) writeFile(request collection.Request, write func(io.Wri
 func describeCollection(collected *collection.Collection, file string) []string {
 	node := collected.Node
 	id := node.StoredNodeID()
-	if id < 0 {
+	if id < 0 { // no meta.properties has a node ID
 		id = node.Settings().NodeID
 	}
 	lines := []string{fmt.Sprintf("Collected node %d into %s.", id, file)}

@@ -101,10 +101,12 @@ Exit codes:
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				args = []string{"all", args[0]}
+				return runExport(app, "all", args[0], &flags)
 			}
+			objectType := args[0]
+			path := args[1]
 			flags.topics = append(flags.topics, args[2:]...)
-			return runExport(app, args[0], args[1], &flags)
+			return runExport(app, objectType, path, &flags)
 		},
 	}
 
@@ -189,27 +191,17 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error
 		}
 	}
 
-	history, err := inspect.OpenStateLoader(app, path, release.Newest())
+	loader, err := inspect.OpenStateLoader(app, path, release.Newest())
 	if err != nil {
 		return err
 	}
-	defer app.CollectLessOften()()
 
-	name := metalog.ParseName(history.Path)
-	isLoneSegment := history.Log == nil && name.Kind == metalog.Segment
-	if isLoneSegment && name.Offset > 0 {
-		history.Damages++
-		history.Report(
-			"the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
-			history.Path, name.Offset)
-	}
+	// The loaded metadata stays in use, so frequent garbage collection would free little.
+	restoreGC := app.CollectLessOften()
+	defer restoreGC()
 
-	img, err := history.At(f.at)
+	img, err := loadExportImage(loader, f.at)
 	if err != nil {
-		// Exit code 1 means that an incomplete export was written, and here there is none.
-		if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
-			exit.Code = cli.ExitUsage
-		}
 		return err
 	}
 	if example := img.Redacted(); f.ShowSecrets && example != "" {
@@ -225,7 +217,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error
 	f.Tool = "kraftctl " + cli.VersionText()
 
 	// Inconsistent and unknown records can make the state incomplete, as corruption can.
-	f.DamagedParts = history.Damages + history.Problems
+	f.DamagedParts = loader.Damages + loader.Problems
 
 	if err := writeExport(app, img, f); err != nil {
 		return err
@@ -236,10 +228,34 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error
 	return &cli.ExitError{
 		Code: cli.ExitFindings,
 		Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may be missing or stale",
-			history.Path),
+			loader.Path),
 		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's log directory or a " +
 			"snapshot",
 	}
+}
+
+// loadExportImage returns the cluster state at the point that --at selects. The loader
+// counts the parts of the metadata that are corrupt or missing.
+func loadExportImage(loader *inspect.StateLoader, at string) (*image.Image, error) {
+	// A single segment lacks all records before its base offset.
+	name := metalog.ParseName(loader.Path)
+	isLoneSegment := loader.Log == nil && name.Kind == metalog.Segment
+	if isLoneSegment && name.Offset > 0 {
+		loader.Damages++
+		loader.Report(
+			"the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
+			loader.Path, name.Offset)
+	}
+
+	img, err := loader.At(at)
+	if err != nil {
+		// Exit code 1 would mean that an incomplete export was written, but nothing was.
+		if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
+			exit.Code = cli.ExitUsage
+		}
+		return nil, err
+	}
+	return img, nil
 }
 
 // selectObjects returns the kinds of objects to export and the sorted names of the topics.
@@ -277,9 +293,10 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 			return export.WriteYAML(out, img, f.Options)
 		case cli.OutputJSON:
 			return export.WriteJSON(out, img, f.Options)
+		default:
+			result, err = export.WriteCommands(out, img, f.Options)
+			return err
 		}
-		result, err = export.WriteCommands(out, img, f.Options)
-		return err
 	}
 
 	var err error
@@ -292,8 +309,11 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 	default:
 		err = write(app.Out)
 	}
-	if err != nil || f.format != formatCommands {
+	if err != nil {
 		return err
+	}
+	if f.format != formatCommands {
+		return nil
 	}
 
 	fmt.Fprintf(app.Err, "kraftctl: the script contains %s\n", text.Count(result.Commands, "command"))

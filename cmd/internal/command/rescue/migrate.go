@@ -77,25 +77,26 @@ Exit codes:
 // runMigrate examines the log directories and configuration files in args, and prints the
 // status of the migration.
 func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
-	// Kafka 3.9 is the last version that supports ZooKeeper.
 	configs := slices.Concat(o.configs, sliceutil.Filter(args, cli.IsConfig))
+
+	// The default is Kafka 3.9, which is the last version that supports ZooKeeper.
 	version, err := app.ReleaseOr(o.kafkaVersion, release.V3_9, configs...)
 	if err != nil {
 		return err
 	}
 
-	m := &migrateInput{app: app, Input: migration.Input{Release: version}}
-	if err := m.addArguments(args, o.configs); err != nil {
+	input := &migrateInput{app: app, Input: migration.Input{Release: version}}
+	if err := input.addArguments(args, o.configs); err != nil {
 		return err
 	}
 	if o.backup != "" {
-		_, m.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup}))
+		_, input.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup}))
 		if err != nil {
 			return err
 		}
 	}
 
-	report, err := migration.Examine(m.Input)
+	report, err := migration.Examine(input.Input)
 	if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
 		return cli.UsageError(err, "run 'kraftctl inspect verify' on the log directory to locate the corruption")
 	}
@@ -145,24 +146,29 @@ func (m *migrateInput) addConfig(file string) error {
 			"pass the log directory that contains meta.properties")
 	}
 
-	read, err := m.app.ReadConfig(file)
+	content, err := m.app.ReadConfig(file)
 	if err != nil {
 		return err
 	}
-	c, err := migration.ReadConfig(read.Text, read.Options(m.Release))
+	nodeConfig, err := migration.ReadConfig(content.Text, content.Options(m.Release))
 	if err != nil {
 		return cli.UsageError(err, "pass the server.properties of a broker or controller")
 	}
-	m.Configs = append(m.Configs, c)
+	m.Configs = append(m.Configs, nodeConfig)
 	return nil
 }
 
-// checkDuplicateConfigs returns a usage error if two files configure the same node.
+// checkDuplicateConfigs returns a usage error if two files configure the same node. A broker
+// and a controller that share an ID count as different nodes.
 func (m *migrateInput) checkDuplicateConfigs() error {
-	for i, a := range m.Configs {
-		for _, b := range m.Configs[:i] {
-			if a.ID == b.ID && a.ID >= 0 && a.Controller == b.Controller {
-				return cli.UsageError(fmt.Errorf("%s and %s are both configurations of node %d", b.File, a.File, a.ID),
+	for i, current := range m.Configs {
+		if current.ID < 0 {
+			continue // the file does not set a node ID
+		}
+		for _, earlier := range m.Configs[:i] {
+			if current.ID == earlier.ID && current.Controller == earlier.Controller {
+				return cli.UsageError(
+					fmt.Errorf("%s and %s are both configurations of node %d", earlier.File, current.File, current.ID),
 					"pass only the file that the node uses now or will use at its next start")
 			}
 		}
@@ -211,13 +217,13 @@ func (m *migrateInput) addConfigsIn(dir, displayPath string) error {
 		return cli.UsageError(err, "")
 	}
 
-	before := len(m.Configs)
+	countBefore := len(m.Configs)
 	for _, file := range files {
 		if err := m.addConfig(file); err != nil && !errors.Is(err, migration.ErrNotNodeConfig) {
 			return err
 		}
 	}
-	if len(m.Configs) == before {
+	if len(m.Configs) == countBefore {
 		return cli.UsageError(
 			fmt.Errorf("found no metadata log, meta.properties or node configuration file in %s", displayPath),
 			"pass a node's log directory, an archive of it, or a directory of node configuration files")

@@ -44,6 +44,7 @@ func (p *outputPaths) checkOutside(sourceDirs ...string) error {
 			return cli.UsageError(err, "")
 		}
 
+		// Walk up to the root directory.
 		for ancestor != filepath.Dir(ancestor) {
 			ancestor = filepath.Dir(ancestor)
 			if dir, found := findSameDir(protected, ancestor); found {
@@ -55,12 +56,13 @@ func (p *outputPaths) checkOutside(sourceDirs ...string) error {
 	return nil
 }
 
-// protectedDirs returns each source directory together with its counterpart: a source
-// can be a log directory or the metadata partition in it, and both must be protected.
+// protectedDirs returns the directories in which nothing may be written. A source can be a
+// log directory or the __cluster_metadata-0 directory inside one. Whichever was passed, the
+// result has both.
 func protectedDirs(sourceDirs []string) []string {
 	var dirs []string
 	for _, argument := range sourceDirs {
-		dir, _ := cli.SplitPoint(argument)
+		dir, _ := cli.SplitPoint(argument) // drop the suffix of DIR@POINT
 		dirs = append(dirs, dir, filepath.Join(dir, metalog.PartitionDir))
 
 		abs, err := filepath.Abs(dir)

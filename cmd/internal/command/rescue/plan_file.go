@@ -1,4 +1,5 @@
-// This file locates and reads the plan files that 'recover --apply' writes.
+// This file locates and reads the plan files that 'recover --apply' writes. A plan file is
+// the JSON report next to the seed, which is the directory with the recovered metadata log.
 
 package rescue
 
@@ -35,16 +36,17 @@ var errBrokenLink = errors.New("a broken symbolic link")
 // readPlanFile reads and verifies a plan. name is either the plan file or the seed
 // directory next to it. The result seed is the path of that directory, which need not exist.
 func readPlanFile(name string) (plan *recovery.Plan, seed string, err error) {
+	path := name
 	seed, isReport := strings.CutSuffix(name, stage.JSONReportSuffix)
 	if !isReport {
-		paths := outputPaths{out: name}
-		name = paths.reportPrefix() + stage.JSONReportSuffix
+		paths := outputPaths{out: seed}
+		path = paths.reportPrefix() + stage.JSONReportSuffix
 	}
 
-	file, err := fsx.OS{}.Open(name)
+	file, err := fsx.OS{}.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if target, linkErr := os.Readlink(name); linkErr == nil {
-			return nil, "", fmt.Errorf("the recovery plan %s is %w to %q", name, errBrokenLink, target)
+		if target, linkErr := os.Readlink(path); linkErr == nil {
+			return nil, "", fmt.Errorf("the recovery plan %s is %w to %q", path, errBrokenLink, target)
 		}
 		return nil, "", fmt.Errorf("cannot read the recovery plan: %w", err)
 	}
@@ -59,7 +61,7 @@ func readPlanFile(name string) (plan *recovery.Plan, seed string, err error) {
 
 	plan, err = recovery.ParsePlan(data)
 	if err != nil {
-		return nil, "", fmt.Errorf("%s: %w", name, err)
+		return nil, "", fmt.Errorf("%s: %w", path, err)
 	}
 	return plan, seed, nil
 }
@@ -98,24 +100,12 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 	for _, file := range files {
 		plan, seed, err := readPlanFile(file)
 		if errors.Is(err, recovery.ErrNotPlan) && filepath.Base(file) != defaultPlanName {
-			continue
+			continue // the report of another command, such as backup
 		}
 		if err != nil {
-			dismiss := "move " + text.ShellQuote(file) + " to another directory"
-			if errors.Is(err, errBrokenLink) {
-				dismiss = "remove the link " + text.ShellQuote(file)
-			}
-			hint := planHint(err) + "; if no recovery is in progress, " + dismiss
-			return nil, "", fault.New(fault.Usage, hint,
-				"cannot check whether node %d is part of a recovery: %w", node.NodeID, err)
+			return nil, "", unusablePlanError(file, node.NodeID, err)
 		}
-
-		isSameCluster := clusterID == "" || clusterID == plan.ClusterID
-
-		// A plan lacks the brokers that joined after the end of its source log, but their
-		// disks can still contradict it.
-		isUnlistedBroker := node.IsBroker() && clusterID == plan.ClusterID
-		if !isSameCluster || !plan.HasNode(node.NodeID) && !isUnlistedBroker {
+		if !planAppliesTo(plan, node, clusterID) {
 			continue
 		}
 		if err := checkPlanOwner(file, node.MetadataLogDir); err != nil {
@@ -127,6 +117,29 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 		}
 	}
 	return latest, latestSeed, nil
+}
+
+// planAppliesTo reports whether node, in the given cluster, has to follow plan. An empty
+// clusterID matches every cluster, but only for the nodes that the plan lists.
+func planAppliesTo(plan *recovery.Plan, node *config.Node, clusterID string) bool {
+	if plan.HasNode(node.NodeID) {
+		return clusterID == "" || clusterID == plan.ClusterID
+	}
+
+	// A plan lacks the brokers that joined after the end of its source log, but their
+	// disks can still contradict it.
+	return node.IsBroker() && clusterID == plan.ClusterID
+}
+
+// unusablePlanError returns the error for a file that may be a plan for the given node, but
+// for which readPlanFile failed with err.
+func unusablePlanError(file string, nodeID int32, err error) error {
+	dismiss := "move " + text.ShellQuote(file) + " to another directory"
+	if errors.Is(err, errBrokenLink) {
+		dismiss = "remove the link " + text.ShellQuote(file)
+	}
+	hint := planHint(err) + "; if no recovery is in progress, " + dismiss
+	return fault.New(fault.Usage, hint, "cannot check whether node %d is part of a recovery: %w", nodeID, err)
 }
 
 // planDirectories returns the directories that count as next to the metadata log directory.
@@ -150,7 +163,7 @@ func planDirectories(node *config.Node) []string {
 func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 	entries, err := disk.ReadDir(dir)
 	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
 		return nil, nil
 	case errors.Is(err, fs.ErrPermission):
 		// A parent directory with mode 0711 is a valid setup and must not keep the node
@@ -180,7 +193,9 @@ func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 // owner of logDir. A plan replaces the node's metadata log, and the directory that holds the
 // plan may be writable by everyone, as /tmp is.
 func checkPlanOwner(file, logDir string) error {
-	trusted := []int{0, os.Geteuid()}
+	// On platforms without user IDs, OwnerOf returns 0, so every file is trusted.
+	const rootUID = 0
+	trusted := []int{rootUID, os.Geteuid()}
 	if info, err := os.Stat(logDir); err == nil {
 		uid, _ := fsx.OwnerOf(info)
 		trusted = append(trusted, uid)

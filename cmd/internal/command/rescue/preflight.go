@@ -1,7 +1,6 @@
 package rescue
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,13 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -85,7 +82,7 @@ Exit codes:
 			case len(opts.configs) > 1:
 				return cli.MultipleConfigsError(opts.configs)
 			}
-			return runPreflight(app, paths, &opts)
+			return runVersionCheck(app, paths, &opts)
 		},
 	}
 
@@ -108,24 +105,24 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 		return release.All(), nil
 	}
 
-	answer, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
 		return nil, err
 	}
-	if answer.Guess != "" {
+	if detected.Guess != "" {
 		return release.All(), nil
 	}
 
-	if answer.From != whichkafka.Flag {
+	if detected.From != whichkafka.Flag {
 		fmt.Fprintf(app.Err,
 			"kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
-			answer.Release, answer.From)
+			detected.Release, detected.From)
 	}
-	return []release.Release{answer.Release}, nil
+	return []release.Release{detected.Release}, nil
 }
 
-// runPreflight checks whether the target Kafka versions can load the metadata in paths.
-func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
+// runVersionCheck checks whether the target Kafka versions can load the metadata in paths.
+func runVersionCheck(app *cli.App, paths []string, opts *preflightOptions) error {
 	releases, err := preflightReleases(app, opts)
 	if err != nil {
 		return err
@@ -229,106 +226,6 @@ func preflightText(reports []*preflight.Report, releaseCount int) string {
 		for _, report := range dirReports {
 			b.WriteString(report.Line())
 		}
-	}
-	return b.String()
-}
-
-// runForecast predicts what happens when the nodes in the configuration files start.
-func runForecast(app *cli.App, opts *preflightOptions) error {
-	if len(opts.configs) == 0 {
-		return cli.UsageError(errors.New("missing configuration file or log directory"),
-			"pass the configuration file of each node to start, or a log directory: "+
-				"kraftctl preflight -c server.properties")
-	}
-	if opts.kafkaVersion == allReleases {
-		return cli.UsageError(errors.New("--kafka-version all requires a log directory"),
-			"pass a single version with --kafka-version, or pass a log directory to check against all versions")
-	}
-	request, err := forecastRequest(app, opts)
-	if err != nil {
-		return err
-	}
-
-	cluster := collect.Collect(request)
-	cluster.QueryOtherControllers(app)
-	report := forecast.Run(cluster, forecast.Preflight)
-	if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
-		skipped := finding.Skipped{What: "the other controllers", Because: live.Reason.Message}
-		report.NotChecked = append(report.NotChecked, skipped)
-	}
-
-	err = app.Print(report, cli.Text(forecastText(app, report)))
-	return cli.Verdict(err, report.OK())
-}
-
-// forecastRequest reads the configuration files of the nodes that are about to start.
-func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, error) {
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
-	if err != nil {
-		return collect.Request{}, err
-	}
-	overrides, err := opts.overrides.Properties()
-	if err != nil {
-		return collect.Request{}, err
-	}
-
-	files, err := app.ReadNodeConfigs(opts.configs)
-	if err != nil {
-		return collect.Request{}, err
-	}
-
-	request := collect.Request{
-		Kinds:             forecast.Needs(forecast.Preflight),
-		Time:              app.Now(),
-		Version:           cli.VersionFact(detected, files, overrides),
-		VerifyAllSegments: true,
-	}
-	detected.Release = request.Version.Value
-	app.NoteAssumedVersion(detected)
-
-	// preflight is documented to run in Kafka's environment, so an unset KAFKA_OPTS counts.
-	usesJAASFile := collect.Observe(app.UsesJAASFile().Value)
-	for _, file := range files {
-		parsed := file.Parse(request.Version.Value, overrides)
-		request.Nodes = append(request.Nodes, collect.NodeRequest{
-			Config:       collect.Observe(parsed),
-			UsesJAASFile: usesJAASFile,
-			ClassPath:    app.ClassPath(parsed.Node.File, request.Version.Value),
-		})
-	}
-	return request, nil
-}
-
-// outcomeLabels describe the outcomes in the text report. JSON has the values themselves.
-var outcomeLabels = map[forecast.Outcome]string{
-	forecast.Starts:         "will start",
-	forecast.Exits:          "will fail to start",
-	forecast.NeverReady:     "will never become ready",
-	forecast.OutcomeUnknown: "unknown (see below)",
-}
-
-// forecastText formats the findings, followed by the outcome for each node.
-func forecastText(app *cli.App, r *forecast.Report) string {
-	var b strings.Builder
-	b.WriteString(output.Findings(r.Findings, output.Colored(app.Out, app.LookupEnv)))
-
-	r = text.Escaped(r)
-	header := "NODE\tROLES\tON KAFKA " + r.KafkaVersion.String() + "\tFILE"
-	text.Table(&b, "", header, r.Nodes, func(n forecast.NodeOutcome) string {
-		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
-	})
-
-	for _, n := range r.Nodes {
-		if n.KafkaMessage != "" {
-			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.KafkaMessage)
-		}
-	}
-	if r.Leader != nil {
-		fmt.Fprintf(&b, "Node %d can be elected quorum leader (metadata log end offset: %d).\n",
-			r.Leader.NodeID, r.Leader.EndOffset)
-	}
-	for _, skipped := range r.NotChecked {
-		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
 	}
 	return b.String()
 }

@@ -1,35 +1,27 @@
 package rescue
 
 import (
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// recoverOptions holds the flags of the recover command.
+// recoverOptions holds the flags of the recover command. The package documentation explains
+// the terms plan and seed.
 type recoverOptions struct {
 	outputPaths
 	recovery.Options
@@ -137,7 +129,7 @@ Exit codes for step 3 (--continue):
 				return cobra.MaximumNArgs(1)(cmd, args)
 			}
 			if len(o.brokers) > 0 {
-				return nil
+				return nil // --broker-dir can supply all metadata logs
 			}
 			return cobra.MinimumNArgs(1)(cmd, args)
 		},
@@ -206,58 +198,77 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 
 // runRecover creates a recovery plan. It prints the plan, or applies it if --apply is set.
 func runRecover(app *cli.App, args []string, o *recoverOptions) error {
-	hasOnlyConfigs := len(sliceutil.Reject(args, cli.IsConfig)) == 0
-	if len(o.brokers) > 0 && hasOnlyConfigs {
-		// All logs, if there are any, are in the --broker-dir directories.
-		o.configs = append(o.configs, args...)
-		args = nil
-	} else {
-		paths, configs, err := cli.SplitConfigs(args)
-		if err != nil {
-			return err
-		}
-		o.configs = append(o.configs, configs...)
-		args = paths
+	paths, configs, err := o.splitArguments(args)
+	if err != nil {
+		return err
 	}
+	o.configs = append(o.configs, configs...)
 	if err := o.prepare(app); err != nil {
 		return err
 	}
 
-	pods, args, err := o.openPods(app, args)
+	pods, logArgs, err := o.openPods(app, paths)
 	if err != nil {
 		return err
 	}
 
 	// A clone is a new cluster elsewhere, so its log is written to --out.
-	writesToPods := len(pods) > 0 && o.ClusterID == ""
+	isClone := o.ClusterID != ""
+	writesToPods := len(pods) > 0 && !isClone
 	if writesToPods {
-		switch err := pods.checkCanApply(); {
-		case err == nil:
-			o.Pods = pods
-		case o.apply != "":
+		if err := o.planForPods(app, pods); err != nil {
 			return err
-		default:
-			app.Warn(err, "The plan only shows what a recovery would do.")
 		}
 	}
 
 	hasPlan := false
-	err = o.withPlan(app, args, func(plan *recovery.Plan) error {
+	err = o.withPlan(app, logArgs, func(plan *recovery.Plan) error {
 		hasPlan = true
-		if o.apply != "" && writesToPods {
+		switch {
+		case o.apply == "":
+			return printPlan(app, plan)
+		case writesToPods:
 			return o.applyToPods(app, pods, plan)
-		}
-		if o.apply != "" {
+		default:
 			return o.createSeed(app, plan)
 		}
-		const next = "Nothing was written. To recover the cluster, follow the steps above.\n"
-		err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+next))
-		return cli.Verdict(err, !plan.LosesData())
 	})
 	if !hasPlan {
+		// Planning failed, perhaps because pods that lost their data are not in --dead.
 		return pods.explainUndeclaredLosses(err, o.Dead)
 	}
 	return err
+}
+
+// splitArguments separates the paths of metadata logs from the configuration files.
+func (o *recoverOptions) splitArguments(args []string) (paths, configs []string, err error) {
+	hasOnlyConfigs := len(sliceutil.Reject(args, cli.IsConfig)) == 0
+	if len(o.brokers) > 0 && hasOnlyConfigs {
+		// All logs, if there are any, are in the --broker-dir directories.
+		return nil, args, nil
+	}
+	return cli.SplitConfigs(args)
+}
+
+// planForPods makes the plan's steps refer to pods, if the pods can carry out a plan. If they
+// cannot, it returns an error for --apply, and otherwise prints a warning.
+func (o *recoverOptions) planForPods(app *cli.App, pods podNodes) error {
+	if err := pods.checkCanApply(); err != nil {
+		if o.apply != "" {
+			return err
+		}
+		app.Warn(err, "The plan only shows what a recovery would do.")
+		return nil
+	}
+	o.Pods = pods
+	return nil
+}
+
+// printPlan prints a plan for review. The exit code is 1 if the plan may lose data.
+func printPlan(app *cli.App, plan *recovery.Plan) error {
+	const next = "Nothing was written. To recover the cluster, follow the steps above.\n"
+	err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+next))
+	return cli.Verdict(err, !plan.LosesData())
 }
 
 // readNodeConfig reads a node's configuration file, or standard input for "-", and checks
@@ -268,26 +279,26 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
 
-	answer, err := app.DetectKafkaVersion(whichkafka.Sources{Paths: []string{name}})
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Paths: []string{name}})
 	if err != nil {
 		return nil, err
 	}
-	if answer.Guess == "" {
-		return file.Check(answer.Release), nil
+	if detected.Guess == "" {
+		return file.Check(detected.Release), nil
 	}
 
 	// The version is unknown, and Kafka 3.x and 4.x each accept some configurations that the
 	// other rejects, so both are tried.
 	verdict := file.Check(release.Newest())
 	if verdict.Refusal != nil {
-		if before := file.Check(release.V3_9); before.Refusal == nil {
-			return before, nil
+		if older := file.Check(release.V3_9); older.Refusal == nil {
+			return older, nil
 		}
 	}
 	return verdict, nil
 }
 
-// planHash matches a valid value of --apply.
+// planHash matches a valid value of --apply, which is a SHA-256 digest in hexadecimal.
 var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
 
 // prepare parses the flags and reads the configuration files. It must precede withPlan.
@@ -295,7 +306,7 @@ func (o *recoverOptions) prepare(app *cli.App) error {
 	app.SpillReplicas()
 
 	switch {
-	case o.Node < -1:
+	case o.Node < -1: // -1 means that --as-node was not passed
 		err := fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node)
 		return cli.UsageError(err, "")
 	case o.apply != "" && !planHash().MatchString(o.apply):
@@ -350,129 +361,6 @@ func (o *recoverOptions) parseDead() error {
 	return nil
 }
 
-// withPlan creates the plan and calls use while the metadata logs are still open. With
-// --apply, their directories stay locked until use returns, so that no node can start.
-func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) error {
-	defer app.LimitMemory()()
-
-	sources, err := openSources(app, args, o.brokers, o.rebuild.withoutMetadata)
-	if err != nil {
-		return o.hintAtExistingSeed(err)
-	}
-	sources.addConfigs(o.Configs)
-
-	brokerLogs := brokerLogDirs(args, sources.brokerDirs, o.rebuild.withoutMetadata)
-	paths, nodes := inspect.SplitNodeIDs(slices.Concat(sources.logs, brokerLogs))
-	if len(paths) == 0 && sources.hasFailedHost {
-		return errNoLogs
-	}
-	targets, _, err := o.rebuild.openLogs(app, paths)
-	if err != nil {
-		return o.hintAtExistingSeed(err)
-	}
-	if i := slices.IndexFunc(targets.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
-		return cli.UsageError(fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
-			"earlier point in it", paths[i]),
-			"remove the @ suffix from the path; to save an earlier state as a backup, run 'kraftctl backup DIR@POINT'")
-	}
-
-	// Hiding records replaces the logs of the targets, so they are listed afterward.
-	if err := hideAbandonedRecords(targets, o.AbandonedEpochs); err != nil {
-		return err
-	}
-	logs, err := targets.Logs()
-	if err != nil {
-		return err
-	}
-
-	lockHolders := make([]string, len(logs))
-	for i, log := range logs {
-		dir := filepath.FromSlash(log.LogDir().Path)
-		if err := o.checkOutside(dir); err != nil {
-			return err
-		}
-
-		lock, holder, err := lockNode(dir)
-		if err != nil {
-			return err
-		}
-		lockHolders[i] = holder
-		if o.apply != "" {
-			defer lock.Close() // if this fails, the lock is released when the process exits
-		} else if err := lock.Close(); err != nil {
-			return err
-		}
-	}
-
-	copies, err := inspect.ReadCopies(targets, logs, nodes)
-	if err != nil {
-		return err
-	}
-	for i, logCopy := range copies {
-		if logCopy.InUse == "" {
-			logCopy.InUse = lockHolders[i]
-		}
-	}
-
-	localInventories, err := readInventories(logs, sources.brokerDirs, lockHolders)
-	if err != nil {
-		return err
-	}
-	o.Inventories = sources.addInventories(app, localInventories)
-
-	plan, err := o.rebuild.newPlan(copies, o.Options)
-	if err != nil {
-		return err
-	}
-	return use(plan)
-}
-
-// hintAtExistingSeed adds a hint to the error for an unreadable metadata log if --out
-// already contains a seed. The operator probably wants to continue that recovery.
-func (o *recoverOptions) hintAtExistingSeed(err error) error {
-	plan, _, planErr := readPlanFile(o.out)
-	if planErr != nil {
-		return err
-	}
-
-	hint := fmt.Sprintf("correct the path to start a new recovery. Directory %s already contains a recovered "+
-		"metadata log; to continue that recovery, run this on node %d: %s",
-		text.ShellQuote(o.out), plan.Seed.NodeID, o.continueCommand())
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: hint}
-}
-
-// lockNode tries to take Kafka's lock on a log directory. If a running node has the lock,
-// holder is a phrase such as "by process 123". Unless err is set, the caller must close
-// lock, which has no effect if the lock was not acquired.
-func lockNode(dir string) (lock io.Closer, holder string, err error) {
-	lock, err = fsx.OS{}.LockNode(dir)
-	held, isHeld := errors.AsType[*fsx.HeldError](err)
-
-	switch {
-	case isHeld && held.PID > 0:
-		holder = fmt.Sprintf("by process %d", held.PID)
-	case isHeld:
-		holder = "by a running node"
-	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-	// The lock cannot be tested without write permission, and no node can run on a
-	// read-only file system.
-	default:
-		return lock, "", err
-	}
-	return io.NopCloser(nil), holder, nil
-}
-
-// brokerLogDirs returns the brokerDirs that have a metadata log and are not also in args.
-// With includeAll, it also returns those without a metadata log.
-func brokerLogDirs(args, brokerDirs []string, includeAll bool) []string {
-	cleanArgs := sliceutil.Map(args, filepath.Clean)
-	return sliceutil.Filter(brokerDirs, func(dir string) bool {
-		_, err := os.Stat(filepath.Join(dir, metalog.PartitionDir))
-		hasMetadataLog := err == nil
-		return (hasMetadataLog || includeAll) && !slices.Contains(cleanArgs, filepath.Clean(dir))
-	})
-}
-
 // createSeed writes the recovered metadata log to --out, provided that --apply matches the
 // plan's hash and the operator has accepted the plan's risks.
 func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
@@ -487,6 +375,7 @@ func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
 		return app.Print(plan.Report(), cli.Text(o.createdText(plan)))
 	}
 
+	// If an earlier run has applied the same plan, point to the next step.
 	existing, _, planErr := readPlanFile(o.out)
 	isAlreadyApplied := planErr == nil && existing.Hash == plan.Hash
 	if isAlreadyApplied && cli.ExitCode(err) == int(cli.ExitConflict) {
@@ -504,18 +393,19 @@ func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
 func (o *recoverOptions) createdText(plan *recovery.Plan) string {
 	node := plan.Seed.NodeID
 	reports := stage.ReportPaths(o.reportPrefix())
+	textReport := reports[0]
 
-	what := "the recovered metadata log"
+	content := "the recovered metadata log"
 	next := fmt.Sprintf("Do not start the controllers yet. First install the recovered log on node %d:", node)
 	if o.ClusterID != "" {
-		what = "the metadata log of the cloned cluster"
+		content = "the metadata log of the cloned cluster"
 		next = fmt.Sprintf(
 			"To start the clone, configure node %d as described in %s. Then install the log on that node:",
-			node, reports[0])
+			node, textReport)
 	}
 
 	return fmt.Sprintf("Created %s for node %d in directory %q (reports: %s).\n%s\n  %s\n",
-		what, node, o.out, strings.Join(reports, ", "), next, o.continueCommand())
+		content, node, o.out, strings.Join(reports, ", "), next, o.continueCommand())
 }
 
 // continueCommand returns the command to run on each node after the seed was created.

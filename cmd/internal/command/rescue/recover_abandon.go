@@ -10,8 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// hideAbandonedRecords makes the targets show their metadata logs as they were before the
-// recoveries that started in the given Raft epochs. No file is modified.
+// hideAbandonedRecords implements --abandon-epoch. It makes the targets show their metadata
+// logs as they were before the recoveries that started in the given Raft epochs. No file is
+// modified.
 func hideAbandonedRecords(targets *cli.Targets, epochs []int32) error {
 	if len(epochs) == 0 {
 		return nil
@@ -20,20 +21,12 @@ func hideAbandonedRecords(targets *cli.Targets, epochs []int32) error {
 		return err
 	}
 
+	firstEpoch := slices.Min(epochs)
 	for i := range targets.List {
 		for _, log := range targets.List[i].Logs {
-			offset, isAffected, err := recovery.FindEpochStart(log, slices.Min(epochs))
-			if err == nil && isAffected {
-				err = targets.Rewind(i, log, offset)
-			}
-
-			if _, isGone := errors.AsType[*metalog.UnknownError](err); isGone {
-				return cli.UsageError(
-					fmt.Errorf(
-						"the metadata log in %s no longer contains the records from before the abandoned recovery",
-						log.LogDir().Path),
-					fmt.Sprintf("move %[1]s out of that directory; if the directory contains %[1]s.HASH-stray, "+
-						"rename that to %[1]s", metalog.PartitionDir))
+			err := rewindToEpoch(targets, i, log, firstEpoch)
+			if _, recordsAreGone := errors.AsType[*metalog.UnknownError](err); recordsAreGone {
+				return earlierRecordsGoneError(log)
 			}
 			if err != nil {
 				return err
@@ -41,4 +34,23 @@ func hideAbandonedRecords(targets *cli.Targets, epochs []int32) error {
 		}
 	}
 	return nil
+}
+
+// rewindToEpoch hides the records of log from the start of epoch onward, if it has any. log
+// belongs to the target with the given index.
+func rewindToEpoch(targets *cli.Targets, index int, log *metalog.Log, epoch int32) error {
+	offset, hasEpoch, err := recovery.FindEpochStart(log, epoch)
+	if err != nil || !hasEpoch {
+		return err
+	}
+	return targets.Rewind(index, log, offset)
+}
+
+// earlierRecordsGoneError returns the error for a log that cannot be rewound far enough.
+func earlierRecordsGoneError(log *metalog.Log) error {
+	err := fmt.Errorf("the metadata log in %s no longer contains the records from before the abandoned recovery",
+		log.LogDir().Path)
+	hint := fmt.Sprintf("move %[1]s out of that directory; if the directory contains %[1]s.HASH-stray, "+
+		"rename that to %[1]s", metalog.PartitionDir)
+	return cli.UsageError(err, hint)
 }

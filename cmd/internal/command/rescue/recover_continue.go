@@ -1,5 +1,6 @@
 // This file implements the last phase of a recovery, which runs on each node: either as
-// 'recover --continue', or as part of 'ensure' in an init container.
+// 'recover --continue', or as part of 'ensure' in an init container. The seed is the
+// directory with the recovered metadata log, and a turn is a node's next step.
 
 package rescue
 
@@ -16,13 +17,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	voters "github.com/kraftctl/kraftctl/cmd/internal/command/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -72,10 +70,12 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 	}
 
 	if turn.Task == recovery.Start && !r.dryRun {
-		if err := r.ensure(turn.Leader >= 0); err != nil {
+		hasLeader := turn.Leader >= 0
+		if err := r.ensure(hasLeader); err != nil {
 			return err
 		}
-		if len(r.done) > 0 && r.owner == "" && os.Geteuid() == 0 {
+		writesAsRoot := r.owner == "" && os.Geteuid() == 0
+		if writesAsRoot && len(r.done) > 0 {
 			turn.Next = append(turn.Next, "The new files are owned by root. If Kafka runs as another user, change "+
 				"their owner with chown -R before you start Kafka.")
 		}
@@ -83,7 +83,8 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 
 	turn.Done = append(turn.Done, r.done...)
 	turn.Commands = append(turn.Commands, operatorCommands(turn.Task, r.file)...)
-	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.Continue)
+	err = app.Print(turn, cli.Text(turn.Text()))
+	return cli.Verdict(err, turn.Continue)
 }
 
 // newNodeRecovery reads the plan and the configuration file that were passed to --continue.
@@ -104,11 +105,12 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	}
 
 	verdict, err := readNodeConfig(app, file)
-	if err == nil && verdict.Refusal != nil {
-		err = fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
-			cli.FormatPosition(file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
-	}
 	if err != nil {
+		return nil, cli.UsageError(err, "")
+	}
+	if refusal := verdict.Refusal; refusal != nil {
+		err := fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
+			cli.FormatPosition(file, refusal.Pos.Line), refusal.Message)
 		return nil, cli.UsageError(err, "")
 	}
 
@@ -166,7 +168,8 @@ func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 			// Of these steps, only joining the voters changes the state of the cluster.
 			r.hasQueried = turn.Task != recovery.Join
 		case mayResolveItself && r.app.Now().Before(deadline):
-			// Each attempt reads the leader's entire log, so a slow one earns a longer pause.
+			// Each attempt reads the leader's entire log, so the pause is at least as long
+			// as the attempt took.
 			r.hasQueried = false
 			time.Sleep(max(r.app.Now().Sub(started), minPause))
 		default:
@@ -215,7 +218,7 @@ func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunn
 	if remote.IsClientError(err) || errors.Is(err, context.Canceled) {
 		return nil, false, err
 	}
-	if err != nil {
+	if err != nil { // no leader was found
 		seedIsRunning, err = anyHasReachedEpoch(ctx, client, r.plan.Seed.Epoch)
 		return nil, seedIsRunning, err
 	}
@@ -338,9 +341,11 @@ func (r *nodeRecovery) join(ctx context.Context) error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, max(r.wait, time.Minute))
+	const minTimeout = time.Minute // the node has to catch up even without --wait
+	ctx, cancel := context.WithTimeout(ctx, max(r.wait, minTimeout))
 	defer cancel()
-	change, err := quorum.Join(ctx, client, member, false)
+	const dryRun = false
+	change, err := quorum.Join(ctx, client, member, dryRun)
 	if change != nil {
 		r.done = append(r.done, change.Steps...)
 	}
@@ -355,6 +360,7 @@ func (r *nodeRecovery) ensure(hasLeader bool) error {
 		return err
 	}
 
+	// The command runs in this process. Its output is captured and not shown to the user.
 	var out, notes bytes.Buffer
 	quiet := *r.app
 	quiet.Out = &out
@@ -399,7 +405,8 @@ func (r *nodeRecovery) ensureArguments(hasLeader bool) ([]string, error) {
 		args = append(args, "--no-initial-controllers")
 	}
 	if hasLeader {
-		// If the controllers stop answering now, that must not count as a new cluster.
+		// A deadline in the past keeps ensure from assuming a new cluster if the
+		// controllers stop answering now.
 		args = append(args, "--first-deployment-until", "2000-01-01T00:00:00Z")
 	}
 	if r.owner != "" {
@@ -413,11 +420,12 @@ func (r *nodeRecovery) ensureArguments(hasLeader bool) ([]string, error) {
 // owner of its contents is used.
 func (r *nodeRecovery) findOwner() error {
 	r.disk = r.node.Disk
-	if os.Geteuid() != 0 || r.disk != (fsx.OS{}) {
+	accessesAsRoot := os.Geteuid() == 0 && r.disk == (fsx.OS{})
+	if !accessesAsRoot {
 		return nil
 	}
 
-	// The directory of a new disk may not exist yet.
+	// The directory of a new disk may not exist yet, so its nearest existing ancestor counts.
 	dir := r.node.MetadataLogDir
 	info, err := os.Stat(dir)
 	for err != nil && dir != fsx.Parent(dir) {
@@ -433,83 +441,14 @@ func (r *nodeRecovery) findOwner() error {
 		return err
 	}
 
-	for _, name := range []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.RecoveringSuffix} {
+	contents := []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.RecoveringSuffix}
+	for _, name := range contents {
 		if info, err := os.Lstat(fsx.Join(r.node.MetadataLogDir, name)); err == nil {
 			uid, _ := fsx.OwnerOf(info)
 			r.owner = strconv.Itoa(uid)
-			r.disk = fsx.Owned{UID: uid, GID: -1}
+			r.disk = fsx.Owned{UID: uid, GID: -1} // -1 leaves the group unchanged
 			return nil
 		}
 	}
 	return nil
-}
-
-// NewEnsure returns the ensure command. If a recovery plan is next to the log directory,
-// ensure performs the steps of recover --continue, which an operator cannot run in an init
-// container.
-func NewEnsure(app *cli.App) *cobra.Command {
-	return setup.NewEnsure(app, func(start *setup.Start) (setup.Recovery, error) {
-		plan, seed, err := findPlan(app, start.Node, start.ClusterID)
-		if err != nil || plan == nil {
-			return setup.Recovery{}, err
-		}
-
-		r := &nodeRecovery{
-			recoverOptions: &recoverOptions{wait: start.Wait, dryRun: start.DryRun},
-			app:            app,
-			plan:           plan,
-			seed:           seed,
-			file:           start.Node.File,
-			node:           start.Node,
-		}
-		startsFirst, err := r.prepareStart()
-		if fault.KindOf(err) == fault.Conflict && r.cluster != nil && plan.IsCompleteFor(r.node.NodeID, r.cluster) {
-			// The plan is left over from a finished recovery, so the usual checks apply.
-			return setup.Recovery{}, nil
-		}
-		return setup.Recovery{HasPlan: plan.HasNode(r.node.NodeID), StartsFirst: startsFirst}, err
-	})
-}
-
-// prepareStart performs the steps that precede the start of the node, and returns an error
-// unless the node may start now. startsFirst is true if it starts before a leader is elected.
-func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
-	if err := r.findOwner(); err != nil {
-		return false, err
-	}
-
-	machine, err := r.plan.ReadMachine(r.node, r.disk)
-	switch {
-	case fault.KindOf(err) == fault.Conflict:
-		// The plan does not apply to these directories. For example, they belong to
-		// another cluster. The checks of ensure decide whether the node can start.
-		return false, nil
-	case err != nil:
-		return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
-			r.node.NodeID, r.seed+stage.JSONReportSuffix, err)
-	case machine.Running:
-		return false, nil
-	case machine.Disk == recovery.Recovered, !r.plan.HasNode(r.node.NodeID):
-		// The node has no steps to take, but it may have exited because of its newer log.
-		return false, r.plan.CheckDisks(machine)
-	}
-
-	turn, err := r.runSteps()
-	for _, done := range r.done {
-		fmt.Fprintf(r.app.Err, "kraftctl: note: %s\n", text.Escape(done))
-	}
-	if err != nil {
-		return false, err
-	}
-	if turn.Task == recovery.Start {
-		return turn.Leader < 0, nil
-	}
-
-	return false, &cli.ExitError{
-		Code: cli.ExitFindings,
-		Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
-			turn.NodeID, strings.Join(turn.Next, " ")),
-		Hint: "retry after that step is complete; if the recovery has already finished, remove " +
-			text.ShellQuote(r.seed+stage.JSONReportSuffix),
-	}
 }

@@ -27,7 +27,7 @@ func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// With a wrong checksum, the seed never counts as installed.
+	// With a wrong checksum, the recovered metadata log (the seed) never counts as installed.
 	plan.Seed.CRC++
 
 	logDir := filepath.Join(dir, "controller3")
@@ -39,12 +39,15 @@ func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 		file:           filepath.Join(dir, "server.properties"),
 		node:           &config.Node{NodeID: 3, LogDirs: []string{logDir}, MetadataLogDir: logDir},
 		disk:           fsx.OS{},
-		hasQueried:     true,
+		hasQueried:     true, // do not connect to any controllers
 	}
 	_, err = r.runSteps()
 
 	const want = "still does not match the plan"
-	if err == nil || !strings.Contains(err.Error(), want) || len(r.done) != 1 {
-		t.Errorf("runSteps() = %v after the steps %q, want %q after one step", err, r.done, want)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("runSteps() error = %v, want one that contains %q", err, want)
+	}
+	if len(r.done) != 1 {
+		t.Errorf("runSteps() performed the steps %q, want exactly one step", r.done)
 	}
 }

@@ -15,12 +15,12 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// readInventories lists the replicas in brokerDirs, and in the log directories of logs that
-// have any. lockHolders[i] is not empty if a running node has locked the directory of
-// logs[i]. The result is sorted by broker ID.
+// readInventories lists the replicas in brokerDirs, and those that share a log directory
+// with one of logs. lockHolders[i] is not empty if a running node has locked the directory
+// of logs[i]. The result is sorted by broker ID.
 func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]reconcile.Inventory, error) {
 	var inventories []reconcile.Inventory
-	var listed []string
+	var inventoriedDirs []string
 	for i, log := range logs {
 		path := filepath.FromSlash(log.LogDir().Path)
 		isRunning := lockHolders[i] != ""
@@ -37,24 +37,18 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 			return nil, err
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, isRunning)
-		listed = append(listed, path)
+		inventoriedDirs = append(inventoriedDirs, path)
 	}
 
 	for _, path := range brokerDirs {
-		if containsDir(listed, path) {
+		if containsDir(inventoriedDirs, path) {
 			continue
 		}
 
-		// The lock is taken only to find out whether the broker is running.
-		lock, holder, err := lockNode(path)
+		isRunning, err := isNodeRunning(path)
 		if err != nil {
 			return nil, err
 		}
-		if err := lock.Close(); err != nil {
-			return nil, err
-		}
-		isRunning := holder != ""
-
 		dir := readBrokerDirectory(path, isRunning)
 		if err := checkNoDifferingCopy(inventories, dir); err != nil {
 			return nil, err
@@ -66,6 +60,16 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 	return inventories, nil
 }
 
+// isNodeRunning reports whether a Kafka process has locked the log directory.
+func isNodeRunning(dir string) (bool, error) {
+	lock, holder, err := lockNode(dir)
+	if err != nil {
+		return false, err
+	}
+	return holder != "", lock.Close()
+}
+
+// compareBrokerIDs orders inventories by broker ID.
 func compareBrokerIDs(a, b reconcile.Inventory) int {
 	return cmp.Compare(a.BrokerID, b.BrokerID)
 }
@@ -73,7 +77,8 @@ func compareBrokerIDs(a, b reconcile.Inventory) int {
 // readBrokerDirectory reads a broker's log directory. The unflushed segments are validated
 // only if the broker is stopped, because a running broker is still writing them.
 func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
-	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
+	const withReplicas = true
+	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
 	if !isRunning {
 		dir.ValidateUnflushed(fsx.OS{})
 	}

@@ -1,12 +1,12 @@
 // This file implements recover for k8s:// addresses. The plan is created from the pods'
 // volumes and written back to them, and each pod's init container then carries it out.
+// The seed node is the controller that receives the recovered metadata log.
 
 package rescue
 
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -29,9 +29,10 @@ type podNode struct {
 	logDir       string // the metadata log directory; empty if it is unknown
 	isEmpty      bool   // the node has no volume, or an empty one
 
-	// mayBootstrap is true unless the deadline for the first deployment is known to have passed.
-	mayBootstrap bool
+	// deadline is the --first-deployment-until of the pod's ensure command. Unless it is
+	// known to have passed, the node may bootstrap a new cluster on an empty disk.
 	deadline     kube.Deadline
+	mayBootstrap bool
 }
 
 // podNodes implements [recovery.Pods].
@@ -72,14 +73,15 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 
 		// A volume that may hold the best log or replica must not be skipped by accident.
 		isDead := node.id >= 0 && slices.Contains(o.Dead, node.id)
-		switch err := app.HostError(address); {
+		readErr := app.HostError(address)
+		switch {
 		case node.isEmpty:
 			if !isDead {
 				app.Warn(errors.New(address+" has no formatted volume"),
 					"If its data is lost, add its node ID to --dead.")
 			}
-		case err != nil && !isDead:
-			failures = append(failures, err)
+		case readErr != nil && !isDead:
+			failures = append(failures, readErr)
 		default:
 			withData = append(withData, address)
 		}
@@ -142,7 +144,9 @@ func (n *podNode) identify(app *cli.App) error {
 
 	// Between two crashes, no process holds the lock, but the kubelet is about to start one.
 	mayBeController := n.isController || !n.Config.Known()
-	collected.Running = collected.Running || mayBeController && n.HasStartedKafka()
+	if mayBeController && n.HasStartedKafka() {
+		collected.Running = true
+	}
 	return nil
 }
 
@@ -191,22 +195,25 @@ func (nodes podNodes) replicasToRun(workload *kube.Workload, needed []recovery.N
 	replicas := 0
 	var last recovery.Node // the node in the last pod so far
 	for _, planned := range needed {
-		// A lost node may have no claim left. It is taken to be the next pod if it continues
-		// the IDs and has the same roles.
 		node := nodes.find(planned.ID)
-		isNextPod := node == nil && replicas > 0 && planned.Dead && planned.ID == last.ID+1 &&
-			slices.Contains(planned.Roles, "controller") == slices.Contains(last.Roles, "controller")
-
 		switch {
 		case node != nil && node.workload == workload:
 			replicas = max(replicas, workload.ReplicasToInclude(node.Member))
 			last = planned
-		case isNextPod:
+		case node == nil && replicas > 0 && isLostSuccessor(planned, last):
 			replicas++
 			last = planned
 		}
 	}
 	return replicas
+}
+
+// isLostSuccessor reports whether node is assumed to run in the pod after that of previous.
+// A lost node may have no volume claim left that shows its pod. It is assumed to be next if
+// it has the next ID, and either both nodes are controllers or neither is.
+func isLostSuccessor(node, previous recovery.Node) bool {
+	hasSameRole := slices.Contains(node.Roles, "controller") == slices.Contains(previous.Roles, "controller")
+	return node.Dead && node.ID == previous.ID+1 && hasSameRole
 }
 
 // CheckCommand returns the doctor command that checks the workloads after the recovery.
@@ -242,12 +249,6 @@ func (nodes podNodes) checkCanApply() error {
 	}
 }
 
-// delivery is the task that writes the plan to one node.
-type delivery struct {
-	*kube.Task
-	isRequired bool // the recovery must not proceed without it
-}
-
 // isControllerIn reports whether the node is a controller by its configuration or by plan.
 func (n *podNode) isControllerIn(plan *recovery.Plan) bool {
 	return n.isController || n.id == plan.Seed.NodeID || slices.Contains(plan.Quorum.Voters, n.id)
@@ -255,7 +256,8 @@ func (n *podNode) isControllerIn(plan *recovery.Plan) bool {
 
 // FindObstacle returns the first reason why the pods cannot carry out plan, or nil.
 func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
-	for _, id := range append([]int32{plan.Seed.NodeID}, plan.Quorum.Surviving...) {
+	required := append([]int32{plan.Seed.NodeID}, plan.Quorum.Surviving...)
+	for _, id := range required {
 		if nodes.find(id) == nil {
 			return fault.New(fault.Usage, "also pass the address of that node's StatefulSet",
 				"controller %d needs the plan, but is not one of the pods", id)
@@ -277,9 +279,13 @@ func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 				"pod %s cannot carry out a plan, because %w", node.Name(), err)
 		}
 	}
+	return nodes.findBootstrapRisk(plan)
+}
 
-	// A controller without a claim cannot receive the plan. If it starts before the recovered
-	// node is reachable, only the deadline tells it that the cluster already exists.
+// findBootstrapRisk returns an error if a voter could bootstrap a second cluster. A controller
+// without a volume claim cannot receive the plan. If it starts before the seed node is
+// reachable, only the deadline for the first deployment tells it that the cluster exists.
+func (nodes podNodes) findBootstrapRisk(plan *recovery.Plan) *fault.Error {
 	seed := nodes.find(plan.Seed.NodeID)
 	for _, id := range plan.Quorum.Voters {
 		node := nodes.find(id)
@@ -317,85 +323,9 @@ func (nodes podNodes) explainUndeclaredLosses(refusal error, dead []int32) error
 		return refusal
 	}
 
-	all := strings.Join(text.Strings(slices.Sorted(slices.Values(slices.Concat(dead, lost)))), ",")
-	return fault.New(fault.Usage, "restore the original volumes if you can; otherwise, pass --dead "+all,
+	allDead := slices.Concat(dead, lost)
+	slices.Sort(allDead)
+	flagValue := strings.Join(text.Strings(allDead), ",")
+	return fault.New(fault.Usage, "restore the original volumes if you can; otherwise, pass --dead "+flagValue,
 		"the data of %s is missing, but --dead does not include it", text.Nodes("controller", lost))
-}
-
-// planDeliveries returns the deliveries for the seed node and for the others, and a warning for
-// each broker that will not receive the plan. The plan must have no obstacle.
-func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error) {
-	files := plan.Delivery()
-	for _, node := range nodes {
-		isSeed := node.id == plan.Seed.NodeID
-		couldBootstrap := node.isControllerIn(plan) && node.mayBootstrap && !node.HasNoVolume()
-		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id) || couldBootstrap
-		if node.HasNoVolume() && !isRequired {
-			continue
-		}
-
-		location, err := node.LocatePlan(node.logDir)
-		if err != nil {
-			skipped = append(skipped, fmt.Errorf("pod %s will not receive the plan: %w", node.Name(), err))
-			continue
-		}
-
-		task := kube.DeliverTask(node.Member, location, node.isControllerIn(plan), func() io.Reader {
-			reader, writer := io.Pipe()
-			go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
-			return reader
-		})
-		if isSeed {
-			seed = delivery{Task: task, isRequired: true}
-		} else {
-			others = append(others, delivery{Task: task, isRequired: isRequired})
-		}
-	}
-	return seed, others, skipped
-}
-
-// applyToPods writes the plan to the volumes of the pods.
-func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recovery.Plan) error {
-	if obstacle := nodes.FindObstacle(plan); obstacle != nil {
-		return fault.New(obstacle.Code, obstacle.Hint,
-			"cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
-	}
-	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
-		return err
-	}
-
-	seed, others, skipped := nodes.planDeliveries(plan)
-	for _, warning := range skipped {
-		app.Warn(warning, "The broker's disks will not be checked against the plan when it starts.")
-	}
-
-	// The seed comes last. Until it is there, the plan only keeps the other nodes from starting
-	// with their old logs, so an interrupted run cannot result in two quorums.
-	var received []string
-	for _, round := range [][]delivery{others, {seed}} {
-		tasks := sliceutil.Map(round, func(d delivery) *kube.Task { return d.Task })
-		if err := app.RunOnVolumes(tasks); err != nil {
-			return err
-		}
-
-		for _, d := range round {
-			name := d.Member.Name()
-			switch {
-			case d.Err == nil:
-				received = append(received, name)
-			case d.isRequired:
-				return fmt.Errorf("cannot write the plan to the volume of %s, so do not start the pods yet: %w",
-					name, d.Err)
-			default:
-				app.Warn(fmt.Errorf("cannot write the plan to the volume of %s: %w", name, d.Err),
-					"If this node is in --dead, delete its claim before you start the pods. "+
-						"With its old metadata log, a controller could form a second quorum.")
-			}
-		}
-	}
-
-	slices.Sort(received)
-	summary := fmt.Sprintf("Wrote the recovered metadata log to the volume of %s, and the plan to the volumes of %s.\n",
-		seed.Member.Name(), text.And(received))
-	return app.Print(plan.Report(), cli.Text(summary+recovery.StepsText(plan.Steps[1:])))
 }

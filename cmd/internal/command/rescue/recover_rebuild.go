@@ -12,12 +12,14 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// rebuildFlags select a recovery for which no metadata log survived.
+// rebuildFlags holds the flags of recover that rebuild the metadata from the brokers' topic
+// data, for a cluster of which no metadata log survived.
 type rebuildFlags struct {
 	withoutMetadata bool
-	releaseVersion  string
+	releaseVersion  string // sets the feature levels; empty to read bootstrap.checkpoint
 }
 
+// register defines the flags on cmd, which must already have its other flags.
 func (r *rebuildFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&r.withoutMetadata, "without-metadata", false,
 		"rebuild the metadata from the brokers' topic data; use only if no metadata log or backup survives")
@@ -44,11 +46,12 @@ func (r *rebuildFlags) openLogs(app *cli.App, paths []string) (*cli.Targets, []*
 		return targets, logs, nil
 	}
 
-	// If all paths are log directories without metadata, no other path will help the operator.
+	// No metadata log could be opened. If all paths are valid log directories without any
+	// metadata records, report that instead of the error about one path.
 	_, dirs, dirsErr := cli.Logs(cli.OpenNodeDirs(app, paths))
 	hasRecords := func(log *metalog.Log) bool { return len(log.Segments)+len(log.Snapshots) > 0 }
 	if dirsErr == nil && !slices.ContainsFunc(dirs, hasRecords) {
-		err = recovery.NoMetadataError()
+		return nil, nil, recovery.NoMetadataError()
 	}
 	return nil, nil, err
 }

@@ -13,10 +13,11 @@ import (
 )
 
 // recoverySources are the arguments of recover, sorted by what they contribute to the plan.
+// A collection is the state of one node's disks, as 'kraftctl collect' saves it.
 type recoverySources struct {
 	logs        []string      // the arguments that have a metadata log, including collections
 	brokerDirs  []string      // the values of --broker-dir that are not collections
-	collections []*cli.Target // from 'kraftctl collect' or ssh://, positional or not
+	collections []*cli.Target // archives and ssh:// hosts, from the arguments or --broker-dir
 
 	// hasFailedHost is true if an ssh:// argument could not be collected.
 	hasFailedHost bool
@@ -26,16 +27,18 @@ type recoverySources struct {
 // that cannot be collected is left out with a warning, because lost hosts are the reason
 // for a recovery. The planner then treats its disks as unseen.
 func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) (*recoverySources, error) {
-	positional, _ := inspect.SplitNodeIDs(args)
+	// paths[i] is arguments[i] without the node ID that can precede it, as in 3=PATH.
+	argPaths, _ := inspect.SplitNodeIDs(args)
 	arguments := slices.Concat(args, brokerDirs)
-	paths := slices.Concat(positional, brokerDirs)
+	paths := slices.Concat(argPaths, brokerDirs)
 	if err := app.FetchHosts(paths); err != nil {
 		return nil, err
 	}
 
 	sources := &recoverySources{}
 	for i, path := range paths {
-		if cli.IsHost(path) && slices.Contains(paths[:i], path) {
+		isRepeated := slices.Contains(paths[:i], path)
+		if isRepeated && cli.IsHost(path) {
 			continue
 		}
 		if err := app.HostError(path); err != nil {
@@ -45,15 +48,20 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 		}
 
 		target, err := cli.OpenCollection(app, path)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case target == nil && i < len(args):
-			sources.logs = append(sources.logs, arguments[i])
-		case target == nil:
-			sources.brokerDirs = append(sources.brokerDirs, path)
-		case !slices.Contains(paths[:i], path):
+		}
+		isCollection := target != nil
+		isBrokerDir := i >= len(args)
+		switch {
+		case isCollection && isRepeated:
+			continue
+		case isCollection:
 			sources.addCollection(app, arguments[i], target, withoutMetadata)
+		case isBrokerDir:
+			sources.brokerDirs = append(sources.brokerDirs, path)
+		default:
+			sources.logs = append(sources.logs, arguments[i])
 		}
 	}
 	return sources, nil
@@ -83,14 +91,16 @@ var errNoLogs = cli.UsageError(errors.New("none of the nodes that could be read 
 // addInventories returns the inventories of the directories on this machine together with
 // those of the collections.
 //
-// The command with which --continue plans again adds a node's directories to the original
-// arguments, so a directory can occur twice. Only its most recent state is used.
+// A directory can occur twice: when --continue asks for a new plan, the command that it
+// prints adds a node's directories to the original arguments. Only the most recent state of
+// such a directory is used.
 func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.Inventory) []reconcile.Inventory {
 	for _, target := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
 		node := target.Collection.Node
 		collected := target.Collection.Inventory()
 		for _, unusable := range collected.Unusable {
-			// The hint of the error is about arguments, but this directory is from a configuration.
+			// The error is not wrapped, because its hint assumes that the user passed the
+			// directory as an argument.
 			app.Warn(fmt.Errorf("%s: %s", target.Src.DisplayPath, unusable.Error()),
 				"Continuing without this directory. "+
 					"If its disk is only unmounted, mount it and collect the node again.")
@@ -156,7 +166,10 @@ func (s *recoverySources) addConfigs(configs map[int32]config.Node) {
 	for _, target := range s.collections {
 		node := target.Collection.Node
 		id := node.StoredNodeID()
-		if _, isPassed := configs[id]; id >= 0 && !isPassed && !node.MayHaveOtherDirectories {
+		if id < 0 || node.MayHaveOtherDirectories {
+			continue // the collected settings are incomplete
+		}
+		if _, isPassed := configs[id]; !isPassed {
 			configs[id] = *node.Settings()
 		}
 	}

@@ -32,6 +32,7 @@ type restoreFlags struct {
 	dryRun       bool
 }
 
+// restoreLong is the help text of restore.
 const restoreLong = `Restore a node's metadata from a backup, for a cluster that has no topic data left or for a clone.
 If any broker's disk survives, use 'kraftctl recover FILE --broker-dir DIR' instead, which combines
 the backup with the brokers' data. With the backup alone, Kafka could delete newer topic records.
@@ -136,7 +137,8 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	// If the backup has no cluster ID, --cluster-id supplies it and does not create a clone.
 	// Invalid details are reported when the plan is created.
 	details, detailsErr := backup.ParseDetails(&opened.Manifest)
-	if detailsErr == nil && details.ClusterID != "" && flags.ClusterID != "" {
+	backupHasClusterID := detailsErr == nil && details.ClusterID != ""
+	if backupHasClusterID && flags.ClusterID != "" {
 		return restoreClone(app, file, dir, flags)
 	}
 	if len(flags.endpoints) > 0 {
@@ -179,15 +181,17 @@ func planRestore(opened *archive.Archive, flags *restoreFlags) (*restore.Plan, e
 func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) error {
 	// A target that cannot be read is reported when the restore checks that it is empty.
 	partitions, _ := metalog.Partitions(fsx.Dir(fsx.OS{}, target))
+	dirsWithData := brokerDirs
 	if len(partitions) > 0 && !containsDir(brokerDirs, target) {
-		brokerDirs = append([]string{target}, brokerDirs...)
+		dirsWithData = append([]string{target}, brokerDirs...)
 	}
-
-	if len(brokerDirs) == 0 {
+	if len(dirsWithData) == 0 {
 		return nil
 	}
 
-	// A running node may be healthy, so its operator must not be told to recover the cluster.
+	// If a running node has locked the target, report that instead. The node may be healthy,
+	// so its operator must not be told to recover the cluster. Other errors do not matter,
+	// because the restore is refused anyway.
 	work, _, err := plan.Work()
 	if err == nil {
 		err = stage.Check(fsx.OS{}, work)
@@ -195,7 +199,7 @@ func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) er
 	if _, isLocked := errors.AsType[*fsx.HeldError](err); isLocked {
 		return err
 	}
-	return plan.TopicDataError(brokerDirs)
+	return plan.TopicDataError(dirsWithData)
 }
 
 // restoreClone restores a backup under a new cluster ID. That requires rewriting the
@@ -247,7 +251,7 @@ func withoutApplyStep(plan *recovery.Plan) []recovery.Step {
 // applyRestore checks the target directory and the original quorum, and then creates the
 // directory unless this is a dry run.
 func applyRestore(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
-	work, done, err := plan.Work()
+	work, result, err := plan.Work()
 	if err != nil {
 		return err
 	}
@@ -267,7 +271,7 @@ func applyRestore(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 	if err := stage.Make(ctx, fsx.OS{}, work); err != nil {
 		return err
 	}
-	return app.Print(done, cli.Text(done.Text()))
+	return app.Print(result, cli.Text(result.Text()))
 }
 
 // checkOutsideLogDirs returns a conflict if dir is inside a Kafka log directory. Kafka

@@ -11,17 +11,20 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
-// checkQuorumIsDown queries the controllers in the backup and returns a conflict if the
-// original quorum still has a leader. If controllers are reachable but no leader can be
-// confirmed, it prints a warning: restored voters that wait for a majority look the same.
+// checkQuorumIsDown queries the controllers in the backup, and returns a conflict if the
+// original quorum still has a leader.
+//
+// If controllers are reachable but no leader can be confirmed, it only prints a warning. They
+// may be voters that were already restored and are waiting for a majority.
 func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
+	// Only a log with a new Raft epoch can overwrite the logs of running voters.
 	if !plan.StartsNewEpoch() {
 		return nil
 	}
 
 	addresses := plan.ControllerAddresses()
 	if len(addresses) == 0 {
-		warnQuorumUnchecked(app, "the backup contains no controller addresses", doNotStart)
+		warnQuorumUnchecked(app, "the backup contains no controller addresses", doNotStartHint)
 		return nil
 	}
 	if app.AllUnreachable(addresses) {
@@ -34,17 +37,17 @@ func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
 	}
 	defer cluster.Close()
 
-	running, err := quorum.Describe(context.Background(), cluster, addresses...)
+	status, err := quorum.Describe(context.Background(), cluster, addresses...)
 	if err != nil {
 		warnQuorumUnchecked(app, err.Error(),
-			doNotStart+"; pass --command-config if the controllers require TLS or SASL")
+			doNotStartHint+"; pass --command-config if the controllers require TLS or SASL")
 		return nil
 	}
-	return plan.CheckRunningQuorum(running)
+	return plan.CheckRunningQuorum(status)
 }
 
-// doNotStart is the hint for a restore that could not rule out a running quorum.
-const doNotStart = "do not start the restored node while a controller with newer metadata is running"
+// doNotStartHint is the hint for a restore that could not rule out a running quorum.
+const doNotStartHint = "do not start the restored node while a controller with newer metadata is running"
 
 // warnQuorumUnchecked warns that the state of the original quorum is unknown.
 func warnQuorumUnchecked(app *cli.App, reason, hint string) {

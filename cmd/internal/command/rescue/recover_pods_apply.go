@@ -1,0 +1,113 @@
+// This file implements recover --apply for k8s:// addresses. It writes the plan to the
+// volumes of the pods. One controller, the seed node, also receives the recovered metadata log.
+
+package rescue
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+// delivery is the task that writes the plan to one node.
+type delivery struct {
+	*kube.Task
+	isRequired bool // the recovery must not proceed without it
+}
+
+// applyToPods writes the plan to the volumes of the pods.
+func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recovery.Plan) error {
+	if obstacle := nodes.FindObstacle(plan); obstacle != nil {
+		return fault.New(obstacle.Code, obstacle.Hint,
+			"cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
+	}
+	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
+		return err
+	}
+
+	seed, others, skipped := nodes.planDeliveries(plan)
+	for _, warning := range skipped {
+		app.Warn(warning, "The broker's disks will not be checked against the plan when it starts.")
+	}
+
+	// The seed node comes last. Until it has the recovered log, the plan only keeps the other
+	// nodes from starting with their old logs, so an interrupted run cannot result in two quorums.
+	received, err := deliver(app, others)
+	if err != nil {
+		return err
+	}
+	if _, err := deliver(app, []delivery{seed}); err != nil {
+		return err
+	}
+	received = append(received, seed.Member.Name())
+
+	slices.Sort(received)
+	summary := fmt.Sprintf("Wrote the recovered metadata log to the volume of %s, and the plan to the volumes of %s.\n",
+		seed.Member.Name(), text.And(received))
+	remainingSteps := plan.Steps[1:] // the first step is to run this command
+	return app.Print(plan.Report(), cli.Text(summary+recovery.StepsText(remainingSteps)))
+}
+
+// planDeliveries returns the deliveries for the seed node and for the others, and a warning for
+// each broker that will not receive the plan. The plan must have no obstacle.
+func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error) {
+	files := plan.Delivery()
+	for _, node := range nodes {
+		isSeed := node.id == plan.Seed.NodeID
+		couldBootstrap := node.isControllerIn(plan) && node.mayBootstrap && !node.HasNoVolume()
+		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id) || couldBootstrap
+		if node.HasNoVolume() && !isRequired {
+			continue
+		}
+
+		location, err := node.LocatePlan(node.logDir)
+		if err != nil {
+			skipped = append(skipped, fmt.Errorf("pod %s will not receive the plan: %w", node.Name(), err))
+			continue
+		}
+
+		task := kube.DeliverTask(node.Member, location, node.isControllerIn(plan), func() io.Reader {
+			reader, writer := io.Pipe()
+			go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
+			return reader
+		})
+		if isSeed {
+			seed = delivery{Task: task, isRequired: true}
+		} else {
+			others = append(others, delivery{Task: task, isRequired: isRequired})
+		}
+	}
+	return seed, others, skipped
+}
+
+// deliver runs the deliveries, and returns the names of the pods that received the plan. A
+// failed delivery is an error if it is required, and otherwise causes a warning.
+func deliver(app *cli.App, deliveries []delivery) (received []string, err error) {
+	tasks := sliceutil.Map(deliveries, func(d delivery) *kube.Task { return d.Task })
+	if err := app.RunOnVolumes(tasks); err != nil {
+		return nil, err
+	}
+
+	for _, d := range deliveries {
+		name := d.Member.Name()
+		switch {
+		case d.Err == nil:
+			received = append(received, name)
+		case d.isRequired:
+			return nil, fmt.Errorf("cannot write the plan to the volume of %s, so do not start the pods yet: %w",
+				name, d.Err)
+		default:
+			app.Warn(fmt.Errorf("cannot write the plan to the volume of %s: %w", name, d.Err),
+				"If this node is in --dead, delete its claim before you start the pods. "+
+					"With its old metadata log, a controller could form a second quorum.")
+		}
+	}
+	return received, nil
+}
