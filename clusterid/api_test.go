@@ -14,11 +14,14 @@ import (
 // every type that they accept or return.
 func TestPublicAPIHasNoInternalTypes(t *testing.T) {
 	visit := func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
 		isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
-		if err == nil && isProductCode && !strings.Contains(path, "/internal/") {
+		if isProductCode && !strings.Contains(path, "/internal/") {
 			checkFileAPI(t, path)
 		}
-		return err
+		return nil
 	}
 
 	for _, root := range []string{".", "../metaprops", "../kraft"} {
@@ -39,7 +42,8 @@ func checkFileAPI(t *testing.T, path string) {
 
 	isInternal := map[string]bool{}
 	for _, spec := range file.Imports {
-		if importPath := strings.Trim(spec.Path.Value, `"`); strings.Contains(importPath, "/internal/") {
+		importPath := strings.Trim(spec.Path.Value, `"`)
+		if strings.Contains(importPath, "/internal/") {
 			isInternal[filepath.Base(importPath)] = true
 		}
 	}
@@ -65,39 +69,59 @@ func checkFileAPI(t *testing.T, path string) {
 
 // exportedTypes returns the type expressions that the exported names in decl expose.
 func exportedTypes(decl ast.Decl) []ast.Node {
-	var found []ast.Node
 	switch decl := decl.(type) {
 	case *ast.FuncDecl:
-		if !decl.Name.IsExported() || decl.Recv != nil && !receiverType(decl).IsExported() {
-			return nil
-		}
-		for _, list := range []*ast.FieldList{decl.Type.TypeParams, decl.Type.Params, decl.Type.Results} {
-			if list != nil {
-				for _, field := range list.List {
-					found = append(found, field.Type)
-				}
-			}
-		}
-
+		return exportedSignatureTypes(decl)
 	case *ast.GenDecl:
-		for _, spec := range decl.Specs {
-			switch spec := spec.(type) {
-			case *ast.TypeSpec:
-				// An alias is allowed, because it gives an internal type a public name.
-				if spec.Name.IsExported() && !spec.Assign.IsValid() {
-					found = append(found, spec.Type)
-				}
-			case *ast.ValueSpec:
-				if spec.Names[0].IsExported() && spec.Type != nil {
-					found = append(found, spec.Type)
-				}
+		return exportedSpecTypes(decl)
+	default:
+		return nil
+	}
+}
+
+// exportedSignatureTypes returns the types in the signature of a function or method, or
+// nil if other packages cannot call it.
+func exportedSignatureTypes(decl *ast.FuncDecl) []ast.Node {
+	hasUnexportedReceiver := decl.Recv != nil && !receiverType(decl).IsExported()
+	if !decl.Name.IsExported() || hasUnexportedReceiver {
+		return nil
+	}
+
+	var types []ast.Node
+	for _, list := range []*ast.FieldList{decl.Type.TypeParams, decl.Type.Params, decl.Type.Results} {
+		if list == nil {
+			continue
+		}
+		for _, field := range list.List {
+			types = append(types, field.Type)
+		}
+	}
+	return types
+}
+
+// exportedSpecTypes returns the type expressions of the exported types, variables and
+// constants in decl.
+func exportedSpecTypes(decl *ast.GenDecl) []ast.Node {
+	var types []ast.Node
+	for _, spec := range decl.Specs {
+		switch spec := spec.(type) {
+		case *ast.TypeSpec:
+			// An alias is allowed, because it gives an internal type a public name.
+			isAlias := spec.Assign.IsValid()
+			if spec.Name.IsExported() && !isAlias {
+				types = append(types, spec.Type)
+			}
+		case *ast.ValueSpec:
+			if spec.Names[0].IsExported() && spec.Type != nil {
+				types = append(types, spec.Type)
 			}
 		}
 	}
-	return found
+	return types
 }
 
 // receiverType returns the name of the receiver's type, without a pointer or type parameter.
+// For any other form of receiver, it returns the blank identifier, which is not exported.
 func receiverType(decl *ast.FuncDecl) *ast.Ident {
 	name := decl.Recv.List[0].Type
 	for {

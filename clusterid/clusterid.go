@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -36,7 +37,8 @@ func New(random io.Reader) (ID, error) {
 			return ID{}, fmt.Errorf("reading random bytes for an ID: %w", err)
 		}
 		id := ID(u)
-		if id != Zero && id != One && id.String()[0] != '-' {
+		isReserved := id == Zero || id == One
+		if !isReserved && !id.startsWithDash() {
 			return id, nil
 		}
 	}
@@ -51,11 +53,14 @@ func NewDirectory(random io.Reader) (ID, error) {
 		if _, err := io.ReadFull(random, id[:]); err != nil {
 			return ID{}, fmt.Errorf("reading random bytes for a directory ID: %w", err)
 		}
-		if !id.ReservedDirectory() && id.String()[0] != '-' {
+		if !id.ReservedDirectory() && !id.startsWithDash() {
 			return id, nil
 		}
 	}
 }
+
+// startsWithDash reports whether the text of id would look like a command-line flag.
+func (id ID) startsWithDash() bool { return strings.HasPrefix(id.String(), "-") }
 
 // String returns the ID as 22 characters of unpadded base64url.
 func (id ID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }

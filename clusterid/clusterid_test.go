@@ -3,6 +3,7 @@ package clusterid_test
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 	"testing/iotest"
 
@@ -85,32 +86,39 @@ func TestTextRoundTrip(t *testing.T) {
 // its last 8 bytes, read as a signed number, are less than 100.
 func TestReservedDirectory(t *testing.T) {
 	tests := []struct {
+		name string
 		id   clusterid.ID
 		want bool
 	}{
-		{id: clusterid.Zero, want: true},
-		{id: clusterid.One, want: true},
-		{id: clusterid.Lost, want: true},
-		{id: clusterid.ID{15: 99}, want: true},
-		{id: clusterid.ID{15: 100}, want: false},
-		{id: clusterid.ID{8: 0x80}, want: true},
-		{id: clusterid.ID{7: 1}, want: false},
+		{name: "Zero", id: clusterid.Zero, want: true},
+		{name: "One", id: clusterid.One, want: true},
+		{name: "Lost", id: clusterid.Lost, want: true},
+		{name: "last reserved", id: clusterid.ID{15: 99}, want: true},
+		{name: "first unreserved", id: clusterid.ID{15: 100}, want: false},
+		{name: "negative low half", id: clusterid.ID{8: 0x80}, want: true},
+		{name: "nonzero high half", id: clusterid.ID{7: 1}, want: false},
 	}
+
 	for _, test := range tests {
-		if got := test.id.ReservedDirectory(); got != test.want {
-			t.Errorf("ID(%x).ReservedDirectory() = %v; want %v", test.id[:], got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.id.ReservedDirectory(); got != test.want {
+				t.Errorf("ID(%x).ReservedDirectory() = %v; want %v", test.id[:], got, test.want)
+			}
+		})
 	}
 }
 
-// dashFirstSource returns bytes for two IDs. The text of the first ID starts with a
-// dash.
+var (
+	dashID  = bytes.Repeat([]byte{0xfb}, 16) // its text starts with a dash
+	validID = bytes.Repeat([]byte{0x11}, 16)
+)
+
+// dashFirstSource returns a source of randomness that yields dashID and then validID.
 func dashFirstSource() *bytes.Reader {
-	draw := bytes.Repeat([]byte{0xfb}, 16)
-	return bytes.NewReader(append(draw, bytes.Repeat([]byte{0x11}, 16)...))
+	return bytes.NewReader(slices.Concat(dashID, validID))
 }
 
-func TestRandomIDsNeverBeginWithDash(t *testing.T) {
+func TestNewReturnsVersion4WithoutLeadingDash(t *testing.T) {
 	id, err := clusterid.New(dashFirstSource())
 	if err != nil {
 		t.Fatalf("New: %v", err)
@@ -125,10 +133,15 @@ func TestRandomIDsNeverBeginWithDash(t *testing.T) {
 	if variant := id[8] >> 6; variant != 2 {
 		t.Errorf("New = %x with UUID variant %d; want 2", id[:], variant)
 	}
+}
 
-	dir, err := clusterid.NewDirectory(dashFirstSource())
-	if err != nil || dir != clusterid.ID(bytes.Repeat([]byte{0x11}, 16)) {
-		t.Errorf("NewDirectory = %s, %v; want the second ID of the source", dir, err)
+func TestNewDirectorySkipsLeadingDash(t *testing.T) {
+	got, err := clusterid.NewDirectory(dashFirstSource())
+	if err != nil {
+		t.Fatalf("NewDirectory: %v", err)
+	}
+	if want := clusterid.ID(validID); got != want {
+		t.Errorf("NewDirectory = %s; want %s", got, want)
 	}
 }
 
