@@ -15,6 +15,7 @@ import (
 // Check parses and validates the contents of a server.properties file by the rules of
 // opts.Release. It never returns nil; errors are reported in the Verdict.
 func Check(text []byte, opts Options) *Verdict {
+	// After a malformed escape, props still holds the readable entries.
 	props, err := java.ParseProperties(text)
 	for _, override := range opts.Overrides {
 		props.Add(java.Entry{Key: override.Key, Value: override.Value})
@@ -63,7 +64,8 @@ type checker struct {
 	interBrokerProtocol string // the security protocol of Node.InterBrokerListenerName
 }
 
-// Derived values that a step can depend on. They count as failed until they are computed.
+// Derived values that a step can depend on. They are keys of checker.failed, like the
+// configuration keys, and count as failed until they are computed.
 const (
 	derivedListeners  = "all listeners"            // Node.Listeners
 	derivedAdvertised = "all advertised listeners" // Node.Advertised
@@ -97,15 +99,16 @@ func newChecker(props *java.Properties, opts Options) *checker {
 func (c *checker) check() *Verdict {
 	c.resolveProviders()
 
-	// Source: KafkaConfig.populateSynonyms.
+	// Copy node.id to broker.id or vice versa, as KafkaConfig.populateSynonyms does.
 	for key, synonym := range synonymOf {
 		if c.isSet(key) && !c.isSet(synonym) {
 			c.originals[synonym] = c.originals[key]
 		}
 	}
 
-	// Up to this point, no problem depends on a combination of keys.
 	c.parseKeys()
+
+	// Each problem so far concerns a single key. Only the steps below combine keys.
 	for _, problem := range c.problems {
 		problem.Single = true
 	}
@@ -170,7 +173,8 @@ func (c *checker) moveToRelevantKey(problem *Problem) {
 // readSkippedFields fills the fields of the Node that skipped steps would have computed.
 // It keeps the valid entries of each list and ignores errors.
 func (c *checker) readSkippedFields() {
-	// A value that Kafka rejects is still worth showing to the user.
+	// Make the getters return invalid values instead of the defaults. A value that Kafka
+	// rejects is still worth showing to the user.
 	c.unparsable = nil
 
 	c.Roles = parseRoles(c.List(rolesKey))
@@ -202,7 +206,7 @@ func (c *checker) finishNode() *Node {
 		n.Disk = fsx.OS{}
 	}
 
-	n.NodeID = -1
+	n.NodeID = noNodeID
 	if id, ok := c.Int("node.id"); ok {
 		n.NodeID = int32(id)
 	}

@@ -1,16 +1,19 @@
 package config
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // combined configures a combined broker and controller. Every Kafka version accepts it.
+// It has six lines, so a setting that a test appends is on line 7.
 const combined = `process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@localhost:9093
@@ -20,6 +23,15 @@ log.dirs=/var/lib/kafka
 `
 
 func at(line, column int) java.Position { return java.Position{Line: line, Column: column} }
+
+// load returns the Node of a file that Kafka accepts, or else the first problem.
+func load(text []byte, opts Options) (*Node, *Problem) {
+	verdict := Check(text, opts)
+	if verdict.Refusal != nil {
+		return nil, verdict.Refusal
+	}
+	return verdict.Node, nil
+}
 
 // TestProblemPlaces checks the key, position, message and hint of the first problem.
 func TestProblemPlaces(t *testing.T) {
@@ -120,9 +132,14 @@ func TestProblemPlaces(t *testing.T) {
 			if problem == nil {
 				t.Fatalf("Check accepted %q", test.text)
 			}
-			if problem.Key != test.key || problem.Pos != test.pos || !strings.Contains(problem.Error(), test.message) {
-				t.Errorf("got %s at %v: %s\nwant %s at %v: %s",
-					problem.Key, problem.Pos, problem, test.key, test.pos, test.message)
+			if problem.Key != test.key {
+				t.Errorf("problem %q: Key = %s, want %s", problem, problem.Key, test.key)
+			}
+			if problem.Pos != test.pos {
+				t.Errorf("problem %q: Pos = %v, want %v", problem, problem.Pos, test.pos)
+			}
+			if !strings.Contains(problem.Error(), test.message) {
+				t.Errorf("problem = %q, want it to contain %q", problem, test.message)
 			}
 			if problem.Hint == "" {
 				t.Errorf("problem %q has no hint", problem)
@@ -173,46 +190,69 @@ num.partitions=many
 	for _, r := range release.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			n := Check([]byte(text), Options{Release: r}).Node
-			if n.NodeID != -1 || n.Roles != (Roles{Broker: true}) || len(n.LogDirs) != 2 {
-				t.Errorf("%s: got node %d, roles %v, directories %q; want -1, broker and 2 directories",
-					r, n.NodeID, n.Roles, n.LogDirs)
+			if n.NodeID != noNodeID {
+				t.Errorf("NodeID = %d, want %d", n.NodeID, noNodeID)
 			}
-
-			if len(n.Voters) != 2 || n.Voters[1].ID != 3 {
-				t.Errorf("%s: got voters %v, want [1,3]", r, n.Voters)
+			if want := (Roles{Broker: true}); n.Roles != want {
+				t.Errorf("Roles = %+v, want %+v", n.Roles, want)
 			}
-
-			if len(n.Listeners) != 2 || n.Listeners[0].Port != 9092 ||
-				n.Listeners[0].Protocol != "" || n.Listeners[1].Protocol != "SASL_SSL" {
-				t.Errorf("%s: got listeners %v, want port 9092 without a protocol, then SASL_SSL", r, n.Listeners)
+			if want := []string{"/a", "/b"}; !slices.Equal(n.LogDirs, want) {
+				t.Errorf("LogDirs = %q, want %q", n.LogDirs, want)
 			}
 			if _, ok := n.Int("num.partitions"); ok {
-				t.Errorf("%s: Int(num.partitions) succeeded for the value many", r)
+				t.Error("Int(num.partitions) succeeded for the value many, want a failure")
+			}
+
+			voterIDs := sliceutil.Map(n.Voters, func(v Voter) int32 { return v.ID })
+			if want := []int32{1, 3}; !slices.Equal(voterIDs, want) {
+				t.Errorf("IDs of Voters = %v, want %v", voterIDs, want)
+			}
+
+			// EXTERNAL is kept although the protocol map has no valid entry for it.
+			listeners := sliceutil.Map(n.Listeners, func(e Endpoint) string {
+				return e.String() + " protocol=" + e.Protocol
+			})
+			want := []string{"EXTERNAL://:9092 protocol=", "CONTROLLER://h:9093 protocol=SASL_SSL"}
+			if !slices.Equal(listeners, want) {
+				t.Errorf("Listeners = %q, want %q", listeners, want)
 			}
 		})
 	}
 }
 
 func TestOverrides(t *testing.T) {
-	node, problem := load([]byte(combined), Options{Release: release.V4_4, Overrides: []Property{
+	overrides := []Property{
 		{Key: "node.id", Value: "7"},
 		{Key: votersKey, Value: "7@localhost:9093"},
 		{Key: "log.dirs", Value: "/a, /b"},
-	}})
+	}
+	node, problem := load([]byte(combined), Options{Release: release.V4_4, Overrides: overrides})
 	if problem != nil {
 		t.Fatal(problem)
 	}
-	if node.NodeID != 7 || strings.Join(node.LogDirs, "|") != "/a|/b" || node.MetadataLogDir != "/a" {
-		t.Errorf("got node %d with directories %q, want node 7 with /a and /b", node.NodeID, node.LogDirs)
-	}
-	if !node.Pos("node.id").IsZero() {
-		t.Errorf("position of an override = %v, want none", node.Pos("node.id"))
-	}
 
-	invalid := []Property{{Key: "num.io.threads", Value: "0"}}
-	_, problem = load([]byte(combined), Options{Release: release.V4_4, Overrides: invalid})
-	if problem == nil || !problem.Pos.IsZero() {
-		t.Errorf("invalid override: got %+v, want a problem without a position", problem)
+	if node.NodeID != 7 {
+		t.Errorf("NodeID = %d, want 7", node.NodeID)
+	}
+	if want := []string{"/a", "/b"}; !slices.Equal(node.LogDirs, want) {
+		t.Errorf("LogDirs = %q, want %q", node.LogDirs, want)
+	}
+	if node.MetadataLogDir != "/a" {
+		t.Errorf("MetadataLogDir = %q, want /a", node.MetadataLogDir)
+	}
+	if pos := node.Pos("node.id"); !pos.IsZero() {
+		t.Errorf("Pos(node.id) = %v, want none for an override", pos)
+	}
+}
+
+func TestInvalidOverrideHasNoPosition(t *testing.T) {
+	overrides := []Property{{Key: "num.io.threads", Value: "0"}}
+	_, problem := load([]byte(combined), Options{Release: release.V4_4, Overrides: overrides})
+	if problem == nil {
+		t.Fatalf("Check accepted the overrides %v, want a problem", overrides)
+	}
+	if !problem.Pos.IsZero() {
+		t.Errorf("problem %q: Pos = %v, want none", problem, problem.Pos)
 	}
 }
 
@@ -228,38 +268,75 @@ func TestNodeGetters(t *testing.T) {
 		t.Fatal(problem)
 	}
 
-	if n, ok := node.Int("num.io.threads"); !ok || n != 12 {
-		t.Errorf("Int(num.io.threads) = %d, %t, want 12", n, ok)
-	}
-	if pos := node.Pos("num.io.threads"); !node.IsSet("num.io.threads") || pos != at(7, 16) {
-		t.Errorf("num.io.threads is at %v, want it set at 7:16", pos)
-	}
-	if n, ok := node.Int("num.network.threads"); !ok || n != 3 || node.IsSet("num.network.threads") {
-		t.Errorf("num.network.threads = %d, want the unset default 3", n)
-	}
-	if node.Bool("auto.create.topics.enable") || !node.Bool("delete.topic.enable") {
-		t.Error("want auto.create.topics.enable=false (explicit) and delete.topic.enable=true (default)")
+	t.Run("explicit integer", func(t *testing.T) {
+		const key = "num.io.threads"
+		if got, ok := node.Int(key); !ok || got != 12 {
+			t.Errorf("Int(%s) = %d, %t, want 12, true", key, got, ok)
+		}
+		if !node.IsSet(key) {
+			t.Errorf("IsSet(%s) = false, want true", key)
+		}
+		want := at(7, 16)
+		if got := node.Pos(key); got != want {
+			t.Errorf("Pos(%s) = %v, want %v", key, got, want)
+		}
+	})
+
+	t.Run("default integer", func(t *testing.T) {
+		const key = "num.network.threads"
+		if got, ok := node.Int(key); !ok || got != 3 {
+			t.Errorf("Int(%s) = %d, %t, want 3, true", key, got, ok)
+		}
+		if node.IsSet(key) {
+			t.Errorf("IsSet(%s) = true, want false", key)
+		}
+	})
+
+	t.Run("Bool", func(t *testing.T) {
+		if node.Bool("auto.create.topics.enable") {
+			t.Error("Bool(auto.create.topics.enable) = true, want false as in the file")
+		}
+		if !node.Bool("delete.topic.enable") {
+			t.Error("Bool(delete.topic.enable) = false, want the default true")
+		}
+	})
+
+	t.Run("Text", func(t *testing.T) {
+		if got, ok := node.Text("broker.rack"); !ok || got != "r1" {
+			t.Errorf("Text(broker.rack) = %q, %t, want r1, true", got, ok)
+		}
+		if got, ok := node.Text("metadata.log.dir"); ok {
+			t.Errorf("Text(metadata.log.dir) = %q, want no value", got)
+		}
+		if got, ok := node.Text("zookeeper.connect"); ok {
+			t.Errorf("Text(zookeeper.connect) = %q, want no value, because Kafka 4.4 does not define the key", got)
+		}
+	})
+
+	t.Run("List", func(t *testing.T) {
+		want := []string{"compact", "delete"}
+		if got := node.List("log.cleanup.policy"); !slices.Equal(got, want) {
+			t.Errorf("List(log.cleanup.policy) = %q, want %q", got, want)
+		}
+	})
+}
+
+func TestCombinedNodeHasVoterAndRoles(t *testing.T) {
+	node, problem := load([]byte(combined), Options{Release: release.V4_4})
+	if problem != nil {
+		t.Fatal(problem)
 	}
 
-	if rack, ok := node.Text("broker.rack"); !ok || rack != "r1" {
-		t.Errorf("broker.rack = %q, want r1", rack)
+	address := HostPort{Host: "localhost", Port: 9093}
+	want := []Voter{{ID: 1, HostPort: address, Text: "localhost:9093", Pos: at(3, 26)}}
+	if !slices.Equal(node.Voters, want) {
+		t.Errorf("Voters = %#v, want %#v", node.Voters, want)
 	}
-	if _, ok := node.Text("metadata.log.dir"); ok {
-		t.Error("metadata.log.dir has a value, want none")
+	if !node.IsBroker() {
+		t.Error("IsBroker() = false, want true")
 	}
-	if _, ok := node.Text("zookeeper.connect"); ok {
-		t.Error("zookeeper.connect has a value, although Kafka 4.4 does not define it")
-	}
-	if got := node.List("log.cleanup.policy"); strings.Join(got, "|") != "compact|delete" {
-		t.Errorf("log.cleanup.policy = %q, want compact and delete", got)
-	}
-
-	voter := node.Voters[0]
-	if voter.ID != 1 || voter.Host != "localhost" || voter.Port != 9093 || voter.Pos != at(3, 26) {
-		t.Errorf("got voter %+v, want 1@localhost:9093 at 3:26", voter)
-	}
-	if len(node.Voters) != 1 || !node.IsBroker() || !node.IsController() {
-		t.Errorf("got %d voters and roles %+v, want 1 voter and both roles", len(node.Voters), node.Roles)
+	if !node.IsController() {
+		t.Error("IsController() = false, want true")
 	}
 }
 
@@ -273,7 +350,7 @@ func TestAnchor(t *testing.T) {
 	for text, want := range tests {
 		props, err := java.ParseProperties([]byte(text))
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("ParseProperties(%q): %v", text, err)
 		}
 		if got := Anchor(props); got != want {
 			t.Errorf("Anchor(%q) = %v, want %v", text, got, want)
@@ -284,38 +361,39 @@ func TestAnchor(t *testing.T) {
 // TestProblemsAreInKafkaOrder checks that fixing the first problem makes the second
 // problem the one that Kafka reports.
 func TestProblemsAreInKafkaOrder(t *testing.T) {
-	bad := []string{
+	invalidLines := []string{
 		"num.io.threads=0", "log.retention.ms=0", "queued.max.request.bytes=1", "compression.type=zip",
 		"log.cleaner.threads=0",
 		"group.consumer.session.timeout.ms=1", "auto.leader.rebalance.enable=yes", "max.connections.per.ip=0",
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		lines := rapid.SliceOfNDistinct(rapid.SampledFrom(bad), 1, 5, rapid.ID[string]).Draw(t, "lines")
+		lines := rapid.SliceOfNDistinct(rapid.SampledFrom(invalidLines), 1, 5, rapid.ID[string]).Draw(t, "lines")
 		r := release.Release(rapid.IntRange(int(release.V3_9), int(release.Newest())).Draw(t, "release"))
 		verdict := Check([]byte(combined+strings.Join(lines, "\n")), Options{Release: r})
 		if got := len(verdict.Problems); verdict.Refusal == nil || got != len(lines) {
 			t.Fatalf("got %d problems for %q, want one per line: %v", got, lines, verdict.Problems)
 		}
 
-		var rest []string
+		var unfixed []string
 		for _, line := range lines {
 			if !strings.HasPrefix(line, verdict.Refusal.Key+"=") {
-				rest = append(rest, line)
+				unfixed = append(unfixed, line)
 			}
 		}
-		next := Check([]byte(combined+strings.Join(rest, "\n")), Options{Release: r})
-		if len(rest) == 0 {
+		next := Check([]byte(combined+strings.Join(unfixed, "\n")), Options{Release: r})
+		if len(unfixed) == 0 {
 			if next.Refusal != nil {
 				t.Fatalf("after fixing %q: got %v, want no problem", lines, next.Refusal)
 			}
 			return
 		}
 		if next.Refusal == nil || next.Refusal.Message != verdict.Problems[1].Message {
-			t.Fatalf("first problem of %q = %v, want %v", rest, next.Refusal, verdict.Problems[1])
+			t.Fatalf("first problem of %q = %v, want %v", unfixed, next.Refusal, verdict.Problems[1])
 		}
 	})
 }
 
+// FuzzCheck checks that any input yields a Node, and that every problem has a message.
 func FuzzCheck(f *testing.F) {
 	seeds := []string{
 		combined,
@@ -353,15 +431,6 @@ func BenchmarkCheck(b *testing.B) {
 	for b.Loop() {
 		Check(text, Options{Release: release.V4_4})
 	}
-}
-
-// load returns the Node of a file that Kafka accepts, or else the first problem.
-func load(text []byte, opts Options) (*Node, *Problem) {
-	verdict := Check(text, opts)
-	if verdict.Refusal != nil {
-		return nil, verdict.Refusal
-	}
-	return verdict.Node, nil
 }
 
 // TestPodNameAsNodeID checks the hint for a node.id that is the name of a StatefulSet

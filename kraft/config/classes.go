@@ -16,17 +16,22 @@ import (
 // isClassName reports whether name is a valid binary name of a Java class.
 func isClassName(name string) bool {
 	for identifier := range strings.SplitSeq(name, ".") {
-		if identifier == "" {
+		if !isJavaIdentifier(identifier) {
 			return false
-		}
-		for i, r := range identifier {
-			isValid := unicode.IsLetter(r) || r == '_' || r == '$' || i > 0 && unicode.IsDigit(r)
-			if !isValid {
-				return false
-			}
 		}
 	}
 	return true
+}
+
+func isJavaIdentifier(s string) bool {
+	for i, r := range s {
+		canStart := unicode.IsLetter(r) || r == '_' || r == '$'
+		isLaterDigit := i > 0 && unicode.IsDigit(r)
+		if !canStart && !isLaterDigit {
+			return false
+		}
+	}
+	return s != ""
 }
 
 func isJDKClass(name string) bool { return strings.HasPrefix(name, "java.") }
@@ -42,7 +47,8 @@ func movedOAuthClassHint(class string) string {
 	return "replace the class name with " + strings.Replace(class, ".secured.", ".", 1)
 }
 
-// An assignorKind describes the assignors for one type of group.
+// An assignorKind describes the partition assignors for one type of group: consumer,
+// share or streams.
 type assignorKind struct {
 	key          string            // the key that lists the assignors
 	api          string            // the Java interface that they implement
@@ -102,33 +108,49 @@ func (kind assignorKind) check(c *checker) {
 
 	for _, item := range c.listItems(kind.key) {
 		name, found := kind.resolve(item.text, c.Release)
-
-		// Kafka 4.4 reworded these errors as ConfigExceptions with a reason.
-		var reason, message string
-		hint := "set " + kind.key + " to built-in assignors or fully qualified names of classes on the node's classpath"
-		switch {
-		case !found:
-			reason = "Class cannot be found"
-			message = "Class " + name + " cannot be found"
-		case isJDKClass(name):
-			reason = "Class is not an instance of " + kind.api
-			message = name + " is not an instance of " + kind.api
-		case name == kind.api:
-			reason = "Could not find a public no-argument constructor for " + kind.api
-			message = reason
-		case registered[name] && rejectsDuplicates:
-			reason = fmt.Sprintf("Assignor name '%s' is already registered by another configured assignor. "+
-				"Assignor names, whether built-in or custom, must be unique", name)
-			hint = "list each assignor only once in " + kind.key + ", by either its short name or its class name"
-		default:
-			registered[name] = true
-			continue
+		reason, oldMessage := kind.loadFailure(name, found)
+		if reason != "" {
+			kind.reportLoadFailure(c, item, reason, oldMessage)
+			return
 		}
-
-		if c.since(release.V4_4) {
-			message = fmt.Sprintf("Invalid value %s for configuration %s: %s", item.text, kind.key, reason)
+		if registered[name] && rejectsDuplicates {
+			kind.reportDuplicate(c, item, name)
+			return
 		}
-		c.report(kind.key, c.problemAt(kind.key, item.offset, message, hint))
-		return
+		registered[name] = true
 	}
+}
+
+// loadFailure returns why Kafka cannot create an assignor, given the results of resolve.
+// Kafka 4.4 and later print reason, and earlier versions print oldMessage. Both are empty
+// if the assignor can be created.
+func (kind assignorKind) loadFailure(name string, found bool) (reason, oldMessage string) {
+	switch {
+	case !found:
+		return "Class cannot be found", "Class " + name + " cannot be found"
+	case isJDKClass(name):
+		return "Class is not an instance of " + kind.api, name + " is not an instance of " + kind.api
+	case name == kind.api:
+		reason = "Could not find a public no-argument constructor for " + kind.api
+		return reason, reason
+	default:
+		return "", ""
+	}
+}
+
+func (kind assignorKind) reportLoadFailure(c *checker, item listItem, reason, oldMessage string) {
+	message := oldMessage
+	if c.since(release.V4_4) {
+		message = invalidValueMessage(kind.key, item.text, reason)
+	}
+	hint := "set " + kind.key + " to built-in assignors or fully qualified names of classes on the node's classpath"
+	c.report(kind.key, c.problemAt(kind.key, item.offset, message, hint))
+}
+
+func (kind assignorKind) reportDuplicate(c *checker, item listItem, name string) {
+	reason := fmt.Sprintf("Assignor name '%s' is already registered by another configured assignor. "+
+		"Assignor names, whether built-in or custom, must be unique", name)
+	message := invalidValueMessage(kind.key, item.text, reason)
+	hint := "list each assignor only once in " + kind.key + ", by either its short name or its class name"
+	c.report(kind.key, c.problemAt(kind.key, item.offset, message, hint))
 }

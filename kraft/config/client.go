@@ -69,32 +69,53 @@ func (n *Node) clientProperties(listener string) (settings, sourceKeys map[strin
 	mechanism := n.value(mechanismSource)
 	protocol := n.ProtocolMap[strings.ToUpper(listener)]
 
+	settings, sourceKeys = n.securitySettings(listener, mechanism)
+	settings["security.protocol"] = protocol
+	settings["sasl.mechanism"] = mechanism
+
+	if err := n.checkResolved(protocol, sourceKeys); err != nil {
+		return settings, sourceKeys, err
+	}
+	sourceKeys["sasl.mechanism"] = mechanismSource
+	return settings, sourceKeys, nil
+}
+
+// securitySettings returns the ssl.* and sasl.* settings that apply to a listener and a
+// SASL mechanism, and the full key of each. Both maps are indexed by the unprefixed key.
+func (n *Node) securitySettings(listener, mechanism string) (settings, sourceKeys map[string]string) {
 	// Each prefix overrides the less specific ones before it.
-	prefixes := []string{"", listenerPrefix(listener), listenerPrefix(listener) + strings.ToLower(mechanism) + "."}
+	prefixes := []string{
+		"",
+		listenerPrefix(listener),
+		listenerPrefix(listener) + strings.ToLower(mechanism) + ".",
+	}
+
 	settings = map[string]string{}
 	sourceKeys = map[string]string{}
 	for _, prefix := range prefixes {
 		for key, value := range n.originals {
-			name, ok := strings.CutPrefix(key, prefix)
-			if ok && (strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")) {
+			name, hasPrefix := strings.CutPrefix(key, prefix)
+			isTLSOrSASL := strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")
+			if hasPrefix && isTLSOrSASL {
 				settings[name] = java.Trim(value)
 				sourceKeys[name] = key
 			}
 		}
 	}
-	settings["security.protocol"] = protocol
-	settings["sasl.mechanism"] = mechanism
+	return settings, sourceKeys
+}
 
+// checkResolved returns an error if a setting that the security protocol uses has an
+// unresolved reference. For example, SASL_PLAINTEXT uses sasl.* but not ssl.*.
+func (n *Node) checkResolved(protocol string, sourceKeys map[string]string) error {
 	for _, name := range sliceutil.SortedKeys(sourceKeys) {
 		layer, _, _ := strings.Cut(name, ".") // "ssl" or "sasl"
-		isNeeded := strings.Contains(protocol, strings.ToUpper(layer))
-		if ref := n.unresolvedRefs[sourceKeys[name]]; ref != "" && isNeeded {
-			return settings, sourceKeys, fault.New(fault.Usage,
+		isUsed := strings.Contains(protocol, strings.ToUpper(layer))
+		if ref := n.unresolvedRefs[sourceKeys[name]]; ref != "" && isUsed {
+			return fault.New(fault.Usage,
 				"run the command as the Kafka user in the node's environment, or pass --command-config",
 				"%s: %s: cannot resolve %s in this environment", n.File, sourceKeys[name], ref)
 		}
 	}
-
-	sourceKeys["sasl.mechanism"] = mechanismSource
-	return settings, sourceKeys, nil
+	return nil
 }

@@ -39,16 +39,16 @@ type Options struct {
 	// [Node.Disk]. If Disk is nil, the providers find no files.
 	Disk FS
 
-	// User is the node's user if root is reading with that user's permissions, and empty
-	// otherwise. It is used only in messages.
+	// User is the user that runs the node, if this process is root and reads files with
+	// that user's permissions. Otherwise it is empty. It is used only in messages.
 	User string
 
 	// ReadFile, if set, replaces Disk for the files that the configuration refers to: those
 	// of config providers, keystores and token files.
 	ReadFile func(name string) ([]byte, error)
 
-	// Shared is true if root owns the configuration but other users can write it, so that
-	// Env and ReadFile do not have root's permissions.
+	// Shared is true if root owns the configuration file but other users can write to it.
+	// In that case, Env and ReadFile do not have root's permissions.
 	Shared bool
 
 	// FindJVM, if set, returns how the node is started. It is called only when a connection

@@ -17,7 +17,7 @@ controller.quorum.voters=1@kafka1:9093
 log.dirs=/data
 `
 
-// parseSettings parses "key=value key=value".
+// parseSettings parses space-separated settings, such as "a=1 b=2".
 func parseSettings(settings string) map[string]string {
 	values := map[string]string{}
 	for field := range strings.FieldsSeq(settings) {
@@ -27,7 +27,8 @@ func parseSettings(settings string) map[string]string {
 	return values
 }
 
-// summarize lists the dynamic values in effect, and then everything that went wrong.
+// summarize lists the dynamic values in effect with their sources, followed by the keys in
+// Rejection ("rejects"), Lost ("loses"), Returned ("returns") and Ignored ("ignores").
 func summarize(effective *config.Effective) string {
 	var parts []string
 	for _, setting := range effective.Settings() {
@@ -53,6 +54,9 @@ func summarize(effective *config.Effective) string {
 	return strings.Join(parts, ", ")
 }
 
+// TestResolve checks which dynamic values are in effect after a broker has started. Kafka
+// at most doubles or halves a thread count. The cases rely on these defaults:
+// num.replica.fetchers=1, background.threads=10 and remote.log.reader.threads=10.
 func TestResolve(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -79,7 +83,7 @@ func TestResolve(t *testing.T) {
 			want:           "rejects num.replica.fetchers, loses log.retention.ms, loses num.replica.fetchers",
 		},
 		{
-			name:           "a thread count is less than halved",
+			name:           "a thread count drops below half",
 			currentDefault: "background.threads=3",
 			want:           "rejects background.threads, loses background.threads",
 		},
@@ -115,19 +119,19 @@ func TestResolve(t *testing.T) {
 			want:           "num.replica.fetchers=2 (dynamic-broker)",
 		},
 		{
-			name:           "only one order doubles twice",
+			name:           "doubling twice works only if the default is applied first",
 			currentDefault: "num.replica.fetchers=2",
 			currentBroker:  "num.replica.fetchers=4",
 			want:           "rejects num.replica.fetchers, loses num.replica.fetchers, depends on the order",
 		},
 		{
-			name:           "the last value was deleted",
+			name:           "deleting the last per-broker value keeps the snapshot's value",
 			snapshotBroker: "log.retention.ms=1000",
 			currentDefault: "log.retention.ms=-1",
 			want:           "log.retention.ms=1000 (snapshot-broker), returns log.retention.ms",
 		},
 		{
-			name:           "another value remains",
+			name:           "another per-broker value replaces the snapshot's values",
 			snapshotBroker: "log.retention.ms=1000",
 			currentBroker:  "num.io.threads=8",
 			want:           "num.io.threads=8 (dynamic-broker)",
@@ -139,7 +143,7 @@ func TestResolve(t *testing.T) {
 			want:           "log.retention.ms=1000 (snapshot-broker)",
 		},
 		{
-			name:           "a key with a listener prefix does not return",
+			name:           "a key with a listener prefix is not loaded from the snapshot",
 			snapshotBroker: "listener.name.tls.ssl.keystore.location=/old",
 		},
 		{
@@ -148,7 +152,7 @@ func TestResolve(t *testing.T) {
 			want:          "rejects cordoned.log.dirs, loses cordoned.log.dirs",
 		},
 		{
-			name:           "invalid values are dropped alone",
+			name:           "invalid values do not affect valid ones",
 			currentDefault: "log.segment.bytes=100000 log.dirs=/other log.retention.ms=-1",
 			want:           "log.retention.ms=-1 (dynamic-default), ignores log.dirs, ignores log.segment.bytes",
 		},

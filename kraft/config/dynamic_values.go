@@ -14,6 +14,7 @@ import (
 // RejectionKind classifies a [Rejection].
 type RejectionKind int
 
+// The reasons why a broker rejects a change of its dynamic configs.
 const (
 	InvalidCombination RejectionKind = iota // Kafka would also reject the values in a file
 	ThreadCountJump                         // a thread count is more than doubled or halved
@@ -33,12 +34,10 @@ type Rejection struct {
 	Wanted, Nearest int64
 }
 
-const cordonKey = "cordoned.log.dirs"
-
-// threadCountKeys may be at most doubled or halved in one change.
+// threadCountKeys lists the keys whose values can be at most doubled or halved in one change.
 //
 // Source: validateReconfiguration in DynamicThreadPool, DataPlaneAcceptor, LogCleaner and
-// DynamicRemoteLogConfig, read in the classes of Kafka 4.3.1.
+// DynamicRemoteLogConfig, as of Kafka 4.3.1.
 var threadCountKeys = []string{
 	"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads",
 	"num.recovery.threads.per.data.dir", "num.replica.fetchers",
@@ -46,40 +45,68 @@ var threadCountKeys = []string{
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
-// RejectedChange returns why a broker will not change from one valid configuration to another,
-// or nil. Each function returns the value of a key. The Source of the result is not set.
+// RejectedChange returns why a broker will not change from one valid configuration to
+// another, or nil. The functions current and wanted look up a key before and after the
+// change. The Source of the result is not set.
 func RejectedChange(current, wanted func(key string) (string, bool)) *Rejection {
-	integer := func(values func(string) (string, bool), key string) (int64, bool) {
-		value, _ := values(key)
-		return parseInteger(java.Trim(value), 32)
+	if rejection := threadCountJump(current, wanted); rejection != nil {
+		return rejection
 	}
+	return unknownCordon(wanted)
+}
 
+// A valueFunc returns the value of a key in a configuration, and whether it has one.
+type valueFunc func(key string) (string, bool)
+
+func (lookup valueFunc) integer(key string) (int64, bool) {
+	value, _ := lookup(key) // a missing value is empty and fails to parse
+	return parseInteger(java.Trim(value), 32)
+}
+
+// threadCountJump rejects the first thread count that changes too much, or returns nil.
+func threadCountJump(current, wanted valueFunc) *Rejection {
 	for _, key := range threadCountKeys {
-		from, hasCurrent := integer(current, key)
-		to, hasWanted := integer(wanted, key)
-		nearest := min(max(to, from/2), from*2)
-		if hasCurrent && hasWanted && from > 0 && nearest != to {
+		from, hasCurrent := current.integer(key)
+		to, hasWanted := wanted.integer(key)
+		if !hasCurrent || !hasWanted || from <= 0 {
+			continue
+		}
+
+		lowest := from / 2
+		highest := from * 2
+		if nearest := min(max(to, lowest), highest); nearest != to {
 			reason := fmt.Sprintf("%s cannot change from %d to %d; Kafka at most doubles or halves it", key, from, to)
 			return &Rejection{Kind: ThreadCountJump, Key: key, Reason: reason, Wanted: to, Nearest: nearest}
-		}
-	}
-
-	logDirs, hasLogDirs := wanted(logDirsKey)
-	if !hasLogDirs {
-		logDirs, _ = wanted(logDirKey)
-	}
-	cordoned, _ := wanted(cordonKey)
-	for _, dir := range listItems(cordoned) {
-		isThisDir := func(logDir string) bool { return path.Clean(logDir) == path.Clean(dir) }
-		if dir != "*" && !isOpaque(dir) && !slices.ContainsFunc(listItems(logDirs), isThisDir) {
-			reason := fmt.Sprintf("%s contains %q, which is not in log.dirs", cordonKey, dir)
-			return &Rejection{Kind: UnknownCordon, Key: cordonKey, Reason: reason}
 		}
 	}
 	return nil
 }
 
-func refusalOf(verdict *Verdict) *Rejection {
+// unknownCordon rejects the first cordoned directory that is not a log directory, or
+// returns nil.
+func unknownCordon(wanted valueFunc) *Rejection {
+	logDirs, hasLogDirs := wanted(logDirsKey)
+	if !hasLogDirs {
+		logDirs, _ = wanted(logDirKey)
+	}
+
+	cordoned, _ := wanted(cordonedKey)
+	for _, dir := range distinctItems(cordoned) {
+		// A * stands for all log directories.
+		if dir == "*" || isOpaque(dir) {
+			continue
+		}
+		isThisDir := func(logDir string) bool { return path.Clean(logDir) == path.Clean(dir) }
+		if !slices.ContainsFunc(distinctItems(logDirs), isThisDir) {
+			reason := fmt.Sprintf("%s contains %q, which is not in log.dirs", cordonedKey, dir)
+			return &Rejection{Kind: UnknownCordon, Key: cordonedKey, Reason: reason}
+		}
+	}
+	return nil
+}
+
+// invalidCombination converts the first problem of verdict to a Rejection, or returns nil.
+func invalidCombination(verdict *Verdict) *Rejection {
 	if verdict.Refusal == nil {
 		return nil
 	}
@@ -90,15 +117,20 @@ func refusalOf(verdict *Verdict) *Rejection {
 	}
 }
 
+// unusableStore rejects a TLS setting of a listener whose store cannot be loaded, or
+// returns nil. The map unusable is [Startup.UnusableStores].
 func unusableStore(settings map[string]Setting, unusable map[string]string) *Rejection {
 	var rejection *Rejection
 	for _, setting := range sortedSettings(settings) {
 		listener := TLSListenerOf(setting.Key)
-		reason, isUnusable := unusable[listener]
+		cause, isUnusable := unusable[listener]
+		if !isUnusable {
+			continue
+		}
 
 		// Of several settings, the location is the most useful one to name.
-		if isUnusable && (rejection == nil || strings.HasSuffix(setting.Key, ".keystore.location")) {
-			reason = fmt.Sprintf("the keystore or truststore of listener %s cannot be loaded (%s)", listener, reason)
+		if rejection == nil || strings.HasSuffix(setting.Key, ".keystore.location") {
+			reason := fmt.Sprintf("the keystore or truststore of listener %s cannot be loaded (%s)", listener, cause)
 			rejection = &Rejection{Kind: UnusableStore, Key: setting.Key, Reason: reason}
 		}
 	}
@@ -108,27 +140,28 @@ func unusableStore(settings map[string]Setting, unusable map[string]string) *Rej
 // TLSListenerOf returns the listener, in upper case, to which a key of the form
 // listener.name.NAME.ssl.* belongs. It returns "" for any other key.
 func TLSListenerOf(key string) string {
-	listener, rest := splitListenerKey(key)
-	if !strings.HasPrefix(rest, "ssl.") {
+	listener, baseKey := splitListenerKey(key)
+	if !strings.HasPrefix(baseKey, "ssl.") {
 		return ""
 	}
 	return strings.ToUpper(listener)
 }
 
-// splitListenerKey returns an empty listener for a key without a listener prefix.
-func splitListenerKey(key string) (listener, rest string) {
+// splitListenerKey splits a key of the form listener.name.LISTENER.BASEKEY. For any other
+// key, listener is empty and baseKey is the whole key.
+func splitListenerKey(key string) (listener, baseKey string) {
 	suffix, hasPrefix := strings.CutPrefix(key, "listener.name.")
 	if !hasPrefix {
 		return "", key
 	}
-	listener, rest, _ = strings.Cut(suffix, ".")
-	return listener, rest
+	listener, baseKey, _ = strings.Cut(suffix, ".")
+	return listener, baseKey
 }
 
 // Definition returns the definition of a key that may have a listener prefix, or nil.
 func Definition(version release.Release, key string) *release.ConfigKey {
-	_, rest := splitListenerKey(key)
-	definition, _ := release.LookupConfigKey(version, rest)
+	_, baseKey := splitListenerKey(key)
+	definition, _ := release.LookupConfigKey(version, baseKey)
 	return definition
 }
 
@@ -139,18 +172,18 @@ var clusterWideListenerKeys = []string{"max.connections", "max.connection.creati
 //
 // Source: DynamicBrokerConfig.fromPersistentProps.
 func WhyIgnored(version release.Release, setting Setting) string {
-	listener, rest := splitListenerKey(setting.Key)
+	listener, baseKey := splitListenerKey(setting.Key)
 	isClusterWide := setting.Source.IsClusterWide()
 	if listener != "" {
-		if isClusterWide && !slices.Contains(clusterWideListenerKeys, rest) {
+		if isClusterWide && !slices.Contains(clusterWideListenerKeys, baseKey) {
 			return "the key can only be set for one broker"
 		}
 		return ""
 	}
 
 	definition := Definition(version, setting.Key)
-	isStoreKey := strings.HasPrefix(rest, "ssl.keystore.") || strings.HasPrefix(rest, "ssl.truststore.") ||
-		rest == "ssl.key.password"
+	isStoreKey := strings.HasPrefix(baseKey, "ssl.keystore.") || strings.HasPrefix(baseKey, "ssl.truststore.") ||
+		baseKey == "ssl.key.password"
 	switch {
 	case definition == nil:
 		return ""
@@ -176,7 +209,8 @@ func whyInvalid(version release.Release, key, value string) string {
 	props := &Properties{}
 	props.Add(java.Entry{Key: key, Value: value})
 	c := newChecker(props, Options{Release: version})
-	if c.parseKey(definition) || len(c.problems) == 0 {
+	isValid := c.parseKey(definition)
+	if isValid || len(c.problems) == 0 {
 		return ""
 	}
 	return release.HideSecrets(c.problems[0].Message)
@@ -203,18 +237,19 @@ func SameValue(version release.Release, key, a, b string) bool {
 		y, isValidB := parseInteger(b, 64)
 		return isValidA && isValidB && x == y
 	case release.TypeDouble:
-		x, errA := strconv.ParseFloat(strings.TrimRight(a, "dDfF"), 64)
-		y, errB := strconv.ParseFloat(strings.TrimRight(b, "dDfF"), 64)
+		const javaSuffixes = "dDfF" // as in 0.5d
+		x, errA := strconv.ParseFloat(strings.TrimRight(a, javaSuffixes), 64)
+		y, errB := strconv.ParseFloat(strings.TrimRight(b, javaSuffixes), 64)
 		return errA == nil && errB == nil && x == y
 	case release.TypeList, release.TypeString: // some keys are lists only in later versions
-		return slices.Equal(listItems(a), listItems(b))
+		return slices.Equal(distinctItems(a), distinctItems(b))
 	default:
 		return false
 	}
 }
 
-// listItems returns the distinct items of a comma-separated list.
-func listItems(list string) []string {
+// distinctItems returns the distinct items of a comma-separated list.
+func distinctItems(list string) []string {
 	items := unique(itemTexts(splitOnCommas(java.Trim(list))))
 	return slices.DeleteFunc(items, func(item string) bool { return item == "" })
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -9,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestEffective compares the Node of each accepted file with what Kafka's configuration object held.
+// TestEffective replays the files that a real Kafka accepted in KRaft mode, and compares each
+// Node with the recorded fields of Kafka's KafkaConfig.
 func TestEffective(t *testing.T) {
 	compared := 0
 	for _, path := range oracleFiles() {
@@ -25,7 +27,7 @@ func TestEffective(t *testing.T) {
 			compared++
 			want := row.Effective.summary()
 			got := summarizeNode(node)
-			if want != got {
+			if got != want {
 				t.Errorf("%s:\n got: %s\nwant: %s", row.ID, got, want)
 			}
 		}
@@ -41,7 +43,7 @@ func (e *effectiveRow) summary() string {
 	var voters []string
 	for id, address := range e.QuorumVoters {
 		if strings.HasPrefix(address, "unknown:") {
-			address = "0.0.0.0:0" // up to 3.7 this address means unknown
+			address = "0.0.0.0:0" // Kafka up to 3.7 reports this address as unknown
 		}
 		voters = append(voters, id+"@"+normalizeAddress(address))
 	}
@@ -68,7 +70,10 @@ func normalizeAddress(address string) string {
 	colon := strings.LastIndex(address, ":")
 	host := address[:colon]
 	if n, err := strconv.ParseUint(host, 10, 32); err == nil {
-		host = netip.AddrFrom4([4]byte{byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)}).String()
+		// Java reads a plain number as a 32-bit IPv4 address, so 0 is 0.0.0.0.
+		var octets [4]byte
+		binary.BigEndian.PutUint32(octets[:], uint32(n))
+		host = netip.AddrFrom4(octets).String()
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		host = ip.String()
@@ -78,7 +83,7 @@ func normalizeAddress(address string) string {
 
 // summarizeNode formats n in the same way as effectiveRow.summary.
 func summarizeNode(n *Node) string {
-	e := effectiveRow{
+	row := effectiveRow{
 		Roles:        n.Roles.Names(),
 		NodeID:       n.NodeID,
 		Controllers:  n.ControllerListenerNames,
@@ -89,17 +94,18 @@ func summarizeNode(n *Node) string {
 		QuorumVoters: map[string]string{},
 	}
 
-	address := func(p Endpoint) effectiveAddress {
-		return effectiveAddress{Name: p.Name, Host: p.Host, Protocol: p.Protocol, Port: p.Port}
+	for _, listener := range n.Listeners {
+		row.Listeners = append(row.Listeners, toEffectiveAddress(listener))
 	}
-	for _, p := range n.Listeners {
-		e.Listeners = append(e.Listeners, address(p))
+	for _, listener := range n.AdvertisedListeners {
+		row.Advertised = append(row.Advertised, toEffectiveAddress(listener))
 	}
-	for _, p := range n.AdvertisedListeners {
-		e.Advertised = append(e.Advertised, address(p))
+	for _, voter := range n.Voters {
+		row.QuorumVoters[fmt.Sprint(voter.ID)] = fmt.Sprintf("%s:%d", voter.Host, voter.Port)
 	}
-	for _, v := range n.Voters {
-		e.QuorumVoters[fmt.Sprint(v.ID)] = fmt.Sprintf("%s:%d", v.Host, v.Port)
-	}
-	return e.summary()
+	return row.summary()
+}
+
+func toEffectiveAddress(e Endpoint) effectiveAddress {
+	return effectiveAddress{Name: e.Name, Host: e.Host, Protocol: e.Protocol, Port: e.Port}
 }

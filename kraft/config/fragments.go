@@ -18,23 +18,30 @@ import (
 // A key that includes its quoted secret because the separator is missing is a fragment too.
 func SecretFragments(file []byte) map[int]bool {
 	fragments := map[int]bool{}
-	afterSecret := false
+	afterSecret := false // the previous property is a secret or a fragment of one
 	for i, line := range java.Lines(file) {
+		number := i + 1
 		switch {
 		case line.Continued:
+			// A continuation line is a fragment if the line that it continues is one.
 			if fragments[line.First] {
-				fragments[i+1] = true
+				fragments[number] = true
 			}
+
 		case line.Comment:
-			afterSecret = afterSecret && len(bytes.TrimSpace(line.Text)) > 0
-		default:
-			isSecret := release.LooksSecret(line.Key)
-			lacksSeparator := isSecret && strings.ContainsAny(line.Key, `"'`)
-			if lacksSeparator || afterSecret && !isPlausibleProperty(line) {
-				fragments[i+1] = true
-				isSecret = true
+			// Comment is also set for a blank line, which ends a secret. A real comment does not.
+			if len(bytes.TrimSpace(line.Text)) == 0 {
+				afterSecret = false
 			}
-			afterSecret = isSecret
+
+		default:
+			hasSecretKey := release.LooksSecret(line.Key)
+			lacksSeparator := hasSecretKey && strings.ContainsAny(line.Key, `"'`)
+			continuesSecret := afterSecret && !isPlausibleProperty(line)
+			if lacksSeparator || continuesSecret {
+				fragments[number] = true
+			}
+			afterSecret = hasSecretKey || continuesSecret
 		}
 	}
 	return fragments
@@ -43,11 +50,17 @@ func SecretFragments(file []byte) map[int]bool {
 // plausibleProperty matches the forms that the settings of plugins take: a dotted key, an
 // environment variable, or a lowercase word with an unquoted value. JAAS options have
 // quoted values, and Base64 has neither dots nor underscores.
-var plausibleProperty = text.LazyRegexp(
-	`^\s*(?:[A-Za-z][^\s"';=:]*\.[^\s"';=:]+\s*[\s=:]|[A-Z][A-Z0-9]*_[A-Z0-9_]+\s*=|[a-z][a-z_-]*\s*=\s*[^\s"'=])`)
+var plausibleProperty = text.LazyRegexp(`^\s*(?:` +
+	`[A-Za-z][^\s"';=:]*\.[^\s"';=:]+\s*[\s=:]` + // plugin.option=1
+	`|[A-Z][A-Z0-9]*_[A-Z0-9_]+\s*=` + // KAFKA_NODE_ID=1
+	`|[a-z][a-z_-]*\s*=\s*[^\s"'=]` + // region=west
+	`)`)
 
 // isPlausibleProperty reports whether a line looks like a property that was written on purpose.
 func isPlausibleProperty(line java.Line) bool {
-	_, known := release.ConfigKeyReleases(line.Key)
-	return known || !release.Sensitive(line.Key) || plausibleProperty().Match(line.Text)
+	if _, isBrokerKey := release.ConfigKeyReleases(line.Key); isBrokerKey {
+		return true
+	}
+	// Sensitive is false only for Kafka's other keys and for obvious misspellings.
+	return !release.Sensitive(line.Key) || plausibleProperty().Match(line.Text)
 }

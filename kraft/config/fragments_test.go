@@ -81,18 +81,23 @@ func TestSecretFragments(t *testing.T) {
 }
 
 func TestProblemsDoNotQuoteSecrets(t *testing.T) {
-	for _, text := range []string{
-		"num.io.threads=3\\\nssl.key.password=Zq7example\n",
-		"ssl.key.password=a\\uZq7example\n",
-	} {
-		verdict := config.Check([]byte(text), config.Options{Release: release.V4_3})
-		if verdict.Refusal == nil {
-			t.Errorf("Check(%q) accepted the file, want a refusal", text)
-		}
-		for _, p := range verdict.Problems {
-			if strings.Contains(p.Message+p.Hint, "Zq7") {
-				t.Errorf("Check(%q) quotes the secret: %s (%s)", text, p.Message, p.Hint)
+	const secret = "Zq7"
+	tests := []struct{ name, text string }{
+		{name: "stray backslash", text: "num.io.threads=3\\\nssl.key.password=" + secret + "example\n"},
+		{name: "malformed escape", text: "ssl.key.password=a\\u" + secret + "example\n"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			verdict := config.Check([]byte(test.text), config.Options{Release: release.V4_3})
+			if verdict.Refusal == nil {
+				t.Errorf("Check(%q) accepted the file, want a refusal", test.text)
 			}
-		}
+			for _, problem := range verdict.Problems {
+				if strings.Contains(problem.Message+problem.Hint, secret) {
+					t.Errorf("Check(%q) quotes the secret: %s (%s)", test.text, problem.Message, problem.Hint)
+				}
+			}
+		})
 	}
 }

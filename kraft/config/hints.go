@@ -49,15 +49,22 @@ func integerHint(def *release.ConfigKey, value string) string {
 		return fmt.Sprintf("set %s to a number with digits only, such as %d", def.Name, n)
 	}
 
-	// A node ID may be the name of a pod, as in kafka-0.
-	isNodeID := synonymOf[def.Name] != ""
-	dash := strings.LastIndexByte(value, '-')
-	_, endsWithNumber := parseInteger(value[dash+1:], 64)
-	if isNodeID && dash >= 0 && endsWithNumber {
+	isNodeID := synonymOf[def.Name] != "" // only node.id and broker.id have synonyms
+	if isNodeID && looksLikePodName(value) {
 		return "set " + def.Name + " to a number; in a StatefulSet, use the pod label apps.kubernetes.io/pod-index"
 	}
 
 	return fmt.Sprintf("set %s to a %d-bit integer, without a unit", def.Name, integerBits[def.Type])
+}
+
+// looksLikePodName reports whether value ends with a dash and a number, as in kafka-0.
+func looksLikePodName(value string) bool {
+	dash := strings.LastIndexByte(value, '-')
+	if dash < 0 {
+		return false
+	}
+	_, endsWithNumber := parseInteger(value[dash+1:], 64)
+	return endsWithNumber
 }
 
 // emptyValueHint explains how to fix a value that must not be empty.

@@ -30,15 +30,15 @@ func (l *Login) PrintableUsername() string {
 // ParseLogin parses the value of sasl.jaas.config, which must contain exactly one login
 // module. Its errors use the messages of Kafka's JaasConfig and JaasContext.load.
 //
-// Unlike Kafka, ParseLogin never quotes the text in an error: after a misplaced
+// Unlike Kafka, ParseLogin never quotes the value in an error: after a misplaced
 // quotation mark, any token can be part of a password.
 //
 //nolint:staticcheck // Kafka's messages are capitalized
-func ParseLogin(text string) (*Login, error) {
-	tokens := java.NewTokenizer(text)
+func ParseLogin(value string) (*Login, error) {
+	tokens := java.NewTokenizer(value)
 	var logins []*Login
 	for tokens.Next() != java.EOF {
-		login, err := parseLogin(tokens)
+		login, err := parseLoginEntry(tokens)
 		if err != nil {
 			return nil, err
 		}
@@ -57,11 +57,11 @@ func ParseLogin(text string) (*Login, error) {
 // controlFlags are the valid JAAS control flags, in uppercase.
 var controlFlags = []string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}
 
-// parseLogin parses one entry of the form "Module flag key=value ...;". The current
+// parseLoginEntry parses one entry of the form "Module flag key=value ...;". The current
 // token must be the name of the module.
 //
 //nolint:staticcheck // Kafka's messages are capitalized
-func parseLogin(tokens *java.Tokenizer) (*Login, error) {
+func parseLoginEntry(tokens *java.Tokenizer) (*Login, error) {
 	login := &Login{Module: tokens.Text, Options: map[string]string{}}
 	if tokens.Next() == java.EOF {
 		return nil, errors.New("Login module control flag not specified in JAAS config")
@@ -73,16 +73,12 @@ func parseLogin(tokens *java.Tokenizer) (*Login, error) {
 		return nil, errors.New("Invalid login module control flag … in JAAS config")
 	}
 
-	for tokens.Next() != java.EOF && tokens.Type != ';' {
-		// Java uses null as the key for a token without text, such as a number.
-		key := "null"
-		if tokens.HasText() {
-			key = tokens.Text
-		}
-		if tokens.Next() != '=' || tokens.Next() == java.EOF || !tokens.HasText() {
+	for tokens.Next(); tokens.Type != java.EOF && tokens.Type != ';'; tokens.Next() {
+		key, value, ok := parseLoginOption(tokens)
+		if !ok {
 			return nil, errors.New("Value not specified for key … in JAAS config")
 		}
-		login.Options[key] = tokens.Text
+		login.Options[key] = value
 	}
 
 	if tokens.Type != ';' {
@@ -92,4 +88,25 @@ func parseLogin(tokens *java.Tokenizer) (*Login, error) {
 		return nil, errors.New("the login module has no name")
 	}
 	return login, nil
+}
+
+// parseLoginOption parses key=value, and reports whether the value is present. The current
+// token must be the key.
+func parseLoginOption(tokens *java.Tokenizer) (key, value string, ok bool) {
+	// Java uses null as the key for a token without text, such as a number.
+	key = "null"
+	if tokens.HasText() {
+		key = tokens.Text
+	}
+
+	tokens.Next()
+	if tokens.Type != '=' {
+		return "", "", false
+	}
+
+	tokens.Next()
+	if tokens.Type == java.EOF || !tokens.HasText() {
+		return "", "", false
+	}
+	return key, tokens.Text, true
 }

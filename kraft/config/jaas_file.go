@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -18,8 +18,7 @@ import (
 const JAASFileProperty = "java.security.auth.login.config"
 
 const (
-	jaasKey         = "sasl.jaas.config"
-	maxJAASFileSize = 1 << 20
+	jaasKey = "sasl.jaas.config"
 
 	plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
@@ -35,7 +34,7 @@ type JVM struct {
 	Properties map[string]string
 	// Dir is the working directory, or "" for that of this process.
 	Dir string
-	// ReadFile reads the JAAS file with the permissions of whoever has named it.
+	// ReadFile reads the JAAS file with the permissions of the user who chose its path.
 	ReadFile func(name string) ([]byte, error)
 }
 
@@ -52,7 +51,8 @@ func SystemProperties(options []string) map[string]string {
 }
 
 // ConnectionProperties is like [Node.ClientProperties], but takes the credentials from the
-// node's JAAS file if Kafka does. The origins tell for each property where the user set it.
+// node's JAAS file if Kafka would. The origins map each property to the configuration key
+// or JAAS section that sets it.
 //
 // Source: JaasContext.loadServerContext and defaultContext.
 func (n *Node) ConnectionProperties(listener string) (properties, origins map[string]string, err error) {
@@ -62,12 +62,13 @@ func (n *Node) ConnectionProperties(listener string) (properties, origins map[st
 	}
 
 	// A server ignores sasl.jaas.config unless it has the listener and mechanism as a prefix.
-	listener = strings.ToLower(listener)
-	if origins[jaasKey] == strings.ToLower("listener.name."+listener+"."+properties["sasl.mechanism"]+"."+jaasKey) {
+	prefixedKey := listenerPrefix(listener) + strings.ToLower(properties["sasl.mechanism"]) + "." + jaasKey
+	if origins[jaasKey] == prefixedKey {
 		return properties, origins, nil
 	}
 
-	origin, err := n.findJVM(n).addLogin(properties, listener+".KafkaServer", "KafkaServer")
+	listenerSection := strings.ToLower(listener) + ".KafkaServer"
+	origin, err := n.findJVM(n).addLogin(properties, listenerSection, "KafkaServer")
 	if origin != "" {
 		origins[jaasKey] = origin
 	}
@@ -121,12 +122,13 @@ func (jvm JVM) addLogin(properties map[string]string, sectionNames ...string) (o
 
 // readJAASFile finds the file as sun.security.provider.ConfigFile does, and parses it.
 func (jvm JVM) readJAASFile() (path string, sections map[string][]*Login, err error) {
-	// With a second equals sign, the file replaces the JVM's default files.
+	// The value starts with = in the form -Dname==FILE, which replaces the JVM's default files.
 	path, err = jvm.expand(strings.TrimPrefix(jvm.Properties[JAASFileProperty], "="))
 	if err != nil {
 		return "", nil, fault.New(fault.Usage, "", "%s: %w", JAASFileProperty, err)
 	}
 	if location, err := url.Parse(path); err == nil && location.Scheme == "file" {
+		// Only one of the two is set: Opaque for file:relative, and Path for file:/absolute.
 		path = location.Opaque + location.Path
 	} else if strings.Contains(path, "://") {
 		return "", nil, fault.New(fault.Usage, "", "%s: only local files are supported", JAASFileProperty)
@@ -160,7 +162,8 @@ func (jvm JVM) expand(value string) (string, error) {
 		if reference == "${/}" {
 			return string(filepath.Separator)
 		}
-		replacement, ok := jvm.Properties[reference[2:len(reference)-1]]
+		name := strings.TrimSuffix(strings.TrimPrefix(reference, "${"), "}")
+		replacement, ok := jvm.Properties[name]
 		if !ok {
 			err = errors.New("a value refers to a Java system property that is not set with -D")
 		}
@@ -170,18 +173,23 @@ func (jvm JVM) expand(value string) (string, error) {
 }
 
 // selectLogin returns the login module of a section that supplies a client's credentials,
-// without the users that only a server needs.
+// or else the first module. It omits the user_* options, which only a server needs.
 func selectLogin(section []*Login, mechanism string) *Login {
 	// All modules add their credentials to one Subject, from which SaslClientCallbackHandler
-	// takes the first username. PLAIN can therefore use that of a SCRAM module, and vice versa.
-	index := slices.IndexFunc(section, func(login *Login) bool {
+	// takes the first username. PLAIN can therefore use the username of a SCRAM module, and
+	// vice versa.
+	hasCredentials := func(login *Login) bool {
 		if mechanism == "OAUTHBEARER" {
 			return login.Module == oauthModule
 		}
-		return (login.Module == plainModule || login.Module == scramModule) && login.Options["username"] != ""
-	})
+		usesPassword := login.Module == plainModule || login.Module == scramModule
+		return usesPassword && login.Options["username"] != ""
+	}
+	selected, found := sliceutil.Find(section, hasCredentials)
+	if !found {
+		selected = section[0]
+	}
 
-	selected := section[max(index, 0)]
 	options := maps.Clone(selected.Options)
 	maps.DeleteFunc(options, func(key, _ string) bool { return strings.HasPrefix(key, "user_") })
 	return &Login{Module: selected.Module, Options: options}
@@ -196,90 +204,4 @@ func (l *Login) format() string {
 		out.WriteString(` "` + escape(key) + `"="` + escape(l.Options[key]) + `"`)
 	}
 	return out.String() + ";"
-}
-
-// parseJAASFile returns the login modules of each section of a JAAS file:
-//
-//	NAME { MODULE FLAG [KEY=VALUE]... ; ... };
-//
-// An error has a line number but never quotes the file: after a misplaced quotation mark,
-// any token can be part of a password.
-func parseJAASFile(content string) (map[string][]*Login, error) {
-	if len(content) > maxJAASFileSize {
-		return nil, errors.New("the file exceeds the size limit of 1 MiB")
-	}
-
-	p := &jaasParser{tokens: java.NewFileTokenizer(content)}
-	p.tokens.Next()
-	sections := map[string][]*Login{}
-	for p.err == nil && p.tokens.Type != java.EOF {
-		name := p.tokens.Text
-		if _, exists := sections[name]; exists {
-			p.fail("a section name that is not used yet")
-		}
-		p.tokens.Next()
-		sections[name] = p.parseSection()
-	}
-	if p.err != nil {
-		return nil, p.err
-	}
-	return sections, nil
-}
-
-// jaasParser retains the first syntax error.
-type jaasParser struct {
-	tokens *java.Tokenizer
-	err    error
-}
-
-func (p *jaasParser) parseSection() []*Login {
-	var logins []*Login
-	p.expect('{', "'{' after the section name")
-	for p.err == nil && p.tokens.Type != '}' {
-		logins = append(logins, p.parseModule())
-	}
-	p.expect('}', "'}'")
-	p.expect(';', "';' after '}'")
-	return logins
-}
-
-func (p *jaasParser) parseModule() *Login {
-	login := &Login{Module: p.expectText("a login module or '}'"), Options: map[string]string{}}
-
-	const flags = "required, requisite, sufficient or optional"
-	if !slices.Contains(controlFlags, strings.ToUpper(p.tokens.Text)) {
-		p.fail(flags)
-	}
-	p.expectText(flags)
-
-	for p.err == nil && p.tokens.Type != ';' {
-		key := p.expectText("an option or ';'")
-		p.expect('=', "'=' after the option name")
-		login.Options[key] = p.expectText("a value in double quotes")
-	}
-	p.expect(';', "';'")
-	return login
-}
-
-func (p *jaasParser) expect(symbol rune, description string) {
-	if p.tokens.Type != symbol {
-		p.fail(description)
-	}
-	p.tokens.Next()
-}
-
-// expectText reads a word or a string. Unlike sasl.jaas.config, a file cannot use single quotes.
-func (p *jaasParser) expectText(description string) string {
-	if p.tokens.Type != java.Word && p.tokens.Type != '"' {
-		p.fail(description)
-	}
-	value := p.tokens.Text
-	p.tokens.Next()
-	return value
-}
-
-func (p *jaasParser) fail(expected string) {
-	if p.err == nil {
-		p.err = fmt.Errorf("line %d: expected %s", p.tokens.Line(), expected)
-	}
 }

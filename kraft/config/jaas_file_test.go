@@ -97,11 +97,12 @@ func TestConnectionProperties(t *testing.T) {
 				}
 				return []byte(test.file), nil
 			}
+
 			options := Options{Release: release.Newest(), FindJVM: func(*Node) JVM { return jvm }}
 			node := Check([]byte(saslBroker+test.settings), options).Node
 
 			if got := usernameOrError(node); got != test.want {
-				t.Errorf("got %q, want %q for the JAAS file:\n%s", got, test.want, test.file)
+				t.Errorf("username or error = %q, want %q for the JAAS file:\n%s", got, test.want, test.file)
 			}
 		})
 	}
@@ -125,31 +126,44 @@ func usernameOrError(node *Node) string {
 func FuzzJAASFile(f *testing.F) {
 	f.Add(`KafkaServer { a.B required username="a\"b" principal=* /* c */; c.D optional; }; // end`)
 	f.Add("a.KafkaServer {\n a.B required password=\"x\"y\";\n};")
-	fixedText := regexp.MustCompile(`^line \d+: expected (a section name that is not used yet|'[{};=]'( after ` +
-		`('}'|the (section|option) name))?|a login module or '}'|required, requisite, sufficient or optional|` +
-		`an option or ';'|a value in double quotes)$`)
 
 	f.Fuzz(func(t *testing.T, content string) {
 		sections, err := parseJAASFile(content)
 		isSyntaxError := err != nil && len(content) <= maxJAASFileSize
-		if isSyntaxError && !fixedText.MatchString(err.Error()) {
-			t.Fatalf("%q: got the error %q, want one of the fixed texts", content, err)
+		if isSyntaxError && !fixedSyntaxError.MatchString(err.Error()) {
+			t.Fatalf("parseJAASFile(%q) error = %q, want one of the fixed texts", content, err)
 		}
+
 		for _, section := range sections {
 			for _, login := range section {
-				if login.Module == "" {
-					continue
-				}
-
-				formatted := login.format()
-				parsed, err := ParseLogin(formatted)
-				if err != nil {
-					t.Fatalf("file %q: ParseLogin(%q): %v", content, formatted, err)
-				}
-				if !maps.Equal(parsed.Options, login.Options) {
-					t.Fatalf("file %q: options after formatting = %v, want %v", content, parsed.Options, login.Options)
+				// ParseLogin rejects a module without a name.
+				if login.Module != "" {
+					checkLoginRoundTrip(t, login)
 				}
 			}
 		}
 	})
+}
+
+// fixedSyntaxError matches all syntax errors of parseJAASFile. Only the line number varies.
+var fixedSyntaxError = regexp.MustCompile(`^line \d+: expected (` +
+	`a section name that is not used yet` +
+	`|'[{};=]'( after ('}'|the (section|option) name))?` +
+	`|a login module or '}'` +
+	`|required, requisite, sufficient or optional` +
+	`|an option or ';'` +
+	`|a value in double quotes` +
+	`)$`)
+
+// checkLoginRoundTrip checks that formatting and parsing a login preserves its options.
+func checkLoginRoundTrip(t *testing.T, login *Login) {
+	t.Helper()
+	formatted := login.format()
+	parsed, err := ParseLogin(formatted)
+	if err != nil {
+		t.Fatalf("ParseLogin(%q): %v", formatted, err)
+	}
+	if !maps.Equal(parsed.Options, login.Options) {
+		t.Fatalf("ParseLogin(%q).Options = %v, want %v", formatted, parsed.Options, login.Options)
+	}
 }

@@ -29,7 +29,7 @@ func TestParseLogin(t *testing.T) {
 	for line := range bytes.Lines(data) {
 		var row [2]string
 		if err := json.Unmarshal(line, &row); err != nil {
-			t.Fatal(err)
+			t.Fatalf("decoding %q: %v", line, err)
 		}
 
 		input := row[0]
@@ -75,18 +75,28 @@ func TestTypoNeverRevealsPassword(t *testing.T) {
 	const valid = `a.Module required username="admin" password="Zq7hunter" user_bob="Zq7hunter";`
 	for start := range len(valid) {
 		for end := start + 1; end <= len(valid); end++ {
-			if strings.Contains(valid[start:end], "=") && end-start > 1 {
-				continue // this would assign the password to another option, which is not a syntax error
+			// Deleting an equals sign with its neighbors can assign the password to another
+			// option, which is not a syntax error.
+			deleted := valid[start:end]
+			if strings.Contains(deleted, "=") && deleted != "=" {
+				continue
 			}
-			text := valid[:start] + valid[end:]
-			login, err := config.ParseLogin(text)
-			if err != nil && strings.Contains(err.Error(), passwordPrefix) {
-				t.Errorf("ParseLogin(%q) reveals the password: %v", text, err)
-			}
-			if err == nil && strings.Contains(login.PrintableUsername(), passwordPrefix) {
-				t.Errorf("the username of %q reveals the password: %s", text, login.PrintableUsername())
-			}
+			checkPasswordIsHidden(t, valid[:start]+valid[end:])
 		}
+	}
+}
+
+func checkPasswordIsHidden(t *testing.T, text string) {
+	t.Helper()
+	login, err := config.ParseLogin(text)
+	if err != nil {
+		if strings.Contains(err.Error(), passwordPrefix) {
+			t.Errorf("ParseLogin(%q) reveals the password: %v", text, err)
+		}
+		return
+	}
+	if username := login.PrintableUsername(); strings.Contains(username, passwordPrefix) {
+		t.Errorf("the username of %q reveals the password: %s", text, username)
 	}
 }
 

@@ -45,50 +45,81 @@ func (n *Node) LateFailures() []LateFailure {
 }
 
 // componentProblems returns the exceptions that components other than the listeners throw
-// when they start. The problems have no positions.
+// when they start. The problems have no positions, and include those for keys that are not
+// set; the caller filters them.
 func (n *Node) componentProblems() []*Problem {
-	const levelKey = "metrics.recording.level"
+	return slices.Concat(
+		n.builtInClassProblems(),
+		n.superUserProblems(),
+		n.recordingLevelProblems(),
+		n.tieredStorageProblems(),
+		n.flushIntervalProblems(),
+		n.socketBufferProblems(),
+	)
+}
 
-	problems := n.builtInClassProblems()
-	add := func(key, message, hint string) {
-		problems = append(problems, &Problem{Key: key, Message: message, Hint: hint})
-	}
-
-	// Source: StandardAuthorizer.getConfiguredSuperUsers.
+// superUserProblems finds the first entry of super.users that lacks a principal type.
+//
+// Source: StandardAuthorizer.getConfiguredSuperUsers.
+func (n *Node) superUserProblems() []*Problem {
 	lacksType := func(user string) bool { return !strings.Contains(user, ":") }
 	user, found := sliceutil.Find(java.List(n.original("super.users"), ";"), lacksType)
-	if found && strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer") {
-		add("super.users", "expected a string in format principalType:principalName but got "+user,
-			"add the principal type in super.users, as in User:"+user)
+	if !found || !strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer") {
+		return nil
 	}
+	return []*Problem{{
+		Key:     "super.users",
+		Message: "expected a string in format principalType:principalName but got " + user,
+		Hint:    "add the principal type in super.users, as in User:" + user,
+	}}
+}
+
+// recordingLevelProblems checks metrics.recording.level, which is case-insensitive.
+func (n *Node) recordingLevelProblems() []*Problem {
+	const levelKey = "metrics.recording.level"
 
 	level := strings.ToUpper(n.original(levelKey))
-	if level != "INFO" && level != "DEBUG" && level != "TRACE" {
-		add(levelKey, "No enum constant org.apache.kafka.common.metrics.Sensor.RecordingLevel."+level,
-			"set metrics.recording.level to INFO, DEBUG or TRACE")
+	if level == "INFO" || level == "DEBUG" || level == "TRACE" {
+		return nil
 	}
+	return []*Problem{{
+		Key:     levelKey,
+		Message: "No enum constant org.apache.kafka.common.metrics.Sensor.RecordingLevel." + level,
+		Hint:    "set metrics.recording.level to INFO, DEBUG or TRACE",
+	}}
+}
 
-	if n.Bool(tieredKey) && n.IsBroker() {
-		problems = append(problems, n.tieredStorageProblems()...)
-	}
-
+// flushIntervalProblems finds negative flush intervals.
+func (n *Node) flushIntervalProblems() []*Problem {
+	var problems []*Problem
 	for _, key := range []string{"log.flush.interval.ms", "log.flush.scheduler.interval.ms"} {
 		if value := n.original(key); strings.HasPrefix(value, "-") {
-			add(key, "Invalid value "+value+" for configuration flush.ms: Value must be at least 0",
-				"remove "+key+" to let the operating system decide when to flush")
+			problems = append(problems, &Problem{
+				Key:     key,
+				Message: "Invalid value " + value + " for configuration flush.ms: Value must be at least 0",
+				Hint:    "remove " + key + " to let the operating system decide when to flush",
+			})
 		}
 	}
+	return problems
+}
 
-	const (
-		sendKey     = "socket.send.buffer.bytes"
-		receiveKey  = "socket.receive.buffer.bytes"
-		defaultHint = "=-1 to use the operating system default"
-	)
-	if n.original(sendKey) == "0" {
-		add(sendKey, "Invalid send size", "set "+sendKey+defaultHint)
+// socketBufferProblems finds socket buffers of size 0.
+func (n *Node) socketBufferProblems() []*Problem {
+	buffers := []struct{ key, message string }{
+		{key: "socket.send.buffer.bytes", message: "Invalid send size"},
+		{key: "socket.receive.buffer.bytes", message: "size cannot be 0 or negative"},
 	}
-	if n.original(receiveKey) == "0" {
-		add(receiveKey, "size cannot be 0 or negative", "set "+receiveKey+defaultHint)
+
+	var problems []*Problem
+	for _, buffer := range buffers {
+		if n.original(buffer.key) == "0" {
+			problems = append(problems, &Problem{
+				Key:     buffer.key,
+				Message: buffer.message,
+				Hint:    "set " + buffer.key + "=-1 to use the operating system default",
+			})
+		}
 	}
 	return problems
 }
@@ -123,9 +154,13 @@ func (n *Node) builtInClassProblems() []*Problem {
 	return problems
 }
 
-// tieredStorageProblems checks a broker on which tiered storage is enabled.
+// tieredStorageProblems checks the settings that a broker needs if tiered storage is enabled.
 func (n *Node) tieredStorageProblems() []*Problem {
 	const listenerKey = "remote.log.metadata.manager.listener.name"
+
+	if !n.Bool(tieredKey) || !n.IsBroker() {
+		return nil
+	}
 
 	var problems []*Problem
 	if n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name") {

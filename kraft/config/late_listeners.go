@@ -19,20 +19,35 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 
 	var failures []LateFailure
 	if strings.HasPrefix(protocol, "SASL") {
-		if problem, wasRemoved := n.findMissingSASLClass(listener); problem != nil {
-			problem.Pos = n.Pos(problem.Key)
-			failures = append(
-				failures,
-				LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: wasRemoved},
-			)
+		if failure, found := n.saslFailure(listener); found {
+			failures = append(failures, failure)
 		}
 	}
 
-	// Nothing is known about unresolved settings, or about the rules of a custom engine.
-	if err != nil || !strings.HasSuffix(protocol, "SSL") || n.IsSet("ssl.engine.factory.class") {
-		return failures
+	// An error means that some settings are unresolved, so they cannot be checked. Neither
+	// can the settings of a custom engine, whose rules are unknown.
+	canCheckTLS := err == nil && !n.IsSet("ssl.engine.factory.class")
+	if strings.HasSuffix(protocol, "SSL") && canCheckTLS {
+		if failure, found := n.tlsFailure(listener, settings); found {
+			failures = append(failures, failure)
+		}
 	}
+	return failures
+}
 
+// saslFailure returns the first SASL failure of a listener, and whether there is one.
+func (n *Node) saslFailure(listener string) (LateFailure, bool) {
+	problem, wasRemoved := n.findMissingSASLClass(listener)
+	if problem == nil {
+		return LateFailure{}, false
+	}
+	problem.Pos = n.Pos(problem.Key)
+	return LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: wasRemoved}, true
+}
+
+// tlsFailure returns the first TLS failure of a listener, and whether there is one. The
+// keys in settings have no listener prefix.
+func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFailure, bool) {
 	stops := true
 	problem := findTLSSetupProblem(settings)
 	if problem == nil {
@@ -41,14 +56,14 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 		problem = findTLSHandshakeProblem(settings)
 	}
 	if problem == nil {
-		return failures
+		return LateFailure{}, false
 	}
 
 	if listenerKey := listenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
 		problem.Key = listenerKey
 	}
 	problem.Pos = n.Pos(problem.Key)
-	return append(failures, LateFailure{Problem: problem, Listener: listener, Stops: stops})
+	return LateFailure{Problem: problem, Listener: listener, Stops: stops}, true
 }
 
 // loginPackage is the Java package that contains Kafka's loginModules.
@@ -125,7 +140,8 @@ func findTLSSetupProblem(settings map[string]string) *Problem {
 const mappingRulesKey = "ssl.principal.mapping.rules"
 
 // mappingRulePattern matches the first principal mapping rule and its separator. Group 1
-// is the rule as written, and group 2 is the part of it that is invalid.
+// is the rule as written, and group 2 is the part of it that is invalid. A valid rule is
+// DEFAULT or looks like RULE:^CN=(.*?),.*$/$1/L.
 var mappingRulePattern = text.LazyRegexp(
 	`^\s*((?:DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[^\\/])*/[LU]?)?(.*?))\s*(?:,\s*|$)`)
 
@@ -133,15 +149,18 @@ var mappingRulePattern = text.LazyRegexp(
 func findInvalidMappingRule(rules string) *Problem {
 	for rules != "" {
 		match := mappingRulePattern().FindStringSubmatch(rules)
-		if match[2] != "" {
+		consumed := match[0]
+		rule := match[1]
+		unmatched := match[2]
+		if unmatched != "" {
 			return &Problem{
 				Key:     mappingRulesKey,
-				Message: "Invalid rule: `" + match[1] + "`, unmatched substring: `" + match[2] + "`",
+				Message: "Invalid rule: `" + rule + "`, unmatched substring: `" + unmatched + "`",
 				Hint: "write each rule in " + mappingRulesKey + " as DEFAULT or RULE:PATTERN/REPLACEMENT/, " +
 					"optionally followed by L or U",
 			}
 		}
-		rules = rules[len(match[0]):]
+		rules = rules[len(consumed):]
 	}
 	return nil
 }
@@ -165,7 +184,8 @@ func findTLSHandshakeProblem(settings map[string]string) *Problem {
 	}
 
 	for _, name := range java.List(settings[suitesKey], ",") {
-		if !HasReference(name) && !strings.HasPrefix(name, "TLS_") && !strings.HasPrefix(name, "SSL_") {
+		isJavaName := strings.HasPrefix(name, "TLS_") || strings.HasPrefix(name, "SSL_")
+		if !HasReference(name) && !isJavaName {
 			return &Problem{
 				Key:     suitesKey,
 				Message: "Unsupported CipherSuite: " + name,

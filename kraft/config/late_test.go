@@ -6,11 +6,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestRefusedLater uses settings that KafkaConfig accepts. The expected failures were
+// TestLateFailures uses settings that KafkaConfig accepts. The expected failures were
 // observed by starting Kafka 4.4.0 and earlier versions, which TestRefusals in package
 // conformance repeats.
-func TestRefusedLater(t *testing.T) {
+func TestLateFailures(t *testing.T) {
 	const (
+		// node ends in the middle of the protocol map. IN is the inter-broker listener, and
+		// EXT is for clients.
 		node = "process.roles=broker,controller\n" +
 			"node.id=1\n" +
 			"controller.quorum.voters=1@c1:9093\n" +
@@ -20,9 +22,12 @@ func TestRefusedLater(t *testing.T) {
 			"listener.security.protocol.map=CONTROLLER:PLAINTEXT,"
 		internalTLS = node + "IN:SSL,EXT:PLAINTEXT\n"
 		externalTLS = node + "IN:PLAINTEXT,EXT:SSL\n"
-		login       = node + "IN:PLAINTEXT,EXT:SASL_PLAINTEXT\n" +
+
+		// login ends in the middle of a class name.
+		login = node + "IN:PLAINTEXT,EXT:SASL_PLAINTEXT\n" +
 			"sasl.enabled.mechanisms=PLAIN\n" +
 			"listener.name.ext.plain.sasl.jaas.config=org.apache.kafka.common.security."
+
 		keystore = "ssl.keystore.location=k.p12\nssl.keystore.password=x\n"
 		pem      = "ssl.keystore.type=PEM\n"
 	)
@@ -31,7 +36,7 @@ func TestRefusedLater(t *testing.T) {
 		name string
 		text string
 		key  string // empty if no setting fails
-		want string // "stops: MESSAGE", or "LISTENER: MESSAGE" if the node keeps running
+		want string // in the format of describeFailure
 	}{
 		{name: "keystore", text: internalTLS + keystore},
 		{name: "no keystore", text: internalTLS},
@@ -207,21 +212,31 @@ func TestRefusedLater(t *testing.T) {
 				t.Fatalf("Check rejected the file: %v\n%s", verdict.Refusal, test.text)
 			}
 
-			var key, got string
-			for _, late := range verdict.Node.LateFailures() {
-				key = late.Key
-				got = late.Listener + ": " + late.Message
-				if late.Stops {
-					got = "stops: " + late.Message
+			var gotKey, got string // of the last failure
+			for _, failure := range verdict.Node.LateFailures() {
+				gotKey = failure.Key
+				got = describeFailure(failure)
+				if failure.Pos.IsZero() {
+					t.Errorf("failure %q has no position", failure.Message)
 				}
-				if late.Pos.IsZero() || late.Hint == "" {
-					t.Errorf("problem %q has position %v and hint %q, want both", late.Message, late.Pos, late.Hint)
+				if failure.Hint == "" {
+					t.Errorf("failure %q has no hint", failure.Message)
 				}
 			}
-			if key != test.key || got != test.want {
-				t.Errorf("RefusedLater() = %q at key %q, want %q at key %q for:\n%s",
-					got, key, test.want, test.key, test.text)
+			if gotKey != test.key {
+				t.Errorf("key of the failure = %q, want %q", gotKey, test.key)
+			}
+			if got != test.want {
+				t.Errorf("failure = %q, want %q for:\n%s", got, test.want, test.text)
 			}
 		})
 	}
+}
+
+// describeFailure returns "stops: MESSAGE", or "LISTENER: MESSAGE" if the node keeps running.
+func describeFailure(failure LateFailure) string {
+	if failure.Stops {
+		return "stops: " + failure.Message
+	}
+	return failure.Listener + ": " + failure.Message
 }

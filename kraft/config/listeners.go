@@ -108,18 +108,22 @@ func (c *checker) parseEndpoint(entry string, pos Position) (Endpoint, *Problem)
 	if match == nil {
 		return Endpoint{}, newProblem("Unable to parse "+entry+" to a broker endpoint", endpointFormHint)
 	}
-	name, problem := c.normalizeListenerName(match[1], "add a listener name before :// in "+entry)
+	writtenName := match[1]
+	host := match[2]
+	writtenPort := match[3]
+
+	name, problem := c.normalizeListenerName(writtenName, "add a listener name before :// in "+entry)
 	if problem != nil {
 		return Endpoint{}, problem
 	}
-	port, err := java.ParseInt(match[3], 32)
+	port, err := java.ParseInt(writtenPort, 32)
 	if err != nil {
 		return Endpoint{}, newProblem(err.Error(), "use a port from 1 to 65535 for listener "+name)
 	}
 
 	endpoint := Endpoint{
 		Name:     name,
-		HostPort: HostPort{Host: match[2], Port: int(port)},
+		HostPort: HostPort{Host: host, Port: int(port)},
 		Protocol: c.ProtocolMap[name],
 		Pos:      pos,
 	}
@@ -167,37 +171,47 @@ func (c *checker) findEndpointConflict(key string, endpoints []Endpoint) *Proble
 // findPortConflict returns a problem unless the listeners in group may share their port.
 // Since Kafka 3.6, one IPv4 address and one IPv6 address may.
 func (c *checker) findPortConflict(group []Endpoint) *Problem {
+	// Earlier versions do not distinguish IP addresses from host names.
 	var ips []netip.Addr
-	for _, endpoint := range group {
-		if ip, err := netip.ParseAddr(endpoint.Host); err == nil && c.since(release.V3_6) {
-			ips = append(ips, ip)
+	if c.since(release.V3_6) {
+		for _, endpoint := range group {
+			if ip, err := netip.ParseAddr(endpoint.Host); err == nil {
+				ips = append(ips, ip)
+			}
 		}
 	}
-	hostNames := len(group) - len(ips)
-	if hostNames == 0 && len(ips) == 2 && ips[0].Is4() != ips[1].Is4() {
+	hostNameCount := len(group) - len(ips)
+	isDualStack := len(ips) == 2 && ips[0].Is4() != ips[1].Is4()
+	if hostNameCount == 0 && isDualStack {
 		return nil
 	}
 
 	last := group[len(group)-1]
-	listeners := c.formatListeners(listenersKey)
 	problem := &Problem{
-		Pos:  last.Pos,
-		Hint: "use a different port for each entry in listeners; only an IPv4 and an IPv6 address can share a port",
-	}
-	switch {
-	case hostNames > 1:
-		problem.Message = "Each listener must have a different port, listeners: " + listeners
-	case len(ips) == 2:
-		problem.Message = fmt.Sprintf("If you have two listeners on the same port then one needs to be IPv4 and the "+
-			"other IPv6, listeners: %s, port: %d", listeners, last.Port)
-	default:
-		problem.Message = fmt.Sprintf("Each listener must have a different port unless exactly one listener has an "+
-			"IPv4 address and the other IPv6 address, listeners: %s, port: %d", listeners, last.Port)
+		Message: c.portConflictMessage(last.Port, hostNameCount, len(ips)),
+		Pos:     last.Pos,
+		Hint:    "use a different port for each entry in listeners; only an IPv4 and an IPv6 address can share a port",
 	}
 	if slices.ContainsFunc(group, c.isControllerEndpoint) {
 		problem.Code = ControllerPortShared
 	}
 	return problem
+}
+
+// portConflictMessage returns Kafka's message for a port that is shared by the given
+// numbers of host names and IP addresses.
+func (c *checker) portConflictMessage(port, hostNameCount, ipCount int) string {
+	listeners := c.formatListeners(listenersKey)
+	switch {
+	case hostNameCount > 1:
+		return "Each listener must have a different port, listeners: " + listeners
+	case ipCount == 2:
+		return fmt.Sprintf("If you have two listeners on the same port then one needs to be IPv4 and the "+
+			"other IPv6, listeners: %s, port: %d", listeners, port)
+	default:
+		return fmt.Sprintf("Each listener must have a different port unless exactly one listener has an "+
+			"IPv4 address and the other IPv6 address, listeners: %s, port: %d", listeners, port)
+	}
 }
 
 // readInterBrokerListener sets the name and the security protocol of the inter-broker
@@ -280,12 +294,14 @@ func (c *checker) advertisedControllerListeners() (endpoints []Endpoint, ok bool
 			continue
 		}
 
+		// Kafka replaces 0.0.0.0 with the empty host, except in versions with the defect.
 		if listener.Host == nonRoutableHost && !keepsWildcard {
 			listener.Host = ""
 		}
 
 		// Since 4.2, if the first controller listener is bound to all addresses, Kafka
-		// advertises the node's address from controller.quorum.voters.
+		// advertises the node's address from controller.quorum.voters. Only the check of the
+		// voters is reproduced here; the endpoint keeps its empty host.
 		usesVoterAddress := listener.Host == "" && written == c.ControllerListenerName() && c.since(release.V4_2)
 		if usesVoterAddress && !c.checkVotersAreRoutable() {
 			return nil, false

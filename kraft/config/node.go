@@ -29,6 +29,9 @@ func (r Roles) Names() []string {
 	return names
 }
 
+// noNodeID is the [Node.NodeID] of a node whose ID is missing or unreadable.
+const noNodeID = -1
+
 // Node is the configuration of one node, as its Kafka version interprets it. Settings
 // without a field are available through [Node.Text], [Node.Int], [Node.Bool] and [Node.List].
 type Node struct {
@@ -52,7 +55,7 @@ type Node struct {
 
 	ControllerListenerNames []string   // controller.listener.names, as written
 	Listeners               []Endpoint // all listeners, including controller listeners
-	Advertised              []Endpoint // advertised.listeners, or else Listeners
+	Advertised              []Endpoint // all entries of advertised.listeners, or else Listeners
 	AdvertisedListeners     []Endpoint // the part of Advertised that a broker advertises to clients
 
 	// AdvertisedControllerListeners are the endpoints at which other nodes reach this
@@ -175,6 +178,7 @@ func (n *Node) Directories() []string {
 // ExplicitValue returns the trimmed value that the file or an override sets for key, with provider
 // references resolved. Unlike [Node.Text], it ignores defaults and works for any key.
 func (n *Node) ExplicitValue(key string) (string, bool) {
+	// originals also has the values that were copied from a synonym, which IsSet excludes.
 	value, ok := n.originals[key]
 	return java.Trim(value), ok && n.IsSet(key)
 }

@@ -22,9 +22,9 @@ type verdictRow struct {
 	Version    string        `json:"version"`
 	Text       string        `json:"properties_text"`
 	Accepted   bool          `json:"accepted"`
-	Stage      string        `json:"stage"`
-	Error      string        `json:"error"`
-	FromSource bool          `json:"from_source"`
+	Stage      string        `json:"stage"`       // the stage of start-up that failed
+	Error      string        `json:"error"`       // the message of Kafka's exception
+	FromSource bool          `json:"from_source"` // derived from Kafka's source, not observed
 	Effective  *effectiveRow `json:"effective"`
 }
 
@@ -64,7 +64,8 @@ func (r *verdictRow) isComparable() bool {
 // refused reports whether Kafka rejected the file before or in KafkaConfig. A failure at
 // a later stage counts as accepted.
 func (r *verdictRow) refused() bool {
-	return !r.Accepted && (r.Stage == "load" || r.Stage == "config")
+	isConfigStage := r.Stage == "load" || r.Stage == "config"
+	return !r.Accepted && isConfigStage
 }
 
 // readRows reads a gzipped file with one JSON verdict per line.
@@ -81,9 +82,10 @@ func readRows(t testing.TB, path string) []verdictRow {
 		t.Fatal(err)
 	}
 
+	const maxLineSize = 16 << 20
 	var rows []verdictRow
 	lines := bufio.NewScanner(unzipped)
-	lines.Buffer(nil, 1<<24)
+	lines.Buffer(nil, maxLineSize)
 	for lines.Scan() {
 		var row verdictRow
 		if err := json.Unmarshal(lines.Bytes(), &row); err != nil {
@@ -109,7 +111,7 @@ func oracleFiles() []string {
 // options returns the Kafka version and the environment in which the verdict was recorded.
 func (r *verdictRow) options(t testing.TB) Options {
 	t.Helper()
-	line, err := release.Parse(r.Version)
+	version, err := release.Parse(r.Version)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +119,7 @@ func (r *verdictRow) options(t testing.TB) Options {
 	environment := map[string]string{"HOME": "/root"}
 	return Options{
 		File:    "server.properties",
-		Release: line,
+		Release: version,
 		Env: func(name string) (string, bool) {
 			value, ok := environment[name]
 			return value, ok
@@ -127,14 +129,16 @@ func (r *verdictRow) options(t testing.TB) Options {
 }
 
 var (
-	collections = regexp.MustCompile(`\b(?:Set|List|ArrayBuffer|HashSet|Vector)\(`)
-	separators  = regexp.MustCompile(`[\s,\[\]()]+`)
+	// scalaCollection matches the start of a printed collection, as in Set(1, 2).
+	scalaCollection = regexp.MustCompile(`\b(?:Set|List|ArrayBuffer|HashSet|Vector)\(`)
+	// wordSeparator matches the text between the words and list items of a message.
+	wordSeparator = regexp.MustCompile(`[\s,\[\]()]+`)
 )
 
 // normalizeMessage removes differences in white space and in the order of printed collections.
 func normalizeMessage(message string) string {
 	message = strings.ReplaceAll(message, "requirement failed: ", "")
-	words := separators.Split(collections.ReplaceAllString(message, "("), -1)
+	words := wordSeparator.Split(scalaCollection.ReplaceAllString(message, "("), -1)
 	slices.Sort(words)
 	return strings.TrimSpace(strings.Join(words, " "))
 }
@@ -150,27 +154,30 @@ func TestVerdicts(t *testing.T) {
 			}
 
 			compared++
-			node, problem := load([]byte(row.Text), row.options(t))
-			if (problem != nil) != row.refused() {
-				t.Errorf("%s: got problem %v, want Kafka's verdict %q", row.ID, problem, row.Error)
-				continue
-			}
-
-			if problem == nil {
-				if node == nil {
-					t.Errorf("%s: accepted without a node", row.ID)
-				}
-				continue
-			}
-
-			if normalizeMessage(problem.Message) != normalizeMessage(row.Error) {
-				t.Errorf("%s: got message %q, want %q", row.ID, problem.Message, row.Error)
-			}
+			checkVerdict(t, row)
 		}
 	}
 
 	if compared == 0 {
 		t.Error("compared no verdicts, want at least one")
+	}
+}
+
+// checkVerdict compares the result of Check with Kafka's verdict on the same file.
+func checkVerdict(t *testing.T, row verdictRow) {
+	t.Helper()
+	node, problem := load([]byte(row.Text), row.options(t))
+	gotRefused := problem != nil
+
+	switch {
+	case gotRefused != row.refused():
+		t.Errorf("%s: got problem %v, want Kafka's verdict %q", row.ID, problem, row.Error)
+	case gotRefused:
+		if normalizeMessage(problem.Message) != normalizeMessage(row.Error) {
+			t.Errorf("%s: got message %q, want %q", row.ID, problem.Message, row.Error)
+		}
+	case node == nil:
+		t.Errorf("%s: accepted without a node", row.ID)
 	}
 }
 
@@ -183,11 +190,12 @@ func TestUnknownValuesCauseNoRefusal(t *testing.T) {
 				continue
 			}
 			opts := row.options(t)
-			for _, e := range Check([]byte(row.Text), opts).Node.Props.EffectiveEntries() {
-				opts.Overrides = []Property{{Key: e.Key, Value: "${X}"}}
-				opts.Unknown = []string{e.Key}
-				if v := Check([]byte(row.Text), opts); v.Refusal != nil {
-					t.Errorf("%s without the value of %s: %s", row.ID, e.Key, v.Refusal.Message)
+			props := Check([]byte(row.Text), opts).Node.Props
+			for _, entry := range props.EffectiveEntries() {
+				opts.Overrides = []Property{{Key: entry.Key, Value: "${X}"}}
+				opts.Unknown = []string{entry.Key}
+				if refusal := Check([]byte(row.Text), opts).Refusal; refusal != nil {
+					t.Errorf("%s with %s unknown: got problem %q, want none", row.ID, entry.Key, refusal.Message)
 				}
 			}
 		}

@@ -23,7 +23,11 @@ func (c *checker) parseKeys() {
 		// A value that was copied from an invalid synonym has already been reported.
 		synonym := synonymOf[def.Name]
 		isInvalidCopy := c.failed[synonym] && c.keyAsWritten(def.Name) == c.keyAsWritten(synonym)
-		if c.failed[def.Name] || isInvalidCopy || !c.parseKey(def) {
+		isValid := false
+		if !c.failed[def.Name] && !isInvalidCopy {
+			isValid = c.parseKey(def)
+		}
+		if !isValid {
 			c.unparsable[def.Name] = true
 			c.failed[def.Name] = true
 		}
@@ -44,12 +48,7 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 		reason = classNotFound(value)
 	}
 	if reason != "" {
-		problem := c.failInvalid(def.Name, value, reason, typeHint(def, value))
-		if problem.Key != def.Name {
-			// Kafka copies node.id to broker.id and may report the key that is not in the file.
-			problem.Hint = strings.ReplaceAll(problem.Hint, def.Name, problem.Key) +
-				" (Kafka's message uses the synonym " + def.Name + ")"
-		}
+		c.failWrongType(def, value, reason)
 		return false
 	}
 
@@ -89,9 +88,25 @@ func (c *checker) failMissing(key string) {
 	}
 }
 
-// failInvalid reports an invalid value in the format of Kafka's ConfigException.
+// failWrongType reports that value does not have the type of def.
+func (c *checker) failWrongType(def *release.ConfigKey, value, reason string) {
+	problem := c.failInvalid(def.Name, value, reason, typeHint(def, value))
+
+	// Kafka copies node.id to broker.id and may report the key that is not in the file.
+	if problem.Key != def.Name {
+		problem.Hint = strings.ReplaceAll(problem.Hint, def.Name, problem.Key) +
+			" (Kafka's message uses the synonym " + def.Name + ")"
+	}
+}
+
+// failInvalid reports an invalid value of key.
 func (c *checker) failInvalid(key, value, reason, hint string) *Problem {
-	return c.fail(key, fmt.Sprintf("Invalid value %s for configuration %s: %s", value, key, reason), hint)
+	return c.fail(key, invalidValueMessage(key, value, reason), hint)
+}
+
+// invalidValueMessage returns the message of Kafka's ConfigException for an invalid value.
+func invalidValueMessage(key, value, reason string) string {
+	return fmt.Sprintf("Invalid value %s for configuration %s: %s", value, key, reason)
 }
 
 // integerBits maps each integer type to its size in bits.
@@ -147,7 +162,9 @@ func (c *checker) runValidator(def *release.ConfigKey, value string, number floa
 		}
 
 	case release.CheckGzipLevel:
-		if number != -1 && (number < 1 || number > 9) {
+		isDefault := number == -1
+		isOutOfRange := number < 1 || number > 9
+		if isOutOfRange && !isDefault {
 			return "Value must be between 1 and 9 or equal to -1",
 				"set " + def.Name + " to a level from 1 (fastest) to 9 (smallest), or to -1 for the zlib default"
 		}
@@ -205,8 +222,11 @@ func (c *checker) checkList(def *release.ConfigKey, value string) bool {
 			return false
 		}
 
-		reason, hint := c.runValidator(def, item.text, 0)
-		if def.Values != "" && reason != "" {
+		if def.Values == "" {
+			continue // any item is allowed
+		}
+		const noNumber = 0 // list items are strings
+		if reason, hint := c.runValidator(def, item.text, noNumber); reason != "" {
 			problem := c.failInvalid(def.Name, item.text, reason, hint)
 			problem.Pos = c.valuePosAt(def.Name, item.offset)
 			return false

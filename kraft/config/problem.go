@@ -23,7 +23,7 @@ func (p *Problem) Error() string { return p.Message }
 // Kafka versions.
 type Code string
 
-// Each code is also the name of the lint rule that explains it.
+// The kinds of problem. Each code is also the name of the lint rule that explains it.
 const (
 	BadEscape                  Code = "bad-unicode-escape"
 	IDsDiffer                  Code = "broker-id-mismatch"
@@ -145,6 +145,10 @@ func (c *checker) valuePosAt(key string, offset int) Position {
 		return entry.ValuePos
 	}
 
-	leadingSpace := strings.IndexFunc(entry.Value, func(r rune) bool { return r > ' ' })
-	return entry.PositionAt(max(0, leadingSpace) + offset)
+	// Java's String.trim removes all characters up to and including the space.
+	start := strings.IndexFunc(entry.Value, func(r rune) bool { return r > ' ' })
+	if start < 0 {
+		start = 0 // the value is blank
+	}
+	return entry.PositionAt(start + offset)
 }

@@ -24,6 +24,8 @@ func isSSLOrSASL(name string) bool { return name != plaintext && securityProtoco
 // problem, without reporting it.
 func (c *checker) readProtocolMap() *Problem {
 	entries, firstProblem := c.parseMap(protocolMapKey)
+
+	// If a name is repeated, its last entry wins.
 	lastEntry := make(map[string]mapEntry, len(entries))
 	for _, entry := range entries {
 		lastEntry[entry.key] = entry
@@ -50,8 +52,8 @@ func (c *checker) readProtocolMap() *Problem {
 		return firstProblem
 	}
 
-	isZooKeeperBroker := inZooKeeperMode(c) && c.until(release.V3_9)
-	if c.isSet(protocolMapKey) || isZooKeeperBroker {
+	// Only a KRaft node that uses the default map gets implicit entries.
+	if c.isSet(protocolMapKey) || isZooKeeperBroker(c) {
 		return nil
 	}
 	return c.addImplicitProtocols()
@@ -104,12 +106,24 @@ func (c *checker) addImplicitProtocols() *Problem {
 		}
 	}
 
+	duplicateProblem := c.mapControllerListenersToPlaintext()
+	if firstProblem != nil {
+		return firstProblem
+	}
+	return duplicateProblem
+}
+
+// mapControllerListenersToPlaintext adds all controller listeners to c.ProtocolMap. It
+// returns a problem for the first repeated name, which Kafka 4.1 and later reject.
+func (c *checker) mapControllerListenersToPlaintext() *Problem {
+	var firstProblem *Problem
 	for i, name := range c.ControllerListenerNames {
 		if name == plaintext {
-			continue
+			continue // already in the default map
 		}
-		isDuplicate := slices.Contains(c.ControllerListenerNames[:i], name)
-		if isDuplicate && firstProblem == nil && c.since(release.V4_1) {
+
+		isRejected := c.since(release.V4_1) && slices.Contains(c.ControllerListenerNames[:i], name)
+		if isRejected && firstProblem == nil {
 			firstProblem = duplicateListenerProblem(name, plaintext, plaintext)
 			firstProblem.Key = controllerNamesKey
 		}
@@ -134,7 +148,8 @@ func (c *checker) parseListenerName(entry string) (name string, ok bool) {
 	if match == nil {
 		return "", false
 	}
-	return strings.ToUpper(match[1]), true
+	name = match[1]
+	return strings.ToUpper(name), true
 }
 
 // unmappedListenerProblem returns a problem with Kafka's message for a listener that has
@@ -143,6 +158,7 @@ func (c *checker) parseListenerName(entry string) (name string, ok bool) {
 func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 	isMisspelling := func(written string) bool { return written != name && strings.EqualFold(java.Trim(written), name) }
 	misspelling, isMisspelled := sliceutil.Find(c.ControllerListenerNames, isMisspelling)
+	lacksControllerNames := c.Roles.Controller && len(c.ControllerListenerNames) == 0
 
 	problem := &Problem{Message: message}
 	switch {
@@ -150,7 +166,7 @@ func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 		problem.Code = ControllerListenerMissing
 		problem.Hint = fmt.Sprintf("change %q to %s in controller.listener.names; the name must match exactly",
 			misspelling, name)
-	case c.Roles.Controller && len(c.ControllerListenerNames) == 0 && !c.isSet(protocolMapKey):
+	case lacksControllerNames && !c.isSet(protocolMapKey):
 		problem.Code = ControllerNamesMissing
 		problem.Hint = "set controller.listener.names to the name of the controllers' listener"
 	default:

@@ -43,7 +43,8 @@ type reference struct {
 	offset int    // in bytes from the start of the value
 }
 
-// referencePattern is Kafka's ConfigTransformer.DEFAULT_PATTERN.
+// referencePattern is Kafka's ConfigTransformer.DEFAULT_PATTERN. Its groups are the
+// provider, the optional path and the key, as in ${file:/etc/secrets:password}.
 var referencePattern = text.LazyRegexp(`\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}`)
 
 // findReferences returns the references in value from left to right.
@@ -55,13 +56,15 @@ func findReferences(value string) []reference {
 
 	var refs []reference
 	for _, bounds := range referencePattern().FindAllStringIndex(value, -1) {
-		match := referencePattern().FindStringSubmatch(value[bounds[0]:bounds[1]])
+		start := bounds[0]
+		end := bounds[1]
+		match := referencePattern().FindStringSubmatch(value[start:end])
 		refs = append(refs, reference{
 			provider: match[1],
 			path:     match[2],
 			key:      match[3],
 			text:     match[0],
-			offset:   bounds[0],
+			offset:   start,
 		})
 	}
 	return refs
@@ -76,8 +79,7 @@ func (c *checker) resolveProviders() {
 	for _, name := range java.Split(c.originals[providersKey], ",") {
 		key := providersKey + "." + name + ".class"
 		class, ok := c.originals[key]
-		isMissing := !isClassName(class) || class == envProvider && c.until(release.V3_4)
-		if ok && isMissing && !c.failed[key] {
+		if ok && !c.failed[key] && !c.canLoadProvider(class) {
 			c.failInvalid(key, class, "Could not load config provider class or one of its dependencies",
 				"correct the class name in "+key+"; Kafka provides FileConfigProvider, DirectoryConfigProvider and "+
 					"(since 3.5) EnvVarConfigProvider in "+strings.TrimSuffix(providerPackage, "."))
@@ -93,18 +95,28 @@ func (c *checker) resolveProviders() {
 	}
 }
 
+// canLoadProvider reports whether the node may be able to load a provider class. Any valid
+// class name qualifies, except for EnvVarConfigProvider before Kafka 3.5.
+func (c *checker) canLoadProvider(class string) bool {
+	if class == envProvider {
+		return c.since(release.V3_5)
+	}
+	return isClassName(class)
+}
+
 // resolveValue returns the value of entry with its references replaced, and records the
 // references that remain. The map classes holds the class of each provider.
 func (c *checker) resolveValue(entry java.Entry, classes map[string]string) string {
 	var resolved strings.Builder
-	copied := 0
+	copied := 0 // the number of bytes of entry.Value that resolved already covers
 	for _, ref := range findReferences(entry.Value) {
 		class := classes[ref.provider]
 		value, found, problem := c.lookUp(class, ref)
 		if !found && class != "" {
 			c.unresolvedRefs[entry.Key] = ref.text
 		}
-		if !c.requireNoProblem(entry.Key, problem) {
+		if problem != nil {
+			c.report(entry.Key, problem)
 			return entry.Value
 		}
 		if !found {
@@ -169,10 +181,12 @@ func (c *checker) runProvider(class string, ref reference) (value string, found 
 
 	switch {
 	case class == directoryProvider && !strings.Contains(ref.key, "/"):
+		// The key is the name of a file in the directory. An unreadable file is not an error.
 		data, err := readFile(path.Join(ref.path, ref.key))
 		return string(data), err == nil, nil
 
 	case class == fileProvider:
+		// The path names a properties file, and the key is one of its properties.
 		data, err := readFile(ref.path)
 		if err != nil {
 			return "", false, c.unreadableFileProblem(ref.path, err)
@@ -182,8 +196,11 @@ func (c *checker) runProvider(class string, ref reference) (value string, found 
 			return "", false, newProblem(err.Error(), "correct the \\u escape in "+ref.path)
 		}
 		value, found = props.Get(ref.key)
+		return value, found, nil
+
+	default:
+		return "", false, nil
 	}
-	return value, found, nil
 }
 
 // runEnvProvider emulates EnvVarConfigProvider.

@@ -39,6 +39,7 @@ type disk struct {
 
 func (d disk) ReadFile(path string) ([]byte, error) { return d.read(path) }
 
+// providerLines declares Kafka's three built-in config providers as env, file and dir.
 const providerLines = `config.providers=env,file,dir
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
 config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
@@ -67,7 +68,7 @@ func TestProvidersResolve(t *testing.T) {
 	for reference, want := range tests {
 		node, problem := load([]byte(combined+providerLines+"broker.rack="+reference), providerOptions(release.V4_4))
 		if problem != nil {
-			t.Errorf("%s: %v", reference, problem)
+			t.Errorf("broker.rack=%s: problem = %v, want none", reference, problem)
 			continue
 		}
 		if got, _ := node.Text("broker.rack"); got != want {
@@ -91,6 +92,7 @@ func TestCheckListsUnresolvedReferences(t *testing.T) {
 	if want := "broker.rack"; first.Key != want {
 		t.Errorf("first reference: Key = %v, want %v", first.Key, want)
 	}
+	// broker.rack follows the 10 lines of combined and providerLines.
 	if want := at(11, 14); first.Pos != want {
 		t.Errorf("first reference: Pos = %v, want %v", first.Pos, want)
 	}
@@ -154,8 +156,11 @@ func TestProviderFailures(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, problem := load([]byte(combined+test.lines), providerOptions(test.release))
-			if problem == nil || problem.Message != test.message {
-				t.Errorf("got problem %v, want %s", problem, test.message)
+			if problem == nil {
+				t.Fatalf("Check accepted %q, want the problem %q", test.lines, test.message)
+			}
+			if problem.Message != test.message {
+				t.Errorf("Check(%q): problem = %q, want %q", test.lines, problem.Message, test.message)
 			}
 		})
 	}
@@ -187,7 +192,7 @@ func TestProviderParameters(t *testing.T) {
 	}
 }
 
-func TestForeignProvider(t *testing.T) {
+func TestCustomProviderIsNotRun(t *testing.T) {
 	text := combined + "config.providers=vault,lost\nconfig.providers.vault.class=com.example.Vault\n" +
 		"broker.rack=${vault:a:b}\n"
 	verdict := Check([]byte(text), Options{Release: release.V4_4})
@@ -204,14 +209,17 @@ func TestForeignProvider(t *testing.T) {
 	}
 }
 
-// TestProvidersWithoutSources checks references when there is no environment and no readable file.
+// TestProvidersWithoutSources checks that a reference is not an error if Options supplies
+// neither an environment nor a disk.
 func TestProvidersWithoutSources(t *testing.T) {
 	for _, line := range []string{"broker.rack=${env:A}", "broker.rack=${dir:/x:y}"} {
 		if _, problem := load([]byte(combined+providerLines+line), Options{Release: release.V4_4}); problem != nil {
-			t.Errorf("%s: %v", line, problem)
+			t.Errorf("Check(%q): problem = %v, want none", line, problem)
 		}
 	}
+}
 
+func TestFileProviderFailsOnReadError(t *testing.T) {
 	failToRead := func(string) ([]byte, error) { return nil, errors.New("broken") }
 	opts := Options{Release: release.V4_4, Disk: disk{read: failToRead}}
 	if _, problem := load([]byte(combined+providerLines+"broker.rack=${file:/x:y}"), opts); problem == nil {
@@ -219,50 +227,35 @@ func TestProvidersWithoutSources(t *testing.T) {
 	}
 }
 
-// TestAddressOrPlaceholder checks that an address with shell metacharacters is replaced.
-func TestAddressOrPlaceholder(t *testing.T) {
-	tests := map[string]string{
-		"host-1.example:9093":  "host-1.example:9093",
-		"[2001:db8::1%eth0]:1": "[2001:db8::1%eth0]:1",
-		"my_host:65535":        "my_host:65535",
-		"$(id):1":              "HOST:PORT",
-		"a b:1":                "HOST:PORT",
-		"a|b:1":                "HOST:PORT",
-		"a&b:1":                "HOST:PORT",
-		":1":                   "HOST:PORT",
-		"host":                 "HOST:PORT",
-		"host:$x":              "HOST:PORT",
-		"":                     "HOST:PORT",
-	}
-	for server, want := range tests {
-		if got := AddressOrPlaceholder(server, "HOST:PORT"); got != want {
-			t.Errorf("AddressOrPlaceholder(%q) = %q, want %q", server, got, want)
-		}
-	}
-}
-
 // TestParseClientProperties checks that an unresolved reference is not mistaken for a
-// password. An empty expected value stands for an error.
+// password.
 func TestParseClientProperties(t *testing.T) {
-	tests := map[string]string{
-		"${file:/etc/ids.properties:id}":   "5",
-		"${dir:/run/secrets:node.id}":      "6",
-		"${env:SECRET}":                    "s",
-		"${other:x}":                       "${other:x}",
-		"${env:NO_SUCH_VARIABLE}":          "",
-		"${file:/etc/ids.properties:none}": "",
-		"${file:/none:id}":                 "",
+	const key = "ssl.truststore.password"
+	tests := []struct {
+		name    string
+		value   string
+		want    string
+		wantErr bool
+	}{
+		{name: "file", value: "${file:/etc/ids.properties:id}", want: "5"},
+		{name: "directory", value: "${dir:/run/secrets:node.id}", want: "6"},
+		{name: "variable", value: "${env:SECRET}", want: "s"},
+		{name: "undeclared provider", value: "${other:x}", want: "${other:x}"},
+		{name: "missing variable", value: "${env:NO_SUCH_VARIABLE}", wantErr: true},
+		{name: "missing key", value: "${file:/etc/ids.properties:none}", wantErr: true},
+		{name: "missing file", value: "${file:/none:id}", wantErr: true},
 	}
-	for value, want := range tests {
-		found, err := ParseClientProperties(
-			[]byte("ssl.truststore.password="+value+"\n"+providerLines),
-			providerOptions(release.V4_4),
-		)
-		if wantErr := want == ""; (err != nil) != wantErr {
-			t.Errorf("ParseClientProperties with password %s: error = %v, want error: %t", value, err, wantErr)
-		}
-		if got := found["ssl.truststore.password"]; got != want {
-			t.Errorf("ParseClientProperties with password %s: password = %q, want %q", value, got, want)
-		}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			text := key + "=" + test.value + "\n" + providerLines
+			settings, err := ParseClientProperties([]byte(text), providerOptions(release.V4_4))
+			if gotErr := err != nil; gotErr != test.wantErr {
+				t.Errorf("%s=%s: error = %v, want an error: %t", key, test.value, err, test.wantErr)
+			}
+			if got := settings[key]; got != test.want {
+				t.Errorf("%s=%s resolves to %q, want %q", key, test.value, got, test.want)
+			}
+		})
 	}
 }

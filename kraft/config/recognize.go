@@ -32,44 +32,57 @@ var (
 // Control has zookeeper.connect. A file without a KRaft key must therefore have several of the
 // keys that are typical of a node, or consist mostly of broker settings.
 func IsNodeConfig(text []byte) bool {
+	const (
+		conclusiveNodeKeys = 3 // this many nodeKeys outweigh all other keys
+		minBrokerKeys      = 2
+	)
+
 	props, _ := java.ParseProperties(text) // the readable part of a malformed file is enough
-	has := func(key string) bool {
-		_, ok := props.Get(key)
-		return ok
-	}
-	if slices.ContainsFunc(kraftKeys, has) {
+	if countSetKeys(props, kraftKeys...) > 0 {
 		return true
 	}
 
-	typical := 0
-	for _, key := range nodeKeys {
-		if has(key) {
-			typical++
-		}
-	}
+	nodeKeyCount := countSetKeys(props, nodeKeys...)
 	listeners, _ := props.Get(listenersKey)
 	servesHTTP := strings.HasPrefix(listeners, "http://") || strings.HasPrefix(listeners, "https://")
 	switch {
-	case typical == 0 || servesHTTP:
+	case nodeKeyCount == 0 || servesHTTP:
 		return false
-	case typical >= 3:
+	case nodeKeyCount >= conclusiveNodeKeys:
 		return true
-	case slices.ContainsFunc(clientKeys, has):
+	case countSetKeys(props, clientKeys...) > 0:
 		return false
 	}
 
-	own, foreign := countBrokerKeys(props)
-	if own == 1 && foreign == 0 {
-		// A lone node.id counts only if it is a number, as Kafka requires.
-		id, _ := props.Get("node.id")
-		_, err := strconv.Atoi(java.Trim(id))
-		return err == nil || has("broker.id") || has(listenersKey) || has(logDirsKey)
+	broker, foreign := countBrokerKeys(props)
+	if broker == 1 && foreign == 0 {
+		// Only a few keys identify a node on their own.
+		return hasNumericNodeID(props) || countSetKeys(props, "broker.id", listenersKey, logDirsKey) > 0
 	}
-	return own >= 2 && own > foreign
+	return broker >= minBrokerKeys && broker > foreign
 }
 
-// countBrokerKeys counts the keys that some Kafka version reads, and the keys that none reads.
-func countBrokerKeys(props *java.Properties) (own, foreign int) {
+// countSetKeys returns how many of keys are set in props.
+func countSetKeys(props *java.Properties, keys ...string) int {
+	count := 0
+	for _, key := range keys {
+		if _, ok := props.Get(key); ok {
+			count++
+		}
+	}
+	return count
+}
+
+// hasNumericNodeID reports whether node.id is a number, as Kafka requires.
+func hasNumericNodeID(props *java.Properties) bool {
+	id, _ := props.Get("node.id")
+	_, err := strconv.Atoi(java.Trim(id))
+	return err == nil
+}
+
+// countBrokerKeys counts the keys that some Kafka version defines, and the foreign keys that
+// no version reads. It skips the keys with sharedPrefixes, except for zookeeper.connect.
+func countBrokerKeys(props *java.Properties) (broker, foreign int) {
 	for _, entry := range props.EffectiveEntries() {
 		hasPrefix := func(prefix string) bool { return strings.HasPrefix(entry.Key, prefix) }
 		_, isKnown := release.ConfigKeyReleases(entry.Key)
@@ -77,10 +90,10 @@ func countBrokerKeys(props *java.Properties) (own, foreign int) {
 		case entry.Key != zookeeperKey && slices.ContainsFunc(sharedPrefixes, hasPrefix):
 			continue
 		case isKnown:
-			own++
+			broker++
 		case !release.IsReadOutsideConfigDef(entry.Key):
 			foreign++
 		}
 	}
-	return own, foreign
+	return broker, foreign
 }

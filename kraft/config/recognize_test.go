@@ -7,9 +7,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// TestOfNodeTellsProgramsApart checks that a Kafka node's configuration is distinguished
+// TestIsNodeConfig checks that a Kafka node's configuration is distinguished
 // from the properties files of other programs that use some of the same keys.
-func TestOfNodeTellsProgramsApart(t *testing.T) {
+func TestIsNodeConfig(t *testing.T) {
 	tests := []struct {
 		name     string
 		settings string // separated by spaces
@@ -41,7 +41,7 @@ func TestOfNodeTellsProgramsApart(t *testing.T) {
 			want:     false,
 		},
 		{
-			name:     "only an ID",
+			name:     "only a non-numeric node.id",
 			settings: "node.id=a",
 			want:     false,
 		},
@@ -81,7 +81,7 @@ func TestOfNodeTellsProgramsApart(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			text := strings.ReplaceAll(test.settings, " ", "\n")
 			if got := config.IsNodeConfig([]byte(text)); got != test.want {
-				t.Errorf("OfNode(%q) = %t, want %t", text, got, test.want)
+				t.Errorf("IsNodeConfig(%q) = %t, want %t", text, got, test.want)
 			}
 		})
 	}

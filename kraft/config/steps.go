@@ -14,8 +14,8 @@ type step struct {
 	// needs lists the keys and derived values that run reads. The step is skipped if any
 	// of them has failed, so that one mistake is reported only once.
 	needs []string
-	code  Code // the code for reported problems that have none
-	run   func(c *checker)
+	code  Code             // the default Code of the problems that run reports
+	run   func(c *checker) // makes the check and reports its problems to c
 }
 
 // allSteps returns the steps in the order in which Kafka runs them. The list is built on
@@ -32,8 +32,8 @@ var allSteps = sync.OnceValue(func() []step {
 		valueSteps(),
 		quorumSteps(),
 		brokerSteps(),
-		boundsSteps(checkedLast, "group.consumer", "heartbeat.interval.ms"),
-		boundsSteps(checkedLast, "group.consumer", "session.timeout.ms"),
+		boundsSteps(checkedLast, "group.consumer", heartbeatSuffix),
+		boundsSteps(checkedLast, "group.consumer", sessionSuffix),
 	)
 })
 
@@ -42,8 +42,11 @@ func (c *checker) runStep(s step) {
 	if !s.releases.Contains(c.Release) || c.anyFailed(s.needs) {
 		return
 	}
-	if s.onlyIf != nil && (c.failed[rolesKey] || !s.onlyIf(c)) {
-		return
+	if s.onlyIf != nil {
+		hasValidRoles := !c.failed[rolesKey]
+		if !hasValidRoles || !s.onlyIf(c) {
+			return
+		}
 	}
 
 	reportedBefore := len(c.problems)
@@ -86,7 +89,9 @@ func hasControllerRole(c *checker) bool { return c.Roles.Controller }
 func isBrokerOnly(c *checker) bool      { return c.Roles == Roles{Broker: true} }
 func isControllerOnly(c *checker) bool  { return c.Roles == Roles{Controller: true} }
 
+// isZooKeeperBroker reports whether the node has no roles and runs a Kafka version that
+// supports ZooKeeper mode.
+func isZooKeeperBroker(c *checker) bool { return inZooKeeperMode(c) && c.until(release.V3_9) }
+
 // isAnyBroker reports whether the node is a KRaft broker or a ZooKeeper broker.
-func isAnyBroker(c *checker) bool {
-	return c.Roles.Broker || inZooKeeperMode(c) && c.until(release.V3_9)
-}
+func isAnyBroker(c *checker) bool { return c.Roles.Broker || isZooKeeperBroker(c) }

@@ -86,6 +86,7 @@ func brokerSteps() []step {
 	}
 }
 
+// checkHasBrokerListener requires a broker to advertise at least one listener to clients.
 func (c *checker) checkHasBrokerListener() {
 	if len(c.advertisedToClients()) > 0 {
 		return
@@ -102,8 +103,11 @@ func (c *checker) checkHasBrokerListener() {
 	problem := c.fail(c.firstSetKey(advertisedKey, listenersKey), message,
 		"add a broker listener to listeners, with a name that is not in controller.listener.names")
 	if c.Roles.Controller {
+		// On a combined node, the broker has only the controller's listeners.
 		problem.Code = ControllerPortShared
 	}
+
+	// Skip the later checks of the advertised listeners, which would repeat this mistake.
 	c.failed[derivedAdvertised] = true
 }
 
@@ -124,6 +128,7 @@ func (c *checker) checkInterBrokerListenerIsAdvertised() {
 	c.failed[interBrokerKey] = true
 }
 
+// checkAdvertisedListenersExist requires each advertised listener to be in listeners.
 func (c *checker) checkAdvertisedListenersExist() {
 	advertised := c.advertisedToClients()
 	unknown, found := sliceutil.Find(advertised, func(e Endpoint) bool { return !c.hasListener(e.Name) })
@@ -192,9 +197,14 @@ func (c *checker) checkAdvertisedHostsAreRoutable() {
 // checkInterBrokerMechanism requires the SASL mechanism that brokers use among themselves
 // to be enabled on the inter-broker listener.
 func (c *checker) checkInterBrokerMechanism() {
-	if !c.readInterBrokerListener() || !strings.HasPrefix(c.interBrokerProtocol, "SASL_") {
+	if !c.readInterBrokerListener() {
 		return
 	}
+	if !strings.HasPrefix(c.interBrokerProtocol, "SASL_") {
+		return
+	}
+
+	// The listener's own setting, if there is one, overrides the general key.
 	listenerKey := listenerPrefix(c.InterBrokerListenerName) + enabledMechanismsKey
 	if c.failed[listenerKey] {
 		return
@@ -215,14 +225,17 @@ func (c *checker) checkInterBrokerMechanism() {
 			mechanism, key))
 }
 
+// checkQueuedRequestBytes requires the request queue to have room for the largest request.
 func (c *checker) checkQueuedRequestBytes() {
 	queuedBytes := c.integer(queuedBytesKey)
 	requestBytes := c.integer(requestBytesKey)
-	c.require(queuedBytes <= 0 || queuedBytes >= requestBytes, c.firstSetKey(queuedBytesKey, requestBytesKey),
+	isUnlimited := queuedBytes <= 0
+	c.require(isUnlimited || queuedBytes >= requestBytes, c.firstSetKey(queuedBytesKey, requestBytesKey),
 		"queued.max.request.bytes must be larger or equal to socket.request.max.bytes",
 		fmt.Sprintf("set queued.max.request.bytes to %d or more, or to -1 for no limit", requestBytes))
 }
 
+// checkConnectionsPerIP allows a limit of 0 connections only if some hosts override it.
 func (c *checker) checkConnectionsPerIP() {
 	overrides, _ := c.parseMap(ipOverridesKey) // checkIPOverrideLimits reports errors
 	c.require(c.integer(connectionsPerIPKey) != 0 || len(overrides) > 0, connectionsPerIPKey,
@@ -239,17 +252,20 @@ func (c *checker) checkIPOverrideHosts() {
 			"without brackets")
 }
 
+// checkAuthenticationDelay requires the response to a failed authentication to be sent
+// before the idle connection is closed.
 func (c *checker) checkAuthenticationDelay() {
 	delay := c.integer(authDelayKey)
 	maxIdle := c.integer(maxIdleKey)
-	c.require(maxIdle < 0 || delay < maxIdle, c.firstSetKey(authDelayKey, maxIdleKey),
+	neverTimesOut := maxIdle < 0
+	c.require(neverTimesOut || delay < maxIdle, c.firstSetKey(authDelayKey, maxIdleKey),
 		fmt.Sprintf("connection.failed.authentication.delay.ms=%d should always be less than "+
 			"connections.max.idle.ms=%d to prevent failed authentication responses from timing out", delay, maxIdle),
 		fmt.Sprintf("set connections.max.idle.ms to more than %d, or to -1 for no limit", delay))
 }
 
-// checkPrincipalBuilder requires a class that can serialize principals. Only for a JDK
-// class does the name alone show that it cannot.
+// checkPrincipalBuilder requires a class that can serialize principals. The node's
+// classpath is unknown, so only JDK classes, which never can, are rejected.
 func (c *checker) checkPrincipalBuilder() {
 	c.require(!isJDKClass(c.value(principalBuilderKey)), principalBuilderKey,
 		principalBuilderKey+" must implement KafkaPrincipalSerde",

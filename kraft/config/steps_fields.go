@@ -59,11 +59,13 @@ func (c *checker) checkRoles() {
 	roles := c.List(rolesKey)
 	c.Roles = parseRoles(roles)
 
+	// Kafka 3.3 prints the names of its role objects instead of the configured names.
 	printed := strings.Join(roles, ", ")
 	if c.until(release.V3_3) {
 		printed = strings.NewReplacer("broker", "BrokerRole", "controller", "ControllerRole").Replace(printed)
 	}
-	c.require(len(unique(roles)) == len(roles), rolesKey,
+	areDistinct := len(unique(roles)) == len(roles)
+	c.require(areDistinct, rolesKey,
 		"Duplicate role names found in `process.roles`: ArrayBuffer("+printed+")",
 		"list each role only once in process.roles")
 }
@@ -119,6 +121,7 @@ func (c *checker) checkIPOverrideLimits() {
 	}
 }
 
+// checkProtocolSupportsKRaft rejects an inter.broker.protocol.version that predates KRaft.
 func (c *checker) checkProtocolSupportsKRaft() {
 	c.require(!c.isSet(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
 		fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey),
@@ -136,6 +139,8 @@ func (c *checker) protocolAtLeast(level int16) bool {
 	return ok && version.Level >= level
 }
 
+// checkRebalanceProtocols requires the classic protocol. In Kafka 3.8 and 3.9, it also
+// rejects the consumer protocol on a ZooKeeper broker.
 func (c *checker) checkRebalanceProtocols() {
 	protocols := c.List(rebalanceProtocolsKey)
 	if !slices.Contains(protocols, "classic") {
@@ -145,7 +150,7 @@ func (c *checker) checkRebalanceProtocols() {
 		return
 	}
 
-	rejectsConsumerProtocol := inZooKeeperMode(c) && c.since(release.V3_8) && c.until(release.V3_9)
+	rejectsConsumerProtocol := isZooKeeperBroker(c) && c.since(release.V3_8)
 	if rejectsConsumerProtocol && slices.Contains(protocols, "consumer") {
 		c.fail(rebalanceProtocolsKey,
 			"The new 'consumer' rebalance protocol is only supported in KRaft cluster.",

@@ -7,50 +7,75 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// Suffixes of the keys that exist for each type of group, as in
+// group.consumer.session.timeout.ms.
+const (
+	heartbeatSuffix  = "heartbeat.interval.ms"
+	sessionSuffix    = "session.timeout.ms"
+	assignmentSuffix = "assignment.interval.ms"
+)
+
 // groupSteps returns the checks of GroupCoordinatorConfig and ShareGroupConfig, in Kafka's
 // order. Versions up to 3.8 make their consumer group checks elsewhere; see allSteps and
 // fieldSteps.
 func groupSteps() []step {
-	const (
-		heartbeat  = "heartbeat.interval.ms"
-		session    = "session.timeout.ms"
-		assignment = "assignment.interval.ms"
-	)
-	only39 := release.Range{Since: release.V3_9, Until: release.V3_9}
-	only41 := release.Range{Since: release.V4_1, Until: release.V4_1}
-
 	return slices.Concat(
-		[]step{
-			{releases: since39, needs: []string{consumerAssignorsKey}, run: consumerAssignors.check},
-			codecStep(since39, offsetsCodecKey),
-			{releases: since41, needs: []string{shareAssignorsKey}, run: shareAssignors.check},
-			{releases: since44, needs: []string{streamsAssignorsKey}, run: streamsAssignors.check},
-			{releases: only39, needs: []string{requiredAcksKey, offsetsReplicasKey}, run: (*checker).checkRequiredAcks},
-		},
+		coordinatorSteps(),
+		consumerGroupSteps(),
+		shareGroupSteps(),
+		streamsGroupSteps(),
+		shareDeliverySteps(),
+	)
+}
 
-		// Consumer groups.
-		boundsSteps(since39, "group.consumer", heartbeat),
-		boundsSteps(since39, "group.consumer", session),
-		[]step{compareStep(since40, "group.consumer."+heartbeat, lessThan, "group.consumer."+session)},
-		boundsSteps(since43, "group.consumer", assignment),
+// coordinatorSteps returns the checks of the assignors and the offsets topic.
+func coordinatorSteps() []step {
+	only39 := release.Range{Since: release.V3_9, Until: release.V3_9}
+	return []step{
+		{releases: since39, needs: []string{consumerAssignorsKey}, run: consumerAssignors.check},
+		codecStep(since39, offsetsCodecKey),
+		{releases: since41, needs: []string{shareAssignorsKey}, run: shareAssignors.check},
+		{releases: since44, needs: []string{streamsAssignorsKey}, run: streamsAssignors.check},
+		{releases: only39, needs: []string{requiredAcksKey, offsetsReplicasKey}, run: (*checker).checkRequiredAcks},
+	}
+}
 
-		// Share groups.
-		boundsSteps(since39, "group.share", heartbeat),
-		boundsSteps(since39, "group.share", session),
+func consumerGroupSteps() []step {
+	const prefix = "group.consumer"
+	return slices.Concat(
+		boundsSteps(since39, prefix, heartbeatSuffix),
+		boundsSteps(since39, prefix, sessionSuffix),
+		[]step{heartbeatStep(since40, prefix)},
+		boundsSteps(since43, prefix, assignmentSuffix),
+	)
+}
+
+func shareGroupSteps() []step {
+	const prefix = "group.share"
+	return slices.Concat(
+		boundsSteps(since39, prefix, heartbeatSuffix),
+		boundsSteps(since39, prefix, sessionSuffix),
 		[]step{
-			compareStep(since40, "group.share."+heartbeat, lessThan, "group.share."+session),
+			heartbeatStep(since40, prefix),
 			{releases: since41, needs: []string{shareAssignorsKey}, run: (*checker).checkSingleShareAssignor},
 		},
-		boundsSteps(since43, "group.share", assignment),
+		boundsSteps(since43, prefix, assignmentSuffix),
+	)
+}
 
-		// Streams groups. Kafka 4.2 moved the check of the standby replicas.
-		boundsSteps(since41, "group.streams", heartbeat),
-		boundsSteps(since41, "group.streams", session),
+func streamsGroupSteps() []step {
+	const prefix = "group.streams"
+
+	// The standby replicas appear twice below, because Kafka 4.2 moved the check.
+	only41 := release.Range{Since: release.V4_1, Until: release.V4_1}
+	return slices.Concat(
+		boundsSteps(since41, prefix, heartbeatSuffix),
+		boundsSteps(since41, prefix, sessionSuffix),
 		[]step{
 			compareStep(only41, "group.streams.num.standby.replicas", atMost, "group.streams.max.standby.replicas"),
-			compareStep(since41, "group.streams."+heartbeat, lessThan, "group.streams."+session),
+			heartbeatStep(since41, prefix),
 		},
-		boundsSteps(since43, "group.streams", assignment),
+		boundsSteps(since43, prefix, assignmentSuffix),
 		[]step{
 			compareStep(since42, "group.streams.num.standby.replicas", atMost, "group.streams.max.standby.replicas"),
 			compareStep(since44,
@@ -58,23 +83,33 @@ func groupSteps() []step {
 			compareStep(since44, "group.streams.num.warmup.replicas", atMost, "group.streams.max.warmup.replicas"),
 			{releases: since44, needs: []string{streamsTagsKey}, run: (*checker).checkStreamsTags},
 		},
-
-		// Delivery limits and record locks of share groups.
-		[]step{
-			compareStep(since43, "group.share.max.delivery.count.limit", atLeast, "group.share.delivery.count.limit"),
-			compareStep(since43, "group.share.delivery.count.limit", atLeast, "group.share.min.delivery.count.limit"),
-			compareStep(since43,
-				"group.share.max.partition.max.record.locks", atLeast, "group.share.partition.max.record.locks"),
-			compareStep(since43,
-				"group.share.partition.max.record.locks", atLeast, "group.share.min.partition.max.record.locks"),
-			compareStep(since39,
-				"group.share.record.lock.duration.ms", atLeast, "group.share.min.record.lock.duration.ms"),
-			compareStep(since39,
-				"group.share.max.record.lock.duration.ms", atLeast, "group.share.record.lock.duration.ms"),
-			compareStep(since41, "group.share.max.share.sessions", atLeast, "group.share.max.size"),
-			codecStep(since40, shareCodecKey),
-		},
 	)
+}
+
+// shareDeliverySteps returns the checks of the delivery limits, record locks, sessions and
+// state topic of share groups.
+func shareDeliverySteps() []step {
+	const (
+		deliveryCountKey = "group.share.delivery.count.limit"
+		lockCountKey     = "group.share.partition.max.record.locks"
+		lockDurationKey  = "group.share.record.lock.duration.ms"
+	)
+	return []step{
+		compareStep(since43, "group.share.max.delivery.count.limit", atLeast, deliveryCountKey),
+		compareStep(since43, deliveryCountKey, atLeast, "group.share.min.delivery.count.limit"),
+		compareStep(since43, "group.share.max.partition.max.record.locks", atLeast, lockCountKey),
+		compareStep(since43, lockCountKey, atLeast, "group.share.min.partition.max.record.locks"),
+		compareStep(since39, lockDurationKey, atLeast, "group.share.min.record.lock.duration.ms"),
+		compareStep(since39, "group.share.max.record.lock.duration.ms", atLeast, lockDurationKey),
+		compareStep(since41, "group.share.max.share.sessions", atLeast, "group.share.max.size"),
+		codecStep(since40, shareCodecKey),
+	}
+}
+
+// heartbeatStep returns a step that requires the heartbeat interval of a type of group to
+// be shorter than its session timeout.
+func heartbeatStep(releases release.Range, prefix string) step {
+	return compareStep(releases, prefix+"."+heartbeatSuffix, lessThan, prefix+"."+sessionSuffix)
 }
 
 func (c *checker) checkSingleShareAssignor() {
@@ -98,6 +133,7 @@ func (c *checker) checkRequiredAcks() {
 	acks := c.integer(requiredAcksKey)
 	replicas := c.integer(offsetsReplicasKey)
 
+	// Kafka 3.9 added a "to" to the message.
 	message := "offsets.commit.required.acks must be greater or equal to -1 and less or equal to " +
 		"offsets.topic.replication.factor"
 	if c.until(release.V3_8) {

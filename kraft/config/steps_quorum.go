@@ -206,6 +206,8 @@ func (c *checker) checkBrokerHasNoControllerListener() {
 		"controller.listener.names must not contain a value appearing in the 'listeners' configuration when "+
 			"running KRaft with just the broker role",
 		"remove "+listener.Name+" from listeners; only controllers use that listener")
+
+	// Skip the later checks of the advertised listeners, which would repeat this mistake.
 	c.failed[derivedAdvertised] = true
 }
 
@@ -241,15 +243,21 @@ func (c *checker) checkControllerAdvertisesNothing() {
 		"remove advertised.listeners; up to Kafka 3.8, a controller's address comes from controller.quorum.voters")
 }
 
-func (c *checker) checkOnlyControllerListeners() {
-	others := sliceutil.Reject(c.Listeners, c.isControllerEndpoint)
-	passes := len(others) == 0
-	if c.since(release.V3_9) {
-		// These versions compare counts, so a name that is listed twice counts twice.
-		advertised, ok := c.advertisedControllerListeners()
-		passes = !ok || len(advertised) == len(c.Listeners)
+// hasNonControllerListener reports whether Kafka finds a listener that is not a controller
+// listener. It returns false if it has reported another problem instead.
+func (c *checker) hasNonControllerListener() bool {
+	if c.until(release.V3_8) {
+		return len(sliceutil.Reject(c.Listeners, c.isControllerEndpoint)) > 0
 	}
-	if passes {
+
+	// Later versions compare counts, so a name that is listed twice counts twice.
+	advertised, ok := c.advertisedControllerListeners()
+	return ok && len(advertised) != len(c.Listeners)
+}
+
+// checkOnlyControllerListeners forbids other listeners on a node that is only a controller.
+func (c *checker) checkOnlyControllerListeners() {
+	if !c.hasNonControllerListener() {
 		return
 	}
 
@@ -257,6 +265,8 @@ func (c *checker) checkOnlyControllerListeners() {
 		"The listeners config must only contain KRaft controller listeners from controller.listener.names when "+
 			"process.roles=controller",
 		"keep only the controller listeners in listeners, or add broker to process.roles")
+
+	others := sliceutil.Reject(c.Listeners, c.isControllerEndpoint)
 	problem.Code = ClientListenerOnController
 	if len(others) == len(c.Listeners) {
 		problem.Code = c.noControllerListenerCode()
@@ -267,7 +277,10 @@ func (c *checker) checkOnlyControllerListeners() {
 }
 
 func (c *checker) checkInterBrokerIsNotControllerListener() {
-	if !c.hasValue(interBrokerKey) || !c.readInterBrokerListener() {
+	if !c.hasValue(interBrokerKey) {
+		return
+	}
+	if !c.readInterBrokerListener() {
 		return
 	}
 	c.require(!c.isControllerName(c.InterBrokerListenerName), interBrokerKey,
@@ -276,6 +289,7 @@ func (c *checker) checkInterBrokerIsNotControllerListener() {
 		"remove inter.broker.listener.name from the controller, or set it to the brokers' listener")
 }
 
+// checkControllerIsVoter requires a controller of a static quorum to be one of its voters.
 func (c *checker) checkControllerIsVoter() {
 	id := c.integer("node.id")
 	hasDynamicQuorum := c.since(release.V3_9) && len(c.Voters) == 0
@@ -285,13 +299,18 @@ func (c *checker) checkControllerIsVoter() {
 		fmt.Sprintf("add %d@host:port to controller.quorum.voters on all nodes, or correct node.id", id))
 }
 
-func (c *checker) checkHasControllerListener() {
-	passes := slices.ContainsFunc(c.Listeners, c.isControllerEndpoint)
-	if c.since(release.V3_9) {
-		advertised, ok := c.advertisedControllerListeners()
-		passes = !ok || len(advertised) > 0
+// lacksControllerListener reports whether Kafka finds no controller listener. It returns
+// false if it has reported another problem instead.
+func (c *checker) lacksControllerListener() bool {
+	if c.until(release.V3_8) {
+		return !slices.ContainsFunc(c.Listeners, c.isControllerEndpoint)
 	}
-	if passes {
+	advertised, ok := c.advertisedControllerListeners()
+	return ok && len(advertised) == 0
+}
+
+func (c *checker) checkHasControllerListener() {
+	if !c.lacksControllerListener() {
 		return
 	}
 

@@ -119,6 +119,7 @@ func (c *checker) checkLogRollJitter() {
 		"set log.roll.jitter.ms (or log.roll.jitter.hours) to 0 or more")
 }
 
+// checkLogRetention rejects only 0. A negative value means unlimited retention.
 func (c *checker) checkLogRetention() {
 	key := c.durationKey("log.retention.ms", "log.retention.minutes", "log.retention.hours")
 	c.require(c.integer(key) != 0, key,
@@ -127,8 +128,9 @@ func (c *checker) checkLogRetention() {
 			"unlimited retention")
 }
 
-// durationKey returns the key that takes effect among keys that express one duration in
-// different units, which is the first key with a value. The last key must have a default.
+// durationKey returns the key that takes effect when several keys express one duration in
+// different units. That is the first key with a value. The last key must have a default,
+// so that there always is one.
 func (c *checker) durationKey(keys ...string) string {
 	return keys[slices.IndexFunc(keys, c.hasValue)]
 }
@@ -167,7 +169,8 @@ func (c *checker) checkCleanerBuffer() {
 		return
 	}
 
-	c.require(c.integer(dedupeBufferKey)/threads > mebibyte, c.firstSetKey(dedupeBufferKey, cleanerThreadsKey),
+	bytesPerThread := c.integer(dedupeBufferKey) / threads
+	c.require(bytesPerThread > mebibyte, c.firstSetKey(dedupeBufferKey, cleanerThreadsKey),
 		"log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.",
 		fmt.Sprintf("set log.cleaner.dedupe.buffer.size to more than %d, or reduce log.cleaner.threads (currently %d)",
 			mebibyte*threads, threads))

@@ -11,26 +11,33 @@ import (
 
 // checkZooKeeperMode checks zookeeper.connect and the range of broker.id.
 func (c *checker) checkZooKeeperMode() {
-	isMigrating := c.Bool(migrationKey)
-	if !c.hasValue(zookeeperKey) {
-		problem := c.fail(zookeeperKey,
-			"Missing required configuration `zookeeper.connect` which has no default value.",
-			"to run in KRaft mode, set process.roles to broker, controller or both; for a ZooKeeper broker, set "+
-				"zookeeper.connect")
-		problem.Code = RolesMissing
-		if isMigrating {
-			problem.Code = MigrationIncomplete
-		}
+	if c.hasValue(zookeeperKey) {
+		c.checkZooKeeperBrokerID()
 		return
 	}
 
+	problem := c.fail(zookeeperKey,
+		"Missing required configuration `zookeeper.connect` which has no default value.",
+		"to run in KRaft mode, set process.roles to broker, controller or both; for a ZooKeeper broker, set "+
+			"zookeeper.connect")
+	problem.Code = RolesMissing
+	if c.Bool(migrationKey) {
+		problem.Code = MigrationIncomplete
+	}
+}
+
+// checkZooKeeperBrokerID checks the range of broker.id. If ID generation is enabled, -1 is
+// valid and asks for a generated ID.
+func (c *checker) checkZooKeeperBrokerID() {
 	id := c.integer("broker.id")
 	if !c.Bool("broker.id.generation.enable") {
 		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0", "set broker.id to 0 or more")
 		return
 	}
-	if isMigrating && !c.checkMigrationBrokerID() {
-		return
+	if c.Bool(migrationKey) {
+		if !c.checkMigrationBrokerID() {
+			return
+		}
 	}
 
 	maxID := c.integer("reserved.broker.max.id")
@@ -65,7 +72,10 @@ func (c *checker) checkMigration() {
 			"remove authorizer.class.name, or upgrade to Kafka 3.5 or later before you migrate")
 		return
 	}
-	if !c.checkMigrationBrokerID() || !c.checkMigrationQuorum() {
+	if !c.checkMigrationBrokerID() {
+		return
+	}
+	if !c.checkMigrationQuorum() {
 		return
 	}
 
@@ -91,7 +101,10 @@ func (c *checker) checkMigration() {
 // checkMigrationBrokerID requires an explicit broker.id, as Kafka 3.9 does for a
 // migration. It reports whether the check passed.
 func (c *checker) checkMigrationBrokerID() bool {
-	return c.require(c.integer("broker.id") >= 0 || c.until(release.V3_8), "broker.id",
+	if c.until(release.V3_8) {
+		return true
+	}
+	return c.require(c.integer("broker.id") >= 0, "broker.id",
 		"broker.id generation is incompatible with ZooKeeper migration. Please stop using it before enabling "+
 			"migration (set broker.id to a value greater or equal to 0).",
 		"set broker.id to the ID in the broker's meta.properties")
@@ -118,6 +131,8 @@ func (c *checker) checkMigrationQuorum() bool {
 }
 
 // checkMigrationLogDirs checks that a broker with several log directories can migrate.
+// Kafka 3.4 does not check this, 3.5 and 3.6 reject such a broker, and later versions
+// require a recent inter.broker.protocol.version.
 func (c *checker) checkMigrationLogDirs() {
 	dirs, key := c.logDirs()
 	if len(dirs) <= 1 || c.until(release.V3_4) {

@@ -4,11 +4,11 @@ import "cmp"
 
 // Store is a keystore or truststore. Either File or Text holds its contents.
 type Store struct {
-	Key      string // the setting that has the file name or the text
-	File     string
-	Text     string
-	Password string
-	PEM      bool // the format is PEM rather than JKS or PKCS12
+	Key      string // the setting that holds the file name or the text
+	File     string // the path of the store
+	Text     string // the store in PEM format, if it is inline in the configuration
+	Password string // the password of File
+	PEM      bool   // the format is PEM rather than JKS or PKCS12
 }
 
 // StoreOf returns the store in the settings of a client or listener. The name is
@@ -55,20 +55,32 @@ func (s storeSettings) problem(suffix, message, hint string) *Problem {
 
 // findConflict returns Kafka's error for the first contradiction in the settings, or nil.
 func (s storeSettings) findConflict() *Problem {
-	const noPasswordHint = "; PEM stores have no password (for an encrypted key, use ssl.key.password)"
+	if problem := s.findPrivateKeyConflict(); problem != nil {
+		return problem
+	}
 
 	isKeystore := s.name == "ssl.keystore"
-	isPEM := s.isPEM()
-	hasFile := s.has("location")
-	hasPassword := s.has("password")
+	if isKeystore {
+		if problem := s.findKeystorePasswordConflict(); problem != nil {
+			return problem
+		}
+	}
+	if problem := s.findCertificatesConflict(); problem != nil {
+		return problem
+	}
+	if !isKeystore {
+		return s.findTruststorePasswordConflict()
+	}
+	return nil
+}
+
+// findPrivateKeyConflict checks a private key and certificate chain that are given as text.
+func (s storeSettings) findPrivateKeyConflict() *Problem {
 	hasKey := s.has("key")
 	hasChain := s.has("certificate.chain")
-	hasCertificates := s.has("certificates")
-	hasPEMPassword := hasPassword && isPEM
 
 	switch {
-	// Keystores.
-	case hasKey && !isPEM:
+	case hasKey && !s.isPEM():
 		return s.problem("key",
 			"SSL private key can be specified only for PEM, but key store type is "+s.format()+".",
 			"set ssl.keystore.type=PEM")
@@ -76,7 +88,7 @@ func (s storeSettings) findConflict() *Problem {
 		return s.problem("key",
 			"SSL private key is specified, but certificate chain is not specified.",
 			"set ssl.keystore.certificate.chain as well")
-	case hasKey && hasFile:
+	case hasKey && s.has("location"):
 		return s.problem("location",
 			"Both SSL key store location and separate private key are specified.",
 			"remove either ssl.keystore.location or ssl.keystore.key")
@@ -84,33 +96,70 @@ func (s storeSettings) findConflict() *Problem {
 		return s.problem("certificate.chain",
 			"SSL certificate chain is specified, but private key is not specified",
 			"set ssl.keystore.key as well")
-	case isKeystore && hasPEMPassword && (hasKey || hasFile):
-		return s.problem("password",
-			"SSL key store password cannot be specified with PEM format, only key password may be specified",
-			"remove ssl.keystore.password"+noPasswordHint)
-	case isKeystore && hasPassword && !hasFile:
-		return s.problem("password",
-			"SSL key store is not specified, but key store password is specified.",
-			"set ssl.keystore.location, or remove ssl.keystore.password")
-	case isKeystore && hasFile && !hasPassword && !isPEM:
-		return s.problem("location",
-			"SSL key store is specified, but key store password is not specified.",
-			"set ssl.keystore.password")
+	}
+	return nil
+}
 
-	// Truststores.
-	case hasCertificates && !isPEM:
+// findCertificatesConflict checks trusted certificates that are given as text.
+func (s storeSettings) findCertificatesConflict() *Problem {
+	if !s.has("certificates") {
+		return nil
+	}
+
+	switch {
+	case !s.isPEM():
 		return s.problem("certificates",
 			"SSL trust store certs can be specified only for PEM, but trust store type is "+s.format()+".",
 			"set ssl.truststore.type=PEM")
-	case hasCertificates && hasFile:
+	case s.has("location"):
 		return s.problem("location",
 			"Both SSL trust store location and separate trust certificates are specified.",
 			"remove either ssl.truststore.location or ssl.truststore.certificates")
-	case !isKeystore && hasPEMPassword && (hasCertificates || hasFile):
+	}
+	return nil
+}
+
+const noPEMPasswordHint = "; PEM stores have no password (for an encrypted key, use ssl.key.password)"
+
+// findKeystorePasswordConflict requires a password for a keystore file that is not in PEM
+// format, and forbids a password in all other cases.
+func (s storeSettings) findKeystorePasswordConflict() *Problem {
+	hasFile := s.has("location")
+	hasPassword := s.has("password")
+	hasContents := hasFile || s.has("key")
+
+	switch {
+	case hasPassword && hasContents && s.isPEM():
+		return s.problem("password",
+			"SSL key store password cannot be specified with PEM format, only key password may be specified",
+			"remove ssl.keystore.password"+noPEMPasswordHint)
+	case hasPassword && !hasFile:
+		return s.problem("password",
+			"SSL key store is not specified, but key store password is specified.",
+			"set ssl.keystore.location, or remove ssl.keystore.password")
+	case !hasPassword && hasFile && !s.isPEM():
+		return s.problem("location",
+			"SSL key store is specified, but key store password is not specified.",
+			"set ssl.keystore.password")
+	}
+	return nil
+}
+
+// findTruststorePasswordConflict allows a password only for a truststore file that is not
+// in PEM format. Unlike for a keystore, the password is optional.
+func (s storeSettings) findTruststorePasswordConflict() *Problem {
+	if !s.has("password") {
+		return nil
+	}
+
+	hasFile := s.has("location")
+	hasContents := hasFile || s.has("certificates")
+	switch {
+	case hasContents && s.isPEM():
 		return s.problem("password",
 			"SSL trust store password cannot be specified for PEM format.",
-			"remove ssl.truststore.password"+noPasswordHint)
-	case !isKeystore && hasPassword && !hasFile:
+			"remove ssl.truststore.password"+noPEMPasswordHint)
+	case !hasFile:
 		return s.problem("password",
 			"SSL trust store is not specified, but trust store password is specified.",
 			"set ssl.truststore.location, or remove ssl.truststore.password")

@@ -95,6 +95,7 @@ func (n *Node) listItems(key string) []listItem {
 		// Csv.parseCsvList drops empty items.
 		return slices.DeleteFunc(items, func(item listItem) bool { return item.text == "" })
 	case def.Check == release.CheckDistinctList:
+		// Kafka removes duplicates from such a list.
 		return uniqueBy(items, func(item listItem) string { return item.text })
 	}
 	return items
@@ -108,8 +109,10 @@ func splitOnCommas(value string) []listItem {
 	var items []listItem
 	start := 0
 	for _, comma := range commaPattern().FindAllStringIndex(value, -1) {
-		items = append(items, listItem{text: value[start:comma[0]], offset: start})
-		start = comma[1]
+		commaStart := comma[0]
+		commaEnd := comma[1]
+		items = append(items, listItem{text: value[start:commaStart], offset: start})
+		start = commaEnd
 	}
 	return append(items, listItem{text: value[start:], offset: start})
 }
@@ -119,8 +122,9 @@ func itemTexts(items []listItem) []string {
 	return text.FormatEach(items, func(item listItem) string { return item.text })
 }
 
-// parseList applies parse to each item of a list. It returns all non-zero results and the
-// first problem, without reporting it.
+// parseList applies parse to each item of the list in key. It returns the results and the
+// first problem, without reporting it. Because parse can return both a usable result and a
+// problem, parseList omits only the results that are the zero value.
 func parseList[T comparable](c *checker, key string, parse func(string, Position) (T, *Problem)) ([]T, *Problem) {
 	var (
 		values       []T
@@ -165,21 +169,28 @@ func (c *checker) parseMap(key string) (entries []mapEntry, firstProblem *Proble
 
 	for _, item := range items {
 		colon := strings.LastIndexByte(item.text, ':')
-		if colon >= 0 {
-			entries = append(entries, mapEntry{
-				key:    java.Trim(item.text[:colon]),
-				value:  java.Trim(item.text[colon+1:]),
-				offset: item.offset,
-			})
-		} else if firstProblem == nil {
-			// Kafka passes on JDK 17's message for a substring that ends at -1.
-			message := fmt.Sprintf("Error parsing configuration property '%s': begin 0, end -1, length %d",
-				key, len(item.text))
-			hint := fmt.Sprintf("write %q as NAME:VALUE in %s", item.text, key)
-			firstProblem = c.problemAt(key, item.offset, message, hint)
+		if colon < 0 {
+			if firstProblem == nil {
+				firstProblem = c.missingColonProblem(key, item)
+			}
+			continue
 		}
+		entries = append(entries, mapEntry{
+			key:    java.Trim(item.text[:colon]),
+			value:  java.Trim(item.text[colon+1:]),
+			offset: item.offset,
+		})
 	}
 	return entries, firstProblem
+}
+
+// missingColonProblem describes an item of a map that has no colon. Kafka passes on
+// JDK 17's message for a substring that ends at -1.
+func (c *checker) missingColonProblem(key string, item listItem) *Problem {
+	message := fmt.Sprintf("Error parsing configuration property '%s': begin 0, end -1, length %d",
+		key, len(item.text))
+	hint := fmt.Sprintf("write %q as NAME:VALUE in %s", item.text, key)
+	return c.problemAt(key, item.offset, message, hint)
 }
 
 // unique returns a copy of list that keeps only the first occurrence of each string.

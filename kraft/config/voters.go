@@ -13,8 +13,8 @@ import (
 type Voter struct {
 	ID int32
 
-	// HostPort is the address as Kafka parses it. Kafka 3.9 and versions up to 3.7 discard
-	// invalid text before the host, which can leave no host at all.
+	// HostPort is the address as Kafka parses it. Kafka up to 3.7, and also 3.9, discards
+	// invalid text before the host, which can leave the host empty.
 	HostPort
 
 	Text string   // the host:port as written
@@ -32,17 +32,19 @@ func (c *checker) parseVoter(entry string, pos Position) (Voter, *Problem) {
 		return Voter{}, newProblem("Invalid configuration value for "+votersKey+expectedForm,
 			fmt.Sprintf("write %q as id@host:port in controller.quorum.voters, with commas between entries", entry))
 	}
+	writtenID := parts[0]
+	writtenAddress := parts[1]
 
-	id, ok := parseInteger(parts[0], 32)
+	id, ok := parseInteger(writtenID, 32)
 	if !ok {
-		return Voter{}, newProblem("Failed to parse voter ID as an integer from "+parts[0],
+		return Voter{}, newProblem("Failed to parse voter ID as an integer from "+writtenID,
 			"start each entry of controller.quorum.voters with the controller's numeric node.id, as in 1@host:9093")
 	}
 
 	malformed := newProblem(
 		"Failed to parse host name from entry "+entry+" for the configuration "+votersKey+expectedForm,
 		fmt.Sprintf("write %q as id@host:port in controller.quorum.voters", entry))
-	address, problem := c.parseAddress(votersKey, parts[1], malformed)
+	address, problem := c.parseAddress(votersKey, writtenAddress, malformed)
 	if problem != nil {
 		return Voter{}, problem
 	}
@@ -51,7 +53,7 @@ func (c *checker) parseVoter(entry string, pos Position) (Voter, *Problem) {
 	if address.Host == "" && c.until(release.V4_1) {
 		address.Host = "localhost"
 	}
-	return Voter{ID: int32(id), HostPort: address, Text: parts[1], Pos: pos}, nil
+	return Voter{ID: int32(id), HostPort: address, Text: writtenAddress, Pos: pos}, nil
 }
 
 // parseBootstrapServer checks an entry of controller.quorum.bootstrap.servers and returns
@@ -73,7 +75,8 @@ func (c *checker) parseBootstrapServer(entry string, _ Position) (string, *Probl
 }
 
 // These are the patterns of Kafka's Utils.getHost and Utils.getPort. Versions up to 3.7,
-// and 3.9, ignore any text before the host. The other versions allow only a URI scheme.
+// and 3.9, ignore any text before the host. The other versions allow only a URI scheme,
+// as in PLAINTEXT://host:9093. The groups are the host and the port.
 var (
 	addressAfterText   = text.LazyRegexp(`^` + javaDot + `*?\[?(` + hostChars + `)\]?:([0-9]+)$`)
 	addressAfterScheme = text.LazyRegexp(`^(?:[0-9a-zA-Z\-%._]*://)?\[?(` + hostChars + `)\]?:([0-9]+)$`)
@@ -90,9 +93,11 @@ func (c *checker) parseAddress(key, address string, malformed *Problem) (HostPor
 	if match == nil {
 		return HostPort{}, malformed
 	}
+	host := match[1]
+	writtenPort := match[2]
 
 	hint := "use a port from 1 to 65535 in " + key
-	port, err := java.ParseInt(match[2], 32)
+	port, err := java.ParseInt(writtenPort, 32)
 	if err != nil {
 		return HostPort{}, newProblem(err.Error(), hint)
 	}
@@ -100,5 +105,5 @@ func (c *checker) parseAddress(key, address string, malformed *Problem) (HostPor
 		message := fmt.Sprintf("port out of range:%d", port)
 		return HostPort{}, &Problem{Code: PortOutOfRange, Message: message, Hint: hint}
 	}
-	return HostPort{Host: match[1], Port: int(port)}, nil
+	return HostPort{Host: host, Port: int(port)}, nil
 }
