@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// ConfigType is the type ConfigDef parses a value as.
+// ConfigType is the type of a configuration value, as declared in Kafka's ConfigDef.
 type ConfigType int8
 
 // The types of ConfigDef.Type that server keys use.
@@ -23,12 +23,12 @@ const (
 	TypeClass
 )
 
-// String is Kafka's name of the type, as its messages print it.
+// String returns the name of the type as it appears in Kafka's messages.
 func (t ConfigType) String() string {
 	return [...]string{"STRING", "INT", "LONG", "SHORT", "DOUBLE", "BOOLEAN", "LIST", "PASSWORD", "CLASS"}[t]
 }
 
-// ConfigCheck is the validator a key has besides its type.
+// ConfigCheck identifies the validator that Kafka applies to a value after checking its type.
 type ConfigCheck string
 
 // The validators. Most are named after their class in ConfigDef.
@@ -77,11 +77,12 @@ const (
 // has one ConfigKey for each range in which its definition is unchanged. The source is
 // KafkaConfig.configDef() in the released jars.
 type ConfigKey struct {
-	Name string
-	Range
+	Name  string
+	Range // the releases to which this definition applies
+
 	Type    ConfigType
-	Kind    ConfigDefault
-	Default string // the default if Kind is DefaultValue
+	Kind    ConfigDefault // what applies if the key is not set
+	Default string        // the default if Kind is DefaultValue
 
 	Check        ConfigCheck
 	Min, Max     string // the bounds of CheckRange; empty if unbounded
@@ -95,10 +96,10 @@ type ConfigKey struct {
 
 // LookupConfigKey returns the definition of a key in r, and whether r defines the key.
 func LookupConfigKey(r Release, name string) (*ConfigKey, bool) {
-	list := configKeyRows(name)
-	for i := range list {
-		if list[i].Contains(r) {
-			return &list[i], true
+	rows := configKeyRows(name)
+	for i := range rows {
+		if rows[i].Contains(r) {
+			return &rows[i], true
 		}
 	}
 	return nil, false
@@ -107,11 +108,11 @@ func LookupConfigKey(r Release, name string) (*ConfigKey, bool) {
 // ConfigKeyReleases returns the range from the first to the last release that defines a
 // key, and whether any release does.
 func ConfigKeyReleases(name string) (Range, bool) {
-	list := configKeyRows(name) // sorted by release
-	if len(list) == 0 {
+	rows := configKeyRows(name) // sorted by release
+	if len(rows) == 0 {
 		return Range{}, false
 	}
-	return Range{Since: list[0].Since, Until: list[len(list)-1].Until}, true
+	return Range{Since: rows[0].Since, Until: rows[len(rows)-1].Until}, true
 }
 
 // pluginPrefixes are the prefixes of keys that are missing from Kafka's ConfigDef but are
@@ -123,28 +124,37 @@ const providersKey = "config.providers"
 // IsReadOutsideConfigDef reports whether a broker uses a key although it is not in [ConfigKeys],
 // because a built-in plugin reads the key or it can be set dynamically.
 func IsReadOutsideConfigDef(name string) bool {
-	return otherBrokerConfigs.KnownToAnyRelease(name) || name == providersKey ||
-		slices.ContainsFunc(pluginPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	if name == providersKey || otherBrokerConfigs.KnownToAnyRelease(name) {
+		return true
+	}
+	return slices.ContainsFunc(pluginPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // SimilarConfigKey returns the key of r that name most likely misspells. The comparison
 // ignores case and the kind of separator, and allows up to two edits, or fewer for a
 // short name.
 func SimilarConfigKey(r Release, name string) (string, bool) {
-	name = normalizeName(name)
+	const (
+		maxEdits     = 2
+		bytesPerEdit = 4 // a name must have this many bytes for each edit
+	)
+
+	normalized := normalizeName(name)
 	candidates := otherBrokerConfigs.Names(r)
 	for _, key := range ConfigKeys(r) {
 		candidates = append(candidates, key.Name)
 	}
 
 	best := ""
-	bestDistance := min(2, len(name)/4) + 1
+	allowedEdits := min(maxEdits, len(normalized)/bytesPerEdit)
+	bestDistance := allowedEdits + 1
 	for _, candidate := range candidates {
 		// The difference in length is a cheap lower bound of the distance.
-		if diff := len(candidate) - len(name); diff >= bestDistance || -diff >= bestDistance {
+		lengthDiff := len(candidate) - len(normalized)
+		if lengthDiff >= bestDistance || -lengthDiff >= bestDistance {
 			continue
 		}
-		if distance := text.Distance(name, normalizeName(candidate)); distance < bestDistance {
+		if distance := text.Distance(normalized, normalizeName(candidate)); distance < bestDistance {
 			best = candidate
 			bestDistance = distance
 		}
@@ -157,17 +167,17 @@ func configKeyRows(name string) []ConfigKey {
 	first, _ := slices.BinarySearchFunc(configKeys[:], name, func(k ConfigKey, name string) int {
 		return strings.Compare(k.Name, name)
 	})
-	last := first
-	for last < len(configKeys) && configKeys[last].Name == name {
-		last++
+	end := first
+	for end < len(configKeys) && configKeys[end].Name == name {
+		end++
 	}
-	return configKeys[first:last]
+	return configKeys[first:end]
 }
 
-// ConfigKeys lists the keys r knows in the order in which its KafkaConfig defines, and so
-// reads, them. It returns nil for a release that has been added to the list of releases
-// but whose keys have not been generated yet. The generator itself runs in that state
-// (docs/contributing/new-release.md).
+// ConfigKeys returns the keys of r in the order in which KafkaConfig defines and reads them.
+//
+// It returns nil for a new release whose keys have not been generated yet. The generator
+// itself runs in that state; see docs/contributing/new-release.md.
 func ConfigKeys(r Release) []*ConfigKey {
 	if int(r) >= len(configKeyOrder) {
 		return nil

@@ -43,43 +43,68 @@ func TestConfigKeysAreSorted(t *testing.T) {
 	}
 }
 
-func TestLookupConfigKey(t *testing.T) {
-	key, ok := LookupConfigKey(V4_0, "log.segment.bytes")
+func mustLookup(t *testing.T, r Release, name string) *ConfigKey {
+	t.Helper()
+	key, ok := LookupConfigKey(r, name)
 	if !ok {
-		t.Fatalf("LookupConfigKey(%s, log.segment.bytes) found no key", V4_0)
+		t.Fatalf("LookupConfigKey(%s, %q) found no key", r, name)
 	}
-	if key.Type != TypeInt {
-		t.Errorf("log.segment.bytes in 4.0: Type = %v, want TypeInt", key.Type)
-	}
-	if key.Check != CheckRange {
-		t.Errorf("log.segment.bytes in 4.0: Check = %v, want CheckRange", key.Check)
-	}
-	if key.Min != "1048576" {
-		t.Errorf("log.segment.bytes in 4.0: Min = %v, want 1048576", key.Min)
-	}
-	if key, _ := LookupConfigKey(V3_9, "log.segment.bytes"); key.Min != "14" {
-		t.Errorf("log.segment.bytes in 3.9 is %+v, want the minimum 14", key)
-	}
+	return key
+}
 
-	for _, name := range []string{"", "zzz", "LOG.DIRS", "zookeeper.connect"} {
-		if key, ok := LookupConfigKey(V4_0, name); ok {
-			t.Errorf("LookupConfigKey(4.0, %q) = %+v, want no key", name, key)
+func TestLookupConfigKey(t *testing.T) {
+	t.Run("number with a range", func(t *testing.T) {
+		key := mustLookup(t, V4_0, "log.segment.bytes")
+		if key.Type != TypeInt {
+			t.Errorf("Type = %v, want %v", key.Type, TypeInt)
 		}
-	}
-	if key, _ := LookupConfigKey(V4_2, "listeners"); key.Type != TypeList || key.EmptyAllowed {
-		t.Errorf("listeners in 4.2 is %+v, want a list that must not be empty", key)
-	}
+		if key.Check != CheckRange {
+			t.Errorf("Check = %v, want %v", key.Check, CheckRange)
+		}
+		if want := "1048576"; key.Min != want {
+			t.Errorf("Min = %s, want %s", key.Min, want)
+		}
+	})
+
+	t.Run("different range in an older release", func(t *testing.T) {
+		key := mustLookup(t, V3_9, "log.segment.bytes")
+		if want := "14"; key.Min != want {
+			t.Errorf("Min = %s, want %s", key.Min, want)
+		}
+	})
+
+	t.Run("list that must not be empty", func(t *testing.T) {
+		key := mustLookup(t, V4_2, "listeners")
+		if key.Type != TypeList {
+			t.Errorf("Type = %v, want %v", key.Type, TypeList)
+		}
+		if key.EmptyAllowed {
+			t.Error("EmptyAllowed = true, want false")
+		}
+	})
+
+	t.Run("undefined keys", func(t *testing.T) {
+		for _, name := range []string{"", "zzz", "LOG.DIRS", "zookeeper.connect"} {
+			if key, ok := LookupConfigKey(V4_0, name); ok {
+				t.Errorf("LookupConfigKey(4.0, %q) = %+v, want no key", name, key)
+			}
+		}
+	})
 }
 
 func TestConfigKeyReleases(t *testing.T) {
-	tests := map[string]Range{
-		"node.id":           Since(V3_3),
-		"zookeeper.connect": Until(V3_9),
-		"no.such.key":       {},
+	tests := []struct {
+		key    string
+		want   Range
+		wantOK bool
+	}{
+		{key: "node.id", want: Since(V3_3), wantOK: true},
+		{key: "zookeeper.connect", want: Until(V3_9), wantOK: true},
+		{key: "no.such.key", want: Range{}, wantOK: false},
 	}
-	for name, want := range tests {
-		if got, known := ConfigKeyReleases(name); got != want || known != (want != Range{}) {
-			t.Errorf("ConfigKeyReleases(%q) = %v, %t; want %v", name, got, known, want)
+	for _, test := range tests {
+		if got, ok := ConfigKeyReleases(test.key); got != test.want || ok != test.wantOK {
+			t.Errorf("ConfigKeyReleases(%q) = %v, %t; want %v, %t", test.key, got, ok, test.want, test.wantOK)
 		}
 	}
 }
@@ -118,14 +143,11 @@ func TestRequiredConfigKeys(t *testing.T) {
 }
 
 func TestConfigTypeNames(t *testing.T) {
-	if got := TypeString.String(); got != "STRING" {
-		t.Errorf("TypeString.String() = %v, want STRING", got)
-	}
-	if got := TypeClass.String(); got != "CLASS" {
-		t.Errorf("TypeClass.String() = %v, want CLASS", got)
-	}
-	if got := TypeDouble.String(); got != "DOUBLE" {
-		t.Errorf("TypeDouble.String() = %v, want DOUBLE", got)
+	tests := map[ConfigType]string{TypeString: "STRING", TypeDouble: "DOUBLE", TypeClass: "CLASS"}
+	for configType, want := range tests {
+		if got := configType.String(); got != want {
+			t.Errorf("ConfigType(%d).String() = %q, want %q", configType, got, want)
+		}
 	}
 }
 

@@ -26,16 +26,16 @@ func TestLatestMetadataVersions(t *testing.T) {
 
 	for r, want := range tests {
 		if got := r.LatestStableMetadataVersion().Name; got != want.stable {
-			t.Errorf("%s formats with %s; want %s", r, got, want.stable)
+			t.Errorf("%s: LatestStableMetadataVersion() = %s; want %s", r, got, want.stable)
 		}
 		if got := r.LatestMetadataVersion().Name; got != want.latest {
-			t.Errorf("%s knows up to %s; want %s", r, got, want.latest)
+			t.Errorf("%s: LatestMetadataVersion() = %s; want %s", r, got, want.latest)
 		}
 	}
 }
 
-// The expected results come from `kafka-storage version-mapping -r` and `format -r`. An
-// empty result means that Kafka rejected the text.
+// TestParseMetadataVersion uses the results of `kafka-storage version-mapping -r` and
+// `format -r`. An empty result means that Kafka rejected the text.
 func TestParseMetadataVersion(t *testing.T) {
 	tests := []struct {
 		r          release.Release
@@ -64,24 +64,41 @@ func TestParseMetadataVersion(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		got, known := test.r.ParseMetadataVersion(test.text)
-		if got.Name != test.want || known != (test.want != "") {
-			t.Errorf("%s: %q means %q (%v); want %q", test.r, test.text, got.Name, known, test.want)
+		wantOK := test.want != ""
+		got, ok := test.r.ParseMetadataVersion(test.text)
+		if got.Name != test.want || ok != wantOK {
+			t.Errorf("%s: ParseMetadataVersion(%q) = %q, %t; want %q, %t",
+				test.r, test.text, got.Name, ok, test.want, wantOK)
 		}
 	}
 }
 
+// preKRaftLevel is the level that all versions before KRaft share.
+const preKRaftLevel int16 = -1
+
 func TestMetadataVersionsAreInOrder(t *testing.T) {
 	for _, r := range release.All() {
-		last := int16(-1)
-		for _, v := range r.MetadataVersions() {
-			if v.Level < last || v.Level >= 0 && v.Level == last {
-				t.Errorf("%s: %s has level %d after %d", r, v.Name, v.Level, last)
+		previous := preKRaftLevel
+		for _, version := range r.MetadataVersions() {
+			areBothPreKRaft := version.Level == preKRaftLevel && previous == preKRaftLevel
+			if version.Level <= previous && !areBothPreKRaft {
+				t.Errorf("%s: %s has level %d; want more than %d", r, version.Name, version.Level, previous)
 			}
-			last = v.Level
-			found, ok := r.MetadataVersionAt(v.Level)
-			if !ok || v.Level >= 0 && found != v {
-				t.Errorf("%s: level %d is %s; want %s", r, v.Level, found.Name, v.Name)
+			previous = version.Level
+		}
+	}
+}
+
+func TestMetadataVersionAt(t *testing.T) {
+	for _, r := range release.All() {
+		for _, want := range r.MetadataVersions() {
+			got, ok := r.MetadataVersionAt(want.Level)
+			if !ok {
+				t.Errorf("%s: MetadataVersionAt(%d) found nothing; want %s", r, want.Level, want.Name)
+				continue
+			}
+			if want.Level != preKRaftLevel && got != want {
+				t.Errorf("%s: MetadataVersionAt(%d) = %s; want %s", r, want.Level, got.Name, want.Name)
 			}
 		}
 	}
@@ -91,21 +108,37 @@ func TestMetadataVersionsAreInOrder(t *testing.T) {
 // explicitly.
 func TestDefaultLevelsExist(t *testing.T) {
 	for _, r := range release.All() {
-		base, choosable := r.FeatureBase()
-		for _, f := range r.Features() {
-			if !choosable {
-				t.Errorf("%s has feature %s and no base", r, f.Name)
-			}
-			for _, v := range r.MetadataVersions() {
-				level := f.Default(r, v.Level)
-				if level == 0 {
-					continue
-				}
-				known, ok := f.Level(r, level, !v.Stable(r))
-				if !ok || v.Level < base.Level || v.Level < known.Needs {
-					t.Errorf("%s: %s=%d is the default of %s and cannot be set there", r, f.Name, level, v.Name)
-				}
-			}
+		for _, feature := range r.Features() {
+			t.Run(r.String()+"/"+feature.Name, func(t *testing.T) {
+				checkDefaultLevels(t, r, feature)
+			})
+		}
+	}
+}
+
+// checkDefaultLevels checks the default level of a feature at each metadata.version of r.
+func checkDefaultLevels(t *testing.T, r release.Release, feature release.Feature) {
+	t.Helper()
+	base, ok := r.FeatureBase()
+	if !ok {
+		t.Fatal("FeatureBase() found no version; want one for a release that has features")
+	}
+
+	for _, version := range r.MetadataVersions() {
+		level := feature.Default(r, version.Level)
+		if level == 0 {
+			continue // the feature is disabled
+		}
+
+		allowUnstable := !version.Stable(r)
+		definition, ok := feature.Level(r, level, allowUnstable)
+		if !ok {
+			t.Errorf("%s: the default level %d is not defined", version.Name, level)
+			continue
+		}
+		if required := max(base.Level, definition.Needs); version.Level < required {
+			t.Errorf("%s: the default level %d requires metadata.version level %d; want at most %d",
+				version.Name, level, required, version.Level)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // release of a line, which is what all other tables describe.
 type Patch struct {
 	number int
-	known  bool
+	known  bool // false if the version has no patch number
 }
 
 // PatchOf returns the patch number in a version or an image tag, such as "3.9.0",
@@ -29,17 +29,19 @@ func PatchOf(version string) Patch {
 
 	// Confluent numbers its patch releases independently. Only the first one corresponds
 	// to a version of Apache Kafka.
-	if _, err := ParseConfluent(numbers); err == nil && number > 0 {
+	_, err = ParseConfluent(numbers)
+	isConfluent := err == nil
+	if isConfluent && number > 0 {
 		return Patch{}
 	}
 	return Patch{number: number, known: true}
 }
 
-// PatchDefect is a behavior of the first patch releases of a line that a later one fixed.
+// PatchDefect is a bug in the first patch releases of a line that a later patch fixed.
 type PatchDefect struct {
-	Issue   string // the ID in Kafka's issue tracker
-	line    Release
-	fixedIn int // the first patch number without the defect
+	Issue   string  // the ID in Kafka's issue tracker
+	line    Release // the affected release line
+	fixedIn int     // the first patch number without the defect
 }
 
 // The known differences between patch releases. TestPatchDefects in package conformance

@@ -67,7 +67,7 @@ func All() []Release {
 	return all
 }
 
-// String is the line's name, such as "3.9".
+// String returns the line's name, such as "3.9".
 func (r Release) String() string { return lines[r].name }
 
 // MarshalText returns the line's name.
@@ -79,7 +79,7 @@ func (r *Release) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Observed returns the patch release whose behaviour the tables record, such as "3.9.2".
+// Observed returns the patch release whose behavior the tables record, such as "3.9.2".
 func (r Release) Observed() string { return lines[r].observed }
 
 // Commit returns the commit the observed patch release was built from, as Kafka prints it.
@@ -137,17 +137,19 @@ func ParseConfluent(text string) (Release, error) { return parse(text, confluent
 
 // parse parses a version whose major number exceeds Kafka's by majorOffset.
 func parse(text string, majorOffset int) (Release, error) {
-	parts := strings.SplitN(strings.TrimPrefix(text, "v"), ".", 3)
-	hasInvalidPatch := len(parts) == 3 && strings.TrimLeft(parts[2], "0123456789") == parts[2]
-	if len(parts) < 2 || hasInvalidPatch {
+	majorText, afterMajor, hasMinor := strings.Cut(strings.TrimPrefix(text, "v"), ".")
+	minorText, patchText, hasPatch := strings.Cut(afterMajor, ".")
+	patchStartsWithDigit := strings.IndexAny(patchText, "0123456789") == 0
+	hasInvalidPatch := hasPatch && !patchStartsWithDigit
+	if !hasMinor || hasInvalidPatch {
 		return 0, &UnknownError{Text: text}
 	}
-	major, err := strconv.Atoi(parts[0])
+	major, err := strconv.Atoi(majorText)
 	if err != nil {
 		return 0, &UnknownError{Text: text}
 	}
 
-	name := strconv.Itoa(major-majorOffset) + "." + parts[1]
+	name := strconv.Itoa(major-majorOffset) + "." + minorText
 	for i, line := range lines {
 		if line.name == name {
 			return Release(i), nil
@@ -226,6 +228,7 @@ var metadataVersions = slices.Concat(
 	},
 )
 
+// preKRaftVersions returns the rows of the versions that have no feature level.
 func preKRaftVersions(names ...string) []MetadataVersion {
 	versions := make([]MetadataVersion, len(names))
 	for i, name := range names {
@@ -299,7 +302,11 @@ func MetadataVersionName(level int16) string {
 func (r Release) ParseMetadataVersion(text string) (MetadataVersion, bool) {
 	key := versionKey(text)
 	for _, v := range slices.Backward(metadataVersions) {
-		if v.KnownTo(r) && (v.Name == key || (v.Stable(r) && v.Line() == key)) {
+		if !v.KnownTo(r) {
+			continue
+		}
+		isStableOfLine := v.Stable(r) && v.Line() == key
+		if v.Name == key || isStableOfLine {
 			return v, true
 		}
 	}
@@ -342,7 +349,7 @@ type FeatureLevel struct {
 	production  Range // the releases that accept it without enabling unstable features
 }
 
-// never is an empty range.
+// never is a range that contains no release, because it ends before it starts.
 var never = Range{Since: 1, Until: 0}
 
 // features lists the features in the order of Kafka's enumeration. The source is
@@ -393,7 +400,8 @@ func (r Release) Feature(name string) (Feature, bool) {
 // are found only if unstable is set.
 func (f Feature) Level(r Release, level int16, unstable bool) (FeatureLevel, bool) {
 	for _, l := range f.levels {
-		if l.Level == level && l.known.Contains(r) && (unstable || l.production.Contains(r)) {
+		isAllowed := unstable || l.production.Contains(r)
+		if l.Level == level && l.known.Contains(r) && isAllowed {
 			return l, true
 		}
 	}
@@ -417,9 +425,11 @@ func (f Feature) Default(r Release, metadataVersion int16) int16 {
 // level (Feature.validateVersion). It returns false before Kafka 3.9, where feature
 // levels cannot be chosen.
 func (r Release) FeatureBase() (MetadataVersion, bool) {
+	const oldestLevelInKafka4 = 7 // 3.3-IV3
+
 	switch {
 	case r >= V4_0:
-		return r.MetadataVersionAt(7) // 3.3-IV3
+		return r.MetadataVersionAt(oldestLevelInKafka4)
 	case r >= V3_9:
 		return r.MetadataVersionAt(LevelBootstrap)
 	}

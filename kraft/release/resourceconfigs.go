@@ -15,7 +15,7 @@ type resourceRow struct {
 	names string
 }
 
-// Names returns the names a release knows.
+// Names returns the names that exist in release r.
 func (c ResourceConfigs) Names(r Release) []string {
 	var names []string
 	for _, row := range c {
@@ -26,12 +26,12 @@ func (c ResourceConfigs) Names(r Release) []string {
 	return names
 }
 
-// Knows reports whether a release knows a name.
+// Knows reports whether name exists in release r.
 func (c ResourceConfigs) Knows(r Release, name string) bool {
 	return slices.Contains(c.Names(r), name)
 }
 
-// KnownToAnyRelease reports whether any release knows a name.
+// KnownToAnyRelease reports whether name exists in at least one release.
 func (c ResourceConfigs) KnownToAnyRelease(name string) bool {
 	return slices.ContainsFunc(c, func(row resourceRow) bool {
 		return slices.Contains(strings.Fields(row.names), name)
@@ -41,6 +41,7 @@ func (c ResourceConfigs) KnownToAnyRelease(name string) bool {
 // The configurations of resources other than brokers. None of them is a secret. They were
 // read by reflection from LogConfig, GroupConfig and ClientMetricsConfigs.
 var (
+	// TopicConfigs are the configurations of a topic.
 	TopicConfigs = ResourceConfigs{
 		{Since(V3_3), "cleanup.policy compression.type delete.retention.ms file.delete.delay.ms " +
 			"flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes " +
@@ -58,6 +59,8 @@ var (
 		{Since(V4_2), "max.decompressed.message.bytes"},
 		{Since(V4_4), "errors.deadletterqueue.group.enable remote.copy.lag.bytes remote.copy.lag.ms"},
 	}
+
+	// GroupConfigs are the configurations of a consumer, share or streams group.
 	GroupConfigs = ResourceConfigs{
 		{Since(V4_0), "consumer.heartbeat.interval.ms consumer.session.timeout.ms share.auto.offset.reset " +
 			"share.heartbeat.interval.ms share.record.lock.duration.ms share.session.timeout.ms"},
@@ -73,14 +76,17 @@ var (
 			"streams.assignor.offload.enable streams.num.warmup.replicas " +
 			"streams.rack.aware.assignment.tags streams.task.offset.interval.ms"},
 	}
+
+	// ClientMetricsConfigs are the configurations of a client metrics subscription.
 	ClientMetricsConfigs = ResourceConfigs{{Since(V3_7), "interval.ms match metrics"}}
-	// otherBrokerConfigs are the broker configurations outside [ConfigKeys], from
-	// QuotaConfig.brokerQuotaConfigs() and StandardAuthorizer.
-	otherBrokerConfigs = ResourceConfigs{{Since(V3_3), "follower.replication.throttled.rate " +
-		"leader.replication.throttled.rate " +
-		"replica.alter.log.dirs.io.max.bytes.per.second super.users " +
-		"allow.everyone.if.no.acl.found"}}
 )
+
+// otherBrokerConfigs are the broker configurations outside [ConfigKeys], from
+// QuotaConfig.brokerQuotaConfigs() and StandardAuthorizer.
+var otherBrokerConfigs = ResourceConfigs{
+	{Since(V3_3), "follower.replication.throttled.rate leader.replication.throttled.rate " +
+		"replica.alter.log.dirs.io.max.bytes.per.second super.users allow.everyone.if.no.acl.found"},
+}
 
 // ACLOperations lists, by resource type, the operations other than ALL that kafka-acls.sh
 // accepts (AclEntry.supportedOperations).

@@ -26,10 +26,7 @@ var secretWords = []string{
 // Unlike in Kafka, an obvious misspelling of a name that is not secret, such as
 // num.netwrok.threads, is not sensitive. This helps users to find the typo.
 func Sensitive(name string) bool {
-	const (
-		maxCachedNames = 1000
-		minTypoLength  = 10 // shorter names are similar to too many others
-	)
+	const maxCachedNames = 1000
 
 	sensitiveCache.Lock()
 	defer sensitiveCache.Unlock()
@@ -37,18 +34,28 @@ func Sensitive(name string) bool {
 		return secret
 	}
 
-	known, secret := classifyConfig(name)
-	if !known {
-		secret = LooksSecret(name) ||
-			len(trimListenerPrefix(name)) < minTypoLength ||
-			!isTypoOf(name, isNotPassword)
-	}
+	secret := isSensitive(name)
 
+	// A full cache starts over. The name is cloned because it may be part of a large string.
 	if sensitiveCache.secret == nil || len(sensitiveCache.secret) >= maxCachedNames {
 		sensitiveCache.secret = map[string]bool{}
 	}
 	sensitiveCache.secret[strings.Clone(name)] = secret
 	return secret
+}
+
+// isSensitive is [Sensitive] without the cache.
+func isSensitive(name string) bool {
+	const minTypoLength = 10 // shorter names are similar to too many others
+
+	if known, secret := classifyConfig(name); known {
+		return secret
+	}
+	if LooksSecret(name) {
+		return true
+	}
+	isHarmlessTypo := len(trimListenerPrefix(name)) >= minTypoLength && isTypoOf(name, isNotPassword)
+	return !isHarmlessTypo
 }
 
 // sensitiveCache holds recent results of [Sensitive], because a log repeats the same names.
@@ -64,29 +71,37 @@ func LooksSecret(name string) bool {
 	if known, secret := classifyConfig(name); known {
 		return secret
 	}
-	folded := normalizeName(name)
-	return slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(folded, word) }) ||
-		strings.HasSuffix(folded, "key") || strings.HasSuffix(folded, ".pass") || strings.Contains(folded, ".pass.") ||
-		isTypoOf(name, isPassword)
+
+	normalized := normalizeName(name)
+	if slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(normalized, word) }) {
+		return true
+	}
+
+	// "pass" counts only as a whole segment, so that ldap.bypass.cache is not a secret.
+	hasPassSegment := strings.HasSuffix(normalized, ".pass") || strings.Contains(normalized, ".pass.")
+	return hasPassSegment || strings.HasSuffix(normalized, "key") || isTypoOf(name, isPassword)
 }
 
 // trimListenerPrefix removes "listener.name.LISTENER." from the start of name.
 func trimListenerPrefix(name string) string {
-	if rest, ok := strings.CutPrefix(name, "listener.name."); ok {
-		_, name, _ = strings.Cut(rest, ".")
+	afterPrefix, ok := strings.CutPrefix(name, "listener.name.")
+	if !ok {
+		return name
 	}
-	return name
+	_, key, _ := strings.Cut(afterPrefix, ".")
+	return key
 }
 
 // classifyConfig reports whether any release defines a configuration, and whether it is a
 // secret.
 func classifyConfig(name string) (known, secret bool) {
-	trimmed := trimListenerPrefix(name)
-	for candidate := trimmed; candidate != ""; {
+	candidate := trimListenerPrefix(name)
+	hasListenerPrefix := candidate != name
+	for candidate != "" {
 		if rows := configKeyRows(candidate); len(rows) > 0 {
 			return true, slices.ContainsFunc(rows, func(k ConfigKey) bool { return isPassword(k.Type) })
 		}
-		if trimmed == name {
+		if !hasListenerPrefix {
 			break
 		}
 		// A SASL mechanism may follow the listener prefix, so drop another segment.
@@ -101,14 +116,17 @@ func classifyConfig(name string) (known, secret bool) {
 // isTypoOf reports whether name is within two edits of a key whose type matches.
 func isTypoOf(name string, matches func(ConfigType) bool) bool {
 	const maxEdits = 2
-	name = normalizeName(trimListenerPrefix(name))
+	normalized := normalizeName(trimListenerPrefix(name))
 	for i := range configKeys {
 		key := &configKeys[i]
-		diff := len(key.Name) - len(name)
-		if diff < -maxEdits || diff > maxEdits || !matches(key.Type) {
+
+		// The difference in length is a cheap lower bound of the distance.
+		lengthDiff := len(key.Name) - len(normalized)
+		hasSimilarLength := -maxEdits <= lengthDiff && lengthDiff <= maxEdits
+		if !hasSimilarLength || !matches(key.Type) {
 			continue
 		}
-		if text.Distance(name, normalizeName(key.Name)) <= maxEdits {
+		if text.Distance(normalized, normalizeName(key.Name)) <= maxEdits {
 			return true
 		}
 	}
@@ -124,9 +142,10 @@ var secretMarkers = []string{"password", "passwd", "secret", "token", "credentia
 
 // secretAssignment matches "name=value" or "name: value" if the name contains one of
 // secretMarkers. Its groups are the name and the separator.
-var secretAssignment = text.LazyRegexp(
-	`(?i)([a-z0-9._-]*(?:` + strings.ReplaceAll(strings.Join(secretMarkers, "|"), ".", `\.`) +
-		`)[a-z0-9._-]*)(["']?\s*[=:]\s*)(?:"[^"]*"|'[^']*'|[^\s"']\S*)`)
+var secretAssignment = text.LazyRegexp(`(?i)` +
+	`([a-z0-9._-]*(?:` + strings.ReplaceAll(strings.Join(secretMarkers, "|"), ".", `\.`) + `)[a-z0-9._-]*)` +
+	`(["']?\s*[=:]\s*)` + // the separator, including the closing quote of a JSON name
+	`(?:"[^"]*"|'[^']*'|[^\s"']\S*)`) // a quoted or unquoted value
 
 // jaasToken matches the token that an error of Kafka's JAAS parser quotes. After a misplaced
 // quotation mark, that token is often the password.
@@ -134,25 +153,27 @@ var jaasToken = text.LazyRegexp(`(Value not specified for key|Invalid login modu
 
 // HideSecrets replaces the values of secrets in free text, such as an error message or a
 // log line, with [Redacted].
-func HideSecrets(text string) string {
-	if strings.Contains(text, " '") {
-		text = jaasToken().ReplaceAllString(text, "${1} '"+Redacted+"'")
+func HideSecrets(message string) string {
+	// Most messages have no secret, so each regular expression runs only after a cheaper test.
+	if strings.Contains(message, " '") {
+		message = jaasToken().ReplaceAllString(message, "${1} '"+Redacted+"'")
 	}
 
-	// Most texts have no secret, so rule that out before running the regular expression.
-	if !strings.ContainsAny(text, "=:") {
-		return text
+	if !strings.ContainsAny(message, "=:") {
+		return message
 	}
-	lower := strings.ToLower(text)
+	lower := strings.ToLower(message)
 	if !slices.ContainsFunc(secretMarkers, func(word string) bool { return strings.Contains(lower, word) }) {
-		return text
+		return message
 	}
 
-	return secretAssignment().ReplaceAllStringFunc(text, func(match string) string {
-		parts := secretAssignment().FindStringSubmatch(match)
-		if !LooksSecret(parts[1]) { // such as password.encoder.iterations
-			return match
+	return secretAssignment().ReplaceAllStringFunc(message, func(assignment string) string {
+		groups := secretAssignment().FindStringSubmatch(assignment)
+		name := groups[1]
+		separator := groups[2]
+		if !LooksSecret(name) { // such as password.encoder.iterations
+			return assignment
 		}
-		return parts[1] + parts[2] + Redacted
+		return name + separator + Redacted
 	})
 }

@@ -6,23 +6,40 @@ import "testing"
 // each position of every password key.
 func TestMisspelledPasswordsAreSensitive(t *testing.T) {
 	for _, key := range configKeys {
-		k := normalizeName(key.Name)
-		for i := 1; key.Type == TypePassword && i+1 < len(k); i++ {
-			for _, name := range []string{
-				k[:i] + k[i+1:], k[:i] + "z" + k[i:], k[:i] + "z" + k[i+1:],
-				k[:i] + k[i+1:i+2] + k[i:i+1] + k[i+2:],
-			} {
-				if _, known := ConfigKeyReleases(name); !known && !Sensitive(name) {
-					t.Errorf("Sensitive(%q) = false, want true for a typo of %s", name, k)
-				}
+		if key.Type != TypePassword {
+			continue
+		}
+		for _, typo := range typosOf(normalizeName(key.Name)) {
+			if _, isRealKey := ConfigKeyReleases(typo); isRealKey {
+				continue
+			}
+			if !Sensitive(typo) {
+				t.Errorf("Sensitive(%q) = false, want true for a typo of %s", typo, key.Name)
 			}
 		}
 	}
 }
 
+// typosOf returns name with one typo, at each position other than the first and the last.
+func typosOf(name string) []string {
+	var typos []string
+	for i := 1; i < len(name)-1; i++ {
+		before := name[:i]
+		letter := name[i : i+1]
+		after := name[i+1:]
+		typos = append(typos,
+			before+after,                      // deleted
+			before+"z"+letter+after,           // inserted
+			before+"z"+after,                  // replaced
+			before+after[:1]+letter+after[1:], // swapped with the next letter
+		)
+	}
+	return typos
+}
+
 // TestLooksSecret checks the heuristic for known and unknown names.
 func TestLooksSecret(t *testing.T) {
-	for name, want := range map[string]bool{
+	tests := map[string]bool{
 		"my.plugin.url":               false,
 		"my.plugin.timeout":           false,
 		"ldap.bypass.cache":           false,
@@ -31,7 +48,9 @@ func TestLooksSecret(t *testing.T) {
 		"s3.access.key":               true,
 		"ssl.key.password":            true,
 		"password.encoder.iterations": false,
-	} {
+	}
+
+	for name, want := range tests {
 		if got := LooksSecret(name); got != want {
 			t.Errorf("LooksSecret(%q) = %t, want %t", name, got, want)
 		}
@@ -48,8 +67,10 @@ func BenchmarkSensitive(b *testing.B) {
 	}
 }
 
+// TestSensitive checks that PASSWORD keys and unknown names are sensitive, except for
+// obvious misspellings of keys that are not secret.
 func TestSensitive(t *testing.T) {
-	for name, want := range map[string]bool{
+	tests := map[string]bool{
 		"ssl.keystore.password":                                 true,
 		"ssl.key.password":                                      true,
 		"sasl.jaas.config":                                      true,
@@ -92,7 +113,9 @@ func TestSensitive(t *testing.T) {
 		"consumer.session.timeout.ms":                           false,
 		"leader.replication.throttled.rate":                     false,
 		"metrics":                                               false,
-	} {
+	}
+
+	for name, want := range tests {
 		if got := Sensitive(name); got != want {
 			t.Errorf("Sensitive(%q) = %t, want %t", name, got, want)
 		}
@@ -100,13 +123,15 @@ func TestSensitive(t *testing.T) {
 }
 
 func TestHideSecrets(t *testing.T) {
-	for text, want := range map[string]string{
+	tests := map[string]string{
 		`node.id=1`:                        `node.id=1`,
 		`ssl.key.password=hunter2 x`:       `ssl.key.password=(redacted) x`,
 		`{"token": "a b"}`:                 `{"token": (redacted)}`,
 		`password.encoder.iterations=4096`: `password.encoder.iterations=4096`,
 		`required password='a b';`:         `required password=(redacted);`,
-	} {
+	}
+
+	for text, want := range tests {
 		if got := HideSecrets(text); got != want {
 			t.Errorf("HideSecrets(%q) = %q, want %q", text, got, want)
 		}

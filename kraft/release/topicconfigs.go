@@ -5,17 +5,26 @@ import (
 	"strings"
 )
 
-// TopicMinimum returns the minimum of a topic config if value is below that minimum in r.
-// It covers the values that another version accepts: only the range of segment.bytes has
-// become narrower, in Kafka 4.1 (KIP-1030).
+// The minimum of the topic config segment.bytes, which Kafka 4.1 raised (KIP-1030).
+const (
+	minSegmentBytesBefore41 = 14
+	minSegmentBytesSince41  = 1 << 20
+)
+
+// TopicMinimum returns the minimum of a topic config in release r, and whether value is a
+// number below that minimum.
+//
+// Its purpose is to find values that one release accepts and another rejects. Only the
+// minimum of segment.bytes differs between releases, so it returns 0 and false for all
+// other keys.
 func TopicMinimum(r Release, key, value string) (minimum int64, isBelow bool) {
 	if key != "segment.bytes" {
 		return 0, false
 	}
 
-	minimum = 14
+	minimum = minSegmentBytesBefore41
 	if r >= V4_1 {
-		minimum = 1 << 20
+		minimum = minSegmentBytesSince41
 	}
 	number, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 	return minimum, err == nil && number < minimum
