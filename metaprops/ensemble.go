@@ -12,6 +12,7 @@ import (
 // State is the condition of a log directory when a node starts.
 type State int
 
+// The states of a log directory.
 const (
 	// Empty directories have no meta.properties, or do not exist.
 	Empty State = iota
@@ -54,14 +55,14 @@ type FS interface {
 func Load(fsys FS, dirs []string) Ensemble {
 	ensemble := make(Ensemble, len(dirs))
 	for i, dir := range dirs {
-		ensemble[i] = load(fsys, dir)
+		ensemble[i] = loadDirectory(fsys, dir)
 	}
 	return ensemble
 }
 
-// RecoveringSuffix is the suffix that a recovery appends to the name of meta.properties while it
-// replaces the metadata log. It keeps Kafka from starting, and shows that the directory
-// must not be formatted as a new one.
+// RecoveringSuffix is appended to the name of meta.properties while `kraftctl recover`
+// replaces the metadata log. Renaming the file keeps Kafka from starting, and the renamed
+// file shows that the directory must not be formatted as a new one.
 const RecoveringSuffix = ".recovering"
 
 // ErrRecoveryUnfinished is the error of a directory in which a recovery was interrupted.
@@ -69,7 +70,8 @@ var ErrRecoveryUnfinished = errors.New(
 	"a recovery has not finished replacing the metadata log; run 'kraftctl recover --continue SEED " +
 		"-c server.properties' to finish")
 
-func load(fsys FS, path string) Directory {
+// loadDirectory reads the meta.properties of one directory and determines its state.
+func loadDirectory(fsys FS, path string) Directory {
 	data, err := fsys.ReadFile(FileIn(path))
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := fsys.Stat(FileIn(path) + RecoveringSuffix); err == nil {
@@ -116,7 +118,7 @@ func (e Ensemble) Conflicts(cluster string, node int32) map[string]string {
 		case mismatch != "":
 			conflicts[dir.Path] = mismatch
 		case id == nil:
-		// Files written before Kafka 3.7 have no directory ID.
+			continue // files written before Kafka 3.7 have no directory ID
 		case id.ReservedDirectory():
 			conflicts[dir.Path] = fmt.Sprintf("has the directory ID %s, which is reserved by Kafka", id)
 		case pathByID[*id] != "":
@@ -141,15 +143,17 @@ func (e Ensemble) Verify(cluster string, node int32) error {
 	return nil
 }
 
-// EnclosingLogDir searches the ancestors of dir for a formatted log directory and returns its path.
+// EnclosingLogDir returns the nearest ancestor of dir that is a formatted log directory,
+// and whether there is one. It does not examine the root or the current directory.
 //
-// A broker does not start if its log directory has an unknown subdirectory. The result
-// breaks is true if creating dir would add a new subdirectory to host.
-func EnclosingLogDir(fsys FS, dir string) (host string, breaks, found bool) {
+// The result addsSubdir is true if creating dir would add a new subdirectory to logDir.
+// A broker does not start if its log directory has an unknown subdirectory.
+func EnclosingLogDir(fsys FS, dir string) (logDir string, addsSubdir, found bool) {
 	child := dir
 	for {
 		parent := fsx.Parent(child)
-		if parent == "." || parent == fsx.Parent(parent) {
+		isRoot := parent == fsx.Parent(parent)
+		if parent == "." || isRoot {
 			return "", false, false
 		}
 		if _, err := fsys.Stat(FileIn(parent)); err == nil {

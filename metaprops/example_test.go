@@ -2,6 +2,7 @@ package metaprops_test
 
 import (
 	"fmt"
+	"log"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -9,16 +10,23 @@ import (
 )
 
 func Example() {
-	p, err := metaprops.Parse([]byte("version=1\nnode.id=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n"))
+	properties, err := metaprops.Parse([]byte("version=1\nnode.id=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n"))
 	if err != nil {
-		fmt.Println(err)
-		return
+		log.Fatal(err)
 	}
-	fmt.Println(p.NodeID, p.ClusterID, p.DirectoryID)
-	p.NodeID = 2
-	fmt.Printf("%s", p.Marshal(release.V4_0, time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)))
+	fmt.Println("node:", properties.NodeID)
+	fmt.Println("cluster:", properties.ClusterID)
+	fmt.Println("has a directory ID:", properties.DirectoryID != nil)
+
+	// Print the file that Kafka 4.0 would write for node 2 of the same cluster.
+	properties.NodeID = 2
+	writtenAt := time.Date(2026, time.January, 31, 12, 0, 0, 0, time.UTC)
+	fmt.Printf("%s", properties.Marshal(release.V4_0, writtenAt))
+
 	// Output:
-	// 1 XcZZOzUqS4yHOjhMQB6JLQ <nil>
+	// node: 1
+	// cluster: XcZZOzUqS4yHOjhMQB6JLQ
+	// has a directory ID: false
 	// #
 	// #Sat Jan 31 12:00:00 UTC 2026
 	// node.id=2

@@ -2,6 +2,7 @@ package metaprops_test
 
 import (
 	"testing"
+	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -21,7 +22,7 @@ func FuzzParse(f *testing.F) {
 		first, err := metaprops.Parse(data)
 		if err != nil {
 			if err.Error() == "" {
-				t.Fatalf("refused without a reason: %#v", err)
+				t.Fatalf("Parse(%q) error = %#v, want an error with a message", data, err)
 			}
 			return
 		}
@@ -29,16 +30,20 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 
-		again, err := metaprops.Parse(first.Marshal(release.V4_3, now))
-		if err != nil || again.String() != first.String() {
-			t.Fatalf("round trip of %s = %s, %v, want it unchanged", first.String(), again.String(), err)
+		written := first.Marshal(release.V4_3, now)
+		again, err := metaprops.Parse(written)
+		if err != nil {
+			t.Fatalf("Parse(%q): %v", written, err)
+		}
+		if again.String() != first.String() {
+			t.Fatalf("Parse(%q) = %s, want %s", written, again, first)
 		}
 	})
 }
 
 func isASCII(text string) bool {
 	for i := range len(text) {
-		if text[i] >= 0x80 {
+		if text[i] >= utf8.RuneSelf {
 			return false
 		}
 	}

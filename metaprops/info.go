@@ -56,23 +56,30 @@ type inspection struct {
 // Source: kafka.tools.StorageTool.infoCommand.
 func Inspect(fsys FS, rel release.Release, kraft bool, dirs []string) (*Info, error) {
 	i := &inspection{}
-	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
+	distinctDirs := slices.Compact(slices.Sorted(slices.Values(dirs)))
+	for _, dir := range distinctDirs {
 		if err := i.inspectDir(fsys, rel, dir); err != nil {
 			return nil, err
 		}
 	}
 
 	if i.Metadata != "" {
-		switch {
-		case kraft && i.version == 0:
-			i.addProblem("The kafka configuration file appears to be for a cluster in KRaft mode, " +
-				"but the directories are formatted for legacy mode.")
-		case !kraft && i.version == 1:
-			i.addProblem("The kafka configuration file appears to be for a legacy cluster, " +
-				"but the directories are formatted for a cluster in KRaft mode.")
-		}
+		i.checkMode(kraft)
 	}
 	return &i.Info, nil
+}
+
+// checkMode adds a problem if the directories were formatted for the other mode than the
+// configured one. Kafka calls ZooKeeper mode "legacy".
+func (i *inspection) checkMode(kraft bool) {
+	switch {
+	case kraft && i.version == zooKeeperVersion:
+		i.addProblem("The kafka configuration file appears to be for a cluster in KRaft mode, " +
+			"but the directories are formatted for legacy mode.")
+	case !kraft && i.version == kraftVersion:
+		i.addProblem("The kafka configuration file appears to be for a legacy cluster, " +
+			"but the directories are formatted for a cluster in KRaft mode.")
+	}
 }
 
 func (i *inspection) addProblem(format string, args ...any) {
@@ -82,13 +89,13 @@ func (i *inspection) addProblem(format string, args ...any) {
 // inspectDir adds one directory to the report.
 func (i *inspection) inspectDir(fsys FS, rel release.Release, dir string) error {
 	path := JavaPath(dir)
-	status, err := fsys.Stat(dir)
+	stat, err := fsys.Stat(dir)
 	if err != nil {
 		// Java's Files.exists treats every error as a missing file.
 		i.addProblem("%s does not exist", path)
-		return nil //nolint:nilerr // it is a problem in the report
+		return nil //nolint:nilerr // the report lists the problem
 	}
-	if !status.IsDir() {
+	if !stat.IsDir() {
 		i.addProblem("%s is not a directory", path)
 		return nil
 	}
@@ -97,7 +104,7 @@ func (i *inspection) inspectDir(fsys FS, rel release.Release, dir string) error 
 	name := FileIn(dir)
 	if _, err := fsys.Stat(name); err != nil {
 		i.addProblem("%s is not formatted.", path)
-		return nil //nolint:nilerr // it is a problem in the report
+		return nil //nolint:nilerr // the report lists the problem
 	}
 
 	data, err := fsys.ReadFile(name)
@@ -119,7 +126,7 @@ func (i *inspection) inspectDir(fsys FS, rel release.Release, dir string) error 
 // compareRaw compares all entries of a file with the first file, as Kafka 3.3 to 3.6 do.
 // These versions validate nothing but the version.
 func (i *inspection) compareRaw(file string, raw *java.Properties) error {
-	version := int64(0)
+	version := int64(zooKeeperVersion)
 	if written, ok := raw.Get(versionKey); ok {
 		var err error
 		version, err = java.ParseInt(written, 32)
@@ -135,7 +142,7 @@ func (i *inspection) compareRaw(file string, raw *java.Properties) error {
 	metadata := formatEntries(entries)
 
 	switch {
-	case version != 0 && version != 1:
+	case version != zooKeeperVersion && version != kraftVersion:
 		i.addProblem("Unsupported version for %s: %d", file, version)
 		if i.Metadata != "" {
 			// Kafka's tool crashes here with Scala's message for an empty Option.

@@ -3,8 +3,8 @@ package metaprops_test
 import (
 	"errors"
 	"io/fs"
-	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,73 +14,98 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// uuidFault matches the reason why a text is not a UUID, which is worded differently
-// from Kafka's message.
-var uuidFault = regexp.MustCompile(`(?m)( as a Uuid: ).*`)
+// uuidReason matches the explanation of why a text is not a UUID.
+var uuidReason = regexp.MustCompile(`(?m)( as a Uuid: ).*`)
+
+// withoutUUIDReason removes the part of a message that is worded differently from Kafka's.
+func withoutUUIDReason(message string) string { return uuidReason.ReplaceAllString(message, "") }
 
 // TestInspectAsKafka compares Inspect with the recorded output of kafka-storage info.
 func TestInspectAsKafka(t *testing.T) {
-	type row struct {
-		Version, ID, Stdout, Error string
-		Kraft                      bool
-		Dirs, Predirs              []string
-		Files                      map[string]string
+	type recording struct {
+		recordedLayout
+		ID      string
+		Version string // the Kafka version
+		Kraft   bool   // process.roles is set
+		Stdout  string // the report
+		Error   string // the message of the exception that ended the run, if any
 	}
-	for _, row := range rows[row](t, "info.jsonl.gz") {
-		disk := crash.New()
-		mustMkdir(t, disk, "/case")
-		for _, dir := range row.Predirs {
-			mustMkdir(t, disk, "/case/"+dir)
-		}
-		for name, text := range row.Files {
-			mustMkdir(t, disk, path.Dir("/case/"+name))
-			mustWrite(t, disk, "/case/"+name, text)
-		}
 
-		var dirs []string
-		for _, dir := range row.Dirs {
-			dirs = append(dirs, strings.ReplaceAll(dir, "@DIR@", "/case"))
-		}
-		rel, err := release.Parse(row.Version)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, want := range readRecordings[recording](t, "info.jsonl.gz") {
+		t.Run(want.ID, func(t *testing.T) {
+			disk := crash.New()
+			mustMkdir(t, disk, caseDir)
+			logDirs := want.create(t, disk)
+			rel, err := release.Parse(want.Version)
+			if err != nil {
+				t.Fatal(err)
+			}
 
-		var got, message string
-		if info, err := metaprops.Inspect(disk, rel, row.Kraft, dirs); err != nil {
-			message = err.Error()
-		} else {
-			got = strings.ReplaceAll(info.Text(), "/case", "@DIR@")
-		}
-		sameReport := uuidFault.ReplaceAllString(got, "") == uuidFault.ReplaceAllString(row.Stdout, "")
-		if !sameReport || message != row.Error {
-			t.Errorf("%s:\n%s%s\nwant\n%s%s", row.ID, got, message, row.Stdout, row.Error)
-		}
+			var gotReport, gotError string
+			info, err := metaprops.Inspect(disk, rel, want.Kraft, logDirs)
+			if err != nil {
+				gotError = err.Error()
+			} else {
+				gotReport = strings.ReplaceAll(info.Text(), caseDir, caseDirPlaceholder)
+			}
+
+			if withoutUUIDReason(gotReport) != withoutUUIDReason(want.Stdout) {
+				t.Errorf("Inspect report:\n%s\nwant:\n%s", gotReport, want.Stdout)
+			}
+			if gotError != want.Error {
+				t.Errorf("Inspect error = %q, want %q", gotError, want.Error)
+			}
+		})
 	}
 }
 
-func TestInspectFailsOnUnreadableFile(t *testing.T) {
+// The file system operations of Inspect for one directory, in order.
+const (
+	statDirectory = iota + 1
+	statFile
+	readFile
+)
+
+// inspectWithFault inspects the formatted directory /d while one operation fails with EACCES.
+func inspectWithFault(t *testing.T, rel release.Release, operation int) (*metaprops.Info, error) {
+	t.Helper()
 	disk := crash.New()
 	mustMkdir(t, disk, "/d")
 	mustWrite(t, disk, "/d/meta.properties", "version=1\n")
+	disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: operation}
+
+	const kraft = true
+	return metaprops.Inspect(disk, rel, kraft, []string{"/d"})
+}
+
+func TestInspectFailsOnUnreadableFile(t *testing.T) {
 	for _, rel := range []release.Release{release.V3_6, release.V4_4} {
-		// The third operation is the read, after a stat of the directory and of the file.
-		disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 3}
-		if info, err := metaprops.Inspect(disk, rel, true, []string{"/d"}); !errors.Is(err, fs.ErrPermission) {
+		info, err := inspectWithFault(t, rel, readFile)
+		if !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%s: Inspect = %v, %v, want a permission error", rel, info, err)
 		}
 	}
 }
 
 func TestInspectTreatsStatErrorAsMissing(t *testing.T) {
-	disk := crash.New()
-	mustMkdir(t, disk, "/d")
-	mustWrite(t, disk, "/d/meta.properties", "version=1\n")
-	for at, want := range map[int]string{1: "/d does not exist", 2: "/d is not formatted."} {
-		disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: at}
-		info, err := metaprops.Inspect(disk, release.Newest(), true, []string{"/d"})
-		if err != nil || len(info.Problems) != 1 || info.Problems[0] != want {
-			t.Errorf("operation %d fails: got %+v, %v, want %q", at, info, err, want)
-		}
+	tests := []struct {
+		name      string
+		operation int
+		want      []string
+	}{
+		{name: "directory", operation: statDirectory, want: []string{"/d does not exist"}},
+		{name: "file", operation: statFile, want: []string{"/d is not formatted."}},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			info, err := inspectWithFault(t, release.Newest(), test.operation)
+			if err != nil {
+				t.Fatalf("Inspect: %v", err)
+			}
+			if !slices.Equal(info.Problems, test.want) {
+				t.Errorf("Problems = %q, want %q", info.Problems, test.want)
+			}
+		})
 	}
 }

@@ -29,7 +29,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Name is the file's name.
+// Name is the name of the file in each log directory.
 const Name = "meta.properties"
 
 const (
@@ -37,6 +37,12 @@ const (
 	clusterIDKey   = "cluster.id"
 	nodeIDKey      = "node.id"
 	directoryIDKey = "directory.id"
+)
+
+// The values of [Properties.Version].
+const (
+	zooKeeperVersion = 0
+	kraftVersion     = 1
 )
 
 // dateLayout is java.util.Date.toString: EEE MMM dd HH:mm:ss zzz yyyy.
@@ -68,18 +74,14 @@ func Parse(data []byte) (Properties, error) {
 }
 
 // decode converts and validates the entries of a file, in the same order as Kafka.
+// The errors are capitalized and punctuated because they are Kafka's messages.
 func decode(raw *java.Properties) (Properties, error) {
 	var p Properties
-	if written, ok := raw.Get(versionKey); ok {
-		version, err := java.ParseInt(java.Trim(written), 32)
-		if err != nil {
-			return p, fmt.Errorf("Invalid meta.properties version string '%s'", written)
-		}
-		if version != 0 && version != 1 {
-			return p, fmt.Errorf("Unknown meta.properties version number %d", version)
-		}
-		p.Version = int(version)
+	version, err := decodeVersion(raw)
+	if err != nil {
+		return p, err
 	}
+	p.Version = version
 
 	writtenID, hasNodeID := raw.Get(p.idKey())
 	switch {
@@ -89,7 +91,7 @@ func decode(raw *java.Properties) (Properties, error) {
 			return p, fmt.Errorf("Unable to read %s as a base-10 number.", p.idKey())
 		}
 		p.NodeID = int32(nodeID)
-	case p.Version == 0:
+	case p.Version == zooKeeperVersion:
 		p.NoNodeID = true
 	default:
 		return p, fmt.Errorf("Failed to find %s", p.idKey())
@@ -107,15 +109,32 @@ func decode(raw *java.Properties) (Properties, error) {
 		p.DirectoryID = &id
 	}
 
-	if p.NoClusterID && p.Version > 0 {
+	if p.NoClusterID && p.Version == kraftVersion {
 		return p, errors.New("cluster.id was not found.")
 	}
 	return p, nil
 }
 
+// decodeVersion returns the format of a file. A file without a version is from ZooKeeper mode.
+func decodeVersion(raw *java.Properties) (int, error) {
+	written, ok := raw.Get(versionKey)
+	if !ok {
+		return zooKeeperVersion, nil
+	}
+
+	version, err := java.ParseInt(java.Trim(written), 32)
+	if err != nil {
+		return 0, fmt.Errorf("Invalid meta.properties version string '%s'", written)
+	}
+	if version != zooKeeperVersion && version != kraftVersion {
+		return 0, fmt.Errorf("Unknown meta.properties version number %d", version)
+	}
+	return int(version), nil
+}
+
 // idKey returns the key of the node's ID.
 func (p Properties) idKey() string {
-	if p.Version == 0 {
+	if p.Version == zooKeeperVersion {
 		return "broker.id"
 	}
 	return nodeIDKey
@@ -133,6 +152,7 @@ func (p Properties) Directory() string {
 // order of Java's hash table. The date comment shows now in its own time zone. Marshal
 // supports only version 1, because it always writes node.id.
 func (p Properties) Marshal(rel release.Release, now time.Time) []byte {
+	// Up to 3.6, Kafka writes non-ASCII characters as escapes. Later versions write UTF-8.
 	escaping := java.ToWriter
 	if rel <= release.V3_6 {
 		escaping = java.ToStream

@@ -2,9 +2,11 @@ package metaprops_test
 
 import (
 	"errors"
+	"reflect"
 	"syscall"
 	"testing"
 	"time"
+	"unicode"
 
 	"pgregory.net/rapid"
 
@@ -15,8 +17,10 @@ import (
 )
 
 var (
-	now       = time.Date(2026, 11, 1, 6, 1, 1, 0, time.UTC)
-	directory = clusterid.ID{
+	now = time.Date(2026, 11, 1, 6, 1, 1, 0, time.UTC)
+
+	// directoryID is MvDxzVmcRsaTz33buURU6A in text form.
+	directoryID = clusterid.ID{
 		0x32, 0xf0, 0xf1, 0xcd, 0x59, 0x9c, 0x46, 0xc6,
 		0x93, 0xcf, 0x7d, 0xdb, 0xb9, 0x44, 0x54, 0xe8,
 	}
@@ -37,7 +41,7 @@ func TestMarshal(t *testing.T) {
 				Version:     1,
 				ClusterID:   "XcZZOzUqS4yHOjhMQB6JLQ",
 				NodeID:      1,
-				DirectoryID: &directory,
+				DirectoryID: &directoryID,
 			},
 			release: release.V4_3,
 			now:     now,
@@ -85,7 +89,7 @@ func TestMarshal(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := string(test.properties.Marshal(test.release, test.now)); got != test.want {
-				t.Errorf("got\n%s\nwant\n%s", got, test.want)
+				t.Errorf("Marshal() =\n%s\nwant\n%s", got, test.want)
 			}
 		})
 	}
@@ -95,7 +99,7 @@ func TestMarshal(t *testing.T) {
 // Latin-1.
 func TestMarshalParseRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		asciiRune := rapid.Map(rapid.IntRange(0, 0x7f), func(i int) rune { return rune(i) })
+		asciiRune := rapid.Map(rapid.IntRange(0, unicode.MaxASCII), func(i int) rune { return rune(i) })
 		want := metaprops.Properties{
 			Version:   1,
 			ClusterID: rapid.StringOf(asciiRune).Draw(t, "cluster"),
@@ -111,20 +115,21 @@ func TestMarshalParseRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sameID := got.Directory() == want.Directory()
-		if got.ClusterID != want.ClusterID || got.NodeID != want.NodeID || got.Version != 1 || !sameID {
-			t.Fatalf("read back %+v; wrote %+v", got, want)
+		if !reflect.DeepEqual(got, want) {
+			t.Fatalf("Parse(Marshal(%s)) = %s; want the same properties", want, got)
 		}
 	})
 }
 
 func TestParseErrors(t *testing.T) {
-	for text, want := range map[string]string{
+	tests := map[string]string{
 		"#\nversion=1\nnode.id=x\ncluster.id=a\n": "Unable to read node.id as a base-10 number.",
 		"version=1\nnode.id=1\n":                  "cluster.id was not found.",
 		"a=b\nversion=2\n":                        "Unknown meta.properties version number 2",
 		"a=b\nc=\\u12\n":                          `Malformed \uxxxx encoding.`,
-	} {
+	}
+
+	for text, want := range tests {
 		if _, err := metaprops.Parse([]byte(text)); err == nil || err.Error() != want {
 			t.Errorf("Parse(%q) = %v; want %s", text, err, want)
 		}
@@ -141,50 +146,81 @@ func TestLoadStates(t *testing.T) {
 	mustMkdir(t, disk, "/bad")
 	mustWrite(t, disk, "/bad/meta.properties", "version=7")
 
-	want := map[string]metaprops.State{
-		"/formatted": metaprops.Formatted, "/empty": metaprops.Empty, "/missing": metaprops.Empty,
-		"/file": metaprops.Unreadable, "/odd": metaprops.Unreadable, "/bad": metaprops.Unreadable,
-	}
-	for path, state := range want {
-		dir := metaprops.Load(disk, []string{path})[0]
-		if dir.State != state || (dir.Err != nil) != (state == metaprops.Unreadable) {
-			t.Errorf("%s is %s (%v); want %s", path, dir.State, dir.Err, state)
-		}
+	tests := []struct {
+		name string
+		path string
+		want metaprops.State
+	}{
+		{name: "valid file", path: "/formatted", want: metaprops.Formatted},
+		{name: "empty directory", path: "/empty", want: metaprops.Empty},
+		{name: "missing directory", path: "/missing", want: metaprops.Empty},
+		{name: "not a directory", path: "/file", want: metaprops.Unreadable},
+		{name: "meta.properties is a directory", path: "/odd", want: metaprops.Unreadable},
+		{name: "unknown version", path: "/bad", want: metaprops.Unreadable},
 	}
 
-	disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 1}
-	dir := metaprops.Load(disk, []string{"/formatted"})[0]
-	if dir.State != metaprops.Unreadable || !errors.Is(dir.Err, syscall.EACCES) {
-		t.Errorf("a file that may not be read is %s (%v); want unreadable", dir.State, dir.Err)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			dir := metaprops.Load(disk, []string{test.path})[0]
+			if dir.State != test.want {
+				t.Errorf("Load(%s): State = %s; want %s", test.path, dir.State, test.want)
+			}
+			wantErr := test.want == metaprops.Unreadable
+			if gotErr := dir.Err != nil; gotErr != wantErr {
+				t.Errorf("Load(%s): Err = %v; want an error: %t", test.path, dir.Err, wantErr)
+			}
+		})
 	}
 }
 
-// TestInspectBeforeKafka37 checks that Kafka 3.3 to 3.6 show every entry and validate only the version.
-func TestInspectBeforeKafka37(t *testing.T) {
-	inspect := func(text string) (string, error) {
-		disk := crash.New()
-		mustMkdir(t, disk, "/d")
-		mustWrite(t, disk, "/d/meta.properties", text)
-		info, err := metaprops.Inspect(disk, release.V3_3, true, []string{"/d"})
-		if err != nil {
-			return "", err
-		}
-		return info.Metadata, nil
-	}
+func TestLoadWithoutPermission(t *testing.T) {
+	disk := crash.New()
+	mustMkdir(t, disk, "/d")
+	mustWrite(t, disk, "/d/meta.properties", "version=1\nnode.id=1\ncluster.id=c\n")
+	disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 1} // the first operation reads the file
 
-	if got, err := inspect("b=2\nversion=1\na=1\nb=3\n"); err != nil || got != "{a=1, b=3, version=1}" {
-		t.Errorf("metadata = %s, %v; want {a=1, b=3, version=1}", got, err)
+	dir := metaprops.Load(disk, []string{"/d"})[0]
+	if dir.State != metaprops.Unreadable {
+		t.Errorf("State = %s; want %s", dir.State, metaprops.Unreadable)
 	}
+	if !errors.Is(dir.Err, syscall.EACCES) {
+		t.Errorf("Err = %v; want %v", dir.Err, syscall.EACCES)
+	}
+}
 
-	// Texts as kafka-storage 3.3.2 printed them.
-	for text, message := range map[string]string{
+// inspectAsKafka33 inspects a directory whose meta.properties contains text.
+func inspectAsKafka33(t *testing.T, text string) (*metaprops.Info, error) {
+	t.Helper()
+	disk := crash.New()
+	mustMkdir(t, disk, "/d")
+	mustWrite(t, disk, "/d/meta.properties", text)
+
+	const kraft = true
+	return metaprops.Inspect(disk, release.V3_3, kraft, []string{"/d"})
+}
+
+func TestInspectBeforeKafka37ShowsAllEntries(t *testing.T) {
+	info, err := inspectAsKafka33(t, "b=2\nversion=1\na=1\nb=3\n")
+	if err != nil {
+		t.Fatalf("Inspect: %v", err)
+	}
+	if want := "{a=1, b=3, version=1}"; info.Metadata != want {
+		t.Errorf("Metadata = %s; want %s", info.Metadata, want)
+	}
+}
+
+// TestInspectBeforeKafka37Errors uses the messages that kafka-storage 3.3.2 printed.
+func TestInspectBeforeKafka37Errors(t *testing.T) {
+	tests := map[string]string{
 		"version=abc": `Failed to parse version property as an int: For input string: "abc"`,
 		"version=1 ":  `Failed to parse version property as an int: For input string: "1 "`,
 		"version=":    `Failed to parse version property as an int: For input string: ""`,
 		`a=\u1`:       `Malformed \uxxxx encoding.`,
-	} {
-		if _, err := inspect(text); err == nil || err.Error() != message {
-			t.Errorf("%q: %v; want %q", text, err, message)
+	}
+
+	for text, want := range tests {
+		if _, err := inspectAsKafka33(t, text); err == nil || err.Error() != want {
+			t.Errorf("Inspect with the file %q: error = %v; want %q", text, err, want)
 		}
 	}
 }

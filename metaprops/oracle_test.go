@@ -17,8 +17,9 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// rows reads a gzipped file of JSON lines recorded from Kafka; see testdata/README.md.
-func rows[T any](t *testing.T, name string) []T {
+// readRecordings reads a gzipped file with one JSON object for each recorded run of
+// kafka-storage; see testdata/README.md.
+func readRecordings[T any](t *testing.T, name string) []T {
 	t.Helper()
 	packed, err := os.ReadFile("testdata/" + name)
 	if err != nil {
@@ -38,66 +39,111 @@ func rows[T any](t *testing.T, name string) []T {
 		}
 		all = append(all, row)
 	}
-	if err := lines.Err(); err != nil || len(all) == 0 {
-		t.Fatalf("%s: %d rows, %v", name, len(all), err)
+	if err := lines.Err(); err != nil {
+		t.Fatalf("reading %s: %v", name, err)
+	}
+	if len(all) == 0 {
+		t.Fatalf("%s has no recordings", name)
 	}
 	return all
 }
 
+// The recordings use caseDirPlaceholder for the directory in which Kafka ran. The tests
+// replay them in caseDir.
+const (
+	caseDirPlaceholder = "@DIR@"
+	caseDir            = "/case"
+)
+
+// A recordedLayout describes the directories and files on which Kafka ran.
+type recordedLayout struct {
+	Dirs    []string          // the configured log directories
+	Predirs []string          // the directories that existed, relative to caseDir
+	Files   map[string]string // the contents of each file, by its path relative to caseDir
+}
+
+// create builds the layout on disk and returns the paths of the log directories.
+func (l recordedLayout) create(t *testing.T, disk fsx.FS) []string {
+	t.Helper()
+	for _, dir := range l.Predirs {
+		mustMkdir(t, disk, caseDir+"/"+dir)
+	}
+	for name, text := range l.Files {
+		file := caseDir + "/" + name
+		mustMkdir(t, disk, path.Dir(file))
+		mustWrite(t, disk, file, text)
+	}
+
+	var logDirs []string
+	for _, dir := range l.Dirs {
+		logDirs = append(logDirs, strings.ReplaceAll(dir, caseDirPlaceholder, caseDir))
+	}
+	return logDirs
+}
+
+// TestParseAsKafka compares Parse with Kafka's recorded results for the same files.
 func TestParseAsKafka(t *testing.T) {
-	type row struct{ ID, Text, Error, Metadata string }
-	for _, row := range rows[row](t, "parse.jsonl.gz") {
-		properties, err := metaprops.Parse([]byte(row.Text))
-		message := ""
-		if err != nil {
-			message = err.Error()
-		}
-		if uuidFault.ReplaceAllString(message, "") != uuidFault.ReplaceAllString(row.Error, "") {
-			t.Errorf("%s: error %q; Kafka's is %q", row.ID, message, row.Error)
-		} else if err == nil && properties.String() != row.Metadata {
-			t.Errorf("%s: %s; Kafka shows %s", row.ID, properties.String(), row.Metadata)
-		}
+	type recording struct {
+		ID       string
+		Text     string // the contents of meta.properties
+		Error    string // why Kafka could not load the file, or empty
+		Metadata string // the properties as Kafka printed them
+	}
+
+	for _, want := range readRecordings[recording](t, "parse.jsonl.gz") {
+		t.Run(want.ID, func(t *testing.T) {
+			got, err := metaprops.Parse([]byte(want.Text))
+			gotError := ""
+			if err != nil {
+				gotError = err.Error()
+			}
+
+			if withoutUUIDReason(gotError) != withoutUUIDReason(want.Error) {
+				t.Fatalf("Parse(%q) error = %q, want %q", want.Text, gotError, want.Error)
+			}
+			if err == nil && got.String() != want.Metadata {
+				t.Errorf("Parse(%q) = %s, want %s", want.Text, got, want.Metadata)
+			}
+		})
 	}
 }
 
 // TestVerifyAsKafka compares Load and Verify with Kafka's recorded results for the same
 // files.
 func TestVerifyAsKafka(t *testing.T) {
-	type row struct {
-		Version, ID, Cluster, Verify string
-		Node                         int32
-		Dirs, Predirs                []string
-		Unreadable                   *[]string
-		Files                        map[string]string
+	type recording struct {
+		recordedLayout
+		ID         string
+		Cluster    string   // the expected cluster ID
+		Node       int32    // the expected node ID
+		Verify     string   // Kafka's error, or empty if the verification passed
+		Unreadable []string // the unreadable directories; nil if Kafka stopped before listing them
 	}
-	for _, row := range rows[row](t, "verify.jsonl.gz") {
-		disk := crash.New()
-		dirs := make([]string, len(row.Dirs))
-		for i, dir := range row.Dirs {
-			dirs[i] = strings.ReplaceAll(dir, "@DIR@", "/case")
-		}
-		for _, dir := range row.Predirs {
-			mustMkdir(t, disk, "/case/"+dir)
-		}
-		for name, text := range row.Files {
-			mustMkdir(t, disk, path.Dir("/case/"+name))
-			mustWrite(t, disk, "/case/"+name, text)
-		}
 
-		ensemble := metaprops.Load(disk, dirs)
-		if err := ensemble.Verify(row.Cluster, row.Node); (err == nil) != (row.Verify == "") {
-			t.Errorf("%s: %v; Kafka says %q", row.ID, err, row.Verify)
-		}
+	for _, want := range readRecordings[recording](t, "verify.jsonl.gz") {
+		t.Run(want.ID, func(t *testing.T) {
+			disk := crash.New()
+			logDirs := want.create(t, disk)
+			ensemble := metaprops.Load(disk, logDirs)
 
-		if row.Unreadable != nil {
-			unreadable := ensemble.PathsInState(metaprops.Unreadable)
-			for i := range unreadable {
-				unreadable[i] = strings.ReplaceAll(unreadable[i], "/case", "@DIR@")
+			wantErr := want.Verify != ""
+			err := ensemble.Verify(want.Cluster, want.Node)
+			if gotErr := err != nil; gotErr != wantErr {
+				t.Errorf("Verify error = %v, want Kafka's result %q", err, want.Verify)
 			}
-			if !slices.Equal(slices.Sorted(slices.Values(unreadable)), *row.Unreadable) {
-				t.Errorf("%s: unreadable %q; Kafka names %q", row.ID, unreadable, *row.Unreadable)
+
+			if want.Unreadable == nil {
+				return
 			}
-		}
+			var unreadable []string
+			for _, dir := range ensemble.PathsInState(metaprops.Unreadable) {
+				unreadable = append(unreadable, strings.ReplaceAll(dir, caseDir, caseDirPlaceholder))
+			}
+			slices.Sort(unreadable)
+			if !slices.Equal(unreadable, want.Unreadable) {
+				t.Errorf("unreadable directories = %q, want %q", unreadable, want.Unreadable)
+			}
+		})
 	}
 }
 
