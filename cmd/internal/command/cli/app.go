@@ -13,15 +13,15 @@ import (
 // App is the environment in which a command runs. Commands use it instead of global
 // state, so that a test can run a command without affecting the process.
 type App struct {
-	In        io.Reader
-	Out       io.Writer
-	Err       io.Writer
+	In        io.Reader // standard input
+	Out       io.Writer // standard output
+	Err       io.Writer // standard error
 	LookupEnv func(key string) (string, bool)
 	Now       func() time.Time
 	Rand      io.Reader
 
-	// Executable is the path with which the process was started. A drop-in link uses it to
-	// find the jars of the Kafka installation that contains the link.
+	// Executable is the path with which the process was started. If it is a link that
+	// replaces one of Kafka's scripts, it locates the jars of that Kafka installation.
 	Executable string
 
 	// Width is the column at which text is wrapped. If it is 0, text is wrapped at the width
@@ -36,16 +36,22 @@ type App struct {
 	Output   string    // the value of --output
 	Progress *progress // nil unless standard error is a terminal
 
-	remote   remoteFlags
-	hosts    hostFlags
-	opened   *[]io.Closer              // closed at the end of the scope
+	remote remoteFlags // the flags for connecting to a running cluster
+	hosts  hostFlags   // the flags for reading the disks of other machines
+
+	// closers and archives belong to the current scope; see [App.Scope]. closers is a
+	// pointer so that copies of the App within one scope add to the same list.
+	closers  *[]io.Closer
 	archives map[string]*openedArchive // by path or address
 
-	replicaSpool *source.Spool // nil unless SpillReplicas was called
-	kubernetes   *kubernetesState
+	replicaSpool *source.Spool    // nil unless SpillReplicas was called
+	kubernetes   *kubernetesState // created by the outermost scope, and shared by nested ones
 
 	verbose *verboseLog // nil without --verbose
-	rawErr  io.Writer   // Err without the wrapping of PrintSafely, which is not safe for concurrent use
+
+	// rawErr is standard error without the writers that [App.PrintSafely] adds. Those
+	// writers are not safe for concurrent use, and they hold back incomplete lines.
+	rawErr io.Writer
 }
 
 // System returns the App for the current process.
@@ -68,7 +74,7 @@ func System() *App {
 // Port-forwards are shared by nested scopes, and end with the outermost one.
 func (app *App) Scope() (scope *App, end func()) {
 	scope = new(*app)
-	scope.opened = new([]io.Closer)
+	scope.closers = new([]io.Closer)
 	scope.archives = map[string]*openedArchive{}
 
 	isOutermost := scope.kubernetes == nil
@@ -77,7 +83,7 @@ func (app *App) Scope() (scope *App, end func()) {
 	}
 
 	return scope, func() {
-		for _, closer := range slices.Backward(*scope.opened) {
+		for _, closer := range slices.Backward(*scope.closers) {
 			_ = closer.Close() // nothing was written, so no data can be lost
 		}
 		if isOutermost {
@@ -88,5 +94,5 @@ func (app *App) Scope() (scope *App, end func()) {
 
 // closeWithScope arranges for closer to be closed at the end of the current scope.
 func (app *App) closeWithScope(closer io.Closer) {
-	*app.opened = append(*app.opened, closer)
+	*app.closers = append(*app.closers, closer)
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"strings"
@@ -35,49 +34,57 @@ func (app *App) HasRoleConfig() bool {
 }
 
 // clientFile is a client properties file and the flag that names it.
-type clientFile struct{ flag, name string }
-
-// clientFileFor returns the file for a kind of listener, or the zero value if there is none.
-func (f *remoteFlags) clientFileFor(role remote.Role) clientFile {
-	given := func(flag, name string) clientFile {
-		if name == "" {
-			return clientFile{}
-		}
-		return clientFile{flag: flag, name: name}
-	}
-	common := given(commonConfigFlag, f.config)
-	broker := given(brokerConfigFlag, f.brokerConfig)
-	controller := given(controllerConfigFlag, f.controllerConfig)
-
-	switch role {
-	case remote.Broker:
-		return cmp.Or(broker, common)
-	case remote.Controller:
-		return cmp.Or(controller, common)
-	default:
-		return cmp.Or(common, broker, controller)
-	}
+type clientFile struct {
+	flag string
+	name string // empty if the flag was not passed
 }
 
-// applyClientFiles replaces the security settings with those that the flags select.
-func (app *App) applyClientFiles(o *remote.Options) error {
-	own := app.remote.clientFileFor(o.Role)
-	if own.name != "" {
-		settings, err := app.readClientFile(own)
-		if err != nil {
-			return err
-		}
-		o.Use(settings)
+// clientFileFor returns the file for a kind of listener, or the zero value if there is none.
+// The flag for a specific role takes precedence over --command-config. If the role is not
+// known, any of the files is used, starting with that of --command-config.
+func (f *remoteFlags) clientFileFor(role remote.Role) clientFile {
+	common := clientFile{flag: commonConfigFlag, name: f.config}
+	broker := clientFile{flag: brokerConfigFlag, name: f.brokerConfig}
+	controller := clientFile{flag: controllerConfigFlag, name: f.controllerConfig}
+
+	var candidates []clientFile
+	switch role {
+	case remote.Broker:
+		candidates = []clientFile{broker, common}
+	case remote.Controller:
+		candidates = []clientFile{controller, common}
+	default:
+		candidates = []clientFile{common, broker, controller}
 	}
 
-	// A broker refers to the controllers, whose listener can have other settings.
-	controllers := app.remote.clientFileFor(remote.Controller)
-	if controllers.name != "" && controllers != own {
-		settings, err := app.readClientFile(controllers)
+	for _, file := range candidates {
+		if file.name != "" {
+			return file
+		}
+	}
+	return clientFile{}
+}
+
+// applyClientFiles replaces the security settings in opts with those that the flags select.
+func (app *App) applyClientFiles(opts *remote.Options) error {
+	roleFile := app.remote.clientFileFor(opts.Role)
+	if roleFile.name != "" {
+		settings, err := app.readClientFile(roleFile)
 		if err != nil {
 			return err
 		}
-		o.ControllerSettings = &settings
+		opts.Use(settings)
+	}
+
+	// A client that starts at a broker may go on to connect to the controllers, whose
+	// listener can require different settings.
+	controllerFile := app.remote.clientFileFor(remote.Controller)
+	if controllerFile.name != "" && controllerFile != roleFile {
+		settings, err := app.readClientFile(controllerFile)
+		if err != nil {
+			return err
+		}
+		opts.ControllerSettings = &settings
 	}
 	return nil
 }
@@ -104,12 +111,15 @@ func (app *App) readClientFile(file clientFile) (remote.Settings, error) {
 	if err != nil {
 		return remote.Settings{}, err
 	}
-	err = app.jvmFromEnvironment(content.authority).AddClientLogin(properties)
-	return remote.Settings{Properties: properties, ReadFile: options.ReadFile, Unusable: err}, nil
+
+	// A JAAS error does not fail the read. It is passed on as the reason why the settings
+	// cannot be used.
+	loginErr := app.jvmFromEnvironment(content.authority).AddClientLogin(properties)
+	return remote.Settings{Properties: properties, ReadFile: options.ReadFile, Unusable: loginErr}, nil
 }
 
-// jvmFromEnvironment returns the JVM that Kafka's scripts would start with KAFKA_OPTS, for a
-// configuration with the given authority.
+// jvmFromEnvironment returns the JVM that Kafka's scripts would start with KAFKA_OPTS.
+// authority holds the permissions of the user who owns the configuration.
 func (app *App) jvmFromEnvironment(authority fsx.Authority) config.JVM {
 	options, _ := app.LookupEnv("KAFKA_OPTS")
 	properties := config.SystemProperties(strings.Fields(options))
@@ -120,12 +130,14 @@ func (app *App) jvmFromEnvironment(authority fsx.Authority) config.JVM {
 	return config.JVM{Properties: properties, ReadFile: authority.ReadFile}
 }
 
-// jvmFinder returns [config.Options.FindJVM]. It prefers the JAAS file of the running node,
-// because start scripts and systemd units set a KAFKA_OPTS that kraftctl does not inherit.
+// jvmFinder returns a function for [config.Options.FindJVM]. The function prefers the JAAS
+// file of the running node, because start scripts and systemd units set a KAFKA_OPTS that
+// kraftctl does not inherit.
 func (app *App) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
 	return func(node *config.Node) config.JVM {
 		if process := collect.FindProcess(node.File, node.MetadataLogDir); process != nil {
-			if jvm := jvmOfProcess(process, authority); jvm.Properties[config.JAASFileProperty] != "" {
+			jvm := jvmOfProcess(process, authority)
+			if jvm.Properties[config.JAASFileProperty] != "" {
 				return jvm
 			}
 		}

@@ -31,9 +31,10 @@ func RejectVolumeAddress(argument string) error {
 		"use "+strings.Replace(argument, "/pod/", "/", 1)+" to connect to the pod")
 }
 
-// ClusterOptions returns the connection options for an address. For a k8s:// address, the
-// servers are its controllers, and the first call opens their port-forwards. That call must
-// precede [App.StartDeadline], and must not run concurrently with another.
+// ClusterOptions returns the connection options for the cluster at address. For a k8s://
+// address, the servers are the controllers, and the first call opens port-forwards to them.
+// That first call must precede [App.StartDeadline], and must not run concurrently with
+// another call.
 func (app *App) ClusterOptions(address string) (remote.Options, error) {
 	if !kube.IsAddress(address) {
 		servers, err := remote.ParseAddress(address)
@@ -74,7 +75,8 @@ func (app *App) BrokerOptions(address string) (remote.Options, error) {
 // ForwardTo returns the connection options for some servers of a workload, and opens their
 // port-forwards. The restrictions of [App.ClusterOptions] apply.
 func (app *App) ForwardTo(workload *kube.Workload, role remote.Role, servers []string) (remote.Options, error) {
-	if workload.Members[0].IsStrimzi() && app.remote.clientFileFor(role).name == "" {
+	hasClientFile := app.remote.clientFileFor(role).name != ""
+	if workload.Members[0].IsStrimzi() && !hasClientFile {
 		return remote.Options{}, UsageError(
 			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
 			"pass --command-config with a keystore and a truststore that the cluster accepts")
@@ -85,6 +87,7 @@ func (app *App) ForwardTo(workload *kube.Workload, role remote.Role, servers []s
 		state.forwarder = state.client.NewForwarder()
 		state.stopWatching = closeOnSignal(state.forwarder)
 	}
+
 	if !slices.Contains(state.prepared, workload.Address) {
 		if err := workload.Prepare(state.forwarder, servers); err != nil {
 			return remote.Options{}, err
@@ -106,7 +109,9 @@ func (app *App) ForwardToBrokers(workload *kube.Workload, limit int) map[int32]s
 			servers = append(servers, listener.Server)
 		}
 	}
-	_ = workload.Prepare(app.kubernetes.forwarder, servers) // the first request reports the error
+
+	// If a port-forward cannot be opened, the first request to that broker reports the error.
+	_ = workload.Prepare(app.kubernetes.forwarder, servers)
 	return addresses
 }
 
@@ -135,14 +140,16 @@ func (app *App) RefreshCluster(address string) error {
 		return nil
 	}
 	parsed, err := kube.ParseAddress(address)
-	if err == nil {
-		_, err = app.RefreshWorkload(parsed)
+	if err != nil {
+		return err
 	}
+	_, err = app.RefreshWorkload(parsed)
 	return err
 }
 
-// Arguments returns the shell words with which a printed command reads the same source as
-// this command: the path or address, and the flags that are needed to reach it.
+// Arguments returns the shell-quoted arguments for a command that kraftctl suggests to the
+// user. They consist of source, which is a path or an address, and the flags with which the
+// current command reaches that source.
 func (app *App) Arguments(source string) string {
 	words := []string{source}
 	if kube.IsAddress(source) {
@@ -150,7 +157,7 @@ func (app *App) Arguments(source string) string {
 	}
 	if IsCluster(source) {
 		if app.remote.config != "" {
-			words = append(words, "--command-config", app.remote.config)
+			words = append(words, commonConfigFlag, app.remote.config)
 		}
 		for _, mapping := range app.remote.resolve {
 			words = append(words, "--resolve", mapping)
@@ -159,7 +166,9 @@ func (app *App) Arguments(source string) string {
 	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
 }
 
-// OriginOf describes the quorum at an address for which [App.ClusterOptions] has succeeded.
+// OriginOf returns how the quorum at address was reached and, for a k8s:// address, which of
+// its voters should have a pod and which were removed by a scale-down. [App.ClusterOptions]
+// must have succeeded for the address.
 func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
 	origin := quorum.Origin{Arguments: app.Arguments(address)}
 	if !kube.IsAddress(address) {
@@ -167,27 +176,28 @@ func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
 	}
 	workload, err := app.FindWorkload(address)
 	if err != nil {
-		return origin
+		return origin // not expected, because ClusterOptions has cached the workload
 	}
 
 	for _, voter := range status.Voters {
-		var fates []kube.PodExpectation
+		var expectations []kube.PodExpectation
 		for _, server := range voter.Servers() {
-			fates = append(fates, workload.ExpectationFor(server))
+			expectations = append(expectations, workload.ExpectationFor(server))
 		}
 		switch {
-		case slices.Contains(fates, kube.PodExpected):
+		case slices.Contains(expectations, kube.PodExpected):
 			origin.Expected = append(origin.Expected, voter.ID)
-		case slices.Contains(fates, kube.PodScaledDown):
+		case slices.Contains(expectations, kube.PodScaledDown):
 			origin.ScaledDown = append(origin.ScaledDown, voter.ID)
 		}
 	}
 	return origin
 }
 
-// suggestVolume replaces the hint of an error that shows that a workload has no quorum leader.
+// suggestVolume adds a hint to read a pod's volume if err shows that the quorum at a k8s://
+// address has no leader. It returns any other error, including nil, unchanged.
 func (app *App) suggestVolume(address string, err error) error {
-	// A follower may still name a leader whose pod is down.
+	// An unreachable node counts too, because a follower may name a leader whose pod is down.
 	hasNoLeader := remote.IsLeaderless(err) || remote.IsUnreachable(err)
 	if !kube.IsAddress(address) || !hasNoLeader {
 		return err

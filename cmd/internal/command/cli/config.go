@@ -18,19 +18,19 @@ import (
 var LocationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
 
 // Configuration is the content of a configuration file, together with the permissions
-// and the environment that its references are resolved with.
+// and the environment with which its references, such as ${file:PATH:KEY}, are resolved.
 type Configuration struct {
 	Text []byte
 	Disk fsx.OS // the file system with the permissions of the node's user
 
-	options   config.Options
-	authority fsx.Authority
+	options   config.Options // for parsing Text, without the Kafka version and overrides
+	authority fsx.Authority  // the permissions with which references in Text are resolved
 }
 
 // ReadConfig reads a configuration file that the user has named; see [App.ReadFile]. The
 // owner of the file is assumed to be the user who runs the node.
 func (app *App) ReadConfig(name string) (*Configuration, error) {
-	text, authority, err := app.read(name)
+	text, authority, err := app.readWithAuthority(name)
 	if err != nil {
 		return nil, UnreadableConfig(err)
 	}
@@ -72,33 +72,38 @@ func ReadConfigAs(disk fsx.OS, process *collect.Process, name string) (*Configur
 		return nil, UnreadableConfig(err)
 	}
 
-	options := config.Options{File: name, Disk: disk, User: disk.User()}
-	options.Env = func(key string) (string, bool) {
-		value, ok := process.Env[key]
-		return value, ok
+	options := config.Options{
+		File: name,
+		Disk: disk,
+		User: disk.User(),
+		Env: func(key string) (string, bool) {
+			value, ok := process.Env[key]
+			return value, ok
+		},
+		FindJVM: func(*config.Node) config.JVM { return process.JVM(disk.ReadFile) },
 	}
-	options.FindJVM = func(*config.Node) config.JVM { return process.JVM(disk.ReadFile) }
 	return &Configuration{Text: content, Disk: disk, options: options}, nil
 }
 
 // ReadFile reads a file that the user has named. The file may be a pipe, and "-" means
 // standard input.
 func (app *App) ReadFile(name string) ([]byte, error) {
-	text, _, err := app.read(name)
+	text, _, err := app.readWithAuthority(name)
 	return text, err
 }
 
-// read is like [App.ReadFile], but also returns the permissions with which references in
-// the file may be resolved.
-func (app *App) read(name string) ([]byte, fsx.Authority, error) {
+// readWithAuthority is like [App.ReadFile], but also returns the permissions with which
+// references in the file may be resolved.
+func (app *App) readWithAuthority(name string) ([]byte, fsx.Authority, error) {
 	if name == "-" {
 		return fsx.ReadConfigInput(app.In, "standard input")
 	}
 	return fsx.ReadConfigOrStream(name)
 }
 
-// ReferenceOptions returns the options that resolve the references of a configuration
-// within the limits of its authority.
+// ReferenceOptions returns the options that resolve the references of a configuration with
+// the permissions in authority. If those are restricted to another user's permissions, the
+// references cannot read kraftctl's environment.
 func (app *App) ReferenceOptions(authority fsx.Authority) config.Options {
 	options := config.Options{ReadFile: authority.ReadFile, User: authority.User(), Shared: authority.Shared()}
 	if !authority.Restricted() {
@@ -115,12 +120,12 @@ func (c *Configuration) Options(r release.Release, overrides ...config.Property)
 	return options
 }
 
-// Check parses the file and reports whether Kafka version r accepts it.
+// Check parses the file and returns the problems that Kafka version r finds in it.
 func (c *Configuration) Check(r release.Release, overrides ...config.Property) *config.Verdict {
 	return config.Check(c.Text, c.Options(r, overrides...))
 }
 
-// Parse interprets the configuration as a Kafka version does.
+// Parse parses the file as the given Kafka version does, in the form that package collect uses.
 func (c *Configuration) Parse(version release.Release, overrides []config.Property) *collect.Config {
 	return collect.ParseConfig(c.Text, c.Options(version, overrides...))
 }
@@ -153,12 +158,11 @@ func rejectedConfigError(file string, version release.Release, verdict *config.V
 	err := fmt.Errorf("%s: Kafka %s rejects this configuration: %s",
 		FormatPosition(file, problem.Pos.Line), version, problem.Message)
 
+	// The first problem is the refusal itself.
 	var details []string
 	for _, other := range verdict.Problems[1:] {
-		details = append(
-			details,
-			fmt.Sprintf("another error in %s: %s", FormatPosition(file, other.Pos.Line), other.Message),
-		)
+		position := FormatPosition(file, other.Pos.Line)
+		details = append(details, fmt.Sprintf("another error in %s: %s", position, other.Message))
 	}
 	return &ExitError{Code: ExitUsage, Err: &ConfigError{err}, Details: details, Hint: problem.Hint}
 }

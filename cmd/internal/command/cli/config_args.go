@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// This file tells configuration files from other arguments, for commands that accept both.
+// This file separates configuration files from other arguments, for commands that accept both.
 
 // sniffLength is the number of bytes that [IsConfig] examines.
 const sniffLength = 512
@@ -65,9 +65,9 @@ func SplitConfigs(args []string) (paths, configs []string, err error) {
 	return paths, configs, nil
 }
 
-// ExtractConfig is [SplitConfigs] for a command that accepts at most one configuration file.
-// On entry, *file is the value of --config. If args contain a configuration file, ExtractConfig
-// stores it in *file. It returns the remaining arguments.
+// ExtractConfig is like [SplitConfigs], but accepts at most one configuration file. On entry,
+// *file is the value of --config. If args contain a configuration file, ExtractConfig stores
+// its name in *file. It returns the remaining arguments.
 func ExtractConfig(args []string, file *string) ([]string, error) {
 	paths, configs, err := SplitConfigs(args)
 	if err != nil {
@@ -86,8 +86,8 @@ func ExtractConfig(args []string, file *string) ([]string, error) {
 	return paths, nil
 }
 
-// MultipleConfigsError returns the usage error for two or more configuration files where only one
-// is allowed.
+// MultipleConfigsError returns the usage error for several configuration files where only one
+// is allowed. configs must have at least two elements.
 func MultipleConfigsError(configs []string) error {
 	return UsageError(fmt.Errorf("expected one configuration file, but got %s and %s", configs[0], configs[1]),
 		"specify only one configuration file")

@@ -18,9 +18,9 @@ import (
 type ConfigOptions struct {
 	File         string // the value of --config, or the command's argument
 	KafkaVersion string // the value of --kafka-version; empty to detect the version
-	overrides    Overrides
 
-	file *Configuration // cached by Read
+	overrides Overrides      // the values of --set
+	cached    *Configuration // nil until Read has succeeded
 }
 
 // Register adds the flags to cmd. It also sets cmd.Args and cmd.PreRunE, so that the file
@@ -34,10 +34,10 @@ func (o *ConfigOptions) Register(cmd *cobra.Command) {
 
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
-		switch {
-		case len(args) == 0:
+		if len(args) == 0 {
 			return nil
-		case o.File != "":
+		}
+		if o.File != "" {
 			return MultipleConfigsError([]string{o.File, args[0]})
 		}
 		return cmd.Flags().Set("config", args[0])
@@ -51,13 +51,13 @@ func (o *ConfigOptions) Read(app *App) (*Configuration, []config.Property, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if o.file == nil {
-		o.file, err = app.ReadConfig(o.File)
+	if o.cached == nil {
+		o.cached, err = app.ReadConfig(o.File)
 		if err != nil {
 			return nil, nil, err
 		}
 	}
-	return o.file, overrides, nil
+	return o.cached, overrides, nil
 }
 
 // Node parses the configuration as the given Kafka version does. If Kafka would reject the
@@ -113,13 +113,17 @@ func (o *ConfigOptions) UseStoredNodeID(app *App, version release.Release) error
 		o.overrides.values = append(o.overrides.values, fmt.Sprintf("broker.id=%d", *stored))
 	}
 
-	configured := "has no valid node.id"
-	if node.NodeID >= 0 {
-		configured = fmt.Sprintf("has node.id=%d", node.NodeID)
-	}
 	fmt.Fprintf(app.Err, "kraftctl: note: using node ID %d from %s (%s %s); to use another ID, pass --set node.id=ID\n",
-		*stored, metaprops.FileIn(node.MetadataLogDir), o.File, configured)
+		*stored, metaprops.FileIn(node.MetadataLogDir), o.File, describeNodeID(node))
 	return nil
+}
+
+// describeNodeID returns a phrase such as "has node.id=2", to follow the name of node's file.
+func describeNodeID(node *config.Node) string {
+	if node.NodeID < 0 {
+		return "has no valid node.id"
+	}
+	return fmt.Sprintf("has node.id=%d", node.NodeID)
 }
 
 // UnresolvedError returns the error for an unresolved reference whose value is required.
@@ -128,6 +132,7 @@ func (o *ConfigOptions) UnresolvedError(reference config.Unresolved) error {
 	return unusableConfigError(o.describeUnresolved(reference), hint)
 }
 
+// describeUnresolved returns an error that says where reference is and why it is unresolved.
 func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
 	return fmt.Errorf("%s: cannot resolve %s in %s: %s",
 		FormatPosition(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
@@ -136,7 +141,7 @@ func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
 // Overrides holds the values of the --set flag, which corresponds to --override of
 // kafka-server-start.sh.
 type Overrides struct {
-	values []string
+	values []string // each as key=value
 }
 
 // Register adds the flag to a command.
@@ -151,7 +156,7 @@ func (o *Overrides) Properties() ([]config.Property, error) {
 	for i, text := range o.values {
 		key, value, found := strings.Cut(text, "=")
 		if !found || key == "" {
-			// The argument is not quoted, because it may be or contain a password.
+			// The message omits the argument, because it may be or contain a password.
 			err := fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value", i+1)
 			return nil, UsageError(err, "for example, --set node.id=2")
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -45,11 +44,12 @@ func (app *App) StartDeadline() {
 	app.remote.until = app.Now().Add(cmp.Or(app.remote.timeout, remote.DefaultTimeout))
 }
 
-// WithHalfDeadline returns a copy of app whose deadline is half of the time that remains until the
-// deadline of [App.StartDeadline].
+// WithHalfDeadline returns a copy of app whose requests must complete within half of the time
+// that remains until the deadline of [App.StartDeadline].
 func (app *App) WithHalfDeadline() *App {
 	remaining := app.remote.until.Sub(app.Now())
-	half := (remaining / 2).Round(100 * time.Millisecond)
+	const precision = 100 * time.Millisecond
+	half := (remaining / 2).Round(precision)
 
 	limited := *app
 	limited.remote.until = app.Now().Add(half)
@@ -57,15 +57,15 @@ func (app *App) WithHalfDeadline() *App {
 	return &limited
 }
 
-// Connect returns a client for the cluster that o describes. The flags take precedence over
-// o. The client does not use the network until its first request.
-func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
-	o.Timeout = app.remote.timeout
-	o.Until = app.remote.until
-	o.OnDial = app.logDial
+// Connect returns a client for the cluster that opts describes. The flags take precedence
+// over opts. The client does not use the network until its first request.
+func (app *App) Connect(opts remote.Options) (*remote.Cluster, error) {
+	opts.Timeout = app.remote.timeout
+	opts.Until = app.remote.until
+	opts.OnDial = app.logDial
 
-	if o.Resolve == nil {
-		o.Resolve = map[string]string{}
+	if opts.Resolve == nil {
+		opts.Resolve = map[string]string{}
 	}
 	for _, mapping := range app.remote.resolve {
 		advertised, reachable, ok := strings.Cut(mapping, "=")
@@ -73,18 +73,18 @@ func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 			err := fmt.Errorf("invalid value %q for --resolve: must be HOST:PORT=ADDRESS:PORT", mapping)
 			return nil, UsageError(err, "for example, --resolve controller1:9093=localhost:19093")
 		}
-		o.Resolve[advertised] = reachable
+		opts.Resolve[advertised] = reachable
 	}
 
-	if len(o.Servers) > 0 {
-		if err := app.applyClientFiles(&o); err != nil {
+	if len(opts.Servers) > 0 {
+		if err := app.applyClientFiles(&opts); err != nil {
 			return nil, err
 		}
 	}
-	return remote.Connect(o)
+	return remote.Connect(opts)
 }
 
-// ConnectTo is [App.Connect] for an address such as kafka://controller1:9093.
+// ConnectTo is like [App.Connect], but takes an address such as kafka://controller1:9093.
 func (app *App) ConnectTo(address string) (*remote.Cluster, error) {
 	options, err := app.ClusterOptions(address)
 	if err != nil {
@@ -96,11 +96,11 @@ func (app *App) ConnectTo(address string) (*remote.Cluster, error) {
 // AllUnreachable reports whether every one of the servers is unreachable, as defined by
 // [remote.IsUnreachable]. It needs no security settings, so it also works if they are unusable.
 func (app *App) AllUnreachable(servers []string) bool {
-	plain := *app
-	plain.remote.config = ""
-	plain.remote.brokerConfig = ""
-	plain.remote.controllerConfig = ""
-	cluster, err := plain.Connect(remote.Options{Servers: servers})
+	withoutSecurity := *app
+	withoutSecurity.remote.config = ""
+	withoutSecurity.remote.brokerConfig = ""
+	withoutSecurity.remote.controllerConfig = ""
+	cluster, err := withoutSecurity.Connect(remote.Options{Servers: servers})
 	if err != nil {
 		return false
 	}
@@ -110,7 +110,10 @@ func (app *App) AllUnreachable(servers []string) bool {
 		return struct{}{}, cluster.Probe(ctx, server)
 	}
 	answers := remote.First(context.Background(), servers, probe)
-	return !slices.ContainsFunc(answers, func(answer remote.Answer[struct{}]) bool {
-		return !remote.IsUnreachable(answer.Err)
-	})
+	for _, answer := range answers {
+		if !remote.IsUnreachable(answer.Err) {
+			return false
+		}
+	}
+	return true
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Exit codes of the native commands. A drop-in, such as kafka-storage, uses the exit codes
-// of the Kafka tool that it replaces.
+// Exit codes of kraftctl's own commands. A command that replaces a Kafka tool, such as
+// kafka-storage, uses the exit codes of that tool instead.
 const (
 	ExitOK       = 0
 	ExitFindings = fault.Findings // the command ran and found a problem
@@ -57,15 +57,16 @@ func JoinErrors(errs []error) error {
 	joined := &ExitError{Err: errors.Join(errs...)}
 	for _, err := range errs {
 		joined.Code = max(joined.Code, fault.KindOf(err))
-		if exit, ok := errors.AsType[*ExitError](err); ok && exit.Hint != "" {
-			joined.Hint = exit.Hint
+		if exitErr, ok := errors.AsType[*ExitError](err); ok && exitErr.Hint != "" {
+			joined.Hint = exitErr.Hint
 		}
 	}
 	return joined
 }
 
-// FlagFileError returns the error for a failure to read or write (verb) the file that a flag
-// names. If err is about that file, only its cause is kept, so that the path appears once.
+// FlagFileError returns the error for a failure to access the file that a flag names. verb is
+// the operation that failed, such as "read". If err is an [fs.PathError] for that file, only
+// its cause is kept, so that the message contains the path once.
 func FlagFileError(verb, flag, file string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Path == file {
 		err = pathErr.Err
@@ -77,7 +78,7 @@ func FlagFileError(verb, flag, file string, err error) error {
 // the result.
 func (app *App) Warn(err error, consequence string) {
 	fmt.Fprintf(app.Err, "kraftctl: warning: %s\n  %s\n", text.Escape(err.Error()), text.Escape(consequence))
-	if explained, ok := errors.AsType[*ExitError](err); ok && explained.Hint != "" {
-		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(explained.Hint))
+	if exitErr, ok := errors.AsType[*ExitError](err); ok && exitErr.Hint != "" {
+		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(exitErr.Hint))
 	}
 }

@@ -13,32 +13,39 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// This file turns what kraftctl observes in its own environment into facts for the checks.
+// This file describes kraftctl's environment to the checks that predict whether a node will
+// start. Each result is a [collect.Fact]: a value that was observed, assumed, or is unknown.
 
-// VersionFact returns a detected Kafka version as an observed fact. If none was detected, it
-// assumes the newest version that accepts all of the files, or else the newest version.
+// VersionFact returns the Kafka version that was detected. If detection failed, it assumes
+// the newest version that accepts all of the files.
 func VersionFact(
-	answer whichkafka.Result, files []*Configuration, overrides []config.Property,
+	detected whichkafka.Result, files []*Configuration, overrides []config.Property,
 ) collect.Fact[release.Release] {
-	if answer.Guess == "" {
-		return collect.Observe(answer.Release)
+	if detected.Guess == "" {
+		return collect.Observe(detected.Release)
 	}
 
-	assumed := release.Newest()
+	assumed := newestAcceptingVersion(files, overrides)
+	return collect.Assume(assumed, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", assumed))
+}
+
+// newestAcceptingVersion returns the newest Kafka version that accepts all of the files. If
+// no version does, it returns the newest version.
+func newestAcceptingVersion(files []*Configuration, overrides []config.Property) release.Release {
 	for _, version := range slices.Backward(release.All()) {
 		isRejected := func(file *Configuration) bool { return file.Check(version, overrides...).Refusal != nil }
 		if !slices.ContainsFunc(files, isRejected) {
-			assumed = version
-			break
+			return version
 		}
 	}
-	return collect.Assume(assumed, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", assumed))
+	return release.Newest()
 }
 
 // UsesJAASFile reports whether KAFKA_OPTS points Kafka to a JAAS file. If it does not, the
 // answer is unknown, because Kafka may be started with another environment.
 func (app *App) UsesJAASFile() collect.Fact[bool] {
-	if options, _ := app.LookupEnv("KAFKA_OPTS"); strings.Contains(options, "java.security.auth.login.config") {
+	options, _ := app.LookupEnv("KAFKA_OPTS")
+	if strings.Contains(options, "java.security.auth.login.config") {
 		return collect.Observe(true)
 	}
 	return collect.NotKnown[bool](collect.Reason{
@@ -50,8 +57,8 @@ func (app *App) UsesJAASFile() collect.Fact[bool] {
 // ClassPath returns the class path of the Kafka installation that a configuration file
 // belongs to, or that the environment points to.
 func (app *App) ClassPath(configFile string, version release.Release) collect.Fact[[]string] {
-	question := whichkafka.Sources{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
-	if entries := question.ClassPath(version); entries != nil {
+	sources := whichkafka.Sources{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
+	if entries := sources.ClassPath(version); entries != nil {
 		return collect.Observe(entries)
 	}
 	return collect.NotKnown[[]string](collect.Reason{
@@ -61,7 +68,8 @@ func (app *App) ClassPath(configFile string, version release.Release) collect.Fa
 	})
 }
 
-// ClusterState implements [collect.Connector].
+// ClusterState fetches the current metadata from the controllers. It implements
+// [collect.Connector].
 func (app *App) ClusterState(controllers remote.Options) (*image.Image, error) {
 	return FetchState(app, controllers)
 }

@@ -20,8 +20,8 @@ import (
 type Value struct {
 	Choices []string // the valid values if the flag is an enumeration; otherwise nil
 
-	text  string
-	parse func(value string) error
+	text  string                   // the last value that was set, or the default
+	parse func(value string) error // validates the value and stores the result
 }
 
 // String returns the value as the user typed it.
@@ -100,9 +100,12 @@ func RegisterDigest(cmd *cobra.Command, into *string) {
 	})
 }
 
+// noNodeID is the value of a node ID flag that was not passed.
+const noNodeID = -1
+
 // RegisterNodeID adds a flag for a node ID. If the flag is absent, *id is -1.
 func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
-	flags.Int32Var(id, name, -1, usage)
+	flags.Int32Var(id, name, noNodeID, usage)
 	flags.Lookup(name).DefValue = "0" // pflag omits a zero default from the help
 }
 
@@ -128,10 +131,12 @@ func flagWords(f *pflag.Flag) []string {
 
 	switch {
 	case f.Value.Type() == "bool":
+		// A true value is written as --flag, and a false one as --flag=false.
 		return []string{strings.TrimSuffix(name+"="+values[0], "=true")}
 	case f.Name == "add-scram": // the values contain passwords
 		return slices.Repeat([]string{name, "…"}, len(values))
 	case f.Value.Type() == "stringArray":
+		// This type does not split its argument at commas, so the flag must be repeated.
 		var words []string
 		for _, value := range values {
 			words = append(words, name, value)

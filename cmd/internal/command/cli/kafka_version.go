@@ -23,36 +23,52 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 			release.Oldest(), release.Newest()))
 }
 
-// DetectKafkaVersion detects the Kafka version from the sources in q, the environment, and the kraftctl
-// settings file in the working directory.
-func (app *App) DetectKafkaVersion(q whichkafka.Sources) (whichkafka.Result, error) {
+// DetectKafkaVersion detects the Kafka version from sources, the environment, and the
+// kraftctl settings file in the working directory.
+func (app *App) DetectKafkaVersion(sources whichkafka.Sources) (whichkafka.Result, error) {
 	settings, err := LoadSettings("")
 	if err != nil {
 		return whichkafka.Result{}, err
 	}
 
-	q.LookupEnv = app.LookupEnv
+	sources.LookupEnv = app.LookupEnv
 	if settings != nil {
-		q.Settings = settings.KafkaVersion
-		q.SettingsName = validate.SettingsName
+		sources.Settings = settings.KafkaVersion
+		sources.SettingsName = validate.SettingsName
 	}
 
-	answer, err := app.FindKafkaVersion(q)
-	return answer, UsageError(err, "")
+	detected, err := app.FindKafkaVersion(sources)
+	return detected, UsageError(err, "")
 }
 
-// OrNewest takes the results of [App.DetectKafkaVersion] for a command that can fall back to the newest
-// version. It prints a note if the version was not detected.
-func (app *App) OrNewest(answer whichkafka.Result, err error) (release.Release, error) {
-	app.NoteAssumedVersion(answer)
-	return answer.Release, err
+// FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the
+// result for --verbose.
+func (app *App) FindKafkaVersion(sources whichkafka.Sources) (whichkafka.Result, error) {
+	detected, err := sources.Find()
+	if err != nil {
+		return detected, err
+	}
+
+	if detected.Guess != "" {
+		app.verbose.printf("the Kafka version was not detected (%s)", detected.Guess)
+	} else {
+		app.verbose.printf("using Kafka version %s from %s", detected.Release, detected.From)
+	}
+	return detected, nil
+}
+
+// OrNewest wraps a call of [App.DetectKafkaVersion] and returns only the version. If detection
+// failed, that is the newest version, and OrNewest prints a note.
+func (app *App) OrNewest(detected whichkafka.Result, err error) (release.Release, error) {
+	app.NoteAssumedVersion(detected)
+	return detected.Release, err
 }
 
 // NoteAssumedVersion tells the user if the Kafka version is only a guess.
-func (app *App) NoteAssumedVersion(answer whichkafka.Result) {
-	if answer.Guess != "" {
+func (app *App) NoteAssumedVersion(detected whichkafka.Result) {
+	if detected.Guess != "" {
 		fmt.Fprintf(app.Err, "kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
-			answer.Guess, answer.Release)
+			detected.Guess, detected.Release)
 	}
 }
 
@@ -62,31 +78,31 @@ func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, err
 	return app.OrNewest(app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths}))
 }
 
-// ReleaseOr is like [App.KafkaRelease], but silently falls back to otherwise. It is for
-// commands whose help states the default version.
-func (app *App) ReleaseOr(flag string, otherwise release.Release, configs ...string) (release.Release, error) {
-	answer, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: configs})
-	if answer.Guess != "" {
-		return otherwise, nil
+// ReleaseOr is like [App.KafkaRelease], but returns fallback without a note if detection
+// fails. It is for commands whose help states the default version.
+func (app *App) ReleaseOr(flag string, fallback release.Release, configs ...string) (release.Release, error) {
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: configs})
+	if detected.Guess != "" {
+		return fallback, nil
 	}
-	return answer.Release, err
+	return detected.Release, err
 }
 
 // LoadSettings reads the kraftctl settings file called name, which must exist. If name is
 // empty, it reads the file in the working directory, and returns nil if there is none.
 func LoadSettings(name string) (*validate.Settings, error) {
-	optional := name == ""
-	if optional {
+	isOptional := name == ""
+	if isOptional {
 		name = validate.SettingsName
 	}
 
 	// After sudo -u kafka, the working directory is often one that the user cannot search.
-	if _, err := os.Lstat(name); optional && errors.Is(err, fs.ErrPermission) {
+	if _, err := os.Lstat(name); isOptional && errors.Is(err, fs.ErrPermission) {
 		return nil, nil
 	}
 
 	text, err := fsx.OS{}.ReadFile(name)
-	if optional && errors.Is(err, fs.ErrNotExist) {
+	if isOptional && errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {

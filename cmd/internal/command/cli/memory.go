@@ -7,15 +7,21 @@ import (
 	"time"
 )
 
-// softMemoryLimit, in bytes, leaves room within 256 MiB for the pages of the executable and for
-// what is allocated while the garbage collector runs.
-const softMemoryLimit = 208 << 20
+const (
+	// softMemoryLimit is the limit of the Go runtime, in bytes. The process should stay within
+	// 256 MiB, and the difference is left for the pages of the executable and for what is
+	// allocated while the garbage collector runs.
+	softMemoryLimit = 208 << 20
 
-// relaxedGCPercent is the garbage collection target of [App.CollectLessOften].
-const relaxedGCPercent = 300
+	// heapCheckInterval is how often the limit is adjusted to the size of the live heap.
+	heapCheckInterval = 100 * time.Millisecond
 
-// collectsLessOften keeps a log that is opened after [App.CollectLessOften] from lowering the
-// garbage collection target. Like that target, it belongs to the process.
+	// relaxedGCPercent is the value of GOGC that [App.CollectLessOften] sets.
+	relaxedGCPercent = 300
+)
+
+// collectsLessOften records that [App.CollectLessOften] has raised GOGC, so that opening a log
+// does not lower it again. The variable is global because GOGC applies to the whole process.
 var collectsLessOften atomic.Bool
 
 // LimitMemory makes the garbage collector keep the process within 256 MiB, for as long as the
@@ -27,32 +33,36 @@ func (app *App) LimitMemory() (stop func()) {
 	}
 
 	done := make(chan struct{})
-	go func() {
-		previous := debug.SetMemoryLimit(softMemoryLimit)
-		defer debug.SetMemoryLimit(previous)
-
-		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-		ticks := time.Tick(100 * time.Millisecond)
-		for {
-			select {
-			case <-done:
-				return
-			case <-ticks:
-			}
-
-			// With a fixed limit, the collector would run continuously for a larger cluster.
-			// The limit therefore stays 20% above the live heap.
-			metrics.Read(sample)
-			live := int64(sample[0].Value.Uint64()) //nolint:gosec // a heap size
-			debug.SetMemoryLimit(max(softMemoryLimit, live+live/5))
-		}
-	}()
+	go adjustMemoryLimit(done)
 	return func() { close(done) }
 }
 
-// CollectLessOften is [App.LimitMemory] for a command in which frequent garbage collections
-// would free little, because it keeps most of what it allocates or has a small heap. Most
-// collections are skipped until the heap nears the limit.
+// adjustMemoryLimit maintains the runtime's memory limit until done is closed, and then
+// restores the previous limit.
+func adjustMemoryLimit(done <-chan struct{}) {
+	previous := debug.SetMemoryLimit(softMemoryLimit)
+	defer debug.SetMemoryLimit(previous)
+
+	liveHeap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	ticks := time.Tick(heapCheckInterval)
+	for {
+		select {
+		case <-done:
+			return
+		case <-ticks:
+		}
+
+		// If the live heap outgrew a fixed limit, the collector would run continuously. The
+		// limit therefore stays at least 20% above the live heap.
+		metrics.Read(liveHeap)
+		live := int64(liveHeap[0].Value.Uint64()) //nolint:gosec // a heap size fits in an int64
+		debug.SetMemoryLimit(max(softMemoryLimit, live+live/5))
+	}
+}
+
+// CollectLessOften is like [App.LimitMemory], but also skips most garbage collections until
+// the heap nears the limit. It is for commands in which frequent collections would free
+// little, because they keep most of what they allocate or have a small heap.
 func (app *App) CollectLessOften() (stop func()) {
 	if app.controlsMemory() {
 		collectsLessOften.Store(true)

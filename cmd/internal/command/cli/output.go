@@ -30,8 +30,8 @@ func (app *App) RegisterOutput(cmd *cobra.Command, others ...string) {
 
 // RegisterFormats adds the --output flag with exactly the given formats. The first format is
 // the default.
-func (app *App) RegisterFormats(cmd *cobra.Command, forms ...string) {
-	RegisterChoice(cmd, &app.Output, "output", "o", "output `format`: "+text.Or(forms), forms...)
+func (app *App) RegisterFormats(cmd *cobra.Command, formats ...string) {
+	RegisterChoice(cmd, &app.Output, "output", "o", "output `format`: "+text.Or(formats), formats...)
 }
 
 // PrintSafely replaces app.Out and app.Err with writers that escape control characters and
@@ -67,6 +67,13 @@ func (app *App) RawOut() io.Writer {
 	return app.Out
 }
 
+// isInteractive reports whether the user can answer prompts on a terminal.
+func (app *App) isInteractive() bool {
+	// IsTerminal takes a writer. Standard input is one if it is a file.
+	in, ok := app.In.(io.Writer)
+	return ok && output.IsTerminal(in) && output.IsTerminal(app.rawErr)
+}
+
 // Print prints a report in the format that --output selects. It encodes value for JSON and
 // YAML, and calls writeText for any other format.
 func (app *App) Print(value any, writeText func(io.Writer) error) error {
@@ -90,7 +97,11 @@ func Text(s string) func(io.Writer) error {
 // Lines returns a function for [App.Print] that writes each line followed by a newline.
 // Control characters within the lines are escaped.
 func Lines(lines []string) func(io.Writer) error {
-	return Text(strings.Join(append(text.Escaped(lines), ""), "\n"))
+	var b strings.Builder
+	for _, line := range text.Escaped(lines) {
+		b.WriteString(line + "\n")
+	}
+	return Text(b.String())
 }
 
 // NewFile atomically creates a file at path with the content that write produces. It fails

@@ -19,6 +19,7 @@ type Point struct {
 	IsTime bool
 }
 
+// timePoint returns the point for the time t.
 func timePoint(t time.Time) Point {
 	return Point{N: t.UnixMilli(), IsTime: true}
 }
@@ -79,21 +80,23 @@ func SplitPoint(path string) (dir, point string) {
 		return path, ""
 	}
 
-	// In an address, "@" also follows the user name, and may be part of a remote path whose
-	// existence cannot be checked here.
-	if _, err := ParsePoint(path[at+1:], time.Time{}); err != nil && IsHost(path) {
+	// In an address such as ssh://USER@HOST/PATH, "@" has other meanings, and the existence
+	// of the path cannot be checked. Such an address is split only at a valid point.
+	suffix := path[at+1:]
+	if _, err := ParsePoint(suffix, time.Time{}); err != nil && IsHost(path) {
 		return path, ""
 	}
-	return path[:at], path[at+1:]
+	return path[:at], suffix
 }
 
-// EndAt returns the exclusive end offset up to which log must be read to include the point
-// at. log is nil for a single file, in which case the point must be an offset.
-func EndAt(app *App, log *metalog.Log, at string) (int64, error) {
-	point, err := ParsePoint(at, app.Now())
+// EndAt returns the exclusive end offset up to which log must be read to include position,
+// which has the syntax of [ParsePoint]. log is nil for a single file, in which case position
+// must be an offset.
+func EndAt(app *App, log *metalog.Log, position string) (int64, error) {
+	point, err := ParsePoint(position, app.Now())
 	switch {
 	case err != nil:
-		return 0, UsageError(fmt.Errorf("invalid log position %q: %w", at, err), "")
+		return 0, UsageError(fmt.Errorf("invalid log position %q: %w", position, err), "")
 	case !point.IsTime:
 		return point.N + 1, nil
 	case log == nil:
@@ -129,6 +132,7 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 	add("at", "show only what was written at this `position`: an offset, or a time (covers one second)", narrowTo)
 }
 
+// setStart makes r start at p.
 func setStart(r *metalog.Range, p Point) {
 	if p.IsTime {
 		r.FromTime = p.N
@@ -137,6 +141,7 @@ func setStart(r *metalog.Range, p Point) {
 	}
 }
 
+// setEnd makes r end at p, inclusively.
 func setEnd(r *metalog.Range, p Point) {
 	if p.IsTime {
 		r.ToTime = p.N
@@ -147,11 +152,12 @@ func setEnd(r *metalog.Range, p Point) {
 
 // narrowTo limits r to one offset, or to the second that starts at a time.
 func narrowTo(r *metalog.Range, p Point) {
-	setStart(r, p)
+	end := p
 	if p.IsTime {
-		p.N += time.Second.Milliseconds() - 1 // the end is inclusive
+		end.N += time.Second.Milliseconds() - 1 // the end is inclusive
 	}
-	setEnd(r, p)
+	setStart(r, p)
+	setEnd(r, end)
 }
 
 // ApplyEndPoints returns args without their @POINT suffixes, and makes r end at those points. If

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestParsePoint(t *testing.T) {
+func TestParsePointAcceptsAgesAndTimes(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	noon := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
 	tests := []struct {
@@ -28,8 +28,11 @@ func TestParsePoint(t *testing.T) {
 		t.Run(test.input, func(t *testing.T) {
 			want := Point{N: test.want.UnixMilli(), IsTime: true}
 			got, err := ParsePoint(test.input, now)
-			if err != nil || got != want {
-				t.Errorf("ParsePoint(%q) = %+v, %v; want %+v", test.input, got, err, want)
+			if err != nil {
+				t.Fatalf("ParsePoint(%q) failed: %v", test.input, err)
+			}
+			if got != want {
+				t.Errorf("ParsePoint(%q) = %+v, want %+v", test.input, got, want)
 			}
 		})
 	}
@@ -37,7 +40,17 @@ func TestParsePoint(t *testing.T) {
 
 func TestParsePointRejectsInvalidInput(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	for _, input := range []string{"yesterday", "-", "-5", "-5x", "5y", "-2026-01-31", "31.1.2026", "12:00"} {
+	inputs := []string{
+		"yesterday",
+		"-",           // a sign without an age
+		"-5",          // a negative offset
+		"-5x",         // an unknown unit
+		"5y",          // years are not supported
+		"-2026-01-31", // a date with a sign
+		"31.1.2026",   // a date in another format
+		"12:00",       // a time without a date
+	}
+	for _, input := range inputs {
 		if got, err := ParsePoint(input, now); err == nil {
 			t.Errorf("ParsePoint(%q) = %+v, want an error", input, got)
 		}

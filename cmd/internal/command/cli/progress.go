@@ -20,14 +20,14 @@ const (
 	refreshInterval = 200 * time.Millisecond
 )
 
-// progress shows on a terminal that a command is working, whenever the command has printed
-// nothing there for a second. It needs no help from the command: while files are read through
-// openSource it shows a bar, and in any other phase a spinner with the elapsed time. The line is
-// erased before the command prints.
+// progress shows a status line on a terminal whenever the command has printed nothing there
+// for [progressDelay]. The line is a bar while files are being read through [progress.count],
+// and otherwise a spinner with the elapsed time. It is erased before the command prints.
 //
 // A nil progress shows nothing.
 type progress struct {
-	read, size atomic.Int64 // in bytes; size is that of all files opened so far
+	read atomic.Int64 // the number of bytes read so far
+	size atomic.Int64 // the total size in bytes of the files opened so far
 
 	out   io.Writer
 	start time.Time
@@ -40,7 +40,7 @@ type progress struct {
 	lastOutput time.Time // when the command last printed on the terminal, or started
 	midLine    bool      // the command's last line is incomplete, and may be a prompt
 	lastRead   int64     // the value of read at the previous tick
-	isDrawn    bool
+	isDrawn    bool      // the progress line is on the screen
 }
 
 // startProgress shows progress on out until Stop is called.
@@ -54,12 +54,15 @@ func startProgress(out io.Writer, ownsTerminal func() bool) *progress {
 // showProgress makes the app show progress if standard error is a terminal that can erase a line.
 func (app *App) showProgress() {
 	terminal, isFile := app.Err.(*os.File)
-	if name, _ := app.LookupEnv("TERM"); name == "dumb" || !isFile || !output.IsTerminal(terminal) {
+	term, _ := app.LookupEnv("TERM")
+	if term == "dumb" || !isFile || !output.IsTerminal(terminal) {
 		return
 	}
 
 	fd := terminal.Fd()
 	app.Progress = startProgress(terminal, func() bool { return isLineMode(fd) })
+
+	// Output to the terminal must erase the progress line first.
 	for _, stream := range []*io.Writer{&app.Out, &app.Err} {
 		if file, ok := (*stream).(*os.File); ok && output.IsTerminal(file) {
 			*stream = progressTerminal{file: file, p: app.Progress}
@@ -80,8 +83,7 @@ func (p *progress) tick() {
 	isReading := read > p.lastRead
 	p.lastRead = read
 
-	isSilent := time.Since(p.lastOutput) >= progressDelay
-	if !isSilent || p.midLine || p.pauses > 0 || !p.ownsTerminal() {
+	if !p.mayDraw() {
 		return
 	}
 
@@ -95,24 +97,35 @@ func (p *progress) tick() {
 	p.isDrawn = true
 }
 
+// mayDraw reports whether the command has been silent for long enough, and the progress line
+// would not overwrite anything. The caller must hold p.mu.
+func (p *progress) mayDraw() bool {
+	isSilent := time.Since(p.lastOutput) >= progressDelay
+	mayBePrompting := p.midLine || p.pauses > 0
+	return isSilent && !mayBePrompting && p.ownsTerminal()
+}
+
 // eraseLine erases from the cursor to the end of the line.
 const eraseLine = "\x1b[K"
 
+// spinnerLine returns a line such as "/ Working (3s)".
 func spinnerLine(elapsed time.Duration) string {
 	const frames = `|/-\`
 	frame := frames[int(elapsed/refreshInterval)%len(frames)]
 	return fmt.Sprintf("%c Working (%s)", frame, elapsed.Truncate(time.Second))
 }
 
+// barLine returns a progress bar for read out of total bytes. total must be positive.
 func barLine(read, total int64) string {
 	const width = 30
 	bar := strings.Repeat("=", int(width*read/total))
 	return fmt.Sprintf("[%-*s] %.1f of %.1f GiB read", width, bar, gib(read), gib(total))
 }
 
+// gib converts bytes to gibibytes.
 func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
 
-// clear erases the line. The caller holds mu.
+// clear erases the line. The caller must hold p.mu.
 func (p *progress) clear() {
 	if p.isDrawn {
 		fmt.Fprint(p.out, "\r"+eraseLine)
@@ -141,12 +154,13 @@ func (p *progress) Pause() (resume func()) {
 
 // Stop hides the progress permanently.
 func (p *progress) Stop() {
-	if p != nil {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.clear()
-		p.stopped = true
+	if p == nil {
+		return
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.clear()
+	p.stopped = true
 }
 
 // progressTerminal is an output stream on the terminal that also shows the progress.

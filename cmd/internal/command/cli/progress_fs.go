@@ -12,13 +12,13 @@ func (p *progress) count(fsys fs.FS) fs.FS {
 	if p == nil {
 		return fsys
 	}
-	return countedFS{FS: fsys, p: p}
+	return countedFS{FS: fsys, progress: p}
 }
 
 // countedFS is a file system whose opened files count toward the progress bar.
 type countedFS struct {
 	fs.FS
-	p *progress
+	progress *progress
 }
 
 // Open opens a file and, if it is a regular file, adds its size to the total.
@@ -27,40 +27,47 @@ func (c countedFS) Open(name string) (fs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	at, ok := f.(io.ReaderAt)
-	info, err := f.Stat()
-	if err != nil || !ok || !info.Mode().IsRegular() {
-		return f, nil //nolint:nilerr // the error recurs when the file is read
+
+	// Other files are returned uncounted. That includes a file whose Stat fails, because
+	// the caller gets the error when it reads the file.
+	readerAt, isReaderAt := f.(io.ReaderAt)
+	info, statErr := f.Stat()
+	isRegular := statErr == nil && info.Mode().IsRegular()
+	if !isReaderAt || !isRegular {
+		return f, nil
 	}
-	c.p.size.Add(info.Size())
-	return countedFile{File: f, at: at, p: c.p}, nil
+
+	c.progress.size.Add(info.Size())
+	return countedFile{File: f, readerAt: readerAt, progress: c.progress}, nil
 }
 
-// Stat implements [fs.StatFS], so that it needs no permission to open the file.
+// Stat implements [fs.StatFS]. Without it, [fs.Stat] would open the file, which requires
+// permission to read it.
 func (c countedFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
 
 // ReadFile implements [fs.ReadFileFS]. It is used for small files, which are not counted.
 func (c countedFS) ReadFile(name string) ([]byte, error) { return fs.ReadFile(c.FS, name) }
 
-// ReadDir lists a directory.
+// ReadDir implements [fs.ReadDirFS].
 func (c countedFS) ReadDir(name string) ([]fs.DirEntry, error) { return fs.ReadDir(c.FS, name) }
 
 // countedFile is a file that adds the bytes read to the progress.
 type countedFile struct {
 	fs.File
-	at io.ReaderAt
-	p  *progress
+	readerAt io.ReaderAt // the same file as File
+	progress *progress
 }
 
+// Read implements [io.Reader].
 func (f countedFile) Read(b []byte) (int, error) {
 	n, err := f.File.Read(b)
-	f.p.read.Add(int64(n))
+	f.progress.read.Add(int64(n))
 	return n, err
 }
 
 // ReadAt implements [io.ReaderAt].
 func (f countedFile) ReadAt(b []byte, pos int64) (int, error) {
-	n, err := f.at.ReadAt(b, pos)
-	f.p.read.Add(int64(n))
+	n, err := f.readerAt.ReadAt(b, pos)
+	f.progress.read.Add(int64(n))
 	return n, err
 }

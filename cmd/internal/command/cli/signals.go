@@ -15,6 +15,7 @@ import (
 // This file handles Ctrl-C and SIGTERM.
 
 // signalHandlers counts the contexts of [Interruptible] that are active or were interrupted.
+// While it is not zero, the command itself is responsible for exiting after a signal.
 var signalHandlers atomic.Int32
 
 // Interruptible returns a context that is canceled by Ctrl-C or SIGTERM, so that work in
@@ -24,8 +25,8 @@ func Interruptible() (ctx context.Context, stop context.CancelFunc) {
 	ctx, stopNotifying := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 
 	return ctx, sync.OnceFunc(func() {
-		// After a signal the handler stays counted, so that closeOnSignal leaves it to the
-		// command to exit.
+		// After a signal the handler stays counted, so that closeOnSignal does not end
+		// the process while the command is cleaning up.
 		if ctx.Err() == nil {
 			signalHandlers.Add(-1)
 		}
@@ -34,7 +35,8 @@ func Interruptible() (ctx context.Context, stop context.CancelFunc) {
 }
 
 // closeOnSignal closes a forwarder before Ctrl-C or SIGTERM ends the process. If the command
-// handles the signal itself, the forwarder stays open until the command returns.
+// handles the signal itself, the forwarder stays open until the command returns. The
+// caller must call stop to remove the handler.
 func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
 	signals := make(chan os.Signal, 1)
 	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
@@ -69,8 +71,13 @@ func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
 // raise ends the process with a signal, so that a calling shell sees the interrupt.
 func raise(sig os.Signal) {
 	self, err := os.FindProcess(os.Getpid())
-	if err == nil && self.Signal(sig) == nil { // Windows cannot send signals
+	if err == nil {
+		err = self.Signal(sig)
+	}
+	if err == nil {
 		time.Sleep(time.Second) // the signal is delivered asynchronously
 	}
+
+	// The signal has not ended the process. On Windows, it cannot even be sent.
 	os.Exit(int(ExitFailure))
 }

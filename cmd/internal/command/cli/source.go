@@ -18,39 +18,23 @@ import (
 // This file opens the storage behind a path argument: a directory, an archive, another host
 // or a running cluster.
 
-// readingGCPercent is low enough for two states of a million partitions to fit in 256 MiB.
+// readingGCPercent is the value of GOGC while logs are read. It is low enough for two images of
+// a cluster with a million partitions to fit in 256 MiB.
 const readingGCPercent = 40
 
 // openSource opens a path or an address. An archive that kraftctl has written is verified
 // against its manifest. hint is shown if the path does not exist.
 func openSource(app *App, path, hint string) (*source.Source, error) {
 	if IsCluster(path) {
-		options, err := app.ClusterOptions(path)
-		if err != nil {
-			return nil, err
-		}
-		src, err := openClusterSource(app, options)
-		if err == nil && options.Dial != nil {
-			src.DisplayPath = path // the leader's own address is of no use on this machine
-		}
-		return src, app.suggestVolume(path, err)
+		return openClusterAddress(app, path)
 	}
 
 	if err := app.FetchHosts([]string{path}); err != nil {
 		return nil, err
 	}
-
 	opened := app.archives[path]
 	if opened == nil {
-		src, err := source.Open(path, source.Options{Stdin: app.In, Part: metalog.PartitionDir})
-		if err != nil {
-			return nil, explainOpenError(path, err, hint)
-		}
-		app.closeWithScope(src)
-		opened = app.verifyArchive(src)
-		if src.Root != nil {
-			app.archives[path] = opened
-		}
+		opened = openLocalPath(app, path, hint)
 	}
 	if opened.err != nil {
 		return nil, opened.err
@@ -61,12 +45,47 @@ func openSource(app *App, path, hint string) (*source.Source, error) {
 		if !collectsLessOften.Load() {
 			debug.SetGCPercent(readingGCPercent)
 		}
-		time.AfterFunc(progressDelay, lowerPriority)
+		time.AfterFunc(progressDelay, lowerPriority) // short commands keep their priority
 	}
 
-	// The caller may change the source to show an earlier point.
+	// Return a copy of the cached source, because the caller may rewind it to an earlier point.
 	src := new(*opened.src)
 	src.FS = app.Progress.count(src.FS)
+	return src, nil
+}
+
+// openLocalPath opens a path on this machine. If the path is an archive, it caches the result
+// in app.archives. hint is shown if the path does not exist.
+func openLocalPath(app *App, path, hint string) *openedArchive {
+	src, err := source.Open(path, source.Options{Stdin: app.In, Part: metalog.PartitionDir})
+	if err != nil {
+		return &openedArchive{err: explainOpenError(path, err, hint)}
+	}
+	app.closeWithScope(src)
+
+	collected, err := app.verifyArchive(src)
+	opened := &openedArchive{src: src, collection: collected, err: err}
+	if isArchive := src.Root != nil; isArchive {
+		app.archives[path] = opened
+	}
+	return opened
+}
+
+// openClusterAddress opens the metadata log of the running cluster at address.
+func openClusterAddress(app *App, address string) (*source.Source, error) {
+	options, err := app.ClusterOptions(address)
+	if err != nil {
+		return nil, err
+	}
+	src, err := openClusterSource(app, options)
+	if err != nil {
+		return nil, app.suggestVolume(address, err)
+	}
+
+	// Behind a port-forward, the leader's own address is of no use on this machine.
+	if options.Dial != nil {
+		src.DisplayPath = address
+	}
 	return src, nil
 }
 
@@ -81,13 +100,16 @@ func explainOpenError(path string, err error, missingHint string) error {
 	}
 
 	pathErr, ok := errors.AsType[*fs.PathError](err)
-	if ok && pathErr.Path == path {
-		switch {
-		case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
-			return UsageError(fmt.Errorf("%s: no such file or directory", path), missingHint)
-		case errors.Is(err, fs.ErrPermission):
-			err = fmt.Errorf("%s: %w", path, pathErr.Err)
-		}
+	if !ok || pathErr.Path != path {
+		return UsageError(err, "")
+	}
+
+	// The messages omit the name of the system call that has failed.
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return UsageError(fmt.Errorf("%s: no such file or directory", path), missingHint)
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return UsageError(fmt.Errorf("%s: %w", path, pathErr.Err), "")
 	}
 	return UsageError(err, "")
 }
@@ -110,8 +132,8 @@ func (app *App) SpillReplicas() {
 }
 
 // openClusterSource presents the metadata log of a running cluster's leader as a source.
-func openClusterSource(app *App, o remote.Options) (*source.Source, error) {
-	cluster, err := app.Connect(o)
+func openClusterSource(app *App, options remote.Options) (*source.Source, error) {
+	cluster, err := app.Connect(options)
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +146,8 @@ func openClusterSource(app *App, o remote.Options) (*source.Source, error) {
 }
 
 // OpenCluster opens the metadata log of a running cluster's leader.
-func OpenCluster(app *App, o remote.Options) (*metalog.Log, error) {
-	src, err := openClusterSource(app, o)
+func OpenCluster(app *App, options remote.Options) (*metalog.Log, error) {
+	src, err := openClusterSource(app, options)
 	if err != nil {
 		return nil, err
 	}
@@ -142,9 +164,10 @@ func OpenCluster(app *App, o remote.Options) (*metalog.Log, error) {
 
 // FetchState fetches the current metadata of a running cluster, and closes the connections.
 func FetchState(app *App, controllers remote.Options) (*image.Image, error) {
-	app, end := app.Scope()
+	scope, end := app.Scope()
 	defer end()
-	log, err := OpenCluster(app, controllers)
+
+	log, err := OpenCluster(scope, controllers)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 )
 
+// streamBufferSize is the size of the buffer of a [Stream], in bytes.
 const streamBufferSize = 64 << 10
 
 // A Stream is the buffered output of a command that prints a sequence of items, such as
@@ -33,8 +34,10 @@ func (s Stream) Close() error {
 		return nil
 	}
 
-	// The opening bracket is still pending if the array is empty.
-	_, err := fmt.Fprintln(s.sink.out, strings.TrimSuffix(s.sink.pending, ",")+"]")
+	// No comma follows the last element. If the array is empty, the opening bracket is still
+	// pending and must be written.
+	pending := strings.TrimSuffix(s.sink.pending, ",")
+	_, err := fmt.Fprintln(s.sink.out, pending+"]")
 	return err
 }
 
@@ -44,7 +47,7 @@ func (s Stream) Empty() bool { return !s.sink.hasOutput }
 // streamSink is the unbuffered end of a [Stream].
 type streamSink struct {
 	out       io.Writer
-	hasOutput bool
+	hasOutput bool // at least one byte was written
 	isArray   bool // lines are converted to the elements of a JSON array
 
 	// pending is the punctuation that must precede the next byte of an array: "[" at the

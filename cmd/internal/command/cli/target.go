@@ -14,9 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
-// A Target is the meaning of one path argument: either a set of logs or a single file.
+// A Target is an opened path argument. It is either a set of logs or a single file.
 type Target struct {
-	Src     *source.Source
+	Src     *source.Source // the storage that contains the logs or the file
 	Logs    []*metalog.Log // the logs in a directory, an archive or a cluster
 	File    string         // the name of the single file within Src; empty if there are logs
 	Earlier bool           // the logs have been rewound to an earlier point, as with DIR@POINT
@@ -71,12 +71,14 @@ func OpenPartitions(app *App, paths []string) (*Targets, error) {
 // OpenNodeDirs is like [OpenMetadata], but also accepts log directories without metadata,
 // such as one that holds only topics, or that of a Kafka 4.4 broker that has never run.
 func OpenNodeDirs(app *App, paths []string) (*Targets, error) {
-	return openTargets(app, paths, func(*metalog.Log) bool { return true }, "no Kafka log directory found", pathHint)
+	anyLog := func(*metalog.Log) bool { return true }
+	return openTargets(app, paths, anyLog, "no Kafka log directory found", pathHint)
 }
 
 // openTargets opens the paths and keeps the logs that satisfy wanted. If a path is not a
-// single file and has no such log, it returns a usage error made of missing and hint.
-func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missing, hint string) (*Targets, error) {
+// single file and has no such log, it returns a usage error with the given message and hint.
+// The result is not nil even after an error.
+func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, message, hint string) (*Targets, error) {
 	t := &Targets{app: app}
 	if err := app.requireHosts(paths); err != nil {
 		return t, err
@@ -90,7 +92,7 @@ func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missi
 
 		target.Logs = slices.DeleteFunc(target.Logs, func(log *metalog.Log) bool { return !wanted(log) })
 		if target.File == "" && len(target.Logs) == 0 {
-			return t, UsageError(fmt.Errorf("%s: %s", target.Src.DisplayPath, missing), hint)
+			return t, UsageError(fmt.Errorf("%s: %s", target.Src.DisplayPath, message), hint)
 		}
 		t.List = append(t.List, target)
 	}
@@ -100,14 +102,15 @@ func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missi
 // OpenTarget opens a single file, or all log directories in or below a path, including those
 // without a metadata log. For DIR@POINT, the logs are rewound to that point. hint is shown
 // if the path does not exist.
-func OpenTarget(app *App, path, hint string) (Target, error) {
-	path, point := SplitPoint(path)
+func OpenTarget(app *App, argument, hint string) (Target, error) {
+	path, point := SplitPoint(argument)
 	src, err := openSource(app, path, hint)
 	if err != nil {
 		return Target{}, err
 	}
 
-	if isFile := src.Name != "."; isFile {
+	isFile := src.Name != "." // the name of a directory is "."
+	if isFile {
 		if point != "" {
 			return Target{}, UsageError(
 				fmt.Errorf("path %s is a single file, but @%s requires a log directory", path, point),
@@ -174,6 +177,7 @@ func (t *Targets) Rewind(index int, log *metalog.Log, offset int64) error {
 	target.Src.FS = earlier
 	target.Earlier = true
 
+	// Find the same log again in the rewound file system.
 	dirs, err := metalog.Find(target.Src.FS, target.Src.Dir, target.Src.DisplayPath)
 	for _, dir := range dirs {
 		if dir.Log.Dir == log.Dir {
@@ -197,7 +201,10 @@ func (t *Targets) Logs() ([]*metalog.Log, error) {
 	return logs, nil
 }
 
-// Logs wraps a call such as [OpenTargets], and also returns the result of [Targets.Logs].
+// Logs takes the results of a function such as [OpenTargets], and adds the result of
+// [Targets.Logs]:
+//
+//	targets, logs, err := Logs(OpenTargets(app, paths))
 func Logs(t *Targets, err error) (*Targets, []*metalog.Log, error) {
 	if err != nil {
 		return t, nil, err

@@ -15,8 +15,8 @@ import (
 // fileSeq is a sequence of files that are opened on demand.
 type fileSeq = iter.Seq2[*metalog.File, error]
 
-// Open wraps a call that opens a file of a target. It keeps the file open until the end of
-// the [App.Scope], and converts an error to a usage error.
+// Open takes the results of a function that opens a file, as in t.Open(log.Open(name)). It
+// keeps the file open until the end of the [App.Scope], and converts an error to a usage error.
 func (t *Targets) Open(f *metalog.File, err error) (*metalog.File, error) {
 	if err != nil {
 		return nil, UsageError(err, "")
@@ -42,16 +42,16 @@ func (t *Targets) OpenAll(names func(*metalog.Log) []metalog.Name) ([]*metalog.F
 // If part is not nil, only that part of a running cluster's log is fetched, and
 // part.Backward reverses the order of all files.
 func (t *Targets) Files(names func(*metalog.Log) []metalog.Name, part *remote.Part) iter.Seq2[*metalog.File, error] {
-	var all []fileSeq
+	var sequences []fileSeq
 	for _, target := range t.List {
-		all = append(all, t.filesOf(target, names, part)...)
+		sequences = append(sequences, t.filesOf(target, names, part)...)
 	}
 	if part != nil && part.Backward {
-		slices.Reverse(all)
+		slices.Reverse(sequences)
 	}
 
 	return func(yield func(*metalog.File, error) bool) {
-		for _, files := range all {
+		for _, files := range sequences {
 			for f, err := range files {
 				if !yield(f, err) {
 					return
@@ -70,7 +70,8 @@ func (t *Targets) filesOf(target Target, names func(*metalog.Log) []metalog.Name
 		}))
 	}
 
-	// The fetched pieces of a running cluster's log take the place of its segments.
+	// If only a part of a running cluster's log is needed, that part is fetched in pieces,
+	// which take the place of the segments.
 	view, isCluster := target.Src.FS.(*remote.View)
 	fetchesPieces := isCluster && part != nil
 	for _, log := range target.Logs {
@@ -93,9 +94,10 @@ func (t *Targets) openLazily(open func() (*metalog.File, error)) fileSeq {
 	return func(yield func(*metalog.File, error) bool) {
 		f, err := open()
 
-		// A file that is missing from a running cluster has an ExitError, which is reported.
-		_, isExplained := errors.AsType[*ExitError](err)
-		if errors.Is(err, fs.ErrNotExist) && !isExplained {
+		// The error for a file that is missing from a running cluster is an ExitError. Unlike
+		// a deleted local file, it must be reported.
+		_, isExitError := errors.AsType[*ExitError](err)
+		if errors.Is(err, fs.ErrNotExist) && !isExitError {
 			return
 		}
 		yield(t.Open(f, err))

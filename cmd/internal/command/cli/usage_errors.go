@@ -28,7 +28,10 @@ func Nearest(word string, names []string) string {
 		if strings.HasPrefix(name, word) && len(word) > 1 {
 			distance = 1 // an abbreviation counts as one typo
 		}
-		if distance < bestDistance && distance < len(name) {
+
+		// A short name is within a few edits of words that have nothing in common with it.
+		isSimilar := distance < len(name)
+		if isSimilar && distance < bestDistance {
 			best = name
 			bestDistance = distance
 		}
@@ -84,50 +87,63 @@ func descendants(parent *cobra.Command) []*cobra.Command {
 
 // SeeHelp returns a hint that refers to the help of cmd.
 func SeeHelp(cmd *cobra.Command) string {
-	what := "available flags"
+	subject := "available flags"
 	if cmd.HasSubCommands() {
-		what = "available commands"
+		subject = "available commands"
 	}
-	return fmt.Sprintf("run '%s --help' for the %s", cmd.CommandPath(), what)
+	return fmt.Sprintf("run '%s --help' for the %s", cmd.CommandPath(), subject)
 }
 
-// flagGroupPattern matches cobra's untyped errors about groups of flags. The submatches are
-// the flag names and the violated constraint.
+// flagGroupPattern matches cobra's untyped errors about groups of flags, which end in
+// "[a b] is required" or "[a b] were all set". The submatches are the flag names and the
+// violated constraint.
 var flagGroupPattern = text.LazyRegexp(`\[([\w -]+)\] (is required|were all set)$`)
 
 // ExplainFlagError converts an error from cobra or pflag to a usage error with a hint. It
 // returns nil and any [ExitError] unchanged.
 func ExplainFlagError(cmd *cobra.Command, err error) error {
-	if _, hasCode := errors.AsType[*ExitError](err); err == nil || hasCode {
+	if err == nil {
+		return nil
+	}
+	if _, hasCode := errors.AsType[*ExitError](err); hasCode {
 		return err
 	}
 
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		return unknownFlagError(cmd, unknown)
 	}
-	if bare, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return UsageError(fmt.Errorf("--%s requires a value", bare.GetFlag().Name), SeeHelp(cmd))
+	if noValue, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
+		return UsageError(fmt.Errorf("--%s requires a value", noValue.GetFlag().Name), SeeHelp(cmd))
 	}
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return invalidValueError(cmd, invalid)
 	}
 	if missing := missingFlags(cmd); len(missing) > 0 {
-		verb := "are"
-		if len(missing) == 1 {
-			verb = "is"
-		}
-		return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), SeeHelp(cmd))
+		return missingFlagsError(cmd, missing)
 	}
+	if match := flagGroupPattern().FindStringSubmatch(err.Error()); match != nil {
+		names := strings.Fields(match[1])
+		constraint := match[2]
+		return flagGroupError(cmd, names, constraint)
+	}
+	return UsageError(err, SeeHelp(cmd))
+}
 
-	match := flagGroupPattern().FindStringSubmatch(err.Error())
-	if match == nil {
-		return UsageError(err, SeeHelp(cmd))
+// missingFlagsError returns the usage error for required flags that were not passed.
+func missingFlagsError(cmd *cobra.Command, missing []string) error {
+	verb := "are"
+	if len(missing) == 1 {
+		verb = "is"
 	}
-	flags := strings.Fields(match[1])
-	if match[2] == "is required" {
-		return UsageError(fmt.Errorf("--%s is required", strings.Join(flags, " or --")), SeeHelp(cmd))
+	return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), SeeHelp(cmd))
+}
+
+// flagGroupError returns the usage error for the submatches of [flagGroupPattern].
+func flagGroupError(cmd *cobra.Command, names []string, constraint string) error {
+	if constraint == "is required" {
+		return UsageError(fmt.Errorf("--%s is required", strings.Join(names, " or --")), SeeHelp(cmd))
 	}
-	return UsageError(fmt.Errorf("--%s cannot be used together", strings.Join(flags, " and --")),
+	return UsageError(fmt.Errorf("--%s cannot be used together", strings.Join(names, " and --")),
 		"specify only one of these flags")
 }
 
@@ -142,6 +158,7 @@ func missingFlags(cmd *cobra.Command) []string {
 	return missing
 }
 
+// unknownFlagError returns the usage error for an unknown flag, and suggests a similar one.
 func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 	name := "--" + e.GetSpecifiedName()
 	if e.GetSpecifiedShortnames() != "" {
@@ -157,8 +174,11 @@ func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 	return UsageError(fmt.Errorf("unknown flag %s", name), hint)
 }
 
+// invalidValueError returns the usage error for a flag value that cannot be parsed.
 func invalidValueError(cmd *cobra.Command, e *pflag.InvalidValueError) error {
 	name := e.GetFlag().Name
+
+	// An invalid --output format is probably a file name that was meant for --out.
 	hint := ""
 	if name == "output" && cmd.Flags().Lookup("out") != nil {
 		hint = "to write to a file, use --out " + text.ShellQuote(e.GetValue())

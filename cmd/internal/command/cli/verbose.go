@@ -3,25 +3,25 @@ package cli
 import (
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// verboseLog prints the lines of --verbose. It receives only paths, addresses and versions, never the
-// contents of files or requests, so it cannot print their secrets.
+// verboseLog prints the lines of --verbose. It receives only paths, addresses and versions,
+// never the contents of files or requests, so it cannot leak secrets.
 type verboseLog struct {
-	stopObserving func()
+	stopObserving func() // ends the reports of file reads
 
-	mu  sync.Mutex
-	out io.Writer // nil after Close
+	mu  sync.Mutex // guards out
+	out io.Writer  // nil after Close
 }
 
-// printf prints one line. It does nothing without --verbose, when the log is nil.
+// printf prints one line. It does nothing if l is nil, which is the case without --verbose.
 func (l *verboseLog) printf(format string, args ...any) {
 	if l == nil {
 		return
@@ -33,7 +33,7 @@ func (l *verboseLog) printf(format string, args ...any) {
 	}
 }
 
-// Close ends the log. Connection attempts that were abandoned may still finish afterwards.
+// Close ends the log. Later lines, such as those of abandoned connection attempts, are dropped.
 func (l *verboseLog) Close() error {
 	l.stopObserving()
 	l.mu.Lock()
@@ -42,19 +42,14 @@ func (l *verboseLog) Close() error {
 	return nil
 }
 
-// RegisterVerbose adds --verbose to root and all commands below it. It is not a persistent flag,
-// because the help lists inherited flags as those for connecting to a cluster.
+// RegisterVerbose adds --verbose to root and all commands below it. The flag is not
+// persistent, because the help lists all inherited flags as flags for connecting to a cluster.
 func (app *App) RegisterVerbose(root *cobra.Command) {
 	var enabled bool
-	var register func(cmd *cobra.Command)
-	register = func(cmd *cobra.Command) {
+	for _, cmd := range append(descendants(root), root) {
 		cmd.Flags().BoolVar(&enabled, "verbose", false,
 			"log the files read, the connections made and the detected Kafka version to stderr")
-		for _, sub := range cmd.Commands() {
-			register(sub)
-		}
 	}
-	register(root)
 
 	root.PersistentPreRun = func(*cobra.Command, []string) {
 		if !enabled {
@@ -67,27 +62,21 @@ func (app *App) RegisterVerbose(root *cobra.Command) {
 	}
 }
 
-// logDial logs an attempt to connect to a server at an address.
+// logDial logs an attempt to connect to a server. address is the address that was dialed,
+// which can differ from the server's own, as with --resolve.
 func (app *App) logDial(server, address string, err error) {
+	destination := server
 	if address != server {
-		server += " at " + address
+		destination += " at " + address
 	}
 	if err != nil {
-		app.verbose.printf("could not connect to %s (%v)", server, err)
+		app.verbose.printf("could not connect to %s (%v)", destination, err)
 		return
 	}
-	app.verbose.printf("connected to %s", server)
+	app.verbose.printf("connected to %s", destination)
 }
 
-// FindKafkaVersion answers a question about the Kafka version, and logs the source of the answer.
-func (app *App) FindKafkaVersion(q whichkafka.Sources) (whichkafka.Result, error) {
-	answer, err := q.Find()
-	switch {
-	case err != nil: // the command reports the error
-	case answer.Guess != "":
-		app.verbose.printf("the Kafka version was not detected (%s)", answer.Guess)
-	default:
-		app.verbose.printf("using Kafka version %s from %s", answer.Release, answer.From)
-	}
-	return answer, err
+// logCommand logs the command line of a child process.
+func (app *App) logCommand(words []string) {
+	app.verbose.printf("running %s", strings.Join(text.FormatEach(words, text.ShellQuote), " "))
 }

@@ -55,13 +55,13 @@ func CurrentVersion(build *debug.BuildInfo) VersionInfo {
 
 // WriteText writes the version in the text format of the version command.
 func (v VersionInfo) WriteText(out io.Writer) error {
-	state := ""
+	modifiedNote := ""
 	if v.Modified {
-		state = ", modified"
+		modifiedNote = ", modified"
 	}
 
 	_, err := fmt.Fprintf(out, "kraftctl %s (commit %s%s, %s)\nbuilt with %s for %s\nsupports Kafka %s to %s\n",
-		v.Version, cmp.Or(v.Commit, "unknown"), state, cmp.Or(v.Date, "unknown"),
+		v.Version, cmp.Or(v.Commit, "unknown"), modifiedNote, cmp.Or(v.Date, "unknown"),
 		v.GoVersion, v.Platform,
 		v.KafkaOldest, v.KafkaNewest)
 	return err
@@ -69,6 +69,6 @@ func (v VersionInfo) WriteText(out io.Writer) error {
 
 // VersionText returns the version of kraftctl, for file formats that record their producer.
 func VersionText() string {
-	build, _ := debug.ReadBuildInfo()
+	build, _ := debug.ReadBuildInfo() // nil if unavailable, which CurrentVersion accepts
 	return CurrentVersion(build).Version
 }

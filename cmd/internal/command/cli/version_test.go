@@ -21,8 +21,8 @@ func dirtyCheckout() *debug.BuildInfo {
 	}
 }
 
-// setLinkerStamps sets the variables that the linker sets, for the duration of a test.
-func setLinkerStamps(t *testing.T, newVersion, newCommit, newDate string) {
+// setLinkerVariables sets the variables that the linker sets, for the duration of a test.
+func setLinkerVariables(t *testing.T, newVersion, newCommit, newDate string) {
 	t.Helper()
 	set := func(variable *string, value string) {
 		old := *variable
@@ -34,16 +34,22 @@ func setLinkerStamps(t *testing.T, newVersion, newCommit, newDate string) {
 	set(&date, newDate)
 }
 
+// checkBuild checks the fields of got that identify the source code.
 func checkBuild(t *testing.T, got VersionInfo, wantVersion, wantCommit, wantDate string) {
 	t.Helper()
-	if got.Version != wantVersion || got.Commit != wantCommit || got.Date != wantDate {
-		t.Errorf("CurrentVersion() = %+v, want version %q, commit %q and date %q",
-			got, wantVersion, wantCommit, wantDate)
+	if got.Version != wantVersion {
+		t.Errorf("CurrentVersion().Version = %q, want %q", got.Version, wantVersion)
+	}
+	if got.Commit != wantCommit {
+		t.Errorf("CurrentVersion().Commit = %q, want %q", got.Commit, wantCommit)
+	}
+	if got.Date != wantDate {
+		t.Errorf("CurrentVersion().Date = %q, want %q", got.Date, wantDate)
 	}
 }
 
-func TestVersionComesFromTheCheckoutWithoutStamps(t *testing.T) {
-	setLinkerStamps(t, "", "", "")
+func TestCurrentVersionUsesBuildInfo(t *testing.T) {
+	setLinkerVariables(t, "", "", "")
 
 	got := CurrentVersion(dirtyCheckout())
 	checkBuild(t, got, "v0.0.0-20261121084108-abcdef012345+dirty", "abcdef0123456789", "2026-11-21T08:41:08Z")
@@ -52,24 +58,24 @@ func TestVersionComesFromTheCheckoutWithoutStamps(t *testing.T) {
 	}
 }
 
-func TestStampsWinOverTheCheckout(t *testing.T) {
-	setLinkerStamps(t, "1.2.3", "feed", "2027-01-01T00:00:00Z")
+func TestCurrentVersionPrefersLinkerVariables(t *testing.T) {
+	setLinkerVariables(t, "1.2.3", "feed", "2027-01-01T00:00:00Z")
 	checkBuild(t, CurrentVersion(dirtyCheckout()), "1.2.3", "feed", "2027-01-01T00:00:00Z")
 }
 
-func TestVersionWithNothingKnown(t *testing.T) {
-	setLinkerStamps(t, "", "", "")
+func TestVersionTextWithoutBuildInfo(t *testing.T) {
+	setLinkerVariables(t, "", "", "")
 	var out bytes.Buffer
 	if err := CurrentVersion(nil).WriteText(&out); err != nil {
 		t.Fatal(err)
 	}
 	if want := "kraftctl (devel) (commit unknown, unknown)\n"; !strings.HasPrefix(out.String(), want) {
-		t.Errorf("got %q, want it to begin %q", out.String(), want)
+		t.Errorf("WriteText wrote %q, want the prefix %q", out.String(), want)
 	}
 }
 
 func TestVersionTextMarksAModifiedCheckout(t *testing.T) {
-	setLinkerStamps(t, "", "", "")
+	setLinkerVariables(t, "", "", "")
 	var out bytes.Buffer
 	if err := CurrentVersion(dirtyCheckout()).WriteText(&out); err != nil {
 		t.Fatal(err)
@@ -81,7 +87,7 @@ func TestVersionTextMarksAModifiedCheckout(t *testing.T) {
 	}
 }
 
-func TestVersionJSONKeysAreTheContract(t *testing.T) {
+func TestVersionJSONHasStableKeys(t *testing.T) {
 	text, err := json.Marshal(CurrentVersion(dirtyCheckout()))
 	if err != nil {
 		t.Fatal(err)

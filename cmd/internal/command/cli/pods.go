@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/cmd/internal/transport"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// This file accesses the volumes of pods. That can require a helper: an ephemeral container or
+// a temporary pod that runs kraftctl. Helpers change the Kubernetes cluster, so they need the
+// user's consent.
+
+// registerHelpers adds the flags for reading the volumes of pods.
+func (app *App) registerHelpers(flags *pflag.FlagSet) {
+	flags.StringVar(&app.kubernetes.image, "image", "",
+		"kraftctl `image` with which to access the volumes of pods (default: the pod's kraftctl image)")
+	flags.BoolVar(&app.kubernetes.allowHelpers, strings.TrimPrefix(kube.ConsentFlag, "--"), false,
+		"add ephemeral containers and temporary pods to access volumes, without asking")
+}
+
+// LimitHelperStart sets how long to wait for a helper container, for a command that is still
+// useful without the volumes.
+func (app *App) LimitHelperStart(timeout time.Duration) {
+	app.kubernetes.startTimeout = timeout
+}
+
+// RunOnVolumes runs tasks on the volumes of pods, and sets their results. If that requires
+// helper containers, it first announces them and obtains the user's consent.
+func (app *App) RunOnVolumes(tasks []*kube.Task) error {
+	ctx, stop := Interruptible()
+	defer stop()
+
+	// Closing the terminal must not leave temporary pods behind either.
+	if !signal.Ignored(syscall.SIGHUP) {
+		var stopOnHangup context.CancelFunc
+		ctx, stopOnHangup = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stopOnHangup()
+	}
+
+	session := &kube.Session{
+		StartTimeout: cmp.Or(app.kubernetes.startTimeout, kube.DefaultStartTimeout),
+		Client:       &app.kubernetes.client,
+		Image:        app.kubernetes.image,
+		Timeout:      cmp.Or(app.hosts.timeout, transport.DefaultTimeout),
+		Rand:         app.Rand,
+		Confirm:      func(changes []string) bool { return app.confirmHelpers(ctx.Done(), changes) },
+	}
+	if err := session.Run(ctx, tasks); err != nil {
+		// Each task holds its own error. This one means that a temporary pod was not deleted.
+		app.Warn(err, "The pod will exit by itself, but remain listed until you delete it.")
+	}
+	if ctx.Err() != nil {
+		return fault.New(fault.Failure, "", "interrupted while accessing the volumes of the pods")
+	}
+	return nil
+}
+
+// confirmHelpers lists the changes to the Kubernetes cluster, and reports whether the user
+// allows them, either with a flag or at a prompt. Consent lasts for the rest of the command.
+func (app *App) confirmHelpers(interrupted <-chan struct{}, changes []string) bool {
+	state := app.kubernetes
+	if !state.allowHelpers && !app.isInteractive() {
+		return false
+	}
+
+	fmt.Fprintln(app.Err, "kraftctl: note: to access the volumes, kraftctl will change the Kubernetes cluster:")
+	for _, change := range changes {
+		fmt.Fprintf(app.Err, "  - %s\n", text.Escape(change))
+	}
+	if !state.allowHelpers {
+		state.allowHelpers = app.promptForHelpers(interrupted)
+	}
+	return state.allowHelpers
+}
+
+// promptForHelpers asks on the terminal whether to start helpers. It returns false if
+// interrupted is closed before the user answers.
+func (app *App) promptForHelpers(interrupted <-chan struct{}) bool {
+	resume := app.Progress.Pause()
+	defer resume()
+
+	// The prompt has no line break, so it must bypass the writer that wraps complete lines.
+	fmt.Fprint(app.rawErr, "Temporary pods are deleted afterward. An ephemeral container exits by itself, "+
+		"but stays listed in its pod.\nContinue? [y/N] ")
+	answers := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(app.In).ReadString('\n') // the end of the input means no
+		answers <- strings.ToLower(strings.TrimSpace(line))
+	}()
+
+	select {
+	case answer := <-answers:
+		return answer == "y" || answer == "yes"
+	case <-interrupted:
+		return false
+	}
+}
+
+// fetchPods runs "kraftctl collect" on the volumes of the pods with the given addresses, and
+// stores each pod's archive or error in app.archives.
+func (app *App) fetchPods(addresses []string) error {
+	if len(addresses) == 0 {
+		return nil
+	}
+
+	tasks := make([]*kube.Task, len(addresses))
+	spools := make([]*source.Spool, len(addresses))
+	for i, address := range addresses {
+		member, err := app.findMember(address)
+		if err != nil {
+			return err
+		}
+		spools[i] = source.NewSpool("")
+		app.closeWithScope(spools[i])
+		tasks[i] = kube.CollectTask(member, spools[i])
+	}
+	if err := app.RunOnVolumes(tasks); err != nil {
+		return err
+	}
+
+	for i, address := range addresses {
+		app.archives[address] = app.unpackTask(tasks[i], spools[i], address)
+	}
+	return nil
+}
+
+// unpackTask opens the collection that a finished task has written to spool. If the task has
+// failed, the result holds an error that names the pod.
+func (app *App) unpackTask(task *kube.Task, spool *source.Spool, address string) *openedArchive {
+	machine := "pod " + task.Member.Name()
+	if task.Err == nil {
+		return app.unpackCollection(spool, address, machine)
+	}
+
+	err := task.Err
+	if !strings.Contains(err.Error(), task.Member.Name()) {
+		err = fmt.Errorf("cannot read the volumes of %s: %w", machine, err)
+	}
+	return &openedArchive{err: err}
+}
