@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
+// newInspectCompare returns the "inspect compare" command.
 func newInspectCompare(app *cli.App) *cobra.Command {
 	var opts compare.Options
 	cmd := &cobra.Command{
@@ -55,9 +56,11 @@ Exit codes:
 	return cmd
 }
 
+// runCompare compares the metadata logs in args, each of the form [ID=]DIR, and prints the
+// report. The exit code is 1 unless the logs agree.
 func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	paths, nodes := SplitNodeIDs(args)
-	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
+	targets, logs, err := cli.Logs(cli.OpenTargets(app, paths))
 	if err != nil {
 		return err
 	}
@@ -66,21 +69,25 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 			"pass the directories of at least two nodes")
 	}
 
-	all, err := ReadCopies(t, logs, nodes)
+	logCopies, err := ReadCopies(targets, logs, nodes)
 	if err != nil {
 		return err
 	}
 
-	// Unlike an archive of a running node, a host that has just been read is not out of date.
-	rest := all
-	for _, target := range t.List {
-		for _, c := range rest[:len(target.Logs)] {
-			c.Backup = c.Backup && (target.Earlier || !cli.IsHost(target.Src.DisplayPath))
+	// A host that has just been read is not out of date like a backup, even if its node is
+	// running.
+	for i, group := range groupByTarget(targets, logCopies) {
+		target := targets.List[i]
+		isCurrent := !target.Earlier && cli.IsHost(target.Src.DisplayPath)
+		if !isCurrent {
+			continue
 		}
-		rest = rest[len(target.Logs):]
+		for _, c := range group {
+			c.Backup = false
+		}
 	}
 
-	report, err := compare.Copies(all, opts)
+	report, err := compare.Copies(logCopies, opts)
 	if err != nil {
 		return err
 	}
@@ -96,9 +103,10 @@ var nodeDirPattern = text.LazyRegexp(`^(\d{1,9})=(.+)$`)
 func SplitNodeIDs(args []string) (paths []string, nodes []int32) {
 	for _, arg := range args {
 		path := arg
-		node := int32(-1)
+		node := int32(noNodeID)
 		if match := nodeDirPattern().FindStringSubmatch(arg); match != nil {
-			id, _ := strconv.ParseInt(match[1], 10, 32) // the pattern guarantees success
+			digits := match[1]
+			id, _ := strconv.ParseInt(digits, 10, 32) // the pattern guarantees success
 			node = int32(id)
 			path = match[2]
 		}
@@ -108,18 +116,17 @@ func SplitNodeIDs(args []string) (paths []string, nodes []int32) {
 	return paths, nodes
 }
 
-// ReadCopies reads logs, which must be the result of t.Logs, as copies of one metadata log.
+// ReadCopies reads logs, which must be the result of targets.Logs, as copies of one metadata log.
 // nodes has the node ID for each target, or -1 to use the ID in meta.properties.
-func ReadCopies(t *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*copies.Copy, error) {
-	all, err := copies.Read(logs)
+func ReadCopies(targets *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*copies.Copy, error) {
+	logCopies, err := copies.Read(logs)
 	if err != nil {
 		return nil, err
 	}
 
-	// The copies are in the order of the targets' logs.
-	rest := all
-	for i, target := range t.List {
-		for _, c := range rest[:len(target.Logs)] {
+	for i, group := range groupByTarget(targets, logCopies) {
+		target := targets.List[i]
+		for _, c := range group {
 			if nodes[i] >= 0 {
 				c.NodeID = nodes[i]
 			}
@@ -132,9 +139,21 @@ func ReadCopies(t *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*copies.C
 				c.Backup = c.Backup || slices.Contains(c.Voters, c.NodeID)
 			}
 		}
-		rest = rest[len(target.Logs):]
 	}
-	return all, nil
+	return logCopies, nil
+}
+
+// groupByTarget returns the copies that belong to each element of targets.List. logCopies must
+// be in the order of targets.Logs.
+func groupByTarget(targets *cli.Targets, logCopies []*copies.Copy) [][]*copies.Copy {
+	groups := make([][]*copies.Copy, len(targets.List))
+	start := 0
+	for i, target := range targets.List {
+		end := start + len(target.Logs)
+		groups[i] = logCopies[start:end]
+		start = end
+	}
+	return groups
 }
 
 // isBackup reports whether src is an archive that kraftctl backup has written.
@@ -144,5 +163,8 @@ func isBackup(src *source.Source) bool {
 		return false
 	}
 	var manifest archive.Manifest
-	return json.Unmarshal(data, &manifest) == nil && manifest.Kind == archive.Backup
+	if err := json.Unmarshal(data, &manifest); err != nil {
+		return false
+	}
+	return manifest.Kind == archive.Backup
 }

@@ -38,7 +38,8 @@ func completeFromState(app *cli.App, complete completer) cobra.CompletionFunc {
 		case candidates := <-result:
 			// The user continues typing after a directory, so no space must follow it.
 			directive := cobra.ShellCompDirectiveNoFileComp
-			if slices.ContainsFunc(candidates, func(name string) bool { return strings.HasSuffix(name, "/") }) {
+			isDirectory := func(name string) bool { return strings.HasSuffix(name, "/") }
+			if slices.ContainsFunc(candidates, isDirectory) {
 				directive |= cobra.ShellCompDirectiveNoSpace
 			}
 			return candidates, directive
@@ -75,12 +76,13 @@ func CompleteTopic(app *cli.App) cobra.CompletionFunc {
 	})
 }
 
-// completeStatePath completes a path in the metadata tree, such as /topics/byName.
+// completeStatePath completes a path in the metadata tree, such as /topics/byName, in the same
+// way as the argument of the metadata shell's ls command.
 func completeStatePath(img *image.Image, _ []string, word string) []string {
 	return completeShellLine(img, []string{"ls"}, word)
 }
 
-// completeShellLine completes a command of the metadata shell.
+// completeShellLine completes a command of the metadata shell. line has the preceding words.
 func completeShellLine(img *image.Image, line []string, word string) []string {
 	session := shell.Session{Root: img.Root(), Dir: "/"}
 	return session.Complete(strings.Join(append(slices.Clone(line), word), " "))
@@ -89,6 +91,6 @@ func completeShellLine(img *image.Image, line []string, word string) []string {
 // completeName offers the values in the first column of the view.
 func (v *view) completeName(img *image.Image, _ []string, _ string) []string {
 	var names []string
-	v.rows(img, &viewFlags{broker: -1}, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
+	v.rows(img, &viewFlags{broker: noNodeID}, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
 	return slices.Compact(names)
 }

@@ -22,11 +22,12 @@ const outputUnified = "unified"
 type diffFlags struct {
 	stateFlags
 	path     string // the part of the metadata tree to compare
-	from     string
-	to       string
-	exitCode bool
+	from     string // the earlier point; empty if not passed
+	to       string // the later point; empty for the end of the log
+	exitCode bool   // exit with code 1 if there are differences
 }
 
+// newInspectDiff returns the "inspect diff" command.
 func newInspectDiff(app *cli.App) *cobra.Command {
 	var flags diffFlags
 	cmd := &cobra.Command{
@@ -68,17 +69,19 @@ To use A or B as it was at an earlier point, append @POINT, as in controller1@12
 // operands converts each accepted form of the arguments to two paths of the form DIR[@POINT].
 func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err error) {
 	dir := args[0]
+	hasFrom := f.from != ""
+	hasTo := f.to != ""
 	switch {
+	case len(args) == 1 && hasFrom && hasTo: // DIR --from POINT --to POINT
+		return dir + "@" + f.from, dir + "@" + f.to, nil
+	case len(args) == 1 && hasFrom: // DIR --from POINT
+		return dir + "@" + f.from, dir, nil
 	case len(args) == 2 && isPoint(app, args[1]): // DIR POINT
 		return dir + "@" + args[1], dir, nil
+	case len(args) == 2 && !hasFrom && !hasTo: // A B
+		return args[0], args[1], nil
 	case len(args) == 3: // DIR POINT POINT
 		return dir + "@" + args[1], dir + "@" + args[2], nil
-	case len(args) == 1 && f.from != "" && f.to != "":
-		return dir + "@" + f.from, dir + "@" + f.to, nil
-	case len(args) == 1 && f.from != "":
-		return dir + "@" + f.from, dir, nil
-	case len(args) == 2 && f.from == "" && f.to == "":
-		return args[0], args[1], nil
 	}
 	return "", "", cli.UsageError(
 		errors.New("expected either one directory with --from, or two directories without --from and --to"),
@@ -111,50 +114,60 @@ func (s *diffSide) jsonObject() map[string]any {
 	return object
 }
 
+// runDiff prints the differences between two states, each given as DIR[@POINT]. The exit code
+// is 1 if a log is corrupt, or if there are differences and --exit-code was passed.
 func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 	// Two points in the same log share a loader, so that the log is opened only once.
 	loaders := map[string]*StateLoader{}
-	var sides []*diffSide
-	for _, arg := range []string{from, to} {
-		path, point := cli.SplitPoint(arg)
-		if loaders[path] == nil {
-			loader, err := flags.open(app, path)
-			if err != nil {
-				return err
-			}
-			loaders[path] = loader
-		}
+	before, err := loadDiffSide(app, from, flags, loaders)
+	if err != nil {
+		return err
+	}
+	after, err := loadDiffSide(app, to, flags, loaders)
+	if err != nil {
+		return err
+	}
 
-		img, err := loaders[path].At(point)
+	count, err := printDiff(app, before, after, flags)
+	failsOnChanges := flags.exitCode && count > 0
+	isCorrupt := loaders[before.path].Damages > 0 || loaders[after.path].Damages > 0
+	return cli.Verdict(err, !failsOnChanges && !isCorrupt)
+}
+
+// loadDiffSide loads the state at arg, which has the form DIR[@POINT]. It uses the loader for
+// DIR in loaders, and adds one if there is none.
+func loadDiffSide(app *cli.App, arg string, flags *diffFlags, loaders map[string]*StateLoader) (*diffSide, error) {
+	path, point := cli.SplitPoint(arg)
+	if loaders[path] == nil {
+		loader, err := flags.open(app, path)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		sides = append(sides, &diffSide{path: path, img: img})
+		loaders[path] = loader
 	}
 
-	count, err := printDiff(app, sides[0], sides[1], flags)
-	ok := count == 0 || !flags.exitCode
-	for _, loader := range loaders {
-		if loader.Damages > 0 {
-			ok = false
-		}
+	img, err := loaders[path].At(point)
+	if err != nil {
+		return nil, err
 	}
-	return cli.Verdict(err, ok)
+	return &diffSide{path: path, img: img}, nil
 }
 
 // printDiff prints the changes from a to b, and returns their number.
 func printDiff(app *cli.App, a, b *diffSide, flags *diffFlags) (int, error) {
 	changes := history.Between(a.img, b.img, flags.path)
 	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
+		// The changes are streamed, so their number is known only after they are printed.
 		count := 0
 		items := encode.Items(func(add func(any)) {
 			for c := range changes {
 				count++
-				add(image.Masked([]image.Change{c}, flags.showSecrets)[0])
+				masked := image.Masked([]image.Change{c}, flags.showSecrets)
+				add(masked[0])
 			}
 		})
 		report := map[string]any{"version": 1, "a": a.jsonObject(), "b": b.jsonObject(), "changes": items}
-		err := app.Print(encode.Sorted(report), nil) // sets count
+		err := app.Print(encode.Sorted(report), nil) // these formats need no text form
 		return count, err
 	}
 

@@ -5,30 +5,28 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // disksOptions holds the flags of inspect disks.
 type disksOptions struct {
-	configs      []string
-	overrides    cli.Overrides
-	kafkaVersion string
-	metadata     string
+	configs      []string      // the brokers' configuration files
+	overrides    cli.Overrides // --set
+	kafkaVersion string        // empty to detect the version
+	metadata     string        // the path or address of the cluster metadata; may be empty
 }
 
+// newInspectDisks returns the "inspect disks" command.
 func newInspectDisks(app *cli.App) *cobra.Command {
 	var opts disksOptions
 	cmd := &cobra.Command{
@@ -85,6 +83,8 @@ The exit code is 1 if a problem was found, or if the disks differ from the metad
 	return cmd
 }
 
+// runInspectDisks reads the disks, compares them with the best available source of cluster
+// metadata, and prints the report.
 func runInspectDisks(app *cli.App, opts *disksOptions, dirs []string) error {
 	cluster, err := opts.collect(app, dirs)
 	if err != nil {
@@ -98,14 +98,17 @@ func runInspectDisks(app *cli.App, opts *disksOptions, dirs []string) error {
 		})
 	}
 
+	// Only a configuration file can tell where the controllers are.
 	if len(opts.configs) > 0 {
 		cluster.QueryOtherControllers(app)
-		cluster.Partial = cluster.Partial || !cluster.HasAllControllers()
+		if !cluster.HasAllControllers() {
+			cluster.Partial = true
+		}
 	}
 	return reportDisks(app, cluster)
 }
 
-// collect gathers the facts about the brokers from either their configuration files or dirs.
+// collect reads the brokers' disks, which are named either by the configuration files or by dirs.
 func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, error) {
 	switch {
 	case len(dirs) == 0 && len(o.configs) == 0:
@@ -127,8 +130,14 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 	if len(dirs) > 0 {
 		return collectDirectories(app, dirs, detected, overrides)
 	}
+	return collectConfigured(app, o.configs, detected, overrides)
+}
 
-	files, err := app.ReadNodeConfigs(o.configs)
+// collectConfigured reads the log directories that are named in the configuration files.
+func collectConfigured(
+	app *cli.App, configs []string, detected whichkafka.Result, overrides []config.Property,
+) (*collect.Cluster, error) {
+	files, err := app.ReadNodeConfigs(configs)
 	if err != nil {
 		return nil, err
 	}
@@ -141,20 +150,22 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 		parsed := file.Parse(request.Version.Value, overrides)
 		for _, reference := range parsed.Unresolved {
 			if slices.Contains(cli.LocationKeys, reference.Key) {
-				return nil, (&cli.ConfigOptions{File: parsed.Node.File}).UnresolvedError(reference)
+				options := cli.ConfigOptions{File: parsed.Node.File}
+				return nil, options.UnresolvedError(reference)
 			}
 		}
 		hasBroker = hasBroker || parsed.Node.IsBroker()
 		request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(parsed)})
 	}
 	if !hasBroker {
-		return nil, cli.UsageError(fmt.Errorf("%s: process.roles does not include broker", o.configs[0]),
+		return nil, cli.UsageError(fmt.Errorf("%s: process.roles does not include broker", configs[0]),
 			"only brokers have replicas; pass a broker's configuration file")
 	}
 	return collect.Collect(request), nil
 }
 
-// collectDirectories gathers the facts about brokers whose configuration is not available.
+// collectDirectories reads brokers whose configuration files are not available. The paths are
+// either all log directories, or all archives of "kraftctl collect" and other machines.
 func collectDirectories(
 	app *cli.App, paths []string, detected whichkafka.Result, overrides []config.Property,
 ) (*collect.Cluster, error) {
@@ -175,7 +186,7 @@ func collectDirectories(
 
 	var dirs []*collect.Directory
 	for _, path := range paths {
-		// A directory that is passed twice does not have duplicate replicas.
+		// Skip a directory that is passed twice, or its replicas would look like duplicates.
 		isSame := func(dir *collect.Directory) bool { return fsx.Same(fsx.OS{}, dir.Path, path) }
 		if slices.ContainsFunc(dirs, isSame) {
 			continue
@@ -191,8 +202,8 @@ func collectDirectories(
 	return collect.FromDirectories(dirs, cli.VersionFact(detected, nil, nil), overrides), nil
 }
 
-// openCollections returns the collections that the paths refer to, or nil if they are all
-// directories on this machine.
+// openCollections opens paths that are archives of "kraftctl collect" or are on other machines.
+// It returns nil if all paths are directories on this machine.
 func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
 	if err := app.FetchHosts(paths); err != nil {
 		return nil, err
@@ -213,8 +224,10 @@ func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
 	}
 
 	switch {
-	case len(failures) > 0 || len(collections) == 0:
+	case len(failures) > 0:
 		return nil, cli.JoinErrors(failures)
+	case len(collections) == 0:
+		return nil, nil
 	case len(collections) < len(paths):
 		return nil, cli.UsageError(errors.New("cannot inspect both local log directories and collected nodes"),
 			"run 'kraftctl collect' on the local directories too, or pass a controller's directory with --metadata")
@@ -223,84 +236,4 @@ func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
 			"only brokers have replicas; pass the archive or the ssh:// address of a broker")
 	}
 	return collections, nil
-}
-
-// reportDisks compares the disks with the metadata, and prints the report.
-func reportDisks(app *cli.App, cluster *collect.Cluster) error {
-	report := forecast.InspectDisks(cluster)
-	if report == nil {
-		return missingMetadataError(cluster)
-	}
-	return cli.Verdict(app.Print(report, cli.Text(disksText(app, report))), report.OK())
-}
-
-// missingMetadataError explains why no source of cluster metadata could be used.
-func missingMetadataError(cluster *collect.Cluster) error {
-	err := &cli.ExitError{
-		Code: cli.ExitUsage,
-		Err:  errors.New("no readable metadata log found in the log directories"),
-		Hint: "pass a controller's log directory or kafka://HOST:PORT to --metadata",
-	}
-	if message := cluster.LiveMetadata.Reason.Message; message != "" {
-		err.Details = append(err.Details, "cannot query the controllers: "+message)
-	}
-	for _, node := range cluster.Nodes {
-		if message := node.MetadataLog.Reason.Message; message != "" {
-			err.Details = append(err.Details, message)
-		}
-	}
-	return err
-}
-
-// maxOfflinePartitions limits the number of offline partitions in the text report.
-const maxOfflinePartitions = 20
-
-// orphanDescriptions explains each kind of leftover replica directory, by its name suffix.
-var orphanDescriptions = map[string]string{
-	"stray": "marked as stray and kept by the broker. The directory may hold the only copy of its records, " +
-		"so read docs/runbooks/stray-replicas.md before you delete it or rename it back",
-	"delete": "already scheduled for deletion by Kafka; no action is needed",
-	"future": "being moved between log directories",
-}
-
-// disksText returns the text form of a report.
-func disksText(app *cli.App, report *forecast.DiskReport) string {
-	var b strings.Builder
-	b.WriteString(output.Findings(report.Findings, output.Colored(app.Out, app.LookupEnv)))
-	report = text.Escaped(report)
-
-	for _, dir := range report.Directories {
-		fmt.Fprintf(&b, "%s: broker %d, %s\n", dir.Directory, dir.NodeID, text.Count(dir.Partitions, "partition"))
-		for _, warning := range report.Warnings(dir) {
-			fmt.Fprintf(&b, "  %s\n", warning)
-		}
-		if len(dir.Missing) > 0 {
-			fmt.Fprintf(&b, "  Assigned replicas that are missing from disk: %s. At startup, the broker will fetch "+
-				"each replica from the partition's leader, if there is one.\n", text.JoinFirstTen(dir.Missing))
-		}
-		for _, orphan := range dir.Orphans {
-			mebibytes := float64(orphan.Bytes) / (1 << 20)
-			fmt.Fprintf(&b, "  directory %s (%.1f MiB): %s\n", orphan.Name, mebibytes, orphanDescriptions[orphan.Kind])
-		}
-	}
-
-	for i, partition := range report.Offline {
-		if i == maxOfflinePartitions {
-			fmt.Fprintf(&b, "... and %d more offline partitions; use --output json to list all\n",
-				len(report.Offline)-i)
-			break
-		}
-		replicas := strings.Join(text.Strings(partition.Replicas), ", ")
-		fmt.Fprintf(&b, "Partition %s is offline and is waiting for %s to return. Replicas in the inspected "+
-			"directories, most up to date first: %s.\n",
-			partition.Partition, text.Nodes("broker", partition.InSync), replicas)
-	}
-
-	if report.OK() {
-		b.WriteString("All log directories match the cluster metadata.\n")
-	}
-	for _, skipped := range report.NotChecked {
-		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
-	}
-	return b.String()
 }

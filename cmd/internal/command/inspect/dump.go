@@ -25,6 +25,7 @@ const followInterval = 200 * time.Millisecond
 // streamFormats are the --output formats of commands that print through a [cli.Stream].
 var streamFormats = []string{cli.OutputText, cli.OutputJSON, cli.OutputLines}
 
+// newInspectDump returns the "inspect dump" command.
 func newInspectDump(app *cli.App) *cobra.Command {
 	var flags dumpFlags
 	cmd := &cobra.Command{
@@ -85,42 +86,33 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) (err error) {
 			return err
 		}
 	}
-	t, err := cli.OpenPartitions(app, paths)
+	targets, err := cli.OpenPartitions(app, paths)
 	if err != nil {
 		return err
 	}
 
 	opts.Workers = runtime.GOMAXPROCS(0)
-	if err := resolveTopics(app, t, paths, &opts); err != nil {
+	if err := resolveTopics(app, targets, paths, &opts); err != nil {
 		return err
 	}
 	if opts.Filter.Query != nil {
-		defer app.CollectLessOften()() // jq allocates a new interpreter state for each record
+		// jq allocates a new interpreter state for each record.
+		stop := app.CollectLessOften()
+		defer stop()
 	}
 
 	out := cli.NewStream(app)
-	isCorrupt := false
-	onDamage := func(damage *metalog.Damage) {
-		printDamage(app, damage)
-		if !damage.Tail {
-			isCorrupt = true
-		}
-	}
-
+	damage := &damageReporter{app: app}
 	if flags.follow {
 		app.Progress.Stop() // waiting for new records is not work
-		err = followLog(t, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: onDamage})
+		err = followLog(targets, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: damage.report})
 	} else {
 		names := func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) }
 		part := &remote.Part{Range: flags.within, Backward: flags.Reverse, Uncommitted: flags.uncommitted}
-		err = dump.Run(t.Files(names, part), opts, out, onDamage)
+		err = dump.Run(targets.Files(names, part), opts, out, damage.report)
 	}
 	err = errors.Join(err, out.Close())
-
-	// A reader such as head may close the pipe early. A broken connection to a cluster is
-	// also EPIPE, but has been wrapped in an ExitError.
-	_, isExplained := errors.AsType[*cli.ExitError](err)
-	if errors.Is(err, syscall.EPIPE) && !isExplained {
+	if isOutputClosed(err) {
 		return nil
 	}
 	if err != nil {
@@ -128,24 +120,39 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) (err error) {
 	}
 
 	if out.Empty() {
-		noteNoRecords(app, t, paths, &opts.Filter)
+		noteNoRecords(app, targets, paths, &opts.Filter)
 	}
-	return cli.Verdict(nil, !isCorrupt)
+	return cli.Verdict(nil, !damage.foundCorruption)
 }
 
-func printDamage(app *cli.App, damage *metalog.Damage) {
+// isOutputClosed reports whether err means that a reader, such as head, has closed the pipe on
+// standard output.
+func isOutputClosed(err error) bool {
+	// A broken connection to a cluster is also EPIPE, but has been wrapped in an ExitError.
+	_, isExitError := errors.AsType[*cli.ExitError](err)
+	return errors.Is(err, syscall.EPIPE) && !isExitError
+}
+
+// damageReporter prints the damage that a dump finds on standard error.
+type damageReporter struct {
+	app             *cli.App
+	foundCorruption bool // there was damage other than an incomplete last batch
+}
+
+func (r *damageReporter) report(damage *metalog.Damage) {
 	if damage.Tail {
-		fmt.Fprintf(app.Err, "kraftctl: note: %s (the file is still being written, or was truncated by a crash)\n",
+		fmt.Fprintf(r.app.Err, "kraftctl: note: %s (the file is still being written, or was truncated by a crash)\n",
 			damage.Describe())
 		return
 	}
-	fmt.Fprintf(app.Err, "kraftctl: %s [%s]\n", damage.Describe(), damage.Kind)
+	fmt.Fprintf(r.app.Err, "kraftctl: %s [%s]\n", damage.Describe(), damage.Kind)
+	r.foundCorruption = true
 }
 
 // followLog prints the existing records of a single log, and then new records as they are
 // appended, until the process is interrupted.
-func followLog(t *cli.Targets, paths []string, opts dump.Options, sink dump.Sink) error {
-	if len(t.List) != 1 || len(t.List[0].Logs) != 1 {
+func followLog(targets *cli.Targets, paths []string, opts dump.Options, sink dump.Sink) error {
+	if len(targets.List) != 1 || len(targets.List[0].Logs) != 1 {
 		return cli.UsageError(errors.New("--follow requires exactly one directory that contains one metadata log"), "")
 	}
 	info, err := os.Stat(paths[0])
@@ -158,7 +165,7 @@ func followLog(t *cli.Targets, paths []string, opts dump.Options, sink dump.Sink
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	target := t.List[0]
+	target := targets.List[0]
 	if view, isCluster := target.Src.FS.(*remote.View); isCluster {
 		view.Follow()
 	}
@@ -166,10 +173,10 @@ func followLog(t *cli.Targets, paths []string, opts dump.Options, sink dump.Sink
 }
 
 // noteNoRecords reports that no record matched, and suggests where else to look.
-func noteNoRecords(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter) {
-	logs, _ := t.Logs() // fails for a single file, which gets no note about its extent
+func noteNoRecords(app *cli.App, targets *cli.Targets, paths []string, filter *dump.Filter) {
+	logs, _ := targets.Logs() // fails for a single file, which gets no note about its extent
 	switch {
-	case f.Group == "":
+	case filter.Group == "":
 		noteEmpty(app, "records", logs...)
 	case len(paths) > 1:
 		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s or %s\n",
@@ -180,8 +187,8 @@ func noteNoRecords(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter)
 			paths[0])
 	}
 
-	isCoordinator := func(path string) bool { return coordinatorPartitionOf(path) != "" }
-	if f.Topic != nil && !f.Topic.HasID() && slices.ContainsFunc(paths, isCoordinator) {
+	isTopicIDUnknown := filter.Topic != nil && !filter.Topic.HasID()
+	if isTopicIDUnknown && slices.ContainsFunc(paths, inCoordinatorPartition) {
 		fmt.Fprintln(app.Err, "kraftctl: note: cannot resolve the topic name to a topic ID; "+
 			"some records contain only the ID, so pass the ID to --topic")
 	}
@@ -193,7 +200,7 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 	for _, log := range logs {
 		end, err := log.End()
 		if err != nil {
-			continue
+			continue // the note is only advice, so it is omitted
 		}
 
 		dir := log.LogDir().Path

@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/spf13/pflag"
 
@@ -27,21 +26,8 @@ func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 	f.Compact = app.Output == outputCompact || compactByDefault
 	f.JSON = app.Output == cli.OutputJSON || app.Output == cli.OutputLines
 	if f.Compact {
+		// The compact format shows topic names, which the dump collects in this map.
 		f.TopicNames = dump.TopicNames{}
 	}
 	return nil
-}
-
-// learnTopicNames reads the topic names in advance if the dump will not encounter them in
-// time. A dump of a whole log in order sees every TopicRecord before the records that refer
-// to it.
-func learnTopicNames(t *cli.Targets, paths []string, opts *dump.Options) {
-	hasSingleFile := slices.ContainsFunc(t.List, func(target cli.Target) bool { return target.File != "" })
-	skipsTopicRecords := opts.Reverse || opts.Filter.Range != nil || opts.Filter.Epoch != nil || hasSingleFile
-	isMetadata := slices.ContainsFunc(paths, func(path string) bool { return coordinatorPartitionOf(path) == "" })
-	if opts.Compact && !opts.NoData && skipsTopicRecords && isMetadata {
-		// The error can be ignored: without the names the dump prints topic IDs, and it
-		// reports any errors in the files that it prints.
-		_ = learnTopic(t, opts)
-	}
 }

@@ -23,15 +23,16 @@ type dumpFlags struct {
 	dump.Options
 
 	within      metalog.Range // --from, --to and --at
-	types       []string
-	topic       string
-	partition   string
-	grep        string
-	jq          string
+	types       []string      // --type
+	topic       string        // --topic, or the topic of --partition TOPIC-PARTITION
+	partition   string        // --partition: a number or TOPIC-PARTITION
+	grep        string        // --grep: a regular expression
+	jq          string        // --jq: a jq expression
 	follow      bool
 	uncommitted bool
 }
 
+// register adds the flags to cmd.
 func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	app.RegisterFormats(cmd, append(slices.Clone(streamFormats), outputCompact)...)
@@ -142,8 +143,11 @@ func (f *dumpFlags) check(app *cli.App) error {
 
 // checkUncommitted rejects --uncommitted unless all paths are running clusters.
 func (f *dumpFlags) checkUncommitted(paths []string) error {
+	if !f.uncommitted {
+		return nil
+	}
 	for _, path := range paths {
-		if f.uncommitted && !cli.IsCluster(path) {
+		if !cli.IsCluster(path) {
 			return cli.UsageError(
 				fmt.Errorf("--uncommitted requires a running cluster, but %s is not a cluster address", path),
 				"to see which records on disk are committed, run 'kraftctl inspect compare' on the "+

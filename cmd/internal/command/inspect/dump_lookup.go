@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -23,19 +24,7 @@ import (
 func expandGroupPartitions(paths []string) ([]string, error) {
 	var expanded []string
 	for _, dir := range paths {
-		var partitions []string
-		hasMetadata := cli.IsCluster(dir) || filepath.Base(dir) == metalog.PartitionDir
-		entries, _ := fsx.OS{}.ReadDir(dir) // a file or archive is opened later
-		for _, entry := range entries {
-			topic, _, _ := strings.Cut(entry.Name(), "-")
-			if topic == "__consumer_offsets" || topic == "__share_group_state" {
-				partitions = append(partitions, filepath.Join(dir, entry.Name()))
-			}
-			if entry.Name() == metalog.PartitionDir {
-				hasMetadata = true
-			}
-		}
-
+		partitions, hasMetadata := findGroupPartitions(dir)
 		switch {
 		case len(partitions) > 0:
 			expanded = append(expanded, partitions...)
@@ -50,11 +39,39 @@ func expandGroupPartitions(paths []string) ([]string, error) {
 	return expanded, nil
 }
 
-// coordinatorPartitionOf returns path or its parent if that is the directory of a partition
+// findGroupPartitions returns the partition directories in dir that store consumer and share
+// groups, and reports whether dir is or contains a metadata log.
+func findGroupPartitions(dir string) (partitions []string, hasMetadata bool) {
+	hasMetadata = cli.IsCluster(dir) || filepath.Base(dir) == metalog.PartitionDir
+
+	// dir may be a file or an archive. Any real error is reported when dir is opened.
+	entries, _ := fsx.OS{}.ReadDir(dir)
+	for _, entry := range entries {
+		topic, _, _ := strings.Cut(entry.Name(), "-")
+		if topic == "__consumer_offsets" || topic == "__share_group_state" {
+			partitions = append(partitions, filepath.Join(dir, entry.Name()))
+		}
+		if entry.Name() == metalog.PartitionDir {
+			hasMetadata = true
+		}
+	}
+	return partitions, hasMetadata
+}
+
+// inCoordinatorPartition reports whether name is a partition of a coordinator topic, or a file
+// in such a partition.
+func inCoordinatorPartition(name string) bool {
+	return coordinatorPartitionOf(name) != ""
+}
+
+// coordinatorPartitionOf returns name or its parent if that is the directory of a partition
 // of a coordinator topic, such as __consumer_offsets-7. Otherwise it returns "".
-func coordinatorPartitionOf(path string) string {
-	path, _ = filepath.Abs(path) // empty where that fails
-	for _, dir := range []string{path, filepath.Dir(path)} {
+func coordinatorPartitionOf(name string) string {
+	absolute, err := filepath.Abs(name)
+	if err != nil {
+		return ""
+	}
+	for _, dir := range []string{absolute, filepath.Dir(absolute)} {
 		if coordinator.TopicOf(dir) != nil {
 			return dir
 		}
@@ -63,16 +80,35 @@ func coordinatorPartitionOf(path string) string {
 }
 
 // resolveTopics reads the topic names and IDs that the dump needs before it starts.
-func resolveTopics(app *cli.App, t *cli.Targets, paths []string, opts *dump.Options) error {
+func resolveTopics(app *cli.App, targets *cli.Targets, paths []string, opts *dump.Options) error {
 	if opts.Filter.Topic == nil {
-		learnTopicNames(t, paths, opts)
+		learnTopicNames(targets, paths, opts)
 		return nil
 	}
 
-	if err := learnTopic(t, opts); err != nil {
+	if err := readTopicRecords(targets, opts); err != nil {
 		return err
 	}
 	return learnTopicFromSiblingLogs(app, paths, opts)
+}
+
+// learnTopicNames reads the topic names in advance if a compact dump needs them and would not
+// encounter them in time.
+func learnTopicNames(targets *cli.Targets, paths []string, opts *dump.Options) {
+	printsNames := opts.Compact && !opts.NoData
+	hasMetadataLog := slices.ContainsFunc(paths, func(name string) bool { return !inCoordinatorPartition(name) })
+	if !printsNames || !hasMetadataLog {
+		return
+	}
+
+	// A dump of a whole log in order sees every TopicRecord before the records that refer to it.
+	hasSingleFile := slices.ContainsFunc(targets.List, func(target cli.Target) bool { return target.File != "" })
+	isPartial := hasSingleFile || opts.Filter.Range != nil || opts.Filter.Epoch != nil
+	if isPartial || opts.Reverse {
+		// The error can be ignored: without the names the dump prints topic IDs, and it
+		// reports any errors in the files that it prints.
+		_ = readTopicRecords(targets, opts)
+	}
 }
 
 // learnTopicFromSiblingLogs resolves --topic with the metadata log in the same log directory
@@ -82,35 +118,35 @@ func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options)
 	topicOnly := dump.Options{Filter: dump.Filter{Topic: opts.Filter.Topic}, Workers: opts.Workers}
 
 	seen := map[string]bool{}
-	for _, p := range paths {
-		partition := coordinatorPartitionOf(p)
+	for _, name := range paths {
+		partition := coordinatorPartitionOf(name)
 		dir := filepath.Join(filepath.Dir(partition), metalog.PartitionDir)
 		if partition == "" || seen[dir] {
 			continue
 		}
 		seen[dir] = true
 
-		t, err := cli.OpenTargets(app, []string{dir})
+		targets, err := cli.OpenTargets(app, []string{dir})
 		if err != nil {
 			continue // the broker may keep its metadata log in another directory
 		}
-		if err := learnTopic(t, &topicOnly); err != nil {
+		if err := readTopicRecords(targets, &topicOnly); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// learnTopic reads the TopicRecords of the targets into opts, so that records that refer to
-// a topic only by its ID can be matched and named.
-func learnTopic(t *cli.Targets, opts *dump.Options) error {
-	naming := func(log *metalog.Log) []metalog.Name { return dump.TopicSourceFiles(log, &opts.Filter) }
-	files, err := t.OpenAll(naming)
+// readTopicRecords reads the TopicRecords of the targets into opts, so that records that refer
+// to a topic only by its ID can be matched and named.
+func readTopicRecords(targets *cli.Targets, opts *dump.Options) error {
+	selectFiles := func(log *metalog.Log) []metalog.Name { return dump.TopicSourceFiles(log, &opts.Filter) }
+	files, err := targets.OpenAll(selectFiles)
 	if err != nil {
 		return err
 	}
 
-	for _, target := range t.List {
+	for _, target := range targets.List {
 		if target.File == "" {
 			continue
 		}
@@ -124,8 +160,8 @@ func learnTopic(t *cli.Targets, opts *dump.Options) error {
 		if err != nil {
 			return err
 		}
-		for _, n := range naming(log) {
-			f, err := t.Open(log.Open(n))
+		for _, name := range selectFiles(log) {
+			f, err := targets.Open(log.Open(name))
 			if err != nil {
 				return err
 			}

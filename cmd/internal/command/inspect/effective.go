@@ -53,8 +53,9 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 	}
 }
 
-// resolveBroker reads a broker's file, snapshot and keystores, and prints a warning if the
-// broker will reject its dynamic configs.
+// resolveBroker returns the configuration that the broker with the file at path will use after
+// its next start. It also reads the broker's snapshot and keystores, and prints a warning if
+// the broker will reject its dynamic configs.
 func resolveBroker(app *cli.App, path string, version release.Release, state *image.Image) (*config.Effective, error) {
 	file, err := app.ReadConfig(path)
 	if err != nil {
@@ -70,19 +71,14 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 			"pass a file whose process.roles contains broker")
 	}
 
-	node := collect.Collect(collect.Request{
+	request := collect.Request{
 		Kinds:        collect.KindMetadataLog | collect.KindStores,
 		Version:      collect.Observe(version),
 		Nodes:        []collect.NodeRequest{{Config: collect.Observe(parsed)}},
 		LiveMetadata: collect.Observe(&collect.Metadata{Image: state}),
-	}).Nodes[0]
-	if !node.MetadataLog.Known() {
-		fmt.Fprintf(app.Err, "kraftctl: warning: values from the broker's snapshot are not shown: %s\n",
-			text.Escape(node.MetadataLog.Reason.String()))
-	} else if node.MetadataLog.Value.EndOffset == 0 {
-		fmt.Fprintf(app.Err, "kraftctl: note: %s has no metadata log, so the broker is assumed to have no snapshot\n",
-			text.Escape(parsed.Node.MetadataLogDir))
 	}
+	node := collect.Collect(request).Nodes[0]
+	noteMissingSnapshot(app, node, parsed.Node.MetadataLogDir)
 
 	effective := node.EffectiveConfig(state)
 	if effective.Rejection != nil {
@@ -92,17 +88,32 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 	return effective, nil
 }
 
+// noteMissingSnapshot tells the user if the broker's metadata log in dir is unreadable or
+// empty, because the values from its snapshot are then missing from the result.
+func noteMissingSnapshot(app *cli.App, broker *collect.Node, dir string) {
+	log := broker.MetadataLog
+	switch {
+	case !log.Known():
+		fmt.Fprintf(app.Err, "kraftctl: warning: values from the broker's snapshot are not shown: %s\n",
+			text.Escape(log.Reason.String()))
+	case log.Value.EndOffset == 0:
+		fmt.Fprintf(app.Err, "kraftctl: note: %s has no metadata log, so the broker is assumed to have no snapshot\n",
+			text.Escape(dir))
+	}
+}
+
 // effectiveView returns the view of a broker's effective configuration, sorted by key.
 func effectiveView(effective *config.Effective) *view {
 	type row struct {
 		config.Setting
-		state string
+		state string // one of the states in effectiveHelp
 	}
 
 	var rows []row
 	for _, setting := range effective.Settings() {
 		state := "active"
 		if slices.Contains(effective.Returned, setting) {
+			// The setting was deleted from the cluster, but the broker still applies it.
 			state = "deleted"
 		}
 		rows = append(rows, row{Setting: setting, state: state})

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// newInspectHistory returns the "inspect history" command.
 func newInspectHistory(app *cli.App) *cobra.Command {
 	var within metalog.Range
 	var showSecrets bool
@@ -41,7 +42,9 @@ Secrets are masked unless you pass --show-secrets. The exit code is 1 if no chan
 		Args:              cobra.MinimumNArgs(2),
 		ValidArgsFunction: completeFromState(app, completeStatePath),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runHistory(app, args[0], history.ExpandPath(strings.Join(args[1:], "/")), &within, showSecrets)
+			// The parts of PATH can also be separate arguments, as in "broker 3".
+			path := history.ExpandPath(strings.Join(args[1:], "/"))
+			return runHistory(app, args[0], path, &within, showSecrets)
 		},
 	}
 	app.RegisterFormats(cmd, streamFormats...)
@@ -68,10 +71,10 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 		write = w.Text
 	}
 
-	// found also counts the changes outside the range, which prove that the resource exists.
-	found := 0
+	// A change outside the range is not printed, but proves that the resource exists.
+	hasChanges := false
 	visit := func(c *history.Change) error {
-		found++
+		hasChanges = true
 		if !within.Contains(c.Offset, int64(c.Timestamp)) {
 			return nil
 		}
@@ -80,7 +83,8 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 	err = loader.replayChanges(path, *within, visit)
 
 	// A name such as orders-0 means a partition only if no topic has that name.
-	if partition, ok := history.PartitionPath(path); ok && err == nil && found == 0 {
+	partition, mayBePartition := history.PartitionPath(path)
+	if err == nil && !hasChanges && mayBePartition {
 		loader.quiet = true // the first pass has reported any corruption
 		err = loader.replayChanges(partition, *within, visit)
 	}
@@ -88,7 +92,7 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 		return err
 	}
 
-	if found == 0 {
+	if !hasChanges {
 		return noChangesError(loader.Log, path, *within)
 	}
 	if out.Empty() {
@@ -97,6 +101,7 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 	return loader.verdict()
 }
 
+// noChangesError returns the error for a resource that does not occur in the log.
 func noChangesError(log *metalog.Log, path string, within metalog.Range) error {
 	hint := "check the name with 'kraftctl inspect state DIR /'; changes in deleted log segments cannot be shown"
 	if within != metalog.Whole() {

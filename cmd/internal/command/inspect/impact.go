@@ -22,12 +22,13 @@ const brokerConfigUsage = "read static broker settings from this `source`: a ser
 // impactFlags holds the flags of inspect impact.
 type impactFlags struct {
 	stateFlags
-	config   string
-	down     []string
-	rolling  bool
-	parallel bool
+	config   string   // the file or address with the brokers' static settings
+	down     []string // the nodes to treat as stopped, each as ID or rack=NAME
+	rolling  bool     // plan a rolling restart
+	parallel bool     // restart the brokers of a rack together
 }
 
+// newInspectImpact returns the "inspect impact" command.
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags impactFlags
 	cmd := &cobra.Command{
@@ -74,10 +75,12 @@ writes or risk losing records.`,
 	return cmd
 }
 
+// runImpact predicts an outage or plans a rolling restart. args are DIR and an optional CONFIG.
 func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 	hasDown := len(flags.down) > 0
-	hasOneMode := hasDown != flags.rolling
-	if !hasOneMode || (flags.parallel && !flags.rolling) {
+	hasExactlyOneMode := hasDown != flags.rolling
+	isParallelMisused := flags.parallel && !flags.rolling
+	if !hasExactlyOneMode || isParallelMisused {
 		return cli.UsageError(errors.New("specify either --down or --rolling (--parallel requires --rolling)"),
 			"for example, pass --down 3 or --down rack=b")
 	}
@@ -128,7 +131,8 @@ func printOutage(app *cli.App, cluster *impact.Cluster, selectors []string) erro
 	slices.Sort(nodes)
 
 	report := cluster.PredictOutage(slices.Compact(nodes))
-	return cli.Verdict(app.Print(report, cli.Text(report.Text())), !report.Loss())
+	err := app.Print(report, cli.Text(report.Text()))
+	return cli.Verdict(err, !report.Loss())
 }
 
 // selectNodes returns the node IDs for a selector, which is a node ID or rack=NAME. It
@@ -153,7 +157,7 @@ func selectNodes(img *image.Image, selector string) []int32 {
 }
 
 // printRestartOrder prints the steps of a rolling restart of the cluster at dir. describe
-// returns their text form.
+// returns their text form. The exit code is 1 if any step would affect availability.
 func printRestartOrder[S interface{ Loss() bool }](
 	app *cli.App, steps []S, describe func([]S, impact.Source) string, dir string,
 ) error {

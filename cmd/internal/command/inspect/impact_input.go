@@ -43,7 +43,8 @@ func configureFromBroker(app *cli.App, cluster *impact.Cluster, address string) 
 	defer conn.Close() //nolint:errcheck // the connection was only used for queries
 
 	brokers := slices.Collect(maps.Keys(cluster.State.Brokers))
-	settings, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], brokers, impact.MinISR, impact.Unclean)
+	server := conn.Servers()[0]
+	settings, err := conn.BrokerConfigs(context.Background(), server, brokers, impact.MinISR, impact.Unclean)
 	for key, setting := range settings {
 		if setting.Value != nil {
 			cluster.Defaults[key] = *setting.Value
@@ -58,7 +59,8 @@ func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error
 	if err != nil {
 		return err
 	}
-	version, err := app.ReleaseOr("", release.Newest(), name)
+	const versionFlag = "" // these commands have no --kafka-version
+	version, err := app.ReleaseOr(versionFlag, release.Newest(), name)
 	if err != nil {
 		return err
 	}
@@ -73,9 +75,11 @@ func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error
 	return nil
 }
 
-// addLiveStatus queries the quorum at address, and records in c the leader and the nodes
-// that are not fetching from it. isServing is false while the leader is loading metadata.
-func addLiveStatus(app *cli.App, address string, c *impact.Cluster) (status *quorum.Status, isServing bool, err error) {
+// addLiveStatus queries the quorum at address, and records in cluster the leader and the nodes
+// that are not fetching from the leader. isServing is false while the leader is loading metadata.
+func addLiveStatus(
+	app *cli.App, address string, cluster *impact.Cluster,
+) (status *quorum.Status, isServing bool, err error) {
 	conn, err := app.ConnectTo(address)
 	if err != nil {
 		return nil, false, err
@@ -89,19 +93,21 @@ func addLiveStatus(app *cli.App, address string, c *impact.Cluster) (status *quo
 	}
 
 	// The LeaderChange record that lists static voters may no longer be in the log.
-	if len(c.Voters) == 0 {
+	if len(cluster.Voters) == 0 {
 		for _, voter := range status.Voters {
-			c.Voters = append(c.Voters, voter.ID)
+			cluster.Voters = append(cluster.Voters, voter.ID)
 		}
 	}
-	for _, step := range c.Nodes() {
+
+	for _, node := range cluster.Nodes() {
 		// A voter that came back with a new disk fetches as an observer, and cannot vote.
-		voter := status.Voter(step.Node)
-		if status.IsSilent(step.Node) || (voter != nil && !voter.IsCaughtUp()) {
-			c.Silent = append(c.Silent, step.Node)
+		voter := status.Voter(node.Node)
+		isLaggingVoter := voter != nil && !voter.IsCaughtUp()
+		if status.IsSilent(node.Node) || isLaggingVoter {
+			cluster.Silent = append(cluster.Silent, node.Node)
 		}
 	}
-	c.State.Leader.ID = status.LeaderID
+	cluster.State.Leader.ID = status.LeaderID
 
 	isServing, err = quorum.LeaderIsServing(ctx, conn, status)
 	return status, isServing, err

@@ -2,10 +2,10 @@
 // subcommands of "kraftctl inspect", and "kraftctl restart".
 //
 // Commands that work on records or files (dump, ls, verify, compare, timeline) open their
-// arguments with package cli and pass the logs to the packages under /inspect. Commands that
-// work on the cluster state (state, diff, shell, impact and the resource lists) replay a log
-// into an [image.Image] with a [StateLoader]. The resource lists, such as "inspect topics", are
-// generated from the table in views_table.go.
+// arguments with package cli, and pass the logs to a library package such as inspect/dump.
+// Commands that work on the cluster state (state, diff, shell, impact and the resource lists)
+// use a [StateLoader] to replay a log into an in-memory image of the metadata. The resource
+// lists, such as "inspect topics", are generated from the table in views_table.go.
 package inspect
 
 import (
@@ -16,6 +16,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 )
+
+// noNodeID stands for a node ID that is unknown, or that the user has not specified.
+const noNodeID = -1
 
 // NewInspect returns the inspect command and its subcommands.
 func NewInspect(app *cli.App) *cobra.Command {

@@ -40,9 +40,9 @@ type logDirReport struct {
 	Releases    string              `json:"releases,omitempty"` // the Kafka versions that support Metadata
 	Features    []format.NamedLevel `json:"features,omitempty"`
 	Log         *logExtent          `json:"log,omitempty"`
-	Valid       int                 `json:"validFileCount"`
+	Valid       int                 `json:"validFileCount"` // the number of files without corruption
 	Damaged     int                 `json:"damagedFileCount"`
-	Notes       []string            `json:"notes"`
+	Notes       []string            `json:"notes"` // explanations of missing values
 }
 
 // logExtent describes the range of a metadata log.
@@ -80,32 +80,8 @@ func PrintLogDirs(app *cli.App, paths []string) error {
 // newLogDirReport examines a log directory. Errors become notes in the report.
 func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
-
-	p, err := dir.Properties()
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		r.Notes = append(r.Notes, "meta.properties is missing, so the cluster ID and node ID are unknown")
-	case err != nil:
-		r.Notes = append(r.Notes, err.Error())
-	default:
-		if !p.NoClusterID {
-			r.ClusterID = &p.ClusterID
-		}
-		if !p.NoNodeID {
-			r.NodeID = &p.NodeID
-		}
-		r.DirectoryID = p.Directory()
-	}
-
-	for _, f := range verify.Log(dir.Log).Files {
-		switch f.Verdict {
-		case verify.Damaged:
-			r.Damaged++
-		case verify.Ignored:
-		default:
-			r.Valid++
-		}
-	}
+	r.addIdentity(dir)
+	r.Valid, r.Damaged = countFiles(dir.Log)
 
 	switch {
 	case !dir.HasMetadata():
@@ -124,17 +100,53 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	return r
 }
 
+// addIdentity sets the cluster, node and directory IDs from the meta.properties file in dir.
+func (r *logDirReport) addIdentity(dir metalog.LogDir) {
+	properties, err := dir.Properties()
+	if errors.Is(err, fs.ErrNotExist) {
+		r.Notes = append(r.Notes, "meta.properties is missing, so the cluster ID and node ID are unknown")
+		return
+	}
+	if err != nil {
+		r.Notes = append(r.Notes, err.Error())
+		return
+	}
+
+	if !properties.NoClusterID {
+		r.ClusterID = &properties.ClusterID
+	}
+	if !properties.NoNodeID {
+		r.NodeID = &properties.NodeID
+	}
+	r.DirectoryID = properties.Directory()
+}
+
+// countFiles verifies the files of log, and counts the valid and the damaged ones.
+func countFiles(log *metalog.Log) (valid, damaged int) {
+	for _, file := range verify.Log(log).Files {
+		switch file.Verdict {
+		case verify.Ignored: // neither valid nor damaged
+		case verify.Damaged:
+			damaged++
+		default:
+			valid++
+		}
+	}
+	return valid, damaged
+}
+
 // readExtent returns the range of log. If the end of the log cannot be read, it returns the
 // remaining fields along with the error.
 func readExtent(log *metalog.Log) (*logExtent, error) {
+	const unknown = -1 // as a timestamp or an offset
 	end, err := log.End()
 	extent := &logExtent{
 		EndOffset:      end.Offset,
 		LastEpoch:      end.Epoch,
-		LastTime:       image.FormatTime(max(end.Time, -1)),
+		LastTime:       image.FormatTime(max(end.Time, unknown)),
 		Segments:       len(log.Segments),
 		Snapshots:      len(log.Snapshots),
-		NewestSnapshot: -1,
+		NewestSnapshot: unknown,
 	}
 
 	if len(log.Segments) > 0 {
@@ -179,7 +191,8 @@ func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 		r.Roles = append(r.Roles, "broker")
 	}
 	quorumState, _ := log.Quorum() // has no voters if it cannot be read
-	if img.Voters[id] != nil || img.Controllers[id] != nil || slices.Contains(quorumState.Voters, id) {
+	isVoter := img.Voters[id] != nil || slices.Contains(quorumState.Voters, id)
+	if isVoter || img.Controllers[id] != nil {
 		r.Roles = append(r.Roles, "controller")
 	}
 	return nil
@@ -204,6 +217,7 @@ func describeSupportingVersions(level int16) string {
 	return fmt.Sprintf("%v to %v", first, last)
 }
 
+// writeLogDirs writes the text form of the reports, separated by blank lines.
 func writeLogDirs(out io.Writer, reports []*logDirReport) error {
 	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	for i, r := range text.Escaped(reports) {

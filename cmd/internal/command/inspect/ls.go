@@ -18,10 +18,10 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// newInspectLs returns the "inspect ls" command.
 func newInspectLs(app *cli.App) *cobra.Command {
 	var allTypes bool
 	cmd := &cobra.Command{
@@ -51,16 +51,17 @@ The STATE column shows one of:
 	return cmd
 }
 
+// runLs lists the segments and snapshots at paths. The exit code is 1 if a file is corrupt.
 func runLs(app *cli.App, paths []string, allTypes bool) error {
-	t, err := cli.OpenPartitions(app, paths)
+	targets, err := cli.OpenPartitions(app, paths)
 	if err != nil {
 		return err
 	}
 
 	opts := listing.Options{Workers: runtime.GOMAXPROCS(0)}
 	var files []*listing.Summary
-	for _, target := range t.List {
-		listed, err := listTarget(t, target, opts)
+	for _, target := range targets.List {
+		listed, err := listTarget(targets, target, opts)
 		if err != nil {
 			return err
 		}
@@ -73,14 +74,14 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 }
 
 // listTarget returns a summary of each segment and snapshot of a target.
-func listTarget(t *cli.Targets, target cli.Target, opts listing.Options) ([]*listing.Summary, error) {
+func listTarget(targets *cli.Targets, target cli.Target, opts listing.Options) ([]*listing.Summary, error) {
 	if target.File != "" {
-		f, err := t.Open(metalog.OpenFile(target.Src.FS, target.File, target.Src.Path(target.File)))
+		f, err := targets.Open(metalog.OpenFile(target.Src.FS, target.File, target.Src.Path(target.File)))
 		if err != nil {
 			return nil, err
 		}
-		s, err := listing.Summarize(f, opts)
-		return []*listing.Summary{s}, err
+		summary, err := listing.Summarize(f, opts)
+		return []*listing.Summary{summary}, err
 	}
 
 	var files []*listing.Summary
@@ -128,6 +129,7 @@ func formatRange(first, last int64) string {
 	return fmt.Sprintf("%d-%d", first, last)
 }
 
+// formatEpochs formats the range from the first to the last leader epoch of a file.
 func formatEpochs(epochs []listing.Epoch) string {
 	if len(epochs) == 0 {
 		return "-"
@@ -150,91 +152,33 @@ func ByteSize(n int64) string {
 		return fmt.Sprintf("%d B", n)
 	}
 
+	const prefixes = "KMGT"
 	value := float64(n) / unit
-	prefixes := "KMGT"
-	for value >= unit && len(prefixes) > 1 {
+	prefix := 0
+	for value >= unit && prefix < len(prefixes)-1 {
 		value /= unit
-		prefixes = prefixes[1:]
+		prefix++
 	}
-	return fmt.Sprintf("%.1f %ciB", value, prefixes[0])
+	return fmt.Sprintf("%.1f %ciB", value, prefixes[prefix])
 }
 
 // defaultTypeCount is the number of record types that are listed without --types.
 const defaultTypeCount = 3
 
-// formatTypeCounts lists record types with their counts, the most frequent first.
-func formatTypeCounts(counts map[string]int64, all bool) string {
+// formatTypeCounts lists record types with their counts, the most frequent first. Unless
+// allTypes is true, it lists only [defaultTypeCount] types.
+func formatTypeCounts(counts map[string]int64, allTypes bool) string {
 	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
 		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
 	})
 
 	var parts []string
 	for i, name := range names {
-		if i == defaultTypeCount && !all {
+		if i == defaultTypeCount && !allTypes {
 			parts = append(parts, fmt.Sprintf("+%d more", len(names)-i))
 			break
 		}
 		parts = append(parts, fmt.Sprintf("%s:%d", strings.TrimSuffix(name, "_RECORD"), counts[name]))
 	}
 	return strings.Join(parts, " ")
-}
-
-// listJSON is the JSON report of inspect ls. docs/inspect-ls.md describes its stable format.
-type listJSON struct {
-	Version int        `json:"version"`
-	Files   []fileJSON `json:"files"`
-}
-
-// fileJSON describes one segment or snapshot in a [listJSON].
-type fileJSON struct {
-	File        string           `json:"file"`
-	Kind        string           `json:"kind"`
-	State       string           `json:"state"`
-	Size        int64            `json:"size"`
-	Batches     int64            `json:"batchCount"`
-	Records     int64            `json:"recordCount"`
-	FirstOffset *int64           `json:"firstOffset,omitempty"`
-	LastOffset  *int64           `json:"lastOffset,omitempty"`
-	FirstTime   image.Timestamp  `json:"firstTime,omitzero"`
-	LastTime    image.Timestamp  `json:"lastTime,omitzero"`
-	EndOffset   *int64           `json:"snapshotEndOffset,omitempty"`
-	EndEpoch    *int64           `json:"snapshotEpoch,omitempty"`
-	Epochs      []listing.Epoch  `json:"epochs"`
-	Types       map[string]int64 `json:"types"`
-	Damage      int64            `json:"damageCount"`
-}
-
-func newListJSON(files []*listing.Summary) listJSON {
-	report := listJSON{Version: 1, Files: []fileJSON{}}
-	for _, f := range files {
-		file := fileJSON{
-			File:        f.Path,
-			Kind:        f.Name.Kind.String(),
-			State:       string(f.State),
-			Size:        f.Size,
-			Batches:     f.Batches,
-			Records:     f.Records,
-			FirstOffset: nonNegative(f.FirstOffset),
-			LastOffset:  nonNegative(f.NextOffset - 1),
-			FirstTime:   image.Timestamp(f.FirstTime),
-			LastTime:    image.Timestamp(f.LastTime),
-			Epochs:      append([]listing.Epoch{}, f.Epochs...), // never null
-			Types:       f.Types,
-			Damage:      f.DamageCount,
-		}
-		if f.Name.Kind == metalog.Snapshot {
-			file.EndOffset = nonNegative(f.Name.Offset)
-			file.EndEpoch = nonNegative(int64(f.Name.Epoch))
-		}
-		report.Files = append(report.Files, file)
-	}
-	return report
-}
-
-// nonNegative returns a pointer to n, or nil if n is negative, which means unknown.
-func nonNegative(n int64) *int64 {
-	if n < 0 {
-		return nil
-	}
-	return &n
 }

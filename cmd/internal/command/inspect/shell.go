@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// newInspectShell returns the "inspect shell" command.
 func newInspectShell(app *cli.App) *cobra.Command {
 	var flags stateFlags
 	cmd := &cobra.Command{
@@ -47,7 +48,7 @@ standard input. On a terminal, press Tab to complete commands and paths.`,
 		},
 	}
 	flags.register(cmd)
-	cmd.Flags().SetInterspersed(true)
+	cmd.Flags().SetInterspersed(true) // flags may follow DIR
 	return cmd
 }
 
@@ -63,8 +64,8 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 		ShowSecrets: flags.showSecrets,
 		Colored:     output.Colored(app.Out, app.LookupEnv),
 		State:       loader.At,
-		History: func(path string, found func(*history.Change) error) error {
-			return loader.replayChanges(path, metalog.Whole(), found)
+		History: func(resource string, visit func(*history.Change) error) error {
+			return loader.replayChanges(resource, metalog.Whole(), visit)
 		},
 	}
 	if err := session.Open(flags.at); err != nil {
@@ -91,20 +92,23 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 // line editor if both standard input and standard output are terminals.
 func RunShell(app *cli.App, session *shell.Session) error {
 	app.Progress.Stop() // waiting for a line is not work, and the editor writes to the terminal itself
-	if in, ok := app.In.(*os.File); ok && output.IsTerminal(in) && output.IsTerminal(app.Out) {
+	in, isFile := app.In.(*os.File)
+	if isFile && output.IsTerminal(in) && output.IsTerminal(app.Out) {
 		return editLines(app, session)
 	}
 
 	lines := bufio.NewScanner(app.In)
 	for lines.Scan() {
-		if done, err := session.RunLine(app.Out, lines.Text()); done || err != nil {
+		done, err := session.RunLine(app.Out, lines.Text())
+		if done || err != nil {
 			return err
 		}
 	}
 	return lines.Err()
 }
 
-// editLines is [RunShell] for a terminal.
+// editLines runs the commands that the user types in a line editor, until "exit" or the end of
+// the input.
 func editLines(app *cli.App, session *shell.Session) error {
 	editor := newLineEditor(session)
 	for {
@@ -119,7 +123,8 @@ func editLines(app *cli.App, session *shell.Session) error {
 			return err
 		}
 
-		if done, err := session.RunLine(app.Out, line); done || err != nil {
+		done, err := session.RunLine(app.Out, line)
+		if done || err != nil {
 			return err
 		}
 	}

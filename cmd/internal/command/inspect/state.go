@@ -21,6 +21,7 @@ import (
 // outputTable is the --output format with one line for each leaf of the metadata tree.
 const outputTable = "table"
 
+// newInspectState returns the "inspect state" command.
 func newInspectState(app *cli.App) *cobra.Command {
 	var flags stateFlags
 	cmd := &cobra.Command{
@@ -76,6 +77,8 @@ func runState(app *cli.App, args []string, flags *stateFlags) error {
 	}
 
 	path := history.ExpandPath(args[1])
+
+	// Loading the partitions is expensive, so they are skipped if path cannot contain any.
 	overlapsTopics := history.IsAtOrBelow("/topics", path) || history.IsAtOrBelow(path, "/topics")
 	flags.skipPartitions = !overlapsTopics
 	return withState(app, args[0], flags, func(_ *StateLoader, img *image.Image) error {
@@ -89,9 +92,11 @@ func printState(app *cli.App, img *image.Image, path string, showSecrets bool) e
 	node := root.Find(path)
 
 	// A name such as orders-0 means a partition only if no topic has that name.
-	if partition, ok := history.PartitionPath(path); ok && node == nil && root.Find(partition) != nil {
-		path = partition
+	if partition, ok := history.PartitionPath(path); ok && node == nil {
 		node = root.Find(partition)
+		if node != nil {
+			path = partition
+		}
 	}
 	if node == nil {
 		err := fmt.Errorf("path %s does not exist in the metadata at offset %d", path, img.Provenance.Offset)
@@ -112,6 +117,7 @@ func printState(app *cli.App, img *image.Image, path string, showSecrets bool) e
 		return out.Flush()
 	}
 
+	// JSON or YAML.
 	tree := treeEncoder{showSecrets: showSecrets}
 	report := map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img), "data": tree.value(node)}
 	return app.Print(encode.Sorted(report), nil)

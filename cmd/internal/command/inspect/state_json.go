@@ -17,14 +17,16 @@ type treeEncoder struct {
 	partition   partitionEncoder
 }
 
-// value returns the value of node. Its children are visited while the value is written.
+// value returns the JSON or YAML value of node. The children of node are converted lazily, while
+// the result is being encoded.
 func (e *treeEncoder) value(node *image.Node) any {
 	if topic := node.Topic(); topic != nil {
 		return e.topic(topic)
 	}
 
 	fields := node.Fields()
-	if len(fields) == 1 && fields[0].Name == "" {
+	isScalar := len(fields) == 1 && fields[0].Name == ""
+	if isScalar {
 		return fields[0].DisplayValue(e.showSecrets)
 	}
 	slices.SortFunc(fields, func(a, b image.Field) int { return strings.Compare(a.Name, b.Name) })
@@ -41,10 +43,12 @@ func (e *treeEncoder) value(node *image.Node) any {
 	})
 }
 
-// topic returns the same members as a walk through the topic's nodes. That walk allocates a
-// dozen times for each partition, which more than doubles the time for a large cluster.
+// topic is a fast path that returns the same members as a walk through the topic's nodes. That
+// walk allocates a dozen times for each partition, which more than doubles the time for a large
+// cluster.
 func (e *treeEncoder) topic(topic *image.Topic) encode.Members {
 	return func(add func(string, any)) {
+		// Members are sorted as strings, so partition 10 precedes partition 2.
 		names := make([]string, topic.Len())
 		for i, id := range topic.IDs() {
 			names[i] = strconv.Itoa(int(id))
@@ -53,7 +57,8 @@ func (e *treeEncoder) topic(topic *image.Topic) encode.Members {
 
 		members := encode.Members(e.partition.addMembers)
 		for _, name := range names {
-			id, _ := image.ByNumber(name) // it was just formatted
+			// Neither lookup can fail, because name is the ID of one of the topic's partitions.
+			id, _ := image.ByNumber(name)
 			e.partition.current, _ = topic.Partition(id)
 			add(name, members)
 		}
@@ -66,8 +71,8 @@ func (e *treeEncoder) topic(topic *image.Topic) encode.Members {
 // fields, because storing a pointer in an interface does not allocate.
 type partitionEncoder struct {
 	current     image.Partition
-	recovery    string
-	directories []string
+	recovery    string   // the name of current.Recovery
+	directories []string // current.Directories as text
 
 	directoryTexts map[metadata.UUID]string // a cache, because a cluster has few log directories
 }
@@ -100,6 +105,7 @@ func (e *partitionEncoder) addMembers(add func(string, any)) {
 
 // formatDirectories sets e.directories to the directory IDs of the current partition.
 func (e *partitionEncoder) formatDirectories() {
+	// The cache is reset when it is full, so that unusual input cannot exhaust the memory.
 	const maxCached = 1 << 14
 	if e.directoryTexts == nil || len(e.directoryTexts) > maxCached {
 		e.directoryTexts = map[metadata.UUID]string{}

@@ -5,80 +5,13 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// AtUsage is the help of the --at flag.
-const AtUsage = "use the metadata as it was at this `position`: an offset, an RFC 3339 time, " +
-	"or an age (15m is 15 minutes ago)"
-
-// stateFlags holds the flags of commands that load the cluster state at some point.
-type stateFlags struct {
-	at           string // the log position; empty for the end of the log
-	kafkaVersion string // empty to detect the version
-	showSecrets  bool
-
-	// skipPartitions is not a flag. A command sets it if it does not need the partitions of
-	// topics, to save time and memory.
-	skipPartitions bool
-}
-
-func (f *stateFlags) register(cmd *cobra.Command) {
-	f.registerAt(cmd)
-	f.registerVersionAndSecrets(cmd)
-}
-
-func (f *stateFlags) registerAt(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.at, "at", "", AtUsage)
-}
-
-func (f *stateFlags) registerVersionAndSecrets(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.kafkaVersion, "kafka-version", "",
-		"Kafka `version` to check the feature levels against (default: auto-detect, or else the latest)")
-	cmd.Flags().BoolVar(&f.showSecrets, "show-secrets", false, "print secrets instead of masking them")
-}
-
-// open opens path for the Kafka version that is specified or detected.
-func (f *stateFlags) open(app *cli.App, path string) (*StateLoader, error) {
-	rel, err := app.ReleaseOr(f.kafkaVersion, release.Newest())
-	if err != nil {
-		return nil, err
-	}
-	return OpenStateLoader(app, path, rel)
-}
-
-// withState loads the state that f selects from path, calls use with it, and closes the log.
-// If use succeeds but the log is corrupt, the result is an error with exit code 1.
-func withState(app *cli.App, path string, f *stateFlags, use func(*StateLoader, *image.Image) error) error {
-	app, end := app.Scope()
-	defer end()
-
-	loader, err := f.open(app, path)
-	if err != nil {
-		return err
-	}
-	if f.skipPartitions {
-		loader.Skip = metadata.IsValidPartitionRecord
-	}
-	img, err := loader.At(f.at)
-	if err != nil {
-		return err
-	}
-	loader.addStaticVoters(img)
-
-	if err := use(loader, img); err != nil {
-		return err
-	}
-	return loader.verdict()
-}
 
 // A StateLoader loads the cluster state at any point of a metadata log, or of a single segment
 // or snapshot. It reports corruption and inconsistent records on standard error.
@@ -103,11 +36,11 @@ func OpenStateLoader(app *cli.App, path string, version release.Release) (*State
 	l.Path, l.point = cli.SplitPoint(path)
 	l.Options = image.Options{Release: version, OnProblem: l.reportProblem, Damaged: l.reportDamage}
 
-	t, err := cli.OpenTargets(app, []string{l.Path})
+	targets, err := cli.OpenTargets(app, []string{l.Path})
 	if err != nil {
 		return l, err
 	}
-	l.target = t.List[0]
+	l.target = targets.List[0]
 	if l.target.File != "" {
 		return l, nil
 	}
@@ -156,15 +89,21 @@ func (l *StateLoader) At(point string) (*image.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	if isEmpty := img.Provenance.Offset < 0 && img.Leader.Offset < 0; isEmpty {
+
+	// An offset in the image is negative if no such record was replayed.
+	hasRecords := img.Provenance.Offset >= 0
+	hasElection := img.Leader.Offset >= 0
+	if !hasRecords && !hasElection {
 		return nil, l.noRecordsError()
 	}
 
 	// If the replayed records contain no election, the quorum-state file may name the leader.
 	// That file describes only the present, so it is not used for earlier points.
-	if end == image.End && img.Leader.Offset < 0 {
-		if q := l.quorumState(); q.LeaderID >= 0 && q.LeaderEpoch >= img.Provenance.Epoch {
-			img.Leader = image.Leader{ID: q.LeaderID, Epoch: q.LeaderEpoch, Offset: -1}
+	if end == image.End && !hasElection {
+		quorum := l.quorumState()
+		if quorum.LeaderID >= 0 && quorum.LeaderEpoch >= img.Provenance.Epoch {
+			const unknownOffset = -1
+			img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
 		}
 	}
 	return img, nil
@@ -192,6 +131,7 @@ func (l *StateLoader) load(end int64) (*image.Image, error) {
 	return image.LoadFile(f, end, l.Options)
 }
 
+// noRecordsError explains why the state is empty: the records are either corrupt or too new.
 func (l *StateLoader) noRecordsError() error {
 	if l.Damages > 0 {
 		return &cli.ExitError{
@@ -229,12 +169,13 @@ func (l *StateLoader) quorumState() metalog.Quorum {
 			return q
 		}
 	}
-	return metalog.Quorum{LeaderID: -1}
+	return metalog.Quorum{LeaderID: noNodeID}
 }
 
 // maxReported is the number of problems that are printed. Further problems are only counted.
 const maxReported = 20
 
+// reportDamage counts and prints a corrupt part of a file.
 func (l *StateLoader) reportDamage(d *metalog.Damage) {
 	if d.Tail {
 		return // an incomplete last batch is normal while the node is writing
@@ -243,14 +184,15 @@ func (l *StateLoader) reportDamage(d *metalog.Damage) {
 	l.Report("%s [%s]", d.Describe(), d.Kind)
 }
 
+// reportProblem counts and prints a record that is inconsistent with the state before it.
 func (l *StateLoader) reportProblem(p image.Problem) {
 	l.Problems++
 	l.Report("problem with the metadata record at offset %d: %s\n  effect on nodes: %s",
 		p.Offset, p.Message, p.Consequence)
 }
 
-// Report prints a problem on standard error, unless more than 20 problems have been counted.
-// It does not count the problem itself.
+// Report prints a problem on standard error, unless more than [maxReported] problems have been
+// counted. It does not count the problem itself.
 func (l *StateLoader) Report(format string, args ...any) {
 	if l.quiet {
 		return

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -17,7 +16,7 @@ import (
 // overview is the report of inspect state without a PATH. Its JSON form is stable.
 type overview struct {
 	Version     int                 `json:"version"`
-	Offset      int64               `json:"offset"`
+	Offset      int64               `json:"offset"` // of the last record in the state
 	Epoch       int32               `json:"epoch"`
 	Time        string              `json:"time"`
 	Leader      int32               `json:"leaderId"`
@@ -30,7 +29,7 @@ type overview struct {
 	Controllers []int32             `json:"controllerIds"`
 	Topics      int                 `json:"topicCount"`
 	partitionCounts
-	Configs int `json:"configCount"`
+	Configs int `json:"configCount"` // the number of resources with dynamic configs
 	Quotas  int `json:"quotaCount"`
 	Users   int `json:"userCount"`
 	ACLs    int `json:"aclCount"`
@@ -63,6 +62,7 @@ func (c *partitionCounts) count(p *image.Partition) {
 	}
 }
 
+// newOverview summarizes img.
 func newOverview(img *image.Image) overview {
 	o := overview{
 		Version:     1,
@@ -124,10 +124,7 @@ func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 		controllers = text.IDList(o.Controllers)
 	}
 	fmt.Fprintf(tab, "controllers\t%s\n", controllers)
-	states := sliceutil.Map(sliceutil.SortedKeys(o.Brokers), func(state string) string {
-		return fmt.Sprintf("%d %s", o.Brokers[state], state)
-	})
-	fmt.Fprintf(tab, "brokers\t%s\n", cmp.Or(strings.Join(states, ", "), "none"))
+	fmt.Fprintf(tab, "brokers\t%s\n", brokerStatesText(o.Brokers))
 
 	fmt.Fprintf(tab, "topics\t%d\n", o.Topics)
 	p := o.partitionCounts
@@ -137,6 +134,18 @@ func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 		text.Count(o.Configs, "resource")+" with dynamic configs", text.Count(o.Quotas, "quota entity"),
 		text.Count(o.Users, "SCRAM credential"), text.Count(o.ACLs, "ACL"), text.Count(o.Tokens, "delegation token"))
 	return tab.Flush()
+}
+
+// brokerStatesText formats the number of brokers in each state, as in "2 active, 1 fenced".
+func brokerStatesText(counts map[string]int) string {
+	if len(counts) == 0 {
+		return "none"
+	}
+	var parts []string
+	for _, state := range sliceutil.SortedKeys(counts) {
+		parts = append(parts, fmt.Sprintf("%d %s", counts[state], state))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // metadataVersionName returns the name of the finalized metadata.version, or its level if no
@@ -175,12 +184,12 @@ func featureTexts(features []format.NamedLevel) []string {
 // leaderText describes the active controller and its epoch, and the offset of its election if
 // that is known.
 func leaderText(img *image.Image) string {
-	l := img.Leader
+	leader := img.Leader
 	switch {
-	case l.ID < 0:
+	case leader.ID < 0:
 		return "unknown (the available records contain no election)"
-	case l.Offset < 0:
-		return fmt.Sprintf("node %d, epoch %d (from the quorum-state file)", l.ID, l.Epoch)
+	case leader.Offset < 0:
+		return fmt.Sprintf("node %d, epoch %d (from the quorum-state file)", leader.ID, leader.Epoch)
 	}
-	return fmt.Sprintf("node %d, epoch %d, since offset %d", l.ID, l.Epoch, l.Offset)
+	return fmt.Sprintf("node %d, epoch %d, since offset %d", leader.ID, leader.Epoch, leader.Offset)
 }

@@ -13,19 +13,22 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// htmlToStdout is the value of --html that selects standard output.
+const htmlToStdout = "-"
+
 // timelineFlags holds the flags of inspect timeline.
 type timelineFlags struct {
 	timeline.Options
-	html  string   // the file to write, or "-" for standard output
+	html  string   // the file to write, or htmlToStdout; empty without --html
 	kinds []string // the unvalidated form of Options.Kinds
 }
 
+// newInspectTimeline returns the "inspect timeline" command.
 func newInspectTimeline(app *cli.App) *cobra.Command {
 	var flags timelineFlags
 	cmd := &cobra.Command{
@@ -62,6 +65,7 @@ To get the timeline as a self-contained web page with search and filters, pass -
 	return cmd
 }
 
+// register adds the flags to cmd.
 func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	app.RegisterFormats(cmd, streamFormats...)
 	cli.RegisterRange(app, cmd, &f.Range)
@@ -91,12 +95,14 @@ func (f *timelineFlags) check() error {
 		f.Kinds = append(f.Kinds, kind)
 	}
 
-	if f.html == "" || f.html == source.Stdin {
+	if f.html == "" || f.html == htmlToStdout {
 		return nil
 	}
 	return stage.CheckFile(fsx.OS{}, f.html)
 }
 
+// runTimeline prints the events in the logs at paths, or writes them as an HTML page. The exit
+// code is 1 if a log is corrupt.
 func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	if err := flags.check(); err != nil {
 		return err
@@ -115,7 +121,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	switch flags.html {
 	case "":
 		err = printEvents(app, events, logs)
-	case source.Stdin: // "-" means standard output here
+	case htmlToStdout:
 		err = writeHTML(app.Out)
 	default:
 		err = cli.NewFile(flags.html, flags.ShowSecrets, writeHTML)

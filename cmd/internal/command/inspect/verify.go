@@ -9,8 +9,15 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/verify"
 )
 
+// verifyFlags holds the flags of inspect verify.
+type verifyFlags struct {
+	quiet  bool // omit valid files from the text report, and hide the progress
+	replay bool // also check that the records and snapshots of each log are consistent
+}
+
+// newInspectVerify returns the "inspect verify" command.
 func newInspectVerify(app *cli.App) *cobra.Command {
-	var quiet, replay bool
+	var flags verifyFlags
 	cmd := &cobra.Command{
 		Use:     "verify PATH...",
 		Aliases: []string{"check", "fsck"},
@@ -27,38 +34,39 @@ The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
   kraftctl inspect verify backup.tar.gz --output json`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runVerify(app, args, quiet, replay)
+			return runVerify(app, args, flags)
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().BoolVar(&replay, "replay", false, "also replay the log to find inconsistent records and snapshots")
-	cmd.Flags().BoolVarP(&quiet, "quiet", "q", false, "list only files with problems, and hide progress")
+	cmd.Flags().BoolVar(&flags.replay, "replay", false,
+		"also replay the log to find inconsistent records and snapshots")
+	cmd.Flags().BoolVarP(&flags.quiet, "quiet", "q", false, "list only files with problems, and hide progress")
 	return cmd
 }
 
-// runVerify checks the files at paths. With replay, it also checks that the records and
-// snapshots of each log are consistent. quiet omits valid files from the text report.
-func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
-	t, err := cli.OpenPartitions(app, paths)
+// runVerify checks the files at paths and prints the report. The exit code is 1 if a file is
+// corrupt or, with --replay, if a log is inconsistent.
+func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
+	targets, err := cli.OpenPartitions(app, paths)
 	if err != nil {
 		return err
 	}
-	if quiet {
+	if flags.quiet {
 		app.Progress.Stop()
 	}
 
 	report := verify.NewReport()
-	for _, target := range t.List {
+	for _, target := range targets.List {
 		if target.File != "" {
-			r, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
+			result, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
 			if err != nil {
 				return err
 			}
-			report.Add(r)
+			report.Add(result)
 		}
 		for _, log := range target.Logs {
 			report.Add(verify.Log(log))
-			if !replay {
+			if !flags.replay {
 				continue
 			}
 			if err := report.Replay(log); err != nil {
@@ -69,5 +77,6 @@ func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
 
 	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 }
 	isConsistent := !slices.ContainsFunc(report.Replays, hasProblems)
-	return cli.Verdict(app.Print(report, cli.Text(report.Text(quiet))), report.Valid && isConsistent)
+	err = app.Print(report, cli.Text(report.Text(flags.quiet)))
+	return cli.Verdict(err, report.Valid && isConsistent)
 }

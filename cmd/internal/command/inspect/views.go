@@ -26,8 +26,8 @@ type view struct {
 	// nameHelp completes the help sentence "NAME is ..." with the values that select a row.
 	nameHelp string
 
-	// columns are the headings. A heading is followed by a colon and its JSON key if the key
-	// is not the heading in camel case: "partitions:partitionCount".
+	// columns are the headings. The JSON key of a column is its heading in camel case,
+	// unless the key follows a colon, as in "partitions:partitionCount".
 	columns []string
 
 	// wideOnly are the headings that only --output wide shows, so that the default table fits
@@ -65,19 +65,14 @@ func (v *view) noun() string {
 	return v.name
 }
 
-// newInspectView returns the command that prints v.
-func newInspectView(app *cli.App, v *view) *cobra.Command {
-	flags := viewFlags{broker: -1}
+// longHelp returns the description in the help of the view's command.
+func (v *view) longHelp() string {
 	partitionHelp := ""
 	if v.listsPartitions() {
 		partitionHelp = "\nTo select one partition, pass TOPIC-PARTITION, such as orders-0."
 	}
 
-	cmd := &cobra.Command{
-		Use:     v.name + " DIR [NAME...]",
-		Aliases: []string{strings.TrimSuffix(v.name, "s")},
-		Short:   v.short,
-		Long: v.short + `, as recorded in the cluster's KRaft metadata.
+	return v.short + `, as recorded in the cluster's KRaft metadata.
 
 DIR is a node's log directory, a metadata snapshot, a backup archive, or a running cluster
 (kafka://HOST:PORT or k8s://NAMESPACE/NAME). By default, the command shows the latest state. To see
@@ -87,7 +82,17 @@ To filter the list, pass one or more NAME arguments, which can contain the wildc
 NAME is ` + v.nameHelp + `.` + partitionHelp + `
 
 With --output json, the list is in the "rows" array. Each row has these keys:
-  ` + strings.Join(v.keys(), ", "),
+  ` + strings.Join(v.keys(), ", ")
+}
+
+// newInspectView returns the command that prints v.
+func newInspectView(app *cli.App, v *view) *cobra.Command {
+	flags := viewFlags{broker: noNodeID}
+	cmd := &cobra.Command{
+		Use:     v.name + " DIR [NAME...]",
+		Aliases: []string{strings.TrimSuffix(v.name, "s")},
+		Short:   v.short,
+		Long:    v.longHelp(),
 		Example: "  kraftctl inspect " + v.name + " /var/lib/kafka" + v.example + "\n" +
 			"  kraftctl inspect " + v.name + " /var/lib/kafka --at 2026-01-31T12:00:00Z\n" +
 			"  kraftctl inspect " + v.name + " kafka://controller1:9093 --output json",
@@ -153,8 +158,8 @@ func printRows(app *cli.App, img *image.Image, v *view, flags *viewFlags, rows r
 	}
 
 	layout := v.layout(app.Output, flags.noHeaders)
-	if flags.showSecrets { // a partial secret is useless
-		layout.shortenLast = false
+	if flags.showSecrets {
+		layout.shortenLast = false // a shortened secret would be useless
 	}
 	report := map[string]any{"version": 1, "view": v.name, "provenance": provenanceJSON(img), "rows": v.objects(rows)}
 	return app.Print(encode.Sorted(report), func(out io.Writer) error { return writeView(out, v, layout, rows) })
@@ -179,7 +184,8 @@ func reportNoRows(app *cli.App, img *image.Image, v *view, flags *viewFlags) err
 		return nil
 	}
 
-	if flags.topic != "" || (v.hasPartitionFilters && flags.hasPartitionFilter()) {
+	filtersPartitions := v.hasPartitionFilters && flags.hasPartitionFilter()
+	if flags.topic != "" || filtersPartitions {
 		noun = "matching " + noun
 	}
 	_, err := fmt.Fprintf(app.Out, "no %s in the metadata as of offset %d\n", noun, offset)
@@ -189,15 +195,15 @@ func reportNoRows(app *cli.App, img *image.Image, v *view, flags *viewFlags) err
 // objects returns the rows as JSON objects with sorted keys. Empty cells are omitted.
 func (v *view) objects(rows rowSource) encode.Items {
 	keys := v.keys()
-	var order []int
+	var sortedColumns []int // the indexes of the columns, in the order of their keys
 	for _, key := range slices.Sorted(slices.Values(keys)) {
-		order = append(order, slices.Index(keys, key))
+		sortedColumns = append(sortedColumns, slices.Index(keys, key))
 	}
 
 	return func(addItem func(any)) {
 		rows(func(row []any) {
 			addItem(encode.Members(func(addMember func(string, any)) {
-				for _, i := range order {
+				for _, i := range sortedColumns {
 					if row[i] != nil {
 						addMember(keys[i], row[i])
 					}

@@ -23,14 +23,15 @@ type viewFlags struct {
 	stateFlags
 	noHeaders bool
 
-	topic  string                         // --topic
-	broker int32                          // --broker, or -1
-	only   [len(partitionConditions)]bool // the required conditions, indexed like partitionConditions
+	topic    string                         // --topic
+	broker   int32                          // --broker, or noNodeID
+	required [len(partitionConditions)]bool // indexed like partitionConditions
 
 	names           []string         // the NAME arguments
 	namedPartitions []topicPartition // the NAME arguments of the form TOPIC-PARTITION
 }
 
+// topicPartition identifies a partition by its topic name and number.
 type topicPartition struct {
 	topic     string
 	partition int32
@@ -64,6 +65,7 @@ var partitionConditions = [...]struct {
 	},
 }
 
+// isRecovering reports whether p's leader is recovering from an unclean election.
 func isRecovering(p *image.Partition) bool { return p.Recovery == image.Recovering }
 
 // registerFilters adds the filter flags that v supports.
@@ -79,20 +81,20 @@ func (f *viewFlags) registerFilters(cmd *cobra.Command, v *view) {
 		"show only partitions with a replica on the broker with this `ID`")
 	for i, condition := range partitionConditions {
 		if condition.usage != "" {
-			cmd.Flags().BoolVar(&f.only[i], condition.name, false, condition.usage)
+			cmd.Flags().BoolVar(&f.required[i], condition.name, false, condition.usage)
 		}
 	}
 }
 
 // hasPartitionFilter reports whether --broker or a flag for a condition was passed.
 func (f *viewFlags) hasPartitionFilter() bool {
-	return f.broker >= 0 || slices.Contains(f.only[:], true)
+	return f.broker >= 0 || slices.Contains(f.required[:], true)
 }
 
 // matchesPartition reports whether p passes --broker and the flags for conditions.
 func (f *viewFlags) matchesPartition(p *image.Partition) bool {
-	for i, t := range partitionConditions {
-		if f.only[i] && !t.applies(p) {
+	for i, condition := range partitionConditions {
+		if f.required[i] && !condition.applies(p) {
 			return false
 		}
 	}
@@ -117,6 +119,7 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 
 // matchesRow reports whether a NAME argument selects row, or there are no such arguments.
 func (f *viewFlags) matchesRow(row []any) bool {
+	// There are named partitions only if the rows start with a topic and a partition number.
 	for _, named := range f.namedPartitions {
 		if row[0] == named.topic && row[1] == named.partition {
 			return true
@@ -134,15 +137,18 @@ func (f *viewFlags) matchesRow(row []any) bool {
 func rowHasName(row []any, pattern string) bool {
 	for i, cell := range row {
 		value, isString := cell.(string)
+		if !isString && i > 0 {
+			continue
+		}
 		if !isString {
-			if i > 0 {
-				continue
-			}
-			value = fmt.Sprint(cell)
+			value = fmt.Sprint(cell) // the first cell can be a number, such as a node ID
 		}
 
 		matches, err := path.Match(pattern, value)
-		if matches || (err != nil && isString && pattern == value) {
+		if err != nil {
+			matches = isString && pattern == value
+		}
+		if matches {
 			return true
 		}
 	}

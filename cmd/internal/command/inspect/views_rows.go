@@ -19,6 +19,8 @@ import (
 // This file has the row functions of the views. Each function passes the cells of a row to
 // add in the order of the view's columns in views_table.go. A nil cell is empty.
 
+// topicRows adds a row for each topic. With a partition filter, it adds only the topics that
+// have a matching partition.
 func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 	var p image.Partition // declared here so that it is not allocated for each partition
 	for _, topic := range TopicsNamed(img, f.topic) {
@@ -46,6 +48,7 @@ func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 	}
 }
 
+// partitionRows adds a row for each partition that passes the filters.
 func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
 	// There can be millions of rows. To avoid allocations, all rows share p and row, and the
 	// lists are passed as pointers into p.
@@ -92,6 +95,7 @@ func partitionState(p *image.Partition) any {
 	return strings.Join(state, ",")
 }
 
+// reassignmentRows adds a row for each partition that is being reassigned.
 func reassignmentRows(img *image.Image, f *viewFlags, add func(...any)) {
 	for _, topic := range TopicsNamed(img, f.topic) {
 		for p := range topic.Partitions() {
@@ -113,6 +117,7 @@ func without(list, other []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(list), func(n int32) bool { return slices.Contains(other, n) })
 }
 
+// brokerRows adds a row for each registered broker.
 func brokerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	leaderCounts := map[int32]int{}
 	replicaCounts := map[int32]int{}
@@ -133,6 +138,7 @@ func brokerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 }
 
+// controllerRows adds a row for each registered controller.
 func controllerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Controllers) {
 		c := img.Controllers[id]
@@ -145,6 +151,7 @@ func controllerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 }
 
+// voterRows adds a row for each voter of the controller quorum.
 func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Voters) {
 		v := img.Voters[id]
@@ -153,28 +160,32 @@ func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 }
 
+// configRows adds a row for each key of each dynamic configuration.
 func configRows(img *image.Image, f *viewFlags, add func(...any)) {
 	configs := img.Root().Child("configs")
 	for _, kind := range configs.Sorted() {
 		resources := configs.Child(kind)
 		for _, name := range resources.Sorted() {
 			matchesTopic, _ := path.Match(f.topic, name) // an invalid pattern matches nothing
-			if f.topic != "" && (kind != "topic" || !matchesTopic) {
+			isSelectedTopic := kind == "topic" && matchesTopic
+			if f.topic != "" && !isSelectedTopic {
 				continue
 			}
 
 			keys := resources.Child(name)
 			for _, key := range keys.Sorted() {
-				add(kind, name, key, keys.Child(key).Fields()[0].Text(f.showSecrets))
+				value := keys.Child(key).Fields()[0] // the node of a key has exactly one field
+				add(kind, name, key, value.Text(f.showSecrets))
 			}
 		}
 	}
 }
 
+// quotaRows adds a row for each quota of each entity, such as a user or a client ID.
 func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, key := range sliceutil.SortedKeys(img.Quotas) {
 		q := img.Quotas[key]
-		cells := map[string]any{}
+		cells := map[string]any{} // the name for each type of entity
 		for _, e := range q.Entity {
 			cells[e.Type] = "<default>"
 			if !e.Default {
@@ -187,7 +198,9 @@ func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 }
 
+// userRows adds a row for each SCRAM credential, sorted by user name and mechanism.
 func userRows(img *image.Image, f *viewFlags, add func(...any)) {
+	// The NUL separator makes a name sort before longer names that start with it.
 	sortKey := func(u image.User) string { return u.Name + "\x00" + image.Mechanisms[u.Mechanism] }
 	users := slices.SortedFunc(maps.Keys(img.Users), func(a, b image.User) int {
 		return strings.Compare(sortKey(a), sortKey(b))
@@ -201,6 +214,7 @@ func userRows(img *image.Image, f *viewFlags, add func(...any)) {
 	}
 }
 
+// aclRows adds a row for each ACL.
 func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, acl := range slices.SortedFunc(maps.Values(img.ACLs), compareACLs) {
 		add(acl.Principal, acl.Permission, acl.Operation,
@@ -208,6 +222,7 @@ func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 }
 
+// compareACLs orders ACLs by principal, resource and operation.
 func compareACLs(a, b *image.ACL) int {
 	return cmp.Or(
 		cmp.Compare(a.Principal, b.Principal),
@@ -247,17 +262,18 @@ func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
 // commonLevels returns the range of levels of a feature that all nodes support. The cell is
 // empty if there are no nodes, or if a node does not know the feature.
 func commonLevels(nodes []map[string]image.Range, name string) any {
-	all := image.Range{Max: math.MaxInt16}
+	common := image.Range{Max: math.MaxInt16}
 	for _, features := range nodes {
 		r, ok := features[name]
 		if !ok {
 			return nil
 		}
-		all = image.Range{Min: max(all.Min, r.Min), Max: min(all.Max, r.Max)}
+		common = image.Range{Min: max(common.Min, r.Min), Max: min(common.Max, r.Max)}
 	}
-	return cellIf(all.String(), len(nodes) > 0)
+	return cellIf(common.String(), len(nodes) > 0)
 }
 
+// tokenRows adds a row for each delegation token.
 func tokenRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Tokens) {
 		t := img.Tokens[id]

@@ -1,6 +1,9 @@
 package inspect
 
 // views defines the commands that list cluster resources, in the order of the help.
+//
+// Each element of columns is a table heading, optionally followed by a colon and the JSON key.
+// The rows function must produce its cells in the same order as columns.
 var views = []view{
 	{
 		name:                "topics",

@@ -18,14 +18,16 @@ import (
 // This file writes a view as an aligned table. It does not use text/tabwriter, which would
 // keep all rows in memory, because a view can have millions of rows.
 
-// maxBufferedCells is how many bytes of cells are kept while the widths of the columns are found.
 const (
 	// maxBufferedCells is the number of bytes of cells that are kept while the column widths
 	// are measured.
 	maxBufferedCells = 10 << 20
 
-	tableBufferSize = 64 << 10
-	columnGap       = 2 // the number of spaces between columns
+	tableBufferSize = 64 << 10 // the size of the output buffer in bytes
+	columnGap       = 2        // the number of spaces between columns
+
+	// cellEnd terminates each buffered cell. Cells are escaped, so they never contain it.
+	cellEnd = 0
 )
 
 // writeView writes the rows as a table. It writes nothing if there are no rows.
@@ -78,7 +80,7 @@ func headingCell(column string) any {
 type tableWriter struct {
 	layout       tableLayout
 	widths       []int  // in runes, for each column of the layout
-	cells        []byte // the buffered cells, each terminated by a NUL byte
+	cells        []byte // the buffered cells, each terminated by cellEnd
 	line         []byte // reused for each line of output
 	hasShortened bool   // a cell was shortened to fit the table
 }
@@ -89,39 +91,43 @@ func (t *tableWriter) addRow(row []any) {
 		start := len(t.cells)
 		t.cells = appendCell(t.cells, row[column])
 		t.widths[i] = max(t.widths[i], utf8.RuneCount(t.cells[start:]))
-		t.cells = append(t.cells, 0)
+		t.cells = append(t.cells, cellEnd)
 	}
 }
 
 // writeRows writes the buffered rows to out, and empties the buffer.
 func (t *tableWriter) writeRows(out *bufio.Writer) {
-	line := t.line
-	for rest := t.cells; len(rest) > 0; {
-		line = line[:0]
-		for i, width := range t.widths {
+	for unwritten := t.cells; len(unwritten) > 0; {
+		t.line = t.line[:0]
+		for column := range t.widths {
 			var cell []byte
-			cell, rest, _ = bytes.Cut(rest, []byte{0})
-
-			isLast := i == len(t.widths)-1
-			if isLast && t.layout.shortenLast {
-				var isShortened bool
-				cell, isShortened = fitLastCell(cell, utf8.RuneCount(line))
-				t.hasShortened = t.hasShortened || isShortened
-			}
-
-			line = append(line, cell...)
-			if !isLast {
-				for range width + columnGap - utf8.RuneCount(cell) {
-					line = append(line, ' ')
-				}
-			}
+			cell, unwritten, _ = bytes.Cut(unwritten, []byte{cellEnd})
+			t.appendToLine(cell, column)
 		}
-		line = append(line, '\n')
-		_, _ = out.Write(line) // out.Flush returns the error
+		t.line = append(t.line, '\n')
+		_, _ = out.Write(t.line) // out.Flush returns the error
 	}
-
-	t.line = line
 	t.cells = t.cells[:0]
+}
+
+// appendToLine appends a cell to t.line. It pads the cell to the width of its column, except in
+// the last column, where it may shorten the cell instead.
+func (t *tableWriter) appendToLine(cell []byte, column int) {
+	isLast := column == len(t.widths)-1
+	switch {
+	case !isLast:
+		t.line = append(t.line, cell...)
+		padding := t.widths[column] + columnGap - utf8.RuneCount(cell)
+		for range padding {
+			t.line = append(t.line, ' ')
+		}
+	case t.layout.shortenLast:
+		fitted, isShortened := fitLastCell(cell, utf8.RuneCount(t.line))
+		t.line = append(t.line, fitted...)
+		t.hasShortened = t.hasShortened || isShortened
+	default:
+		t.line = append(t.line, cell...)
+	}
 }
 
 // appendCell appends the escaped text of a cell to line, or "-" if the cell is empty. The

@@ -1,0 +1,233 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+const (
+	// pollInterval is the pause between two polls of the cluster.
+	pollInterval = 2 * time.Second
+
+	// sessionPolls is enough polls for the session of a killed broker to expire.
+	// broker.session.timeout.ms is 9 seconds by default.
+	sessionPolls = 10
+)
+
+// rollingRestart is one run of "restart --next". It polls the cluster until it can select a
+// node, and remembers what earlier polls have observed.
+type rollingRestart struct {
+	restartFlags
+	app     *cli.App
+	address string
+
+	initial  *image.Image   // the metadata when the restart began; nil until it is loaded
+	current  *image.Image   // the metadata at the last poll
+	down     map[int32]bool // nodes that were seen down, and count as restarted once they return
+	previous []int32        // the nodes that the previous poll selected
+	polls    int            // the number of successful polls
+
+	// needsRefresh is true if the pods of a k8s:// address must be read again before the next
+	// poll, because the last poll has failed or selected no node.
+	needsRefresh bool
+
+	goneAdvice  string // what to do about voters that a scale-down has removed, as of the last poll
+	shownAdvice string // the last goneAdvice that was printed while waiting
+}
+
+// run polls the cluster until a node can be restarted or --wait has elapsed, and prints the
+// result.
+func (r *rollingRestart) run() error {
+	deadline := r.app.Now().Add(r.wait)
+	for {
+		next, err := r.poll()
+		r.needsRefresh = err != nil || len(next.Nodes) == 0
+		switch {
+		case cli.ExitCode(err) == int(cli.ExitUsage):
+			return err
+		case err != nil: // the quorum may be briefly unreachable while a controller restarts
+			next = impact.Wait(err.Error())
+		default:
+			isConfirmed := r.confirm(next.Nodes)
+			if !isConfirmed {
+				time.Sleep(pollInterval)
+				continue
+			}
+		}
+
+		if r.stopOnImpact {
+			next = next.StopOnImpact()
+		}
+		isReady := next.Done || len(next.Nodes) > 0
+		isFinal := isReady || next.IsStopped()
+		if isFinal || !r.app.Now().Before(deadline) {
+			fmt.Fprintf(r.app.Err, "kraftctl: %s\n", text.Escape(next.Sentence()))
+			printErr := r.app.Print(next, cli.Lines(text.Strings(next.Nodes)))
+			return cli.Verdict(printErr, isReady)
+		}
+
+		// Waiting does not bring back a voter that a scale-down has removed, so the advice is
+		// printed now and not only when --wait has elapsed.
+		if r.goneAdvice != r.shownAdvice && r.goneAdvice != "" {
+			fmt.Fprintf(r.app.Err, "kraftctl: still waiting: %s\n", text.Escape(r.goneAdvice))
+			r.shownAdvice = r.goneAdvice
+		}
+		time.Sleep(pollInterval)
+	}
+}
+
+// confirm records the nodes that a poll has selected, and reports whether the selection is
+// final. If it is not, the caller must poll again.
+func (r *rollingRestart) confirm(nodes []int32) bool {
+	previous := r.previous
+	r.previous = nodes
+	r.polls++
+	if len(nodes) == 0 {
+		return true
+	}
+
+	// A controller that has just restarted follows the leader before it registers, so a
+	// single poll could select it a second time.
+	if !slices.Equal(previous, nodes) {
+		return false
+	}
+
+	// A killed broker counts as running until its session expires, but refuses connections.
+	return r.polls >= sessionPolls || !slices.ContainsFunc(nodes, r.refusesConnections)
+}
+
+// refusesConnections reports whether the first listener of a broker refuses connections.
+// Other errors do not count, because the address may be unreachable from this machine.
+func (r *rollingRestart) refusesConnections(id int32) bool {
+	conn, err := r.app.ConnectTo(r.address)
+	if err != nil {
+		return false
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	broker := r.current.Brokers[id]
+	if broker == nil || len(broker.Endpoints) == 0 {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
+	defer cancel()
+	endpoint := broker.Endpoints[0]
+	_, err = conn.Versions(ctx, remote.Server(endpoint.Host, endpoint.Port))
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// poll reads the current state of the cluster and decides what to do next.
+func (r *rollingRestart) poll() (next *impact.Next, err error) {
+	if r.needsRefresh {
+		if err := r.app.RefreshCluster(r.address); err != nil {
+			return nil, err
+		}
+	}
+
+	if r.initial == nil && r.since != "" {
+		atStart := stateFlags{at: r.since, skipPartitions: true}
+		err := withState(r.app, r.address, &atStart, func(_ *StateLoader, img *image.Image) error {
+			r.initial = img
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	err = withState(r.app, r.address, &stateFlags{}, func(loader *StateLoader, img *image.Image) (err error) {
+		next, err = r.evaluate(loader, img)
+		return err
+	})
+	return next, err
+}
+
+// evaluate combines the metadata with the live status of the quorum to select the next step.
+func (r *rollingRestart) evaluate(loader *StateLoader, img *image.Image) (*impact.Next, error) {
+	cluster, err := loader.impactCluster(img, r.config)
+	if err != nil {
+		return nil, err
+	}
+	r.current = img
+
+	status, isServing, err := addLiveStatus(r.app, r.address, cluster)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkStartTime(status.Now); err != nil {
+		return nil, err
+	}
+
+	next := r.selectNext(cluster)
+	r.adviseOnVoters(next, status)
+	if !isServing {
+		next = impact.Wait(fmt.Sprintf("the active controller (node %d) is still loading metadata", img.Leader.ID))
+	}
+	return next, nil
+}
+
+// checkStartTime rejects a --from time in the future, because no node would count as restarted
+// until then. clusterNow is the controllers' clock, in milliseconds since the Unix epoch.
+func (r *rollingRestart) checkStartTime(clusterNow int64) error {
+	latestStart := clusterNow + pollInterval.Milliseconds() // tolerates a small clock skew
+	start, err := cli.ParsePoint(r.since, r.app.Now())
+	isTime := err == nil && start.IsTime // false if --from is absent or an offset
+	if !isTime || start.N <= latestStart {
+		return nil
+	}
+
+	clock := image.FormatTime(clusterNow)
+	return cli.UsageError(fmt.Errorf("--from %s is in the future; the controllers' clock shows %s", r.since, clock),
+		"check the clocks of this machine and the controllers, then pass a --from time in the past")
+}
+
+// selectNext returns the next step, and records the nodes that are currently down.
+func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
+	// A node counts as restarted if it has registered again, or was down in an earlier poll.
+	registered := map[int32]bool{}
+	if r.initial != nil {
+		registered = impact.Restarted(r.initial, cluster.State)
+	}
+	restarted := maps.Clone(registered)
+	maps.Copy(restarted, r.down)
+	for _, id := range cluster.Silent {
+		r.down[id] = true
+	}
+
+	next := cluster.Next(restarted, r.racks)
+	if next.Done {
+		// A node may have been unresponsive without restarting, so only new registrations
+		// prove that the rolling restart is complete.
+		next = cluster.Next(registered, r.racks)
+	}
+	return next
+}
+
+// adviseOnVoters appends to next.Reason how to remove a voter that may never return.
+func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status) {
+	r.goneAdvice = ""
+	origin := r.app.OriginOf(r.address, status)
+	advice := origin.LeaveAdvice(status)
+	if advice == "" || next.Done || len(next.Nodes) > 0 {
+		return
+	}
+
+	if gone := origin.GoneVoters(status); len(gone) > 0 {
+		advice = fmt.Sprintf("A scale-down has removed %s. %s", text.Nodes("node", gone), advice)
+		r.goneAdvice = advice
+	}
+	next.Reason += ". " + advice
+}
