@@ -7,13 +7,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A plan that replaces an earlier one must not be built on that plan's seed. The seed has the
-// highest Raft epoch, so it would outrank the very log that it lacks records of, and it may
-// have made its node the only voter. The caller therefore hides the records of the abandoned
-// recovery. The new seed gets a higher epoch still, which also doubles the margins of
-// [Advance], so that nothing from the abandoned recovery is reused.
+// This file supports --abandon-epoch, which replaces an unfinished recovery with a new one.
+//
+// The new plan must not be built on the earlier plan's seed (its recovered metadata log).
+// That seed has the highest Raft epoch, so it would outrank older logs that have more
+// records, and it may have made its node the only voter. The caller therefore hides the
+// records of the abandoned recovery, starting at the offset that [FindEpochStart] returns.
+// The new seed gets an even higher epoch. That also increases the margins of [Advance], so
+// no producer ID or epoch of the abandoned recovery is reused.
 
-// CheckAbandonedEpochs returns an error unless each epoch can be that of a seed.
+// CheckAbandonedEpochs returns an error unless each epoch is a valid seed epoch, which is a
+// positive multiple of epochStep.
 func CheckAbandonedEpochs(epochs []int32) error {
 	for _, epoch := range epochs {
 		if epoch < epochStep || epoch%epochStep != 0 {
@@ -25,11 +29,15 @@ func CheckAbandonedEpochs(epochs []int32) error {
 }
 
 // FindEpochStart returns the offset of the first batch whose epoch is at least epoch. If a
-// snapshot has replaced that batch, the offset is before the snapshot.
+// snapshot has replaced that batch, the returned offset is below the snapshot's end offset.
+// found is false if the log ends in an earlier epoch.
 func FindEpochStart(log *metalog.Log, epoch int32) (offset int64, found bool, err error) {
 	end, err := log.End()
-	if err != nil || end.Epoch < epoch {
+	if err != nil {
 		return 0, false, err
+	}
+	if end.Epoch < epoch {
+		return 0, false, nil
 	}
 
 	for batch, err := range log.Batches(0) {
@@ -45,6 +53,7 @@ func FindEpochStart(log *metalog.Log, epoch int32) (offset int64, found bool, er
 		}
 	}
 
+	// A snapshot's Offset is exclusive, so Offset-1 is the last record that it covers.
 	for _, snapshot := range log.Snapshots {
 		if snapshot.Epoch >= epoch {
 			offset = min(offset, snapshot.Offset-1)
@@ -53,7 +62,7 @@ func FindEpochStart(log *metalog.Log, epoch int32) (offset int64, found bool, er
 	return offset, true, nil
 }
 
-// latestAbandonedEpoch returns 0 if no recovery is abandoned.
+// latestAbandonedEpoch returns the highest of o.AbandonedEpochs, or 0 if there are none.
 func (o *Options) latestAbandonedEpoch() int32 {
 	if len(o.AbandonedEpochs) == 0 {
 		return 0
@@ -63,5 +72,8 @@ func (o *Options) latestAbandonedEpoch() int32 {
 
 // isAbandoned reports whether a Raft epoch belongs to a recovery that this plan replaces.
 func (p *Plan) isAbandoned(epoch int32) bool {
-	return len(p.AbandonedEpochs) > 0 && epoch >= slices.Min(p.AbandonedEpochs) && epoch < p.Seed.Epoch
+	if len(p.AbandonedEpochs) == 0 {
+		return false
+	}
+	return epoch >= slices.Min(p.AbandonedEpochs) && epoch < p.Seed.Epoch
 }

@@ -30,14 +30,15 @@ const (
 )
 
 // Advance describes how a recovered log moves producer IDs, leader epochs and partition
-// epochs past the values that the cluster may have used after the end of the copy.
+// epochs past the values that the cluster may have used after the end of the source log.
 // The zero value means that nothing is advanced.
 type Advance struct {
 	// NextProducerID is the first producer ID that the recovered cluster assigns.
 	NextProducerID int64 `json:"nextProducerId"`
 	// EpochMargin is added to the leader epoch and the partition epoch of each partition.
 	EpochMargin int64 `json:"epochMargin"`
-	Partitions  int   `json:"partitionCount"`
+	// Partitions counts the partitions whose epochs are advanced.
+	Partitions int `json:"partitionCount"`
 	// Limited counts the values that are too close to their maximum for the full margin.
 	Limited int `json:"limitedCount"`
 }
@@ -65,30 +66,32 @@ func (a Advance) Warnings() []string {
 func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], lastEpoch, newEpoch int32) Advance {
 	// A controller writes the bootstrap records only to a log without metadata records,
 	// so such a log must stay empty.
-	if len(state.Features) == 0 && len(state.Brokers) == 0 && state.Topics.Len() == 0 && state.ProducerIDs == nil {
+	if isUninitialized(state) && state.ProducerIDs == nil {
 		return Advance{}
 	}
 
 	// Each recovery moves the Raft epoch to another multiple of epochStep. If this log
 	// predates recoveries that other copies have seen, their margins are in use too.
 	recoveries := int64(newEpoch/epochStep - lastEpoch/epochStep)
-	a := Advance{EpochMargin: recoveries * epochMargin}
+	advance := Advance{EpochMargin: recoveries * epochMargin}
 
-	current := nextProducerID(state)
-	a.NextProducerID = addMargin(current, recoveries*producerIDMargin, math.MaxInt64)
-	if a.NextProducerID-current < recoveries*producerIDMargin {
-		a.Limited++
+	currentID := nextProducerID(state)
+	idMargin := recoveries * producerIDMargin
+	advance.NextProducerID = addMargin(currentID, idMargin, math.MaxInt64)
+	if advance.NextProducerID-currentID < idMargin {
+		advance.Limited++
 	}
 
 	for part := range partitions {
-		a.Partitions++
+		advance.Partitions++
 		for _, epoch := range [...]int32{part.LeaderEpoch, part.Epoch} {
-			if int64(a.advanceEpoch(epoch))-int64(epoch) < a.EpochMargin {
-				a.Limited++
+			increase := int64(advance.advanceEpoch(epoch)) - int64(epoch)
+			if increase < advance.EpochMargin {
+				advance.Limited++
 			}
 		}
 	}
-	return a
+	return advance
 }
 
 // nextProducerID returns the first producer ID that state has not assigned. It is 0
@@ -127,22 +130,30 @@ func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Parti
 		}
 
 		// Without an advance, a partition's epochs still have to increase when it changes.
-		step := a
-		step.EpochMargin = max(a.EpochMargin, 1)
+		atLeastOne := Advance{EpochMargin: max(a.EpochMargin, 1)}
 		for part := range partitions {
 			if a.EpochMargin == 0 && !part.Changed {
 				continue
 			}
 			r, version := partitionRecord(part.TopicID, &part.Partition)
-			r.LeaderEpoch = step.advanceEpoch(part.LeaderEpoch)
-			r.PartitionEpoch = step.advanceEpoch(part.Epoch)
+			r.LeaderEpoch = atLeastOne.advanceEpoch(part.LeaderEpoch)
+			r.PartitionEpoch = atLeastOne.advanceEpoch(part.Epoch)
 			changed := part.Changed || r.LeaderEpoch != part.LeaderEpoch || r.PartitionEpoch != part.Epoch
-			if changed && !yield(metadata.AppendFramed(nil, r, version)) {
+			if !changed {
+				continue // both epochs are already at their maximum
+			}
+			if !yield(metadata.AppendFramed(nil, r, version)) {
 				return
 			}
 		}
 	}
 }
+
+// The versions of PartitionRecord that added fields.
+const (
+	partitionVersionWithDirectories = 1
+	partitionVersionWithELR         = 2 // eligible leader replicas
+)
 
 // partitionRecord returns the record that replaces the state of a partition with part.
 // A PartitionChangeRecord cannot be used, because it only increments epochs by one.
@@ -170,15 +181,15 @@ func partitionRecord(topic metadata.UUID, part *image.Partition) (r *metadata.Pa
 	})
 	if hasDirectories && len(part.Directories) == len(part.Replicas) {
 		r.Directories = part.Directories
-		version = 1
+		version = partitionVersionWithDirectories
 	}
 	if len(part.ELR) > 0 {
 		r.EligibleLeaderReplicas = part.ELR
-		version = 2
+		version = partitionVersionWithELR
 	}
 	if len(part.LastKnownELR) > 0 {
 		r.LastKnownElr = part.LastKnownELR
-		version = 2
+		version = partitionVersionWithELR
 	}
 	return r, version
 }

@@ -21,7 +21,7 @@ func voterWithTopic(records ...metadata.Record) *node {
 	for _, r := range records {
 		n.addLatestVersion(1, r)
 	}
-	return n.setQuorumState(1, 1, -1, 1, 2, 3)
+	return n.setQuorumState(1, 1, noNode, 1, 2, 3)
 }
 
 // ordersPartition returns a partition of "orders" that broker 4 leads.
@@ -37,6 +37,7 @@ func ordersPartition(id, leaderEpoch, partitionEpoch int32) *metadata.PartitionR
 	}
 }
 
+// withoutVoters2And3 recovers a quorum of which only voter 1 survives.
 var withoutVoters2And3 = Options{Dead: []int32{2, 3}, Node: defaultSeedNode}
 
 // loadStrictly returns the state of a log, and fails the test on any record that does not fit.
@@ -60,33 +61,39 @@ type counters struct {
 	leaderEpoch, partitionEpoch int32
 }
 
+// countersOf returns the counters at the end of log.
 func countersOf(t *testing.T, log *metalog.Log) counters {
 	t.Helper()
 	state := loadStrictly(t, log)
-	part, _ := state.Topics.ByID(ordersID).Partition(0)
+	part, ok := state.Topics.ByID(ordersID).Partition(0)
+	if !ok {
+		t.Fatal("the log has no partition orders-0")
+	}
 	return counters{producerID: nextProducerID(state), leaderEpoch: part.LeaderEpoch, partitionEpoch: part.Epoch}
 }
 
+// TestSeedAdvancesCounters checks that the seed (the recovered metadata log) advances the
+// producer IDs by 1e12 and the epochs by 1e6, or by half of the range that remains.
 func TestSeedAdvancesCounters(t *testing.T) {
 	producerIDs := func(next int64) metadata.Record { return &metadata.ProducerIdsRecord{NextProducerId: next} }
 	tests := []struct {
-		name    string
-		records []metadata.Record
-		want    counters
-		limited int   // the number of counters that cannot advance by the whole margin
-		added   int64 // the number of records after the LeaderChange
+		name        string
+		records     []metadata.Record
+		want        counters
+		wantLimited int   // the number of counters that cannot advance by the whole margin
+		wantAdded   int64 // the number of records after the LeaderChange
 	}{
 		{
-			name:    "usual",
-			records: []metadata.Record{producerIDs(3000), ordersPartition(0, 3, 5)},
-			want:    counters{producerID: 1e12 + 3000, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
-			added:   2,
+			name:      "usual",
+			records:   []metadata.Record{producerIDs(3000), ordersPartition(0, 3, 5)},
+			want:      counters{producerID: 1e12 + 3000, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
+			wantAdded: 2,
 		},
 		{
-			name:    "no ProducerIdsRecord",
-			records: []metadata.Record{ordersPartition(0, 0, 0)},
-			want:    counters{producerID: 1e12, leaderEpoch: 1e6, partitionEpoch: 1e6},
-			added:   2,
+			name:      "no ProducerIdsRecord",
+			records:   []metadata.Record{ordersPartition(0, 0, 0)},
+			want:      counters{producerID: 1e12, leaderEpoch: 1e6, partitionEpoch: 1e6},
+			wantAdded: 2,
 		},
 		{
 			name: "open transaction",
@@ -95,8 +102,8 @@ func TestSeedAdvancesCounters(t *testing.T) {
 				&metadata.BeginTransactionRecord{},
 				ordersPartition(1, 0, 0),
 			},
-			want:  counters{producerID: 1e12, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
-			added: 3,
+			want:      counters{producerID: 1e12, leaderEpoch: 1e6 + 3, partitionEpoch: 1e6 + 5},
+			wantAdded: 3,
 		},
 		{
 			name:    "near the limit",
@@ -106,33 +113,36 @@ func TestSeedAdvancesCounters(t *testing.T) {
 				leaderEpoch:    math.MaxInt32 - 50,
 				partitionEpoch: 1e6 + 5,
 			},
-			limited: 2,
-			added:   2,
+			wantLimited: 2,
+			wantAdded:   2,
 		},
 		{
-			name:    "at the limit",
-			records: []metadata.Record{producerIDs(math.MaxInt64), ordersPartition(0, math.MaxInt32, math.MaxInt32)},
-			want:    counters{producerID: math.MaxInt64, leaderEpoch: math.MaxInt32, partitionEpoch: math.MaxInt32},
-			limited: 3,
-			added:   0,
+			name: "at the limit",
+			records: []metadata.Record{
+				producerIDs(math.MaxInt64),
+				ordersPartition(0, math.MaxInt32, math.MaxInt32),
+			},
+			want:        counters{producerID: math.MaxInt64, leaderEpoch: math.MaxInt32, partitionEpoch: math.MaxInt32},
+			wantLimited: 3,
+			wantAdded:   0,
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			p := mustPlan(t, withoutVoters2And3, voterWithTopic(test.records...))
-			if got := countersOf(t, seedLog(t, p)); got != test.want {
+			plan := mustPlan(t, withoutVoters2And3, voterWithTopic(test.records...))
+			if got := countersOf(t, seedLog(t, plan)); got != test.want {
 				t.Errorf("counters = %+v, want %+v", got, test.want)
 			}
-			if added := p.Seed.EndOffset - p.Loss.Kept - 1; added != test.added {
-				t.Errorf("the seed adds %d metadata records, want %d", added, test.added)
+			if added := plan.Seed.EndOffset - plan.Loss.Kept - 1; added != test.wantAdded {
+				t.Errorf("the seed adds %d metadata records, want %d", added, test.wantAdded)
 			}
 
-			warned := strings.Contains(Text(p), "would overflow")
-			if p.Advance.Limited != test.limited {
-				t.Errorf("Advance.Limited = %d, want %d", p.Advance.Limited, test.limited)
+			if plan.Advance.Limited != test.wantLimited {
+				t.Errorf("Advance.Limited = %d, want %d", plan.Advance.Limited, test.wantLimited)
 			}
-			if want := test.limited > 0; warned != want {
+			warned := strings.Contains(Text(plan), "would overflow")
+			if want := test.wantLimited > 0; warned != want {
 				t.Errorf("warns of an overflow = %t, want %t", warned, want)
 			}
 		})
@@ -153,7 +163,7 @@ func TestRepeatedRecoveriesAdvanceFurther(t *testing.T) {
 	}
 
 	// The old log is recovered again, by a node that has voted since the first recovery.
-	again := mustPlan(t, withoutVoters2And3, old.setQuorumState(epochStep+4, -1, 1, 1, 2, 3))
+	again := mustPlan(t, withoutVoters2And3, old.setQuorumState(epochStep+4, noNode, 1, 1, 2, 3))
 	if got := countersOf(t, seedLog(t, again)); got != want {
 		t.Errorf("second recovery from the old log: counters = %+v, want %+v", got, want)
 	}
@@ -191,6 +201,7 @@ func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
 			versions = append(versions, r.Version)
 		}
 	}
+	// Log directories need version 1, and eligible leader replicas need version 2.
 	if want := []int16{0, 1, 2, 2}; !slices.Equal(versions, want) {
 		t.Errorf("PartitionRecord versions = %v, want %v", versions, want)
 	}
@@ -203,13 +214,14 @@ func isAdvance(change image.Change) bool {
 }
 
 func TestTailBatchesAreBounded(t *testing.T) {
-	wide := make([]int32, 150)
-	for i := range wide {
-		wide[i] = 4 + int32(i)
+	// With this many replicas, a batch reaches its size limit before its record limit.
+	manyReplicas := make([]int32, 150)
+	for i := range manyReplicas {
+		manyReplicas[i] = 4 + int32(i)
 	}
 
 	const maxBatchSize = 1 << 20
-	tests := map[string][]int32{"many records": {4}, "large records": wide}
+	tests := map[string][]int32{"many records": {4}, "large records": manyReplicas}
 	for name, replicas := range tests {
 		t.Run(name, func(t *testing.T) {
 			const partitions = batchRecords + 200
@@ -221,20 +233,22 @@ func TestTailBatchesAreBounded(t *testing.T) {
 				source.add(1, r)
 			}
 
-			p := mustPlan(t, withoutVoters2And3, source)
-			seed := seedLog(t, p)
-			for b, err := range seed.Batches(p.Loss.Kept) {
+			plan := mustPlan(t, withoutVoters2And3, source)
+			seed := seedLog(t, plan)
+			for batch, err := range seed.Batches(plan.Loss.Kept) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if b.Count > batchRecords {
-					t.Errorf("batch at offset %d has %d records, want at most %d", b.BaseOffset, b.Count, batchRecords)
+				if batch.Count > batchRecords {
+					t.Errorf("batch at offset %d has %d records, want at most %d",
+						batch.BaseOffset, batch.Count, batchRecords)
 				}
-				if b.Size() > maxBatchSize {
-					t.Errorf("batch at offset %d has %d bytes, want at most %d", b.BaseOffset, b.Size(), maxBatchSize)
+				if batch.Size() > maxBatchSize {
+					t.Errorf("batch at offset %d has %d bytes, want at most %d",
+						batch.BaseOffset, batch.Size(), maxBatchSize)
 				}
 			}
-			if same, err := p.continuesSeed(seed); !same || err != nil {
+			if same, err := plan.continuesSeed(seed); !same || err != nil {
 				t.Errorf("continuesSeed(seed) = %t, %v; want true", same, err)
 			}
 

@@ -12,7 +12,7 @@ import (
 
 const otherCluster = "BBBBBBBBQACAAAAAAAAAAg"
 
-// TestCloneHasNewIdentity checks that a seed with a new cluster ID shares no ID or
+// TestCloneHasNewIdentity checks that a recovery with a new cluster ID shares no ID or
 // address with the original cluster, and can be planned although no voter is dead.
 func TestCloneHasNewIdentity(t *testing.T) {
 	tests := []struct {
@@ -27,55 +27,95 @@ func TestCloneHasNewIdentity(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			opts := Options{
-				Node:      -1,
+				Node:      defaultSeedNode,
 				ClusterID: otherCluster,
 				Endpoints: []Endpoint{newEndpoint(1, "CONTROLLER", "staging", 9093)},
 			}
 
-			p := mustPlan(t, opts, test.nodes[0])
-			data, err := fs.ReadFile(seedFiles(t, p), metaprops.Name)
-			if err != nil {
-				t.Fatal(err)
+			plan := mustPlan(t, opts, test.nodes[0])
+			if plan.Mode != test.mode {
+				t.Errorf("Mode = %s, want %s", plan.Mode, test.mode)
+			}
+			if plan.CopyOf != labCluster {
+				t.Errorf("CopyOf = %s, want %s", plan.CopyOf, labCluster)
+			}
+			if plan.ClusterID != otherCluster {
+				t.Errorf("ClusterID = %s, want %s", plan.ClusterID, otherCluster)
 			}
 
-			props, err := metaprops.Parse(data)
-			if err != nil {
-				t.Fatal(err)
+			directoryID := checkCloneProperties(t, plan)
+			voters := plan.Seed.Voters
+			if len(voters) != 1 {
+				t.Fatalf("voters = %+v, want one", voters)
 			}
-			hasNewDirectoryID := props.DirectoryID != nil && *props.DirectoryID != directoryOf(1)
-			if props.ClusterID != otherCluster || props.NodeID != 1 || !hasNewDirectoryID {
-				t.Fatalf("want node 1 of cluster %s with a new directory ID, got:\n%s", otherCluster, data)
+			if got := voters[0].DirectoryID; got != directoryID {
+				t.Errorf("directory ID of the voter = %s, want %s", got, directoryID)
 			}
-			if p.Mode != test.mode || p.CopyOf != labCluster || p.ClusterID != otherCluster {
-				t.Errorf("got mode %s for clone %s of %s, want mode %s for clone %s of %s", p.Mode, p.ClusterID,
-					p.CopyOf, test.mode, otherCluster, labCluster)
-			}
-
-			voters := p.Seed.Voters
-			if len(voters) != 1 || voters[0].DirectoryID != props.DirectoryID.String() ||
-				voters[0].Endpoints[0].Host != "staging" {
-				t.Errorf("voters = %+v, want only directory %s on host staging", voters, props.DirectoryID)
+			if got := voters[0].Endpoints[0].Host; got != "staging" {
+				t.Errorf("host of the voter = %s, want staging", got)
 			}
 
-			text := strings.Join(commandLines(p), "\n")
-			if strings.Contains(text, "c1:") || !strings.Contains(text, "staging:9093") {
-				t.Errorf("want commands that use staging:9093 instead of c1, got:\n%s", text)
+			commands := strings.Join(commandLines(plan), "\n")
+			if strings.Contains(commands, "c1:") {
+				t.Errorf("the commands contain the original host c1:\n%s", commands)
+			}
+			if !strings.Contains(commands, "staging:9093") {
+				t.Errorf("the commands lack the new address staging:9093:\n%s", commands)
 			}
 		})
 	}
 }
 
-func TestCloneRejectsInvalidOptions(t *testing.T) {
-	tests := map[string]Options{
-		"must differ from the ID of the original cluster": {ClusterID: labCluster, Node: -1},
-		"address of the new voter (node 1) is unknown":    {ClusterID: otherCluster, Node: -1},
+// checkCloneProperties checks that the meta.properties file of plan belongs to node 1 of
+// otherCluster and has a new directory ID. It returns that ID.
+func checkCloneProperties(t *testing.T, plan *Plan) string {
+	t.Helper()
+	data, err := fs.ReadFile(seedFiles(t, plan), metaprops.Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	props, err := metaprops.Parse(data)
+	if err != nil {
+		t.Fatal(err)
 	}
 
-	for want, opts := range tests {
-		_, err := NewPlan(copiesOf(t, dynamicQuorumOfThree()[0]), opts)
-		var refusal *fault.Error
-		if !errors.As(err, &refusal) || refusal.Code != fault.Usage || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v; want %q", err, want)
-		}
+	if props.ClusterID != otherCluster {
+		t.Errorf("cluster.id = %s, want %s", props.ClusterID, otherCluster)
+	}
+	if props.NodeID != 1 {
+		t.Errorf("node.id = %d, want 1", props.NodeID)
+	}
+	if props.DirectoryID == nil {
+		t.Fatalf("meta.properties has no directory.id:\n%s", data)
+	}
+	if *props.DirectoryID == directoryOf(1) {
+		t.Errorf("directory.id = %s as in the original cluster, want a new ID", props.DirectoryID)
+	}
+	return props.DirectoryID.String()
+}
+
+func TestCloneRejectsInvalidOptions(t *testing.T) {
+	tests := []struct {
+		name      string
+		clusterID string
+		want      string
+	}{
+		{name: "same cluster ID", clusterID: labCluster, want: "must differ from the ID of the original cluster"},
+		{name: "no new address", clusterID: otherCluster, want: "address of the new voter (node 1) is unknown"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			opts := Options{ClusterID: test.clusterID, Node: defaultSeedNode}
+			_, err := NewPlan(copiesOf(t, dynamicQuorumOfThree()[0]), opts)
+			refusal, ok := errors.AsType[*fault.Error](err)
+			if !ok {
+				t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
+			}
+			if refusal.Code != fault.Usage {
+				t.Errorf("error code = %v, want %v", refusal.Code, fault.Usage)
+			}
+			checkErrorContains(t, "NewPlan", err, test.want)
+		})
 	}
 }

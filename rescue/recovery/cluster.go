@@ -13,21 +13,28 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
+// unknownLeaderAge is the value of [Cluster.Since] if the election is no longer in the log.
+// It is long enough that no step waits for the leader to detect stopped brokers.
+const unknownLeaderAge = 24 * time.Hour
+
 // Cluster is the running cluster as the quorum leader sees it.
 type Cluster struct {
 	*quorum.Status
+
+	// State is the metadata at the end of the leader's log.
 	State *image.Image
 
-	// Since is how long ago the leader was elected, by its own clock. It is a day if the
-	// election is no longer in the log.
+	// Since is how long ago the leader was elected, by its own clock. It is 24 hours if the
+	// time of the election is unknown.
 	Since time.Duration
 
 	// EndOffsets is nil until the task [CheckOffsets] has been performed.
 	EndOffsets *EndOffsets
 }
 
-// ReadCluster reads the log of the quorum leader. It refuses a leader whose log does not continue
-// the seed, because a node that follows that leader deletes the recovered records.
+// ReadCluster reads the log of the quorum leader. It returns an error if that log does not
+// continue the seed (the recovered metadata log), because a node that follows such a leader
+// deletes the recovered records.
 func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
 		return nil, conflictError("pass the configuration file of a node in the recovered cluster with -c",
@@ -46,29 +53,30 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 		return nil, err
 	}
 
-	// A snapshot does not name the leader, so the epoch may be known only from its name.
+	// A snapshot does not name the leader, so the epoch may be known only from the
+	// snapshot's file name.
 	epoch := max(state.Leader.Epoch, state.Provenance.Epoch)
-	if epoch <= p.Seed.Epoch || state.Provenance.Offset < p.Seed.EndOffset || !hasSeedBatches {
-		hasSourceLog := lastSourceBatch != nil && lastSourceBatch.LeaderEpoch == p.chosen().LastEpoch
+	isPastSeed := epoch > p.Seed.Epoch && state.Provenance.Offset >= p.Seed.EndOffset
+	if !isPastSeed || !hasSeedBatches {
+		hasSourceLog := lastSourceBatch != nil && lastSourceBatch.LeaderEpoch == p.sourceLog().LastEpoch
 		return nil, p.refuseLeader(status.LeaderID, epoch, state.Provenance.Offset, hasSourceLog)
 	}
 
-	cluster := &Cluster{Status: status, State: state, Since: 24 * time.Hour}
+	cluster := &Cluster{Status: status, State: state, Since: unknownLeaderAge}
 	if election != nil && status.Now > 0 {
 		cluster.Since = time.Duration(status.Now-election.MaxTimestamp) * time.Millisecond
 	}
 	return cluster, nil
 }
 
-// IsCompleteFor reports whether a broker has already run in the recovered cluster. A broker's
-// epoch is the offset of its registration.
+// IsCompleteFor reports whether a broker has already run in the recovered cluster.
 func (p *Plan) IsCompleteFor(brokerID int32, cluster *Cluster) bool {
-	broker := cluster.State.Brokers[brokerID]
-	return broker != nil && broker.Epoch >= p.Seed.EndOffset
+	return cluster.hasRegisteredSince(brokerID, p.Seed.EndOffset)
 }
 
 // refuseLeader explains why a leader whose log ends at the given epoch and offset must not
-// be followed.
+// be followed. hasSourceLog reports whether the leader has the last batch of the log that
+// the seed was built from.
 func (p *Plan) refuseLeader(leader, epoch int32, offset int64, hasSourceLog bool) error {
 	switch {
 	case leader != p.Seed.NodeID && hasSourceLog && !p.isAbandoned(epoch):
@@ -91,8 +99,11 @@ func (p *Plan) refuseLeader(leader, epoch int32, offset int64, hasSourceLog bool
 // batchAt returns the batch that contains an offset, or nil if the log has none.
 func batchAt(log *metalog.Log, offset int64) (*metalog.Batch, error) {
 	for batch, err := range log.Batches(offset) {
-		if err != nil || batch.BaseOffset > offset {
+		if err != nil {
 			return nil, err
+		}
+		if batch.BaseOffset > offset {
+			break // the log starts after offset
 		}
 		return &batch, nil
 	}
@@ -105,7 +116,7 @@ func (c *Cluster) isActiveVoter(id int32) bool {
 	return voter != nil && voter.IsCaughtUp()
 }
 
-// isFenced is also true for a broker that has never registered.
+// isFenced reports whether a broker is fenced or has never registered.
 func (c *Cluster) isFenced(id int32) bool {
 	broker := c.State.Brokers[id]
 	return broker == nil || broker.Fenced
@@ -121,7 +132,7 @@ func (c *Cluster) hasRegisteredSince(id int32, offset int64) bool {
 // livenessDelay returns how much longer the leader may mistake a stopped broker for a running
 // one, or 0. session is broker.session.timeout.ms.
 //
-// The leader is right at once if all unfenced brokers have registered since its election.
+// There is no delay if all unfenced brokers have registered since its election.
 // Fetching the log proves less: a restarted broker fetches too, but cannot register until the
 // leader has fenced its old process.
 func (c *Cluster) livenessDelay(session time.Duration) time.Duration {
@@ -135,7 +146,7 @@ func (c *Cluster) livenessDelay(session time.Duration) time.Duration {
 
 // partitionHealth summarizes the partitions of the running cluster.
 type partitionHealth struct {
-	count int
+	count int // the total number of partitions
 	// offline have no leader, and outOfSync have a replica on a surviving or rejoined broker
 	// that is not in the ISR. Both have the form TOPIC-PARTITION.
 	offline   []string
@@ -153,7 +164,8 @@ func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
 	}
 	for id := range cluster.State.Brokers {
 		node := p.findNode(id)
-		mustBeInSync[id] = node == nil || !node.Dead || cluster.hasRegisteredSince(id, p.Seed.EndOffset)
+		isLost := node != nil && node.Dead
+		mustBeInSync[id] = !isLost || cluster.hasRegisteredSince(id, p.Seed.EndOffset)
 	}
 
 	health := partitionHealth{offline: []string{}, outOfSync: []string{}, assigned: map[int32]bool{}}
@@ -166,7 +178,9 @@ func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
 		isOutOfSync := false
 		for _, id := range partition.Replicas {
 			health.assigned[id] = true
-			isOutOfSync = isOutOfSync || mustBeInSync[id] && !slices.Contains(partition.ISR, id)
+			if mustBeInSync[id] && !slices.Contains(partition.ISR, id) {
+				isOutOfSync = true
+			}
 		}
 		if isOutOfSync {
 			health.outOfSync = append(health.outOfSync, joinPartitionName(topic.Name, partition.ID))
@@ -183,9 +197,13 @@ func joinPartitionName(topic string, partition int32) string {
 // joinPartitionName does not return, such as orders-01.
 func splitPartitionName(name string) (topic string, partition int32, isValid bool) {
 	separator := strings.LastIndexByte(name, '-')
+	if separator < 0 {
+		return "", 0, false
+	}
+
 	digits := name[separator+1:]
 	number, err := strconv.ParseInt(digits, 10, 32)
-	if separator < 0 || err != nil || strconv.FormatInt(number, 10) != digits {
+	if err != nil || strconv.FormatInt(number, 10) != digits {
 		return "", 0, false
 	}
 	return name[:separator], int32(number), true

@@ -11,6 +11,12 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
+// These tests check whether a plan can prove that its seed (the recovered metadata log) has
+// every committed record. A "copy" is one node's replica of the metadata log.
+
+// dynamicQuorum names the second argument of identicalVoters.
+const dynamicQuorum = true
+
 // identicalVoters returns voters 1 to n with identical logs. If dynamic is set, the log
 // contains the voter set.
 func identicalVoters(n int, dynamic bool) []*node {
@@ -26,7 +32,7 @@ func identicalVoters(n int, dynamic bool) []*node {
 	first.addNoOps(1, 3)
 	var nodes []*node
 	for _, id := range voters {
-		nodes = append(nodes, first.clone(id).setQuorumState(1, 1, -1, voters...))
+		nodes = append(nodes, first.clone(id).setQuorumState(1, 1, noNode, voters...))
 	}
 	return nodes
 }
@@ -36,8 +42,10 @@ func identicalVoters(n int, dynamic bool) []*node {
 // and 2, leader 2 can remove 1, and of voters 1 to 4, nodes 3 and 4 can add 5.
 func TestHalfOfAnEvenVoterSet(t *testing.T) {
 	tests := []struct {
-		voters, copies int
-		dynamic, safe  bool
+		voters  int
+		copies  int // the number of voters whose logs are readable
+		dynamic bool
+		safe    bool // the expected Loss.Safe
 	}{
 		{voters: 1, copies: 1, dynamic: true, safe: true},
 		{voters: 2, copies: 1, safe: true},
@@ -62,32 +70,32 @@ func TestHalfOfAnEvenVoterSet(t *testing.T) {
 				opts.Dead = append(opts.Dead, n.id)
 			}
 
-			p := mustPlan(t, opts, nodes[:test.copies]...)
-			if p.Loss.Safe != test.safe {
-				t.Errorf("Loss.Safe = %t, want %t", p.Loss.Safe, test.safe)
+			plan := mustPlan(t, opts, nodes[:test.copies]...)
+			if plan.Loss.Safe != test.safe {
+				t.Errorf("Loss.Safe = %t, want %t", plan.Loss.Safe, test.safe)
 			}
-			if isRangeEmpty := p.Loss.From < 0; isRangeEmpty != test.safe {
-				t.Errorf("Loss.From = %d, want negative = %t", p.Loss.From, test.safe)
+			if isRangeEmpty := plan.Loss.From < 0; isRangeEmpty != test.safe {
+				t.Errorf("Loss.From = %d, want negative = %t", plan.Loss.From, test.safe)
 			}
 
 			// The comparison of the same logs must agree with the plan.
 			copies := copiesOf(t, nodes[:test.copies]...)
-			r, err := compare.Copies(copies, compare.Options{Dead: opts.Dead, NoStates: true})
+			comparison, err := compare.Copies(copies, compare.Options{Dead: opts.Dead, NoStates: true})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r.Verdict.Complete != test.safe {
-				t.Errorf("Verdict.Complete = %t, want %t", r.Verdict.Complete, test.safe)
+			if comparison.Verdict.Complete != test.safe {
+				t.Errorf("Verdict.Complete = %t, want %t", comparison.Verdict.Complete, test.safe)
 			}
-			if r.Verdict.Words[0] != p.Loss.Words[0] {
-				t.Errorf("verdict of compare = %q, want %q", r.Verdict.Words[0], p.Loss.Words[0])
+			if comparison.Verdict.Words[0] != plan.Loss.Words[0] {
+				t.Errorf("verdict of compare = %q, want %q", comparison.Verdict.Words[0], plan.Loss.Words[0])
 			}
 
-			mentionsHalf := strings.Contains(strings.Join(p.Loss.Words, "\n"),
+			mentionsHalf := strings.Contains(strings.Join(plan.Loss.Words, "\n"),
 				fmt.Sprintf("half of %d voters", test.voters))
 			wantHalf := test.dynamic && test.voters%2 == 0 && !test.safe
 			if mentionsHalf != wantHalf {
-				t.Errorf("explanation = %q, want half of the voters mentioned = %t", p.Loss.Words, wantHalf)
+				t.Errorf("explanation = %q, want half of the voters mentioned = %t", plan.Loss.Words, wantHalf)
 			}
 		})
 	}
@@ -96,7 +104,7 @@ func TestHalfOfAnEvenVoterSet(t *testing.T) {
 // TestVoterThatWasRemoved has only the log of voter 1, which voter 2 removed from the
 // quorum before it committed more records.
 func TestVoterThatWasRemoved(t *testing.T) {
-	nodes := identicalVoters(2, true)
+	nodes := identicalVoters(2, dynamicQuorum)
 	nodes[1].addVoterSet(1, 2).addNoOps(1, 10)
 	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}, nodes[0])
 	if p.Loss.Safe {
@@ -120,50 +128,61 @@ func (n *node) replaceDisk(t *testing.T, id int32) *node {
 // toward the majority. Node 1 and the original disk may have committed records that the
 // other logs lack.
 func TestReplacedDiskIsNoVoter(t *testing.T) {
-	nodes := identicalVoters(3, true)
-	nodes[1].replaceDisk(t, 77)
+	nodes := identicalVoters(3, dynamicQuorum)
+	const unusedID = 77
+	replaced := nodes[1].replaceDisk(t, unusedID)
+	survivor := nodes[2]
 	opts := Options{Dead: []int32{1, 2}, Standalone: true, Node: defaultSeedNode}
-	p := mustPlan(t, opts, nodes[1], nodes[2])
-	if p.Loss.Safe {
-		t.Error("Loss.Safe = true, want false")
-	}
-	if p.Loss.CertainEnd != 0 {
-		t.Errorf("Loss.CertainEnd = %d, want 0", p.Loss.CertainEnd)
-	}
-	if p.Seed.NodeID != 3 {
-		t.Errorf("seed node = %d, want 3", p.Seed.NodeID)
-	}
+	const replacedNote = "this disk replaced the original disk of voter"
 
-	for _, c := range p.Copies {
-		isReported := strings.Contains(strings.Join(c.Troubles, ";"), "this disk replaced the original disk of voter")
-		if isReported != (c.Name == "node2") {
-			t.Errorf("%s: problems = %q, want a replaced disk only for node2", c.Name, c.Troubles)
+	t.Run("node 2 is dead", func(t *testing.T) {
+		plan := mustPlan(t, opts, replaced, survivor)
+		if plan.Loss.Safe {
+			t.Error("Loss.Safe = true, want false")
 		}
-	}
+		if plan.Loss.CertainEnd != 0 {
+			t.Errorf("Loss.CertainEnd = %d, want 0", plan.Loss.CertainEnd)
+		}
+		if plan.Seed.NodeID != 3 {
+			t.Errorf("seed node = %d, want 3", plan.Seed.NodeID)
+		}
+		for _, log := range plan.Copies {
+			isReported := strings.Contains(strings.Join(log.Troubles, ";"), replacedNote)
+			if want := log.Name == "node2"; isReported != want {
+				t.Errorf("%s: problems = %q, want a replaced disk only for node2", log.Name, log.Troubles)
+			}
+		}
+	})
 
-	opts.Dead = []int32{1}
-	_, err := NewPlan(copiesOf(t, nodes[1], nodes[2]), opts)
-	refusal, ok := errors.AsType[*fault.Error](err)
-	if !ok || !strings.Contains(strings.Join(refusal.Details, "\n"), "this disk replaced the original disk of voter") {
-		t.Errorf("with node 2 not listed as dead: error = %v, want details about the replaced disk", err)
-	}
+	t.Run("node 2 is not listed as dead", func(t *testing.T) {
+		onlyNode1Dead := Options{Dead: []int32{1}, Standalone: true, Node: defaultSeedNode}
+		_, err := NewPlan(copiesOf(t, replaced, survivor), onlyNode1Dead)
+		refusal, ok := errors.AsType[*fault.Error](err)
+		if !ok {
+			t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
+		}
+		if !strings.Contains(strings.Join(refusal.Details, "\n"), replacedNote) {
+			t.Errorf("details = %q, want them to contain %q", refusal.Details, replacedNote)
+		}
+	})
 
-	original := identicalVoters(3, true)[1] // the original disk of node 2
-	opts.Dead = []int32{1, 2}
-	if p := mustPlan(t, opts, nodes[1], nodes[2], original); !p.Loss.Safe {
-		t.Errorf("with the original disk: explanation = %q, want no loss", p.Loss.Words)
-	}
+	t.Run("original disk is also passed", func(t *testing.T) {
+		original := identicalVoters(3, dynamicQuorum)[1]
+		if plan := mustPlan(t, opts, replaced, survivor, original); !plan.Loss.Safe {
+			t.Errorf("explanation = %q, want no loss", plan.Loss.Words)
+		}
+	})
 }
 
 // TestSnapshotThatContradictsTheSeed uses a copy whose log is corrupt, and whose snapshot
 // proves that the chosen copy differs from the committed records.
 func TestSnapshotThatContradictsTheSeed(t *testing.T) {
-	a := newNode(1).elect(10, 1, 1, 2, 3).addNoOps(10, 5)
-	b := newNode(2).snapshot(1, 1)
-	b.base = 1
-	b.next = 1
-	b.elect(11, 2, 1, 2, 3).corruptByte(0)
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a, b)
+	intact := newNode(1).elect(10, 1, 1, 2, 3).addNoOps(10, 5)
+	corrupt := newNode(2).snapshot(1, 1)
+	corrupt.base = 1
+	corrupt.next = 1
+	corrupt.elect(11, 2, 1, 2, 3).corruptByte(0)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, intact, corrupt)
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false")
 	}
@@ -187,9 +206,9 @@ func TestRecordCommittedLaterIsNoConflict(t *testing.T) {
 	isConflictByEpoch := map[int32]bool{3: false, 1: true}
 	for seenEpoch, conflict := range isConflictByEpoch {
 		t.Run(fmt.Sprintf("broker in epoch %d", seenEpoch), func(t *testing.T) {
-			a := newNode(1).elect(2, 1, 1, 2, 3)
-			b := newNode(4).snapshot(1, 1).setQuorumState(seenEpoch, 3, -1, 1, 2, 3)
-			p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a, b)
+			voter := newNode(1).elect(2, 1, 1, 2, 3)
+			broker := newNode(4).snapshot(1, 1).setQuorumState(seenEpoch, 3, noNode, 1, 2, 3)
+			p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, voter, broker)
 			message := strings.Join(p.Loss.Words, "\n")
 			if p.Loss.Safe {
 				t.Error("Loss.Safe = true, want false")
@@ -208,10 +227,10 @@ func TestRecordCommittedLaterIsNoConflict(t *testing.T) {
 // log is too damaged to be used as the seed.
 func TestDamagedCopyThatContradictsTheSeed(t *testing.T) {
 	first := newNode(1).elect(1, 1, 1, 2).addVoterSet(1, 1, 2)
-	a := first.clone(1)
-	b := first.clone(2)
-	b.addNoOps(1, 2)
-	a.addVoterSet(3, 1).elect(4, 1, 1).addNoOps(4, 5).corruptByte(8) // the length of the first batch
+	damaged := first.clone(1)
+	intact := first.clone(2)
+	intact.addNoOps(1, 2)
+	damaged.addVoterSet(3, 1).elect(4, 1, 1).addNoOps(4, 5).corruptByte(8) // the length of the first batch
 	p := mustPlan(t,
 		Options{
 			Dead:       []int32{1},
@@ -219,13 +238,14 @@ func TestDamagedCopyThatContradictsTheSeed(t *testing.T) {
 			Node:       2,
 			Endpoints:  []Endpoint{newEndpoint(2, "CONTROLLER", "h", 1)},
 		},
-		a, b)
+		damaged, intact)
 	if p.Chosen.Name != "node2" {
 		t.Errorf("source = %q, want %q", p.Chosen.Name, "node2")
 	}
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false")
 	}
+	// The logs share the election and the two records of the voter set.
 	if p.Loss.From > 3 {
 		t.Errorf("Loss.From = %d, want at most 3", p.Loss.From)
 	}
@@ -234,11 +254,11 @@ func TestDamagedCopyThatContradictsTheSeed(t *testing.T) {
 // TestCorruptBaseOffsetProvesNothing corrupts the base offset of a batch, which the CRC
 // does not cover.
 func TestCorruptBaseOffsetProvesNothing(t *testing.T) {
-	a := newNode(1).elect(1, 1, 1)
-	at := a.size()
-	a.addNoOps(1, 1)
-	a.corruptByte(at)
-	p := mustPlan(t, Options{Dead: []int32{1}, Node: 1}, a)
+	voter := newNode(1).elect(1, 1, 1)
+	secondBatch := voter.size()
+	voter.addNoOps(1, 1)
+	voter.corruptByte(secondBatch)
+	p := mustPlan(t, Options{Dead: []int32{1}, Node: 1}, voter)
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false")
 	}
@@ -250,9 +270,9 @@ func TestCorruptBaseOffsetProvesNothing(t *testing.T) {
 // TestDoubtfulCopyBoundsNothing checks that an observer's log with an implausible last
 // epoch does not limit the range of the possible loss.
 func TestDoubtfulCopyBoundsNothing(t *testing.T) {
-	a := newNode(1).elect(15, 1, 1, 2).addVoterSet(15, 1, 2).addNoOps(15, 3).setQuorumState(15, 1, -1)
-	b := newNode(9).elect(15, 1, 1, 2).overwriteEpoch(0, implausibleEpoch).setQuorumState(15, 1, -1)
-	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, From: "1"}, a, b)
+	voter := newNode(1).elect(15, 1, 1, 2).addVoterSet(15, 1, 2).addNoOps(15, 3).setQuorumState(15, 1, noNode)
+	observer := newNode(9).elect(15, 1, 1, 2).overwriteEpoch(0, implausibleEpoch).setQuorumState(15, 1, noNode)
+	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, From: "1"}, voter, observer)
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false")
 	}

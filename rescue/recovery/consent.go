@@ -24,16 +24,17 @@ func (c Consent) Flags() []string {
 func (p *Plan) RequiredConsent() Consent {
 	return Consent{
 		DataLoss: p.TopicData.RequiresLossConsent(),
-		// Changing addresses is not a disaster, so the replicas match the metadata.
+		// In Endpoints mode no metadata is lost, so the brokers' disks need not be examined.
 		UnseenBrokers: len(p.TopicData.UnseenBrokers) > 0 && p.Mode != Endpoints,
 	}
 }
 
-// CheckApplicable returns an error unless the plan has the given hash, can be applied, and has the
-// consent that it requires.
+// CheckApplicable returns an error if the plan must not be applied: a controller is running,
+// the plan differs from the one that the operator reviewed (identified by hash), a decision
+// is still open, or the given consent does not cover the plan's risks.
 func (p *Plan) CheckApplicable(hash string, given Consent) error {
 	required := p.RequiredConsent()
-	undecided := p.TopicData.undecided()
+	undecidedPartitions := p.TopicData.undecided()
 	running := p.Running()
 
 	switch {
@@ -48,18 +49,18 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 		return conflictError("run the same command without --apply to review the diverged logs, then select "+
 			"one with --copy NODE",
 			"the metadata logs have diverged, so you must select one with --copy; nothing was written")
-	case undecided != nil:
+	case undecidedPartitions != nil:
 		return conflictError("pass the disks of the surviving brokers, and run the same command without --apply",
 			"cannot choose a leader for %s without the disks of all surviving replicas; nothing was written",
-			text.Count(undecided.Count, "partition"))
+			text.Count(undecidedPartitions.Count, "partition"))
 	case required.DataLoss && !given.DataLoss:
 		return conflictError("review the section \"Topic records\" of the plan; to proceed, add --accept-data-loss",
 			"the recovery can lose topic records; nothing was written")
 	case required.UnseenBrokers && !given.UnseenBrokers:
 		return conflictError("pass these disks and create a new plan, or add --allow-unseen-brokers to "+
 			"proceed without them",
-			"the plan was created without the disks of %s; nothing was written", text.Nodes("broker",
-				p.TopicData.UnseenBrokers))
+			"the plan was created without the disks of %s; nothing was written",
+			text.Nodes("broker", p.TopicData.UnseenBrokers))
 	}
 	return nil
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
-// A delivery carries a plan to a node as a tar stream. For the seed node, the stream also has
-// the seed. The node's next "kraftctl ensure" finds the files and carries out the plan:
+// A delivery carries a plan to a node as a tar stream. The stream for the node that will
+// lead also has the seed, which is the recovered metadata log. The node's next
+// "kraftctl ensure" finds the files and carries out the plan:
 //
 //	recovery-HASH/...           the seed
 //	recovery-HASH.report.txt
@@ -26,8 +27,8 @@ const DeliveryPrefix = "recovery-"
 
 // Delivery holds the files that the nodes receive. It is safe for concurrent use.
 type Delivery struct {
-	seedNode int32
-	seed     stage.Work
+	seedNode int32      // the only node that receives work.Files
+	work     stage.Work // the files of the seed, and the reports
 }
 
 // Delivery returns the files of the plan. The logs that the plan was created from must stay
@@ -35,20 +36,20 @@ type Delivery struct {
 func (p *Plan) Delivery() *Delivery {
 	// The name includes the hash, so that a second recovery overwrites nothing.
 	name := fmt.Sprintf("%s%.12s", DeliveryPrefix, p.Hash)
-	return &Delivery{seedNode: p.Seed.NodeID, seed: p.Work(name, name)}
+	return &Delivery{seedNode: p.Seed.NodeID, work: p.Work(name, name)}
 }
 
 // Write writes the stream for a node to w.
 func (d *Delivery) Write(w io.Writer, nodeID int32) error {
 	archive := tar.NewWriter(w)
 	if nodeID == d.seedNode {
-		for _, file := range d.seed.Files {
-			if err := addToArchive(archive, path.Join(d.seed.Dir, file.Path), file); err != nil {
+		for _, file := range d.work.Files {
+			if err := addToArchive(archive, path.Join(d.work.Dir, file.Path), file); err != nil {
 				return err
 			}
 		}
 	}
-	for _, report := range d.seed.Reports {
+	for _, report := range d.work.Reports {
 		if err := addToArchive(archive, report.Path, report); err != nil {
 			return err
 		}
@@ -56,6 +57,7 @@ func (d *Delivery) Write(w io.Writer, nodeID int32) error {
 	return archive.Close()
 }
 
+// addToArchive writes file to archive under the given name.
 func addToArchive(archive *tar.Writer, name string, file stage.File) error {
 	if err := archive.WriteHeader(&tar.Header{Name: name, Size: file.Size, Mode: int64(stage.Secret)}); err != nil {
 		return err
@@ -69,11 +71,11 @@ func addToArchive(archive *tar.Writer, name string, file stage.File) error {
 // before it is used.
 func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
 	archive := tar.NewReader(r)
-	hasPlan := false
+	endsWithPlan := false // the plan is the last file of a complete delivery
 	for {
 		header, err := archive.Next()
 		switch {
-		case errors.Is(err, io.EOF) && hasPlan:
+		case errors.Is(err, io.EOF) && endsWithPlan:
 			return nil
 		case errors.Is(err, io.EOF):
 			return errors.New("the transfer ended before the recovery plan was received")
@@ -81,15 +83,22 @@ func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
 			return fmt.Errorf("cannot receive the recovery files: %w", err)
 		}
 
-		isOwnFile := fs.ValidPath(header.Name) && strings.HasPrefix(header.Name, DeliveryPrefix)
-		if !isOwnFile || header.Typeflag != tar.TypeReg || strings.Contains(header.Name, `\`) {
+		if !isDeliveryFile(header) {
 			return fmt.Errorf("refusing to store %q, which is not a recovery file", header.Name)
 		}
 		if err := storeOnce(ctx, disk, fsx.Join(dir, header.Name), archive); err != nil {
 			return err
 		}
-		hasPlan = strings.HasSuffix(header.Name, stage.JSONReportSuffix)
+		endsWithPlan = strings.HasSuffix(header.Name, stage.JSONReportSuffix)
 	}
+}
+
+// isDeliveryFile reports whether a tar entry is a regular file that belongs to a delivery
+// and cannot escape the target directory.
+func isDeliveryFile(header *tar.Header) bool {
+	// fs.ValidPath accepts backslashes, which are path separators on Windows.
+	isLocal := fs.ValidPath(header.Name) && !strings.Contains(header.Name, `\`)
+	return isLocal && header.Typeflag == tar.TypeReg && strings.HasPrefix(header.Name, DeliveryPrefix)
 }
 
 // storeOnce writes content to the named file and creates its parent directories. It does
@@ -109,8 +118,9 @@ func storeOnce(ctx context.Context, disk fsx.FS, name string, content io.Reader)
 		}
 	}
 
-	return stage.NewFile(ctx, disk, stage.Result{Path: name, Mode: stage.Secret, Write: func(w io.Writer) error {
+	write := func(w io.Writer) error {
 		_, err := io.Copy(w, content)
 		return err
-	}})
+	}
+	return stage.NewFile(ctx, disk, stage.Result{Path: name, Mode: stage.Secret, Write: write})
 }

@@ -13,21 +13,30 @@ import (
 
 // Endpoint is the address of one listener of a voter.
 type Endpoint struct {
-	Voter    int32  `json:"-"`        // its node ID
+	Voter    int32  `json:"-"`        // the voter's node ID
 	Listener string `json:"listener"` // the listener's name, in upper case
 	Host     string `json:"host"`
 	Port     uint16 `json:"port"`
 }
 
-// Address is host:port.
+// Address returns the endpoint in the form HOST:PORT.
 func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
 // String returns the endpoint in the form LISTENER://HOST:PORT.
 func (e Endpoint) String() string { return e.Listener + "://" + e.Address() }
 
-// endpointSyntax is ID=LISTENER://host:port, the host being an IPv6 address in brackets or a name.
+// endpointSyntax matches ID=LISTENER://host:port, such as 1=CONTROLLER://kafka1:9093 or
+// 1=CONTROLLER://[::1]:9093. Its groups are the ID, the listener, the host and the port.
 var endpointSyntax = text.LazyRegexp(
 	`^(\d{1,9})=([A-Za-z0-9_.-]+)://(\[[0-9A-Fa-f:.%]+\]|[0-9A-Za-z%._-]+):(\d{1,5})$`)
+
+// The indexes of the groups of endpointSyntax.
+const (
+	endpointIDGroup = iota + 1
+	endpointListenerGroup
+	endpointHostGroup
+	endpointPortGroup
+)
 
 // ParseEndpoint parses a value of --set-endpoint, which has the form ID=LISTENER://host:port.
 func ParseEndpoint(value string) (Endpoint, error) {
@@ -37,16 +46,16 @@ func ParseEndpoint(value string) (Endpoint, error) {
 			"ID=LISTENER://host:port", value)
 	}
 
-	id, _ := strconv.ParseInt(match[1], 10, 32) // cannot fail: it has at most nine digits
-	port, err := strconv.ParseUint(match[4], 10, 16)
+	id, _ := strconv.ParseInt(match[endpointIDGroup], 10, 32) // cannot fail: it has at most nine digits
+	port, err := strconv.ParseUint(match[endpointPortGroup], 10, 16)
 	if err != nil || port == 0 {
 		return Endpoint{}, fmt.Errorf("invalid endpoint %q for --set-endpoint: port %s is not between 1 and 65535",
-			value, match[4])
+			value, match[endpointPortGroup])
 	}
 	return Endpoint{
 		Voter:    int32(id),
-		Listener: strings.ToUpper(match[2]),
-		Host:     strings.Trim(match[3], "[]"),
+		Listener: strings.ToUpper(match[endpointListenerGroup]),
+		Host:     strings.Trim(match[endpointHostGroup], "[]"),
 		Port:     uint16(port),
 	}, nil
 }
@@ -99,8 +108,13 @@ func recordedEndpoints(state *image.Image, id int32) []Endpoint {
 	}
 
 	endpoints := []Endpoint{}
-	for _, one := range recorded {
-		endpoints = append(endpoints, Endpoint{Voter: id, Listener: one.Name, Host: one.Host, Port: one.Port})
+	for _, listener := range recorded {
+		endpoints = append(endpoints, Endpoint{
+			Voter:    id,
+			Listener: listener.Name,
+			Host:     listener.Host,
+			Port:     listener.Port,
+		})
 	}
 	return endpoints
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -28,6 +29,15 @@ func (n *node) split(pos int, offset int64) *node {
 	n.file(fmt.Sprintf("%s/%020d.log", metalog.PartitionDir, offset), n.log[pos:])
 	n.log = n.log[:pos:pos]
 	return n
+}
+
+// usableExtent describes the part of a log that a node can start from.
+type usableExtent struct {
+	start, end  int64 // offsets; end is exclusive
+	epoch       int32 // the epoch at the end
+	snapshots   int   // the number of usable snapshots
+	isCut       bool  // some bytes of the segments are unusable
+	isTruncated bool  // other data follows the usable part
 }
 
 // TestUsableExtent checks which part of a damaged log a node can start from.
@@ -54,197 +64,152 @@ func TestUsableExtent(t *testing.T) {
 	}
 
 	torn := valid()
-	torn.log = torn.log[:len(torn.log)-5]
+	torn.log = torn.log[:len(torn.log)-5] // ends within the last batch
 	padded := valid()
 	padded.log = append(padded.log, make([]byte, 100)...)
 	headerOnly := (&node{}).control(0, &metadata.SnapshotHeaderRecord{}).log
 
 	tests := []struct {
-		name       string
-		node       *node
-		start, end int64
-		epoch      int32
-		snapshots  int
-		cut, torn  bool
+		name string
+		node *node
+		want usableExtent
 	}{
-		{name: "valid", node: valid(), start: 0, end: 8, epoch: 3},
 		{
-			name:  "two segments",
-			node:  valid().split(positions[3], 3),
-			start: 0,
-			end:   8,
-			epoch: 3,
+			name: "valid",
+			node: valid(),
+			want: usableExtent{start: 0, end: 8, epoch: 3},
 		},
 		{
-			name:  "a torn end",
-			node:  torn,
-			start: 0,
-			end:   7,
-			epoch: 3,
-			cut:   true,
-			torn:  true,
-		},
-		{name: "zeros at the end", node: padded, start: 0, end: 8, epoch: 3},
-		{
-			name:  "damage in the middle",
-			node:  corruptBatch(valid(), 2),
-			start: 0,
-			end:   2,
-			epoch: 1,
-			cut:   true,
-			torn:  true,
+			name: "two segments",
+			node: valid().split(positions[3], 3),
+			want: usableExtent{start: 0, end: 8, epoch: 3},
 		},
 		{
-			name:      "damage before a snapshot",
-			node:      corruptBatch(valid().snapshot(4, 1), 2),
-			start:     3,
-			end:       8,
-			epoch:     3,
-			snapshots: 1,
-			cut:       true,
+			name: "a torn end",
+			node: torn,
+			want: usableExtent{start: 0, end: 7, epoch: 3, isCut: true, isTruncated: true},
 		},
 		{
-			name:      "damage after a snapshot",
-			node:      corruptBatch(valid().snapshot(2, 1), 3),
-			start:     0,
-			end:       3,
-			epoch:     1,
-			snapshots: 1,
-			cut:       true,
-			torn:      true,
+			name: "zeros at the end",
+			node: padded,
+			want: usableExtent{start: 0, end: 8, epoch: 3},
 		},
 		{
-			name:      "damage right after a snapshot",
-			node:      corruptBatch(valid().snapshot(2, 1), 2),
-			start:     0,
-			end:       2,
-			epoch:     1,
-			snapshots: 1,
-			cut:       true,
-			torn:      true,
+			name: "damage in the middle",
+			node: corruptBatch(valid(), 2),
+			want: usableExtent{start: 0, end: 2, epoch: 1, isCut: true, isTruncated: true},
 		},
 		{
-			name:      "a snapshot beyond the log",
-			node:      valid().snapshot(20, 3),
-			start:     20,
-			end:       20,
-			epoch:     3,
-			snapshots: 1,
-			cut:       true,
+			name: "damage before a snapshot",
+			node: corruptBatch(valid().snapshot(4, 1), 2),
+			want: usableExtent{start: 3, end: 8, epoch: 3, snapshots: 1, isCut: true},
 		},
 		{
-			name:  "a snapshot without a footer",
-			node:  valid().file(metalog.PartitionDir+"/"+metalog.SnapshotName(4, 1), headerOnly),
-			start: 0,
-			end:   8,
-			epoch: 3,
+			name: "damage after a snapshot",
+			node: corruptBatch(valid().snapshot(2, 1), 3),
+			want: usableExtent{start: 0, end: 3, epoch: 1, snapshots: 1, isCut: true, isTruncated: true},
 		},
 		{
-			name:      "the snapshot of a dynamic quorum",
-			node:      valid().snapshot(0, 0).snapshot(4, 1),
-			start:     0,
-			end:       8,
-			epoch:     3,
-			snapshots: 2,
+			name: "damage right after a snapshot",
+			node: corruptBatch(valid().snapshot(2, 1), 2),
+			want: usableExtent{start: 0, end: 2, epoch: 1, snapshots: 1, isCut: true, isTruncated: true},
 		},
 		{
-			name:  "an epoch too high in the middle",
-			node:  valid().overwriteEpoch(positions[2], implausibleEpoch),
-			start: 0,
-			end:   2,
-			epoch: 1,
-			cut:   true,
-			torn:  true,
+			name: "a snapshot beyond the log",
+			node: valid().snapshot(20, 3),
+			want: usableExtent{start: 20, end: 20, epoch: 3, snapshots: 1, isCut: true},
 		},
 		{
-			name:  "an epoch too high at its beginning",
-			node:  valid().overwriteEpoch(positions[5], implausibleEpoch),
-			start: 0,
-			end:   5,
-			epoch: 1,
-			cut:   true,
-			torn:  true,
+			name: "a snapshot without a footer",
+			node: valid().file(metalog.PartitionDir+"/"+metalog.SnapshotName(4, 1), headerOnly),
+			want: usableExtent{start: 0, end: 8, epoch: 3},
 		},
 		{
-			name:  "an epoch too high at a voter set",
-			node:  newNode(1).elect(1, 1, 1, 2).addNoOps(1, 1).addVoterSet(implausibleEpoch, 1, 2),
-			start: 0,
-			end:   2,
-			epoch: 1,
-			cut:   true,
-			torn:  true,
+			name: "the snapshot of a dynamic quorum",
+			node: valid().snapshot(0, 0).snapshot(4, 1),
+			want: usableExtent{start: 0, end: 8, epoch: 3, snapshots: 2},
 		},
 		{
-			name:  "an epoch that goes back",
-			node:  valid().overwriteEpoch(positions[6], 1),
-			start: 0,
-			end:   6,
-			epoch: 3,
-			cut:   true,
-			torn:  true,
+			name: "an epoch too high in the middle",
+			node: valid().overwriteEpoch(positions[2], implausibleEpoch),
+			want: usableExtent{start: 0, end: 2, epoch: 1, isCut: true, isTruncated: true},
 		},
 		{
-			name:  "an epoch too high at the end",
-			node:  valid().overwriteEpoch(positions[7], implausibleEpoch),
-			start: 0,
-			end:   7,
-			epoch: 3,
-			cut:   true,
-			torn:  true,
+			name: "an epoch too high at its beginning",
+			node: valid().overwriteEpoch(positions[5], implausibleEpoch),
+			want: usableExtent{start: 0, end: 5, epoch: 1, isCut: true, isTruncated: true},
+		},
+		{
+			name: "an epoch too high at a voter set",
+			node: newNode(1).elect(1, 1, 1, 2).addNoOps(1, 1).addVoterSet(implausibleEpoch, 1, 2),
+			want: usableExtent{start: 0, end: 2, epoch: 1, isCut: true, isTruncated: true},
+		},
+		{
+			name: "an epoch that goes back",
+			node: valid().overwriteEpoch(positions[6], 1),
+			want: usableExtent{start: 0, end: 6, epoch: 3, isCut: true, isTruncated: true},
+		},
+		{
+			name: "an epoch too high at the end",
+			node: valid().overwriteEpoch(positions[7], implausibleEpoch),
+			want: usableExtent{start: 0, end: 7, epoch: 3, isCut: true, isTruncated: true},
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			c := copiesOf(t, test.node)[0]
-			prefix := c.Prefix
-			if prefix == nil {
+			log := copiesOf(t, test.node)[0]
+			if log.Prefix == nil {
 				t.Fatal("the log has no usable prefix")
 			}
 
-			if c.Start != test.start {
-				t.Errorf("start offset = %d, want %d", c.Start, test.start)
+			got := usableExtent{
+				start:       log.Start,
+				end:         log.End,
+				epoch:       log.LastEpoch,
+				snapshots:   len(log.Prefix.Snapshots),
+				isCut:       log.Prefix.Cut > 0,
+				isTruncated: log.Prefix.Truncated,
 			}
-			if c.End != test.end {
-				t.Errorf("end offset = %d, want %d", c.End, test.end)
+			if got != test.want {
+				t.Errorf("usable extent = %+v, want %+v", got, test.want)
 			}
-			if c.LastEpoch != test.epoch {
-				t.Errorf("last epoch = %d, want %d", c.LastEpoch, test.epoch)
-			}
-			if len(prefix.Snapshots) != test.snapshots {
-				t.Errorf("number of snapshots = %d, want %d", len(prefix.Snapshots), test.snapshots)
-			}
-			if prefix.Truncated != test.torn {
-				t.Errorf("Truncated = %t, want %t", prefix.Truncated, test.torn)
-			}
-			if isCut := prefix.Cut > 0; isCut != test.cut {
-				t.Errorf("%d bytes are cut, want a cut = %t", prefix.Cut, test.cut)
-			}
-
-			for i, piece := range c.Pieces {
-				if piece.From >= piece.To {
-					t.Errorf("piece %d = %+v, want a non-empty range", i, piece)
-				}
-				if i > 0 && piece.Base <= c.Pieces[i-1].Base {
-					t.Errorf("pieces = %+v, want ascending order", c.Pieces)
-				}
-			}
-
-			valid, err := c.ValidLog()
-			if err != nil {
-				t.Fatal(err)
-			}
-			replayed, err := replay(valid)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if replayed.open >= 0 {
-				t.Errorf("a transaction is open at offset %d, want none", replayed.open)
-			}
-			if replayed.undecodable > 0 {
-				t.Errorf("%d records are undecodable, want none", replayed.undecodable)
-			}
+			checkPiecesAscend(t, log)
+			checkReplaysCleanly(t, log)
 		})
+	}
+}
+
+// checkPiecesAscend checks that the readable ranges of log are not empty and are in order.
+func checkPiecesAscend(t *testing.T, log *copies.Copy) {
+	t.Helper()
+	for i, piece := range log.Pieces {
+		if piece.From >= piece.To {
+			t.Errorf("piece %d = %+v, want a non-empty range", i, piece)
+		}
+		if i > 0 && piece.Base <= log.Pieces[i-1].Base {
+			t.Errorf("pieces = %+v, want ascending order", log.Pieces)
+		}
+	}
+}
+
+// checkReplaysCleanly checks that the usable part of log has no open transaction and no
+// undecodable record.
+func checkReplaysCleanly(t *testing.T, log *copies.Copy) {
+	t.Helper()
+	valid, err := log.ValidLog()
+	if err != nil {
+		t.Fatal(err)
+	}
+	end, err := replay(valid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if end.openTransaction >= 0 {
+		t.Errorf("a transaction is open at offset %d, want none", end.openTransaction)
+	}
+	if end.undecodableCount > 0 {
+		t.Errorf("%d records are undecodable, want none", end.undecodableCount)
 	}
 }
 
@@ -258,9 +223,9 @@ func TestNoUsableExtent(t *testing.T) {
 	broken := newNode(1).elect(1, 1, 1, 2, 3)
 	broken.corruptByte(70) // within the first batch
 	tests := map[string]*node{
-		"late":           late,
-		"broken":         broken,
-		"only formatted": newNode(1).snapshot(0, 0),
+		"starts after offset 0": late,
+		"corrupt first batch":   broken,
+		"only formatted":        newNode(1).snapshot(0, 0),
 	}
 
 	for name, n := range tests {
@@ -277,7 +242,9 @@ func TestNoUsableExtent(t *testing.T) {
 func TestDoubtfulEpochDoesNotWin(t *testing.T) {
 	nodes := staticQuorumOfThree()
 	nodes[0].overwriteEpoch(0, implausibleEpoch)
-	nodes[0].log = nodes[0].log[:newNode(1).elect(1, 1, 1, 2, 3).size()]
+	firstBatchSize := newNode(1).elect(1, 1, 1, 2, 3).size()
+	nodes[0].log = nodes[0].log[:firstBatchSize]
+
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes...)
 	if p.Chosen.Name != "node3" {
 		t.Errorf("source = %q, want %q", p.Chosen.Name, "node3")
@@ -300,6 +267,3 @@ func TestDoubtfulEpochDoesNotWin(t *testing.T) {
 		t.Error("node 1 alone: the log has no problems, want at least one")
 	}
 }
-
-// size returns the size of the log in bytes, which is the position of the next batch.
-func (n *node) size() int { return len(n.log) }

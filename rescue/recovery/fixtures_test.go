@@ -21,8 +21,15 @@ import (
 )
 
 const (
-	labCluster = "AAAAAAAAQACAAAAAAAAAAg"
-	labTime    = 1795000000000 // the time of offset 0, in Unix milliseconds
+	labCluster      = "AAAAAAAAQACAAAAAAAAAAg" // the cluster ID of every test node
+	labTime         = 1795000000000            // the time of offset 0, in Unix milliseconds
+	millisPerOffset = 1000                     // the time between two records
+
+	// defaultSeedNode is the Options.Node that lets the planner choose the node that
+	// receives the seed (the recovered metadata log).
+	defaultSeedNode = -1
+	// noNode is the ID in quorum-state that means no leader or no vote.
+	noNode = -1
 )
 
 // node is an in-memory log directory. Its methods append to the log or add files, and
@@ -36,7 +43,8 @@ type node struct {
 	files fstest.MapFS // the other files; open adds the segment
 }
 
-// directoryOf returns the ID of the metadata log directory of a node.
+// directoryOf returns the ID of the metadata log directory of a node. The bytes are
+// arbitrary, but differ between nodes.
 func directoryOf(id int32) clusterid.ID { return clusterid.ID{0: 7, 15: byte(id) + 100} }
 
 // newNode returns a formatted node with an empty log.
@@ -60,7 +68,7 @@ func (n *node) clone(id int32) *node {
 
 // batch appends one batch that contains records.
 func (n *node) batch(epoch int32, attributes int16, records ...record.Record) *node {
-	header := record.NewBatch(n.next, epoch, labTime+n.next*1000)
+	header := record.NewBatch(n.next, epoch, labTime+n.next*millisPerOffset)
 	header.Attributes = attributes
 	for i := range records {
 		records[i].OffsetDelta = int64(i)
@@ -76,6 +84,24 @@ func (n *node) add(epoch int32, records ...metadata.Record) *node {
 	var out []record.Record
 	for _, r := range records {
 		out = append(out, record.Record{Value: metadata.AppendFramed(nil, r, 0)})
+	}
+	return n.batch(epoch, 0, out...)
+}
+
+// addLatestVersion appends one batch of metadata records in the versions that the newest
+// Kafka release writes.
+func (n *node) addLatestVersion(epoch int32, records ...metadata.Record) *node {
+	// The key is the API key of a record type. Other types use version 0.
+	versions := map[int16]int16{
+		0:  3, // RegisterBrokerRecord
+		3:  2, // PartitionRecord
+		5:  2, // PartitionChangeRecord
+		17: 2, // BrokerRegistrationChangeRecord
+	}
+
+	var out []record.Record
+	for _, r := range records {
+		out = append(out, record.Record{Value: metadata.AppendFramed(nil, r, versions[r.APIKey()])})
 	}
 	return n.batch(epoch, 0, out...)
 }
@@ -128,7 +154,7 @@ func votersRecord(voters ...int32) *metadata.VotersRecord {
 }
 
 // setQuorumState writes quorum-state. It uses the format of a dynamic quorum if there are
-// no voters. An ID of -1 means no leader or no vote.
+// no voters. leader and voted may be noNode.
 func (n *node) setQuorumState(epoch, leader, voted int32, voters ...int32) *node {
 	q := metalog.Quorum{LeaderID: leader, LeaderEpoch: epoch, VotedID: voted, Voters: voters}
 	if len(voters) == 0 {
@@ -145,14 +171,23 @@ func (n *node) file(name string, data []byte) *node {
 
 // snapshot adds a snapshot that ends at offset and contains only control records.
 func (n *node) snapshot(offset int64, epoch int32, controls ...metadata.Control) *node {
-	s := &node{}
-	s.control(0, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: labTime + offset*1000})
+	content := &node{}
+	content.control(0, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: labTime + offset*millisPerOffset})
 	for _, control := range controls {
-		s.control(0, control)
+		content.control(0, control)
 	}
 
-	s.control(0, &metadata.SnapshotFooterRecord{})
-	return n.file(metalog.PartitionDir+"/"+metalog.SnapshotName(offset, epoch), s.log)
+	content.control(0, &metadata.SnapshotFooterRecord{})
+	return n.file(metalog.PartitionDir+"/"+metalog.SnapshotName(offset, epoch), content.log)
+}
+
+// size returns the size of the log in bytes, which is the position of the next batch.
+func (n *node) size() int { return len(n.log) }
+
+// corruptByte flips a bit of the log at the given byte position.
+func (n *node) corruptByte(at int) {
+	n.log = bytes.Clone(n.log)
+	n.log[at] ^= 0x40
 }
 
 // open writes the segment to n.files and opens the metadata log.
@@ -167,6 +202,29 @@ func (n *node) open(tb testing.TB) *metalog.Log {
 		tb.Fatal(err)
 	}
 	return log
+}
+
+// staticQuorumOfThree returns the voters of a static quorum. Node 2 lacks the last
+// record.
+func staticQuorumOfThree() []*node {
+	node1 := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 3)
+	node2 := node1.clone(2)
+	node1.addNoOps(1, 1)
+
+	nodes := []*node{node1, node2, node1.clone(3)}
+	for _, n := range nodes {
+		n.setQuorumState(1, 1, noNode, 1, 2, 3)
+	}
+	return nodes
+}
+
+// dynamicQuorumOfThree returns the voters of a dynamic quorum. Node 2 lacks the last
+// record.
+func dynamicQuorumOfThree() []*node {
+	node1 := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3).addNoOps(1, 3)
+	node2 := node1.clone(2)
+	node1.addNoOps(1, 1)
+	return []*node{node1, node2, node1.clone(3)}
 }
 
 // copiesOf reads the logs of nodes as the input for NewPlan.
@@ -238,12 +296,6 @@ func mustPlan(tb testing.TB, opts Options, nodes ...*node) *Plan {
 		tb.Fatalf("a new plan cannot be read back: %v", err)
 	}
 	return p
-}
-
-// corruptByte flips a bit of the log at the given byte position.
-func (n *node) corruptByte(at int) {
-	n.log = bytes.Clone(n.log)
-	n.log[at] ^= 0x40
 }
 
 // newEndpoint returns the endpoint of a voter for one listener.

@@ -1,6 +1,6 @@
 package recovery
 
-// This file has helpers for the node IDs and offsets that appear in plans and messages.
+// This file has helpers that format the text, offsets and node ID lists in plans and messages.
 
 import (
 	"fmt"
@@ -10,11 +10,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// capitalize converts the first letter of s, which must be ASCII, to upper case.
+// capitalize converts the first letter of s to upper case. s must start with an ASCII
+// character.
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 // joinIDs formats node IDs as a flag value: "1,2,3".
-func joinIDs(list []int32) string { return strings.Join(text.Strings(list), ",") }
+func joinIDs(ids []int32) string { return strings.Join(text.Strings(ids), ",") }
 
 // formatOffsets formats the half-open range [from, end) as "offset 7"
 // or "offsets 3 to 7".

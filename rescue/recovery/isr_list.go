@@ -8,11 +8,15 @@ import (
 	"github.com/kraftctl/kraftctl/internal/varint"
 )
 
-// ISRList holds the ISRs of a topic, by partition number. Its JSON form is a list of lists of
-// broker IDs. In memory it is packed, because a plan can have millions of ISRs.
+// nilISRLength is the packed length of a nil ISR.
+const nilISRLength = -1
+
+// ISRList holds the in-sync replica sets (ISRs) of a topic, by partition number. Its JSON
+// form is a list of lists of broker IDs. In memory it is packed, because a plan can have
+// millions of ISRs.
 type ISRList struct {
-	count int
-	// packed has the length of each ISR, or -1 for nil, followed by its broker IDs.
+	count int // the number of partitions
+	// packed has the length of each ISR, or nilISRLength, followed by its broker IDs.
 	packed varint.Writer
 }
 
@@ -22,7 +26,7 @@ func newISRList(isrs [][]int32) ISRList {
 	for _, isr := range isrs {
 		// The hash of a plan distinguishes null from an empty list.
 		if isr == nil {
-			packed.Int(-1)
+			packed.Int(nilISRLength)
 			continue
 		}
 		packed.Int(int64(len(isr)))
@@ -30,7 +34,7 @@ func newISRList(isrs [][]int32) ISRList {
 			packed.Int32(id)
 		}
 	}
-	return ISRList{count: len(isrs), packed: slices.Clone(packed)}
+	return ISRList{count: len(isrs), packed: slices.Clone(packed)} // Clone drops spare capacity
 }
 
 // Len returns the number of partitions.
@@ -43,7 +47,7 @@ func (l ISRList) All() iter.Seq[[]int32] {
 	return func(yield func([]int32) bool) {
 		for unread := varint.Reader(l.packed); len(unread) > 0; {
 			var isr []int32
-			if length := unread.Int(); length >= 0 {
+			if length := unread.Int(); length != nilISRLength {
 				isr = make([]int32, length)
 			}
 			for i := range isr {
@@ -56,7 +60,8 @@ func (l ISRList) All() iter.Seq[[]int32] {
 	}
 }
 
-// Of returns the ISR of one partition, or nil if the list has no such partition.
+// Of returns the ISR of one partition, or nil if the list has no such partition. It
+// decodes all earlier ISRs, so use [ISRList.All] to visit many partitions.
 func (l ISRList) Of(partition int32) []int32 {
 	number := int32(0)
 	for isr := range l.All() {

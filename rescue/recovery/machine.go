@@ -1,16 +1,11 @@
 package recovery
 
 import (
-	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -22,12 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-const (
-	roleBroker     = "broker"
-	roleController = "controller"
-)
-
-// Machine is the state of a node's machine.
+// Machine is what the disks of a node show about its progress in a recovery, whose goal is
+// that all nodes follow the seed (the recovered metadata log).
 type Machine struct {
 	Node *config.Node
 	FS   fsx.FS // the file system, with the permissions of the node's user
@@ -61,7 +52,8 @@ const (
 	Recovered   Disk = "recovered"   // the log continues the seed, or is being fetched from one that does
 )
 
-// ReadMachine examines the directories of a node. It refuses those of another node or cluster.
+// ReadMachine examines the directories of a node. It returns an error if they belong to
+// another node or cluster.
 func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	isRunning, err := isAnyLocked(fsys, node.Directories())
 	if err != nil {
@@ -77,7 +69,8 @@ func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 		return nil, err
 	}
 
-	if node.IsBroker() && machine.LogEnd.Epoch <= p.Seed.Epoch {
+	hasRejoined := machine.LogEnd.Epoch > p.Seed.Epoch
+	if node.IsBroker() && !hasRejoined {
 		machine.LogDirs, err = p.readLogDirs(machine)
 		if err != nil {
 			return nil, err
@@ -110,21 +103,13 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 	dirs := node.Directories()
 
 	ensemble := metaprops.Load(machine.FS, dirs)
-	for dir, conflict := range ensemble.Conflicts(p.ClusterID, node.NodeID) {
-		hint := "mount the disks that belong to " + node.File + ", or pass the correct configuration file with -c"
-		return conflictError(hint, "log directory %s %s", dir, conflict)
-	}
-	for _, dir := range dirs {
-		if _, err := machine.FS.Lstat(fsx.Join(dir, metalog.PartitionDir)); err == nil && dir != node.MetadataLogDir {
-			return conflictError("set metadata.log.dir="+dir,
-				"the metadata log of node %d is in directory %q, but %s expects it in directory %q",
-				node.NodeID, dir, node.File, node.MetadataLogDir)
-		}
+	if err := p.checkDirectories(machine, ensemble); err != nil {
+		return err
 	}
 
-	own := ensemble[slices.Index(dirs, node.MetadataLogDir)]
-	machine.DirectoryID = own.Properties.Directory()
-	isFormatted := own.State == metaprops.Formatted
+	metadataDir := ensemble[slices.Index(dirs, node.MetadataLogDir)]
+	machine.DirectoryID = metadataDir.Properties.Directory()
+	isFormatted := metadataDir.State == metaprops.Formatted
 
 	name := path.Join(filepath.ToSlash(node.MetadataLogDir), metalog.PartitionDir)
 	log, err := metalog.OpenLog(fsx.Dir(machine.FS, node.MetadataLogDir), metalog.PartitionDir, name)
@@ -158,19 +143,45 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 	return nil
 }
 
+// checkDirectories returns an error if a log directory belongs to another node or cluster,
+// or if the metadata log is not in the configured directory.
+func (p *Plan) checkDirectories(machine *Machine, ensemble metaprops.Ensemble) error {
+	node := machine.Node
+
+	// Only the first conflict is reported.
+	for dir, conflict := range ensemble.Conflicts(p.ClusterID, node.NodeID) {
+		hint := "mount the disks that belong to " + node.File + ", or pass the correct configuration file with -c"
+		return conflictError(hint, "log directory %s %s", dir, conflict)
+	}
+
+	for _, dir := range node.Directories() {
+		_, err := machine.FS.Lstat(fsx.Join(dir, metalog.PartitionDir))
+		if err == nil && dir != node.MetadataLogDir {
+			return conflictError("set metadata.log.dir="+dir,
+				"the metadata log of node %d is in directory %q, but %s expects it in directory %q",
+				node.NodeID, dir, node.File, node.MetadataLogDir)
+		}
+	}
+	return nil
+}
+
 // wasInstalled reports whether this plan has replaced the node's metadata log before.
 func (p *Plan) wasInstalled(machine *Machine) bool {
 	_, err := machine.FS.Lstat(p.Kept(machine))
 	return err == nil
 }
 
+// refuseSupersededPlan returns the error for a node on which a later plan has replaced this
+// plan's seed.
 func refuseSupersededPlan(node *config.Node) error {
 	return conflictError("run 'kraftctl recover --continue' with the --out directory of the most recent plan",
 		"this recovery plan was superseded: another plan has replaced its metadata log in log directory %s",
 		node.MetadataLogDir)
 }
 
-// classifyLog returns Empty, Before or Recovered.
+// classifyLog returns the state of a formatted directory that has a metadata log: Empty,
+// Before or Recovered. It returns an error if the log belongs to another recovery that has
+// already elected a leader.
 func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	node := machine.Node
 	end := machine.LogEnd
@@ -181,11 +192,11 @@ func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	if node.NodeID != p.Seed.NodeID {
 		// A node that has begun to follow the leader fetches the old records first.
 		epoch := end.Epoch
-		if state, err := log.Quorum(); err == nil {
+		if state, err := log.Quorum(); err == nil { // without a valid quorum-state, use the log's epoch
 			epoch = max(epoch, state.LeaderEpoch)
 		}
 
-		// Hearing of the leader does not remove the records of an abandoned recovery.
+		// Learning the new epoch does not remove the records of an abandoned recovery.
 		if epoch < p.Seed.Epoch || p.isAbandoned(end.Epoch) {
 			return Before, nil
 		}
@@ -217,13 +228,13 @@ func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 // log, or starts after them. The epoch is not enough, because two seeds of the same logs
 // have the same epoch.
 func (p *Plan) continuesSeed(log *metalog.Log) (bool, error) {
-	sum := uint32(0)
+	var sum uint32 // zero until a batch has been read
 	for batch, err := range log.Batches(p.Loss.Kept) {
 		if err != nil {
 			return false, err
 		}
 		if sum == 0 && batch.BaseOffset > p.Loss.Kept {
-			return true, nil
+			return true, nil // a snapshot has replaced the start of the appended batches
 		}
 
 		sum = addCRC(sum, &batch.Batch)
@@ -236,7 +247,8 @@ func (p *Plan) continuesSeed(log *metalog.Log) (bool, error) {
 
 // addCRC folds the CRC of batch into the order-sensitive checksum sum.
 func addCRC(sum uint32, batch *record.Batch) uint32 {
-	return 31*sum + batch.CRC
+	const multiplier = 31 // part of the plan format, because Seed.CRC stores the result
+	return multiplier*sum + batch.CRC
 }
 
 // readLogDirs lists the replicas of a broker.
@@ -244,12 +256,14 @@ func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
 	// The plan ignores the records after an invalid batch, so they must not make a replica
 	// count as longer. Validating only those replicas keeps a normal start fast.
 	seemsLonger := func(replica *collect.Replica) bool {
-		return !machine.Running && p.wouldTruncate(machine.Node.NodeID, replica, false)
+		const isExpectedEmpty = false
+		return !machine.Running && p.wouldTruncate(machine.Node.NodeID, replica, isExpectedEmpty)
 	}
 
 	var dirs []*collect.Directory
 	for _, name := range machine.Node.LogDirs {
-		dir := collect.ReadDirectory(machine.FS, name, true)
+		const withReplicas = true
+		dir := collect.ReadDirectory(machine.FS, name, withReplicas)
 		dir.ValidateUnflushedFunc(machine.FS, seemsLonger)
 		switch {
 		case dir.Contents.Known():
@@ -268,74 +282,4 @@ func (m *Machine) hasEntries(dir string) bool {
 	return err == nil && slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		return entry.Name() != "lost+found"
 	})
-}
-
-// chosen returns the source log. Its LastEpoch is -1 if the plan has none.
-func (p *Plan) chosen() RankedCopy {
-	for _, log := range p.Copies {
-		if log.Name == p.Chosen.Name {
-			return log
-		}
-	}
-	return RankedCopy{LastEpoch: -1}
-}
-
-// Kept returns the path under which a node's old metadata log is kept.
-func (p *Plan) Kept(machine *Machine) string {
-	return filepath.Join(machine.Node.MetadataLogDir, p.swap(machine).Before)
-}
-
-// InstallSeed atomically replaces a node's metadata log with the seed in the directory seedDir.
-func (p *Plan) InstallSeed(ctx context.Context, machine *Machine, seedDir string) error {
-	var all, log, properties []stage.File
-	for _, file := range p.Files {
-		if len(file.SHA256) != 2*sha256.Size {
-			return fmt.Errorf("the recovery plan is corrupt: %s has the invalid SHA-256 checksum %q",
-				file.Path, file.SHA256)
-		}
-
-		source := filepath.Join(seedDir, filepath.FromSlash(file.Path))
-		file.Mode = stage.Secret
-		file.Open = func() (io.ReadCloser, error) { return fsx.OS{}.Open(source) }
-		all = append(all, file)
-
-		if name, isInLog := strings.CutPrefix(file.Path, metadataFolder); isInLog {
-			file.Path = name
-			log = append(log, file)
-		} else if file.Path == metaprops.Name {
-			properties = append(properties, file)
-		}
-	}
-
-	dir := machine.Node.MetadataLogDir
-	switch machine.Disk {
-	case Blank:
-		return stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: all})
-	case Unformatted:
-		if err := stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: properties}); err != nil {
-			return err
-		}
-	}
-
-	swap := p.swap(machine)
-	swap.Files = log
-	return swap.Run(ctx, machine.FS)
-}
-
-// SetAsideLog renames a node's metadata log, so that the node fetches the leader's log.
-func (p *Plan) SetAsideLog(machine *Machine) error {
-	return p.swap(machine).MoveOldAside(machine.FS)
-}
-
-// swap uses names that Kafka ignores. It treats both as inactive replicas, and skips those of
-// the metadata log (kafka.log.LogManager.loadLogs; observed on 3.6.2 to 4.4.0).
-func (p *Plan) swap(machine *Machine) *stage.Swap {
-	return &stage.Swap{
-		Dir:    machine.Node.MetadataLogDir,
-		Name:   metalog.PartitionDir,
-		Guard:  metaprops.Name,
-		Held:   metaprops.Name + metaprops.RecoveringSuffix,
-		Next:   fmt.Sprintf("%s.%.8s-future", metalog.PartitionDir, p.Hash),
-		Before: fmt.Sprintf("%s.%.8s-stray", metalog.PartitionDir, p.Hash),
-	}
 }

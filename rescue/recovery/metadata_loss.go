@@ -6,8 +6,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 )
 
-// assessMetadataLoss returns which committed metadata records the source log may lack.
-// isOverridden is true if the operator selected it although another log is more recent.
+// assessMetadataLoss returns which committed metadata records may be missing from source,
+// the log that the recovery starts from. isOverridden is true if the operator selected source
+// although another log is more recent.
 func assessMetadataLoss(logs *copies.Assessment, source *copies.Copy, isOverridden bool) Loss {
 	atRisk := logs.Loss(source)
 	loss := Loss{
@@ -32,10 +33,10 @@ func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss
 
 	mayLoseRecords := !loss.Safe
 	hasUncertainEnd := loss.CertainEnd < loss.Kept
-	hasConflict := logs.Conflict != nil
+	mayHaveUnseenLeader := hasUncertainEnd && logs.Conflict == nil
 	divergesBeforeCertainEnd := loss.From < min(loss.CertainEnd, loss.Kept)
 
-	if mayLoseRecords && hasUncertainEnd && !hasConflict {
+	if mayLoseRecords && mayHaveUnseenLeader {
 		explanation.addf("The voters whose logs are missing or incomplete may have elected a leader that %s "+
 			"did not follow. If that leader committed different records at %s, those records will be lost.",
 			source.Title(), formatOffsets(loss.CertainEnd, loss.Kept))
@@ -97,7 +98,9 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 	return explanation
 }
 
-// checkAddressChangeIsLossless refuses to risk committed records when no voter is lost.
+// checkAddressChangeIsLossless returns an error if a recovery that only changes the voters'
+// addresses could lose committed records. No voter is lost in that case, so no loss is
+// acceptable.
 func checkAddressChangeIsLossless(mode Mode, loss Loss, source *copies.Copy) error {
 	if mode != Endpoints || loss.Safe {
 		return nil
@@ -107,6 +110,6 @@ func checkAddressChangeIsLossless(mode Mode, loss Loss, source *copies.Copy) err
 		"corrupt, pass --dead IDS --force-standalone"
 	const message = "cannot change voter addresses because all voters would replicate the metadata log in %s, " +
 		"which may lack committed records. %s"
-	mainReason := loss.Words[0]
+	mainReason := loss.Words[0] // a possible loss always has an explanation
 	return conflictError(hint, message, source.Name, mainReason)
 }

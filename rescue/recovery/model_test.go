@@ -30,13 +30,14 @@ type model struct {
 	t        *testing.T
 	random   *rand.Rand
 	plan     *Plan
-	seed     string // the directory of the seed on the real disk
-	machines []*machine
-	leader   *machine
-	epoch    int32
+	seed     string     // the directory of the recovered metadata log on the real disk
+	machines []*machine // machines[i] has node ID i+1
+	leader   *machine   // nil while there is no leader
+	epoch    int32      // the epoch of the latest election
 	// committed is the committed part of the log, which every leader must have.
 	committed []byte
-	trace     []string
+	// trace lists the events so far, for failure messages.
+	trace []string
 }
 
 // machine is a simulated host that runs one controller.
@@ -51,6 +52,7 @@ type machine struct {
 	directory metadata.UUID
 }
 
+// modelLog is the path of the only segment of each machine.
 const modelLog = "/data/" + metalog.PartitionDir + "/00000000000000000000.log"
 
 // chance returns true with the given probability.
@@ -72,9 +74,7 @@ func (m *model) fatalf(format string, args ...any) {
 func newModel(t *testing.T, random *rand.Rand, static bool, voters, survivors int) *model {
 	m := &model{t: t, random: random, seed: t.TempDir()}
 	nodes := identicalVoters(voters, !static)
-	var opts Options
-	opts.Standalone = !static
-	opts.Node = -1
+	opts := Options{Standalone: !static, Node: defaultSeedNode}
 	for _, n := range nodes[survivors:] {
 		opts.Dead = append(opts.Dead, n.id)
 	}
@@ -86,43 +86,54 @@ func newModel(t *testing.T, random *rand.Rand, static bool, voters, survivors in
 		t.Fatal(err)
 	}
 
-	var list, servers []string
-	for _, n := range nodes {
-		list = append(list, fmt.Sprintf("%d@c%d:9093", n.id, n.id))
-		servers = append(servers, fmt.Sprintf("c%d:9093", n.id))
-	}
-
-	quorumKey := "controller.quorum.voters=" + strings.Join(list, ",")
-	if !static {
-		quorumKey = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
-	}
+	setting := quorumSetting(nodes, static)
 	for i, n := range nodes {
-		controller := &machine{model: m, id: n.id, disk: crash.New(), directory: directoryOf(n.id)}
-		text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlog.dirs=/data\ncontroller.listener.names=C\n"+
-			"listeners=C://c%d:9093\nlistener.security.protocol.map=C:PLAINTEXT\n%s\n", n.id, n.id, quorumKey)
-		verdict := config.Check([]byte(text),
-			config.Options{File: fmt.Sprintf("c%d", n.id), Release: release.V4_0, Disk: controller.disk})
-		if verdict.Refusal != nil {
-			t.Fatal(verdict.Refusal.Message)
-		}
-
-		controller.conf = verdict.Node
-		controller.mkdir("/data")
-		controller.disk.Settle()
+		controller := m.newMachine(n.id, setting)
 		if i < survivors {
 			controller.mkdir("/data/" + metalog.PartitionDir)
-			n.open(t)
+			n.open(t) // adds the segment to n.files
 			for name, file := range n.files {
 				controller.write("/data/"+name, file.Data)
 			}
 		}
-
 		m.machines = append(m.machines, controller)
 	}
 	m.committed = nodes[0].log
 	return m
 }
 
+// quorumSetting returns the configuration line with which controllers find each other.
+func quorumSetting(nodes []*node, static bool) string {
+	var voters, servers []string
+	for _, n := range nodes {
+		voters = append(voters, fmt.Sprintf("%d@c%d:9093", n.id, n.id))
+		servers = append(servers, fmt.Sprintf("c%d:9093", n.id))
+	}
+	if static {
+		return "controller.quorum.voters=" + strings.Join(voters, ",")
+	}
+	return "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
+}
+
+// newMachine returns a stopped controller with an empty log directory. setting is a result
+// of quorumSetting.
+func (m *model) newMachine(id int32, setting string) *machine {
+	disk := crash.New()
+	text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlog.dirs=/data\ncontroller.listener.names=C\n"+
+		"listeners=C://c%d:9093\nlistener.security.protocol.map=C:PLAINTEXT\n%s\n", id, id, setting)
+	verdict := config.Check([]byte(text),
+		config.Options{File: fmt.Sprintf("c%d", id), Release: release.V4_0, Disk: disk})
+	if verdict.Refusal != nil {
+		m.t.Fatal(verdict.Refusal.Message)
+	}
+
+	controller := &machine{model: m, id: id, disk: disk, conf: verdict.Node, directory: directoryOf(id)}
+	controller.mkdir("/data")
+	disk.Settle()
+	return controller
+}
+
+// mkdir creates a directory unless it exists.
 func (c *machine) mkdir(name string) {
 	if err := c.disk.Mkdir(name, 0o777); err != nil && !errors.Is(err, fs.ErrExist) {
 		c.model.fatalf("%v", err)
@@ -203,8 +214,9 @@ func (c *machine) losePower() {
 		c.model.leader = nil
 	}
 
+	const sampleCount = 8
 	var states []*crash.Disk
-	for state := range c.disk.States(8, c.model.random.Uint64()) {
+	for state := range c.disk.States(sampleCount, c.model.random.Uint64()) {
 		states = append(states, state)
 	}
 	c.disk = states[c.model.random.IntN(len(states))]
@@ -279,7 +291,7 @@ func (m *model) replicate() {
 	}
 
 	log := m.leader.log()
-	ends := []int{0}
+	ends := []int{0} // the byte positions of the batch boundaries
 	for b, err := range m.leader.metalog().Batches(0) {
 		if err != nil {
 			m.fatalf("%v", err)
@@ -289,39 +301,47 @@ func (m *model) replicate() {
 	}
 	for _, c := range m.machines {
 		if c.running && c != m.leader {
-			have := c.log()
-			// at is the index of the first batch boundary that the follower has not reached.
-			at := slices.IndexFunc(ends,
-				func(end int) bool { return end > len(have) || !bytes.Equal(log[:end], have[:end]) })
-			if at < 0 {
-				at = len(ends)
-			}
-
-			c.epoch = m.epoch
-			state := metalog.Quorum{DataVersion: 1, LeaderID: m.leader.id, LeaderEpoch: m.epoch, VotedID: -1}
-			c.write("/data/"+metadataFolder+"quorum-state", state.Marshal())
-			c.write(modelLog, log[:ends[at-1+m.random.IntN(len(ends)-at+1)]])
+			m.fetch(c, log, ends)
 		}
 	}
 
 	// A prefix of the log is committed once a majority of the voters has it.
 	voters := m.leader.voters()
 	for _, end := range ends {
-		have := 0
+		replicaCount := 0
 		for _, c := range m.machines {
 			if c.running && slices.Contains(voters, c.id) && len(c.log()) >= end {
-				have++
+				replicaCount++
 			}
 		}
-		if have > len(voters)/2 && end > len(m.committed) {
+		if replicaCount > len(voters)/2 && end > len(m.committed) {
 			m.committed = log[:end]
 		}
 	}
 }
 
+// fetch lets a follower drop the batches that differ from leaderLog, and then append a random
+// number of the batches that it lacks. ends are the batch boundaries of leaderLog.
+func (m *model) fetch(follower *machine, leaderLog []byte, ends []int) {
+	followerLog := follower.log()
+	firstMissing := slices.IndexFunc(ends, func(end int) bool {
+		return end > len(followerLog) || !bytes.Equal(leaderLog[:end], followerLog[:end])
+	})
+	if firstMissing < 0 {
+		firstMissing = len(ends)
+	}
+	possibleEnds := ends[firstMissing-1:]
+	newEnd := possibleEnds[m.random.IntN(len(possibleEnds))]
+
+	follower.epoch = m.epoch
+	state := metalog.Quorum{DataVersion: 1, LeaderID: m.leader.id, LeaderEpoch: m.epoch, VotedID: noNode}
+	follower.write("/data/"+metadataFolder+"quorum-state", state.Marshal())
+	follower.write(modelLog, leaderLog[:newEnd])
+}
+
 // observeCluster returns the cluster as its leader reports it. If there is no leader,
-// waiting reports whether a node is already running in the epoch of the seed.
-func (m *model) observeCluster() (_ *Cluster, waiting bool) {
+// seedIsRunning reports whether a node is already running in the epoch of the seed.
+func (m *model) observeCluster() (_ *Cluster, seedIsRunning bool) {
 	if m.leader == nil {
 		return nil, slices.ContainsFunc(m.machines,
 			func(c *machine) bool { return c.running && c.epoch >= m.plan.Seed.Epoch })
@@ -330,7 +350,7 @@ func (m *model) observeCluster() (_ *Cluster, waiting bool) {
 	status := &quorum.Status{LeaderID: m.leader.id, LeaderEpoch: m.epoch}
 	voters := m.leader.voters()
 	for _, c := range m.machines {
-		row := quorum.Replica{ID: c.id, CaughtUpAgo: -1}
+		row := quorum.Replica{ID: c.id, CaughtUpAgo: -1} // has never caught up
 		if c.running && bytes.Equal(c.log(), m.leader.log()) {
 			row.CaughtUpAgo = 1
 		}
@@ -343,7 +363,7 @@ func (m *model) observeCluster() (_ *Cluster, waiting bool) {
 
 	cluster, err := m.plan.ReadCluster(status, m.leader.metalog())
 	if err != nil {
-		m.fatalf("See failed with leader %d: %v", m.leader.id, err)
+		m.fatalf("ReadCluster failed with leader %d: %v", m.leader.id, err)
 	}
 	return cluster, false
 }
@@ -352,69 +372,86 @@ func (m *model) observeCluster() (_ *Cluster, waiting bool) {
 // and follows its instructions, while faults are injected. It returns the task at which
 // the operator stops.
 func (m *model) runContinue(c *machine) Task {
-	for range 10 {
-		here, err := m.plan.ReadMachine(c.conf, c.disk)
+	const maxTurns = 10
+
+	for range maxTurns {
+		state, err := m.plan.ReadMachine(c.conf, c.disk)
 		if err != nil {
 			m.fatalf("node %d: %v", c.id, err)
 		}
-
-		cluster, waiting := m.observeCluster()
-		turn, err := m.plan.Turn(here, cluster, waiting)
+		cluster, seedIsRunning := m.observeCluster()
+		turn, err := m.plan.Turn(state, cluster, seedIsRunning)
 		if err != nil {
 			m.fatalf("node %d: %v", c.id, err)
 		}
-
 		m.logf("node %d: %s: %v", c.id, turn.Task, turn.Next)
-		if m.chance(10) {
-			c.disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: 1 + m.random.IntN(40), Persistent: m.chance(50)}
-		}
-		if m.chance(10) {
-			remaining := m.random.IntN(40)
-			// Start Kafka in the middle of the task.
-			c.disk.After = func(crash.Operation) {
-				remaining--
-				if remaining == 0 {
-					c.disk.After = nil
-					c.start()
-				}
-			}
-		}
 
-		switch turn.Task {
-		case PlaceSeed:
-			err = m.plan.InstallSeed(context.Background(), here, m.seed)
-		case SetAside:
-			err = m.plan.SetAsideLog(here)
-		case Join:
-			set := votersRecord(append(m.leader.voters(), c.id)...)
-			for i := range set.Voters {
-				set.Voters[i].VoterDirectoryId = m.machines[set.Voters[i].VoterId-1].directory
-			}
-
-			m.appendControl(set)
-		case Start:
-			c.disk.Fault = nil
-			if here.Disk == Blank {
-				c.directory = directoryOf(c.id + 50)
-				c.write("/data/"+metaprops.Name, newNode(c.id).files[metaprops.Name].Data)
-			}
-
-			c.start()
-		case Stop:
-			c.losePower()
-		default:
-			c.disk.Fault = nil
-			c.disk.After = nil
-			return turn.Task
-		}
-
+		m.injectFaults(c)
+		isPerformed, err := m.perform(turn.Task, c, state)
 		c.disk.Fault = nil
 		c.disk.After = nil
+		if !isPerformed {
+			return turn.Task
+		}
 		if err != nil {
-			m.logf("node %d: %v", c.id, err)
+			m.logf("node %d: %v", c.id, err) // an injected fault; the operator tries again
 		}
 	}
 	return Wait
+}
+
+// injectFaults sometimes makes the disk fill up, or Kafka start, in the middle of the next
+// task on c.
+func (m *model) injectFaults(c *machine) {
+	const maxOperations = 40 // the number of disk operations before a fault
+
+	if m.chance(10) {
+		c.disk.Fault = &crash.Fault{
+			Errno:      syscall.ENOSPC,
+			At:         1 + m.random.IntN(maxOperations),
+			Persistent: m.chance(50),
+		}
+	}
+	if m.chance(10) {
+		remaining := m.random.IntN(maxOperations)
+		c.disk.After = func(crash.Operation) {
+			remaining--
+			if remaining == 0 {
+				c.disk.After = nil
+				c.start()
+			}
+		}
+	}
+}
+
+// perform carries out a task on c, whose disk is described by state. isPerformed is false if
+// the task leaves nothing to do on this machine.
+func (m *model) perform(task Task, c *machine, state *Machine) (isPerformed bool, err error) {
+	switch task {
+	case PlaceSeed:
+		return true, m.plan.InstallSeed(context.Background(), state, m.seed)
+	case SetAside:
+		return true, m.plan.SetAsideLog(state)
+	case Join:
+		set := votersRecord(append(m.leader.voters(), c.id)...)
+		for i := range set.Voters {
+			set.Voters[i].VoterDirectoryId = m.machines[set.Voters[i].VoterId-1].directory
+		}
+		m.appendControl(set)
+	case Start:
+		c.disk.Fault = nil
+		if state.Disk == Blank {
+			const replacementOffset = 50 // keeps the new directory ID apart from those of all nodes
+			c.directory = directoryOf(c.id + replacementOffset)
+			c.write("/data/"+metaprops.Name, newNode(c.id).files[metaprops.Name].Data)
+		}
+		c.start()
+	case Stop:
+		c.losePower()
+	default:
+		return false, nil
+	}
+	return true, nil
 }
 
 // TestNoRecordIsLostInAnyOrder simulates 200 recoveries with random failures and a random
@@ -424,36 +461,48 @@ func TestNoRecordIsLostInAnyOrder(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(i), 0)) //nolint:gosec // the runs must be reproducible
-			voters := 3 + 2*random.IntN(2)
+			voters := 3 + 2*random.IntN(2)                // 3 or 5
 			static := i%2 == 0
-			survivors := 1 + random.IntN(voters/2)
+			survivors := 1 + random.IntN(voters/2) // less than a majority
 			newModel(t, random, static, voters, survivors).run()
 		})
 	}
 }
 
-// run continues the recovery on random machines until it is finished. Nodes fail and
-// start at random until step 60; after that, the recovery must be able to finish.
+// run continues the recovery on random machines until it is finished. Nodes fail and start
+// at random during the first steps; after that, the recovery must be able to finish.
 func (m *model) run() {
-	for step := range 400 {
-		isStable := step > 60
-		if m.runContinue(m.machines[m.random.IntN(len(m.machines))]) == Finished && isStable {
+	const (
+		lastUnstableStep = 60
+		maxSteps         = 400
+	)
+
+	for step := range maxSteps {
+		isStable := step > lastUnstableStep
+		task := m.runContinue(m.randomMachine())
+		if task == Finished && isStable {
 			return
 		}
 
-		c := m.machines[m.random.IntN(len(m.machines))]
-		chance := m.random.IntN(100)
-		if !isStable && chance < 20 {
-			c.losePower()
-		} else if !isStable && chance < 40 {
-			c.start()
-		}
-		if m.leader == nil || !isStable && m.chance(10) {
-			m.leader = nil
-			m.elect()
+		victim := m.randomMachine()
+		percentile := m.random.IntN(100)
+		if !isStable && percentile < 20 {
+			victim.losePower()
+		} else if !isStable && percentile < 40 {
+			victim.start()
 		}
 
+		if m.leader != nil && !isStable && m.chance(10) {
+			m.leader = nil // the leader loses its majority
+		}
+		if m.leader == nil {
+			m.elect()
+		}
 		m.replicate()
 	}
 	m.fatalf("the recovery did not finish")
+}
+
+func (m *model) randomMachine() *machine {
+	return m.machines[m.random.IntN(len(m.machines))]
 }

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -9,75 +8,20 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// Reason identifies why a [Task] comes next. [Plan.Turn] turns it into sentences.
-type Reason string
+// This file decides the next step of a recovery for one node. The "seed" is the recovered
+// metadata log. It is installed on the "seed node", which becomes the first leader.
 
-// The reasons to refuse a node.
-const (
-	NewerMetadataLog Reason = "newer-metadata-log"
-	LongerReplica    Reason = "longer-replica"
-	ShorterReplica   Reason = "shorter-replica"
-	UnknownPartition Reason = "unknown-partition"
-
-	PlanSuperseded          Reason = "plan-superseded"
-	NotInPlan               Reason = "not-in-plan"
-	OtherRecoveryUnfinished Reason = "other-recovery-unfinished"
-	DiskNotMounted          Reason = "disk-not-mounted"
-	WrongDirectoryID        Reason = "wrong-directory-id"
-	DiskRolledBack          Reason = "disk-rolled-back"
-)
-
-// The reasons that apply before a node has joined the recovered cluster.
-const (
-	SeedNotInstalled       Reason = "recovered-log-not-installed"
-	StaleMetadataLog       Reason = "stale-metadata-log"
-	AbandonedMetadataLog   Reason = "abandoned-metadata-log"
-	UncleanElectionEnabled Reason = "unclean-election-enabled"
-	NoQuorumLeader         Reason = "no-quorum-leader"
-	OtherVotersFirst       Reason = "other-voters-first"
-	OtherBrokersFirst      Reason = "other-brokers-first"
-	WouldErasePartitions   Reason = "would-erase-partitions"
-	LeaderJustElected      Reason = "leader-just-elected"
-	ReadyToStart           Reason = "ready-to-start"
-)
-
-// The reasons that apply to a running node.
-const (
-	ElectingItself      Reason = "electing-itself"
-	NeedsVotes          Reason = "needs-votes"
-	ElectionPending     Reason = "election-pending"
-	BrokerKeepsRunning  Reason = "broker-keeps-running"
-	CatchingUp          Reason = "catching-up"
-	VotersNotConfigured Reason = "voters-not-configured"
-	NotAVoter           Reason = "not-a-voter"
-	VoterNotReported    Reason = "voter-not-reported"
-	NotRegistered       Reason = "not-registered"
-	LoadingLogs         Reason = "loading-logs"
-	OtherNodesPending   Reason = "other-nodes-pending"
-)
-
-// The reasons that result from verifying the recovered cluster.
-const (
-	PartitionsOffline  Reason = "partitions-offline"
-	ReplicasOutOfSync  Reason = "replicas-out-of-sync"
-	OffsetsNotQueried  Reason = "offsets-not-queried"
-	OffsetsNeedBroker  Reason = "offsets-need-broker"
-	OffsetQueryFailed  Reason = "offset-query-failed"
-	OffsetsBelowPlan   Reason = "offsets-below-plan"
-	OnlyFollowersLeft  Reason = "only-followers-left"
-	RecoveryIsVerified Reason = "verified"
-)
-
-// nextStep is the decision about one node. Only the details of its reason are set.
+// nextStep is the decision about one node. The fields after reason are set only if they
+// apply to that reason.
 type nextStep struct {
 	task   Task
 	reason Reason
 
-	nodes         []int32 // the nodes on which the recovery continues, or that must come first
-	partitions    []string
-	delay         time.Duration
-	offsets       offsetCheck
-	contradiction *contradiction
+	nodes         []int32        // the nodes on which the recovery continues, or that must come first
+	partitions    []string       // the affected partitions, as TOPIC-PARTITION
+	delay         time.Duration  // how long to wait, for LeaderJustElected
+	offsets       offsetCheck    // the result of verifying the end offsets
+	contradiction *contradiction // why the node's disks are refused
 }
 
 // situation is everything that the next step is decided from. Its methods are pure.
@@ -142,8 +86,8 @@ func (s *situation) checkNode() (refusal nextStep, isRefused bool) {
 		return nextStep{task: refuseNode, reason: PlanSuperseded}, true
 	}
 
-	// This comes next because it also applies to a broker that is newer than the source
-	// log, and therefore not in the plan.
+	// This precedes the NotInPlan check because it also applies to a broker that is newer
+	// than the source log, and therefore not in the plan.
 	if found := s.plan.findContradiction(s.machine, s.cluster); found != nil {
 		return nextStep{task: refuseNode, reason: found.reason, contradiction: found}, true
 	}
@@ -153,12 +97,19 @@ func (s *situation) checkNode() (refusal nextStep, isRefused bool) {
 		return nextStep{task: refuseNode, reason: NotInPlan}, true
 	case s.machine.Disk == Unfinished && !s.isSeedNode():
 		return nextStep{task: refuseNode, reason: OtherRecoveryUnfinished}, true
-	case s.machine.Bare && s.machine.Node.IsBroker() && !s.node.Dead && s.plan.CopyOf == "":
+	case s.machine.Bare && s.expectsTopicData():
 		// The broker may still be in an ISR, and would then lead with an empty log.
 		return nextStep{task: refuseNode, reason: DiskNotMounted}, true
 	default:
 		return nextStep{}, false
 	}
+}
+
+// expectsTopicData reports whether the node is a broker whose disks survived, according to
+// the plan. A clone starts without topic data.
+func (s *situation) expectsTopicData() bool {
+	isClone := s.plan.CopyOf != ""
+	return s.machine.Node.IsBroker() && !s.node.Dead && !isClone
 }
 
 // installSeed returns the next step for the seed's node while the seed is not installed.
@@ -209,26 +160,27 @@ func (s *situation) decideStopped() nextStep {
 
 // checkStartOrder returns what a stopped node has to wait for, if anything.
 func (s *situation) checkStartOrder() (wait nextStep, mustWait bool) {
-	own := s.machine.Node
+	node := s.machine.Node
 
 	// Without a leader, only controllers start, and only to vote for the seed node.
-	if s.cluster == nil && (!s.seedIsRunning || !own.IsController()) {
+	canVoteForSeed := s.seedIsRunning && node.IsController()
+	if s.cluster == nil && !canVoteForSeed {
 		return nextStep{task: Wait, reason: NoQuorumLeader, nodes: []int32{s.plan.Seed.NodeID}}, true
 	}
 
-	if own.IsController() && s.plan.Mode == Static {
-		first := s.plan.firstVoters(own.VoterIDs())
+	if node.IsController() && s.plan.Mode == Static {
+		first := s.plan.firstVoters(node.VoterIDs())
 		firstHaveJoined := s.cluster != nil && len(s.notFollowing(first)) == 0
-		if !slices.Contains(first, own.NodeID) && !firstHaveJoined {
+		if !slices.Contains(first, node.NodeID) && !firstHaveJoined {
 			return nextStep{task: Wait, reason: OtherVotersFirst, nodes: first}, true
 		}
 	}
 
 	switch {
-	case !own.IsBroker():
+	case !node.IsBroker():
 		return nextStep{}, false
 	case s.cluster == nil:
-		erased := s.plan.partitionsErasedBy(own.NodeID)
+		erased := s.plan.partitionsErasedBy(node.NodeID)
 		return nextStep{task: Wait, reason: WouldErasePartitions, partitions: erased}, len(erased) > 0
 	case s.plan.Mode == Endpoints:
 		return nextStep{}, false
@@ -258,7 +210,7 @@ func (s *situation) checkBrokerOrder(broker *Node) (wait nextStep, mustWait bool
 // mustStartBefore reports whether broker must still wait for the node other.
 func (s *situation) mustStartBefore(other, broker *Node) bool {
 	switch {
-	case other.Dead, !s.plan.canLeadPartitions(other.ID):
+	case other.Dead || !s.plan.canLeadPartitions(other.ID):
 		return false
 	case other.ID == s.plan.Seed.NodeID:
 		// The broker on the seed node is already starting, so waiting for it costs little.
@@ -320,8 +272,9 @@ func (s *situation) decideFollower() nextStep {
 	}
 
 	pending := s.findPendingNodes()
+	canVerifyEarly := hasRejoined && !pending.areRequired
 	switch {
-	case len(pending.ready) > 0 && (pending.areRequired || !hasRejoined):
+	case len(pending.ready) > 0 && !canVerifyEarly:
 		return nextStep{task: Continue, reason: OtherNodesPending, nodes: pending.ready}
 	case !hasRejoined:
 		return nextStep{task: Wait, reason: LoadingLogs}
@@ -368,10 +321,13 @@ func (s *situation) findPendingNodes() pendingNodes {
 		// Kafka keeps the registration of a decommissioned broker, which has no replicas.
 		isVoter := s.plan.wasVoter(node)
 		hasReplicas := s.health.assigned[node.ID]
-		if node == s.node || !isVoter && !hasReplicas || s.hasRejoined(node) {
+		isNeeded := isVoter || hasReplicas
+		if node == s.node || !isNeeded || s.hasRejoined(node) {
 			continue
 		}
-		pending.areRequired = pending.areRequired || isVoter || s.plan.canLeadPartitions(node.ID)
+		if !pending.areRequired {
+			pending.areRequired = isVoter || s.plan.canLeadPartitions(node.ID)
+		}
 
 		if wait, mustWait := s.checkBrokerOrder(node); mustWait && s.plan.isBroker(node) {
 			pending.blocked = &wait
@@ -461,7 +417,8 @@ func (s *situation) isFollowingLeader() bool {
 	if s.cluster == nil {
 		return false
 	}
-	return !s.machine.Node.IsController() || s.machine.Disk != Before || s.hasRejoined(s.node)
+	isStaleController := s.machine.Node.IsController() && s.machine.Disk == Before
+	return !isStaleController || s.hasRejoined(s.node)
 }
 
 // hasRejoined reports whether a node performs all of its roles in the recovered cluster.
@@ -487,6 +444,8 @@ func (s *situation) notFollowing(ids []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return s.cluster.Follower(id) != nil })
 }
 
+// livenessDelay returns how much longer the leader may mistake a stopped broker for a
+// running one, or 0.
 func (s *situation) livenessDelay() time.Duration {
 	return s.cluster.livenessDelay(brokerSessionTimeout(s.machine.Node))
 }
@@ -499,75 +458,4 @@ func brokerSessionTimeout(node *config.Node) time.Duration {
 		return time.Duration(ms) * time.Millisecond
 	}
 	return kafkaDefault
-}
-
-// findNode returns the plan's entry for a node, or nil.
-func (p *Plan) findNode(id int32) *Node {
-	index := slices.IndexFunc(p.Nodes, func(node Node) bool { return node.ID == id })
-	if index < 0 {
-		return nil
-	}
-	return &p.Nodes[index]
-}
-
-// isBroker is also true for a node that the metadata knows only from its replicas.
-func (p *Plan) isBroker(node *Node) bool {
-	return slices.Contains(node.Roles, roleBroker) || slices.Contains(p.TopicData.LeadingBrokers, node.ID)
-}
-
-// wasVoter reports whether a node was a voter before the disaster. Any other controller had
-// been removed on purpose, unless an earlier recovery took its vote away.
-func (p *Plan) wasVoter(node *Node) bool {
-	wasRecoveredBefore := p.Seed.Epoch > epochStep && len(p.AbandonedEpochs) == 0 || p.chosen().LastEpoch >= epochStep
-	isListed := slices.Contains(p.Quorum.Voters, node.ID)
-	return slices.Contains(node.Roles, roleController) && (isListed || wasRecoveredBefore)
-}
-
-// canLeadPartitions reports whether a broker holds a replica that can become leader.
-func (p *Plan) canLeadPartitions(brokerID int32) bool {
-	if p.TopicData.RecordLoss != "" {
-		return slices.Contains(p.TopicData.LeadingBrokers, brokerID)
-	}
-
-	// Plans of earlier builds have only the ISRs, and the replicas that they chose instead.
-	for _, partitions := range p.InSync {
-		for isr := range partitions.All() {
-			if slices.Contains(isr, brokerID) {
-				return true
-			}
-		}
-	}
-	return slices.ContainsFunc(p.Replicas.Stale, func(stale StalePartition) bool { return stale.Leader == brokerID })
-}
-
-// partitionsErasedBy returns the partitions that a lost broker would lead with an empty log.
-// Only earlier builds applied a plan that leaves the leader of such a partition undecided.
-func (p *Plan) partitionsErasedBy(brokerID int32) []string {
-	var partitions []string
-	for _, stale := range p.Replicas.Stale {
-		if stale.Leader < 0 && slices.Contains(stale.InSync, brokerID) {
-			partitions = append(partitions, stale.Partition)
-		}
-	}
-	return partitions
-}
-
-// firstVoters returns the voters of a static quorum that start right after the seed node.
-// They are one fewer than a majority, so they cannot elect a leader without it, whatever their
-// disks contain. Surviving voters are preferred.
-func (p *Plan) firstVoters(voters []int32) []int32 {
-	rank := func(id int32) int {
-		if slices.Contains(p.Quorum.Dead, id) {
-			return 1
-		}
-		return 0
-	}
-
-	others := p.withoutSeedNode(voters)
-	slices.SortFunc(others, func(a, b int32) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b)) })
-	return others[:min(len(voters)/2, len(others))]
-}
-
-func (p *Plan) withoutSeedNode(ids []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return id == p.Seed.NodeID })
 }

@@ -55,11 +55,12 @@ func TestTurnScenarios(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		plan := archive.Files[0].Data
 		for i := 1; i < len(archive.Files); i++ {
 			section := &archive.Files[i]
 			t.Run(filepath.Base(file)+"/"+section.Name, func(t *testing.T) {
 				facts, want, _ := strings.Cut(string(section.Data), "----\n")
-				got := parseTurnScenario(t, archive.Files[0].Data, facts).run()
+				got := parseTurnScenario(t, plan, facts).run()
 				if *updateTurns {
 					section.Data = []byte(facts + "----\n" + got + "\n")
 				} else if strings.TrimSpace(got) != strings.TrimSpace(want) {
@@ -83,7 +84,7 @@ type turnScenario struct {
 	machine       *Machine
 	cluster       *Cluster
 	seedIsRunning bool
-	state         *image.Builder
+	state         *image.Builder // builds cluster.State
 }
 
 // parseTurnScenario builds a scenario from a plan in JSON and from facts, one per line.
@@ -93,11 +94,11 @@ func parseTurnScenario(t *testing.T, plan []byte, facts string) *turnScenario {
 	s.decodePlan(string(plan))
 
 	for line := range strings.Lines(facts) {
-		keyword, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
+		keyword, arguments, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if keyword == "plan" {
-			s.decodePlan(rest)
+			s.decodePlan(arguments)
 		} else {
-			s.addFact(keyword, strings.Fields(rest))
+			s.addFact(keyword, strings.Fields(arguments))
 		}
 	}
 	return s
@@ -116,14 +117,7 @@ func (s *turnScenario) decodePlan(text string) {
 func (s *turnScenario) addFact(keyword string, args []string) {
 	switch keyword {
 	case "node":
-		s.machine = newTestMachine(s.t, args[0], args[1], Disk(args[2]), args[3] == "running")
-		if s.machine.Node.IsBroker() {
-			s.machine.LogDirs = []*collect.Directory{{
-				Path:     "/data",
-				Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &s.machine.Node.NodeID}),
-				Contents: collect.Observe(&collect.Contents{}),
-			}}
-		}
+		s.addNode(args)
 	case "log":
 		s.machine.LogEnd = metalog.OffsetAndEpoch{Epoch: s.number(args[0]), Offset: int64(s.number(args[1]))}
 	case "replica":
@@ -135,13 +129,7 @@ func (s *turnScenario) addFact(keyword string, args []string) {
 	case "just-elected":
 		s.cluster.Since = time.Second
 	case "brokers":
-		for _, id := range s.ids(args[0]) {
-			broker := &image.Broker{ID: id, Fenced: args[1] == "fenced"}
-			if args[1] == "registered" {
-				broker.Epoch = s.plan.Seed.EndOffset + 1
-			}
-			s.cluster.State.Brokers[id] = broker
-		}
+		s.addBrokers(args)
 	case "partition":
 		s.addPartition(args)
 	case "offsets":
@@ -152,6 +140,35 @@ func (s *turnScenario) addFact(keyword string, args []string) {
 		}
 	default:
 		s.t.Fatalf("unknown fact %q", keyword)
+	}
+}
+
+// addNode applies "node ID ROLES DISK running|stopped".
+func (s *turnScenario) addNode(args []string) {
+	id := args[0]
+	roles := args[1]
+	disk := Disk(args[2])
+	isRunning := args[3] == "running"
+
+	s.machine = newTestMachine(s.t, id, roles, disk, isRunning)
+	if s.machine.Node.IsBroker() {
+		s.machine.LogDirs = []*collect.Directory{{
+			Path:     "/data",
+			Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &s.machine.Node.NodeID}),
+			Contents: collect.Observe(&collect.Contents{}),
+		}}
+	}
+}
+
+// addBrokers applies "brokers IDS registered|old|fenced".
+func (s *turnScenario) addBrokers(args []string) {
+	state := args[1]
+	for _, id := range s.ids(args[0]) {
+		broker := &image.Broker{ID: id, Fenced: state == "fenced"}
+		if state == "registered" {
+			broker.Epoch = s.plan.Seed.EndOffset + 1
+		}
+		s.cluster.State.Brokers[id] = broker
 	}
 }
 
@@ -225,7 +242,8 @@ func (s *turnScenario) ids(list string) []int32 {
 	return ids
 }
 
-// topicID returns the ID that is spelled "topic" and the digit, followed by the letter A.
+// topicID returns an ID that is recognizable in messages, such as topic1AAAAAAAAAAAAAAAA for
+// the digit 1.
 func (s *turnScenario) topicID(digit string) clusterid.ID {
 	id, err := clusterid.Parse("topic" + digit + strings.Repeat("A", 16))
 	if err != nil {
@@ -244,6 +262,8 @@ func (s *turnScenario) run() string {
 		lines = append(lines, refusal.Error())
 		lines = append(lines, refusal.Details...)
 		lines = append(lines, "hint: "+refusal.Hint)
+	} else if err != nil {
+		s.t.Fatalf("Turn error = %v, want a *fault.Error", err)
 	} else {
 		lines = append(lines, turn.Next...)
 	}

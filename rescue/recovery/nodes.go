@@ -19,22 +19,24 @@ type Node struct {
 	ID int32 `json:"nodeId"`
 	// Roles has "broker", "controller" or both.
 	Roles []string `json:"roles"`
-	Dead  bool     `json:"dead"`
+	// Dead is true if all disks of the node are permanently lost.
+	Dead bool `json:"dead"`
 	// Running is true if a process holds the lock of the node's log directory.
 	Running bool `json:"running"`
 	// Unseen are the IDs of the log directories that were not passed, although others of the
 	// same broker were. They may be lost.
 	Unseen []string `json:"unseenDirectories"`
-	Task   string   `json:"task"`
+	// Task describes what happens to the node, in words.
+	Task string `json:"task"`
 
-	// voter is true if the node was a voter before the recovery.
-	voter bool
-	// ahead is true for a broker whose metadata log has records that the seed lacks. It cannot
-	// follow the new leader without a restart.
-	ahead bool
-	// decommissioned is true for a broker that is registered only because Kafka never removes a
+	// wasVoter is true if the node was a voter before the recovery.
+	wasVoter bool
+	// isAhead is true for a broker whose metadata log has records that the recovered log
+	// lacks. It cannot follow the new leader without a restart.
+	isAhead bool
+	// isDecommissioned is true for a broker that is registered only because Kafka never removes a
 	// registration by itself.
-	decommissioned bool
+	isDecommissioned bool
 }
 
 // listNodes returns all nodes of the recovered cluster, by ID. assigned are the brokers to which
@@ -50,21 +52,24 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 	for _, id := range ids {
 		registration := e.state.Brokers[id]
 		node := Node{
-			ID:             id,
-			Roles:          rolesOf(e, id, quorum.seedNode, assigned),
-			Dead:           slices.Contains(e.opts.Dead, id) && !hasSurvivingDirectory(e, id),
-			Unseen:         unseenDirectories(e, id, comparisons),
-			voter:          e.isVoter(id),
-			decommissioned: registration != nil && registration.Fenced && !slices.Contains(assigned, id),
+			ID:               id,
+			Roles:            rolesOf(e, id, quorum.seedNode, assigned),
+			Dead:             slices.Contains(e.opts.Dead, id) && !hasSurvivingDirectory(e, id),
+			Unseen:           unseenDirectories(e, id, comparisons),
+			wasVoter:         e.isVoter(id),
+			isDecommissioned: registration != nil && registration.Fenced && !slices.Contains(assigned, id),
 		}
 
+		isSurvivingObserver := !node.wasVoter && !node.Dead
 		for _, log := range e.logs.Ranked {
 			if log.NodeID != id {
 				continue
 			}
-			node.Running = node.Running || log.InUse != ""
-			if !node.voter && !node.Dead && log != e.source && isUsableLog(log) {
-				node.ahead = node.ahead || copies.Agree(e.source, log).Until < log.End
+			if log.InUse != "" {
+				node.Running = true
+			}
+			if isSurvivingObserver && isAheadOfSource(log, e.source) {
+				node.isAhead = true
 			}
 		}
 
@@ -77,20 +82,25 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 	return nodes
 }
 
+// isAheadOfSource reports whether log has records that source lacks.
+func isAheadOfSource(log, source *copies.Copy) bool {
+	return log != source && isUsableLog(log) && copies.Agree(source, log).Until < log.End
+}
+
 // describeTask returns the text of the ACTION column for node in the plan.
 func describeTask(node *Node, quorum newQuorum, isStoppedBroker bool) string {
 	switch {
 	case node.ID == quorum.seedNode:
 		return "receives the recovered metadata log and becomes the quorum leader"
-	case quorum.mode == Endpoints && node.voter:
+	case quorum.mode == Endpoints && node.wasVoter:
 		return "keeps its log directory and fetches the new addresses from the leader"
 	case node.Dead:
 		return "must stay stopped until its recovery step, then rejoins with empty disks"
-	case node.voter:
+	case node.wasVoter:
 		return "must stay stopped until its recovery step, then rejoins without its old metadata log"
-	case node.ahead:
+	case node.isAhead:
 		return "has newer metadata than the recovered log; stop it, and start it after a leader is elected"
-	case node.decommissioned:
+	case node.isDecommissioned:
 		return "is fenced and has no replicas, so the recovery does not need it"
 	case isStoppedBroker:
 		return "must stay stopped until a leader is elected, then starts with its data"
@@ -106,10 +116,7 @@ func rolesOf(e *evidence, id, seedNode int32, assigned []int32) []string {
 		return configured
 	}
 
-	isInventoried := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
-		return inventory.BrokerID == id
-	})
-	isBroker := e.state.Brokers[id] != nil || isInventoried || slices.Contains(assigned, id)
+	isBroker := e.state.Brokers[id] != nil || hasInventory(e.opts.Inventories, id) || slices.Contains(assigned, id)
 	isController := e.isVoter(id) || id == seedNode || e.state.Controllers[id] != nil
 
 	switch {
@@ -135,7 +142,9 @@ func hasSurvivingDirectory(e *evidence, brokerID int32) bool {
 	})
 }
 
-// unseenDirectories returns the value of [Node.Unseen].
+// unseenDirectories returns the IDs of the log directories that a surviving broker has
+// registered, but that were neither examined nor reported as lost. The result is empty, and
+// not nil, if none of the broker's directories was examined.
 func unseenDirectories(e *evidence, brokerID int32, comparisons []disks.Comparison) []string {
 	seen := map[string]bool{}
 	for _, comparison := range comparisons {
@@ -162,7 +171,10 @@ func unseenDirectories(e *evidence, brokerID int32, comparisons []disks.Comparis
 func checkNoNewDisks(e *evidence, comparisons []disks.Comparison) error {
 	for _, comparison := range comparisons {
 		id, err := clusterid.Parse(comparison.DirectoryID)
-		isNew := err == nil && comparison.Partitions == 0 && ownerOfDirectory(e.state, id) < 0
+		if err != nil {
+			continue // a directory without an ID cannot be compared with the registration
+		}
+		isNew := comparison.Partitions == 0 && ownerOfDirectory(e.state, id) < 0
 		unseen := unseenDirectories(e, comparison.NodeID, comparisons)
 		if !isNew || len(unseen) == 0 {
 			continue
@@ -192,7 +204,7 @@ func selectNodes(nodes []Node, satisfies func(*Node) bool) []int32 {
 
 // otherOldVoters returns the voters from before the recovery, except for the seed node.
 func otherOldVoters(plan *Plan) []int32 {
-	return selectNodes(plan.Nodes, func(node *Node) bool { return node.voter && node.ID != plan.Seed.NodeID })
+	return selectNodes(plan.Nodes, func(node *Node) bool { return node.wasVoter && node.ID != plan.Seed.NodeID })
 }
 
 // Running describes the controllers' metadata logs that are in use. The plan cannot be applied
@@ -200,7 +212,7 @@ func otherOldVoters(plan *Plan) []int32 {
 func (p *Plan) Running() []string {
 	var inUse []string
 	for _, log := range p.Copies {
-		isController := log.Voter || log.NodeID != nil && *log.NodeID == p.Seed.NodeID
+		isController := log.Voter || log.belongsTo(p.Seed.NodeID)
 		if log.InUse != "" && isController {
 			inUse = append(inUse, fmt.Sprintf("%s is in use %s", log.Name, log.InUse))
 		}

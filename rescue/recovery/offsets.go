@@ -12,7 +12,7 @@ type EndOffsets struct {
 type OffsetQuery struct {
 	Topic     string
 	Partition int32
-	Leader    int32
+	Leader    int32 // the broker to query
 }
 
 // Name returns TOPIC-PARTITION.
@@ -29,10 +29,9 @@ func (p *Plan) OffsetQueries(cluster *Cluster) []OffsetQuery {
 
 	var queries []OffsetQuery
 	for topic, partition := range cluster.State.Topics.All() {
-		query := OffsetQuery{Topic: topic.Name, Partition: partition.ID, Leader: partition.Leader}
 		_, isExpected := p.TopicData.Ends.Find(topic.Name, partition.ID)
 		if isExpected && !p.hasOtherID(topic.Name, topic.ID) {
-			queries = append(queries, query)
+			queries = append(queries, OffsetQuery{Topic: topic.Name, Partition: partition.ID, Leader: partition.Leader})
 		}
 	}
 	return queries
@@ -47,9 +46,9 @@ type ShortPartition struct {
 
 // offsetCheck is the result of comparing the leaders' end offsets with the plan.
 type offsetCheck struct {
-	passedCount int
+	passedCount int // partitions that have reached the expected offset
 	short       []ShortPartition
-	unchecked   []string // TOPIC-PARTITION
+	unchecked   []string // partitions whose query failed, as TOPIC-PARTITION
 }
 
 // compareOffsets compares the end offsets that the partition leaders reported with those
@@ -58,10 +57,11 @@ func (p *Plan) compareOffsets(queries []OffsetQuery, reported *EndOffsets) offse
 	var check offsetCheck
 	for _, query := range queries {
 		name := query.Name()
-		end, _ := p.TopicData.Ends.Find(query.Topic, query.Partition)
+		end, _ := p.TopicData.Ends.Find(query.Topic, query.Partition) // every query has an entry
 		expected := end.Position().EndOffset
 
-		switch actual, isReported := reported.ByPartition[name]; {
+		actual, isReported := reported.ByPartition[name]
+		switch {
 		case !isReported:
 			check.unchecked = append(check.unchecked, name)
 		case actual < expected:

@@ -26,6 +26,9 @@ const (
 // Plan holds every decision of a recovery. Its JSON form is the plan file, which
 // [ParsePlan] reads and verifies.
 //
+// A "copy" is one node's replica of the metadata log. The "seed" is the new log directory
+// that the recovery builds from the chosen copy, and installs on one node.
+//
 // The hash covers a new field of Plan, or of any type in it, automatically. Tag the field
 // omitzero, so that plans that were written before the field existed keep their hash.
 type Plan struct {
@@ -53,7 +56,7 @@ type Plan struct {
 	TopicData TopicData          `json:"topicData,omitzero"`
 	Rebuild   *Rebuild           `json:"withoutMetadata,omitzero"` // nil if a metadata log survived
 	Files     []stage.File       `json:"files"`                    // the files of the seed
-	Brokers   []disks.Comparison `json:"brokers"`
+	Brokers   []disks.Comparison `json:"brokers"`                  // one per examined log directory
 	Warnings  []string           `json:"warnings"`
 	Nodes     []Node             `json:"nodes"`
 
@@ -80,8 +83,8 @@ type Quorum struct {
 type RankedCopy struct {
 	Name   string `json:"name"`
 	NodeID *int32 `json:"nodeId,omitempty"` // nil if unknown
-	Voter  bool   `json:"voter"`
-	Dead   bool   `json:"dead"`
+	Voter  bool   `json:"voter"`            // the node is a voter
+	Dead   bool   `json:"dead"`             // the node is permanently lost
 
 	// StartOffset and EndOffset (exclusive) delimit the usable part of the log. LastEpoch
 	// and LastTime are the epoch and the timestamp of its last batch. All four are -1 if
@@ -95,6 +98,11 @@ type RankedCopy struct {
 	Cut          int64    `json:"cutBytes"`           // unusable bytes in the segments
 	InUse        string   `json:"inUse"`              // the process that uses the directory, if known
 	Troubles     []string `json:"notes"`              // problems found in the log
+}
+
+// belongsTo reports whether the copy is known to be the log of the given node.
+func (c *RankedCopy) belongsTo(nodeID int32) bool {
+	return c.NodeID != nil && *c.NodeID == nodeID
 }
 
 // Chosen identifies the copy of the metadata log on which the seed is based.
@@ -162,7 +170,7 @@ type Options struct {
 	Node       int32      // the node that receives the seed, or -1 to choose automatically
 
 	Configs     map[int32]config.Node // the configurations of nodes, by ID, for the steps
-	Inventories []reconcile.Inventory // the disks of the surviving brokers, which may be spilled
+	Inventories []reconcile.Inventory // the contents of the surviving brokers' disks
 	Out         string                // the directory to create; DefaultOut if empty
 	Command     string                // the command line that requested the plan, for the steps; optional
 
@@ -186,6 +194,16 @@ func (o *Options) isClone() bool {
 // after the recovery.
 func (p *Plan) LosesData() bool {
 	return !p.Loss.Safe || len(p.TopicData.Losses) > 0
+}
+
+// sourceLog returns the chosen copy. Its LastEpoch is -1 if no metadata log survived.
+func (p *Plan) sourceLog() RankedCopy {
+	for _, log := range p.Copies {
+		if log.Name == p.Chosen.Name {
+			return log
+		}
+	}
+	return RankedCopy{LastEpoch: -1}
 }
 
 // Work returns the files that create the seed in the directory out, and reports whose

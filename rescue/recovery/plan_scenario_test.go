@@ -46,14 +46,20 @@ var updatePlans = flag.Bool("update-plans", false, "rewrite the expected results
 //	                             EPOCH:END_OFFSET, and expired is the start of an empty log
 func TestPlanScenarios(t *testing.T) {
 	paths, err := filepath.Glob("testdata/plans/*.txtar")
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("found no scenarios: %v", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatal("found no scenarios in testdata/plans")
 	}
 
 	for _, path := range paths {
 		archive, err := txtar.ParseFile(path)
-		if err != nil || len(archive.Files)%2 != 0 {
-			t.Fatalf("%s must consist of pairs of files: %v", path, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(archive.Files)%2 != 0 {
+			t.Fatalf("%s has %d files, want pairs of files", path, len(archive.Files))
 		}
 		for i := 0; i < len(archive.Files); i += 2 {
 			input := archive.Files[i]
@@ -89,7 +95,7 @@ func (l planLine) has(key string) bool {
 	return ok
 }
 
-// parse returns 0 for an empty value.
+// parse converts a decimal number. It returns 0 for an empty value.
 func (l planLine) parse(value string) int32 {
 	number, err := strconv.ParseInt(value, 10, 32)
 	if err != nil && value != "" {
@@ -110,6 +116,7 @@ func (l planLine) numbers(key string) []int32 {
 	return numbers
 }
 
+// directoryID returns the ID of the broker's log directory that the "disk" key selects.
 func (l planLine) directoryID(broker int32) clusterid.ID {
 	return diskOf(broker, int(l.number("disk")))
 }
@@ -123,7 +130,7 @@ func (l planLine) topicID() clusterid.ID {
 type planDisk struct {
 	files          fstest.MapFS
 	isRunning      bool
-	highWatermarks []string
+	highWatermarks []string // the lines of replication-offset-checkpoint
 }
 
 // planScenario is a parsed input.
@@ -135,71 +142,81 @@ type planScenario struct {
 	lastTopic  clusterid.ID
 }
 
+// add applies one line of an input. See TestPlanScenarios for the syntax.
 func (s *planScenario) add(keyword string, line planLine) {
 	switch keyword {
 	case "complete":
 		s.isComplete = true
-
 	case "elr":
 		s.log.add(1, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
-
 	case "broker":
-		broker := metadata.NewRegisterBrokerRecord()
-		broker.BrokerId = line.parse(line.subject)
-		broker.Fenced = line.has("fenced")
-		for disk := range max(1, int(line.number("disks"))) {
-			broker.LogDirs = append(broker.LogDirs, diskOf(broker.BrokerId, disk))
-		}
-		s.log.addLatestVersion(1, broker)
-
+		s.addBroker(line)
 	case "topic":
 		s.lastTopic = line.topicID()
 		s.log.add(1, &metadata.TopicRecord{Name: line.subject, TopicId: s.lastTopic})
 		if line.has("deleted") {
 			s.log.add(1, &metadata.RemoveTopicRecord{TopicId: s.lastTopic})
 		}
-
 	case "partition":
-		partition := metadata.NewPartitionRecord()
-		partition.TopicId = s.lastTopic
-		partition.PartitionId = line.parse(line.subject)
-		partition.Replicas = line.numbers("replicas")
-		partition.Isr = line.numbers("isr")
-		partition.Leader = partition.Isr[0]
-		partition.LeaderEpoch = line.number("epoch")
-		for _, broker := range partition.Replicas {
-			partition.Directories = append(partition.Directories, line.directoryID(broker))
-		}
-		s.log.addLatestVersion(1, partition)
-
+		s.addPartition(line)
 	case "dead":
-		if broker := line.parse(line.subject); line.has("disk") {
+		broker := line.parse(line.subject)
+		if line.has("disk") {
 			s.opts.DeadDirectories = append(s.opts.DeadDirectories, line.directoryID(broker))
 		} else {
 			s.opts.Dead = append(s.opts.Dead, broker)
 		}
-
 	case "disk":
-		cluster := labCluster
-		if line.has("cluster") {
-			cluster = line.values["cluster"]
-		}
-		broker := line.parse(line.subject)
-		properties := fmt.Appendf(nil, "version=1\nnode.id=%d\ncluster.id=%s\ndirectory.id=%s\n",
-			broker, cluster, line.directoryID(broker))
-		s.disks = append(s.disks, &planDisk{
-			files:     fstest.MapFS{"meta.properties": {Data: properties}},
-			isRunning: line.has("running"),
-		})
-
+		s.addDisk(line)
 	case "replica":
 		s.disks[len(s.disks)-1].addReplica(line)
-
 	default:
 		line.t.Fatalf("unknown keyword %q", keyword)
 	}
 }
 
+// addBroker registers a broker.
+func (s *planScenario) addBroker(line planLine) {
+	broker := metadata.NewRegisterBrokerRecord()
+	broker.BrokerId = line.parse(line.subject)
+	broker.Fenced = line.has("fenced")
+	for disk := range max(1, int(line.number("disks"))) {
+		broker.LogDirs = append(broker.LogDirs, diskOf(broker.BrokerId, disk))
+	}
+	s.log.addLatestVersion(1, broker)
+}
+
+// addPartition adds a partition to the latest topic.
+func (s *planScenario) addPartition(line planLine) {
+	partition := metadata.NewPartitionRecord()
+	partition.TopicId = s.lastTopic
+	partition.PartitionId = line.parse(line.subject)
+	partition.Replicas = line.numbers("replicas")
+	partition.Isr = line.numbers("isr")
+	partition.Leader = partition.Isr[0]
+	partition.LeaderEpoch = line.number("epoch")
+	for _, broker := range partition.Replicas {
+		partition.Directories = append(partition.Directories, line.directoryID(broker))
+	}
+	s.log.addLatestVersion(1, partition)
+}
+
+// addDisk adds an empty log directory.
+func (s *planScenario) addDisk(line planLine) {
+	cluster := labCluster
+	if line.has("cluster") {
+		cluster = line.values["cluster"]
+	}
+	broker := line.parse(line.subject)
+	properties := fmt.Appendf(nil, "version=1\nnode.id=%d\ncluster.id=%s\ndirectory.id=%s\n",
+		broker, cluster, line.directoryID(broker))
+	s.disks = append(s.disks, &planDisk{
+		files:     fstest.MapFS{"meta.properties": {Data: properties}},
+		isRunning: line.has("running"),
+	})
+}
+
+// addReplica adds the partition directory that a "replica" line describes.
 func (d *planDisk) addReplica(line planLine) {
 	name := line.subject
 	if line.has("id") {
@@ -230,15 +247,19 @@ func (d *planDisk) addReplica(line planLine) {
 	}
 }
 
-func runPlanScenario(t *testing.T, input string) string {
-	s := &planScenario{log: newNode(1).elect(1, 1, 1, 2, 3), opts: Options{Dead: []int32{2, 3}, Node: -1}}
+// parsePlanScenario builds the source log and the options that input describes.
+func parsePlanScenario(t *testing.T, input string) *planScenario {
+	s := &planScenario{
+		log:  newNode(1).elect(1, 1, 1, 2, 3),
+		opts: Options{Dead: []int32{2, 3}, Node: defaultSeedNode},
+	}
 	s.log.add(1, &metadata.FeatureLevelRecord{
 		Name:         image.MetadataVersionFeature,
 		FeatureLevel: release.Newest().LatestMetadataVersion().Level,
 	})
 
-	for source := range strings.Lines(input) {
-		words := strings.Fields(source)
+	for text := range strings.Lines(input) {
+		words := strings.Fields(text)
 		if len(words) == 0 || words[0] == "#" {
 			continue
 		}
@@ -259,18 +280,28 @@ func runPlanScenario(t *testing.T, input string) string {
 		dir := collectDirectory(t, fmt.Sprintf("disk%d", i+1), disk.files)
 		s.opts.Inventories = reconcile.AddDirectory(s.opts.Inventories, dir, disk.isRunning)
 	}
+	return s
+}
 
-	logs := []*node{s.log.setQuorumState(1, 1, -1, 1, 2, 3)}
+// runPlanScenario plans the recovery that input describes, and returns a summary of the plan
+// or the reason why it was refused.
+func runPlanScenario(t *testing.T, input string) string {
+	s := parsePlanScenario(t, input)
+	logs := []*node{s.log.setQuorumState(1, 1, noNode, 1, 2, 3)}
 	if s.isComplete {
-		logs = append(logs, s.log.clone(2).setQuorumState(1, 1, -1, 1, 2, 3))
+		logs = append(logs, s.log.clone(2).setQuorumState(1, 1, noNode, 1, 2, 3))
 	}
 	plan, err := NewPlan(copiesOf(t, logs...), s.opts)
 
+	// The result must be the same if the inventories are not in memory.
 	spillInventories(t, s.opts.Inventories)
 	spilled, spilledErr := NewPlan(copiesOf(t, logs...), s.opts)
-	if fmt.Sprint(spilledErr) != fmt.Sprint(err) || !bytes.Equal(encodePlan(t, spilled), encodePlan(t, plan)) {
-		t.Errorf("with spilled inventories, NewPlan() = %s, %v; want %s, %v",
-			encodePlan(t, spilled), spilledErr, encodePlan(t, plan), err)
+	if fmt.Sprint(spilledErr) != fmt.Sprint(err) {
+		t.Errorf("with spilled inventories, NewPlan error = %v, want %v", spilledErr, err)
+	}
+	want := encodePlan(t, plan)
+	if got := encodePlan(t, spilled); !bytes.Equal(got, want) {
+		t.Errorf("with spilled inventories, NewPlan() = %s, want %s", got, want)
 	}
 
 	if refusal, ok := errors.AsType[*fault.Error](err); ok {
@@ -283,6 +314,7 @@ func runPlanScenario(t *testing.T, input string) string {
 	return summarizePlan(plan, loadImage(t, seedLog(t, plan)))
 }
 
+// spillInventories moves the replica lists to a temporary file, as is done for large clusters.
 func spillInventories(t *testing.T, inventories []reconcile.Inventory) {
 	t.Helper()
 	spool := source.NewSpool(t.TempDir())
@@ -342,8 +374,9 @@ func summarizePlan(plan *Plan, state *image.Image) string {
 		}
 	}
 	for topic, partition := range state.Topics.All() {
+		letter := topic.ID[len(topic.ID)-1] // see planLine.topicID
 		fmt.Fprintf(&out, "%s-%d: id=%c replicas=%v isr=%v elr=%v leader=%d epoch=%d\n",
-			topic.Name, partition.ID, topic.ID[15], partition.Replicas, partition.ISR, partition.ELR,
+			topic.Name, partition.ID, letter, partition.Replicas, partition.ISR, partition.ELR,
 			partition.Leader, partition.LeaderEpoch)
 	}
 	return out.String()

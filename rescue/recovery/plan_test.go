@@ -21,8 +21,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/bundle"
 )
 
-// defaultSeedNode is the Options.Node that lets the planner choose the seed's node.
-const defaultSeedNode = -1
+// In these tests, the "seed" is the recovered metadata log that a plan produces, and a "copy"
+// is one node's replica of the metadata log.
 
 // corpusLogs opens the metadata logs of real nodes in the directory scenario/version of the
 // corpus.
@@ -112,53 +112,35 @@ func TestSeedOfRealClusters(t *testing.T) {
 				}
 			}
 
-			all, err := copies.Read([]*metalog.Log{seed})
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := all[0]
-			if got.End != p.Seed.EndOffset {
-				t.Errorf("end offset = %d, want %d", got.End, p.Seed.EndOffset)
-			}
-			if got.DirectoryID != p.Seed.DirectoryID {
-				t.Errorf("directory ID = %q, want %q", got.DirectoryID, p.Seed.DirectoryID)
-			}
-			if got.Quorum == nil {
-				t.Fatal("the seed has no quorum-state")
-			}
-			if got.Quorum.LeaderEpoch != p.Seed.Epoch {
-				t.Errorf("epoch = %d, want %d", got.Quorum.LeaderEpoch, p.Seed.Epoch)
-			}
-			if p.Mode == Standalone && !slices.Equal(got.Voters, []int32{2}) {
-				t.Errorf("voters = %v, want [2]", got.Voters)
-			}
+			checkSeedMatchesPlan(t, seed, p)
 		})
 	}
 }
 
-// staticQuorumOfThree returns the voters of a static quorum. Node 2 lacks the last
-// record.
-func staticQuorumOfThree() []*node {
-	a := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 3)
-	b := a.clone(2)
-	c := a.addNoOps(1, 1).clone(3)
-	for _, n := range []*node{a, b, c} {
-		n.setQuorumState(1, 1, -1, 1, 2, 3)
+// checkSeedMatchesPlan checks that seed has the end offset, the identity and the epoch that p
+// announces, and that node 2 is the only voter of a dynamic quorum.
+func checkSeedMatchesPlan(t *testing.T, seed *metalog.Log, p *Plan) {
+	t.Helper()
+	got := copiesOfLogs(t, seed)[0]
+	if got.End != p.Seed.EndOffset {
+		t.Errorf("end offset = %d, want %d", got.End, p.Seed.EndOffset)
 	}
-	return []*node{a, b, c}
-}
-
-// dynamicQuorumOfThree returns the voters of a dynamic quorum. Node 2 lacks the last
-// record.
-func dynamicQuorumOfThree() []*node {
-	a := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3).addNoOps(1, 3)
-	b := a.clone(2)
-	c := a.addNoOps(1, 1).clone(3)
-	return []*node{a, b, c}
+	if got.DirectoryID != p.Seed.DirectoryID {
+		t.Errorf("directory ID = %q, want %q", got.DirectoryID, p.Seed.DirectoryID)
+	}
+	if got.Quorum == nil {
+		t.Fatal("the seed has no quorum-state")
+	}
+	if got.Quorum.LeaderEpoch != p.Seed.Epoch {
+		t.Errorf("epoch = %d, want %d", got.Quorum.LeaderEpoch, p.Seed.Epoch)
+	}
+	if p.Mode == Standalone && !slices.Equal(got.Voters, []int32{2}) {
+		t.Errorf("voters = %v, want [2]", got.Voters)
+	}
 }
 
 func TestNewPlanErrors(t *testing.T) {
-	three := staticQuorumOfThree()
+	static := staticQuorumOfThree()
 	dynamic := dynamicQuorumOfThree()
 	tests := []struct {
 		name  string
@@ -166,10 +148,10 @@ func TestNewPlanErrors(t *testing.T) {
 		opts  Options
 		want  string
 	}{
-		{name: "no voter is dead", nodes: three, opts: Options{Node: defaultSeedNode}, want: "nothing to recover"},
+		{name: "no voter is dead", nodes: static, opts: Options{Node: defaultSeedNode}, want: "nothing to recover"},
 		{
 			name:  "a majority survives",
-			nodes: three,
+			nodes: static,
 			opts:  Options{Dead: []int32{2}, Node: defaultSeedNode},
 			want:  "2 of 3 voters (nodes 1 and 3) survived",
 		},
@@ -210,7 +192,7 @@ func TestNewPlanErrors(t *testing.T) {
 		},
 		{
 			name:  "an address twice",
-			nodes: three[:1],
+			nodes: static[:1],
 			opts: Options{
 				Endpoints: []Endpoint{newEndpoint(1, "C", "h", 1), newEndpoint(1, "C", "i", 1)},
 				Dead:      []int32{2, 3},
@@ -226,13 +208,13 @@ func TestNewPlanErrors(t *testing.T) {
 		},
 		{
 			name:  "no voter is left",
-			nodes: three[:1],
+			nodes: static[:1],
 			opts:  Options{Dead: []int32{1, 2, 3}, Node: defaultSeedNode},
 			want:  "no voter survived",
 		},
 		{
 			name:  "no such copy",
-			nodes: three[:1],
+			nodes: static[:1],
 			opts:  Options{Dead: []int32{2, 3}, Node: defaultSeedNode, From: "9"},
 			want:  `invalid value "9" for --copy`,
 		},
@@ -241,7 +223,7 @@ func TestNewPlanErrors(t *testing.T) {
 			nodes: []*node{
 				newNode(1).elect(1, 1, 1, 2, 3).add(1,
 					&metadata.ConfigRecord{
-						ResourceType: 4,
+						ResourceType: image.BrokerConfig,
 						ResourceName: "",
 						Name:         "ssl.keystore.password",
 						Value:        metadata.NullString{String: bundle.Marker, Valid: true},
@@ -252,7 +234,7 @@ func TestNewPlanErrors(t *testing.T) {
 		},
 		{
 			name:  "empty log",
-			nodes: []*node{newNode(1).setQuorumState(0, -1, -1, 1, 2, 3)},
+			nodes: []*node{newNode(1).setQuorumState(0, noNode, noNode, 1, 2, 3)},
 			opts:  Options{Dead: []int32{2, 3}, Node: defaultSeedNode},
 			want:  "none of the given paths contains a usable metadata log",
 		},
@@ -261,9 +243,7 @@ func TestNewPlanErrors(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := NewPlan(copiesOf(t, test.nodes...), test.opts)
-			if err == nil || !strings.Contains(err.Error(), test.want) {
-				t.Errorf("error %v, want %q", err, test.want)
-			}
+			checkErrorContains(t, "NewPlan", err, test.want)
 
 			var refusal *fault.Error
 			if errors.As(err, &refusal) && refusal.Hint == "" {
@@ -274,11 +254,11 @@ func TestNewPlanErrors(t *testing.T) {
 }
 
 func TestForeignCopiesAreRefused(t *testing.T) {
-	a := newNode(1).elect(1, 1, 1, 2, 3)
-	b := newNode(4).elect(1, 1, 1, 2, 3)
-	b.files["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\ncluster.id=other\nnode.id=4\n")}
+	voter := newNode(1).elect(1, 1, 1, 2, 3)
+	foreign := newNode(4).elect(1, 1, 1, 2, 3)
+	foreign.files["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\ncluster.id=other\nnode.id=4\n")}
 
-	_, err := NewPlan(copiesOf(t, a, b), Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
+	_, err := NewPlan(copiesOf(t, voter, foreign), Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
 	if !errors.Is(err, copies.ErrDifferentClusters) {
 		t.Errorf("NewPlan error = %v, want %v", err, copies.ErrDifferentClusters)
 	}
@@ -329,26 +309,30 @@ func TestEndpointsKeepTheVoters(t *testing.T) {
 // TestUncommittedVoterSetDoesNotDecide checks that the previous voter set also counts if
 // the last one may not have been committed.
 func TestUncommittedVoterSetDoesNotDecide(t *testing.T) {
-	a := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3).addNoOps(1, 3).addVoterSet(1, 1, 2)
+	node1 := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3).addNoOps(1, 3).addVoterSet(1, 1, 2)
 	opts := Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}
-	p := mustPlan(t, opts, a)
+	p := mustPlan(t, opts, node1)
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false because nodes 2 and 3 were a majority")
 	}
 	if want := []int32{1, 2}; !slices.Equal(p.Quorum.Voters, want) {
 		t.Errorf("voters = %v, want %v", p.Quorum.Voters, want)
 	}
-	if p := mustPlan(t, opts, a, a.clone(2)); !p.Loss.Safe {
+	if p := mustPlan(t, opts, node1, node1.clone(2)); !p.Loss.Safe {
 		t.Errorf("with the logs of 1 and 2: loss = %q, want none", p.Loss.Words)
 	}
+}
 
-	a = newNode(1).elect(1, 1, 1, 2, 3, 4).addVoterSet(1, 1, 2, 3, 4).addNoOps(1, 3)
-	b := a.clone(2)
-	a.addVoterSet(1, 1, 2, 3)
-	p = mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, a, b)
+// TestPreviousVotersAreExplained checks that the plan names the previous voter set if that
+// set could have committed more records.
+func TestPreviousVotersAreExplained(t *testing.T) {
+	node1 := newNode(1).elect(1, 1, 1, 2, 3, 4).addVoterSet(1, 1, 2, 3, 4).addNoOps(1, 3)
+	node2 := node1.clone(2)
+	node1.addVoterSet(1, 1, 2, 3)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, node1, node2)
 	message := strings.Join(p.Loss.Words, "\n")
 	if p.Loss.Safe {
-		t.Error("with four previous voters: Loss.Safe = true, want false")
+		t.Error("Loss.Safe = true, want false")
 	}
 	if want := "the previous voters [1,2,3,4] also count"; !strings.Contains(message, want) {
 		t.Errorf("explanation = %q, want it to contain %q", message, want)
@@ -374,11 +358,7 @@ func TestSeedFromBrokerLog(t *testing.T) {
 		t.Errorf("hash of the repeated plan = %s, want %s", again.Hash, p.Hash)
 	}
 
-	seeds, err := copies.Read([]*metalog.Log{seedLog(t, p)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	seed := seeds[0]
+	seed := copiesOfLogs(t, seedLog(t, p))[0]
 	if seed.NodeID != 1 {
 		t.Errorf("node ID = %d, want 1", seed.NodeID)
 	}
@@ -400,6 +380,7 @@ func TestFromOverridesBestCopy(t *testing.T) {
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false")
 	}
+	// Node 2's log ends at offset 4, and node 3's at offset 7.
 	if p.Loss.From != 4 || p.Loss.Until != 7 {
 		t.Errorf("offsets at risk = [%d, %d), want [4, 7)", p.Loss.From, p.Loss.Until)
 	}
@@ -411,12 +392,14 @@ func TestFromOverridesBestCopy(t *testing.T) {
 // TestDamageCoveredBySnapshot checks that the seed consists of the snapshot and the log
 // after the damage.
 func TestDamageCoveredBySnapshot(t *testing.T) {
-	a := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 1)
-	before := len(a.log)
-	a.addNoOps(1, 13).snapshot(6, 1)
-	whole := len(a.log)
-	a.corruptByte(before + 65) // within the batch at offset 2
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a)
+	voter := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 1)
+	const recordByte = 65 // past the batch header, and covered by the CRC
+	thirdBatch := voter.size()
+	voter.addNoOps(1, 13).snapshot(6, 1)
+	logSize := voter.size()
+	voter.corruptByte(thirdBatch + recordByte)
+
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, voter)
 	if p.Seed.StartOffset != 3 || p.Seed.EndOffset != 16 {
 		t.Errorf("seed = %+v, want offsets [3, 16)", p.Seed)
 	}
@@ -428,17 +411,15 @@ func TestDamageCoveredBySnapshot(t *testing.T) {
 	if len(seed.Snapshots) != 1 || seed.Snapshots[0].Offset != 6 {
 		t.Errorf("snapshots = %v, want one at offset 6", seed.Snapshots)
 	}
-	if p.Copies[0].Cut == 0 || p.Copies[0].Cut >= int64(whole) {
-		t.Errorf("%d bytes are unusable, want more than 0 and fewer than %d", p.Copies[0].Cut, whole)
+	if p.Copies[0].Cut == 0 || p.Copies[0].Cut >= int64(logSize) {
+		t.Errorf("%d bytes are unusable, want more than 0 and fewer than %d", p.Copies[0].Cut, logSize)
 	}
 }
 
 func TestOpenTransactionIsReported(t *testing.T) {
-	a := staticQuorumOfThree()[0].add(1, &metadata.BeginTransactionRecord{}, &metadata.NoOpRecord{})
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, a)
-	if !strings.Contains(strings.Join(p.Warnings, "\n"), "transaction that begins at offset 5") {
-		t.Errorf("warnings = %q, want one about the transaction at offset 5", p.Warnings)
-	}
+	voter := staticQuorumOfThree()[0].add(1, &metadata.BeginTransactionRecord{}, &metadata.NoOpRecord{})
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, voter)
+	checkWarns(t, p, "transaction that begins at offset 5")
 }
 
 // TestHashCoversInputs checks that the hash depends on the files of every copy, but not
@@ -453,14 +434,14 @@ func TestHashCoversInputs(t *testing.T) {
 
 	before := mustPlan(t, opts, newNodes()...)
 	opts.Out = "b"
-	if mustPlan(t, opts, newNodes()...).Hash != before.Hash {
-		t.Error("the hash depends on where the seed is to be made")
+	if got := mustPlan(t, opts, newNodes()...).Hash; got != before.Hash {
+		t.Errorf("hash with another output directory = %s, want %s", got, before.Hash)
 	}
 
 	tests := map[string]func(nodes []*node){
 		"a record":           func(nodes []*node) { nodes[1].addNoOps(1, 1) },
 		"a torn batch":       func(nodes []*node) { nodes[2].log = append(nodes[2].log, 1) },
-		"an epoch":           func(nodes []*node) { nodes[2].setQuorumState(2, 3, -1, 1, 2, 3) },
+		"an epoch":           func(nodes []*node) { nodes[2].setQuorumState(2, 3, noNode, 1, 2, 3) },
 		"bootstrap snapshot": func(nodes []*node) { nodes[0].file("bootstrap.checkpoint", []byte("y")) },
 		"meta.properties": func(nodes []*node) {
 			nodes[0].files["meta.properties"].Data = append(nodes[0].files["meta.properties"].Data, '\n')
@@ -484,13 +465,18 @@ func TestSeedSurvivesPowerCuts(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, dynamicQuorumOfThree()...)
 	work := p.Work("/seed", "/seed")
 	disk := crash.New()
+	const (
+		sampleCount = 6
+		randomSeed  = 1
+	)
 	states := 0
 	disk.After = func(crash.Operation) {
-		for state := range disk.States(6, 1) {
+		for state := range disk.States(sampleCount, randomSeed) {
 			states++
+			// meta.properties is written last, so the seed is incomplete without it.
 			if _, err := state.Stat("/seed/meta.properties"); err != nil {
 				if err := stage.Make(t.Context(), state, work); err != nil {
-					t.Fatalf("run again: %v", err)
+					t.Fatalf("applying the plan again after a power failure: %v", err)
 				}
 			}
 
@@ -510,8 +496,11 @@ func checkSeedComplete(t *testing.T, disk *crash.Disk, p *Plan) {
 	t.Helper()
 	for _, f := range p.Files {
 		data, err := disk.ReadFile("/seed/" + f.Path)
-		if err != nil || int64(len(data)) != f.Size {
-			t.Fatalf("%s has %d bytes (error %v), want %d", f.Path, len(data), err, f.Size)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if int64(len(data)) != f.Size {
+			t.Fatalf("%s has %d bytes, want %d", f.Path, len(data), f.Size)
 		}
 	}
 }

@@ -22,16 +22,15 @@ import (
 // version, and then start the controllers that the plan declares dead.
 const planVersion = 3
 
-// The values of Plan.HashVersion.
+// The values of Plan.HashVersion that need special handling. Version 1 added the node list
+// and the in-sync replicas to the hash. It also added HashVersion itself, so removing that
+// field does not turn a modified plan into a valid legacy plan.
 const (
 	// legacyHashVersion does not cover the node list or the in-sync replicas.
 	legacyHashVersion = 0
-	// Version 1 covers both. It also covers HashVersion itself, so removing that
-	// field does not turn a modified plan into a valid legacy plan.
-	//
-	// Version 2 added Plan.TopicData, in a form that is no longer supported.
+	// withdrawnHashVersion added Plan.TopicData, in a form that is no longer supported.
 	withdrawnHashVersion = 2
-	// Version 3 groups TopicData.Ends by topic, and hashes the data about topics separately.
+	// currentHashVersion groups TopicData.Ends by topic, and hashes each topic separately.
 	currentHashVersion = 3
 )
 
@@ -101,15 +100,20 @@ func checkPlanFormat(data []byte) error {
 		return fmt.Errorf("invalid recovery plan: %w", err)
 	case header.Version != planVersion:
 		return fmt.Errorf("%w (plan version %d, expected %d)", ErrUnsupportedPlan, header.Version, planVersion)
-	case header.HashVersion < legacyHashVersion || header.HashVersion > currentHashVersion,
-		header.HashVersion == withdrawnHashVersion:
-		return fmt.Errorf("%w (hash version %d, expected %d)", ErrUnsupportedPlan, header.HashVersion,
-			currentHashVersion)
+	case !isSupportedHashVersion(header.HashVersion):
+		return fmt.Errorf("%w (hash version %d, expected %d)",
+			ErrUnsupportedPlan, header.HashVersion, currentHashVersion)
 	}
 	return nil
 }
 
-// validate checks what a matching hash does not prove.
+// isSupportedHashVersion reports whether this build can verify a hash of the given version.
+func isSupportedHashVersion(version int) bool {
+	return version >= legacyHashVersion && version <= currentHashVersion && version != withdrawnHashVersion
+}
+
+// validate checks the file paths and the node list, which can be invalid although the hash
+// matches.
 func (p *Plan) validate() error {
 	for _, file := range p.Files {
 		name := strings.TrimPrefix(file.Path, metadataFolder)
@@ -122,7 +126,8 @@ func (p *Plan) validate() error {
 	// list would start with its old metadata log. A plan for a new cluster (--cluster-id),
 	// the only kind without in-sync replicas, does not list the original voters.
 	controllers := []int32{p.Seed.NodeID}
-	if p.InSync != nil {
+	isClone := p.InSync == nil
+	if !isClone {
 		controllers = union(controllers, p.Quorum.Voters)
 	}
 	for _, id := range controllers {
@@ -135,7 +140,7 @@ func (p *Plan) validate() error {
 
 // HasNode reports whether the plan lists the node with the given ID.
 func (p *Plan) HasNode(id int32) bool {
-	return slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.ID == id })
+	return p.findNode(id) != nil
 }
 
 // computeHash returns the SHA-256 of the plan's compact JSON form, in hexadecimal. It
@@ -203,6 +208,7 @@ func hashJSON(hash io.Writer, value any) error {
 
 	// Marshal writes a byte that is not valid UTF-8, as a path may contain, as an escaped
 	// replacement character. Once decoded, the same character is written unescaped.
+	// Escape it in both cases, so that the hash survives a round trip through a file.
 	_, err = hash.Write(bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`)))
 	return err
 }

@@ -33,7 +33,8 @@ func storedPlan(t *testing.T, name string) []byte {
 }
 
 func TestStoredPlansStillVerify(t *testing.T) {
-	for _, name := range []string{"legacy-static", "legacy-dynamic", "hash-version-1"} {
+	names := []string{"legacy-static", "legacy-dynamic", "hash-version-1"}
+	for _, name := range names {
 		if _, err := ParsePlan(storedPlan(t, name)); err != nil {
 			t.Errorf("ParsePlan(%s) = %v, want no error; if you added a field to the plan, tag it omitzero", name, err)
 		}
@@ -41,7 +42,8 @@ func TestStoredPlansStillVerify(t *testing.T) {
 }
 
 // changeEachValue changes one number, string or boolean below value at a time, and calls
-// visit with its path while the change is in place. Paths omit array indexes.
+// visit with its path while the change is in place. set replaces value in its parent.
+// Paths omit array indexes.
 func changeEachValue(path string, value any, set func(any), visit func(path string)) {
 	switch value := value.(type) {
 	case map[string]any:
@@ -68,6 +70,7 @@ func changeEachValue(path string, value any, set func(any), visit func(path stri
 }
 
 func TestParsePlanRejectsEveryChangedValue(t *testing.T) {
+	// displayOnly matches the paths that no hash covers, such as /out and /steps/title.
 	const displayOnly = `^/(out$|warnings$|steps/|brokers/|copies/inUse$|nodes/running$)`
 	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
 	fresh := mustPlan(t, opts, dynamicQuorumOfThree()...)
@@ -77,9 +80,9 @@ func TestParsePlanRejectsEveryChangedValue(t *testing.T) {
 		data      []byte
 		uncovered string // matches the paths that the hash does not cover
 	}{
-		{"new", encodePlan(t, fresh), displayOnly},
-		{"hash version 1", storedPlan(t, "hash-version-1"), displayOnly},
-		{"legacy", storedPlan(t, "legacy-dynamic"), displayOnly + `|^/(nodes|isrBefore)/`},
+		{name: "new", data: encodePlan(t, fresh), uncovered: displayOnly},
+		{name: "hash version 1", data: storedPlan(t, "hash-version-1"), uncovered: displayOnly},
+		{name: "legacy", data: storedPlan(t, "legacy-dynamic"), uncovered: displayOnly + `|^/(nodes|isrBefore)/`},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -110,14 +113,46 @@ func TestParsePlanErrors(t *testing.T) {
 		data string
 		want error
 	}{
-		{"newer plan version", replace(`"version": 3`, `"version": `+strconv.Itoa(planVersion+1)), ErrUnsupportedPlan},
-		{"newer plan with other types", `{"version": 4, "hash": {}, "nodes": 3}`, ErrUnsupportedPlan},
-		{"newer hash version", replace(`"hashVersion": 1`, `"hashVersion": 4`), ErrUnsupportedPlan},
-		{"withdrawn hash version", replace(`"hashVersion": 1`, `"hashVersion": 2`), ErrUnsupportedPlan},
-		{"hash version removed", replace(`"hashVersion": 1,`, ""), ErrModifiedPlan},
-		{"hash removed", replace(`"hash":`, `"other":`), ErrModifiedPlan},
-		{"another report", `{"version": 1, "restored": true}`, ErrNotPlan},
-		{"another program's report", `[1, 2]`, ErrNotPlan},
+		{
+			name: "newer plan version",
+			data: replace(`"version": 3`, `"version": `+strconv.Itoa(planVersion+1)),
+			want: ErrUnsupportedPlan,
+		},
+		{
+			name: "newer plan with other types",
+			data: `{"version": 4, "hash": {}, "nodes": 3}`,
+			want: ErrUnsupportedPlan,
+		},
+		{
+			name: "newer hash version",
+			data: replace(`"hashVersion": 1`, `"hashVersion": 4`),
+			want: ErrUnsupportedPlan,
+		},
+		{
+			name: "withdrawn hash version",
+			data: replace(`"hashVersion": 1`, `"hashVersion": 2`),
+			want: ErrUnsupportedPlan,
+		},
+		{
+			name: "hash version removed",
+			data: replace(`"hashVersion": 1,`, ""),
+			want: ErrModifiedPlan,
+		},
+		{
+			name: "hash removed",
+			data: replace(`"hash":`, `"other":`),
+			want: ErrModifiedPlan,
+		},
+		{
+			name: "another report",
+			data: `{"version": 1, "restored": true}`,
+			want: ErrNotPlan,
+		},
+		{
+			name: "another program's report",
+			data: `[1, 2]`,
+			want: ErrNotPlan,
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -126,13 +161,24 @@ func TestParsePlanErrors(t *testing.T) {
 			}
 		})
 	}
+}
 
-	// Callers skip a file that is not a plan, so a damaged plan must not look like one.
-	damaged := []string{"", current[:10], current[:1000], replace(`"version": 3`, `"version": "3"`)}
-	for _, data := range damaged {
-		if _, err := ParsePlan([]byte(data)); err == nil || errors.Is(err, ErrNotPlan) {
-			t.Errorf("ParsePlan(%.40q) = %v, want an error other than ErrNotPlan", data, err)
-		}
+// TestDamagedPlanIsStillAPlan checks that a damaged plan is not mistaken for another kind of
+// file, which callers would skip.
+func TestDamagedPlanIsStillAPlan(t *testing.T) {
+	valid := string(storedPlan(t, "hash-version-1"))
+	tests := map[string]string{
+		"empty":                      "",
+		"truncated in the first key": valid[:10],
+		"truncated later":            valid[:1000],
+		"version of the wrong type":  strings.Replace(valid, `"version": 3`, `"version": "3"`, 1),
+	}
+	for name, data := range tests {
+		t.Run(name, func(t *testing.T) {
+			if _, err := ParsePlan([]byte(data)); err == nil || errors.Is(err, ErrNotPlan) {
+				t.Errorf("ParsePlan(%.40q) = %v, want an error other than ErrNotPlan", data, err)
+			}
+		})
 	}
 }
 
@@ -143,14 +189,14 @@ func TestLegacyPlanMustListEveryVoter(t *testing.T) {
 	}
 	plan.Nodes = plan.Nodes[1:]
 
-	const want = "controller 1 is missing from the node list"
-	if _, err := ParsePlan(encodePlan(t, plan)); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("ParsePlan() = %v, want %q", err, want)
-	}
+	_, err = ParsePlan(encodePlan(t, plan))
+	checkErrorContains(t, "ParsePlan", err, "controller 1 is missing from the node list")
 }
 
 func TestPlanWithUnusualPathVerifies(t *testing.T) {
-	for _, name := range []string{"latin1-\xe9", "replaced-\ufffd", "<a&b>"} {
+	// JSON encoding replaces or escapes a character in each of these names.
+	names := []string{"latin1-\xe9", "replaced-\ufffd", "<a&b>"}
+	for _, name := range names {
 		sources := copiesOf(t, staticQuorumOfThree()[0])
 		sources[0].Name = name
 		plan, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
@@ -160,7 +206,7 @@ func TestPlanWithUnusualPathVerifies(t *testing.T) {
 
 		var file bytes.Buffer
 		reports := plan.Work("seed", "seed").Reports
-		report, err := reports[len(reports)-1].Open()
+		report, err := reports[len(reports)-1].Open() // the JSON report comes last
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -14,8 +17,13 @@ type evidence struct {
 	opts Options
 	// logs is the comparison of all metadata logs that the operator passed.
 	logs *copies.Assessment
-	// source is the log that the seed is built from, and replayed is the state at its end.
+	// source is the log that the seed (the recovered metadata log) is built from.
 	source *copies.Copy
+	// validLog is the part of source that a node could start from.
+	validLog *metalog.Log
+	// chosen explains why source was selected.
+	chosen Chosen
+	// replayed is the state at the end of validLog.
 	*replayed
 }
 
@@ -23,17 +31,46 @@ func (e *evidence) isVoter(id int32) bool {
 	return slices.Contains(e.logs.Voters, id)
 }
 
-// NewPlan plans a recovery. The logs must have been read together, and must stay open until
-// the plan's Work is done. The error is a *fault.Error, an error of [copies.Assess], or a read
-// error.
-//
-// NewPlan only connects the stages. Those that read files are in read.go, and the others are
-// pure functions.
-func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
+// decisions holds the results of the planning stages, from which a Plan is assembled.
+type decisions struct {
+	quorum      newQuorum
+	loss        Loss
+	reconciled  *reconcile.Result  // the new state of the partitions
+	comparisons []disks.Comparison // the brokers' log directories, compared with that state
+	existing    nodeFiles
+	recovered   *recoveredLog
+	logFiles    []stage.File // the snapshots and segments of the seed
+}
+
+// NewPlan plans a recovery from the given copies of the metadata log. They must have been
+// read together, and must stay open until the files of [Plan.Work] are written. The error is
+// a *fault.Error, an error of [copies.Assess], or a read error.
+func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 	if opts.isClone() {
 		opts.Inventories = nil // a new cluster has no topic data
 	}
 
+	e, err := gatherEvidence(logs, opts)
+	if err != nil {
+		return nil, err
+	}
+	decided, err := decideRecovery(e)
+	if err != nil {
+		return nil, err
+	}
+	plan := assemblePlan(e, decided)
+
+	// The steps quote the hash, so they are the only part that is added after it.
+	plan.Hash, err = plan.computeHash()
+	if err != nil {
+		return nil, err
+	}
+	plan.Steps = listSteps(plan, &opts)
+	return plan, nil
+}
+
+// gatherEvidence compares the logs, chooses the source log and replays it.
+func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
 	logs, err := copies.Assess(all, opts.Dead)
 	if err != nil {
 		return nil, err
@@ -46,37 +83,32 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &evidence{opts: opts, logs: logs, source: source, replayed: end}
+	return &evidence{opts: opts, logs: logs, source: source, validLog: valid, chosen: chosen, replayed: end}, nil
+}
 
+// decideRecovery decides the new quorum, the new state of the partitions and the content of
+// the seed. It only connects the stages: those that read files are in read.go, and the
+// others are pure functions.
+func decideRecovery(e *evidence) (*decisions, error) {
 	quorum, err := decideQuorum(e)
 	if err != nil {
 		return nil, err
 	}
-	loss := assessMetadataLoss(logs, source, chosen.Overridden)
-	if err := checkAddressChangeIsLossless(quorum.mode, loss, source); err != nil {
+	loss := assessMetadataLoss(e.logs, e.source, e.chosen.Overridden)
+	if err := checkAddressChangeIsLossless(quorum.mode, loss, e.source); err != nil {
 		return nil, err
 	}
 
-	if err := checkInventories(opts.Inventories, logs.ClusterID); err != nil {
-		return nil, err
-	}
-	deleted, err := findDeletedTopics(opts.Inventories, e.state, source, logs.Ranked)
+	reconciled, err := reconcilePartitions(e, quorum.seedNode, loss)
 	if err != nil {
 		return nil, err
 	}
-	reconciled, err := reconcile.Reconcile(reconcileInput(e, quorum.seedNode, loss, deleted))
-	if err != nil {
-		return nil, err
-	}
-	if len(reconciled.Adoptions) > 0 && isUninitialized(e.state) {
-		return nil, refuseUninitializedLog(e)
-	}
-	comparisons, err := compareDirectories(opts.Inventories, e.state, reconciled)
+	comparisons, err := compareDirectories(e.opts.Inventories, e.state, reconciled)
 	if err != nil {
 		return nil, err
 	}
 
-	existing, err := readNodeFiles(source, quorum, opts.isClone())
+	existing, err := readNodeFiles(e.source, quorum, e.opts.isClone())
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +116,7 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	logFiles, extent, err := readLogFiles(valid, recovered.tail)
+	logFiles, extent, err := readLogFiles(e.validLog, recovered.tail)
 	if err != nil {
 		return nil, err
 	}
@@ -94,42 +126,72 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	if err := checkNoNewDisks(e, comparisons); err != nil {
 		return nil, err
 	}
+	return &decisions{
+		quorum:      quorum,
+		loss:        loss,
+		reconciled:  reconciled,
+		comparisons: comparisons,
+		existing:    existing,
+		recovered:   recovered,
+		logFiles:    logFiles,
+	}, nil
+}
 
+// reconcilePartitions decides the new state of the partitions from the source log and the
+// replicas on the brokers' disks.
+func reconcilePartitions(e *evidence, seedNode int32, loss Loss) (*reconcile.Result, error) {
+	if err := checkInventories(e.opts.Inventories, e.logs.ClusterID); err != nil {
+		return nil, err
+	}
+	deleted, err := findDeletedTopics(e.opts.Inventories, e.state, e.source, e.logs.Ranked)
+	if err != nil {
+		return nil, err
+	}
+
+	reconciled, err := reconcile.Reconcile(reconcileInput(e, seedNode, loss, deleted))
+	if err != nil {
+		return nil, err
+	}
+	if len(reconciled.Adoptions) > 0 && isUninitialized(e.state) {
+		return nil, refuseUninitializedLog(e)
+	}
+	return reconciled, nil
+}
+
+// assemblePlan returns a plan that is complete except for its hash and its steps.
+func assemblePlan(e *evidence, d *decisions) *Plan {
+	opts := &e.opts
 	plan := &Plan{
 		Version:     planVersion,
 		HashVersion: currentHashVersion,
-		Mode:        quorum.mode,
+		Mode:        d.quorum.mode,
 		Out:         opts.Out,
-		ClusterID:   cmp.Or(opts.ClusterID, logs.ClusterID),
-		Quorum:      describeQuorum(logs, e.state),
-		Copies:      describeLogs(logs),
-		Chosen:      chosen,
-		Loss:        loss,
-		Seed:        recovered.seed,
-		Advance:     recovered.tail.Advance,
-		Replicas:    describeReplicas(reconciled, e.state, &opts),
-		Files:       slices.Concat(logFiles, recovered.smallFiles),
-		Brokers:     comparisons,
-		Nodes:       listNodes(e, quorum, reconciled.AssignedBrokers, comparisons),
+		ClusterID:   cmp.Or(opts.ClusterID, e.logs.ClusterID),
+		Quorum:      describeQuorum(e.logs, e.state),
+		Copies:      describeLogs(e.logs),
+		Chosen:      e.chosen,
+		Loss:        d.loss,
+		Seed:        d.recovered.seed,
+		Advance:     d.recovered.tail.Advance,
+		Replicas:    describeReplicas(d.reconciled, e.state, opts),
+		Files:       slices.Concat(d.logFiles, d.recovered.smallFiles),
+		Brokers:     d.comparisons,
+		Nodes:       listNodes(e, d.quorum, d.reconciled.AssignedBrokers, d.comparisons),
 		Steps:       []Step{},
 
 		AbandonedEpochs: opts.AbandonedEpochs,
 	}
-	plan.Replicas.Unclean = recovered.uncleanDisabled
+	plan.Replicas.Unclean = d.recovered.uncleanDisabled
 	if opts.isClone() {
-		plan.CopyOf = logs.ClusterID
+		plan.CopyOf = e.logs.ClusterID
 	} else {
-		plan.TopicData = describeTopicData(reconciled, opts.Inventories, &loss)
+		plan.TopicData = describeTopicData(d.reconciled, opts.Inventories, &d.loss)
 		plan.InSync = listISRs(e.state)
 	}
-	plan.Warnings = listWarnings(e, plan, existing)
-	opts.rebuild.amend(plan)
 
-	// The steps quote the hash, so they are the only part that is added after it.
-	plan.Hash, err = plan.computeHash()
-	if err != nil {
-		return nil, err
+	plan.Warnings = listWarnings(e, plan, d.existing)
+	if opts.rebuild != nil {
+		opts.rebuild.amend(plan)
 	}
-	plan.Steps = listSteps(plan, &opts)
-	return plan, nil
+	return plan
 }

@@ -6,8 +6,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// TakenSteps is the set of steps that one run has completed on a node. [Plan.Turn] decides
-// from the current state alone, so it would return a step that had no effect forever.
+// TakenSteps is the set of steps that one run has completed on a node. It prevents an endless
+// loop: [Plan.Turn] decides from the current state alone, so it would keep returning a step
+// that has no effect.
 type TakenSteps map[takenStep]bool
 
 // takenStep is a task and the state of the disk before the task ran.
@@ -16,15 +17,15 @@ type takenStep struct {
 	disk Disk
 }
 
-// Add records that task was completed on a machine that was in the state before.
+// Add records that task was completed. before is the state of the machine before the task ran.
 func (s TakenSteps) Add(task Task, before *Machine) {
-	s[takenStep{task, before.Disk}] = true
+	s[takenStep{task: task, disk: before.Disk}] = true
 }
 
 // PreventRepeat returns turn unless its task has already been completed from the same state.
 // In that case it returns a turn that waits if the effect can still appear, or else an error.
 func (s TakenSteps) PreventRepeat(turn *Turn, machine *Machine) (*Turn, error) {
-	if !s[takenStep{turn.Task, machine.Disk}] {
+	if !s[takenStep{task: turn.Task, disk: machine.Disk}] {
 		return turn, nil
 	}
 

@@ -8,20 +8,23 @@ import (
 
 func TestPreventRepeat(t *testing.T) {
 	tests := []struct {
-		name  string
-		taken takenStep
-		next  takenStep
-		want  Task // empty for an error
+		name    string
+		taken   takenStep
+		next    takenStep
+		want    Task
+		wantErr bool
 	}{
 		{
-			name:  "seed had no effect",
-			taken: takenStep{task: PlaceSeed, disk: Before},
-			next:  takenStep{task: PlaceSeed, disk: Before},
+			name:    "seed had no effect",
+			taken:   takenStep{task: PlaceSeed, disk: Before},
+			next:    takenStep{task: PlaceSeed, disk: Before},
+			wantErr: true,
 		},
 		{
-			name:  "old log is still there",
-			taken: takenStep{task: SetAside, disk: Before},
-			next:  takenStep{task: SetAside, disk: Before},
+			name:    "old log is still there",
+			taken:   takenStep{task: SetAside, disk: Before},
+			next:    takenStep{task: SetAside, disk: Before},
+			wantErr: true,
 		},
 		{
 			name:  "same task after a change",
@@ -44,17 +47,24 @@ func TestPreventRepeat(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		taken := TakenSteps{}
-		taken.Add(test.taken.task, &Machine{Disk: test.taken.disk})
+		t.Run(test.name, func(t *testing.T) {
+			taken := TakenSteps{}
+			taken.Add(test.taken.task, &Machine{Disk: test.taken.disk})
 
-		var got Task
-		turn, err := taken.PreventRepeat(&Turn{Task: test.next.task},
-			&Machine{Node: &config.Node{}, Disk: test.next.disk})
-		if err == nil {
-			got = turn.Task
-		}
-		if got != test.want {
-			t.Errorf("%s: PreventRepeat() = task %q, error %v; want task %q", test.name, got, err, test.want)
-		}
+			machine := &Machine{Node: &config.Node{}, Disk: test.next.disk}
+			turn, err := taken.PreventRepeat(&Turn{Task: test.next.task}, machine)
+			if test.wantErr {
+				if err == nil {
+					t.Errorf("PreventRepeat() = task %q, want an error", turn.Task)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatalf("PreventRepeat() failed: %v", err)
+			}
+			if turn.Task != test.want {
+				t.Errorf("PreventRepeat() = task %q, want %q", turn.Task, test.want)
+			}
+		})
 	}
 }

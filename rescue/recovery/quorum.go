@@ -17,7 +17,7 @@ import (
 // newQuorum describes how the quorum is formed again.
 type newQuorum struct {
 	mode Mode
-	// seedNode receives the recovered log and becomes the leader.
+	// seedNode receives the seed (the recovered metadata log) and becomes the leader.
 	seedNode int32
 	// seedNodeLog is the old metadata log of seedNode, or nil if it was not passed.
 	seedNodeLog *copies.Copy
@@ -50,7 +50,10 @@ func decideQuorum(e *evidence) (newQuorum, error) {
 			quorum.seedNodeLog = log
 		}
 	}
-	return quorum, checkEndpoints(e.opts.Endpoints, quorum, e.logs.Voters)
+	if err := checkEndpoints(e.opts.Endpoints, quorum, e.logs.Voters); err != nil {
+		return newQuorum{}, err
+	}
+	return quorum, nil
 }
 
 // describeQuorum returns the value of [Plan.Quorum].
@@ -65,7 +68,8 @@ func describeQuorum(logs *copies.Assessment, state *image.Image) Quorum {
 	}
 }
 
-// checkDeadIDs refuses an ID in --dead that the cluster does not have, because it is a typo.
+// checkDeadIDs refuses an ID in --dead that the cluster does not have, because it is
+// likely a typo.
 func checkDeadIDs(e *evidence) error {
 	for _, id := range e.opts.Dead {
 		_, isConfigured := e.opts.Configs[id]
@@ -107,22 +111,16 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 	}
 
 	isStatic := kraftVersion == 0
+	if opts.isClone() {
+		return decideCloneMode(opts.ClusterID, logs.ClusterID, isStatic)
+	}
+
 	majoritySurvives := len(logs.Surviving) >= logs.Majority
 	isOnKubernetes := opts.Pods != nil
 	changesAddresses := !isStatic && !opts.Standalone && len(opts.Endpoints) > 0
 
 	var mode Mode
 	switch {
-	case opts.isClone() && opts.ClusterID == logs.ClusterID:
-		return "", usageError("generate a new cluster ID with 'kraftctl random-uuid'",
-			"--cluster-id %s must differ from the ID of the original cluster", opts.ClusterID)
-
-	// A clone does not affect the original cluster, so it does not matter which voters survive.
-	case opts.isClone() && isStatic:
-		return Static, nil
-	case opts.isClone():
-		return Standalone, nil
-
 	case majoritySurvives && !changesAddresses:
 		return "", refuseSurvivingMajority(logs, isStatic)
 	case isStatic:
@@ -144,26 +142,41 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 	return mode, checkSurvivorLogsGiven(logs)
 }
 
+// decideCloneMode returns the kind of recovery that creates a separate cluster. A clone does
+// not affect the original cluster, so it does not matter which voters survive.
+func decideCloneMode(cloneID, originalID string, isStatic bool) (Mode, error) {
+	if cloneID == originalID {
+		return "", usageError("generate a new cluster ID with 'kraftctl random-uuid'",
+			"--cluster-id %s must differ from the ID of the original cluster", cloneID)
+	}
+	if isStatic {
+		return Static, nil
+	}
+	return Standalone, nil
+}
+
 // refuseSurvivingMajority explains what to do instead of a recovery when enough voters survive
 // to elect a leader. Starting them is not always safe.
 func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 	survived := fmt.Sprintf("%d of %d voters (%s) survived",
 		len(logs.Surviving), len(logs.Voters), text.Nodes("node", logs.Surviving))
-	const compare = "keep all nodes stopped and compare their metadata logs with 'kraftctl inspect compare'; then " +
+	const advice = "keep all nodes stopped and compare their metadata logs with 'kraftctl inspect compare'; then " +
 		"select one log with --copy NODE and list all other voters in --dead"
 
+	canStartAny := len(logs.Start) > 0
 	switch {
 	case logs.Conflict != nil:
 		return withDetails(
-			conflictError(compare, "%s, but do not start them because their metadata logs have diverged", survived),
+			conflictError(advice, "%s, but do not start them because their metadata logs have diverged", survived),
 			"More than one of the diverged logs may contain committed records.", logs.Conflict.Proofs[0])
-	case len(logs.Start) == 0 && len(logs.Hold) == 0:
-		return conflictError(compare, "%s. %s", survived, logs.StartAdvice())
-	case len(logs.Start) == 0:
+	case !canStartAny && len(logs.Hold) == 0:
+		return conflictError(advice, "%s. %s", survived, logs.StartAdvice())
+	case !canStartAny:
+		// The voters in logs.Hold have incomplete logs.
 		hint := fmt.Sprintf("run the command again with --dead %s, and pass the log directories of all controllers "+
 			"and brokers; kraftctl still reads the logs of nodes in --dead", joinIDs(union(logs.Dead, logs.Hold)))
-		return withDetails(conflictError(hint, "%s, but do not start them because committed records could be lost",
-			survived),
+		return withDetails(
+			conflictError(hint, "%s, but do not start them because committed records could be lost", survived),
 			"The survivors could elect a leader that lacks committed records, and the followers would then delete "+
 				"those records.",
 			fmt.Sprintf("The metadata log of node %d is incomplete: %s",
@@ -285,7 +298,10 @@ func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, e
 
 // checkVoter refuses a voter that cannot be written to the voter set of a dynamic quorum.
 func checkVoter(voter Voter, mode Mode) error {
-	isInvalid := func(endpoint Endpoint) bool { return config.AddressOrPlaceholder(endpoint.Address(), "") == "" }
+	isInvalid := func(endpoint Endpoint) bool {
+		const placeholder = "" // returned in place of an invalid address
+		return config.AddressOrPlaceholder(endpoint.Address(), placeholder) == placeholder
+	}
 	flag := fmt.Sprintf("--set-endpoint %d=CONTROLLER://host:port", voter.ID)
 
 	switch {

@@ -23,7 +23,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// This file and replay.go contain everything that the planner reads from disk.
+// This file and replay.go contain everything that the planner reads from disk. The
+// "seed" is the recovered metadata log: the source log, followed by a generated [Tail].
 
 // readSourceLog returns the valid part of the source log, and the state at its end.
 func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
@@ -44,10 +45,10 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 	return valid, end, nil
 }
 
-// findDeletedTopics returns the topics that have replicas in the inventories and are absent
-// from state because they were deleted. state is the end of the log chosen.
+// findDeletedTopics returns the topics that have replicas in the inventories, and that state
+// lacks because they were deleted. state is the metadata at the end of the source log.
 func findDeletedTopics(
-	inventories []reconcile.Inventory, state *image.Image, chosen *copies.Copy, logs []*copies.Copy,
+	inventories []reconcile.Inventory, state *image.Image, source *copies.Copy, logs []*copies.Copy,
 ) (map[clusterid.ID]bool, error) {
 	unknown := map[clusterid.ID]bool{}
 	for _, dir := range directoriesOf(inventories) {
@@ -66,32 +67,43 @@ func findDeletedTopics(
 		if !isUsableLog(log) {
 			continue
 		}
-		valid, err := log.ValidLog()
+		ids, err := findDeletionsInLog(log, source, unknown)
 		if err != nil {
 			return nil, err
 		}
-		removed, err := collect.FindDeletedTopics(valid, unknown)
-		if err != nil {
-			return nil, err
-		}
-		for _, id := range removed {
+		for _, id := range ids {
 			deleted[id] = true
 		}
+	}
+	return deleted, nil
+}
 
-		// The record of the deletion may have been replaced by a snapshot. A topic that exists
-		// in an earlier state of the same log must have been deleted too.
-		if copies.CompareRecency(chosen, log) <= 0 || copies.Agree(chosen, log).Diverged {
-			continue
-		}
-		states := image.States{Log: valid, Skip: metadata.IsValidPartitionRecord}
-		earlier, err := states.Before(image.End)
-		if err != nil {
-			return nil, err
-		}
-		for id := range unknown {
-			if earlier.Topics.ByID(id) != nil {
-				deleted[id] = true
-			}
+// findDeletionsInLog returns the topics in unknown that log proves to be deleted. The source
+// log lacks all topics in unknown. The result may contain duplicates.
+func findDeletionsInLog(log, source *copies.Copy, unknown map[clusterid.ID]bool) ([]clusterid.ID, error) {
+	valid, err := log.ValidLog()
+	if err != nil {
+		return nil, err
+	}
+	deleted, err := collect.FindDeletedTopics(valid, unknown)
+	if err != nil {
+		return nil, err
+	}
+
+	// The record of the deletion may have been replaced by a snapshot. A topic that exists
+	// in an earlier state of the source log must have been deleted too.
+	isEarlierState := copies.CompareRecency(source, log) > 0 && !copies.Agree(source, log).Diverged
+	if !isEarlierState {
+		return deleted, nil
+	}
+	states := image.States{Log: valid, Skip: metadata.IsValidPartitionRecord}
+	earlier, err := states.Before(image.End)
+	if err != nil {
+		return nil, err
+	}
+	for id := range unknown {
+		if earlier.Topics.ByID(id) != nil {
+			deleted = append(deleted, id)
 		}
 	}
 	return deleted, nil
@@ -112,20 +124,23 @@ type nodeFiles struct {
 // readNodeFiles reads meta.properties and the bootstrap snapshot for the seed.
 func readNodeFiles(source *copies.Copy, quorum newQuorum, isClone bool) (nodeFiles, error) {
 	var files nodeFiles
-	own := quorum.seedNodeLog
-	if own != nil && !isClone {
-		files.properties, files.propertiesError = readProperties(own, quorum.seedNode)
-		files.propertiesOwner = own.Title()
+	seedNodeLog := quorum.seedNodeLog
+	if seedNodeLog != nil && !isClone {
+		files.properties, files.propertiesError = readProperties(seedNodeLog, quorum.seedNode)
+		files.propertiesOwner = seedNodeLog.Title()
 	}
 
 	// The bootstrap snapshot is the same on all nodes of a cluster.
-	for _, log := range []*copies.Copy{own, source} {
+	for _, log := range []*copies.Copy{seedNodeLog, source} {
 		if log == nil || log.Log.Bootstrap.Kind != metalog.Bootstrap {
 			continue
 		}
 		data, err := log.Log.LogDir().ReadFile(metalog.BootstrapName)
+		if err != nil {
+			return nodeFiles{}, err
+		}
 		files.bootstrap = []stage.File{stage.Bytes(metalog.BootstrapName, stage.Secret, data)}
-		return files, err
+		break
 	}
 	return files, nil
 }
@@ -142,8 +157,11 @@ func readProperties(log *copies.Copy, nodeID int32) ([]byte, error) {
 	}
 
 	properties, err := metaprops.Parse(data)
-	if err != nil || properties.NodeID != nodeID {
+	if err != nil {
 		return nil, err
+	}
+	if properties.NodeID != nodeID {
+		return nil, nil
 	}
 	return data, nil
 }
@@ -168,6 +186,7 @@ func readLogFiles(valid *metalog.Log, tail *Tail) ([]stage.File, tailExtent, err
 		files = append(files, stage.Bytes(metadataFolder+metalog.SegmentName(tail.Offset), stage.Secret, nil))
 	}
 
+	// The tail is appended to the last segment. checksum still holds the state of that file.
 	last := &files[len(files)-1]
 	extent := tail.measure(checksum)
 	last.Size += extent.size
@@ -213,13 +232,15 @@ type readCloser struct {
 func (r readCloser) Close() error { return r.close() }
 
 // logFileOpener returns an opener of the first size bytes of a file of log.
-func logFileOpener(log *metalog.Log, n metalog.Name, size int64) opener {
+func logFileOpener(log *metalog.Log, name metalog.Name, size int64) opener {
+	const maxBufferSize = 1 << 20
+
 	return func() (io.ReadCloser, error) {
-		f, err := log.Open(n)
+		f, err := log.Open(name)
 		if err != nil {
 			return nil, err
 		}
-		buffered := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 1<<20)))
+		buffered := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, maxBufferSize)))
 		return readCloser{Reader: buffered, close: f.Close}, nil
 	}
 }

@@ -3,27 +3,22 @@ package recovery
 import (
 	"fmt"
 	"maps"
-	"math"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // Rebuild describes a recovery for which no metadata log survived.
 //
 // Such a recovery generates the log of an empty cluster and plans from it as from any other
-// log. That log lacks every topic, so all topics on the brokers' disks are adopted.
+// log. That log lacks every topic, so all topics on the brokers' disks are adopted, which
+// means that they are added to the metadata.
 type Rebuild struct {
 	// FeatureSource is the path of the bootstrap.checkpoint file that FeatureLevels were read
 	// from. It is empty if they are the defaults of --release-version.
@@ -33,8 +28,8 @@ type Rebuild struct {
 	// LostBrokers are dead, and none of their topic data was passed.
 	LostBrokers []int32 `json:"deadNodeIds,omitempty"`
 
-	unusableLogs []RankedCopy
-	warnings     []string
+	unusableLogs []RankedCopy // the remains of the voters' logs, for Plan.Copies
+	warnings     []string     // added to Plan.Warnings
 }
 
 // NoMetadataError returns the error for a recovery without any usable metadata log.
@@ -48,14 +43,11 @@ func NoMetadataError() error {
 // of the metadata logs in the given directories, and none of them may be usable.
 // releaseVersion is the value of --release-version, or empty.
 func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion string) (*Plan, error) {
-	if len(opts.AbandonedEpochs) > 0 {
-		logs = ignoreGeneratedLogs(logs)
-	}
-	logs, err := ignoreUninitializedLogs(logs)
+	remains, err := ignoreLogsWithoutMetadata(logs, &opts)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkNoMetadataSurvives(logs, opts.Inventories); err != nil {
+	if err := checkNoMetadataSurvives(remains, opts.Inventories); err != nil {
 		return nil, err
 	}
 	clusterID, err := clusterOfInventories(opts.Inventories)
@@ -67,7 +59,7 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 		return nil, err
 	}
 
-	rebuild, err := chooseFeatures(logs, releaseVersion)
+	rebuild, err := chooseFeatures(remains, releaseVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -75,9 +67,9 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 		return nil, err
 	}
 	rebuild.warnings = append(rebuild.warnings, quorum.warnings...)
-	rebuild.noteUnusableLogs(logs, quorum.voters)
+	rebuild.noteUnusableLogs(remains, quorum.voters)
 
-	empty, err := emptyClusterLog(quorum, rebuild.FeatureLevels, logs, &opts)
+	empty, err := emptyClusterLog(quorum, rebuild.FeatureLevels, remains, &opts)
 	if err != nil {
 		return nil, err
 	}
@@ -88,18 +80,26 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 	}
 
 	opts.Configs = withAssumedBrokers(opts.Configs, opts.Dead, quorum.voters)
-	rebuild.LostBrokers = findLostBrokers(&opts, quorum.first)
-
 	opts.Node = quorum.first
 	opts.Standalone = quorum.isDynamic
 	opts.rebuild = rebuild
+	rebuild.LostBrokers = findLostBrokers(&opts, quorum.first)
 
 	// The first controller keeps its meta.properties if only the log in that directory is lost.
 	sources := []*copies.Copy{empty}
-	if own := findMetadataDirectory(logs, opts.Configs[quorum.first]); own != nil {
+	if own := findMetadataDirectory(remains, opts.Configs[quorum.first]); own != nil {
 		sources = append(sources, own)
 	}
 	return NewPlan(sources, opts)
+}
+
+// ignoreLogsWithoutMetadata returns a copy of logs in which the logs that have no metadata of
+// the lost cluster are unusable.
+func ignoreLogsWithoutMetadata(logs []*copies.Copy, opts *Options) ([]*copies.Copy, error) {
+	if len(opts.AbandonedEpochs) > 0 {
+		return ignoreUninitializedLogs(ignoreGeneratedLogs(logs))
+	}
+	return ignoreUninitializedLogs(logs)
 }
 
 // withAssumedBrokers returns a copy of configs that also has a broker for each dead node
@@ -141,9 +141,7 @@ func ignoreGeneratedLogs(logs []*copies.Copy) []*copies.Copy {
 	logs = slices.Clone(logs)
 	for i, log := range logs {
 		if isUsableLog(log) && log.LastTime == generatedTime {
-			ignored := *log
-			ignored.Prefix = nil
-			logs[i] = &ignored
+			logs[i] = asUnusable(log)
 		}
 	}
 	return logs
@@ -162,10 +160,10 @@ func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 				NodeID:       &log.NodeID,
 				Voter:        true,
 				Dead:         true,
-				StartOffset:  -1,
-				EndOffset:    -1,
-				LastEpoch:    -1,
-				LastTime:     -1,
+				StartOffset:  noUsablePart,
+				EndOffset:    noUsablePart,
+				LastEpoch:    noUsablePart,
+				LastTime:     noUsablePart,
 				CurrentEpoch: log.CurrentEpoch(),
 				Troubles:     append([]string{}, log.Notes...),
 			})
@@ -219,6 +217,7 @@ func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
 	return first.Meta.Value.ClusterID, nil
 }
 
+// hasInventory reports whether any log directory of a broker was passed.
 func hasInventory(inventories []reconcile.Inventory, brokerID int32) bool {
 	return slices.ContainsFunc(inventories, func(i reconcile.Inventory) bool { return i.BrokerID == brokerID })
 }
@@ -236,235 +235,14 @@ func findMetadataDirectory(logs []*copies.Copy, node config.Node) *copies.Copy {
 	return nil
 }
 
-// lostQuorum is the quorum that the configuration files describe.
-type lostQuorum struct {
-	isDynamic bool
-	voters    []int32
-
-	// first receives the recovered log. endpoints are its addresses in a dynamic quorum.
-	first     int32
-	endpoints []metadata.VoterEndpoint
-
-	warnings []string
-}
-
-// configuredQuorum determines the voters from the controllers' configurations, and checks that
-// the operator has accounted for every node that the configurations name.
-func configuredQuorum(opts *Options) (*lostQuorum, error) {
-	var controllers []int32
-	for _, id := range sliceutil.SortedKeys(opts.Configs) {
-		node := opts.Configs[id]
-		if node.IsController() {
-			controllers = append(controllers, id)
-		}
-		isAccountedFor := hasInventory(opts.Inventories, id) || slices.Contains(opts.Dead, id)
-		if node.IsBroker() && !isAccountedFor {
-			return nil, conflictError("pass its log directories with --broker-dir, or add it to --dead if "+
-				"its disks are lost",
-				"missing the log directories of broker %d, which %s configures", id, node.File)
-		}
-	}
-
-	switch {
-	case len(controllers) == 0:
-		return nil, usageError("pass the configuration file of each controller with -c",
-			"--without-metadata requires a controller's configuration file to determine the quorum voters")
-	case opts.Node >= 0 && !slices.Contains(controllers, opts.Node):
-		return nil, usageError("pass that controller's configuration file with -c",
-			"missing the configuration of controller %d, which --as-node selects", opts.Node)
-	}
-
-	quorum := &lostQuorum{first: opts.Node}
-	if quorum.first < 0 {
-		quorum.first = controllers[0]
-	}
-	node := opts.Configs[quorum.first]
-	quorum.voters = sortedDistinct(node.VoterIDs())
-	if len(quorum.voters) == 0 {
-		if err := quorum.makeDynamic(controllers, opts); err != nil {
-			return nil, err
-		}
-	}
-
-	alive := slices.DeleteFunc(slices.Clone(quorum.voters), func(id int32) bool {
-		return slices.Contains(opts.Dead, id)
-	})
-	if len(alive) > 0 {
-		return nil, conflictError("if the metadata logs of all controllers are permanently lost, pass --dead "+
-			joinIDs(union(opts.Dead, alive))+"; otherwise pass a surviving log and remove --without-metadata",
-			"--without-metadata requires every controller in --dead, but %s may still have a metadata log",
-			text.Nodes("controller", alive))
-	}
-	return quorum, nil
-}
-
-// makeDynamic determines the voters of a dynamic quorum. Its configuration lists their
-// addresses in controller.quorum.bootstrap.servers, but not their IDs.
-func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
-	node := opts.Configs[q.first]
-	q.isDynamic = true
-	q.voters = controllers
-
-	unconfigured := slices.DeleteFunc(sortedDistinct(opts.Dead), func(id int32) bool {
-		_, isConfigured := opts.Configs[id]
-		return isConfigured
-	})
-	missing := len(node.BootstrapServers) - len(controllers)
-	switch {
-	case missing <= 0:
-		// There is a configured controller for every address.
-	case missing == len(unconfigured):
-		// The unconfigured dead nodes account for exactly the remaining addresses.
-		q.voters = union(controllers, unconfigured)
-	case len(unconfigured) > 0:
-		return usageError("pass the configuration file of each controller with -c",
-			"cannot determine the quorum voters: %s in --dead could be controllers or brokers",
-			text.Nodes("node", unconfigured))
-	default:
-		q.warnings = append(q.warnings, "The plan includes only "+text.Nodes("controller", controllers)+", but "+
-			serversKey+" lists more addresses. To recover the other controllers too, add them to --dead and pass "+
-			"their configuration files with -c.")
-	}
-
-	for _, listener := range node.AdvertisedControllerListeners {
-		// A listener without a host binds every interface. Its address needs --set-endpoint.
-		hasValidPort := listener.Port > 0 && listener.Port <= math.MaxUint16
-		if listener.Host != "" && hasValidPort {
-			endpoint := metadata.VoterEndpoint{Name: listener.Name, Host: listener.Host, Port: uint16(listener.Port)}
-			q.endpoints = append(q.endpoints, endpoint)
-		}
-	}
-	return nil
-}
-
-const (
-	// rebuiltProducerIDMargins is twice the roughly 2,000 ordinary recoveries that a
-	// cluster can go through. Each of them adds one producerIDMargin.
-	rebuiltProducerIDMargins = 4000
-
-	// rebuiltProducerIDs is the lowest producer ID of a rebuilt cluster. It is above every
-	// producer ID of a cluster that has never lost all of its metadata.
-	rebuiltProducerIDs = rebuiltProducerIDMargins * producerIDMargin
-
-	// epochStepsPerRecovery is the most that one recovery advances the Raft epoch, in units
-	// of epochStep.
-	epochStepsPerRecovery = 2
-
-	// maxCountedRecoveries keeps the estimated Raft epoch from overflowing an int32.
-	maxCountedRecoveries = 500
-)
-
-// countEarlierRecoveries estimates how often the cluster has been recovered. Every recovery
-// adds epochMargin to all partition leader epochs, which brokers store on disk, so the
-// highest stored epoch reveals the number.
-func countEarlierRecoveries(inventories []reconcile.Inventory) (int32, error) {
-	highest := int32(0)
-	for _, dir := range directoriesOf(inventories) {
-		loaded, err := dir.Load()
-		if err != nil {
-			return 0, err
-		}
-		for _, replica := range loaded.Contents.Value.Replicas {
-			highest = max(highest, replica.LatestEpoch, replica.LastBatchEpoch)
-		}
-	}
-	return highest / epochMargin, nil
-}
-
-// generatedTime is the timestamp of all generated records. It is fixed, because --apply must
-// compute the same plan hash later.
-const generatedTime = 0
-
-// emptyClusterLog generates the metadata log of a cluster that has no topics or brokers yet.
-func emptyClusterLog(
-	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, opts *Options,
-) (*copies.Copy, error) {
-	recoveries, err := countEarlierRecoveries(opts.Inventories)
-	if err != nil {
-		return nil, err
-	}
-
-	epoch, err := firstRebuiltEpoch(recoveries, unusable, opts)
-	if err != nil {
-		return nil, err
-	}
-
-	batches := metalog.BatchBuilder{Epoch: epoch}
-	batches.Control(generatedTime, initialControlRecords(quorum)...)
-	batches.Values(generatedTime, initialMetadataRecords(features, recoveries)...)
-
-	files := source.Files(map[string]source.Content{
-		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
-	})
-	log, err := metalog.OpenLog(files, metalog.PartitionDir, path.Join("generated", metalog.PartitionDir))
-	if err != nil {
-		return nil, err
-	}
-	read, err := copies.Read([]*metalog.Log{log})
-	if err != nil {
-		return nil, err
-	}
-	read[0].Voters = quorum.voters
-	return read[0], nil
-}
-
-// firstRebuiltEpoch returns the Raft epoch of the generated log. It is later than any epoch
-// in a lost log, so that a node that still has part of such a log truncates all of it.
-func firstRebuiltEpoch(recoveries int32, unusable []*copies.Copy, opts *Options) (int32, error) {
-	estimated := epochStepsPerRecovery * epochStep * min(recoveries, maxCountedRecoveries)
-	latest := max(estimated, opts.latestAbandonedEpoch())
-	for _, log := range unusable {
-		latest = max(latest, log.CurrentEpoch())
-	}
-	return nextSeedEpoch(latest)
-}
-
-// initialControlRecords returns the control records that establish the quorum.
-func initialControlRecords(quorum *lostQuorum) []metadata.Control {
-	control := []metadata.Control{leaderChange(quorum.first, quorum.voters)}
-	if quorum.isDynamic {
-		// The recovery replaces this voter set with one that has the directory ID.
-		voter := metadata.Voter{
-			VoterId:             quorum.first,
-			Endpoints:           quorum.endpoints,
-			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
-		}
-		control = append(control,
-			&metadata.KRaftVersionRecord{KRaftVersion: 1}, &metadata.VotersRecord{Voters: []metadata.Voter{voter}})
-	}
-	return control
-}
-
-// initialMetadataRecords returns the encoded records that set the feature levels and the
-// next producer ID. recoveries is the number of earlier recoveries.
-func initialMetadataRecords(features map[string]int16, recoveries int32) [][]byte {
-	// Kafka needs metadata.version before it can apply any other record.
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(features)), func(name string) bool {
-		return name == release.MetadataVersionFeature
-	})
-	var values [][]byte
-	for _, name := range slices.Insert(names, 0, release.MetadataVersionFeature) {
-		level := &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}
-		values = append(values, metadata.AppendFramed(nil, level, 0))
-	}
-
-	producerIDs := &metadata.ProducerIdsRecord{
-		BrokerId:       -1,
-		BrokerEpoch:    -1,
-		NextProducerId: rebuiltProducerIDs + int64(recoveries)*producerIDMargin,
-	}
-	return append(values, metadata.AppendFramed(nil, producerIDs, 0))
-}
-
 // amend corrects a plan that was made from the generated log, which is no evidence of what
-// the cluster contained. It does nothing if r is nil, as it is in an ordinary recovery.
+// the cluster contained.
 func (r *Rebuild) amend(plan *Plan) {
-	if r == nil {
-		return
-	}
 	plan.Rebuild = r
 	plan.Copies = append([]RankedCopy{}, r.unusableLogs...)
 	plan.Chosen = Chosen{Why: "no metadata log survived"}
+
+	// Any record from offset 0 on may be lost, with no known upper bound.
 	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
 
 	removeUnregisteredBrokerWarnings(plan)
@@ -480,6 +258,7 @@ func (r *Rebuild) amend(plan *Plan) {
 // log does not register. That is harmless, because all of their replicas are adopted.
 func removeUnregisteredBrokerWarnings(plan *Plan) {
 	for _, broker := range plan.Brokers {
+		// An otherwise empty comparison produces only the warning about the registration.
 		unregistered := &disks.Comparison{NodeID: broker.NodeID, Directory: broker.Directory}
 		plan.Warnings = slices.DeleteFunc(plan.Warnings, func(warning string) bool {
 			return slices.Contains(unregistered.Warnings(), warning)

@@ -16,6 +16,7 @@ import (
 const (
 	elrFeature = "eligible.leader.replicas.version"
 
+	// passReleaseVersion is the hint for a missing or unsuitable metadata.version.
 	passReleaseVersion = "pass the Kafka version that the cluster was running, for example --release-version 3.9"
 )
 
@@ -56,7 +57,8 @@ func defaultFeatures(releaseVersion string) (*Rebuild, error) {
 	levels := map[string]int16{release.MetadataVersionFeature: version.Level}
 	for _, feature := range newest.Features() {
 		// kraft.version is a control record, and it follows from the kind of quorum.
-		if level := feature.Default(newest, version.Level); level > 0 && feature.Name != release.KRaftVersionFeature {
+		level := feature.Default(newest, version.Level)
+		if level > 0 && feature.Name != release.KRaftVersionFeature {
 			levels[feature.Name] = level
 		}
 	}
@@ -118,29 +120,33 @@ func readBootstrapLevels(log *metalog.Log) (map[string]int16, error) {
 
 // checkMetadataVersion refuses a metadata.version that the cluster cannot have been using.
 func (r *Rebuild) checkMetadataVersion(isDynamicQuorum bool, opts *Options) error {
-	level := r.FeatureLevels[release.MetadataVersionFeature]
-	require := func(name, reason string) error {
-		if minimum, _ := release.Newest().ParseMetadataVersion(name); level >= minimum.Level {
-			return nil
-		}
-		return usageError(passReleaseVersion, "metadata.version %s from %s is too old: %s requires %s or later",
-			release.MetadataVersionName(level), cmp.Or(r.FeatureSource, "--release-version"), reason, name)
-	}
-
 	if isDynamicQuorum {
-		return require("3.9-IV0", "a dynamic quorum")
+		return r.requireMetadataVersion("3.9-IV0", "a dynamic quorum")
 	}
 	for _, inventory := range opts.Inventories {
 		// A separate metadata.log.dir does not count, so only directories with topics do.
-		used := 0
+		topicDirCount := 0
 		for _, dir := range inventory.Directories {
 			if dir.Contents.Value.ReplicaCount() > 0 {
-				used++
+				topicDirCount++
 			}
 		}
-		if used > 1 || len(opts.Configs[inventory.BrokerID].LogDirs) > 1 {
-			return require("3.7-IV2", fmt.Sprintf("broker %d has several log directories, which", inventory.BrokerID))
+		if topicDirCount > 1 || len(opts.Configs[inventory.BrokerID].LogDirs) > 1 {
+			subject := fmt.Sprintf("broker %d has several log directories, which", inventory.BrokerID)
+			return r.requireMetadataVersion("3.7-IV2", subject)
 		}
 	}
 	return nil
+}
+
+// requireMetadataVersion returns an error if the chosen metadata.version is older than
+// minimumName. The error message ends with "SUBJECT requires MINIMUM or later".
+func (r *Rebuild) requireMetadataVersion(minimumName, subject string) error {
+	level := r.FeatureLevels[release.MetadataVersionFeature]
+	minimum, _ := release.Newest().ParseMetadataVersion(minimumName) // callers pass valid constants
+	if level >= minimum.Level {
+		return nil
+	}
+	return usageError(passReleaseVersion, "metadata.version %s from %s is too old: %s requires %s or later",
+		release.MetadataVersionName(level), cmp.Or(r.FeatureSource, "--release-version"), subject, minimumName)
 }

@@ -23,6 +23,7 @@ var lostWithMetadata = []string{
 	"Consumer group offsets and transaction state are kept, because Kafka stores them in topics.",
 }
 
+// rebuildWarnings apply to every recovery in which no metadata log survived.
 var rebuildWarnings = []string{
 	"Do not apply this plan if a metadata log survives anywhere: on a controller, in a broker's metadata.log.dir, or " +
 		"in a backup. Even an old log has users, ACLs and settings. To use it, pass it and remove --without-metadata.",
@@ -41,13 +42,14 @@ var rebuildLossExplanations = map[reconcile.Cause]string{
 
 // explainLoss completes the sentence "Loss is certain in 3 partitions: ...".
 func explainLoss(p *Plan, cause reconcile.Cause) string {
-	if p.Rebuild != nil {
-		return cmp.Or(rebuildLossExplanations[cause], lossExplanations[cause])
+	if explanation, ok := rebuildLossExplanations[cause]; ok && p.Rebuild != nil {
+		return explanation
 	}
 	return lossExplanations[cause]
 }
 
-// describeSource describes the source of the recovered log.
+// describeSource returns the text of the plan's "Source" line. If no metadata log survived,
+// the text has a second line with the feature levels.
 func describeSource(p *Plan) string {
 	if p.Rebuild == nil {
 		return fmt.Sprintf("metadata log in %s: %s", p.Chosen.Name, p.Chosen.Why)
@@ -64,6 +66,7 @@ func describeSource(p *Plan) string {
 		cmp.Or(p.Rebuild.FeatureSource, "--release-version"))
 }
 
+// rebuildFlagsPattern matches " --without-metadata" and, for example, " --release-version 3.9".
 var rebuildFlagsPattern = text.LazyRegexp(` --without-metadata| --release-version \S+`)
 
 // useFoundMetadata rewrites the planning command in hint after a metadata log has turned up.

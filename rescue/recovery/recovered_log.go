@@ -24,12 +24,13 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// epochStep is the distance between the Raft epochs of successive seeds, which are multiples of
-// it. The lost voters may have reached epochs that no surviving log shows, and their records must
-// not be mistaken for the seed's. Up to Kafka 3.9, a voter without a majority starts a new epoch
-// every second.
+// epochStep is the distance between the Raft epochs of successive seeds (recovered metadata
+// logs). It is large because the lost voters may have reached epochs that no surviving log
+// shows, and their records must not be mistaken for the seed's. Up to Kafka 3.9, a voter
+// without a majority starts a new epoch every second.
 const epochStep = 1_000_000
 
+// metadataFolder is the prefix of the paths of the metadata log's files in a log directory.
 const metadataFolder = metalog.PartitionDir + "/"
 
 // recoveredLog holds the data that the seed adds to the files of the source log.
@@ -85,14 +86,14 @@ func buildRecoveredLog(
 		tail.Advance = planAdvance(e.state, reconciled.Partitions(), e.source.LastEpoch, epoch)
 	}
 
-	log := &recoveredLog{tail: tail}
-	if len(tail.changes) > 0 || reconciled.ShrunkCount > 0 {
+	log := &recoveredLog{seed: seed, tail: tail}
+	changesReplicas := len(tail.changes) > 0 || reconciled.ShrunkCount > 0
+	if changesReplicas {
 		records, entities := disableUncleanElections(e.state, reconciled.Adoptions)
 		tail.changes = append(tail.changes, records...)
 		log.uncleanDisabled = entities
 	}
 
-	log.seed = seed
 	log.smallFiles = slices.Concat(
 		raftStateFiles(e.source, epoch, quorum.mode),
 		existing.bootstrap,
@@ -150,7 +151,7 @@ func voterRecord(voter Voter, state *image.Image) metadata.Voter {
 		VoterId:             voter.ID,
 		KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
 	}
-	if id, err := clusterid.Parse(voter.DirectoryID); err == nil {
+	if id, err := clusterid.Parse(voter.DirectoryID); err == nil { // a voter may have no directory ID
 		entry.VoterDirectoryId = id
 	}
 	if old := state.Voters[voter.ID]; old != nil {
@@ -174,14 +175,14 @@ func raftStateFiles(source *copies.Copy, epoch int32, mode Mode) []stage.File {
 	// quorum-state lists no voters, because Kafka up to 3.7 compares them with its configuration.
 	quorumState := metalog.Quorum{LeaderID: -1, LeaderEpoch: epoch, VotedID: -1}
 	if mode != Static {
-		quorumState.DataVersion = 1
+		quorumState.DataVersion = 1 // the format of a dynamic quorum
 	}
 
-	topicID := []byte("version: 0\ntopic_id: " + clusterid.One.String())
+	partitionMetadata := []byte("version: 0\ntopic_id: " + clusterid.One.String())
 	return []stage.File{
 		stage.Bytes(metadataFolder+"leader-epoch-checkpoint", stage.Secret, metalog.MarshalEpochs(epochs)),
 		stage.Bytes(metadataFolder+"quorum-state", stage.Secret, quorumState.Marshal()),
-		stage.Bytes(metadataFolder+"partition.metadata", stage.Secret, topicID),
+		stage.Bytes(metadataFolder+"partition.metadata", stage.Secret, partitionMetadata),
 	}
 }
 
@@ -190,7 +191,7 @@ func raftStateFiles(source *copies.Copy, epoch int32, mode Mode) []stage.File {
 func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) [][]byte {
 	// Version 2 of the record adds the log directories (KIP-858).
 	const versionWithDirectories = 2
-	const fence = 1
+	const fence = 1 // the value of the Fenced field that fences a broker
 
 	var records [][]byte
 	for _, id := range sliceutil.SortedKeys(state.Brokers) {
@@ -227,12 +228,8 @@ func disableUncleanElections(
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 	})
 	for _, resource := range resources {
-		isReplaced := resource.Type == image.TopicConfig && slices.ContainsFunc(adoptions, func(
-			a reconcile.Adoption,
-		) bool {
-			return a.ReplacesID != "" && a.Topic == resource.Name
-		})
-		if !strings.EqualFold(state.Configs[resource][impact.Unclean], "true") || isReplaced {
+		isEnabled := strings.EqualFold(state.Configs[resource][impact.Unclean], "true")
+		if !isEnabled || isReplacedTopic(resource, adoptions) {
 			continue
 		}
 
@@ -253,4 +250,15 @@ func disableUncleanElections(
 		}
 	}
 	return records, entities
+}
+
+// isReplacedTopic reports whether resource is a topic that the recovery replaces with a topic
+// of the same name from the brokers' disks.
+func isReplacedTopic(resource image.Resource, adoptions []reconcile.Adoption) bool {
+	if resource.Type != image.TopicConfig {
+		return false
+	}
+	return slices.ContainsFunc(adoptions, func(adoption reconcile.Adoption) bool {
+		return adoption.ReplacesID != "" && adoption.Topic == resource.Name
+	})
 }

@@ -11,9 +11,10 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// Replicas describes how the seed treats lost replicas. Without these changes, Kafka would assume
-// that all brokers are running, and would fence them one by one until the last is the only in-sync
-// replica. If that broker returned with an empty disk, the other replicas would truncate to match.
+// Replicas describes how the seed (the recovered metadata log) treats lost replicas. Without
+// these changes, Kafka would assume that all brokers are running, and would fence them one by
+// one until the last is the only in-sync replica. If that broker returned with an empty disk,
+// the other replicas would truncate to match.
 type Replicas struct {
 	// DeadBrokers are fenced by the seed. DeadDirectories are the IDs of the lost log directories
 	// of other brokers.
@@ -51,7 +52,7 @@ type TopicData struct {
 	RecordLoss   reconcile.Level `json:"recordLoss"`
 
 	Losses    []reconcile.Loss     `json:"recordLosses,omitempty"`
-	Adoptions []reconcile.Adoption `json:"adoptions,omitempty"`
+	Adoptions []reconcile.Adoption `json:"adoptions,omitempty"` // topics added from the brokers' disks
 
 	// OutdatedCount is the number of partitions that have a later leader epoch on disk than
 	// in the source log.
@@ -127,7 +128,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusteri
 		Metadata:           e.state,
 		MetadataIsComplete: loss.Safe,
 		DeletedTopics:      deleted,
-		LastToLeaveISR:     e.left,
+		LastToLeaveISR:     e.lastToLeaveISR,
 		Inventories:        e.opts.Inventories,
 		DeadNodes:          e.opts.Dead,
 		DeadDirectories:    e.opts.DeadDirectories,
@@ -148,7 +149,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusteri
 // has shown.
 func describeTopicData(result *reconcile.Result, inventories []reconcile.Inventory, logLoss *Loss) TopicData {
 	data := TopicData{
-		MetadataLoss:   reconcile.Possible,
+		MetadataLoss:   metadataLossLevel(result, logLoss),
 		RecordLoss:     reconcile.LevelOf(result.Losses),
 		Losses:         result.Losses,
 		Adoptions:      result.Adoptions,
@@ -159,15 +160,6 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		TopicIDs:       result.TopicIDs(),
 	}
 
-	// Brokers act only on committed metadata, so newer replicas prove that some is missing.
-	skipsCommitted := logLoss.From >= 0 && logLoss.From < logLoss.CertainEnd && logLoss.Kept < logLoss.CertainEnd
-	switch {
-	case len(result.Adoptions) > 0, result.OutdatedCount > 0, skipsCommitted:
-		data.MetadataLoss = reconcile.Certain
-	case logLoss.Safe:
-		data.MetadataLoss = reconcile.None
-	}
-
 	for _, inventory := range inventories {
 		if inventory.Running {
 			data.RunningBrokers = union(data.RunningBrokers, []int32{inventory.BrokerID})
@@ -176,6 +168,25 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		}
 	}
 	return data
+}
+
+// metadataLossLevel returns whether committed metadata is lost, according to the brokers'
+// disks (result) and to the comparison of the metadata logs (logLoss).
+func metadataLossLevel(result *reconcile.Result, logLoss *Loss) reconcile.Level {
+	// Brokers act only on committed metadata, so newer replicas prove that some is missing.
+	hasNewerReplicas := len(result.Adoptions) > 0 || result.OutdatedCount > 0
+
+	isCommittedAtRisk := logLoss.From >= 0 && logLoss.From < logLoss.CertainEnd
+	skipsCommitted := isCommittedAtRisk && logLoss.Kept < logLoss.CertainEnd
+
+	switch {
+	case hasNewerReplicas || skipsCommitted:
+		return reconcile.Certain
+	case logLoss.Safe:
+		return reconcile.None
+	default:
+		return reconcile.Possible
+	}
 }
 
 // describeReplicas lists the lost replicas, and the partitions that lose all in-sync replicas.
@@ -201,7 +212,8 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 		}
 	}
 
-	// Deciding all partitions again takes seconds in a large cluster.
+	// Iterating over result.Partitions takes seconds in a large cluster, so skip it if there
+	// is nothing to list.
 	listed := []reconcile.Cause{
 		reconcile.NoReplica, reconcile.LeftISRAtShutdown, reconcile.OutOfSync, reconcile.Undecided,
 	}
@@ -226,7 +238,7 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 // describeStale returns the report entry for a partition whose surviving replicas were
 // not in sync.
 func describeStale(partition *reconcile.Partition, state *image.Image) StalePartition {
-	old, _ := state.Topics.ByID(partition.TopicID).Partition(partition.ID)
+	old, _ := state.Topics.ByID(partition.TopicID).Partition(partition.ID) // a stale partition is in state
 	stale := StalePartition{
 		Partition: partition.Name(),
 		InSync:    old.InSync(),
@@ -270,19 +282,25 @@ func compareDirectories(
 				return nil, err
 			}
 
-			// If the metadata is old, nearly all replicas are dropped here. A new list
-			// releases their memory.
-			remaining := []disks.Endangered{}
-			for _, replica := range comparison.Endangered {
-				if replica.Danger == disks.InTwoDirectories || !isRecovered(result, &replica, comparison.NodeID) {
-					remaining = append(remaining, replica)
-				}
-			}
-			comparison.Endangered = remaining
+			comparison.Endangered = stillEndangered(&comparison, result)
 			comparisons = append(comparisons, comparison)
 		}
 	}
 	return comparisons, nil
+}
+
+// stillEndangered returns the endangered replicas of comparison that the reconciliation does
+// not save.
+func stillEndangered(comparison *disks.Comparison, result *reconcile.Result) []disks.Endangered {
+	// If the metadata is old, nearly all replicas are dropped here. A new list releases
+	// their memory.
+	remaining := []disks.Endangered{}
+	for _, replica := range comparison.Endangered {
+		if replica.Danger == disks.InTwoDirectories || !isRecovered(result, &replica, comparison.NodeID) {
+			remaining = append(remaining, replica)
+		}
+	}
+	return remaining
 }
 
 // isRecovered reports whether the recovered metadata assigns a replica to its broker.

@@ -15,22 +15,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
-
-// addLatestVersion appends one batch of metadata records in the versions that the newest
-// Kafka release writes.
-func (n *node) addLatestVersion(epoch int32, records ...metadata.Record) *node {
-	// The key is the API key of a record type. Other types use version 0.
-	versions := map[int16]int16{0: 3, 3: 2, 5: 2, 17: 2}
-	var out []record.Record
-	for _, r := range records {
-		out = append(out, record.Record{Value: metadata.AppendFramed(nil, r, versions[r.APIKey()])})
-	}
-	return n.batch(epoch, 0, out...)
-}
 
 // labTopicID is the ID of the topic t.
 var labTopicID = metadata.UUID{0: 1, 15: 77}
@@ -39,6 +26,9 @@ var labTopicID = metadata.UUID{0: 1, 15: 77}
 func diskOf(broker int32, disk int) metadata.UUID {
 	return metadata.UUID{0: 9, 14: byte(disk) + 1, 15: byte(broker)}
 }
+
+// maxDrawnPartitions is the most partitions that drawCluster gives topic t.
+const maxDrawnPartitions = 12
 
 // drawCluster draws the log of a cluster of combined nodes with IDs 1 to brokers, each
 // with two log directories. dynamic selects a dynamic quorum, and elr enables eligible
@@ -74,7 +64,7 @@ func drawCluster(t *rapid.T, brokers int32, dynamic, elr bool) *node {
 
 	topic := labTopicID
 	n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
-	for i := range rapid.IntRange(1, 12).Draw(t, "partitions") {
+	for i := range rapid.IntRange(1, maxDrawnPartitions).Draw(t, "partitions") {
 		n.addLatestVersion(1, drawPartition(t, topic, int32(i), all, elr))
 	}
 	if rapid.IntRange(0, 4).Draw(t, "transaction") == 0 {
@@ -82,9 +72,9 @@ func drawCluster(t *rapid.T, brokers int32, dynamic, elr bool) *node {
 		n.add(1, &metadata.TopicRecord{Name: "half", TopicId: metadata.UUID{0: 1, 15: 78}})
 	}
 	if dynamic {
-		return n.setQuorumState(1, 1, -1)
+		return n.setQuorumState(1, 1, noNode)
 	}
-	return n.setQuorumState(1, 1, -1, voters...)
+	return n.setQuorumState(1, 1, noNode, voters...)
 }
 
 // drawPartition draws the replicas, ISR, ELR and leader of a partition.
@@ -94,16 +84,19 @@ func drawPartition(t *rapid.T, topic metadata.UUID, id int32, brokers []int32, e
 	r.PartitionId = id
 	r.LeaderEpoch = 3
 	r.PartitionEpoch = 5
-	r.Replicas = rapid.Permutation(brokers).Draw(t, "replicas")[:rapid.IntRange(1, len(brokers)).Draw(t, "factor")]
-	split := rapid.IntRange(0, len(r.Replicas)).Draw(t, "in sync")
+	shuffled := rapid.Permutation(brokers).Draw(t, "replicas")
+	replicationFactor := rapid.IntRange(1, len(brokers)).Draw(t, "factor")
+	r.Replicas = shuffled[:replicationFactor]
+
+	isrSize := rapid.IntRange(0, len(r.Replicas)).Draw(t, "in sync")
 	if !elr {
-		split = max(split, 1)
+		isrSize = max(isrSize, 1) // without ELR, the ISR is never empty
 	}
 
-	r.Isr = append([]int32{}, r.Replicas[:split]...)
-	if elr && split < len(r.Replicas) {
-		eligible := rapid.IntRange(0, len(r.Replicas)-split).Draw(t, "eligible")
-		r.EligibleLeaderReplicas = append([]int32{}, r.Replicas[split:split+eligible]...)
+	r.Isr = append([]int32{}, r.Replicas[:isrSize]...)
+	if elr && isrSize < len(r.Replicas) {
+		eligible := rapid.IntRange(0, len(r.Replicas)-isrSize).Draw(t, "eligible")
+		r.EligibleLeaderReplicas = append([]int32{}, r.Replicas[isrSize:isrSize+eligible]...)
 	}
 	if len(r.Isr) > 0 {
 		r.Leader = rapid.SampledFrom(r.Isr).Draw(t, "leader")
@@ -126,12 +119,15 @@ func brokerFiles(broker int32, partitions int) fstest.MapFS {
 		epoch = 2
 	}
 
+	// Each replica has two segments. The second one ends with an incomplete batch.
+	const secondBase = 7
+	firstSegment := (&node{}).addNoOps(1, secondBase).log
 	for part := range partitions {
-		log := &node{next: 7}
+		log := &node{next: secondBase}
 		log.addNoOps(epoch, int(broker))
 		files[fmt.Sprintf("t-%d/partition.metadata", part)] = topicIDFile(labTopicID)
-		files[fmt.Sprintf("t-%d/%020d.log", part, 0)] = &fstest.MapFile{Data: (&node{}).addNoOps(1, 7).log}
-		files[fmt.Sprintf("t-%d/%020d.log", part, 7)] = &fstest.MapFile{Data: append(log.log, "torn"...)}
+		files[fmt.Sprintf("t-%d/%020d.log", part, 0)] = &fstest.MapFile{Data: firstSegment}
+		files[fmt.Sprintf("t-%d/%020d.log", part, secondBase)] = &fstest.MapFile{Data: append(log.log, "torn"...)}
 	}
 	return files
 }
@@ -162,7 +158,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	part.Isr = []int32{2}
 	part.Leader = 2
 	part.LeaderEpoch = 3
-	n.add(1, part).setQuorumState(1, 1, -1)
+	n.add(1, part).setQuorumState(1, 1, noNode)
 
 	dirs := []*collect.Directory{
 		collectDirectory(t, "1", brokerFiles(1, 1)),
@@ -184,7 +180,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	if got.Leader != 5 {
 		t.Errorf("leader = %d, want 5", got.Leader)
 	}
-	wantFirst := disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12}
+	wantFirst := disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12} // 7 + 5 records; see brokerFiles
 	if got.Ends[0] != wantFirst {
 		t.Errorf("most advanced replica = %+v, want %+v", got.Ends[0], wantFirst)
 	}
@@ -231,11 +227,11 @@ func equalReplicas(template *collect.Directory, state *image.Image, opts *Option
 	return inventories
 }
 
-// TestNoLostReplicaLeads checks, for random clusters and failures, that the seed never
-// allows a lost replica to be elected while another survives. Kafka would truncate the
-// survivor to match the empty replica.
+// TestNoLostReplicaLeads checks, for random clusters and failures, that the seed (the
+// recovered metadata log) never allows a lost replica to be elected while another survives.
+// Kafka would truncate the survivor to match the empty replica.
 func TestNoLostReplicaLeads(t *testing.T) {
-	template := collectDirectory(t, "template", brokerFiles(1, 12))
+	template := collectDirectory(t, "template", brokerFiles(1, maxDrawnPartitions))
 	seen := map[string]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		brokers := int32(rapid.IntRange(3, 5).Draw(rt, "brokers"))
@@ -266,8 +262,9 @@ func TestNoLostReplicaLeads(t *testing.T) {
 
 		old := before.Topics.ByName("t")
 		for part := range after.Topics.ByName("t").Partitions() {
-			before, _ := old.Partition(part.ID)
-			seen[checkReplicas(rt, opts, plan.RequiredConsent(), &before, &part)]++
+			oldPart, _ := old.Partition(part.ID) // the plan adds no partitions here
+			kind := checkReplicas(rt, opts, plan.RequiredConsent(), &oldPart, &part)
+			seen[kind]++
 		}
 	})
 
@@ -357,15 +354,20 @@ func TestSurvivingDirectoryOfDeadNode(t *testing.T) {
 
 	properties := fmt.Sprintf("version=1\nnode.id=2\ncluster.id=%s\ndirectory.id=%s\n", copiesOf(t, n)[0].ClusterID,
 		diskOf(2, 1))
-	left := collectDirectory(t, "left", fstest.MapFS{
+	survivingDir := collectDirectory(t, "left", fstest.MapFS{
 		"meta.properties":              {Data: []byte(properties)},
 		"t-1/partition.metadata":       topicIDFile(topic),
 		"t-1/00000000000000000000.log": {Data: (&node{}).addNoOps(0, 7).log},
 	})
 
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Inventories: inventoriesOf(left)}
+	opts := Options{
+		Dead:        []int32{2, 3},
+		Standalone:  true,
+		Node:        defaultSeedNode,
+		Inventories: inventoriesOf(survivingDir),
+	}
 	p := mustPlan(t, opts, n)
-	after, _ := loadImage(t, seedLog(t, p)).Topics.ByName("t").Partition(1)
+	after := recoveredPartition(t, p, 1)
 
 	isOnlyT0Stale := len(p.Replicas.Stale) == 1 && p.Replicas.Stale[0].Partition == "t-0"
 	if !isOnlyT0Stale {
@@ -382,75 +384,93 @@ func TestSurvivingDirectoryOfDeadNode(t *testing.T) {
 	}
 }
 
-// TestStoppedSurvivorLeads uses a broker that left the ISR during a controlled shutdown,
-// when the other replicas may already have been lost. If the shutdown was confirmed by
-// fencing, the others were still running and may have had more records.
-func TestStoppedSurvivorLeads(t *testing.T) {
-	for _, confirmed := range []bool{false, true} {
-		t.Run(fmt.Sprintf("confirmed=%t", confirmed), func(t *testing.T) {
-			n := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3)
-			for id := int32(1); id <= 3; id++ {
-				r := metadata.NewRegisterBrokerRecord()
-				r.BrokerId = id
-				r.BrokerEpoch = 5
-				r.Fenced = false
-				n.addLatestVersion(1, r)
-			}
+// shutdownBrokerEpoch is the epoch of every broker in logWithControlledShutdown.
+const shutdownBrokerEpoch = 5
 
-			topic := labTopicID
-			n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
-			part := metadata.NewPartitionRecord()
-			part.TopicId = topic
-			part.PartitionId = 0
-			part.Replicas = []int32{1, 2, 3}
-			part.Isr = []int32{1, 2, 3}
-			part.Leader = 1
-			n.add(1, part)
-
-			stop := metadata.NewBrokerRegistrationChangeRecord()
-			stop.BrokerId = 1
-			stop.BrokerEpoch = 5
-			stop.InControlledShutdown = 1
-			leave := metadata.NewPartitionChangeRecord()
-			leave.TopicId = topic
-			leave.PartitionId = 0
-			leave.Isr = []int32{2, 3}
-			leave.Leader = 2
-			n.addLatestVersion(1, stop).add(1, leave)
-			if confirmed {
-				fence := metadata.NewBrokerRegistrationChangeRecord()
-				fence.BrokerId = 1
-				fence.BrokerEpoch = 5
-				fence.Fenced = 1
-				n.addLatestVersion(1, fence)
-			}
-
-			opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
-			p := mustPlan(t, opts, n.setQuorumState(1, 1, -1))
-			after, _ := loadImage(t, seedLog(t, p)).Topics.ByName("t").Partition(0)
-
-			if p.RequiredConsent().DataLoss != confirmed {
-				t.Errorf("RequiredConsent() = %+v, want DataLoss = %t", p.RequiredConsent(), confirmed)
-			}
-			if confirmed {
-				if len(p.Replicas.Stale) != 1 {
-					t.Errorf("number of stale partitions = %d, want 1", len(p.Replicas.Stale))
-				}
-				if after.Recovery != image.Recovering {
-					t.Errorf("leader recovery state = %v, want %v", after.Recovery, image.Recovering)
-				}
-				return
-			}
-
-			if len(p.Replicas.Stopped) != 1 {
-				t.Errorf("number of partitions with a stopped replica = %d, want 1", len(p.Replicas.Stopped))
-			}
-			if after.Leader >= 0 {
-				t.Errorf("leader = %d, want none until broker 1 starts", after.Leader)
-			}
-			if want := []int32{1}; !slices.Equal(after.ISR, want) {
-				t.Errorf("ISR = %v, want %v", after.ISR, want)
-			}
-		})
+// logWithControlledShutdown returns a log in which broker 1 has begun a controlled shutdown
+// and has left the ISR of t-0 to brokers 2 and 3.
+func logWithControlledShutdown() *node {
+	n := newNode(1).elect(1, 1, 1, 2, 3).addVoterSet(1, 1, 2, 3)
+	for id := int32(1); id <= 3; id++ {
+		r := metadata.NewRegisterBrokerRecord()
+		r.BrokerId = id
+		r.BrokerEpoch = shutdownBrokerEpoch
+		r.Fenced = false
+		n.addLatestVersion(1, r)
 	}
+
+	n.add(1, &metadata.TopicRecord{Name: "t", TopicId: labTopicID})
+	part := metadata.NewPartitionRecord()
+	part.TopicId = labTopicID
+	part.PartitionId = 0
+	part.Replicas = []int32{1, 2, 3}
+	part.Isr = []int32{1, 2, 3}
+	part.Leader = 1
+	n.add(1, part)
+
+	stop := metadata.NewBrokerRegistrationChangeRecord()
+	stop.BrokerId = 1
+	stop.BrokerEpoch = shutdownBrokerEpoch
+	stop.InControlledShutdown = 1
+	leave := metadata.NewPartitionChangeRecord()
+	leave.TopicId = labTopicID
+	leave.PartitionId = 0
+	leave.Isr = []int32{2, 3}
+	leave.Leader = 2
+	n.addLatestVersion(1, stop).add(1, leave)
+	return n.setQuorumState(1, 1, noNode)
+}
+
+// TestStoppedSurvivorLeads uses a broker that left the ISR during a controlled shutdown,
+// when the other replicas may already have been lost.
+func TestStoppedSurvivorLeads(t *testing.T) {
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+	plan := mustPlan(t, opts, logWithControlledShutdown())
+	after := recoveredPartition(t, plan, 0)
+
+	if plan.RequiredConsent().DataLoss {
+		t.Error("RequiredConsent().DataLoss = true, want false")
+	}
+	if len(plan.Replicas.Stopped) != 1 {
+		t.Errorf("number of partitions with a stopped replica = %d, want 1", len(plan.Replicas.Stopped))
+	}
+	if after.Leader >= 0 {
+		t.Errorf("leader = %d, want none until broker 1 starts", after.Leader)
+	}
+	if want := []int32{1}; !slices.Equal(after.ISR, want) {
+		t.Errorf("ISR = %v, want %v", after.ISR, want)
+	}
+}
+
+// TestFencedSurvivorIsStale uses a broker that was fenced after its controlled shutdown. The
+// other brokers were still running then, so they may have had more records.
+func TestFencedSurvivorIsStale(t *testing.T) {
+	fence := metadata.NewBrokerRegistrationChangeRecord()
+	fence.BrokerId = 1
+	fence.BrokerEpoch = shutdownBrokerEpoch
+	fence.Fenced = 1
+
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+	plan := mustPlan(t, opts, logWithControlledShutdown().addLatestVersion(1, fence))
+	after := recoveredPartition(t, plan, 0)
+
+	if !plan.RequiredConsent().DataLoss {
+		t.Error("RequiredConsent().DataLoss = false, want true")
+	}
+	if len(plan.Replicas.Stale) != 1 {
+		t.Errorf("number of stale partitions = %d, want 1", len(plan.Replicas.Stale))
+	}
+	if after.Recovery != image.Recovering {
+		t.Errorf("leader recovery state = %v, want %v", after.Recovery, image.Recovering)
+	}
+}
+
+// recoveredPartition returns a partition of topic t from the recovered metadata log.
+func recoveredPartition(t *testing.T, plan *Plan, id int32) image.Partition {
+	t.Helper()
+	partition, ok := loadImage(t, seedLog(t, plan)).Topics.ByName("t").Partition(id)
+	if !ok {
+		t.Fatalf("the recovered metadata log has no partition t-%d", id)
+	}
+	return partition
 }

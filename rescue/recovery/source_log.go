@@ -9,8 +9,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// chooseSourceLog returns the metadata log that the seed is built from: the one that selector
-// (the value of --copy) names, or else the most recent one.
+// noUsablePart is the offset, epoch and time in the [RankedCopy] of an unusable log.
+const noUsablePart = -1
+
+// chooseSourceLog returns the metadata log that the recovery starts from: the one that
+// selector (the value of --copy) names, or else the most recent one.
 func chooseSourceLog(logs *copies.Assessment, selector string) (*copies.Copy, Chosen, error) {
 	source := logs.Best()
 	if !isUsableLog(source) {
@@ -40,7 +43,8 @@ func findSelectedLog(logs []*copies.Copy, selector string) (*copies.Copy, error)
 
 	var found []*copies.Copy
 	for _, log := range logs {
-		if log.Name == selector || isNodeID && int64(log.NodeID) == nodeID {
+		matchesNodeID := isNodeID && int64(log.NodeID) == nodeID
+		if log.Name == selector || matchesNodeID {
 			found = append(found, log)
 		}
 	}
@@ -60,7 +64,7 @@ func findSelectedLog(logs []*copies.Copy, selector string) (*copies.Copy, error)
 	return found[0], nil
 }
 
-// explainChoice returns the reason for using source as the basis of the seed.
+// explainChoice returns the reason for using source as the basis of the recovered log.
 func explainChoice(logs *copies.Assessment, source *copies.Copy, chosen Chosen) string {
 	best := logs.Best()
 	switch {
@@ -86,10 +90,10 @@ func describeLogs(logs *copies.Assessment) []RankedCopy {
 			Name:         log.Name,
 			Voter:        slices.Contains(logs.Voters, log.NodeID),
 			Dead:         slices.Contains(logs.Dead, log.NodeID),
-			StartOffset:  -1,
-			EndOffset:    -1,
-			LastEpoch:    -1,
-			LastTime:     -1,
+			StartOffset:  noUsablePart,
+			EndOffset:    noUsablePart,
+			LastEpoch:    noUsablePart,
+			LastTime:     noUsablePart,
 			CurrentEpoch: log.CurrentEpoch(),
 			InUse:        log.InUse,
 			Troubles:     append([]string{}, log.Notes...),
@@ -116,4 +120,11 @@ func describeLogs(logs *copies.Assessment) []RankedCopy {
 // isUsableLog reports whether a node could start from the valid part of log.
 func isUsableLog(log *copies.Copy) bool {
 	return log.Prefix != nil
+}
+
+// asUnusable returns a copy of log for which isUsableLog is false.
+func asUnusable(log *copies.Copy) *copies.Copy {
+	unusable := *log
+	unusable.Prefix = nil
+	return &unusable
 }

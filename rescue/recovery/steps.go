@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// DefaultOut is the default directory of the seed.
+// DefaultOut is the default directory of the seed, which is the recovered metadata log.
 const DefaultOut = "seed"
 
 const (
@@ -20,6 +20,7 @@ const (
 	serversKey = "controller.quorum.bootstrap.servers"
 )
 
+// whyKill follows every instruction to stop a node while the quorum has no leader.
 const whyKill = "Use SIGKILL, because a graceful broker shutdown takes five minutes without a quorum. " +
 	"Killing the process does not lose records."
 
@@ -69,7 +70,8 @@ func listSteps(plan *Plan, opts *Options) []Step {
 func replanSteps(plan *Plan, opts *Options) []Step {
 	seedNode := plan.Seed.NodeID
 	running := selectNodes(plan.Nodes, func(node *Node) bool {
-		return node.Running && (node.voter || node.ID == seedNode)
+		isController := node.wasVoter || node.ID == seedNode
+		return node.Running && isController
 	})
 	undecided := plan.TopicData.undecided()
 
@@ -80,12 +82,12 @@ func replanSteps(plan *Plan, opts *Options) []Step {
 				"The recovered metadata log would lack any records that a running controller writes. "+
 					"The other brokers can keep running. "+whyKill, killCommands(running)...),
 			newStep("Create the plan again", "The new plan lists the remaining steps.",
-				Command{seedNode, planCommand(opts)}),
+				Command{Node: seedNode, Line: planCommand(opts)}),
 		}
 	case plan.Chosen.Undecided:
 		return []Step{newStep("Select a metadata log",
 			"Compare the diverged logs with 'kraftctl inspect compare', and replace NODE with the node whose log you "+
-				"want to keep.", Command{seedNode, planCommand(opts) + " --copy NODE"})}
+				"want to keep.", Command{Node: seedNode, Line: planCommand(opts) + " --copy NODE"})}
 	case undecided != nil:
 		return []Step{newStep("Create the plan again with the brokers' disks",
 			fmt.Sprintf("kraftctl must compare the surviving replicas of %s before it can choose a leader. "+
@@ -105,7 +107,8 @@ func keepStoppedStep(plan *Plan) Step {
 	}
 
 	brokers := selectNodes(plan.Nodes, func(node *Node) bool {
-		return !node.voter && !node.Dead && !node.decommissioned && node.ID != plan.Seed.NodeID
+		isController := node.wasVoter || node.ID == plan.Seed.NodeID
+		return !isController && !node.Dead && !node.isDecommissioned
 	})
 	stopped := slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool {
 		return !slices.Contains(plan.TopicData.StoppedBrokers, id)
@@ -117,7 +120,7 @@ func keepStoppedStep(plan *Plan) Step {
 		detail += " The other brokers can keep running, so their partitions stay available."
 	}
 
-	ahead := selectNodes(plan.Nodes, func(node *Node) bool { return node.ahead })
+	ahead := selectNodes(plan.Nodes, func(node *Node) bool { return node.isAhead })
 	if len(ahead) > 0 {
 		detail += fmt.Sprintf(" However, you must stop %s. A broker whose metadata log is ahead of the recovered log "+
 			"would exit with \"The leader requested truncation\".", text.Nodes("node", ahead))
@@ -132,6 +135,7 @@ func applyCommand(plan *Plan, opts *Options) string {
 	return strings.Join(words, " ")
 }
 
+// applyStep returns the step that writes the recovered metadata log.
 func applyStep(plan *Plan, opts *Options) Step {
 	return newStep("Create the recovered metadata log",
 		"The command below writes the log to the --out directory. "+
@@ -142,18 +146,22 @@ func applyStep(plan *Plan, opts *Options) Step {
 
 // continueSteps returns the steps that explain where to run --continue.
 func continueSteps(plan *Plan, opts *Options) []Step {
-	var first, rest []Command
-	var ids []int32
+	var seedCommands, otherCommands []Command
+	var otherIDs []int32
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		file := configFileOf(node, opts.Configs)
-		isController := node.voter || slices.Contains(node.Roles, roleController)
+		isController := node.wasVoter || slices.Contains(node.Roles, roleController)
+		isStoppedBroker := slices.Contains(plan.TopicData.StoppedBrokers, node.ID)
+		mustRejoin := node.Dead || isController || isStoppedBroker
+
 		switch {
 		case node.ID == plan.Seed.NodeID:
-			first = append(first, Command{node.ID, continueCommand(opts, "", file)})
-		case node.Dead, isController, slices.Contains(plan.TopicData.StoppedBrokers, node.ID):
-			rest = append(rest, Command{node.ID, continueCommand(opts, stage.JSONReportSuffix, file)})
-			ids = append(ids, node.ID)
+			seedCommands = append(seedCommands, Command{Node: node.ID, Line: continueCommand(opts, "", file)})
+		case mustRejoin:
+			line := continueCommand(opts, stage.JSONReportSuffix, file)
+			otherCommands = append(otherCommands, Command{Node: node.ID, Line: line})
+			otherIDs = append(otherIDs, node.ID)
 		}
 	}
 
@@ -161,12 +169,13 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 		"If you ran --apply on another machine, copy the --out directory and its report files to this node. "+
 			"The command below installs the recovered metadata log and tells you what to do next, such as starting "+
 			"Kafka. After each action, run the command again, until it names the next nodes to recover or reports "+
-			"that the recovery is complete.", first...)}
-	if len(rest) > 0 {
+			"that the recovery is complete.", seedCommands...)}
+	if len(otherCommands) > 0 {
 		detail := fmt.Sprintf("Wait until the command in the previous step tells you to continue on a node. "+
 			"Then copy the file %s to that node and run the command below there.",
 			quoteOut(opts, stage.JSONReportSuffix))
-		steps = append(steps, newStep("Recover "+text.Nodes("node", ids), detail+explainDisks(plan, ids), rest...))
+		steps = append(steps,
+			newStep("Recover "+text.Nodes("node", otherIDs), detail+explainDisks(plan, otherIDs), otherCommands...))
 	}
 	return steps
 }
@@ -204,22 +213,24 @@ func cloneSteps(plan *Plan, opts *Options) []Step {
 	if plan.Mode == Static {
 		setting = fmt.Sprintf("%s=%d@%s", votersKey, node, address)
 	}
+	formatLine := "kraftctl ensure -c /path/to/broker.properties -t " + text.ShellQuote(plan.ClusterID)
 
 	return []Step{
 		newStep("Configure the new node",
 			"Use a separate machine, and remove every address of the original cluster from the configuration file.",
-			Command{node, fmt.Sprintf("echo node.id=%d >> %s", node, file)},
-			Command{node, fmt.Sprintf("echo %s >> %s", text.ShellQuote(setting), file)}),
+			Command{Node: node, Line: fmt.Sprintf("echo node.id=%d >> %s", node, file)},
+			Command{Node: node, Line: fmt.Sprintf("echo %s >> %s", text.ShellQuote(setting), file)}),
 		newStep(fmt.Sprintf("Start node %d", node),
 			"The command installs the cloned metadata log in the node's empty log directory and tells you when to "+
 				"start Kafka. The node becomes the leader immediately. After Kafka has started, run the command "+
 				"again to confirm that the node is the leader.",
-			Command{node, continueCommand(opts, "", file)}),
+			Command{Node: node, Line: continueCommand(opts, "", file)}),
 		newStep("Add other nodes", "Format each additional node with the new cluster ID.",
-			Command{node, "kraftctl ensure -c /path/to/broker.properties -t " + text.ShellQuote(plan.ClusterID)}),
+			Command{Node: node, Line: formatLine}),
 	}
 }
 
+// killCommands returns the commands that kill Kafka on the given nodes.
 func killCommands(nodes []int32) []Command {
 	var commands []Command
 	for _, id := range nodes {
@@ -266,7 +277,8 @@ func configFileOf(node *Node, configs map[int32]config.Node) string {
 func (p *Plan) FormatRelease() release.Release {
 	for _, candidate := range release.All() {
 		_, isSupported := candidate.ParseMetadataVersion(p.Quorum.MetadataVersion)
-		if isSupported && (candidate >= release.V3_9 || p.Mode == Static) {
+		supportsQuorum := p.Mode == Static || candidate >= release.V3_9
+		if isSupported && supportsQuorum {
 			return candidate
 		}
 	}

@@ -11,7 +11,8 @@ import (
 // Pods describes nodes that run in Kubernetes StatefulSets. Their init containers perform the
 // steps of --continue, so the operator only stops and starts the pods.
 type Pods interface {
-	// StopCommands returns the commands that stop the given nodes, among others.
+	// StopCommands returns the commands that stop the given nodes. They may stop other
+	// nodes too.
 	StopCommands(nodeIDs []int32) []string
 	// StartCommands returns the commands that start the given nodes after they were stopped.
 	StartCommands(nodes []Node) []string
@@ -25,6 +26,7 @@ type Pods interface {
 // anyMachine is the node ID of a command that does not have to run on a particular node.
 const anyMachine = -1
 
+// localCommands returns commands that the operator can run on any machine.
 func localCommands(lines ...string) []Command {
 	var commands []Command
 	for _, line := range lines {
@@ -36,7 +38,8 @@ func localCommands(lines ...string) []Command {
 // listPodSteps is [listSteps] for nodes on Kubernetes.
 func listPodSteps(plan *Plan, opts *Options) []Step {
 	mustStop := selectNodes(plan.Nodes, func(node *Node) bool {
-		return node.Running && (node.voter || node.ahead || node.ID == plan.Seed.NodeID)
+		blocksRecovery := node.wasVoter || node.isAhead || node.ID == plan.Seed.NodeID
+		return node.Running && blocksRecovery
 	})
 	if len(mustStop) > 0 {
 		return []Step{
@@ -50,7 +53,9 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 				localCommands(planCommand(opts))...),
 		}
 	}
+
 	if steps := replanSteps(plan, opts); len(steps) > 0 {
+		// On Kubernetes, the operator does not run commands on the nodes.
 		for _, step := range steps {
 			for i := range step.Commands {
 				step.Commands[i].Node = anyMachine
@@ -78,10 +83,11 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 
 // podStartSteps returns the steps that follow --apply.
 func podStartSteps(plan *Plan, pods Pods) []Step {
-	// A scale-down leaves a claim behind, whose node must not be started again.
+	// Scaling down a StatefulSet leaves a PersistentVolumeClaim behind. The node of such a
+	// claim must not be started again.
 	needed := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node Node) bool {
-		isActiveBroker := !node.decommissioned && slices.Contains(node.Roles, roleBroker)
-		return !node.voter && !isActiveBroker
+		isActiveBroker := !node.isDecommissioned && slices.Contains(node.Roles, roleBroker)
+		return !node.wasVoter && !isActiveBroker
 	})
 
 	check := "The recovery is complete when the command reports no problems."

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/copies"
@@ -82,9 +81,12 @@ func TestStepsUseActualArguments(t *testing.T) {
 			checkHasCommands(t, p, "kraftctl recover node1 --dead 2,3 --out new --apply "+p.Hash,
 				"kraftctl recover --continue new -c '/etc/kafka 1.properties'",
 				"kraftctl recover --continue new.report.json -c '/etc/kafka 3.properties'")
-			for _, s := range p.Steps {
-				if s.Title == "" || s.Text == "" || s.Commands == nil {
-					t.Errorf("step = %+v, want a title, a text and non-nil commands", s)
+			for _, step := range p.Steps {
+				if step.Title == "" || step.Text == "" {
+					t.Errorf("step = %+v, want a title and a text", step)
+				}
+				if step.Commands == nil {
+					t.Errorf("step %q has nil commands, want a list", step.Title)
 				}
 			}
 		})
@@ -97,7 +99,9 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 	controller := metadata.NewRegisterControllerRecord()
 	controller.ControllerId = 1
 	controller.EndPoints = []metadata.ControllerEndpoint{{Name: "C", Host: "$(id)|e;#", Port: 1}}
-	for _, cluster := range []string{"", "AAAAAAAAQACAAAAAAAAAAw"} {
+
+	clusterIDs := []string{"", otherCluster} // an ordinary recovery and a clone
+	for _, cluster := range clusterIDs {
 		p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode, ClusterID: cluster},
 			staticQuorumOfThree()[0].addLatestVersion(1, controller))
 		all := strings.Join(commandLines(p), "\n")
@@ -112,8 +116,10 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 }
 
 func TestFormatReleaseMatchesMetadataVersion(t *testing.T) {
-	a := dynamicQuorumOfThree()[0].add(1, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25})
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, a)
+	const kafka40Level = 25 // 4.0-IV3
+	version := &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: kafka40Level}
+	voter := dynamicQuorumOfThree()[0].add(1, version)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, voter)
 	if p.FormatRelease() != release.V4_0 {
 		t.Errorf("FormatRelease() = %s for %s, want 4.0", p.FormatRelease(), p.Quorum.MetadataVersion)
 	}
@@ -122,19 +128,36 @@ func TestFormatReleaseMatchesMetadataVersion(t *testing.T) {
 // TestConfigPathOfOtherNodes checks that the path of the only known configuration is
 // reused for other controllers, unless it is specific to one node or belongs to a broker.
 func TestConfigPathOfOtherNodes(t *testing.T) {
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
-	const others = "kraftctl recover --continue seed.report.json -c "
-	checkHasCommands(t, mustPlan(t, opts, dynamicQuorumOfThree()[0]), others+"server.properties")
-	opts.Configs = map[int32]config.Node{1: {File: "/etc/kafka.properties", Roles: config.Roles{Controller: true}}}
-	checkHasCommands(t, mustPlan(t, opts, dynamicQuorumOfThree()[0]), others+"/etc/kafka.properties")
-
-	notReusable := []config.Node{
-		{File: "/etc/kafka1.properties", Roles: config.Roles{Controller: true}},
-		{File: "/etc/kafka.properties", Roles: config.Roles{Broker: true}},
+	controller := config.Roles{Controller: true}
+	tests := []struct {
+		name    string
+		configs map[int32]config.Node
+		want    string
+	}{
+		{name: "no configuration", want: "server.properties"},
+		{
+			name:    "general path",
+			configs: map[int32]config.Node{1: {File: "/etc/kafka.properties", Roles: controller}},
+			want:    "/etc/kafka.properties",
+		},
+		{
+			name:    "path contains the node ID",
+			configs: map[int32]config.Node{1: {File: "/etc/kafka1.properties", Roles: controller}},
+			want:    "server.properties",
+		},
+		{
+			name:    "path of a broker",
+			configs: map[int32]config.Node{1: {File: "/etc/kafka.properties", Roles: config.Roles{Broker: true}}},
+			want:    "server.properties",
+		},
 	}
-	for _, c := range notReusable {
-		opts.Configs[1] = c
-		checkHasCommands(t, mustPlan(t, opts, dynamicQuorumOfThree()[0]), others+"server.properties")
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Configs: test.configs}
+			plan := mustPlan(t, opts, dynamicQuorumOfThree()[0])
+			checkHasCommands(t, plan, "kraftctl recover --continue seed.report.json -c "+test.want)
+		})
 	}
 }
 
@@ -200,13 +223,18 @@ func TestRunningNodes(t *testing.T) {
 	}
 }
 
-// TestWarnsOfSecondQuorum also checks that the hash does not depend on whether a node is
-// running.
+// TestWarnsOfSecondQuorum checks the warning about dead voters that could form a majority.
 func TestWarnsOfSecondQuorum(t *testing.T) {
 	sources := copiesOf(t, dynamicQuorumOfThree()[0])
 	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
 	p := mustPlanCopies(t, sources, opts)
 	checkWarns(t, p, "If nodes 2 and 3 ever start with their old")
+}
+
+func TestHashIgnoresRunningNodes(t *testing.T) {
+	sources := copiesOf(t, dynamicQuorumOfThree()[0])
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+	p := mustPlanCopies(t, sources, opts)
 
 	sources[0].InUse = "by process 7"
 	again := mustPlanCopies(t, sources, opts)
@@ -218,12 +246,12 @@ func TestWarnsOfSecondQuorum(t *testing.T) {
 // TestSecondQuorumIncludesSurvivors checks that the warning counts surviving voters as
 // well as dead ones, and is omitted if they cannot form a majority.
 func TestSecondQuorumIncludesSurvivors(t *testing.T) {
-	nodes := identicalVoters(5, true)
+	nodes := identicalVoters(5, dynamicQuorum)
 	p := mustPlan(t, Options{Dead: []int32{3, 4, 5}, Standalone: true, Node: defaultSeedNode}, nodes[0], nodes[1])
 	checkWarns(t, p,
 		"If any 3 of nodes 2, 3, 4 and 5 ever start with their old metadata logs and cannot reach node 1")
 
-	two := identicalVoters(2, true)
+	two := identicalVoters(2, dynamicQuorum)
 	p = mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}, two[0])
 	if message := strings.Join(p.Warnings, "\n"); strings.Contains(message, "ever start") {
 		t.Errorf("want no warning about a second quorum for one other voter, got:\n%s", message)
@@ -241,8 +269,12 @@ func TestReplacedBrokerDiskDoesNotSurvive(t *testing.T) {
 	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Inventories: inventories}
 	_, err := NewPlan(copiesOf(t, staticQuorumOfThree()[0].addLatestVersion(1, broker)), opts)
 	lost := diskOf(9, 0).String() + "," + diskOf(9, 1).String()
-	if known, ok := errors.AsType[*fault.Error](err); !ok || !strings.Contains(known.Hint, "--dead 2,3,"+lost) {
-		t.Errorf("NewPlan error = %v, want a hint to pass --dead 2,3,%s", err, lost)
+	refusal, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
+	}
+	if want := "--dead 2,3," + lost; !strings.Contains(refusal.Hint, want) {
+		t.Errorf("hint = %q, want it to contain %q", refusal.Hint, want)
 	}
 
 	opts.DeadDirectories = []clusterid.ID{diskOf(9, 0), diskOf(9, 1)}
@@ -254,14 +286,14 @@ func TestReplacedBrokerDiskDoesNotSurvive(t *testing.T) {
 // TestWarnsOfUnusualVoter checks the warnings for a voter that has a broker's ID or an
 // unknown listener name.
 func TestWarnsOfUnusualVoter(t *testing.T) {
-	a := dynamicQuorumOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
+	voter := dynamicQuorumOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
 	opts := Options{
 		Dead:       []int32{1, 2, 3},
 		Standalone: true,
 		Node:       9,
 		Endpoints:  []Endpoint{newEndpoint(9, "C", "h", 1)},
 	}
-	checkWarns(t, mustPlan(t, opts, a.clone(9)),
+	checkWarns(t, mustPlan(t, opts, voter.clone(9)),
 		"a controller only in combined mode")
 
 	opts = Options{
@@ -270,7 +302,7 @@ func TestWarnsOfUnusualVoter(t *testing.T) {
 		Node:       defaultSeedNode,
 		Endpoints:  []Endpoint{newEndpoint(1, "SECRET", "h", 1)},
 	}
-	checkWarns(t, mustPlan(t, opts, a),
+	checkWarns(t, mustPlan(t, opts, voter),
 		"gives node 1 the new listener name SECRET (previous endpoint: CONTROLLER://c1:9093)")
 }
 
@@ -307,7 +339,7 @@ func TestNodeTableCollapsesLongRuns(t *testing.T) {
 	}
 
 	var out strings.Builder
-	w := &planWriter{tabwriter.NewWriter(&out, 0, 4, 2, ' ', 0)}
+	w := newPlanWriter(&out)
 	w.writeNodes(list)
 	if err := w.Flush(); err != nil {
 		t.Fatal(err)

@@ -50,7 +50,12 @@ func nextSeedEpoch(last int32) (int32, error) {
 			"or was edited manually",
 			"cannot start a new epoch because epoch %d is too close to the maximum", last)
 	}
-	return (max(last, 0)+epochStep/10)/epochStep*epochStep + epochStep, nil
+
+	// Round up to a multiple of epochStep, leaving room for the elections that the lost
+	// voters may have held after last.
+	const minGap = epochStep / 10
+	steps := (max(last, 0)+minGap)/epochStep + 1
+	return steps * epochStep, nil
 }
 
 // RestoreTail returns the tail that advances producer IDs and epochs in a restored backup
@@ -71,7 +76,7 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 	if err != nil {
 		return nil, err
 	}
-	epoch, err := nextSeedEpoch(backup.CurrentEpoch())
+	seedEpoch, err := nextSeedEpoch(backup.CurrentEpoch())
 	if err != nil {
 		return nil, err
 	}
@@ -81,11 +86,7 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 		voters = []int32{backup.NodeID}
 	}
 
-	// Voters that are restored from different backups by mistake get different tails.
-	// Separate epochs let Raft detect that, so that one log replaces the others.
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %v", backup.End, backup.LastEpoch, backup.LastTime, voters))
-	epoch += 1 + int32(binary.BigEndian.Uint32(sum[:])%(epochStep/2))
-
+	epoch := seedEpoch + restoreEpochOffset(backup, voters)
 	advance := planAdvance(base.state, unchangedPartitions(base.state), backup.LastEpoch, epoch)
 	if advance == (Advance{}) {
 		return nil, nil
@@ -102,6 +103,14 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 	}, nil
 }
 
+// restoreEpochOffset returns a number from 1 to epochStep/2 that is derived from the backup.
+// Voters that are restored from different backups by mistake get different tails. Separate
+// epochs let Raft detect that, so that one log replaces the others.
+func restoreEpochOffset(backup *copies.Copy, voters []int32) int32 {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %v", backup.End, backup.LastEpoch, backup.LastTime, voters))
+	return 1 + int32(binary.BigEndian.Uint32(sum[:])%(epochStep/2))
+}
+
 // leaderChange returns the control record with which leader starts an epoch.
 func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
 	message := &metadata.LeaderChangeMessage{
@@ -116,17 +125,24 @@ func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
 
 // advanceRecords yields the framed metadata records that precede the changes.
 func (t *Tail) advanceRecords(yield func([]byte) bool) {
-	// Inside a transaction that never ends, the records would have no effect.
+	// Abort an unfinished transaction first. Inside it, the records would have no effect.
 	hasRecords := t.Advance != Advance{} || len(t.changes) > 0
-	if t.base.open >= 0 && hasRecords && !yield(metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0)) {
-		return
+	if t.base.openTransaction >= 0 && hasRecords {
+		if !yield(metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0)) {
+			return
+		}
 	}
+
 	for _, topicRecord := range t.topics {
 		if !yield(metadata.AppendFramed(nil, topicRecord, 0)) {
 			return
 		}
 	}
-	t.Advance.records(t.base.state, t.partitions)(yield)
+	for value := range t.Advance.records(t.base.state, t.partitions) {
+		if !yield(value) {
+			return
+		}
+	}
 }
 
 // unchangedPartitions yields the partitions as they are in state.
@@ -195,10 +211,10 @@ func (t *Tail) measure(checksum hash.Hash) tailExtent {
 	var extent tailExtent
 	for data := range t.batches {
 		checksum.Write(data)
-		b, _ := record.ParseHeader(data) // cannot fail: the batch was just encoded
-		extent.endOffset = b.NextOffset()
+		header, _ := record.ParseHeader(data) // cannot fail: the batch was just encoded
+		extent.endOffset = header.NextOffset()
 		extent.size += int64(len(data))
-		extent.crc = addCRC(extent.crc, &b)
+		extent.crc = addCRC(extent.crc, &header)
 	}
 	return extent
 }

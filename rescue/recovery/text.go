@@ -14,17 +14,17 @@ import (
 
 // Text returns the plan formatted for a terminal. Text that comes from logs or disks is
 // escaped.
-func Text(p *Plan) string {
+func Text(plan *Plan) string {
 	// Escaping copies the plan. Drop the fields that the text does not show, because they
 	// can have a million entries.
-	shown := *p
+	shown := *plan
 	shown.TopicData.Ends = nil
 	shown.TopicData.TopicIDs = nil
 	shown.InSync = nil
-	p = text.Escaped(&shown)
+	p := text.Escaped(&shown)
 
 	var b strings.Builder
-	w := &planWriter{tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)}
+	w := newPlanWriter(&b)
 	w.writeSummary(p)
 
 	if p.Rebuild == nil {
@@ -61,12 +61,22 @@ func Text(p *Plan) string {
 // planWriter writes the sections of a plan, and aligns tab-separated columns.
 type planWriter struct{ *tabwriter.Writer }
 
+// newPlanWriter returns a planWriter that separates columns with two spaces.
+func newPlanWriter(out io.Writer) *planWriter {
+	const (
+		tabWidth = 4
+		padding  = 2
+	)
+	return &planWriter{Writer: tabwriter.NewWriter(out, 0, tabWidth, padding, ' ', 0)}
+}
+
 // section starts a section with the given title.
 func (w *planWriter) section(title string) { fmt.Fprintf(w, "\n%s\n", title) }
 
 // item writes an item of a bulleted list.
 func (w *planWriter) item(format string, args ...any) { fmt.Fprintf(w, "- "+format+"\n", args...) }
 
+// modeDescriptions holds the text of the plan's "Quorum" line.
 var modeDescriptions = map[Mode]string{
 	Static:     "static quorum (kraft.version 0); do not change controller.quorum.voters on any node",
 	Standalone: "dynamic quorum (kraft.version 1); the node that receives the recovered log becomes the only voter",
@@ -75,10 +85,12 @@ var modeDescriptions = map[Mode]string{
 
 // writeSummary writes the title of the plan and the overview of its decisions.
 func (w *planWriter) writeSummary(p *Plan) {
+	isClone := p.CopyOf != "" // a clone leaves the original cluster intact, so nothing is lost
+
 	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
 	fmt.Fprintf(w, "This plan writes a recovered metadata log to a new directory and installs it on node %d.\n\n",
 		p.Seed.NodeID)
-	if p.CopyOf == "" {
+	if !isClone {
 		fmt.Fprintf(w, "Summary  %s\n", summarizeRisk(p))
 	}
 
@@ -92,15 +104,10 @@ func (w *planWriter) writeSummary(p *Plan) {
 
 	seed := &p.Seed
 	fmt.Fprintf(w, "Source   %s\n", describeSource(p))
-	fmt.Fprintf(
-		w,
-		"Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
-		seed.NodeID,
-		cmp.Or(seed.DirectoryID, "none"),
-		copies.FormatOffsets(seed.StartOffset, seed.EndOffset),
-		seed.Epoch,
-	)
-	if p.CopyOf == "" {
+	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
+		seed.NodeID, cmp.Or(seed.DirectoryID, "none"),
+		copies.FormatOffsets(seed.StartOffset, seed.EndOffset), seed.Epoch)
+	if !isClone {
 		fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
 		fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
 	}
@@ -113,37 +120,37 @@ func (w *planWriter) writeSummary(p *Plan) {
 func (w *planWriter) writeCopies(p *Plan) {
 	w.section("Metadata logs that were compared (most recent first)")
 	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST RECORD EPOCH\tLAST RECORD TIME\tHIGHEST EPOCH SEEN\tPATH")
-	for _, c := range p.Copies {
+	for _, log := range p.Copies {
 		node := "?"
-		if c.NodeID != nil {
-			node = fmt.Sprint(*c.NodeID)
+		if log.NodeID != nil {
+			node = fmt.Sprint(*log.NodeID)
 		}
 
 		role := "observer"
-		if c.Voter {
+		if log.Voter {
 			role = "voter"
 		}
-		if c.Dead {
+		if log.Dead {
 			role = "dead voter"
 		}
 
 		usable := "none"
 		lastEpoch := "-"
-		if c.EndOffset >= 0 {
-			usable = copies.FormatOffsets(c.StartOffset, c.EndOffset)
-			lastEpoch = fmt.Sprint(c.LastEpoch)
+		if log.EndOffset >= 0 {
+			usable = copies.FormatOffsets(log.StartOffset, log.EndOffset)
+			lastEpoch = fmt.Sprint(log.LastEpoch)
 		}
 
-		lastTime := cmp.Or(image.FormatTime(int64(c.LastTime)), "-")
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, lastEpoch, lastTime, c.CurrentEpoch,
-			c.Name)
+		lastTime := cmp.Or(image.FormatTime(int64(log.LastTime)), "-")
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n",
+			node, role, usable, lastEpoch, lastTime, log.CurrentEpoch, log.Name)
 	}
 
-	for _, c := range p.Copies {
-		if len(c.Troubles) > 0 {
-			w.section("Problems with the metadata log in " + c.Name)
+	for _, log := range p.Copies {
+		if len(log.Troubles) > 0 {
+			w.section("Problems with the metadata log in " + log.Name)
 		}
-		for _, trouble := range c.Troubles {
+		for _, trouble := range log.Troubles {
 			w.item("%s", trouble)
 		}
 	}
@@ -168,20 +175,20 @@ func StepsText(steps []Step) string {
 // writeSteps writes numbered steps. A shell comment indicates where their commands must
 // run.
 func writeSteps(w io.Writer, steps []Step) {
-	for i, s := range steps {
-		fmt.Fprintf(w, "%2d. %s. %s\n", i+1, s.Title, s.Text)
+	for i, step := range steps {
+		fmt.Fprintf(w, "%2d. %s. %s\n", i+1, step.Title, step.Text)
 
 		previousNode := int32(anyMachine)
-		for _, c := range s.Commands {
+		for _, command := range step.Commands {
 			switch {
-			case strings.Contains(c.Line, "ssh://"):
+			case strings.Contains(command.Line, "ssh://"):
 				// The nodes themselves may not be able to connect to each other.
 				fmt.Fprintln(w, "      # on the machine where you created this plan")
-			case c.Node != previousNode:
-				fmt.Fprintf(w, "      # on node %d\n", c.Node)
+			case command.Node != previousNode:
+				fmt.Fprintf(w, "      # on node %d\n", command.Node)
 			}
-			previousNode = c.Node
-			fmt.Fprintf(w, "      %s\n", c.Line)
+			previousNode = command.Node
+			fmt.Fprintf(w, "      %s\n", command.Line)
 		}
 	}
 }
@@ -195,24 +202,28 @@ func (w *planWriter) writeNodes(nodes []Node) {
 	w.section("Nodes")
 	fmt.Fprintln(w, "  NODE\tROLES\tSTATE\tACTION")
 	for len(nodes) > 0 {
-		// Count the nodes with consecutive IDs whose rows would be identical.
 		first := nodes[0]
-		count := 1
-		for count < len(nodes) && nodes[count].ID == first.ID+int32(
-			count,
-		) && nodes[count].columns() == first.columns() {
-			count++
-		}
-
+		count := countIdenticalRows(nodes)
 		id := fmt.Sprint(first.ID)
-		if count < minCollapsedNodes {
-			count = 1
-		} else {
+		if count >= minCollapsedNodes {
 			id = fmt.Sprintf("%d-%d", first.ID, nodes[count-1].ID)
+		} else {
+			count = 1 // a short run gets one row per node
 		}
 		fmt.Fprintf(w, "  %s\t%s\n", id, first.columns())
 		nodes = nodes[count:]
 	}
+}
+
+// countIdenticalRows returns how many nodes at the start of nodes, which must not be empty,
+// have consecutive IDs and identical columns.
+func countIdenticalRows(nodes []Node) int {
+	for i := 1; i < len(nodes); i++ {
+		if nodes[i].ID != nodes[i-1].ID+1 || nodes[i].columns() != nodes[0].columns() {
+			return i
+		}
+	}
+	return len(nodes)
 }
 
 // columns returns the tab-separated roles, state and action of the node.

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
+// howToPassDisks follows every request for the brokers' disks.
 const howToPassDisks = "Pass each broker's log directories with --broker-dir, or as ssh://HOST/PATH, or as a file " +
 	"written by 'kraftctl collect'."
 
@@ -20,10 +21,13 @@ func summarizeRisk(p *Plan) string {
 	data := &p.TopicData
 	required := p.RequiredConsent()
 
+	isUndecided := p.Chosen.Undecided || data.undecided() != nil
+	if isUndecided || len(p.Running()) > 0 {
+		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
+	}
+
 	var records string
 	switch {
-	case len(p.Running()) > 0, p.Chosen.Undecided, data.undecided() != nil:
-		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
 	case data.RecordLoss == reconcile.Certain:
 		records = "TOPIC RECORDS WILL BE LOST."
 	case required.DataLoss:
@@ -56,7 +60,7 @@ func describeMetadataLoss(p *Plan) string {
 		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
 	}
 	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
-		p.Loss.Kept-1, cmp.Or(image.FormatTime(int64(p.chosen().LastTime)), "at an unknown time"))
+		p.Loss.Kept-1, cmp.Or(image.FormatTime(int64(p.sourceLog().LastTime)), "at an unknown time"))
 
 	switch p.TopicData.MetadataLoss {
 	case reconcile.None:
@@ -198,7 +202,8 @@ func (w *planWriter) writeTopicRecords(p *Plan) {
 			explainLoss(p, loss.Cause), affectedPartitions(&loss, p.Replicas.Stale))
 	}
 
-	if examined := union(data.StoppedBrokers, data.RunningBrokers); len(examined) > 0 {
+	examined := union(data.StoppedBrokers, data.RunningBrokers)
+	if len(examined) > 0 {
 		w.item("kraftctl compared the replicas on %s. Of the replicas on stopped brokers, only the most up-to-date "+
 			"ones can become leader.", text.Nodes("broker", examined))
 	}
@@ -220,9 +225,9 @@ func (w *planWriter) writeTopicRecords(p *Plan) {
 	if dead := p.Replicas.DeadDirectories; len(dead) > 0 {
 		w.item("The recovery removes the replicas in these lost log directories from the ISRs: %s.", text.And(dead))
 	}
-	findings := len(data.Losses) + len(data.StoppedBrokers) + len(data.RunningBrokers) +
-		len(data.UnseenBrokers) + len(p.Replicas.DeadBrokers)
-	if findings == 0 {
+
+	brokerCount := len(examined) + len(data.UnseenBrokers) + len(p.Replicas.DeadBrokers)
+	if brokerCount == 0 && len(data.Losses) == 0 {
 		w.item("No broker has any replicas.")
 	}
 }
@@ -230,17 +235,18 @@ func (w *planWriter) writeTopicRecords(p *Plan) {
 // affectedPartitions lists some of the partitions of a loss, with their new leader if the
 // recovery chooses an out-of-sync replica.
 func affectedPartitions(loss *reconcile.Loss, stale []StalePartition) string {
-	const listed = 10
-	names := slices.Clone(loss.Partitions[:min(listed, len(loss.Partitions))])
+	const maxListed = 10
+	names := slices.Clone(loss.Partitions[:min(maxListed, len(loss.Partitions))])
 
 	for i, name := range names {
 		index := slices.IndexFunc(stale, func(s StalePartition) bool { return s.Partition == name })
-		switch {
-		case index < 0:
-		case stale[index].Leader >= 0:
-			names[i] += fmt.Sprintf(" (new leader: broker %d)", stale[index].Leader)
-		default:
-			names[i] += fmt.Sprintf(" (survives on %s)", text.Nodes("broker", stale[index].Surviving))
+		if index < 0 {
+			continue
+		}
+		if partition := stale[index]; partition.Leader >= 0 {
+			names[i] += fmt.Sprintf(" (new leader: broker %d)", partition.Leader)
+		} else {
+			names[i] += fmt.Sprintf(" (survives on %s)", text.Nodes("broker", partition.Surviving))
 		}
 	}
 

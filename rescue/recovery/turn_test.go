@@ -18,50 +18,69 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// The values of the last argument of newTestMachine.
+const (
+	kafkaRunning = true
+	kafkaStopped = false
+)
+
+// The values of the last argument of Plan.Turn, which reports whether a controller already
+// runs in the epoch of the seed (the recovered metadata log).
+const (
+	seedStarted    = true
+	seedNotStarted = false
+)
+
 // newTestMachine returns the machine of a node of a static quorum with the given ID and
 // process.roles.
-func newTestMachine(t *testing.T, id string, roles string, disk Disk, runs bool) *Machine {
+func newTestMachine(t *testing.T, id, roles string, disk Disk, isRunning bool) *Machine {
 	t.Helper()
-	text := "process.roles=" + roles + "\nnode.id=" + id + "\nlog.dirs=/data\ncontroller.listener.names=C\nlisteners="
-	if strings.Contains(roles, roleController) {
-		text += "C://c:9093"
-	}
+	var listeners []string
 	if strings.Contains(roles, roleBroker) {
-		text = strings.Replace(text, "listeners=", "listeners=PLAINTEXT://c:9092,", 1)
+		listeners = append(listeners, "PLAINTEXT://c:9092")
+	}
+	if strings.Contains(roles, roleController) {
+		listeners = append(listeners, "C://c:9093")
 	}
 
-	text = strings.TrimSuffix(text, ",") + "\nlistener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT\n" +
-		"controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\n"
+	text := fmt.Sprintf(`process.roles=%s
+node.id=%s
+log.dirs=/data
+controller.listener.names=C
+listeners=%s
+listener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT
+controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093
+`, roles, id, strings.Join(listeners, ","))
 	verdict := config.Check([]byte(text), config.Options{File: "node" + id, Release: release.V3_9})
 	if verdict.Refusal != nil {
 		t.Fatal(verdict.Refusal.Message)
 	}
-	return &Machine{Node: verdict.Node, Disk: disk, Running: runs}
+	return &Machine{Node: verdict.Node, Disk: disk, Running: isRunning}
 }
 
 // clusterLedBy returns a cluster that runs with the seed of p, and whose voters and
 // observers have caught up with leader.
 func clusterLedBy(t *testing.T, p *Plan, leader int32, voters, observers []int32) *Cluster {
 	t.Helper()
-	c := &Cluster{
+	cluster := &Cluster{
 		Status: &quorum.Status{LeaderID: leader, LeaderEpoch: p.Seed.Epoch + 1},
 		State:  loadImage(t, seedLog(t, p)),
 		Since:  time.Hour,
 	}
 
 	for _, id := range voters {
-		c.Voters = append(c.Voters, quorum.Replica{ID: id})
+		cluster.Voters = append(cluster.Voters, quorum.Replica{ID: id})
 	}
 	for _, id := range observers {
-		c.Observers = append(c.Observers, quorum.Replica{ID: id})
+		cluster.Observers = append(cluster.Observers, quorum.Replica{ID: id})
 	}
-	return c
+	return cluster
 }
 
 // mustTurn returns the turn of machine, and fails the test if the plan refuses the machine.
 func mustTurn(t *testing.T, p *Plan, machine *Machine, cluster *Cluster) *Turn {
 	t.Helper()
-	turn, err := p.Turn(machine, cluster, false)
+	turn, err := p.Turn(machine, cluster, seedNotStarted)
 	if err != nil {
 		t.Fatalf("Turn of node %d failed: %v", machine.Node.NodeID, err)
 	}
@@ -96,7 +115,7 @@ func TestEmptyBrokerWaitsForOthers(t *testing.T) {
 
 	addReplicatedTopic(log, 4, 5, 6)
 	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
-	c := clusterLedBy(t, p, 1, []int32{1, 2, 3}, nil)
+	cluster := clusterLedBy(t, p, 1, []int32{1, 2, 3}, nil)
 
 	tests := []struct {
 		broker string
@@ -108,13 +127,13 @@ func TestEmptyBrokerWaitsForOthers(t *testing.T) {
 		{broker: "6", disk: Before, want: Start},
 	}
 	for _, test := range tests {
-		turn := mustTurn(t, p, newTestMachine(t, test.broker, roleBroker, test.disk, false), c)
+		turn := mustTurn(t, p, newTestMachine(t, test.broker, roleBroker, test.disk, kafkaStopped), cluster)
 		if turn.Task != test.want {
 			t.Errorf("broker %s: task = %s, want %s", test.broker, turn.Task, test.want)
 		}
 	}
 
-	turn := mustTurn(t, p, newTestMachine(t, "5", roleBroker, Blank, false), c)
+	turn := mustTurn(t, p, newTestMachine(t, "5", roleBroker, Blank, kafkaStopped), cluster)
 	if turn.Reason != OtherBrokersFirst {
 		t.Errorf("broker 5: reason = %s, want %s", turn.Reason, OtherBrokersFirst)
 	}
@@ -123,7 +142,7 @@ func TestEmptyBrokerWaitsForOthers(t *testing.T) {
 	}
 
 	// Waiting on node 1 would never end, so the operator is sent to the brokers.
-	turn = mustTurn(t, p, newTestMachine(t, "1", roleController, Recovered, true), c)
+	turn = mustTurn(t, p, newTestMachine(t, "1", roleController, Recovered, kafkaRunning), cluster)
 	if turn.Task != Continue {
 		t.Errorf("node 1: task = %s, want %s", turn.Task, Continue)
 	}
@@ -145,8 +164,8 @@ func TestUnfencedBrokersAreNotAssumedRunning(t *testing.T) {
 
 	addReplicatedTopic(nodes[0], 4, 5, 6)
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, nodes[0])
-	c := clusterLedBy(t, p, 1, []int32{1}, []int32{4})
-	turn := mustTurn(t, p, newTestMachine(t, "4", roleBroker, Recovered, true), c)
+	cluster := clusterLedBy(t, p, 1, []int32{1}, []int32{4})
+	turn := mustTurn(t, p, newTestMachine(t, "4", roleBroker, Recovered, kafkaRunning), cluster)
 	if turn.Task == Finished {
 		t.Errorf("task = %s, want an unfinished recovery", turn.Task)
 	}
@@ -169,17 +188,19 @@ func TestEmptyBrokerWaitsForRegistrations(t *testing.T) {
 
 	addReplicatedTopic(log, 4, 5, 6)
 	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
-	c := clusterLedBy(t, p, 1, []int32{1, 2, 3}, []int32{4, 6})
-	c.Since = time.Second
-	for _, want := range []Task{Wait, Start} {
-		turn := mustTurn(t, p, newTestMachine(t, "5", roleBroker, Blank, false), c)
-		if turn.Task != want {
-			t.Errorf("task = %s, want %s", turn.Task, want)
-		}
+	cluster := clusterLedBy(t, p, 1, []int32{1, 2, 3}, []int32{4, 6})
+	cluster.Since = time.Second
+	emptyBroker := newTestMachine(t, "5", roleBroker, Blank, kafkaStopped)
 
-		for _, id := range []int32{4, 6} { // the brokers register
-			c.State.Brokers[id].Epoch = c.State.Leader.Offset + int64(id)
-		}
+	if turn := mustTurn(t, p, emptyBroker, cluster); turn.Task != Wait {
+		t.Errorf("before the registrations: task = %s, want %s", turn.Task, Wait)
+	}
+
+	// A broker's epoch is the offset of its registration.
+	cluster.State.Brokers[4].Epoch = cluster.State.Leader.Offset + 4
+	cluster.State.Brokers[6].Epoch = cluster.State.Leader.Offset + 6
+	if turn := mustTurn(t, p, emptyBroker, cluster); turn.Task != Start {
+		t.Errorf("after the registrations: task = %s, want %s", turn.Task, Start)
 	}
 }
 
@@ -188,9 +209,7 @@ func TestEmptyBrokerWaitsForRegistrations(t *testing.T) {
 func TestReadClusterRejectsLeaderWithoutSeed(t *testing.T) {
 	nodes := staticQuorumOfThree()
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes[0])
-	old := newNode(2)
-	old.log = slices.Clone(nodes[0].log)
-	old.next = nodes[0].next
+	old := nodes[0].clone(2)
 	tests := []struct {
 		name   string
 		leader *node
@@ -216,16 +235,19 @@ func TestReadClusterRejectsLeaderWithoutSeed(t *testing.T) {
 // after the recovery began.
 func TestReadClusterReadsLeaderSnapshot(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
+	snapshotEnd := p.Seed.EndOffset + 5
 	const epochBeforeRecovery = 9
 	isAcceptedByEpoch := map[int32]bool{p.Seed.Epoch + 1: true, epochBeforeRecovery: false}
 
 	for epoch, want := range isAcceptedByEpoch {
-		leader := newNode(1).snapshot(p.Seed.EndOffset+5, epoch)
-		leader.base = p.Seed.EndOffset + 5
-		leader.next = p.Seed.EndOffset + 5
+		leader := newNode(1).snapshot(snapshotEnd, epoch)
+		leader.base = snapshotEnd
+		leader.next = snapshotEnd
 		leader.addNoOps(epoch, 2)
-		if c, err := p.ReadCluster(&quorum.Status{LeaderID: 1}, leader.open(t)); (err == nil) != want {
-			t.Errorf("epoch %d: ReadCluster = %+v, %v; want success = %t", epoch, c, err, want)
+
+		_, err := p.ReadCluster(&quorum.Status{LeaderID: 1}, leader.open(t))
+		if isAccepted := err == nil; isAccepted != want {
+			t.Errorf("epoch %d: ReadCluster error = %v, want success = %t", epoch, err, want)
 		}
 	}
 }
@@ -251,7 +273,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	leader.elect(first.Seed.Epoch+1, 1, 1, 2, 3)
 	leaderLog := leader.open(t) // also adds the segment to leader.files
 
-	machine := newTestMachine(t, "1", roleController, Before, false)
+	machine := newTestMachine(t, "1", roleController, Before, kafkaStopped)
 	machine.Node.MetadataLogDir = t.TempDir()
 	if err := os.CopyFS(machine.Node.MetadataLogDir, leader.files); err != nil {
 		t.Fatal(err)
@@ -277,17 +299,17 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 // TestUnmountedDiskIsRejected uses a surviving node whose log directory is empty.
 func TestUnmountedDiskIsRejected(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
-	m := newTestMachine(t, "1", "broker,controller", Blank, false)
-	m.Bare = true
-	_, err := p.Turn(m, nil, false)
+	machine := newTestMachine(t, "1", "broker,controller", Blank, kafkaStopped)
+	machine.Bare = true
+	_, err := p.Turn(machine, nil, seedNotStarted)
 	checkErrorContains(t, "Turn", err, "/data is empty, but the recovery plan expects node 1 to have its data")
 
-	m.Bare = false // a different disk is mounted
-	if turn := mustTurn(t, p, m, nil); turn.Task != PlaceSeed {
+	machine.Bare = false // a different disk is mounted
+	if turn := mustTurn(t, p, machine, nil); turn.Task != PlaceSeed {
 		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
 	}
 
-	_, err = p.Turn(m, nil, true)
+	_, err = p.Turn(machine, nil, seedStarted)
 	checkErrorContains(t, "Turn", err, "was rolled back to an older state")
 }
 
@@ -295,8 +317,8 @@ func TestUnmountedDiskIsRejected(t *testing.T) {
 // configured as the only voter until a second machine became available.
 func TestTemporarySoleVoterRestarts(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
-	one := newTestMachine(t, "1", roleController, Recovered, true)
-	two := newTestMachine(t, "2", roleController, Recovered, true)
+	one := newTestMachine(t, "1", roleController, Recovered, kafkaRunning)
+	two := newTestMachine(t, "2", roleController, Recovered, kafkaRunning)
 	tests := []struct {
 		name       string
 		machine    *Machine
@@ -331,7 +353,7 @@ func TestRemovedVoterRejoinsOnlyAfterRecovery(t *testing.T) {
 		log := newNode(1).elect(epoch, 1, 1, 2).addVoterSet(epoch, 1, 2)
 		opts := Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, Configs: controllerConfigs()}
 		p := mustPlan(t, opts, log)
-		machine := newTestMachine(t, "3", roleController, Recovered, true)
+		machine := newTestMachine(t, "3", roleController, Recovered, kafkaRunning)
 		turn := mustTurn(t, p, machine, clusterLedBy(t, p, 1, []int32{1}, []int32{3}))
 		if turn.Task != want {
 			t.Errorf("epoch %d: task = %s, want %s", epoch, turn.Task, want)
@@ -343,14 +365,14 @@ func TestRemovedVoterRejoinsOnlyAfterRecovery(t *testing.T) {
 // the voter in the seed.
 func TestWrongDirectoryIDIsRejected(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, dynamicQuorumOfThree()[0])
-	m := newTestMachine(t, "1", roleController, Empty, false)
-	m.DirectoryID = p.Seed.DirectoryID
-	if turn := mustTurn(t, p, m, nil); turn.Task != PlaceSeed {
+	machine := newTestMachine(t, "1", roleController, Empty, kafkaStopped)
+	machine.DirectoryID = p.Seed.DirectoryID
+	if turn := mustTurn(t, p, machine, nil); turn.Task != PlaceSeed {
 		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
 	}
 
-	m.DirectoryID = directoryOf(9).String()
-	_, err := p.Turn(m, nil, false)
+	machine.DirectoryID = directoryOf(9).String()
+	_, err := p.Turn(machine, nil, seedNotStarted)
 	checkErrorContains(t, "Turn", err, "the node would not be a voter")
 }
 
@@ -367,13 +389,13 @@ func TestOutdatedBootstrapServers(t *testing.T) {
 			},
 		},
 		dynamicQuorumOfThree()...)
-	m := newTestMachine(t, "2", roleController, Before, false)
+	machine := newTestMachine(t, "2", roleController, Before, kafkaStopped)
 
 	const newSetting = "controller.quorum.bootstrap.servers=new:1,new:2,new:3"
 	isOutdated := map[string]bool{"old:1": true, "new:1": false}
 	for servers, want := range isOutdated {
-		m.Node.BootstrapServers = []string{servers}
-		turn := mustTurn(t, p, m, nil)
+		machine.Node.BootstrapServers = []string{servers}
+		turn := mustTurn(t, p, machine, nil)
 		if turn.Task != Wait {
 			t.Errorf("servers %s: task = %s, want %s", servers, turn.Task, Wait)
 		}

@@ -15,7 +15,8 @@ func isUninitialized(state *image.Image) bool {
 	return len(state.Features) == 0 && len(state.Brokers) == 0 && state.Topics.Len() == 0
 }
 
-// ignoreUninitializedLogs marks the logs as unusable that have only control records.
+// ignoreUninitializedLogs returns a copy of logs in which every log that has only control
+// records is unusable.
 func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
 	logs = slices.Clone(logs)
 	for i, log := range logs {
@@ -32,9 +33,7 @@ func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
 		}
 
 		if isUninitialized(end.state) {
-			ignored := *log
-			ignored.Prefix = nil
-			logs[i] = &ignored
+			logs[i] = asUnusable(log)
 		}
 	}
 	return logs, nil
@@ -48,16 +47,17 @@ func refuseUninitializedLog(e *evidence) error {
 	}
 
 	var hint string
-	switch usable := slices.IndexFunc(logs, isUsableLog); {
-	case usable >= 0:
-		hint = "recover from a log that has metadata records, with --copy " + text.ShellQuote(logs[usable].Name)
+	usableIndex := slices.IndexFunc(logs, isUsableLog)
+	switch {
+	case usableIndex >= 0:
+		hint = "recover from a log that has metadata records, with --copy " + text.ShellQuote(logs[usableIndex].Name)
 	case e.opts.From != "" || e.opts.Command == "":
+		// The original command is unknown or has --copy, so it cannot be suggested.
 		hint = "if no other metadata log or backup survives, run the command with --without-metadata and without --copy"
 	default:
 		hint = "if no other metadata log or backup survives, rebuild the metadata from the brokers' topic data: " +
 			e.opts.Command + " --without-metadata"
 	}
 	return conflictError(hint, "cannot recover from %s: its metadata log has only control records and no "+
-		"metadata.version",
-		e.source.Name)
+		"metadata.version", e.source.Name)
 }

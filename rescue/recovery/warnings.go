@@ -13,6 +13,7 @@ import (
 // sentences is a list of items for one section of the plan.
 type sentences []string
 
+// addf appends a formatted item.
 func (s *sentences) addf(format string, args ...any) {
 	*s = append(*s, fmt.Sprintf(format, args...))
 }
@@ -20,11 +21,11 @@ func (s *sentences) addf(format string, args ...any) {
 // listWarnings returns the risks that the operator should know before applying plan.
 func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 	warnings := sentences{}
-	if e.undecodable > 0 {
+	if e.undecodableCount > 0 {
 		warnings.addf("The metadata log contains %s that cannot be decoded, although the batch checksums are valid. "+
 			"A Kafka node stops when it reaches a record that it cannot decode. "+
 			"Run 'kraftctl inspect verify' for details.",
-			text.Count(e.undecodable, "record"))
+			text.Count(e.undecodableCount, "record"))
 	}
 	if existing.propertiesError != nil {
 		warnings.addf("The meta.properties file of %s is unusable (%v), so the recovery generates a new file.",
@@ -41,10 +42,10 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 		plan.Advance.Warnings(),
 		replicaWarnings(plan),
 	)...)
-	if e.open >= 0 {
+	if e.openTransaction >= 0 {
 		warnings.addf("The metadata transaction that begins at offset %d is incomplete, so the recovery aborts it. "+
 			"Repeat the interrupted operation (for example, creating a topic with many partitions) after the recovery.",
-			e.open)
+			e.openTransaction)
 	}
 	return warnings
 }
@@ -60,7 +61,7 @@ func cloneWarnings(plan *Plan) sentences {
 	return warnings
 }
 
-// splitBrainWarnings describe how the old quorum could continue next to the new one.
+// splitBrainWarnings describes how the old quorum could continue next to the new one.
 func splitBrainWarnings(plan *Plan) sentences {
 	var warnings sentences
 	for _, log := range plan.Copies {
@@ -92,20 +93,21 @@ func splitBrainWarnings(plan *Plan) sentences {
 }
 
 // seedNodeWarnings returns the warnings about the identity of the node that receives the
-// seed.
+// seed (the recovered metadata log).
 func seedNodeWarnings(e *evidence, seed *Seed) sentences {
 	var warnings sentences
 	id := seed.NodeID
-	old := e.state.Voters[id]
+	oldVoter := e.state.Voters[id]
+	isDiskReplaced := oldVoter != nil && seed.DirectoryID != "" && oldVoter.Directory.String() != seed.DirectoryID
 
 	switch {
 	case seed.NewDirectoryID:
 		warnings.addf("None of the given paths contains the meta.properties file of node %d, so the recovery "+
 			"generates a new file with directory ID %s. Never start node %d with its old log directory again.",
 			id, cmp.Or(seed.DirectoryID, "none"), id)
-	case old != nil && seed.DirectoryID != "" && old.Directory.String() != seed.DirectoryID:
+	case isDiskReplaced:
 		warnings.addf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties "+
-			"contains %s. The recovery uses the ID from meta.properties.", id, old.Directory, seed.DirectoryID)
+			"contains %s. The recovery uses the ID from meta.properties.", id, oldVoter.Directory, seed.DirectoryID)
 	}
 
 	if e.state.Brokers[id] != nil && !e.isVoter(id) {
@@ -142,7 +144,7 @@ func replicaWarnings(plan *Plan) sentences {
 	var warnings sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {
 		warnings.addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
-			"elected leader. After all nodes have rejoined, enable it again with: %s", allowUnclean(entities))
+			"elected leader. After all nodes have rejoined, enable it again with: %s", enableUncleanCommand(entities))
 	}
 
 	for _, node := range plan.Nodes {
@@ -160,8 +162,9 @@ func replicaWarnings(plan *Plan) sentences {
 	return warnings
 }
 
-// allowUnclean returns the command that enables unclean leader election for entities again.
-func allowUnclean(entities []string) string {
+// enableUncleanCommand returns the command that enables unclean leader election again.
+// entities are flags of kafka-configs.sh, such as "--topic orders", and must not be empty.
+func enableUncleanCommand(entities []string) string {
 	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s",
 		impact.Unclean, entities[0])
 	if len(entities) > 1 {

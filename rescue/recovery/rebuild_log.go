@@ -1,0 +1,138 @@
+package recovery
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// This file generates the metadata log that a recovery starts from if none survived.
+
+const (
+	// rebuiltProducerIDMargins is twice the roughly 2,000 ordinary recoveries that a
+	// cluster can go through. Each of them adds one producerIDMargin.
+	rebuiltProducerIDMargins = 4000
+
+	// rebuiltProducerIDs is the lowest producer ID of a rebuilt cluster. It is above every
+	// producer ID of a cluster that has never lost all of its metadata.
+	rebuiltProducerIDs = rebuiltProducerIDMargins * producerIDMargin
+
+	// epochStepsPerRecovery is the most that one recovery advances the Raft epoch, in units
+	// of epochStep.
+	epochStepsPerRecovery = 2
+
+	// maxCountedRecoveries keeps the estimated Raft epoch from overflowing an int32.
+	maxCountedRecoveries = 500
+)
+
+// countEarlierRecoveries estimates how often the cluster has been recovered. Every recovery
+// adds epochMargin to all partition leader epochs, which brokers store on disk, so the
+// highest stored epoch reveals the number.
+func countEarlierRecoveries(inventories []reconcile.Inventory) (int32, error) {
+	highest := int32(0)
+	for _, dir := range directoriesOf(inventories) {
+		loaded, err := dir.Load()
+		if err != nil {
+			return 0, err
+		}
+		for _, replica := range loaded.Contents.Value.Replicas {
+			highest = max(highest, replica.LatestEpoch, replica.LastBatchEpoch)
+		}
+	}
+	return highest / epochMargin, nil
+}
+
+// generatedTime is the timestamp of all generated records. It is fixed, because --apply must
+// compute the same plan hash later.
+const generatedTime = 0
+
+// emptyClusterLog generates the metadata log of a cluster that has no topics or brokers yet.
+func emptyClusterLog(
+	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, opts *Options,
+) (*copies.Copy, error) {
+	recoveries, err := countEarlierRecoveries(opts.Inventories)
+	if err != nil {
+		return nil, err
+	}
+
+	epoch, err := firstRebuiltEpoch(recoveries, unusable, opts)
+	if err != nil {
+		return nil, err
+	}
+
+	batches := metalog.BatchBuilder{Epoch: epoch}
+	batches.Control(generatedTime, initialControlRecords(quorum)...)
+	batches.Values(generatedTime, initialMetadataRecords(features, recoveries)...)
+
+	files := source.Files(map[string]source.Content{
+		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
+	})
+	log, err := metalog.OpenLog(files, metalog.PartitionDir, path.Join("generated", metalog.PartitionDir))
+	if err != nil {
+		return nil, err
+	}
+	read, err := copies.Read([]*metalog.Log{log})
+	if err != nil {
+		return nil, err
+	}
+	generated := read[0]
+	generated.Voters = quorum.voters
+	return generated, nil
+}
+
+// firstRebuiltEpoch returns the Raft epoch of the generated log. It is later than any epoch
+// in a lost log, so that a node that still has part of such a log truncates all of it.
+func firstRebuiltEpoch(recoveries int32, unusable []*copies.Copy, opts *Options) (int32, error) {
+	estimated := epochStepsPerRecovery * epochStep * min(recoveries, maxCountedRecoveries)
+	latest := max(estimated, opts.latestAbandonedEpoch())
+	for _, log := range unusable {
+		latest = max(latest, log.CurrentEpoch())
+	}
+	return nextSeedEpoch(latest)
+}
+
+// initialControlRecords returns the control records that establish the quorum.
+func initialControlRecords(quorum *lostQuorum) []metadata.Control {
+	control := []metadata.Control{leaderChange(quorum.first, quorum.voters)}
+	if quorum.isDynamic {
+		// The recovery replaces this voter set with one that has the directory ID.
+		voter := metadata.Voter{
+			VoterId:             quorum.first,
+			Endpoints:           quorum.endpoints,
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+		}
+		control = append(control,
+			&metadata.KRaftVersionRecord{KRaftVersion: 1}, &metadata.VotersRecord{Voters: []metadata.Voter{voter}})
+	}
+	return control
+}
+
+// initialMetadataRecords returns the encoded records that set the feature levels and the
+// next producer ID. recoveries is the number of earlier recoveries.
+func initialMetadataRecords(features map[string]int16, recoveries int32) [][]byte {
+	// Kafka needs metadata.version before it can apply any other record.
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(features)), func(name string) bool {
+		return name == release.MetadataVersionFeature
+	})
+	var values [][]byte
+	for _, name := range slices.Insert(names, 0, release.MetadataVersionFeature) {
+		level := &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}
+		values = append(values, metadata.AppendFramed(nil, level, 0))
+	}
+
+	// Broker -1 is what Kafka writes in snapshots.
+	producerIDs := &metadata.ProducerIdsRecord{
+		BrokerId:       -1,
+		BrokerEpoch:    -1,
+		NextProducerId: rebuiltProducerIDs + int64(recoveries)*producerIDMargin,
+	}
+	return append(values, metadata.AppendFramed(nil, producerIDs, 0))
+}
