@@ -12,10 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// An error must be certain. This file turns an error into a warning if it rests on an
-// assumption about a node, such as the way in which an unknown image reads its variables.
+// A finding may be an error only if it is certain. This file turns an error into a warning if
+// it rests on an assumption about a node, such as how an unknown image reads its variables.
 
-// assumptionBehind returns the assumption about the node on which a finding rests, or "".
+// assumptionBehind returns the text of the first assumption about the node that affects a
+// rule or a key. It returns "" if there is none.
 func (n *node) assumptionBehind(rule, key string) string {
 	for _, assumption := range n.src.Container.Assumptions {
 		if rule == manifest.YAMLKeyRepeated && !slices.Contains(assumption.Only, rule) {
@@ -53,19 +54,24 @@ func (f *draft) involvedNodes() []*node {
 	return involved
 }
 
-// assumeComplete returns the assumptions about a properties file that was found in a directory.
-// The file may be a fragment that a program completes if it configures neither KRaft nor ZooKeeper,
-// has neither an ID nor a quorum, or has no listeners, which start scripts often append.
-func assumeComplete(text []byte) []manifest.Assumption {
+// assumeComplete returns the assumptions about a properties file that was found in a
+// directory. Such a file may be only a fragment that a start script completes. The result
+// is nil if the file looks complete.
+func assumeComplete(content []byte) []manifest.Assumption {
 	assumption := manifest.Assumption{Text: "the file is the complete configuration of a Kafka node"}
-	hasMode := hasAnyKey(text, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey)
-	if hasMode && hasAnyKey(text, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey) {
-		if hasAnyKey(text, listenersKey, advertisedKey) {
-			return nil
-		}
-		assumption.Only = []string{string(config.ControllerListenerMissing), string(config.InterBrokerListenerMissing)}
+
+	selectsKRaftOrZooKeeper := hasAnyKey(content, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey)
+	hasIDOrQuorum := hasAnyKey(content, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey)
+	if !selectsKRaftOrZooKeeper || !hasIDOrQuorum {
+		return []manifest.Assumption{assumption}
 	}
-	return []manifest.Assumption{assumption}
+
+	// Start scripts often append just the listeners, so only their absence is in doubt.
+	if !hasAnyKey(content, listenersKey, advertisedKey) {
+		assumption.Only = []string{string(config.ControllerListenerMissing), string(config.InterBrokerListenerMissing)}
+		return []manifest.Assumption{assumption}
+	}
+	return nil
 }
 
 // AssumeZooKeeperVersion selects Kafka 3.9, the last version with ZooKeeper, for the properties
@@ -88,16 +94,22 @@ func (f *Found) AssumeZooKeeperVersion() {
 }
 
 // needsZooKeeper reports whether a file configures a ZooKeeper broker or a node that migrates.
-func needsZooKeeper(text []byte) bool {
-	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+func needsZooKeeper(content []byte) bool {
+	if !hasAnyKey(content, zookeeperKey) {
+		return false
+	}
+
+	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
 	migration, _ := props.Get(migrationKey)
-	isMigrating := strings.EqualFold(java.Trim(migration), "true")
-	return hasAnyKey(text, zookeeperKey) && (isMigrating || !hasAnyKey(text, rolesKey, votersKey, bootstrapKey))
+	if strings.EqualFold(java.Trim(migration), "true") {
+		return true
+	}
+	return !hasAnyKey(content, rolesKey, votersKey, bootstrapKey)
 }
 
 // hasAnyKey reports whether a properties file sets at least one of keys.
-func hasAnyKey(text []byte, keys ...string) bool {
-	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+func hasAnyKey(content []byte, keys ...string) bool {
+	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
 	return slices.ContainsFunc(keys, func(key string) bool {
 		_, ok := props.Get(key)
 		return ok

@@ -17,8 +17,8 @@ func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 		return
 	}
 
-	// Each cluster is repeated separately, so that one error in a large repository does not
-	// repeat the rules for all of its nodes.
+	// Each cluster is rechecked separately, so that one error in a large repository does not
+	// cause the nodes of all other clusters to be rechecked too.
 	for _, c := range clusters {
 		softenInGroup(c.nodes, func(version release.Release) []*node { return c.recheck(version, opts) })
 	}
@@ -35,6 +35,8 @@ func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 // as they are in another version.
 func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 	isInDoubt := func(n *node) bool { return n.hasAssumedVersion() && len(n.errors()) > 0 }
+
+	// Softening changes the result of n.errors, so record the errors before it starts.
 	assumedErrors := make([][]*draft, len(nodes))
 	for i, n := range nodes {
 		assumedErrors[i] = n.errors()
@@ -59,7 +61,7 @@ func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 func (c *cluster) recheck(version release.Release, opts Options) []*node {
 	alternative := &cluster{name: c.name, neighbours: c.neighbours, nodes: recheckNodes(c.nodes, version, opts)}
 	alternative.survey(opts)
-	alternative.check(false) // the copies are discarded, so they need no cluster name
+	alternative.check()
 	return alternative.nodes
 }
 
@@ -83,8 +85,8 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 // An image with the tag "latest" or without a tag does run the latest version.
 func (n *node) hasAssumedVersion() bool {
 	image := n.src.Container.Image
-	name := image[strings.LastIndexByte(image, '/')+1:]
-	isUntagged := name != "" && !strings.ContainsAny(name, ":@$")
+	name := afterLast(image, '/')
+	isUntagged := name != "" && !strings.ContainsAny(name, ":@$") // no tag, digest or variable
 	isLatest := isUntagged || strings.HasSuffix(name, ":latest")
 	lacksVersion := n.src.Release == nil && !isLatest
 	return n.src.releaseAssumed || lacksVersion
@@ -95,21 +97,23 @@ func (n *node) errors() []*draft {
 	return sliceutil.Filter(n.found, func(f *draft) bool { return f.Severity == finding.Error })
 }
 
-// softenErrorsAbsentFrom softens the errors that the same node does not have in another version.
-// A version that has errors of its own is no alternative, because the node fails there as well.
+// softenErrorsAbsentFrom turns into warnings those errors of n that do not occur in
+// alternative, which is the same node in another Kafka version. assumedErrors are all errors
+// that n has in the assumed version.
 func (n *node) softenErrorsAbsentFrom(alternative *node, assumedErrors []*draft) {
 	isAmong := func(f *draft, all []*draft) bool {
 		return slices.ContainsFunc(all, func(other *draft) bool { return other.Rule == f.Rule && other.Key == f.Key })
 	}
 
-	remaining := alternative.errors()
-	if slices.ContainsFunc(remaining, func(f *draft) bool { return !isAmong(f, assumedErrors) }) {
+	// A version that adds new errors is no real alternative, because the node fails there too.
+	alternativeErrors := alternative.errors()
+	if slices.ContainsFunc(alternativeErrors, func(f *draft) bool { return !isAmong(f, assumedErrors) }) {
 		return
 	}
 
 	assumption := "the node runs Kafka " + n.Release.String()
 	for _, f := range n.errors() {
-		if !isAmong(f, remaining) {
+		if !isAmong(f, alternativeErrors) {
 			f.warn().evidence("this finding assumes that %s; it is not an error in Kafka %s",
 				assumption, alternative.Release)
 		}

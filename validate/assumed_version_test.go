@@ -1,7 +1,6 @@
 package validate_test
 
 import (
-	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,9 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// TestOnlyClustersWithErrorsAreRepeatedPerVersion verifies that when the Kafka version is
+// TestOnlyClustersWithErrorsAreRechecked verifies that when the Kafka version is
 // only assumed, a cluster is checked against the other versions only if it has errors.
-func TestOnlyClustersWithErrorsAreRepeatedPerVersion(t *testing.T) {
+func TestOnlyClustersWithErrorsAreRechecked(t *testing.T) {
 	const template = `process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@HOST:9093
@@ -21,19 +20,19 @@ listeners=PLAINTEXT://HOST:9092,CONTROLLER://HOST:9093
 controller.listener.names=CONTROLLER
 log.dirs=/var/lib/kafka
 `
-	var sources []validate.Source
-	reads := map[string]*atomic.Int32{}
-	for _, name := range []string{"broken", "valid"} {
-		text := strings.ReplaceAll(template, "HOST", name)
-		if name == "broken" {
-			text += "num.partitions=many\n"
-		}
+	const (
+		brokenPath = "broken/server.properties"
+		validPath  = "valid/server.properties"
+	)
 
-		path := fmt.Sprintf("%s/server.properties", name)
-		sources = append(sources, validate.Source{Path: path, Text: []byte(text)})
-		reads[path] = new(atomic.Int32)
+	// The nodes have different hosts, so each one is a cluster of its own.
+	sources := []validate.Source{
+		{Path: brokenPath, Text: []byte(strings.ReplaceAll(template, "HOST", "broken") + "num.partitions=many\n")},
+		{Path: validPath, Text: []byte(strings.ReplaceAll(template, "HOST", "valid"))},
 	}
 
+	// Check calls Reading each time it parses a source, possibly from several goroutines.
+	reads := map[string]*atomic.Int32{brokenPath: {}, validPath: {}}
 	validate.Check(sources, validate.Options{
 		Release:        release.Newest(),
 		ReleaseAssumed: true,
@@ -43,10 +42,10 @@ log.dirs=/var/lib/kafka
 		},
 	})
 
-	if got := reads["valid/server.properties"].Load(); got != 1 {
+	if got := reads[validPath].Load(); got != 1 {
 		t.Errorf("the valid node was read %d times, want 1", got)
 	}
-	if got := reads["broken/server.properties"].Load(); int(got) < len(release.All()) {
-		t.Errorf("the broken node was read %d times, want at least once for each version", got)
+	if got := reads[brokenPath].Load(); int(got) < len(release.All()) {
+		t.Errorf("the broken node was read %d times, want at least %d (once per version)", got, len(release.All()))
 	}
 }

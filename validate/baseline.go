@@ -12,8 +12,8 @@ import (
 // baselineVersion is the version of the baseline file format.
 const baselineVersion = 1
 
-// Baseline is a list of accepted findings. It omits line numbers, so that files can be
-// edited, and messages, because they contain configuration values.
+// Baseline is a list of accepted findings. It omits line numbers, so that editing a file
+// does not invalidate it. It also omits messages, because they contain configuration values.
 type Baseline struct {
 	Version  int        `json:"version"`
 	Findings []Accepted `json:"findings"`
@@ -67,13 +67,13 @@ func (b *Baseline) Apply(report *Report) (stale []Accepted) {
 	}
 
 	matched := map[Accepted]bool{}
-	report.moveSuppressed(func(f *finding.Finding) (by, reason string) {
+	report.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
 		entry := identityOf(f)
 		if !isAccepted[entry] {
-			return "", ""
+			return suppression{}, false
 		}
 		matched[entry] = true
-		return "baseline", ""
+		return suppression{by: "baseline"}, true
 	})
 	return sliceutil.Reject(b.Findings, func(entry Accepted) bool { return matched[entry] })
 }

@@ -39,18 +39,24 @@ broker.rack=r%[2]d
 // generateFleet returns a cluster of n nodes, of which the first 3 are controllers. Every
 // hundredth node has mistakes that several cluster rules detect.
 func generateFleet(n int) []validate.Source {
-	const voters = "1@c1.example.net:9093,2@c2.example.net:9093,3@c3.example.net:9093"
+	const (
+		voters          = "1@c1.example.net:9093,2@c2.example.net:9093,3@c3.example.net:9093"
+		controllers     = 3
+		racks           = 3
+		mistakeInterval = 100
+	)
+
 	sources := make([]validate.Source, 0, n)
 	for id := 1; id <= n; id++ {
 		var text []byte
-		if id <= 3 {
+		if id <= controllers {
 			text = fmt.Appendf(text, fleetController, id)
 		} else {
-			text = fmt.Appendf(text, fleetBroker, id, id%3)
+			text = fmt.Appendf(text, fleetBroker, id, id%racks)
 		}
 		text = fmt.Appendf(text, fleetCommon, id)
 
-		if id%100 == 0 {
+		if id%mistakeInterval == 0 {
 			text = fmt.Appendf(text, "controller.quorum.voters=1@old%d:9093\nmessage.max.bytes=%d\n", id, id)
 		} else {
 			text = fmt.Appendf(text, "controller.quorum.voters=%s\n", voters)
@@ -81,7 +87,7 @@ func TestClusterRulesAreLinear(t *testing.T) {
 		t.Skip("skipping a timing test in short mode")
 	}
 
-	measure := func(n int) float64 {
+	nanosPerNode := func(n int) float64 {
 		sources := generateFleet(n)
 		result := testing.Benchmark(func(b *testing.B) {
 			for b.Loop() {
@@ -91,9 +97,15 @@ func TestClusterRulesAreLinear(t *testing.T) {
 		return float64(result.NsPerOp()) / float64(n)
 	}
 
-	small := measure(300)
-	large := measure(6000)
-	if large > 5*small {
-		t.Errorf("a node takes %.0f ns among 300 and %.0f ns among 6000, want at most 5 times as long", small, large)
+	const (
+		smallFleet  = 300
+		largeFleet  = 20 * smallFleet
+		maxSlowdown = 5 // leaves room for timing noise
+	)
+	small := nanosPerNode(smallFleet)
+	large := nanosPerNode(largeFleet)
+	if large > maxSlowdown*small {
+		t.Errorf("a node takes %.0f ns among %d and %.0f ns among %d, want at most %d times as long",
+			small, smallFleet, large, largeFleet, maxSlowdown)
 	}
 }

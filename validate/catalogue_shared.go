@@ -4,6 +4,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// This file declares the rules that other code refers to by variable. Like all rules, they are
+// listed in [catalogue], and each one is documented in catalogue/SLUG.txtar.
+
 // These rules describe faults that package forecast also detects, from other evidence.
 var (
 	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: checkAdvertisedUnroutable}
@@ -36,8 +39,8 @@ var (
 // These rules also apply during a ZooKeeper migration; see package migration.
 var (
 	ListenerUnmapped    = &Rule{Rule: failure("listener-unmapped")}
-	ZooKeeperAuthorizer = &Rule{Rule: failure("zookeeper-authorizer"), file: checkZookeeperAuthorizer}
-	ZooKeeperLeftover   = &Rule{Rule: warning("zookeeper-leftover"), file: checkZookeeperLeftover}
+	ZooKeeperAuthorizer = &Rule{Rule: failure("zookeeper-authorizer"), file: checkZooKeeperAuthorizer}
+	ZooKeeperLeftover   = &Rule{Rule: warning("zookeeper-leftover"), file: checkZooKeeperLeftover}
 )
 
 // Package scaffold has its own advice for these rules.
@@ -65,5 +68,6 @@ var (
 	}
 )
 
-// DataInPod gets additional advice from package forecast if the pods are already running.
+// DataInPod reports data that is lost when Kubernetes recreates a pod. Package forecast adds
+// advice to it if the pods are already running.
 var DataInPod = &Rule{Rule: warning("data-in-pod"), cluster: checkDataInPod}

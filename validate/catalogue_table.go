@@ -5,8 +5,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// catalogue lists all rules. Those without a check function are reported by package
-// config, whose error codes are slugs, or by package manifest.
+// catalogue lists all rules. The functions failure, warning and advice set a rule's name (its
+// slug) and default severity. The documentation of each rule is in catalogue/SLUG.txtar.
+//
+// A rule with neither a file nor a cluster function has no check in this package. Its findings
+// come from package manifest, or from package config, whose error codes equal the slugs.
 var catalogue = []*Rule{
 	// Syntax of properties files
 	{Rule: warning("duplicate-key"), Textual: true, file: checkDuplicateKey},
@@ -33,7 +36,7 @@ var catalogue = []*Rule{
 	{
 		Rule:  warning("key-not-yet-supported"),
 		file:  checkKeyNotYetSupported,
-		Range: release.Until(release.Newest() - 1),
+		Range: release.Until(release.Newest() - 1), // the newest version supports every new key
 	},
 	{Rule: advice("removed-key"), Range: release.Since(release.V4_0), file: checkRemovedKey},
 	{Rule: advice("deprecated-key"), file: checkDeprecatedKey},
@@ -153,7 +156,7 @@ var catalogue = []*Rule{
 
 	// Migration from ZooKeeper
 	{Rule: failure("migration-inconsistent"), Range: release.Migrating, cluster: checkMigrationInconsistent},
-	{Rule: failure("migration-zookeeper-differs"), Range: release.Migrating, cluster: checkMigrationZookeeperDiffers},
+	{Rule: failure("migration-zookeeper-differs"), Range: release.Migrating, cluster: checkMigrationZooKeeperDiffers},
 	{Rule: failure("migration-incomplete-settings"), Range: release.Migrating},
 	{
 		Rule:    advice("migration-bridge"),

@@ -53,27 +53,31 @@ spec:
 // TestClaims edits podWithClaim and verifies the findings about its storage. A claim is
 // hidden if the image declares a VOLUME between the mount path and the log directory.
 func TestClaims(t *testing.T) {
+	// An edit replaces the first occurrence of from in the manifest.
 	type edit struct{ from, to string }
+
 	initContainer := func(fields string) edit {
 		const mounts = ", volumeMounts: [{name: data, mountPath: /var/lib/kafka}]"
 		return edit{from: "initContainers: []", to: "initContainers: [{" + fields + mounts + "}]"}
 	}
 
+	// The Kafka images declare /var/lib/kafka/data as a VOLUME. The StorageClass "disk" is
+	// defined in the manifest, whereas nothing is known about the class "other".
 	var (
-		atParent     = edit{from: "mountPath: /var/lib/kafka/data}", to: "mountPath: /var/lib/kafka}"}
-		withSubPath  = edit{from: "/data}", to: "/data, subPath: data}"}
-		atRoot       = edit{from: "data/logs", to: "data"}
-		noFSGroup    = edit{from: ", fsGroup: 1000", to: ""}
-		noUser       = edit{from: "runAsUser: 1000", to: "runAsNonRoot: false"}
-		onDisk       = edit{from: "storageClassName: other", to: "storageClassName: disk"}
-		onLocalPath  = edit{from: "storageClassName: other", to: "storageClassName: local-path"}
-		onXFS        = edit{from: "parameters: {}", to: "parameters: {csi.storage.k8s.io/fstype: xfs}"}
-		confluent    = edit{from: "apache/kafka:4.1.0", to: "confluentinc/cp-kafka:8.1.0"}
-		unknownImage = edit{from: "apache/kafka:4.1.0", to: "example.com/kafka:1"}
-		ensure       = initContainer("image: ghcr.io/kraftctl/kraftctl:1, args: [ensure]")
-		busybox      = initContainer("image: busybox")
-		rootBusybox  = initContainer("image: busybox, securityContext: {runAsUser: 0}")
-		format       = initContainer("image: 'apache/kafka:4.1.0', command: [kafka-storage.sh, format]")
+		mountAtParent = edit{from: "mountPath: /var/lib/kafka/data}", to: "mountPath: /var/lib/kafka}"}
+		withSubPath   = edit{from: "/data}", to: "/data, subPath: data}"}
+		logDirAtRoot  = edit{from: "data/logs", to: "data"}
+		noFSGroup     = edit{from: ", fsGroup: 1000", to: ""}
+		noUser        = edit{from: "runAsUser: 1000", to: "runAsNonRoot: false"}
+		onDisk        = edit{from: "storageClassName: other", to: "storageClassName: disk"}
+		onLocalPath   = edit{from: "storageClassName: other", to: "storageClassName: local-path"}
+		onXFS         = edit{from: "parameters: {}", to: "parameters: {csi.storage.k8s.io/fstype: xfs}"}
+		confluent     = edit{from: "apache/kafka:4.1.0", to: "confluentinc/cp-kafka:8.1.0"}
+		unknownImage  = edit{from: "apache/kafka:4.1.0", to: "example.com/kafka:1"}
+		ensureInit    = initContainer("image: ghcr.io/kraftctl/kraftctl:1, args: [ensure]")
+		busybox       = initContainer("image: busybox")
+		rootBusybox   = initContainer("image: busybox, securityContext: {runAsUser: 0}")
+		formatInit    = initContainer("image: 'apache/kafka:4.1.0', command: [kafka-storage.sh, format]")
 	)
 	storageRules := []string{"data-not-on-volume", "bind-mount-owner", "disk-root-as-log-dir", "data-in-pod"}
 
@@ -84,10 +88,10 @@ func TestClaims(t *testing.T) {
 	}{
 		{name: "no problem", edits: []edit{onDisk}, want: ""},
 
-		{name: "hidden claim", edits: []edit{atParent}, want: "warning data-not-on-volume"},
+		{name: "hidden claim", edits: []edit{mountAtParent}, want: "warning data-not-on-volume"},
 		{
 			name:  "hidden claim in Confluent's image",
-			edits: []edit{atParent, confluent},
+			edits: []edit{mountAtParent, confluent},
 			want:  "warning data-not-on-volume",
 		},
 		{
@@ -95,15 +99,23 @@ func TestClaims(t *testing.T) {
 			edits: []edit{withSubPath, {from: "/data, subPath", to: ", subPath"}},
 			want:  "warning data-not-on-volume",
 		},
-		{name: "hidden claim that ensure formats", edits: []edit{atParent, ensure}, want: "warning data-not-on-volume"},
 		{
-			name:  "claim hidden only from kafka-storage",
-			edits: []edit{withSubPath, format},
+			name:  "hidden claim that ensure formats",
+			edits: []edit{mountAtParent, ensureInit},
 			want:  "warning data-not-on-volume",
 		},
-		{name: "ensure has no VOLUME", edits: []edit{withSubPath, ensure}, want: ""},
-		{name: "unknown image may have no VOLUME", edits: []edit{atParent, unknownImage}, want: ""},
-		{name: "log directory next to the VOLUME", edits: []edit{atParent, {from: "data/logs", to: "logs"}}, want: ""},
+		{
+			name:  "claim hidden only from kafka-storage",
+			edits: []edit{withSubPath, formatInit},
+			want:  "warning data-not-on-volume",
+		},
+		{name: "ensure has no VOLUME", edits: []edit{withSubPath, ensureInit}, want: ""},
+		{name: "unknown image may have no VOLUME", edits: []edit{mountAtParent, unknownImage}, want: ""},
+		{
+			name:  "log directory next to the VOLUME",
+			edits: []edit{mountAtParent, {from: "data/logs", to: "logs"}},
+			want:  "",
+		},
 
 		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning bind-mount-owner"},
 		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning bind-mount-owner"},
@@ -119,22 +131,34 @@ func TestClaims(t *testing.T) {
 			want:  "warning bind-mount-owner",
 		},
 		{name: "no fsGroup on local-path", edits: []edit{noFSGroup, onLocalPath}, want: "info bind-mount-owner"},
-		{name: "no fsGroup as root", edits: []edit{noFSGroup, {from: "runAsUser: 1000", to: "runAsUser: 0"}}, want: ""},
-		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensure}, want: "warning bind-mount-owner"},
-		{name: "init container inherits the user", edits: []edit{noFSGroup, busybox}, want: "warning bind-mount-owner"},
+		{
+			name:  "no fsGroup as root",
+			edits: []edit{noFSGroup, {from: "runAsUser: 1000", to: "runAsUser: 0"}},
+			want:  "",
+		},
+		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensureInit}, want: "warning bind-mount-owner"},
+		{
+			name:  "init container inherits the user",
+			edits: []edit{noFSGroup, busybox},
+			want:  "warning bind-mount-owner",
+		},
 		{name: "init container is root by default", edits: []edit{noFSGroup, noUser, busybox}, want: ""},
 		{name: "init container is root", edits: []edit{noFSGroup, rootBusybox}, want: ""},
 
-		{name: "volume root", edits: []edit{atRoot}, want: "warning disk-root-as-log-dir"},
-		{name: "root of a disk", edits: []edit{atRoot, onDisk, ensure}, want: "error disk-root-as-log-dir"},
+		{name: "volume root", edits: []edit{logDirAtRoot}, want: "warning disk-root-as-log-dir"},
+		{name: "root of a disk", edits: []edit{logDirAtRoot, onDisk, ensureInit}, want: "error disk-root-as-log-dir"},
 		{
 			name:  "root of a disk that a program may clean",
-			edits: []edit{atRoot, onDisk, rootBusybox},
+			edits: []edit{logDirAtRoot, onDisk, rootBusybox},
 			want:  "warning disk-root-as-log-dir",
 		},
-		{name: "root of an XFS disk", edits: []edit{atRoot, onDisk, onXFS}, want: "info disk-root-as-log-dir"},
-		{name: "root of a local-path volume", edits: []edit{atRoot, onLocalPath}, want: "info disk-root-as-log-dir"},
-		{name: "root of a subPath", edits: []edit{atRoot, onDisk, withSubPath}, want: ""},
+		{name: "root of an XFS disk", edits: []edit{logDirAtRoot, onDisk, onXFS}, want: "info disk-root-as-log-dir"},
+		{
+			name:  "root of a local-path volume",
+			edits: []edit{logDirAtRoot, onLocalPath},
+			want:  "info disk-root-as-log-dir",
+		},
+		{name: "root of a subPath", edits: []edit{logDirAtRoot, onDisk, withSubPath}, want: ""},
 	}
 
 	for _, test := range tests {

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// cluster is a group of nodes that run together, with the facts that several rules need.
+// cluster is a group of nodes that run together, with derived data that several rules need.
 type cluster struct {
 	name       string
 	why        string           // the reason for grouping these nodes
@@ -17,26 +17,26 @@ type cluster struct {
 	neighbours map[string]*node // the nodes with properties files in all clusters, by host
 
 	// The remaining fields are set by survey.
-	release     release.Release // the oldest version among the nodes
-	profile     Profile
-	clusterID   string // the ID that the caller expects, or ""
-	controllers []*node
-	brokers     []*node         // includes ZooKeeper brokers that are migrating
-	ids         map[int32]*node // the first node with each ID
-	metas       []*metaFile     // sorted by path
-	quorum      *node           // a node with the most common voter list, or nil if none lists voters
-	partial     bool            // the cluster may have nodes that are not among the sources
-	named       bool            // some node mentions a host other than a loopback or wildcard address
-	development bool            // only loopback hosts are mentioned, so all nodes share one machine
+	release      release.Release // the oldest version among the nodes
+	profile      Profile
+	clusterID    string          // the ID that the caller expects, or ""
+	controllers  []*node         // includes combined nodes
+	brokers      []*node         // includes ZooKeeper brokers that are migrating
+	ids          map[int32]*node // the first node with each ID
+	metas        []*metaFile     // sorted by path
+	voterSource  *node           // a node with the most common voter list, or nil if none lists voters
+	partial      bool            // the cluster may have nodes that are not among the sources
+	hasNamedHost bool            // some node mentions a host other than a loopback or wildcard address
+	isLocal      bool            // only loopback hosts are mentioned, so all nodes share one machine
 }
 
-// survey derives the facts about the cluster from its nodes. It must precede the rules.
+// survey sets the derived fields of the cluster. It must be called before any rule is applied.
 func (c *cluster) survey(opts Options) {
 	c.profile = opts.Profile
 	c.clusterID = opts.ClusterID
 	c.controllers = sliceutil.Filter(c.nodes, isController)
 	c.brokers = sliceutil.Filter(c.nodes, (*node).servesClients)
-	c.quorum = majorityNode(c.nodes, voterMap, isController)
+	c.voterSource = majorityNode(c.nodes, voterMap, isController)
 	c.partial = mayHaveMoreNodes(c.nodes, opts)
 
 	c.release = c.nodes[0].Release
@@ -52,8 +52,8 @@ func (c *cluster) survey(opts Options) {
 	slices.SortFunc(c.metas, func(a, b *metaFile) int { return cmp.Compare(a.Path, b.Path) })
 
 	hosts, allKnown := mentionedHosts(c.nodes)
-	c.named = slices.ContainsFunc(hosts, isNamed)
-	c.development = !c.named && allKnown && slices.ContainsFunc(hosts, isLoopback)
+	c.hasNamedHost = slices.ContainsFunc(hosts, isNamed)
+	c.isLocal = !c.hasNamedHost && allKnown && slices.ContainsFunc(hosts, isLoopback)
 }
 
 // mentionedHosts returns the hosts in the listeners and quorum settings of nodes, and
@@ -84,18 +84,17 @@ func mayHaveMoreNodes(nodes []*node, opts Options) bool {
 }
 
 // isStandalone reports whether n is a complete cluster by itself: it is its own only
-// controller, and none of the others may be looking for it.
+// controller, and none of others could be using it as a controller.
 func (n *node) isStandalone(others []*node) bool {
 	isOnlyVoter := len(n.voters) == 1 && n.hasID && n.voters[0].ID == n.id
 	isOnlyDynamicVoter := len(n.voters) == 0 && len(n.knownControllers()) == 1
 	isOnlyController := isOnlyVoter || isOnlyDynamicVoter
-	isCombined := n.broker && n.controller
-	if !isCombined || !isOnlyController {
+	if !n.isCombined() || !isOnlyController {
 		return false
 	}
 	return !slices.ContainsFunc(others, func(other *node) bool {
 		_, listsNode := other.voter(n.id)
-		return listsNode || len(other.bootstrap) > 0
+		return listsNode || len(other.bootstrap) > 0 // bootstrap servers have no IDs to compare
 	})
 }
 
@@ -110,11 +109,21 @@ func (c *cluster) deployment() *Deployment {
 
 // knownID returns the cluster ID that the caller specified, or else the most common ID in
 // the meta.properties files.
-func (c *cluster) knownID() string { return cmp.Or(c.clusterID, mostCommonID(c.metas)) }
+func (c *cluster) knownID() string {
+	if c.clusterID != "" {
+		return c.clusterID
+	}
+	return mostCommonID(c.metas)
+}
 
 // isComplete reports whether the cluster certainly has no other brokers: one file starts
 // all nodes, and no controller is missing.
 func (c *cluster) isComplete() bool {
-	d := c.deployment()
-	return d != nil && !d.Scattered && !d.LeftOut && !c.partial && hasAllVoters(c.nodes)
+	deployment := c.deployment()
+	if deployment == nil || c.partial {
+		return false
+	}
+
+	hasAllNodes := !deployment.Scattered && !deployment.LeftOut
+	return hasAllNodes && hasAllVoters(c.nodes)
 }

@@ -23,7 +23,10 @@ func (n *node) valueTrait(key string) string {
 	if n.isUnknown(key) {
 		return ""
 	}
-	return cmp.Or(n.text(key), none)
+	if value := n.text(key); value != "" {
+		return value
+	}
+	return none
 }
 
 // asSet returns the trait value of a list whose order does not matter.
@@ -58,8 +61,8 @@ func majorityNode(nodes []*node, valueOf trait, isPreferred func(*node) bool) *n
 	return largest[0]
 }
 
-// forEachDeviating calls visit for each of nodes whose trait is known and differs from
-// that of ref, the [majorityNode] of peers.
+// forEachDeviating compares nodes with ref, the [majorityNode] of peers. It calls visit for
+// each node whose trait is known and differs. isPreferred breaks ties, and may be nil.
 func forEachDeviating(nodes, peers []*node, valueOf trait, isPreferred func(*node) bool, visit func(n, ref *node)) {
 	ref := majorityNode(peers, valueOf, isPreferred)
 	if ref == nil {
@@ -88,13 +91,17 @@ func (r *Rule) reportOptionalDifference(c *cluster, valueOf trait, keys ...strin
 	nodes := sliceutil.Filter(c.nodes, func(n *node) bool { return n.kraft || n.zkBroker })
 
 	forEachDeviating(nodes, nodes, valueOf, isPresent, func(n, ref *node) {
-		message := "%s differs from other nodes"
-		if !isPresent(n) {
-			message = "%s is not set on this node but is set on other nodes"
-		} else if !isPresent(ref) {
-			message = "%s is set on this node but not on other nodes"
+		var format string
+		switch {
+		case !isPresent(n):
+			format = "%s is not set on this node but is set on other nodes"
+		case !isPresent(ref):
+			format = "%s is set on this node but not on other nodes"
+		default:
+			format = "%s differs from other nodes"
 		}
+
 		key := n.firstSetKey(keys...)
-		r.at(n, key, message, key).compareWith(ref, ref.firstSetKey(keys...), "one of the other nodes, for comparison")
+		r.at(n, key, format, key).compareWith(ref, ref.firstSetKey(keys...), "one of the other nodes, for comparison")
 	})
 }

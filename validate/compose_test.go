@@ -25,7 +25,7 @@ const singleNodeCompose = `services:
 `
 
 // checkCompose returns the errors and warnings in a Compose file as a comma-separated list
-// of "severity rule key:line" entries.
+// of "severity rule key:line" entries. line is the line of the finding in the Compose file.
 func checkCompose(t *testing.T, text string) string {
 	t.Helper()
 
@@ -66,7 +66,7 @@ func TestOAuthURL(t *testing.T) {
 	tests := []struct {
 		name string
 		text string
-		want string
+		want string // the result of checkCompose; empty if the file is valid
 	}{
 		{name: "URL is not allowed", text: text, want: refused},
 		{
@@ -98,8 +98,7 @@ func TestComposeNetwork(t *testing.T) {
 	const (
 		sentToLocalhost = "warning clients-sent-to-localhost advertised.listeners:12"
 		ports           = "ports: ['9092:9092']"
-
-		listeners = "PLAINTEXT://:9092,CONTROLLER://:9093"
+		listeners       = "PLAINTEXT://:9092,CONTROLLER://:9093"
 	)
 
 	tests := []struct {
@@ -107,7 +106,7 @@ func TestComposeNetwork(t *testing.T) {
 		from string // text to replace in singleNodeCompose
 		to   string
 		app  string // definition of an additional service, if any
-		want string
+		want string // the result of checkCompose
 	}{
 		{name: "no client", want: ""},
 		{name: "a client", app: "environment: ['BROKERS=PLAINTEXT://kafka:9092']", want: sentToLocalhost},

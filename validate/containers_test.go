@@ -31,9 +31,9 @@ func TestPublishedPorts(t *testing.T) {
 
 	tests := []struct {
 		name   string
-		ports  string
+		ports  string // the value of the service's ports field
 		suffix string // YAML to append to the Compose file
-		want   string
+		want   string // the result of composeRules; empty if the file is valid
 	}{
 		{name: "with address and protocol", ports: "['127.0.0.1:9092:9092/tcp']"},
 		{name: "port range", ports: "['9090-9094:9090-9094']"},
@@ -77,7 +77,7 @@ func TestHealthChecks(t *testing.T) {
 		command      string
 		replacements []string // pairs of old and new text in singleNodeCompose
 		suffix       string   // YAML to append to the Compose file
-		want         string
+		want         string   // the result of composeRules; empty if the file is valid
 	}{
 		{name: "open port", command: "nc -z localhost 9092", suffix: dependentApp},
 		{

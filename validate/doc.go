@@ -17,7 +17,7 @@
 // about a disagreement also has the location in the other node.
 //
 // Rules must work on configurations that Kafka rejects, because the other nodes are still
-// compared with them. They therefore use a lenient view that contains whatever could be
-// parsed. A value with an unresolved reference or template is unknown in that view, neither
-// set nor default, so that no rule guesses what the value will be.
+// compared with them. They therefore see whichever settings could be parsed. A value with an
+// unresolved reference or template counts as unknown, rather than as set or as the default,
+// so that no rule guesses what the value will be.
 package validate

@@ -12,6 +12,7 @@ import (
 // rule's default severity, explanation and advice.
 type draft struct {
 	finding.Finding
+	// node is the node that the finding is about.
 	node *node
 	// compared are the other nodes that the finding refers to.
 	compared []*node
@@ -36,8 +37,8 @@ func (r *Rule) atMeta(m *metaFile, key, format string, args ...any) *draft {
 }
 
 // add records a finding in n at an explicit place.
-func (r *Rule) add(n *node, key string, at finding.Place, message string) *draft {
-	f := &draft{node: n, Finding: r.At(at, "%s", release.HideSecrets(message))}
+func (r *Rule) add(n *node, key string, place finding.Place, message string) *draft {
+	f := &draft{node: n, Finding: r.At(place, "%s", release.HideSecrets(message))}
 	f.Key = key
 	if r.cluster != nil {
 		f.Cluster = n.cluster
@@ -64,7 +65,7 @@ func (f *draft) severityIf(condition bool, severity finding.Severity) *draft {
 // compareWith adds a labeled reference to a key of another node.
 func (f *draft) compareWith(other *node, key, format string, args ...any) {
 	label := fmt.Sprintf(format, args...)
-	if _, written := other.props.Lookup(key); !written {
+	if _, isSet := other.props.Lookup(key); !isSet {
 		// The excerpt then shows an unrelated line of the other node.
 		label += " (it does not set " + key + ")"
 	}
@@ -74,8 +75,8 @@ func (f *draft) compareWith(other *node, key, format string, args ...any) {
 }
 
 // addRelated adds a labeled reference to another place.
-func (f *draft) addRelated(at finding.Place, message string) {
-	f.Related = append(f.Related, finding.Related{Place: at, Message: message})
+func (f *draft) addRelated(place finding.Place, message string) {
+	f.Related = append(f.Related, finding.Related{Place: place, Message: message})
 }
 
 // evidence adds a line of detail below the headline.
@@ -98,11 +99,10 @@ func (f *draft) advise(format string, args ...any) *draft {
 
 // edit attaches an automatic fix. It does nothing if the source is not a properties file,
 // or if the edit would reveal a secret.
-func (f *draft) edit(kind, key, text string) {
-	isGenerated := f.node.src.Container.Lines != nil
+func (f *draft) edit(kind, key, replacement string) {
 	revealsSecret := kind == finding.SetValue && release.LooksSecret(key)
-	if !isGenerated && !revealsSecret {
-		f.Edit = &finding.Edit{Kind: kind, Key: key, Text: text}
+	if !f.node.src.isGenerated() && !revealsSecret {
+		f.Edit = &finding.Edit{Kind: kind, Key: key, Text: replacement}
 	}
 }
 
@@ -112,15 +112,17 @@ type subject struct {
 	line int // distinguishes the nodes of a manifest; 0 in a properties file
 }
 
+// subject returns the key by which duplicates of f are recognized.
 func (f *draft) subject() subject {
 	s := subject{Accepted: identityOf(&f.Finding)}
-	if f.node.src.Container.Lines != nil {
+	if f.node.src.isGenerated() {
 		s.line = f.Line
 	}
 	return s
 }
 
-// finish returns the finding as it is shown. maskAll masks the resolved values of all nodes.
+// finish returns the finding in the form in which it is reported. maskAll is the result of
+// [newValueMasker] for all nodes.
 func (f *draft) finish(maskAll func(string) string) finding.Finding {
 	softenAssumed(&f.Finding, f.involvedNodes())
 

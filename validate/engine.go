@@ -58,27 +58,43 @@ func applyRules(sources []Source, opts Options) ([]*node, []*cluster, []ClusterS
 	clusters := clustersOf(nodes, opts)
 	for _, c := range clusters {
 		c.survey(opts)
-		summaries = append(summaries, c.check(len(clusters) > 1))
+		if len(clusters) > 1 {
+			c.labelNodes()
+		}
+		c.check()
+		summaries = append(summaries, c.summary())
 	}
 	return nodes, clusters, summaries
 }
 
 // readNodes parses the readable sources, and returns their nodes sorted by path.
 func readNodes(sources []Source, opts Options) []*node {
-	sources = sliceutil.Filter(sources, func(s Source) bool { return s.Err == nil })
-	nodes := make([]*node, len(sources))
-	runParallel(len(sources), func(i int) { nodes[i] = newNode(&sources[i], opts) })
+	readable := sliceutil.Filter(sources, func(s Source) bool { return s.Err == nil })
+	nodes := make([]*node, len(readable))
+	runParallel(len(readable), func(i int) { nodes[i] = newNode(&readable[i], opts) })
 	slices.SortFunc(nodes, byPath)
 
-	comparePath := func(n *node, path string) int { return cmp.Compare(n.src.Path, path) }
-	for _, meta := range opts.Metas {
-		i, hasOwner := slices.BinarySearchFunc(nodes, meta.Owner, comparePath)
-		properties, err := metaprops.Parse(meta.Text)
-		if hasOwner && err == nil {
-			nodes[i].metas = append(nodes[i].metas, &metaFile{Meta: meta, Properties: properties, owner: nodes[i]})
-		}
-	}
+	attachMetas(nodes, opts.Metas)
 	return nodes
+}
+
+// attachMetas adds each meta.properties file to its owner among nodes, which must be sorted
+// by path. It skips the files that have no owner or are invalid.
+func attachMetas(nodes []*node, metas []Meta) {
+	comparePath := func(n *node, path string) int { return cmp.Compare(n.src.Path, path) }
+	for _, meta := range metas {
+		i, hasOwner := slices.BinarySearchFunc(nodes, meta.Owner, comparePath)
+		if !hasOwner {
+			continue
+		}
+
+		properties, err := metaprops.Parse(meta.Text)
+		if err != nil {
+			continue
+		}
+		owner := nodes[i]
+		owner.metas = append(owner.metas, &metaFile{Meta: meta, Properties: properties, owner: owner})
+	}
 }
 
 func byPath(a, b *node) int { return cmp.Compare(a.src.Path, b.src.Path) }
@@ -100,7 +116,7 @@ func runParallel(count int, work func(i int)) {
 // check records the faults that the manifest reader found, and applies the rules of [ScopeFile].
 func (n *node) check(profile Profile) {
 	for _, fault := range n.src.Container.Faults {
-		rule, _ := Lookup(fault.Rule)
+		rule, _ := Lookup(fault.Rule) // the catalogue has every rule of package manifest
 		f := rule.add(n, fault.Key, fault.Place, fault.Message)
 		f.Severity = max(fault.Severity, f.Severity)
 		f.Evidence = append(f.Evidence, fault.Evidence...)
@@ -112,32 +128,46 @@ func (n *node) check(profile Profile) {
 		return
 	}
 
-	// If Java cannot load the file, only its syntax is checked, because a key that seems
-	// to be missing may be the malformed one.
-	isMalformed := n.verdict.Refusal != nil && n.verdict.Refusal.Code == config.BadEscape
-	isGenerated := n.src.Container.Lines != nil
 	for _, rule := range Rules() {
-		isSkipped := isMalformed
-		if rule.Textual {
-			isSkipped = isGenerated
+		if rule.file == nil || !rule.appliesTo(n.Release, profile) {
+			continue
 		}
-		if rule.file != nil && !isSkipped && rule.appliesTo(n.Release, profile) {
+		if n.canBeCheckedBy(rule) {
 			rule.file(n, rule)
 		}
 	}
 }
 
-// check applies the rules of [ScopeCluster], and then reports those of Kafka's own errors
-// that no rule has explained. If there are several clusters, each finding names its
-// cluster.
-func (c *cluster) check(hasSiblings bool) ClusterSummary {
-	summary := ClusterSummary{Name: c.name, ID: c.knownID(), Why: c.why}
+// canBeCheckedBy reports whether the node's source is suitable for a rule of [ScopeFile].
+func (n *node) canBeCheckedBy(rule *Rule) bool {
+	if rule.Textual {
+		return !n.src.isGenerated() // the user did not write the generated syntax
+	}
+
+	// If Java cannot load the file, only its syntax is checked, because a key that seems
+	// to be missing may be the malformed one.
+	isMalformed := n.verdict.Refusal != nil && n.verdict.Refusal.Code == config.BadEscape
+	return !isMalformed
+}
+
+// labelNodes makes the findings and the report entries of the nodes name their cluster.
+func (c *cluster) labelNodes() {
 	for _, n := range c.nodes {
-		summary.Files = append(summary.Files, n.src.Path)
+		n.cluster = c.name
+	}
+}
+
+// summary returns the entry for the cluster in a report.
+func (c *cluster) summary() ClusterSummary {
+	paths := sliceutil.Map(c.nodes, func(n *node) string { return n.src.Path })
+	return ClusterSummary{Name: c.name, ID: c.knownID(), Files: paths, Why: c.why}
+}
+
+// check applies the rules of [ScopeCluster], and then reports those of Kafka's own errors
+// that no rule has explained.
+func (c *cluster) check() {
+	for _, n := range c.nodes {
 		n.peers = c.nodes
-		if hasSiblings {
-			n.cluster = c.name
-		}
 	}
 
 	for _, rule := range Rules() {
@@ -149,7 +179,6 @@ func (c *cluster) check(hasSiblings bool) ClusterSummary {
 	for _, n := range c.nodes {
 		n.reportRefusals()
 	}
-	return summary
 }
 
 // collectFindings returns the final findings of nodes, sorted by file and line. Of several

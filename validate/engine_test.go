@@ -15,29 +15,33 @@ import (
 // TestFindingsPointToTheManifest verifies that findings in properties that were generated
 // from a manifest point to the manifest, and that syntax rules skip such properties.
 func TestFindingsPointToTheManifest(t *testing.T) {
+	const (
+		firstLine = 7
+		lastLine  = 9
+	)
 	source := validate.Source{
 		Path: "compose.yaml#kafka",
 		Text: []byte("process.roles=broker,controller\nlog.dirs=/tmp/x\nlog.dirs=/tmp/y\n"),
 		Container: manifest.Node{Lines: []finding.Place{
-			{File: "compose.yaml", Line: 7, Column: 9},
-			{File: "compose.yaml", Line: 8, Column: 9},
-			{File: "compose.yaml", Line: 9, Column: 9, Excerpt: "KAFKA_LOG_DIRS: /tmp/y"},
+			{File: "compose.yaml", Line: firstLine, Column: 9},
+			{File: "compose.yaml", Line: firstLine + 1, Column: 9},
+			{File: "compose.yaml", Line: lastLine, Column: 9, Excerpt: "KAFKA_LOG_DIRS: /tmp/y"},
 		}},
 	}
 	report := validate.Check([]validate.Source{source}, validate.Options{Release: release.V4_3})
 
 	for _, f := range report.Findings {
-		if f.File != "compose.yaml" || f.Line < 7 {
-			t.Errorf("%s points to %s:%d, want line 7 or later of compose.yaml", f.Rule, f.File, f.Line)
+		if f.File != "compose.yaml" || f.Line < firstLine {
+			t.Errorf("%s points to %s:%d, want line %d or later of compose.yaml", f.Rule, f.File, f.Line, firstLine)
 		}
 		if f.Edit != nil {
 			t.Errorf("%s has the edit %+v, want none", f.Rule, f.Edit)
 		}
 	}
 
-	quotesLastLine := func(f finding.Finding) bool { return f.Line == 9 && f.Excerpt != "" }
+	quotesLastLine := func(f finding.Finding) bool { return f.Line == lastLine && f.Excerpt != "" }
 	if !slices.ContainsFunc(findingsOfRule(report.Findings, "log-dir-in-tmp"), quotesLastLine) {
-		t.Errorf("got findings %+v, want log-dir-in-tmp with an excerpt of line 9", report.Findings)
+		t.Errorf("got findings %+v, want log-dir-in-tmp with an excerpt of line %d", report.Findings, lastLine)
 	}
 	if hasFinding(report, "duplicate-key") {
 		t.Errorf("got findings %q, want no duplicate-key", summarizeFindings(report))
@@ -58,9 +62,9 @@ func TestSourceOrderDoesNotAffectFindings(t *testing.T) {
 
 func TestUpgradeReportsNewFindingsAndChangedDefaults(t *testing.T) {
 	const text = broker +
-		"zookeeper.session.timeout.ms=1\n" +
-		"log.segment.bytes=1000\n" +
-		"num.netwrok.threads=3\n"
+		"zookeeper.session.timeout.ms=1\n" + // reported in both versions
+		"log.segment.bytes=1000\n" + // rejected only after the upgrade
+		"num.netwrok.threads=3\n" // reported in both versions
 	target := release.V4_3
 	sources := []validate.Source{{Path: "server.properties", Text: []byte(text)}}
 

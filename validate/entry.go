@@ -13,8 +13,11 @@ import (
 // comes from a reference.
 func (f *draft) pointAt(matches func(entry string) bool) *draft {
 	property, ok := f.node.props.Lookup(f.Key)
-	if !ok || property.KeyPos.IsZero() || !strings.Contains(property.Value, ",") {
-		return f
+	if !ok || property.KeyPos.IsZero() {
+		return f // the key is not written in the file
+	}
+	if !strings.Contains(property.Value, ",") {
+		return f // the value has only one entry
 	}
 
 	entry, start := lastEntry(property.Value, matches)
@@ -24,7 +27,7 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 
 	length := utf8.RuneCountInString(entry)
 
-	if f.node.src.Container.Lines != nil {
+	if f.node.src.isGenerated() {
 		// The properties of a container are generated, so look for the entry in the YAML line.
 		if i := strings.LastIndex(f.Excerpt, entry); i >= 0 {
 			f.Column = utf8.RuneCountInString(f.Excerpt[:i]) + 1
@@ -34,16 +37,16 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 	}
 
 	position := property.PositionAt(start)
-	at := f.node.at(position.Line, position.Column)
-	at.Length = length
-	if at.Line == f.Line {
-		f.Place = at
+	place := f.node.at(position.Line, position.Column)
+	place.Length = length
+	if place.Line == f.Line {
+		f.Place = place
 		return f
 	}
 
 	// The finding stays on the line of its key when the entry is on a continuation line.
 	f.Column = property.KeyPos.Column
-	f.addRelated(at, "the affected entry is on this continuation line")
+	f.addRelated(place, "the affected entry is on this continuation line")
 	return f
 }
 
@@ -83,8 +86,11 @@ func portEntry(port int) func(string) bool {
 // addressEntry matches a bootstrap server or a voter by its host:port.
 func addressEntry(address string) func(string) bool {
 	return func(entry string) bool {
-		at, ok := parseHostPort(entry[strings.IndexByte(entry, '@')+1:])
-		return ok && at.String() == address
+		if _, withoutID, isVoter := strings.Cut(entry, "@"); isVoter {
+			entry = withoutID
+		}
+		parsed, ok := parseHostPort(entry)
+		return ok && parsed.String() == address
 	}
 }
 

@@ -18,10 +18,12 @@ func TestExamples(t *testing.T) {
 				t.Errorf("the bad example has the findings %+v, want one of this rule", bad.Findings)
 			}
 
-			for _, f := range bad.Findings {
-				hasEmptyField := slices.Contains([]string{f.Message, f.Fix, f.Why, f.File, f.Key}, "")
-				if f.Rule == rule.Slug && (hasEmptyField || f.Line < 1) {
-					t.Errorf("got finding %+v, want a message, fix, reason, file, line and key", f)
+			for _, f := range findingsOfRule(bad.Findings, rule.Slug) {
+				if slices.Contains([]string{f.Message, f.Fix, f.Why, f.File, f.Key}, "") {
+					t.Errorf("got finding %+v, want a message, fix, reason, file and key", f)
+				}
+				if f.Line < 1 {
+					t.Errorf("got finding %+v, want a line number", f)
 				}
 			}
 
@@ -41,9 +43,20 @@ func TestRulesAreDocumented(t *testing.T) {
 			t.Errorf("slug %s is used twice", rule.Slug)
 		}
 		seen[rule.Slug] = true
-		if slices.Contains([]string{rule.What, rule.Why, rule.Fix, rule.Bad, rule.Good}, "") {
-			t.Errorf("%s has an empty field, want What, Why, Fix, Bad and Good", rule.Slug)
+
+		fields := map[string]string{
+			"What": rule.What,
+			"Why":  rule.Why,
+			"Fix":  rule.Fix,
+			"Bad":  rule.Bad,
+			"Good": rule.Good,
 		}
+		for name, value := range fields {
+			if value == "" {
+				t.Errorf("%s: %s is empty, want text from the rule's page", rule.Slug, name)
+			}
+		}
+
 		if found, ok := validate.Lookup(rule.Slug); !ok || found != rule {
 			t.Errorf("Lookup(%q) = %v, %t; want the rule", rule.Slug, found, ok)
 		}

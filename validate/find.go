@@ -32,21 +32,21 @@ type Found struct {
 const Stdin = "-"
 
 // Find reads the configurations of nodes, and the meta.properties files next to them. Each
-// path is a file, a directory, a pattern for [path/filepath.Match], or [Stdin] for in.
+// path is a file, a directory, a pattern for [path/filepath.Match], or [Stdin] to read stdin.
 //
 // Every file that configures a node yields a Source or an entry in NotChecked. A named file
 // that cannot be read becomes a Source with Err. Find itself fails only for an invalid path.
 //
 // env looks up the variables that Compose files refer to. If env is nil, only files below the
 // paths are read, so that a configuration cannot reveal what else is on this machine.
-func Find(fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []string) (*Found, error) {
-	return FindAndRender(fsys, env, in, paths, nil)
+func Find(fsys fsx.FS, env func(string) (string, bool), stdin io.Reader, paths []string) (*Found, error) {
+	return FindAndRender(fsys, env, stdin, paths, nil)
 }
 
 // FindAndRender is like Find, but also renders Helm charts and Kustomize overlays, unless
 // renderer is nil.
 func FindAndRender(
-	fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []string, renderer *Renderer,
+	fsys fsx.FS, env func(string) (string, bool), stdin io.Reader, paths []string, renderer *Renderer,
 ) (*Found, error) {
 	f := &finder{
 		fsys:     fsys,
@@ -65,14 +65,12 @@ func FindAndRender(
 	slices.Sort(f.candidates)
 	f.candidates = slices.Compact(f.candidates) // paths can overlap
 
-	for _, name := range slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named)) {
-		if manifest.IsKustomization(name) {
-			f.kustomizations = append(f.kustomizations, name)
-		}
-	}
+	f.kustomizations = sliceutil.Filter(f.allNames(), manifest.IsKustomization)
 
+	// The order matters: rendering consumes files that must not be loaded separately, and
+	// only what no other step has covered is listed as unchecked.
 	f.readProjects(renderer)
-	files := f.load(in)
+	files := f.load(stdin)
 	f.addProperties(files)
 	f.addManifestFiles(files)
 	f.listUnchecked(files)
@@ -106,13 +104,18 @@ type finder struct {
 	covered   map[string]bool   // files that were checked or reported, possibly through another file
 }
 
+// allNames returns the names of the candidates, followed by those of the named files.
+func (f *finder) allNames() []string {
+	return slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named))
+}
+
 // load reads the named files and the relevant candidates, and returns them sorted by name.
-func (f *finder) load(in io.Reader) []*inputFile {
+func (f *finder) load(stdin io.Reader) []*inputFile {
 	named := sliceutil.Filter(slices.Collect(maps.Values(f.named)), func(file *inputFile) bool {
 		return !f.consumed[file.name]
 	})
 
-	runParallel(len(named), func(i int) { readNamed(f.fsys, in, named[i]) })
+	runParallel(len(named), func(i int) { readNamed(f.fsys, stdin, named[i]) })
 
 	isHandled := func(name string) bool { return f.named[name] != nil || f.consumed[name] }
 	candidates := slices.DeleteFunc(f.candidates, isHandled)
@@ -138,6 +141,7 @@ func (f *finder) addProperties(files []*inputFile) {
 			f.Metas = append(f.Metas, Meta{Path: file.name, Text: file.text})
 			f.cover(file.name)
 		case file.format != propertiesFormat:
+			// Manifests and unsupported files are handled in later steps.
 		case !file.named && isTemplate(file.text):
 			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Template, ""))
 		default:
@@ -150,8 +154,11 @@ func (f *finder) addProperties(files []*inputFile) {
 	}
 }
 
-// literalKeys are the keys in which a placeholder is never meant literally.
-var literalKeys = []string{rolesKey, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, listenersKey, advertisedKey}
+// templateIndicatorKeys are the keys in which a placeholder cannot be meant literally, so
+// that it shows the file to be a template.
+var templateIndicatorKeys = []string{
+	rolesKey, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, listenersKey, advertisedKey,
+}
 
 // isTemplate reports whether a file has placeholders that must be filled in before Kafka reads it.
 func isTemplate(text []byte) bool {
@@ -162,11 +169,11 @@ func isTemplate(text []byte) bool {
 		}
 	}
 
-	props, _ := java.ParseProperties(text)
-	if _, resolves := props.Get("config.providers"); resolves {
-		return false
+	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+	if _, hasProviders := props.Get("config.providers"); hasProviders {
+		return false // Kafka itself may resolve the placeholders
 	}
-	return slices.ContainsFunc(literalKeys, func(key string) bool {
+	return slices.ContainsFunc(templateIndicatorKeys, func(key string) bool {
 		value, _ := props.Get(key)
 		return manifest.TemplateMarker(value) != ""
 	})

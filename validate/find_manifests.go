@@ -42,13 +42,14 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 		}
 	}
 
-	around := manifest.Surroundings{ReadFile: f.readReferenced, Owner: f.owner, Kustomizations: f.kustomizations}
+	surroundings := manifest.Surroundings{ReadFile: f.readReferenced, Owner: f.owner, Kustomizations: f.kustomizations}
 	if f.env != nil {
-		around.Env = f.lookupEnv
+		surroundings.Env = f.lookupEnv
 	}
 
-	results := manifest.Read(manifests, around)
+	results := manifest.Read(manifests, surroundings)
 
+	// So far, the only sources are those that did not come from these manifests.
 	propertiesFiles := slices.Clone(f.Sources)
 	for i, result := range results {
 		f.reportUnread(files[i], result)
@@ -75,19 +76,28 @@ var nodeWords = []string{
 // reportUnread reports a manifest that could not be read, completely or in part.
 func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
 	isNamedWithoutKind := file.kind == nil && file.named
+	mayBeTemplate := file.kind == filekind.YAML || isNamedWithoutKind
 
 	switch {
 	case result.Err != nil && file.named:
 		f.Sources = append(f.Sources, Source{Path: file.name, Err: result.Err})
-	case result.Err != nil && manifest.IsYAML(file.name) && (file.kind != nil || containsAny(file.text, nodeWords)):
+	case result.Err != nil && looksLikeNodeYAML(file):
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.InvalidYAML, result.Err.Error()))
-	case result.Template && (file.kind == filekind.YAML || isNamedWithoutKind):
-		file.kind = filekind.Template
+	case result.Template && mayBeTemplate:
+		file.kind = filekind.Template // listUnchecked reports the file by its kind
 	case len(result.Unread) > 0:
-		kinds := slices.Compact(slices.Sorted(slices.Values(result.Unread)))
-		reason := "kraftctl does not support " + text.And(kinds)
+		reason := "kraftctl does not support " + text.And(sortedSet(result.Unread))
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Operator, reason))
 	}
+}
+
+// looksLikeNodeYAML reports whether a file that could not be parsed is YAML that probably
+// defines a Kafka node.
+func looksLikeNodeYAML(file *inputFile) bool {
+	if !manifest.IsYAML(file.name) {
+		return false
+	}
+	return file.kind != nil || containsAny(file.text, nodeWords)
 }
 
 // addMounted reports the nodes whose configuration is a mounted file that is not among the
@@ -119,15 +129,14 @@ func (f *Found) addNodes(result manifest.Result) {
 	uses := map[string]int{}
 	deployments := map[string]*Deployment{}
 	for _, n := range result.Nodes {
-		// A slash in the name would be mistaken for a directory.
-		name := result.File + "#" + strings.NewReplacer("/", ".", " ", ".").
-			Replace(strings.TrimPrefix(n.Name, "service "))
+		name := sourceName(result.File, n.Name)
 		uses[name]++
 		if uses[name] > 1 {
 			name = fmt.Sprintf("%s~%d", name, uses[name])
 		}
 
-		// The files do not show which profiles run together.
+		// The files do not show which Compose profiles run together, so each profile
+		// counts as a deployment of its own.
 		group := cmp.Or(n.Group, n.Profile)
 		if deployments[group] == nil {
 			deployments[group] = &Deployment{
@@ -147,8 +156,25 @@ func (f *Found) addNodes(result manifest.Result) {
 		}
 	}
 
+	f.addSkipped(result)
+}
+
+// sourceName returns the path that identifies a node in a manifest, such as
+// "compose.yaml#kafka" for the node "service kafka".
+func sourceName(file, nodeName string) string {
+	name := strings.TrimPrefix(nodeName, "service ")
+
+	// A slash in the name would be mistaken for a directory.
+	return file + "#" + strings.NewReplacer("/", ".", " ", ".").Replace(name)
+}
+
+// addSkipped adds the nodes and settings of a manifest that could not be checked, and the
+// notes of the manifest reader.
+func (f *Found) addSkipped(result manifest.Result) {
 	for _, skipped := range result.LeftOut {
 		skipped.Kind = filekind.Node.Noun
+
+		// A reason may carry its own advice after a semicolon.
 		hasNextStep := skipped.Fix != "" || strings.Contains(skipped.Because, "; ")
 		if !hasNextStep {
 			skipped.Fix = filekind.Node.Fix

@@ -73,16 +73,23 @@ func TestFindReadsStandardInput(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if len(found.Sources) != 1 || string(found.Sources[0].Text) != input {
-		t.Errorf("got sources %+v, want one with the text %q", found.Sources, input)
+	if len(found.Sources) != 1 {
+		t.Fatalf("got sources %+v, want one", found.Sources)
+	}
+	if got := string(found.Sources[0].Text); got != input {
+		t.Errorf("text of the source = %q, want %q", got, input)
 	}
 	if !found.Partial {
 		t.Error("Partial = false for a single file, want true")
 	}
 }
 
-func TestFindRejectsPatternsWithoutMatches(t *testing.T) {
-	patterns := []string{"etc/*.conf", "*/x.properties", "etc/[.properties"}
+func TestFindRejectsUnusablePatterns(t *testing.T) {
+	patterns := []string{
+		"etc/*.conf",       // matches nothing
+		"*/x.properties",   // has a wildcard in a directory
+		"etc/[.properties", // is malformed
+	}
 	for _, pattern := range patterns {
 		if _, err := validate.Find(propertiesTree.fs(), nil, nil, []string{pattern}); err == nil {
 			t.Errorf("Find(%q) succeeded, want an error", pattern)
@@ -92,7 +99,10 @@ func TestFindRejectsPatternsWithoutMatches(t *testing.T) {
 
 // TestEnvFileCalledDash verifies that "-" in a Compose file names a file, not standard input.
 func TestEnvFileCalledDash(t *testing.T) {
-	tree := memoryFS{"compose.yaml": "services: {k: {image: apache/kafka, env_file: '-'}}\n", "-": "KAFKA_NODE_ID=7\n"}
+	tree := memoryFS{
+		"compose.yaml": "services: {k: {image: apache/kafka, env_file: '-'}}\n",
+		"-":            "KAFKA_NODE_ID=7\n",
+	}
 	found, err := validate.Find(tree.fs(), nil, nil, []string{"compose.yaml"})
 	if err != nil {
 		t.Fatalf("Find(compose.yaml): %v", err)

@@ -33,15 +33,20 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 	writeFile(t, dir+"/good.properties", "node.id=1\n")
 	writeFile(t, dir+"/junk.properties", strings.Repeat("\x00\x01\x02\x03", 1000))
 	writeFile(t, dir+"/large.properties", "")
-	if err := os.Truncate(dir+"/large.properties", 100<<20); err != nil {
+	const largeSize = 100 << 20 // far above the size limit
+	if err := os.Truncate(dir+"/large.properties", largeSize); err != nil {
 		t.Fatal(err)
 	}
 	if err := syscall.Mkfifo(dir+"/pipe.properties", 0o644); err != nil {
-		t.Skip(err)
+		t.Skipf("cannot create a named pipe: %v", err)
 	}
 
-	for link, to := range map[string]string{"dangling.properties": "nowhere", "circle": "."} {
-		if err := os.Symlink(to, filepath.Join(dir, link)); err != nil {
+	linkTargets := map[string]string{
+		"dangling.properties": "nowhere",
+		"circle":              ".", // must not make Find loop
+	}
+	for link, target := range linkTargets {
+		if err := os.Symlink(target, filepath.Join(dir, link)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -68,16 +73,20 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 	}
 
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9})
-	if report.HasUnreadableFiles() != hasLockedFile || len(report.Files) == 0 {
-		t.Errorf("HasUnreadableFiles() = %t for files %+v, want %t",
-			report.HasUnreadableFiles(), report.Files, hasLockedFile)
+	if len(report.Files) == 0 {
+		t.Error("the report has no files, want at least good.properties")
+	}
+	if got := report.HasUnreadableFiles(); got != hasLockedFile {
+		t.Errorf("HasUnreadableFiles() = %t for files %+v, want %t", got, report.Files, hasLockedFile)
 	}
 
 	notes := strings.Join(found.Summary(), "\n")
 	for name, reason := range wantReasons {
 		_, after, isListed := strings.Cut(notes, name+" (")
-		if !isListed || !strings.Contains(after, reason) {
-			t.Errorf("want %s listed with the reason %q, got:\n%s", name, reason, notes)
+		if !isListed {
+			t.Errorf("the summary does not list %s:\n%s", name, notes)
+		} else if !strings.Contains(after, reason) {
+			t.Errorf("the summary lists %s without the reason %q:\n%s", name, reason, notes)
 		}
 	}
 }
@@ -93,13 +102,12 @@ func (c *statCountingFS) Stat(name string) (os.FileInfo, error) {
 	return c.OS.Stat(name)
 }
 
-// TestOnDiskLooksOnce verifies that ReadMetasOnDisk skips the files that Find has read, with a
-// number of Stat calls that is linear in the number of nodes.
-func TestOnDiskLooksOnce(t *testing.T) {
-	const nodes = "abcdefghij"
+// TestReadMetasOnDiskSkipsFoundFiles verifies that ReadMetasOnDisk skips the files that Find
+// has read, with a number of Stat calls that is linear in the number of nodes.
+func TestReadMetasOnDiskSkipsFoundFiles(t *testing.T) {
+	nodes := strings.Fields("a b c d e f g h i j")
 	dir := t.TempDir()
-	disk := &statCountingFS{}
-	for _, name := range strings.Split(nodes, "") {
+	for _, name := range nodes {
 		writeFile(t, filepath.Join(dir, name, "server.properties"),
 			"process.roles=broker\nnode.id=1\nlog.dirs="+filepath.Join(dir, name))
 		writeFile(t, filepath.Join(dir, name, "meta.properties"), "version=0")
@@ -110,11 +118,17 @@ func TestOnDiskLooksOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	metas := validate.ReadMetasOnDisk(disk, found, release.Newest(), nil)
 	if len(found.Metas) != len(nodes) {
 		t.Errorf("Find read %d meta.properties files, want %d", len(found.Metas), len(nodes))
 	}
-	if len(metas) > 0 || disk.stats > 2*len(nodes) {
-		t.Errorf("got %d new files after %d Stat calls, want 0 after at most %d", len(metas), disk.stats, 2*len(nodes))
+
+	disk := &statCountingFS{}
+	if metas := validate.ReadMetasOnDisk(disk, found, release.Newest(), nil); len(metas) > 0 {
+		t.Errorf("ReadMetasOnDisk returned %d files, want none", len(metas))
+	}
+
+	maxStats := 2 * len(nodes) // one for each found file, and one for each log directory
+	if disk.stats > maxStats {
+		t.Errorf("ReadMetasOnDisk called Stat %d times, want at most %d", disk.stats, maxStats)
 	}
 }

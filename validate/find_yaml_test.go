@@ -49,6 +49,7 @@ func TestFindYAMLInDirectory(t *testing.T) {
 		t.Errorf("Metas = %v, want one for each of the %d nodes", found.Metas, len(wantPaths))
 	}
 
+	// The first note names the detected Kafka version, and the others list unchecked files.
 	notes := found.Summary()
 	if len(notes) != 3 {
 		t.Fatalf("Summary() = %q, want 3 notes", notes)
@@ -61,15 +62,15 @@ func TestFindYAMLInDirectory(t *testing.T) {
 	}
 }
 
-func TestOneReleaseNeedsAVersionForEverySource(t *testing.T) {
+func TestCommonReleaseNeedsAVersionForEverySource(t *testing.T) {
 	found := findInYAMLTree(t, nil, "d")
 	if got := found.CommonRelease(); got == nil || *got != release.V4_1 {
-		t.Errorf("OneRelease() = %v, want %v", got, release.V4_1)
+		t.Errorf("CommonRelease() = %v, want %v", got, release.V4_1)
 	}
 
 	found.Sources[0].Release = nil
 	if got := found.CommonRelease(); got != nil {
-		t.Errorf("with a source of unknown version, OneRelease() = %v, want nil", *got)
+		t.Errorf("with a source of unknown version, CommonRelease() = %v, want nil", *got)
 	}
 }
 
@@ -93,7 +94,7 @@ func TestFindNamedYAMLFiles(t *testing.T) {
 func TestFindYAMLOnStandardInput(t *testing.T) {
 	found := findInYAMLTree(t, nil, Stdin)
 	if len(found.Sources) != 3 {
-		t.Fatalf("got sources %+v, want 3", found.Sources)
+		t.Fatalf("got sources %+v, want the 3 nodes of threeNodeCompose", found.Sources)
 	}
 
 	if got := found.Sources[0].Path; got != "-#k1" {

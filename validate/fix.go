@@ -21,7 +21,7 @@ type Fix struct {
 // Diff returns the change as a unified diff. Secret values are masked, so the diff is for
 // reading and cannot be applied as a patch.
 func (f *Fix) Diff() string {
-	mask := func(content []byte) []byte { return []byte(strings.Join(maskedLines(content), "\n") + "\n") }
+	mask := func(content []byte) []byte { return []byte(strings.Join(redactLines(content), "\n") + "\n") }
 	unified := diff.Diff(f.Path, mask(f.Text), f.Path, mask(f.After))
 	_, changes, _ := bytes.Cut(unified, []byte("\n")) // drop the "diff OLD NEW" line
 	return string(changes)
@@ -49,62 +49,75 @@ func Fixes(sources []Source, findings []finding.Finding) []Fix {
 
 // fixText applies the edits of findings, all of which belong to src.
 func fixText(src *Source, findings []finding.Finding) Fix {
-	fix := Fix{Source: src}
 	lines := java.Lines(src.Text)
-	edited := map[int][]byte{} // the new text of each entry, by the index of its first line
+
+	var fixed []finding.Finding
 	var added []byte           // the lines for keys that the file lacks
+	edited := map[int][]byte{} // the new text of each entry, by the number of its first line
 	for _, f := range findings {
-		start := entryOf(lines, f)
-		if _, done := edited[start]; done {
-			continue
-		}
-		switch {
-		case start >= 0:
-			edited[start] = applyEdit(lines[start:], f.Edit)
-		case f.Edit.Kind == finding.SetValue:
+		start, exists := findEntry(lines, f)
+		if exists {
+			lineNumber := lines[start].First
+			if _, isEdited := edited[lineNumber]; !isEdited {
+				edited[lineNumber] = applyEdit(lines[start:], f.Edit)
+				fixed = append(fixed, f)
+			}
+		} else if f.Edit.Kind == finding.SetValue {
 			added = append(added, f.Edit.Key+"="+escapedValue(f.Edit.Text)+"\n"...)
-		default:
-			continue
-		}
-		fix.Findings = append(fix.Findings, f)
-	}
-
-	for _, line := range lines {
-		replacement, isEdited := edited[line.First-1]
-		if !isEdited {
-			fix.After = append(fix.After, line.Text...)
-			fix.After = append(fix.After, line.End...)
-		} else if !line.Continued {
-			fix.After = append(fix.After, replacement...)
+			fixed = append(fixed, f)
 		}
 	}
 
+	after := replaceEntries(lines, edited)
 	lacksFinalNewline := len(lines) > 0 && len(lines[len(lines)-1].End) == 0
 	if lacksFinalNewline && len(added) > 0 {
-		fix.After = append(fix.After, '\n')
+		after = append(after, '\n')
 	}
-
-	fix.After = append(fix.After, added...)
-	return fix
+	return Fix{Source: src, After: append(after, added...), Findings: fixed}
 }
 
-// entryOf returns the index of the first line of the entry that f edits, or -1 if the key
-// is missing. Of duplicate keys, it prefers the one on the finding's line, and otherwise
-// the last.
-func entryOf(lines []java.Line, f finding.Finding) int {
-	at := -1
-	for i, l := range lines {
-		if l.Key == f.Edit.Key && !l.Continued && !l.Comment && at+1 != f.Line {
-			at = i
+// findEntry returns the index of the first line of the entry that f edits, and reports
+// whether the key exists. Of duplicate keys, it prefers the one on the finding's line, and
+// otherwise the last.
+func findEntry(lines []java.Line, f finding.Finding) (index int, exists bool) {
+	if f.Line == 0 {
+		return 0, false // the finding has no place in the file
+	}
+
+	for i, line := range lines {
+		startsEntry := !line.Continued && !line.Comment
+		if !startsEntry || line.Key != f.Edit.Key {
+			continue
+		}
+		if line.First == f.Line {
+			return i, true
+		}
+		index = i
+		exists = true
+	}
+	return index, exists
+}
+
+// replaceEntries joins lines into a file, with new text in place of the edited entries.
+// edited is keyed by the number of an entry's first line.
+func replaceEntries(lines []java.Line, edited map[int][]byte) []byte {
+	var text []byte
+	for _, line := range lines {
+		replacement, isEdited := edited[line.First]
+		if !isEdited {
+			text = append(text, line.Text...)
+			text = append(text, line.End...)
+		} else if !line.Continued { // the replacement also covers the continuation lines
+			text = append(text, replacement...)
 		}
 	}
-	return at
+	return text
 }
 
 // applyEdit returns the edited text of the entry that starts at lines[0].
 func applyEdit(lines []java.Line, edit *finding.Edit) []byte {
 	first := lines[0]
-	last := 0
+	last := 0 // the index of the entry's last line
 	for lines[last].Continues && last+1 < len(lines) {
 		last++
 	}

@@ -106,7 +106,8 @@ func TestFixes(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			f := finding.Finding{Place: finding.Place{File: "f", Line: test.line}, Edit: &test.edit}
 			fixes := validate.Fixes([]validate.Source{{Path: "f", Text: []byte(test.before)}}, []finding.Finding{f})
-			after := test.before
+
+			after := test.before // Fixes omits a file that does not change
 			if len(fixes) > 0 {
 				after = string(fixes[0].After)
 			}
@@ -148,6 +149,7 @@ func TestFixDiff(t *testing.T) {
 		t.Errorf("the fix covers %d findings, want %d", got, len(findings))
 	}
 
+	// The changed password is redacted on both sides, so it appears as an unchanged line.
 	const want = `--- f
 +++ f
 @@ -1,4 +1,4 @@
@@ -190,7 +192,8 @@ func TestEditsRemoveFindings(t *testing.T) {
 		fixableRules++
 
 		// Some rules report only the first affected file, so fixing takes several rounds.
-		for range filesOf(rule.Bad) {
+		rounds := len(filesOf(rule.Bad))
+		for range rounds {
 			applyFixes(sources, remaining)
 			remaining = findingsOfRule(validate.Check(sources, opts).Findings, rule.Slug)
 		}

@@ -31,7 +31,7 @@ type expectation struct {
 	Clean bool `json:"clean"`
 }
 
-// expectedFinding describes the finding for one seeded mistake.
+// expectedFinding describes the finding for one deliberate mistake.
 type expectedFinding struct {
 	Rule     string   `json:"rule"`
 	Severity string   `json:"severity"`
@@ -47,13 +47,14 @@ func (e expectedFinding) matches(f finding.Finding) bool {
 	return isSameKind && isSamePlace
 }
 
-// fleetCase is one labeled set of files.
+// fleetCase is the set of configuration files of one cluster, with the expected findings.
 type fleetCase struct {
 	files  memoryFS
 	expect expectation
 }
 
-// fleetCases reads the labeled cases from testdata/fleet, by name.
+// fleetCases reads the cases in testdata/fleet, and returns them by name. The archive has
+// one directory for each case.
 func fleetCases(t testing.TB) map[string]*fleetCase {
 	t.Helper()
 	file, err := os.Open("../testdata/fleet/cases.tar.gz")
@@ -78,7 +79,7 @@ func fleetCases(t testing.TB) map[string]*fleetCase {
 			t.Fatal(err)
 		}
 
-		name, rest, found := strings.Cut(path.Clean(header.Name), "/")
+		name, relativePath, found := strings.Cut(path.Clean(header.Name), "/")
 		if !found || header.Typeflag != tar.TypeReg {
 			continue
 		}
@@ -93,8 +94,8 @@ func fleetCases(t testing.TB) map[string]*fleetCase {
 			c = &fleetCase{files: memoryFS{}}
 			cases[name] = c
 		}
-		if rest != "expect.json" {
-			c.files["fleet/"+rest] = string(text)
+		if relativePath != "expect.json" {
+			c.files["fleet/"+relativePath] = string(text)
 		} else if err := json.Unmarshal(text, &c.expect); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -122,15 +123,15 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 	return validate.Check(found.Sources, opts)
 }
 
-// TestFleet verifies that every seeded mistake is found at its location, that nothing else
+// TestFleet verifies that every deliberate mistake is found at its location, that nothing else
 // is an error, and that clean cases have no warnings.
 func TestFleet(t *testing.T) {
 	for name, c := range fleetCases(t) {
 		t.Run(name, func(t *testing.T) {
 			report := c.check(t)
-			known := slices.Clone(c.expect.Allowed)
+			allowedRules := slices.Clone(c.expect.Allowed)
 			for _, want := range c.expect.Findings {
-				known = append(known, want.Rule)
+				allowedRules = append(allowedRules, want.Rule)
 				if !slices.ContainsFunc(report.Findings, want.matches) {
 					t.Errorf("got findings %+v, want them to include %+v", report.Findings, want)
 				}
@@ -143,11 +144,11 @@ func TestFleet(t *testing.T) {
 				}
 
 				file := strings.TrimPrefix(f.File, "fleet/")
-				isKnown := slices.Contains(known, f.Rule) || slices.Contains(known, f.Rule+"@"+file)
+				isAllowed := slices.Contains(allowedRules, f.Rule) || slices.Contains(allowedRules, f.Rule+"@"+file)
 				if c.expect.Clean && f.Severity > finding.Info {
 					t.Errorf("got finding %+v, want no errors or warnings in a clean case", f)
-				} else if f.Severity == finding.Error && !isKnown {
-					t.Errorf("got error %+v, want only errors of the rules %q", f, known)
+				} else if f.Severity == finding.Error && !isAllowed {
+					t.Errorf("got error %+v, want only errors of the rules %q", f, allowedRules)
 				}
 			}
 		})
@@ -157,10 +158,15 @@ func TestFleet(t *testing.T) {
 // involvesFiles reports whether f is in the first of files, and is in or refers to each of
 // the others.
 func involvesFiles(f finding.Finding, files []string) bool {
-	for i, file := range files {
-		file = "fleet/" + file
-		elsewhere := slices.ContainsFunc(f.Related, func(r finding.Related) bool { return r.File == file })
-		if f.File != file && (i == 0 || !elsewhere) {
+	for i, name := range files {
+		file := "fleet/" + name
+		if f.File == file {
+			continue
+		}
+
+		isPrimary := i == 0
+		isRelated := slices.ContainsFunc(f.Related, func(r finding.Related) bool { return r.File == file })
+		if isPrimary || !isRelated {
 			return false
 		}
 	}
@@ -185,12 +191,17 @@ func TestManyClusters(t *testing.T) {
 	}
 
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9, Metas: found.Metas})
-	count := 0
-	for _, c := range report.Clusters {
-		count += len(c.Files)
+
+	const minClusters = 10
+	if got := len(report.Clusters); got < minClusters {
+		t.Errorf("got %d clusters, want at least %d", got, minClusters)
 	}
-	if len(report.Clusters) < 10 || count != len(report.Files) {
-		t.Errorf("got %d clusters with %d of %d files, want at least 10 with all files", len(report.Clusters), count,
-			len(report.Files))
+
+	clusteredFiles := 0
+	for _, c := range report.Clusters {
+		clusteredFiles += len(c.Files)
+	}
+	if clusteredFiles != len(report.Files) {
+		t.Errorf("the clusters have %d files, want all %d", clusteredFiles, len(report.Files))
 	}
 }

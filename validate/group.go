@@ -12,9 +12,11 @@ import (
 
 // clustersOf divides nodes into clusters, sorted by the path of their first node.
 //
-// Properties files form one cluster unless there are certainly several, so that a
-// disagreement between nodes is not hidden. Two Compose files or manifests are usually
-// alternatives, so they are joined only if they complete each other.
+// Properties files are split only if they certainly belong to several clusters, because a
+// wrong split would hide a disagreement between nodes.
+//
+// Two Compose files or manifests are usually alternatives, so they are joined only if they
+// complete each other.
 func clustersOf(nodes []*node, opts Options) []*cluster {
 	nodes = sliceutil.Filter(nodes, func(n *node) bool { return !n.src.Container.ExitsBeforeKafka })
 	if len(nodes) == 0 {
@@ -26,8 +28,8 @@ func clustersOf(nodes []*node, opts Options) []*cluster {
 	}
 
 	files := sliceutil.Filter(nodes, (*node).isPropertiesFile)
-	clusters, rest := splitOffShipped(files)
-	for _, group := range separate(rest) {
+	clusters, ownFiles := splitOffShipped(files)
+	for _, group := range separate(ownFiles) {
 		clusters = append(clusters, &cluster{nodes: group, why: "properties files in the same directory tree"})
 	}
 
@@ -68,50 +70,58 @@ func nameClusters(clusters []*cluster) {
 	}
 }
 
-// splitOffShipped separates the sample files of the Kafka distribution from the rest. One
-// directory has a controller, a broker that uses it, and a combined server.properties that
-// has the same ID as the controller.
-func splitOffShipped(nodes []*node) (samples []*cluster, rest []*node) {
+// splitOffShipped separates the sample files of the Kafka distribution from the other nodes.
+func splitOffShipped(nodes []*node) (samples []*cluster, others []*node) {
 	nodeAt := map[string]*node{}
 	for _, n := range nodes {
 		nodeAt[n.src.Path] = n
 	}
 
-	isSample := map[*node]bool{}
-	addCluster := func(why string, members ...*node) {
-		for _, n := range members {
-			isSample[n] = true
-		}
-		samples = append(samples, &cluster{nodes: members, why: why})
+	for _, n := range nodes {
+		samples = append(samples, shippedClusters(n, nodeAt)...)
 	}
 
-	for _, n := range nodes {
-		dir, name := path.Split(n.src.Path)
-		controller := nodeAt[dir+"controller.properties"]
-		broker := nodeAt[dir+"broker.properties"]
-		if name != "server.properties" || controller == nil || broker == nil {
-			continue
-		}
-		hasSampleRoles := n.broker && n.controller && controller.onlyController() && broker.onlyBroker()
-		if !hasSampleRoles || n.id != controller.id {
-			continue
-		}
-
-		addCluster("Kafka's sample controller and broker configurations", controller, broker)
-		for _, combined := range []*node{n, nodeAt[dir+"reconfig-server.properties"]} {
-			// A file with several voters has been edited to join a real cluster.
-			if combined != nil && len(combined.voters) < 2 {
-				addCluster("one of Kafka's sample configurations", combined)
-			}
+	isSample := map[*node]bool{}
+	for _, c := range samples {
+		for _, n := range c.nodes {
+			isSample[n] = true
 		}
 	}
 	return samples, sliceutil.Reject(nodes, func(n *node) bool { return isSample[n] })
 }
 
+// shippedClusters returns the sample clusters in the directory of server. It returns nil
+// unless server is the sample server.properties, which is a combined node that has the same
+// ID as the controller next to it. nodeAt holds all nodes by path.
+func shippedClusters(server *node, nodeAt map[string]*node) []*cluster {
+	dir, name := path.Split(server.src.Path)
+	controller := nodeAt[dir+"controller.properties"]
+	broker := nodeAt[dir+"broker.properties"]
+	if name != "server.properties" || controller == nil || broker == nil {
+		return nil
+	}
+
+	hasSampleRoles := server.isCombined() && controller.onlyController() && broker.onlyBroker()
+	if !hasSampleRoles || server.id != controller.id {
+		return nil
+	}
+
+	clusters := []*cluster{
+		{nodes: []*node{controller, broker}, why: "Kafka's sample controller and broker configurations"},
+	}
+	for _, n := range []*node{server, nodeAt[dir+"reconfig-server.properties"]} {
+		// A file with several voters has been edited to join a real cluster.
+		if n != nil && len(n.voters) < 2 {
+			clusters = append(clusters, &cluster{nodes: []*node{n}, why: "one of Kafka's sample configurations"})
+		}
+	}
+	return clusters
+}
+
 // joinDeployment adds the nodes of a deployment to the cluster that they complete, or else
 // as a new cluster.
 func joinDeployment(clusters []*cluster, nodes []*node) []*cluster {
-	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completes(nodes, c.nodes) })
+	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completeEachOther(nodes, c.nodes) })
 	if i < 0 {
 		return append(clusters, &cluster{nodes: nodes, why: "all nodes defined in this file"})
 	}
@@ -123,9 +133,9 @@ func joinDeployment(clusters []*cluster, nodes []*node) []*cluster {
 	return clusters
 }
 
-// completes reports whether two groups of deployed nodes form one cluster: they list the
+// completeEachOther reports whether two groups of deployed nodes form one cluster: they list the
 // same quorum, have different IDs, and each lacks a voter or a broker.
-func completes(a, b []*node) bool {
+func completeEachOther(a, b []*node) bool {
 	isIsolated := func(n *node) bool { return n.src.Deployment != nil && n.src.Deployment.Isolated }
 	if isIsolated(a[0]) || isIsolated(b[0]) || b[0].isPropertiesFile() {
 		return false
@@ -182,7 +192,8 @@ func hasAllVoters(nodes []*node) bool {
 	return !slices.ContainsFunc(first.voters, func(v config.Voter) bool { return ids[v.ID] == 0 })
 }
 
-// commonDir returns the deepest directory that contains all nodes, which must not be empty.
+// commonDir returns the deepest directory that contains the files of all nodes. There must be
+// at least one node.
 func commonDir(nodes []*node) string {
 	dir := path.Dir(nodes[0].src.Path)
 	for _, n := range nodes[1:] {

@@ -9,9 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// splitByQuorum divides nodes into clusters if there are certainly several: groups that
-// list different controllers and each include all of them, or whose disks have different
-// cluster IDs. Every other node joins the cluster whose files are nearest.
+// splitByQuorum divides nodes into clusters if there are certainly several. A group of nodes
+// is a cluster of its own if it includes all the controllers that it lists, or if its disks
+// have their own cluster ID. Every other node joins the cluster whose files are nearest.
 func splitByQuorum(nodes []*node) [][]*node {
 	if len(nodes) == 0 {
 		return nil
@@ -22,50 +22,48 @@ func splitByQuorum(nodes []*node) [][]*node {
 	hasSeveralIDs := len(sliceutil.Filter(groups, isFormatted)) > 1
 
 	var complete [][]*node
-	var rest []*node
+	var unassigned []*node
 	for _, group := range groups {
 		hasOwnClusterID := hasSeveralIDs && isFormatted(group)
 		if hasAllVoters(group) || hasOwnClusterID {
 			complete = append(complete, group)
 		} else {
-			rest = append(rest, group...)
+			unassigned = append(unassigned, group...)
 		}
 	}
 
-	if len(complete) == 1 && len(rest) > 0 && complete[0][0].isStandalone(rest) {
-		return append(complete, rest)
+	// A single-node cluster must not absorb nodes that do not refer to it.
+	if len(complete) == 1 && len(unassigned) > 0 && complete[0][0].isStandalone(unassigned) {
+		return append(complete, unassigned)
 	}
 
 	if len(complete) < 2 {
 		return [][]*node{nodes}
 	}
-	return assignToNearest(complete, rest)
+	return assignToNearest(complete, unassigned)
 }
 
-// assignToNearest adds each node of rest to the group with the nearest directory. It
+// assignToNearest adds each unassigned node to the group with the nearest directory. It
 // modifies and returns groups.
-func assignToNearest(groups [][]*node, rest []*node) [][]*node {
+func assignToNearest(groups [][]*node, unassigned []*node) [][]*node {
 	dirs := sliceutil.Map(groups, commonDir)
 
 	// A node whose ID is a duplicate in its group, but free in a nearer group, belongs to
 	// the nearer group. Its file was copied without updating the controllers.
 	for i, group := range groups {
 		ids := countIDs(group)
-		var kept []*node
-		for _, n := range group {
-			if ids[n.id] > 1 {
-				nearest := nearestDir(n, dirs)
-				if nearest != i && countIDs(groups[nearest])[n.id] == 0 {
-					rest = append(rest, n)
-					continue
-				}
+		isMisplaced := func(n *node) bool {
+			if ids[n.id] < 2 {
+				return false
 			}
-			kept = append(kept, n)
+			nearest := nearestDir(n, dirs)
+			return nearest != i && countIDs(groups[nearest])[n.id] == 0
 		}
-		groups[i] = kept
+		unassigned = append(unassigned, sliceutil.Filter(group, isMisplaced)...)
+		groups[i] = sliceutil.Reject(group, isMisplaced)
 	}
 
-	for _, n := range rest {
+	for _, n := range unassigned {
 		nearest := nearestDir(n, dirs)
 		groups[nearest] = append(groups[nearest], n)
 	}
@@ -75,7 +73,8 @@ func assignToNearest(groups [][]*node, rest []*node) [][]*node {
 // nearestDir returns the index of the first directory that shares the longest path with n.
 func nearestDir(n *node, dirs []string) int {
 	sharedLengths := sliceutil.Map(dirs, func(dir string) int {
-		return len(strings.TrimPrefix(commonPath(path.Dir(n.src.Path), dir), "."))
+		shared := commonPath(path.Dir(n.src.Path), dir)
+		return len(strings.TrimPrefix(shared, ".")) // "." means that nothing is shared
 	})
 	return slices.Index(sharedLengths, slices.Max(sharedLengths))
 }
@@ -109,21 +108,23 @@ func mergeOverlapping(candidates [][]*node) [][]*node {
 	groupsOf := map[string][]int{} // the indexes of the groups that list an address
 	for _, candidate := range candidates {
 		addresses := candidate[0].knownControllers()
-		shared := map[int]int{}
+		shared := map[int]int{} // the number of common addresses, by group index
 		for _, address := range addresses {
 			for _, i := range groupsOf[address] {
 				shared[i]++
 			}
 		}
 
-		best := -1
+		best := 0      // the index of the best group so far
+		bestCount := 0 // the number of addresses that it shares; 0 if no group qualifies
 		for i := range groups {
 			sharesMajority := 2*shared[i] > min(len(addresses), quorumSizes[i])
-			if sharesMajority && (best < 0 || shared[i] > shared[best]) {
+			if sharesMajority && shared[i] > bestCount {
 				best = i
+				bestCount = shared[i]
 			}
 		}
-		if best >= 0 {
+		if bestCount > 0 {
 			groups[best] = append(groups[best], candidate...)
 			continue
 		}

@@ -11,6 +11,12 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+// The size of the cluster that clusterFiles returns.
+const (
+	controllerCount = 3
+	brokerCount     = 2
+)
+
 // clusterFiles returns the files of controllers 1 to 3 and brokers 4 and 5 in the directory
 // name. The host of each node is name followed by the node ID. If edit is not nil, it
 // changes the text of each file.
@@ -30,9 +36,9 @@ log.dirs=/data
 	)
 
 	var files []exampleFile
-	for id := 1; id <= 5; id++ {
+	for id := 1; id <= controllerCount+brokerCount; id++ {
 		format := controllerFormat
-		if id > 3 {
+		if id > controllerCount {
 			format = brokerFormat
 		}
 
@@ -113,14 +119,17 @@ func TestPartOfACluster(t *testing.T) {
 		return strings.ReplaceAll(text, "replication.factor=2", "replication.factor=3")
 	})
 
+	controllers := files[:controllerCount]
+	brokers := files[controllerCount:]
+
 	tests := []struct {
 		name         string
 		files        []exampleFile
 		wantFindings int
 	}{
-		{name: "one controller", files: files[:1]},
-		{name: "one broker", files: files[4:]},
-		{name: "all brokers", files: files[3:]},
+		{name: "one controller", files: controllers[:1]},
+		{name: "one broker", files: brokers[1:]},
+		{name: "all brokers", files: brokers},
 		{name: "all nodes", files: files, wantFindings: 2},
 	}
 

@@ -2,6 +2,7 @@ package validate_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -13,6 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+// broker and controller are minimal valid configurations. Tests add settings to them, and
+// refer to their lines by number.
 const (
 	broker = "process.roles=broker\n" +
 		"node.id=11\n" +
@@ -35,6 +38,7 @@ const singleBrokerFactors = "offsets.topic.replication.factor=1\n" +
 // memoryFS is an in-memory file system that maps paths to contents.
 type memoryFS map[string]string
 
+// fs returns the files as a read-only file system.
 func (m memoryFS) fs() fsx.FS {
 	files := fstest.MapFS{}
 	for name, text := range m {
@@ -64,19 +68,16 @@ func filesOf(example string) []exampleFile {
 // checkFiles finds and checks files as if each were named on the command line.
 func checkFiles(t *testing.T, files []exampleFile, opts validate.Options) *validate.Report {
 	t.Helper()
-	var paths []string
+
 	tree := memoryFS{}
 	for _, f := range files {
 		tree[f.Name] = f.Text
 	}
 
-	for name := range tree {
-		paths = append(paths, name)
-	}
-
+	paths := slices.Collect(maps.Keys(tree))
 	found, err := validate.Find(tree.fs(), nil, nil, paths)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("Find(%q): %v", paths, err)
 	}
 
 	opts.Metas = found.Metas
@@ -96,13 +97,13 @@ func findingsOfRule(findings []finding.Finding, slug string) []finding.Finding {
 // summarizeFindings returns the errors and warnings of a report as sorted "severity rule
 // key:line" strings.
 func summarizeFindings(report *validate.Report) []string {
-	var all []string
+	var summaries []string
 	for _, f := range report.Findings {
 		if f.Severity > finding.Info {
-			all = append(all, fmt.Sprintf("%s %s %s:%d", f.Severity, f.Rule, f.Key, f.Line))
+			summaries = append(summaries, fmt.Sprintf("%s %s %s:%d", f.Severity, f.Rule, f.Key, f.Line))
 		}
 	}
 
-	slices.Sort(all)
-	return all
+	slices.Sort(summaries)
+	return summaries
 }

@@ -11,13 +11,24 @@ import (
 // parseHostPort parses [scheme://]host:port and canonicalizes the host. It splits at the
 // last colon, so it accepts IPv6 addresses without brackets.
 func parseHostPort(address string) (config.HostPort, bool) {
-	address = address[strings.LastIndexByte(address, '/')+1:]
-	colon := strings.LastIndexByte(address, ':')
-	port, err := strconv.Atoi(strings.TrimSpace(address[colon+1:]))
-	if colon < 0 || err != nil {
+	hostPort := afterLast(address, '/')
+	colon := strings.LastIndexByte(hostPort, ':')
+	if colon < 0 {
 		return config.HostPort{}, false
 	}
-	return config.HostPort{Host: canonicalHost(strings.TrimSpace(address[:colon])), Port: port}, true
+
+	port, err := strconv.Atoi(strings.TrimSpace(hostPort[colon+1:]))
+	if err != nil {
+		return config.HostPort{}, false
+	}
+
+	host := canonicalHost(strings.TrimSpace(hostPort[:colon]))
+	return config.HostPort{Host: host, Port: port}, true
+}
+
+// afterLast returns the part of s after the last separator, or all of s if there is none.
+func afterLast(s string, separator byte) string {
+	return s[strings.LastIndexByte(s, separator)+1:]
 }
 
 // canonicalHost returns host in a comparable form: in lower case, without brackets or a
@@ -61,6 +72,10 @@ func hostsDiffer(a, b string) bool {
 	if a == b || isIP(a) != isIP(b) {
 		return false
 	}
+	if isIP(a) {
+		return true
+	}
+
 	oneIsShortName := strings.HasPrefix(a, b+".") || strings.HasPrefix(b, a+".")
-	return isIP(a) || !oneIsShortName
+	return !oneIsShortName
 }

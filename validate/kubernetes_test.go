@@ -2,6 +2,7 @@ package validate_test
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,25 +56,35 @@ spec:
 // TestKubernetes edits statefulSetCluster and verifies the findings about clusters that
 // cannot form a quorum or keep their data. A finding is written "severity rule key:line".
 func TestKubernetes(t *testing.T) {
+	// Pieces of statefulSetCluster, and replacements for them.
 	const (
-		parallel = "  podManagementPolicy: Parallel\n"
-		early    = "  publishNotReadyAddresses: true\n"
-		headless = "  clusterIP: None\n"
-		probe    = "readinessProbe: {tcpSocket: {port: client}}"
-		mount    = "          volumeMounts: [{name: data, mountPath: /var/lib/kafka/data}]\n"
-		dirs     = "            - {name: KAFKA_LOG_DIRS"
-		factors  = "            - {name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: 1}\n" +
+		parallel        = "  podManagementPolicy: Parallel\n"
+		publishNotReady = "  publishNotReadyAddresses: true\n"
+		headless        = "  clusterIP: None\n"
+		probe           = "readinessProbe: {tcpSocket: {port: client}}"
+		mount           = "          volumeMounts: [{name: data, mountPath: /var/lib/kafka/data}]\n"
+		logDirs         = "            - {name: KAFKA_LOG_DIRS"
+		factors         = "            - {name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: 1}\n" +
 			"            - {name: KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR, value: 1}\n"
-		command         = "exec: {command: [sh, -c, 'kafka-topics --bootstrap-server localhost:9092 --list']}"
-		tcp             = "tcpSocket: {port: client}"
+		toolProbe = "exec: {command: [sh, -c, 'kafka-topics --bootstrap-server localhost:9092 --list']}"
+		tcpProbe  = "tcpSocket: {port: client}"
+	)
+
+	// Expected findings. The cases append the line number where it is missing.
+	const (
 		orderedDeadlock = "error pods-never-ready podManagementPolicy:14"
 		dnsDeadlock     = "error pods-never-ready controller.quorum.voters:"
 		unreachable     = "error voter-unreachable controller.quorum.voters:"
 	)
 
-	// single returns the changes that reduce the cluster to one node with the given voter.
-	single := func(voter string, change ...string) []string {
-		return append([]string{"replicas: 3", "replicas: 1", podVoters, voter, dirs, factors + dirs}, change...)
+	// singleNode returns the changes that reduce the cluster to one node with the given voter.
+	singleNode := func(voter string, change ...string) []string {
+		reduce := []string{
+			"replicas: 3", "replicas: 1",
+			podVoters, voter,
+			logDirs, factors + logDirs,
+		}
+		return append(reduce, change...)
 	}
 
 	tests := []struct {
@@ -86,12 +97,12 @@ func TestKubernetes(t *testing.T) {
 		{name: "ordered pods, without a probe", change: []string{parallel, "", probe, ""}, want: ""},
 		{
 			name:   "ordered pods, with a probe of the controllers' port",
-			change: []string{parallel, "", tcp, "tcpSocket: {port: 9093}"},
+			change: []string{parallel, "", tcpProbe, "tcpSocket: {port: 9093}"},
 			want:   "",
 		},
 		{
 			name:   "ordered pods, with a probe that runs a tool",
-			change: []string{parallel, "", tcp, command},
+			change: []string{parallel, "", tcpProbe, toolProbe},
 			want:   orderedDeadlock,
 		},
 		{
@@ -99,11 +110,11 @@ func TestKubernetes(t *testing.T) {
 			change: []string{parallel, "", "readinessProbe", "startupProbe"},
 			want:   orderedDeadlock,
 		},
-		{name: "names of ready pods only", change: []string{early, ""}, want: dnsDeadlock + "27"},
-		{name: "names of ready pods only, without a probe", change: []string{early, "", probe, ""}, want: ""},
+		{name: "names of ready pods only", change: []string{publishNotReady, ""}, want: dnsDeadlock + "27"},
+		{name: "names of ready pods only, without a probe", change: []string{publishNotReady, "", probe, ""}, want: ""},
 		{
 			name:   "DNS names under a Service with an address",
-			change: []string{early, "", headless, ""},
+			change: []string{publishNotReady, "", headless, ""},
 			want:   dnsDeadlock + "26",
 		},
 		{
@@ -118,41 +129,40 @@ func TestKubernetes(t *testing.T) {
 		},
 		{
 			name:   "fewer replicas than voters",
-			change: []string{"replicas: 3", "replicas: 1", dirs, factors + dirs},
+			change: []string{"replicas: 3", "replicas: 1", logDirs, factors + logDirs},
 			want:   unreachable + "28",
 		},
 		{
 			name:   "one node behind a Service",
-			change: single("0@kafka:9093", headless+early, ""),
+			change: singleNode("0@kafka:9093", headless+publishNotReady, ""),
 			want:   dnsDeadlock + "26",
 		},
 		{
 			name:   "one node behind a Service that publishes unready pods",
-			change: single("0@kafka:9093", headless, ""),
+			change: singleNode("0@kafka:9093", headless, ""),
 			want:   "",
 		},
 		{
 			name:   "one node behind a Service without the port",
-			change: single("0@kafka:9093", headless, "", ", {name: controller, port: 9093}", ""),
+			change: singleNode("0@kafka:9093", headless, "", ", {name: controller, port: 9093}", ""),
 			want:   unreachable + "27",
 		},
 		{
 			name:   "one node by its short name",
-			change: single("0@kafka-0.kafka:9093", early, ""),
+			change: singleNode("0@kafka-0.kafka:9093", publishNotReady, ""),
 			want:   dnsDeadlock + "27",
 		},
 		{
 			name:   "one node by the name in its hosts file",
-			change: single("0@kafka-0.kafka.dev.svc.cluster.local:9093", early, ""),
+			change: singleNode("0@kafka-0.kafka.dev.svc.cluster.local:9093", publishNotReady, ""),
 			want:   "",
 		},
-		{name: "one node at localhost", change: single("0@localhost:9093", early, ""), want: ""},
+		{name: "one node at localhost", change: singleNode("0@localhost:9093", publishNotReady, ""), want: ""},
 		{
 			name: "data on an emptyDir",
 			change: []string{
-				"- metadata: {name: data}", "- metadata: {name: other}", "  volumeClaimTemplates:",
-				"      volumes: [{name: data, emptyDir: {}}]\n" +
-					"  volumeClaimTemplates:",
+				"- metadata: {name: data}", "- metadata: {name: other}",
+				"  volumeClaimTemplates:", "      volumes: [{name: data, emptyDir: {}}]\n  volumeClaimTemplates:",
 			},
 			want: "warning data-in-pod log.dirs:33",
 		},
@@ -162,11 +172,13 @@ func TestKubernetes(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			text := statefulSetCluster
-			for i := 0; i < len(test.change); i += 2 {
-				if !strings.Contains(text, test.change[i]) {
-					t.Fatalf("the manifest does not contain %q", test.change[i])
+			for pair := range slices.Chunk(test.change, 2) {
+				from := pair[0]
+				to := pair[1]
+				if !strings.Contains(text, from) {
+					t.Fatalf("the manifest does not contain %q", from)
 				}
-				text = strings.Replace(text, test.change[i], test.change[i+1], 1)
+				text = strings.Replace(text, from, to, 1)
 			}
 
 			report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: text}},
@@ -179,24 +191,29 @@ func TestKubernetes(t *testing.T) {
 	}
 }
 
+// TestDeployExample checks the manifest that the project ships as an example.
 func TestDeployExample(t *testing.T) {
 	data, err := os.ReadFile("../deploy/kubernetes/kafka.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
+	opts := validate.Options{Release: release.V4_3}
 
-	check := func(text string) *validate.Report {
-		return checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: text}}, validate.Options{Release: release.V4_3})
-	}
+	t.Run("is valid", func(t *testing.T) {
+		report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: string(data)}}, opts)
+		if got := len(report.Files); got != 3 {
+			t.Errorf("got %d nodes, want 3", got)
+		}
+		if got := summarizeFindings(report); len(got) > 0 {
+			t.Errorf("got findings %q, want no errors or warnings", got)
+		}
+	})
 
-	report := check(string(data))
-	if problems := summarizeFindings(report); len(report.Files) != 3 || len(problems) > 0 {
-		t.Errorf("got %d nodes and findings %q, want 3 nodes and no errors or warnings", len(report.Files), problems)
-	}
-
-	// The overrides are part of the checked configuration.
-	report = check(strings.ReplaceAll(string(data), "node.id=$(NODE_ID)", "node.id=0"))
-	if !strings.Contains(strings.Join(summarizeFindings(report), "\n"), "error ") {
-		t.Errorf("with the same node.id in all pods: got findings %q, want an error", summarizeFindings(report))
-	}
+	t.Run("overrides are checked", func(t *testing.T) {
+		sameIDs := strings.ReplaceAll(string(data), "node.id=$(NODE_ID)", "node.id=0")
+		report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: sameIDs}}, opts)
+		if errorCount, _, _ := report.Count(); errorCount == 0 {
+			t.Errorf("with the same node.id in all pods: got findings %q, want an error", summarizeFindings(report))
+		}
+	})
 }

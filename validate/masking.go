@@ -5,97 +5,65 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// This file keeps secrets, and values that were read from the local machine, out of reports.
+// A configuration can refer to the variables and files of the machine that runs the
+// linter, as in broker.rack=${env:RACK}. Findings quote configuration values, so the author
+// of a configuration could use them to read data from that machine. To prevent this, a
+// report shows the reference, "${env:RACK}", in place of the value that it resolved to.
 
-// newValueMasker returns a function that replaces each resolved value in a text with the
-// reference that produced it. Otherwise the author of a configuration could use findings
-// to read the files and variables of the machine that runs the linter.
+const (
+	// minMaskedLength is the length in bytes of the shortest text that is masked. Shorter
+	// texts reveal little, and occur in many unrelated words.
+	minMaskedLength = 3
+
+	// valueSeparators are the characters that separate the parts of a value, such as the
+	// entries of a list, or the ID and the address in "1@host:9093".
+	valueSeparators = ", \n\t;@="
+)
+
+// newValueMasker returns a function that replaces the resolved values of nodes in a text
+// with the references that produced them.
 func newValueMasker(nodes []*node) func(text string) string {
-	referenceOf := map[string]string{}
+	referenceByValue := map[string]string{}
 	for _, n := range nodes {
-		addResolvedValues(referenceOf, n.src.Container.Resolved)
-		addResolvedValues(referenceOf, n.verdict.Resolved)
+		addMaskedValues(referenceByValue, n.src.Container.Resolved) // variables of a manifest
+		addMaskedValues(referenceByValue, n.verdict.Resolved)       // Kafka's config providers
 	}
 
-	if len(referenceOf) == 0 {
+	// Most configurations have no references, so avoid building a Replacer for them.
+	if len(referenceByValue) == 0 {
 		return func(text string) string { return text }
 	}
 
-	// A Replacer tries its pairs in order, so a value must precede its own parts.
-	longestFirst := func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }
+	// A Replacer tries its pairs in argument order. Longer values must come first, or it
+	// would replace only the start of a value that begins with a shorter one.
+	values := slices.SortedFunc(maps.Keys(referenceByValue), func(a, b string) int {
+		return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a, b))
+	})
+
 	var pairs []string
-	for _, value := range slices.SortedFunc(maps.Keys(referenceOf), longestFirst) {
-		pairs = append(pairs, value, referenceOf[value])
+	for _, value := range values {
+		pairs = append(pairs, value, referenceByValue[value])
 	}
 	return strings.NewReplacer(pairs...).Replace
 }
 
-// addResolvedValues copies resolved, which maps values to references, into referenceOf. It
-// also adds the parts of each value, because a message may quote one entry of a list.
-func addResolvedValues(referenceOf, resolved map[string]string) {
-	const minLength = 3 // shorter values reveal little, and occur in many unrelated words
-	isSeparator := func(c rune) bool { return strings.ContainsRune(", \n\t;@=", c) }
+// addMaskedValues adds the values in src to dst, together with their parts, because a
+// message may quote only one entry of a list. Both maps are from value to reference.
+func addMaskedValues(dst, src map[string]string) {
+	isSeparator := func(c rune) bool { return strings.ContainsRune(valueSeparators, c) }
 
-	for value, reference := range resolved {
-		for _, part := range append(strings.FieldsFunc(value, isSeparator), value) {
-			if len(part) >= minLength {
-				referenceOf[part] = reference
+	for value, reference := range src {
+		if len(value) < minMaskedLength {
+			continue
+		}
+		dst[value] = reference
+
+		for part := range strings.FieldsFuncSeq(value, isSeparator) {
+			if len(part) >= minMaskedLength {
+				dst[part] = reference
 			}
-		}
-	}
-}
-
-// maskedLines returns the lines of a properties file with the values of secret keys
-// redacted, including their continuation lines.
-func maskedLines(text []byte) []string {
-	var shown []string
-
-	lines := java.Lines(text)
-	fragments := config.SecretFragments(text)
-	for i, l := range lines {
-		head := l.Text[:len(l.Text)-len(l.Value())]
-		switch {
-		case fragments[i+1]:
-			shown = append(shown, release.Redacted)
-		case l.Comment || !release.Sensitive(l.Key):
-			shown = append(shown, release.HideSecrets(strings.ToValidUTF8(string(l.Text), "\uFFFD")))
-		case l.Continued:
-			shown = append(shown, release.Redacted)
-		case len(head) == len(l.Text):
-			shown = append(shown, string(l.Text))
-		default:
-			shown = append(shown, strings.ToValidUTF8(string(head), "\uFFFD")+release.Redacted)
-		}
-	}
-	return shown
-}
-
-// addExcerpts sets the excerpt of each place in the findings to its masked source line.
-// texts holds the contents of the properties files by path.
-func (r *Report) addExcerpts(texts map[string][]byte) {
-	masked := map[string][]string{}
-	fill := func(p *finding.Place) {
-		text, known := texts[p.File]
-		if known && masked[p.File] == nil {
-			masked[p.File] = maskedLines(text)
-		}
-		if lines := masked[p.File]; p.Line >= 1 && p.Line <= len(lines) {
-			p.Excerpt = lines[p.Line-1]
-		}
-	}
-
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		fill(&f.Place)
-		for j := range f.Related {
-			fill(&f.Related[j].Place)
 		}
 	}
 }

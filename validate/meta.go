@@ -1,7 +1,6 @@
 package validate
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 	"path"
@@ -18,63 +17,96 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// assignMetaOwners sets the owner of each meta.properties file. For the nearest parent
-// directory X that has one, the owner is the source X/server.properties or X.properties.
+// assignMetaOwners sets the owner of each meta.properties file that has none yet.
 func (f *Found) assignMetaOwners() {
-	paths := map[string]string{}
+	isSource := map[string]bool{}
 	for _, s := range f.Sources {
-		paths[s.Path] = s.Path
+		isSource[s.Path] = true
 	}
 
 	for i := range f.Metas {
-		m := &f.Metas[i]
-		for dir := m.Path; m.Owner == "" && dir != path.Dir(dir); {
-			dir = path.Dir(dir)
-			m.Owner = cmp.Or(paths[path.Join(dir, "server.properties")], paths[dir+".properties"])
+		if meta := &f.Metas[i]; meta.Owner == "" {
+			meta.Owner = nearestSource(meta.Path, isSource)
 		}
 	}
 }
 
-// ReadMetasOnDisk reads the meta.properties files in the log directories of the sources, except
-// those that found already has. If several sources configure the same directory, its file
-// belongs to the node with the matching ID, or else is skipped. reading is
-// [Options.Reading].
-func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
-	users := map[string][]*node{} // the nodes that configure each local directory
-	for _, n := range readNodes(found.Sources, Options{Release: rel, Reading: reading}) {
-		n.forEachDataDir(func(_, dir string) {
-			dir = n.localPath(dir)
-			if dir != "" && !slices.Contains(users[dir], n) {
-				users[dir] = append(users[dir], n)
-			}
-		})
+// nearestSource returns the configuration that belongs to the nearest parent directory of
+// file, or "" if there is none. The configuration of a directory DIR is
+// DIR/server.properties or DIR.properties.
+func nearestSource(file string, isSource map[string]bool) string {
+	for dir := path.Dir(file); ; dir = path.Dir(dir) {
+		if inside := path.Join(dir, "server.properties"); isSource[inside] {
+			return inside
+		}
+		if sibling := dir + ".properties"; isSource[sibling] {
+			return sibling
+		}
+		if dir == path.Dir(dir) {
+			return ""
+		}
 	}
+}
 
-	known := make([]fs.FileInfo, len(found.Metas))
-	for i, m := range found.Metas {
-		known[i], _ = fsys.Stat(m.Path) // a nil result matches no file
+// ReadMetasOnDisk reads the meta.properties files in the log directories of found.Sources,
+// except those that are already in found.Metas. If several sources configure the same
+// directory, its file belongs to the node with the matching ID, or else is skipped.
+//
+// rel and reading have the same meaning as [Options.Release] and [Options.Reading].
+func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
+	nodesByDir := groupByLocalDir(readNodes(found.Sources, Options{Release: rel, Reading: reading}))
+
+	// Errors from Stat are ignored below, because os.SameFile matches nothing with a nil FileInfo.
+	alreadyFound := make([]fs.FileInfo, len(found.Metas))
+	for i, meta := range found.Metas {
+		alreadyFound[i], _ = fsys.Stat(meta.Path)
 	}
 
 	var metas []Meta
-	for _, dir := range sliceutil.SortedKeys(users) {
+	for _, dir := range sliceutil.SortedKeys(nodesByDir) {
 		name := metaprops.FileIn(dir)
 		info, _ := fsys.Stat(name)
 		text, _, err := readFile(fsys, nil, name)
-		if err != nil || slices.ContainsFunc(known, func(other fs.FileInfo) bool { return os.SameFile(other, info) }) {
-			continue // the directory is not formatted on this machine, or was found already
+		if err != nil {
+			continue // the directory is not formatted on this machine
 		}
-		m, err := metaprops.Parse(text)
-		hasNodeID := err == nil && !m.NoNodeID
-		isOwner := func(n *node) bool {
-			isOnlyUser := len(users[dir]) == 1
-			hasSameID := hasNodeID && n.hasID && m.NodeID == n.id
-			return isOnlyUser || hasSameID
+		if slices.ContainsFunc(alreadyFound, func(other fs.FileInfo) bool { return os.SameFile(other, info) }) {
+			continue
 		}
-		if owner, ok := sliceutil.Find(users[dir], isOwner); ok {
+
+		if owner, ok := findMetaOwner(text, nodesByDir[dir]); ok {
 			metas = append(metas, Meta{Path: name, Text: text, Owner: owner.src.Path})
 		}
 	}
 	return metas
+}
+
+// groupByLocalDir returns the nodes that store data in each directory of this machine.
+func groupByLocalDir(nodes []*node) map[string][]*node {
+	nodesByDir := map[string][]*node{}
+	for _, n := range nodes {
+		n.forEachDataDir(func(_, dir string) {
+			local := n.localPath(dir)
+			if local != "" && !slices.Contains(nodesByDir[local], n) {
+				nodesByDir[local] = append(nodesByDir[local], n)
+			}
+		})
+	}
+	return nodesByDir
+}
+
+// findMetaOwner returns the node that the text of a meta.properties file belongs to.
+// candidates are the nodes that use the file's directory.
+func findMetaOwner(text []byte, candidates []*node) (*node, bool) {
+	if len(candidates) == 1 {
+		return candidates[0], true
+	}
+
+	properties, err := metaprops.Parse(text)
+	if err != nil || properties.NoNodeID {
+		return nil, false
+	}
+	return sliceutil.Find(candidates, func(n *node) bool { return n.hasID && n.id == properties.NodeID })
 }
 
 // localPath returns the path of a node's directory on this machine. It returns "" for a
@@ -82,7 +114,7 @@ func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading fun
 func (n *node) localPath(dir string) string {
 	source := n.src.Container.Storage[dir].Source
 	switch {
-	case n.src.Container.Lines == nil:
+	case !n.src.isGenerated():
 		return dir
 	case strings.HasPrefix(source, "/"):
 		return source
@@ -105,10 +137,10 @@ func (m *metaFile) place(key string) finding.Place {
 		return *m.ClusterIDPlace
 	}
 
-	at := java.Position{Line: 1, Column: 1}
+	position := java.Position{Line: 1, Column: 1}
 	props, _ := java.ParseProperties(m.Text) // readNodes has parsed the file successfully
-	if e, ok := props.Lookup(key); ok {
-		at = e.Place()
+	if entry, ok := props.Lookup(key); ok {
+		position = entry.Place()
 	}
-	return finding.Place{File: m.Path, Line: at.Line, Column: at.Column}
+	return finding.Place{File: m.Path, Line: position.Line, Column: position.Column}
 }

@@ -37,18 +37,18 @@ const (
 	controllerMechanismKey = "sasl.mechanism.controller.protocol"
 )
 
-// node is a lenient view of one configuration, whether Kafka accepts it or not. Values
+// node holds what could be parsed of one configuration, even if Kafka rejects it. Values
 // appear as their author intended them, without surrounding quotes or inline comments.
 // Those mistakes have their own rules, and must not cause further findings.
 type node struct {
 	*config.Node
 	src     *Source
-	patch   release.Patch
+	patch   release.Patch   // the patch release of the node's Kafka version
 	verdict *config.Verdict // Kafka's verdict on the uncorrected text
-	metas   []*metaFile
-	cluster string   // the name of the node's cluster; empty if there is only one
-	peers   []*node  // the nodes of the cluster, including this node
-	found   []*draft // the findings so far
+	metas   []*metaFile     // the meta.properties files in the log directories
+	cluster string          // the name of the node's cluster; empty if there is only one
+	peers   []*node         // the nodes of the cluster, including this node
+	found   []*draft        // the findings so far
 	// versionAssumption is set if Kafka rejects the configuration only in some versions,
 	// and the version is a guess.
 	versionAssumption string
@@ -69,7 +69,7 @@ type node struct {
 	zkBroker   bool // the node is a ZooKeeper broker that is migrating
 
 	id    int32
-	hasID bool
+	hasID bool // the ID is set and is a valid number
 
 	// The following lists omit the entries that cannot be parsed.
 	voters     []config.Voter
@@ -90,28 +90,15 @@ func newNode(src *Source, opts Options) *node {
 	n := &node{Node: verdict.Node, src: src, patch: reading.Patch, verdict: verdict, props: verdict.Node.Props}
 
 	// A byte order mark hides the first key from Kafka, but the author intended to set it.
-	content, hasBOM := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
+	content, hasBOM := bytes.CutPrefix(src.Text, []byte(byteOrderMark))
 	if hasBOM {
 		n.Node = config.Check(content, reading).Node
 		n.props = n.Props
 	}
 
-	n.fragments = config.SecretFragments(src.Text)
-	for _, e := range n.props.EffectiveEntries() {
-		if n.fragments[e.KeyPos.Line] {
-			n.fragmentKeys = append(n.fragmentKeys, e.Key)
-		} else {
-			n.entries = append(n.entries, e)
-		}
-	}
+	n.parseEntries()
 
-	if src.Container.Lines == nil {
-		n.lines = java.Lines(src.Text)
-		for number := range n.fragments {
-			n.lines[number-1] = java.Line{First: number, Comment: true}
-		}
-	}
-
+	// Parse the file again without quotes and inline comments, if it has any.
 	if corrected := correctValues(n.entries); corrected != nil {
 		reading.Overrides = slices.Concat(reading.Overrides, corrected)
 		n.Node = config.Check(content, reading).Node
@@ -122,11 +109,34 @@ func newNode(src *Source, opts Options) *node {
 	return n
 }
 
+// parseEntries sets the entries and the lines of the node, without those that may be part
+// of a secret.
+func (n *node) parseEntries() {
+	n.fragments = config.SecretFragments(n.src.Text)
+	for _, e := range n.props.EffectiveEntries() {
+		if n.fragments[e.KeyPos.Line] {
+			n.fragmentKeys = append(n.fragmentKeys, e.Key)
+		} else {
+			n.entries = append(n.entries, e)
+		}
+	}
+
+	if n.src.isGenerated() {
+		return
+	}
+
+	// Fragments become empty comments, so that the other lines keep their positions.
+	n.lines = java.Lines(n.src.Text)
+	for number := range n.fragments {
+		n.lines[number-1] = java.Line{First: number, Comment: true}
+	}
+}
+
 // readingOptions returns the options with which package config reads src.
 func readingOptions(src *Source, opts Options) config.Options {
 	// A container has its own environment and files, so those of this machine do not apply.
 	var reading config.Options
-	if opts.Reading != nil && src.Container.Lines == nil {
+	if opts.Reading != nil && !src.isGenerated() {
 		reading = opts.Reading(src.Path)
 	}
 
@@ -155,15 +165,15 @@ func correctValues(entries []java.Entry) []config.Property {
 }
 
 // intendedValue returns a value without surrounding quotes and without an inline comment.
-func intendedValue(text string) string {
-	if at := inlineCommentIndex(text); at >= 0 {
-		text = java.Trim(text[:at])
+func intendedValue(value string) string {
+	if start := inlineCommentIndex(value); start >= 0 {
+		value = java.Trim(value[:start])
 	}
 
-	if isQuoted(text) {
-		text = text[1 : len(text)-1]
+	if isQuoted(value) {
+		value = value[1 : len(value)-1]
 	}
-	return text
+	return value
 }
 
 // parseIdentity sets the roles and the ID of the node.
@@ -186,6 +196,9 @@ func isController(n *node) bool { return n.controller }
 func isMigrating(n *node) bool { return n.migrating }
 
 func (n *node) isPropertiesFile() bool { return n.src.Deployment == nil }
+
+// isCombined reports whether the node is both a broker and a controller.
+func (n *node) isCombined() bool { return n.broker && n.controller }
 
 // onlyBroker reports whether the node certainly has only the broker role.
 func (n *node) onlyBroker() bool { return n.broker && !n.controller && !n.otherRole }
@@ -228,20 +241,25 @@ func (n *node) firstSetKey(keys ...string) string {
 }
 
 // idKey returns the key that sets the node's ID, or node.id if none does.
-func (n *node) idKey() string { return n.firstSetKey(nodeIDKey, brokerIDKey, nodeIDKey) }
+func (n *node) idKey() string {
+	if !n.IsSet(nodeIDKey) && n.IsSet(brokerIDKey) {
+		return brokerIDKey
+	}
+	return nodeIDKey
+}
 
 // place returns the location of key, or the location of [config.Anchor] if the key is missing.
 func (n *node) place(key string) finding.Place {
-	at := config.Anchor(n.props)
+	position := config.Anchor(n.props)
 	if e, ok := n.props.Lookup(key); ok && !e.KeyPos.IsZero() {
-		at = e.Place()
+		position = e.Place()
 	}
-	return n.at(at.Line, at.Column)
+	return n.at(position.Line, position.Column)
 }
 
 // at maps a position in the properties text to the original file, which may be a manifest.
 func (n *node) at(line, column int) finding.Place {
-	if n.src.Container.Lines == nil {
+	if !n.src.isGenerated() {
 		return finding.Place{File: n.src.Path, Line: line, Column: column}
 	}
 

@@ -5,22 +5,25 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // parseAddresses sets the quorum addresses and the listeners of the node.
 func (n *node) parseAddresses() {
-	for _, v := range n.Voters {
-		if address, ok := parseHostPort(v.Text); ok && !n.isUnknown(votersKey) {
-			n.voters = append(n.voters, config.Voter{ID: v.ID, HostPort: address})
+	if !n.isUnknown(votersKey) {
+		for _, voter := range n.Voters {
+			if address, ok := parseHostPort(voter.Text); ok {
+				n.voters = append(n.voters, config.Voter{ID: voter.ID, HostPort: address})
+			}
 		}
 	}
 
-	for _, entry := range n.list(bootstrapKey) {
-		if address, ok := parseHostPort(entry); ok && n.Release >= release.V3_9 {
-			n.bootstrap = append(n.bootstrap, address)
+	if n.Release >= release.V3_9 { // earlier versions have no bootstrap servers (KIP-853)
+		for _, entry := range n.list(bootstrapKey) {
+			if address, ok := parseHostPort(entry); ok {
+				n.bootstrap = append(n.bootstrap, address)
+			}
 		}
 	}
 
@@ -34,19 +37,19 @@ func (n *node) parseAddresses() {
 	}
 }
 
-// endpoints returns a copy of the endpoints of key with protocols and canonical hosts. It
-// returns nil if the value of key is unknown.
-func (n *node) endpoints(key string, all []config.Endpoint) []config.Endpoint {
+// endpoints returns a copy of parsed, the endpoints listed in key, with their protocols
+// filled in and their hosts in canonical form. It returns nil if the value of key is unknown.
+func (n *node) endpoints(key string, parsed []config.Endpoint) []config.Endpoint {
 	if n.isUnknown(key) {
 		return nil
 	}
 
-	all = slices.Clone(all)
-	for i, e := range all {
-		all[i].Protocol = n.protocol(e.Name)
-		all[i].Host = canonicalHost(e.Host)
+	endpoints := slices.Clone(parsed)
+	for i, e := range parsed {
+		endpoints[i].Protocol = n.protocol(e.Name)
+		endpoints[i].Host = canonicalHost(e.Host)
 	}
-	return all
+	return endpoints
 }
 
 // voter returns the voter with the given ID. As in Kafka, the last of several entries wins.
@@ -87,69 +90,69 @@ func (n *node) controllerName() string {
 }
 
 // brokerEndpoints returns the endpoints that are not controller listeners.
-func (n *node) brokerEndpoints(all []config.Endpoint) []config.Endpoint {
-	return sliceutil.Filter(all, func(e config.Endpoint) bool { return !n.isControllerName(e.Name) })
+func (n *node) brokerEndpoints(endpoints []config.Endpoint) []config.Endpoint {
+	return sliceutil.Filter(endpoints, func(e config.Endpoint) bool { return !n.isControllerName(e.Name) })
 }
 
 // findEndpoint returns the endpoint of the named listener, ignoring case.
-func findEndpoint(all []config.Endpoint, name string) (config.Endpoint, bool) {
-	i := slices.IndexFunc(all, func(e config.Endpoint) bool { return strings.EqualFold(e.Name, name) })
-	if i < 0 {
-		return config.Endpoint{}, false
-	}
-	return all[i], true
+func findEndpoint(endpoints []config.Endpoint, name string) (config.Endpoint, bool) {
+	return sliceutil.Find(endpoints, func(e config.Endpoint) bool { return strings.EqualFold(e.Name, name) })
 }
 
 // listenerSetting returns the effective key and value of a setting for one listener.
 // listener.name.NAME.KEY takes precedence over KEY.
-func (n *node) listenerSetting(listener, key string) (string, string) {
-	key = n.firstSetKey(listenerPrefix+strings.ToLower(listener)+"."+key, key)
-	text, given := n.ExplicitValue(key)
-	if !given {
-		text = n.text(key)
+func (n *node) listenerSetting(listener, key string) (effectiveKey, value string) {
+	prefixedKey := listenerPrefix + strings.ToLower(listener) + "." + key
+	effectiveKey = n.firstSetKey(prefixedKey, key)
+
+	if explicit, ok := n.ExplicitValue(effectiveKey); ok {
+		return effectiveKey, explicit
 	}
-	return key, text
+	return effectiveKey, n.text(effectiveKey)
 }
 
 // controllerEndpoint returns the address at which other nodes reach this controller, and
 // the key that defines it. Before Kafka 3.9, that key is always listeners.
-func (n *node) controllerEndpoint() (key string, e config.Endpoint, ok bool) {
-	if e, ok := findEndpoint(n.advertised, n.controllerName()); ok && n.hasAdvertised && n.advertisesControllers() {
-		return advertisedKey, e, true
+func (n *node) controllerEndpoint() (key string, endpoint config.Endpoint, ok bool) {
+	if n.hasAdvertised && n.advertisesControllers() {
+		if advertised, found := findEndpoint(n.advertised, n.controllerName()); found {
+			return advertisedKey, advertised, true
+		}
 	}
 
-	e, ok = findEndpoint(n.listeners, n.controllerName())
-	return listenersKey, e, ok
+	endpoint, ok = findEndpoint(n.listeners, n.controllerName())
+	return listenersKey, endpoint, ok
 }
 
 // hosts returns the hosts in the node's own listeners, except loopback and wildcard addresses.
 func (n *node) hosts() []string {
-	hosts := text.FormatEach(slices.Concat(n.listeners, n.advertised), func(e config.Endpoint) string { return e.Host })
+	endpoints := slices.Concat(n.listeners, n.advertised)
+	hosts := sliceutil.Map(endpoints, func(e config.Endpoint) string { return e.Host })
 	return sortedSet(sliceutil.Filter(hosts, isNamed))
 }
 
 // forEachQuorumAddress calls visit for each voter and bootstrap server, with the key that lists it.
-func (n *node) forEachQuorumAddress(visit func(key string, at config.HostPort)) {
+func (n *node) forEachQuorumAddress(visit func(key string, address config.HostPort)) {
 	for _, v := range n.voters {
 		visit(votersKey, v.HostPort)
 	}
 
-	for _, b := range n.bootstrap {
-		visit(bootstrapKey, b)
+	for _, server := range n.bootstrap {
+		visit(bootstrapKey, server)
 	}
 }
 
 // knownControllers returns the sorted addresses of the controllers that the node lists. A
 // controller without a voter list includes its own addresses.
 func (n *node) knownControllers() []string {
-	var all []string
-	n.forEachQuorumAddress(func(_ string, at config.HostPort) { all = append(all, at.String()) })
+	var addresses []string
+	n.forEachQuorumAddress(func(_ string, address config.HostPort) { addresses = append(addresses, address.String()) })
 	if _, e, ok := n.controllerEndpoint(); ok && n.controller && len(n.voters) == 0 {
 		for _, host := range n.hosts() {
-			all = append(all, config.HostPort{Host: host, Port: e.Port}.String())
+			addresses = append(addresses, config.HostPort{Host: host, Port: e.Port}.String())
 		}
 	}
-	return sortedSet(all)
+	return sortedSet(addresses)
 }
 
 // advertisesControllers reports whether advertised.listeners may name controller listeners

@@ -10,6 +10,7 @@ import (
 )
 
 // This file turns the errors with which Kafka itself rejects a configuration into findings.
+// Such an error is called a refusal.
 
 // supersedingRules are the rules whose errors replace Kafka's error about the same key,
 // because they name the actual cause.
@@ -30,7 +31,7 @@ var structuralKeys = []string{
 // reportRefusals reports Kafka's errors for the node. It must run after all rules, because
 // it omits the errors that a rule has already explained.
 func (n *node) reportRefusals() {
-	findings := n.found
+	findings := n.found // only those of the rules; the loop below adds more
 	hasError := slices.ContainsFunc(findings, func(f *draft) bool { return f.Severity == finding.Error })
 
 	for i, problem := range n.verdict.Problems {
@@ -88,8 +89,7 @@ func explainRefusal(f *draft, problem *config.Problem, isLater bool) {
 // position is meaningful to the user.
 func refineRefusalPlace(f *draft, n *node, problem *config.Problem) {
 	// Properties that were generated from a manifest have columns that the user never sees.
-	isGenerated := n.src.Container.Lines != nil
-	if isGenerated {
+	if n.src.isGenerated() {
 		return
 	}
 
@@ -140,9 +140,14 @@ func isSuperseded(problem *config.Problem, findings []*draft) bool {
 		if f.Rule == string(problem.Code) {
 			return true
 		}
-		areRelated := slices.Contains(structuralKeys, f.Key) && slices.Contains(structuralKeys, problem.Key)
+
 		namesCause := supersedingRules[f.Rule] && f.Severity == finding.Error
-		return namesCause && (f.Key == problem.Key || areRelated)
+		if !namesCause {
+			return false
+		}
+
+		areRelated := slices.Contains(structuralKeys, f.Key) && slices.Contains(structuralKeys, problem.Key)
+		return f.Key == problem.Key || areRelated
 	})
 }
 

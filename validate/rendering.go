@@ -1,9 +1,7 @@
 package validate
 
 import (
-	"cmp"
 	"errors"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -24,6 +22,7 @@ type Renderer struct {
 	Run func(*render.Job) ([]byte, error)
 }
 
+// render runs the tool of a project. roots are the directories that the user named.
 func (r *Renderer) render(project render.Project, roots []string) (*render.Output, error) {
 	job, err := render.Prepare(r.Disk, project, r.Values, roots)
 	if err != nil {
@@ -40,10 +39,8 @@ func (r *Renderer) render(project render.Project, roots []string) (*render.Outpu
 // readProjects renders the charts and overlays among the found files, or lists them as not
 // checked if renderer is nil. It marks the files that need no further check as consumed.
 func (f *finder) readProjects(renderer *Renderer) {
-	names := sliceutil.Filter(slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named)), manifest.IsYAML)
-	slices.Sort(names)
-	names = slices.Compact(names)
-	projects := render.Discover(f.fsys, names)
+	yamlFiles := sortedSet(sliceutil.Filter(f.allNames(), manifest.IsYAML))
+	projects := render.Discover(f.fsys, yamlFiles)
 
 	unrendered := map[render.Tool][]render.Project{}
 	for _, project := range projects {
@@ -61,30 +58,54 @@ func (f *finder) readProjects(renderer *Renderer) {
 		f.listUnrendered(unrendered[tool])
 	}
 
-	hasChart := slices.ContainsFunc(projects, func(p render.Project) bool { return p.Tool == render.Helm })
-	if renderer != nil && hasChart {
-		for _, name := range renderer.Values {
-			f.consumed[path.Clean(name)] = true
-		}
-	} else if renderer != nil && len(renderer.Values) > 0 {
-		f.Notes = append(f.Notes, "--values was ignored, because no Helm chart for Kafka was found")
+	if renderer != nil {
+		f.consumeValues(renderer.Values, projects)
 	}
 }
 
-// dropMembers marks the inputs of a project as consumed. If the project was not rendered,
-// its complete manifests are kept, because they can still be checked as they are.
+// consumeValues marks the Helm values files as consumed, or notes that no chart uses them.
+func (f *finder) consumeValues(values []string, projects []render.Project) {
+	if len(values) == 0 {
+		return
+	}
+
+	hasChart := slices.ContainsFunc(projects, func(p render.Project) bool { return p.Tool == render.Helm })
+	if !hasChart {
+		f.Notes = append(f.Notes, "--values was ignored, because no Helm chart for Kafka was found")
+		return
+	}
+
+	for _, name := range values {
+		f.consumed[path.Clean(name)] = true
+	}
+}
+
+// dropMembers marks the inputs of a project as consumed. If the project was not rendered, the
+// complete manifests and the files that the user named are kept, to be checked as they are.
 func (f *finder) dropMembers(project render.Project, isRendered bool) {
 	for _, name := range project.Members {
-		isManifest := project.Tool == render.Kustomize
-		if !isRendered && !isManifest && strings.Contains("/"+name, "/templates/") {
-			data, err := f.fsys.ReadFile(name)
-			isManifest = err != nil || !strings.Contains(string(data), "{{")
-		}
-		needsOwnCheck := isManifest || f.named[name] != nil
-		if isRendered || !needsOwnCheck {
+		if isRendered {
+			f.consumed[name] = true
+		} else if !f.isCompleteManifest(project, name) && f.named[name] == nil {
 			f.consumed[name] = true
 		}
 	}
+}
+
+// isCompleteManifest reports whether a file of a project can be checked without rendering.
+func (f *finder) isCompleteManifest(project render.Project, name string) bool {
+	if project.Tool == render.Kustomize {
+		return true
+	}
+	if !strings.Contains("/"+name, "/templates/") {
+		return false
+	}
+
+	data, err := f.fsys.ReadFile(name)
+	if err != nil {
+		return true // keep the file, so that the error is reported
+	}
+	return !strings.Contains(string(data), "{{")
 }
 
 // coverProject keeps the files of a project out of the list of unchecked files, because the
@@ -98,6 +119,7 @@ func (f *finder) coverProject(project render.Project) {
 		return
 	}
 
+	// The candidates are sorted, so the files of each chart directory are adjacent.
 	for _, dir := range []string{"templates", "charts", "files"} {
 		prefix := path.Join(project.Dir(), dir) + "/"
 		i, _ := slices.BinarySearch(f.candidates, prefix)
@@ -109,8 +131,10 @@ func (f *finder) coverProject(project render.Project) {
 
 // listUnrendered lists projects of the same kind, with one command that renders them all.
 func (f *finder) listUnrendered(projects []render.Project) {
+	// To keep the command short, many projects are replaced with the paths that contain them.
+	const maxTargets = 3
 	targets := text.FormatEach(projects, render.Project.Dir)
-	if len(targets) > 3 {
+	if len(targets) > maxTargets {
 		targets = slices.Compact(slices.Clone(f.roots))
 	}
 
@@ -122,26 +146,17 @@ func (f *finder) listUnrendered(projects []render.Project) {
 
 // renderProject adds the nodes of a project, and reports whether it could be rendered.
 func (f *finder) renderProject(renderer *Renderer, project render.Project) bool {
-	what := project.Noun() + " " + project.Dir()
-	command := project.Command(renderer.Values) + " | kraftctl validate -"
-
 	output, err := renderer.render(project, f.roots)
-	var result manifest.Result
-	if err == nil {
-		// Each project is read alone, because overlays have resources with the same names.
-		files := []manifest.File{{Name: project.File, Data: output.Manifests}}
-		result = manifest.Read(files, manifest.Surroundings{})[0]
-		if result.Err != nil || result.Template {
-			err = errors.New("the rendered manifests cannot be read")
-		}
+	if err != nil {
+		f.listFailedProject(project, renderer.Values, err)
+		return false
 	}
 
-	if err != nil {
-		next := "if you trust its files, run: " + command
-		if problem, ok := errors.AsType[*render.Problem](err); ok {
-			next = cmp.Or(problem.Next, next)
-		}
-		f.listProject(project, err.Error(), strings.ToUpper(next[:1])+next[1:])
+	// Each project is read alone, because overlays have resources with the same names.
+	files := []manifest.File{{Name: project.File, Data: output.Manifests}}
+	result := manifest.Read(files, manifest.Surroundings{})[0]
+	if result.Err != nil || result.Template {
+		f.listFailedProject(project, renderer.Values, errors.New("the rendered manifests cannot be read"))
 		return false
 	}
 
@@ -160,9 +175,22 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 	}
 
 	if project.Tool == render.Helm && len(renderer.Values) == 0 {
+		what := project.Noun() + " " + project.Dir()
 		f.Notes = append(f.Notes, "rendered "+what+" with its default values; pass --values FILE to use other values")
 	}
 	return true
+}
+
+// listFailedProject lists a project that could not be rendered, with advice on what to do next.
+func (f *finder) listFailedProject(project render.Project, values []string, err error) {
+	command := project.Command(values) + " | kraftctl validate -"
+	next := "if you trust its files, run: " + command
+	if problem, ok := errors.AsType[*render.Problem](err); ok && problem.Next != "" {
+		next = problem.Next
+	}
+
+	capitalized := strings.ToUpper(next[:1]) + next[1:]
+	f.listProject(project, err.Error(), capitalized)
 }
 
 // listProject lists a chart or overlay as not checked.
@@ -174,89 +202,4 @@ func (f *finder) listProject(project render.Project, because, fix string) {
 		Because: because,
 		Fix:     fix,
 	})
-}
-
-// locateRendered moves the findings in rendered manifests to the source files. A fault in a
-// base is reported once, however many overlays use that base.
-func (r *Report) locateRendered(sources []Source) {
-	outputs := map[string]*render.Output{}
-	for _, source := range sources {
-		if source.Rendered != nil {
-			outputs[source.Rendered.File] = source.Rendered
-		}
-	}
-
-	if len(outputs) == 0 {
-		return
-	}
-
-	var located []finding.Finding
-	seen := map[string]int{} // indexes in located
-	for _, f := range r.Findings {
-		for i := range f.Related {
-			if output := outputs[f.Related[i].File]; output != nil {
-				f.Related[i].Place, _ = output.Locate(f.Related[i].Place)
-			}
-		}
-		output := outputs[f.File]
-		if output == nil {
-			located = append(located, f)
-			continue
-		}
-
-		origin := locateFinding(&f, output)
-		if first, ok := seen[f.String()]; ok {
-			if !slices.Contains(located[first].Evidence, origin) {
-				located[first].Evidence = append(located[first].Evidence, origin)
-			}
-			continue
-		}
-		seen[f.String()] = len(located)
-		f.Evidence = append(f.Evidence, origin)
-		located = append(located, f)
-	}
-
-	slices.SortStableFunc(located, func(a, b finding.Finding) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
-	})
-
-	r.Findings = located
-}
-
-// locateFinding moves f to its source, and returns a line of evidence about its origin.
-func locateFinding(f *finding.Finding, output *render.Output) string {
-	rendered := f.Place
-
-	// Host names that are written out may be correct for the real release name and namespace.
-	isVoterError := f.Rule == voterUnreachableSlug && f.Severity == finding.Error
-	usesReleaseName := strings.Contains(output.Line(rendered.Line), render.ReleaseName)
-	if output.Tool == render.Helm && isVoterError && !usesReleaseName {
-		f.Severity = finding.Warning
-		f.Evidence = append(f.Evidence,
-			`assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)
-	}
-
-	source, producer := output.Locate(rendered)
-	f.Place = source
-	origin := "rendered from " + producer
-	if excerpt := strings.TrimSpace(rendered.Excerpt); source.Excerpt == "" && excerpt != "" {
-		origin += " as: " + text.Truncate(excerpt, 100)
-	}
-	return origin
-}
-
-const voterUnreachableSlug = "voter-unreachable"
-
-// addRenderedComments adds the ignore comments in the source files of charts and overlays.
-func addRenderedComments(comments map[string][]Ignore, sources []Source) {
-	seen := map[*render.Output]bool{}
-	for _, source := range sources {
-		if source.Rendered == nil || seen[source.Rendered] {
-			continue
-		}
-		seen[source.Rendered] = true
-		for _, file := range slices.Concat(source.Rendered.Files, source.Rendered.Values) {
-			comments[file.Name] = ignoresIn(file.Data, true)
-		}
-	}
 }

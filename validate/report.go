@@ -34,7 +34,7 @@ type Report struct {
 
 // Count returns the number of findings of each severity.
 func (r *Report) Count() (errors, warnings, infos int) {
-	var counts [finding.Error + 1]int
+	counts := map[finding.Severity]int{}
 	for _, f := range r.Findings {
 		counts[f.Severity]++
 	}
@@ -101,8 +101,9 @@ type ClusterSummary struct {
 // Suppressed is a finding that the user chose to ignore.
 type Suppressed struct {
 	finding.Finding
-	// By is "comment", "settings", "flag" or "baseline", and Reason the reason given.
-	By     string `json:"by"`
+	// By tells what suppressed the finding: "comment", "settings", "flag" or "baseline".
+	By string `json:"by"`
+	// Reason is the explanation that the user gave, if any.
 	Reason string `json:"reason,omitempty"`
 }
 
@@ -141,20 +142,8 @@ func (n *node) describe() File {
 		return file // there is no configuration that Kafka could reject
 	}
 
-	// Kafka's messages quote values, which may be secret.
-	maskResolved := newValueMasker([]*node{n})
-	for i, p := range n.verdict.Problems {
-		problem := Problem{
-			Error: release.HideSecrets(maskResolved(p.Message)),
-			Where: n.locate(p.Key, p.Pos),
-			Hint:  release.HideSecrets(maskResolved(p.Hint)),
-		}
-		if i == 0 {
-			assumption := cmp.Or(n.assumptionBehind(string(p.Code), p.Key), n.versionAssumption)
-			file.Kafka = &Verdict{Problem: problem, Assumption: assumption}
-		} else {
-			file.Kafka.Next = append(file.Kafka.Next, problem)
-		}
+	if len(n.verdict.Problems) > 0 {
+		file.Kafka = n.describeRejection()
 	}
 
 	for _, u := range n.verdict.Unresolved {
@@ -162,6 +151,29 @@ func (n *node) describe() File {
 		file.Unresolved = append(file.Unresolved, unresolved)
 	}
 	return file
+}
+
+// describeRejection returns the verdict on a node for which Kafka reports at least one error.
+func (n *node) describeRejection() *Verdict {
+	// Kafka's messages quote values, which may be secret.
+	maskResolved := newValueMasker([]*node{n})
+	describe := func(p *config.Problem) Problem {
+		return Problem{
+			Error: release.HideSecrets(maskResolved(p.Message)),
+			Where: n.locate(p.Key, p.Pos),
+			Hint:  release.HideSecrets(maskResolved(p.Hint)),
+		}
+	}
+
+	first := n.verdict.Problems[0]
+	verdict := &Verdict{
+		Problem:    describe(first),
+		Assumption: cmp.Or(n.assumptionBehind(string(first.Code), first.Key), n.versionAssumption),
+	}
+	for _, later := range n.verdict.Problems[1:] {
+		verdict.Next = append(verdict.Next, describe(later))
+	}
+	return verdict
 }
 
 // locate returns the location of key. pos is zero if the key is missing from the file.

@@ -2,14 +2,13 @@ package validate
 
 import (
 	"embed"
-	"slices"
 	"strings"
 	"sync"
 
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -60,29 +59,28 @@ type Rule struct {
 // Rules returns all rules in catalogue order. The caller must not modify them.
 func Rules() []*Rule { return allRules() }
 
-// Slugs returns the names of all rules.
+// Slugs returns the names of all rules, such as "duplicate-key".
 func Slugs() []string {
-	return text.FormatEach(Rules(), func(r *Rule) string { return r.Slug })
+	return sliceutil.Map(Rules(), func(r *Rule) string { return r.Slug })
 }
 
 // Lookup returns the rule with the given slug, and reports whether it exists.
 func Lookup(slug string) (*Rule, bool) {
-	i := slices.IndexFunc(Rules(), func(r *Rule) bool { return r.Slug == slug })
-	if i < 0 {
-		return nil, false
-	}
-	return Rules()[i], true
+	return sliceutil.Find(Rules(), func(r *Rule) bool { return r.Slug == slug })
 }
 
 // appliesTo reports whether the rule is active for a Kafka version and a profile.
 func (r *Rule) appliesTo(rel release.Release, profile Profile) bool {
-	return r.Contains(rel) && (r.Profile != Production || profile == Production)
+	if r.Profile == Production && profile != Production {
+		return false
+	}
+	return r.Contains(rel)
 }
 
 // Finding returns a finding of the rule, for use outside the linter. Unlike At, it first
 // loads the rule's description, which is otherwise read only when the linter runs.
 func (r *Rule) Finding(place finding.Place, format string, args ...any) finding.Finding {
-	allRules()
+	allRules() // called for its effect of loading the descriptions
 	return r.At(place, format, args...)
 }
 
@@ -129,15 +127,15 @@ var allRules = sync.OnceValue(func() []*Rule {
 	return catalogue
 })
 
-// loadPage sets the documentation and the examples from the rule's page. An example is
-// either one file named "bad" or "good", or a directory of that name.
+// loadPage sets the documentation and the examples from the rule's page.
 func (r *Rule) loadPage() {
-	text, err := pages.ReadFile("catalogue/" + r.Slug + ".txtar")
+	data, err := pages.ReadFile("catalogue/" + r.Slug + ".txtar")
 	if err != nil {
 		return // TestRulesAreDocumented reports a missing page
 	}
 
-	page := txtar.Parse(text)
+	// The comment of the archive has one paragraph for each field. Only What has no label.
+	page := txtar.Parse(data)
 	for paragraph := range strings.SplitSeq(string(page.Comment), "\n\n") {
 		paragraph = strings.ReplaceAll(strings.TrimSpace(paragraph), "\n", " ")
 		if why, found := strings.CutPrefix(paragraph, "Why: "); found {
@@ -151,6 +149,8 @@ func (r *Rule) loadPage() {
 		}
 	}
 
+	// An example is either one file named "bad" or "good", or a directory of that name. The
+	// files of a directory are joined into a txtar archive of their own.
 	for _, f := range page.Files {
 		kind, name, isInDirectory := strings.Cut(f.Name, "/")
 		example := string(f.Data)

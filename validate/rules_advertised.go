@@ -21,15 +21,16 @@ func checkAdvertisedUnroutable(n *node, r *Rule) {
 		return
 	}
 
-	entries := n.advertised
+	endpoints := n.advertised
 	if !n.hasAdvertised || !n.advertisesControllers() {
-		entries = n.brokerEndpoints(entries)
+		endpoints = n.brokerEndpoints(endpoints)
 	}
 
-	key := n.advertisedBy
-	for _, e := range entries {
-		if config.IsWildcard(e.Host) && e.Host != "" {
-			r.at(n, key, "this node advertises the wildcard address %s", e).pointAt(listenerEntry(e.Name)).
+	for _, e := range endpoints {
+		// An empty host stands for the machine's own host name; see advertised-missing.
+		if e.Host != "" && config.IsWildcard(e.Host) {
+			r.at(n, n.advertisedBy, "this node advertises the wildcard address %s", e).
+				pointAt(listenerEntry(e.Name)).
 				severityIf(e.Host != "0.0.0.0", finding.Warning)
 		}
 	}
@@ -63,7 +64,7 @@ func checkWildcardControllerListener(n *node, r *Rule) {
 // that spans several machines.
 func checkAdvertisedLocalhost(c *cluster, r *Rule) {
 	mayHaveSeveralNodes := len(c.nodes) > 1 || c.partial
-	if !c.named || !mayHaveSeveralNodes {
+	if !c.hasNamedHost || !mayHaveSeveralNodes {
 		return
 	}
 
@@ -89,9 +90,13 @@ func checkAdvertisedLocalhost(c *cluster, r *Rule) {
 // checkAdvertisedMissing reports brokers that rely on Java to detect the host name that
 // they advertise.
 func checkAdvertisedMissing(c *cluster, r *Rule) {
+	if len(c.nodes) < 2 {
+		return
+	}
+
 	for _, n := range c.brokers {
 		for _, e := range n.brokerEndpoints(n.listeners) {
-			if len(c.nodes) > 1 && !n.hasAdvertised && e.Host == "" {
+			if !n.hasAdvertised && e.Host == "" {
 				r.at(n, listenersKey,
 					"advertised.listeners is not set, so listener %s advertises an auto-detected host name", e.Name).
 					pointAt(listenerEntry(e.Name))
@@ -121,7 +126,7 @@ func checkAdvertisedCollision(c *cluster, r *Rule) {
 		}
 		for _, e := range endpoints {
 			// Each machine has its own loopback address; see advertised-localhost.
-			isPerMachine := isLoopback(e.Host) && !c.development
+			isPerMachine := isLoopback(e.Host) && !c.isLocal
 			if config.IsWildcard(e.Host) || !isPort(e.Port) || isPerMachine {
 				continue
 			}
@@ -137,26 +142,29 @@ func checkAdvertisedCollision(c *cluster, r *Rule) {
 // checkClientsSentToLocalhost reports listeners that advertise a loopback address although
 // other containers connect to them.
 func checkClientsSentToLocalhost(n *node, r *Rule) {
-	for _, l := range n.brokerEndpoints(n.listeners) {
-		e, advertised := findEndpoint(n.advertised, l.Name)
+	for _, listener := range n.brokerEndpoints(n.listeners) {
+		advertised, isAdvertised := findEndpoint(n.advertised, listener.Name)
 		clients := sliceutil.Filter(n.src.Container.Network.Clients, func(c manifest.Client) bool {
-			return c.Port == l.Port
+			return c.Port == listener.Port
 		})
-		if !advertised || !isLoopback(e.Host) || len(clients) == 0 {
+		if !isAdvertised || !isLoopback(advertised.Host) || len(clients) == 0 {
 			continue
 		}
+
 		var names []string
 		for _, c := range clients {
 			if !slices.Contains(names, c.Name) {
 				names = append(names, c.Name)
 			}
 		}
+
 		host := clients[0].Host
-		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach", l.Name, e.HostPort).
-			evidence("services that connect to %s:%d: %s", host, l.Port, text.JoinFirstTen(names)).
-			pointAt(listenerEntry(l.Name)).
+		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach",
+			listener.Name, advertised.HostPort).
+			evidence("services that connect to %s:%d: %s", host, listener.Port, text.JoinFirstTen(names)).
+			pointAt(listenerEntry(listener.Name)).
 			advise("Use %s://%s:%d in advertised.listeners. For clients on the host, add a listener on a "+
-				"separate port, such as HOST://localhost:29092.", l.Name, host, l.Port).
+				"separate port, such as HOST://localhost:29092.", listener.Name, host, listener.Port).
 			addRelated(clients[0].Place, "a client that uses this listener")
 	}
 }
@@ -164,7 +172,9 @@ func checkClientsSentToLocalhost(n *node, r *Rule) {
 // checkInterBrokerListenerDiffers reports brokers that use another inter-broker listener than most.
 func checkInterBrokerListenerDiffers(c *cluster, r *Rule) {
 	brokers := sliceutil.Filter(c.brokers, func(n *node) bool { return n.advertises(n.interBroker) })
-	forEachDeviating(brokers, brokers, func(n *node) string { return n.interBroker }, nil, func(n, ref *node) {
+	listenerOf := func(n *node) string { return n.interBroker }
+
+	forEachDeviating(brokers, brokers, listenerOf, nil, func(n, ref *node) {
 		if isSwitchingListeners(c, n, ref) {
 			return
 		}
@@ -177,11 +187,20 @@ func checkInterBrokerListenerDiffers(c *cluster, r *Rule) {
 // isSwitchingListeners reports whether n and the brokers that agree with ref advertise
 // each other's inter-broker listener, as they do during a rolling change.
 func isSwitchingListeners(c *cluster, n, ref *node) bool {
-	return n.advertises(ref.interBroker) && !slices.ContainsFunc(c.brokers, func(b *node) bool {
-		return b.interBroker == ref.interBroker && b.advertises(ref.interBroker) && !b.advertises(n.interBroker)
-	})
+	if !n.advertises(ref.interBroker) {
+		return false
+	}
+
+	for _, broker := range c.brokers {
+		agreesWithRef := broker.interBroker == ref.interBroker && broker.advertises(ref.interBroker)
+		if agreesWithRef && !broker.advertises(n.interBroker) {
+			return false
+		}
+	}
+	return true
 }
 
+// advertises reports whether the node advertises the named listener.
 func (n *node) advertises(listener string) bool {
 	_, ok := findEndpoint(n.advertised, listener)
 	return ok

@@ -45,10 +45,12 @@ var millisecondsPerUnit = map[string]int64{
 	"log.retention.hours":   3_600_000,
 }
 
+// checkBrokerDefaultsDiffer reports brokers that disagree on one of [uniformBrokerSettings].
 func checkBrokerDefaultsDiffer(c *cluster, r *Rule) {
 	r.compareSettings(c.brokers, uniformBrokerSettings, "brokers")
 }
 
+// checkQuorumTimeoutsDiffer reports controllers that disagree on one of [quorumTimeouts].
 func checkQuorumTimeoutsDiffer(c *cluster, r *Rule) {
 	r.compareSettings(c.controllers, quorumTimeouts, "controllers")
 }
@@ -93,11 +95,13 @@ func (n *node) normalizedValue(keys []string) string {
 		if !isNumber {
 			return ""
 		}
-		const unlimited = -1 // in any unit
+
+		// All negative values mean that retention is unlimited, whatever their unit.
+		const unlimited = -1
 		return strconv.FormatInt(max(number*unit, unlimited), 10)
 	}
 
-	definition, _ := release.LookupConfigKey(n.Release, key)
+	definition, _ := release.LookupConfigKey(n.Release, key) // an unknown key is not a list
 	if definition.Type == release.TypeList {
 		return cmp.Or(asSet(java.List(value, ",")), none)
 	}
@@ -115,10 +119,10 @@ func (n *node) describeSetting(key string) string {
 // effectOfDifference describes what happens when brokers disagree on a key that is not
 // read by the partition leader. It returns "" for all other keys.
 func effectOfDifference(key string) string {
-	switch {
-	case key == "auto.create.topics.enable":
+	if key == "auto.create.topics.enable" {
 		return "Whether a topic is created automatically depends on which broker the client contacts."
-	case strings.HasPrefix(key, "offsets.topic."), strings.HasPrefix(key, "transaction.state.log."):
+	}
+	if strings.HasPrefix(key, "offsets.topic.") || strings.HasPrefix(key, "transaction.state.log.") {
 		return "The internal topic gets the value of whichever broker happens to create it."
 	}
 	return ""
@@ -148,7 +152,11 @@ func checkSessionTimeoutTooShort(c *cluster, r *Rule) {
 // defined by exceeds, and that value. It returns nil if no value is known.
 func findExtreme(nodes []*node, key string, exceeds func(a, b int64) bool) (found *node, extreme int64) {
 	for _, n := range nodes {
-		if value, ok := n.Int(key); ok && (found == nil || exceeds(value, extreme)) {
+		value, ok := n.Int(key)
+		if !ok {
+			continue
+		}
+		if found == nil || exceeds(value, extreme) {
 			found = n
 			extreme = value
 		}

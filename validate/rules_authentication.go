@@ -27,7 +27,8 @@ func checkHostCheckUnknown(n *node, r *Rule) {
 	for _, listener := range []string{n.interBroker, n.controllerName()} {
 		key, value := n.listenerSetting(listener, hostCheckKey)
 		isValid := slices.Contains([]string{"", "HTTPS", "LDAPS", "LDAP"}, strings.ToUpper(value))
-		if !isValid && !config.HasReference(value) && strings.HasSuffix(n.protocol(listener), "SSL") {
+		usesTLS := strings.HasSuffix(n.protocol(listener), "SSL")
+		if usesTLS && !isValid && !config.HasReference(value) {
 			r.at(n, key, "invalid value %q for %s", value, key).edit(finding.SetValue, key, "https")
 			return
 		}
@@ -42,6 +43,7 @@ var keystoreKeys = []string{
 // checkSSLKeystoreMissing reports TLS listeners without a keystore.
 func checkSSLKeystoreMissing(n *node, r *Rule) {
 	for _, e := range n.listeners {
+		// A broker only connects to the controller listener, which needs no keystore.
 		isClientSide := n.onlyBroker() && n.isControllerName(e.Name)
 		if !strings.HasSuffix(e.Protocol, "SSL") || isClientSide {
 			continue
@@ -68,14 +70,19 @@ func checkLoginUnreadable(n *node, r *Rule) {
 		if !strings.HasSuffix(key, jaasConfigKey) || config.HasReference(value) || e.KeyPos.IsZero() {
 			continue
 		}
-		if _, err := config.ParseLogin(value); err != nil {
-			isUsed := n.usesSASL(listener) && key != jaasConfigKey
-			f := r.at(n, e.Key, "%s is invalid", e.Key).evidence("JAAS syntax error: %s", err)
-			if !isUsed {
-				f.warn().
-					because("No listener uses this JAAS configuration yet. The node will fail to start " +
-						"once a listener does.")
-			}
+		_, err := config.ParseLogin(value)
+		if err == nil {
+			continue
+		}
+
+		f := r.at(n, e.Key, "%s is invalid", e.Key).evidence("JAAS syntax error: %s", err)
+
+		// A listener reads only listener.name.NAME.MECHANISM.sasl.jaas.config.
+		hasMechanismPrefix := key != jaasConfigKey
+		if !n.usesSASL(listener) || !hasMechanismPrefix {
+			f.warn().
+				because("No listener uses this JAAS configuration yet. The node will fail to start " +
+					"once a listener does.")
 		}
 	}
 }
@@ -123,6 +130,8 @@ func checkSecurityProtocolDiffers(c *cluster, r *Rule) {
 	compareBrokerProtocols(c, r)
 }
 
+// compareControllerProtocols reports nodes that connect to the controllers with a protocol
+// other than the one that most controllers use.
 func compareControllerProtocols(c *cluster, r *Rule) {
 	protocolOf := func(n *node) string { return n.protocol(n.controllerName()) }
 	forEachDeviating(c.nodes, c.controllers, protocolOf, nil, func(n, ref *node) {
@@ -256,6 +265,8 @@ func delegationSecret(n *node) string {
 	return n.valueTrait(tokenSecretKey)
 }
 
+// checkDelegationSecretDiffers reports nodes whose secret for delegation tokens differs from
+// that of the majority.
 func checkDelegationSecretDiffers(c *cluster, r *Rule) {
 	// The current name is repeated last, so that it is reported if neither key is set.
 	r.reportOptionalDifference(c, delegationSecret, tokenSecretKey, tokenMasterKey, tokenSecretKey)

@@ -17,13 +17,14 @@ const standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthori
 // ZooKeeperAuthorizerName returns the simple name of an authorizer class, and reports whether
 // the class is one of Kafka's authorizers that store ACLs in ZooKeeper.
 func ZooKeeperAuthorizerName(class string) (name string, needsZooKeeper bool) {
-	name = class[strings.LastIndexByte(class, '.')+1:]
+	name = afterLast(class, '.')
 	isKafkaClass := strings.HasPrefix(class, "kafka.security.auth")
-	return name, isKafkaClass && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer")
+	hasZooKeeperName := name == "AclAuthorizer" || name == "SimpleAclAuthorizer"
+	return name, isKafkaClass && hasZooKeeperName
 }
 
-// checkZookeeperAuthorizer reports a ZooKeeper-based authorizer on a KRaft node.
-func checkZookeeperAuthorizer(n *node, r *Rule) {
+// checkZooKeeperAuthorizer reports a ZooKeeper-based authorizer on a KRaft node.
+func checkZooKeeperAuthorizer(n *node, r *Rule) {
 	if name, needsZooKeeper := ZooKeeperAuthorizerName(n.text(authorizerKey)); n.kraft && needsZooKeeper {
 		r.at(n, authorizerKey, "%s stores ACLs in ZooKeeper and does not work on a KRaft node", name).
 			edit(finding.SetValue, authorizerKey, standardAuthorizer)
@@ -38,6 +39,7 @@ func authorizer(n *node) string {
 	return n.valueTrait(authorizerKey)
 }
 
+// checkAuthorizerDiffers reports nodes whose authorizer differs from that of the majority.
 func checkAuthorizerDiffers(c *cluster, r *Rule) {
 	r.reportOptionalDifference(c, authorizer, authorizerKey)
 }
@@ -69,7 +71,7 @@ func checkAuthorizerMissing(n *node, r *Rule) {
 // checkAllowEveryone reports nodes that allow any access to resources without ACLs.
 func checkAllowEveryone(n *node, r *Rule) {
 	const key = "allow.everyone.if.no.acl.found"
-	if text, _ := n.ExplicitValue(key); strings.EqualFold(text, "true") {
+	if value, _ := n.ExplicitValue(key); strings.EqualFold(value, "true") {
 		r.at(n, key, "allow.everyone.if.no.acl.found is true").edit(finding.DeleteKey, key, "")
 	}
 }
@@ -77,19 +79,21 @@ func checkAllowEveryone(n *node, r *Rule) {
 // superUsers returns the super users of a node as a [trait]. They are compared only on
 // nodes that have an authorizer.
 func superUsers(n *node) string {
-	if class := authorizer(n); class == "" || class == none || n.isUnknown(superUsersKey) {
+	class := authorizer(n)
+	hasAuthorizer := class != "" && class != none
+	if !hasAuthorizer || n.isUnknown(superUsersKey) {
 		return ""
 	}
 	return cmp.Or(asSet(java.List(n.text(superUsersKey), ";")), none)
 }
 
+// checkSuperUsersDiffer reports nodes whose super users differ from those of the majority.
 func checkSuperUsersDiffer(c *cluster, r *Rule) {
 	r.reportDifference(c, superUsers, superUsersKey, "super.users differs from other nodes")
 }
 
-// commaBeforePrincipal matches a comma that is followed by a principal type, such as
-// "User:". A comma in a distinguished name does not match, because an attribute and =
-// follow it.
+// commaBeforePrincipal matches a comma that is followed by a principal type, as in
+// "User:a,User:b". It does not match in a distinguished name such as "User:CN=a,OU=b".
 var commaBeforePrincipal = text.LazyRegexp(`,\s*[A-Za-z]+:`)
 
 // checkSuperUsersSeparator reports super users that are separated by commas.

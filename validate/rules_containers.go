@@ -25,13 +25,13 @@ func (n *node) readinessNeedsQuorum() bool {
 // checkPodsNeverReady reports startup deadlocks, in which a voter becomes ready only with
 // a quorum, and the quorum needs that voter to be ready.
 func checkPodsNeverReady(c *cluster, r *Rule) {
-	if c.quorum == nil {
+	if c.voterSource == nil {
 		return
 	}
 
-	size, _ := c.quorumSize()
+	size, _ := c.quorumSize() // known if there is a voter list and a controller
 	voters := sliceutil.Filter(c.controllers, func(n *node) bool {
-		_, isVoter := c.quorum.voter(n.id)
+		_, isVoter := c.voterSource.voter(n.id)
 		return isVoter
 	})
 
@@ -44,7 +44,7 @@ func checkPodsNeverReady(c *cluster, r *Rule) {
 	})
 
 	reportOrderedPods(r, waitingPods, size)
-	reportUnpublishedPods(r, c.quorum, waitingPods, size)
+	reportUnpublishedPods(r, c.voterSource, waitingPods, size)
 }
 
 // lacksMajority reports whether a quorum of size voters has no majority without the absent ones.
@@ -56,7 +56,8 @@ func reportDependencyDeadlock(r *Rule, voters []*node, size int) bool {
 	for _, n := range sliceutil.Filter(voters, (*node).readinessNeedsQuorum) {
 		service := n.src.Container.Name
 		blocked := sliceutil.Filter(voters, func(other *node) bool {
-			return other.src.Deployment == n.src.Deployment && other.src.Container.After[service].Line > 0
+			waitsForService := other.src.Container.After[service].Line > 0
+			return waitsForService && other.src.Deployment == n.src.Deployment
 		})
 		if len(blocked) == 0 || !lacksMajority(size, len(blocked)) {
 			continue
@@ -77,12 +78,15 @@ func reportDependencyDeadlock(r *Rule, voters []*node, size int) bool {
 // reportOrderedPods reports StatefulSets that create their pods one at a time, although
 // the first pod cannot become ready alone.
 func reportOrderedPods(r *Rule, pods []*node, size int) {
-	for _, statefulSet := range sliceutil.GroupBy(pods, func(n *node) finding.Place {
-		return n.src.Container.Ordered
-	}) {
+	// The pods of one StatefulSet share the place of their podManagementPolicy.
+	statefulSets := sliceutil.GroupBy(pods, func(n *node) finding.Place { return n.src.Container.Ordered })
+
+	for _, statefulSet := range statefulSets {
 		first := statefulSet[0]
 		policy := first.src.Container.Ordered
-		if policy.Line > 0 && lacksMajority(size, len(statefulSet)-1) {
+		isOrdered := policy.Line > 0
+		laterPods := len(statefulSet) - 1
+		if isOrdered && lacksMajority(size, laterPods) {
 			r.add(first, "podManagementPolicy", policy, "the StatefulSet will never create its second pod").
 				because(fmt.Sprintf("Kubernetes creates the second pod only after the first pod is ready. The first "+
 					"pod cannot become ready until a majority of the %s are running.", text.Count(size, "controller"))).
@@ -105,6 +109,8 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
 	if len(unpublished) == 0 {
 		return
 	}
+
+	// There is no deadlock if one unpublished voter and all the published ones are a majority.
 	if size > 1 && !lacksMajority(size, len(unpublished)-1) {
 		return
 	}
@@ -147,7 +153,7 @@ func checkVoterUnreachable(c *cluster, r *Rule) {
 					pointAt(voterEntry(v)).
 					advise("Use the service name of controller %d as its host, and put both services on "+
 						"the same network.", v.ID)
-				break
+				break // a node shows only one finding per key
 			}
 
 			route := n.src.Container.Routes[v.Host]
@@ -176,6 +182,9 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 		return
 	}
 
+	// If the Service waits for readiness that needs a quorum, pods-never-ready applies instead.
+	isDeadlocked := !service.PublishesNotReady && n.readinessNeedsQuorum()
+
 	switch {
 	case route.Pod == "" && !slices.Contains(service.Ports, v.Port):
 		r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
@@ -183,8 +192,7 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 			pointAt(voterEntry(v)).
 			advise("Add port %d to Service %s.", v.Port, service.Name).
 			addRelated(service.Place, "the Service is defined here")
-	case route.Pod != "" && (service.PublishesNotReady || !n.readinessNeedsQuorum()):
-		// If the Service waits for readiness that needs a quorum, pods-never-ready applies instead.
+	case route.Pod != "" && !isDeadlocked:
 		r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
 			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
 			pointAt(voterEntry(v)).
@@ -201,7 +209,7 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 func checkDataInPod(c *cluster, r *Rule) {
 	brokersKeepData := slices.ContainsFunc(c.brokers, (*node).hasPersistentLogDir)
 	ephemeral := sliceutil.Filter(c.controllers, func(n *node) bool { return n.isEphemeral(n.MetadataLogDir) })
-	size, _ := c.quorumSize()
+	size, _ := c.quorumSize() // 0 if unknown
 	losesOnlyMetadata := brokersKeepData && len(ephemeral) > size/2
 
 	isReported := func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
@@ -226,10 +234,12 @@ func checkDataInPod(c *cluster, r *Rule) {
 	}
 }
 
+// reportEphemeralDir records and returns the finding for a directory that is deleted with its
+// pod or container.
 func reportEphemeralDir(n *node, r *Rule, key, dir string) *draft {
 	place := n.src.Container.Storage[dir].Place
 	message := key + " directory " + dir + " is on an emptyDir, which is deleted with the pod"
-	if place.Line == 0 {
+	if place.Line == 0 { // no volume is mounted
 		place = n.at(1, 1)
 		message = key + " directory " + dir + " is not on a volume and is deleted with the container"
 	}
@@ -247,6 +257,7 @@ func (n *node) isEphemeral(dir string) bool {
 	return isKnown && volume.Source == ""
 }
 
+// hasPersistentLogDir reports whether a log directory of the node outlives its container.
 func (n *node) hasPersistentLogDir() bool {
 	return slices.ContainsFunc(n.LogDirs, func(dir string) bool { return n.src.Container.Storage[dir].Source != "" })
 }

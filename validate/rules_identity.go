@@ -31,17 +31,22 @@ func checkDuplicateNodeID(c *cluster, r *Rule) {
 // EffectOfSharedID returns a sentence that describes what happens when two nodes with the
 // given roles have the same ID.
 func EffectOfSharedID(a, b config.Roles) string {
+	isDedicatedController := func(roles config.Roles) bool { return roles.Controller && !roles.Broker }
+
 	switch {
 	case a.Controller && b.Controller:
 		return "Two controllers with the same ID count as one voter."
-	case a.Controller && !a.Broker, b.Controller && !b.Broker:
+	case isDedicatedController(a) || isDedicatedController(b):
 		return "Node IDs must be unique across brokers and controllers."
+	default:
+		return "The broker that starts second will be rejected with DUPLICATE_BROKER_REGISTRATION."
 	}
-	return "The broker that starts second will be rejected with DUPLICATE_BROKER_REGISTRATION."
 }
 
 // checkClusterIDDiffers reports nodes whose cluster ID is not the expected or most common ID.
 func checkClusterIDDiffers(c *cluster, r *Rule) {
+	// If a container contradicts its own disk, stop there. The comparison below would only
+	// report the same mistake again.
 	for _, n := range c.nodes {
 		if reportForeignDisk(n, r) {
 			return
@@ -76,6 +81,7 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 // reportForeignDisk reports a container whose configured cluster ID differs from the ID on
 // its disk. It returns true if it recorded a finding.
 func reportForeignDisk(n *node, r *Rule) bool {
+	// The ID in a manifest is represented as a meta.properties file with a ClusterIDPlace.
 	configured, found := sliceutil.Find(n.metas, func(m *metaFile) bool { return m.ClusterIDPlace != nil })
 	if !found {
 		return false
@@ -98,17 +104,15 @@ func reportForeignDisk(n *node, r *Rule) bool {
 // node ID. Each node gets one finding, which refers to all such directories.
 func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
-		var f *draft
-		for _, m := range n.metas {
-			if !n.hasID || m.NoNodeID || m.NodeID == n.id {
-				continue
-			}
-			if f == nil {
-				f = r.at(n, n.idKey(), "%s is %d, but the log directory was formatted for node %d", n.idKey(), n.id,
-					m.NodeID).
-					because("The node will fail to start, because its ID must match the ID in meta.properties.")
-			}
+		mismatched := sliceutil.Filter(n.metas, func(m *metaFile) bool { return !m.NoNodeID && m.NodeID != n.id })
+		if !n.hasID || len(mismatched) == 0 {
+			continue
+		}
 
+		f := r.at(n, n.idKey(), "%s is %d, but the log directory was formatted for node %d",
+			n.idKey(), n.id, mismatched[0].NodeID).
+			because("The node will fail to start, because its ID must match the ID in meta.properties.")
+		for _, m := range mismatched {
 			// Version 0 of meta.properties stores the ID as broker.id.
 			key := nodeIDKey
 			if m.Version == 0 {
@@ -122,10 +126,13 @@ func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 // checkDirectoryIDDuplicate reports log directories that have the same directory ID.
 func checkDirectoryIDDuplicate(c *cluster, r *Rule) {
 	withID := sliceutil.Filter(c.metas, func(m *metaFile) bool { return m.DirectoryID != nil })
-	for _, same := range sliceutil.GroupBy(withID, func(m *metaFile) string { return m.DirectoryID.String() }) {
-		for _, m := range same[1:] {
-			r.atMeta(m, "directory.id", "directory.id is the same as in %s", same[0].Path).
-				addRelated(same[0].place("directory.id"), "the other log directory with this ID")
+	groups := sliceutil.GroupBy(withID, func(m *metaFile) string { return m.DirectoryID.String() })
+
+	for _, group := range groups {
+		first := group[0]
+		for _, duplicate := range group[1:] {
+			r.atMeta(duplicate, "directory.id", "directory.id is the same as in %s", first.Path).
+				addRelated(first.place("directory.id"), "the other log directory with this ID")
 		}
 	}
 }

@@ -27,12 +27,8 @@ type unreadKey struct {
 func (n *node) unreadKeys() []unreadKey {
 	var keys []unreadKey
 	for _, e := range n.entries {
-		_, isKnown := release.LookupConfigKey(n.Release, e.Key)
-		if isKnown || e.Key == "" || e.KeyPos.IsZero() || release.IsReadOutsideConfigDef(e.Key) {
-			continue
-		}
-		isPrefix := func(prefix string) bool { return strings.HasPrefix(e.Key, prefix) }
-		if slices.ContainsFunc(n.src.Container.Extensions, isPrefix) {
+		isWritten := e.Key != "" && !e.KeyPos.IsZero()
+		if !isWritten || n.readsKey(e.Key) {
 			continue
 		}
 
@@ -40,6 +36,17 @@ func (n *node) unreadKeys() []unreadKey {
 		keys = append(keys, unreadKey{name: e.Key, inOtherVersions: exists, versions: versions})
 	}
 	return keys
+}
+
+// readsKey reports whether the node's Kafka version, a known plugin or the container image
+// reads key.
+func (n *node) readsKey(key string) bool {
+	if _, isKafkaKey := release.LookupConfigKey(n.Release, key); isKafkaKey {
+		return true
+	}
+
+	isPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+	return release.IsReadOutsideConfigDef(key) || slices.ContainsFunc(n.src.Container.Extensions, isPrefix)
 }
 
 // checkUnknownKey reports keys that look like a misspelling of a Kafka key.
@@ -97,7 +104,7 @@ func checkForeignKey(n *node, r *Rule) {
 			evidence("keys: %s", text.JoinFirstTen(names))
 	}
 
-	f.Key = names[0]
+	f.Key = names[0] // the key itself may be part of a secret
 
 	const backslashAdvice = "If a " + release.Redacted + " line continues a multi-line secret, add the missing " +
 		"trailing backslash to the previous line. The text is hidden because it may be part of a secret."
@@ -136,7 +143,8 @@ var successors = map[string]struct{ key, why string }{
 func checkRemovedKey(n *node, r *Rule) {
 	for _, unread := range n.unreadKeys() {
 		key := unread.name
-		if !unread.inOtherVersions || unread.versions.Until >= n.Release || strings.HasPrefix(key, zookeeperPrefix) {
+		wasRemoved := unread.inOtherVersions && unread.versions.Until < n.Release
+		if !wasRemoved || strings.HasPrefix(key, zookeeperPrefix) {
 			continue
 		}
 
@@ -174,10 +182,14 @@ func checkDeprecatedKey(n *node, r *Rule) {
 		}
 	}
 
-	if !n.IsSet(interProtocolKey) || n.IsSet(interBrokerKey) {
-		return
+	if n.IsSet(interProtocolKey) && !n.IsSet(interBrokerKey) {
+		reportCustomListenerNames(n, r)
 	}
+}
 
+// reportCustomListenerNames reports that security.inter.broker.protocol is used together with
+// listeners that are not named after their protocols.
+func reportCustomListenerNames(n *node, r *Rule) {
 	for _, e := range n.brokerEndpoints(n.listeners) {
 		if e.Name != e.Protocol {
 			r.at(n, interProtocolKey,
@@ -194,18 +206,19 @@ const listenerPrefix = "listener.name."
 // dots, so the node's own listeners are tried first. For any other key, the listener is
 // empty.
 func (n *node) splitListenerKey(key string) (listener, setting string) {
-	rest, found := strings.CutPrefix(key, listenerPrefix)
+	suffix, found := strings.CutPrefix(key, listenerPrefix)
 	if !found {
 		return "", key
 	}
 
 	for _, name := range n.listenerNames() {
-		if len(rest) > len(name) && strings.EqualFold(rest[:len(name)+1], name+".") {
-			return rest[:len(name)], rest[len(name)+1:]
+		prefix := name + "."
+		if len(suffix) >= len(prefix) && strings.EqualFold(suffix[:len(prefix)], prefix) {
+			return suffix[:len(name)], suffix[len(prefix):]
 		}
 	}
 
-	listener, setting, _ = strings.Cut(rest, ".")
+	listener, setting, _ = strings.Cut(suffix, ".")
 	return listener, setting
 }
 
@@ -238,8 +251,12 @@ func checkListenerPrefixUnknown(n *node, r *Rule) {
 
 	for _, e := range n.entries {
 		name, _ := n.splitListenerKey(e.Key)
+		if name == "" || name != strings.ToLower(name) {
+			continue // not a listener key, or reported by listener-prefix-case
+		}
+
 		hasName := func(listener string) bool { return strings.EqualFold(listener, name) }
-		if name != "" && name == strings.ToLower(name) && !slices.ContainsFunc(n.listenerNames(), hasName) {
+		if !slices.ContainsFunc(n.listenerNames(), hasName) {
 			r.at(n, e.Key, "%s refers to unknown listener %s", e.Key, strings.ToUpper(name))
 		}
 	}

@@ -32,6 +32,7 @@ func checkPortOutOfRange(n *node, r *Rule) {
 	})
 }
 
+// reportInvalidPort records the finding for a port in the value of key.
 func reportInvalidPort(n *node, r *Rule, key string, port int) {
 	why := "No node or client can connect to this port."
 	if key == listenersKey {
@@ -51,7 +52,7 @@ func checkIPv6Unbracketed(n *node, r *Rule) {
 			if _, withoutID, found := strings.Cut(entry, "@"); found && key == votersKey {
 				entry = withoutID
 			}
-			address := entry[strings.LastIndexByte(entry, '/')+1:]
+			address := afterLast(entry, '/') // without NAME://
 			if strings.Count(address, ":") > 1 && address[0] != '[' {
 				r.at(n, key, "IPv6 address %s in %s has no brackets", entry, key).
 					advise("Write the address in %s as [address]:port.", key).
@@ -70,9 +71,9 @@ func checkSeveralControllerListeners(n *node, r *Rule) {
 	}
 }
 
-// checkListenerUnreachable reports listeners that bind to a loopback address although they
-// are expected elsewhere, and listeners that bind to an address that their container does
-// not have.
+// checkListenerUnreachable reports listeners that bind to a loopback address although other
+// hosts connect to them, and listeners that bind to an address that their container does not
+// have.
 func checkListenerUnreachable(n *node, r *Rule) {
 	network := n.src.Container.Network
 	hasOwnNetwork := n.src.Deployment != nil && !network.Host
@@ -82,11 +83,13 @@ func checkListenerUnreachable(n *node, r *Rule) {
 
 		switch {
 		case isLoopback(l.Host) && isNamed(remote.Host):
-			// Voters that use the same port cannot be on the same machine.
-			hasRemoteVoter := slices.ContainsFunc(n.voters, func(v config.Voter) bool {
+			// A voter in another container, or one that uses the same port, cannot be
+			// reached through the loopback interface.
+			sharesPortWithVoter := slices.ContainsFunc(n.voters, func(v config.Voter) bool {
 				return v.ID != n.id && v.Port == remote.Port
 			})
-			breaksQuorum := n.isControllerName(l.Name) && (hasRemoteVoter || hasOwnNetwork)
+			hasRemoteVoters := hasOwnNetwork || sharesPortWithVoter
+			breaksQuorum := hasRemoteVoters && n.isControllerName(l.Name)
 			r.at(n, listenersKey, "listener %s binds to %s, but remote connections use %s", l.Name, l.Host, remote).
 				pointAt(listenerEntry(l.Name)).
 				severityIf(!breaksQuorum, finding.Warning).
@@ -131,7 +134,7 @@ func (c *cluster) machineOf(n *node, e config.Endpoint) string {
 	switch {
 	case n.src.Deployment != nil:
 		return ""
-	case c.development:
+	case c.isLocal:
 		return "this machine"
 	case isNamed(e.Host):
 		return e.Host

@@ -15,10 +15,10 @@ import (
 // checkMigrationInconsistent reports controllers and ZooKeeper brokers that do not enable
 // a migration that other nodes enable.
 func checkMigrationInconsistent(c *cluster, r *Rule) {
-	migrating, found := sliceutil.Find(c.nodes, func(n *node) bool {
-		return n.migrating && (n.controller || n.zkBroker)
+	migratingNode, found := sliceutil.Find(c.nodes, func(n *node) bool {
+		isMigratingController := n.migrating && n.controller
+		return isMigratingController || n.zkBroker
 	})
-
 	if !found {
 		return
 	}
@@ -28,7 +28,7 @@ func checkMigrationInconsistent(c *cluster, r *Rule) {
 		isKnown := !n.isUnknown(migrationKey) && !n.isUnknown(rolesKey)
 		if mustMigrate && isKnown && !n.migrating {
 			r.at(n, migrationKey, "zookeeper.metadata.migration.enable is true on other nodes but not on this node").
-				compareWith(migrating, migrationKey, "a node with the migration enabled")
+				compareWith(migratingNode, migrationKey, "a node with the migration enabled")
 		}
 	}
 }
@@ -44,7 +44,9 @@ func migrationEnsemble(n *node) string {
 	return asSet(java.List(strings.ToLower(servers), ",")) + "/" + strings.Trim(chroot, "/")
 }
 
-func checkMigrationZookeeperDiffers(c *cluster, r *Rule) {
+// checkMigrationZooKeeperDiffers reports migrating nodes that connect to another ZooKeeper
+// ensemble than the majority.
+func checkMigrationZooKeeperDiffers(c *cluster, r *Rule) {
 	r.reportDifference(c, migrationEnsemble, zookeeperKey,
 		"zookeeper.connect differs from other nodes in the migration")
 }
@@ -52,22 +54,23 @@ func checkMigrationZookeeperDiffers(c *cluster, r *Rule) {
 // checkMigrationBridge recommends Kafka 3.9 for a migration. The catalogue limits the rule
 // to earlier versions.
 func checkMigrationBridge(c *cluster, r *Rule) {
-	if i := slices.IndexFunc(c.nodes, isMigrating); i >= 0 {
-		r.at(c.nodes[i], migrationKey,
-			"zookeeper.metadata.migration.enable is true on Kafka %s, but Kafka 3.9 is recommended", c.nodes[i].Release)
+	if n, found := sliceutil.Find(c.nodes, isMigrating); found {
+		r.at(n, migrationKey,
+			"zookeeper.metadata.migration.enable is true on Kafka %s, but Kafka 3.9 is recommended", n.Release)
 	}
 }
 
 // checkMigrationUnsupported reports a migration on Kafka 4, which has no ZooKeeper support.
 func checkMigrationUnsupported(n *node, r *Rule) {
-	if text, _ := n.ExplicitValue(migrationKey); strings.EqualFold(text, "true") {
+	if value, _ := n.ExplicitValue(migrationKey); strings.EqualFold(value, "true") {
 		r.at(n, migrationKey, "Kafka %s cannot migrate from ZooKeeper", n.Release)
 	}
 }
 
-// checkZookeeperLeftover reports the first ZooKeeper key of a node that no longer uses ZooKeeper.
-func checkZookeeperLeftover(n *node, r *Rule) {
-	if n.Release < release.V4_0 && (!n.kraft || n.migrating) {
+// checkZooKeeperLeftover reports the first ZooKeeper key of a node that no longer uses ZooKeeper.
+func checkZooKeeperLeftover(n *node, r *Rule) {
+	needsZooKeeper := !n.kraft || n.migrating
+	if needsZooKeeper && n.Release < release.V4_0 {
 		return
 	}
 
@@ -86,12 +89,12 @@ func checkProcessRolesMissing(c *cluster, r *Rule) {
 		return
 	}
 
-	migrating := slices.ContainsFunc(c.nodes, isMigrating)
+	hasMigration := slices.ContainsFunc(c.nodes, isMigrating)
 	for _, n := range c.nodes {
 		if n.kraft || n.zkBroker || n.isUnknown(rolesKey) {
 			continue
 		}
-		if migrating && n.IsSet(zookeeperKey) {
+		if hasMigration && n.IsSet(zookeeperKey) {
 			continue // reported by migration-inconsistent
 		}
 		f := r.at(n, rolesKey, "process.roles is not set on this node but is set on other nodes")

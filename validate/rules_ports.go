@@ -4,85 +4,102 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
+// randomHostPort is the host port of a mapping for which the container runtime picks the port.
+const randomHostPort = 0
+
 // hostListener is a listener of a container that advertises a loopback address.
 type hostListener struct {
-	config.Endpoint
-	advertised config.HostPort
+	config.Endpoint                 // the address that the listener binds to
+	advertised      config.HostPort // the address that clients are told to use
 }
 
-// checkAdvertisedPortNotPublished finds containers whose published ports do not match what they
-// advertise to clients on the host. Clients in containers may still work, so this is a warning.
+// checkAdvertisedPortNotPublished reports containers whose published ports do not match what
+// they advertise to clients on the host. Clients in containers may still work, so this is a
+// warning. A node gets at most one finding.
 func checkAdvertisedPortNotPublished(n *node, r *Rule) {
 	network := n.src.Container.Network
-	if network.Host || network.HasUnknownPorts || !n.hasAdvertised || !n.servesClients() {
+	hasKnownMappings := !network.Host && !network.HasUnknownPorts
+	if !hasKnownMappings || !n.hasAdvertised || !n.servesClients() {
 		return
 	}
 
-	var unreachable []hostListener
-	hasReachableListener := false
-	for _, l := range n.brokerEndpoints(n.listeners) {
-		advertised, found := findEndpoint(n.advertised, l.Name)
-		switch {
-		case !found || !isLoopback(advertised.Host) || isLoopback(l.Host):
-		case network.Proxied[advertised.Port] || n.publishesLoopbackListenerAt(advertised.Port):
-			hasReachableListener = true
-		default:
-			unreachable = append(unreachable, hostListener{Endpoint: l, advertised: advertised.HostPort})
-		}
-	}
+	listeners := n.hostListeners()
+	unreachable := sliceutil.Reject(listeners, func(l hostListener) bool {
+		return network.Proxied[l.advertised.Port] || n.publishesLoopbackListenerAt(l.advertised.Port)
+	})
 
 	for _, l := range unreachable {
-		toListener := func(m manifest.PortMapping) bool { return m.Container == l.Port }
-		if i := slices.IndexFunc(network.Mappings, toListener); i >= 0 {
-			reportWrongHostPort(n, r, l, network.Mappings[i])
+		leadsToListener := func(m manifest.PortMapping) bool { return m.Container == l.Port }
+		if mapping, found := sliceutil.Find(network.Mappings, leadsToListener); found {
+			reportWrongHostPort(n, r, l, mapping)
 			return
 		}
 	}
 
 	// A listener that is not published may be meant for tools inside the container. It is
 	// reported only if its advertised port leads elsewhere and no listener works from the host.
+	hasReachableListener := len(unreachable) < len(listeners)
 	if hasReachableListener || len(unreachable) == 0 {
 		return
 	}
 
-	l := unreachable[0]
-	for _, m := range network.Mappings {
-		if m.Host != l.advertised.Port {
-			continue
-		}
+	first := unreachable[0]
+	usesAdvertisedPort := func(m manifest.PortMapping) bool { return m.Host == first.advertised.Port }
+	if mapping, found := sliceutil.Find(network.Mappings, usesAdvertisedPort); found {
 		r.at(n, advertisedKey, "listener %s advertises %s, but its port %d is not published",
-			l.Name, l.advertised, l.Port).
-			pointAt(listenerEntry(l.Name)).
-			advise("Publish the port as %d:%d.", l.advertised.Port, l.Port).
-			addRelated(m.Place, fmt.Sprintf("port %d of the container is published instead", m.Container))
-		return
+			first.Name, first.advertised, first.Port).
+			pointAt(listenerEntry(first.Name)).
+			advise("Publish the port as %d:%d.", first.advertised.Port, first.Port).
+			addRelated(mapping.Place, fmt.Sprintf("port %d of the container is published instead", mapping.Container))
 	}
 }
 
+// hostListeners returns the broker listeners that advertise a loopback address. It omits those
+// that also bind to one, because no published port can reach them.
+func (n *node) hostListeners() []hostListener {
+	var listeners []hostListener
+	for _, l := range n.brokerEndpoints(n.listeners) {
+		advertised, found := findEndpoint(n.advertised, l.Name)
+		if found && isLoopback(advertised.Host) && !isLoopback(l.Host) {
+			listeners = append(listeners, hostListener{Endpoint: l, advertised: advertised.HostPort})
+		}
+	}
+	return listeners
+}
+
+// reportWrongHostPort reports a listener that mapping publishes on a port of the host other
+// than the advertised one.
 func reportWrongHostPort(n *node, r *Rule, l hostListener, mapping manifest.PortMapping) {
 	published := "a random port"
-	fix := fmt.Sprintf("Publish the port as %d:%d.", l.advertised.Port, l.Port)
-	if mapping.Host != 0 {
+	if mapping.Host != randomHostPort {
 		published = fmt.Sprint("port ", mapping.Host)
-		correct := config.HostPort{Host: l.advertised.Host, Port: mapping.Host}
-		fix = fmt.Sprintf("Use %s://%s in advertised.listeners.", l.Name, correct)
-	}
-
-	// The broker and the tools in its container connect to the advertised port, too.
-	if mapping.Host != 0 && l.Name == n.interBroker {
-		fix = fmt.Sprintf("Use port %d for %s in both listeners and advertised.listeners, "+
-			"and publish it as %[1]d:%[1]d.", mapping.Host, l.Name)
 	}
 
 	r.at(n, advertisedKey, "listener %s advertises %s, but is published on %s of the host",
 		l.Name, l.advertised, published).
 		pointAt(listenerEntry(l.Name)).
-		advise("%s", fix).
+		advise("%s", hostPortAdvice(n, l, mapping.Host)).
 		addRelated(mapping.Place, "the port is published here")
+}
+
+// hostPortAdvice returns the fix for a listener that is published on hostPort.
+func hostPortAdvice(n *node, l hostListener, hostPort int) string {
+	switch {
+	case hostPort == randomHostPort:
+		return fmt.Sprintf("Publish the port as %d:%d.", l.advertised.Port, l.Port)
+	case l.Name == n.interBroker:
+		// The broker and the tools in its container connect to the advertised port, too.
+		return fmt.Sprintf("Use port %d for %s in both listeners and advertised.listeners, "+
+			"and publish it as %[1]d:%[1]d.", hostPort, l.Name)
+	default:
+		correct := config.HostPort{Host: l.advertised.Host, Port: hostPort}
+		return fmt.Sprintf("Use %s://%s in advertised.listeners.", l.Name, correct)
+	}
 }
 
 // publishesLoopbackListenerAt reports whether a port of the host leads to a listener that

@@ -9,14 +9,19 @@ import (
 
 // checkCombinedInProduction reports nodes that are both broker and controller.
 func checkCombinedInProduction(n *node, r *Rule) {
-	if n.broker && n.controller {
+	if n.isCombined() {
 		r.at(n, rolesKey, "process.roles combines the broker and controller roles on one node")
 	}
 }
 
 // checkControllerListenerPlaintext reports a controller listener that uses PLAINTEXT.
 func checkControllerListenerPlaintext(n *node, r *Rule) {
-	if e, ok := findEndpoint(n.listeners, n.controllerName()); ok && n.controller && e.Protocol == "PLAINTEXT" {
+	if !n.controller {
+		return
+	}
+
+	e, ok := findEndpoint(n.listeners, n.controllerName())
+	if ok && e.Protocol == "PLAINTEXT" {
 		r.at(n, n.firstSetKey(protocolsKey, controllerKey),
 			"controller listener %s has no encryption or authentication", e.Name).
 			advise("Map listener %s to SSL or SASL_SSL in listener.security.protocol.map.", e.Name).
@@ -39,22 +44,22 @@ func checkSASLWithoutTLS(n *node, r *Rule) {
 }
 
 // reportExposed reports the listeners that use protocol and are reachable from other
-// machines. message is a format with one verb, for the listener name.
-func (r *Rule) reportExposed(n *node, listeners []config.Endpoint, protocol, message string) {
+// machines. format must have one verb, for the listener name.
+func (r *Rule) reportExposed(n *node, listeners []config.Endpoint, protocol, format string) {
 	for _, e := range listeners {
 		if e.Protocol == protocol && !isLoopback(e.Host) {
-			r.at(n, n.firstSetKey(protocolsKey, listenersKey), message, e.Name).pointAt(listenerEntry(e.Name))
+			r.at(n, n.firstSetKey(protocolsKey, listenersKey), format, e.Name).pointAt(listenerEntry(e.Name))
 		}
 	}
 }
 
 // checkVotersByIP reports controllers that are listed by IP address.
 func checkVotersByIP(n *node, r *Rule) {
-	n.forEachQuorumAddress(func(key string, at config.HostPort) {
-		if isIP(at.Host) && isNamed(at.Host) {
-			r.at(n, key, "%s uses the IP address %s instead of a host name", key, at.Host).
+	n.forEachQuorumAddress(func(key string, address config.HostPort) {
+		if isIP(address.Host) && isNamed(address.Host) {
+			r.at(n, key, "%s uses the IP address %s instead of a host name", key, address.Host).
 				advise("Use stable DNS names in %s.", key).
-				pointAt(addressEntry(at.String()))
+				pointAt(addressEntry(address.String()))
 		}
 	})
 }

@@ -20,8 +20,8 @@ func (c *cluster) quorumSize() (int, bool) {
 	}
 
 	ids := map[int32]bool{}
-	if ref := c.quorum; ref != nil {
-		for _, v := range ref.voters {
+	if c.voterSource != nil {
+		for _, v := range c.voterSource.voters {
 			ids[v.ID] = true
 		}
 		return len(ids), true
@@ -42,12 +42,16 @@ func quorumKey(n *node) string { return n.firstSetKey(votersKey, bootstrapKey) }
 // checkEvenQuorum reports an even number of voters, which tolerates no more failures than
 // one voter fewer.
 func checkEvenQuorum(c *cluster, r *Rule) {
-	if size, ok := c.quorumSize(); ok && size > 0 && size%2 == 0 {
-		first := c.controllers[0]
-		r.at(first, quorumKey(first), "the number of voters should be odd: %d voters tolerate %s, the same as %s", size,
-			text.Count(size/2-1, "failure"), text.Count(size-1, "voter")).
-			advise("%s", resizeQuorum(first, "3 or 5"))
+	size, ok := c.quorumSize()
+	if !ok || size == 0 || size%2 != 0 {
+		return
 	}
+
+	first := c.controllers[0]
+	toleratedFailures := size/2 - 1
+	r.at(first, quorumKey(first), "the number of voters should be odd: %d voters tolerate %s, the same as %s",
+		size, text.Count(toleratedFailures, "failure"), text.Count(size-1, "voter")).
+		advise("%s", resizeAdvice(first, "3 or 5"))
 }
 
 // checkSingleController reports a quorum that tolerates no failure.
@@ -55,7 +59,7 @@ func checkSingleController(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size == 1 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "the quorum has only 1 controller").
-			advise("%s", resizeQuorum(first, "3"))
+			advise("%s", resizeAdvice(first, "3"))
 	}
 }
 
@@ -65,12 +69,12 @@ func checkQuorumTooLarge(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > maxRecommended && size%2 == 1 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "the quorum has %d voters, more than the recommended 5", size).
-			advise("%s", resizeQuorum(first, "3 or 5"))
+			advise("%s", resizeAdvice(first, "3 or 5"))
 	}
 }
 
-// resizeQuorum returns the advice for changing the number of controllers to count.
-func resizeQuorum(controller *node, count string) string {
+// resizeAdvice returns the advice for changing the number of controllers to count.
+func resizeAdvice(controller *node, count string) string {
 	// Strimzi generates the voter list from its node pools.
 	if strings.HasPrefix(controller.src.Container.Name, "KafkaNodePool/") {
 		return "Change replicas in the KafkaNodePool so that the cluster has " + count + " controllers. " +
@@ -81,16 +85,21 @@ func resizeQuorum(controller *node, count string) string {
 
 // checkControllersOnOneHost reports voters that share a host, and therefore fail together.
 func checkControllersOnOneHost(c *cluster, r *Rule) {
-	ref := c.quorum
+	ref := c.voterSource
 	if ref == nil || len(c.controllers) == 0 {
 		return
 	}
 
 	seen := map[string]config.Voter{}
 	for _, v := range ref.voters {
-		other, taken := seen[v.Host]
+		other, isShared := seen[v.Host]
 		seen[v.Host] = v
-		if taken && isNamed(v.Host) && other.ID != v.ID && other.Port != v.Port {
+		if !isShared || !isNamed(v.Host) {
+			continue
+		}
+
+		// The same ID or port is reported by duplicate-voter-id or duplicate-voter-endpoint.
+		if other.ID != v.ID && other.Port != v.Port {
 			r.at(ref, votersKey, "voters %d and %d are on the same host, %s", other.ID, v.ID, v.Host).
 				pointAt(voterEntry(v))
 		}
@@ -124,11 +133,13 @@ func checkMixedQuorumConfig(c *cluster, r *Rule) {
 func checkControllerListenerNameDiffers(c *cluster, r *Rule) {
 	forEachDeviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
 		// In a static quorum, the name matters only between controllers, and only since KIP-853.
-		exits := n.controller && n.Release >= release.V3_9 &&
-			!slices.Contains(ref.ControllerListenerNames, n.controllerName())
+		isStaticQuorum := len(n.voters) > 0
+		isNameAccepted := slices.Contains(ref.ControllerListenerNames, n.controllerName())
+		willExit := n.controller && n.Release >= release.V3_9 && !isNameAccepted
+
 		r.at(n, controllerKey, "controller.listener.names is %s on this node but %s on the controllers",
 			n.controllerName(), ref.controllerName()).
-			severityIf(len(n.voters) > 0 && !exits, finding.Info).
+			severityIf(isStaticQuorum && !willExit, finding.Info).
 			compareWith(ref, controllerKey, "the controllers' listener name is set here")
 	})
 }

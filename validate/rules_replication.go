@@ -54,6 +54,7 @@ func findNodeWith(nodes []*node, key string, matches func(int64) bool) (*node, i
 	return nil, 0
 }
 
+// hasFewerBrokers reports whether the cluster has too few brokers for a replication factor.
 func (c *cluster) hasFewerBrokers(factor int64) bool { return factor > int64(len(c.brokers)) }
 
 // checkReplicationFactorExceedsBrokers reports replication factors that the brokers cannot satisfy.
@@ -99,7 +100,8 @@ func checkConsumerGroupsCannotWork(c *cluster, r *Rule) {
 // checkDefaultReplicationOne reports unreplicated topics by default in a cluster of at
 // least 3 brokers.
 func checkDefaultReplicationOne(c *cluster, r *Rule) {
-	if len(c.controllers) == 0 || len(c.brokers) < 3 {
+	const minBrokers = 3
+	if len(c.controllers) == 0 || len(c.brokers) < minBrokers {
 		return
 	}
 
@@ -111,7 +113,8 @@ func checkDefaultReplicationOne(c *cluster, r *Rule) {
 }
 
 // checkTopicDefaultsDiffer reports topic defaults that differ between the first controller
-// and a broker.
+// and a broker. Before Kafka 4.3, automatically created topics use the broker's defaults, so
+// the difference is more serious there.
 func checkTopicDefaultsDiffer(c *cluster, r *Rule) {
 	if len(c.controllers) == 0 {
 		return
@@ -119,12 +122,17 @@ func checkTopicDefaultsDiffer(c *cluster, r *Rule) {
 
 	first := c.controllers[0]
 	for _, key := range []string{"num.partitions", defaultFactorKey} {
-		own, known := first.Int(key)
-		if n, other := findNodeWith(c.brokers, key, func(other int64) bool { return other != own }); known && n != nil {
-			r.at(first, key, "%s is %d on this controller but %d on a broker", key, own, other).
+		controllerValue, isKnown := first.Int(key)
+		if !isKnown {
+			continue
+		}
+
+		broker, brokerValue := findNodeWith(c.brokers, key, func(value int64) bool { return value != controllerValue })
+		if broker != nil {
+			r.at(first, key, "%s is %d on this controller but %d on a broker", key, controllerValue, brokerValue).
 				advise("Set %s to the same value on controllers and brokers.", key).
 				severityIf(c.release >= release.V4_3, finding.Info).
-				compareWith(n, key, "the broker's value")
+				compareWith(broker, key, "the broker's value")
 		}
 	}
 }
@@ -158,40 +166,57 @@ var isrPairs = []struct {
 	{isrKey: "share.coordinator.state.topic.min.isr", factorKey: "share.coordinator.state.topic.replication.factor"},
 }
 
-// forEachMinISR calls visit for each of [isrPairs] whose values are known on a broker. key
-// is the one of the two keys at which to place a finding.
-func (n *node) forEachMinISR(visit func(key, isrKey, factorKey string, isr, factor int64)) {
+// minISR holds the keys of one of [isrPairs] and their values on a broker.
+type minISR struct {
+	isrKey, factorKey string
+	isr, factor       int64
+}
+
+// minISRs returns those of [isrPairs] whose values are known. It returns nil unless the node
+// is a broker.
+func (n *node) minISRs() []minISR {
 	if !n.servesClients() {
-		return
+		return nil
 	}
 
+	var settings []minISR
 	for _, pair := range isrPairs {
+		if pair.needsFactor && !n.IsSet(pair.factorKey) {
+			continue
+		}
 		isr, hasISR := n.Int(pair.isrKey)
 		factor, hasFactor := n.Int(pair.factorKey)
-		if hasISR && hasFactor && (n.IsSet(pair.factorKey) || !pair.needsFactor) {
-			visit(n.firstSetKey(pair.isrKey, pair.factorKey), pair.isrKey, pair.factorKey, isr, factor)
+		if hasISR && hasFactor {
+			s := minISR{isrKey: pair.isrKey, factorKey: pair.factorKey, isr: isr, factor: factor}
+			settings = append(settings, s)
 		}
 	}
+	return settings
 }
 
 // checkMinISRExceedsReplication reports a minimum ISR that is larger than the number of replicas.
 func checkMinISRExceedsReplication(n *node, r *Rule) {
-	n.forEachMinISR(func(key, isrKey, factorKey string, isr, factor int64) {
-		if isr > factor && factor > 0 {
-			r.at(n, key, "%s=%d is greater than %s=%d", isrKey, isr, factorKey, factor).
-				advise("Lower %s, or raise %s.", isrKey, factorKey).
+	for _, s := range n.minISRs() {
+		if s.isr > s.factor && s.factor > 0 {
+			// Since Kafka 3.7, the minimum is capped at the replication factor, so the
+			// setting is only misleading.
+			key := n.firstSetKey(s.isrKey, s.factorKey)
+			r.at(n, key, "%s=%d is greater than %s=%d", s.isrKey, s.isr, s.factorKey, s.factor).
+				advise("Lower %s, or raise %s.", s.isrKey, s.factorKey).
 				severityIf(n.Release >= release.V3_7, finding.Info)
 		}
-	})
+	}
 }
 
 // checkMinISRNoSpare reports a minimum ISR that tolerates no replica failure.
 func checkMinISRNoSpare(n *node, r *Rule) {
-	n.forEachMinISR(func(key, isrKey, factorKey string, isr, factor int64) {
-		if isr == factor && factor > 1 {
-			r.at(n, key, "%s and %s are both %d", isrKey, factorKey, isr).advise("Set %s to %d.", isrKey, factor-1)
+	for _, s := range n.minISRs() {
+		if s.isr == s.factor && s.factor > 1 {
+			key := n.firstSetKey(s.isrKey, s.factorKey)
+			r.at(n, key, "%s and %s are both %d", s.isrKey, s.factorKey, s.isr).
+				advise("Set %s to %d.", s.isrKey, s.factor-1)
 		}
-	})
+	}
 }
 
 // checkRackPartial reports brokers without a rack in a cluster that uses racks.
@@ -213,14 +238,14 @@ func checkRackUnbalanced(c *cluster, r *Rule) {
 		return
 	}
 
-	var factor int64
+	var factor int64 // the highest default.replication.factor that a node sets
 	for _, n := range c.nodes {
 		if value, ok := n.Int(defaultFactorKey); ok && n.IsSet(defaultFactorKey) {
 			factor = max(factor, value)
 		}
 	}
 
-	first := racks[0][0]
+	first := racks[0][0] // the findings concern the cluster, so any broker with a rack will do
 	sizes := sliceutil.Map(racks, func(rack []*node) int { return len(rack) })
 	smallest := slices.Min(sizes)
 	largest := slices.Max(sizes)

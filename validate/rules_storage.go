@@ -16,10 +16,18 @@ import (
 
 // This file has the rules about log directories and disks.
 
+// dataDirsKey returns the key that sets the log directories, or log.dirs if none does.
+func (n *node) dataDirsKey() string {
+	if !n.IsSet(logDirsKey) && n.IsSet(logDirKey) {
+		return logDirKey
+	}
+	return logDirsKey
+}
+
 // forEachDataDir calls visit for each log directory and for the metadata directory, with
-// the key that sets the directory. The key of the default directory is log.dirs.
+// the key that sets the directory.
 func (n *node) forEachDataDir(visit func(key, dir string)) {
-	if key := n.firstSetKey(logDirsKey, logDirKey, logDirsKey); !n.isUnknown(key) {
+	if key := n.dataDirsKey(); !n.isUnknown(key) {
 		for _, dir := range n.LogDirs {
 			if dir != "" {
 				visit(key, dir)
@@ -62,6 +70,7 @@ func checkLogDirOverlap(n *node, r *Rule) {
 		asWritten[clean] = dir
 	}
 
+	// The loop stops at "/" or ".".
 	reportIfNested := func(key, dir string) {
 		for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
 			if outer, ok := asWritten[parent]; ok {
@@ -137,56 +146,80 @@ func isDrive(dir string) bool {
 	}
 
 	letter := dir[0]
-	return 'a' <= letter && letter <= 'z' || 'A' <= letter && letter <= 'Z'
+	isLower := 'a' <= letter && letter <= 'z'
+	isUpper := 'A' <= letter && letter <= 'Z'
+	return isLower || isUpper
 }
 
 // checkMetadataDirShared reports combined nodes that store the metadata log alongside topic data.
 func checkMetadataDirShared(n *node, r *Rule) {
-	if !n.broker || !n.controller || n.isUnknown(metadataDirKey) || n.isUnknown(logDirsKey) {
+	if !n.isCombined() || n.isUnknown(metadataDirKey) || n.isUnknown(logDirsKey) {
 		return
 	}
 
-	shared := func(dir string) bool { return path.Clean(dir) == path.Clean(n.MetadataLogDir) }
-	if !n.IsSet(metadataDirKey) || slices.ContainsFunc(n.LogDirs, shared) {
+	isMetadataDir := func(dir string) bool { return path.Clean(dir) == path.Clean(n.MetadataLogDir) }
+	if !n.IsSet(metadataDirKey) || slices.ContainsFunc(n.LogDirs, isMetadataDir) {
 		r.at(n, n.firstSetKey(metadataDirKey, logDirsKey),
 			"the metadata log shares a directory in log.dirs with topic data")
 	}
 }
 
+// storageLocation identifies a directory of a machine, or a volume.
+type storageLocation struct{ machine, dir string }
+
+// storageUse is the use of a location by a node.
+type storageUse struct {
+	location    storageLocation
+	node        *node
+	key         string // the key that selects the location
+	description string // the location as it appears in messages
+}
+
 // checkDataDirShared reports nodes that use the same volume, or the same directory of one machine.
 func checkDataDirShared(c *cluster, r *Rule) {
-	type location struct{ machine, dir string }
-	type owner struct {
-		node *node
-		key  string
-	}
-
-	owners := map[location]owner{}
-	claim := func(n *node, key string, at location, description string) {
-		first, isTaken := owners[at]
-		if !isTaken {
-			owners[at] = owner{node: n, key: key}
-		} else if first.node != n {
-			r.at(n, key, "%s is also used by %s", description, first.node.src.Path).
-				advise("Set %s to a separate directory for each node.", key).
-				compareWith(first.node, first.key, "the other node that uses this directory")
-		}
-	}
-
+	firstUses := map[storageLocation]storageUse{}
 	for _, n := range c.nodes {
-		for _, dir := range sliceutil.SortedKeys(n.src.Container.Storage) {
-			if source := n.src.Container.Storage[dir].Source; source != "" {
-				claim(n, logDirsKey, location{machine: "volume", dir: source}, "storage "+source)
+		for _, use := range c.storageUses(n) {
+			first, isTaken := firstUses[use.location]
+			if !isTaken {
+				firstUses[use.location] = use
+			} else if first.node != n {
+				r.at(n, use.key, "%s is also used by %s", use.description, first.node.src.Path).
+					advise("Set %s to a separate directory for each node.", use.key).
+					compareWith(first.node, first.key, "the other node that uses this directory")
 			}
 		}
-		n.forEachDataDir(func(key, dir string) {
-			for _, e := range n.listeners {
-				if machine := c.machineOf(n, e); machine != "" {
-					claim(n, key, location{machine: machine, dir: path.Clean(dir)}, "log directory "+dir+" on "+machine)
-				}
-			}
-		})
 	}
+}
+
+// storageUses returns the volumes of n, and its data directories on each machine that its
+// listeners identify.
+func (c *cluster) storageUses(n *node) []storageUse {
+	var uses []storageUse
+	for _, dir := range sliceutil.SortedKeys(n.src.Container.Storage) {
+		if source := n.src.Container.Storage[dir].Source; source != "" {
+			uses = append(uses, storageUse{
+				location:    storageLocation{machine: "volume", dir: source},
+				node:        n,
+				key:         logDirsKey,
+				description: "storage " + source,
+			})
+		}
+	}
+
+	n.forEachDataDir(func(key, dir string) {
+		for _, e := range n.listeners {
+			if machine := c.machineOf(n, e); machine != "" {
+				uses = append(uses, storageUse{
+					location:    storageLocation{machine: machine, dir: path.Clean(dir)},
+					node:        n,
+					key:         key,
+					description: "log directory " + dir + " on " + machine,
+				})
+			}
+		}
+	})
+	return uses
 }
 
 // checkDiskRootAsLogDir reports log directories at the root of a volume, where Kafka may
@@ -202,7 +235,7 @@ func checkDiskRootAsLogDir(n *node, r *Rule) {
 		if volume.LostAndFound == manifest.Proven {
 			verb = "will"
 		}
-		f := r.at(n, n.firstSetKey(logDirsKey, logDirKey, logDirsKey),
+		f := r.at(n, n.dataDirsKey(),
 			"log directory %s is the root of a volume and %s contain lost+found", dir, verb)
 		f.pointAt(exactEntry(dir)).advise("Set log.dirs to %s, or mount a subPath.", path.Join(dir, "kraft"))
 		f.Severity = volume.LostAndFound.Severity()
@@ -218,9 +251,10 @@ func checkRetentionExceedsDisk(n *node, r *Rule) {
 	}
 
 	// Kafka deletes whole segments, so a partition can exceed the limit by one segment.
-	const mebibyte = 1 << 20
-	segment, _ := n.Int("log.segment.bytes")
+	segment, _ := n.Int("log.segment.bytes") // Kafka reports an invalid value itself
 	partitionSize := retention + segment
+
+	const mebibyte = 1 << 20
 	for _, dir := range n.LogDirs {
 		diskSize := int64(n.src.Container.Storage[dir].Size)
 		if diskSize > 0 && partitionSize >= diskSize {

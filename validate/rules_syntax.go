@@ -15,6 +15,9 @@ import (
 
 // This file has the rules about the syntax of a properties file.
 
+// byteOrderMark is the character that some editors write at the start of a UTF-8 file.
+const byteOrderMark = "\uFEFF"
+
 // checkDuplicateKey reports keys that are set twice with different values. Java keeps the last.
 func checkDuplicateKey(n *node, r *Rule) {
 	for _, earlier := range n.props.OverriddenEntries() {
@@ -29,7 +32,8 @@ func checkDuplicateKey(n *node, r *Rule) {
 	}
 }
 
-// settingLine matches a line that looks like a setting, and captures its key.
+// settingLine matches a line that looks like a setting, such as "node.id = 1", and captures
+// its key.
 var settingLine = text.LazyRegexp(`^[ \t\f]*([A-Za-z][A-Za-z0-9._-]*)[ \t\f]*[=:]`)
 
 // checkTrailingBackslash reports a backslash that joins a setting, a comment or the end of
@@ -39,18 +43,9 @@ func checkTrailingBackslash(n *node, r *Rule) {
 		if !line.Continues {
 			continue
 		}
-		swallowed := "the end of the file"
-		if i+1 < len(n.lines) {
-			next := bytes.TrimLeft(n.lines[i+1].Text, " \t\f")
-			match := settingLine().FindSubmatch(next)
-			switch {
-			case match != nil && isSetting(string(match[1])):
-				swallowed = "the " + string(match[1]) + " line"
-			case bytes.HasPrefix(next, []byte("#")):
-				swallowed = "the following comment"
-			default:
-				continue
-			}
+		swallowed, isMistake := describeSwallowed(n.lines[i+1:])
+		if !isMistake {
+			continue
 		}
 		r.atLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", swallowed, line.Key).
 			advise("Remove the backslash at the end of line %d.", i+1).
@@ -58,19 +53,38 @@ func checkTrailingBackslash(n *node, r *Rule) {
 	}
 }
 
+// describeSwallowed describes the text that a trailing backslash joins to a value, given the
+// lines after the backslash. isMistake is false if the text looks like part of the value.
+func describeSwallowed(following []java.Line) (description string, isMistake bool) {
+	if len(following) == 0 {
+		return "the end of the file", true
+	}
+
+	next := bytes.TrimLeft(following[0].Text, " \t\f")
+	if bytes.HasPrefix(next, []byte("#")) {
+		return "the following comment", true
+	}
+	if match := settingLine().FindSubmatch(next); match != nil {
+		if key := string(match[1]); isSetting(key) {
+			return "the " + key + " line", true
+		}
+	}
+	return "", false
+}
+
 // isSetting reports whether any Kafka version or known plugin reads key.
 func isSetting(key string) bool {
-	_, known := release.ConfigKeyReleases(key)
-	return known || release.IsReadOutsideConfigDef(key)
+	_, isKafkaKey := release.ConfigKeyReleases(key)
+	return isKafkaKey || release.IsReadOutsideConfigDef(key)
 }
 
 // checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.
 func checkByteOrderMark(n *node, r *Rule) {
-	if !bytes.HasPrefix(n.src.Text, []byte("\uFEFF")) {
+	if !bytes.HasPrefix(n.src.Text, []byte(byteOrderMark)) {
 		return
 	}
 
-	key := strings.TrimPrefix(n.lines[0].Key, "\uFEFF")
+	key := strings.TrimPrefix(n.lines[0].Key, byteOrderMark)
 	if key == "" || key[0] == '#' || key[0] == '!' {
 		return // the first line is blank or a comment, so no setting is lost
 	}
@@ -83,8 +97,8 @@ func checkByteOrderMark(n *node, r *Rule) {
 func checkNonASCII(n *node, r *Rule) {
 	for i, line := range n.lines {
 		if i == 0 { // a byte order mark has its own rule
-			line.Text = bytes.TrimPrefix(line.Text, []byte("\uFEFF"))
-			line.Key = strings.TrimPrefix(line.Key, "\uFEFF")
+			line.Text = bytes.TrimPrefix(line.Text, []byte(byteOrderMark))
+			line.Key = strings.TrimPrefix(line.Key, byteOrderMark)
 		}
 		offset := bytes.IndexFunc(line.Text, func(c rune) bool { return c > unicode.MaxASCII })
 		if line.Comment || offset < 0 || bytes.HasPrefix(line.Text, []byte("#")) {
@@ -100,7 +114,8 @@ func checkNonASCII(n *node, r *Rule) {
 	}
 }
 
-// drivePath matches a drive letter that is followed by a single backslash.
+// drivePath matches a drive letter that is followed by a single backslash, as in
+// log.dirs=C:\kafka.
 var drivePath = text.LazyRegexp(`[=:\s,][A-Za-z]:\\[^\\]`)
 
 // checkWindowsPath reports Windows paths whose backslashes Java reads as escapes.
@@ -117,7 +132,8 @@ func checkWindowsPath(n *node, r *Rule) {
 	}
 }
 
-// commentStart matches the start of what the author of a value meant as a comment.
+// commentStart matches the start of what the author of a value meant as a comment, such as
+// " # t" in "8 # threads".
 var commentStart = text.LazyRegexp(`\s#+\s*\S`)
 
 // inlineCommentIndex returns the offset of the space before an inline comment in value, or
@@ -128,36 +144,44 @@ func inlineCommentIndex(value string) int {
 	}
 
 	match := commentStart().FindStringIndex(value)
-	if match == nil || strings.Count(value[:match[0]], `"`)%2 != 0 {
+	if match == nil {
 		return -1
 	}
-	return match[0]
+
+	start := match[0]
+	isInsideQuotes := strings.Count(value[:start], `"`)%2 != 0
+	if isInsideQuotes {
+		return -1
+	}
+	return start
 }
 
 // checkInlineComment reports comments after a value, which properties files do not support.
 func checkInlineComment(n *node, r *Rule) {
 	for _, e := range n.entries {
-		at := inlineCommentIndex(e.Value)
-		if at < 0 || e.KeyPos.IsZero() {
+		start := inlineCommentIndex(e.Value)
+		if start < 0 || e.KeyPos.IsZero() {
 			continue
 		}
 		f := r.at(n, e.Key, "the inline # comment becomes part of the value of %s", e.Key).
 			severityIf(n.isRejectedFor(e.Key), finding.Error)
-		if pos := e.PositionAt(at + 1); pos.Line == f.Line && n.src.Container.Lines == nil {
+
+		// Point at the comment, unless it is on another line or the user never sees this text.
+		if pos := e.PositionAt(start + 1); pos.Line == f.Line && !n.src.isGenerated() {
 			f.Column = pos.Column
 		}
-		f.edit(finding.SetValue, e.Key, java.Trim(e.Value[:at]))
+		f.edit(finding.SetValue, e.Key, java.Trim(e.Value[:start]))
 	}
 }
 
 // checkQuotedValue reports quotes around a value, which Java does not remove.
 func checkQuotedValue(n *node, r *Rule) {
 	for _, e := range n.entries {
-		if text := java.Trim(e.Value); isQuoted(text) && !e.KeyPos.IsZero() {
+		if value := java.Trim(e.Value); isQuoted(value) && !e.KeyPos.IsZero() {
 			r.at(n, e.Key, "the quotes become part of the value of %s", e.Key).
 				advise("Remove the quotes around the value of %s.", e.Key).
 				severityIf(n.isRejectedFor(e.Key), finding.Error).
-				edit(finding.SetValue, e.Key, text[1:len(text)-1])
+				edit(finding.SetValue, e.Key, value[1:len(value)-1])
 		}
 	}
 }

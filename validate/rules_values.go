@@ -13,19 +13,22 @@ import (
 
 // This file has the rules about values that Kafka cannot use as written.
 
-// placeholder matches ${...} and {{...}}. For ${provider:...}, it captures the provider
-// and the colon.
+// placeholder matches "${NAME}", "${provider:key}" and "{{ name }}". In the first two forms,
+// it captures the text before the colon, and the colon itself if there is one.
 var placeholder = text.LazyRegexp(`\$\{([^}:]*)(:?)[^}]*\}|\{\{.*?\}\}`)
 
 // checkUnresolvedPlaceholder reports placeholders that Kafka reads literally.
 func checkUnresolvedPlaceholder(n *node, r *Rule) {
 	for _, e := range n.entries {
-		if text := n.firstUnresolvable(e.Value); text != "" && !slices.Contains(n.src.Container.Unknown, e.Key) {
-			if release.LooksSecret(e.Key) {
-				text = "a placeholder"
-			}
-			r.at(n, e.Key, "no config provider resolves %s in %s", text, e.Key)
+		shown := n.firstUnresolvable(e.Value)
+		if shown == "" || slices.Contains(n.src.Container.Unknown, e.Key) {
+			continue
 		}
+
+		if release.LooksSecret(e.Key) {
+			shown = "a placeholder" // the text may be a password that only looks like one
+		}
+		r.at(n, e.Key, "no config provider resolves %s in %s", shown, e.Key)
 	}
 }
 
@@ -34,10 +37,13 @@ func checkUnresolvedPlaceholder(n *node, r *Rule) {
 func (n *node) firstUnresolvable(value string) string {
 	providers, _ := n.props.Get("config.providers")
 	for _, match := range placeholder().FindAllStringSubmatch(value, -1) {
+		whole := match[0]
 		provider := match[1]
-		isListed := match[2] == ":" && slices.Contains(java.List(providers, ","), provider)
+		colon := match[2]
+
+		isListed := colon == ":" && slices.Contains(java.List(providers, ","), provider)
 		if !isListed || !n.IsSet("config.providers."+provider+".class") {
-			return match[0]
+			return whole
 		}
 	}
 	return ""
@@ -77,17 +83,17 @@ func checkNullValue(n *node, r *Rule) {
 // a component uses them.
 func checkRefusedAtStart(n *node, r *Rule) {
 	isVersionGuessed := n.src.Deployment != nil && n.src.Release == nil
-	for _, failure := range n.LateFailures() {
-		if failure.Stops {
-			r.at(n, failure.Key, "Kafka will exit during startup because of %s", failure.Key).
-				evidence("%s", failure.Message).
-				severityIf(failure.Removed && isVersionGuessed, finding.Warning).
-				advise("%s", failure.Hint)
+	for _, late := range n.LateFailures() {
+		if late.Stops {
+			r.at(n, late.Key, "Kafka will exit during startup because of %s", late.Key).
+				evidence("%s", late.Message).
+				severityIf(late.Removed && isVersionGuessed, finding.Warning).
+				advise("%s", late.Hint)
 		} else {
-			r.at(n, failure.Key, "connections to listener %s will fail because of %s", failure.Listener, failure.Key).
-				evidence("%s", failure.Message).
+			r.at(n, late.Key, "connections to listener %s will fail because of %s", late.Listener, late.Key).
+				evidence("%s", late.Message).
 				because("The node will start, but clients will not be able to use this listener.").
-				advise("%s", failure.Hint)
+				advise("%s", late.Hint)
 		}
 	}
 

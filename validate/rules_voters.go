@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -47,10 +48,10 @@ func checkVotersDiffer(c *cluster, r *Rule) {
 func compareVoters(n, ref *node) (difference string, voter config.Voter) {
 	for _, v := range n.voters {
 		other, ok := ref.voter(v.ID)
-		switch {
-		case !ok:
+		if !ok {
 			return fmt.Sprintf("voter %d is listed on this node but not on other nodes", v.ID), v
-		case other.Port != v.Port, hostsDiffer(other.Host, v.Host):
+		}
+		if other.Port != v.Port || hostsDiffer(other.Host, v.Host) {
 			return fmt.Sprintf("voter %d is %s on this node but %s on other nodes", v.ID, v.HostPort, other.HostPort), v
 		}
 	}
@@ -63,6 +64,8 @@ func compareVoters(n, ref *node) (difference string, voter config.Voter) {
 	return "", config.Voter{}
 }
 
+// checkBootstrapServersDiffer reports nodes whose bootstrap servers differ from those of the
+// majority.
 func checkBootstrapServersDiffer(c *cluster, r *Rule) {
 	r.reportDifference(c, bootstrapSet, bootstrapKey, "controller.quorum.bootstrap.servers differs from other nodes")
 }
@@ -71,7 +74,7 @@ func checkBootstrapServersDiffer(c *cluster, r *Rule) {
 func checkDuplicateVoterID(n *node, r *Rule) {
 	seen := map[int32]config.Voter{}
 	for _, v := range n.voters {
-		if earlier, twice := seen[v.ID]; twice {
+		if earlier, isDuplicate := seen[v.ID]; isDuplicate {
 			r.at(n, votersKey, "voter %d is listed twice, as %s and %s", v.ID, earlier.HostPort, v.HostPort).
 				pointAt(voterEntry(v))
 		}
@@ -81,13 +84,13 @@ func checkDuplicateVoterID(n *node, r *Rule) {
 
 // checkDuplicateVoterEndpoint reports different voters that have the same address.
 func checkDuplicateVoterEndpoint(n *node, r *Rule) {
-	seen := map[config.HostPort]int32{}
+	idAt := map[config.HostPort]int32{}
 	for _, v := range n.voters {
-		at := v.HostPort
-		if other, twice := seen[at]; twice && other != v.ID {
-			r.at(n, votersKey, "voters %d and %d have the same address, %s", other, v.ID, at).pointAt(voterEntry(v))
+		if otherID, isTaken := idAt[v.HostPort]; isTaken && otherID != v.ID {
+			r.at(n, votersKey, "voters %d and %d have the same address, %s", otherID, v.ID, v.HostPort).
+				pointAt(voterEntry(v))
 		}
-		seen[at] = v.ID
+		idAt[v.HostPort] = v.ID
 	}
 }
 
@@ -151,7 +154,7 @@ func hostOwners(nodes []*node) map[string]*node {
 	owners := map[string]*node{}
 	for _, n := range nodes {
 		for _, host := range n.hosts() {
-			if _, taken := owners[host]; taken {
+			if _, isTaken := owners[host]; isTaken {
 				owners[host] = nil
 				continue
 			}
@@ -163,9 +166,10 @@ func hostOwners(nodes []*node) map[string]*node {
 
 // checkVoterNotAController reports voters for which a complete cluster has no node.
 func checkVoterNotAController(c *cluster, r *Rule) {
-	ref := c.quorum
+	ref := c.voterSource
 	hasUnknownID := slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID })
-	if len(c.controllers) == 0 || ref == nil || c.partial || hasUnknownID {
+	knowsAllIDs := !c.partial && !hasUnknownID
+	if len(c.controllers) == 0 || ref == nil || !knowsAllIDs {
 		return
 	}
 
@@ -223,19 +227,22 @@ func checkBootstrapEndpointMismatch(c *cluster, r *Rule) {
 	}
 
 	owners := hostOwners(c.nodes)
-	for _, n := range c.nodes {
-		var wrong []string
-		for _, server := range n.bootstrap {
-			if addresses[server] || !isPort(server.Port) || config.IsWildcard(server.Host) {
-				continue
-			}
-			// An unknown host with a controller's port may be an alias of that controller.
-			_, isKnownHost := owners[server.Host]
-			if isKnownHost || c.neighbours[server.Host] != nil || !ports[server.Port] {
-				wrong = append(wrong, server.String())
-			}
+	isWrong := func(server config.HostPort) bool {
+		if addresses[server] {
+			return false
+		}
+		if !isPort(server.Port) || config.IsWildcard(server.Host) {
+			return false // reported by port-out-of-range or voter-unroutable
 		}
 
+		// An unknown host with a controller's port may be an alias of that controller.
+		_, isClusterHost := owners[server.Host]
+		isKnownHost := isClusterHost || c.neighbours[server.Host] != nil
+		return isKnownHost || !ports[server.Port]
+	}
+
+	for _, n := range c.nodes {
+		wrong := text.Strings(sliceutil.Filter(n.bootstrap, isWrong))
 		if len(wrong) > 0 {
 			r.at(n, bootstrapKey, "no controller listens on %s", text.JoinFirstTen(slices.Compact(wrong))).
 				pointAt(addressEntry(wrong[0])).

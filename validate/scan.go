@@ -42,19 +42,24 @@ type inputFile struct {
 }
 
 const (
-	// sniffSize is how much of a file decides whether it is binary.
+	// sniffSize is the number of leading bytes that decide whether a file is binary.
 	sniffSize = 4 << 10
-	// maxUnparsed is how much is searched of a file that no reader supports.
+	// maxUnparsed is the number of bytes that are searched in a file that no reader supports.
 	maxUnparsed = 1 << 20
 )
 
 // scanAll returns the relevant files among the candidates, in no particular order.
 func scanAll(fsys fsx.FS, candidates []string) []*inputFile {
-	var next atomic.Int64
+	// Each worker has its own scanner, and claims the next candidate until none is left.
+	var claimed atomic.Int64
 	files := make([]*inputFile, len(candidates))
 	runParallel(runtime.GOMAXPROCS(0), func(int) {
 		s := scanner{fsys: fsys}
-		for i := next.Add(1) - 1; i < int64(len(candidates)); i = next.Add(1) - 1 {
+		for {
+			i := int(claimed.Add(1)) - 1
+			if i >= len(candidates) {
+				return
+			}
 			files[i] = s.scan(candidates[i])
 		}
 	})
@@ -73,14 +78,14 @@ type scanner struct {
 // scan examines a file that was found in a directory. It returns nil if the file is irrelevant.
 func (s *scanner) scan(name string) *inputFile {
 	byName := filekind.ByName(name)
-	isExpected := byName == filekind.Properties || byName == filekind.YAML
+	isConfigName := byName == filekind.Properties || byName == filekind.YAML
 	limit := int64(maxUnparsed)
-	if isExpected {
-		limit = fsx.MaxRead + 1
+	if isConfigName {
+		limit = fsx.MaxRead + 1 // the extra byte reveals a file that is too large
 	}
 
 	content, err := s.peek(name, limit)
-	if err != nil && !isExpected {
+	if err != nil && !isConfigName {
 		// Executables, sockets and dangling links are normal among files of other kinds.
 		if errors.Is(err, fs.ErrPermission) {
 			return &inputFile{name: name, err: err}
@@ -88,6 +93,7 @@ func (s *scanner) scan(name string) *inputFile {
 		return nil
 	}
 
+	// file is copied only when it is returned, so that irrelevant files cause no allocation.
 	file := inputFile{name: name, kind: s.classifier.Classify(name, content)}
 	switch {
 	case path.Base(name) == metaprops.Name:
@@ -135,7 +141,8 @@ type smallFileReader interface {
 	TryReadSmall(name string, buffer []byte) (content []byte, ok bool)
 }
 
-// peek returns the start of a text file. The result is valid until the next call.
+// peek returns the start of a text file, or errNotText for a binary file. A large file is cut
+// off after limit bytes. The result is valid until the next call.
 func (s *scanner) peek(name string, limit int64) ([]byte, error) {
 	if disk, hasShortcut := s.fsys.(smallFileReader); hasShortcut {
 		if content, ok := disk.TryReadSmall(name, s.small[:]); ok {
@@ -150,9 +157,9 @@ func (s *scanner) peek(name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-
 	defer file.Close()
 
+	// Read only a little at first, so that large binary files are rejected quickly.
 	s.buffer.Reset()
 	if _, err := s.buffer.ReadFrom(io.LimitReader(file, sniffSize)); err != nil {
 		return nil, err
@@ -169,12 +176,12 @@ func (s *scanner) peek(name string, limit int64) ([]byte, error) {
 }
 
 // readNamed reads a file that the user named, or standard input.
-func readNamed(fsys fsx.FS, in io.Reader, file *inputFile) {
+func readNamed(fsys fsx.FS, stdin io.Reader, file *inputFile) {
 	if file.err != nil {
 		return
 	}
 
-	file.text, file.authority, file.err = readFile(fsys, in, file.name)
+	file.text, file.authority, file.err = readFile(fsys, stdin, file.name)
 	file.kind = new(filekind.Classifier).Classify(file.name, file.text)
 
 	byName := filekind.ByName(file.name)
@@ -189,6 +196,6 @@ func readNamed(fsys fsx.FS, in io.Reader, file *inputFile) {
 	case file.kind == nil || file.kind == filekind.Properties || file.kind == filekind.Config:
 		file.format = propertiesFormat
 	case file.kind == filekind.Template && config.IsNodeConfig(file.text) && !isTemplate(file.text):
-		file.format = propertiesFormat
+		file.format = propertiesFormat // the file only looked like a template
 	}
 }

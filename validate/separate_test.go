@@ -8,9 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// localNode returns the file of a node whose only controller is at localhost:9093.
-// id is the node's own ID, and voter is the ID of the controller.
-func localNode(name, roles string, id, voter int, logDir string) exampleFile {
+// localNode returns the file of a node whose only voter is controller 1 at localhost:9093.
+func localNode(name, roles string, id int, logDir string) exampleFile {
 	const brokerBasePort = 9100 // brokers on the same host need distinct ports
 	listeners := map[string]string{
 		"broker":            fmt.Sprintf("PLAINTEXT://:%d", brokerBasePort+id),
@@ -18,9 +17,9 @@ func localNode(name, roles string, id, voter int, logDir string) exampleFile {
 		"broker,controller": "PLAINTEXT://:9092,CONTROLLER://:9093",
 	}
 
-	const format = "process.roles=%s\nnode.id=%d\ncontroller.quorum.voters=%d@localhost:9093\n" +
+	const format = "process.roles=%s\nnode.id=%d\ncontroller.quorum.voters=1@localhost:9093\n" +
 		"controller.listener.names=CONTROLLER\nlisteners=%s\nlog.dirs=%s\n"
-	return exampleFile{Name: name, Text: fmt.Sprintf(format, roles, id, voter, listeners[roles], logDir)}
+	return exampleFile{Name: name, Text: fmt.Sprintf(format, roles, id, listeners[roles], logDir)}
 }
 
 // TestSeparateSamplesAndDirectories verifies that nodes with the same voter on localhost
@@ -28,15 +27,15 @@ func localNode(name, roles string, id, voter int, logDir string) exampleFile {
 func TestSeparateSamplesAndDirectories(t *testing.T) {
 	directoryFiles := func(dir string) []exampleFile {
 		return []exampleFile{
-			localNode(dir+"/c.properties", "controller", 1, 1, "/data/c"),
-			localNode(dir+"/b.properties", "broker", 2, 1, "/data/b"),
+			localNode(dir+"/c.properties", "controller", 1, "/data/c"),
+			localNode(dir+"/b.properties", "broker", 2, "/data/b"),
 		}
 	}
 
 	samples := []exampleFile{
-		localNode("config/controller.properties", "controller", 1, 1, "/tmp/kraft-controller-logs"),
-		localNode("config/broker.properties", "broker", 2, 1, "/tmp/kraft-broker-logs"),
-		localNode("config/server.properties", "broker,controller", 1, 1, "/tmp/kraft-combined-logs"),
+		localNode("config/controller.properties", "controller", 1, "/tmp/kraft-controller-logs"),
+		localNode("config/broker.properties", "broker", 2, "/tmp/kraft-broker-logs"),
+		localNode("config/server.properties", "broker,controller", 1, "/tmp/kraft-combined-logs"),
 	}
 
 	tests := []struct {
@@ -54,7 +53,7 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 		},
 		{
 			name:            "an incomplete directory",
-			files:           append(directoryFiles("east"), localNode("west/b.properties", "broker", 2, 1, "/data/b")),
+			files:           append(directoryFiles("east"), localNode("west/b.properties", "broker", 2, "/data/b")),
 			wantClusters:    1,
 			wantDuplicateID: true,
 		},

@@ -32,7 +32,7 @@ const SettingsName = ".kraftctl.yaml"
 //	    reason: thrown away every night
 type Settings struct {
 	KafkaVersion string `yaml:"kafka-version"` // as written; empty if not set
-	Profile      string
+	Profile      string // the name of a [Profile]; empty if not set
 	// Severities override the severities of findings, by slug. A rule that is "off" also
 	// has an entry in Ignores.
 	Severities map[string]string
@@ -40,6 +40,9 @@ type Settings struct {
 
 	FailOnUnchecked bool `yaml:"fail-on-unchecked"` // the default of --fail-on-unchecked
 }
+
+// anyRule is the value of [Ignore.Rule] that stands for all rules.
+const anyRule = "*"
 
 // Ignore suppresses the findings of a rule.
 type Ignore struct {
@@ -51,14 +54,26 @@ type Ignore struct {
 // matches reports whether i applies to file. The pattern may match the whole path, or any
 // suffix that starts after a slash.
 func (i Ignore) matches(file string) bool {
+	if i.Path == "" {
+		return true
+	}
+
 	dirPrefix := strings.TrimSuffix(i.Path, "/") + "/"
-	for suffix := file; suffix != ""; _, suffix, _ = strings.Cut(suffix, "/") {
+	suffix := file
+	for suffix != "" {
 		matched, _ := path.Match(i.Path, suffix) // a malformed pattern matches nothing
 		if matched || strings.HasPrefix(suffix, dirPrefix) {
 			return true
 		}
+		_, suffix, _ = strings.Cut(suffix, "/") // drop the first path element
 	}
-	return i.Path == ""
+	return false
+}
+
+// suppresses reports whether i applies to the findings of a rule in a file.
+func (i Ignore) suppresses(rule, file string) bool {
+	coversRule := i.Rule == rule || i.Rule == anyRule
+	return coversRule && i.matches(file)
 }
 
 // ParseSettings parses a settings file. Unknown keys, rules and severities are errors,
@@ -67,6 +82,8 @@ func ParseSettings(data []byte) (*Settings, error) {
 	var settings Settings
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
+
+	// An empty file yields io.EOF, and is valid.
 	if err := decoder.Decode(&settings); err != nil && !errors.Is(err, io.EOF) {
 		const hint = "write the file as YAML with the keys kafka-version, profile, fail-on-unchecked, " +
 			"severities and ignore"
@@ -79,13 +96,20 @@ func ParseSettings(data []byte) (*Settings, error) {
 		}
 		if severity == "off" {
 			settings.Ignores = slices.Insert(settings.Ignores, 0, Ignore{Rule: slug, Reason: "off"})
-		} else if err := new(finding.Severity).UnmarshalText([]byte(severity)); err != nil {
+			continue
+		}
+
+		var parsed finding.Severity
+		if err := parsed.UnmarshalText([]byte(severity)); err != nil {
 			return nil, fmt.Errorf("invalid severity for rule %s: %w, or off", slug, err)
 		}
 	}
 
 	for _, ignore := range settings.Ignores {
-		if err := CheckSlug(ignore.Rule); err != nil && ignore.Rule != "*" && ignore.Rule != NotCheckedRule {
+		if ignore.Rule == anyRule || ignore.Rule == NotCheckedRule {
+			continue
+		}
+		if err := CheckSlug(ignore.Rule); err != nil {
 			return nil, err
 		}
 	}
@@ -104,7 +128,7 @@ func settingsProblem(err error) string {
 
 // CheckSlug returns an error, with suggestions if possible, unless slug is the name of a rule.
 func CheckSlug(slug string) error {
-	if _, known := Lookup(slug); known {
+	if _, exists := Lookup(slug); exists {
 		return nil
 	}
 

@@ -20,7 +20,7 @@ type Source struct {
 	Text []byte
 	// Authority limits what the references in a properties file can be resolved to.
 	Authority fsx.Authority
-	// Container holds the other facts that a manifest states about the node. Its Lines are
+	// Container holds what else a manifest specifies for the node. Its Lines are
 	// nil if the source is a properties file.
 	Container manifest.Node
 	// Release is the Kafka version that the source specifies, for example in an image tag.
@@ -36,6 +36,10 @@ type Source struct {
 	releaseAssumed bool // Release is a guess
 }
 
+// isGenerated reports whether Text was generated from a manifest, rather than read from a
+// properties file.
+func (s *Source) isGenerated() bool { return s.Container.Lines != nil }
+
 // adaptAdvice replaces key in advice with the corresponding environment variable if the
 // source is configured through variables.
 func (s *Source) adaptAdvice(advice, key string) string {
@@ -44,6 +48,7 @@ func (s *Source) adaptAdvice(advice, key string) string {
 		return advice
 	}
 
+	// Container images spell "." as "_", "_" as "__" and "-" as "___" in variable names.
 	escaped := strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(key)
 	return strings.ReplaceAll(advice, key, prefix+strings.ToUpper(escaped))
 }
@@ -72,7 +77,7 @@ type Meta struct {
 type Options struct {
 	Release release.Release // the Kafka version of sources that do not specify one
 	Patch   release.Patch   // the patch release of Release; the zero value is the newest
-	Profile Profile
+	Profile Profile         // the set of rules to apply; the zero value is the default set
 	// ReleaseAssumed means that Release is a guess, so an error that another version does
 	// not have is a warning.
 	ReleaseAssumed bool

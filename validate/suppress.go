@@ -16,13 +16,7 @@ const ignoreMark = "kraftctl:ignore"
 // suppress applies the project's severities, and moves ignored findings to r.Suppressed.
 // comments holds the ignore comments of each file.
 func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
-	for _, file := range sliceutil.SortedKeys(comments) {
-		for _, ignore := range comments[file] {
-			if err := CheckSlug(ignore.Rule); err != nil && ignore.Rule != "*" {
-				r.Notes = append(r.Notes, fmt.Sprintf("%s: %s has no effect: %v", file, ignoreMark, err))
-			}
-		}
-	}
+	r.noteUnknownRules(comments)
 
 	settings := opts.Settings
 	if settings == nil {
@@ -35,28 +29,48 @@ func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
 		_ = f.Severity.UnmarshalText([]byte(settings.Severities[f.Rule]))
 	}
 
-	r.moveSuppressed(func(f *finding.Finding) (by, reason string) {
-		applies := func(i Ignore) bool { return (i.Rule == f.Rule || i.Rule == "*") && i.matches(f.File) }
+	r.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
+		applies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) }
 		if ignore, ok := sliceutil.Find(comments[f.File], applies); ok {
-			return "comment", ignore.Reason
+			return suppression{by: "comment", reason: ignore.Reason}, true
 		}
 		if slices.Contains(opts.Ignored, f.Rule) {
-			return "flag", ""
+			return suppression{by: "flag"}, true
 		}
 		if ignore, ok := sliceutil.Find(settings.Ignores, applies); ok {
-			return "settings", ignore.Reason
+			return suppression{by: "settings", reason: ignore.Reason}, true
 		}
-		return "", ""
+		return suppression{}, false
 	})
 }
 
-// moveSuppressed moves each finding for which suppressedBy returns a nonempty origin from
-// r.Findings to r.Suppressed.
-func (r *Report) moveSuppressed(suppressedBy func(f *finding.Finding) (by, reason string)) {
-	kept := []finding.Finding{}
+// noteUnknownRules adds a note for each ignore comment whose rule does not exist.
+func (r *Report) noteUnknownRules(comments map[string][]Ignore) {
+	for _, file := range sliceutil.SortedKeys(comments) {
+		for _, ignore := range comments[file] {
+			if ignore.Rule == anyRule {
+				continue
+			}
+			if err := CheckSlug(ignore.Rule); err != nil {
+				r.Notes = append(r.Notes, fmt.Sprintf("%s: %s has no effect: %v", file, ignoreMark, err))
+			}
+		}
+	}
+}
+
+// suppression tells why a finding is ignored. See [Suppressed] for the meaning of the fields.
+type suppression struct {
+	by     string
+	reason string
+}
+
+// moveSuppressed moves each finding for which lookup returns a suppression from r.Findings
+// to r.Suppressed.
+func (r *Report) moveSuppressed(lookup func(f *finding.Finding) (suppression, bool)) {
+	kept := []finding.Finding{} // not nil, so that it is encoded as [] in JSON
 	for _, f := range r.Findings {
-		if by, reason := suppressedBy(&f); by != "" {
-			r.Suppressed = append(r.Suppressed, Suppressed{Finding: f, By: by, Reason: reason})
+		if s, ok := lookup(&f); ok {
+			r.Suppressed = append(r.Suppressed, Suppressed{Finding: f, By: s.by, Reason: s.reason})
 		} else {
 			kept = append(kept, f)
 		}
@@ -69,16 +83,17 @@ func (r *Report) moveSuppressed(suppressedBy func(f *finding.Finding) (by, reaso
 func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 	comments := map[string][]Ignore{}
 	for file, text := range texts {
-		comments[file] = ignoresIn(text, false)
+		comments[file] = ignoresIn(text, propertiesSyntax)
 	}
 
 	addRenderedComments(comments, sources)
 
-	// All nodes that were not rendered have the same origins.
+	// Origins holds the lines of all manifests that were read together. It is the same for
+	// all nodes that were not rendered, so the first one is enough.
 	hasOrigins := func(s Source) bool { return s.Container.Origins != nil && s.Rendered == nil }
 	if i := slices.IndexFunc(sources, hasOrigins); i >= 0 {
 		for file, lines := range sources[i].Container.Origins {
-			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), true)
+			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), yamlSyntax)
 		}
 	}
 	return comments
@@ -88,7 +103,7 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 func textsOf(sources []Source, metas []Meta) map[string][]byte {
 	texts := map[string][]byte{}
 	for _, src := range sources {
-		if src.Container.Lines == nil {
+		if !src.isGenerated() {
 			texts[src.Path] = src.Text
 		}
 	}
@@ -101,16 +116,27 @@ func textsOf(sources []Source, metas []Meta) map[string][]byte {
 	return texts
 }
 
-// ignoresIn parses the ignore comments in a file. A comment must be on its own line,
-// except in YAML, where it may follow a value.
-func ignoresIn(content []byte, isYAML bool) []Ignore {
+// commentSyntax tells where a file format allows comments.
+type commentSyntax int
+
+const (
+	propertiesSyntax commentSyntax = iota // only on a line of their own
+	yamlSyntax                            // also after a value
+)
+
+// ignoresIn parses the ignore comments in a file.
+func ignoresIn(content []byte, syntax commentSyntax) []Ignore {
 	var ignores []Ignore
 	for line := range bytes.Lines(content) {
 		before, after, found := strings.Cut(string(line), ignoreMark)
+		if !found {
+			continue
+		}
+
 		before = strings.TrimSpace(before)
 		isCommentLine := before != "" && strings.Trim(before, "#! ") == ""
-		isTrailingComment := isYAML && strings.HasSuffix(before, "#")
-		if found && (isCommentLine || isTrailingComment) {
+		isTrailingComment := syntax == yamlSyntax && strings.HasSuffix(before, "#")
+		if isCommentLine || isTrailingComment {
 			rule, reason, _ := strings.Cut(strings.TrimSpace(after), " ")
 			ignores = append(ignores, Ignore{Rule: rule, Reason: strings.TrimSpace(reason)})
 		}

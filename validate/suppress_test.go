@@ -169,16 +169,22 @@ func TestBaseline(t *testing.T) {
 		if stale := baseline.Apply(moved); len(stale) > 0 {
 			t.Errorf("got stale entries %v, want none", stale)
 		}
-		if len(moved.Findings) != 1 || moved.Findings[0].Rule != "foreign-key" {
-			t.Errorf("got findings %+v, want only foreign-key", moved.Findings)
+		if len(moved.Findings) != 1 {
+			t.Fatalf("got findings %+v, want only the new one", moved.Findings)
+		}
+		if got := moved.Findings[0].Rule; got != "foreign-key" {
+			t.Errorf("rule of the remaining finding = %q, want %q", got, "foreign-key")
 		}
 	})
 
 	t.Run("fixed finding becomes stale", func(t *testing.T) {
 		fixed := checkDevFile(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
 		stale := baseline.Apply(fixed)
-		if len(stale) != 1 || stale[0].Rule != "log-dir-in-tmp" {
-			t.Errorf("got stale entries %v, want only log-dir-in-tmp", stale)
+		if len(stale) != 1 {
+			t.Fatalf("got stale entries %v, want one", stale)
+		}
+		if got := stale[0].Rule; got != "log-dir-in-tmp" {
+			t.Errorf("rule of the stale entry = %q, want %q", got, "log-dir-in-tmp")
 		}
 	})
 }
@@ -209,20 +215,10 @@ func TestCommentInAnotherFile(t *testing.T) {
 	if hasFinding(report, "unknown-key") {
 		t.Errorf("got findings %+v, want no unknown-key", report.Findings)
 	}
-	if len(report.Suppressed) != 1 || report.Suppressed[0].File != "k.env" {
-		t.Errorf("Suppressed = %+v, want one finding in k.env", report.Suppressed)
+	if len(report.Suppressed) != 1 {
+		t.Fatalf("Suppressed = %+v, want one finding", report.Suppressed)
 	}
-}
-
-// TestSuperUsersOfSeparators covers a template that joins an empty list, which leaves only
-// the separator.
-func TestSuperUsersOfSeparators(t *testing.T) {
-	const node = "process.roles=broker\n" +
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n" +
-		"super.users="
-	sources := []validate.Source{{Path: "a", Text: []byte(node + "User:admin")}, {Path: "b", Text: []byte(node + ";")}}
-	report := validate.Check(sources, validate.Options{Release: release.V4_3, OneCluster: true})
-	if !hasFinding(report, "super-users-differ") {
-		t.Errorf("got findings %+v, want super-users-differ", report.Findings)
+	if got := report.Suppressed[0].File; got != "k.env" {
+		t.Errorf("file of the suppressed finding = %q, want %q", got, "k.env")
 	}
 }

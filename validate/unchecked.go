@@ -14,8 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
-// NotCheckedRule stands in for a rule name where something that was not checked is reported
-// or ignored like a finding.
+// NotCheckedRule is the pseudo rule name under which unchecked files and nodes are reported
+// and can be ignored.
 const NotCheckedRule = "not-checked"
 
 // uncheckedFile describes a file from which no node was checked. An empty reason stands for
@@ -30,8 +30,8 @@ func uncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 	}
 }
 
-// listUnchecked is the safety net: it lists the files that configure a node, but that neither
-// contributed to a checked node nor were reported already.
+// listUnchecked adds to f.NotChecked every file that configures a node but was neither checked
+// nor reported. It runs last, so that no such file is skipped silently.
 func (f *finder) listUnchecked(files []*inputFile) {
 	for _, source := range f.Sources {
 		f.cover(source.Path)
@@ -47,6 +47,7 @@ func (f *finder) listUnchecked(files []*inputFile) {
 	for _, file := range files {
 		switch {
 		case f.covered[filepath.Clean(file.name)]:
+			continue
 		case file.kind != nil:
 			f.unchecked = append(f.unchecked, uncheckedFile(file.name, file.kind, ""))
 		case file.named:
@@ -60,6 +61,13 @@ func (f *finder) listUnchecked(files []*inputFile) {
 // cover records that a file needs no entry of its own in the list of unchecked files.
 func (f *finder) cover(name string) { f.covered[filepath.Clean(name)] = true }
 
+// These limits keep the lines of a summary short.
+const (
+	maxListedFiles       = 3
+	maxListedFileReasons = 5 // files that are each listed with their own reason
+	maxListedNodes       = 6 // nodes or settings of one file
+)
+
 // summarizeFiles returns one line for each kind of unchecked file.
 func summarizeFiles(files []finding.Skipped) []string {
 	var lines []string
@@ -71,13 +79,16 @@ func summarizeFiles(files []finding.Skipped) []string {
 	for _, same := range sliceutil.GroupBy(files, key) {
 		first := same[0]
 		subject := text.Count(len(same), first.Kind) + " " + wasOrWere(len(same)) + " not checked"
-		names := text.FormatEach(same, func(s finding.Skipped) string { return s.File })
 
-		if slices.ContainsFunc(same, func(s finding.Skipped) bool { return s.Because != first.Because }) {
-			names = text.FormatEach(same, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
-			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, firstFew(names, 5), first.Fix))
+		reasonsDiffer := slices.ContainsFunc(same, func(s finding.Skipped) bool { return s.Because != first.Because })
+		if reasonsDiffer {
+			names := text.FormatEach(same, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
+			list := firstFew(names, maxListedFileReasons)
+			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, list, first.Fix))
 		} else {
-			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, firstFew(names, 3), first.Because, first.Fix))
+			names := text.FormatEach(same, func(s finding.Skipped) string { return s.File })
+			list := firstFew(names, maxListedFiles)
+			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, list, first.Because, first.Fix))
 		}
 	}
 	return lines
@@ -86,7 +97,6 @@ func summarizeFiles(files []finding.Skipped) []string {
 // summarizeNodes returns the lines for the unchecked nodes and settings of files that were
 // read: one for each reason and file, or one for a reason that many files share.
 func summarizeNodes(skipped []finding.Skipped) []string {
-	const maxFiles = 3
 	var lines []string
 	for _, sameReason := range sliceutil.GroupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
 		first := sameReason[0]
@@ -96,17 +106,17 @@ func summarizeNodes(skipped []finding.Skipped) []string {
 		}
 
 		byFile := sliceutil.GroupBy(sameReason, func(s finding.Skipped) string { return s.File })
-		if len(byFile) > maxFiles {
+		if len(byFile) > maxListedFiles {
 			files := text.FormatEach(byFile, func(same []finding.Skipped) string { return same[0].File })
 			count := text.Count(len(sameReason), cmp.Or(first.Kind, "setting"))
 			lines = append(lines, fmt.Sprintf("%s in %s were not checked: %s",
-				count, firstFew(files, maxFiles), explanation))
+				count, firstFew(files, maxListedFiles), explanation))
 			continue
 		}
 		for _, same := range byFile {
 			names := text.FormatEach(same, func(s finding.Skipped) string { return s.What })
 			lines = append(lines, fmt.Sprintf("%s: %s %s not checked: %s",
-				same[0].File, firstFew(names, 6), wasOrWere(len(names)), explanation))
+				same[0].File, firstFew(names, maxListedNodes), wasOrWere(len(names)), explanation))
 		}
 	}
 	return lines
@@ -119,12 +129,14 @@ func wasOrWere(count int) string {
 	return "were"
 }
 
-// firstFew lists the first names and counts the others.
+// firstFew joins up to limit names and counts the others, as in "a, b and 3 more".
 func firstFew(names []string, limit int) string {
-	if len(names) > limit {
-		names = append(names[:limit:limit], fmt.Sprintf("%d more", len(names)-limit))
+	if len(names) <= limit {
+		return text.And(names)
 	}
-	return text.And(names)
+
+	others := fmt.Sprintf("%d more", len(names)-limit)
+	return text.And(append(slices.Clone(names[:limit]), others))
 }
 
 // NoNodeChecked reports whether the run checked no node at all.
@@ -140,10 +152,13 @@ func (r *Report) HasUncheckedNodes() bool {
 
 // FailsAsIncomplete reports whether the run fails because of what it did not check.
 func (r *Report) FailsAsIncomplete() bool {
-	return r.FailOnUnchecked && (r.NoNodeChecked() || r.HasUncheckedNodes())
+	if !r.FailOnUnchecked {
+		return false
+	}
+	return r.NoNodeChecked() || r.HasUncheckedNodes()
 }
 
-// Ignore removes what the settings accept as not checked.
+// Ignore removes the entries of f.NotChecked that settings ignore. settings may be nil.
 func (f *Found) Ignore(settings *Settings) {
 	if settings == nil {
 		return
@@ -151,7 +166,7 @@ func (f *Found) Ignore(settings *Settings) {
 
 	isIgnored := func(s finding.Skipped) bool {
 		return slices.ContainsFunc(settings.Ignores, func(i Ignore) bool {
-			return (i.Rule == NotCheckedRule || i.Rule == "*") && i.matches(s.File)
+			return i.suppresses(NotCheckedRule, s.File)
 		})
 	}
 
@@ -161,6 +176,7 @@ func (f *Found) Ignore(settings *Settings) {
 // Summary returns the notes, followed by a short description of what was not checked.
 func (f *Found) Summary() []string {
 	isFile := func(s finding.Skipped) bool { return s.IsNode() && s.Kind != filekind.Node.Noun }
-	nodes := slices.DeleteFunc(slices.Clone(f.NotChecked), isFile)
-	return slices.Concat(f.Notes, summarizeNodes(nodes), summarizeFiles(sliceutil.Filter(f.NotChecked, isFile)))
+	files := sliceutil.Filter(f.NotChecked, isFile)
+	nodes := sliceutil.Reject(f.NotChecked, isFile)
+	return slices.Concat(f.Notes, summarizeNodes(nodes), summarizeFiles(files))
 }

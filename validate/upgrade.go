@@ -25,7 +25,7 @@ type DefaultChange struct {
 // findings that are new or more severe than in r.
 func (r *Report) findingsAfterUpgrade(sources []Source, opts Options) []finding.Finding {
 	opts.Release = *opts.UpgradeTo
-	opts.UpgradeTo = nil
+	opts.UpgradeTo = nil // Check would otherwise call this method again
 	opts.Patch = release.Patch{}
 	opts.ReleaseAssumed = false
 
@@ -39,7 +39,9 @@ func (r *Report) findingsAfterUpgrade(sources []Source, opts Options) []finding.
 	for _, f := range r.Findings {
 		current[identityOf(&f)] = f.Severity
 	}
-	return slices.DeleteFunc(Check(sources, opts).Findings, func(f finding.Finding) bool {
+
+	upgraded := Check(sources, opts)
+	return slices.DeleteFunc(upgraded.Findings, func(f finding.Finding) bool {
 		severity, exists := current[identityOf(&f)]
 		return exists && f.Severity <= severity
 	})
@@ -51,10 +53,13 @@ func changedDefaults(nodes []*node, from, to release.Release) []DefaultChange {
 	var changes []DefaultChange
 	for _, before := range release.ConfigKeys(from) {
 		after, exists := release.LookupConfigKey(to, before.Name)
-		isPublic := exists && !before.Internal && !after.Internal
-		if !isPublic || before.Default == after.Default || after.Kind != release.DefaultValue {
+		if !exists || before.Internal || after.Internal {
 			continue
 		}
+		if after.Kind != release.DefaultValue || after.Default == before.Default {
+			continue
+		}
+
 		if slices.ContainsFunc(nodes, func(n *node) bool { return !n.IsSet(before.Name) }) {
 			changes = append(changes, DefaultChange{Key: before.Name, From: before.Default, To: after.Default})
 		}

@@ -9,13 +9,15 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// saslBroker is a broker with a SASL listener whose JAAS configuration lacks the final options.
-// tlsBroker is a broker that uses TLS between brokers.
 const (
+	// saslBroker is a broker with a SASL listener. It ends in the middle of the JAAS
+	// configuration, so that a test can append the options.
 	saslBroker = broker + "listeners=CLIENT://b1:9092,PLAINTEXT://b1:9093\n" +
 		"listener.security.protocol.map=CLIENT:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT\n" +
 		"sasl.enabled.mechanisms=PLAIN\n" +
 		"listener.name.client.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
+
+	// tlsBroker is a broker that uses TLS between brokers.
 	tlsBroker = broker + "listeners=CLIENT://b1:9092,PLAIN://b1:9093\n" +
 		"listener.security.protocol.map=CLIENT:SSL,PLAIN:PLAINTEXT,CONTROLLER:PLAINTEXT\n" +
 		"ssl.keystore.location=/k\nssl.keystore.password=x\ninter.broker.listener.name=CLIENT\n"
@@ -27,7 +29,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 		name    string
 		release release.Release
 		text    string
-		want    string
+		want    string // the errors and warnings, each as "severity rule key:line"
 	}{
 		{name: "valid broker", release: release.V4_3, text: broker + "listeners=PLAINTEXT://b1:9092\n", want: ""},
 		{name: "valid controller", release: release.V4_3, text: controller, want: ""},
@@ -41,8 +43,10 @@ func TestVariantsOfOneFile(t *testing.T) {
 		{
 			name:    "controllers of one machine",
 			release: release.V4_3,
-			text: strings.NewReplacer("1@c1:9093", "1@localhost:9093,2@localhost:9094,3@localhost:9095", "//c1",
-				"//localhost").Replace(controller),
+			text: strings.NewReplacer(
+				"1@c1:9093", "1@localhost:9093,2@localhost:9094,3@localhost:9095",
+				"//c1", "//localhost",
+			).Replace(controller),
 			want: "",
 		},
 		{
@@ -434,6 +438,7 @@ func TestVariantsOfOneFile(t *testing.T) {
 	}
 }
 
+// threeVoters is the voter list of the controllers that quorumFiles returns.
 const threeVoters = "1@c1:9093,2@c2:9093,3@c3:9093"
 
 // nodeFile returns the file NAME.properties of a node with additional settings.
@@ -566,5 +571,18 @@ log.dirs=${env:DIRS}
 				t.Errorf("got findings %q, want %q\nall findings: %+v", got, test.want, report.Findings)
 			}
 		})
+	}
+}
+
+// TestSuperUsersWithOnlyASeparator covers a template that joins an empty list, which leaves only
+// the separator.
+func TestSuperUsersWithOnlyASeparator(t *testing.T) {
+	const node = "process.roles=broker\n" +
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n" +
+		"super.users="
+	sources := []validate.Source{{Path: "a", Text: []byte(node + "User:admin")}, {Path: "b", Text: []byte(node + ";")}}
+	report := validate.Check(sources, validate.Options{Release: release.V4_3, OneCluster: true})
+	if !hasFinding(report, "super-users-differ") {
+		t.Errorf("got findings %+v, want super-users-differ", report.Findings)
 	}
 }

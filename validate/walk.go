@@ -11,27 +11,30 @@ import (
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
+// globChars are the characters that make a path a pattern.
+const globChars = "*?["
+
 // addPath adds the files that an argument stands for.
-func (f *finder) addPath(p string) error {
-	info, err := f.fsys.Stat(p)
+func (f *finder) addPath(arg string) error {
+	info, err := f.fsys.Stat(arg)
 	switch {
-	case p == Stdin:
-		f.addNamed(p, nil)
-	case strings.HasPrefix(p, "k8s://"):
+	case arg == Stdin:
+		f.addNamed(arg, nil)
+	case strings.HasPrefix(arg, "k8s://"):
 		return fmt.Errorf("cannot validate %s: expected a file or directory; "+
-			"to check a running workload, use 'kraftctl doctor'", p)
-	case p == "":
+			"to check a running workload, use 'kraftctl doctor'", arg)
+	case arg == "":
 		return errors.New("PATH must not be empty")
 	case err == nil && info.IsDir():
-		f.roots = append(f.roots, p)
-		f.walk(strings.TrimSuffix(p, "/"), false)
+		f.roots = append(f.roots, arg)
+		f.walk(strings.TrimSuffix(arg, "/"), visibleDir)
 	case err == nil:
-		f.roots = append(f.roots, path.Dir(p))
-		f.addNamed(p, nil)
-	case strings.ContainsAny(p, "*?["):
-		return f.glob(p)
+		f.roots = append(f.roots, path.Dir(arg))
+		f.addNamed(arg, nil)
+	case strings.ContainsAny(arg, globChars):
+		return f.glob(arg)
 	default:
-		f.addNamed(p, err)
+		f.addNamed(arg, err)
 	}
 	return nil
 }
@@ -44,7 +47,7 @@ func (f *finder) addNamed(name string, err error) {
 // glob adds the files that match pattern. It fails if there are none.
 func (f *finder) glob(pattern string) error {
 	dir := filepath.Dir(pattern)
-	if strings.ContainsAny(dir, "*?[") {
+	if strings.ContainsAny(dir, globChars) {
 		return fmt.Errorf("invalid pattern %s: wildcards are supported only in the last path element", pattern)
 	}
 
@@ -59,11 +62,13 @@ func (f *finder) glob(pattern string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", pattern, err)
 		}
-		if ok {
-			matched = true
-			if err := f.addPath(filepath.Join(dir, entry.Name())); err != nil {
-				return err
-			}
+		if !ok {
+			continue
+		}
+
+		matched = true
+		if err := f.addPath(filepath.Join(dir, entry.Name())); err != nil {
+			return err
 		}
 	}
 
@@ -73,18 +78,26 @@ func (f *finder) glob(pattern string) error {
 	return nil
 }
 
+// visibility tells whether a directory is hidden, by its own name or by that of a parent.
+type visibility int
+
+const (
+	visibleDir visibility = iota
+	hiddenDir
+)
+
 // walk adds the files below a directory. Like grep -r, it follows symbolic links to files,
 // but not to directories, which could form a cycle.
-func (f *finder) walk(dir string, isHidden bool) {
+func (f *finder) walk(dir string, dirVisibility visibility) {
 	entries, err := f.fsys.ReadDir(dir)
-	if err != nil && isHidden {
+	if err != nil && dirVisibility == hiddenDir {
 		// Private directories such as .ssh are common, and must not fail the run.
 		f.unchecked = append(f.unchecked, uncheckedFile(dir, filekind.Unreadable, withoutPath(err).Error()))
 		return
 	}
 
 	if err != nil {
-		f.addNamed(dir, err)
+		f.addNamed(dir, err) // an unreadable named path fails the run
 		return
 	}
 
@@ -92,8 +105,11 @@ func (f *finder) walk(dir string, isHidden bool) {
 		name := path.Join(dir, entry.Name())
 		switch {
 		case entry.IsDir() && holdsCopies(entry.Name()):
+			continue
+		case entry.IsDir() && strings.HasPrefix(entry.Name(), "."):
+			f.walk(name, hiddenDir)
 		case entry.IsDir():
-			f.walk(name, isHidden || strings.HasPrefix(entry.Name(), "."))
+			f.walk(name, dirVisibility)
 		case filekind.ByName(name) != nil:
 			f.candidates = append(f.candidates, name)
 		}

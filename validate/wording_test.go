@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -54,15 +55,16 @@ func TestFindingsPointAtTheListEntry(t *testing.T) {
 			files := filesOf("process.roles=broker\nnode.id=9\n" + test.config + "\n")
 			report := checkFiles(t, files, validate.Options{Release: release.Newest()})
 
-			got := ""
-			for _, f := range findingsOfRule(report.Findings, test.rule) {
-				// An entry on a continuation line is reported as a related place.
-				place := f.Place
-				if len(f.Related) > 0 {
-					place = f.Related[0].Place
-				}
-				got = place.Excerpt[place.Column-1:][:place.Length]
+			f := lastFindingOfRule(t, report, test.rule)
+
+			// An entry on a continuation line is reported as a related place.
+			place := f.Place
+			if len(f.Related) > 0 {
+				place = f.Related[0].Place
 			}
+
+			start := place.Column - 1 // columns are counted from 1
+			got := place.Excerpt[start : start+place.Length]
 			if got != test.want {
 				t.Errorf("%s underlines %q in %q, want %q", test.rule, got, test.config, test.want)
 			}
@@ -96,13 +98,21 @@ func TestAdviceForUnknownKeys(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			report := checkFiles(t, filesOf(test.config), validate.Options{Release: release.Newest()})
 
-			got := ""
-			for _, f := range findingsOfRule(report.Findings, test.rule) {
-				got = f.Fix
-			}
+			got := lastFindingOfRule(t, report, test.rule).Fix
 			if !strings.Contains(got, test.want) {
-				t.Errorf("%s advises %q for %q, want %q", test.rule, got, test.config, test.want)
+				t.Errorf("%s advises %q for %q, want it to contain %q", test.rule, got, test.config, test.want)
 			}
 		})
 	}
+}
+
+// lastFindingOfRule returns the last finding of a rule, and fails the test if there is none.
+func lastFindingOfRule(t *testing.T, report *validate.Report, slug string) finding.Finding {
+	t.Helper()
+
+	findings := findingsOfRule(report.Findings, slug)
+	if len(findings) == 0 {
+		t.Fatalf("got findings %+v, want one of the rule %s", report.Findings, slug)
+	}
+	return findings[len(findings)-1]
 }

@@ -328,8 +328,11 @@ func TestIgnoreCommentInYAML(t *testing.T) {
 	if len(report.Findings) > 0 {
 		t.Errorf("got findings:\n%swant none", formatFindings(report))
 	}
-	if len(report.Suppressed) != 1 || report.Suppressed[0].Reason != "ours" {
-		t.Errorf("Suppressed = %+v, want one finding with the reason %q", report.Suppressed, "ours")
+	if len(report.Suppressed) != 1 {
+		t.Fatalf("Suppressed = %+v, want one finding", report.Suppressed)
+	}
+	if got := report.Suppressed[0].Reason; got != "ours" {
+		t.Errorf("Reason = %q, want %q", got, "ours")
 	}
 }
 
@@ -392,11 +395,14 @@ func TestBindMountOfAnotherCluster(t *testing.T) {
 	metas := slices.Concat(found.Metas, ReadMetasOnDisk(disk, found, release.Newest(), nil))
 	report := Check(found.Sources, Options{Release: release.Newest(), Metas: metas})
 
-	if len(report.Findings) != 1 || report.Findings[0].Rule != "cluster-id-differs" {
-		t.Fatalf("got findings:\n%swant only cluster-id-differs", formatFindings(report))
+	if len(report.Findings) != 1 {
+		t.Fatalf("got findings:\n%swant one", formatFindings(report))
 	}
 
 	got := report.Findings[0]
+	if want := "cluster-id-differs"; got.Rule != want {
+		t.Errorf("Rule = %q, want %q", got.Rule, want)
+	}
 	if !strings.Contains(got.Excerpt, "CLUSTER_ID") {
 		t.Errorf("Excerpt = %q, want the line that sets CLUSTER_ID", got.Excerpt)
 	}
