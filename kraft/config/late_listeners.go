@@ -142,14 +142,16 @@ const mappingRulesKey = "ssl.principal.mapping.rules"
 // mappingRulePattern matches the first principal mapping rule and its separator. Group 1
 // is the rule as written, and group 2 is the part of it that is invalid. A valid rule is
 // DEFAULT or looks like RULE:^CN=(.*?),.*$/$1/L.
+//
+// The pattern is not anchored, because Kafka skips the text before a line break that has no
+// comma (SslPrincipalMapper; seen on 4.3.1). It therefore matches every string.
 var mappingRulePattern = text.LazyRegexp(
-	`^\s*((?:DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[^\\/])*/[LU]?)?(.*?))\s*(?:,\s*|$)`)
+	`\s*((?:DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[^\\/])*/[LU]?)?(.*?))\s*(?:,\s*|$)`)
 
 // findInvalidMappingRule returns a problem for the first invalid rule, or nil.
 func findInvalidMappingRule(rules string) *Problem {
 	for rules != "" {
 		match := mappingRulePattern().FindStringSubmatch(rules)
-		consumed := match[0]
 		rule := match[1]
 		unmatched := match[2]
 		if unmatched != "" {
@@ -160,7 +162,9 @@ func findInvalidMappingRule(rules string) *Problem {
 					"optionally followed by L or U",
 			}
 		}
-		rules = rules[len(consumed):]
+
+		end := mappingRulePattern().FindStringIndex(rules)[1]
+		rules = rules[end:]
 	}
 	return nil
 }

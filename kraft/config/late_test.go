@@ -127,6 +127,16 @@ func TestLateFailures(t *testing.T) {
 			key:  "ssl.principal.mapping.rules",
 			want: "stops: Invalid rule: `RULE:^CN=(.*?),.*$/$1/lower`, unmatched substring: `lower`",
 		},
+		{
+			name: "mapping rules separated by a line break",
+			text: externalTLS + keystore + `ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/\nDEFAULT` + "\n",
+		},
+		{
+			name: "invalid mapping rule after a line break",
+			text: externalTLS + keystore + `ssl.principal.mapping.rules=a\nb` + "\n",
+			key:  "ssl.principal.mapping.rules",
+			want: "stops: Invalid rule: `b`, unmatched substring: `b`",
+		},
 		{name: "valid login module", text: login + "plain.PlainLoginModule required user_a=\"b\";\n"},
 		{
 			name: "misspelled login module",
