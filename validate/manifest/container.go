@@ -102,7 +102,7 @@ func (t *tree) readContainer(r *Result, c container) {
 		c.reportUnknownStartScript(r, cmd)
 		return
 	}
-	if len(c.env) > maxVariables || len(r.Nodes) == maxNodes {
+	if len(c.env) > maxVariables || len(r.Nodes) >= maxNodes {
 		r.Err = errTooLarge
 		return
 	}
