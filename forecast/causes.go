@@ -59,7 +59,7 @@ func groupByCause(findings []finding.Finding, nodes []*collect.Node) []finding.F
 
 		cause := &causes[index]
 		if cause.Place == f.Place {
-			f.Excerpt = ""
+			f.Excerpt = "" // the cause already quotes this line
 		}
 		effect := finding.Related{Place: f.Place, Message: f.MessageWithEvidence()}
 		cause.Related = slices.Concat(cause.Related, []finding.Related{effect}, f.Related)
@@ -67,11 +67,13 @@ func groupByCause(findings []finding.Finding, nodes []*collect.Node) []finding.F
 	return causes
 }
 
-// isLessPreciseCopy detects a fault that both the linter and a check have reported.
+// isLessPreciseCopy reports whether f is the same fault as other, without the line or the
+// excerpt. This happens if both the linter and a check report the fault.
 func isLessPreciseCopy(f, other finding.Finding) bool {
 	lacksLine := f.Line == 0 && other.Line > 0
 	lacksExcerpt := f.Line == other.Line && f.Excerpt == "" && other.Excerpt != ""
-	return f.Rule == other.Rule && f.File == other.File && (lacksLine || lacksExcerpt)
+	isLessPrecise := lacksLine || lacksExcerpt
+	return f.Rule == other.Rule && f.File == other.File && isLessPrecise
 }
 
 // compare orders findings by severity, and then causes before their effects. Of two copies
@@ -82,10 +84,21 @@ func (a causeAnalysis) compare(x, y finding.Finding) int {
 		cmp.Compare(a.rank(x), a.rank(y)),
 		cmp.Compare(x.File, y.File),
 		cmp.Compare(x.Rule, y.Rule),
-		// min(n, 1) compares only whether a line or an excerpt is present.
-		cmp.Compare(min(y.Line, 1), min(x.Line, 1)),
-		cmp.Compare(min(len(y.Excerpt), 1), min(len(x.Excerpt), 1)),
+		compareTrueFirst(x.Line > 0, y.Line > 0),
+		compareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
 	)
+}
+
+// compareTrueFirst is a comparison function that orders true before false.
+func compareTrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	default:
+		return 1
+	}
 }
 
 // rank returns the position of a finding in the order from root causes to symptoms.
@@ -119,27 +132,45 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 
 // explains reports whether f repeats cause or follows from it.
 func (a causeAnalysis) explains(cause, f finding.Finding) bool {
-	failedNode := a.ownerOf(cause)
-	onSameNode := failedNode != nil && failedNode == a.ownerOf(f)
+	isSameRule := cause.Rule == f.Rule
+	hasSameMessage := cause.MessageWithEvidence() == f.MessageWithEvidence()
+
+	// Each finding of these rules is about a different value, ACL, change or set of
+	// partitions, even if the findings share their place.
+	if isSameRule && hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable) {
+		return hasSameMessage
+	}
+
+	isOnSameLine := cause.Place == f.Place && f.Line > 0
+	isSameFault := hasSameMessage || isOnSameLine
+	if isSameRule && isSameFault {
+		return true
+	}
+
+	hasSameOrigin := cause.File == f.File || a.areOnSameNode(cause, f)
+	needsOwnFix := isSameRule && cause.Fix != f.Fix
+	if cause.Why == f.Why && hasSameOrigin && !needsOwnFix {
+		return true
+	}
+
+	if hasRule(cause, quorumRules...) && hasRule(f, quorumRules...) {
+		return cause.File == f.File
+	}
+	return cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
+}
+
+// areOnSameNode reports whether the files of two findings belong to one node.
+func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
+	owner := a.ownerOf(x)
+	return owner != nil && owner == a.ownerOf(y)
+}
+
+// errorLeadsTo reports whether f is a symptom of cause, which is an error.
+func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	inSameCluster := cause.Cluster == f.Cluster
 
-	hasSameMessage := cause.MessageWithEvidence() == f.MessageWithEvidence()
-	isOnSameLine := cause.Place == f.Place && f.Line > 0
-	isRepetition := cause.Rule == f.Rule && (hasSameMessage || isOnSameLine)
-	hasSameEffect := cause.Why == f.Why && (onSameNode || cause.File == f.File)
-	needsOwnFix := cause.Rule == f.Rule && cause.Fix != f.Fix
-
 	switch {
-	case hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable) &&
-		cause.Rule == f.Rule:
-		return hasSameMessage
-	case isRepetition, hasSameEffect && !needsOwnFix:
-		return true
-	case hasRule(cause, quorumRules...) && hasRule(f, quorumRules...):
-		return cause.File == f.File
-	case cause.Severity < finding.Error:
-		return false
-	case hasRule(cause, disks.LastReplica) && onSameNode:
+	case hasRule(cause, disks.LastReplica) && a.areOnSameNode(cause, f):
 		// Fixing the node's other problems first would let it start and erase records.
 		return true
 	case hasRule(cause, brokersLockedOut):
@@ -150,6 +181,18 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	case hasRule(cause, advertisedHostUnknown):
 		// The name may fail only on this machine, so it must not hide another finding.
 		return false
+	default:
+		return a.isSymptomOf(f, cause)
+	}
+}
+
+// isSymptomOf is the general case of errorLeadsTo. It decides by the rule of the symptom f.
+func (a causeAnalysis) isSymptomOf(f, cause finding.Finding) bool {
+	failedNode := a.ownerOf(cause)
+	onSameNode := a.areOnSameNode(cause, f)
+	inSameCluster := cause.Cluster == f.Cluster
+
+	switch {
 	case hasRule(f, quorumRules...):
 		return failedNode != nil && failedNode.Settings().IsController()
 	case hasRule(f, replicasNotInSync):

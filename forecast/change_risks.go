@@ -11,7 +11,8 @@ import (
 )
 
 // riskOf returns a clause that describes how a change can stop clients or lose records. It
-// returns "" if no such effect is known.
+// returns "" if no such effect is known. isFirstACL is true if the change adds an ACL to a
+// resource that had none.
 func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string {
 	edit := change.Edit
 	switch change.Kind {
@@ -20,24 +21,10 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 			return ""
 		}
 		return riskOfValue(edit, metadata)
-	case timeline.ACLAdded:
-		if edit.ACL != nil && edit.ACL.Permission == "DENY" {
-			return "a DENY rule overrides every ALLOW rule for the principal"
-		}
-		if isFirstACL {
-			return "with the first ACL on a resource, allow.everyone.if.no.acl.found no longer applies to the resource"
-		}
-	case timeline.ACLRemoved:
-		if edit.ACL != nil && edit.ACL.Permission == "ALLOW" {
-			return "the principal loses access unless another ACL allows it"
-		}
+	case timeline.ACLAdded, timeline.ACLRemoved:
+		return riskOfACLChange(change.Change, isFirstACL)
 	case timeline.UserChanged:
-		if edit.Before != nil && edit.After == nil {
-			return "clients can no longer authenticate as this user with this SCRAM mechanism"
-		}
-		if edit.Before != nil {
-			return "clients that use the previous password can no longer authenticate"
-		}
+		return riskOfCredentialChange(edit)
 	case timeline.TopicDeleted:
 		return "the topic's records are deleted, and its clients fail or create an empty topic"
 	case timeline.PartitionsAdded:
@@ -45,7 +32,7 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 	case timeline.LeaderUnclean:
 		return "acknowledged records may have been lost"
 	case timeline.BrokerUnregistered:
-		if len(change.Nodes) > 0 && len(partitionsByBroker(metadata)[change.Nodes[0]]) > 0 {
+		if len(change.Nodes) > 0 && len(partitionsOnUnavailableBrokers(metadata)[change.Nodes[0]]) > 0 {
 			return "the broker's replicas are unavailable until the broker restarts"
 		}
 	case timeline.BrokerRegistered:
@@ -55,56 +42,128 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 	case timeline.DirectoryCordoned:
 		return "Kafka cannot create topics if too few brokers have an uncordoned log directory"
 	case timeline.FeatureChanged:
+		// A feature without a level counts as level 0.
 		before, _ := numberOf(edit.Before)
-		if after, _ := numberOf(edit.After); after < before {
+		after, _ := numberOf(edit.After)
+		if after < before {
 			return "clients that rely on the feature can fail"
 		}
 	}
 	return ""
 }
 
-// riskOfValue is like riskOf for a change of a configuration or a quota.
-func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
-	before, hadNumber := numberOf(edit.Before)
-	after, hasNumber := numberOf(edit.After)
-	if l := limitOf(edit.Key); l != nil {
-		isUnlimited := after < 0
-		wasLimited := hadNumber && before >= 0
-		isNoLower := wasLimited && after >= before
-		isRaised := hasNumber && (isUnlimited || isNoLower)
-		isLifted := edit.After == nil && !strings.Contains(edit.Key, "retention")
-		if isRaised || isLifted {
-			return ""
-		}
-		return l.effect
+// riskOfACLChange is like riskOf for an ACL that was added or removed.
+func riskOfACLChange(change timeline.Change, isFirstACL bool) string {
+	acl := change.Edit.ACL
+	if acl == nil {
+		return ""
 	}
 
-	value := ""
+	isAdded := change.Kind == timeline.ACLAdded
+	switch {
+	case isAdded && acl.Permission == "DENY":
+		return "a DENY rule overrides every ALLOW rule for the principal"
+	case isAdded && isFirstACL:
+		return "with the first ACL on a resource, allow.everyone.if.no.acl.found no longer applies to the resource"
+	case !isAdded && acl.Permission == "ALLOW":
+		return "the principal loses access unless another ACL allows it"
+	default:
+		return ""
+	}
+}
+
+// riskOfCredentialChange is like riskOf for a change of a SCRAM credential.
+func riskOfCredentialChange(edit timeline.Edit) string {
+	switch {
+	case edit.Before == nil:
+		return "" // a new credential
+	case edit.After == nil:
+		return "clients can no longer authenticate as this user with this SCRAM mechanism"
+	default:
+		return "clients that use the previous password can no longer authenticate"
+	}
+}
+
+// riskOfValue is like riskOf for a change of a configuration or a quota.
+func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
+	if limit := limitOf(edit.Key); limit != nil {
+		if relaxesLimit(edit) {
+			return ""
+		}
+		return limit.effect
+	}
+
+	var value string
 	if edit.After != nil {
 		value = *edit.After
 	}
-	switch key := strings.TrimPrefix(edit.Key, "log."); {
-	case key == impact.MinISR && after > max(before, 1):
-		return riskOfMinISR(int(after), metadata.Topics.ByName(edit.Resource.Name))
+
+	// The broker's default for a topic config has the same name with the prefix "log.".
+	key := strings.TrimPrefix(edit.Key, "log.")
+	switch {
+	case key == impact.MinISR:
+		return riskOfMinISR(edit, metadata)
 	case key == impact.Unclean && strings.EqualFold(value, "true"):
 		return "a replica that lacks acknowledged records can be elected leader"
-	case key == "cleanup.policy" && strings.Contains(value, "compact"):
+	case key == "cleanup.policy" && isCompacted(edit.After):
 		return "brokers reject records without a key, and keep only the last record of each key"
-	case key == "cleanup.policy" && edit.Before != nil && strings.Contains(*edit.Before, "compact"):
+	case key == "cleanup.policy" && isCompacted(edit.Before):
 		return "brokers now delete records that compaction kept"
 	case key == "max.connections.per.ip.overrides" && value != "":
 		return limitOf("max.connections").effect
-	case strings.Contains(key, "listener"), strings.Contains(key, "ssl."), strings.Contains(key, "sasl."):
+	case isConnectionSetting(key):
 		return "clients and other brokers may no longer be able to connect or authenticate"
 	default:
 		return ""
 	}
 }
 
-// riskOfMinISR describes a higher min.insync.replicas. topic is nil for a broker's value.
-func riskOfMinISR(required int, topic *image.Topic) string {
-	if topic != nil {
-		if partition, exists := topic.Partition(0); exists && len(partition.Replicas) <= required {
+// relaxesLimit reports whether an edit of a limit deletes it, or at least does not lower it.
+func relaxesLimit(edit timeline.Edit) bool {
+	if edit.After == nil {
+		// The retention that applies instead may be shorter than the deleted one.
+		return !strings.Contains(edit.Key, "retention")
+	}
+
+	after, isNumber := numberOf(edit.After)
+	if !isNumber {
+		return false
+	}
+	if after < 0 {
+		return true // unlimited
+	}
+
+	before, hadNumber := numberOf(edit.Before)
+	wasLimited := hadNumber && before >= 0
+	return wasLimited && after >= before
+}
+
+// isCompacted reports whether a cleanup.policy, which is nil if not set, includes compaction.
+func isCompacted(policy *string) bool {
+	return policy != nil && strings.Contains(*policy, "compact")
+}
+
+// isConnectionSetting reports whether a key configures a listener, TLS or SASL.
+func isConnectionSetting(key string) bool {
+	return strings.Contains(key, "listener") || strings.Contains(key, "ssl.") || strings.Contains(key, "sasl.")
+}
+
+// riskOfMinISR is like riskOf for a change of min.insync.replicas.
+func riskOfMinISR(edit timeline.Edit, metadata *image.Image) string {
+	const defaultMinISR = 1
+
+	// A value that is not set counts as 0.
+	before, _ := numberOf(edit.Before)
+	after, _ := numberOf(edit.After)
+	isRaised := after > max(before, defaultMinISR)
+	if !isRaised {
+		return ""
+	}
+
+	// The first partition stands for the whole topic. A broker's value has no topic.
+	if topic := metadata.Topics.ByName(edit.Resource.Name); topic != nil {
+		partition, exists := topic.Partition(0)
+		if exists && len(partition.Replicas) <= int(after) {
 			return "writes with acks=all fail as soon as one replica is out of sync"
 		}
 	}

@@ -4,6 +4,7 @@
 package forecast
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -72,13 +73,11 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 	}
 	markReplacedChanges(assessed)
 
-	earlierACLs := countEarlierACLs(assessed, metadata)
-	addedACLs := map[string]image.Timestamp{}
-	currentACLs := countEarlierACLs(nil, metadata)
+	acls := newACLHistory(assessed, metadata)
 	for i := range assessed {
 		change := &assessed[i]
 		if change.Kind == timeline.ACLAdded {
-			addedACLs[change.Edit.Subject] = change.Time
+			acls.addedAt[change.Edit.Subject] = change.Time
 		}
 		if change.summary.Superseded || isUndone(change.Change, metadata) {
 			change.summary.Superseded = true
@@ -87,18 +86,16 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 
 		isFirstACL := false
 		if change.Kind == timeline.ACLAdded && change.Edit.ACL != nil {
-			isFirstACL = earlierACLs[resourceOf(change.Edit.ACL)] == 0
-			earlierACLs[resourceOf(change.Edit.ACL)]++
+			resource := resourceOf(change.Edit.ACL)
+			isFirstACL = acls.countSoFar[resource] == 0
+			acls.countSoFar[resource]++
 		}
 		change.summary.Risk = riskOf(change, isFirstACL, metadata)
 
-		// Removing the only ACL of a resource soon after adding it restores the earlier access.
-		addedAt, wasAdded := addedACLs[change.Edit.Subject]
-		removesAddedACL := change.Kind == timeline.ACLRemoved && change.Edit.ACL != nil && wasAdded
-		isRecent := timeBetween(addedAt, change.Time) <= maxClientChangeAge
-		isWithdrawnACL := removesAddedACL && isRecent && currentACLs[resourceOf(change.Edit.ACL)] == 0
-		isCorrection := isWithdrawnACL || change.correctsPassword
-		change.canFailClients = change.summary.Risk != "" && !isCorrection && canFailClients(change.Change, metadata)
+		isCorrection := acls.isWithdrawal(change.Change) || change.correctsPassword
+		if change.summary.Risk != "" && !isCorrection {
+			change.canFailClients = canFailClients(change.Change, metadata)
+		}
 
 		// Reverting a repair would bring the fault back.
 		if !isCorrection && !isRepair(change, metadata) {
@@ -140,38 +137,44 @@ func replacesPassword(change timeline.Change) bool {
 // markReplacedChanges marks the changes that a later change of the same value has
 // replaced, and those that restore the earlier value. changes must be in log order.
 func markReplacedChanges(changes []recentChange) {
-	latest := map[string]*recentChange{}
+	latest := map[string]*recentChange{} // by subject
 	for i := range changes {
 		current := &changes[i]
-		edit := current.Edit
-		if edit.Subject == "" {
+		subject := current.Edit.Subject
+		if subject == "" {
 			continue
 		}
 
-		// A restart with the same endpoints leaves an earlier change of the endpoints in force.
-		subject := edit.Subject
-		isReregistration := current.Kind == timeline.BrokerRegistered && edit.Before != nil
-		if isReregistration && !hasNewEndpoints(current.Change) {
+		// A restart with the same endpoints leaves an earlier change of the endpoints in
+		// force. It is tracked under its own subject, so that it does not replace that change.
+		restartSubject := subject + " restart"
+		if isPlainRestart(current.Change) {
 			if previous := latest[subject]; previous != nil && hasNewEndpoints(previous.Change) {
-				subject += " restart"
+				subject = restartSubject
 			}
-		} else if restart := latest[subject+" restart"]; restart != nil {
+		} else if restart := latest[restartSubject]; restart != nil {
 			restart.summary.Superseded = true
 		}
 
 		if previous := latest[subject]; previous != nil {
-			previous.summary.Superseded = true
-			isValue := current.Kind == timeline.ConfigChanged || current.Kind == timeline.QuotaChanged ||
-				hasNewEndpoints(current.Change)
-			isInverse := !edit.IsSecret && sameValue(previous.Edit.Before, edit.After)
-			current.restoresValue = isValue && isInverse && !previous.restoresValue
-
-			isSecondPassword := replacesPassword(previous.Change) && replacesPassword(current.Change)
-			followsClosely := timeBetween(previous.Time, current.Time) <= maxClientChangeAge
-			current.correctsPassword = isSecondPassword && followsClosely && !previous.correctsPassword
+			current.supersede(previous)
 		}
 		latest[subject] = current
 	}
+}
+
+// supersede records that c replaces previous, which is the last change of the same subject.
+func (c *recentChange) supersede(previous *recentChange) {
+	previous.summary.Superseded = true
+
+	// Reverting a correction brings the fault back, so two corrections never follow each other.
+	isValue := c.Kind == timeline.ConfigChanged || c.Kind == timeline.QuotaChanged || hasNewEndpoints(c.Change)
+	isInverse := !c.Edit.IsSecret && sameValue(previous.Edit.Before, c.Edit.After)
+	c.restoresValue = isValue && isInverse && !previous.restoresValue
+
+	isSecondPassword := replacesPassword(previous.Change) && replacesPassword(c.Change)
+	followsClosely := timeBetween(previous.Time, c.Time) <= maxClientChangeAge
+	c.correctsPassword = isSecondPassword && followsClosely && !previous.correctsPassword
 }
 
 // isUndone detects a change that is no longer in force although no later change has the
@@ -189,9 +192,12 @@ func isUndone(change timeline.Change, metadata *image.Image) bool {
 			return false
 		}
 		broker := metadata.Brokers[change.Nodes[0]]
-		return broker == nil || !slices.ContainsFunc(text.Strings(broker.Cordoned), func(id string) bool {
-			return slices.Contains(strings.Split(*change.Edit.After, ","), id)
-		})
+		if broker == nil {
+			return true
+		}
+		cordonedByChange := strings.Split(*change.Edit.After, ",")
+		isFromChange := func(directoryID string) bool { return slices.Contains(cordonedByChange, directoryID) }
+		return !slices.ContainsFunc(text.Strings(broker.Cordoned), isFromChange)
 	default:
 		return false
 	}
@@ -199,22 +205,18 @@ func isUndone(change timeline.Change, metadata *image.Image) bool {
 
 // sortSimultaneousChanges orders each run of changes with the same time by their harm.
 func sortSimultaneousChanges(changes []recentChange) {
-	harm := func(change recentChange) int {
-		switch {
-		case change.canFailClients:
-			return 2
-		case change.summary.Risk != "":
-			return 1
-		default:
-			return 0
-		}
+	mostHarmfulFirst := func(a, b recentChange) int {
+		return cmp.Or(
+			compareTrueFirst(a.canFailClients, b.canFailClients),
+			compareTrueFirst(a.summary.Risk != "", b.summary.Risk != ""),
+		)
 	}
 	for start := 0; start < len(changes); {
 		end := start + 1
 		for end < len(changes) && changes[end].Time == changes[start].Time {
 			end++
 		}
-		slices.SortStableFunc(changes[start:end], func(a, b recentChange) int { return harm(b) - harm(a) })
+		slices.SortStableFunc(changes[start:end], mostHarmfulFirst)
 		start = end
 	}
 }
@@ -237,57 +239,6 @@ func summarizeChange(change timeline.Change) finding.Change {
 	return summary
 }
 
-// endpointsByListener parses the endpoints in the edit of a registration.
-func endpointsByListener(list *string) map[string]string {
-	endpoints := map[string]string{}
-	for endpoint := range strings.SplitSeq(*list, ",") {
-		if listener, address, isValid := strings.Cut(endpoint, "://"); isValid {
-			endpoints[listener] = address
-		}
-	}
-	return endpoints
-}
-
-// describeEndpointChanges returns a clause for each listener that a registration changes.
-func describeEndpointChanges(change timeline.Change) []string {
-	before := endpointsByListener(change.Edit.Before)
-	after := endpointsByListener(change.Edit.After)
-
-	var clauses []string
-	for _, name := range slices.Sorted(maps.Keys(before)) {
-		if address, exists := after[name]; !exists {
-			clauses = append(clauses, fmt.Sprintf("listener %s at %s was removed", name, before[name]))
-		} else if address != before[name] {
-			clauses = append(clauses, fmt.Sprintf("listener %s changed from %s to %s", name, before[name], address))
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(after)) {
-		if _, existed := before[name]; !existed {
-			clauses = append(clauses, fmt.Sprintf("listener %s was added at %s", name, after[name]))
-		}
-	}
-	return clauses
-}
-
-// dropsEndpoint reports whether a registration with new endpoints changes or removes a listener.
-func dropsEndpoint(change timeline.Change) bool {
-	after := endpointsByListener(change.Edit.After)
-	for name, address := range endpointsByListener(change.Edit.Before) {
-		if after[name] != address {
-			return true
-		}
-	}
-	return false
-}
-
-// hasNewEndpoints reports whether a broker registered with other endpoints than before.
-func hasNewEndpoints(change timeline.Change) bool {
-	before := change.Edit.Before
-	after := change.Edit.After
-	return change.Kind == timeline.BrokerRegistered && before != nil && after != nil &&
-		!maps.Equal(endpointsByListener(before), endpointsByListener(after))
-}
-
 // sameValue reports whether two optional values are equal. nil equals only nil.
 func sameValue(a, b *string) bool {
 	if a == nil || b == nil {
@@ -303,19 +254,42 @@ func resourceOf(acl *image.ACL) aclResource {
 	return aclResource{resourceType: acl.ResourceType, patternType: acl.PatternType, name: acl.ResourceName}
 }
 
-// countEarlierACLs counts, for each resource, the current ACLs that none of the changes
-// added.
-func countEarlierACLs(changes []recentChange, metadata *image.Image) map[aclResource]int {
-	counts := map[aclResource]int{}
+// aclHistory tracks the ACLs while the recent changes are visited in log order.
+type aclHistory struct {
+	// currentCount is the number of ACLs on each resource after all changes.
+	currentCount map[aclResource]int
+	// countSoFar is the part of currentCount that existed before the change being visited.
+	countSoFar map[aclResource]int
+	// addedAt is when each ACL was last added, by the subject of its edit.
+	addedAt map[string]image.Timestamp
+}
+
+// newACLHistory returns the state before the first of the changes.
+func newACLHistory(changes []recentChange, metadata *image.Image) *aclHistory {
+	currentCount := map[aclResource]int{}
 	for _, acl := range metadata.ACLs {
-		counts[resourceOf(acl)]++
+		currentCount[resourceOf(acl)]++
 	}
+
+	countSoFar := maps.Clone(currentCount)
 	for _, change := range changes {
-		if change.Kind == timeline.ACLAdded && change.Edit.ACL != nil && !change.summary.Superseded {
-			counts[resourceOf(change.Edit.ACL)]--
+		addsACL := change.Kind == timeline.ACLAdded && change.Edit.ACL != nil
+		if addsACL && !change.summary.Superseded {
+			countSoFar[resourceOf(change.Edit.ACL)]--
 		}
 	}
-	return counts
+	return &aclHistory{currentCount: currentCount, countSoFar: countSoFar, addedAt: map[string]image.Timestamp{}}
+}
+
+// isWithdrawal reports whether a change removes the only ACL of a resource soon after that
+// ACL was added. Such a change restores the earlier access.
+func (h *aclHistory) isWithdrawal(change timeline.Change) bool {
+	if change.Kind != timeline.ACLRemoved || change.Edit.ACL == nil {
+		return false
+	}
+	addedAt, wasAdded := h.addedAt[change.Edit.Subject]
+	wasJustAdded := wasAdded && timeBetween(addedAt, change.Time) <= maxClientChangeAge
+	return wasJustAdded && h.currentCount[resourceOf(change.Edit.ACL)] == 0
 }
 
 // RecentChanges lists what was changed in one cluster.

@@ -41,7 +41,7 @@ func TestFindSuspect(t *testing.T) {
 		name        string
 		changes     []timeline.Change
 		degradation timeline.Kind
-		want        bool
+		want        bool // whether a change is blamed
 	}{
 		{name: "directly before", changes: []timeline.Change{limit}, degradation: timeline.ISRShrunk, want: true},
 		{
@@ -232,13 +232,15 @@ func TestRepairHasNoRevertCommand(t *testing.T) {
 func TestChangesThatCanFailClients(t *testing.T) {
 	type changes = []timeline.Change
 	const (
+		muchLater = 9000 // seconds; more than maxClientChangeAge
+
 		old   = "A://a:1,B://b:2"
 		moved = "A://a:1,B://c:2"
 	)
 	set := func(key, value string) timeline.Change { return brokerConfigChange(1, key, nil, &value) }
 	compact := set("log.cleanup.policy", "compact")
-	setup := compact
-	setup.IsTopicSetup = true
+	compactNewTopic := compact
+	compactNewTopic.IsTopicSetup = true
 	allow := aclChange(1, timeline.ACLAdded, "ALLOW")
 	deny := aclChange(1, timeline.ACLAdded, "DENY")
 	deletedUser := timeline.Change{Kind: timeline.UserChanged, Edit: timeline.Edit{Before: new(""), IsSecret: true}}
@@ -249,7 +251,7 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		want    string // in the effect of the first change that can fail clients; "" if there is none
 	}{
 		{name: "compaction", changes: changes{compact}, want: "without a key"},
-		{name: "a new compacted topic", changes: changes{setup}, want: ""},
+		{name: "a new compacted topic", changes: changes{compactNewTopic}, want: ""},
 		{
 			name:    "compaction, undone",
 			changes: changes{compact, brokerConfigChange(2, compact.Edit.Key, new("compact"), nil)},
@@ -277,7 +279,7 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		},
 		{
 			name:    "another password much later",
-			changes: changes{passwordChange(1), passwordChange(9000)},
+			changes: changes{passwordChange(1), passwordChange(muchLater)},
 			want:    "previous password",
 		},
 		{name: "a low quota", changes: changes{quotaChange(1, nil, new("10240"))}, want: "throttle"},
@@ -294,7 +296,7 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		{name: "ALLOW, withdrawn", changes: changes{allow, aclChange(2, timeline.ACLRemoved, "ALLOW")}, want: ""},
 		{
 			name:    "ALLOW, removed much later",
-			changes: changes{allow, aclChange(9000, timeline.ACLRemoved, "ALLOW")},
+			changes: changes{allow, aclChange(muchLater, timeline.ACLRemoved, "ALLOW")},
 			want:    "loses access",
 		},
 		{

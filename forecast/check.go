@@ -86,6 +86,7 @@ type check struct {
 	// commands that run the check.
 	rules []*finding.Rule
 
+	// needs and metadata are the inputs of the check, which is skipped if one is unknown.
 	needs    collect.Kinds
 	metadata metadataNeed
 
@@ -103,8 +104,8 @@ type check struct {
 	includeFailed bool // also the nodes that will exit
 	includeReady  bool // also the nodes that are already running
 
-	eachNode func(*pass, *node)
-	cluster  func(*pass)
+	eachNode func(*pass, *node) // called once for each selected node
+	cluster  func(*pass)        // called once
 }
 
 // registered holds all checks in the order of their registration.
@@ -146,8 +147,10 @@ func (c *check) runsIn(command Command) bool {
 // so their owner and their free space do not count.
 func (c *check) examinesOnlyDisks() bool {
 	const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
-	isBeforeNetwork := c.stage >= stageIdentity && c.stage <= stageMetadataLog
-	return diskFacts.Has(c.needs) && (isBeforeNetwork || c.stage >= stageLoadLogs)
+	concernsMetadata := c.stage >= stageIdentity && c.stage <= stageMetadataLog
+	concernsReplicas := c.stage >= stageLoadLogs
+	isDiskStage := concernsMetadata || concernsReplicas
+	return isDiskStage && diskFacts.Has(c.needs)
 }
 
 // appliesTo reports whether the check's eachNode function is called for n.
@@ -164,8 +167,9 @@ func (c *check) appliesTo(n *node) bool {
 
 // CommandReportsRule reports whether a command runs a check that lists the rule with the given slug.
 func CommandReportsRule(command Command, slug string) bool {
+	hasSlug := func(rule *finding.Rule) bool { return rule.Slug == slug }
 	return slices.ContainsFunc(registered, func(c *check) bool {
-		return c.runsIn(command) && slices.ContainsFunc(c.rules, func(r *finding.Rule) bool { return r.Slug == slug })
+		return c.runsIn(command) && slices.ContainsFunc(c.rules, hasSlug)
 	})
 }
 

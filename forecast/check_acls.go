@@ -71,15 +71,14 @@ func checkBrokerPermissions(p *pass) {
 
 // deniedPrincipal returns the principal of a broker if a server certainly denies it ClusterAction.
 func deniedPrincipal(client, server *node, metadata *image.Image) (principal string, isDenied bool) {
-	class, _ := server.Text("authorizer.class.name")
-	hasKnownRules := strings.HasSuffix(class, ".StandardAuthorizer") &&
-		!server.IsSet("principal.builder.class") && !server.Unresolved("super.users")
-	if !hasKnownRules {
+	hasUnknownPrincipals := server.IsSet("principal.builder.class") || server.Unresolved("super.users")
+	if !server.usesStandardAuthorizer() || hasUnknownPrincipals {
 		return "", false
 	}
 
 	if server.IsController() {
-		principal, isKnown := principalOf(client, server)
+		var isKnown bool
+		principal, isKnown = principalOf(client, server)
 		if isKnown && !allowsClusterAction(server, principal, metadata) {
 			return principal, true
 		}
@@ -87,8 +86,8 @@ func deniedPrincipal(client, server *node, metadata *image.Image) (principal str
 
 	// A broker's own settings stand in for those of the other brokers if they are not known.
 	if server.IsBroker() && len(metadata.Brokers) > 1 {
-		principal, isKnown := principalOn(client, client.InterBrokerListenerName,
-			server, server.InterBrokerListenerName)
+		var isKnown bool
+		principal, isKnown = principalOn(brokerLink(client, server))
 		return principal, isKnown && !allowsClusterAction(server, principal, metadata)
 	}
 	return "", false
@@ -100,27 +99,9 @@ func lockoutFinding(
 	principal string, server *node, place finding.Place, metadata *image.Image, changes []recentChange,
 ) finding.Finding {
 	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to %s, which the brokers use", principal)
-
-	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
-	connection := controllerConnection(metadata)
-	var commands []string
-	for _, acl := range denyRules(metadata) {
-		if deniesClusterAction(acl, principal) {
-			commands = append(commands, aclCommand(connection, acl, "--remove", "--force"))
-		}
-	}
-	advice := "remove the DENY rule"
-	if len(commands) == 0 {
-		advice = "grant the permission"
-		grant := &image.ACL{
-			ResourceType: "CLUSTER",
-			PatternType:  "LITERAL",
-			Principal:    principal,
-			Host:         "*",
-			Operation:    "CLUSTER_ACTION",
-			Permission:   "ALLOW",
-		}
-		commands = []string{aclCommand(connection, grant, "--add")}
+	f = f.WithEvidence(fmt.Sprintf("%s is not in super.users on %s", principal, server.Title()))
+	if principal == anonymous {
+		f = f.WithEvidence("a permission for " + anonymous + " also applies to every unauthenticated client")
 	}
 
 	for _, change := range changes {
@@ -129,15 +110,39 @@ func lockoutFinding(
 			f.Changes = append(f.Changes, change.summary)
 		}
 	}
-	f = f.WithEvidence(fmt.Sprintf("%s is not in super.users on %s", principal, server.Title()))
-	if principal == anonymous {
-		f = f.WithEvidence("a permission for " + anonymous + " also applies to every unauthenticated client")
-	}
-	if !slices.Contains(commands, "") {
+
+	advice, commands := restoreClusterActionCommands(principal, metadata)
+	areAllPrintable := !slices.Contains(commands, "")
+	if areAllPrintable {
 		f.Fix = fmt.Sprintf("If no principal can alter ACLs, add %s to super.users on every node and restart the "+
 			"nodes. Otherwise, %s: %s", principal, advice, strings.Join(commands, " && "))
 	}
 	return f
+}
+
+// restoreClusterActionCommands returns the commands that allow principal ClusterAction, and
+// a clause that says what they do. A command is "" if it cannot be printed safely.
+func restoreClusterActionCommands(principal string, metadata *image.Image) (advice string, commands []string) {
+	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
+	connection := controllerConnection(metadata)
+	for _, acl := range denyRules(metadata) {
+		if deniesClusterAction(acl, principal) {
+			commands = append(commands, aclCommand(connection, acl, "--remove", "--force"))
+		}
+	}
+	if len(commands) > 0 {
+		return "remove the DENY rule", commands
+	}
+
+	grant := &image.ACL{
+		ResourceType: "CLUSTER",
+		PatternType:  "LITERAL",
+		Principal:    principal,
+		Host:         "*",
+		Operation:    "CLUSTER_ACTION",
+		Permission:   "ALLOW",
+	}
+	return "grant the permission", []string{aclCommand(connection, grant, "--add")}
 }
 
 // deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
@@ -176,7 +181,7 @@ func checkDenyAllACLs(p *pass) {
 	for _, acl := range denyRules(metadata) {
 		isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
 		deniesEveryone := acl.Principal == "User:*" && acl.Host == "*"
-		if !deniesEveryone || !isEssential || reported == maxValueFindings {
+		if !deniesEveryone || !isEssential {
 			continue
 		}
 
@@ -186,6 +191,7 @@ func checkDenyAllACLs(p *pass) {
 			f.Fix = "Remove the ACL: " + command
 		}
 
+		// The ACL in a change has no ID.
 		withoutID := *acl
 		withoutID.ID = clusterid.Zero
 		for _, change := range p.recentChanges() {
@@ -195,6 +201,10 @@ func checkDenyAllACLs(p *pass) {
 			}
 		}
 		p.report(f)
+
 		reported++
+		if reported == maxValueFindings {
+			return
+		}
 	}
 }

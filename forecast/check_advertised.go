@@ -37,7 +37,7 @@ const (
 	addressRejectsLogin
 	addressNotRouted  // the broker is running, but kraftctl may be behind a port-forward
 	addressBrokerDown // nothing shows that the broker is running
-	addressWrong
+	addressWrong      // the broker is local, or the host name does not resolve
 )
 
 // stateOfAddress classifies the result of connecting to a broker's advertised address.
@@ -52,8 +52,8 @@ func (p *pass) stateOfAddress(broker *collect.AdvertisedBroker) addressState {
 		return addressRejectsLogin
 	}
 
-	// Without a local node, this machine may be outside the cluster's network. A broker
-	// that has just died is silent by the second look.
+	// Without a local node, this machine may be outside the cluster's network. If the
+	// quorum leader still hears from the broker after a pause, the broker is running.
 	if len(p.givenNodes) == 0 {
 		if look := p.secondLook(); look != nil && slices.Contains(look.ActiveBrokers, broker.NodeID) {
 			return addressNotRouted
@@ -76,17 +76,17 @@ func (p *pass) advertisedPlace(broker *collect.AdvertisedBroker) finding.Place {
 // credentials, at the address that they advertise.
 func checkAdvertisedAddresses(p *pass) {
 	var rejecting []*collect.AdvertisedBroker
-	firstAt := map[string]*collect.AdvertisedBroker{}
+	firstByAddress := map[string]*collect.AdvertisedBroker{}
 
 	for _, broker := range p.cluster.Advertised.Value.Brokers {
-		if first := firstAt[broker.Address]; first != nil {
+		if first := firstByAddress[broker.Address]; first != nil {
 			reportSharedAddress(p, first, broker)
 			continue
 		}
 		if n := p.localNode(broker.NodeID); n != nil && !n.facts.Ready {
 			continue // reported by checkReadiness
 		}
-		firstAt[broker.Address] = broker
+		firstByAddress[broker.Address] = broker
 
 		id := broker.NodeID
 		subject := fmt.Sprintf("the advertised address of broker %d", id)
@@ -118,13 +118,18 @@ func checkAdvertisedAddresses(p *pass) {
 	}
 }
 
-// reportSharedAddress reports two brokers that advertise the same address. It blames
-// culprit, unless other is known to set advertised.listeners explicitly.
-func reportSharedAddress(p *pass, other, culprit *collect.AdvertisedBroker) {
+// reportSharedAddress reports two brokers that advertise the same address. It blames the
+// second one, unless the first is known to set advertised.listeners explicitly.
+func reportSharedAddress(p *pass, first, second *collect.AdvertisedBroker) {
+	culprit := second
+	other := first
+
 	// A broker without advertised.listeners advertises the address that it listens on.
-	if n := p.localNode(other.NodeID); n != nil && n.IsSet("advertised.listeners") {
-		other, culprit = culprit, other
+	if n := p.localNode(first.NodeID); n != nil && n.IsSet("advertised.listeners") {
+		culprit = first
+		other = second
 	}
+
 	f := validate.AdvertisedCollision.Finding(p.advertisedPlace(culprit),
 		"brokers %d and %d both advertise %s", other.NodeID, culprit.NodeID, culprit.Address)
 	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d and restart the broker.", culprit.NodeID)
@@ -140,8 +145,11 @@ func reportRejectedLogins(p *pass, rejecting []*collect.AdvertisedBroker) {
 	}
 	first := rejecting[0]
 
+	// clientID is the local node whose credentials kraftctl used, or nil if there is none.
+	clientID := p.cluster.Advertised.Value.ClientID
+
 	var f finding.Finding
-	switch clientID := p.cluster.Advertised.Value.ClientID; {
+	switch {
 	case clientID == nil:
 		f = BrokerLoginRefused.At(p.advertisedPlace(first),
 			"authentication failed on %s with credentials that another broker accepts", text.Nodes("broker", ids))

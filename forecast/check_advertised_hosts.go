@@ -43,11 +43,11 @@ func checkHostsResolve(p *pass) {
 		}
 
 		address := remote.Server(host.Host, host.Port)
-		isReported := slices.ContainsFunc(p.cluster.Advertised.Value.Brokers, func(b *collect.AdvertisedBroker) bool {
-			return b.Address == address && p.stateOfAddress(b) == addressWrong
-		})
-		if isReported {
-			continue // by checkAdvertisedAddresses
+		hasWrongAddress := func(broker *collect.AdvertisedBroker) bool {
+			return broker.Address == address && p.stateOfAddress(broker) == addressWrong
+		}
+		if slices.ContainsFunc(p.cluster.Advertised.Value.Brokers, hasWrongAddress) {
+			continue // reported by checkAdvertisedAddresses
 		}
 
 		place := p.advertisedPlace(&collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
@@ -66,11 +66,12 @@ func checkHostsResolve(p *pass) {
 // splitByLookup returns the brokers whose host for a listener resolves, and those whose host does not.
 func splitByLookup(hosts []*collect.AdvertisedHost, listener string) (resolving, failing []int32) {
 	for _, host := range hosts {
-		switch {
-		case host.Listener != listener, !host.Resolves.Known():
-		case host.Resolves.Value:
+		if host.Listener != listener || !host.Resolves.Known() {
+			continue
+		}
+		if host.Resolves.Value {
 			resolving = append(resolving, host.NodeID)
-		default:
+		} else {
 			failing = append(failing, host.NodeID)
 		}
 	}

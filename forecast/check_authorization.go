@@ -34,11 +34,7 @@ const anonymous = "User:ANONYMOUS"
 
 // checkAuthorization finds the nodes whose requests a voter's authorizer will deny.
 func checkAuthorization(p *pass, controller *node) {
-	class, _ := controller.Text("authorizer.class.name")
-	if !controller.isVoter() || !strings.HasSuffix(class, ".StandardAuthorizer") {
-		return
-	}
-	if controller.Unresolved("super.users") {
+	if !controller.isVoter() || !controller.usesStandardAuthorizer() || controller.Unresolved("super.users") {
 		return
 	}
 
@@ -49,15 +45,8 @@ func checkAuthorization(p *pass, controller *node) {
 			continue
 		}
 
-		principal, isKnown := principalOf(client, controller)
-		if !isKnown || controller.IsSet("principal.builder.class") {
-			// Other controllers may have ACLs that this one has not replicated yet.
-			hasOtherControllers := p.isPartial || p.cluster.LiveMetadata.Known()
-			if hasOtherControllers || !deniesEveryPrincipal(controller) {
-				continue
-			}
-			principal = ""
-		} else if allowsClusterAction(controller, principal, controller.log.State.Image) {
+		principal, isDenied := p.predictDenial(client, controller)
+		if !isDenied {
 			continue
 		}
 
@@ -68,6 +57,26 @@ func checkAuthorization(p *pass, controller *node) {
 			p.exit(client, f, "Received cluster authorization error in response")
 		}
 	}
+}
+
+// usesStandardAuthorizer reports whether the node uses Kafka's own authorizer, which is the
+// only one whose decisions can be predicted.
+func (n *node) usesStandardAuthorizer() bool {
+	class, _ := n.Text("authorizer.class.name")
+	return strings.HasSuffix(class, ".StandardAuthorizer")
+}
+
+// predictDenial reports whether a controller will certainly deny the requests of a client.
+// principal is empty if the client's principal is not known.
+func (p *pass) predictDenial(client, controller *node) (principal string, isDenied bool) {
+	principal, isKnown := principalOf(client, controller)
+	if isKnown && !controller.IsSet("principal.builder.class") {
+		return principal, !allowsClusterAction(controller, principal, controller.log.State.Image)
+	}
+
+	// Other controllers may have ACLs that this one has not replicated yet.
+	hasOtherControllers := p.isPartial || p.cluster.LiveMetadata.Known()
+	return "", !hasOtherControllers && deniesEveryPrincipal(controller)
 }
 
 // deniesEveryPrincipal reports whether a controller has nothing that could authorize a node.
@@ -86,34 +95,45 @@ func deniedFinding(client, controller *node, principal string) finding.Finding {
 	if client == controller {
 		requests = "the node's own requests"
 	}
-	f := notAuthorized.At(controller.Place("super.users", "authorizer.class.name"),
-		"the authorizer on %s will deny %s (principal %s)", controller.Title(), requests, principal)
-	f.Key = "super.users"
-	f.Fix = fmt.Sprintf("Add %s to super.users on every node.", principal)
+	place := controller.Place("super.users", "authorizer.class.name")
 
+	var f finding.Finding
 	if principal == "" {
-		f.Message = fmt.Sprintf("the authorizer on %s will deny %s (super.users is not set)",
+		f = notAuthorized.At(place, "the authorizer on %s will deny %s (super.users is not set)",
 			controller.Title(), requests)
-		f.Fix = "Add the principals of all controllers and brokers to super.users on every node."
+	} else {
+		f = notAuthorized.At(place, "the authorizer on %s will deny %s (principal %s)",
+			controller.Title(), requests, principal)
 	}
-	if principal == anonymous {
-		f.Fix = "Enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required), " +
+	f.Key = "super.users"
+	f.Fix = superUsersFix(principal)
+	return f
+}
+
+// superUsersFix returns advice on how to authorize principal, which is empty if not known.
+func superUsersFix(principal string) string {
+	switch principal {
+	case "":
+		return "Add the principals of all controllers and brokers to super.users on every node."
+	case anonymous:
+		return "Enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required), " +
 			"and add the nodes' principals to super.users on every node. Alternatively, remove " +
 			"authorizer.class.name. Adding User:ANONYMOUS to super.users would give every unauthenticated " +
 			"client full access."
+	default:
+		return fmt.Sprintf("Add %s to super.users on every node.", principal)
 	}
-	return f
 }
 
 // principalOf returns the principal with which a node connects to a controller.
 func principalOf(client, controller *node) (principal string, isKnown bool) {
-	return principalOn(client, client.ControllerListenerName(), controller, controller.ControllerListenerName())
+	return principalOn(controllerLink(client, controller))
 }
 
-// principalOn returns the principal with which a node connects to a listener of a server.
-func principalOn(client *node, listener string, server *node, serverListener string) (principal string, isKnown bool) {
-	settings, err := client.ClientProperties(listener)
-	if err != nil || listener == "" {
+// principalOn returns the principal that the server of a link assigns to the client.
+func principalOn(l link) (principal string, isKnown bool) {
+	settings, err := l.client.ClientProperties(l.clientListener)
+	if err != nil || l.clientListener == "" {
 		return "", false
 	}
 
@@ -125,9 +145,9 @@ func principalOn(client *node, listener string, server *node, serverListener str
 		}
 		return "User:" + login.PrintableUsername(), true
 
-	case protocol == "SSL" && server.clientAuth(serverListener) != "none":
-		stores := client.stores(listener)
-		if stores == nil || server.IsSet("ssl.principal.mapping.rules") {
+	case protocol == "SSL" && l.server.clientAuth(l.serverListener) != "none":
+		stores := l.client.stores(l.clientListener)
+		if stores == nil || l.server.IsSet("ssl.principal.mapping.rules") {
 			return "", false
 		}
 		return stores.Principal(), stores.Principal() != ""
@@ -137,8 +157,9 @@ func principalOn(client *node, listener string, server *node, serverListener str
 	}
 }
 
-// allowsClusterAction follows StandardAuthorizerData.authorize. It assumes that the client's
-// host matches every ALLOW rule, and no DENY rule for a single host.
+// allowsClusterAction reports whether a server allows principal the ClusterAction operation.
+// It follows Kafka's StandardAuthorizerData.authorize, and assumes that the client's host
+// matches every ALLOW rule, and no DENY rule for a single host.
 func allowsClusterAction(server *node, principal string, metadata *image.Image) bool {
 	if isSuperUser(server, principal) {
 		return true
@@ -190,8 +211,7 @@ func rejectsVotesAtStart(n *node) bool {
 // Until there is a leader, StandardAuthorizer cannot load the ACLs and accepts only super
 // users, even with allow.everyone.if.no.acl.found=true (seen on 4.3.1).
 func rejectsBeforeLoadingACLs(controller, client *node) bool {
-	class, _ := controller.Text("authorizer.class.name")
-	if !strings.HasSuffix(class, ".StandardAuthorizer") || controller.Unresolved("super.users") {
+	if !controller.usesStandardAuthorizer() || controller.Unresolved("super.users") {
 		return false
 	}
 	if !controller.IsSet("super.users") {

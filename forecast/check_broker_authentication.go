@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -28,62 +29,94 @@ func init() {
 	})
 }
 
-// checkBrokerAuthentication blames the brokers that the most other brokers reject. A broker
-// whose password was changed in its file alone also rejects all the others.
+// rejectedBroker is a broker that cannot connect to some of the other brokers.
+type rejectedBroker struct {
+	broker      *node
+	rejectedBy  []int32            // the IDs of the brokers that it cannot connect to
+	lastFailure *connectionFailure // why the connection to the last of them fails
+}
+
+// checkBrokerAuthentication reports the brokers that cannot authenticate to other brokers
+// on the inter-broker listener.
+//
+// One wrong password breaks the connections in both directions, so the correctly configured
+// brokers are rejected too. Only the brokers with the most rejections are reported.
 func checkBrokerAuthentication(p *pass) {
-	var brokers []*node
-	for _, n := range p.allNodes {
-		if n.IsBroker() && n.outcome == Starts {
-			brokers = append(brokers, n)
-		}
-	}
+	rejected := findRejectedBrokers(p)
 
-	rejectedBy := map[*node][]int32{}
-	failures := map[*node]*connectionFailure{}
 	mostRejections := 0
-	for _, client := range brokers {
-		for _, server := range brokers {
-			if client == server {
-				continue
-			}
-
-			l := brokerLink(client, server)
-			failure := p.authenticationFailure(l, p.metadata)
-			if failure != nil && (client.hasDynamicCredentials() || server.hasDynamicCredentials()) {
-				p.skip("the SASL credentials of "+client.Title(),
-					"the credentials in the files do not match, but dynamic configs override them")
-				failure = nil
-			}
-			if failure == nil {
-				failure = handshakeFailure(l)
-			}
-			if failure != nil {
-				rejectedBy[client] = append(rejectedBy[client], server.NodeID)
-				failures[client] = failure
-				mostRejections = max(mostRejections, len(rejectedBy[client]))
-			}
-		}
+	for _, r := range rejected {
+		mostRejections = max(mostRejections, len(r.rejectedBy))
 	}
 
-	for _, n := range brokers {
-		if failures[n] == nil || len(rejectedBy[n]) < mostRejections {
-			continue
+	for _, r := range rejected {
+		if len(r.rejectedBy) == mostRejections {
+			headline := r.broker.Title() + " cannot replicate from " + text.Nodes("broker", r.rejectedBy)
+			p.report(r.lastFailure.finding(BrokerLoginRefused, interBrokerLoginPlace(r.broker), headline))
 		}
-		const key = "sasl.jaas.config"
-		listener := n.InterBrokerListenerName
-		mechanism, _ := n.Text("sasl.mechanism.inter.broker.protocol")
-		place := n.Place(mechanismPrefix(listener, mechanism)+key, listenerPrefix(listener)+key, key,
-			"inter.broker.listener.name")
-		headline := n.Title() + " cannot replicate from " + text.Nodes("broker", rejectedBy[n])
-		p.report(failures[n].finding(BrokerLoginRefused, place, headline))
 	}
 }
 
-// hasDynamicCredentials reports whether a dynamic config sets a JAAS entry of the inter-broker
-// listener. Which entry a connection uses then depends on when Kafka created the connection.
+// findRejectedBrokers checks the connection from each broker to each other broker. It
+// ignores the brokers that will not start.
+func findRejectedBrokers(p *pass) []rejectedBroker {
+	brokers := sliceutil.Filter(p.allNodes, func(n *node) bool { return n.IsBroker() && n.outcome == Starts })
+
+	var rejected []rejectedBroker
+	for _, client := range brokers {
+		result := rejectedBroker{broker: client}
+		for _, server := range brokers {
+			if server == client {
+				continue
+			}
+			if failure := p.interBrokerFailure(client, server); failure != nil {
+				result.rejectedBy = append(result.rejectedBy, server.NodeID)
+				result.lastFailure = failure
+			}
+		}
+		if len(result.rejectedBy) > 0 {
+			rejected = append(rejected, result)
+		}
+	}
+	return rejected
+}
+
+// interBrokerFailure returns why one broker cannot connect to another, or nil. If dynamic
+// configs override mismatched credentials, it lists the credentials as not checked.
+func (p *pass) interBrokerFailure(client, server *node) *connectionFailure {
+	connection := brokerLink(client, server)
+
+	if failure := p.authenticationFailure(connection, p.metadata); failure != nil {
+		if !client.hasDynamicCredentials() && !server.hasDynamicCredentials() {
+			return failure
+		}
+		p.skip("the SASL credentials of "+client.Title(),
+			"the credentials in the files do not match, but dynamic configs override them")
+	}
+	return handshakeFailure(connection)
+}
+
+// interBrokerLoginPlace returns the most specific setting in a broker's file that determines
+// its credentials for the inter-broker listener.
+func interBrokerLoginPlace(broker *node) finding.Place {
+	const key = "sasl.jaas.config"
+	listener := broker.InterBrokerListenerName
+	mechanism, _ := broker.Text("sasl.mechanism.inter.broker.protocol")
+	return broker.Place(
+		mechanismPrefix(listener, mechanism)+key,
+		listenerPrefix(listener)+key,
+		key,
+		"inter.broker.listener.name",
+	)
+}
+
+// hasDynamicCredentials reports whether a dynamic config sets a JAAS entry of the
+// inter-broker listener. A connection then uses either that entry or the one in the file,
+// depending on when Kafka created the connection.
 func (n *node) hasDynamicCredentials() bool {
+	prefix := listenerPrefix(n.InterBrokerListenerName)
 	for key := range n.effective.Applied {
-		if strings.HasPrefix(key, listenerPrefix(n.InterBrokerListenerName)) && strings.HasSuffix(key, ".jaas.config") {
+		if strings.HasPrefix(key, prefix) && strings.HasSuffix(key, ".jaas.config") {
 			return true
 		}
 	}

@@ -21,14 +21,16 @@ func init() {
 }
 
 // checkBrokerKnowsVoters finds a broker that has only bootstrap servers although the quorum
-// is static. The broker replicates the metadata log, but it looks up the address at which to
-// register in its set of voters, which stays empty (seen on 3.9.2 and 4.3.1).
+// is static. Such a broker replicates the metadata log but never registers, because it
+// looks up the controller's address in its empty set of voters (seen on 3.9.2 and 4.3.1).
 func checkBrokerKnowsVoters(p *pass, n *node) {
 	usesOnlyBootstrapServers := len(n.Voters) == 0 && len(n.BootstrapServers) > 0
 	if n.outcome != Starts || !usesOnlyBootstrapServers {
 		return
 	}
-	if isDynamicQuorum := len(p.metadata.Voters) > 0; isDynamicQuorum {
+
+	// Only a dynamic quorum records its voters in the metadata log.
+	if len(p.metadata.Voters) > 0 {
 		return
 	}
 

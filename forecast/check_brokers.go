@@ -1,7 +1,6 @@
 package forecast
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -63,19 +62,34 @@ type brokerHealth struct {
 	throttled map[int32]bool
 }
 
+// newBrokerHealth finds the unreachable brokers and the affected partitions.
+func newBrokerHealth(p *pass, metadata *image.Image, source finding.Place) *brokerHealth {
+	unreachable := map[int32]bool{}
+	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
+	for _, n := range p.givenNodes {
+		model.Configure(n.Node)
+		unreachable[n.NodeID] = n.facts.IsDown()
+	}
+	for _, broker := range p.cluster.Advertised.Value.Brokers {
+		if p.stateOfAddress(broker) == addressBrokerDown {
+			unreachable[broker.NodeID] = true
+		}
+	}
+
+	return &brokerHealth{
+		metadata:            metadata,
+		source:              source,
+		unreachable:         unreachable,
+		affected:            affectedPartitions(model),
+		listed:              map[partitionID]bool{},
+		unavailableReplicas: partitionsOnUnavailableBrokers(metadata),
+	}
+}
+
 // affectedBy returns the affected partitions that have a replica on a broker.
 func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
 	if h.affectedByBroker == nil {
-		h.affectedByBroker = map[int32][]*impact.Partition{}
-		for i := range h.affected {
-			affected := &h.affected[i]
-			partition, _ := h.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
-			for j, replica := range partition.Replicas {
-				if !slices.Contains(partition.Replicas[:j], replica) {
-					h.affectedByBroker[replica] = append(h.affectedByBroker[replica], affected)
-				}
-			}
-		}
+		h.affectedByBroker = indexByBroker(h.affected, h.metadata)
 	}
 
 	var partitions []impact.Partition
@@ -85,8 +99,26 @@ func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
 	return partitions
 }
 
-// describe returns the evidence for some affected partitions, and marks them as listed.
-func (h *brokerHealth) describe(partitions []impact.Partition) []string {
+// indexByBroker lists each partition under the brokers that have one of its replicas.
+func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int32][]*impact.Partition {
+	index := map[int32][]*impact.Partition{}
+	for i := range partitions {
+		affected := &partitions[i]
+
+		// The partitions were derived from metadata, so the lookup succeeds.
+		partition, _ := metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		for j, broker := range partition.Replicas {
+			isRepeated := slices.Contains(partition.Replicas[:j], broker)
+			if !isRepeated {
+				index[broker] = append(index[broker], affected)
+			}
+		}
+	}
+	return index
+}
+
+// describeAndMarkListed returns the evidence for some affected partitions, and adds them to h.listed.
+func (h *brokerHealth) describeAndMarkListed(partitions []impact.Partition) []string {
 	for _, partition := range partitions {
 		h.listed[idOf(partition)] = true
 	}
@@ -110,31 +142,13 @@ func checkBrokers(p *pass) {
 		return
 	}
 
-	// A broker that has just started catches up within moments, and so does an election.
+	// A broker that has just started catches up within moments, and an election ends as
+	// quickly. Metadata that was read after a pause shows only the lasting problems.
 	if isUnsettled(metadata) {
 		metadata = p.settledMetadata(metadata)
 	}
 
-	health := &brokerHealth{
-		metadata:            metadata,
-		source:              source,
-		unreachable:         map[int32]bool{},
-		listed:              map[partitionID]bool{},
-		unavailableReplicas: partitionsByBroker(metadata),
-	}
-	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
-	for _, n := range p.givenNodes {
-		model.Configure(n.Node)
-		health.unreachable[n.NodeID] = n.facts.IsDown()
-	}
-	for _, broker := range p.cluster.Advertised.Value.Brokers {
-		if p.stateOfAddress(broker) == addressBrokerDown {
-			health.unreachable[broker.NodeID] = true
-		}
-	}
-
-	health.affected = affectedPartitions(model)
-
+	health := newBrokerHealth(p, metadata, source)
 	reportFailedDisks(p, health)
 	reportUnregisteredBrokers(p, health)
 	reportDownBrokers(p, health)
@@ -152,8 +166,10 @@ func isUnsettled(metadata *image.Image) bool {
 	for _, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
 			broker := metadata.Brokers[id]
-			isBehind := !slices.Contains(partition.ISR, id) && !slices.Contains(partition.Adding, id)
-			if broker != nil && !broker.Fenced && (isBehind || partition.Offline()) {
+			if broker == nil || broker.Fenced {
+				continue
+			}
+			if isLagging(&partition, id) || partition.Offline() {
 				return true
 			}
 		}
@@ -209,11 +225,13 @@ func unregisterCommand(id int32, metadata *image.Image) string {
 // adviceForLostBroker returns a clause that tells the operator how to remove a broker that
 // is permanently lost.
 func adviceForLostBroker(id int32, metadata *image.Image) string {
-	advice := "reassign its partitions to other brokers."
-	if metadata.Brokers[id] != nil {
-		advice = "reassign its partitions, then run: " + unregisterCommand(id, metadata)
+	if advice := disks.LostBrokerAdvice(id, metadata); advice != "" {
+		return advice
 	}
-	return cmp.Or(disks.LostBrokerAdvice(id, metadata), advice)
+	if metadata.Brokers[id] == nil {
+		return "reassign its partitions to other brokers."
+	}
+	return "reassign its partitions, then run: " + unregisterCommand(id, metadata)
 }
 
 // downBrokerFinding describes a fenced broker. The finding is an error if a partition
@@ -225,11 +243,12 @@ func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) find
 		id, metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
 	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, adviceForLostBroker(id, metadata))
 
+	// The first partition has the worst effect.
 	affected := health.affectedBy(id)
 	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
 		f.Severity = finding.Error
 	}
-	return f.WithEvidence(health.describe(affected)...)
+	return f.WithEvidence(health.describeAndMarkListed(affected)...)
 }
 
 // effectDescriptions are sorted with the worst effect first.
@@ -259,119 +278,4 @@ func describeEffects(partitions []impact.Partition) []string {
 		}
 	}
 	return lines
-}
-
-// reportLaggingReplicas reports running brokers whose replicas do not catch up.
-func reportLaggingReplicas(p *pass, health *brokerHealth) {
-	metadata := health.metadata
-	lagging := findLaggingReplicas(metadata, health.isDown)
-	removeThrottle := leftoverThrottleCommand(metadata)
-	rejectedLogin := p.findingOf(BrokerLoginRefused)
-	reportUnreachableLeader(p, health, slices.Sorted(maps.Keys(lagging)))
-
-	for _, id := range slices.Sorted(maps.Keys(lagging)) {
-		f := replicasNotInSync.At(p.placeOfNode(id, health.source),
-			"broker %d is running but is not in the ISR of %s", id, text.Count(lagging[id].Len(), "partition"))
-		f = f.WithEvidence("partitions: " + lagging[id].String())
-		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
-			"authentication errors.", id)
-
-		f.NodeID = &id
-
-		waiting := slices.DeleteFunc(health.affectedBy(id), func(partition impact.Partition) bool {
-			blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
-			blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
-			return !blocksWrites && !blocksElection
-		})
-		if len(waiting) > 0 {
-			f = f.WithEvidence(health.describe(waiting)...)
-			f.Severity = finding.Error
-			f.Why = brokerDown.Why
-		}
-
-		hasOtherCause := rejectedLogin != nil || p.findingOf(brokersLockedOut) != nil || p.suspectFor(id) != nil
-		switch n := p.localNode(id); {
-		case removeThrottle != "" && !hasOtherCause && health.hasThrottledReplica(id):
-			f.Why = "A possible cause is a replication throttle that is still set, although no reassignment is " +
-				"in progress."
-			f.Fix = "Remove the replication throttle: " + removeThrottle
-		case rejectedLogin != nil:
-			f.Place = rejectedLogin.Place
-			f.Why = rejectedLogin.MessageWithEvidence()
-			f.Fix = rejectedLogin.Fix
-		case n != nil && n.facts.ServerLog != nil:
-			reportLogErrors(p, nodeLog, n.facts.ServerLog, n.Title())
-		}
-		p.report(f)
-	}
-}
-
-// findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it.
-func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32]*text.Sample {
-	lagging := map[int32]*text.Sample{}
-	for topic, partition := range metadata.Topics.Unsettled() {
-		for _, id := range partition.Replicas {
-			// A replica that a reassignment is adding is expected to lag.
-			if slices.Contains(partition.ISR, id) || slices.Contains(partition.Adding, id) || isDown(id) {
-				continue
-			}
-			// Without a leader, a replica has nothing to catch up with.
-			if partition.Offline() && !slices.Contains(partition.Candidates(), id) {
-				continue
-			}
-
-			if lagging[id] == nil {
-				lagging[id] = &text.Sample{}
-			}
-			lagging[id].Add(func() string { return partitionName(topic, &partition) })
-		}
-	}
-	return lagging
-}
-
-// hasThrottledReplica reports whether a broker is out of sync for a topic that lists throttled
-// replicas. A throttle rate has no effect on other topics.
-func (h *brokerHealth) hasThrottledReplica(id int32) bool {
-	if h.throttled == nil {
-		h.throttled = findThrottledBrokers(h.metadata)
-	}
-	return h.throttled[id]
-}
-
-// findThrottledBrokers returns the brokers that are out of sync for a topic with throttled
-// replicas.
-func findThrottledBrokers(metadata *image.Image) map[int32]bool {
-	throttled := map[int32]bool{}
-	for topic, partition := range metadata.Topics.Unsettled() {
-		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
-		hasThrottle := configs["leader.replication.throttled.replicas"] != "" ||
-			configs["follower.replication.throttled.replicas"] != ""
-		if !hasThrottle {
-			continue
-		}
-		for _, id := range partition.Replicas {
-			if !slices.Contains(partition.ISR, id) {
-				throttled[id] = true
-			}
-		}
-	}
-	return throttled
-}
-
-// leftoverThrottleCommand returns a command that removes the replication throttles. It
-// returns "" if there are none, or if a reassignment still needs them.
-func leftoverThrottleCommand(metadata *image.Image) string {
-	anyEntity := func(string) bool { return true }
-	command := deleteBrokerConfigsCommand(metadata, anyEntity,
-		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
-	if command == "" {
-		return ""
-	}
-
-	for _, partition := range metadata.Topics.Unsettled() {
-		if partition.Reassigning() {
-			return ""
-		}
-	}
-	return command
 }

@@ -57,41 +57,8 @@ const (
 // is currently valid, and matches the advertised host.
 func checkCertificates(p *pass, n *node) {
 	for _, listener := range n.Listeners {
-		stores := loadedStores(p, n, listener.Name)
-		if stores == nil {
-			continue
-		}
-
-		// Kafka tests the inter-broker listener at startup by connecting to itself
-		// (SslFactory.configure). It does not test the other listeners.
-		isTested := n.IsBroker() && strings.EqualFold(listener.Name, n.InterBrokerListenerName)
-
-		// The stores in the file only have to load, and to pass that test, if dynamic configs
-		// replace them afterward.
-		replaced, isReplaced := n.replacedStores[strings.ToUpper(listener.Name)]
-		if isReplaced {
-			checkReplacedStores(p, n, listener.Name, replaced)
-			if !isTested {
-				continue
-			}
-		}
-
-		if len(stores.Own) == 0 {
-			reportMissingCertificate(p, n, listener.Name, isTested)
-			continue
-		}
-		if isTested {
-			starting := *n
-			starting.replacedStores = nil
-			if failure := handshakeFailure(brokerLink(&starting, &starting)); failure != nil {
-				p.exit(n, rejectedCertificateFinding(n, listener.Name, failure), "A client SSLEngine created with the "+
-					"provided settings can't connect to a server SSLEngine created with those settings.")
-				continue
-			}
-		}
-		checkValidityPeriod(p, n, listener.Name, stores)
-		if !isReplaced {
-			checkAdvertisedHosts(p, n, listener.Name, stores)
+		if stores := loadedStores(p, n, listener.Name); stores != nil {
+			checkListenerCertificate(p, n, listener.Name, stores)
 		}
 	}
 
@@ -101,6 +68,49 @@ func checkCertificates(p *pass, n *node) {
 			checkValidityPeriod(p, n, listener, stores)
 		}
 	}
+}
+
+// checkListenerCertificate checks one TLS listener. stores are the keystore and truststore
+// that the node's configuration file names.
+func checkListenerCertificate(p *pass, n *node, listener string, stores *remote.Stores) {
+	// Kafka tests the inter-broker listener at startup by connecting to itself
+	// (SslFactory.configure). It does not test the other listeners.
+	isTested := n.IsBroker() && strings.EqualFold(listener, n.InterBrokerListenerName)
+
+	// If dynamic configs replace the stores after startup, the stores in the file only have
+	// to load and to pass that test.
+	replaced, isReplaced := n.replacedStores[strings.ToUpper(listener)]
+	if isReplaced {
+		checkReplacedStores(p, n, listener, replaced)
+		if !isTested {
+			return
+		}
+	}
+
+	if len(stores.Own) == 0 {
+		reportMissingCertificate(p, n, listener, isTested)
+		return
+	}
+	if isTested {
+		if failure := startupHandshakeFailure(n); failure != nil {
+			p.exit(n, rejectedCertificateFinding(n, listener, failure), "A client SSLEngine created with the "+
+				"provided settings can't connect to a server SSLEngine created with those settings.")
+			return
+		}
+	}
+
+	checkValidityPeriod(p, n, listener, stores)
+	if !isReplaced {
+		checkAdvertisedHosts(p, n, listener, stores)
+	}
+}
+
+// startupHandshakeFailure returns why a broker cannot connect to its own inter-broker
+// listener before it has applied its dynamic configs, or nil.
+func startupHandshakeFailure(broker *node) *connectionFailure {
+	withFileStores := *broker
+	withFileStores.replacedStores = nil
+	return handshakeFailure(brokerLink(&withFileStores, &withFileStores))
 }
 
 // checkReplacedStores checks the stores that dynamic configs have put into effect.
@@ -192,14 +202,14 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 
 	for _, certificate := range stores.Own {
 		expiry := certificate.NotAfter.UTC().Format(time.DateOnly)
-		f := Certificate.At(keystorePlace(n, listener),
-			"the certificate of listener %s expired on %s", listener, expiry)
+		f := Certificate.At(keystorePlace(n, listener), "")
 		f = f.WithEvidence("subject: " + certificate.Subject.String()).WithEvidence(evidence...)
 		f.Why = handshakeFailsWhy
 		f.Fix = "Renew the certificate and restart " + n.Title() + "."
 
 		switch {
 		case now.After(certificate.NotAfter):
+			f.Message = fmt.Sprintf("the certificate of listener %s expired on %s", listener, expiry)
 			if stores.Holds(certificate) {
 				f.Severity = finding.Warning
 				f.Why = "Kafka still accepts the certificate, but only because the certificate " +
@@ -245,15 +255,7 @@ func checkMutualTrust(p *pass) {
 	for _, server := range p.allNodes {
 		reported := map[*node]bool{}
 		for _, client := range p.allNodes {
-			var failure *connectionFailure
-			if server.IsController() {
-				failure = controllerHandshakeFailure(controllerLink(client, server))
-			}
-			areBrokers := server.IsBroker() && client.IsBroker()
-			if failure == nil && areBrokers {
-				failure = handshakeFailure(brokerLink(client, server))
-			}
-
+			failure := firstHandshakeFailure(client, server)
 			if failure == nil || failure.rejected == nil {
 				continue
 			}
@@ -267,4 +269,18 @@ func checkMutualTrust(p *pass) {
 			p.report(rejectedCertificateFinding(rejected.owner, rejected.listener, failure))
 		}
 	}
+}
+
+// firstHandshakeFailure returns why a client cannot connect to the controller listener or,
+// between brokers, to the inter-broker listener of a server. It returns nil if it can.
+func firstHandshakeFailure(client, server *node) *connectionFailure {
+	if server.IsController() {
+		if failure := controllerHandshakeFailure(controllerLink(client, server)); failure != nil {
+			return failure
+		}
+	}
+	if server.IsBroker() && client.IsBroker() {
+		return handshakeFailure(brokerLink(client, server))
+	}
+	return nil
 }

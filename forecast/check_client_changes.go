@@ -68,9 +68,9 @@ func adviceForChange(change recentChange) string {
 	}
 }
 
-// canFailClients takes a change that has a possible effect, and reports whether that effect
-// is the failure of requests that used to succeed. It is false for routine changes, such as
-// granting access, setting a generous quota or renewing a certificate.
+// canFailClients reports whether a risky change can make requests fail that used to
+// succeed. It is false for routine changes, such as granting access, setting a generous
+// quota or renewing a certificate.
 func canFailClients(change timeline.Change, metadata *image.Image) bool {
 	switch change.Kind {
 	case timeline.ACLAdded:
@@ -78,7 +78,8 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 	case timeline.ACLRemoved, timeline.UserChanged, timeline.FeatureChanged, timeline.BrokerRegistered:
 		return true
 	case timeline.TopicDeleted:
-		return slices.ContainsFunc(change.Topics, func(name string) bool { return metadata.Topics.ByName(name) == nil })
+		isStillMissing := func(topic string) bool { return metadata.Topics.ByName(topic) == nil }
+		return slices.ContainsFunc(change.Topics, isStillMissing)
 	case timeline.ConfigChanged, timeline.QuotaChanged:
 		return !change.IsTopicSetup && canValueFailClients(change.Edit)
 	default:
@@ -88,19 +89,22 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 
 // canValueFailClients is like canFailClients for a change of a configuration or a quota.
 func canValueFailClients(edit timeline.Edit) bool {
-	if l := limitOf(edit.Key); l != nil {
-		after, hasNumber := numberOf(edit.After)
-		return l.failsBelow > 0 && hasNumber && (edit.Before != nil || after < l.failsBelow)
+	if limit := limitOf(edit.Key); limit != nil {
+		after, isNumber := numberOf(edit.After)
+		if limit.failsBelow == 0 || !isNumber {
+			return false
+		}
+		// Setting a limit for the first time is routine, unless the value is low.
+		return edit.Before != nil || after < limit.failsBelow
 	}
 
-	isCompacted := func(policy *string) bool { return policy != nil && strings.Contains(*policy, "compact") }
 	switch key := strings.TrimPrefix(edit.Key, "log."); {
 	case key == "cleanup.policy":
 		return isCompacted(edit.After) && !isCompacted(edit.Before)
 	case strings.Contains(key, "ssl.key"):
-		// Setting the key store is how a broker is made to load a renewed certificate.
+		// Operators set the keystore to make a broker load a renewed certificate.
 		return false
 	default:
-		return strings.Contains(key, "listener") || strings.Contains(key, "ssl.") || strings.Contains(key, "sasl.")
+		return isConnectionSetting(key)
 	}
 }

@@ -29,7 +29,7 @@ func init() {
 // clientBound is a static broker configuration that bounds a setting of the clients.
 type clientBound struct {
 	brokerKey string
-	isMinimum bool
+	isMinimum bool // whether brokerKey is a lower bound instead of an upper bound
 
 	clientKey     string
 	clientDefault int64 // of the Java client since Kafka 3.0
@@ -87,9 +87,11 @@ func checkClientLimits(p *pass) {
 	for _, bound := range clientBounds {
 		brokersByLimit := map[int64][]int32{}
 		for _, id := range slices.Sorted(maps.Keys(configs)) {
-			limit, isNumber := numberOf(configs[id].Value[bound.brokerKey].Value)
-			if isNumber && bound.rejectsDefault(int64(limit)) {
-				brokersByLimit[int64(limit)] = append(brokersByLimit[int64(limit)], id)
+			running := configs[id].Value[bound.brokerKey]
+			number, isNumber := numberOf(running.Value)
+			limit := int64(number)
+			if isNumber && bound.rejectsDefault(limit) {
+				brokersByLimit[limit] = append(brokersByLimit[limit], id)
 			}
 		}
 

@@ -24,7 +24,8 @@ func init() {
 // tolerableClockSkew is the largest clock difference that is not reported.
 const tolerableClockSkew = 30 * time.Second
 
-// clockOffset returns how far the active controller's clock is ahead of this machine's.
+// clockOffset returns how far the active controller's clock is ahead of this machine's. It
+// returns 0 if no active controller has answered.
 func (p *pass) clockOffset() time.Duration {
 	if leader := p.cluster.LeaderQuery(); leader != nil {
 		return time.Duration(leader.ClockOffsetMillis) * time.Millisecond
@@ -47,6 +48,7 @@ func checkClock(p *pass) {
 	leader := p.cluster.LeaderQuery()
 	place := finding.Place{File: remote.Scheme + leader.Status.Value.Answered}
 	if leader.IsForwarded {
+		// The address that answered is only the local end of a port-forward.
 		place.File = leader.Address
 	}
 

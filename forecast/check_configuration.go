@@ -14,8 +14,8 @@ import (
 )
 
 func init() {
-	// This check does not need collect.KindVersion, because a version is assumed only if
-	// it accepts the file, or if no version does.
+	// This check does not need collect.KindVersion. If kraftctl has to guess the version, it
+	// picks one that accepts the file, so a rejection means that every version rejects it.
 	register(check{
 		subject: "the configuration",
 		stage:   stageConfiguration,
@@ -45,7 +45,7 @@ func checkConfigurationIsAccepted(p *pass, n *node) {
 		return
 	}
 
-	p.exit(n, finding.Finding{
+	f := finding.Finding{
 		Rule:     cmp.Or(string(problem.Code), validate.KafkaRejects.Slug),
 		Severity: finding.Error,
 		Key:      problem.Key,
@@ -54,14 +54,16 @@ func checkConfigurationIsAccepted(p *pass, n *node) {
 		Why: fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.",
 			p.version),
 		Fix: cmp.Or(problem.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
-	}, problem.Message)
+	}
+	p.exit(n, f, problem.Message)
 }
 
 // checkDuplicateLogDirs predicts an exit if log.dirs lists a directory twice. This affects
 // Kafka 4.1 and earlier; later versions drop the duplicate.
 func checkDuplicateLogDirs(p *pass, n *node) {
 	distinct := slices.Compact(slices.Sorted(slices.Values(n.LogDirs)))
-	if p.version > release.V4_1 || len(distinct) == len(n.LogDirs) {
+	hasDuplicate := len(distinct) < len(n.LogDirs)
+	if !hasDuplicate || p.version > release.V4_1 {
 		return
 	}
 

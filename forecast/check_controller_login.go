@@ -82,14 +82,18 @@ func checkOwnPLAINLogin(p *pass, n *node) {
 		return
 	}
 
-	if failure := p.authenticationFailure(controllerLink(n, n), nil); failure != nil {
-		place := n.Place(mechanismPrefix(n.ControllerListenerName(), "PLAIN")+"sasl.jaas.config", "sasl.jaas.config")
-		f := neverJoins.At(place, "the controller listener of %s rejects the node's own PLAIN credentials", n.Title())
-		f.Severity = finding.Warning
-		f.Why = "If the other controllers define the same users, they will reject the node too."
-		f.Fix = failure.fix
-		p.report(f.WithEvidence(failure.detail))
+	// PLAIN users are defined in the JAAS entry, so no metadata is needed.
+	failure := p.authenticationFailure(controllerLink(n, n), nil)
+	if failure == nil {
+		return
 	}
+
+	place := n.Place(mechanismPrefix(n.ControllerListenerName(), "PLAIN")+"sasl.jaas.config", "sasl.jaas.config")
+	f := neverJoins.At(place, "the controller listener of %s rejects the node's own PLAIN credentials", n.Title())
+	f.Severity = finding.Warning
+	f.Why = "If the other controllers define the same users, they will reject the node too."
+	f.Fix = failure.fix
+	p.report(f.WithEvidence(failure.detail))
 }
 
 // checkSCRAMUser looks up a broker's SCRAM credentials in the metadata when no controller's

@@ -71,17 +71,21 @@ func checkControllersRespond(p *pass) {
 
 		// If the user passed the address, a rejected login or a closed connection only
 		// shows that kraftctl's client settings are wrong.
+		usedNodeSettings := client != nil
+		isLoginRefused := usedNodeSettings && reason.Cause == collect.LoginRefused
+		isConnectionClosed := usedNodeSettings && reason.Cause == collect.ConnectionClosed
+
 		switch {
 		case query.Status.Known():
 			reportBrokerListeners(p, query)
-		case reason.Cause == collect.LoginRefused && client != nil:
+		case isLoginRefused:
 			p.markChecked(areaControllers)
 			f := controllersUnavailable.At(client.quorumPlace(),
 				"%s cannot authenticate to the controllers", client.Title())
 			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
 			f.Fix = reason.Hint
 			p.report(f.WithEvidence(reason.Message))
-		case reason.Cause == collect.NoLeader, reason.Cause == collect.ConnectionClosed && client != nil:
+		case reason.Cause == collect.NoLeader || isConnectionClosed:
 			p.markChecked(areaControllers)
 			reportMissingLeader(p, query)
 		default:
@@ -148,9 +152,10 @@ func checkQuorumHealth(p *pass) {
 	}
 	p.markChecked(areaControllers)
 
-	asNode := len(leader.ConfigFiles) > 0
+	usedNodeSettings := len(leader.ConfigFiles) > 0
 	place := p.placeOfQuery(leader)
-	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, asNode)
+	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings)
+
 	if leader.IsForwarded && !p.cluster.Advertised.Known() {
 		p.skip("the advertised addresses", "a port-forward bypasses the DNS names and Services that clients use")
 	}
@@ -201,6 +206,7 @@ func checkLeaderMetadata(p *pass) {
 
 		because := failure.String()
 		if failure.Cause == collect.CorruptMetadata {
+			// The message has the form "SERVER: PROBLEM".
 			server, problem, _ := strings.Cut(failure.Message, ": ")
 			f := damagedLeader.At(finding.Place{File: server}, "the active controller's metadata log is corrupt")
 			p.report(f.WithEvidence(problem))

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 var tooManyCordons = finding.Register(finding.Rule{
@@ -55,41 +54,59 @@ func checkCordons(p *pass) {
 
 	// Fenced brokers count, because the controller places replicas on them if it must.
 	usable := len(metadata.Brokers) - len(cordoned)
-	f := tooManyCordons.At(place, "only %d of %s can receive new replicas",
-		usable, text.Count(len(metadata.Brokers), "broker"))
-	f.Key = cordonKey
-	f.Severity = finding.Warning
-	f = f.WithEvidence("all log directories are cordoned on " + text.Nodes("broker", cordoned))
-
-	// A factor above the number of brokers fails with or without the cordons.
-	required := 1
-	isBlocked := func(factor int) bool { return factor > usable && factor <= len(metadata.Brokers) }
-	defaultFactor := p.highestSetting(defaultFactorKey)
-	if isBlocked(defaultFactor) {
-		required = defaultFactor
-		f.Severity = finding.Error
-		f = f.WithEvidence(fmt.Sprintf("%s is %d", defaultFactorKey, defaultFactor))
-	}
-	for _, topic := range internalTopics {
-		if factor := p.highestSetting(topic.factorKey); isBlocked(factor) && metadata.Topics.ByName(topic.name) == nil {
-			required = max(required, factor)
-			f = f.WithEvidence(fmt.Sprintf("%s does not exist yet, and %s is %d", topic.name, topic.factorKey, factor))
-		}
-	}
-
-	if usable >= required {
-		if defaultFactor == 0 {
+	demand := p.brokerDemand(metadata, usable)
+	if usable >= demand.required {
+		if p.highestFactor(defaultFactorKey) == 0 {
 			p.skip("the effect of the cordoned log directories", "the replication factors of the brokers are unknown")
 		}
 		return
+	}
+
+	f := tooManyCordons.At(place, "only %d of %s can receive new replicas",
+		usable, text.Count(len(metadata.Brokers), "broker"))
+	f = f.WithEvidence("all log directories are cordoned on " + text.Nodes("broker", cordoned))
+	f = f.WithEvidence(demand.evidence...)
+	f.Key = cordonKey
+	if !demand.blocksDefaultFactor {
+		f.Severity = finding.Warning
 	}
 	if usable == 0 {
 		f.Message = "no broker can receive new replicas"
 		f.Severity = finding.Error
 		f.Why = "Creating any topic or partition fails with INVALID_REPLICATION_FACTOR."
 	}
-	f.Fix = adviceForCordons(cordoned, required-usable, metadata)
+	f.Fix = adviceForCordons(cordoned, demand.required-usable, metadata)
 	p.report(f)
+}
+
+// brokerDemand describes how many brokers new topics need.
+type brokerDemand struct {
+	required            int      // the highest replication factor that the cordons block, or 1 if there is none
+	blocksDefaultFactor bool     // whether default.replication.factor is among the blocked factors
+	evidence            []string // one line for each blocked factor
+}
+
+// brokerDemand compares the replication factors of new topics with the number of brokers
+// that can still receive replicas.
+func (p *pass) brokerDemand(metadata *image.Image, usable int) brokerDemand {
+	// A factor above the number of brokers fails with or without the cordons.
+	isBlocked := func(factor int) bool { return factor > usable && factor <= len(metadata.Brokers) }
+
+	demand := brokerDemand{required: 1}
+	if factor := p.highestFactor(defaultFactorKey); isBlocked(factor) {
+		demand.required = factor
+		demand.blocksDefaultFactor = true
+		demand.evidence = append(demand.evidence, fmt.Sprintf("%s is %d", defaultFactorKey, factor))
+	}
+	for _, topic := range internalTopics {
+		factor := p.highestFactor(topic.factorKey)
+		if isBlocked(factor) && metadata.Topics.ByName(topic.name) == nil {
+			demand.required = max(demand.required, factor)
+			demand.evidence = append(demand.evidence,
+				fmt.Sprintf("%s does not exist yet, and %s is %d", topic.name, topic.factorKey, factor))
+		}
+	}
+	return demand
 }
 
 // isFullyCordoned reports whether all log directories of a broker are cordoned. It is the
@@ -103,31 +120,41 @@ func isFullyCordoned(broker *image.Broker) bool {
 	return len(broker.Directories) > 0
 }
 
-// highestSetting returns the highest value of a numeric key among the running brokers and
-// the given configurations. It returns 0 if no value is known.
-func (p *pass) highestSetting(key string) int {
+// highestFactor returns the highest value of a replication factor key among the running
+// brokers and the given configurations. It returns 0 if no value is known.
+func (p *pass) highestFactor(key string) int {
 	highest := 0
-	include := func(configs map[string]remote.BrokerConfig) {
-		if number, isNumber := numberOf(configs[key].Value); isNumber {
+	for _, configs := range p.cluster.RemoteConfigs {
+		if number, isNumber := numberOf(configs.Value[key].Value); isNumber {
 			highest = max(highest, int(number))
 		}
 	}
-
-	for _, configs := range p.cluster.RemoteConfigs {
-		include(configs.Value)
-	}
 	for _, n := range p.givenNodes {
-		// Controllers apply the default replication factor, but do not create internal topics.
-		if running := n.facts.RunningConfig; running.Known() {
-			include(running.Value)
-		} else if value, ok := n.Int(key); ok && (n.IsBroker() || key == defaultFactorKey) {
-			highest = max(highest, int(value))
+		if factor, isKnown := n.replicationFactor(key); isKnown {
+			highest = max(highest, factor)
 		}
 	}
 	return highest
 }
 
-// adviceForCordons returns the fix that makes enough cordoned brokers usable.
+// replicationFactor returns the node's value of a key that sets a replication factor. It
+// prefers the value of the running node to the one in the file.
+func (n *node) replicationFactor(key string) (factor int, isKnown bool) {
+	if running := n.facts.RunningConfig; running.Known() {
+		number, isNumber := numberOf(running.Value[key].Value)
+		return int(number), isNumber
+	}
+
+	// Controllers apply the default replication factor, but do not create internal topics.
+	if !n.IsBroker() && key != defaultFactorKey {
+		return 0, false
+	}
+	value, ok := n.Int(key)
+	return int(value), ok
+}
+
+// adviceForCordons returns the fix that makes enough cordoned brokers usable. missing is the
+// number of further brokers that are needed.
 func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) string {
 	var commands []string
 	for _, id := range cordoned {

@@ -29,7 +29,7 @@ func checkDisksAreWritable(p *pass, n *node) {
 		if dir.Meta.Known() {
 			p.markChecked(areaDirectories)
 		} else if n.facts.Ready {
-			// For other nodes, the checks of the start have already been listed as skipped.
+			// If the node is not ready, the simulated start has already listed the directory.
 			p.skip("the log directory "+dir.Path, dir.Meta.Reason.String())
 		}
 	}
@@ -70,7 +70,8 @@ func checkDetachedVersions(p *pass) {
 	}
 }
 
-// checkDetachedClusterIDs reports a node that is alone with its cluster ID. If every ID has
+// checkDetachedClusterIDs compares the cluster IDs of the log directories that were passed
+// without a configuration file, and reports an ID that only one node has. If every ID has
 // several nodes, the machine simply hosts several clusters.
 func checkDetachedClusterIDs(p *pass) {
 	logsByCluster := map[string][]*collect.DetachedLog{}

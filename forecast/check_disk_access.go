@@ -62,11 +62,14 @@ func fullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
 		mebibyte = 1 << 20
 		gibibyte = 1 << 30
 	)
-	if dir.FreeBytes >= dir.TotalBytes/100 || dir.FreeBytes >= gibibyte {
+	onePercent := dir.TotalBytes / 100
+	if dir.FreeBytes >= min(onePercent, gibibyte) {
 		return finding.Finding{}, false
 	}
-	return DiskFull.At(finding.Place{File: dir.Path}, "the disk is full (%d MiB free of %d MiB)",
-		dir.FreeBytes/mebibyte, dir.TotalBytes/mebibyte), true
+
+	f := DiskFull.At(finding.Place{File: dir.Path}, "the disk is full (%d MiB free of %d MiB)",
+		dir.FreeBytes/mebibyte, dir.TotalBytes/mebibyte)
+	return f, true
 }
 
 // unusableDirectoryFinding returns a finding and true if a directory is read-only or has a

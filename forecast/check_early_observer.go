@@ -32,15 +32,15 @@ func init() {
 // recorded starts on 3.9.2 and 4.3.1. New brokers were not affected.
 func checkEarlyObserver(p *pass, n *node) {
 	isNewController := n.IsController() && !n.hasMetadataRecords()
-	if !isNewController || len(n.voterIDs()) > 0 {
+	knowsVoters := len(n.voterIDs()) > 0
+	if !isNewController || knowsVoters {
 		return
 	}
 
 	for _, other := range p.nodes {
 		state := other.log.QuorumState
 		isDynamicVoter := other.isVoter() && other.hasDynamicQuorum()
-		remembersLeader := state != nil && state.LeaderID >= 0
-		if !isDynamicVoter || !remembersLeader {
+		if !isDynamicVoter || !remembersLeader(state) {
 			continue
 		}
 		// A sole voter elects itself before it answers any request.

@@ -42,19 +42,10 @@ func checkEmptyDisk(p *pass, n *node) {
 
 	// The only controller has no cluster to wait for; see checkEmptyLogElection.
 	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.election.leader == n
-	hasFailedDisk := len(n.offline) > 0
 	if live.Known() || intent.StartsRecovery || isOwnQuorum {
 		return
 	}
-	if hasFailedDisk || n.hasAllData() {
-		return
-	}
-
-	formatsEmptyDisk := slices.ContainsFunc(n.facts.Directories, func(dir *collect.Directory) bool {
-		return dir.WillBeFormatted && !dir.HasData
-	})
-	startsOnEmptyDisk := n.IsBroker() && !n.exits() && !n.hasMetadataRecords() && n.hasUnusedFirstDisk()
-	if !formatsEmptyDisk && !startsOnEmptyDisk {
+	if !n.mayHaveLostDisk() {
 		return
 	}
 
@@ -69,24 +60,54 @@ func checkEmptyDisk(p *pass, n *node) {
 		return
 	}
 
-	hasDeadline := !intent.FirstDeploymentUntil.IsZero()
-	clusterWasSeen := cause == collect.NoLeader || cause == collect.NoAnswer
-	mayFormatInExistingCluster := formatsEmptyDisk && cause != collect.Unreachable
-
-	// Before the deadline, a formatted node must be able to restart in a new cluster.
-	mayJoinExistingCluster := !hasDeadline && clusterWasSeen
-	mustWait := p.cluster.IsDeployed() || mayFormatInExistingCluster || mayJoinExistingCluster
-
 	subject := "whether " + n.Title() + " is missing topic records"
 	switch {
-	case mustWait:
+	case p.mustWaitForCluster(n, cause):
 		p.hazard(Hazard{Finding: emptyDiskFinding(n, live.Reason), Remedy: WaitOrOverride, Cause: cause})
 	case cause != collect.Unreachable:
 		p.skip(subject, "the controllers could not be queried ("+live.Reason.Message+")")
-	case !hasDeadline || live.Reason.HasUnusableSettings:
+	case intent.FirstDeploymentUntil.IsZero() || live.Reason.HasUnusableSettings:
 		p.skip(subject, "no active controller was found ("+live.Reason.Message+"), which is normal for a new cluster. "+
 			"If this is an existing cluster, first start the nodes that still have their data")
 	}
+}
+
+// mayHaveLostDisk reports whether the node is about to format or use an empty disk that may
+// replace a lost one.
+func (n *node) mayHaveLostDisk() bool {
+	hasFailedDisk := len(n.offline) > 0
+	if hasFailedDisk || n.hasAllData() {
+		return false
+	}
+	if n.formatsEmptyDisk() {
+		return true
+	}
+	isStartingBroker := n.IsBroker() && !n.exits()
+	return isStartingBroker && !n.hasMetadataRecords() && n.hasUnusedFirstDisk()
+}
+
+// formatsEmptyDisk reports whether ensure will format a log directory that has no data.
+func (n *node) formatsEmptyDisk() bool {
+	return slices.ContainsFunc(n.facts.Directories, func(dir *collect.Directory) bool {
+		return dir.WillBeFormatted && !dir.HasData
+	})
+}
+
+// mustWaitForCluster reports whether a node with an empty disk may belong to a cluster that
+// already exists. cause is why the controllers did not provide the metadata.
+func (p *pass) mustWaitForCluster(n *node, cause collect.Cause) bool {
+	if p.cluster.IsDeployed() {
+		return true
+	}
+	if n.formatsEmptyDisk() && cause != collect.Unreachable {
+		return true
+	}
+
+	// Until the time in --first-deployment-until, a formatted node must be able to restart
+	// in a new cluster.
+	isFirstDeployment := !p.cluster.Intent.FirstDeploymentUntil.IsZero()
+	controllersExist := cause == collect.NoLeader || cause == collect.NoAnswer
+	return controllersExist && !isFirstDeployment
 }
 
 // emptyDiskFinding explains why a node with an empty disk must wait. reason is why the

@@ -23,11 +23,12 @@ func init() {
 // empty. It elects itself at once, and the cluster continues without any of its metadata.
 func checkEmptyLogElection(p *pass, n *node) {
 	intent := p.cluster.Intent
-	self := []int32{n.NodeID}
-	isSoleVoter := slices.Equal(n.voterIDs(), self) || slices.Equal(intent.InitialVoters, self)
 	if !n.IsController() || n.hasMetadataRecords() || intent.StartsRecovery {
 		return
 	}
+
+	self := []int32{n.NodeID}
+	isSoleVoter := slices.Equal(n.voterIDs(), self) || slices.Equal(intent.InitialVoters, self)
 	if !isSoleVoter {
 		warnAboutEmptyController(p, n)
 		return
@@ -39,15 +40,18 @@ func checkEmptyLogElection(p *pass, n *node) {
 	f.Fix = "Mount the node's original disk. If the metadata log is permanently lost, use 'kraftctl recover' with " +
 		"a broker's log directory, or 'kraftctl restore' with a backup."
 
+	// A formatted node with both roles may be a whole new cluster that starts late. If it
+	// has replicas, checkStrayReplicas protects them.
+	mayBeLateFirstStart := n.IsBroker() && !n.metadataDirectory().WillBeFormatted
+
+	// The empty log is a hazard only if there is evidence that the cluster already exists.
 	state := n.log.QuorumState
 	switch {
-	case state != nil && state.LeaderID >= 0:
+	case remembersLeader(state):
 		f = f.WithEvidence(fmt.Sprintf("the quorum-state file shows that the cluster already had a leader in epoch %d",
 			state.LeaderEpoch))
 
-	// A formatted node with both roles may be a whole new cluster that starts late. If it
-	// has replicas, checkStrayReplicas protects them.
-	case p.cluster.IsDeployed() && (n.metadataDirectory().WillBeFormatted || !n.IsBroker()):
+	case p.cluster.IsDeployed() && !mayBeLateFirstStart:
 		f = f.WithEvidence(fmt.Sprintf(
 			"the cluster should already exist, because --first-deployment-until (%s) has passed",
 			intent.FirstDeploymentUntil.UTC().Format(time.RFC3339)))

@@ -49,50 +49,55 @@ func checkFormatting(p *pass, n *node) {
 	}
 
 	for _, dir := range n.facts.Directories {
-		meta := dir.Meta.Value
-		file := metaprops.FileIn(dir.Path)
-		damaged := func(message string) finding.Finding {
-			f := metaPropertiesDamaged.At(finding.Place{File: file}, "%s", message)
-			f.Fix = recreateMetaPropertiesFix(n, file)
-			return f
-		}
-
-		switch {
-		case meta.State == collect.Unformatted:
-			exitUnformatted(p, n, dir, fmt.Sprintf(
-				"No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)",
-				dir.Path))
-
-		case meta.State == collect.Recovering:
-			f := notFormatted.At(finding.Place{File: dir.Path}, "the log directory is part of an unfinished recovery")
-			f = f.WithEvidence(meta.Error)
-			f.Fix = "Finish the recovery with 'kraftctl recover --continue' before you start the node."
-			p.hazard(Hazard{Finding: f, Remedy: FixOnly})
-			p.exit(n, f, "")
-
-		case meta.State == collect.Unreadable && dir.Path == n.MetadataLogDir:
-			f := damaged("cannot read meta.properties").WithEvidence(meta.Error)
-			p.exit(n, f, "Error while reading meta.properties file "+file)
-
-		case meta.State == collect.Unreadable:
-			f := damaged("cannot read meta.properties").WithEvidence(meta.Error)
-			n.offline[dir.Path] = f
-			f.Severity = finding.Warning
-			f.Why = "Kafka will treat the log directory as failed and start without its replicas."
-			p.report(f)
-
-		case meta.NodeID == nil:
-			p.exit(n, damaged("meta.properties has no node ID"), "Error: node ID not found in "+dir.Path)
-
-		case !meta.HasClusterID():
-			p.exit(n, damaged("meta.properties has no cluster ID"), "Error: cluster ID not found in "+dir.Path)
-		}
+		checkMetaProperties(p, n, dir)
 	}
 }
 
-func recreateMetaPropertiesFix(n *node, file string) string {
-	return "Rename meta.properties and recreate it (existing data is kept): " +
+// checkMetaProperties checks the meta.properties file of one log directory.
+func checkMetaProperties(p *pass, n *node, dir *collect.Directory) {
+	meta := dir.Meta.Value
+	file := metaprops.FileIn(dir.Path)
+
+	switch {
+	case meta.State == collect.Unformatted:
+		exitUnformatted(p, n, dir, fmt.Sprintf(
+			"No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)",
+			dir.Path))
+
+	case meta.State == collect.Recovering:
+		f := notFormatted.At(finding.Place{File: dir.Path}, "the log directory is part of an unfinished recovery")
+		f = f.WithEvidence(meta.Error)
+		f.Fix = "Finish the recovery with 'kraftctl recover --continue' before you start the node."
+		p.hazard(Hazard{Finding: f, Remedy: FixOnly})
+		p.exit(n, f, "")
+
+	case meta.State == collect.Unreadable:
+		f := damagedMetaFinding(n, file, "cannot read meta.properties").WithEvidence(meta.Error)
+		if dir.Path == n.MetadataLogDir {
+			p.exit(n, f, "Error while reading meta.properties file "+file)
+			return
+		}
+		n.offline[dir.Path] = f
+		f.Severity = finding.Warning
+		f.Why = "Kafka will treat the log directory as failed and start without its replicas."
+		p.report(f)
+
+	case meta.NodeID == nil:
+		f := damagedMetaFinding(n, file, "meta.properties has no node ID")
+		p.exit(n, f, "Error: node ID not found in "+dir.Path)
+
+	case !meta.HasClusterID():
+		f := damagedMetaFinding(n, file, "meta.properties has no cluster ID")
+		p.exit(n, f, "Error: cluster ID not found in "+dir.Path)
+	}
+}
+
+// damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
+func damagedMetaFinding(n *node, file, message string) finding.Finding {
+	f := metaPropertiesDamaged.At(finding.Place{File: file}, "%s", message)
+	f.Fix = "Rename meta.properties and recreate it (existing data is kept): " +
 		text.MoveAsideCommand(file) + " && " + n.ensureCommand()
+	return f
 }
 
 // exitUnformatted records that a node will exit because dir has no meta.properties. The
@@ -112,6 +117,7 @@ func exitUnformatted(p *pass, n *node, dir *collect.Directory, kafkaMessage stri
 		f.Fix = "Mount the disk. If the node or the disk is new, format it: " + n.ensureCommand()
 	}
 
+	// If an earlier problem already stops the node, formatting would not let it start.
 	if n.outcome == Starts {
 		n.isUnformatted = true
 	}

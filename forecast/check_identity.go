@@ -44,50 +44,67 @@ func init() {
 // checkDirectoryOwners compares each meta.properties with the configuration and with the
 // node's other directories (MetaPropertiesEnsemble.verify).
 func checkDirectoryOwners(p *pass, n *node) {
-	reject := func(f finding.Finding, kafkaMessage string) {
-		p.hazard(Hazard{Finding: f, Remedy: FixOnly})
-		p.exit(n, f, kafkaMessage)
-	}
-
-	expected := p.cluster.Intent.ClusterID
 	for _, dir := range n.facts.Directories {
-		meta := dir.Meta.Value
-		file := metaprops.FileIn(dir.Path)
-		place := finding.Place{File: file}
-
-		switch {
-		case !meta.HasClusterID():
-		case expected != "" && meta.ClusterID != expected:
-			f := OtherCluster.At(place, "the log directory belongs to another cluster")
-			f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
-				metaprops.ShowClusterID(meta.ClusterID), expected))
-			f.Why = "The node would not join the intended cluster."
-			f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs. To see the IDs on disk, run: " +
-				"kraftctl info -c " + text.ShellQuote(n.File)
-			if meta.EmptyClusterID {
-				f.Fix = "If the node was formatted without a cluster ID on purpose, pass --cluster-id auto. " + f.Fix
-			}
-			reject(f, "")
-		case expected == "" && meta.ClusterID != n.facts.ClusterID():
-			f := validate.ClusterIDDiffers.Finding(place,
-				"the log directories of %s have different cluster IDs", n.Title())
-			f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
-				dir.Path, metaprops.ShowClusterID(meta.ClusterID), n.facts.ClusterID()))
-			reject(f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
-				file, n.facts.ClusterID(), meta.ClusterID))
-		}
-
-		areBothIDsKnown := meta.NodeID != nil && n.NodeID >= 0
-		if areBothIDsKnown && *meta.NodeID != n.NodeID {
-			f := validate.MetaNodeIDDiffers.Finding(place,
-				"the log directory belongs to node %d, but %s has node.id=%d",
-				*meta.NodeID, n.File, n.NodeID)
-			f.Fix = fmt.Sprintf("Mount the disk of node %d, or correct node.id. If Kafka is started with "+
-				"--override node.id=%d, pass --set node.id=%[2]d to kraftctl.", n.NodeID, *meta.NodeID)
-			reject(f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.",
-				*meta.NodeID, n.NodeID, file))
-		}
+		checkStoredClusterID(p, n, dir)
+		checkStoredNodeID(p, n, dir)
 	}
+}
+
+// checkStoredClusterID compares a directory's cluster ID with --cluster-id or, if that flag
+// is not set, with the node's other directories.
+func checkStoredClusterID(p *pass, n *node, dir *collect.Directory) {
+	meta := dir.Meta.Value
+	if !meta.HasClusterID() {
+		return
+	}
+	file := metaprops.FileIn(dir.Path)
+	place := finding.Place{File: file}
+
+	switch expected := p.cluster.Intent.ClusterID; {
+	case expected != "" && meta.ClusterID != expected:
+		f := OtherCluster.At(place, "the log directory belongs to another cluster")
+		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
+			metaprops.ShowClusterID(meta.ClusterID), expected))
+		f.Why = "The node would not join the intended cluster."
+		f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs. To see the IDs on disk, run: " +
+			"kraftctl info -c " + text.ShellQuote(n.File)
+		if meta.EmptyClusterID {
+			f.Fix = "If the node was formatted without a cluster ID on purpose, pass --cluster-id auto. " + f.Fix
+		}
+		rejectForeignDirectory(p, n, f, "")
+
+	case expected == "" && meta.ClusterID != n.facts.ClusterID():
+		f := validate.ClusterIDDiffers.Finding(place,
+			"the log directories of %s have different cluster IDs", n.Title())
+		f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
+			dir.Path, metaprops.ShowClusterID(meta.ClusterID), n.facts.ClusterID()))
+		rejectForeignDirectory(p, n, f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
+			file, n.facts.ClusterID(), meta.ClusterID))
+	}
+}
+
+// checkStoredNodeID compares a directory's node ID with node.id.
+func checkStoredNodeID(p *pass, n *node, dir *collect.Directory) {
+	stored := dir.Meta.Value.NodeID
+	areBothIDsKnown := stored != nil && n.NodeID >= 0
+	if !areBothIDsKnown || *stored == n.NodeID {
+		return
+	}
+
+	file := metaprops.FileIn(dir.Path)
+	f := validate.MetaNodeIDDiffers.Finding(finding.Place{File: file},
+		"the log directory belongs to node %d, but %s has node.id=%d", *stored, n.File, n.NodeID)
+	f.Fix = fmt.Sprintf("Mount the disk of node %d, or correct node.id. If Kafka is started with "+
+		"--override node.id=%d, pass --set node.id=%[2]d to kraftctl.", n.NodeID, *stored)
+	rejectForeignDirectory(p, n, f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.",
+		*stored, n.NodeID, file))
+}
+
+// rejectForeignDirectory records that a node will exit, and that ensure must not start it
+// even with an override.
+func rejectForeignDirectory(p *pass, n *node, f finding.Finding, kafkaMessage string) {
+	p.hazard(Hazard{Finding: f, Remedy: FixOnly})
+	p.exit(n, f, kafkaMessage)
 }
 
 // checkDirectoryIDs finds directories that are copies of each other (KIP-858).

@@ -38,7 +38,7 @@ func checkInternalTopics(p *pass) {
 	if metadata == nil || len(metadata.Brokers) == 0 {
 		return
 	}
-	brokers := len(metadata.Brokers)
+	brokerCount := len(metadata.Brokers)
 
 	for _, topic := range internalTopics {
 		if metadata.Topics.ByName(topic.name) != nil {
@@ -46,16 +46,16 @@ func checkInternalTopics(p *pass) {
 		}
 		for _, n := range p.givenNodes {
 			factor, ok := n.Int(topic.factorKey)
-			if !ok || !n.IsBroker() || int(factor) <= brokers {
+			if !ok || !n.IsBroker() || int(factor) <= brokerCount {
 				continue
 			}
 			f := tooFewBrokers.At(n.Place(topic.factorKey),
-				"%s is %d, but the cluster has only %s", topic.factorKey, factor, text.Count(brokers, "broker"))
+				"%s is %d, but the cluster has only %s", topic.factorKey, factor, text.Count(brokerCount, "broker"))
 			f.Key = topic.factorKey
 			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.",
 				topic.feature, topic.name)
 			f.Fix = fmt.Sprintf("Set %s=%d on all brokers and restart them, or add more brokers.",
-				topic.factorKey, brokers)
+				topic.factorKey, brokerCount)
 			p.report(f)
 			break // the fix covers all brokers
 		}

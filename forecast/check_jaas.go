@@ -2,7 +2,6 @@ package forecast
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -55,7 +54,7 @@ func checkJAASEntry(p *pass, n *node, listener, mechanism string) {
 	subject := "the SASL credentials of " + n.Title()
 	key := mechanismPrefix(listener, mechanism) + "sasl.jaas.config"
 	entry, isSet := n.ExplicitValue(key)
-	jaasFile := n.facts.UsesJAASFile
+	usesJAASFile := n.facts.UsesJAASFile
 
 	switch {
 	case n.Unresolved(key):
@@ -70,23 +69,30 @@ func checkJAASEntry(p *pass, n *node, listener, mechanism string) {
 			p.exit(n, f, err.Error())
 		}
 
-	case !jaasFile.Known():
+	case !usesJAASFile.Known():
 		p.skip(subject, key+" is not set, so Kafka must be started with a JAAS file (java.security.auth.login.config)")
 
-	case jaasFile.Value:
+	case usesJAASFile.Value:
 		p.skip(subject, "the credentials are in the JAAS file that KAFKA_OPTS points to")
 
 	default:
-		f := loginMissing.At(n.Place("listener.security.protocol.map", "listeners"),
-			"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
-		f.Key = key
-		f.Fix = "Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, run kraftctl with the same KAFKA_OPTS."
-		if !slices.ContainsFunc(n.Listeners, func(e config.Endpoint) bool { return e.Name == listener }) {
-			f.Place = n.Place()
-			f = f.WithEvidence("listener " + listener + " comes from a dynamic config in the broker's snapshot")
-			f.Fix = "Set " + key + " in the configuration file, even if a dynamic config sets it too."
-		}
+		f := missingJAASFinding(n, listener, mechanism, key)
 		p.exit(n, f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. "+
 			"System property 'java.security.auth.login.config' is not set", strings.ToLower(listener)))
 	}
+}
+
+// missingJAASFinding reports that key, the JAAS entry for a mechanism of a listener, is not set.
+func missingJAASFinding(n *node, listener, mechanism, key string) finding.Finding {
+	f := loginMissing.At(n.Place("listener.security.protocol.map", "listeners"),
+		"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
+	f.Key = key
+	f.Fix = "Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, run kraftctl with the same KAFKA_OPTS."
+
+	if !n.hasListenerInFile(listener) {
+		f.Place = n.Place()
+		f = f.WithEvidence("listener " + listener + " comes from a dynamic config in the broker's snapshot")
+		f.Fix = "Set " + key + " in the configuration file, even if a dynamic config sets it too."
+	}
+	return f
 }

@@ -37,10 +37,11 @@ func checkJoin(p *pass, n *node) {
 		return
 	}
 
-	// A port can be forwarded to a controller's listener, and no file shows that. Only preflight
-	// is documented to run where the addresses in the configuration apply unchanged.
+	// A controller whose own address is not in its file may be reached through a forwarded
+	// port. That can be ruled out only if the configuration is known to apply unchanged.
 	listsOwnAddress := n.hasDynamicQuorum() || slices.ContainsFunc(n.controllerAddresses(), n.mayListenAt)
-	if n.IsController() && !listsOwnAddress && n.facts.Config.Certainty == collect.Assumed {
+	mayBeForwarded := !listsOwnAddress && n.facts.Config.Certainty == collect.Assumed
+	if n.IsController() && mayBeForwarded {
 		p.skip("the controller address of "+n.Title(), "none of the controller addresses in "+n.File+
 			" matches the node's own listener, which is correct only if a port is forwarded to that listener")
 		return
@@ -70,10 +71,10 @@ func checkJoin(p *pass, n *node) {
 
 // reportJoinFailure reports that a node cannot connect to the leader.
 func reportJoinFailure(p *pass, n, leader *node, failure *connectionFailure) {
-	// A dedicated controller that the leader can still connect to starts and learns of the
-	// leader, although it cannot fetch the log (seen on 3.9.2 and 4.3.1). The cluster works,
-	// as it does with one failed disk.
-	if !n.IsBroker() && n.isVoterFor(leader) && p.voteRequestFailure(leader, n) == nil {
+	// If the connection works in the other direction, a dedicated controller still starts
+	// and learns of the leader, but cannot fetch the log (seen on 3.9.2 and 4.3.1).
+	isDedicatedVoter := !n.IsBroker() && n.isVoterFor(leader)
+	if isDedicatedVoter && p.voteRequestFailure(leader, n) == nil {
 		f := failure.finding(neverJoins, n.quorumPlace(), n.Title()+" will not replicate the metadata log")
 		f.Severity = finding.Warning
 		f.Why = "The cluster will start, but the controller will fall behind. The quorum will then " +

@@ -59,8 +59,8 @@ func checkLastReplicas(p *pass, n *node) {
 		return
 	}
 
-	isExtract := p.mayBeExtract(n)
-	if isExtract {
+	lacksTopicData := p.mayBeCopyWithoutTopicData(n)
+	if lacksTopicData {
 		p.skip("the topic records of "+n.Title(), "no partition directory has any segment or index file, as in a copy "+
 			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' "+
 			"before you start it")
@@ -72,7 +72,7 @@ func checkLastReplicas(p *pass, n *node) {
 		if !slices.Contains(partition.Candidates(), n.NodeID) {
 			continue
 		}
-		if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && isExtract {
+		if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && lacksTopicData {
 			continue
 		}
 		if risk := p.leadershipRiskOf(n, topic, &partition); risk != noRisk {
@@ -87,10 +87,10 @@ func checkLastReplicas(p *pass, n *node) {
 	}
 }
 
-// mayBeExtract reports whether a broker's directories may be a copy that was made for diagnosis,
-// without the topic data. Only doctor is run on such copies, away from their cluster. A job that
-// deletes *.log files leaves the indexes behind.
-func (p *pass) mayBeExtract(n *node) bool {
+// mayBeCopyWithoutTopicData reports whether a broker's directories may have been copied for
+// diagnosis without the topic data. Only doctor is run on such copies. The indexes must be
+// missing too, because a cleanup job that deletes *.log files leaves them behind.
+func (p *pass) mayBeCopyWithoutTopicData(n *node) bool {
 	if p.command != Doctor || p.metadataSource != fromOwnCopy || len(n.replicas()) == 0 {
 		return false
 	}
@@ -109,16 +109,18 @@ func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Pa
 		return noRisk
 	}
 
-	others := slices.DeleteFunc(slices.Clone(partition.Candidates()), func(id int32) bool { return id == n.NodeID })
-	registration := p.metadata.Brokers[n.NodeID]
-	isFenced := registration == nil || registration.Fenced
-	allAreKnown := !p.isPartial && p.metadataSource != fromLiveCluster
+	hasOtherCandidates := slices.ContainsFunc(partition.Candidates(), func(id int32) bool { return id != n.NodeID })
+	isClusterRunning := p.metadataSource == fromLiveCluster
+	allNodesAreSimulated := !p.isPartial && !isClusterRunning
 
 	// After an outage, the controllers consider every broker alive until its session expires.
 	// A broker that registers before then stays in the ISR (seen on 3.9.2). A running cluster
 	// also cannot elect another replica until it has fenced the leader.
-	canBeReplaced := len(others) > 0 || p.metadataSource == fromLiveCluster && len(partition.Replicas) > 1
-	if gap == diskLost && canBeReplaced && !isFenced && !allAreKnown {
+	registration := p.metadata.Brokers[n.NodeID]
+	seemsAlive := registration != nil && !registration.Fenced && !allNodesAreSimulated
+	hasLiveFollowers := isClusterRunning && len(partition.Replicas) > 1
+	canBeReplaced := hasOtherCandidates || hasLiveFollowers
+	if gap == diskLost && seemsAlive && canBeReplaced {
 		return notFencedYet
 	}
 
@@ -129,7 +131,7 @@ func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Pa
 		return unflushedTail
 	case len(partition.Replicas) == 1:
 		return onlyReplica
-	case len(others) > 0 && !allAreKnown:
+	case hasOtherCandidates && !allNodesAreSimulated:
 		return leaderIfFirstUp
 	default:
 		return erasesOthers
@@ -145,7 +147,8 @@ func (p *pass) hasRunningCandidate(n *node, partition *image.Partition) bool {
 	return slices.ContainsFunc(partition.Candidates(), func(id int32) bool {
 		isStarting := slices.ContainsFunc(p.nodes, func(other *node) bool { return other.NodeID == id })
 		broker := p.metadata.Brokers[id]
-		return id != n.NodeID && !isStarting && broker != nil && !broker.Fenced
+		isUnfenced := broker != nil && !broker.Fenced
+		return id != n.NodeID && !isStarting && isUnfenced
 	})
 }
 
@@ -181,14 +184,14 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
 		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, " +
 			"it could become leader with an empty log, and the other replicas would delete their records."
-		f.Fix = keepRecordsFix(p, n, partitions, true)
+		f.Fix = keepRecordsFix(p, n, partitions, risk)
 		p.askControllers()
 		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Remedy: WaitOrOverride, Affected: partitions})
 
 	case erasesOthers:
 		f := disks.LastReplica.At(place,
 			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
-		f.Fix = keepRecordsFix(p, n, partitions, false)
+		f.Fix = keepRecordsFix(p, n, partitions, risk)
 		p.askControllers()
 		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Affected: partitions})
 	}
@@ -196,7 +199,7 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 
 // keepRecordsFix returns advice on how to get another replica of the partitions elected.
 // It also records the partitions in p.erasures.
-func keepRecordsFix(p *pass, n *node, partitions []string, isUnfenced bool) string {
+func keepRecordsFix(p *pass, n *node, partitions []string, risk leadershipRisk) string {
 	action := "start"
 	if n.isUnformatted {
 		action = "format or start"
@@ -210,7 +213,7 @@ func keepRecordsFix(p *pass, n *node, partitions []string, isUnfenced bool) stri
 	isLost := func(_ *image.Partition, name string) bool { return missing[name] }
 
 	// Another replica can be elected only in a running cluster that has fenced this broker.
-	mustStartOthers := isUnfenced || p.metadataSource != fromLiveCluster
+	mustStartOthers := risk == notFencedYet || p.metadataSource != fromLiveCluster
 	if erasure := disks.PredictErasure(n.NodeID, mustStartOthers, p.metadata, isLost); erasure != nil {
 		p.erasures = append(p.erasures, erasure)
 		fix += " To keep the records, " + erasure.Fix

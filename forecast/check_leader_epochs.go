@@ -23,13 +23,14 @@ func init() {
 // checkLeaderEpochs finds replicas with a later leader epoch than the metadata (KAFKA-18723).
 func checkLeaderEpochs(p *pass, n *node) {
 	if p.metadataSource == fromOwnCopy {
-		return // this is how a copy that is merely behind looks
+		return // the node's own metadata log may simply lack the latest leader changes
 	}
 
 	for _, dir := range n.loadedDirectories() {
 		var ahead []string
 		for _, r := range dir.Contents.Value.Replicas {
-			if mismatch := disks.CompareReplica(r, n.NodeID, p.metadata); mismatch.Danger == disks.LaterLeaderEpoch {
+			mismatch := disks.CompareReplica(r, n.NodeID, p.metadata)
+			if mismatch.Danger == disks.LaterLeaderEpoch {
 				ahead = append(ahead, fmt.Sprintf("%s (epoch %d on disk, epoch %d in the metadata)",
 					r.Name, mismatch.LeaderEpoch, mismatch.KnownLeaderEpoch))
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -51,49 +52,66 @@ func checkLimits(p *pass) {
 		return
 	}
 
-	var findings []finding.Finding
-	values := map[string]storedValue{}
-	assess := func(stored storedValue, f *finding.Finding) {
-		if f != nil {
-			findings = append(findings, *f)
-			values[f.Message] = stored
-		}
+	problems := slices.Concat(assessConfigs(metadata), assessQuotas(metadata))
+	slices.SortFunc(problems, func(a, b valueProblem) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Message, b.Message))
+	})
+	if omitted := len(problems) - maxValueFindings; omitted > 0 {
+		problems = problems[:maxValueFindings]
+		problems[0].Finding = problems[0].WithEvidence(text.Count(omitted, "similar value") + " not listed")
 	}
 
+	for _, problem := range problems {
+		problem.Place = place
+		p.report(withValueFix(problem.Finding, problem.stored, p.recentChanges(), metadata))
+	}
+}
+
+// valueProblem is a finding together with the value that it is about.
+type valueProblem struct {
+	finding.Finding
+	stored storedValue
+}
+
+// assessConfigs returns the dynamic configs that are too restrictive, in no particular order.
+func assessConfigs(metadata *image.Image) []valueProblem {
 	hasOlderBroker := hasBrokerBeforeKafka37(metadata)
+
+	var problems []valueProblem
 	for resource, configs := range metadata.Configs {
 		for key, value := range configs {
 			isRestriction := key == impact.MinISR || limitOf(key) != nil
 			if !isRestriction || hasNoEffect(resource, key, metadata) {
 				continue
 			}
+
 			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
-			assess(stored, assessLimit(stored))
+			f := assessLimit(stored)
 			isTopicMinISR := key == impact.MinISR && resource.Type == image.TopicConfig
 			if hasOlderBroker && isTopicMinISR {
-				assess(stored, assessMinISR(stored, metadata.Topics.ByName(resource.Name)))
+				f = assessMinISR(stored, metadata.Topics.ByName(resource.Name))
+			}
+			if f != nil {
+				problems = append(problems, valueProblem{Finding: *f, stored: stored})
 			}
 		}
 	}
+	return problems
+}
+
+// assessQuotas returns the quotas that are too restrictive, in no particular order.
+func assessQuotas(metadata *image.Image) []valueProblem {
+	var problems []valueProblem
 	for name, quota := range metadata.Quotas {
 		for key, number := range quota.Values {
 			value := strconv.FormatFloat(number, 'f', -1, 64)
 			stored := storedValue{owner: name, entity: quotaEntity(quota.Entity), key: key, value: value}
-			assess(stored, assessLimit(stored))
+			if f := assessLimit(stored); f != nil {
+				problems = append(problems, valueProblem{Finding: *f, stored: stored})
+			}
 		}
 	}
-
-	slices.SortFunc(findings, func(a, b finding.Finding) int {
-		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Message, b.Message))
-	})
-	if omitted := len(findings) - maxValueFindings; omitted > 0 {
-		findings = findings[:maxValueFindings]
-		findings[0] = findings[0].WithEvidence(text.Count(omitted, "similar value") + " not listed")
-	}
-	for _, f := range findings {
-		f.Place = place
-		p.report(withValueFix(f, values[f.Message], p.recentChanges(), metadata))
-	}
+	return problems
 }
 
 // ownerName names a config resource in messages, as in "topic orders".
@@ -104,8 +122,9 @@ func ownerName(resource image.Resource) string {
 	return image.NameOrNumber(image.ConfigTypes, resource.Type) + " " + resource.Name
 }
 
-// hasNoEffect detects a value for a broker that no longer exists, and the retention of a
-// topic that is only compacted.
+// hasNoEffect reports whether a value cannot restrict clients. That is the case for a broker
+// that no longer exists, for the retention of a topic that is only compacted, and for all
+// resources other than brokers and topics.
 func hasNoEffect(resource image.Resource, key string, metadata *image.Image) bool {
 	switch resource.Type {
 	case image.BrokerConfig:
@@ -122,19 +141,22 @@ func hasNoEffect(resource image.Resource, key string, metadata *image.Image) boo
 // assessLimit returns a finding if a value is too low for clients to work, and otherwise
 // nil.
 func assessLimit(stored storedValue) *finding.Finding {
-	l := limitOf(stored.key)
+	limit := limitOf(stored.key)
 	number, isNumber := numberOf(&stored.value)
-	if l == nil || !isNumber || number < l.lowestValid || number >= l.crippledBelow {
+	if limit == nil || !isNumber {
+		return nil
+	}
+	if number < limit.lowestValid || number >= limit.crippledBelow {
 		return nil
 	}
 
 	const maxOwnerLength = 60
 	owner := text.Truncate(stored.owner, maxOwnerLength)
 	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, owner)
-	f.Why = sentenceOf(l.effect) + " The limit is so low that no client can work."
-	if number >= l.blocksBelow {
+	f.Why = sentenceOf(limit.effect) + " The limit is so low that no client can work."
+	if number >= limit.blocksBelow {
 		f.Severity = finding.Warning
-		f.Why = sentenceOf(l.effect) + " The limit is so low that most clients are affected."
+		f.Why = sentenceOf(limit.effect) + " The limit is so low that most clients are affected."
 	}
 	return &f
 }
@@ -178,20 +200,13 @@ func assessMinISR(stored storedValue, topic *image.Topic) *finding.Finding {
 func withValueFix(
 	f finding.Finding, stored storedValue, changes []recentChange, metadata *image.Image,
 ) finding.Finding {
-	var previous *string
-	for _, change := range changes {
-		entity := quotaEntity(change.Edit.Entity)
-		if change.Kind == timeline.ConfigChanged {
-			entity = configEntity(change.Edit.Resource)
+	var previous *string // nil deletes the value
+	if change, found := lastChangeOf(stored, changes); found {
+		f.Changes = []finding.Change{change.summary}
+		before := change.Edit.Before
+		if before != nil && assessLimit(storedValue{key: stored.key, value: *before}) == nil {
+			previous = before
 		}
-		if change.Edit.Key == stored.key && sameArguments(entity, stored.entity) {
-			f.Changes = []finding.Change{change.summary}
-			previous = change.Edit.Before
-			break
-		}
-	}
-	if previous != nil && assessLimit(storedValue{key: stored.key, value: *previous}) != nil {
-		previous = nil
 	}
 
 	advice := "Delete the value"
@@ -204,6 +219,17 @@ func withValueFix(
 	}
 	f.Key = stored.key
 	return f
+}
+
+// lastChangeOf returns the change that set a value. changes are sorted newest first.
+func lastChangeOf(stored storedValue, changes []recentChange) (recentChange, bool) {
+	return sliceutil.Find(changes, func(change recentChange) bool {
+		entity := quotaEntity(change.Edit.Entity)
+		if change.Kind == timeline.ConfigChanged {
+			entity = configEntity(change.Edit.Resource)
+		}
+		return change.Edit.Key == stored.key && sameArguments(entity, stored.entity)
+	})
 }
 
 // sameArguments reports whether a and b have the same elements. It ignores the order,

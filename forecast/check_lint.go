@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -43,8 +44,7 @@ func checkLint(p *pass) {
 	}
 
 	for _, f := range lint.Findings {
-		owner := slices.IndexFunc(p.cluster.Nodes, func(n *collect.Node) bool { return n.Owns(f.File) })
-		if owner >= 0 && (p.cluster.Nodes[owner].Ready || hasRule(f, advertisingRules...)) {
+		if p.cannotExplainOutage(f) {
 			f.Severity = min(f.Severity, finding.Warning)
 		}
 		if f.Severity > finding.Info {
@@ -53,7 +53,18 @@ func checkLint(p *pass) {
 	}
 }
 
-// attributeLint redirects a finding of the linter that concerns a dynamic config.
+// cannotExplainOutage reports whether a finding of the linter is about a node that is ready
+// despite the finding, or about a setting of a node that concerns only clients.
+func (p *pass) cannotExplainOutage(f finding.Finding) bool {
+	owner, found := sliceutil.Find(p.cluster.Nodes, func(n *collect.Node) bool { return n.Owns(f.File) })
+	if !found {
+		return false
+	}
+	return owner.Ready || hasRule(f, advertisingRules...)
+}
+
+// attributeLint makes a finding of the linter point to the dynamic config that overrides
+// its key, if there is one. Findings about the text of the file stay unchanged.
 func (p *pass) attributeLint(f finding.Finding) finding.Finding {
 	if rule, ok := validate.Lookup(f.Rule); ok && rule.Textual {
 		return f
@@ -83,7 +94,10 @@ func suggestedValue(n *node, f finding.Finding) string {
 	if setsValue && f.Edit.Key == f.Key {
 		return f.Edit.Text
 	}
-	if definition := config.Definition(n.version, f.Key); definition != nil && definition.Type == release.TypeBoolean {
+
+	// A boolean has only one other value.
+	definition := config.Definition(n.version, f.Key)
+	if definition != nil && definition.Type == release.TypeBoolean {
 		return strconv.FormatBool(!n.effective.Node.Bool(f.Key))
 	}
 	return ""

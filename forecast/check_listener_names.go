@@ -35,14 +35,15 @@ func init() {
 	})
 }
 
-// checkVoterListenerNames blames the voters whose listener name is unknown to the most
-// other voters, because renaming their listeners is the smallest change.
+// checkVoterListenerNames predicts an exit for a voter whose listener name other voters do
+// not have. It blames only the voters that disagree with the most others, because renaming
+// their listeners is the smallest change.
 func checkVoterListenerNames(p *pass) {
 	if p.version < release.V3_9 {
 		return
 	}
 
-	unknownTo := map[*node][]int32{}
+	unknownTo := map[*node][]int32{} // the voters that lack each node's listener name
 	mostUnknown := 0
 	for _, n := range p.nodes {
 		name := n.ControllerListenerName()
@@ -75,14 +76,14 @@ func checkBrokerListenerName(p *pass, n *node) {
 		return
 	}
 
-	var recorded string
+	var recordedName string // the name of one of the voters' listeners
 	ids := slices.Sorted(maps.Keys(voters))
 	for _, id := range ids {
 		for _, endpoint := range voters[id].Endpoints {
 			if strings.EqualFold(endpoint.Name, n.ControllerListenerName()) {
 				return
 			}
-			recorded = endpoint.Name
+			recordedName = endpoint.Name
 		}
 	}
 
@@ -90,14 +91,14 @@ func checkBrokerListenerName(p *pass, n *node) {
 	isAboutToBeRecorded := slices.ContainsFunc(p.nodes, func(other *node) bool {
 		return other.isVoter() && other.isControllerListener(n.ControllerListenerName())
 	})
-	if recorded == "" || isAboutToBeRecorded {
+	if recordedName == "" || isAboutToBeRecorded {
 		return
 	}
 
 	f := unknownListenerFinding(n, ids)
 	f.Why = "In a dynamic quorum, a broker that uses another name than the controllers exits or never registers."
 	f.Fix = fmt.Sprintf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.",
-		recorded)
+		recordedName)
 	p.exit(n, f, unknownEndpointMessage(ids[0], n))
 }
 

@@ -64,7 +64,8 @@ func bindErrorMessage(listener config.Endpoint, javaError string) string {
 func checkPortConflicts(p *pass, n *node) {
 	p.assumeCurrentConfigs(n, "listeners")
 	listeners := n.effective.Listeners()
-	for _, earlier := range p.nodes[:slices.Index(p.nodes, n)] {
+	earlierNodes := p.nodes[:slices.Index(p.nodes, n)]
+	for _, earlier := range earlierNodes {
 		index := slices.IndexFunc(listeners, earlier.bindsTo)
 		if index < 0 || earlier.exits() {
 			continue
@@ -76,18 +77,19 @@ func checkPortConflicts(p *pass, n *node) {
 	}
 }
 
-// attributeListener redirects a finding about a listener that is not in the node's file.
+// attributeListener makes a finding about a listener point to the dynamic config that sets
+// the listener's address. It returns f unchanged if the address is the one in the file.
 func (p *pass) attributeListener(n *node, f finding.Finding, listener config.Endpoint) finding.Finding {
 	if slices.Contains(n.Listeners, listener) {
 		return f
 	}
 
-	// The address of a listener that the file also has can only come from the snapshot, and
-	// stays in effect at the next start whatever the dynamic config says by then.
+	// If the file has the listener at another address, the address comes from the broker's
+	// snapshot. It then applies at the next start even if the dynamic config is changed now.
 	value := ""
 	f.Fix = fmt.Sprintf("Make %s:%d available for the next start, and then move listener %s.",
 		listener.Host, listener.Port, listener.Name)
-	if !slices.ContainsFunc(n.Listeners, func(e config.Endpoint) bool { return e.Name == listener.Name }) {
+	if !n.hasListenerInFile(listener.Name) {
 		value, _ = n.Text("listeners")
 		f.Fix = fmt.Sprintf("Make %s:%d available, or remove listener %s.", listener.Host, listener.Port, listener.Name)
 	}
@@ -98,6 +100,11 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 		f = f.WithEvidence("a dynamic config can be changed only while the other controllers have a leader")
 	}
 	return f
+}
+
+// hasListenerInFile reports whether the node's configuration file defines a listener.
+func (n *node) hasListenerInFile(name string) bool {
+	return slices.ContainsFunc(n.Listeners, func(listener config.Endpoint) bool { return listener.Name == name })
 }
 
 // bindsTo reports whether one of the node's listeners occupies the address of other.
@@ -119,6 +126,7 @@ func checkListeners(p *pass, n *node) {
 		p.skip(fmt.Sprintf("the host name of controller %d", id), network.UnresolvedVoters[id])
 	}
 
+	// For a listener without a host, Kafka advertises the machine's host name.
 	advertised := slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners)
 	advertisesHostName := slices.ContainsFunc(advertised, func(e config.Endpoint) bool { return e.Host == "" })
 	if advertisesHostName && network.HostNameError != "" {
@@ -147,21 +155,14 @@ func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[col
 	}
 
 	f := cannotListen.At(n.Place("listeners"), "")
-	f.Fix = fmt.Sprintf("In listeners, use %s://:%d to bind to all interfaces. Put the address that clients use in "+
-		"advertised.listeners.", listener.Name, listener.Port)
+	f.Fix = bindToAllInterfacesFix(listener)
 
 	var javaError string
 	switch bind.Value.Result {
 	case collect.Binds:
 		return
 	case collect.BindsToLoopback:
-		f.Message = fmt.Sprintf("listener %s on %s binds to %s, which resolves to loopback address %s",
-			listener.Name, n.Title(), listener.Host, bind.Value.Detail)
-		f.Why = "The node will start, but connections from other machines will be refused."
-		if len(n.controllerAddresses()) < 2 {
-			f.Severity = finding.Warning
-		}
-		p.report(p.attributeListener(n, f, listener))
+		p.report(p.attributeListener(n, loopbackFinding(n, listener, bind.Value.Detail), listener))
 		return
 	case collect.PortInUse:
 		javaError = addressInUse
@@ -186,4 +187,22 @@ func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[col
 	f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s",
 		n.Title(), listener.Host, listener.Port, strings.ToLower(javaError))
 	p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, javaError))
+}
+
+// loopbackFinding describes a listener whose host name resolves to a loopback address. This
+// is an error only if the configuration lists several controllers.
+func loopbackFinding(n *node, listener config.Endpoint, loopbackAddress string) finding.Finding {
+	f := cannotListen.At(n.Place("listeners"), "listener %s on %s binds to %s, which resolves to loopback address %s",
+		listener.Name, n.Title(), listener.Host, loopbackAddress)
+	f.Why = "The node will start, but connections from other machines will be refused."
+	f.Fix = bindToAllInterfacesFix(listener)
+	if len(n.controllerAddresses()) < 2 {
+		f.Severity = finding.Warning
+	}
+	return f
+}
+
+func bindToAllInterfacesFix(listener config.Endpoint) string {
+	return fmt.Sprintf("In listeners, use %s://:%d to bind to all interfaces. Put the address that clients use in "+
+		"advertised.listeners.", listener.Name, listener.Port)
 }

@@ -86,7 +86,7 @@ func init() {
 // checkLoadLogs follows kafka.log.LogManager.loadLogs, which a broker runs after it has
 // registered with the active controller.
 func checkLoadLogs(p *pass, n *node) {
-	locations := map[string]string{}
+	pathByPartition := map[string]string{}
 	for _, dir := range n.loadedDirectories() {
 		contents := dir.Contents.Value
 
@@ -105,13 +105,10 @@ func checkLoadLogs(p *pass, n *node) {
 			// Kafka parses the number, so t-00 is the same partition as t-0.
 			partition := fmt.Sprintf("%s-%d", r.Topic, r.Partition)
 			path := filepath.Join(dir.Path, r.Name)
-			if other, isDuplicate := locations[partition]; isDuplicate {
-				f := partitionTwice.At(finding.Place{File: path}, "partition %s also exists in log directory %s",
-					partition, filepath.Dir(other))
-				p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
-					partition, other, path))
+			if other, isDuplicate := pathByPartition[partition]; isDuplicate {
+				exitOnDuplicatePartition(p, n, partition, other, path)
 			}
-			locations[partition] = path
+			pathByPartition[partition] = path
 
 			if p.isMistakenForPartition(r) {
 				f := foreignDirectory.At(finding.Place{File: path},
@@ -124,11 +121,19 @@ func checkLoadLogs(p *pass, n *node) {
 	}
 }
 
+// exitOnDuplicatePartition reports a partition that has a directory at both paths.
+func exitOnDuplicatePartition(p *pass, n *node, partition, firstPath, secondPath string) {
+	f := partitionTwice.At(finding.Place{File: secondPath}, "partition %s also exists in log directory %s",
+		partition, filepath.Dir(firstPath))
+	p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
+		partition, firstPath, secondPath))
+}
+
 // isMistakenForPartition reports whether a directory only has the name of a partition, like
 // backup-20260101 or ZooKeeper's version-2 (seen on 3.9.2 and 4.3.1).
 func (p *pass) isMistakenForPartition(r *collect.Replica) bool {
-	return r.HasNoSegment && r.TopicID == clusterid.Zero &&
-		p.metadata != nil && p.metadata.Topics.ByName(r.Topic) == nil
+	hasKafkaFiles := !r.HasNoSegment || r.TopicID != clusterid.Zero
+	return !hasKafkaFiles && p.metadata != nil && p.metadata.Topics.ByName(r.Topic) == nil
 }
 
 // reportBadFile predicts how Kafka reacts to a file. An IOException takes the log directory
@@ -161,9 +166,8 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
 		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
 			"offset on can become unreadable."
-		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " + text.MoveAsideCommand(
-			file.Path,
-		)
+		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " +
+			text.MoveAsideCommand(file.Path)
 		p.report(f)
 	}
 }
@@ -175,7 +179,7 @@ func exitOnForeignFile(p *pass, n *node, path string) {
 	f.Why = "The node will exit because it cannot parse the file name as an offset."
 	f.Fix = "Rename the file so that Kafka ignores it: " + text.MoveAsideCommand(path)
 
-	// The exception for a snapshot depends on the length of the name.
+	// Kafka's error for a .checkpoint file depends on the name's length, and is not predicted.
 	var kafkaMessage string
 	if !strings.Contains(name, ".checkpoint") {
 		prefix, _, _ := strings.Cut(name, ".")
@@ -213,8 +217,11 @@ func checkOfflineDirectories(p *pass, n *node) {
 		}
 	}
 
+	if len(causes) == 0 {
+		return
+	}
+
 	switch {
-	case len(causes) == 0:
 	case len(causes) == len(n.LogDirs):
 		p.exit(n, causes[len(causes)-1],
 			fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))

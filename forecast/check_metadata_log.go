@@ -71,7 +71,8 @@ func checkMetadataLogIsIntact(p *pass, n *node) {
 		}
 	}
 
-	// Kafka updates the checkpoint in the background after a truncation, so this is no proof of a loss.
+	// An epoch that starts after the end of the log suggests lost records. It is only a warning,
+	// because Kafka updates leader-epoch-checkpoint in the background after a truncation.
 	if n.IsController() && n.log.LastEpochStart > n.log.EndOffset {
 		p.report(metadataLogShortened.At(finding.Place{File: n.MetadataLogDir},
 			"the metadata log of %s ends at offset %d, but it once reached offset %d",

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -46,7 +47,12 @@ func checkLeaderExists(p *pass) {
 	if p.election.leader != nil || mayHaveRemoteLeader {
 		return
 	}
-	if reportReplacedDisks(p) || reportMissingDisks(p) {
+
+	// A problem with the disks is a more precise cause than those below.
+	if reportReplacedDisks(p) {
+		return
+	}
+	if reportMissingDisks(p) {
 		return
 	}
 
@@ -71,8 +77,8 @@ func checkLeaderExists(p *pass) {
 	}
 }
 
-// isWholeQuorum reports whether a node is a controller without voters that has no other
-// controller to turn to, so that nodes that are not known here cannot provide a leader.
+// isWholeQuorum reports whether a node is the cluster's only controller and has no voters.
+// No node on another machine can then provide a leader.
 func (p *pass) isWholeQuorum(n *node) bool {
 	isStartingController := n.IsController() && !n.exits()
 	if !isStartingController || !n.facts.MetadataLog.Known() || len(n.voterIDs()) > 0 {
@@ -84,8 +90,8 @@ func (p *pass) isWholeQuorum(n *node) bool {
 	return quorum.IsOnlyController(n.Node) && len(p.cluster.Intent.InitialVoters) == 0
 }
 
-// reportReplacedDisks reports whether a dynamic quorum has lost its majority because
-// voters have disks with other directory IDs.
+// reportReplacedDisks records a finding and returns true if a dynamic quorum has lost its
+// majority because voters have disks with other directory IDs.
 func reportReplacedDisks(p *pass) bool {
 	reference := mostUpToDate(p.nodes, (*node).hasDynamicQuorum)
 	if reference == nil {
@@ -93,23 +99,36 @@ func reportReplacedDisks(p *pass) bool {
 	}
 
 	voters := reference.log.State.Voters
-	var replaced []int32
-	var missingIDFixes []string
-	var place finding.Place
-	for _, n := range p.nodes {
-		if voter, ok := voters[n.NodeID]; ok && n.IsController() && !n.hasDirectoryOf(voter) {
-			replaced = append(replaced, n.NodeID)
-			place.File = n.MetadataLogDir
-			if n.lacksDirectoryID() && n.hasDynamicQuorum() {
-				missingIDFixes = append(missingIDFixes, addDirectoryIDFix(n, voter))
-			}
-		}
-	}
+	replaced := sliceutil.Filter(p.nodes, func(n *node) bool {
+		voter, isVoter := voters[n.NodeID]
+		return isVoter && n.IsController() && !n.hasDirectoryOf(voter)
+	})
 	if isMajority(len(voters)-len(replaced), len(voters)) {
 		return false
 	}
 
-	controllers := text.Nodes("controller", replaced)
+	f := replacedDisksFinding(p.nodes, replaced, reference)
+	for _, n := range p.nodes {
+		p.neverReady(n, f)
+	}
+	return true
+}
+
+// replacedDisksFinding explains why the directory IDs of the replaced controllers differ
+// from those in the metadata log of reference.
+func replacedDisksFinding(nodes, replaced []*node, reference *node) finding.Finding {
+	var ids []int32
+	var missingIDFixes []string
+	var place finding.Place
+	for _, n := range replaced {
+		ids = append(ids, n.NodeID)
+		place.File = n.MetadataLogDir
+		if n.lacksDirectoryID() && n.hasDynamicQuorum() {
+			missingIDFixes = append(missingIDFixes, addDirectoryIDFix(n, reference.log.State.Voters[n.NodeID]))
+		}
+	}
+
+	controllers := text.Nodes("controller", ids)
 	var f finding.Finding
 	switch {
 	case len(missingIDFixes) > 0:
@@ -119,7 +138,7 @@ func reportReplacedDisks(p *pass) bool {
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
 		f.Fix = "If the original disks are permanently lost, recover the quorum. " +
-			recoverFromNodes(p.nodes, replaced, true)
+			recoverFromNodes(nodes, ids, reference.hasDynamicQuorum())
 	default:
 		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
 		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
@@ -127,14 +146,12 @@ func reportReplacedDisks(p *pass) bool {
 		f.Fix = "No controller has run yet, so empty the controllers' log directories and format them all with the " +
 			"same --initial-controllers list, including the directory IDs."
 	}
-	for _, n := range p.nodes {
-		p.neverReady(n, f)
-	}
-	return true
+	return f
 }
 
-// reportMissingDisks reports whether too many voters have unformatted disks, while another
-// node still has the metadata. Formatting those disks would bootstrap an empty cluster.
+// reportMissingDisks records a finding and returns true if too many voters have unformatted
+// disks, while another node still has the metadata. Formatting those disks would bootstrap
+// an empty cluster.
 func reportMissingDisks(p *pass) bool {
 	reference := mostUpToDate(p.nodes, (*node).hasUsableLog)
 	if reference == nil {

@@ -1,9 +1,8 @@
 package forecast
 
 import (
-	"slices"
-
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -29,8 +28,11 @@ func init() {
 // checkDuplicateNodeID finds a node with the ID of an earlier node, such as a cloned machine.
 // Which of the two fails is a matter of chance, so the later one is blamed.
 func checkDuplicateNodeID(p *pass, n *node) {
-	first := p.nodes[slices.IndexFunc(p.nodes, func(other *node) bool { return other.NodeID == n.NodeID })]
-	if first == n || n.NodeID < 0 {
+	if n.NodeID < 0 {
+		return // node.id is missing or invalid
+	}
+	first, found := sliceutil.Find(p.nodes, func(other *node) bool { return other.NodeID == n.NodeID })
+	if !found || first == n {
 		return
 	}
 

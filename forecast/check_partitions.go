@@ -28,9 +28,9 @@ var partitionUnavailable = finding.Register(finding.Rule{
 	Fix:      "Start or repair the brokers that have the partition's other replicas.",
 })
 
-// partitionsByBroker returns the names of the partitions that have a replica on each broker
-// that is fenced or not registered.
-func partitionsByBroker(metadata *image.Image) map[int32][]string {
+// partitionsOnUnavailableBrokers returns, for each broker that is fenced or not registered,
+// the names of the partitions that have a replica on it.
+func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
 	isUnavailable := func(id int32) bool { return metadata.Brokers[id] == nil || metadata.Brokers[id].Fenced }
 	hasUnavailable := func(placement *image.Partition) bool {
 		return slices.ContainsFunc(placement.Replicas, isUnavailable)
@@ -53,49 +53,58 @@ func (p *pass) isReplicatingMetadata(id int32) bool {
 	return leader != nil && !leader.Status.Value.IsSilent(id)
 }
 
+// isRunning reports whether a node responds locally or, failing a local query, whether the
+// quorum leader has just heard from it.
+func (p *pass) isRunning(id int32) bool {
+	if n := p.localNode(id); n != nil && n.facts.Readiness.Known() {
+		return !n.facts.IsDown()
+	}
+	return p.isReplicatingMetadata(id)
+}
+
 // reportUnregisteredBrokers reports the brokers that have replicas or are running, but
 // have no registration.
 func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
-	isRunning := func(id int32) bool {
-		if n := p.localNode(id); n != nil && n.facts.Readiness.Known() {
-			return !n.facts.IsDown()
-		}
-		return p.isReplicatingMetadata(id)
-	}
-
 	// A broker that is starting has no registration either. Without replicas, only the
 	// history shows that a running broker has lost its registration.
-	candidates := maps.Clone(health.unavailableReplicas)
+	partitionsOf := maps.Clone(health.unavailableReplicas)
 	for _, change := range p.recentChanges() {
 		for _, id := range change.Nodes {
-			if change.isUnregistration() && isRunning(id) && candidates[id] == nil {
-				candidates[id] = []string{}
+			if change.isUnregistration() && p.isRunning(id) && partitionsOf[id] == nil {
+				partitionsOf[id] = []string{} // a broker without replicas
 			}
 		}
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(candidates)) {
+	for _, id := range slices.Sorted(maps.Keys(partitionsOf)) {
 		if health.metadata.Brokers[id] != nil {
 			continue
 		}
 
-		place := p.placeOfNode(id, health.source)
-		f := brokerUnregistered.At(place, "broker %d has replicas but is not registered", id)
-		f.Fix = fmt.Sprintf("Start or restart broker %d. If the broker is permanently lost, %s",
-			id, adviceForLostBroker(id, health.metadata))
-		if isRunning(id) {
-			f = brokerUnregistered.At(place, "broker %d is running but is not registered", id)
-			f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. Its controlled shutdown will hang, "+
-				"because the controller rejects its heartbeats, so you may have to kill the process.", id)
-		}
+		f := unregisteredBrokerFinding(p, health, id)
 		f.NodeID = &id
-
-		if names := candidates[id]; len(names) > 0 {
+		if names := partitionsOf[id]; len(names) > 0 {
 			f = f.WithEvidence(fmt.Sprintf("%s with a replica on broker %d (%s)",
 				text.Count(len(names), "partition"), id, text.JoinFirstTen(names)))
 		}
-		p.report(f.WithEvidence(health.describe(health.affectedBy(id))...))
+		p.report(f.WithEvidence(health.describeAndMarkListed(health.affectedBy(id))...))
 	}
+}
+
+// unregisteredBrokerFinding describes a running or stopped broker without a registration.
+func unregisteredBrokerFinding(p *pass, health *brokerHealth, id int32) finding.Finding {
+	place := p.placeOfNode(id, health.source)
+	if p.isRunning(id) {
+		f := brokerUnregistered.At(place, "broker %d is running but is not registered", id)
+		f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. Its controlled shutdown will hang, "+
+			"because the controller rejects its heartbeats, so you may have to kill the process.", id)
+		return f
+	}
+
+	f := brokerUnregistered.At(place, "broker %d has replicas but is not registered", id)
+	f.Fix = fmt.Sprintf("Start or restart broker %d. If the broker is permanently lost, %s",
+		id, adviceForLostBroker(id, health.metadata))
+	return f
 }
 
 // reportUnavailablePartitions reports the partitions that reject reads or writes, unless
@@ -103,11 +112,13 @@ func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
 func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 	var offline, belowMinISR []impact.Partition
 	for _, partition := range health.affected {
-		switch {
-		case health.listed[idOf(partition)]:
-		case partition.Effect == impact.Offline:
+		if health.listed[idOf(partition)] {
+			continue
+		}
+		switch partition.Effect {
+		case impact.Offline:
 			offline = append(offline, partition)
-		case partition.Effect == impact.RefusesWrites:
+		case impact.RefusesWrites:
 			belowMinISR = append(belowMinISR, partition)
 		}
 	}
@@ -147,27 +158,30 @@ func idOf(partition impact.Partition) partitionID {
 	return partitionID{topic: partition.Topic, index: partition.Partition}
 }
 
-// affectedPartitions is [impact.Cluster.Now], except that a partition without a leader
-// counts as offline even if the controller could elect one.
+// affectedPartitions is like [impact.Cluster.AffectedPartitions], except that a partition
+// without a leader counts as offline even if the controller could elect one.
 func affectedPartitions(model impact.Cluster) []impact.Partition {
-	var leaderless []impact.Partition
 	predicted := model.AffectedPartitions()
-	isPredicted := map[partitionID]bool{}
+	isPredictedOffline := map[partitionID]bool{}
 	for _, partition := range predicted {
 		if partition.Effect == impact.Offline {
-			isPredicted[idOf(partition)] = true
+			isPredictedOffline[idOf(partition)] = true
 		}
 	}
 
+	// Find the partitions without a leader for which the model predicts a milder effect.
+	var leaderless []impact.Partition
 	isLeaderless := map[partitionID]bool{}
 	for topic, partition := range model.State.Topics.Unsettled() {
 		id := partitionID{topic: topic.Name, index: partition.ID}
-		if partition.Offline() && !isPredicted[id] {
+		if partition.Offline() && !isPredictedOffline[id] {
 			isLeaderless[id] = true
 			offline := impact.Partition{Topic: id.topic, Partition: id.index, Effect: impact.Offline}
 			leaderless = append(leaderless, offline)
 		}
 	}
+
+	// Replace their entries. They come first, because the worst effects do.
 	predicted = slices.DeleteFunc(predicted, func(partition impact.Partition) bool {
 		return isLeaderless[idOf(partition)]
 	})

@@ -13,9 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 var podFailed = finding.Register(finding.Rule{
@@ -46,57 +45,68 @@ var podNotReady = finding.Register(finding.Rule{
 // podProblem is a finding without the names of the pods that it applies to.
 type podProblem struct {
 	rule     *finding.Rule
-	claim    string // completes "pod kafka-0: "
+	summary  string // completes "pod kafka-0: "
 	evidence []string
 	why      string
 	fix      string
 }
 
+// podGroup is a set of pods that have the same problem.
+type podGroup struct {
+	// podProblem is that of the first pod. The evidence of the others differs only in node
+	// IDs and times.
+	podProblem
+	first *collect.Pod
+	names []string
+}
+
 // checkPods returns one finding for each group of pods that have the same problem.
 func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []finding.Skipped) {
-	type group struct {
-		podProblem
-		first *collect.Pod
-		names []string
-	}
-	var groups []*group
-
 	for _, pod := range pods {
 		if !pod.Errors.Known() && pod.Errors.Reason.Cause != collect.NotCollected {
 			notChecked = append(notChecked,
 				finding.Skipped{What: "the log or the events of pod " + pod.Name, Because: pod.Errors.Reason.String()})
 		}
+	}
+
+	lacksService := func(pod *collect.Pod) bool { return pod.MissingService != "" }
+	if pod, found := sliceutil.Find(pods, lacksService); found {
+		place := finding.Place{File: pod.Workload}
+		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pod.MissingService))
+	}
+
+	for _, group := range groupUnreadyPods(pods) {
+		subject := "pod " + group.first.Name
+		if len(group.names) > 1 {
+			subject = "pods " + text.JoinFirstTen(group.names)
+		}
+		f := group.rule.At(finding.Place{File: group.first.Address}, "%s: %s", subject, group.summary)
+		f.Why = cmp.Or(group.why, f.Why)
+		f.Fix = group.fix
+		findings = append(findings, f.WithEvidence(group.evidence...))
+	}
+	return findings, notChecked
+}
+
+// groupUnreadyPods groups the pods that are not ready by their problem.
+func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
+	var groups []*podGroup
+	for _, pod := range pods {
 		if pod.State == collect.PodReady {
 			continue
 		}
 
-		// The evidence differs in node IDs and times, so only that of the first pod is shown.
 		problem := explainPod(pod)
-		index := slices.IndexFunc(groups, func(g *group) bool {
-			return g.claim == problem.claim && g.why == problem.why
+		group, found := sliceutil.Find(groups, func(g *podGroup) bool {
+			return g.summary == problem.summary && g.why == problem.why
 		})
-		if index < 0 {
-			index = len(groups)
-			groups = append(groups, &group{podProblem: problem, first: pod})
+		if !found {
+			group = &podGroup{podProblem: problem, first: pod}
+			groups = append(groups, group)
 		}
-		groups[index].names = append(groups[index].names, pod.Name)
+		group.names = append(group.names, pod.Name)
 	}
-
-	if index := slices.IndexFunc(pods, func(pod *collect.Pod) bool { return pod.MissingService != "" }); index >= 0 {
-		place := finding.Place{File: pods[index].Workload}
-		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pods[index].MissingService))
-	}
-	for _, g := range groups {
-		subject := "pod " + g.names[0]
-		if len(g.names) > 1 {
-			subject = "pods " + text.JoinFirstTen(g.names)
-		}
-		f := g.rule.At(finding.Place{File: g.first.Address}, "%s: %s", subject, g.claim)
-		f.Why = cmp.Or(g.why, f.Why)
-		f.Fix = g.fix
-		findings = append(findings, f.WithEvidence(g.evidence...))
-	}
-	return findings, notChecked
+	return groups
 }
 
 // explainPod describes why a pod is not ready.
@@ -107,22 +117,22 @@ func explainPod(pod *collect.Pod) podProblem {
 	case collect.PodExited:
 		return explainExit(pod)
 	case collect.PodUnscheduled:
-		return podProblem{rule: podFailed, claim: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
+		return podProblem{rule: podFailed, summary: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
 	case collect.PodBlocked:
-		claim := fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason)
+		summary := fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason)
 		if pod.Container == "" {
-			claim = fmt.Sprintf("Kubernetes cannot create the containers (%s)", pod.Reason)
+			summary = fmt.Sprintf("Kubernetes cannot create the containers (%s)", pod.Reason)
 		}
-		return podProblem{rule: podFailed, claim: claim, evidence: []string{pod.Message}, fix: describe}
+		return podProblem{rule: podFailed, summary: summary, evidence: []string{pod.Message}, fix: describe}
 	case collect.PodAbsent:
 		return podProblem{
-			rule:  podNotReady,
-			claim: "not created by the StatefulSet",
-			why:   "The StatefulSet has too few replicas, is waiting for another pod, or cannot create pods.",
-			fix:   "See the replica count and the events with: " + pod.DescribeCommand,
+			rule:    podNotReady,
+			summary: "not created by the StatefulSet",
+			why:     "The StatefulSet has too few replicas, is waiting for another pod, or cannot create pods.",
+			fix:     "See the replica count and the events with: " + pod.DescribeCommand,
 		}
 	case collect.PodTerminating:
-		return podProblem{rule: podNotReady, claim: "terminating", fix: "Wait until the pod has been replaced."}
+		return podProblem{rule: podNotReady, summary: "terminating", fix: "Wait until the pod has been replaced."}
 	default:
 		return explainSlowStart(pod)
 	}
@@ -131,20 +141,21 @@ func explainPod(pod *collect.Pod) podProblem {
 // explainSlowStart describes a pod in which nothing has failed yet.
 func explainSlowStart(pod *collect.Pod) podProblem {
 	problem := podProblem{
-		rule:  podNotReady,
-		claim: fmt.Sprintf("container %s is not ready", pod.Container),
-		fix:   "See the events with: " + pod.DescribeCommand,
+		rule:    podNotReady,
+		summary: fmt.Sprintf("container %s is not ready", pod.Container),
+		fix:     "See the events with: " + pod.DescribeCommand,
 	}
 	if pod.IsInit {
-		problem.claim = fmt.Sprintf("init container %s has not finished", pod.Container)
+		problem.summary = fmt.Sprintf("init container %s has not finished", pod.Container)
 	}
 	if pod.HasEmptyVolume {
-		problem.claim += ", and the volume is empty"
+		problem.summary += ", and the volume is empty"
 		problem.why = whyEmptyVolumeWaits
 	}
 
 	// The node has survived the errors in its log, so they may be unrelated.
-	if logged := firstLogError(pod); logged != nil && logged.Cause != "" && !logged.Harmless {
+	logged := firstLogError(pod)
+	if logged != nil && logged.Cause != "" && !logged.Harmless {
 		problem.evidence = []string{logged.Message}
 		problem.why = "Possible cause: " + logged.Cause
 		problem.fix = logged.Fix
@@ -168,12 +179,12 @@ const (
 	exitAfterSIGTERM = 128 + 15
 )
 
-// explainExit describes the last failure of a container.
-func explainExit(pod *collect.Pod) podProblem {
+// describeExit describes the last failure of a container by its exit code and its output.
+func describeExit(pod *collect.Pod) podProblem {
 	const quotedLines = 3
 	problem := podProblem{
 		rule:     podFailed,
-		claim:    fmt.Sprintf("container %s exited with code %d", pod.Container, pod.ExitCode),
+		summary:  fmt.Sprintf("container %s exited with code %d", pod.Container, pod.ExitCode),
 		evidence: pod.LastOutput[max(0, len(pod.LastOutput)-quotedLines):],
 		fix:      "Read the container's log with: " + cmp.Or(pod.LogCommand, pod.DescribeCommand),
 	}
@@ -183,7 +194,7 @@ func explainExit(pod *collect.Pod) podProblem {
 	switch {
 	case ensureError != nil:
 		problem.evidence = ensureError
-		problem.claim = "'kraftctl ensure' does not allow the node to start"
+		problem.summary = "'kraftctl ensure' does not allow the node to start"
 		problem.fix = "Follow the quoted advice. The complete message is in: " + pod.LogCommand
 	case logged != nil && !logged.NonFatal:
 		problem.evidence = []string{logged.Message}
@@ -193,38 +204,42 @@ func explainExit(pod *collect.Pod) podProblem {
 		problem.evidence = []string{logged.Message}
 		problem.why = whyNoFatalError(*logged)
 		problem.fix = cmp.Or(logged.Fix, problem.fix)
-	case pod.ExitCode == exitAfterSIGKILL, pod.ExitCode == exitAfterSIGTERM:
+	case pod.ExitCode == exitAfterSIGKILL || pod.ExitCode == exitAfterSIGTERM:
 		problem.why = "A signal stopped the container. Possible cause: a liveness or startup probe failed."
 		problem.fix = "See the events with: " + pod.DescribeCommand
 	}
+	return problem
+}
 
-	// Some failures have a known cause, which replaces the general description.
+// explainExit is like describeExit, but names the cause of some well-known failures.
+func explainExit(pod *collect.Pod) podProblem {
+	problem := describeExit(pod)
 	reported := strings.Join(problem.evidence, "\n")
 	switch {
 	case pod.Reason == "OOMKilled":
-		problem.claim = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
+		problem.summary = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
 		problem.evidence = nil
 		problem.why = "The limit must cover the Java heap and the memory that the JVM uses outside of the heap."
 		problem.fix = "Increase resources.limits.memory, or decrease -Xmx in KAFKA_HEAP_OPTS."
 
 	case !pod.HasFSGroup && isDeniedOnClaim(reported, pod.ClaimMounts):
-		problem.claim = "the volume is not writable, and securityContext.fsGroup is missing"
+		problem.summary = "the volume is not writable, and securityContext.fsGroup is missing"
 		problem.why = "A new volume usually belongs to root. Without fsGroup, Kafka's user cannot write to it."
 		problem.fix = "Set securityContext.fsGroup in the pod's spec to the group of Kafka's user, such as 1000. " +
 			"Then delete the failing pods."
 
 	case pod.PassedCheck && strings.Contains(reported, "No readable meta.properties"):
-		problem.claim = "Kafka does not see the log directory that the init container formatted"
+		problem.summary = "Kafka does not see the log directory that the init container formatted"
 		problem.why = "The two containers use different paths, or a VOLUME of Kafka's image hides the claim."
 		problem.fix = "Use the same log.dirs and mounts in both containers. " +
 			"Mount the claim at the path of the image's VOLUME, usually /var/lib/kafka/data, not above it."
 
-	case ensureError != nil && pod.ExitCode == int(fault.Findings):
+	case findEnsureError(pod) != nil && pod.ExitCode == int(fault.Findings):
 		problem.rule = podNotReady
-		problem.claim = "'kraftctl ensure' is waiting for other nodes"
+		problem.summary = "'kraftctl ensure' is waiting for other nodes"
 		problem.fix = "Fix the problems of the other pods. Kubernetes will then start this node."
 		if pod.HasEmptyVolume {
-			problem.claim = "the volume is empty, and " + problem.claim
+			problem.summary = "the volume is empty, and " + problem.summary
 			problem.why = whyEmptyVolumeWaits
 		}
 	}
@@ -245,7 +260,8 @@ func findEnsureError(pod *collect.Pod) []string {
 	})
 }
 
-// isDeniedOnClaim reports whether an error is about the permissions of a path on a claim.
+// isDeniedOnClaim reports whether an error is about the permissions of a path at which a
+// PersistentVolumeClaim is mounted.
 func isDeniedOnClaim(message string, claimMounts []string) bool {
 	isDenied := strings.Contains(strings.ToLower(message), "permission denied") ||
 		strings.Contains(message, "AccessDeniedException") ||
@@ -278,63 +294,12 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 		return nil
 	}
 
+	const isDynamic = false
+	hasSurvivingVoter := len(lost) < len(voters)
 	workload := cluster.Pods[0].Workload
 	f := NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
 		text.Nodes("controller", lost))
 	f.Fix = "If you can restore the original volumes, do so. Otherwise, recover the quorum. " +
-		recoverAdvice([]string{workload}, lost, len(lost) < len(voters), false)
+		recoverAdvice([]string{workload}, lost, hasSurvivingVoter, isDynamic)
 	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
-}
-
-// removeStoredSymptoms removes the findings about brokers and partitions that were derived
-// from the metadata on a volume. That metadata stopped changing when the quorum failed, and
-// otherwise the running cluster has been queried.
-func removeStoredSymptoms(report *Report) {
-	report.Findings = slices.DeleteFunc(report.Findings, func(f finding.Finding) bool {
-		return hasRule(f, brokerDown, brokerUnregistered, replicasNotInSync, partitionUnavailable, suspectChange)
-	})
-	report.checked = slices.DeleteFunc(report.checked, func(area Area) bool { return area == areaPartitions })
-}
-
-// ephemeralDataRules report that Kafka's data is not on a volume.
-var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.Slug, validate.LogDirInTmp.Slug}
-
-// warnAboutEphemeralData amends advice that is harmless for a manifest, but destroys the only
-// copy of the data when it is applied to running pods.
-func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
-	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == collect.PodReady }) {
-		return
-	}
-	for i, f := range findings {
-		if slices.Contains(ephemeralDataRules, f.Rule) && strings.HasPrefix(f.File, "k8s://") {
-			findings[i].Fix = "Save the data first, for example by mirroring the topics to another cluster. " +
-				"Any change to the pod template replaces the running pods and deletes their data. " + f.Fix
-		}
-	}
-}
-
-// recoverSources matches the start of a command from [recoverAdvice].
-var recoverSources = text.LazyRegexp(`kraftctl recover [^-'].*? --dead`)
-
-// adviseRecoveringPods makes the recovery commands in findings refer to the pods' workloads.
-// The paths inside the pods do not exist on the user's machine.
-func adviseRecoveringPods(findings []finding.Finding, pods []*collect.Pod) {
-	if len(pods) == 0 {
-		return
-	}
-
-	words := []string{"kraftctl", "recover"}
-	for _, pod := range pods {
-		if !slices.Contains(words, pod.Workload) {
-			words = append(words, pod.Workload)
-		}
-	}
-	command := strings.Join(
-		text.FormatEach(slices.Concat(words, pods[0].ClusterFlags), text.ShellQuote),
-		" ",
-	) + " --dead"
-
-	for i := range findings {
-		findings[i].Fix = recoverSources().ReplaceAllLiteralString(findings[i].Fix, command)
-	}
 }

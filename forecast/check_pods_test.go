@@ -25,9 +25,9 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 	tests := []struct {
 		name   string
 		pod    collect.Pod
-		change func(*collect.Pod)
-		log    string
-		want   string // part of the finding's text
+		change func(*collect.Pod) // modifies a copy of pod; may be nil
+		log    string             // the container's output
+		want   string             // part of the finding's text
 	}{
 		{name: "no fsGroup", pod: ensure, log: denied, want: "error: pod kafka-0: the volume is not writable"},
 		{

@@ -32,46 +32,54 @@ func init() {
 // epoch (KafkaRaftClient.maybeHandleCommonResponse; seen on 3.9.2, 4.1.2 and 4.3.1).
 func checkQuorumState(p *pass, n *node) {
 	for _, other := range p.nodes {
-		theirs := other.log.QuorumState
+		otherState := other.log.QuorumState
 		isOtherVoter := other != n && other.isVoter()
-		remembersLeader := theirs != nil && theirs.LeaderID >= 0
-		if !isOtherVoter || !remembersLeader {
+		if !isOtherVoter || !remembersLeader(otherState) {
 			continue
 		}
 
 		// The former leader is affected even if a new disk has cost it its vote.
-		wasLeader := n.IsController() && theirs.LeaderID == n.NodeID
+		wasLeader := n.IsController() && otherState.LeaderID == n.NodeID
 		isAffected := n.isVoterFor(other) || wasLeader
-		if !isAffected || !contradictsLeader(n, theirs) {
+		if !isAffected || !contradictsLeader(n, otherState) {
 			continue
 		}
 
 		place := finding.Place{File: filepath.Join(n.MetadataLogDir, metalog.PartitionDir, "quorum-state")}
 		f := quorumStateContradicts.At(place,
 			"the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
-			n.Title(), other.Title(), theirs.LeaderID, theirs.LeaderEpoch)
+			n.Title(), other.Title(), otherState.LeaderID, otherState.LeaderEpoch)
 		p.exit(n, f, fmt.Sprintf(
 			"Received request or response with leader OptionalInt[%d] and epoch %d "+
 				"which is inconsistent with current leader",
-			theirs.LeaderID, theirs.LeaderEpoch))
+			otherState.LeaderID, otherState.LeaderEpoch))
 	}
+}
+
+// remembersLeader reports whether a quorum-state file names a leader. state is nil if the
+// node has no such file.
+func remembersLeader(state *metalog.Quorum) bool {
+	return state != nil && state.LeaderID >= 0
 }
 
 // contradictsLeader reports whether a node cannot accept the leader in another node's
 // quorum-state.
-func contradictsLeader(n *node, theirs *metalog.Quorum) bool {
-	own := metalog.Quorum{LeaderID: -1, LeaderEpoch: n.log.EndEpoch}
+func contradictsLeader(n *node, otherState *metalog.Quorum) bool {
+	// If the node's quorum-state is missing or older than its log, the node starts in the
+	// last epoch of the log without knowing a leader.
+	const noLeader = -1
+	own := metalog.Quorum{LeaderID: noLeader, LeaderEpoch: n.log.EndEpoch}
 	if state := n.log.QuorumState; state != nil && state.LeaderEpoch >= n.log.EndEpoch {
 		own = *state
 	}
-	sameEpoch := own.LeaderEpoch == theirs.LeaderEpoch
+	sameEpoch := own.LeaderEpoch == otherState.LeaderEpoch
 
-	// The node cannot become leader of an epoch by being told that it is.
-	if theirs.LeaderID == n.NodeID {
+	// If the other node names this node as the leader, this node must remember being leader.
+	if otherState.LeaderID == n.NodeID {
 		disagreesOnLeader := sameEpoch && own.LeaderID != n.NodeID
-		return theirs.LeaderEpoch > own.LeaderEpoch || disagreesOnLeader
+		return otherState.LeaderEpoch > own.LeaderEpoch || disagreesOnLeader
 	}
-	if !sameEpoch || own.LeaderID < 0 || own.LeaderID == theirs.LeaderID {
+	if !sameEpoch || !remembersLeader(&own) || own.LeaderID == otherState.LeaderID {
 		return false
 	}
 

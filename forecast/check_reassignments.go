@@ -31,8 +31,8 @@ func init() {
 	})
 }
 
-// A throttled follower fetches in bursts, with pauses that can be longer than the time between
-// the two looks. These limits decide whether a throttle is a problem regardless of the timing.
+// A throttled follower fetches in bursts, and can pause for longer than the time between two
+// queries. These limits decide whether a throttle is a problem regardless of the timing.
 const (
 	tolerableSeconds = 600       // a move that the throttle allows within this time is never reported
 	crawlingRate     = 100 << 10 // bytes per second; a lower throttle is reported even during a burst
@@ -41,11 +41,11 @@ const (
 
 // incomingMove sums up the replicas that reassignments are copying to one broker.
 type incomingMove struct {
-	partitions []string
-	remaining  int64 // bytes
-	hasGrown   bool
-	isUnknown  bool // the size of a leader's replica is unknown
-	throttles  []throttle
+	partitions      []string
+	remaining       int64 // bytes
+	hasGrown        bool  // a new replica changed its size between the two queries
+	lacksLeaderSize bool  // the size of a leader's replica is unknown
+	throttles       []throttle
 }
 
 // throttle is a replication quota that applies to a moving replica.
@@ -70,6 +70,7 @@ func checkReassignments(p *pass) {
 	}
 	metadata := p.cluster.LiveMetadata.Value.Image
 
+	// The second query delays doctor, so it is requested only if any replica is moving.
 	before := replicaSizes(p.cluster.BrokerProbes)
 	if len(findIncomingMoves(metadata, before, before)) == 0 {
 		return
@@ -85,7 +86,7 @@ func checkReassignments(p *pass) {
 	moves := findIncomingMoves(metadata, before, after)
 	for _, id := range slices.Sorted(maps.Keys(moves)) {
 		move := moves[id]
-		if after[id] == nil || move.isUnknown {
+		if after[id] == nil || move.lacksLeaderSize {
 			p.skip(fmt.Sprintf("the progress of the reassignment to broker %d", id),
 				"the brokers did not report the sizes of all moving replicas twice")
 			continue
@@ -135,7 +136,7 @@ func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[i
 			move := moves[id]
 
 			leaderSize, isKnown := after[partition.Leader][name]
-			move.isUnknown = move.isUnknown || !isKnown
+			move.lacksLeaderSize = move.lacksLeaderSize || !isKnown
 			move.hasGrown = move.hasGrown || after[id][name] != before[id][name]
 			move.remaining += max(0, leaderSize-after[id][name])
 			move.partitions = append(move.partitions, name.String())
@@ -146,15 +147,15 @@ func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[i
 	return moves
 }
 
-// addThrottle adds the quota of one side of the replication if it applies. Kafka throttles only
-// the replicas that the topic's configuration lists (KIP-73).
+// addThrottle adds the quota that applies to a broker's replica, if any. side is "leader" or
+// "follower". Kafka throttles only the replicas that the topic's config lists (KIP-73).
 func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker int32, name remote.TopicPartition) {
 	topicConfigs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: name.Topic}]
-	listed := strings.Split(strings.ReplaceAll(topicConfigs[side+".replication.throttled.replicas"], " ", ""), ",")
-	if !slices.Contains(listed, "*") && !slices.Contains(listed, fmt.Sprintf("%d:%d", name.Partition, broker)) {
+	if !listsReplica(topicConfigs[side+".replication.throttled.replicas"], name.Partition, broker) {
 		return
 	}
 
+	// The broker's own rate takes precedence over the cluster-wide default.
 	key := side + ".replication.throttled.rate"
 	for _, entity := range []string{strconv.Itoa(int(broker)), ""} {
 		value := metadata.Configs[image.Resource{Type: image.BrokerConfig, Name: entity}][key]
@@ -168,6 +169,13 @@ func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker in
 		}
 		return
 	}
+}
+
+// listsReplica reports whether a list of throttled replicas covers a broker's replica. The
+// list is "*" or has entries of the form PARTITION:BROKER, as in "0:1, 0:2".
+func listsReplica(list string, partition, broker int32) bool {
+	entries := strings.Split(strings.ReplaceAll(list, " ", ""), ",")
+	return slices.Contains(entries, "*") || slices.Contains(entries, fmt.Sprintf("%d:%d", partition, broker))
 }
 
 // stalledMoveFinding returns a finding and true if the replicas that move to a broker do
@@ -185,19 +193,20 @@ func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image)
 		return f, !move.hasGrown && move.remaining > 0
 	}
 
-	lowest := int64(suggestedRate)
+	lowestRate := int64(suggestedRate)
 	for _, quota := range move.throttles {
-		lowest = min(lowest, max(1, quota.rate))
+		lowestRate = min(lowestRate, max(1, quota.rate)) // at least 1, because it is a divisor
 	}
-	endsSoon := move.remaining/lowest <= tolerableSeconds
-	makesProgress := move.hasGrown && lowest >= crawlingRate
+	endsSoon := move.remaining/lowestRate <= tolerableSeconds
+	makesProgress := move.hasGrown && lowestRate >= crawlingRate
 	if endsSoon || makesProgress {
 		return finding.Finding{}, false
 	}
 
 	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
 	f := stalledReassignment.At(finding.Place{},
-		"the reassignment to broker %d is held back by a replication throttle of %s/s", broker, formatBytes(lowest))
+		"the reassignment to broker %d is held back by a replication throttle of %s/s",
+		broker, formatBytes(lowestRate))
 	f = f.WithEvidence(progress, "throttles: "+text.JoinFirstTen(throttles))
 	f.Fix = fmt.Sprintf("Raise the throttle, for example to %s/s: %s",
 		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))

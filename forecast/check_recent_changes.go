@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -45,7 +46,7 @@ const (
 // suspect is a change that directly precedes a degradation that it can cause.
 type suspect struct {
 	change      recentChange
-	degradation timeline.Change
+	degradation timeline.Change // a broker was fenced or left an ISR
 }
 
 // checkRecentChanges attaches changes to the findings of the other checks, and reports the
@@ -60,32 +61,47 @@ func checkRecentChanges(p *pass) {
 	var causes []finding.Finding
 	for i := range p.findings {
 		f := &p.findings[i]
-		broker := p.brokerOf(*f)
 		if f.Changes == nil {
-			f.Changes = relevantChanges(*f, broker, p.recentChanges())
+			f.Changes = relevantChanges(*f, p.brokerOf(*f), p.recentChanges())
 		}
-
-		if broker == nil || !hasRule(*f, replicasNotInSync, brokerDown, notReady) || f.Severity == finding.Info {
-			continue
-		}
-		found := p.suspectFor(*broker)
-		if found == nil || p.isReportedAsCause(found.change) {
-			continue
-		}
-
-		cause := suspectFinding(found, source)
-		cause.Severity = f.Severity
-		index := slices.IndexFunc(causes, func(other finding.Finding) bool { return other.Message == cause.Message })
-		if index < 0 {
-			causes = append(causes, cause)
-		} else {
-			causes[index].Severity = max(causes[index].Severity, cause.Severity)
+		if found := p.unreportedSuspectOf(*f); found != nil {
+			cause := suspectFinding(found, source)
+			cause.Severity = f.Severity
+			causes = mergeCause(causes, cause)
 		}
 	}
+
 	for _, cause := range causes {
 		p.report(cause)
 	}
 	reportClientChange(p, source)
+}
+
+// unreportedSuspectOf returns the change that may have caused a broker's problem. It returns
+// nil if f is not such a problem, or if another finding already blames the change.
+func (p *pass) unreportedSuspectOf(f finding.Finding) *suspect {
+	broker := p.brokerOf(f)
+	isSymptom := hasRule(f, replicasNotInSync, brokerDown, notReady) && f.Severity != finding.Info
+	if broker == nil || !isSymptom {
+		return nil
+	}
+
+	found := p.suspectFor(*broker)
+	if found == nil || p.isReportedAsCause(found.change) {
+		return nil
+	}
+	return found
+}
+
+// mergeCause adds cause to causes. If the same change is already listed for another broker,
+// the existing finding gets the higher of the two severities instead.
+func mergeCause(causes []finding.Finding, cause finding.Finding) []finding.Finding {
+	index := slices.IndexFunc(causes, func(other finding.Finding) bool { return other.Message == cause.Message })
+	if index < 0 {
+		return append(causes, cause)
+	}
+	causes[index].Severity = max(causes[index].Severity, cause.Severity)
+	return causes
 }
 
 // brokerOf returns the ID of the node that a finding is about, or nil.
@@ -132,7 +148,8 @@ func canCause(change recentChange, f finding.Finding) bool {
 	case timeline.BrokerUnregistered:
 		return isBrokerFault || hasRule(f, brokerUnregistered)
 	case timeline.BrokerRegistered:
-		return (isBrokerFault || hasRule(f, advertisedHostUnknown)) && change.summary.Risk != ""
+		dependsOnEndpoints := isBrokerFault || hasRule(f, advertisedHostUnknown)
+		return dependsOnEndpoints && change.summary.Risk != ""
 	case timeline.VoterAdded, timeline.VoterRemoved:
 		return hasRule(f, quorumRules...) || hasRule(f, notReady)
 	case timeline.ReassignmentBegun, timeline.ReassignmentEnded, timeline.ReassignmentCancelled:
@@ -154,7 +171,8 @@ func canCause(change recentChange, f finding.Finding) bool {
 	}
 }
 
-// concernsTopic reports whether a finding names a partition of a topic that a change applies to.
+// concernsTopic reports whether a finding names a partition of a topic that a change
+// applies to. A change that names no topic applies to all of them.
 func concernsTopic(change recentChange, f finding.Finding) bool {
 	if len(change.Topics) == 0 {
 		return true
@@ -163,7 +181,8 @@ func concernsTopic(change recentChange, f finding.Finding) bool {
 	// The names of partitions have the form TOPIC-INDEX.
 	isSeparator := func(r rune) bool { return strings.ContainsRune(" ,;:()", r) }
 	for word := range strings.FieldsFuncSeq(f.MessageWithEvidence(), isSeparator) {
-		if dash := strings.LastIndexByte(word, '-'); dash > 0 && slices.Contains(change.Topics, word[:dash]) {
+		dash := strings.LastIndexByte(word, '-')
+		if dash > 0 && slices.Contains(change.Topics, word[:dash]) {
 			return true
 		}
 	}
@@ -174,7 +193,8 @@ func concernsTopic(change recentChange, f finding.Finding) bool {
 func (p *pass) isReportedAsCause(change recentChange) bool {
 	return slices.ContainsFunc(p.findings, func(f finding.Finding) bool {
 		isAboutChange := hasRule(f, blockingValue) && slices.Contains(f.Changes, change.summary)
-		return isAboutChange || hasRule(f, brokersLockedOut) && change.Edit.ACL != nil
+		isAboutACLs := hasRule(f, brokersLockedOut) && change.Edit.ACL != nil
+		return isAboutChange || isAboutACLs
 	})
 }
 
@@ -199,30 +219,29 @@ func (p *pass) suspectFor(broker int32) *suspect {
 // findSuspect returns the change that most likely caused the last degradation of a broker,
 // or nil. changes are sorted newest first, and degradations oldest first.
 func findSuspect(broker int32, changes []recentChange, degradations []timeline.Change) *suspect {
-	for _, degradation := range slices.Backward(degradations) {
-		if !slices.Contains(degradation.Nodes, broker) {
+	ofBroker := sliceutil.Filter(degradations, func(degradation timeline.Change) bool {
+		return slices.Contains(degradation.Nodes, broker)
+	})
+	if len(ofBroker) == 0 {
+		return nil
+	}
+	last := ofBroker[len(ofBroker)-1]
+
+	for _, change := range changes {
+		precedes := change.Offset < last.Offset && timeBetween(change.Time, last.Time) <= maxSymptomDelay
+		isInEffect := !change.summary.Superseded && !change.restoresValue
+		if !precedes || !isInEffect || !canBreakBrokers(change) {
 			continue
 		}
 
-		for _, change := range changes {
-			delay := timeBetween(change.Time, degradation.Time)
-			precedes := change.Offset < degradation.Offset && delay <= maxSymptomDelay
-			isUndone := change.summary.Superseded || change.restoresValue
-			if !precedes || isUndone || !canBreakBrokers(change) {
-				continue
-			}
-
-			// A fenced broker has stopped its heartbeats, and usually it has simply died. Of
-			// all changes, only a loss of permissions stops them while the broker is running.
-			wasFenced := slices.ContainsFunc(degradations, func(other timeline.Change) bool {
-				return other.Kind == timeline.BrokerFenced && other.Offset > change.Offset &&
-					slices.Contains(other.Nodes, broker)
-			})
-			if !wasFenced || change.Edit.ACL != nil {
-				return &suspect{change: change, degradation: degradation}
-			}
+		// A fenced broker has stopped its heartbeats, and usually it has simply died. Of
+		// all changes, only a loss of permissions stops them while the broker is running.
+		wasFenced := slices.ContainsFunc(ofBroker, func(degradation timeline.Change) bool {
+			return degradation.Kind == timeline.BrokerFenced && degradation.Offset > change.Offset
+		})
+		if !wasFenced || change.Edit.ACL != nil {
+			return &suspect{change: change, degradation: last}
 		}
-		return nil
 	}
 	return nil
 }
@@ -243,6 +262,7 @@ func canBreakBrokers(change recentChange) bool {
 		if !isClusterACL || change.summary.Risk == "" {
 			return false
 		}
+		// An added ALLOW rule has a risk only if it is the first ACL on the resource.
 		isFirstACL := change.Kind == timeline.ACLAdded && edit.ACL.Permission == "ALLOW"
 		return isFirstACL || coversClusterAction(edit.ACL)
 	case timeline.UserChanged:

@@ -29,7 +29,11 @@ var leaderUnreachable = finding.Register(finding.Rule{
 func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 	metadata := health.metadata
 	leader, found := findCommonLeader(metadata, followers)
-	if !found || health.isDown(leader) && !p.isReplicatingMetadata(leader) {
+	if !found {
+		return
+	}
+	hasStopped := health.isDown(leader) && !p.isReplicatingMetadata(leader)
+	if hasStopped {
 		return
 	}
 
@@ -40,18 +44,28 @@ func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 		}
 	}
 
-	// Without a failed probe, the followers must be unlikely to be at fault themselves.
+	// If kraftctl itself can connect to the leader, the leader is suspected only if several
+	// followers lag and none of them has a problem of its own.
 	failure := p.failedProbeOf(leader)
-	mayBeAtFault := func(id int32) bool {
-		return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id) || p.suspectFor(id) != nil
+	if failure == "" {
+		mayBeAtFault := func(id int32) bool {
+			return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id) || p.suspectFor(id) != nil
+		}
+		if len(followers) < 2 || slices.ContainsFunc(followers, mayBeAtFault) {
+			return
+		}
 	}
-	if failure == "" && (len(followers) < 2 || slices.ContainsFunc(followers, mayBeAtFault)) {
-		return
-	}
+	p.report(unreachableLeaderFinding(p, health, leader, followers, failure))
+}
 
+// unreachableLeaderFinding describes a leader that its followers may be unable to reach.
+// failure is why kraftctl could not connect to the leader either, or is empty.
+func unreachableLeaderFinding(
+	p *pass, health *brokerHealth, leader int32, followers []int32, failure string,
+) finding.Finding {
 	place := p.placeOfNode(leader, health.source, "advertised.listeners", "listeners")
 	listener := "the inter-broker listener"
-	if endpoint, found := p.interBrokerEndpoint(metadata.Brokers[leader]); found {
+	if endpoint, found := p.interBrokerEndpoint(health.metadata.Brokers[leader]); found {
 		address := remote.Server(endpoint.Host, endpoint.Port)
 		listener = fmt.Sprintf("inter-broker listener %s (%s)", endpoint.Name, address)
 	}
@@ -64,7 +78,7 @@ func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 	}
 	f.Fix = fmt.Sprintf("Check that %s can connect to %s of broker %d. Correct the firewall, name resolution, "+
 		"or advertised.listeners on broker %[3]d.", text.Nodes("broker", followers), listener, leader)
-	p.report(f)
+	return f
 }
 
 // findCommonLeader returns the leader of the partitions in which some brokers are out of
@@ -73,8 +87,7 @@ func findCommonLeader(metadata *image.Image, followers []int32) (int32, bool) {
 	leaders := map[int32]bool{}
 	for _, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
-			isBehind := !slices.Contains(partition.ISR, id) && !slices.Contains(partition.Adding, id)
-			if isBehind && !partition.Offline() && slices.Contains(followers, id) {
+			if isLagging(&partition, id) && !partition.Offline() && slices.Contains(followers, id) {
 				leaders[partition.Leader] = true
 			}
 		}

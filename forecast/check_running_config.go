@@ -54,18 +54,28 @@ func checkRunningConfig(p *pass, n *node) {
 	if len(overridden) > 0 {
 		f := overriddenConfiguration.At(n.Place(overridden[0].Key),
 			"dynamic broker configs override the configuration file of %s", n.Title())
-		f.Fix = "Copy the dynamic values into the configuration file, or delete the dynamic configs"
-		if live := p.cluster.LiveMetadata; live.Known() {
-			appliesToNode := func(entity string) bool { return entity == "" || entity == strconv.Itoa(int(n.NodeID)) }
-			keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
-			f.Fix += ": " + deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...)
-		}
+		f.Fix = overriddenConfigFix(p, n, overridden)
 		p.report(f.WithEvidence(text.JoinFirstTen(text.Strings(overridden))))
 	}
 }
 
+// overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
+// It includes a command if the metadata shows where those configs are set.
+func overriddenConfigFix(p *pass, n *node, overridden []remote.Difference) string {
+	const advice = "Copy the dynamic values into the configuration file, or delete the dynamic configs"
+	live := p.cluster.LiveMetadata
+	if !live.Known() {
+		return advice
+	}
+
+	appliesToNode := func(entity string) bool { return entity == "" || entity == strconv.Itoa(int(n.NodeID)) }
+	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
+	return advice + ": " + deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...)
+}
+
 // deleteBrokerConfigsCommand returns a command that deletes dynamic broker configs, or "" if
-// none of the keys is set. An entity is a broker ID, or "" for the cluster-wide default.
+// none of the keys is set. include selects the entities to delete them from. An entity is a
+// broker ID, or "" for the cluster-wide default.
 func deleteBrokerConfigsCommand(metadata *image.Image, include func(entity string) bool, keys ...string) string {
 	var commands []string
 	for resource, values := range metadata.Configs {

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -34,21 +35,8 @@ func checkRunningReplicas(p *pass, n *node) {
 
 	for _, dir := range n.dataDirectories() {
 		mismatches := findReplicaMismatches(p, dir, metadata)
-		if len(mismatches) == 0 {
+		if len(mismatches) == 0 || mismatchesAreChanging(p, dir, metadata, mismatches) {
 			continue
-		}
-
-		// A broker needs time to create or delete many partitions, so only a mismatch
-		// that stays the same is a problem.
-		if look := p.secondLook(); look != nil {
-			later := dir
-			hasSamePath := func(other *collect.Directory) bool { return other.Path == dir.Path }
-			if i := slices.IndexFunc(look.Directories, hasSamePath); i >= 0 {
-				later = look.Directories[i]
-			}
-			if !slices.Equal(findReplicaMismatches(p, later, p.settledMetadata(metadata)), mismatches) {
-				continue
-			}
 		}
 
 		for _, mismatch := range mismatches {
@@ -63,6 +51,24 @@ func checkRunningReplicas(p *pass, n *node) {
 	}
 }
 
+// mismatchesAreChanging reports whether a directory had other mismatches when it was read
+// again after a pause. A broker needs time to create or delete many partitions, so only a
+// mismatch that stays the same is a problem.
+func mismatchesAreChanging(p *pass, dir *collect.Directory, metadata *image.Image, mismatches []string) bool {
+	look := p.secondLook()
+	if look == nil {
+		return false
+	}
+
+	later, found := sliceutil.Find(look.Directories, func(other *collect.Directory) bool {
+		return other.Path == dir.Path
+	})
+	if !found {
+		later = dir
+	}
+	return !slices.Equal(findReplicaMismatches(p, later, p.settledMetadata(metadata)), mismatches)
+}
+
 // findReplicaMismatches returns a text for each kind of mismatch. Its first sentence is the headline.
 func findReplicaMismatches(p *pass, dir *collect.Directory, metadata *image.Image) []string {
 	inventory, err := disks.TakeInventory(dir, metadata)
@@ -73,15 +79,8 @@ func findReplicaMismatches(p *pass, dir *collect.Directory, metadata *image.Imag
 
 	mismatches := inventory.Warnings()
 	if missing := inventory.Missing; len(missing) > 0 {
-		mismatches = append(
-			mismatches,
-			text.CountWithVerb(
-				"assigned replica",
-				len(missing),
-			)+" missing from this log directory. Missing: "+text.JoinFirstTen(
-				missing,
-			),
-		)
+		mismatches = append(mismatches, text.CountWithVerb("assigned replica", len(missing))+
+			" missing from this log directory. Missing: "+text.JoinFirstTen(missing))
 	}
 
 	var strays []string
@@ -103,7 +102,7 @@ func checkDroppedDirectories(p *pass, n *node) {
 		return
 	}
 	broker := p.cluster.LiveMetadata.Value.Brokers[n.NodeID]
-	if broker == nil || len(broker.Directories) == 0 || len(broker.Directories) >= len(n.LogDirs) {
+	if broker == nil || !hasDroppedDirectories(broker, n) {
 		return
 	}
 
@@ -128,6 +127,13 @@ func checkDroppedDirectories(p *pass, n *node) {
 	f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +
 		"usable. A replacement disk starts empty."
 	p.report(f)
+}
+
+// hasDroppedDirectories reports whether a broker has registered fewer log directories than
+// its file lists. Before metadata.version 3.7-IV2, brokers do not register any.
+func hasDroppedDirectories(registration *image.Broker, n *node) bool {
+	count := len(registration.Directories)
+	return count > 0 && count < len(n.LogDirs)
 }
 
 // simulateRestart predicts what happens if a running node is restarted.

@@ -1,3 +1,10 @@
+// This file compares the values that running brokers report with the dynamic configs in the
+// cluster metadata.
+//
+// For each key, a DescribeConfigs response has the value in effect and its synonyms, which
+// are the values of all sources in order of precedence. The first synonym is therefore the
+// value that the broker has received and should be using.
+
 package forecast
 
 import (
@@ -100,20 +107,28 @@ func checkRunningDynamicConfigs(p *pass) {
 			broker.metadata = live.Value.Image
 		}
 
-		byKind := map[mismatchKind][]mismatch{}
-		for _, m := range confirmedMismatches(p, broker) {
-			byKind[m.kind] = append(byKind[m.kind], m)
-		}
+		reportMismatches(p, broker, confirmedMismatches(p, broker))
+	}
+}
 
-		// A rejected key with a listener prefix is missing from the broker's response.
-		if rejected := byKind[differsFromSynonym]; len(rejected) > 0 {
-			p.report(broker.rejectionFinding(slices.Concat(rejected, byKind[differsFromMetadata])))
-		} else if ignored := byKind[differsFromMetadata]; len(ignored) > 0 {
-			p.report(broker.ignoredFinding(ignored))
-		}
-		if returned := byKind[absentFromMetadata]; len(returned) > 0 {
-			p.report(broker.returnFinding(returned))
-		}
+// reportMismatches reports the mismatches of one broker, grouped by their cause.
+func reportMismatches(p *pass, broker runningBroker, mismatches []mismatch) {
+	byKind := map[mismatchKind][]mismatch{}
+	for _, m := range mismatches {
+		byKind[m.kind] = append(byKind[m.kind], m)
+	}
+
+	// A rejected key with a listener prefix has no synonym, so it looks like an ignored one.
+	rejected := byKind[differsFromSynonym]
+	ignored := byKind[differsFromMetadata]
+	if len(rejected) > 0 {
+		p.report(broker.rejectionFinding(slices.Concat(rejected, ignored)))
+	} else if len(ignored) > 0 {
+		p.report(broker.ignoredFinding(ignored))
+	}
+
+	if deleted := byKind[absentFromMetadata]; len(deleted) > 0 {
+		p.report(broker.deletedConfigFinding(deleted))
 	}
 }
 
@@ -141,13 +156,15 @@ func confirmedMismatches(p *pass, broker runningBroker) []mismatch {
 	return slices.DeleteFunc(first, func(m mismatch) bool { return !slices.Contains(second, m) })
 }
 
-// mismatches compares each value with its first synonym and with the metadata. Kafka does
-// not return secrets, or the values of keys that it does not define.
+// mismatches returns the broker's values that are not what they should be, with the most
+// important ones first.
 func (b runningBroker) mismatches() []mismatch {
 	var dynamic config.Dynamic
 	if b.metadata != nil {
 		dynamic = collect.DynamicConfigs(b.metadata, b.id)
 	}
+
+	// A rejected key with a listener prefix is missing from the broker's response.
 	keys := slices.Collect(maps.Keys(b.configs))
 	for key := range dynamic.Broker {
 		if _, isReported := b.configs[key]; !isReported && strings.HasPrefix(key, "listener.name.") {
@@ -157,37 +174,62 @@ func (b runningBroker) mismatches() []mismatch {
 
 	var found []mismatch
 	for _, key := range keys {
-		definition := config.Definition(b.version, key)
-		if definition == nil || definition.Type == release.TypePassword {
-			continue
-		}
-		running, hasValue := b.value(key)
-		differsFrom := func(value string) bool { return !config.SameValue(b.version, key, running, value) }
-
-		synonym, hasSynonym := b.firstSynonym(key)
-		isDynamic := hasSynonym && synonym.Source != config.FromFile
-		canChange := hasSynonym && hasValue && definition.Mode != release.ReadOnly
-		_, isInBrokerSet := dynamic.Broker[key]
-		_, isInDefaultSet := dynamic.Default[key]
-		isInMetadata := isInBrokerSet && synonym.Source == config.FromBroker ||
-			isInDefaultSet && synonym.Source == config.FromDefault
-
-		expected := config.Setting{Key: key, Value: dynamic.Default[key], Source: config.FromDefault}
-		if isInBrokerSet {
-			expected = config.Setting{Key: key, Value: dynamic.Broker[key], Source: config.FromBroker}
-		}
-
-		switch {
-		case (isDynamic || canChange) && differsFrom(synonym.Value):
-			found = append(found, mismatch{Setting: synonym, kind: differsFromSynonym, running: running})
-		case isDynamic && b.metadata != nil && !isInMetadata:
-			found = append(found, mismatch{Setting: synonym, kind: absentFromMetadata, running: running})
-		case (isInBrokerSet || isInDefaultSet) && differsFrom(expected.Value):
-			found = append(found, mismatch{Setting: expected, kind: differsFromMetadata, running: running})
+		if m, isMismatch := b.compareKey(key, dynamic); isMismatch {
+			found = append(found, m)
 		}
 	}
 	slices.SortFunc(found, func(x, y mismatch) int { return topicDefaultsFirst(b.version, x.Key, y.Key) })
 	return found
+}
+
+// compareKey compares the value of one key with its first synonym and with the dynamic
+// configs in the metadata. It returns false if they agree or cannot be compared.
+func (b runningBroker) compareKey(key string, dynamic config.Dynamic) (mismatch, bool) {
+	// Kafka does not return secrets, or the values of keys that it does not define.
+	definition := config.Definition(b.version, key)
+	if definition == nil || definition.Type == release.TypePassword {
+		return mismatch{}, false
+	}
+	running, hasValue := b.value(key)
+
+	if synonym, ok := b.firstSynonym(key); ok {
+		isDynamic := synonym.Source != config.FromFile
+		canChange := hasValue && definition.Mode != release.ReadOnly
+		mustMatch := isDynamic || canChange
+		if mustMatch && !config.SameValue(b.version, key, running, synonym.Value) {
+			return mismatch{Setting: synonym, kind: differsFromSynonym, running: running}, true
+		}
+		if isDynamic && b.metadata != nil && !isSetInSource(dynamic, synonym) {
+			return mismatch{Setting: synonym, kind: absentFromMetadata, running: running}, true
+		}
+	}
+
+	expected, isSet := dynamicSetting(dynamic, key)
+	if isSet && !config.SameValue(b.version, key, running, expected.Value) {
+		return mismatch{Setting: expected, kind: differsFromMetadata, running: running}, true
+	}
+	return mismatch{}, false
+}
+
+// isSetInSource reports whether the source of a setting still has a value for its key.
+func isSetInSource(dynamic config.Dynamic, setting config.Setting) bool {
+	var isSet bool
+	switch setting.Source {
+	case config.FromBroker:
+		_, isSet = dynamic.Broker[setting.Key]
+	case config.FromDefault:
+		_, isSet = dynamic.Default[setting.Key]
+	}
+	return isSet
+}
+
+// dynamicSetting returns the per-broker value of a key, or else the cluster-wide one.
+func dynamicSetting(dynamic config.Dynamic, key string) (config.Setting, bool) {
+	if value, isSet := dynamic.Broker[key]; isSet {
+		return config.Setting{Key: key, Value: value, Source: config.FromBroker}, true
+	}
+	value, isSet := dynamic.Default[key]
+	return config.Setting{Key: key, Value: value, Source: config.FromDefault}, isSet
 }
 
 // value returns the value that is in effect.
@@ -245,11 +287,11 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
 }
 
-// returnFinding reports that the broker is using dynamic configs that were deleted.
-func (b runningBroker) returnFinding(returned []mismatch) finding.Finding {
-	settings := settingsOf(returned)
+// deletedConfigFinding reports that the broker is using dynamic configs that were deleted.
+func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding {
+	settings := settingsOf(deleted)
 	f := deletedConfigReturns.At(b.place, "broker %d is running with the deleted dynamic config %s",
-		b.id, returned[0].Key)
+		b.id, deleted[0].Key)
 	f = f.WithEvidence("in effect, but not in the cluster metadata: " + describeSettings(b.version, settings))
 	f.Severity = severityOfSettings(b.version, settings)
 	f.Why = "The deleted values are in effect. Since Kafka 4.1, they can return from a broker's metadata snapshot."
@@ -257,7 +299,7 @@ func (b runningBroker) returnFinding(returned []mismatch) finding.Finding {
 		f.Why = "The deleted values apply to the broker's topics. A short retention deletes records."
 	}
 	f.Fix = fmt.Sprintf("Set a harmless config so that broker %d replaces the deleted values: %s --add-config %s",
-		b.id, alterThroughBroker(b.metadata, b.id, returned[0].Source), b.harmlessSetting())
+		b.id, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
 	return f
 }
 

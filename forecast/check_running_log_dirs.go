@@ -32,7 +32,8 @@ func (s brokerSkips) record(p *pass, subject string) {
 	}
 }
 
-// placeOfProbe returns where a finding about a running broker belongs.
+// placeOfProbe returns where a finding about a queried broker belongs: the broker's
+// configuration file if it is known, and otherwise an address.
 func (p *pass) placeOfProbe(probe *collect.BrokerProbe) finding.Place {
 	_, source := p.observedMetadata()
 	if leader := p.cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
@@ -45,14 +46,14 @@ func (p *pass) placeOfProbe(probe *collect.BrokerProbe) finding.Place {
 // offline or nearly full.
 func checkReportedLogDirs(p *pass) {
 	unreached := brokerSkips{}
-	unknown := brokerSkips{}
+	withoutSize := brokerSkips{}
 	for _, probe := range p.cluster.BrokerProbes {
 		if probe.Failure != nil {
 			unreached[probe.NodeID] = probe.Failure
 			continue
 		}
 		if !probe.LogDirs.Known() {
-			unknown[probe.NodeID] = &probe.LogDirs.Reason
+			withoutSize[probe.NodeID] = &probe.LogDirs.Reason
 			continue
 		}
 
@@ -62,23 +63,24 @@ func checkReportedLogDirs(p *pass) {
 			case dir.IsOffline:
 				reportOfflineLogDir(p, probe, dir)
 			case dir.TotalBytes == 0:
-				unknown[probe.NodeID] = &collect.Reason{Message: "the broker did not report the size of " + dir.Path}
+				message := "the broker did not report the size of " + dir.Path
+				withoutSize[probe.NodeID] = &collect.Reason{Message: message}
 			case collect.IsNearlyFull(dir):
 				reportFullLogDir(p, probe, dir)
 			}
 		}
 	}
 	unreached.record(p, "the disks, transactions and reassignments")
-	unknown.record(p, "the free disk space")
+	withoutSize.record(p, "the free disk space")
 }
 
+// reportOfflineLogDir reports a log directory that a running broker has taken offline.
 func reportOfflineLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	// With the broker's files, checkDroppedDirectories can find the cause.
 	broker := p.cluster.LiveMetadata.Value.Brokers[probe.NodeID]
-	if n := p.localNode(probe.NodeID); n != nil && n.facts.Ready {
-		if registered := len(broker.Directories); registered > 0 && registered < len(n.LogDirs) {
-			return
-		}
+	local := p.localNode(probe.NodeID)
+	if local != nil && local.facts.Ready && hasDroppedDirectories(broker, local) {
+		return
 	}
 
 	f := LogDirectoryOffline.At(p.placeOfProbe(probe),
@@ -134,8 +136,9 @@ func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, lar
 		topicBytes[replica.Topic] += replica.Bytes
 	}
 
+	tenthOfDisk := dir.TotalBytes / 10
 	for _, replica := range largest {
-		if topicBytes[replica.Topic] < dir.TotalBytes/10 || !canHalveRetention(metadata, replica) {
+		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
 			continue
 		}
 		return fmt.Sprintf("Enlarge the disk, or reassign partitions to other brokers. To permanently delete the "+
@@ -163,7 +166,10 @@ func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
 	isInternal := strings.HasPrefix(replica.Topic, "_")
 	isTiered := configs["remote.storage.enable"] == "true"
 	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
-	return deletes && !isInternal && !isTiered && replica.Bytes/2 >= segmentBytes
+	if !deletes || isInternal || isTiered {
+		return false
+	}
+	return replica.Bytes/2 >= segmentBytes
 }
 
 // formatBytes returns a size such as "512 B" or "1.5 GiB".

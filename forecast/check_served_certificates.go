@@ -67,12 +67,7 @@ func servedCertificateFinding(
 	served := listener.Certificate.Value
 	now := p.cluster.Time
 
-	server := listener.Address
-	owner := "the node at " + listener.Address
-	if listener.NodeID >= 0 {
-		owner = fmt.Sprintf("node %d", listener.NodeID)
-		server = fmt.Sprintf("listener %s of %s", listener.Name, owner)
-	}
+	server, _ := describeListener(listener)
 	place := finding.Place{File: remote.Scheme + listener.Address}
 	if n := p.localNode(listener.NodeID); n != nil {
 		place = keystorePlace(n, listener.Name)
@@ -82,10 +77,11 @@ func servedCertificateFinding(
 	f := Certificate.At(place, "%s serves a certificate that expired on %s", server, expiry)
 	f = f.WithEvidence("subject: " + served.Subject)
 	f.Why = handshakeFailsWhy
-	f.Fix = fmt.Sprintf("Put a renewed certificate in the listener's keystore, then restart %s.", owner)
 
 	// A certificate with a short lifetime is renewed automatically, and always expires soon.
-	warningPeriod := min(expiryWarningPeriod, served.NotAfter.Sub(served.NotBefore)/10)
+	// The warning is therefore limited to the last tenth of the lifetime.
+	lifetime := served.NotAfter.Sub(served.NotBefore)
+	warningPeriod := min(expiryWarningPeriod, lifetime/10)
 	switch {
 	case now.After(served.NotAfter):
 		// The finding above already describes this case.
@@ -102,7 +98,27 @@ func servedCertificateFinding(
 		return finding.Finding{}, false
 	}
 
-	isRenewed := stored != nil && stored.NotAfter.After(served.NotAfter) && stored.NotAfter.After(now)
+	return withRenewalFix(p, f, listener, stored), true
+}
+
+// describeListener returns the names of a listener and of its node for use in messages.
+func describeListener(listener *collect.TLSListener) (server, owner string) {
+	if listener.NodeID < 0 {
+		return listener.Address, "the node at " + listener.Address // the node is unknown
+	}
+	owner = fmt.Sprintf("node %d", listener.NodeID)
+	return fmt.Sprintf("listener %s of %s", listener.Name, owner), owner
+}
+
+// withRenewalFix adds advice on how to make a listener serve a renewed certificate. stored
+// is the certificate in the keystore, or nil.
+func withRenewalFix(
+	p *pass, f finding.Finding, listener *collect.TLSListener, stored *x509.Certificate,
+) finding.Finding {
+	served := listener.Certificate.Value
+	_, owner := describeListener(listener)
+
+	isRenewed := stored != nil && stored.NotAfter.After(served.NotAfter) && stored.NotAfter.After(p.cluster.Time)
 	if isRenewed {
 		f = f.WithEvidence("the keystore has a certificate that is valid until " +
 			stored.NotAfter.UTC().Format(time.DateOnly) + ", but the node has not loaded it")
@@ -118,8 +134,10 @@ func servedCertificateFinding(
 	case reload != "":
 		f.Fix = fmt.Sprintf("Make sure that %s on %s has a renewed certificate with the same subject, then reload "+
 			"the keystore: %s", path, owner, reload)
+	default:
+		f.Fix = fmt.Sprintf("Put a renewed certificate in the listener's keystore, then restart %s.", owner)
 	}
-	return f, true
+	return f
 }
 
 // reloadKeystoreCommand returns the path of a listener's keystore, and a command that reloads it

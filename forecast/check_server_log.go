@@ -32,9 +32,13 @@ func init() {
 // checkServerLog reports the errors in the server log of a node that is not ready.
 func checkServerLog(p *pass, n *node) {
 	wasQueried := n.facts.Readiness.Known() || n.facts.Readiness.Reason.Cause != collect.NotCollected
+
+	// A ready node has survived the errors in its log.
+	if n.facts.Ready || !wasQueried {
+		return
+	}
+
 	switch {
-	case n.facts.Ready, !wasQueried:
-		// A ready node has survived the errors in its log.
 	case n.facts.ServerLog == nil:
 		p.skip("the server log of "+n.Title(),
 			"the log file was not found; pass its path as an argument, for example /var/log/kafka/server.log")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -32,15 +33,16 @@ const splitBrainWhy = "Each broker joins the quorum that it reaches first and ma
 func checkSeparateQuorums(p *pass) {
 	candidates := p.election.candidates
 	for i, c := range candidates {
-		index := slices.IndexFunc(candidates[:i], func(other candidate) bool {
+		isInOtherQuorum := func(other candidate) bool {
 			return !c.isVoterFor(other.node) && !other.isVoterFor(c.node)
-		})
-		if index < 0 {
+		}
+		rival, found := sliceutil.Find(candidates[:i], isInOtherQuorum)
+		if !found {
 			continue
 		}
 
 		f := quorum.SecondCluster.At(finding.Place{File: c.MetadataLogDir},
-			"%s and %s will each lead a separate quorum (split brain)", candidates[index].Title(), c.Title())
+			"%s and %s will each lead a separate quorum (split brain)", rival.Title(), c.Title())
 		f.Severity = finding.Error
 		f.Why = splitBrainWhy
 		f.Fix = fmt.Sprintf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
@@ -52,7 +54,7 @@ func checkSeparateQuorums(p *pass) {
 }
 
 // checkStandaloneBootstrap finds a controller that is about to be formatted as the only
-// voter of a new quorum, although the cluster already has a leader.
+// voter of a new quorum, although its controllers already form a cluster.
 func checkStandaloneBootstrap(p *pass, n *node) {
 	isStandalone := slices.Equal(p.cluster.Intent.InitialVoters, []int32{n.NodeID})
 	if !isStandalone || n.hasMetadataRecords() || quorum.IsOnlyController(n.Node) {
@@ -61,9 +63,11 @@ func checkStandaloneBootstrap(p *pass, n *node) {
 	p.askControllers()
 
 	live := p.cluster.LiveMetadata
-	if !live.Known() && live.Reason.Cause != collect.NoLeader {
+	clusterExists := live.Known() || live.Reason.Cause == collect.NoLeader
+	if !clusterExists {
 		return
 	}
+
 	f := quorum.SecondCluster.At(n.quorumPlace(),
 		"formatting %s as a standalone voter would bootstrap a second cluster", n.Title())
 	f = f.WithEvidence("the controllers in the node's configuration already belong to a cluster")

@@ -55,7 +55,7 @@ func checkElectedLog(p *pass) {
 			p.report(f.WithEvidence(
 				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.log.EndOffset),
 				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.JoinFirstTen(topics))))
-			break
+			break // one finding for each candidate is enough
 		}
 	}
 }
@@ -70,7 +70,8 @@ func topicsNeverSeen(controller, other *node) []string {
 
 	// If the controller's log is the longer one, a topic is missing only if the controller
 	// also lacked it at the offset where the other log ends.
-	if controller.log.EndOffset > other.log.EndOffset && controller.log.EndEpoch >= other.log.EndEpoch {
+	isAhead := controller.log.EndOffset > other.log.EndOffset && controller.log.EndEpoch >= other.log.EndEpoch
+	if isAhead {
 		earlier, isKnown := controller.log.EarlierTopics[other.log.EndOffset]
 		missing = slices.DeleteFunc(missing, func(id clusterid.ID) bool {
 			return !isKnown || slices.Contains(earlier, id)
@@ -88,8 +89,10 @@ func topicsNeverSeen(controller, other *node) []string {
 // unsafeElection returns a finding if starting all voters could elect a leader that lacks
 // committed records. It returns nil if starting them is safe, or if comparison is nil.
 func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
-	hasConflict := comparison != nil && (comparison.Diverged || comparison.HasIncompleteVoter)
-	if !hasConflict {
+	if comparison == nil {
+		return nil
+	}
+	if !comparison.Diverged && !comparison.HasIncompleteVoter {
 		return nil
 	}
 

@@ -67,11 +67,12 @@ func checkStrayReplicas(p *pass, n *node) {
 		for _, r := range dir.Contents.Value.Replicas {
 			stray := strayCandidate{replica: replica{Replica: r, dir: dir}}
 			stray.cause = p.strayCauseOf(n, stray.replica)
-			switch {
-			case stray.cause == notStray:
-			case p.mayBeLastCopy(n, stray):
+			if stray.cause == notStray {
+				continue
+			}
+			if p.mayBeLastCopy(n, stray) {
 				lastCopies = append(lastCopies, stray)
-			default:
+			} else {
 				others = append(others, stray)
 			}
 		}
@@ -85,19 +86,26 @@ func checkStrayReplicas(p *pass, n *node) {
 
 	if len(others) > 0 {
 		p.askControllers()
-		verb := "will"
-		why := "The broker will rename each directory to *-stray and copy the records from the partition's leader."
-		if p.metadataSource == fromOwnCopy {
-			verb = "may"
-			why = "If the topic was recreated just before the broker's unclean shutdown, nothing is wrong. " +
-				"Otherwise, the broker will rename each directory to *-stray."
-		}
-		f := p.describeStrays(n, others, verb)
-		f.Severity = finding.Warning
-		f.Why = why
-		f.Fix = "After the broker has started, run 'kraftctl inspect disks' to list any stray replicas."
-		p.report(f)
+		p.report(p.recoverableStraysFinding(n, others))
 	}
+}
+
+// recoverableStraysFinding returns a warning about strays that are unlikely to be the last
+// copy of their records.
+func (p *pass) recoverableStraysFinding(n *node, strays []strayCandidate) finding.Finding {
+	verb := "will"
+	why := "The broker will rename each directory to *-stray and copy the records from the partition's leader."
+	if p.metadataSource == fromOwnCopy {
+		verb = "may"
+		why = "If the topic was recreated just before the broker's unclean shutdown, nothing is wrong. " +
+			"Otherwise, the broker will rename each directory to *-stray."
+	}
+
+	f := p.describeStrays(n, strays, verb)
+	f.Severity = finding.Warning
+	f.Why = why
+	f.Fix = "After the broker has started, run 'kraftctl inspect disks' to list any stray replicas."
+	return f
 }
 
 // strayCandidate is a replica together with the reason why it will be marked as stray.
@@ -131,10 +139,15 @@ func (p *pass) strayCauseOf(n *node, r replica) strayCause {
 	}
 
 	partition, exists := topic.Partition(r.Partition)
+	if !exists {
+		if isCurrent || topic.Name != r.Topic {
+			return unknownPartition
+		}
+		return notStray // the partition may be newer than the node's own copy
+	}
+
 	switch {
-	case !exists && (isCurrent || topic.Name != r.Topic):
-		return unknownPartition
-	case !exists, slices.Contains(partition.Replicas, n.NodeID):
+	case slices.Contains(partition.Replicas, n.NodeID):
 		return notStray
 	case p.wasOnOtherBroker(n, r.dir, &partition):
 		return otherBrokersDisk
@@ -152,14 +165,16 @@ func (p *pass) wasDeleted(n *node, topicID clusterid.ID) bool {
 	}
 
 	// Otherwise, the topic must have existed in the node's own copy, and the current
-	// metadata must be a later state of that copy. A quorum that has lost its log does not
-	// know the broker's registration.
+	// metadata must be a later state of that copy.
 	own := n.log.State
+	if own.Topics.ByID(topicID) == nil || p.metadata.Provenance.Offset < n.log.EndOffset {
+		return false
+	}
+
+	// A quorum that has lost its log does not know the broker's registration.
 	ownRegistration := own.Brokers[n.NodeID]
 	registration := p.metadata.Brokers[n.NodeID]
-	return own.Topics.ByID(topicID) != nil &&
-		p.metadata.Provenance.Offset >= n.log.EndOffset &&
-		ownRegistration != nil && registration != nil && registration.Epoch >= ownRegistration.Epoch
+	return ownRegistration != nil && registration != nil && registration.Epoch >= ownRegistration.Epoch
 }
 
 // wasOnOtherBroker reports whether a log directory belonged to one of the brokers that a
@@ -188,7 +203,8 @@ func (p *pass) mayBeLastCopy(n *node, stray strayCandidate) bool {
 	}
 
 	partition, exists := p.metadata.Topics.ByName(stray.Topic).Partition(stray.Partition)
-	return !exists || stray.cause != missingTopicID || !p.hasRunningCandidate(n, &partition)
+	canCopyFromLeader := exists && stray.cause == missingTopicID && p.hasRunningCandidate(n, &partition)
+	return !canCopyFromLeader
 }
 
 // describeStrays returns a finding about some replicas. verb is "will" or "may".
@@ -207,7 +223,8 @@ func (p *pass) describeStrays(n *node, strays []strayCandidate, verb string) fin
 	}
 
 	first := strays[0]
-	if len(names[missingTopicID]) == len(strays) && p.metadata.Topics.ByName(first.Topic) != nil {
+	allLackTopicID := len(names[missingTopicID]) == len(strays)
+	if allLackTopicID && p.metadata.Topics.ByName(first.Topic) != nil {
 		f.Fix = p.writeTopicIDFix(filepath.Join(first.dir.Path, first.Name, "partition.metadata"), first.Topic)
 		if len(strays) > 1 {
 			f.Fix = "Repeat this step for each partition. " + f.Fix

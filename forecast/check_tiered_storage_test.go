@@ -29,11 +29,12 @@ controller.quorum.voters=1@c1:9093
 		wantFindings int
 	}{
 		{name: "enabled for the topic only", brokerConfig: broker, topicValue: "true", wantFindings: 1},
-		{name: "disabled for both", brokerConfig: broker, topicValue: "false"},
+		{name: "disabled for both", brokerConfig: broker, topicValue: "false", wantFindings: 0},
 		{
 			name:         "enabled for both",
 			brokerConfig: broker + "remote.log.storage.system.enable=true\n",
 			topicValue:   "true",
+			wantFindings: 0,
 		},
 	}
 

@@ -17,7 +17,8 @@ func init() {
 	})
 }
 
-// checkTimeIndexes finds replicas whose newest records retention will delete.
+// checkTimeIndexes finds replicas whose time index was not trimmed, so that retention will
+// delete their newest records. See [disks.FindUntrimmedIndexes].
 func checkTimeIndexes(p *pass, n *node) {
 	for _, dir := range n.loadedDirectories() {
 		if f, partitions := disks.FindUntrimmedIndexes(dir, n.NodeID, n.Node, p.metadata); f != nil {

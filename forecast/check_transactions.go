@@ -51,8 +51,8 @@ const (
 
 // transactionVerdict is what the coordinators show about a transaction that is open in a partition.
 type transactionVerdict struct {
-	isHanging bool
-	isOld     bool
+	isHanging bool                // no coordinator will end the transaction in this partition
+	isOld     bool                // the transaction has outlived its timeout
 	doubt     string              // why neither could be determined
 	state     *remote.Transaction // nil if no coordinator has listed the producer
 }
@@ -61,7 +61,7 @@ type transactionVerdict struct {
 // timeout.
 func checkTransactions(p *pass) {
 	incomplete := brokerSkips{}
-	reported := map[int64]bool{}
+	reported := map[int64]bool{} // by producer ID; one transaction can span several partitions
 	for _, probe := range p.cluster.BrokerProbes {
 		if probe.TransactionsFailure != nil {
 			incomplete[probe.NodeID] = probe.TransactionsFailure
@@ -106,7 +106,7 @@ func confirmTransaction(p *pass, leader int32, open remote.OpenTransaction) tran
 	case later == nil || later.Failure != nil || later.TransactionsFailure != nil:
 		return transactionVerdict{doubt: unconfirmed}
 	default:
-		return transactionVerdict{}
+		return transactionVerdict{} // the transaction has ended in the meantime
 	}
 }
 
@@ -121,7 +121,6 @@ func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
 func judgeTransaction(
 	open remote.OpenTransaction, probes []*collect.BrokerProbe, metadata *image.Image, now time.Time,
 ) transactionVerdict {
-	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
 	for _, probe := range probes {
 		for _, state := range probe.Coordinated.Value {
 			if state.ProducerID != open.ProducerID {
@@ -129,19 +128,21 @@ func judgeTransaction(
 			}
 
 			// An idle transaction is normal: Flink keeps one open from checkpoint to checkpoint.
+			hasExpiry := state.StartTimestamp > 0 && state.TimeoutMillis > 0
 			overdue := now.Sub(expiryOf(&state))
 			return transactionVerdict{
 				isHanging: !slices.Contains(state.Partitions, open.TopicPartition().String()),
-				isOld:     state.StartTimestamp > 0 && state.TimeoutMillis > 0 && overdue > abortDelay,
+				isOld:     hasExpiry && overdue > abortDelay,
 				state:     &state,
 			}
 		}
 	}
 
-	// An unlisted producer proves something only if every coordinator has listed all of its own.
+	// No coordinator lists the producer. That proves a hang only if all lists are complete.
 	if doubt := doubtAboutCoordinators(probes, metadata); doubt != "" {
 		return transactionVerdict{doubt: doubt}
 	}
+	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
 	if len(metadata.ACLs) > 0 && idle < maxTransactionTimeout {
 		return transactionVerdict{doubt: fmt.Sprintf("no coordinator lists producer %d, but an ACL may hide it; "+
 			"run doctor again in 15 minutes", open.ProducerID)}

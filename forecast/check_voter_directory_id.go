@@ -35,7 +35,8 @@ func init() {
 // checkLeaderExists reports an error.
 func checkVoterDirectoryID(p *pass, n *node) {
 	voter := n.log.State.Voters[n.NodeID]
-	if !n.IsController() || !n.hasDynamicQuorum() || voter == nil || !n.lacksDirectoryID() {
+	isDynamicVoter := n.IsController() && n.hasDynamicQuorum() && voter != nil
+	if !isDynamicVoter || !n.lacksDirectoryID() {
 		return
 	}
 
@@ -46,6 +47,7 @@ func checkVoterDirectoryID(p *pass, n *node) {
 	p.report(f)
 }
 
+// addDirectoryIDFix returns advice to restore the directory ID with which a voter was recorded.
 func addDirectoryIDFix(n *node, voter *image.Voter) string {
 	return fmt.Sprintf("Before you start %s, add the line directory.id=%s to %s.",
 		n.Title(), voter.Directory, metaprops.FileIn(n.MetadataLogDir))

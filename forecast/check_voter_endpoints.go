@@ -37,7 +37,10 @@ func checkRecordedListenerName(p *pass, n *node) {
 	}
 	for _, id := range n.voterIDs() {
 		endpoints := n.log.State.Voters[id].Endpoints
-		if _, hasAddress := n.recordedAddress(id); hasAddress || id == n.NodeID || len(endpoints) == 0 {
+		if id == n.NodeID || len(endpoints) == 0 {
+			continue
+		}
+		if _, hasMatchingListener := n.recordedAddress(id); hasMatchingListener {
 			continue
 		}
 
@@ -55,31 +58,36 @@ func checkRecordedListenerName(p *pass, n *node) {
 // checkRecordedHosts warns if every candidate depends on a voter whose host was renamed.
 // The old name may still resolve, so the election is not certain to fail.
 func checkRecordedHosts(p *pass) {
-	var first *finding.Finding
-	for _, c := range p.election.candidates {
-		var outdated []config.Voter
-		for _, voter := range c.supporters {
-			address, isRecorded := c.recordedAddress(voter.NodeID)
-			if isRecorded && voter != c.node && wasRenamed(voter, address.Host) {
-				outdated = append(outdated, address)
-			}
-		}
-		if isMajority(len(c.supporters)-len(outdated), len(c.voterIDs())) {
-			return
-		}
+	candidates := p.election.candidates
+	winsWithoutOldHosts := func(c candidate) bool {
+		return isMajority(len(c.supporters)-len(outdatedAddresses(c)), len(c.voterIDs()))
+	}
+	if len(candidates) == 0 || slices.ContainsFunc(candidates, winsWithoutOldHosts) {
+		return
+	}
 
-		if first == nil {
-			f := NoLeader.At(finding.Place{File: c.MetadataLogDir},
-				"no leader can be elected unless node %d is still reachable at its old address %s",
-				outdated[0].ID, outdated[0].HostPort)
-			f.Severity = finding.Warning
-			f.Fix = restoreAddressesFix
-			first = &f
+	// A candidate has a majority with all of its supporters, so one address is outdated.
+	example := candidates[0]
+	address := outdatedAddresses(example)[0]
+	f := NoLeader.At(finding.Place{File: example.MetadataLogDir},
+		"no leader can be elected unless node %d is still reachable at its old address %s",
+		address.ID, address.HostPort)
+	f.Severity = finding.Warning
+	f.Fix = restoreAddressesFix
+	p.report(f)
+}
+
+// outdatedAddresses returns the addresses that a candidate's metadata log has for those of
+// its supporters whose host was renamed.
+func outdatedAddresses(c candidate) []config.Voter {
+	var outdated []config.Voter
+	for _, voter := range c.supporters {
+		address, isRecorded := c.recordedAddress(voter.NodeID)
+		if isRecorded && voter != c.node && wasRenamed(voter, address.Host) {
+			outdated = append(outdated, address)
 		}
 	}
-	if first != nil {
-		p.report(*first)
-	}
+	return outdated
 }
 
 // wasRenamed reports whether a controller advertises only host names that differ from
@@ -88,6 +96,8 @@ func wasRenamed(n *node, oldHost string) bool {
 	if !isHostName(oldHost) {
 		return false
 	}
+
+	// With the trailing dot, "kafka1" is a prefix of "kafka1.example.com" but not of "kafka10".
 	old := strings.ToLower(oldHost) + "."
 	return !slices.ContainsFunc(n.AdvertisedControllerListeners, func(endpoint config.Endpoint) bool {
 		current := strings.ToLower(endpoint.Host) + "."

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -40,21 +41,34 @@ func checkStaticVoters(p *pass, n *node) {
 	f := preflight.VotersChanged.At(n.Place(key), "%s lists voters %s, but the quorum-state of %s has %s",
 		key, text.IDList(configured), n.Title(), text.IDList(recorded))
 	f.Key = key
+	reportChangedVoters(p, n, f, configured, recorded)
+}
+
+// reportChangedVoters reports f with the worst consequence of changing the voters from
+// recorded to configured.
+func reportChangedVoters(p *pass, n *node, f finding.Finding, configured, recorded []int32) {
+	added := sliceutil.Reject(configured, func(id int32) bool { return slices.Contains(recorded, id) })
+	removed := sliceutil.Reject(recorded, func(id int32) bool { return slices.Contains(configured, id) })
 
 	// If the new voters form a majority, they can elect one of themselves with an empty
 	// log. When all disks are known, checkElectedLog decides whether that can happen.
-	added := slices.DeleteFunc(slices.Clone(configured), func(id int32) bool { return slices.Contains(recorded, id) })
-	othersAreMajority := isMajority(len(added), len(configured)) && !slices.Contains(added, n.NodeID)
-	if p.isPartial && othersAreMajority {
+	addedCanElect := isMajority(len(added), len(configured)) && !slices.Contains(added, n.NodeID)
+
+	// If the removed voters are a majority of the old quorum, they can keep a leader of their own.
+	removedCanElect := isMajority(len(removed), len(recorded)) && !p.cluster.Intent.StartsRecovery
+
+	// A sole voter elects itself before it tells anyone about the former leader.
+	state := n.log.QuorumState
+	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
+	wasLeaderRemoved := remembersLeader(state) && !slices.Contains(configured, state.LeaderID)
+
+	switch {
+	case p.isPartial && addedCanElect:
 		f.Severity = finding.Error
 		p.askControllers()
 		p.hazard(Hazard{Finding: f, Affected: text.Strings(configured)})
-		return
-	}
 
-	// If the removed voters are a majority of the old quorum, they can keep a leader of their own.
-	removed := slices.DeleteFunc(slices.Clone(recorded), func(id int32) bool { return slices.Contains(configured, id) })
-	if p.isPartial && isMajority(len(removed), len(recorded)) && !p.cluster.Intent.StartsRecovery {
+	case p.isPartial && removedCanElect:
 		f.Severity = finding.Error
 		f.Why = fmt.Sprintf("If %s still run with the old list, they will form a second quorum (split brain). "+
 			"They may also have committed metadata records that %s lacks.",
@@ -62,18 +76,16 @@ func checkStaticVoters(p *pass, n *node) {
 		f.Fix = "Restore the previous controller.quorum.voters. If the other controllers are permanently lost, " +
 			"use 'kraftctl recover'."
 		p.hazard(Hazard{Finding: f, Affected: text.Strings(configured)})
-		return
-	}
 
-	// A sole voter elects itself before it tells anyone about the former leader.
-	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
-	wasLeaderRemoved := state.LeaderID >= 0 && !slices.Contains(configured, state.LeaderID)
-	if !isSoleVoter && wasLeaderRemoved {
+	case wasLeaderRemoved && !isSoleVoter:
 		f.Severity = finding.Error
 		f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the "+
 			"leader. Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".",
 			state.LeaderID, n.Title())
 		f.Fix = "Start the controllers first. Start the other nodes after 'kraftctl ready' reports a quorum leader."
+		p.report(f)
+
+	default:
+		p.report(f)
 	}
-	p.report(f)
 }

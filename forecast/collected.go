@@ -11,34 +11,7 @@ import (
 // runCollected runs the checks of doctor that are possible for nodes that were collected on
 // other machines; see [collect.Combine]. Their facts cover only the disks.
 func runCollected(collected *collect.Cluster) *Report {
-	// A running node is not about to start, and its replicas were changing while they were
-	// read. The log of a running controller is still the best source of the metadata.
-	cluster := *collected
-	cluster.Nodes = nil
-	var newest *collect.MetadataLog
-	for _, node := range collected.Nodes {
-		// In a pod, the image or an init container formats an empty volume.
-		if len(collected.Pods) > 0 && node.IsUnformatted() {
-			cluster.Partial = true
-			continue
-		}
-		if !node.Running {
-			cluster.Nodes = append(cluster.Nodes, node)
-			continue
-		}
-		cluster.Partial = true
-
-		log := node.MetadataLog.Value
-		hasLog := node.Settings().IsController() && node.MetadataLog.Known() && log.EndOffset > 0
-		if hasLog && (newest == nil || log.End().Compare(newest.End()) > 0) {
-			newest = log
-		}
-	}
-	if newest != nil {
-		cluster.LiveMetadata = collect.Observe(newest.State)
-	}
-
-	report := Run(&cluster, Disks)
+	report := Run(stoppedNodesOf(collected), Disks)
 	for _, node := range collected.Nodes {
 		report.Findings = append(report.Findings, collectedDiskProblems(node)...)
 	}
@@ -69,8 +42,53 @@ func runCollected(collected *collect.Cluster) *Report {
 	return report
 }
 
-// collectedDiskProblems names the node in each finding, because the nodes of a cluster
-// usually have the same paths.
+// stoppedNodesOf returns a copy of collected with only the nodes whose start can be
+// simulated. A running node is not about to start, and its replicas were changing while
+// they were read.
+func stoppedNodesOf(collected *collect.Cluster) *collect.Cluster {
+	cluster := *collected
+	cluster.Nodes = nil
+
+	var running []*collect.Node
+	for _, node := range collected.Nodes {
+		switch {
+		case len(collected.Pods) > 0 && node.IsUnformatted():
+			// In a pod, the image or an init container formats an empty volume.
+			cluster.Partial = true
+		case node.Running:
+			cluster.Partial = true
+			running = append(running, node)
+		default:
+			cluster.Nodes = append(cluster.Nodes, node)
+		}
+	}
+
+	// The log of a running controller is still the best source of the metadata.
+	if newest := newestControllerLog(running); newest != nil {
+		cluster.LiveMetadata = collect.Observe(newest.State)
+	}
+	return &cluster
+}
+
+// newestControllerLog returns the most up-to-date metadata log of the controllers among
+// nodes, or nil if none of them has any records.
+func newestControllerLog(nodes []*collect.Node) *collect.MetadataLog {
+	var newest *collect.MetadataLog
+	for _, node := range nodes {
+		log := node.MetadataLog.Value
+		hasRecords := node.MetadataLog.Known() && log.EndOffset > 0
+		if !node.Settings().IsController() || !hasRecords {
+			continue
+		}
+		if newest == nil || log.End().Compare(newest.End()) > 0 {
+			newest = log
+		}
+	}
+	return newest
+}
+
+// collectedDiskProblems returns the findings about a node's full and unusable disks. Each
+// finding names the node, because the nodes of a cluster usually have the same paths.
 func collectedDiskProblems(node *collect.Node) []finding.Finding {
 	id := node.StoredNodeID()
 	if id < 0 {

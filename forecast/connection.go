@@ -50,8 +50,12 @@ func (p *pass) voteRequestFailure(candidate, voter *node) *connectionFailure {
 			}
 		}
 	}
+
 	// No metadata is available to authenticate with before there is a leader.
-	return cmp.Or(p.controllerFailure(candidate, voter, nil), voteAuthorizationFailure(candidate, voter))
+	if failure := p.controllerFailure(candidate, voter, nil); failure != nil {
+		return failure
+	}
+	return voteAuthorizationFailure(candidate, voter)
 }
 
 // controllerFailure returns why a node cannot connect to a controller, or nil. SCRAM users
@@ -88,8 +92,11 @@ func (p *pass) controllerFailure(client, controller *node, metadata *image.Image
 		}
 	}
 
-	link := controllerLink(client, controller)
-	return cmp.Or(p.authenticationFailure(link, metadata), controllerHandshakeFailure(link))
+	connection := controllerLink(client, controller)
+	if failure := p.authenticationFailure(connection, metadata); failure != nil {
+		return failure
+	}
+	return controllerHandshakeFailure(connection)
 }
 
 // link is a connection from one node to a listener of another. The two nodes can use

@@ -63,7 +63,7 @@ func (p *pass) authenticationFailure(l link, metadata *image.Image) *connectionF
 // callbackHandlerKey returns the setting with which either end of a link delegates
 // authentication to a plugin, or "". The credentials are then not in the JAAS entry.
 func callbackHandlerKey(l link, mechanism string) string {
-	find := func(n *node, listener, name string) string {
+	firstSetKey := func(n *node, listener, name string) string {
 		keys := []string{mechanismPrefix(listener, mechanism) + name, listenerPrefix(listener) + name, name}
 		for _, key := range keys {
 			if n.IsSet(key) {
@@ -73,8 +73,8 @@ func callbackHandlerKey(l link, mechanism string) string {
 		return ""
 	}
 	return cmp.Or(
-		find(l.server, l.serverListener, "sasl.server.callback.handler.class"),
-		find(l.client, l.clientListener, "sasl.client.callback.handler.class"),
+		firstSetKey(l.server, l.serverListener, "sasl.server.callback.handler.class"),
+		firstSetKey(l.client, l.clientListener, "sasl.client.callback.handler.class"),
 	)
 }
 
@@ -127,6 +127,7 @@ const maxSCRAMIterations = 1 << 17
 
 // isWrongPassword reports whether a password certainly does not match a SCRAM credential.
 func isWrongPassword(credential *image.Credential, mechanism scram.Mechanism, password string) bool {
+	// SCRAM may normalize a password with characters beyond printable ASCII before hashing it.
 	mayNeedNormalization := strings.ContainsFunc(password, func(r rune) bool { return r > '~' })
 	hasUnusableIterations := credential.Iterations < 1 || credential.Iterations > maxSCRAMIterations
 	if hasUnusableIterations || mayNeedNormalization {
@@ -144,7 +145,10 @@ func isWrongPassword(credential *image.Credential, mechanism scram.Mechanism, pa
 // JAAS entry.
 func plainFailure(l link, login *config.Login, serverEntry string) *connectionFailure {
 	serverLogin, err := config.ParseLogin(serverEntry)
-	if err != nil || serverLogin.Module != login.Module || !strings.HasSuffix(login.Module, ".PlainLoginModule") {
+	if err != nil {
+		return nil // the entry is in a JAAS file, or checkJAAS has reported the error
+	}
+	if serverLogin.Module != login.Module || !strings.HasSuffix(login.Module, ".PlainLoginModule") {
 		return nil // only the users of Kafka's own module are listed in the entry
 	}
 

@@ -1,12 +1,13 @@
 package forecast
 
 import (
-	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -31,11 +32,14 @@ func (n *node) stores(listener string) *remote.Stores {
 func (n *node) clientAuth(listener string) string {
 	const key = "ssl.client.auth"
 	value, _ := n.ExplicitValue(listenerPrefix(listener) + key)
-	if !strings.HasPrefix(n.ProtocolMap[strings.ToUpper(listener)], "SASL") {
-		general, _ := n.ExplicitValue(key)
-		value = cmp.Or(value, general)
+	usesSASL := strings.HasPrefix(n.ProtocolMap[strings.ToUpper(listener)], "SASL")
+	if value == "" && !usesSASL {
+		value, _ = n.ExplicitValue(key)
 	}
-	return strings.ToLower(cmp.Or(value, "none"))
+	if value == "" {
+		return "none"
+	}
+	return strings.ToLower(value)
 }
 
 // handshakeFailure returns why the TLS handshake on a link fails. It returns nil if the
@@ -117,4 +121,30 @@ func controllerHandshakeFailure(l link) *connectionFailure {
 		}
 	}
 	return nil
+}
+
+// replacedStores returns the keystores and truststores that dynamic configs make a broker
+// use instead of those in its configuration file, by listener.
+func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]collect.Fact[collect.Stores] {
+	if len(broker.DynamicStores) == 0 {
+		return nil
+	}
+	metadata := cluster.NewestMetadata()
+	if metadata == nil {
+		return nil
+	}
+
+	// A running broker applied its configs one change at a time, so all may be in effect.
+	if broker.Ready {
+		return broker.DynamicStores
+	}
+
+	replaced := map[string]collect.Fact[collect.Stores]{}
+	for key := range broker.EffectiveConfig(metadata).Applied {
+		listener := config.TLSListenerOf(key)
+		if stores, ok := broker.DynamicStores[listener]; ok {
+			replaced[listener] = stores
+		}
+	}
+	return replaced
 }

@@ -64,25 +64,7 @@ var checkFailed = finding.Register(finding.Rule{
 // A wrong refusal is an outage, and Kafka reports its own failures to start. The node is
 // therefore blocked only by a [Hazard]. All other findings become warnings.
 func DecideStart(cluster *collect.Cluster, report *Report, policy Policy) Decision {
-	n := cluster.Nodes[0]
-	hazards := slices.Clone(report.Hazards)
-
-	var warnings []finding.Finding
-	for _, f := range report.Findings {
-		isHazard := slices.ContainsFunc(hazards, func(h Hazard) bool { return h.Duplicates(f) })
-		if !isHazard && f.Severity > finding.Info {
-			warnings = append(warnings, asWarning(f))
-		}
-	}
-
-	if len(report.FailedGuards) > 0 {
-		failure := failedGuardHazard(n, report.FailedGuards[0])
-		if isKnownToBeInOrder(cluster, n) && !policy.HasRecoveryPlan {
-			warnings = append(warnings, asWarning(failure.Finding))
-		} else {
-			hazards = append(hazards, failure)
-		}
-	}
+	hazards, warnings := splitByHarm(cluster, report, policy)
 
 	var decision Decision
 	for _, hazard := range hazards {
@@ -105,8 +87,33 @@ func DecideStart(cluster *collect.Cluster, report *Report, policy Policy) Decisi
 		decision.Warnings = append(decision.Warnings, warnings...)
 	}
 
-	decision.Action = chooseAction(n, decision.Blockers)
+	decision.Action = chooseAction(cluster.Nodes[0], decision.Blockers)
 	return decision
+}
+
+// splitByHarm divides the results in a report into hazards and mere warnings.
+func splitByHarm(
+	cluster *collect.Cluster, report *Report, policy Policy,
+) (hazards []Hazard, warnings []finding.Finding) {
+	hazards = slices.Clone(report.Hazards)
+	for _, f := range report.Findings {
+		isHazard := slices.ContainsFunc(hazards, func(h Hazard) bool { return h.Duplicates(f) })
+		if !isHazard && f.Severity > finding.Info {
+			warnings = append(warnings, asWarning(f))
+		}
+	}
+
+	// A check for hazards that could not run is a hazard itself, except in an ordinary restart.
+	if len(report.FailedGuards) > 0 {
+		n := cluster.Nodes[0]
+		failure := failedGuardHazard(n, report.FailedGuards[0])
+		if isKnownToBeInOrder(cluster, n) && !policy.HasRecoveryPlan {
+			warnings = append(warnings, asWarning(failure.Finding))
+		} else {
+			hazards = append(hazards, failure)
+		}
+	}
+	return hazards, warnings
 }
 
 // chooseAction returns the action that follows from the blockers. Waiting is enough only
@@ -156,8 +163,9 @@ func isKnownToBeInOrder(cluster *collect.Cluster, n *collect.Node) bool {
 // isOverridden reports whether the operator has passed a token that was issued for the
 // hazard today or yesterday (UTC).
 func isOverridden(cluster *collect.Cluster, hazard Hazard, allow []string) bool {
-	return slices.Contains(allow, overrideToken(cluster, hazard, cluster.Time)) ||
-		slices.Contains(allow, overrideToken(cluster, hazard, cluster.Time.Add(-24*time.Hour)))
+	today := overrideToken(cluster, hazard, cluster.Time)
+	yesterday := overrideToken(cluster, hazard, cluster.Time.Add(-24*time.Hour))
+	return slices.Contains(allow, today) || slices.Contains(allow, yesterday)
 }
 
 // overrideToken returns a token of the form RULE.NODE.HASH.
@@ -183,6 +191,7 @@ func overrideToken(cluster *collect.Cluster, hazard Hazard, issued time.Time) st
 		}
 	}
 
+	const tokenHashBytes = 5
 	hash := sha256.Sum256(state)
-	return fmt.Sprintf("%s.%d.%x", hazard.Rule, nodeID, hash[:5])
+	return fmt.Sprintf("%s.%d.%x", hazard.Rule, nodeID, hash[:tokenHashBytes])
 }

@@ -25,52 +25,68 @@ func hazardReport(rule *finding.Rule, remedy Remedy, affected ...string) Report 
 	return Report{Findings: []finding.Finding{f}, Hazards: []Hazard{{Finding: f, Remedy: remedy, Affected: affected}}}
 }
 
+// factChange modifies the facts about a healthy node, or about its first log directory.
+type factChange func(*collect.Cluster, *collect.Directory)
+
+func planFormatting(_ *collect.Cluster, dir *collect.Directory) { dir.WillBeFormatted = true }
+
+func otherNode(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].Settings().NodeID = 2 }
+
+func otherCluster(c *collect.Cluster, _ *collect.Directory) { c.Intent.ClusterID = namedID("other") }
+
+// decisionTest is a call of DecideStart for a healthy node, and its expected result.
+type decisionTest struct {
+	name     string
+	report   Report
+	policy   Policy
+	change   factChange // may be nil
+	want     Action
+	warnings int // expected number of warnings
+	tokens   int // expected number of override tokens that are offered
+}
+
 func TestDecideStart(t *testing.T) {
 	failure := Report{Findings: []finding.Finding{NoLeader.At(finding.Place{}, "failure")}}
 	advice := Report{Findings: []finding.Finding{{Severity: finding.Info}}}
 	stray := hazardReport(strayReplica, FixOrOverride, "orders-0")
 	waiting := hazardReport(emptyDisk, WaitOrOverride)
+	both := Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
+
+	runDecisionTests(t, []decisionTest{
+		{name: "healthy", want: Start},
+		{name: "empty disk", change: planFormatting, want: Format},
+		{name: "Kafka merely fails", report: failure, want: Start, warnings: 1},
+		{name: "strict", report: failure, policy: Policy{Strict: true}, want: Refuse},
+		{name: "strict ignores advice", report: advice, policy: Policy{Strict: true}, want: Start},
+		{name: "hazard", report: stray, want: Refuse, tokens: 1},
+		{name: "waiting prevents formatting", report: waiting, change: planFormatting, want: Wait, tokens: 1},
+		{name: "refusal outranks waiting", report: both, want: Refuse, tokens: 2},
+	})
+}
+
+func TestDecideStartWithOverrideToken(t *testing.T) {
+	stray := hazardReport(strayReplica, FixOrOverride, "orders-0")
+	waiting := hazardReport(emptyDisk, WaitOrOverride)
 	foreign := hazardReport(OtherCluster, FixOnly)
 	both := Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
-	unguarded := Report{FailedGuards: []FailedGuard{{Subject: "the replicas"}}}
 
 	// The tokens are issued for the healthy node, before a test changes the facts.
 	allow := func(report Report) Policy {
 		cluster := healthyNode(t, Ensure)
 		return Policy{Allow: []string{overrideToken(cluster, report.Hazards[0], cluster.Time)}}
 	}
-	printed := Policy{Allow: []string{DecideStart(healthyNode(t, Ensure), &stray, Policy{}).Blockers[0].Token}}
 
-	type change func(*collect.Cluster, *collect.Directory)
-	planned := func(_ *collect.Cluster, dir *collect.Directory) { dir.WillBeFormatted = true }
-	daysLater := func(days time.Duration) change {
+	// printed allows the token that a refusal because of the stray replica offers.
+	refusal := DecideStart(healthyNode(t, Ensure), &stray, Policy{})
+	printed := Policy{Allow: []string{refusal.Blockers[0].Token}}
+
+	daysLater := func(days time.Duration) factChange {
 		return func(c *collect.Cluster, _ *collect.Directory) { c.Time = c.Time.Add(days * 24 * time.Hour) }
 	}
-	otherNode := func(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].Settings().NodeID = 2 }
-	otherCluster := func(c *collect.Cluster, _ *collect.Directory) { c.Intent.ClusterID = namedID("other") }
 	hasRun := func(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].MetadataLog.Value.EndOffset++ }
 	otherDisk := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Value.DirectoryID = &clusterid.ID{1} }
-	unreadable := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Certainty = collect.Unknown }
-	noLog := func(_ *collect.Cluster, dir *collect.Directory) { dir.HasMetadataLog = false }
 
-	tests := []struct {
-		name     string
-		report   Report
-		policy   Policy
-		change   change
-		want     Action
-		warnings int // expected number of warnings
-		tokens   int // expected number of override tokens that are offered
-	}{
-		{name: "healthy", want: Start},
-		{name: "empty disk", change: planned, want: Format},
-		{name: "Kafka merely fails", report: failure, want: Start, warnings: 1},
-		{name: "strict", report: failure, policy: Policy{Strict: true}, want: Refuse},
-		{name: "strict ignores advice", report: advice, policy: Policy{Strict: true}, want: Start},
-		{name: "hazard", report: stray, want: Refuse, tokens: 1},
-		{name: "waiting prevents formatting", report: waiting, change: planned, want: Wait, tokens: 1},
-		{name: "refusal outranks waiting", report: both, want: Refuse, tokens: 2},
-
+	runDecisionTests(t, []decisionTest{
 		{name: "token today", report: stray, policy: printed, want: Start, warnings: 1},
 		{name: "token tomorrow", report: stray, policy: printed, change: daysLater(1), want: Start, warnings: 1},
 		{
@@ -96,7 +112,16 @@ func TestDecideStart(t *testing.T) {
 		{name: "token after the node has run", report: stray, policy: printed, change: hasRun, want: Refuse, tokens: 1},
 		{name: "token of another disk", report: stray, policy: printed, change: otherDisk, want: Refuse, tokens: 1},
 		{name: "forged token for FixOnly", report: foreign, policy: allow(foreign), want: Refuse},
+	})
+}
 
+// TestDecideStartWithFailedGuard covers a check for hazards that could not run.
+func TestDecideStartWithFailedGuard(t *testing.T) {
+	unguarded := Report{FailedGuards: []FailedGuard{{Subject: "the replicas"}}}
+	unreadable := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Certainty = collect.Unknown }
+	noLog := func(_ *collect.Cluster, dir *collect.Directory) { dir.HasMetadataLog = false }
+
+	runDecisionTests(t, []decisionTest{
 		{name: "failed guard", report: unguarded, want: Start, warnings: 1},
 		{name: "failed guard, strict", report: unguarded, policy: Policy{Strict: true}, want: Refuse},
 		{
@@ -109,9 +134,14 @@ func TestDecideStart(t *testing.T) {
 		{name: "failed guard, unreadable", report: unguarded, change: unreadable, want: Refuse, tokens: 1},
 		{name: "failed guard, other node", report: unguarded, change: otherNode, want: Refuse, tokens: 1},
 		{name: "failed guard, other cluster", report: unguarded, change: otherCluster, want: Refuse, tokens: 1},
-		{name: "failed guard, empty disk", report: unguarded, change: planned, want: Refuse, tokens: 1},
+		{name: "failed guard, empty disk", report: unguarded, change: planFormatting, want: Refuse, tokens: 1},
 		{name: "failed guard, no metadata log", report: unguarded, change: noLog, want: Refuse, tokens: 1},
-	}
+	})
+}
+
+// runDecisionTests runs each test as a subtest.
+func runDecisionTests(t *testing.T, tests []decisionTest) {
+	t.Helper()
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -56,58 +56,62 @@ type Diagnosis struct {
 
 // Diagnose runs the checks of doctor on each cluster, and combines the results.
 func Diagnose(clusters []*collect.Cluster) *Diagnosis {
-	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
-	var findings []finding.Finding
 	var nodes []*collect.Node
-	var checked []Area
-
 	var pods []*collect.Pod
 	for _, cluster := range clusters {
+		nodes = append(nodes, cluster.Nodes...)
 		pods = append(pods, cluster.Pods...)
 	}
 
+	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
 	for _, cluster := range clusters {
 		report := diagnoseCluster(cluster)
 		if len(pods) > 0 && cluster.StoredMetadata.Known() {
 			removeStoredSymptoms(report)
 		}
-		nodes = append(nodes, cluster.Nodes...)
-		checked = append(checked, report.checked...)
-		if report.changes != nil {
-			diagnosis.Histories = append(diagnosis.Histories, report.changes)
-		}
-		diagnosis.Unqueried = diagnosis.Unqueried || isUnqueried(cluster)
-		diagnosis.NeedsSecondLook = diagnosis.NeedsSecondLook || report.needsSecondLook
-
-		for _, f := range report.Findings {
-			f.Cluster = cmp.Or(f.Cluster, cluster.Name)
-			if !slices.ContainsFunc(findings, f.Duplicates) {
-				findings = append(findings, f)
-			}
-		}
-		for _, input := range cluster.UnusableInputs {
-			skipped := finding.Skipped{What: input.Name, Because: input.Reason.String()}
-			report.NotChecked = append(report.NotChecked, skipped)
-		}
-		for _, skipped := range report.NotChecked {
-			skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
-			diagnosis.NotChecked = append(diagnosis.NotChecked, skipped)
-		}
+		diagnosis.add(cluster, report)
 	}
 
-	adviseRecoveringPods(findings, pods)
-	warnAboutEphemeralData(findings, pods)
-	diagnosis.Findings = groupByCause(findings, nodes)
-	for _, area := range areas {
-		if slices.Contains(checked, area) {
-			diagnosis.Checked = append(diagnosis.Checked, area)
-		}
-	}
+	adviseRecoveringPods(diagnosis.Findings, pods)
+	warnAboutEphemeralData(diagnosis.Findings, pods)
+	diagnosis.Findings = groupByCause(diagnosis.Findings, nodes)
+
+	// Sort the lists, and remove what several checks or clusters have in common.
+	slices.SortFunc(diagnosis.Checked, func(a, b Area) int {
+		return cmp.Compare(slices.Index(areas, a), slices.Index(areas, b))
+	})
+	diagnosis.Checked = slices.Compact(diagnosis.Checked)
 	slices.SortFunc(diagnosis.NotChecked, func(a, b finding.Skipped) int {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
 	})
 	diagnosis.NotChecked = slices.Compact(diagnosis.NotChecked)
 	return diagnosis
+}
+
+// add merges the report about one cluster into d.
+func (d *Diagnosis) add(cluster *collect.Cluster, report *Report) {
+	d.Checked = append(d.Checked, report.checked...)
+	if report.changes != nil {
+		d.Histories = append(d.Histories, report.changes)
+	}
+	d.Unqueried = d.Unqueried || isUnqueried(cluster)
+	d.NeedsSecondLook = d.NeedsSecondLook || report.needsSecondLook
+
+	for _, f := range report.Findings {
+		f.Cluster = cmp.Or(f.Cluster, cluster.Name)
+		if !slices.ContainsFunc(d.Findings, f.Duplicates) {
+			d.Findings = append(d.Findings, f)
+		}
+	}
+
+	notChecked := slices.Clone(report.NotChecked)
+	for _, input := range cluster.UnusableInputs {
+		notChecked = append(notChecked, finding.Skipped{What: input.Name, Because: input.Reason.String()})
+	}
+	for _, skipped := range notChecked {
+		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
+		d.NotChecked = append(d.NotChecked, skipped)
+	}
 }
 
 // Problems counts the findings that are more than advice.
@@ -189,7 +193,8 @@ func (p *pass) secondLook() *collect.SecondLook {
 	return p.cluster.SecondLook
 }
 
-// settledMetadata returns the metadata of the second look, or else first.
+// settledMetadata returns the metadata that was read again after a pause. If there is none,
+// it returns first, the metadata of the first query.
 func (p *pass) settledMetadata(first *image.Image) *image.Image {
 	if look := p.secondLook(); look != nil && look.Metadata.Known() {
 		return look.Metadata.Value.Image
@@ -227,6 +232,7 @@ func (p *pass) localNode(id int32) *node {
 }
 
 // placeOfNode returns the configuration file of a node if it is known, or else fallback.
+// The place is the line of the first of keys that the file sets.
 func (p *pass) placeOfNode(id int32, fallback finding.Place, keys ...string) finding.Place {
 	if n := p.localNode(id); n != nil {
 		return n.Place(keys...)

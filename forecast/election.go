@@ -45,11 +45,10 @@ func (p *pass) simulateElection() {
 
 // hasUsableLog reports whether the node has metadata records that it is able to load.
 func (n *node) hasUsableLog() bool {
-	return n.hasMetadataRecords() && (!n.exits() || n.isUnformatted)
+	return n.hasMetadataRecords() && n.startsOnceFormatted()
 }
 
-// elect applies Raft's rule: a voter supports a candidate whose log is at least as up to
-// date as its own (KIP-595).
+// elect finds the controllers that can win the votes of a majority.
 func (p *pass) elect() election {
 	var result election
 	for _, n := range p.nodes {
@@ -57,33 +56,46 @@ func (p *pass) elect() election {
 			continue
 		}
 
-		c := candidate{node: n}
-		for _, voter := range p.nodes {
-			if !voter.isVoterFor(n) || !voter.facts.MetadataLog.Known() {
-				continue
-			}
-			if hasNewerLog := voter.log.End().Compare(n.log.End()) > 0; hasNewerLog {
-				continue
-			}
-			if failure := p.voteRequestFailure(n, voter); failure != nil {
-				if result.firstFailure == nil {
-					result.firstFailure = failure
-				}
-				continue
-			}
-			c.supporters = append(c.supporters, voter)
+		supporters, failure := p.requestVotes(n)
+		if result.firstFailure == nil {
+			result.firstFailure = failure
 		}
-		if isMajority(len(c.supporters), len(n.voterIDs())) {
-			result.candidates = append(result.candidates, c)
+		if isMajority(len(supporters), len(n.voterIDs())) {
+			result.candidates = append(result.candidates, candidate{node: n, supporters: supporters})
 		}
 	}
 
 	if len(result.candidates) > 0 {
-		result.leader = slices.MaxFunc(result.candidates, func(a, b candidate) int {
+		best := slices.MaxFunc(result.candidates, func(a, b candidate) int {
 			return a.log.End().Compare(b.log.End())
-		}).node
+		})
+		result.leader = best.node
 	}
 	return result
+}
+
+// requestVotes returns the voters that would vote for n, and the first reason why n cannot
+// reach a voter, if any. A voter supports a candidate whose log is at least as up to date as
+// its own (KIP-595).
+func (p *pass) requestVotes(n *node) (supporters []*node, firstFailure *connectionFailure) {
+	for _, voter := range p.nodes {
+		if !voter.isVoterFor(n) || !voter.facts.MetadataLog.Known() || voter.hasNewerLogThan(n) {
+			continue
+		}
+
+		failure := p.voteRequestFailure(n, voter)
+		if failure == nil {
+			supporters = append(supporters, voter)
+		} else if firstFailure == nil {
+			firstFailure = failure
+		}
+	}
+	return supporters, firstFailure
+}
+
+// hasNewerLogThan reports whether the node's metadata log is more up to date than other's.
+func (n *node) hasNewerLogThan(other *node) bool {
+	return n.log.End().Compare(other.log.End()) > 0
 }
 
 func isMajority(count, voters int) bool {
@@ -95,7 +107,10 @@ func isMajority(count, voters int) bool {
 func mostUpToDate(nodes []*node, include func(*node) bool) *node {
 	var best *node
 	for _, n := range nodes {
-		if include(n) && (best == nil || n.log.End().Compare(best.log.End()) > 0) {
+		if !include(n) {
+			continue
+		}
+		if best == nil || n.hasNewerLogThan(best) {
 			best = n
 		}
 	}

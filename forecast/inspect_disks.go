@@ -34,7 +34,8 @@ type DiskReport struct {
 // OK reports whether all log directories were examined and match the metadata.
 func (r *DiskReport) OK() bool {
 	differs := slices.ContainsFunc(r.Directories, func(dir disks.Inventory) bool { return !dir.MatchesMetadata() })
-	return !differs && !r.IsIncomplete && len(r.Offline) == 0 && len(r.Findings) == 0
+	hasProblems := len(r.Offline) > 0 || len(r.Findings) > 0
+	return !differs && !hasProblems && !r.IsIncomplete
 }
 
 // InspectDisks runs the checks of the [Disks] command, and lists how the brokers' log
@@ -88,7 +89,8 @@ func (r *DiskReport) addInventories(p *pass, n *node, metadata *image.Image) {
 			continue
 		}
 
-		// The node's settings can disable retention.
+		// Assess the indexes again with the node's settings, which can disable retention.
+		// The list of partitions is needed only for hazards.
 		inventory.Expiring, _ = disks.FindUntrimmedIndexes(dir, n.NodeID, n.Node, metadata)
 		r.Directories = append(r.Directories, inventory)
 	}
@@ -119,9 +121,12 @@ func (r *DiskReport) Warnings(dir disks.Inventory) []string {
 	return dir.Warnings()
 }
 
-// listingIsIncomplete deals with a broker whose log directories were passed without its
-// configuration file. It reports whether the broker has registered directories that were
-// not passed, in which case a replica that is not found may not be lost.
+// listingIsIncomplete reports whether a broker has registered log directories that the user
+// did not pass, so that a replica that is not found may not be lost. This can happen only
+// if the directories were passed without the configuration file.
+//
+// If the result is true, the check is listed as skipped. If the answer is uncertain, the
+// result is false, and the check continues under an assumption.
 func (p *pass) listingIsIncomplete(n *node) bool {
 	if !n.facts.MayHaveOtherDirectories {
 		return false

@@ -19,16 +19,21 @@ type limit struct {
 	blocksBelow   float64
 	crippledBelow float64
 
-	// failsBelow is set if requests that exceed the limit fail or time out. A first value that
-	// is at least as high is routine. It is Kafka's default, except for quotas, which have none.
+	// failsBelow is zero unless requests that exceed the limit fail or time out. Setting the
+	// limit for the first time counts as routine if the value is at least failsBelow. It is
+	// Kafka's default, except for quotas, which have none.
 	failsBelow float64
 
 	// effect is a clause that describes the limit's effect.
 	effect string
 }
 
-// minBatchSize is the size of a batch header and one record without a key or a value.
-const minBatchSize = 61 + 7
+// Sizes in bytes in Kafka's record batch format.
+const (
+	batchHeaderSize = 61
+	emptyRecordSize = 7 // a record without a key or a value
+	minBatchSize    = batchHeaderSize + emptyRecordSize
+)
 
 // limits lists the known limits. The keys of one entry are the broker and topic variants
 // of a setting, or are related settings with the same effect.
@@ -120,8 +125,9 @@ var limits = []limit{
 
 // limitOf returns the limit that a key sets, or nil. The key may have a listener prefix.
 func limitOf(key string) *limit {
-	if rest, hasPrefix := strings.CutPrefix(key, "listener.name."); hasPrefix {
-		_, key, _ = strings.Cut(rest, ".")
+	// Reduce listener.name.LISTENER.KEY to KEY.
+	if listenerAndKey, hasPrefix := strings.CutPrefix(key, "listener.name."); hasPrefix {
+		_, key, _ = strings.Cut(listenerAndKey, ".")
 	}
 	index := slices.IndexFunc(limits, func(l limit) bool { return slices.Contains(l.keys, key) })
 	if index < 0 {

@@ -62,16 +62,30 @@ func TestSafeStartsInModel(t *testing.T) {
 // TestTopicInSnapshotOnly checks that a lost topic is found if only a snapshot contains it.
 // Node 1 has the topic, but nodes 0 and 2 have a later epoch and would win the election.
 func TestTopicInSnapshotOnly(t *testing.T) {
-	const allNodes = 0b111
-	q := raft.New(3, 0, false)
+	const (
+		voters    = 3
+		observers = 0
+		isDynamic = false
+	)
+	allNodes := setOf(0, 1, 2)
+	q := raft.New(voters, observers, isDynamic)
 	q.Nodes[1].Log = []raft.Entry{{Epoch: 1, Leader: 1, Granted: allNodes}, {Epoch: 1, Leader: 1}}
-	q.Nodes[0].Log = []raft.Entry{{Epoch: 1, Granted: 0b101}, {Epoch: 1}, {Epoch: 2, Granted: allNodes}}
+	q.Nodes[0].Log = []raft.Entry{{Epoch: 1, Granted: setOf(0, 2)}, {Epoch: 1}, {Epoch: 2, Granted: allNodes}}
 	q.Nodes[2].Log = q.Nodes[0].Log
 	snapshots := map[int32]int{1: len(q.Nodes[1].Log)}
 
 	if report := forecast.Run(modelFacts(q, allNodes, snapshots), forecast.Preflight); report.OK() {
 		t.Errorf("findings = %+v, want an error about the lost topic", report.Findings)
 	}
+}
+
+// setOf returns the set of the nodes with the given IDs.
+func setOf(ids ...int) raft.Set {
+	var set raft.Set
+	for _, id := range ids {
+		set |= 1 << id
+	}
+	return set
 }
 
 // drawRestart generates a quorum with damaged disks, the nodes that start, and the offset
@@ -87,11 +101,11 @@ func drawRestart(t *rapid.T, isDynamic bool) (q *raft.Quorum, starting raft.Set,
 	q.Run(t, maxSteps)
 	q.DamageDisks(t, maxDamages)
 
-	// Node 0 always starts, and the others do in most cases.
-	starting = raft.Set(1)
+	// Node 0 always starts, and each of the others does in four of five cases.
+	starting = setOf(0)
 	for id := range q.Nodes {
 		if rapid.IntRange(0, 4).Draw(t, "starts") > 0 {
-			starting |= 1 << id
+			starting |= setOf(id)
 		}
 	}
 
@@ -172,7 +186,7 @@ func canWinElection(q *raft.Quorum, starting raft.Set, candidate int) bool {
 		// A dynamic quorum does not recognize a voter whose disk was replaced.
 		hasNewDirectoryID := q.Dynamic && node.Replaced
 		if voters.Has(int(id)) && !hasNewDirectoryID && !raft.IsMoreUpToDate(node.Log, candidateLog) {
-			votes |= 1 << id
+			votes |= setOf(int(id))
 		}
 	}
 	return votes.Has(candidate) && len(votes.IDs()) > len(voters.IDs())/2
@@ -194,6 +208,7 @@ func describeMissingRecord(q *raft.Quorum, starting raft.Set, candidate int32, l
 				if offset >= len(committed) || committed[offset] != entry {
 					break
 				}
+				// A data record neither starts an epoch nor changes the voters.
 				isData := entry.Granted == 0 && entry.Voters == 0
 				isMissing := offset >= len(candidateLog) || candidateLog[offset] != entry
 				if isData && isMissing {

@@ -33,7 +33,7 @@ type node struct {
 	replacedStores map[string]collect.Fact[collect.Stores]
 
 	outcome      Outcome
-	kafkaMessage string
+	kafkaMessage string // the error that the node logs if it exits; may be empty
 
 	// isUnformatted is true if the node exits because a directory is not formatted.
 	isUnformatted bool
@@ -61,7 +61,8 @@ func newNode(facts *collect.Node, version release.Release) *node {
 		offline: map[string]finding.Finding{},
 	}
 	if !facts.MetadataLog.Known() {
-		n.log = &collect.MetadataLog{EndEpoch: -1, State: &collect.Metadata{Image: image.New()}}
+		const noEpoch = -1
+		n.log = &collect.MetadataLog{EndEpoch: noEpoch, State: &collect.Metadata{Image: image.New()}}
 	}
 	return n
 }
@@ -69,6 +70,12 @@ func newNode(facts *collect.Node, version release.Release) *node {
 // exits reports whether an earlier check has predicted that the node will exit.
 func (n *node) exits() bool {
 	return n.outcome == Exits
+}
+
+// startsOnceFormatted reports whether the node will not exit, or will exit only because a
+// directory has yet to be formatted.
+func (n *node) startsOnceFormatted() bool {
+	return !n.exits() || n.isUnformatted
 }
 
 func (n *node) hasMetadataRecords() bool {

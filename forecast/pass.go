@@ -18,9 +18,10 @@ type pass struct {
 	command Command
 
 	nodes    []*node // the nodes that are about to start
-	allNodes []*node // nodes, and those that are already running
+	allNodes []*node // the nodes above, plus those that are already running
 
-	// givenNodes are allNodes, and those that doctor cannot simulate.
+	// givenNodes is allNodes plus the nodes that doctor cannot simulate, because they have
+	// no valid node.id.
 	givenNodes []*node
 
 	// isPartial is true if nodes about which too little is known may also take part.
@@ -39,6 +40,7 @@ type pass struct {
 	// changes caches the result of recentChanges.
 	changes []recentChange
 
+	// The results so far. [Report], [DiskReport] and [Diagnosis] document them.
 	findings         []finding.Finding
 	hazards          []Hazard
 	erasures         []*disks.Erasure
@@ -58,6 +60,7 @@ const (
 	fromLiveCluster                         // the active controller
 )
 
+// newPass returns the state before the first check, in which every node is expected to start.
 func newPass(cluster *collect.Cluster) *pass {
 	p := &pass{cluster: cluster, version: cluster.Version.Value, isPartial: cluster.Partial}
 	for _, facts := range cluster.Nodes {
@@ -146,3 +149,6 @@ func (p *pass) askControllers() {
 		p.needsControllers = true
 	}
 }
+
+// ownCopyIsCurrent is the assumption behind findings that rest on a node's own metadata log.
+const ownCopyIsCurrent = "the node's own copy of the cluster metadata is up to date"

@@ -22,58 +22,82 @@ const (
 // broker and the other known brokers have recorded.
 func (p *pass) findRecordGap(n *node, topic *image.Topic, partition *image.Partition) recordGap {
 	name := partitionName(topic, partition)
-	own, isPresent := n.replicas()[name]
-
-	// A broker does not serve the replicas on a failed disk. While it has such a disk, it also
-	// does not recreate the replicas that it cannot find.
-	if isPresent && n.isOffline(own.dir.Path) || !isPresent && len(n.offline) > 0 {
-		return noGap
+	offsets := p.collectOffsets(n, name, topic, partition)
+	if own, isPresent := n.replicas()[name]; isPresent {
+		return gapOfPresentReplica(n, own, topic, offsets)
 	}
-	if isPresent && own.TopicID != topic.ID && own.HasRecords {
-		return noGap // checkStrayReplicas covers this replica
-	}
+	return p.gapOfMissingReplica(n, name, partition, offsets)
+}
 
-	checkpoint := n.checkpoint(name)
-	committed := checkpoint.HighWatermark
-	var longest int64 // the highest end offset among the other replicas
+// knownOffsets are the offsets that the known brokers have recorded for one partition.
+type knownOffsets struct {
+	own       collect.Checkpoint // the checkpoint of the broker being checked
+	committed int64              // the highest high watermark of any replica
+	othersEnd int64              // the highest end offset among the other replicas
+}
+
+// collectOffsets returns the offsets of the partition with the given name, as seen from n.
+func (p *pass) collectOffsets(n *node, name string, topic *image.Topic, partition *image.Partition) knownOffsets {
+	own := n.checkpoint(name)
+	offsets := knownOffsets{own: own, committed: own.HighWatermark}
 	for _, other := range p.nodes {
-		theirs, ok := other.replicas()[name]
-		if ok && other != n && theirs.TopicID == topic.ID && slices.Contains(partition.Replicas, other.NodeID) {
-			committed = max(committed, other.checkpoint(name).HighWatermark)
-			longest = max(longest, theirs.EndOffset)
+		if other == n || !slices.Contains(partition.Replicas, other.NodeID) {
+			continue
+		}
+		if r, isPresent := other.replicas()[name]; isPresent && r.TopicID == topic.ID {
+			offsets.committed = max(offsets.committed, other.checkpoint(name).HighWatermark)
+			offsets.othersEnd = max(offsets.othersEnd, r.EndOffset)
 		}
 	}
+	return offsets
+}
 
-	if !isPresent {
-		switch {
-		case n.lostDirectoryOf(partition, p.metadata):
-			return diskLost
-		case n.isDeleting(name):
-			return noGap // the metadata or the checkpoints are older than the deletion
-		case committed > 0, checkpoint.RecoveryPoint > 0, p.metadataSource == fromLiveCluster:
-			return recordsLost
-		case !p.isPartial && len(partition.Replicas) == 1:
-			return recordsLost // no other broker could show that the partition had records
-		default:
-			return noGap // the broker stopped before it had created the replica
-		}
-	}
+// gapOfMissingReplica is findRecordGap for a partition that has no directory on the broker.
+func (p *pass) gapOfMissingReplica(n *node, name string, partition *image.Partition, offsets knownOffsets) recordGap {
+	hadRecords := offsets.committed > 0 || offsets.own.RecoveryPoint > 0
 
-	// The checkpoints are those of an earlier topic with the same name.
-	if own.TopicID != topic.ID && own.TopicID != clusterid.Zero {
-		return noGap
-	}
-
-	flushed := checkpoint.RecoveryPoint
-	if own.dir.CleanShutdown {
-		flushed = max(flushed, checkpoint.HighWatermark)
-	}
 	switch {
-	case own.EndOffset < flushed, own.EndOffset < min(committed, longest):
+	case len(n.offline) > 0:
+		return noGap // a broker with a failed disk does not recreate missing replicas
+	case n.lostDirectoryOf(partition, p.metadata):
+		return diskLost
+	case n.isDeleting(name):
+		return noGap // the metadata or the checkpoints are older than the deletion
+	case hadRecords || p.metadataSource == fromLiveCluster:
 		return recordsLost
-	case own.HasNoSegment && committed > 0:
+	case !p.isPartial && len(partition.Replicas) == 1:
+		return recordsLost // no other broker could show that the partition had records
+	default:
+		return noGap // the broker stopped before it had created the replica
+	}
+}
+
+// gapOfPresentReplica is findRecordGap for a partition that has a directory on the broker.
+func gapOfPresentReplica(n *node, own replica, topic *image.Topic, offsets knownOffsets) recordGap {
+	if n.isOffline(own.dir.Path) {
+		return noGap // a broker does not serve the replicas on a failed disk
+	}
+	if own.TopicID != topic.ID {
+		if own.HasRecords {
+			return noGap // checkStrayReplicas covers this replica
+		}
+		if own.TopicID != clusterid.Zero {
+			return noGap // the checkpoints are those of an earlier topic with the same name
+		}
+	}
+
+	flushed := offsets.own.RecoveryPoint
+	if own.dir.CleanShutdown {
+		flushed = max(flushed, offsets.own.HighWatermark)
+	}
+	committedOnOthers := min(offsets.committed, offsets.othersEnd)
+
+	switch {
+	case own.EndOffset < max(flushed, committedOnOthers):
+		return recordsLost
+	case own.HasNoSegment && offsets.committed > 0:
 		return recordsLost // a power failure can empty a segment, but does not remove it
-	case own.EndOffset < committed:
+	case own.EndOffset < offsets.committed:
 		return tailNotFlushed
 	default:
 		return noGap
@@ -103,13 +127,16 @@ func (n *node) isDeleting(partition string) bool {
 	})
 }
 
-// lostDirectoryID marks a replica whose log directory has failed (DirectoryId.LOST).
+// lostDirectoryID marks a replica whose log directory has failed. It is Kafka's
+// DirectoryId.LOST, a UUID whose last byte is 2.
 var lostDirectoryID = clusterid.ID{15: 2}
 
 // lostDirectoryOf reports whether the log directory that held the broker's replica of a
 // partition is no longer configured, or has been replaced by an empty one.
 func (n *node) lostDirectoryOf(partition *image.Partition, metadata *image.Image) bool {
-	if index := slices.Index(partition.Replicas, n.NodeID); index >= 0 && index < len(partition.Directories) {
+	// Directories has the directory ID of each replica, in the order of Replicas.
+	index := slices.Index(partition.Replicas, n.NodeID)
+	if index >= 0 && index < len(partition.Directories) {
 		id := partition.Directories[index]
 		if id == lostDirectoryID {
 			return true

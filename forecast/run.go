@@ -127,26 +127,29 @@ func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
 // metadataCertainty returns the certainty of the cluster metadata for a check. n is nil
 // for a check of the whole cluster.
 func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty, collect.Reason) {
-	switch {
-	case need == noMetadata:
-		return collect.Observed, collect.Reason{}
-	case p.metadata == nil && n != nil && p.isPartial && n.willLoadReplicas():
-		const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
-		return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
-	case p.metadata == nil:
-		// There is nothing to compare, or a finding already says why there is no leader.
-		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
-	case need == currentMetadata && p.metadataSource == fromOwnCopy:
-		return collect.Assumed, collect.Reason{Message: ownCopyIsCurrent}
-	default:
+	if need == noMetadata {
 		return collect.Observed, collect.Reason{}
 	}
+
+	if p.metadata == nil {
+		if n != nil && p.isPartial && n.willLoadReplicas() {
+			const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
+			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
+		}
+		// There is nothing to compare, or a finding already says why there is no leader.
+		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
+	}
+
+	if need == currentMetadata && p.metadataSource == fromOwnCopy {
+		return collect.Assumed, collect.Reason{Message: ownCopyIsCurrent}
+	}
+	return collect.Observed, collect.Reason{}
 }
 
 // willLoadReplicas reports whether the node has replicas and will start, at the latest
 // after its directories were formatted.
 func (n *node) willLoadReplicas() bool {
-	return len(n.replicas()) > 0 && (!n.exits() || n.isUnformatted)
+	return len(n.replicas()) > 0 && n.startsOnceFormatted()
 }
 
 // buildReport returns the results of all checks. Its slices are empty instead of nil, so
@@ -170,18 +173,11 @@ func (p *pass) buildReport() *Report {
 	})
 
 	for _, n := range p.nodes {
-		outcome := n.outcome
-		const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
-		certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
-		failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
-		if outcome == Starts && failedToCollect {
-			outcome = OutcomeUnknown
-		}
 		report.Nodes = append(report.Nodes, NodeOutcome{
 			File:         n.File,
 			NodeID:       n.NodeID,
 			Roles:        n.Roles.Names(),
-			Outcome:      outcome,
+			Outcome:      p.finalOutcome(n),
 			Empty:        n.log.EndOffset == 0 && len(n.replicas()) == 0,
 			KafkaMessage: n.kafkaMessage,
 		})
@@ -190,4 +186,16 @@ func (p *pass) buildReport() *Report {
 		report.Leader = &Leader{NodeID: leader.NodeID, EndOffset: leader.log.EndOffset}
 	}
 	return report
+}
+
+// finalOutcome returns the prediction for a node. It does not promise a start if the node's
+// disks could not be read.
+func (p *pass) finalOutcome(n *node) Outcome {
+	const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+	certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
+	failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
+	if n.outcome == Starts && failedToCollect {
+		return OutcomeUnknown
+	}
+	return n.outcome
 }

@@ -19,13 +19,16 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file expands the facts.yaml of a scenario into the JSON form of collect.Cluster.
 // docs/contributing/new-check.md describes the defaults and the shorthands.
 
+// object is a YAML mapping or a JSON object.
 type object = map[string]any
 
+// defaultCluster is a healthy cluster of three nodes, which facts.yaml then modifies.
 const defaultCluster = `
 time: "2026-06-01T12:00:00Z"
 kafkaVersion: "4.3"
@@ -139,23 +142,11 @@ func (s *scenario) expandNode(t testing.TB, id int, given object, voters []any, 
 		changes := merge(object{}, take(givenDirectories, path)).(object)
 		disk, _ := take(changes, "disk").(string)
 		disk = cmp.Or(disk, nodeDisk, "used")
-		if diskTemplates[disk] == "" {
-			t.Fatalf("invalid disk %q: must be used, formatted, planned or empty", disk)
+		if disk == "used" && path == settings.MetadataLogDir {
+			hasLog = true
 		}
 
-		directoryID := "$" + strings.ReplaceAll(strings.Trim(path, "/"), "/", "-")
-		dir := parseYAML(t, fmt.Sprintf(diskTemplates[disk], id, directoryID))
-		dir["path"] = path
-		if disk == "used" {
-			dir["hasMetadataLog"] = path == settings.MetadataLogDir
-			dir["usedByBroker"] = settings.IsBroker() && slices.Contains(settings.LogDirs, path)
-			hasLog = hasLog || path == settings.MetadataLogDir
-		}
-		if disk == "used" && settings.IsBroker() && path == settings.LogDirs[0] {
-			dir["contents"] = parseYAML(t, "{replicas: {orders-0: {}}, checkpoints: {orders-0: {highWatermark: 1000}}}")
-		}
-
-		dir = merge(dir, changes).(object)
+		dir := merge(defaultDirectory(t, id, settings, path, disk), changes).(object)
 		expandReplicas(dir["contents"])
 		directories = append(directories, dir)
 	}
@@ -174,6 +165,32 @@ func (s *scenario) expandNode(t testing.TB, id int, given object, voters []any, 
 		"metadataLog":  log,
 		"network":      object{},
 	}, given)
+}
+
+// defaultDirectory returns the facts about one directory of a node. disk is a key of
+// diskTemplates. A broker's first log directory holds the replica orders-0 if it is "used".
+func defaultDirectory(t testing.TB, id int, settings *config.Node, path, disk string) object {
+	t.Helper()
+
+	template, ok := diskTemplates[disk]
+	if !ok {
+		t.Fatalf("invalid disk %q: must be used, formatted, planned or empty", disk)
+	}
+
+	// The ID of /data/1 is $data-1.
+	directoryID := "$" + strings.ReplaceAll(strings.Trim(path, "/"), "/", "-")
+	dir := parseYAML(t, fmt.Sprintf(template, id, directoryID))
+	dir["path"] = path
+	if disk != "used" {
+		return dir
+	}
+
+	dir["hasMetadataLog"] = path == settings.MetadataLogDir
+	dir["usedByBroker"] = settings.IsBroker() && slices.Contains(settings.LogDirs, path)
+	if settings.IsBroker() && path == settings.LogDirs[0] {
+		dir["contents"] = parseYAML(t, "{replicas: {orders-0: {}}, checkpoints: {orders-0: {highWatermark: 1000}}}")
+	}
+	return dir
 }
 
 // expandReplicas turns the replicas of a directory, keyed by TOPIC-PARTITION, into a list.
@@ -213,16 +230,19 @@ func configText(id int, roles string, voters []any, settings string) string {
 		listeners = append(listeners, "CONTROLLER://kafka$ID:9093")
 	}
 
-	for _, line := range []string{
+	defaults := []string{
 		"process.roles=" + roles,
 		"node.id=$ID",
 		"controller.quorum.voters=" + strings.Join(addresses, ","),
 		"controller.listener.names=CONTROLLER",
 		"listeners=" + strings.Join(listeners, ","),
 		"log.dirs=/data/$ID",
-	} {
+	}
+	for _, line := range defaults {
 		key, _, _ := strings.Cut(line, "=")
-		if !strings.Contains("\n"+settings, "\n"+key+"=") && !strings.Contains(settings, "# unset "+key+"\n") {
+		isSet := strings.Contains("\n"+settings, "\n"+key+"=")
+		isUnset := strings.Contains(settings, "# unset "+key+"\n")
+		if !isSet && !isUnset {
 			settings += line + "\n"
 		}
 	}
@@ -265,7 +285,8 @@ func take(from object, key string) any {
 }
 
 // merge returns defaults with changes applied. Objects are merged key by key, null removes
-// a key of defaults, and all other values replace the default.
+// a key of defaults, and all other values replace the default. An object with the key
+// "unknown" or "assumed" sets the certainty of a fact.
 func merge(defaults, changes any) any {
 	if changes == nil {
 		return defaults
@@ -332,7 +353,10 @@ func expandNames(t testing.TB, value any) any {
 
 // namedID returns a UUID whose text starts with name.
 func namedID(name string) string {
-	return (name + strings.Repeat("_", 21))[:21] + "A"
+	// A UUID has 22 Base64 characters. The last one holds only 2 bits, so it is fixed.
+	const freeLength = 21
+	padded := name + strings.Repeat("_", freeLength)
+	return padded[:freeLength] + "A"
 }
 
 // namedCertificate returns a certificate for a host, signed by the certificate for "ca".

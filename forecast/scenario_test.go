@@ -41,8 +41,11 @@ func loadScenarios(t testing.TB) []*scenario {
 	t.Helper()
 
 	paths, err := filepath.Glob("testdata/scenarios/*.txtar")
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("found no scenarios (error: %v)", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatal("found no scenarios")
 	}
 
 	var scenarios []*scenario
@@ -57,8 +60,11 @@ func loadScenarios(t testing.TB) []*scenario {
 				s.files[section.Name] = string(section.Data)
 			}
 		}
-		if len(archive.Comment) == 0 || len(s.files) == len(archive.Files) {
-			t.Fatalf("%s must have a comment and at least one command", path)
+		if len(archive.Comment) == 0 {
+			t.Fatalf("%s must begin with a comment", path)
+		}
+		if len(s.files) == len(archive.Files) {
+			t.Fatalf("%s has only input files, want at least one command", path)
 		}
 		scenarios = append(scenarios, s)
 	}
@@ -94,6 +100,7 @@ func TestScenarios(t *testing.T) {
 // TestEveryCheckHasAScenario fails if a registered check reports no finding in any
 // scenario.
 func TestEveryCheckHasAScenario(t *testing.T) {
+	// Wrap each check to record whether it adds a finding.
 	hasReported := map[*check]bool{}
 	var observed []*check
 	for _, original := range orderedChecks() {
@@ -121,10 +128,18 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 
 	for _, c := range orderedChecks() {
 		if !hasReported[c] {
-			address := max(reflect.ValueOf(c.cluster).Pointer(), reflect.ValueOf(c.eachNode).Pointer())
-			t.Errorf("%s reports no finding in any scenario", filepath.Base(runtime.FuncForPC(address).Name()))
+			t.Errorf("%s reports no finding in any scenario", functionName(c))
 		}
 	}
+}
+
+// functionName returns the name of the function that implements a check.
+func functionName(c *check) string {
+	function := reflect.ValueOf(c.eachNode)
+	if c.cluster != nil {
+		function = reflect.ValueOf(c.cluster)
+	}
+	return filepath.Base(runtime.FuncForPC(function.Pointer()).Name())
 }
 
 // run returns the result of a command line such as "ensure --strict".
@@ -152,7 +167,9 @@ func (s *scenario) run(t *testing.T, commandLine string, checks []*check) string
 		cluster.LiveMetadata = live
 		report = runChecks(cluster, command, checks)
 	}
-	return describeReport(report) + query + describeDecision(DecideStart(cluster, report, parsePolicy(t, words[1:])))
+
+	decision := DecideStart(cluster, report, parsePolicy(t, words[1:]))
+	return describeReport(report) + query + describeDecision(decision)
 }
 
 // parsePolicy parses the flags in the name of an ensure section.
@@ -173,6 +190,7 @@ func parsePolicy(t *testing.T, flags []string) Policy {
 	return policy
 }
 
+// describeReport formats a report as it appears in the sections of a scenario.
 func describeReport(report *Report) string {
 	var out strings.Builder
 	for _, f := range report.Findings {

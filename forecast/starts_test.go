@@ -47,11 +47,12 @@ func TestStarts(t *testing.T) {
 		t.Run(s.ID, func(t *testing.T) {
 			t.Parallel()
 
-			// The forecast also runs for unscored situations, because it must not panic.
+			// Some situations have no single right answer, or are known to differ. The
+			// forecast still runs for them, because it must not panic.
 			report := forecast.Run(situationFacts(t, s, bases), forecast.Preflight)
-			isScored := s.Free == "" && timingDependent[s.ID] == "" && knownDifferences[s.ID] == ""
+			isComparable := s.Free == "" && timingDependent[s.ID] == "" && knownDifferences[s.ID] == ""
 			wantOK := s.Outcome == "starts"
-			if isScored && report.OK() != wantOK {
+			if isComparable && report.OK() != wantOK {
 				t.Errorf("Kafka %s on %s with changes %q: OK() = %t, want %t\n Kafka: %s: %s\n forecast: %+v %+v",
 					s.Release, s.Base, s.Changes, report.OK(), wantOK,
 					s.Outcome, s.Message, report.Nodes, report.Findings)

@@ -118,16 +118,19 @@ func quotaEntity(parts []image.QuotaEntity) []string {
 	return args
 }
 
-// setValueCommand sets a configuration or a quota, or deletes it if value is nil.
+// setValueCommand returns a command that sets a configuration or a quota, or deletes it if
+// value is nil. It returns "" if kafka-configs.sh cannot express the change.
 func setValueCommand(connection string, entity []string, key string, value *string) string {
 	// The tool splits its argument at these characters, so such a key would name other keys.
 	if entity == nil || strings.ContainsAny(key, ",=[]") {
 		return ""
 	}
 
-	action := []string{"--delete-config", key}
+	// Brackets protect the separators in a value, so the value itself cannot contain any.
+	var action []string
 	switch {
 	case value == nil:
+		action = []string{"--delete-config", key}
 	case strings.ContainsAny(*value, "[]"):
 		return ""
 	case *value == "" || strings.ContainsAny(*value, ",="):
@@ -145,10 +148,10 @@ func aclCommand(connection string, acl *image.ACL, action ...string) string {
 		return ""
 	}
 
-	side := "--" + strings.ToLower(acl.Permission)
-	args := slices.Concat(action, []string{side + "-principal", acl.Principal})
+	flagPrefix := "--" + strings.ToLower(acl.Permission) // --allow or --deny
+	args := slices.Concat(action, []string{flagPrefix + "-principal", acl.Principal})
 	if acl.Host != "*" {
-		args = append(args, side+"-host", acl.Host)
+		args = append(args, flagPrefix+"-host", acl.Host)
 	}
 
 	// The tool spells CLUSTER_ACTION as ClusterAction, and ignores case.
@@ -201,17 +204,16 @@ func controllerConnection(metadata *image.Image) string {
 
 	controller := metadata.Controllers[metadata.Leader.ID]
 	if controller == nil && len(metadata.Controllers) > 0 {
-		controller = metadata.Controllers[slices.Min(slices.Collect(maps.Keys(metadata.Controllers)))]
+		lowestID := slices.Min(slices.Collect(maps.Keys(metadata.Controllers)))
+		controller = metadata.Controllers[lowestID]
 	}
 	if controller == nil || len(controller.Endpoints) == 0 {
 		return brokerConnection(metadata)
 	}
 
 	endpoint := controller.Endpoints[0]
-	flags := "--bootstrap-controller " + config.AddressOrPlaceholder(
-		remote.Server(endpoint.Host, endpoint.Port),
-		"CONTROLLER:PORT",
-	)
+	address := remote.Server(endpoint.Host, endpoint.Port)
+	flags := "--bootstrap-controller " + config.AddressOrPlaceholder(address, "CONTROLLER:PORT")
 	if endpoint.Protocol != plaintext {
 		flags += " --command-config client.properties"
 	}

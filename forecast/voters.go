@@ -43,8 +43,11 @@ func (n *node) isVoter() bool {
 // hasDirectoryOf reports whether the node has the disk with which a voter was recorded.
 // A directory that is not formatted yet counts as a match.
 func (n *node) hasDirectoryOf(voter *image.Voter) bool {
+	if n.lacksDirectoryID() {
+		return false
+	}
 	id := n.metadataDirectory().Meta.Value.DirectoryID
-	return !n.lacksDirectoryID() && (id == nil || *id == voter.Directory)
+	return id == nil || *id == voter.Directory
 }
 
 // recordedAddress returns the address of a voter in the node's metadata log. Until a leader

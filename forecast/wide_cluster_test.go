@@ -32,6 +32,8 @@ func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
 			ISR:         replicas[:2], // the third replica is out of sync
 			Directories: []metadata.UUID{logDir, logDir, logDir},
 		}
+
+		// The last four bytes make the topic ID unique.
 		var topicID metadata.UUID
 		binary.BigEndian.PutUint32(topicID[12:], uint32(i))
 		state.Topics.Put(topicID, name, []image.Partition{partition})
