@@ -54,10 +54,12 @@ func newValueMasker(nodes []*node) func(text string) string {
 func addMaskedValues(dst, src map[string]string) {
 	isSeparator := func(c rune) bool { return strings.ContainsRune(valueSeparators, c) }
 
-	for value, reference := range src {
+	// Two values can share a part. Sorting makes the same reference win in every run.
+	for _, value := range slices.Sorted(maps.Keys(src)) {
 		if len(value) < minMaskedLength {
 			continue
 		}
+		reference := src[value]
 		dst[value] = reference
 
 		for part := range strings.FieldsFuncSeq(value, isSeparator) {
