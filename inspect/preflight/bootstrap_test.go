@@ -1,6 +1,7 @@
 package preflight_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -20,6 +22,7 @@ func TestNewerLevelInBootstrapCheckpoint(t *testing.T) {
 		batch(2, noOp()),
 	)
 
+	// Level 19 is the highest that Kafka 3.7 supports.
 	report := check(t, fsys, "3.7")
 	assertVerdict(t, report, preflight.Fails)
 	assertFatalMessage(t, report, "No MetadataVersion with metadata version 21")
@@ -36,66 +39,79 @@ func TestNewerLevelInBootstrapCheckpoint(t *testing.T) {
 // If the node has never run, the bootstrap records determine the verdict.
 func TestNewlyFormattedDirectory(t *testing.T) {
 	formattedBy43 := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(30), scramUser("alice"))})
-	formattedBy44 := newDirectory(
-		files{
-			bootstrapSnapshot: snapshotOf(
-				metadataVersion(29),
-				featureLevel("group.version", 1),
-				scramUser("alice"),
-			),
-		},
-	)
+	formattedBy44 := newDirectory(files{
+		bootstrapSnapshot: snapshotOf(
+			metadataVersion(29),
+			featureLevel("group.version", 1),
+			scramUser("alice"),
+		),
+	})
 
 	tests := []struct {
+		name     string
 		fsys     fstest.MapFS
 		release  string
 		want     preflight.Verdict
 		wantText string
 	}{
 		{
+			name:     "formatted by 4.3",
 			fsys:     formattedBy43,
 			release:  "4.4",
 			want:     preflight.Loads,
 			wantText: "would initialize it from bootstrap.checkpoint",
 		},
 		{
+			name:     "formatted by 4.3",
 			fsys:     formattedBy43,
 			release:  "4.2",
 			want:     preflight.Fails,
 			wantText: "kraftctl format --portable --release-version 4.2",
 		},
 		{
+			name:     "formatted by 4.3",
 			fsys:     formattedBy43,
 			release:  "3.9",
 			want:     preflight.Fails,
 			wantText: "No MetadataVersion with feature level 30",
 		},
 		{
+			name:     "formatted by 4.3",
 			fsys:     formattedBy43,
 			release:  "3.4",
 			want:     preflight.Fails,
 			wantText: "Kafka 3.4 and earlier cannot read the current format",
 		},
 		{
+			name:     "formatted by 4.4",
 			fsys:     formattedBy44,
 			release:  "4.4",
 			want:     preflight.Loads,
 			wantText: "would initialize it from 00000000000000000000-0000000000.checkpoint",
 		},
 		{
+			name:     "formatted by 4.4",
 			fsys:     formattedBy44,
 			release:  "4.3",
 			want:     preflight.LoadsIgnoring,
 			wantText: "/users/alice/SCRAM-SHA-256",
 		},
 		{
+			name:     "formatted by 4.4",
 			fsys:     formattedBy44,
 			release:  "4.2",
 			want:     preflight.Loads,
 			wantText: "never writes them to the metadata log",
 		},
-		{fsys: formattedBy44, release: "4.1", want: preflight.Fails, wantText: "4.1 supports levels 7 to 27"},
 		{
+			name:     "formatted by 4.4",
+			fsys:     formattedBy44,
+			release:  "4.1",
+			want:     preflight.Fails,
+			wantText: "4.1 supports levels 7 to 27",
+		},
+		{
+			name:     "formatted by 4.4",
 			fsys:     formattedBy44,
 			release:  "3.5",
 			want:     preflight.LoadsIgnoring,
@@ -104,9 +120,11 @@ func TestNewlyFormattedDirectory(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		report := check(t, test.fsys, test.release)
-		assertVerdict(t, report, test.want)
-		assertTextContains(t, report, test.wantText)
+		t.Run(test.name+" on "+test.release, func(t *testing.T) {
+			report := check(t, test.fsys, test.release)
+			assertVerdict(t, report, test.want)
+			assertTextContains(t, report, test.wantText)
+		})
 	}
 }
 
@@ -117,25 +135,33 @@ func TestBootstrapRecordsMissingFromLog(t *testing.T) {
 	fsys := newDirectory(files{bootstrapSnapshot: records}, batch(1, noOp()), batch(2, noOp()))
 
 	for _, version := range []string{"4.3", "4.4"} {
-		report := check(t, fsys, version)
-		assertVerdict(t, report, preflight.Fails)
-		assertEffect(t, report, "no-metadata-version", preflight.Stops)
-		assertFatalMessage(t, report, "Unknown metadata version for FeaturesImage: metadataVersion(Optional.empty)")
-		assertTextContains(t, report,
-			"/features/group.version = 1",
-			"Run the node on its previous Kafka version until it writes a snapshot")
+		t.Run("fails on "+version, func(t *testing.T) {
+			report := check(t, fsys, version)
+			assertVerdict(t, report, preflight.Fails)
+			assertEffect(t, report, "no-metadata-version", preflight.Stops)
+			assertFatalMessage(t, report, "Unknown metadata version for FeaturesImage: metadataVersion(Optional.empty)")
+			assertTextContains(t, report,
+				"/features/group.version = 1",
+				"Run the node on its previous Kafka version until it writes a snapshot")
+		})
 	}
 
-	report := check(t, fsys, "4.2")
-	assertVerdict(t, report, preflight.Loads)
-	assertEffect(t, report, "records-not-in-log", preflight.Note)
+	t.Run("loads on 4.2", func(t *testing.T) {
+		report := check(t, fsys, "4.2")
+		assertVerdict(t, report, preflight.Loads)
+		assertEffect(t, report, "records-not-in-log", preflight.Note)
+	})
 
-	controllerOnly := withConfig(config.Node{Roles: config.Roles{Controller: true}})
-	assertVerdict(t, check(t, fsys, "4.2", controllerOnly), preflight.LoadsIgnoring)
+	t.Run("other nodes lack the records on 4.2", func(t *testing.T) {
+		controllerOnly := withConfig(config.Node{Roles: config.Roles{Controller: true}})
+		assertVerdict(t, check(t, fsys, "4.2", controllerOnly), preflight.LoadsIgnoring)
+	})
 
-	// A later snapshot contains the records and resolves the problem.
-	fsys[snapshotPath(3)] = &fstest.MapFile{Data: []byte(records)}
-	assertVerdict(t, check(t, fsys, "4.4"), preflight.Loads)
+	t.Run("a later snapshot resolves the problem", func(t *testing.T) {
+		withSnapshot := maps.Clone(fsys)
+		withSnapshot[snapshotPath(3)] = &fstest.MapFile{Data: []byte(records)}
+		assertVerdict(t, check(t, withSnapshot, "4.4"), preflight.Loads)
+	})
 }
 
 // The finding lists only the records that no other file has, and advises running the
@@ -169,9 +195,8 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 			batch(1, metadataVersion(7)),
 		)
 		f := requireFinding(t, check(t, fsys, "4.3"), "records-ignored")
-		got := f.MessageWithEvidence()
-		want := "no other file has them"
-		if !strings.HasSuffix(got, want) {
+		const want = "no other file has them"
+		if got := f.MessageWithEvidence(); !strings.HasSuffix(got, want) {
 			t.Errorf("message = %q, want suffix %q", got, want)
 		}
 		if !strings.HasPrefix(f.Fix, runPrevious) {
@@ -202,7 +227,7 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 func TestIgnoredConfigsDoNotRevealSecrets(t *testing.T) {
 	brokerConfig := func(name, value string) versionedRecord {
 		r := metadata.NewConfigRecord()
-		r.ResourceType = 4 // broker
+		r.ResourceType = image.BrokerConfig
 		r.ResourceName = "1"
 		r.Name = name
 		r.Value = metadata.Str(value)

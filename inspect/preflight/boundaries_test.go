@@ -10,7 +10,8 @@ import (
 )
 
 // TestFindingsAtRuleBoundaries checks all findings for directories that only just meet, or
-// only just miss, the condition of a rule.
+// only just miss, the condition of a rule. The highest stable metadata.version is 21 for
+// Kafka 3.9, 25 for 4.0 and 29 for 4.2. Level 7 is supported by all releases.
 func TestFindingsAtRuleBoundaries(t *testing.T) {
 	laterEpochSnapshot := metalog.PartitionDir + "/" + metalog.SnapshotName(0, 5)
 	twoVoters := strings.Replace(staticState, `[{"voterId":1}]`, `[{"voterId":1},{"voterId":2}]`, 1)
@@ -21,7 +22,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 		release string
 		fsys    fstest.MapFS
 		option  option
-		want    string // the effect, rule and offset of each finding
+		want    string // "EFFECT RULE @OFFSET" for each finding
 	}{
 		{
 			name:    "a snapshot at offset 0 of a later epoch",
@@ -48,7 +49,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			want:    "note records-not-in-log",
 		},
 		{
-			name:    "two voters in a 0-0 snapshot",
+			name:    "two voters in a bootstrap snapshot",
 			release: "4.1",
 			fsys:    newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(2, metadataVersion(21))}),
 			want:    "ignored records-not-in-log",
@@ -77,7 +78,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			want:    "",
 		},
 		{
-			name:    "a quorum-state of version 1 that lacks the rest",
+			name:    "a quorum-state with only a data_version",
 			release: "4.4",
 			fsys:    newDirectory(files{quorumState: `{"data_version":1}`}, batch(1, metadataVersion(7))),
 			want:    "damaged damage",
@@ -115,25 +116,21 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			want: "stops feature-level @1, ignored record-version @2",
 		},
 		{
-			name:    "the records of bootstrap.checkpoint and the 0-0 snapshot are the same",
+			name:    "the records of bootstrap.checkpoint and the bootstrap snapshot are the same",
 			release: "4.3",
-			fsys: newDirectory(
-				files{
-					"bootstrap.checkpoint": snapshotOf(metadataVersion(29), scramUser("alice")),
-					bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
-				},
-			),
+			fsys: newDirectory(files{
+				"bootstrap.checkpoint": snapshotOf(metadataVersion(29), scramUser("alice")),
+				bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
+			}),
 			want: "",
 		},
 		{
 			name:    "the bootstrap snapshot has an additional record",
 			release: "4.3",
-			fsys: newDirectory(
-				files{
-					"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
-					bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
-				},
-			),
+			fsys: newDirectory(files{
+				"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
+				bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
+			}),
 			want: "ignored records-ignored",
 		},
 	}
@@ -161,19 +158,37 @@ func TestLowestSupportedLevel(t *testing.T) {
 // An upgrade is reversible unless it changes the record format, as level 23 does. This was
 // observed with validateOnly requests to each release.
 func TestUpgradeReversibility(t *testing.T) {
-	const highest = 29 // of Kafka 4.2
-	for from, wantReversible := range map[int16]bool{22: false, 23: true, 24: true} {
-		upgrades := check(t, newDirectory(nil, batch(1, metadataVersion(from))), "4.2").Raises
-		if len(upgrades) == 0 {
-			t.Fatalf("no upgrade from level %d, want one to level %d", from, highest)
-		}
-		if got := upgrades[0]; got.From != from || got.To != highest || got.Back != wantReversible {
-			t.Errorf("upgrade = %+v, want from %d to %d with Back = %t", got, from, highest, wantReversible)
-		}
+	const highest = 29 // the highest stable metadata.version of Kafka 4.2
+	tests := []struct {
+		name           string
+		from           int16
+		wantReversible bool
+	}{
+		{name: "from below the format change", from: 22, wantReversible: false},
+		{name: "from the format change", from: 23, wantReversible: true},
+		{name: "from above the format change", from: 24, wantReversible: true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			upgrades := check(t, newDirectory(nil, batch(1, metadataVersion(test.from))), "4.2").Raises
+			if len(upgrades) == 0 {
+				t.Fatalf("no upgrade from level %d, want one to level %d", test.from, highest)
+			}
+
+			got := upgrades[0]
+			if got.From != test.from || got.To != highest {
+				t.Errorf("upgrade from level %d to %d, want from %d to %d", got.From, got.To, test.from, highest)
+			}
+			if got.Back != test.wantReversible {
+				t.Errorf("upgrade is reversible = %t, want %t", got.Back, test.wantReversible)
+			}
+		})
 	}
 
-	report := check(t, newDirectory(nil, batch(1, metadataVersion(highest))), "4.2")
-	if hasUpgrade(report, "metadata.version") {
-		t.Errorf("upgrades from level %d = %v, want none of metadata.version", highest, report.Raises)
-	}
+	t.Run("from the highest level", func(t *testing.T) {
+		report := check(t, newDirectory(nil, batch(1, metadataVersion(highest))), "4.2")
+		if hasUpgrade(report, "metadata.version") {
+			t.Errorf("upgrades from level %d = %v, want none of metadata.version", highest, report.Raises)
+		}
+	})
 }

@@ -1,13 +1,10 @@
 package preflight
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -18,158 +15,119 @@ import (
 type Options struct {
 	// Release is the Kafka release that would load the directory.
 	Release release.Release
-	// Config is the release's verdict on the node's configuration, or nil if it is unknown.
+
+	// Config is the result of checking the node's configuration against Release, or nil if
+	// the configuration is unknown.
 	Config *config.Verdict
+
 	// Verified is the result of [verify.Log] for the log. If it is nil, Check computes it.
 	Verified *verify.Report
 
-	// LogFilesOnly omits the findings about meta.properties, topic configs and a configuration
-	// that Kafka rejects, for callers that check those themselves.
+	// LogFilesOnly is for callers that check the node's configuration, meta.properties and
+	// topic configs themselves. It omits the findings about those, except for a
+	// meta.properties whose version Release does not support.
 	LogFilesOnly bool
-}
-
-// A checker builds the report for one log directory and one release.
-type checker struct {
-	*Report
-	rel  release.Release
-	node *config.Node // empty if the configuration is unknown or rejected
-	log  *metalog.Log
-
-	bootstrapSnapshot        metalog.Name // snapshot at offset 0 and epoch 0; zero if there is none
-	bootstrapSnapshotRecords int64        // number of metadata records in bootstrapSnapshot
-
-	quorum        *metalog.Quorum // content of quorum-state, or nil
-	quorumIsNewer bool            // whether quorum-state has a data_version that kraftctl cannot parse
-
-	loaded  *scanner       // records that the release loads from the snapshot and the log
-	builder *image.Builder // also receives the loaded records; nil except in CheckAndLoad
 }
 
 // Check predicts whether opts.Release can load the log directory that contains log. It
 // returns an error only if a file cannot be read; all other problems are findings.
 func Check(log *metalog.Log, opts Options) (*Report, error) {
-	return newChecker(log, opts).check(opts)
+	return newChecker(log, opts).run(opts)
+}
+
+// A checker builds the report for one log directory and one release.
+type checker struct {
+	rel  release.Release
+	node *config.Node // empty if the configuration is unknown or rejected
+	log  *metalog.Log
+	dir  string // path of the log directory, for messages
+
+	// bootstrapSnapshot is the snapshot at offset 0 and epoch 0, or zero if there is none.
+	bootstrapSnapshot metalog.Name
+
+	// checkMetadataLog stores what it reads in these fields.
+	loaded                   *scanner        // summary of the records that the release loads
+	bootstrapSnapshotRecords int64           // number of metadata records in bootstrapSnapshot
+	quorum                   *metalog.Quorum // content of quorum-state, or nil
+	quorumIsNewer            bool            // quorum-state is too new for kraftctl to parse
+
+	// builder, if not nil, also receives the records that the release loads.
+	builder *image.Builder
+
+	report *Report
 }
 
 func newChecker(log *metalog.Log, opts Options) *checker {
-	c := &checker{
-		Report: &Report{
-			Version:   1,
-			Directory: log.LogDir().Path,
-			Release:   opts.Release.String(),
-			Observed:  opts.Release.Observed(),
-			Features:  []Feature{},
-			Findings:  []Finding{},
-			Files:     []FileUse{},
-			Steps:     []Step{},
-			Raises:    []FeatureUpgrade{},
-		},
-		rel:  opts.Release,
-		node: &config.Node{},
-		log:  log,
+	node := &config.Node{}
+	if opts.Config != nil && opts.Config.Refusal == nil {
+		node = opts.Config.Node
 	}
-	c.bootstrapSnapshot, _ = sliceutil.Find(log.Snapshots, isBootstrapSnapshot)
+	dir := log.LogDir().Path
+
+	c := &checker{
+		rel:    opts.Release,
+		node:   node,
+		log:    log,
+		dir:    dir,
+		loaded: newScanner(opts.Release, node),
+		report: newReport(dir, opts.Release),
+	}
+	if snapshot, ok := sliceutil.Find(log.Snapshots, isBootstrapSnapshot); ok {
+		c.bootstrapSnapshot = snapshot
+	}
 	return c
 }
 
-// check runs all checks and completes the report.
-func (c *checker) check(opts Options) (*Report, error) {
-	// The configuration comes first, because it decides which feature levels are supported.
+// run collects the findings and returns the complete report.
+func (c *checker) run(opts Options) (*Report, error) {
 	c.checkConfig(opts.Config)
-	c.loaded = c.newScanner()
-
 	if err := c.checkMetaProperties(); err != nil {
 		return nil, err
 	}
 	if err := c.checkMetadataLog(); err != nil {
 		return nil, err
 	}
+
+	// The remaining checks depend on what checkMetadataLog has read.
 	if err := c.checkDamage(opts.Verified); err != nil {
 		return nil, err
 	}
 	if opts.LogFilesOnly {
-		c.Findings = slices.DeleteFunc(c.Findings, func(f Finding) bool {
-			return f.rule == configRefused || (f.rule == metaProperties && !f.isAboutVersion)
-		})
+		c.report.Findings = slices.DeleteFunc(c.report.Findings, isCheckedByCaller)
 	} else if err := c.checkTopics(); err != nil {
 		return nil, err
 	}
 
 	c.acceptRegisteredLevel()
-	finishFindings(c.Findings)
-
-	c.snapshotConfigs = c.loaded.snapshotConfigs
-	c.Features = c.loadedFeatures()
-	_, c.Verdict = c.decisiveFinding()
-	c.planSteps()
-	c.Raises = c.possibleUpgrades()
-	return c.Report, nil
+	c.completeReport()
+	return c.report, nil
 }
 
-// finishFindings aligns each finding with its final effect, which can differ from that of
-// its rule, and sorts the findings in the order in which Kafka encounters them.
-func finishFindings(findings []Finding) {
-	for i := range findings {
-		f := &findings[i]
-		f.Severity = severities[f.Effect]
-		if f.Effect == Hides && f.Why == loadingStops {
-			f.Why = "The node will start but will ignore these records."
-		}
+// isCheckedByCaller reports whether [Options.LogFilesOnly] omits f.
+func isCheckedByCaller(f Finding) bool {
+	if f.rule == metaProperties {
+		return !f.isAboutVersion
 	}
-
-	slices.SortStableFunc(findings, func(a, b Finding) int {
-		return cmp.Or(
-			cmp.Compare(a.phase, b.phase),
-			cmp.Compare(a.batchOffset, b.batchOffset),
-			cmp.Compare(a.orderInBatch(), b.orderInBatch()),
-		)
-	})
+	return f.rule == configRefused
 }
 
-// checkConfig sets c.node from an accepted configuration, or reports a rejected one.
-func (c *checker) checkConfig(verdict *config.Verdict) {
-	if verdict == nil {
-		return
-	}
-	if verdict.Refusal == nil {
-		c.node = verdict.Node
-		return
-	}
+// completeReport derives the verdict and the advice once all findings are known.
+func (c *checker) completeReport() {
+	report := c.report
+	report.snapshotConfigs = c.loaded.snapshotConfigs
+	report.Features = c.loadedFeatures()
 
-	f := configRefused.at(verdict.Node.File, "Kafka %s rejects the configuration: %v", c.rel, verdict.Refusal)
-	f.Fix = fmt.Sprintf("Fix the errors reported by: kraftctl validate %s --kafka-version %s",
-		text.ShellQuote(f.File), c.rel)
-	f.Log = []string{verdict.Refusal.Message}
-	c.addFindings(f)
+	for i := range report.Findings {
+		report.Findings[i].alignWithEffect()
+	}
+	slices.SortStableFunc(report.Findings, compareStartupOrder)
+	_, report.Verdict = report.decisiveFinding()
+
+	// The advice depends on the features and the verdict.
+	report.Steps = c.planSteps()
+	report.Raises = c.possibleUpgrades()
 }
 
 func (c *checker) addFindings(findings ...Finding) {
-	c.Findings = append(c.Findings, findings...)
-}
-
-// logIsEmpty reports whether the release would find no metadata record in the log. The
-// result is valid once the log has been scanned.
-func (c *checker) logIsEmpty() bool { return c.Reads.Records == 0 }
-
-// fetchesInitialRecords reports whether the node is known to get the first records of its
-// log from the active controller, instead of writing them itself.
-func (c *checker) fetchesInitialRecords() bool {
-	isBrokerOnly := c.node.IsBroker() && !c.node.IsController()
-	return isBrokerOnly || c.joinsDynamicQuorum()
-}
-
-// joinsDynamicQuorum reports whether the node belongs to a dynamic quorum but knows no
-// voters, as after formatting with --no-initial-controllers.
-func (c *checker) joinsDynamicQuorum() bool {
-	_, hasKRaftVersion := c.loaded.levels[release.KRaftVersionFeature]
-	usesBootstrapServers := len(c.node.Voters) == 0 && len(c.node.BootstrapServers) > 0
-	return (hasKRaftVersion || usesBootstrapServers) && len(c.recordedVoters()) == 0
-}
-
-// recordedVoters returns the voters according to the log, or else to quorum-state.
-func (c *checker) recordedVoters() []int32 {
-	if len(c.loaded.voters) == 0 && c.quorum != nil {
-		return c.quorum.Voters
-	}
-	return c.loaded.voters
+	c.report.Findings = append(c.report.Findings, findings...)
 }

@@ -1,3 +1,5 @@
+// This file checks the node's configuration, and the topic and broker configs in the log.
+
 package preflight
 
 import (
@@ -8,17 +10,20 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-var topicConfig = newRule(Stops, AnyRole, atEnd, "topic-config-invalid",
-	"A topic has a config value that the Kafka version that you plan to run rejects. Kafka 4.1 raised the minimum "+
-		"of segment.bytes to 1048576.",
-	"Every broker will exit during startup, even a broker that has no replica of the topic.",
-	"Raise the value with kafka-configs.sh while the brokers still run the previous Kafka version.")
+var topicConfig = newRule(Stops, AnyRole, atEnd, finding.Rule{
+	Slug: "topic-config-invalid",
+	What: "A topic has a config value that the Kafka version that you plan to run rejects. Kafka " +
+		"4.1 raised the minimum of segment.bytes to 1048576.",
+	Why: "Every broker will exit during startup, even a broker that has no replica of the topic.",
+	Fix: "Raise the value with kafka-configs.sh while the brokers still run the previous Kafka version.",
+})
 
 // TopicConfig is the rule of [CheckTopicConfigs].
 var TopicConfig = topicConfig.Rule
@@ -26,48 +31,81 @@ var TopicConfig = topicConfig.Rule
 // maxTopicsInFix limits the length of the command that corrects the topics.
 const maxTopicsInFix = 50
 
-// CheckTopicConfigs returns a finding without a place if a Kafka version rejects the config of
-// a topic, together with the message that brokers log. Otherwise, it returns nil. server is
-// the argument of --bootstrap-server in the fix.
-func CheckTopicConfigs(state *image.Image, version release.Release, server string) (*finding.Finding, string) {
-	const key = "segment.bytes"
-	minimum, _ := release.TopicMinimum(version, key, "")
+// segmentBytesKey is the only topic config whose valid range has become narrower.
+const segmentBytesKey = "segment.bytes"
 
-	invalid := map[string]string{}
-	for resource, values := range state.Configs {
-		_, isBelow := release.TopicMinimum(version, key, values[key])
-		if isBelow && resource.Type == image.TopicConfig && state.Topics.ByName(resource.Name) != nil {
-			invalid[resource.Name] = strings.TrimSpace(values[key])
-		}
+// checkConfig adds a finding if the release rejects the node's configuration. verdict is nil
+// if the configuration is unknown.
+func (c *checker) checkConfig(verdict *config.Verdict) {
+	if verdict == nil || verdict.Refusal == nil {
+		return
 	}
+
+	f := configRefused.at(verdict.Node.File, "Kafka %s rejects the configuration: %v", c.rel, verdict.Refusal)
+	f.Fix = fmt.Sprintf("Fix the errors reported by: kraftctl validate %s --kafka-version %s",
+		text.ShellQuote(f.File), c.rel)
+	f.Log = []string{verdict.Refusal.Message}
+	c.addFindings(f)
+}
+
+// CheckTopicConfigs checks whether a Kafka version accepts the configs of all topics in
+// state. If not, it returns a finding without a file, and the message that brokers would
+// log. Otherwise, it returns nil. server is the --bootstrap-server argument in the fix.
+func CheckTopicConfigs(state *image.Image, version release.Release, server string) (*finding.Finding, string) {
+	invalid := invalidSegmentBytes(state, version)
 	if len(invalid) == 0 {
 		return nil, ""
 	}
 	topics := slices.Sorted(maps.Keys(invalid))
+	minimum, _ := release.TopicMinimum(version, segmentBytesKey, "")
 
+	values := text.FormatEach(topics, func(topic string) string {
+		return fmt.Sprintf("topic %s has %s=%s", topic, segmentBytesKey, invalid[topic])
+	})
 	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but %s below that",
-		version, key, minimum, text.CountWithVerb("topic", len(topics)))
-	f = f.WithEvidence(text.JoinFirstTen(text.FormatEach(topics, func(topic string) string {
-		return fmt.Sprintf("topic %s has %s=%s", topic, key, invalid[topic])
-	})))
-
-	alter := func(topic string) string {
-		return fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s "+
-			"--add-config %s=%d", server, topic, key, minimum)
-	}
-	command := alter(text.ShellQuote(topics[0]))
-	if len(topics) > 1 {
-		listed := text.FormatEach(topics[:min(len(topics), maxTopicsInFix)], text.ShellQuote)
-		command = fmt.Sprintf("for topic in %s; do %s; done", strings.Join(listed, " "), alter(`"$topic"`))
-	}
-	f.Fix = "Raise " + key + " while the brokers run Kafka 4.0 or earlier, then repeat this check: " + command
+		version, segmentBytesKey, minimum, text.CountWithVerb("topic", len(topics)))
+	f = f.WithEvidence(text.JoinFirstTen(values))
+	f.Fix = "Raise " + segmentBytesKey + " while the brokers run Kafka 4.0 or earlier, then repeat this check: " +
+		setSegmentBytesCommand(server, topics, minimum)
 
 	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
-		invalid[topics[0]], key, minimum)
+		invalid[topics[0]], segmentBytesKey, minimum)
 	return &f, logMessage
 }
 
-// noteConfig records what later checks need from a ConfigRecord.
+// invalidSegmentBytes returns the values of segment.bytes that version rejects, by topic.
+func invalidSegmentBytes(state *image.Image, version release.Release) map[string]string {
+	invalid := map[string]string{}
+	for resource, configs := range state.Configs {
+		if resource.Type != image.TopicConfig {
+			continue
+		}
+		value := configs[segmentBytesKey]
+		_, isTooLow := release.TopicMinimum(version, segmentBytesKey, value)
+		if isTooLow && state.Topics.ByName(resource.Name) != nil {
+			invalid[resource.Name] = strings.TrimSpace(value)
+		}
+	}
+	return invalid
+}
+
+// setSegmentBytesCommand returns a shell command that sets segment.bytes to value for the
+// first maxTopicsInFix topics. There must be at least one topic.
+func setSegmentBytesCommand(server string, topics []string, value int64) string {
+	alter := func(quotedTopic string) string {
+		return fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s "+
+			"--add-config %s=%d", server, quotedTopic, segmentBytesKey, value)
+	}
+
+	quoted := text.FormatEach(topics[:min(len(topics), maxTopicsInFix)], text.ShellQuote)
+	if len(quoted) == 1 {
+		return alter(quoted[0])
+	}
+	return fmt.Sprintf("for topic in %s; do %s; done", strings.Join(quoted, " "), alter(`"$topic"`))
+}
+
+// noteConfig records whether a ConfigRecord sets an invalid topic config, and collects the
+// broker configs of the snapshot. It ignores records that delete a config.
 func (s *scanner) noteConfig(r *metalog.Record, record *metadata.ConfigRecord) {
 	if !record.Value.Valid {
 		return
@@ -79,9 +117,7 @@ func (s *scanner) noteConfig(r *metalog.Record, record *metadata.ConfigRecord) {
 			s.sawInvalidTopicConfig = true
 		}
 	case record.ResourceType == image.BrokerConfig && r.InSnapshot():
-		if s.snapshotConfigs == nil {
-			s.snapshotConfigs = map[string]map[string]string{}
-		}
+		// The record's strings point into a buffer that the reader reuses.
 		if s.snapshotConfigs[record.ResourceName] == nil {
 			s.snapshotConfigs[strings.Clone(record.ResourceName)] = map[string]string{}
 		}
@@ -106,7 +142,7 @@ func (c *checker) checkTopics() error {
 	if invalid == nil {
 		return nil
 	}
-	f := topicConfig.at(c.Directory, "%s", invalid.Message)
+	f := topicConfig.at(c.dir, "%s", invalid.Message)
 	f.Evidence = invalid.Evidence
 	f.Fix = invalid.Fix
 	if c.node.IsController() && !c.node.IsBroker() {

@@ -28,7 +28,8 @@ func (c *checker) checkDamage(report *verify.Report) error {
 		return nil
 	}
 
-	// The effect of damage depends on which files the release loads.
+	// The effect of damage depends on which files the release loads, so let Forecast
+	// update the problems in report.Files for this release.
 	if !c.isDataDirectory() {
 		if _, err := verify.Forecast(c.visibleLog(), report.Files); err != nil {
 			return err
@@ -36,25 +37,39 @@ func (c *checker) checkDamage(report *verify.Report) error {
 	}
 
 	for _, file := range report.Files {
-		// Other checks report these files, and records of unknown types.
-		hasOwnCheck := file.Kind == metalog.MetaProperties || (file.Kind == metalog.QuorumState && c.quorumIsNewer)
-		problems := sliceutil.Reject(file.Problems, func(p *verify.Problem) bool { return p.Kind == "unknown-record" })
-		if file.Verdict != verify.Damaged || hasOwnCheck || len(problems) == 0 {
-			continue
+		if file.Verdict == verify.Damaged && !c.isReportedElsewhere(file) {
+			c.reportDamagedFile(file)
 		}
-
-		worst := slices.MaxFunc(problems, func(a, b *verify.Problem) int { return cmp.Compare(a.Effect, b.Effect) })
-		f := damageFinding(file.Path, file.Kind, worst)
-		f.Count = file.Count
-
-		// Kafka needs the voters in the bootstrap snapshot even if it skips the other records.
-		holdsVoters := c.bootstrapSnapshot.Base != "" && file.Path == c.log.Path(c.bootstrapSnapshot.Base)
-		if worst.Effect == verify.Harmless && !holdsVoters {
-			f.Effect = Note
-		}
-		c.addFindings(f)
 	}
 	return nil
+}
+
+// isReportedElsewhere reports whether another check covers the problems of file.
+func (c *checker) isReportedElsewhere(file *verify.File) bool {
+	if file.Kind == metalog.QuorumState {
+		return c.quorumIsNewer
+	}
+	return file.Kind == metalog.MetaProperties
+}
+
+// reportDamagedFile adds a finding for the most severe problem of file. It disregards records
+// of unknown types, which the scanner reports.
+func (c *checker) reportDamagedFile(file *verify.File) {
+	problems := sliceutil.Reject(file.Problems, func(p *verify.Problem) bool { return p.Kind == "unknown-record" })
+	if len(problems) == 0 {
+		return
+	}
+
+	worst := slices.MaxFunc(problems, func(a, b *verify.Problem) int { return cmp.Compare(a.Effect, b.Effect) })
+	f := damageFinding(file.Path, file.Kind, worst)
+	f.Count = file.Count
+
+	// Kafka needs the voters in the bootstrap snapshot even if it skips the other records.
+	holdsVoters := c.bootstrapSnapshot.Base != "" && file.Path == c.log.Path(c.bootstrapSnapshot.Base)
+	if worst.Effect == verify.Harmless && !holdsVoters {
+		f.Effect = Note
+	}
+	c.addFindings(f)
 }
 
 // damageFinding describes a problem in the file at path.

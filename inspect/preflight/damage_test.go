@@ -11,8 +11,9 @@ import (
 )
 
 func TestBadCRCIsDamage(t *testing.T) {
+	const checksummedByte = 30 // position of a byte in the batch header that the CRC covers
 	damaged := batch(2, noOp())
-	damaged[30] ^= 1 // a byte of the header that the CRC covers
+	damaged[checksummedByte] ^= 1
 
 	report := check(t, newDirectory(nil, batch(1, metadataVersion(7)), damaged, batch(3, noOp())), "4.4")
 	assertVerdict(t, report, preflight.Damaged)
@@ -26,7 +27,8 @@ func TestBadCRCIsDamage(t *testing.T) {
 // does not prevent startup (observed on 4.2.1).
 func TestEffectOfDamageDependsOnFile(t *testing.T) {
 	valid := snapshotOf(metadataVersion(21))
-	truncated := valid[:len(valid)-20]
+	truncated := valid[:len(valid)-20]                 // ends inside the footer
+	truncatedBootstrap := bootstrapSnapshotOf(1)[:180] // ends before the footer is complete
 	index := strings.TrimSuffix(segment, ".log") + ".index"
 
 	tests := []struct {
@@ -54,7 +56,7 @@ func TestEffectOfDamageDependsOnFile(t *testing.T) {
 		},
 		{
 			name:  "bootstrap snapshot",
-			files: files{bootstrapSnapshot: bootstrapSnapshotOf(1)[:180], snapshotPath(3): valid},
+			files: files{bootstrapSnapshot: truncatedBootstrap, snapshotPath(3): valid},
 			want:  preflight.Damaged,
 		},
 	}
@@ -76,7 +78,8 @@ func TestEffectOfDamageDependsOnFile(t *testing.T) {
 // absence is no evidence that the log was created before Kafka 3.3.
 func TestDamagedMetadataVersionIsReportedOnlyAsDamage(t *testing.T) {
 	damaged := []byte(snapshotOf(metadataVersion(21)))
-	damaged[len(damaged)-80] ^= 1 // in the batch before the footer
+	const distanceFromEnd = 80 // reaches into the batch before the footer
+	damaged[len(damaged)-distanceFromEnd] ^= 1
 	fsys := newDirectory(
 		files{snapshotPath(3): string(damaged)},
 		batch(1, metadataVersion(21)),
@@ -124,7 +127,8 @@ func TestDamageInCoveredSegment(t *testing.T) {
 	}
 }
 
-// The expected message was observed on 4.2.1.
+// A quorum-state from a newer release is reported as unsupported, not as corrupt. The
+// expected message was observed on 4.2.1.
 func TestNewerQuorumStateIsNotDamage(t *testing.T) {
 	state := strings.Replace(staticState, `"data_version":0`, `"data_version":2`, 1)
 	report := check(t, newDirectory(files{quorumState: state}, batch(1, metadataVersion(21))), "4.2")
@@ -136,7 +140,7 @@ func TestInvalidQuorumStateIsReportedOnce(t *testing.T) {
 	tests := []struct {
 		name    string
 		content string
-		want    string
+		want    string // "EFFECT RULE" of the only finding
 	}{
 		{name: "empty object", content: "{}", want: "damaged damage"},
 		{name: "empty file", content: "", want: "damaged damage"},

@@ -60,7 +60,8 @@ func TestDynamicQuorumRequiresKafka39(t *testing.T) {
 	}
 
 	for _, version := range []string{"3.9", "4.3", "4.4"} {
-		assertFatalMessage(t, check(t, fsys, version), "")
+		const noFatalFinding = ""
+		assertFatalMessage(t, check(t, fsys, version), noFatalFinding)
 	}
 }
 
@@ -96,42 +97,54 @@ func TestChangedVoters(t *testing.T) {
 }
 
 func TestMetaProperties(t *testing.T) {
+	const missing = "" // makes newDirectory omit the file
 	version0 := strings.NewReplacer("version=1", "version=0", "node.id", "broker.id").Replace(metaProperties)
 	tests := []struct {
-		content     string // empty if the file is missing
+		name        string
+		content     string
 		release     string
-		wantMessage string // in Kafka's log; not checked if empty
 		want        preflight.Verdict
+		wantMessage string // in Kafka's log; not checked if empty
 	}{
 		{
+			name:        "version 0",
 			content:     version0,
 			release:     "3.3",
+			want:        preflight.Fails,
 			wantMessage: "Expected version 1, but got version 0",
-			want:        preflight.Fails,
 		},
-		{content: version0, release: "3.6", want: preflight.Loads},
-		{content: version0, release: "4.4", want: preflight.Loads},
-		{content: "", release: "3.5", wantMessage: "No `meta.properties` found in", want: preflight.Fails},
+		{name: "version 0", content: version0, release: "3.6", want: preflight.Loads},
+		{name: "version 0", content: version0, release: "4.4", want: preflight.Loads},
 		{
-			content:     "",
-			release:     "4.3",
-			wantMessage: "No readable meta.properties files found.",
+			name:        "missing",
+			content:     missing,
+			release:     "3.5",
 			want:        preflight.Fails,
+			wantMessage: "No `meta.properties` found in",
 		},
-		{content: "node.id=x\nversion=1\n", release: "4.3", want: preflight.Fails},
+		{
+			name:        "missing",
+			content:     missing,
+			release:     "4.3",
+			want:        preflight.Fails,
+			wantMessage: "No readable meta.properties files found.",
+		},
+		{name: "invalid node ID", content: "node.id=x\nversion=1\n", release: "4.3", want: preflight.Fails},
 	}
 
 	for _, test := range tests {
-		report := check(
-			t,
-			newDirectory(files{"meta.properties": test.content}, batch(1, metadataVersion(7))),
-			test.release,
-		)
-		assertVerdict(t, report, test.want)
-		if test.wantMessage != "" {
-			assertFatalMessage(t, report, test.wantMessage)
-		}
+		t.Run(test.name+" on "+test.release, func(t *testing.T) {
+			fsys := newDirectory(files{"meta.properties": test.content}, batch(1, metadataVersion(7)))
+			report := check(t, fsys, test.release)
+			assertVerdict(t, report, test.want)
+			if test.wantMessage != "" {
+				assertFatalMessage(t, report, test.wantMessage)
+			}
+		})
 	}
+}
 
-	assertTextContains(t, check(t, newDirectory(nil, batch(1, metadataVersion(7))), "4.4"), "4.4 adds a directory.id")
+func TestReportMentionsAddedDirectoryID(t *testing.T) {
+	report := check(t, newDirectory(nil, batch(1, metadataVersion(7))), "4.4")
+	assertTextContains(t, report, "4.4 adds a directory.id")
 }

@@ -1,7 +1,7 @@
 package preflight_test
 
 import (
-	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -47,6 +47,7 @@ func TestLogWithoutMetadataVersion(t *testing.T) {
 // TestFeatureLevelSupport covers levels that are too old, too new or unstable.
 func TestFeatureLevelSupport(t *testing.T) {
 	tests := []struct {
+		name          string
 		record        versionedRecord
 		release       string
 		allowUnstable bool
@@ -54,32 +55,43 @@ func TestFeatureLevelSupport(t *testing.T) {
 		wantText      string
 	}{
 		{
+			name:     "obsolete level",
 			record:   metadataVersion(3),
 			release:  "4.0",
 			want:     preflight.Fails,
 			wantText: "upgrade --feature metadata.version=7",
 		},
-		{record: metadataVersion(3), release: "3.9", want: preflight.Loads},
+		{name: "obsolete level", record: metadataVersion(3), release: "3.9", want: preflight.Loads},
 		{
+			name:     "unstable level",
 			record:   metadataVersion(31),
 			release:  "4.3",
 			want:     preflight.Fails,
 			wantText: "4.3 supports levels 7 to 30",
 		},
-		{record: metadataVersion(31), release: "4.3", allowUnstable: true, want: preflight.Loads},
 		{
+			name:          "unstable level that is enabled",
+			record:        metadataVersion(31),
+			release:       "4.3",
+			allowUnstable: true,
+			want:          preflight.Loads,
+		},
+		{
+			name:     "unstable level",
 			record:   metadataVersion(34),
 			release:  "4.4",
 			want:     preflight.Fails,
 			wantText: "downgrade --feature metadata.version=33",
 		},
 		{
+			name:     "unknown level",
 			record:   metadataVersion(99),
 			release:  "4.4",
 			want:     preflight.Fails,
 			wantText: "No MetadataVersion with feature level 99. Valid feature levels are from 7 to 34.",
 		},
 		{
+			name:    "feature level too high",
 			record:  featureLevel("share.version", 2),
 			release: "4.3",
 			want:    preflight.Fails,
@@ -87,22 +99,29 @@ func TestFeatureLevelSupport(t *testing.T) {
 				"--feature share.version=1",
 		},
 		{
+			name:     "unsupported feature",
 			record:   featureLevel("share.version", 1),
 			release:  "4.0",
 			want:     preflight.Fails,
 			wantText: "share groups (KIP-932) are disabled",
 		},
 		{
+			name:     "unknown feature",
 			record:   featureLevel("foo.version", 1),
 			release:  "4.4",
 			want:     preflight.Fails,
 			wantText: "but this controller only supports versions 0",
 		},
-		{record: featureLevel("foo.version", 0), release: "4.4", want: preflight.Loads},
+		{
+			name:    "disabled unknown feature",
+			record:  featureLevel("foo.version", 0),
+			release: "4.4",
+			want:    preflight.Loads,
+		},
 	}
 
 	for _, test := range tests {
-		t.Run(fmt.Sprintf("%v on %s", test.record.record, test.release), func(t *testing.T) {
+		t.Run(test.name+" on "+test.release, func(t *testing.T) {
 			fsys := newDirectory(nil, batch(1, metadataVersion(21)), batch(2, test.record))
 			report := check(t, fsys, test.release, withConfig(config.Node{UnstableFeatureVersions: test.allowUnstable}))
 			assertVerdict(t, report, test.want)
@@ -121,7 +140,8 @@ controller.quorum.voters=1@c1:9093
 unstable.metadata.versions.enable=`
 	fsys := newDirectory(nil, batch(1, metadataVersion(release.V3_7.LatestMetadataVersion().Level)))
 
-	for value, want := range map[string]preflight.Verdict{"true": preflight.Loads, "false": preflight.Fails} {
+	wantByValue := map[string]preflight.Verdict{"true": preflight.Loads, "false": preflight.Fails}
+	for value, want := range wantByValue {
 		t.Run(value, func(t *testing.T) {
 			report := check(t, fsys, "3.7", func(opts *preflight.Options) {
 				opts.Config = config.Check([]byte(properties+value), config.Options{Release: opts.Release})
@@ -139,20 +159,27 @@ func TestLogLargerThanReadBuffer(t *testing.T) {
 	topic.Name = strings.Repeat("x", 200)
 	filler := slices.Repeat([]versionedRecord{atVersion(topic, 0)}, batchSize)
 
-	batches := [][]byte{batch(1, metadataVersion(33), featureLevel("share.version", 2))}
+	// Kafka 4.3 supports neither of these levels. They are at offsets 1 and 2.
+	levels := []versionedRecord{metadataVersion(33), featureLevel("share.version", 2)}
+	const firstFillerOffset = 3
+	batches := [][]byte{batch(1, levels...)}
 	for i := range int64(batchCount) {
-		batches = append(batches, batch(3+i*batchSize, filler...))
+		batches = append(batches, batch(firstFillerOffset+i*batchSize, filler...))
 	}
 	report := check(t, newDirectory(nil, batches...), "4.3")
 
 	fatal := firstWithEffect(report, preflight.Stops)
-	if fatal == nil || fatal.Feature != "metadata.version" || *fatal.Offset != 1 {
-		t.Errorf("first fatal finding = %+v, want metadata.version at offset 1", fatal)
+	if fatal == nil {
+		t.Fatalf("the report has no fatal finding:\n%s", report.Text())
 	}
-	got := report.Reads.Records
-	want := int64(2 + batchCount*batchSize)
-	if got != want {
-		t.Errorf("read %d records, want %d", got, want)
+	if fatal.Feature != "metadata.version" {
+		t.Errorf("feature of the first fatal finding = %q, want metadata.version", fatal.Feature)
+	}
+	if *fatal.Offset != 1 {
+		t.Errorf("offset of the first fatal finding = %d, want 1", *fatal.Offset)
+	}
+	if want := int64(len(levels) + batchCount*batchSize); report.Reads.Records != want {
+		t.Errorf("read %d records, want %d", report.Reads.Records, want)
 	}
 	assertFeatureNames(t, report, "metadata.version", "share.version")
 }
@@ -168,7 +195,7 @@ func TestSuggestedUpgrades(t *testing.T) {
 		{Name: "share.version", From: 0, To: 1, Back: true},
 		{Name: "streams.version", From: 0, To: 1, Back: true},
 	}
-	if fmt.Sprint(report.Raises) != fmt.Sprint(want) {
+	if !reflect.DeepEqual(report.Raises, want) {
 		t.Errorf("upgrades = %+v, want %+v", report.Raises, want)
 	}
 	assertTextContains(t, report,
@@ -179,7 +206,8 @@ func TestSuggestedUpgrades(t *testing.T) {
 // Upgrading kraft.version requires Kafka 4.1. Kafka 4.0.2 reports success but does nothing.
 func TestKRaftVersionUpgradeRequiresKafka41(t *testing.T) {
 	fsys := newDirectory(nil, batch(1, metadataVersion(21)))
-	for version, want := range map[string]bool{"3.9": false, "4.0": false, "4.1": true, "4.4": true} {
+	wantByVersion := map[string]bool{"3.9": false, "4.0": false, "4.1": true, "4.4": true}
+	for version, want := range wantByVersion {
 		if got := hasUpgrade(check(t, fsys, version), "kraft.version"); got != want {
 			t.Errorf("Kafka %s: kraft.version upgrade suggested = %t, want %t", version, got, want)
 		}
@@ -199,6 +227,7 @@ func TestKRaftVersionAsMetadataRecord(t *testing.T) {
 	assertVerdict(t, check(t, fsys, "3.7"), preflight.Fails)
 }
 
+// assertFeatureNames checks the names and order of the features in the report.
 func assertFeatureNames(t *testing.T, report *preflight.Report, want ...string) {
 	t.Helper()
 	var got []string

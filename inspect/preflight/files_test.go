@@ -2,6 +2,7 @@ package preflight_test
 
 import (
 	"io/fs"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -15,7 +16,7 @@ import (
 // metadata.version 7 (3.3-IV3), which all of the releases support.
 var fileUseCases = []struct {
 	name     string
-	releases string // separated by spaces
+	releases []string
 	fsys     fstest.MapFS
 	// want has a line "use name: reason" for each file. Names are relative to the metadata
 	// partition, and $RELEASE stands for the release. A valid meta.properties may be omitted.
@@ -23,7 +24,7 @@ var fileUseCases = []struct {
 }{
 	{
 		name:     "a log",
-		releases: "4.4",
+		releases: []string{"4.4"},
 		fsys:     newDirectory(nil, batch(1, metadataVersion(7))),
 		want: []string{
 			"read meta.properties: version 1; Kafka 4.4 adds a directory.id at startup",
@@ -32,13 +33,13 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "directory.id",
-		releases: "3.7 4.4",
+		releases: []string{"3.7", "4.4"},
 		fsys:     newDirectory(files{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}),
 		want:     []string{"read meta.properties: version 1"},
 	},
 	{
 		name:     "directory.id for an old release",
-		releases: "3.3 3.6",
+		releases: []string{"3.3", "3.6"},
 		fsys:     newDirectory(files{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}),
 		want: []string{
 			"read meta.properties: version 1; Kafka $RELEASE ignores directory.id and leaves it in place",
@@ -46,7 +47,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "no meta.properties",
-		releases: "3.3 4.4",
+		releases: []string{"3.3", "4.4"},
 		fsys:     newDirectory(files{"meta.properties": ""}, batch(1, metadataVersion(7))),
 		want: []string{
 			"missing meta.properties: the directory is not formatted",
@@ -55,7 +56,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "a broken meta.properties",
-		releases: "4.4",
+		releases: []string{"4.4"},
 		fsys:     newDirectory(files{"meta.properties": "version=1\n"}, batch(1, metadataVersion(7))),
 		want: []string{
 			"read meta.properties: rejected as invalid",
@@ -64,7 +65,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "meta.properties of ZooKeeper mode",
-		releases: "3.3",
+		releases: []string{"3.3"},
 		fsys:     newDirectory(files{"meta.properties": "version=0\nbroker.id=1\n"}, batch(1, metadataVersion(7))),
 		want: []string{
 			"misread meta.properties: version 0 (ZooKeeper mode)",
@@ -73,31 +74,31 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "quorum-state",
-		releases: "3.3 3.7",
+		releases: []string{"3.3", "3.7"},
 		fsys:     newDirectory(files{quorumState: staticState}),
 		want:     []string{"read quorum-state: data_version 0"},
 	},
 	{
-		name:     "quorum-state of 3.8",
-		releases: "3.3 3.7",
+		name:     "quorum-state with unsupported data_version 1",
+		releases: []string{"3.3", "3.7"},
 		fsys:     newDirectory(files{quorumState: dynamicState}),
 		want:     []string{"misread quorum-state: data_version 1"},
 	},
 	{
-		name:     "quorum-state of 3.8 for 3.8",
-		releases: "3.8 4.4",
+		name:     "quorum-state with supported data_version 1",
+		releases: []string{"3.8", "4.4"},
 		fsys:     newDirectory(files{quorumState: dynamicState}),
 		want:     []string{"read quorum-state: data_version 1"},
 	},
 	{
 		name:     "bootstrap.checkpoint without a log",
-		releases: "3.3 4.4",
+		releases: []string{"3.3", "4.4"},
 		fsys:     newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(7))}),
 		want:     []string{"read bootstrap.checkpoint: provides the initial metadata records"},
 	},
 	{
 		name:     "bootstrap.checkpoint with a log",
-		releases: "3.3 4.4",
+		releases: []string{"3.3", "4.4"},
 		fsys: newDirectory(
 			files{"bootstrap.checkpoint": snapshotOf(metadataVersion(7))},
 			batch(1, metadataVersion(7)),
@@ -108,14 +109,12 @@ var fileUseCases = []struct {
 		},
 	},
 	{
-		name:     "bootstrap.checkpoint with a 0-0 snapshot",
-		releases: "4.4",
-		fsys: newDirectory(
-			files{
-				"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-				bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-			},
-		),
+		name:     "bootstrap.checkpoint with a bootstrap snapshot",
+		releases: []string{"4.4"},
+		fsys: newDirectory(files{
+			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
+			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
+		}),
 		want: []string{
 			"ignored bootstrap.checkpoint: the bootstrap snapshot contains the initial metadata records",
 			"read 00000000000000000000-0000000000.checkpoint: provides the initial metadata records",
@@ -123,13 +122,11 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
-		releases: "4.3",
-		fsys: newDirectory(
-			files{
-				"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-				bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-			},
-		),
+		releases: []string{"4.3"},
+		fsys: newDirectory(files{
+			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
+			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
+		}),
 		want: []string{
 			"read bootstrap.checkpoint: provides the initial metadata records",
 			"read 00000000000000000000-0000000000.checkpoint: only the voters are used; " +
@@ -138,13 +135,11 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
-		releases: "3.6 4.2",
-		fsys: newDirectory(
-			files{
-				"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-				bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-			},
-		),
+		releases: []string{"3.6", "4.2"},
+		fsys: newDirectory(files{
+			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
+			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
+		}),
 		want: []string{
 			"read bootstrap.checkpoint: not applied; the log already has metadata records",
 			"read 00000000000000000000-0000000000.checkpoint: loading starts from this snapshot",
@@ -152,13 +147,11 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
-		releases: "3.3 3.5",
-		fsys: newDirectory(
-			files{
-				"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-				bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-			},
-		),
+		releases: []string{"3.3", "3.5"},
+		fsys: newDirectory(files{
+			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
+			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
+		}),
 		want: []string{
 			"read bootstrap.checkpoint: provides the initial metadata records",
 			"ignored 00000000000000000000-0000000000.checkpoint: " +
@@ -166,8 +159,8 @@ var fileUseCases = []struct {
 		},
 	},
 	{
-		name:     "a 0-0 snapshot with a log",
-		releases: "4.4",
+		name:     "a bootstrap snapshot with a log",
+		releases: []string{"4.4"},
 		fsys: newDirectory(
 			files{bootstrapSnapshot: snapshotOf(metadataVersion(7))},
 			batch(1, metadataVersion(7)),
@@ -179,8 +172,8 @@ var fileUseCases = []struct {
 		},
 	},
 	{
-		name:     "a 0-0 snapshot of voters",
-		releases: "4.3 4.4",
+		name:     "a bootstrap snapshot of voters",
+		releases: []string{"4.3", "4.4"},
 		fsys:     newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(1)}, batch(1, metadataVersion(7))),
 		want: []string{
 			"read 00000000000000000000-0000000000.checkpoint: provides the voters; " +
@@ -189,14 +182,12 @@ var fileUseCases = []struct {
 		},
 	},
 	{
-		name:     "a 0-0 snapshot and a newer one",
-		releases: "3.6 4.2",
-		fsys: newDirectory(
-			files{
-				bootstrapSnapshot: snapshotOf(metadataVersion(7)),
-				snapshotPath(3):   snapshotOf(metadataVersion(7)),
-			},
-		),
+		name:     "a bootstrap snapshot and a newer one",
+		releases: []string{"3.6", "4.2"},
+		fsys: newDirectory(files{
+			bootstrapSnapshot: snapshotOf(metadataVersion(7)),
+			snapshotPath(3):   snapshotOf(metadataVersion(7)),
+		}),
 		want: []string{
 			"ignored 00000000000000000000-0000000000.checkpoint: a newer snapshot exists",
 			"read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot",
@@ -204,7 +195,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "two snapshots and three segments",
-		releases: "3.3 3.5",
+		releases: []string{"3.3", "3.5"},
 		fsys:     rolledLog(0, 3, 5),
 		want: []string{
 			"ignored 00000000000000000002-0000000001.checkpoint: " +
@@ -218,7 +209,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "two snapshots and three segments",
-		releases: "3.6 4.4",
+		releases: []string{"3.6", "4.4"},
 		fsys:     rolledLog(0, 3, 5),
 		want: []string{
 			"ignored 00000000000000000002-0000000001.checkpoint: a newer snapshot exists",
@@ -230,7 +221,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "a snapshot that ends where a segment begins",
-		releases: "3.6 4.4",
+		releases: []string{"3.6", "4.4"},
 		fsys: newDirectory(
 			files{snapshotPath(3): snapshotOf(metadataVersion(7)), segmentPath(3): string(batch(3, noOp()))},
 			batch(1, metadataVersion(7), noOp()),
@@ -243,7 +234,7 @@ var fileUseCases = []struct {
 	},
 	{
 		name:     "first segment deleted",
-		releases: "3.3 3.5 3.6 4.4",
+		releases: []string{"3.3", "3.5", "3.6", "4.4"},
 		fsys:     rolledLog(3, 5),
 		want: []string{
 			"ignored 00000000000000000002-0000000001.checkpoint: a newer snapshot exists",
@@ -256,19 +247,16 @@ var fileUseCases = []struct {
 
 func TestReportListsHowEachFileIsUsed(t *testing.T) {
 	for _, test := range fileUseCases {
-		for _, version := range strings.Fields(test.releases) {
+		for _, version := range test.releases {
 			t.Run(test.name+" on "+version, func(t *testing.T) {
 				want := strings.ReplaceAll(strings.Join(test.want, "\n"), "$RELEASE", version)
-				wantsMetaProperties := strings.HasPrefix(want, "read meta.properties")
+				lines := formatFileUses(check(t, test.fsys, version))
 
-				var lines []string
-				for _, file := range check(t, test.fsys, version).Files {
-					name := strings.TrimPrefix(file.File, metalog.PartitionDir+"/")
-					line := file.Use + " " + name + ": " + file.Why
-					isValidMetaProperties := strings.HasPrefix(line, "read meta.properties: version 1")
-					if wantsMetaProperties || !isValidMetaProperties {
-						lines = append(lines, line)
-					}
+				// Most cases do not list the valid meta.properties.
+				if !strings.HasPrefix(want, "read meta.properties") {
+					lines = slices.DeleteFunc(lines, func(line string) bool {
+						return strings.HasPrefix(line, "read meta.properties: version 1")
+					})
 				}
 
 				if got := strings.Join(lines, "\n"); got != want {
@@ -277,6 +265,16 @@ func TestReportListsHowEachFileIsUsed(t *testing.T) {
 			})
 		}
 	}
+}
+
+// formatFileUses formats the files of a report like the expected lines in fileUseCases.
+func formatFileUses(report *preflight.Report) []string {
+	var lines []string
+	for _, file := range report.Files {
+		name := strings.TrimPrefix(file.File, metalog.PartitionDir+"/")
+		lines = append(lines, file.Use+" "+name+": "+file.Why)
+	}
+	return lines
 }
 
 func TestReadsDescribeLoadedRecords(t *testing.T) {

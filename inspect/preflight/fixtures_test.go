@@ -83,7 +83,7 @@ func noOp() versionedRecord {
 func scramUser(name string) versionedRecord {
 	r := metadata.NewUserScramCredentialRecord()
 	r.Name = name
-	r.Mechanism = 1
+	r.Mechanism = 1 // SCRAM-SHA-256
 	r.Iterations = 4096
 	r.Salt = []byte("salt")
 	return atVersion(r, 0)
@@ -116,7 +116,7 @@ func batch(baseOffset int64, records ...versionedRecord) []byte {
 
 // controlBatch encodes a batch of control records.
 func controlBatch(baseOffset int64, bodies ...metadata.Control) []byte {
-	const controlAttribute = 1 << 5
+	const controlAttribute = 1 << 5 // the attribute bit that marks a control batch
 	header := record.NewBatch(baseOffset, leaderEpoch, timestampMs)
 	header.Attributes |= controlAttribute
 
@@ -180,8 +180,8 @@ func firstSegment(batches ...[]byte) []byte {
 type files map[string]string
 
 // newDirectory returns a formatted log directory. If there are batches, the directory has
-// a segment in which they start at offset 1. The files in overrides are added or replaced,
-// or removed if their content is empty.
+// a segment in which they start at offset 1. Each entry of overrides adds or replaces a
+// file, or removes the file if the content is empty.
 func newDirectory(overrides files, batches ...[]byte) fstest.MapFS {
 	fsys := fstest.MapFS{"meta.properties": {Data: []byte(metaProperties)}}
 	if len(batches) > 0 {
@@ -199,7 +199,8 @@ func newDirectory(overrides files, batches ...[]byte) fstest.MapFS {
 }
 
 // rolledLog returns a directory with snapshots that end at offsets 2 and 4. Its log was
-// rolled into segments at offsets 0, 3 and 5, of which only baseOffsets remain.
+// rolled into segments at offsets 0, 3 and 5, of which only the segments that start at
+// baseOffsets remain.
 func rolledLog(baseOffsets ...int64) fstest.MapFS {
 	segments := map[int64][]byte{
 		0: firstSegment(batch(1, metadataVersion(7), noOp())),
@@ -216,10 +217,12 @@ func rolledLog(baseOffsets ...int64) fstest.MapFS {
 	return fsys
 }
 
+// snapshotPath returns the path of the snapshot that ends before endOffset.
 func snapshotPath(endOffset int64) string {
 	return metalog.PartitionDir + "/" + metalog.SnapshotName(endOffset, leaderEpoch)
 }
 
+// segmentPath returns the path of the segment that starts at baseOffset.
 func segmentPath(baseOffset int64) string {
 	return metalog.PartitionDir + "/" + metalog.SegmentName(baseOffset)
 }

@@ -42,18 +42,7 @@ func check(t *testing.T, fsys fs.FS, version string, options ...option) *preflig
 // CheckAndLoad returns the same report as Check.
 func checkAt(t *testing.T, fsys fs.FS, dir, version string, options ...option) *preflight.Report {
 	t.Helper()
-	found, err := metalog.Find(fsys, dir, dir)
-	if err != nil || len(found) > 1 {
-		t.Fatalf("Find(%q) = %v, %v; want at most one log", dir, found, err)
-	}
-	log, err := metalog.OpenLog(fsys, dir, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(found) > 0 {
-		log = found[0].Log
-	}
-
+	log := openLog(t, fsys, dir)
 	opts := preflight.Options{Release: parseRelease(t, version)}
 	for _, apply := range options {
 		if apply != nil {
@@ -65,8 +54,29 @@ func checkAt(t *testing.T, fsys fs.FS, dir, version string, options ...option) *
 	if err != nil {
 		t.Fatal(err)
 	}
-	compareWithSinglePass(t, log, opts, report)
+	assertCheckAndLoadAgrees(t, log, opts, report)
 	return report
+}
+
+// openLog returns the only metadata log under dir. If there is none, it opens dir itself.
+func openLog(t *testing.T, fsys fs.FS, dir string) *metalog.Log {
+	t.Helper()
+	found, err := metalog.Find(fsys, dir, dir)
+	if err != nil {
+		t.Fatalf("Find(%q): %v", dir, err)
+	}
+	if len(found) > 1 {
+		t.Fatalf("Find(%q) = %v, want at most one log", dir, found)
+	}
+	if len(found) == 1 {
+		return found[0].Log
+	}
+
+	log, err := metalog.OpenLog(fsys, dir, dir)
+	if err != nil {
+		t.Fatalf("OpenLog(%q): %v", dir, err)
+	}
+	return log
 }
 
 func parseRelease(t *testing.T, version string) release.Release {

@@ -49,7 +49,8 @@ func supportedLevels(r release.Release, feature string, allowUnstable bool) imag
 		return levels
 	}
 
-	definition, _ := r.Feature(feature) // an unknown feature has no levels
+	// Count up from level 0 until r lacks the next level. An unknown feature has no levels.
+	definition, _ := r.Feature(feature)
 	for {
 		if _, ok := definition.Level(r, levels.Max+1, allowUnstable); !ok {
 			return levels
@@ -60,7 +61,8 @@ func supportedLevels(r release.Release, feature string, allowUnstable bool) imag
 
 // loadedFeatures returns the feature levels that the release would load, sorted by name.
 func (c *checker) loadedFeatures() []Feature {
-	return sliceutil.Map(sliceutil.SortedKeys(c.loaded.levels), func(name string) Feature {
+	names := sliceutil.SortedKeys(c.loaded.levels)
+	return sliceutil.Map(names, func(name string) Feature {
 		supported := supportedLevels(c.rel, name, c.node.UnstableFeatureVersions)
 		feature := Feature{Name: name, Level: c.loaded.levels[name], Lowest: supported.Min, Highest: supported.Max}
 		if name == release.MetadataVersionFeature {
@@ -74,17 +76,20 @@ func (c *checker) loadedFeatures() []Feature {
 // release into notes, if the node's own registration supports that level. Such a node runs
 // a Kafka version that is newer than kraftctl.
 func (c *checker) acceptRegisteredLevel() {
-	if c.rel != release.Newest() || c.NodeID == nil {
+	if c.rel != release.Newest() || c.report.NodeID == nil {
 		return
 	}
 
-	registered := max(c.loaded.controllerLevels[*c.NodeID], c.loaded.brokerLevels[*c.NodeID])
-	for i := range c.Findings {
-		f := &c.Findings[i]
+	nodeID := *c.report.NodeID
+	highestRegistered := max(c.loaded.controllerLevels[nodeID], c.loaded.brokerLevels[nodeID])
+	for i := range c.report.Findings {
+		f := &c.report.Findings[i]
 		if f.Feature != release.MetadataVersionFeature || f.Level == nil {
 			continue
 		}
-		if *f.Level <= defaultLevel(c.rel) || *f.Level > registered {
+		isNewer := *f.Level > defaultLevel(c.rel)
+		nodeSupportsLevel := *f.Level <= highestRegistered
+		if !isNewer || !nodeSupportsLevel {
 			continue
 		}
 
@@ -101,7 +106,7 @@ func (c *checker) acceptRegisteredLevel() {
 func (c *checker) possibleUpgrades() []FeatureUpgrade {
 	upgrades := []FeatureUpgrade{}
 	current, hasVersion := c.loaded.levels[release.MetadataVersionFeature]
-	if c.Verdict == Fails || !hasVersion {
+	if c.report.Verdict == Fails || !hasVersion {
 		return upgrades
 	}
 
@@ -125,7 +130,12 @@ func (c *checker) possibleUpgrades() []FeatureUpgrade {
 		from := c.loaded.levels[feature.Name]
 		to := feature.Default(c.rel, target)
 		if from < to {
-			upgrades = append(upgrades, FeatureUpgrade{Name: feature.Name, From: from, To: to, Back: !isKRaftVersion})
+			upgrades = append(upgrades, FeatureUpgrade{
+				Name: feature.Name,
+				From: from,
+				To:   to,
+				Back: !isKRaftVersion, // kraft.version cannot be downgraded
+			})
 		}
 	}
 	return upgrades

@@ -1,9 +1,9 @@
 package preflight
 
 import (
-	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -44,13 +44,17 @@ func TestSupportedLevels(t *testing.T) {
 		{release: release.V4_2, feature: "streams.version", want: "0-1"},
 		{release: release.V4_4, feature: "share.version", want: "0-2"},
 	}
-	for _, c := range tests {
-		if got := supportedLevels(c.release, c.feature, false).String(); got != c.want {
-			t.Errorf("supportedLevels(%s, %s) = %s, want %s", c.release, c.feature, got, c.want)
+	const allowUnstable = false
+	for _, test := range tests {
+		if got := supportedLevels(test.release, test.feature, allowUnstable).String(); got != test.want {
+			t.Errorf("supportedLevels(%s, %s) = %s, want %s", test.release, test.feature, got, test.want)
 		}
 	}
+}
 
-	if got := supportedLevels(release.V4_3, "metadata.version", true); got.Max != 31 {
+func TestSupportedLevelsIncludeUnstableLevelsIfAllowed(t *testing.T) {
+	const allowUnstable = true
+	if got := supportedLevels(release.V4_3, "metadata.version", allowUnstable); got.Max != 31 {
 		t.Errorf("highest unstable metadata.version of Kafka 4.3 = %d, want 31", got.Max)
 	}
 }
@@ -70,14 +74,16 @@ func TestEveryReleaseHasKafkaMessages(t *testing.T) {
 	}
 }
 
+// Every record type that has more than one version must be in exactly one of
+// newerVersionErrors and ignoredTaggedFields.
 func TestNewerVersionTablesMatchRecordTypes(t *testing.T) {
 	versionedTypes := 0
-	for _, known := range metadata.Types() {
-		_, isRejected := newerVersionErrors[known.Name]
-		_, isIgnored := ignoredTaggedFields[known.Name]
-		hasNewerVersions := known.Highest() > 0
+	for _, recordType := range metadata.Types() {
+		_, isRejected := newerVersionErrors[recordType.Name]
+		_, isIgnored := ignoredTaggedFields[recordType.Name]
+		hasNewerVersions := recordType.Highest() > 0
 		if isListed := isRejected || isIgnored; isListed != hasNewerVersions {
-			t.Errorf("%s: listed in a table = %t, want %t", known.Name, isListed, hasNewerVersions)
+			t.Errorf("%s: listed in a table = %t, want %t", recordType.Name, isListed, hasNewerVersions)
 		}
 		if hasNewerVersions {
 			versionedTypes++
@@ -98,19 +104,23 @@ func TestDowngradeLossesNameKnownFeatures(t *testing.T) {
 }
 
 func TestFirstReleaseThatSupportsLevel(t *testing.T) {
-	firstIndex := func(feature string, level int16) int {
-		return slices.IndexFunc(release.All(), func(r release.Release) bool {
-			return supportedLevels(r, feature, false).Has(level)
+	firstRelease := func(feature string, level int16) (release.Release, bool) {
+		const allowUnstable = false
+		return sliceutil.Find(release.All(), func(r release.Release) bool {
+			return supportedLevels(r, feature, allowUnstable).Has(level)
 		})
 	}
 
 	wantByLevel := map[int16]release.Release{7: release.V3_3, 21: release.V3_9, 30: release.V4_3, 33: release.V4_4}
 	for level, want := range wantByLevel {
-		if got := firstIndex(release.MetadataVersionFeature, level); got != int(want) {
-			t.Errorf("first release with metadata.version %d has index %d, want %d (Kafka %s)", level, got, want, want)
+		got, ok := firstRelease(release.MetadataVersionFeature, level)
+		if !ok {
+			t.Errorf("no release supports metadata.version %d, want Kafka %s", level, want)
+		} else if got != want {
+			t.Errorf("first release with metadata.version %d = %s, want %s", level, got, want)
 		}
 	}
-	if got := firstIndex("foo.version", 1); got >= 0 {
-		t.Errorf("first release with foo.version has index %d, want -1", got)
+	if got, ok := firstRelease("foo.version", 1); ok {
+		t.Errorf("first release with foo.version = %s, want none", got)
 	}
 }

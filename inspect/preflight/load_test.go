@@ -13,15 +13,19 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// compareWithSinglePass fails unless CheckAndLoad agrees with Check and with image.Load.
-func compareWithSinglePass(t *testing.T, log *metalog.Log, opts preflight.Options, want *preflight.Report) {
+// assertCheckAndLoadAgrees checks that CheckAndLoad returns want, which is the result of
+// Check, and that any state it returns equals that of image.Load.
+func assertCheckAndLoadAgrees(t *testing.T, log *metalog.Log, opts preflight.Options, want *preflight.Report) {
 	t.Helper()
 	got, state, err := preflight.CheckAndLoad(log, opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Text() != want.Text() || got.Reads != want.Reads {
-		t.Errorf("CheckAndLoad reports %+v\n%s\nwant %+v\n%s", got.Reads, got.Text(), want.Reads, want.Text())
+	if got.Text() != want.Text() {
+		t.Errorf("report of CheckAndLoad:\n%s\nwant:\n%s", got.Text(), want.Text())
+	}
+	if got.Reads != want.Reads {
+		t.Errorf("Reads of CheckAndLoad = %+v, want %+v", got.Reads, want.Reads)
 	}
 	if state == nil {
 		return
@@ -33,9 +37,11 @@ func compareWithSinglePass(t *testing.T, log *metalog.Log, opts preflight.Option
 	if err != nil {
 		t.Fatal(err)
 	}
-	changes := image.Diff(wantState, state)
-	if len(changes) > 0 || !reflect.DeepEqual(state.Provenance, wantState.Provenance) {
-		t.Errorf("state at %+v differs from image.Load at %+v: %+v", state.Provenance, wantState.Provenance, changes)
+	if changes := image.Diff(wantState, state); len(changes) > 0 {
+		t.Errorf("the state of CheckAndLoad differs from that of image.Load: %+v", changes)
+	}
+	if !reflect.DeepEqual(state.Provenance, wantState.Provenance) {
+		t.Errorf("Provenance = %+v, want %+v", state.Provenance, wantState.Provenance)
 	}
 }
 
@@ -53,19 +59,24 @@ func (c *segmentCounter) Open(name string) (fs.File, error) {
 }
 
 func TestCheckAndLoadReadsTheLogOnce(t *testing.T) {
-	files := &segmentCounter{MapFS: newDirectory(nil, batch(1, metadataVersion(20)))}
-	log, err := metalog.OpenLog(files, metalog.PartitionDir, metalog.PartitionDir)
+	fsys := &segmentCounter{MapFS: newDirectory(nil, batch(1, metadataVersion(20)))}
+	log, err := metalog.OpenLog(fsys, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	files.opened = 0
+	fsys.opened = 0 // count only what CheckAndLoad opens
+
+	// Passing Verified prevents a separate read of the segment for verification.
 	opts := preflight.Options{Release: release.Newest(), Verified: &verify.Report{Valid: true}}
 	_, state, err := preflight.CheckAndLoad(log, opts)
-	if err != nil || state == nil {
-		t.Fatalf("CheckAndLoad returned state %v and error %v, want a state", state, err)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if files.opened != 1 {
-		t.Errorf("the segment was opened %d times, want 1", files.opened)
+	if state == nil {
+		t.Fatal("CheckAndLoad returned no state for a valid log")
+	}
+	if fsys.opened != 1 {
+		t.Errorf("the segment was opened %d times, want 1", fsys.opened)
 	}
 }

@@ -12,28 +12,28 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// The range of metadata.version levels that the tests draw from.
+const (
+	lowestCommonLevel  = 7  // the lowest level that all releases support
+	highestStableLevel = 33 // of Kafka 4.4
+	unstableLevel      = 34 // no release supports it by default
+)
+
 // A log that only sets metadata.version loads if the release supports every level in it,
 // in any order. Otherwise the first unsupported level is reported first.
 func TestEveryLoadedLevelMustBeSupported(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rel := rapid.SampledFrom(release.All()).Draw(rt, "release")
-		levels := rapid.SliceOfN(rapid.Int16Range(7, 34), 1, 6).Draw(rt, "levels")
+		levels := rapid.SliceOfN(rapid.Int16Range(lowestCommonLevel, unstableLevel), 1, 6).Draw(rt, "levels")
 		covered := rapid.IntRange(0, len(levels)-1).Draw(rt, "levels covered by a snapshot")
 
-		var batches [][]byte
-		for i, level := range levels {
-			batches = append(batches, batch(int64(i+1), metadataVersion(level)))
-		}
-		snapshots := files{}
+		report := checkPartition(t, directoryWithLevels(levels, covered), rel)
+
+		// Since 3.6, Kafka starts from the snapshot, which has the last level that it covers.
 		loaded := levels
-		if covered > 0 {
-			snapshots[snapshotPath(int64(covered+1))] = snapshotOf(metadataVersion(levels[covered-1]))
-			// Older releases replay the log from offset 0 despite the snapshot.
-			if rel >= release.V3_6 {
-				loaded = levels[covered-1:]
-			}
+		if covered > 0 && rel >= release.V3_6 {
+			loaded = levels[covered-1:]
 		}
-		report := checkPartition(t, newDirectory(snapshots, batches...), rel)
 
 		highest := rel.LatestStableMetadataVersion().Level
 		unsupported := slices.IndexFunc(loaded, func(level int16) bool { return level > highest })
@@ -54,12 +54,27 @@ func TestEveryLoadedLevelMustBeSupported(t *testing.T) {
 	})
 }
 
+// directoryWithLevels returns a directory whose log sets metadata.version to each of the
+// levels, starting at offset 1. Unless covered is 0, a snapshot covers that many of them.
+func directoryWithLevels(levels []int16, covered int) fstest.MapFS {
+	var batches [][]byte
+	for i, level := range levels {
+		batches = append(batches, batch(int64(i+1), metadataVersion(level)))
+	}
+
+	snapshots := files{}
+	if covered > 0 {
+		snapshots[snapshotPath(int64(covered+1))] = snapshotOf(metadataVersion(levels[covered-1]))
+	}
+	return newDirectory(snapshots, batches...)
+}
+
 // Following the advice, which is to downgrade the level and wait for a snapshot, must
 // produce a directory that the release loads.
 func TestAdvisedDowngradeMakesLogLoad(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rel := rapid.SampledFrom(release.All()).Draw(rt, "release")
-		level := rapid.Int16Range(7, 33).Draw(rt, "level")
+		level := rapid.Int16Range(lowestCommonLevel, highestStableLevel).Draw(rt, "level")
 		before := checkPartition(t, newDirectory(nil, batch(1, metadataVersion(level))), rel)
 		if before.Verdict == preflight.Loads || before.Steps[0].Risk == preflight.Impossible {
 			return
@@ -82,6 +97,8 @@ func TestAdvisedDowngradeMakesLogLoad(t *testing.T) {
 
 // FuzzCheck verifies that Check does not panic, and that the verdict matches the findings.
 func FuzzCheck(f *testing.F) {
+	// The arguments are the contents of the segment, of both checkpoint files and of both
+	// text files, and an index into release.All.
 	f.Add(
 		batch(1, metadataVersion(33), noOp()),
 		[]byte(snapshotOf(metadataVersion(7))),
@@ -91,13 +108,13 @@ func FuzzCheck(f *testing.F) {
 	f.Add([]byte{}, []byte(bootstrapSnapshotOf(1)), []byte("version=0"), uint8(11))
 	f.Add(batch(0, featureLevel("share.version", 2)), []byte{}, []byte{}, uint8(0))
 
-	f.Fuzz(func(t *testing.T, log, checkpoint, text []byte, releaseIndex uint8) {
+	f.Fuzz(func(t *testing.T, log, checkpoint, textFile []byte, releaseIndex uint8) {
 		fsys := fstest.MapFS{
 			segment:                {Data: log},
 			bootstrapSnapshot:      {Data: checkpoint},
 			"bootstrap.checkpoint": {Data: checkpoint},
-			"meta.properties":      {Data: text},
-			quorumState:            {Data: text},
+			"meta.properties":      {Data: textFile},
+			quorumState:            {Data: textFile},
 		}
 		releases := release.All()
 		report := checkPartition(t, fsys, releases[int(releaseIndex)%len(releases)])

@@ -1,7 +1,7 @@
 package preflight_test
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"io/fs"
 	"maps"
@@ -14,38 +14,43 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 )
 
-// A recordedStart is one line of testdata/starts.jsonl; see testdata/ORIGIN.md.
+// A recordedStart is the result of starting a released Kafka server on a log directory. It
+// is one line of testdata/starts.jsonl; see testdata/ORIGIN.md.
 type recordedStart struct {
-	Dir           string
-	Release       string
-	Started       bool
-	Features      map[string]int16
-	Users         []string
-	Says          []string // messages in the server's log
-	Configuration bool     // whether to skip the comparison of log messages
+	Dir     string `json:"dir"`
+	Release string `json:"release"`
+	Started bool   `json:"started"`
+
+	// These fields are set if the server started.
+	Features map[string]int16 `json:"features"` // finalized feature levels
+	Users    []string         `json:"users"`    // SCRAM users
+
+	// These fields are set if the server failed.
+	LogLines       []string `json:"says"`          // errors in the server's log
+	ConfigRejected bool     `json:"configuration"` // it failed before reading the directory
 }
 
 // TestRecordedStarts compares reports with recorded starts of the released servers: their
 // feature levels and users if they started, and their log messages if they failed.
 func TestRecordedStarts(t *testing.T) {
 	directories := corpus.Load(t, "testdata", "directories")
-	for _, s := range recordedStarts(t) {
-		t.Run(s.Dir+" on "+s.Release, func(t *testing.T) {
-			dir, err := fs.Sub(directories, s.Dir)
+	for _, start := range loadRecordedStarts(t) {
+		t.Run(start.Dir+" on "+start.Release, func(t *testing.T) {
+			dir, err := fs.Sub(directories, start.Dir)
 			if err != nil {
 				t.Fatal(err)
 			}
 
-			r := check(t, dir, s.Release, withVoters(1))
-			loads := r.Verdict == preflight.Loads || r.Verdict == preflight.LoadsIgnoring
+			report := check(t, dir, start.Release, withVoters(1))
+			loads := report.Verdict == preflight.Loads || report.Verdict == preflight.LoadsIgnoring
 			switch {
-			case loads != s.Started:
+			case loads != start.Started:
 				t.Errorf("report predicts start = %t, want %t; server log:\n%s\nreport:\n%s",
-					loads, s.Started, strings.Join(s.Says, "\n"), r.Text())
-			case s.Started:
-				s.assertSameState(t, r)
-			case !s.Configuration:
-				s.assertSameFailure(t, r)
+					loads, start.Started, strings.Join(start.LogLines, "\n"), report.Text())
+			case start.Started:
+				start.assertSameState(t, report)
+			case !start.ConfigRejected:
+				start.assertSameFailure(t, report)
 			}
 		})
 	}
@@ -66,7 +71,8 @@ func (s *recordedStart) assertSameState(t *testing.T, r *preflight.Report) {
 	}
 
 	hidden := firstWithEffect(r, preflight.Hides)
-	if hidden != nil && hidden.Rule == "records-ignored" && len(s.Users) > 0 {
+	reportsIgnoredRecords := hidden != nil && hidden.Rule == "records-ignored"
+	if reportsIgnoredRecords && len(s.Users) > 0 {
 		t.Errorf("the server loaded users %v, but the report lists ignored records:\n%s", s.Users, r.Text())
 	}
 }
@@ -74,30 +80,34 @@ func (s *recordedStart) assertSameState(t *testing.T, r *preflight.Report) {
 // assertSameFailure checks that the server logged a message of the first fatal finding.
 func (s *recordedStart) assertSameFailure(t *testing.T, r *preflight.Report) {
 	t.Helper()
-	f := firstWithEffect(r, preflight.Stops)
-	inLog := func(text string) bool {
-		return slices.ContainsFunc(s.Says, func(line string) bool { return strings.Contains(line, text) })
+	fatal := firstWithEffect(r, preflight.Stops)
+	if fatal == nil {
+		t.Fatalf("the server failed, but the report has no fatal finding:\n%s", r.Text())
 	}
-	if !slices.ContainsFunc(f.Log, inLog) {
-		t.Errorf("the server log contains none of %q:\n%s", f.Log, strings.Join(s.Says, "\n"))
+
+	inLog := func(text string) bool {
+		return slices.ContainsFunc(s.LogLines, func(line string) bool { return strings.Contains(line, text) })
+	}
+	if !slices.ContainsFunc(fatal.Log, inLog) {
+		t.Errorf("the server log contains none of %q:\n%s", fatal.Log, strings.Join(s.LogLines, "\n"))
 	}
 }
 
-func recordedStarts(t *testing.T) []recordedStart {
+// loadRecordedStarts decodes testdata/starts.jsonl.
+func loadRecordedStarts(t *testing.T) []recordedStart {
 	t.Helper()
-	f, err := os.Open("testdata/starts.jsonl")
+	data, err := os.ReadFile("testdata/starts.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = f.Close() }()
 
-	var all []recordedStart
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		var s recordedStart
-		if err := json.Unmarshal(lines.Bytes(), &s); err != nil {
-			t.Fatal(err)
+	var starts []recordedStart
+	for line := range bytes.Lines(data) {
+		var start recordedStart
+		if err := json.Unmarshal(line, &start); err != nil {
+			t.Fatalf("cannot decode %q: %v", line, err)
 		}
-		all = append(all, s)
+		starts = append(starts, start)
 	}
-	return all
+	return starts
 }

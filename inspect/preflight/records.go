@@ -1,3 +1,6 @@
+// This file checks each record against the record types, versions and feature levels that
+// a release supports.
+
 package preflight
 
 import (
@@ -12,9 +15,9 @@ import (
 )
 
 // These tables describe, by record type, what Kafka does with a record version that is too
-// new. Its generated code checks the version only in nested structures. Otherwise, it reads
-// the known fields and expects the record to end there. This was observed with records
-// appended to logs of 3.6.2 and 4.2.1, and with logs of 4.3.1 on older releases.
+// new. Kafka's generated code checks the version only in nested structures. Otherwise, it
+// reads the known fields and expects the record to end there. This was observed with
+// records appended to logs of 3.6.2 and 4.2.1, and with logs of 4.3.1 on older releases.
 var (
 	// newerVersionErrors holds the message with which Kafka rejects the record. VERSION is a
 	// placeholder for the record version.
@@ -29,138 +32,6 @@ var (
 		"BrokerRegistrationChangeRecord": "the log directories of the broker",
 	}
 )
-
-// A scanner checks a sequence of records against a release, and collects the state that
-// later checks need.
-type scanner struct {
-	rel             release.Release
-	allowsUnstable  bool // value of unstable.feature.versions.enable
-	isBootstrapFile bool // whether the records come from the file with the initial records
-	initializesLog  bool // whether the node would write those records to its empty log
-
-	// The highest versions that the release reads. They are looked up once, because nearly
-	// all records have one of these two types.
-	partitionVersion, partitionChangeVersion int16
-
-	// The batch that contains the current record.
-	file         *metalog.File
-	position     int64 // byte position in file
-	batchOffset  int64 // offset of the batch's first scanned record
-	batchNumber  int64 // counts the batches across files
-	batchSkipped bool  // whether the release skips the batch
-
-	findings  []Finding
-	records   int64            // number of metadata records
-	endOffset int64            // offset after the last record in a segment
-	damaged   bool             // whether unreadable records were skipped
-	levels    map[string]int16 // nonzero feature levels by name
-	voters    []int32          // voters in the last VotersRecord
-
-	// The highest metadata.version in each node's registration, by node ID.
-	controllerLevels, brokerLevels map[int32]int16
-
-	sawInvalidTopicConfig bool
-	snapshotConfigs       map[string]map[string]string // see Report.SnapshotConfigs
-}
-
-func (c *checker) newScanner() *scanner {
-	return &scanner{
-		rel:                    c.rel,
-		allowsUnstable:         c.node.UnstableFeatureVersions,
-		levels:                 map[string]int16{},
-		controllerLevels:       map[int32]int16{},
-		brokerLevels:           map[int32]int16{},
-		partitionVersion:       highestVersion(&metadata.PartitionRecord{}, c.rel),
-		partitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, c.rel),
-	}
-}
-
-// highestVersion returns the highest version of the record's type that rel reads, or -1 if
-// rel does not support the type.
-func highestVersion(record metadata.Record, rel release.Release) int16 {
-	t, _ := metadata.TypeOf(record.APIKey())
-	if highest, ok := t.HighestIn(rel); ok {
-		return highest
-	}
-	return -1
-}
-
-func (s *scanner) hasMetadataVersion() bool {
-	_, ok := s.levels[release.MetadataVersionFeature]
-	return ok
-}
-
-// isSupportedPartition reports whether value has the header of a PartitionRecord or
-// PartitionChangeRecord in a version that the release reads.
-func (s *scanner) isSupportedPartition(value []byte) bool {
-	if _, _, ok := metadata.PartitionOf(value); !ok {
-		return false
-	}
-
-	// The header consists of the frame version, the record type and the record version.
-	key := int16(value[1])
-	version := int16(value[2])
-	if key == new(metadata.PartitionRecord).APIKey() {
-		return version <= s.partitionVersion
-	}
-	return version <= s.partitionChangeVersion
-}
-
-// skipPartition reports whether value is a partition record that need not be decoded, and
-// counts it if so. Such records make up most of a log.
-func (s *scanner) skipPartition(value []byte) bool {
-	if !s.isSupportedPartition(value) || !metadata.IsCertainlyValid(value) {
-		return false
-	}
-	s.records++
-	return true
-}
-
-// scanRecord checks the next record.
-func (s *scanner) scanRecord(r *metalog.Record) {
-	startsBatch := r.File != s.file || r.Position != s.position
-	if startsBatch {
-		s.file = r.File
-		s.position = r.Position
-		s.batchOffset = r.Offset
-		s.batchNumber++
-		s.batchSkipped = false
-	}
-	if !r.InSnapshot() {
-		s.endOffset = r.Offset + 1
-	}
-
-	if r.Control != nil {
-		s.checkControlRecord(r)
-	}
-	if r.Record == nil && !r.Encoded {
-		return
-	}
-
-	s.records++
-	if s.isSupportedPartition(r.Value) || !s.checkDecodable(r) {
-		return
-	}
-
-	switch record := r.Record.(type) {
-	case *metadata.FeatureLevelRecord:
-		s.checkFeatureLevel(r, record)
-	case *metadata.ConfigRecord:
-		s.noteConfig(r, record)
-	case *metadata.ZkMigrationStateRecord:
-		s.checkMigrationState(r, record.ZkMigrationState)
-	case *metadata.RegisterControllerRecord:
-		for _, feature := range record.Features {
-			if feature.Name == release.MetadataVersionFeature {
-				s.controllerLevels[record.ControllerId] = feature.MaxSupportedVersion
-			}
-		}
-	case *metadata.UnregisterControllerRecord:
-		delete(s.controllerLevels, record.ControllerId)
-	case *metadata.RegisterBrokerRecord:
-		s.checkBrokerRegistration(r, record)
-	}
-}
 
 // checkBrokerRegistration notes the broker's highest metadata.version, and reports a broker
 // in ZooKeeper mode if the release does not support migration.
@@ -250,7 +121,7 @@ func (s *scanner) checkNewerVersion(r *metalog.Record, typeName string, highest 
 // checkFeatureLevel records and checks a feature level. Kafka applies the levels in order,
 // so an unsupported level fails even if a later record replaces it.
 func (s *scanner) checkFeatureLevel(r *metalog.Record, record *metadata.FeatureLevelRecord) {
-	name := strings.Clone(record.Name)
+	name := strings.Clone(record.Name) // the reader reuses the record's buffer
 	level := record.FeatureLevel
 	supported := supportedLevels(s.rel, name, s.allowsUnstable)
 	report := func(f Finding) {
@@ -302,17 +173,19 @@ func (s *scanner) unsupportedLevelFinding(name string, level int16, supported im
 	f := levelRule.at("", "%s is set to %s, but Kafka %s supports %s",
 		name, formatLevel(name, level), s.rel, formatLevelRange(supported))
 
-	unknown := fmt.Sprintf(unknownLevelMessage.forRelease(s.rel), level, s.rel.LatestMetadataVersion().Level)
-	refusal := fmt.Sprintf("Tried to apply FeatureLevelRecord FeatureLevelRecord(name='%s', featureLevel=%d), "+
-		"but this controller only supports versions %s", name, level, supported)
+	unknownMessage := fmt.Sprintf(unknownLevelMessage.forRelease(s.rel), level, s.rel.LatestMetadataVersion().Level)
+	refusalMessage := fmt.Sprintf(
+		"Tried to apply FeatureLevelRecord FeatureLevelRecord(name='%s', featureLevel=%d), "+
+			"but this controller only supports versions %s",
+		name, level, supported)
 	switch {
 	case isOnlyDecoded:
 		f.Role = AnyRole
-		f.Log = []string{unknown}
+		f.Log = []string{unknownMessage}
 	case isKnown:
-		f.Log = []string{refusal}
+		f.Log = []string{refusalMessage}
 	default:
-		f.Log = []string{refusal, unknown}
+		f.Log = []string{refusalMessage, unknownMessage}
 	}
 	return f, true
 }
@@ -379,52 +252,4 @@ func (s *scanner) checkMigrationState(r *metalog.Record, state int8) {
 	}
 	f.Fix = "Finish the ZooKeeper migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps."
 	s.addFinding(r, "ZkMigrationStateRecord", f)
-}
-
-// addFinding adds f for record r. If an earlier record caused the same finding, it extends
-// that finding instead.
-func (s *scanner) addFinding(r *metalog.Record, typeName string, f Finding) {
-	index := slices.IndexFunc(s.findings, func(earlier Finding) bool {
-		samePlace := (earlier.batchOffset == inSnapshot) == r.InSnapshot()
-		sameVersion := earlier.RecordVersion == nil || *earlier.RecordVersion == r.Version
-		return samePlace && sameVersion && earlier.MessageWithEvidence() == f.MessageWithEvidence()
-	})
-
-	if index < 0 {
-		f.Type = typeName
-		f.File = r.File.Path
-		f.phase = s.phaseOf(&f)
-		f.batchNumber = s.batchNumber
-		f.batchOffset = s.batchOffset
-		if r.InSnapshot() {
-			f.batchOffset = inSnapshot
-		}
-		if !r.InSnapshot() || s.isBootstrapFile {
-			f.Offset = new(r.Offset)
-		}
-		index = len(s.findings)
-		s.findings = append(s.findings, f)
-	}
-
-	merged := &s.findings[index]
-	merged.Count++
-	if merged.Offset != nil {
-		merged.LastOffset = new(r.Offset)
-	}
-}
-
-// phaseOf returns the phase of startup in which the release encounters f.
-func (s *scanner) phaseOf(f *Finding) phase {
-	// A controller that initializes the log notices an unsupported level only when it replays
-	// the record, unless the release validates the level while reading the file.
-	failsOnlyWhenApplied := f.isAboutLevel() && s.initializesLog && !validatesCheckpointLevel.Contains(s.rel)
-	failsWhenDecoded := !f.isAboutLevel() && f.Effect == Stops
-	switch {
-	case s.isBootstrapFile && !failsOnlyWhenApplied:
-		return atBootstrap
-	case decodesBeforeReplay.Contains(s.rel) && failsWhenDecoded:
-		return atScan
-	default:
-		return atReplay
-	}
 }

@@ -76,10 +76,11 @@ func TestRecordTypeIsReportedOnlyByReleasesThatLackIt(t *testing.T) {
 		fsys := newDirectory(nil, batch(1, metadataVersion(7)), batch(2, atVersion(recordType.New(), 0)))
 		for _, rel := range release.All() {
 			_, isKnown := recordType.HighestIn(rel)
+			want := !isKnown
 			report := check(t, fsys, rel.String())
-			if got := hasFinding(report, "record-type"); got == isKnown {
+			if got := hasFinding(report, "record-type"); got != want {
 				t.Errorf("%s on Kafka %s: reported = %t, want %t:\n%s",
-					recordType.Name, rel, got, !isKnown, report.Text())
+					recordType.Name, rel, got, want, report.Text())
 			}
 		}
 	}
@@ -170,7 +171,8 @@ func TestEffectOfNewerRecords(t *testing.T) {
 }
 
 // Kafka 3.3 skips a whole batch that contains an unknown record, including the feature
-// levels before and after that record.
+// levels before and after that record. The highest metadata.version is 7 for Kafka 3.3, and
+// 8 for Kafka 3.4.
 func TestKafka33SkipsBatchWithUnknownRecord(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -239,6 +241,8 @@ func TestFindingsAreInStartupOrder(t *testing.T) {
 		batch(4, featureLevel("bar.version", 1), unknownRecord),
 		batch(6, featureLevel("foo.version", 1)),
 	)
+
+	// The first two findings are in bootstrap.checkpoint and quorum-state.
 	const (
 		beforeLog     = "stops record-type @1, stops quorum-state, "
 		batchByBatch  = beforeLog + "stops feature-level @2, stops record-type @5, stops feature-level @4"
@@ -318,11 +322,9 @@ func TestOnlyLastMigrationStateIsReported(t *testing.T) {
 }
 
 func TestMigrationStateInSnapshot(t *testing.T) {
-	report := check(
-		t,
-		newDirectory(files{snapshotPath(3): snapshotOf(metadataVersion(11), migrationState(preMigration))}),
-		"4.0",
-	)
+	fsys := newDirectory(files{snapshotPath(3): snapshotOf(metadataVersion(11), migrationState(preMigration))})
+	report := check(t, fsys, "4.0")
+
 	f := requireFinding(t, report, "migration-unfinished")
 	if f.Offset != nil {
 		t.Errorf("Offset = %d, want none for a snapshot", *f.Offset)
@@ -341,14 +343,15 @@ func TestControlRecordsDetermineQuorumKind(t *testing.T) {
 	version1.KRaftVersion = 1
 	voters := metadata.NewVotersRecord()
 	voters.Voters = []metadata.Voter{{VoterId: 1}, {VoterId: 2}}
-	first := batch(1, metadataVersion(19))
+	levelBatch := batch(1, metadataVersion(19))
 
 	t.Run("static quorum", func(t *testing.T) {
-		fsys := newDirectory(nil, first, controlBatch(2, version0), controlBatch(3, metadata.NewLeaderChangeMessage()))
+		leaderChange := metadata.NewLeaderChangeMessage()
+		fsys := newDirectory(nil, levelBatch, controlBatch(2, version0), controlBatch(3, leaderChange))
 		assertVerdict(t, check(t, fsys, "3.8"), preflight.Loads)
 	})
 
-	dynamic := newDirectory(nil, first, controlBatch(2, version1, voters))
+	dynamic := newDirectory(nil, levelBatch, controlBatch(2, version1, voters))
 	t.Run("dynamic quorum on 3.8", func(t *testing.T) {
 		report := check(t, dynamic, "3.8")
 		assertFindings(t, report, "stops dynamic-quorum @2")
@@ -370,7 +373,7 @@ func TestControlRecordsDetermineQuorumKind(t *testing.T) {
 	})
 
 	t.Run("kraft.version reset to 0", func(t *testing.T) {
-		fsys := newDirectory(nil, first, controlBatch(2, version1), controlBatch(3, version0))
+		fsys := newDirectory(nil, levelBatch, controlBatch(2, version1), controlBatch(3, version0))
 		if got := check(t, fsys, "3.9").Features; len(got) != 1 {
 			t.Errorf("features = %v, want only metadata.version", got)
 		}

@@ -24,7 +24,10 @@ type outcome struct {
 	ranges []string
 }
 
-// newest is the end of the last outcome of each case.
+// unknownTypeMessage is what Kafka logs for unknownRecord.
+const unknownTypeMessage = "Unknown metadata id 77"
+
+// newest is the newest known release, at which the last outcome of each case ends.
 var newest = release.Newest().String()
 
 // releaseCases has a directory for each difference in startup behavior between releases.
@@ -42,7 +45,7 @@ var releaseCases = []struct {
 		outcomes: []outcome{{until: newest, verdict: preflight.Loads}},
 	},
 	{
-		name: "an unknown record behind a snapshot",
+		name: "an unknown record that a snapshot covers",
 		fsys: newDirectory(
 			files{snapshotPath(3): snapshotOf(metadataVersion(7))},
 			batch(1, metadataVersion(7)),
@@ -54,20 +57,18 @@ var releaseCases = []struct {
 				until:   "3.3",
 				verdict: preflight.LoadsIgnoring,
 				rule:    "record-type",
-				message: "Unknown metadata id 77",
+				message: unknownTypeMessage,
 			},
-			{until: "3.5", verdict: preflight.Fails, rule: "record-type", message: "Unknown metadata id 77"},
+			{until: "3.5", verdict: preflight.Fails, rule: "record-type", message: unknownTypeMessage},
 			{until: newest, verdict: preflight.Loads},
 		},
 	},
 	{
 		name: "the log no longer begins at offset 0",
-		fsys: newDirectory(
-			files{
-				snapshotPath(3): snapshotOf(metadataVersion(7)),
-				segmentPath(2):  string(batch(2, unknownRecord)),
-			},
-		),
+		fsys: newDirectory(files{
+			snapshotPath(3): snapshotOf(metadataVersion(7)),
+			segmentPath(2):  string(batch(2, unknownRecord)),
+		}),
 		outcomes: []outcome{{until: newest, verdict: preflight.Loads}},
 	},
 	{
@@ -78,13 +79,13 @@ var releaseCases = []struct {
 				until:   "3.3",
 				verdict: preflight.LoadsIgnoring,
 				rule:    "record-type",
-				message: "Unknown metadata id 77",
+				message: unknownTypeMessage,
 			},
-			{until: newest, verdict: preflight.Fails, rule: "record-type", message: "Unknown metadata id 77"},
+			{until: newest, verdict: preflight.Fails, rule: "record-type", message: unknownTypeMessage},
 		},
 	},
 	{
-		name: "a level, and an unknown record after it",
+		name: "an unknown feature followed by an unknown record",
 		fsys: newDirectory(
 			nil,
 			batch(1, metadataVersion(7), featureLevel("foo.version", 3)),
@@ -98,7 +99,7 @@ var releaseCases = []struct {
 				message: unsupportedLevel("foo.version", 3),
 				ranges:  []string{"0"},
 			},
-			{until: newest, verdict: preflight.Fails, rule: "record-type", message: "Unknown metadata id 77"},
+			{until: newest, verdict: preflight.Fails, rule: "record-type", message: unknownTypeMessage},
 		},
 	},
 	{
@@ -138,7 +139,7 @@ var releaseCases = []struct {
 			batch(1, metadataVersion(7)),
 		),
 		outcomes: []outcome{
-			{until: newest, verdict: preflight.Fails, rule: "record-type", message: "Unknown metadata id 77"},
+			{until: newest, verdict: preflight.Fails, rule: "record-type", message: unknownTypeMessage},
 		},
 	},
 	{
@@ -151,12 +152,12 @@ var releaseCases = []struct {
 			batch(1, metadataVersion(7)),
 		),
 		outcomes: []outcome{
-			{until: "4.3", verdict: preflight.Fails, rule: "record-type", message: "Unknown metadata id 77"},
+			{until: "4.3", verdict: preflight.Fails, rule: "record-type", message: unknownTypeMessage},
 			{until: newest, verdict: preflight.Loads},
 		},
 	},
 	{
-		name: "records only in a 0-0 snapshot, with a log",
+		name: "records only in a bootstrap snapshot, with a log",
 		fsys: newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(7))}, batch(1, noOp())),
 		outcomes: []outcome{
 			{until: "3.5", verdict: preflight.LoadsIgnoring, rule: "records-ignored"},
@@ -170,7 +171,7 @@ var releaseCases = []struct {
 		},
 	},
 	{
-		name: "records only in a 0-0 snapshot, without a log",
+		name: "records only in a bootstrap snapshot, without a log",
 		fsys: newDirectory(
 			files{bootstrapSnapshot: snapshotOf(metadataVersion(7), featureLevel("foo.version", 0))},
 		),
@@ -216,7 +217,7 @@ var releaseCases = []struct {
 		},
 	},
 	{
-		name: "the voters are in a 0-0 snapshot",
+		name: "the voters are in a bootstrap snapshot",
 		fsys: newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(1)}, batch(1, metadataVersion(7))),
 		outcomes: []outcome{
 			{
@@ -280,7 +281,7 @@ var releaseCases = []struct {
 		},
 	},
 	{
-		name: "records, and no level",
+		name: "a log without a metadata.version",
 		fsys: newDirectory(nil, batch(1, noOp())),
 		outcomes: []outcome{
 			{until: "3.9", verdict: preflight.Loads},
@@ -376,6 +377,7 @@ func TestOutcomeOnEveryRelease(t *testing.T) {
 	}
 }
 
+// assertOutcome checks the verdict, and the rule and message of the finding that decides it.
 func assertOutcome(t *testing.T, report *preflight.Report, want outcome) {
 	t.Helper()
 	assertVerdict(t, report, want.verdict)
@@ -392,9 +394,12 @@ func assertOutcome(t *testing.T, report *preflight.Report, want outcome) {
 		}
 	}
 
-	if rule != want.rule || !want.matchesMessage(message) {
-		t.Errorf("Kafka %s: got rule %q with message %q, want %+v:\n%s",
-			report.Release, rule, message, want, report.Text())
+	if rule != want.rule {
+		t.Errorf("Kafka %s: rule = %q, want %q:\n%s", report.Release, rule, want.rule, report.Text())
+	}
+	if !want.matchesMessage(message) {
+		t.Errorf("Kafka %s: message = %q, want %q followed by any of the ranges %q",
+			report.Release, message, want.message, want.ranges)
 	}
 }
 

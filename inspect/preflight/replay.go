@@ -20,7 +20,7 @@ var wholeLog = metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true}
 // that hold the initial records.
 func (c *checker) checkMetadataLog() error {
 	if c.isDataDirectory() {
-		c.Reads.Bootstrap = initializedElsewhere
+		c.report.Reads.Bootstrap = initializedElsewhere
 		if c.log.Bootstrap.Kind == metalog.Bootstrap {
 			c.addFileUse(c.checkpointPath(), useIgnored, "Kafka reads this file only from the metadata log directory")
 		}
@@ -43,7 +43,7 @@ func (c *checker) checkMetadataLog() error {
 	if err := c.scanLog(visible); err != nil {
 		return err
 	}
-	c.Reads = summarizeReads(visible, c.loaded)
+	c.report.Reads = summarizeReads(visible, c.loaded)
 	c.addFindings(c.loaded.findings...)
 
 	if err := c.checkBootstrap(); err != nil {
@@ -57,6 +57,8 @@ func (c *checker) checkMetadataLog() error {
 func (c *checker) visibleLog() *metalog.Log {
 	visible := *c.log
 	newest, hasSnapshot := visible.SnapshotBefore(math.MaxInt64)
+
+	// Without segments, the log starts where its newest snapshot ends.
 	startsAtZero := hasSnapshot && newest.Offset == 0
 	if len(visible.Segments) > 0 {
 		startsAtZero = visible.Segments[0].Offset == 0
@@ -71,7 +73,8 @@ func (c *checker) visibleLog() *metalog.Log {
 	return &visible
 }
 
-// scanLog passes the records of the visible log to c.loaded and to c.builder.
+// scanLog passes the records of visible, a result of [checker.visibleLog], to c.loaded and
+// to c.builder.
 func (c *checker) scanLog(visible *metalog.Log) error {
 	for r, err := range visible.Records(c.spanToScan()) {
 		switch {
@@ -80,7 +83,7 @@ func (c *checker) scanLog(visible *metalog.Log) error {
 			if c.builder != nil {
 				c.builder.Apply(r)
 			}
-		case errors.As(err, new(*metalog.Damage)):
+		case isDamage(err):
 			c.loaded.damaged = true
 		default:
 			return err
@@ -95,7 +98,7 @@ func (c *checker) scanLog(visible *metalog.Log) error {
 	return nil
 }
 
-// summarizeReads describes the part of the visible log that loaded has scanned.
+// summarizeReads describes the records of the visible log, given the scanner that read them.
 func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
 	reads := Reads{Records: loaded.records, EndOffset: loaded.endOffset}
 	if snapshot, ok := visible.SnapshotBefore(math.MaxInt64); ok {
@@ -129,8 +132,8 @@ func (c *checker) addLogFileUses(visible *metalog.Log) {
 	segments := c.log.Segments
 	for i, segment := range segments {
 		path := c.log.Path(segment.Base)
-		isInSnapshot := hasSnapshot && i+1 < len(segments) && segments[i+1].Offset <= start.Offset
-		if isInSnapshot {
+		endsBeforeStart := i+1 < len(segments) && segments[i+1].Offset <= start.Offset
+		if hasSnapshot && endsBeforeStart {
 			c.addFileUse(path, useIgnored, "its records are included in the snapshot")
 		} else {
 			c.addFileUse(path, useRead, fmt.Sprintf("starting at offset %d", max(segment.Offset, start.Offset)))
@@ -167,9 +170,16 @@ func visitRecords(records iter.Seq2[*metalog.Record, error], visit func(*metalog
 	for r, err := range records {
 		if err == nil {
 			visit(r)
-		} else if !errors.As(err, new(*metalog.Damage)) {
+		} else if !isDamage(err) {
 			return err
 		}
 	}
 	return nil
+}
+
+// isDamage reports whether err describes corrupt or missing records, rather than a failure
+// to read a file.
+func isDamage(err error) bool {
+	_, ok := errors.AsType[*metalog.Damage](err)
+	return ok
 }

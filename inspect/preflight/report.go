@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // A Verdict summarizes a report.
@@ -18,33 +19,10 @@ const (
 	MustNotStart  Verdict = "must-not-start"    // the node would start, but lose data or never become ready
 )
 
-// An Effect is the consequence of a finding for the node.
-type Effect string
-
-// The effects of a finding, from the most to the least severe.
-const (
-	Stops  Effect = "stops"   // the node exits or never becomes ready
-	Harms  Effect = "harms"   // the node starts, but never becomes ready or causes a loss elsewhere
-	Breaks Effect = "damaged" // a file is damaged; the loss depends on the location
-	Hides  Effect = "ignored" // the node starts without some of the metadata in the directory
-	Note   Effect = "note"    // the finding is informational
-)
-
-// A Role identifies the nodes to which a finding applies.
-type Role string
-
-const (
-	// AnyRole selects every node, regardless of process.roles.
-	AnyRole Role = "any"
-	// ControllerRole selects controllers and combined nodes. A broker-only node logs the
-	// fault and never becomes ready.
-	ControllerRole Role = "controller"
-)
-
 // A Report is the result of checking one directory against one release. Its JSON form is
 // stable at version 1.
 type Report struct {
-	Version   int              `json:"version"`
+	Version   int              `json:"version"`      // version of the JSON form
 	Directory string           `json:"directory"`    // path of the log directory, for messages
 	Release   string           `json:"kafkaVersion"` // release that was checked, such as "4.3"
 	Observed  string           `json:"observed"`     // patch release on which the behavior was observed
@@ -58,7 +36,23 @@ type Report struct {
 	Steps     []Step           `json:"steps"`    // what to do before starting the release
 	Raises    []FeatureUpgrade `json:"raises"`   // optional upgrades once all nodes run the release
 
-	snapshotConfigs map[string]map[string]string
+	snapshotConfigs map[string]map[string]string // values by resource and config name
+}
+
+// newReport returns a report without findings. Its lists are empty instead of nil, so that
+// they are encoded as [] in JSON.
+func newReport(dir string, rel release.Release) *Report {
+	return &Report{
+		Version:   1,
+		Directory: dir,
+		Release:   rel.String(),
+		Observed:  rel.Observed(),
+		Features:  []Feature{},
+		Findings:  []Finding{},
+		Files:     []FileUse{},
+		Steps:     []Step{},
+		Raises:    []FeatureUpgrade{},
+	}
 }
 
 // SnapshotConfigs returns the dynamic broker configs in the snapshot that the release loads.
@@ -100,62 +94,6 @@ type Feature struct {
 	Highest int16 `json:"highest"`
 }
 
-// A Finding is a fact about the directory that affects the release. Its Offset is that of
-// the first affected record. Offset is nil if the finding is not about records, or if the
-// records are in a snapshot.
-type Finding struct {
-	finding.Finding
-	Effect Effect `json:"effect"` // determines the Severity
-	Role   Role   `json:"role"`
-
-	// These fields describe the affected records, if any.
-	Count         int64  `json:"recordCount,omitempty"`
-	LastOffset    *int64 `json:"lastOffset,omitempty"`
-	Type          string `json:"recordType,omitempty"`
-	RecordVersion *int16 `json:"recordVersion,omitempty"`
-	Feature       string `json:"feature,omitempty"`
-	Level         *int16 `json:"level,omitempty"`
-
-	// Log lists messages of which Kafka will log at least one. Two of Kafka's threads race
-	// for the same record, and the slower one may log nothing.
-	Log []string `json:"kafkaMessages,omitempty"`
-	// Details lists the metadata that is ignored or lost, one item per line.
-	Details []string `json:"hidden,omitempty"`
-
-	rule *rule
-	// isAboutVersion is true for a valid meta.properties whose version the release rejects.
-	isAboutVersion bool
-
-	// These fields locate the finding in Kafka's startup.
-	phase       phase
-	batchOffset int64 // offset of the batch of the first affected record, or inSnapshot
-	batchNumber int64 // identifies that batch among the scanned batches
-}
-
-// inSnapshot is the batchOffset of findings in a snapshot. It sorts before all offsets.
-const inSnapshot = -1
-
-// DependsOnVersion reports whether another Kafka version might not have the problem.
-func (f Finding) DependsOnVersion() bool {
-	isCorrupt := f.Effect == Breaks || f.rule == bootstrapDamaged
-	lacksIdentity := f.rule == metaProperties && !f.isAboutVersion
-	return !isCorrupt && !lacksIdentity
-}
-
-// isAboutLevel reports whether the finding is an unsupported feature level.
-func (f *Finding) isAboutLevel() bool {
-	return f.rule == featureLevel || f.rule == bootstrapLevel
-}
-
-// orderInBatch is a sort key for findings in the same batch. Kafka decodes a whole batch
-// before it applies any feature level in it.
-func (f *Finding) orderInBatch() int {
-	if f.isAboutLevel() {
-		return 1
-	}
-	return 0
-}
-
 // A FileUse describes how the release would use a file on startup.
 type FileUse struct {
 	File string `json:"file"`
@@ -195,27 +133,6 @@ type FeatureUpgrade struct {
 	BlockedBy []int32 `json:"blockedBy,omitempty"`
 }
 
-// A phase is a stage of Kafka's startup. Findings are sorted by phase.
-type phase int8
-
-const (
-	atDirectory phase = iota // loading the configuration and meta.properties
-	atBootstrap              // reading the file with the initial records
-	atQuorum                 // reading quorum-state
-	atScan                   // decoding the log in the Raft layer
-	atReplay                 // applying the records
-	atEnd                    // after the log is loaded, or at an unknown point
-)
-
-// severities maps each effect to the severity of its findings.
-var severities = map[Effect]finding.Severity{
-	Stops:  finding.Error,
-	Harms:  finding.Error,
-	Breaks: finding.Error,
-	Hides:  finding.Warning,
-	Note:   finding.Info,
-}
-
 // verdicts lists the verdict that each effect causes, the most severe first.
 var verdicts = []struct {
 	effect  Effect
@@ -238,16 +155,21 @@ func (r *Report) decisiveFinding() (*Finding, Verdict) {
 	return nil, Loads
 }
 
+// hasFinding reports whether match returns true for any finding.
+func (r *Report) hasFinding(match func(Finding) bool) bool {
+	return slices.ContainsFunc(r.Findings, match)
+}
+
 // Add prepends findings from checks outside the metadata directory, and updates the
 // verdict. It skips findings below severity error and rules that the report already has.
 func (r *Report) Add(findings []finding.Finding) {
 	for _, f := range findings {
-		isReported := slices.ContainsFunc(r.Findings, func(own Finding) bool { return own.Rule == f.Rule })
+		isReported := r.hasFinding(func(own Finding) bool { return own.Rule == f.Rule })
 		if f.Severity < finding.Error || isReported {
 			continue
 		}
-		r.Findings = append([]Finding{{Finding: f, Effect: Harms, Role: AnyRole}}, r.Findings...)
-		r.Steps = append([]Step{{Risk: Safe, Text: f.Fix}}, r.Steps...)
+		r.Findings = slices.Insert(r.Findings, 0, Finding{Finding: f, Effect: Harms, Role: AnyRole})
+		r.Steps = slices.Insert(r.Steps, 0, Step{Risk: Safe, Text: f.Fix})
 	}
 	_, r.Verdict = r.decisiveFinding()
 }

@@ -10,10 +10,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// emptyCheckpoint is the content of an offset checkpoint file with version 0 and no entries.
+const emptyCheckpoint = "0\n0\n"
+
 // A broker-only node does not apply bootstrap.checkpoint, although Kafka 3.x validates it.
 func TestBrokerDoesNotApplyBootstrapCheckpoint(t *testing.T) {
 	broker := withConfig(config.Node{Roles: config.Roles{Broker: true}})
-	fsys := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(30))})
+	const levelOf43 = 30 // too new for both Kafka 3.9 and 4.2
+	fsys := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(levelOf43))})
 
 	report := check(t, fsys, "4.2", broker)
 	assertVerdict(t, report, preflight.Loads)
@@ -29,7 +33,7 @@ func TestBrokerDoesNotApplyBootstrapCheckpoint(t *testing.T) {
 func TestBootstrapCheckpointInDataDirectoryIsIgnored(t *testing.T) {
 	fsys := newDirectory(files{
 		"bootstrap.checkpoint":             snapshotOf(metadataVersion(30)),
-		"recovery-point-offset-checkpoint": "0\n0\n",
+		"recovery-point-offset-checkpoint": emptyCheckpoint,
 	})
 	report := check(t, fsys, "3.9")
 	assertVerdict(t, report, preflight.Loads)
@@ -47,7 +51,7 @@ func TestDataDirectoryDetection(t *testing.T) {
 	}
 	for name, want := range isBrokerFileByName {
 		t.Run(name, func(t *testing.T) {
-			checkpoint := files{name: "0\n0\n"}
+			checkpoint := files{name: emptyCheckpoint}
 			report := check(t, newDirectory(checkpoint), "4.4")
 			if got := report.Reads.Bootstrap == "elsewhere"; got != want {
 				t.Errorf("detected as a data directory = %t, want %t: %+v", got, want, report.Reads)
@@ -65,7 +69,7 @@ func TestDataDirectoryDetection(t *testing.T) {
 }
 
 func TestReportNamesDataDirectory(t *testing.T) {
-	fsys := newDirectory(files{"recovery-point-offset-checkpoint": "0\n0\n"})
+	fsys := newDirectory(files{"recovery-point-offset-checkpoint": emptyCheckpoint})
 	log, err := metalog.OpenLog(fsys, ".", "data")
 	if err != nil {
 		t.Fatal(err)
@@ -84,17 +88,17 @@ func TestReportNamesDataDirectory(t *testing.T) {
 // records of a bootstrap snapshot before they fetch from the leader.
 func TestJoiningController(t *testing.T) {
 	joining := withConfig(config.Node{Roles: config.Roles{Controller: true}, BootstrapServers: []string{"c1:9093"}})
+
+	// The levels are the defaults of Kafka 4.2 (29), 4.4 (33) and 3.9 (21).
 	formattedBy42 := newDirectory(
 		files{"bootstrap.checkpoint": snapshotOf(metadataVersion(29), featureLevel("share.version", 1))},
 	)
 	formattedBy44 := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(0, metadataVersion(33))})
 	formattedFor39 := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(0, metadataVersion(21))})
-	firstVoter := newDirectory(
-		files{
-			"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
-			bootstrapSnapshot:      bootstrapSnapshotOf(1),
-		},
-	)
+	firstVoter := newDirectory(files{
+		"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
+		bootstrapSnapshot:      bootstrapSnapshotOf(1),
+	})
 
 	tests := []struct {
 		name    string

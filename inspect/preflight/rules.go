@@ -8,19 +8,14 @@ type rule struct {
 	*finding.Rule
 	effect Effect
 	role   Role
-	phase  phase
+	phase  phase // when Kafka encounters the problem during startup
 }
 
-// newRule registers a rule whose severity follows from its effect.
-func newRule(effect Effect, role Role, when phase, slug, what, why, fix string) *rule {
-	registered := finding.Register(finding.Rule{
-		Slug:     slug,
-		Severity: severities[effect],
-		What:     what,
-		Why:      why,
-		Fix:      fix,
-	})
-	return &rule{Rule: registered, effect: effect, role: role, phase: when}
+// newRule registers description with the severity that follows from effect, and returns it
+// as a rule with the given defaults.
+func newRule(effect Effect, role Role, when phase, description finding.Rule) *rule {
+	description.Severity = severities[effect]
+	return &rule{Rule: finding.Register(description), effect: effect, role: role, phase: when}
 }
 
 // at returns a finding of the rule in file, with a formatted message.
@@ -61,89 +56,146 @@ var (
 
 // Rules about the configuration and about whole files.
 var (
-	configRefused = newRule(Stops, AnyRole, atDirectory, "configuration-refused",
-		"The Kafka version that you plan to run rejects the node's configuration file.",
-		startingStops,
-		"Run 'kraftctl validate' on the configuration file and fix the errors that it reports.")
-	votersRefused  = &rule{Rule: VotersChanged, effect: Stops, role: AnyRole, phase: atQuorum}
-	metaProperties = newRule(Stops, AnyRole, atDirectory, "meta-properties",
-		"A log directory has no meta.properties, or has one that the Kafka version that you plan to run cannot use.",
-		startingStops,
-		"If you copied the directory, copy its meta.properties too. "+
-			"Otherwise, format the directory with 'kraftctl format'.")
-	quorumState = newRule(Stops, AnyRole, atQuorum, "quorum-state",
-		"The quorum-state file has a data_version that the Kafka version that you plan to run does not support.",
-		startingStops,
-		"Use a Kafka version that supports the file. data_version 1 requires Kafka 3.8 or later.")
-	damage = newRule(Breaks, AnyRole, atEnd, "damage",
-		"A file in the metadata log directory is corrupt, truncated or missing.",
-		"Metadata records may be lost, or the node may fail to start.",
-		"Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.")
+	configRefused = newRule(Stops, AnyRole, atDirectory, finding.Rule{
+		Slug: "configuration-refused",
+		What: "The Kafka version that you plan to run rejects the node's configuration file.",
+		Why:  startingStops,
+		Fix:  "Run 'kraftctl validate' on the configuration file and fix the errors that it reports.",
+	})
+
+	// Older releases refuse to start with changed voters, so the warning becomes fatal.
+	votersRefused = &rule{Rule: VotersChanged, effect: Stops, role: AnyRole, phase: atQuorum}
+
+	metaProperties = newRule(Stops, AnyRole, atDirectory, finding.Rule{
+		Slug: "meta-properties",
+		What: "A log directory has no meta.properties, or has one that the Kafka version that you plan " +
+			"to run cannot use.",
+		Why: startingStops,
+		Fix: "If you copied the directory, copy its meta.properties too. Otherwise, format the " +
+			"directory with 'kraftctl format'.",
+	})
+
+	quorumState = newRule(Stops, AnyRole, atQuorum, finding.Rule{
+		Slug: "quorum-state",
+		What: "The quorum-state file has a data_version that the Kafka version that you plan to run does not support.",
+		Why:  startingStops,
+		Fix:  "Use a Kafka version that supports the file. data_version 1 requires Kafka 3.8 or later.",
+	})
+
+	damage = newRule(Breaks, AnyRole, atEnd, finding.Rule{
+		Slug: "damage",
+		What: "A file in the metadata log directory is corrupt, truncated or missing.",
+		Why:  "Metadata records may be lost, or the node may fail to start.",
+		Fix:  "Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.",
+	})
 )
 
 // Rules about records that the release does not support.
 var (
-	recordType = newRule(Stops, AnyRole, atReplay, "record-type",
-		"The metadata log contains a record type that the Kafka version that you plan to run does not support.",
-		loadingStops,
-		"Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.")
-	recordVersion = newRule(Stops, AnyRole, atReplay, "record-version",
-		"The metadata log contains a record version that the Kafka version that you plan to run does not support.",
-		loadingStops,
-		"Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.")
-	recordLayout = newRule(Stops, AnyRole, atReplay, "record-layout",
-		"The metadata log contains SCRAM credentials in a format that Kafka 3.4 and earlier cannot read.",
-		loadingStops,
-		"Use Kafka 3.5 or later.")
-	featureLevel = newRule(Stops, ControllerRole, atReplay, "feature-level",
-		"The metadata log sets a feature level that the Kafka version that you plan to run does not support.",
-		loadingStops,
-		"Downgrade the feature level while the current Kafka version is still running, then wait for a snapshot.")
-	bootstrapLevel = newRule(Stops, ControllerRole, atReplay, "bootstrap-level",
-		"A new node was formatted with a feature level that the Kafka version that you plan to run does not support.",
-		"The controller will exit when it tries to bootstrap the cluster.",
-		"Format the node again for the Kafka version that you plan to run, with 'kraftctl format --portable'.")
-	bootstrapDamaged = newRule(Stops, AnyRole, atBootstrap, "bootstrap-damaged",
-		"bootstrap.checkpoint has no metadata.version record. This can happen after a power failure.",
-		startingStops,
-		"If the metadata log contains records, rename bootstrap.checkpoint. Otherwise, format the node again.")
-	kraftVersionRecord = newRule(Note, ControllerRole, atReplay, "kraft-version-record",
-		"The metadata log shows an attempt to upgrade kraft.version of a static quorum on Kafka 3.9 or 4.0.",
-		"Kafka 3.9 and 4.0 record the upgrade but do not apply it, so the quorum is still static.",
-		"Run 'kraftctl quorum make-dynamic' to convert the quorum to a dynamic quorum.")
-	noVersionSet = newRule(Stops, AnyRole, atReplay, "no-metadata-version",
-		"The Kafka version that you plan to run would not find a metadata.version record in the metadata log.",
-		"Kafka 4.0 and later fails to start. Earlier versions assume 3.0-IV1.",
-		"Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9, then wait for a snapshot.")
-	dynamicQuorum = newRule(Stops, AnyRole, atReplay, "dynamic-quorum",
-		"The cluster uses a dynamic quorum, but the Kafka version that you plan to run supports only static quorums.",
-		startingStops,
-		"Use Kafka 3.9 or later. kraft.version cannot be downgraded.")
+	recordType = newRule(Stops, AnyRole, atReplay, finding.Rule{
+		Slug: "record-type",
+		What: "The metadata log contains a record type that the Kafka version that you plan to run does not support.",
+		Why:  loadingStops,
+		Fix:  "Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.",
+	})
+
+	recordVersion = newRule(Stops, AnyRole, atReplay, finding.Rule{
+		Slug: "record-version",
+		What: "The metadata log contains a record version that the Kafka version that you plan to run " +
+			"does not support.",
+		Why: loadingStops,
+		Fix: "Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.",
+	})
+
+	recordLayout = newRule(Stops, AnyRole, atReplay, finding.Rule{
+		Slug: "record-layout",
+		What: "The metadata log contains SCRAM credentials in a format that Kafka 3.4 and earlier cannot read.",
+		Why:  loadingStops,
+		Fix:  "Use Kafka 3.5 or later.",
+	})
+
+	featureLevel = newRule(Stops, ControllerRole, atReplay, finding.Rule{
+		Slug: "feature-level",
+		What: "The metadata log sets a feature level that the Kafka version that you plan to run does not support.",
+		Why:  loadingStops,
+		Fix:  "Downgrade the feature level while the current Kafka version is still running, then wait for a snapshot.",
+	})
+
+	bootstrapLevel = newRule(Stops, ControllerRole, atReplay, finding.Rule{
+		Slug: "bootstrap-level",
+		What: "A new node was formatted with a feature level that the Kafka version that you plan to " +
+			"run does not support.",
+		Why: "The controller will exit when it tries to bootstrap the cluster.",
+		Fix: "Format the node again for the Kafka version that you plan to run, with 'kraftctl format --portable'.",
+	})
+
+	bootstrapDamaged = newRule(Stops, AnyRole, atBootstrap, finding.Rule{
+		Slug: "bootstrap-damaged",
+		What: "bootstrap.checkpoint has no metadata.version record. This can happen after a power failure.",
+		Why:  startingStops,
+		Fix:  "If the metadata log contains records, rename bootstrap.checkpoint. Otherwise, format the node again.",
+	})
+
+	kraftVersionRecord = newRule(Note, ControllerRole, atReplay, finding.Rule{
+		Slug: "kraft-version-record",
+		What: "The metadata log shows an attempt to upgrade kraft.version of a static quorum on Kafka 3.9 or 4.0.",
+		Why:  "Kafka 3.9 and 4.0 record the upgrade but do not apply it, so the quorum is still static.",
+		Fix:  "Run 'kraftctl quorum make-dynamic' to convert the quorum to a dynamic quorum.",
+	})
+
+	noVersionSet = newRule(Stops, AnyRole, atReplay, finding.Rule{
+		Slug: "no-metadata-version",
+		What: "The Kafka version that you plan to run would not find a metadata.version record in the metadata log.",
+		Why:  "Kafka 4.0 and later fails to start. Earlier versions assume 3.0-IV1.",
+		Fix:  "Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9, then wait for a snapshot.",
+	})
+
+	dynamicQuorum = newRule(Stops, AnyRole, atReplay, finding.Rule{
+		Slug: "dynamic-quorum",
+		What: "The cluster uses a dynamic quorum, but the Kafka version that you plan to run supports " +
+			"only static quorums.",
+		Why: startingStops,
+		Fix: "Use Kafka 3.9 or later. kraft.version cannot be downgraded.",
+	})
 )
 
 // Rules about metadata that the release ignores.
 var (
-	recordsIgnored = newRule(Hides, ControllerRole, atReplay, "records-ignored",
-		"Some metadata records exist only in the bootstrap snapshot (00000000000000000000-0000000000.checkpoint), "+
-			"and the Kafka version that you plan to run ignores them.",
-		"The node will start without these metadata records.",
-		"Run 'kraftctl preflight' on the log directory and follow the steps that it prints.")
-	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, "records-not-in-log",
-		"The initial metadata records exist only in the bootstrap snapshot "+
-			"(00000000000000000000-0000000000.checkpoint), "+
-			"and the Kafka version that you plan to run never writes them to the metadata log.",
-		"Other nodes will not receive the records, and broker-only nodes will never start.",
-		"If the cluster has more than one node, format the nodes with 'kraftctl format --portable'.")
-	zkMigration = newRule(Hides, ControllerRole, atReplay, "migration-unfinished",
-		"A ZooKeeper migration is still in progress, "+
-			"but the Kafka version that you plan to run does not support migration.",
-		"The cluster will lose the brokers that are still in ZooKeeper mode, and the migration cannot be rolled back.",
-		"Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate' to see the remaining steps.")
-	zkBroker = newRule(Note, ControllerRole, atReplay, "zookeeper-broker",
-		"The metadata log shows that a broker registered in ZooKeeper mode during a migration to KRaft. "+
-			"'kraftctl preflight' reports this when you check the log against Kafka 4.0 or later.",
-		"The old record is harmless. However, a broker that still runs in ZooKeeper mode cannot register with "+
-			"controllers on Kafka 4.0 or later.",
-		"If the broker already runs in KRaft mode, no action is needed. Otherwise, restart the broker in KRaft "+
-			"mode before you upgrade the controllers.")
+	recordsIgnored = newRule(Hides, ControllerRole, atReplay, finding.Rule{
+		Slug: "records-ignored",
+		What: "Some metadata records exist only in the bootstrap snapshot " +
+			"(00000000000000000000-0000000000.checkpoint), and the Kafka version that you plan to " +
+			"run ignores them.",
+		Why: "The node will start without these metadata records.",
+		Fix: "Run 'kraftctl preflight' on the log directory and follow the steps that it prints.",
+	})
+
+	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, finding.Rule{
+		Slug: "records-not-in-log",
+		What: "The initial metadata records exist only in the bootstrap snapshot " +
+			"(00000000000000000000-0000000000.checkpoint), and the Kafka version that you plan to " +
+			"run never writes them to the metadata log.",
+		Why: "Other nodes will not receive the records, and broker-only nodes will never start.",
+		Fix: "If the cluster has more than one node, format the nodes with 'kraftctl format --portable'.",
+	})
+
+	zkMigration = newRule(Hides, ControllerRole, atReplay, finding.Rule{
+		Slug: "migration-unfinished",
+		What: "A ZooKeeper migration is still in progress, but the Kafka version that you plan to run " +
+			"does not support migration.",
+		Why: "The cluster will lose the brokers that are still in ZooKeeper mode, and the migration " +
+			"cannot be rolled back.",
+		Fix: "Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate' to see the remaining steps.",
+	})
+
+	zkBroker = newRule(Note, ControllerRole, atReplay, finding.Rule{
+		Slug: "zookeeper-broker",
+		What: "The metadata log shows that a broker registered in ZooKeeper mode during a migration to " +
+			"KRaft. 'kraftctl preflight' reports this when you check the log against Kafka 4.0 or " +
+			"later.",
+		Why: "The old record is harmless. However, a broker that still runs in ZooKeeper mode cannot " +
+			"register with controllers on Kafka 4.0 or later.",
+		Fix: "If the broker already runs in KRaft mode, no action is needed. Otherwise, restart the " +
+			"broker in KRaft mode before you upgrade the controllers.",
+	})
 )

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 )
 
+// corpusDir holds log directories that were recorded from real clusters.
 const corpusDir = "../../testdata/corpus"
 
 // TestVerdictsMatchRealStarts compares verdicts with the results of starting released
@@ -20,10 +21,10 @@ func TestVerdictsMatchRealStarts(t *testing.T) {
 		migrated = "zk-migration/3.9.2/controller3000-"
 	)
 	tests := []struct {
-		dir     string
-		release string
-		want    preflight.Verdict
-		message string // the fatal message in the server's log, if it was recorded
+		dir         string
+		release     string
+		want        preflight.Verdict
+		wantMessage string // the fatal message in the server's log, if it was recorded
 	}{
 		{dir: upgraded + "stage1-3.3.2", release: "3.3.2", want: preflight.Loads},
 		{dir: upgraded + "stage1-3.3.2", release: "3.5.2", want: preflight.Loads},
@@ -35,7 +36,7 @@ func TestVerdictsMatchRealStarts(t *testing.T) {
 			dir:     upgraded + "stage2-3.5.2",
 			release: "3.3.2",
 			want:    preflight.Fails,
-			message: "Tried to apply FeatureLevelRecord FeatureLevelRecord(name='metadata.version', " +
+			wantMessage: "Tried to apply FeatureLevelRecord FeatureLevelRecord(name='metadata.version', " +
 				"featureLevel=11), but this controller only supports versions 1-7",
 		},
 		{dir: upgraded + "stage2-3.5.2", release: "3.5.2", want: preflight.Loads},
@@ -49,16 +50,16 @@ func TestVerdictsMatchRealStarts(t *testing.T) {
 		{dir: upgraded + "stage4-3.9.2", release: "4.0.2", want: preflight.Loads},
 		{dir: upgraded + "stage4-3.9.2", release: "4.4.0", want: preflight.Loads},
 		{
-			dir:     upgraded + "stage5-4.3.1",
-			release: "3.9.2",
-			want:    preflight.Fails,
-			message: "No MetadataVersion with feature level 30",
+			dir:         upgraded + "stage5-4.3.1",
+			release:     "3.9.2",
+			want:        preflight.Fails,
+			wantMessage: "No MetadataVersion with feature level 30",
 		},
 		{
-			dir:     upgraded + "stage5-4.3.1",
-			release: "4.0.2",
-			want:    preflight.Fails,
-			message: "No MetadataVersion with feature level 30. Valid feature levels are from 7 to 26.",
+			dir:         upgraded + "stage5-4.3.1",
+			release:     "4.0.2",
+			want:        preflight.Fails,
+			wantMessage: "No MetadataVersion with feature level 30. Valid feature levels are from 7 to 26.",
 		},
 		{dir: upgraded + "stage5-4.3.1", release: "4.4.0", want: preflight.Loads},
 		{dir: migrated + "stage0-formatted", release: "4.4.0", want: preflight.Loads},
@@ -74,13 +75,16 @@ func TestVerdictsMatchRealStarts(t *testing.T) {
 		t.Run(test.dir+" on "+test.release, func(t *testing.T) {
 			report := checkAt(t, fsys, test.dir, test.release)
 			assertVerdict(t, report, test.want)
-			if test.message == "" {
+			if test.wantMessage == "" {
 				return
 			}
 
 			fatal := firstWithEffect(report, preflight.Stops)
-			if fatal == nil || !slices.Contains(fatal.Log, test.message) {
-				t.Errorf("the first fatal finding does not predict %q:\n%s", test.message, report.Text())
+			if fatal == nil {
+				t.Fatalf("the report has no fatal finding:\n%s", report.Text())
+			}
+			if !slices.Contains(fatal.Log, test.wantMessage) {
+				t.Errorf("predicted messages = %q, want them to include %q", fatal.Log, test.wantMessage)
 			}
 		})
 	}

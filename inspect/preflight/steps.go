@@ -1,4 +1,4 @@
-// This file derives from the findings the steps that let a release load the directory.
+// This file turns the findings into steps that let a release load the directory.
 
 package preflight
 
@@ -41,58 +41,62 @@ var downgradeLosses = []struct {
 	{"streams.version", 1, "Kafka Streams applications with group.protocol=streams (KIP-1071) can no longer join"},
 }
 
-// planSteps sets c.Steps from the final findings and verdict.
-func (c *checker) planSteps() {
-	if c.Verdict == Loads {
-		return
+// planSteps returns the steps for the report's findings and verdict. The result is never nil.
+func (c *checker) planSteps() []Step {
+	if c.report.Verdict == Loads {
+		return []Step{}
 	}
-
 	if c.logIsEmpty() {
-		c.Steps = append(c.Steps, c.reformatSteps()...)
-	} else {
-		// In these two cases, no other step would help.
-		if steps := c.versionUpgradeSteps(); len(steps) > 0 {
-			c.Steps = steps
-			return
-		}
-		if steps := c.impossibleDowngradeSteps(); len(steps) > 0 {
-			c.Steps = append(steps, c.alternativeSteps()...)
-			return
-		}
-		c.Steps = append(c.Steps, c.obsoleteRecordSteps()...)
+		return c.appendCommonSteps(c.reformatSteps())
 	}
 
-	// Only a fix that is specific to its finding is a step, not the rule's general advice.
-	for _, f := range c.Findings {
+	// In these two cases, no other step would help.
+	if steps := c.versionUpgradeSteps(); len(steps) > 0 {
+		return steps
+	}
+	if steps := c.impossibleDowngradeSteps(); len(steps) > 0 {
+		return append(steps, c.alternativeSteps()...)
+	}
+	return c.appendCommonSteps(c.obsoleteRecordSteps())
+}
+
+// appendCommonSteps appends the fixes of individual findings, a step to examine any damage,
+// and the step to run preflight again.
+func (c *checker) appendCommonSteps(steps []Step) []Step {
+	for _, f := range c.report.Findings {
+		// Only a fix that is specific to its finding is a step, not the rule's general advice.
+		if f.Fix == f.rule.Fix || f.Effect == Note {
+			continue
+		}
 		step := Step{Risk: Safe, Text: f.Fix}
-		if f.Fix != f.rule.Fix && f.Effect != Note && !slices.Contains(c.Steps, step) {
-			c.Steps = append(c.Steps, step)
+		if !slices.Contains(steps, step) {
+			steps = append(steps, step)
 		}
 	}
 
-	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Effect == Breaks }) {
-		c.Steps = append(c.Steps, Step{
-			Command: "kraftctl inspect verify " + text.ShellQuote(c.Directory),
+	if c.report.hasFinding(func(f Finding) bool { return f.Effect == Breaks }) {
+		steps = append(steps, Step{
+			Command: "kraftctl inspect verify " + text.ShellQuote(c.dir),
 			Risk:    Safe,
 			Text:    "Find out which records are lost and how Kafka will handle each damaged file at startup.",
 		})
 	}
 
 	advice := fmt.Sprintf("Run preflight again on the log directory of every node before you start Kafka %s.", c.rel)
-	c.Steps = append(c.Steps, c.recheckStep(advice))
+	return append(steps, c.recheckStep(advice))
 }
 
 // reformatSteps returns the step for a new node whose initial records the release cannot
 // use, or nil if it can use them.
 func (c *checker) reformatSteps() []Step {
-	hasUnusableRecords := slices.ContainsFunc(c.Findings, func(f Finding) bool {
+	hasUnusableRecords := c.report.hasFinding(func(f Finding) bool {
 		return f.isAboutLevel() || f.rule == recordLayout || f.rule == recordType || f.rule == recordsIgnored
 	})
 	if !hasUnusableRecords {
 		return nil
 	}
 
-	clusterID := text.ShellQuote(cmp.Or(c.ClusterID, "CLUSTER_ID"))
+	clusterID := text.ShellQuote(cmp.Or(c.report.ClusterID, "CLUSTER_ID"))
 	return []Step{{
 		Command: fmt.Sprintf("kraftctl format --portable --release-version %s -c server.properties -t %s",
 			c.rel, clusterID),
@@ -149,7 +153,7 @@ func (c *checker) impossibleDowngradeSteps() []Step {
 		})
 	}
 
-	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.rule == dynamicQuorum }) {
+	if c.report.hasFinding(func(f Finding) bool { return f.rule == dynamicQuorum }) {
 		steps = append(steps, Step{
 			Command: featuresTool + "downgrade --feature kraft.version=0",
 			Risk:    Impossible,
@@ -173,7 +177,7 @@ func (c *checker) alternativeSteps() []Step {
 			"All metadata changes since the backup will be permanently lost.",
 	}
 	rebuild := Step{
-		Command: "kraftctl export topics " + text.ShellQuote(c.Directory) + " --output commands",
+		Command: "kraftctl export topics " + text.ShellQuote(c.dir) + " --output commands",
 		Risk:    Loses,
 		Text: fmt.Sprintf("Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, "+
 			"quotas and users, and copy the data. "+
@@ -204,7 +208,7 @@ func (c *checker) obsoleteRecordSteps() []Step {
 		steps = append(steps, c.snapshotStep(condition))
 	}
 
-	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.phase == atBootstrap && f.Effect == Stops }) {
+	if c.report.hasFinding(func(f Finding) bool { return f.phase == atBootstrap && f.Effect == Stops }) {
 		path := text.ShellQuote(c.checkpointPath())
 		steps = append(steps, Step{
 			Command: fmt.Sprintf("mv %s %s.old", path, path),
@@ -221,17 +225,13 @@ func (c *checker) obsoleteRecordSteps() []Step {
 func (c *checker) downgradeStep() (Step, bool) {
 	var flags, warnings []string
 	assurance := " Kafka allows this downgrade, and no records are lost."
-	for _, f := range c.Features {
+	for _, f := range c.report.Features {
 		if f.Name == release.KRaftVersionFeature || f.Level <= f.Highest {
 			continue
 		}
 		flags = append(flags, "--feature "+text.ShellQuote(fmt.Sprintf("%s=%d", f.Name, f.Highest)))
 
-		for _, loss := range downgradeLosses {
-			if loss.feature == f.Name && f.Highest < loss.below && loss.below <= f.Level {
-				warnings = append(warnings, " Downgrading "+f.Name+" means that "+loss.text+".")
-			}
-		}
+		warnings = append(warnings, downgradeWarnings(f)...)
 		if !isKnownLevel(f.Name, f.Level) {
 			warnings = append(warnings, fmt.Sprintf(" %s level %d is newer than this kraftctl build, "+
 				"so it is unknown whether it can be downgraded and what would be lost.", f.Name, f.Level))
@@ -254,6 +254,19 @@ func (c *checker) downgradeStep() (Step, bool) {
 	return step, true
 }
 
+// downgradeWarnings returns a sentence for each consequence of downgrading f to the highest
+// level that the release supports. Each sentence starts with a space.
+func downgradeWarnings(f Feature) []string {
+	var warnings []string
+	for _, loss := range downgradeLosses {
+		crossesLevel := f.Highest < loss.below && loss.below <= f.Level
+		if loss.feature == f.Name && crossesLevel {
+			warnings = append(warnings, " Downgrading "+f.Name+" means that "+loss.text+".")
+		}
+	}
+	return warnings
+}
+
 // isKnownLevel reports whether any known release supports the level, even as unstable.
 func isKnownLevel(feature string, level int16) bool {
 	const allowUnstable = true
@@ -265,9 +278,9 @@ func isKnownLevel(feature string, level int16) bool {
 // snapshotCondition describes the snapshot that would replace all records that stop the
 // release. It returns "" if there are no such records.
 func (c *checker) snapshotCondition() string {
-	lastOffset := int64(-1)
+	lastOffset := int64(-1) // of the last such record in a segment, or -1 if there is none
 	isInSnapshot := false
-	for _, f := range c.Findings {
+	for _, f := range c.report.Findings {
 		isAboutRecords := f.phase >= atScan && f.rule != noVersionSet && f.rule != topicConfig
 		if f.Effect != Stops || !isAboutRecords {
 			continue
@@ -289,7 +302,8 @@ func (c *checker) snapshotCondition() string {
 	}
 }
 
-// snapshotStep returns the step to wait for "a snapshot that" meets condition.
+// snapshotStep returns the step to wait for a snapshot. condition completes the phrase
+// "a snapshot that", as in "ends after offset 5".
 func (c *checker) snapshotStep(condition string) Step {
 	advice := fmt.Sprintf("Wait until every node has written a snapshot that %s, "+
 		"because Kafka %s rejects some of the earlier records. "+
@@ -305,6 +319,6 @@ func (c *checker) snapshotStep(condition string) Step {
 
 // recheckStep returns the step to run preflight again.
 func (c *checker) recheckStep(advice string) Step {
-	command := fmt.Sprintf("kraftctl preflight %s --kafka-version %s", text.ShellQuote(c.Directory), c.rel)
+	command := fmt.Sprintf("kraftctl preflight %s --kafka-version %s", text.ShellQuote(c.dir), c.rel)
 	return Step{Command: command, Risk: Safe, Text: advice}
 }

@@ -130,7 +130,7 @@ var stepCases = []struct {
 		},
 	},
 	{
-		name:    "other features",
+		name:    "two features that are too high",
 		release: "3.9",
 		fsys: newDirectory(
 			nil,
@@ -184,7 +184,7 @@ var stepCases = []struct {
 		want:    []string{waitForSnapshot + "ends after offset 1, …", checkAgain},
 	},
 	{
-		name:    "several records, of which the last counts",
+		name:    "the snapshot must cover the last of several rejected records",
 		release: "4.0",
 		fsys: newDirectory(
 			nil,
@@ -230,7 +230,7 @@ var stepCases = []struct {
 		},
 	},
 	{
-		name:    "a level that is no longer known",
+		name:    "a level that is too low",
 		release: "4.0",
 		fsys:    newDirectory(nil, batch(1, metadataVersion(3))),
 		want: []string{
@@ -272,7 +272,7 @@ var stepCases = []struct {
 		want: []string{kraftVersionRefusal, "safe Stay on Kafka 4.4 or later.", restoreBackup, newCluster},
 	},
 	{
-		name:    "bootstrap.checkpoint",
+		name:    "a newer level in an obsolete bootstrap.checkpoint",
 		release: "3.7",
 		fsys: newDirectory(
 			files{"bootstrap.checkpoint": snapshotOf(metadataVersion(21))},
@@ -374,7 +374,7 @@ var stepCases = []struct {
 		},
 	},
 	{
-		name:    "damage",
+		name:    "a corrupt batch",
 		release: "4.0",
 		fsys:    newDirectory(nil, batch(1, metadataVersion(7)), corrupt(batch(2, noOp())), batch(3, noOp())),
 		want: []string{
@@ -428,50 +428,48 @@ func TestFormatStepHasPlaceholderForUnknownClusterID(t *testing.T) {
 	}
 }
 
-// In both subtests, two findings result in one fix and the final step to check again.
-func TestStepsAreNotRedundant(t *testing.T) {
-	assertOnlyFix := func(t *testing.T, report *preflight.Report, findingIndex int) {
-		t.Helper()
-		if len(report.Findings) != 2 {
-			t.Fatalf("got %d findings, want 2:\n%s", len(report.Findings), report.Text())
-		}
-		if len(report.Steps) != 2 {
-			t.Fatalf("got %d steps, want 2:\n%s", len(report.Steps), report.Text())
-		}
-		got := report.Steps[0].Text
-		want := report.Findings[findingIndex].Fix
-		if got != want {
-			t.Errorf("first step = %q, want %q", got, want)
+func TestFindingsWithSameFixShareStep(t *testing.T) {
+	// Both the bootstrap snapshot and the log show that the quorum is dynamic.
+	fsys := newDirectory(
+		files{bootstrapSnapshot: bootstrapSnapshotOf(1)},
+		controlBatch(1, metadata.NewVotersRecord()),
+	)
+	const secondFinding = 1
+	assertSingleFix(t, check(t, fsys, "3.7"), secondFinding)
+}
+
+func TestNoteHasNoStep(t *testing.T) {
+	// The rejected configuration is fatal, and the records in the snapshot cause a note.
+	rejectedConfig := func(opts *preflight.Options) {
+		opts.Config = &config.Verdict{
+			Node:    &config.Node{File: "server.properties"},
+			Refusal: &config.Problem{Message: "it names another directory"},
 		}
 	}
+	fsys := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(1, metadataVersion(21))})
 
-	t.Run("findings share a fix", func(t *testing.T) {
-		fsys := newDirectory(
-			files{bootstrapSnapshot: bootstrapSnapshotOf(1)},
-			controlBatch(1, metadata.NewVotersRecord()),
-		)
-		const secondFinding = 1
-		assertOnlyFix(t, check(t, fsys, "3.7"), secondFinding)
-	})
+	report := check(t, fsys, "4.1", rejectedConfig)
+	assertVerdict(t, report, preflight.Fails)
+	const firstFinding = 0
+	assertSingleFix(t, report, firstFinding)
+	if report.Raises == nil || len(report.Raises) > 0 {
+		t.Errorf("Raises = %#v, want an empty, non-nil slice", report.Raises)
+	}
+}
 
-	t.Run("a note has no step", func(t *testing.T) {
-		rejectedConfig := func(opts *preflight.Options) {
-			opts.Config = &config.Verdict{
-				Node:    &config.Node{File: "server.properties"},
-				Refusal: &config.Problem{Message: "it names another directory"},
-			}
-		}
-		report := check(
-			t,
-			newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(1, metadataVersion(21))}),
-			"4.1",
-			rejectedConfig,
-		)
-		assertVerdict(t, report, preflight.Fails)
-		const firstFinding = 0
-		assertOnlyFix(t, report, firstFinding)
-		if report.Raises == nil || len(report.Raises) > 0 {
-			t.Errorf("Raises = %#v, want an empty, non-nil slice", report.Raises)
-		}
-	})
+// assertSingleFix checks that a report with two findings has only two steps: the fix of the
+// finding at findingIndex, and the final step to check again.
+func assertSingleFix(t *testing.T, report *preflight.Report, findingIndex int) {
+	t.Helper()
+	if len(report.Findings) != 2 {
+		t.Fatalf("got %d findings, want 2:\n%s", len(report.Findings), report.Text())
+	}
+	if len(report.Steps) != 2 {
+		t.Fatalf("got %d steps, want 2:\n%s", len(report.Steps), report.Text())
+	}
+
+	want := report.Findings[findingIndex].Fix
+	if got := report.Steps[0].Text; got != want {
+		t.Errorf("first step = %q, want %q", got, want)
+	}
 }

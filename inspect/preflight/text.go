@@ -56,6 +56,7 @@ var trailingSpaces = text.LazyRegexp(` +\n`)
 
 // Text formats the report for a terminal.
 func (r *Report) Text() string {
+	// Paths and messages can contain control characters from the files.
 	r = text.Escaped(r)
 
 	var b strings.Builder
@@ -125,6 +126,7 @@ func (r Reads) describe() string {
 	return checked + empty + "Kafka would initialize it from " + r.Bootstrap + ".\n"
 }
 
+// writeFindings writes the findings. Each of the roleNotes appears at most once.
 func (r *Report) writeFindings(b *strings.Builder) {
 	if len(r.Findings) > 0 {
 		b.WriteString("\nFindings, in the order that Kafka encounters them\n")
@@ -136,13 +138,15 @@ func (r *Report) writeFindings(b *strings.Builder) {
 		writeFinding(b, f)
 
 		note := roleNotes[f.Rule]
-		if note != "" && f.Role == ControllerRole && !shownNotes[note] {
+		noteApplies := note != "" && f.Role == ControllerRole
+		if noteApplies && !shownNotes[note] {
 			shownNotes[note] = true
 			fmt.Fprintf(b, "           %s\n", note)
 		}
 	}
 }
 
+// writeFinding writes the effect, location and message of f, followed by its indented details.
 func writeFinding(b *strings.Builder, f *Finding) {
 	fmt.Fprintf(b, "  %-8s ", effectLabels[f.Effect])
 	if location := f.locationPrefix(); location != "" {
@@ -166,6 +170,7 @@ func writeFinding(b *strings.Builder, f *Finding) {
 	}
 }
 
+// writeFeatures writes a table that compares the feature levels with the supported ranges.
 func (r *Report) writeFeatures(b *strings.Builder) {
 	text.Table(b, "\nFeature levels\n", "", r.Features, func(f Feature) string {
 		var problem string
@@ -182,6 +187,7 @@ func (r *Report) writeFeatures(b *strings.Builder) {
 	})
 }
 
+// writeFiles writes a table of the files and how the release would use them.
 func (r *Report) writeFiles(b *strings.Builder) {
 	title := fmt.Sprintf("\nFiles, and how Kafka %s would use them at startup\n", r.Release)
 	text.Table(b, title, "", r.abbreviatedFiles(), func(f FileUse) string {
@@ -193,14 +199,14 @@ func (r *Report) writeFiles(b *strings.Builder) {
 // with the same use and reason to maxSimilarFiles entries and a summary.
 func (r *Report) abbreviatedFiles() []FileUse {
 	var shown []FileUse
-	for rest := r.Files; len(rest) > 0; {
-		first := rest[0]
-		similar := slices.IndexFunc(rest, func(f FileUse) bool { return f.Use != first.Use || f.Why != first.Why })
-		if similar < 0 {
-			similar = len(rest)
+	for remaining := r.Files; len(remaining) > 0; {
+		first := remaining[0]
+		similar := 1
+		for similar < len(remaining) && remaining[similar].isSimilarTo(first) {
+			similar++
 		}
 
-		for _, f := range rest[:min(similar, maxSimilarFiles)] {
+		for _, f := range remaining[:min(similar, maxSimilarFiles)] {
 			f.File = strings.TrimPrefix(f.File, r.Directory+"/")
 			shown = append(shown, f)
 		}
@@ -208,11 +214,17 @@ func (r *Report) abbreviatedFiles() []FileUse {
 			summary := fmt.Sprintf("... and %d more", omitted)
 			shown = append(shown, FileUse{File: summary, Use: first.Use, Why: first.Why})
 		}
-		rest = rest[similar:]
+		remaining = remaining[similar:]
 	}
 	return shown
 }
 
+// isSimilarTo reports whether both files have the same use for the same reason.
+func (f FileUse) isSimilarTo(other FileUse) bool {
+	return f.Use == other.Use && f.Why == other.Why
+}
+
+// writeSteps writes the numbered steps, each with its risk and command.
 func (r *Report) writeSteps(b *strings.Builder) {
 	if len(r.Steps) > 0 {
 		b.WriteString("\nWhat to do\n")
@@ -232,6 +244,7 @@ func (r *Report) writeSteps(b *strings.Builder) {
 	}
 }
 
+// writeUpgrades writes a table of the optional upgrades, followed by advice about them.
 func (r *Report) writeUpgrades(b *strings.Builder) {
 	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
 	text.Table(b, title, "", r.Raises, func(upgrade FeatureUpgrade) string {
@@ -242,10 +255,14 @@ func (r *Report) writeUpgrades(b *strings.Builder) {
 		return fmt.Sprintf("  %s\t%s → %s\t%s",
 			upgrade.Name, formatLevel(upgrade.Name, upgrade.From), formatLevel(upgrade.Name, upgrade.To), reversibility)
 	})
-	if len(r.Raises) == 0 {
-		return
+	if len(r.Raises) > 0 {
+		r.writeUpgradeAdvice(b)
 	}
+}
 
+// writeUpgradeAdvice explains what blocks the upgrades, how to run them, and their side
+// effects. There must be at least one upgrade.
+func (r *Report) writeUpgradeAdvice(b *strings.Builder) {
 	// If metadata.version can be upgraded, it is the first entry.
 	first := r.Raises[0]
 	if len(first.BlockedBy) > 0 {
@@ -283,11 +300,13 @@ func (f *Finding) WithLocation() finding.Finding {
 func (f *Finding) locationPrefix() string {
 	var parts []string
 	if f.File != "" {
-		parts = append(parts, f.File[strings.LastIndexByte(f.File, '/')+1:])
+		baseName := f.File[strings.LastIndexByte(f.File, '/')+1:]
+		parts = append(parts, baseName)
 	}
 
+	hasRange := f.Offset != nil && f.LastOffset != nil
 	switch {
-	case f.Offset != nil && f.LastOffset != nil && *f.LastOffset > *f.Offset:
+	case hasRange && *f.LastOffset > *f.Offset:
 		parts = append(parts, fmt.Sprintf("%s at offsets %d to %d",
 			text.Count(f.Count, "record"), *f.Offset, *f.LastOffset))
 	case f.Offset != nil:

@@ -14,8 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestText checks reports on directories that released servers ran on; see
-// testdata/ORIGIN.md.
+// TestText checks reports on directories that released servers ran on. The directory names
+// are explained in testdata/ORIGIN.md.
 func TestText(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -77,13 +77,21 @@ func TestJSONHasNoNulls(t *testing.T) {
 			t.Errorf("JSON unexpectedly contains %s: %s", part, encoded)
 		}
 	}
+}
 
-	valid := check(t, newDirectory(nil, batch(1, metadataVersion(33))), "4.4")
-	if valid.Findings == nil || valid.Steps == nil {
-		t.Errorf("Findings = %#v and Steps = %#v, want non-nil slices", valid.Findings, valid.Steps)
+func TestReportOfValidDirectory(t *testing.T) {
+	report := check(t, newDirectory(nil, batch(1, metadataVersion(33))), "4.4")
+	if report.Findings == nil {
+		t.Error("Findings = nil, want an empty slice, which JSON encodes as []")
 	}
-	if valid.NodeID == nil || *valid.NodeID != 1 {
-		t.Errorf("report = %+v, want node ID 1", valid)
+	if report.Steps == nil {
+		t.Error("Steps = nil, want an empty slice, which JSON encodes as []")
+	}
+	if report.NodeID == nil {
+		t.Fatal("NodeID = nil, want 1")
+	}
+	if *report.NodeID != 1 {
+		t.Errorf("NodeID = %d, want 1", *report.NodeID)
 	}
 }
 
@@ -105,43 +113,57 @@ func TestLines(t *testing.T) {
 // Records with the same fault share a line, which shows their number and offsets.
 func TestFindingLocations(t *testing.T) {
 	tests := []struct {
+		name  string
 		files files
 		want  string
 	}{
 		{
-			want:  "00000000000000000000.log, offset 2: Kafka 4.1 does not support type 77",
+			name:  "one record in a segment",
 			files: files{segment: segmentWith(batch(2, unknownRecord))},
+			want:  "00000000000000000000.log, offset 2: Kafka 4.1 does not support type 77",
 		},
 		{
-			want:  "00000000000000000000.log, 3 records at offsets 2 to 5: Kafka 4.1 does not support type 77",
+			name:  "several records in a segment",
 			files: files{segment: segmentWith(batch(2, unknownRecord, unknownRecord), batch(5, unknownRecord))},
+			want:  "00000000000000000000.log, 3 records at offsets 2 to 5: Kafka 4.1 does not support type 77",
 		},
 		{
-			want:  "00000000000000000003-0000000001.checkpoint: Kafka 4.1 does not support type 77",
+			name:  "one record in a snapshot",
 			files: files{snapshotPath(3): snapshotOf(metadataVersion(7), unknownRecord)},
+			want:  "00000000000000000003-0000000001.checkpoint: Kafka 4.1 does not support type 77",
 		},
 		{
-			want:  "00000000000000000003-0000000001.checkpoint, 2 records: Kafka 4.1 does not support type 77",
+			name:  "several records in a snapshot",
 			files: files{snapshotPath(3): snapshotOf(metadataVersion(7), unknownRecord, unknownRecord)},
+			want:  "00000000000000000003-0000000001.checkpoint, 2 records: Kafka 4.1 does not support type 77",
 		},
 		{
-			want:  "bootstrap.checkpoint, offset 2: Kafka 4.1 does not support type 77",
+			name:  "one record in bootstrap.checkpoint",
 			files: files{"bootstrap.checkpoint": snapshotOf(metadataVersion(7), unknownRecord)},
+			want:  "bootstrap.checkpoint, offset 2: Kafka 4.1 does not support type 77",
 		},
 		{
-			want:  "bootstrap.checkpoint, 2 records at offsets 1 to 3: Kafka 4.1 does not support type 77",
+			name:  "several records in bootstrap.checkpoint",
 			files: files{"bootstrap.checkpoint": snapshotOf(unknownRecord, metadataVersion(7), unknownRecord)},
+			want:  "bootstrap.checkpoint, 2 records at offsets 1 to 3: Kafka 4.1 does not support type 77",
 		},
-		{want: "meta.properties: the file is missing", files: files{"meta.properties": ""}},
 		{
+			name:  "missing file",
+			files: files{"meta.properties": ""},
+			want:  "meta.properties: the file is missing",
+		},
+		{
+			name:  "file without records",
+			files: files{quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
 			want: "fatal quorum-state: the file has data_version 7, " +
 				"but Kafka 4.1 supports at most data_version 1",
-			files: files{quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
 		},
 	}
 
 	for _, test := range tests {
-		assertTextContains(t, check(t, newDirectory(test.files), "4.1"), test.want)
+		t.Run(test.name, func(t *testing.T) {
+			assertTextContains(t, check(t, newDirectory(test.files), "4.1"), test.want)
+		})
 	}
 }
 
@@ -181,9 +203,10 @@ func TestLongFileListIsTruncated(t *testing.T) {
 }
 
 func TestLongDetailListIsTruncated(t *testing.T) {
+	const userCount, maxDetails = 14, 12
 	var records []versionedRecord
 	var paths []string
-	for i := range 14 {
+	for i := range userCount {
 		name := fmt.Sprintf("user%02d", i)
 		records = append(records, scramUser(name))
 		paths = append(paths, "/users/"+name+"/SCRAM-SHA-256")
@@ -191,7 +214,7 @@ func TestLongDetailListIsTruncated(t *testing.T) {
 	records = append(records, metadataVersion(30))
 
 	report := check(t, newDirectory(files{bootstrapSnapshot: snapshotOf(records...)}), "4.3")
-	want := append(slices.Clone(paths[:12]), "... and 2 more")
+	want := append(slices.Clone(paths[:maxDetails]), "... and 2 more")
 	if got := requireFinding(t, report, "records-ignored").Details; !slices.Equal(got, want) {
 		t.Errorf("details = %q, want %q", got, want)
 	}
@@ -229,7 +252,7 @@ func TestAffectedRolesAreNamedOnce(t *testing.T) {
 			wantBootstrapNotes:  1,
 		},
 		{
-			name:                "a level that 3.7 looks up",
+			name:                "a level in bootstrap.checkpoint that stops every node of 3.7",
 			release:             "3.7",
 			files:               files{segment: segmentWith(), "bootstrap.checkpoint": snapshotOf(metadataVersion(21))},
 			wantControllerNotes: 0,

@@ -19,7 +19,7 @@ var elsewhere = []string{
 	"cmd/internal/output/ci.go",
 	"collect/",
 	"forecast/decide.go",
-	"inspect/preflight/files.go",
+	"inspect/preflight/quorum.go",
 	"inspect/timeline/health.go",
 	"inspect/timeline/history.go",
 	"inspect/timeline/html.go",

@@ -1,0 +1,118 @@
+// This file checks the quorum-state file, and determines the voters that a node knows.
+
+package preflight
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// quorumStateName is the name of the file in which a node stores its election state.
+const quorumStateName = "quorum-state"
+
+// checkQuorumState checks the quorum-state file, if there is one, and sets c.quorum and
+// c.quorumIsNewer.
+func (c *checker) checkQuorumState() error {
+	exists := slices.ContainsFunc(c.log.Files, func(n metalog.Name) bool { return n.Kind == metalog.QuorumState })
+	if !exists {
+		return nil
+	}
+	data, err := c.log.ReadFile(quorumStateName)
+	if err != nil {
+		return err
+	}
+
+	path := c.log.Path(quorumStateName)
+	quorum, parseErr := metalog.ParseQuorum(data)
+	version, hasVersion := quorumDataVersion(data)
+	switch {
+	case hasVersion && version > maxQuorumDataVersion(c.rel):
+		c.quorum = &quorum
+		c.quorumIsNewer = parseErr != nil
+		c.addFileUse(path, useMisread, fmt.Sprintf("data_version %d", version))
+		c.addFindings(c.quorumVersionFinding(path, version))
+	case parseErr == nil:
+		c.quorum = &quorum
+		c.addFileUse(path, useRead, fmt.Sprintf("data_version %d", quorum.DataVersion))
+		c.checkStaticVoters(path)
+	default:
+		// The file is corrupt, which checkDamage reports.
+	}
+	return nil
+}
+
+// quorumDataVersion returns the data_version of a quorum-state file, and whether it could be
+// decoded. Unlike [metalog.ParseQuorum], it accepts versions that are newer than kraftctl.
+func quorumDataVersion(data []byte) (version int16, ok bool) {
+	var header struct {
+		Version int16 `json:"data_version"`
+	}
+	err := json.Unmarshal(data, &header)
+	return header.Version, err == nil
+}
+
+// maxQuorumDataVersion returns the highest data_version of quorum-state that rel reads.
+func maxQuorumDataVersion(rel release.Release) int16 {
+	if rel >= release.V3_8 {
+		return 1
+	}
+	return 0
+}
+
+// quorumVersionFinding describes a quorum-state file that is too new for the release.
+func (c *checker) quorumVersionFinding(path string, version int16) Finding {
+	f := quorumState.at(path, "the file has data_version %d, but Kafka %s supports at most data_version %d",
+		version, c.rel, maxQuorumDataVersion(c.rel))
+	f.Evidence = []string{"Kafka 3.8 and later writes data_version 1 for a dynamic quorum"}
+	f.Log = []string{fmt.Sprintf(quorumVersionMessage.forRelease(c.rel), version), noVotersMessage}
+	return f
+}
+
+// checkStaticVoters compares controller.quorum.voters with the quorum-state file at path,
+// as org.apache.kafka.raft.QuorumState.initialize does in older releases.
+func (c *checker) checkStaticVoters(path string) {
+	configured := c.node.VoterIDs()
+	recorded := slices.Sorted(slices.Values(c.quorum.Voters))
+	votersDiffer := len(configured) > 0 && len(recorded) > 0 && !slices.Equal(configured, recorded)
+	if !votersDiffer || !comparesVoters.Contains(c.rel) {
+		return
+	}
+
+	f := votersRefused.at(path, "the file lists voters %s, but controller.quorum.voters has %s",
+		text.IDList(recorded), text.IDList(configured))
+	f.Evidence = []string{"Kafka 3.7 and earlier requires the two lists to match"}
+	f.Fix = fmt.Sprintf("Change controller.quorum.voters back so that it lists voters %s.", text.IDList(recorded))
+	f.Log = []string{"is different from the voter set read from the state file"}
+	c.addFindings(f)
+}
+
+// joinsDynamicQuorum reports whether the node belongs to a dynamic quorum but knows no
+// voters, as after formatting with --no-initial-controllers.
+func (c *checker) joinsDynamicQuorum() bool {
+	_, hasKRaftVersion := c.loaded.levels[release.KRaftVersionFeature]
+	usesBootstrapServers := len(c.node.Voters) == 0 && len(c.node.BootstrapServers) > 0
+	isDynamic := hasKRaftVersion || usesBootstrapServers
+	return isDynamic && len(c.recordedVoters()) == 0
+}
+
+// recordedVoters returns the voters according to the log, or else to quorum-state.
+func (c *checker) recordedVoters() []int32 {
+	if len(c.loaded.voters) == 0 && c.quorum != nil {
+		return c.quorum.Voters
+	}
+	return c.loaded.voters
+}
+
+// hasSeveralVoters reports whether the log, the configuration or quorum-state lists more
+// than one voter.
+func (c *checker) hasSeveralVoters() bool {
+	if len(c.loaded.voters) > 1 || len(c.node.Voters) > 1 {
+		return true
+	}
+	return c.quorum != nil && len(c.quorum.Voters) > 1
+}

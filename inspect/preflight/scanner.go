@@ -1,0 +1,208 @@
+package preflight
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// A scanner checks a sequence of records against a release, and collects the state that
+// later checks need.
+type scanner struct {
+	rel             release.Release
+	allowsUnstable  bool // value of unstable.feature.versions.enable
+	isBootstrapFile bool // whether the records come from the file with the initial records
+	initializesLog  bool // whether the node would write those records to its empty log
+
+	// The highest versions that the release reads. They are looked up once, because nearly
+	// all records have one of these two types.
+	partitionVersion, partitionChangeVersion int16
+
+	// The batch that contains the current record.
+	file         *metalog.File
+	position     int64 // byte position in file
+	batchOffset  int64 // offset of the batch's first scanned record
+	batchNumber  int64 // counts the batches across files
+	batchSkipped bool  // whether the release skips the batch
+
+	// The results so far.
+	findings  []Finding
+	records   int64            // number of metadata records
+	endOffset int64            // offset after the last record in a segment
+	damaged   bool             // whether unreadable records were skipped
+	levels    map[string]int16 // nonzero feature levels by name
+	voters    []int32          // voters in the last VotersRecord
+
+	// The highest metadata.version in each node's registration, by node ID.
+	controllerLevels, brokerLevels map[int32]int16
+
+	sawInvalidTopicConfig bool                         // whether any record set a topic config that the release rejects
+	snapshotConfigs       map[string]map[string]string // see Report.SnapshotConfigs
+}
+
+// newScanner returns a scanner for a node that runs rel.
+func newScanner(rel release.Release, node *config.Node) *scanner {
+	return &scanner{
+		rel:                    rel,
+		allowsUnstable:         node.UnstableFeatureVersions,
+		levels:                 map[string]int16{},
+		controllerLevels:       map[int32]int16{},
+		brokerLevels:           map[int32]int16{},
+		snapshotConfigs:        map[string]map[string]string{},
+		partitionVersion:       highestVersion(&metadata.PartitionRecord{}, rel),
+		partitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
+	}
+}
+
+// highestVersion returns the highest version of the record's type that rel reads, or -1 if
+// rel does not support the type.
+func highestVersion(record metadata.Record, rel release.Release) int16 {
+	t, _ := metadata.TypeOf(record.APIKey()) // callers pass only known types
+	if highest, ok := t.HighestIn(rel); ok {
+		return highest
+	}
+	return -1
+}
+
+func (s *scanner) hasMetadataVersion() bool {
+	_, ok := s.levels[release.MetadataVersionFeature]
+	return ok
+}
+
+// isSupportedPartition reports whether value has the header of a PartitionRecord or
+// PartitionChangeRecord in a version that the release reads.
+func (s *scanner) isSupportedPartition(value []byte) bool {
+	if _, _, ok := metadata.PartitionOf(value); !ok {
+		return false
+	}
+
+	// The header consists of the frame version, the record type and the record version.
+	const typeIndex, versionIndex = 1, 2
+	key := int16(value[typeIndex])
+	version := int16(value[versionIndex])
+	if key == new(metadata.PartitionRecord).APIKey() {
+		return version <= s.partitionVersion
+	}
+	return version <= s.partitionChangeVersion
+}
+
+// skipPartition reports whether value is a partition record that need not be decoded, and
+// counts it if so. Such records make up most of a log.
+func (s *scanner) skipPartition(value []byte) bool {
+	if !s.isSupportedPartition(value) || !metadata.IsCertainlyValid(value) {
+		return false
+	}
+	s.records++
+	return true
+}
+
+// advanceTo updates the current batch and the end offset for the next record.
+func (s *scanner) advanceTo(r *metalog.Record) {
+	startsBatch := r.File != s.file || r.Position != s.position
+	if startsBatch {
+		s.file = r.File
+		s.position = r.Position
+		s.batchOffset = r.Offset
+		s.batchNumber++
+		s.batchSkipped = false
+	}
+	if !r.InSnapshot() {
+		s.endOffset = r.Offset + 1
+	}
+}
+
+// scanRecord checks the next record.
+func (s *scanner) scanRecord(r *metalog.Record) {
+	s.advanceTo(r)
+	if r.Control != nil {
+		s.checkControlRecord(r)
+	}
+	isMetadataRecord := r.Record != nil || r.Encoded
+	if !isMetadataRecord {
+		return
+	}
+
+	s.records++
+	if s.isSupportedPartition(r.Value) {
+		return // there is nothing else to check
+	}
+	if isDecodable := s.checkDecodable(r); !isDecodable {
+		return
+	}
+
+	switch record := r.Record.(type) {
+	case *metadata.FeatureLevelRecord:
+		s.checkFeatureLevel(r, record)
+	case *metadata.ConfigRecord:
+		s.noteConfig(r, record)
+	case *metadata.ZkMigrationStateRecord:
+		s.checkMigrationState(r, record.ZkMigrationState)
+	case *metadata.RegisterControllerRecord:
+		for _, feature := range record.Features {
+			if feature.Name == release.MetadataVersionFeature {
+				s.controllerLevels[record.ControllerId] = feature.MaxSupportedVersion
+			}
+		}
+	case *metadata.UnregisterControllerRecord:
+		delete(s.controllerLevels, record.ControllerId)
+	case *metadata.RegisterBrokerRecord:
+		s.checkBrokerRegistration(r, record)
+	}
+}
+
+// addFinding adds f for record r. If an earlier record caused the same finding, it extends
+// that finding instead.
+func (s *scanner) addFinding(r *metalog.Record, typeName string, f Finding) {
+	index := slices.IndexFunc(s.findings, func(earlier Finding) bool {
+		wasInSnapshot := earlier.batchOffset == inSnapshot
+		samePlace := wasInSnapshot == r.InSnapshot()
+		sameVersion := earlier.RecordVersion == nil || *earlier.RecordVersion == r.Version
+		return samePlace && sameVersion && earlier.MessageWithEvidence() == f.MessageWithEvidence()
+	})
+
+	if index < 0 {
+		f.Type = typeName
+		index = len(s.findings)
+		s.findings = append(s.findings, s.locate(f, r))
+	}
+
+	merged := &s.findings[index]
+	merged.Count++
+	if merged.Offset != nil {
+		merged.LastOffset = new(r.Offset)
+	}
+}
+
+// locate returns f with the location of r, which belongs to the current batch.
+func (s *scanner) locate(f Finding, r *metalog.Record) Finding {
+	f.File = r.File.Path
+	f.phase = s.phaseOf(&f)
+	f.batchNumber = s.batchNumber
+	f.batchOffset = s.batchOffset
+	if r.InSnapshot() {
+		f.batchOffset = inSnapshot
+	}
+	if !r.InSnapshot() || s.isBootstrapFile {
+		f.Offset = new(r.Offset)
+	}
+	return f
+}
+
+// phaseOf returns the phase of startup in which the release encounters f.
+func (s *scanner) phaseOf(f *Finding) phase {
+	// A controller that initializes the log notices an unsupported level only when it replays
+	// the record, unless the release validates the level while reading the file.
+	failsOnlyWhenApplied := f.isAboutLevel() && s.initializesLog && !validatesCheckpointLevel.Contains(s.rel)
+	failsWhenDecoded := !f.isAboutLevel() && f.Effect == Stops
+	switch {
+	case s.isBootstrapFile && !failsOnlyWhenApplied:
+		return atBootstrap
+	case decodesBeforeReplay.Contains(s.rel) && failsWhenDecoded:
+		return atScan
+	default:
+		return atReplay
+	}
+}
