@@ -28,6 +28,15 @@ type consequence struct {
 	text  string // follows the word "Kafka"; if empty, defaultStageText applies
 }
 
+// describe returns the phrase that follows the word "Kafka" for a file that is verified
+// without its log.
+func (c consequence) describe() string {
+	if c.text != "" {
+		return c.text
+	}
+	return defaultStageText[c.stage]
+}
+
 // consequences maps the kinds of problems to their consequences. It does not cover
 // unreadable files or the damage that log recovery detects in segments.
 var consequences = map[metalog.DamageKind]consequence{

@@ -67,6 +67,8 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		metaProperties     = nodeDir + "/meta.properties"
 
 		footerBatchSize      = 75 // in bytes
+		partialBatchSize     = 25 // fewer bytes than any batch has
+		partialEntrySize     = 5  // fewer bytes than an entry of a time index has
 		producerStateCRCByte = 3  // position of a byte of the checksum
 
 		staleQuorumState = `{"leaderId":1,"leaderEpoch":0,"votedId":-1,` +
@@ -108,7 +110,7 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		},
 		{
 			name:     "truncated time index",
-			damage:   truncateBy(timeIndex, 5),
+			damage:   truncateBy(timeIndex, partialEntrySize),
 			wantFile: timeIndex,
 			wantKind: "unreadable",
 		},
@@ -120,7 +122,7 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		},
 		{
 			name:     "snapshot truncated inside a batch",
-			damage:   truncateBy(newestSnapshot, footerBatchSize+25),
+			damage:   truncateBy(newestSnapshot, footerBatchSize+partialBatchSize),
 			wantFile: newestSnapshot,
 			wantKind: "truncated",
 		},
@@ -225,9 +227,10 @@ func deleteLogStart(files fstest.MapFS) {
 	}
 }
 
-// The following functions replace a file instead of modifying it, because its data is
-// shared between tests.
+// The following functions return changes for damageTest.damage. The changes replace a file
+// instead of modifying it, because its data is shared between tests.
 
+// flipBits inverts the bits of mask in the byte at position.
 func flipBits(name string, position int, mask byte) func(fstest.MapFS) {
 	return func(files fstest.MapFS) {
 		data := bytes.Clone(files[name].Data)
@@ -236,6 +239,7 @@ func flipBits(name string, position int, mask byte) func(fstest.MapFS) {
 	}
 }
 
+// truncateBy removes byteCount bytes from the end of a file.
 func truncateBy(name string, byteCount int) func(fstest.MapFS) {
 	return func(files fstest.MapFS) {
 		data := files[name].Data

@@ -10,32 +10,25 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// problemKinds returns the kinds of all problems in r, in order.
-func problemKinds(r *verify.Report) []metalog.DamageKind {
-	var kinds []metalog.DamageKind
-	for _, f := range r.Files {
-		for _, p := range f.Problems {
-			kinds = append(kinds, p.Kind)
-		}
-	}
-	return kinds
-}
-
+// Every epoch needs a LeaderChange record, but other records may precede it.
 func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
+	const nodeID = 1 // the leader and the only voter
+	const firstEpoch, secondEpoch = 1, 2
 	noOp := &metadata.NoOpRecord{}
 
-	twoSegments := lab.NewNode(1).Append(1, noOp)
+	// The first segment has a record at offset 0, and the second has the leader change.
+	twoSegments := lab.NewNode(nodeID).Append(firstEpoch, noOp)
 	secondSegment := metalog.PartitionDir + "/" + metalog.SegmentName(1)
-	electedAtOffset1 := lab.NewNode(1).StartAt(1).Elect(1, 1, 1)
+	electedAtOffset1 := lab.NewNode(nodeID).StartAt(1).Elect(firstEpoch, nodeID, nodeID)
 	twoSegments.Extra[secondSegment] = electedAtOffset1.Files()["node1/"+secondSegment].Data
 
-	// A file is read in chunks, and the leader change must not be in the first chunk.
+	// A file is read in chunks. This log has its leader change in the third chunk.
 	const chunkSize = 256 << 10
-	severalChunks := lab.NewNode(1)
+	severalChunks := lab.NewNode(nodeID)
 	for severalChunks.Size() < 2*chunkSize+chunkSize/2 {
-		severalChunks.Append(1, noOp)
+		severalChunks.Append(firstEpoch, noOp)
 	}
-	severalChunks.Elect(1, 1, 1)
+	severalChunks.Elect(firstEpoch, nodeID, nodeID)
 
 	missing := []metalog.DamageKind{"no-leader-change"}
 	tests := []struct {
@@ -45,12 +38,16 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 	}{
 		{
 			name: "second in the first epoch",
-			node: lab.NewNode(1).Append(1, noOp).Elect(1, 1, 1),
+			node: lab.NewNode(nodeID).Append(firstEpoch, noOp).Elect(firstEpoch, nodeID, nodeID),
 			want: nil,
 		},
 		{
 			name: "third in a later epoch",
-			node: lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Append(2, noOp).Elect(2, 1, 1),
+			node: lab.NewNode(nodeID).
+				Elect(firstEpoch, nodeID, nodeID).
+				Append(secondEpoch, noOp).
+				Append(secondEpoch, noOp).
+				Elect(secondEpoch, nodeID, nodeID),
 			want: nil,
 		},
 		{
@@ -65,12 +62,12 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 		},
 		{
 			name: "only in the next epoch",
-			node: lab.NewNode(1).Append(1, noOp).Elect(2, 1, 1),
+			node: lab.NewNode(nodeID).Append(firstEpoch, noOp).Elect(secondEpoch, nodeID, nodeID),
 			want: missing,
 		},
 		{
 			name: "only in the previous epoch",
-			node: lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp),
+			node: lab.NewNode(nodeID).Elect(firstEpoch, nodeID, nodeID).Append(secondEpoch, noOp),
 			want: missing,
 		},
 	}

@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -20,27 +19,30 @@ const (
 	Ignored    Verdict = "ignored"    // not checked, for example because the file is marked for deletion
 )
 
-// A OptionalInt is an optional size, position or offset. It is -1 if absent or unknown.
+// An OptionalInt is an optional size, position or offset. It is -1 if absent or unknown.
 type OptionalInt int64
+
+// unknown stands for a size, position or offset that is absent or cannot be determined.
+const unknown = -1
 
 // IsZero reports whether n is absent, so that the omitzero option omits it from JSON.
 func (n OptionalInt) IsZero() bool { return n < 0 }
 
 // The kinds of problems that this package adds to those of package metalog.
 const (
-	kindIndex      = "index-entry"
-	kindUnreadable = "unreadable"
-	kindNoHeader   = "snapshot-header"
-	kindNoFooter   = "snapshot-footer"
-	kindSnapshotID = "snapshot-id"
-	kindEpochs     = "leader-epochs"
-	kindElection   = "no-leader-change"
-	kindQuorum     = "quorum-epoch"
-	kindTopicID    = "topic-id"
-	kindIdentity   = "identity"
-	kindUnknown    = "unknown-record"
-	kindStart      = "log-start"
-	kindText       = "invalid-text"
+	kindIndex      = "index-entry"      // an index entry is out of order or contradicts the segment
+	kindUnreadable = "unreadable"       // the file cannot be read or parsed
+	kindNoHeader   = "snapshot-header"  // a snapshot does not begin with its header
+	kindNoFooter   = "snapshot-footer"  // a snapshot lacks its footer, or repeats its header or footer
+	kindSnapshotID = "snapshot-id"      // a snapshot's offset or epoch contradicts the log
+	kindEpochs     = "leader-epochs"    // leader-epoch-checkpoint is unordered or contradicts the log
+	kindElection   = "no-leader-change" // an epoch has no LeaderChange record
+	kindQuorum     = "quorum-epoch"     // the epoch in quorum-state is behind the log
+	kindTopicID    = "topic-id"         // partition.metadata has the wrong topic ID
+	kindIdentity   = "identity"         // meta.properties has a missing or invalid ID
+	kindUnknown    = "unknown-record"   // a record has an unknown type or version
+	kindStart      = "log-start"        // no snapshot covers the offsets before the log
+	kindText       = "invalid-text"     // a string is not valid UTF-8
 )
 
 // A Problem is a fault in a file.
@@ -63,7 +65,7 @@ type Problem struct {
 	Kafka  string `json:"consequence,omitempty"`
 	Effect Effect `json:"-"`
 
-	consequence
+	consequence // how Kafka handles the problem, regardless of the other files
 }
 
 // newProblem converts damage to a Problem.
@@ -87,7 +89,7 @@ func newProblem(d *metalog.Damage) *Problem {
 func describeLoss(d *metalog.Damage) string {
 	switch d.Kind {
 	case metalog.Overlap, metalog.EpochBack, metalog.ZeroTail, metalog.BadOffset:
-		return ""
+		return "" // these kinds of damage leave all records readable
 	}
 
 	switch {
@@ -129,7 +131,7 @@ type Contents struct {
 	Records     int64       `json:"recordCount,omitzero"`
 }
 
-// newFile returns a result without problems. size is -1 if unknown.
+// newFile returns a result without problems. size is in bytes, and may be unknown.
 func newFile(path string, kind metalog.Kind, size int64) *File {
 	return &File{
 		Path:    path,
@@ -152,7 +154,7 @@ func (f *File) add(p *Problem) *Problem {
 	if p.consequence == (consequence{}) {
 		p.consequence = consequenceOf(f.Kind, p.Kind)
 	}
-	p.Kafka = cmp.Or(p.text, defaultStageText[p.stage])
+	p.Kafka = p.describe()
 
 	f.Verdict = Damaged
 	f.Count++
@@ -164,14 +166,14 @@ func (f *File) add(p *Problem) *Problem {
 
 // addProblem adds and returns a problem that has neither a position nor offsets.
 func (f *File) addProblem(kind metalog.DamageKind, format string, args ...any) *Problem {
-	return f.addProblemAt(kind, -1, -1, format, args...)
+	return f.addProblemAt(kind, unknown, unknown, format, args...)
 }
 
 // addProblemAt adds and returns a problem that affects the offsets from first to last.
 func (f *File) addProblemAt(kind metalog.DamageKind, first, last int64, format string, args ...any) *Problem {
 	return f.add(&Problem{
 		Kind:        kind,
-		Position:    -1,
+		Position:    unknown,
 		FirstOffset: OptionalInt(first),
 		LastOffset:  OptionalInt(last),
 		Message:     fmt.Sprintf(format, args...),

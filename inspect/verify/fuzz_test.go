@@ -11,7 +11,7 @@ import (
 // FuzzLog replaces one file of a valid log with arbitrary bytes. Verification must not
 // panic, and every problem must have a kind and a message.
 func FuzzLog(f *testing.F) {
-	const maxSeedSize = 3000
+	const maxSeedSize = 3000 // in bytes; small seeds keep fuzzing fast
 	original := corpus.Load(f, corpusDir, "snapshots")
 	names := []string{
 		"00000000000000001781.log",

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -24,8 +25,8 @@ type index struct {
 // An indexSet holds the existing indexes of one segment.
 type indexSet []*index
 
-// openIndex reads the index with the given base name. The result is empty if the file
-// does not exist.
+// openIndex reads the index with the given base name. The result contains that index, or
+// is empty if the file does not exist. A read error becomes a problem of the index.
 func (v *verifier) openIndex(base string) indexSet {
 	name := metalog.ParseName(base)
 	f, err := v.log.Open(name)
@@ -33,30 +34,36 @@ func (v *verifier) openIndex(base string) indexSet {
 		return nil
 	}
 
-	x := &index{File: newFile(v.log.Path(base), name.Kind, -1), baseOffset: name.Offset}
+	idx := &index{File: newFile(v.log.Path(base), name.Kind, unknown), baseOffset: name.Offset}
 	if err == nil {
 		defer f.Close()
-		err = x.load(f)
+		err = idx.load(f)
 	}
 	if err != nil {
-		x.addProblem(kindUnreadable, "%v", err)
+		idx.addProblem(kindUnreadable, "%v", err)
 	}
-	return indexSet{x}
+	return indexSet{idx}
 }
 
 // addIndexes runs [index.checkOrder] on each index and adds it to the results.
 func (v *verifier) addIndexes(indexes indexSet, segmentSize, endOffset int64) {
-	for _, x := range indexes {
-		x.checkOrder(segmentSize, endOffset)
-		v.addFile(x.File)
+	for _, idx := range indexes {
+		idx.checkOrder(segmentSize, endOffset)
+		v.addFile(idx.File)
 	}
+}
+
+// addIndexesWithoutSegment is like addIndexes for a segment whose size and end offset are
+// unknown.
+func (v *verifier) addIndexesWithoutSegment(indexes indexSet) {
+	v.addIndexes(indexes, math.MaxInt64, unknown)
 }
 
 // load reads the entries of f. If the last entry is truncated, load keeps the others and
 // returns an error.
-func (x *index) load(f *metalog.File) error {
+func (idx *index) load(f *metalog.File) error {
 	size, err := f.Size()
-	x.Size = OptionalInt(size)
+	idx.Size = OptionalInt(size)
 	if err != nil {
 		return err
 	}
@@ -64,37 +71,38 @@ func (x *index) load(f *metalog.File) error {
 		return fmt.Errorf("the file is too large to be an index (%d bytes)", size)
 	}
 
-	x.data = make([]byte, size)
-	if _, err := f.ReadAt(x.data, 0); err != nil && !errors.Is(err, io.EOF) {
+	idx.data = make([]byte, size)
+	if _, err := f.ReadAt(idx.data, 0); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 
 	// Kafka preallocates an index with zeros. The last entry may also end in zeros, so
 	// the used length is rounded up to a multiple of the entry size.
-	entrySize := x.Kind.EntrySize()
-	used := len(bytes.TrimRight(x.data, "\x00"))
-	used = min((used+entrySize-1)/entrySize*entrySize, len(x.data))
+	entrySize := idx.Kind.EntrySize()
+	withoutPadding := len(bytes.TrimRight(idx.data, "\x00"))
+	entryCount := (withoutPadding + entrySize - 1) / entrySize
+	used := min(entryCount*entrySize, len(idx.data))
 
 	partial := used % entrySize
-	x.data = x.data[:used-partial]
+	idx.data = idx.data[:used-partial]
 	if partial != 0 {
 		return fmt.Errorf("the last entry is truncated (%d of %d bytes)", partial, entrySize)
 	}
 	return nil
 }
 
-func (x *index) len() int { return len(x.data) / x.Kind.EntrySize() }
+func (idx *index) len() int { return len(idx.data) / idx.Kind.EntrySize() }
 
-func (x *index) entry(i int) metalog.IndexEntry {
-	return x.Kind.Entry(x.data[i*x.Kind.EntrySize():], x.baseOffset)
+func (idx *index) entry(i int) metalog.IndexEntry {
+	return idx.Kind.Entry(idx.data[i*idx.Kind.EntrySize():], idx.baseOffset)
 }
 
 // entryDamage returns damage that is located at entry i.
-func (x *index) entryDamage(i int, format string, args ...any) *metalog.Damage {
-	size := x.Kind.EntrySize()
-	offset := x.entry(i).Offset
+func (idx *index) entryDamage(i int, format string, args ...any) *metalog.Damage {
+	size := idx.Kind.EntrySize()
+	offset := idx.entry(i).Offset
 	return &metalog.Damage{
-		File:        x.Path,
+		File:        idx.Path,
 		Position:    int64(i * size),
 		Length:      int64(size),
 		FirstOffset: offset,
@@ -105,10 +113,10 @@ func (x *index) entryDamage(i int, format string, args ...any) *metalog.Damage {
 }
 
 // addDamage reports a result of entryDamage as a problem of the index.
-func (x *index) addDamage(d *metalog.Damage) {
+func (idx *index) addDamage(d *metalog.Damage) {
 	p := newProblem(d)
 	p.Kind = kindIndex
-	x.add(p)
+	idx.add(p)
 }
 
 // newBatchCheck returns a function that compares a batch with the index entries that
@@ -116,50 +124,61 @@ func (x *index) addDamage(d *metalog.Damage) {
 func (s indexSet) newBatchCheck() func(*metalog.Batch) *metalog.Damage {
 	cursors := make([]int, len(s)) // the next entry of each index
 	return func(b *metalog.Batch) *metalog.Damage {
-		for n, x := range s {
-			for ; cursors[n] < x.len(); cursors[n]++ {
-				target, start, end := x.locate(cursors[n], b)
-				if target >= end {
-					break
-				}
-				if target < start {
-					continue
-				}
-				if d := x.compareEntry(cursors[n], b); d != nil {
-					return d
-				}
+		for n, idx := range s {
+			next, damage := idx.checkBatch(cursors[n], b)
+			cursors[n] = next
+			if damage != nil {
+				return damage
 			}
 		}
 		return nil
 	}
 }
 
+// checkBatch compares b with the entries that point into it, starting at entry first. It
+// stops at the first mismatch, and returns the entry at which to continue with the next batch.
+func (idx *index) checkBatch(first int, b *metalog.Batch) (next int, damage *metalog.Damage) {
+	for i := first; i < idx.len(); i++ {
+		target, start, end := idx.locate(i, b)
+		if target >= end {
+			return i, nil
+		}
+		if target < start {
+			continue // the entry belongs to an earlier batch
+		}
+		if mismatch := idx.compareEntry(i, b); mismatch != nil {
+			return i, mismatch
+		}
+	}
+	return idx.len(), nil
+}
+
 // locate returns the target of entry i and the half-open range that b covers. These are
 // offsets for a time index, and byte positions for an offset index.
-func (x *index) locate(i int, b *metalog.Batch) (target, start, end int64) {
-	e := x.entry(i)
-	if x.Kind == metalog.TimeIndex {
+func (idx *index) locate(i int, b *metalog.Batch) (target, start, end int64) {
+	e := idx.entry(i)
+	if idx.Kind == metalog.TimeIndex {
 		return e.Offset, b.BaseOffset, b.NextOffset()
 	}
 	return e.Position, b.Position, b.Position + int64(len(b.Data))
 }
 
 // compareEntry returns damage if entry i, which points into b, does not match b.
-func (x *index) compareEntry(i int, b *metalog.Batch) *metalog.Damage {
-	e := x.entry(i)
-	if x.Kind == metalog.TimeIndex {
+func (idx *index) compareEntry(i int, b *metalog.Batch) *metalog.Damage {
+	e := idx.entry(i)
+	if idx.Kind == metalog.TimeIndex {
 		if e.Timestamp != b.MaxTimestamp {
-			return x.entryDamage(i, "the index has timestamp %d for offset %d, but the batch has timestamp %d",
+			return idx.entryDamage(i, "the index has timestamp %d for offset %d, but the batch has timestamp %d",
 				e.Timestamp, e.Offset, b.MaxTimestamp)
 		}
 		return nil
 	}
 
 	if e.Position != b.Position {
-		return x.entryDamage(i, "position %d points inside the batch that starts at byte %d", e.Position, b.Position)
+		return idx.entryDamage(i, "position %d points inside the batch that starts at byte %d", e.Position, b.Position)
 	}
 	if e.Offset < b.BaseOffset {
-		return x.entryDamage(i, "the index maps offset %d to position %d, but that batch starts at offset %d",
+		return idx.entryDamage(i, "the index maps offset %d to position %d, but that batch starts at offset %d",
 			e.Offset, b.Position, b.BaseOffset)
 	}
 	return nil
@@ -167,17 +186,18 @@ func (x *index) compareEntry(i int, b *metalog.Batch) *metalog.Damage {
 
 // checkOrder checks that the entries ascend and stay within the segment. endOffset is the
 // offset after the segment's last record, or -1 if unknown.
-func (x *index) checkOrder(segmentSize, endOffset int64) {
+func (idx *index) checkOrder(segmentSize, endOffset int64) {
 	report := func(i int, format string, args ...any) {
-		x.addDamage(x.entryDamage(i, format, args...))
+		idx.addDamage(idx.entryDamage(i, format, args...))
 	}
-	hasPositions := x.Kind == metalog.OffsetIndex
+	hasPositions := idx.Kind == metalog.OffsetIndex
 
 	var last metalog.IndexEntry
-	for i := range x.len() {
-		e := x.entry(i)
+	for i := range idx.len() {
+		e := idx.entry(i)
+		isPastEnd := endOffset >= 0 && e.Offset >= endOffset
 		switch {
-		case e.Offset < x.baseOffset || endOffset >= 0 && e.Offset >= endOffset:
+		case e.Offset < idx.baseOffset || isPastEnd:
 			report(i, "offset %d is outside the segment", e.Offset)
 		case hasPositions && e.Position >= segmentSize:
 			report(i, "position %d is outside the segment (%d bytes)", e.Position, segmentSize)

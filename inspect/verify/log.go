@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"slices"
 	"strings"
 
@@ -30,7 +29,8 @@ func Log(log *metalog.Log) *Report {
 	v.checkMissingSegments()
 	v.checkSnapshots()
 	for _, name := range log.Files {
-		if stateFileChecks[name.Kind] != nil && !name.Deleted && !name.Partial {
+		isLeftover := name.Deleted || name.Partial
+		if isStateFile(name.Kind) && !isLeftover {
 			v.checkStateFile(name.Base, name.Kind)
 		}
 	}
@@ -44,28 +44,28 @@ func Log(log *metalog.Log) *Report {
 	return report
 }
 
-// A verifier collects the results for the files of one log, and the facts about the
-// segments that the other files are compared with.
+// A verifier collects the results for the files of one log, and the offsets and epochs of
+// the segments, with which the other files are compared.
 type verifier struct {
 	log        *metalog.Log
 	isTopicLog bool // the log contains topic records, which are not decoded
 
 	files    []*File
-	reported map[string]bool // the paths of files
+	reported map[string]bool // the set of paths in files
 
-	startOffset int64           // the first offset of the log, or -1 if unknown
-	endOffset   int64           // the offset after the last record seen so far, or -1 if unknown
+	startOffset int64           // the first offset of the log; may be unknown
+	endOffset   int64           // the offset after the last record seen so far; may be unknown
 	epochs      []listing.Epoch // the leader epochs of all segments, in log order
-	newEpochs   []newEpoch
-	elected     map[int32]bool // the epochs that have a LeaderChange record
+	newEpochs   []newEpoch      // the epochs that must have a LeaderChange record
+	elected     map[int32]bool  // the epochs that have a LeaderChange record
 }
 
 func newVerifier(log *metalog.Log) *verifier {
 	return &verifier{
 		log:         log,
 		reported:    map[string]bool{},
-		startOffset: -1,
-		endOffset:   -1,
+		startOffset: unknown,
+		endOffset:   unknown,
 		elected:     map[int32]bool{},
 	}
 }
@@ -92,8 +92,8 @@ func (v *verifier) checkSegments() {
 		if segment.Summary == nil {
 			// The end of an unreadable segment is unknown, so the next segment
 			// cannot be checked for a gap.
-			v.endOffset = -1
-			v.addIndexes(indexes, math.MaxInt64, -1)
+			v.endOffset = unknown
+			v.addIndexesWithoutSegment(indexes)
 			continue
 		}
 
@@ -106,6 +106,7 @@ func (v *verifier) checkSegments() {
 			v.addEpochs(segment, isFirst)
 		}
 
+		// A segment without records has no next offset.
 		if segment.Summary.NextOffset >= 0 {
 			v.endOffset = segment.Summary.NextOffset
 		} else if v.endOffset < 0 {
@@ -122,15 +123,21 @@ func (v *verifier) openAndCheck(name metalog.Name, indexes indexSet) *File {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-
-	var result *File
-	if err == nil {
-		result, err = v.checkRecords(f, indexes)
-	}
 	if err != nil {
-		result = newFile(v.log.Path(name.Base), name.Kind, -1)
-		result.addProblem(kindUnreadable, "%v", err)
+		return v.unreadableFile(name, err)
 	}
+
+	result, err := v.checkRecords(f, indexes)
+	if err != nil {
+		return v.unreadableFile(name, err)
+	}
+	return result
+}
+
+// unreadableFile returns the result for a file that could not be read because of err.
+func (v *verifier) unreadableFile(name metalog.Name, err error) *File {
+	result := newFile(v.log.Path(name.Base), name.Kind, unknown)
+	result.addProblem(kindUnreadable, "%v", err)
 	return result
 }
 
@@ -149,7 +156,7 @@ func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
 			"the previous segment ends at offset %d, but this segment starts at offset %d", previousLast, base)
 		p.Position = 0
 	case v.isTopicLog:
-	// The offsets of a topic may have gaps.
+		// The offsets of a topic may have gaps.
 	case isFirst && base > 0 && !v.snapshotCovers(base):
 		p := segment.addProblemAt(kindStart, 0, base-1,
 			"the log starts at offset %d, but no snapshot covers the earlier offsets", base)
@@ -167,10 +174,7 @@ func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
 // below those of the previous segment.
 func (v *verifier) addEpochs(segment *File, isFirstSegment bool) {
 	for i, e := range segment.Summary.Epochs {
-		previous := int32(-1)
-		if n := len(v.epochs); n > 0 {
-			previous = v.epochs[n-1].Epoch
-		}
+		previous := v.lastEpoch()
 		if e.Elected {
 			v.elected[e.Epoch] = true
 		}
@@ -190,6 +194,14 @@ func (v *verifier) addEpochs(segment *File, isFirstSegment bool) {
 		}
 		v.epochs = append(v.epochs, e)
 	}
+}
+
+// lastEpoch returns the most recently recorded leader epoch, or -1 if there is none.
+func (v *verifier) lastEpoch() int32 {
+	if len(v.epochs) == 0 {
+		return -1
+	}
+	return v.epochs[len(v.epochs)-1].Epoch
 }
 
 // A newEpoch is a leader epoch whose first record is in the log.
@@ -214,13 +226,14 @@ func (v *verifier) checkElections() {
 func (v *verifier) epochAt(offset int64) (int32, bool) {
 	for _, e := range slices.Backward(v.epochs) {
 		if e.Offset <= offset {
-			return e.Epoch, v.startOffset >= 0 && offset >= v.startOffset && offset < v.endOffset
+			isInRange := v.startOffset <= offset && offset < v.endOffset
+			return e.Epoch, v.startOffset >= 0 && isInRange
 		}
 	}
 	return 0, false
 }
 
-// checkSnapshots verifies the bootstrap snapshot and all other snapshots.
+// checkSnapshots verifies bootstrap.checkpoint and all snapshots.
 func (v *verifier) checkSnapshots() {
 	names := v.log.Snapshots
 	if v.log.Bootstrap.Kind == metalog.Bootstrap {
@@ -245,10 +258,10 @@ func (v *verifier) checkSnapshotID(snapshot *File, name metalog.Name) {
 	epoch, isInLog := v.epochAt(lastOffset)
 	switch {
 	case isInLog && epoch != name.Epoch:
-		snapshot.addProblemAt(kindSnapshotID, -1, lastOffset,
+		snapshot.addProblemAt(kindSnapshotID, unknown, lastOffset,
 			"the snapshot has epoch %d, but offset %d in the log has epoch %d", name.Epoch, lastOffset, epoch)
 	case v.endOffset >= 0 && name.Offset > v.endOffset:
-		snapshot.addProblemAt(kindSnapshotID, -1, lastOffset,
+		snapshot.addProblemAt(kindSnapshotID, unknown, lastOffset,
 			"the snapshot ends at offset %d, but the log ends earlier, at offset %d", name.Offset, v.endOffset)
 	}
 }
@@ -261,7 +274,7 @@ func (v *verifier) addIgnoredFiles() {
 			continue
 		}
 
-		f := newFile(path, name.Kind, -1)
+		f := newFile(path, name.Kind, unknown)
 		f.Verdict = Ignored
 		switch {
 		case name.Deleted:

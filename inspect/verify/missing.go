@@ -34,10 +34,10 @@ func (v *verifier) checkMissingSegments() {
 
 	p := v.reportMissing(missing)
 	p.Lost = fmt.Sprintf("any metadata records from offset %d on", end)
-	if missing.reached > end {
+	if missing.knownEnd > end {
 		p.FirstOffset = OptionalInt(end)
-		p.LastOffset = OptionalInt(missing.reached - 1)
-		p.Lost = "at least " + formatOffsets(end, missing.reached-1)
+		p.LastOffset = OptionalInt(missing.knownEnd - 1)
+		p.Lost = "at least " + formatOffsets(end, missing.knownEnd-1)
 	}
 }
 
@@ -55,11 +55,11 @@ func FindMissingSegments(log *metalog.Log, end int64) *metalog.Damage {
 		File:        log.Path(metalog.SegmentName(missing.baseOffset)),
 		Kind:        MissingSegment,
 		FirstOffset: end,
-		LastOffset:  -1,
+		LastOffset:  unknown,
 		Err:         fmt.Errorf("this metadata log segment is missing or empty (%s)", missing.evidence),
 	}
-	if missing.reached > end {
-		damage.LastOffset = missing.reached - 1
+	if missing.knownEnd > end {
+		damage.LastOffset = missing.knownEnd - 1
 	}
 	return damage
 }
@@ -67,22 +67,14 @@ func FindMissingSegments(log *metalog.Log, end int64) *metalog.Damage {
 // A missingSegment is the first segment that is missing at the end of a log.
 type missingSegment struct {
 	baseOffset int64
-	evidence   string
-	reached    int64 // the highest end offset that the log is known to have had, or 0
+	evidence   string // describes the file that shows that the segment existed
+	knownEnd   int64  // the highest end offset that the log is known to have had, or 0
 }
 
 // findMissingSegment looks for evidence that the log once continued after end.
 func (v *verifier) findMissingSegment(end int64) (missingSegment, bool) {
-	// Kafka names a producer snapshot after the log end offset at which it was written, and
-	// deletes it when it truncates the log below that offset.
-	var producerState metalog.Name
-	for _, n := range v.log.Files {
-		if n.Kind == metalog.ProducerState && !n.Deleted && n.Offset > max(end, producerState.Offset) {
-			producerState = n
-		}
-	}
-
-	missing := missingSegment{baseOffset: end, reached: producerState.Offset}
+	producerState := v.newestProducerStateAfter(end)
+	missing := missingSegment{baseOffset: end, knownEnd: producerState.Offset}
 	if index, ok := v.orphanedIndex(); ok {
 		missing.baseOffset = index.Offset
 		missing.evidence = fmt.Sprintf("its index %s still exists", index.Base)
@@ -95,14 +87,31 @@ func (v *verifier) findMissingSegment(end int64) (missingSegment, bool) {
 	return missing, missing.evidence != ""
 }
 
-// reportMissing reports that the records of a segment are missing.
+// newestProducerStateAfter returns the newest producer snapshot whose offset is above end,
+// or a zero Name if there is none. Kafka names a producer snapshot after the log end offset
+// at which it was written, and deletes it when it truncates the log below that offset.
+func (v *verifier) newestProducerStateAfter(end int64) metalog.Name {
+	var newest metalog.Name
+	for _, name := range v.log.Files {
+		if name.Kind != metalog.ProducerState || name.Deleted {
+			continue
+		}
+		if name.Offset > max(end, newest.Offset) {
+			newest = name
+		}
+	}
+	return newest
+}
+
+// reportMissing adds and returns the problem for a missing segment. It adds the segment to
+// the results unless the file still exists.
 func (v *verifier) reportMissing(missing missingSegment) *Problem {
 	path := v.log.Path(metalog.SegmentName(missing.baseOffset))
 	if i := slices.IndexFunc(v.files, func(f *File) bool { return f.Path == path }); i >= 0 {
 		return v.files[i].addProblem(MissingSegment,
 			"the records of this metadata log segment are missing (%s)", missing.evidence)
 	}
-	f := v.addFile(newFile(path, metalog.Segment, -1))
+	f := v.addFile(newFile(path, metalog.Segment, unknown))
 	return f.addProblem(MissingSegment, "this metadata log segment is missing (%s)", missing.evidence)
 }
 
@@ -116,35 +125,38 @@ func (v *verifier) hasDamagedSegment() bool {
 // orphanedIndex returns the first index that is newer than all segments. An older index
 // without a segment proves nothing, because Kafka deletes old segments file by file.
 func (v *verifier) orphanedIndex() (metalog.Name, bool) {
-	newest := int64(-1)
+	newestSegment := int64(unknown)
 	if n := len(v.log.Segments); n > 0 {
-		newest = v.log.Segments[n-1].Offset
+		newestSegment = v.log.Segments[n-1].Offset
 	}
 
-	for _, n := range v.log.Files {
-		isIndex := n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex
-		if !isIndex || n.Deleted || n.Offset <= newest {
+	for _, name := range v.log.Files {
+		isIndex := name.Kind == metalog.OffsetIndex || name.Kind == metalog.TimeIndex
+		if !isIndex || name.Deleted || name.Offset <= newestSegment {
 			continue
 		}
 		// A running node may have created the segment after the directory was listed,
 		// or may be deleting it.
-		segment := metalog.SegmentName(n.Offset)
+		segment := metalog.SegmentName(name.Offset)
 		if v.isAbsent(segment) && v.isAbsent(segment+".deleted") {
-			return n, true
+			return name, true
 		}
 	}
 	return metalog.Name{}, false
 }
 
+// isAbsent reports whether the log certainly has no file with the given base name.
 func (v *verifier) isAbsent(base string) bool {
 	_, err := v.log.Stat(base)
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// evidenceOfEarlierLog describes what shows that a directory without segments once had
-// some: Kafka creates a segment when it first starts, and always keeps at least one.
-// It returns "" if there is no such evidence. The newest snapshot ends at snapshotEnd,
-// which is 0 if there is none. Unreadable files are reported by their own checks.
+// evidenceOfEarlierLog describes the evidence that Kafka has run on a directory that now
+// has no segments, or returns "" if there is none. Kafka creates a segment when it first
+// starts, and always keeps at least one.
+//
+// snapshotEnd is the end offset of the newest snapshot, or 0 if there is no snapshot.
+// Errors are ignored, because other checks report unreadable files.
 func (v *verifier) evidenceOfEarlierLog(snapshotEnd int64) string {
 	if len(v.log.Segments) > 0 {
 		return ""

@@ -19,23 +19,27 @@ import (
 func TestMissingSegmentIsReportedOnlyIfRecordsAreLost(t *testing.T) {
 	const dir = "node/" + metalog.PartitionDir
 	original := corpus.Load(t, "testdata", "startup-damage")
+
+	// Keep the directory even if all of its files are deleted, and mark the log directory as
+	// one that a broker has used.
 	original[dir] = &fstest.MapFile{Mode: fs.ModeDir}
 	original["node/recovery-point-offset-checkpoint"] = &fstest.MapFile{}
 
 	tests := []struct {
 		name        string
-		deleted     string // matches the names of the files to delete
-		emptied     string // matches the names of the files to truncate
+		deleted     string // regular expression for the base names of the files to delete
+		emptied     string // likewise for the files to truncate; optional
 		wantMissing bool
 	}{
 		{name: "all segments", deleted: `\.log$`, wantMissing: true},
-		{name: "active segment", deleted: `11277\.log$`, wantMissing: true},
+		{name: "active segment, which starts at offset 11277", deleted: `11277\.log$`, wantMissing: true},
 		{name: "all segments and snapshots", deleted: `\.(log|checkpoint)$`, wantMissing: true},
 		{name: "all segments and indexes", deleted: `(log|index)$`, wantMissing: true},
 		{name: "all numbered files", deleted: `^0`, wantMissing: true},
 		{name: "all but quorum-state", deleted: `^[^q]`, wantMissing: true},
 		{name: "all files", deleted: `.`, wantMissing: true},
 		{
+			// Only the segment at offset 0 remains, and it is empty.
 			name:        "contents of the only segment",
 			deleted:     `([1-9]\d*\.log|index|checkpoint)$`,
 			emptied:     `\.log$`,
@@ -48,15 +52,11 @@ func TestMissingSegmentIsReportedOnlyIfRecordsAreLost(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			files := maps.Clone(original)
-			for name := range files {
-				if path.Dir(name) != dir {
-					continue
-				}
-				base := path.Base(name)
-				switch {
-				case regexp.MustCompile(test.deleted).MatchString(base):
-					delete(files, name)
-				case test.emptied != "" && regexp.MustCompile(test.emptied).MatchString(base):
+			for _, name := range matchingFiles(files, dir, test.deleted) {
+				delete(files, name)
+			}
+			if test.emptied != "" {
+				for _, name := range matchingFiles(files, dir, test.emptied) {
 					files[name] = &fstest.MapFile{}
 				}
 			}
@@ -71,4 +71,16 @@ func TestMissingSegmentIsReportedOnlyIfRecordsAreLost(t *testing.T) {
 			}
 		})
 	}
+}
+
+// matchingFiles returns the paths of the files in dir whose base names match pattern.
+func matchingFiles(files fstest.MapFS, dir, pattern string) []string {
+	re := regexp.MustCompile(pattern)
+	var names []string
+	for name := range files {
+		if path.Dir(name) == dir && re.MatchString(path.Base(name)) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

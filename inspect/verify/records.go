@@ -32,36 +32,8 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 		return nil, err
 	}
 
-	result := newFile(f.Path, f.Name.Kind, summary.Size)
-	result.Summary = summary
-	if summary.FirstOffset >= 0 {
-		result.Contents = &Contents{
-			FirstOffset: summary.FirstOffset,
-			LastOffset:  OptionalInt(summary.NextOffset - 1),
-			Batches:     summary.Batches,
-			Records:     summary.Records,
-		}
-	}
-
-	for _, damage := range summary.Damage {
-		i := slices.IndexFunc(indexes, func(x *index) bool { return x.Path == damage.File })
-		if i >= 0 {
-			indexes[i].addDamage(damage)
-			continue
-		}
-		problem := newProblem(damage)
-		if f.Name.Kind == metalog.Segment {
-			problem.consequence = recoveryConsequence(f, damage)
-		}
-		result.add(problem)
-	}
-	if summary.DamageCount > listing.MaxDamage {
-		result.Count = summary.DamageCount
-	}
-	if summary.Unknown != nil {
-		result.add(unknownRecordProblem(summary))
-	}
-
+	result := summarizedFile(f, summary)
+	reportDamage(f, result, indexes)
 	if summary.Size == 0 {
 		result.addNote("the file is empty")
 	}
@@ -77,6 +49,47 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 		checkHeaderAndFooter(result)
 	}
 	return result, nil
+}
+
+// summarizedFile returns a result that describes the contents of f and has no problems yet.
+func summarizedFile(f *metalog.File, summary *listing.Summary) *File {
+	result := newFile(f.Path, f.Name.Kind, summary.Size)
+	result.Summary = summary
+	if summary.FirstOffset >= 0 {
+		result.Contents = &Contents{
+			FirstOffset: summary.FirstOffset,
+			LastOffset:  OptionalInt(summary.NextOffset - 1),
+			Batches:     summary.Batches,
+			Records:     summary.Records,
+		}
+	}
+	return result
+}
+
+// reportDamage turns the damage in result.Summary into problems of result, or of the index
+// that the damage concerns. f is the file that result describes.
+func reportDamage(f *metalog.File, result *File, indexes indexSet) {
+	summary := result.Summary
+	for _, damage := range summary.Damage {
+		i := slices.IndexFunc(indexes, func(idx *index) bool { return idx.Path == damage.File })
+		if i >= 0 {
+			indexes[i].addDamage(damage)
+			continue
+		}
+		problem := newProblem(damage)
+		if f.Name.Kind == metalog.Segment {
+			problem.consequence = recoveryConsequence(f, damage)
+		}
+		result.add(problem)
+	}
+
+	// summary.Damage is limited in length, but the count includes all damage.
+	if summary.DamageCount > listing.MaxDamage {
+		result.Count = summary.DamageCount
+	}
+	if summary.Unknown != nil {
+		result.add(unknownRecordProblem(summary))
+	}
 }
 
 // unknownRecordProblem returns one problem for all records of unknown types or versions.
@@ -97,10 +110,12 @@ func recoveryConsequence(segment *metalog.File, d *metalog.Damage) consequence {
 	if d.Truncates() {
 		return consequence{stage: stageRecovery}
 	}
-	if d.Kind != metalog.Gap && d.Kind != metalog.Overlap && d.Kind != metalog.BadOffset {
+	hasWrongOffset := d.Kind == metalog.Gap || d.Kind == metalog.Overlap || d.Kind == metalog.BadOffset
+	if !hasWrongOffset {
 		return consequence{}
 	}
 
+	// Without a readable header, there is no offset that could be out of range.
 	var data [record.HeaderSize]byte
 	if _, err := segment.ReadAt(data[:], d.Position); err != nil {
 		return consequence{}
@@ -117,7 +132,8 @@ func recoveryConsequence(segment *metalog.File, d *metalog.Damage) consequence {
 	// Kafka moves an overflowing last batch to a new segment (LogLoader.retryOnOffsetOverflow).
 	size, _ := segment.Size() //nolint:errcheck // the size has been read before
 	isLastBatch := segment.Active && d.Position+record.LogOverhead+int64(batch.Length) == size
-	if isInRange || isLastBatch && relativeOffset >= 0 {
+	isMovedToNewSegment := isLastBatch && relativeOffset > math.MaxInt32
+	if isInRange || isMovedToNewSegment {
 		return consequence{}
 	}
 

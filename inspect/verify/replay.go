@@ -12,6 +12,7 @@ import (
 
 // A Replay holds the result of replaying a metadata log.
 type Replay struct {
+	// Log is the directory of the log, as shown to the user.
 	Log string `json:"directory"`
 	// Partition is the number of partitions at the end of the log.
 	Partition int `json:"partitionCount"`
@@ -24,6 +25,7 @@ type Replay struct {
 // Replay replays log and appends the result to r.Replays, with secrets masked. It returns
 // an error if the log cannot be read.
 func (r *Report) Replay(log *metalog.Log) error {
+	// Empty lists are encoded as [], not as null.
 	result := &Replay{Log: log.Path(""), Snapshots: []image.CheckedSnapshot{}, Problems: []image.Problem{}}
 	state, snapshots, err := image.CheckSnapshots(log, image.Options{
 		Release:   release.Newest(),

@@ -45,9 +45,9 @@ func (r *Report) Text(quiet bool) string {
 	r = text.Escaped(r)
 
 	var b strings.Builder
-	count := map[Verdict]int{}
+	filesByVerdict := map[Verdict]int{}
 	for _, f := range r.Files {
-		count[f.Verdict]++
+		filesByVerdict[f.Verdict]++
 		if !quiet || f.Verdict == Damaged {
 			f.writeText(&b)
 		}
@@ -61,9 +61,10 @@ func (r *Report) Text(quiet bool) string {
 		}
 	}
 
-	fmt.Fprintf(&b, "%s: %d valid, %d damaged",
-		text.Count(len(r.Files), "file"), count[Valid]+count[Unfinished], count[Damaged])
-	if n := count[Ignored]; n > 0 {
+	// An unfinished batch is not damage, so such a file counts as valid.
+	valid := filesByVerdict[Valid] + filesByVerdict[Unfinished]
+	fmt.Fprintf(&b, "%s: %d valid, %d damaged", text.Count(len(r.Files), "file"), valid, filesByVerdict[Damaged])
+	if n := filesByVerdict[Ignored]; n > 0 {
 		fmt.Fprintf(&b, ", %d ignored", n)
 	}
 	b.WriteString("\n")

@@ -3,30 +3,22 @@ package verify
 import (
 	"errors"
 	"io/fs"
-	"math"
 	"path"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// SingleFile verifies the file with the given name in fsys, which messages call displayPath.
-// It ignores the other files of the directory, except that an index is compared with its
-// segment. A file with an unrecognized name is assumed to contain record batches.
+// SingleFile verifies the named file in fsys, and reports it under displayPath. It ignores
+// the other files of the directory, except that an index is compared with its segment. A
+// file with an unrecognized name is assumed to contain record batches.
 func SingleFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 	parsed := metalog.ParseName(name)
 	if parsed.Kind.HasRecords() || parsed.Kind == metalog.Other {
-		f, err := metalog.OpenFile(fsys, name, displayPath)
-		if err != nil {
-			return nil, err
-		}
-		result, err := newVerifier(nil).checkRecords(f, nil)
-		if err != nil {
-			return nil, err
-		}
-		return NewReport(result), nil
+		return singleRecordFile(fsys, name, displayPath)
 	}
 
+	// Indexes and state files are read through the log that contains them.
 	displayDir := strings.TrimSuffix(strings.TrimSuffix(displayPath, parsed.Base), "/")
 	log, err := metalog.OpenLog(fsys, path.Dir(name), displayDir)
 	if err != nil {
@@ -34,12 +26,27 @@ func SingleFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 	}
 
 	v := newVerifier(log)
-	if stateFileChecks[parsed.Kind] != nil {
+	if isStateFile(parsed.Kind) {
 		v.checkStateFile(parsed.Base, parsed.Kind)
 	} else {
 		err = v.checkSingleIndex(parsed)
 	}
 	return NewReport(v.files...), err
+}
+
+// singleRecordFile implements [SingleFile] for a file that contains record batches.
+func singleRecordFile(fsys fs.FS, name, displayPath string) (*Report, error) {
+	f, err := metalog.OpenFile(fsys, name, displayPath)
+	if err != nil {
+		return nil, err
+	}
+
+	// Without indexes to compare, the verifier needs no log.
+	result, err := newVerifier(nil).checkRecords(f, nil)
+	if err != nil {
+		return nil, err
+	}
+	return NewReport(result), nil
 }
 
 // checkSingleIndex verifies an index against its segment, and leaves the segment out of
@@ -50,8 +57,9 @@ func (v *verifier) checkSingleIndex(name metalog.Name) error {
 	segmentName := strings.TrimSuffix(name.Base, path.Ext(name.Base)) + ".log"
 	f, err := v.log.Open(metalog.ParseName(segmentName))
 	if errors.Is(err, fs.ErrNotExist) {
-		v.addIndexes(indexes, math.MaxInt64, -1)
-		v.files[0].addNote("the log segment for this index is missing, so only the index itself was checked")
+		v.addIndexesWithoutSegment(indexes)
+		indexFile := v.files[0]
+		indexFile.addNote("the log segment for this index is missing, so only the index itself was checked")
 		return nil
 	}
 	if err != nil {

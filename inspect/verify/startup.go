@@ -26,8 +26,8 @@ type StartUp struct {
 	Starts bool   `json:"starts"`
 	Stops  string `json:"why,omitempty"` // why the node fails to start, or "" if it starts
 
-	// Resumes points to End, and Lost counts the records that the log had from End on.
-	// Both are set only if the node starts.
+	// Resumes is the offset at which the node continues, and Lost is the number of records
+	// that the log had from that offset on. Both are set only if the node starts.
 	Resumes *int64 `json:"endOffset,omitempty"`
 	Lost    int64  `json:"lostRecordCount"`
 
@@ -36,10 +36,16 @@ type StartUp struct {
 
 	lastOffset      int64        // the last offset of the log before recovery
 	snapshot        metalog.Name // the snapshot that is loaded; its Kind is Other if there is none
-	truncateAt      int64        // the offset at which recovery truncates the log, or -1
+	truncateAt      int64        // the offset at which recovery truncates the log, or notTruncated
 	discardsLog     bool         // the snapshot is ahead of the recovered log, which restarts after it
 	missingSegments bool         // the log may have had records after lastOffset
 }
+
+// notTruncated is the truncateAt of a log that recovery does not truncate.
+const notTruncated = -1
+
+// truncatesLog reports whether recovery truncates the log.
+func (s *StartUp) truncatesLog() bool { return s.truncateAt != notTruncated }
 
 // String returns the prediction as a phrase that follows the word "Kafka".
 func (s *StartUp) String() string {
@@ -64,7 +70,7 @@ func (s *StartUp) describeLoss() string {
 // It also sets the Kafka and Effect fields of the files' problems. If the log cannot be
 // read, Forecast returns the error together with a prediction that the node fails.
 func Forecast(log *metalog.Log, files []*File) (*StartUp, error) {
-	s := &StartUp{Log: log.LogDir().Path, lastOffset: -1, truncateAt: -1}
+	s := &StartUp{Log: log.LogDir().Path, lastOffset: unknown, truncateAt: notTruncated}
 	if n := len(log.Snapshots); n > 0 {
 		s.snapshot = log.Snapshots[n-1]
 	}
@@ -108,16 +114,7 @@ func (s *StartUp) simulateRecovery(files []*File, snapshots []metalog.Name) {
 	var end metalog.OffsetAndEpoch
 	for _, f := range files {
 		for _, p := range f.Problems {
-			switch {
-			case p.stage == stageOverflow && s.truncateAt >= 0:
-				// Recovery truncates the log before it reaches the invalid offset.
-				p.consequence = consequence{stage: stageRecovery}
-			case p.stage == stageOverflow || p.stage == stageOpen:
-				p.stage = stageOpen
-				s.fail(f.Path + ": " + p.Message)
-			case p.stage == stageRecovery && s.truncateAt < 0:
-				s.truncateAt = max(int64(p.FirstOffset), 0)
-			}
+			s.recoverFrom(f, p)
 		}
 
 		if f.Kind != metalog.Segment || f.Summary == nil {
@@ -125,19 +122,39 @@ func (s *StartUp) simulateRecovery(files []*File, snapshots []metalog.Name) {
 		}
 		s.lastOffset = max(s.lastOffset, f.Summary.NextOffset-1)
 		for _, e := range f.Summary.Epochs {
-			if s.truncateAt < 0 || e.Offset < s.truncateAt {
+			if !s.truncatesLog() || e.Offset < s.truncateAt {
 				end.Epoch = max(end.Epoch, e.Epoch)
 			}
 		}
 	}
 
 	end.Offset = s.lastOffset + 1
-	if s.truncateAt >= 0 {
+	if s.truncatesLog() {
 		end.Offset = min(end.Offset, s.truncateAt)
 	}
 	resumed := end.Resumed(snapshots)
 	s.End = resumed.Offset
 	s.discardsLog = resumed != end
+}
+
+// recoverFrom simulates how recovery handles problem p of f. It must receive the problems in
+// log order, because only the first truncation takes effect.
+func (s *StartUp) recoverFrom(f *File, p *Problem) {
+	switch {
+	case p.stage == stageOverflow && s.truncatesLog():
+		// Recovery truncates the log before it reaches the invalid offset.
+		p.consequence = consequence{stage: stageRecovery}
+	case p.stage == stageOverflow || p.stage == stageOpen:
+		p.stage = stageOpen
+		s.fail(f.Path + ": " + p.Message)
+	case p.stage == stageRecovery && !s.truncatesLog():
+		s.truncateAt = max(int64(p.FirstOffset), 0)
+	}
+}
+
+// isRemovedByRecovery reports whether recovery removes the segment data at offset.
+func (s *StartUp) isRemovedByRecovery(offset int64) bool {
+	return s.discardsLog || offset >= s.End
 }
 
 // simulateLoad replays the newest snapshot and the recovered log into s.State. It stops
@@ -153,12 +170,13 @@ func (s *StartUp) simulateLoad(log *metalog.Log) error {
 	})
 	s.State = builder.Image()
 
+	// The first record of a snapshot must be its header.
 	expectsHeader := s.snapshot.Kind == metalog.Snapshot
 	for r, err := range log.Records(metalog.Span{From: metalog.End, To: s.End, AsKafka: true}) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
 			isInSegment := metalog.ParseName(damage.File).Kind == metalog.Segment
-			if isInSegment && (s.discardsLog || damage.FirstOffset >= s.End) {
-				return nil // recovery has removed the rest of the log
+			if isInSegment && s.isRemovedByRecovery(damage.FirstOffset) {
+				return nil // the rest of the log is gone too
 			}
 			if isFatalToRead(damage) {
 				s.failAt(max(damage.FirstOffset, 0), "%s: %v", damage.File, damage.Err)
@@ -173,8 +191,8 @@ func (s *StartUp) simulateLoad(log *metalog.Log) error {
 		}
 		expectsHeader = false
 
-		if unknown, ok := r.Record.(*metadata.Unknown); ok {
-			s.failAt(r.Offset, "%v", unknown)
+		if unknownRecord, ok := r.Record.(*metadata.Unknown); ok {
+			s.failAt(r.Offset, "%v", unknownRecord)
 		}
 		if s.Stops != "" {
 			return nil
@@ -223,8 +241,12 @@ func (s *StartUp) explain(f *File, p *Problem) {
 
 	isSegment := f.Kind == metalog.Segment
 	isSnapshot := f.Kind == metalog.Snapshot
+	holdsLogRecords := isSegment || isSnapshot
+
 	causesTruncation := isSegment && p.stage == stageRecovery && int64(p.FirstOffset) == s.truncateAt
-	isTruncated := isSegment && s.truncateAt >= 0 && (s.discardsLog || int64(p.FirstOffset) >= s.truncateAt)
+	isInRemovedRange := s.discardsLog || int64(p.FirstOffset) >= s.truncateAt
+	isTruncated := isSegment && s.truncatesLog() && isInRemovedRange
+
 	isOlderSnapshot := isSnapshot && f.Summary != nil && f.Summary.Name != s.snapshot
 	precedesSnapshot := isSegment && int64(p.LastOffset) < s.snapshot.Offset
 
@@ -233,14 +255,14 @@ func (s *StartUp) explain(f *File, p *Problem) {
 		p.Effect = Stops
 	case p.Kind == MissingSegment:
 		s.explainMissingSegment(p)
-	case p.stage == stageNone, !isSegment && !isSnapshot:
-	// The outcome does not depend on the other files.
+	case p.stage == stageNone || !holdsLogRecords:
+		// The outcome does not depend on the other files.
 	case causesTruncation:
 		s.explainTruncation(p)
 	case isTruncated:
 		p.Kafka = fmt.Sprintf("will discard this data, because another problem makes Kafka truncate the log at "+
 			"offset %d", s.truncateAt)
-	case isOlderSnapshot, precedesSnapshot:
+	case isOlderSnapshot || precedesSnapshot:
 		p.Kafka = "will skip this data because it loads the newer snapshot " + s.snapshot.Base
 	case s.Stops != "":
 		p.Kafka = "will fail to start: " + s.Stops

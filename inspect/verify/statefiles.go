@@ -20,6 +20,9 @@ var stateFileChecks = map[metalog.Kind]func(v *verifier, f *File, data []byte) e
 	metalog.MetaProperties:    (*verifier).checkMetaProperties,
 }
 
+// isStateFile reports whether checkStateFile can verify files of the given kind.
+func isStateFile(kind metalog.Kind) bool { return stateFileChecks[kind] != nil }
+
 // checkStateFile verifies the state file with the given base name, if it exists.
 func (v *verifier) checkStateFile(base string, kind metalog.Kind) {
 	data, err := v.log.ReadFile(base)
@@ -104,21 +107,26 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart) {
 		logStart = max(logStart, entries[0].Offset)
 	}
 
-	checkpointed := map[int32]int64{}
+	v.checkEpochsAreListed(f, entries, logStart)
+	v.checkListedEpochsExist(f, entries, logStart)
+}
+
+// checkEpochsAreListed checks that entries has the start offset of every epoch in the log
+// from logStart on.
+func (v *verifier) checkEpochsAreListed(f *File, entries []metalog.EpochStart, logStart int64) {
+	listedOffsets := map[int32]int64{}
 	for _, e := range entries {
-		checkpointed[e.Epoch] = e.Offset
+		listedOffsets[e.Epoch] = e.Offset
 	}
 
-	isInLog := map[int32]bool{}
 	for i, e := range v.epochs {
-		isInLog[e.Epoch] = true
 		endsBeforeLogStart := i+1 < len(v.epochs) && v.epochs[i+1].Offset <= logStart
 		if endsBeforeLogStart {
 			continue
 		}
 
 		// For the epoch that contains the log start offset, any offset up to there is valid.
-		offset, isListed := checkpointed[e.Epoch]
+		offset, isListed := listedOffsets[e.Epoch]
 		bothPrecedeLogStart := e.Offset <= logStart && offset <= logStart
 		isValid := offset == e.Offset || bothPrecedeLogStart
 		switch {
@@ -129,6 +137,15 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart) {
 			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
 				"epoch %d starts at offset %d in the log, but at offset %d in this file", e.Epoch, e.Offset, offset)
 		}
+	}
+}
+
+// checkListedEpochsExist checks that the log contains the epoch of every entry that lies
+// between logStart and the end of the log.
+func (v *verifier) checkListedEpochsExist(f *File, entries []metalog.EpochStart, logStart int64) {
+	isInLog := map[int32]bool{}
+	for _, e := range v.epochs {
+		isInLog[e.Epoch] = true
 	}
 
 	for _, e := range entries {
@@ -150,7 +167,7 @@ func (v *verifier) checkQuorumState(f *File, data []byte) error {
 		return nil // An empty log has no epoch to compare with.
 	}
 
-	logEpoch := v.epochs[len(v.epochs)-1].Epoch
+	logEpoch := v.lastEpoch()
 	if state.LeaderEpoch < logEpoch {
 		f.addProblem(kindQuorum, "quorum-state has epoch %d, but the log contains records from epoch %d",
 			state.LeaderEpoch, logEpoch)

@@ -22,8 +22,9 @@ func TestTopicPartition(t *testing.T) {
 		if !report.Valid {
 			t.Errorf("got problems %v, want none", problemKinds(report))
 		}
-		if len(report.Files) < 10 {
-			t.Errorf("verified %d files, want at least 10", len(report.Files))
+		const minFiles = 10 // ensures that the log was not valid merely because it was skipped
+		if len(report.Files) < minFiles {
+			t.Errorf("verified %d files, want at least %d", len(report.Files), minFiles)
 		}
 	})
 

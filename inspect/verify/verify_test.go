@@ -1,12 +1,10 @@
 package verify_test
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -15,13 +13,12 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 const corpusDir = "../../testdata/corpus"
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 // Paths in the "snapshots" scenario of the corpus.
 const (
@@ -38,6 +35,7 @@ var validScenarios = []string{
 	"quorum-3c2b", "snapshots", "upgrade", "zk-migration",
 }
 
+// verifyDir verifies the log in dir.
 func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
 	t.Helper()
 	log, err := metalog.OpenLog(fsys, dir, dir)
@@ -47,14 +45,28 @@ func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
 	return verify.Log(log)
 }
 
+// problemKinds returns the kinds of all problems in r, in order.
+func problemKinds(r *verify.Report) []metalog.DamageKind {
+	var kinds []metalog.DamageKind
+	for _, f := range r.Files {
+		for _, p := range f.Problems {
+			kinds = append(kinds, p.Kind)
+		}
+	}
+	return kinds
+}
+
 // The files of real clusters, including those of killed nodes, must cause no false alarms.
 func TestValidCorpusHasNoProblems(t *testing.T) {
+	// These lower bounds ensure that the test does not pass because it found nothing to check.
+	const minDirs, minFiles = 40, 400
+
 	dirs, err := metalog.Find(corpus.Load(t, corpusDir, validScenarios...), ".", ".")
 	if err != nil {
 		t.Fatalf("Find: %v", err)
 	}
-	if len(dirs) < 40 {
-		t.Fatalf("found %d directories, want at least 40", len(dirs))
+	if len(dirs) < minDirs {
+		t.Fatalf("found %d directories, want at least %d", len(dirs), minDirs)
 	}
 
 	count := 0
@@ -67,8 +79,8 @@ func TestValidCorpusHasNoProblems(t *testing.T) {
 			}
 		}
 	}
-	if count < 400 {
-		t.Errorf("verified %d files, want at least 400", count)
+	if count < minFiles {
+		t.Errorf("verified %d files, want at least %d", count, minFiles)
 	}
 }
 
@@ -92,21 +104,10 @@ func TestDamagedCorpus(t *testing.T) {
 		}
 	}
 
-	const golden = "testdata/damage.golden"
-	if *update {
-		if err := os.WriteFile(golden, []byte(got.String()), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got.String() != string(want) {
-		t.Errorf("the results differ from %s; got:\n%s", golden, got.String())
-	}
+	golden.Check(t, "damage.golden", got.String())
 }
 
+// writeGoldenEntry writes the verdict, problems and notes of f in the golden file's format.
 func writeGoldenEntry(w io.Writer, f *verify.File) {
 	fmt.Fprintf(w, "%s %s\n", f.Verdict, f.Path)
 	for _, p := range f.Problems {
@@ -121,18 +122,21 @@ func writeGoldenEntry(w io.Writer, f *verify.File) {
 func TestIncompleteLastBatchIsNotDamage(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	const (
-		logEndOffset = 2114
+		logEndOffset = 2114 // of the scenario
+		leaderEpoch  = 1
+		timestampMs  = 0
 		writtenBytes = 70 // the batch header and a part of the record
 	)
 	// The value has frame version 1, type 20 (NoOpRecord), version 0 and no tagged fields.
 	noOp := record.Record{Value: []byte{1, 20, 0, 0}}
-	nextBatch := record.AppendBatch(nil, record.NewBatch(logEndOffset, 1, 0), []record.Record{noOp})
+	header := record.NewBatch(logEndOffset, leaderEpoch, timestampMs)
+	nextBatch := record.AppendBatch(nil, header, []record.Record{noOp})
 	files[lastSegment] = &fstest.MapFile{Data: slices.Concat(files[lastSegment].Data, nextBatch[:writtenBytes])}
 
 	report := verifyDir(t, files, logDir)
 	for _, f := range report.Files {
 		wantUnfinished := f.Path == lastSegment
-		if (f.Verdict == verify.Unfinished) != wantUnfinished {
+		if got := f.Verdict == verify.Unfinished; got != wantUnfinished {
 			t.Errorf("%s is %s, want unfinished = %t", f.Path, f.Verdict, wantUnfinished)
 		}
 	}
@@ -219,7 +223,7 @@ func TestUnreadableFileDoesNotAffectOtherFiles(t *testing.T) {
 			report := verifyDir(t, denyingFS{MapFS: files, denied: denied}, logDir)
 			for _, f := range report.Files {
 				wantDamaged := f.Path == denied
-				if (f.Verdict == verify.Damaged) != wantDamaged {
+				if got := f.Verdict == verify.Damaged; got != wantDamaged {
 					t.Errorf("%s is %s, want damaged = %t; problems: %+v", f.Path, f.Verdict, wantDamaged, f.Problems)
 				} else if wantDamaged && f.Problems[0].Kind != "unreadable" {
 					t.Errorf("%s: got problem %q, want unreadable", f.Path, f.Problems[0].Kind)
