@@ -1,4 +1,4 @@
-// This file builds the command lines of Kafka's tools that appear in fixes.
+// This file builds the command lines of Kafka's tools that findings suggest as a fix.
 
 package disks
 
@@ -26,35 +26,44 @@ func (p toolPartition) String() string {
 	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 }
 
+// partitionName returns the name of a partition, such as "orders-0".
 func partitionName(topic *image.Topic, partition *image.Partition) string {
 	return toolPartition{Topic: topic.Name, Partition: partition.ID}.String()
 }
 
-// selectUnsettled returns those of [image.Topics.Unsettled] for which include is true.
+// selectUnsettled returns the partitions for which include is true, among those that are
+// offline, under-replicated or being reassigned.
 func selectUnsettled(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
-	var selected []toolPartition
-	var p image.Partition // include makes it escape, so one variable serves all iterations
+	// The partition escapes to the heap through include. Declaring it outside the loop
+	// avoids an allocation per iteration.
+	var partition image.Partition
 	var topic *image.Topic
-	for topic, p = range metadata.Topics.Unsettled() {
-		if include(&p) {
-			selected = append(selected, toolPartition{Topic: topic.Name, Partition: p.ID, Replicas: p.Replicas})
+
+	var selected []toolPartition
+	for topic, partition = range metadata.Topics.Unsettled() {
+		if include(&partition) {
+			selected = append(selected, toolPartition{
+				Topic:     topic.Name,
+				Partition: partition.ID,
+				Replicas:  partition.Replicas,
+			})
 		}
 	}
 	return selected
 }
 
-// uncleanElectionCommand returns a command that runs an unclean leader election for
-// partitions.
-func uncleanElectionCommand(partitions []toolPartition, metadata *image.Image) string {
+// formatUncleanElection returns a command that runs an unclean leader election for the
+// given partitions.
+func formatUncleanElection(partitions []toolPartition, metadata *image.Image) string {
+	input := map[string]any{"partitions": partitions}
 	return fmt.Sprintf("%s | kafka-leader-election.sh --election-type unclean --bootstrap-server %s "+
-		"--path-to-json-file /dev/stdin",
-		echoJSON(map[string]any{"partitions": partitions}), BootstrapServer(metadata, "--admin.config"))
+		"--path-to-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--admin.config"))
 }
 
-// cancelReassignmentCommand returns a command that cancels the reassignment of partitions.
-// It preserves the throttles, because to clear them, the tool would wait a minute for any
-// dead broker and then fail.
-func cancelReassignmentCommand(partitions []toolPartition, metadata *image.Image) string {
+// formatCancelReassignment returns a command that cancels the reassignment of the given
+// partitions. The command preserves the throttles: an attempt to clear them on a dead
+// broker would block for a minute and then fail.
+func formatCancelReassignment(partitions []toolPartition, metadata *image.Image) string {
 	input := map[string]any{"version": 1, "partitions": partitions}
 	return fmt.Sprintf("%s | kafka-reassign-partitions.sh --cancel --preserve-throttles --bootstrap-server %s "+
 		"--reassignment-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--command-config"))
@@ -78,20 +87,23 @@ func CancelReassignmentsCommand(topics []string, metadata *image.Image) string {
 	if len(moves) == 0 {
 		return ""
 	}
-	return cancelReassignmentCommand(moves, metadata)
+	return formatCancelReassignment(moves, metadata)
 }
 
 // UncleanElectionCommand returns a command that runs an unclean election for the offline
 // partitions that have no replica that Kafka would elect. It returns "" if there are none.
 func UncleanElectionCommand(metadata *image.Image) string {
-	stuck := selectUnsettled(metadata, func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 })
-	if len(stuck) == 0 {
+	needsUncleanElection := func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 }
+	partitions := selectUnsettled(metadata, needsUncleanElection)
+	if len(partitions) == 0 {
 		return ""
 	}
-	for i := range stuck {
-		stuck[i].Replicas = nil
+
+	// The input of kafka-leader-election.sh does not list replicas.
+	for i := range partitions {
+		partitions[i].Replicas = nil
 	}
-	return uncleanElectionCommand(stuck, metadata)
+	return formatUncleanElection(partitions, metadata)
 }
 
 // echoJSON returns a shell command that prints value as JSON.
@@ -102,7 +114,8 @@ func echoJSON(value map[string]any) string {
 
 // BootstrapServer returns the argument for the --bootstrap-server flag of a Kafka tool: the
 // address of a running broker. If the listener is secured, configFlag and a placeholder for
-// the client properties file follow the address.
+// the client properties file follow the address. If no broker is running, the result is a
+// placeholder.
 func BootstrapServer(metadata *image.Image, configFlag string) string {
 	const plaintext = 0 // SecurityProtocol.PLAINTEXT
 	isPlaintext := func(endpoint image.Endpoint) bool { return endpoint.Protocol == plaintext }
@@ -113,11 +126,14 @@ func BootstrapServer(metadata *image.Image, configFlag string) string {
 			continue
 		}
 
-		endpoint := broker.Endpoints[max(0, slices.IndexFunc(broker.Endpoints, isPlaintext))]
-		server := config.AddressOrPlaceholder(
-			remote.Server(endpoint.Host, endpoint.Port),
-			fmt.Sprintf("BROKER%d:PORT", id),
-		)
+		// Prefer a plaintext listener, which works without a client properties file.
+		endpoint := broker.Endpoints[0]
+		if i := slices.IndexFunc(broker.Endpoints, isPlaintext); i >= 0 {
+			endpoint = broker.Endpoints[i]
+		}
+
+		placeholder := fmt.Sprintf("BROKER%d:PORT", id)
+		server := config.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
 		if !isPlaintext(endpoint) {
 			server += " " + configFlag + " client.properties"
 		}

@@ -1,8 +1,6 @@
 package disks
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -23,11 +20,12 @@ type Comparison struct {
 	Registered  bool   `json:"registered"`     // the metadata has a registration of the broker
 	Partitions  int    `json:"partitionCount"` // the number of partition directories
 
-	// Endangered are the replicas that the broker will not serve as they are.
+	// Endangered are the replicas that do not match the metadata.
 	Endangered []Endangered `json:"endangered"`
 	// Unreadable are the replicas that were not compared because their topic ID is unknown.
 	Unreadable []string `json:"unreadable"`
-	// Expiring is the finding of [FindUntrimmedIndexes], or nil.
+	// Expiring reports the replicas whose newest records retention will delete, or is nil.
+	// See [FindUntrimmedIndexes].
 	Expiring *finding.Finding `json:"expiring,omitempty"`
 }
 
@@ -72,51 +70,52 @@ type Endangered struct {
 	ExpectedTopicID string  `json:"expectedTopicId"` // empty if the metadata has no such topic
 	Replicas        []int32 `json:"replicas"`        // the partition's replicas in the metadata
 
-	// The epochs on disk and in the metadata are -1 unless Danger is [LaterLeaderEpoch].
+	// LeaderEpoch is the epoch on disk, and KnownLeaderEpoch is the epoch in the metadata.
+	// Both are -1 unless Danger is [LaterLeaderEpoch].
 	LeaderEpoch      int32 `json:"leaderEpoch"`
 	KnownLeaderEpoch int32 `json:"knownLeaderEpoch"`
 }
 
-// CheckComparable returns an error unless a directory belongs to a node and its replicas
-// are known. The other functions in this package require that.
-func CheckComparable(dir *collect.Directory) error {
-	hint := "pass a broker's log directory, as listed in its log.dirs"
-	meta := dir.Meta.Value
+// noEpoch is the value of a leader epoch that is unknown or does not apply.
+const noEpoch = -1
 
-	var problem string
+// CheckComparable returns an error unless dir is formatted for a node and its replicas
+// could be listed. The other functions in this package require such a directory.
+func CheckComparable(dir *collect.Directory) error {
+	const wrongPathHint = "pass a broker's log directory, as listed in its log.dirs"
+	reject := func(problem, hint string) error {
+		return fault.New(fault.Usage, hint, "cannot use %q as a broker's log directory: %s", dir.Path, problem)
+	}
+
+	meta := dir.Meta.Value
 	switch {
 	case !dir.Meta.Known():
-		problem = dir.Meta.Reason.Message
-		hint = dir.Meta.Reason.Hint
+		return reject(dir.Meta.Reason.Message, dir.Meta.Reason.Hint)
 	case dir.Absent:
-		problem = "the directory does not exist"
+		return reject("the directory does not exist", wrongPathHint)
 	case meta.State == collect.Unformatted:
-		problem = "the directory has no meta.properties"
+		return reject("the directory has no meta.properties", wrongPathHint)
 	case meta.State != collect.Formatted:
-		problem = "cannot read meta.properties (" + meta.Error + ")"
+		return reject("cannot read meta.properties ("+meta.Error+")", wrongPathHint)
 	case meta.NodeID == nil:
-		problem = "meta.properties has no node ID"
+		return reject("meta.properties has no node ID", wrongPathHint)
 	case !dir.Contents.Known():
-		problem = dir.Contents.Reason.Message
-		hint = dir.Contents.Reason.Hint
-	default:
-		for _, file := range dir.Contents.Value.BadFiles {
-			if file.Path == dir.Path {
-				problem = file.Error
-				hint = "check dmesg for disk errors"
-			}
-		}
+		return reject(dir.Contents.Reason.Message, dir.Contents.Reason.Hint)
 	}
 
-	if problem == "" {
-		return nil
+	// An unreadable file is tolerated, unless it is the log directory itself. The
+	// latest error is reported.
+	for _, file := range slices.Backward(dir.Contents.Value.BadFiles) {
+		if file.Path == dir.Path {
+			return reject(file.Error, "check dmesg for disk errors")
+		}
 	}
-	return fault.New(fault.Usage, hint, "cannot use %q as a broker's log directory: %s", dir.Path, problem)
+	return nil
 }
 
 // Compare compares the replicas in a log directory with the metadata. siblings are the
-// broker's log directories as far as they are known, and may include dir itself. The error
-// is that of [CheckComparable].
+// broker's known log directories, and may include dir itself. Compare fails only if
+// [CheckComparable] rejects dir.
 func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect.Directory) (Comparison, error) {
 	if err := CheckComparable(dir); err != nil {
 		return Comparison{}, err
@@ -139,20 +138,23 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 	for _, replica := range replicas {
 		if replica.TopicID == clusterid.Zero {
 			result.Unreadable = append(result.Unreadable, replica.Name)
-		} else if mismatch := CompareReplica(replica, broker, metadata); mismatch.Danger != NoDanger {
+			continue
+		}
+		if mismatch := CompareReplica(replica, broker, metadata); mismatch.Danger != NoDanger {
 			result.Endangered = append(result.Endangered, mismatch)
 		}
 	}
 
 	for _, replica := range replicas {
 		hasDuplicate := func(other *collect.Directory) bool {
-			return other.Path != dir.Path && hasReplica(other, replica.Name)
+			return other.Path != dir.Path && findReplica(other, replica.Name) != nil
 		}
 		if slices.ContainsFunc(siblings, hasDuplicate) {
 			result.Endangered = append(result.Endangered, newEndangered(replica, InTwoDirectories))
 		}
 	}
 
+	// The broker's configuration file is not available here.
 	result.Expiring, _ = FindUntrimmedIndexes(dir, broker, nil, metadata)
 	return result, nil
 }
@@ -162,7 +164,11 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Image) Endangered {
 	result := newEndangered(replica, UnknownTopic)
 
-	topic := cmp.Or(metadata.Topics.ByID(replica.TopicID), metadata.Topics.ByName(replica.Topic))
+	// A topic that was deleted and recreated has the same name but a new ID.
+	topic := metadata.Topics.ByID(replica.TopicID)
+	if topic == nil {
+		topic = metadata.Topics.ByName(replica.Topic)
+	}
 	if topic == nil {
 		return result
 	}
@@ -197,88 +203,24 @@ func newEndangered(replica *collect.Replica, danger Danger) Endangered {
 		Danger:           danger,
 		TopicID:          replica.TopicID.String(),
 		Replicas:         []int32{},
-		LeaderEpoch:      -1,
-		KnownLeaderEpoch: -1,
+		LeaderEpoch:      noEpoch,
+		KnownLeaderEpoch: noEpoch,
 	}
 }
 
-// hasReplica reports whether a directory is known to have a replica of TOPIC-PARTITION.
-func hasReplica(dir *collect.Directory, name string) bool {
+// findReplica returns the replica with a name such as "orders-0". It returns nil if dir
+// has no such replica, or if the contents of dir are unknown.
+func findReplica(dir *collect.Directory, name string) *collect.Replica {
 	if !dir.Contents.Known() {
-		return false
+		return nil
 	}
-	_, found := slices.BinarySearchFunc(dir.Contents.Value.Replicas, name, func(r *collect.Replica, name string) int {
-		return strings.Compare(r.Name, name)
+
+	replicas := dir.Contents.Value.Replicas // sorted by name
+	index, found := slices.BinarySearchFunc(replicas, name, func(replica *collect.Replica, target string) int {
+		return strings.Compare(replica.Name, target)
 	})
-	return found
-}
-
-// Warnings describes what will happen to the directory when the broker starts.
-func (c *Comparison) Warnings() []string {
-	var warnings []string
-	warnf := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-
-	if !c.Registered {
-		warnf("Broker %d (%s) is not registered in the metadata. It will register at startup "+
-			"and mark every replica that is not assigned to it as stray.", c.NodeID, c.Directory)
+	if !found {
+		return nil
 	}
-	if len(c.Unreadable) > 0 {
-		warnf("Cannot read the topic ID of %s in %s. Not checked: %s.",
-			text.Count(len(c.Unreadable), "partition directory"), c.Directory, text.JoinFirstTen(c.Unreadable))
-	}
-	if f := c.Expiring; f != nil {
-		warnf("Broker %d (%s): %s. %s", c.NodeID, c.Directory, f.MessageWithEvidence(), f.Fix)
-	}
-
-	partitions := map[Danger][]string{}
-	for _, replica := range c.Endangered {
-		partitions[replica.Danger] = append(partitions[replica.Danger], replica.Partition)
-	}
-	for _, description := range dangerDescriptions {
-		if names := partitions[description.danger]; len(names) > 0 {
-			warnf("Broker %d (%s) has %s %s. Affected: %s. %s", c.NodeID, c.Directory,
-				text.Count(len(names), "partition"), description.problem, text.JoinFirstTen(names), description.advice)
-		}
-	}
-	return warnings
-}
-
-const strayAdvice = "At its next start, the broker will rename each directory to *-stray (Kafka 3.7 and later) " +
-	"or delete it within a minute (earlier versions). Back up the directories first, or keep the broker stopped."
-
-// dangerDescriptions has the text for each danger, in the order of the warnings.
-var dangerDescriptions = []struct {
-	danger  Danger
-	problem string // completes "Broker 1 has 2 partitions ..."
-	advice  string
-}{
-	{
-		danger:  UnknownTopic,
-		problem: "whose topic is not in the metadata",
-		advice:  strayAdvice,
-	},
-	{
-		danger:  NotReplica,
-		problem: "that the metadata does not assign to this broker",
-		advice:  strayAdvice,
-	},
-	{
-		danger:  OtherTopicID,
-		problem: "whose topic ID differs from the metadata",
-		advice: "The topic was deleted and recreated, so an empty replica will replace each one. " + strayAdvice +
-			" Some Kafka versions may take the whole log directory offline instead (not observed with 3.6.2, " +
-			"3.9.2 or 4.3.1).",
-	},
-	{
-		danger:  InTwoDirectories,
-		problem: "duplicated in another log directory",
-		advice: "The broker will fail to start. Compare the two partition directories and move the one with " +
-			"fewer records out of its log directory.",
-	},
-	{
-		danger:  LaterLeaderEpoch,
-		problem: "with a newer leader epoch than the metadata",
-		advice: "The newer epoch proves that committed metadata records are missing. Followers cannot replicate " +
-			"the topic records from that epoch. For the fix, run 'kraftctl explain leader-epoch-ahead'.",
-	},
+	return replicas[index]
 }

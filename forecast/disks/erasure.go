@@ -27,35 +27,36 @@ type Erasure struct {
 }
 
 // PredictErasure returns what a broker would erase if it started without the replicas for
-// which isLost is true, or nil if it would erase nothing. See [Erasure] for isUnsettled.
+// which isLost is true, or nil if it would erase nothing. isUnsettled has the meaning of
+// [Erasure.Unsettled].
 func PredictErasure(
 	broker int32, isUnsettled bool, metadata *image.Image, isLost func(partition *image.Partition, name string) bool,
 ) *Erasure {
-	isOther := func(id int32) bool { return id != broker }
-	isOtherAndRunning := func(id int32) bool {
-		registration := metadata.Brokers[id]
-		return isOther(id) && registration != nil && !registration.Fenced
-	}
-
-	var erased []string
-	var electable []toolPartition
-	otherBrokers := map[int32]bool{}
+	// A partition with a single replica has no other log that could be truncated.
 	isReplicatedOnBroker := func(placement *image.Partition) bool {
 		return len(placement.Replicas) > 1 && slices.Contains(placement.Replicas, broker)
 	}
+	isRunningPeer := func(id int32) bool {
+		registration := metadata.Brokers[id]
+		return id != broker && registration != nil && !registration.Fenced
+	}
+
+	var erased []string
+	var electable []toolPartition // the erased partitions that have a replica on a running peer
+	peers := map[int32]bool{}     // the other brokers with a replica of an erased partition
 	for topic, partition := range metadata.Topics.WithPlacement(isReplicatedOnBroker) {
 		name := partitionName(topic, &partition)
-		candidates := partition.Candidates()
-		mayBeLast := slices.Contains(candidates, broker) && (isUnsettled || !slices.ContainsFunc(candidates, isOther))
-		if !mayBeLast || !isLost(&partition, name) {
+		if !mayBeLastInSync(broker, &partition, isUnsettled) || !isLost(&partition, name) {
 			continue
 		}
 
 		erased = append(erased, name)
 		for _, id := range partition.Replicas {
-			otherBrokers[id] = true
+			if id != broker {
+				peers[id] = true
+			}
 		}
-		if slices.ContainsFunc(partition.Replicas, isOtherAndRunning) {
+		if slices.ContainsFunc(partition.Replicas, isRunningPeer) {
 			electable = append(electable, toolPartition{Topic: topic.Name, Partition: partition.ID})
 		}
 	}
@@ -63,22 +64,40 @@ func PredictErasure(
 		return nil
 	}
 
-	delete(otherBrokers, broker)
-	others := text.Nodes("broker", slices.Sorted(maps.Keys(otherBrokers)))
-
-	erasure := &Erasure{Broker: broker, Partitions: erased, Unsettled: isUnsettled}
-	switch {
-	case isUnsettled && len(otherBrokers) == 1:
-		erasure.Fix = fmt.Sprintf("make sure that %s is running, then run this command again", others)
-	case isUnsettled:
-		erasure.Fix = fmt.Sprintf("make sure that %s are running, then run this command again", others)
-	case len(electable) > 0:
-		erasure.Fix = "first elect another replica as leader (it may be missing the latest records): " +
-			uncleanElectionCommand(electable, metadata)
-	default:
-		erasure.Fix = fmt.Sprintf("first start %s, which may have the records, then run this command again", others)
+	return &Erasure{
+		Broker:     broker,
+		Partitions: erased,
+		Unsettled:  isUnsettled,
+		Fix:        erasureFix(isUnsettled, slices.Sorted(maps.Keys(peers)), electable, metadata),
 	}
-	return erasure
+}
+
+// mayBeLastInSync reports whether broker is the only replica that Kafka can elect cleanly,
+// or can still become that replica because the ISR is unsettled.
+func mayBeLastInSync(broker int32, partition *image.Partition, isUnsettled bool) bool {
+	candidates := partition.Candidates()
+	if !slices.Contains(candidates, broker) {
+		return false
+	}
+	isOtherBroker := func(id int32) bool { return id != broker }
+	return isUnsettled || !slices.ContainsFunc(candidates, isOtherBroker)
+}
+
+// erasureFix returns the text of [Erasure.Fix]. peers are the other brokers with a replica
+// of an affected partition, and electable are the partitions that a running peer could lead.
+func erasureFix(isUnsettled bool, peers []int32, electable []toolPartition, metadata *image.Image) string {
+	peerNames := text.Nodes("broker", peers)
+	switch {
+	case isUnsettled && len(peers) == 1:
+		return fmt.Sprintf("make sure that %s is running, then run this command again", peerNames)
+	case isUnsettled:
+		return fmt.Sprintf("make sure that %s are running, then run this command again", peerNames)
+	case len(electable) > 0:
+		return "first elect another replica as leader (it may be missing the latest records): " +
+			formatUncleanElection(electable, metadata)
+	default:
+		return fmt.Sprintf("first start %s, which may have the records, then run this command again", peerNames)
+	}
 }
 
 // BrokersWithFailedDisk returns the set of brokers that have a replica in a log directory
@@ -107,7 +126,8 @@ func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
 // failed disk of a running broker. It returns nil if there are none.
 func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *finding.Finding {
 	isOnFailedDisk := func(partition *image.Partition, _ string) bool { return !broker.HasOnlineReplica(partition) }
-	erasure := PredictErasure(broker.ID, false, metadata, isOnFailedDisk)
+	const isUnsettled = false
+	erasure := PredictErasure(broker.ID, isUnsettled, metadata, isOnFailedDisk)
 	if erasure == nil {
 		return nil
 	}
@@ -131,34 +151,13 @@ func LostBrokerAdvice(broker int32, metadata *image.Image) string {
 	movesToBroker := func(partition *image.Partition) bool { return slices.Contains(partition.Adding, broker) }
 	if moves := selectUnsettled(metadata, movesToBroker); len(moves) > 0 {
 		return fmt.Sprintf("first cancel the reassignment of %s to broker %d: %s",
-			text.Count(len(moves), "partition"), broker, cancelReassignmentCommand(moves, metadata))
+			text.Count(len(moves), "partition"), broker, formatCancelReassignment(moves, metadata))
 	}
 
+	const isUnsettled = false
 	allAreLost := func(*image.Partition, string) bool { return true }
-	if erasure := PredictErasure(broker, false, metadata, allAreLost); erasure != nil {
+	if erasure := PredictErasure(broker, isUnsettled, metadata, allAreLost); erasure != nil {
 		return erasure.Fix
 	}
 	return ""
-}
-
-// FindEndlessReassignments reports the partitions that were reassigned back to their
-// original brokers while they were being moved. It returns nil if there are none.
-//
-// Kafka 4.3.1 then waits for a replica that it is both adding and removing, and does not
-// count that replica once it is in sync.
-func FindEndlessReassignments(metadata *image.Image) *finding.Finding {
-	moves := selectUnsettled(metadata, func(partition *image.Partition) bool {
-		return slices.ContainsFunc(partition.Adding, func(id int32) bool {
-			return slices.Contains(partition.Removing, id)
-		})
-	})
-	if len(moves) == 0 {
-		return nil
-	}
-
-	count := text.Count(len(moves), "partition")
-	f := endlessMove.At(finding.Place{}, "the reassignment of %s will never complete", count)
-	f = f.WithEvidence("partitions: " + text.JoinFirstTen(text.Strings(moves)))
-	f.Fix = "Cancel the reassignment: " + cancelReassignmentCommand(moves, metadata)
-	return &f
 }

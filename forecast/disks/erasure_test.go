@@ -53,6 +53,7 @@ func imageWithFailedDisk() *image.Image {
 	return imageWithOrders(records)
 }
 
+// checkContains fails the test unless got contains want. name identifies got in the message.
 func checkContains(t *testing.T, name, got, want string) {
 	t.Helper()
 	if !strings.Contains(got, want) {
@@ -94,13 +95,14 @@ func TestFailedDisk(t *testing.T) {
 		}
 	})
 
-	t.Run("impact", func(t *testing.T) {
+	t.Run("only the partition on the failed disk is offline", func(t *testing.T) {
 		cluster := &impact.Cluster{State: state}
 		got := cluster.AffectedPartitions()
 		if len(got) != 2 {
 			t.Fatalf("AffectedPartitions() = %+v, want 2 partitions", got)
 		}
 
+		// AffectedPartitions lists the worst effect first.
 		worst := got[0]
 		other := got[1]
 		if worst.Partition != 0 {
@@ -115,23 +117,28 @@ func TestFailedDisk(t *testing.T) {
 	})
 }
 
+// reassignmentToBroker12 returns a partition on broker 11 whose reassignment adds a replica
+// on broker 12 and removes the given replicas.
+func reassignmentToBroker12(partitionID int32, removing []int32) *metadata.PartitionRecord {
+	partition := metadata.NewPartitionRecord()
+	partition.PartitionId = partitionID
+	partition.TopicId = ordersTopicID
+	partition.Leader = 11
+	partition.Replicas = []int32{12, 11}
+	partition.Isr = []int32{11}
+	partition.AddingReplicas = []int32{12}
+	partition.RemovingReplicas = removing
+	return partition
+}
+
 // TestEndlessReassignments checks two reassignments that Kafka 4.3.1 never completed.
 // Partition 0 waits for broker 12, and is stuck only if that broker is lost. Partition 1
 // both adds and removes broker 12; see findings/kafka-move-taken-back-never-ends.sh.
 func TestEndlessReassignments(t *testing.T) {
-	var records []metadata.Record
-	for i, removing := range []int32{11, 12} {
-		partition := metadata.NewPartitionRecord()
-		partition.PartitionId = int32(i)
-		partition.TopicId = ordersTopicID
-		partition.Leader = 11
-		partition.Replicas = []int32{12, 11}
-		partition.Isr = []int32{11}
-		partition.AddingReplicas = []int32{12}
-		partition.RemovingReplicas = []int32{removing}
-		records = append(records, partition)
-	}
-	state := imageWithOrders(records)
+	state := imageWithOrders([]metadata.Record{
+		reassignmentToBroker12(0, []int32{11}),
+		reassignmentToBroker12(1, []int32{12}),
+	})
 
 	const (
 		partition0 = `{"topic":"orders","partition":0,"replicas":[12,11]}`

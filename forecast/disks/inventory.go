@@ -17,6 +17,7 @@ type Inventory struct {
 	// Missing are the partitions that the metadata assigns to the directory, but that none
 	// of the broker's known directories has.
 	Missing []string `json:"missing"`
+	// Orphans are the replica directories that the broker has set aside.
 	Orphans []Orphan `json:"orphaned"`
 }
 
@@ -33,27 +34,41 @@ func TakeInventory(dir *collect.Directory, metadata *image.Image, siblings ...*c
 	if err != nil {
 		return Inventory{}, err
 	}
-	inventory := Inventory{Comparison: comparison, Missing: []string{}, Orphans: []Orphan{}}
+	return Inventory{
+		Comparison: comparison,
+		Missing:    findMissing(dir, metadata, siblings),
+		Orphans:    findOrphans(dir),
+	}, nil
+}
 
+// findMissing returns the value of [Inventory.Missing], which is never nil.
+func findMissing(dir *collect.Directory, metadata *image.Image, siblings []*collect.Directory) []string {
 	// A broker serves a replica from whichever directory has it (seen on 4.3.1).
 	present := replicaNames(append([]*collect.Directory{dir}, siblings...))
+
+	missing := []string{}
 	for topic, partition := range metadata.Topics.All() {
 		if !isAssignedTo(dir, &partition, metadata) {
 			continue
 		}
 		if name := partitionName(topic, &partition); !present[name] {
-			inventory.Missing = append(inventory.Missing, name)
+			missing = append(missing, name)
 		}
 	}
+	return missing
+}
 
+// findOrphans returns the value of [Inventory.Orphans], which is never nil.
+func findOrphans(dir *collect.Directory) []Orphan {
+	orphans := []Orphan{}
 	for _, replica := range dir.Contents.Value.Inactive {
-		// A recovery keeps the old metadata log under such a name.
-		if !strings.HasPrefix(replica.Directory, metalog.PartitionDir) {
-			orphan := Orphan{Name: replica.Directory, Kind: replica.Suffix, Bytes: replica.Bytes}
-			inventory.Orphans = append(inventory.Orphans, orphan)
+		// A recovery keeps the old metadata log under a name that looks like a stray replica.
+		if strings.HasPrefix(replica.Directory, metalog.PartitionDir) {
+			continue
 		}
+		orphans = append(orphans, Orphan{Name: replica.Directory, Kind: replica.Suffix, Bytes: replica.Bytes})
 	}
-	return inventory, nil
+	return orphans
 }
 
 // isAssignedTo reports whether the metadata places a replica of a partition in a directory.
@@ -63,7 +78,10 @@ func isAssignedTo(dir *collect.Directory, partition *image.Partition, metadata *
 	if index < 0 {
 		return false
 	}
-	if index < len(partition.Directories) && partition.Directories[index] != clusterid.Zero {
+
+	// Directories is parallel to Replicas.
+	hasAssignment := index < len(partition.Directories) && partition.Directories[index] != clusterid.Zero
+	if hasAssignment {
 		return meta.DirectoryID != nil && partition.Directories[index] == *meta.DirectoryID
 	}
 
@@ -100,7 +118,7 @@ func FindOfflinePartitions(dirs []*collect.Directory, metadata *image.Image) []O
 	return offline
 }
 
-// replicaNames returns the set of TOPIC-PARTITION names of the replicas in some directories.
+// replicaNames returns the set of TOPIC-PARTITION names of the replicas in dirs.
 func replicaNames(dirs []*collect.Directory) map[string]bool {
 	names := map[string]bool{}
 	for _, dir := range dirs {

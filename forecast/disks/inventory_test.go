@@ -15,9 +15,11 @@ import (
 // TestOrphansHaveSizesAndExcludeTheOldMetadataLog checks the list of inactive replicas. A
 // recovery keeps the old metadata log under a name that looks like that of a stray replica.
 func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
-	const meta = "version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n"
-	const logBytes = 100
-	const indexBytes = 8
+	const (
+		meta       = "version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n"
+		logBytes   = 100
+		indexBytes = 8
+	)
 	root := t.TempDir()
 	err := os.CopyFS(root, fstest.MapFS{
 		"meta.properties":                         {Data: []byte(meta)},
@@ -29,7 +31,9 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	inventory, err := disks.TakeInventory(collect.ReadDirectory(fsx.OS{}, root, true), image.New())
+	const withReplicas = true
+	dir := collect.ReadDirectory(fsx.OS{}, root, withReplicas)
+	inventory, err := disks.TakeInventory(dir, image.New())
 	if err != nil {
 		t.Fatalf("TakeInventory() failed: %v", err)
 	}
@@ -41,6 +45,7 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 
 // Replicas are ranked by leader epoch, then by end offset. Unreadable replicas are omitted.
 func TestRankReplicasPutsMostCompleteFirst(t *testing.T) {
+	// directory returns the log directory of a broker whose only replica is t-0.
 	directory := func(broker int32, replica collect.Replica, badFiles ...collect.BadFile) *collect.Directory {
 		replica.Name = "t-0"
 		return &collect.Directory{

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -37,21 +36,18 @@ func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) 
 	ends := []ReplicaEnd{}
 	for _, dir := range dirs {
 		broker := dir.Meta.Value.NodeID
-		if broker == nil || !slices.Contains(brokers, *broker) || !dir.Contents.Known() {
+		if broker == nil || !slices.Contains(brokers, *broker) {
+			continue
+		}
+		replica := findReplica(dir, partition)
+		if replica == nil || hasReadFailure(dir, partition) {
 			continue
 		}
 
-		replicas := dir.Contents.Value.Replicas
-		index, found := slices.BinarySearchFunc(replicas, partition, func(r *collect.Replica, name string) int {
-			return strings.Compare(r.Name, name)
-		})
-		if !found || hasReadFailure(dir, partition) {
-			continue
-		}
-
-		end := ReplicaEnd{Broker: *broker, LeaderEpoch: -1}
-		if replica := replicas[index]; replica.HasRecords {
+		end := ReplicaEnd{Broker: *broker, LeaderEpoch: noEpoch}
+		if replica.HasRecords {
 			end.LeaderEpoch = replica.LastBatchEpoch
+			// EndOffset lies beyond the last batch if a segment has lost its end.
 			end.EndOffset = replica.EndOffset - replica.TrailingGap
 		}
 		ends = append(ends, end)

@@ -2,6 +2,7 @@ package disks
 
 import "github.com/kraftctl/kraftctl/internal/finding"
 
+// endlessMove is the rule for a reassignment that adds and removes the same replica.
 var endlessMove = finding.Register(finding.Rule{
 	Slug:     "endless-move",
 	Severity: finding.Warning,
@@ -11,7 +12,8 @@ var endlessMove = finding.Register(finding.Rule{
 	Fix: "Run 'kafka-reassign-partitions.sh --cancel', which leaves the partition on its original brokers.",
 })
 
-// LastReplica is the rule for brokers that can become leader of partitions without their records.
+// LastReplica is the rule for a broker that can become the leader of a partition although
+// it has lost the partition's records.
 var LastReplica = finding.Register(finding.Rule{
 	Slug:     "last-replica",
 	Severity: finding.Error,

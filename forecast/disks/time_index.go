@@ -13,8 +13,9 @@ import (
 )
 
 // FindUntrimmedIndexes reports the replicas in a log directory whose newest records
-// retention will delete after the broker's next start. The finding is nil if there are
-// none. settings is nil if the broker's configuration file is not available.
+// retention will delete after the broker's next start. It returns a finding and the
+// names of the affected partitions, or nil for both if there are none. settings is nil if
+// the broker's configuration file is not available.
 //
 // The time index of an active segment is preallocated and ends in zeros. Kafka trims it
 // when it closes the log, which it never does for a stray replica. After a clean shutdown,
@@ -22,8 +23,10 @@ import (
 // (LogSegment.largestTimestamp; seen on 3.7.2, 3.9.2, 4.3.1 and 4.4.0).
 func FindUntrimmedIndexes(
 	dir *collect.Directory, broker int32, settings *config.Node, metadata *image.Image,
-) (_ *finding.Finding, partitions []string) {
-	var files []string
+) (*finding.Finding, []string) {
+	configs := brokerConfigs{broker: broker, static: settings, metadata: metadata}
+
+	var partitions, indexFiles []string
 	for _, replica := range dir.Contents.Value.Replicas {
 		if replica.UntrimmedSegment == "" {
 			continue
@@ -32,13 +35,13 @@ func FindUntrimmedIndexes(
 		// Retention does not apply to a replica that the broker marks as stray.
 		danger := CompareReplica(replica, broker, metadata).Danger
 		isServed := danger == NoDanger || danger == LaterLeaderEpoch
-		if !isServed || !deletesByAge(replica.Topic, broker, settings, metadata) {
+		if !isServed || !configs.deletesByAge(replica.Topic) {
 			continue
 		}
 
-		stem := filepath.Join(dir.Path, replica.Name, replica.UntrimmedSegment)
+		segmentPath := filepath.Join(dir.Path, replica.Name, replica.UntrimmedSegment)
 		partitions = append(partitions, replica.Name)
-		files = append(files, stem+".index", stem+".timeindex")
+		indexFiles = append(indexFiles, segmentPath+".index", segmentPath+".timeindex")
 	}
 	if len(partitions) == 0 {
 		return nil, nil
@@ -49,34 +52,50 @@ func FindUntrimmedIndexes(
 		text.Count(len(partitions), "partition"))
 	f = f.WithEvidence("partitions: " + text.JoinFirstTen(partitions))
 	f.Fix = "Before you start the broker, delete the index files so that Kafka rebuilds them: rm -f " +
-		strings.Join(text.FormatEach(files, text.ShellQuote), " ")
+		strings.Join(text.FormatEach(indexFiles, text.ShellQuote), " ")
 	return &f, partitions
 }
 
-// deletesByAge reports whether time-based retention applies to a topic on a broker.
-func deletesByAge(topic string, broker int32, settings *config.Node, metadata *image.Image) bool {
-	// setting returns the topic's value, or else the broker's dynamic or static default.
-	setting := func(topicKey string, brokerKeys ...string) string {
-		if value, ok := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][topicKey]; ok {
-			return value
-		}
-		for _, name := range []string{strconv.Itoa(int(broker)), ""} {
-			if value, ok := metadata.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][brokerKeys[0]]; ok {
-				return value
-			}
-		}
-		if settings == nil {
-			return ""
-		}
-		for _, key := range brokerKeys {
-			if value, ok := settings.Text(key); ok {
-				return value
-			}
-		}
-		return ""
+// brokerConfigs resolves topic configs as one broker sees them.
+type brokerConfigs struct {
+	broker   int32
+	static   *config.Node // the broker's configuration file, or nil
+	metadata *image.Image // holds the dynamic configs
+}
+
+// deletesByAge reports whether time-based retention applies to a topic. That is Kafka's
+// default, so it applies if neither config is set.
+func (c brokerConfigs) deletesByAge(topic string) bool {
+	retention := c.lookup(topic, "retention.ms", "log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	isUnlimited := strings.HasPrefix(retention, "-") // a negative time, usually -1
+	isOnlyCompacted := c.lookup(topic, "cleanup.policy", "log.cleanup.policy") == "compact"
+	return !isUnlimited && !isOnlyCompacted
+}
+
+// lookup returns the effective value of a topic config, or "" if it is not set anywhere.
+// brokerKey is the broker config that provides the default. staticSynonyms are alternatives
+// to brokerKey that count only in the configuration file, in order of precedence.
+func (c brokerConfigs) lookup(topic, topicKey, brokerKey string, staticSynonyms ...string) string {
+	topicResource := image.Resource{Type: image.TopicConfig, Name: topic}
+	if value, ok := c.metadata.Configs[topicResource][topicKey]; ok {
+		return value
 	}
 
-	retention := setting("retention.ms", "log.retention.ms", "log.retention.minutes", "log.retention.hours")
-	policy := setting("cleanup.policy", "log.cleanup.policy")
-	return !strings.HasPrefix(retention, "-") && policy != "compact"
+	const clusterWide = "" // the resource name of the defaults for all brokers
+	for _, name := range []string{strconv.Itoa(int(c.broker)), clusterWide} {
+		brokerResource := image.Resource{Type: image.BrokerConfig, Name: name}
+		if value, ok := c.metadata.Configs[brokerResource][brokerKey]; ok {
+			return value
+		}
+	}
+
+	if c.static == nil {
+		return ""
+	}
+	for _, key := range append([]string{brokerKey}, staticSynonyms...) {
+		if value, ok := c.static.Text(key); ok {
+			return value
+		}
+	}
+	return ""
 }

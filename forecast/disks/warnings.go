@@ -1,0 +1,79 @@
+package disks
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Warnings describes what will happen to the directory when the broker starts.
+func (c *Comparison) Warnings() []string {
+	var warnings []string
+	warnf := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+
+	if !c.Registered {
+		warnf("Broker %d (%s) is not registered in the metadata. It will register at startup "+
+			"and mark every replica that is not assigned to it as stray.", c.NodeID, c.Directory)
+	}
+	if len(c.Unreadable) > 0 {
+		warnf("Cannot read the topic ID of %s in %s. Not checked: %s.",
+			text.Count(len(c.Unreadable), "partition directory"), c.Directory, text.JoinFirstTen(c.Unreadable))
+	}
+	if c.Expiring != nil {
+		warnf("Broker %d (%s): %s. %s", c.NodeID, c.Directory, c.Expiring.MessageWithEvidence(), c.Expiring.Fix)
+	}
+
+	partitionsByDanger := map[Danger][]string{}
+	for _, replica := range c.Endangered {
+		partitionsByDanger[replica.Danger] = append(partitionsByDanger[replica.Danger], replica.Partition)
+	}
+	for _, description := range dangerDescriptions {
+		if names := partitionsByDanger[description.danger]; len(names) > 0 {
+			warnf("Broker %d (%s) has %s %s. Affected: %s. %s", c.NodeID, c.Directory,
+				text.Count(len(names), "partition"), description.problem, text.JoinFirstTen(names), description.advice)
+		}
+	}
+	return warnings
+}
+
+// strayAdvice applies to every replica that the broker will mark as stray, which means
+// that it stops serving the replica.
+const strayAdvice = "At its next start, the broker will rename each directory to *-stray (Kafka 3.7 and later) " +
+	"or delete it within a minute (earlier versions). Back up the directories first, or keep the broker stopped."
+
+// dangerDescriptions has the text for each danger, in the order of the warnings.
+var dangerDescriptions = []struct {
+	danger  Danger
+	problem string // completes "Broker 1 has 2 partitions ..."
+	advice  string
+}{
+	{
+		danger:  UnknownTopic,
+		problem: "whose topic is not in the metadata",
+		advice:  strayAdvice,
+	},
+	{
+		danger:  NotReplica,
+		problem: "that the metadata does not assign to this broker",
+		advice:  strayAdvice,
+	},
+	{
+		danger:  OtherTopicID,
+		problem: "whose topic ID differs from the metadata",
+		advice: "The topic was deleted and recreated, so an empty replica will replace each one. " + strayAdvice +
+			" Some Kafka versions may take the whole log directory offline instead (not observed with 3.6.2, " +
+			"3.9.2 or 4.3.1).",
+	},
+	{
+		danger:  InTwoDirectories,
+		problem: "duplicated in another log directory",
+		advice: "The broker will fail to start. Compare the two partition directories and move the one with " +
+			"fewer records out of its log directory.",
+	},
+	{
+		danger:  LaterLeaderEpoch,
+		problem: "with a newer leader epoch than the metadata",
+		advice: "The newer epoch proves that committed metadata records are missing. Followers cannot replicate " +
+			"the topic records from that epoch. For the fix, run 'kraftctl explain leader-epoch-ahead'.",
+	},
+}
