@@ -48,8 +48,12 @@ type Cluster struct {
 	// down, regardless of State.
 	Silent []int32
 
-	restarted   []int32 // nodes that are up and in sync again, regardless of State
-	evaluations *int    // set by tests, to count how often the effect on a partition is computed
+	// restarted lists the nodes that a simulated rolling restart has brought back. They count
+	// as up and in sync, regardless of State and Silent.
+	restarted []int32
+	// evaluations, if not nil, counts how often the effect on a partition is computed. Tests
+	// use it to check that the work does not grow with the number of brokers.
+	evaluations *int
 }
 
 // The configs that determine the effect on a partition.
@@ -88,13 +92,17 @@ type Quorum struct {
 	Majority bool    `json:"hasMajority"`      // whether Left can elect a leader and commit
 }
 
+// jsonVersion is the version of the JSON forms of [Report] and [Next].
+const jsonVersion = 1
+
 // A Report describes an outage of some nodes. Its JSON form is stable at version 1.
 type Report struct {
 	Version int     `json:"version"`
-	Down    []int32 `json:"downNodeIds"`
+	Down    []int32 `json:"downNodeIds"` // the nodes that the outage stops
 	// Partitions lists the partitions that the outage makes worse, worst first.
 	Partitions []Partition `json:"partitions"`
-	// Already counts the partitions that are affected equally without the outage.
+	// Already counts the partitions that are degraded or offline anyway, and that the
+	// outage does not make worse.
 	Already int `json:"alreadyAffectedCount"`
 	// Pausing counts the partitions that stay online, but would stall until the broker's
 	// session expires (broker.session.timeout.ms) if a node crashed instead of shutting down.
@@ -119,18 +127,23 @@ type losses struct {
 	partitions int    // the number of affected partitions, or 0 if worst is None
 }
 
-func lossesOf(quorum *Quorum, worst Effect, partitions int) losses {
-	var found losses
+// newLosses summarizes an outage that affects the given number of partitions. quorum is nil
+// if the voters are unknown.
+func newLosses(quorum *Quorum, worst Effect, partitions int) losses {
+	var result losses
 	if quorum != nil && !quorum.Majority {
-		found.quorums = 1
+		result.quorums = 1
 	}
+	// A partition with a single in-sync replica still serves reads and writes.
 	if worst > LastCopy {
-		found.worst = worst
-		found.partitions = partitions
+		result.worst = worst
+		result.partitions = partitions
 	}
-	return found
+	return result
 }
 
+// isLessThan reports whether l is less severe than other. The quorum matters most, then
+// the worst effect, and then the number of partitions.
 func (l losses) isLessThan(other losses) bool {
 	return cmp.Or(
 		cmp.Compare(l.quorums, other.quorums),
@@ -139,21 +152,26 @@ func (l losses) isLessThan(other losses) bool {
 	) < 0
 }
 
-func (r *Report) losses() losses { return lossesOf(r.Quorum, r.worst, len(r.Partitions)) }
+func (r *Report) losses() losses { return newLosses(r.Quorum, r.worst, len(r.Partitions)) }
 
 // PredictOutage predicts the outage of the nodes in down.
 func (c *Cluster) PredictOutage(down []int32) *Report {
 	before := c.newScenario()
 	after := c.newScenario(down...)
 	for topic, p := range c.State.Topics.All() {
-		if after.stopsInSyncReplica(&p) || len(p.ISR) < len(p.Replicas) {
-			after.add(topic.Name, &p, before.predict(topic.Name, &p).Effect)
+		// Skip the partitions that are fully in sync and that the outage does not touch.
+		isUnderReplicated := len(p.ISR) < len(p.Replicas)
+		if !isUnderReplicated && !after.stopsInSyncReplica(&p) {
+			continue
 		}
+		effectBefore := before.predict(topic.Name, &p).Effect
+		after.add(topic.Name, &p, effectBefore)
 	}
 	return after.report()
 }
 
-// AffectedPartitions returns the partitions that are affected without any further outage, worst first.
+// AffectedPartitions returns the partitions that are degraded or offline in the current
+// state, worst first.
 func (c *Cluster) AffectedPartitions() []Partition {
 	now := c.newScenario()
 	for topic, p := range c.State.Topics.Unsettled() {

@@ -15,10 +15,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// topicID is the ID of orders, the only topic in these tests.
 var topicID = metadata.UUID{15: 9}
 
+// Values for the racks parameter of [impact.Cluster.Next].
+const (
+	singleNodes = false
+	wholeRacks  = true
+)
+
 // newCluster returns a cluster with controllers 1 to 3, brokers 11 to 13, and a topic that
-// has the given configs and a single partition.
+// has the given configs and a single partition. The brokers in fenced are fenced.
 func newCluster(partition *metadata.PartitionRecord, configs map[string]string, fenced ...int32) *impact.Cluster {
 	records := []metadata.Record{&metadata.TopicRecord{Name: "orders", TopicId: topicID}}
 	for id := int32(11); id <= 13; id++ {
@@ -67,13 +74,14 @@ func TestEffectOfOutageOnPartition(t *testing.T) {
 	unclean := map[string]string{impact.Unclean: "true"}
 
 	tests := []struct {
-		name               string
-		replicas, isr, elr []int32
-		configs            map[string]string
-		fenced             []int32 // brokers that are already fenced
-		down               []int32 // brokers that stop
-		want               impact.Effect
-		wantLeader         int32 // checked only if the partition is affected
+		name          string
+		replicas, isr []int32
+		elr           []int32 // eligible leader replicas
+		configs       map[string]string
+		fenced        []int32 // brokers that are already fenced
+		down          []int32 // brokers that stop
+		want          impact.Effect
+		wantLeader    int32 // checked only if the partition is affected
 	}{
 		{
 			name:       "enough replicas",
@@ -171,6 +179,7 @@ func TestEffectOfOutageOnPartition(t *testing.T) {
 			partition.EligibleLeaderReplicas = test.elr
 			report := newCluster(partition, test.configs, test.fenced...).PredictOutage(test.down)
 
+			// The report omits an unaffected partition, whose effect is the zero value None.
 			var got impact.Partition
 			if len(report.Partitions) > 0 {
 				got = report.Partitions[0]
@@ -230,7 +239,8 @@ func TestQuorumMajority(t *testing.T) {
 
 // The last in-sync replica can restart safely only after the fenced broker has returned.
 func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
-	cluster := newCluster(newPartition([]int32{11, 13}, []int32{11}), nil, 13)
+	const fencedBroker = 13
+	cluster := newCluster(newPartition([]int32{11, fencedBroker}, []int32{11}), nil, fencedBroker)
 
 	var order []int32
 	for _, step := range cluster.Rolling() {
@@ -239,7 +249,7 @@ func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
 			t.Errorf("restarting node %d affects %+v, want no loss", step.Node, step.Report.Partitions)
 		}
 	}
-	if want := []int32{13, 1, 2, 3, 11, 12}; !slices.Equal(order, want) {
+	if want := []int32{fencedBroker, 1, 2, 3, 11, 12}; !slices.Equal(order, want) {
 		t.Errorf("order = %v, want %v", order, want)
 	}
 }
@@ -333,7 +343,7 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 				restarted[id] = true
 			}
 
-			next := test.cluster.Next(restarted, false)
+			next := test.cluster.Next(restarted, singleNodes)
 			if !slices.Equal(next.Nodes, test.wantNodes) {
 				t.Errorf("Nodes = %v, want %v", next.Nodes, test.wantNodes)
 			}
@@ -419,8 +429,11 @@ func newLargeCluster(brokers, partitions int32) *impact.Cluster {
 // If every step causes a loss, Parallel must return the same steps as repeated calls of
 // Next, with a fraction of the work. Allocations serve as the measure of work.
 func TestParallelIsCheaperThanRepeatedNext(t *testing.T) {
-	const brokers = 60
-	cluster := newLargeCluster(brokers, 1000)
+	const (
+		brokers    = 60
+		partitions = 1000
+	)
+	cluster := newLargeCluster(brokers, partitions)
 
 	var steps []*impact.Next
 	parallelAllocs := testing.AllocsPerRun(1, func() { steps = cluster.Parallel() })
@@ -440,10 +453,10 @@ func assertStepsMatchNext(t *testing.T, cluster *impact.Cluster, steps []*impact
 	t.Helper()
 	restarted := map[int32]bool{}
 	for i, step := range steps {
-		want := cluster.Next(restarted, true)
-		singleNode := cluster.Next(restarted, false)
-		if len(singleNode.Report.Partitions) < len(want.Report.Partitions) {
-			want = singleNode
+		want := cluster.Next(restarted, wholeRacks)
+		nodeStep := cluster.Next(restarted, singleNodes)
+		if len(nodeStep.Report.Partitions) < len(want.Report.Partitions) {
+			want = nodeStep
 		}
 		if !reflect.DeepEqual(step, want) {
 			t.Fatalf("step %d = %q, want %q", i, step.Reason, want.Reason)
@@ -453,7 +466,11 @@ func assertStepsMatchNext(t *testing.T, cluster *impact.Cluster, steps []*impact
 }
 
 func BenchmarkParallel(b *testing.B) {
-	cluster := newLargeCluster(60, 100_000)
+	const (
+		brokers    = 60
+		partitions = 100_000
+	)
+	cluster := newLargeCluster(brokers, partitions)
 	for b.Loop() {
 		cluster.Parallel()
 	}

@@ -7,27 +7,33 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// outlook predicts the stop of each single node during a rolling restart. Its total work is
-// proportional to the number of replicas, not to the number of nodes times partitions.
+// An outlook predicts, at each step of a rolling restart, what would happen if any one node
+// stopped. Its total work is proportional to the number of replicas, not to the number of
+// nodes times partitions.
 //
 // The effect on a healthy partition is independent of earlier restarts, so it is computed once
 // for each replica. A degraded partition is evaluated again only when the node of one of its
 // replicas restarts.
 type outlook struct {
-	Cluster
-	nodes map[int32]*nodeOutlook
+	Cluster                        // a copy, in which the restarts are recorded
+	nodes   map[int32]*nodeOutlook // by node ID
 
-	// probe evaluates degraded partitions. Its brokers reflect the restarts so far.
-	probe *scenario
-	// already is the number of under-replicated partitions that are affected while no node stops.
-	already int
+	// evaluator computes the effects on degraded partitions. Its broker states reflect
+	// the restarts so far.
+	evaluator *scenario
+	// alreadyAffected counts the under-replicated partitions that have an effect even while
+	// no node is stopped. It becomes [Report.Already].
+	alreadyAffected int
 }
 
 // nodeOutlook is the effect of stopping a node on the partitions that have a replica on it.
 type nodeOutlook struct {
-	healthy  *scenario
+	// healthy is the outage of the node, limited to the partitions that are fully in sync.
+	healthy *scenario
+	// degraded lists the node's other partitions.
 	degraded []*degradedPartition
-	// worsened counts the degraded partitions by their entry in [degradedPartition.afterStop].
+	// worsened counts the degraded partitions by the effect that stopping the node has on
+	// them; see [degradedPartition.afterStop].
 	worsened [Offline + 1]int
 }
 
@@ -39,67 +45,86 @@ type degradedPartition struct {
 	// by node, which would otherwise cost a lookup among all topics for each visit.
 	configs map[string]string
 
-	effect    Effect // after the restarts so far
-	isAlready bool   // the partition counts for [outlook.already]
-	// afterStop is the effect while each replica is stopped, or None if that is no worse than effect.
+	// effect is the partition's state after the restarts so far, while no node is stopped.
+	effect Effect
+	// isAlreadyAffected is true if [outlook.alreadyAffected] includes the partition.
+	isAlreadyAffected bool
+	// afterStop has an element for each replica: the effect while that replica's node is
+	// stopped, or None if the stop does not make the partition worse.
 	afterStop []Effect
 }
 
-// outlook evaluates all partitions for the state before the first restart.
-func (c *Cluster) outlook() *outlook {
+// newOutlook evaluates all partitions for the state before the first restart.
+func (c *Cluster) newOutlook() *outlook {
 	o := &outlook{Cluster: *c, nodes: map[int32]*nodeOutlook{}}
-	o.probe = o.newScenario()
+	o.evaluator = o.newScenario()
 	for _, step := range c.Nodes() {
-		o.nodes[step.Node] = &nodeOutlook{healthy: o.newScenarioWith(o.probe.brokers, step.Node)}
+		o.nodes[step.Node] = &nodeOutlook{healthy: o.newScenarioWith(o.evaluator.brokers, step.Node)}
 	}
 
 	for topic, p := range c.State.Topics.All() {
-		cannotServe := func(id int32) bool { return !o.probe.brokers[id].canServe(&p) }
-		if len(p.ISR) == len(p.Replicas) && !slices.ContainsFunc(p.Replicas, cannotServe) {
-			for _, id := range p.Replicas {
-				o.nodes[id].healthy.add(topic.Name, &p, None)
-			}
+		if !o.isHealthy(&p) {
+			o.addDegraded(topic, &p)
 			continue
 		}
-
-		degraded := &degradedPartition{topic: topic, id: p.ID, afterStop: make([]Effect, len(p.Replicas))}
-		degraded.configs = c.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
 		for _, id := range p.Replicas {
-			if node := o.nodes[id]; node != nil {
-				node.degraded = append(node.degraded, degraded)
-				node.worsened[None]++
-			}
+			o.nodes[id].healthy.add(topic.Name, &p, None)
 		}
-		o.evaluate(degraded)
 	}
 	return o
+}
+
+// isHealthy reports whether all replicas of a partition are available and in sync.
+func (o *outlook) isHealthy(p *image.Partition) bool {
+	cannotServe := func(id int32) bool { return !o.evaluator.brokers[id].canServe(p) }
+	return len(p.ISR) == len(p.Replicas) && !slices.ContainsFunc(p.Replicas, cannotServe)
+}
+
+// addDegraded registers a degraded partition with the nodes of its replicas, and evaluates it.
+func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition) {
+	degraded := &degradedPartition{
+		topic:     topic,
+		id:        p.ID,
+		configs:   o.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}],
+		afterStop: make([]Effect, len(p.Replicas)),
+	}
+	for _, id := range p.Replicas {
+		node := o.nodes[id]
+		if node == nil {
+			continue // the broker is not registered
+		}
+		node.degraded = append(node.degraded, degraded)
+		node.worsened[None]++ // matches the initial value of afterStop
+	}
+	o.evaluate(degraded)
 }
 
 // restart records that a node is up and in sync again.
 func (o *outlook) restart(node int32) {
 	o.restarted = append(o.restarted, node)
-	o.probe = o.newScenario()
+	o.evaluator = o.newScenario()
 	for _, degraded := range o.nodes[node].degraded {
 		o.evaluate(degraded)
 	}
 }
 
-// evaluate updates a degraded partition and the counts that include it.
+// evaluate recomputes the effects on a degraded partition. In each count that includes the
+// partition, it replaces the old result with the new one.
 func (o *outlook) evaluate(degraded *degradedPartition) {
-	p, _ := degraded.topic.Partition(degraded.id)
-	o.probe.selectTopic(degraded.topic.Name, degraded.configs)
+	p, _ := degraded.topic.Partition(degraded.id) // exists, because the metadata does not change
+	o.evaluator.selectTopic(degraded.topic.Name, degraded.configs)
 	effectWithout := func(down []int32) Effect {
-		o.probe.Down = down
-		return o.probe.predict(degraded.topic.Name, &p).Effect
+		o.evaluator.Down = down
+		return o.evaluator.predict(degraded.topic.Name, &p).Effect
 	}
 
-	if degraded.isAlready {
-		o.already--
+	if degraded.isAlreadyAffected {
+		o.alreadyAffected--
 	}
 	degraded.effect = effectWithout(nil)
-	degraded.isAlready = degraded.effect > None && len(p.ISR) < len(p.Replicas)
-	if degraded.isAlready {
-		o.already++
+	degraded.isAlreadyAffected = degraded.effect > None && len(p.ISR) < len(p.Replicas)
+	if degraded.isAlreadyAffected {
+		o.alreadyAffected++
 	}
 
 	for i, id := range p.Replicas {
@@ -117,8 +142,9 @@ func (o *outlook) evaluate(degraded *degradedPartition) {
 	}
 }
 
-// lossesWithout returns the losses of [outlook.without], but does not evaluate any partition.
-func (o *outlook) lossesWithout(id int32) losses {
+// lossesIfStopped summarizes the result of [outlook.reportIfStopped] from the stored counts,
+// without evaluating any partition.
+func (o *outlook) lossesIfStopped(id int32) losses {
 	node := o.nodes[id]
 	worst := node.healthy.worst
 	partitions := len(node.healthy.Partitions)
@@ -128,58 +154,28 @@ func (o *outlook) lossesWithout(id int32) losses {
 			partitions += count
 		}
 	}
-	return lossesOf(o.quorum([]int32{id}), worst, partitions)
+	return newLosses(o.quorum([]int32{id}), worst, partitions)
 }
 
-// without predicts what happens while one node is down.
-func (o *outlook) without(id int32) *Report {
+// reportIfStopped predicts what happens while one node is down.
+func (o *outlook) reportIfStopped(id int32) *Report {
 	node := o.nodes[id]
-	s := o.newScenarioWith(o.probe.brokers, id)
+
+	// Start from the stored result for the healthy partitions, and add the degraded ones.
+	s := o.newScenarioWith(o.evaluator.brokers, id)
 	s.Partitions = slices.Clip(node.healthy.Partitions)
 	s.worst = node.healthy.worst
 	s.Pausing = node.healthy.Pausing
-	s.Already = o.already
+	s.Already = o.alreadyAffected
 	maps.Copy(s.assumed, node.healthy.assumed)
 
 	for _, degraded := range node.degraded {
-		if degraded.isAlready {
+		if degraded.isAlreadyAffected {
 			s.Already-- // add counts the partition again, unless the stop makes it worse
 		}
-		p, _ := degraded.topic.Partition(degraded.id)
+		p, _ := degraded.topic.Partition(degraded.id) // exists, because the metadata does not change
 		s.selectTopic(degraded.topic.Name, degraded.configs)
 		s.add(degraded.topic.Name, &p, degraded.effect)
 	}
 	return s.report()
-}
-
-// predictions caches the reports for the candidate steps of a cluster in which no replica is
-// missing. Every step then begins with the same state, so a report stays valid.
-type predictions struct {
-	cluster *Cluster
-	byName  map[string]*Report
-	outlook *outlook
-}
-
-// predictions returns an empty cache for the cluster.
-func (c *Cluster) predictions() *predictions {
-	return &predictions{cluster: c, byName: map[string]*Report{}}
-}
-
-// reportFor returns the report for the named step, which stops nodes.
-func (p *predictions) reportFor(name string, nodes []int32) *Report {
-	if known := p.byName[name]; known != nil && slices.Equal(known.Down, nodes) {
-		return known
-	}
-
-	// The first candidate is usually harmless, and one pass over the partitions is cheaper
-	// than an outlook. Otherwise, every node may have to be tried.
-	if len(p.byName) == 0 || len(nodes) != 1 {
-		p.byName[name] = p.cluster.PredictOutage(nodes)
-		return p.byName[name]
-	}
-	if p.outlook == nil {
-		p.outlook = p.cluster.outlook()
-	}
-	p.byName[name] = p.outlook.without(nodes[0])
-	return p.byName[name]
 }

@@ -32,23 +32,10 @@ func TestOutlookMatchesFullEvaluation(t *testing.T) {
 			Silent: rapid.SliceOfNDistinct(rapid.SampledFrom(brokers), 0, 1, rapid.ID).Draw(t, "silent"),
 		}
 
-		outlook := cluster.outlook()
+		outlook := cluster.newOutlook()
 		for _, next := range rapid.Permutation(brokers).Draw(t, "order") {
 			for _, step := range cluster.Nodes() {
-				node := step.Node
-				got := outlook.without(node)
-				want := cluster.PredictOutage([]int32{node})
-				if losses := outlook.lossesWithout(node); losses != want.losses() {
-					t.Fatalf("losses of node %d after %v = %+v, want %+v",
-						node, cluster.restarted, losses, want.losses())
-				}
-
-				// The full evaluation also lists assumptions about partitions of other nodes.
-				got.Assumed = nil
-				want.Assumed = nil
-				if !reflect.DeepEqual(got, want) {
-					t.Fatalf("impact of node %d after %v:\n%+v\nwant:\n%+v", node, cluster.restarted, got, want)
-				}
+				checkOutlookForNode(t, outlook, cluster, step.Node)
 			}
 
 			cluster.restarted = append(cluster.restarted, next)
@@ -57,13 +44,29 @@ func TestOutlookMatchesFullEvaluation(t *testing.T) {
 	})
 }
 
+// checkOutlookForNode compares the outlook for stopping a node with a full evaluation.
+func checkOutlookForNode(t *rapid.T, o *outlook, cluster *Cluster, node int32) {
+	got := o.reportIfStopped(node)
+	want := cluster.PredictOutage([]int32{node})
+	if gotLosses := o.lossesIfStopped(node); gotLosses != want.losses() {
+		t.Fatalf("losses of node %d after %v = %+v, want %+v", node, cluster.restarted, gotLosses, want.losses())
+	}
+
+	// The full evaluation also lists assumptions about partitions of other nodes.
+	got.Assumed = nil
+	want.Assumed = nil
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("impact of node %d after %v:\n%+v\nwant:\n%+v", node, cluster.restarted, got, want)
+	}
+}
+
 // drawImage draws the metadata of a cluster with the given brokers and one topic.
 func drawImage(t *rapid.T, brokers []int32) *image.Image {
 	var records []metadata.Record
 	for _, id := range brokers {
 		broker := metadata.NewRegisterBrokerRecord()
 		broker.BrokerId = id
-		broker.Fenced = rapid.IntRange(0, 3).Draw(t, "fenced") == 0
+		broker.Fenced = rapid.IntRange(0, 3).Draw(t, "fenced") == 0 // one broker in four
 		broker.LogDirs = []metadata.UUID{workingDisk}
 		records = append(records, broker)
 	}
@@ -71,6 +74,7 @@ func drawImage(t *rapid.T, brokers []int32) *image.Image {
 	topicID := metadata.UUID{15: 1}
 	records = append(records, &metadata.TopicRecord{Name: "t", TopicId: topicID})
 	for _, key := range []string{MinISR, Unclean} {
+		// Each key also gets values that are invalid for it. "" leaves the key unset.
 		value := rapid.SampledFrom([]string{"", "1", "2", "true"}).Draw(t, key)
 		if value == "" {
 			continue
@@ -101,6 +105,7 @@ func drawImage(t *rapid.T, brokers []int32) *image.Image {
 func drawPartition(t *rapid.T, brokers []int32) *metadata.PartitionRecord {
 	replicaCount := rapid.IntRange(1, len(brokers)).Draw(t, "replication factor")
 	inSyncCount := rapid.IntRange(0, replicaCount).Draw(t, "in sync")
+	// One replica in four is on the failed disk.
 	disk := rapid.SampledFrom([]metadata.UUID{workingDisk, workingDisk, workingDisk, failedDisk})
 
 	partition := metadata.NewPartitionRecord()
@@ -114,8 +119,9 @@ func drawPartition(t *rapid.T, brokers []int32) *metadata.PartitionRecord {
 	return partition
 }
 
-// wideCluster returns a cluster in which every restart blocks writes, so that the search for a
-// harmless node never ends early. Every third partition is under-replicated if isDegraded is true.
+// wideCluster returns a cluster in which every restart blocks writes, so that the search
+// for a harmless node never ends early. If isDegraded is true, a third of the partitions
+// are under-replicated.
 func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 	state := image.New()
 	for id := range brokers {
@@ -126,7 +132,8 @@ func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 	for id := range partitions {
 		replicas := []int32{id % brokers, (id + 1) % brokers, (id + 2) % brokers}
 		partition := image.Partition{ID: id, Leader: replicas[0], Replicas: replicas, ISR: replicas}
-		if isDegraded && id/brokers%3 == 0 {
+		round := id / brokers // each broker leads one partition per round
+		if isDegraded && round%3 == 0 {
 			partition.ISR = replicas[:2]
 		}
 		all = append(all, partition)
@@ -136,8 +143,11 @@ func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 }
 
 func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
-	const brokers = 100
-	const partitions = 3000
+	const (
+		brokers    = 100
+		partitions = 3000
+		byRacks    = false
+	)
 	tests := []struct {
 		name       string
 		isDegraded bool
@@ -145,7 +155,7 @@ func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
 		limit      int // evaluations per partition; far below the number of brokers
 	}{
 		{name: "Rolling", isDegraded: true, plan: func(c *Cluster) { c.Rolling() }, limit: 9},
-		{name: "Next", plan: func(c *Cluster) { c.Next(nil, false) }, limit: 4},
+		{name: "Next", plan: func(c *Cluster) { c.Next(nil, byRacks) }, limit: 4},
 		{name: "Parallel", plan: func(c *Cluster) { c.Parallel() }, limit: 4},
 	}
 

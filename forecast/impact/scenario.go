@@ -10,6 +10,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
+// Kafka's defaults for [MinISR] and [Unclean].
+const (
+	defaultMinISR  = "1"
+	defaultUnclean = "false"
+)
+
 // A scenario builds the report for one outage, one partition at a time.
 type scenario struct {
 	Report // the result so far
@@ -60,7 +66,7 @@ func (c *Cluster) newScenario(down ...int32) *scenario {
 func (c *Cluster) newScenarioWith(brokers map[int32]brokerState, down ...int32) *scenario {
 	return &scenario{
 		cluster:   c,
-		Report:    Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
+		Report:    Report{Version: jsonVersion, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
 		brokers:   brokers,
 		assumed:   map[string]bool{},
 		inherited: map[nodeConfig]string{},
@@ -97,44 +103,28 @@ func (s *scenario) report() *Report {
 			cmp.Compare(a.Partition, b.Partition),
 		)
 	})
-	s.Assumed = append([]string{}, sliceutil.SortedKeys(s.assumed)...)
+	s.Assumed = append([]string{}, sliceutil.SortedKeys(s.assumed)...) // never nil, for JSON
 	return &s.Report
 }
 
 // predict returns the state of a partition during the outage. To avoid an allocation, it
 // leaves InSync empty if the partition is not affected.
 func (s *scenario) predict(topic string, p *image.Partition) Partition {
-	// Tests set this counter to verify that the work per partition does not grow with the
-	// number of brokers, which is more reliable than measuring time.
 	if s.cluster.evaluations != nil {
 		*s.cluster.evaluations++
 	}
 
 	var buffer [8]int32 // keeps the ISR on the stack for common replication factors
-	inSync := buffer[:0]
-	firstAlive := image.NoLeader
-	serves := func(id int32) bool { return s.brokers[id].canServe(p) && !slices.Contains(s.Down, id) }
-	for _, id := range p.Replicas {
-		if !serves(id) {
-			continue
-		}
-		if firstAlive == image.NoLeader {
-			firstAlive = id
-		}
-		if slices.Contains(p.ISR, id) || s.brokers[id].hasRestarted {
-			inSync = append(inSync, id)
-		}
-	}
+	inSync, firstAlive := s.survivors(buffer[:0], p)
 
 	remaining := *p
 	remaining.ISR = inSync
-	minISR, _ := strconv.Atoi(s.topicConfig(topic, MinISR, "1", p.Leader)) // 0 if invalid
 	result := Partition{
 		Topic:     topic,
 		Partition: p.ID,
-		Leader:    remaining.Elect(serves),
+		Leader:    remaining.Elect(func(id int32) bool { return s.serves(id, p) }),
 		InSync:    []int32{},
-		MinISR:    min(minISR, len(p.Replicas)),
+		MinISR:    s.minISR(topic, p),
 		WaitsFor:  []int32{},
 	}
 
@@ -162,6 +152,38 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 	return result
 }
 
+// serves reports whether a broker can serve its replica of a partition during the outage.
+func (s *scenario) serves(broker int32, p *image.Partition) bool {
+	return s.brokers[broker].canServe(p) && !slices.Contains(s.Down, broker)
+}
+
+// survivors appends to dst the replicas that stay in sync during the outage. firstAlive is
+// the first replica that stays available, whether in sync or not, or [image.NoLeader].
+func (s *scenario) survivors(dst []int32, p *image.Partition) (inSync []int32, firstAlive int32) {
+	inSync = dst
+	firstAlive = image.NoLeader
+	for _, id := range p.Replicas {
+		if !s.serves(id, p) {
+			continue
+		}
+		if firstAlive == image.NoLeader {
+			firstAlive = id
+		}
+		if slices.Contains(p.ISR, id) || s.brokers[id].hasRestarted {
+			inSync = append(inSync, id)
+		}
+	}
+	return inSync, firstAlive
+}
+
+// minISR returns the number of in-sync replicas that the partition's leader requires for
+// acks=all, at most the number of replicas.
+func (s *scenario) minISR(topic string, p *image.Partition) int {
+	value := s.topicConfig(topic, MinISR, defaultMinISR, p.Leader)
+	configured, _ := strconv.Atoi(value) // a value that is not a number requires no replicas
+	return min(configured, len(p.Replicas))
+}
+
 // leaderCandidates returns the replicas that can lead an offline partition when they
 // return. The result is never nil.
 func leaderCandidates(p *image.Partition) []int32 {
@@ -176,7 +198,7 @@ func leaderCandidates(p *image.Partition) []int32 {
 // allowsUncleanElection reports whether the active controller, which applies this config,
 // may elect an out-of-sync replica of the topic.
 func (s *scenario) allowsUncleanElection(topic string) bool {
-	return s.topicConfig(topic, Unclean, "false", s.cluster.State.Leader.ID) == "true"
+	return s.topicConfig(topic, Unclean, defaultUnclean, s.cluster.State.Leader.ID) == "true"
 }
 
 // selectTopic provides the configs of a topic, so that topicConfig need not look them up.

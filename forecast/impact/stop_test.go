@@ -17,7 +17,8 @@ func TestStopOnImpact(t *testing.T) {
 		minISR    string
 		voters    []int32
 		restarted map[int32]bool
-		want      string // a part of the sentence; empty if the restart continues
+		wantStop  bool
+		wantText  string // a part of the sentence
 	}{
 		{name: "no impact", minISR: "2", voters: []int32{1, 2, 3}, restarted: controllersDone},
 		{
@@ -25,7 +26,8 @@ func TestStopOnImpact(t *testing.T) {
 			minISR:    "3",
 			voters:    []int32{1, 2, 3},
 			restarted: controllersDone,
-			want:      "will reject writes with acks=all",
+			wantStop:  true,
+			wantText:  "will reject writes with acks=all",
 		},
 		{name: "safe nodes come first", minISR: "3", voters: []int32{1, 2, 3}},
 		{
@@ -33,36 +35,36 @@ func TestStopOnImpact(t *testing.T) {
 			minISR:    "2",
 			voters:    []int32{1, 2},
 			restarted: brokersDone,
-			want:      "the quorum will lose its majority",
+			wantStop:  true,
+			wantText:  "the quorum will lose its majority",
 		},
-		{name: "unknown voters", minISR: "2", want: "its voters are unknown"},
+		{name: "unknown voters", minISR: "2", wantStop: true, wantText: "its voters are unknown"},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(newPartition(brokers, brokers), map[string]string{impact.MinISR: test.minISR})
 			c.Voters = test.voters
-			next := c.Next(test.restarted, false).StopOnImpact()
+			next := c.Next(test.restarted, singleNodes).StopOnImpact()
 
-			wantStop := test.want != ""
-			if next.IsStopped() != wantStop {
-				t.Errorf("IsStopped() = %t, want %t", next.IsStopped(), wantStop)
+			if next.IsStopped() != test.wantStop {
+				t.Errorf("IsStopped() = %t, want %t", next.IsStopped(), test.wantStop)
 			}
-			if isEmpty := len(next.Nodes) == 0; isEmpty != wantStop {
-				t.Errorf("Nodes = %v, want no nodes: %t", next.Nodes, wantStop)
+			if isEmpty := len(next.Nodes) == 0; isEmpty != test.wantStop {
+				t.Errorf("Nodes = %v, want no nodes: %t", next.Nodes, test.wantStop)
 			}
-			if got := next.Sentence(); !strings.Contains(got, test.want) {
-				t.Errorf("Sentence() = %q, want it to contain %q", got, test.want)
+			if got := next.Sentence(); !strings.Contains(got, test.wantText) {
+				t.Errorf("Sentence() = %q, want it to contain %q", got, test.wantText)
 			}
 		})
 	}
 }
 
-func TestNextNamesReassignment(t *testing.T) {
+func TestNextWaitsForReassignment(t *testing.T) {
 	moving := newPartition([]int32{11, 12, 13}, []int32{11, 12})
-	moving.PartitionId = 0
+	moving.PartitionId = 0 // the default is -1
 	moving.AddingReplicas = []int32{13}
-	next := newCluster(moving, nil).Next(nil, false).StopOnImpact()
+	next := newCluster(moving, nil).Next(nil, singleNodes).StopOnImpact()
 
 	const want = "do not restart any node yet: a reassignment is still copying 1 partition (orders-0) to broker 13"
 	if got := next.Sentence(); got != want {

@@ -23,27 +23,27 @@ var effectPhrases = [...]string{
 
 // Text formats the report for a terminal.
 func (r *Report) Text() string {
-	r = text.Escaped(r)
+	escaped := text.Escaped(r)
 
 	var b strings.Builder
-	fmt.Fprintf(&b, "While %s down:\n", nodesAre(r.Down))
-	for _, line := range r.lines() {
+	fmt.Fprintf(&b, "While %s down:\n", nodesAre(escaped.Down))
+	for _, line := range escaped.lines() {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 
-	if r.Already > 0 {
+	if escaped.Already > 0 {
 		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage; see 'kraftctl inspect partitions "+
-			"--under-replicated'.\n", text.CountWithVerb("other partition", r.Already))
+			"--under-replicated'.\n", text.CountWithVerb("other partition", escaped.Already))
 	}
-	if r.Pausing > 0 {
+	if escaped.Pausing > 0 {
 		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session "+
 			"expires (broker.session.timeout.ms, 9 s by default).\n",
-			text.Count(r.Pausing, "partition"))
+			text.Count(escaped.Pausing, "partition"))
 	}
-	if len(r.Assumed) > 0 {
+	if len(escaped.Assumed) > 0 {
 		fmt.Fprintf(&b, "Assuming Kafka's defaults (%s). If the brokers override them, pass a broker's "+
 			"server.properties with --config.\n",
-			strings.Join(r.Assumed, ", "))
+			strings.Join(escaped.Assumed, ", "))
 	}
 	return b.String()
 }
@@ -51,39 +51,58 @@ func (r *Report) Text() string {
 // lines describes the affected partitions, grouped by effect, and then the quorum.
 func (r *Report) lines() []string {
 	var lines []string
-	for rest := r.Partitions; len(rest) > 0; {
-		effect := rest[0].Effect
-		count := slices.IndexFunc(rest, func(p Partition) bool { return p.Effect != effect })
-		if count < 0 {
-			count = len(rest)
-		}
-
-		lines = append(lines, text.Count(count, "partition")+" "+effectPhrases[effect])
-		for _, p := range rest[:min(count, maxShownPartitions)] {
-			lines = append(lines, "  "+p.line(r.Down))
-		}
-		if omitted := count - maxShownPartitions; omitted > 0 {
-			lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", omitted))
-		}
-		rest = rest[count:]
+	for remaining := r.Partitions; len(remaining) > 0; {
+		group := leadingWithSameEffect(remaining)
+		lines = append(lines, describeEffect(group, r.Down)...)
+		remaining = remaining[len(group):]
 	}
 	if len(lines) == 0 {
 		lines = append(lines, "all available partitions will remain available")
 	}
 
-	q := r.Quorum
-	switch {
-	case q == nil:
-		lines = append(lines,
-			"the quorum was not checked because its voters are unknown; pass a controller's log directory")
-	case !q.Majority:
-		lines = append(lines, fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so partition "+
-			"leaders, ISRs, topics and configs cannot change",
-			len(q.Left), len(q.Voters)))
-	case len(q.Left) < len(q.Voters):
-		lines = append(lines, fmt.Sprintf("the quorum will keep its majority as long as %s up", nodesAre(q.Left)))
+	if line := describeQuorum(r.Quorum); line != "" {
+		lines = append(lines, line)
 	}
 	return lines
+}
+
+// leadingWithSameEffect returns the longest prefix of partitions that has a single effect.
+func leadingWithSameEffect(partitions []Partition) []Partition {
+	for i, p := range partitions {
+		if p.Effect != partitions[0].Effect {
+			return partitions[:i]
+		}
+	}
+	return partitions
+}
+
+// describeEffect returns a heading and examples for partitions that share one effect while
+// the nodes in down are stopped. partitions must not be empty.
+func describeEffect(partitions []Partition, down []int32) []string {
+	count := len(partitions)
+	lines := []string{text.Count(count, "partition") + " " + effectPhrases[partitions[0].Effect]}
+	for _, p := range partitions[:min(count, maxShownPartitions)] {
+		lines = append(lines, "  "+p.line(down))
+	}
+	if omitted := count - maxShownPartitions; omitted > 0 {
+		lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", omitted))
+	}
+	return lines
+}
+
+// describeQuorum describes the effect on the quorum, or returns "" if all voters stay up.
+func describeQuorum(q *Quorum) string {
+	switch {
+	case q == nil:
+		return "the quorum was not checked because its voters are unknown; pass a controller's log directory"
+	case !q.Majority:
+		return fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so partition "+
+			"leaders, ISRs, topics and configs cannot change", len(q.Left), len(q.Voters))
+	case len(q.Left) < len(q.Voters):
+		return fmt.Sprintf("the quorum will keep its majority as long as %s up", nodesAre(q.Left))
+	default:
+		return ""
+	}
 }
 
 // line describes the effect on the partition while the nodes in down are stopped.
@@ -92,16 +111,17 @@ func (p *Partition) line(down []int32) string {
 	switch p.Effect {
 	case Offline:
 		line := fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
-		others := sliceutil.Reject(p.WaitsFor, func(id int32) bool { return slices.Contains(down, id) })
-		if len(others) > 0 {
-			line += fmt.Sprintf(" (%s already unavailable)", nodesAre(others))
+		alreadyDown := sliceutil.Reject(p.WaitsFor, func(id int32) bool { return slices.Contains(down, id) })
+		if len(alreadyDown) > 0 {
+			line += fmt.Sprintf(" (%s already unavailable)", nodesAre(alreadyDown))
 		}
 		return line
 	case RefusesWrites:
 		return fmt.Sprintf("%s: only %s (%s); %s is %d",
 			name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), MinISR, p.MinISR)
+	default:
+		return fmt.Sprintf("%s: broker %d will be the leader", name, p.Leader)
 	}
-	return fmt.Sprintf("%s: broker %d will be the leader", name, p.Leader)
 }
 
 // nodesAre returns a phrase such as "node 3 is" or "nodes 1 and 3 are".
@@ -149,7 +169,7 @@ func ParallelText(steps []*Next, source Source) string {
 	for i, s := range steps {
 		// The reason reads "restart ... next", which does not suit a numbered list.
 		step := strings.Replace(text.Escape(s.Reason), " next", "", 1)
-		if reason, waits := strings.CutPrefix(step, waitPrefix); waits {
+		if reason, isWait := strings.CutPrefix(step, waitPrefix); isWait {
 			step = "wait before you restart any node, because " + reason
 		}
 		fmt.Fprintf(&b, "%3d. %s\n", i+1, step)
@@ -179,10 +199,10 @@ func adviceBetweenSteps(source Source) string {
 
 // Sentence returns the reason in a form that can be printed on its own.
 func (n *Next) Sentence() string {
-	if reason, waits := strings.CutPrefix(n.Reason, waitPrefix); waits {
+	if reason, isWait := strings.CutPrefix(n.Reason, waitPrefix); isWait {
 		return "do not restart any node yet: " + reason
 	}
-	if reason, stops := strings.CutPrefix(n.Reason, stopPrefix); stops {
+	if reason, isStop := strings.CutPrefix(n.Reason, stopPrefix); isStop {
 		return "do not restart any node: " + reason
 	}
 	return n.Reason
