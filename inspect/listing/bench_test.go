@@ -15,7 +15,7 @@ func openGeneratedSegment(tb testing.TB, size int64) *metalog.File {
 	tb.Helper()
 	const (
 		name      = "00000000000000000000.log"
-		neverRoll = 1 << 40
+		neverRoll = 1 << 40 // a segment size that keeps all records in one file
 	)
 	dir := tb.TempDir()
 	opts := simulate.Options{Size: size, SegmentSize: neverRoll, Seed: 1}
@@ -27,7 +27,7 @@ func openGeneratedSegment(tb testing.TB, size int64) *metalog.File {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	tb.Cleanup(func() { _ = file.Close() })
+	tb.Cleanup(func() { _ = file.Close() }) // the file is only read
 	return file
 }
 
@@ -39,10 +39,10 @@ func BenchmarkSummarize(b *testing.B) {
 		name string
 		opts listing.Options
 	}{
-		{name: "decode/1", opts: listing.Options{Workers: 1, Decode: true}},
-		{name: "decode/2", opts: listing.Options{Workers: 2, Decode: true}},
-		{name: "plain/1", opts: listing.Options{Workers: 1}},
-		{name: "plain/2", opts: listing.Options{Workers: 2}},
+		{name: "decode/workers=1", opts: listing.Options{Workers: 1, Decode: true}},
+		{name: "decode/workers=2", opts: listing.Options{Workers: 2, Decode: true}},
+		{name: "count/workers=1", opts: listing.Options{Workers: 1}},
+		{name: "count/workers=2", opts: listing.Options{Workers: 2}},
 	}
 	for _, bench := range benchmarks {
 		b.Run(bench.name, func(b *testing.B) {

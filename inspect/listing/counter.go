@@ -44,9 +44,9 @@ func newCounter(total *Summary, opts Options) *counter {
 // Work summarizes a chunk.
 func (c *counter) Work(chunk *metalog.Chunk) error {
 	c.chunk = Summary{
-		FirstOffset: -1,
-		FirstTime:   math.MaxInt64,
-		LastTime:    -1,
+		FirstOffset: unset,
+		FirstTime:   math.MaxInt64, // any batch lowers it
+		LastTime:    unset,
 		Epochs:      c.chunk.Epochs[:0],
 		Damage:      c.chunk.Damage[:0],
 	}
@@ -130,23 +130,37 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 		}
 		*c.currentCount++
 
-		// metadata.IsCertainlyValid confirms most records much faster than decoding them does.
-		if c.decodesRecords && (batch.Control() || !metadata.IsCertainlyValid(rec.Value)) {
+		if c.decodesRecords && needsDecoding(batch, rec) {
 			c.decodeRecord(batch, rec)
 		}
 	}
 	c.chunk.Records += count
 
-	// Compaction leaves gaps in the batches of a topic, but the metadata log is never compacted.
 	err := c.records.Err()
-	if err == nil && count != int64(batch.LastOffsetDelta)+1 && !batch.File.IsTopic {
-		err = fmt.Errorf("the batch covers offsets %d to %d, but its record count is %d",
-			batch.BaseOffset, batch.LastOffset(), count)
+	if err == nil {
+		err = checkRecordCount(batch, count)
 	}
 	if err != nil {
 		firstUnread := batch.BaseOffset + count
 		c.addDamage(batch.Undecodable(firstUnread, max(batch.LastOffset(), firstUnread), err))
 	}
+}
+
+// needsDecoding reports whether only decoding can tell if a record is valid. For most
+// metadata records, the much faster [metadata.IsCertainlyValid] is enough.
+func needsDecoding(batch *metalog.Batch, rec *record.Record) bool {
+	return batch.Control() || !metadata.IsCertainlyValid(rec.Value)
+}
+
+// checkRecordCount returns an error if a batch of the metadata log does not have one record
+// for each of its offsets. The batches of a topic are exempt, because compaction leaves gaps.
+func checkRecordCount(batch *metalog.Batch, count int64) error {
+	offsetCount := int64(batch.LastOffsetDelta) + 1
+	if count == offsetCount || batch.File.IsTopic {
+		return nil
+	}
+	return fmt.Errorf("the batch covers offsets %d to %d, but its record count is %d",
+		batch.BaseOffset, batch.LastOffset(), count)
 }
 
 // switchType makes recordType the type whose records are being counted.
@@ -164,31 +178,37 @@ func (c *counter) switchType(recordType metalog.RecordType) {
 	c.currentCount = c.countByType[name]
 }
 
-// decodeRecord reports a record that is corrupt, and counts one that a later Kafka version may
-// have written.
+// decodeRecord decodes a record. It reports a corrupt record as damage, and counts a record
+// that a later Kafka version may have written as unknown.
 func (c *counter) decodeRecord(batch *metalog.Batch, rec *record.Record) {
 	var decoded metalog.Record
 	corruption := decoded.Decode(&c.decoder, batch, rec)
-
-	var unsupported error
-	if control, ok := decoded.Control.(*metadata.UnknownControl); ok {
-		unsupported = fmt.Errorf("control record of unknown type %d", control.Number)
-	} else if unknown, ok := decoded.Record.(*metadata.Unknown); ok {
-		unsupported = errors.New(unknown.String())
-	} else if name := userChosenName(decoded.Record); !utf8.ValidString(name) {
+	if name := userChosenName(decoded.Record); !utf8.ValidString(name) {
 		corruption = fmt.Errorf("the name %q in a %s %w", name, batch.TypeOf(rec), ErrInvalidUTF8)
 	}
 
 	offset := batch.Offset(rec)
-	switch {
-	case corruption != nil:
+	if corruption != nil {
 		c.addDamage(batch.Undecodable(offset, offset, corruption))
-	case unsupported != nil:
+		return
+	}
+	if err := checkSupported(&decoded); err != nil {
 		c.chunk.UnknownCount++
 		if c.chunk.Unknown == nil {
-			c.chunk.Unknown = batch.Undecodable(offset, offset, unsupported)
+			c.chunk.Unknown = batch.Undecodable(offset, offset, err)
 		}
 	}
+}
+
+// checkSupported returns an error if kraftctl does not know the type or version of a record.
+func checkSupported(decoded *metalog.Record) error {
+	if control, ok := decoded.Control.(*metadata.UnknownControl); ok {
+		return fmt.Errorf("control record of unknown type %d", control.Number)
+	}
+	if unknown, ok := decoded.Record.(*metadata.Unknown); ok {
+		return errors.New(unknown.String())
+	}
+	return nil
 }
 
 // userChosenName returns the name of the topic, user or other object that a record refers to,
@@ -214,9 +234,13 @@ func userChosenName(rec metadata.Record) string {
 
 // Deliver merges the summary of the current chunk into the total. It always asks for more chunks.
 func (c *counter) Deliver() (bool, error) {
-	total := c.total
-	chunk := &c.chunk
+	mergeBatches(c.total, &c.chunk)
+	mergeProblems(c.total, &c.chunk)
+	return true, nil
+}
 
+// mergeBatches adds the offsets, times, counts and epochs of the next chunk to total.
+func mergeBatches(total, chunk *Summary) {
 	if chunk.Batches > 0 {
 		if total.FirstOffset < 0 {
 			total.FirstOffset = chunk.FirstOffset
@@ -233,7 +257,10 @@ func (c *counter) Deliver() (bool, error) {
 	for _, epoch := range chunk.Epochs {
 		total.Epochs = appendEpoch(total.Epochs, epoch)
 	}
+}
 
+// mergeProblems adds the corrupt regions and unknown records of the next chunk to total.
+func mergeProblems(total, chunk *Summary) {
 	for _, damage := range chunk.Damage {
 		// An incomplete last batch is normal while the node is writing, so it is not corruption.
 		if damage.Tail {
@@ -250,5 +277,4 @@ func (c *counter) Deliver() (bool, error) {
 		total.Unknown = chunk.Unknown
 	}
 	total.UnknownCount += chunk.UnknownCount
-	return true, nil
 }

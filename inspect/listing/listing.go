@@ -28,6 +28,9 @@ const (
 // MaxDamage is the maximum length of [Summary.Damage].
 const MaxDamage = 1000
 
+// unset is the value of the offsets and times in a [Summary] of an empty file.
+const unset = -1
+
 // ErrInvalidUTF8 reports that a name in a record is not valid UTF-8.
 var ErrInvalidUTF8 = errors.New("is not valid UTF-8")
 
@@ -114,18 +117,22 @@ func List(log *metalog.Log, opts Options) ([]*Summary, error) {
 		}
 
 		summary, err := Summarize(file, opts)
-		if err := errors.Join(err, file.Close()); err != nil {
-			return summaries, err
+		closeErr := file.Close()
+		if err != nil || closeErr != nil {
+			return summaries, errors.Join(err, closeErr)
 		}
 
-		// Testing the state first ensures that the log has a segment that is not deleted.
-		isSealedSegment := summary.State == Sealed && name.Kind == metalog.Segment
-		if isSealedSegment && name == log.Segments[len(log.Segments)-1] {
+		if summary.State == Sealed && isLastSegment(log, name) {
 			summary.State = Active
 		}
 		summaries = append(summaries, summary)
 	}
 	return summaries, nil
+}
+
+// isLastSegment reports whether name is the segment to which a node would append.
+func isLastSegment(log *metalog.Log, name metalog.Name) bool {
+	return len(log.Segments) > 0 && name == log.Segments[len(log.Segments)-1]
 }
 
 // recordFiles returns the names of the files that contain records, in the order of [List].
@@ -148,7 +155,7 @@ func recordFiles(log *metalog.Log) []metalog.Name {
 const chunkSize = 256 << 10
 
 // Summarize reads a segment or snapshot. Corruption is part of the summary, so an error is
-// always an I/O error.
+// always an I/O error. If reading fails midway, the summary covers what was read.
 func Summarize(file *metalog.File, opts Options) (*Summary, error) {
 	size, err := file.Size()
 	if err != nil {
@@ -158,10 +165,10 @@ func Summarize(file *metalog.File, opts Options) (*Summary, error) {
 		Name:        file.Name,
 		Path:        file.Path,
 		Size:        size,
-		FirstOffset: -1,
-		NextOffset:  -1,
-		FirstTime:   -1,
-		LastTime:    -1,
+		FirstOffset: unset,
+		NextOffset:  unset,
+		FirstTime:   unset,
+		LastTime:    unset,
 		Types:       map[string]int64{},
 	}
 
@@ -169,7 +176,8 @@ func Summarize(file *metalog.File, opts Options) (*Summary, error) {
 	for i := range counters {
 		counters[i] = newCounter(summary, opts)
 	}
-	err = metalog.Work(counters, file.ChunksBetween(0, size, chunkSize).Next)
+	chunks := file.ChunksBetween(0, size, chunkSize)
+	readErr := metalog.Work(counters, chunks.Next)
 
 	for _, c := range counters {
 		for recordType, count := range c.countByType {
@@ -177,7 +185,7 @@ func Summarize(file *metalog.File, opts Options) (*Summary, error) {
 		}
 	}
 	summary.State = stateOf(summary)
-	return summary, err
+	return summary, readErr
 }
 
 func stateOf(summary *Summary) State {

@@ -14,6 +14,9 @@ import (
 
 const corpusDir = "../../testdata/corpus"
 
+// largeSegmentSize is the size in bytes of a generated segment that spans many chunks.
+const largeSegmentSize = 8 << 20
+
 // listDir summarizes the metadata log in dir.
 func listDir(t *testing.T, files fstest.MapFS, dir string, opts listing.Options) []*listing.Summary {
 	t.Helper()
@@ -28,6 +31,8 @@ func listDir(t *testing.T, files fstest.MapFS, dir string, opts listing.Options)
 	return summaries
 }
 
+// TestListRealLog lists a log from Kafka 4.3.1 that has several segments and snapshots, of
+// which half are marked for deletion.
 func TestListRealLog(t *testing.T) {
 	const dir = "snapshots/4.3.1/node1/" + metalog.PartitionDir
 	summaries := listDir(t, corpus.Load(t, corpusDir, "snapshots"), dir, listing.Options{Workers: 2})
@@ -40,10 +45,11 @@ func TestListRealLog(t *testing.T) {
 		for _, count := range s.Types {
 			sumOfTypes += count
 		}
-		offsetCount := s.NextOffset - s.FirstOffset
-		if sumOfTypes != s.Records || offsetCount != s.Records {
-			t.Errorf("%s: got %d records by type and %d offsets, want %d of both",
-				s.Path, sumOfTypes, offsetCount, s.Records)
+		if sumOfTypes != s.Records {
+			t.Errorf("%s: got %d records by type, want %d", s.Path, sumOfTypes, s.Records)
+		}
+		if offsetCount := s.NextOffset - s.FirstOffset; offsetCount != s.Records {
+			t.Errorf("%s: got %d offsets, want %d", s.Path, offsetCount, s.Records)
 		}
 		if s.Damage != nil {
 			t.Errorf("%s: got damage %v, want none", s.Path, s.Damage)
@@ -55,13 +61,20 @@ func TestListRealLog(t *testing.T) {
 		t.Errorf("files by state = %v, want %v", countByState, wantStates)
 	}
 
-	last := summaries[len(summaries)-1]
-	if got, want := path.Base(last.Path), "00000000000000001781.log"; got != want {
-		t.Errorf("last file = %s, want %s", got, want)
+	type extent struct {
+		file                             string
+		firstOffset, nextOffset, batches int64
 	}
-	if last.FirstOffset != 1781 || last.NextOffset != 2114 || last.Batches != 5 {
-		t.Errorf("last file has offsets [%d, %d) in %d batches, want [1781, 2114) in 5 batches",
-			last.FirstOffset, last.NextOffset, last.Batches)
+	last := summaries[len(summaries)-1]
+	got := extent{
+		file:        path.Base(last.Path),
+		firstOffset: last.FirstOffset,
+		nextOffset:  last.NextOffset,
+		batches:     last.Batches,
+	}
+	want := extent{file: "00000000000000001781.log", firstOffset: 1781, nextOffset: 2114, batches: 5}
+	if got != want {
+		t.Errorf("last file = %+v, want %+v", got, want)
 	}
 }
 
@@ -102,16 +115,18 @@ func TestDecodeFindsCorruptAndUnknownRecords(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.dir, func(t *testing.T) {
 			got := listDir(t, files, "damage/4.3.1/"+test.dir, listing.Options{Decode: true})[0]
-			if got.DamageCount != test.wantDamage || got.UnknownCount != test.wantUnknown {
-				t.Errorf("got %d corrupt and %d unknown records, want %d and %d; damage: %v",
-					got.DamageCount, got.UnknownCount, test.wantDamage, test.wantUnknown, got.Damage)
+			if got.DamageCount != test.wantDamage {
+				t.Errorf("DamageCount = %d, want %d; damage: %v", got.DamageCount, test.wantDamage, got.Damage)
+			}
+			if got.UnknownCount != test.wantUnknown {
+				t.Errorf("UnknownCount = %d, want %d", got.UnknownCount, test.wantUnknown)
 			}
 		})
 	}
 }
 
 func TestSummaryDoesNotDependOnWorkers(t *testing.T) {
-	file := openGeneratedSegment(t, 8<<20)
+	file := openGeneratedSegment(t, largeSegmentSize)
 	summarize := func(workers int) *listing.Summary {
 		summary, err := listing.Summarize(file, listing.Options{Workers: workers, Decode: true})
 		if err != nil {
@@ -126,8 +141,14 @@ func TestSummaryDoesNotDependOnWorkers(t *testing.T) {
 	want := summarize(1)
 	for _, workers := range []int{2, 7} {
 		got := summarize(workers)
-		if got.Records != want.Records || !maps.Equal(got.Types, want.Types) || !slices.Equal(got.Epochs, want.Epochs) {
-			t.Errorf("Summarize with %d workers = %+v, want %+v", workers, got, want)
+		if got.Records != want.Records {
+			t.Errorf("%d workers: Records = %d, want %d", workers, got.Records, want.Records)
+		}
+		if !maps.Equal(got.Types, want.Types) {
+			t.Errorf("%d workers: Types = %v, want %v", workers, got.Types, want.Types)
+		}
+		if !slices.Equal(got.Epochs, want.Epochs) {
+			t.Errorf("%d workers: Epochs = %v, want %v", workers, got.Epochs, want.Epochs)
 		}
 	}
 }
@@ -135,7 +156,7 @@ func TestSummaryDoesNotDependOnWorkers(t *testing.T) {
 // The segment has about 100,000 records, so the limit allows allocations only for each chunk.
 func TestAllocations(t *testing.T) {
 	const limit = 600
-	file := openGeneratedSegment(t, 8<<20)
+	file := openGeneratedSegment(t, largeSegmentSize)
 
 	allocations := testing.AllocsPerRun(3, func() {
 		if _, err := listing.Summarize(file, listing.Options{Workers: 1, Decode: true}); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// Summarize does not decode the records that metadata.IsCertainlyValid accepts. The tests in this file
-// verify that this shortcut never hides a corrupt or unknown record.
+// Summarize does not decode the records that metadata.IsCertainlyValid accepts. The tests
+// in this file verify that this shortcut never hides a corrupt or unknown record.
 
 // A record value starts with the frame version, the API key and the record version.
 const (
@@ -48,19 +48,24 @@ func realRecordValues(tb testing.TB) [][]byte {
 	return values
 }
 
-// checkPlainIsDecodable fails if metadata.IsCertainlyValid accepts a value that the decoder does not.
-func checkPlainIsDecodable(t *testing.T, value []byte) {
+// checkAcceptedIsDecodable fails the test if metadata.IsCertainlyValid accepts a value that
+// does not decode to a known record.
+func checkAcceptedIsDecodable(t *testing.T, value []byte) {
 	if len(value) < headerLength || !metadata.IsCertainlyValid(value) {
 		return
 	}
+	t.Helper()
+
 	rec, _, err := metadata.Decode(value)
-	if _, isUnknown := rec.(*metadata.Unknown); isUnknown || err != nil {
-		t.Helper()
-		t.Fatalf("IsCertainlyValid(% x) = true, but Decode returned %T, %v; want a known record", value, rec, err)
+	if err != nil {
+		t.Fatalf("IsCertainlyValid(% x) = true, but Decode failed: %v", value, err)
+	}
+	if unknown, ok := rec.(*metadata.Unknown); ok {
+		t.Fatalf("IsCertainlyValid(% x) = true, but Decode returned %v, want a known record", value, unknown)
 	}
 }
 
-func TestPlainRejectsCorruptedRecords(t *testing.T) {
+func TestIsCertainlyValidRejectsCorruptedRecords(t *testing.T) {
 	const maxValuesPerType = 200
 
 	seen := map[string]bool{}
@@ -78,14 +83,14 @@ func TestPlainRejectsCorruptedRecords(t *testing.T) {
 			for _, mask := range []byte{0x01, 0x02, 0x04, 0x80, 0xff} {
 				corrupted := bytes.Clone(value)
 				corrupted[i] ^= mask
-				checkPlainIsDecodable(t, corrupted)
+				checkAcceptedIsDecodable(t, corrupted)
 			}
-			checkPlainIsDecodable(t, value[:i])
+			checkAcceptedIsDecodable(t, value[:i])
 		}
 	}
 }
 
-func TestPlainAcceptsFrequentRecordTypes(t *testing.T) {
+func TestIsCertainlyValidAcceptsFrequentRecordTypes(t *testing.T) {
 	acceptedAPIKeys := map[int16]bool{}
 	for _, value := range realRecordValues(t) {
 		if metadata.IsCertainlyValid(value) {
@@ -109,12 +114,12 @@ func TestPlainAcceptsFrequentRecordTypes(t *testing.T) {
 	}
 }
 
-func FuzzPlain(f *testing.F) {
-	const seedInterval = 100
+func FuzzIsCertainlyValid(f *testing.F) {
+	const seedInterval = 100 // every 100th real value goes into the seed corpus
 	for i, value := range realRecordValues(f) {
 		if i%seedInterval == 0 {
 			f.Add(value)
 		}
 	}
-	f.Fuzz(checkPlainIsDecodable)
+	f.Fuzz(checkAcceptedIsDecodable)
 }
