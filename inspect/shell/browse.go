@@ -10,7 +10,8 @@ import (
 )
 
 // This file implements the commands that browse the tree. Their messages, including the
-// inconsistent capitalization, are those of kafka-metadata-shell.
+// inconsistent capitalization, are those of kafka-metadata-shell. The commands do not
+// check for write errors, which [Session.Run] reports when it flushes the output.
 
 // forEachMatch calls visit for each node that one of the glob patterns matches. For a pattern
 // without a match, it prints notFoundFormat, which has one %s for the pattern.
@@ -33,11 +34,13 @@ func orWorkingDir(patterns []string) []string {
 	return patterns
 }
 
+// cd changes the working directory. Without an argument, it changes to the root.
 func (s *Session) cd(args []string) error {
-	if len(args) == 0 {
-		args = []string{"/"}
+	patterns := args
+	if len(patterns) == 0 {
+		patterns = []string{"/"}
 	}
-	s.forEachMatch(args, "cd: %s: no such directory.", func(pattern string, m match) {
+	s.forEachMatch(patterns, "cd: %s: no such directory.", func(pattern string, m match) {
 		if m.node.IsDir() {
 			s.Dir = m.path
 		} else {
@@ -52,6 +55,7 @@ func (s *Session) pwd([]string) error {
 	return nil
 }
 
+// cat prints the fields of each matching file.
 func (s *Session) cat(patterns []string) error {
 	s.forEachMatch(patterns, "cat: %s: No such file or directory.", func(pattern string, m match) {
 		if m.node.IsDir() {
@@ -63,6 +67,7 @@ func (s *Session) cat(patterns []string) error {
 	return nil
 }
 
+// tree prints each matching node with everything below it.
 func (s *Session) tree(patterns []string) error {
 	s.forEachMatch(patterns, "tree: %s: No such file or directory.", func(_ string, m match) {
 		s.printTree(m.node, "")
@@ -82,6 +87,7 @@ func (s *Session) printTree(node *image.Node, indent string) {
 	}
 }
 
+// find prints the paths at and below each matching node. It stops at the first error.
 func (s *Session) find(patterns []string) error {
 	var firstErr error
 	s.forEachMatch(orWorkingDir(patterns), "find: %s: no such file or directory.", func(pattern string, m match) {
@@ -131,7 +137,7 @@ func (s *Session) ls(patterns []string) error {
 		if needsHeadings {
 			heading = s.escape(dir.name) + ":"
 		}
-		if len(fileNames) > 0 || i > 0 {
+		if followsOtherOutput := len(fileNames) > 0 || i > 0; followsOtherOutput {
 			heading = "\n" + heading
 		}
 		s.printColumns(heading, s.childNames(dir.node), dir.node)
@@ -145,8 +151,9 @@ const (
 	resetColor     = "\x1b[0m"
 )
 
-// printColumns prints names from top to bottom in as many columns as fit. parent is the
-// directory that contains them, or nil if all of them are files.
+// printColumns prints names from top to bottom in as many columns as fit, below heading
+// unless that is empty. parent is the directory that contains the names, or nil if all of
+// them are files.
 func (s *Session) printColumns(heading string, names []string, parent *image.Node) {
 	if len(names) == 0 {
 		return
@@ -161,7 +168,7 @@ func (s *Session) printColumns(heading string, names []string, parent *image.Nod
 		columnWidth = max(columnWidth, utf8.RuneCountInString(s.escape(name))+gap)
 	}
 	columnCount := max(1, s.Width/columnWidth)
-	rowCount := (len(names) + columnCount - 1) / columnCount
+	rowCount := (len(names) + columnCount - 1) / columnCount // rounded up
 
 	for row := range rowCount {
 		for i := row; i < len(names); i += rowCount {

@@ -53,47 +53,106 @@ func runCommand(t *testing.T, session *Session, line string) string {
 }
 
 func TestBrowsingCommands(t *testing.T) {
-	native := Session{Dir: "/"}
+	normal := Session{Dir: "/"}
 	exact := Session{Dir: "/", Exact: true}
 
 	tests := []struct {
+		name    string
 		session Session
 		line    string
 		want    string
 	}{
-		{session: exact, line: "ls /", want: "a\nb\n"},
-		{session: exact, line: "ls /a /b", want: "a:\n10\n9\nx\n\nb:\nkept\nlost\n"},
-		{session: native, line: "ls /a", want: "9\n10\nx\n"},
-		{session: exact, line: "ls /a/x /a", want: "x\n\na:\n10\n9\nx\n"},
-		{session: exact, line: "ls /nope", want: "ls: /nope: no such file or directory.\n"},
-		{session: Session{Dir: "/a", Exact: true}, line: "ls 9 ../a/1*", want: "9\n10\n"},
 		{
+			name:    "ls of one directory has no heading",
+			session: exact,
+			line:    "ls /",
+			want:    "a\nb\n",
+		},
+		{
+			name:    "ls of two directories has headings",
+			session: exact,
+			line:    "ls /a /b",
+			want:    "a:\n10\n9\nx\n\nb:\nkept\nlost\n",
+		},
+		{
+			name:    "ls sorts numbers by value",
+			session: normal,
+			line:    "ls /a",
+			want:    "9\n10\nx\n",
+		},
+		{
+			name:    "ls prints files first",
+			session: exact,
+			line:    "ls /a/x /a",
+			want:    "x\n\na:\n10\n9\nx\n",
+		},
+		{
+			name:    "ls of a missing path",
+			session: exact,
+			line:    "ls /nope",
+			want:    "ls: /nope: no such file or directory.\n",
+		},
+		{
+			name:    "ls of relative paths",
+			session: Session{Dir: "/a", Exact: true},
+			line:    "ls 9 ../a/1*",
+			want:    "9\n10\n",
+		},
+		{
+			name:    "cat of a file, a directory and a missing path",
 			session: exact,
 			line:    "cat /a/9 /a /c",
 			want:    "is 9\ncat: /a: Is a directory\ncat: /c: No such file or directory.\n",
 		},
-		{session: exact, line: "cat /b/kept", want: "open: 1\nhidden: (redacted)\n"},
 		{
+			name:    "cat redacts secrets",
+			session: exact,
+			line:    "cat /b/kept",
+			want:    "open: 1\nhidden: (redacted)\n",
+		},
+		{
+			name:    "cat shows secrets on request",
 			session: Session{Dir: "/", Exact: true, ShowSecrets: true},
 			line:    "cat /b/kept",
 			want:    "open: 1\nhidden: a2V5\n",
 		},
-		{session: exact, line: "cat /{a,b}/[9x]", want: "cat: /{a,b}/[9x]: No such file or directory.\n"},
 		{
+			name:    "brackets are not wildcards",
+			session: exact,
+			line:    "cat /{a,b}/[9x]",
+			want:    "cat: /{a,b}/[9x]: No such file or directory.\n",
+		},
+		{
+			name:    "tree of the root",
 			session: exact,
 			line:    "tree /",
 			want: "a:\n  10:\n    is 10\n  9:\n    is 9\n  x:\n    is x\n" +
 				"b:\n  kept:\n    open: 1\n    hidden: (redacted)\n  lost:\n",
 		},
-		{session: exact, line: "tree /c", want: "tree: /c: No such file or directory.\n"},
-		{session: exact, line: "find /a /c", want: "/a\n/a/10\n/a/9\n/a/x\nfind: /c: no such file or directory.\n"},
-		{session: native, line: "find /a", want: "/a\n/a/9\n/a/10\n/a/x\n"},
+		{
+			name:    "tree of a missing path",
+			session: exact,
+			line:    "tree /c",
+			want:    "tree: /c: No such file or directory.\n",
+		},
+		{
+			name:    "find sorts as text in exact mode",
+			session: exact,
+			line:    "find /a /c",
+			want:    "/a\n/a/10\n/a/9\n/a/x\nfind: /c: no such file or directory.\n",
+		},
+		{
+			name:    "find sorts numbers by value",
+			session: normal,
+			line:    "find /a",
+			want:    "/a\n/a/9\n/a/10\n/a/x\n",
+		},
 	}
 	for _, test := range tests {
-		t.Run(test.line, func(t *testing.T) {
+		t.Run(test.name, func(t *testing.T) {
 			test.session.Root = sampleTree()
 			if got := runCommand(t, &test.session, test.line); got != test.want {
-				t.Errorf("got %q, want %q", got, test.want)
+				t.Errorf("%q printed %q, want %q", test.line, got, test.want)
 			}
 		})
 	}
@@ -116,10 +175,11 @@ func TestLsFillsTheWidth(t *testing.T) {
 
 func TestRunReportsErrors(t *testing.T) {
 	session := &Session{Root: sampleTree(), Dir: "/"}
-	for _, line := range []string{
+	failingLines := []string{
 		"find /b", // reaches the name without a node
 		"frob /b", // is not a command
-	} {
+	}
+	for _, line := range failingLines {
 		if err := session.Run(io.Discard, strings.Fields(line)...); err == nil {
 			t.Errorf("Run(%q) succeeded, want an error", line)
 		}

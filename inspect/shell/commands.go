@@ -15,14 +15,16 @@ import (
 type command struct {
 	name  string
 	usage string // the arguments, such as "[PATH...]"
-	help  string
+	help  string // one sentence
 
 	minArgs int
 	maxArgs int // may be unlimited
 
 	// needsLog is true if the command requires Session.State and Session.History.
 	needsLog bool
-	run      func(s *Session, args []string) error
+
+	// run executes the command. The caller has checked the number of arguments.
+	run func(s *Session, args []string) error
 }
 
 // unlimited is the maxArgs of a command that accepts any number of arguments.
@@ -136,6 +138,7 @@ func (s *Session) availableCommands() []command {
 	return sliceutil.Filter(allCommands(), func(cmd command) bool { return hasLog || !cmd.needsLog })
 }
 
+// findCommand returns the available command with the given name.
 func (s *Session) findCommand(name string) (command, bool) {
 	return sliceutil.Find(s.availableCommands(), func(cmd command) bool { return cmd.name == name })
 }
@@ -151,6 +154,7 @@ func (s *Session) commandNames(prefix string) []string {
 	return names
 }
 
+// help lists the available commands.
 func (s *Session) help([]string) error {
 	fmt.Fprint(s.out, "Walk through the state of the cluster. Globs such as * and {a,b} work in paths.\n\n")
 	for _, cmd := range s.availableCommands() {
@@ -159,6 +163,7 @@ func (s *Session) help([]string) error {
 	return nil
 }
 
+// man prints the help and usage of one command.
 func (s *Session) man(args []string) error {
 	cmd, found := s.findCommand(args[0])
 	if !found {

@@ -16,9 +16,10 @@ type match struct {
 }
 
 // matchGlob calls visit for each node that pattern selects below start, in the order of Kafka's
-// shell. It reports whether there was any such node.
+// shell. The pattern is matched one path element at a time. matchGlob reports whether it
+// found any node.
 func (s *Session) matchGlob(pattern string, start match, visit func(match)) bool {
-	element, rest, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
+	element, remainder, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
 	if element == "" {
 		visit(start)
 		return true
@@ -33,7 +34,7 @@ func (s *Session) matchGlob(pattern string, start match, visit func(match)) bool
 	found := false
 	for _, name := range names {
 		child := match{path: image.Join(start.path, name), name: name, node: start.node.Child(name)}
-		if child.node != nil && s.matchGlob(rest, child, visit) {
+		if child.node != nil && s.matchGlob(remainder, child, visit) {
 			found = true
 		}
 	}
@@ -44,6 +45,21 @@ func (s *Session) matchGlob(pattern string, start match, visit func(match)) bool
 // expression. It returns nil if the element is to be taken literally, because it has no wildcard
 // or is malformed (org.apache.kafka.shell.glob.GlobComponent).
 func compileGlob(element string) *regexp.Regexp {
+	source, isGlob := translateGlob(element)
+	if !isGlob {
+		return nil
+	}
+	compiled, err := regexp.Compile(`\A` + source + `\z`)
+	if err != nil {
+		return nil // the expression is too large
+	}
+	return compiled
+}
+
+// translateGlob returns the unanchored regular expression for a path element. For example,
+// "x{1,2}*" becomes "x(?:(?:1)|(?:2)).*". isGlob is false if the element has no wildcard or
+// is malformed.
+func translateGlob(element string) (source string, isGlob bool) {
 	var expression strings.Builder
 	var hasWildcard, inGroup bool
 
@@ -57,10 +73,10 @@ func compileGlob(element string) *regexp.Regexp {
 			hasWildcard = true
 			expression.WriteString(".*")
 		case r == '\\' && i+1 < len(runes):
-			i++
+			i++ // the next character is literal
 			expression.WriteString(regexp.QuoteMeta(string(runes[i])))
 		case r == '{' && inGroup:
-			return nil // groups cannot be nested
+			return "", false // groups cannot be nested
 		case r == '{':
 			hasWildcard = true
 			inGroup = true
@@ -74,13 +90,5 @@ func compileGlob(element string) *regexp.Regexp {
 			expression.WriteString(regexp.QuoteMeta(string(r)))
 		}
 	}
-	if !hasWildcard || inGroup {
-		return nil
-	}
-
-	compiled, err := regexp.Compile(`\A` + expression.String() + `\z`)
-	if err != nil {
-		return nil // the expression is too large
-	}
-	return compiled
+	return expression.String(), hasWildcard && !inGroup
 }

@@ -1,16 +1,20 @@
 package shell
 
-import "strings"
+import (
+	"path"
+	"strings"
+)
 
 // splitWords splits a line at spaces and tabs. As in a POSIX shell, quotes and backslashes
 // protect spaces, and a backslash has no special meaning inside single quotes.
 func splitWords(line string) []string {
+	const noQuote = 0
 	var (
 		words     []string
 		word      strings.Builder
-		inWord    bool // word may still be empty, as for ''
-		openQuote rune // 0 outside of quotes
-		isEscaped bool
+		inWord    bool // a word has begun; it can still be empty, as after an opening quote
+		openQuote rune // the quote that began the quoted text, or noQuote
+		isEscaped bool // the previous character was an escaping backslash
 	)
 	for _, r := range line {
 		switch {
@@ -20,9 +24,9 @@ func splitWords(line string) []string {
 		case r == '\\' && openQuote != '\'':
 			isEscaped = true
 			inWord = true
-		case openQuote != 0 && r == openQuote:
-			openQuote = 0
-		case openQuote != 0:
+		case openQuote != noQuote && r == openQuote:
+			openQuote = noQuote
+		case openQuote != noQuote:
 			word.WriteRune(r)
 		case r == '\'' || r == '"':
 			openQuote = r
@@ -46,7 +50,8 @@ func splitWords(line string) []string {
 }
 
 // Complete returns the possible completions of the last word of a line. These are command names
-// for the first word and after man, and paths otherwise. Directories end with a slash.
+// for the first word and for the argument of "man", and paths otherwise.
+// Directories end with a slash.
 func (s *Session) Complete(line string) []string {
 	words := splitWords(line)
 	if len(words) == 0 || strings.HasSuffix(line, " ") {
@@ -62,9 +67,7 @@ func (s *Session) Complete(line string) []string {
 
 // completePath returns the paths that start with prefix and are in the same directory.
 func (s *Session) completePath(prefix string) []string {
-	dirLength := strings.LastIndexByte(prefix, '/') + 1
-	dirPath := prefix[:dirLength]
-	namePrefix := prefix[dirLength:]
+	dirPath, namePrefix := path.Split(prefix)
 	dir := s.Root.Find(s.absolute(dirPath))
 
 	var completions []string

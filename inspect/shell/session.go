@@ -65,8 +65,8 @@ func (s *Session) Open(point string) error {
 	return nil
 }
 
-// RunLine runs a line of interactive input. If the command fails, Line prints the error to w, so it
-// returns only write errors. done is true after the exit command.
+// RunLine runs a line of interactive input. If the command fails, RunLine prints the error
+// to w, so it returns only write errors. done is true after the exit command.
 func (s *Session) RunLine(w io.Writer, line string) (done bool, err error) {
 	words := splitWords(line)
 	if len(words) == 0 {
@@ -74,14 +74,15 @@ func (s *Session) RunLine(w io.Writer, line string) (done bool, err error) {
 	}
 	s.enteredLines = append(s.enteredLines, strings.TrimSpace(line))
 
-	err = s.Run(w, words...)
-	if errors.Is(err, errExit) {
+	runErr := s.Run(w, words...)
+	if runErr == nil {
+		return false, nil
+	}
+	if errors.Is(runErr, errExit) {
 		return true, nil
 	}
-	if err != nil {
-		_, err = fmt.Fprintln(w, err)
-	}
-	return false, err
+	_, writeErr := fmt.Fprintln(w, runErr)
+	return false, writeErr
 }
 
 // Run runs one command. words is the command's name followed by its arguments, and must not be

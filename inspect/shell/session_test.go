@@ -23,12 +23,14 @@ func newSession(t *testing.T) *Session {
 	registration.BrokerId = 1
 	registration.BrokerEpoch = 7
 	registration.Fenced = true
-	log := lab.NewNode(1).Append(1,
+	const epoch = 1
+	log := lab.NewNode(1).Append(epoch,
 		registration,
 		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 7},
 		&metadata.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), Iterations: 4096},
 	).Log(t)
 
+	// A point names the last included record, whereas image.Load takes an exclusive offset.
 	endOffsetByPoint := map[string]int64{"": image.End, "0": 1, "1": 2}
 	session := &Session{
 		Dir: "/",
@@ -54,8 +56,12 @@ func newSession(t *testing.T) *Session {
 func enter(t *testing.T, session *Session, line string) string {
 	t.Helper()
 	var out bytes.Buffer
-	if done, err := session.RunLine(&out, line); done || err != nil {
-		t.Fatalf("Line(%q) = %t, %v; want false, nil", line, done, err)
+	done, err := session.RunLine(&out, line)
+	if err != nil {
+		t.Fatalf("RunLine(%q): %v", line, err)
+	}
+	if done {
+		t.Fatalf("RunLine(%q) ended the session, want it to continue", line)
 	}
 	return out.String()
 }
@@ -101,7 +107,7 @@ func TestInteractiveSession(t *testing.T) {
 		{line: "man ls", want: "ls: List metadata nodes.\n\nusage: ls [PATH...]\n"},
 		{line: "man frob", want: "man: unknown command frob. Type help to get a list of commands.\n"},
 		{line: "history x", want: "history: \"x\" is not a count\n"},
-		{line: "history 1", want: "   21  history 1\n"},
+		{line: "history 1", want: "   21  history 1\n"}, // the non-empty lines are numbered from 0
 	}
 
 	session := newSession(t)
@@ -113,8 +119,13 @@ func TestInteractiveSession(t *testing.T) {
 }
 
 func TestExitEndsTheSession(t *testing.T) {
-	if done, err := newSession(t).RunLine(io.Discard, " exit "); !done || err != nil {
-		t.Errorf("Line(exit) = %t, %v; want true, nil", done, err)
+	const line = " exit "
+	done, err := newSession(t).RunLine(io.Discard, line)
+	if err != nil {
+		t.Fatalf("RunLine(%q): %v", line, err)
+	}
+	if !done {
+		t.Errorf("RunLine(%q) did not end the session", line)
 	}
 }
 
@@ -129,8 +140,11 @@ func TestHelpListsEveryCommand(t *testing.T) {
 
 func TestSessionWithoutLogHasOnlyKafkasCommands(t *testing.T) {
 	names := (&Session{}).commandNames("")
-	if slices.Contains(names, "at") || !slices.Contains(names, "cat") {
-		t.Errorf("commands = %q, want cat but not at", names)
+	if slices.Contains(names, "at") {
+		t.Errorf(`commands = %q, want a list without "at"`, names)
+	}
+	if !slices.Contains(names, "cat") {
+		t.Errorf(`commands = %q, want a list with "cat"`, names)
 	}
 }
 
@@ -170,8 +184,10 @@ func TestComplete(t *testing.T) {
 	}
 
 	got := session.Complete("ls ")
-	if !slices.Contains(got, "topics/") || !slices.Contains(got, "quorum") {
-		t.Errorf(`Complete("ls ") = %q, want a list with "topics/" and "quorum"`, got)
+	for _, want := range []string{"topics/", "quorum"} {
+		if !slices.Contains(got, want) {
+			t.Errorf(`Complete("ls ") = %q, want a list with %q`, got, want)
+		}
 	}
 }
 
@@ -179,10 +195,11 @@ func TestColoredOutput(t *testing.T) {
 	session := newSession(t)
 	session.Colored = true
 
+	const green = "\x1b[32m"
 	tests := []struct{ line, want string }{
 		{line: "ls", want: directoryColor + "brokers" + resetColor + "\n"},
 		{line: "ls", want: "\nquorum\n"}, // files have no color
-		{line: "diff 1", want: "\x1b[32m+ /users/alice/SCRAM-SHA-256" + resetColor},
+		{line: "diff 1", want: green + "+ /users/alice/SCRAM-SHA-256" + resetColor},
 	}
 	for _, test := range tests {
 		if got := enter(t, session, test.line); !strings.Contains(got, test.want) {

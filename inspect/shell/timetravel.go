@@ -11,6 +11,7 @@ import (
 // This file implements the commands that show other points in the log. Kafka's shell does not
 // have them.
 
+// diffUsage describes the arguments of diff. A point is an offset or a time in the log.
 const diffUsage = "POINT [POINT] [PATH]"
 
 // at switches to the given point in the log, or to the end of the log.
@@ -71,6 +72,7 @@ func (s *Session) log(args []string) error {
 	return nil
 }
 
+// changeWriter returns a writer that prints changes with the session's settings.
 func (s *Session) changeWriter() *history.Writer {
 	return &history.Writer{Out: s.out, ShowSecrets: s.ShowSecrets, Colored: s.Colored}
 }
