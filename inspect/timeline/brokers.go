@@ -67,11 +67,20 @@ func (o *observer) observeBrokerChange(id int32) {
 	o.apply()
 	o.trackFencing(id, broker.Fenced)
 
+	o.reportFencing(&old, broker)
+	o.reportDirectoryChanges(old.Directories, broker)
+	o.reportCordons(&old, broker)
+}
+
+// reportFencing reports that a broker was fenced or unfenced, or began to shut down.
+func (o *observer) reportFencing(old, broker *image.Broker) {
+	id := broker.ID
 	nodes := []int32{id}
+	becameFenced := broker.Fenced && !old.Fenced
 	switch {
-	case broker.Fenced && !old.Fenced && old.InControlledShutdown:
+	case becameFenced && old.InControlledShutdown:
 		o.emit(BrokerFenced, nodes, "broker %d was fenced after completing a controlled shutdown", id)
-	case broker.Fenced && !old.Fenced:
+	case becameFenced:
 		o.emit(BrokerFenced, nodes, "broker %d was fenced", id)
 	case old.Fenced && !broker.Fenced:
 		o.emit(BrokerUnfenced, nodes, "broker %d was unfenced", id)
@@ -79,13 +88,17 @@ func (o *observer) observeBrokerChange(id int32) {
 	if broker.InControlledShutdown && !old.InControlledShutdown {
 		o.emit(BrokerShutdown, nodes, "broker %d began a controlled shutdown", id)
 	}
+}
 
-	o.reportDirectoryChanges(old.Directories, broker)
-	if cordoned := text.Strings(without(broker.Cordoned, old.Cordoned)); len(cordoned) > 0 {
-		o.emit(DirectoryCordoned, nodes, "broker %d cordoned %s, which will not receive new replicas",
-			id, formatLogDirs(cordoned))
-		o.attachEdit(func() Edit { return Edit{After: new(strings.Join(cordoned, ","))} })
+// reportCordons reports the log directories that a broker has newly closed to new replicas.
+func (o *observer) reportCordons(old, broker *image.Broker) {
+	cordoned := text.Strings(without(broker.Cordoned, old.Cordoned))
+	if len(cordoned) == 0 {
+		return
 	}
+	o.emit(DirectoryCordoned, []int32{broker.ID}, "broker %d cordoned %s, which will not receive new replicas",
+		broker.ID, formatLogDirs(cordoned))
+	o.attachEdit(func() Edit { return Edit{After: new(strings.Join(cordoned, ","))} })
 }
 
 // reportDirectoryChanges compares a broker's log directories with the old list. A directory

@@ -1,19 +1,11 @@
 package timeline_test
 
 import (
-	"context"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/network"
-	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -22,155 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// The tests in this file open the HTML page in headless Chromium. The scripts that they
-// evaluate use the global functions and variables of page.js and page_lanes.js.
-
-// findChromium returns the path of the browser, or skips the test if there is none.
-func findChromium(t *testing.T) string {
-	t.Helper()
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path
-		}
-	}
-	t.Skip("NOT TESTED IN A BROWSER: there is no chromium on PATH (apt-get install chromium)")
-	return ""
-}
-
-// A tab is a page that is open in the browser. Its methods fail the test on any error.
-type tab struct {
-	t   *testing.T
-	ctx context.Context
-}
-
-// startBrowser returns the context of a new browser that is closed when the test ends.
-func startBrowser(t *testing.T) context.Context {
-	t.Helper()
-	options := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(findChromium(t)),
-		chromedp.NoSandbox,
-		chromedp.DisableGPU,
-		chromedp.UserDataDir(t.TempDir()),
-		chromedp.WindowSize(1280, 860),
-		chromedp.Flag("no-first-run", true),
-		chromedp.Flag("disable-quic", true),
-		chromedp.Flag("disable-background-networking", true),
-		chromedp.Flag("disable-component-update", true),
-		chromedp.Flag("disable-sync", true),
-	)
-	allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
-	t.Cleanup(stop)
-	ctx, closeTab := chromedp.NewContext(allocator)
-	t.Cleanup(closeTab)
-	return ctx
-}
-
-// watchForFaults fails the test if a script throws or the page requests another resource.
-func watchForFaults(ctx context.Context, t *testing.T, pageURL string) {
-	t.Helper()
-	var mu sync.Mutex
-	var faults []string
-	err := chromedp.Listen(ctx, func(event any) {
-		mu.Lock()
-		defer mu.Unlock()
-		switch e := event.(type) {
-		case *network.EventRequestWillBeSent:
-			if url := e.Request.URL; url != pageURL && !strings.HasPrefix(url, "data:") {
-				faults = append(faults, "request for "+url)
-			}
-		case *runtime.EventExceptionThrown:
-			faults = append(faults, e.ExceptionDetails.Text)
-		}
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	t.Cleanup(func() {
-		mu.Lock()
-		defer mu.Unlock()
-		if len(faults) > 0 {
-			t.Errorf("unexpected requests or exceptions: %q", faults)
-		}
-	})
-}
-
-// openPage opens the page for events and waits until its first row is visible.
-func openPage(t *testing.T, events *eventLog) *tab {
-	t.Helper()
-	ctx := startBrowser(t)
-
-	file := filepath.Join(t.TempDir(), "page.html")
-	if err := os.WriteFile(file, []byte(renderPage(t, events)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	pageURL := "file://" + file
-	watchForFaults(ctx, t, pageURL)
-
-	enableNetworkEvents := chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
-		_, err := cdp.Call(ctx, target, network.Enable, network.EnableParams{})
-		return err
-	})
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	t.Cleanup(cancel)
-
-	page := &tab{t: t, ctx: ctx}
-	page.do(enableNetworkEvents, chromedp.Navigate(pageURL), chromedp.WaitVisible(chromedp.CSS("#rows .row")))
-	return page
-}
-
-func (page *tab) do(steps ...chromedp.Action[chromedp.Void]) {
-	page.t.Helper()
-	if err := chromedp.Do(page.ctx, steps...); err != nil {
-		page.t.Fatal(err)
-	}
-}
-
-func (page *tab) text(selector string) string {
-	page.t.Helper()
-	text, err := chromedp.Run(page.ctx, chromedp.Text(chromedp.CSS(selector)))
-	if err != nil {
-		page.t.Fatal(err)
-	}
-	return text
-}
-
-// checkEventCount checks the counter of shown events.
-func (page *tab) checkEventCount(when string, shown, total int) {
-	page.t.Helper()
-	want := fmt.Sprintf("%d of %d events", shown, total)
-	if got := page.text("#count"); got != want {
-		page.t.Errorf("%s: got %q, want %q", when, got, want)
-	}
-}
-
-// eval runs script in the page and returns the value of its last expression.
-func eval[T any](page *tab, script string) T {
-	page.t.Helper()
-	value, err := chromedp.Run(page.ctx, chromedp.Evaluate[T](script))
-	if err != nil {
-		page.t.Fatal(err)
-	}
-	return value
-}
-
-// run runs script in the page for its side effects.
-func (page *tab) run(script string) {
-	page.t.Helper()
-	eval[int](page, script+"; 0") // Evaluate needs a value to decode.
-}
-
-// eventually reports whether condition becomes true within 20 seconds.
-func eventually(condition func() bool) bool {
-	deadline := time.Now().Add(20 * time.Second)
-	for !condition() {
-		if time.Now().After(deadline) {
-			return false
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	return true
-}
+// The tests in this file open the HTML page in headless Chromium. Their offsets and times
+// come from the recorded logs in the corpus. The scripts that they evaluate use the
+// global functions and variables of page.js and page_lanes.js.
 
 // readAllControllers returns the combined events of a scenario's three controllers.
 func readAllControllers(t *testing.T, scenario string) *eventLog {
@@ -196,6 +42,7 @@ func TestPageInBrowser(t *testing.T) {
 		t.Error("the chart is blank")
 	}
 
+	// Search for the election at offset 127, and open its details.
 	page.do(chromedp.SendKeys(chromedp.CSS("#search"), "Elected 127"))
 	page.checkEventCount("after searching", 1, total)
 	checkContains(t, page.text("#rows .row"), "controller 2 was elected leader for epoch 4 "+
@@ -204,6 +51,7 @@ func TestPageInBrowser(t *testing.T) {
 	page.do(chromedp.Click(chromedp.CSS("#rows .row")))
 	checkContains(t, page.text("#detail"), "2026-11-21T06:20:33.974Z")
 
+	// Level 3 is "critical only", and level 0 is "all severities".
 	page.run(`$("search").value = ""; $("level").value = "3"; filter()`)
 	badEvents := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
 	page.checkEventCount("with only the worst level", badEvents, total)
@@ -265,6 +113,7 @@ func TestPageWithManyEvents(t *testing.T) {
 	}
 	checkContains(t, page.text("#rows .row .text"), "was elected leader for epoch 1 ")
 
+	// The page creates elements for the visible rows and for 5 rows above them.
 	rows := eval[int](page, `$("search").value = "";
 		filter();
 		$("list").scrollTop = 50000 * rowHeight();
@@ -278,7 +127,7 @@ func TestPageWithManyEvents(t *testing.T) {
 	}
 }
 
-// TestPageWithDivergingCopies checks the lanes, links and time axis for two histories.
+// TestPageWithDivergingCopies checks the lanes and links for two histories.
 func TestPageWithDivergingCopies(t *testing.T) {
 	page := openPage(t, readAllControllers(t, "restored-voter"))
 
@@ -296,12 +145,18 @@ func TestPageWithDivergingCopies(t *testing.T) {
 	}
 	checkContains(t, page.text("#detail"), "diverged from the log of", "2026-12-17T06:06:10.436Z")
 
+	// Selecting an event updates the URL, so that it can be shared.
 	hash := eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`)
 	if want := "#offset=489"; hash != want {
 		t.Errorf("got URL fragment %q, want %q", hash, want)
 	}
+}
 
-	// The axis compresses periods without events.
+// TestPageCompressesIdlePeriods uses logs with 4 busy minutes followed by 26 days without
+// records. In the scripts, x maps a time to a position on the chart.
+func TestPageCompressesIdlePeriods(t *testing.T) {
+	page := openPage(t, readAllControllers(t, "restored-voter"))
+
 	busy := eval[float64](page, `x(Date.parse("2026-11-21T06:22:00Z")) - x(Date.parse("2026-11-21T06:18:00Z"))`)
 	idle := eval[float64](page, `x(Date.parse("2026-12-17T06:03:27Z")) - x(Date.parse("2026-11-21T06:22:01Z"))`)
 	if idle <= 0 {
@@ -326,6 +181,7 @@ func TestPageSearchesAllPartitions(t *testing.T) {
 		shown.some((i) => events[i][OFFSET] === %d && kinds[events[i][KIND]] === "%s")`
 	for _, e := range events.Events {
 		for topic, ranges := range e.Partitions {
+			// The last ID in "0-11,14" is 14.
 			lastID := ranges[strings.LastIndexAny(ranges, "-,")+1:]
 			if !eval[bool](page, fmt.Sprintf(searchFindsEvent, topic, lastID, e.Offset, e.Kind)) {
 				t.Errorf("a search for %s-%s misses offset %d: %s", topic, lastID, e.Offset, e.Text)

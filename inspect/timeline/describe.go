@@ -9,7 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// This file builds the descriptions of folded events, once all their records are known.
+// This file builds the descriptions of folded events, which combine the same change to
+// several partitions. A description is built once all records of the event are known.
 
 // maxExamples is the number of topics, partitions or details that a description names.
 const maxExamples = 3
@@ -29,7 +30,8 @@ func (e *Event) summarizePartitions() {
 	e.Count = len(e.partitions)
 	e.Topics = append(e.Topics, e.partitions[0].topic)
 
-	// Most events have one topic. Keeping the first topic out of the map avoids using it.
+	// Most events have one topic. The first topic is not stored in the map, so those events
+	// never write to it.
 	seen := map[string]bool{}
 	for _, p := range e.partitions {
 		if p.topic != e.Topics[0] && !seen[p.topic] {
@@ -39,20 +41,20 @@ func (e *Event) summarizePartitions() {
 	}
 }
 
-// appendDescription appends the format of e's subject, with the partitions and their
-// detail filled in. It avoids fmt because a log can have millions of such events.
+// appendDescription appends a sentence such as "the leader of partition a-0 changed from
+// broker 1 to broker 2". It avoids fmt because a log can have millions of such events.
 func (e *Event) appendDescription(dst []byte) []byte {
 	detail := e.partitions[0].detail
-	if slices.ContainsFunc(e.partitions, func(p partitionChange) bool { return p.detail != detail }) {
+	hasOtherDetail := func(p partitionChange) bool { return p.detail != detail }
+	if slices.ContainsFunc(e.partitions, hasOtherDetail) {
 		detail = summarizeDetails(e.partitions)
 	}
 
-	fragments := e.subject.fragments
-	dst = append(dst, fragments[0]...)
+	dst = append(dst, e.subject.prefix...)
 	dst = e.appendPartitions(dst)
-	dst = append(dst, fragments[1]...)
+	dst = append(dst, e.subject.infix...)
 	dst = append(dst, detail...)
-	return append(dst, fragments[2]...)
+	return append(dst, e.subject.suffix...)
 }
 
 // appendPartitions appends "partition a-0" or "13 partitions in 4 topics (a-0, a-1, a-2, ...)".
@@ -117,6 +119,8 @@ func (e *Event) fillExportedFields() {
 	if len(e.line) > 0 {
 		e.Text = string(e.line)
 	}
+
+	// The text already names a single partition.
 	if len(e.partitions) <= 1 {
 		return
 	}
@@ -137,6 +141,7 @@ func formatRanges(ids []int32) string {
 
 	var b []byte
 	for first := 0; first < len(ids); {
+		// Extend the range over consecutive and repeated IDs.
 		last := first
 		for last+1 < len(ids) && ids[last+1] <= ids[last]+1 {
 			last++

@@ -11,22 +11,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// This file handles copies of a log that have diverged into several histories.
+// This file handles copies of a log that have diverged into several histories. A term is
+// the period in which one controller was the leader.
 
 // addDivergenceEvents reports where the histories diverge and where their leaders overlap.
 // These events depend on the terms of all histories, so the logs are read an extra time.
 func (t *Timeline) addDivergenceEvents() error {
-	// Select a kind that does not exist, so that this pass only collects the terms.
-	selectedKinds := t.opts.Kinds
-	t.opts.Kinds = []Kind{"none"}
-	for i := range t.Histories {
-		for _, err := range t.readHistory(i) {
-			if err != nil {
-				return err
-			}
-		}
+	if err := t.collectTerms(); err != nil {
+		return err
 	}
-	t.opts.Kinds = selectedKinds
 
 	for i := range t.Histories {
 		history := &t.Histories[i]
@@ -37,6 +30,7 @@ func (t *Timeline) addDivergenceEvents() error {
 			}
 			history.End = max(history.End, term.To)
 		}
+		// The first history is the one from which the others diverge.
 		if i > 0 && len(terms) > 0 {
 			t.extraEvents = append(t.extraEvents, t.newDivergenceEvent(i, terms))
 		}
@@ -46,6 +40,23 @@ func (t *Timeline) addDivergenceEvents() error {
 		for _, b := range t.terms {
 			if t.isSplitBrain(a, b) {
 				t.extraEvents = append(t.extraEvents, newSplitBrainEvent(a, b))
+			}
+		}
+	}
+	return nil
+}
+
+// collectTerms reads all histories to fill t.terms, without producing events.
+func (t *Timeline) collectTerms() error {
+	// An empty list would select all kinds, so select a kind that does not exist.
+	selectedKinds := t.opts.Kinds
+	t.opts.Kinds = []Kind{"none"}
+	defer func() { t.opts.Kinds = selectedKinds }()
+
+	for i := range t.Histories {
+		for _, err := range t.readHistory(i) {
+			if err != nil {
+				return err
 			}
 		}
 	}
@@ -91,7 +102,10 @@ func describeTerm(term Term) string {
 // isSplitBrain reports whether two leaders wrote different histories at the same time.
 // So that each pair is found once, a must belong to the history with the lower index.
 func (t *Timeline) isSplitBrain(a, b Term) bool {
-	if a.History >= b.History || a.Leader == b.Leader || a.Epoch == b.Epoch {
+	if a.History >= b.History {
+		return false
+	}
+	if a.Leader == b.Leader || a.Epoch == b.Epoch {
 		return false
 	}
 	overlapInTime := max(a.From, b.From) <= min(a.To, b.To)
@@ -119,8 +133,8 @@ func newSplitBrainEvent(a, b Term) *Event {
 	}
 }
 
-// trackSharedRecord updates [History.Left] of the histories that share step, a record of
-// the first history.
+// trackSharedRecord takes a record of the first history. In each history that diverges after
+// that record, it updates [History.Left], the time of the last shared record.
 func (t *Timeline) trackSharedRecord(step *metalog.Step) {
 	for i := 1; i < len(t.Histories); i++ {
 		if h := &t.Histories[i]; step.Offset < h.Offset {
@@ -159,13 +173,7 @@ func (t *Timeline) mergeHistories(yield func(*Event, error) bool) {
 	}
 
 	for {
-		var earliest *historyCursor
-		for i := range cursors {
-			c := &cursors[i]
-			if c.ok && (earliest == nil || c.latest < earliest.latest) {
-				earliest = c
-			}
-		}
+		earliest := earliestCursor(cursors)
 		if earliest == nil {
 			return
 		}
@@ -174,4 +182,19 @@ func (t *Timeline) mergeHistories(yield func(*Event, error) bool) {
 		}
 		earliest.advance()
 	}
+}
+
+// earliestCursor returns the cursor whose event comes next, or nil if all are exhausted.
+func earliestCursor(cursors []historyCursor) *historyCursor {
+	var earliest *historyCursor
+	for i := range cursors {
+		cursor := &cursors[i]
+		if !cursor.ok {
+			continue
+		}
+		if earliest == nil || cursor.latest < earliest.latest {
+			earliest = cursor
+		}
+	}
+	return earliest
 }

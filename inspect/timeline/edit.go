@@ -11,8 +11,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// editOf returns the value that a record is about to replace in state. The result shares
-// no memory with the record, whose buffer will be reused.
+// editOf describes how a record is about to change a value in state. It returns the zero
+// Edit for a record that does not replace a value. The result shares no memory with the
+// record, whose buffer will be reused.
 func editOf(record metadata.Record, state *image.Image) Edit {
 	switch r := record.(type) {
 	case *metadata.ConfigRecord:
@@ -30,7 +31,7 @@ func editOf(record metadata.Record, state *image.Image) Edit {
 		return aclEdit(state.ACLs[r.Id])
 	case *metadata.UserScramCredentialRecord:
 		edit := credentialEdit(image.User{Name: r.Name, Mechanism: r.Mechanism}, state)
-		edit.After = new("")
+		edit.After = new("") // set, but secret
 		return edit
 	case *metadata.RemoveUserScramCredentialRecord:
 		return credentialEdit(image.User{Name: r.Name, Mechanism: r.Mechanism}, state)
@@ -41,6 +42,7 @@ func editOf(record metadata.Record, state *image.Image) Edit {
 	}
 }
 
+// configEdit describes a change of a dynamic configuration, without any secret value.
 func configEdit(r *metadata.ConfigRecord, state *image.Image) Edit {
 	edit := Edit{
 		Subject:  fmt.Sprintf("config %d %q %q", r.ResourceType, r.ResourceName, r.Name),
@@ -48,7 +50,7 @@ func configEdit(r *metadata.ConfigRecord, state *image.Image) Edit {
 		Key:      strings.Clone(r.Name),
 		IsSecret: release.Sensitive(r.Name),
 	}
-	keep := func(value string) *string {
+	cloneOrRedact := func(value string) *string {
 		if edit.IsSecret {
 			return new("")
 		}
@@ -56,14 +58,15 @@ func configEdit(r *metadata.ConfigRecord, state *image.Image) Edit {
 	}
 
 	if before, isSet := state.Configs[edit.Resource][r.Name]; isSet {
-		edit.Before = keep(before)
+		edit.Before = cloneOrRedact(before)
 	}
 	if r.Value.Valid {
-		edit.After = keep(r.Value.String)
+		edit.After = cloneOrRedact(r.Value.String)
 	}
 	return edit
 }
 
+// quotaEdit describes a client quota that is set or removed.
 func quotaEdit(r *metadata.ClientQuotaRecord, state *image.Image) Edit {
 	name := image.QuotaEntityName(r)
 	edit := Edit{Subject: fmt.Sprintf("quota %q %q", name, r.Key), Key: strings.Clone(r.Key)}
@@ -97,11 +100,12 @@ func aclEdit(acl *image.ACL) Edit {
 	return Edit{Subject: fmt.Sprintf("acl %q", copied), ACL: &copied}
 }
 
-// credentialEdit describes the removal of a SCRAM credential, without its value.
+// credentialEdit describes the current state of a SCRAM credential, without its value. It
+// leaves After nil, which stands for a removal.
 func credentialEdit(user image.User, state *image.Image) Edit {
 	edit := Edit{Subject: fmt.Sprintf("user %q %d", user.Name, user.Mechanism), IsSecret: true}
 	if state.Users[user] != nil {
-		edit.Before = new("")
+		edit.Before = new("") // set, but secret
 	}
 	return edit
 }

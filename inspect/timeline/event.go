@@ -6,6 +6,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// unknownNode is the ID of a node that cannot be determined.
+const unknownNode = -1
+
 // An Event is a change in the cluster, derived from one or more metadata records. Its JSON
 // form is stable and is described in docs/guides/inspect-timeline.md.
 type Event struct {
@@ -43,8 +46,8 @@ type Event struct {
 	seriesIndex   int   // the 1-based position in a series of consecutive topic creations
 	nextPartition int32 // the partition ID that is expected next for the last topic
 
-	// For events that fold changes of partitions.
-	subject    *subject
+	// For folded events, which combine the same change to several partitions.
+	subject    *subject // the wording of the description
 	partitions []partitionChange
 	line       []byte // the description before it is copied to Text; valid until the next event
 
@@ -55,10 +58,14 @@ type Event struct {
 
 // accepts reports whether a record with the given timestamp and epoch can still join e.
 func (e *Event) accepts(timestamp int64, epoch int32) bool {
-	return e.isOpen && e.foldWindow > 0 && timestamp-e.LastTime <= e.foldWindow && epoch == e.Epoch
+	if !e.isOpen || epoch != e.Epoch {
+		return false
+	}
+	return e.foldWindow > 0 && timestamp-e.LastTime <= e.foldWindow
 }
 
-// addPartition adds the change in the record step to e. Negative node IDs are ignored.
+// addPartition extends e by the change that the record step made to a partition. nodes are
+// the affected brokers. A negative ID, which stands for "no leader", is ignored.
 func (e *Event) addPartition(step *metalog.Step, change partitionChange, nodes []int32) {
 	e.partitions = append(e.partitions, change)
 	e.LastOffset = max(e.LastOffset, step.Offset)
@@ -74,13 +81,17 @@ func (e *Event) addPartition(step *metalog.Step, change partitionChange, nodes [
 // precedes reports whether e, an event that is not derived from a record, is shown before
 // other. At the same offset, a divergence or damage comes first.
 func (e *Event) precedes(other *Event) bool {
-	return e.Offset < other.Offset || e.Offset == other.Offset && (e.Kind == HistoryDiverged || e.Kind == Damage)
+	if e.Offset != other.Offset {
+		return e.Offset < other.Offset
+	}
+	return e.Kind == HistoryDiverged || e.Kind == Damage
 }
 
-// newDamageEvent returns the event for unreadable records. offset is used if the damage
-// has no known offsets.
-func newDamageEvent(d *metalog.Damage, offset, timestamp int64, epoch, controller int32) *Event {
-	lastOffset := offset
+// newDamageEvent returns the event for unreadable records. fallbackOffset is used if the
+// damage has no known offsets.
+func newDamageEvent(d *metalog.Damage, fallbackOffset, timestamp int64, epoch, controller int32) *Event {
+	offset := fallbackOffset
+	lastOffset := fallbackOffset
 	if d.FirstOffset >= 0 {
 		offset = d.FirstOffset
 		lastOffset = max(d.FirstOffset, d.LastOffset)

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -30,7 +31,7 @@ func newEventGrouper() *eventGrouper {
 	return &eventGrouper{countByKind: map[Kind]int{}}
 }
 
-// add stores a copy of e.
+// add stores a copy of e, and groups the events if they exceed maxPageEvents.
 func (g *eventGrouper) add(e *Event) {
 	g.total++
 	g.countByKind[e.Kind]++
@@ -78,7 +79,8 @@ func (g *eventGrouper) group() {
 	for _, e := range g.events {
 		key := groupKey{bucket: e.Time / bucketWidth, kind: e.Kind, level: e.Level, history: e.History}
 		index, exists := indexByKey[key]
-		if exists && g.countByKind[e.Kind] > maxRareEvents {
+		isFrequent := g.countByKind[e.Kind] > maxRareEvents
+		if exists && isFrequent {
 			kept[index].absorb(&e)
 			continue
 		}
@@ -86,7 +88,7 @@ func (g *eventGrouper) group() {
 		kept = append(kept, e)
 	}
 
-	clear(g.events[len(kept):])
+	clear(g.events[len(kept):]) // let the garbage collector free the absorbed events
 	g.events = kept
 }
 
@@ -97,10 +99,11 @@ func (e *Event) absorb(other *Event) {
 	e.LastOffset = max(e.LastOffset, other.LastOffset)
 	e.LastTime = max(e.LastTime, other.LastTime)
 
-	e.Nodes = appendMissing(e.Nodes, other.Nodes, len(e.Nodes)+len(other.Nodes))
+	const noLimit = math.MaxInt
+	e.Nodes = appendMissing(e.Nodes, other.Nodes, noLimit)
 	e.Topics = e.Topics[:min(len(e.Topics), maxGroupTopics)]
 	e.Topics = appendMissing(e.Topics, other.Topics, maxGroupTopics)
-	e.Partitions = nil
+	e.Partitions = nil // a group does not list partition IDs
 }
 
 // appendMissing appends the items that list does not contain, until list has limit elements.

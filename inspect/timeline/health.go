@@ -28,9 +28,9 @@ type Health struct {
 
 // A healthTracker updates the counts incrementally as records are applied.
 type healthTracker struct {
-	current     Health
-	samples     []Health
-	bucketWidth int64 // for the next downsampling, in milliseconds
+	current     Health   // the counts after the last record
+	samples     []Health // the earlier counts, oldest first
+	bucketWidth int64    // for the next downsampling, in milliseconds
 
 	fences     []*Fence
 	openFences map[int32]*Fence // by broker ID
@@ -61,13 +61,20 @@ func (o *observer) sampleHealth() {
 	}
 }
 
-// samplesCurrentRecord reports whether the current record belongs on the chart. A later
-// part of a history first replays records that the previous part has already sampled.
+// samplesCurrentRecord reports whether the current record belongs on the chart. A history
+// can be read in two parts, from different copies of the log. The second part begins by
+// replaying records that the first part has already sampled.
 func (o *observer) samplesCurrentRecord() bool {
 	return o.isFirstPart || o.isSelected
 }
 
-// adjust adds p to the counts if delta is 1, and removes it if delta is -1.
+// add includes a partition in the counts.
+func (h *healthTracker) add(p *image.Partition) { h.adjust(p, 1) }
+
+// remove excludes a partition from the counts.
+func (h *healthTracker) remove(p *image.Partition) { h.adjust(p, -1) }
+
+// adjust adds delta to each count that applies to p.
 func (h *healthTracker) adjust(p *image.Partition, delta int) {
 	if p.UnderReplicated() {
 		h.current.UnderReplicated += delta
@@ -93,6 +100,7 @@ func (h *healthTracker) sample(timestamp int64) {
 	}
 	h.samples = append(h.samples, h.current)
 
+	// Widen the buckets until the samples fit.
 	h.bucketWidth = max(h.bucketWidth, 1)
 	for len(h.samples) > maxHealthSamples {
 		h.samples = downsample(h.samples, h.bucketWidth)

@@ -37,7 +37,7 @@ type Term struct {
 
 	History int `json:"history"` // an index into [Timeline.Histories]
 
-	firstOffset, lastOffset int64
+	firstOffset, lastOffset int64 // of the first and last record
 }
 
 // A part is a range of one copy's log from which events are derived. A history has one
@@ -66,47 +66,60 @@ func (t *Timeline) findHistories(logs []*metalog.Log) error {
 		return nil
 	}
 
-	all, err := copies.Read(logs)
+	allCopies, err := copies.Read(logs)
 	if err != nil {
 		return err
 	}
-	assessment, err := copies.Assess(all, nil)
+	assessment, err := copies.Assess(allCopies, nil)
 	if err != nil {
 		return err
 	}
 	t.ClusterID = assessment.ClusterID
 
 	for i, source := range assessment.Histories() {
-		p := part{log: source.Log, to: math.MaxInt64, history: i}
+		history := History{Copies: []string{}, Trusted: assessment.Conflict == nil}
 		if i > 0 {
-			p.from = copies.Agree(assessment.Best(), source).Until
+			history.Offset = copies.Agree(assessment.Best(), source).Until
 		}
-
-		history := History{Copies: []string{}, Offset: p.from, Trusted: assessment.Conflict == nil}
-		for _, other := range all {
-			until := copies.Agree(source, other).Until
-			if until >= other.End && until > p.from {
-				history.Copies = append(history.Copies, other.Name)
-			}
-			// The comparison stops at damage, but the source is read beyond it.
-			if other == source {
-				until = math.MaxInt64
-			}
-			p.extents = append(p.extents, copyExtent{name: other.Name, until: until})
-		}
-
-		t.Histories = append(t.Histories, history)
-		t.parts = append(t.parts, p)
+		t.addHistory(history, source, allCopies)
 	}
 
-	t.addDamageOfUnreadCopies(all)
+	t.addDamageOfUnreadCopies(allCopies)
 	return t.prependOlderRecords(assessment)
+}
+
+// addHistory adds a history that is read from source, and records how much of it each of
+// the copies contains.
+func (t *Timeline) addHistory(history History, source *copies.Copy, allCopies []*copies.Copy) {
+	var extents []copyExtent
+	for _, other := range allCopies {
+		sharedUntil := copies.Agree(source, other).Until
+		endsInHistory := sharedUntil >= other.End && sharedUntil > history.Offset
+		if endsInHistory {
+			history.Copies = append(history.Copies, other.Name)
+		}
+
+		// The comparison stops at damage, but the source is read beyond it.
+		if other == source {
+			sharedUntil = math.MaxInt64
+		}
+		extents = append(extents, copyExtent{name: other.Name, until: sharedUntil})
+	}
+
+	t.parts = append(t.parts, part{
+		log:     source.Log,
+		from:    history.Offset,
+		to:      math.MaxInt64,
+		history: len(t.Histories),
+		extents: extents,
+	})
+	t.Histories = append(t.Histories, history)
 }
 
 // addDamageOfUnreadCopies reports damage in the copies that no history is read from. The
 // records after the damage are treated as missing from such a copy.
-func (t *Timeline) addDamageOfUnreadCopies(all []*copies.Copy) {
-	for _, c := range all {
+func (t *Timeline) addDamageOfUnreadCopies(allCopies []*copies.Copy) {
+	for _, c := range allCopies {
 		isRead := slices.ContainsFunc(t.parts, func(p part) bool { return p.log == c.Log })
 		if c.Damage == nil || isRead {
 			continue
@@ -120,7 +133,7 @@ func (t *Timeline) addDamageOfUnreadCopies(all []*copies.Copy) {
 				c.Name, c.End, c.Tail.Until-1, text.ShellQuote(c.Name)))
 		}
 
-		e := newDamageEvent(c.Damage, c.End, c.LastTime, c.LastEpoch, -1)
+		e := newDamageEvent(c.Damage, c.End, c.LastTime, c.LastEpoch, unknownNode)
 		e.Copies = []string{c.Name}
 		e.History = t.historyOf(c)
 		if t.opts.Contains(e.Offset, e.Time) {
@@ -151,12 +164,13 @@ func (t *Timeline) prependOlderRecords(assessment *copies.Assessment) error {
 		if err != nil {
 			return err
 		}
-		if i == 0 {
+		if i == 0 { // the most advanced copy ranks first
 			bestStart = start.Offset
 			earliestStart = start.Offset
 			continue
 		}
 
+		// The older records are usable only if they lead up to the most advanced copy.
 		startsEarlier := start.Offset < earliestStart && len(c.Log.Segments) > 0
 		if startsEarlier && copies.Agree(assessment.Best(), c).Until >= bestStart {
 			earliestStart = start.Offset
@@ -171,7 +185,8 @@ func (t *Timeline) prependOlderRecords(assessment *copies.Assessment) error {
 	return nil
 }
 
-// annotate sets the History and Copies of an event from p.
+// annotate sets the History of an event that was derived from p. If only some copies contain
+// the event, it also sets Copies.
 func (p *part) annotate(e *Event) {
 	e.History = p.history
 

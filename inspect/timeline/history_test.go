@@ -42,6 +42,9 @@ func TestCombiningCopiesLosesNoElections(t *testing.T) {
 	}
 }
 
+// The synthetic logs below are built with Elect(epoch, leader, voters...) and
+// Append(epoch, records...). Clone(id) copies a log to another node.
+
 func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 	setPassword := func(password string) *metadata.ConfigRecord {
 		return &metadata.ConfigRecord{
@@ -70,7 +73,7 @@ func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 		"topic lost was created with 0 partitions [only in node1]",
 		"topic kept was created",
 		"changed from default to (redacted)",
-		"\x1b[33mcontroller-elected",
+		"\x1b[33mcontroller-elected", // yellow
 	)
 
 	opts := timeline.DefaultOptions()
@@ -81,6 +84,7 @@ func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 
 func TestDamagedCopy(t *testing.T) {
 	topic := func(name string) metadata.Record { return &metadata.TopicRecord{Name: name} }
+	// Topic b is at offset 2. In the damaged copy, a bit in its batch is inverted.
 	short := lab.NewNode(1).Elect(1, 1, 1, 2).Append(1, topic("a"))
 	complete := short.Clone(2).Append(1, topic("b")).Append(1, topic("c"))
 	damaged := short.Clone(3).Append(1, topic("b")).FlipBit(3).Append(1, topic("c"))
@@ -165,14 +169,9 @@ func TestTwoLeadersAtOnce(t *testing.T) {
 	for range 4 {
 		first.Append(1, noOp)
 	}
+	first.SetQuorumState(1, 1, 1)
 
-	events := readEvents(
-		t,
-		timeline.DefaultOptions(),
-		first.SetQuorumState(1, 1, 1).Log(t),
-		second.Log(t),
-		third.Log(t),
-	)
+	events := readEvents(t, timeline.DefaultOptions(), first.Log(t), second.Log(t), third.Log(t))
 	checkContains(t, events.String(),
 		"SPLIT BRAIN: controller 2 (epoch 2) and controller 1 (epoch 1) were leaders at the same time",
 		"never committed",
@@ -184,8 +183,9 @@ func TestTwoLeadersAtOnce(t *testing.T) {
 		if e.Level != timeline.Bad {
 			t.Errorf("level of the split brain = %s, want %s", e.Level, timeline.Bad)
 		}
-		if got := e.LastTime - e.Time; got != 2000 {
-			t.Errorf("the split brain lasted %d ms, want 2000 ms", got)
+		const wantMillis = 2000 // from the election in epoch 2 to the last record of that epoch
+		if got := e.LastTime - e.Time; got != wantMillis {
+			t.Errorf("the split brain lasted %d ms, want %d ms", got, wantMillis)
 		}
 	}
 }

@@ -51,10 +51,11 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 		grouper.add(e)
 	}
 
-	view := *t
+	// The note about grouping belongs to this page only, so it is added to a copy of t.
+	templateData := *t
 	if grouper.bucketMinutes > 0 {
 		grouper.group() // includes the events that were added since the last grouping
-		view.Notes = append(slices.Clip(t.Notes), grouper.note())
+		templateData.Notes = append(slices.Clip(t.Notes), grouper.note())
 	}
 
 	page := template.New("page").Funcs(template.FuncMap{
@@ -63,7 +64,7 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 		"number": func(index int) int { return index + 1 },
 	})
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	if err := template.Must(page.Parse(pageHTML)).Execute(out, view); err != nil {
+	if err := template.Must(page.Parse(pageHTML)).Execute(out, templateData); err != nil {
 		return err
 	}
 	if err := t.writeScript(out, grouper.events); err != nil {
@@ -75,8 +76,10 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 // writeScript writes the data and code of the page, and the closing tags. The data is safe
 // inside a script element because encoding/json escapes '<', '>' and '&'.
 func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
-	// The script expects empty lists to be [], not null.
+	topics, topicIndexes := indexTopics(events)
 	controllers, brokers := collectNodes(events)
+
+	// The script expects empty lists to be [], not null.
 	data := pageData{
 		Kinds:       kinds,
 		Controllers: append([]int32{}, controllers...),
@@ -86,17 +89,7 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 		Terms:       append([]Term{}, t.terms...),
 		Health:      append([]Health{}, t.health.samples...),
 		Fenced:      append([]*Fence{}, t.health.fences...),
-		Topics:      []string{},
-	}
-
-	topicIndexes := map[string]int{}
-	for i := range events {
-		for _, name := range events[i].Topics {
-			if _, exists := topicIndexes[name]; !exists {
-				topicIndexes[name] = len(data.Topics)
-				data.Topics = append(data.Topics, name)
-			}
-		}
+		Topics:      topics,
 	}
 
 	encoder := json.NewEncoder(out)
@@ -114,6 +107,22 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 	}
 	_, err := out.WriteString(lanesScript + pageScript + "</script>\n</body>\n</html>\n")
 	return err
+}
+
+// indexTopics returns the distinct topics of events in order of appearance, and the index
+// of each topic in that list. The list is never nil.
+func indexTopics(events []Event) (topics []string, indexes map[string]int) {
+	topics = []string{}
+	indexes = map[string]int{}
+	for i := range events {
+		for _, name := range events[i].Topics {
+			if _, exists := indexes[name]; !exists {
+				indexes[name] = len(topics)
+				topics = append(topics, name)
+			}
+		}
+	}
+	return topics, indexes
 }
 
 // pageRow returns an event as an array, which takes a third of the space of an object.
@@ -139,9 +148,22 @@ func pageRow(e *Event, topicIndexes map[string]int, allCopies []string) []any {
 	}
 
 	return []any{
-		e.Offset, e.LastOffset, e.Time, e.LastTime, e.Epoch, e.Controller,
-		slices.Index(kinds, e.Kind), description, append([]int32{}, e.Nodes...), topics,
-		e.Count, copies, e.History, partitions, e.Level, eventCount,
+		e.Offset,
+		e.LastOffset,
+		e.Time,
+		e.LastTime,
+		e.Epoch,
+		e.Controller,
+		slices.Index(kinds, e.Kind),
+		description,
+		append([]int32{}, e.Nodes...),
+		topics,
+		e.Count,
+		copies,
+		e.History,
+		partitions,
+		e.Level,
+		eventCount,
 	}
 }
 
@@ -155,15 +177,15 @@ func collectNodes(events []Event) (controllers, brokers []int32) {
 			isController[e.Controller] = true
 		}
 
-		role := isBroker
+		nodesOfRole := isBroker
 		switch e.Kind {
 		case ControllerElected, ControllerRegistered, VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders:
-			role = isController
+			nodesOfRole = isController
 		case SnapshotTaken:
 			continue // nodes of both roles take snapshots
 		}
 		for _, id := range e.Nodes {
-			role[id] = true
+			nodesOfRole[id] = true
 		}
 	}
 	return sliceutil.SortedKeys(isController), sliceutil.SortedKeys(isBroker)

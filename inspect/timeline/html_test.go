@@ -8,9 +8,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
+// renderPage returns the HTML page for events.
 func renderPage(t *testing.T, events *eventLog) string {
 	t.Helper()
 	var page strings.Builder
@@ -24,15 +26,19 @@ func TestPageContainsNodesAndHealth(t *testing.T) {
 	page := renderPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
 	checkContains(t, page, `"controllers":[1,2,3],"brokers":[11,12]`)
 
+	// Each health sample has a field such as "offline":3.
 	peak := 0
-	for _, match := range regexp.MustCompile(`"offline":(\d+)`).FindAllStringSubmatch(page, -1) {
-		offline, err := strconv.Atoi(match[1])
+	const prefix = `"offline":`
+	offlineCount := regexp.MustCompile(prefix + `\d+`)
+	for _, match := range offlineCount.FindAllString(page, -1) {
+		offline, err := strconv.Atoi(strings.TrimPrefix(match, prefix))
 		if err != nil {
 			t.Fatal(err)
 		}
 		peak = max(peak, offline)
 	}
-	if want := 18; peak != want {
+	const want = 18 // in the recorded log
+	if peak != want {
 		t.Errorf("got a peak of %d offline partitions, want %d", peak, want)
 	}
 }
@@ -41,18 +47,23 @@ func TestPageContainsNodesAndHealth(t *testing.T) {
 // fenced, and a kind of event that excludes fencing.
 func TestPageShowsFencingBeforeSelection(t *testing.T) {
 	opts := timeline.DefaultOptions()
-	opts.From = 345
+	opts.From = 345 // broker 12 was fenced at offset 336
 	opts.Kinds = []timeline.Kind{timeline.BrokerUnregistered}
 
 	page := renderPage(t, readEvents(t, opts, quorumLog(t)))
+	// The period in which broker 12 was fenced, in milliseconds since the Unix epoch.
 	checkContains(t, page, `{"id":12,"from":1795242091094,"to":1795242102049}`)
 }
 
 func TestPageCountsPartitionThatNeverHadLeader(t *testing.T) {
 	id := metadata.UUID{15: 1}
-	node := lab.NewNode(1).Elect(1, 1, 1).Append(1,
+	const (
+		controller = 1
+		epoch      = 1
+	)
+	node := lab.NewNode(controller).Elect(epoch, controller, controller).Append(epoch,
 		&metadata.TopicRecord{Name: "a", TopicId: id},
-		&metadata.PartitionRecord{TopicId: id, Replicas: []int32{1}, Leader: -1},
+		&metadata.PartitionRecord{TopicId: id, Replicas: []int32{1}, Leader: image.NoLeader},
 	)
 
 	page := renderPage(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)))

@@ -47,8 +47,8 @@ var (
 
 // The registry of kinds, filled by newKind.
 var (
-	kinds  []Kind
-	levels = map[Kind]Level{}
+	kinds  []Kind             // in order of declaration
+	levels = map[Kind]Level{} // the default level of each kind
 )
 
 // newKind registers and returns a kind.

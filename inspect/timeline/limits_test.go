@@ -12,21 +12,24 @@ import (
 // events are kept, and no event or partition is left uncounted.
 func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 	const (
-		eventCount   = 1_000_000
-		rareInterval = 10_000
-		nodeCount    = 5
+		eventCount         = 1_000_000
+		rareInterval       = 10_000
+		nodeCount          = 5
+		topicCount         = 70 // more than maxGroupTopics
+		partitionsPerEvent = 2
+		minRows            = 5000 // fewer rows would mean needlessly coarse groups
 	)
 	grouper := newEventGrouper()
 	for i := range int64(eventCount) {
 		e := Event{
 			Offset:     i,
 			LastOffset: i,
-			Time:       i * 1000,
+			Time:       i * 1000, // one event per second
 			LastTime:   i * 1000,
 			Kind:       ISRShrunk,
 			Level:      Warn,
-			Count:      2,
-			Topics:     []string{fmt.Sprint("t", i%70)},
+			Count:      partitionsPerEvent,
+			Topics:     []string{fmt.Sprint("t", i%topicCount)},
 			Nodes:      []int32{int32(i % nodeCount)},
 		}
 		if i%rareInterval == 0 {
@@ -37,8 +40,8 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 	}
 	grouper.group()
 
-	if n := len(grouper.events); n < 5000 || n > maxPageEvents {
-		t.Errorf("got %d rows, want 5000 to %d", n, maxPageEvents)
+	if n := len(grouper.events); n < minRows || n > maxPageEvents {
+		t.Errorf("got %d rows, want %d to %d", n, minRows, maxPageEvents)
 	}
 	if want := "The timeline has 1000000 events. "; !strings.Contains(grouper.note(), want) {
 		t.Errorf("got note %q, want it to contain %q", grouper.note(), want)
@@ -62,8 +65,11 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 			t.Fatalf("row %d has nodes %v, want all %d", i, e.Nodes, nodeCount)
 		}
 	}
-	if events != eventCount || partitions != 2*eventCount {
-		t.Errorf("got %d events and %d partitions, want %d and %d", events, partitions, eventCount, 2*eventCount)
+	if events != eventCount {
+		t.Errorf("got %d events, want %d", events, eventCount)
+	}
+	if want := partitionsPerEvent * eventCount; partitions != want {
+		t.Errorf("got %d partitions, want %d", partitions, want)
 	}
 	if want := eventCount / rareInterval; rareEvents != want {
 		t.Errorf("got %d unclean elections, want %d", rareEvents, want)
@@ -71,18 +77,25 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 }
 
 func TestDownsamplingKeepsPeakAndLastSample(t *testing.T) {
-	const wantPeak = 996
+	const (
+		sampleCount    = 1_000_000
+		intervalMillis = 10
+		wantPeak       = 996
+		minSamples     = maxHealthSamples / 8
+	)
+
+	// The number of offline partitions climbs to the peak repeatedly, and ends at 0.
 	var tracker healthTracker
-	for i := range 1_000_000 {
+	for i := range sampleCount {
 		tracker.current.Offline = i % (wantPeak + 1)
-		tracker.sample(int64(i) * 10)
+		tracker.sample(int64(i) * intervalMillis)
 	}
 	tracker.current.Offline = 0
-	tracker.sample(10_000_000)
+	tracker.sample(sampleCount * intervalMillis)
 
 	n := len(tracker.samples)
-	if n < maxHealthSamples/8 || n > maxHealthSamples {
-		t.Fatalf("got %d samples, want %d to %d", n, maxHealthSamples/8, maxHealthSamples)
+	if n < minSamples || n > maxHealthSamples {
+		t.Fatalf("got %d samples, want %d to %d", n, minSamples, maxHealthSamples)
 	}
 	peak := 0
 	for _, sample := range tracker.samples {
@@ -100,7 +113,7 @@ func TestQueueDoesNotRecycleLargeEvents(t *testing.T) {
 	q := queue{yield: func(*Event) bool { return true }}
 	for _, partitionCount := range []int{1, 100_000, 2} {
 		q.waiting = append(q.waiting, &Event{
-			subject:    &subject{fragments: make([]string, 3)},
+			subject:    &subject{},
 			partitions: make([]partitionChange, partitionCount),
 		})
 	}

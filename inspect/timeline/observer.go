@@ -11,8 +11,8 @@ import (
 )
 
 // An observer applies records to the cluster state in log order, and queues the events that
-// they cause. Each of its observe methods handles the current record. Those that need the
-// state after the record call apply themselves.
+// they cause. Its observe methods apply the current record and report its events. Its
+// report methods only queue events.
 type observer struct {
 	queue
 	builder *image.Builder
@@ -21,15 +21,13 @@ type observer struct {
 	step       *metalog.Step // the current record
 	isSelected bool          // the record is in the requested range and not in a snapshot
 
-	lastCreated *Event // the latest TopicCreated event, whose partitions may follow
-	terms       []Term
+	lastCreated *Event  // the latest TopicCreated event, whose partitions may follow
+	terms       []Term  // the periods of the leaders so far
 	scratchIDs  []int32 // reused to avoid an allocation for each ISR change
 
-	// Health is tracked only for the HTML page. The first part of a history samples it
-	// at every record, later parts only at selected records.
 	health       healthTracker
-	tracksHealth bool
-	isFirstPart  bool
+	tracksHealth bool // true only for the HTML page
+	isFirstPart  bool // no earlier part of the log was read; see samplesCurrentRecord
 }
 
 // state returns the cluster state after the last applied record.
@@ -76,6 +74,7 @@ func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 }
 
 // attachEdit sets the Edit of the last event, if the current record has produced that event.
+// edit is called only then, because most records produce no event.
 func (o *observer) attachEdit(edit func() Edit) {
 	if !o.isSelected || len(o.waiting) == 0 {
 		return
@@ -93,13 +92,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 
 	switch r := step.Record.Record.(type) {
 	case nil:
-		// The record is either a control record or a PartitionRecord that was left encoded.
-		topicID, partitionID, isPartition := metadata.PartitionOf(step.Value)
-		if step.Encoded && isPartition {
-			o.observePartition(topicID, partitionID)
-		} else {
-			o.observeControl()
-		}
+		o.observeUndecoded()
 	case *metadata.PartitionRecord:
 		o.observePartition(r.TopicId, r.PartitionId)
 	case *metadata.PartitionChangeRecord:
@@ -113,9 +106,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	case *metadata.BrokerRegistrationChangeRecord:
 		o.observeBrokerChange(r.BrokerId)
 	case *metadata.AccessControlEntryRecord:
-		o.apply()
-		o.emit(ACLAdded, nil, "ACL added: %s", o.describeACL(r.Id))
-		o.attachEdit(func() Edit { return aclEdit(o.state().ACLs[r.Id]) })
+		o.observeACL(r)
 	case *metadata.ZkMigrationStateRecord:
 		o.observeMigration()
 	default:
@@ -123,6 +114,24 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 		o.attachEdit(func() Edit { return editOf(r, o.state()) })
 		o.apply()
 	}
+}
+
+// observeUndecoded handles a step without a decoded metadata record. It is either a
+// PartitionRecord that was left encoded for speed, or a control record.
+func (o *observer) observeUndecoded() {
+	topicID, partitionID, isPartition := metadata.PartitionOf(o.step.Value)
+	if o.step.Encoded && isPartition {
+		o.observePartition(topicID, partitionID)
+		return
+	}
+	o.observeControl()
+}
+
+// observeACL applies and reports a new ACL.
+func (o *observer) observeACL(r *metadata.AccessControlEntryRecord) {
+	o.apply()
+	o.emit(ACLAdded, nil, "ACL added: %s", o.describeACL(r.Id))
+	o.attachEdit(func() Edit { return aclEdit(o.state().ACLs[r.Id]) })
 }
 
 // reportBeforeApply queues the events that depend only on a record and the state before it.

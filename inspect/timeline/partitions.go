@@ -4,102 +4,18 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// This file derives the events for topics and partitions. These records make up most of a
+// This file derives the events for changes of partitions. These records make up most of a
 // busy log, so descriptions are built only for events that will be shown.
 
-// maxSeparateTopics is the number of consecutively created topics that get an event each.
-// The remaining topics of the series share one event.
-const maxSeparateTopics = 10
-
-// reportTopicCreation starts an event that the topic's PartitionRecords will join.
-func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
-	name := strings.Clone(r.Name) // the record's buffer will be reused
-
-	seriesIndex := 1
-	previous := o.lastCreated
-	if previous != nil && previous.accepts(o.step.Timestamp, o.step.Epoch) {
-		if previous.seriesIndex > maxSeparateTopics && o.opts.Fold > 0 {
-			previous.Topics = append(previous.Topics, name)
-			previous.nextPartition = 0
-			previous.LastOffset = o.step.Offset
-			previous.LastTime = o.step.Timestamp
-			return
-		}
-		seriesIndex = previous.seriesIndex + 1
-	}
-
-	e := o.startEvent(new(Event), TopicCreated)
-	e.Topics = []string{name}
-	e.Count = 0
-	e.seriesIndex = seriesIndex
-	e.isOpen = true
-	// The partitions belong to the event even if folding is disabled.
-	e.foldWindow = max(o.opts.Fold, time.Second).Milliseconds()
-	o.lastCreated = e
-}
-
-func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
-	topic := o.state().Topics.ByID(r.TopicId)
-	if topic == nil {
-		return
-	}
-	if o.tracksHealth {
-		for p := range topic.Partitions() {
-			o.health.adjust(&p, -1)
-		}
-		o.sampleHealth()
-	}
-
-	e := o.startEvent(new(Event), TopicDeleted)
-	e.Topics = []string{topic.Name}
-	e.Count = topic.Len()
-	e.Text = fmt.Sprintf("topic %s was deleted (%s)", topic.Name, text.Count(topic.Len(), "partition"))
-}
-
-// observePartition applies and reports a PartitionRecord, which may still be encoded.
-func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
-	topic := o.state().Topics.ByID(topicID)
-	if _, exists := topic.Partition(partitionID); exists {
-		// The record replaces the state of the partition, as after recover and restore.
-		o.observePartitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: partitionID})
-		return
-	}
-
-	o.apply()
-	p, ok := topic.Partition(partitionID)
-	if !ok {
-		return
-	}
-	if o.tracksHealth {
-		o.health.adjust(&p, 1)
-		o.sampleHealth()
-	}
-
-	created := o.lastCreated
-	isNextOfNewTopic := created != nil &&
-		created.Topics[len(created.Topics)-1] == topic.Name &&
-		partitionID == created.nextPartition
-	if isNextOfNewTopic && created.accepts(o.step.Timestamp, o.step.Epoch) {
-		created.Count++
-		created.nextPartition++
-		created.LastOffset = o.step.Offset
-		created.LastTime = o.step.Timestamp
-		return
-	}
-
-	key := foldKey{kind: PartitionsAdded, format: "added %s to topic %s", group: topic.Name}
-	o.fold(topic, partitionID, key, topic.Name, nil)
-}
-
-// fold adds a partition to the open event for key, or starts a new event.
+// fold adds a partition to the open event for key, or starts a new event. In the event's
+// description, the partitions replace the first %s of key.format, and detail replaces the
+// second. nodes are the brokers that the change affects.
 func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, detail string, nodes []int32) {
 	if !o.wants(key.kind) {
 		return
@@ -129,11 +45,11 @@ func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
 	if !ok {
 		return
 	}
-	after, _ := topic.Partition(r.PartitionId)
+	after, _ := topic.Partition(r.PartitionId) // a change never removes the partition
 
 	if o.tracksHealth {
-		o.health.adjust(&before, -1)
-		o.health.adjust(&after, 1)
+		o.health.remove(&before)
+		o.health.add(&after)
 		o.sampleHealth()
 	}
 	if !o.isSelected {
@@ -144,12 +60,16 @@ func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
 	if before.Leader != after.Leader {
 		o.reportLeaderChange(topic, &before, &after)
 	}
-	if r.Replicas != nil || r.AddingReplicas != nil || r.RemovingReplicas != nil || r.Directories != nil {
+
+	// A PartitionChangeRecord has nil for the fields that it leaves unchanged.
+	changesReplicas := r.Replicas != nil || r.AddingReplicas != nil || r.RemovingReplicas != nil
+	if changesReplicas || r.Directories != nil {
 		o.reportReassignment(topic, &before, &after)
 		o.reportDirectoryMoves(topic, &before, &after)
 	}
 }
 
+// reportISRChange reports the brokers that left or joined the in-sync replicas (ISR).
 func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Partition) {
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
 	if left := o.scratchIDs; len(left) > 0 {
@@ -166,38 +86,44 @@ func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Part
 
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.
 func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
-	if after.Leader >= 0 && !o.wants(LeaderMoved) && !isUncleanElection(before, after) {
-		return
-	}
-
 	nodes := []int32{before.Leader, after.Leader}
-	to := "to broker " + strconv.Itoa(int(after.Leader))
-	from := "from none"
-	if before.Leader >= 0 {
-		from = "from broker " + strconv.Itoa(int(before.Leader))
-	}
-
-	switch {
-	case after.Leader < 0:
-		previous := brokerNames(nodes[:1])
+	if after.Offline() {
+		previous := brokerNames(nodes[:1]) // before.Leader
 		key := foldKey{
 			kind:   PartitionOffline,
 			format: "%s went offline (no leader; previous leader: %s)",
 			group:  previous,
 		}
 		o.fold(topic, after.ID, key, previous, nodes)
-	case isUncleanElection(before, after):
-		reason := "which was not an in-sync replica"
-		if slices.Contains(before.LastKnownELR, after.Leader) {
-			reason = "the last known leader, which had shut down uncleanly"
-		}
-		format := "UNCLEAN election: the leader of %s changed " + from + " %s, " + reason +
-			"; topic records may be lost"
-		o.fold(topic, after.ID, foldKey{kind: LeaderUnclean, format: format}, to, nodes)
-	default:
-		key := foldKey{kind: LeaderMoved, format: "the leader of %s changed " + from + " %s"}
-		o.fold(topic, after.ID, key, to, nodes)
+		return
 	}
+
+	isUnclean := isUncleanElection(before, after)
+	if !isUnclean && !o.wants(LeaderMoved) {
+		return
+	}
+
+	to := "to broker " + strconv.Itoa(int(after.Leader))
+	from := "from none"
+	if !before.Offline() {
+		from = "from broker " + strconv.Itoa(int(before.Leader))
+	}
+	if isUnclean {
+		format := "UNCLEAN election: the leader of %s changed " + from + " %s, " +
+			describeUncleanLeader(before, after.Leader) + "; topic records may be lost"
+		o.fold(topic, after.ID, foldKey{kind: LeaderUnclean, format: format}, to, nodes)
+		return
+	}
+	key := foldKey{kind: LeaderMoved, format: "the leader of %s changed " + from + " %s"}
+	o.fold(topic, after.ID, key, to, nodes)
+}
+
+// describeUncleanLeader explains why the new leader of a partition may lack records.
+func describeUncleanLeader(before *image.Partition, leader int32) string {
+	if slices.Contains(before.LastKnownELR, leader) {
+		return "the last known leader, which had shut down uncleanly"
+	}
+	return "which was not an in-sync replica"
 }
 
 // isUncleanElection reports whether the new leader may lack committed records: Kafka marked
@@ -245,9 +171,10 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 		return
 	}
 
-	for i, to := range after.Directories[:min(len(before.Directories), len(after.Directories))] {
-		// A reserved ID is a placeholder, not a directory.
+	for i := range min(len(before.Directories), len(after.Directories)) {
 		from := before.Directories[i]
+		to := after.Directories[i]
+		// A reserved ID is a placeholder, not a directory.
 		if from == to || from.ReservedDirectory() || to.ReservedDirectory() {
 			continue
 		}
@@ -256,8 +183,8 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 	}
 }
 
-// brokerNames returns "broker 1" or "brokers 1 and 2". The single ID, which can occur in
-// millions of records, avoids the cost of fmt.
+// brokerNames returns "broker 1" or "brokers 1 and 2". The case of one broker avoids fmt,
+// because it can occur in millions of records.
 func brokerNames(ids []int32) string {
 	if len(ids) == 1 {
 		return "broker " + strconv.Itoa(int(ids[0]))
@@ -270,9 +197,9 @@ func without[T comparable](a, b []T) []T { return appendWithout(nil, a, b) }
 
 // appendWithout appends the elements of a that are not in b to list.
 func appendWithout[T comparable](list, a, b []T) []T {
-	for _, id := range a {
-		if !slices.Contains(b, id) {
-			list = append(list, id)
+	for _, element := range a {
+		if !slices.Contains(b, element) {
+			list = append(list, element)
 		}
 	}
 	return list

@@ -10,12 +10,17 @@ const (
 	// released even if more records could join it.
 	maxWaiting = 20_000
 
+	// maxSubjects is the number of cached subjects above which those without a waiting
+	// event are dropped.
+	maxSubjects = 2 * maxWaiting
+
 	// maxRecycledPartitions is the largest capacity of an event that is recycled. Most
 	// events affect few partitions, so keeping a larger one would waste memory.
 	maxRecycledPartitions = 16
 )
 
-// A foldKey identifies the partition changes that can be folded into one event.
+// A foldKey identifies the partition changes that can be folded, that is, combined into
+// one event.
 type foldKey struct {
 	kind   Kind
 	format string // the description, with one %s for the partitions and one for the detail
@@ -31,8 +36,10 @@ type partitionChange struct {
 
 // A subject holds the state that all events with the same foldKey share.
 type subject struct {
-	fragments []string // the format, split at its two %s verbs
-	event     *Event   // the latest event, or nil if it has been released
+	// These are the parts of foldKey.format before, between and after its two %s verbs.
+	prefix, infix, suffix string
+
+	event *Event // the latest event, or nil if it has been released
 }
 
 // A queue holds each event until the event and all older events are complete.
@@ -54,11 +61,13 @@ func (q *queue) subjectFor(key foldKey) *subject {
 		return s
 	}
 
-	// Subjects stay cached after their events are released, up to a limit.
-	if len(q.subjects) > 2*maxWaiting {
+	if len(q.subjects) > maxSubjects {
 		maps.DeleteFunc(q.subjects, func(_ foldKey, s *subject) bool { return s.event == nil })
 	}
-	s := &subject{fragments: strings.Split(key.format, "%s")}
+
+	prefix, remainder, _ := strings.Cut(key.format, "%s")
+	infix, suffix, _ := strings.Cut(remainder, "%s")
+	s := &subject{prefix: prefix, infix: infix, suffix: suffix}
 	q.subjects[key] = s
 	return s
 }
@@ -115,7 +124,9 @@ func (q *queue) releaseOldest() {
 	if !q.stopped {
 		q.stopped = !q.yield(e)
 	}
-	if e.subject != nil && cap(e.partitions) <= maxRecycledPartitions {
+
+	isFolded := e.subject != nil
+	if isFolded && cap(e.partitions) <= maxRecycledPartitions {
 		q.recycled = append(q.recycled, e)
 	}
 }

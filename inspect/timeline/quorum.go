@@ -13,6 +13,8 @@ import (
 
 // This file derives the events for controllers: registrations, elections and voter changes.
 
+// reportControllerRegistration reports a RegisterControllerRecord. Each controller process has
+// its own incarnation ID, so a new ID means a restart.
 func (o *observer) reportControllerRegistration(r *metadata.RegisterControllerRecord) {
 	action := "registered"
 	old := o.state().Controllers[r.ControllerId]
@@ -50,24 +52,17 @@ func (o *observer) observeControl() {
 // describeElection describes the election for epoch. The ID and epoch of previous are
 // negative if no earlier leader is known.
 func describeElection(r *metadata.LeaderChangeMessage, epoch int32, previous image.Leader) string {
-	var voters, votes []int32
-	for _, voter := range r.Voters {
-		voters = append(voters, voter.VoterId)
-	}
-	for _, voter := range r.GrantingVoters {
-		votes = append(votes, voter.VoterId)
-	}
-	slices.Sort(voters)
-	slices.Sort(votes)
-
+	voters := sortedVoterIDs(r.Voters)
+	votes := sortedVoterIDs(r.GrantingVoters)
 	description := fmt.Sprintf("controller %d was elected leader for epoch %d (votes from %s of voters %s",
 		r.LeaderId, epoch, text.IDList(votes), text.IDList(voters))
-	if previous.ID >= 0 {
-		if previous.ID == r.LeaderId {
-			description += "; re-elected"
-		} else {
-			description += fmt.Sprintf("; previous leader: controller %d", previous.ID)
-		}
+	switch {
+	case previous.ID < 0:
+		// No earlier leader is known.
+	case previous.ID == r.LeaderId:
+		description += "; re-elected"
+	default:
+		description += fmt.Sprintf("; previous leader: controller %d", previous.ID)
 	}
 
 	// A failed election uses up an epoch without writing a record.
@@ -76,6 +71,15 @@ func describeElection(r *metadata.LeaderChangeMessage, epoch int32, previous ima
 		description += fmt.Sprintf("; %s in between had no leader", text.Count(int(skippedEpochs), "epoch"))
 	}
 	return description + ")"
+}
+
+func sortedVoterIDs(voters []metadata.LeaderChangeVoter) []int32 {
+	var ids []int32
+	for _, voter := range voters {
+		ids = append(ids, voter.VoterId)
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // reportVoterChanges reports the differences between old and the current voter set.

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -16,9 +15,12 @@ const (
 	// maxRecentRecords limits how far back [ReadRecent] reads. An idle cluster writes about
 	// 173,000 records a day.
 	maxRecentRecords = 200_000
-	maxRecentEvents  = 1000 // of each of the two lists in [Recent]
-	maxRecentText    = 300  // characters
-	maxRecentTopics  = 100  // of one event
+	// maxRecentEvents limits the length of each of the two lists in [Recent].
+	maxRecentEvents = 1000
+	// maxRecentText limits the characters of [Change.Text].
+	maxRecentText = 300
+	// maxRecentTopics limits the length of [Change.Topics].
+	maxRecentTopics = 100
 )
 
 // The kinds of events that make up [Recent.Changes] and [Recent.Degradations].
@@ -71,8 +73,10 @@ type Edit struct {
 	Key string `json:"key,omitempty"`
 
 	// Before and After are nil if the value is not set. They point to "" if the value is
-	// secret, and IsSecret is then true. For a registration, they are the broker's endpoints.
-	// For a cordon, After has the IDs of the newly cordoned directories. Commas separate both lists.
+	// secret, and IsSecret is then true.
+	//
+	// For a broker registration, they are comma-separated endpoints. For cordoned log
+	// directories, After holds the comma-separated IDs of the newly cordoned directories.
 	Before   *string `json:"before,omitempty"`
 	After    *string `json:"after,omitempty"`
 	IsSecret bool    `json:"secret,omitempty"`
@@ -83,14 +87,14 @@ type Edit struct {
 // The work is bounded: ReadRecent goes back beyond the newest snapshot only if an older
 // snapshot, or the start of the log, is at most 200,000 records before the end.
 func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
-	// Checking the snapshot in advance would read it twice. That is necessary only after
-	// damage, to start from an older snapshot instead.
+	// Validating a snapshot in advance would read it twice, so the first attempt trusts it.
+	// After damage, a second attempt validates the snapshots and starts from an intact one.
 	options := recentOptions(log, end)
 	options.trustsSnapshots = true
-	recent, timeline, err := readRecent(log, end, options)
+	recent, timeline, err := collectRecent(log, end, options)
 	if timeline != nil && timeline.Damaged {
 		options.trustsSnapshots = false
-		recent, _, err = readRecent(log, end, options)
+		recent, _, err = collectRecent(log, end, options)
 	}
 	return recent, err
 }
@@ -116,14 +120,14 @@ func LoadWithRecent(log *metalog.Log) (*image.Image, *Recent, bool) {
 
 	// A running node may append records during the replay. They change the state but hardly
 	// the period that counts as recent.
-	recent, timeline, err := readRecent(log, end, options)
+	recent, timeline, err := collectRecent(log, end, options)
 	if err != nil || timeline.Damaged {
 		return nil, nil, false
 	}
 	state := timeline.builder.Image()
 	_, isInTransaction := timeline.builder.InTransaction()
-	missesEnd := state.Provenance != end && state.Provenance.Offset <= end.Offset
-	if isInTransaction || missesEnd {
+	reachedEnd := state.Provenance == end || state.Provenance.Offset > end.Offset
+	if isInTransaction || !reachedEnd {
 		return nil, nil, false
 	}
 	return state, recent, true
@@ -137,9 +141,9 @@ func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	return options
 }
 
-// readRecent collects the recent events that options selects. It also returns the timeline
+// collectRecent collects the recent events that options selects. It also returns the timeline
 // that it has read, which is nil only if reading could not start.
-func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recent, *Timeline, error) {
+func collectRecent(log *metalog.Log, end image.Provenance, options Options) (*Recent, *Timeline, error) {
 	timeline, err := Read([]*metalog.Log{log}, options)
 	if err != nil {
 		return nil, timeline, err
@@ -147,6 +151,8 @@ func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recen
 
 	recent := &Recent{}
 	cutoff := end.Timestamp - RecentPeriod.Milliseconds()
+
+	// The events that precede the snapshot at which the replay starts are unknown.
 	if snapshot, ok := log.SnapshotBefore(options.From); ok && snapshot.Offset > 0 {
 		taken, err := log.SnapshotTime(snapshot)
 		if err != nil {
@@ -163,10 +169,14 @@ func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recen
 		if err != nil {
 			return nil, timeline, err
 		}
-		isBootstrap = isBootstrap && slices.Contains(bootstrapKinds, event.Kind)
+		if isBootstrap && !slices.Contains(bootstrapKinds, event.Kind) {
+			isBootstrap = false
+		}
+		if isBootstrap || isInternalTopicSetup(event) || changesNothing(event) {
+			continue
+		}
+
 		switch {
-		case isBootstrap, isInternalTopicSetup(event), changesNothing(event):
-			// These events are not changes to a running cluster.
 		case event.Time < cutoff:
 			recent.Since = max(recent.Since, image.Timestamp(cutoff))
 		case slices.Contains(degradationKinds, event.Kind):
@@ -194,10 +204,13 @@ func recentStart(log *metalog.Log, end int64) int64 {
 		logStart = log.Segments[0].Offset
 	}
 
-	// A running cluster may not serve offset 0.
+	// Read a short log in full. A log that starts at offset 1 counts as complete, because a
+	// running cluster may not serve offset 0.
 	if earliest == 0 && logStart <= 1 {
 		return 0
 	}
+
+	// Otherwise, prefer the oldest snapshot that is within the limit.
 	for _, snapshot := range log.Snapshots {
 		if snapshot.Offset >= max(earliest, logStart) {
 			return snapshot.Offset
@@ -206,13 +219,14 @@ func recentStart(log *metalog.Log, end int64) int64 {
 	return earliest
 }
 
-// isInternalTopicSetup detects the settings with which Kafka creates one of its own topics.
+// isInternalTopicSetup reports whether event is a setting with which Kafka creates one of
+// its own topics, such as __consumer_offsets.
 func isInternalTopicSetup(event *Event) bool {
 	return event.isTopicSetup && strings.HasPrefix(event.Edit.Resource.Name, "__")
 }
 
-// changesNothing detects a configuration or a quota that is set to the value that it already
-// has. Tools that reconcile a desired state write many such records.
+// changesNothing reports whether event sets a configuration or a quota to the value that it
+// already has. Tools that reconcile a desired state write many such records.
 func changesNothing(event *Event) bool {
 	edit := event.Edit
 	if event.Kind != ConfigChanged && event.Kind != QuotaChanged {
@@ -222,57 +236,4 @@ func changesNothing(event *Event) bool {
 		return edit.Before == edit.After
 	}
 	return !edit.IsSecret && *edit.Before == *edit.After
-}
-
-// newestChanges keeps the summaries of the last maxRecentEvents events. A busy cluster has
-// hundreds of times as many events, so each reuses the memory of the event that it replaces.
-type newestChanges struct {
-	ring  []pendingChange
-	added int
-}
-
-// pendingChange is a [Change] whose Text, if line is not empty, is still to be made from line.
-type pendingChange struct {
-	Change
-	line []byte
-}
-
-// add appends a summary of event, and reports whether that replaced the oldest entry.
-func (n *newestChanges) add(event *Event) (dropped bool) {
-	dropped = len(n.ring) == maxRecentEvents
-	if !dropped {
-		n.ring = append(n.ring, pendingChange{})
-	}
-	entry := &n.ring[n.added%maxRecentEvents]
-	n.added++
-
-	// The line of an event about partitions is valid only until the next event.
-	entry.line = append(entry.line[:0], event.line...)
-	entry.Change = Change{
-		Time:   image.Timestamp(event.Time),
-		Offset: event.Offset,
-		Kind:   event.Kind,
-		Text:   strings.Clone(text.Truncate(event.Text, maxRecentText)),
-		Nodes:  append(entry.Nodes[:0], event.Nodes...),
-		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
-		Edit:   event.Edit,
-
-		IsTopicSetup: event.isTopicSetup,
-	}
-	return dropped
-}
-
-func (n *newestChanges) oldest() *pendingChange { return &n.ring[n.added%len(n.ring)] }
-
-// list returns the changes, oldest first.
-func (n *newestChanges) list() []Change {
-	var list []Change
-	for i := range n.ring {
-		entry := n.ring[(n.added+i)%len(n.ring)]
-		if len(entry.line) > 0 {
-			entry.Text = text.Truncate(string(entry.line), maxRecentText)
-		}
-		list = append(list, entry.Change)
-	}
-	return list
 }

@@ -3,6 +3,7 @@ package timeline
 import (
 	"io/fs"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -30,7 +31,7 @@ func (c *snapshotCounter) Open(name string) (fs.File, error) {
 func (c *snapshotCounter) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
 
 // openBusyLog returns a log with two snapshots and more than maxRecentEvents degradations
-// after each.
+// after each. counter counts the reads of its snapshots, and dir is its log directory.
 func openBusyLog(t *testing.T) (log *metalog.Log, counter *snapshotCounter, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -46,97 +47,115 @@ func openBusyLog(t *testing.T) (log *metalog.Log, counter *snapshotCounter, dir 
 	return log, counter, dir
 }
 
-func TestLoadWithRecent(t *testing.T) {
-	log, counter, _ := openBusyLog(t)
-	if _, _, ok := LoadWithRecent(log); ok {
-		t.Error("one replay was used although the recent events begin before the newest snapshot")
+// loadState returns the state at the end of log.
+func loadState(t *testing.T, log *metalog.Log) *image.Image {
+	t.Helper()
+	state, err := image.Load(log, image.End, nil)
+	if err != nil {
+		t.Fatalf("image.Load: %v", err)
 	}
+	return state
+}
 
-	log.Snapshots = log.Snapshots[1:]
+// mustReadRecent returns the result of [ReadRecent], which must succeed.
+func mustReadRecent(t *testing.T, log *metalog.Log, end image.Provenance) *Recent {
+	t.Helper()
+	recent, err := ReadRecent(log, end)
+	if err != nil {
+		t.Fatalf("ReadRecent: %v", err)
+	}
+	return recent
+}
+
+func TestLoadWithRecentDeclinesIfEventsPrecedeNewestSnapshot(t *testing.T) {
+	log, _, _ := openBusyLog(t)
+	if _, _, ok := LoadWithRecent(log); ok {
+		t.Error("LoadWithRecent() succeeded for a log with two recent snapshots, want false")
+	}
+}
+
+func TestLoadWithRecentMatchesSeparateReads(t *testing.T) {
+	log, counter, _ := openBusyLog(t)
+	log.Snapshots = log.Snapshots[1:] // hide the older snapshot
 	counter.opened = 0
 	state, recent, ok := LoadWithRecent(log)
 	if !ok {
-		t.Fatal("one replay was not enough for a log with one snapshot")
+		t.Fatal("LoadWithRecent() returned false for a log with one snapshot, want true")
 	}
 	// The snapshot is opened once for its records and once for its timestamp.
 	if counter.opened > 2 {
 		t.Errorf("the snapshot was opened %d times, want at most 2", counter.opened)
 	}
 
-	wantState, err := image.Load(log, image.End, nil)
-	if err != nil {
-		t.Fatal(err)
+	wantState := loadState(t, log)
+	if state.Provenance != wantState.Provenance {
+		t.Errorf("got the state at %+v, want %+v", state.Provenance, wantState.Provenance)
 	}
-	if changes := image.Diff(wantState, state); len(changes) > 0 || state.Provenance != wantState.Provenance {
-		t.Errorf("got the state at %+v, want %+v; differences: %v",
-			state.Provenance, wantState.Provenance, changes)
+	if changes := image.Diff(wantState, state); len(changes) > 0 {
+		t.Errorf("the state differs from that of image.Load: %v", changes)
 	}
-	wantRecent, err := ReadRecent(log, wantState.Provenance)
-	if err != nil || !reflect.DeepEqual(recent, wantRecent) {
-		t.Errorf("the recent changes differ from those of ReadRecent (error: %v)", err)
+	if want := mustReadRecent(t, log, wantState.Provenance); !reflect.DeepEqual(recent, want) {
+		t.Errorf("recent events = %+v, want those of ReadRecent: %+v", recent, want)
 	}
 }
 
-func TestRecentKeepsTheNewestEvents(t *testing.T) {
-	log, _, _ := openBusyLog(t)
-	state, err := image.Load(log, image.End, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	recent, err := ReadRecent(log, state.Provenance)
+// allDegradations returns the text of every degradation in log, oldest first.
+func allDegradations(t *testing.T, log *metalog.Log) []string {
+	t.Helper()
+	timeline, err := Read([]*metalog.Log{log}, DefaultOptions())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	line, err := Read([]*metalog.Log{log}, DefaultOptions())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var want []string
-	for event, err := range line.Events() {
+	var texts []string
+	for event, err := range timeline.Events() {
 		if err != nil {
 			t.Fatal(err)
 		}
 		if slices.Contains(degradationKinds, event.Kind) {
-			want = append(want, event.Text)
+			texts = append(texts, event.Text)
 		}
 	}
-	if len(want) <= maxRecentEvents || len(recent.Degradations) != maxRecentEvents {
-		t.Fatalf("kept %d of %d degradations, want %d of a larger number",
-			len(recent.Degradations), len(want), maxRecentEvents)
+	return texts
+}
+
+func TestRecentKeepsTheNewestEvents(t *testing.T) {
+	log, _, _ := openBusyLog(t)
+	all := allDegradations(t, log)
+	if len(all) <= maxRecentEvents {
+		t.Fatalf("the log has %d degradations, want more than %d", len(all), maxRecentEvents)
 	}
-	for i, text := range want[len(want)-maxRecentEvents:] {
-		if got := recent.Degradations[i].Text; got != text {
-			t.Fatalf("degradation %d: got %q, want %q", i, got, text)
+
+	got := mustReadRecent(t, log, loadState(t, log).Provenance).Degradations
+	if len(got) != maxRecentEvents {
+		t.Fatalf("got %d degradations, want %d", len(got), maxRecentEvents)
+	}
+	for i, want := range all[len(all)-maxRecentEvents:] {
+		if got[i].Text != want {
+			t.Fatalf("degradation %d: got %q, want %q", i, got[i].Text, want)
 		}
 	}
 }
 
 func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 	log, _, dir := openBusyLog(t)
-	state, err := image.Load(log, image.End, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	newestSnapshot := log.Snapshots[1]
 
 	// With this end, the recent events begin right after the newest snapshot.
-	end := state.Provenance
-	end.Offset = log.Snapshots[1].Offset + maxRecentRecords
-	want, err := ReadRecent(log, end)
-	if err != nil {
+	end := loadState(t, log).Provenance
+	end.Offset = newestSnapshot.Offset + maxRecentRecords
+	want := mustReadRecent(t, log, end).Degradations
+
+	const truncatedSize = 1000
+	if err := os.Truncate(filepath.Join(dir, metalog.PartitionDir, newestSnapshot.Base), truncatedSize); err != nil {
 		t.Fatal(err)
 	}
-
-	if err := os.Truncate(dir+"/"+metalog.PartitionDir+"/"+log.Snapshots[1].Base, 1000); err != nil {
-		t.Fatal(err)
-	}
-	got, err := ReadRecent(log, end)
-	if err != nil || !reflect.DeepEqual(got.Degradations, want.Degradations) {
-		t.Errorf("the degradations changed when the newest snapshot was truncated (error: %v)", err)
+	if got := mustReadRecent(t, log, end).Degradations; !reflect.DeepEqual(got, want) {
+		t.Errorf("degradations after truncating the newest snapshot = %+v, want %+v", got, want)
 	}
 
-	log.Snapshots = log.Snapshots[1:]
+	log.Snapshots = []metalog.Name{newestSnapshot}
 	if _, _, ok := LoadWithRecent(log); ok {
-		t.Error("LoadWithRecent returned a state from a truncated snapshot")
+		t.Error("LoadWithRecent() succeeded with only a truncated snapshot, want false")
 	}
 }

@@ -11,9 +11,9 @@ import (
 func TestRecentStart(t *testing.T) {
 	tests := []struct {
 		name         string
-		firstSegment int64
-		snapshots    []int64
-		end          int64 // the offset of the last record
+		firstSegment int64   // the offset at which the log starts
+		snapshots    []int64 // the end offsets
+		end          int64   // the offset of the last record
 		want         int64
 	}{
 		{
@@ -42,7 +42,7 @@ func TestRecentStart(t *testing.T) {
 			firstSegment: 0,
 			snapshots:    []int64{100_000},
 			end:          1_000_000,
-			want:         800_000,
+			want:         1_000_000 - maxRecentRecords,
 		},
 	}
 
@@ -71,7 +71,14 @@ func TestEditHasNoSecret(t *testing.T) {
 		Name:         key,
 		Value:        metadata.NullString{String: "new password", Valid: true},
 	}, state)
-	if !edit.IsSecret || *edit.Before != "" || *edit.After != "" {
-		t.Errorf("got %q to %q (secret: %v), want two empty secret values", *edit.Before, *edit.After, edit.IsSecret)
+
+	if !edit.IsSecret {
+		t.Error("IsSecret = false, want true")
+	}
+	if *edit.Before != "" {
+		t.Errorf("Before = %q, want an empty string", *edit.Before)
+	}
+	if *edit.After != "" {
+		t.Errorf("After = %q, want an empty string", *edit.After)
 	}
 }

@@ -31,7 +31,6 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 
 	e := o.startEvent(new(Event), ConfigChanged)
 	name := strings.Clone(r.ResourceName) // the record's buffer will be reused
-	nodeID, err := strconv.ParseInt(name, 10, 32)
 	switch {
 	case name == "":
 		name = "defaults (cluster-wide)"
@@ -40,13 +39,17 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		// The controller writes a new topic's configurations before its partitions.
 		topic := o.state().Topics.ByName(name)
 		e.isTopicSetup = topic != nil && topic.Len() == 0
-	case err == nil:
-		e.Nodes = []int32{int32(nodeID)}
+	default:
+		// The resource name of a broker is its node ID.
+		if nodeID, err := strconv.ParseInt(name, 10, 32); err == nil {
+			e.Nodes = []int32{int32(nodeID)}
+		}
 	}
 	e.Text = fmt.Sprintf("%s %s: %s changed from %s to %s",
 		image.NameOrNumber(image.ConfigTypes, r.ResourceType), name, r.Name, before, after)
 }
 
+// formatConfigValue returns the quoted value, or a placeholder if it is unset or masked.
 func formatConfigValue(value string, isSet, isMasked bool) string {
 	switch {
 	case !isSet:
@@ -58,6 +61,7 @@ func formatConfigValue(value string, isSet, isMasked bool) string {
 	}
 }
 
+// reportQuota reports a client quota that is set, changed or removed.
 func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
 	entity := image.QuotaEntityName(r)
 
@@ -78,6 +82,7 @@ func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
 // formatQuota formats a quota value without an exponent.
 func formatQuota(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
+// reportFeatureLevel reports a feature level that is new or differs from the current level.
 func (o *observer) reportFeatureLevel(r *metadata.FeatureLevelRecord) {
 	old, wasSet := o.state().Features[r.Name]
 	switch {
@@ -93,11 +98,13 @@ func (o *observer) reportFeatureLevel(r *metadata.FeatureLevelRecord) {
 }
 
 // formatFeatureLevel formats a level. A metadata.version includes its name: "21 (3.9-IV0)".
-func formatFeatureLevel(feature string, n int16) string {
-	if v, ok := release.Newest().MetadataVersionAt(n); ok && feature == image.MetadataVersionFeature {
-		return fmt.Sprintf("%d (%s)", n, v.Name)
+func formatFeatureLevel(feature string, level int16) string {
+	if feature == image.MetadataVersionFeature {
+		if version, ok := release.Newest().MetadataVersionAt(level); ok {
+			return fmt.Sprintf("%d (%s)", level, version.Name)
+		}
 	}
-	return strconv.Itoa(int(n))
+	return strconv.Itoa(int(level))
 }
 
 // describeACL returns a description such as "User:alice ALLOW READ on TOPIC orders
@@ -111,6 +118,7 @@ func (o *observer) describeACL(id metadata.UUID) string {
 		acl.Principal, acl.Permission, acl.Operation, acl.ResourceType, acl.ResourceName, acl.PatternType, acl.Host)
 }
 
+// reportCredential reports a new or changed SCRAM credential, without its value.
 func (o *observer) reportCredential(r *metadata.UserScramCredentialRecord) {
 	action := "set"
 	if o.state().Users[image.User{Name: r.Name, Mechanism: r.Mechanism}] != nil {
@@ -120,6 +128,7 @@ func (o *observer) reportCredential(r *metadata.UserScramCredentialRecord) {
 		image.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name, action)
 }
 
+// reportToken reports a delegation token that is issued or renewed.
 func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
 	action := "issued"
 	if o.state().Tokens[r.TokenId] != nil {

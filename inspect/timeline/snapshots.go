@@ -12,29 +12,8 @@ import (
 func (t *Timeline) addSnapshotEvents(logs []*metalog.Log) error {
 	events := map[metalog.Name]*Event{}
 	for _, log := range logs {
-		nodeID := int32(-1)
-		if properties, err := log.LogDir().Properties(); err == nil && !properties.NoNodeID {
-			nodeID = properties.NodeID
-		}
-
-		for _, name := range log.Snapshots {
-			if !t.opts.HasOffset(name.Offset - 1) {
-				continue
-			}
-			e := events[name]
-			if e == nil {
-				timestamp, err := log.SnapshotTime(name)
-				if err != nil {
-					return err
-				}
-				e = newSnapshotEvent(name, timestamp)
-				events[name] = e
-			}
-
-			e.Count++
-			if nodeID >= 0 {
-				e.Nodes = append(e.Nodes, nodeID)
-			}
+		if err := t.collectSnapshots(log, events); err != nil {
+			return err
 		}
 	}
 
@@ -42,16 +21,59 @@ func (t *Timeline) addSnapshotEvents(logs []*metalog.Log) error {
 		if !t.opts.Contains(e.Offset, e.Time) {
 			continue
 		}
-		location := "a node"
-		if len(e.Nodes) > 0 {
-			slices.Sort(e.Nodes)
-			e.Nodes = slices.Compact(e.Nodes)
-			location = text.Nodes("node", e.Nodes)
-		}
-		e.Text = fmt.Sprintf("snapshot with end offset %d was taken (stored on %s)", name.Offset, location)
+		slices.Sort(e.Nodes)
+		e.Nodes = slices.Compact(e.Nodes)
+		e.Text = describeSnapshot(name, e.Nodes)
 		t.extraEvents = append(t.extraEvents, e)
 	}
 	return nil
+}
+
+// collectSnapshots adds the snapshots of log that are in the selected range to events.
+// Nodes that store the same snapshot share one event.
+func (t *Timeline) collectSnapshots(log *metalog.Log, events map[metalog.Name]*Event) error {
+	nodeID := readNodeID(log)
+	for _, name := range log.Snapshots {
+		lastOffset := name.Offset - 1
+		if !t.opts.HasOffset(lastOffset) {
+			continue
+		}
+
+		e := events[name]
+		if e == nil {
+			timestamp, err := log.SnapshotTime(name)
+			if err != nil {
+				return err
+			}
+			e = newSnapshotEvent(name, timestamp)
+			events[name] = e
+		}
+
+		e.Count++
+		if nodeID >= 0 {
+			e.Nodes = append(e.Nodes, nodeID)
+		}
+	}
+	return nil
+}
+
+// readNodeID returns the ID of the node that owns log, or unknownNode. The ID only adds
+// detail to an event, so an unreadable meta.properties is not an error.
+func readNodeID(log *metalog.Log) int32 {
+	properties, err := log.LogDir().Properties()
+	if err != nil || properties.NoNodeID {
+		return unknownNode
+	}
+	return properties.NodeID
+}
+
+// describeSnapshot describes a snapshot that the given nodes store. nodes may be empty.
+func describeSnapshot(name metalog.Name, nodes []int32) string {
+	location := "a node"
+	if len(nodes) > 0 {
+		location = text.Nodes("node", nodes)
+	}
+	return fmt.Sprintf("snapshot with end offset %d was taken (stored on %s)", name.Offset, location)
 }
 
 // newSnapshotEvent returns an event at the offset and timestamp of the last record that a
@@ -63,7 +85,7 @@ func newSnapshotEvent(name metalog.Name, timestamp int64) *Event {
 		Time:       timestamp,
 		LastTime:   timestamp,
 		Epoch:      name.Epoch,
-		Controller: -1,
+		Controller: unknownNode,
 		Kind:       SnapshotTaken,
 		Level:      Info,
 	}

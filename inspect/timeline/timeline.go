@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -24,7 +22,7 @@ type Options struct {
 	Kinds       []Kind // the kinds to include; empty means all
 	ShowSecrets bool   // do not mask the values of sensitive configurations
 
-	trustsSnapshots bool // see [metalog.Span.Unchecked]
+	trustsSnapshots bool // do not validate snapshots in advance; see [metalog.Span.Unchecked]
 }
 
 // DefaultOptions returns options that select all events and fold changes within one second.
@@ -49,9 +47,9 @@ type Timeline struct {
 	Damaged bool
 
 	opts         Options
-	parts        []part
+	parts        []part   // the ranges of the copies from which events are derived
 	extraEvents  []*Event // the events that are not derived from records, sorted by offset
-	tracksHealth bool     // health is needed, regardless of the selected kinds
+	tracksHealth bool     // partition health is sampled for the HTML page
 
 	// These fields are updated while events are read.
 	terms   []Term
@@ -101,7 +99,8 @@ func (t *Timeline) findSpans() error {
 		if err != nil {
 			return err
 		}
-		startsLate := (start.HasSnapshot || start.Unknown) && start.Offset > span.From
+		lacksOlderRecords := start.HasSnapshot || start.Unknown
+		startsLate := lacksOlderRecords && start.Offset > span.From
 		if startsLate && p.history == 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf(
 				"the metadata log of %s starts at offset %d; earlier events cannot be shown",
@@ -126,7 +125,8 @@ func (t *Timeline) Events() iter.Seq2[*Event, error] {
 	}
 }
 
-// rawEvents is like Events, but does not set Text and Partitions of folded events.
+// rawEvents is like Events, but saves the cost of setting Text and Partitions of the events
+// that combine changes to partitions.
 func (t *Timeline) rawEvents() iter.Seq2[*Event, error] {
 	if len(t.Histories) > 1 {
 		return t.mergeHistories
@@ -134,7 +134,8 @@ func (t *Timeline) rawEvents() iter.Seq2[*Event, error] {
 	return t.readHistory(0)
 }
 
-// readHistory yields the events of one history, including its extra events.
+// readHistory yields the events of one history: those that are derived from its records,
+// interleaved with its share of t.extraEvents.
 func (t *Timeline) readHistory(history int) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
 		// The terms are collected anew on each pass.
@@ -185,88 +186,4 @@ func yieldPreceding(extra *[]*Event, next *Event, yield func(*Event, error) bool
 		*extra = (*extra)[1:]
 	}
 	return true
-}
-
-// newObserver returns an observer that passes the events of p to yield.
-func (t *Timeline) newObserver(p *part, yield func(*Event) bool) *observer {
-	o := &observer{
-		queue:        queue{subjects: map[foldKey]*subject{}, yield: yield},
-		builder:      image.NewBuilder(image.Options{}),
-		opts:         &t.opts,
-		health:       healthTracker{openFences: map[int32]*Fence{}},
-		tracksHealth: t.tracksHealth,
-		isFirstPart:  p.from == 0,
-	}
-
-	// Continue the samples of the previous part. The counts start from zero, because
-	// this part rebuilds the state.
-	if p.history == 0 && !o.isFirstPart {
-		o.health = t.health
-		o.health.current = Health{}
-	}
-	return o
-}
-
-// readPart passes the events of p to yield. It returns false if yield did, or on an error.
-func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
-	o := t.newObserver(p, yield)
-	t.builder = o.builder
-
-	span := p.span
-	if !t.tracksHealth && !slices.ContainsFunc(partitionKinds, t.opts.wants) {
-		span.Skip = metadata.IsValidPartitionRecord
-	}
-	// A snapshot produces no events. Its records must be observed only for the health of
-	// the partitions, and for a series of created topics that continues in the log.
-	onlyLoadsSnapshot := !t.tracksHealth && !t.opts.wants(TopicCreated)
-	if onlyLoadsSnapshot {
-		span.LeaveEncoded = o.builder.IsRepeatedPartition
-	}
-
-	for step, err := range p.log.Replay(span) {
-		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
-			t.reportDamage(o, damage)
-			continue
-		}
-		if err != nil {
-			return false, err
-		}
-		if onlyLoadsSnapshot && step.InSnapshot() {
-			o.builder.Step(step)
-			continue
-		}
-
-		isSelected := !step.InSnapshot() && t.opts.Contains(step.Offset, step.Timestamp) && step.Offset >= p.from
-		o.observe(step, isSelected)
-		if o.stopped {
-			return false, nil
-		}
-		if isSelected {
-			o.trackTerm(p.history)
-		}
-		if p.history == 0 && !step.InSnapshot() {
-			t.trackSharedRecord(step)
-		}
-	}
-	o.releaseAll()
-
-	t.terms = append(t.terms, o.terms...)
-	if p.history == 0 {
-		t.health = o.health
-	}
-	return !o.stopped, nil
-}
-
-// reportDamage marks t as damaged and queues an event, dated at the last valid record.
-func (t *Timeline) reportDamage(o *observer, d *metalog.Damage) {
-	if d.Tail {
-		return // an incomplete last batch may still be being written
-	}
-	t.Damaged = true
-
-	if d.FirstOffset >= 0 && t.opts.HasOffset(d.FirstOffset) && t.opts.wants(Damage) {
-		state := o.state()
-		e := newDamageEvent(d, d.FirstOffset, state.Provenance.Timestamp, state.Provenance.Epoch, state.Leader.ID)
-		o.waiting = append(o.waiting, e)
-	}
 }

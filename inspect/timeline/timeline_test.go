@@ -26,6 +26,7 @@ type eventLog struct {
 	Events []timeline.Event
 }
 
+// readEvents reads the combined timeline of logs, and fails the test on any error.
 func readEvents(t *testing.T, opts timeline.Options, logs ...*metalog.Log) *eventLog {
 	t.Helper()
 	source, err := timeline.Read(logs, opts)
@@ -148,6 +149,7 @@ func TestOptionsSelectEvents(t *testing.T) {
 	t.Run("no folding", func(t *testing.T) {
 		opts := timeline.DefaultOptions()
 		opts.Fold = 0
+		// With folding, the log has five isr-shrunk events with these numbers of partitions.
 		const partitionsOfFoldedEvents = 13 + 16 + 15 + 18 + 15
 		checkCount(t, readEvents(t, opts, log), timeline.ISRShrunk, partitionsOfFoldedEvents)
 	})
@@ -246,6 +248,7 @@ func TestScenarios(t *testing.T) {
 				if e.Level == "" {
 					t.Errorf("event %+v has no level", e)
 				}
+				// The count of a deletion is the number of partitions, which can be 0.
 				if e.Count == 0 && e.Kind != timeline.TopicDeleted {
 					t.Errorf("event %+v has no count", e)
 				}
@@ -254,12 +257,13 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
+// damageAtOffset2 is the start of the line for a corrupt batch at offset 2.
 const damageAtOffset2 = "2 damage cannot read metadata records because file "
 
 func TestDamageIsAnEvent(t *testing.T) {
 	node := lab.NewNode(1).Elect(1, 1, 1)
 	node.Append(1, &metadata.TopicRecord{Name: "a"})
-	node.Append(1, &metadata.TopicRecord{Name: "b"}).FlipBit(3)
+	node.Append(1, &metadata.TopicRecord{Name: "b"}).FlipBit(3) // corrupts the batch at offset 2
 	node.Append(1, &metadata.NoOpRecord{})
 
 	checkContains(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)).String(), damageAtOffset2)

@@ -49,13 +49,15 @@ func WriteText(w io.Writer, t *Timeline, useColor bool, wrap func(line string) s
 	var lastTime int64
 	formattedTime := image.FormatTime(lastTime)
 
-	var line []byte
+	var line []byte // reused for each event
+	isFirstEvent := true
 	for e, err := range t.rawEvents() {
 		if err != nil {
 			return errors.Join(err, out.Flush())
 		}
-		if line == nil {
+		if isFirstEvent {
 			fmt.Fprint(out, legend)
+			isFirstEvent = false
 		}
 		if e.Time != lastTime {
 			lastTime = e.Time
@@ -110,7 +112,8 @@ func (t *Timeline) appendDescriptionColumns(line []byte, e *Event, useColor bool
 	line = append(line, e.Kind...)
 	line = padColumn(line, start, kindWidth)
 
-	// The description is in e.line for a folded event, and in e.Text for any other.
+	// The description is in e.line if the event combines changes to partitions, and in
+	// e.Text otherwise. The other field is empty.
 	line = text.AppendEscaped(line, e.line)
 	line = append(line, text.Escape(e.Text+t.describeCopies(e))...)
 	if color != "" {
@@ -121,7 +124,9 @@ func (t *Timeline) appendDescriptionColumns(line []byte, e *Event, useColor bool
 
 // padColumn pads the column that begins at line[start] to width, and appends the gap.
 func padColumn(line []byte, start, width int) []byte {
-	for range max(start+width-len(line), 0) + columnGap {
+	used := len(line) - start
+	padding := max(width-used, 0)
+	for range padding + columnGap {
 		line = append(line, ' ')
 	}
 	return line
@@ -143,16 +148,14 @@ func (t *Timeline) describeCopies(e *Event) string {
 // WriteJSONLines writes each event as a JSON object on its own line.
 func WriteJSONLines(w io.Writer, t *Timeline) error {
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	encoder := encode.JSON(out, "")
+	const noIndent = ""
+	encoder := encode.JSON(out, noIndent)
 	for e, err := range t.Events() {
-		if err == nil {
-			err = encoder.Encode(eventJSON{
-				Time:     image.Timestamp(e.Time),
-				LastTime: image.Timestamp(e.LastTime),
-				Event:    e,
-			})
-		}
 		if err != nil {
+			return errors.Join(err, out.Flush())
+		}
+		line := eventJSON{Time: image.Timestamp(e.Time), LastTime: image.Timestamp(e.LastTime), Event: e}
+		if err := encoder.Encode(line); err != nil {
 			return errors.Join(err, out.Flush())
 		}
 	}

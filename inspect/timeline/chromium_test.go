@@ -1,0 +1,167 @@
+package timeline_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+)
+
+// This file has the helpers that open the HTML page in headless Chromium.
+
+// findChromium returns the path of the browser, or skips the test if there is none.
+func findChromium(t *testing.T) string {
+	t.Helper()
+	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path
+		}
+	}
+	t.Skip("NOT TESTED IN A BROWSER: there is no chromium on PATH (apt-get install chromium)")
+	return ""
+}
+
+// A tab is a page that is open in the browser. Its methods fail the test on any error.
+type tab struct {
+	t   *testing.T
+	ctx context.Context
+}
+
+// startBrowser returns the context of a new browser that is closed when the test ends.
+func startBrowser(t *testing.T) context.Context {
+	t.Helper()
+	options := append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(findChromium(t)),
+		chromedp.NoSandbox,
+		chromedp.DisableGPU,
+		chromedp.UserDataDir(t.TempDir()),
+		chromedp.WindowSize(1280, 860),
+		chromedp.Flag("no-first-run", true),
+		chromedp.Flag("disable-quic", true),
+		chromedp.Flag("disable-background-networking", true),
+		chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("disable-sync", true),
+	)
+	allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
+	t.Cleanup(stop)
+	ctx, closeTab := chromedp.NewContext(allocator)
+	t.Cleanup(closeTab)
+	return ctx
+}
+
+// watchForFaults fails the test if a script throws or the page requests another resource.
+func watchForFaults(ctx context.Context, t *testing.T, pageURL string) {
+	t.Helper()
+	var mu sync.Mutex
+	var faults []string
+	err := chromedp.Listen(ctx, func(event any) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch e := event.(type) {
+		case *network.EventRequestWillBeSent:
+			if url := e.Request.URL; url != pageURL && !strings.HasPrefix(url, "data:") {
+				faults = append(faults, "request for "+url)
+			}
+		case *runtime.EventExceptionThrown:
+			faults = append(faults, e.ExceptionDetails.Text)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Cleanup(func() {
+		mu.Lock()
+		defer mu.Unlock()
+		if len(faults) > 0 {
+			t.Errorf("unexpected requests or exceptions: %q", faults)
+		}
+	})
+}
+
+// openPage opens the page for events and waits until its first row is visible.
+func openPage(t *testing.T, events *eventLog) *tab {
+	t.Helper()
+	ctx := startBrowser(t)
+
+	file := filepath.Join(t.TempDir(), "page.html")
+	if err := os.WriteFile(file, []byte(renderPage(t, events)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pageURL := "file://" + file
+	watchForFaults(ctx, t, pageURL)
+
+	enableNetworkEvents := chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		_, err := cdp.Call(ctx, target, network.Enable, network.EnableParams{})
+		return err
+	})
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	t.Cleanup(cancel)
+
+	page := &tab{t: t, ctx: ctx}
+	page.do(enableNetworkEvents, chromedp.Navigate(pageURL), chromedp.WaitVisible(chromedp.CSS("#rows .row")))
+	return page
+}
+
+func (page *tab) do(steps ...chromedp.Action[chromedp.Void]) {
+	page.t.Helper()
+	if err := chromedp.Do(page.ctx, steps...); err != nil {
+		page.t.Fatal(err)
+	}
+}
+
+func (page *tab) text(selector string) string {
+	page.t.Helper()
+	text, err := chromedp.Run(page.ctx, chromedp.Text(chromedp.CSS(selector)))
+	if err != nil {
+		page.t.Fatal(err)
+	}
+	return text
+}
+
+// checkEventCount checks the counter of shown events.
+func (page *tab) checkEventCount(when string, shown, total int) {
+	page.t.Helper()
+	want := fmt.Sprintf("%d of %d events", shown, total)
+	if got := page.text("#count"); got != want {
+		page.t.Errorf("%s: got %q, want %q", when, got, want)
+	}
+}
+
+// eval runs script in the page and returns the value of its last expression.
+func eval[T any](page *tab, script string) T {
+	page.t.Helper()
+	value, err := chromedp.Run(page.ctx, chromedp.Evaluate[T](script))
+	if err != nil {
+		page.t.Fatal(err)
+	}
+	return value
+}
+
+// run runs script in the page for its side effects.
+func (page *tab) run(script string) {
+	page.t.Helper()
+	eval[int](page, script+"; 0") // Evaluate needs a value to decode.
+}
+
+// eventually reports whether condition becomes true within 20 seconds.
+func eventually(condition func() bool) bool {
+	deadline := time.Now().Add(20 * time.Second)
+	for !condition() {
+		if time.Now().After(deadline) {
+			return false
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return true
+}
