@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -43,8 +42,9 @@ type Adoption struct {
 type adoptedTopic struct {
 	Adoption
 	id       clusterid.ID
-	replaces *image.Topic
-	// lastBrokers have the last partition. A partition that has no replica left is recreated there.
+	replaces *image.Topic // the topic that ReplacesID names, or nil
+	// lastBrokers are the brokers that have the highest-numbered partition. A partition that
+	// has no replica left is recreated on them.
 	lastBrokers []int32
 }
 
@@ -52,7 +52,13 @@ type adoptedTopic struct {
 // that one oddly named directory cannot create millions of partitions.
 const maxMissingPartitions = 10_000
 
-var legalTopicName = text.LazyRegexp(`^[a-zA-Z0-9._-]{1,249}$`)
+// topicNamePattern matches the characters and the length that Kafka allows in a topic name.
+var topicNamePattern = text.LazyRegexp(`^[a-zA-Z0-9._-]{1,249}$`)
+
+// isValidTopicName reports whether Kafka accepts name as the name of a topic.
+func isValidTopicName(name string) bool {
+	return topicNamePattern().MatchString(name) && name != "." && name != ".."
+}
 
 // findAdoptions returns the topics and partitions to add to the metadata, sorted by name.
 func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
@@ -61,16 +67,7 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 		return nil, nil
 	}
 
-	newPartitions := map[clusterid.ID][]int32{}
-	for id := range c.index.topics {
-		known := c.in.Metadata.Topics.ByID(id)
-		for _, number := range c.index.numbersOf(id) {
-			if _, isKnown := known.Partition(number); !isKnown && !c.in.DeletedTopics[id] {
-				newPartitions[id] = append(newPartitions[id], number)
-			}
-		}
-	}
-
+	newPartitions := c.partitionsOnlyOnDisks()
 	var topics []adoptedTopic
 	byText := func(a, b clusterid.ID) int { return cmp.Compare(a.String(), b.String()) }
 	for _, id := range slices.SortedFunc(maps.Keys(newPartitions), byText) {
@@ -81,6 +78,7 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 		topics = append(topics, topic)
 	}
 
+	// Sorting by name makes topics with the same name and different IDs adjacent.
 	slices.SortStableFunc(topics, func(a, b adoptedTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	for i := 1; i < len(topics); i++ {
 		if topics[i].Topic == topics[i-1].Topic {
@@ -90,6 +88,24 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 	return topics, nil
 }
 
+// partitionsOnlyOnDisks maps a topic ID to the ascending numbers of its partitions that
+// were found on a disk but are not in the metadata. It omits deleted topics.
+func (c *cluster) partitionsOnlyOnDisks() map[clusterid.ID][]int32 {
+	numbersByTopic := map[clusterid.ID][]int32{}
+	for id := range c.index.topics {
+		if c.in.DeletedTopics[id] {
+			continue
+		}
+		topic := c.in.Metadata.Topics.ByID(id) // A nil topic has no partitions.
+		for _, number := range c.index.numbersOf(id) {
+			if _, inMetadata := topic.Partition(number); !inMetadata {
+				numbersByTopic[id] = append(numbersByTopic[id], number)
+			}
+		}
+	}
+	return numbersByTopic
+}
+
 // adopt describes the new partitions of one topic. numbers are in ascending order.
 func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) {
 	name, err := c.topicName(id, numbers)
@@ -97,21 +113,26 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 		return adoptedTopic{}, err
 	}
 
-	topic := adoptedTopic{id: id}
-	topic.Topic = name
-	topic.TopicID = id.String()
-	topic.Count = int(numbers[len(numbers)-1]) + 1
-	if existing := c.in.Metadata.Topics.ByID(id); existing != nil {
-		topic.PreviousCount = existing.Len()
-	} else if namesake := c.in.Metadata.Topics.ByName(name); namesake != nil {
-		if c.mayHaveReplicas(namesake) {
-			return adoptedTopic{}, c.twoIDsError(name, namesake.ID, id)
-		}
-		topic.replaces = namesake
-		topic.ReplacesID = namesake.ID.String()
+	highestNumber := numbers[len(numbers)-1]
+	topic := adoptedTopic{
+		Adoption:    Adoption{Topic: name, TopicID: id.String(), Count: int(highestNumber) + 1},
+		id:          id,
+		lastBrokers: c.brokersOf(PartitionID{Topic: id, Number: highestNumber}),
 	}
 
-	if topic.PreviousCount == 0 && topic.replaces == nil {
+	if existing := c.in.Metadata.Topics.ByID(id); existing != nil {
+		topic.PreviousCount = existing.Len()
+	} else if sameName := c.in.Metadata.Topics.ByName(name); sameName != nil {
+		// The topic was deleted and recreated, unless the old one may still have replicas.
+		if c.mayHaveReplicas(sameName) {
+			return adoptedTopic{}, c.twoIDsError(name, sameName.ID, id)
+		}
+		topic.replaces = sameName
+		topic.ReplacesID = sameName.ID.String()
+	}
+
+	isNewName := topic.PreviousCount == 0 && topic.replaces == nil
+	if isNewName {
 		topic.DeletingBrokers = c.brokersDeleting(name, numbers)
 	}
 
@@ -122,7 +143,6 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 			name, name, topic.Count-1, missing)
 	}
 
-	topic.lastBrokers = c.brokersOf(PartitionID{Topic: id, Number: numbers[len(numbers)-1]})
 	for number := range topic.newNumbers {
 		found := c.index.replicasOf(PartitionID{Topic: id, Number: number})
 		topic.ReplicationFactor = max(topic.ReplicationFactor, len(found))
@@ -155,11 +175,12 @@ func (c *cluster) initialPartition(topic *adoptedTopic, number int32) image.Part
 		ISR:         replicas,
 		Leader:      replicas[0],
 		Directories: make([]clusterid.ID, len(replicas)),
-		LeaderEpoch: -1, // below every epoch on disk
+		LeaderEpoch: noEpoch,
 	}
 }
 
-// topicName returns the name under which a topic's partitions are stored.
+// topicName returns the name under which a topic's partitions are stored. It returns an
+// error if the directories disagree about the name, or if the name is invalid.
 func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
 	const hint = "move the directories that are not real partitions out of the log directories, " +
 		"and create the plan again"
@@ -175,7 +196,7 @@ func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
 			}
 		}
 	}
-	if !legalTopicName().MatchString(first.topic) || first.topic == "." || first.topic == ".." {
+	if !isValidTopicName(first.topic) {
 		return "", fault.New(fault.Conflict, hint,
 			"directory %q on broker %d does not have a valid topic name", first.name(), first.brokerID)
 	}
@@ -192,12 +213,24 @@ func (c *cluster) brokersOf(id PartitionID) []int32 {
 	return brokers
 }
 
+// brokersOfTopic returns the brokers on which any partition of a topic was found, in
+// ascending order.
+func (c *cluster) brokersOfTopic(id clusterid.ID) []int32 {
+	brokers := map[int32]bool{}
+	for _, number := range c.index.numbersOf(id) {
+		for _, brokerID := range c.brokersOf(PartitionID{Topic: id, Number: number}) {
+			brokers[brokerID] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(brokers))
+}
+
 // mayHaveReplicas reports whether a replica of a topic was found, or could be on a disk
 // that was not examined.
 func (c *cluster) mayHaveReplicas(topic *image.Topic) bool {
 	for partition := range topic.Partitions() {
 		pc := c.newCase(topic.ID, &partition, nil)
-		if len(pc.replicas) > 0 || slices.ContainsFunc(partition.Replicas, pc.is(unseen)) {
+		if len(pc.replicas) > 0 || pc.anyInState(partition.Replicas, replicaUnexamined) {
 			return true
 		}
 	}
@@ -212,13 +245,7 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 		"cannot recover topic %s because it exists with two topic IDs", name)
 
 	for _, id := range []clusterid.ID{first, second} {
-		brokers := map[int32]bool{}
-		for _, number := range c.index.numbersOf(id) {
-			for _, brokerID := range c.brokersOf(PartitionID{Topic: id, Number: number}) {
-				brokers[brokerID] = true
-			}
-		}
-
+		brokers := c.brokersOfTopic(id)
 		if len(brokers) == 0 {
 			err.Details = append(err.Details,
 				fmt.Sprintf("topic ID %s is in the metadata, and may be on a disk that was not examined", id))
@@ -227,51 +254,9 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 			continue
 		}
 		err.Details = append(err.Details,
-			fmt.Sprintf("topic ID %s is on %s", id, text.Nodes("broker", slices.Sorted(maps.Keys(brokers)))))
+			fmt.Sprintf("topic ID %s is on %s", id, text.Nodes("broker", brokers)))
 	}
 	err.Details = append(err.Details, "The topic was probably deleted and recreated. "+
 		"The file partition.metadata in each directory shows its topic ID.")
 	return err
-}
-
-// IsInternalTopic reports whether Kafka itself creates and configures a topic.
-func IsInternalTopic(name string) bool {
-	return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state"
-}
-
-// adoptedConfigs returns the configuration of an adopted topic.
-//
-// The real configuration is lost, so an ordinary topic must not delete or compact anything
-// until the operator has restored it. The internal topics get the settings with which Kafka
-// creates them (the topicConfigs methods of the coordinators).
-func adoptedConfigs(topic *Adoption) map[string]string {
-	const segmentBytes = "104857600"
-	minISR := strconv.Itoa(min(2, topic.ReplicationFactor))
-
-	switch topic.Topic {
-	case "__consumer_offsets":
-		return map[string]string{
-			"cleanup.policy":   "compact",
-			"compression.type": "producer",
-			"segment.bytes":    segmentBytes,
-		}
-	case "__transaction_state":
-		return map[string]string{
-			"cleanup.policy":                 "compact",
-			"compression.type":               "uncompressed",
-			"min.insync.replicas":            minISR,
-			"segment.bytes":                  segmentBytes,
-			"unclean.leader.election.enable": "false",
-		}
-	case "__share_group_state":
-		return map[string]string{
-			"cleanup.policy":      "delete",
-			"compression.type":    "producer",
-			"min.insync.replicas": minISR,
-			"retention.ms":        "-1",
-			"segment.bytes":       segmentBytes,
-		}
-	default:
-		return map[string]string{"cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": "-1"}
-	}
 }

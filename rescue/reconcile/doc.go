@@ -1,5 +1,6 @@
 // Package reconcile makes recovered cluster metadata agree with the brokers' disks. It
-// performs no I/O, other than loading the inventories that the caller has spilled.
+// performs no I/O, other than loading inventories that the caller keeps on disk to save
+// memory.
 //
 // A recovered metadata log can be wrong about topic data in three ways:
 //

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -9,12 +10,15 @@ import (
 	"strings"
 )
 
+// textCapacity is enough for the text form of a typical [PartitionEnd].
+const textCapacity = 48
+
 // Ends maps a topic name to the ends of its partitions, in ascending order of their numbers.
 type Ends map[string][]PartitionEnd
 
-// PartitionEnd is the end of a partition's best replica, and the brokers that can become the
-// partition's leader. Its text form is PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS, such as
-// "0:500:3:4,5".
+// PartitionEnd is the end of a partition's best (most up-to-date) replica, and the brokers
+// that can become the partition's leader. Its text form is
+// PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS, such as "0:500:3:4,5".
 type PartitionEnd struct {
 	// The fields are ordered to need 24 bytes, because a plan can have millions of these.
 	number      int32
@@ -38,13 +42,15 @@ func (e PartitionEnd) PossibleLeaders() []int32 {
 
 // MarshalText implements [encoding.TextMarshaler].
 func (e PartitionEnd) MarshalText() ([]byte, error) {
-	text := make([]byte, 0, 48)
+	text := make([]byte, 0, textCapacity)
 	for _, number := range []int64{int64(e.number), e.endOffset, int64(e.leaderEpoch)} {
-		text = append(strconv.AppendInt(text, number, 10), ':')
+		text = strconv.AppendInt(text, number, 10)
+		text = append(text, ':')
 	}
 	return appendIDs(text, e.PossibleLeaders()), nil
 }
 
+// appendIDs appends the comma-separated IDs to text.
 func appendIDs(text []byte, ids []int32) []byte {
 	for i, id := range ids {
 		if i > 0 {
@@ -58,9 +64,13 @@ func appendIDs(text []byte, ids []int32) []byte {
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (e *PartitionEnd) UnmarshalText(text []byte) error {
 	const (
-		fieldCount = 4
-		expected   = "PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS"
+		numberField = iota
+		endOffsetField
+		leaderEpochField
+		leadersField
+		fieldCount
 	)
+	const expected = "PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS"
 	invalid := func() error { return fmt.Errorf("invalid partition end %.100q: expected %s", text, expected) }
 
 	fields := strings.Split(string(text), ":")
@@ -68,24 +78,29 @@ func (e *PartitionEnd) UnmarshalText(text []byte) error {
 		return invalid()
 	}
 
-	number, numberErr := strconv.ParseInt(fields[0], 10, 32)
-	endOffset, offsetErr := strconv.ParseInt(fields[1], 10, 64)
-	leaderEpoch, epochErr := strconv.ParseInt(fields[2], 10, 32)
-	if numberErr != nil || offsetErr != nil || epochErr != nil {
+	number, numberErr := strconv.ParseInt(fields[numberField], 10, 32)
+	endOffset, offsetErr := strconv.ParseInt(fields[endOffsetField], 10, 64)
+	leaderEpoch, epochErr := strconv.ParseInt(fields[leaderEpochField], 10, 32)
+	leaders, leadersErr := parseIDs(fields[leadersField])
+	if errors.Join(numberErr, offsetErr, epochErr, leadersErr) != nil {
 		return invalid()
-	}
-
-	var leaders []int32
-	for field := range strings.FieldsFuncSeq(fields[3], func(r rune) bool { return r == ',' }) {
-		id, err := strconv.ParseInt(field, 10, 32)
-		if err != nil {
-			return invalid()
-		}
-		leaders = append(leaders, int32(id))
 	}
 
 	*e = PartitionEnd{number: int32(number), endOffset: endOffset, leaderEpoch: int32(leaderEpoch), leaders: &leaders}
 	return nil
+}
+
+// parseIDs parses comma-separated broker IDs. It skips empty items.
+func parseIDs(text string) ([]int32, error) {
+	var ids []int32
+	for field := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
+		id, err := strconv.ParseInt(field, 10, 32)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, int32(id))
+	}
+	return ids, nil
 }
 
 // Find returns the end of a partition, if it is known.
@@ -119,8 +134,8 @@ func (e Ends) All() iter.Seq2[string, PartitionEnd] {
 }
 
 // Ends returns the partitions whose best replica is on a stopped broker and has data. The
-// recovered partition must not end earlier than that replica. The result is computed on each
-// call, so that it needs no memory before the caller wants it.
+// recovered partition must not end earlier than that replica. The result can be large, so
+// it is computed on each call instead of being stored.
 func (r *Result) Ends() Ends {
 	builder := endsBuilder{ends: Ends{}, leaderLists: map[string]*[]int32{}}
 	if len(r.cluster.index.topics) == 0 {
@@ -133,7 +148,8 @@ func (r *Result) Ends() Ends {
 		}
 		partition := newPartition(topic, pc, pc.decide())
 		if slices.ContainsFunc(partition.InSync(), pc.isBest) {
-			builder.add(&partition, pc.replicas[0].end, len(pc.index.topics[pc.id.Topic].partitions))
+			partitionCount := len(pc.index.topics[pc.id.Topic].partitions)
+			builder.add(&partition, pc.replicas[0].end, partitionCount)
 		}
 	}
 	return builder.ends
@@ -141,24 +157,36 @@ func (r *Result) Ends() Ends {
 
 // endsBuilder fills an [Ends].
 type endsBuilder struct {
-	ends        Ends
-	leaderLists map[string]*[]int32 // by their text form
+	ends Ends
+	// leaderLists holds each distinct list of possible leaders, keyed by its text form, so
+	// that partitions can share the lists.
+	leaderLists map[string]*[]int32
 }
 
-// add sets the end of a partition. expectedCount is the capacity for a topic's first end.
-func (b *endsBuilder) add(partition *Partition, end Position, expectedCount int) {
-	leaders := partition.Candidates()
-	key := appendIDs(make([]byte, 0, 32), leaders)
+// intern returns the shared copy of a list of possible leaders.
+func (b *endsBuilder) intern(leaders []int32) *[]int32 {
+	key := appendIDs(make([]byte, 0, textCapacity), leaders)
 	shared := b.leaderLists[string(key)]
 	if shared == nil {
 		shared = new(leaders)
 		b.leaderLists[string(key)] = shared
 	}
-	added := PartitionEnd{number: partition.ID, leaderEpoch: end.LeaderEpoch, endOffset: end.EndOffset, leaders: shared}
+	return shared
+}
+
+// add sets the end of a partition. partitionCount is the expected number of partitions in
+// the topic, and is only used to size the topic's list.
+func (b *endsBuilder) add(partition *Partition, end Position, partitionCount int) {
+	added := PartitionEnd{
+		number:      partition.ID,
+		leaderEpoch: end.LeaderEpoch,
+		endOffset:   end.EndOffset,
+		leaders:     b.intern(partition.Candidates()),
+	}
 
 	ends := b.ends[partition.Topic]
 	if ends == nil {
-		ends = make([]PartitionEnd, 0, expectedCount)
+		ends = make([]PartitionEnd, 0, partitionCount)
 	}
 	if index, exists := searchEnds(ends, partition.ID); exists {
 		ends[index] = added

@@ -8,26 +8,34 @@ import (
 )
 
 func TestPartitionEndTextRoundTrip(t *testing.T) {
-	// The format is PARTITION:END_OFFSET:LEADER_EPOCH:LEADERS.
+	// The format is PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS. The end offset does not fit
+	// in 32 bits, and the epoch -1 stands for a log without records.
 	const text = "7:5000000000:-1:4,5"
 
 	var end reconcile.PartitionEnd
 	if err := end.UnmarshalText([]byte(text)); err != nil {
-		t.Fatal(err)
+		t.Fatalf("UnmarshalText(%q) = %v, want nil", text, err)
 	}
 	found, exists := reconcile.Ends{"orders": {end}}.Find("orders", 7)
 	if !exists {
 		t.Fatalf("Find did not return partition 7 of %q", text)
 	}
-	want := reconcile.Position{LeaderEpoch: -1, EndOffset: 5_000_000_000}
-	if found.Position() != want {
-		t.Errorf("Position() = %v, want %v", found.Position(), want)
+
+	wantPosition := reconcile.Position{LeaderEpoch: -1, EndOffset: 5_000_000_000}
+	if found.Position() != wantPosition {
+		t.Errorf("Position() = %v, want %v", found.Position(), wantPosition)
 	}
-	if want := []int32{4, 5}; !slices.Equal(found.PossibleLeaders(), want) {
-		t.Errorf("PossibleLeaders() = %v, want %v", found.PossibleLeaders(), want)
+	wantLeaders := []int32{4, 5}
+	if !slices.Equal(found.PossibleLeaders(), wantLeaders) {
+		t.Errorf("PossibleLeaders() = %v, want %v", found.PossibleLeaders(), wantLeaders)
 	}
-	if got, err := end.MarshalText(); err != nil || string(got) != text {
-		t.Errorf("MarshalText() = %q, %v; want %q", got, err, text)
+
+	got, err := end.MarshalText()
+	if err != nil {
+		t.Fatalf("MarshalText() failed: %v", err)
+	}
+	if string(got) != text {
+		t.Errorf("MarshalText() = %q, want %q", got, text)
 	}
 }
 

@@ -1,3 +1,7 @@
+// This file covers the partition directories that cannot be compared with other replicas:
+// those without a topic ID, and those that Kafka has renamed. They can hold records, so
+// the recovery plan must not skip them silently.
+
 package reconcile
 
 import (
@@ -9,20 +13,15 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// This file covers the partition directories that cannot be ranked: those without a topic ID,
-// and those that Kafka has renamed. The plan must not skip them silently.
-
-// examinedDirectory is a log directory whose contents count for the plan.
-type examinedDirectory struct {
-	*collect.Directory
-	brokerID    int32
-	directoryID clusterid.ID // zero if the directory has no ID
-	isRunning   bool
-
-	position int // in the list of examined directories
-}
+// The suffixes that Kafka gives to the directory of an inactive replica.
+const (
+	straySuffix  = "stray"  // the metadata does not assign the replica to the broker
+	futureSuffix = "future" // the replica is being copied from another of the broker's disks
+	deleteSuffix = "delete" // the replica is about to be deleted
+)
 
 // unidentifiedReplica is a replica without a topic ID.
 type unidentifiedReplica struct {
@@ -30,26 +29,8 @@ type unidentifiedReplica struct {
 	dir *examinedDirectory
 }
 
-// examinedDirectories returns the readable directories in the inventories that are not dead.
-func examinedDirectories(in *Input) []examinedDirectory {
-	var examined []examinedDirectory
-	for _, inventory := range in.Inventories {
-		for _, dir := range inventory.Directories {
-			candidate := examinedDirectory{Directory: dir, brokerID: inventory.BrokerID, isRunning: inventory.Running}
-			if id := dir.Meta.Value.DirectoryID; id != nil {
-				candidate.directoryID = *id
-			}
-			if dir.Contents.Known() && !slices.Contains(in.DeadDirectories, candidate.directoryID) {
-				candidate.position = len(examined)
-				examined = append(examined, candidate)
-			}
-		}
-	}
-	return examined
-}
-
-// checkTopicIDs refuses a replica that has no topic ID but has more records than every
-// identified replica. Kafka would not serve it, so the plan would lose those records.
+// checkTopicIDs returns an error if a replica without a topic ID is ahead of every replica
+// that has one. Kafka would not serve that replica, so its extra records would be lost.
 func (c *cluster) checkTopicIDs() error {
 	bestEnds, err := c.findIdentifiedEnds()
 	if err != nil {
@@ -58,22 +39,27 @@ func (c *cluster) checkTopicIDs() error {
 
 	for _, replica := range c.index.unidentified {
 		topic := c.in.Metadata.Topics.ByName(replica.Topic)
+		isTopicDeleted := topic == nil && c.in.MetadataIsComplete
 		best := bestEnds[replica.Name]
-		isCovered := best != nil && best.Compare(PositionOf(replica.Replica)) >= 0
-		if topic == nil && c.in.MetadataIsComplete || isCovered {
-			continue
+		isRedundant := best != nil && best.Compare(PositionOf(replica.Replica)) >= 0
+		if !isTopicDeleted && !isRedundant {
+			return missingTopicIDError(replica, topic)
 		}
-
-		hint := "copy partition.metadata from another partition of the same topic into that directory"
-		if topic != nil {
-			hint = fmt.Sprintf(`write the lines "version: 0" and "topic_id: %s" to its partition.metadata`, topic.ID)
-		}
-		return fault.New(fault.Conflict,
-			hint+", or move the directory away if you do not need its records; then create the plan again",
-			"%s on broker %d has records that no other replica has, but its partition.metadata is missing or corrupt",
-			path.Join(replica.dir.Path, replica.Name), replica.dir.brokerID)
 	}
 	return nil
+}
+
+// missingTopicIDError explains how to repair a replica without a topic ID. topic is nil if
+// the metadata has no topic of the replica's name.
+func missingTopicIDError(replica unidentifiedReplica, topic *image.Topic) error {
+	hint := "copy partition.metadata from another partition of the same topic into that directory"
+	if topic != nil {
+		hint = fmt.Sprintf(`write the lines "version: 0" and "topic_id: %s" to its partition.metadata`, topic.ID)
+	}
+	return fault.New(fault.Conflict,
+		hint+", or move the directory away if you do not need its records; then create the plan again",
+		"%s on broker %d has records that no other replica has, but its partition.metadata is missing or corrupt",
+		path.Join(replica.dir.Path, replica.Name), replica.dir.brokerID)
 }
 
 // findIdentifiedEnds maps the name of each unidentified replica to the end of the most
@@ -97,34 +83,19 @@ func (c *cluster) findIdentifiedEnds() (map[string]*Position, error) {
 			if !isWanted || replica.TopicID == clusterid.Zero {
 				continue
 			}
-			if best == nil || PositionOf(replica).Compare(*best) > 0 {
-				ends[replica.Name] = new(PositionOf(replica))
+			if end := PositionOf(replica); best == nil || end.Compare(*best) > 0 {
+				ends[replica.Name] = new(end)
 			}
 		}
 	}
 	return ends, nil
 }
 
-// partitionsSetAside returns the partitions that have a stray directory, or a future directory
-// that is the broker's only copy. The names are sorted.
+// partitionsSetAside returns the partitions that have a stray directory, or a future
+// directory that is the broker's only copy. The names are sorted.
 func (c *cluster) partitionsSetAside() ([]string, error) {
-	var names []string
-	futures := map[int32]map[string]bool{} // by broker
-	for _, dir := range c.index.directories {
-		for _, inactive := range dir.Contents.Value.Inactive {
-			switch inactive.Suffix {
-			case "stray":
-				names = append(names, inactive.Partition)
-			case "future":
-				if futures[dir.brokerID] == nil {
-					futures[dir.brokerID] = map[string]bool{}
-				}
-				futures[dir.brokerID][inactive.Partition] = true
-			}
-		}
-	}
-
 	// A future directory is not the only copy if the broker also has an active replica.
+	futures := c.inactivePartitions(futureSuffix)
 	for _, dir := range c.index.directories {
 		if len(futures[dir.brokerID]) == 0 {
 			continue
@@ -138,15 +109,37 @@ func (c *cluster) partitionsSetAside() ([]string, error) {
 		}
 	}
 
+	var names []string
 	for _, onlyCopies := range futures {
 		names = slices.AppendSeq(names, maps.Keys(onlyCopies))
+	}
+	for _, strays := range c.inactivePartitions(straySuffix) {
+		names = slices.AppendSeq(names, maps.Keys(strays))
 	}
 	slices.Sort(names)
 	return slices.Compact(names), nil
 }
 
-// brokersDeleting returns the brokers that have marked a partition of a topic for deletion.
-// Kafka does that both when a topic is deleted and when a replica is reassigned.
+// inactivePartitions maps a broker ID to the set of partition names for which the broker
+// has a directory with the given suffix.
+func (c *cluster) inactivePartitions(suffix string) map[int32]map[string]bool {
+	byBroker := map[int32]map[string]bool{}
+	for _, dir := range c.index.directories {
+		for _, inactive := range dir.Contents.Value.Inactive {
+			if inactive.Suffix != suffix {
+				continue
+			}
+			if byBroker[dir.brokerID] == nil {
+				byBroker[dir.brokerID] = map[string]bool{}
+			}
+			byBroker[dir.brokerID][inactive.Partition] = true
+		}
+	}
+	return byBroker
+}
+
+// brokersDeleting returns the brokers that have marked any of the given partitions for
+// deletion. Kafka does that when a topic is deleted and when a replica is reassigned.
 func (c *cluster) brokersDeleting(topic string, numbers []int32) []int32 {
 	names := map[string]bool{}
 	for _, number := range numbers {
@@ -156,7 +149,7 @@ func (c *cluster) brokersDeleting(topic string, numbers []int32) []int32 {
 	brokers := map[int32]bool{}
 	for _, dir := range c.index.directories {
 		for _, inactive := range dir.Contents.Value.Inactive {
-			if inactive.Suffix == "delete" && names[inactive.Partition] {
+			if inactive.Suffix == deleteSuffix && names[inactive.Partition] {
 				brokers[dir.brokerID] = true
 			}
 		}

@@ -3,10 +3,8 @@ package reconcile
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/varint"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -14,6 +12,10 @@ import (
 // replicaIndex finds the replicas of a partition in all inventories. A cluster can have
 // millions of replicas, so the index keeps only what the decisions need, in about 12 bytes
 // for each replica, and never holds more than one loaded directory.
+//
+// The index is built in three passes: addDirectory appends the replicas to their topics,
+// rankPartitions groups and ranks them, and compareHistories settles the partitions whose
+// divergence depends on a leader epoch history.
 type replicaIndex struct {
 	directories []examinedDirectory
 	// topics has the topics of which at least one replica was found.
@@ -28,9 +30,18 @@ type indexedTopic struct {
 	name string
 	// partitions are sorted by number.
 	partitions []indexedPartition
-	// packed has each partition's divergence in one byte, followed by its replicas, best first.
+	// packed holds one [packedPartition] for each entry of partitions. Until rankPartitions
+	// has run, it holds the unsorted replicas instead, each preceded by its partition number.
 	packed varint.Writer
 }
+
+// packedPartition is the encoded form of a partition: its [divergence] in one byte,
+// followed by its replicas, best first, as written by [indexedTopic.pack].
+type packedPartition []byte
+
+func (p packedPartition) divergence() divergence     { return divergence(p[0]) }
+func (p packedPartition) setDivergence(d divergence) { p[0] = byte(d) }
+func (p packedPartition) replicas() varint.Reader    { return varint.Reader(p[1:]) }
 
 // indexedPartition locates one partition in the packed form of its topic.
 type indexedPartition struct {
@@ -39,7 +50,7 @@ type indexedPartition struct {
 	start uint32
 }
 
-// indexReplicas reads the replicas in some directories.
+// indexReplicas indexes the replicas in directories. topics are those in the metadata.
 func indexReplicas(topics *image.Topics, directories []examinedDirectory) (*replicaIndex, error) {
 	index := &replicaIndex{directories: directories, topics: map[clusterid.ID]*indexedTopic{}}
 	for i := range directories {
@@ -82,7 +93,7 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 		}
 
 		// A directory that was copied by hand has the topic's ID but not its name.
-		if known := topics.ByID(replica.TopicID); known != nil && known.Name != replica.Topic {
+		if inMetadata := topics.ByID(replica.TopicID); inMetadata != nil && inMetadata.Name != replica.Topic {
 			continue
 		}
 
@@ -98,38 +109,31 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 	return nil
 }
 
-// rankPartitions groups the replicas that addDirectory appended to a topic by partition, and
-// ranks them. It marks the directories that compareHistories must read.
+// rankPartitions groups the replicas that addDirectory appended to a topic by partition,
+// and ranks them. It sets needsHistory[i] if compareHistories must read x.directories[i].
 func (x *replicaIndex) rankPartitions(topic *indexedTopic, needsHistory []bool) {
-	var all []foundReplica
+	var remaining []foundReplica
 	for unread := varint.Reader(topic.packed); len(unread) > 0; {
 		number := unread.Int32()
-		all = append(all, x.unpack(&unread, topic, number, 0))
+		remaining = append(remaining, x.unpack(&unread, topic, number, 0))
 	}
-	slices.SortStableFunc(all, func(a, b foundReplica) int { return cmp.Compare(a.number, b.number) })
+	slices.SortStableFunc(remaining, func(a, b foundReplica) int { return cmp.Compare(a.number, b.number) })
 
 	topic.packed = topic.packed[:0]
-	for len(all) > 0 {
+	for len(remaining) > 0 {
+		// The replicas of the next partition are now adjacent.
 		count := 1
-		for count < len(all) && all[count].number == all[0].number {
+		for count < len(remaining) && remaining[count].number == remaining[0].number {
 			count++
 		}
-		replicas := rank(all[:count])
-		all = all[count:]
+		ranked := rankReplicas(remaining[:count])
+		remaining = remaining[count:]
 
-		best := &replicas[0]
-		start := uint32(len(topic.packed)) //nolint:gosec // a topic would need 400 million replicas to overflow
-		topic.partitions = append(topic.partitions, indexedPartition{number: best.number, start: start})
-
-		found := findDivergence(replicas, nil)
-		topic.packed = append(topic.packed, byte(found))
-		previousEnd := int64(0)
-		for i := range replicas {
-			topic.pack(&replicas[i], previousEnd)
-			previousEnd = replicas[i].end.EndOffset
-		}
-		if found == mayHaveDiverged {
-			needsHistory[best.position] = true
+		verdict := findDivergence(ranked, nil)
+		topic.appendPartition(ranked, verdict)
+		if verdict == mayHaveDiverged {
+			best := &ranked[0]
+			needsHistory[best.directoryIndex] = true
 		}
 	}
 
@@ -138,7 +142,21 @@ func (x *replicaIndex) rankPartitions(topic *indexedTopic, needsHistory []bool) 
 	topic.partitions = slices.Clone(topic.partitions)
 }
 
-// compareHistories decides whether replicas have diverged from a best replica in dir.
+// appendPartition appends a [packedPartition]. Partitions must be added in ascending order.
+func (t *indexedTopic) appendPartition(ranked []foundReplica, verdict divergence) {
+	start := uint32(len(t.packed)) //nolint:gosec // a topic would need 400 million replicas to overflow
+	t.partitions = append(t.partitions, indexedPartition{number: ranked[0].number, start: start})
+
+	t.packed = append(t.packed, byte(verdict))
+	previousEnd := int64(0)
+	for i := range ranked {
+		t.pack(&ranked[i], previousEnd)
+		previousEnd = ranked[i].end.EndOffset
+	}
+}
+
+// compareHistories settles the divergence of each undecided partition whose best replica
+// is in dir.
 func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 	loaded, err := dir.Load()
 	if err != nil {
@@ -147,39 +165,47 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 
 	for _, replica := range loaded.Contents.Value.Replicas {
 		id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
-		replicas, found := x.find(id, nil)
-		if found == mayHaveDiverged && replicas[0].examinedDirectory == dir && replicas[0].name() == replica.Name {
-			x.topics[id.Topic].packedPartition(id.Number)[0] = byte(findDivergence(replicas, replica.Epochs))
+		ranked, verdict := x.find(id, nil)
+		if verdict != mayHaveDiverged {
+			continue
+		}
+
+		best := &ranked[0]
+		if best.examinedDirectory == dir && best.name() == replica.Name {
+			packed := x.topics[id.Topic].partition(id.Number)
+			packed.setDivergence(findDivergence(ranked, replica.Epochs))
 		}
 	}
 	return nil
 }
 
-// packedPartition returns the part of t.packed that describes a partition. It returns nil if
+// partition returns the part of t.packed that describes a partition. It returns nil if
 // the partition has no replica, or if t is nil.
-func (t *indexedTopic) packedPartition(number int32) []byte {
+func (t *indexedTopic) partition(number int32) packedPartition {
 	if t == nil {
 		return nil
 	}
 	i, exists := slices.BinarySearchFunc(t.partitions, number, func(p indexedPartition, number int32) int {
 		return cmp.Compare(p.number, number)
 	})
-
-	switch {
-	case !exists:
+	if !exists {
 		return nil
-	case i == len(t.partitions)-1:
-		return t.packed[t.partitions[i].start:]
-	default:
-		return t.packed[t.partitions[i].start:t.partitions[i+1].start]
 	}
+
+	start := t.partitions[i].start
+	if i == len(t.partitions)-1 {
+		return packedPartition(t.packed[start:])
+	}
+	end := t.partitions[i+1].start
+	return packedPartition(t.packed[start:end])
 }
 
-// find returns the ranked replicas of a partition. It overwrites buffer, which may be nil.
+// find returns the replicas of a partition, best first, and whether they have diverged.
+// It overwrites buffer, which may be nil.
 func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundReplica, divergence) {
 	replicas := buffer[:0]
 	topic := x.topics[id.Topic]
-	packed := topic.packedPartition(id.Number)
+	packed := topic.partition(id.Number)
 	if packed == nil {
 		return replicas, notDiverged
 	}
@@ -187,12 +213,12 @@ func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundRepli
 	const usualReplicationFactor = 3
 	replicas = slices.Grow(replicas, usualReplicationFactor)
 	previousEnd := int64(0)
-	for unread := varint.Reader(packed[1:]); len(unread) > 0; {
+	for unread := packed.replicas(); len(unread) > 0; {
 		replica := x.unpack(&unread, topic, id.Number, previousEnd)
 		replicas = append(replicas, replica)
 		previousEnd = replica.end.EndOffset
 	}
-	return replicas, divergence(packed[0])
+	return replicas, packed.divergence()
 }
 
 // replicasOf returns the ranked replicas of a partition.
@@ -217,19 +243,20 @@ func (x *replicaIndex) numbersOf(topicID clusterid.ID) []int32 {
 
 // pack appends a replica, without its partition number. Its end offset is stored relative to
 // base, because the replicas of a partition usually end at nearly the same offset.
+// The high watermark and the last batch's epoch are also stored as small differences.
 func (t *indexedTopic) pack(replica *foundReplica, base int64) {
-	hasOddName := replica.topic != t.name || replica.oddName != ""
+	hasOwnName := replica.topic != t.name || replica.nonstandardName != ""
 
 	w := &t.packed
-	w.Flags(replica.hasRecords, hasOddName)
-	w.Int(int64(replica.position))
+	w.Flags(replica.hasRecords, hasOwnName)
+	w.Int(int64(replica.directoryIndex))
 	w.Int(replica.end.EndOffset - base)
 	w.Int(replica.end.EndOffset - replica.highWatermark)
 	w.Int32(replica.latestEpoch)
 	w.Int32(replica.latestEpoch - replica.end.LeaderEpoch)
-	if hasOddName {
+	if hasOwnName {
 		w.Text(replica.topic)
-		w.Text(replica.oddName)
+		w.Text(replica.nonstandardName)
 	}
 }
 
@@ -237,62 +264,16 @@ func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 func (x *replicaIndex) unpack(r *varint.Reader, topic *indexedTopic, number int32, base int64) foundReplica {
 	replica := foundReplica{topic: topic.name, number: number}
 
-	var hasOddName bool
-	r.Flags(&replica.hasRecords, &hasOddName)
+	var hasOwnName bool
+	r.Flags(&replica.hasRecords, &hasOwnName)
 	replica.examinedDirectory = &x.directories[r.Int()]
 	replica.end.EndOffset = base + r.Int()
 	replica.highWatermark = replica.end.EndOffset - r.Int()
 	replica.latestEpoch = r.Int32()
 	replica.end.LeaderEpoch = replica.latestEpoch - r.Int32()
-	if hasOddName {
+	if hasOwnName {
 		replica.topic = r.Text()
-		replica.oddName = r.Text()
+		replica.nonstandardName = r.Text()
 	}
 	return replica
-}
-
-// foundReplica is a replica in an inventory.
-type foundReplica struct {
-	*examinedDirectory
-
-	topic  string
-	number int32
-	// oddName is the name of the replica's directory if that is not TOPIC-PARTITION as Kafka
-	// would write it, such as orders-01.
-	oddName string
-
-	end        Position
-	hasRecords bool
-	// latestEpoch is the highest leader epoch in the log or its leader-epoch-checkpoint.
-	latestEpoch int32
-	// highWatermark is the offset up to which the broker knew the records to be committed.
-	highWatermark int64
-}
-
-func newFoundReplica(replica *collect.Replica, dir *examinedDirectory, checkpoint collect.Checkpoint) foundReplica {
-	found := foundReplica{
-		examinedDirectory: dir,
-		topic:             replica.Topic,
-		number:            replica.Partition,
-		end:               PositionOf(replica),
-		hasRecords:        replica.HasRecords,
-		latestEpoch:       max(replica.LatestEpoch, replica.LastBatchEpoch),
-		highWatermark:     checkpoint.HighWatermark,
-	}
-	if replica.Name != found.name() {
-		found.oddName = replica.Name
-	}
-	return found
-}
-
-// name returns the name of the replica's directory.
-func (r *foundReplica) name() string {
-	if r.oddName != "" {
-		return r.oddName
-	}
-	return partitionName(r.topic, r.number)
-}
-
-func partitionName(topic string, number int32) string {
-	return topic + "-" + strconv.Itoa(int(number))
 }

@@ -10,7 +10,7 @@ import (
 
 // Input is everything that [Reconcile] decides from.
 type Input struct {
-	// Metadata is the state at the end of the recovered log.
+	// Metadata is the state at the end of the recovered metadata log.
 	Metadata *image.Image
 	// MetadataIsComplete is true if the log is certain to have every committed record.
 	MetadataIsComplete bool
@@ -26,6 +26,8 @@ type Input struct {
 	// its disks survived.
 	Inventories []Inventory
 
+	// DeadNodes and DeadDirectories are the IDs of the nodes and log directories that are
+	// permanently lost.
 	DeadNodes       []int32
 	DeadDirectories []clusterid.ID
 
@@ -36,7 +38,7 @@ type Input struct {
 // PartitionID identifies a partition.
 type PartitionID struct {
 	Topic  clusterid.ID
-	Number int32
+	Number int32 // the index of the partition in its topic
 }
 
 // Inventory lists the replicas on one broker's disks.
@@ -51,14 +53,19 @@ type Inventory struct {
 	// directories. Otherwise, they are compared with the broker's registration.
 	HasAllDirectories bool
 
+	// Directories are the log directories that were inventoried.
 	Directories []*collect.Directory
 }
+
+// unknownBrokerID is the broker ID in the inventory of unformatted directories. Callers of
+// [AddDirectory] reject such directories.
+const unknownBrokerID int32 = -1
 
 // AddDirectory adds a log directory to the inventory of its broker, and returns the updated
 // list. A broker counts as running if any of its directories was in use. A directory that is
 // already listed is ignored.
 func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) []Inventory {
-	brokerID := int32(-1) // an unformatted directory, which the caller rejects
+	brokerID := unknownBrokerID
 	if id := dir.Meta.Value.NodeID; id != nil {
 		brokerID = *id
 	}
@@ -72,10 +79,7 @@ func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) [
 	inventory.Running = inventory.Running || inUse
 
 	isListed := slices.ContainsFunc(inventory.Directories, func(other *collect.Directory) bool {
-		id := dir.Meta.Value.DirectoryID
-		otherID := other.Meta.Value.DirectoryID
-		hasSameID := id != nil && otherID != nil && *id == *otherID
-		return hasSameID || other.Path == dir.Path
+		return isSameDirectory(dir, other)
 	})
 	if !isListed {
 		inventory.Directories = append(inventory.Directories, dir)
@@ -83,18 +87,26 @@ func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) [
 	return inventories
 }
 
+// isSameDirectory reports whether two log directories have the same path or directory ID.
+func isSameDirectory(a, b *collect.Directory) bool {
+	if a.Path == b.Path {
+		return true
+	}
+	idA := a.Meta.Value.DirectoryID
+	idB := b.Meta.Value.DirectoryID
+	return idA != nil && idB != nil && *idA == *idB
+}
+
 // broker is what is known about one broker.
 type broker struct {
 	isDead bool
-	// isInventoried is true if a replica that is not in the inventory does not exist.
+	// isInventoried is true if the inventory covers all of the broker's surviving disks.
 	isInventoried bool
 	// isRunning and isStopped are both false if there is no inventory.
 	isRunning bool
 	isStopped bool
 	// restarts is true if the broker must register again before it can become leader.
 	restarts bool
-
-	directoryIDs []clusterid.ID // the directories in the inventory
 }
 
 // describeBrokers combines the registrations, the inventories and the list of dead nodes.
@@ -103,7 +115,7 @@ func describeBrokers(in *Input) map[int32]*broker {
 	for id := range in.Metadata.Brokers {
 		brokers[id] = &broker{}
 	}
-	get := func(id int32) *broker {
+	getOrAdd := func(id int32) *broker {
 		if brokers[id] == nil {
 			brokers[id] = &broker{}
 		}
@@ -111,38 +123,77 @@ func describeBrokers(in *Input) map[int32]*broker {
 	}
 
 	for _, inventory := range in.Inventories {
-		b := get(inventory.BrokerID)
+		b := getOrAdd(inventory.BrokerID)
 		b.isRunning = inventory.Running
 		b.isStopped = !inventory.Running
 		b.restarts = b.isStopped
-
-		isReadable := true
-		for _, dir := range inventory.Directories {
-			isReadable = isReadable && dir.Contents.Known()
-			if id := dir.Meta.Value.DirectoryID; id != nil && dir.Contents.Known() {
-				b.directoryIDs = append(b.directoryIDs, *id)
-			}
-		}
-		b.isInventoried = isReadable && (inventory.HasAllDirectories || coversRegistration(in, inventory.BrokerID, b))
+		b.isInventoried = isInventoryComplete(in, &inventory)
 	}
 
 	for _, id := range in.RestartingBrokers {
-		get(id).restarts = true
+		getOrAdd(id).restarts = true
 	}
 	for _, id := range in.DeadNodes {
-		get(id).isDead = true
+		getOrAdd(id).isDead = true
 	}
 	return brokers
 }
 
-// coversRegistration reports whether each directory that a broker has registered is either
-// in its inventory or known to be lost.
-func coversRegistration(in *Input, id int32, b *broker) bool {
-	registration := in.Metadata.Brokers[id]
-	if registration == nil {
+// isInventoryComplete reports whether all directories in an inventory could be read, and
+// each other directory that the broker has registered is known to be lost.
+func isInventoryComplete(in *Input, inventory *Inventory) bool {
+	var inventoried []clusterid.ID
+	for _, dir := range inventory.Directories {
+		if !dir.Contents.Known() {
+			return false
+		}
+		if id := dir.Meta.Value.DirectoryID; id != nil {
+			inventoried = append(inventoried, *id)
+		}
+	}
+
+	registration := in.Metadata.Brokers[inventory.BrokerID]
+	if inventory.HasAllDirectories || registration == nil {
 		return true
 	}
-	return !slices.ContainsFunc(registration.Directories, func(dir clusterid.ID) bool {
-		return !slices.Contains(b.directoryIDs, dir) && !slices.Contains(in.DeadDirectories, dir)
-	})
+	for _, id := range registration.Directories {
+		if !slices.Contains(inventoried, id) && !slices.Contains(in.DeadDirectories, id) {
+			return false
+		}
+	}
+	return true
+}
+
+// examinedDirectory is a readable log directory that is not dead.
+type examinedDirectory struct {
+	*collect.Directory
+	brokerID    int32
+	directoryID clusterid.ID // zero if the directory has no ID
+	isRunning   bool         // the broker was running when the inventory was taken
+
+	directoryIndex int // the index in the result of examinedDirectories
+}
+
+// examinedDirectories returns the readable directories in the inventories that are not dead.
+func examinedDirectories(in *Input) []examinedDirectory {
+	var examined []examinedDirectory
+	for _, inventory := range in.Inventories {
+		for _, dir := range inventory.Directories {
+			directoryID := clusterid.Zero
+			if id := dir.Meta.Value.DirectoryID; id != nil {
+				directoryID = *id
+			}
+			if !dir.Contents.Known() || slices.Contains(in.DeadDirectories, directoryID) {
+				continue
+			}
+			examined = append(examined, examinedDirectory{
+				Directory:      dir,
+				brokerID:       inventory.BrokerID,
+				directoryID:    directoryID,
+				isRunning:      inventory.Running,
+				directoryIndex: len(examined),
+			})
+		}
+	}
+	return examined
 }

@@ -17,8 +17,8 @@ type Cause string
 const (
 	// NoReplica means that no replica survives. The partition will be empty.
 	NoReplica Cause = "no-replica"
-	// Diverged means that a surviving replica has records that the best replica lacks. It
-	// will delete them.
+	// Diverged means that a surviving replica has records that the best (most up-to-date)
+	// replica lacks. Those records will be truncated.
 	Diverged Cause = "diverged"
 	// CommittedRecordsMissing means that the best replica ends before a high watermark.
 	CommittedRecordsMissing Cause = "committed-records-missing"
@@ -69,10 +69,15 @@ func (c Cause) Level() Level {
 	}
 }
 
-// RequiresConsent reports whether the operator must accept the loss explicitly. That is the
-// case if the loss is certain or likely, as when the recovery itself chooses a replica that is behind.
+// RequiresConsent reports whether the operator must accept the loss explicitly. That is
+// the case if the loss is certain or likely, as when the new leader was not in sync.
 func (c Cause) RequiresConsent() bool {
-	return c.Level() == Certain || c == OutOfSync || c == MissingFromTopic || c == RunningBrokerBehind
+	switch c {
+	case OutOfSync, MissingFromTopic, RunningBrokerBehind:
+		return true
+	default:
+		return c.Level() == Certain
+	}
 }
 
 // maxListedPartitions bounds [Loss.Partitions] for causes that can affect every partition
@@ -83,10 +88,10 @@ const maxListedPartitions = 1000
 type Loss struct {
 	Cause Cause `json:"cause"`
 	Level Level `json:"lossLevel"`
-	Count int   `json:"partitionCount"`
+	Count int   `json:"partitionCount"` // includes the partitions that are not listed
 
-	// Partitions has the form TOPIC-PARTITION. It is complete if the cause requires consent,
-	// and otherwise limited to the first 1,000.
+	// Partitions lists names of the form TOPIC-PARTITION. The list is complete if the cause
+	// requires consent, and otherwise limited to the first 1,000.
 	Partitions []string `json:"topicPartitions"`
 }
 
@@ -98,7 +103,7 @@ func (l *Loss) Add(partition string) {
 	}
 }
 
-// LevelOf returns the highest level among losses.
+// LevelOf returns the highest level among losses, or [None] if there are none.
 func LevelOf(losses []Loss) Level {
 	level := None
 	for _, loss := range losses {

@@ -18,13 +18,29 @@ import (
 
 var modelTopicID = clusterid.ID{0: 7}
 
-const modelBrokers = 4
+const (
+	modelBrokers = 4  // three replicas, and one broker to which a replica can move
+	maxSteps     = 40 // operations in one history
+
+	// checkRounds multiplies rapid's number of cases, so that the rare causes of loss occur.
+	checkRounds = 50
+)
+
+// A brokerState is what the recovery knows about a broker.
+type brokerState string
+
+const (
+	stopped brokerState = "stopped" // inventoried while it was stopped
+	running brokerState = "running" // inventoried while it was running
+	unseen  brokerState = "unseen"  // survives, but has no inventory
+	dead    brokerState = "dead"
+)
 
 // partitionModel simulates the replication of one partition. A log is the list of the leader
 // epochs of its records. An epoch has one leader, so offset and epoch identify a record.
 type partitionModel struct {
-	logs           map[int32][]int32
-	highWatermarks map[int32]int
+	logs           map[int32][]int32 // by broker ID
+	highWatermarks map[int32]int     // by broker ID
 
 	current metadata.PartitionRecord
 	history []metadata.PartitionRecord // every state that the metadata has had
@@ -41,6 +57,15 @@ func newPartitionModel() *partitionModel {
 		},
 	}
 	m.history = append(m.history, m.current)
+	return m
+}
+
+// drawModel returns a model after a random sequence of operations.
+func drawModel(t *rapid.T) *partitionModel {
+	m := newPartitionModel()
+	for range rapid.IntRange(1, maxSteps).Draw(t, "steps") {
+		m.step(t)
+	}
 	return m
 }
 
@@ -70,7 +95,9 @@ func (m *partitionModel) step(t *rapid.T) {
 			state.LeaderEpoch++
 		}
 	case "move":
-		if removed := state.Replicas[0]; !slices.Contains(state.Replicas, broker) && removed != state.Leader {
+		// Reassign the first replica to the broker, unless that replica is the leader.
+		removed := state.Replicas[0]
+		if !slices.Contains(state.Replicas, broker) && removed != state.Leader {
 			m.logs[broker] = m.logs[state.Leader]
 			delete(m.logs, removed)
 			delete(m.highWatermarks, removed)
@@ -80,7 +107,13 @@ func (m *partitionModel) step(t *rapid.T) {
 		}
 	}
 
-	// A record is committed once all in-sync replicas have it.
+	m.advanceHighWatermarks()
+	m.history = append(m.history, *state)
+}
+
+// advanceHighWatermarks commits the records that all in-sync replicas have.
+func (m *partitionModel) advanceHighWatermarks() {
+	state := &m.current
 	committed := len(m.logs[state.Leader])
 	for _, id := range state.Isr {
 		committed = min(committed, commonPrefix(m.logs[id], m.logs[state.Leader]))
@@ -88,9 +121,9 @@ func (m *partitionModel) step(t *rapid.T) {
 	for _, id := range state.Isr {
 		m.highWatermarks[id] = committed
 	}
-	m.history = append(m.history, *state)
 }
 
+// without returns a copy of ids that lacks id.
 func without(ids []int32, id int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(other int32) bool { return other == id })
 }
@@ -148,35 +181,64 @@ func (m *partitionModel) metadataAt(step int, hasELR bool) *image.Image {
 	return builder.Image()
 }
 
+// drawInput returns an input without inventories whose metadata lacks the last age steps.
+func (m *partitionModel) drawInput(t *rapid.T, age int) *reconcile.Input {
+	hasELR := rapid.Bool().Draw(t, "elr")
+	in := &reconcile.Input{Metadata: m.metadataAt(len(m.history)-1-age, hasELR)}
+	if age == 0 {
+		in.MetadataIsComplete = rapid.Bool().Draw(t, "complete")
+	}
+	return in
+}
+
+// damageDisks destroys or truncates random logs, and adds the dead brokers and the
+// inventories of the surviving brokers to in.
+func (m *partitionModel) damageDisks(t *rapid.T, in *reconcile.Input) {
+	for broker := range int32(modelBrokers) {
+		disk := rapid.SampledFrom([]string{"intact", "intact", "truncated", "dead"}).Draw(t, "disk")
+		if disk == "dead" {
+			delete(m.logs, broker)
+			in.DeadNodes = append(in.DeadNodes, broker)
+			continue
+		}
+
+		if log, ok := m.logs[broker]; ok && disk == "truncated" {
+			length := rapid.IntRange(0, len(log)).Draw(t, "length")
+			m.logs[broker] = log[:length]
+		}
+		in.Inventories = append(in.Inventories, m.inventory(broker))
+	}
+}
+
+// drawBrokerStates gives each broker a random state, and adds what the recovery would know
+// about the broker to in.
+func (m *partitionModel) drawBrokerStates(t *rapid.T, in *reconcile.Input) map[int32]brokerState {
+	states := map[int32]brokerState{}
+	for broker := range int32(modelBrokers) {
+		state := rapid.SampledFrom([]brokerState{stopped, running, unseen, dead}).Draw(t, "state")
+		states[broker] = state
+		switch state {
+		case dead:
+			in.DeadNodes = append(in.DeadNodes, broker)
+		case stopped, running:
+			inventory := m.inventory(broker)
+			inventory.Running = state == running
+			in.Inventories = append(in.Inventories, inventory)
+		}
+	}
+	return states
+}
+
 // TestModel recovers a partition from metadata of random age, after random disks were lost
 // and random replicas lost their tails.
 func TestModel(t *testing.T) {
 	seen := map[reconcile.Cause]int{}
-	for range 50 {
+	for range checkRounds {
 		rapid.Check(t, func(t *rapid.T) {
-			m := newPartitionModel()
-			for range rapid.IntRange(1, 40).Draw(t, "steps") {
-				m.step(t)
-			}
-
+			m := drawModel(t)
 			age := rapid.IntRange(0, len(m.history)).Draw(t, "age")
-			in := &reconcile.Input{
-				Metadata:           m.metadataAt(len(m.history)-1-age, rapid.Bool().Draw(t, "elr")),
-				MetadataIsComplete: age == 0 && rapid.Bool().Draw(t, "complete"),
-			}
-			for broker := range int32(modelBrokers) {
-				switch rapid.SampledFrom([]string{"intact", "intact", "truncated", "dead"}).Draw(t, "disk") {
-				case "dead":
-					delete(m.logs, broker)
-					in.DeadNodes = append(in.DeadNodes, broker)
-					continue
-				case "truncated":
-					if log, ok := m.logs[broker]; ok {
-						m.logs[broker] = log[:rapid.IntRange(0, len(log)).Draw(t, "length")]
-					}
-				}
-				in.Inventories = append(in.Inventories, m.inventory(broker))
-			}
+			in := m.drawInput(t, age)
+			m.damageDisks(t, in)
 
 			result, err := reconcile.Reconcile(in)
 			if err != nil {
@@ -189,9 +251,11 @@ func TestModel(t *testing.T) {
 				}
 				return
 			}
-			seen[partitions[0].Loss]++
-			if err := m.verify(&partitions[0]); err != nil {
-				t.Fatalf("%v\nlogs: %v\ndead: %v\nresult: %+v", err, m.logs, in.DeadNodes, partitions[0])
+
+			partition := &partitions[0]
+			seen[partition.Loss]++
+			if err := m.verify(partition); err != nil {
+				t.Fatalf("%v\nlogs: %v\ndead: %v\nresult: %+v", err, m.logs, in.DeadNodes, *partition)
 			}
 		})
 	}
@@ -208,39 +272,20 @@ func TestModel(t *testing.T) {
 // TestModelWithUnseenAndRunningBrokers recovers a partition from incomplete evidence. The best
 // leader is then unknown, but the result must not contradict what was seen or hide a risk.
 func TestModelWithUnseenAndRunningBrokers(t *testing.T) {
-	for range 50 {
+	for range checkRounds {
 		rapid.Check(t, func(t *rapid.T) {
-			m := newPartitionModel()
-			for range rapid.IntRange(1, 40).Draw(t, "steps") {
-				m.step(t)
-			}
-
-			age := rapid.IntRange(0, len(m.history)-1).Draw(t, "age")
-			step := len(m.history) - 1 - age
-			in := &reconcile.Input{
-				Metadata:           m.metadataAt(step, rapid.Bool().Draw(t, "elr")),
-				MetadataIsComplete: age == 0 && rapid.Bool().Draw(t, "complete"),
-			}
-
-			states := map[int32]string{}
-			for broker := range int32(modelBrokers) {
-				states[broker] = rapid.SampledFrom([]string{"stopped", "running", "unseen", "dead"}).Draw(t, "state")
-				switch states[broker] {
-				case "dead":
-					in.DeadNodes = append(in.DeadNodes, broker)
-				case "stopped", "running":
-					inventory := m.inventory(broker)
-					inventory.Running = states[broker] == "running"
-					in.Inventories = append(in.Inventories, inventory)
-				}
-			}
+			m := drawModel(t)
+			lastStep := len(m.history) - 1
+			age := rapid.IntRange(0, lastStep).Draw(t, "age")
+			in := m.drawInput(t, age)
+			states := m.drawBrokerStates(t, in)
 
 			result, err := reconcile.Reconcile(in)
 			if err != nil {
 				t.Fatal(err)
 			}
 			partition := slices.Collect(result.Partitions())[0]
-			oldISR := m.history[step].Isr
+			oldISR := m.history[lastStep-age].Isr
 			if err := m.verifyPartialEvidence(&partition, result.UnseenBrokers, oldISR, states); err != nil {
 				t.Fatalf("%v\nlogs: %v\nbrokers: %v\nresult: %+v", err, m.logs, states, partition)
 			}
@@ -250,32 +295,32 @@ func TestModelWithUnseenAndRunningBrokers(t *testing.T) {
 
 // verifyPartialEvidence checks a partition whose ISR in the metadata was oldISR.
 func (m *partitionModel) verifyPartialEvidence(
-	partition *reconcile.Partition, unseen, oldISR []int32, states map[int32]string,
+	partition *reconcile.Partition, reportedUnseen, oldISR []int32, states map[int32]brokerState,
 ) error {
 	candidates := partition.Candidates()
 	if len(candidates) == 0 && partition.Loss != reconcile.Undecided {
 		return errors.New("no replica can become leader, but the plan can be applied")
 	}
 	for _, id := range oldISR {
-		if states[id] == "running" && !slices.Contains(candidates, id) {
+		if states[id] == running && !slices.Contains(candidates, id) {
 			return fmt.Errorf("running broker %d was removed from the ISR", id)
 		}
 	}
 
 	for _, leader := range candidates {
 		switch {
-		case states[leader] == "dead" && partition.Loss != reconcile.NoReplica:
+		case states[leader] == dead && partition.Loss != reconcile.NoReplica:
 			return fmt.Errorf("dead broker %d can become leader", leader)
-		case states[leader] == "unseen" && !slices.Contains(unseen, leader):
+		case states[leader] == unseen && !slices.Contains(reportedUnseen, leader):
 			return fmt.Errorf("broker %d can become leader, but is not reported as unseen", leader)
-		case states[leader] != "stopped":
+		case states[leader] != stopped:
 			continue
 		}
 
-		own := m.logs[leader]
+		leaderLog := m.logs[leader]
 		for other, log := range m.logs {
-			wasSeen := states[other] == "stopped" || states[other] == "running"
-			isAhead := len(log) > len(own) && commonPrefix(own, log) == len(own)
+			wasSeen := states[other] == stopped || states[other] == running
+			isAhead := len(log) > len(leaderLog) && commonPrefix(leaderLog, log) == len(leaderLog)
 			if wasSeen && isAhead && !partition.Loss.RequiresConsent() {
 				return fmt.Errorf("stopped broker %d can become leader but lacks records that broker %d has",
 					leader, other)
@@ -295,15 +340,15 @@ func (m *partitionModel) verify(partition *reconcile.Partition) error {
 		if !slices.Contains(partition.Replicas, leader) {
 			return fmt.Errorf("broker %d can become leader but is not a replica", leader)
 		}
-		own := m.logs[leader]
+		leaderLog := m.logs[leader]
 		for other, log := range m.logs {
-			shared := commonPrefix(own, log)
+			shared := commonPrefix(leaderLog, log)
 			switch {
 			case len(log) > 0 && log[len(log)-1] > partition.LeaderEpoch:
 				return fmt.Errorf("broker %d has a later leader epoch than the result", other)
 			case shared == len(log):
 				// The leader has all records of the other log.
-			case shared == len(own):
+			case shared == len(leaderLog):
 				return fmt.Errorf("broker %d can become leader but lacks records of broker %d on the same history",
 					leader, other)
 			case partition.Loss != reconcile.Diverged:
@@ -313,14 +358,18 @@ func (m *partitionModel) verify(partition *reconcile.Partition) error {
 		}
 	}
 
-	if partition.Loss == reconcile.Diverged {
-		leaderLog := m.logs[partition.Candidates()[0]]
-		for _, log := range m.logs {
-			if commonPrefix(leaderLog, log) < len(log) {
-				return nil
-			}
-		}
+	if partition.Loss == reconcile.Diverged && m.hasAllRecords(partition.Candidates()[0]) {
 		return errors.New("a divergence is reported, but every log is a prefix of the leader's")
 	}
 	return nil
+}
+
+// hasAllRecords reports whether every surviving log is a prefix of the broker's log.
+func (m *partitionModel) hasAllRecords(broker int32) bool {
+	for _, log := range m.logs {
+		if commonPrefix(m.logs[broker], log) < len(log) {
+			return false
+		}
+	}
+	return true
 }

@@ -11,68 +11,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// elrFeature enables eligible leader replicas (KIP-966).
-const elrFeature = "eligible.leader.replicas.version"
-
-// cluster is an [Input] with the indexes that the decisions need.
-type cluster struct {
-	in      *Input
-	brokers map[int32]*broker
-	index   *replicaIndex
-	hasELR  bool
-
-	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
-	// a complete inventory.
-	hasSeenAllBrokers bool
-
-	// hasLostDisks is true if any broker or log directory is dead.
-	hasLostDisks bool
-}
-
-func newCluster(in *Input) (*cluster, error) {
-	index, err := indexReplicas(&in.Metadata.Topics, examinedDirectories(in))
-	if err != nil {
-		return nil, err
-	}
-	c := &cluster{
-		in:      in,
-		brokers: describeBrokers(in),
-		index:   index,
-		hasELR:  in.Metadata.Features[elrFeature] > 0,
-	}
-
-	c.hasSeenAllBrokers = len(c.unseenBrokers(map[int32]bool{})) == 0
-	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
-		return in.Metadata.Brokers[id] != nil
-	})
-	return c, nil
-}
-
-// unknownBroker stands in for a broker that is neither registered nor inventoried.
-var unknownBroker = &broker{}
-
-func (c *cluster) broker(id int32) *broker {
-	if b := c.brokers[id]; b != nil {
-		return b
-	}
-	return unknownBroker
-}
-
-// keepsRunning reports whether the metadata lets a broker lead as soon as the log is recovered.
-func (c *cluster) keepsRunning(id int32) bool {
-	registration := c.in.Metadata.Brokers[id]
-	return registration != nil && !registration.Fenced && !c.broker(id).restarts && !c.broker(id).isDead
-}
-
-// isShuttingDown reports whether the metadata shows a broker in the middle of a controlled
-// shutdown.
-func (c *cluster) isShuttingDown(id int32) bool {
-	registration := c.in.Metadata.Brokers[id]
-	return registration != nil && !registration.Fenced && registration.InControlledShutdown
-}
-
 // Result is the outcome of [Reconcile].
 type Result struct {
+	// Adoptions are the topics and partitions that are on the disks but not in the
+	// metadata, sorted by topic name.
 	Adoptions []Adoption
 	// Losses are ordered like [Causes]. Apart from [SetAside], each partition is listed
 	// under one cause at most.
@@ -107,7 +49,7 @@ type Partition struct {
 
 	// Loss is why the partition may lack records, or empty.
 	Loss Cause
-	// Changed is false if the state is that in the metadata, apart from the leader epoch.
+	// Changed is true if the state differs from the metadata in more than the leader epoch.
 	Changed bool
 
 	// Survivors are the brokers whose replica is not lost, and Ranking lists the replicas that
@@ -128,8 +70,8 @@ func (p *Partition) Name() string {
 }
 
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
-// contradict each other in a way that only the operator can resolve. Any other error is
-// that of [collect.Directory.Load].
+// contradict each other in a way that only the operator can resolve. Any other error comes
+// from [collect.Directory.Load].
 func Reconcile(in *Input) (*Result, error) {
 	c, err := newCluster(in)
 	if err != nil {
@@ -189,33 +131,39 @@ func (r *Result) cases(yield func(topic string, pc *partitionCase) bool) {
 	}
 }
 
-// Partition returns the new state of one partition, if the recovered metadata has it.
+// Partition returns the new state of one partition. The boolean is false if the partition
+// is neither in the recovered metadata nor adopted from the disks.
 func (r *Result) Partition(topicName string, number int32) (Partition, bool) {
-	topic := r.cluster.in.Metadata.Topics.ByName(topicName)
-	old, exists := topic.Partition(number)
-
-	var topicID clusterid.ID
-	if exists {
-		topicID = topic.ID
-	}
-
-	byName := func(adopted adoptedTopic, name string) int { return cmp.Compare(adopted.Topic, name) }
-	if index, isAdopted := slices.BinarySearchFunc(r.adopted, topicName, byName); isAdopted {
-		switch adopted := &r.adopted[index]; {
-		case int(number) >= adopted.PreviousCount && int(number) < adopted.Count:
-			old = r.cluster.initialPartition(adopted, number)
-			topicID = adopted.id
-			exists = true
-		case adopted.replaces != nil:
-			exists = false
-		}
-	}
+	topicID, old, exists := r.initialState(topicName, number)
 	if !exists {
 		return Partition{}, false
 	}
-
 	pc := r.cluster.newCase(topicID, &old, nil)
 	return newPartition(topicName, &pc, pc.decide()), true
+}
+
+// initialState returns the topic ID and the state of a partition before it is reconciled,
+// and whether the partition exists.
+func (r *Result) initialState(topicName string, number int32) (clusterid.ID, image.Partition, bool) {
+	byName := func(adopted adoptedTopic, name string) int { return cmp.Compare(adopted.Topic, name) }
+	if index, isAdopted := slices.BinarySearchFunc(r.adopted, topicName, byName); isAdopted {
+		adopted := &r.adopted[index]
+		isNewPartition := int(number) >= adopted.PreviousCount && int(number) < adopted.Count
+		if isNewPartition {
+			return adopted.id, r.cluster.initialPartition(adopted, number), true
+		}
+		if adopted.replaces != nil {
+			// The topic of this name in the metadata will be removed with all its partitions.
+			return clusterid.Zero, image.Partition{}, false
+		}
+	}
+
+	topic := r.cluster.in.Metadata.Topics.ByName(topicName)
+	partition, exists := topic.Partition(number)
+	if !exists {
+		return clusterid.Zero, image.Partition{}, false
+	}
+	return topic.ID, partition, true
 }
 
 // Partitions yields the new state of all partitions: first those in the metadata, by topic
@@ -234,16 +182,21 @@ func (r *Result) Partitions() iter.Seq[Partition] {
 // newPartition converts a decision to its exported form.
 func newPartition(topic string, pc *partitionCase, decided decision) Partition {
 	next := &decided.partition
-	old := pc.old
-	isAdopted := old.LeaderEpoch < 0
-	next.LeaderEpoch = max(next.LeaderEpoch, 0)
+	next.LeaderEpoch = max(next.LeaderEpoch, 0) // an adopted partition starts with noEpoch
 
-	changed := isAdopted || decided.removedFromISR || next.Leader != old.Leader ||
-		!slices.Equal(next.Replicas, old.Replicas) || !slices.Equal(next.Directories, old.Directories)
-	partition := Partition{Topic: topic, TopicID: pc.id.Topic, Partition: *next, Loss: decided.loss, Changed: changed}
+	old := pc.old
+	leadersChanged := decided.removedFromISR || next.Leader != old.Leader
+	isMoved := !slices.Equal(next.Replicas, old.Replicas) || !slices.Equal(next.Directories, old.Directories)
+	partition := Partition{
+		Topic:     topic,
+		TopicID:   pc.id.Topic,
+		Partition: *next,
+		Loss:      decided.loss,
+		Changed:   pc.isAdopted() || leadersChanged || isMoved,
+	}
 
 	if decided.loss == OutOfSync || decided.loss == Undecided {
-		partition.Survivors = pc.survivors(next)
+		partition.Survivors = pc.survivors(next.Replicas)
 		for _, replica := range pc.replicas {
 			partition.Ranking = append(partition.Ranking, ReplicaEnd{BrokerID: replica.brokerID, Position: replica.end})
 		}
@@ -251,7 +204,8 @@ func newPartition(topic string, pc *partitionCase, decided decision) Partition {
 	return partition
 }
 
-// summarize fills in the exported fields of r. setAside are the partitions of the cause [SetAside].
+// summarize decides every partition, and stores the losses, counts and broker lists in r.
+// setAside names the partitions to list under the cause [SetAside].
 func (r *Result) summarize(setAside []string) {
 	losses := map[Cause]*Loss{}
 	assigned := map[int32]bool{}
@@ -264,7 +218,7 @@ func (r *Result) summarize(setAside []string) {
 		if decided.removedFromISR {
 			r.ShrunkCount++
 		}
-		if pc.isOutdated && pc.old.LeaderEpoch >= 0 {
+		if pc.isOutdated && !pc.isAdopted() {
 			r.OutdatedCount++
 		}
 		for _, id := range partition.Replicas {
@@ -275,15 +229,12 @@ func (r *Result) summarize(setAside []string) {
 		}
 
 		if partition.Loss != "" {
-			addLoss(losses, &partition)
+			addLoss(losses, partition.Loss, partition.Name())
 		}
 	}
 
-	if len(setAside) > 0 {
-		losses[SetAside] = &Loss{Cause: SetAside, Level: SetAside.Level()}
-		for _, name := range setAside {
-			losses[SetAside].Add(name)
-		}
+	for _, name := range setAside {
+		addLoss(losses, SetAside, name)
 	}
 
 	for _, cause := range Causes {
@@ -296,29 +247,12 @@ func (r *Result) summarize(setAside []string) {
 	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)
 }
 
-// addLoss counts a partition under its cause.
-func addLoss(losses map[Cause]*Loss, partition *Partition) {
-	cause := partition.Loss
+// addLoss counts a partition, given as TOPIC-PARTITION, under a cause.
+func addLoss(losses map[Cause]*Loss, cause Cause, partition string) {
 	if losses[cause] == nil {
 		losses[cause] = &Loss{Cause: cause, Level: cause.Level()}
 	}
-	losses[cause].Add(partition.Name())
-}
-
-// unseenBrokers returns the value of [Result.UnseenBrokers]. assigned are the brokers to which
-// some partition is assigned.
-func (c *cluster) unseenBrokers(assigned map[int32]bool) []int32 {
-	mayHoldReplicas := maps.Clone(assigned)
-	for id, registration := range c.in.Metadata.Brokers {
-		// A broker that was running may have received partitions that the metadata lacks.
-		// A fenced broker without replicas was decommissioned.
-		if !registration.Fenced && !c.in.MetadataIsComplete {
-			mayHoldReplicas[id] = true
-		}
-	}
-	return filter(slices.Sorted(maps.Keys(mayHoldReplicas)), func(id int32) bool {
-		return !c.broker(id).isDead && !c.broker(id).isInventoried
-	})
+	losses[cause].Add(partition)
 }
 
 // TopicRecords returns the records that create the adopted topics. They must precede the
@@ -327,7 +261,7 @@ func (r *Result) TopicRecords() []metadata.Record {
 	var records []metadata.Record
 	for _, topic := range r.adopted {
 		if topic.PreviousCount > 0 {
-			continue
+			continue // The topic exists and only gains partitions.
 		}
 		if topic.replaces != nil {
 			records = append(records, &metadata.RemoveTopicRecord{TopicId: topic.replaces.ID})

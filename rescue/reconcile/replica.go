@@ -4,110 +4,131 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
+
+// noEpoch is the leader epoch of a log without records. It is below every real epoch.
+const noEpoch = -1
 
 // Position is the end of a replica's log.
 type Position struct {
 	// LeaderEpoch is the epoch of the last record batch, or -1 if the log has none.
 	LeaderEpoch int32 `json:"leaderEpoch"`
-	EndOffset   int64 `json:"endOffset"`
+	// EndOffset is the offset that the next record would get.
+	EndOffset int64 `json:"endOffset"`
 }
 
 // PositionOf returns the end of a replica's log.
 func PositionOf(replica *collect.Replica) Position {
 	if !replica.HasRecords {
-		return Position{LeaderEpoch: -1, EndOffset: replica.EndOffset}
+		return Position{LeaderEpoch: noEpoch, EndOffset: replica.EndOffset}
 	}
 	return Position{LeaderEpoch: replica.LastBatchEpoch, EndOffset: replica.EndOffset}
 }
 
-// Compare returns a positive number if a log that ends at p is more up to date than one
-// that ends at other.
+// Compare returns -1 if p is less up to date than other, 0 if they are equal, and +1 if p
+// is more up to date. As in Kafka, the leader epoch takes precedence over the end offset.
 func (p Position) Compare(other Position) int {
-	return cmp.Or(cmp.Compare(p.LeaderEpoch, other.LeaderEpoch), cmp.Compare(p.EndOffset, other.EndOffset))
+	if p.LeaderEpoch != other.LeaderEpoch {
+		return cmp.Compare(p.LeaderEpoch, other.LeaderEpoch)
+	}
+	return cmp.Compare(p.EndOffset, other.EndOffset)
 }
 
-// rank sorts the replicas of one partition, best first. If a broker has the partition in
-// two directories, only its better replica is kept.
-func rank(replicas []foundReplica) []foundReplica {
-	furthestRecord := int64(-1)
+// foundReplica is a replica that was found on a broker's disk.
+type foundReplica struct {
+	*examinedDirectory // the log directory that contains the replica
+
+	topic  string
+	number int32 // the partition number
+	// nonstandardName is the name of the replica's directory if Kafka would have named it
+	// differently, such as orders-01 instead of orders-1. It is usually empty.
+	nonstandardName string
+
+	end        Position
+	hasRecords bool
+	// latestEpoch is the highest leader epoch in the log or its leader-epoch-checkpoint.
+	latestEpoch int32
+	// highWatermark is the offset up to which the broker knew the records to be committed.
+	highWatermark int64
+}
+
+func newFoundReplica(replica *collect.Replica, dir *examinedDirectory, checkpoint collect.Checkpoint) foundReplica {
+	found := foundReplica{
+		examinedDirectory: dir,
+		topic:             replica.Topic,
+		number:            replica.Partition,
+		end:               PositionOf(replica),
+		hasRecords:        replica.HasRecords,
+		latestEpoch:       max(replica.LatestEpoch, replica.LastBatchEpoch),
+		highWatermark:     checkpoint.HighWatermark,
+	}
+	if replica.Name != found.name() {
+		found.nonstandardName = replica.Name
+	}
+	return found
+}
+
+// name returns the name of the replica's directory.
+func (r *foundReplica) name() string {
+	if r.nonstandardName != "" {
+		return r.nonstandardName
+	}
+	return partitionName(r.topic, r.number)
+}
+
+// partitionName returns TOPIC-PARTITION, as Kafka names the directory of a replica.
+func partitionName(topic string, number int32) string {
+	return topic + "-" + strconv.Itoa(int(number))
+}
+
+// rankReplicas sorts the replicas of one partition in place, the most up-to-date first,
+// and breaks ties by broker ID. If a broker has the partition in several directories,
+// only its most up-to-date replica is returned.
+func rankReplicas(replicas []foundReplica) []foundReplica {
+	recordsEnd := endOfRecords(replicas)
+	slices.SortStableFunc(replicas, func(a, b foundReplica) int {
+		positionA := a.positionForRanking(recordsEnd)
+		positionB := b.positionForRanking(recordsEnd)
+		if positionA == positionB {
+			return cmp.Compare(a.brokerID, b.brokerID)
+		}
+		return positionB.Compare(positionA) // descending
+	})
+
+	ranked := replicas[:0]
+	seenBrokers := map[int32]bool{}
+	for _, replica := range replicas {
+		if !seenBrokers[replica.brokerID] {
+			seenBrokers[replica.brokerID] = true
+			ranked = append(ranked, replica)
+		}
+	}
+	return ranked
+}
+
+// endOfRecords returns the highest end offset among the replicas that have records, or -1
+// if none has any.
+func endOfRecords(replicas []foundReplica) int64 {
+	end := int64(-1)
 	for _, replica := range replicas {
 		if replica.hasRecords {
-			furthestRecord = max(furthestRecord, replica.end.EndOffset)
+			end = max(end, replica.end.EndOffset)
 		}
 	}
-
-	// A log in which all records have expired has no epoch to compare. It is the best log
-	// if it continues after every record that the other logs have.
-	key := func(replica foundReplica) Position {
-		position := replica.end
-		if !replica.hasRecords && position.EndOffset > furthestRecord {
-			position.LeaderEpoch = math.MaxInt32
-		}
-		return position
-	}
-	slices.SortStableFunc(replicas, func(a, b foundReplica) int {
-		return cmp.Or(key(b).Compare(key(a)), cmp.Compare(a.brokerID, b.brokerID))
-	})
-
-	seen := map[int32]bool{}
-	return slices.DeleteFunc(replicas, func(replica foundReplica) bool {
-		isDuplicate := seen[replica.brokerID]
-		seen[replica.brokerID] = true
-		return isDuplicate
-	})
+	return end
 }
 
-// divergence describes whether some replica of a partition has records that the best one
-// lacks.
-type divergence byte
-
-const (
-	notDiverged     divergence = iota
-	mayHaveDiverged            // the best replica's leader epoch history is needed to tell
-	diverged
-)
-
-// findDivergence compares ranked replicas with the best one, whose leader epoch history is
-// given. The history is empty if it is unknown.
-func findDivergence(replicas []foundReplica, history []metalog.EpochStart) divergence {
-	best := &replicas[0]
-	result := notDiverged
-	for _, replica := range replicas[1:] {
-		switch {
-		case !replica.hasRecords:
-			// An empty log cannot diverge.
-		case replica.end.EndOffset > best.end.EndOffset:
-			return diverged
-		case !best.hasRecords, replica.end.LeaderEpoch == best.end.LeaderEpoch:
-			// Logs that end in the same epoch were written by the same leader. If the best log
-			// has no records, there is nothing to compare.
-		case len(history) == 0:
-			result = mayHaveDiverged
-		case leavesHistory(replica.end, history):
-			return diverged
-		}
+// positionForRanking returns the position by which r is ranked. recordsEnd is the result
+// of [endOfRecords] for the replicas of r's partition.
+func (r *foundReplica) positionForRanking(recordsEnd int64) Position {
+	// A log whose records were all deleted by retention keeps its end offset but has no
+	// epoch, so it would rank last. If it ends after all records of the other replicas,
+	// it is in fact ahead of them, and the highest possible epoch makes it rank first.
+	if !r.hasRecords && r.end.EndOffset > recordsEnd {
+		return Position{LeaderEpoch: math.MaxInt32, EndOffset: r.end.EndOffset}
 	}
-	return result
-}
-
-// leavesHistory reports whether a log that ends at end has records that a log with the given
-// history does not have. A follower finds the same point when it truncates its log (KIP-101,
-// KIP-279).
-func leavesHistory(end Position, history []metalog.EpochStart) bool {
-	// The best log's records of the replica's last epoch end where its next epoch starts.
-	for i, epoch := range history {
-		if epoch.Epoch <= end.LeaderEpoch {
-			continue
-		}
-		// Retention removes the oldest entries, so only a gap after the first entry shows
-		// that the best log never had the epoch.
-		skippedEpoch := i > 0 && history[i-1].Epoch != end.LeaderEpoch
-		expired := i > 0 && end.EndOffset <= history[0].Offset
-		return end.EndOffset > epoch.Offset || skippedEpoch && !expired
-	}
-	return false
+	return r.end
 }

@@ -1,0 +1,88 @@
+package reconcile
+
+import (
+	"maps"
+	"slices"
+)
+
+// elrFeature enables eligible leader replicas (KIP-966).
+const elrFeature = "eligible.leader.replicas.version"
+
+// cluster is an [Input] with the indexes that the decisions need.
+type cluster struct {
+	in      *Input
+	brokers map[int32]*broker
+	index   *replicaIndex
+	hasELR  bool // eligible leader replicas are enabled
+
+	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
+	// a complete inventory.
+	hasSeenAllBrokers bool
+
+	// hasLostDisks is true if any broker or log directory is dead.
+	hasLostDisks bool
+}
+
+// newCluster indexes the brokers and replicas in the input.
+func newCluster(in *Input) (*cluster, error) {
+	index, err := indexReplicas(&in.Metadata.Topics, examinedDirectories(in))
+	if err != nil {
+		return nil, err
+	}
+	c := &cluster{
+		in:      in,
+		brokers: describeBrokers(in),
+		index:   index,
+		hasELR:  in.Metadata.Features[elrFeature] > 0,
+	}
+
+	c.hasSeenAllBrokers = len(c.unseenBrokers(map[int32]bool{})) == 0
+	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
+		return in.Metadata.Brokers[id] != nil
+	})
+	return c, nil
+}
+
+// unknownBroker stands in for a broker that is neither registered nor inventoried.
+var unknownBroker = &broker{}
+
+// broker returns what is known about a broker. The result is never nil.
+func (c *cluster) broker(id int32) *broker {
+	if b := c.brokers[id]; b != nil {
+		return b
+	}
+	return unknownBroker
+}
+
+// keepsRunning reports whether the metadata lets a broker lead as soon as the log is recovered.
+func (c *cluster) keepsRunning(id int32) bool {
+	registration := c.in.Metadata.Brokers[id]
+	if registration == nil || registration.Fenced {
+		return false
+	}
+	b := c.broker(id)
+	return !b.restarts && !b.isDead
+}
+
+// isShuttingDown reports whether the metadata shows a broker in the middle of a controlled
+// shutdown.
+func (c *cluster) isShuttingDown(id int32) bool {
+	registration := c.in.Metadata.Brokers[id]
+	return registration != nil && !registration.Fenced && registration.InControlledShutdown
+}
+
+// unseenBrokers returns the surviving brokers that may hold replicas but have no complete
+// inventory. assigned is the set of brokers to which some partition is assigned.
+func (c *cluster) unseenBrokers(assigned map[int32]bool) []int32 {
+	mayHoldReplicas := maps.Clone(assigned)
+	for id, registration := range c.in.Metadata.Brokers {
+		// A broker that was running may have received partitions that the metadata lacks.
+		// A fenced broker without replicas was decommissioned.
+		if !registration.Fenced && !c.in.MetadataIsComplete {
+			mayHoldReplicas[id] = true
+		}
+	}
+	return filter(slices.Sorted(maps.Keys(mayHoldReplicas)), func(id int32) bool {
+		return !c.broker(id).isDead && !c.broker(id).isInventoried
+	})
+}
