@@ -37,19 +37,37 @@ func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	if report.ClusterID != "" && f.clusterID != "" && report.ClusterID != f.clusterID {
+	bothHaveIDs := report.ClusterID != "" && f.clusterID != ""
+	if bothHaveIDs && report.ClusterID != f.clusterID {
 		return nil, fmt.Errorf("%w: %s and %s (%s)",
 			copies.ErrDifferentClusters, f.clusterID, report.ClusterID, log.LogDir().Path)
 	}
 
-	old, err := readHistory(log, f.input.Release)
+	backupHistory, err := readHistory(log, f.input.Release)
 	if err != nil {
 		return nil, err
 	}
 
-	var lost, added []image.Change
-	routineCount := 0
-	for _, change := range image.Diff(old.img, f.img) {
+	lost, added, routineCount := classifyChanges(image.Diff(backupHistory.img, f.img))
+
+	const showSecrets = false
+	end := backupHistory.img.Provenance
+	return &Comparison{
+		Backup:     log.LogDir().Path,
+		LastOffset: end.Offset,
+		Time:       image.FormatTime(end.Timestamp),
+		Stage:      backupHistory.currentStage(),
+		Younger:    end.Timestamp > f.img.Provenance.Timestamp,
+		Lost:       image.Masked(lost, showSecrets),
+		New:        image.Masked(added, showSecrets),
+		Usual:      routineCount,
+	}, nil
+}
+
+// classifyChanges separates the losses from the additions, and counts the changes that are
+// part of normal operation.
+func classifyChanges(changes []image.Change) (lost, added []image.Change, routineCount int) {
+	for _, change := range changes {
 		isTopicName := strings.HasPrefix(change.Path, "/topics/") && strings.HasSuffix(change.Path, "/name")
 		switch {
 		case isTopicName:
@@ -62,36 +80,28 @@ func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
 			lost = append(lost, change)
 		}
 	}
-
-	const showSecrets = false
-	end := old.img.Provenance
-	return &Comparison{
-		Backup:     log.LogDir().Path,
-		LastOffset: end.Offset,
-		Time:       image.FormatTime(end.Timestamp),
-		Stage:      old.currentStage(),
-		Younger:    end.Timestamp > f.img.Provenance.Timestamp,
-		Lost:       image.Masked(lost, showSecrets),
-		New:        image.Masked(added, showSecrets),
-		Usual:      routineCount,
-	}, nil
+	return lost, added, routineCount
 }
 
 // isRoutineChange reports whether a removal or modification is part of normal operation.
 func isRoutineChange(change image.Change) bool {
-	section, rest, _ := strings.Cut(strings.TrimPrefix(change.Path, "/"), "/")
+	// A path starts with its section, as in /topics/byName/orders/0.
+	section, subpath, _ := strings.Cut(strings.TrimPrefix(change.Path, "/"), "/")
 	isModification := change.Operation == image.Changed
 
 	switch section {
 	case "topics":
+		// Leaders, ISRs and epochs change all the time. Replicas and topic IDs do not.
 		isReassigned := slices.ContainsFunc(change.Fields, func(field image.FieldChange) bool {
 			return field.Name == "replicas"
 		})
-		isRecreated := strings.HasSuffix(rest, "/id")
+		isRecreated := strings.HasSuffix(subpath, "/id")
 		return isModification && !isReassigned && !isRecreated
 	case "brokers", "features":
+		// Brokers register again and features are upgraded, but neither should disappear.
 		return isModification
 	case "configs", "quotas", "users", "acls":
+		// These were set deliberately, so any difference is reported.
 		return false
 	default:
 		return true

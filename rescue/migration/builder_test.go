@@ -1,4 +1,5 @@
-// This file builds metadata logs for situations that the corpus does not contain.
+// This file builds metadata logs for situations that the corpus (the files recorded from
+// real clusters) does not contain.
 
 package migration_test
 
@@ -37,8 +38,10 @@ const (
 
 const (
 	builtClusterID = "AAAAAAAAQACAAAAAAAAAAg"
-	controllerID   = 3000 // the only voter of a built log
-	startTimeMs    = 1795000000000
+	controllerID   = 3000          // the only voter of a built log
+	leaderEpoch    = 1             // of every batch in a built log
+	startTimeMs    = 1795000000000 // the timestamp of offset 0
+	msPerOffset    = 1000
 
 	// partitionDir is the metadata partition in the log directory "node".
 	partitionDir = "node/__cluster_metadata-0/"
@@ -49,7 +52,7 @@ type logBuilder struct {
 	t          testing.TB
 	segment    []byte
 	nextOffset int64
-	extraFiles fstest.MapFS // further files that logs adds to the directory
+	extraFiles fstest.MapFS // other files to put in the log directory, by path
 }
 
 // newLog returns a log that starts with the election of controller 3000.
@@ -86,12 +89,13 @@ func (l *logBuilder) clone() *logBuilder {
 
 // add appends a batch of records. Timestamps advance by one second per offset.
 func (l *logBuilder) add(records ...metadata.Record) *logBuilder {
-	header := record.NewBatch(l.nextOffset, 1, startTimeMs+l.nextOffset*1000)
+	header := record.NewBatch(l.nextOffset, leaderEpoch, startTimeMs+l.nextOffset*msPerOffset)
 	l.segment = record.AppendBatch(l.segment, header, encodeRecords(records...))
 	l.nextOffset += int64(len(records))
 	return l
 }
 
+// metadataVersion sets the level of metadata.version.
 func (l *logBuilder) metadataVersion(level int16) *logBuilder {
 	return l.add(metadataVersionRecord(level))
 }
@@ -108,7 +112,8 @@ func (l *logBuilder) topic(name string, broker int32) *logBuilder {
 
 // orphanPartition creates a partition of a topic that does not exist.
 func (l *logBuilder) orphanPartition() *logBuilder {
-	return l.add(partitionRecord(metadata.UUID{7}, 1))
+	unknownTopic := metadata.UUID{7}
+	return l.add(partitionRecord(unknownTopic, 1))
 }
 
 // begin begins a transaction.
@@ -118,8 +123,7 @@ func (l *logBuilder) begin(name string) *logBuilder {
 
 // beginCopy begins the transaction that copies the metadata from ZooKeeper.
 func (l *logBuilder) beginCopy() *logBuilder {
-	const name = "ZK Migration"
-	return l.begin(name)
+	return l.begin("ZK Migration")
 }
 
 // end commits the open transaction.
@@ -169,7 +173,8 @@ func (l *logBuilder) unreadyController(id int32) *logBuilder {
 
 // lastBatchByte returns the position of a byte that the CRC of the last batch covers.
 func (l *logBuilder) lastBatchByte() int {
-	return len(l.segment) - 8
+	const distanceFromEnd = 8 // within the last record, well past the batch header
+	return len(l.segment) - distanceFromEnd
 }
 
 // logs opens the log in the directory "node" of controller 3000.
@@ -195,11 +200,8 @@ func (l *logBuilder) openAs(dir string, nodeID int32) []*metalog.Log {
 // formattedLogs opens a directory that was formatted with a metadata.version but never used.
 func formattedLogs(t testing.TB, level int16) []*metalog.Log {
 	t.Helper()
-	checkpoint := record.AppendBatch(
-		nil,
-		record.NewBatch(0, 0, startTimeMs),
-		encodeRecords(metadataVersionRecord(level)),
-	)
+	header := record.NewBatch(0, 0, startTimeMs)
+	checkpoint := record.AppendBatch(nil, header, encodeRecords(metadataVersionRecord(level)))
 	fsys := fstest.MapFS{
 		"node/bootstrap.checkpoint": {Data: checkpoint},
 		"node/meta.properties":      metaProperties(controllerID),
@@ -207,6 +209,7 @@ func formattedLogs(t testing.TB, level int16) []*metalog.Log {
 	return openLogs(t, fsys, "node")
 }
 
+// metaProperties returns the meta.properties file of a KRaft node in the built cluster.
 func metaProperties(nodeID int32) *fstest.MapFile {
 	return &fstest.MapFile{Data: fmt.Appendf(nil, "version=1\nnode.id=%d\ncluster.id=%s\n", nodeID, builtClusterID)}
 }
@@ -214,13 +217,13 @@ func metaProperties(nodeID int32) *fstest.MapFile {
 // snapshotOf encodes a snapshot with the given records.
 func snapshotOf(records ...metadata.Record) []byte {
 	data := controlBatch(0, &metadata.SnapshotHeaderRecord{})
-	data = record.AppendBatch(data, record.NewBatch(1, 1, startTimeMs), encodeRecords(records...))
+	data = record.AppendBatch(data, record.NewBatch(1, leaderEpoch, startTimeMs), encodeRecords(records...))
 	return append(data, controlBatch(int64(len(records)+1), &metadata.SnapshotFooterRecord{})...)
 }
 
 // controlBatch encodes a batch with one control record.
 func controlBatch(offset int64, body metadata.Control) []byte {
-	header := record.NewBatch(offset, 1, startTimeMs)
+	header := record.NewBatch(offset, leaderEpoch, startTimeMs)
 	header.Attributes = record.ControlAttributes
 	return record.AppendBatch(nil, header, []record.Record{{
 		Key:   record.ControlKey(body.ControlType()),
@@ -241,7 +244,8 @@ func encodeRecords(records ...metadata.Record) []record.Record {
 	return encoded
 }
 
-// topicID derives the ID of a topic from its name.
+// topicID derives the ID of a topic from the length and the first and last letters of its
+// name, which is enough to tell the topics in these tests apart.
 func topicID(name string) metadata.UUID {
 	return metadata.UUID{1: byte(len(name)), 2: name[0], 3: name[len(name)-1], 15: 1}
 }

@@ -2,10 +2,12 @@ package migration
 
 import "github.com/kraftctl/kraftctl/internal/finding"
 
-// This file describes the rules that only a migration has. The other rules in the tables
 // This file registers the descriptions of the rules that apply only to a migration. The
 // checks are in the rules_*.go files, which also report some rules of packages validate
 // and preflight.
+
+// Rules about the logs and configuration files in the input (rules_input.go).
+
 var logDamagedRule = finding.Register(finding.Rule{
 	Slug:     "log-damaged",
 	Severity: finding.Error,
@@ -48,6 +50,8 @@ var copyGivenUpRule = finding.Register(finding.Rule{
 	Fix: "No action is needed if a later attempt succeeds; the active controller retries automatically. " +
 		"If the attempts keep failing, look for the cause in the active controller's server log.",
 })
+
+// Rules about whether the brokers can register with the controllers (rules_brokers.go).
 
 var brokerIDGeneratedRule = finding.Register(finding.Rule{
 	Slug:     "broker-id-generated",
@@ -114,6 +118,8 @@ var brokerNotRegisteredRule = finding.Register(finding.Rule{
 		"errors in its server log.",
 })
 
+// Rules about switching the brokers to KRaft mode (rules_broker_mode.go).
+
 var brokerTooEarlyRule = finding.Register(finding.Rule{
 	Slug:     "broker-too-early",
 	Severity: finding.Error,
@@ -172,6 +178,8 @@ var brokerFencedRule = finding.Register(finding.Rule{
 	Fix: "Start the broker if it is down. If it is running and stays fenced, look for errors in its " +
 		"server log. Continue the migration after the broker is unfenced.",
 })
+
+// Rules about the cluster as a whole (rules_cluster.go).
 
 var releaseCannotMigrateRule = finding.Register(finding.Rule{
 	Slug:     "release-cannot-migrate",
@@ -243,6 +251,8 @@ var replicasOnUnknownBrokerRule = finding.Register(finding.Rule{
 	Fix: "If the broker still exists, start it. Otherwise, move its replicas to other brokers with " +
 		"kafka-reassign-partitions.sh.",
 })
+
+// Rules about the KRaft controllers (rules_controllers.go).
 
 var controllerFlagMissingRule = finding.Register(finding.Rule{
 	Slug:     "controller-flag-missing",
@@ -331,6 +341,8 @@ var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and set " +
 		"super.users to the same value as on the brokers.",
 })
+
+// Rules about the upgrade to Kafka 4 (readiness.go).
 
 var notMigratedRule = finding.Register(finding.Rule{
 	Slug:     "not-migrated",

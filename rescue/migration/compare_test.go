@@ -16,8 +16,9 @@ import (
 // Between dual-write and the end of the real migration, topics were only added.
 func TestComparisonWithRealBackup(t *testing.T) {
 	fsys := migrationCorpus(t)
-	early := openLogs(t, fsys, stage2)
-	late := openLogs(t, fsys, stage4)
+	dualWriteLogs := openLogs(t, fsys, stage2)
+	finalizedLogs := openLogs(t, fsys, stage4)
+	const stage2LastOffset = 93
 	added := []string{
 		"/topics/byName/final-a/0",
 		"/topics/byName/final-a/1",
@@ -28,10 +29,10 @@ func TestComparisonWithRealBackup(t *testing.T) {
 	}
 
 	t.Run("older backup", func(t *testing.T) {
-		compared := examine(t, migration.Input{Logs: late, Backup: early}).Compared
+		compared := examine(t, migration.Input{Logs: finalizedLogs, Backup: dualWriteLogs}).Compared
 		assertEqual(t, "compared.Stage", compared.Stage, migration.DualWrite)
 		assertEqual(t, "compared.Younger", compared.Younger, false)
-		assertEqual(t, "compared.LastOffset", compared.LastOffset, 93)
+		assertEqual(t, "compared.LastOffset", compared.LastOffset, stage2LastOffset)
 		assertEqual(t, "len(compared.Lost)", len(compared.Lost), 0)
 		if got := changedPaths(compared.New); !slices.Equal(got, added) {
 			t.Errorf("new paths = %q, want %q", got, added)
@@ -39,7 +40,7 @@ func TestComparisonWithRealBackup(t *testing.T) {
 	})
 
 	t.Run("newer backup", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: early, Backup: late})
+		report := examine(t, migration.Input{Logs: dualWriteLogs, Backup: finalizedLogs})
 		assertEqual(t, "Compared.Younger", report.Compared.Younger, true)
 		assertEqual(t, "len(Compared.New)", len(report.Compared.New), 0)
 		assertEqual(t, "len(Compared.Lost)", len(report.Compared.Lost), len(added))
@@ -55,6 +56,8 @@ func changedPaths(changes []image.Change) []string {
 	return paths
 }
 
+const scramSHA256 = 1 // the SCRAM mechanism in metadata records
+
 var (
 	topicA    = topicID("a")
 	quotaUser = []metadata.QuotaEntity{{EntityType: "user", EntityName: metadata.Str("u")}}
@@ -65,27 +68,27 @@ var (
 var losableEntities = []struct {
 	add        metadata.Record // creates the entity
 	lose       metadata.Record // removes or changes the entity
-	pathPrefix string          // of the reported change
+	pathPrefix string          // the start of the path under which the loss is reported
 }{
 	{
 		add: &metadata.ConfigRecord{
-			ResourceType: 2,
+			ResourceType: image.TopicConfig,
 			ResourceName: "a",
 			Name:         "retention.ms",
 			Value:        metadata.Str("1"),
 		},
-		lose:       &metadata.ConfigRecord{ResourceType: 2, ResourceName: "a", Name: "retention.ms"},
+		lose:       &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "a", Name: "retention.ms"},
 		pathPrefix: "/configs/topic/a/retention.ms",
 	},
 	{
 		add: &metadata.ConfigRecord{
-			ResourceType: 4,
+			ResourceType: image.BrokerConfig,
 			ResourceName: "1",
 			Name:         "ssl.key.password",
 			Value:        metadata.Str("s3cr3t-1"),
 		},
 		lose: &metadata.ConfigRecord{
-			ResourceType: 4,
+			ResourceType: image.BrokerConfig,
 			ResourceName: "1",
 			Name:         "ssl.key.password",
 			Value:        metadata.Str("s3cr3t-2"),
@@ -105,13 +108,13 @@ var losableEntities = []struct {
 	{
 		add: &metadata.UserScramCredentialRecord{
 			Name:       "u",
-			Mechanism:  1,
+			Mechanism:  scramSHA256,
 			Salt:       []byte("s3cr3t-salt"),
 			StoredKey:  []byte("s3cr3t-key"),
 			ServerKey:  []byte("x"),
 			Iterations: 4096,
 		},
-		lose:       &metadata.RemoveUserScramCredentialRecord{Name: "u", Mechanism: 1},
+		lose:       &metadata.RemoveUserScramCredentialRecord{Name: "u", Mechanism: scramSHA256},
 		pathPrefix: "/users/",
 	},
 	{
@@ -145,7 +148,13 @@ var losableEntities = []struct {
 // For any combination of entities, exactly the lost ones are listed, with secrets masked.
 func TestComparisonListsExactlyTheLosses(t *testing.T) {
 	// A fate is what happens to an entity after the backup.
-	fates := []string{"never existed", "unchanged", "lost", "written again"}
+	const (
+		neverExisted = "never existed"
+		unchanged    = "unchanged"
+		lost         = "lost"
+		writtenAgain = "written again"
+	)
+	fates := []string{neverExisted, unchanged, lost, writtenAgain}
 
 	rapid.Check(t, func(rt *rapid.T) {
 		count := len(losableEntities)
@@ -153,7 +162,7 @@ func TestComparisonListsExactlyTheLosses(t *testing.T) {
 
 		l := newLog(t).metadataVersion(level40).state(statePostMigration).topic("a", 1)
 		for i, entity := range losableEntities {
-			if fateOf[i] != "never existed" {
+			if fateOf[i] != neverExisted {
 				l.add(entity.add)
 			}
 		}
@@ -162,10 +171,10 @@ func TestComparisonListsExactlyTheLosses(t *testing.T) {
 		var want []string
 		for i, entity := range losableEntities {
 			switch fateOf[i] {
-			case "lost":
+			case lost:
 				l.add(entity.lose)
 				want = append(want, entity.pathPrefix)
-			case "written again":
+			case writtenAgain:
 				l.add(entity.add)
 			}
 		}
@@ -174,15 +183,18 @@ func TestComparisonListsExactlyTheLosses(t *testing.T) {
 		got := changedPaths(compared.Lost)
 		slices.Sort(got)
 		slices.Sort(want)
-		if !slices.EqualFunc(got, want, strings.HasPrefix) || len(compared.New) != 0 {
-			rt.Fatalf("lost %q and gained %v, want to lose %q and gain nothing", got, compared.New, want)
+		if !slices.EqualFunc(got, want, strings.HasPrefix) {
+			rt.Fatalf("lost paths = %q, want paths that start with %q", got, want)
+		}
+		if len(compared.New) != 0 {
+			rt.Fatalf("new paths = %q, want none", changedPaths(compared.New))
 		}
 		if dump := fmt.Sprintf("%+v", compared); strings.Contains(dump, "s3cr3t") {
 			rt.Fatalf("the comparison reveals a secret: %s", dump)
 		}
 
 		self := examine(t, migration.Input{Logs: backup, Backup: backup}).Compared
-		if len(self.Lost)+len(self.New)+self.Usual != 0 {
+		if differences := len(self.Lost) + len(self.New) + self.Usual; differences != 0 {
 			rt.Fatalf("comparison of a log with itself = %+v, want no differences", self)
 		}
 	})

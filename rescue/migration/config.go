@@ -73,8 +73,8 @@ type Config struct {
 // does not configure a node. Invalid settings are left for [Examine] to report.
 func ReadConfig(data []byte, opts config.Options) (*Config, error) {
 	c := &Config{File: opts.File, verdict: config.Check(data, opts)}
-	if p := c.verdict.Refusal; p != nil && p.Code == config.BadEscape {
-		return nil, fmt.Errorf("%s: %s", finding.Place{File: opts.File, Line: p.Pos.Line}, p.Message)
+	if refusal := c.verdict.Refusal; refusal != nil && refusal.Code == config.BadEscape {
+		return nil, fmt.Errorf("%s: %s", finding.Place{File: opts.File, Line: refusal.Pos.Line}, refusal.Message)
 	}
 
 	// A ZooKeeper broker requires only zookeeper.connect, because its ID can be generated.
@@ -82,8 +82,9 @@ func ReadConfig(data []byte, opts config.Options) (*Config, error) {
 		return nil, fmt.Errorf("%s: %w", opts.File, ErrNotNodeConfig)
 	}
 
-	opts.Release = release.V4_0
-	c.kafka4Verdict = config.Check(data, opts)
+	kafka4Opts := opts
+	kafka4Opts.Release = release.V4_0
+	c.kafka4Verdict = config.Check(data, kafka4Opts)
 
 	usesZooKeeper := c.value(rolesKey) == ""
 	c.ID = c.node().NodeID
@@ -109,6 +110,8 @@ func (c *Config) node() *config.Node {
 	return c.verdict.Node
 }
 
+// isZooKeeperBroker reports whether the node is a broker in ZooKeeper mode, with or without
+// the migration enabled.
 func (c *Config) isZooKeeperBroker() bool {
 	return c.Mode == ZooKeeper || c.Mode == ZooKeeperMigrating
 }
@@ -145,7 +148,8 @@ func (c *Config) hasQuorumAddresses() bool {
 	return c.isSet(votersKey) || c.isSet(bootstrapKey)
 }
 
-// placeOf returns the line that sets key, or the file's anchor line if key is not set.
+// placeOf returns the line that sets key. If key is not set, it returns the line that
+// [config.Anchor] chooses to represent the whole file.
 func (c *Config) placeOf(key string) finding.Place {
 	properties := c.node().Props
 	if entry, ok := properties.Lookup(key); ok {
@@ -164,6 +168,7 @@ func (c *Config) hasProtocolFor(listener string) bool {
 func (c *Config) interBrokerProtocol(version release.Release) (release.MetadataVersion, bool) {
 	value := c.value(ibpKey)
 	if value == "" {
+		// Text falls back to the default. An empty result fails to parse below.
 		value, _ = c.node().Text(ibpKey)
 	}
 	return version.ParseMetadataVersion(value)

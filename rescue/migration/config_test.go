@@ -17,76 +17,76 @@ var configOptions = config.Options{File: "x.properties", Release: release.V3_9}
 
 func TestReadConfigIdentifiesNode(t *testing.T) {
 	tests := []struct {
-		name         string
-		text         string
-		id           int32
-		mode         migration.Mode
-		isBroker     bool
-		isController bool
+		name           string
+		text           string
+		wantID         int32
+		wantMode       migration.Mode
+		wantBroker     bool
+		wantController bool
 	}{
 		{
-			name:     "ZooKeeper",
-			text:     "broker.id=1\nzookeeper.connect=a:1",
-			id:       1,
-			mode:     migration.ZooKeeper,
-			isBroker: true,
+			name:       "ZooKeeper",
+			text:       "broker.id=1\nzookeeper.connect=a:1",
+			wantID:     1,
+			wantMode:   migration.ZooKeeper,
+			wantBroker: true,
 		},
 		{
-			name:     "generated ID",
-			text:     "zookeeper.connect=a:1",
-			id:       -1,
-			mode:     migration.ZooKeeper,
-			isBroker: true,
+			name:       "generated ID",
+			text:       "zookeeper.connect=a:1",
+			wantID:     -1,
+			wantMode:   migration.ZooKeeper,
+			wantBroker: true,
 		},
 		{
-			name:     "migrating",
-			text:     "broker.id=1\nzookeeper.connect=a:1\nzookeeper.metadata.migration.enable=TRUE",
-			id:       1,
-			mode:     migration.ZooKeeperMigrating,
-			isBroker: true,
+			name:       "migrating",
+			text:       "broker.id=1\nzookeeper.connect=a:1\nzookeeper.metadata.migration.enable=TRUE",
+			wantID:     1,
+			wantMode:   migration.ZooKeeperMigrating,
+			wantBroker: true,
 		},
 		{
-			name:     "KRaft broker",
-			text:     "process.roles=broker\nnode.id=2",
-			id:       2,
-			mode:     migration.KRaft,
-			isBroker: true,
+			name:       "KRaft broker",
+			text:       "process.roles=broker\nnode.id=2",
+			wantID:     2,
+			wantMode:   migration.KRaft,
+			wantBroker: true,
 		},
 		{
-			name:         "controller",
-			text:         "process.roles=controller\nnode.id=3",
-			id:           3,
-			mode:         migration.KRaft,
-			isController: true,
+			name:           "controller",
+			text:           "process.roles=controller\nnode.id=3",
+			wantID:         3,
+			wantMode:       migration.KRaft,
+			wantController: true,
 		},
 		{
-			name:         "migrating controller",
-			text:         "process.roles=controller\nnode.id=3\nzookeeper.metadata.migration.enable=true",
-			id:           3,
-			mode:         migration.KRaftMigrating,
-			isController: true,
+			name:           "migrating controller",
+			text:           "process.roles=controller\nnode.id=3\nzookeeper.metadata.migration.enable=true",
+			wantID:         3,
+			wantMode:       migration.KRaftMigrating,
+			wantController: true,
 		},
 		{
-			name:     "KRaft broker, flag",
-			text:     "process.roles=broker\nnode.id=2\nzookeeper.metadata.migration.enable=true",
-			id:       2,
-			mode:     migration.KRaft,
-			isBroker: true,
+			name:       "KRaft broker ignores the migration setting",
+			text:       "process.roles=broker\nnode.id=2\nzookeeper.metadata.migration.enable=true",
+			wantID:     2,
+			wantMode:   migration.KRaft,
+			wantBroker: true,
 		},
 		{
-			name:         "combined node",
-			text:         "process.roles=broker, controller\nnode.id=4",
-			id:           4,
-			mode:         migration.KRaft,
-			isBroker:     true,
-			isController: true,
+			name:           "combined node",
+			text:           "process.roles=broker, controller\nnode.id=4",
+			wantID:         4,
+			wantMode:       migration.KRaft,
+			wantBroker:     true,
+			wantController: true,
 		},
 		{
-			name:     "migration disabled",
-			text:     "broker.id=1\nzookeeper.metadata.migration.enable=false",
-			id:       1,
-			mode:     migration.ZooKeeper,
-			isBroker: true,
+			name:       "migration disabled",
+			text:       "broker.id=1\nzookeeper.metadata.migration.enable=false",
+			wantID:     1,
+			wantMode:   migration.ZooKeeper,
+			wantBroker: true,
 		},
 	}
 
@@ -96,10 +96,10 @@ func TestReadConfigIdentifiesNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			assertEqual(t, "ID", got.ID, test.id)
-			assertEqual(t, "Mode", got.Mode, test.mode)
-			assertEqual(t, "Broker", got.Broker, test.isBroker)
-			assertEqual(t, "Controller", got.Controller, test.isController)
+			assertEqual(t, "ID", got.ID, test.wantID)
+			assertEqual(t, "Mode", got.Mode, test.wantMode)
+			assertEqual(t, "Broker", got.Broker, test.wantBroker)
+			assertEqual(t, "Controller", got.Controller, test.wantController)
 		})
 	}
 }
@@ -111,9 +111,12 @@ func TestReadConfigRejectsOtherFiles(t *testing.T) {
 		"Kafka Connect": "bootstrap.servers=a:1\ngroup.id=x",
 	}
 	for name, text := range textByName {
-		if _, err := migration.ReadConfig([]byte(text), configOptions); !errors.Is(err, migration.ErrNotNodeConfig) {
-			t.Errorf("%s: error = %v, want %v", name, err, migration.ErrNotNodeConfig)
-		}
+		t.Run(name, func(t *testing.T) {
+			_, err := migration.ReadConfig([]byte(text), configOptions)
+			if !errors.Is(err, migration.ErrNotNodeConfig) {
+				t.Errorf("ReadConfig(%q) error = %v, want %v", text, err, migration.ErrNotNodeConfig)
+			}
+		})
 	}
 }
 
@@ -169,15 +172,17 @@ func FuzzReadConfig(f *testing.F) {
 	}
 	f.Add([]byte("process.roles=\nbroker.id=x\nzookeeper.metadata.migration.enable=\\u12"))
 
-	const secret = "s3cr3t-Of-The-Lab"
+	const (
+		secret         = "s3cr3t-Of-The-Lab"
+		secretSettings = "\nbroker.id=1\npassword.encoder.secret=" + secret + "\nssl.key.password=" + secret + "\n"
+	)
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if strings.Contains(string(text), secret) {
-			t.Skip()
+			t.Skip("the input could put the secret into a setting that is printed")
 		}
-		text = append(text, "\nbroker.id=1\npassword.encoder.secret="+secret+"\nssl.key.password="+secret+"\n"...)
-		parsed, err := migration.ReadConfig(text, configOptions)
+		parsed, err := migration.ReadConfig(append(text, secretSettings...), configOptions)
 		if err != nil {
-			return
+			return // An unreadable file does not lead to a report.
 		}
 
 		logsByStage := [][]*metalog.Log{

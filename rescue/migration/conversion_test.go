@@ -9,29 +9,29 @@ import (
 
 // The fix for a broker in ZooKeeper mode lists exactly the edits that its file needs.
 func TestConversionAdvice(t *testing.T) {
+	// The line numbers refer to the file migratingBroker. An appended line is line 24.
 	tests := map[string]struct {
-		edits    []string // of the broker's configuration
-		hasACLs  bool
-		want     []string // parts of the fix
-		unwanted []string
+		edits    []string // applied to the broker's configuration, as in a configSpec
+		hasACLs  bool     // the metadata log contains an ACL
+		want     []string // substrings that the fix must contain
+		unwanted []string // substrings that the fix must not contain
 	}{
-		"as it was": {
+		"unmodified configuration": {
 			want: []string{
-				"add process.roles=broker; rename broker.id to node.id " +
-					"(broker1.stage2-migrating.properties:1); remove zookeeper.connect (line 2), " +
-					"inter.broker.protocol.version (line 4), zookeeper.metadata.migration.enable (line " +
-					"22); set " +
-					"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer " +
-					"(broker1.stage2-migrating.properties:6)",
+				"add process.roles=broker; " +
+					"rename broker.id to node.id (broker1.stage2-migrating.properties:1); " +
+					"remove zookeeper.connect (line 2), inter.broker.protocol.version (line 4), " +
+					"zookeeper.metadata.migration.enable (line 22); " +
+					"set " + kraftAuthorizer + " (broker1.stage2-migrating.properties:6)",
 			},
 			unwanted: []string{"add controller."},
 		},
-		"node.id is there": {edits: []string{"node.id=1"}, unwanted: []string{"rename broker.id"}},
+		"node.id is already set": {edits: []string{"node.id=1"}, unwanted: []string{"rename broker.id"}},
 		"no voters": {
 			edits: []string{"-controller.quorum.voters"},
 			want:  []string{"; add controller.quorum.voters;"},
 		},
-		"voters by their addresses": {
+		"bootstrap servers instead of voters": {
 			edits:    []string{"-controller.quorum.voters", "controller.quorum.bootstrap.servers=h:1"},
 			unwanted: []string{"add controller.quorum.voters"},
 		},
@@ -40,7 +40,7 @@ func TestConversionAdvice(t *testing.T) {
 			want:     []string{"; add controller.listener.names;"},
 			unwanted: []string{"add controller.quorum"},
 		},
-		"a control plane": {
+		"control plane listener": {
 			edits: []string{"control.plane.listener.name=X"},
 			want:  []string{"control.plane.listener.name (line 24)"},
 		},
@@ -53,7 +53,7 @@ func TestConversionAdvice(t *testing.T) {
 			hasACLs:  true,
 			unwanted: []string{"authorizer"},
 		},
-		"an authorizer of its own": {
+		"custom authorizer": {
 			edits:    []string{"authorizer.class.name=com.example.A"},
 			hasACLs:  true,
 			unwanted: []string{"authorizer"},
@@ -101,8 +101,8 @@ func TestConversionAdviceForConvertedConfig(t *testing.T) {
 	assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
 
 	// A broker that would fail to start must not be restarted.
-	report = examineLog(t, l, configSpec{kraftBroker, "num.io.threads=0"})
-	assertOmits(t, conversionFix(t, report), want)
+	withInvalidConfig := examineLog(t, l, configSpec{kraftBroker, "num.io.threads=0"})
+	assertOmits(t, conversionFix(t, withInvalidConfig), want)
 }
 
 // The fix for an unprepared broker lists exactly the settings that it lacks.
@@ -172,15 +172,24 @@ func TestMissingMigrationSettings(t *testing.T) {
 
 // A restart is advised only if the broker can register with its current configuration.
 func TestAdviceForUnregisteredBroker(t *testing.T) {
-	wantByEdit := map[string]string{
-		"x=1":              "restart the broker to apply its migration settings",
-		ibpIs + "3.8":      "fix the broker's configuration",
-		"num.io.threads=0": "fix the broker's configuration",
+	const (
+		restart   = "restart the broker to apply its migration settings"
+		fixConfig = "fix the broker's configuration"
+	)
+	tests := []struct {
+		name       string
+		addedLine  string
+		wantPrefix string
+	}{
+		{name: "harmless unknown setting", addedLine: "x=1", wantPrefix: restart},
+		{name: "mismatched protocol version", addedLine: ibpIs + "3.8", wantPrefix: fixConfig},
+		{name: "invalid setting", addedLine: "num.io.threads=0", wantPrefix: fixConfig},
 	}
-	for edit, want := range wantByEdit {
-		t.Run(edit, func(t *testing.T) {
-			report := examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, edit})
-			assertPrefix(t, requireFinding(t, report.Blockers, "broker-not-registered").Fix, want)
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			report := examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, test.addedLine})
+			assertPrefix(t, requireFinding(t, report.Blockers, "broker-not-registered").Fix, test.wantPrefix)
 		})
 	}
 }
@@ -212,23 +221,20 @@ func TestAdviceForUnreadyController(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			l := newLog(t).metadataVersion(level39).state(statePreMigration).unreadyController(3000)
+			l := newLog(t).metadataVersion(level39).state(statePreMigration).unreadyController(controllerID)
 			report := examineLog(t, l, test.configs...)
 			assertEqual(t, "fix", requireFinding(t, report.Blockers, "controller-not-ready").Fix, test.want)
 		})
 	}
 }
 
-// Without inter.broker.protocol.version, a broker uses the default of its release.
+// Without inter.broker.protocol.version, a broker uses the default of its release. The
+// default of Kafka 3.8 differs from the log's metadata.version, which is 3.9.
 func TestDefaultProtocolVersionDependsOnRelease(t *testing.T) {
+	withoutProtocol := configSpec{migratingBroker, "-inter.broker.protocol.version"}
 	report := examine(t, migration.Input{
-		Logs: atStage(t, migration.PreMigration).logs(),
-		Configs: readConfigsFor(
-			t,
-			migrationCorpus(t),
-			release.V3_8,
-			configSpec{migratingBroker, "-inter.broker.protocol.version"},
-		),
+		Logs:    atStage(t, migration.PreMigration).logs(),
+		Configs: readConfigsFor(t, migrationCorpus(t), release.V3_8, withoutProtocol),
 		Release: release.V3_8,
 	})
 	requireFinding(t, report.Blockers, "ibp-differs")

@@ -18,7 +18,7 @@ import (
 // facts holds everything that is known about the cluster. The rules and the recommended
 // steps are derived from it and do not modify it.
 type facts struct {
-	*logHistory // of the most recent metadata log
+	*logHistory // the replay of the most recent metadata log; empty if there is no log
 	input       Input
 
 	stage       Stage
@@ -32,8 +32,10 @@ type facts struct {
 	// metadata log come first.
 	directories []metaprops.Directory
 
-	copies            []CopyRead // all given metadata logs
-	conflictingCopies []CopyRead // those that are corrupt or contradict the most recent log
+	// Each node has its own copy of the metadata log. copies describes all that were given,
+	// and conflictingCopies those that are corrupt or contradict the most recent copy.
+	copies            []CopyRead
+	conflictingCopies []CopyRead
 }
 
 // gatherFacts reads the metadata logs and combines them with the rest of the input.
@@ -60,10 +62,8 @@ func gatherFacts(input Input) (*facts, error) {
 		votersInLogs = comparison.Voters
 	}
 
-	for _, dir := range f.directories {
-		if f.clusterID == "" {
-			f.clusterID = dir.Properties.ClusterID
-		}
+	if f.clusterID == "" {
+		f.clusterID = firstClusterID(f.directories)
 	}
 	f.voters = listVoters(votersInLogs, f.img, input.Configs)
 
@@ -83,12 +83,14 @@ func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error)
 		return nil, nil, err
 	}
 
+	// The reference is the most recent log, and report.Copies has the same order as all.
 	latest := slices.IndexFunc(report.Copies, func(c compare.CopyReport) bool { return c.Name == report.Reference })
 	return all[latest].Log, report, nil
 }
 
 // compatibleRelations do not indicate a conflict with the most recent log. Damaged is
-// included because the rule log-damaged reports corruption of the most recent log itself.
+// listed because checkLogDamage reports corruption of the most recent log, and
+// classifyCopies detects corruption of the other logs separately.
 var compatibleRelations = []compare.Relation{
 	compare.Reference, compare.Same, compare.Behind, compare.Empty, compare.NoOverlap, compare.Damaged,
 }
@@ -120,6 +122,16 @@ func listDirectories(input Input) []metaprops.Directory {
 		}
 	}
 	return append(dirs, input.Directories...)
+}
+
+// firstClusterID returns the first cluster ID in dirs, or "" if none of them has one.
+func firstClusterID(dirs []metaprops.Directory) string {
+	for _, dir := range dirs {
+		if id := dir.Properties.ClusterID; id != "" {
+			return id
+		}
+	}
+	return ""
 }
 
 // listVoters returns the sorted IDs of the voters in all sources, without duplicates.
@@ -155,18 +167,20 @@ func (f *facts) explainStage() (Origin, string) {
 	}
 }
 
-// explainUnmigrated is explainStage for a cluster whose log shows no migration.
+// explainUnmigrated returns the origin and the explanation for a cluster whose log shows no
+// migration. Evidence from the log takes precedence over the configuration files.
 func (f *facts) explainUnmigrated() (Origin, string) {
 	hasStateRecord := f.img.Migration != nil
-	isLogTrimmed := f.hasRecords() && (len(f.log.Segments) == 0 || f.log.Segments[0].Offset > 0)
+	isLogDamaged := len(f.problems) > 0
 	usesZooKeeper := len(f.configsUsingZooKeeper()) > 0 || slices.ContainsFunc(f.directories, isZooKeeperDirectory)
 
 	switch {
-	case !hasStateRecord && len(f.problems) > 0 && !f.runsKafka4():
+	case isLogDamaged && !hasStateRecord && !f.runsKafka4():
 		return FromUnknown, "part of the metadata log is unreadable, and the rest shows no migration"
 	case hasStateRecord:
 		return FromKRaft, "the cluster was created in KRaft mode, not migrated from ZooKeeper"
-	case isLogTrimmed && f.runsKafka4():
+	case f.isLogTrimmed() && f.runsKafka4():
+		// Kafka 4 omits the migration state from snapshots.
 		return FromUnknown, "the cluster runs in KRaft mode; the metadata log no longer shows whether it was migrated"
 	case f.hasRecords():
 		return FromKRaft, "the metadata log shows no migration, so the cluster was created in KRaft mode"
@@ -189,8 +203,11 @@ func (f *facts) runsKafka4() bool {
 // isDone reports whether nothing is left to migrate: no node is configured for ZooKeeper,
 // and the cluster runs Kafka 4 or was created in KRaft mode.
 func (f *facts) isDone() bool {
+	if len(f.configsUsingZooKeeper()) > 0 {
+		return false
+	}
 	createdInKRaft := f.stage == None && f.origin == FromKRaft
-	return len(f.configsUsingZooKeeper()) == 0 && (f.runsKafka4() || createdInKRaft)
+	return createdInKRaft || f.runsKafka4()
 }
 
 // isNotStarted reports whether the cluster uses ZooKeeper and has not begun to migrate.
@@ -203,6 +220,7 @@ func (f *facts) isHybrid() bool {
 	return f.stage == DualWrite && len(f.zooKeeperBrokers()) > 0
 }
 
+// metadataVersionName returns a name such as "3.9-IV0", or "unknown".
 func (f *facts) metadataVersionName() string {
 	return cmp.Or(release.MetadataVersionName(f.metadataVersion), "unknown")
 }

@@ -14,23 +14,29 @@ import (
 // Before metadata.version 3.6-IV1 the copy is not a transaction. It consists of the records
 // between the states PRE_MIGRATION and MIGRATION, except for those in transactions.
 func TestCopyWithoutTransaction(t *testing.T) {
-	const unfinished = -1
+	const (
+		unfinished   = -1 // the end offset of a copy that has not ended
+		unknownState = 9
+	)
+
+	// Each log starts with three records, of which PRE_MIGRATION is at offset 2. A call of
+	// topic appends two records, and every other call appends one.
 	tests := []struct {
 		name        string
 		log         func(l *logBuilder) // continues a log in state PRE_MIGRATION
-		wantRecords int
-		wantBegin   int64
-		wantEnd     int64
+		wantRecords int                 // number of copied records
+		wantBegin   int64               // offset at which the copy began
+		wantEnd     int64               // offset at which the copy ended
 	}{
 		{
-			name:        "between the states",
+			name:        "records between the two states",
 			log:         func(l *logBuilder) { l.topic("a", 1).state(stateMigration).topic("b", 1) },
 			wantRecords: 2,
 			wantBegin:   2,
 			wantEnd:     5,
 		},
 		{
-			name: "another transaction in it",
+			name: "unrelated transaction during the copy",
 			log: func(l *logBuilder) {
 				l.begin("Other").topic("b", 1).end().topic("a", 1).state(stateMigration)
 			},
@@ -39,21 +45,21 @@ func TestCopyWithoutTransaction(t *testing.T) {
 			wantEnd:     9,
 		},
 		{
-			name:        "another one that is still open",
+			name:        "unrelated transaction that is still open",
 			log:         func(l *logBuilder) { l.topic("a", 1).begin("Other").topic("b", 1) },
 			wantRecords: 2,
 			wantBegin:   2,
 			wantEnd:     unfinished,
 		},
 		{
-			name:        "an end without a transaction",
+			name:        "end record without a transaction",
 			log:         func(l *logBuilder) { l.end().topic("a", 1).state(stateMigration) },
 			wantRecords: 2,
 			wantBegin:   2,
 			wantEnd:     6,
 		},
 		{
-			name: "MIGRATION once more",
+			name: "repeated MIGRATION state",
 			log: func(l *logBuilder) {
 				l.topic("a", 1).state(stateMigration).topic("b", 1).state(stateMigration)
 			},
@@ -69,18 +75,18 @@ func TestCopyWithoutTransaction(t *testing.T) {
 			wantEnd:     6,
 		},
 		{
-			name: "a state in another transaction",
+			name: "PRE_MIGRATION in an unrelated transaction",
 			log: func(l *logBuilder) {
-				l.topic("z", 1).begin("Bootstrap records").state(statePreMigration).end().topic("a", 1).state(
-					stateMigration,
-				)
+				l.topic("z", 1)
+				l.begin("Bootstrap records").state(statePreMigration).end()
+				l.topic("a", 1).state(stateMigration)
 			},
 			wantRecords: 2,
 			wantBegin:   6,
 			wantEnd:     10,
 		},
 		{
-			name: "PRE_MIGRATION starts again",
+			name: "repeated PRE_MIGRATION restarts the copy",
 			log: func(l *logBuilder) {
 				l.topic("a", 1).state(statePreMigration).topic("b", 1).state(stateMigration)
 			},
@@ -89,8 +95,10 @@ func TestCopyWithoutTransaction(t *testing.T) {
 			wantEnd:     8,
 		},
 		{
-			name:        "an unknown state",
-			log:         func(l *logBuilder) { l.topic("a", 1).state(9).topic("b", 1).state(stateMigration) },
+			name: "unknown state is ignored",
+			log: func(l *logBuilder) {
+				l.topic("a", 1).state(unknownState).topic("b", 1).state(stateMigration)
+			},
 			wantRecords: 4,
 			wantBegin:   2,
 			wantEnd:     8,
@@ -126,8 +134,8 @@ func requireTransfer(t *testing.T, report *migration.Report) *migration.Transfer
 	return report.Transfer
 }
 
-// TestOriginWithoutMigrationStage checks whether a cluster is taken to have started on
-// ZooKeeper or on KRaft when its log shows no stage of a migration.
+// TestOriginWithoutMigrationStage checks whether a cluster is reported as created in
+// ZooKeeper or KRaft mode when its log shows no stage of a migration.
 func TestOriginWithoutMigrationStage(t *testing.T) {
 	snapshotOnly := func(level int16) []*metalog.Log {
 		const name = partitionDir + "00000000000000000100-0000000001.checkpoint"
@@ -148,94 +156,94 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 		wantReason  string // a part of the explanation
 	}{
 		{
-			name:        "formatted, and a controller with the migration enabled",
+			name:        "formatted log and migrating controller",
 			logs:        formattedLogs(t, level39),
 			configFiles: []string{migratingController},
 			wantOrigin:  migration.FromZooKeeper,
 			wantReason:  "formatted but have never started",
 		},
 		{
-			name:       "formatted, and a directory of ZooKeeper",
+			name:       "formatted log and directory of a ZooKeeper broker",
 			logs:       formattedLogs(t, level39),
 			dirs:       []metaprops.Directory{zkDirectory(1, "")},
 			wantOrigin: migration.FromZooKeeper,
 			wantReason: "formatted but have never started",
 		},
 		{
-			name:       "formatted, and nothing else",
+			name:       "only a formatted log",
 			logs:       formattedLogs(t, level39),
 			wantOrigin: migration.FromUnknown,
 			wantReason: "has never started",
 		},
 		{
-			name:        "nothing but a KRaft broker",
+			name:        "only a KRaft broker configuration",
 			configFiles: []string{kraftBroker},
 			wantOrigin:  migration.FromKRaft,
 			wantDone:    true,
 			wantReason:  "no node is configured for ZooKeeper",
 		},
 		{
-			name:        "nothing but a broker on ZooKeeper",
+			name:        "only a ZooKeeper broker configuration",
 			configFiles: []string{zkBroker},
 			wantOrigin:  migration.FromZooKeeper,
 			wantReason:  "no metadata log was specified",
 		},
 		{
-			name:       "nothing but a directory of ZooKeeper",
+			name:       "only the directory of a ZooKeeper broker",
 			dirs:       []metaprops.Directory{zkDirectory(1, "")},
 			wantOrigin: migration.FromZooKeeper,
 			wantReason: "no metadata log was specified",
 		},
 		{
-			name:       "damaged, of 3.9",
+			name:       "corrupt Kafka 3.9 log",
 			logs:       corrupted(newLog(t).metadataVersion(level39)),
 			wantOrigin: migration.FromUnknown,
 			wantReason: "part of the metadata log is unreadable",
 		},
 		{
-			name:       "damaged, of 4.1",
+			name:       "corrupt Kafka 4.1 log",
 			logs:       corrupted(newLog(t).metadataVersion(level41)),
 			wantOrigin: migration.FromKRaft,
 			wantDone:   true,
 			wantReason: "was created in KRaft mode",
 		},
 		{
-			name:       "damaged, in state NONE",
+			name:       "corrupt log with state NONE",
 			logs:       corrupted(newLog(t).metadataVersion(level39).state(stateNone)),
 			wantOrigin: migration.FromKRaft,
 			wantDone:   true,
 			wantReason: "not migrated from ZooKeeper",
 		},
 		{
-			name:       "a snapshot of 3.9, which keeps the state",
+			name:       "Kafka 3.9 snapshot, which would keep the state",
 			logs:       snapshotOnly(level39),
 			wantOrigin: migration.FromKRaft,
 			wantDone:   true,
 			wantReason: "shows no migration",
 		},
 		{
-			name:       "a snapshot of 4.1, which omits the state",
+			name:       "Kafka 4.1 snapshot, which would omit the state",
 			logs:       snapshotOnly(level41),
 			wantOrigin: migration.FromUnknown,
 			wantDone:   true,
 			wantReason: "no longer shows",
 		},
 		{
-			name:       "from the beginning, of 4.1",
+			name:       "complete Kafka 4.1 log",
 			logs:       newLog(t).metadataVersion(level41).logs(),
 			wantOrigin: migration.FromKRaft,
 			wantDone:   true,
 			wantReason: "was created in KRaft mode",
 		},
 		{
-			name:        "of 4.1, and a broker on ZooKeeper",
+			name:        "Kafka 4.1 log and ZooKeeper broker",
 			logs:        newLog(t).metadataVersion(level41).logs(),
 			configFiles: []string{zkBroker},
 			wantOrigin:  migration.FromKRaft,
 			wantReason:  "was created in KRaft mode",
 		},
 		{
-			name:        "of 3.9, and a controller with the migration enabled",
+			name:        "Kafka 3.9 log with state NONE and migrating controller",
 			logs:        newLog(t).metadataVersion(level39).state(stateNone).logs(),
 			configFiles: []string{migratingController},
 			wantOrigin:  migration.FromKRaft,
@@ -261,19 +269,24 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 }
 
 func TestLastOffset(t *testing.T) {
-	empty := openLogs(t, fstest.MapFS{partitionDir + "00000000000000000000.log": {}}, "node")
-	report := examine(t, migration.Input{Logs: empty})
-	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, -1)
-	assertContains(t, textOf(t, report), "no records yet")
+	t.Run("empty log", func(t *testing.T) {
+		empty := openLogs(t, fstest.MapFS{partitionDir + "00000000000000000000.log": {}}, "node")
+		report := examine(t, migration.Input{Logs: empty})
+		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, -1)
+		assertContains(t, textOf(t, report), "no records yet")
+	})
 
-	report = examineLog(t, newLog(t).metadataVersion(level39).state(stateNone))
-	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 2)
-	assertEqual(t, "Log.LastEpoch", report.Log.LastEpoch, 1)
+	t.Run("log with three records", func(t *testing.T) {
+		report := examineLog(t, newLog(t).metadataVersion(level39).state(stateNone))
+		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 2)
+		assertEqual(t, "Log.LastEpoch", report.Log.LastEpoch, 1)
+	})
 }
 
 // TestMessageVariants checks messages whose wording depends on the stage or the input.
 func TestMessageVariants(t *testing.T) {
-	waiting := atStage(t, migration.PreMigration)
+	const unregisteredBroker = 9
+	preMigration := atStage(t, migration.PreMigration)
 	tests := []struct {
 		name    string
 		logs    []*metalog.Log
@@ -289,34 +302,34 @@ func TestMessageVariants(t *testing.T) {
 		},
 		{
 			name:    "before the copy",
-			logs:    waiting.logs(),
+			logs:    preMigration.logs(),
 			configs: []configSpec{{plainController}},
 			rule:    "controller-flag-missing",
 			want:    "so the metadata cannot be copied from ZooKeeper",
 		},
 		{
 			name:    "no secret",
-			logs:    waiting.logs(),
+			logs:    preMigration.logs(),
 			configs: []configSpec{{migratingBroker}, {migratingController, "-password.encoder.secret"}},
 			rule:    "encoder-secret-missing",
 			want:    "is not set on this controller but is set in",
 		},
 		{
 			name:    "different secret",
-			logs:    waiting.logs(),
+			logs:    preMigration.logs(),
 			configs: []configSpec{{migratingBroker}, {migratingController, "password.encoder.secret=x"}},
 			rule:    "encoder-secret-missing",
 			want:    "differs from",
 		},
 		{
 			name: "one partition",
-			logs: waiting.clone().topic("b", 9).logs(),
+			logs: preMigration.clone().topic("b", unregisteredBroker).logs(),
 			rule: "replicas-on-unknown-broker",
 			want: "has replicas of 1 partition but",
 		},
 		{
 			name: "two partitions",
-			logs: waiting.clone().topic("b", 9).topic("c", 9).logs(),
+			logs: preMigration.clone().topic("b", unregisteredBroker).topic("c", unregisteredBroker).logs(),
 			rule: "replicas-on-unknown-broker",
 			want: "has replicas of 2 partitions but",
 		},

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -15,7 +16,10 @@ import (
 // offsets and times in those files match the output of kafka-dump-log.
 func TestTextForRealDirectories(t *testing.T) {
 	fsys := migrationCorpus(t)
-	failed := blockedCorpus(t)
+	blocked := blockedCorpus(t)
+	dynamicQuorum := loadCorpus(t, "dynamic-initial-controllers")
+
+	// The keys name the golden files. A leading digit is the stage of the migration.
 	inputs := map[string]migration.Input{
 		"0-formatted": {
 			Logs:    openLogs(t, fsys, stage0),
@@ -25,9 +29,10 @@ func TestTextForRealDirectories(t *testing.T) {
 			Logs:    openLogs(t, fsys, stage1),
 			Configs: readConfigs(t, fsys, configSpec{zkBroker}, configSpec{migratingController}),
 		},
+		// The controllers rejected the broker's inter.broker.protocol.version.
 		"1-refused": {
-			Logs:    openLogs(t, failed, "stage1-ibp38"),
-			Configs: readConfigs(t, failed, configSpec{"broker1-ibp38.properties"}),
+			Logs:    openLogs(t, blocked, "stage1-ibp38"),
+			Configs: readConfigs(t, blocked, configSpec{"broker1-ibp38.properties"}),
 		},
 		"2-hybrid": {
 			Logs:    openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write"),
@@ -38,28 +43,25 @@ func TestTextForRealDirectories(t *testing.T) {
 			Configs: readConfigs(t, fsys, configSpec{kraftBroker}, configSpec{migratingController}),
 			Backup:  openLogs(t, fsys, stage2),
 		},
+		// The backup is newer than the log.
 		"3-back": {Logs: openLogs(t, fsys, stage3), Backup: openLogs(t, fsys, stage4)},
 		"4-finalised": {
 			Logs:    openLogs(t, fsys, stage1, stage4),
 			Configs: readConfigs(t, fsys, configSpec{kraftBroker}, configSpec{migratingController}),
 		},
+		// The migration was finalized while a broker still ran in ZooKeeper mode.
 		"4-left": {
-			Logs:    openLogs(t, failed, "stage4-early"),
-			Configs: readConfigs(t, failed, configSpec{"controller3000-without-flag.properties"}),
+			Logs:    openLogs(t, blocked, "stage4-early"),
+			Configs: readConfigs(t, blocked, configSpec{"controller3000-without-flag.properties"}),
 		},
 		"no-log": {
 			Configs:     readConfigs(t, fsys, configSpec{zkBroker}),
 			Directories: []metaprops.Directory{zkDirectory(1, corpusClusterID)},
 		},
-		"formatted":   {Logs: openLogs(t, fsys, stage0)},
-		"born-in-4.3": {Logs: openLogs(t, loadCorpus(t, "snapshots"), "snapshots/4.3.1")},
-		"dynamic-4.1": {
-			Logs: openLogs(
-				t,
-				loadCorpus(t, "dynamic-initial-controllers"),
-				"dynamic-initial-controllers/4.1.2",
-			),
-		},
+		// These clusters show no migration.
+		"formatted":    {Logs: openLogs(t, fsys, stage0)},
+		"born-in-4.3":  {Logs: openLogs(t, loadCorpus(t, "snapshots"), "snapshots/4.3.1")},
+		"dynamic-4.1":  {Logs: openLogs(t, dynamicQuorum, "dynamic-initial-controllers/4.1.2")},
 		"never-on-3.9": {Logs: openLogs(t, loadCorpus(t, "quorum-3c2b"), "quorum-3c2b/3.9.2/controller1")},
 	}
 
@@ -89,14 +91,17 @@ func TestJSON(t *testing.T) {
 // TestTextForBuiltLogs covers situations that the corpus lacks, such as brokers in different
 // modes, aborted copies and failed registrations.
 func TestTextForBuiltLogs(t *testing.T) {
+	// The first copy from ZooKeeper was aborted, and the second is still in progress.
+	// Topic "c" is on broker 9, which is not registered.
 	unfinished := atStage(t, migration.PreMigration).unreadyController(3001)
 	unfinished.zkBroker(1).zkBroker(2).zkBroker(3)
 	unfinished.beginCopy().topic("a", 1).abort("")
 	unfinished.beginCopy().topic("b", 1).topic("c", 9)
 
+	// The copy has finished, and the brokers are in several different states.
 	several := unfinished.clone().state(stateMigration).end().kraftBroker(2).fencedBroker(3)
 	several.add(&metadata.ConfigRecord{
-		ResourceType: 4, // broker
+		ResourceType: image.BrokerConfig,
 		ResourceName: "1",
 		Name:         "log.message.format.version",
 		Value:        metadata.Str("3.0"),
@@ -108,29 +113,28 @@ func TestTextForBuiltLogs(t *testing.T) {
 	onKafka4.state(stateMigration).state(statePostMigration).metadataVersion(level41)
 
 	fsys := migrationCorpus(t)
+	threeVoters := configSpec{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1,3002@h:1"}
+
+	// The keys name the golden files.
 	inputs := map[string]migration.Input{
 		"unfinished": {
-			Logs: unfinished.logs(),
-			Configs: readConfigs(
-				t,
-				fsys,
-				configSpec{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1,3002@h:1"},
-			),
+			Logs:    unfinished.logs(),
+			Configs: readConfigs(t, fsys, threeVoters),
 		},
 		"several": {
 			Logs:        several.logs(),
 			Directories: []metaprops.Directory{zkDirectory(1, builtClusterID), zkDirectory(4, corpusClusterID)},
-			Configs: readConfigs(
-				t,
-				fsys,
+			Configs: readConfigs(t, fsys,
 				configSpec{migratingBroker},
 				configSpec{kraftBroker, "node.id=2"},
 				configSpec{zkBroker, "-broker.id"},
 			),
 		},
-		"kafka-3.4":   {Logs: onKafka34.logs(), Release: release.V3_4},
+		"kafka-3.4": {Logs: onKafka34.logs(), Release: release.V3_4},
+		// Kafka 4.0 cannot migrate.
 		"no-migrator": {Configs: readConfigsFor(t, fsys, release.V4_0, configSpec{zkBroker}), Release: release.V4_0},
 		"done":        {Logs: onKafka4.logs(), Configs: readConfigs(t, fsys, configSpec{kraftBroker})},
+		// The controllers first started without the migration enabled.
 		"born": {
 			Logs:    newLog(t).metadataVersion(level39).state(stateNone).logs(),
 			Configs: readConfigs(t, fsys, configSpec{migratingController}),

@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
-// Files of a real migration in the corpus.
+// Files of a real migration in the corpus, which holds files recorded from Kafka clusters.
 const (
 	corpusRoot = "zk-migration/3.9.2/"
 
@@ -37,15 +37,17 @@ const (
 	stage3 = corpusRoot + "controller3000-stage3-kraft-broker"
 	stage4 = corpusRoot + "controller3000-stage4-finalised"
 
-	corpusClusterID = "5T71ObZJSAOxEStSI3tGeg"
+	corpusClusterID     = "5T71ObZJSAOxEStSI3tGeg"
+	corpusEncoderSecret = "lab-encoder-secret" // the value of password.encoder.secret
 )
 
 // Configuration lines that several tests add.
 const (
-	enableMigration = "zookeeper.metadata.migration.enable=true"
-	zkAuthorizer    = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"
-	kraftAuthorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-	ibpIs           = "inter.broker.protocol.version=" // followed by a version
+	enableMigration  = "zookeeper.metadata.migration.enable=true"
+	disableMigration = "zookeeper.metadata.migration.enable=false"
+	zkAuthorizer     = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"
+	kraftAuthorizer  = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	ibpIs            = "inter.broker.protocol.version=" // followed by a version
 
 	// These two lines declare a config provider, which resolves ${env:NAME} only on the node.
 	envProvider      = "config.providers=env"
@@ -76,8 +78,11 @@ func openLogs(t testing.TB, fsys fs.FS, dirs ...string) []*metalog.Log {
 	var logs []*metalog.Log
 	for _, dir := range dirs {
 		found, err := metalog.Find(fsys, dir, dir)
-		if err != nil || len(found) == 0 {
-			t.Fatalf("Find(%q) = %v, %v; want at least one log", dir, found, err)
+		if err != nil {
+			t.Fatalf("Find(%q) failed: %v", dir, err)
+		}
+		if len(found) == 0 {
+			t.Fatalf("Find(%q) found no log, want at least one", dir)
 		}
 		for _, location := range found {
 			logs = append(logs, location.Log)
@@ -87,6 +92,7 @@ func openLogs(t testing.TB, fsys fs.FS, dirs ...string) []*metalog.Log {
 }
 
 // A configSpec is the path of a configuration file, followed by edits for readConfig.
+// For example, {zkBroker, "-broker.id", "node.id=4"} replaces broker.id with node.id.
 type configSpec []string
 
 // readConfig reads a configuration file after applying edits. The edit "-key" removes a
@@ -121,11 +127,14 @@ func readConfigs(t testing.TB, fsys fs.FS, specs ...configSpec) []*migration.Con
 	return readConfigsFor(t, fsys, release.V3_9, specs...)
 }
 
+// readConfigsFor reads configurations for the given Kafka release.
 func readConfigsFor(t testing.TB, fsys fs.FS, rel release.Release, specs ...configSpec) []*migration.Config {
 	t.Helper()
 	var configs []*migration.Config
 	for _, spec := range specs {
-		configs = append(configs, readConfig(t, fsys, spec[0], rel, spec[1:]...))
+		name := spec[0]
+		edits := spec[1:]
+		configs = append(configs, readConfig(t, fsys, name, rel, edits...))
 	}
 	return configs
 }
@@ -195,7 +204,8 @@ func requireFinding(t *testing.T, findings []finding.Finding, rule string) findi
 	return findings[i]
 }
 
-// assertRules checks the distinct rules of findings. want must be sorted.
+// assertRules checks the distinct rules of findings. want must be sorted. Without
+// any wanted rules, it checks that there are no findings.
 func assertRules(t *testing.T, findings []finding.Finding, want ...string) {
 	t.Helper()
 	if got := rulesOf(findings); !slices.Equal(got, want) {
@@ -219,10 +229,13 @@ func assertNodeIDs(t *testing.T, findings []finding.Finding, want ...int32) {
 func assertActionable(t *testing.T, report *migration.Report) {
 	t.Helper()
 	for _, f := range slices.Concat(report.Blockers, report.Warnings, report.Kafka4.Obstacles) {
-		if f.Rule == "" || f.Message == "" || f.Fix == "" || f.Place.String() == "" {
-			t.Errorf("finding = %+v, want a rule, a message, a fix and a location", f)
+		required := map[string]string{"rule": f.Rule, "message": f.Message, "fix": f.Fix, "location": f.Place.String()}
+		for field, value := range required {
+			if value == "" {
+				t.Errorf("finding has no %s: %+v", field, f)
+			}
 		}
-		assertOmits(t, f.Message+f.Fix, "lab-encoder-secret")
+		assertOmits(t, f.Message+f.Fix, corpusEncoderSecret)
 	}
 }
 

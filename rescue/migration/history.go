@@ -1,3 +1,5 @@
+// This file replays a metadata log and records the events of a migration.
+
 package migration
 
 import (
@@ -12,8 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// This file replays a metadata log and records the events of a migration.
 
 // Stage is a phase of the migration from ZooKeeper to KRaft.
 type Stage string
@@ -65,6 +65,7 @@ type Moment struct {
 	File       string `json:"file"` // path of the segment or snapshot
 }
 
+// momentOf returns the position and time of r.
 func momentOf(r *metalog.Record) *Moment {
 	return &Moment{
 		Offset:      r.Offset,
@@ -75,6 +76,7 @@ func momentOf(r *metalog.Record) *Moment {
 	}
 }
 
+// place returns m as the location of a finding.
 func (m *Moment) place() finding.Place {
 	return finding.Place{File: m.File, Offset: &m.Offset}
 }
@@ -101,6 +103,12 @@ type Transfer struct {
 // isOpenTransaction reports whether t is a transaction that has not ended. t may be nil.
 func (t *Transfer) isOpenTransaction() bool {
 	return t != nil && t.Transaction && t.End == nil
+}
+
+// isOpenWithoutTransaction reports whether t has not ended and does not use a transaction.
+// t may be nil.
+func (t *Transfer) isOpenWithoutTransaction() bool {
+	return t != nil && !t.Transaction && t.End == nil
 }
 
 // Aborted is a transfer whose transaction was aborted. None of its records took effect.
@@ -150,6 +158,7 @@ func readHistory(log *metalog.Log, version release.Release) (*logHistory, error)
 	h.log = log
 	h.img = builder.Image()
 
+	// The records of a transaction are held back, and applied only when it is committed.
 	var transactions metalog.Transactions
 	apply := func(step *metalog.Step) bool {
 		builder.Step(step)
@@ -160,6 +169,7 @@ func readHistory(log *metalog.Log, version release.Release) (*logHistory, error)
 		var damage *metalog.Damage
 		switch {
 		case errors.As(err, &damage):
+			// An incomplete last batch may just be a write in progress.
 			if !damage.Tail {
 				h.problems = append(h.problems, damage.Describe())
 			}
@@ -175,13 +185,14 @@ func readHistory(log *metalog.Log, version release.Release) (*logHistory, error)
 	builder.Finish()
 
 	// PRE_MIGRATION alone does not show that a transfer without a transaction has begun.
-	if t := h.transfer; t != nil && !t.Transaction && t.End == nil && t.Records == 0 {
+	if h.transfer.isOpenWithoutTransaction() && h.transfer.Records == 0 {
 		h.transfer = nil
 	}
 	return h, nil
 }
 
-// recordProblem records a problem of the replay, unless an intact log can cause it.
+// recordProblem records a problem from the replay. It ignores the kinds of problem that
+// also occur in an intact log.
 func (h *logHistory) recordProblem(p image.Problem) {
 	if p.Kind != image.UnfinishedTransaction && p.Kind != image.UnknownFeatureLevel {
 		h.problems = append(h.problems, fmt.Sprintf("offset %d: %s", p.Offset, p.Message))
@@ -224,13 +235,13 @@ func (h *logHistory) recordTransition(r *metalog.Record, state int8) {
 // the record is committed. Before metadata.version 3.6-IV1 there are no transactions, and
 // the transfer consists of the records between PRE_MIGRATION and MIGRATION.
 func (h *logHistory) trackTransfer(r *metalog.Record) {
-	isOpen := h.transfer != nil && h.transfer.End == nil
 	inTransaction := h.transfer.isOpenTransaction()
 
 	switch body := r.Record.(type) {
 	case *metadata.BeginTransactionRecord:
-		h.inOtherTransaction = body.Name.String != transferTransactionName
-		if !h.inOtherTransaction {
+		isTransfer := body.Name.String == transferTransactionName
+		h.inOtherTransaction = !isTransfer
+		if isTransfer {
 			h.transfer = &Transfer{Transaction: true, Begin: *momentOf(r), Types: map[string]int{}}
 		}
 
@@ -255,18 +266,24 @@ func (h *logHistory) trackTransfer(r *metalog.Record) {
 		if body.ZkMigrationState == statePreMigration && !inTransaction {
 			h.transfer = &Transfer{Begin: *momentOf(r), Types: map[string]int{}}
 		}
-		if body.ZkMigrationState == stateMigration && isOpen && !inTransaction {
+		if body.ZkMigrationState == stateMigration && h.transfer.isOpenWithoutTransaction() {
 			h.transfer.End = momentOf(r)
 		}
 
 	default:
-		if !isOpen || h.inOtherTransaction || body == nil {
-			return
-		}
-		if name := metadata.DumpName(body.APIKey()); slices.Contains(transferredTypes, name) {
-			h.transfer.Types[name]++
-			h.transfer.Records++
-		}
+		h.countTransferred(body)
+	}
+}
+
+// countTransferred adds a record to the counts of the open transfer, if it belongs to it.
+func (h *logHistory) countTransferred(body metadata.Record) {
+	isOpen := h.transfer != nil && h.transfer.End == nil
+	if !isOpen || h.inOtherTransaction || body == nil {
+		return
+	}
+	if name := metadata.DumpName(body.APIKey()); slices.Contains(transferredTypes, name) {
+		h.transfer.Types[name]++
+		h.transfer.Records++
 	}
 }
 
@@ -296,5 +313,17 @@ func (h *logHistory) currentStage() Stage {
 // hasRecords reports whether there is a metadata log whose node has been started. The log
 // of a node that was only formatted has no records.
 func (h *logHistory) hasRecords() bool {
-	return h.log != nil && h.img.Provenance.Offset >= 0 && len(h.log.Segments)+len(h.log.Snapshots) > 0
+	if h.log == nil {
+		return false
+	}
+	hasFiles := len(h.log.Segments) > 0 || len(h.log.Snapshots) > 0
+	return hasFiles && h.img.Provenance.Offset >= 0
+}
+
+// isLogTrimmed reports whether the log has records, but no segment that starts at offset 0.
+func (h *logHistory) isLogTrimmed() bool {
+	if !h.hasRecords() {
+		return false
+	}
+	return len(h.log.Segments) == 0 || h.log.Segments[0].Offset > 0
 }

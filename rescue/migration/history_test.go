@@ -1,10 +1,12 @@
 package migration_test
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -12,7 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
-// An aborted copy has no effect and is reported, and the next copy counts.
+// An aborted attempt to copy the metadata from ZooKeeper is reported but has no effect.
+// Only the records of the next attempt are counted.
 func TestAbortedCopyHasNoEffect(t *testing.T) {
 	l := atStage(t, migration.PreMigration).zkBroker(1)
 	l.beginCopy().topic("half", 1).abort("Controller failover")
@@ -82,17 +85,18 @@ func TestMigrationOnKafka34(t *testing.T) {
 	assertEqual(t, "Hybrid", report.Hybrid, true)
 }
 
+// The blockers change as the only voter registers with and without the migration enabled.
 func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 	l := newLog(t).metadataVersion(level39).state(statePreMigration)
 	assertRules(t, examineLog(t, l).Blockers, "controller-not-registered")
 
-	l.unreadyController(3000)
+	l.unreadyController(controllerID)
 	assertRules(t, examineLog(t, l).Blockers, "controller-not-ready")
 
-	l.readyController(3000)
+	l.readyController(controllerID)
 	assertRules(t, examineLog(t, l).Blockers)
 
-	l.zkBroker(1).state(stateMigration).unreadyController(3000)
+	l.zkBroker(1).state(stateMigration).unreadyController(controllerID)
 	assertRules(t, examineLog(t, l).Blockers, "broker-on-zookeeper", "controller-would-finalise")
 }
 
@@ -103,15 +107,16 @@ func TestLowMetadataVersionBlocksMigration(t *testing.T) {
 	assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
 	assertRules(t, report.Blockers, "born-in-kraft")
 
-	l.state(statePreMigration).readyController(3000)
+	l.state(statePreMigration).readyController(controllerID)
 	assertRules(t, examineLog(t, l).Blockers, "metadata-version-too-low")
 }
 
 func TestReplicasOnUnregisteredBrokerCauseWarning(t *testing.T) {
 	l := atStage(t, migration.PreMigration).kraftBroker(1).state(stateMigration)
-	report := examineLog(t, l.topic("a", 1).topic("b", 9))
+	const unregisteredBroker = 9
+	report := examineLog(t, l.topic("a", 1).topic("b", unregisteredBroker))
 	assertRules(t, report.Warnings, "replicas-on-unknown-broker")
-	assertNodeIDs(t, report.Warnings, 9)
+	assertNodeIDs(t, report.Warnings, unregisteredBroker)
 }
 
 // A stage that only a snapshot shows began at or before the snapshot's last offset.
@@ -121,6 +126,8 @@ func TestStageFromSnapshot(t *testing.T) {
 		&metadata.ZkMigrationStateRecord{ZkMigrationState: stateMigration},
 		&metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5},
 	)
+
+	// The snapshot covers offsets 0 to 199, and the segment has one record at offset 200.
 	segment := record.AppendBatch(nil, record.NewBatch(200, 3, startTimeMs), encodeRecords(&metadata.NoOpRecord{}))
 	fsys := fstest.MapFS{
 		partitionDir + "00000000000000000200-0000000003.checkpoint": {Data: snapshot},
@@ -154,13 +161,16 @@ func TestLogWithDeletedStart(t *testing.T) {
 		&metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5, IsMigratingZkBroker: true},
 	}
 	snapshot := &fstest.MapFile{Data: snapshotOf(records...)}
+
+	// The copy begins at offset 100, sets MIGRATION at 103 and is committed at 104.
 	tail := &logBuilder{t: t, nextOffset: 100}
 	tail.beginCopy().topic("a", 1).state(stateMigration).end().kraftBroker(1)
 	segment := &fstest.MapFile{Data: tail.segment}
 
+	olderSnapshot := &fstest.MapFile{Data: snapshotOf(records[:2]...)} // without the registrations
 	directories := map[string]fstest.MapFS{
 		"one snapshot":  {snapshot100: snapshot, segment100: segment},
-		"two snapshots": {snapshot50: {Data: snapshotOf(records[:2]...)}, snapshot100: snapshot, segment100: segment},
+		"two snapshots": {snapshot50: olderSnapshot, snapshot100: snapshot, segment100: segment},
 	}
 	for name, fsys := range directories {
 		t.Run(name, func(t *testing.T) {
@@ -169,9 +179,7 @@ func TestLogWithDeletedStart(t *testing.T) {
 			assertEqual(t, "Hybrid", report.Hybrid, false)
 			assertEqual(t, "len(Stages)", len(report.Stages), 2)
 			assertRules(t, report.Blockers)
-			assertContains(
-				t,
-				textOf(t, report),
+			assertContains(t, textOf(t, report),
 				"pre-migration  at or before  offset 99 ",
 				"dual-write     since         offset 103 ",
 			)
@@ -183,7 +191,7 @@ func TestLogWithDeletedStart(t *testing.T) {
 		})
 	}
 
-	// The missing history is a finding, and no evidence that the cluster started on KRaft.
+	// Missing records are reported, and do not prove that the cluster started in KRaft mode.
 	t.Run("no snapshot", func(t *testing.T) {
 		l := &logBuilder{t: t, nextOffset: 100}
 		fsys := fstest.MapFS{segment100: {Data: l.topic("a", 1).segment}}
@@ -224,20 +232,31 @@ func TestDamageInRealLog(t *testing.T) {
 	fsys := migrationCorpus(t)
 	original := fsys[segment].Data
 
-	corrupt := slices.Clone(original)
-	const positionInsideBatch = 5000
-	corrupt[positionInsideBatch] ^= 1
-	fsys[segment] = &fstest.MapFile{Data: corrupt}
-	requireFinding(t, examine(t, migration.Input{Logs: openLogs(t, fsys, stage3)}).Blockers, "log-damaged")
+	blockersWithSegment := func(t *testing.T, data []byte) []finding.Finding {
+		t.Helper()
+		modified := maps.Clone(fsys)
+		modified[segment] = &fstest.MapFile{Data: data}
+		return examine(t, migration.Input{Logs: openLogs(t, modified, stage3)}).Blockers
+	}
 
-	fsys[segment] = &fstest.MapFile{Data: original[:len(original)-10]}
-	assertRules(t, examine(t, migration.Input{Logs: openLogs(t, fsys, stage3)}).Blockers)
+	t.Run("flipped bit", func(t *testing.T) {
+		const positionInsideBatch = 5000
+		corrupt := slices.Clone(original)
+		corrupt[positionInsideBatch] ^= 1
+		requireFinding(t, blockersWithSegment(t, corrupt), "log-damaged")
+	})
+
+	t.Run("incomplete last batch", func(t *testing.T) {
+		const missingBytes = 10
+		assertRules(t, blockersWithSegment(t, original[:len(original)-missingBytes]))
+	})
 }
 
 // A damaged log without a migration state does not prove that the cluster started on KRaft.
 func TestOriginOfDamagedLogIsUnknown(t *testing.T) {
 	l := newLog(t).metadataVersion(level39).topic("a", 1).topic("b", 1)
-	l.segment[len(l.segment)-100] ^= 1
+	const distanceFromEnd = 100 // inside one of the batches that create the topics
+	l.segment[len(l.segment)-distanceFromEnd] ^= 1
 
 	report := examineLog(t, l)
 	assertEqual(t, "Origin", report.Origin, migration.FromUnknown)
@@ -261,7 +280,7 @@ func FuzzLog(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		log, err := metalog.OpenLog(fstest.MapFS{"00000000000000000000.log": {Data: data}}, ".", "node")
 		if err != nil {
-			t.Skip()
+			t.Skip("the segment cannot be opened:", err)
 		}
 		textOf(t, examine(t, migration.Input{Logs: []*metalog.Log{log}}))
 	})

@@ -15,33 +15,40 @@ import (
 
 // TestStagesOfRealMigration uses the offsets that kafka-dump-log shows for each directory.
 func TestStagesOfRealMigration(t *testing.T) {
+	const (
+		preMigrationOffset = 3
+		dualWriteOffset    = 67
+		finalizedOffset    = 157
+
+		recordsInZooKeeper = 34 // the number of records that the migration copied
+	)
 	tests := []struct {
-		dir            string
+		dir string // the log directory to examine; the other fields are expected values
+
 		stage          migration.Stage
 		isHybrid       bool
 		stageOffsets   []int64 // where each stage so far began
 		copiedRecords  int
-		broker1Mode    migration.Mode
+		broker1Mode    migration.Mode // empty if broker 1 has not registered
 		isValid        bool
 		readyForKafka4 bool
 		canRollBack    bool
-		nextIsFinal    bool
+		nextIsFinal    bool // the next step cannot be undone
 	}{
-		{dir: stage0, stage: migration.None, copiedRecords: 0, isValid: true, readyForKafka4: true},
+		{dir: stage0, stage: migration.None, isValid: true, readyForKafka4: true},
 		{
-			dir:           stage1,
-			stage:         migration.PreMigration,
-			stageOffsets:  []int64{3},
-			copiedRecords: 0,
-			isValid:       true,
-			canRollBack:   true,
+			dir:          stage1,
+			stage:        migration.PreMigration,
+			stageOffsets: []int64{preMigrationOffset},
+			isValid:      true,
+			canRollBack:  true,
 		},
 		{
 			dir:           stage2,
 			stage:         migration.DualWrite,
 			isHybrid:      true,
-			stageOffsets:  []int64{3, 67},
-			copiedRecords: 34,
+			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
+			copiedRecords: recordsInZooKeeper,
 			broker1Mode:   migration.ZooKeeperMigrating,
 			canRollBack:   true,
 			nextIsFinal:   true,
@@ -50,8 +57,8 @@ func TestStagesOfRealMigration(t *testing.T) {
 			dir:           corpusRoot + "broker1-stage2-dual-write",
 			stage:         migration.DualWrite,
 			isHybrid:      true,
-			stageOffsets:  []int64{3, 67},
-			copiedRecords: 34,
+			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
+			copiedRecords: recordsInZooKeeper,
 			broker1Mode:   migration.ZooKeeperMigrating,
 			canRollBack:   true,
 			nextIsFinal:   true,
@@ -59,8 +66,8 @@ func TestStagesOfRealMigration(t *testing.T) {
 		{
 			dir:           stage3,
 			stage:         migration.DualWrite,
-			stageOffsets:  []int64{3, 67},
-			copiedRecords: 34,
+			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
+			copiedRecords: recordsInZooKeeper,
 			broker1Mode:   migration.KRaft,
 			isValid:       true,
 			canRollBack:   true,
@@ -69,8 +76,8 @@ func TestStagesOfRealMigration(t *testing.T) {
 		{
 			dir:            stage4,
 			stage:          migration.Finalised,
-			stageOffsets:   []int64{3, 67, 157},
-			copiedRecords:  34,
+			stageOffsets:   []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
+			copiedRecords:  recordsInZooKeeper,
 			broker1Mode:    migration.KRaft,
 			isValid:        true,
 			readyForKafka4: true,
@@ -78,8 +85,8 @@ func TestStagesOfRealMigration(t *testing.T) {
 		{
 			dir:            corpusRoot + "broker1-stage4-finalised",
 			stage:          migration.Finalised,
-			stageOffsets:   []int64{3, 67, 157},
-			copiedRecords:  34,
+			stageOffsets:   []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
+			copiedRecords:  recordsInZooKeeper,
 			broker1Mode:    migration.KRaft,
 			isValid:        true,
 			readyForKafka4: true,
@@ -125,6 +132,7 @@ func TestStagesOfRealMigration(t *testing.T) {
 	}
 }
 
+// The counts, offsets and time are those in the recorded log of the dual-write stage.
 func TestTransferOfRealMigration(t *testing.T) {
 	transfer := examine(t, migration.Input{Logs: openLogs(t, migrationCorpus(t), stage2)}).Transfer
 
@@ -146,18 +154,23 @@ func TestTransferOfRealMigration(t *testing.T) {
 	assertEqual(t, "transfer.End.Time", transfer.End.Time, "2026-11-21T06:41:51.161Z")
 }
 
-// The report is based on the most recent copy of the log, even if that is an observer's.
+// Each node has its own copy of the metadata log. The report is based on the most recent
+// copy, even if it belongs to an observer.
 func TestMostRecentCopyIsUsed(t *testing.T) {
 	fsys := migrationCorpus(t)
 
-	report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
-	assertSuffix(t, report.Log.Name, "4-finalised")
-	assertEqual(t, "Stage", report.Stage, migration.Finalised)
-	assertEqual(t, "len(Copies)", len(report.Copies), 3)
+	t.Run("logs of different stages", func(t *testing.T) {
+		report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
+		assertSuffix(t, report.Log.Name, "4-finalised")
+		assertEqual(t, "Stage", report.Stage, migration.Finalised)
+		assertEqual(t, "len(Copies)", len(report.Copies), 3)
+	})
 
-	report = examine(t, migration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
-	assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
-	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 94)
+	t.Run("observer ahead of the controller", func(t *testing.T) {
+		report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
+		assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
+		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 94)
+	})
 }
 
 func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
@@ -168,9 +181,11 @@ func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
 		"foreign backup": {Logs: own, Backup: foreign, Release: release.V3_9},
 	}
 	for name, in := range inputs {
-		if _, err := migration.Examine(in); !errors.Is(err, copies.ErrDifferentClusters) {
-			t.Errorf("%s: error = %v, want %v", name, err, copies.ErrDifferentClusters)
-		}
+		t.Run(name, func(t *testing.T) {
+			if _, err := migration.Examine(in); !errors.Is(err, copies.ErrDifferentClusters) {
+				t.Errorf("Examine() error = %v, want %v", err, copies.ErrDifferentClusters)
+			}
+		})
 	}
 }
 
@@ -188,27 +203,27 @@ func assertRelations(t *testing.T, report *migration.Report, want map[string]str
 
 func TestObserverAheadOfVoters(t *testing.T) {
 	l := atStage(t, migration.DualWrite)
-	logs := l.openAt("late")
-	l.topic("b", 1)
-	logs = slices.Concat(logs, l.openAt("voter"), l.openAt("same"))
-	logs = append(logs, l.topic("c", 1).openAs("observer", 1)...)
-	logs = append(logs, l.kraftBroker(1).openAs("furthest", 2)...)
+	late := l.openAt("late")
 
-	report := examine(t, migration.Input{Logs: logs})
+	l.topic("b", 1)
+	voter := l.openAt("voter")
+	same := l.openAt("same")
+
+	// Nodes 1 and 2 are observers, and each has more records than the logs above.
+	observer := l.topic("c", 1).openAs("observer", 1)
+	furthest := l.kraftBroker(1).openAs("furthest", 2)
+
+	report := examine(t, migration.Input{Logs: slices.Concat(late, voter, same, observer, furthest)})
 	assertEqual(t, "Log.Name", report.Log.Name, "furthest")
 	assertEqual(t, "Hybrid", report.Hybrid, false)
 	assertRules(t, report.Blockers)
-	assertRelations(
-		t,
-		report,
-		map[string]string{
-			"late":     "behind",
-			"voter":    "behind",
-			"same":     "behind",
-			"observer": "behind",
-			"furthest": "reference",
-		},
-	)
+	assertRelations(t, report, map[string]string{
+		"late":     "behind",
+		"voter":    "behind",
+		"same":     "behind",
+		"observer": "behind",
+		"furthest": "reference",
+	})
 }
 
 func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -56,31 +57,19 @@ func (f *facts) listNodes() []Node {
 
 	nodes := []Node{}
 	for _, c := range f.input.Configs {
-		if c.ID < 0 {
-			nodes = append(nodes, Node{
-				ID:         c.ID,
-				Broker:     c.Broker,
-				Controller: c.Controller,
-				Configured: c.Mode,
-				Config:     c.File,
-			})
+		if c.ID >= 0 {
+			byID.getOrAdd(c.ID).addConfig(c)
 			continue
 		}
-		node := byID.getOrAdd(c.ID)
-		node.Configured = c.Mode
-		node.Config = c.File
-		node.Broker = node.Broker || c.Broker
-		node.Controller = node.Controller || c.Controller
+		withoutID := Node{ID: c.ID}
+		withoutID.addConfig(c)
+		nodes = append(nodes, withoutID)
 	}
 
 	for _, dir := range f.directories {
-		properties := dir.Properties
-		if properties.NoNodeID {
-			continue
+		if !dir.Properties.NoNodeID {
+			byID.getOrAdd(dir.Properties.NodeID).addDirectory(dir)
 		}
-		node := byID.getOrAdd(properties.NodeID)
-		node.MetaVersion = &properties.Version
-		node.Broker = node.Broker || isZooKeeperDirectory(dir)
 	}
 
 	for _, id := range sliceutil.SortedKeys(byID) {
@@ -89,8 +78,22 @@ func (f *facts) listNodes() []Node {
 	for i, node := range nodes {
 		nodes[i].Roles = config.Roles{Broker: node.Broker, Controller: node.Controller}.Names()
 	}
-	slices.SortStableFunc(nodes, func(a, b Node) int { return a.sortRank() - b.sortRank() })
+	slices.SortStableFunc(nodes, func(a, b Node) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
 	return nodes
+}
+
+// addConfig adds what the node's configuration file shows.
+func (n *Node) addConfig(c *Config) {
+	n.Configured = c.Mode
+	n.Config = c.File
+	n.Broker = n.Broker || c.Broker
+	n.Controller = n.Controller || c.Controller
+}
+
+// addDirectory adds what the meta.properties file in one of the node's directories shows.
+func (n *Node) addDirectory(dir metaprops.Directory) {
+	n.MetaVersion = new(dir.Properties.Version)
+	n.Broker = n.Broker || isZooKeeperDirectory(dir)
 }
 
 // nodesInLog returns the nodes that are registered at the end of the metadata log.
@@ -122,7 +125,7 @@ func (h *logHistory) nodesInLog() nodeSet {
 }
 
 // sortRank orders dedicated controllers after all other nodes.
-func (n Node) sortRank() int {
+func (n *Node) sortRank() int {
 	if n.Controller && !n.Broker {
 		return 1
 	}
@@ -150,6 +153,7 @@ func (h *logHistory) isRegistered(id int32) bool {
 }
 
 // isZooKeeperDirectory reports whether dir was created by a broker in ZooKeeper mode.
+// Such brokers write version 0 of meta.properties, and KRaft nodes write version 1.
 func isZooKeeperDirectory(dir metaprops.Directory) bool {
 	return dir.Properties.Version == 0
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
@@ -14,13 +15,17 @@ import (
 func TestBrokerAndControllerWithSameID(t *testing.T) {
 	l := atStage(t, migration.DualWrite)
 
-	report := examineLog(t, l, configSpec{migratingController, "node.id=1"}, configSpec{migratingBroker})
-	fix := requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix
-	assertContains(t, fix, "(broker1.stage2-migrating.properties:1)")
+	t.Run("controller has the broker's ID", func(t *testing.T) {
+		report := examineLog(t, l, configSpec{migratingController, "node.id=1"}, configSpec{migratingBroker})
+		fix := requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix
+		assertContains(t, fix, "(broker1.stage2-migrating.properties:1)")
+	})
 
-	report = examineLog(t, l, configSpec{migratingBroker, "broker.id=3000"}, configSpec{plainController})
-	blocker := requireFinding(t, report.Blockers, "controller-would-finalise")
-	assertEqual(t, "blocker.File", blocker.File, "controller3000.properties")
+	t.Run("broker has the controller's ID", func(t *testing.T) {
+		report := examineLog(t, l, configSpec{migratingBroker, "broker.id=3000"}, configSpec{plainController})
+		blocker := requireFinding(t, report.Blockers, "controller-would-finalise")
+		assertEqual(t, "blocker.File", blocker.File, "controller3000.properties")
+	})
 }
 
 func TestUnregisteredVotersAreReportedOnceInIDOrder(t *testing.T) {
@@ -45,9 +50,13 @@ func TestSourcesOfOneNodeAreMerged(t *testing.T) {
 	assertEqual(t, "broker.ID", broker.ID, 0)
 	assertEqual(t, "broker.Runs", broker.Runs, migration.ZooKeeperMigrating)
 	assertEqual(t, "broker.Configured", broker.Configured, migration.ZooKeeperMigrating)
-	if broker.MetaVersion == nil || *broker.MetaVersion != 0 || broker.Registered == nil {
-		t.Errorf("broker = %+v, want a registration and meta.properties version 0", broker)
+	if broker.Registered == nil {
+		t.Error("broker.Registered = nil, want the position of the registration")
 	}
+	if broker.MetaVersion == nil {
+		t.Fatal("broker.MetaVersion = nil, want version 0")
+	}
+	assertEqual(t, "broker.MetaVersion", *broker.MetaVersion, 0)
 }
 
 // A metadata.version of Kafka 4 is not enough while a node is configured for ZooKeeper.
@@ -59,37 +68,49 @@ func TestKafka4IsNotReachedWithZooKeeperBroker(t *testing.T) {
 }
 
 func TestZeroIsAValidNodeID(t *testing.T) {
-	report := examineLog(t, atStage(t, migration.DualWrite).kraftBroker(1).zkBroker(0))
-	assertNodeIDs(t, report.Blockers, 0)
-	assertEqual(t, "Nodes[0].ID", report.Nodes[0].ID, 0)
-	assertContains(t, textOf(t, report), "\n  0     broker ", "restart broker 0 in KRaft mode")
+	t.Run("in a registration", func(t *testing.T) {
+		report := examineLog(t, atStage(t, migration.DualWrite).kraftBroker(1).zkBroker(0))
+		assertNodeIDs(t, report.Blockers, 0)
+		assertEqual(t, "Nodes[0].ID", report.Nodes[0].ID, 0)
+		assertContains(t, textOf(t, report), "\n  0     broker ", "restart broker 0 in KRaft mode")
+	})
 
-	report = examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, "broker.id=0"})
-	assertRules(t, report.Blockers, "broker-not-registered")
-	assertNodeIDs(t, report.Blockers, 0)
+	t.Run("in a configuration", func(t *testing.T) {
+		report := examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, "broker.id=0"})
+		assertRules(t, report.Blockers, "broker-not-registered")
+		assertNodeIDs(t, report.Blockers, 0)
+	})
 }
 
 // A problem that several files or directories show for one node is reported once.
 func TestFindingsAreReportedOncePerNode(t *testing.T) {
 	fsys := migrationCorpus(t)
-	broker5 := configSpec{migratingBroker, "broker.id=5"}
-	report := examine(t, migration.Input{
-		Logs:        atStage(t, migration.PreMigration).logs(),
-		Configs:     readConfigs(t, fsys, broker5, broker5),
-		Directories: []metaprops.Directory{zkDirectory(5, ""), zkDirectory(6, ""), zkDirectory(6, "")},
-	})
-	assertNodeIDs(t, report.Blockers, 5, 6)
 
-	report = examine(t, migration.Input{
-		Logs:        atStage(t, migration.PreMigration).zkBroker(3000).logs(),
-		Configs:     readConfigs(t, fsys, configSpec{migratingBroker, "broker.id=3000"}),
-		Directories: []metaprops.Directory{zkDirectory(3000, "")},
+	t.Run("unregistered brokers", func(t *testing.T) {
+		broker5 := configSpec{migratingBroker, "broker.id=5"}
+		report := examine(t, migration.Input{
+			Logs:        atStage(t, migration.PreMigration).logs(),
+			Configs:     readConfigs(t, fsys, broker5, broker5),
+			Directories: []metaprops.Directory{zkDirectory(5, ""), zkDirectory(6, ""), zkDirectory(6, "")},
+		})
+		assertNodeIDs(t, report.Blockers, 5, 6)
 	})
-	conflicts := slices.DeleteFunc(report.Blockers, func(f finding.Finding) bool { return f.Rule != "node-id-taken" })
-	assertEqual(t, "number of node-id-taken findings", len(conflicts), 1)
+
+	t.Run("conflicting node ID", func(t *testing.T) {
+		report := examine(t, migration.Input{
+			Logs:        atStage(t, migration.PreMigration).zkBroker(3000).logs(),
+			Configs:     readConfigs(t, fsys, configSpec{migratingBroker, "broker.id=3000"}),
+			Directories: []metaprops.Directory{zkDirectory(3000, "")},
+		})
+		conflicts := sliceutil.Filter(report.Blockers, func(f finding.Finding) bool {
+			return f.Rule == "node-id-taken"
+		})
+		assertEqual(t, "number of node-id-taken findings", len(conflicts), 1)
+	})
 }
 
 func TestStepsListAllBrokersInIDOrder(t *testing.T) {
+	// Broker 1 is already registered. The IDs would sort differently as text.
 	l := atStage(t, migration.DualWrite)
 	for _, id := range []int32{10, 9, 2} {
 		l.zkBroker(id).kraftBroker(id + 100)
@@ -110,6 +131,7 @@ func TestNodesWithoutID(t *testing.T) {
 	for _, node := range report.Nodes {
 		got = append(got, node.Config)
 	}
+	// The last two nodes, broker 1 and the controller, are known only from the log.
 	want := []string{"broker1.stage2-migrating.properties", "broker1.stage1-zk.properties", "", ""}
 	if !slices.Equal(got, want) {
 		t.Fatalf("configurations of the nodes = %q, want %q", got, want)

@@ -1,8 +1,6 @@
 package migration
 
 import (
-	"cmp"
-
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -57,13 +55,20 @@ func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
 
 	var obstacles []finding.Finding
 	for _, result := range report.Findings {
+		// Notes do not prevent a start, and meta.properties is not part of the metadata log.
 		if result.Effect == preflight.Note || result.Rule == preflight.MetaProperties.Slug {
 			continue
 		}
+
 		obstacle := result.Finding
 		obstacle.Severity = finding.Error
-		obstacle.Place = finding.Place{File: cmp.Or(result.File, f.logPlace().File), Offset: result.Offset}
-		obstacle.Fix = cmp.Or(result.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details")
+		obstacle.Place = finding.Place{File: result.File, Offset: result.Offset}
+		if obstacle.File == "" {
+			obstacle.File = f.logPlace().File
+		}
+		if obstacle.Fix == "" {
+			obstacle.Fix = "run 'kraftctl preflight --kafka-version 4.0' for details"
+		}
 		obstacles = append(obstacles, obstacle)
 	}
 	return obstacles, nil

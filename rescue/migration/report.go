@@ -25,7 +25,7 @@ type Origin string
 const (
 	FromKRaft     Origin = "kraft"
 	FromZooKeeper Origin = "zookeeper"
-	FromUnknown   Origin = "unknown"
+	FromUnknown   Origin = "unknown" // the input does not show how the cluster was created
 )
 
 // reportVersion is the version of the JSON form of [Report].
@@ -50,12 +50,15 @@ type Report struct {
 
 	// Log is the most recent metadata log, on which the report is based. It is nil if no
 	// log was given. Copies compares every given log with it.
-	Log      *LogRead     `json:"log,omitempty"`
-	Copies   []CopyRead   `json:"copies"`
-	Stages   []Transition `json:"stages"`
-	Transfer *Transfer    `json:"transfer,omitempty"` // nil if the log contains none
-	Aborted  []Aborted    `json:"aborted"`
-	Nodes    []Node       `json:"nodes"`
+	Log    *LogRead   `json:"log,omitempty"`
+	Copies []CopyRead `json:"copies"`
+	// Stages lists the start of each stage that the log shows, oldest first.
+	Stages []Transition `json:"stages"`
+	// Transfer is the copying of the metadata from ZooKeeper, or nil if the log shows none.
+	// Aborted lists the attempts that were aborted.
+	Transfer *Transfer `json:"transfer,omitempty"`
+	Aborted  []Aborted `json:"aborted"`
+	Nodes    []Node    `json:"nodes"`
 
 	// Blockers must be fixed before the next stage. Warnings do not block it.
 	Blockers []finding.Finding `json:"blockers"`
@@ -87,7 +90,8 @@ type CopyRead struct {
 
 // Valid reports whether there are no blockers and no metadata was lost since the backup.
 func (r *Report) Valid() bool {
-	return len(r.Blockers) == 0 && (r.Compared == nil || len(r.Compared.Lost) == 0)
+	hasLostMetadata := r.Compared != nil && len(r.Compared.Lost) > 0
+	return len(r.Blockers) == 0 && !hasLostMetadata
 }
 
 // Examine determines the state of the migration. It returns an error if a log cannot be
@@ -125,7 +129,10 @@ func Examine(input Input) (*Report, error) {
 
 	report.Blockers, report.Warnings = f.checkRules()
 	report.Kafka4, err = f.checkKafka4Readiness(len(report.Blockers))
-	if err == nil && len(input.Backup) > 0 {
+	if err != nil {
+		return report, err
+	}
+	if len(input.Backup) > 0 {
 		report.Compared, err = f.compareWithBackup(input.Backup)
 	}
 	return report, err
@@ -139,6 +146,7 @@ func (h *logHistory) describeLog() *LogRead {
 
 	end := h.img.Provenance
 	if !h.hasRecords() {
+		// A node that was only formatted has no position in the log, like an empty image.
 		end = image.New().Provenance
 	}
 	return &LogRead{

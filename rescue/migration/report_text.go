@@ -28,7 +28,7 @@ var goals = map[string]string{
 
 // modeLabels are the names of the modes in the table of nodes.
 var modeLabels = map[Mode]string{
-	"":                 "-",
+	"":                 "-", // the mode is unknown
 	ZooKeeper:          "ZooKeeper",
 	ZooKeeperMigrating: "ZooKeeper, migrating",
 	KRaft:              "KRaft",
@@ -111,11 +111,19 @@ func writeStage(out io.Writer, r *Report) {
 	}
 
 	if !nothingToMigrate {
-		const sequence = " none → pre-migration → dual-write → finalized "
-		marked := strings.Replace(sequence, " "+label+" ", " ["+label+"] ", 1)
-		fmt.Fprintln(out, " "+strings.TrimRight(marked, " "))
+		fmt.Fprintln(out, formatProgress(r.Stage))
 	}
 	fmt.Fprintf(out, "  %s\n", r.Why)
+}
+
+// formatProgress returns an indented line that lists all stages, with the current one in
+// brackets.
+func formatProgress(current Stage) string {
+	// The outer spaces let the first and the last stage match as whole words.
+	const sequence = " none → pre-migration → dual-write → finalized "
+	label := current.label()
+	marked := strings.Replace(sequence, " "+label+" ", " ["+label+"] ", 1)
+	return " " + strings.TrimRight(marked, " ")
 }
 
 // writeSources identifies the cluster and the metadata logs that were read.
@@ -227,6 +235,7 @@ func formatNode(n Node) string {
 	return "  " + strings.Join(cells, "\t")
 }
 
+// formatRole returns the cell for the ROLE column, such as "controller, voter".
 func formatRole(n Node) string {
 	role := "-"
 	switch {
@@ -251,6 +260,7 @@ func formatFinding(f finding.Finding) string {
 		subject = append(subject, fmt.Sprintf("node %d", *f.NodeID))
 	}
 	if place := f.Place.String(); place != "" {
+		// A place in the metadata log is printed as "offset 29", which needs a subject.
 		if strings.HasPrefix(place, "offset ") {
 			place = "metadata log " + place
 		}
@@ -288,6 +298,8 @@ func writeStep(out io.Writer, title string, step Step) {
 	}
 }
 
+// writeReadiness writes whether the cluster can be upgraded to Kafka 4, and what to check
+// before the upgrade.
 func writeReadiness(out io.Writer, r Readiness) {
 	switch {
 	case r.Reached:
@@ -306,6 +318,7 @@ func writeReadiness(out io.Writer, r Readiness) {
 		"    kraftctl preflight DIR --kafka-version 4.0\n")
 }
 
+// writeComparison writes the changes to the metadata since the backup.
 func writeComparison(out io.Writer, c *Comparison) {
 	fmt.Fprintf(out, "\nCHANGES SINCE THE BACKUP %s (last offset %d, %s, stage %s)\n", c.Backup, c.LastOffset,
 		cmp.Or(c.Time, "none"), c.Stage.label())
@@ -328,7 +341,8 @@ func writeComparison(out io.Writer, c *Comparison) {
 func formatChange(c image.Change) string {
 	line := fmt.Sprintf("%-8s %s", c.Operation, c.Path)
 	if len(c.Fields) == 1 {
-		line += fmt.Sprintf(" %v", cmp.Or(c.Fields[0].New, c.Fields[0].Old))
+		field := c.Fields[0]
+		line += fmt.Sprintf(" %v", cmp.Or(field.New, field.Old))
 	}
 	return line
 }

@@ -12,7 +12,10 @@ import (
 
 // The text shows the first 20 items of a list and counts the others.
 func TestLongListsAreTruncated(t *testing.T) {
-	const items = 30
+	const (
+		items      = 30
+		maxPrinted = 20
+	)
 	l := atStage(t, migration.PreMigration).state(stateMigration)
 	for id := range int32(items) {
 		l.zkBroker(id)
@@ -24,12 +27,13 @@ func TestLongListsAreTruncated(t *testing.T) {
 
 		text := textOf(t, report)
 		printed := strings.Count(text, "is still running in ZooKeeper mode [broker-on-zookeeper]")
-		assertEqual(t, "printed blockers", printed, 20)
+		assertEqual(t, "printed blockers", printed, maxPrinted)
 		assertContains(t, text, "... and 10 more; use --output json to list all")
 	})
 
 	t.Run("losses", func(t *testing.T) {
-		// Each topic accounts for two losses: its ID and its partition.
+		// Each topic accounts for two losses, its ID and its partition, so 20 of the 60
+		// losses are printed.
 		backup := newLog(t).metadataVersion(level39).state(stateMigration)
 		for i := range items {
 			backup.topic(strings.Repeat("t", i+1), 1)
@@ -40,9 +44,11 @@ func TestLongListsAreTruncated(t *testing.T) {
 	})
 }
 
+// Scripts iterate over the lists in the JSON report, so an empty list must be [].
 func TestJSONListsAreNeverNull(t *testing.T) {
 	listKeys := []string{
-		"copies", "stages", "aborted", "nodes", "blockers", "warnings", "steps", "notes", "lost", "obstacles",
+		"copies", "stages", "aborted", "nodes", "blockers", "findings",
+		"actions", "notes", "lostChanges", "newChanges", "obstacles",
 	}
 	fsys := migrationCorpus(t)
 	for _, dir := range []string{stage0, stage1, stage2, stage3, stage4} {

@@ -9,15 +9,16 @@ import (
 // A rule connects a check with its registered description and the stages it applies to.
 type rule struct {
 	newFinding findingConstructor
-	check      func(*facts) []violation
-	stages     []Stage
-	blocks     bool // the findings are blockers for the next stage, not warnings
+	check      func(*facts) []violation // inspects what is known about the cluster
+	stages     []Stage                  // the check runs only in these stages
+	blocks     bool                     // the findings are blockers for the next stage, not warnings
 }
 
 // findingConstructor creates a finding of one rule, as [finding.Rule.At] does.
 type findingConstructor func(place finding.Place, format string, args ...any) finding.Finding
 
-// The sets of stages that several rules share.
+// The sets of stages that several rules share. The transfer is the copying of the metadata
+// from ZooKeeper, which ends the pre-migration stage.
 var (
 	allStages       = []Stage{None, PreMigration, DualWrite, Finalised}
 	beforeTransfer  = []Stage{None, PreMigration}
@@ -35,7 +36,7 @@ type violation struct {
 	place    finding.Place
 	message  string
 	evidence string // optional line that is printed below the message
-	fix      string
+	fix      string // what the operator should do
 }
 
 // toFinding converts v to a finding of the rule that newFinding belongs to.

@@ -30,6 +30,7 @@ func brokerModeRules() []rule {
 func checkEarlyKRaftBrokers(f *facts) []violation {
 	var found []violation
 	for _, c := range f.configsInMode(KRaft) {
+		// checkCombinedRoles reports the nodes that have both roles.
 		if !c.Broker || c.Controller {
 			continue
 		}
@@ -51,10 +52,10 @@ func checkRemainingBrokers(f *facts) []violation {
 	var found []violation
 	for _, id := range f.zooKeeperBrokers() {
 		c := f.brokerConfig(id)
-		isConverted := c != nil && !c.isZooKeeperBroker() && c.verdict.Refusal == nil
+		hasValidKRaftConfig := c != nil && !c.isZooKeeperBroker() && c.verdict.Refusal == nil
 
 		fix := "restart the broker in KRaft mode: " + f.describeConversion(c)
-		if isConverted {
+		if hasValidKRaftConfig {
 			fix = fmt.Sprintf("restart the broker; %s is already configured for KRaft", c.File)
 		}
 		found = append(found, violation{
@@ -155,17 +156,9 @@ func (f *facts) describeConversion(c *Config) string {
 	if c.isSet(brokerIDKey) && !c.isSet(nodeIDKey) {
 		steps = append(steps, fmt.Sprintf("rename broker.id to node.id (%s)", c.placeOf(brokerIDKey)))
 	}
-
-	var obsolete []string
-	for _, entry := range c.node().Props.EffectiveEntries() {
-		if strings.HasPrefix(entry.Key, "zookeeper.") || entry.Key == ibpKey || entry.Key == controlPlaneKey {
-			obsolete = append(obsolete, fmt.Sprintf("%s (line %d)", entry.Key, entry.KeyPos.Line))
-		}
-	}
-	if len(obsolete) > 0 {
+	if obsolete := listZooKeeperSettings(c); len(obsolete) > 0 {
 		steps = append(steps, "remove "+strings.Join(obsolete, ", "))
 	}
-
 	if !c.hasQuorumAddresses() {
 		steps = append(steps, "add "+votersKey)
 	}
@@ -177,4 +170,16 @@ func (f *facts) describeConversion(c *Config) string {
 			fmt.Sprintf("set authorizer.class.name=%s (%s)", kraftAuthorizer, c.placeOf(authorizerKey)))
 	}
 	return strings.Join(steps, "; ")
+}
+
+// listZooKeeperSettings returns the keys in c that apply only in ZooKeeper mode, each with
+// its line number.
+func listZooKeeperSettings(c *Config) []string {
+	var settings []string
+	for _, entry := range c.node().Props.EffectiveEntries() {
+		if strings.HasPrefix(entry.Key, "zookeeper.") || entry.Key == ibpKey || entry.Key == controlPlaneKey {
+			settings = append(settings, fmt.Sprintf("%s (line %d)", entry.Key, entry.KeyPos.Line))
+		}
+	}
+	return settings
 }

@@ -28,6 +28,7 @@ func brokerPreparationRules() []rule {
 func checkGeneratedIDs(f *facts) []violation {
 	var found []violation
 	for _, c := range f.zooKeeperBrokerConfigs() {
+		// In a file that Kafka rejects, the ID may be set but invalid or unresolved.
 		if c.ID < 0 && c.verdict.Refusal == nil {
 			found = append(found, violation{
 				nodeID:  noNode,
@@ -67,12 +68,15 @@ func checkMinimumProtocol(f *facts) []violation {
 func checkProtocolMatches(f *facts) []violation {
 	var found []violation
 	for _, c := range f.input.Configs {
-		mustRegister := c.Mode == ZooKeeperMigrating || (c.Mode == ZooKeeper && f.stage == PreMigration)
+		// Before the metadata is copied, even a broker without migration settings will
+		// have to register in ZooKeeper mode.
+		willMigrate := c.Mode == ZooKeeper && f.stage == PreMigration
+		mustRegister := c.Mode == ZooKeeperMigrating || willMigrate
 		if !mustRegister || !f.hasProtocolMismatch(c) {
 			continue
 		}
 
-		protocol, _ := c.interBrokerProtocol(f.input.Release)
+		protocol, _ := c.interBrokerProtocol(f.input.Release) // hasProtocolMismatch has validated it
 		found = append(found, violation{
 			nodeID: c.ID,
 			place:  c.placeOf(ibpKey),
@@ -95,6 +99,7 @@ func (f *facts) hasProtocolMismatch(c *Config) bool {
 		return false
 	}
 
+	// A protocol version that is too low to migrate at all is reported by other rules.
 	protocol, ok := c.interBrokerProtocol(f.input.Release)
 	return ok && protocol.Level >= release.LevelMigration && protocol.Level != f.metadataVersion
 }
@@ -170,18 +175,22 @@ func (f *facts) missingSettings(c *Config) []string {
 	if !c.isSet(listenerNamesKey) {
 		missing = append(missing, listenerNamesKey)
 	}
-
-	// The name of the listener is known only if a controller's file was given.
-	isListenerMapped := c.isSet(protocolMapKey)
-	if controllers := f.controllerConfigs(); len(controllers) > 0 {
-		if listeners := controllers[0].node().List(listenerNamesKey); len(listeners) > 0 {
-			isListenerMapped = c.hasProtocolFor(listeners[0])
-		}
-	}
-	if !isListenerMapped {
+	if !f.mapsControllerListener(c) {
 		missing = append(missing, "the controllers' listener in "+protocolMapKey)
 	}
 	return missing
+}
+
+// mapsControllerListener reports whether a broker has a security protocol for the
+// controllers' listener. The listener's name is known only if a controller's file was
+// given. Otherwise, any listener.security.protocol.map is assumed to contain it.
+func (f *facts) mapsControllerListener(broker *Config) bool {
+	if controllers := f.controllerConfigs(); len(controllers) > 0 {
+		if listeners := controllers[0].node().List(listenerNamesKey); len(listeners) > 0 {
+			return broker.hasProtocolFor(listeners[0])
+		}
+	}
+	return broker.isSet(protocolMapKey)
 }
 
 // checkListenerMap reports migrating brokers that have no security protocol for a
@@ -204,8 +213,7 @@ func checkListenerMap(f *facts) []violation {
 	return found
 }
 
-// checkBrokersRegistered reports brokers that should have registered by now. Brokers are
-// known from their configuration files or, failing that, from their log directories.
+// checkBrokersRegistered reports brokers that should have registered by now, once each.
 func checkBrokersRegistered(f *facts) []violation {
 	if f.log == nil {
 		return nil
@@ -213,23 +221,36 @@ func checkBrokersRegistered(f *facts) []violation {
 
 	var found []violation
 	reported := map[int32]bool{}
-	checkBroker := func(id int32, place finding.Place, fix string) {
-		if id < 0 || f.isRegistered(id) || reported[id] {
-			return
+	for _, broker := range f.expectedBrokers() {
+		if broker.id < 0 || f.isRegistered(broker.id) || reported[broker.id] {
+			continue
 		}
-		reported[id] = true
+		reported[broker.id] = true
 		found = append(found, violation{
-			nodeID:  id,
-			place:   place,
+			nodeID:  broker.id,
+			place:   broker.place,
 			message: "the broker has not registered with the controllers",
-			fix:     fix,
+			fix:     broker.fix,
 		})
 	}
+	return found
+}
 
+// An expectedBroker is a broker that should be registered at the current stage.
+type expectedBroker struct {
+	id    int32         // negative if unknown
+	place finding.Place // the file or directory that shows that the broker exists
+	fix   string        // what to do if the broker is not registered
+}
+
+// expectedBrokers returns the brokers that should be registered. They are known from their
+// configuration files or, failing that, from their log directories.
+func (f *facts) expectedBrokers() []expectedBroker {
+	var brokers []expectedBroker
 	for _, c := range f.input.Configs {
-		isKRaftBroker := c.Broker && c.Mode == KRaft
-		mustRegister := c.Mode == ZooKeeperMigrating || (isKRaftBroker && f.stage == DualWrite)
-		if !mustRegister {
+		// A KRaft broker cannot register until the metadata has been copied.
+		canRegisterInKRaft := c.Broker && c.Mode == KRaft && f.stage == DualWrite
+		if c.Mode != ZooKeeperMigrating && !canRegisterInKRaft {
 			continue
 		}
 
@@ -238,15 +259,15 @@ func checkBrokersRegistered(f *facts) []violation {
 		if c.verdict.Refusal != nil || f.hasProtocolMismatch(c) {
 			fix = "fix the broker's configuration errors listed in this report, and restart the broker"
 		}
-		checkBroker(c.ID, c.placeOf(migrationKey), fix)
+		brokers = append(brokers, expectedBroker{id: c.ID, place: c.placeOf(migrationKey), fix: fix})
 	}
 
 	const addSettings = "add " + migrationKey + "=true, " + votersKey + " and " + listenerNamesKey +
 		" to the broker's configuration, and restart the broker"
 	for _, dir := range f.input.Directories {
 		if id := nodeIDOf(dir); isZooKeeperDirectory(dir) && f.brokerConfig(id) == nil {
-			checkBroker(id, finding.Place{File: dir.Path}, addSettings)
+			brokers = append(brokers, expectedBroker{id: id, place: finding.Place{File: dir.Path}, fix: addSettings})
 		}
 	}
-	return found
+	return brokers
 }

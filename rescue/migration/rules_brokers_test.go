@@ -1,4 +1,8 @@
 // This file lists the cases of TestEveryRule for the rules about brokers.
+//
+// The keys of each table are rule slugs. A rule must be reported in every situation under
+// raised, and in none under notRaised. A configSpec is the path of a configuration file,
+// followed by edits: "-key" removes a key, and "key=value" appends a line.
 
 package migration_test
 
@@ -17,7 +21,7 @@ var brokerCases = map[string]ruleCases{
 		notRaised: []situation{
 			{name: "broker 0", stages: atNone, configs: []configSpec{{zkBroker, "-broker.id", "broker.id=0"}}},
 			{
-				name:    "node.id in its place",
+				name:    "node.id instead of broker.id",
 				stages:  atPreMigration,
 				configs: []configSpec{{zkBroker, "-broker.id", "node.id=4"}},
 			},
@@ -30,9 +34,9 @@ var brokerCases = map[string]ruleCases{
 	},
 	"ibp-too-low": {
 		raised: []situation{
-			{name: "3.3", stages: atNone, configs: []configSpec{{zkBroker, ibpIs + "3.3"}}},
+			{name: "protocol 3.3", stages: atNone, configs: []configSpec{{zkBroker, ibpIs + "3.3"}}},
 			{
-				name:    "3.3, while the controllers wait",
+				name:    "protocol 3.3 during pre-migration",
 				stages:  atPreMigration,
 				configs: []configSpec{{zkBroker, ibpIs + "3.3"}},
 			},
@@ -48,9 +52,9 @@ var brokerCases = map[string]ruleCases{
 				stages:  atNone,
 				configs: []configSpec{{zkBroker, "-inter.broker.protocol.version"}},
 			},
-			{name: "no version at all", stages: atNone, configs: []configSpec{{zkBroker, ibpIs + "x"}}},
+			{name: "an invalid version", stages: atNone, configs: []configSpec{{zkBroker, ibpIs + "x"}}},
 			{
-				name:    "a KRaft broker, which ignores it",
+				name:    "a KRaft broker ignores the setting",
 				stages:  atNone,
 				configs: []configSpec{{kraftBroker, ibpIs + "3.3"}},
 			},
@@ -59,7 +63,7 @@ var brokerCases = map[string]ruleCases{
 	"ibp-differs": {
 		raised: []situation{
 			{
-				name:    "a broker that migrates",
+				name:    "a migrating broker",
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker, ibpIs + "3.8"}},
 			},
@@ -77,7 +81,7 @@ var brokerCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:    "the same",
+				name:    "matching versions",
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker, ibpIs + "3.9"}},
 			},
@@ -92,12 +96,16 @@ var brokerCases = map[string]ruleCases{
 				configs: []configSpec{{zkBroker, "broker.id=5", ibpIs + "3.8"}},
 			},
 			{
-				name:    "a broker that has left ZooKeeper",
+				name:    "a broker that already runs in KRaft mode",
 				stages:  atDualWrite,
 				log:     convertBroker,
 				configs: []configSpec{{migratingBroker, ibpIs + "3.8"}},
 			},
-			{name: "too low anyway", stages: atPreMigration, configs: []configSpec{{zkBroker, ibpIs + "3.3"}}},
+			{
+				name:    "a version that ibp-too-low reports",
+				stages:  atPreMigration,
+				configs: []configSpec{{zkBroker, ibpIs + "3.3"}},
+			},
 			{name: "a KRaft broker", stages: atDualWrite, configs: []configSpec{{kraftBroker, ibpIs + "3.8"}}},
 		},
 	},
@@ -109,7 +117,7 @@ var brokerCases = map[string]ruleCases{
 				configs: []configSpec{{zkBroker, "log.dirs=/a,/b", ibpIs + "3.7-IV1"}},
 			},
 			{
-				name:    "an old protocol, while the controllers wait",
+				name:    "an old protocol during pre-migration",
 				stages:  atPreMigration,
 				configs: []configSpec{{zkBroker, "log.dirs=/a,/b", ibpIs + "3.6"}},
 			},
@@ -127,13 +135,13 @@ var brokerCases = map[string]ruleCases{
 				configs: []configSpec{{zkBroker, "log.dirs=/a,/b", ibpIs + "3.7-IV2"}},
 			},
 			{
-				name:    "the first release that supports it",
+				name:    "the first release that can migrate JBOD",
 				stages:  atNone,
 				configs: []configSpec{{zkBroker, "log.dirs=/a,/b", ibpIs + "3.7-IV2"}},
 				release: release.V3_7,
 			},
 			{
-				name:    "one directory, with a comma",
+				name:    "one directory with a trailing comma",
 				stages:  atNone,
 				configs: []configSpec{{zkBroker, "log.dirs=/a, ", ibpIs + "3.6"}},
 			},
@@ -157,7 +165,7 @@ var brokerCases = map[string]ruleCases{
 				configs: []configSpec{{migratingBroker, "-listener.security.protocol.map"}},
 			},
 			{
-				name:    "the second name",
+				name:    "the second listener is not in the map",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingBroker, "controller.listener.names=CONTROLLER,SECOND"}},
 			},
@@ -168,10 +176,7 @@ var brokerCases = map[string]ruleCases{
 				name:   "in the map, in lowercase",
 				stages: duringMigration,
 				configs: []configSpec{
-					{
-						migratingBroker,
-						"listener.security.protocol.map=PLAINTEXT:PLAINTEXT , controller : PLAINTEXT",
-					},
+					{migratingBroker, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT , controller : PLAINTEXT"},
 				},
 			},
 			{
@@ -182,7 +187,7 @@ var brokerCases = map[string]ruleCases{
 				},
 			},
 			{
-				name:    "a KRaft broker, to whose map Kafka adds it",
+				name:    "a KRaft broker, for which Kafka adds the entry",
 				stages:  duringMigration,
 				configs: []configSpec{{kraftBroker, "-listener.security.protocol.map"}},
 			},
@@ -216,12 +221,16 @@ var brokerCases = map[string]ruleCases{
 		},
 	},
 	"broker-fenced": {
-		raised: []situation{{name: "not up", stages: afterCopy, log: func(l *logBuilder) { l.fencedBroker(1) }}},
+		raised: []situation{{name: "fenced", stages: afterCopy, log: func(l *logBuilder) { l.fencedBroker(1) }}},
 		notRaised: []situation{
-			{name: "up", stages: afterCopy},
-			{name: "up again", stages: atDualWrite, log: func(l *logBuilder) { l.fencedBroker(1).zkBroker(1) }},
+			{name: "never fenced", stages: afterCopy},
 			{
-				name:   "before brokers serve",
+				name:   "registered again after fencing",
+				stages: atDualWrite,
+				log:    func(l *logBuilder) { l.fencedBroker(1).zkBroker(1) },
+			},
+			{
+				name:   "fenced before the metadata is copied",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.fencedBroker(1) },
 			},
@@ -233,33 +242,33 @@ var brokerCases = map[string]ruleCases{
 var brokerModeCases = map[string]ruleCases{
 	"broker-not-prepared": {
 		raised: []situation{
-			{name: "as it was on ZooKeeper", stages: atPreMigration, configs: []configSpec{{zkBroker}}},
+			{name: "no migration settings", stages: atPreMigration, configs: []configSpec{{zkBroker}}},
 			{
-				name:    "the flag is off",
+				name:    "migration explicitly disabled",
 				stages:  atPreMigration,
-				configs: []configSpec{{migratingBroker, "zookeeper.metadata.migration.enable=false"}},
+				configs: []configSpec{{migratingBroker, disableMigration}},
 			},
 			{
-				name:    "the controllers do not know it",
+				name:    "an unregistered broker",
 				stages:  atDualWrite,
 				configs: []configSpec{{zkBroker, "broker.id=5"}},
 			},
 		},
 		notRaised: []situation{
-			{name: "prepared", stages: duringMigration, configs: []configSpec{{migratingBroker}}},
+			{name: "all migration settings", stages: duringMigration, configs: []configSpec{{migratingBroker}}},
 			{
 				name:    "a KRaft broker",
 				stages:  duringMigration,
 				configs: []configSpec{{kraftBroker, "-node.id", "node.id=5"}},
 			},
-			{name: "one that is known", stages: atDualWrite, configs: []configSpec{{zkBroker}}},
+			{name: "a registered broker", stages: atDualWrite, configs: []configSpec{{zkBroker}}},
 			{
 				name:    "an ID from a config provider",
 				stages:  atDualWrite,
 				configs: []configSpec{{zkBroker, "broker.id=${env:ID}", envProvider, envProviderClass}},
 			},
 			{
-				name:   "a flag from a config provider",
+				name:   "migration setting from a config provider",
 				stages: atPreMigration,
 				configs: []configSpec{
 					{
@@ -274,14 +283,18 @@ var brokerModeCases = map[string]ruleCases{
 	},
 	"broker-not-registered": {
 		raised: []situation{
-			{name: "ready", stages: duringMigration, configs: []configSpec{{migratingBroker, "broker.id=5"}}},
+			{
+				name:    "a migrating broker",
+				stages:  duringMigration,
+				configs: []configSpec{{migratingBroker, "broker.id=5"}},
+			},
 			{
 				name:    "in KRaft mode",
 				stages:  atDualWrite,
 				configs: []configSpec{{kraftBroker, "-node.id", "node.id=5"}},
 			},
 			{
-				name:   "a directory of ZooKeeper",
+				name:   "the directory of a ZooKeeper broker",
 				stages: duringMigration,
 				dirs:   []metaprops.Directory{zkDirectory(7, "")},
 			},
@@ -293,14 +306,18 @@ var brokerModeCases = map[string]ruleCases{
 				log:     func(l *logBuilder) { l.zkBroker(1).zkBroker(5) },
 				configs: []configSpec{{migratingBroker}, {migratingBroker, "broker.id=5"}},
 			},
-			{name: "not to register yet", stages: atPreMigration, configs: []configSpec{{kraftBroker}}},
 			{
-				name:   "a directory of KRaft",
+				name:    "a KRaft broker before the metadata is copied",
+				stages:  atPreMigration,
+				configs: []configSpec{{kraftBroker}},
+			},
+			{
+				name:   "the directory of a KRaft node",
 				stages: duringMigration,
 				dirs:   []metaprops.Directory{kraftDirectory(7)},
 			},
 			{
-				name:    "known by its configuration",
+				name:    "a directory whose broker has no migration settings",
 				stages:  atPreMigration,
 				configs: []configSpec{{zkBroker, "broker.id=7"}},
 				dirs:    []metaprops.Directory{zkDirectory(7, "")},
@@ -319,10 +336,10 @@ var brokerModeCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{name: "on ZooKeeper", stages: atPreMigration, configs: []configSpec{{migratingBroker}}},
-			{name: "the copy is done", stages: atDualWrite, configs: []configSpec{{kraftBroker}}},
+			{name: "after the metadata is copied", stages: atDualWrite, configs: []configSpec{{kraftBroker}}},
 			{name: "a controller", stages: atPreMigration, configs: []configSpec{{plainController}}},
 			{
-				name:    "both, which has a rule of its own",
+				name:    "a combined node, which controller-combined reports",
 				stages:  atPreMigration,
 				configs: []configSpec{{plainController, "process.roles=broker,controller"}},
 			},
@@ -330,19 +347,28 @@ var brokerModeCases = map[string]ruleCases{
 	},
 	"broker-on-zookeeper": {
 		raised: []situation{
-			{name: "nothing is known of its configuration", stages: atDualWrite},
+			{name: "no configuration file", stages: atDualWrite},
 			{
-				name:    "it is converted, and not restarted",
+				name:    "configured for KRaft but not restarted",
 				stages:  atDualWrite,
 				configs: []configSpec{{kraftBroker}},
 			},
-			{name: "one of two", stages: atDualWrite, log: func(l *logBuilder) { l.kraftBroker(1).zkBroker(2) }},
+			{
+				name:   "one of two brokers",
+				stages: atDualWrite,
+				log:    func(l *logBuilder) { l.kraftBroker(1).zkBroker(2) },
+			},
 		},
 		notRaised: []situation{
-			{name: "restarted", stages: atDualWrite, log: convertBroker, configs: []configSpec{{kraftBroker}}},
+			{
+				name:    "restarted in KRaft mode",
+				stages:  atDualWrite,
+				log:     convertBroker,
+				configs: []configSpec{{kraftBroker}},
+			},
 			{name: "unregistered", stages: atDualWrite, log: func(l *logBuilder) { l.zkBroker(1).unregister(1) }},
 			{
-				name:   "expected before the copy",
+				name:   "before the metadata is copied",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.zkBroker(1) },
 			},
@@ -351,7 +377,7 @@ var brokerModeCases = map[string]ruleCases{
 	"broker-left-behind": {
 		raised: []situation{{name: "on ZooKeeper", stages: atFinalised}},
 		notRaised: []situation{
-			{name: "restarted", stages: atFinalised, log: convertBroker},
+			{name: "restarted in KRaft mode", stages: atFinalised, log: convertBroker},
 			{name: "not finalized yet", stages: atDualWrite},
 		},
 	},
@@ -382,9 +408,13 @@ var brokerModeCases = map[string]ruleCases{
 				log:     convertBroker,
 				configs: []configSpec{{kraftBroker}},
 			},
-			{name: "known by its registration", stages: afterCopy, configs: []configSpec{{migratingBroker}}},
 			{
-				name:    "an unregistered broker, and it may still come",
+				name:    "a broker that still runs in ZooKeeper mode",
+				stages:  afterCopy,
+				configs: []configSpec{{migratingBroker}},
+			},
+			{
+				name:    "an unregistered broker that can still register",
 				stages:  atDualWrite,
 				configs: []configSpec{{migratingBroker, "broker.id=5"}},
 			},

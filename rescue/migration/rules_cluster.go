@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -123,33 +124,46 @@ func checkNodeIDConflicts(f *facts) []violation {
 	}
 
 	var found []violation
-	checkBroker := func(id int32, place finding.Place) {
-		if id < 0 || !controllerIDs[id] {
-			return
+	reported := map[int32]bool{}
+	for _, broker := range f.locateZooKeeperBrokers() {
+		if broker.id < 0 || !controllerIDs[broker.id] || reported[broker.id] {
+			continue
 		}
-		delete(controllerIDs, id) // Report each ID only once.
+		reported[broker.id] = true
 		found = append(found, violation{
-			nodeID:  id,
-			place:   place,
-			message: fmt.Sprintf("broker %d and a controller have the same ID", id),
+			nodeID:  broker.id,
+			place:   broker.place,
+			message: fmt.Sprintf("broker %d and a controller have the same ID", broker.id),
 			fix:     "reformat the controllers with node IDs that no broker uses; the brokers must keep their IDs",
 		})
-	}
-
-	for _, c := range f.zooKeeperBrokerConfigs() {
-		checkBroker(c.ID, c.placeOf(brokerIDKey))
-	}
-	for _, id := range f.zooKeeperBrokers() {
-		checkBroker(id, f.brokerRegistrations[id].place())
-	}
-	for _, dir := range sliceutil.Filter(f.input.Directories, isZooKeeperDirectory) {
-		checkBroker(nodeIDOf(dir), finding.Place{File: dir.Path})
 	}
 	return found
 }
 
-// checkZooKeeperConnect reports nodes whose zookeeper.connect differs from that of the
-// first node that has a known value.
+// A brokerLocation is a place in the input that contains the ID of a broker.
+type brokerLocation struct {
+	id    int32 // negative if unknown
+	place finding.Place
+}
+
+// locateZooKeeperBrokers returns the configuration files, registrations and log directories
+// of the brokers in ZooKeeper mode, in that order. A broker can be listed several times.
+func (f *facts) locateZooKeeperBrokers() []brokerLocation {
+	var locations []brokerLocation
+	for _, c := range f.zooKeeperBrokerConfigs() {
+		locations = append(locations, brokerLocation{id: c.ID, place: c.placeOf(brokerIDKey)})
+	}
+	for _, id := range f.zooKeeperBrokers() {
+		locations = append(locations, brokerLocation{id: id, place: f.brokerRegistrations[id].place()})
+	}
+	for _, dir := range sliceutil.Filter(f.input.Directories, isZooKeeperDirectory) {
+		locations = append(locations, brokerLocation{id: nodeIDOf(dir), place: finding.Place{File: dir.Path}})
+	}
+	return locations
+}
+
+// checkZooKeeperConnect reports nodes whose zookeeper.connect differs from the first
+// node's. It skips nodes whose value is missing or comes from a config provider.
 func checkZooKeeperConnect(f *facts) []violation {
 	configs := sliceutil.Filter(f.configsUsingZooKeeper(), func(c *Config) bool {
 		return c.value(connectKey) != "" && !hasReference(c.value(connectKey))
@@ -174,6 +188,7 @@ func checkZooKeeperConnect(f *facts) []violation {
 }
 
 // normalizeConnect sorts and deduplicates the servers in a value of zookeeper.connect.
+// For example, "b:2181, a:2181/kafka" becomes "a:2181,b:2181/kafka".
 func normalizeConnect(connect string) string {
 	serverList, chroot, _ := strings.Cut(connect, "/")
 	servers := sliceutil.Map(strings.Split(serverList, ","), strings.TrimSpace)
@@ -199,18 +214,9 @@ func checkUnfinishedTransfer(f *facts) []violation {
 // checkUnregisteredReplicas reports brokers that host replicas but are not registered.
 // Either the migration is waiting for such a broker, or the broker no longer exists.
 func checkUnregisteredReplicas(f *facts) []violation {
-	replicaCounts := map[int32]int{}
-	for _, name := range f.img.Topics.Names() {
-		for partition := range f.img.Topics.ByName(name).Partitions() {
-			for _, id := range partition.Replicas {
-				if !f.isRegistered(id) {
-					replicaCounts[id]++
-				}
-			}
-		}
-	}
-
-	return sliceutil.Map(sliceutil.SortedKeys(replicaCounts), func(id int32) violation {
+	replicaCounts := countReplicasByBroker(&f.img.Topics)
+	unregistered := sliceutil.Reject(sliceutil.SortedKeys(replicaCounts), f.isRegistered)
+	return sliceutil.Map(unregistered, func(id int32) violation {
 		return violation{
 			nodeID: id,
 			place:  f.logPlace(),
@@ -219,4 +225,15 @@ func checkUnregisteredReplicas(f *facts) []violation {
 			fix: "start the broker, or reassign its replicas with kafka-reassign-partitions.sh",
 		}
 	})
+}
+
+// countReplicasByBroker maps a broker ID to the number of replicas assigned to the broker.
+func countReplicasByBroker(topics *image.Topics) map[int32]int {
+	counts := map[int32]int{}
+	for _, partition := range topics.All() {
+		for _, id := range partition.Replicas {
+			counts[id]++
+		}
+	}
+	return counts
 }

@@ -80,6 +80,7 @@ func checkVotersRegistered(f *facts) []violation {
 		return nil
 	}
 
+	// Point at the line that lists the voters, if any file has one.
 	place := f.logPlace()
 	if c, ok := sliceutil.Find(f.input.Configs, func(c *Config) bool { return c.isSet(votersKey) }); ok {
 		place = c.placeOf(votersKey)
@@ -136,7 +137,8 @@ func describeVoterRestart(c *Config) string {
 }
 
 // checkEarlyFinalization reports voters that could finalize the migration while brokers
-// still depend on ZooKeeper.
+// still depend on ZooKeeper. Unlike the findings of checkPendingFinalization, these are
+// blockers.
 func checkEarlyFinalization(f *facts) []violation {
 	if !f.isHybrid() {
 		return nil
@@ -145,7 +147,7 @@ func checkEarlyFinalization(f *facts) []violation {
 }
 
 // checkPendingFinalization reports voters that could finalize the migration now that all
-// brokers run in KRaft mode.
+// brokers run in KRaft mode. That may be intended, so the findings are only warnings.
 func checkPendingFinalization(f *facts) []violation {
 	if f.isHybrid() {
 		return nil
@@ -197,16 +199,16 @@ func checkEncoderSecret(f *facts) []violation {
 	var found []violation
 	for _, c := range f.configsInMode(KRaftMigrating) {
 		secret := c.value(encoderSecretKey)
+		// An unresolved config provider reference could have any value.
 		mayMatch := secret == brokerSecret || hasReference(secret) || hasReference(brokerSecret)
-
-		var mismatch string
-		switch {
-		case !c.isSet(encoderSecretKey):
-			mismatch = "is not set on this controller but is set in"
-		case mayMatch:
+		isSet := c.isSet(encoderSecretKey)
+		if isSet && mayMatch {
 			continue
-		default:
-			mismatch = "differs from"
+		}
+
+		mismatch := "differs from"
+		if !isSet {
+			mismatch = "is not set on this controller but is set in"
 		}
 		found = append(found, violation{
 			nodeID:   c.ID,

@@ -1,25 +1,31 @@
+// This file lists the cases of TestEveryRule for the rules about controllers.
+//
+// The keys of each table are rule slugs. A rule must be reported in every situation under
+// raised, and in none under notRaised. A configSpec is the path of a configuration file,
+// followed by edits: "-key" removes a key, and "key=value" appends a line.
+
 package migration_test
 
-// controllerCases lists the cases of TestEveryRule for the rules about controllers.
+// controllerCases covers the rules about the settings and registrations of controllers.
 var controllerCases = map[string]ruleCases{
 	"controller-flag-missing": {
 		raised: []situation{
-			{name: "no flag", stages: atNone, configs: []configSpec{{zkBroker}, {plainController}}},
+			{name: "migration setting missing", stages: atNone, configs: []configSpec{{zkBroker}, {plainController}}},
 			{
-				name:    "the flag is off",
+				name:    "migration explicitly disabled",
 				stages:  atPreMigration,
-				configs: []configSpec{{migratingController, "zookeeper.metadata.migration.enable=false"}},
+				configs: []configSpec{{migratingController, disableMigration}},
 			},
 		},
 		notRaised: []situation{
-			{name: "the flag", stages: atPreMigration, configs: []configSpec{{migratingController}}},
+			{name: "migration enabled", stages: atPreMigration, configs: []configSpec{{migratingController}}},
 			{
-				name:    "the flag in capitals",
+				name:    "migration enabled in uppercase",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingController, "zookeeper.metadata.migration.enable=TRUE"}},
 			},
 			{
-				name:   "a flag from a config provider",
+				name:   "migration setting from a config provider",
 				stages: atPreMigration,
 				configs: []configSpec{
 					{
@@ -31,7 +37,7 @@ var controllerCases = map[string]ruleCases{
 				},
 			},
 			{
-				name:    "no migration",
+				name:    "a cluster created in KRaft mode",
 				stages:  atNone,
 				log:     bootstrapInKRaft,
 				configs: []configSpec{{plainController}},
@@ -59,13 +65,13 @@ var controllerCases = map[string]ruleCases{
 				configs: []configSpec{{migratingController}, {kraftBroker}, {migratingBroker}},
 			},
 			{
-				name:    "no migration",
+				name:    "a cluster created in KRaft mode",
 				stages:  atNone,
 				log:     bootstrapInKRaft,
 				configs: []configSpec{{plainController, "process.roles=broker,controller"}},
 			},
 			{
-				name:    "the copy is done",
+				name:    "after the metadata is copied",
 				stages:  atDualWrite,
 				configs: []configSpec{{migratingController, "process.roles=broker,controller"}},
 			},
@@ -74,7 +80,7 @@ var controllerCases = map[string]ruleCases{
 	"controller-not-registered": {
 		raised: []situation{
 			{
-				name:   "two of three",
+				name:   "two of three voters unregistered",
 				stages: atPreMigration,
 				configs: []configSpec{
 					{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1,3002@h:1"},
@@ -82,21 +88,21 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 		notRaised: []situation{
-			{name: "all of one", stages: atPreMigration, configs: []configSpec{{migratingController}}},
+			{name: "the only voter registered", stages: atPreMigration, configs: []configSpec{{migratingController}}},
 			{
-				name:    "all of two",
+				name:    "both voters registered",
 				stages:  atPreMigration,
 				log:     func(l *logBuilder) { l.readyController(3001) },
 				configs: []configSpec{{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1"}},
 			},
 			{
-				name:    "before controllers registered",
+				name:    "metadata.version without controller registration",
 				stages:  atPreMigration,
 				log:     func(l *logBuilder) { l.metadataVersion(level36) },
 				configs: []configSpec{{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1"}},
 			},
 			{
-				name:    "the copy is done",
+				name:    "after the metadata is copied",
 				stages:  atDualWrite,
 				configs: []configSpec{{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1"}},
 			},
@@ -107,7 +113,7 @@ var controllerCases = map[string]ruleCases{
 			{
 				name:   "zkMigrationReady is false",
 				stages: atPreMigration,
-				log:    func(l *logBuilder) { l.unreadyController(3000) },
+				log:    func(l *logBuilder) { l.unreadyController(controllerID) },
 			},
 		},
 		notRaised: []situation{
@@ -118,31 +124,31 @@ var controllerCases = map[string]ruleCases{
 	"controller-would-finalise": {
 		raised: []situation{
 			{
-				name:    "a configuration without the flag",
+				name:    "configured without the migration",
 				stages:  atDualWrite,
 				configs: []configSpec{{plainController}},
 			},
 			{
-				name:   "a registration without it",
+				name:   "registered without the migration",
 				stages: atDualWrite,
-				log:    func(l *logBuilder) { l.unreadyController(3000) },
+				log:    func(l *logBuilder) { l.unreadyController(controllerID) },
 			},
 		},
 		notRaised: []situation{
-			{name: "the flag is there", stages: atDualWrite, configs: []configSpec{{migratingController}}},
+			{name: "migration enabled", stages: atDualWrite, configs: []configSpec{{migratingController}}},
 			{
 				name:    "an observer",
 				stages:  atDualWrite,
 				configs: []configSpec{{plainController, "node.id=3005"}},
 			},
 			{
-				name:    "all brokers have left",
+				name:    "all brokers in KRaft mode",
 				stages:  atDualWrite,
 				log:     convertBroker,
 				configs: []configSpec{{plainController}},
 			},
 			{
-				name:   "a flag from a config provider",
+				name:   "migration setting from a config provider",
 				stages: atDualWrite,
 				configs: []configSpec{
 					{
@@ -158,20 +164,20 @@ var controllerCases = map[string]ruleCases{
 	"finalising-has-begun": {
 		raised: []situation{
 			{
-				name:    "a configuration without the flag",
+				name:    "configured without the migration",
 				stages:  atDualWrite,
 				log:     convertBroker,
 				configs: []configSpec{{plainController}},
 			},
 			{
-				name:   "a registration without it",
+				name:   "registered without the migration",
 				stages: atDualWrite,
-				log:    func(l *logBuilder) { l.kraftBroker(1).unreadyController(3000) },
+				log:    func(l *logBuilder) { l.kraftBroker(1).unreadyController(controllerID) },
 			},
 		},
 		notRaised: []situation{
 			{
-				name:    "the flag is there",
+				name:    "migration enabled",
 				stages:  atDualWrite,
 				log:     convertBroker,
 				configs: []configSpec{{migratingController}},
@@ -203,17 +209,17 @@ var controllerCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:    "the same",
+				name:    "the same secret",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingBroker}, {migratingController}},
 			},
 			{
-				name:    "brokers have none",
+				name:    "brokers have no secret",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingBroker, "-password.encoder.secret"}, {migratingController}},
 			},
 			{
-				name:    "a controller without the flag",
+				name:    "a controller without the migration",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingBroker}, {plainController}},
 			},
@@ -222,12 +228,7 @@ var controllerCases = map[string]ruleCases{
 				stages: atPreMigration,
 				configs: []configSpec{
 					{migratingBroker},
-					{
-						migratingController,
-						"password.encoder.secret=${env:SECRET}",
-						envProvider,
-						envProviderClass,
-					},
+					{migratingController, "password.encoder.secret=${env:SECRET}", envProvider, envProviderClass},
 				},
 			},
 		},
@@ -252,7 +253,7 @@ var controllerCases = map[string]ruleCases{
 				configs: []configSpec{{migratingBroker}, {migratingController}},
 			},
 			{
-				name:   "brokers have none",
+				name:   "brokers have no authorizer",
 				stages: duringMigration,
 				configs: []configSpec{
 					{migratingBroker, "-authorizer.class.name"},
@@ -265,7 +266,7 @@ var controllerCases = map[string]ruleCases{
 				configs: []configSpec{{kraftBroker}, {migratingController, "-authorizer.class.name"}},
 			},
 			{
-				name:    "it is a broker that has none",
+				name:    "only a KRaft broker lacks an authorizer",
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker}, {kraftBroker, "-authorizer.class.name"}},
 			},
@@ -274,19 +275,19 @@ var controllerCases = map[string]ruleCases{
 	"zookeeper-leftover": {
 		raised: []situation{
 			{
-				name:    "on a broker",
+				name:    "zookeeper.connect on a broker",
 				stages:  afterCopy,
 				configs: []configSpec{{kraftBroker, "zookeeper.connect=h:1"}},
 			},
 			{
-				name:    "on a controller",
+				name:    "zookeeper.connect on a controller",
 				stages:  atFinalised,
 				configs: []configSpec{{plainController, "zookeeper.connect=h:1"}},
 			},
 			{
-				name:    "the flag",
+				name:    "the migration setting on a controller",
 				stages:  atFinalised,
-				configs: []configSpec{{plainController, "zookeeper.metadata.migration.enable=false"}},
+				configs: []configSpec{{plainController, disableMigration}},
 			},
 		},
 		notRaised: []situation{
@@ -296,7 +297,11 @@ var controllerCases = map[string]ruleCases{
 				configs: []configSpec{{migratingController}},
 			},
 			{name: "a broker on ZooKeeper", stages: afterCopy, configs: []configSpec{{migratingBroker}}},
-			{name: "cleaned", stages: atFinalised, configs: []configSpec{{kraftBroker}, {plainController}}},
+			{
+				name:    "all ZooKeeper settings removed",
+				stages:  atFinalised,
+				configs: []configSpec{{kraftBroker}, {plainController}},
+			},
 		},
 	},
 }

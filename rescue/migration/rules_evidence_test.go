@@ -1,4 +1,8 @@
 // This file lists the cases of TestEveryRule for the rules about the input and the cluster.
+//
+// The keys of each table are rule slugs. A rule must be reported in every situation under
+// raised, and in none under notRaised. A configSpec is the path of a configuration file,
+// followed by edits: "-key" removes a key, and "key=value" appends a line.
 
 package migration_test
 
@@ -13,11 +17,11 @@ func upgradeToKafka4(l *logBuilder) {
 	l.kraftBroker(1).metadataVersion(level41)
 }
 
-// evidenceCases covers the rules about the logs and configuration files themselves.
-var evidenceCases = map[string]ruleCases{
+// inputCases covers the rules about the logs and configuration files themselves.
+var inputCases = map[string]ruleCases{
 	"log-damaged": {
 		raised: []situation{
-			{name: "a broken batch", stages: anyStage, log: corruptBatch},
+			{name: "a corrupt batch", stages: anyStage, log: corruptBatch},
 			{
 				name:   "a partition of an unknown topic",
 				stages: onceStarted,
@@ -47,7 +51,7 @@ var evidenceCases = map[string]ruleCases{
 		notRaised: []situation{
 			{name: "a copy that is behind", stages: onceStarted, copies: laggingCopies},
 			{
-				name:   "a copy that is the same",
+				name:   "an identical copy",
 				stages: onceStarted,
 				copies: func(l *logBuilder) []*metalog.Log { return l.openAt("same") },
 			},
@@ -61,7 +65,7 @@ var evidenceCases = map[string]ruleCases{
 				configs: []configSpec{{zkBroker, "num.io.threads=0"}},
 			},
 			{
-				name:    "a broker that migrates",
+				name:    "a migrating broker",
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker, "num.io.threads=0"}},
 			},
@@ -79,7 +83,7 @@ var evidenceCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:    "the lowest value that is taken",
+				name:    "the lowest valid value",
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker, "num.io.threads=1"}},
 			},
@@ -91,7 +95,7 @@ var evidenceCases = map[string]ruleCases{
 				},
 			},
 			{
-				name:    "a cluster that has left the release",
+				name:    "a cluster that already runs Kafka 4",
 				stages:  atFinalised,
 				log:     upgradeToKafka4,
 				configs: []configSpec{{kraftBroker, "num.io.threads=0"}},
@@ -101,19 +105,19 @@ var evidenceCases = map[string]ruleCases{
 	"config-unresolved": {
 		raised: []situation{
 			{
-				name:    "a number",
+				name:    "a reference in a numeric setting",
 				stages:  atNone,
 				configs: []configSpec{{zkBroker, "num.io.threads=${env:N}", envProvider, envProviderClass}},
 			},
 			{
-				name:   "a number",
+				name:   "a reference in a numeric setting",
 				stages: duringMigration,
 				configs: []configSpec{
 					{migratingBroker, "num.io.threads=${env:N}", envProvider, envProviderClass},
 				},
 			},
 			{
-				name:    "a number",
+				name:    "a reference in a numeric setting",
 				stages:  atFinalised,
 				log:     convertBroker,
 				configs: []configSpec{{kraftBroker, "num.io.threads=${env:N}", envProvider, envProviderClass}},
@@ -121,14 +125,14 @@ var evidenceCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:   "a text, which any reference could be",
+				name:   "a reference in a setting that accepts any text",
 				stages: duringMigration,
 				configs: []configSpec{
 					{migratingBroker, "client.quota.callback.x=${env:N}", envProvider, envProviderClass},
 				},
 			},
 			{
-				name:    "a wrong number beside a provider",
+				name:    "an invalid number in a file that declares a provider",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingBroker, "num.io.threads=0", envProvider, envProviderClass}},
 			},
@@ -137,23 +141,23 @@ var evidenceCases = map[string]ruleCases{
 	"copy-given-up": {
 		raised: []situation{
 			{
-				name:   "the only one",
+				name:   "the only attempt was aborted",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1).abort("no leader") },
 			},
 			{
-				name:   "the first of two",
+				name:   "one of two attempts was aborted",
 				stages: atDualWrite,
 				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1).abort("") },
 			},
 		},
 		notRaised: []situation{
 			{
-				name:   "another transaction",
+				name:   "an unrelated transaction",
 				stages: duringMigration,
 				log:    func(l *logBuilder) { l.begin("Bootstrap records").topic("b", 1).abort("") },
 			},
-			{name: "an abort of nothing", stages: duringMigration, log: func(l *logBuilder) { l.abort("?") }},
+			{name: "abort without a transaction", stages: duringMigration, log: func(l *logBuilder) { l.abort("?") }},
 		},
 	},
 }
@@ -162,20 +166,20 @@ var evidenceCases = map[string]ruleCases{
 var clusterCases = map[string]ruleCases{
 	"release-cannot-migrate": {
 		raised: []situation{
-			{name: "4.0", stages: atNone, configs: []configSpec{{zkBroker}}, release: release.V4_0},
-			{name: "4.0", stages: duringMigration, release: release.V4_0},
+			{name: "Kafka 4.0", stages: atNone, configs: []configSpec{{zkBroker}}, release: release.V4_0},
+			{name: "Kafka 4.0", stages: duringMigration, release: release.V4_0},
 		},
 		notRaised: []situation{
 			{name: "the lowest supported version", stages: duringMigration, release: release.V3_4},
 			{name: "the highest supported version", stages: atNone, configs: []configSpec{{zkBroker}}},
-			{name: "born in KRaft", stages: atNone, log: bootstrapInKRaft, release: release.V4_0},
+			{name: "created in KRaft mode", stages: atNone, log: bootstrapInKRaft, release: release.V4_0},
 			{name: "already finalized", stages: atFinalised, release: release.V4_0},
 		},
 	},
 	"born-in-kraft": {
 		raised: []situation{
 			{
-				name:    "a controller with the flag",
+				name:    "a controller with the migration enabled",
 				stages:  atNone,
 				log:     bootstrapInKRaft,
 				configs: []configSpec{{migratingController}},
@@ -189,14 +193,14 @@ var clusterCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:    "a controller without it",
+				name:    "a controller without the migration",
 				stages:  atNone,
 				log:     bootstrapInKRaft,
 				configs: []configSpec{{plainController}, {kraftBroker}},
 			},
 			{name: "no log was given", stages: atNone, configs: []configSpec{{migratingController}}},
 			{
-				name:           "formatted only",
+				name:           "formatted but never started",
 				stages:         atNone,
 				formattedLevel: level39,
 				configs:        []configSpec{{migratingController}, {zkBroker}},
@@ -206,13 +210,13 @@ var clusterCases = map[string]ruleCases{
 	"metadata-version-too-low": {
 		raised: []situation{
 			{
-				name:           "formatted",
+				name:           "formatted with 3.3",
 				stages:         atNone,
 				formattedLevel: level33,
 				configs:        []configSpec{{migratingController}, {zkBroker}},
 			},
 			{
-				name:   "the controllers wait",
+				name:   "started with 3.3",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.metadataVersion(level33) },
 			},
@@ -236,7 +240,7 @@ var clusterCases = map[string]ruleCases{
 				configs:        []configSpec{{kraftBroker}},
 			},
 			{
-				name:    "nothing shows the level",
+				name:    "unknown metadata.version",
 				stages:  atNone,
 				configs: []configSpec{{migratingController}, {zkBroker}},
 			},
@@ -247,7 +251,7 @@ var clusterCases = map[string]ruleCases{
 			{
 				name:    "a broker of another cluster",
 				stages:  atNone,
-				log:     func(*logBuilder) {},
+				log:     func(*logBuilder) {}, // At stage None, a log exists only if this is set.
 				configs: []configSpec{{zkBroker}},
 				dirs:    []metaprops.Directory{zkDirectory(1, corpusClusterID)},
 			},
@@ -275,7 +279,7 @@ var clusterCases = map[string]ruleCases{
 				dirs:   []metaprops.Directory{zkDirectory(1, "")},
 			},
 			{
-				name:   "the other is too late to matter",
+				name:   "another cluster ID after finalization",
 				stages: atFinalised,
 				dirs:   []metaprops.Directory{zkDirectory(1, corpusClusterID)},
 			},
@@ -296,7 +300,7 @@ var clusterCases = map[string]ruleCases{
 			},
 			{name: "in a registration", stages: duringMigration, log: func(l *logBuilder) { l.zkBroker(3000) }},
 			{
-				name:   "of a controller that is no voter yet",
+				name:   "the ID of a controller that is not a voter",
 				stages: atPreMigration,
 				configs: []configSpec{
 					{zkBroker, "-broker.id", "broker.id=7"},
@@ -312,13 +316,13 @@ var clusterCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:    "IDs of their own",
+				name:    "distinct IDs",
 				stages:  atNone,
 				configs: []configSpec{{zkBroker}, {migratingController}},
 				dirs:    []metaprops.Directory{zkDirectory(1, corpusClusterID)},
 			},
 			{
-				name:    "no ID at all",
+				name:    "a broker without an ID",
 				stages:  atNone,
 				configs: []configSpec{{zkBroker, "-broker.id"}, {migratingController}},
 			},
@@ -333,7 +337,7 @@ var clusterCases = map[string]ruleCases{
 				log:    func(l *logBuilder) { l.kraftBroker(3000) },
 			},
 			{
-				name:   "a KRaft broker with both roles",
+				name:   "the ID of a KRaft broker",
 				stages: atNone,
 				configs: []configSpec{
 					{zkBroker, "-broker.id", "broker.id=5"},
@@ -353,7 +357,7 @@ var clusterCases = map[string]ruleCases{
 				},
 			},
 			{
-				name:   "another path",
+				name:   "another chroot path",
 				stages: duringMigration,
 				configs: []configSpec{
 					{migratingBroker},
@@ -361,7 +365,7 @@ var clusterCases = map[string]ruleCases{
 				},
 			},
 			{
-				name:   "one server less",
+				name:   "one server missing",
 				stages: duringMigration,
 				configs: []configSpec{
 					{migratingBroker, "zookeeper.connect=a:1,b:2"},
@@ -371,7 +375,7 @@ var clusterCases = map[string]ruleCases{
 		},
 		notRaised: []situation{
 			{
-				name:   "another order",
+				name:   "the same servers in another order",
 				stages: duringMigration,
 				configs: []configSpec{
 					{migratingBroker, "zookeeper.connect=a:1, b:2/k"},
@@ -393,37 +397,41 @@ var clusterCases = map[string]ruleCases{
 	"copy-unfinished": {
 		raised: []situation{
 			{
-				name:   "records so far",
+				name:   "an open copy transaction",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1) },
 			},
 		},
 		notRaised: []situation{
 			{
-				name:   "another transaction",
+				name:   "an unrelated transaction",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.begin("Bootstrap records").topic("b", 1) },
 			},
 			{
-				name:   "given up",
+				name:   "an aborted copy",
 				stages: atPreMigration,
 				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1).abort("") },
 			},
-			{name: "no transaction", stages: atPreMigration, log: func(l *logBuilder) { l.topic("b", 1) }},
+			{
+				name:   "records outside a transaction",
+				stages: atPreMigration,
+				log:    func(l *logBuilder) { l.topic("b", 1) },
+			},
 		},
 	},
 	"replicas-on-unknown-broker": {
 		raised: []situation{
-			{name: "broker 9", stages: duringMigration, log: func(l *logBuilder) { l.topic("b", 9) }},
+			{name: "an unregistered broker", stages: duringMigration, log: func(l *logBuilder) { l.topic("b", 9) }},
 		},
 		notRaised: []situation{
 			{
-				name:   "a broker that is there",
+				name:   "a registered broker",
 				stages: duringMigration,
 				log:    func(l *logBuilder) { l.zkBroker(9).topic("b", 9) },
 			},
 			{
-				name:   "a copy that was given up",
+				name:   "a replica in an aborted copy",
 				stages: duringMigration,
 				log:    func(l *logBuilder) { l.beginCopy().topic("b", 9).abort("") },
 			},

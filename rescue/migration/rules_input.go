@@ -35,7 +35,8 @@ func checkLogDamage(f *facts) []violation {
 	})
 }
 
-// checkLogConflicts reports the other logs that are corrupt or have diverged.
+// checkLogConflicts reports the logs of other nodes that are corrupt, or that have diverged
+// from the log on which the report is based.
 func checkLogConflicts(f *facts) []violation {
 	var found []violation
 	for _, c := range f.conflictingCopies {
@@ -55,7 +56,8 @@ func checkLogConflicts(f *facts) []violation {
 
 // checkRejectedConfigs reports the settings that the given Kafka version rejects.
 func checkRejectedConfigs(f *facts) []violation {
-	// A cluster with nothing to migrate need not run the version in the input.
+	// f.input.Release is the version for the migration. A cluster with nothing left to
+	// migrate may run another version, which accepts different settings.
 	if f.isDone() {
 		return nil
 	}

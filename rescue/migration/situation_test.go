@@ -18,14 +18,15 @@ type situation struct {
 	// log modifies the standard log of the stage. At stage None, the input has a log only
 	// if this field is set.
 	log func(l *logBuilder)
-	// copies returns further copies of the log.
+	// copies returns other nodes' copies of the log.
 	copies func(l *logBuilder) []*metalog.Log
 	// formattedLevel, if not 0, replaces the log with a directory that was formatted with
 	// this metadata.version and has never run.
 	formattedLevel int16
-	configs        []configSpec
-	dirs           []metaprops.Directory
-	release        release.Release // defaults to Kafka 3.9
+
+	configs []configSpec          // configuration files of the nodes
+	dirs    []metaprops.Directory // log directories without a metadata log
+	release release.Release       // defaults to Kafka 3.9
 }
 
 // ruleCases lists situations that raise a rule, and similar ones that must not.
@@ -62,22 +63,25 @@ var warningRules = []string{
 // TestEveryRule checks each rule against its cases, and that every rule has cases.
 func TestEveryRule(t *testing.T) {
 	fsys := migrationCorpus(t)
-	facts := migration.RuleFacts()
-	tables := []map[string]ruleCases{evidenceCases, clusterCases, brokerCases, brokerModeCases, controllerCases}
+	rules := migration.RulesBySlug()
+	tables := []map[string]ruleCases{inputCases, clusterCases, brokerCases, brokerModeCases, controllerCases}
 
 	tested := map[string]bool{}
 	for _, table := range tables {
 		for rule, cases := range table {
-			fact, exists := facts[rule]
-			if !exists || tested[rule] {
-				t.Fatalf("rule %s does not exist or is in two tables", rule)
+			info, exists := rules[rule]
+			if !exists {
+				t.Fatalf("rule %s has cases but does not exist", rule)
+			}
+			if tested[rule] {
+				t.Fatalf("rule %s is in two tables", rule)
 			}
 			tested[rule] = true
-			t.Run(rule, func(t *testing.T) { testRule(t, fsys, rule, fact, cases) })
+			t.Run(rule, func(t *testing.T) { testRule(t, fsys, rule, info, cases) })
 		}
 	}
 
-	for rule := range facts {
+	for rule := range rules {
 		if !tested[rule] {
 			t.Errorf("rule %s has no cases", rule)
 		}
@@ -85,27 +89,27 @@ func TestEveryRule(t *testing.T) {
 }
 
 // testRule checks a rule against its cases, which must raise it at each of its stages.
-func testRule(t *testing.T, fsys fstest.MapFS, rule string, fact migration.RuleFact, cases ruleCases) {
-	assertEqual(t, "Blocks", fact.Blocks, !slices.Contains(warningRules, rule))
+func testRule(t *testing.T, fsys fstest.MapFS, rule string, info migration.RuleInfo, cases ruleCases) {
+	assertEqual(t, "Blocks", info.Blocks, !slices.Contains(warningRules, rule))
 
 	var covered []migration.Stage
 	for _, s := range cases.raised {
 		covered = append(covered, s.stages...)
 		for _, stage := range s.stages {
-			if !isRaised(t, s.examine(t, fsys, stage), rule, fact) {
+			if !isRaised(t, s.examine(t, fsys, stage), rule, info) {
 				t.Errorf("%s at stage %s: got no finding, want one", s.name, stage)
 			}
 		}
 	}
 	for _, s := range cases.notRaised {
 		for _, stage := range s.stages {
-			if isRaised(t, s.examine(t, fsys, stage), rule, fact) {
+			if isRaised(t, s.examine(t, fsys, stage), rule, info) {
 				t.Errorf("%s at stage %s: got a finding, want none", s.name, stage)
 			}
 		}
 	}
 
-	for _, stage := range fact.Stages {
+	for _, stage := range info.Stages {
 		if !slices.Contains(covered, stage) {
 			t.Errorf("no case raises the rule at stage %s", stage)
 		}
@@ -117,12 +121,15 @@ func testRule(t *testing.T, fsys fstest.MapFS, rule string, fact migration.RuleF
 
 // isRaised reports whether report has a finding of the rule. It fails the test if a blocker
 // is listed as a warning, or vice versa.
-func isRaised(t *testing.T, report *migration.Report, rule string, fact migration.RuleFact) bool {
+func isRaised(t *testing.T, report *migration.Report, rule string, info migration.RuleInfo) bool {
 	t.Helper()
 	isBlocker := slices.Contains(rulesOf(report.Blockers), rule)
 	isWarning := slices.Contains(rulesOf(report.Warnings), rule)
-	if (fact.Blocks && isWarning) || (!fact.Blocks && isBlocker) {
-		t.Errorf("listed as blocker = %t and as warning = %t, but Blocks = %t", isBlocker, isWarning, fact.Blocks)
+	if info.Blocks && isWarning {
+		t.Errorf("%s is listed as a warning, want a blocker", rule)
+	}
+	if !info.Blocks && isBlocker {
+		t.Errorf("%s is listed as a blocker, want a warning", rule)
 	}
 	return isBlocker || isWarning
 }
@@ -178,20 +185,23 @@ func corruptBatch(l *logBuilder) {
 // tearLastBatch appends an incomplete batch, as in the directory of a running node.
 func tearLastBatch(l *logBuilder) {
 	l.topic("zz", 1)
-	l.segment = l.segment[:len(l.segment)-3]
+	const missingBytes = 3
+	l.segment = l.segment[:len(l.segment)-missingBytes]
 
+	// A node that has taken part in an election also has a quorum-state file.
 	const state = `{"leaderId":3000,"leaderEpoch":1,"votedId":-1,"data_version":0,"currentVoters":[{"voterId":3000}]}`
 	l.extraFiles[partitionDir+"quorum-state"] = &fstest.MapFile{Data: []byte(state)}
 }
 
-// divergedCopies returns two copies that continue l with different records.
+// divergedCopies returns two copies that continue l with different records. It also
+// appends the records of the longer copy to l.
 func divergedCopies(l *logBuilder) []*metalog.Log {
 	other := l.clone().topic("other", 1)
 	l.topic("mine", 1).topic("more", 1)
 	return slices.Concat(l.openAt("mine"), other.openAt("fork"))
 }
 
-// laggingCopies returns two copies of l, of which one lacks the last batch.
+// laggingCopies returns two copies of l after appending a batch, which one copy lacks.
 func laggingCopies(l *logBuilder) []*metalog.Log {
 	behind := l.clone()
 	l.topic("mine", 1)

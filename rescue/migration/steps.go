@@ -49,7 +49,8 @@ func (f *facts) nextStep() Step {
 	}
 }
 
-// noStep returns a Step without a target or actions.
+// noStep returns a Step without a target or actions. Its lists are empty instead of nil, so
+// that they are not null in JSON.
 func noStep(notes ...string) Step {
 	return Step{Steps: []string{}, Notes: append([]string{}, notes...)}
 }
@@ -178,41 +179,42 @@ func (f *facts) rollbackStep() Step {
 	brokersUntouched := len(f.img.Brokers) == 0 && len(f.configsInMode(ZooKeeperMigrating)) == 0
 	kraftBrokers := f.kraftBrokers()
 
-	step := Step{To: targetZooKeeper, Possible: true, Steps: []string{}, Notes: []string{}}
 	switch {
 	case f.isNotStarted():
-		step.Steps = []string{"nothing to undo: the migration has not started"}
+		return newRollback([]string{"nothing to undo: the migration has not started"})
 
 	case f.stage == None:
 		return noStep()
 
 	case f.stage == PreMigration && brokersUntouched:
-		step.Steps = []string{removeControllers}
+		return newRollback([]string{removeControllers})
 
 	case f.stage == PreMigration:
-		step.Steps = fullRollback
-		step.Notes = []string{"no metadata was copied to KRaft, and the brokers still use ZooKeeper"}
+		// A controller claims the /controller znode before it copies the metadata, so the
+		// full rollback is needed as soon as a broker has been set up for the migration.
+		return newRollback(fullRollback, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
 
 	case f.stage == DualWrite && len(kraftBrokers) == 0:
-		step.Steps = fullRollback
-		step.Notes = []string{noDataLossNote}
+		return newRollback(fullRollback, noDataLossNote)
 
 	case f.stage == DualWrite:
 		revertBrokers := fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
 			"restore zookeeper.connect and the other zookeeper.* settings, keep %s=true, and restart",
 			describeRollingRestart(kraftBrokers), migrationKey)
-		step.Steps = append([]string{revertBrokers}, fullRollback...)
-		step.Notes = []string{
+		return newRollback(append([]string{revertBrokers}, fullRollback...),
 			"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
-			"if you use ACLs, also set authorizer.class.name back to " + zookeeperAuthorizer + " in step 1",
-			noDataLossNote,
-		}
+			"if you use ACLs, also set authorizer.class.name back to "+zookeeperAuthorizer+" in step 1",
+			noDataLossNote)
 
 	default:
-		step.Possible = false
-		step.Notes = []string{
-			"you cannot roll back, because the migration is finalized and ZooKeeper does not have the later changes",
-		}
+		impossible := noStep(
+			"you cannot roll back, because the migration is finalized and ZooKeeper does not have the later changes")
+		impossible.To = targetZooKeeper
+		return impossible
 	}
-	return step
+}
+
+// newRollback returns a Step that returns the cluster to ZooKeeper with the given actions.
+func newRollback(actions []string, notes ...string) Step {
+	return Step{To: targetZooKeeper, Possible: true, Steps: actions, Notes: append([]string{}, notes...)}
 }
