@@ -20,6 +20,13 @@ import (
 
 const corpusDir = "../../testdata/corpus"
 
+// The tests build synthetic logs with these methods of [lab.Node]:
+//
+//	Elect(epoch, leader, voters...)
+//	Append(epoch, records...)
+//	SetQuorumState(epoch, leader, votedFor)
+//	Snapshot(endOffset, epoch, records...)
+
 // compareLogs reads the logs and compares them.
 func compareLogs(t *testing.T, opts compare.Options, logs ...*metalog.Log) *compare.Report {
 	t.Helper()
@@ -112,6 +119,9 @@ func TestHealthyQuorumAgrees(t *testing.T) {
 		{endOffset: 493, relation: compare.Behind, isVoter: false},
 		{endOffset: 486, relation: compare.Behind, isVoter: false},
 	}
+	if len(report.Copies) != len(wantCopies) {
+		t.Fatalf("the report has %d copies, want %d", len(report.Copies), len(wantCopies))
+	}
 	for i, want := range wantCopies {
 		c := report.Copies[i]
 		got := summary{endOffset: c.EndOffset, relation: c.Relation, isVoter: c.Voter}
@@ -139,9 +149,7 @@ func TestHealthyQuorumAgrees(t *testing.T) {
 
 	assertComplete(t, report, true)
 	assertAgreement(t, report, true)
-	assertTextContains(
-		t,
-		report,
+	assertTextContains(t, report,
 		"No committed records are missing",
 		"All records before offset 493 are known to be committed",
 		"from offset 493 onward were not committed",
@@ -157,9 +165,7 @@ func TestVerdictWithDeadVoters(t *testing.T) {
 		if !report.Verdict.Electable {
 			t.Error("Verdict.Electable = false, want true")
 		}
-		assertTextContains(
-			t,
-			report,
+		assertTextContains(t, report,
 			"logs were provided for all voters except node 1.",
 			"the leader of epoch 5 was node 1, but no provided log contains records from that epoch",
 			"It is safe to start nodes 2 and 3",
@@ -173,9 +179,7 @@ func TestVerdictWithDeadVoters(t *testing.T) {
 		if report.Verdict.Electable {
 			t.Error("Verdict.Electable = true, want false")
 		}
-		assertTextContains(
-			t,
-			report,
+		assertTextContains(t, report,
 			"Committed records may be missing: no complete metadata log was provided for voters 1 and 2",
 			"No leader can be elected: only 1 of 3 voters survived, and a majority requires 2",
 		)
@@ -215,7 +219,8 @@ func TestStatesDifferAtSameOffset(t *testing.T) {
 
 func TestMissingAndCorruptSnapshots(t *testing.T) {
 	original := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
-	openWithDamage := func(damages ...string) *metalog.Log {
+	openWithDamage := func(t *testing.T, damages ...string) *metalog.Log {
+		t.Helper()
 		files := original
 		for _, damage := range corpus.Corruptions {
 			if slices.Contains(damages, damage.Name) {
@@ -231,24 +236,30 @@ func TestMissingAndCorruptSnapshots(t *testing.T) {
 	const corruptSnapshot = "CRC in the newest snapshot"
 
 	// A snapshot does not name the leader, which must not count as a difference.
-	report := compareLogs(t, compare.Options{}, openWithDamage(), openWithDamage("all snapshots missing"))
-	assertAgreement(t, report, true)
-	if len(report.States) > 0 {
-		t.Errorf("state differences without snapshots = %+v, want none", report.States)
-	}
+	t.Run("copy without snapshots agrees", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{}, openWithDamage(t), openWithDamage(t, "all snapshots missing"))
+		assertAgreement(t, report, true)
+		if len(report.States) > 0 {
+			t.Errorf("state differences = %+v, want none", report.States)
+		}
+	})
 
-	// A corrupt newest snapshot prevents its node from starting.
-	report = compareLogs(t, compare.Options{}, openWithDamage(corruptSnapshot), openWithDamage(corruptSnapshot))
-	assertAgreement(t, report, false)
-	assertTextContains(t, report, "Before you start node 1, move its corrupt snapshot "+
-		"node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
+	t.Run("corrupt newest snapshot prevents startup", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{},
+			openWithDamage(t, corruptSnapshot),
+			openWithDamage(t, corruptSnapshot))
+		assertAgreement(t, report, false)
+		assertTextContains(t, report, "Before you start node 1, move its corrupt snapshot "+
+			"node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
+	})
 
-	// If the log ends before that snapshot, committed records are missing.
-	report = compareLogs(t, compare.Options{},
-		openWithDamage(corruptSnapshot, "active segment missing"),
-		openWithDamage(corruptSnapshot, "active segment missing"))
-	assertComplete(t, report, false)
-	assertAgreement(t, report, false)
+	t.Run("log that ends before the corrupt snapshot is incomplete", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{},
+			openWithDamage(t, corruptSnapshot, "active segment missing"),
+			openWithDamage(t, corruptSnapshot, "active segment missing"))
+		assertComplete(t, report, false)
+		assertAgreement(t, report, false)
+	})
 }
 
 // A node can have a fetched snapshot next to an older log that it has not removed yet.
@@ -330,9 +341,7 @@ func TestDivergedLogs(t *testing.T) {
 		t.Errorf("election chances = %v, want %v", chances, wantChances)
 	}
 
-	assertTextContains(
-		t,
-		report,
+	assertTextContains(t, report,
 		"node 1 diverges from the log of node 2 at offset 2",
 		"USER_SCRAM_CREDENTIAL_RECORD",
 		`"salt":"(redacted)"`,
@@ -344,7 +353,11 @@ func TestDivergedLogs(t *testing.T) {
 // Any byte of a credential with an unknown version could be secret.
 func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 	credential := metadata.AppendFramed(nil, scramCredential(), 0)
-	credential[2] = 9 // the record version, after the frame version and the type
+	const (
+		versionIndex   = 2 // after the frame version and the type
+		unknownVersion = 9
+	)
+	credential[versionIndex] = unknownVersion
 
 	var logs []*metalog.Log
 	for _, name := range []string{"a", "b"} {
@@ -367,7 +380,7 @@ func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 func TestDamagedAndEmptyLogs(t *testing.T) {
 	intact := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
 	intact.Append(1, topic("a")).Append(1, topic("b")).Append(1, topic("c")).SetQuorumState(1, 1, -1)
-	damaged := intact.Clone(2).FlipBit(100)
+	damaged := intact.Clone(2).FlipBit(100) // corrupts the batch at offset 2
 	empty := lab.NewNode(3)
 
 	report := compareLogs(t, compare.Options{}, intact.Log(t), damaged.Log(t), empty.Log(t))
@@ -394,9 +407,7 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 		t.Errorf("relation of node 3 = %s, want %s", got, compare.Empty)
 	}
 	assertComplete(t, report, false)
-	assertTextContains(
-		t,
-		report,
+	assertTextContains(t, report,
 		"node2 is incomplete: the metadata log is corrupt at offset 2",
 		"node3 is incomplete: the metadata log is empty",
 		"would vote for any candidate",
@@ -438,9 +449,7 @@ func TestObserverAheadOfVoters(t *testing.T) {
 	if got := report.Verdict.Trust; got != observer.Name {
 		t.Errorf("Verdict.Trust = %q, want %q", got, observer.Name)
 	}
-	assertTextContains(
-		t,
-		report,
+	assertTextContains(t, report,
 		"node 9, an observer, contains offsets 2 to 2, which are not in the provided log of any voter",
 	)
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// A Difference is the first offset at which a copy and the reference differ.
+// A Difference is the first offset at which a node's copy of the metadata log differs
+// from the reference, which is the most recent copy.
 type Difference struct {
 	Kind   Relation `json:"kind"` // Diverged or Damaged
 	Offset int64    `json:"offset"`
@@ -21,23 +22,23 @@ type Difference struct {
 
 // A Side is one copy's version of a [Difference].
 type Side struct {
-	Copy  string     `json:"copy"`
+	Copy  string     `json:"copy"`            // name of the copy
 	Batch *BatchView `json:"batch,omitempty"` // nil if the copy has no batch at the offset
 }
 
 // A BatchView is a record batch, decoded for display.
 type BatchView struct {
 	File        string          `json:"file"`
-	Position    int64           `json:"position"`
+	Position    int64           `json:"position"` // in bytes from the start of File
 	BaseOffset  int64           `json:"firstOffset"`
 	LastOffset  int64           `json:"lastOffset"`
 	LeaderEpoch int32           `json:"epoch"`
 	Time        image.Timestamp `json:"time,omitzero"` // greatest timestamp of the records
 	Size        int             `json:"size"`          // in bytes
 	CRC         uint32          `json:"crc"`
-	Damage      string          `json:"error,omitempty"`
-	Count       int32           `json:"recordCount"`
-	Records     []RecordView    `json:"records"`
+	Damage      string          `json:"error,omitempty"` // empty if the batch is intact
+	Count       int32           `json:"recordCount"`     // according to the batch header
+	Records     []RecordView    `json:"records"`         // at most maxRecords
 }
 
 // A RecordView is a record, decoded for display.
@@ -50,68 +51,81 @@ type RecordView struct {
 // maxRecords limits the length of [BatchView.Records].
 const maxRecords = 100
 
-// firstDifference returns the earliest difference between ref and any copy, or nil if there
-// is none. all is in the order of r.Copies.
+// firstDifference returns the earliest difference between ref and any other copy, or nil
+// if there is none. r.Copies[i] must describe all[i].
 func (r *Report) firstDifference(all []*copies.Copy, ref *copies.Copy, showSecrets bool) (*Difference, error) {
-	first := -1
-	for i, c := range r.Copies {
-		differs := c.Relation == Diverged || c.Relation == Damaged
-		if differs && (first < 0 || c.AgreesUntil < r.Copies[first].AgreesUntil) {
-			first = i
-		}
-	}
-	if first < 0 {
+	index, found := earliestDiffering(r.Copies)
+	if !found {
 		return nil, nil
 	}
 
-	d := &Difference{Kind: r.Copies[first].Relation, Offset: r.Copies[first].AgreesUntil}
-	for i, c := range []*copies.Copy{ref, all[first]} {
-		batch, err := viewBatch(c, d.Offset, showSecrets)
+	difference := &Difference{Kind: r.Copies[index].Relation, Offset: r.Copies[index].AgreesUntil}
+	for side, c := range []*copies.Copy{ref, all[index]} {
+		batch, err := viewBatch(c, difference.Offset, showSecrets)
 		if err != nil {
 			return nil, err
 		}
-		d.Sides[i] = Side{Copy: c.Name, Batch: batch}
+		difference.Sides[side] = Side{Copy: c.Name, Batch: batch}
 	}
-	return d, nil
+	return difference, nil
+}
+
+// earliestDiffering returns the index of the diverged or damaged copy that stops agreeing
+// with the reference at the lowest offset.
+func earliestDiffering(reports []CopyReport) (index int, found bool) {
+	for i, report := range reports {
+		if report.Relation != Diverged && report.Relation != Damaged {
+			continue
+		}
+		if !found || report.AgreesUntil < reports[index].AgreesUntil {
+			index = i
+			found = true
+		}
+	}
+	return index, found
 }
 
 // viewBatch returns the batch of c that contains offset, or nil if there is none.
 func viewBatch(c *copies.Copy, offset int64, showSecrets bool) (*BatchView, error) {
-	for b, err := range c.Log.Batches(offset) {
-		var damage *metalog.Damage
-		if err != nil && !errors.As(err, &damage) {
+	for batch, err := range c.Log.Batches(offset) {
+		damage, isDamaged := errors.AsType[*metalog.Damage](err)
+		if err != nil && !isDamaged {
 			return nil, err
 		}
-		if b.Data == nil {
-			continue
+		if batch.Data == nil {
+			continue // a damaged region that contains no batch
 		}
-		if b.BaseOffset > offset {
+		if batch.BaseOffset > offset {
 			return nil, nil
 		}
-
-		view := &BatchView{
-			File:        b.File.Path,
-			Position:    b.Position,
-			BaseOffset:  b.BaseOffset,
-			LastOffset:  b.LastOffset(),
-			LeaderEpoch: b.LeaderEpoch,
-			Time:        image.Timestamp(b.MaxTimestamp),
-			Size:        len(b.Data),
-			CRC:         b.CRC,
-			Count:       b.Count,
-			Records:     []RecordView{},
-		}
-		if damage != nil {
-			view.Damage = fmt.Sprintf("%s: %v", damage.Kind, damage.Err)
-		} else {
-			view.addRecords(&b, showSecrets)
-		}
-		return view, nil
+		return newBatchView(&batch, damage, showSecrets), nil
 	}
 	return nil, nil
 }
 
-// addRecords decodes the first records of b. It records a malformed batch in v.Damage.
+// newBatchView describes b. Its records are decoded only if damage is nil.
+func newBatchView(b *metalog.Batch, damage *metalog.Damage, showSecrets bool) *BatchView {
+	view := &BatchView{
+		File:        b.File.Path,
+		Position:    b.Position,
+		BaseOffset:  b.BaseOffset,
+		LastOffset:  b.LastOffset(),
+		LeaderEpoch: b.LeaderEpoch,
+		Time:        image.Timestamp(b.MaxTimestamp),
+		Size:        len(b.Data),
+		CRC:         b.CRC,
+		Count:       b.Count,
+		Records:     []RecordView{},
+	}
+	if damage != nil {
+		view.Damage = fmt.Sprintf("%s: %v", damage.Kind, damage.Err)
+	} else {
+		view.addRecords(b, showSecrets)
+	}
+	return view
+}
+
+// addRecords decodes up to maxRecords records of b. If b is malformed, it sets v.Damage.
 func (v *BatchView) addRecords(b *metalog.Batch, showSecrets bool) {
 	var it record.Iterator
 	it.Start(&b.Batch, b.Data)

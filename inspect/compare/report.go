@@ -28,10 +28,13 @@ type Options struct {
 	NoStates    bool    // skip the comparison of states
 }
 
+// reportVersion is the value of [Report.Version].
+const reportVersion = 1
+
 // A Report is the result of a comparison. Its JSON form is stable at version 1 and is
 // described in docs/guides/inspect-compare.md.
 type Report struct {
-	Version   int     `json:"version"`
+	Version   int     `json:"version"` // version of the JSON schema
 	ClusterID string  `json:"clusterId,omitempty"`
 	Voters    []int32 `json:"voterIds"`
 	Dead      []int32 `json:"deadNodeIds"` // voters that were declared dead
@@ -69,14 +72,25 @@ const (
 	Empty     Relation = "empty"      // the copy has no records
 )
 
-// A CopyReport describes one copy.
+// isPrefix reports whether a copy with this relation is a prefix of the reference.
+func (r Relation) isPrefix() bool {
+	switch r {
+	case Reference, Same, Behind, Empty:
+		return true
+	default:
+		return false
+	}
+}
+
+// A CopyReport describes one node's copy of the metadata log.
 type CopyReport struct {
 	Name        string `json:"name"`
-	NodeID      *int32 `json:"nodeId,omitempty"`
+	NodeID      *int32 `json:"nodeId,omitempty"` // nil if unknown
 	DirectoryID string `json:"directoryId,omitempty"`
 	Voter       bool   `json:"voter"`
 
-	// These fields describe the valid part of the log. EndOffset is exclusive.
+	// These fields describe the valid part of the log, which is its most recent run of
+	// undamaged batches. EndOffset is exclusive.
 	StartOffset int64           `json:"firstOffset"`
 	EndOffset   int64           `json:"endOffset"`
 	LastEpoch   int32           `json:"lastEpoch"`
@@ -109,8 +123,7 @@ type QuorumState struct {
 // missing, and no corrupt snapshot keeps a node from starting.
 func (r *Report) Agree() bool {
 	for _, c := range r.Copies {
-		isPrefix := c.Relation == Reference || c.Relation == Same || c.Relation == Behind || c.Relation == Empty
-		if !isPrefix {
+		if !c.Relation.isPrefix() {
 			return false
 		}
 	}
@@ -122,22 +135,43 @@ func (r *Report) Agree() bool {
 // ErrNotVoter is returned if [Options.Dead] lists a node that is not a voter.
 var ErrNotVoter error = fault.New(fault.Usage, "pass only the IDs of voters to --dead", "not a voter")
 
-// Copies compares the copies from one call to [copies.Read]. It returns an error that wraps
-// [copies.ErrDifferentClusters] or [ErrNotVoter], or an error from reading a log.
+// Copies compares the copies in all, which must come from one call to [copies.Read]. It
+// returns an error that wraps [copies.ErrDifferentClusters] or [ErrNotVoter], or an error
+// from reading a log.
 func Copies(all []*copies.Copy, opts Options) (*Report, error) {
-	a, err := copies.Assess(all, opts.Dead)
+	assessment, err := copies.Assess(all, opts.Dead)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range opts.Dead {
-		if !slices.Contains(a.Voters, id) {
-			return nil, fmt.Errorf("node %d in --dead is %w (voters %s)", id, ErrNotVoter, text.IDList(a.Voters))
+		if !slices.Contains(assessment.Voters, id) {
+			voters := text.IDList(assessment.Voters)
+			return nil, fmt.Errorf("node %d in --dead is %w (voters %s)", id, ErrNotVoter, voters)
 		}
 	}
 
+	r := newReport(all, assessment)
+	ref := assessment.Best()
+	r.Difference, err = r.firstDifference(all, ref, opts.ShowSecrets)
+	if err != nil {
+		return nil, err
+	}
+	if !opts.NoStates {
+		r.States, err = r.compareStates(all, ref, opts.ShowSecrets)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	r.Verdict = r.verdict(all, assessment)
+	return r, nil
+}
+
+// newReport returns a report without the first difference, the states and the verdict.
+func newReport(all []*copies.Copy, a *copies.Assessment) *Report {
 	ref := a.Best()
 	r := &Report{
-		Version:            1,
+		Version:            reportVersion,
 		ClusterID:          a.ClusterID,
 		Voters:             a.Voters,
 		Dead:               a.Dead,
@@ -150,30 +184,19 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 		States:             []StateDifference{},
 		hasCorruptSnapshot: len(a.CorruptSnapshotAdvice()) > 0,
 	}
+
 	for _, c := range all {
-		report := newCopyReport(c, a)
-		r.Copies = append(r.Copies, report)
+		copyReport := newCopyReport(c, a)
+		r.Copies = append(r.Copies, copyReport)
 		if c.End > 0 {
-			r.CommonUntil = min(r.CommonUntil, report.AgreesUntil)
+			r.CommonUntil = min(r.CommonUntil, copyReport.AgreesUntil)
 		}
 	}
-
-	r.Difference, err = r.firstDifference(all, ref, opts.ShowSecrets)
-	if err != nil {
-		return nil, err
-	}
-	if !opts.NoStates {
-		r.States, err = r.compareStates(all, ref, opts.ShowSecrets)
-		if err != nil {
-			return nil, err
-		}
-	}
-
-	r.Verdict = r.verdict(all, a)
-	return r, nil
+	return r
 }
 
-// newCopyReport describes c and compares it with the best copy.
+// newCopyReport describes c and compares it with the reference. The slices in the result
+// are never nil, so that they are encoded as JSON arrays.
 func newCopyReport(c *copies.Copy, a *copies.Assessment) CopyReport {
 	agreement := copies.Agree(a.Best(), c)
 	report := CopyReport{
@@ -217,15 +240,18 @@ func classify(c, ref *copies.Copy, agreement copies.Agreement) Relation {
 	case c == ref:
 		return Reference
 	case c.Prefix == nil && c.Damage != nil:
+		// The damage has left nothing that a node could start from.
 		return Damaged
 	case agreement.Diverged:
 		return Diverged
 	case c.Damage != nil && c.End < ref.End:
+		// The copy agrees with the reference, but may be shorter only because of the damage.
 		return Damaged
 	case !agreement.Overlap && agreement.Until < c.End:
 		return NoOverlap
 	case c.End < ref.End:
 		return Behind
+	default:
+		return Same
 	}
-	return Same
 }

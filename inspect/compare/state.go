@@ -3,7 +3,6 @@ package compare
 import (
 	"errors"
 	"hash/maphash"
-	"slices"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
@@ -12,12 +11,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// A StateDifference describes how the cluster state of a copy differs from the reference's.
+// A StateDifference describes how the cluster metadata that results from replaying one
+// node's copy of the log differs from that of the reference, the most recent copy.
 type StateDifference struct {
 	Copy string `json:"copy"`
-	// SameOffset reports whether both states were taken at the common end of all copies.
-	// They should be equal there, so a snapshot contradicts the log. Otherwise, each state
-	// was taken at the end of its copy.
+	// SameOffset reports whether both states were taken at the offset up to which all logs
+	// are identical. A difference there means that a snapshot contradicts the log. If
+	// SameOffset is false, each state was taken at the end of its own log.
 	SameOffset bool  `json:"sameOffset"`
 	Offset     int64 `json:"offset"`
 	Added      int   `json:"addedCount"`
@@ -38,58 +38,83 @@ func lazyState(c *copies.Copy, offset int64) stateLoader {
 	return sync.OnceValues(func() (*image.Image, error) { return loadState(c, offset) })
 }
 
-// compareStates compares the state of each copy with that of ref. all is in the order of
-// r.Copies. The result is never nil. States can be large, so each step finishes with one
-// state of ref before the next step loads another.
+// compareStates compares the state of each copy with that of ref. r.Copies[i] must describe
+// all[i]. The result is in the order of all and is never nil.
+//
+// States can be large, so each step finishes with one state of ref before the next step
+// loads another.
 func (r *Report) compareStates(all []*copies.Copy, ref *copies.Copy, showSecrets bool) ([]StateDifference, error) {
 	suspects, err := findSuspectSnapshots(all, ref, r.CommonUntil)
 	if err != nil {
 		return nil, err
 	}
-
-	byCopy := make([][]StateDifference, len(all))
-	compareAt := func(offset int64, indexes []int) error {
-		refState := lazyState(ref, offset)
-		for _, i := range indexes {
-			difference, err := compareState(all[i], refState, offset, showSecrets)
-			if err != nil {
-				return err
-			}
-			if difference != nil && len(difference.Changes) > 0 {
-				byCopy[i] = append(byCopy[i], *difference)
-			}
-		}
-		return nil
+	atCommonEnd, err := compareStatesAt(r.CommonUntil, suspects, ref, showSecrets)
+	if err != nil {
+		return nil, err
 	}
-	if err := compareAt(r.CommonUntil, suspects); err != nil {
+	atOwnEnd, err := compareStatesAt(image.End, r.copiesWithDifferentEnd(all, ref), ref, showSecrets)
+	if err != nil {
 		return nil, err
 	}
 
-	var withDifferentEnd []int
-	for i, c := range all {
-		if c != ref && c.End != 0 && (c.End != ref.End || r.Copies[i].Relation == Diverged) {
-			withDifferentEnd = append(withDifferentEnd, i)
+	differences := []StateDifference{}
+	for _, c := range all {
+		if difference, ok := atCommonEnd[c]; ok {
+			differences = append(differences, difference)
+		}
+		if difference, ok := atOwnEnd[c]; ok {
+			differences = append(differences, difference)
 		}
 	}
-	if err := compareAt(image.End, withDifferentEnd); err != nil {
-		return nil, err
-	}
-	return append([]StateDifference{}, slices.Concat(byCopy...)...), nil
+	return differences, nil
 }
 
-// findSuspectSnapshots returns the indexes of the copies whose state at commonEnd may differ
-// from that of ref. The logs are equal up to commonEnd, so only a snapshot can cause a
-// difference, and it is enough to compare the states at the newest snapshot.
-func findSuspectSnapshots(all []*copies.Copy, ref *copies.Copy, commonEnd int64) ([]int, error) {
+// copiesWithDifferentEnd returns the non-empty copies whose last record is not that of ref.
+func (r *Report) copiesWithDifferentEnd(all []*copies.Copy, ref *copies.Copy) []*copies.Copy {
+	var selected []*copies.Copy
+	for i, c := range all {
+		if c == ref || c.End == 0 {
+			continue
+		}
+		if c.End != ref.End || r.Copies[i].Relation == Diverged {
+			selected = append(selected, c)
+		}
+	}
+	return selected
+}
+
+// compareStatesAt returns an entry for each of others whose state before offset differs
+// from that of ref.
+func compareStatesAt(
+	offset int64, others []*copies.Copy, ref *copies.Copy, showSecrets bool,
+) (map[*copies.Copy]StateDifference, error) {
+	differences := map[*copies.Copy]StateDifference{}
+	refState := lazyState(ref, offset)
+	for _, c := range others {
+		difference, err := compareState(c, refState, offset, showSecrets)
+		if err != nil {
+			return nil, err
+		}
+		if difference != nil && len(difference.Changes) > 0 {
+			differences[c] = *difference
+		}
+	}
+	return differences, nil
+}
+
+// findSuspectSnapshots returns the copies whose state at commonEnd may differ from that of
+// ref. The logs are equal up to commonEnd, so only a snapshot can cause a difference, and
+// it is enough to compare the states at the newest snapshot.
+func findSuspectSnapshots(all []*copies.Copy, ref *copies.Copy, commonEnd int64) ([]*copies.Copy, error) {
 	var newest int64
 	for _, c := range all {
-		snapshot, _ := c.Log.SnapshotBefore(commonEnd)
+		snapshot, _ := c.Log.SnapshotBefore(commonEnd) // a missing snapshot has offset 0
 		newest = max(newest, snapshot.Offset)
 	}
 
-	var suspects []int
+	var suspects []*copies.Copy
 	refState := lazyState(ref, newest)
-	for i, c := range all {
+	for _, c := range all {
 		if c == ref || c.End == 0 {
 			continue
 		}
@@ -98,7 +123,7 @@ func findSuspectSnapshots(all []*copies.Copy, ref *copies.Copy, commonEnd int64)
 			return nil, err
 		}
 		if !isSame {
-			suspects = append(suspects, i)
+			suspects = append(suspects, c)
 		}
 	}
 	return suspects, nil
@@ -142,51 +167,56 @@ func haveSameSnapshot(a, b *metalog.Log, offset int64) bool {
 		return true
 	}
 
-	sum := hashSnapshot(a, inA)
-	return sum > 0 && sum == hashSnapshot(b, inB)
+	hashA, ok := hashSnapshot(a, inA)
+	if !ok {
+		return false
+	}
+	hashB, ok := hashSnapshot(b, inB)
+	return ok && hashA == hashB
 }
 
+// hashSeed is shared by all calls of hashSnapshot, so that their results are comparable.
 var hashSeed = maphash.MakeSeed()
 
-// hashSnapshot returns a hash of a snapshot's records, or 0 if any of them is unreadable.
-// The hash ignores their order, because each controller writes them in a different one.
-func hashSnapshot(log *metalog.Log, name metalog.Name) uint64 {
+// hashSnapshot returns a hash of a snapshot's records. The hash ignores their order, because
+// each controller writes them in a different one. ok is false if the snapshot is empty,
+// unfinished or unreadable.
+func hashSnapshot(log *metalog.Log, name metalog.Name) (sum uint64, ok bool) {
 	f, err := log.Open(name)
 	if err != nil {
-		return 0
+		return 0, false
 	}
 	defer f.Close()
 
-	var sum uint64
 	var it record.Iterator
 	for b, err := range f.Batches(0) {
 		if err != nil {
-			return 0
+			return 0, false
 		}
 		it.Start(&b.Batch, b.Data)
 		for it.Next() {
 			sum += maphash.Bytes(hashSeed, it.Record().Value)
 		}
 		if it.Err() != nil {
-			return 0
+			return 0, false
 		}
 	}
 
 	if unfinished, err := f.CheckFooter(); unfinished != nil || err != nil {
-		return 0
+		return 0, false
 	}
-	return sum
+	return sum, sum != 0
 }
 
 // compareState compares the state of c before offset with the reference's. It returns nil
 // if either state is unknown because its log begins later.
 func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecrets bool) (*StateDifference, error) {
-	own, err := loadState(c, offset)
-	if err != nil || own == nil {
+	copyImage, err := loadState(c, offset)
+	if err != nil || copyImage == nil {
 		return nil, err
 	}
-	state, err := refState()
-	if err != nil || state == nil {
+	refImage, err := refState()
+	if err != nil || refImage == nil {
 		return nil, err
 	}
 
@@ -196,7 +226,7 @@ func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecret
 		Offset:     min(offset, c.End),
 		Changes:    []image.Change{},
 	}
-	for change := range image.Changes(state, own) {
+	for change := range image.Changes(refImage, copyImage) {
 		switch change.Operation {
 		case image.Added:
 			d.Added++

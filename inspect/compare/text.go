@@ -1,13 +1,14 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -17,8 +18,12 @@ const maxShownChanges = 10
 
 // Text formats the report for a terminal.
 func (r *Report) Text() string {
-	r = text.Escaped(r)
+	// Names and values come from untrusted logs and may contain control characters.
+	return text.Escaped(r).format()
+}
 
+// format returns the text of a report whose strings are already escaped.
+func (r *Report) format() string {
 	var b strings.Builder
 	out := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
 	if r.ClusterID != "" {
@@ -86,7 +91,10 @@ func tableRow(c CopyReport) []string {
 	}
 
 	offsets := copies.FormatOffsets(c.StartOffset, c.EndOffset)
-	lastTime := cmp.Or(image.FormatTime(int64(c.LastTime)), "-")
+	lastTime := image.FormatTime(int64(c.LastTime))
+	if lastTime == "" {
+		lastTime = "-"
+	}
 	return []string{node, role, offsets, fmt.Sprint(c.LastEpoch), lastTime, leader, votedFor, relation, c.Name}
 }
 
@@ -99,23 +107,24 @@ func nodeOrNone(id int32) string {
 
 // writeLeaders lists the leader and the offsets of each epoch in the reference.
 func (r *Report) writeLeaders(out io.Writer) {
-	for _, c := range r.Copies {
-		if c.Name != r.Reference || len(c.Epochs) == 0 {
-			continue
-		}
-		fmt.Fprintf(out, "\nQuorum leaders according to the metadata log in %s\n", c.Name)
-		for i, e := range c.Epochs {
-			end := c.EndOffset
-			if i+1 < len(c.Epochs) {
-				end = c.Epochs[i+1].Start
-			}
-			leader := "leader not recorded in the available log segments"
-			if e.Leader >= 0 {
-				leader = fmt.Sprintf("node %d", e.Leader)
-			}
-			fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", e.Epoch, leader, copies.FormatOffsets(e.Start, end))
-		}
+	ref, found := sliceutil.Find(r.Copies, func(c CopyReport) bool {
+		return c.Name == r.Reference && len(c.Epochs) > 0
+	})
+	if !found {
 		return
+	}
+
+	fmt.Fprintf(out, "\nQuorum leaders according to the metadata log in %s\n", ref.Name)
+	for i, epoch := range ref.Epochs {
+		end := ref.EndOffset
+		if i+1 < len(ref.Epochs) {
+			end = ref.Epochs[i+1].Start
+		}
+		leader := "leader not recorded in the available log segments"
+		if epoch.Leader >= 0 {
+			leader = fmt.Sprintf("node %d", epoch.Leader)
+		}
+		fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", epoch.Epoch, leader, copies.FormatOffsets(epoch.Start, end))
 	}
 }
 
@@ -138,22 +147,27 @@ func (r *Report) writeDifference(out io.Writer) {
 		cause = "a log is damaged"
 	}
 	fmt.Fprintf(out, "The first difference is at offset %d, where %s:\n", d.Offset, cause)
-	for _, s := range d.Sides {
-		if s.Batch == nil {
-			fmt.Fprintf(out, "  %s: no readable batch at this offset\n", s.Copy)
-			continue
-		}
+	for _, side := range d.Sides {
+		writeSide(out, side)
+	}
+}
 
-		v := s.Batch
-		fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n",
-			s.Copy, v.BaseOffset, v.LastOffset, v.LeaderEpoch,
-			image.FormatTime(int64(v.Time)), v.Size, v.Position, v.File, v.CRC)
-		if v.Damage != "" {
-			fmt.Fprintf(out, "    corrupt: %s\n", v.Damage)
-		}
-		for _, rec := range v.Records {
-			fmt.Fprintf(out, "    %d %s %s\n", rec.Offset, rec.Type, rec.Data)
-		}
+// writeSide writes one copy's version of the first batch that differs.
+func writeSide(out io.Writer, side Side) {
+	batch := side.Batch
+	if batch == nil {
+		fmt.Fprintf(out, "  %s: no readable batch at this offset\n", side.Copy)
+		return
+	}
+
+	fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n",
+		side.Copy, batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch,
+		image.FormatTime(int64(batch.Time)), batch.Size, batch.Position, batch.File, batch.CRC)
+	if batch.Damage != "" {
+		fmt.Fprintf(out, "    corrupt: %s\n", batch.Damage)
+	}
+	for _, rec := range batch.Records {
+		fmt.Fprintf(out, "    %d %s %s\n", rec.Offset, rec.Type, rec.Data)
 	}
 }
 
@@ -169,12 +183,13 @@ func (r *Report) writeStates(out io.Writer) {
 		}
 		fmt.Fprintf(out, "%s added, %d removed, %d changed\n", text.Count(s.Added, "entry"), s.Removed, s.Changed)
 
-		for i, c := range s.Changes {
+		for i, change := range s.Changes {
 			if i == maxShownChanges {
-				fmt.Fprintf(out, "  ... and %d more\n", s.Added+s.Removed+s.Changed-i)
+				total := s.Added + s.Removed + s.Changed
+				fmt.Fprintf(out, "  ... and %d more\n", total-maxShownChanges)
 				break
 			}
-			fmt.Fprintf(out, "  %s\n", formatChange(c))
+			fmt.Fprintf(out, "  %s\n", formatChange(change))
 		}
 	}
 }
@@ -208,26 +223,33 @@ func (r *Report) writeElection(out io.Writer) {
 	}
 
 	fmt.Fprint(out, "\nPossible results of a quorum election with these logs\n")
-	unpredictable := false
-	for _, c := range r.Election {
-		why := text.Nodes("node", c.Grants) + " would vote for it"
-		if c.Chance == copies.CannotWin {
-			why = fmt.Sprintf("too few votes (%d needed); only %s", r.Majority, why)
-		}
-		if len(c.Refuses) > 0 {
-			why += fmt.Sprintf("; %s would not (more recent log)", text.Nodes("node", c.Refuses))
-		}
-		if len(c.Unknown) > 0 {
-			why += fmt.Sprintf("; unknown how %s would vote", text.Nodes("node", c.Unknown))
-			unpredictable = unpredictable || !c.Dead
-		}
-		if c.Dead {
-			why = "the node is listed in --dead"
-		}
-		fmt.Fprintf(out, "  node %d %s: %s\n", c.Voter, strings.ReplaceAll(string(c.Chance), "-", " "), why)
+	for _, candidate := range r.Election {
+		chance := strings.ReplaceAll(string(candidate.Chance), "-", " ")
+		fmt.Fprintf(out, "  node %d %s: %s\n", candidate.Voter, chance, explainChance(candidate, r.Majority))
 	}
 
-	if unpredictable {
+	hasUnknownVotes := func(c copies.Candidate) bool { return !c.Dead && len(c.Unknown) > 0 }
+	if slices.ContainsFunc(r.Election, hasUnknownVotes) {
 		fmt.Fprint(out, "  A vote is unknown unless the logs of both the voter and the candidate were provided.\n")
 	}
+}
+
+// explainChance describes how the voters would respond to a candidate that needs majority
+// votes to win.
+func explainChance(c copies.Candidate, majority int) string {
+	if c.Dead {
+		return "the node is listed in --dead"
+	}
+
+	reason := text.Nodes("node", c.Grants) + " would vote for it"
+	if c.Chance == copies.CannotWin {
+		reason = fmt.Sprintf("too few votes (%d needed); only %s", majority, reason)
+	}
+	if len(c.Refuses) > 0 {
+		reason += fmt.Sprintf("; %s would not (more recent log)", text.Nodes("node", c.Refuses))
+	}
+	if len(c.Unknown) > 0 {
+		reason += fmt.Sprintf("; unknown how %s would vote", text.Nodes("node", c.Unknown))
+	}
+	return reason
 }

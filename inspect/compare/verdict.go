@@ -8,7 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// A Verdict states whether the copies contain every committed record, and which to use.
+// A Verdict states whether the nodes' copies of the metadata log contain every committed
+// record, and which copy to use.
 type Verdict struct {
 	// Complete reports whether the copy named by Trust certainly has every committed record.
 	Complete bool `json:"complete"`
@@ -28,7 +29,7 @@ type Verdict struct {
 	Words []string `json:"explanation"`
 }
 
-// verdict summarizes the assessment of all, which is in the order of r.Copies.
+// verdict summarizes the assessment of the copies in all. r.Copies[i] must describe all[i].
 func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 	v := Verdict{
 		Complete:    a.Complete,
@@ -46,16 +47,7 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		return v
 	}
 
-	if v.Complete && !v.WithoutDead && len(a.Dead) > 0 {
-		v.addParagraph("This conclusion depends on the metadata logs of dead %s.", text.Nodes("node", a.Dead))
-	}
-	for _, c := range all {
-		if c.NodeID < 0 && c.End > 0 {
-			v.addParagraph("The node ID of %s is unknown because it has no meta.properties file, "+
-				"so its metadata log is not counted as a voter's log. "+
-				"Specify the node ID with ID=%s.", c.Name, c.Name)
-		}
-	}
+	v.explainCaveats(all, a)
 	if a.Conflict == nil {
 		v.Words = append(v.Words, recommendLog(a))
 		v.explainUncertainOffsets(a)
@@ -69,27 +61,55 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 			text.Nodes("node", running))
 	}
 
-	// Advice on starting is pointless if all voters are running and nothing is wrong.
-	isStopped := func(id int32) bool { return !slices.Contains(running, id) }
-	allVotersRun := len(running) > 0 && !slices.ContainsFunc(a.Voters, isStopped)
-	if a.Conflict != nil || len(a.Hold) > 0 || !allVotersRun {
+	if needsStartAdvice(a, running) {
 		v.Words = append(v.Words, a.StartAdvice())
 	}
 	return v
 }
 
+// needsStartAdvice reports whether to explain how to start the voters. That advice is
+// pointless if all voters are running and nothing is wrong.
+func needsStartAdvice(a *copies.Assessment, running []int32) bool {
+	if a.Conflict != nil || len(a.Hold) > 0 {
+		return true
+	}
+	isStopped := func(id int32) bool { return !slices.Contains(running, id) }
+	return slices.ContainsFunc(a.Voters, isStopped)
+}
+
+// explainCaveats mentions the logs of dead voters if the verdict depends on them, and each
+// log that cannot be attributed to a node.
+func (v *Verdict) explainCaveats(all []*copies.Copy, a *copies.Assessment) {
+	dependsOnDeadVoters := v.Complete && !v.WithoutDead && len(a.Dead) > 0
+	if dependsOnDeadVoters {
+		v.addParagraph("This conclusion depends on the metadata logs of dead %s.", text.Nodes("node", a.Dead))
+	}
+
+	for _, c := range all {
+		isUnidentified := c.NodeID < 0
+		if isUnidentified && c.End > 0 {
+			v.addParagraph("The node ID of %s is unknown because it has no meta.properties file, "+
+				"so its metadata log is not counted as a voter's log. "+
+				"Specify the node ID with ID=%s.", c.Name, c.Name)
+		}
+	}
+}
+
 // explainUncertainOffsets describes the records after those that are known to be committed.
 func (v *Verdict) explainUncertainOffsets(a *copies.Assessment) {
 	best := a.Best()
-	c := a.Committed
-	if c.Possible > c.Certain {
+	certainEnd := a.Committed.Certain
+	possibleEnd := a.Committed.Possible // negative if unknown
+
+	switch {
+	case possibleEnd > certainEnd:
 		v.addParagraph("Offsets %d to %d may be committed. "+
 			"Later offsets are not committed, assuming that all logs were "+
-			"captured at the same time.", c.Certain, c.Possible-1)
-	} else if c.Possible >= 0 && c.Possible < best.End {
+			"captured at the same time.", certainEnd, possibleEnd-1)
+	case possibleEnd >= 0 && possibleEnd < best.End:
 		v.addParagraph("The records of %s from offset %d onward were not committed "+
 			"because too few voters have them, "+
-			"assuming that all logs were captured at the same time.", best.Title(), max(c.Possible, c.Certain))
+			"assuming that all logs were captured at the same time.", best.Title(), certainEnd)
 	}
 }
 
@@ -100,11 +120,11 @@ func (v *Verdict) explainDivergence(all []*copies.Copy, reports []CopyReport, be
 			continue
 		}
 
-		at := reports[i].AgreesUntil
+		offset := reports[i].AgreesUntil
 		v.addParagraph("The log of %s diverges from the log of %s at offset %d (epoch %d versus epoch %d). "+
 			"If both nodes run and %s is not the leader, it will truncate its log at that offset and fetch "+
 			"the leader's records.",
-			c.Title(), best.Title(), at, c.EpochAt(at), best.EpochAt(at), c.Title())
+			c.Title(), best.Title(), offset, c.EpochAt(offset), best.EpochAt(offset), c.Title())
 	}
 }
 
