@@ -6,7 +6,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// An Agreement describes how far the valid parts of two copies are identical.
+// An Agreement describes how far two copies of a metadata log are identical. It covers only
+// their valid parts, which are the most recent runs of undamaged batches.
 type Agreement struct {
 	// Overlap reports whether the copies have any offset in common.
 	Overlap bool
@@ -30,57 +31,89 @@ type Agreement struct {
 
 // Agree compares the valid part of c with the valid part of the reference copy ref.
 func Agree(ref, c *Copy) Agreement {
+	// A fingerprint is a hash of the batches in a window of offsets. Fingerprints are
+	// comparable only at the same window size, so both copies use the larger one.
 	from := max(ref.Start, c.Start)
-	shift := max(ref.fingerprints.shift, c.fingerprints.shift)
-	refRest := ref.fingerprintsFrom(from, shift)
-	ownRest := c.fingerprintsFrom(from, shift)
-	result := Agreement{Overlap: len(refRest) > 0 && len(ownRest) > 0, Until: -1}
+	windowShift := max(ref.fingerprints.shift, c.fingerprints.shift)
+	refCursor := cursor{source: ref, remaining: ref.fingerprintsFrom(from, windowShift)}
+	otherCursor := cursor{source: c, remaining: c.fingerprintsFrom(from, windowShift)}
+	result := Agreement{Overlap: !refCursor.atEnd() && !otherCursor.atEnd()}
 
-	// Skip equal fingerprints. Where two differ, split them into single batches to find
-	// the first batch that differs.
-	for len(refRest) > 0 && len(ownRest) > 0 {
-		if refRest[0] == ownRest[0] {
-			result.Until = refRest[0].next
-			refRest = refRest[1:]
-			ownRest = ownRest[1:]
-			continue
-		}
-
-		refSplit := ref.splitFirst(refRest)
-		ownSplit := c.splitFirst(ownRest)
-		if len(refSplit) == len(refRest) && len(ownSplit) == len(ownRest) {
-			break
-		}
-		refRest = refSplit
-		ownRest = ownSplit
-	}
-
-	bothContinue := len(refRest) > 0 && len(ownRest) > 0
-	if bothContinue && refRest[0].batches == 1 && ownRest[0].batches == 1 {
-		inRefEpoch := ownRest[0]
-		inRefEpoch.epoch = refRest[0].epoch
+	commonEnd, hasCommonBatch := skipEqualBatches(&refCursor, &otherCursor)
+	if refCursor.atSingleBatch() && otherCursor.atSingleBatch() {
+		refBatch := refCursor.remaining[0]
+		otherBatch := otherCursor.remaining[0]
 		result.Diverged = true
-		result.At = max(refRest[0].base, ownRest[0].base, from)
-		result.SameContent = refRest[0] == inRefEpoch
+		result.At = max(refBatch.base, otherBatch.base, from)
+		result.SameContent = equalIgnoringEpoch(refBatch, otherBatch)
 	}
 
 	// Without a batch in common, only epochs and snapshots show what the copies share.
-	if result.Until < 0 {
-		result.Until = commonEndByEpochs(ref, c)
+	// Batches with negative offsets are corrupt and do not count.
+	if !hasCommonBatch || commonEnd < 0 {
+		commonEnd = commonEndByEpochs(ref, c)
 		if result.Overlap {
-			result.Until = min(result.Until, from)
+			commonEnd = min(commonEnd, from)
 		}
-		refRest = ref.fingerprintsFrom(result.Until, shift)
-		ownRest = c.fingerprintsFrom(result.Until, shift)
+		refCursor.remaining = ref.fingerprintsFrom(commonEnd, windowShift)
+		otherCursor.remaining = c.fingerprintsFrom(commonEnd, windowShift)
 	}
+	result.Until = commonEnd
+	result.Lacks = countBatches(refCursor.remaining)
+	result.Extra = countBatches(otherCursor.remaining)
+
 	if !result.Overlap {
 		result.checkSnapshotEpoch(ref, c)
 		result.checkSnapshotEpoch(c, ref)
 	}
-
-	result.Lacks = countBatches(refRest)
-	result.Extra = countBatches(ownRest)
 	return result
+}
+
+// A cursor is a position in the fingerprints of a copy.
+type cursor struct {
+	source    *Copy
+	remaining []fingerprint
+}
+
+func (c *cursor) atEnd() bool { return len(c.remaining) == 0 }
+
+// atSingleBatch reports whether there is a next fingerprint and it covers only one batch.
+func (c *cursor) atSingleBatch() bool { return !c.atEnd() && c.remaining[0].batches == 1 }
+
+// split replaces the next fingerprint with one for each of its batches. It reports whether
+// that has increased the number of fingerprints.
+func (c *cursor) split() bool {
+	split := c.source.splitFirst(c.remaining)
+	hasGrown := len(split) > len(c.remaining)
+	c.remaining = split
+	return hasGrown
+}
+
+// skipEqualBatches advances both cursors to the first batch that differs. It returns the
+// offset after the last equal batch, and whether there was such a batch.
+func skipEqualBatches(x, y *cursor) (end int64, found bool) {
+	for !x.atEnd() && !y.atEnd() {
+		if x.remaining[0] == y.remaining[0] {
+			end = x.remaining[0].next
+			found = true
+			x.remaining = x.remaining[1:]
+			y.remaining = y.remaining[1:]
+			continue
+		}
+
+		// Two windows that differ can still begin with equal batches.
+		xWasSplit := x.split()
+		yWasSplit := y.split()
+		if !xWasSplit && !yWasSplit {
+			break
+		}
+	}
+	return end, found
+}
+
+func equalIgnoringEpoch(x, y fingerprint) bool {
+	y.epoch = x.epoch
+	return x == y
 }
 
 // checkSnapshotEpoch records a divergence if the newest snapshot of c ends in a different
@@ -92,7 +125,8 @@ func (a *Agreement) checkSnapshotEpoch(c, other *Copy) {
 	}
 
 	epoch := other.EpochAt(lastOffset)
-	if epoch >= 0 && epoch != c.Prefix.Snapshots[0].Epoch {
+	isKnown := epoch >= 0
+	if isKnown && epoch != c.Prefix.Snapshots[0].Epoch {
 		a.Diverged = true
 		a.At = lastOffset
 		a.Until = min(a.Until, lastOffset)
@@ -108,15 +142,17 @@ func commonEndByEpochs(x, y *Copy) int64 {
 	}
 
 	end := min(x.End, y.End)
-	inSnapshots := min(end, x.snapshotEnd(), y.snapshotEnd())
+	commonSnapshotEnd := min(end, x.snapshotEnd(), y.snapshotEnd())
+
+	// The copies agree up to the shorter version of the last epoch that both have.
 	for _, xEnd := range slices.Backward(x.epochEnds()) {
 		for _, yEnd := range slices.Backward(y.epochEnds()) {
 			if xEnd.Epoch == yEnd.Epoch {
-				return max(inSnapshots, min(end, xEnd.Offset, yEnd.Offset))
+				return max(commonSnapshotEnd, min(end, xEnd.Offset, yEnd.Offset))
 			}
 		}
 	}
-	return inSnapshots
+	return commonSnapshotEnd
 }
 
 // epochEnds returns the end offset of each epoch of the valid part, in ascending order. It

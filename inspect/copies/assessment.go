@@ -3,7 +3,6 @@ package copies
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -11,7 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// An Assessment holds the conclusions from several copies of one metadata log.
+// An Assessment holds the conclusions from several nodes' copies of one metadata log.
+// A copy is complete if nothing suggests that its node once had more records.
 type Assessment struct {
 	// ClusterID is empty if no copy records a cluster ID.
 	ClusterID string
@@ -65,7 +65,8 @@ func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 
 // Assess compares the copies from one call to [Read] and sets their Findings. There must
 // be at least one copy. dead lists the nodes that will not run again; their copies still
-// count as evidence, and IDs of non-voters are ignored. The only error wraps [ErrDifferentClusters].
+// count as evidence, and IDs of non-voters are ignored. The only error wraps
+// [ErrDifferentClusters].
 func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 	clusterID, err := commonClusterID(copies)
 	if err != nil {
@@ -78,22 +79,16 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 		agreements: map[[2]*Copy]Agreement{},
 	}
 
-	// The checks need the voters, but can also discredit the copy that listed them, so the
-	// voters are selected again afterward.
+	// First decide which copies to trust. The checks need the voters, but can also discredit
+	// the copy that listed them, so the voters are selected again afterward.
 	a.rank()
 	a.checkCopies()
 	a.selectVoters()
 	a.Dead = sliceutil.Filter(a.Dead, a.isVoter)
 	a.Missing = a.withoutCompleteCopy(a.Voters)
+	a.demoteUnconfirmed()
 
-	// If the complete copies contain every committed record, then records that exist only
-	// in a copy with an unconfirmed epoch were not committed.
-	if !a.canCommitAlone(a.Missing, a.Voters) {
-		slices.SortStableFunc(a.Ranked, func(x, y *Copy) int {
-			return compareBools(x.hasFinding(Unconfirmed), y.hasFinding(Unconfirmed))
-		})
-	}
-
+	// The ranking is now final. Each conclusion builds on those before it.
 	a.Conflict = a.findConflict()
 	a.Committed = a.findCommitted()
 	a.Earlier = a.earlierVoters()
@@ -128,7 +123,8 @@ func (a *Assessment) HasCopyOf(node int32) bool {
 	return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == node })
 }
 
-// CurrentEpoch returns the highest epoch that the node of any copy has reached.
+// CurrentEpoch returns the highest epoch that the node of any copy has reached, or -1 if
+// no epoch is known.
 func (a *Assessment) CurrentEpoch() int32 {
 	epoch := int32(-1)
 	for _, c := range a.Ranked {
@@ -152,9 +148,9 @@ func (a *Assessment) agree(ref, c *Copy) Agreement {
 	return agreement
 }
 
-// CompareRecency compares the valid parts of two copies by last epoch and end offset. The result
-// is positive if a is more recent than b, negative if it is older, and zero otherwise. A
-// copy that no node could start from is older than any usable copy.
+// CompareRecency compares the valid parts of two copies by last epoch and end offset. The
+// result is positive if a is more recent than b, negative if it is older, and zero
+// otherwise. A copy that no node could start from is older than any usable copy.
 func CompareRecency(a, b *Copy) int {
 	return cmp.Or(compareBools(a.Prefix != nil, b.Prefix != nil), a.logEnd().Compare(b.logEnd()))
 }
@@ -178,21 +174,31 @@ func (a *Assessment) rank() {
 	})
 }
 
-// selectVoters sets Voters, HasDynamicQuorum, Majority and Surviving from the best copy that lists
-// any voters. It prefers copies whose epochs are confirmed.
+// demoteUnconfirmed ranks the copies whose last epoch may be corrupt below all others,
+// provided that the complete copies contain every committed record. In that case, records
+// that exist only in a demoted copy were not committed.
+func (a *Assessment) demoteUnconfirmed() {
+	if a.canCommitAlone(a.Missing, a.Voters) {
+		return
+	}
+	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int {
+		return compareBools(x.hasFinding(Unconfirmed), y.hasFinding(Unconfirmed))
+	})
+}
+
+// selectVoters sets Voters, HasDynamicQuorum, Majority and Surviving from the best copy
+// that lists any voters. It prefers copies whose epochs are confirmed.
 func (a *Assessment) selectVoters() {
-	var source *Copy
-	for _, c := range a.Ranked {
-		if len(c.Voters) == 0 {
-			continue
-		}
-		if source == nil || (source.hasFinding(Unconfirmed) && !c.hasFinding(Unconfirmed)) {
-			source = c
-		}
+	listsVoters := func(c *Copy) bool { return len(c.Voters) > 0 }
+	source, found := sliceutil.Find(a.Ranked, func(c *Copy) bool {
+		return listsVoters(c) && !c.hasFinding(Unconfirmed)
+	})
+	if !found {
+		source, found = sliceutil.Find(a.Ranked, listsVoters)
 	}
 
 	a.Voters = []int32{}
-	if source != nil {
+	if found {
 		a.Voters = sortedSet(source.Voters)
 		a.HasDynamicQuorum = source.HasDynamicQuorum
 	}
@@ -264,51 +270,6 @@ func (a *Assessment) voterCopies() map[int32]*Copy {
 		}
 	}
 	return byVoter
-}
-
-// A Loss is a range of offsets in which committed records may be missing.
-type Loss struct {
-	From  int64 // first offset, or -1 if no record is missing
-	Until int64 // end offset (exclusive), or -1 if the range is unbounded or empty
-}
-
-// Loss returns the committed offsets that a node may lack if it starts from the valid
-// part of c.
-func (a *Assessment) Loss(c *Copy) Loss {
-	best := a.Best()
-	commonEnd := a.agree(best, c).Until
-	equalsBest := c == best || (CompareRecency(best, c) == 0 && commonEnd >= c.End)
-
-	switch {
-	case a.Conflict != nil:
-		return Loss{From: min(a.Conflict.Offset, a.undisputedEnd(c), c.End), Until: -1}
-	case a.Complete && equalsBest:
-		return Loss{From: -1, Until: -1}
-	case a.Complete:
-		return Loss{From: commonEnd, Until: best.End}
-	case equalsBest:
-		return Loss{From: min(a.Committed.Certain, c.End, a.undisputedEnd(c)), Until: -1}
-	default:
-		return Loss{From: min(commonEnd, a.Committed.Certain, a.undisputedEnd(c)), Until: -1}
-	}
-}
-
-// undisputedEnd returns the first offset at which another copy may have a record that c
-// does not have, or [math.MaxInt64] if there is none.
-func (a *Assessment) undisputedEnd(c *Copy) int64 {
-	end := int64(math.MaxInt64)
-	for _, other := range a.Ranked {
-		commonEnd := a.agree(c, other).Until
-		if other != c && other.Prefix != nil && commonEnd < other.End {
-			end = min(end, commonEnd)
-		}
-	}
-
-	// Without a split brain, a snapshot proves that its records were the committed ones.
-	if a.Conflict == nil {
-		end = max(end, c.snapshotEnd())
-	}
-	return end
 }
 
 // sortedSet returns a sorted copy of ids without duplicates. The result is never nil.

@@ -10,7 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Committed holds a lower and an upper bound for the high watermark.
+// Committed holds a lower and an upper bound for the high watermark, the offset before
+// which a majority of the voters has replicated all records.
 type Committed struct {
 	// Certain is the offset before which all records are known to be committed.
 	Certain int64 `json:"certainEndOffset"`
@@ -27,10 +28,10 @@ const noEvidence = "the provided logs do not show which records were committed"
 // anyEpoch is the epoch limit with which provenCommitted accepts evidence from all epochs.
 const anyEpoch = math.MaxInt32
 
-// findCommitted bounds the high watermark of the best copy. Evidence from another history
-// counts up to the offset at which that history diverges from the best copy.
+// findCommitted bounds the high watermark of the most recent copy of the log. Evidence from
+// a copy that diverges from that copy counts only up to the point of divergence.
 func (a *Assessment) findCommitted() Committed {
-	committed := Committed{Possible: -1, Why: noEvidence}
+	committed := Committed{Possible: unknownOffset, Why: noEvidence}
 	for _, c := range a.Histories() {
 		proven := a.provenCommitted(c, anyEpoch)
 		end := min(proven.Certain, a.agree(a.Best(), c).Until)
@@ -60,20 +61,19 @@ func (a *Assessment) Histories() []*Copy {
 }
 
 // provenCommitted returns how much of the history of ref was certainly committed before
-// epochLimit began. It does not compute Possible, which is always -1.
+// epochLimit began. It does not compute Possible, which is always unknownOffset.
 func (a *Assessment) provenCommitted(ref *Copy, epochLimit int32) Committed {
-	committed := Committed{Possible: -1, Why: noEvidence}
+	committed := Committed{Possible: unknownOffset, Why: noEvidence}
 	if ref.Prefix == nil {
 		return committed
 	}
 
 	for _, c := range a.Ranked {
-		// The epoch of a snapshot is the epoch in which its last record was written, but a
-		// later leader may have committed that record. Only the node's quorum-state shows
-		// that the commit happened before epochLimit.
-		isEarlyEnough := epochLimit == anyEpoch || (c.Quorum != nil && c.CurrentEpoch() < epochLimit)
 		end := c.snapshotEnd()
-		if isEarlyEnough && end > committed.Certain && a.agree(ref, c).Until >= end {
+		if end <= committed.Certain || !c.snapshotPredates(epochLimit) {
+			continue
+		}
+		if a.agree(ref, c).Until >= end {
 			committed.Certain = end
 			committed.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots contain only committed records",
 				c.Title(), c.Prefix.Snapshots[0].Base)
@@ -85,6 +85,18 @@ func (a *Assessment) provenCommitted(ref *Copy, epochLimit int32) Committed {
 		committed.Why = a.describeReplication(voters, ref.EpochAt(end-1))
 	}
 	return committed
+}
+
+// snapshotPredates reports whether the records in the snapshots of c were certainly
+// committed before epochLimit began.
+//
+// The epoch of a snapshot is the epoch in which its last record was written, but a later
+// leader may have committed that record. Only the node's quorum-state file rules that out.
+func (c *Copy) snapshotPredates(epochLimit int32) bool {
+	if epochLimit == anyEpoch {
+		return true
+	}
+	return c.Quorum != nil && c.CurrentEpoch() < epochLimit
 }
 
 // replicatedByMajority finds the last batch of ref, from an epoch before epochLimit, that a
@@ -114,7 +126,7 @@ func (a *Assessment) replicatedByMajority(ref *Copy, epochLimit int32) (int64, [
 	for _, end := range candidateEnds {
 		epoch := ref.EpochAt(end - 1)
 		if epoch < 0 {
-			break
+			break // the offset precedes the available log
 		}
 		if epoch >= epochLimit {
 			continue
@@ -153,32 +165,36 @@ func (c *Copy) replicatedDuring(epoch int32, end int64) bool {
 }
 
 // possiblyCommittedEnd returns the first offset of the best copy that no majority of the
-// current or the previous voter set can have, or -1 if that offset is unknown.
+// current or the previous voter set can have, or unknownOffset if too many copies are missing.
 func (a *Assessment) possiblyCommittedEnd() int64 {
 	if len(a.Voters) == 0 || a.canCommitAlone(a.Missing, a.Voters) {
-		return -1
+		return unknownOffset
 	}
 
 	best := a.Best()
 	voterSets := [][]int32{a.Voters}
 	if n := len(best.voterSets); n > 1 {
-		voterSets = append(voterSets, best.voterSets[n-2].ids)
+		previous := best.voterSets[n-2]
+		voterSets = append(voterSets, previous.ids)
 	}
 
-	end := int64(-1)
+	end := int64(unknownOffset)
 	for _, voters := range voterSets {
 		// A voter without a complete copy may have every record.
 		knownEnds := a.completeCopyEnds(voters)
-		unknown := len(voters) - len(knownEnds)
-		needed := len(voters)/2 + 1 - unknown
+		missingCount := len(voters) - len(knownEnds)
+		majority := len(voters)/2 + 1
+		needed := majority - missingCount
 
 		// In a dynamic quorum of even size, a leader whose copy is missing may have added or
 		// removed a voter, after which it needs one voter fewer.
-		if len(best.voterSets) > 0 && unknown > 0 && len(voters)%2 == 0 {
+		isDynamic := len(best.voterSets) > 0
+		hasEvenSize := len(voters)%2 == 0
+		if isDynamic && hasEvenSize && missingCount > 0 {
 			needed--
 		}
 		if needed <= 0 {
-			return -1
+			return unknownOffset
 		}
 		end = max(end, nthHighest(knownEnds, needed))
 	}
@@ -196,9 +212,10 @@ func (a *Assessment) completeCopyEnds(voters []int32) map[int32]int64 {
 			continue
 		}
 
-		ends[id] = min(a.Best().End, c.End)
 		if agreement := a.agree(a.Best(), c); agreement.Diverged {
 			ends[id] = agreement.At
+		} else {
+			ends[id] = min(a.Best().End, c.End)
 		}
 	}
 	return ends

@@ -3,6 +3,7 @@ package copies
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -31,44 +32,46 @@ type History struct {
 // findConflict returns evidence that is impossible if every voter kept what it had
 // written, or nil if there is none.
 func (a *Assessment) findConflict() *Conflict {
-	var proofs []string
-	for _, message := range a.rollbackMessages() {
-		// Each message starts with "node" and becomes a sentence.
-		proofs = append(proofs, "N"+strings.TrimPrefix(message, "n")+".")
-	}
-
-	// After a rollback, copies that are not proven to be identical count as different.
-	wasRolledBack := len(proofs) > 0
-	best := a.Best()
-	rivals := sliceutil.Filter(a.Histories(), func(c *Copy) bool {
-		if c.hasFinding(Unconfirmed) {
-			return false
-		}
-		return c == best || wasRolledBack || a.agree(best, c).Diverged
-	})
+	rollbacks := a.rollbackMessages()
+	wasRolledBack := len(rollbacks) > 0
+	rivals := a.rivalHistories(wasRolledBack)
 	if len(rivals) < 2 {
 		return nil
 	}
 
-	for i, newer := range rivals {
-		for _, older := range rivals[i+1:] {
-			if proof := a.describeContradiction(newer, older); proof != "" {
-				proofs = append(proofs, proof)
-			}
-		}
-	}
+	proofs := slices.Concat(sliceutil.Map(rollbacks, rollbackSentence), a.describeContradictions(rivals))
 	if len(proofs) == 0 {
-		return nil
+		return nil // logs also diverge harmlessly, if a former leader has uncommitted records
 	}
 
 	conflict := &Conflict{Offset: math.MaxInt64, Proofs: proofs}
+	newest := rivals[0]
 	for _, c := range rivals[1:] {
-		conflict.Offset = min(conflict.Offset, a.agree(rivals[0], c).Until)
+		conflict.Offset = min(conflict.Offset, a.agree(newest, c).Until)
 	}
 	for _, c := range rivals {
 		conflict.Histories = append(conflict.Histories, a.historyOf(c, conflict.Offset))
 	}
 	return conflict
+}
+
+// rivalHistories returns one copy for each version of the log that competes with the
+// others, most recent first. It ignores copies whose epochs may be corrupt.
+func (a *Assessment) rivalHistories(wasRolledBack bool) []*Copy {
+	best := a.Best()
+	return sliceutil.Filter(a.Histories(), func(c *Copy) bool {
+		if c.hasFinding(Unconfirmed) {
+			return false
+		}
+		// After a rollback, copies that are not proven to be identical count as different.
+		return c == best || wasRolledBack || a.agree(best, c).Diverged
+	})
+}
+
+// rollbackSentence turns a result of rollbackMessages, which always starts with the word
+// "node", into a capitalized sentence.
+func rollbackSentence(message string) string {
+	return "N" + strings.TrimPrefix(message, "n") + "."
 }
 
 // unverifiableRollback describes a rollback whose consequences cannot be checked, because
@@ -88,7 +91,8 @@ func (a *Assessment) unverifiableRollback() string {
 	return ""
 }
 
-// rollbackMessages returns the messages of the [Outdated] findings of all copies.
+// rollbackMessages returns a message for each sign that a node was rolled back, that is,
+// restored to an older state of its disk. These are the [Outdated] findings.
 func (a *Assessment) rollbackMessages() []string {
 	var messages []string
 	for _, c := range a.Ranked {
@@ -99,6 +103,20 @@ func (a *Assessment) rollbackMessages() []string {
 		}
 	}
 	return messages
+}
+
+// describeContradictions returns a sentence for each pair of rivals that cannot come from
+// the same Raft quorum. rivals must be sorted with the most recent copy first.
+func (a *Assessment) describeContradictions(rivals []*Copy) []string {
+	var sentences []string
+	for i, newer := range rivals {
+		for _, older := range rivals[i+1:] {
+			if sentence := a.describeContradiction(newer, older); sentence != "" {
+				sentences = append(sentences, sentence)
+			}
+		}
+	}
+	return sentences
 }
 
 // describeContradiction explains why two copies cannot come from the same Raft quorum. It
@@ -155,7 +173,8 @@ func (c *Conflict) Explain() []string {
 
 	for _, history := range c.Histories {
 		owners := text.And(history.Copies)
-		if len(history.Nodes) == len(history.Copies) {
+		hasIDForEachCopy := len(history.Nodes) == len(history.Copies)
+		if hasIDForEachCopy {
 			owners = text.Nodes("node", history.Nodes)
 		}
 		lines = append(lines, fmt.Sprintf("The version of the log on %s has offsets %d to %d, ends in epoch %d, and "+

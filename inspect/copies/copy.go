@@ -29,9 +29,10 @@ type Copy struct {
 	// InUse describes the process that holds the directory, if any. The caller sets it.
 	InUse string
 
-	// Run is the valid part of the log.
+	// Run is the valid part of the log: the most recent sequence of undamaged batches that
+	// a node could start from or, if there is none, the last such sequence.
 	Run
-	// Prefix is nil if no node could start from Run.
+	// Prefix describes how a node would start from Run. It is nil if no node could.
 	Prefix *Prefix
 	// Tail describes the readable records after the valid part, or is nil if there are none.
 	Tail *Tail
@@ -39,8 +40,8 @@ type Copy struct {
 	// Voters lists the voters at the end of the valid part, according to the last record
 	// that names them, or else according to the quorum-state file.
 	Voters []int32
-	// HasDynamicQuorum reports whether the log, rather than the configuration, defines the voters
-	// (kraft.version 1).
+	// HasDynamicQuorum reports whether the log, rather than the configuration, defines
+	// the voters (kraft.version 1).
 	HasDynamicQuorum bool
 	// Quorum is the node's quorum-state file, or nil if it is missing or unreadable.
 	Quorum *metalog.Quorum
@@ -86,21 +87,27 @@ func Read(logs []*metalog.Log) ([]*Copy, error) {
 	}
 
 	// A running node may have voted while the logs were read. It writes quorum-state before
-	// its vote appears in any log, so the file is now at least as recent as all logs.
+	// its vote appears in any log, so a second read is at least as recent as all logs.
 	for _, c := range copies {
-		if quorum, err := c.Log.Quorum(); err == nil {
-			c.Quorum = &quorum
-		}
-
-		c.latestEnd = c.End
-		if logEnd, err := c.Log.End(); err == nil {
-			c.latestEnd = max(c.End, logEnd.Offset)
-		}
-		if c.Prefix != nil && !c.isDamagedOrTruncated() {
-			c.missingSegments = verify.FindMissingSegments(c.Log, c.latestEnd)
-		}
+		c.refresh()
 	}
 	return copies, nil
+}
+
+// refresh reads quorum-state and the end of the log again, and checks for deleted segments.
+// If a file cannot be read now, the result of the first read remains in effect.
+func (c *Copy) refresh() {
+	if quorum, err := c.Log.Quorum(); err == nil {
+		c.Quorum = &quorum
+	}
+
+	c.latestEnd = c.End
+	if logEnd, err := c.Log.End(); err == nil {
+		c.latestEnd = max(c.End, logEnd.Offset)
+	}
+	if c.Prefix != nil && !c.isDamagedOrTruncated() {
+		c.missingSegments = verify.FindMissingSegments(c.Log, c.latestEnd)
+	}
 }
 
 // readProperties sets the IDs from meta.properties. A missing file is not a problem.
@@ -145,12 +152,14 @@ func (c *Copy) readLog() error {
 
 	c.Run, c.Prefix = segments.selectValidPart(snapshots)
 	if c.Prefix == nil {
+		// No node could start from this log, but it can still show who the voters are.
 		c.resolveVoters(snapshots, snapshotVoters, segments.lastElectionVoters())
 		return nil
 	}
 
 	// A valid part without batches takes its time from the snapshot.
-	if c.LastTime < 0 && c.snapshotEnd() > 0 {
+	hasTime := c.LastTime >= 0
+	if !hasTime && c.snapshotEnd() > 0 {
 		c.LastTime, err = c.Log.SnapshotTime(c.Prefix.Snapshots[0])
 		if err != nil {
 			return err
@@ -232,7 +241,8 @@ func (c *Copy) snapshotEnd() int64 {
 }
 
 func (c *Copy) isDamagedOrTruncated() bool {
-	return c.Damage != nil || (c.Prefix != nil && c.Prefix.Truncated)
+	isTruncated := c.Prefix != nil && c.Prefix.Truncated
+	return c.Damage != nil || isTruncated
 }
 
 // voterDirectoryID returns the directory ID of voter in the latest voter set, or "".

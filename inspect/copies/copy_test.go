@@ -14,6 +14,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// The tests build synthetic logs with these methods of [lab.Node]:
+//
+//	ElectBy(epoch, leader, grantingVoters, voters...)
+//	Append(epoch, records...)
+//	SetQuorumState(epoch, leader, votedFor)
+
+// noNode is the ID in a quorum-state file that has no leader or no vote.
+const noNode = -1
+
 // votingDirectory is the directory of a running node that votes after the first read of
 // its quorum-state. Later reads return the file quorum-state.later.
 type votingDirectory struct {
@@ -53,7 +62,7 @@ func isOutdated(c *copies.Copy) bool {
 // after its own files were read, but before the leader's log is read.
 func TestVoteWhileReading(t *testing.T) {
 	quorumState := func(epoch int32) *fstest.MapFile {
-		quorum := metalog.Quorum{LeaderID: -1, LeaderEpoch: epoch, VotedID: -1, Voters: []int32{1, 2, 3}}
+		quorum := metalog.Quorum{LeaderID: noNode, LeaderEpoch: epoch, VotedID: noNode, Voters: []int32{1, 2, 3}}
 		return &fstest.MapFile{Data: quorum.Marshal()}
 	}
 	properties := []byte("version=1\ncluster.id=" + lab.ClusterID + "\nnode.id=2\n")
@@ -71,8 +80,8 @@ func TestVoteWhileReading(t *testing.T) {
 	leader := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).SetQuorumState(2, 1, 1).Log(t)
 
 	all, _ := readAndAssess(t, voter, leader)
-	if isOutdated(all[0]) {
-		t.Errorf("findings of node 2 = %v, want no %s", all[0].Findings, copies.Outdated.Slug)
+	if node2 := all[0]; isOutdated(node2) {
+		t.Errorf("findings of node 2 = %v, want no %s", node2.Findings, copies.Outdated.Slug)
 	}
 	if dir.reads < 2 {
 		t.Errorf("quorum-state was read %d times, want at least 2", dir.reads)
@@ -82,6 +91,7 @@ func TestVoteWhileReading(t *testing.T) {
 // TestVoteInDamagedEpoch rolls node 2 back to before an election in which it voted. The only
 // log that proves the vote has a corrupt epoch in that batch.
 func TestVoteInDamagedEpoch(t *testing.T) {
+	const flippedBit = 1 << 8
 	tests := []struct {
 		name     string
 		first    int32 // epoch of the first election
@@ -90,7 +100,7 @@ func TestVoteInDamagedEpoch(t *testing.T) {
 		corrupt  int32 // epoch of that election in the log of node 1
 	}{
 		{name: "consecutive epochs", first: 3, restored: 3, elected: 4, corrupt: 5},
-		{name: "leaderless epoch in between", first: 1, restored: 2, elected: 3, corrupt: 259},
+		{name: "leaderless epoch in between", first: 1, restored: 2, elected: 3, corrupt: 3 | flippedBit},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -101,8 +111,8 @@ func TestVoteInDamagedEpoch(t *testing.T) {
 				node(3).SetQuorumState(test.restored, 1, 1).Log(t),
 			)
 
-			if !isOutdated(all[1]) {
-				t.Errorf("findings of node 2 = %v, want %s", all[1].Findings, copies.Outdated.Slug)
+			if node2 := all[1]; !isOutdated(node2) {
+				t.Errorf("findings of node 2 = %v, want %s", node2.Findings, copies.Outdated.Slug)
 			}
 			if assessment.Complete {
 				t.Error("Complete = true, want false")
@@ -118,11 +128,14 @@ func TestRollbackWithoutLostVote(t *testing.T) {
 		return lab.NewNode(id).ElectBy(1, 3, []int32{2, 3}, 1, 2, 3).Append(1, &metadata.NoOpRecord{})
 	}
 	current := oldState(3)
-	for _, id := range []int32{1, 2} {
-		epoch := int64(id) * 2 // offset of the registration
-		current.Append(1, &metadata.RegisterBrokerRecord{BrokerId: id, BrokerEpoch: epoch})
-		current.Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: id, BrokerEpoch: epoch, Fenced: -1})
-	}
+
+	// Brokers 1 and 2 register and are unfenced. A broker's epoch is the offset of its
+	// registration.
+	const unfence = -1
+	current.Append(1, &metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 2})
+	current.Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 2, Fenced: unfence})
+	current.Append(1, &metadata.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 4})
+	current.Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: 2, BrokerEpoch: 4, Fenced: unfence})
 
 	tests := []struct {
 		name      string
@@ -135,7 +148,7 @@ func TestRollbackWithoutLostVote(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			all, assessment := readAndAssess(t,
-				oldState(1).SetQuorumState(1, 3, -1).Log(t),
+				oldState(1).SetQuorumState(1, 3, noNode).Log(t),
 				test.node2.SetQuorumState(1, 3, 3).Log(t),
 				current.SetQuorumState(1, 3, 3).Log(t),
 			)
@@ -143,11 +156,11 @@ func TestRollbackWithoutLostVote(t *testing.T) {
 			if !slices.Equal(assessment.Start, test.wantStart) {
 				t.Errorf("Start = %v, want %v", assessment.Start, test.wantStart)
 			}
-			if all[0].IsComplete() {
+			if node1 := all[0]; node1.IsComplete() {
 				t.Error("the copy of node 1 has no findings, want it to be incomplete")
 			}
-			if !all[2].IsComplete() {
-				t.Errorf("findings of node 3 = %v, want none", all[2].Findings)
+			if node3 := all[2]; !node3.IsComplete() {
+				t.Errorf("findings of node 3 = %v, want none", node3.Findings)
 			}
 		})
 	}

@@ -36,7 +36,7 @@ type voterSet struct {
 type progressProof struct {
 	offset     int64 // offset of the record
 	node       int32
-	readOffset int64 // offset that a broker had read; -1 for a controller
+	readOffset int64 // offset that a broker had read; unknownOffset for a controller
 	epoch      int32 // epoch that a controller had reached; 0 for a broker
 }
 
@@ -97,10 +97,8 @@ func (d *batchDecoder) appendProgress(proofs []progressProof, b *metalog.Batch) 
 
 	d.records.Start(&b.Batch, b.Data)
 	for d.records.Next() {
-		// The second byte of the value is the record type. Checking it first avoids decoding
-		// most records.
 		rec := d.records.Record()
-		if len(rec.Value) < 2 || !slices.Contains(progressRecordTypes, rec.Value[1]) {
+		if !hasProgressType(rec.Value) {
 			continue
 		}
 		body, _, err := d.decoder.Decode(rec.Value)
@@ -108,22 +106,35 @@ func (d *batchDecoder) appendProgress(proofs []progressProof, b *metalog.Batch) 
 			continue
 		}
 
-		offset := b.Offset(rec)
-		switch body := body.(type) {
-		case *metadata.UnfenceBrokerRecord:
-			proofs = append(proofs, progressProof{offset: offset, node: body.Id, readOffset: body.Epoch})
-		case *metadata.RegisterControllerRecord:
-			proof := progressProof{offset: offset, node: body.ControllerId, readOffset: -1, epoch: b.LeaderEpoch}
+		if proof, ok := newProgressProof(body, b.Offset(rec), b.LeaderEpoch); ok {
 			proofs = append(proofs, proof)
-		case *metadata.BrokerRegistrationChangeRecord:
-			isUnfenced := body.Fenced < 0
-			if isUnfenced {
-				proof := progressProof{offset: offset, node: body.BrokerId, readOffset: body.BrokerEpoch}
-				proofs = append(proofs, proof)
-			}
 		}
 	}
 	return proofs
+}
+
+// hasProgressType reports whether an encoded record has one of the progressRecordTypes.
+// This check avoids decoding most records.
+func hasProgressType(value []byte) bool {
+	const typeIndex = 1 // the type follows the frame version
+	return len(value) > typeIndex && slices.Contains(progressRecordTypes, value[typeIndex])
+}
+
+// newProgressProof returns what a record at the given offset and leader epoch proves. It
+// returns false if the record neither unfences a broker nor registers a controller.
+func newProgressProof(rec metadata.Record, offset int64, epoch int32) (progressProof, bool) {
+	switch rec := rec.(type) {
+	case *metadata.UnfenceBrokerRecord:
+		return progressProof{offset: offset, node: rec.Id, readOffset: rec.Epoch}, true
+	case *metadata.RegisterControllerRecord:
+		return progressProof{offset: offset, node: rec.ControllerId, readOffset: unknownOffset, epoch: epoch}, true
+	case *metadata.BrokerRegistrationChangeRecord:
+		// Fenced is 1 to fence the broker, -1 to unfence it, and 0 for no change.
+		if rec.Fenced < 0 {
+			return progressProof{offset: offset, node: rec.BrokerId, readOffset: rec.BrokerEpoch}, true
+		}
+	}
+	return progressProof{}, false
 }
 
 // voterIDs returns the IDs of voters in ascending order.

@@ -10,7 +10,8 @@ const (
 	CannotWin Chance = "cannot-win" // the candidate is dead, or too few voters would grant their vote
 )
 
-// A Candidate is the predicted result for one voter if an election were held now.
+// A Candidate is the predicted result for one voter if an election were held now. The
+// prediction is based on each voter's copy of the metadata log.
 type Candidate struct {
 	Voter  int32  `json:"nodeId"`
 	Chance Chance `json:"chance"`
@@ -38,26 +39,28 @@ func (a *Assessment) Election() []Candidate {
 	return candidates
 }
 
-// predictVotes returns how the surviving voters would respond to the candidate with an ID.
+// predictVotes returns how the surviving voters would respond to the candidate id.
+// byVoter holds the available copies of the log by voter ID.
 func (a *Assessment) predictVotes(id int32, byVoter map[int32]*Copy) Candidate {
-	own := byVoter[id]
+	candidateCopy := byVoter[id]
 	candidate := Candidate{
 		Voter:   id,
 		Grants:  []int32{},
 		Refuses: []int32{},
 		Unknown: []int32{},
 		Dead:    a.isDead(id),
-		Seen:    own != nil,
+		Seen:    candidateCopy != nil,
 	}
 
 	for _, voter := range a.Surviving {
-		other := byVoter[voter]
+		voterCopy := byVoter[voter]
 		switch {
 		case voter == id:
 			candidate.Grants = append(candidate.Grants, voter)
-		case own == nil || other == nil:
+		case candidateCopy == nil || voterCopy == nil:
 			candidate.Unknown = append(candidate.Unknown, voter)
-		case other.endAfterStartup.Compare(own.endAfterStartup) > 0:
+		case voterCopy.endAfterStartup.Compare(candidateCopy.endAfterStartup) > 0:
+			// In Raft, a voter rejects a candidate whose log is behind its own.
 			candidate.Refuses = append(candidate.Refuses, voter)
 		default:
 			candidate.Grants = append(candidate.Grants, voter)
@@ -82,10 +85,9 @@ func (a *Assessment) predictVotes(id int32, byVoter map[int32]*Copy) Candidate {
 func (a *Assessment) planStart() (start, hold []int32) {
 	byVoter := a.voterCopies()
 	for _, id := range a.Surviving {
-		// On startup, Kafka also removes valid batches if there is damage before them.
 		c := byVoter[id]
-		keepsAllRecords := c != nil && c.IsComplete() && c.logEnd().Compare(c.endAfterStartup) <= 0
-		if keepsAllRecords || !a.HasCopyOf(id) {
+		isKnownComplete := c != nil && c.IsComplete() && c.survivesStartup()
+		if isKnownComplete || !a.HasCopyOf(id) {
 			start = append(start, id)
 		} else {
 			hold = append(hold, id)
@@ -98,16 +100,27 @@ func (a *Assessment) planStart() (start, hold []int32) {
 	return start, hold
 }
 
-// StartLogsAreEqual reports whether a.Start is not empty and the logs of all its voters are known to be
-// equally recent. Whichever of them wins then has every committed record, regardless of
-// which other nodes vote.
+// survivesStartup reports whether Kafka keeps all valid batches of c when the node starts.
+// Kafka also removes valid batches if there is damage before them.
+func (c *Copy) survivesStartup() bool {
+	return c.logEnd().Compare(c.endAfterStartup) <= 0
+}
+
+// StartLogsAreEqual reports whether a.Start is not empty and the logs of all its voters are
+// known to be equally recent. Whichever of them wins then has every committed record,
+// regardless of which other nodes vote.
 func (a *Assessment) StartLogsAreEqual() bool {
+	if len(a.Start) == 0 {
+		return false
+	}
+
 	byVoter := a.voterCopies()
+	first := byVoter[a.Start[0]]
 	for _, id := range a.Start {
 		c := byVoter[id]
-		if c == nil || CompareRecency(c, byVoter[a.Start[0]]) != 0 {
+		if c == nil || CompareRecency(c, first) != 0 {
 			return false
 		}
 	}
-	return len(a.Start) > 0
+	return true
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Explain returns paragraphs that explain whether the best copy contains every committed
-// record, and why.
+// Explain returns paragraphs that explain whether the best (most recent) copy of the
+// metadata log contains every committed record, and why.
 func (a *Assessment) Explain() []string {
 	if len(a.Voters) == 0 {
 		return []string{"None of the metadata logs lists the voters, so it is unknown which records are committed."}
@@ -20,7 +20,12 @@ func (a *Assessment) Explain() []string {
 		return a.Conflict.Explain()
 	}
 
-	lines := []string{a.describeCompleteness()}
+	var lines []string
+	if a.Complete {
+		lines = append(lines, a.describeWhyComplete())
+	} else {
+		lines = append(lines, a.describeWhyIncomplete())
+	}
 	lines = append(lines, a.describeOverwrittenCommits()...)
 	lines = append(lines, a.describeLostTails()...)
 	if line := a.describeObserverRecords(); line != "" {
@@ -33,26 +38,34 @@ func (a *Assessment) Explain() []string {
 	return lines
 }
 
-// describeCompleteness gives the reason for the value of a.Complete.
-func (a *Assessment) describeCompleteness() string {
+// describeWhyComplete explains why the most recent log has every committed record.
+func (a *Assessment) describeWhyComplete() string {
 	voterCount := len(a.Voters)
-	best := a.Best()
-
 	switch {
-	case a.Complete && voterCount == 1:
+	case voterCount == 1:
 		return "No committed records are missing: the metadata log of the only voter is complete. " +
 			"This assumes that the log was not modified or restored after the node stopped."
-	case a.Complete && len(a.Missing) == 0:
+	case len(a.Missing) == 0:
 		return fmt.Sprintf("No committed records are missing: the metadata logs of all %d voters are complete. "+
 			"This assumes that no log was modified or restored after its node stopped.", voterCount)
-	case a.Complete:
+	default:
 		return fmt.Sprintf("No committed records are missing: every committed record is on at least %[2]d of %[3]d "+
 			"voters, and complete metadata logs were provided for all voters except %[1]s. "+
 			"This assumes that no log was modified or restored after its node stopped.",
 			text.Nodes("node", a.Missing), a.Majority, voterCount)
-	case a.unverifiableRollback() != "":
+	}
+}
+
+// describeWhyIncomplete explains why the most recent log may lack committed records. Its
+// cases correspond to the conditions in bestHasAllCommitted.
+func (a *Assessment) describeWhyIncomplete() string {
+	best := a.Best()
+	rollback := a.unverifiableRollback()
+
+	switch {
+	case rollback != "":
 		return fmt.Sprintf("Committed records may be missing: %s. That vote may have elected another leader, and "+
-			"metadata logs that have no offsets in common cannot be checked for divergence.", a.unverifiableRollback())
+			"metadata logs that have no offsets in common cannot be checked for divergence.", rollback)
 	case a.canCommitAlone(a.Missing, a.Voters):
 		return fmt.Sprintf("Committed records may be missing: no complete metadata log was provided for %s, and %s.",
 			text.Nodes("voter", a.Missing), describeCommitRule(a.Missing, a.Voters))
@@ -89,7 +102,8 @@ func describeCommitRule(missing, voters []int32) string {
 func (a *Assessment) describeOverwrittenCommits() []string {
 	var lines []string
 	best := a.Best()
-	for _, c := range a.Histories()[1:] {
+	otherHistories := a.Histories()[1:] // the first history is the best copy itself
+	for _, c := range otherHistories {
 		agreement := a.agree(best, c)
 		committed := a.provenCommitted(c, anyEpoch)
 		if agreement.Diverged && committed.Certain > agreement.At {
@@ -168,32 +182,50 @@ func (a *Assessment) describeEpochWithoutRecords() string {
 		consequence = "Any records written in that epoch are missing, but they were not committed."
 	}
 
-	var candidate, bystander *Copy
+	// Prefer the node that knows most about the epoch.
+	witnesses := a.witnessesOf(epoch)
+	switch {
+	case witnesses.knowsLeader != nil:
+		c := witnesses.knowsLeader
+		return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
+			"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
+	case witnesses.candidate != nil:
+		return fmt.Sprintf("No provided log contains records from epoch %[2]d, in which %[1]s was a candidate. This "+
+			"alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch about "+
+			"once per second.", witnesses.candidate.Title(), epoch)
+	case witnesses.bystander != nil:
+		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
+			"the leader was. %s", epoch, witnesses.bystander.Title(), consequence)
+	default:
+		return ""
+	}
+}
+
+// epochWitnesses holds one copy for each role that a quorum-state file can show in an
+// epoch. A field is nil if no node had that role.
+type epochWitnesses struct {
+	knowsLeader *Copy // the node learned who the leader was
+	candidate   *Copy // the node voted for itself
+	bystander   *Copy // the node only reached the epoch
+}
+
+// witnessesOf classifies the copies whose quorum-state file is in the given epoch.
+func (a *Assessment) witnessesOf(epoch int32) epochWitnesses {
+	var witnesses epochWitnesses
 	for _, c := range a.Ranked {
 		if c.Quorum == nil || c.Quorum.LeaderEpoch != epoch {
 			continue
 		}
 		switch {
 		case c.Quorum.LeaderID >= 0:
-			return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
-				"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
-		case c.Quorum.VotedID == c.NodeID && c.NodeID >= 0:
-			candidate = c
-		case bystander == nil:
-			bystander = c
+			return epochWitnesses{knowsLeader: c}
+		case c.NodeID >= 0 && c.Quorum.VotedID == c.NodeID:
+			witnesses.candidate = c
+		case witnesses.bystander == nil:
+			witnesses.bystander = c
 		}
 	}
-
-	if candidate != nil {
-		return fmt.Sprintf("No provided log contains records from epoch %[2]d, in which %[1]s was a candidate. This "+
-			"alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch about "+
-			"once per second.", candidate.Title(), epoch)
-	}
-	if bystander != nil {
-		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
-			"the leader was. %s", epoch, bystander.Title(), consequence)
-	}
-	return ""
+	return witnesses
 }
 
 // StartAdvice returns a paragraph that explains which surviving voters can be started now,
@@ -215,6 +247,7 @@ func (a *Assessment) StartAdvice() string {
 	case len(a.Start) > 0:
 		return a.describeSafeStart()
 	case len(a.Surviving)-len(a.Hold) >= a.Majority:
+		// Enough logs are complete, so only a rolled-back node can have left a.Start empty.
 		return fmt.Sprintf("Do not start %s: %s. The elected leader could lack committed "+
 			"records, and the followers would then delete those records.", survivors, a.unverifiableRollback())
 	case voterCount == 1:
@@ -250,8 +283,8 @@ func (a *Assessment) describeSafeStart() string {
 	return strings.Join(append([]string{advice}, a.CorruptSnapshotAdvice()...), " ")
 }
 
-// CorruptSnapshotAdvice returns an instruction for each voter in a.Start whose newest snapshot is
-// corrupt. Such a node fails to start until the snapshot is removed.
+// CorruptSnapshotAdvice returns an instruction for each voter in a.Start whose newest
+// snapshot is corrupt. Such a node fails to start until the snapshot is removed.
 func (a *Assessment) CorruptSnapshotAdvice() []string {
 	var lines []string
 	byVoter := a.voterCopies()

@@ -21,25 +21,39 @@ type fingerprint struct {
 
 // fingerprintOf returns the fingerprint of a single batch.
 func fingerprintOf(b *metalog.Batch) fingerprint {
-	// The splitmix64 finalizer spreads each difference over all bits, so that different
-	// batches are unlikely to have the same sum.
-	h := uint64(b.BaseOffset)*0x9e3779b97f4a7c15 ^ uint64(b.NextOffset()-b.BaseOffset)<<32 ^ uint64(b.CRC)
-	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
-	h = (h ^ h>>27) * 0x94d049bb133111eb
-
 	return fingerprint{
 		base:    b.BaseOffset,
 		next:    b.NextOffset(),
-		sum:     h ^ h>>31,
+		sum:     hashBatch(b),
 		epoch:   b.LeaderEpoch,
 		batches: 1,
 	}
 }
 
+// hashBatch hashes the offsets and the CRC of b. It uses the constants and the finalizer of
+// SplitMix64, which spreads each difference over all bits, so that different sets of
+// batches are unlikely to have the same sum of hashes.
+func hashBatch(b *metalog.Batch) uint64 {
+	const (
+		goldenGamma = 0x9e3779b97f4a7c15
+		multiplier1 = 0xbf58476d1ce4e5b9
+		multiplier2 = 0x94d049bb133111eb
+	)
+	offsetCount := uint64(b.NextOffset() - b.BaseOffset)
+	countAndCRC := offsetCount<<32 | uint64(b.CRC)
+
+	h := (uint64(b.BaseOffset) * goldenGamma) ^ countAndCRC
+	h = (h ^ (h >> 30)) * multiplier1
+	h = (h ^ (h >> 27)) * multiplier2
+	return h ^ (h >> 31)
+}
+
 // tryMerge adds next to f if it directly follows f, in the same epoch and in the same
 // window of 1<<shift offsets. It reports whether it did so.
 func (f *fingerprint) tryMerge(next *fingerprint, shift uint) bool {
-	if f.epoch != next.epoch || f.next != next.base || f.base>>shift != next.base>>shift {
+	isContiguous := f.next == next.base
+	isSameWindow := f.base>>shift == next.base>>shift
+	if f.epoch != next.epoch || !isContiguous || !isSameWindow {
 		return false
 	}
 
@@ -76,6 +90,7 @@ func (l *fingerprintList) add(next fingerprint) {
 		return
 	}
 
+	// Double the window size until the list has shrunk to half of its limit.
 	for len(l.list) > l.limit/2 && l.shift < maxWindowShift {
 		l.list = l.atShift(l.shift + 1)
 		l.shift++
@@ -102,10 +117,12 @@ func (l *fingerprintList) atShift(shift uint) []fingerprint {
 	return merged
 }
 
-// fingerprintsFrom returns the fingerprints of the batches that end after offset.
+// fingerprintsFrom returns the fingerprints of the batches that end after offset, for
+// windows of 1<<shift offsets.
 func (c *Copy) fingerprintsFrom(offset int64, shift uint) []fingerprint {
 	list := endingAfter(c.fingerprints.atShift(shift), offset)
 	if len(list) > 0 && list[0].base < offset {
+		// The first window begins before offset, so keep only its later batches.
 		list = endingAfter(c.splitFirst(list), offset)
 	}
 	return list
@@ -144,14 +161,14 @@ func (c *Copy) rereadBatches(window fingerprint, from int64) []fingerprint {
 		if ignoreDamage(err) != nil {
 			break
 		}
-		if b.Data == nil {
+		if b.Data == nil || !c.isInValidPart(&b) {
 			continue
 		}
-		if b.BaseOffset >= window.next && c.isInValidPart(&b) {
+		if b.BaseOffset >= window.next {
 			break
 		}
 
-		if b.BaseOffset >= window.base && b.LeaderEpoch == window.epoch && c.isInValidPart(&b) {
+		if b.BaseOffset >= window.base && b.LeaderEpoch == window.epoch {
 			batch := fingerprintOf(&b)
 			batches = append(batches, batch)
 			sum += batch.sum
@@ -164,8 +181,8 @@ func (c *Copy) rereadBatches(window fingerprint, from int64) []fingerprint {
 	return batches
 }
 
-// isInValidPart reports whether b belongs to the valid part. It compares file positions,
-// because a damaged batch can have the same offset as a valid one.
+// isInValidPart reports whether b belongs to c.Run, the undamaged part of the log. It
+// compares file positions, because a damaged batch can have the same offset as a valid one.
 func (c *Copy) isInValidPart(b *metalog.Batch) bool {
 	return slices.ContainsFunc(c.Pieces, func(p Piece) bool {
 		return p.Segment == b.File.Name && b.Position >= p.From && b.Position < p.To

@@ -9,25 +9,35 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// The log of the node ends before offset 2. A leftover file can show that a later segment
+// once existed, in which case the copy of the log must be reported as incomplete.
 func TestCopyWithDeletedSegmentIsIncomplete(t *testing.T) {
-	// The log of the node ends before offset 2. A leftover file can show that a later
-	// segment once existed.
-	wantCompleteByLeftover := map[string]bool{
-		"00000000000000000002.snapshot": true,
-		"00000000000000000009.snapshot": false,
-		"00000000000000000002.index":    false,
+	tests := []struct {
+		name         string
+		leftover     string
+		wantComplete bool
+	}{
+		{name: "producer snapshot at the log end", leftover: "00000000000000000002.snapshot", wantComplete: true},
+		{name: "producer snapshot after the log end", leftover: "00000000000000000009.snapshot", wantComplete: false},
+		{name: "index without its segment", leftover: "00000000000000000002.index", wantComplete: false},
 	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			const (
+				id    = 1 // the only voter, and therefore the leader
+				epoch = 1
+			)
+			node := lab.NewNode(id).Elect(epoch, id, id).Append(epoch, &metadata.NoOpRecord{})
+			node.Extra[metalog.PartitionDir+"/"+test.leftover] = nil // an empty file
 
-	for leftover, wantComplete := range wantCompleteByLeftover {
-		node := lab.NewNode(1).Elect(1, 1, 1).Append(1, &metadata.NoOpRecord{})
-		node.Extra[metalog.PartitionDir+"/"+leftover] = nil
-
-		assessment, err := copies.AssessLogs([]*metalog.Log{node.Log(t)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c := assessment.Best(); c.IsComplete() != wantComplete {
-			t.Errorf("with %s: got findings %v, want a complete copy: %t", leftover, c.Findings, wantComplete)
-		}
+			assessment, err := copies.AssessLogs([]*metalog.Log{node.Log(t)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			best := assessment.Best()
+			if got := best.IsComplete(); got != test.wantComplete {
+				t.Errorf("IsComplete() = %t, want %t; findings: %v", got, test.wantComplete, best.Findings)
+			}
+		})
 	}
 }

@@ -1,3 +1,7 @@
+// The tests in this file simulate Raft quorums with random events. The simulation knows
+// which records were really committed, so it can check what package copies concludes from
+// the nodes' disks alone.
+
 package copies_test
 
 import (
@@ -15,6 +19,12 @@ import (
 // modelRounds is the number of times that a property is checked, because a single round may
 // generate only trivial quorums.
 const modelRounds = 10
+
+// Values for the last parameter of [raft.Quorum.Disks].
+const (
+	someDisks = false
+	allDisks  = true
+)
 
 // quorumKinds maps the name of each kind of quorum to whether its voters are in the log.
 var quorumKinds = map[string]bool{"configured voters": false, "voters in the log": true}
@@ -60,7 +70,7 @@ func TestAnswersHoldInModel(t *testing.T) {
 // checkRandomQuorum checks the assessment of one quorum and adds its outcomes to counts.
 func checkRandomQuorum(t *testing.T, rt *rapid.T, isDynamic bool, counts map[string]int) {
 	quorum := drawQuorum(rt, isDynamic)
-	disks := quorum.Disks(rt, t, false)
+	disks := quorum.Disks(rt, t, someDisks)
 	if len(disks) == 0 {
 		return
 	}
@@ -151,16 +161,23 @@ func checkLosses(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 		epochs := epochsOf(quorum, c)
 		for offset, epoch := range committed {
 			isLost := offset >= len(epochs) || epochs[offset] != epoch
-			// A negative From means no loss, and a negative Until means no upper bound.
-			isAfterStart := loss.From >= 0 && offset >= int(loss.From)
-			isBeforeEnd := loss.Until < 0 || offset < int(loss.Until)
-			isReported := isAfterStart && isBeforeEnd
-			if isLost && !isReported && c.Prefix != nil {
+			isUsable := c.Prefix != nil
+			if isUsable && isLost && !lossContains(loss, int64(offset)) {
 				rt.Fatalf("%v lacks offset %d of %v, but the reported loss is from %d to %d",
 					epochs, offset, committed, loss.From, loss.Until)
 			}
 		}
 	}
+}
+
+// lossContains reports whether offset is in the range of loss.
+func lossContains(loss copies.Loss, offset int64) bool {
+	hasLoss := loss.From >= 0
+	if !hasLoss || offset < loss.From {
+		return false
+	}
+	isUnbounded := loss.Until < 0
+	return isUnbounded || offset < loss.Until
 }
 
 // checkStart checks that any voter that can win an election among the voters that are safe
@@ -187,36 +204,43 @@ func checkStart(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 // detectable. But if a log has a vote of a node whose own files predate that epoch, no copy
 // may be called complete while it lacks committed records that another copy has.
 func TestForgottenVotesInModel(t *testing.T) {
+	const rounds = 4 * modelRounds // few rollbacks lead to a conflict
 	counts := map[string]int{}
-	const isDynamic = false
-	for range 4 * modelRounds {
-		rapid.Check(t, func(rt *rapid.T) {
-			voters := rapid.IntRange(2, 5).Draw(rt, "voters")
-			observers := rapid.IntRange(0, 1).Draw(rt, "observers")
-			quorum := raft.New(voters, observers, isDynamic)
-			quorum.RollBackDisk(rt)
-			disks := quorum.Disks(rt, t, true)
-			if len(disks) == 0 {
-				return
-			}
-			a := assess(rt, disks)
-			if quorum.LostData == 0 {
-				return
-			}
-
-			lost := lostHistory(quorum, a)
-			counts[fmt.Sprintf("conflict %v, lost %v", a.Conflict != nil, lost != nil)]++
-			if lost != nil && a.Complete && hasForgottenVote(quorum, a) {
-				for _, c := range a.Ranked {
-					node := quorum.Nodes[c.NodeID]
-					rt.Logf("node %d: epoch %d, log %v from %d to %d, findings %v",
-						c.NodeID, node.Epoch, node.Log, c.Start, c.End, c.Findings)
-				}
-				rt.Fatalf("the copy of node %d is reported as complete, but lacks %v", a.Best().NodeID, lost)
-			}
-		})
+	for range rounds {
+		rapid.Check(t, func(rt *rapid.T) { checkRolledBackQuorum(t, rt, counts) })
 	}
 	assertCovered(t, counts, "conflict true, lost true")
+}
+
+// checkRolledBackQuorum checks the assessment of one quorum with a restored disk, and adds
+// the outcome to counts.
+func checkRolledBackQuorum(t *testing.T, rt *rapid.T, counts map[string]int) {
+	const isDynamic = false
+	voters := rapid.IntRange(2, 5).Draw(rt, "voters")
+	observers := rapid.IntRange(0, 1).Draw(rt, "observers")
+	quorum := raft.New(voters, observers, isDynamic)
+	quorum.RollBackDisk(rt)
+	disks := quorum.Disks(rt, t, allDisks)
+	if len(disks) == 0 {
+		return
+	}
+	a := assess(rt, disks)
+	if quorum.LostData == 0 {
+		return
+	}
+
+	lost := lostHistory(quorum, a)
+	counts[fmt.Sprintf("conflict %v, lost %v", a.Conflict != nil, lost != nil)]++
+
+	isWronglyComplete := lost != nil && a.Complete
+	if isWronglyComplete && hasForgottenVote(quorum, a) {
+		for _, c := range a.Ranked {
+			node := quorum.Nodes[c.NodeID]
+			rt.Logf("node %d: epoch %d, log %v from %d to %d, findings %v",
+				c.NodeID, node.Epoch, node.Log, c.Start, c.End, c.Findings)
+		}
+		rt.Fatalf("the copy of node %d is reported as complete, but lacks %v", a.Best().NodeID, lost)
+	}
 }
 
 // lostHistory returns committed entries that some copy has and the best copy lacks, or nil.
@@ -240,16 +264,18 @@ func lostHistory(quorum *raft.Quorum, a *copies.Assessment) []raft.Entry {
 // hasForgottenVote reports whether a copy records a vote of a node whose own copy predates
 // the epoch of that vote.
 func hasForgottenVote(quorum *raft.Quorum, a *copies.Assessment) bool {
+	isForgotten := func(entry raft.Entry) bool {
+		return slices.ContainsFunc(a.Ranked, func(voter *copies.Copy) bool {
+			return entry.Granted.Has(int(voter.NodeID)) && quorum.Nodes[voter.NodeID].Epoch < entry.Epoch
+		})
+	}
+
 	for _, c := range a.Ranked {
 		log := quorum.Nodes[c.NodeID].Log
 		start := min(int(c.Start), len(log))
 		end := min(int(c.End), len(log))
-		for _, entry := range log[start:end] {
-			for _, voter := range a.Ranked {
-				if entry.Granted.Has(int(voter.NodeID)) && quorum.Nodes[voter.NodeID].Epoch < entry.Epoch {
-					return true
-				}
-			}
+		if slices.ContainsFunc(log[start:end], isForgotten) {
+			return true
 		}
 	}
 	return false

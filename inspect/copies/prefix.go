@@ -5,12 +5,14 @@ import (
 	"path"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A Prefix describes a [Run] that a node can start from, because the run begins at offset
-// 0 or continues a snapshot.
+// A Prefix describes a [Run] of undamaged batches that a node can start from, because the
+// run begins at offset 0 or continues a snapshot. The most recent such run is called the
+// valid part of the log.
 type Prefix struct {
 	// Snapshots lists the valid snapshots that belong to the run: the newest one at or
 	// before its end, followed by the one at offset 0 if the run starts there.
@@ -23,8 +25,8 @@ type Prefix struct {
 	Truncated bool
 }
 
-// ValidLog returns the valid part of the copy as a log of its own, which reads from the files
-// of the copy. c.Prefix must not be nil.
+// ValidLog returns the valid part of the copy as a log of its own, which reads from the
+// files of the copy. c.Prefix must not be nil.
 func (c *Copy) ValidLog() (*metalog.Log, error) {
 	files := map[string]source.Content{}
 	addFile := func(name string, piece Piece) {
@@ -68,11 +70,37 @@ func (r pieceReader) ReadAt(buf []byte, position int64) (int, error) {
 // selectValidPart returns the most recent run that a node can start from, given the valid
 // snapshots in ascending order. If there is none, it returns the last run and a nil prefix.
 func (s *scanner) selectValidPart(snapshots []metalog.Name) (Run, *Prefix) {
-	// A node can also start from a snapshot alone, which counts as a run without batches.
-	candidates := slices.Clone(s.runs)
+	candidates := slices.Concat(s.runs, snapshotRuns(snapshots))
+	usable := sliceutil.Filter(candidates, func(run Run) bool {
+		return run.Start == 0 || len(run.matchingSnapshots(snapshots)) > 0
+	})
+	if len(usable) == 0 {
+		if len(s.runs) == 0 {
+			return Run{LastEpoch: -1, LastTime: -1}, nil
+		}
+		return s.runs[len(s.runs)-1], nil
+	}
+
+	// MaxFunc returns the first of equal runs, so batches take precedence over a snapshot.
+	best := slices.MaxFunc(usable, func(x, y Run) int { return x.logEnd().Compare(y.logEnd()) })
+	var validBytes int64
+	for _, piece := range best.Pieces {
+		validBytes += piece.To - piece.From
+	}
+	return best, &Prefix{
+		Snapshots: best.matchingSnapshots(snapshots),
+		Cut:       s.totalBytes - validBytes,
+		Truncated: s.endsWithDamage || s.hasRunAfter(&best),
+	}
+}
+
+// snapshotRuns returns a run without batches for each snapshot after offset 0, because a
+// node can also start from such a snapshot alone.
+func snapshotRuns(snapshots []metalog.Name) []Run {
+	var runs []Run
 	for _, snapshot := range snapshots {
 		if snapshot.Offset > 0 {
-			candidates = append(candidates, Run{
+			runs = append(runs, Run{
 				Start:     snapshot.Offset,
 				End:       snapshot.Offset,
 				LastEpoch: snapshot.Epoch,
@@ -81,30 +109,7 @@ func (s *scanner) selectValidPart(snapshots []metalog.Name) (Run, *Prefix) {
 			})
 		}
 	}
-
-	best := Run{LastEpoch: -1, LastTime: -1}
-	var prefix *Prefix
-	for _, run := range candidates {
-		matching := run.matchingSnapshots(snapshots)
-		isUsable := run.Start == 0 || len(matching) > 0
-		if isUsable && (prefix == nil || run.logEnd().Compare(best.logEnd()) > 0) {
-			best = run
-			prefix = &Prefix{Snapshots: matching}
-		}
-	}
-	if prefix == nil {
-		if len(s.runs) > 0 {
-			best = s.runs[len(s.runs)-1]
-		}
-		return best, nil
-	}
-
-	prefix.Cut = s.totalBytes
-	for _, piece := range best.Pieces {
-		prefix.Cut -= piece.To - piece.From
-	}
-	prefix.Truncated = s.endsWithDamage || s.hasRunAfter(&best)
-	return best, prefix
+	return runs
 }
 
 // hasRunAfter reports whether the log continues after run.
@@ -129,7 +134,8 @@ func (r *Run) matchingSnapshots(snapshots []metalog.Name) []metalog.Name {
 	}
 
 	startsAtBootstrap := r.Start == 0 && len(snapshots) > 0 && snapshots[0].Offset == 0
-	if startsAtBootstrap && (len(matching) == 0 || matching[0].Offset > 0) {
+	includesBootstrap := len(matching) > 0 && matching[0].Offset == 0
+	if startsAtBootstrap && !includesBootstrap {
 		matching = append(matching, snapshots[0])
 	}
 	return matching
@@ -175,8 +181,9 @@ func (c *Copy) readSnapshot(name metalog.Name) (sets []voterSet, isValid bool, e
 			return nil, false, ignoreDamage(err)
 		}
 		if _, found := decoder.decodeControl(&b); len(found) > 0 {
-			sets = found[len(found)-1:]
-			sets[0].offset = name.Offset - 1
+			last := found[len(found)-1]
+			last.offset = name.Offset - 1
+			sets = []voterSet{last}
 		}
 	}
 

@@ -22,6 +22,7 @@ import (
 
 // TestRecoveryInModel destroys and damages disks of simulated quorums. It compares the
 // recovery plan with what was really committed, and with the report of "inspect compare".
+// The "seed" in these tests is the recovered metadata log that the plan would write.
 func TestRecoveryInModel(t *testing.T) {
 	for name, isDynamic := range quorumKinds {
 		t.Run(name, func(t *testing.T) {
@@ -29,15 +30,21 @@ func TestRecoveryInModel(t *testing.T) {
 			for range modelRounds {
 				rapid.Check(t, func(rt *rapid.T) {
 					quorum := drawQuorum(rt, isDynamic)
-					if rapid.IntRange(0, 4).Draw(rt, "forget") == 0 {
+					if drawOneInFive(rt, "forget") {
 						quorum.RollBackDisk(rt)
 					}
-					counts[checkRecovery(t, rt, quorum)]++
+					outcome := checkRecovery(t, rt, quorum)
+					counts[outcome]++
 				})
 			}
 			assertCovered(t, counts, "refused", "safe true", "safe false")
 		})
 	}
+}
+
+// drawOneInFive returns true for about one in five draws.
+func drawOneInFive(rt *rapid.T, label string) bool {
+	return rapid.IntRange(0, 4).Draw(rt, label) == 0
 }
 
 // drawOptions draws the options of a recovery from disks. The dead voters include at least
@@ -60,9 +67,9 @@ func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.O
 		}
 	}
 	if len(opts.Dead) == len(voters.IDs()) {
-		opts.Node = opts.Dead[0]
+		opts.Node = opts.Dead[0] // no voter survives, so the node to recover must be specified
 	}
-	if rapid.IntRange(0, 4).Draw(rt, "override") == 0 {
+	if drawOneInFive(rt, "override") {
 		opts.From = fmt.Sprint(rapid.SampledFrom(disks).Draw(rt, "from").ID)
 	}
 	return opts
@@ -70,7 +77,7 @@ func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.O
 
 // checkRecovery plans a recovery from random disks, checks the plan and names the outcome.
 func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) string {
-	disks := quorum.Disks(rt, t, false)
+	disks := quorum.Disks(rt, t, someDisks)
 	if len(disks) == 0 {
 		return "nothing left"
 	}
@@ -85,26 +92,34 @@ func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) string {
 		// Damage can hide the record that added a dead voter.
 		return "hidden voter"
 	case errors.As(err, &refusal):
-		compareAdvisesStart := compareErr == nil && len(report.Verdict.Start) > 0
-		contradiction := "would cause a split brain"
-		if compareAdvisesStart {
-			contradiction = "do not start them"
-		}
-		if strings.Contains(err.Error(), contradiction) {
-			rt.Fatalf("recover fails with %q, which contradicts compare: %+v", err, report)
-		}
+		checkRefusal(rt, err, report, compareErr)
 		return "refused"
 	case err != nil || compareErr != nil:
 		rt.Fatal(errors.Join(err, compareErr))
 	}
 
 	checkAgreement(rt, plan, report)
+
+	// A rolled-back disk is not always detectable, so the plan need not be exact then.
 	if quorum.LostData == 0 {
 		seed := openSeed(t, plan)
 		checkLossOfPlan(rt, quorum, plan, seed, anyDamaged(disks))
 		checkSeed(rt, quorum, plan, seed, anyDamaged(disks))
 	}
 	return fmt.Sprintf("safe %v", plan.Loss.Safe)
+}
+
+// checkRefusal fails if the reason for which recovery was refused contradicts the result of
+// the comparison, which is either report or compareErr.
+func checkRefusal(rt *rapid.T, refusal error, report *compare.Report, compareErr error) {
+	compareAdvisesStart := compareErr == nil && len(report.Verdict.Start) > 0
+	forbiddenReason := "would cause a split brain"
+	if compareAdvisesStart {
+		forbiddenReason = "do not start them"
+	}
+	if strings.Contains(refusal.Error(), forbiddenReason) {
+		rt.Fatalf("recover fails with %q, which contradicts compare: %+v", refusal, report)
+	}
 }
 
 // checkAgreement fails if the recovery plan and the comparison contradict each other.
@@ -170,6 +185,7 @@ func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed
 		rt.Fatalf("Loss.CertainEnd = %d, but only %v is committed", loss.CertainEnd, committed)
 	}
 
+	// The seed must contain the committed records up to the start of the reported loss.
 	kept := len(committed)
 	if !loss.Safe {
 		kept = max(0, min(int(loss.From), kept))

@@ -17,10 +17,10 @@ type Run struct {
 	Pieces    []Piece // parts of the segments that hold the batches
 
 	boundaries   []epochBoundary // one for each element of Epochs
-	elections    []election
-	voterSets    []voterSet
-	progress     []progressProof
-	fingerprints fingerprintList
+	elections    []election      // the LeaderChange records, in log order
+	voterSets    []voterSet      // the VotersRecords, in log order
+	progress     []progressProof // records that show how far nodes had followed the log
+	fingerprints fingerprintList // hashes of the batches, for comparison with other runs
 }
 
 // An Epoch is the term of a leader.
@@ -59,8 +59,9 @@ func (r *Run) logEnd() metalog.OffsetAndEpoch {
 
 // hasSameStart reports whether two runs begin with the same batch. Both must have batches.
 func (r *Run) hasSameStart(other *Run) bool {
-	own := r.Pieces[0]
-	return own.Segment == other.Pieces[0].Segment && own.From == other.Pieces[0].From
+	first := r.Pieces[0]
+	otherFirst := other.Pieces[0]
+	return first.Segment == otherFirst.Segment && first.From == otherFirst.From
 }
 
 // appendBatch extends the run with b, which contains the given elections and voter sets.
@@ -74,21 +75,27 @@ func (r *Run) appendBatch(b *metalog.Batch, elections []election, voterSets []vo
 		r.Epochs[len(r.Epochs)-1].Leader = e.leader
 	}
 
-	end := b.Position + int64(len(b.Data))
-	last := len(r.Pieces) - 1
-	extendsLastPiece := last >= 0 && r.Pieces[last].Segment == b.File.Name && r.Pieces[last].To == b.Position
-	if extendsLastPiece {
-		r.Pieces[last].To = end
-	} else {
-		r.Pieces = append(r.Pieces, Piece{Segment: b.File.Name, From: b.Position, To: end, Base: b.BaseOffset})
-	}
-
+	r.appendPiece(b)
 	r.End = b.NextOffset()
 	r.LastEpoch = b.LeaderEpoch
 	r.LastTime = b.MaxTimestamp
 	r.elections = append(r.elections, elections...)
 	r.voterSets = append(r.voterSets, voterSets...)
 	r.fingerprints.add(fingerprintOf(b))
+}
+
+// appendPiece adds the bytes of b to r.Pieces. It extends the last piece if b directly
+// follows that piece in the same segment.
+func (r *Run) appendPiece(b *metalog.Batch) {
+	end := b.Position + int64(len(b.Data))
+	if len(r.Pieces) > 0 {
+		last := &r.Pieces[len(r.Pieces)-1]
+		if last.Segment == b.File.Name && last.To == b.Position {
+			last.To = end
+			return
+		}
+	}
+	r.Pieces = append(r.Pieces, Piece{Segment: b.File.Name, From: b.Position, To: end, Base: b.BaseOffset})
 }
 
 // withoutEpochsAfter returns a copy of the run without the batches of epochs after epoch,
@@ -107,6 +114,7 @@ func (r *Run) withoutEpochsAfter(epoch int32) *Run {
 	cut.LastTime = boundary.previousTime
 	cut.Epochs = r.Epochs[:firstRemoved]
 
+	// A piece can span several epochs, so the last remaining piece may have to be shortened.
 	cut.Pieces = sliceutil.Filter(r.Pieces, func(p Piece) bool { return p.Base < end })
 	if last := &cut.Pieces[len(cut.Pieces)-1]; last.Segment == boundary.segment {
 		last.To = boundary.position

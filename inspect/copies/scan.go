@@ -10,6 +10,9 @@ import (
 
 // A scanner splits the segments of a log into runs of undamaged batches. The zero value is
 // ready to use.
+//
+// A run also ends at an implausible leader epoch, because the checksum of a batch does not
+// cover its epoch. Epochs never decrease, and they increase only with an election.
 type scanner struct {
 	runs           []Run
 	totalBytes     int64 // size of the segments, excluding preallocated zeros at their ends
@@ -20,47 +23,50 @@ type scanner struct {
 
 	decoder batchDecoder
 	current *Run // run that the next batch may extend, or nil
-	// uncut is the run as it was before a batch with a lower epoch cut it. It is kept until
-	// the next batch shows which of the two epochs is corrupt.
+	// uncut is the previous run at its full length, if the last batch had a lower epoch and
+	// caused that run to be shortened. The next batch shows which epoch was corrupt.
 	uncut *Run
 }
 
 // scan reads all segments of c.Log and records their damage in c. It returns an error only
 // if the log cannot be read.
 func (s *scanner) scan(c *Copy) error {
-	for b, err := range c.Log.Batches(0) {
-		isIntact := true
-		if err != nil {
-			var damage *metalog.Damage
-			if !errors.As(err, &damage) {
-				return err
-			}
-			c.recordDamage(damage)
-			s.handleDamage(damage, &b)
-
-			// These kinds of damage concern the order of batches, not the batch's content.
-			kind := damage.Kind
-			isIntact = kind == metalog.Gap || kind == metalog.Overlap || kind == metalog.EpochBack
+	for batch, err := range c.Log.Batches(0) {
+		damage, isDamaged := errors.AsType[*metalog.Damage](err)
+		if err != nil && !isDamaged {
+			return err
 		}
-		if b.Data == nil {
+		if isDamaged {
+			c.recordDamage(damage)
+			s.handleDamage(damage, &batch)
+		}
+		if batch.Data == nil {
+			continue // a damaged region that contains no batch
+		}
+
+		s.totalBytes += int64(len(batch.Data))
+		if !s.kafkaTruncates {
+			epoch := max(s.recoveredEnd.Epoch, batch.LeaderEpoch)
+			s.recoveredEnd = metalog.OffsetAndEpoch{Epoch: epoch, Offset: batch.NextOffset()}
+		}
+
+		if isDamaged && !affectsOnlyOrder(damage) {
 			continue
 		}
-
-		s.totalBytes += int64(len(b.Data))
-		if !s.kafkaTruncates {
-			epoch := max(s.recoveredEnd.Epoch, b.LeaderEpoch)
-			s.recoveredEnd = metalog.OffsetAndEpoch{Epoch: epoch, Offset: b.NextOffset()}
+		if err := s.addBatch(c.Log, &batch); err != nil {
+			return err
 		}
-		if isIntact {
-			if err := s.addBatch(c.Log, &b); err != nil {
-				return err
-			}
-			s.endsWithDamage = false
-		}
+		s.endsWithDamage = false
 	}
 
 	s.finishRun()
 	return nil
+}
+
+// affectsOnlyOrder reports whether damage concerns the order of batches and leaves their
+// content intact.
+func affectsOnlyOrder(damage *metalog.Damage) bool {
+	return damage.Kind == metalog.Gap || damage.Kind == metalog.Overlap || damage.Kind == metalog.EpochBack
 }
 
 // handleDamage updates the scanner for damage that was reported together with b.
@@ -74,6 +80,7 @@ func (s *scanner) handleDamage(damage *metalog.Damage, b *metalog.Batch) {
 		s.finishRun()
 	}
 
+	// Zeros at the end of a segment are preallocated space, not lost records.
 	if damage.Kind != metalog.ZeroTail {
 		s.endsWithDamage = true
 		if b.Data == nil {
@@ -108,28 +115,28 @@ func (s *scanner) addBatch(log *metalog.Log, b *metalog.Batch) error {
 
 	// If the log returns to the earlier epoch without an election, only the single batch
 	// with the lower epoch was corrupt.
-	if s.uncut != nil && s.current != nil && !hasElection && b.LeaderEpoch == s.uncut.LastEpoch {
+	resumesUncutEpoch := s.uncut != nil && b.LeaderEpoch == s.uncut.LastEpoch
+	if resumesUncutEpoch && !hasElection && s.current != nil {
 		s.undoCut()
 	}
 	s.uncut = nil
 
-	if s.current != nil {
-		switch {
-		case b.LeaderEpoch < s.current.LastEpoch:
-			// Epochs never decrease, and no checksum covers them. The higher epochs before
-			// this batch are as likely to be corrupt as the epoch of this batch.
-			s.uncut = s.current
-			s.current = s.current.withoutEpochsAfter(b.LeaderEpoch)
+	switch {
+	case s.current == nil:
+		// There is no earlier epoch to compare with.
+	case b.LeaderEpoch < s.current.LastEpoch:
+		// The higher epochs before this batch are as likely to be corrupt as the epoch of
+		// this batch, so they are removed from the run.
+		s.uncut = s.current
+		s.current = s.current.withoutEpochsAfter(b.LeaderEpoch)
+		s.finishRun()
+	case b.LeaderEpoch > s.current.LastEpoch && !hasElection:
+		isGenuineEpoch, err := hasLaterElection(log, b)
+		if err != nil {
+			return err
+		}
+		if !isGenuineEpoch {
 			s.finishRun()
-		case b.LeaderEpoch > s.current.LastEpoch && !hasElection:
-			// No checksum covers the epoch, so only an election shows that it is genuine.
-			elected, err := hasLaterElection(log, b)
-			if err != nil {
-				return err
-			}
-			if !elected {
-				s.finishRun()
-			}
 		}
 	}
 

@@ -9,8 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A Tail describes the records that are still readable after the valid part of a copy. It
-// proves that a node that starts from the valid part has lost records.
+// A Tail describes the records that are still readable after the valid (undamaged) part of
+// a node's copy of the metadata log. It proves that a node that starts from the valid part
+// has lost records.
 type Tail struct {
 	Until   int64    // offset after the last readable record
 	Records int      // number of readable metadata records
@@ -22,7 +23,7 @@ type Tail struct {
 // readable. It reads the log a second time, but only if the log is damaged.
 func (c *Copy) readTail() (*Tail, error) {
 	if c.Prefix.Cut == 0 {
-		return nil, nil
+		return nil, nil // every byte of the segments belongs to the valid part
 	}
 
 	names, err := c.readTopicNames()
@@ -64,8 +65,11 @@ func (c *Copy) readTopicNames() (map[metadata.UUID]string, error) {
 		if ignoreDamage(err) != nil {
 			return nil, err
 		}
-		if topic, ok := r.Record.(*metadata.TopicRecord); ok && err == nil {
-			names[topic.TopicId] = strings.Clone(topic.Name)
+		if err != nil {
+			continue // damage
+		}
+		if topic, ok := r.Record.(*metadata.TopicRecord); ok {
+			names[topic.TopicId] = strings.Clone(topic.Name) // the name points into a reused buffer
 		}
 	}
 	return names, nil
@@ -95,8 +99,12 @@ func (t *tailReader) readSegment(segment metalog.Name) (err error) {
 		if ignoreDamage(err) != nil {
 			return err
 		}
-		isDecoded := err == nil && (r.Record != nil || r.Control != nil)
-		if !isDecoded || r.Offset < c.End || r.Offset >= offsetLimit {
+		if err != nil {
+			continue // damage
+		}
+		hasContent := r.Record != nil || r.Control != nil
+		isInTail := r.Offset >= c.End && r.Offset < offsetLimit
+		if !hasContent || !isInTail {
 			continue
 		}
 
