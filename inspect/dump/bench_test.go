@@ -11,12 +11,20 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+const (
+	// benchmarkSize is the size of the segment that the benchmarks read.
+	benchmarkSize = 64 << 20
+
+	// unlimited is a size or offset that no simulated log reaches.
+	unlimited = 1 << 40
+)
+
 // simulatedSegment writes and opens a segment of about size bytes.
 func simulatedSegment(tb testing.TB, size int64) *metalog.File {
 	tb.Helper()
 	const name = "00000000000000000000.log"
 	dir := tb.TempDir()
-	opts := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}
+	opts := simulate.Options{Size: size, SegmentSize: unlimited, Seed: 1}
 	if err := simulate.Write(filepath.Join(dir, name), opts); err != nil {
 		tb.Fatal(err)
 	}
@@ -35,13 +43,13 @@ var formats = []struct {
 }
 
 func BenchmarkDump(b *testing.B) {
-	f := simulatedSegment(b, 64<<20)
-	for _, bench := range formats {
-		b.Run(bench.name, func(b *testing.B) {
-			b.SetBytes(64 << 20)
+	f := simulatedSegment(b, benchmarkSize)
+	for _, format := range formats {
+		b.Run(format.name, func(b *testing.B) {
+			b.SetBytes(benchmarkSize)
 			b.ReportAllocs()
 			for b.Loop() {
-				if err := dump.Run(sequenceOf(f), bench.opts, io.Discard, nil); err != nil {
+				if err := dump.Run(sequenceOf(f), format.opts, io.Discard, nil); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -51,8 +59,9 @@ func BenchmarkDump(b *testing.B) {
 
 // BenchmarkFrom measures seeking: it prints ten records near the end of a large segment.
 func BenchmarkFrom(b *testing.B) {
-	f := simulatedSegment(b, 64<<20)
-	opts := dump.Options{Workers: 1, Limit: 10, Filter: dump.Filter{Range: offsetRange(900_000, 1<<40)}}
+	f := simulatedSegment(b, benchmarkSize)
+	const offsetNearEnd = 900_000
+	opts := dump.Options{Workers: 1, Limit: 10, Filter: dump.Filter{Range: offsetRange(offsetNearEnd, unlimited)}}
 	for b.Loop() {
 		if err := dump.Run(sequenceOf(f), opts, io.Discard, nil); err != nil {
 			b.Fatal(err)

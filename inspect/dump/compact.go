@@ -31,21 +31,29 @@ var noOpType = metalog.RecordType{Number: (*metadata.NoOpRecord)(nil).APIKey()}
 // topic that is missing.
 type TopicNames map[metadata.UUID]string
 
+// add remembers the name of topic, unless n is nil or a limit would be exceeded.
 func (n TopicNames) add(topic *metadata.TopicRecord) {
 	if n != nil && len(n) < maxTopicNames && len(topic.Name) <= maxTopicNameLength {
 		n[topic.TopicId] = strings.Clone(topic.Name) // the name points into a buffer that is reused
 	}
 }
 
-// learn remembers the name in a TopicRecord. It runs before the filters, which may hide that record.
+// learn remembers the topic name if r is a TopicRecord. It must be called before the
+// filters are applied, because they may hide that record.
 func (n TopicNames) learn(r *recordView) {
-	if r.isDamaged || r.stateDecoder != nil || r.typ != (metalog.RecordType{Number: topicRecordKey}) {
+	if !r.isIntactMetadata(metalog.RecordType{Number: topicRecordKey}) {
 		return
 	}
 	r.decode()
 	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok && r.err == nil {
 		n.add(topic)
 	}
+}
+
+// isIntactMetadata reports whether r has the given type and belongs to an undamaged batch
+// of a metadata log.
+func (r *recordView) isIntactMetadata(typ metalog.RecordType) bool {
+	return !r.isDamaged && r.stateDecoder == nil && r.typ == typ
 }
 
 func (n TopicNames) nameOrID(id metadata.UUID) string {
@@ -57,7 +65,7 @@ func (n TopicNames) nameOrID(id metadata.UUID) string {
 
 // noOpRun is a run of no-op records that have been selected but not printed yet.
 type noOpRun struct {
-	firstLine  []byte
+	firstLine  []byte // the line of the first record, with its line break
 	count      int64
 	lastOffset int64
 }
@@ -100,12 +108,14 @@ func (p *printer) compactRecord() {
 		return // --grep rejected the line
 	}
 
-	isNoOp := r.stateDecoder == nil && r.typ == noOpType && r.err == nil && !r.isDamaged
+	isNoOp := r.isIntactMetadata(noOpType) && r.err == nil
 	if !isNoOp {
+		// This record ends the pending run, whose line must come first.
 		p.out = slices.Insert(p.out, start, noOps.take()...)
 		return
 	}
 
+	// Move the line from the output to the pending run.
 	if noOps.count == 0 {
 		noOps.firstLine = bytes.Clone(p.out[start:])
 	}
@@ -117,12 +127,12 @@ func (p *printer) compactRecord() {
 // compactLine returns the offset, time, type, topic and fields of a record. The caller
 // must escape the line.
 func (r *recordView) compactLine(o *Options) []byte {
-	when := "-"
+	timestamp := "-"
 	if ms := r.batch.Timestamp(r.rec); ms > 0 && ms/1000 <= maxUnixSecond {
-		when = time.UnixMilli(ms).UTC().Format(compactTimeLayout)
+		timestamp = time.UnixMilli(ms).UTC().Format(compactTimeLayout)
 	}
-	kind := strings.ToLower(strings.ReplaceAll(strings.TrimSuffix(r.typeName(), "_RECORD"), "_", "-"))
-	line := fmt.Appendf(nil, "%6d  %-*s  %s", r.batch.Offset(r.rec), len(compactTimeLayout), when, kind)
+	kind := compactTypeName(r.typeName())
+	line := fmt.Appendf(nil, "%6d  %-*s  %s", r.batch.Offset(r.rec), len(compactTimeLayout), timestamp, kind)
 	if r.isDamaged {
 		line = append(line, " (corrupt batch)"...)
 	}
@@ -142,6 +152,12 @@ func (r *recordView) compactLine(o *Options) []byte {
 		line = append(line, quoteUnlessPlain(subject)...)
 	}
 	return appendFields(line, r.appendObject(nil, o.ShowSecrets), omitted)
+}
+
+// compactTypeName turns "PARTITION_CHANGE_RECORD" into "partition-change".
+func compactTypeName(dumpName string) string {
+	name := strings.TrimSuffix(dumpName, "_RECORD")
+	return strings.ToLower(strings.ReplaceAll(name, "_", "-"))
 }
 
 // appendCompactState appends the key and value of a record in a coordinator's topic.
@@ -193,31 +209,49 @@ func appendFields(line, object []byte, omitted []string) []byte {
 
 	start := len(line)
 	for decoder.More() {
-		var value json.RawMessage
-		token, err := decoder.Token()
-		if err != nil || decoder.Decode(&value) != nil {
+		key, value, err := nextMember(decoder)
+		if err != nil {
 			// Print the object unchanged rather than lose the remaining fields.
 			line = append(line[:start], ' ')
 			return append(line, object...)
 		}
-		key, _ := token.(string)
-		if slices.Contains(omitted, key) {
-			continue
+		if !slices.Contains(omitted, key) {
+			line = fmt.Appendf(line, " %s=%s", key, unquoteIfPlain(value))
 		}
-
-		inner := bytes.TrimSuffix(bytes.TrimPrefix(value, []byte(`"`)), []byte(`"`))
-		if value[0] == '"' && isPlain(string(inner)) {
-			value = inner
-		}
-		line = fmt.Appendf(line, " %s=%s", key, []byte(value))
 	}
 	return line
+}
+
+// nextMember reads the next key and value of the JSON object that decoder is in.
+func nextMember(decoder *json.Decoder) (key string, value json.RawMessage, err error) {
+	token, err := decoder.Token()
+	if err != nil {
+		return "", nil, err
+	}
+	key, _ = token.(string) // the key of a member is always a string
+	err = decoder.Decode(&value)
+	return key, value, err
+}
+
+// unquoteIfPlain removes the quotes from a JSON string that does not need them. It returns
+// any other JSON value unchanged.
+func unquoteIfPlain(value []byte) []byte {
+	content, isString := bytes.CutPrefix(value, []byte(`"`))
+	content = bytes.TrimSuffix(content, []byte(`"`))
+	if isString && isPlain(string(content)) {
+		return content
+	}
+	return value
 }
 
 // isPlain reports whether s can be printed without quotes, because it cannot be mistaken
 // for another field or for null.
 func isPlain(s string) bool {
-	return s != "" && s != "null" && text.PrintablePrefixLen(s) == len(s) && !strings.ContainsAny(s, ` "\=`)
+	if s == "" || s == "null" {
+		return false
+	}
+	isPrintable := text.PrintablePrefixLen(s) == len(s)
+	return isPrintable && !strings.ContainsAny(s, ` "\=`)
 }
 
 func quoteUnlessPlain(s string) string {

@@ -1,7 +1,6 @@
 package dump
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"iter"
@@ -61,7 +60,7 @@ type dumper struct {
 	printed int64   // the number of records; counted only with a limit, which implies one printer
 	noOps   noOpRun // used only by the compact format, which has one printer
 
-	current      *metalog.File
+	current      *metalog.File      // the file that is being printed
 	wroteHeading bool               // for the current file
 	topic        *coordinator.Topic // of the current file, or nil for a metadata log
 	printers     []*printer         // reused, with their buffers, for all files of topic
@@ -77,15 +76,33 @@ type dumper struct {
 // error from files, from reading or writing, or from the jq query.
 func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, damaged func(*metalog.Damage)) error {
 	d := &dumper{opts: opts, Sink: Sink{Out: out, Damaged: damaged}}
+	return d.finish(d.printFiles(files))
+}
+
+// finish prints the pending no-op records, even if the dump has failed with dumpErr. It
+// returns the first error.
+func (d *dumper) finish(dumpErr error) error {
+	flushErr := d.flushNoOps()
+	if dumpErr != nil {
+		return dumpErr
+	}
+	return flushErr
+}
+
+// printFiles prints files until the limit is reached.
+func (d *dumper) printFiles(files iter.Seq2[*metalog.File, error]) error {
 	for f, err := range files {
-		if err == nil {
-			err = d.printFile(f)
+		if err != nil {
+			return err
 		}
-		if err != nil || d.reachedLimit() {
-			return cmp.Or(err, d.flushNoOps())
+		if err := d.printFile(f); err != nil {
+			return err
+		}
+		if d.reachedLimit() {
+			break
 		}
 	}
-	return d.flushNoOps()
+	return nil
 }
 
 func (d *dumper) reachedLimit() bool {
@@ -124,13 +141,19 @@ func (d *dumper) printFile(f *metalog.File) error {
 	if d.opts.Reverse {
 		return d.printBackward(f, start, end, size)
 	}
+	return d.printForward(f, start, end, size)
+}
+
+// printForward prints the batches between the byte positions start and end of f, which has
+// the given size.
+func (d *dumper) printForward(f *metalog.File, start, end, size int64) error {
 	if start >= end {
 		return d.reportUnfinished(f)
 	}
 
 	chunks := f.ChunksBetween(start, size, chunkSize)
 	chunks.Until = end
-	err = metalog.Work(d.preparePrinters(), chunks.Next)
+	err := metalog.Work(d.preparePrinters(), chunks.Next)
 	if end == size {
 		d.finishFile(f, chunks)
 		err = errors.Join(err, d.reportUnfinished(f))
@@ -144,7 +167,7 @@ func (d *dumper) startFile(f *metalog.File) (int64, error) {
 	if err := d.flushNoOps(); err != nil {
 		return 0, err
 	}
-	if !d.opts.Reverse && d.previous != nil && f.SameLog(d.previous) {
+	if !d.opts.Reverse && d.previousIsInSameLog(f) {
 		if err := d.reportGap(f.GapBefore(d.previousEnd)); err != nil {
 			return 0, err
 		}
@@ -164,6 +187,11 @@ func (d *dumper) startFile(f *metalog.File) (int64, error) {
 		}
 	}
 	return d.opts.Filter.startPosition(f)
+}
+
+// previousIsInSameLog reports whether there is a previous file and f belongs to its log.
+func (d *dumper) previousIsInSameLog(f *metalog.File) bool {
+	return d.previous != nil && f.SameLog(d.previous)
 }
 
 // finishFile records that chunks has read f to its end.
@@ -214,10 +242,13 @@ func (d *dumper) preparePrinters() []*printer {
 		count = 1
 	}
 
+	// A record that is printed from the partition cache is not decoded.
+	needsDecoding := d.opts.Filter.needsFields() || d.opts.Compact
+	canUseCache := d.topic == nil && !needsDecoding
+
 	for len(d.printers) < count {
 		p := &printer{dumper: d, view: newRecordView(d.topic)}
-		// A record that is printed from the cache is not decoded.
-		if d.topic == nil && !d.opts.Filter.needsFields() && !d.opts.Compact {
+		if canUseCache {
 			p.view.partitionCache = new(metadata.PartitionCache[[]byte])
 		}
 		d.printers = append(d.printers, p)
@@ -260,21 +291,13 @@ func (d *dumper) printBackward(f *metalog.File, start, end, size int64) error {
 
 		// In reverse, the previous file is the segment that follows f in the log.
 		nextOffset, ok := reader.NextOffset()
-		if ok && isLastWindow && d.previous != nil && f.SameLog(d.previous) {
+		if ok && isLastWindow && d.previousIsInSameLog(f) {
 			if err := d.reportGap(d.previous.GapBefore(nextOffset)); err != nil {
 				return err
 			}
 		}
 
-		popChunk := func() (*metalog.Chunk, error) {
-			if len(chunks) == 0 {
-				return nil, nil
-			}
-			last := chunks[len(chunks)-1]
-			chunks = chunks[:len(chunks)-1]
-			return last, nil
-		}
-		if err := metalog.Work(d.preparePrinters(), popChunk); err != nil {
+		if err := metalog.Work(d.preparePrinters(), chunks.pop); err != nil {
 			return err
 		}
 
@@ -286,8 +309,23 @@ func (d *dumper) printBackward(f *metalog.File, start, end, size int64) error {
 	return nil
 }
 
-func readAllChunks(reader *metalog.ChunkReader) ([]*metalog.Chunk, error) {
-	var chunks []*metalog.Chunk
+// A chunkStack hands out chunks in reverse order.
+type chunkStack []*metalog.Chunk
+
+// pop removes and returns the last chunk, or nil if there is none. It never fails; the
+// error result lets it serve as the source for [metalog.Work].
+func (s *chunkStack) pop() (*metalog.Chunk, error) {
+	if len(*s) == 0 {
+		return nil, nil
+	}
+	last := len(*s) - 1
+	chunk := (*s)[last]
+	*s = (*s)[:last]
+	return chunk, nil
+}
+
+func readAllChunks(reader *metalog.ChunkReader) (chunkStack, error) {
+	var chunks chunkStack
 	for {
 		chunk, err := reader.Next()
 		if err != nil {

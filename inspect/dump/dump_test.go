@@ -1,9 +1,9 @@
 package dump_test
 
 import (
-	"fmt"
 	"io"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,24 +16,25 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// secondBatchPosition is the byte position of the second batch in logFile.
-const secondBatchPosition = 91
+// Properties of logFile, a segment that Kafka 4.3.1 wrote.
+const (
+	logFileRecords      = 1144
+	secondBatchPosition = 91 // in bytes
+)
 
 // TestTextMatchesKafka compares the text format with the output that kafka-dump-log 4.3.1
 // produced for the files of the corpus.
 func TestTextMatchesKafka(t *testing.T) {
+	const minComparisons = 20 // guards against a corpus whose files were renamed
 	files := corpus.Load(t, corpusDir)
-	usesOtherFlags := regexp.MustCompile(`\.(skipmeta|shallow|deep|printdata)\.dump`)
 
 	compared := 0
 	for _, path := range slices.Sorted(maps.Keys(files)) {
-		isOwnDump := strings.HasSuffix(path, ".dump.txt") && strings.Contains(path, "/4.3.1/") &&
-			!usesOtherFlags.MatchString(path)
-		isDumpOfOlderVersion := strings.HasSuffix(path, ".by-4.3.1.dump.txt")
-		if !isOwnDump && !isDumpOfOlderVersion {
+		if !isReferenceDump(path) {
 			continue
 		}
 
+		// The first line of a dump names the file that was dumped.
 		want := string(files[path].Data)
 		heading, _, _ := strings.Cut(want, "\n")
 		source, ok := strings.CutPrefix(heading, "Dumping ")
@@ -50,16 +51,30 @@ func TestTextMatchesKafka(t *testing.T) {
 			}
 		}
 	}
-	if compared < 20 {
-		t.Errorf("compared %d files, want at least 20", compared)
+	if compared < minComparisons {
+		t.Errorf("compared %d files, want at least %d", compared, minComparisons)
 	}
+}
+
+// usesOtherFlags matches the names of dumps that were made with flags that change the
+// format, such as "node1.log.shallow.dump.txt".
+var usesOtherFlags = regexp.MustCompile(`\.(skipmeta|shallow|deep|printdata)\.dump`)
+
+// isReferenceDump reports whether a file of the corpus is the output of kafka-dump-log 4.3.1
+// in the format that dump.Run prints by default.
+func isReferenceDump(path string) bool {
+	if strings.HasSuffix(path, ".by-4.3.1.dump.txt") {
+		return true // a dump of a file that an older version wrote
+	}
+	return strings.HasSuffix(path, ".dump.txt") && strings.Contains(path, "/4.3.1/") &&
+		!usesOtherFlags.MatchString(path)
 }
 
 func TestJSONDescribesEveryRecord(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 	records := dumpObjects(t, files, dump.Options{Workers: 3}, logFile)
-	if want := 1144; len(records) != want {
-		t.Fatalf("got %d records, want %d", len(records), want)
+	if len(records) != logFileRecords {
+		t.Fatalf("got %d records, want %d", len(records), logFileRecords)
 	}
 	for i, got := range records {
 		if got.Offset != int64(i) {
@@ -91,8 +106,8 @@ func TestJSONDescribesEveryRecord(t *testing.T) {
 		Type:     "FEATURE_LEVEL_RECORD",
 		Data:     map[string]any{"name": "metadata.version", "featureLevel": 30.0},
 	}
-	if got := records[2]; fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if got := records[2]; !reflect.DeepEqual(got, want) {
+		t.Errorf("record 2 = %+v, want %+v", got, want)
 	}
 }
 
@@ -105,27 +120,30 @@ func TestReverseListsNewestRecordFirst(t *testing.T) {
 		dir + "00000000000000001781.log",
 	}
 
-	forward := dumpObjects(t, files, dump.Options{}, paths...)
-	const (
-		startOffset = 1295
-		endOffset   = 2114
-	)
-	if want := endOffset - startOffset; len(forward) != want {
-		t.Errorf("got %d records, want %d", len(forward), want)
-	}
-	slices.Reverse(forward)
-	backward := dumpObjects(t, files, dump.Options{Reverse: true, Workers: 3}, paths...)
-	got := joinOffsets(backward)
-	if want := joinOffsets(forward); got != want {
-		t.Errorf("got offsets %s, want %s", got, want)
-	}
+	t.Run("all records", func(t *testing.T) {
+		const (
+			startOffset = 1295
+			endOffset   = 2114
+		)
+		forward := dumpObjects(t, files, dump.Options{}, paths...)
+		if want := endOffset - startOffset; len(forward) != want {
+			t.Errorf("got %d records, want %d", len(forward), want)
+		}
 
-	// These four records span two segments.
-	opts := dump.Options{Reverse: true, Limit: 4, Filter: dump.Filter{Range: offsetRange(0, 1553)}}
-	got = joinOffsets(dumpObjects(t, files, opts, paths...))
-	if want := "1553 1552 1551 1550"; got != want {
-		t.Errorf("with a limit: got offsets %s, want %s", got, want)
-	}
+		slices.Reverse(forward)
+		got := joinOffsets(dumpObjects(t, files, dump.Options{Reverse: true, Workers: 3}, paths...))
+		if want := joinOffsets(forward); got != want {
+			t.Errorf("got offsets %s, want %s", got, want)
+		}
+	})
+
+	t.Run("limit spans two segments", func(t *testing.T) {
+		opts := dump.Options{Reverse: true, Limit: 4, Filter: dump.Filter{Range: offsetRange(0, 1553)}}
+		got := joinOffsets(dumpObjects(t, files, opts, paths...))
+		if want := "1553 1552 1551 1550"; got != want {
+			t.Errorf("got offsets %s, want %s", got, want)
+		}
+	})
 }
 
 func TestHeadersOnlyListsBatches(t *testing.T) {
@@ -169,6 +187,8 @@ func TestNoDataOmitsRecordContents(t *testing.T) {
 // TestDamage verifies that a dump reports damage, continues after it, and marks the
 // records of damaged batches.
 func TestDamage(t *testing.T) {
+	// Each segment is a damaged version of one with 186 records, of which 4 are in the
+	// affected batch.
 	type result struct {
 		records int
 		damaged int // the number of records that are marked

@@ -40,7 +40,9 @@ func (f *Filter) needsContent() bool {
 
 // needsFields reports whether f depends on the decoded fields of a record.
 func (f *Filter) needsFields() bool {
-	return f.Topic != nil || f.Partition != nil || f.Broker != nil || f.User != "" || f.Group != ""
+	selectsPartitions := f.Topic != nil || f.Partition != nil
+	selectsClients := f.User != "" || f.Group != ""
+	return selectsPartitions || selectsClients || f.Broker != nil
 }
 
 // matchesBatch reports whether the batch header allows any of its records to match.
@@ -66,7 +68,7 @@ func (f *Filter) matchesHeader(r *recordView) bool {
 // matchesFields checks the conditions on the fields of a decoded record.
 func (f *Filter) matchesFields(r *recordView) bool {
 	if r.stateDecoder != nil {
-		return f.matchesState(r.state)
+		return f.matchesCoordinatorRecord(r.state)
 	}
 	if !f.needsFields() {
 		return true
@@ -77,14 +79,21 @@ func (f *Filter) matchesFields(r *recordView) bool {
 	if rec == nil || f.Group != "" {
 		return false
 	}
-	return (f.Topic == nil || f.Topic.matchesRecord(rec)) &&
-		(f.Partition == nil || refersToPartition(rec, *f.Partition)) &&
-		(f.Broker == nil || refersToBroker(rec, *f.Broker)) &&
-		(f.User == "" || refersToUser(rec, f.User))
+	if f.Topic != nil && !f.Topic.matchesRecord(rec) {
+		return false
+	}
+	if f.Partition != nil && !refersToPartition(rec, *f.Partition) {
+		return false
+	}
+	if f.Broker != nil && !refersToBroker(rec, *f.Broker) {
+		return false
+	}
+	return f.User == "" || refersToUser(rec, f.User)
 }
 
-// matchesState checks a record of a coordinator's topic. rec is nil for a control record.
-func (f *Filter) matchesState(rec *coordinator.Record) bool {
+// matchesCoordinatorRecord checks a record of a coordinator's topic, such as
+// __consumer_offsets. rec is nil for a control record.
+func (f *Filter) matchesCoordinatorRecord(rec *coordinator.Record) bool {
 	if rec == nil {
 		return f.Types == nil && !f.needsFields()
 	}
@@ -96,14 +105,16 @@ func (f *Filter) matchesState(rec *coordinator.Record) bool {
 		return false
 	}
 
-	matchesTopic := f.Topic == nil ||
-		slices.ContainsFunc(rec.Topics, f.Topic.matchesName) ||
-		slices.ContainsFunc(rec.TopicIDs, func(id metadata.UUID) bool { return f.Topic.ids[id] })
-	return matchesTopic &&
-		(f.Group == "" || slices.Contains(rec.Groups, f.Group)) &&
-		(f.Partition == nil || slices.Contains(rec.Partitions, *f.Partition))
+	if f.Topic != nil && !f.Topic.matchesAny(rec.Topics, rec.TopicIDs) {
+		return false
+	}
+	if f.Group != "" && !slices.Contains(rec.Groups, f.Group) {
+		return false
+	}
+	return f.Partition == nil || slices.Contains(rec.Partitions, *f.Partition)
 }
 
+// refersToPartition reports whether rec creates or changes a partition with the given number.
 func refersToPartition(rec metadata.Record, partition int32) bool {
 	switch r := rec.(type) {
 	case *metadata.PartitionRecord:

@@ -46,6 +46,8 @@ func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *dump.Topic {
 	return topic
 }
 
+// TestFiltersSelectRecords filters logFile, a segment with the offsets 0 to 1143 that a real
+// Kafka node wrote. The names, IDs and times in the table come from that segment.
 func TestFiltersSelectRecords(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 	tests := []struct {
@@ -89,7 +91,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 		{
 			name: "topic by ID",
 			filter: dump.Filter{
-				Topic: resolveTopic(t, files, "DeJmGElXRhKErme3jyTMzA"),
+				Topic: resolveTopic(t, files, "DeJmGElXRhKErme3jyTMzA"), // plain-0
 				Range: offsetRange(0, 200),
 			},
 			wantOffsets: "16 17 142 143 144 145",
@@ -152,6 +154,7 @@ func TestParseTypesRejectsUnknownNames(t *testing.T) {
 }
 
 func TestParseTypesAcceptsAllSpellings(t *testing.T) {
+	// Every name that TypeNames lists must be valid.
 	mustParseTypes(t, dump.TypeNames()...)
 
 	checkAliases := func(name string, aliases ...string) {
@@ -231,15 +234,20 @@ func TestQuerySelectsTextRecords(t *testing.T) {
 	}
 }
 
-func TestQueryErrors(t *testing.T) {
+func TestNewQueryRejectsInvalidSyntax(t *testing.T) {
 	if _, err := dump.NewQuery(`.[`); err == nil {
 		t.Error(`NewQuery(".[") succeeded, want a syntax error`)
 	}
+}
 
+func TestQueryErrorNamesTheOffset(t *testing.T) {
 	f := openFile(t, corpus.Load(t, corpusDir, "combined-1node"), logFile)
-	filter := dump.Filter{Query: mustCompileQuery(t, `.offset | keys`)}
+	filter := dump.Filter{Query: mustCompileQuery(t, `.offset | keys`)} // a number has no keys
 	err := dump.Run(sequenceOf(f), dump.Options{Filter: filter}, io.Discard, nil)
-	if want := "offset 0: jq:"; err == nil || !strings.Contains(err.Error(), want) {
+	if err == nil {
+		t.Fatal("Run succeeded, want an error from jq")
+	}
+	if want := "offset 0: jq:"; !strings.Contains(err.Error(), want) {
 		t.Errorf("got error %v, want one that contains %q", err, want)
 	}
 }

@@ -1,7 +1,6 @@
 package dump
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -18,9 +17,21 @@ import (
 // the node may delete it.
 func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.Duration, sink Sink) error {
 	d := &dumper{opts: opts, Sink: sink}
-	for _, name := range Files(log, &opts.Filter) {
-		isActive := len(log.Segments) > 0 && name == log.Segments[len(log.Segments)-1]
-		if isActive {
+	if err := d.printInactiveFiles(log); err != nil {
+		return err
+	}
+
+	var err error
+	for log != nil && !d.reachedLimit() {
+		log, err = d.followSegment(ctx, log, interval)
+	}
+	return d.finish(err)
+}
+
+// printInactiveFiles prints the selected files of log that precede its last segment.
+func (d *dumper) printInactiveFiles(log *metalog.Log) error {
+	for _, name := range Files(log, &d.opts.Filter) {
+		if active, ok := lastSegment(log); ok && name == active {
 			break
 		}
 
@@ -32,30 +43,27 @@ func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.D
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(d.printFile(f), f.Close()); err != nil {
+		printErr := d.printFile(f)
+		if err := errors.Join(printErr, f.Close()); err != nil {
 			return err
 		}
 	}
-
-	var err error
-	for log != nil && !d.reachedLimit() {
-		log, err = d.followSegment(ctx, log, interval)
-	}
-	return cmp.Or(err, d.flushNoOps())
+	return nil
 }
 
 // followSegment prints the last segment of log until the node starts a new one, and returns
 // a listing that ends with the new segment. The listing is nil if ctx is done, the limit is
 // reached, or there is an error.
 func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval time.Duration) (*metalog.Log, error) {
-	if len(log.Segments) == 0 { // the node has not created its log yet
+	active, ok := lastSegment(log)
+	if !ok { // the node has not created its log yet
 		if !sleep(ctx, interval) {
 			return nil, nil
 		}
-		return listThroughNextSegment(log, -1)
+		const beforeFirstOffset = -1
+		return listThroughNextSegment(log, beforeFirstOffset)
 	}
 
-	active := log.Segments[len(log.Segments)-1]
 	f, err := log.Open(active)
 	if errors.Is(err, fs.ErrNotExist) { // a fast node has already deleted the segment
 		return listThroughNextSegment(log, active.Offset)
@@ -65,7 +73,14 @@ func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval t
 	}
 	defer f.Close()
 	f.Active = true
+	return d.pollSegment(ctx, log, f, interval)
+}
 
+// pollSegment prints f, the open last segment of log, as it grows. Its results are those of
+// followSegment.
+func (d *dumper) pollSegment(
+	ctx context.Context, log *metalog.Log, f *metalog.File, interval time.Duration,
+) (*metalog.Log, error) {
 	start, err := d.startFile(f)
 	if err != nil {
 		return nil, err
@@ -74,25 +89,19 @@ func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval t
 	chunks := f.ChunksBetween(start, start, chunkSize)
 	chunks.Follow = true
 
-	const backlogPass = 1 // the first pass after More has found the end
+	// Pass 0 finds the range empty, so pass 1 prints the records that already exist.
+	const backlogPass = 1
 	for pass := 0; ; pass++ {
-		if err := metalog.Work(d.preparePrinters(), chunks.Next); err != nil {
+		if err := d.printAvailable(chunks, pass == backlogPass); err != nil {
 			return nil, err
 		}
-		// Show where the existing records end, but hold back later no-op records until another
-		// record ends their run. An idle controller writes two every second.
-		if pass == backlogPass {
-			if err := d.flushNoOps(); err != nil {
-				return nil, err
-			}
-		}
-		if err := d.Flush(); err != nil || d.reachedLimit() {
-			return nil, err
+		if d.reachedLimit() {
+			return nil, nil
 		}
 
 		// Look for a new segment before looking for new records. Nothing is appended to a
 		// segment that has a successor, so no record can be missed in this order.
-		next, err := listThroughNextSegment(log, active.Offset)
+		next, err := listThroughNextSegment(log, f.Name.Offset)
 		if err != nil {
 			return nil, err
 		}
@@ -104,8 +113,7 @@ func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval t
 			continue
 		}
 
-		hasSuccessor := len(next.Segments) > 0 && next.Segments[len(next.Segments)-1].Offset > active.Offset
-		if hasSuccessor {
+		if newest, ok := lastSegment(next); ok && newest.Offset > f.Name.Offset {
 			d.finishFile(f, chunks)
 			return next, nil
 		}
@@ -115,16 +123,42 @@ func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval t
 	}
 }
 
+// printAvailable prints the remaining chunks and flushes the output. isBacklog indicates
+// that the chunks hold the records that existed when the segment was opened.
+func (d *dumper) printAvailable(chunks *metalog.ChunkReader, isBacklog bool) error {
+	if err := metalog.Work(d.preparePrinters(), chunks.Next); err != nil {
+		return err
+	}
+
+	// Show where the existing records end, but hold back later no-op records until another
+	// record ends their run. An idle controller writes two every second.
+	if isBacklog {
+		if err := d.flushNoOps(); err != nil {
+			return err
+		}
+	}
+	return d.Flush()
+}
+
+// lastSegment returns the last segment of log, or false if log has no segments.
+func lastSegment(log *metalog.Log) (metalog.Name, bool) {
+	if len(log.Segments) == 0 {
+		return metalog.Name{}, false
+	}
+	return log.Segments[len(log.Segments)-1], true
+}
+
 // listThroughNextSegment lists log again, up to the first segment that starts after offset.
 func listThroughNextSegment(log *metalog.Log, offset int64) (*metalog.Log, error) {
-	log, err := log.Reopen()
+	listing, err := log.Reopen()
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(log.Segments, func(n metalog.Name) bool { return n.Offset > offset }); i >= 0 {
-		log.Segments = log.Segments[:i+1]
+	next := slices.IndexFunc(listing.Segments, func(n metalog.Name) bool { return n.Offset > offset })
+	if next >= 0 {
+		listing.Segments = listing.Segments[:next+1]
 	}
-	return log, nil
+	return listing, nil
 }
 
 // sleep waits for interval. It returns false if ctx is done first.

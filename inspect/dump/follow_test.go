@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -36,10 +37,11 @@ func (b *syncBuffer) String() string {
 	return b.text.String()
 }
 
-// waitFor fails the test unless the buffer comes to contain want within about 5 seconds.
+// waitFor fails the test unless the buffer comes to contain want within 10 seconds.
 func (b *syncBuffer) waitFor(t *testing.T, want string) {
 	t.Helper()
-	for range 5000 {
+	deadline := time.Now().Add(10 * time.Second)
+	for time.Now().Before(deadline) {
 		if strings.Contains(b.String(), want) {
 			return
 		}
@@ -50,8 +52,13 @@ func (b *syncBuffer) waitFor(t *testing.T, want string) {
 
 // noOpBatch returns a batch with one NoOpRecord at offset.
 func noOpBatch(offset int64) []byte {
-	noOp := record.Record{Value: []byte{1, 20, 0, 0}}
-	return record.AppendBatch(nil, record.NewBatch(offset, 1, offset), []record.Record{noOp})
+	const (
+		recordVersion = 0
+		epoch         = 1
+	)
+	noOp := record.Record{Value: metadata.AppendFramed(nil, &metadata.NoOpRecord{}, recordVersion)}
+	timestamp := offset // any increasing value will do
+	return record.AppendBatch(nil, record.NewBatch(offset, epoch, timestamp), []record.Record{noOp})
 }
 
 func appendToFile(t *testing.T, path string, data []byte) {
@@ -84,17 +91,21 @@ func TestFollow(t *testing.T) {
 		Damaged: func(d *metalog.Damage) { t.Errorf("unexpected damage: %v", d) },
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	result := make(chan error)
+	defer cancel()
+	result := make(chan error, 1)
 	go func() {
 		result <- dump.Follow(ctx, log, dump.Options{Workers: 2}, time.Millisecond, sink)
 	}()
 	out.waitFor(t, "| offset: 0 ")
 
 	// A batch that is written in two steps is printed once it is complete.
-	const partialSize = 30
+	const (
+		partialSize  = 30                    // less than a batch header
+		severalPolls = 20 * time.Millisecond // lets Follow see the incomplete batch
+	)
 	batch := noOpBatch(1)
 	appendToFile(t, firstSegment, batch[:partialSize])
-	time.Sleep(20 * time.Millisecond)
+	time.Sleep(severalPolls)
 	appendToFile(t, firstSegment, batch[partialSize:])
 	out.waitFor(t, "| offset: 1 ")
 
@@ -110,7 +121,7 @@ func TestFollow(t *testing.T) {
 
 	// A batch that is never completed must not keep Follow from returning.
 	appendToFile(t, secondSegment, noOpBatch(4)[:partialSize])
-	time.Sleep(20 * time.Millisecond)
+	time.Sleep(severalPolls)
 	cancel()
 	if err := <-result; err != nil {
 		t.Errorf("Follow returned %v, want nil", err)
@@ -128,33 +139,53 @@ func TestMissingSegment(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var got []string
-	collect := func(d *metalog.Damage) {
-		got = append(got, fmt.Sprintf("%s %d-%d", d.Kind, d.FirstOffset, d.LastOffset))
+	tests := []struct {
+		name string
+		run  func(t *testing.T, onDamage func(*metalog.Damage)) error
+	}{
+		{
+			name: "forward",
+			run: func(t *testing.T, onDamage func(*metalog.Damage)) error {
+				segments := openSegments(t, log)
+				return dump.Run(sequenceOf(segments...), dump.Options{Workers: 2}, io.Discard, onDamage)
+			},
+		},
+		{
+			name: "reverse",
+			run: func(t *testing.T, onDamage func(*metalog.Damage)) error {
+				segments := openSegments(t, log)
+				slices.Reverse(segments)
+				return dump.Run(sequenceOf(segments...), dump.Options{Workers: 2, Reverse: true}, io.Discard, onDamage)
+			},
+		},
+		{
+			name: "follow",
+			run: func(t *testing.T, onDamage func(*metalog.Damage)) error {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				stopWhenIdle := func() error {
+					cancel()
+					return nil
+				}
+				sink := dump.Sink{Out: io.Discard, Flush: stopWhenIdle, Damaged: onDamage}
+				return dump.Follow(ctx, log, dump.Options{Workers: 1}, time.Millisecond, sink)
+			},
+		},
 	}
-	check := func(mode string, err error) {
-		t.Helper()
-		if want := []string{"gap 1-4"}; err != nil || !slices.Equal(got, want) {
-			t.Errorf("%s: got damage %q and error %v, want %q", mode, got, err, want)
-		}
-		got = nil
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var got []string
+			err := test.run(t, func(d *metalog.Damage) {
+				got = append(got, fmt.Sprintf("%s %d-%d", d.Kind, d.FirstOffset, d.LastOffset))
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if want := []string{"gap 1-4"}; !slices.Equal(got, want) {
+				t.Errorf("got damage %q, want %q", got, want)
+			}
+		})
 	}
-
-	segments := openSegments(t, log)
-	check("forward", dump.Run(sequenceOf(segments...), dump.Options{Workers: 2}, io.Discard, collect))
-
-	segments = openSegments(t, log)
-	slices.Reverse(segments)
-	check("reverse", dump.Run(sequenceOf(segments...), dump.Options{Workers: 2, Reverse: true}, io.Discard, collect))
-
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	stopWhenIdle := func() error {
-		cancel()
-		return nil
-	}
-	sink := dump.Sink{Out: io.Discard, Flush: stopWhenIdle, Damaged: collect}
-	check("follow", dump.Follow(ctx, log, dump.Options{Workers: 1}, time.Millisecond, sink))
 }
 
 // openSegments opens all segments of log until the test ends.

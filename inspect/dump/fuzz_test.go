@@ -34,6 +34,7 @@ func FuzzDump(f *testing.F) {
 			t.Fatalf("got %d lines in reverse, want %d", backward, forward)
 		}
 
+		// The text format only has to succeed.
 		dumpText(t, files, dump.Options{}, name)
 	})
 }

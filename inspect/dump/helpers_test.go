@@ -16,6 +16,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// The corpus holds files that real Kafka nodes wrote. Most tests read logFile, the first
+// segment of a single-node cluster. scenario and logFile are relative to corpusDir.
 const (
 	corpusDir = "../../testdata/corpus"
 	scenario  = "combined-1node/4.3.1/"

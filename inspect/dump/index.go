@@ -21,18 +21,24 @@ func (d *dumper) printIndex(f *metalog.File) error {
 	isTimeIndex := f.Name.Kind == metalog.TimeIndex
 	selected := d.opts.Filter.Range
 	p := &printer{dumper: d}
-	for e, err := range metalog.ReadIndex(f, f.Name.Kind, f.Name.Offset) {
+	for entry, err := range metalog.ReadIndex(f, f.Name.Kind, f.Name.Offset) {
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}
 		if d.reachedLimit() {
 			break
 		}
-		if !selected.HasOffset(e.Offset) || isTimeIndex && !selected.Contains(e.Offset, e.Timestamp) {
+		if !selected.HasOffset(entry.Offset) {
+			continue
+		}
+		// Only the entries of a time index have a timestamp.
+		if isTimeIndex && !selected.Contains(entry.Offset, entry.Timestamp) {
 			continue
 		}
 
-		p.printIndexEntry(e, isTimeIndex)
+		p.printIndexEntry(entry, isTimeIndex)
+
+		// Write the output in pieces, so that a large index does not fill the memory.
 		if len(p.out) > chunkSize {
 			if _, err := p.Deliver(); err != nil {
 				return err
@@ -44,20 +50,20 @@ func (d *dumper) printIndex(f *metalog.File) error {
 	return err
 }
 
-// printIndexEntry adds the line for e to the printer's buffer.
-func (p *printer) printIndexEntry(e metalog.IndexEntry, isTimeIndex bool) {
+// printIndexEntry adds the line for entry to the printer's buffer.
+func (p *printer) printIndexEntry(entry metalog.IndexEntry, isTimeIndex bool) {
 	start := len(p.out)
 	if p.dumper.opts.JSON {
 		p.out = appendJSONStringField(p.out, `{"file":`, p.dumper.current.Path)
-		p.out = appendIntField(p.out, `,"offset":`, e.Offset)
+		p.out = appendIntField(p.out, `,"offset":`, entry.Offset)
 		if isTimeIndex {
-			p.out = p.view.envelope.times.appendField(p.out, e.Timestamp)
+			p.out = p.view.envelope.times.appendField(p.out, entry.Timestamp)
 		} else {
-			p.out = appendIntField(p.out, `,"position":`, e.Position)
+			p.out = appendIntField(p.out, `,"position":`, entry.Position)
 		}
 		p.out = append(p.out, '}')
 	} else {
-		p.out = AppendIndexEntry(p.out, e, isTimeIndex)
+		p.out = AppendIndexEntry(p.out, entry, isTimeIndex)
 	}
 	p.out = append(p.out, '\n')
 	p.commitLine(start)

@@ -35,16 +35,41 @@ func TestIndexJSON(t *testing.T) {
 
 	t.Run("offset index with a limit", func(t *testing.T) {
 		got := dumpObjects(t, files, dump.Options{Limit: 2}, stem+".index")
-		if len(got) != 2 || got[0].Offset != 55 || got[0].Position != 4154 {
-			t.Errorf("got %+v, want 2 entries, the first with offset 55 and position 4154", got)
+		if len(got) != 2 {
+			t.Fatalf("got entries %+v, want the limit of 2", got)
+		}
+
+		// This is the first entry of the index that Kafka wrote.
+		const (
+			wantOffset   = 55
+			wantPosition = 4154
+		)
+		first := got[0]
+		if first.Offset != wantOffset {
+			t.Errorf("offset of the first entry = %d, want %d", first.Offset, wantOffset)
+		}
+		if first.Position != wantPosition {
+			t.Errorf("position of the first entry = %d, want %d", first.Position, wantPosition)
 		}
 	})
 
 	t.Run("time index with a range", func(t *testing.T) {
-		opts := dump.Options{Filter: dump.Filter{Range: offsetRange(100, 200)}}
+		const (
+			from = 100
+			to   = 200
+		)
+		opts := dump.Options{Filter: dump.Filter{Range: offsetRange(from, to)}}
 		got := dumpObjects(t, files, opts, stem+".timeindex")
-		if len(got) == 0 || got[0].Offset < 100 || got[0].Time.IsZero() {
-			t.Errorf("got %+v, want entries with a time, from offset 100 on", got)
+		if len(got) == 0 {
+			t.Fatal("got no entries, want at least one")
+		}
+
+		first := got[0]
+		if first.Offset < from {
+			t.Errorf("offset of the first entry = %d, want at least %d", first.Offset, from)
+		}
+		if first.Time.IsZero() {
+			t.Errorf("first entry = %+v, want it to have a time", first)
 		}
 	})
 }

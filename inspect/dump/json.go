@@ -26,7 +26,7 @@ func (r *recordView) appendJSON(dst []byte, o *Options) []byte {
 
 	switch {
 	case o.NoData:
-	// The object ends here.
+		// The object ends here.
 	case r.err != nil:
 		dst = r.appendErrorJSON(dst, o.ShowSecrets)
 	case r.stateDecoder != nil:
@@ -79,13 +79,17 @@ func (r *recordView) appendObject(dst []byte, showSecrets bool) []byte {
 	if !ok {
 		return dst
 	}
-	largestMagnitude := max(change.Fenced, -change.Fenced, change.InControlledShutdown, -change.InControlledShutdown)
-	if largestMagnitude != 1 {
+
+	// A flag is 1 if it is set, -1 if it is cleared, and 0 if it does not change.
+	fencedMagnitude := max(change.Fenced, -change.Fenced)
+	shutdownMagnitude := max(change.InControlledShutdown, -change.InControlledShutdown)
+	if max(fencedMagnitude, shutdownMagnitude) != 1 {
 		return dst // neither flag changes, or a flag has an unknown value
 	}
 	return append(dst[:start], flagsToBooleans.Replace(string(dst[start:]))...)
 }
 
+// flagsToBooleans rewrites the flags in the JSON of a BrokerRegistrationChangeRecord.
 var flagsToBooleans = strings.NewReplacer(
 	`"fenced":1`, `"fenced":true`,
 	`"fenced":-1`, `"fenced":false`,
@@ -101,8 +105,8 @@ type envelopeCache struct {
 	position  int64
 	timestamp int64
 
-	beforeOffset []byte
-	afterOffset  []byte
+	beforeOffset []byte // from the opening brace up to the value of "offset"
+	afterOffset  []byte // the shared members that follow that value
 	times        timeFormatter
 }
 
@@ -182,8 +186,8 @@ const maxUnixSecond = 253402300799
 // A timeFormatter formats timestamps. It caches the text up to the seconds, which
 // consecutive records usually share.
 type timeFormatter struct {
-	second int64
-	prefix []byte
+	second int64  // the Unix time that prefix represents
+	prefix []byte // such as "2006-01-02T15:04:05."
 }
 
 // appendField appends the member "time" for ms, in milliseconds since the Unix epoch.
@@ -198,8 +202,13 @@ func (f *timeFormatter) appendField(dst []byte, ms int64) []byte {
 		f.prefix = time.Unix(second, 0).UTC().AppendFormat(f.prefix[:0], "2006-01-02T15:04:05.")
 	}
 
+	// The three digits are computed by hand because this runs for each record.
 	milli := ms % 1000
+	hundreds := byte(milli / 100)
+	tens := byte(milli / 10 % 10)
+	ones := byte(milli % 10)
+
 	dst = append(dst, `,"time":"`...)
 	dst = append(dst, f.prefix...)
-	return append(dst, byte('0'+milli/100), byte('0'+milli/10%10), byte('0'+milli%10), 'Z', '"')
+	return append(dst, '0'+hundreds, '0'+tens, '0'+ones, 'Z', '"')
 }

@@ -13,6 +13,8 @@ import (
 const redactedJSON = `"` + release.Redacted + `"`
 
 // leadingJSONScalar matches a string, number, boolean or null at the start of JSON text.
+// It accepts a quoted string with escapes, such as "a\"b", or else everything up to the
+// next comma or closing brace, such as 12 in `12,"z":true}`.
 var leadingJSONScalar = text.LazyRegexp(`^(?:"(?:[^"\\]|\\.)*"|[^,}]*)`)
 
 // mask redacts the named fields, unless they are null, in the JSON object at dst[start:].
@@ -20,15 +22,15 @@ var leadingJSONScalar = text.LazyRegexp(`^(?:"(?:[^"\\]|\\.)*"|[^,}]*)`)
 // nested object.
 func mask(dst []byte, start int, fields []string) []byte {
 	for _, field := range fields {
-		// The pattern cannot match inside a string, where quotes are escaped.
-		_, rest, found := bytes.Cut(dst[start:], []byte(`"`+field+`":`))
+		// A quoted key cannot occur inside a string value, where quotes are escaped.
+		_, afterKey, found := bytes.Cut(dst[start:], []byte(`"`+field+`":`))
 		if !found {
 			continue
 		}
 
-		value := leadingJSONScalar().Find(rest)
+		value := leadingJSONScalar().Find(afterKey)
 		if string(value) != "null" {
-			valueStart := len(dst) - len(rest)
+			valueStart := len(dst) - len(afterKey)
 			dst = slices.Replace(dst, valueStart, valueStart+len(value), []byte(redactedJSON)...)
 		}
 	}
@@ -44,5 +46,9 @@ func (r *recordView) mayContainSecret() bool {
 	if t, ok := metadata.TypeOf(r.typ.Number); ok && len(t.Secrets) > 0 {
 		return true
 	}
-	return r.typ.Number < 0 || r.typ.Number == (*metadata.ConfigRecord)(nil).APIKey()
+
+	// A ConfigRecord has no field that is always secret, but its value can be a password.
+	isConfig := r.typ.Number == (*metadata.ConfigRecord)(nil).APIKey()
+	isTypeUnreadable := r.typ.Number < 0
+	return isConfig || isTypeUnreadable
 }

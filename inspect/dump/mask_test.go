@@ -58,19 +58,29 @@ func formatData(rec metadata.Record, showSecrets bool) string {
 	return string(view.appendData(nil, showSecrets))
 }
 
-func TestSecretFields(t *testing.T) {
+func TestCredentialSecretsAreMasked(t *testing.T) {
+	const (
+		encodedSecret = "QUFBQQ" // secret in base64
+		secretFields  = 3        // Salt, StoredKey and ServerKey
+	)
 	secret := []byte("AAAA")
-	const encodedSecret = "QUFBQQ"
 	credential := &metadata.UserScramCredentialRecord{Name: "alice", Salt: secret, StoredKey: secret, ServerKey: secret}
 
-	got := formatData(credential, secretsMasked)
-	if strings.Contains(got, encodedSecret) || strings.Count(got, "(redacted)") != 3 {
-		t.Errorf("got %s, want 3 redacted fields", got)
+	masked := formatData(credential, secretsMasked)
+	if strings.Contains(masked, encodedSecret) {
+		t.Errorf("got %s, want no visible secret", masked)
 	}
-	if got := formatData(credential, secretsShown); strings.Count(got, encodedSecret) != 3 {
-		t.Errorf("got %s, want 3 visible secrets", got)
+	if strings.Count(masked, "(redacted)") != secretFields {
+		t.Errorf("got %s, want %d redacted fields", masked, secretFields)
 	}
 
+	shown := formatData(credential, secretsShown)
+	if strings.Count(shown, encodedSecret) != secretFields {
+		t.Errorf("got %s, want %d visible secrets", shown, secretFields)
+	}
+}
+
+func TestPasswordConfigIsMasked(t *testing.T) {
 	config := &metadata.ConfigRecord{Name: "ssl.key.password", Value: metadata.Str("hunter2")}
 	if got := formatData(config, secretsMasked); strings.Contains(got, "hunter2") {
 		t.Errorf("got %s, want the password redacted", got)
@@ -137,14 +147,13 @@ func TestRawSecrets(t *testing.T) {
 
 			for _, showSecrets := range []bool{secretsMasked, secretsShown} {
 				got := string(view.appendJSON(nil, &Options{ShowSecrets: showSecrets}))
-				_, raw, _ := strings.Cut(got, `"raw":"`)
-				raw, _, _ = strings.Cut(raw, `"`)
-
-				decoded, err := base64.StdEncoding.DecodeString(raw)
-				isShown := err == nil && bytes.HasSuffix(encoded, decoded)
-				wantMasked := test.isSecret && !showSecrets
-				if wantMasked && raw != "(redacted)" || !wantMasked && !isShown {
-					t.Errorf("showSecrets = %t: got %s, want masked = %t", showSecrets, got, wantMasked)
+				raw := rawMember(got)
+				if test.isSecret && !showSecrets {
+					if raw != "(redacted)" {
+						t.Errorf("showSecrets = %t: got %s, want the raw bytes redacted", showSecrets, got)
+					}
+				} else if !isBase64Suffix(raw, encoded) {
+					t.Errorf("showSecrets = %t: got %s, want the raw bytes of %x", showSecrets, got, encoded)
 				}
 
 				_, data, err := Describe(view.batch, view.rec, showSecrets)
@@ -154,4 +163,17 @@ func TestRawSecrets(t *testing.T) {
 			}
 		})
 	}
+}
+
+// rawMember returns the string value of the member "raw" in a JSON object.
+func rawMember(object string) string {
+	_, afterKey, _ := strings.Cut(object, `"raw":"`)
+	value, _, _ := strings.Cut(afterKey, `"`)
+	return value
+}
+
+// isBase64Suffix reports whether text is the base64 encoding of a suffix of data.
+func isBase64Suffix(text string, data []byte) bool {
+	decoded, err := base64.StdEncoding.DecodeString(text)
+	return err == nil && bytes.HasSuffix(data, decoded)
 }

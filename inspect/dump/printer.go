@@ -24,11 +24,11 @@ type printer struct {
 
 	// Memory that is reused for each batch or record.
 	records      record.Iterator
-	view         recordView
+	view         recordView      // the current record
 	buffered     []record.Record // the records of a batch that is printed in reverse
-	queryObject  []byte
+	queryObject  []byte          // the JSON of the current record
 	queryInput   queryInput
-	queryResults [][]byte
+	queryResults [][]byte // the JSON of each result of the jq query
 }
 
 // Work formats a chunk into the printer's buffer.
@@ -85,18 +85,11 @@ func (p *printer) printEntry(e *metalog.Entry) {
 	}
 
 	// A snapshot's batch can be several megabytes. Grow the buffer for it in one step.
-	p.out = slices.Grow(p.out, 4*len(e.Batch.Data))
+	const outputBytesPerInputByte = 4 // an estimate
+	p.out = slices.Grow(p.out, outputBytesPerInputByte*len(e.Batch.Data))
+
 	start := len(p.out)
-	switch {
-	case opts.Compact:
-	// The compact format has no line for the batch.
-	case !opts.JSON:
-		p.out = AppendBatchLine(p.out, &e.Batch.Batch, e.Batch.Position, !isDamaged)
-		p.out = append(p.out, '\n')
-	case opts.HeadersOnly:
-		p.out = appendBatchJSON(p.out, &e.Batch, isDamaged, &p.view.envelope.times)
-		p.out = append(p.out, '\n')
-	}
+	p.printBatchHeader(e)
 	if opts.HeadersOnly {
 		p.commitLine(start)
 		return
@@ -105,8 +98,25 @@ func (p *printer) printEntry(e *metalog.Entry) {
 	// Remove the batch's line again if the filter rejects all its records.
 	countBefore := p.count
 	p.printRecords(e)
-	if p.count == countBefore && opts.Filter.selectsRecords() && !opts.Compact {
+	allRejected := p.count == countBefore && opts.Filter.selectsRecords()
+	if allRejected && !opts.Compact {
 		p.out = p.out[:start]
+	}
+}
+
+// printBatchHeader prints the line that describes a batch, if the format has one.
+func (p *printer) printBatchHeader(e *metalog.Entry) {
+	opts := &p.dumper.opts
+	isDamaged := e.Damage != nil
+	switch {
+	case opts.Compact:
+		// The compact format has no line for the batch.
+	case !opts.JSON:
+		p.out = AppendBatchLine(p.out, &e.Batch.Batch, e.Batch.Position, !isDamaged)
+		p.out = append(p.out, '\n')
+	case opts.HeadersOnly:
+		p.out = appendBatchJSON(p.out, &e.Batch, isDamaged, &p.view.envelope.times)
+		p.out = append(p.out, '\n')
 	}
 }
 
@@ -141,6 +151,7 @@ func (p *printer) printRecords(e *metalog.Entry) {
 		p.printRecord()
 	}
 
+	// p.buffered is empty unless the output is reversed.
 	for _, rec := range slices.Backward(p.buffered) {
 		if p.dumper.reachedLimit() {
 			break
@@ -155,9 +166,9 @@ func (p *printer) printRecords(e *metalog.Entry) {
 	}
 }
 
-// printRecord prints the record in p.view if the filter selects it. The cheapest conditions
-// are checked first.
-func (p *printer) printRecord() {
+// selectRecord decodes as much of the record in p.view as is needed, and reports whether
+// the filter selects it. The cheapest conditions are checked first.
+func (p *printer) selectRecord() bool {
 	opts := &p.dumper.opts
 	r := &p.view
 	r.identify()
@@ -165,25 +176,47 @@ func (p *printer) printRecord() {
 		opts.TopicNames.learn(r)
 	}
 	if !opts.Filter.matchesHeader(r) {
-		return
+		return false
 	}
 
+	// The partition cache is enabled only if the filter has no conditions on fields.
 	needsFields := !opts.NoData || opts.Filter.needsContent() || r.stateDecoder != nil
 	if needsFields && !r.loadCachedFields() {
-		r.decode()
-		// A coordinator record from a newer Kafka version is not damage.
-		if r.err != nil && !r.isDamaged && !errors.As(r.err, new(*coordinator.UnknownError)) {
-			offset := r.batch.Offset(r.rec)
-			p.addDamage(r.batch.Undecodable(offset, offset, r.err))
-		}
+		p.decodeRecord()
 		if !opts.Filter.matchesFields(r) {
-			return
+			return false
 		}
 	}
-	if opts.Filter.Query != nil && !p.runQuery() {
+
+	if opts.Filter.Query == nil {
+		return true
+	}
+	return p.runQuery()
+}
+
+// decodeRecord decodes the record in p.view. It reports a failure as damage, unless the
+// whole batch has already been reported.
+func (p *printer) decodeRecord() {
+	r := &p.view
+	r.decode()
+	if r.err == nil || r.isDamaged {
+		return
+	}
+	if _, isUnknown := errors.AsType[*coordinator.UnknownError](r.err); isUnknown {
+		return // a coordinator record from a newer Kafka version is not damage
+	}
+	offset := r.batch.Offset(r.rec)
+	p.addDamage(r.batch.Undecodable(offset, offset, r.err))
+}
+
+// printRecord prints the record in p.view if the filter selects it.
+func (p *printer) printRecord() {
+	if !p.selectRecord() {
 		return
 	}
 
+	opts := &p.dumper.opts
+	r := &p.view
 	start := len(p.out)
 	switch {
 	case opts.Compact:

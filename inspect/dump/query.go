@@ -19,7 +19,10 @@ func NewQuery(expression string) (*Query, error) {
 		return nil, err
 	}
 	code, err := gojq.Compile(parsed)
-	return &Query{code: code}, err
+	if err != nil {
+		return nil, err
+	}
+	return &Query{code: code}, nil
 }
 
 // run runs the expression on a value and appends each of its results, as JSON, to results.
@@ -41,12 +44,14 @@ func (q *Query) run(value any, results [][]byte) ([][]byte, error) {
 	}
 }
 
-// queryInput converts the JSON of a record to the values that gojq works on. With
-// encoding/json, that takes several times as long as decoding the record and running the query.
+// queryInput converts the JSON of a record to the values that gojq works on. It replaces
+// encoding/json, which takes several times as long as decoding the record and running the
+// query.
 //
-// It accepts only what this package writes: valid JSON in UTF-8, without white space.
+// It accepts only what this package writes: valid JSON in UTF-8, without white space. Other
+// input may cause a panic.
 type queryInput struct {
-	rest string // the text that is not converted yet
+	unread string // the text that is not converted yet
 
 	// objects are reused for each record, because allocating maps is most of the work. The
 	// current record occupies objects[:used].
@@ -56,37 +61,36 @@ type queryInput struct {
 
 // convert returns the value of a JSON object. The value is valid until the next call.
 func (in *queryInput) convert(object []byte) any {
-	in.rest = string(object)
+	in.unread = string(object)
 	in.used = 0
-	return in.value()
+	return in.parseValue()
 }
 
 // skip consumes the next byte if it is c, and reports whether it did.
 func (in *queryInput) skip(c byte) bool {
-	if in.rest[0] != c {
+	if in.unread[0] != c {
 		return false
 	}
-	in.rest = in.rest[1:]
+	in.unread = in.unread[1:]
 	return true
 }
 
 // take consumes and returns the next length bytes.
 func (in *queryInput) take(length int) string {
-	token := in.rest[:length]
-	in.rest = in.rest[length:]
+	token := in.unread[:length]
+	in.unread = in.unread[length:]
 	return token
 }
 
-// value consumes and returns the next JSON value. The methods below do the same for one
-// type of value each.
-func (in *queryInput) value() any {
-	switch in.rest[0] {
+// parseValue consumes and returns the next JSON value.
+func (in *queryInput) parseValue() any {
+	switch in.unread[0] {
 	case '{':
-		return in.object()
+		return in.parseObject()
 	case '[':
-		return in.array()
+		return in.parseArray()
 	case '"':
-		return in.text()
+		return in.parseString()
 	case 't':
 		in.take(len("true"))
 		return true
@@ -97,10 +101,11 @@ func (in *queryInput) value() any {
 		in.take(len("null"))
 		return nil
 	}
-	return in.number()
+	return in.parseNumber()
 }
 
-func (in *queryInput) object() map[string]any {
+// parseObject consumes an object and returns it in the next unused map of in.objects.
+func (in *queryInput) parseObject() map[string]any {
 	if in.used == len(in.objects) {
 		in.objects = append(in.objects, map[string]any{})
 	}
@@ -110,33 +115,35 @@ func (in *queryInput) object() map[string]any {
 
 	in.skip('{')
 	for !in.skip('}') {
-		key := in.text()
+		key := in.parseString()
 		in.skip(':')
-		object[key] = in.value()
+		object[key] = in.parseValue()
 		in.skip(',')
 	}
 	return object
 }
 
-func (in *queryInput) array() []any {
+// parseArray consumes and returns an array.
+func (in *queryInput) parseArray() []any {
 	const usualLength = 3 // most arrays list the replicas of a partition
 	array := make([]any, 0, usualLength)
 
 	in.skip('[')
 	for !in.skip(']') {
-		array = append(array, in.value())
+		array = append(array, in.parseValue())
 		in.skip(',')
 	}
 	return array
 }
 
-func (in *queryInput) text() string {
-	end := 1
+// parseString consumes a string and returns it without quotes and escapes.
+func (in *queryInput) parseString() string {
+	end := 1 // skip the opening quote
 	hasEscapes := false
-	for ; in.rest[end] != '"'; end++ {
-		if in.rest[end] == '\\' {
+	for ; in.unread[end] != '"'; end++ {
+		if in.unread[end] == '\\' {
 			hasEscapes = true
-			end++
+			end++ // the escaped byte cannot end the string
 		}
 	}
 	quoted := in.take(end + 1)
@@ -149,11 +156,11 @@ func (in *queryInput) text() string {
 	return unquoted
 }
 
-// number returns an int if that prints as the same text. Any other number keeps its text, so
-// that it stays exact.
-func (in *queryInput) number() any {
+// parseNumber consumes a number. It returns an int if that prints as the same text, which
+// is not the case for "-0". Any other number keeps its text, so that it stays exact.
+func (in *queryInput) parseNumber() any {
 	end := 0
-	for in.rest[end] != ',' && in.rest[end] != '}' && in.rest[end] != ']' {
+	for in.unread[end] != ',' && in.unread[end] != '}' && in.unread[end] != ']' {
 		end++
 	}
 	token := in.take(end)

@@ -26,7 +26,8 @@ type recordView struct {
 	err     error          // the result of decode
 	decoder metadata.Decoder
 
-	// In a coordinator's topic, these fields replace decoder and the fields in value.
+	// A coordinator's topic, such as __consumer_offsets, stores the state of groups or
+	// transactions. There, these fields replace decoder and the fields in value.
 	stateDecoder *coordinator.Decoder // nil for a metadata log
 	state        *coordinator.Record  // nil for a control record
 
@@ -35,7 +36,7 @@ type recordView struct {
 	partitionCache *metadata.PartitionCache[[]byte]
 	cachedFields   []byte // the cache entry for the current record, or nil
 
-	envelope envelopeCache
+	envelope envelopeCache // the JSON that consecutive records have in common
 }
 
 // newRecordView returns a view for a coordinator's topic, or for a metadata log if topic is nil.
@@ -88,7 +89,8 @@ func (r *recordView) identify() {
 		versionIndex    = 2
 		varintContinues = 0x80
 	)
-	if r.typ.Number >= 0 && r.rec.Value[versionIndex] < varintContinues {
+	hasReadableHeader := r.typ.Number >= 0
+	if hasReadableHeader && r.rec.Value[versionIndex] < varintContinues {
 		r.value.Version = int16(r.rec.Value[versionIndex])
 	}
 }
@@ -131,7 +133,7 @@ func (r *recordView) typeName() string {
 	switch {
 	case r.stateDecoder == nil:
 		return r.typ.String()
-	case r.typ.Control && number >= 0 && number < len(markerNames):
+	case r.typ.Control && isMarker(r.typ.Number):
 		return markerNames[number]
 	case r.state == nil || r.state.Type == nil:
 		return "UNKNOWN_" + strconv.Itoa(number)
@@ -156,11 +158,7 @@ func (r *recordView) appendData(dst []byte, showSecrets bool) []byte {
 	start := len(dst)
 	dst = r.value.Record.AppendJSON(dst, r.value.Version)
 	if r.partitionCache != nil {
-		r.partitionCache.Put(r.rec.Value, func() []byte {
-			var buf [80]byte // enough for the JSON of the two IDs
-			ids := metadata.AppendPartition(buf[:0], r.rec.Value)
-			return bytes.Clone(dst[start+len(ids):])
-		})
+		r.cacheFields(dst[start:])
 	}
 	if showSecrets {
 		return dst
@@ -176,16 +174,34 @@ func (r *recordView) appendData(dst []byte, showSecrets bool) []byte {
 	return dst
 }
 
+// cacheFields offers the JSON object of the current record to partitionCache, which keeps
+// the fields after the topic and partition IDs.
+func (r *recordView) cacheFields(object []byte) {
+	r.partitionCache.Put(r.rec.Value, func() []byte {
+		var buf [80]byte // enough for the JSON of the two IDs
+		ids := metadata.AppendPartition(buf[:0], r.rec.Value)
+		return bytes.Clone(object[len(ids):])
+	})
+}
+
 // markerNames holds the names of the transaction markers, by Kafka's ControlRecordType.
 var markerNames = [...]string{"ABORT", "COMMIT"}
 
-// markerSize is the size of a marker's value: an int16 version and an int32 coordinator epoch.
-const markerSize = 6
+// isMarker reports whether a control record type is that of a transaction marker.
+func isMarker(controlType int16) bool {
+	return controlType >= 0 && int(controlType) < len(markerNames)
+}
+
+// The value of a transaction marker is an int16 version and an int32 coordinator epoch.
+const (
+	markerEpochPosition = 2
+	markerSize          = 6
+)
 
 // coordinatorEpoch returns the epoch in a transaction marker, or -1 if value is too short.
 func coordinatorEpoch(value []byte) int64 {
 	if len(value) < markerSize {
 		return -1
 	}
-	return int64(int32(binary.BigEndian.Uint32(value[2:])))
+	return int64(int32(binary.BigEndian.Uint32(value[markerEpochPosition:])))
 }

@@ -68,6 +68,7 @@ func (f *Filter) startPosition(file *metalog.File) (int64, error) {
 // endPosition returns the byte position after which f selects nothing. size is the size
 // of the file.
 func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
+	// Seek close to the first upper bound that is set. An open bound has the maximum value.
 	var pos int64
 	var err error
 	switch {
@@ -86,42 +87,45 @@ func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
 
 	// Timestamps can go backward when a clock is reset or another controller takes over,
 	// so the rest of the file is sampled for batches that return to the selection.
+	mayBeSelected := func(b *metalog.Batch) bool { return !f.isAfterSelection(b) }
 	for {
 		end, err := f.scanForEnd(file, pos, size)
 		if err != nil {
 			return 0, err
 		}
-		pos = file.Sample(end+chunkSize, func(b *metalog.Batch) bool { return !f.isAfterSelection(b) })
+		pos = file.Sample(end+chunkSize, mayBeSelected)
 		if pos < 0 {
-			return end, nil
+			return end, nil // no sampled batch returns to the selection
 		}
 	}
 }
 
-// scanForEnd reads batches from pos. It returns the start of the first run of batches after
-// the selection that is longer than a chunk or reaches the end of the file. If there is no
-// such run, it returns size.
+// scanForEnd reads batches from pos and looks for consecutive batches that all come after
+// the selection. It returns the position of the first such run that is longer than a chunk
+// or reaches the end of the file. If there is no such run, it returns size.
 func (f *Filter) scanForEnd(file *metalog.File, pos, size int64) (int64, error) {
-	runStart := int64(-1)
+	var runStart int64
+	inRun := false
 	for b, err := range file.Batches(pos) {
 		if err != nil && !errors.As(err, new(*metalog.Damage)) {
 			return 0, err
 		}
 		if b.Data == nil {
-			continue
+			continue // a damaged region that contains no batch
 		}
 
 		switch {
 		case !f.isAfterSelection(&b):
-			runStart = -1
-		case runStart < 0:
+			inRun = false
+		case !inRun:
+			inRun = true
 			runStart = b.Position
 		case b.Position-runStart > chunkSize:
 			return runStart, nil
 		}
 	}
 
-	if runStart >= 0 {
+	if inRun {
 		return runStart, nil
 	}
 	return size, nil

@@ -86,6 +86,79 @@ func dumpLines(t *testing.T, f *metalog.File, opts dump.Options) []string {
 	return slices.Collect(strings.Lines(out.String()))
 }
 
+// seekSegmentSize is the size of the segment that TestSeeking reads, in bytes.
+const seekSegmentSize = 12 << 20
+
+// A seekFixture is a simulated segment together with its unfiltered dump.
+type seekFixture struct {
+	fsys    *countingFS
+	file    *metalog.File
+	lines   []string // one line of JSON for each record
+	records []object // the parsed lines
+}
+
+// newSeekFixture simulates a log in which each controller's clock is behind that of its
+// predecessor by clockSkew.
+func newSeekFixture(t *testing.T, clockSkew time.Duration) *seekFixture {
+	t.Helper()
+	const name = "00000000000000000000.log"
+	dir := t.TempDir()
+	opts := simulate.Options{
+		Size:        seekSegmentSize,
+		SegmentSize: 1 << 40, // never start a second segment
+		Seed:        5,
+		ClockSkew:   clockSkew.Milliseconds(),
+	}
+	if err := simulate.Write(filepath.Join(dir, name), opts); err != nil {
+		t.Fatal(err)
+	}
+
+	fsys := &countingFS{FS: os.DirFS(dir)}
+	file := openFile(t, fsys, name)
+	lines := dumpLines(t, file, dump.Options{})
+	records := sliceutil.Map(lines, func(line string) object { return parseObject(t, line) })
+	if last := records[len(records)-1]; last.Epoch < 3 {
+		t.Fatalf("the simulated log ends in epoch %d, want at least 3; choose another seed", last.Epoch)
+	}
+	return &seekFixture{fsys: fsys, file: file, lines: lines, records: records}
+}
+
+// dump returns the lines that opts selects, and the number of bytes that were read for them.
+func (f *seekFixture) dump(t *testing.T, opts dump.Options) (lines []string, bytesRead int64) {
+	t.Helper()
+	f.fsys.bytesRead = 0
+	lines = dumpLines(t, f.file, opts)
+	return lines, f.fsys.bytesRead
+}
+
+// filters returns filters that select different parts of the segment, by name.
+func (f *seekFixture) filters() map[string]dump.Filter {
+	early := f.records[3000]
+	middle := f.records[len(f.records)/2]
+	last := f.records[len(f.records)-1]
+	return map[string]dump.Filter{
+		"from an offset": {Range: offsetRange(last.Offset-50, math.MaxInt64)},
+		"offsets":        {Range: offsetRange(middle.Offset-50, middle.Offset+50)},
+		"until a time":   {Range: timeRange(math.MinInt64, early.Time.UnixMilli())},
+		"times":          {Range: timeRange(middle.Time.UnixMilli(), middle.Time.Add(5*time.Second).UnixMilli())},
+		"first epoch":    {Epoch: &f.records[0].Epoch},
+		"second epoch":   {Epoch: new(int32(2))},
+		"absent epoch":   {Epoch: new(int32(99))},
+	}
+}
+
+// linesMatching applies the epoch and the range of filter to the unfiltered dump.
+func (f *seekFixture) linesMatching(filter dump.Filter) []string {
+	var lines []string
+	for i, rec := range f.records {
+		matchesEpoch := filter.Epoch == nil || rec.Epoch == *filter.Epoch
+		if matchesEpoch && filter.Range.Contains(rec.Offset, rec.Time.UnixMilli()) {
+			lines = append(lines, f.lines[i])
+		}
+	}
+	return lines
+}
+
 // TestSeeking verifies, in both directions, that seeking finds the same records as
 // filtering the complete output, and that it skips most of the file.
 func TestSeeking(t *testing.T) {
@@ -93,72 +166,41 @@ func TestSeeking(t *testing.T) {
 	t.Run("clocks set back", func(t *testing.T) { testSeeking(t, 5*time.Hour) })
 }
 
-// testSeeking uses a log in which each controller's clock is behind that of its
-// predecessor by clockSkew.
+// testSeeking runs each filter on a log that is simulated with the given clock skew.
 func testSeeking(t *testing.T, clockSkew time.Duration) {
-	const (
-		name        = "00000000000000000000.log"
-		size        = 12 << 20
-		maxOverhead = 5 << 20 // bytes that may be read in addition to the selected records
-	)
-	dir := t.TempDir()
-	simulation := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 5, ClockSkew: clockSkew.Milliseconds()}
-	if err := simulate.Write(filepath.Join(dir, name), simulation); err != nil {
-		t.Fatal(err)
-	}
-	fsys := &countingFS{FS: os.DirFS(dir)}
-	f := openFile(t, fsys, name)
+	const maxOverhead = 5 << 20 // bytes that may be read in addition to the selected records
+	fixture := newSeekFixture(t, clockSkew)
+	total := len(fixture.lines)
 
-	all := dumpLines(t, f, dump.Options{})
-	records := sliceutil.Map(all, func(line string) object { return parseObject(t, line) })
-	middle := records[len(records)/2]
-	last := records[len(records)-1]
-	if last.Epoch < 3 {
-		t.Fatalf("the simulated log ends in epoch %d, want at least 3; choose another seed", last.Epoch)
-	}
+	for name, filter := range fixture.filters() {
+		t.Run(name, func(t *testing.T) {
+			want := fixture.linesMatching(filter)
+			maxBytes := int64(seekSegmentSize*len(want)/total) + maxOverhead
 
-	filters := map[string]dump.Filter{
-		"from an offset": {Range: offsetRange(last.Offset-50, math.MaxInt64)},
-		"offsets":        {Range: offsetRange(middle.Offset-50, middle.Offset+50)},
-		"until a time":   {Range: timeRange(math.MinInt64, records[3000].Time.UnixMilli())},
-		"times":          {Range: timeRange(middle.Time.UnixMilli(), middle.Time.UnixMilli()+5000)},
-		"first epoch":    {Epoch: &records[0].Epoch},
-		"second epoch":   {Epoch: new(int32(2))},
-		"absent epoch":   {Epoch: new(int32(99))},
-	}
-	for filterName, filter := range filters {
-		var want []string
-		for i, r := range records {
-			matchesEpoch := filter.Epoch == nil || r.Epoch == *filter.Epoch
-			if matchesEpoch && filter.Range.Contains(r.Offset, r.Time.UnixMilli()) {
-				want = append(want, all[i])
+			for _, reverse := range []bool{false, true} {
+				got, bytesRead := fixture.dump(t, dump.Options{Filter: filter, Reverse: reverse})
+				if reverse {
+					slices.Reverse(got)
+				}
+				if !slices.Equal(got, want) {
+					t.Errorf("reverse = %t: got %d records that differ from the expected %d",
+						reverse, len(got), len(want))
+				}
+				// Timestamps that go backward can require reading more of the file.
+				if clockSkew == 0 && bytesRead > maxBytes {
+					t.Errorf("reverse = %t: read %d bytes, want at most %d", reverse, bytesRead, maxBytes)
+				}
 			}
+		})
+	}
+
+	t.Run("last two records", func(t *testing.T) {
+		got, bytesRead := fixture.dump(t, dump.Options{Reverse: true, Limit: 2})
+		if want := []string{fixture.lines[total-1], fixture.lines[total-2]}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
-		maxBytes := int64(size*len(want)/len(all)) + maxOverhead
-
-		for _, reverse := range []bool{false, true} {
-			fsys.bytesRead = 0
-			got := dumpLines(t, f, dump.Options{Filter: filter, Reverse: reverse})
-			if reverse {
-				slices.Reverse(got)
-			}
-			if !slices.Equal(got, want) {
-				t.Errorf("%s, reverse = %t: got %d records that differ from the expected %d",
-					filterName, reverse, len(got), len(want))
-			}
-			if clockSkew == 0 && fsys.bytesRead > maxBytes {
-				t.Errorf("%s, reverse = %t: read %d bytes, want at most %d",
-					filterName, reverse, fsys.bytesRead, maxBytes)
-			}
+		if bytesRead > seekSegmentSize/2 {
+			t.Errorf("read %d bytes, want at most %d", bytesRead, seekSegmentSize/2)
 		}
-	}
-
-	fsys.bytesRead = 0
-	got := dumpLines(t, f, dump.Options{Reverse: true, Limit: 2})
-	if want := []string{all[len(all)-1], all[len(all)-2]}; !slices.Equal(got, want) {
-		t.Errorf("last two records: got %q, want %q", got, want)
-	}
-	if fsys.bytesRead > size/2 {
-		t.Errorf("last two records: read %d bytes, want at most %d", fsys.bytesRead, size/2)
-	}
+	})
 }

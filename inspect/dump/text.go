@@ -71,8 +71,8 @@ func AppendBatchStart(dst []byte, b *record.Batch) []byte {
 func AppendRecordHead(dst []byte, b *record.Batch, rec *record.Record) []byte {
 	dst = appendIntField(dst, "| offset: ", b.Offset(rec))
 	dst = appendTimestamp(dst, b, b.Timestamp(rec))
-	dst = appendIntField(dst, " keySize: ", sizeOf(rec.Key))
-	dst = appendIntField(dst, " valueSize: ", sizeOf(rec.Value))
+	dst = appendIntField(dst, " keySize: ", nullableSize(rec.Key))
+	dst = appendIntField(dst, " valueSize: ", nullableSize(rec.Value))
 	dst = appendIntField(dst, " sequence: ", int64(b.Sequence(rec)))
 
 	dst = append(dst, " headerKeys: ["...)
@@ -85,8 +85,8 @@ func AppendRecordHead(dst []byte, b *record.Batch, rec *record.Record) []byte {
 	return append(dst, ']')
 }
 
-// sizeOf returns the size of a key or value, or -1 if it is null.
-func sizeOf(b []byte) int64 {
+// nullableSize returns the size of a key or value, or -1 if it is null.
+func nullableSize(b []byte) int64 {
 	if b == nil {
 		return -1
 	}
@@ -106,26 +106,26 @@ const leaderChangeType = 2
 
 // AppendControl appends the contents of a control record, which follow [AppendRecordHead].
 func AppendControl(dst []byte, rec *record.Record) []byte {
-	number := rec.ControlType()
-	isMarker := number >= 0 && int(number) < len(markerNames)
-	if isMarker && len(rec.Value) >= markerSize {
-		dst = appendRawField(dst, " endTxnMarker: ", markerNames[number])
+	typeNumber := rec.ControlType()
+	if isMarker(typeNumber) && len(rec.Value) >= markerSize {
+		dst = appendRawField(dst, " endTxnMarker: ", markerNames[typeNumber])
 		return appendIntField(dst, " coordinatorEpoch: ", coordinatorEpoch(rec.Value))
 	}
 
-	controlType, isKnown := metadata.ControlTypeOf(number)
-	body, err := metadata.DecodeControl(number, rec.Value)
+	controlType, isKnown := metadata.ControlTypeOf(typeNumber)
+	body, err := metadata.DecodeControl(typeNumber, rec.Value)
 	if !isKnown || err != nil {
+		// Without decodable contents, print only the type.
 		name := "UNKNOWN"
 		if isKnown {
 			name = controlType.DumpName
 		}
-		return fmt.Appendf(dst, " controlType: %s(%d)", name, number)
+		return fmt.Appendf(dst, " controlType: %s(%d)", name, typeNumber)
 	}
 
 	dst = append(dst, ' ')
 	dst = append(dst, controlType.Label...)
-	if number == leaderChangeType {
+	if typeNumber == leaderChangeType {
 		dst = append(dst, ':')
 	}
 	dst = append(dst, ' ')

@@ -3,6 +3,7 @@ package dump
 import (
 	"math"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -26,8 +27,8 @@ var topicRecordKey = (*metadata.TopicRecord)(nil).APIKey()
 // the topic was deleted and created again.
 type Topic struct {
 	glob  string
-	names map[string]bool
-	ids   map[metadata.UUID]bool
+	names map[string]bool        // the set of selected names
+	ids   map[metadata.UUID]bool // the set of selected IDs
 }
 
 // NewTopic returns a selector for a topic name, topic ID or glob pattern. Call [LearnTopics] to
@@ -45,8 +46,17 @@ func (t *Topic) HasID() bool { return len(t.ids) > 0 }
 
 // matchesName reports whether t selects the topic with the given name.
 func (t *Topic) matchesName(name string) bool {
-	match, err := path.Match(t.glob, name)
-	return t.names[name] || match && err == nil
+	if t.names[name] {
+		return true
+	}
+	matches, err := path.Match(t.glob, name)
+	return err == nil && matches // a malformed pattern matches nothing
+}
+
+// matchesAny reports whether t selects any of the topics with the given names or IDs.
+func (t *Topic) matchesAny(names []string, ids []metadata.UUID) bool {
+	return slices.ContainsFunc(names, t.matchesName) ||
+		slices.ContainsFunc(ids, func(id metadata.UUID) bool { return t.ids[id] })
 }
 
 // matchesRecord reports whether rec refers to a selected topic.
@@ -77,27 +87,37 @@ func (t *Topic) matchesRecord(rec metadata.Record) bool {
 // segments from there to the end of the selection. Without such a snapshot, all snapshots
 // are included.
 func TopicSourceFiles(log *metalog.Log, filter *Filter) []metalog.Name {
-	selectionStart := int64(-1)
 	needed := metalog.Whole()
+	snapshots := log.Snapshots
 	if selected := filter.Range; selected != nil {
-		selectionStart = selected.From
 		needed.To = selected.To
-		if selected.FromTime > math.MinInt64 {
-			if offset, err := log.EndAt(selected.FromTime - 1); err == nil {
-				selectionStart = max(selectionStart, offset)
-			}
+		if snapshot, offset, ok := snapshotBefore(log, selected); ok {
+			needed.From = offset
+			snapshots = []metalog.Name{snapshot}
 		}
+	}
+	return append(Files(log, &Filter{Range: &needed}), snapshots...)
+}
+
+// snapshotBefore returns the newest valid snapshot before the selected range, and the
+// offset at which the log continues after it. Errors are ignored, because the caller then
+// reads more files and gets the same result.
+func snapshotBefore(log *metalog.Log, selected *metalog.Range) (snapshot metalog.Name, offset int64, ok bool) {
+	start := selected.From
+	if selected.FromTime > math.MinInt64 {
+		if startByTime, err := log.EndAt(selected.FromTime - 1); err == nil {
+			start = max(start, startByTime)
+		}
+	}
+	if start < 0 || log.IsTopic {
+		return metalog.Name{}, 0, false
 	}
 
-	// Errors are ignored, because reading more files gives the same result.
-	if selectionStart >= 0 && !log.IsTopic {
-		base, err := log.Start(metalog.Until(selectionStart))
-		if err == nil && base.HasSnapshot && base.Offset <= selectionStart {
-			needed.From = base.Offset
-			return append(Files(log, &Filter{Range: &needed}), base.Snapshot)
-		}
+	base, err := log.Start(metalog.Until(start))
+	if err != nil || !base.HasSnapshot || base.Offset > start {
+		return metalog.Name{}, 0, false
 	}
-	return append(Files(log, &Filter{Range: &needed}), log.Snapshots...)
+	return base.Snapshot, base.Offset, true
 }
 
 // LearnTopics scans files for pairs of topic name and ID, and adds them to opts.TopicNames and
@@ -167,7 +187,12 @@ func (s *topicScanner) collect(r *recordView) {
 		s.add(topic.Name, topic.TopicId)
 		return
 	}
-	if r.err == nil && r.state != nil && len(r.state.Topics) == len(r.state.TopicIDs) {
+
+	// The record of a coordinator can list names and IDs in parallel.
+	if r.err != nil || r.state == nil {
+		return
+	}
+	if len(r.state.Topics) == len(r.state.TopicIDs) {
 		for i, name := range r.state.Topics {
 			s.add(name, r.state.TopicIDs[i])
 		}
@@ -182,7 +207,7 @@ func (s *topicScanner) add(name string, id metadata.UUID) {
 func (s *topicScanner) Deliver() (bool, error) {
 	for _, rec := range s.found {
 		s.names.add(&rec)
-		if s.topic != nil && (s.topic.matchesName(rec.Name) || s.topic.ids[rec.TopicId]) {
+		if s.topic != nil && s.topic.matchesRecord(&rec) {
 			s.topic.ids[rec.TopicId] = true
 			s.topic.names[rec.Name] = true
 		}

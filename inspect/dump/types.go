@@ -19,31 +19,36 @@ type TypeSet struct {
 // or the name that kafka-dump-log prints. Case, hyphens, underscores and the suffix
 // "Record" are ignored. An unknown name is an error.
 func ParseTypes(names []string) (*TypeSet, error) {
-	typeByName := map[string]metalog.RecordType{}
-	for _, t := range metadata.Types() {
-		typeByName[normalizeTypeName(t.Name)] = metalog.RecordType{Number: t.APIKey}
-	}
-	for _, t := range metadata.ControlTypes() {
-		for _, name := range []string{t.Name, t.DumpName, t.Label} {
-			typeByName[normalizeTypeName(name)] = metalog.RecordType{Control: true, Number: t.Number}
-		}
-	}
-
+	typeByName := recordTypesByName()
 	set := &TypeSet{}
-	for _, name := range names {
-		name = strings.ReplaceAll(strings.TrimSpace(name), "-", "_")
-		if t, ok := typeByName[normalizeTypeName(name)]; ok {
-			set.records = append(set.records, t)
+	for _, input := range names {
+		name := strings.ReplaceAll(strings.TrimSpace(input), "-", "_")
+		if recordType, ok := typeByName[normalizeTypeName(name)]; ok {
+			set.records = append(set.records, recordType)
 			continue
 		}
 
-		t := coordinator.TypeNamed(name)
-		if t == nil {
+		coordinatorType := coordinator.TypeNamed(name)
+		if coordinatorType == nil {
 			return nil, fmt.Errorf("unknown record type %q", name)
 		}
-		set.states = append(set.states, t)
+		set.states = append(set.states, coordinatorType)
 	}
 	return set, nil
+}
+
+// recordTypesByName returns the metadata and control record types by normalized name.
+func recordTypesByName() map[string]metalog.RecordType {
+	types := map[string]metalog.RecordType{}
+	for _, t := range metadata.Types() {
+		types[normalizeTypeName(t.Name)] = metalog.RecordType{Number: t.APIKey}
+	}
+	for _, t := range metadata.ControlTypes() {
+		for _, name := range []string{t.Name, t.DumpName, t.Label} {
+			types[normalizeTypeName(name)] = metalog.RecordType{Control: true, Number: t.Number}
+		}
+	}
+	return types
 }
 
 // normalizeTypeName maps both "TopicRecord" and "TOPIC_RECORD" to "topic".
