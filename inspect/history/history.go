@@ -1,10 +1,10 @@
-// Package history reports how one object in the cluster metadata changed over time. The object
-// can be a topic, partition, broker, configuration, user, voter or anything else that has a
-// path in the tree of an [image.Image].
+// Package history reports how one object in the cluster metadata changed over time. The
+// object can be a topic, partition, broker, configuration, user, voter or anything else
+// that has a path in the tree of an [image.Image].
 //
-// [ExpandPath] expands what a user types into such a path. [Replay] replays the metadata log and compares
-// the subtree at the path before and after each record that can affect it. [Between] compares two
-// states instead, and [Writer] prints the results of both.
+// [ExpandPath] expands what a user types into such a path. [Replay] replays the metadata
+// log and compares the subtree at the path before and after each record that can affect it.
+// [Between] compares two states instead, and [Writer] prints the results of both.
 package history
 
 import (
@@ -35,9 +35,13 @@ type Change struct {
 	Record string `json:"recordType"`
 	// Initial is true if Paths is the content of the snapshot with which the log begins.
 	// The earlier history is not available.
-	Initial bool           `json:"initial,omitempty"`
-	Paths   []image.Change `json:"changes"`
+	Initial bool `json:"initial,omitempty"`
+	// Paths lists what changed at or below the watched path.
+	Paths []image.Change `json:"changes"`
 }
+
+// unknownController is the value of [Change.Controller] if the leader is not known.
+const unknownController = -1
 
 // Replay replays a range of a log and calls onChange for each change at or below path. It skips
 // corrupt regions after passing them to onDamage. It returns the first I/O error, or the first
@@ -108,7 +112,7 @@ func newWatcher(path string, onChange func(*Change) error) *watcher {
 
 	// An empty record shows which top-level directories the records of its type modify.
 	sharesTopDirectory := func(touched string) bool {
-		top, _, _ := strings.Cut(touched[1:], "/")
+		top, _, _ := strings.Cut(strings.TrimPrefix(touched, "/"), "/")
 		return w.overlaps("/" + top)
 	}
 	for _, recordType := range metadata.Types() {
@@ -125,6 +129,9 @@ func (w *watcher) overlaps(path string) bool {
 
 // canSkip reports whether an encoded record does not have to be replayed. Most records of a log
 // concern the partitions of other topics, and no other state depends on those.
+//
+// canSkip must see the records in log order, because it learns from each TopicRecord
+// whether the later records of that topic are relevant.
 func (w *watcher) canSkip(value []byte) bool {
 	if topicID, _, ok := metadata.PartitionOf(value); ok {
 		return !w.relevantTopics[topicID]
@@ -140,12 +147,18 @@ func (w *watcher) canSkip(value []byte) bool {
 		return w.irrelevantTypes[apiKey]
 	}
 
+	w.trackTopic(value)
+	return false
+}
+
+// trackTopic marks the topic of an encoded TopicRecord as relevant if it can affect the
+// watched path.
+func (w *watcher) trackTopic(value []byte) {
 	rec, _, _ := w.decoder.Decode(value) // the replay reports a corrupt record
 	topic, ok := rec.(*metadata.TopicRecord)
 	if ok && slices.ContainsFunc(w.builder.Image().AffectedPaths(topic), w.overlaps) {
 		w.relevantTopics[topic.TopicId] = true
 	}
-	return false
 }
 
 // apply replays one record and reports how it changes the watched path.
@@ -210,7 +223,7 @@ func (w *watcher) reportSnapshot() error {
 		Committed:  lastOffset,
 		Epoch:      snapshot.Epoch,
 		Timestamp:  image.Timestamp(state.Provenance.Timestamp),
-		Controller: -1,
+		Controller: unknownController,
 		Record:     "snapshot " + snapshot.Base,
 		Initial:    true,
 		Paths:      content,

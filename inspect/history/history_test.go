@@ -32,6 +32,7 @@ func historyOf(t *testing.T, log *metalog.Log, path string) string {
 	return writeHistory(t, history.Writer{}, log, path)
 }
 
+// writeHistory is like historyOf, but uses the options of writer.
 func writeHistory(t *testing.T, writer history.Writer, log *metalog.Log, path string) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -42,7 +43,7 @@ func writeHistory(t *testing.T, writer history.Writer, log *metalog.Log, path st
 	ignoreDamage := func(*metalog.Damage) {}
 
 	if err := history.Replay(log, history.ExpandPath(path), metalog.Whole(), ignoreDamage, write); err != nil {
-		t.Fatalf("Of(%q): %v", path, err)
+		t.Fatalf("Replay(%q): %v", path, err)
 	}
 	return out.String()
 }
@@ -56,10 +57,6 @@ func checkContains(t *testing.T, got string, wants ...string) {
 	}
 }
 
-func configValue(value string) metadata.NullString {
-	return metadata.NullString{String: value, Valid: true}
-}
-
 func TestPartitionHistory(t *testing.T) {
 	log := realLog(t, "quorum-3c2b", "controller1")
 
@@ -70,13 +67,16 @@ func TestPartitionHistory(t *testing.T) {
 		`recovery "RECOVERED" → "RECOVERING"`,
 		`"before":12,"after":-1`,
 	)
-	if got, want := strings.Count(byName, "epoch 4  controller 2"), 6; got != want {
-		t.Errorf("got %d changes in epoch 4, want %d:\n%s", got, want, byName)
+	const wantChanges = 6
+	if got := strings.Count(byName, "epoch 4  controller 2"); got != wantChanges {
+		t.Errorf("got %d changes in epoch 4, want %d:\n%s", got, wantChanges, byName)
 	}
 
-	byID := historyOf(t, log, "/topics/byId/D6bSCct0QI-E0leYqk1D1A/0")
-	if got, want := strings.Count(byID, "\n"), strings.Count(byName, "\n"); got != want {
-		t.Errorf("the history by topic ID has %d lines, want %d as by name:\n%s", got, want, byID)
+	const topicID = "D6bSCct0QI-E0leYqk1D1A" // the ID of t-rf1
+	byID := historyOf(t, log, "/topics/byId/"+topicID+"/0")
+	wantLines := strings.Count(byName, "\n")
+	if got := strings.Count(byID, "\n"); got != wantLines {
+		t.Errorf("the history by topic ID has %d lines, want %d as by name:\n%s", got, wantLines, byID)
 	}
 }
 
@@ -123,7 +123,7 @@ func TestHistoryOfEachKindOfObject(t *testing.T) {
 	}
 }
 
-func TestPathExpandsShortForms(t *testing.T) {
+func TestExpandPath(t *testing.T) {
 	wantByInput := map[string]string{
 		"/":                        "/",
 		"/brokers":                 "/brokers",
@@ -142,7 +142,7 @@ func TestPathExpandsShortForms(t *testing.T) {
 	}
 	for input, want := range wantByInput {
 		if got := history.ExpandPath(input); got != want {
-			t.Errorf("Path(%q) = %q, want %q", input, got, want)
+			t.Errorf("ExpandPath(%q) = %q, want %q", input, got, want)
 		}
 	}
 }
@@ -166,7 +166,7 @@ func TestDeletingATopicRemovesItsConfigsAndPartitions(t *testing.T) {
 				ResourceType: topicResource,
 				ResourceName: "a",
 				Name:         "retention.ms",
-				Value:        configValue("7"),
+				Value:        metadata.Str("7"),
 			},
 		).
 		Append(epoch, &metadata.RemoveTopicRecord{TopicId: topicID})
@@ -183,7 +183,7 @@ func TestSecretsAreRedactedByDefault(t *testing.T) {
 		return &metadata.ConfigRecord{
 			ResourceType: brokerResource,
 			Name:         "ssl.key.password",
-			Value:        configValue(password),
+			Value:        metadata.Str(password),
 		}
 	}
 	node := lab.NewNode(1).Elect(epoch, 1, 1).

@@ -40,8 +40,8 @@ var kafkaShellPrefixes = []struct{ kafka, kraftctl string }{
 	{kafka: "/producerIds/nextProducerId", kraftctl: "/producerIds"},
 }
 
-// ExpandPath expands a path that a user typed into a path in the tree of an [image.Image]. For example,
-// all of the following become "/topics/byName/orders/0":
+// ExpandPath expands a path that a user typed into a path in the tree of an [image.Image].
+// For example, all of the following become "/topics/byName/orders/0":
 //
 //	orders/0
 //	topic/orders/0
@@ -51,28 +51,41 @@ var kafkaShellPrefixes = []struct{ kafka, kraftctl string }{
 func ExpandPath(input string) string {
 	isAbsolute := strings.HasPrefix(input, "/")
 	path := "/" + strings.Trim(input, "/")
-	first, rest, _ := strings.Cut(path[1:], "/")
-	second, _, _ := strings.Cut(rest, "/")
+	first, subpath, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	directory, isAlias := directoryByAlias[first]
 
 	switch {
 	case first == "image":
-		return fromKafkaShellPath("/" + rest)
+		return fromKafkaShellPath("/" + subpath)
 	case isAlias:
 		if first == "partition" {
-			if topic, partition, ok := SplitTopicPartition(rest); ok {
-				rest = fmt.Sprintf("%s/%d", topic, partition)
-			}
+			subpath = partitionSubpath(subpath)
 		}
-		return strings.TrimSuffix(directory+"/"+rest, "/")
+		return strings.TrimSuffix(directory+"/"+subpath, "/")
 	case !isAbsolute && !slices.Contains(image.New().Root().Names(), first):
 		// A word that does not name a top-level directory is a topic.
 		return topicsByName + path
-	case first == "topics" && rest != "" && second != "byName" && second != "byId":
-		return topicsByName + "/" + rest
+	case first == "topics" && startsWithTopicName(subpath):
+		return topicsByName + "/" + subpath
 	default:
 		return path
 	}
+}
+
+// partitionSubpath turns "orders-0" into "orders/0". It returns any other name unchanged.
+func partitionSubpath(name string) string {
+	topic, partition, ok := SplitTopicPartition(name)
+	if !ok {
+		return name
+	}
+	return fmt.Sprintf("%s/%d", topic, partition)
+}
+
+// startsWithTopicName reports whether a path relative to /topics starts with a topic rather
+// than with one of the directories byName and byId.
+func startsWithTopicName(subpath string) bool {
+	first, _, _ := strings.Cut(subpath, "/")
+	return subpath != "" && first != "byName" && first != "byId"
 }
 
 // fromKafkaShellPath translates a path of kafka-metadata-shell, given without the leading /image.
@@ -93,8 +106,8 @@ func SplitTopicPartition(name string) (topic string, partition int32, ok bool) {
 		return "", 0, false
 	}
 
-	// A partition number is a non-negative int32.
-	number, err := strconv.ParseUint(name[hyphen+1:], 10, 31)
+	const nonNegativeInt32Bits = 31
+	number, err := strconv.ParseUint(name[hyphen+1:], 10, nonNegativeInt32Bits)
 	if err != nil {
 		return "", 0, false
 	}

@@ -74,6 +74,8 @@ func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (co
 // It writes nothing if there are no changes.
 func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
 	for change := range changes {
+		// Only the write of each hunk header is checked. It also fails if an earlier write
+		// has broken the output.
 		if count == 0 {
 			fmt.Fprintf(w.Out, "--- %s\n+++ %s\n", text.Escape(from), text.Escape(to))
 		}
@@ -127,26 +129,35 @@ func (w *Writer) appendPathChange(out []byte, change *image.Change) []byte {
 	separator := ": "
 	for _, field := range change.Fields {
 		out = append(out, separator...)
+		out = w.appendField(out, field, change.Operation)
 		separator = ", "
-
-		// A path that holds a single value has one field without a name.
-		if field.Name != "" {
-			out = text.AppendEscaped(out, []byte(field.Name))
-			out = append(out, ' ')
-		}
-		if change.Operation != image.Added {
-			out = w.appendValue(out, field.Old, field.Secret)
-		}
-		if change.Operation == image.Changed {
-			out = append(out, " → "...)
-		}
-		if change.Operation != image.Removed {
-			out = w.appendValue(out, field.New, field.Secret)
-		}
 	}
 	return append(out, '\n')
 }
 
+// appendField appends the name of a field and those of its values that exist for the
+// operation, such as "leader 1 → 2".
+func (w *Writer) appendField(out []byte, field image.FieldChange, operation image.Operation) []byte {
+	// A path that holds a single value has one field without a name.
+	if field.Name != "" {
+		out = text.AppendEscaped(out, []byte(field.Name))
+		out = append(out, ' ')
+	}
+
+	switch operation {
+	case image.Added:
+		return w.appendValue(out, field.New, field.Secret)
+	case image.Removed:
+		return w.appendValue(out, field.Old, field.Secret)
+	default:
+		out = w.appendValue(out, field.Old, field.Secret)
+		out = append(out, " → "...)
+		return w.appendValue(out, field.New, field.Secret)
+	}
+}
+
+// appendValue appends the value of a field, or "none" if it is absent. A secret is redacted
+// unless w.ShowSecrets is set.
 func (w *Writer) appendValue(out []byte, value any, isSecret bool) []byte {
 	if value == nil {
 		return append(out, "none"...)
