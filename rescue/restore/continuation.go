@@ -21,18 +21,18 @@ const epochCheckpointName = metalog.PartitionDir + "/leader-epoch-checkpoint"
 // start a new Raft epoch and advance producer IDs, leader epochs and partition epochs.
 // The zero value appends nothing.
 type continuation struct {
-	epoch   int32 // the new Raft epoch
-	advance recovery.Advance
+	epoch   int32            // the new Raft epoch
+	advance recovery.Advance // how far the records advance producer IDs and epochs
 	// files are the new segment and a leader-epoch-checkpoint that includes its epoch.
 	files []stage.File
 	// controllers are the HOST:PORT addresses of the controllers in the backup.
 	controllers []string
 }
 
-// planContinuation returns the continuation of the log in the backup a, or the zero value
-// if there is nothing to advance. Error messages refer to the archive as file.
-func planContinuation(a *archive.Archive, details *backup.Details, file string) (continuation, error) {
-	log, err := metalog.OpenLog(a.FS, metalog.PartitionDir, path.Join(file, metalog.PartitionDir))
+// planContinuation returns the continuation of the log in the archive, or the zero value
+// if there is nothing to advance. archiveName is used in error messages.
+func planContinuation(a *archive.Archive, details *backup.Details, archiveName string) (continuation, error) {
+	log, err := metalog.OpenLog(a.FS, metalog.PartitionDir, path.Join(archiveName, metalog.PartitionDir))
 	if err != nil {
 		return continuation{}, err
 	}
@@ -44,17 +44,14 @@ func planContinuation(a *archive.Archive, details *backup.Details, file string) 
 
 	voterIDs := sliceutil.Map(details.Voters, func(voter backup.Voter) int32 { return voter.ID })
 	tail, err := recovery.RestoreTail(backupLog, voterIDs)
-	if err != nil || tail == nil {
+	if err != nil {
 		return continuation{}, err
 	}
-
-	// The segment is generated on demand, so it is read once here for its size and checksum.
-	segment := stage.File{
-		Path: path.Join(metalog.PartitionDir, metalog.SegmentName(tail.Offset)),
-		Mode: stage.Shared,
-		Open: func() (io.ReadCloser, error) { return tail.Open(), nil },
+	if tail == nil {
+		return continuation{}, nil // nothing to advance
 	}
-	segment.Size, segment.SHA256, err = stage.Copy(io.Discard, segment.Open)
+
+	segment, err := stageSegment(tail)
 	if err != nil {
 		return continuation{}, err
 	}
@@ -66,6 +63,24 @@ func planContinuation(a *archive.Archive, details *backup.Details, file string) 
 		advance:     tail.Advance,
 		files:       []stage.File{checkpoint, segment},
 		controllers: tail.ControllerAddresses(),
+	}, nil
+}
+
+// stageSegment returns the log segment that contains the records of tail.
+func stageSegment(tail *recovery.Tail) (stage.File, error) {
+	open := func() (io.ReadCloser, error) { return tail.Open(), nil }
+
+	// The segment is generated on demand, so it is read once here for its size and checksum.
+	size, checksum, err := stage.Copy(io.Discard, open)
+	if err != nil {
+		return stage.File{}, err
+	}
+	return stage.File{
+		Path:   path.Join(metalog.PartitionDir, metalog.SegmentName(tail.Offset)),
+		Size:   size,
+		SHA256: checksum,
+		Mode:   stage.Shared,
+		Open:   open,
 	}, nil
 }
 

@@ -3,7 +3,6 @@ package restore
 // This file lists the files of the restored directory and prepares them for writing.
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
@@ -13,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -40,20 +40,21 @@ const (
 // kraftPropertiesVersion is the version of meta.properties in KRaft mode.
 const kraftPropertiesVersion = 1
 
-// listFiles returns the files of the directory that is restored from the backup a, and the
-// content of each of them except meta.properties, which is listed last.
-//
-// newQuorumState, if not nil, replaces the quorum-state of the backup. The files in
-// generated are added, and replace files with the same path. Error messages refer to the
-// archive as archiveName.
-func listFiles(
-	a *archive.Archive, archiveName string, newQuorumState []byte, generated []stage.File,
-) (files []File, contents []stage.File, err error) {
-	add := func(file stage.File, origin string) {
-		files = append(files, File{Path: file.Path, Size: file.Size, Origin: origin})
-		contents = append(contents, file)
-	}
+// plannedFile is a file of the restored directory together with its origin.
+type plannedFile struct {
+	stage.File
+	origin string // originBackup or originGenerated
+}
 
+// planFiles returns the files of the restored directory, except for meta.properties.
+//
+// newQuorumState, if not nil, replaces the quorum-state in the archive. The files in
+// generated are added, and replace files with the same path. archiveName is used in error
+// messages.
+func planFiles(
+	a *archive.Archive, archiveName string, newQuorumState []byte, generated []stage.File,
+) ([]plannedFile, error) {
+	var files []plannedFile
 	for _, entry := range a.Manifest.Files {
 		isReplaced := slices.ContainsFunc(generated, func(file stage.File) bool { return file.Path == entry.Name })
 		if entry.Name == metaprops.Name || isReplaced {
@@ -61,25 +62,36 @@ func listFiles(
 		}
 
 		isMetadataFile := entry.Name == metalog.BootstrapName || path.Dir(entry.Name) == metalog.PartitionDir
-		switch {
-		case !isMetadataFile:
-			return nil, nil, usageError("pass an archive created by 'kraftctl backup'",
+		if !isMetadataFile {
+			return nil, usageError("pass an archive created by 'kraftctl backup'",
 				"%s contains the unexpected file %q", archiveName, entry.Name)
-		case entry.Name == quorumStateName && newQuorumState != nil:
-			add(stage.Bytes(entry.Name, generatedFileMode, newQuorumState), originGenerated)
-		default:
-			add(stageEntry(a, entry), originBackup)
+		}
+
+		if entry.Name == quorumStateName && newQuorumState != nil {
+			quorumState := stage.Bytes(entry.Name, generatedFileMode, newQuorumState)
+			files = append(files, plannedFile{File: quorumState, origin: originGenerated})
+		} else {
+			files = append(files, plannedFile{File: stageEntry(a, entry), origin: originBackup})
 		}
 	}
 
 	for _, file := range generated {
-		add(file, originGenerated)
+		files = append(files, plannedFile{File: file, origin: originGenerated})
 	}
-	files = append(files, File{Path: metaprops.Name, Origin: originGenerated})
-	return files, contents, nil
+	return files, nil
 }
 
-// stageEntry returns a file that copies an entry of the archive a. The file keeps its
+// describeFiles returns the value of Plan.Files: the planned files, followed by a
+// meta.properties of propertiesSize bytes.
+func describeFiles(planned []plannedFile, propertiesSize int64) []File {
+	var files []File
+	for _, file := range planned {
+		files = append(files, File{Path: file.Path, Size: file.Size, Origin: file.origin})
+	}
+	return append(files, File{Path: metaprops.Name, Size: propertiesSize, Origin: originGenerated})
+}
+
+// stageEntry returns a file that copies an entry of the archive. The file keeps its
 // permissions, except that its owner can always read it.
 func stageEntry(a *archive.Archive, entry archive.Entry) stage.File {
 	// A missing or malformed mode is treated as 0.
@@ -99,7 +111,6 @@ func stageEntry(a *archive.Archive, entry archive.Entry) stage.File {
 func (p *Plan) Work() (stage.Work, *Plan, error) {
 	report := *p
 	report.Restored = true
-	report.Files = slices.Clone(p.Files)
 
 	properties := metaprops.Properties{Version: kraftPropertiesVersion, ClusterID: p.ClusterID, NodeID: p.NodeID}
 	if p.DirectoryChoice != choiceNone {
@@ -111,15 +122,21 @@ func (p *Plan) Work() (stage.Work, *Plan, error) {
 		report.DirectoryID = id.String()
 	}
 
-	// meta.properties is written last, because it marks the directory as formatted.
 	propertiesFile := stage.Bytes(metaprops.Name, generatedFileMode, properties.Marshal(p.opts.Release, p.opts.Now))
-	report.Files[len(report.Files)-1].Size = propertiesFile.Size
+	report.Files = describeFiles(p.plannedFiles, propertiesFile.Size)
 
-	reportPrefix := cmp.Or(p.opts.Report, filepath.Clean(p.Directory))
+	// meta.properties is written last, because it marks the directory as formatted.
+	files := sliceutil.Map(p.plannedFiles, func(file plannedFile) stage.File { return file.File })
+	files = append(files, propertiesFile)
+
+	reportPrefix := p.opts.Report
+	if reportPrefix == "" {
+		reportPrefix = filepath.Clean(p.Directory)
+	}
 	work := stage.Work{
 		Dir:          p.Directory,
 		RequireEmpty: true,
-		Files:        append(slices.Clone(p.staged), propertiesFile),
+		Files:        files,
 		Reports:      stage.Reports(reportPrefix, report.Text(), &report),
 	}
 	return work, &report, nil

@@ -20,14 +20,18 @@ import (
 )
 
 const (
-	clusterID     = "XcZZOzUqS4yHOjhMQB6JLQ"
-	directoryID1  = "MvDxzVmcRsaTz33bUuRU6A"
-	directoryID2  = "2YCBrjbPQqWml7riuS2vYQ"
-	directoryID3  = "0qDZFFUDuUFsSBMN9XH_2Q"
+	clusterID    = "XcZZOzUqS4yHOjhMQB6JLQ"
+	directoryID1 = "MvDxzVmcRsaTz33bUuRU6A"
+	directoryID2 = "2YCBrjbPQqWml7riuS2vYQ"
+	directoryID3 = "0qDZFFUDuUFsSBMN9XH_2Q"
+
+	// The quorum-state of node 1 as the leader of epoch 4, in a static quorum (data
+	// version 0) and in a dynamic quorum (data version 1).
 	quorumStateV0 = `{"clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":1,"appliedOffset":0,` +
 		`"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"data_version":0}`
 	quorumStateV1 = `{"leaderId":1,"leaderEpoch":4,"votedId":1,"votedDirectoryId":"` + directoryID1 +
 		`","data_version":1}`
+
 	segmentPath     = "__cluster_metadata-0/00000000000000000000.log"
 	snapshotPath    = "__cluster_metadata-0/00000000000000000007-0000000001.checkpoint"
 	quorumStatePath = "__cluster_metadata-0/quorum-state"
@@ -80,27 +84,33 @@ func node1Backup(dynamic bool, change backupEditor) (map[string]string, *backup.
 	return files, details
 }
 
-// created is the creation time of the test backups.
-var created = time.Date(2026, 11, 21, 6, 1, 1, 0, time.UTC)
+// backupTime is the creation time of the test backups.
+var backupTime = time.Date(2026, 11, 21, 6, 1, 1, 0, time.UTC)
+
+// archivedMode returns the permissions of the named file in a test backup. Two files have
+// unusual permissions for the sake of TestFileModes.
+func archivedMode(name string) fs.FileMode {
+	switch name {
+	case snapshotPath:
+		return 0o400 // read-only
+	case "bootstrap.checkpoint":
+		return 0o044 // not readable by its owner
+	default:
+		return 0o644
+	}
+}
 
 // packArchive writes files to an archive of the given kind and opens it.
 func packArchive(t *testing.T, kind archive.Kind, files map[string]string, details any) *archive.Archive {
 	t.Helper()
-	var out bytes.Buffer
-	var list archive.Files
+	var entries archive.Files
 	for _, name := range sortedNames(files) {
-		mode := fs.FileMode(0o644)
-		switch name {
-		case snapshotPath:
-			mode = 0o400
-		case "bootstrap.checkpoint":
-			mode = 0o044 // not readable by its owner
-		}
-
-		list = append(list,
-			archive.File{Name: name, Mode: mode, Content: source.Bytes([]byte(files[name]), time.Unix(0, 0))})
+		content := source.Bytes([]byte(files[name]), time.Unix(0, 0))
+		entries = append(entries, archive.File{Name: name, Mode: archivedMode(name), Content: content})
 	}
-	if _, err := archive.Write(&out, kind, "kraftctl test", created, list, details); err != nil {
+
+	var out bytes.Buffer
+	if _, err := archive.Write(&out, kind, "kraftctl test", backupTime, entries, details); err != nil {
 		t.Fatal(err)
 	}
 
@@ -129,15 +139,19 @@ func (r *countingReader) Read(buf []byte) (int, error) {
 // newOptions returns the options that restore the original node into /data, after
 // applying change if it is not nil.
 func newOptions(change func(*restore.Options)) restore.Options {
-	seed := countingReader(0)
-	o := restore.Options{
-		File: "node1.tar.zst", Dir: "/data", Node: restore.SameNode, Release: release.Newest(), Tool: "kraftctl test",
-		Now: time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC), Rand: &seed,
+	opts := restore.Options{
+		File:    "node1.tar.zst",
+		Dir:     "/data",
+		Node:    restore.SameNode,
+		Release: release.Newest(),
+		Tool:    "kraftctl test",
+		Now:     time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC),
+		Rand:    new(countingReader),
 	}
 	if change != nil {
-		change(&o)
+		change(&opts)
 	}
-	return o
+	return opts
 }
 
 // restoreFiles applies plan to an empty disk, and returns the content of each file by its

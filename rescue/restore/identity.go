@@ -43,13 +43,9 @@ func chooseClusterID(details *backup.Details, opts Options) (string, error) {
 // chooseDirectoryID returns the values of Plan.DirectoryID and Plan.DirectoryChoice for
 // restoring a backup as the node nodeID.
 func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (id, choice string, err error) {
-	isSameNode := nodeID == details.NodeID
 	requested := opts.DirectoryID
 	if requested == "" {
-		requested = KeepDirectoryID
-		if details.DirectoryID != "" && !isSameNode {
-			requested = NewDirectoryID // two nodes must not share a directory ID
-		}
+		requested = defaultDirectoryID(details, nodeID)
 	}
 
 	if !release.DirectoryIDs.Contains(opts.Release) {
@@ -68,12 +64,12 @@ func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (id,
 		if details.DirectoryID == "" {
 			return "", choiceNone, nil
 		}
-		if !isSameNode {
+		if nodeID != details.NodeID {
 			return "", "", duplicateDirectoryIDError(details, nodeID)
 		}
 		return details.DirectoryID, choiceKept, nil
 
-	default:
+	default: // an explicit ID
 		if err := validateDirectoryID(requested, details, nodeID); err != nil {
 			return "", "", err
 		}
@@ -82,6 +78,15 @@ func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (id,
 		}
 		return requested, choiceGiven, nil
 	}
+}
+
+// defaultDirectoryID returns the default of Options.DirectoryID for restoring a backup as
+// the node nodeID.
+func defaultDirectoryID(details *backup.Details, nodeID int32) string {
+	if details.DirectoryID != "" && nodeID != details.NodeID {
+		return NewDirectoryID // two nodes must not share a directory ID
+	}
+	return KeepDirectoryID
 }
 
 // validateDirectoryID checks that id is a directory ID in canonical form, that Kafka does

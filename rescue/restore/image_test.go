@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"path"
 	"reflect"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -23,18 +26,27 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
+const (
+	logEpoch       = 1     // the Raft epoch of every generated batch
+	batchTimestamp = 1_000 // in milliseconds
+
+	// A restore adds these margins to the counters in the backup.
+	producerIDMargin = 1e12
+	epochMargin      = 1e6
+)
+
 // encodeBatch returns a batch at offset base that contains records, each in version 0.
 func encodeBatch(base int64, records ...metadata.Record) []byte {
 	var all []record.Record
 	for i, r := range records {
 		all = append(all, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, r, 0)})
 	}
-	return record.AppendBatch(nil, record.NewBatch(base, 1, 1_000), all)
+	return record.AppendBatch(nil, record.NewBatch(base, logEpoch, batchTimestamp), all)
 }
 
 // encodeControlBatch returns a control batch at offset base that contains body.
 func encodeControlBatch(base int64, body metadata.Control) []byte {
-	b := record.NewBatch(base, 1, 1_000)
+	b := record.NewBatch(base, logEpoch, batchTimestamp)
 	b.Attributes |= record.ControlAttributes
 	control := record.Record{
 		Key:   record.ControlKey(body.ControlType()),
@@ -44,77 +56,101 @@ func encodeControlBatch(base int64, body metadata.Control) []byte {
 }
 
 // drawRecord draws a record that changes one of five topics or a broker configuration.
-// step is the position of the record in the log.
-func drawRecord(t *rapid.T, step int) metadata.Record {
-	id := metadata.UUID{15: byte(rapid.IntRange(1, 5).Draw(t, "topic"))}
-	switch rapid.IntRange(0, 3).Draw(t, "kind") {
-	case 0:
+// position is the index of the record in the log, and varies the record's values.
+func drawRecord(t *rapid.T, position int) metadata.Record {
+	topicNumber := byte(rapid.IntRange(1, 5).Draw(t, "topic"))
+	topicID := metadata.UUID{15: topicNumber}
+
+	kinds := []string{"create topic", "remove topic", "set config", "create partition"}
+	switch rapid.SampledFrom(kinds).Draw(t, "kind") {
+	case "create topic":
 		r := metadata.NewTopicRecord()
-		r.TopicId = id
-		r.Name = string(rune('a' + id[15]))
+		r.TopicId = topicID
+		r.Name = fmt.Sprintf("topic-%d", topicNumber)
 		return r
-	case 1:
+	case "remove topic":
 		r := metadata.NewRemoveTopicRecord()
-		r.TopicId = id
+		r.TopicId = topicID
 		return r
-	case 2:
+	case "set config":
+		const brokerResource = 4
 		r := metadata.NewConfigRecord()
-		r.ResourceType = 4 // broker
+		r.ResourceType = brokerResource
 		r.ResourceName = "1"
 		r.Name = "log.cleaner.threads"
-		r.Value = metadata.Str(strings.Repeat("1", step%7+1))
+		r.Value = metadata.Str(strconv.Itoa(position + 1))
+		return r
+	default: // create partition
+		const partitionsPerTopic = 3
+		r := metadata.NewPartitionRecord()
+		r.TopicId = topicID
+		r.PartitionId = int32(position % partitionsPerTopic)
+		r.Replicas = []int32{1}
+		r.Isr = []int32{1}
+		r.Leader = 1
 		return r
 	}
+}
 
-	r := metadata.NewPartitionRecord()
-	r.TopicId = id
-	r.PartitionId = int32(step % 3)
-	r.Replicas = []int32{1}
-	r.Isr = []int32{1}
-	r.Leader = 1
-	return r
+// drawHistory draws the metadata records of a log. The first one sets metadata.version.
+func drawHistory(t *rapid.T) []metadata.Record {
+	level := metadata.NewFeatureLevelRecord()
+	level.Name = "metadata.version"
+	level.FeatureLevel = 21 // 3.9-IV0
+
+	history := []metadata.Record{level}
+	for i := range rapid.IntRange(0, 20).Draw(t, "records") {
+		history = append(history, drawRecord(t, i))
+	}
+	return history
+}
+
+// encodeBatches returns one batch for each record, starting at offset base.
+func encodeBatches(base int64, records []metadata.Record) []byte {
+	var data []byte
+	for i, r := range records {
+		data = append(data, encodeBatch(base+int64(i), r)...)
+	}
+	return data
+}
+
+// encodeSnapshot returns a snapshot that contains records.
+func encodeSnapshot(records []metadata.Record) []byte {
+	return slices.Concat(
+		encodeControlBatch(0, metadata.NewSnapshotHeaderRecord()),
+		encodeBatch(1, records...),
+		encodeControlBatch(int64(len(records)+1), metadata.NewSnapshotFooterRecord()),
+	)
 }
 
 // drawNode draws the log directory of node 1, which has one or two segments and possibly
 // a snapshot.
 func drawNode(t *rapid.T) fstest.MapFS {
-	level := metadata.NewFeatureLevelRecord()
-	level.Name = "metadata.version"
-	level.FeatureLevel = 21
-	history := []metadata.Record{level}
-	for i := range rapid.IntRange(0, 20).Draw(t, "records") {
-		history = append(history, drawRecord(t, i))
-	}
-
+	history := drawHistory(t)
 	firstSegmentRecords := rapid.IntRange(1, len(history)).Draw(t, "roll")
 	snapshotRecords := rapid.IntRange(0, len(history)).Draw(t, "snapshot")
-	firstSegment := encodeControlBatch(0, metadata.NewLeaderChangeMessage())
-	var secondSegment []byte
-	for i, r := range history {
-		if i < firstSegmentRecords {
-			firstSegment = append(firstSegment, encodeBatch(int64(i+1), r)...)
-			continue
-		}
 
-		secondSegment = append(secondSegment, encodeBatch(int64(i+1), r)...)
-	}
+	// A leader change is at offset 0, so history[i] is at offset i+1.
+	leaderChange := encodeControlBatch(0, metadata.NewLeaderChangeMessage())
+	properties := "#\nnode.id=1\ndirectory.id=" + directoryID1 + "\nversion=1\ncluster.id=" + clusterID + "\n"
 	node := fstest.MapFS{
-		metaprops.Name: {
-			Data: []byte("#\nnode.id=1\ndirectory.id=" + directoryID1 + "\nversion=1\ncluster.id=" + clusterID + "\n"),
-		},
+		metaprops.Name:  {Data: []byte(properties)},
 		quorumStatePath: {Data: []byte(quorumStateV0)},
-		segmentPath:     {Data: firstSegment},
+		segmentPath:     {Data: slices.Concat(leaderChange, encodeBatches(1, history[:firstSegmentRecords]))},
 	}
-	if len(secondSegment) > 0 {
-		node[fmt.Sprintf("%s/%020d.log", metalog.PartitionDir,
-			firstSegmentRecords+1)] = &fstest.MapFile{Data: secondSegment}
+
+	if firstSegmentRecords < len(history) {
+		baseOffset := int64(firstSegmentRecords + 1)
+		name := path.Join(metalog.PartitionDir, metalog.SegmentName(baseOffset))
+		node[name] = &fstest.MapFile{Data: encodeBatches(baseOffset, history[firstSegmentRecords:])}
 	}
+
+	// A snapshot may be any list of records that leads to the same state, such as the
+	// records of the log itself.
 	if snapshotRecords > 0 {
-		// A snapshot may be any list of records that leads to the same state, such as those of the log.
-		data := append(encodeControlBatch(0, metadata.NewSnapshotHeaderRecord()),
-			encodeBatch(1, history[:snapshotRecords]...)...)
-		data = append(data, encodeControlBatch(int64(snapshotRecords+1), metadata.NewSnapshotFooterRecord())...)
-		node[metalog.PartitionDir+"/"+metalog.SnapshotName(int64(snapshotRecords+1), 1)] = &fstest.MapFile{Data: data}
+		endOffset := int64(snapshotRecords + 1)
+		name := path.Join(metalog.PartitionDir, metalog.SnapshotName(endOffset, logEpoch))
+		node[name] = &fstest.MapFile{Data: encodeSnapshot(history[:snapshotRecords])}
 	}
 	return node
 }
@@ -126,8 +162,8 @@ func loadImage(t *rapid.T, dir fs.FS) *image.Image {
 		t.Fatal(err)
 	}
 
-	img, err := image.Load(log, image.End,
-		func(desecondSegments *metalog.Damage) { t.Fatalf("damage: %v", desecondSegments) })
+	failOnDamage := func(damage *metalog.Damage) { t.Fatalf("damage: %v", damage) }
+	img, err := image.Load(log, image.End, failOnDamage)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,9 +173,9 @@ func loadImage(t *rapid.T, dir fs.FS) *image.Image {
 // backUp returns a backup of a node's log directory.
 func backUp(t *rapid.T, node fs.FS, tempDir string) *archive.Archive {
 	var packed bytes.Buffer
-	take := backup.Options{Whole: rapid.Bool().Draw(t, "whole")}
-	err := backup.Take(node, metalog.PartitionDir, "node1", take, func(plan *backup.Plan) error {
-		_, err := plan.Write(&packed, "kraftctl test", created)
+	opts := backup.Options{Whole: rapid.Bool().Draw(t, "whole")}
+	err := backup.Take(node, metalog.PartitionDir, "node1", opts, func(plan *backup.Plan) error {
+		_, err := plan.Write(&packed, "kraftctl test", backupTime)
 		return err
 	})
 	if err != nil {
@@ -163,8 +199,8 @@ func restoredDir(t *testing.T, rt *rapid.T, a *archive.Archive, change func(*res
 
 	dir := fstest.MapFS{}
 	for name, text := range restoreFiles(t, plan) {
-		if name, ok := strings.CutPrefix(name, "/data/"); ok {
-			dir[name] = &fstest.MapFile{Data: []byte(text)}
+		if relative, ok := strings.CutPrefix(name, "/data/"); ok {
+			dir[relative] = &fstest.MapFile{Data: []byte(text)}
 		}
 	}
 	return dir
@@ -177,11 +213,14 @@ func TestObserverIsRestoredUnchanged(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		node := drawNode(rt)
 		before := loadImage(rt, node)
-		after := loadImage(rt, restoredDir(t, rt, backUp(rt, node, temp), asNode(9, directoryID3)))
-		changes := image.Diff(before, after)
-		if len(changes) > 0 || before.Provenance.Offset != after.Provenance.Offset {
-			rt.Fatalf("restored log ends at offset %d with changes %v; want offset %d and no changes",
-				after.Provenance.Offset, changes, before.Provenance.Offset)
+		observer := restoredDir(t, rt, backUp(rt, node, temp), asNode(9, directoryID3))
+		after := loadImage(rt, observer)
+
+		if changes := image.Diff(before, after); len(changes) > 0 {
+			rt.Fatalf("changes after the restore = %v, want none", changes)
+		}
+		if got := after.Provenance.Offset; got != before.Provenance.Offset {
+			rt.Fatalf("last offset of the restored log = %d, want %d", got, before.Provenance.Offset)
 		}
 	})
 }
@@ -193,46 +232,80 @@ func TestVotersGetTheSameAdvancedLog(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		node := drawNode(rt)
 		a := backUp(rt, node, temp)
-		dir := restoredDir(t, rt, a, nil)
-
-		other := restoredDir(t, rt, a, func(o *restore.Options) {
+		voter1 := restoredDir(t, rt, a, nil)
+		voter2 := restoredDir(t, rt, a, func(o *restore.Options) {
 			o.Node = 2
 			o.Now = o.Now.Add(time.Hour)
 		})
-		for name, file := range dir {
-			if name != metaprops.Name && (other[name] == nil || !bytes.Equal(file.Data, other[name].Data)) {
+
+		for name, file := range voter1 {
+			if name == metaprops.Name {
+				continue // contains the node ID
+			}
+			if voter2[name] == nil {
+				rt.Fatalf("voter 2 lacks %s, which voter 1 has", name)
+			}
+			if !bytes.Equal(file.Data, voter2[name].Data) {
 				rt.Fatalf("%s differs between voters 1 and 2", name)
 			}
 		}
 
 		before := loadImage(rt, node)
-		after := loadImage(rt, dir)
-		if after.ProducerIDs == nil || *after.ProducerIDs != 1e12 {
-			rt.Fatalf("next producer ID = %v, want 1e12", after.ProducerIDs)
-		}
-
-		for topic, old := range before.Topics.All() {
-			got, _ := after.Topics.ByID(topic.ID).Partition(old.ID)
-			want := old
-			want.LeaderEpoch += 1e6
-			want.Epoch += 1e6
-			if !reflect.DeepEqual(got, want) {
-				rt.Fatalf("topic %s: partition = %+v, want %+v", topic.Name, got, want)
-			}
-		}
-
-		for _, change := range image.Diff(before, after) {
-			isPartition := strings.HasPrefix(change.Path, "/topics/") && change.Operation == "changed"
-			if !isPartition && change.Path != "/producerIds" && change.Path != "/quorum" {
-				rt.Fatalf("unexpected change: %+v", change)
-			}
-		}
-
-		q, err := metalog.ParseQuorum(dir[quorumStatePath].Data)
-		isNewEpoch := q.LeaderEpoch == after.Provenance.Epoch && q.LeaderEpoch > 1e6
-		if err != nil || !isNewEpoch || q.LeaderID != -1 || q.VotedID != -1 {
-			rt.Fatalf("quorum-state = %+v, %v; want the new epoch %d without a leader or vote", q, err,
-				after.Provenance.Epoch)
-		}
+		after := loadImage(rt, voter1)
+		checkOnlyCountersAdvanced(rt, before, after)
+		checkNewEpoch(rt, voter1[quorumStatePath].Data, after.Provenance.Epoch)
 	})
+}
+
+// checkOnlyCountersAdvanced checks that producer IDs and partition epochs have advanced by
+// their margins, and that no other metadata has changed except for the quorum.
+func checkOnlyCountersAdvanced(t *rapid.T, before, after *image.Image) {
+	if after.ProducerIDs == nil {
+		t.Fatalf("next producer ID is not set, want %v", producerIDMargin)
+	}
+	if got := *after.ProducerIDs; got != producerIDMargin {
+		t.Fatalf("next producer ID = %d, want %v", got, producerIDMargin)
+	}
+
+	for topic, original := range before.Topics.All() {
+		got, _ := after.Topics.ByID(topic.ID).Partition(original.ID)
+		want := original
+		want.LeaderEpoch += epochMargin
+		want.Epoch += epochMargin
+		if !reflect.DeepEqual(got, want) {
+			t.Fatalf("topic %s: partition = %+v, want %+v", topic.Name, got, want)
+		}
+	}
+
+	for _, change := range image.Diff(before, after) {
+		isPartitionChange := strings.HasPrefix(change.Path, "/topics/") && change.Operation == "changed"
+		isExpected := isPartitionChange || change.Path == "/producerIds" || change.Path == "/quorum"
+		if !isExpected {
+			t.Fatalf("unexpected change: %+v", change)
+		}
+	}
+}
+
+// checkNewEpoch checks that the quorum-state file in data is in wantEpoch, that the epoch
+// has advanced, and that there is no leader and no vote.
+func checkNewEpoch(t *rapid.T, data []byte, wantEpoch int32) {
+	state, err := metalog.ParseQuorum(data)
+	if err != nil {
+		t.Fatalf("parsing quorum-state: %v", err)
+	}
+
+	if state.LeaderEpoch != wantEpoch {
+		t.Errorf("quorum-state: epoch = %d, want %d", state.LeaderEpoch, wantEpoch)
+	}
+	if state.LeaderEpoch <= epochMargin {
+		t.Errorf("quorum-state: epoch = %d, want more than %v", state.LeaderEpoch, epochMargin)
+	}
+
+	const noNode = -1
+	if state.LeaderID != noNode {
+		t.Errorf("quorum-state: leader = %d, want %d", state.LeaderID, noNode)
+	}
+	if state.VotedID != noNode {
+		t.Errorf("quorum-state: vote = %d, want %d", state.VotedID, noNode)
+	}
 }

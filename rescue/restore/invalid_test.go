@@ -13,6 +13,16 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
+// requireFault stops the test unless err, an error of NewPlan, is a *fault.Error.
+func requireFault(t *testing.T, err error) *fault.Error {
+	t.Helper()
+	var faultErr *fault.Error
+	if !errors.As(err, &faultErr) {
+		t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
+	}
+	return faultErr
+}
+
 func TestNewPlanRejectsInvalidInput(t *testing.T) {
 	withProperties := func(text string) backupEditor {
 		return func(files map[string]string, _ *backup.Details) { files[metaprops.Name] = text }
@@ -103,9 +113,13 @@ func TestNewPlanRejectsInvalidInput(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			files, details := node1Backup(dynamicQuorum, test.change)
 			_, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(test.options))
-			var faultErr *fault.Error
-			if !errors.As(err, &faultErr) || !strings.HasPrefix(err.Error(), test.want) || faultErr.Hint == "" {
-				t.Errorf("NewPlan error = %v; want an error with a hint that begins with %q", err, test.want)
+
+			faultErr := requireFault(t, err)
+			if !strings.HasPrefix(err.Error(), test.want) {
+				t.Errorf("NewPlan error = %q, want prefix %q", err, test.want)
+			}
+			if faultErr.Hint == "" {
+				t.Errorf("NewPlan error %q has no hint, want one", err)
 			}
 		})
 	}
@@ -117,39 +131,50 @@ func TestNewPlanRejectsBundle(t *testing.T) {
 	bundle := packArchive(t, archive.Bundle, map[string]string{"node-1/meta.properties": ""}, struct{}{})
 
 	_, err := restore.NewPlan(bundle, newOptions(nil))
-	var faultErr *fault.Error
-	if !errors.As(err, &faultErr) || !strings.Contains(err.Error(), want) {
-		t.Errorf("NewPlan error = %v, want %q", err, want)
+	requireFault(t, err)
+	if !strings.Contains(err.Error(), want) {
+		t.Errorf("NewPlan error = %q, want it to contain %q", err, want)
 	}
 }
 
-// TestOnlyMetadataFilesAreRestored checks that a backup may contain bootstrap.checkpoint
-// and the files directly in the metadata partition, but no others.
-func TestOnlyMetadataFilesAreRestored(t *testing.T) {
-	wantRestoredByPath := map[string]bool{
-		"__cluster_metadata-0/leader-epoch-checkpoint":        true,
-		"__cluster_metadata-0/00000000000000000000.timeindex": true,
-		"__cluster_metadata-0/sub/file":                       false,
-		"__cluster_metadata-1/file":                           false,
-		"server.properties":                                   false,
-		"sub/bootstrap.checkpoint":                            false,
+// TestFilesInMetadataPartitionAreRestored checks that a backup may contain any file that
+// is directly in the metadata partition.
+func TestFilesInMetadataPartitionAreRestored(t *testing.T) {
+	const content = "x"
+	names := []string{
+		"__cluster_metadata-0/leader-epoch-checkpoint",
+		"__cluster_metadata-0/00000000000000000000.timeindex",
 	}
 
-	for name, wantRestored := range wantRestoredByPath {
-		files, details := node1Backup(dynamicQuorum,
-			func(files map[string]string, _ *backup.Details) { files[name] = "x" })
-		plan, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(nil))
-		if wantRestored && err == nil {
-			if got := restoreFiles(t, plan)["/data/"+name]; got != "x" {
-				t.Errorf("restored %s = %q, want %q", name, got, "x")
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			addFile := func(files map[string]string, _ *backup.Details) { files[name] = content }
+			plan := newPlan(t, dynamicQuorum, addFile, nil)
+			if got := restoreFiles(t, plan)["/data/"+name]; got != content {
+				t.Errorf("restored %s = %q, want %q", name, got, content)
 			}
+		})
+	}
+}
 
-			continue
-		}
-		var faultErr *fault.Error
-		if wantRestored || !errors.As(err, &faultErr) ||
-			!strings.Contains(err.Error(), `contains the unexpected file "`+name+`"`) {
-			t.Errorf("%s: NewPlan error = %v, want restored = %t", name, err, wantRestored)
-		}
+func TestNewPlanRejectsUnexpectedFiles(t *testing.T) {
+	names := []string{
+		"__cluster_metadata-0/sub/file",
+		"__cluster_metadata-1/file",
+		"server.properties",
+		"sub/bootstrap.checkpoint",
+	}
+
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			files, details := node1Backup(dynamicQuorum, nil)
+			files[name] = "x"
+
+			_, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(nil))
+			requireFault(t, err)
+			if want := `contains the unexpected file "` + name + `"`; !strings.Contains(err.Error(), want) {
+				t.Errorf("NewPlan error = %q, want it to contain %q", err, want)
+			}
+		})
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -19,14 +18,18 @@ import (
 // SameNode is the value of [Options.Node] that selects the node that was backed up.
 const SameNode int32 = -1
 
+// reportVersion is the version of the JSON encoding of a Plan.
+const reportVersion = 1
+
 // Options configures a restore.
 type Options struct {
 	File string // the name of the backup in messages
 	Dir  string // the log directory to create
 	Node int32  // the ID of the restored node, or SameNode
 
-	// DirectoryID is [KeepDirectoryID], [NewDirectoryID] or a directory ID. The default is Keep for the node
-	// that was backed up, and New for any other node if the backup has a directory ID.
+	// DirectoryID is [KeepDirectoryID], [NewDirectoryID] or a directory ID. The default
+	// is NewDirectoryID if the backup has a directory ID and is restored as another node,
+	// and KeepDirectoryID otherwise.
 	DirectoryID string
 	// ClusterID is used only if the backup has no cluster ID.
 	ClusterID string
@@ -69,7 +72,7 @@ type Plan struct {
 
 	opts         Options
 	continuation continuation
-	staged       []stage.File // the content of Files, except for meta.properties
+	plannedFiles []plannedFile // the content of Files, except for meta.properties
 }
 
 // Backup identifies the archive that is restored.
@@ -80,7 +83,7 @@ type Backup struct {
 	Details *backup.Details `json:"details"` // the summary in the manifest
 }
 
-// NewPlan plans the restore of the backup a, which must stay open until the files of the
+// NewPlan plans the restore of a backup, which must stay open until the files of the
 // plan are written. It writes nothing and does not generate a directory ID yet. An error is
 // a [*fault.Error], or comes from reading the archive.
 func NewPlan(a *archive.Archive, opts Options) (*Plan, error) {
@@ -88,36 +91,9 @@ func NewPlan(a *archive.Archive, opts Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	clusterID, err := chooseClusterID(details, opts)
+	plan, err := planIdentity(&a.Manifest, details, opts)
 	if err != nil {
 		return nil, err
-	}
-	nodeID := opts.Node
-	if nodeID == SameNode {
-		nodeID = details.NodeID
-	}
-	directoryID, directoryChoice, err := chooseDirectoryID(details, nodeID, opts)
-	if err != nil {
-		return nil, err
-	}
-
-	plan := &Plan{
-		Version:   1,
-		Tool:      opts.Tool,
-		Time:      opts.Now.UTC().Format(time.RFC3339),
-		Directory: opts.Dir,
-		Backup: Backup{
-			File:    opts.File,
-			Digest:  a.Manifest.Digest,
-			Created: a.Manifest.Created,
-			Details: details,
-		},
-		ClusterID:       clusterID,
-		NodeID:          nodeID,
-		DirectoryID:     directoryID,
-		DirectoryChoice: directoryChoice,
-		Role:            determineRole(details, nodeID, directoryID),
-		opts:            opts,
 	}
 
 	// Only a node that may be elected leader starts a new epoch. Other nodes replicate the
@@ -136,58 +112,104 @@ func NewPlan(a *archive.Archive, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	plan.QuorumState = quorumStateOrigin
-	plan.Files, plan.staged, err = listFiles(a, opts.File, newQuorumState, plan.continuation.files)
+
+	plan.plannedFiles, err = planFiles(a, opts.File, newQuorumState, plan.continuation.files)
 	if err != nil {
 		return nil, err
 	}
+	plan.Files = describeFiles(plan.plannedFiles, 0) // Work generates meta.properties
 
 	plan.Warnings = plan.buildWarnings()
 	plan.Steps = plan.buildSteps()
 	return plan, nil
 }
 
+// planIdentity returns a plan that has the IDs and the role of the restored node, but no
+// files, warnings or steps yet.
+func planIdentity(manifest *archive.Manifest, details *backup.Details, opts Options) (*Plan, error) {
+	clusterID, err := chooseClusterID(details, opts)
+	if err != nil {
+		return nil, err
+	}
+	nodeID := opts.Node
+	if nodeID == SameNode {
+		nodeID = details.NodeID
+	}
+	directoryID, directoryChoice, err := chooseDirectoryID(details, nodeID, opts)
+	if err != nil {
+		return nil, err
+	}
+
+	return &Plan{
+		Version:   reportVersion,
+		Tool:      opts.Tool,
+		Time:      opts.Now.UTC().Format(time.RFC3339),
+		Directory: opts.Dir,
+		Backup: Backup{
+			File:    opts.File,
+			Digest:  manifest.Digest,
+			Created: manifest.Created,
+			Details: details,
+		},
+		ClusterID:       clusterID,
+		NodeID:          nodeID,
+		DirectoryID:     directoryID,
+		DirectoryChoice: directoryChoice,
+		Role:            determineRole(details, nodeID, directoryID),
+		opts:            opts,
+	}, nil
+}
+
 // readDetails returns the details of a backup, after checking that the backup can be
-// restored and that its meta.properties has the same node ID and cluster ID. Error messages
-// refer to the archive as file.
-func readDetails(a *archive.Archive, file string) (*backup.Details, error) {
+// restored. archiveName is used in error messages.
+func readDetails(a *archive.Archive, archiveName string) (*backup.Details, error) {
 	if a.Manifest.Kind == archive.Bundle {
 		return nil, usageError(
 			"pass an archive created by 'kraftctl backup'; incident bundles can only be read with 'kraftctl inspect'",
 			"cannot restore incident bundle %s: its SCRAM credentials and secret configuration values were replaced "+
-				"with %s", file, release.Redacted)
+				"with %s", archiveName, release.Redacted)
 	}
 	details, err := backup.ParseDetails(&a.Manifest)
 	if err != nil {
-		return nil, usageError("pass an archive created by 'kraftctl backup'", "%s: %v", file, err)
+		return nil, usageError("pass an archive created by 'kraftctl backup'", "%s: %v", archiveName, err)
 	}
 
+	if err := checkMetaProperties(a, details, archiveName); err != nil {
+		return nil, err
+	}
+	return details, nil
+}
+
+// checkMetaProperties checks that the archive has the meta.properties of a KRaft node, with
+// the same node ID and cluster ID as details.
+func checkMetaProperties(a *archive.Archive, details *backup.Details, archiveName string) error {
 	data, err := fs.ReadFile(a.FS, metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, usageError("back up the node's entire log directory, not only "+metalog.PartitionDir,
-			"%s does not contain %s", file, metaprops.Name)
+		return usageError("back up the node's entire log directory, not only "+metalog.PartitionDir,
+			"%s does not contain %s", archiveName, metaprops.Name)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	properties, err := metaprops.Parse(data)
 	if err != nil {
-		return nil, usageError("create a new backup of the node's log directory",
-			"%s contains an invalid meta.properties file: %v", file, err)
+		return usageError("create a new backup of the node's log directory",
+			"%s contains an invalid meta.properties file: %v", archiveName, err)
 	}
 
 	if properties.Version != kraftPropertiesVersion {
-		return nil, usageError(
+		return usageError(
 			"restore a controller's backup instead; for a broker, run 'kraftctl format' and let it fetch "+
 				"the metadata from the controllers",
 			"cannot restore %s because it is from a broker that was created in ZooKeeper mode (meta.properties "+
-				"version %d)", file, properties.Version)
+				"version %d)", archiveName, properties.Version)
 	}
 	if details.NodeID != properties.NodeID || details.ClusterID != properties.ClusterID {
-		return nil, usageError("use another copy of the backup",
+		return usageError("use another copy of the backup",
 			"the manifest of %s lists node %d of cluster %s, but its meta.properties has node %d of cluster %s",
-			file, details.NodeID, details.ClusterID, properties.NodeID, properties.ClusterID)
+			archiveName, details.NodeID, details.ClusterID, properties.NodeID, properties.ClusterID)
 	}
-	return details, nil
+	return nil
 }
 
 // isSameNode reports whether the restored node has the ID of the node that was backed up.

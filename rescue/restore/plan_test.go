@@ -62,7 +62,7 @@ const anyNewDirectoryID = "new"
 // roleTest is a combination of a backup and restore options, with the expected decisions.
 type roleTest struct {
 	name    string
-	dynamic bool
+	dynamic bool // whether the backup is from a dynamic quorum
 	change  backupEditor
 	options func(*restore.Options)
 
@@ -70,12 +70,14 @@ type roleTest struct {
 	wantDirectoryID string // an ID, anyNewDirectoryID, or "" for none
 	wantRole        restore.Role
 	wantQuorumState string
-	wantWarnings    []string // the beginning of each specific warning
+	wantWarnings    []string // the beginning of each warning that specificWarnings returns
 }
 
-// newerMetadataWarning is the beginning of the warning for a voter that is not the only
-// one.
-const newerMetadataWarning = "DO NOT START NODE %d IF ANOTHER VOTER (nodes "
+// newerMetadataWarning returns the beginning of the warning for a voter that is not the
+// only one. otherVoters lists the other node IDs, as in "2 and 3".
+func newerMetadataWarning(nodeID int32, otherVoters string) string {
+	return fmt.Sprintf("DO NOT START NODE %d IF ANOTHER VOTER (nodes %s", nodeID, otherVoters)
+}
 
 // asNode returns a function that sets the node ID and the directory ID in the options.
 func asNode(node int32, directory string) func(*restore.Options) {
@@ -97,7 +99,7 @@ var roleTests = []roleTest{
 		wantDirectoryID: directoryID1,
 		wantRole:        restore.StaticVoter,
 		wantQuorumState: "kept",
-		wantWarnings:    []string{fmt.Sprintf(newerMetadataWarning, 1) + "2 and 3"},
+		wantWarnings:    []string{newerMetadataWarning(1, "2 and 3")},
 	},
 	{
 		name:            "static, only voter",
@@ -132,7 +134,7 @@ var roleTests = []roleTest{
 		wantDirectoryID: anyNewDirectoryID,
 		wantRole:        restore.StaticVoter,
 		wantQuorumState: "next epoch",
-		wantWarnings:    []string{fmt.Sprintf(newerMetadataWarning, 2) + "1 and 3"},
+		wantWarnings:    []string{newerMetadataWarning(2, "1 and 3")},
 	},
 	{
 		name:            "static as a non-voter",
@@ -150,7 +152,7 @@ var roleTests = []roleTest{
 		wantDirectoryID: directoryID1,
 		wantRole:        restore.DynamicVoter,
 		wantQuorumState: "kept",
-		wantWarnings:    []string{fmt.Sprintf(newerMetadataWarning, 1) + "2 and 3"},
+		wantWarnings:    []string{newerMetadataWarning(1, "2 and 3")},
 	},
 	{
 		name:            "dynamic, only voter",
@@ -200,7 +202,7 @@ var roleTests = []roleTest{
 		wantDirectoryID: directoryID2,
 		wantRole:        restore.DynamicVoter,
 		wantQuorumState: "next epoch",
-		wantWarnings:    []string{fmt.Sprintf(newerMetadataWarning, 2) + "1 and 3"},
+		wantWarnings:    []string{newerMetadataWarning(2, "1 and 3")},
 	},
 	{
 		name:            "dynamic as an observer",
@@ -275,15 +277,7 @@ func TestIdentityRoleAndWarnings(t *testing.T) {
 			}
 			checkQuorumState(t, test, files[quorumStatePath], got["/data/"+quorumStatePath])
 
-			warnings := specificWarnings(t, plan)
-			if len(warnings) != len(test.wantWarnings) {
-				t.Fatalf("warnings = %q, want %q", warnings, test.wantWarnings)
-			}
-			for i, want := range test.wantWarnings {
-				if !strings.HasPrefix(warnings[i], want) {
-					t.Errorf("warning %d = %q, want prefix %q", i, warnings[i], want)
-				}
-			}
+			checkWarnings(t, specificWarnings(t, plan), test.wantWarnings)
 			if len(plan.Steps) < 3 {
 				t.Errorf("steps = %q, want at least 3", plan.Steps)
 			}
@@ -321,6 +315,19 @@ func checkIdentity(t *testing.T, test roleTest, restored map[string]string) {
 	}
 }
 
+// checkWarnings checks that each warning begins with the corresponding prefix.
+func checkWarnings(t *testing.T, warnings, wantPrefixes []string) {
+	t.Helper()
+	if len(warnings) != len(wantPrefixes) {
+		t.Fatalf("warnings = %q, want prefixes %q", warnings, wantPrefixes)
+	}
+	for i, want := range wantPrefixes {
+		if !strings.HasPrefix(warnings[i], want) {
+			t.Errorf("warning %d = %q, want prefix %q", i, warnings[i], want)
+		}
+	}
+}
+
 // specificWarnings checks that plan has the general warnings about topic data and
 // duplicate node IDs, and returns its other warnings.
 func specificWarnings(t *testing.T, plan *restore.Plan) []string {
@@ -330,15 +337,15 @@ func specificWarnings(t *testing.T, plan *restore.Plan) []string {
 		if len(warnings) == 0 || !strings.HasPrefix(warnings[0], "USE THIS RESTORE ONLY IF NO BROKER HAS TOPIC DATA") {
 			t.Fatalf("warnings = %q, want the topic data warning first", warnings)
 		}
-
 		warnings = warnings[1:]
 	}
+
 	duplicateWarning := fmt.Sprintf("Never run two nodes with ID %d in cluster %s", plan.NodeID, clusterID)
-	at := slices.IndexFunc(warnings, func(text string) bool { return strings.HasPrefix(text, duplicateWarning) })
-	if at < 0 {
+	i := slices.IndexFunc(warnings, func(text string) bool { return strings.HasPrefix(text, duplicateWarning) })
+	if i < 0 {
 		t.Fatalf("warnings = %q, want one that begins with %q", warnings, duplicateWarning)
 	}
-	return slices.Delete(slices.Clone(warnings), at, at+1)
+	return slices.Delete(slices.Clone(warnings), i, i+1)
 }
 
 // checkQuorumState checks that quorum-state is either unchanged or in the next epoch
@@ -347,11 +354,11 @@ func checkQuorumState(t *testing.T, test roleTest, before, after string) {
 	t.Helper()
 	if test.wantQuorumState != "next epoch" {
 		if after != before {
-			t.Errorf("quorum-state %q; want %q", after, before)
+			t.Errorf("quorum-state = %q, want it unchanged: %q", after, before)
 		}
-
 		return
 	}
+
 	original, err := metalog.ParseQuorum([]byte(before))
 	if err != nil {
 		t.Fatal(err)

@@ -76,6 +76,18 @@ func (p *Plan) isVoter() bool {
 	return p.Role == StaticVoter || p.Role == DynamicVoter
 }
 
+// isOnlyVoter reports whether the restored node is a voter and the quorum has no other.
+func (p *Plan) isOnlyVoter() bool {
+	switch p.Role {
+	case DynamicVoter:
+		return len(p.Backup.Details.Voters) == 1
+	case StaticVoter:
+		return len(p.otherVoterIDs()) == 0
+	default:
+		return false
+	}
+}
+
 // otherVoterIDs returns the sorted IDs of all voters except the restored node.
 func (p *Plan) otherVoterIDs() []int32 {
 	var ids []int32
@@ -89,7 +101,7 @@ func (p *Plan) otherVoterIDs() []int32 {
 }
 
 // chooseQuorumState returns the value of Plan.QuorumState and the new content of the
-// quorum-state file. The content is nil if the file of the backup a is kept or is missing.
+// quorum-state file. The content is nil if the file in the archive is kept or is missing.
 func (p *Plan) chooseQuorumState(a *archive.Archive) (origin string, content []byte, err error) {
 	data, err := fs.ReadFile(a.FS, quorumStateName)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -120,8 +132,9 @@ func (p *Plan) chooseQuorumState(a *archive.Archive) (origin string, content []b
 		return stateNewEpoch, state.Marshal(), nil
 	}
 
-	// A node with a different identity starts in the next epoch, because its ID may be that
-	// of the leader of the backup's epoch. Kafka crashes when another node tells it so:
+	// A node with a different identity starts in the next epoch, because its new ID may
+	// be the leader's ID in the backup's epoch. Kafka crashes if another node reports that
+	// this node is the leader:
 	// "Cannot transition to Follower with leader 3 and epoch 2 since it matches the local
 	// node.id" (observed with 4.3.1).
 	state.LeaderEpoch = max(state.LeaderEpoch, p.Backup.Details.LastEpoch) + 1

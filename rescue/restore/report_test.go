@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"testing"
@@ -44,31 +45,43 @@ func TestNewerMetadataWarningSuggestsAlternative(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			got := specificWarnings(t, newPlan(t, test.dynamic, nil, nil))
 			if len(got) != 1 {
-				t.Fatalf("warnings = %q, want exactly one", got)
+				t.Fatalf("warnings = %state, want exactly one", got)
 			}
 			if !strings.HasPrefix(got[0], wantPrefix) {
-				t.Errorf("warning = %q, want prefix %q", got[0], wantPrefix)
+				t.Errorf("warning = %state, want prefix %q", got[0], wantPrefix)
 			}
 			if !strings.HasSuffix(got[0], test.wantSuffix) {
-				t.Errorf("warning = %q, want suffix %q", got[0], test.wantSuffix)
+				t.Errorf("warning = %state, want suffix %q", got[0], test.wantSuffix)
 			}
 		})
 	}
 }
 
 func TestEmptyReplicasWarningRequiresBrokers(t *testing.T) {
-	for _, brokers := range []int{0, 1, 3} {
-		setBrokers := func(files map[string]string, details *backup.Details) {
-			keepFirstVoter(files, details)
-			details.Objects.Brokers = brokers
-		}
+	tests := []struct {
+		name        string
+		brokers     int
+		wantWarning bool
+	}{
+		{name: "no brokers", brokers: 0, wantWarning: false},
+		{name: "one broker", brokers: 1, wantWarning: true},
+		{name: "three brokers", brokers: 3, wantWarning: true},
+	}
 
-		warnings := specificWarnings(t, newPlan(t, staticQuorum, setBrokers, nil))
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			setBrokers := func(files map[string]string, details *backup.Details) {
+				keepFirstVoter(files, details)
+				details.Objects.Brokers = test.brokers
+			}
+			var want []string
+			if test.wantWarning {
+				want = []string{"A backup does not contain topic data."}
+			}
 
-		got := len(warnings) == 1 && strings.HasPrefix(warnings[0], "A backup does not contain topic data.")
-		if want := brokers > 0; got != want {
-			t.Errorf("%d brokers: has warning = %t, want %t; warnings: %q", brokers, got, want, warnings)
-		}
+			plan := newPlan(t, staticQuorum, setBrokers, nil)
+			checkWarnings(t, specificWarnings(t, plan), want)
+		})
 	}
 }
 
@@ -134,19 +147,19 @@ func TestStepsForEachRole(t *testing.T) {
 			last := plan.Steps[len(plan.Steps)-1]
 			got := strings.Join(append([]string{last.Text}, last.Commands...), "\n")
 			if got != test.want {
-				t.Errorf("last step = %q, want %q", got, test.want)
+				t.Errorf("last step = %state, want %q", got, test.want)
 			}
 			if len(plan.Steps) != 3 {
-				t.Fatalf("steps = %q, want 3", plan.Steps)
+				t.Fatalf("steps = %state, want 3", plan.Steps)
 			}
 
 			wantPrefix := fmt.Sprintf("Configure node %d to use the restored directory \"/data\": "+
 				"set node.id=%[1]d, and set metadata.log.dir ", plan.NodeID)
 			if !strings.HasPrefix(plan.Steps[0].Text, wantPrefix) {
-				t.Errorf("step 1 = %q, want prefix %q", plan.Steps[0].Text, wantPrefix)
+				t.Errorf("step 1 = %state, want prefix %q", plan.Steps[0].Text, wantPrefix)
 			}
 			if want := "kraftctl ensure -c server.properties -t " + clusterID; plan.Steps[1].Commands[0] != want {
-				t.Errorf("commands of step 2 = %q, want %q", plan.Steps[1].Commands, want)
+				t.Errorf("commands of step 2 = %state, want %q", plan.Steps[1].Commands, want)
 			}
 		})
 	}
@@ -154,50 +167,50 @@ func TestStepsForEachRole(t *testing.T) {
 
 func TestTextDescribesDecisions(t *testing.T) {
 	withoutDirectoryID := func(files map[string]string, details *backup.Details) {
-		keepFirstVoter(nil, details)
+		keepFirstVoter(files, details)
 		files[metaprops.Name] = strings.Replace(files[metaprops.Name], "directory.id="+directoryID1+"\n", "", 1)
 		details.DirectoryID = ""
 		details.MetadataVersion = ""
 	}
 
-	noState := func(files map[string]string, _ *backup.Details) { delete(files, quorumStatePath) }
-	broker := func(_ map[string]string, details *backup.Details) { details.Voters = details.Voters[1:] }
+	withoutQuorumState := func(files map[string]string, _ *backup.Details) { delete(files, quorumStatePath) }
+	asBroker := func(_ map[string]string, details *backup.Details) { details.Voters = details.Voters[1:] }
 	tests := []struct {
 		name    string
 		change  backupEditor
 		options func(*restore.Options)
 		want    string
 	}{
-		{name: "kept", want: "\ndirectory ID  " + directoryID1 + ", as in the backup\n"},
+		{name: "directory ID kept", want: "\ndirectory ID  " + directoryID1 + ", as in the backup\n"},
 		{
-			name:    "given, and the same",
+			name:    "directory ID given, same as in the backup",
 			options: asNode(1, directoryID1),
 			want:    "\ndirectory ID  " + directoryID1 + ", as in the backup\n",
 		},
 		{
-			name:    "given",
+			name:    "directory ID given",
 			options: asNode(5, directoryID2),
 			want:    "\ndirectory ID  " + directoryID2 + " (the backup has " + directoryID1 + ")\n",
 		},
 		{
-			name:    "given where there was none",
+			name:    "directory ID given, none in the backup",
 			change:  withoutDirectoryID,
 			options: asNode(1, directoryID2),
 			want:    "\ndirectory ID  " + directoryID2 + "\n",
 		},
 		{
-			name:    "kept where there was none",
+			name:    "directory ID kept, none in the backup",
 			change:  withoutDirectoryID,
 			options: asNode(1, restore.KeepDirectoryID),
 			want:    "\ndirectory ID  none; Kafka 3.7 and later generate one on startup\n",
 		},
 		{
-			name:    "new",
+			name:    "directory ID generated",
 			options: asNode(1, restore.NewDirectoryID),
 			want:    "\ndirectory ID  will be generated during the restore\n",
 		},
 		{
-			name:   "a level that is not known",
+			name:   "unknown metadata.version",
 			change: withoutDirectoryID,
 			want:   "epoch 4, metadata.version unknown, kraft.version 0",
 		},
@@ -205,10 +218,10 @@ func TestTextDescribesDecisions(t *testing.T) {
 			name: "a voter's vote",
 			want: "\nquorum-state  as in the backup; the node's vote is preserved\n",
 		},
-		{name: "no vote", change: broker, want: "\nquorum-state  as in the backup\n"},
+		{name: "no vote", change: asBroker, want: "\nquorum-state  as in the backup\n"},
 		{
 			name:   "no quorum-state",
-			change: noState,
+			change: withoutQuorumState,
 			want:   "\nquorum-state  not in the backup; Kafka uses the last epoch in the log\n",
 		},
 		{
@@ -234,41 +247,54 @@ func TestTextDescribesDecisions(t *testing.T) {
 // TestQuorumStateInNextEpoch checks that the new epoch exceeds both that of quorum-state
 // and that of the log, and that only the leader and the vote are cleared.
 func TestQuorumStateInNextEpoch(t *testing.T) {
+	// Non-default values show that the restore preserves these fields.
 	replacer := strings.NewReplacer(`"clusterId":""`, `"clusterId":"c"`, `"appliedOffset":0`, `"appliedOffset":7`)
 	unusualState := replacer.Replace(quorumStateV0)
-	wantByLogEpoch := map[int32]int32{0: 5, 3: 5, 4: 5, 9: 10} // quorum-state is in epoch 4
-	for lastEpoch, want := range wantByLogEpoch {
-		t.Run(fmt.Sprintf("log in epoch %d", lastEpoch), func(t *testing.T) {
+
+	// quorum-state is in epoch 4.
+	tests := []struct {
+		name      string
+		logEpoch  int32
+		wantEpoch int32
+	}{
+		{name: "log in epoch 0", logEpoch: 0, wantEpoch: 5},
+		{name: "log behind quorum-state", logEpoch: 3, wantEpoch: 5},
+		{name: "log in the same epoch", logEpoch: 4, wantEpoch: 5},
+		{name: "log ahead of quorum-state", logEpoch: 9, wantEpoch: 10},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
 			change := func(files map[string]string, details *backup.Details) {
 				files[quorumStatePath] = unusualState
-				details.LastEpoch = lastEpoch
+				details.LastEpoch = test.logEpoch
 			}
 
 			plan := newPlan(t, staticQuorum, change, asNode(2, ""))
 
-			q, err := metalog.ParseQuorum([]byte(restoreFiles(t, plan)["/data/"+quorumStatePath]))
+			state, err := metalog.ParseQuorum([]byte(restoreFiles(t, plan)["/data/"+quorumStatePath]))
 			if err != nil {
 				t.Fatalf("parsing quorum-state: %v", err)
 			}
 
 			const noNode = -1
-			if q.LeaderEpoch != want {
-				t.Errorf("epoch = %d, want %d", q.LeaderEpoch, want)
+			if state.LeaderEpoch != test.wantEpoch {
+				t.Errorf("epoch = %d, want %d", state.LeaderEpoch, test.wantEpoch)
 			}
-			if q.LeaderID != noNode {
-				t.Errorf("leader = %d, want %d", q.LeaderID, noNode)
+			if state.LeaderID != noNode {
+				t.Errorf("leader = %d, want %d", state.LeaderID, noNode)
 			}
-			if q.VotedID != noNode {
-				t.Errorf("vote = %d, want %d", q.VotedID, noNode)
+			if state.VotedID != noNode {
+				t.Errorf("vote = %d, want %d", state.VotedID, noNode)
 			}
-			if q.ClusterID != "c" {
-				t.Errorf("cluster ID = %q, want %q", q.ClusterID, "c")
+			if state.ClusterID != "c" {
+				t.Errorf("cluster ID = %state, want %q", state.ClusterID, "c")
 			}
-			if q.AppliedOffset != 7 {
-				t.Errorf("applied offset = %d, want 7", q.AppliedOffset)
+			if state.AppliedOffset != 7 {
+				t.Errorf("applied offset = %d, want 7", state.AppliedOffset)
 			}
-			if wantVoters := []int32{1, 2, 3}; !slices.Equal(q.Voters, wantVoters) {
-				t.Errorf("voters = %v, want %v", q.Voters, wantVoters)
+			if wantVoters := []int32{1, 2, 3}; !slices.Equal(state.Voters, wantVoters) {
+				t.Errorf("voters = %v, want %v", state.Voters, wantVoters)
 			}
 		})
 	}
@@ -291,10 +317,10 @@ func TestMissingDirectoryIDMatchesNoVoter(t *testing.T) {
 	clearVoterID := func(_ map[string]string, details *backup.Details) { details.Voters[0].DirectoryID = "" }
 	plan := newPlan(t, dynamicQuorum, clearVoterID, func(o *restore.Options) { o.Release = release.V3_6 })
 	if plan.Role != restore.FormerVoter {
-		t.Errorf("role = %q, want %q", plan.Role, restore.FormerVoter)
+		t.Errorf("role = %state, want %q", plan.Role, restore.FormerVoter)
 	}
 	if plan.DirectoryID != "" {
-		t.Errorf("directory ID = %q, want none", plan.DirectoryID)
+		t.Errorf("directory ID = %state, want none", plan.DirectoryID)
 	}
 }
 
@@ -303,7 +329,7 @@ func TestMissingDirectoryIDMatchesNoVoter(t *testing.T) {
 func TestJSONReport(t *testing.T) {
 	plan := newPlan(t, dynamicQuorum, nil, asNode(2, restore.NewDirectoryID))
 	disk := crash.New()
-	work, done, err := plan.Work()
+	work, report, err := plan.Work()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -318,17 +344,21 @@ func TestJSONReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if done.DirectoryID == "" {
+	if report.DirectoryID == "" {
 		t.Fatal("Work returned no directory ID, want a generated ID")
 	}
-	if bytes.Contains(dryRun, []byte(`"directoryId":"`+done.DirectoryID)) {
-		t.Errorf("plan after Work = %s, want it without the new ID %q", dryRun, done.DirectoryID)
+	if bytes.Contains(dryRun, []byte(`"directoryId":"`+report.DirectoryID)) {
+		t.Errorf("plan after Work = %s, want it without the new ID %q", dryRun, report.DirectoryID)
 	}
 	if !bytes.Contains(dryRun, []byte(`"restored":false`)) {
 		t.Errorf("plan after Work = %s, want it unrestored", dryRun)
 	}
-	if kept := newPlan(t, dynamicQuorum, nil, nil); kept.DirectoryID != directoryID1 {
-		t.Errorf("directory ID of the original node = %q, want %q", kept.DirectoryID, directoryID1)
+}
+
+func TestPlanHasKeptDirectoryID(t *testing.T) {
+	plan := newPlan(t, dynamicQuorum, nil, nil)
+	if plan.DirectoryID != directoryID1 {
+		t.Errorf("directory ID of the original node = %state, want %q", plan.DirectoryID, directoryID1)
 	}
 }
 
@@ -362,7 +392,7 @@ func TestReportPaths(t *testing.T) {
 			}
 			want := []string{test.wantPrefix + ".report.txt", test.wantPrefix + ".report.json"}
 			if !slices.Equal(got, want) {
-				t.Errorf("report paths = %q, want %q", got, want)
+				t.Errorf("report paths = %state, want %q", got, want)
 			}
 		})
 	}
@@ -376,13 +406,17 @@ func TestFileModes(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	specialModes := map[string]uint32{snapshotPath: 0o400, metaprops.Name: 0o666, "bootstrap.checkpoint": 0o444}
+	specialModes := map[string]fs.FileMode{
+		snapshotPath:           0o400, // as in the backup
+		metaprops.Name:         0o666, // generated
+		"bootstrap.checkpoint": 0o444, // 0o044 in the backup
+	}
 	for _, f := range work.Files {
 		want, ok := specialModes[f.Path]
 		if !ok {
 			want = 0o644
 		}
-		if uint32(f.Mode) != want {
+		if f.Mode != want {
 			t.Errorf("mode of %s = %o, want %o", f.Path, f.Mode, want)
 		}
 	}
@@ -407,10 +441,10 @@ func TestWorkFailsWithoutRandomness(t *testing.T) {
 		t.Fatal("Work succeeded, want an error")
 	}
 	if want := "cannot generate a directory ID: "; !strings.HasPrefix(err.Error(), want) {
-		t.Errorf("Work error = %q, want prefix %q", err, want)
+		t.Errorf("Work error = %state, want prefix %q", err, want)
 	}
 	if want := "no entropy"; !strings.HasSuffix(err.Error(), want) {
-		t.Errorf("Work error = %q, want suffix %q", err, want)
+		t.Errorf("Work error = %state, want suffix %q", err, want)
 	}
 }
 

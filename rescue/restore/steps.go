@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
 // Step is an action that the operator must take after the restore.
@@ -14,34 +15,38 @@ type Step struct {
 	Commands []string `json:"commands"`
 }
 
-// newStep returns a step whose Commands is not nil, so that it is a JSON array.
+// newStep returns a step with the given instruction and commands.
 func newStep(instruction string, commands ...string) Step {
-	return Step{Text: instruction, Commands: append([]string{}, commands...)}
+	if commands == nil {
+		commands = []string{} // encoded in JSON as [], not as null
+	}
+	return Step{Text: instruction, Commands: commands}
 }
 
-// buildSteps returns the steps that put the restored directory into service.
+// buildSteps returns the steps that put the restored directory into service: configure
+// the node, format its other log directories, and start it.
 func (p *Plan) buildSteps() []Step {
-	configure := fmt.Sprintf("Configure node %[2]d to use the restored directory %[1]q: set node.id=%[3]d, and set "+
+	configureStep := newStep(configureInstruction(p.Directory, p.NodeID))
+	formatStep := newStep("If the node has other log directories, format those that are not formatted yet:",
+		"kraftctl ensure -c server.properties -t "+text.ShellQuote(p.ClusterID))
+
+	return []Step{configureStep, formatStep, p.buildStartStep()}
+}
+
+// configureInstruction tells the operator how to configure a node to use the directory dir.
+func configureInstruction(dir string, nodeID int32) string {
+	return fmt.Sprintf("Configure node %[2]d to use the restored directory %[1]q: set node.id=%[3]d, and set "+
 		"metadata.log.dir (or the first entry of log.dirs) to that directory. "+
 		"Make sure that the user who runs Kafka owns the directory.",
-		p.Directory, p.NodeID, p.NodeID)
-
-	return []Step{
-		newStep(configure),
-		newStep("If the node has other log directories, format those that are not formatted yet:",
-			"kraftctl ensure -c server.properties -t "+text.ShellQuote(p.ClusterID)),
-		p.buildStartStep(),
-	}
+		dir, nodeID, nodeID)
 }
 
 // buildStartStep returns the step that starts the node, which depends on the node's role.
 func (p *Plan) buildStartStep() Step {
 	details := p.Backup.Details
-	hasOneVoter := len(details.Voters) == 1
 
 	switch {
-	case p.Role == DynamicVoter && hasOneVoter,
-		p.Role == StaticVoter && len(p.otherVoterIDs()) == 0:
+	case p.isOnlyVoter():
 		return newStep(fmt.Sprintf("Start node %d. It is the only voter and will become the leader.", p.NodeID))
 
 	case p.isVoter():
@@ -49,7 +54,7 @@ func (p *Plan) buildStartStep() Step {
 			"A leader is elected once a majority of the %d voters is running.", len(details.Voters))
 		return newStep(instruction, p.otherVoterCommands()...)
 
-	case p.Role == FormerVoter && hasOneVoter:
+	case p.Role == FormerVoter && len(details.Voters) == 1:
 		// The only voter no longer exists, so no leader could add this node to the quorum.
 		return newStep("Make this node the only voter of the quorum:",
 			"kraftctl recover "+text.ShellQuote(p.Directory)+" --force-standalone")
@@ -66,23 +71,29 @@ func (p *Plan) buildStartStep() Step {
 
 // otherVoterCommands returns the commands that restore the other voters from the same backup.
 func (p *Plan) otherVoterCommands() []string {
-	details := p.Backup.Details
-
 	var commands []string
-	for _, voter := range details.Voters {
-		if voter.ID == p.NodeID {
-			continue
+	for _, voter := range p.Backup.Details.Voters {
+		if voter.ID != p.NodeID {
+			commands = append(commands, p.restoreCommand(voter))
 		}
-
-		command := fmt.Sprintf("kraftctl restore %s DIR", text.ShellQuote(p.opts.File))
-		if voter.ID != details.NodeID {
-			command += fmt.Sprintf(" --as-node %d", voter.ID)
-			if hasDynamicQuorum(details) {
-				// A dynamic quorum recognizes a voter only by its registered directory ID.
-				command += " --directory-id " + voter.DirectoryID
-			}
-		}
-		commands = append(commands, command)
 	}
 	return commands
+}
+
+// restoreCommand returns the command that restores the backup as the given voter.
+func (p *Plan) restoreCommand(voter backup.Voter) string {
+	details := p.Backup.Details
+	command := fmt.Sprintf("kraftctl restore %s DIR", text.ShellQuote(p.opts.File))
+
+	// By default, a restore uses the IDs of the node that was backed up.
+	if voter.ID == details.NodeID {
+		return command
+	}
+
+	command += fmt.Sprintf(" --as-node %d", voter.ID)
+	if hasDynamicQuorum(details) {
+		// A dynamic quorum recognizes a voter only by its registered directory ID.
+		command += " --directory-id " + voter.DirectoryID
+	}
+	return command
 }

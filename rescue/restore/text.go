@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -43,7 +42,8 @@ func (p *Plan) Text() string {
 	var buf strings.Builder
 	w := tabwriter.NewWriter(&buf, 0, 0, 2, ' ', 0)
 
-	// The topic data warning decides whether the rest applies, so it is printed first.
+	// Except for an observer, the first warning is about topic data (see buildWarnings). It
+	// tells the operator whether to use the restore at all, so it precedes the summary.
 	warnings := plan.Warnings
 	if plan.Role != Observer {
 		fmt.Fprintf(w, "%s\n\n", warnings[0])
@@ -68,10 +68,14 @@ func (p *Plan) writeSummary(w io.Writer) {
 	fmt.Fprintf(w, "%s %s\n\n", verb, p.Directory)
 
 	details := p.Backup.Details
+	metadataVersion := details.MetadataVersion
+	if metadataVersion == "" {
+		metadataVersion = "unknown"
+	}
 	fmt.Fprintf(w, "backup\t%s\n", p.Backup.File)
 	fmt.Fprintf(w, "\tcreated %s from node %d, digest %s\n", p.Backup.Created, details.NodeID, p.Backup.Digest)
 	fmt.Fprintf(w, "\tlog end offset %d, leader epoch %d, metadata.version %s, kraft.version %d\n",
-		details.EndOffset, details.LastEpoch, cmp.Or(details.MetadataVersion, "unknown"), details.KRaftVersion)
+		details.EndOffset, details.LastEpoch, metadataVersion, details.KRaftVersion)
 	fmt.Fprintf(w, "\tcontains %s\n", details.Objects)
 
 	fmt.Fprintf(w, "cluster ID\t%s\n", p.ClusterID)
@@ -84,6 +88,7 @@ func (p *Plan) writeSummary(w io.Writer) {
 	}
 }
 
+// describeNodeID returns the node ID and how it relates to the one in the backup.
 func (p *Plan) describeNodeID() string {
 	if p.isSameNode() {
 		return fmt.Sprintf("%d, as in the backup", p.NodeID)
@@ -91,6 +96,7 @@ func (p *Plan) describeNodeID() string {
 	return fmt.Sprintf("%d (the backup is from node %d)", p.NodeID, p.Backup.Details.NodeID)
 }
 
+// describeDirectoryID returns the directory ID and how it relates to the one in the backup.
 func (p *Plan) describeDirectoryID() string {
 	original := p.Backup.Details.DirectoryID
 	switch {
@@ -107,6 +113,7 @@ func (p *Plan) describeDirectoryID() string {
 	}
 }
 
+// describeQuorumState returns what the restore does with the quorum-state file.
 func (p *Plan) describeQuorumState() string {
 	description := quorumStateTexts[p.QuorumState]
 	if p.QuorumState == stateKept && p.isVoter() {

@@ -47,6 +47,7 @@ func (p *Plan) topicDataWarning() string {
 func (p *Plan) recoverCommand(brokerDirs []string) string {
 	file := p.opts.File
 	if file == source.Stdin {
+		// The operator must save the backup to a file first.
 		file = "BACKUP-FILE"
 	}
 	words := []string{"kraftctl", "recover", text.ShellQuote(file)}
@@ -56,7 +57,9 @@ func (p *Plan) recoverCommand(brokerDirs []string) string {
 
 	voters := p.Backup.Details.Voters
 	if len(voters) == 0 {
-		return strings.Join(append(words, "--dead", "CONTROLLER-IDS", "--as-node", "CONTROLLER-ID"), " ")
+		// The backup does not list the voters, so the operator must fill in the IDs.
+		words = append(words, "--dead", "CONTROLLER-IDS", "--as-node", "CONTROLLER-ID")
+		return strings.Join(words, " ")
 	}
 
 	// The backup can be that of a broker, but the recovered log is for a controller.

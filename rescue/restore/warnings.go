@@ -9,6 +9,7 @@ import (
 // warningList collects the warnings of a plan.
 type warningList []string
 
+// addf appends a warning that is formatted as by [fmt.Sprintf].
 func (w *warningList) addf(format string, args ...any) {
 	*w = append(*w, fmt.Sprintf(format, args...))
 }
@@ -18,8 +19,10 @@ func (w *warningList) addf(format string, args ...any) {
 func (p *Plan) buildWarnings() []string {
 	details := p.Backup.Details
 
-	// The restored log of an observer never replaces the metadata of other nodes.
 	var warnings warningList
+
+	// An observer needs no topic data warning, because its log never replaces the metadata
+	// of other nodes.
 	if p.Role != Observer {
 		warnings = append(warnings, p.topicDataWarning())
 	}
@@ -104,7 +107,7 @@ func (p *Plan) newerMetadataWarning(otherVoters []int32) string {
 // formerVoterWarning warns that the restored node loses its vote because its directory ID
 // changes.
 func (p *Plan) formerVoterWarning() string {
-	voter, _ := findVoter(p.Backup.Details, p.NodeID)
+	voter, _ := findVoter(p.Backup.Details, p.NodeID) // a former voter is always listed
 	if len(p.Backup.Details.Voters) == 1 {
 		return fmt.Sprintf("The only voter is node %d with directory ID %s. "+
 			"The restored node has a different directory ID, so it will wait forever for a leader. "+
