@@ -36,27 +36,38 @@ func (d denyingFS) Open(name string) (fs.File, error) {
 func TestPermissionErrorNamesFile(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
-	var faultErr *fault.Error
+
 	_, err := takeBackup(t, denyingFS{MapFS: fsys, name: name}, dir, backup.Options{})
-	if !errors.As(err, &faultErr) || !strings.HasPrefix(err.Error(), "node/"+name+": ") ||
-		faultErr.Hint != fsx.PermissionHint || !errors.Is(err, fs.ErrPermission) {
-		t.Errorf("error = %v, want a permission error for node/%s with a hint", err, name)
+	faultErr, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		t.Fatalf("error = %v, want a *fault.Error", err)
+	}
+	if !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("error = %v, want it to wrap %v", err, fs.ErrPermission)
+	}
+	if want := "node/" + name + ": "; !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("error = %q, want prefix %q", err, want)
+	}
+	if faultErr.Hint != fsx.PermissionHint {
+		t.Errorf("hint = %q, want %q", faultErr.Hint, fsx.PermissionHint)
 	}
 }
 
-// changingFS is a file system that calls change before the named file is opened for the
-// nth time.
+// changingFS is a file system that calls change once, just before the named file is opened
+// for the changeAtOpen-th time.
 type changingFS struct {
 	fstest.MapFS
-	name   string
-	n      int
-	change func(fstest.MapFS)
+	name         string
+	changeAtOpen int
+	change       func(fstest.MapFS)
+
+	opens int // how often the file has been opened
 }
 
 func (c *changingFS) Open(name string) (fs.File, error) {
 	if name == c.name {
-		c.n--
-		if c.n == 0 {
+		c.opens++
+		if c.opens == c.changeAtOpen {
 			c.change(c.MapFS)
 		}
 	}
@@ -65,40 +76,54 @@ func (c *changingFS) Open(name string) (fs.File, error) {
 
 func TestRetriesAfterFilesChange(t *testing.T) {
 	_, dir := loadNode(t)
-	root := path.Dir(dir)
-	tests := map[string]struct {
-		file   string
-		n      int
-		change func(fstest.MapFS)
+	snapshot := path.Join(dir, newestSnapshot)
+	properties := path.Join(path.Dir(dir), "meta.properties")
+
+	tests := []struct {
+		name         string
+		file         string
+		changeAtOpen int
+		change       func(fstest.MapFS)
+		wantNodeID   int32
 	}{
-		"the snapshot is deleted": {
-			file:   path.Join(dir, newestSnapshot),
-			n:      1,
-			change: func(f fstest.MapFS) { delete(f, path.Join(dir, newestSnapshot)) },
+		{
+			name:         "the snapshot is deleted",
+			file:         snapshot,
+			changeAtOpen: 1,
+			change:       func(fsys fstest.MapFS) { delete(fsys, snapshot) },
+			wantNodeID:   2, // unchanged
 		},
-		"meta.properties is replaced": {
-			file: root + "/meta.properties",
-			n:    2,
-			change: func(f fstest.MapFS) {
-				f[root+"/meta.properties"] = &fstest.MapFile{
+		{
+			name:         "meta.properties is replaced",
+			file:         properties,
+			changeAtOpen: 2, // the file is read again after the archive is written
+			change: func(fsys fstest.MapFS) {
+				fsys[properties] = &fstest.MapFile{
 					Data: []byte("version=1\nnode.id=9\ncluster.id=AAAAAAAAQACAAAAAAAAACQ\n"),
 				}
 			},
+			wantNodeID: 9,
 		},
 	}
 
-	for name, test := range tests {
-		fsys, _ := loadNode(t)
-		changing := &changingFS{MapFS: fsys, name: test.file, n: test.n, change: test.change}
-		attempts := 1
-		got, err := takeBackup(t, changing, dir, backup.Options{Pause: func(n int) { attempts = n }})
-		if err != nil || attempts != 2 {
-			t.Errorf("%s: got %d attempts and error %v, want success in 2 attempts", name, attempts, err)
-			continue
-		}
-		if name == "meta.properties is replaced" && got.details.NodeID != 9 {
-			t.Errorf("%s: node ID = %d, want 9", name, got.details.NodeID)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			fsys, _ := loadNode(t)
+			changing := &changingFS{MapFS: fsys, name: test.file, changeAtOpen: test.changeAtOpen, change: test.change}
+			attempts := 1
+			opts := backup.Options{Pause: func(attempt int) { attempts = attempt }}
+
+			got, err := takeBackup(t, changing, dir, opts)
+			if err != nil {
+				t.Fatalf("backup failed after %d attempts: %v", attempts, err)
+			}
+			if attempts != 2 {
+				t.Errorf("attempts = %d, want 2", attempts)
+			}
+			if got.details.NodeID != test.wantNodeID {
+				t.Errorf("node ID = %d, want %d", got.details.NodeID, test.wantNodeID)
+			}
+		})
 	}
 }
 
@@ -119,10 +144,10 @@ type phantomFS struct {
 	name string
 }
 
-func (l phantomFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	entries, err := l.MapFS.ReadDir(name)
-	if name == path.Dir(l.name) {
-		entries = append(entries, fs.FileInfoToDirEntry(phantomInfo{name: path.Base(l.name)}))
+func (p phantomFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	entries, err := p.MapFS.ReadDir(name)
+	if name == path.Dir(p.name) {
+		entries = append(entries, fs.FileInfoToDirEntry(phantomInfo{name: path.Base(p.name)}))
 	}
 	return entries, err
 }
@@ -130,9 +155,9 @@ func (l phantomFS) ReadDir(name string) ([]fs.DirEntry, error) {
 // phantomInfo is the fs.FileInfo of the nonexistent file in a phantomFS.
 type phantomInfo struct{ name string }
 
-func (g phantomInfo) Name() string       { return g.name }
-func (g phantomInfo) Size() int64        { return 0 }
-func (g phantomInfo) Mode() fs.FileMode  { return 0o644 }
-func (g phantomInfo) ModTime() time.Time { return time.Time{} }
-func (g phantomInfo) IsDir() bool        { return false }
-func (g phantomInfo) Sys() any           { return nil }
+func (p phantomInfo) Name() string       { return p.name }
+func (p phantomInfo) Size() int64        { return 0 }
+func (p phantomInfo) Mode() fs.FileMode  { return 0o644 }
+func (p phantomInfo) ModTime() time.Time { return time.Time{} }
+func (p phantomInfo) IsDir() bool        { return false }
+func (p phantomInfo) Sys() any           { return nil }

@@ -51,27 +51,36 @@ type Plan struct {
 // The error for a corrupt log is a [fault.Findings] error that wraps a *metalog.Damage.
 // Other errors are a [*fault.Error], come from the file system, or were returned by use.
 func Take(fsys fs.FS, dir, displayRoot string, opts Options, use func(*Plan) error) error {
-	previousError := ""
-	for attempt := 1; ; attempt++ {
-		if attempt > 1 && opts.Pause != nil {
+	err := takeOnce(fsys, dir, displayRoot, opts, use)
+	var previousErr error
+	for attempt := 2; attempt <= maxAttempts && shouldRetry(err, previousErr); attempt++ {
+		if opts.Pause != nil {
 			opts.Pause(attempt)
 		}
-
-		err := takeOnce(fsys, dir, displayRoot, opts, use)
-		change, filesChanged := errors.AsType[changedError](err)
-		isNewFinding := fault.KindOf(err) == fault.Findings && err.Error() != previousError
-		if attempt < maxAttempts && (filesChanged || isNewFinding) {
-			previousError = err.Error()
-			continue
-		}
-
-		if filesChanged {
-			return fault.New(fault.Failure,
-				"retry the backup; to check the metadata log, run 'kraftctl inspect verify'",
-				"the node's files changed during each of %d backup attempts: %s", maxAttempts, change)
-		}
-		return err
+		previousErr = err
+		err = takeOnce(fsys, dir, displayRoot, opts, use)
 	}
+
+	if change, ok := errors.AsType[changedError](err); ok {
+		return fault.New(fault.Failure,
+			"retry the backup; to check the metadata log, run 'kraftctl inspect verify'",
+			"the node's files changed during each of %d backup attempts: %s", maxAttempts, change)
+	}
+	return err
+}
+
+// shouldRetry reports whether another attempt may succeed after one that returned err.
+// previousErr is the error of the attempt before that, or nil if there was none.
+func shouldRetry(err, previousErr error) bool {
+	if isChanged(err) {
+		return true
+	}
+	if fault.KindOf(err) != fault.Findings {
+		return false
+	}
+
+	// Corruption is real only if two attempts in a row report it.
+	return previousErr == nil || err.Error() != previousErr.Error()
 }
 
 // takeOnce makes one attempt of [Take], and closes the files that it opened.
@@ -96,7 +105,9 @@ func takeOnce(fsys fs.FS, dir, displayRoot string, opts Options, use func(*Plan)
 func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest, error) {
 	manifest, err := archive.Write(w, archive.Backup, tool, now, p.Files, p.Details)
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, io.ErrUnexpectedEOF) {
-		return manifest, changedError(p.node.log.Path(path.Base(pathErr.Path)) + " was truncated")
+		// The file is now shorter than it was when the plan was created.
+		displayPath := p.node.log.Path(path.Base(pathErr.Path))
+		return manifest, changedError(displayPath + " was truncated")
 	}
 	if err != nil {
 		return manifest, err
@@ -109,7 +120,8 @@ func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest,
 		return manifest, err
 	}
 	if !bytes.Equal(properties, p.properties) {
-		return manifest, changedError(p.node.displayPath(p.node.sourcePath(metaprops.Name)) + " was replaced")
+		displayPath := p.node.displayPath(p.node.sourcePath(metaprops.Name))
+		return manifest, changedError(displayPath + " was replaced")
 	}
 	return manifest, nil
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// created is the creation time of the test backups.
-var created = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+// backupTime is the creation time of the test backups.
+var backupTime = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // readBack verifies the backup in r as the backup command does, and returns its manifest.
 func readBack(t testing.TB, r io.Reader) (archive.Manifest, error) {
@@ -43,7 +43,7 @@ func takeBackup(t testing.TB, fsys fs.FS, dir string, opts backup.Options) (*ope
 	var buf bytes.Buffer
 	err := backup.Take(fsys, dir, "node", opts, func(plan *backup.Plan) error {
 		buf.Reset()
-		written, err := plan.Write(&buf, "kraftctl test", created)
+		written, err := plan.Write(&buf, "kraftctl test", backupTime)
 		if err != nil {
 			return err
 		}
@@ -94,11 +94,14 @@ func loadImage(t testing.TB, fsys fs.FS, dir string, end int64) *image.Image {
 // clusters.
 func listCorpora(t *testing.T) []string {
 	t.Helper()
-	all, err := filepath.Glob("../../testdata/corpus/*.tar.gz")
-	if err != nil || len(all) == 0 {
-		t.Fatalf("found no corpora (error: %v)", err)
+	names, err := filepath.Glob("../../testdata/corpus/*.tar.gz")
+	if err != nil {
+		t.Fatal(err)
 	}
-	return all
+	if len(names) == 0 {
+		t.Fatal("found no corpora in testdata/corpus")
+	}
+	return names
 }
 
 // TestBackupOfRealLogs backs up every metadata log in the corpora, with and without
@@ -106,31 +109,48 @@ func listCorpora(t *testing.T) []string {
 func TestBackupOfRealLogs(t *testing.T) {
 	logs := 0
 	for _, name := range listCorpora(t) {
-		src, err := source.Open(name, source.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		logs += checkBackupsOfCorpus(t, name)
+	}
 
-		dirs, err := metalog.Find(src.FS, ".", ".")
-		if err != nil {
-			t.Fatal(err)
-		}
+	const minLogs = 20 // guards against a search that finds almost nothing
+	if logs < minLogs {
+		t.Errorf("found %d logs, want at least %d", logs, minLogs)
+	}
+}
 
-		for _, dir := range dirs {
-			if path.Base(dir.Log.Dir) != metalog.PartitionDir {
-				continue
-			}
-			logs++
-			checkBackupOfLog(t, src.FS, dir.Log.Dir, backup.Options{})
-			checkBackupOfLog(t, src.FS, dir.Log.Dir, backup.Options{Whole: true})
-		}
+// checkBackupsOfCorpus checks the backups of each metadata log in the named archive, and
+// returns the number of logs.
+func checkBackupsOfCorpus(t *testing.T, name string) (logs int) {
+	t.Helper()
+	src, err := source.Open(name, source.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
 		if err := src.Close(); err != nil {
 			t.Error(err)
 		}
+	}()
+
+	dirs, err := metalog.Find(src.FS, ".", ".")
+	if err != nil {
+		t.Fatal(err)
 	}
-	if logs < 20 {
-		t.Errorf("found %d logs, want at least 20", logs)
+	for _, dir := range dirs {
+		logDir := dir.Log.Dir
+		if path.Base(logDir) != metalog.PartitionDir {
+			continue
+		}
+
+		logs++
+		t.Run(logDir+"/default", func(t *testing.T) {
+			checkBackupOfLog(t, src.FS, logDir, backup.Options{})
+		})
+		t.Run(logDir+"/whole", func(t *testing.T) {
+			checkBackupOfLog(t, src.FS, logDir, backup.Options{Whole: true})
+		})
 	}
+	return logs
 }
 
 // checkBackupOfLog checks that a backup of the log in dir has the same state as the log,
@@ -139,36 +159,52 @@ func checkBackupOfLog(t *testing.T, fsys fs.FS, dir string, opts backup.Options)
 	t.Helper()
 	got, err := takeBackup(t, fsys, dir, opts)
 	if err != nil {
-		if !strings.Contains(err.Error(), "has never started") {
-			t.Errorf("%s: backup failed: %v", dir, err)
+		if strings.Contains(err.Error(), "has never started") {
+			return // the node was only formatted, so there is nothing to back up
 		}
-
-		return
-	}
-
-	details := got.details
-	hasEndpoints := len(details.Voters) > 0 && len(details.Voters[0].Endpoints) > 0
-	if isDynamic := details.KRaftVersion == 1; hasEndpoints != isDynamic {
-		t.Errorf("%s: details = %+v, want voter endpoints exactly if the quorum is dynamic", dir, details)
-	}
-	if details.ClusterID == "" || (details.MetadataVersion == "" && details.EndOffset > 0) {
-		t.Errorf("%s: details = %+v, want a cluster ID and a metadata version", dir, details)
+		t.Fatalf("backup failed: %v", err)
 	}
 
 	state := loadImage(t, got.FS, metalog.PartitionDir, image.End)
-	votersMatch := len(state.Voters) == 0 || len(details.Voters) == len(state.Voters)
-	if details.KRaftVersion != state.KRaftVersion || !votersMatch || details.Objects.Topics != state.Topics.Len() {
-		t.Errorf("%s: details = %+v, want kraft.version %d, %d voters and %d topics", dir, details,
-			state.KRaftVersion, len(state.Voters), state.Topics.Len())
-	}
-	if changes := image.Diff(loadImage(t, fsys, dir, image.End), state); len(changes) > 0 {
-		t.Errorf("%s: the backup ends at offset %d and differs from the log: %v", dir, details.EndOffset, changes)
+	checkDetails(t, got.details, state)
+
+	original := loadImage(t, fsys, dir, image.End)
+	if changes := image.Diff(original, state); len(changes) > 0 {
+		t.Errorf("the backup ends at offset %d and differs from the log: %v", got.details.EndOffset, changes)
 	}
 
 	for _, file := range got.Manifest.Files {
 		name := metalog.ParseName(path.Base(file.Name))
-		if name.Kind == metalog.OffsetIndex || name.Kind == metalog.ProducerState || name.Deleted {
-			t.Errorf("%s: the backup contains the unnecessary file %s", dir, file.Name)
+		isRebuilt := name.Kind == metalog.OffsetIndex || name.Kind == metalog.ProducerState
+		if isRebuilt || name.Deleted {
+			t.Errorf("the backup contains the unnecessary file %s", file.Name)
 		}
+	}
+}
+
+// checkDetails checks that details is complete and describes state.
+func checkDetails(t *testing.T, details *backup.Details, state *image.Image) {
+	t.Helper()
+	if details.ClusterID == "" {
+		t.Error("cluster ID is empty, want an ID")
+	}
+	if details.EndOffset > 0 && details.MetadataVersion == "" {
+		t.Errorf("metadata.version is empty, want one for a log with end offset %d", details.EndOffset)
+	}
+	if details.KRaftVersion != state.KRaftVersion {
+		t.Errorf("kraft.version = %d, want %d", details.KRaftVersion, state.KRaftVersion)
+	}
+	if got := details.Objects.Topics; got != state.Topics.Len() {
+		t.Errorf("number of topics = %d, want %d", got, state.Topics.Len())
+	}
+
+	// Only the log of a dynamic quorum lists the voters and their endpoints.
+	if len(state.Voters) > 0 && len(details.Voters) != len(state.Voters) {
+		t.Errorf("voters = %v, want %d voters", details.Voters, len(state.Voters))
+	}
+	isDynamic := details.KRaftVersion == 1
+	hasEndpoints := len(details.Voters) > 0 && len(details.Voters[0].Endpoints) > 0
+	if hasEndpoints != isDynamic {
+		t.Errorf("voters %v have endpoints = %t, want %t", details.Voters, hasEndpoints, isDynamic)
 	}
 }

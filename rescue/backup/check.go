@@ -78,10 +78,12 @@ func (f *Findings) checkLog(log *metalog.Log) (int64, error) {
 			f.addProblem("%s ends in the middle of a record batch", file.Path)
 		}
 	}
+
 	if len(f.Problems) > 0 {
 		return endOffset, nil
 	}
 
+	// Replaying the log reveals problems that involve several files, such as gaps.
 	_, err := image.Load(log, image.End, func(damage *metalog.Damage) {
 		f.addProblem("%s", describeDamage(damage))
 	})
@@ -89,8 +91,9 @@ func (f *Findings) checkLog(log *metalog.Log) (int64, error) {
 }
 
 // checkManifest compares the details in the manifest of a backup with the log directories
-// in the archive. endOffset is the result of checkLog.
-func (f *Findings) checkManifest(manifest *archive.Manifest, dirs []metalog.LogDir, endOffset int64) {
+// in the archive. segmentsEnd is the offset after the last record in the segments, or
+// noOffset if there are no segments.
+func (f *Findings) checkManifest(manifest *archive.Manifest, dirs []metalog.LogDir, segmentsEnd int64) {
 	details, err := ParseDetails(manifest)
 	if err != nil {
 		f.addProblem("%v", err)
@@ -101,21 +104,28 @@ func (f *Findings) checkManifest(manifest *archive.Manifest, dirs []metalog.LogD
 		return
 	}
 
-	stored, err := dirs[0].Properties()
-	switch {
-	case err != nil:
-		f.addProblem("%v", err)
-	case stored.NodeID != details.NodeID,
-		stored.ClusterID != details.ClusterID,
-		stored.Directory() != details.DirectoryID:
-		f.addProblem("meta.properties belongs to node %d of cluster %s, but the manifest lists node %d of cluster %s",
-			stored.NodeID, stored.ClusterID, details.NodeID, details.ClusterID)
-	}
+	f.checkIdentity(dirs[0], details)
 
 	// A backup without segments ends where its snapshot ends.
-	endOffset = max(endOffset, metalog.ParseName(details.Snapshot).Offset)
-	if endOffset != details.EndOffset {
-		f.addProblem("the log ends at offset %d, but the manifest lists offset %d", endOffset, details.EndOffset)
+	snapshotEnd := metalog.ParseName(details.Snapshot).Offset
+	logEnd := max(segmentsEnd, snapshotEnd)
+	if logEnd != details.EndOffset {
+		f.addProblem("the log ends at offset %d, but the manifest lists offset %d", logEnd, details.EndOffset)
+	}
+}
+
+// checkIdentity compares the IDs in details with those in the meta.properties of dir.
+func (f *Findings) checkIdentity(dir metalog.LogDir, details *Details) {
+	stored, err := dir.Properties()
+	if err != nil {
+		f.addProblem("%v", err)
+		return
+	}
+
+	isSameNode := stored.NodeID == details.NodeID && stored.ClusterID == details.ClusterID
+	if !isSameNode || stored.Directory() != details.DirectoryID {
+		f.addProblem("meta.properties belongs to node %d of cluster %s, but the manifest lists node %d of cluster %s",
+			stored.NodeID, stored.ClusterID, details.NodeID, details.ClusterID)
 	}
 }
 

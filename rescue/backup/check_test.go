@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
+// compactJSON returns data without insignificant white space.
 func compactJSON(t *testing.T, data []byte) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -27,6 +28,8 @@ func TestDetailsLines(t *testing.T) {
 	}
 
 	lines := strings.Join(got.details.Lines(), "\n")
+
+	// The values are those of the broker that loadNode reads.
 	wantPhrases := []string{
 		"node 2 of cluster",
 		"metadata.version 4.3",
@@ -38,7 +41,7 @@ func TestDetailsLines(t *testing.T) {
 
 	for _, want := range wantPhrases {
 		if !strings.Contains(lines, want) {
-			t.Errorf("%q is not in\n%s", want, lines)
+			t.Errorf("Lines() lacks %q:\n%s", want, lines)
 		}
 	}
 }
@@ -50,23 +53,38 @@ func TestCheckDetectsWrongManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	replacements := map[string]string{
-		`"endOffset":1780`: `"endOffset":1781`,
-		`"nodeId":2`:       `"nodeId":3`,
-		`{"nodeId"`:        `[{"nodeId"`,
+	details := compactJSON(t, got.Manifest.Details)
+
+	tests := []struct {
+		name     string
+		old, new string // a replacement in the JSON encoding of the details
+	}{
+		{name: "wrong end offset", old: `"endOffset":1780`, new: `"endOffset":1781`},
+		{name: "wrong node ID", old: `"nodeId":2`, new: `"nodeId":3`},
+		{name: "malformed JSON", old: `{"nodeId"`, new: `[{"nodeId"`},
 	}
 
-	for from, to := range replacements {
-		wrong := *got.Archive
-		wrong.Manifest.Details = []byte(strings.Replace(compactJSON(t, got.Manifest.Details), from, to, 1))
-		findings, err := backup.Check(&wrong)
-		if err != nil || len(findings.Problems) != 1 || findings.Logs != 1 {
-			t.Errorf("manifest with %s: Check = %+v, %v; want one log and one problem", to, findings, err)
-		}
-	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			modified := *got.Archive
+			modified.Manifest.Details = []byte(strings.Replace(details, test.old, test.new, 1))
 
-	bundle := got.Manifest
-	bundle.Kind = archive.Bundle
+			findings, err := backup.Check(&modified)
+			if err != nil {
+				t.Fatalf("Check: %v", err)
+			}
+			if len(findings.Problems) != 1 {
+				t.Errorf("problems = %q, want exactly one", findings.Problems)
+			}
+			if findings.Logs != 1 {
+				t.Errorf("number of logs = %d, want 1", findings.Logs)
+			}
+		})
+	}
+}
+
+func TestParseDetailsRejectsBundle(t *testing.T) {
+	bundle := archive.Manifest{Kind: archive.Bundle, Details: []byte(`{"nodeId":2}`)}
 	if _, err := backup.ParseDetails(&bundle); err == nil {
 		t.Error("ParseDetails succeeded for a bundle, want an error")
 	}

@@ -27,30 +27,46 @@ func TestPowerFailureLeavesNoPartialBackup(t *testing.T) {
 	if err := disk.Mkdir("/out", 0o755); err != nil {
 		t.Fatal(err)
 	}
-
 	disk.Settle()
 
-	var states, completed int
+	const (
+		statesPerOperation = 6
+		minStates          = 20 // guards against a simulation that checks almost nothing
+	)
+	var states, statesWithBackup int
 	disk.After = func(crash.Operation) {
-		for crashed := range disk.States(6, uint64(states)) {
+		seed := uint64(states)
+		for crashed := range disk.States(statesPerOperation, seed) {
 			states++
 			if hasBackup(t, crashed) {
-				completed++
+				statesWithBackup++
 				continue
 			}
-
 			checkLeftovers(t, crashed)
-			if err := writeBackup(t, node, dir, crashed); err != nil || !hasBackup(t, crashed) {
-				t.Errorf("repeating the backup after a power failure created no backup (error: %v)", err)
-			}
+			checkRetrySucceeds(t, node, dir, crashed)
 		}
 	}
 	if err := writeBackup(t, node, dir, disk); err != nil {
 		t.Fatal(err)
 	}
 
-	if states < 20 || completed == 0 {
-		t.Errorf("tested %d states, %d with a backup; want at least 20 and 1", states, completed)
+	if states < minStates {
+		t.Errorf("tested %d crash states, want at least %d", states, minStates)
+	}
+	if statesWithBackup == 0 {
+		t.Errorf("none of %d crash states has a backup, want at least 1", states)
+	}
+}
+
+// checkRetrySucceeds checks that repeating an interrupted backup creates the archive.
+func checkRetrySucceeds(t *testing.T, node fs.FS, dir string, crashed *crash.Disk) {
+	t.Helper()
+	if err := writeBackup(t, node, dir, crashed); err != nil {
+		t.Errorf("repeating the backup after a power failure: %v", err)
+		return
+	}
+	if !hasBackup(t, crashed) {
+		t.Errorf("repeating the backup after a power failure did not create %s", backupPath)
 	}
 }
 
@@ -63,7 +79,7 @@ func writeBackup(t *testing.T, node fs.FS, dir string, disk fsx.FS) error {
 			Path: backupPath,
 			Mode: stage.Secret,
 			Write: func(w io.Writer) (err error) {
-				manifest, err = plan.Write(w, "kraftctl test", created)
+				manifest, err = plan.Write(w, "kraftctl test", backupTime)
 				return err
 			},
 			Check: func(r io.Reader) error {
@@ -88,8 +104,12 @@ func hasBackup(t *testing.T, disk *crash.Disk) bool {
 		t.Fatal(err)
 	}
 
-	if a, err := archive.Read(bytes.NewReader(data), backupPath, source.Options{}); err != nil || a.Close() != nil {
-		t.Errorf("%s exists but is not a valid archive: %v", backupPath, err)
+	a, err := archive.Read(bytes.NewReader(data), backupPath, source.Options{})
+	if err != nil {
+		t.Fatalf("%s exists but is not a valid archive: %v", backupPath, err)
+	}
+	if err := a.Close(); err != nil {
+		t.Errorf("closing %s: %v", backupPath, err)
 	}
 	return true
 }
@@ -103,7 +123,10 @@ func checkLeftovers(t *testing.T, disk *crash.Disk) {
 	}
 
 	for _, entry := range entries {
-		if name := entry.Name(); name != "b.tar.zst.kraftctl-part" && !strings.HasPrefix(name, "b.report.") {
+		name := entry.Name()
+		isTemporary := name == "b.tar.zst.kraftctl-part"
+		isReport := strings.HasPrefix(name, "b.report.")
+		if !isTemporary && !isReport {
 			t.Errorf("the interrupted backup left the unexpected file %s", name)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -18,27 +19,30 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// The tests use the log directory of a real broker. Its two snapshots end at offsets 1422
-// and 1767, and its last segment holds offsets 1625 to 1779.
+// The tests use the log directory of a real broker. Its three newest snapshots end at
+// offsets 1422, 1578 and 1767, and its last segment holds offsets 1625 to 1779.
 const (
-	snapshotsNode  = "snapshots/4.3.1/broker2"
-	newestSnapshot = "00000000000000001767-0000000001.checkpoint"
-	lastSegment    = "00000000000000001625.log"
+	snapshotsNode    = "snapshots/4.3.1/broker2"
+	newestSnapshot   = "00000000000000001767-0000000001.checkpoint"
+	previousSnapshot = "00000000000000001578-0000000001.checkpoint"
+	lastSegment      = "00000000000000001625.log"
 )
 
+// Offsets and counts in the log of that broker.
 const (
-	olderSnapshotEnd  = 1422
-	betweenSnapshots  = 1500
-	newestSnapshotEnd = 1767
-	logEndOffset      = 1780
-	topicCount        = 131
+	olderSnapshotEnd    = 1422
+	betweenSnapshots    = 1500 // an arbitrary offset between two snapshots
+	previousSnapshotEnd = 1578
+	newestSnapshotEnd   = 1767
+	logEndOffset        = 1780
+	topicCount          = 131
 )
 
 const (
 	// recordByte is a position in a batch that is past the header and covered by the CRC.
 	recordByte = 70
 
-	// snapshotByte is an arbitrary position within the batches of either snapshot.
+	// snapshotByte is an arbitrary position within the batches of each snapshot.
 	snapshotByte = 1000
 )
 
@@ -102,76 +106,101 @@ func loadNode(t *testing.T) (fstest.MapFS, string) {
 	return corpus.Load(t, "../../testdata/corpus", "snapshots"), path.Join(snapshotsNode, metalog.PartitionDir)
 }
 
-// batchPositions returns the position of each batch in data, followed by the size of
-// data.
-func batchPositions(data []byte) []int {
-	var at []int
-	for pos := 0; pos < len(data); {
-		at = append(at, pos)
-		b, _, err := record.Parse(data[pos:])
-		if err != nil {
-			return at
-		}
-
-		pos += b.Size()
+// batchPositions returns the byte position of each batch in data.
+func batchPositions(t *testing.T, data []byte) []int {
+	t.Helper()
+	var positions []int
+	for position := 0; position < len(data); {
+		positions = append(positions, position)
+		position += parseBatch(t, data[position:]).Size()
 	}
-	return append(at, len(data))
+	return positions
+}
+
+// parseBatch returns the header of the batch at the start of data.
+func parseBatch(t *testing.T, data []byte) *record.Batch {
+	t.Helper()
+	batch, _, err := record.Parse(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &batch
+}
+
+// lastBatchPosition returns the byte position of the last batch in data.
+func lastBatchPosition(t *testing.T, data []byte) int {
+	t.Helper()
+	positions := batchPositions(t, data)
+	return positions[len(positions)-1]
+}
+
+// batchAfterSnapshot returns the byte position of a batch in lastSegment, whose content is
+// data. The batch is after the newest snapshot, and other batches follow it.
+func batchAfterSnapshot(t *testing.T, data []byte) int {
+	t.Helper()
+	const batchesFromEnd = 5
+	positions := batchPositions(t, data)
+	return positions[len(positions)-batchesFromEnd]
+}
+
+// openLog lists the metadata log in dir.
+func openLog(t *testing.T, fsys fs.FS, dir string) *metalog.Log {
+	t.Helper()
+	log, err := metalog.OpenLog(fsys, dir, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log
 }
 
 // corruptByte replaces the named file with a copy in which one byte is changed.
-func corruptByte(fsys fstest.MapFS, name string, at int) {
+func corruptByte(fsys fstest.MapFS, name string, position int) {
 	data := bytes.Clone(fsys[name].Data)
-	data[at] ^= 0x55
+	data[position] ^= 0x55 // any nonzero mask changes the byte
 	fsys[name] = &fstest.MapFile{Data: data, Mode: 0o644}
 }
 
 func TestFallsBackFromCorruptSnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
 	corruptByte(fsys, path.Join(dir, newestSnapshot), snapshotByte)
-	log, err := metalog.OpenLog(fsys, dir, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := log.Snapshots[len(log.Snapshots)-2].Base
-	if got.details.Snapshot != want {
-		t.Errorf("snapshot = %q, want %q", got.details.Snapshot, want)
+	if got.details.Snapshot != previousSnapshot {
+		t.Errorf("snapshot = %q, want %q", got.details.Snapshot, previousSnapshot)
 	}
 	checkWarning(t, got, "skipped snapshot "+newestSnapshot)
 	checkEndOffset(t, got, logEndOffset)
 	if got.details.Objects.Topics != topicCount {
 		t.Errorf("topics = %d, want %d", got.details.Objects.Topics, topicCount)
 	}
+}
 
-	// A snapshot without a footer is also invalid, although all of its batches are valid.
-	fsys, dir = loadNode(t)
+// TestFallsBackFromSnapshotWithoutFooter checks that such a snapshot is skipped, although
+// all of its batches are valid.
+func TestFallsBackFromSnapshotWithoutFooter(t *testing.T) {
+	fsys, dir := loadNode(t)
 	snapshot := fsys[path.Join(dir, newestSnapshot)]
-	at := batchPositions(snapshot.Data)
-	footerStart := at[len(at)-2]
-	snapshot.Data = snapshot.Data[:footerStart]
+	footerPosition := lastBatchPosition(t, snapshot.Data)
+	snapshot.Data = snapshot.Data[:footerPosition]
 
-	got, err = takeBackup(t, fsys, dir, backup.Options{Whole: true})
+	got, err := takeBackup(t, fsys, dir, backup.Options{Whole: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.details.Snapshot != want {
-		t.Errorf("without a footer: snapshot = %q, want %q", got.details.Snapshot, want)
+	if got.details.Snapshot != previousSnapshot {
+		t.Errorf("snapshot = %q, want %q", got.details.Snapshot, previousSnapshot)
 	}
 }
 
 func TestFailsWithoutValidSnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
-	log, err := metalog.OpenLog(fsys, dir, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	log := openLog(t, fsys, dir)
 
-	for _, n := range log.Snapshots {
-		corruptByte(fsys, path.Join(dir, n.Base), snapshotByte)
+	for _, name := range log.Snapshots {
+		corruptByte(fsys, path.Join(dir, name.Base), snapshotByte)
 	}
 	for _, untilDamage := range []bool{false, true} {
 		t.Run(fmt.Sprintf("UntilDamage=%t", untilDamage), func(t *testing.T) {
@@ -188,28 +217,21 @@ func TestFailsWithoutValidSnapshot(t *testing.T) {
 // if the log starts after the end of the newest valid snapshot.
 func TestGapAfterSnapshotKeepsOnlySnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
-	log, err := metalog.OpenLog(fsys, dir, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	log := openLog(t, fsys, dir)
 
 	corruptByte(fsys, path.Join(dir, newestSnapshot), snapshotByte)
-	older := log.Snapshots[len(log.Snapshots)-2]
-	for _, n := range log.Segments[:len(log.Segments)-1] {
-		delete(fsys, path.Join(dir, n.Base))
-	}
-	if older.Offset >= log.Segments[len(log.Segments)-1].Offset {
-		t.Skip("the older snapshot reaches the last segment, so there is no gap")
+	for _, name := range log.Segments[:len(log.Segments)-1] {
+		delete(fsys, path.Join(dir, name.Base))
 	}
 
-	_, err = takeBackup(t, fsys, dir, backup.Options{})
-	checkCorruptAfter(t, err, older.Offset)
+	_, err := takeBackup(t, fsys, dir, backup.Options{})
+	checkCorruptAfter(t, err, previousSnapshotEnd)
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkEndOffset(t, got, older.Offset)
+	checkEndOffset(t, got, previousSnapshotEnd)
 	if got.details.LastTime != "" {
 		t.Errorf("time of the last record = %q, want none", got.details.LastTime)
 	}
@@ -219,15 +241,12 @@ func TestGapAfterSnapshotKeepsOnlySnapshot(t *testing.T) {
 // before it.
 func TestSnapshotAheadOfLog(t *testing.T) {
 	fsys, dir := loadNode(t)
-	log, err := metalog.OpenLog(fsys, dir, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	log := openLog(t, fsys, dir)
 
 	// A log that never got this far has no indexes or producer snapshots there either.
-	for _, n := range log.Files {
-		if n.Offset > betweenSnapshots && n.Kind != metalog.Snapshot {
-			delete(fsys, path.Join(dir, n.Base))
+	for _, name := range log.Files {
+		if name.Offset > betweenSnapshots && name.Kind != metalog.Snapshot {
+			delete(fsys, path.Join(dir, name.Base))
 		}
 	}
 
@@ -250,7 +269,9 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 func TestDamageCoveredBySnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
-	corruptByte(fsys, name, batchPositions(fsys[name].Data)[2]+recordByte)
+	const earlyBatch = 2 // before the end of the newest snapshot
+	corruptByte(fsys, name, batchPositions(t, fsys[name].Data)[earlyBatch]+recordByte)
+
 	_, err := takeBackup(t, fsys, dir, backup.Options{})
 	checkCorruptAfter(t, err, logEndOffset)
 
@@ -270,16 +291,17 @@ func TestDamageCoveredBySnapshot(t *testing.T) {
 func TestLogStartingAfterSnapshotIsOmitted(t *testing.T) {
 	fsys, dir := loadNode(t)
 
-	for base := range fsys {
-		name := metalog.ParseName(path.Base(base))
-		isOldSegment := name.Kind == metalog.Segment && name.Offset < 1700
+	// Keep only the older snapshots, and an empty segment that starts well after them.
+	const segmentStart = 1700
+	for file := range fsys {
+		name := metalog.ParseName(path.Base(file))
+		isOldSegment := name.Kind == metalog.Segment && name.Offset < segmentStart
 		isNewSnapshot := name.Kind == metalog.Snapshot && name.Offset > betweenSnapshots
 		if isOldSegment || isNewSnapshot {
-			delete(fsys, base)
+			delete(fsys, file)
 		}
 	}
-
-	fsys[path.Join(dir, "00000000000000001700.log")] = &fstest.MapFile{Mode: 0o644}
+	fsys[path.Join(dir, metalog.SegmentName(segmentStart))] = &fstest.MapFile{Mode: 0o644}
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
@@ -289,24 +311,34 @@ func TestLogStartingAfterSnapshotIsOmitted(t *testing.T) {
 	checkWarning(t, got, "only the snapshot is included, ")
 }
 
-func TestEmptyLogWarns(t *testing.T) {
+// loadEmptyNode is like loadNode, but replaces the log with one empty segment.
+func loadEmptyNode(t *testing.T) (fstest.MapFS, string) {
+	t.Helper()
 	fsys, dir := loadNode(t)
-	for base := range fsys {
-		if strings.HasPrefix(base, dir+"/0") {
-			delete(fsys, base)
+	for name := range fsys {
+		// The names of segments, indexes and snapshots begin with a zero-padded offset.
+		if strings.HasPrefix(name, dir+"/0") {
+			delete(fsys, name)
 		}
 	}
+	fsys[path.Join(dir, metalog.SegmentName(0))] = &fstest.MapFile{Mode: 0o644}
+	return fsys, dir
+}
 
-	fsys[path.Join(dir, "00000000000000000000.log")] = &fstest.MapFile{Mode: 0o644}
+func TestEmptyLogWarns(t *testing.T) {
+	fsys, dir := loadEmptyNode(t)
 	got, err := takeBackup(t, fsys, dir, backup.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	checkWarning(t, got, "the backup contains no metadata")
+}
 
-	// Even an empty log is backed up only if meta.properties identifies the node.
+func TestEmptyLogRequiresIdentity(t *testing.T) {
+	fsys, dir := loadEmptyNode(t)
 	fsys[path.Join(snapshotsNode, "meta.properties")] = &fstest.MapFile{Data: []byte("garbage"), Mode: 0o644}
-	_, err = takeBackup(t, fsys, dir, backup.Options{})
+
+	_, err := takeBackup(t, fsys, dir, backup.Options{})
 	if want := "the file has no node ID or no cluster ID"; !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("error = %v, want %q", err, want)
 	}
@@ -316,11 +348,10 @@ func TestIncompleteLastBatchIsOmitted(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
 	data := fsys[name].Data
-	at := batchPositions(data)
-	n := len(at) - 2 // the last batch
+	lastBatch := lastBatchPosition(t, data)
 
 	const step = 7 // sampling the sizes keeps the test fast
-	for size := at[n] + 1; size < len(data); size += step {
+	for size := lastBatch + 1; size < len(data); size += step {
 		fsys[name] = &fstest.MapFile{Data: data[:size], Mode: 0o644}
 		got, err := takeBackup(t, fsys, dir, backup.Options{})
 		if err != nil {
@@ -331,7 +362,7 @@ func TestIncompleteLastBatchIsOmitted(t *testing.T) {
 		if cut.Reason != backup.Unfinished {
 			t.Fatalf("cut at %d: reason = %v, want %v", size, cut.Reason, backup.Unfinished)
 		}
-		if want := int64(size - at[n]); cut.Bytes != want {
+		if want := int64(size - lastBatch); cut.Bytes != want {
 			t.Fatalf("cut at %d: omitted %d bytes, want %d", size, cut.Bytes, want)
 		}
 	}
@@ -343,35 +374,31 @@ func TestDamageAfterSnapshot(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
 	data := fsys[name].Data
-	at := batchPositions(data)
-	middle := len(at) - 6 // after the snapshot's end
-	corruptByte(fsys, name, at[middle]+recordByte)
+	position := batchAfterSnapshot(t, data)
+	corruptByte(fsys, name, position+recordByte)
 
 	_, corruptErr := takeBackup(t, fsys, dir, backup.Options{})
 	damage := requireDamage(t, corruptErr)
 	if damage.Kind != metalog.BadCRC {
 		t.Errorf("kind of damage = %v, want %v", damage.Kind, metalog.BadCRC)
 	}
-	if damage.Position != int64(at[middle]) {
-		t.Errorf("position of the damage = %d, want %d", damage.Position, at[middle])
+	if damage.Position != int64(position) {
+		t.Errorf("position of the damage = %d, want %d", damage.Position, position)
 	}
 
-	b, _, err := record.Parse(data[at[middle]:])
-	if err != nil {
-		t.Fatal(err)
-	}
-	checkCorruptAfter(t, corruptErr, b.BaseOffset)
+	validEnd := parseBatch(t, data[position:]).BaseOffset
+	checkCorruptAfter(t, corruptErr, validEnd)
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkEndOffset(t, got, b.BaseOffset)
+	checkEndOffset(t, got, validEnd)
 	cut := requireCut(t, got)
 	if cut.Reason != backup.Damaged {
 		t.Errorf("cut reason = %v, want %v", cut.Reason, backup.Damaged)
 	}
-	if want := int64(len(data) - at[middle]); cut.Bytes != want {
+	if want := int64(len(data) - position); cut.Bytes != want {
 		t.Errorf("omitted %d bytes, want %d", cut.Bytes, want)
 	}
 }
@@ -381,19 +408,18 @@ func TestDamageAfterSnapshot(t *testing.T) {
 func TestUndecodableRecordFails(t *testing.T) {
 	fsys, dir := loadNode(t)
 	name := path.Join(dir, lastSegment)
-	at := batchPositions(fsys[name].Data)
-	middle := len(at) - 6 // after the snapshot's end
-	head, _, err := record.Parse(fsys[name].Data[at[middle]:])
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := fsys[name].Data
+	position := batchAfterSnapshot(t, data)
+	header := parseBatch(t, data[position:])
 
-	// A TopicRecord of version 0 that ends within its name.
-	malformed := record.Record{Value: []byte{1, 2, 0, 50, 'x'}, OffsetDelta: int64(head.LastOffsetDelta)}
-	data := record.AppendBatch(bytes.Clone(fsys[name].Data[:at[middle]]), head, []record.Record{malformed})
-	fsys[name] = &fstest.MapFile{Data: append(data, fsys[name].Data[at[middle+1]:]...), Mode: 0o644}
+	// The value has frame version 1, type 2 (TopicRecord) and version 0. It ends within
+	// the topic name, whose encoded length is 50.
+	malformed := record.Record{Value: []byte{1, 2, 0, 50, 'x'}, OffsetDelta: int64(header.LastOffsetDelta)}
+	replacement := record.AppendBatch(nil, *header, []record.Record{malformed})
+	modified := slices.Concat(data[:position], replacement, data[position+header.Size():])
+	fsys[name] = &fstest.MapFile{Data: modified, Mode: 0o644}
 
-	_, err = takeBackup(t, fsys, dir, backup.Options{})
+	_, err := takeBackup(t, fsys, dir, backup.Options{})
 	damage := requireDamage(t, err)
 	if damage.Kind != metalog.Undecodable {
 		t.Errorf("kind of damage = %v, want %v", damage.Kind, metalog.Undecodable)
@@ -413,16 +439,17 @@ func TestCorruptSmallFilesAreSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Manifest.Files) != 4 {
-		t.Errorf("files = %+v, want 4", got.Manifest.Files)
+	const wantFiles = 4 // meta.properties, leader-epoch-checkpoint, a snapshot and a segment
+	if len(got.Manifest.Files) != wantFiles {
+		t.Errorf("files = %+v, want %d", got.Manifest.Files, wantFiles)
 	}
 	if len(got.details.Warnings) != len(names) {
 		t.Errorf("warnings = %q, want one for each of %q", got.details.Warnings, names)
 	}
 }
 
-// TestSnapshotWithLaterEpochReplacesLog checks that the backup discards such a log, as
-// Kafka does.
+// TestSnapshotWithLaterEpochReplacesLog checks that the backup discards the log, as Kafka
+// does, if the snapshot is from a later epoch than the log.
 func TestSnapshotWithLaterEpochReplacesLog(t *testing.T) {
 	fsys, dir := loadNode(t)
 
@@ -459,7 +486,7 @@ func TestUnusableDirectoryFails(t *testing.T) {
 		},
 		"huge meta.properties": {
 			change: func(f fstest.MapFS) {
-				f[root+"/meta.properties"] = &fstest.MapFile{Data: make([]byte, 5<<20)}
+				f[root+"/meta.properties"] = &fstest.MapFile{Data: make([]byte, 5<<20)} // the limit is 4 MiB
 			},
 			want: "too large",
 		},
@@ -483,7 +510,8 @@ func TestUnusableDirectoryFails(t *testing.T) {
 			change: func(f fstest.MapFS) {
 				for name := range f {
 					kind := metalog.ParseName(path.Base(name)).Kind
-					if strings.HasPrefix(name, dir+"/") && (kind == metalog.Segment || kind == metalog.Snapshot) {
+					hasRecords := kind == metalog.Segment || kind == metalog.Snapshot
+					if hasRecords && strings.HasPrefix(name, dir+"/") {
 						delete(f, name)
 					}
 				}

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,14 +11,23 @@ import (
 // Lines returns a description of the backup for display, with one line per subject. The
 // lines contain text from the archive and are not escaped.
 func (d *Details) Lines() []string {
-	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, cmp.Or(d.ClusterID, "(unknown ID)"))
+	clusterID := d.ClusterID
+	if clusterID == "" {
+		clusterID = "(unknown ID)"
+	}
+	metadataVersion := d.MetadataVersion
+	if metadataVersion == "" {
+		metadataVersion = "unknown"
+	}
+
+	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, clusterID)
 	if d.DirectoryID != "" {
 		node += ", directory ID " + d.DirectoryID
 	}
 
 	lines := []string{
 		node,
-		fmt.Sprintf("metadata.version %s, kraft.version %d", cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion),
+		fmt.Sprintf("metadata.version %s, kraft.version %d", metadataVersion, d.KRaftVersion),
 		"metadata log: " + d.describeLog(),
 	}
 	if len(d.Voters) > 0 {
@@ -44,7 +52,9 @@ func (d *Details) describeLog() string {
 		endOffset := metalog.ParseName(d.Snapshot).Offset
 		parts = append(parts, fmt.Sprintf("snapshot with end offset %d (%s)", endOffset, d.Snapshot))
 	}
-	if hasSegments := d.LastTime != ""; hasSegments {
+
+	// LastTime is set only if the backup has segments.
+	if d.LastTime != "" {
 		parts = append(parts, fmt.Sprintf("offsets %d to %d, leader epoch %d, last written %s",
 			d.FirstOffset, d.EndOffset-1, d.LastEpoch, d.LastTime))
 	}

@@ -37,7 +37,7 @@ func (e corruptionError) Unwrap() error { return e.damage }
 func corruptLogError(damage *metalog.Damage, validEnd int64) error {
 	headline := fmt.Sprintf("the metadata log is corrupt after offset %d", validEnd-1)
 	hint := "back up another node, or pass --until-damage to back up only the valid records"
-	if validEnd < 0 {
+	if validEnd == noOffset {
 		headline = "cannot create a backup because the metadata log is corrupt"
 		hint = "back up another node; to list the problems in this node's metadata log, " +
 			"run 'kraftctl inspect verify' on its log directory"

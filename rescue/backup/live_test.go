@@ -1,6 +1,7 @@
 package backup_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -23,6 +25,9 @@ const (
 
 	// firstTimestamp is the time of the batch at offset 0, in Unix milliseconds.
 	firstTimestamp = 1_700_000_000_000
+
+	// dataAttributes are the attributes of a batch that is not a control batch.
+	dataAttributes = 0
 )
 
 // liveNode writes a metadata log as Kafka does. It appends batches, rolls segments,
@@ -34,15 +39,52 @@ type liveNode struct {
 	rand *rand.Rand
 
 	epoch     int64
-	next      int64       // the log end offset
+	endOffset int64       // the offset of the next record
 	segments  []int64     // the base offset of each segment
 	batches   []batchInfo // the batches in the active segment
 	snapshots []metalog.Name
-	topics    []string // topics[i] was created at offsets[i]
-	offsets   []int64
+	topics    []liveTopic // in the order of creation
 
 	mu     sync.Mutex          // guards states
-	states map[logEnd][]string // the topics that existed at each end that the log has had
+	states map[logEnd][]string // the sorted topic names at each past end of the log
+}
+
+// liveTopic is a topic in the log of a liveNode.
+type liveTopic struct {
+	name   string
+	id     metadata.UUID
+	offset int64 // of the record that created the topic
+}
+
+// newLiveTopic returns a topic whose name and ID are unique to the epoch and the offset.
+func newLiveTopic(epoch, offset int64) liveTopic {
+	topic := liveTopic{name: fmt.Sprintf("topic-%d-%d", epoch, offset), offset: offset}
+	binary.BigEndian.PutUint64(topic.id[:8], uint64(epoch))
+	binary.BigEndian.PutUint64(topic.id[8:], uint64(offset))
+	return topic
+}
+
+// encode returns the record that creates the topic.
+func (topic liveTopic) encode() record.Record {
+	body := metadata.NewTopicRecord()
+	body.Name = topic.name
+	body.TopicId = topic.id
+	return record.Record{Value: metadata.AppendFramed(nil, body, 0)}
+}
+
+// controlRecord returns the control record that contains body.
+func controlRecord(body metadata.Control) record.Record {
+	return record.Record{Key: record.ControlKey(body.ControlType()), Value: body.Append(nil, 0)}
+}
+
+// encodeBatch returns a batch that contains records, starting at offset base.
+func encodeBatch(base, epoch int64, attributes int16, records ...record.Record) []byte {
+	batch := record.NewBatch(base, int32(epoch), firstTimestamp+base)
+	batch.Attributes = attributes
+	for i := range records {
+		records[i].OffsetDelta = int64(i)
+	}
+	return record.AppendBatch(nil, batch, records)
 }
 
 // logEnd identifies a state of the log by its end offset and its last epoch.
@@ -93,28 +135,22 @@ func (n *liveNode) path(base string) string { return filepath.Join(n.dir, base) 
 
 // activeSegment returns the path of the last segment.
 func (n *liveNode) activeSegment() string {
-	return n.path(fmt.Sprintf("%020d.log", n.segments[len(n.segments)-1]))
+	return n.path(metalog.SegmentName(n.segments[len(n.segments)-1]))
 }
 
 // appendBatch appends a batch in two writes, so that a reader can see an incomplete
 // batch.
 func (n *liveNode) appendBatch(attributes int16, records ...record.Record) {
-	b := record.NewBatch(n.next, int32(n.epoch), firstTimestamp+n.next)
-	b.Attributes = attributes
-	for i := range records {
-		records[i].OffsetDelta = int64(i)
-	}
-
-	data := record.AppendBatch(nil, b, records)
+	data := encodeBatch(n.endOffset, n.epoch, attributes, records...)
 
 	f, err := os.OpenFile(n.activeSegment(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	must(n.t, err)
 	info, err := f.Stat()
 	must(n.t, err)
-	n.batches = append(n.batches, batchInfo{offset: n.next, position: info.Size()})
+	n.batches = append(n.batches, batchInfo{offset: n.endOffset, position: info.Size()})
 
 	splitAt := n.rand.IntN(len(data))
-	n.next += int64(len(records))
+	n.endOffset += int64(len(records))
 	n.recordState()
 	for _, part := range [][]byte{data[:splitAt], data[splitAt:]} {
 		_, err = f.Write(part)
@@ -128,9 +164,15 @@ func (n *liveNode) appendBatch(attributes int16, records ...record.Record) {
 // recordState records the current topics. It must be called before they are written to
 // the log.
 func (n *liveNode) recordState() {
+	var names []string
+	for _, topic := range n.topics {
+		names = append(names, topic.name)
+	}
+	slices.Sort(names)
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.states[logEnd{offset: n.next, epoch: n.epoch}] = slices.Clone(n.topics)
+	n.states[logEnd{offset: n.endOffset, epoch: n.epoch}] = names
 }
 
 // elect starts a new epoch.
@@ -139,45 +181,33 @@ func (n *liveNode) elect() {
 	quorum := metalog.Quorum{
 		LeaderID:    liveNodeID,
 		LeaderEpoch: int32(n.epoch),
-		VotedID:     -1,
+		VotedID:     -1, // no vote
 		Voters:      []int32{liveNodeID},
 	}
 	must(n.t, os.WriteFile(n.path("quorum-state.tmp"), quorum.Marshal(), 0o600))
 	must(n.t, os.Rename(n.path("quorum-state.tmp"), n.path("quorum-state")))
 
-	message := &metadata.LeaderChangeMessage{LeaderId: liveNodeID}
-	control := record.Record{Key: record.ControlKey(message.ControlType()), Value: message.Append(nil, 0)}
-	n.appendBatch(record.ControlAttributes, control)
+	n.appendBatch(record.ControlAttributes, controlRecord(&metadata.LeaderChangeMessage{LeaderId: liveNodeID}))
 }
 
 // createTopics appends a batch that creates up to five topics.
 func (n *liveNode) createTopics() {
 	var records []record.Record
-	for range 1 + n.rand.IntN(5) {
-		topic := metadata.NewTopicRecord()
-		topic.Name = fmt.Sprintf("topic-%d-%d", n.epoch, n.next+int64(len(records)))
-
-		// Derive a unique topic ID from the epoch and the offset.
-		topic.TopicId[0] = 1
-		topic.TopicId[7] = byte(n.epoch)
-		for i := range 7 {
-			topic.TopicId[15-i] = byte((n.next + int64(len(records))) >> (8 * i))
-		}
-
-		n.topics = append(n.topics, topic.Name)
-		n.offsets = append(n.offsets, n.next+int64(len(records)))
-		records = append(records, record.Record{Value: metadata.AppendFramed(nil, topic, 0)})
+	for i := range 1 + n.rand.Int64N(5) {
+		topic := newLiveTopic(n.epoch, n.endOffset+i)
+		n.topics = append(n.topics, topic)
+		records = append(records, topic.encode())
 	}
-	n.appendBatch(0, records...)
+	n.appendBatch(dataAttributes, records...)
 }
 
 // roll starts a new segment, unless the active segment is empty.
 func (n *liveNode) roll() {
-	if n.segments[len(n.segments)-1] == n.next {
+	if n.segments[len(n.segments)-1] == n.endOffset {
 		return
 	}
 
-	n.segments = append(n.segments, n.next)
+	n.segments = append(n.segments, n.endOffset)
 	n.batches = nil
 	f, err := os.Create(n.activeSegment())
 	must(n.t, err)
@@ -187,62 +217,57 @@ func (n *liveNode) roll() {
 // truncate removes up to three batches from the active segment and starts a new epoch. It
 // does nothing if a snapshot includes any of these batches.
 func (n *liveNode) truncate() {
-	if len(n.batches) < 4 {
+	const maxRemoved = 3
+	if len(n.batches) <= maxRemoved {
 		return
 	}
 
-	at := n.batches[len(n.batches)-1-n.rand.IntN(3)]
-	if len(n.snapshots) > 0 && n.snapshots[len(n.snapshots)-1].Offset > at.offset {
+	removed := 1 + n.rand.IntN(maxRemoved)
+	kept := len(n.batches) - removed
+	firstRemoved := n.batches[kept]
+	if n.snapshotEnd() > firstRemoved.offset {
 		return
 	}
-	for len(n.offsets) > 0 && n.offsets[len(n.offsets)-1] >= at.offset {
-		n.offsets = n.offsets[:len(n.offsets)-1]
-		n.topics = n.topics[:len(n.topics)-1]
-	}
 
-	for n.batches[len(n.batches)-1].offset >= at.offset {
-		n.batches = n.batches[:len(n.batches)-1]
-	}
-	must(n.t, os.Truncate(n.activeSegment(), at.position))
-	n.next = at.offset
+	n.batches = n.batches[:kept]
+	n.topics = slices.DeleteFunc(n.topics, func(topic liveTopic) bool { return topic.offset >= firstRemoved.offset })
+	must(n.t, os.Truncate(n.activeSegment(), firstRemoved.position))
+	n.endOffset = firstRemoved.offset
 	n.elect()
+}
+
+// snapshotEnd returns the end offset of the newest snapshot, or 0 if there is none.
+func (n *liveNode) snapshotEnd() int64 {
+	if len(n.snapshots) == 0 {
+		return 0
+	}
+	return n.snapshots[len(n.snapshots)-1].Offset
+}
+
+// encodeSnapshot returns a snapshot of the current topics.
+func (n *liveNode) encodeSnapshot() []byte {
+	var records []record.Record
+	for _, topic := range n.topics {
+		records = append(records, topic.encode())
+	}
+
+	data := encodeBatch(0, n.epoch, record.ControlAttributes, controlRecord(&metadata.SnapshotHeaderRecord{}))
+	if len(records) > 0 {
+		data = append(data, encodeBatch(1, n.epoch, dataAttributes, records...)...)
+	}
+	footer := controlRecord(&metadata.SnapshotFooterRecord{})
+	footerOffset := int64(1 + len(records))
+	return append(data, encodeBatch(footerOffset, n.epoch, record.ControlAttributes, footer)...)
 }
 
 // writeSnapshot writes a snapshot of the current state and deletes obsolete files.
 func (n *liveNode) writeSnapshot() {
-	if len(n.snapshots) > 0 && n.snapshots[len(n.snapshots)-1].Offset == n.next {
+	if n.snapshotEnd() == n.endOffset {
 		return
 	}
 
-	name := metalog.ParseName(metalog.SnapshotName(n.next, int32(n.epoch)))
-	header := &metadata.SnapshotHeaderRecord{}
-	footer := &metadata.SnapshotFooterRecord{}
-	control := func(body metadata.Control) []record.Record {
-		return []record.Record{{Key: record.ControlKey(body.ControlType()), Value: body.Append(nil, 0)}}
-	}
-
-	batch := func(dst []byte, offset int64, attributes int16, records []record.Record) []byte {
-		b := record.NewBatch(offset, name.Epoch, firstTimestamp)
-		b.Attributes = attributes
-		return record.AppendBatch(dst, b, records)
-	}
-
-	data := batch(nil, 0, record.ControlAttributes, control(header))
-	var records []record.Record
-	for i, topic := range n.topics {
-		rec := metadata.NewTopicRecord()
-		rec.Name = topic
-		rec.TopicId[0] = 2
-		rec.TopicId[14] = byte(i >> 8)
-		rec.TopicId[15] = byte(i)
-		records = append(records, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, rec, 0)})
-	}
-	if len(records) > 0 {
-		data = batch(data, 1, 0, records)
-	}
-
-	data = batch(data, int64(1+len(records)), record.ControlAttributes, control(footer))
-	must(n.t, os.WriteFile(n.path(name.Base+".part"), data, 0o600))
+	name := metalog.ParseName(metalog.SnapshotName(n.endOffset, int32(n.epoch)))
+	must(n.t, os.WriteFile(n.path(name.Base+".part"), n.encodeSnapshot(), 0o600))
 	must(n.t, os.Rename(n.path(name.Base+".part"), n.path(name.Base)))
 	n.snapshots = append(n.snapshots, name)
 	n.deleteObsoleteFiles()
@@ -256,7 +281,7 @@ func (n *liveNode) deleteObsoleteFiles() {
 	}
 
 	for len(n.segments) > 1 && n.segments[1] <= n.snapshots[0].Offset {
-		n.remove(fmt.Sprintf("%020d.log", n.segments[0]))
+		n.remove(metalog.SegmentName(n.segments[0]))
 		n.segments = n.segments[1:]
 	}
 }
@@ -294,7 +319,8 @@ func (n *liveNode) run(stop <-chan struct{}) {
 // TestBackupOfRunningNode takes backups while a node changes its files far more often
 // than a real node does. Each backup must contain a state that the node really had.
 func TestBackupOfRunningNode(t *testing.T) {
-	n := newLiveNode(t, 42)
+	const seed = 42
+	n := newLiveNode(t, seed)
 	stop := make(chan struct{})
 	done := make(chan struct{})
 	go func() {
@@ -305,11 +331,11 @@ func TestBackupOfRunningNode(t *testing.T) {
 	root := os.DirFS(filepath.Dir(n.dir))
 	var retries, gaveUp, snapshots, cuts int
 
-	// Vary the options, so that the backups cover whole logs and different pauses.
 	deadline := time.Now().Add(4 * time.Second)
 	const minRounds = 20
 	rounds := 0
 	for ; time.Now().Before(deadline) || rounds < minRounds; rounds++ {
+		// Vary the options, so that the backups cover whole logs and different pauses.
 		got, err := takeBackup(t, root, metalog.PartitionDir, backup.Options{
 			Whole: rounds%3 == 0,
 			Pause: func(int) {
@@ -336,6 +362,7 @@ func TestBackupOfRunningNode(t *testing.T) {
 	}
 	close(stop)
 	<-done
+
 	t.Logf("%d backups: %d with a snapshot, %d cut within a batch, %d attempts were repeated, %d given up, "+
 		"%d topics, epoch %d",
 		rounds, snapshots, cuts, retries, gaveUp, len(n.topics), n.epoch)
@@ -351,19 +378,16 @@ func TestBackupOfRunningNode(t *testing.T) {
 // and epoch.
 func (n *liveNode) checkBackup(got *openBackup) {
 	n.t.Helper()
-	const pastEndOfLog = 1 << 62
-	img := loadImage(n.t, got.FS, metalog.PartitionDir, pastEndOfLog)
+	img := loadImage(n.t, got.FS, metalog.PartitionDir, image.End)
 	names := img.Topics.Names()
 
 	end := logEnd{offset: got.details.EndOffset, epoch: int64(got.details.LastEpoch)}
 	n.mu.Lock()
-	want, known := n.states[end]
-	want = slices.Clone(want)
+	want, found := n.states[end]
 	n.mu.Unlock()
 
 	slices.Sort(names)
-	slices.Sort(want)
-	if !known {
+	if !found {
 		n.t.Errorf("the backup ends at %+v, where the node's log never ended", end)
 	} else if !slices.Equal(names, want) {
 		n.t.Errorf("topics at %+v = %q, want %q", end, names, want)

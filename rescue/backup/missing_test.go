@@ -14,18 +14,20 @@ import (
 func TestNewestSegmentDeleted(t *testing.T) {
 	fsys, dir := loadNode(t)
 	delete(fsys, path.Join(dir, lastSegment))
-	fsys[path.Join(dir, strings.TrimSuffix(lastSegment, ".log")+".index")] = &fstest.MapFile{Mode: 0o644}
+	index := strings.TrimSuffix(lastSegment, ".log") + ".index"
+	fsys[path.Join(dir, index)] = &fstest.MapFile{Mode: 0o644}
+	const want = "segment is missing"
 
 	_, err := takeBackup(t, fsys, dir, backup.Options{})
-	if !strings.Contains(withDetails(err), "segment is missing") {
-		t.Errorf("got error %v, want a missing segment", err)
+	if message := withDetails(err); !strings.Contains(message, want) {
+		t.Errorf("error = %q, want it to contain %q", message, want)
 	}
 
 	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if warnings := strings.Join(got.details.Warnings, "\n"); !strings.Contains(warnings, "segment is missing") {
-		t.Errorf("got warnings %q, want a missing segment", warnings)
+	if warnings := strings.Join(got.details.Warnings, "\n"); !strings.Contains(warnings, want) {
+		t.Errorf("with UntilDamage: warnings = %q, want them to contain %q", warnings, want)
 	}
 }

@@ -48,10 +48,7 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	if secret := state.Redacted(); secret != "" {
-		return nil, unusablePathError(node.displayPath(node.dir),
-			"pass a node's log directory or a backup archive instead",
-			fmt.Errorf("cannot back up an incident bundle (from 'kraftctl inspect bundle') because its secrets were "+
-				"removed (%s)", secret))
+		return nil, bundleError(node, secret)
 	}
 
 	// quorum-state is read after the log, so that it is at least as recent as the log.
@@ -94,11 +91,20 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 	return &Plan{Details: details, Files: files, node: node, properties: identity.data}, nil
 }
 
+// bundleError returns the error for a log that comes from an incident bundle. secret names
+// a value that the bundle has redacted.
+func bundleError(node *nodeReader, secret string) error {
+	return unusablePathError(node.displayPath(node.dir),
+		"pass a node's log directory or a backup archive instead",
+		fmt.Errorf("cannot back up an incident bundle (from 'kraftctl inspect bundle') because its secrets were "+
+			"removed (%s)", secret))
+}
+
 // nodeIdentity is the meta.properties file of a node.
 type nodeIdentity struct {
 	file       archive.File
-	data       []byte
-	properties metaprops.Properties
+	data       []byte               // the content of file
+	properties metaprops.Properties // the parsed content
 }
 
 // readIdentity reads meta.properties, and fails unless the file identifies the node.
@@ -113,10 +119,7 @@ func readIdentity(node *nodeReader) (*nodeIdentity, error) {
 			errors.New("cannot identify the node because meta.properties is missing"))
 	}
 
-	properties, err := metaprops.Parse(data)
-	if err == nil && (properties.NoNodeID || properties.NoClusterID) {
-		err = errors.New("cannot identify the node because the file has no node ID or no cluster ID")
-	}
+	properties, err := parseIdentity(data)
 	if err != nil {
 		displayPath := node.displayPath(node.sourcePath(metaprops.Name))
 		return nil, unusablePathError(displayPath, "run 'kraftctl inspect verify' for details", err)
@@ -127,6 +130,18 @@ func readIdentity(node *nodeReader) (*nodeIdentity, error) {
 		node.warnf("the cluster ID is unknown; pass --cluster-id to 'kraftctl restore' when you restore this backup")
 	}
 	return &nodeIdentity{file: file, data: data, properties: properties}, nil
+}
+
+// parseIdentity parses a meta.properties file that must have a node ID and a cluster ID.
+func parseIdentity(data []byte) (metaprops.Properties, error) {
+	properties, err := metaprops.Parse(data)
+	if err != nil {
+		return properties, err
+	}
+	if properties.NoNodeID || properties.NoClusterID {
+		return properties, errors.New("cannot identify the node because the file has no node ID or no cluster ID")
+	}
+	return properties, nil
 }
 
 // openStaticFiles opens the small files that do not change while a node runs. It skips
@@ -216,7 +231,8 @@ func openSegments(node *nodeReader, snapshots archive.Files, opts Options) (arch
 }
 
 // readQuorumState returns the quorum-state file and the voters that it lists. If the file
-// is missing or corrupt, it adds a warning and returns no file.
+// is missing or corrupt, it adds a warning and files is empty. Otherwise, files has exactly
+// one element.
 func readQuorumState(node *nodeReader) (files archive.Files, voters []int32, err error) {
 	file, data, err := node.readSmallFile(quorumStateName)
 	if err != nil {

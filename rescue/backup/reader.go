@@ -53,6 +53,7 @@ func (r *nodeReader) openLog() error {
 	}
 
 	if len(log.Segments) == 0 && len(log.Snapshots) == 0 {
+		// Other files, such as indexes, can show that the segments were deleted.
 		if missing := verify.FindMissingSegments(log, 0); missing != nil {
 			return corruptLogError(missing, noOffset)
 		}
@@ -138,12 +139,13 @@ func (r *nodeReader) readSmallFile(name string) (archive.File, []byte, error) {
 
 	file, err := r.open(name)
 	if isChanged(err) {
-		return archive.File{}, nil, nil
+		return archive.File{}, nil, nil // the file does not exist
 	}
 	if err != nil {
 		return archive.File{}, nil, err
 	}
 
+	// Read one byte more than the limit to detect a file that exceeds it.
 	data, err := io.ReadAll(io.NewSectionReader(file.R, 0, maxSmallFileSize+1))
 	if err != nil {
 		return archive.File{}, nil, fmt.Errorf("%s: %w", r.displayPath(sourcePath), err)
@@ -160,7 +162,8 @@ func (r *nodeReader) readSmallFile(name string) (archive.File, []byte, error) {
 // findCorruption verifies an open file. If the file is corrupt, it returns the message of
 // the first problem that is not tolerable.
 func (r *nodeReader) findCorruption(file archive.File) (message string, isCorrupt bool, err error) {
-	report, err := verify.SingleFile(archive.Files{file}.FS(), file.Name, r.log.Path(path.Base(file.Name)))
+	displayPath := r.log.Path(path.Base(file.Name))
+	report, err := verify.SingleFile(archive.Files{file}.FS(), file.Name, displayPath)
 	if err != nil {
 		return "", false, err
 	}

@@ -31,11 +31,7 @@ type trimmedLog struct {
 // if the log is corrupt, unless opts.UntilDamage is set and a valid part exists. An
 // incomplete last batch does not count as corruption.
 func trimToValidLog(node *nodeReader, snapshots, segments archive.Files, opts Options) (*trimmedLog, error) {
-	// The presence of leader-epoch-checkpoint marks the log as that of a working node,
-	// whose last segment may end in the middle of a batch.
-	marker := archive.Files{{Name: epochCheckpointName, Content: source.Bytes(nil, time.Time{})}}
-	files := slices.Concat(snapshots, segments, marker)
-	log, err := metalog.OpenLog(files.FS(), metalog.PartitionDir, node.log.Path(""))
+	log, err := openAsLog(node, snapshots, segments)
 	if err != nil {
 		return nil, err
 	}
@@ -45,28 +41,14 @@ func trimToValidLog(node *nodeReader, snapshots, segments archive.Files, opts Op
 	}
 	extent := extents[0]
 
-	validEnd := noOffset
-	if extent.Prefix != nil {
-		validEnd = extent.End
-	}
-	damage := extent.Damage
-	if damage == nil {
-		damage = findLeadingGap(log, max(validEnd, 0))
-	}
-	if damage != nil && (validEnd < 0 || !opts.UntilDamage) {
-		return nil, corruptLogError(damage, validEnd)
-	}
-
-	isTruncated := extent.Prefix != nil && extent.Prefix.Truncated
-	if damage == nil && !isTruncated {
-		if err := checkMissingSegments(node, extent.End, opts); err != nil {
-			return nil, err
-		}
+	damage := findDamage(log, extent)
+	if err := checkUsable(node, extent, damage, opts); err != nil {
+		return nil, err
 	}
 
 	trimmed := &trimmedLog{extent: extent}
 	if extent.Prefix == nil {
-		return trimmed, nil
+		return trimmed, nil // no valid records
 	}
 
 	trimmed.segments = trimSegments(segments, extent)
@@ -81,6 +63,49 @@ func trimToValidLog(node *nodeReader, snapshots, segments archive.Files, opts Op
 		trimmed.cut = &Cut{Reason: Unfinished, Bytes: omittedBytes, Message: "the last batch was still being written"}
 	}
 	return trimmed, nil
+}
+
+// openAsLog returns the metadata log that consists of the given open files.
+func openAsLog(node *nodeReader, snapshots, segments archive.Files) (*metalog.Log, error) {
+	// The presence of leader-epoch-checkpoint marks the log as that of a working node,
+	// whose last segment may end in the middle of a batch.
+	marker := archive.Files{{Name: epochCheckpointName, Content: source.Bytes(nil, time.Time{})}}
+	files := slices.Concat(snapshots, segments, marker)
+	return metalog.OpenLog(files.FS(), metalog.PartitionDir, node.log.Path(""))
+}
+
+// findDamage returns the corruption or the gap that limits log to its valid part, extent.
+// It returns nil if there is neither.
+func findDamage(log *metalog.Log, extent *copies.Copy) *metalog.Damage {
+	if extent.Damage != nil {
+		return extent.Damage
+	}
+	if extent.Prefix == nil {
+		return findLeadingGap(log, 0) // no valid records
+	}
+	return findLeadingGap(log, extent.End)
+}
+
+// checkUsable returns an error if opts does not allow a backup of extent, the valid part
+// of a log. damage is the result of findDamage.
+func checkUsable(node *nodeReader, extent *copies.Copy, damage *metalog.Damage, opts Options) error {
+	hasValidRecords := extent.Prefix != nil
+	if damage != nil {
+		if !hasValidRecords {
+			return corruptLogError(damage, noOffset)
+		}
+		if !opts.UntilDamage {
+			return corruptLogError(damage, extent.End)
+		}
+		return nil
+	}
+
+	// If the last batch is incomplete, the node was still writing to this segment, so no
+	// later segment can be missing.
+	if hasValidRecords && extent.Prefix.Truncated {
+		return nil
+	}
+	return checkMissingSegments(node, extent.End, opts)
 }
 
 // findLeadingGap returns the gap between validEnd, the end offset of the valid records,
