@@ -20,7 +20,7 @@ type blankHidingFS struct {
 	fsx.FS
 }
 
-// ReadFile implements [fsx.FS].
+// ReadFile implements [fsx.FS]. It returns [fs.ErrNotExist] for a blank meta.properties.
 func (f blankHidingFS) ReadFile(name string) ([]byte, error) {
 	data, err := f.FS.ReadFile(name)
 	if err == nil && filepath.Base(name) == metaprops.Name && isBlank(data) {
@@ -29,7 +29,7 @@ func (f blankHidingFS) ReadFile(name string) ([]byte, error) {
 	return data, err
 }
 
-// Stat implements [fsx.FS].
+// Stat implements [fsx.FS]. It returns [fs.ErrNotExist] for a blank meta.properties.
 func (f blankHidingFS) Stat(name string) (fs.FileInfo, error) {
 	if filepath.Base(name) == metaprops.Name {
 		if _, err := f.ReadFile(name); errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +50,7 @@ func removeBlankProperties(fsys fsx.FS, dirs []stage.Work) error {
 		name := metaprops.FileIn(work.Dir)
 		data, err := fsys.ReadFile(name)
 		if err != nil || !isBlank(data) {
-			continue
+			continue // A missing or unreadable file is not known to be blank.
 		}
 		if err := fsys.Remove(name); err != nil {
 			return err

@@ -41,12 +41,16 @@ func (p *Plan) bootstrapsFromSnapshot() bool {
 func (p *Plan) checkpointFiles(dir string) []stage.File {
 	isMetadataDir := dir == p.Node.MetadataLogDir
 	if p.bootstrapsFromSnapshot() {
+		// One snapshot holds both the voters and the bootstrap records. Only a controller
+		// needs it.
 		if isMetadataDir && p.Node.IsController() {
 			return []stage.File{p.initialSnapshot(p.Records)}
 		}
 		return nil
 	}
 
+	// Otherwise, every directory gets the bootstrap records in bootstrap.checkpoint, which
+	// has no timestamp and no quorum records. The snapshot is needed only for the voters.
 	bootstrap := p.encodeSnapshot(0, nil, p.Records)
 	files := []stage.File{replacingFile(metalog.BootstrapName, regularFileMode, bootstrap)}
 	if isMetadataDir && p.Voters != nil {
@@ -64,7 +68,8 @@ func (p *Plan) initialSnapshot(records []metadata.Record) stage.File {
 
 // encodeSnapshot returns the contents of a checkpoint file: batches of epoch 0 with offsets
 // starting at 0. lastTimestamp is the time of the last log record that the snapshot
-// contains, in Unix milliseconds.
+// contains, in Unix milliseconds. The control records are in the first batch, after the
+// header.
 //
 // Source: org.apache.kafka.snapshot.RecordsSnapshotWriter.
 func (p *Plan) encodeSnapshot(lastTimestamp int64, control []metadata.Control, records []metadata.Record) []byte {
@@ -110,9 +115,10 @@ func newVotersRecord(voters []Voter, listener string) *metadata.VotersRecord {
 	ids = java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
 	ids = java.HashOrder(ids, java.IntHash, java.CopyBuckets(len(ids)))
 
+	const maxKRaftVersion = 1
 	votersRecord := &metadata.VotersRecord{}
 	for _, id := range ids {
-		voter, _ := findVoter(voters, id)
+		voter, _ := findVoter(voters, id) // Every ID comes from voters.
 		endpoint := metadata.VoterEndpoint{
 			Name: strings.ToUpper(listener),
 			Host: voter.Host,
@@ -122,7 +128,7 @@ func newVotersRecord(voters []Voter, listener string) *metadata.VotersRecord {
 			VoterId:             voter.ID,
 			VoterDirectoryId:    voter.Directory,
 			Endpoints:           []metadata.VoterEndpoint{endpoint},
-			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion},
 		})
 	}
 	return votersRecord

@@ -54,6 +54,7 @@ func (p *Plan) scanByFileName() (directoryScan, error) {
 	return scan, nil
 }
 
+// hasMetaProperties reports whether dir is a directory with an entry named meta.properties.
 func hasMetaProperties(fsys fsx.FS, dir string) bool {
 	info, err := fsys.Stat(dir)
 	if err != nil || !info.IsDir() {
@@ -103,6 +104,8 @@ func (p *Plan) scanByProperties() (directoryScan, error) {
 	return scan, nil
 }
 
+// alreadyFormattedError returns the conflict for a formatted directory without
+// --ignore-formatted.
 func alreadyFormattedError(dir string) error {
 	const hint = "run 'kraftctl info' to see the directory's cluster ID and node ID, or 'kraftctl ensure' to " +
 		"format only unformatted directories"
@@ -118,7 +121,7 @@ func (r *Request) checkPaths() error {
 			"metadata.log.dir is empty; Kafka would write to its working directory and to the root directory")
 	}
 	if r.Exact {
-		return nil
+		return nil // Kafka's tool does not make the following checks.
 	}
 
 	if err := r.checkDuplicateDirs(); err != nil {
@@ -149,7 +152,7 @@ func (r *Request) checkNestedDirs() error {
 	}
 
 	for _, dir := range sortedDirectories(r.Node) {
-		for parent := fsx.Parent(dir); parent != "." && parent != fsx.Parent(parent); parent = fsx.Parent(parent) {
+		for _, parent := range ancestors(dir) {
 			if outer, found := r.findSameDir(r.Node.LogDirs, parent); found {
 				return r.configErrorf("log.dirs", "change the paths so that no log directory is inside another",
 					"log directory %s is inside log directory %s, so the broker would fail to start", dir, outer)
@@ -159,15 +162,31 @@ func (r *Request) checkNestedDirs() error {
 	return nil
 }
 
+// ancestors returns the directories that contain dir, innermost first. It omits the root
+// directory and ".".
+func ancestors(dir string) []string {
+	var dirs []string
+	for parent := fsx.Parent(dir); parent != "."; parent = fsx.Parent(parent) {
+		if parent == fsx.Parent(parent) {
+			break // The root directory is its own parent.
+		}
+		dirs = append(dirs, parent)
+	}
+	return dirs
+}
+
 // checkOutsideOtherNodes rejects a new directory inside another node's log directory,
 // because that broker would no longer start.
 func (r *Request) checkOutsideOtherNodes(dir string) error {
 	outer, breaksBroker, found := metaprops.EnclosingLogDir(r.Node.Disk, dir)
-	if !found || !breaksBroker || r.Exact {
+	if !found || !breaksBroker {
 		return nil
 	}
+	if r.Exact {
+		return nil // Kafka's tool does not make this check.
+	}
 	if _, isOwn := r.findSameDir(sortedDirectories(r.Node), outer); isOwn {
-		return nil
+		return nil // checkNestedDirs covers the directories of this node.
 	}
 	return conflictErrorf("choose a directory outside the other node's log directory",
 		"%s is inside %s, which is another node's log directory; that broker would fail to start", dir, outer)

@@ -13,7 +13,7 @@ import (
 )
 
 // TestDirectoryLayouts verifies that NewPlan and Ensure both reject directories that a
-// node cannot start on. In the table, "@" stands for a temporary directory.
+// node cannot start on. In the table, $ROOT stands for a temporary directory.
 func TestDirectoryLayouts(t *testing.T) {
 	const controller = "process.roles=controller\nnode.id=1\n" +
 		"controller.quorum.voters=1@localhost:9093\n" +
@@ -26,54 +26,55 @@ func TestDirectoryLayouts(t *testing.T) {
 	}{
 		"side by side": {
 			config: staticConfig,
-			dirs:   "@/a,@/b",
+			dirs:   "$ROOT/a,$ROOT/b",
 		},
 		"named twice": {
 			config: staticConfig,
-			dirs:   "@/a,@/a/",
-			want:   "log.dirs lists the same directory twice: @/a and @/a/",
+			dirs:   "$ROOT/a,$ROOT/a/",
+			want:   "log.dirs lists the same directory twice: $ROOT/a and $ROOT/a/",
 		},
 		"a link to the other": {
 			config: staticConfig,
-			dirs:   "@/real,@/link",
+			dirs:   "$ROOT/real,$ROOT/link",
 			want:   "log.dirs lists the same directory twice",
 		},
 		"inside another": {
 			config: staticConfig,
-			dirs:   "@/a,@/a/b/c",
-			want:   "log directory @/a/b/c is inside log directory @/a",
+			dirs:   "$ROOT/a,$ROOT/a/b/c",
+			want:   "log directory $ROOT/a/b/c is inside log directory $ROOT/a",
 		},
 		"inside a link to another": {
 			config: staticConfig,
-			dirs:   "@/real,@/link/b",
-			want:   "log directory @/link/b is inside log directory @/real",
+			dirs:   "$ROOT/real,$ROOT/link/b",
+			want:   "log directory $ROOT/link/b is inside log directory $ROOT/real",
 		},
 		"metadata inside": {
-			config: staticConfig + "metadata.log.dir=@/a/m\n",
-			dirs:   "@/a",
-			want:   "log directory @/a/m is inside log directory @/a",
+			config: staticConfig + "metadata.log.dir=$ROOT/a/m\n",
+			dirs:   "$ROOT/a",
+			want:   "log directory $ROOT/a/m is inside log directory $ROOT/a",
 		},
-		"metadata around": {
-			config: staticConfig + "metadata.log.dir=@/m\n",
-			dirs:   "@/m/a",
+		"inside the metadata directory": {
+			config: staticConfig + "metadata.log.dir=$ROOT/m\n",
+			dirs:   "$ROOT/m/a",
 		},
 		"metadata with a slash": {
-			config: staticConfig + "metadata.log.dir=@/a/\n",
-			dirs:   "@/a",
+			config: staticConfig + "metadata.log.dir=$ROOT/a/\n",
+			dirs:   "$ROOT/a",
 		},
-		"a controller alone": {
+		"nested on a controller-only node": {
 			config: controller,
-			dirs:   "@/a,@/a/b",
+			dirs:   "$ROOT/a,$ROOT/a/b",
 		},
 		"inside the directory of another node": {
 			config: staticConfig,
-			dirs:   "@/other/a",
-			want:   "@/other/a is inside @/other, which is another node's log directory",
+			dirs:   "$ROOT/other/a",
+			want:   "$ROOT/other/a is inside $ROOT/other, which is another node's log directory",
 		},
 	}
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
+			// $ROOT/link points to $ROOT/real, and $ROOT/other belongs to another node.
 			root := t.TempDir()
 			makeDir(t, root+"/real")
 			makeDir(t, root+"/other")
@@ -82,23 +83,28 @@ func TestDirectoryLayouts(t *testing.T) {
 				t.Skipf("cannot create a symbolic link: %v", err)
 			}
 
-			expand := func(s string) string { return strings.ReplaceAll(s, "@", root) }
-			r := release.Newest()
-			config := strings.ReplaceAll(test.config, "dir=@", "dir="+root)
-			req := newRequest(t, r, config, strings.Split(expand(test.dirs), ",")...)
+			expand := func(s string) string { return strings.ReplaceAll(s, "$ROOT", root) }
+			logDirs := strings.Split(expand(test.dirs), ",")
+			req := newRequest(t, release.Newest(), expand(test.config), logDirs...)
+
 			_, err := format.NewPlan(seeded(req))
 			_, ensureErr := format.Ensure(seeded(req))
 
 			if test.want == "" {
-				if err != nil || ensureErr != nil {
-					t.Errorf("NewPlan error = %v, Ensure error = %v; want none", err, ensureErr)
+				if err != nil {
+					t.Errorf("NewPlan error = %v, want none", err)
+				}
+				if ensureErr != nil {
+					t.Errorf("Ensure error = %v, want none", ensureErr)
 				}
 				return
 			}
 
-			want := expand(test.want)
-			if _, ok := errors.AsType[*fault.Error](err); !ok || !strings.Contains(err.Error(), want) {
-				t.Fatalf("NewPlan error = %v, want one that contains %q", err, want)
+			if _, ok := errors.AsType[*fault.Error](err); !ok {
+				t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
+			}
+			if want := expand(test.want); !strings.Contains(err.Error(), want) {
+				t.Errorf("NewPlan error = %v, want one that contains %q", err, want)
 			}
 			if ensureErr == nil || ensureErr.Error() != err.Error() {
 				t.Errorf("Ensure error = %v, want %v", ensureErr, err)

@@ -75,7 +75,7 @@ func (a *Assessment) inState(state DirectoryState) []Directory {
 func Ensure(req Request) (*Assessment, error) {
 	plan := newEmptyPlan(req)
 	plan.IgnoreFormatted = true
-	plan.Node.Disk = blankHidingFS{req.Node.Disk}
+	plan.Node.Disk = blankHidingFS{FS: req.Node.Disk}
 
 	clusterID, err := plan.normalizedClusterID()
 	if err != nil {
@@ -86,10 +86,14 @@ func Ensure(req Request) (*Assessment, error) {
 	}
 
 	assessment := &Assessment{Directories: plan.assessDirectories(clusterID)}
-	if len(assessment.Conflicts()) > 0 || len(assessment.inState(StateUnformatted)) == 0 {
+	needsFormatting := len(assessment.inState(StateUnformatted)) > 0
+	if !needsFormatting || len(assessment.Conflicts()) > 0 {
 		return assessment, nil
 	}
-	if err := assessment.checkLocks(req.Node.Disk); err != nil {
+
+	// A running node matters only if something must be written. Its directories become
+	// conflicts.
+	if err := assessment.markLockedDirectories(req.Node.Disk); err != nil {
 		return assessment, err
 	}
 	if len(assessment.Conflicts()) > 0 {
@@ -143,9 +147,12 @@ const secondBootstrapReason = "the metadata log directory is empty, but the node
 
 // wouldBootstrapQuorum reports whether formatting dir would start a new quorum.
 func (r *Request) wouldBootstrapQuorum(dir Directory) bool {
-	if dir.Path != r.Node.MetadataLogDir || dir.State != StateUnformatted || !r.hasInitialVoters() {
+	isNewMetadataDir := dir.Path == r.Node.MetadataLogDir && dir.State == StateUnformatted
+	if !isNewMetadataDir || !r.hasInitialVoters() {
 		return false
 	}
+
+	// A directory that has lost only its meta.properties keeps its log and its quorum.
 	local, err := loadLocalMetadata(r.Node.Disk, dir.Path, skipPartitions)
 	return err == nil && !local.hasRecords
 }
@@ -167,6 +174,8 @@ func (r *Request) assessFormatted(loaded metaprops.Directory, clusterID, mismatc
 	case mismatch != "":
 		dir.Reason = "the directory " + mismatch
 		dir.Hint = "mount the correct disk, or correct the path in log.dirs"
+
+		// If the cluster ID or the node ID differs, the request may be wrong too.
 		if properties.DescribeMismatch(clusterID, r.Node.NodeID) != "" {
 			dir.Hint = "mount the correct disk, or correct --cluster-id, node.id or log.dirs; " +
 				"'kraftctl info -c FILE' shows the IDs on disk"
@@ -198,6 +207,8 @@ func assessEmpty(fsys fsx.FS, path string) Directory {
 
 // assessUnreadable classifies a directory whose meta.properties cannot be read or parsed.
 func (r *Request) assessUnreadable(loaded metaprops.Directory) Directory {
+	// Since Kafka 3.7, a broker can start without a failed disk, except for the disk of the
+	// metadata log.
 	isOptional := loaded.Path != r.Node.MetadataLogDir && r.hasBehavior(release.DirectoryIDs)
 	if isOptional && isDiskFailure(loaded.Err) {
 		return Directory{Path: loaded.Path, State: StateFailed, Reason: loaded.Err.Error()}
@@ -232,15 +243,18 @@ func isDiskFailure(err error) bool {
 	return ok && !errors.Is(err, fs.ErrPermission) && !slices.Contains(otherCauses, errno)
 }
 
-// checkLocks marks the directories of a running node as conflicts. A lock held by another
-// kraftctl process is temporary, so it is returned as a [*fsx.LockedError] instead.
-func (a *Assessment) checkLocks(fsys fsx.FS) error {
+// markLockedDirectories marks the directories of a running node as conflicts. A lock held
+// by another kraftctl process is temporary, so it is returned as a [*fsx.LockedError]
+// instead.
+func (a *Assessment) markLockedDirectories(fsys fsx.FS) error {
 	for i := range a.Directories {
 		dir := &a.Directories[i]
 		if dir.State == StateFailed {
 			continue
 		}
 
+		// LockDir excludes other kraftctl processes. Its other errors are ignored, because
+		// the directory may not exist yet.
 		dirLock, err := fsys.LockDir(dir.Path)
 		if _, isLocked := errors.AsType[*fsx.LockedError](err); isLocked {
 			return err
@@ -249,13 +263,24 @@ func (a *Assessment) checkLocks(fsys fsx.FS) error {
 			defer dirLock.Close() // Hold the lock until all directories are checked.
 		}
 
-		nodeLock, err := fsys.LockNode(dir.Path)
-		if err == nil {
-			_ = nodeLock.Close() // The lock was acquired only as a probe.
-		} else if !errors.Is(err, fs.ErrNotExist) {
+		if err := checkNodeStopped(fsys, dir.Path); err != nil {
 			dir.State = StateConflict
 			dir.Reason = err.Error()
 		}
 	}
+	return nil
+}
+
+// checkNodeStopped returns an error if Kafka's lock on dir cannot be acquired, which is the
+// case while a node is running. It does not keep the lock.
+func checkNodeStopped(fsys fsx.FS, dir string) error {
+	lock, err := fsys.LockNode(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_ = lock.Close() // Acquiring the lock has already answered the question.
 	return nil
 }

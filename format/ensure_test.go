@@ -22,36 +22,36 @@ func ensureRequest(t *testing.T, r release.Release, root string) format.Request 
 // mustEnsure returns the assessment for req.
 func mustEnsure(t *testing.T, req format.Request) *format.Assessment {
 	t.Helper()
-	a, err := format.Ensure(seeded(req))
+	assessment, err := format.Ensure(seeded(req))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return a
+	return assessment
 }
 
 // plansOnly reports whether the assessment plans to format dir and no other directory.
-func plansOnly(a *format.Assessment, dir string) bool {
-	return a.Plan != nil && len(a.Plan.Directories) == 1 && a.Plan.Directories[0].Dir == dir
+func plansOnly(assessment *format.Assessment, dir string) bool {
+	return assessment.Plan != nil && len(assessment.Plan.Directories) == 1 && assessment.Plan.Directories[0].Dir == dir
 }
 
 // checkNothingToDo verifies that the assessment has no plan and no conflicts.
-func checkNothingToDo(t *testing.T, a *format.Assessment) {
+func checkNothingToDo(t *testing.T, assessment *format.Assessment) {
 	t.Helper()
-	if a.Plan != nil {
-		t.Errorf("Ensure() of a formatted node: plan = %+v, want none", a.Plan)
+	if assessment.Plan != nil {
+		t.Errorf("Ensure() of a formatted node: plan = %+v, want none", assessment.Plan)
 	}
-	if conflicts := a.Conflicts(); len(conflicts) != 0 {
+	if conflicts := assessment.Conflicts(); len(conflicts) != 0 {
 		t.Errorf("Ensure() of a formatted node: conflicts = %+v, want none", conflicts)
 	}
 }
 
 // requireOneConflict stops the test unless the assessment has one conflict and no plan.
-func requireOneConflict(t *testing.T, a *format.Assessment) {
+func requireOneConflict(t *testing.T, assessment *format.Assessment) {
 	t.Helper()
-	if a.Plan != nil {
-		t.Fatalf("Ensure() plan = %+v, want none", a.Plan)
+	if assessment.Plan != nil {
+		t.Fatalf("Ensure() plan = %+v, want none", assessment.Plan)
 	}
-	if conflicts := a.Conflicts(); len(conflicts) != 1 {
+	if conflicts := assessment.Conflicts(); len(conflicts) != 1 {
 		t.Fatalf("Ensure() conflicts = %+v, want exactly one", conflicts)
 	}
 }
@@ -71,14 +71,15 @@ func TestEnsureOnEveryRelease(t *testing.T) {
 		t.Run(r.String(), func(t *testing.T) {
 			root := t.TempDir()
 			req := ensureRequest(t, r, root)
-			if r < release.V3_7 {
-				req.Node.Roles.Broker = r >= release.V3_4
+			if r < release.V3_4 {
+				req.Node.Roles.Broker = false // covers a controller-only node
 			}
-			a := mustEnsure(t, req)
-			if a.Plan == nil || len(a.Plan.Directories) != 2 {
-				t.Fatalf("Kafka %s: Ensure() = %+v, want a plan for 2 directories", r, a)
+
+			assessment := mustEnsure(t, req)
+			if assessment.Plan == nil || len(assessment.Plan.Directories) != 2 {
+				t.Fatalf("Ensure() = %+v, want a plan for 2 directories", assessment)
 			}
-			mustApply(t, a.Plan)
+			mustApply(t, assessment.Plan)
 			checkNothingToDo(t, mustEnsure(t, req))
 
 			if err := os.RemoveAll(root + "/b"); err != nil {
@@ -86,47 +87,46 @@ func TestEnsureOnEveryRelease(t *testing.T) {
 			}
 			after := mustEnsure(t, req)
 			if !plansOnly(after, root+"/b") {
-				t.Errorf("%s: Ensure() after removing b = %+v, want a plan for b", r, after)
+				t.Errorf("Ensure() after removing b = %+v, want a plan for b", after)
 			}
 		})
 	}
 }
 
 func TestEnsureConflicts(t *testing.T) {
-	write := func(content string) func(t *testing.T, dir string) {
+	// writeProperties returns a function that creates a directory with this meta.properties.
+	writeProperties := func(content string) func(t *testing.T, dir string) {
 		return func(t *testing.T, dir string) {
-			if err := os.MkdirAll(dir, 0o755); err != nil {
-				t.Fatal(err)
-			}
+			makeDir(t, dir)
 			if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 
-	v1 := "version=1\nnode.id=1\ncluster.id=" + testCluster + "\n"
+	validProperties := "version=1\nnode.id=1\ncluster.id=" + testCluster + "\n"
 	tests := map[string]struct {
 		prepare func(t *testing.T, dir string)
 		want    string
 	}{
 		"another cluster": {
-			prepare: write("version=1\nnode.id=1\ncluster.id=" + otherID + "\n"),
+			prepare: writeProperties("version=1\nnode.id=1\ncluster.id=" + otherID + "\n"),
 			want:    "belongs to cluster " + otherID,
 		},
 		"another node": {
-			prepare: write("version=1\nnode.id=2\ncluster.id=" + testCluster + "\n"),
+			prepare: writeProperties("version=1\nnode.id=2\ncluster.id=" + testCluster + "\n"),
 			want:    "belongs to node 2",
 		},
 		"ZooKeeper": {
-			prepare: write("version=0\nbroker.id=1\n"),
+			prepare: writeProperties("version=0\nbroker.id=1\n"),
 			want:    "ZooKeeper",
 		},
 		"garbage": {
-			prepare: write("version=x\n"),
+			prepare: writeProperties("version=x\n"),
 			want:    "cannot read meta.properties",
 		},
 		"reserved ID": {
-			prepare: write(v1 + "directory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"),
+			prepare: writeProperties(validProperties + "directory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"),
 			want:    "reserved by Kafka",
 		},
 		"log directory is a file": {
@@ -143,9 +143,9 @@ func TestEnsureConflicts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			test.prepare(t, root+"/b")
-			a := mustEnsure(t, ensureRequest(t, release.Newest(), root))
-			requireOneConflict(t, a)
-			if got := a.Conflicts()[0].Reason; !strings.Contains(got, test.want) {
+			assessment := mustEnsure(t, ensureRequest(t, release.Newest(), root))
+			requireOneConflict(t, assessment)
+			if got := assessment.Conflicts()[0].Reason; !strings.Contains(got, test.want) {
 				t.Errorf("conflict reason = %q, want it to contain %q", got, test.want)
 			}
 			if _, err := os.Stat(root + "/a"); err == nil {
@@ -169,7 +169,7 @@ func makeDir(t *testing.T, path string) {
 	}
 }
 
-func TestEnsureFindsCopies(t *testing.T) {
+func TestEnsureRejectsCopiedDirectory(t *testing.T) {
 	root := t.TempDir()
 	req := ensureRequest(t, release.Newest(), root)
 	mustApply(t, mustEnsure(t, req).Plan)
@@ -181,10 +181,10 @@ func TestEnsureFindsCopies(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	a := mustEnsure(t, req)
+	assessment := mustEnsure(t, req)
 	const want = "one directory is a copy of the other"
-	requireOneConflict(t, a)
-	if got := a.Conflicts()[0].Reason; !strings.Contains(got, want) {
+	requireOneConflict(t, assessment)
+	if got := assessment.Conflicts()[0].Reason; !strings.Contains(got, want) {
 		t.Errorf("conflict reason = %q, want it to contain %q", got, want)
 	}
 }
@@ -214,32 +214,32 @@ func TestEnsureWithoutAFailedDisk(t *testing.T) {
 			}
 			mustApply(t, mustEnsure(t, req).Plan)
 
+			// Directory a holds the metadata log, b is formatted, and c needs formatting.
 			if err := os.RemoveAll(root + "/c"); err != nil {
 				t.Fatal(err)
 			}
 
-			for _, failed := range []string{"/a", "/b"} {
-				req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: root + failed}
-				a, err := format.Ensure(seeded(req))
-				if err != nil {
-					t.Fatal(err)
+			t.Run("metadata disk", func(t *testing.T) {
+				req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: root + "/a"}
+				requireOneConflict(t, mustEnsure(t, req))
+			})
+
+			t.Run("data disk", func(t *testing.T) {
+				req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: root + "/b"}
+				assessment := mustEnsure(t, req)
+				if r < release.V3_7 {
+					requireOneConflict(t, assessment)
+					return
 				}
 
-				holdsMetadataLog := failed == "/a"
-				if holdsMetadataLog || r < release.V3_7 {
-					t.Logf("failed disk %s must be a conflict", failed)
-					requireOneConflict(t, a)
-					continue
-				}
-
-				if !plansOnly(a, root+"/c") {
-					t.Errorf("failed disk %s: plan = %+v, want a plan only for c", failed, a.Plan)
+				if !plansOnly(assessment, root+"/c") {
+					t.Errorf("plan = %+v, want a plan only for c", assessment.Plan)
 				}
 				const indexOfB = 1
-				if got := a.Directories[indexOfB].State; got != format.StateFailed {
-					t.Errorf("failed disk %s: state = %v, want %v", failed, got, format.StateFailed)
+				if got := assessment.Directories[indexOfB].State; got != format.StateFailed {
+					t.Errorf("state of b = %v, want %v", got, format.StateFailed)
 				}
-			}
+			})
 		})
 	}
 }
@@ -256,19 +256,20 @@ func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	if err := os.RemoveAll(root + "/m"); err != nil {
 		t.Fatal(err)
 	}
-	a := mustEnsure(t, req)
-	requireOneConflict(t, a)
-	if got := a.Conflicts()[0].Path; got != root+"/m" {
+	assessment := mustEnsure(t, req)
+	requireOneConflict(t, assessment)
+	if got := assessment.Conflicts()[0].Path; got != root+"/m" {
 		t.Fatalf("conflict in %s, want the metadata directory %s", got, root+"/m")
 	}
 
+	// The node may join the existing quorum instead.
 	req.Standalone = false
 	req.NoInitialControllers = true
-	a = mustEnsure(t, req)
-	if a.Plan == nil {
+	assessment = mustEnsure(t, req)
+	if assessment.Plan == nil {
 		t.Error("Ensure() with --no-initial-controllers returned no plan, want one")
 	}
-	if conflicts := a.Conflicts(); len(conflicts) != 0 {
+	if conflicts := assessment.Conflicts(); len(conflicts) != 0 {
 		t.Errorf("Ensure() with --no-initial-controllers: conflicts = %+v, want none", conflicts)
 	}
 }
@@ -310,12 +311,12 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 	t.Helper()
 	req.Node.Disk = state
-	a := mustEnsure(t, req)
-	if conflicts := a.Conflicts(); len(conflicts) > 0 {
+	assessment := mustEnsure(t, req)
+	if conflicts := assessment.Conflicts(); len(conflicts) > 0 {
 		t.Fatalf("Ensure() after a power failure: conflicts = %+v, want none", conflicts)
 	}
-	if a.Plan != nil {
-		if err := a.Plan.Apply(t.Context(), state); err != nil {
+	if assessment.Plan != nil {
+		if err := assessment.Plan.Apply(t.Context(), state); err != nil {
 			t.Fatal(err)
 		}
 	}

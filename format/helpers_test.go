@@ -1,8 +1,11 @@
 package format_test
 
 import (
+	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,9 +20,10 @@ import (
 
 const (
 	testCluster = "XcZZOzUqS4yHOjhMQB6JLQ"
-	otherID     = "5Yo6mVvXSSqLYK0Kv6Ppbg"
+	otherID     = "5Yo6mVvXSSqLYK0Kv6Ppbg" // the ID of another cluster
 )
 
+// staticConfig configures a combined node with a static quorum, except for log.dirs.
 const staticConfig = `process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@localhost:9093
@@ -27,6 +31,7 @@ listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093
 controller.listener.names=CONTROLLER
 `
 
+// dynamicConfig is like staticConfig, but for a dynamic quorum.
 const dynamicConfig = `process.roles=broker,controller
 node.id=1
 controller.quorum.bootstrap.servers=localhost:9093
@@ -62,11 +67,14 @@ func seeded(req format.Request) format.Request {
 func mustReject(t *testing.T, req format.Request) *fault.Error {
 	t.Helper()
 	_, err := format.NewPlan(seeded(req))
-	var refused *fault.Error
-	if !errors.As(err, &refused) || refused.Code == fault.Failure {
-		t.Fatalf("NewPlan error = %v; want a refusal", err)
+	faultErr, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
 	}
-	return refused
+	if faultErr.Code == fault.Failure {
+		t.Fatalf("NewPlan error %q is a general failure, want a usage error or a conflict", err)
+	}
+	return faultErr
 }
 
 // mustPlan returns the plan for req.
@@ -77,4 +85,29 @@ func mustPlan(t *testing.T, req format.Request) *format.Plan {
 		t.Fatal(err)
 	}
 	return plan
+}
+
+// readRuns decodes the recorded runs of a Kafka tool from a gzipped JSON Lines file.
+func readRuns[Run any](t *testing.T, name string) []Run {
+	t.Helper()
+	file, err := os.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	unzipped, err := gzip.NewReader(file)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+
+	var runs []Run
+	decoder := json.NewDecoder(unzipped)
+	for decoder.More() {
+		var run Run
+		if err := decoder.Decode(&run); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		runs = append(runs, run)
+	}
+	return runs
 }

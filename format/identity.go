@@ -32,7 +32,7 @@ type directoryIdentity struct {
 // partitions that cannot be shown to belong to this node.
 func (r *Request) recoverIdentity(dir string) (directoryIdentity, error) {
 	if r.Exact {
-		return directoryIdentity{}, nil
+		return directoryIdentity{}, nil // Kafka's tool does not recover identities.
 	}
 
 	// A missing directory has no partitions, and Apply reports any other error.
@@ -70,8 +70,8 @@ func (r *Request) recoverIdentity(dir string) (directoryIdentity, error) {
 type replayScope int
 
 const (
-	allRecords     replayScope = iota
-	skipPartitions             // faster, for callers that do not need replica assignments
+	allRecords     replayScope = iota // includes the replica assignments
+	skipPartitions                    // faster, for callers that do not need replica assignments
 )
 
 // localMetadata is the cluster state according to a node's own copy of the metadata log.
@@ -165,7 +165,7 @@ func (m *localMetadata) identifyByPartitions(
 		if topic == nil {
 			continue
 		}
-		partition, _ := topic.Partition(onDisk.Number)
+		partition, _ := topic.Partition(onDisk.Number) // An unknown partition has no replicas.
 		replica := slices.Index(partition.Replicas, nodeID)
 		if replica < 0 {
 			continue
@@ -197,24 +197,28 @@ func (m *localMetadata) identifyByPartitions(
 	return identity, nil
 }
 
-// findOtherOwner returns a broker that is assigned all known partitions, if nodeID is not.
-// Two brokers can share many partitions, so a few matches do not prove ownership of a disk.
+// findOtherOwner returns another broker that has a replica of every given partition that
+// exists in the metadata, unless nodeID does too. Two brokers can share many partitions, so
+// a few matches do not prove ownership of a disk.
 func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partition) (int32, bool) {
-	known := 0
+	knownPartitions := 0
 	replicaCounts := map[int32]int{}
 	for _, onDisk := range partitions {
 		partition, exists := m.Topics.ByID(onDisk.TopicID).Partition(onDisk.Number)
 		if !exists {
 			continue
 		}
-		known++
+		knownPartitions++
 		for _, broker := range partition.Replicas {
 			replicaCounts[broker]++
 		}
 	}
 
+	if replicaCounts[nodeID] >= knownPartitions {
+		return 0, false
+	}
 	for _, broker := range sliceutil.SortedKeys(replicaCounts) {
-		if replicaCounts[broker] == known && replicaCounts[nodeID] < known {
+		if replicaCounts[broker] == knownPartitions {
 			return broker, true
 		}
 	}
@@ -229,21 +233,28 @@ func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
 	return local.metadataVersion(), err
 }
 
-// ReadClusterID returns the cluster ID in the node's log directories, or "" if none is formatted.
-// The ID in the metadata log directory takes precedence. blank reports whether the
-// directories hold no data of any cluster, ignoring leftovers of an interrupted format.
+// ReadClusterID returns the cluster ID in the node's log directories, or "" if none is
+// formatted. The ID in the metadata log directory takes precedence. blank reports whether
+// the directories hold no data of any cluster, ignoring leftovers of an interrupted format.
 func ReadClusterID(node *config.Node) (clusterID string, blank bool) {
-	blank = true
+	hasData := false
 	for _, dir := range metaprops.Load(node.Disk, sortedDirectories(node)) {
+		// A directory that cannot be listed counts as having no partitions.
 		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
 		if dir.State != metaprops.Empty || len(partitions) > 0 {
-			blank = false
+			hasData = true
 		}
-		if dir.State == metaprops.Formatted && (clusterID == "" || dir.Path == node.MetadataLogDir) {
+
+		if dir.State != metaprops.Formatted {
+			continue
+		}
+		if clusterID == "" || dir.Path == node.MetadataLogDir {
 			clusterID = dir.Properties.ClusterID
 		}
 	}
 
+	// An unreadable metadata log may hold records.
 	local, err := loadLocalMetadata(node.Disk, node.MetadataLogDir, skipPartitions)
-	return clusterID, blank && err == nil && !local.hasRecords
+	mayHaveRecords := err != nil || local.hasRecords
+	return clusterID, !hasData && !mayHaveRecords
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
+// Configurations with a %d in place of the node ID.
 const (
 	brokerConfig = "process.roles=broker\nnode.id=%d\ncontroller.quorum.bootstrap.servers=localhost:9093\n" +
 		"listeners=PLAINTEXT://localhost:9092\ncontroller.listener.names=CONTROLLER\n"
@@ -26,14 +27,15 @@ const (
 // capturedNode identifies a node of a real cluster in the test corpus.
 type capturedNode struct {
 	release  release.Release
-	scenario string
-	config   string // a template for the node ID
+	scenario string // the name of an archive in the corpus
+	config   string // brokerConfig or controllerConfig
 	id       int
 	dirs     []string // relative to the scenario
 }
 
-// restore copies the node's scenario to a temporary directory and returns a request for it.
-func (n capturedNode) restore(t *testing.T) format.Request {
+// newRequest copies the node's scenario to a temporary directory, and returns a request to
+// format the copied log directories.
+func (n capturedNode) newRequest(t *testing.T) format.Request {
 	t.Helper()
 	root := t.TempDir()
 	if err := os.CopyFS(root, corpus.Load(t, "../testdata/corpus", n.scenario)); err != nil {
@@ -56,11 +58,11 @@ func readProperties(t *testing.T, dir string) metaprops.Properties {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := metaprops.Parse(data)
+	properties, err := metaprops.Parse(data)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p
+	return properties
 }
 
 // removeProperties deletes the meta.properties file in dir.
@@ -117,7 +119,7 @@ func TestEnsureRestoresLostDirectoryID(t *testing.T) {
 	for name, captured := range tests {
 		for _, flag := range quorumFlags {
 			t.Run(name+"/"+flag.name, func(t *testing.T) {
-				req := captured.restore(t)
+				req := captured.newRequest(t)
 				// The quorum flags apply only to controllers.
 				if req.Node.IsController() {
 					req.Standalone = flag.standalone
@@ -171,7 +173,7 @@ func TestPartitionsOfAnotherBrokerAreAConflict(t *testing.T) {
 		id:       13,
 		dirs:     []string{"3.9.2/broker12/d1", "3.9.2/broker12/d2"},
 	}
-	req := node.restore(t)
+	req := node.newRequest(t)
 	for _, dir := range req.Node.LogDirs {
 		removeProperties(t, dir)
 	}
@@ -209,7 +211,7 @@ func TestReadMetadataVersionWrittenByNewerKafka(t *testing.T) {
 		id:       1,
 		dirs:     []string{"4.3.1/controller1"},
 	}
-	req := node.restore(t)
+	req := node.newRequest(t)
 
 	level, err := format.ReadMetadataVersion(fsx.OS{}, req.Node.MetadataLogDir)
 	if err != nil {

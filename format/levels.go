@@ -15,7 +15,8 @@ import (
 // parseFeatures returns the levels requested with --feature, by name. If a feature is
 // specified more than once, the last level wins.
 func (r *Request) parseFeatures() (map[string]int16, error) {
-	if !r.hasBehavior(release.ChoosesLevels) && len(r.Features) > 0 && r.ReleaseVersion != nil {
+	hasBothFlags := len(r.Features) > 0 && r.ReleaseVersion != nil
+	if hasBothFlags && !r.hasBehavior(release.ChoosesLevels) {
 		return nil, usageErrorf("remove either --release-version or --feature",
 			"Kafka %s does not allow --release-version together with --feature", r.Release)
 	}
@@ -34,8 +35,9 @@ func (r *Request) parseFeatures() (map[string]int16, error) {
 // parseFeature parses NAME=LEVEL like kafka-storage, which splits at the first equals sign
 // and trims both sides.
 func parseFeature(argument string) (name string, level int16, err error) {
+	const levelBits = 16
 	name, digits, _ := strings.Cut(argument, "=")
-	n, err := java.ParseInt(java.Trim(digits), 16)
+	n, err := java.ParseInt(java.Trim(digits), levelBits)
 	if err != nil {
 		return "", 0, usageErrorf("for example, --feature group.version=1",
 			"invalid feature %q: must be NAME=LEVEL with a level from 0 to 32767", argument)
@@ -60,23 +62,24 @@ func (r *Request) chooseMetadataVersion(requested map[string]int16) (release.Met
 	level, hasLevel := requested[release.MetadataVersionFeature]
 
 	// Before 3.9, --feature silently overrides inter.broker.protocol.version.
-	if hasLevel && hasName && (r.hasBehavior(release.ChoosesLevels) || r.ReleaseVersion != nil) {
+	featureOverridesName := !r.hasBehavior(release.ChoosesLevels) && r.ReleaseVersion == nil
+	if hasLevel && hasName && !featureOverridesName {
 		return release.MetadataVersion{}, usageErrorf("remove either --release-version or --feature",
 			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
 	}
 
 	version := r.Release.LatestStableMetadataVersion()
-	known := true
+	isSupported := true
 	switch {
 	case hasLevel:
 		name = fmt.Sprint(level)
-		version, known = r.Release.MetadataVersionAt(level)
+		version, isSupported = r.Release.MetadataVersionAt(level)
 	case hasName:
-		version, known = r.Release.ParseMetadataVersion(name)
+		version, isSupported = r.Release.ParseMetadataVersion(name)
 	case r.Node.UnstableFeatureVersions && r.hasBehavior(release.ChoosesLevels):
 		version = r.Release.LatestMetadataVersion()
 	}
-	if !known {
+	if !isSupported {
 		return release.MetadataVersion{}, unknownVersionError(r.Release, name)
 	}
 
@@ -93,6 +96,7 @@ func (r *Request) checkMetadataVersion(version release.MetadataVersion) error {
 			"metadata.version %s is too old for a new cluster", version.Name)
 	}
 
+	// Kafka 3.6 and earlier do not reject unstable versions.
 	allowsUnstable := r.Node.UnstableFeatureVersions || r.hasBehavior(release.FormatsByName)
 	if !version.Stable(r.Release) && !allowsUnstable {
 		return usageErrorf(
@@ -124,16 +128,9 @@ func (r *Request) chooseFeatureLevels(
 		return nil, nil
 	}
 
-	// kraft.version is 0 for a static quorum and 1 for a dynamic quorum.
-	var kraftVersion int16
-	if len(r.Node.Voters) == 0 {
-		kraftVersion = 1
-	}
-	if level, ok := requested[release.KRaftVersionFeature]; ok && level != kraftVersion {
-		return nil, usageErrorf(
-			"remove --feature kraft.version; the level is 0 if controller.quorum.voters is set (static quorum) "+
-				"and 1 otherwise",
-			"kraft.version=%d does not match the configured quorum type", level)
+	kraftVersion, err := r.chooseKRaftVersion(requested)
+	if err != nil {
+		return nil, err
 	}
 
 	levels := map[string]int16{}
@@ -147,7 +144,7 @@ func (r *Request) chooseFeatureLevels(
 	levels[release.KRaftVersionFeature] = kraftVersion
 
 	for _, name := range sliceutil.SortedKeys(requested) {
-		if _, known := r.Release.Feature(name); !known && name != release.MetadataVersionFeature {
+		if _, isSupported := r.Release.Feature(name); !isSupported && name != release.MetadataVersionFeature {
 			return nil, unknownFeatureError(r.Release, name)
 		}
 	}
@@ -159,20 +156,37 @@ func (r *Request) chooseFeatureLevels(
 	return levels, nil
 }
 
+// chooseKRaftVersion returns the level of kraft.version, which is 0 for a static quorum and
+// 1 for a dynamic quorum. It fails if a different level is requested.
+func (r *Request) chooseKRaftVersion(requested map[string]int16) (int16, error) {
+	var kraftVersion int16
+	if len(r.Node.Voters) == 0 {
+		kraftVersion = 1
+	}
+	if level, ok := requested[release.KRaftVersionFeature]; ok && level != kraftVersion {
+		return 0, usageErrorf(
+			"remove --feature kraft.version; the level is 0 if controller.quorum.voters is set (static quorum) "+
+				"and 1 otherwise",
+			"kraft.version=%d does not match the configured quorum type", level)
+	}
+	return kraftVersion, nil
+}
+
 // checkFeatureLevel rejects a level that is unknown or requires a later metadata.version.
 //
 // Source: org.apache.kafka.server.common.Feature.featureVersion and validateVersion.
 func (r *Request) checkFeatureLevel(name string, level int16, version release.MetadataVersion) error {
 	if level == 0 {
-		return nil
+		return nil // The feature is disabled.
 	}
 
-	feature, _ := r.Release.Feature(name)
-	definition, known := feature.Level(r.Release, level, r.Node.UnstableFeatureVersions)
-	if !known {
+	feature, _ := r.Release.Feature(name) // The caller passes only supported features.
+	definition, isSupported := feature.Level(r.Release, level, r.Node.UnstableFeatureVersions)
+	if !isSupported {
 		return unknownLevelError(r.Release, name, level)
 	}
 
+	// A level requires both its own metadata.version and the minimum for all features.
 	base, _ := r.Release.FeatureBase()
 	required, _ := r.Release.MetadataVersionAt(max(definition.Needs, base.Level))
 	if version.Level < required.Level {

@@ -1,13 +1,10 @@
 package format_test
 
 import (
-	"bufio"
-	"compress/gzip"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,7 +21,7 @@ type formatRun struct {
 	Area     string // the subject of the run, such as "feature"
 	Version  string // the Kafka version
 	Args     []string
-	Files    map[string]string
+	Files    map[string]string // the content of the input files, by name
 	Expected struct {
 		Exit   int
 		Stdout string
@@ -35,123 +32,151 @@ type formatRun struct {
 // request converts the run's arguments. ok is false unless the run is only about the
 // metadata.version and the feature levels.
 func (run *formatRun) request() (req format.Request, ok bool) {
-	// The arguments start with "format -c FILE -t CLUSTER_ID".
-	isFormat := len(run.Args) >= 5 && run.Args[0] == "format" && run.Args[1] == "-c" && run.Args[3] == "-t"
-	if !isFormat || (run.Area != "release" && run.Area != "feature") {
-		return req, false
+	if run.Area != "release" && run.Area != "feature" {
+		return format.Request{}, false
+	}
+	options, ok := formatOptions(run.Args)
+	if !ok || len(options)%2 != 0 {
+		return format.Request{}, false
 	}
 
-	args := run.Args[5:]
-	for ; len(args) > 1; args = args[2:] {
-		switch args[0] {
+	for pair := range slices.Chunk(options, 2) {
+		flag := pair[0]
+		value := pair[1]
+		switch flag {
 		case "-f":
-			req.Features = append(req.Features, args[1])
+			req.Features = append(req.Features, value)
 		case "-r":
-			req.ReleaseVersion = new(args[1])
+			req.ReleaseVersion = &value
 		default:
-			return req, false
+			return format.Request{}, false
 		}
 	}
-	return req, len(args) == 0
+	return req, true
+}
+
+// formatOptions returns the arguments that follow "format -c FILE -t CLUSTER_ID". ok is
+// false if args does not begin that way.
+func formatOptions(args []string) (options []string, ok bool) {
+	const prefixLength = 5
+	if len(args) < prefixLength {
+		return nil, false
+	}
+	command := args[0]
+	configFlag := args[1]
+	clusterFlag := args[3]
+	return args[prefixLength:], command == "format" && configFlag == "-c" && clusterFlag == "-t"
 }
 
 // These patterns extract the choices of kafka-storage from its output.
 var (
+	// Matches "with metadata.version 3.9-IV0." at the end of a line.
 	chosenVersion = regexp.MustCompile(`with metadata\.version (\S+)\.\n`)
-	chosenLevel   = regexp.MustCompile(`FeatureLevelRecord\(name='([^']+)', featureLevel=(\d+)\)`)
+	// Matches "FeatureLevelRecord(name='group.version', featureLevel=1)".
+	chosenLevel = regexp.MustCompile(`FeatureLevelRecord\(name='([^']+)', featureLevel=(\d+)\)`)
 )
 
-// formatLevels returns the NAME=LEVEL pairs of the plan's bootstrap records.
-func formatLevels(plan *format.Plan) string {
-	var text strings.Builder
-	for _, r := range plan.Records {
-		if level, ok := r.(*metadata.FeatureLevelRecord); ok {
-			fmt.Fprintf(&text, "%s=%d ", level.Name, level.FeatureLevel)
+// printedLevels returns the NAME=LEVEL pairs in the output of kafka-storage.
+func printedLevels(stdout string) []string {
+	var levels []string
+	for _, match := range chosenLevel.FindAllStringSubmatch(stdout, -1) {
+		name := match[1]
+		level := match[2]
+		levels = append(levels, name+"="+level)
+	}
+	return levels
+}
+
+// plannedLevels returns the NAME=LEVEL pairs of the plan's bootstrap records.
+func plannedLevels(plan *format.Plan) []string {
+	var levels []string
+	for _, record := range plan.Records {
+		if level, ok := record.(*metadata.FeatureLevelRecord); ok {
+			levels = append(levels, fmt.Sprintf("%s=%d", level.Name, level.FeatureLevel))
 		}
 	}
-	return text.String()
+	return levels
 }
 
 // TestChosenLevelsMatchKafka verifies that the chosen metadata.version and feature levels
 // match those of kafka-storage.
 func TestChosenLevelsMatchKafka(t *testing.T) {
-	file, err := os.Open("../testdata/storage/cases.jsonl.gz")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	unzipped, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	chosen := map[release.Release]int{}
-	refused := 0
+	acceptedReleases := map[release.Release]bool{}
+	rejectedRuns := 0
 	dir := t.TempDir()
-	runs := json.NewDecoder(bufio.NewReader(unzipped))
-	for runs.More() {
-		var run formatRun
-		if err := runs.Decode(&run); err != nil {
-			t.Fatal(err)
-		}
+	for _, run := range readRuns[formatRun](t, "../testdata/storage/cases.jsonl.gz") {
 		req, ok := run.request()
 		if !ok {
 			continue
 		}
 
-		req.Release, err = release.Parse(run.Version)
+		r, err := release.Parse(run.Version)
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := strings.ReplaceAll(run.Files["c.properties"], "@DIR@", dir)
-		verdict := config.Check([]byte(text), config.Options{File: "c.properties", Release: req.Release})
+		properties := strings.ReplaceAll(run.Files["c.properties"], "@DIR@", dir)
+		verdict := config.Check([]byte(properties), config.Options{File: "c.properties", Release: r})
 		if verdict.Refusal != nil {
-			continue
+			continue // Kafka rejects the configuration before it chooses any level.
 		}
-
+		req.Release = r
 		req.Node = verdict.Node
 		req.ClusterID = testCluster
-		if run.compare(t, req) {
-			chosen[req.Release]++
+
+		if run.Expected.Exit == 0 {
+			run.checkAccepted(t, req)
+			acceptedReleases[r] = true
 		} else {
-			refused++
+			run.checkRejected(t, req)
+			rejectedRuns++
 		}
 	}
 
-	if len(chosen) < 12 || refused < 100 {
-		t.Errorf("compared accepted runs of %d versions and %d refusals, want at least 12 and 100",
-			len(chosen), refused)
+	// Guard against filters that skip most of the recording.
+	const (
+		minReleases     = 12
+		minRejectedRuns = 100
+	)
+	if len(acceptedReleases) < minReleases {
+		t.Errorf("compared accepted runs of %d versions, want at least %d", len(acceptedReleases), minReleases)
+	}
+	if rejectedRuns < minRejectedRuns {
+		t.Errorf("compared %d rejected runs, want at least %d", rejectedRuns, minRejectedRuns)
 	}
 }
 
-// compare checks the plan for req against the run, and reports whether Kafka accepted it.
-func (run *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
+// checkRejected verifies that NewPlan rejects req, as Kafka did.
+func (run *formatRun) checkRejected(t *testing.T, req format.Request) {
+	t.Helper()
+	_, err := format.NewPlan(seeded(req))
+	if _, ok := errors.AsType[*fault.Error](err); !ok {
+		t.Errorf("%s %q: error = %v, want a refusal like %q", run.ID, run.Args, err, run.Expected.Stderr)
+	}
+}
+
+// checkAccepted verifies that the plan for req has the levels that Kafka printed.
+func (run *formatRun) checkAccepted(t *testing.T, req format.Request) {
 	t.Helper()
 	plan, err := format.NewPlan(seeded(req))
-	if run.Expected.Exit != 0 {
-		var refusal *fault.Error
-		if !errors.As(err, &refusal) {
-			t.Errorf("%s %q: error = %v, want a refusal like %q", run.ID, run.Args, err, run.Expected.Stderr)
-		}
-		return false
-	}
-
 	if err != nil {
 		t.Errorf("%s %q: NewPlan: %v", run.ID, run.Args, err)
-		return true
+		return
 	}
 
-	version := chosenVersion.FindStringSubmatch(run.Expected.Stdout)
-	if version == nil || version[1] != plan.MetadataVersion.Name {
-		t.Errorf("%s %q: metadata.version %s, want %q", run.ID, run.Args, plan.MetadataVersion.Name, version)
+	match := chosenVersion.FindStringSubmatch(run.Expected.Stdout)
+	if match == nil {
+		t.Fatalf("%s: recorded output has no metadata.version: %q", run.ID, run.Expected.Stdout)
+	}
+	wantVersion := match[1]
+	if got := plan.MetadataVersion.Name; got != wantVersion {
+		t.Errorf("%s %q: metadata.version = %s, want %s", run.ID, run.Args, got, wantVersion)
 	}
 
-	want := ""
-	for _, level := range chosenLevel.FindAllStringSubmatch(run.Expected.Stdout, -1) {
-		want += level[1] + "=" + level[2] + " "
+	want := printedLevels(run.Expected.Stdout)
+	if len(want) == 0 {
+		return // This run did not print its bootstrap records.
 	}
-	if got := formatLevels(plan); want != "" && got != want {
-		t.Errorf("%s %q: levels %s; want %s", run.ID, run.Args, got, want)
+	if got := plannedLevels(plan); !slices.Equal(got, want) {
+		t.Errorf("%s %q: levels = %q, want %q", run.ID, run.Args, got, want)
 	}
-	return true
 }

@@ -43,7 +43,9 @@ type Mapping struct {
 
 // Lines returns the mapping as `kafka-storage version-mapping` prints it.
 func (m *Mapping) Lines() []string {
-	lines := []string{fmt.Sprintf("%s=%d (%s)", release.MetadataVersionFeature, m.Features[0].Level, m.Text)}
+	// Kafka prints the metadata.version under the name that the user passed.
+	version := m.Features[0]
+	lines := []string{fmt.Sprintf("%s=%d (%s)", release.MetadataVersionFeature, version.Level, m.Text)}
 	for _, feature := range m.Features[1:] {
 		lines = append(lines, feature.String())
 	}
@@ -59,8 +61,8 @@ func VersionMapping(r release.Release, name *string) (*Mapping, error) {
 	version := r.LatestStableMetadataVersion()
 	displayName := version.Name
 	if name != nil {
-		parsed, known := r.ParseMetadataVersion(*name)
-		if !known || parsed.Level < release.LevelKRaft {
+		parsed, ok := r.ParseMetadataVersion(*name)
+		if !ok || parsed.Level < release.LevelKRaft {
 			return nil, unknownVersionError(r, *name)
 		}
 		version = parsed
@@ -99,18 +101,9 @@ func (d *Dependency) Lines() []string {
 //
 // Source: kafka.tools.StorageTool.runFeatureDependenciesCommand.
 func Dependencies(r release.Release, argument string) (*Dependency, error) {
-	// Before 4.2, Kafka drops trailing equals signs and does not trim spaces.
-	usesLegacyParser := r < release.V4_2
-	if usesLegacyParser {
-		argument = strings.TrimRight(argument, "=")
-	}
-	name, level, err := parseFeature(argument)
+	name, level, err := parseDependencyArgument(r, argument)
 	if err != nil {
 		return nil, err
-	}
-	if usesLegacyParser && strings.Contains(argument, " ") {
-		return nil, usageErrorf("remove the spaces from the --feature value",
-			"invalid feature %q: must be NAME=LEVEL", argument)
 	}
 
 	dependency := &Dependency{
@@ -118,25 +111,46 @@ func Dependencies(r release.Release, argument string) (*Dependency, error) {
 		Requires:   []NamedLevel{}, // encoded as [] instead of null
 	}
 	if name == release.MetadataVersionFeature {
-		version, known := r.MetadataVersionAt(level)
-		if !known || level < release.LevelKRaft {
+		version, ok := r.MetadataVersionAt(level)
+		if !ok || level < release.LevelKRaft {
 			return nil, unknownVersionError(r, fmt.Sprint(level))
 		}
 		dependency.Version = version.Name
 		return dependency, nil
 	}
 
-	feature, known := r.Feature(name)
-	if !known {
+	feature, ok := r.Feature(name)
+	if !ok {
 		return nil, unknownFeatureError(r, name)
 	}
+
+	// Level 0 disables a feature, and is valid even without a definition.
 	const includeUnstable = true
-	definition, known := feature.Level(r, level, includeUnstable)
-	if !known && level != 0 {
+	definition, ok := feature.Level(r, level, includeUnstable)
+	if !ok && level != 0 {
 		return nil, unknownLevelError(r, name, level)
 	}
 	if required, found := r.MetadataVersionAt(definition.Needs); found {
 		dependency.Requires = append(dependency.Requires, MetadataVersion(required))
 	}
 	return dependency, nil
+}
+
+// parseDependencyArgument parses NAME=LEVEL like feature-dependencies of Kafka version r.
+func parseDependencyArgument(r release.Release, argument string) (name string, level int16, err error) {
+	if r >= release.V4_2 {
+		return parseFeature(argument)
+	}
+
+	// Before 4.2, Kafka drops trailing equals signs and does not trim spaces.
+	trimmed := strings.TrimRight(argument, "=")
+	name, level, err = parseFeature(trimmed)
+	if err != nil {
+		return "", 0, err
+	}
+	if strings.Contains(trimmed, " ") {
+		return "", 0, usageErrorf("remove the spaces from the --feature value",
+			"invalid feature %q: must be NAME=LEVEL", trimmed)
+	}
+	return name, level, nil
 }

@@ -1,11 +1,8 @@
 package format_test
 
 import (
-	"compress/gzip"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -17,29 +14,12 @@ import (
 // TestLevelsMatchKafka replays runs of version-mapping and feature-dependencies that were
 // recorded from Kafka (see testdata/README.md).
 func TestLevelsMatchKafka(t *testing.T) {
-	file, err := os.Open("testdata/levels.jsonl.gz")
-	if err != nil {
-		t.Fatal(err)
+	runs := readRuns[lookupRun](t, "testdata/levels.jsonl.gz")
+	if len(runs) == 0 {
+		t.Fatal("the recording has no runs, want at least one")
 	}
-	defer file.Close()
-	unzipped, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	count := 0
-	decoder := json.NewDecoder(unzipped)
-	for decoder.More() {
-		var run lookupRun
-		if err := decoder.Decode(&run); err != nil {
-			t.Fatal(err)
-		}
+	for _, run := range runs {
 		checkLookup(t, run)
-		count++
-	}
-
-	if count == 0 {
-		t.Error("the recording has no runs, want at least one")
 	}
 }
 
@@ -68,10 +48,16 @@ func checkLookup(t *testing.T, run lookupRun) {
 	lines, err := lookup(r, run.Values)
 
 	name := fmt.Sprintf("Kafka %s: %s %q", run.Version, run.Command, run.Values)
-	if got := strings.Join(append(lines, ""), "\n"); got != run.Stdout {
+	var stdout strings.Builder
+	for _, line := range lines {
+		fmt.Fprintln(&stdout, line)
+	}
+	if got := stdout.String(); got != run.Stdout {
 		t.Errorf("%s printed:\n%s\nwant:\n%s", name, got, run.Stdout)
 	}
-	if (err != nil) != (run.Error != "") {
+
+	wantErr := run.Error != ""
+	if gotErr := err != nil; gotErr != wantErr {
 		t.Errorf("%s: error = %v, want %q", name, err, run.Error)
 	}
 	if err == nil {
@@ -114,16 +100,23 @@ func dependencyLines(r release.Release, values []string) ([]string, error) {
 // versions before 4.0, which have neither subcommand.
 func TestLevelsOfReleasesWithoutTheCommands(t *testing.T) {
 	for _, r := range release.All() {
-		mapping, err := format.VersionMapping(r, nil)
-		if err != nil || mapping.MetadataVersion != r.LatestStableMetadataVersion().Name {
-			t.Errorf("VersionMapping(%s, nil) = %+v, %v; want the latest stable version", r, mapping, err)
-		}
-		old := "2.8-IV1"
-		if _, err := format.VersionMapping(r, &old); err == nil {
-			t.Errorf("VersionMapping(%s, %s) succeeded, want an error", r, old)
-		}
-		if _, err := format.Dependencies(r, "metadata.version=-1"); err == nil {
-			t.Errorf("Dependencies(%s, metadata.version=-1) succeeded, want an error", r)
-		}
+		t.Run(r.String(), func(t *testing.T) {
+			mapping, err := format.VersionMapping(r, nil)
+			if err != nil {
+				t.Fatalf("VersionMapping(nil): %v", err)
+			}
+			if want := r.LatestStableMetadataVersion().Name; mapping.MetadataVersion != want {
+				t.Errorf("VersionMapping(nil) has metadata.version %s, want %s", mapping.MetadataVersion, want)
+			}
+
+			beforeKRaft := "2.8-IV1"
+			if _, err := format.VersionMapping(r, &beforeKRaft); err == nil {
+				t.Errorf("VersionMapping(%q) succeeded, want an error", beforeKRaft)
+			}
+			const negativeLevel = "metadata.version=-1"
+			if _, err := format.Dependencies(r, negativeLevel); err == nil {
+				t.Errorf("Dependencies(%q) succeeded, want an error", negativeLevel)
+			}
+		})
 	}
 }

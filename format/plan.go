@@ -34,7 +34,7 @@ type Plan struct {
 	Skipped     metaprops.Ensemble // directories that are skipped because they are unreadable
 	Formatted   []string           // directories that are already formatted
 	Directories []stage.Work       // directories to format, starting with the metadata directory
-	Aliases     []string           // aliases of Directories, which Kafka's tool formats a second time
+	Aliases     []string           // other paths to Directories, which Kafka's tool formats again
 	Warnings    []string           // problems that do not prevent formatting
 
 	properties map[string]metaprops.Properties // the planned meta.properties, by directory
@@ -53,16 +53,20 @@ func NewPlan(req Request) (*Plan, error) {
 
 // newEmptyPlan returns a plan that holds only req, with its own copy of req.Node.
 func newEmptyPlan(req Request) *Plan {
-	req.Node = new(*req.Node)
-
-	// If the metadata log directory is also listed in log.dirs, use the same spelling for
-	// both, so that the paths can be compared as strings.
-	for _, dir := range req.Node.LogDirs {
-		if !req.Exact && metaprops.JavaPath(dir) == metaprops.JavaPath(req.Node.MetadataLogDir) {
-			req.Node.MetadataLogDir = dir
+	node := *req.Node
+	if !req.Exact {
+		// If the metadata log directory is also listed in log.dirs, use the same spelling
+		// for both, so that the paths can be compared as strings.
+		for _, dir := range node.LogDirs {
+			if metaprops.JavaPath(dir) == metaprops.JavaPath(node.MetadataLogDir) {
+				node.MetadataLogDir = dir
+			}
 		}
 	}
-	return &Plan{Request: req, properties: map[string]metaprops.Properties{}}
+
+	plan := &Plan{Request: req, properties: map[string]metaprops.Properties{}}
+	plan.Node = &node
+	return plan
 }
 
 // build completes the plan from its request.
@@ -74,6 +78,7 @@ func (p *Plan) build() error {
 		return err
 	}
 
+	// The scan is recorded even after an error; see NewPlan.
 	scan, err := p.scanDirectories()
 	p.Formatted = scan.formatted
 	p.Skipped = scan.unreadable
@@ -134,11 +139,7 @@ func (p *Plan) chooseBootstrapMetadata() error {
 func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) error {
 	// The metadata directory is formatted first. Even after an interruption, a missing
 	// metadata directory next to formatted ones then always means a replaced disk.
-	if i := slices.Index(dirs, p.Node.MetadataLogDir); i > 0 {
-		dirs = slices.Concat(dirs[i:i+1], dirs[:i], dirs[i+1:])
-	}
-
-	for _, dir := range dirs {
+	for _, dir := range moveToFront(dirs, p.Node.MetadataLogDir) {
 		isAlias := slices.ContainsFunc(p.Directories, func(work stage.Work) bool {
 			return p.isSameDir(work.Dir, dir)
 		})
@@ -157,6 +158,16 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 	return nil
 }
 
+// moveToFront returns dirs with first at the front, if dirs contains it. It does not modify
+// dirs.
+func moveToFront(dirs []string, first string) []string {
+	i := slices.Index(dirs, first)
+	if i < 0 {
+		return dirs
+	}
+	return slices.Concat([]string{first}, dirs[:i], dirs[i+1:])
+}
+
 // addDirectory plans the files of one unformatted directory.
 func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
 	previous, err := p.recoverIdentity(dir)
@@ -172,7 +183,8 @@ func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
 		files = p.checkpointFiles(dir)
 	}
 
-	properties := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
+	const kraftPropertiesVersion = 1 // Version 0 is for ZooKeeper mode.
+	properties := metaprops.Properties{Version: kraftPropertiesVersion, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
 	if p.hasBehavior(release.DirectoryIDs) {
 		properties.DirectoryID, err = p.chooseDirectoryID(dir, previous.id, usedIDs)
 		if err != nil {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -42,11 +41,11 @@ func metaPropertiesOf(t *testing.T, work stage.Work) metaprops.Properties {
 
 // fileNames returns the base names of the files in work.
 func fileNames(work stage.Work) []string {
-	var all []string
+	var names []string
 	for _, file := range work.Files {
-		all = append(all, filepath.Base(file.Path))
+		names = append(names, filepath.Base(file.Path))
 	}
-	return all
+	return names
 }
 
 func TestFilesByRelease(t *testing.T) {
@@ -139,24 +138,27 @@ func TestSnapshotsAreValid(t *testing.T) {
 func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 	t.Helper()
 	var records []metadata.Record
-	var control []int16
-	var next int64
+	var controlTypes []int16
+	var nextOffset int64
 
 	for len(data) > 0 {
-		batch, whole, err := record.Parse(data)
-		if err != nil || batch.BaseOffset != next {
-			t.Fatalf("batch at offset %d, %v; want %d", batch.BaseOffset, err, next)
+		batch, batchData, err := record.Parse(data)
+		if err != nil {
+			t.Fatalf("parsing the batch at offset %d: %v", nextOffset, err)
 		}
-		if err := record.CheckCRC(whole); err != nil {
+		if batch.BaseOffset != nextOffset {
+			t.Fatalf("base offset = %d, want %d", batch.BaseOffset, nextOffset)
+		}
+		if err := record.CheckCRC(batchData); err != nil {
 			t.Fatal(err)
 		}
 
 		var iterator record.Iterator
-		iterator.Start(&batch, whole)
+		iterator.Start(&batch, batchData)
 		for iterator.Next() {
 			r := iterator.Record()
 			if batch.Control() {
-				control = append(control, r.ControlType())
+				controlTypes = append(controlTypes, r.ControlType())
 				continue
 			}
 			decoded, _, err := metadata.Decode(r.Value)
@@ -168,7 +170,7 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		if iterator.Err() != nil {
 			t.Fatal(iterator.Err())
 		}
-		next = batch.NextOffset()
+		nextOffset = batch.NextOffset()
 		data = data[batch.Size():]
 	}
 
@@ -176,8 +178,14 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		headerType = 3
 		footerType = 4
 	)
-	if len(control) < 2 || control[0] != headerType || control[len(control)-1] != footerType {
-		t.Fatalf("control records %d; want a header (3) first and a footer (4) last", control)
+	if len(controlTypes) < 2 {
+		t.Fatalf("control record types = %d, want at least a header and a footer", controlTypes)
+	}
+	if first := controlTypes[0]; first != headerType {
+		t.Errorf("type of the first control record = %d, want %d (header)", first, headerType)
+	}
+	if last := controlTypes[len(controlTypes)-1]; last != footerType {
+		t.Errorf("type of the last control record = %d, want %d (footer)", last, footerType)
 	}
 	return records
 }
@@ -186,18 +194,22 @@ func TestPlanWritesNothing(t *testing.T) {
 	root := t.TempDir()
 	mustPlan(t, newRequest(t, release.Newest(), staticConfig, root+"/a", root+"/b"))
 	entries, err := os.ReadDir(root)
-	if err != nil || len(entries) != 0 {
-		t.Errorf("ReadDir after NewPlan = %v, %v; want an empty directory", entries, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(entries) != 0 {
+		t.Errorf("entries after NewPlan = %v, want none", entries)
 	}
 }
 
 func TestMetadataDirectoryFirst(t *testing.T) {
 	root := t.TempDir()
-	r := release.Newest()
-	n := loadNode(t, r, staticConfig+"metadata.log.dir="+root+"/z\n", root+"/a", root+"/b", root+"/c", root+"/d")
-	plan := mustPlan(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
-	if got := plan.Directories[0].Dir; got != root+"/z" {
-		t.Errorf("first directory is %s; want the metadata directory", got)
+	metadataDir := root + "/z" // last in alphabetical order
+	config := staticConfig + "metadata.log.dir=" + metadataDir + "\n"
+
+	plan := mustPlan(t, newRequest(t, release.Newest(), config, root+"/a", root+"/b", root+"/c", root+"/d"))
+	if got := plan.Directories[0].Dir; got != metadataDir {
+		t.Errorf("first directory = %s, want %s", got, metadataDir)
 	}
 }
 
@@ -227,33 +239,51 @@ func TestWarnings(t *testing.T) {
 // TestForeignDirectoryWarning verifies that before Kafka 3.7, any meta.properties marks a
 // directory as formatted. The plan warns if the file does not match the node.
 func TestForeignDirectoryWarning(t *testing.T) {
-	tests := map[string]string{
-		"version=1\nnode.id=1\ncluster.id=" + otherID + "\n":     "belongs to cluster " + otherID,
-		"version=1\nnode.id=7\ncluster.id=" + testCluster + "\n": "belongs to node 7",
-		"version=9\n": "cannot be read",
+	tests := []struct {
+		name       string
+		properties string
+		want       string
+	}{
+		{
+			name:       "another cluster",
+			properties: "version=1\nnode.id=1\ncluster.id=" + otherID + "\n",
+			want:       "belongs to cluster " + otherID,
+		},
+		{
+			name:       "another node",
+			properties: "version=1\nnode.id=7\ncluster.id=" + testCluster + "\n",
+			want:       "belongs to node 7",
+		},
+		{
+			name:       "unknown version",
+			properties: "version=9\n",
+			want:       "cannot be read",
+		},
 	}
 
-	for content, want := range tests {
-		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		req := newRequest(t, release.V3_6, staticConfig, dir)
-		req.IgnoreFormatted = true
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			dir := t.TempDir()
+			if err := os.WriteFile(metaprops.FileIn(dir), []byte(test.properties), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			req := newRequest(t, release.V3_6, staticConfig, dir)
+			req.IgnoreFormatted = true
 
-		plan := mustPlan(t, req)
-		if text := strings.Join(plan.Warnings, "\n"); !strings.Contains(text, want) {
-			t.Errorf("no warning contains %q:\n%s", want, text)
-		}
+			plan := mustPlan(t, req)
+			if text := strings.Join(plan.Warnings, "\n"); !strings.Contains(text, test.want) {
+				t.Errorf("no warning contains %q:\n%s", test.want, text)
+			}
+		})
 	}
 }
 
 func TestEmptyDirectoryName(t *testing.T) {
+	const want = "node.properties:6: metadata.log.dir is empty" // staticConfig has five lines
 	for _, r := range release.All() {
-		n := loadNode(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d")
-		got := mustReject(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
-		if !strings.HasPrefix(got.Error(), "node.properties:6: metadata.log.dir is empty") {
-			t.Errorf("Kafka %s: error = %v, want one about the empty metadata.log.dir in line 6", r, got)
+		err := mustReject(t, newRequest(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d"))
+		if !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("Kafka %s: error = %q, want prefix %q", r, err, want)
 		}
 	}
 }

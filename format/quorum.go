@@ -34,6 +34,7 @@ func (r *Request) initialVoters() ([]Voter, error) {
 	}
 
 	isStatic := len(r.Node.Voters) > 0
+	isDynamicController := !isStatic && r.Node.IsController()
 	switch {
 	case isStatic && r.hasInitialVoters():
 		return nil, r.configErrorf("controller.quorum.voters",
@@ -45,7 +46,7 @@ func (r *Request) initialVoters() ([]Voter, error) {
 		return parseVoters(*r.InitialControllers)
 	case r.Standalone:
 		return r.standaloneVoters()
-	case !isStatic && r.Node.IsController() && !r.NoInitialControllers:
+	case isDynamicController && !r.NoInitialControllers:
 		return nil, usageErrorf(quorumHint, "the initial controllers of the dynamic quorum are not specified")
 	default:
 		return nil, nil
@@ -69,6 +70,8 @@ func (r *Request) standaloneVoters() ([]Voter, error) {
 	if endpoint.Host == "0.0.0.0" {
 		endpoint.Host = "" // The wildcard address becomes localhost.
 	}
+
+	// Kafka's tool rejects an IPv6 listener here; see Request.Exact.
 	isValidPort := endpoint.Port >= 0 && endpoint.Port <= math.MaxUint16
 	isRejectedIPv6 := r.Exact && strings.Contains(endpoint.Host, ":")
 	if !isValidPort || isRejectedIPv6 {
@@ -124,23 +127,24 @@ func parseVoters(list string) ([]Voter, error) {
 
 // parseVoter parses ID@HOST:PORT:DIRECTORY-ID and reports whether the entry is valid.
 func parseVoter(entry string) (Voter, bool) {
-	idText, rest, _ := strings.Cut(entry, "@")
+	idText, location, _ := strings.Cut(entry, "@")
 	id, err := java.ParseInt(idText, 32)
 	if err != nil || id < 0 {
 		return Voter{}, false
 	}
 
 	// An IPv6 host contains colons, so the directory ID is split off from the right.
-	lastColon := strings.LastIndexByte(rest, ':')
+	lastColon := strings.LastIndexByte(location, ':')
 	if lastColon < 0 {
 		return Voter{}, false
 	}
-	directoryID, err := clusterid.Parse(rest[lastColon+1:])
+	address := location[:lastColon]
+	directoryID, err := clusterid.Parse(location[lastColon+1:])
 	if err != nil {
 		return Voter{}, false
 	}
 
-	host, portText, err := net.SplitHostPort(rest[:lastColon])
+	host, portText, err := net.SplitHostPort(address)
 	if err != nil {
 		return Voter{}, false
 	}
@@ -175,10 +179,14 @@ func normalizeHost(host string) string {
 		return addr.Unmap().String()
 	}
 
+	// Java writes all eight groups of an IPv6 address, without leading zeros.
 	var groups []string
 	for group := range strings.SplitSeq(addr.StringExpanded(), ":") {
-		// Remove leading zeros, but keep the last of the four digits.
-		groups = append(groups, strings.TrimLeft(group[:3], "0")+group[3:])
+		digits := strings.TrimLeft(group, "0")
+		if digits == "" {
+			digits = "0"
+		}
+		groups = append(groups, digits)
 	}
 	return strings.Join(groups, ":")
 }

@@ -121,10 +121,10 @@ func parseLegacyScramFields(list string) (scramFields, error) {
 
 		// A second equals sign ends the value, unless it is inside quotes.
 		end := strings.IndexByte(value, '=')
-		if end >= 0 && strings.Count(value[end:], `"`)%2 == 0 {
+		if end >= 0 && hasPairedQuotes(value[end:]) {
 			value = value[:end]
 		}
-		if value == "" || strings.Count(field, `"`)%2 == 1 {
+		if value == "" || !hasPairedQuotes(field) {
 			return nil, errors.New("a field has no value or has an unclosed quote")
 		}
 		fields[name] = strings.ReplaceAll(value, `"`, "")
@@ -140,6 +140,11 @@ func parseLegacyScramFields(list string) (scramFields, error) {
 		delete(fields, "iterations")
 	}
 	return fields, nil
+}
+
+// hasPairedQuotes reports whether s contains an even number of double quotes.
+func hasPairedQuotes(s string) bool {
+	return strings.Count(s, `"`)%2 == 0
 }
 
 // newScramRecord derives the RFC 5802 keys that Kafka stores for a user. If fields has no
@@ -160,14 +165,8 @@ func newScramRecord(
 		return nil, errors.New("saltedpassword is not valid base64")
 	}
 
-	hasPassword := fields.has("password")
-	switch {
-	case !fields.has("name"):
-		return nil, errors.New("name is missing")
-	case !hasPassword && !fields.has("salt"):
-		return nil, errors.New("either password, or saltedpassword and salt, must be set")
-	case fields["password"] == "" && (hasPassword || len(saltedPassword) == 0):
-		return nil, errors.New("password is empty")
+	if err := fields.checkRequired(saltedPassword); err != nil {
+		return nil, err
 	}
 
 	if !fields.has("salt") {
@@ -176,7 +175,7 @@ func newScramRecord(
 			return nil, err
 		}
 	}
-	if hasPassword {
+	if fields.has("password") {
 		saltedPassword, err = mechanism.Salted(fields["password"], salt, iterations)
 		if err != nil {
 			return nil, err
@@ -192,6 +191,26 @@ func newScramRecord(
 		StoredKey:  storedKey,
 		ServerKey:  serverKey,
 	}, nil
+}
+
+// checkRequired checks that the fields have a user name and a password that is not empty.
+// saltedPassword is the decoded value of the saltedpassword field.
+func (f scramFields) checkRequired(saltedPassword []byte) error {
+	if !f.has("name") {
+		return errors.New("name is missing")
+	}
+
+	isEmpty := f["password"] == ""
+	if !f.has("password") {
+		if !f.has("salt") {
+			return errors.New("either password, or saltedpassword and salt, must be set")
+		}
+		isEmpty = len(saltedPassword) == 0
+	}
+	if isEmpty {
+		return errors.New("password is empty")
+	}
+	return nil
 }
 
 // iterations returns the validated iteration count, or the default if none is set.
@@ -210,7 +229,7 @@ func (f scramFields) iterations() (int, error) {
 // randomSalt returns 130 random bits as base-36 text, like Kafka's
 // ScramFormatter.secureRandomBytes.
 func randomSalt(random io.Reader) ([]byte, error) {
-	raw := make([]byte, 17)
+	raw := make([]byte, 17) // 136 bits
 	if _, err := io.ReadFull(random, raw); err != nil {
 		return nil, err
 	}

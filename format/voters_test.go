@@ -1,6 +1,7 @@
 package format_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,20 +28,26 @@ func quorumRequest(t *testing.T, voters string) format.Request {
 // TestVoterHosts verifies that the hosts are normalized to the forms that kafka-storage
 // 4.3.1 wrote to the snapshot.
 func TestVoterHosts(t *testing.T) {
-	tests := map[string]string{
-		"Kafka1.Example":   "Kafka1.Example",
-		"10.0.0.1":         "10.0.0.1",
-		"[::1]":            "0:0:0:0:0:0:0:1",
-		"":                 "localhost",
-		"[::ffff:1.2.3.4]": "1.2.3.4",
-		"a b":              "a b",
+	tests := []struct {
+		name string
+		host string
+		want string
+	}{
+		{name: "mixed case", host: "Kafka1.Example", want: "Kafka1.Example"},
+		{name: "IPv4", host: "10.0.0.1", want: "10.0.0.1"},
+		{name: "IPv6", host: "[::1]", want: "0:0:0:0:0:0:0:1"},
+		{name: "empty", host: "", want: "localhost"},
+		{name: "IPv4-mapped IPv6", host: "[::ffff:1.2.3.4]", want: "1.2.3.4"},
+		{name: "with a space", host: "a b", want: "a b"},
 	}
 
-	for host, want := range tests {
-		plan := mustPlan(t, quorumRequest(t, fmt.Sprintf("1@%s:9093:%s", host, voterDirectory)))
-		if got := plan.Voters[0].Host; got != want {
-			t.Errorf("host %q became %q; want %q", host, got, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			plan := mustPlan(t, quorumRequest(t, fmt.Sprintf("1@%s:9093:%s", test.host, voterDirectory)))
+			if got := plan.Voters[0].Host; got != test.want {
+				t.Errorf("host %q became %q, want %q", test.host, got, test.want)
+			}
+		})
 	}
 }
 
@@ -79,14 +86,15 @@ func TestVoterRefusals(t *testing.T) {
 	}
 }
 
+// TestVotersRoundTrip verifies that any valid list of voters is parsed and sorted by ID.
 func TestVotersRoundTrip(t *testing.T) {
 	base := quorumRequest(t, "")
 	rapid.Check(t, func(t *rapid.T) {
 		ids := rapid.SliceOfNDistinct(rapid.Int32Range(0, 5000), 1, 9, rapid.ID[int32]).Draw(t, "ids")
 		var entries []string
-		want := map[int32]format.Voter{}
+		var want []format.Voter
 		for _, id := range ids {
-			v := format.Voter{
+			voter := format.Voter{
 				ID: id,
 				HostPort: config.HostPort{
 					Host: rapid.StringMatching(`[a-z][a-z0-9.-]{0,20}`).Draw(t, "host"),
@@ -94,9 +102,11 @@ func TestVotersRoundTrip(t *testing.T) {
 				},
 				Directory: clusterid.ID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "directory")),
 			}
-			want[id] = v
-			entries = append(entries, fmt.Sprintf("%d@%s:%s", id, v.HostPort, v.Directory))
+			want = append(want, voter)
+			entries = append(entries, fmt.Sprintf("%d@%s:%s", id, voter.HostPort, voter.Directory))
 		}
+		slices.SortFunc(want, func(a, b format.Voter) int { return cmp.Compare(a.ID, b.ID) })
+
 		req := base
 		req.InitialControllers = new(strings.Join(entries, " , "))
 		plan, err := format.NewPlan(seeded(req))
@@ -104,14 +114,8 @@ func TestVotersRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		isSorted := slices.IsSortedFunc(plan.Voters, func(a, b format.Voter) int { return int(a.ID - b.ID) })
-		if !isSorted || len(plan.Voters) != len(ids) {
-			t.Fatalf("Voters = %+v, want the IDs %v in ascending order", plan.Voters, ids)
-		}
-		for _, got := range plan.Voters {
-			if got != want[got.ID] {
-				t.Fatalf("voter %+v; want %+v", got, want[got.ID])
-			}
+		if !slices.Equal(plan.Voters, want) {
+			t.Fatalf("voters for %q = %+v, want %+v", *req.InitialControllers, plan.Voters, want)
 		}
 	})
 }
@@ -123,6 +127,8 @@ func TestVoterDirectoryID(t *testing.T) {
 	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() != voterDirectory {
 		t.Errorf("directory.id = %s; want %s", got.DirectoryID, voterDirectory)
 	}
+
+	// The node has ID 1, so it is not in this list.
 	plan = mustPlan(t, quorumRequest(t, "2@a:1:"+voterDirectory))
 	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() == voterDirectory {
 		t.Errorf("directory.id of a node that is not a voter = %s, want a new ID", got.DirectoryID)

@@ -67,8 +67,8 @@ func (p *Plan) warnClusterID() {
 	}
 }
 
-// warnScram warns about SCRAM users that will not be created or cannot authenticate. Both
-// cases were observed on real clusters (Kafka 4.3.1, and 3.9.2, 4.1.2 and 4.4.0).
+// warnScram warns about SCRAM users that will not be created or cannot authenticate. The
+// first case was observed with Kafka 4.3.1, the second with 3.9.2, 4.1.2 and 4.4.0.
 func (p *Plan) warnScram() {
 	if len(p.Scram) == 0 {
 		return
@@ -86,9 +86,10 @@ func (p *Plan) warnScram() {
 	// Controllers cannot read the credentials from the log until there is a leader, and
 	// they cannot elect one without authenticating to each other.
 	mechanism, _ := node.Text("sasl.mechanism.controller.protocol")
+	usesScram := strings.HasPrefix(mechanism, "SCRAM-")
 	hasPeers := len(node.Voters)+len(node.BootstrapServers) > 1
 	usesSASL := strings.HasPrefix(node.ProtocolMap[node.ControllerListenerName()], "SASL_")
-	if hasPeers && usesSASL && strings.HasPrefix(mechanism, "SCRAM-") {
+	if hasPeers && usesSASL && usesScram {
 		p.warnf("no leader can be elected because the controllers authenticate to each other with %s; set "+
 			"sasl.mechanism.controller.protocol to a mechanism other than SCRAM", mechanism)
 	}
@@ -97,7 +98,7 @@ func (p *Plan) warnScram() {
 // warnUnportableVersion warns if the previous Kafka version does not support the chosen
 // metadata.version.
 func (p *Plan) warnUnportableVersion() {
-	previous := p.Release - 1
+	previous := p.Release - 1 // Releases are numbered consecutively.
 	if previous >= release.Oldest() && !p.MetadataVersion.KnownTo(previous) {
 		p.warnf("metadata.version %[1]s is not supported by Kafka %[2]s, even with --portable. If Kafka %[2]s "+
 			"must read this directory, format it with --release-version %[2]s", p.MetadataVersion.Name, previous)
@@ -149,13 +150,13 @@ func (p *Plan) warnForeignDir(dir string) {
 		return
 	}
 
-	found := metaprops.Load(p.Node.Disk, []string{dir})[0]
-	if found.State == metaprops.Unreadable {
-		p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v", dir, found.Err)
+	loaded := metaprops.Load(p.Node.Disk, []string{dir})[0]
+	if loaded.State == metaprops.Unreadable {
+		p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v", dir, loaded.Err)
 		return
 	}
-	mismatch := found.Properties.DescribeMismatch(p.ClusterID, p.Node.NodeID)
-	if found.State == metaprops.Formatted && mismatch != "" {
+	mismatch := loaded.Properties.DescribeMismatch(p.ClusterID, p.Node.NodeID)
+	if loaded.State == metaprops.Formatted && mismatch != "" {
 		p.warnf("log directory %s %s; the node will fail to start", dir, mismatch)
 	}
 }
