@@ -80,13 +80,17 @@ func (r *recordView) appendObject(dst []byte, showSecrets bool) []byte {
 		return dst
 	}
 
-	// A flag is 1 if it is set, -1 if it is cleared, and 0 if it does not change.
-	fencedMagnitude := max(change.Fenced, -change.Fenced)
-	shutdownMagnitude := max(change.InControlledShutdown, -change.InControlledShutdown)
-	if max(fencedMagnitude, shutdownMagnitude) != 1 {
-		return dst // neither flag changes, or a flag has an unknown value
+	// The replacement would corrupt another number that starts with 1 or -1.
+	if !isKnownFlag(change.Fenced) || !isKnownFlag(change.InControlledShutdown) {
+		return dst
 	}
 	return append(dst[:start], flagsToBooleans.Replace(string(dst[start:]))...)
+}
+
+// isKnownFlag reports whether a flag of a BrokerRegistrationChangeRecord is 1 (set),
+// -1 (cleared) or 0 (unchanged).
+func isKnownFlag(flag int8) bool {
+	return flag >= -1 && flag <= 1
 }
 
 // flagsToBooleans rewrites the flags in the JSON of a BrokerRegistrationChangeRecord.
