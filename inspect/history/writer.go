@@ -74,29 +74,30 @@ func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (co
 // It writes nothing if there are no changes.
 func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
 	for change := range changes {
-		// Only the write of each hunk header is checked. It also fails if an earlier write
-		// has broken the output.
+		var hunk []byte
 		if count == 0 {
-			fmt.Fprintf(w.Out, "--- %s\n+++ %s\n", text.Escape(from), text.Escape(to))
+			hunk = fmt.Appendf(hunk, "--- %s\n+++ %s\n", text.Escape(from), text.Escape(to))
 		}
 		count++
 
-		if _, err := fmt.Fprintf(w.Out, "@@ %s @@\n", text.Escape(change.Path)); err != nil {
-			return count, err
-		}
+		hunk = fmt.Appendf(hunk, "@@ %s @@\n", text.Escape(change.Path))
 		for _, field := range change.Fields {
-			w.writeUnifiedLine('-', image.Field{Name: field.Name, Value: field.Old, Secret: field.Secret})
-			w.writeUnifiedLine('+', image.Field{Name: field.Name, Value: field.New, Secret: field.Secret})
+			hunk = w.appendUnifiedLine(hunk, '-', image.Field{Name: field.Name, Value: field.Old, Secret: field.Secret})
+			hunk = w.appendUnifiedLine(hunk, '+', image.Field{Name: field.Name, Value: field.New, Secret: field.Secret})
+		}
+		if _, err := w.Out.Write(hunk); err != nil {
+			return count, err
 		}
 	}
 	return count, nil
 }
 
-// writeUnifiedLine writes one side of a changed field, unless the field is absent on that side.
-func (w *Writer) writeUnifiedLine(sign rune, field image.Field) {
-	if field.Value != nil {
-		fmt.Fprintf(w.Out, "%c%s\n", sign, text.Escape(field.Line(": ", w.ShowSecrets)))
+// appendUnifiedLine appends one side of a changed field, unless the field is absent on that side.
+func (w *Writer) appendUnifiedLine(hunk []byte, sign rune, field image.Field) []byte {
+	if field.Value == nil {
+		return hunk
 	}
+	return fmt.Appendf(hunk, "%c%s\n", sign, text.Escape(field.Line(": ", w.ShowSecrets)))
 }
 
 // ANSI escape sequences.
