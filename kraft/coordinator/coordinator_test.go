@@ -25,15 +25,25 @@ func unhex(tb testing.TB, text string) []byte {
 }
 
 func Example() {
-	key, _ := hex.DecodeString(commitKey)
-	value, _ := hex.DecodeString(commitValue)
-	d := coordinator.NewDecoder(coordinator.TopicOf("__consumer_offsets-7"))
-	r, err := d.Decode(key, value)
-	fmt.Println(r.Type.Name, r.Version, err)
-	fmt.Println(string(r.Key))
-	fmt.Println(string(r.Value))
+	key, err := hex.DecodeString(commitKey)
+	if err != nil {
+		panic(err)
+	}
+	value, err := hex.DecodeString(commitValue)
+	if err != nil {
+		panic(err)
+	}
+
+	decoder := coordinator.NewDecoder(coordinator.TopicOf("__consumer_offsets-7"))
+	record, err := decoder.Decode(key, value)
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println(record.Type.Name, record.Version)
+	fmt.Println(string(record.Key))
+	fmt.Println(string(record.Value))
 	// Output:
-	// OffsetCommit 3 <nil>
+	// OffsetCommit 3
 	// {"group":"group","topic":"orders","partition":2}
 	// {"offset":42,"leaderEpoch":1,"metadata":"","commitTimestamp":1720733451734}
 }
@@ -83,16 +93,16 @@ func TestDecodeErrors(t *testing.T) {
 
 func TestDecodeTombstone(t *testing.T) {
 	topic := coordinator.TopicOf("__consumer_offsets")
-	shareGroup := unhex(t, "0009000567726f7570")
-	r, err := coordinator.NewDecoder(topic).Decode(shareGroup, nil)
+	key := unhex(t, "0009000567726f7570")
+	r, err := coordinator.NewDecoder(topic).Decode(key, nil)
 	if err != nil {
-		t.Fatalf("Decode(%x, nil): %v", shareGroup, err)
+		t.Fatalf("Decode(%x, nil): %v", key, err)
 	}
 	if r.Value != nil {
-		t.Errorf("Decode(%x, nil): Value = %s, want nil", shareGroup, r.Value)
+		t.Errorf("Decode(%x, nil): Value = %s, want nil", key, r.Value)
 	}
 	if want := `{"groupId":"group"}`; string(r.Key) != want {
-		t.Errorf("Decode(%x, nil): Key = %s, want %s", shareGroup, r.Key, want)
+		t.Errorf("Decode(%x, nil): Key = %s, want %s", key, r.Key, want)
 	}
 }
 
@@ -122,14 +132,23 @@ func TestTopicOf(t *testing.T) {
 
 // FuzzDecode verifies that any input yields either valid JSON or an error.
 func FuzzDecode(f *testing.F) {
+	// A record of type 5, which describes a member of a consumer group.
+	const (
+		memberKey   = "0005000567726f757000016d"
+		memberValue = "00000000026300026801000000ea6000010a00000bb80102700101"
+	)
+	// The value of a record without a key: frame version 1, type 0, version 0, no fields.
+	const framedValue = "010000"
+
 	// The last argument is an index into coordinator.Topics.
 	f.Add(unhex(f, commitKey), unhex(f, commitValue), uint8(0))
-	f.Add(unhex(f, "0005000567726f757000016d"),
-		unhex(f, "00000000026300026801000000ea6000010a00000bb80102700101"), uint8(0))
-	f.Add([]byte{}, unhex(f, "010000"), uint8(2))
-	f.Fuzz(func(t *testing.T, key, value []byte, topic uint8) {
-		all := coordinator.Topics()
-		r, err := coordinator.NewDecoder(all[int(topic)%len(all)]).Decode(key, value)
+	f.Add(unhex(f, memberKey), unhex(f, memberValue), uint8(0))
+	f.Add([]byte{}, unhex(f, framedValue), uint8(2))
+
+	topics := coordinator.Topics()
+	f.Fuzz(func(t *testing.T, key, value []byte, topicIndex uint8) {
+		topic := topics[int(topicIndex)%len(topics)]
+		r, err := coordinator.NewDecoder(topic).Decode(key, value)
 		if err != nil {
 			return
 		}

@@ -20,7 +20,7 @@ type Record struct {
 	Key     []byte // JSON object; nil if the topic's records have no keys
 	Value   []byte // JSON object; nil for a tombstone
 
-	// These fields list what the record refers to.
+	// These fields list the groups, topics and partitions that the record mentions.
 	Groups     []string
 	Topics     []string
 	TopicIDs   []clusterid.ID
@@ -32,11 +32,12 @@ type Record struct {
 type Decoder struct {
 	topic *Topic
 
-	rd              wire.Reader
-	rec             Record
-	scratch         []byte // holds a tagged field while it is moved
-	flexible        bool   // the current structure has compact lengths and tagged fields
-	isConsumerGroup bool   // the protocol type is "consumer", so member metadata can be decoded
+	// These fields hold the state of the current call to Decode.
+	rd              wire.Reader // reads the key or the value, and keeps the first error
+	rec             Record      // the result
+	scratch         []byte      // holds a tagged field while it is moved
+	flexible        bool        // the current structure has compact lengths and tagged fields
+	isConsumerGroup bool        // the protocol type is "consumer", so member metadata can be decoded
 }
 
 // NewDecoder returns a decoder for the record types of t in all supported Kafka versions.
@@ -55,15 +56,19 @@ func (e *UnknownError) Error() string {
 	return fmt.Sprintf("unknown version %d of record type %d", e.Version, e.Type)
 }
 
+// noVersion is the version of a tombstone, and of a record whose type is unknown.
+const noVersion = -1
+
 // keyVersion is the version with which all keys are read. A key starts with its record
 // type and has no version of its own, so each type has only one key layout.
 const keyVersion = 0
 
 // Decode decodes a record. The error is an [*UnknownError] or describes malformed data.
 func (d *Decoder) Decode(key, value []byte) (*Record, error) {
+	// Reset the record, but keep the capacity of its slices.
 	r := &d.rec
 	*r = Record{
-		Version:    -1,
+		Version:    noVersion,
 		Key:        r.Key[:0],
 		Value:      r.Value[:0],
 		Groups:     r.Groups[:0],
@@ -73,6 +78,7 @@ func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 	}
 	d.isConsumerGroup = false
 
+	// Within a topic, either all record types have a key or none has.
 	topicHasKeys := d.topic.Records[0].Key != nil
 	if !topicHasKeys {
 		return r, d.decodeFramed(value)
@@ -82,7 +88,8 @@ func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 	}
 
 	d.rd.Reset(key)
-	if err := d.setType(d.rd.Int16()); err != nil {
+	typeNumber := d.rd.Int16()
+	if err := d.setType(typeNumber); err != nil {
 		return r, err
 	}
 	d.flexible = false
@@ -96,7 +103,8 @@ func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 		return r, nil
 	}
 	d.rd.Reset(value)
-	return r, d.decodeValue(d.rd.Int16())
+	version := d.rd.Int16()
+	return r, d.decodeValue(version)
 }
 
 // decodeFramed decodes a record without a key. Like a metadata record, its value starts with
@@ -105,7 +113,7 @@ func (d *Decoder) decodeFramed(value []byte) error {
 	d.rec.Key = nil
 	d.rd.Reset(value)
 	frameVersion := d.rd.Uvarint()
-	number := d.rd.Uvarint()
+	typeNumber := d.rd.Uvarint()
 	version := d.rd.Uvarint()
 	switch {
 	case d.rd.Failed():
@@ -114,7 +122,7 @@ func (d *Decoder) decodeFramed(value []byte) error {
 		return fmt.Errorf("frame version %d, only 1 is known", frameVersion)
 	}
 
-	if err := d.setType(int16(number)); err != nil {
+	if err := d.setType(int16(typeNumber)); err != nil {
 		return err
 	}
 	if err := d.decodeValue(int16(version)); err != nil {
@@ -137,7 +145,7 @@ func (d *Decoder) setType(number int16) error {
 			return nil
 		}
 	}
-	return &UnknownError{Type: number, Version: -1}
+	return &UnknownError{Type: number, Version: noVersion}
 }
 
 // decodeValue decodes the rest of a value, whose version was just read.
@@ -175,8 +183,10 @@ func (d *Decoder) appendObject(dst []byte, fields []field, version int16) []byte
 	for i := range fields {
 		f := &fields[i]
 		positions[i] = len(dst)
-		if f.Tag == nil && version >= f.Since && version <= f.Until {
-			dst = d.appendField(append(dst, f.jsonKey...), f, version)
+		isInVersion := f.Since <= version && version <= f.Until
+		if f.Tag == nil && isInVersion {
+			dst = append(dst, f.jsonKey...)
+			dst = d.appendField(dst, f, version)
 		}
 	}
 
@@ -193,34 +203,46 @@ func (d *Decoder) appendObject(dst []byte, fields []field, version int16) []byte
 	return append(dst, '}')
 }
 
-// appendTagged reads a tagged field and inserts it into dst at its position, updating the
-// positions of the later fields. It omits unknown fields and default values.
+// appendTagged reads a tagged field and inserts its JSON into dst. It omits unknown fields
+// and default values.
+//
+// Tagged fields are encoded last, but the JSON has all fields in schema order. positions[i]
+// is the index in dst at which fields[i] belongs; appendTagged keeps it up to date.
 func (d *Decoder) appendTagged(dst []byte, fields []field, positions *[maxFields]int, version int16) []byte {
-	number := d.rd.Uvarint()
+	tag := d.rd.Uvarint()
 	size := int(d.rd.Uvarint())
-	for i := range fields {
-		f := &fields[i]
-		if f.Tag == nil || *f.Tag != number {
-			continue
-		}
+	index := indexOfTag(fields, tag)
+	if index < 0 {
+		d.rd.Bytes(size) // Skip the unknown field.
+		return dst
+	}
+	f := &fields[index]
 
-		from := len(dst)
-		dst = append(dst, f.jsonKey...)
-		dst = d.appendField(dst, f, version)
-		if string(dst[from+len(f.jsonKey):]) == f.defaultJSON {
-			return dst[:from]
-		}
-
-		// Tagged fields are encoded last, but the JSON has all fields in schema order.
-		d.scratch = append(d.scratch[:0], dst[from:]...)
-		for j := i + 1; j < len(fields); j++ {
-			positions[j] += len(d.scratch)
-		}
-		return slices.Insert(dst[:from], positions[i], d.scratch...)
+	// Format the field at the end of dst.
+	keyStart := len(dst)
+	dst = append(dst, f.jsonKey...)
+	valueStart := len(dst)
+	dst = d.appendField(dst, f, version)
+	if string(dst[valueStart:]) == f.defaultJSON {
+		return dst[:keyStart]
 	}
 
-	d.rd.Bytes(size) // Skip the unknown field.
-	return dst
+	// Move the field to its position, which shifts all later fields.
+	d.scratch = append(d.scratch[:0], dst[keyStart:]...)
+	for later := index + 1; later < len(fields); later++ {
+		positions[later] += len(d.scratch)
+	}
+	return slices.Insert(dst[:keyStart], positions[index], d.scratch...)
+}
+
+// indexOfTag returns the index of the field with the given tag, or -1 if there is none.
+func indexOfTag(fields []field, tag uint32) int {
+	for i := range fields {
+		if fields[i].Tag != nil && *fields[i].Tag == tag {
+			return i
+		}
+	}
+	return -1
 }
 
 // appendField reads the value of a field, which may be an array or null, and appends its JSON.
@@ -240,6 +262,7 @@ func (d *Decoder) appendField(dst []byte, f *field, version int16) []byte {
 	if n < 0 {
 		return append(dst, "null"...)
 	}
+	// Every element takes at least one byte.
 	if n > d.rd.Remaining() {
 		d.rd.Fail(f.Name, wire.LargeCount, n, d.rd.Remaining())
 	}
@@ -277,11 +300,11 @@ func (d *Decoder) appendElement(dst []byte, f *field, version int16) []byte {
 		return d.appendBytes(dst, f, d.rd.Bytes(n))
 	case "uuid":
 		id := clusterid.ID(d.rd.UUID())
-		isTopicID := f.entityKind != "" // Topics are the only entities that are collected by UUID.
-		if isTopicID && id != clusterid.Zero {
+		if f.Names == "topic" && id != clusterid.Zero {
 			d.rec.TopicIDs = append(d.rec.TopicIDs, id)
 		}
-		dst = base64.RawURLEncoding.AppendEncode(append(dst, '"'), id[:])
+		dst = append(dst, '"')
+		dst = base64.RawURLEncoding.AppendEncode(dst, id[:])
 		return append(dst, '"')
 	case "bool":
 		return strconv.AppendBool(dst, d.rd.Bool())
@@ -293,13 +316,13 @@ func (d *Decoder) appendElement(dst []byte, f *field, version int16) []byte {
 		return strconv.AppendInt(dst, int64(d.rd.Uint16()), 10)
 	case "int32":
 		n := d.rd.Int32()
-		isPartition := f.entityKind != "" // Partitions are the only entities that are collected by number.
-		if isPartition {
+		if f.Names == "partition" {
 			d.rec.Partitions = append(d.rec.Partitions, n)
 		}
 		return strconv.AppendInt(dst, int64(n), 10)
+	default: // "int64"
+		return strconv.AppendInt(dst, d.rd.Int64(), 10)
 	}
-	return strconv.AppendInt(dst, d.rd.Int64(), 10)
 }
 
 // Sizes in bytes of the length prefixes in versions that are not flexible.
@@ -336,7 +359,7 @@ func (d *Decoder) appendString(dst []byte, f *field) []byte {
 	}
 
 	s := wire.AliasString(d.rd.Bytes(n))
-	switch f.entityKind {
+	switch f.Names {
 	case "group":
 		d.rec.Groups = append(d.rec.Groups, s)
 	case "topic":
@@ -358,7 +381,8 @@ func (d *Decoder) appendBytes(dst []byte, f *field, b []byte) []byte {
 		}
 	}
 
-	dst = base64.StdEncoding.AppendEncode(append(dst, '"'), b)
+	dst = append(dst, '"')
+	dst = base64.StdEncoding.AppendEncode(dst, b)
 	return append(dst, '"')
 }
 

@@ -39,8 +39,8 @@ type Type struct {
 	Number int16  `json:"type"` // identifies the type in an encoded record
 	Name   string // name of Kafka's class without "Key", "Value" or "Record"
 
-	Key   []field
-	Value layout
+	Key   []field // nil if the records have no key
+	Value layout  // all versions of the value
 
 	DumpName string `json:"-"` // name of Kafka's constant, such as "OFFSET_COMMIT"
 }
@@ -59,16 +59,15 @@ type field struct {
 	Nullable     bool
 	Tag          *uint32 // nil unless the field is tagged
 	Default      string  // JSON default of a tagged field, if it is not the zero value
-	Names        string  // what the value identifies, such as "group", "topic" or "protocol"
+	Names        string  // what the value identifies: "group", "topic", "partition", "protocol" or ""
 	Holds        *layout // structure that a bytes field contains in consumer groups
 	Fields       []field // fields of a nested structure
 
 	// These fields are computed by prepare.
 	jsonKey     string // a comma, the quoted name and a colon
 	kind        string // Type without "[]", or "struct" for any structure
-	entityKind  string // kind of entity that the value identifies, from Names; may be empty
-	isArray     bool
-	defaultJSON string
+	isArray     bool   // whether Type starts with "[]"
+	defaultJSON string // the default value, formatted as the decoder formats values
 }
 
 // Topics returns all internal topics. The first call parses the embedded schemas.
@@ -78,25 +77,36 @@ var Topics = sync.OnceValue(func() []*Topic {
 		panic(err)
 	}
 
-	wordStart := regexp.MustCompile(`\B[A-Z]`)
 	topics := make([]*Topic, len(files))
 	for i, file := range files {
-		data, err := schemas.ReadFile(path.Join("schema", file.Name()))
-		if err == nil {
-			err = json.Unmarshal(data, &topics[i])
-		}
+		topics[i], err = loadTopic(file.Name())
 		if err != nil {
 			panic("coordinator: " + file.Name() + ": " + err.Error())
-		}
-
-		for _, t := range topics[i].Records {
-			t.DumpName = strings.ToUpper(wordStart.ReplaceAllString(t.Name, "_$0"))
-			prepare(t.Key)
-			prepare(t.Value.Fields)
 		}
 	}
 	return topics
 })
+
+// loadTopic parses an embedded schema file and prepares its record types for decoding.
+func loadTopic(fileName string) (*Topic, error) {
+	data, err := schemas.ReadFile(path.Join("schema", fileName))
+	if err != nil {
+		return nil, err
+	}
+	var topic Topic
+	if err := json.Unmarshal(data, &topic); err != nil {
+		return nil, err
+	}
+
+	// An underscore before each inner capital turns OffsetCommit into OFFSET_COMMIT.
+	innerCapital := regexp.MustCompile(`\B[A-Z]`)
+	for _, recordType := range topic.Records {
+		recordType.DumpName = strings.ToUpper(innerCapital.ReplaceAllString(recordType.Name, "_$0"))
+		prepare(recordType.Key)
+		prepare(recordType.Value.Fields)
+	}
+	return &topic, nil
+}
 
 // TopicOf returns the internal topic of a partition directory, or nil if there is none. It
 // accepts names such as "__consumer_offsets-7", and copies with a prefix such as
@@ -133,13 +143,13 @@ func TypeNamed(name string) *Type {
 	return nil
 }
 
-// prepare recursively computes the derived values that are needed for every record.
+// prepare recursively fills in the unexported members of each field, so that the decoder
+// does not have to compute them for every record.
 func prepare(fields []field) {
 	for i := range fields {
 		f := &fields[i]
 		f.jsonKey = `,"` + strings.ToLower(f.Name[:1]) + f.Name[1:] + `":`
 		f.kind, f.isArray = strings.CutPrefix(f.Type, "[]")
-		f.entityKind = f.Names
 		if f.Until == 0 {
 			f.Until = math.MaxInt16
 		}
@@ -174,7 +184,7 @@ func (f *field) formatDefault() string {
 	case f.kind == "string" || f.kind == "bytes":
 		return `""`
 	case f.kind == "uuid":
-		return `"AAAAAAAAAAAAAAAAAAAAAA"`
+		return `"AAAAAAAAAAAAAAAAAAAAAA"` // the zero UUID in base64
 	case f.kind == "bool":
 		return "false"
 	}
