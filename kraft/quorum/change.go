@@ -29,37 +29,52 @@ const retryInterval = 500 * time.Millisecond
 // If dryRun is true, Join only reports the next step.
 func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*Change, error) {
 	return applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
-		voter := s.Voter(member.ID)
-		observer := findReplica(s.Observers, member.ID, member.DirectoryID)
-		switch {
-		case !s.IsDynamic():
-			return nil, errStaticQuorum
-		case s.ClusterID != "" && s.ClusterID != member.ClusterID:
-			return nil, fault.New(fault.Conflict,
-				"set controller.quorum.bootstrap.servers to the controllers of this node's cluster",
-				"node %d is formatted for cluster %s, but the controllers belong to cluster %s",
-				member.ID, member.ClusterID, s.ClusterID)
-		case voter != nil && voter.DirectoryID == member.DirectoryID:
-			return nil, nil
-		case voter != nil && voter.IsCaughtUp():
-			return nil, fmt.Errorf(
-				"another node is running as voter %d (directory ID %s); stop that node, or change this node's node.id",
-				member.ID, voter.DirectoryID)
-		case observer == nil:
-			return nil, fmt.Errorf(
-				"the quorum leader (node %d) has not heard from node %d (directory ID %s); check that the "+
-					"node is running", s.LeaderID, member.ID, member.DirectoryID)
-		case !observer.IsCaughtUp():
-			return nil, fmt.Errorf("node %d is still %d records behind the leader", member.ID, observer.Lag)
-		case voter != nil:
-			return removalStep(ctx, c, s, voter, ", which belongs to the replaced disk")
-		}
-
-		return &step{
-			description: fmt.Sprintf("add voter %d with directory ID %s", member.ID, member.DirectoryID),
-			apply:       func() error { return AddVoter(ctx, c, s.Answered, member) },
-		}, nil
+		return planJoin(ctx, c, s, member)
 	})
+}
+
+// planJoin returns the next step that makes member a voter, or nil if it already is one.
+func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) (*step, error) {
+	if !s.IsDynamic() {
+		return nil, errStaticQuorum
+	}
+	if s.ClusterID != "" && s.ClusterID != member.ClusterID {
+		return nil, fault.New(fault.Conflict,
+			"set controller.quorum.bootstrap.servers to the controllers of this node's cluster",
+			"node %d is formatted for cluster %s, but the controllers belong to cluster %s",
+			member.ID, member.ClusterID, s.ClusterID)
+	}
+
+	// A voter with the same node ID is either member itself, another running node, or the
+	// entry for a disk that was replaced.
+	voter := s.Voter(member.ID)
+	if voter != nil && voter.DirectoryID == member.DirectoryID {
+		return nil, nil
+	}
+	if voter != nil && voter.IsCaughtUp() {
+		return nil, fmt.Errorf(
+			"another node is running as voter %d (directory ID %s); stop that node, or change this node's node.id",
+			member.ID, voter.DirectoryID)
+	}
+
+	// The voters are not changed until member has caught up as an observer.
+	observer := findReplica(s.Observers, member.ID, member.DirectoryID)
+	if observer == nil {
+		return nil, fmt.Errorf(
+			"the quorum leader (node %d) has not heard from node %d (directory ID %s); check that the "+
+				"node is running", s.LeaderID, member.ID, member.DirectoryID)
+	}
+	if !observer.IsCaughtUp() {
+		return nil, fmt.Errorf("node %d is still %d records behind the leader", member.ID, observer.Lag)
+	}
+
+	if voter != nil {
+		return removalStep(ctx, c, s, voter, ", which belongs to the replaced disk")
+	}
+	return &step{
+		description: fmt.Sprintf("add voter %d with directory ID %s", member.ID, member.DirectoryID),
+		apply:       func() error { return AddVoter(ctx, c, s.Answered, member) },
+	}, nil
 }
 
 // Leave removes a voter, whether or not it is running, and does nothing if id is not a voter.
@@ -67,10 +82,10 @@ func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*
 // reports the step.
 func Leave(ctx context.Context, c *remote.Cluster, id int32, dryRun bool) (*Change, error) {
 	result, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
-		voter := s.Voter(id)
 		if !s.IsDynamic() {
 			return nil, errStaticQuorum
 		}
+		voter := s.Voter(id)
 		if voter == nil {
 			return nil, nil
 		}
@@ -93,12 +108,12 @@ var errStaticQuorum = fault.New(fault.Usage, "convert the quorum with 'kraftctl 
 // removalStep returns the step that removes voter, with remark appended to its description.
 // It fails if the remaining voters would not have a majority.
 func removalStep(ctx context.Context, c *remote.Cluster, s *Status, voter *Replica, remark string) (*step, error) {
-	rest := Status{Voters: sliceutil.Reject(s.Voters, func(other Replica) bool { return other.ID == voter.ID })}
+	remaining := Status{Voters: sliceutil.Reject(s.Voters, func(other Replica) bool { return other.ID == voter.ID })}
 	switch {
-	case len(rest.Voters) == 0:
+	case len(remaining.Voters) == 0:
 		return nil, fault.New(fault.Conflict, "add another voter first with 'kraftctl quorum join'",
 			"cannot remove node %d because it is the only voter", voter.ID)
-	case rest.SpareVoters() < 0:
+	case remaining.SpareVoters() < 0:
 		return nil, fault.New(fault.Conflict,
 			"start the voters that are down first; 'kraftctl quorum status' lists them",
 			"cannot remove voter %d because too few of the remaining voters are caught up to form a majority", voter.ID)
@@ -124,24 +139,25 @@ type planFunc func(*Status) (*step, error)
 // than usage errors and conflicts are retried until ctx is done. The Change is never nil.
 func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFunc) (*Change, error) {
 	result := &Change{Steps: []string{}}
-	for {
+	if dryRun {
 		next, err := nextStep(ctx, c, plan)
-		if err == nil && next == nil {
-			return result, nil
+		if err == nil && next != nil {
+			result.addStep(next)
 		}
-		if err == nil && !dryRun {
-			err = next.apply()
-		}
+		return result, err
+	}
+
+	for {
+		applied, err := applyNextStep(ctx, c, plan)
 		if err == nil {
-			result.Changed = true
-			result.Steps = append(result.Steps, next.description)
-			if dryRun {
+			if applied == nil {
 				return result, nil
 			}
+			result.addStep(applied)
 			continue
 		}
 
-		if kind := fault.KindOf(err); kind == fault.Usage || kind == fault.Conflict || dryRun {
+		if kind := fault.KindOf(err); kind == fault.Usage || kind == fault.Conflict {
 			return result, err
 		}
 		select {
@@ -153,6 +169,21 @@ func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFu
 	}
 }
 
+func (c *Change) addStep(s *step) {
+	c.Changed = true
+	c.Steps = append(c.Steps, s.description)
+}
+
+// applyNextStep applies the next step from plan and returns it, or nil if none is left.
+func applyNextStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
+	next, err := nextStep(ctx, c, plan)
+	if err != nil || next == nil {
+		return nil, err
+	}
+	return next, next.apply()
+}
+
+// nextStep reads the current status of the quorum and passes it to plan.
 func nextStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
 	status, err := Describe(ctx, c, c.Servers()...)
 	if err != nil {

@@ -1,7 +1,6 @@
 package quorum_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +16,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+// changeFunc makes one change to a quorum.
 type changeFunc func(context.Context, *remote.Cluster) (*quorum.Change, error)
 
+// join returns the change that adds node id with the disk that [diskID] derives from a letter.
 func join(id int32, disk byte) changeFunc {
 	member := quorum.Member{
 		ID:          id,
@@ -27,13 +28,16 @@ func join(id int32, disk byte) changeFunc {
 		Endpoints:   []config.Endpoint{{Name: "C", HostPort: config.HostPort{Host: "h", Port: 93}}},
 	}
 	return func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
-		return quorum.Join(ctx, c, member, false)
+		const dryRun = false
+		return quorum.Join(ctx, c, member, dryRun)
 	}
 }
 
+// leave returns the change that removes voter id.
 func leave(id int32) changeFunc {
 	return func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
-		return quorum.Leave(ctx, c, id, false)
+		const dryRun = false
+		return quorum.Leave(ctx, c, id, dryRun)
 	}
 }
 
@@ -48,15 +52,21 @@ func formatVoters(voters []simulate.Replica) string {
 
 // Join and Leave are idempotent, and never make a change that loses the majority.
 func TestJoinAndLeave(t *testing.T) {
-	observers := []simulate.Replica{replica(4, 'd', 0), replica(3, 'x', 10), replica(5, 'e', 9000), replica(2, 'y', 0)}
+	// The arguments of replica are the node ID, a letter that identifies the disk, and the lag.
+	observers := []simulate.Replica{
+		replica(4, 'd', 0),    // a new controller that has caught up
+		replica(5, 'e', 9000), // a new controller that is far behind
+		replica(3, 'x', 10),   // voter 3 with a new disk
+		replica(2, 'y', 0),    // a second node with the ID of voter 2
+	}
 	twoLagging := []simulate.Replica{replica(1, 'a', 0), replica(2, 'b', 9000), replica(3, 'c', 9000)}
-	static := []simulate.Replica{{ID: 1}}
+	static := []simulate.Replica{{ID: 1}} // the voters of a static quorum have no directory IDs
 
 	tests := []struct {
 		name       string
 		voters     []simulate.Replica
 		change     changeFunc
-		wantVoters string // empty if the voters must not change
+		wantVoters string // see formatVoters; empty if the voters must not change
 		wantErr    string
 	}{
 		{name: "join", voters: threeVoters, change: join(4, 'd'), wantVoters: "1a 2b 3c 4d"},
@@ -83,10 +93,16 @@ func TestJoinAndLeave(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			wantVoters := cmp.Or(test.wantVoters, formatVoters(test.voters))
+			wantChanged := test.wantVoters != ""
+			wantVoters := formatVoters(test.voters)
+			if wantChanged {
+				wantVoters = test.wantVoters
+			}
 			leader := &simulate.Controllers{
 				ClusterID: "the-cluster", Leader: 1, Voters: test.voters, Observers: observers,
 			}
+
+			// Join retries until the timeout if the node is down or behind.
 			ctx, cancel := context.WithTimeout(t.Context(), 600*time.Millisecond)
 			defer cancel()
 
@@ -95,15 +111,20 @@ func TestJoinAndLeave(t *testing.T) {
 			if got := formatVoters(leader.Voters); got != wantVoters {
 				t.Errorf("got voters %q, want %q", got, wantVoters)
 			}
-			if want := test.wantVoters != ""; change.Changed != want {
-				t.Errorf("got change %+v, want Changed = %t", change, want)
+			if change.Changed != wantChanged {
+				t.Errorf("got change %+v, want Changed = %t", change, wantChanged)
 			}
-			_, isFault := errors.AsType[*fault.Error](err)
-			if test.wantErr == "" && err != nil {
-				t.Errorf("got error %v, want none", err)
+			if test.wantErr == "" {
+				if err != nil {
+					t.Errorf("got error %v, want none", err)
+				}
+				return
 			}
-			if test.wantErr != "" && (!isFault || !strings.Contains(err.Error(), test.wantErr)) {
-				t.Errorf("got error %v, want a fault.Error with %q", err, test.wantErr)
+			if _, ok := errors.AsType[*fault.Error](err); !ok {
+				t.Fatalf("got error %v of type %[1]T, want a *fault.Error", err)
+			}
+			if !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("got error %q, want it to contain %q", err, test.wantErr)
 			}
 		})
 	}

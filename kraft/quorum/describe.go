@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,11 +19,12 @@ import (
 func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Status, error) {
 	answers := remote.First(ctx, servers, func(ctx context.Context, server string) (*Status, error) {
 		status, err := queryStatus(ctx, c, server)
-		if follower, ok := errors.AsType[*notLeaderError](err); ok {
-			status, err = queryLeaderOf(ctx, c, follower)
+		if notLeader, ok := errors.AsType[*notLeaderError](err); ok {
+			status, err = queryLeaderOf(ctx, c, notLeader)
 		}
 		if err != nil && ctx.Err() != nil {
-			err = ctx.Err()
+			// The request was cut short, so its error says nothing about the server.
+			return nil, ctx.Err()
 		}
 		return status, err
 	})
@@ -68,34 +68,37 @@ func queryStatus(ctx context.Context, c *remote.Cluster, server string) (*Status
 	return newStatus(server, partition, resp.Nodes), nil
 }
 
-// queryLeaderOf returns the status from the leader that a follower reports. If the follower
-// cannot report a leader, the error is follower.
-func queryLeaderOf(ctx context.Context, c *remote.Cluster, follower *notLeaderError) (*Status, error) {
+// queryLeaderOf asks a follower for the leader, and returns the status from that leader.
+// notLeader is the follower's response to DescribeQuorum. It is returned as the error if the
+// follower cannot report a leader.
+func queryLeaderOf(ctx context.Context, c *remote.Cluster, notLeader *notLeaderError) (*Status, error) {
 	// A controller that has no metadata yet would log an error for DescribeCluster.
-	versions, err := c.Versions(ctx, follower.server)
+	versions, err := c.Versions(ctx, notLeader.server)
 	if err != nil || versions.FinalizedFeaturesEpoch < 0 {
-		return nil, follower
+		return nil, notLeader
 	}
-	cluster, err := c.DescribeCluster(ctx, follower.server)
+	cluster, err := c.DescribeCluster(ctx, notLeader.server)
 	if err != nil {
-		return nil, follower
+		return nil, notLeader
 	}
 
-	for _, node := range cluster.Brokers {
-		if node.NodeID != cluster.ControllerID {
-			continue
-		}
-		status, err := queryStatus(ctx, c, remote.Server(node.Host, node.Port))
-		if remote.IsUnknownHost(err) {
-			cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", follower.server, node.NodeID, err)
-			err = fault.New(fault.Failure,
-				"specify the address of the leader or a broker, or map the leader's host name with --resolve "+
-					"NAME:PORT=ADDRESS:PORT",
-				"%w", &unresolvedLeaderError{cause})
-		}
-		return status, err
+	// In a controller's response, Brokers lists the controllers.
+	leader, found := sliceutil.Find(cluster.Brokers, func(node kmsg.DescribeClusterResponseBroker) bool {
+		return node.NodeID == cluster.ControllerID
+	})
+	if !found {
+		return nil, notLeader
 	}
-	return nil, follower
+
+	status, err := queryStatus(ctx, c, remote.Server(leader.Host, leader.Port))
+	if remote.IsUnknownHost(err) {
+		cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", notLeader.server, leader.NodeID, err)
+		return nil, fault.New(fault.Failure,
+			"specify the address of the leader or a broker, or map the leader's host name with --resolve "+
+				"NAME:PORT=ADDRESS:PORT",
+			"%w", &unresolvedLeaderError{cause})
+	}
+	return status, err
 }
 
 // unresolvedLeaderError reports that the leader's host name cannot be resolved on this
@@ -104,35 +107,45 @@ type unresolvedLeaderError struct{ error }
 
 func (e *unresolvedLeaderError) Unwrap() error { return e.error }
 
-// noLeaderError combines the errors of all servers. An error that the user can fix on this
-// machine takes precedence over servers that did not respond.
+// noLeaderError returns the error to report when no server has provided a status. errs has
+// the errors of the individual servers.
 func noLeaderError(errs []error) error {
+	// An error that the user can fix on this machine takes precedence.
+	for _, err := range errs {
+		_, isUnresolved := errors.AsType[*unresolvedLeaderError](err)
+		isFixableHere := isUnresolved || remote.IsClientError(err)
+		if explained, ok := errors.AsType[*fault.Error](err); ok && isFixableHere {
+			return explained
+		}
+	}
+
+	// Servers that close the connection usually require other security settings.
+	closed := sliceutil.Filter(errs, remote.IsClosedByServer)
+	if len(errs) > 0 && len(closed) == len(errs) {
+		return errs[0]
+	}
+
+	// If the time ran out before a server could be queried, that server may be the leader.
+	if late, found := sliceutil.Find(errs, remote.IsLate); found {
+		return late
+	}
+	return combineErrors(errs)
+}
+
+// combineErrors returns an error with the distinct messages of errs as its details. It takes
+// its hint from the last error that has one.
+func combineErrors(errs []error) error {
 	combined := fault.New(fault.Findings,
 		"a majority of the controllers must be running and able to reach each other; "+
 			"if they are, specify the address of another controller or a broker",
 		"no quorum leader responded")
-	allClosed := len(errs) > 0
 	for _, err := range errs {
-		if explained, ok := errors.AsType[*fault.Error](err); ok {
-			_, isUnresolved := errors.AsType[*unresolvedLeaderError](err)
-			if isUnresolved || remote.IsClientError(err) {
-				return explained
-			}
-			combined.Hint = cmp.Or(explained.Hint, combined.Hint)
+		if explained, ok := errors.AsType[*fault.Error](err); ok && explained.Hint != "" {
+			combined.Hint = explained.Hint
 		}
 		if detail := err.Error(); !slices.Contains(combined.Details, detail) {
 			combined.Details = append(combined.Details, detail)
 		}
-		allClosed = allClosed && remote.IsClosedByServer(err)
-	}
-
-	// Servers that close the connection usually require other security settings.
-	if allClosed {
-		return errs[0]
-	}
-	// A server that there was no time to query may be the leader.
-	if late, found := sliceutil.Find(errs, remote.IsLate); found {
-		return late
 	}
 	return combined
 }
@@ -147,11 +160,13 @@ func clusterIDOf(ctx context.Context, c *remote.Cluster, server string) string {
 
 // nonVoters returns the nodes with the given role that are not voters. A server lists only
 // nodes of its own role, so the result is nil if s came from a server of the other role.
+// It is also nil if a request fails.
 func (s *Status) nonVoters(
 	ctx context.Context, c *remote.Cluster, role remote.Role,
 ) []kmsg.DescribeClusterResponseBroker {
 	isBroker, err := c.IsBroker(ctx, s.Answered)
-	if err != nil || isBroker != (role == remote.Broker) {
+	wantsBrokers := role == remote.Broker
+	if err != nil || isBroker != wantsBrokers {
 		return nil
 	}
 	cluster, err := c.DescribeCluster(ctx, s.Answered)

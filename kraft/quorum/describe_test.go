@@ -24,8 +24,14 @@ func TestDescribeWithUnresolvableLeader(t *testing.T) {
 	const want = "node 1 as the quorum leader, but controller-1.invalid:9093 cannot be resolved"
 	_, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...)
 	explained, ok := errors.AsType[*fault.Error](err)
-	if !ok || explained.Code != fault.Failure || !strings.Contains(err.Error(), want) {
-		t.Errorf("Describe returned %v, want a failure with %q", err, want)
+	if !ok {
+		t.Fatalf("Describe error = %v, want a *fault.Error", err)
+	}
+	if explained.Code != fault.Failure {
+		t.Errorf("Describe error code = %v, want %v", explained.Code, fault.Failure)
+	}
+	if !strings.Contains(err.Error(), want) {
+		t.Errorf("Describe error = %q, want it to contain %q", err, want)
 	}
 }
 
@@ -48,6 +54,7 @@ func TestRequestsEndAtDeadline(t *testing.T) {
 	}
 	defer cluster.Close()
 
+	// Without the deadline, each of these calls would wait for the timeout of one minute.
 	for range 3 {
 		if _, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...); err == nil {
 			t.Error("Describe succeeded, want an error")

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -17,7 +18,7 @@ const votersKey = "controller.quorum.voters"
 // dynamic. The nodes keep running with their old configurations; [Change.Next] lists those
 // that must be restarted. If dryRun is true, the quorum is not changed.
 func MakeDynamic(ctx context.Context, c *remote.Cluster, dryRun bool) (*Change, error) {
-	var latest *Status
+	var latest *Status // the status from which the last step was planned
 	change, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
 		latest = s
 		if s.IsDynamic() {
@@ -57,8 +58,10 @@ func checkConvertible(ctx context.Context, c *remote.Cluster, voter *Replica) er
 		return err
 	}
 	for _, feature := range versions.SupportedFeatures {
-		_, isTooOld := release.V4_0.MetadataVersionAt(feature.MaxVersion)
-		if feature.Name == release.MetadataVersionFeature && isTooOld {
+		if feature.Name != release.MetadataVersionFeature {
+			continue
+		}
+		if _, isKnownToKafka40 := release.V4_0.MetadataVersionAt(feature.MaxVersion); isKnownToKafka40 {
 			return fault.New(fault.Usage, "upgrade all controllers to Kafka 4.1 or later first",
 				"controller %d runs Kafka 4.0 or older, which cannot convert a static quorum to a dynamic quorum",
 				voter.ID)
@@ -67,6 +70,7 @@ func checkConvertible(ctx context.Context, c *remote.Cluster, voter *Replica) er
 	return nil
 }
 
+// upgradeKRaftVersion asks server to set the kraft.version feature to 1.
 func upgradeKRaftVersion(ctx context.Context, c *remote.Cluster, server string) error {
 	const upgrade = 1 // as opposed to a safe or unsafe downgrade
 
@@ -85,29 +89,37 @@ func upgradeKRaftVersion(ctx context.Context, c *remote.Cluster, server string) 
 // have controller.quorum.voters: first the followers, then the leader, then the brokers.
 // Brokers are included only if s came through a broker.
 func restartInstructions(ctx context.Context, c *remote.Cluster, s *Status) []string {
-	var instructions []string
-	addIfOutdated := func(id int32, servers ...string) {
-		for _, server := range servers {
-			configs, err := c.BrokerConfigs(ctx, server, []int32{id}, votersKey)
-			if err == nil && !configs[votersKey].InFile {
-				continue
+	voters := sliceutil.Reject(s.Voters, func(voter Replica) bool { return voter.ID == s.LeaderID })
+	if leader := s.Voter(s.LeaderID); leader != nil {
+		voters = append(voters, *leader)
+	}
+
+	var outdated []int32
+	for _, voter := range voters {
+		for _, server := range voter.Servers() {
+			if mayHaveStaticVoters(ctx, c, server, voter.ID) {
+				outdated = append(outdated, voter.ID)
 			}
-			instructions = append(instructions, fmt.Sprintf(
-				"restart node %d with controller.quorum.bootstrap.servers=%s instead of %s, and wait until it is ready",
-				id, s.BootstrapServers(), votersKey))
+		}
+	}
+	for _, broker := range s.nonVoters(ctx, c, remote.Broker) {
+		if mayHaveStaticVoters(ctx, c, remote.Server(broker.Host, broker.Port), broker.NodeID) {
+			outdated = append(outdated, broker.NodeID)
 		}
 	}
 
-	for _, voter := range s.Voters {
-		if voter.ID != s.LeaderID {
-			addIfOutdated(voter.ID, voter.Servers()...)
-		}
-	}
-	if leader := s.Voter(s.LeaderID); leader != nil {
-		addIfOutdated(leader.ID, leader.Servers()...)
-	}
-	for _, broker := range s.nonVoters(ctx, c, remote.Broker) {
-		addIfOutdated(broker.NodeID, remote.Server(broker.Host, broker.Port))
+	var instructions []string
+	for _, id := range outdated {
+		instructions = append(instructions, fmt.Sprintf(
+			"restart node %d with controller.quorum.bootstrap.servers=%s instead of %s, and wait until it is ready",
+			id, s.BootstrapServers(), votersKey))
 	}
 	return instructions
+}
+
+// mayHaveStaticVoters reports whether the node at server was started with
+// controller.quorum.voters in its configuration file, or cannot be queried.
+func mayHaveStaticVoters(ctx context.Context, c *remote.Cluster, server string, id int32) bool {
+	configs, err := c.BrokerConfigs(ctx, server, []int32{id}, votersKey)
+	return err != nil || configs[votersKey].InFile
 }

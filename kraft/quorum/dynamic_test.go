@@ -19,7 +19,11 @@ const (
 // staticQuorum starts a static quorum whose only voter supports metadata.version maxLevel.
 func staticQuorum(t *testing.T, maxLevel int16) (*simulate.Controllers, *remote.Cluster) {
 	t.Helper()
-	address, err := net.ResolveTCPAddr("tcp", (&simulate.Controllers{MaxMetadataVersion: maxLevel}).Serve(t))
+
+	// The leader must know the voter's address before it starts, so a second server
+	// answers at that address.
+	endpoint := &simulate.Controllers{MaxMetadataVersion: maxLevel}
+	address, err := net.ResolveTCPAddr("tcp", endpoint.Serve(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,9 +33,10 @@ func staticQuorum(t *testing.T, maxLevel int16) (*simulate.Controllers, *remote.
 }
 
 func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
+	const dryRun = false
 	leader, cluster := staticQuorum(t, maxLevelOfKafka41)
 
-	change, err := quorum.MakeDynamic(t.Context(), cluster, false)
+	change, err := quorum.MakeDynamic(t.Context(), cluster, dryRun)
 	if err != nil {
 		t.Fatalf("MakeDynamic: %v", err)
 	}
@@ -45,7 +50,7 @@ func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
 		t.Error("the voter has no directory ID, so the quorum is still static")
 	}
 
-	change, err = quorum.MakeDynamic(t.Context(), cluster, false)
+	change, err = quorum.MakeDynamic(t.Context(), cluster, dryRun)
 	if err != nil {
 		t.Fatalf("second MakeDynamic: %v", err)
 	}
@@ -55,10 +60,11 @@ func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
 }
 
 func TestMakeDynamicRejectsKafka40(t *testing.T) {
+	const dryRun = false
 	leader, cluster := staticQuorum(t, maxLevelOfKafka40)
 
 	const want = "4.0 or older"
-	change, err := quorum.MakeDynamic(t.Context(), cluster, false)
+	change, err := quorum.MakeDynamic(t.Context(), cluster, dryRun)
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Fatalf("MakeDynamic error = %v, want it to contain %q", err, want)
 	}

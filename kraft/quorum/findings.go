@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -28,8 +27,8 @@ type Probes struct {
 type EndpointProbe struct {
 	Server string `json:"server"`
 
-	// Error says why the server did not answer. Inconclusive is true if the cause is a
-	// time limit or a lack of resources on this machine.
+	// Error says why the server did not answer. Inconclusive is true if the cause is on
+	// this machine: a time limit, a lack of resources or unusable security settings.
 	Error        string `json:"error,omitempty"`
 	Inconclusive bool   `json:"inconclusive,omitempty"`
 
@@ -44,11 +43,19 @@ const maxProbedEndpoints = 100
 
 // Probe connects to the endpoints of the voters and to the servers of c.
 func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
-	// The status may have come through another connection.
+	// s may have come through another Cluster, so c may not know yet that these addresses
+	// need the security settings for controllers.
 	var servers []string
 	for _, voter := range s.Voters {
 		for _, server := range voter.Servers() {
 			c.NoteController(server)
+			servers = append(servers, server)
+		}
+	}
+	slices.Sort(servers)
+	servers = slices.Compact(servers)
+	for _, server := range c.Servers() {
+		if !slices.Contains(servers, server) {
 			servers = append(servers, server)
 		}
 	}
@@ -60,17 +67,9 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 		}
 	}
 
-	slices.Sort(servers)
-	servers = slices.Compact(servers)
-	for _, server := range c.Servers() {
-		if !slices.Contains(servers, server) {
-			servers = append(servers, server)
-		}
-	}
-
 	var group sync.WaitGroup
 	group.Go(func() {
-		// A leader that has stopped answering is a different problem.
+		// A leader that does not answer at all is not loading.
 		serves, err := LeaderIsServing(ctx, c, s)
 		probes.LeaderIsLoading = err == nil && !serves
 	})
@@ -100,35 +99,22 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leader
 
 // Assess returns the problems of a quorum, located at place. It performs no I/O.
 //
-// asNode says that the probes used a node's own settings. Otherwise, an endpoint may be
-// ruleUnreachable from this machine only, or may require other credentials. If its voter is
-// caught up, such an endpoint is returned as skipped.
+// asNode is true if the probes ran with a node's own settings, so that every failure also
+// affects that node. If it is false, an endpoint may be unreachable from this machine only,
+// or may require other credentials. Such an endpoint is returned as skipped if its voter is
+// caught up.
 func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) ([]Finding, []Skipped) {
-	findings := []Finding{}
-	gone := origin.GoneVoters(s)
-	for _, id := range gone {
-		f := ruleLagging.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
-		f.Fix = origin.LeaveAdvice(s)
-		findings = append(findings, aboutNode(id, f))
-	}
-	for _, voter := range s.Voters {
-		if voter.IsCaughtUp() || slices.Contains(gone, voter.ID) {
-			continue
-		}
-		f := laggingVoterFinding(s, voter, place)
-		if slices.Contains(origin.removableVoters(s), voter.ID) {
-			f.Fix += " " + origin.conditionalLeaveAdvice(voter.ID)
-		}
-		findings = append(findings, aboutNode(voter.ID, f))
-	}
+	findings := assessVoters(s, origin, place)
 
 	for _, id := range probes.NonVoters {
 		// The leader lists a removed voter as an observer for some minutes after it has stopped.
-		if observer := findReplica(s.Observers, id, ""); observer != nil && !observer.hasStopped() {
+		if observer := findReplica(s.Observers, id, anyDirectory); observer != nil && !observer.hasStopped() {
 			f := ruleNeverVotes.At(place, "controller %d is an observer, not a voter", id)
 			findings = append(findings, aboutNode(id, f))
 		}
 	}
+
+	// A quorum of one or two voters never has a spare voter.
 	if len(s.Voters) > 2 && s.SpareVoters() <= 0 {
 		findings = append(findings, ruleNoSpare.At(place, "the quorum will lose its majority if one more voter fails"))
 	}
@@ -144,13 +130,40 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) (
 	return findings, skipped
 }
 
+// assessVoters returns a finding for each voter that a scale-down has removed, followed by
+// one for each other voter that is not caught up. The result is never nil.
+func assessVoters(s *Status, origin Origin, place Place) []Finding {
+	findings := []Finding{}
+	gone := origin.GoneVoters(s)
+	for _, id := range gone {
+		f := ruleLagging.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
+		f.Fix = origin.LeaveAdvice(s)
+		findings = append(findings, aboutNode(id, f))
+	}
+
+	removable := origin.removableVoters(s)
+	for _, voter := range s.Voters {
+		if voter.IsCaughtUp() || slices.Contains(gone, voter.ID) {
+			continue
+		}
+		f := laggingVoterFinding(s, voter, place)
+		if slices.Contains(removable, voter.ID) {
+			f.Fix += " " + origin.conditionalLeaveAdvice(voter.ID)
+		}
+		findings = append(findings, aboutNode(voter.ID, f))
+	}
+	return findings
+}
+
+// aboutNode returns f with its node ID set to id.
 func aboutNode(id int32, f Finding) Finding {
 	f.NodeID = &id
 	return f
 }
 
 // laggingVoterFinding explains why a voter is not caught up.
-func laggingVoterFinding(s *Status, voter Replica, place finding.Place) Finding {
+func laggingVoterFinding(s *Status, voter Replica, place Place) Finding {
+	// If the same node is caught up as an observer, it runs with another disk.
 	if other := s.Follower(voter.ID); other != nil && other.DirectoryID != "" {
 		return ruleOtherDisk.At(place, "node %d has directory ID %s, but the voter set has %s",
 			voter.ID, other.DirectoryID, voter.DirectoryID)
@@ -164,7 +177,7 @@ func laggingVoterFinding(s *Status, voter Replica, place finding.Place) Finding 
 
 // assessEndpoints returns a finding for each probe that proves a problem. Inconclusive
 // failures are grouped by their message and returned as skipped. See [Assess] for asNode.
-func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asNode bool) ([]Finding, []Skipped) {
+func assessEndpoints(s *Status, probes []EndpointProbe, place Place, asNode bool) ([]Finding, []Skipped) {
 	var findings []Finding
 	serversByProblem := map[string][]string{}
 	for _, probe := range probes {
@@ -173,11 +186,14 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 		switch {
 		case probe.Error != "":
 			f = ruleUnreachable.At(place, "%s", probe.Error)
-			isCertain = !probe.Inconclusive && (asNode || s.hasLaggingVoterAt(probe.Server))
+			affectsNodes := asNode || s.hasLaggingVoterAt(probe.Server)
+			isCertain = affectsNodes && !probe.Inconclusive
 		case probe.OtherLeaderID != nil:
 			f = SecondCluster.At(place, "%s belongs to a second cluster, whose quorum leader is node %d",
 				probe.Server, *probe.OtherLeaderID)
-			isCertain = asNode || probe.OtherClusterID != "" && probe.OtherClusterID == s.ClusterID
+			// From this machine, the address may lead to an unrelated cluster.
+			hasSameClusterID := probe.OtherClusterID != "" && probe.OtherClusterID == s.ClusterID
+			isCertain = asNode || hasSameClusterID
 		default:
 			continue
 		}
@@ -186,6 +202,8 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 			findings = append(findings, f)
 			continue
 		}
+
+		// Without the leading address, the same problem has the same text for all servers.
 		problem := strings.TrimPrefix(f.Message, probe.Server)
 		serversByProblem[problem] = append(serversByProblem[problem], probe.Server)
 	}
@@ -199,6 +217,7 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 	return findings, skipped
 }
 
+// hasLaggingVoterAt reports whether server is an endpoint of a voter that is not caught up.
 func (s *Status) hasLaggingVoterAt(server string) bool {
 	return slices.ContainsFunc(s.Voters, func(voter Replica) bool {
 		return !voter.IsCaughtUp() && slices.Contains(voter.Servers(), server)

@@ -16,6 +16,7 @@ func TestAssessUnreachableEndpoints(t *testing.T) {
 		voter.Port = port
 		return voter
 	}
+	// The arguments of replica are the node ID, a letter that identifies the disk, and the lag.
 	caughtUp := []simulate.Replica{
 		replica(1, 'a', 0),
 		unreachable(replica(2, 'b', 0), "controller-2.invalid"),
@@ -39,7 +40,8 @@ func TestAssessUnreachableEndpoints(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			cluster := connect(t, (&simulate.Controllers{Leader: 1, Voters: test.voters}).Serve(t))
+			leader := &simulate.Controllers{Leader: 1, Voters: test.voters}
+			cluster := connect(t, leader.Serve(t))
 			status, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...)
 			if err != nil {
 				t.Fatal(err)
@@ -47,26 +49,41 @@ func TestAssessUnreachableEndpoints(t *testing.T) {
 
 			probes := quorum.Probe(t.Context(), cluster, status)
 			findings, skipped := quorum.Assess(status, probes, quorum.Origin{}, quorum.Place{}, test.asNode)
-			if len(findings) != test.wantFindings || len(skipped) != test.wantSkipped {
-				t.Errorf("Assess = %v, %q; want %d findings and %d skipped checks",
-					findings, skipped, test.wantFindings, test.wantSkipped)
+			if len(findings) != test.wantFindings {
+				t.Errorf("Assess findings = %v, want %d findings", findings, test.wantFindings)
+			}
+			if len(skipped) != test.wantSkipped {
+				t.Errorf("Assess skipped = %q, want %d skipped checks", skipped, test.wantSkipped)
 			}
 		})
 	}
 }
 
-// After "quorum leave", the leader lists the removed controller as an observer.
-func TestStoppedObserverNeedNotJoin(t *testing.T) {
-	for fetchedAgo, want := range map[int64]int{500: 1, 45_000: 0} {
-		status := &quorum.Status{
-			LeaderID:  1,
-			Voters:    []quorum.Replica{{ID: 1, DirectoryID: "a"}},
-			Observers: []quorum.Replica{{ID: 2, DirectoryID: "b", FetchedAgo: fetchedAgo}},
-		}
-		probes := quorum.Probes{NonVoters: []int32{2}}
-		findings, _ := quorum.Assess(status, probes, quorum.Origin{}, quorum.Place{}, false)
-		if len(findings) != want {
-			t.Errorf("last fetch %d ms ago: got %v, want %d findings", fetchedAgo, findings, want)
-		}
+// A controller that is not a voter is a finding only while it runs. After "quorum leave",
+// the leader lists the removed controller as an observer even if it has stopped.
+func TestAssessControllerThatIsNotAVoter(t *testing.T) {
+	tests := []struct {
+		name         string
+		fetchedAgo   int64 // in milliseconds
+		wantFindings int
+	}{
+		{name: "running", fetchedAgo: 500, wantFindings: 1},
+		{name: "stopped", fetchedAgo: 45_000, wantFindings: 0},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			status := &quorum.Status{
+				LeaderID:  1,
+				Voters:    []quorum.Replica{{ID: 1, DirectoryID: "a"}},
+				Observers: []quorum.Replica{{ID: 2, DirectoryID: "b", FetchedAgo: test.fetchedAgo}},
+			}
+			probes := quorum.Probes{NonVoters: []int32{2}}
+
+			const asNode = false
+			findings, _ := quorum.Assess(status, probes, quorum.Origin{}, quorum.Place{}, asNode)
+			if len(findings) != test.wantFindings {
+				t.Errorf("Assess findings = %v, want %d findings", findings, test.wantFindings)
+			}
+		})
 	}
 }

@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -27,7 +26,9 @@ type Member struct {
 func MemberOf(node *config.Node, hostname string) (Member, error) {
 	member := Member{ID: node.NodeID, Endpoints: slices.Clone(node.AdvertisedControllerListeners)}
 	for i, endpoint := range member.Endpoints {
-		member.Endpoints[i].Host = cmp.Or(endpoint.Host, hostname)
+		if endpoint.Host == "" {
+			member.Endpoints[i].Host = hostname
+		}
 	}
 
 	dir := metaprops.Load(node.Disk, []string{node.MetadataLogDir})[0]
@@ -77,6 +78,7 @@ func IsOnlyController(node *config.Node) bool {
 		return false
 	}
 
+	// The only bootstrap server must be the node itself.
 	for _, listener := range node.AdvertisedControllerListeners {
 		for _, host := range []string{listener.Host, "localhost", "127.0.0.1", "::1"} {
 			ownAddress := config.HostPort{Host: host, Port: listener.Port}
@@ -100,7 +102,8 @@ type Listener struct {
 
 // Listeners returns one listener for each role of node.
 func Listeners(node *config.Node) ([]Listener, error) {
-	self, _ := MemberOf(node, "") // without meta.properties, the node ID is sufficient
+	// MemberOf returns the node ID even on error, and that is enough to identify the node.
+	self, _ := MemberOf(node, "")
 
 	var listeners []Listener
 	if node.IsBroker() {
@@ -125,18 +128,23 @@ func Listeners(node *config.Node) ([]Listener, error) {
 	return listeners, nil
 }
 
-// withOwnListener returns options with the named listener of node as the first server.
+// withOwnListener returns a copy of options whose first server is the named listener of
+// node, and which uses the security settings of that listener. endpoints are the node's
+// advertised endpoints for the listener's role.
 func withOwnListener(
-	options remote.Options, node *config.Node, name string, advertised []config.Endpoint,
+	options remote.Options, node *config.Node, name string, endpoints []config.Endpoint,
 ) (remote.Options, error) {
 	hasName := func(endpoint config.Endpoint) bool { return strings.EqualFold(endpoint.Name, name) }
-	public, isAdvertised := sliceutil.Find(advertised, hasName)
+	advertised, isAdvertised := sliceutil.Find(endpoints, hasName)
 	bound, isBound := sliceutil.Find(node.Listeners, hasName)
 	if !isAdvertised || !isBound {
 		return options, fault.New(fault.Usage, "", "%s does not define listener %s", node.File, name)
 	}
 
-	server := remote.Server(cmp.Or(public.Host, "localhost"), public.Port)
+	if advertised.Host == "" {
+		advertised.Host = "localhost"
+	}
+	server := remote.Server(advertised.Host, advertised.Port)
 	others := sliceutil.Reject(options.Servers, func(other string) bool { return other == server })
 	options.Servers = append([]string{server}, others...)
 

@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,26 +42,33 @@ func Peers(ctx context.Context, c *remote.Cluster) []Peer {
 	return peers
 }
 
+// queryPeer asks one controller whether it belongs to a cluster.
 func queryPeer(ctx context.Context, c *remote.Cluster, server string) Peer {
-	peer := Peer{Server: server}
 	versions, err := c.Versions(ctx, server)
 	if remote.IsUnreachable(err) {
-		return peer
+		return Peer{Server: server}
 	}
-	if err == nil {
-		peer.ClusterID, err = queryClusterID(ctx, c, server)
-		peer.Member = versions.FinalizedFeaturesEpoch >= 0 || peer.ClusterID != ""
+	if err != nil {
+		return Peer{Server: server, Err: explainPeerError(err)}
 	}
 
-	switch {
-	case err == nil || peer.Member:
-	case remote.IsClientError(err):
-		peer.Err = err
-	default:
-		peer.Err = fault.New(fault.Findings, "pass --wait 5m to wait for the controller to respond",
-			"cannot determine whether a cluster already exists: %w", err)
+	// A controller has finalized features only after it has loaded metadata. That proves
+	// membership even if the request for the cluster ID fails.
+	clusterID, err := queryClusterID(ctx, c, server)
+	isMember := versions.FinalizedFeaturesEpoch >= 0 || clusterID != ""
+	if err != nil && !isMember {
+		return Peer{Server: server, Err: explainPeerError(err)}
 	}
-	return peer
+	return Peer{Server: server, Member: isMember, ClusterID: clusterID}
+}
+
+// explainPeerError adds the advice to wait to err, unless waiting cannot help.
+func explainPeerError(err error) error {
+	if remote.IsClientError(err) {
+		return err
+	}
+	return fault.New(fault.Findings, "pass --wait 5m to wait for the controller to respond",
+		"cannot determine whether a cluster already exists: %w", err)
 }
 
 // queryClusterID returns the cluster ID that a controller reports. The ID is empty if the
@@ -102,7 +108,7 @@ func CheckClusterMayBeNew(readErr error, peers []Peer) error {
 	return nil
 }
 
-// Newcomer is the local knowledge of a node that is about to be formatted.
+// Newcomer describes a controller that is about to be formatted.
 type Newcomer struct {
 	ID         int32
 	FirstVoter int32 // the only node that may bootstrap a cluster, or -1
@@ -110,7 +116,7 @@ type Newcomer struct {
 	// Until is the end of the first deployment. From then on, controllers that do not
 	// respond no longer indicate that the cluster is new.
 	Until time.Time
-	Now   time.Time
+	Now   time.Time // the current time
 
 	Blank     bool   // whether the log directories have no data of any cluster
 	ClusterID string // from the user or from disk; empty if unknown
@@ -131,59 +137,92 @@ type Decision struct {
 // peer reports a cluster, and the first deployment has not ended. The error is of kind
 // [fault.Findings] if waiting may help.
 func (n *Newcomer) Decide(peers []Peer) (Decision, error) {
-	clusterID := n.ClusterID
-	var memberServer string // a peer that belongs to a cluster
-	var peerErr error       // the first failure to query a peer
+	evidence, err := collectEvidence(n.ClusterID, peers)
+	if err != nil {
+		return Decision{}, err
+	}
+
+	// Joining is always safe, but requires the cluster ID.
+	if reason, mustJoin := n.reasonToJoin(evidence); mustJoin && evidence.clusterID != "" {
+		return Decision{ClusterID: evidence.clusterID, Reason: reason}, nil
+	}
+
+	if err := n.checkMayBootstrap(evidence); err != nil {
+		return Decision{}, err
+	}
+	return Decision{
+		Found:     true,
+		ClusterID: evidence.clusterID,
+		Reason: "this node is the first voter, its log directories are empty, and no controller reports an " +
+			"existing cluster",
+	}, nil
+}
+
+// clusterEvidence summarizes what the peers report about an existing cluster.
+type clusterEvidence struct {
+	clusterID    string // the expected ID, or else that of a member; empty if unknown
+	memberServer string // a peer that belongs to a cluster; empty if there is none
+	peerErr      error  // the first failure to query a peer
+}
+
+// collectEvidence summarizes peers. It fails if their cluster IDs differ from each other or
+// from expectedID, which may be empty.
+func collectEvidence(expectedID string, peers []Peer) (clusterEvidence, error) {
+	evidence := clusterEvidence{clusterID: expectedID}
 	for _, peer := range peers {
-		if clusterID != "" && peer.ClusterID != "" && clusterID != peer.ClusterID {
-			return Decision{}, fault.New(fault.Conflict,
+		bothHaveIDs := evidence.clusterID != "" && peer.ClusterID != ""
+		if bothHaveIDs && evidence.clusterID != peer.ClusterID {
+			return clusterEvidence{}, fault.New(fault.Conflict,
 				"correct --cluster-id, or correct the controller addresses in the configuration file",
-				"%s belongs to cluster %s, but cluster %s was expected", peer.Server, peer.ClusterID, clusterID)
+				"%s belongs to cluster %s, but cluster %s was expected",
+				peer.Server, peer.ClusterID, evidence.clusterID)
 		}
 		if peer.Member {
-			clusterID = cmp.Or(clusterID, peer.ClusterID)
-			memberServer = peer.Server
+			evidence.memberServer = peer.Server
+			if evidence.clusterID == "" {
+				evidence.clusterID = peer.ClusterID
+			}
 		}
-		peerErr = cmp.Or(peerErr, peer.Err)
-	}
-
-	// Joining is safe, but requires the cluster ID.
-	isFirstVoter := n.ID == n.FirstVoter
-	if clusterID != "" {
-		join := func(reason string) Decision { return Decision{ClusterID: clusterID, Reason: reason} }
-		switch {
-		case memberServer != "":
-			return join(memberServer + " is already a member of the cluster"), nil
-		case !n.Blank:
-			return join("the node's log directories already belong to the cluster"), nil
-		case !isFirstVoter:
-			return join(fmt.Sprintf("only node %d may bootstrap the cluster", n.FirstVoter)), nil
+		if evidence.peerErr == nil {
+			evidence.peerErr = peer.Err
 		}
 	}
+	return evidence, nil
+}
 
-	// Any doubt prevents bootstrapping.
+// reasonToJoin reports whether the node must join a cluster instead of bootstrapping one,
+// and why.
+func (n *Newcomer) reasonToJoin(evidence clusterEvidence) (reason string, mustJoin bool) {
 	switch {
-	case memberServer != "":
-		return Decision{}, fault.New(fault.Conflict, "pass the cluster ID with --cluster-id",
-			"%s belongs to a cluster but does not report the cluster ID", memberServer)
-	case peerErr != nil:
-		return Decision{}, peerErr
-	case !isFirstVoter || !n.Blank:
-		return Decision{}, fault.New(fault.Findings,
+	case evidence.memberServer != "":
+		return evidence.memberServer + " is already a member of the cluster", true
+	case !n.Blank:
+		return "the node's log directories already belong to the cluster", true
+	case n.ID != n.FirstVoter:
+		return fmt.Sprintf("only node %d may bootstrap the cluster", n.FirstVoter), true
+	}
+	return "", false
+}
+
+// checkMayBootstrap returns an error if there is any doubt that the cluster is new, or if
+// another node is responsible for bootstrapping it.
+func (n *Newcomer) checkMayBootstrap(evidence clusterEvidence) error {
+	switch {
+	case evidence.memberServer != "":
+		return fault.New(fault.Conflict, "pass the cluster ID with --cluster-id",
+			"%s belongs to a cluster but does not report the cluster ID", evidence.memberServer)
+	case evidence.peerErr != nil:
+		return evidence.peerErr
+	case n.ID != n.FirstVoter || !n.Blank:
+		return fault.New(fault.Findings,
 			"start the other controllers, or pass the cluster ID with --cluster-id",
 			"no controller has reported the cluster ID yet")
 	case !n.Now.Before(n.Until):
-		return Decision{}, fault.New(fault.Findings,
+		return fault.New(fault.Findings,
 			"start the other controllers; if this is a new cluster, set --first-deployment-until to a time in "+
 				"the near future",
 			"no controller reports an existing cluster, but bootstrapping is only allowed before "+
 				"--first-deployment-until")
 	}
-
-	return Decision{
-		Found:     true,
-		ClusterID: clusterID,
-		Reason: "this node is the first voter, its log directories are empty, and no controller reports an " +
-			"existing cluster",
-	}, nil
+	return nil
 }

@@ -20,11 +20,11 @@ type controller struct {
 	id          int32
 	disk        int    // incremented whenever the disk is lost
 	cluster     string // the cluster ID on the disk; empty if it is not formatted
-	hasMetadata bool
+	hasMetadata bool   // whether the disk has the metadata log of a cluster
 
 	running        bool
 	followedLeader bool // since the last start
-	rejectsLogin   bool
+	rejectsLogin   bool // whether queries from other controllers fail to authenticate
 }
 
 // link identifies the network connection between two controllers.
@@ -40,27 +40,38 @@ type voter struct {
 	disk int
 }
 
+func (v voter) isStale() bool { return v.disk != v.node.disk }
+
+// firstVoterID is the only node that may bootstrap the cluster.
+const firstVoterID = 1
+
 // deployment is a set of controllers that run 'kraftctl ensure' before every start.
 type deployment struct {
 	nodes       []*controller
-	cut         map[link]bool
+	cut         map[link]bool // the connections that are down
 	now         time.Time
 	until       time.Time // the value of --first-deployment-until
 	generatesID bool      // whether the cluster ID is generated rather than given
-	bootstraps  int
+	bootstraps  int       // how often a node has bootstrapped a cluster
 	voters      []voter
+
+	needsRecovery bool // whether lostMajority was true at any time
 }
 
 func (d *deployment) canReach(a, b *controller) bool {
-	return a.running && b.running && (a == b || !d.cut[linkBetween(a, b)])
+	if !a.running || !b.running {
+		return false
+	}
+	return a == b || !d.cut[linkBetween(a, b)]
 }
 
 // peers returns what quorum.Peers would report to node.
 func (d *deployment) peers(node *controller) (peers []quorum.Peer) {
 	for _, other := range d.nodes {
 		peer := quorum.Peer{Server: fmt.Sprint("controller", other.id)}
+		isReachable := other != node && other.running && !d.cut[linkBetween(node, other)]
 		switch {
-		case other == node || !other.running || d.cut[linkBetween(node, other)]:
+		case !isReachable:
 			// An unreachable controller provides no evidence.
 		case other.rejectsLogin:
 			peer.Err = errors.New("login refused")
@@ -75,12 +86,16 @@ func (d *deployment) peers(node *controller) (peers []quorum.Peer) {
 
 // start formats node if necessary, and starts it if it is then formatted.
 func (d *deployment) start(t *rapid.T, node *controller) {
-	node.running = node.cluster != "" || d.format(t, node)
+	if node.cluster != "" {
+		node.running = true
+		return
+	}
+	node.running = d.format(t, node)
 }
 
 // format applies the decision for an unformatted node, and reports whether it was formatted.
 func (d *deployment) format(t *rapid.T, node *controller) bool {
-	self := quorum.Newcomer{ID: node.id, FirstVoter: 1, Until: d.until, Now: d.now, Blank: true}
+	self := quorum.Newcomer{ID: node.id, FirstVoter: firstVoterID, Until: d.until, Now: d.now, Blank: true}
 	if !d.generatesID {
 		self.ClusterID = "given"
 	}
@@ -95,7 +110,7 @@ func (d *deployment) format(t *rapid.T, node *controller) bool {
 
 	node.cluster = decision.ClusterID
 	if !decision.Found {
-		return true
+		return true // The node joins instead of bootstrapping.
 	}
 	if member, exists := d.findMember(); exists {
 		t.Fatalf("node %d bootstraps a second cluster; node %d has the first", node.id, member.id)
@@ -120,14 +135,18 @@ func (d *deployment) findMember() (*controller, bool) {
 func (d *deployment) violatesAssumption(node *controller, peers []quorum.Peer) bool {
 	_, clusterExists := d.findMember()
 	hasEvidence := slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Member || peer.Err != nil })
-	return node.id == 1 && d.now.Before(d.until) && clusterExists && !hasEvidence
+	mayBootstrap := node.id == firstVoterID && d.now.Before(d.until)
+	return mayBootstrap && clusterExists && !hasEvidence
 }
 
 // converge lets the controllers follow the leader and become voters, as 'quorum join' does.
 func (d *deployment) converge() {
 	leader := d.leader()
+	if leader == nil {
+		return
+	}
 	for _, node := range d.nodes {
-		if leader == nil || !d.canReach(leader, node) || node.cluster != leader.cluster {
+		if !d.canReach(leader, node) || node.cluster != leader.cluster {
 			continue
 		}
 		node.followedLeader = true
@@ -148,11 +167,11 @@ func (d *deployment) leader() *controller {
 	for _, candidate := range d.voters {
 		votes := 0
 		for _, v := range d.voters {
-			if v.disk == v.node.disk && d.canReach(candidate.node, v.node) {
+			if !v.isStale() && d.canReach(candidate.node, v.node) {
 				votes++
 			}
 		}
-		if candidate.disk == candidate.node.disk && votes > len(d.voters)/2 {
+		if !candidate.isStale() && votes > len(d.voters)/2 {
 			return candidate.node
 		}
 	}
@@ -163,81 +182,104 @@ func (d *deployment) leader() *controller {
 func (d *deployment) lostMajority() bool {
 	intact := 0
 	for _, v := range d.voters {
-		if v.disk == v.node.disk {
+		if !v.isStale() {
 			intact++
 		}
 	}
 	return d.bootstraps > 0 && intact <= len(d.voters)/2
 }
 
+// drawDeployment returns up to five unformatted controllers at the start of their first
+// deployment, which lasts five seconds.
+func drawDeployment(t *rapid.T) *deployment {
+	d := &deployment{
+		cut:         map[link]bool{},
+		now:         time.Unix(0, 0),
+		until:       time.Unix(5, 0),
+		generatesID: rapid.Bool().Draw(t, "generatesID"),
+	}
+	count := rapid.Int32Range(1, 5).Draw(t, "controllers")
+	for id := int32(1); id <= count; id++ {
+		d.nodes = append(d.nodes, &controller{id: id})
+	}
+	return d
+}
+
+// events returns everything that can happen to the deployment, for [rapid.T.Repeat].
+func (d *deployment) events() map[string]func(*rapid.T) {
+	anyNode := rapid.SampledFrom(d.nodes)
+	return map[string]func(*rapid.T){
+		"start": func(t *rapid.T) {
+			if node := anyNode.Draw(t, "node"); !node.running {
+				d.start(t, node)
+			}
+		},
+		"stop": func(t *rapid.T) {
+			node := anyNode.Draw(t, "node")
+			node.running = false
+			node.followedLeader = false
+		},
+		"lose disk": func(t *rapid.T) {
+			node := anyNode.Draw(t, "node")
+			*node = controller{id: node.id, disk: node.disk + 1, rejectsLogin: node.rejectsLogin}
+		},
+		"reject or accept logins": func(t *rapid.T) {
+			node := anyNode.Draw(t, "node")
+			node.rejectsLogin = !node.rejectsLogin
+		},
+		"cut or heal": func(t *rapid.T) {
+			between := linkBetween(anyNode.Draw(t, "node"), anyNode.Draw(t, "other"))
+			d.cut[between] = !d.cut[between]
+		},
+		"time passes": func(*rapid.T) { d.now = d.now.Add(time.Second) },
+
+		// rapid runs the action with the empty name after every other action.
+		"": func(*rapid.T) {
+			d.converge()
+			if d.lostMajority() {
+				d.needsRecovery = true
+			}
+		},
+	}
+}
+
+// endFailures repairs the network and the credentials, and starts all nodes.
+func (d *deployment) endFailures(t *rapid.T) {
+	clear(d.cut)
+	if d.bootstraps == 0 {
+		d.until = d.now.Add(time.Hour) // as the error message advises
+	}
+
+	// A node that has to wait for a later node in the first round starts in the second.
+	for range 2 {
+		for _, node := range d.nodes {
+			node.rejectsLogin = false
+			if !node.running {
+				d.start(t, node)
+			}
+			d.converge()
+		}
+	}
+}
+
 // Whatever restarts, disk losses and network partitions occur, the controllers never bootstrap
-// a second cluster. After the failures end, all of them become voters of the first.
+// a second cluster, which deployment.format checks. After the failures end, all controllers
+// become voters of the first cluster.
 func TestOneClusterWhateverHappens(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		d := &deployment{
-			cut:         map[link]bool{},
-			now:         time.Unix(0, 0),
-			until:       time.Unix(5, 0),
-			generatesID: rapid.Bool().Draw(t, "auto"),
-		}
-		for id := range int32(rapid.IntRange(1, 5).Draw(t, "controllers")) {
-			d.nodes = append(d.nodes, &controller{id: id + 1})
-		}
-
-		lost := false
-		anyNode := rapid.SampledFrom(d.nodes)
-		t.Repeat(map[string]func(*rapid.T){
-			"": func(*rapid.T) { // runs after every action
-				d.converge()
-				lost = lost || d.lostMajority()
-			},
-
-			"start": func(t *rapid.T) {
-				if node := anyNode.Draw(t, "node"); !node.running {
-					d.start(t, node)
-				}
-			},
-			"stop": func(t *rapid.T) {
-				node := anyNode.Draw(t, "node")
-				node.running = false
-				node.followedLeader = false
-			},
-			"lose disk": func(t *rapid.T) {
-				node := anyNode.Draw(t, "node")
-				*node = controller{id: node.id, disk: node.disk + 1, rejectsLogin: node.rejectsLogin}
-			},
-			"lock out": func(t *rapid.T) {
-				node := anyNode.Draw(t, "node")
-				node.rejectsLogin = !node.rejectsLogin
-			},
-			"cut or heal": func(t *rapid.T) {
-				between := linkBetween(anyNode.Draw(t, "node"), anyNode.Draw(t, "other"))
-				d.cut[between] = !d.cut[between]
-			},
-			"time passes": func(*rapid.T) { d.now = d.now.Add(time.Second) },
-		})
-
-		if lost {
+		d := drawDeployment(t)
+		t.Repeat(d.events())
+		if d.needsRecovery {
 			return
 		}
 
-		// End all failures.
-		clear(d.cut)
-		if d.bootstraps == 0 {
-			d.until = d.now.Add(time.Hour) // as the error message advises
-		}
-		for range 2 {
-			for _, node := range d.nodes {
-				node.rejectsLogin = false
-				if !node.running {
-					d.start(t, node)
-				}
-				d.converge()
-			}
+		d.endFailures(t)
+		if len(d.voters) != len(d.nodes) {
+			t.Fatalf("the cluster has %d voters, want %d", len(d.voters), len(d.nodes))
 		}
 		for _, node := range d.nodes {
-			if !node.followedLeader || len(d.voters) != len(d.nodes) {
-				t.Fatalf("node %d did not join the cluster of %d voters: %+v", node.id, len(d.voters), node)
+			if !node.followedLeader {
+				t.Fatalf("node %d did not join the cluster: %+v", node.id, node)
 			}
 		}
 	})

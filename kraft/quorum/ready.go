@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,31 +43,48 @@ func newCheck(state State, format string, args ...any) Check {
 }
 
 // CheckListener checks whether the node self, which is the first server of c, is ready.
-// role is "broker", "controller", or "" to detect it. A node that is down results in
-// NotReady. An error means that waiting will not help.
+// role is "broker", "controller", or "" to detect it. If self.ID is negative, the node is
+// identified by its address. A node that is down results in NotReady. An error means that
+// waiting will not help.
 func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Member) (Check, error) {
 	server := c.Servers()[0]
-	var err error
 	if role == "" {
+		var err error
 		role, err = detectRole(ctx, c, server)
+		if err != nil {
+			return notReadyIfTemporary(Check{Role: "node"}, err)
+		}
 	}
 
 	var check Check
+	var err error
 	switch role {
 	case "broker":
 		check, err = checkBroker(ctx, c, server, self)
 	case "controller":
 		check, err = checkController(ctx, c, server, self)
 	}
-
-	if explained, ok := errors.AsType[*fault.Error](err); ok && !remote.IsClientError(err) {
-		check = Check{State: NotReady, Reason: err.Error(), Hint: explained.Hint, IsLate: remote.IsLate(err)}
-		err = nil
-	}
-	check.Role = cmp.Or(role, "node")
-	return check, err
+	check.Role = role
+	return notReadyIfTemporary(check, err)
 }
 
+// notReadyIfTemporary converts an error that may go away, such as a refused connection, into
+// a NotReady result for the role of check. Otherwise it returns its arguments.
+func notReadyIfTemporary(check Check, err error) (Check, error) {
+	explained, ok := errors.AsType[*fault.Error](err)
+	if !ok || remote.IsClientError(err) {
+		return check, err
+	}
+	return Check{
+		Role:   check.Role,
+		State:  NotReady,
+		Reason: err.Error(),
+		Hint:   explained.Hint,
+		IsLate: remote.IsLate(err),
+	}, nil
+}
+
+// detectRole returns "broker" or "controller", depending on the listener at server.
 func detectRole(ctx context.Context, c *remote.Cluster, server string) (string, error) {
 	isBroker, err := c.IsBroker(ctx, server)
 	if err != nil {
@@ -87,13 +103,12 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	if err != nil {
 		return Check{}, err
 	}
-	isUnfenced := false
-	for _, broker := range cluster.Brokers {
-		if self.ID < 0 && remote.Server(broker.Host, broker.Port) == server {
-			self.ID = broker.NodeID
-		}
-		isUnfenced = isUnfenced || broker.NodeID == self.ID
+	if self.ID < 0 {
+		self.ID = brokerIDAt(cluster.Brokers, server)
 	}
+	isUnfenced := slices.ContainsFunc(cluster.Brokers, func(broker kmsg.DescribeClusterResponseBroker) bool {
+		return broker.NodeID == self.ID
+	})
 
 	status, err := queryStatus(ctx, c, server)
 	switch {
@@ -116,6 +131,28 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	return check, nil
 }
 
+// brokerIDAt returns the ID of the broker that advertises server, or -1 if there is none.
+func brokerIDAt(brokers []kmsg.DescribeClusterResponseBroker, server string) int32 {
+	for _, broker := range brokers {
+		if remote.Server(broker.Host, broker.Port) == server {
+			return broker.NodeID
+		}
+	}
+	return -1
+}
+
+// voterIDAt returns the ID of the voter that has server as an endpoint, or -1 if there is
+// none. If several voters have that endpoint, it returns the last.
+func voterIDAt(voters []Replica, server string) int32 {
+	matchesServer := func(endpoint string) bool { return strings.HasSuffix(endpoint, "://"+server) }
+	for _, voter := range slices.Backward(voters) {
+		if slices.ContainsFunc(voter.Endpoints, matchesServer) {
+			return voter.ID
+		}
+	}
+	return -1
+}
+
 // checkController checks that a controller is a voter and caught up with a leader that serves
 // requests. Only the leader knows that, so it is queried even if server is a follower.
 func checkController(ctx context.Context, c *remote.Cluster, server string, self Member) (Check, error) {
@@ -123,19 +160,14 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower {
 		status, err = Describe(ctx, c, c.Servers()...)
 	} else if err == nil {
-		self.ID = status.LeaderID
+		self.ID = status.LeaderID // Among the controllers, only the leader returns a status.
 	}
 	if err != nil {
 		return Check{}, err
 	}
 
 	if self.ID < 0 {
-		matchesServer := func(endpoint string) bool { return strings.HasSuffix(endpoint, "://"+server) }
-		for _, voter := range status.Voters {
-			if slices.ContainsFunc(voter.Endpoints, matchesServer) {
-				self.ID = voter.ID
-			}
-		}
+		self.ID = voterIDAt(status.Voters, server)
 	}
 	if self.ID < 0 {
 		return newCheck(Unclear,
@@ -198,10 +230,13 @@ const (
 // If s came through a broker, the leader cannot be tested and counts as serving. An idle
 // leader that the client lacks the permission to test counts as loading.
 func LeaderIsServing(ctx context.Context, c *remote.Cluster, s *Status) (bool, error) {
-	if isController, err := c.Supports(ctx, s.Answered, kmsg.BrokerHeartbeat); err != nil || !isController {
+	// Only controllers accept heartbeats.
+	isController, err := c.Supports(ctx, s.Answered, kmsg.BrokerHeartbeat)
+	if err != nil || !isController {
 		return true, err
 	}
 
+	// A high watermark that advances shows that the leader is active.
 	for range maxIdleTime / pollInterval {
 		time.Sleep(pollInterval)
 		current, err := queryStatus(ctx, c, s.Answered)
@@ -222,5 +257,7 @@ func LeaderIsServing(ctx context.Context, c *remote.Cluster, s *Status) (bool, e
 	if err != nil {
 		return false, err
 	}
-	return resp.ErrorCode != kerr.NotController.Code && resp.ErrorCode != kerr.ClusterAuthorizationFailed.Code, nil
+	isLoading := resp.ErrorCode == kerr.NotController.Code
+	isDenied := resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code
+	return !isLoading && !isDenied, nil
 }

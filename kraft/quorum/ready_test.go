@@ -22,7 +22,7 @@ func TestCheckListener(t *testing.T) {
 	member := func(id int32, disk byte) quorum.Member {
 		return quorum.Member{ID: id, DirectoryID: clusterid.ID(diskID(disk)).String()}
 	}
-	unknown := quorum.Member{ID: -1}
+	unknown := quorum.Member{ID: -1} // only the address is known
 
 	tests := []struct {
 		name       string
@@ -32,76 +32,120 @@ func TestCheckListener(t *testing.T) {
 		wantReason string
 	}{
 		{
-			name: "leader", server: leader, self: member(1, 'a'),
-			want: quorum.Ready, wantReason: "node 1 is the quorum leader",
+			name:       "leader",
+			server:     leader,
+			self:       member(1, 'a'),
+			want:       quorum.Ready,
+			wantReason: "node 1 is the quorum leader",
 		},
 		{
-			name: "leader by address", server: leader, self: unknown,
-			want: quorum.Ready, wantReason: "node 1 is the quorum leader",
+			name:       "leader by address",
+			server:     leader,
+			self:       unknown,
+			want:       quorum.Ready,
+			wantReason: "node 1 is the quorum leader",
 		},
 		{
-			name: "loading leader", self: member(1, 'a'),
-			server: &simulate.Controllers{Leader: 1, HighWatermark: 9, Voters: threeVoters, Loading: true},
-			want:   quorum.NotReady, wantReason: "is still loading metadata",
+			name:       "loading leader",
+			self:       member(1, 'a'),
+			server:     &simulate.Controllers{Leader: 1, HighWatermark: 9, Voters: threeVoters, Loading: true},
+			want:       quorum.NotReady,
+			wantReason: "is still loading metadata",
 		},
 		{
-			name: "leader without a majority", self: member(1, 'a'),
-			server: &simulate.Controllers{Leader: 1, HighWatermark: -1, Voters: threeVoters},
-			want:   quorum.NotReady, wantReason: "not been acknowledged by a majority",
+			name:       "leader without a majority",
+			self:       member(1, 'a'),
+			server:     &simulate.Controllers{Leader: 1, HighWatermark: -1, Voters: threeVoters},
+			want:       quorum.NotReady,
+			wantReason: "not been acknowledged by a majority",
 		},
 		{
-			name: "follower", server: follower, self: member(2, 'b'),
-			want: quorum.Ready, wantReason: "is caught up with the quorum leader (node 1)",
+			name:       "follower",
+			server:     follower,
+			self:       member(2, 'b'),
+			want:       quorum.Ready,
+			wantReason: "is caught up with the quorum leader (node 1)",
 		},
 		{
-			name: "follower far behind", server: follower, self: member(3, 'c'),
-			want: quorum.NotReady, wantReason: "87000 records behind and last caught up 1m27s ago",
+			name:       "follower far behind",
+			server:     follower,
+			self:       member(3, 'c'),
+			want:       quorum.NotReady,
+			wantReason: "87000 records behind and last caught up 1m27s ago",
 		},
 		{
-			name: "follower with a new disk", server: follower, self: member(3, 'x'),
-			want: quorum.NotReady, wantReason: "has not heard from node 3",
+			name:       "follower with a new disk",
+			server:     follower,
+			self:       member(3, 'x'),
+			want:       quorum.NotReady,
+			wantReason: "has not heard from node 3",
 		},
 		{
-			name: "observer", server: follower, self: member(4, 'd'),
-			want: quorum.NotReady, wantReason: "kraftctl quorum join",
+			name:       "observer",
+			server:     follower,
+			self:       member(4, 'd'),
+			want:       quorum.NotReady,
+			wantReason: "kraftctl quorum join",
 		},
 		{
-			name: "follower by address", server: follower, self: unknown,
-			want: quorum.Unclear, wantReason: "its ID is unknown because no voter",
+			name:       "follower by address",
+			server:     follower,
+			self:       unknown,
+			want:       quorum.Unclear,
+			wantReason: "its ID is unknown because no voter",
 		},
 		{
-			name: "broker", server: broker, self: member(11, 'k'),
-			want: quorum.Ready, wantReason: "node 11 is caught up with the quorum leader (node 1)",
+			name:       "broker",
+			server:     broker,
+			self:       member(11, 'k'),
+			want:       quorum.Ready,
+			wantReason: "node 11 is caught up with the quorum leader (node 1)",
 		},
 		{
-			name: "broker that is cut off", server: broker, self: member(12, 'l'),
-			want: quorum.NotReady, wantReason: "4000 records behind and last caught up 4s ago",
+			name:       "broker that is cut off",
+			server:     broker,
+			self:       member(12, 'l'),
+			want:       quorum.NotReady,
+			wantReason: "4000 records behind and last caught up 4s ago",
 		},
 		{
-			name: "fenced broker", self: member(11, 'k'),
-			server: &simulate.Controllers{Leader: 1, Observers: observers, Voters: threeVoters, Brokers: []int32{12}},
-			want:   quorum.NotReady, wantReason: "broker 11 is fenced",
+			name: "fenced broker",
+			self: member(11, 'k'),
+			server: &simulate.Controllers{
+				Leader: 1, Observers: observers, Voters: threeVoters, Brokers: []int32{12},
+			},
+			want:       quorum.NotReady,
+			wantReason: "broker 11 is fenced",
 		},
 		{
-			name: "broker without a leader", self: member(11, 'k'),
-			server: &simulate.Controllers{Silent: true, Brokers: []int32{11}},
-			want:   quorum.NotReady, wantReason: "no quorum leader responded",
+			name:       "broker without a leader",
+			self:       member(11, 'k'),
+			server:     &simulate.Controllers{Silent: true, Brokers: []int32{11}},
+			want:       quorum.NotReady,
+			wantReason: "no quorum leader responded",
 		},
 		{
-			name: "broker that denies access", self: member(11, 'k'),
-			server: &simulate.Controllers{Denied: true, Brokers: []int32{11}},
-			want:   quorum.Unclear, wantReason: "lacks the Describe permission",
+			name:       "broker that denies access",
+			self:       member(11, 'k'),
+			server:     &simulate.Controllers{Denied: true, Brokers: []int32{11}},
+			want:       quorum.Unclear,
+			wantReason: "lacks the Describe permission",
 		},
 		{
-			name: "broker by address", server: broker, self: unknown,
-			want: quorum.Unclear, wantReason: "its ID is unknown because no broker",
+			name:       "broker by address",
+			server:     broker,
+			self:       unknown,
+			want:       quorum.Unclear,
+			wantReason: "its ID is unknown because no broker",
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
+			// The first server is the one to check. A follower needs the second to find the leader.
 			cluster := connect(t, test.server.Serve(t), leaderAddress)
-			check, err := quorum.CheckListener(t.Context(), cluster, "", test.self)
+			const detectRole = ""
+			check, err := quorum.CheckListener(t.Context(), cluster, detectRole, test.self)
 			if err != nil {
 				t.Fatalf("CheckListener: %v", err)
 			}

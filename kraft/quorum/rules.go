@@ -12,25 +12,32 @@ type (
 	Place = finding.Place
 )
 
+// The rules about the health of a quorum. Their texts appear in findings and in the rule
+// documentation.
 var (
 	ruleOtherDisk = finding.Register(finding.Rule{
-		Slug: "voter-other-disk", Severity: finding.Warning,
+		Slug:     "voter-other-disk",
+		Severity: finding.Warning,
 		What: "In a dynamic quorum, a controller is running with a different directory ID than the one that the " +
 			"quorum has recorded for that voter. This happens when the controller's disk is replaced or " +
 			"reformatted.",
 		Why: "The controller replicates the metadata log but cannot vote, so the quorum tolerates fewer failures.",
 		Fix: "Run 'kraftctl quorum join' on the controller.",
 	})
+
 	ruleNeverVotes = finding.Register(finding.Rule{
-		Slug: "controller-never-votes", Severity: finding.Warning,
+		Slug:     "controller-never-votes",
+		Severity: finding.Warning,
 		What: "In a dynamic quorum, a controller is running but has not been added as a voter. It only replicates " +
 			"the metadata log, as an observer.",
 		Why: "An observer adds no fault tolerance. If the quorum has a single voter and its disk is lost, no " +
 			"leader can be elected.",
 		Fix: "Run 'kraftctl quorum join' on the controller, or stop the controller if it is not needed.",
 	})
+
 	ruleLagging = finding.Register(finding.Rule{
-		Slug: "voter-behind", Severity: finding.Warning,
+		Slug:     "voter-behind",
+		Severity: finding.Warning,
 		What: "A controller that is a voter has fallen behind the quorum leader in replicating the metadata log, " +
 			"or has not contacted the current leader at all.",
 		Why: "A lagging voter cannot take over as leader and does not count toward the majority that commits " +
@@ -38,32 +45,40 @@ var (
 		Fix: "If the controller is down, start it. If it is running, look for connection or disk errors in its " +
 			"server log.",
 	})
+
 	ruleLoading = finding.Register(finding.Rule{
-		Slug: "leader-loading", Severity: finding.Warning,
+		Slug:     "leader-loading",
+		Severity: finding.Warning,
 		What: "A controller has been elected quorum leader, but is still loading the metadata log and does not " +
 			"serve requests yet.",
 		Why: "Brokers cannot register and metadata cannot change until loading finishes. Loading a million " +
 			"partitions takes about a minute.",
 		Fix: "Wait for the leader to finish loading, and do not stop any other node in the meantime.",
 	})
+
 	ruleNoSpare = finding.Register(finding.Rule{
-		Slug: "no-spare-voter", Severity: finding.Warning,
+		Slug:     "no-spare-voter",
+		Severity: finding.Warning,
 		What: "So many voters are down or lagging that the remaining voters are only just a majority of the " +
 			"controller quorum, for example 2 of 3.",
 		Why: "If one more voter fails, the quorum will lose its majority and become unavailable.",
 		Fix: "Start the voters that are down, or replace them with 'kraftctl quorum join'.",
 	})
+
 	ruleUnreachable = finding.Register(finding.Rule{
-		Slug: "controller-unreachable", Severity: finding.Warning,
+		Slug:     "controller-unreachable",
+		Severity: finding.Warning,
 		What: "kraftctl cannot connect to a controller at the address that the other nodes use for that " +
 			"controller.",
 		Why: "Other nodes use the same address, so they cannot reach the controller either.",
 		Fix: "If the controller is down, start it. Otherwise, make sure that its controller listener uses the " +
 			"reported host and port.",
 	})
+
 	// SecondCluster is the rule for controllers that belong to, or would form, another cluster.
 	SecondCluster = finding.Register(finding.Rule{
-		Slug: "second-cluster", Severity: finding.Warning,
+		Slug:     "second-cluster",
+		Severity: finding.Warning,
 		What: "One of the cluster's controller addresses leads to a controller that belongs to a separate quorum " +
 			"with its own leader.",
 		Why: "Nodes that bootstrap from that address will join the wrong cluster or fail to join.",

@@ -78,7 +78,7 @@ func (r *Replica) Servers() []string {
 
 // Voter returns the voter with the given node ID, or nil if there is none.
 func (s *Status) Voter(id int32) *Replica {
-	return findReplica(s.Voters, id, "")
+	return findReplica(s.Voters, id, anyDirectory)
 }
 
 // Follower returns the voter or observer with the given node ID that is caught up, or nil
@@ -129,11 +129,14 @@ func (s *Status) SpareVoters() int {
 	return max(-1, caughtUp-majority)
 }
 
+// anyDirectory makes findReplica compare only the node ID.
+const anyDirectory = ""
+
 // findReplica returns the replica with the given IDs, or nil if there is none. Directory IDs
 // are compared only if both are known.
 func findReplica(replicas []Replica, id int32, directoryID string) *Replica {
 	for i, replica := range replicas {
-		diskMatches := directoryID == "" || replica.DirectoryID == "" || replica.DirectoryID == directoryID
+		diskMatches := directoryID == anyDirectory || replica.DirectoryID == "" || replica.DirectoryID == directoryID
 		if replica.ID == id && diskMatches {
 			return &replicas[i]
 		}
@@ -145,7 +148,8 @@ func findReplica(replicas []Replica, id int32, directoryID string) *Replica {
 func newStatus(
 	server string, partition *kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode,
 ) *Status {
-	// The leader's own entry has its current time and the end of its log.
+	// The leader's own entry has its current time and the end of its log. No other entry
+	// can have greater values.
 	var now, logEnd int64
 	for _, state := range slices.Concat(partition.CurrentVoters, partition.Observers) {
 		now = max(now, state.LastFetchTimestamp)
@@ -189,8 +193,9 @@ func newReplicas(
 		replica := Replica{
 			ID:           state.ReplicaID,
 			LogEndOffset: state.LogEndOffset,
-			Lag:          logEnd - max(0, state.LogEndOffset),
+			Lag:          logEnd - max(0, state.LogEndOffset), // the offset is negative if unknown
 		}
+		// The leader does not fetch and is always caught up, so both of its values stay 0.
 		if replica.ID != leaderID {
 			replica.FetchedAgo = millisSince(state.LastFetchTimestamp)
 			replica.CaughtUpAgo = millisSince(state.LastCaughtUpTimestamp)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -38,8 +37,10 @@ func UnregisterController(ctx context.Context, c *remote.Cluster, id int32) erro
 func tryUnregister(ctx context.Context, c *remote.Cluster, id int32) (retry bool, err error) {
 	status, err := Describe(ctx, c, c.Servers()...)
 	if err != nil {
+		// No leader responds during an election, but waiting cannot fix a usage error.
 		return fault.KindOf(err) != fault.Usage, err
 	}
+
 	// Kafka refuses to unregister the active controller. A removed leader resigns shortly.
 	if status.LeaderID == id {
 		return true, fmt.Errorf("controller %d is still the leader", id)
@@ -47,13 +48,10 @@ func tryUnregister(ctx context.Context, c *remote.Cluster, id int32) (retry bool
 
 	req := kmsg.NewPtrUnregisterControllerRequest()
 	req.ControllerID = id
-	versions, err := c.Versions(ctx, status.Answered)
+	supported, err := c.Supports(ctx, status.Answered, kmsg.Key(req.Key()))
 	if err != nil {
 		return true, err
 	}
-	supported := slices.ContainsFunc(versions.ApiKeys, func(key kmsg.ApiVersionsResponseApiKey) bool {
-		return key.ApiKey == req.Key()
-	})
 	if !supported {
 		return false, fmt.Errorf(
 			"%s does not support unregistering controllers; upgrade the cluster to Kafka 4.4 or later",
@@ -65,5 +63,6 @@ func tryUnregister(ctx context.Context, c *remote.Cluster, id int32) (retry bool
 		return false, err
 	}
 	err = c.ResponseError(status.Answered, "Alter", resp.ErrorCode, resp.ErrorMessage)
-	return errors.Is(err, kerr.NotController) || errors.Is(err, kerr.RequestTimedOut), err
+	leaderIsChanging := errors.Is(err, kerr.NotController) || errors.Is(err, kerr.RequestTimedOut)
+	return leaderIsChanging, err
 }
