@@ -22,34 +22,37 @@ func batches(data []byte) iter.Seq[record.Batch] {
 }
 
 // validateBatches checks the checksums and offsets of the record batches in data. The first
-// batch must contain the offset next. It returns the size of the valid prefix, the offset that
+// batch must contain startOffset. It returns the size of the valid prefix, the offset that
 // follows this prefix, and what is wrong with the remaining bytes, if there are any.
-func validateBatches(data []byte, next int64) (size int, nextOffset int64, err error) {
+func validateBatches(data []byte, startOffset int64) (size int, nextOffset int64, err error) {
+	nextOffset = startOffset
 	for size < len(data) {
 		header, batch, err := record.Parse(data[size:])
 		if err != nil {
-			return size, next, err
+			return size, nextOffset, err
 		}
 		if err := record.CheckCRC(batch); err != nil {
-			return size, next, err
+			return size, nextOffset, err
 		}
 
 		// Only the first batch may start early, because a fetch can begin inside a batch.
-		containsNext := header.BaseOffset <= next && next < header.NextOffset()
-		if !containsNext || size > 0 && header.BaseOffset != next {
-			return size, next, fmt.Errorf("unexpected batch with offsets %d to %d",
+		containsNext := header.BaseOffset <= nextOffset && nextOffset < header.NextOffset()
+		overlapsPrevious := size > 0 && header.BaseOffset < nextOffset
+		if !containsNext || overlapsPrevious {
+			return size, nextOffset, fmt.Errorf("unexpected batch with offsets %d to %d",
 				header.BaseOffset, header.LastOffset())
 		}
 		size += len(batch)
-		next = header.NextOffset()
+		nextOffset = header.NextOffset()
 	}
-	return size, next, nil
+	return size, nextOffset, nil
 }
 
-// isTruncatedBatch reports whether err is about a batch that more data could complete.
+// isTruncatedBatch reports whether err is about a batch that more data could complete. A
+// batch that claims to be larger than any response is corrupt instead.
 func isTruncatedBatch(err error) bool {
-	cut, ok := errors.AsType[*record.TruncatedError](err)
-	return ok && cut.Want <= maxLogResponseBytes
+	truncated, ok := errors.AsType[*record.TruncatedError](err)
+	return ok && truncated.Want <= maxLogResponseBytes
 }
 
 // ErrDamaged reports that the leader sent invalid batches. A leader sends its files as they

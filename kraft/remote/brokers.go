@@ -9,14 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// This file queries a broker about its log directories and its open transactions.
+
 // partitionsPerRequest keeps a response below maxResponseBytes even if each partition belongs to
 // a different topic with a name of the maximum length.
 const partitionsPerRequest = 2500
-
-// String returns the name of the partition, such as orders-0.
-func (p TopicPartition) String() string {
-	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
-}
 
 // groupByTopic returns the partition numbers of each topic.
 func groupByTopic(partitions []TopicPartition) map[string][]int32 {
@@ -47,7 +44,7 @@ type ReplicaSize struct {
 	Bytes     int64  `json:"bytes"`
 }
 
-// LogDirs returns the log directories of a broker, with the sizes of some partitions.
+// LogDirs returns the log directories of a broker, with the sizes of the given partitions.
 // The list of partitions may be empty.
 func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []TopicPartition) ([]LogDir, error) {
 	// A null list would select all partitions.
@@ -66,24 +63,7 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []Topic
 
 	var dirs []LogDir
 	for _, described := range response.Dirs {
-		dir := LogDir{
-			Path:      truncateMessage(&described.Dir),
-			IsOffline: described.ErrorCode == kerr.KafkaStorageError.Code,
-		}
-		if described.ErrorCode == 0 && described.TotalBytes > 0 && described.UsableBytes >= 0 {
-			dir.TotalBytes = described.TotalBytes
-			dir.FreeBytes = described.UsableBytes
-		}
-		for _, topic := range described.Topics {
-			for _, replica := range topic.Partitions {
-				// A future replica is the incomplete target of a move between directories.
-				if !replica.IsFuture {
-					size := ReplicaSize{Topic: topic.Topic, Partition: replica.Partition, Bytes: replica.Size}
-					dir.Replicas = append(dir.Replicas, size)
-				}
-			}
-		}
-		dirs = append(dirs, dir)
+		dirs = append(dirs, newLogDir(described))
 	}
 	if len(dirs) == 0 {
 		return nil, fmt.Errorf("%s did not report any log directory", server)
@@ -91,9 +71,35 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []Topic
 	return dirs, nil
 }
 
+// newLogDir converts one directory of a DescribeLogDirs response.
+func newLogDir(described kmsg.DescribeLogDirsResponseDir) LogDir {
+	dir := LogDir{
+		Path:      truncateMessage(&described.Dir),
+		IsOffline: described.ErrorCode == kerr.KafkaStorageError.Code,
+	}
+	hasSizes := described.TotalBytes > 0 && described.UsableBytes >= 0
+	if described.ErrorCode == 0 && hasSizes {
+		dir.TotalBytes = described.TotalBytes
+		dir.FreeBytes = described.UsableBytes
+	}
+
+	for _, topic := range described.Topics {
+		for _, replica := range topic.Partitions {
+			// A future replica is the incomplete target of a move between directories.
+			if replica.IsFuture {
+				continue
+			}
+			size := ReplicaSize{Topic: topic.Topic, Partition: replica.Partition, Bytes: replica.Size}
+			dir.Replicas = append(dir.Replicas, size)
+		}
+	}
+	return dir
+}
+
 // UnstableOffsets returns the partitions in which an open transaction blocks consumers with
 // isolation.level=read_committed, each with the number of offsets that they cannot read.
-// The broker must lead the partitions. The error concerns the partitions that are left out.
+// The broker must lead the partitions. If some partitions cannot be queried, it returns
+// the results for the others along with an error.
 func (c *Cluster) UnstableOffsets(
 	ctx context.Context, server string, partitions []TopicPartition,
 ) (map[TopicPartition]int64, error) {
@@ -105,21 +111,22 @@ func (c *Cluster) UnstableOffsets(
 	unstable := map[TopicPartition]int64{}
 	var firstErr error
 	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
-		// In this order, records that arrive between the two requests cannot open a gap.
+		// The high watermark is read first. Otherwise, records that arrive between the two
+		// requests would look like an open transaction.
 		highWatermarks, err := c.latestOffsets(ctx, server, chunk, readUncommitted)
-		if highWatermarks == nil {
+		if err != nil {
 			return unstable, err
 		}
 		stableOffsets, err := c.latestOffsets(ctx, server, chunk, readCommitted)
-		if stableOffsets == nil {
+		if err != nil {
 			return unstable, err
 		}
 		if firstErr == nil {
-			firstErr = err
+			firstErr = stableOffsets.firstErr
 		}
 
-		for partition, stable := range stableOffsets {
-			if gap := highWatermarks[partition] - stable; gap > 0 {
+		for partition, stable := range stableOffsets.byPartition {
+			if gap := highWatermarks.byPartition[partition] - stable; gap > 0 {
 				unstable[partition] = gap
 			}
 		}
@@ -127,14 +134,17 @@ func (c *Cluster) UnstableOffsets(
 	return unstable, firstErr
 }
 
+// listedOffsets is the content of a ListOffsets response.
+type listedOffsets struct {
+	byPartition map[TopicPartition]int64 // omits the partitions that failed
+	firstErr    error                    // the first error of a single partition; see partitionError
+}
+
 // latestOffsets returns the end offset of each partition at the given isolation level.
-// The map is nil if the whole request failed. Otherwise the error, if any, is that of
-// the first partition that failed.
+// It returns an error only if the whole request fails.
 func (c *Cluster) latestOffsets(
 	ctx context.Context, server string, partitions []TopicPartition, isolation int8,
-) (map[TopicPartition]int64, error) {
-	const latestTimestamp = -1
-
+) (listedOffsets, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel = isolation
 	for name, ids := range groupByTopic(partitions) {
@@ -149,20 +159,20 @@ func (c *Cluster) latestOffsets(
 	}
 	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
-		return nil, err
+		return listedOffsets{}, err
 	}
 
-	offsets := map[TopicPartition]int64{}
+	offsets := listedOffsets{byPartition: map[TopicPartition]int64{}}
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
 			if answer.ErrorCode == 0 {
-				offsets[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
-			} else if err == nil {
-				err = partitionError(server, "Describe", topic.Topic, answer.ErrorCode)
+				offsets.byPartition[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
+			} else if offsets.firstErr == nil {
+				offsets.firstErr = partitionError(server, "Describe", topic.Topic, answer.ErrorCode)
 			}
 		}
 	}
-	return offsets, err
+	return offsets, nil
 }
 
 // partitionError returns the error for a code in the response for one partition. It is nil
@@ -197,7 +207,8 @@ func (t OpenTransaction) TopicPartition() TopicPartition {
 }
 
 // OpenTransactions returns the open transactions in partitions that a broker leads (KIP-664).
-// The error concerns the partitions that are left out.
+// If some partitions cannot be queried, it returns the results for the others along with
+// the first error.
 func (c *Cluster) OpenTransactions(
 	ctx context.Context, server string, partitions []TopicPartition,
 ) ([]OpenTransaction, error) {
@@ -211,27 +222,35 @@ func (c *Cluster) OpenTransactions(
 	}
 
 	var open []OpenTransaction
+	var firstErr error
 	for _, topic := range response.Topics {
 		for _, partition := range topic.Partitions {
-			if err == nil {
-				err = partitionError(server, "Read", topic.Topic, partition.ErrorCode)
+			if firstErr == nil {
+				firstErr = partitionError(server, "Read", topic.Topic, partition.ErrorCode)
 			}
-			for _, producer := range partition.ActiveProducers {
-				// A negative offset means that the producer has no open transaction.
-				if producer.CurrentTxnStartOffset < 0 {
-					continue
-				}
-				open = append(open, OpenTransaction{
-					Topic:         topic.Topic,
-					Partition:     partition.Partition,
-					ProducerID:    producer.ProducerID,
-					StartOffset:   producer.CurrentTxnStartOffset,
-					LastTimestamp: producer.LastTimestamp,
-				})
-			}
+			open = append(open, openTransactionsIn(topic.Topic, partition)...)
 		}
 	}
-	return open, err
+	return open, firstErr
+}
+
+// openTransactionsIn converts one partition of a DescribeProducers response.
+func openTransactionsIn(topic string, partition kmsg.DescribeProducersResponseTopicPartition) []OpenTransaction {
+	var open []OpenTransaction
+	for _, producer := range partition.ActiveProducers {
+		// A negative offset means that the producer has no open transaction.
+		if producer.CurrentTxnStartOffset < 0 {
+			continue
+		}
+		open = append(open, OpenTransaction{
+			Topic:         topic,
+			Partition:     partition.Partition,
+			ProducerID:    producer.ProducerID,
+			StartOffset:   producer.CurrentTxnStartOffset,
+			LastTimestamp: producer.LastTimestamp,
+		})
+	}
+	return open
 }
 
 // Transaction is the state of a transactional producer according to its coordinator.

@@ -1,8 +1,6 @@
 package remote_test
 
 import (
-	"net"
-	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -12,14 +10,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// An empty result without an error would look like a healthy broker.
+// A refused query must return an error, because an empty result would look like a healthy broker.
 func TestBrokerQueriesReportRefusals(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close() //nolint:errcheck // the test has ended
-	go simulate.Server{
+	// This broker denies two kinds of request and does not support any other.
+	broker := simulate.Server{
 		int16(kmsg.DescribeLogDirs): func(kmsg.Request) kmsg.Response {
 			return &kmsg.DescribeLogDirsResponse{ErrorCode: kerr.ClusterAuthorizationFailed.Code}
 		},
@@ -27,26 +21,25 @@ func TestBrokerQueriesReportRefusals(t *testing.T) {
 			denied := []kmsg.ListOffsetsResponseTopicPartition{{ErrorCode: kerr.TopicAuthorizationFailed.Code}}
 			return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Topic: "a", Partitions: denied}}}
 		},
-	}.Serve(listener)
-
-	server := listener.Addr().String()
-	conn, err := remote.Connect(remote.Options{Servers: []string{server}})
+	}
+	server := serve(t, broker.Serve)
+	cluster, err := remote.Connect(remote.Options{Servers: []string{server}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
-
+	defer cluster.Close()
 	partitions := []remote.TopicPartition{{Topic: "a"}}
-	_, dirsErr := conn.LogDirs(t.Context(), server, nil)
-	_, offsetsErr := conn.UnstableOffsets(t.Context(), server, partitions)
-	_, producersErr := conn.OpenTransactions(t.Context(), server, partitions)
-	for want, err := range map[string]error{
-		"lacks the Describe permission on the cluster": dirsErr,
-		"denied the Describe permission on topic a":    offsetsErr,
-		"does not support DescribeProducers":           producersErr,
-	} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got error %v, want %q", err, want)
-		}
-	}
+
+	t.Run("LogDirs", func(t *testing.T) {
+		_, err := cluster.LogDirs(t.Context(), server, nil)
+		checkError(t, err, "lacks the Describe permission on the cluster")
+	})
+	t.Run("UnstableOffsets", func(t *testing.T) {
+		_, err := cluster.UnstableOffsets(t.Context(), server, partitions)
+		checkError(t, err, "denied the Describe permission on topic a")
+	})
+	t.Run("OpenTransactions", func(t *testing.T) {
+		_, err := cluster.OpenTransactions(t.Context(), server, partitions)
+		checkError(t, err, "does not support DescribeProducers")
+	})
 }

@@ -27,7 +27,8 @@ func IsUnreachable(err error) bool {
 	}
 
 	if lookup, ok := errors.AsType[*net.DNSError](cause); ok {
-		// The resolver keeps only the text of the system call's error.
+		// A lookup that failed for lack of local resources proves nothing. The resolver
+		// keeps only the text of the system call's error.
 		return !slices.ContainsFunc(resourceErrors, func(errno syscall.Errno) bool {
 			return strings.Contains(lookup.Err, errno.Error())
 		})
@@ -41,20 +42,33 @@ func IsUnreachable(err error) bool {
 	return ok && timeout.Timeout()
 }
 
-var (
-	unreachableErrors = []syscall.Errno{
-		syscall.ECONNREFUSED, syscall.EHOSTUNREACH, syscall.ENETUNREACH, syscall.EHOSTDOWN, syscall.ETIMEDOUT,
-		10061, 10065, 10051, 10064, 10060, // The same errors as Windows Sockets numbers them.
-	}
-	resourceErrors = []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM}
+// The Windows Sockets error numbers, which package syscall does not define on all platforms.
+const (
+	wsaENETUNREACH  syscall.Errno = 10051
+	wsaETIMEDOUT    syscall.Errno = 10060
+	wsaECONNREFUSED syscall.Errno = 10061
+	wsaEHOSTDOWN    syscall.Errno = 10064
+	wsaEHOSTUNREACH syscall.Errno = 10065
 )
+
+// unreachableErrors show that no server is available at an address.
+var unreachableErrors = []syscall.Errno{
+	syscall.ECONNREFUSED, syscall.EHOSTUNREACH, syscall.ENETUNREACH, syscall.EHOSTDOWN, syscall.ETIMEDOUT,
+	wsaECONNREFUSED, wsaEHOSTUNREACH, wsaENETUNREACH, wsaEHOSTDOWN, wsaETIMEDOUT,
+}
+
+// resourceErrors show that this machine has run out of file descriptors or memory.
+var resourceErrors = []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM}
 
 // isIPv6Disabled reports whether a connection failed because this machine has no IPv6
 // address. That is common in containers, where localhost still resolves to ::1, and is
 // equivalent to a missing route. For IPv4, EADDRNOTAVAIL means that no local port is free.
 func isIPv6Disabled(err error, errno syscall.Errno) bool {
+	if errno != syscall.EADDRNOTAVAIL && errno != syscall.EAFNOSUPPORT {
+		return false
+	}
 	operation, ok := errors.AsType[*net.OpError](err)
-	if !ok || errno != syscall.EADDRNOTAVAIL && errno != syscall.EAFNOSUPPORT {
+	if !ok {
 		return false
 	}
 	address, ok := operation.Addr.(*net.TCPAddr)
@@ -68,7 +82,11 @@ func IsLocal(err error) bool {
 		return true
 	}
 	cause := dialError(err)
-	return cause != nil && !IsUnreachable(err) && !isClosed(cause) && !errors.Is(cause, context.Canceled)
+	if cause == nil || errors.Is(cause, context.Canceled) {
+		return false
+	}
+	// A failure to connect is local unless the network or the server explains it.
+	return !IsUnreachable(err) && !isClosed(cause)
 }
 
 // IsClientError reports whether err must be fixed on this side of the connection. That
@@ -86,6 +104,7 @@ func IsLeaderless(err error) bool {
 	return ok
 }
 
+// leaderlessError marks an error for [IsLeaderless].
 type leaderlessError struct{ error }
 
 func (e *leaderlessError) Unwrap() error { return e.error }
@@ -108,8 +127,8 @@ func IsLate(err error) bool { return errors.Is(err, errLate) }
 
 // IsUnknownHost reports whether the host name of a server cannot be resolved on this machine.
 func IsUnknownHost(err error) bool {
-	name, ok := errors.AsType[*net.DNSError](err)
-	return ok && name.IsNotFound
+	lookup, ok := errors.AsType[*net.DNSError](err)
+	return ok && lookup.IsNotFound
 }
 
 // IsClosedByServer reports whether a server accepted the connection and closed it without responding.
@@ -119,6 +138,7 @@ func IsClosedByServer(err error) bool {
 	return !isPartial && isClosed(err)
 }
 
+// isClosed reports whether the other side closed or reset the connection.
 func isClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.ErrUnexpectedEOF)
 }

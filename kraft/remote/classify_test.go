@@ -12,36 +12,49 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
+// connectError returns the error of a dial whose connect system call fails with errno.
+func connectError(ip string, errno syscall.Errno) error {
+	address := &net.TCPAddr{IP: net.ParseIP(ip), Port: 9093}
+	cause := os.NewSyscallError("connect", errno)
+	return &stageError{stage: stageDial, error: &net.OpError{Op: "dial", Net: "tcp", Addr: address, Err: cause}}
+}
+
+// lookupError returns the error of a dial whose name lookup fails with message.
+func lookupError(message string) error {
+	cause := &net.DNSError{Err: message, Name: "controller"}
+	return &stageError{stage: stageDial, error: &net.OpError{Op: "dial", Net: "tcp", Err: cause}}
+}
+
 func TestClassifyErrors(t *testing.T) {
-	dial := func(ip string, cause error) error {
-		address := &net.TCPAddr{IP: net.ParseIP(ip), Port: 9093}
-		return &stageError{stage: stageDial, error: &net.OpError{Op: "dial", Net: "tcp", Addr: address, Err: cause}}
-	}
-	connect := func(ip string, errno syscall.Errno) error {
-		return dial(ip, os.NewSyscallError("connect", errno))
-	}
-	lookup := func(text string) error { return dial("", &net.DNSError{Err: text, Name: "controller"}) }
+	// classes has the results of IsUnreachable, IsLocal and IsClientError.
+	type classes struct{ unreachable, local, client bool }
+	var (
+		unreachable  = classes{unreachable: true}
+		local        = classes{local: true, client: true}
+		client       = classes{client: true}
+		unclassified = classes{}
+	)
 
 	tests := []struct {
-		name                       string
-		err                        error
-		unreachable, local, client bool
+		name string
+		err  error
+		want classes
 	}{
-		{name: "refused", err: connect("10.0.0.1", syscall.ECONNREFUSED), unreachable: true},
-		{name: "no route", err: connect("10.0.0.1", syscall.EHOSTUNREACH), unreachable: true},
-		{name: "IPv6 disabled", err: connect("::1", syscall.EADDRNOTAVAIL), unreachable: true},
-		{name: "unknown host", err: lookup("no such host"), unreachable: true},
-		{name: "connect timeout", err: &stageError{stage: stageDial, error: os.ErrDeadlineExceeded}, unreachable: true},
-		{name: "no free port", err: connect("10.0.0.1", syscall.EADDRNOTAVAIL), local: true, client: true},
-		{name: "no descriptor", err: connect("10.0.0.1", syscall.EMFILE), local: true, client: true},
-		{name: "no descriptor for DNS", err: lookup("socket: " + syscall.EMFILE.Error()), local: true, client: true},
-		{name: "forbidden by policy", err: connect("10.0.0.1", syscall.EPERM), local: true, client: true},
-		{name: "reset while connecting", err: connect("10.0.0.1", syscall.ECONNRESET)},
-		{name: "no answer", err: &stageError{stage: stageVersions, error: os.ErrDeadlineExceeded}},
-		{name: "closed", err: &stageError{stage: stageVersions, error: io.EOF}},
-		{name: "TLS", err: &stageError{stage: stageTLS, error: errors.New("bad certificate")}, client: true},
-		{name: "authentication", err: loginError("", "wrong password"), client: true},
-		{name: "settings", err: fault.New(fault.Usage, "", "unreadable key store"), client: true},
+		{name: "refused", err: connectError("10.0.0.1", syscall.ECONNREFUSED), want: unreachable},
+		{name: "no route", err: connectError("10.0.0.1", syscall.EHOSTUNREACH), want: unreachable},
+		{name: "IPv6 disabled", err: connectError("::1", syscall.EADDRNOTAVAIL), want: unreachable},
+		{name: "unknown host", err: lookupError("no such host"), want: unreachable},
+		{name: "connect timeout", err: &stageError{stage: stageDial, error: os.ErrDeadlineExceeded}, want: unreachable},
+		{name: "no free port", err: connectError("10.0.0.1", syscall.EADDRNOTAVAIL), want: local},
+		{name: "no descriptor", err: connectError("10.0.0.1", syscall.EMFILE), want: local},
+		{name: "no descriptor for DNS", err: lookupError("socket: " + syscall.EMFILE.Error()), want: local},
+		{name: "forbidden by policy", err: connectError("10.0.0.1", syscall.EPERM), want: local},
+		{name: "reset while connecting", err: connectError("10.0.0.1", syscall.ECONNRESET), want: unclassified},
+		{name: "no answer", err: &stageError{stage: stageVersions, error: os.ErrDeadlineExceeded}, want: unclassified},
+		{name: "closed", err: &stageError{stage: stageVersions, error: io.EOF}, want: unclassified},
+		{name: "TLS", err: &stageError{stage: stageTLS, error: errors.New("bad certificate")}, want: client},
+		{name: "authentication", err: loginError("", "wrong password"), want: client},
+		{name: "settings", err: fault.New(fault.Usage, "", "unreadable key store"), want: client},
 	}
 
 	cluster, err := Connect(Options{Servers: []string{"controller:9093"}})
@@ -51,19 +64,16 @@ func TestClassifyErrors(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			err := cluster.explain(t.Context(), "controller:9093", test.err)
-			if got := IsUnreachable(err); got != test.unreachable {
-				t.Errorf("IsUnreachable(%v) = %t, want %t", err, got, test.unreachable)
-			}
-			if got := IsLocal(err); got != test.local {
-				t.Errorf("IsLocal(%v) = %t, want %t", err, got, test.local)
-			}
-			if got := IsClientError(err); got != test.client {
-				t.Errorf("IsClientError(%v) = %t, want %t", err, got, test.client)
+			got := classes{unreachable: IsUnreachable(err), local: IsLocal(err), client: IsClientError(err)}
+			if got != test.want {
+				t.Errorf("error %q is classified as %+v, want %+v", err, got, test.want)
 			}
 		})
 	}
 }
 
+// The timeout of a request cancels its context. That must not be mistaken for an interrupt
+// by the user.
 func TestConnectTimeoutIsNotAnInterrupt(t *testing.T) {
 	cluster, err := Connect(Options{Servers: []string{"127.0.0.1:1"}})
 	if err != nil {

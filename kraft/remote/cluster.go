@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -30,9 +29,12 @@ type Cluster struct {
 
 // Connect checks the addresses and loads the security settings. It does not use the network
 // yet. It returns an error if a client properties file is invalid. Unsupported settings, and
-// those of a node, are not an error until a server accepts a connection; see [IsUnusable].
+// errors in settings from a node's configuration, are not reported until a server accepts
+// a connection; see [IsUnusable].
 func Connect(options Options) (*Cluster, error) {
-	options.Timeout = cmp.Or(options.Timeout, DefaultTimeout)
+	if options.Timeout == 0 {
+		options.Timeout = DefaultTimeout
+	}
 	if len(options.Servers) == 0 {
 		if options.Unusable != nil {
 			return nil, options.Unusable
@@ -50,8 +52,10 @@ func Connect(options Options) (*Cluster, error) {
 		ReadFile:   options.ReadFile,
 		Unusable:   options.Unusable,
 	})
-	if err := c.security.unusable; err != nil && options.Origins == nil && !errors.Is(err, ErrUnsupported) {
-		return nil, err
+	isFromNode := options.Origins != nil
+	reportLater := isFromNode || errors.Is(c.security.unusable, ErrUnsupported)
+	if c.security.unusable != nil && !reportLater {
+		return nil, c.security.unusable
 	}
 	if options.ControllerSettings != nil {
 		c.controllerSecurity = loadSecurity(*options.ControllerSettings)
@@ -67,7 +71,7 @@ func (c *Cluster) Servers() []string { return c.options.Servers }
 func (c *Cluster) Split(ctx context.Context) []*Cluster {
 	var clusters []*Cluster
 	for _, server := range c.options.Servers {
-		host, port, _ := net.SplitHostPort(cmp.Or(c.options.Resolve[server], server)) // validated by Connect
+		host, port, _ := net.SplitHostPort(c.options.addressOf(server)) // validated by Connect
 		addresses, err := net.DefaultResolver.LookupHost(ctx, host)
 		if err != nil {
 			addresses = []string{host} // the first request will report the failure
@@ -115,6 +119,7 @@ func (c *Cluster) Close() error {
 	return err
 }
 
+// serverConn returns the serverConn for server, and creates it on first use.
 func (c *Cluster) serverConn(server string) *serverConn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -140,6 +145,9 @@ func (c *Cluster) isNearDeadline() bool {
 		return false
 	}
 	margin := min(time.Second, c.options.Timeout/2)
+
+	// Library packages do not call time.Now. A context whose deadline has passed is done
+	// from the start, which gives the same answer.
 	ctx, cancel := context.WithDeadline(context.Background(), c.options.Until.Add(-margin))
 	defer cancel()
 	return ctx.Err() != nil
@@ -169,19 +177,24 @@ func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 
 // use calls do with an open connection, enforces the time limits, and converts any error into
 // a message for the user.
-func (s *serverConn) use(ctx context.Context, do func(*conn) error) (err error) {
+func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	ctx, release := s.cluster.withDeadline(ctx)
-	defer release()
+	ctx, cancel := s.cluster.withDeadline(ctx)
+	defer cancel()
 	startedLate := s.cluster.isNearDeadline()
-	defer func() {
-		if err != nil && startedLate && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			err = fault.New(fault.Failure, "increase --timeout", "%s %w", s.server, errLate)
-		}
-	}()
 
+	err := s.useLocked(ctx, do)
+	if err != nil && startedLate && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fault.New(fault.Failure, "increase --timeout", "%s %w", s.server, errLate)
+	}
+	return err
+}
+
+// useLocked connects if necessary and calls do. It interrupts either step if that step makes
+// no progress for [Options.Timeout]. The caller must hold s.mu.
+func (s *serverConn) useLocked(ctx context.Context, do func(*conn) error) error {
 	// The timer restarts whenever a large response makes progress.
 	timeout := s.cluster.options.Timeout
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -190,22 +203,24 @@ func (s *serverConn) use(ctx context.Context, do func(*conn) error) (err error) 
 	defer stallTimer.Stop()
 
 	if s.conn == nil {
-		s.conn, err = s.cluster.open(ctx, s.server)
+		opened, err := s.cluster.open(ctx, s.server)
 		if err != nil {
 			return s.cluster.explainOpen(ctx, s.server, err)
 		}
+		s.conn = opened
 	}
 	s.conn.onProgress = func() { stallTimer.Reset(timeout) }
 	stallTimer.Reset(timeout)
 
 	stop := context.AfterFunc(ctx, s.conn.interrupt)
-	err = do(s.conn)
+	err := do(s.conn)
 	wasInterrupted := !stop()
 
 	// After an I/O error, the position in the stream is unknown. A fault.Error leaves the
 	// connection usable, because no response is pending.
 	_, isExplained := errors.AsType[*fault.Error](err)
-	if wasInterrupted || err != nil && !isExplained {
+	isIOError := err != nil && !isExplained
+	if wasInterrupted || isIOError {
 		_ = s.conn.Close() // the connection has already failed
 		s.conn = nil
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -22,19 +23,22 @@ type BrokerConfig struct {
 	InFile  bool // whether the configuration file had the key at startup
 	Dynamic bool // whether a dynamic value overrides the file
 
-	// First is the synonym with the highest precedence. It differs from Value if the broker
-	// has rejected a change. It is nil for a secret, and if that synonym is another key.
+	// First is the value from the source with the highest precedence. It differs from Value
+	// if the broker has rejected a change. It is nil for a secret, and if that source sets
+	// the value under a different key.
 	First *Synonym
 }
 
-// Synonym is a value that a broker has for a key. Kafka's default counts as [config.FromFile].
+// Synonym is the value that one source, such as the file, has for a key. Kafka's default
+// counts as [config.FromFile].
 type Synonym struct {
 	Value  string
 	Source config.Source
 }
 
 // BrokerConfigs returns the given keys of the node at server, including defaults, or all keys
-// if none is given. A node describes only itself, so ids lists every node ID that it may have.
+// if none is given. A node describes only itself. If the caller does not know which node
+// is at server, ids can list several candidates.
 func (c *Cluster) BrokerConfigs(
 	ctx context.Context, server string, ids []int32, keys ...string,
 ) (map[string]BrokerConfig, error) {
@@ -43,7 +47,7 @@ func (c *Cluster) BrokerConfigs(
 	for _, id := range ids {
 		resource := kmsg.NewDescribeConfigsRequestResource()
 		resource.ResourceType = kmsg.ConfigResourceTypeBroker
-		resource.ResourceName = fmt.Sprint(id)
+		resource.ResourceName = strconv.Itoa(int(id))
 		resource.ConfigNames = keys
 		req.Resources = append(req.Resources, resource)
 	}
@@ -52,6 +56,7 @@ func (c *Cluster) BrokerConfigs(
 		return nil, err
 	}
 
+	// Use the first ID for which the node did not return an error.
 	lastErr := fmt.Errorf("%s is not a broker of this cluster", server)
 	for _, resource := range resp.Resources {
 		if err := c.ResponseError(server, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
@@ -67,6 +72,8 @@ func (c *Cluster) BrokerConfigs(
 	return nil, lastErr
 }
 
+// newBrokerConfig converts one entry of a DescribeConfigs response. The entry's synonyms are
+// the values from all sources, in order of precedence.
 func newBrokerConfig(entry *kmsg.DescribeConfigsResponseResourceConfig) BrokerConfig {
 	result := BrokerConfig{Value: entry.Value}
 	for i, synonym := range entry.ConfigSynonyms {
@@ -87,6 +94,7 @@ func newBrokerConfig(entry *kmsg.DescribeConfigsResponseResourceConfig) BrokerCo
 	return result
 }
 
+// sourceOf converts the source of a value from the Kafka protocol's representation.
 func sourceOf(source kmsg.ConfigSource) config.Source {
 	switch source {
 	case kmsg.ConfigSourceDynamicBrokerConfig:
@@ -116,9 +124,7 @@ func (d Difference) String() string {
 // It returns the keys that were edited after the node started, sorted by key, and those that
 // a dynamic value overrides. For a secret, only its presence can be compared.
 func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited, overridden []Difference) {
-	inFile := map[string]bool{}
 	for _, entry := range node.Props.EffectiveEntries() {
-		inFile[entry.Key] = true
 		live, isReported := running[entry.Key]
 		fileValue, isComparable := node.Text(entry.Key)
 		if !isReported || !isComparable {
@@ -129,31 +135,47 @@ func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited,
 		if release.Sensitive(entry.Key) {
 			diff.File = release.Redacted
 		}
+		isOverridden := live.Dynamic && live.Value != nil && *live.Value != fileValue
 		switch {
 		case !live.InFile:
 			edited = append(edited, diff)
 		case live.File == nil:
-			// The value is a secret.
+			// The value is a secret, so it cannot be compared.
 		case java.Trim(*live.File) != fileValue:
 			diff.Runs = *live.File
 			edited = append(edited, diff)
-		case live.Dynamic && live.Value != nil && *live.Value != fileValue:
+		case isOverridden:
 			diff.Runs = *live.Value
 			overridden = append(overridden, diff)
 		}
 	}
 
-	// Find the keys that were removed. Kafka derives broker.id and node.id from each other.
+	edited = append(edited, removedKeys(node, running)...)
+	slices.SortFunc(edited, func(a, b Difference) int { return cmp.Compare(a.Key, b.Key) })
+	return edited, overridden
+}
+
+// removedKeys returns the keys that were in the file when the node started, but no longer are.
+func removedKeys(node *config.Node, running map[string]BrokerConfig) []Difference {
+	inFileNow := map[string]bool{}
+	for _, entry := range node.Props.EffectiveEntries() {
+		inFileNow[entry.Key] = true
+	}
+
+	var removed []Difference
 	for key, live := range running {
-		if !live.InFile || inFile[key] || key == "broker.id" || key == "node.id" {
+		wasRemoved := live.InFile && !inFileNow[key]
+		// Kafka derives these keys from each other, so it reports both even if only one is set.
+		isNodeID := key == "broker.id" || key == "node.id"
+		if !wasRemoved || isNodeID {
 			continue
 		}
+
 		diff := Difference{Key: key, Runs: release.Redacted}
 		if live.File != nil {
 			diff.Runs = *live.File
 		}
-		edited = append(edited, diff)
+		removed = append(removed, diff)
 	}
-	slices.SortFunc(edited, func(a, b Difference) int { return cmp.Compare(a.Key, b.Key) })
-	return edited, overridden
+	return removed
 }

@@ -32,6 +32,12 @@ const (
 	progressBytes = 64 << 10
 )
 
+// These requests have fixed versions instead of negotiated ones.
+const (
+	apiVersionsVersion   = 3 // the first version that reports features
+	saslHandshakeVersion = 1 // the version that is followed by SaslAuthenticate requests
+)
+
 // conn is a connection to one server. Its messages have these formats:
 //
 //	request:  size int32, key int16, version int16, correlation int32, client ID, [tags], body
@@ -47,7 +53,7 @@ type conn struct {
 
 // dial opens a TCP connection to a server.
 func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
-	address := cmp.Or(c.options.Resolve[server], server)
+	address := c.options.addressOf(server)
 
 	var raw net.Conn
 	var err error
@@ -68,8 +74,8 @@ func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 // cancellationCause returns why ctx was canceled if that caused err, and otherwise err.
 // The timeout of a request cancels its context, and must not look like an interrupt.
 func cancellationCause(ctx context.Context, err error) error {
-	if errors.Is(err, context.Canceled) {
-		return cmp.Or(context.Cause(ctx), err)
+	if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
+		return cause
 	}
 	return err
 }
@@ -95,15 +101,17 @@ func (c *Cluster) open(ctx context.Context, server string) (*conn, error) {
 	return opened, err
 }
 
+// openOnce makes one attempt to connect and authenticate. It dials even if the security
+// settings are unusable, so that a server that is down is reported as such.
 func (c *Cluster) openOnce(ctx context.Context, server string) (*conn, error) {
 	raw, err := c.dial(ctx, server)
 	if err != nil {
 		return nil, err
 	}
-	s := c.securityFor(server)
-	if s.unusable != nil {
+	sec := c.securityFor(server)
+	if sec.unusable != nil {
 		_ = raw.Close() // nothing was sent
-		return nil, s.unusable
+		return nil, sec.unusable
 	}
 
 	opened := &conn{
@@ -114,7 +122,7 @@ func (c *Cluster) openOnce(ctx context.Context, server string) (*conn, error) {
 	}
 	stop := context.AfterFunc(ctx, opened.interrupt)
 	defer stop()
-	if err := opened.handshake(ctx, s); err != nil {
+	if err := opened.handshake(ctx, sec); err != nil {
 		_ = raw.Close() // the handshake error is more useful
 		return nil, err
 	}
@@ -133,7 +141,7 @@ func (c *conn) handshake(ctx context.Context, s *security) error {
 	}
 
 	req := kmsg.NewPtrApiVersionsRequest()
-	req.Version = 3
+	req.Version = apiVersionsVersion
 	req.ClientSoftwareName = ClientID
 	req.ClientSoftwareVersion = "1"
 	resp, err := c.roundTrip(req)
@@ -149,53 +157,74 @@ func (c *conn) handshake(ctx context.Context, s *security) error {
 
 // login negotiates the SASL mechanism and exchanges messages until authentication is complete.
 func (c *conn) login(ctx context.Context, s *security) error {
-	mechanism := s.login
-	handshakeReq := kmsg.NewPtrSASLHandshakeRequest()
-	handshakeReq.Version = 1
-	handshakeReq.Mechanism = mechanism.Name()
-	resp, err := c.roundTrip(handshakeReq)
+	if err := c.selectMechanism(s.login.Name()); err != nil {
+		return err
+	}
+
+	session, message, err := s.login.Authenticate(ctx, c.server)
 	if err != nil {
 		return &stageError{stage: stageSASL, error: err}
 	}
-	if offer := resp.(*kmsg.SASLHandshakeResponse); offer.ErrorCode != 0 {
-		if len(offer.SupportedMechanisms) == 0 {
-			return loginError("set security.protocol to PLAINTEXT or SSL", "%s does not use SASL authentication",
-				c.server)
-		}
-		return loginError("set sasl.mechanism to a mechanism that the server supports",
-			"%s does not support SASL mechanism %s; it supports %s",
-			c.server, handshakeReq.Mechanism, strings.Join(offer.SupportedMechanisms, ", "))
-	}
-
-	session, message, err := mechanism.Authenticate(ctx, c.server)
-	for done := false; err == nil && !done; {
-		authReq := kmsg.NewPtrSASLAuthenticateRequest()
-		authReq.SASLAuthBytes = message
-		if err := c.negotiateVersion(authReq); err != nil {
+	for done := false; !done; {
+		challenge, err := c.sendSASLMessage(s, message)
+		if err != nil {
 			return err
 		}
-		resp, err = c.roundTrip(authReq)
+		done, message, err = session.Challenge(challenge)
 		if err != nil {
-			break
+			return &stageError{stage: stageSASL, error: err}
 		}
-		authResp := resp.(*kmsg.SASLAuthenticateResponse)
-
-		// Kafka rejects a token with a challenge instead of an error code (RFC 7628, section 3.2.2).
-		if handshakeReq.Mechanism == "OAUTHBEARER" && len(authResp.SASLAuthBytes) > 0 {
-			return loginError("check that the token has not expired, and has the issuer, audience and scope that "+
-				"the listener expects", "%s rejected the OAUTHBEARER token", c.server)
-		}
-		if authResp.ErrorCode != 0 {
-			return loginError("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
-				"%s rejected the %s credentials: %s",
-				c.server, handshakeReq.Mechanism, cmp.Or(truncateMessage(authResp.ErrorMessage), "no reason given"))
-		}
-		done, message, err = session.Challenge(authResp.SASLAuthBytes)
 	}
+	return nil
+}
+
+// selectMechanism announces the SASL mechanism, and fails if the server does not support it.
+func (c *conn) selectMechanism(mechanism string) error {
+	req := kmsg.NewPtrSASLHandshakeRequest()
+	req.Version = saslHandshakeVersion
+	req.Mechanism = mechanism
+	resp, err := c.roundTrip(req)
 	if err != nil {
 		return &stageError{stage: stageSASL, error: err}
 	}
-	return nil
+
+	offer := resp.(*kmsg.SASLHandshakeResponse)
+	if offer.ErrorCode == 0 {
+		return nil
+	}
+	if len(offer.SupportedMechanisms) == 0 {
+		return loginError("set security.protocol to PLAINTEXT or SSL", "%s does not use SASL authentication", c.server)
+	}
+	return loginError("set sasl.mechanism to a mechanism that the server supports",
+		"%s does not support SASL mechanism %s; it supports %s",
+		c.server, mechanism, strings.Join(offer.SupportedMechanisms, ", "))
+}
+
+// sendSASLMessage sends one message of the SASL exchange and returns the server's challenge.
+func (c *conn) sendSASLMessage(s *security, message []byte) (challenge []byte, err error) {
+	req := kmsg.NewPtrSASLAuthenticateRequest()
+	req.SASLAuthBytes = message
+	if err := c.negotiateVersion(req); err != nil {
+		return nil, err
+	}
+	resp, err := c.roundTrip(req)
+	if err != nil {
+		return nil, &stageError{stage: stageSASL, error: err}
+	}
+	result := resp.(*kmsg.SASLAuthenticateResponse)
+
+	// Kafka rejects a token with a challenge instead of an error code (RFC 7628, section 3.2.2).
+	mechanism := s.login.Name()
+	if mechanism == "OAUTHBEARER" && len(result.SASLAuthBytes) > 0 {
+		return nil, loginError("check that the token has not expired, and has the issuer, audience and scope that "+
+			"the listener expects", "%s rejected the OAUTHBEARER token", c.server)
+	}
+	if result.ErrorCode != 0 {
+		reason := cmp.Or(truncateMessage(result.ErrorMessage), "no reason given")
+		return nil, loginError("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
+			"%s rejected the %s credentials: %s", c.server, mechanism, reason)
+	}
+	return result.SASLAuthBytes, nil
 }
 
 // negotiateVersion sets req to the newest version that both sides support.
@@ -241,6 +270,7 @@ func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
 
 // responseLimit returns the maximum size of the response to req, in bytes.
 func responseLimit(req kmsg.Request) uint32 {
+	// This package fetches only one partition per request.
 	fetch, isFetch := req.(*kmsg.FetchRequest)
 	wantsRecords := isFetch && fetch.Topics[0].Partitions[0].FetchOffset < offsetPastEnd
 	if wantsRecords || req.Key() == int16(kmsg.FetchSnapshot) {
@@ -252,8 +282,8 @@ func responseLimit(req kmsg.Request) uint32 {
 // readResponse reads a response of at most limit bytes, and returns what follows the
 // correlation ID.
 func (c *conn) readResponse(limit uint32) ([]byte, error) {
+	// The head consists of the size and the correlation ID. The size includes the latter.
 	const correlationIDSize = 4
-
 	var head [8]byte
 	if n, err := io.ReadFull(c, head[:]); err != nil {
 		if n > 0 {
@@ -263,13 +293,15 @@ func (c *conn) readResponse(limit uint32) ([]byte, error) {
 	}
 	size := binary.BigEndian.Uint32(head[:4])
 	correlationID := binary.BigEndian.Uint32(head[4:])
-	if size < correlationIDSize || size > limit || correlationID != uint32(c.correlationID) {
+	hasValidSize := correlationIDSize <= size && size <= limit
+	if !hasValidSize || correlationID != uint32(c.correlationID) {
 		return nil, &notKafkaError{head: head}
 	}
 
 	data := make([]byte, size-correlationIDSize)
 	for received := 0; received < len(data); {
-		n, err := io.ReadFull(c, data[received:min(received+progressBytes, len(data))])
+		chunkEnd := min(received+progressBytes, len(data))
+		n, err := io.ReadFull(c, data[received:chunkEnd])
 		received += n
 		if err != nil {
 			return nil, &partialResponseError{have: received, want: len(data), error: err}

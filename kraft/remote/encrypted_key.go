@@ -92,68 +92,80 @@ func unsupportedAlgorithm(algorithm pkix.AlgorithmIdentifier) error {
 		"'openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in FILE')", algorithm.Algorithm, ErrUnsupported)
 }
 
-// derivation holds the parameters of PBKDF2. The PKCS#12 scheme has only the first two.
-type derivation struct {
+// kdfParameters are the parameters of a key derivation function. PBKDF2 has all fields, and
+// the PKCS#12 scheme only the first two.
+type kdfParameters struct {
 	Salt       []byte
 	Iterations int
 	KeyLength  int                      `asn1:"optional"`
 	HMAC       pkix.AlgorithmIdentifier `asn1:"optional"`
 }
 
-func parseDerivation(der []byte) (derivation, error) {
-	var d derivation
-	if _, err := asn1.Unmarshal(der, &d); err != nil || d.Iterations < 1 {
-		return d, errors.New("the encrypted private key has invalid parameters")
+func parseKDFParameters(der []byte) (kdfParameters, error) {
+	var params kdfParameters
+	if _, err := asn1.Unmarshal(der, &params); err != nil || params.Iterations < 1 {
+		return params, errors.New("the encrypted private key has invalid parameters")
 	}
-	if d.Iterations > maxIterations {
-		return d, fmt.Errorf("a private key with more than %d iterations is %w", maxIterations, ErrUnsupported)
+	if params.Iterations > maxIterations {
+		return params, fmt.Errorf("a private key with more than %d iterations is %w", maxIterations, ErrUnsupported)
 	}
-	return d, nil
+	return params, nil
 }
 
 // pkcs12Cipher implements pbeWithSHAAnd3-KeyTripleDES-CBC (RFC 7292, appendix C).
 func pkcs12Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
-	d, err := parseDerivation(parameters)
+	params, err := parseKDFParameters(parameters)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	const (
-		forKey = 1
-		forIV  = 2
+		purposeKey = 1 // RFC 7292, appendix B.3
+		purposeIV  = 2
+
+		tripleDESKeySize = 24
 	)
-	block, err = des.NewTripleDESCipher(derivePKCS12(d, password, forKey, 3*des.BlockSize))
-	return block, derivePKCS12(d, password, forIV, des.BlockSize), err
+	key := derivePKCS12(params, password, purposeKey, tripleDESKeySize)
+	iv = derivePKCS12(params, password, purposeIV, des.BlockSize)
+	block, err = des.NewTripleDESCipher(key)
+	return block, iv, err
 }
 
 // derivePKCS12 derives size bytes for a purpose from a password (RFC 7292, appendix B.2).
-func derivePKCS12(d derivation, password string, purpose byte, size int) []byte {
+func derivePKCS12(params kdfParameters, password string, purpose byte, size int) []byte {
+	// The password is a null-terminated string in big-endian UTF-16.
 	var encoded []byte
 	for _, unit := range utf16.Encode([]rune(password + "\x00")) {
 		encoded = binary.BigEndian.AppendUint16(encoded, unit)
 	}
-	input := slices.Concat(repeatToBlocks(d.Salt), repeatToBlocks(encoded))
+	input := slices.Concat(repeatToBlocks(params.Salt), repeatToBlocks(encoded))
 
 	var derived []byte
 	for len(derived) < size {
 		digest := sha1.Sum(slices.Concat(repeatToBlocks([]byte{purpose}), input))
-		for range d.Iterations - 1 {
+		for range params.Iterations - 1 {
 			digest = sha1.Sum(digest[:])
 		}
 		derived = append(derived, digest[:]...)
 
-		// For the next round, add the digest plus 1 to each block, as big-endian numbers.
+		// For the next round, add the digest plus 1 to each block of the input.
 		addend := repeatToBlocks(digest[:])
 		for block := range slices.Chunk(input, sha1.BlockSize) {
-			carry := 1
-			for i := len(block) - 1; i >= 0; i-- {
-				carry += int(block[i]) + int(addend[i])
-				block[i] = byte(carry)
-				carry >>= 8
-			}
+			addPlusOne(block, addend)
 		}
 	}
 	return derived[:size]
+}
+
+// addPlusOne sets sum to sum + addend + 1, discarding any overflow. Both are big-endian
+// numbers of the same length.
+func addPlusOne(sum, addend []byte) {
+	carry := 1
+	for i := len(sum) - 1; i >= 0; i-- {
+		carry += int(sum[i]) + int(addend[i])
+		sum[i] = byte(carry)
+		carry >>= 8
+	}
 }
 
 // repeatToBlocks repeats data until it fills a whole number of SHA-1 blocks.
@@ -161,7 +173,8 @@ func repeatToBlocks(data []byte) []byte {
 	if len(data) == 0 {
 		return nil
 	}
-	size := (len(data) + sha1.BlockSize - 1) / sha1.BlockSize * sha1.BlockSize
+	blocks := (len(data) + sha1.BlockSize - 1) / sha1.BlockSize // rounded up
+	size := blocks * sha1.BlockSize
 	return bytes.Repeat(data, size/len(data)+1)[:size]
 }
 
@@ -175,9 +188,9 @@ var pbes2Hashes = map[string]func() hash.Hash{
 	"1.2.840.113549.2.11": sha512.New,
 }
 
-// pbes2Ciphers are the block ciphers in CBC mode.
+// pbes2Ciphers maps the object identifier of a cipher in CBC mode to its implementation.
 var pbes2Ciphers = map[string]struct {
-	keySize int
+	keySize int // in bytes
 	create  func(key []byte) (cipher.Block, error)
 }{
 	"2.16.840.1.101.3.4.1.2":  {keySize: 16, create: aes.NewCipher},
@@ -195,21 +208,21 @@ func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []b
 	if scheme.Derivation.Algorithm.String() != oidPBKDF2 {
 		return nil, nil, unsupportedAlgorithm(scheme.Derivation)
 	}
-	d, err := parseDerivation(scheme.Derivation.Parameters.FullBytes)
+	params, err := parseKDFParameters(scheme.Derivation.Parameters.FullBytes)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	newHash, ok := pbes2Hashes[d.HMAC.Algorithm.String()]
+	newHash, ok := pbes2Hashes[params.HMAC.Algorithm.String()]
 	if !ok {
-		return nil, nil, unsupportedAlgorithm(d.HMAC)
+		return nil, nil, unsupportedAlgorithm(params.HMAC)
 	}
 	encryption, ok := pbes2Ciphers[scheme.Encryption.Algorithm.String()]
 	if !ok {
 		return nil, nil, unsupportedAlgorithm(scheme.Encryption)
 	}
 
-	key, err := pbkdf2.Key(newHash, password, d.Salt, d.Iterations, encryption.keySize)
+	key, err := pbkdf2.Key(newHash, password, params.Salt, params.Iterations, encryption.keySize)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -21,15 +21,15 @@ import (
 
 // This file defines the errors of a connection and turns them into messages for the user.
 
-// stage is the step of opening a connection at which an error occurred. The zero value means
-// that the connection was already open.
+// stage is the step of opening a connection at which an error occurred.
 type stage int
 
 const (
-	stageDial     stage = iota + 1 // the TCP handshake
-	stageTLS                       // the TLS handshake
-	stageVersions                  // the ApiVersions request
-	stageSASL                      // SASL authentication
+	stageOpen     stage = iota // none; the connection was already open
+	stageDial                  // the TCP handshake
+	stageTLS                   // the TLS handshake
+	stageVersions              // the ApiVersions request
+	stageSASL                  // SASL authentication
 )
 
 // stageError is a failure to open a connection.
@@ -88,13 +88,14 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 		return failure.explain(server)
 	}
 
-	timedOut := cause != nil
-	explained := c.describeFailure(server, err, timedOut)
+	contextEnded := cause != nil
+	explained := c.describeFailure(server, err, contextEnded)
 	explained.Err = &describedError{message: explained.Error(), cause: err}
 	return explained
 }
 
-// explainOpen is like explain, for an error of [Cluster.open].
+// explainOpen is like explain, for an error of [Cluster.open]. In addition, it attributes
+// a TLS or SASL failure to a Java plugin if the settings name one.
 func (c *Cluster) explainOpen(ctx context.Context, server string, err error) error {
 	err = c.explain(ctx, server, err)
 	if fault.KindOf(err) == fault.Usage && !IsUnusable(err) {
@@ -103,68 +104,102 @@ func (c *Cluster) explainOpen(ctx context.Context, server string, err error) err
 	return err
 }
 
-// describeFailure chooses the message and the hint for a failed request. The cases are
+// describeFailure chooses the message and the hint for a failed request. The checks are
 // ordered from the most specific cause to the least specific.
-func (c *Cluster) describeFailure(server string, err error, timedOut bool) *fault.Error {
-	security := c.securityFor(server)
-	if other, ok := c.options.Resolve[server]; ok {
-		server = fmt.Sprintf("%s (reached as %s)", server, other)
+func (c *Cluster) describeFailure(server string, err error, contextEnded bool) *fault.Error {
+	name := server
+	if address, ok := c.options.Resolve[server]; ok {
+		name = fmt.Sprintf("%s (reached as %s)", server, address)
 	}
-	failed := func(hint, format string, args ...any) *fault.Error {
-		return fault.New(fault.Failure, hint, server+" "+format, args...)
-	}
-	isLocal := IsLocal(err)
-	var failedStage stage
-	if staged, ok := errors.AsType[*stageError](err); ok {
-		failedStage = staged.stage
-		err = staged.error
-	}
-	timedOut = timedOut || errors.Is(err, os.ErrDeadlineExceeded)
-	alert, isAlert := errors.AsType[*net.OpError](err)
-	notKafka, isNotKafka := errors.AsType[*notKafkaError](err)
-	partial, isPartial := errors.AsType[*partialResponseError](err)
+	failedStage, cause := splitStage(err)
+	timedOut := contextEnded || errors.Is(cause, os.ErrDeadlineExceeded)
 
 	switch {
-	case isLocal:
-		return failed("check the resource limits (ulimit -n), the firewall and the security policy of this machine",
-			"was not contacted because of an error on this machine: %w", err)
-	case IsUnknownHost(err):
-		return failed("check the host name, or map it to an address with --resolve NAME:PORT=ADDRESS:PORT",
+	case IsLocal(err):
+		return serverFailure(name,
+			"check the resource limits (ulimit -n), the firewall and the security policy of this machine",
+			"was not contacted because of an error on this machine: %w", cause)
+	case IsUnknownHost(cause):
+		return serverFailure(name, "check the host name, or map it to an address with --resolve NAME:PORT=ADDRESS:PORT",
 			"cannot be resolved: no such host")
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return failed("check that the server is running and that the port is correct", "refused the connection")
-	case timedOut && failedStage == stageDial:
-		return failed("check that the address is correct, the host is up, and no firewall blocks the port",
-			"is unreachable: no connection within %s",
-			c.options.Timeout)
-	case failedStage == stageDial:
-		return failed("check that the address is correct and that this machine has a route to it",
-			"is unreachable: %w", err)
-	case timedOut && failedStage != 0:
-		return failed("check that this is the port of a Kafka listener, and whether the listener requires TLS",
-			"accepted the connection but did not respond within %s", c.options.Timeout)
-	case isPartial:
-		return failed("the connection may be too slow; increase --timeout",
-			"sent an incomplete response (%d of %d bytes)", partial.have, partial.want)
+	case errors.Is(cause, syscall.ECONNREFUSED):
+		return serverFailure(name, "check that the server is running and that the port is correct",
+			"refused the connection")
 	case timedOut:
-		return failed("increase --timeout", "did not respond within %s", c.options.Timeout)
-	case isNotKafka:
+		return explainTimeout(name, failedStage, cause, c.options.Timeout)
+	case failedStage == stageDial:
+		return serverFailure(name, "check that the address is correct and that this machine has a route to it",
+			"is unreachable: %w", cause)
+	}
+	return c.securityFor(server).explainBrokenConnection(name, failedStage, cause)
+}
+
+// splitStage returns the stage at which err occurred, and the underlying error.
+func splitStage(err error) (stage, error) {
+	if staged, ok := errors.AsType[*stageError](err); ok {
+		return staged.stage, staged.error
+	}
+	return stageOpen, err
+}
+
+// serverFailure returns an error whose message starts with the name of the server.
+func serverFailure(server, hint, format string, args ...any) *fault.Error {
+	return fault.New(fault.Failure, hint, server+" "+format, args...)
+}
+
+// explainTimeout returns the error for a server that made no progress within timeout.
+func explainTimeout(server string, failedStage stage, err error, timeout time.Duration) *fault.Error {
+	if failedStage == stageDial {
+		return serverFailure(server,
+			"check that the address is correct, the host is up, and no firewall blocks the port",
+			"is unreachable: no connection within %s", timeout)
+	}
+	if failedStage != stageOpen {
+		return serverFailure(server,
+			"check that this is the port of a Kafka listener, and whether the listener requires TLS",
+			"accepted the connection but did not respond within %s", timeout)
+	}
+	if partial, ok := errors.AsType[*partialResponseError](err); ok {
+		return partial.explain(server)
+	}
+	return serverFailure(server, "increase --timeout", "did not respond within %s", timeout)
+}
+
+// explainBrokenConnection returns the error for a server that accepted the connection, and
+// then closed it or sent something unexpected.
+func (s *security) explainBrokenConnection(server string, failedStage stage, err error) *fault.Error {
+	if partial, ok := errors.AsType[*partialResponseError](err); ok {
+		return partial.explain(server)
+	}
+	if notKafka, ok := errors.AsType[*notKafkaError](err); ok {
 		return notKafka.explain(server)
-	case isAlert && alert.Op == "remote error":
-		// The server verifies the client certificate after the client has finished the handshake.
-		what := "requires a client certificate"
-		if len(security.tls.Certificates) > 0 {
-			what = "rejected the client certificate"
+	}
+
+	// The server verifies the client certificate after the client has finished the handshake,
+	// so its TLS alert can arrive at any stage. crypto/tls reports it as a "remote error".
+	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" {
+		problem := "requires a client certificate"
+		if len(s.tls.Certificates) > 0 {
+			problem = "rejected the client certificate"
 		}
 		return fault.New(fault.Usage,
 			"set ssl.keystore.location to a keystore with a client certificate that the server trusts",
-			"%s %s: %w", server, what, alert.Err)
-	case failedStage == stageTLS:
-		return explainTLSFailure(server, err)
-	case isClosed(err):
-		return failed(security.closedConnectionHint(failedStage), "closed the connection without responding")
+			"%s %s: %w", server, problem, alert.Err)
 	}
-	return failed("", "could not be queried: %w", err)
+
+	if failedStage == stageTLS {
+		return explainTLSFailure(server, err)
+	}
+	if isClosed(err) {
+		return serverFailure(server, s.closedConnectionHint(failedStage), "closed the connection without responding")
+	}
+	return serverFailure(server, "", "could not be queried: %w", err)
+}
+
+// explain reports how much of the response has arrived from server.
+func (e *partialResponseError) explain(server string) *fault.Error {
+	return serverFailure(server, "the connection may be too slow; increase --timeout",
+		"sent an incomplete response (%d of %d bytes)", e.have, e.want)
 }
 
 // explain identifies the protocol that server speaks, if possible.
@@ -192,8 +227,9 @@ func explainTLSFailure(server string, err error) *fault.Error {
 		return fault.New(fault.Usage, hint, "%s %s: %w", server, problem, err)
 	}
 
+	wasClosed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 	switch {
-	case errors.As(err, &notTLS), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.As(err, &notTLS) || wasClosed:
 		return usageError("set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or specify the port of a TLS listener",
 			"did not accept a TLS handshake")
 	case errors.As(err, &untrusted):
@@ -201,10 +237,10 @@ func explainTLSFailure(server string, err error) *fault.Error {
 			"set ssl.truststore.location to a truststore with the CA that signed the server's certificate",
 			"has a certificate that is not trusted")
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return usageError("renew the certificate, or check this machine's clock", fmt.Sprintf(
-			"is not trusted: the certificate of %s is only valid from %s to %s",
+		problem := fmt.Sprintf("is not trusted: the certificate of %s is only valid from %s to %s",
 			invalid.Cert.Subject,
-			invalid.Cert.NotBefore.UTC().Format(time.DateOnly), invalid.Cert.NotAfter.UTC().Format(time.DateOnly)))
+			invalid.Cert.NotBefore.UTC().Format(time.DateOnly), invalid.Cert.NotAfter.UTC().Format(time.DateOnly))
+		return usageError("renew the certificate, or check this machine's clock", problem)
 	case errors.As(err, &wrongHost):
 		return usageError(
 			"use a host name from the server's certificate; if that name is unreachable, add --resolve "+

@@ -18,9 +18,10 @@ func ExampleConnect() {
 		panic(err)
 	}
 	defer listener.Close()
+	const gib = 1 << 30
 	go simulate.Server{
 		int16(kmsg.DescribeLogDirs): func(kmsg.Request) kmsg.Response {
-			dir := kmsg.DescribeLogDirsResponseDir{Dir: "/var/lib/kafka", TotalBytes: 100 << 30, UsableBytes: 40 << 30}
+			dir := kmsg.DescribeLogDirsResponseDir{Dir: "/var/lib/kafka", TotalBytes: 100 * gib, UsableBytes: 40 * gib}
 			return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}
 		},
 	}.Serve(listener)
@@ -40,7 +41,7 @@ func ExampleConnect() {
 		panic(err)
 	}
 	for _, dir := range dirs {
-		fmt.Printf("%s has %d GiB free\n", dir.Path, dir.FreeBytes>>30)
+		fmt.Printf("%s has %d GiB free\n", dir.Path, dir.FreeBytes/gib)
 	}
 	// Output: /var/lib/kafka has 40 GiB free
 }

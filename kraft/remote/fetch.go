@@ -21,7 +21,8 @@ const (
 	largeFetchBytes = 8 << 20  // for bulk reads; a few large requests cost the leader least
 	smallFetchBytes = 32 << 10 // for requests that need few records or none
 
-	// currentEpoch stands for the leader's epoch, which it accepts with any offset in its log.
+	// currentEpoch is a placeholder that fetch replaces with the leader's epoch. The leader
+	// accepts that epoch with any offset in its log.
 	currentEpoch = -1
 
 	// offsetPastEnd is a fetch offset that yields the state of the log without any records.
@@ -44,22 +45,28 @@ func atOffset(offset int64) logPosition {
 type leader struct {
 	cluster *Cluster
 
-	// While the leader is unknown, server is empty, and id and epoch are those of the last one.
+	// While the leader is unknown, server is empty, and id and epoch describe the previous leader.
 	leaderInfo
 
 	following bool // see View.Follow
 
-	// damage is the error for invalid data at damageAt, whose epoch is that of the leader. It
-	// is remembered because the leader logs an error for each request of that offset.
-	damage   error
-	damageAt logPosition
+	// corruption remembers invalid data in the log, so that it is not requested again: the
+	// leader logs an error for each such request. It is nil if none has been found.
+	corruption *logCorruption
+}
+
+// logCorruption is invalid data that one leader has sent.
+type logCorruption struct {
+	offset      int64
+	leaderEpoch int32
+	err         error
 }
 
 // fetch returns approximately maxBytes of valid batches that start at from. Up to Kafka 4.2,
 // the leader may send more.
 func (l *leader) fetch(from logPosition, maxBytes int32) (*kmsg.FetchResponseTopicPartition, error) {
-	if l.damage != nil && l.damageAt == (logPosition{offset: from.offset, epoch: l.epoch}) {
-		return nil, l.damage
+	if c := l.corruption; c != nil && c.offset == from.offset && c.leaderEpoch == l.epoch {
+		return nil, c.err
 	}
 
 	var resp *kmsg.FetchResponseTopicPartition
@@ -78,14 +85,19 @@ func (l *leader) fetch(from logPosition, maxBytes int32) (*kmsg.FetchResponseTop
 		return resp, err
 	}
 
-	// Return the valid prefix. The caller learns of any damage with its next request.
-	size, nextOffset, damage := validateBatches(resp.RecordBatches, from.offset)
-	if damage != nil && (size == 0 || !isTruncatedBatch(damage)) {
-		l.damageAt = logPosition{offset: nextOffset, epoch: l.epoch}
-		l.damage = l.corruptionError("log at offset", nextOffset, damage)
+	// Return the valid prefix. The caller learns of any corruption with its next request. A
+	// response may end with an incomplete batch, as long as it has a complete one as well.
+	size, nextOffset, err := validateBatches(resp.RecordBatches, from.offset)
+	endsInsideBatch := size > 0 && isTruncatedBatch(err)
+	if err != nil && !endsInsideBatch {
+		l.corruption = &logCorruption{
+			offset:      nextOffset,
+			leaderEpoch: l.epoch,
+			err:         l.corruptionError("log at offset", nextOffset, err),
+		}
 	}
 	if size == 0 {
-		return nil, l.damage
+		return nil, l.corruption.err
 	}
 	resp.RecordBatches = resp.RecordBatches[:size]
 	return resp, nil
@@ -110,7 +122,8 @@ func (l *leader) checkResponse(resp *kmsg.FetchResponseTopicPartition, offset in
 	return nil
 }
 
-// corruptionError returns an [ErrDamaged]. where names the file and the unit of position.
+// corruptionError returns an [ErrDamaged]. where is the text that precedes position in the
+// message, such as "log at offset".
 func (l *leader) corruptionError(where string, position int64, err error) error {
 	return fault.New(fault.Failure, "pass the log directory of another controller instead of an address; "+
 		"to locate the corruption, run 'kraftctl inspect verify' on the leader's log directory",
@@ -155,6 +168,7 @@ const (
 	// initialBackoff is the first delay between attempts. It grows because the leader may
 	// log an error for each attempt.
 	initialBackoff = 200 * time.Millisecond
+	maxBackoff     = time.Second
 
 	// followTimeoutFactor extends the wait for a new leader; see View.Follow.
 	followTimeoutFactor = 6
@@ -166,27 +180,15 @@ func (l *leader) retry(request func(ctx context.Context, server string) error) e
 	ctx, cancel := l.cluster.withDeadline(context.Background())
 	defer cancel()
 
-	var giveUp <-chan time.Time
-	for backoff := initialBackoff; ; backoff = min(2*backoff, time.Second) {
-		retriable, err := l.discover(ctx)
-		if err == nil {
-			err = request(ctx, l.server)
-			if err == nil {
-				return nil
-			}
-			l.server = "" // the leader may have changed
-			retriable = !IsClientError(err) && !errors.Is(err, errNotServed)
-		}
-		if !retriable {
+	var giveUp <-chan time.Time // starts at the first failure
+	for backoff := initialBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		retriable, err := l.attempt(ctx, request)
+		if err == nil || !retriable {
 			return err
 		}
 
 		if giveUp == nil {
-			timeout := l.cluster.options.Timeout
-			if l.following {
-				timeout *= followTimeoutFactor
-			}
-			giveUp = time.After(timeout)
+			giveUp = time.After(l.retryTimeout())
 		}
 		select {
 		case <-giveUp:
@@ -198,11 +200,34 @@ func (l *leader) retry(request func(ctx context.Context, server string) error) e
 	}
 }
 
+// attempt locates the leader if necessary and calls request once. retriable reports whether
+// a failure may be temporary.
+func (l *leader) attempt(
+	ctx context.Context, request func(ctx context.Context, server string) error,
+) (retriable bool, err error) {
+	if retriable, err := l.discover(ctx); err != nil {
+		return retriable, err
+	}
+	if err := request(ctx, l.server); err != nil {
+		l.server = "" // the leader may have changed
+		return !IsClientError(err) && !errors.Is(err, errNotServed), err
+	}
+	return false, nil
+}
+
+// retryTimeout returns how long retry continues after the first failure.
+func (l *leader) retryTimeout() time.Duration {
+	if l.following {
+		return followTimeoutFactor * l.cluster.options.Timeout
+	}
+	return l.cluster.options.Timeout
+}
+
 // fetchLog sends one Fetch request for the metadata log. It also returns the leader's address
 // if the response includes it. The caller must check the partition's error code.
 func (c *Cluster) fetchLog(
 	ctx context.Context, server string, leaderEpoch int32, from logPosition, maxBytes int32,
-) (_ *kmsg.FetchResponseTopicPartition, leaderAddress string, _ error) {
+) (result *kmsg.FetchResponseTopicPartition, leaderAddress string, err error) {
 	// The constructors set required defaults. With a HighWatermark of 0, for example, the
 	// leader would respond to every request immediately.
 	partition := kmsg.NewFetchRequestTopicPartition()
@@ -229,7 +254,7 @@ func (c *Cluster) fetchLog(
 			"%s runs a Kafka version older than 3.3 and does not serve the metadata log", server)
 	}
 
-	result := &resp.Topics[0].Partitions[0]
+	result = &resp.Topics[0].Partitions[0]
 	for _, node := range resp.Brokers {
 		if node.NodeID == result.CurrentLeader.LeaderID {
 			return result, Server(node.Host, node.Port), nil

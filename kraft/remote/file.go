@@ -20,14 +20,17 @@ const maxAttempts = 3
 // fillFunc appends the data that is available to f, and reports whether f is complete.
 type fillFunc func(f *remoteFile) (complete bool, err error)
 
+// unknown is the value of a size or an offset that only the first response reveals.
+const unknown = -1
+
 // remoteFile holds the part of a snapshot or segment that has been fetched so far.
 type remoteFile struct {
 	*source.Spool
 
 	view       *View
 	fill       fillFunc
-	complete   bool
-	generation int // View.generation at the last successful fill
+	complete   bool // whether there is nothing left to fetch
+	generation int  // View.generation at the last successful fill
 }
 
 // grow fetches new data, at most once per directory listing, and returns the file's size.
@@ -56,12 +59,16 @@ func (f *remoteFile) fetchSnapshot(id logPosition) (complete bool, err error) {
 	name := metalog.SnapshotName(id.offset, id.epoch)
 	for range maxAttempts {
 		err := f.copySnapshot(id)
+		if err == nil {
+			return true, nil
+		}
 		if !errors.Is(err, errNotServed) {
-			return err == nil, err
+			return false, err
 		}
 
 		// If the snapshot still exists, the leader may have changed. The new leader's file
 		// can have different content under the same name, so the download starts over.
+		// A fetch from offset 0 returns the ID of the newest snapshot.
 		resp, err := f.view.leader.fetch(logPosition{}, smallFetchBytes)
 		if err != nil {
 			return false, err
@@ -84,10 +91,10 @@ func (f *remoteFile) copySnapshot(id logPosition) error {
 
 	leader := &f.view.leader
 	var (
-		totalSize  int64  = -1 // unknown until the first chunk
-		epoch      int32       // of the leader that sent the first chunk
-		nextOffset int64       // of the next batch to validate
-		pending    []byte      // the start of an incomplete batch
+		totalSize  int64  = unknown
+		epoch      int32  // of the leader that sent the first chunk
+		nextOffset int64  // of the next batch to validate
+		pending    []byte // the start of an incomplete batch
 	)
 	for f.Size() != totalSize {
 		start := f.Size()
@@ -95,7 +102,7 @@ func (f *remoteFile) copySnapshot(id logPosition) error {
 		if err != nil {
 			return err
 		}
-		if totalSize < 0 {
+		if totalSize == unknown {
 			totalSize = chunk.Size
 			epoch = leader.epoch
 		}
@@ -113,12 +120,13 @@ func (f *remoteFile) copySnapshot(id logPosition) error {
 		}
 
 		pending = append(pending, chunk.Bytes...)
-		validSize, validEnd, damage := validateBatches(pending, nextOffset)
+		validSize, validEnd, err := validateBatches(pending, nextOffset)
 		pending = pending[validSize:]
 		nextOffset = validEnd
-		if damage != nil && (end == totalSize || !isTruncatedBatch(damage)) {
+		continuesInNextChunk := end < totalSize && isTruncatedBatch(err)
+		if err != nil && !continuesInNextChunk {
 			where := metalog.SnapshotName(id.offset, id.epoch) + " at position"
-			return leader.corruptionError(where, end-int64(len(pending)), damage)
+			return leader.corruptionError(where, end-int64(len(pending)), err)
 		}
 		if err := f.append(chunk.Bytes); err != nil {
 			return err
@@ -137,12 +145,13 @@ type logRange struct {
 // fill is the fillFunc of a segment. It fetches the committed records of the range.
 func (r *logRange) fill(f *remoteFile) (complete bool, err error) {
 	// The first response fixes the target, so that a busy leader cannot prolong the loop.
-	for target := int64(-1); target < 0 || r.next.offset < target; {
+	target := int64(unknown)
+	for target == unknown || r.next.offset < target {
 		resp, err := r.fetch(f.view, largeFetchBytes)
 		if err != nil {
 			return false, err
 		}
-		if target < 0 {
+		if target == unknown {
 			target = min(resp.HighWatermark, r.end)
 		}
 
@@ -154,7 +163,8 @@ func (r *logRange) fill(f *remoteFile) (complete bool, err error) {
 			return false, err
 		}
 	}
-	f.view.deletions = 0
+
+	f.view.deletions = 0 // A successful download ends the series of failures.
 	return r.next.offset >= r.end, nil
 }
 
@@ -165,8 +175,10 @@ func (r *logRange) fetch(v *View, maxBytes int32) (*kmsg.FetchResponseTopicParti
 	case err != nil:
 		return nil, err
 	case resp.SnapshotID.EndOffset >= 0:
+		// The leader refers to a snapshot if it no longer has the records.
 		return nil, v.noteDeleted(fmt.Sprintf("the metadata records from offset %d", r.next.offset))
 	case resp.DivergingEpoch.EndOffset >= 0 && !r.uncommitted:
+		// The leader's log differs from the records that were already fetched.
 		return nil, fault.New(fault.Failure,
 			"run the command again; 'kraftctl inspect compare' shows which metadata records each controller "+
 				"has on disk",
@@ -182,7 +194,8 @@ func (r *logRange) consume(resp *kmsg.FetchResponseTopicPartition) []byte {
 	size := 0
 	for batch := range batches(resp.RecordBatches) {
 		isCommitted := batch.NextOffset() <= resp.HighWatermark
-		if batch.BaseOffset >= r.end || !isCommitted && !r.uncommitted {
+		isWanted := isCommitted || r.uncommitted
+		if batch.BaseOffset >= r.end || !isWanted {
 			break
 		}
 		size += batch.Size()

@@ -1,7 +1,6 @@
 package remote_test
 
 import (
-	"context"
 	"errors"
 	"net"
 	"strings"
@@ -24,6 +23,17 @@ func serve(t *testing.T, handle func(net.Listener)) (server string) {
 	}
 	t.Cleanup(func() { _ = listener.Close() })
 	go handle(listener)
+	return listener.Addr().String()
+}
+
+// closedAddress returns a loopback address that refuses connections.
+func closedAddress(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
 	return listener.Addr().String()
 }
 
@@ -50,16 +60,18 @@ func describe(t *testing.T, options remote.Options, server string) (*kmsg.Descri
 		return nil, err
 	}
 	defer cluster.Close()
-	return kmsg.NewPtrDescribeQuorumRequest().RequestWith(context.Background(), cluster.At(server))
+	return kmsg.NewPtrDescribeQuorumRequest().RequestWith(t.Context(), cluster.At(server))
 }
 
-// controller responds to every DescribeQuorum request with REQUEST_TIMED_OUT.
+// controller responds to every DescribeQuorum request with REQUEST_TIMED_OUT, which lets
+// tests recognize its response.
 var controller = simulate.Server{int16(kmsg.DescribeQuorum): func(kmsg.Request) kmsg.Response {
 	resp := kmsg.NewPtrDescribeQuorumResponse()
 	resp.ErrorCode = kerr.RequestTimedOut.Code
 	return resp
 }}
 
+// must ends the test if err is not nil.
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -70,11 +82,14 @@ func must(t *testing.T, err error) {
 // checkError verifies that the message of err contains want, or that err is nil if want is empty.
 func checkError(t *testing.T, err error, want string) {
 	t.Helper()
-	if want == "" && err != nil {
-		t.Errorf("got error %v, want none", err)
+	if want == "" {
+		if err != nil {
+			t.Errorf("got error %v, want none", err)
+		}
+		return
 	}
-	if want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
-		t.Errorf("got error %v, want %q", err, want)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %v, want it to contain %q", err, want)
 	}
 }
 
@@ -82,8 +97,16 @@ func checkError(t *testing.T, err error, want string) {
 func checkFault(t *testing.T, err error, want, wantHint string) {
 	t.Helper()
 	checkError(t, err, want)
+	if want == "" {
+		return
+	}
+
 	explained, ok := errors.AsType[*fault.Error](err)
-	if want != "" && (!ok || !strings.Contains(explained.Hint, wantHint)) {
-		t.Errorf("got error %#v, want a fault.Error with the hint %q", err, wantHint)
+	if !ok {
+		t.Errorf("got error %v of type %[1]T, want a *fault.Error", err)
+		return
+	}
+	if !strings.Contains(explained.Hint, wantHint) {
+		t.Errorf("got hint %q, want it to contain %q", explained.Hint, wantHint)
 	}
 }

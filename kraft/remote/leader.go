@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -36,42 +37,54 @@ func (l *leader) discover(ctx context.Context) (retriable bool, err error) {
 		return cmp.Compare(outcomeOf(a), outcomeOf(b))
 	})
 
-	outcome := outcomeOf(best)
-	if outcome == leaderFound {
+	bestOutcome := outcomeOf(best)
+	if bestOutcome == leaderFound {
 		l.leaderInfo = best.Value
 		return false, nil
 	}
-	if l.epoch > 0 { // There was a leader a moment ago.
-		return outcome != clientError, best.Err
+
+	// If there was a leader a moment ago, an election is probably in progress.
+	if l.epoch > 0 {
+		return bestOutcome != clientError, best.Err
 	}
 
-	retriable = outcome == noLeaderKnown || outcome == leaderUnavailable && !IsUnknownHost(best.Err)
-	if outcome != unreachable && outcome != noLeaderKnown {
-		return retriable, best.Err
+	switch bestOutcome {
+	case unreachable:
+		return false, markLeaderless(best.Err, answers)
+	case noLeaderKnown:
+		return true, markLeaderless(best.Err, answers)
+	case leaderUnavailable:
+		return !IsUnknownHost(best.Err), best.Err
+	default:
+		return false, best.Err
 	}
-
-	// A server that accepted the connection and then failed may be the leader.
-	for _, answer := range answers {
-		if outcomeOf(answer) == requestFailed {
-			return retriable, fmt.Errorf("%w; %w", best.Err, answer.Err)
-		}
-	}
-	return retriable, &leaderlessError{best.Err}
 }
 
-// outcome is the result of asking one server for the leader. If the servers give
-// different results, the greatest one is reported.
+// markLeaderless makes err satisfy [IsLeaderless], unless a server accepted the connection
+// and then failed. That server may be the leader, so its error is appended instead.
+func markLeaderless(err error, answers []Answer[leaderInfo]) error {
+	for _, answer := range answers {
+		if outcomeOf(answer) == requestFailed {
+			return fmt.Errorf("%w; %w", err, answer.Err)
+		}
+	}
+	return &leaderlessError{err}
+}
+
+// outcome is the result of asking one server for the leader. The values are ordered
+// from the least to the most informative, and the most informative one is reported.
 type outcome int
 
 const (
-	unreachable       outcome = iota
-	requestFailed             // the server may be running, but gave no usable answer
-	noLeaderKnown             // the server is a controller that knows no leader
-	leaderUnavailable         // the server named a leader, which did not confirm that
-	clientError               // see IsClientError
+	unreachable       outcome = iota // see IsUnreachable
+	requestFailed                    // the server may be running, but gave no usable answer
+	noLeaderKnown                    // the server is a controller that knows no leader
+	leaderUnavailable                // the server named a leader, which did not confirm that
+	clientError                      // see IsClientError
 	leaderFound
 )
 
+// outcomeOf classifies a result of findLeader.
 func outcomeOf(answer Answer[leaderInfo]) outcome {
 	answered := answer.Value.server != ""
 	switch {
@@ -99,23 +112,25 @@ func (c *Cluster) findLeader(ctx context.Context, server string, minEpoch int32)
 	if isBroker {
 		return c.findLeaderViaBroker(ctx, server)
 	}
-	partition, advertised, err := c.fetchLog(ctx, server, 0, logPosition{offset: offsetPastEnd}, smallFetchBytes)
+	partition, advertised, err := c.fetchState(ctx, server, initialEpoch)
 	if err != nil {
 		return leaderInfo{}, err
 	}
 
-	// Try server itself before the advertised address, which may not be reachable from here.
 	reported := partition.CurrentLeader
 	candidate := leaderInfo{server: server, id: reported.LeaderID, epoch: reported.LeaderEpoch}
-	switch {
-	case candidate.id < 0 || candidate.epoch < minEpoch:
+	if candidate.id < 0 || candidate.epoch < minEpoch {
 		return candidate, fault.New(fault.Failure,
 			"start a majority of the controllers, or pass a controller's log directory instead of an address; if "+
 				"the majority is permanently lost, see 'kraftctl recover --help'",
 			"cannot fetch the metadata log because the controllers have no leader")
-	case c.confirmLeader(ctx, candidate) == nil:
+	}
+
+	// Try server itself before the advertised address, which may not be reachable from here.
+	if err := c.confirmLeader(ctx, candidate); err == nil {
 		return candidate, nil
-	case advertised == "":
+	}
+	if advertised == "" {
 		return candidate, fault.New(fault.Failure,
 			"specify the addresses of all controllers: "+Scheme+"HOST:PORT,HOST:PORT,HOST:PORT",
 			"the quorum leader is node %d, which is not at any of the specified addresses", candidate.id)
@@ -155,8 +170,7 @@ func (c *Cluster) findLeaderViaBroker(ctx context.Context, server string) (leade
 
 // confirmLeader checks that candidate.server serves the metadata log in candidate.epoch.
 func (c *Cluster) confirmLeader(ctx context.Context, candidate leaderInfo) error {
-	partition, _, err := c.fetchLog(ctx, candidate.server, candidate.epoch,
-		logPosition{offset: offsetPastEnd}, smallFetchBytes)
+	partition, _, err := c.fetchState(ctx, candidate.server, candidate.epoch)
 	if err == nil {
 		err = kerr.ErrorForCode(partition.ErrorCode)
 	}
@@ -169,9 +183,20 @@ func (c *Cluster) confirmLeader(ctx context.Context, candidate leaderInfo) error
 	return nil
 }
 
+// initialEpoch precedes the epoch of every leader. It is sent when the epoch is not known.
+const initialEpoch = 0
+
+// fetchState sends a Fetch request that returns no records. The response tells which leader
+// and epoch server knows, and has an error code unless server leads in leaderEpoch.
+func (c *Cluster) fetchState(
+	ctx context.Context, server string, leaderEpoch int32,
+) (partition *kmsg.FetchResponseTopicPartition, leaderAddress string, err error) {
+	return c.fetchLog(ctx, server, leaderEpoch, logPosition{offset: offsetPastEnd}, smallFetchBytes)
+}
+
 // CurrentEpoch returns the latest epoch that a controller knows, even if it has no leader.
 func (c *Cluster) CurrentEpoch(ctx context.Context, server string) (int32, error) {
-	partition, _, err := c.fetchLog(ctx, server, 0, logPosition{offset: offsetPastEnd}, smallFetchBytes)
+	partition, _, err := c.fetchState(ctx, server, initialEpoch)
 	if err != nil {
 		return -1, err
 	}

@@ -22,7 +22,8 @@ import (
 const (
 	tokenURLKey = "sasl.oauthbearer.token.endpoint.url"
 
-	maxTokenResponse = 1 << 20
+	// maxTokenResponseBytes limits the header and the body of a token response.
+	maxTokenResponseBytes = 1 << 20
 
 	// maxTokenReuse is how long the connections of one command share a token.
 	maxTokenReuse = time.Minute
@@ -43,14 +44,16 @@ func (s *security) useOAuth(properties, options map[string]string) error {
 		}
 	}
 
+	// The principal depends on the token, so messages show a placeholder.
 	s.principal = "User:NAME"
 	s.login = oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 		token, err := getToken(ctx)
 		if err != nil {
 			// Only the text is kept: a network error of the token endpoint must not be
 			// mistaken for one of the Kafka server.
-			err = unusable(tokenURLKey, tokenHint, errors.New(err.Error()))
-			return oauth.Auth{}, s.settings.blamePlugin(s.settings.explainUnusable(err))
+			cause := errors.New(err.Error())
+			explained := s.settings.explainUnusable(unusable(tokenURLKey, tokenHint, cause))
+			return oauth.Auth{}, s.settings.blamePlugin(explained)
 		}
 		return oauth.Auth{Token: token, Extensions: extensions}, nil
 	})
@@ -95,6 +98,8 @@ type tokenEndpoint struct {
 	clientID, clientSecret, scope string
 }
 
+// newTokenEndpoint reads the URL and the credentials of the token endpoint from the client
+// properties and the login module's options. It does not set up TLS.
 func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, error) {
 	for _, key := range []string{"sasl.oauthbearer.assertion.file", "sasl.oauthbearer.assertion.claim.iss"} {
 		if properties[key] != "" {
@@ -102,9 +107,8 @@ func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, er
 		}
 	}
 
-	// The error of url.Parse would quote the address, which can contain a secret.
-	address, err := url.Parse(properties[tokenURLKey])
-	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
+	address, ok := parseHTTPURL(properties[tokenURLKey])
+	if !ok {
 		return nil, unusable(tokenURLKey, "", errors.New("must be an http, https or file URL"))
 	}
 
@@ -129,10 +133,21 @@ func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, er
 	return endpoint, nil
 }
 
+// parseHTTPURL parses an http or https URL. It returns no error, because that of [url.Parse]
+// would quote the address, which can contain a secret.
+func parseHTTPURL(text string) (address *url.URL, ok bool) {
+	address, err := url.Parse(text)
+	if err != nil || address.Host == "" {
+		return nil, false
+	}
+	return address, address.Scheme == "http" || address.Scheme == "https"
+}
+
 // tokens holds a *cachedToken for each endpoint and client. One command opens many
 // connections, and identity providers limit the rate of requests.
 var tokens sync.Map
 
+// cachedToken is an entry of tokens. Its value is empty until a request has succeeded.
 type cachedToken struct {
 	lock  chan struct{} // a mutex that a context can stop waiting for
 	value string
@@ -180,7 +195,7 @@ func (e *tokenEndpoint) requestToken(ctx context.Context) (token string, reuse t
 	// A bare transport follows no redirects, which could send the secret elsewhere.
 	transport := &http.Transport{
 		DisableKeepAlives:      true,
-		MaxResponseHeaderBytes: maxTokenResponse,
+		MaxResponseHeaderBytes: maxTokenResponseBytes,
 		TLSClientConfig:        e.tlsConfig(),
 	}
 	response, err := transport.RoundTrip(request)
@@ -189,7 +204,7 @@ func (e *tokenEndpoint) requestToken(ctx context.Context) (token string, reuse t
 	}
 	defer response.Body.Close()
 
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxTokenResponse))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxTokenResponseBytes))
 	if err != nil {
 		return "", 0, e.requestError(ctx, err)
 	}
@@ -203,11 +218,13 @@ func (e *tokenEndpoint) tlsConfig() *tls.Config {
 	return e.security.tlsConfigFor(e.url.Hostname())
 }
 
-// requestError describes a failed request. It omits an error that may quote the response.
+// requestError describes a failed request.
 func (e *tokenEndpoint) requestError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("the token endpoint at %s did not respond before the timeout expired", e.url.Host)
 	}
+	// The errors of net/http for a malformed response quote that response, which may repeat
+	// the credentials. They have no exported type.
 	if strings.Contains(err.Error(), "malformed") {
 		return fmt.Errorf("the token endpoint at %s sent an invalid HTTP response", e.url.Host)
 	}
@@ -224,6 +241,7 @@ var oauthErrorCodes = []string{
 	"invalid_scope",
 }
 
+// parseResponse returns the token in an HTTP response, and how long to use it.
 func (e *tokenEndpoint) parseResponse(status int, body []byte) (token string, reuse time.Duration, err error) {
 	var response struct {
 		AccessToken string      `json:"access_token"`
@@ -243,9 +261,11 @@ func (e *tokenEndpoint) parseResponse(status int, body []byte) (token string, re
 		return "", 0, fmt.Errorf("the token endpoint at %s returned no access_token", e.url.Host)
 	}
 
+	// Use the token for at most half of its lifetime.
 	reuse = maxTokenReuse
-	if seconds, err := response.ExpiresIn.Float64(); err == nil && seconds/2 < reuse.Seconds() {
-		reuse = time.Duration(seconds / 2 * float64(time.Second))
+	if lifetimeSeconds, err := response.ExpiresIn.Float64(); err == nil {
+		reuseSeconds := min(lifetimeSeconds/2, maxTokenReuse.Seconds())
+		reuse = time.Duration(reuseSeconds * float64(time.Second))
 	}
 	return response.AccessToken, reuse, nil
 }

@@ -1,7 +1,6 @@
 package remote_test
 
 import (
-	"context"
 	"encoding/pem"
 	"fmt"
 	"net/http"
@@ -16,6 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+// oauthOptions returns options that obtain a token from endpoint. moreOptions is appended to
+// the options of the login module.
 func oauthOptions(endpoint, moreOptions string) remote.Options {
 	return remote.Options{Properties: map[string]string{
 		"security.protocol":                   "SASL_PLAINTEXT",
@@ -40,11 +41,17 @@ func TestTokenEndpoint(t *testing.T) {
 	defer endpoint.Close()
 	server := serve(t, newSASLServer(t).Serve)
 
+	// Without a truststore, the credentials must not be sent.
 	_, err := describe(t, oauthOptions(endpoint.URL, ""), server)
-	if !remote.IsUnusable(err) || !strings.Contains(err.Error(), "certificate") || requests.Load() != 0 {
-		t.Errorf("without a truststore: got %v after %d requests, want a certificate error", err, requests.Load())
+	checkError(t, err, "certificate")
+	if !remote.IsUnusable(err) {
+		t.Errorf("without a truststore: IsUnusable(%v) = false, want true", err)
+	}
+	if got := requests.Load(); got != 0 {
+		t.Errorf("without a truststore: got %d token requests, want 0", got)
 	}
 
+	// With a truststore, all connections share one token.
 	truststore := filepath.Join(t.TempDir(), "ca.pem")
 	certificate := &pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw}
 	must(t, os.WriteFile(truststore, pem.EncodeToMemory(certificate), 0o600))
@@ -58,10 +65,14 @@ func TestTokenEndpoint(t *testing.T) {
 	}
 }
 
-// A failure of the token endpoint reveals no secret, and never counts as one of Kafka.
+// A failure of the token endpoint reveals no secret, and is never mistaken for a failure of
+// the Kafka server.
 func TestTokenEndpointFailures(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		must(t, r.ParseForm())
+		// The server notices a disconnect only after the body has been read.
+		if err := r.ParseForm(); err != nil {
+			t.Errorf("ParseForm: %v", err)
+		}
 		switch r.URL.Path {
 		case "/rejects":
 			http.Error(w, `{"error": "invalid_client", "error_description": "hunter+2"}`, http.StatusUnauthorized)
@@ -76,25 +87,40 @@ func TestTokenEndpointFailures(t *testing.T) {
 	defer endpoint.Close()
 	server := serve(t, newSASLServer(t).Serve)
 
-	for address, want := range map[string]string{
-		endpoint.URL + "/rejects":        "returned HTTP status 401 (invalid_client)",
-		endpoint.URL + "/redirects":      "returned HTTP status 307",
-		endpoint.URL + "/hangs":          "did not respond before the timeout expired",
-		endpoint.URL + "/other":          "returned no access_token",
-		"http://127.0.0.1:1/?key=hunter": "cannot get a token from 127.0.0.1:1",
-	} {
-		options := oauthOptions(address, "")
-		options.Servers = []string{server}
-		options.Timeout = 2 * time.Second
-		cluster, err := remote.Connect(options)
-		must(t, err)
+	tests := []struct {
+		name    string
+		url     string
+		wantErr string
+	}{
+		{name: "rejected", url: endpoint.URL + "/rejects", wantErr: "returned HTTP status 401 (invalid_client)"},
+		{name: "redirect", url: endpoint.URL + "/redirects", wantErr: "returned HTTP status 307"},
+		{name: "no response", url: endpoint.URL + "/hangs", wantErr: "did not respond before the timeout expired"},
+		{name: "not JSON", url: endpoint.URL + "/other", wantErr: "returned no access_token"},
+		{name: "secret in URL", url: "http://127.0.0.1:1/?key=hunter", wantErr: "cannot get a token from 127.0.0.1:1"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			options := oauthOptions(test.url, "")
+			options.Servers = []string{server}
+			options.Timeout = 2 * time.Second
+			cluster, err := remote.Connect(options)
+			must(t, err)
+			defer cluster.Close()
 
-		_, err = cluster.Versions(context.Background(), server)
-		if !remote.IsUnusable(err) || !remote.IsClientError(err) || remote.IsUnreachable(err) {
-			t.Fatalf("%s: got %v, want an error that counts only as unusable settings", address, err)
-		}
-		if !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter") {
-			t.Errorf("%s: got %q, want %q without the secret", address, err, want)
-		}
+			_, err = cluster.Versions(t.Context(), server)
+			if !remote.IsUnusable(err) {
+				t.Fatalf("IsUnusable(%v) = false, want true", err)
+			}
+			if !remote.IsClientError(err) {
+				t.Errorf("IsClientError(%v) = false, want true", err)
+			}
+			if remote.IsUnreachable(err) {
+				t.Errorf("IsUnreachable(%v) = true, want false", err)
+			}
+			checkError(t, err, test.wantErr)
+			if strings.Contains(err.Error(), "hunter") {
+				t.Errorf("error %q reveals the secret", err)
+			}
+		})
 	}
 }

@@ -14,32 +14,25 @@ type TopicPartition struct {
 	Partition int32
 }
 
+// String returns the name of the partition, such as orders-0.
+func (p TopicPartition) String() string {
+	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+}
+
+// latestTimestamp selects the end of the log in a ListOffsets request.
+const latestTimestamp = -1
+
 // LogEndOffsets asks a broker for the log end offsets of partitions that it leads. It returns
 // the offsets that the broker reported, and the first error among the other partitions.
 //
-// The request is sent in the name of the broker replicaID, because a client is told only the
+// The request identifies itself as the broker replicaID, because a client receives only the
 // high watermark, which lags behind after a leader election (ReplicaManager.fetchOffset).
 func (c *Cluster) LogEndOffsets(
 	ctx context.Context, server string, replicaID int32, partitions []TopicPartition,
 ) (map[TopicPartition]int64, error) {
-	const latestTimestamp = -1
-
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = replicaID
-	topicIndex := map[string]int{}
-	for _, partition := range partitions {
-		index, isListed := topicIndex[partition.Topic]
-		if !isListed {
-			index = len(request.Topics)
-			topicIndex[partition.Topic] = index
-			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: partition.Topic})
-		}
-
-		query := kmsg.NewListOffsetsRequestTopicPartition()
-		query.Partition = partition.Partition
-		query.Timestamp = latestTimestamp
-		request.Topics[index].Partitions = append(request.Topics[index].Partitions, query)
-	}
+	request.Topics = latestOffsetQueries(partitions)
 
 	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
@@ -47,18 +40,42 @@ func (c *Cluster) LogEndOffsets(
 	}
 
 	offsets := map[TopicPartition]int64{}
-	var firstErr error
+	var errs []error
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
-			if err := kerr.ErrorForCode(answer.ErrorCode); err == nil {
-				offsets[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
-			} else if firstErr == nil {
-				firstErr = fmt.Errorf("%s: partition %s-%d: %w", server, topic.Topic, answer.Partition, err)
+			if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
+				errs = append(errs, fmt.Errorf("%s: partition %s-%d: %w", server, topic.Topic, answer.Partition, err))
+				continue
 			}
+			offsets[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
 		}
 	}
-	if firstErr == nil && len(offsets) < len(partitions) {
-		firstErr = fmt.Errorf("%s reported only %d of %d partitions", server, len(offsets), len(partitions))
+
+	if len(errs) > 0 {
+		return offsets, errs[0]
 	}
-	return offsets, firstErr
+	if len(offsets) < len(partitions) {
+		return offsets, fmt.Errorf("%s reported only %d of %d partitions", server, len(offsets), len(partitions))
+	}
+	return offsets, nil
+}
+
+// latestOffsetQueries groups partitions by topic for a ListOffsets request, preserving their order.
+func latestOffsetQueries(partitions []TopicPartition) []kmsg.ListOffsetsRequestTopic {
+	var topics []kmsg.ListOffsetsRequestTopic
+	topicIndex := map[string]int{}
+	for _, partition := range partitions {
+		index, isListed := topicIndex[partition.Topic]
+		if !isListed {
+			index = len(topics)
+			topicIndex[partition.Topic] = index
+			topics = append(topics, kmsg.ListOffsetsRequestTopic{Topic: partition.Topic})
+		}
+
+		query := kmsg.NewListOffsetsRequestTopicPartition()
+		query.Partition = partition.Partition
+		query.Timestamp = latestTimestamp
+		topics[index].Partitions = append(topics[index].Partitions, query)
+	}
+	return topics
 }

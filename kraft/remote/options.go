@@ -23,11 +23,12 @@ type Options struct {
 	Properties map[string]string // the settings of a Java client.properties file
 	Unusable   error             // if not nil, why Properties cannot be used or Servers is empty
 
-	// Origins is set if Properties come from a node's configuration. It has the name under
-	// which the user knows each property, such as a key with a listener prefix.
+	// Origins is set if Properties come from a node's configuration. It maps each property
+	// to its name in that configuration, which may have a listener prefix, for use in errors.
 	Origins map[string]string
 
-	// ControllerSettings, if not nil, apply to the controllers that one of the Servers refers to.
+	// ControllerSettings, if not nil, replace the security settings for controllers that are
+	// not in Servers, such as those that a broker reports.
 	ControllerSettings *Settings
 
 	// ReadFile reads the files that Properties name, with the permissions of the user who
@@ -53,6 +54,14 @@ type Options struct {
 	OnDial func(server, address string, err error)
 }
 
+// addressOf returns the address to dial for server, taking Resolve into account.
+func (o *Options) addressOf(server string) string {
+	if address := o.Resolve[server]; address != "" {
+		return address
+	}
+	return server
+}
+
 // Server formats an address as HOST:PORT.
 func Server[Port int | int32 | uint16](host string, port Port) string {
 	return config.HostPort{Host: host, Port: int(port)}.String()
@@ -61,23 +70,32 @@ func Server[Port int | int32 | uint16](host string, port Port) string {
 // ParseAddress returns the servers in an address of the form kafka://HOST:PORT[,HOST:PORT...].
 func ParseAddress(address string) ([]string, error) {
 	list, ok := strings.CutPrefix(address, Scheme)
-	servers := strings.Split(strings.TrimSuffix(list, "/"), ",")
 	if !ok || list == "" {
 		return nil, fault.New(fault.Usage, addressHint, "invalid cluster address %q", address)
 	}
+	servers := strings.Split(strings.TrimSuffix(list, "/"), ",")
 	return servers, checkServers(servers)
 }
 
 const addressHint = "use " + Scheme + "HOST:PORT, with commas between servers; controllers usually listen on " +
 	"port 9093 and brokers on port 9092"
 
+// checkServers returns an error for the first server that does not have the form HOST:PORT.
 func checkServers(servers []string) error {
 	for _, server := range servers {
-		host, port, err := net.SplitHostPort(server)
-		portNumber, _ := strconv.ParseUint(port, 10, 16) // 0 if port is not a number
-		if err != nil || host == "" || portNumber == 0 {
+		if !isHostPort(server) {
 			return fault.New(fault.Usage, addressHint, "invalid address %q: must be HOST:PORT", server)
 		}
 	}
 	return nil
+}
+
+// isHostPort reports whether server consists of a host and a positive port number.
+func isHostPort(server string) bool {
+	host, port, err := net.SplitHostPort(server)
+	if err != nil || host == "" {
+		return false
+	}
+	number, _ := strconv.ParseUint(port, 10, 16) // 0 if port is not a number
+	return number > 0
 }

@@ -31,8 +31,9 @@ const (
 	typicalRecordBytes = 64
 )
 
-// Pieces fetches a part of the log on demand, as a sequence of files that the view does not
-// retain. The files consist of whole batches and may include records outside the range.
+// Pieces fetches a part of the log on demand, as a sequence of small segment files
+// called pieces, which the view does not retain. A piece consists of complete batches and
+// may include records outside the range.
 func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 	return func(yield func(*metalog.File, error) bool) {
 		ranges, err := v.locate(want)
@@ -47,13 +48,16 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 		}
 
 		for _, r := range ranges {
-			for count := int64(minPieceRecords); r.next.offset < r.end; {
+			count := int64(minPieceRecords)
+			// Each fetch shrinks the range.
+			for r.next.offset < r.end {
 				data, err := fetch(r, v, count)
 				if err != nil {
 					yield(nil, err)
 					return
 				}
-				if !yield(v.openPiece(data, r.uncommitted)) {
+				piece, err := v.openPiece(data, r.uncommitted)
+				if !yield(piece, err) {
 					return
 				}
 				count = min(growthFactor*count, maxPieceRecords)
@@ -64,6 +68,7 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 
 // End returns the end of the committed log. It reports false if all records are in a snapshot.
 func (v *View) End() (metalog.OffsetAndEpoch, bool, error) {
+	// Going backward, the first piece has the last record.
 	for file, err := range v.Pieces(Part{Range: metalog.Whole(), Backward: true}) {
 		if err != nil {
 			return metalog.OffsetAndEpoch{}, false, err
@@ -82,15 +87,17 @@ func (v *View) openPiece(data []byte, uncommitted bool) (*metalog.File, error) {
 	name := metalog.SegmentName(first.BaseOffset)
 	files := source.Files(map[string]source.Content{name: source.Bytes(data, time.Time{})})
 	file, err := metalog.OpenFile(files, name, path.Join(v.Name, metalog.PartitionDir, name))
-	if err == nil {
-		file.Uncommitted = uncommitted
+	if err != nil {
+		return nil, err
 	}
-	return file, err
+	file.Uncommitted = uncommitted
+	return file, nil
 }
 
 // fetchFirst fetches approximately the first count records and removes them from the range.
 func (r *logRange) fetchFirst(v *View, count int64) ([]byte, error) {
-	size := max(smallFetchBytes, typicalRecordBytes*min(count, r.end-r.next.offset))
+	remaining := r.end - r.next.offset
+	size := max(smallFetchBytes, typicalRecordBytes*min(count, remaining))
 	resp, err := r.fetch(v, int32(size)) //nolint:gosec // size is at most largeFetchBytes
 	if err != nil {
 		return nil, err
@@ -117,8 +124,11 @@ func (r *logRange) fetchLast(v *View, count int64) ([]byte, error) {
 	}
 
 	first, err := record.ParseHeader(data)
+	if err != nil {
+		return nil, err
+	}
 	r.end = first.BaseOffset
-	return data, err
+	return data, nil
 }
 
 // skipTo advances the start of the range to offset, unless it is already past it.
@@ -147,6 +157,8 @@ func (v *View) locate(want Part) ([]*logRange, error) {
 	if want.To < committed.end {
 		committed.end = want.To + 1
 	}
+
+	// The extreme values mean that there is no time limit.
 	if want.FromTime > math.MinInt64 {
 		from, _, err := v.searchTime(want.FromTime-maxClockSkewMillis, *committed)
 		if err != nil {
@@ -155,13 +167,18 @@ func (v *View) locate(want Part) ([]*logRange, error) {
 		committed.skipTo(from)
 	}
 	if want.ToTime < math.MaxInt64 {
-		_, committed.end, err = v.searchTime(want.ToTime+maxClockSkewMillis, *committed)
+		_, to, err := v.searchTime(want.ToTime+maxClockSkewMillis, *committed)
+		if err != nil {
+			return nil, err
+		}
+		committed.end = to
 	}
-	return ranges, err
+	return ranges, nil
 }
 
-// searchTime returns two nearby offsets in r, between which the records become newer than
-// timestamp (in milliseconds since 1970).
+// searchTime narrows r down to the place where the records become newer than timestamp (in
+// milliseconds since 1970). The records before from are not newer, and those from to onward
+// are. The two offsets are about one response apart.
 func (v *View) searchTime(timestamp int64, r logRange) (from, to int64, err error) {
 	from = r.next.offset
 	to = r.end
@@ -169,14 +186,17 @@ func (v *View) searchTime(timestamp int64, r logRange) (from, to int64, err erro
 	// Narrowing the range to less than one response would not save any requests.
 	recordsPerResponse := int64(minPieceRecords)
 	for step := int64(minPieceRecords); to-from > recordsPerResponse; step *= growthFactor {
-		// The time is often recent, so probe near the end before bisecting.
-		probe := max(from+(to-from)/2, to-step)
+		// The time is often recent, so step back from the end in growing steps. Once a step
+		// would pass the middle, this becomes a binary search.
+		middle := from + (to-from)/2
+		probe := max(middle, to-step)
 		resp, err := v.leader.fetch(atOffset(probe), smallFetchBytes)
 		if err != nil {
 			return 0, 0, err
 		}
 
-		olderEnd := probe
+		// A newer batch lowers the upper bound.
+		olderEnd := probe // the end of the last fetched batch that is not newer
 		for batch := range batches(resp.RecordBatches) {
 			recordsPerResponse = max(recordsPerResponse, batch.NextOffset()-probe)
 			if batch.MaxTimestamp > timestamp {
@@ -185,6 +205,8 @@ func (v *View) searchTime(timestamp int64, r logRange) (from, to int64, err erro
 				olderEnd = batch.NextOffset()
 			}
 		}
+
+		// The lower bound can rise only if the record at probe is not newer.
 		if to > probe {
 			from = min(olderEnd, to)
 		}

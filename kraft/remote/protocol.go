@@ -43,10 +43,10 @@ func (c *Cluster) Protocol() int16 {
 // ServedCertificate returns the certificate that a TLS listener presents, without verifying
 // it. It does not complete the handshake, so it needs no credentials and sends none.
 func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.Certificate, error) {
-	ctx, end := c.withDeadline(ctx)
-	defer end()
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
+	ctx, cancelDeadline := c.withDeadline(ctx)
+	defer cancelDeadline()
+	ctx, cancelTimeout := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancelTimeout()
 
 	raw, err := c.dial(ctx, server)
 	if err != nil {
@@ -55,20 +55,22 @@ func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.C
 	defer raw.Close()
 
 	var served *x509.Certificate
-	host, _, _ := net.SplitHostPort(server) // the connection has succeeded
+	host, _, _ := net.SplitHostPort(server) // cannot fail, because the dial has succeeded
 	config := &tls.Config{
 		ServerName:         host,
 		InsecureSkipVerify: true, //nolint:gosec // the certificate is only inspected
 		VerifyConnection: func(state tls.ConnectionState) error {
 			served = state.PeerCertificates[0] // crypto/tls rejects an empty chain
 
-			// Kafka logs a TLS alert as a failed authentication, but not a disconnect.
+			// Returning an error sends a TLS alert, which Kafka would log as a failed
+			// authentication. Closing the connection first prevents that.
 			return errors.Join(errors.New("handshake abandoned"), raw.Close())
 		},
 	}
 	err = tls.Client(raw, config).HandshakeContext(ctx)
 	switch {
 	case served != nil:
+		// err is the result of abandoning the handshake above.
 		return served, nil
 	case errors.Is(err, context.DeadlineExceeded):
 		return nil, fault.New(fault.Failure, "increase --timeout", "%s did not present a certificate in time", server)

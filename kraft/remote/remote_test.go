@@ -14,32 +14,45 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-func TestRequest(t *testing.T) {
-	server := serve(t, controller.Serve)
-	resp, err := describe(t, remote.Options{}, server)
-	if err != nil || resp.ErrorCode != kerr.RequestTimedOut.Code {
-		t.Fatalf("got %+v, %v; want REQUEST_TIMED_OUT", resp, err)
+func TestRequestReachesServer(t *testing.T) {
+	address := serve(t, controller.Serve)
+	tests := []struct {
+		name    string
+		server  string
+		resolve map[string]string
+	}{
+		{name: "by address", server: address},
+		{name: "by mapped name", server: "controller:9093", resolve: map[string]string{"controller:9093": address}},
 	}
-	resp, err = describe(t, remote.Options{Resolve: map[string]string{"controller:9093": server}}, "controller:9093")
-	if err != nil || resp.ErrorCode != kerr.RequestTimedOut.Code {
-		t.Fatalf("with Resolve: got %+v, %v; want REQUEST_TIMED_OUT", resp, err)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			resp, err := describe(t, remote.Options{Resolve: test.resolve}, test.server)
+			if err != nil {
+				t.Fatalf("DescribeQuorum: %v", err)
+			}
+			// The simulated controller always responds with this code.
+			if want := kerr.RequestTimedOut.Code; resp.ErrorCode != want {
+				t.Errorf("DescribeQuorum error code = %d, want %d", resp.ErrorCode, want)
+			}
+		})
 	}
 }
 
 // Connected lists only the servers that have responded.
 func TestConnected(t *testing.T) {
 	running := serve(t, controller.Serve)
-	stopped := serve(t, func(l net.Listener) { _ = l.Close() })
+	stopped := closedAddress(t)
 	cluster, err := remote.Connect(remote.Options{Servers: []string{stopped, running}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer cluster.Close()
-	for _, server := range cluster.Servers() {
-		_, err := cluster.Versions(t.Context(), server)
-		if (err == nil) != (server == running) {
-			t.Errorf("Versions(%s) returned %v, want success only for %s", server, err, running)
-		}
+
+	if _, err := cluster.Versions(t.Context(), stopped); err == nil {
+		t.Error("Versions of the stopped server succeeded, want an error")
+	}
+	if _, err := cluster.Versions(t.Context(), running); err != nil {
+		t.Errorf("Versions of the running server: %v", err)
 	}
 	if got := cluster.Connected(); !slices.Equal(got, []string{running}) {
 		t.Errorf("connected to %v, want %s", got, running)
@@ -55,52 +68,89 @@ func TestConnectionErrors(t *testing.T) {
 			_, _ = io.WriteString(conn, text)
 		})
 	}
-	closed := serve(t, func(l net.Listener) { _ = l.Close() })
 
-	tests := []struct{ server, want, hint string }{
+	tests := []struct {
+		name     string
+		server   string
+		wantErr  string
+		wantHint string
+	}{
 		{
-			server: serve(t, respondWith("HTTP/1.1 400 Bad Request\r\n\r\n")),
-			want:   "is a web server, not Kafka", hint: "port of a Kafka listener",
+			name:     "web server",
+			server:   serve(t, respondWith("HTTP/1.1 400 Bad Request\r\n\r\n")),
+			wantErr:  "is a web server, not Kafka",
+			wantHint: "port of a Kafka listener",
 		},
 		{
-			server: serve(t, respondWith("\x15\x03\x03\x00\x02\x02\x50")), // a TLS alert
-			want:   "requires TLS", hint: "security.protocol",
+			name:     "TLS alert",
+			server:   serve(t, respondWith("\x15\x03\x03\x00\x02\x02\x50")),
+			wantErr:  "requires TLS",
+			wantHint: "security.protocol",
 		},
 		{
-			server: serve(t, respondWith("220 mail.example.com ready\r\n")),
-			want:   "did not respond with the Kafka protocol", hint: "port of a Kafka listener",
-		},
-		{server: serve(t, respondWith("")), want: "closed the connection without responding", hint: "may require TLS"},
-		{
-			server: serve(t, eachConn(silent)),
-			want:   "accepted the connection but did not respond within 200ms", hint: "TLS",
+			name:     "mail server",
+			server:   serve(t, respondWith("220 mail.example.com ready\r\n")),
+			wantErr:  "did not respond with the Kafka protocol",
+			wantHint: "port of a Kafka listener",
 		},
 		{
-			server: serve(t, simulate.Server{}.Serve),
-			want:   "does not support DescribeQuorum requests", hint: "specify a controller",
+			name:     "closed without a response",
+			server:   serve(t, respondWith("")),
+			wantErr:  "closed the connection without responding",
+			wantHint: "may require TLS",
 		},
-		{server: closed, want: "refused the connection", hint: "that the server is running"},
-		{server: "no.such.host.invalid:9093", want: "cannot be resolved: no such host", hint: "--resolve"},
+		{
+			name:     "silent",
+			server:   serve(t, eachConn(silent)),
+			wantErr:  "accepted the connection but did not respond within 200ms",
+			wantHint: "TLS",
+		},
+		{
+			name:     "unsupported request",
+			server:   serve(t, simulate.Server{}.Serve),
+			wantErr:  "does not support DescribeQuorum requests",
+			wantHint: "specify a controller",
+		},
+		{
+			name:     "not running",
+			server:   closedAddress(t),
+			wantErr:  "refused the connection",
+			wantHint: "that the server is running",
+		},
+		{
+			name:     "unknown host",
+			server:   "no.such.host.invalid:9093",
+			wantErr:  "cannot be resolved: no such host",
+			wantHint: "--resolve",
+		},
 	}
 	for _, test := range tests {
-		_, err := describe(t, remote.Options{Timeout: 200 * time.Millisecond}, test.server)
-		checkFault(t, err, test.want, test.hint)
-		if err != nil && !strings.HasPrefix(err.Error(), test.server) {
-			t.Errorf("got error %q, want it to start with %s", err, test.server)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			_, err := describe(t, remote.Options{Timeout: 200 * time.Millisecond}, test.server)
+			checkFault(t, err, test.wantErr, test.wantHint)
+			if err != nil && !strings.HasPrefix(err.Error(), test.server) {
+				t.Errorf("got error %q, want it to start with %s", err, test.server)
+			}
+		})
 	}
 }
 
 func TestParseAddress(t *testing.T) {
-	const valid = "kafka://a:9093,[::1]:9094"
-	want := []string{"a:9093", "[::1]:9094"}
-	if servers, err := remote.ParseAddress(valid); err != nil || !slices.Equal(servers, want) {
-		t.Errorf("ParseAddress(%q) = %q, %v; want %q", valid, servers, err, want)
+	const address = "kafka://a:9093,[::1]:9094"
+	servers, err := remote.ParseAddress(address)
+	if err != nil {
+		t.Fatalf("ParseAddress(%q): %v", address, err)
 	}
+	if want := []string{"a:9093", "[::1]:9094"}; !slices.Equal(servers, want) {
+		t.Errorf("ParseAddress(%q) = %q, want %q", address, servers, want)
+	}
+}
 
-	for _, address := range []string{
+func TestParseAddressRejectsInvalidInput(t *testing.T) {
+	addresses := []string{
 		"", "kafka://", "kafka://a", "kafka://a:9093,", "kafka://:9093", "kafka://a:0", "kafka://a:x", "http://a:1",
-	} {
+	}
+	for _, address := range addresses {
 		if servers, err := remote.ParseAddress(address); err == nil {
 			t.Errorf("ParseAddress(%q) = %q, want an error", address, servers)
 		}

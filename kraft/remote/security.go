@@ -19,11 +19,11 @@ type security struct {
 	settings Settings
 	unusable error // if it is not nil, the fields below are incomplete
 
-	tls         *tls.Config
-	trust       trust
-	hasPBES2Key bool // see ErrDependsOnJava
-	login       sasl.Mechanism
-	principal   string
+	tls         *tls.Config                       // nil without TLS
+	trust       trust                             // verifies the certificates of servers
+	hasPBES2Key bool                              // see ErrDependsOnJava
+	login       sasl.Mechanism                    // nil without SASL
+	principal   string                            // such as "User:alice", for use in messages
 	read        func(name string) ([]byte, error) // reads the files that the settings name; see Options
 }
 
@@ -59,18 +59,22 @@ func (s *security) useTLS(properties map[string]string) error {
 
 	const key = "ssl.endpoint.identification.algorithm"
 	algorithm, isSet := properties[key]
-	if !isSet || strings.EqualFold(algorithm, "https") || strings.EqualFold(algorithm, "ldaps") {
+	switch {
+	case !isSet:
+		return nil // Kafka verifies host names by default.
+	case strings.EqualFold(algorithm, "https") || strings.EqualFold(algorithm, "ldaps"):
 		return nil
-	}
-	if algorithm != "" {
+	case algorithm == "":
+		s.trust.AnyName = true
+		return nil
+	default:
 		return unusable(key,
 			"set ssl.endpoint.identification.algorithm to https to verify host names, or to an empty value to "+
 				"skip verification", errors.New("unsupported algorithm"))
 	}
-	s.trust.AnyName = true
-	return nil
 }
 
+// loadTruststore loads the trusted certificates, if a truststore is configured.
 func (s *security) loadTruststore(properties map[string]string) error {
 	truststore, err := s.openStore(properties, "ssl.truststore")
 	if err != nil || truststore == nil {
@@ -85,6 +89,7 @@ func (s *security) loadTruststore(properties map[string]string) error {
 	return nil
 }
 
+// loadKeystore loads the client certificate and its key, if a keystore is configured.
 func (s *security) loadKeystore(properties map[string]string) error {
 	keystore, err := s.openStore(properties, "ssl.keystore")
 	if err != nil || keystore == nil {
@@ -106,7 +111,7 @@ func (s *security) loadKeystore(properties map[string]string) error {
 	return nil
 }
 
-const exampleLogin = `use the form org.apache.kafka.common.security.scram.ScramLoginModule required ` +
+const loginSyntaxHint = `use the form org.apache.kafka.common.security.scram.ScramLoginModule required ` +
 	`username="..." password="...";`
 
 const missingLoginHint = "set sasl.jaas.config, or name a JAAS file with KAFKA_OPTS=-D" +
@@ -114,7 +119,7 @@ const missingLoginHint = "set sasl.jaas.config, or name a JAAS file with KAFKA_O
 
 // useSASL sets up the SASL mechanism with the credentials in sasl.jaas.config.
 func (s *security) useSASL(properties map[string]string) error {
-	mechanism := cmp.Or(properties["sasl.mechanism"], "GSSAPI")
+	mechanism := cmp.Or(properties["sasl.mechanism"], "GSSAPI") // Kafka's default
 	if !slices.Contains(config.SupportedMechanisms, mechanism) {
 		return unsupported("sasl.mechanism", mechanism)
 	}
@@ -124,7 +129,7 @@ func (s *security) useSASL(properties map[string]string) error {
 		var err error
 		jaas, err = config.ParseLogin(text)
 		if err != nil {
-			return unusable("sasl.jaas.config", exampleLogin, err)
+			return unusable("sasl.jaas.config", loginSyntaxHint, err)
 		}
 		if !strings.HasPrefix(jaas.Module, kafkaSecurityPackage) {
 			return unsupported("sasl.jaas.config", "the login module "+jaas.Module)
@@ -141,16 +146,16 @@ func (s *security) useSASL(properties map[string]string) error {
 		return unusable("sasl.jaas.config", missingLoginHint,
 			errors.New("the setting is missing, and no JAAS file was found"))
 	case user == "":
-		return unusable("sasl.jaas.config", exampleLogin, errors.New("the username option is missing"))
+		return unusable("sasl.jaas.config", loginSyntaxHint, errors.New("the username option is missing"))
 	}
 
 	s.principal = "User:" + jaas.PrintableUsername()
-	login := scram.Auth{User: user, Pass: password, IsToken: jaas.Options["tokenauth"] == "true"}
+	scramAuth := scram.Auth{User: user, Pass: password, IsToken: jaas.Options["tokenauth"] == "true"}
 	switch mechanism {
 	case "SCRAM-SHA-256":
-		s.login = login.AsSha256Mechanism()
+		s.login = scramAuth.AsSha256Mechanism()
 	case "SCRAM-SHA-512":
-		s.login = login.AsSha512Mechanism()
+		s.login = scramAuth.AsSha512Mechanism()
 	default:
 		s.login = plain.Auth{User: user, Pass: password}.AsMechanism()
 	}
@@ -159,12 +164,12 @@ func (s *security) useSASL(properties map[string]string) error {
 
 // tlsConfigFor returns the TLS configuration that verifies a server as Java does.
 func (s *security) tlsConfigFor(host string) *tls.Config {
-	config := s.tls.Clone()
-	config.ServerName = host
-	config.VerifyConnection = func(state tls.ConnectionState) error {
+	tlsConfig := s.tls.Clone()
+	tlsConfig.ServerName = host
+	tlsConfig.VerifyConnection = func(state tls.ConnectionState) error {
 		return s.trust.verify(state.PeerCertificates, host)
 	}
-	return config
+	return tlsConfig
 }
 
 // closedConnectionHint suggests why a server may have closed the connection without responding.

@@ -1,6 +1,7 @@
 package remote_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -9,7 +10,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"errors"
+	"maps"
 	"math/big"
 	"net"
 	"os"
@@ -28,7 +29,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// identity is a private key with a certificate for 127.0.0.1 that can also sign others.
+// identity is a private key with a certificate for 127.0.0.1. It can also act as a
+// certificate authority.
 type identity struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -72,6 +74,7 @@ func (id identity) issue(t *testing.T, notAfter time.Time) identity {
 	return identity{cert: cert, key: key, der: der}
 }
 
+// password protects all keystores and keys in the tests.
 const password = "correct-horse"
 
 // stores writes id as a keystore and as a truststore, and returns their paths by store type.
@@ -84,23 +87,13 @@ func (id identity) stores(t *testing.T) (keys, trusted map[string]string) {
 		must(t, os.WriteFile(path, data, 0o600))
 		return path
 	}
-	jks := func(fill func(keystore.KeyStore) error) ([]byte, error) {
-		var out strings.Builder
-		store := keystore.New()
-		err := errors.Join(fill(store), store.Store(&out, []byte(password)))
-		return []byte(out.String()), err
-	}
 
 	cert := keystore.Certificate{Type: "X509", Content: id.cert.Raw}
-	jksKey, err := jks(func(s keystore.KeyStore) error {
-		entry := keystore.PrivateKeyEntry{PrivateKey: id.der, CertificateChain: []keystore.Certificate{cert}}
-		return s.SetPrivateKeyEntry("node", entry, []byte(password))
-	})
-	must(t, err)
-	jksCert, err := jks(func(s keystore.KeyStore) error {
-		return s.SetTrustedCertificateEntry("ca", keystore.TrustedCertificateEntry{Certificate: cert})
-	})
-	must(t, err)
+	keyEntry := keystore.PrivateKeyEntry{PrivateKey: id.der, CertificateChain: []keystore.Certificate{cert}}
+	jksKey := keystore.New()
+	must(t, jksKey.SetPrivateKeyEntry("node", keyEntry, []byte(password)))
+	jksCert := keystore.New()
+	must(t, jksCert.SetTrustedCertificateEntry("ca", keystore.TrustedCertificateEntry{Certificate: cert}))
 
 	p12Key, err := pkcs12.Modern.Encode(id.key, id.cert, nil, password)
 	must(t, err)
@@ -110,16 +103,23 @@ func (id identity) stores(t *testing.T) (keys, trusted map[string]string) {
 	keyPEM := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: id.der}), certPEM...)
 
 	keys = map[string]string{
-		"JKS":    write("key.jks", jksKey),
+		"JKS":    write("key.jks", encodeJKS(t, jksKey)),
 		"PKCS12": write("key.p12", p12Key),
 		"PEM":    write("key.pem", keyPEM),
 	}
 	trusted = map[string]string{
-		"JKS":    write("ca.jks", jksCert),
+		"JKS":    write("ca.jks", encodeJKS(t, jksCert)),
 		"PKCS12": write("ca.p12", p12Cert),
 		"PEM":    write("ca.pem", certPEM),
 	}
 	return keys, trusted
+}
+
+func encodeJKS(t *testing.T, store keystore.KeyStore) []byte {
+	t.Helper()
+	var encoded bytes.Buffer
+	must(t, store.Store(&encoded, []byte(password)))
+	return encoded.Bytes()
 }
 
 // serveTLS runs server behind TLS with id as its certificate and its only trusted authority.
@@ -129,7 +129,8 @@ func (id identity) serveTLS(t *testing.T, server simulate.Server, clientAuth tls
 	pool.AddCert(id.cert)
 	config := &tls.Config{
 		Certificates: []tls.Certificate{{Certificate: [][]byte{id.cert.Raw}, PrivateKey: id.key}},
-		ClientAuth:   clientAuth, ClientCAs: pool,
+		ClientAuth:   clientAuth,
+		ClientCAs:    pool,
 	}
 	return serve(t, func(l net.Listener) { server.Serve(tls.NewListener(l, config)) })
 }
@@ -139,31 +140,39 @@ func TestStores(t *testing.T) {
 	node := newIdentity(t, time.Now().Add(time.Hour))
 	server := node.serveTLS(t, controller, tls.RequireAndVerifyClientCert)
 	keys, trusted := node.stores(t)
-	for storeType := range keys {
-		properties := map[string]string{
-			"security.protocol":     "SSL",
-			"ssl.keystore.location": keys[storeType], "ssl.keystore.password": password,
-			"ssl.truststore.location": trusted[storeType],
-			"ssl.truststore.password": password,
-		}
-		if storeType == "PEM" {
-			properties = map[string]string{
-				"security.protocol":     "SSL",
-				"ssl.keystore.location": keys[storeType], "ssl.keystore.type": storeType,
+
+	// The format of these stores is detected, so their type is not set.
+	for _, storeType := range []string{"JKS", "PKCS12"} {
+		t.Run(storeType, func(t *testing.T) {
+			properties := map[string]string{
+				"security.protocol":       "SSL",
+				"ssl.keystore.location":   keys[storeType],
+				"ssl.keystore.password":   password,
 				"ssl.truststore.location": trusted[storeType],
-				"ssl.truststore.type":     storeType,
+				"ssl.truststore.password": password,
 			}
+			if _, err := describe(t, remote.Options{Properties: properties}, server); err != nil {
+				t.Errorf("with the correct password: got error %v, want none", err)
+			}
+
+			properties["ssl.keystore.password"] = "guess"
+			_, err := describe(t, remote.Options{Properties: properties}, server)
+			checkError(t, err, "ssl.keystore.location: ")
+		})
+	}
+
+	t.Run("PEM", func(t *testing.T) {
+		properties := map[string]string{
+			"security.protocol":       "SSL",
+			"ssl.keystore.location":   keys["PEM"],
+			"ssl.keystore.type":       "PEM",
+			"ssl.truststore.location": trusted["PEM"],
+			"ssl.truststore.type":     "PEM",
 		}
 		if _, err := describe(t, remote.Options{Properties: properties}, server); err != nil {
-			t.Errorf("%s stores: got error %v, want none", storeType, err)
+			t.Errorf("got error %v, want none", err)
 		}
-		if storeType == "PEM" {
-			continue
-		}
-		properties["ssl.keystore.password"] = "guess"
-		_, err := describe(t, remote.Options{Properties: properties}, server)
-		checkError(t, err, "ssl.keystore.location: ")
-	}
+	})
 }
 
 // trusting returns options for TLS with the certificate of id as the only trusted one.
@@ -187,7 +196,7 @@ func TestTLSErrors(t *testing.T) {
 	tests := []struct {
 		name, server string
 		trusted      identity
-		want, hint   string
+		want, hint   string // parts of the error and of its hint; empty for success
 	}{
 		{name: "trusted", server: serveAs(valid), trusted: valid},
 		{
@@ -226,15 +235,8 @@ func TestTLSErrors(t *testing.T) {
 func TestServerNameThroughTunnel(t *testing.T) {
 	node := newIdentity(t, time.Now().Add(time.Hour))
 	server := node.serveTLS(t, controller, tls.NoClientCert)
-	_, trusted := node.stores(t)
-	options := remote.Options{
-		Properties: map[string]string{
-			"security.protocol":       "SSL",
-			"ssl.truststore.type":     "PEM",
-			"ssl.truststore.location": trusted["PEM"],
-		},
-		Dial: func(context.Context, string) (net.Conn, error) { return net.Dial("tcp", server) },
-	}
+	options := trusting(t, node)
+	options.Dial = func(context.Context, string) (net.Conn, error) { return net.Dial("tcp", server) }
 
 	if _, err := describe(t, options, "127.0.0.1:1"); err != nil {
 		t.Errorf("the name in the certificate: got %v, want no error", err)
@@ -250,36 +252,46 @@ func TestServerNameThroughTunnel(t *testing.T) {
 func TestServerName(t *testing.T) {
 	node := newIdentity(t, time.Now().Add(time.Hour))
 	server := node.serveTLS(t, controller, tls.NoClientCert)
-	options := trusting(t, node)
-	options.Resolve = map[string]string{"controller:9093": server, "127.0.0.1:1": server}
+	untrustedServer := newIdentity(t, time.Now().Add(time.Hour)).serveTLS(t, controller, tls.NoClientCert)
 
-	_, err := describe(t, options, "127.0.0.1:1")
-	checkError(t, err, "")
-	_, err = describe(t, options, "controller:9093")
-	checkError(t, err, "does not match its host name")
-
-	options.Properties["ssl.endpoint.identification.algorithm"] = ""
-	_, err = describe(t, options, "controller:9093")
-	checkError(t, err, "")
-
-	// The issuer is still verified.
-	stranger := newIdentity(t, time.Now().Add(time.Hour)).serveTLS(t, controller, tls.NoClientCert)
-	_, err = describe(t, options, stranger)
-	checkError(t, err, "not trusted")
+	tests := []struct {
+		name          string
+		server        string
+		skipHostCheck bool
+		wantErr       string
+	}{
+		{name: "matching name", server: "127.0.0.1:1"},
+		{name: "other name", server: "controller:9093", wantErr: "does not match its host name"},
+		{name: "other name, not verified", server: "controller:9093", skipHostCheck: true},
+		{name: "issuer is still verified", server: untrustedServer, skipHostCheck: true, wantErr: "not trusted"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			options := trusting(t, node)
+			options.Resolve = map[string]string{"controller:9093": server, "127.0.0.1:1": server}
+			if test.skipHostCheck {
+				options.Properties["ssl.endpoint.identification.algorithm"] = ""
+			}
+			_, err := describe(t, options, test.server)
+			checkError(t, err, test.wantErr)
+		})
+	}
 }
 
-// newSASLServer returns a controller that accepts the user alice and the token "the.to.ken".
+// newSASLServer returns a controller that accepts the token "the.to.ken" and the user alice,
+// whose password has a quotation mark to test escaping.
 func newSASLServer(t *testing.T) simulate.Server {
 	t.Helper()
 	client, err := scram.SHA256.NewClient("alice", "won\"der", "")
 	must(t, err)
-	known, err := client.GetStoredCredentialsWithError(scram.KeyFactors{Salt: "salt", Iters: 4096})
+	credentials, err := client.GetStoredCredentialsWithError(scram.KeyFactors{Salt: "salt", Iters: 4096})
 	must(t, err)
-	users, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return known, nil })
+	users, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return credentials, nil })
 	must(t, err)
 
+	// The handshake sets this state, so the server supports one login at a time.
 	var login *scram.ServerConversation
-	mechanism := ""
+	var mechanism string
 	server := simulate.Server{
 		int16(kmsg.SASLHandshake): func(req kmsg.Request) kmsg.Response {
 			resp := kmsg.NewPtrSASLHandshakeResponse()
@@ -295,7 +307,9 @@ func newSASLServer(t *testing.T) simulate.Server {
 		int16(kmsg.SASLAuthenticate): func(req kmsg.Request) kmsg.Response {
 			resp := kmsg.NewPtrSASLAuthenticateResponse()
 			message := string(req.(*kmsg.SASLAuthenticateRequest).SASLAuthBytes)
-			ok := message == "\x00alice\x00won\"der" || strings.Contains(message, "Bearer the.to.ken\x01")
+			isPlainLogin := message == "\x00alice\x00won\"der"             // RFC 4616
+			hasToken := strings.Contains(message, "Bearer the.to.ken\x01") // RFC 7628
+			ok := isPlainLogin || hasToken
 			if strings.HasPrefix(mechanism, "SCRAM") {
 				answer, err := login.Step(message)
 				resp.SASLAuthBytes = []byte(answer)
@@ -308,9 +322,7 @@ func newSASLServer(t *testing.T) simulate.Server {
 			return resp
 		},
 	}
-	for key, handle := range controller {
-		server[key] = handle
-	}
+	maps.Copy(server, controller)
 	return server
 }
 
@@ -322,36 +334,46 @@ func TestLogin(t *testing.T) {
 	const alice = module + ` username="alice" password="won\"der";`
 	const wrongPassword = module + ` username="alice" password="Won\"der";`
 
-	tests := []struct{ mechanism, jaas, want string }{
-		{mechanism: "PLAIN", jaas: alice},
-		{mechanism: "PLAIN", jaas: module + ` username=alice password='won"der';`},
-		{mechanism: "SCRAM-SHA-256", jaas: alice},
-		{mechanism: "OAUTHBEARER"},
+	const passwordSuffix = "der" // appears in both passwords, however they are escaped
+
+	tests := []struct {
+		name      string
+		mechanism string
+		jaas      string
+		wantErr   string
+	}{
+		{name: "PLAIN", mechanism: "PLAIN", jaas: alice},
+		{name: "other quoting", mechanism: "PLAIN", jaas: module + ` username=alice password='won"der';`},
+		{name: "SCRAM", mechanism: "SCRAM-SHA-256", jaas: alice},
+		{name: "token from a file", mechanism: "OAUTHBEARER"},
 		{
-			mechanism: "PLAIN", jaas: wrongPassword,
-			want: "rejected the PLAIN credentials: Authentication failed: invalid credentials",
+			name: "wrong PLAIN password", mechanism: "PLAIN", jaas: wrongPassword,
+			wantErr: "rejected the PLAIN credentials: Authentication failed: invalid credentials",
 		},
-		{mechanism: "SCRAM-SHA-256", jaas: wrongPassword, want: "rejected the SCRAM-SHA-256 credentials"},
 		{
-			mechanism: "SCRAM-SHA-512", jaas: alice,
-			want: "does not support SASL mechanism SCRAM-SHA-512; it supports PLAIN, SCRAM-SHA-256",
+			name: "wrong SCRAM password", mechanism: "SCRAM-SHA-256", jaas: wrongPassword,
+			wantErr: "rejected the SCRAM-SHA-256 credentials",
 		},
-		{mechanism: "PLAIN", jaas: module + ";", want: "the username option is missing"},
-		{jaas: alice, want: "GSSAPI is not supported"},
+		{
+			name: "mechanism not enabled", mechanism: "SCRAM-SHA-512", jaas: alice,
+			wantErr: "does not support SASL mechanism SCRAM-SHA-512; it supports PLAIN, SCRAM-SHA-256",
+		},
+		{name: "no username", mechanism: "PLAIN", jaas: module + ";", wantErr: "the username option is missing"},
+		{name: "default mechanism", jaas: alice, wantErr: "GSSAPI is not supported"},
 	}
 	for _, test := range tests {
-		properties := map[string]string{
-			"security.protocol":                   "SASL_PLAINTEXT",
-			"sasl.mechanism":                      test.mechanism,
-			"sasl.jaas.config":                    test.jaas,
-			"sasl.oauthbearer.token.endpoint.url": "file://" + token,
-		}
-		_, err := describe(t, remote.Options{Properties: properties}, server)
-		if test.want == "" && err == nil {
-			continue
-		}
-		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "der") {
-			t.Errorf("%s %s: got %v, want %q without the password", test.mechanism, test.jaas, err, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			properties := map[string]string{
+				"security.protocol":                   "SASL_PLAINTEXT",
+				"sasl.mechanism":                      test.mechanism,
+				"sasl.jaas.config":                    test.jaas,
+				"sasl.oauthbearer.token.endpoint.url": "file://" + token,
+			}
+			_, err := describe(t, remote.Options{Properties: properties}, server)
+			checkError(t, err, test.wantErr)
+			if err != nil && strings.Contains(err.Error(), passwordSuffix) {
+				t.Errorf("error %q reveals the password", err)
+			}
+		})
 	}
 }

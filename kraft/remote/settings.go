@@ -20,13 +20,13 @@ type Settings struct {
 // Role is the kind of listener at an address. The zero value means that it is unknown.
 type Role string
 
-// The roles.
+// The roles of a listener.
 const (
 	Broker     Role = "broker"
 	Controller Role = "controller"
 )
 
-// Use replaces the security settings.
+// Use replaces the security settings in o with s.
 func (o *Options) Use(s Settings) {
 	o.Properties = s.Properties
 	o.Origins = s.Origins
@@ -45,7 +45,8 @@ func (o *Options) UseListener(node *config.Node, listener string) {
 	o.ReadFile = node.ReadFile
 }
 
-// loadSecurity reads the files that the settings name. It records an error in the result.
+// loadSecurity reads the files that the settings name. It does not fail, but stores
+// any error in the unusable field of the result.
 func loadSecurity(settings Settings) *security {
 	if settings.ReadFile == nil {
 		settings.ReadFile = fsx.OS{}.ReadFile
@@ -61,21 +62,23 @@ func loadSecurity(settings Settings) *security {
 
 // NoteController records that a server is a controller, so that [Options.ControllerSettings]
 // apply to it.
-func (c *Cluster) NoteController(server string) { c.controllers.Store(server, true) }
+func (c *Cluster) NoteController(server string) { c.controllers.Store(server, struct{}{}) }
 
 // noteControllers records the controllers' endpoints in a DescribeQuorum response.
-func (c *Cluster) noteControllers(answer *kmsg.DescribeQuorumResponse) {
-	for _, node := range answer.Nodes {
+func (c *Cluster) noteControllers(resp *kmsg.DescribeQuorumResponse) {
+	for _, node := range resp.Nodes {
 		for _, listener := range node.Listeners {
 			c.NoteController(Server(listener.Host, listener.Port))
 		}
 	}
 }
 
-// securityFor returns the security settings for a server.
+// securityFor returns the security settings for a server. The bootstrap servers always use
+// the main settings, even if they turn out to be controllers.
 func (c *Cluster) securityFor(server string) *security {
 	_, isController := c.controllers.Load(server)
-	if isController && c.controllerSecurity != nil && !slices.Contains(c.options.Servers, server) {
+	isDiscoveredController := isController && !slices.Contains(c.options.Servers, server)
+	if isDiscoveredController && c.controllerSecurity != nil {
 		return c.controllerSecurity
 	}
 	return c.security

@@ -33,19 +33,21 @@ type store struct {
 // openStore reads the store whose settings start with name, which is "ssl.keystore" or
 // "ssl.truststore". It returns nil if no such store is configured.
 func (s *security) openStore(properties map[string]string, name string) (*store, error) {
-	setting, refusal := config.StoreOf(properties, name)
-	if refusal != nil {
-		return nil, unusable(refusal.Key, refusal.Hint, refusal)
+	setting, invalid := config.StoreOf(properties, name)
+	if invalid != nil {
+		return nil, unusable(invalid.Key, invalid.Hint, invalid)
 	}
 	if setting == nil {
 		return nil, nil //nolint:nilnil // there is no store
 	}
 	result := &store{data: []byte(setting.Text), isPEM: setting.PEM, password: setting.Password, key: setting.Key}
 	if setting.Text != "" {
-		return result, nil
+		return result, nil // The content is in the setting itself.
 	}
+
 	storeType := cmp.Or(properties[name+".type"], "JKS")
-	if !setting.PEM && !strings.EqualFold(storeType, "JKS") && !strings.EqualFold(storeType, "PKCS12") {
+	isBinaryType := strings.EqualFold(storeType, "JKS") || strings.EqualFold(storeType, "PKCS12")
+	if !setting.PEM && !isBinaryType {
 		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM",
 			errors.New(storeType+" is not a supported store type"))
 	}
@@ -67,9 +69,10 @@ var decodedStores sync.Map
 
 // decodeOnce calls decode once for each combination of result type, content and passwords.
 func decodeOnce[T any](s *store, keyPassword string, decode func() (T, error)) (T, error) {
+	// The type of decode stands for T. Hashing keeps the passwords out of the keys.
 	key := sha256.Sum256(fmt.Appendf(nil, "%T %t %q %q %s", decode, s.isPEM, s.password, keyPassword, s.data))
-	known, _ := decodedStores.LoadOrStore(key, sync.OnceValues(decode))
-	return known.(func() (T, error))()
+	cached, _ := decodedStores.LoadOrStore(key, sync.OnceValues(decode))
+	return cached.(func() (T, error))()
 }
 
 // certificates returns the trusted certificates in a truststore.
@@ -122,12 +125,13 @@ func jksCertificates(data []byte, password string) ([][]byte, error) {
 // truststore, for the certificate of its private key.
 func pkcs12Certificates(data []byte, password string) ([]*x509.Certificate, error) {
 	certs, err := pkcs12.DecodeTrustStore(data, password)
-	if err != nil {
-		if _, cert, _, keyErr := pkcs12.DecodeChain(data, password); keyErr == nil {
-			return []*x509.Certificate{cert}, nil
-		}
+	if err == nil {
+		return certs, nil
 	}
-	return certs, err
+	if _, cert, _, keyErr := pkcs12.DecodeChain(data, password); keyErr == nil {
+		return []*x509.Certificate{cert}, nil
+	}
+	return nil, err
 }
 
 // keyPair returns the private key in a keystore, with its certificate chain.
@@ -147,9 +151,10 @@ func (s *store) decodeKeyPair(keyPassword string) (pair tls.Certificate, err err
 	default:
 		pair, err = pkcs12KeyPair(s.data, s.password)
 	}
-	if err == nil {
-		err = checkKeyPair(&pair)
+	if err != nil {
+		return tls.Certificate{}, err
 	}
+	err = checkKeyPair(&pair)
 	return pair, err
 }
 
@@ -171,19 +176,30 @@ var (
 	keyPattern         = text.LazyRegexp(pemPattern(`PRIVATE\s+KEY`))
 )
 
-// pemPattern returns a regular expression for the PEM blocks whose type ends with name. Its
-// only group is the Base64 text. It is more lenient than package encoding/pem.
+// pemPattern returns a regular expression for the PEM blocks whose type ends with name. It is
+// more lenient than package encoding/pem. For the name CERTIFICATE, it matches:
+//
+//	-----BEGIN X509 CERTIFICATE-----
+//	Optional-Header: value
+//	MIIBszCCAVmgAwIBAgIU
+//	-----END X509 CERTIFICATE-----
+//
+// Its only group is the Base64 text.
 func pemPattern(name string) string {
-	edge := func(word string) string { return `-+` + word + `\s*.*` + name + `[^-]*-+\s+` }
-	return edge("BEGIN") + `(?:\s*[^\r\n]*:[^\r\n]*[\r\n]+)*([a-zA-Z0-9/+=\s]*)` + edge("END")
+	const headersAndBase64 = `(?:\s*[^\r\n]*:[^\r\n]*[\r\n]+)*([a-zA-Z0-9/+=\s]*)`
+	boundary := func(word string) string { return `-+` + word + `\s*.*` + name + `[^-]*-+\s+` }
+	return boundary("BEGIN") + headersAndBase64 + boundary("END")
 }
 
 // decodePEM returns the decoded content of each block that matches pattern.
 func decodePEM(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
-	var result [][]byte
 	// The pattern requires whitespace after the END line, which the input may lack.
-	for _, match := range pattern.FindAllSubmatch(append(slices.Clip(pem), '\n'), -1) {
-		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(match[1])), ""))
+	terminated := append(slices.Clip(pem), '\n')
+
+	var result [][]byte
+	for _, match := range pattern.FindAllSubmatch(terminated, -1) {
+		base64Lines := strings.Fields(string(match[1]))
+		der, err := base64.StdEncoding.DecodeString(strings.Join(base64Lines, ""))
 		if err != nil {
 			return nil, err
 		}
@@ -295,10 +311,12 @@ func isJKS(data []byte) bool { return bytes.HasPrefix(data, []byte{0xfe, 0xed, 0
 // loadJKS parses a JKS file. The checksum depends on the password, so Java does not verify
 // it if there is no password.
 func loadJKS(data []byte, password string) (keystore.KeyStore, error) {
-	store := keystore.New(keystore.WithCaseExactAliases(), keystore.WithOrderedAliases())
-	err := store.Load(bytes.NewReader(data), []byte(password))
-	if password == "" && len(store.Aliases()) > 0 {
-		err = nil
+	jks := keystore.New(keystore.WithCaseExactAliases(), keystore.WithOrderedAliases())
+	err := jks.Load(bytes.NewReader(data), []byte(password))
+
+	// Load reads the entries before it verifies the checksum.
+	if password == "" && len(jks.Aliases()) > 0 {
+		return jks, nil
 	}
-	return store, err
+	return jks, err
 }

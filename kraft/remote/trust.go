@@ -39,6 +39,7 @@ func OpenStores(properties map[string]string, read func(name string) ([]byte, er
 		return nil, ErrDependsOnJava
 	}
 	stores := &Stores{trust: s.trust}
+	// There is at most one key pair.
 	for _, pair := range s.tls.Certificates {
 		own, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
 		if err != nil {
@@ -49,8 +50,9 @@ func OpenStores(properties map[string]string, read func(name string) ([]byte, er
 	return stores, nil
 }
 
-// NewStores returns the stores with the given certificates. Without a truststore, the
-// certificate authorities of this machine are trusted.
+// NewStores returns the stores of a node whose certificate chain is own and whose truststore
+// has anchors. If hasTruststore is false, the certificate authorities of this machine are
+// trusted instead. anyName disables host name verification.
 func NewStores(own, anchors []*x509.Certificate, hasTruststore, anyName bool) *Stores {
 	return &Stores{Own: own, trust: trust{anchors: anchors, hasTruststore: hasTruststore, AnyName: anyName}}
 }
@@ -67,7 +69,7 @@ func (s *Stores) MatchesHost(host string) bool { return matchesHost(s.Own[0], ho
 // if it would accept it. Host names are not checked. Validity periods are compared with now,
 // or with the system clock if now is zero.
 func (s *Stores) VerifyPeer(other *Stores, usage x509.ExtKeyUsage, now time.Time) error {
-	return s.check(other.Own, usage, now)
+	return s.verifyChain(other.Own, usage, now)
 }
 
 // Principal returns the principal that the node's certificate has without mapping rules, which is
@@ -84,7 +86,9 @@ func (s *Stores) Principal() string {
 	return "User:" + subject.String()
 }
 
-// plainSubject matches a subject whose attributes all have names in Java and need no escaping.
+// plainSubject matches a subject whose attributes all have names in Java and need no
+// escaping, such as "CN=broker 1,O=Example". Each attribute is a known name, an equals sign,
+// and words that are separated by single spaces.
 var plainSubject = text.LazyRegexp(`^((CN|OU|O|L|ST|STREET|C)=[\w./:@*()'-]+( [\w./:@*()'-]+)*(,|$))+$`)
 
 // Holds reports whether cert itself is in the truststore. Java then trusts it without further
@@ -93,7 +97,7 @@ func (t *trust) Holds(cert *x509.Certificate) bool { return slices.ContainsFunc(
 
 // verify checks the certificate chain that the server at host presents.
 func (t *trust) verify(chain []*x509.Certificate, host string) error {
-	if err := t.check(chain, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
+	if err := t.verifyChain(chain, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
 		return err
 	}
 	if !t.AnyName && !matchesHost(chain[0], host) {
@@ -102,9 +106,9 @@ func (t *trust) verify(chain []*x509.Certificate, host string) error {
 	return nil
 }
 
-// check verifies a certificate chain except for its host names, as Java's PKIXValidator and
+// verifyChain verifies a certificate chain except for its host names, as Java's PKIXValidator and
 // EndEntityChecker do.
-func (t *trust) check(chain []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
+func (t *trust) verifyChain(chain []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
 	leaf := chain[0]
 	if t.Holds(leaf) {
 		return nil
@@ -119,14 +123,7 @@ func (t *trust) check(chain []*x509.Certificate, usage x509.ExtKeyUsage, now tim
 		options.Intermediates.AddCert(cert)
 	}
 	if t.hasTruststore {
-		options.Roots = x509.NewCertPool()
-		for _, anchor := range t.anchors {
-			// Java ignores the validity period of a trust anchor.
-			root := *anchor
-			root.NotBefore = time.Time{}
-			root.NotAfter = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
-			options.Roots.AddCert(&root)
-		}
+		options.Roots = t.rootPool()
 	}
 	if _, err := leaf.Verify(options); err != nil {
 		return err
@@ -138,6 +135,19 @@ func (t *trust) check(chain []*x509.Certificate, usage x509.ExtKeyUsage, now tim
 		return x509.CertificateInvalidError{Cert: leaf, Reason: x509.IncompatibleUsage}
 	}
 	return nil
+}
+
+// rootPool returns the certificates in the truststore with unlimited validity periods, because
+// Java ignores the validity period of a trust anchor.
+func (t *trust) rootPool() *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, anchor := range t.anchors {
+		root := *anchor
+		root.NotBefore = time.Time{}
+		root.NotAfter = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
+		pool.AddCert(&root)
+	}
+	return pool
 }
 
 // matchesHost reports whether cert is valid for host according to Java's HostnameChecker,

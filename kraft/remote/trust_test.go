@@ -8,55 +8,72 @@ import (
 	"crypto/x509/pkix"
 	"math/big"
 	"os"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// Stores detects an untrusted issuer, a wrong host name, and a key of another certificate.
-func TestStoresVerification(t *testing.T) {
-	open := func(own, trusts identity) (*remote.Stores, error) {
-		keys, _ := own.stores(t)
-		_, trusted := trusts.stores(t)
-		return remote.OpenStores(map[string]string{
-			"ssl.keystore.location":   keys["PKCS12"],
-			"ssl.keystore.password":   password,
-			"ssl.truststore.type":     "PEM",
-			"ssl.truststore.location": trusted["PEM"],
-		}, os.ReadFile)
-	}
+// openStores returns the stores of a node that has the identity own and trusts only authority.
+func openStores(t *testing.T, own, authority identity) *remote.Stores {
+	t.Helper()
+	keystores, _ := own.stores(t)
+	_, truststores := authority.stores(t)
+	stores, err := remote.OpenStores(map[string]string{
+		"ssl.keystore.location":   keystores["PKCS12"],
+		"ssl.keystore.password":   password,
+		"ssl.truststore.type":     "PEM",
+		"ssl.truststore.location": truststores["PEM"],
+	}, os.ReadFile)
+	must(t, err)
+	return stores
+}
+
+func TestVerifyPeer(t *testing.T) {
 	valid := newIdentity(t, time.Now().Add(time.Hour))
 	expired := newIdentity(t, time.Now().Add(-time.Minute))
-	node, err := open(valid, expired)
-	must(t, err)
-	other, err := open(expired, expired)
-	must(t, err)
+	node := openStores(t, valid, expired)
+	expiredPeer := openStores(t, expired, expired)
 
-	if err := node.VerifyPeer(other, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
-		t.Errorf("Trust of an expired certificate in the truststore = %v, want nil", err)
+	if err := node.VerifyPeer(expiredPeer, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
+		t.Errorf("VerifyPeer of an expired certificate in the truststore = %v, want nil", err)
 	}
-	if node.VerifyPeer(node, x509.ExtKeyUsageServerAuth, time.Time{}) == nil {
-		t.Error("the node trusts an authority that is not in its truststore")
+	if err := node.VerifyPeer(node, x509.ExtKeyUsageServerAuth, time.Time{}); err == nil {
+		t.Error("VerifyPeer of a certificate that is not in the truststore = nil, want an error")
 	}
+}
 
-	for host, want := range map[string]bool{"127.0.0.1": true, "10.0.0.1": false, "node": true, "broker1": false} {
-		if node.MatchesHost(host) != want {
-			t.Errorf("Names(%q) = %t, want %t", host, !want, want)
+func TestMatchesHostOfKeystore(t *testing.T) {
+	// The certificate has the common name "node" and the IP address 127.0.0.1.
+	id := newIdentity(t, time.Now().Add(time.Hour))
+	node := openStores(t, id, id)
+
+	wantByHost := map[string]bool{"127.0.0.1": true, "10.0.0.1": false, "node": true, "broker1": false}
+	for host, want := range wantByHost {
+		if got := node.MatchesHost(host); got != want {
+			t.Errorf("MatchesHost(%q) = %t, want %t", host, got, want)
 		}
 	}
+}
 
-	keys, _ := identity{cert: valid.cert, key: expired.key, der: expired.der}.stores(t)
-	for storeType, file := range keys {
-		properties := map[string]string{"ssl.keystore.location": file, "ssl.keystore.password": password}
-		if storeType == "PEM" {
-			properties = map[string]string{"ssl.keystore.location": file, "ssl.keystore.type": storeType}
-		}
-		_, err := remote.OpenStores(properties, os.ReadFile)
-		if err == nil || !strings.Contains(err.Error(), "does not match") {
-			t.Errorf("%s with the key of another certificate: got %v, want a mismatch", storeType, err)
-		}
+func TestOpenStoresRejectsKeyOfAnotherCertificate(t *testing.T) {
+	certOwner := newIdentity(t, time.Now().Add(time.Hour))
+	keyOwner := newIdentity(t, time.Now().Add(time.Hour))
+	mismatched := identity{cert: certOwner.cert, key: keyOwner.key, der: keyOwner.der}
+	keystores, _ := mismatched.stores(t)
+
+	for storeType, file := range keystores {
+		t.Run(storeType, func(t *testing.T) {
+			properties := map[string]string{"ssl.keystore.location": file}
+			if storeType == "PEM" {
+				properties["ssl.keystore.type"] = storeType
+			} else {
+				properties["ssl.keystore.password"] = password
+			}
+			_, err := remote.OpenStores(properties, os.ReadFile)
+			checkError(t, err, "does not match")
+		})
 	}
 }
 
@@ -70,39 +87,46 @@ func TestHostNameMatching(t *testing.T) {
 	}
 
 	tests := []struct {
+		name       string
 		commonName string
-		names      []string
-		want       string // the matching hosts
+		dnsNames   []string
+		want       []string // the matching hosts
 	}{
-		{commonName: "*.example.com", want: "kafka-12.example.com KAFKA.example.com"},
-		{commonName: "localhost", want: "localhost"},
-		{commonName: "localhost", names: []string{"x.com"}, want: "x.com"},
-		{commonName: "10.0.0.1"},
-		{commonName: "x", names: []string{"kafka-*.example.com"}, want: "kafka-12.example.com"},
-		{commonName: "x", names: []string{"*.*.example.com"}, want: "a.b.example.com"},
-		{commonName: "x", names: []string{"kafka-0.*.svc"}, want: "kafka-0.kafka.svc"},
-		{commonName: "x", names: []string{"*.com"}, want: "x.com"},
-		{commonName: "x", names: []string{"*", "a.*"}},
+		{
+			name: "wildcard in the common name", commonName: "*.example.com",
+			want: []string{"kafka-12.example.com", "KAFKA.example.com"},
+		},
+		{name: "common name", commonName: "localhost", want: []string{"localhost"}},
+		{name: "DNS name comes first", commonName: "localhost", dnsNames: []string{"x.com"}, want: []string{"x.com"}},
+		{name: "IP address as the common name", commonName: "10.0.0.1"},
+		{name: "partial wildcard", dnsNames: []string{"kafka-*.example.com"}, want: []string{"kafka-12.example.com"}},
+		{name: "two wildcards", dnsNames: []string{"*.*.example.com"}, want: []string{"a.b.example.com"}},
+		{name: "inner wildcard", dnsNames: []string{"kafka-0.*.svc"}, want: []string{"kafka-0.kafka.svc"}},
+		{name: "wildcard below a top-level domain", dnsNames: []string{"*.com"}, want: []string{"x.com"}},
+		{name: "wildcard in the last label", dnsNames: []string{"*", "a.*"}},
 	}
 	for _, test := range tests {
-		template := &x509.Certificate{
-			SerialNumber: big.NewInt(1),
-			Subject:      pkix.Name{CommonName: test.commonName},
-			DNSNames:     test.names,
-		}
-		raw, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-		must(t, err)
-		cert, err := x509.ParseCertificate(raw)
-		must(t, err)
-
-		var got []string
-		for _, host := range hosts {
-			if (&remote.Stores{Own: []*x509.Certificate{cert}}).MatchesHost(host) {
-				got = append(got, host)
+		t.Run(test.name, func(t *testing.T) {
+			template := &x509.Certificate{
+				SerialNumber: big.NewInt(1),
+				Subject:      pkix.Name{CommonName: test.commonName},
+				DNSNames:     test.dnsNames,
 			}
-		}
-		if strings.Join(got, " ") != test.want {
-			t.Errorf("%s %q is for %q, want %s", test.commonName, test.names, got, test.want)
-		}
+			raw, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+			must(t, err)
+			cert, err := x509.ParseCertificate(raw)
+			must(t, err)
+			stores := &remote.Stores{Own: []*x509.Certificate{cert}}
+
+			var got []string
+			for _, host := range hosts {
+				if stores.MatchesHost(host) {
+					got = append(got, host)
+				}
+			}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("MatchesHost is true for %q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -41,7 +41,8 @@ func (e *TunnelError) Unwrap() error {
 	return nil
 }
 
-// explain returns the reason as an error that the functions in classify.go understand.
+// explain returns the reason as a failure to dial server, so that [IsUnreachable] and
+// [IsLocal] can classify it. It keeps the kind, details and hint of the reason.
 func (e *TunnelError) explain(server string) *fault.Error {
 	outcome := " was not contacted: "
 	if e.ServerIsDown {
@@ -59,6 +60,7 @@ func (e *TunnelError) explain(server string) *fault.Error {
 	return &explained
 }
 
+// isStaleTunnel reports whether err may go away with a new tunnel.
 func isStaleTunnel(err error) bool {
 	failure, ok := errors.AsType[*TunnelError](err)
 	return ok && failure.IsStale

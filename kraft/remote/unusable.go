@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,15 +11,16 @@ import (
 )
 
 // Kafka supports security settings that kraftctl cannot use, such as Kerberos and plugins.
-// They do not keep kraftctl from finding out that a server is down, so they are reported
-// only after a server has accepted the TCP connection. The same goes for every
-// error in a node's own settings, because the node may see files that kraftctl does not.
+// kraftctl can find out that a server is down without them, so it reports such settings only
+// after a server has accepted the TCP connection. Errors in settings from a node's
+// configuration are delayed in the same way, because the node may be able to read files that
+// kraftctl cannot.
 
 // ErrUnsupported is wrapped by the errors for settings that Kafka may support, but kraftctl
 // does not.
 var ErrUnsupported = errors.New("not supported")
 
-// unsupported returns the error for the value of a setting, described by what.
+// unsupported returns an [ErrUnsupported] for the setting key. what describes its value.
 func unsupported(key, what string) error {
 	return unusable(key, supportedSettings, fmt.Errorf("%s is %w", what, ErrUnsupported))
 }
@@ -39,6 +39,7 @@ func unusable(key, hint string, err error) error {
 	return &fault.Error{Code: fault.Usage, Hint: hint, Err: &settingError{key: key, err: err}}
 }
 
+// unusableError marks an error for [IsUnusable].
 type unusableError struct{ error }
 
 func (e *unusableError) Unwrap() error { return e.error }
@@ -57,9 +58,9 @@ func (c *Cluster) Unusable() error { return c.security.unusable }
 // original file.
 func (s Settings) explainUnusable(err error) error {
 	explained := &fault.Error{Code: fault.Usage}
-	if known, ok := errors.AsType[*fault.Error](err); ok {
-		explained.Hint = known.Hint
-		explained.Details = known.Details
+	if original, ok := errors.AsType[*fault.Error](err); ok {
+		explained.Hint = original.Hint
+		explained.Details = original.Details
 	}
 	if setting, ok := errors.AsType[*settingError](err); ok {
 		err = &settingError{key: s.originOf(setting.key), err: setting.err}
@@ -73,15 +74,24 @@ func (s Settings) explainUnusable(err error) error {
 	// The node's own settings may be right for Kafka, so changing them must not be the only fix.
 	if s.Origins != nil && !strings.Contains(explained.Hint, "--command-config") {
 		const otherSettings = "to connect with other client settings, pass --command-config FILE"
-		explained.Hint = strings.TrimPrefix(explained.Hint+"; "+otherSettings, "; ")
+		if explained.Hint != "" {
+			explained.Hint += "; "
+		}
+		explained.Hint += otherSettings
 	}
 	return explained
 }
 
-func (s Settings) originOf(key string) string { return cmp.Or(s.Origins[key], key) }
+// originOf returns the name that the setting key has in the user's file.
+func (s Settings) originOf(key string) string {
+	if origin := s.Origins[key]; origin != "" {
+		return origin
+	}
+	return key
+}
 
-// pluginKeys are the settings whose Java class can replace the certificates or credentials
-// in the other settings, by the part of security.protocol that they apply to.
+// pluginKeys are the settings that name a Java class, which can replace the configured
+// certificates or credentials. Each applies only if security.protocol contains its layer.
 var pluginKeys = []struct{ layer, key string }{
 	{layer: "SSL", key: "ssl.engine.factory.class"},
 	{layer: "SASL", key: "sasl.login.class"},
@@ -103,7 +113,8 @@ func (s Settings) blamePlugin(err error) error {
 	protocol := strings.ToUpper(s.Properties["security.protocol"])
 	for _, plugin := range pluginKeys {
 		class := s.Properties[plugin.key]
-		if class == "" || strings.HasPrefix(class, kafkaSecurityPackage) || !strings.Contains(protocol, plugin.layer) {
+		isCustomClass := class != "" && !strings.HasPrefix(class, kafkaSecurityPackage)
+		if !isCustomClass || !strings.Contains(protocol, plugin.layer) {
 			continue
 		}
 		// The cause is not wrapped, so that it does not count as rejected credentials.

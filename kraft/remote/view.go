@@ -36,11 +36,11 @@ type View struct {
 	Name string // the leader's address, for use in messages
 
 	leader   leader
-	now      time.Time // the modification time of all files
-	files    map[string]source.Content
-	tree     fs.FS // serves files
-	spools   []*source.Spool
-	logStart logPosition // the first position that can be fetched
+	now      time.Time                 // the modification time of all files
+	files    map[string]source.Content // by path
+	tree     fs.FS                     // the file system that has files
+	spools   []*source.Spool           // the storage of all fetched files, for Close
+	logStart logPosition               // the first position that can be fetched
 
 	generation int  // the number of times that the partition directory was listed
 	deletions  int  // the number of consecutive downloads that failed because of a deletion
@@ -73,7 +73,8 @@ func (v *View) Open(name string) (fs.File, error) { return v.tree.Open(name) }
 // Stat implements [fs.StatFS]. It does not fetch the file.
 func (v *View) Stat(name string) (fs.FileInfo, error) { return fs.Stat(v.tree, name) }
 
-// ReadDir implements [fs.ReadDirFS].
+// ReadDir implements [fs.ReadDirFS]. Listing the partition directory lets the files grow
+// again, and replaces them if the leader has deleted one.
 func (v *View) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name == metalog.PartitionDir {
 		v.generation++
@@ -98,32 +99,49 @@ func (v *View) list() error {
 	v.logStart = logPosition{}
 	v.files = v.identityFiles()
 
-	newest := logPosition{offset: resp.SnapshotID.EndOffset, epoch: resp.SnapshotID.Epoch}
-	hasSnapshot := newest.offset >= 0
-	switch {
-	case !hasSnapshot:
-		err = v.addFirstSegment(resp, math.MaxInt64)
-	case resp.LogStartOffset == 0:
-		// Start at offset 1. This skips the first batch if it has only the first leader change.
-		v.logStart = atOffset(1)
-		resp, err = v.leader.fetch(v.logStart, smallFetchBytes)
-		if err == nil {
-			err = v.addFirstSegment(resp, newest.offset)
-		}
-	case resp.LogStartOffset < newest.offset:
-		v.logStart, err = v.findOldestSnapshot(resp.LogStartOffset)
-		v.addSnapshotAndSegment(v.logStart, newest.offset)
-	default:
-		v.logStart = newest
-	}
-	if err != nil {
+	if err := v.addLogFiles(resp); err != nil {
 		return err
 	}
-
-	if hasSnapshot {
-		v.addSnapshotAndSegment(newest, math.MaxInt64)
-	}
 	v.tree = source.Files(v.files)
+	return nil
+}
+
+// noEnd is the end offset of the last segment, which keeps growing.
+const noEnd = math.MaxInt64
+
+// addLogFiles adds the snapshots and segments, and sets v.logStart. resp is the leader's
+// response to a fetch from offset 0.
+func (v *View) addLogFiles(resp *kmsg.FetchResponseTopicPartition) error {
+	newestSnapshot := logPosition{offset: resp.SnapshotID.EndOffset, epoch: resp.SnapshotID.Epoch}
+	if newestSnapshot.offset < 0 {
+		// There is no snapshot, so one segment has the whole log.
+		return v.addFirstSegment(resp, noEnd)
+	}
+
+	switch {
+	case resp.LogStartOffset == 0:
+		// The log is complete, but offset 0 now yields the snapshot ID instead of records.
+		// Starting at offset 1 skips the first batch if it has only the first leader change.
+		v.logStart = atOffset(1)
+		first, err := v.leader.fetch(v.logStart, smallFetchBytes)
+		if err != nil {
+			return err
+		}
+		if err := v.addFirstSegment(first, newestSnapshot.offset); err != nil {
+			return err
+		}
+	case resp.LogStartOffset < newestSnapshot.offset:
+		// The log starts at an older snapshot.
+		var err error
+		v.logStart, err = v.findOldestSnapshot(resp.LogStartOffset)
+		if err != nil {
+			return err
+		}
+		v.addSnapshotAndSegment(v.logStart, newestSnapshot.offset)
+	default:
+		v.logStart = newestSnapshot
+	}
+	v.addSnapshotAndSegment(newestSnapshot, noEnd)
 	return nil
 }
 
@@ -163,6 +181,7 @@ func (v *View) addSnapshotAndSegment(start logPosition, end int64) {
 // immediately, because offset 0 cannot be fetched once the leader has a snapshot.
 func (v *View) addFirstSegment(resp *kmsg.FetchResponseTopicPartition, end int64) error {
 	segment := &logRange{end: end}
+	// Without any batches, the log is empty and the segment starts at offset 0.
 	if first, err := record.ParseHeader(resp.RecordBatches); err == nil {
 		segment.next.offset = first.BaseOffset
 	}
@@ -173,7 +192,8 @@ func (v *View) addFirstSegment(resp *kmsg.FetchResponseTopicPartition, end int64
 // findOldestSnapshot returns the ID of the snapshot that ends at the log start offset.
 //
 // No request returns its epoch. However, the leader responds to a fetch past the end with a
-// snapshot ID exactly if the last fetched epoch is older, which permits a binary search.
+// snapshot ID if and only if the request's last fetched epoch is older than that epoch. This
+// permits a binary search.
 func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
 	var fetchErr error
 	epoch := sort.Search(int(v.leader.epoch), func(epoch int) bool {
@@ -181,7 +201,7 @@ func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
 		resp, err := v.leader.fetch(probe, smallFetchBytes)
 		if err != nil {
 			fetchErr = err
-			return true
+			return true // The result is not used.
 		}
 		return resp.SnapshotID.EndOffset < 0
 	})
@@ -193,13 +213,18 @@ func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
 // client that may read the log may lack the permissions for the other requests.
 func (v *View) identityFiles() map[string]source.Content {
 	props := metaprops.Properties{Version: 1, NodeID: v.leader.id}
-	state := metalog.Quorum{LeaderID: v.leader.id, LeaderEpoch: v.leader.epoch, VotedID: -1}
+	const noVote = -1
+	state := metalog.Quorum{LeaderID: v.leader.id, LeaderEpoch: v.leader.epoch, VotedID: noVote}
+
 	if cluster, err := v.leader.cluster.DescribeCluster(context.Background(), v.leader.server); err == nil {
 		props.ClusterID = cluster.ClusterID
 	}
 	if described, err := v.leader.cluster.DescribeQuorum(context.Background(), v.leader.server); err == nil {
 		for _, voter := range described.Topics[0].Partitions[0].CurrentVoters {
 			state.Voters = append(state.Voters, voter.ReplicaID)
+
+			// Only the voters of a dynamic quorum have directory IDs, and only a dynamic
+			// quorum uses version 1 of the quorum-state file.
 			id := clusterid.ID(voter.ReplicaDirectoryID)
 			if voter.ReplicaID == v.leader.id && id != clusterid.Zero {
 				props.DirectoryID = &id

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,8 +26,17 @@ import (
 // corpusDir has the metadata log that the simulated controllers serve.
 const corpusDir = "snapshots/4.3.1/broker2/__cluster_metadata-0"
 
+// The simulated quorum has this leader and cluster ID.
+const (
+	leaderID  = 2
+	clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+)
+
+// snapshotEnds are the end offsets of the snapshots in corpusDir.
+var snapshotEnds = []int64{1109, 1267, 1422, 1578, 1767}
+
 // newQuorum starts three controllers, of which node 2 is the leader. It also returns the test
-// corpus and the controllers' addresses.
+// corpus and the addresses of nodes 1, 2 and 3.
 func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 	t.Helper()
 	files := corpus.Load(t, "../../testdata/corpus", "snapshots")
@@ -34,8 +44,8 @@ func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	q.Leader = 2
-	q.ClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+	q.Leader = leaderID
+	q.ClusterID = clusterID
 
 	var servers []string
 	for id := range int32(3) {
@@ -76,9 +86,22 @@ func readAllBatches(t *testing.T, log *metalog.Log) string {
 	return all.String()
 }
 
-func TestViewIsWhatTheLeaderHas(t *testing.T) {
+// checkProperties verifies that the meta.properties of the view belong to the leader.
+func checkProperties(t *testing.T, log *metalog.Log) {
+	t.Helper()
+	properties, err := log.LogDir().Properties()
+	must(t, err)
+	if properties.NodeID != leaderID {
+		t.Errorf("node ID = %d, want %d", properties.NodeID, leaderID)
+	}
+	if properties.ClusterID != clusterID {
+		t.Errorf("cluster ID = %q, want %q", properties.ClusterID, clusterID)
+	}
+}
+
+func TestViewMatchesLogOnDisk(t *testing.T) {
 	_, files, servers := newQuorum(t)
-	log, err := openView(t, 0, servers[0]) // not the leader, which it names
+	log, err := openView(t, remote.DefaultTimeout, servers[0]) // a follower, which refers to the leader
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,19 +113,23 @@ func TestViewIsWhatTheLeaderHas(t *testing.T) {
 	if readAllBatches(t, log) != readAllBatches(t, onDisk) {
 		t.Error("the log in the view differs from the log on disk")
 	}
-	if n := len(log.Snapshots); n != 2 || log.Snapshots[1] != onDisk.Snapshots[len(onDisk.Snapshots)-1] {
-		t.Errorf("got snapshots %v, want two that end with the last of %v", log.Snapshots, onDisk.Snapshots)
-	}
+	checkProperties(t, log)
 
-	for _, n := range log.Snapshots {
-		have, err := log.ReadFile(n.Base)
-		want, _ := fs.ReadFile(files, path.Join(corpusDir, n.Base))
-		if err != nil || !slices.Equal(have, want) {
-			t.Errorf("%s has %d bytes instead of %d, %v", n, len(have), len(want), err)
-		}
+	// The view has only the oldest and the newest snapshot.
+	if len(log.Snapshots) != 2 {
+		t.Fatalf("got snapshots %v, want 2", log.Snapshots)
 	}
-	if p, err := log.LogDir().Properties(); err != nil || p.NodeID != 2 || p.ClusterID != "MkU3OEVBNTcwNTJENDM2Qg" {
-		t.Errorf("Properties = %+v, %v; want those of node 2", p, err)
+	if want := onDisk.Snapshots[len(onDisk.Snapshots)-1]; log.Snapshots[1] != want {
+		t.Errorf("newest snapshot = %v, want %v", log.Snapshots[1], want)
+	}
+	for _, snapshot := range log.Snapshots {
+		got, err := log.ReadFile(snapshot.Base)
+		must(t, err)
+		want, err := fs.ReadFile(files, path.Join(corpusDir, snapshot.Base))
+		must(t, err)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s (%d bytes) differs from the file on disk (%d bytes)", snapshot, len(got), len(want))
+		}
 	}
 }
 
@@ -110,18 +137,23 @@ func TestViewIsWhatTheLeaderHas(t *testing.T) {
 func TestLeaderByAnotherName(t *testing.T) {
 	q, _, servers := newQuorum(t)
 	q.Host = "controller-1.invalid"
-	for _, given := range [][]string{servers[1:2], servers} {
-		log, err := openView(t, 0, given...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if p, err := log.LogDir().Properties(); err != nil || p.NodeID != 2 {
-			t.Errorf("Properties = %+v, %v; want those of node 2", p, err)
-		}
-	}
+	follower := servers[0]
+	leader := servers[1]
 
-	_, err := openView(t, 100*time.Millisecond, servers[0])
-	checkError(t, err, "quorum leader (node 2 at controller-1.invalid:")
+	t.Run("only the leader", func(t *testing.T) {
+		log, err := openView(t, remote.DefaultTimeout, leader)
+		must(t, err)
+		checkProperties(t, log)
+	})
+	t.Run("all controllers", func(t *testing.T) {
+		log, err := openView(t, remote.DefaultTimeout, servers...)
+		must(t, err)
+		checkProperties(t, log)
+	})
+	t.Run("only a follower", func(t *testing.T) {
+		_, err := openView(t, 100*time.Millisecond, follower)
+		checkError(t, err, "quorum leader (node 2 at controller-1.invalid:")
+	})
 }
 
 // The address of a broker is sufficient if the leader that it reports confirms its leadership.
@@ -130,169 +162,191 @@ func TestLeaderByBroker(t *testing.T) {
 	leader, err := net.ResolveTCPAddr("tcp", servers[1])
 	must(t, err)
 	broker := simulate.Server{
+		// Support for Metadata requests identifies a broker.
 		int16(kmsg.Metadata): func(kmsg.Request) kmsg.Response { return nil },
 		int16(kmsg.DescribeQuorum): func(kmsg.Request) kmsg.Response {
 			resp := kmsg.NewPtrDescribeQuorumResponse()
-			partitions := []kmsg.DescribeQuorumResponseTopicPartition{{LeaderID: 2, LeaderEpoch: q.Epoch}}
+			partitions := []kmsg.DescribeQuorumResponseTopicPartition{{LeaderID: leaderID, LeaderEpoch: q.Epoch}}
 			resp.Topics = []kmsg.DescribeQuorumResponseTopic{{Partitions: partitions}}
 			listeners := []kmsg.DescribeQuorumResponseNodeListener{
 				{Host: leader.IP.String(), Port: uint16(leader.Port)},
 			}
-			resp.Nodes = []kmsg.DescribeQuorumResponseNode{{NodeID: 2, Listeners: listeners}}
+			resp.Nodes = []kmsg.DescribeQuorumResponseNode{{NodeID: leaderID, Listeners: listeners}}
 			return resp
 		},
 	}
 	server := serve(t, broker.Serve)
-	if _, err := openView(t, 0, server); err != nil {
-		t.Error(err)
+	if _, err := openView(t, remote.DefaultTimeout, server); err != nil {
+		t.Errorf("OpenView through a broker: %v", err)
 	}
+
+	// After an election, the node that the broker reports no longer confirms.
 	simulate.Do(func() { q.Leader = 3 })
-	_, err = openView(t, 0, server)
+	_, err = openView(t, remote.DefaultTimeout, server)
 	checkError(t, err, "is a broker")
 }
 
-func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
-	q, _, servers := newQuorum(t)
-	end := q.HighWatermark
-	simulate.Do(func() { q.HighWatermark = end - 10 })
-	log, err := openView(t, 0, servers...)
-	if err != nil {
-		t.Fatal(err)
+// endOfBatches returns the offset that follows the last batch of log.
+func endOfBatches(t *testing.T, log *metalog.Log) int64 {
+	t.Helper()
+	var end int64
+	for b, err := range log.Batches(0) {
+		must(t, err)
+		end = b.NextOffset()
 	}
-	checkEnd := func(want int64) {
-		t.Helper()
-		end := int64(0)
-		for b, err := range log.Batches(0) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			end = b.NextOffset()
-		}
-		if end != want {
-			t.Errorf("the log ends at %d instead of %d", end, want)
-		}
-	}
-	checkEnd(end - 10)
+	return end
+}
 
-	// New records become visible only when the directory is listed again.
+func TestViewOmitsUncommittedRecords(t *testing.T) {
+	q, _, servers := newQuorum(t)
+	logEnd := q.HighWatermark
+	committedEnd := logEnd - 10
+	simulate.Do(func() { q.HighWatermark = committedEnd })
+	log, err := openView(t, remote.DefaultTimeout, servers...)
+	must(t, err)
+	if got := endOfBatches(t, log); got != committedEnd {
+		t.Errorf("the log ends at offset %d, want %d", got, committedEnd)
+	}
+
+	// A new leader commits the rest, which is visible only when the directory is listed again.
 	simulate.Do(func() {
-		q.HighWatermark = end
+		q.HighWatermark = logEnd
 		q.Leader = 3
 		q.Epoch++
 	})
-	checkEnd(end - 10)
+	if got := endOfBatches(t, log); got != committedEnd {
+		t.Errorf("before Reopen, the log ends at offset %d, want %d", got, committedEnd)
+	}
 	log, err = log.Reopen()
-	if err != nil {
-		t.Fatal(err)
+	must(t, err)
+	if got := endOfBatches(t, log); got != logEnd {
+		t.Errorf("after Reopen, the log ends at offset %d, want %d", got, logEnd)
 	}
-	checkEnd(end)
-	if logEnd, err := log.End(); err != nil || logEnd.Offset != end {
-		t.Errorf("End = %+v, %v; want offset %d", logEnd, err, end)
+	end, err := log.End()
+	must(t, err)
+	if end.Offset != logEnd {
+		t.Errorf("End().Offset = %d, want %d", end.Offset, logEnd)
 	}
+}
+
+// requestsPerSnapshot is the number of FetchSnapshot requests after which replaceSnapshots
+// deletes a snapshot. With smallSnapshotChunk, a download takes more than that.
+const (
+	requestsPerSnapshot = 5
+	smallSnapshotChunk  = 1000
+)
+
+// replaceSnapshots makes q serve one snapshot at a time, identified by its end offset. Each
+// but the last is deleted while it is being downloaded. The result counts the FetchSnapshot
+// requests.
+func replaceSnapshots(q *simulate.Quorum, endOffsets []int64) *atomic.Int64 {
+	var requests atomic.Int64
+	q.MaxSnapshotChunk = smallSnapshotChunk
+	q.KeepOnlySnapshot(endOffsets[0])
+	q.Lie = func(req kmsg.Request, _ kmsg.Response) {
+		if _, ok := req.(*kmsg.FetchSnapshotRequest); !ok {
+			return
+		}
+		count := int(requests.Add(1))
+		current := min(count/requestsPerSnapshot, len(endOffsets)-1)
+		q.KeepOnlySnapshot(endOffsets[current])
+	}
+	return &requests
 }
 
 // A snapshot that takes many requests is read correctly, even if it is replaced meanwhile.
 func TestSnapshotInPieces(t *testing.T) {
-	want := ""
-	for _, replaced := range []bool{false, true} {
-		q, _, servers := newQuorum(t)
-		q.MaxSnapshotChunk = 1000
-		if replaced {
-			q.KeepOnlySnapshot(1422)
-			requests := 0
-			q.Lie = func(req kmsg.Request, _ kmsg.Response) {
-				if _, ok := req.(*kmsg.FetchSnapshotRequest); ok {
-					requests++
-					if requests == 5 {
-						q.KeepOnlySnapshot(1767)
-					}
-				}
-			}
-		}
-
-		log, err := openView(t, 0, servers...)
-		if err != nil {
-			t.Fatal(err)
-		}
+	olderEnd := snapshotEnds[2]
+	newestEnd := snapshotEnds[len(snapshotEnds)-1]
+	load := func(servers []string) *image.Image {
+		t.Helper()
+		log, err := openView(t, remote.DefaultTimeout, servers...)
+		must(t, err)
 		state, err := image.Load(log, image.End, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		return state
+	}
 
-		got := fmt.Sprint(state.Topics.Len(), state.Provenance)
-		if want == "" {
-			want = got
-		}
-		if got != want || state.Provenance.Offset < 1767 {
-			t.Errorf("replaced=%t: got %s, want %s at offset 1767 or later", replaced, got, want)
-		}
+	stable, _, stableServers := newQuorum(t)
+	stable.MaxSnapshotChunk = smallSnapshotChunk
+	want := load(stableServers)
+	if want.Provenance.Offset < newestEnd {
+		t.Errorf("the image ends at offset %d, want at least %d", want.Provenance.Offset, newestEnd)
+	}
+
+	changing, _, changingServers := newQuorum(t)
+	replaceSnapshots(changing, []int64{olderEnd, newestEnd})
+	got := load(changingServers)
+	if got.Provenance != want.Provenance {
+		t.Errorf("with a replaced snapshot, Provenance = %v, want %v", got.Provenance, want.Provenance)
+	}
+	if got.Topics.Len() != want.Topics.Len() {
+		t.Errorf("with a replaced snapshot, got %d topics, want %d", got.Topics.Len(), want.Topics.Len())
 	}
 }
 
 // If each snapshot is deleted before it has been read, the view gives up and explains why.
 func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	q, _, servers := newQuorum(t)
-	q.MaxSnapshotChunk = 1000
-	requests := 0
-	ends := []int64{1109, 1267, 1422, 1578, 1767} // the end offsets of the snapshots in the corpus
-	q.KeepOnlySnapshot(ends[0])
-	q.Lie = func(req kmsg.Request, _ kmsg.Response) {
-		if _, ok := req.(*kmsg.FetchSnapshotRequest); ok {
-			requests++
-			if requests%5 == 0 {
-				q.KeepOnlySnapshot(ends[min(requests/5, len(ends)-1)])
-			}
-		}
-	}
-	log, err := openView(t, 0, servers...)
+	requests := replaceSnapshots(q, snapshotEnds)
+	log, err := openView(t, remote.DefaultTimeout, servers...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = image.Load(log, image.End, nil)
 	checkError(t, err, "faster than they can be read")
-	if requests > 20 {
-		t.Errorf("got %d FetchSnapshot requests, want at most 20", requests)
+	if got := requests.Load(); got > 20 {
+		t.Errorf("got %d FetchSnapshot requests, want at most 20", got)
 	}
 }
 
-// Damage that follows valid records is not requested again, because the leader would log an error.
-func TestDamagedOnce(t *testing.T) {
+// A corrupt batch that follows valid ones is not requested again, because the leader would log
+// an error.
+func TestCorruptBatchIsNotRequestedAgain(t *testing.T) {
+	const corruptOffset = 1770 // shortly after the newest snapshot
 	q, _, servers := newQuorum(t)
-	requests := 0
+	corrupt := simulate.Lies(corruptOffset)["512 bytes are zero"]
+	var requests atomic.Int64
 	q.Lie = func(req kmsg.Request, resp kmsg.Response) {
-		if fetch, ok := req.(*kmsg.FetchRequest); ok && fetch.Topics[0].Partitions[0].FetchOffset == 1770 {
-			requests++
+		if fetch, ok := req.(*kmsg.FetchRequest); ok && fetch.Topics[0].Partitions[0].FetchOffset == corruptOffset {
+			requests.Add(1)
 		}
-		simulate.Lies(1770)["512 bytes are zero"](req, resp)
+		corrupt(req, resp)
 	}
-	log, err := openView(t, 0, servers...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	log, err := openView(t, remote.DefaultTimeout, servers...)
+	must(t, err)
+
 	for range 2 {
-		_, err = image.Load(log, image.End, nil)
-		if !errors.Is(err, remote.ErrDamaged) || !strings.Contains(err.Error(), "at offset 1770") || requests > 0 {
-			t.Errorf("got %v after %d requests for offset 1770, want ErrDamaged there and no request", err, requests)
+		_, err := image.Load(log, image.End, nil)
+		if !errors.Is(err, remote.ErrDamaged) {
+			t.Errorf("Load error = %v, want ErrDamaged", err)
 		}
+		checkError(t, err, fmt.Sprintf("at offset %d", corruptOffset))
+	}
+	if got := requests.Load(); got > 0 {
+		t.Errorf("got %d requests for offset %d, want none", got, corruptOffset)
 	}
 }
 
 // A response may take longer than the timeout as long as it makes progress.
 func TestSlowConnection(t *testing.T) {
+	const singleSegment = 1 << 40 // larger than any log
 	dir := t.TempDir()
-	must(t, simulate.Write(dir, simulate.Options{Size: 1 << 20, SegmentSize: 1 << 40, Seed: 3}))
+	must(t, simulate.Write(dir, simulate.Options{Size: mib, SegmentSize: singleSegment, Seed: 3}))
 	q, err := simulate.NewQuorum(os.DirFS(dir), metalog.PartitionDir)
 	must(t, err)
 	q.Leader = 1
-	log, err := openView(
-		t,
-		400*time.Millisecond,
-		serve(t, func(l net.Listener) { q.ServeController(1, slowListener{l}) }),
-	)
+	server := serve(t, func(l net.Listener) { q.ServeController(1, slowListener{l}) })
+	const timeout = 400 * time.Millisecond
+	log, err := openView(t, timeout, server)
 	must(t, err)
+
 	start := time.Now()
-	if n := len(readAllBatches(t, log)); n < 1<<20 || time.Since(start) < time.Second {
-		t.Errorf("read %d bytes in %v, want at least 1 MiB in at least 1s", n, time.Since(start))
+	if got := len(readAllBatches(t, log)); got < mib {
+		t.Errorf("read %d bytes, want at least 1 MiB", got)
+	}
+	if elapsed := time.Since(start); elapsed < time.Second {
+		t.Errorf("reading took %v, want at least 1s so that it exceeds the timeout", elapsed)
 	}
 }
 
@@ -307,7 +361,7 @@ func (l slowListener) Accept() (net.Conn, error) {
 }
 
 func (c slowConn) Write(b []byte) (n int, err error) {
-	for part := range slices.Chunk(b, 64<<10) {
+	for part := range slices.Chunk(b, 64*kib) {
 		if n > 0 {
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -325,16 +379,19 @@ func TestNoLeader(t *testing.T) {
 	q.Leader = -1
 	_, err := openView(t, time.Second, servers...)
 	checkError(t, err, "have no leader")
+}
 
-	if _, err := openView(t, 0, serve(t, controller.Serve)); err == nil || errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("server without Fetch support: got %v, want an error other than ErrNotExist", err)
+func TestServerWithoutFetchSupport(t *testing.T) {
+	_, err := openView(t, remote.DefaultTimeout, serve(t, controller.Serve))
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("OpenView error = %v, want an error other than ErrNotExist", err)
 	}
 }
 
 // If all servers fail, the error is about the first one, even if another fails sooner.
 func TestErrorNamesFirstServer(t *testing.T) {
 	silent := serve(t, eachConn(func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }))
-	closed := serve(t, func(l net.Listener) { _ = l.Close() })
+	closed := closedAddress(t)
 	_, err := openView(t, 200*time.Millisecond, silent, closed)
 	if err == nil || !strings.HasPrefix(err.Error(), silent) {
 		t.Errorf("got error %v, want one that starts with %s", err, silent)
