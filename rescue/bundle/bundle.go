@@ -2,7 +2,6 @@ package bundle
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 )
 
 const (
+	// fileMode is the mode of every file in a bundle.
 	fileMode = 0o644
 
 	// Top-level folders that do not belong to a node.
@@ -32,12 +32,12 @@ const (
 // Options specify the contents of a bundle.
 type Options struct {
 	Logs    []*metalog.Log // one metadata log per node
-	Configs []Config
+	Configs []Config       // the configuration files of the nodes
 
 	// KeepUnknownConfigs keeps the values of keys that no Kafka version defines, unless
 	// they look like secrets.
 	KeepUnknownConfigs bool
-	// AcceptHits writes the bundle even if the final scan finds a secret.
+	// AcceptHits writes the bundle even if [Bundle.Write] finds a leftover secret.
 	AcceptHits bool
 
 	Tool    string    // name and version of the program, for the manifest
@@ -52,7 +52,7 @@ type Bundle struct {
 
 	opts      Options
 	redactor  redactor
-	scanner   *scanner
+	scanner   *scanner        // searches for the secrets that redactor removed
 	usedNames map[string]bool // names of folders and configuration files
 	spool     *source.Spool   // redacted segments and snapshots, concatenated
 }
@@ -79,18 +79,24 @@ func New(opts Options) (*Bundle, error) {
 
 	// All secrets are known only after every file has been read.
 	b.scanner = b.redactor.secrets.newScanner()
-	b.Summary.Scan = ScanReport{
-		Secrets:   len(b.redactor.secrets.origins),
-		Forms:     b.scanner.patternCount,
-		MinLength: minSecretLength,
-		TooShort:  append([]string{}, b.scanner.tooShort...), // never null in JSON
-		TooCommon: append([]string{}, b.scanner.tooCommon...),
-		Hits:      []*Hit{},
-	}
+	b.Summary.Scan = newScanReport(b.scanner, len(b.redactor.secrets.origins))
 
 	readme := archive.File{Name: readmeName, Mode: fileMode, Content: source.Bytes(b.Summary.readme(), opts.Created)}
 	b.Files = slices.Insert(b.Files, 0, readme)
 	return b, nil
+}
+
+// newScanReport returns the report of a scan for secretCount secrets that has not run yet.
+// Its lists are never nil, so that they are not null in JSON.
+func newScanReport(sc *scanner, secretCount int) ScanReport {
+	return ScanReport{
+		Secrets:   secretCount,
+		Forms:     sc.patternCount,
+		MinLength: minSecretLength,
+		TooShort:  append([]string{}, sc.tooShort...),
+		TooCommon: append([]string{}, sc.tooCommon...),
+		Hits:      []*Hit{},
+	}
 }
 
 // Close removes the bundle's temporary file.
@@ -98,6 +104,7 @@ func (b *Bundle) Close() error {
 	return b.spool.Close()
 }
 
+// addInputs redacts and adds the logs and configuration files in b.opts.
 func (b *Bundle) addInputs() error {
 	for _, log := range b.opts.Logs {
 		if err := b.addNode(log); err != nil {
@@ -122,9 +129,10 @@ func (b *Bundle) AddReport(name string, data []byte) {
 	b.addFile(path.Join(reportsFolder, name), source.Bytes(data, b.opts.Created))
 }
 
-// newFileReport adds an empty report for a file to the summary. unit is "record" or "line".
-func (b *Bundle) newFileReport(name, sourcePath, unit string) *FileReport {
-	report := &FileReport{File: name, Source: sourcePath, CutAt: -1, unit: unit}
+// addFileReport adds an empty report for a file to the summary and returns it. The report
+// counts redactions in the given unit, which is "record" or "line".
+func (b *Bundle) addFileReport(name, sourcePath, unit string) *FileReport {
+	report := &FileReport{File: name, Source: sourcePath, CutAt: notTruncated, unit: unit}
 	b.Summary.Files = append(b.Summary.Files, report)
 	return report
 }
@@ -145,9 +153,7 @@ func (b *Bundle) reserveName(stem, ext string) string {
 // that wraps a *[Hit], unless Options.AcceptHits is set.
 func (b *Bundle) Write(w io.Writer) (archive.Manifest, error) {
 	for _, file := range b.Files {
-		contentErr := b.scan(file.Name, file.Reader())
-		nameErr := b.scan("the name of a file", strings.NewReader(file.Name))
-		if err := cmp.Or(contentErr, nameErr); err != nil {
+		if err := b.scanFile(file); err != nil {
 			return archive.Manifest{}, err
 		}
 	}
@@ -160,14 +166,26 @@ func (b *Bundle) Write(w io.Writer) (archive.Manifest, error) {
 	return archive.Write(w, archive.Bundle, b.opts.Tool, b.opts.Created, b.Files, &b.Summary)
 }
 
-// scan searches r for secrets and adds the matches to the summary under the name file. It
-// returns the bundle's first hit as an error unless hits are accepted, or else a read error.
-func (b *Bundle) scan(file string, r io.Reader) error {
+// scanFile scans the content and the name of file. The name is scanned even after an error,
+// so that the summary lists the matches in both.
+func (b *Bundle) scanFile(file archive.File) error {
+	contentErr := b.scan(file.Name, file.Reader())
+	nameErr := b.scan("the name of a file", strings.NewReader(file.Name))
+	if contentErr != nil {
+		return contentErr
+	}
+	return nameErr
+}
+
+// scan searches r for secrets and adds the matches to the summary under fileName. Unless
+// Options.AcceptHits is set, it fails if the summary has a match. That error takes
+// precedence over a read error.
+func (b *Bundle) scan(fileName string, r io.Reader) error {
 	report := &b.Summary.Scan
 	size, err := b.scanner.search(r, func(position int64, origin string) {
 		report.HitCount++
 		if len(report.Hits) < maxReportedHits {
-			report.Hits = append(report.Hits, &Hit{File: file, Position: position, Secret: origin})
+			report.Hits = append(report.Hits, &Hit{File: fileName, Position: position, Secret: origin})
 		}
 	})
 	report.Bytes += size

@@ -34,22 +34,23 @@ const (
 	bundledSegment = "node-7/__cluster_metadata-0/" + segment
 )
 
+// created is the creation time of the test bundles.
 var created = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
 // findLogs returns the metadata logs below the given directories.
 func findLogs(t *testing.T, fsys fstest.MapFS, dirs ...string) []*metalog.Log {
 	t.Helper()
-	var list []*metalog.Log
+	var logs []*metalog.Log
 	for _, dir := range dirs {
 		found, err := metalog.Find(fsys, dir, dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, at := range found {
-			list = append(list, at.Log)
+		for _, location := range found {
+			logs = append(logs, location.Log)
 		}
 	}
-	return list
+	return logs
 }
 
 func testOptions(logs []*metalog.Log, configs ...Config) Options {
@@ -175,17 +176,17 @@ func TestFSMatchesWrittenFiles(t *testing.T) {
 func secretsOf(t *testing.T, fsys fstest.MapFS, dir string) []string {
 	t.Helper()
 	var found []string
-	for _, n := range findLogs(t, fsys, dir) {
-		for r, err := range n.Records(metalog.Until(metalog.End)) {
+	for _, log := range findLogs(t, fsys, dir) {
+		for r, err := range log.Records(metalog.Until(metalog.End)) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			switch x := r.Record.(type) {
+			switch body := r.Record.(type) {
 			case *metadata.UserScramCredentialRecord:
-				found = append(found, string(x.Salt), string(x.StoredKey), string(x.ServerKey))
+				found = append(found, string(body.Salt), string(body.StoredKey), string(body.ServerKey))
 			case *metadata.ConfigRecord:
-				if strings.Contains(x.Name, "password") {
-					found = append(found, strings.Clone(x.Value.String))
+				if strings.Contains(body.Name, "password") {
+					found = append(found, strings.Clone(body.Value.String))
 				}
 			}
 		}
@@ -322,21 +323,32 @@ func TestWriteIgnoresChangesAfterNew(t *testing.T) {
 	}
 }
 
-// An incomplete last batch is dropped if the node may be running, and otherwise overwritten.
-func TestIncompleteLastBatch(t *testing.T) {
-	fsys := newNodeFS(topicRecord("a"))
+// newTruncatedNodeFS is like newNodeFS, but the segment ends in an incomplete batch with
+// the password "Zq7-4711". It also returns the byte position of that batch.
+func newTruncatedNodeFS() (fsys fstest.MapFS, position int) {
+	fsys = newNodeFS(topicRecord("a"))
 	complete := fsys[sourceSegment].Data
 	next := record.AppendBatch(nil, record.NewBatch(2, 1, 0), []record.Record{{Value: passwordRecord("Zq7-4711")}})
 	fsys[sourceSegment] = &fstest.MapFile{Data: slices.Concat(complete, next[:len(next)-3])}
+	return fsys, len(complete)
+}
+
+// A node that has a quorum-state file may be running, and may still be writing the batch.
+func TestIncompleteLastBatchIsDroppedIfNodeMayBeRunning(t *testing.T) {
+	fsys, position := newTruncatedNodeFS()
 
 	b := newBundle(t, testOptions(findLogs(t, fsys, "n")))
 	if got := writeAndUnpack(t, b)[bundledSegment]; bytes.Contains(got, []byte(Marker)) {
 		t.Errorf("segment = %q, want the last batch dropped", got)
 	}
-	checkSummaryContains(t, b, fmt.Sprintf("truncated at byte %d, where an incomplete batch began", len(complete)))
+	checkSummaryContains(t, b, fmt.Sprintf("truncated at byte %d, where an incomplete batch began", position))
+}
 
+func TestIncompleteLastBatchIsOverwrittenWithoutQuorumState(t *testing.T) {
+	fsys, position := newTruncatedNodeFS()
 	delete(fsys, partitionDir+"quorum-state")
-	b = newBundle(t, testOptions(findLogs(t, fsys, "n")))
+
+	b := newBundle(t, testOptions(findLogs(t, fsys, "n")))
 	got := writeAndUnpack(t, b)[bundledSegment]
 	if !bytes.Contains(got, []byte(Marker)) {
 		t.Errorf("segment = %q, want the last batch overwritten with %q", got, Marker)
@@ -344,16 +356,20 @@ func TestIncompleteLastBatch(t *testing.T) {
 	if bytes.Contains(got, []byte("4711")) {
 		t.Errorf("segment = %q, want no part of the password", got)
 	}
-	checkSummaryContains(t, b, fmt.Sprintf("corrupt bytes at byte %d (truncated)", len(complete)))
+	checkSummaryContains(t, b, fmt.Sprintf("corrupt bytes at byte %d (truncated)", position))
 }
 
 func TestNodeFolderNames(t *testing.T) {
 	fsys := fstest.MapFS{}
+
+	// Two directories have the same node ID.
 	for _, dir := range []string{"a", "b"} {
 		for name, file := range newNodeFS(topicRecord("a")) {
 			fsys[dir+strings.TrimPrefix(name, "n")] = file
 		}
 	}
+
+	// The others have no node ID. One name is not portable, and "config" is reserved.
 	for _, name := range []string{"x y/__cluster_metadata-0/", "config/__cluster_metadata-0/", "formatted/"} {
 		fsys[name+"bootstrap.checkpoint"] = &fstest.MapFile{}
 		fsys[name+segment] = fsys["a/__cluster_metadata-0/"+segment]
@@ -419,8 +435,12 @@ func TestUnknownMetaPropertiesLinesAreOverwritten(t *testing.T) {
 	if got := string(writeAndUnpack(t, b)["n/meta.properties"]); got != want {
 		t.Errorf("meta.properties = %q, want %q", got, want)
 	}
-	i := slices.IndexFunc(b.Summary.Files, func(f *FileReport) bool { return f.File == "n/meta.properties" })
-	got := b.Summary.Files[i].Overwritten
+
+	report, ok := sliceutil.Find(b.Summary.Files, func(f *FileReport) bool { return f.File == "n/meta.properties" })
+	if !ok {
+		t.Fatal("the summary has no report for n/meta.properties")
+	}
+	got := report.Overwritten
 	if len(got) != 2 {
 		t.Fatalf("Overwritten = %+v, want 2 regions", got)
 	}
@@ -451,14 +471,14 @@ func TestOmittedAndUnreadableFiles(t *testing.T) {
 }
 
 func TestNewRejectsFilesThatAreNotConfigs(t *testing.T) {
-	refused := map[string]string{
+	textByName := map[string]string{
 		"a key":      "-----BEGIN PRIVATE KEY-----\n",
 		"a keystore": "\xfe\xed\x00\x02",
 		"JAAS": "KafkaServer {\n  org.apache.kafka.common.security.plain.PlainLoginModule required\n" +
 			"  user_alice=\"pw\";\n};\n",
-		"an escape": "node.id=\\u12\n",
+		"a malformed escape": "node.id=\\u12\n",
 	}
-	for name, text := range refused {
+	for name, text := range textByName {
 		t.Run(name, func(t *testing.T) {
 			_, err := New(testOptions(nil, Config{Source: "x", Data: []byte(text)}))
 			if err == nil {
@@ -489,16 +509,18 @@ func TestConfigFileNamesAndSummary(t *testing.T) {
 
 func TestWriteIsDeterministic(t *testing.T) {
 	fsys := corpus.Load(t, "../../testdata/corpus", "quorum-3c2b")
-	var first []byte
-	for range 2 {
+	write := func() []byte {
 		b := newBundle(t, testOptions(findLogs(t, fsys, "quorum-3c2b/4.3.1")))
 		var out bytes.Buffer
 		if _, err := b.Write(&out); err != nil {
 			t.Fatal(err)
 		}
-		if first != nil && !bytes.Equal(first, out.Bytes()) {
-			t.Errorf("bundles of the same input differ (%d and %d bytes), want identical bytes", len(first), out.Len())
-		}
-		first = out.Bytes()
+		return out.Bytes()
+	}
+
+	first := write()
+	second := write()
+	if !bytes.Equal(first, second) {
+		t.Errorf("bundles of the same input differ (%d and %d bytes), want identical bytes", len(first), len(second))
 	}
 }

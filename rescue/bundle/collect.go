@@ -1,8 +1,6 @@
 package bundle
 
 import (
-	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,9 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/source"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -24,24 +20,18 @@ import (
 // addNode adds the metadata files of one node in a new folder.
 func (b *Bundle) addNode(log *metalog.Log) error {
 	logDir := log.LogDir()
-	report := NodeReport{Source: log.Path(""), StartOffset: -1, EndOffset: -1, LastEpoch: -1}
 
-	// Without a valid meta.properties, the folder is named after the log directory.
+	// The file is optional: a node without a readable meta.properties is still bundled.
 	metaProperties, _ := logDir.ReadFile(metaprops.Name)
-	properties, err := metaprops.Parse(metaProperties)
-	if err == nil && metaProperties != nil {
-		report.ClusterID = properties.ClusterID
-		report.DirectoryID = properties.Directory()
-		if !properties.NoNodeID {
-			report.NodeID = &properties.NodeID
-		}
-	}
+	report := newNodeReport(log, metaProperties)
 	report.Folder = b.reserveName(folderName(&report), "")
 
 	c := &nodeCollector{bundle: b, log: log, report: &report, partitionFolder: report.Folder}
-	if logDir.Nested || len(log.Segments)+len(log.Snapshots) > 0 {
+	hasLogFiles := len(log.Segments) > 0 || len(log.Snapshots) > 0
+	if logDir.Nested || hasLogFiles {
 		c.partitionFolder = path.Join(report.Folder, metalog.PartitionDir)
 	}
+
 	if metaProperties != nil {
 		name := path.Join(report.Folder, metaprops.Name)
 		c.addSmallFile(name, logDir.FileName(metaprops.Name), metaProperties, metalog.MetaProperties)
@@ -57,20 +47,42 @@ func (b *Bundle) addNode(log *metalog.Log) error {
 	return nil
 }
 
+// newNodeReport returns the report for a log whose files have not been added yet. It has
+// the node's IDs only if metaProperties is a valid meta.properties file.
+func newNodeReport(log *metalog.Log, metaProperties []byte) NodeReport {
+	report := NodeReport{Source: log.Path(""), StartOffset: noOffset, EndOffset: noOffset, LastEpoch: noEpoch}
+	properties, err := metaprops.Parse(metaProperties)
+	if metaProperties == nil || err != nil {
+		return report
+	}
+
+	report.ClusterID = properties.ClusterID
+	report.DirectoryID = properties.Directory()
+	if !properties.NoNodeID {
+		report.NodeID = &properties.NodeID
+	}
+	return report
+}
+
 // folderName returns "node-ID", or a portable form of the directory's name if the node's
 // ID is unknown.
 func folderName(n *NodeReport) string {
 	if n.NodeID != nil {
 		return fmt.Sprintf("node-%d", *n.NodeID)
 	}
-	name := path.Base(strings.TrimSuffix(n.Source, "/"+metalog.PartitionDir))
-	name = strings.Trim(strings.Map(toPortableRune, name), ".")
-	return cmp.Or(name, "node")
+
+	logDir := strings.TrimSuffix(n.Source, "/"+metalog.PartitionDir)
+	name := strings.Trim(strings.Map(toPortableRune, path.Base(logDir)), ".")
+	if name == "" {
+		return "node"
+	}
+	return name
 }
 
 // toPortableRune replaces characters that are unsafe in file names with an underscore.
 func toPortableRune(r rune) rune {
-	if r > ' ' && r <= '~' && !strings.ContainsRune(`\/:*?"<>|`, r) {
+	isVisibleASCII := r > ' ' && r <= '~'
+	if isVisibleASCII && !strings.ContainsRune(`\/:*?"<>|`, r) {
 		return r
 	}
 	return '_'
@@ -113,7 +125,8 @@ func (c *nodeCollector) addRecordFile(name string, file metalog.Name) error {
 
 	spool := c.bundle.spool
 	start := spool.Size()
-	s := &stream{redactor: &c.bundle.redactor, report: c.bundle.newFileReport(name, f.Path, "record")}
+	report := c.bundle.addFileReport(name, f.Path, "record")
+	s := &stream{redactor: &c.bundle.redactor, report: report}
 	if err := s.copy(f, spool); err != nil {
 		return err
 	}
@@ -122,16 +135,11 @@ func (c *nodeCollector) addRecordFile(name string, file metalog.Name) error {
 	sourceName := file.Base
 	switch file.Kind {
 	case metalog.Segment:
-		if s.firstOffset >= 0 {
-			if c.report.StartOffset < 0 {
-				c.report.StartOffset = s.firstOffset
-			}
-			c.report.EndOffset = s.nextOffset
-			c.report.LastEpoch = s.lastEpoch
-		}
+		c.extendLogRange(s)
 	case metalog.Snapshot:
 		c.report.Snapshots = append(c.report.Snapshots, file.Base)
 	case metalog.Bootstrap:
+		// This file is in the log directory, and not next to the segments.
 		sourceName = c.log.LogDir().FileName(file.Base)
 	}
 
@@ -143,6 +151,19 @@ func (c *nodeCollector) addRecordFile(name string, file metalog.Name) error {
 	return nil
 }
 
+// extendLogRange updates the offsets and the epoch in the node's report after s has copied
+// the next segment.
+func (c *nodeCollector) extendLogRange(s *stream) {
+	if s.firstOffset == noOffset {
+		return // The segment has no valid batches.
+	}
+	if c.report.StartOffset == noOffset {
+		c.report.StartOffset = s.firstOffset
+	}
+	c.report.EndOffset = s.nextOffset
+	c.report.LastEpoch = s.lastEpoch
+}
+
 // addOtherFiles adds the small files next to the log, and records the omitted files.
 func (c *nodeCollector) addOtherFiles() error {
 	for _, file := range c.log.Files {
@@ -150,8 +171,8 @@ func (c *nodeCollector) addOtherFiles() error {
 			c.omit(file, reason)
 			continue
 		}
-		if validators[file.Kind] == nil {
-			continue
+		if _, isSmallFile := validators[file.Kind]; !isSmallFile {
+			continue // Files with records are added by addRecordFiles.
 		}
 
 		data, err := c.log.ReadFile(file.Base)
@@ -166,85 +187,25 @@ func (c *nodeCollector) addOtherFiles() error {
 	return nil
 }
 
+// omit records in the summary that file is not in the bundle.
 func (c *nodeCollector) omit(file metalog.Name, reason string) {
 	summary := &c.bundle.Summary
 	summary.LeftOut = append(summary.LeftOut, LeftOut{File: c.log.Path(file.Base), Why: reason})
 }
 
-// omissionReason completes "files omitted because", or returns "" if the file is included.
+// omissionReason returns the [LeftOut.Why] for a file, or "" if the file is included.
 func omissionReason(n metalog.Name) string {
 	switch {
 	case n.Deleted:
 		return "they are marked for deletion"
 	case n.Partial:
 		return "they are incomplete"
-	case n.Kind == metalog.OffsetIndex, n.Kind == metalog.TimeIndex:
+	case n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex:
 		return "redaction invalidates indexes (Kafka rebuilds them)"
 	case n.Kind == metalog.Other:
 		return "they are not part of the metadata"
 	}
 	return ""
-}
-
-// validators check the formats of small files. These formats have no field for a secret,
-// but a file that does not conform could contain anything.
-var validators = map[metalog.Kind]func([]byte) error{
-	metalog.QuorumState: validateQuorumState,
-	metalog.EpochCheckpoint: func(data []byte) error {
-		_, err := metalog.ParseEpochs(data)
-		return err
-	},
-	metalog.PartitionMetadata: func(data []byte) error {
-		_, err := metalog.ParsePartitionMetadata(data)
-		return err
-	},
-	metalog.ProducerState: func(data []byte) error {
-		_, err := metalog.ParseProducerState(data)
-		return err
-	},
-}
-
-// validateQuorumState returns an error unless data is a quorum-state file exactly as Kafka
-// writes it, without unknown fields.
-func validateQuorumState(data []byte) error {
-	state, err := metalog.ParseQuorum(data)
-	if err != nil {
-		return err
-	}
-	if !bytes.Equal(state.Marshal(), data) {
-		return errors.New("the file contains unrecognized data")
-	}
-	return nil
-}
-
-// metaPropertiesLine matches the lines that Kafka writes to meta.properties.
-var metaPropertiesLine = text.LazyRegexp(`^(?:#?` + // an empty line or comment
-	`|#[A-Z][a-z]{2} [A-Z][a-z]{2} \d\d [\d:]{8} \S{1,9} \d{4}` + // the timestamp comment
-	`|\s*(?:version|cluster\.id|node\.id|broker\.id|directory\.id)\s*[=:].{0,64})$`)
-
-// addSmallFile adds data to the bundle as name, and overwrites unrecognized content.
-// sourceName is the file's path relative to the metadata log.
-func (c *nodeCollector) addSmallFile(name, sourceName string, data []byte, kind metalog.Kind) {
-	report := c.bundle.newFileReport(name, c.log.Path(sourceName), "line")
-	redacted := bytes.Clone(data)
-	overwrite := func(region []byte, position int) {
-		if fillWithMarker(region) > 0 {
-			report.addOverwritten("unreadable", int64(position), int64(len(region)))
-		}
-	}
-
-	if kind == metalog.MetaProperties {
-		position := 0
-		for _, line := range java.Lines(redacted) {
-			if !metaPropertiesLine().Match(line.Text) {
-				overwrite(line.Text, position)
-			}
-			position += len(line.Text) + len(line.End)
-		}
-	} else if validators[kind](data) != nil {
-		overwrite(redacted, 0)
-	}
-	c.bundle.addFile(name, source.Bytes(redacted, c.modTime(sourceName)))
 }
 
 // modTime returns a file's modification time, or the bundle's creation time if it is unknown.

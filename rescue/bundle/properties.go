@@ -38,27 +38,32 @@ func (b *Bundle) addConfig(c Config) error {
 			"%s: %w", c.Source, err)
 	}
 
-	name := path.Join(folder, path.Base(strings.ReplaceAll(c.Source, `\`, "/")))
-	ext := path.Ext(name)
-	name = b.reserveName(strings.TrimSuffix(name, ext), ext)
+	slashedSource := strings.ReplaceAll(c.Source, `\`, "/") // may be a Windows path
+	preferredName := path.Join(folder, path.Base(slashedSource))
+	ext := path.Ext(preferredName)
+	name := b.reserveName(strings.TrimSuffix(preferredName, ext), ext)
 
 	masked, secretLines, err := b.redactor.maskProperties(c.Data, name)
 	if err != nil {
 		return err
 	}
-	b.newFileReport(name, c.Source, "line").Secrets = secretLines
+	report := b.addFileReport(name, c.Source, "line")
+	report.Secrets = secretLines
 	b.addFile(name, source.Bytes(masked, b.opts.Created))
 	return nil
 }
 
-// yamlSyntax matches a YAML document marker, list item or nested block.
+// yamlSyntax matches a YAML document marker ("---"), a list item ("- name"), or a key
+// without a value ("services:" or "data: |") that is followed by an indented line.
 var yamlSyntax = text.LazyRegexp(`(?m)^---\s*$|^[ \t]*- |^[ \t]*[\w.\-]+:[ \t]*[|>]?[+\-]?\r?\n[ \t]+[^\s#!]`)
 
 // folderForConfig returns the folder in the bundle for a configuration file, based on the
 // node ID that it sets. It returns an error if data is not a Kafka configuration, because
 // the secrets in other files cannot be identified.
 func folderForConfig(data []byte) (string, error) {
-	if bytes.IndexByte(data, 0) >= 0 || bytes.HasPrefix(bytes.TrimSpace(data), []byte("-----BEGIN")) {
+	isBinary := bytes.IndexByte(data, 0) >= 0
+	isPEM := bytes.HasPrefix(bytes.TrimSpace(data), []byte("-----BEGIN"))
+	if isBinary || isPEM {
 		return "", errors.New("not a properties file; keys and keystores cannot be included in a bundle")
 	}
 	if yamlSyntax().Match(data) {
@@ -69,26 +74,39 @@ func folderForConfig(data []byte) (string, error) {
 		return "", err
 	}
 
-	folder := configFolder
-	hasKafkaKey := false
-	for _, entry := range entries {
-		key := toConfigKey(entry.Key)
-		if _, isKafkaKey := release.ConfigKeyReleases(key); isKafkaKey {
-			hasKafkaKey = true
-		}
-
-		// node.id takes precedence over broker.id.
-		if key == "node.id" || (key == "broker.id" && folder == configFolder) {
-			id, err := strconv.ParseInt(strings.TrimSpace(entry.Value), 10, 32)
-			if err == nil && id >= 0 {
-				folder = fmt.Sprintf("node-%d/config", id)
-			}
-		}
-	}
-	if !hasKafkaKey {
+	if !slices.ContainsFunc(entries, isKafkaSetting) {
 		return "", errors.New("the file contains no Kafka settings, so kraftctl cannot identify the secrets in it")
 	}
-	return folder, nil
+
+	if id, ok := configuredNodeID(entries); ok {
+		return fmt.Sprintf("node-%d/config", id), nil
+	}
+	return configFolder, nil
+}
+
+// isKafkaSetting reports whether any Kafka version defines the key of entry.
+func isKafkaSetting(entry java.Entry) bool {
+	_, ok := release.ConfigKeyReleases(toConfigKey(entry.Key))
+	return ok
+}
+
+// configuredNodeID returns the last valid node.id in entries, or else the first valid
+// broker.id. It reports whether there is one.
+func configuredNodeID(entries []java.Entry) (id int64, found bool) {
+	for _, entry := range entries {
+		key := toConfigKey(entry.Key)
+		isFallback := key == "broker.id" && !found
+		if key != "node.id" && !isFallback {
+			continue
+		}
+
+		value, err := strconv.ParseInt(strings.TrimSpace(entry.Value), 10, 32)
+		if err == nil && value >= 0 {
+			id = value
+			found = true
+		}
+	}
+	return id, found
 }
 
 // maskProperties replaces the secret values in a properties file and removes the text of
@@ -101,11 +119,13 @@ func (r *redactor) maskProperties(data []byte, fileName string) (masked []byte, 
 	}
 	lines := java.Lines(data)
 
-	// A secret that spans lines without a backslash is parsed as additional keys.
-	isFragment := config.SecretFragments(data) // by line number
+	// If a secret spans lines without a backslash, its later lines are parsed as keys.
+	// These lines are called fragments.
+	isFragment := config.SecretFragments(data) // by 1-based line number
 
 	for _, entry := range entries {
-		if !r.isSensitiveKey(toConfigKey(entry.Key)) && !containsSecret(entry.Value) {
+		isSecret := r.isSensitiveKey(toConfigKey(entry.Key)) || containsSecret(entry.Value)
+		if !isSecret {
 			continue
 		}
 		lineCount := r.maskEntry(lines, entry, fileName)
@@ -140,30 +160,26 @@ func maskFragment(line java.Line) []byte {
 	return masked
 }
 
-// maskEntry replaces the value of entry in lines, and saves the value for the final scan.
-// It returns the number of lines that it changed.
+// maskEntry replaces the value of entry in lines, and adds the value to r.secrets. It
+// returns the number of lines that it changed.
 func (r *redactor) maskEntry(lines []java.Line, entry java.Entry, fileName string) int {
 	masked := maskValue(entry.Value)
 	if masked == entry.Value {
 		return 0
 	}
 
-	first := entry.ValuePos.Line - 1
-	last := entry.KeyPos.Line - 1
-	for lines[last].Continues && last+1 < len(lines) {
-		last++
-	}
-	firstLine := lines[first].Text
+	valueLines := linesOfValue(lines, entry)
+	firstLine := valueLines[0].Text
 	valueStart := columnOffset(firstLine, entry.ValuePos.Column)
 
 	key := toConfigKey(entry.Key)
-	origin := fmt.Sprintf("%s on line %d of %s", entry.Key, first+1, fileName)
+	origin := fmt.Sprintf("%s on line %d of %s", entry.Key, entry.ValuePos.Line, fileName)
 	if isCertainlySecret(key, entry.Value) {
 		r.secrets.addWithEmbedded(entry.Value, origin)
 	}
 	// The raw value differs if it has escapes or UTF-8, which Java decodes as Latin-1.
 	raw := string(firstLine[valueStart:])
-	if first == last && isCertainlySecret(key, raw) {
+	if len(valueLines) == 1 && isCertainlySecret(key, raw) {
 		r.secrets.addWithEmbedded(raw, origin)
 	}
 
@@ -171,20 +187,38 @@ func (r *redactor) maskEntry(lines []java.Line, entry java.Entry, fileName strin
 	if strings.ContainsFunc(masked, needsEscaping) {
 		masked = java.EscapeValue(masked, java.ToStream)
 	}
-
-	content := slices.Concat(firstLine[:valueStart], []byte(masked))
-	for i := first; i <= last; i++ {
-		if i < last {
-			content = append(content, '\\')
-		}
-		lines[i].Text = content
-
-		// An empty line between a CR and an LF would turn them into one line ending.
-		content = []byte{' '}
-	}
-	return last - first + 1
+	replaceLines(valueLines, slices.Concat(firstLine[:valueStart], []byte(masked)))
+	return len(valueLines)
 }
 
+// linesOfValue returns the subslice of lines that contains the value of entry.
+func linesOfValue(lines []java.Line, entry java.Entry) []java.Line {
+	// Line numbers start at 1.
+	first := entry.ValuePos.Line - 1
+	last := entry.KeyPos.Line - 1
+	for lines[last].Continues && last+1 < len(lines) {
+		last++
+	}
+	return lines[first : last+1]
+}
+
+// replaceLines sets the first of lines to content and blanks the others. The lines remain
+// joined by backslashes, so that they still form one entry.
+func replaceLines(lines []java.Line, content []byte) {
+	for i := range lines {
+		if i == 0 {
+			lines[i].Text = content
+		} else {
+			// An empty line between a CR and an LF would turn them into one line ending.
+			lines[i].Text = []byte{' '}
+		}
+		if i < len(lines)-1 {
+			lines[i].Text = append(lines[i].Text, '\\')
+		}
+	}
+}
+
+// needsEscaping reports whether r is a backslash or is not printable ASCII.
 func needsEscaping(r rune) bool {
 	return r < ' ' || r > '~' || r == '\\'
 }
@@ -192,17 +226,17 @@ func needsEscaping(r rune) bool {
 // toConfigKey converts an environment variable of a Kafka container to its configuration key
 // (KIP-975), such as KAFKA_SSL_KEY_PASSWORD to ssl.key.password. Other names are unchanged.
 func toConfigKey(name string) string {
-	rest, ok := strings.CutPrefix(name, "KAFKA_")
+	variable, ok := strings.CutPrefix(name, "KAFKA_")
 	if !ok {
 		return name
 	}
-	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(rest))
+	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(variable))
 }
 
 // columnOffset converts a 1-based column, counted in characters, to a byte offset in line.
 func columnOffset(line []byte, column int) int {
 	offset := 0
-	for ; column > 1 && offset < len(line); column-- {
+	for current := 1; current < column && offset < len(line); current++ {
 		_, size := utf8.DecodeRune(line[offset:])
 		offset += size
 	}

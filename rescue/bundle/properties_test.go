@@ -45,7 +45,7 @@ func TestMaskProperties(t *testing.T) {
 			want: "listener.name.a.plain.sasl.jaas.config=(redacted)",
 		},
 		{
-			name: "twice",
+			name: "duplicate key",
 			in:   "ssl.key.password=a\nssl.key.password=b\n",
 			want: "ssl.key.password=(redacted)\nssl.key.password=(redacted)\n",
 		},
@@ -56,23 +56,27 @@ func TestMaskProperties(t *testing.T) {
 			want: "ssl.key.password=${file:/etc/pw:key}\n",
 		},
 		{
-			name: "reference within",
+			name: "reference inside a value",
 			in:   "sasl.jaas.config=L required password=\"${env:PW}\";\n",
 			want: "sasl.jaas.config=(redacted)${env:PW}(redacted)\n",
 		},
-		{name: "no reference", in: "ssl.key.password=${PW:-hunter2}\n", want: "ssl.key.password=(redacted)\n"},
+		{
+			name: "shell default is not a reference",
+			in:   "ssl.key.password=${PW:-hunter2}\n",
+			want: "ssl.key.password=(redacted)\n",
+		},
 		{
 			name: "continued",
 			in:   "sasl.jaas.config=a \\\n  b=\"c\" \\\n  d;\nnode.id=1\n",
 			want: "sasl.jaas.config=(redacted)\\\n \\\n \nnode.id=1\n",
 		},
 		{
-			name: "continued at once",
+			name: "continued before the value",
 			in:   "sasl.jaas.config=\\\n  secret;\nnode.id=1\n",
 			want: "sasl.jaas.config=\\\n  (redacted)\nnode.id=1\n",
 		},
 		{
-			name: "escaped backslash ends",
+			name: "escaped backslash is not a continuation",
 			in:   "ssl.key.password=a\\\\\nnode.id=1\n",
 			want: "ssl.key.password=(redacted)\nnode.id=1\n",
 		},
@@ -81,7 +85,7 @@ func TestMaskProperties(t *testing.T) {
 		{name: "comments", in: "#ssl.key.password=hunter2\n  ! # x \\\n\n#  end;\r\n", want: "#\n!\n\n#\r\n"},
 		{name: "token in a URL", in: "my.url=https://a8d71k@h/1\n", want: "my.url=(redacted)\n"},
 		{name: "user in a URL", in: "broker.rack=ssh://git@h/1\n", want: "broker.rack=ssh://git@h/1\n"},
-		{name: "at in a password", in: "my.url=jdbc:pg://u:p@ss@h/1\n", want: "my.url=(redacted)\n"},
+		{name: "@ in a password", in: "my.url=jdbc:pg://u:p@ss@h/1\n", want: "my.url=(redacted)\n"},
 		{name: "authorization", in: "my.header=Authorization: Bearer a8d71kk2\n", want: "my.header=(redacted)\n"},
 		{name: "web token", in: "my.header=eyJhbGciOiJI.eyJzdWIiOiIx.SflKxw\n", want: "my.header=(redacted)\n"},
 		{name: "access key", in: "my.id=AKIAABCDEFGHIJKLMNOP\n", want: "my.id=(redacted)\n"},
@@ -96,7 +100,7 @@ func TestMaskProperties(t *testing.T) {
 		},
 		{name: "misspelled key", in: "ssl.keystore.pasword=hunter2\n", want: "ssl.keystore.pasword=(redacted)\n"},
 		{
-			name: "variables",
+			name: "environment variables",
 			in: "KAFKA_NODE_ID=1\nKAFKA_SSL_KEY_PASSWORD=hunter2\n" +
 				"KAFKA_SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL=https://h/t\n",
 			want: "KAFKA_NODE_ID=1\nKAFKA_SSL_KEY_PASSWORD=(redacted)\n" +
@@ -115,6 +119,7 @@ func TestMaskProperties(t *testing.T) {
 				t.Errorf("maskProperties(%q) = %q, want %q", test.in, got, test.want)
 			}
 
+			// Masking is idempotent.
 			again, secretLines, _ := mustMask(t, got)
 			if again != got {
 				t.Errorf("maskProperties(%q) = %q, want no change", got, again)
@@ -205,7 +210,7 @@ func TestMaskPropertiesPreservesLayout(t *testing.T) {
 		input := drawProperties(t)
 		before, err := java.ScanProperties([]byte(input))
 		if err != nil {
-			return
+			return // Only valid files can be masked.
 		}
 
 		got, _, _ := mustMask(t, input)
@@ -222,12 +227,14 @@ func TestMaskPropertiesPreservesLayout(t *testing.T) {
 
 		isFragment := config.SecretFragments([]byte(input))
 		for i, entry := range after {
+			// A line that continues a secret without a backslash loses its key too.
 			if isFragment[before[i].KeyPos.Line] {
 				if strings.Contains(entry.Key+entry.Value, "S3cret~") {
 					t.Fatalf("maskProperties(%q) = %q, want no fragment of the secret", input, got)
 				}
 				continue
 			}
+
 			if entry.Key != before[i].Key {
 				t.Fatalf("maskProperties(%q) = %q, want key %q unchanged", input, got, before[i].Key)
 			}
@@ -242,6 +249,8 @@ func TestMaskPropertiesPreservesLayout(t *testing.T) {
 	})
 }
 
+// FuzzMaskProperties checks that masking changes only values, keeps the number of lines,
+// and is idempotent.
 func FuzzMaskProperties(f *testing.F) {
 	f.Add([]byte("ssl.key.password=a\\\n  b\n#password=c\n"))
 	f.Add([]byte("sasl.jaas.config\\\n = x\\\r\n\\\n"))
@@ -251,15 +260,16 @@ func FuzzMaskProperties(f *testing.F) {
 			return
 		}
 
-		// The keys of fragments are masked too, so their entries cannot be compared.
+		// A line that continues a secret without a backslash is masked with its key, so
+		// the entries of such a file cannot be compared.
 		if len(config.SecretFragments(data)) == 0 {
 			entries, _ := java.ScanProperties(data) // maskProperties has parsed data.
 			if err := checkOnlyValuesMasked(entries, masked); err != nil {
 				t.Fatalf("maskProperties(%q) = %q: %v", data, masked, err)
 			}
 		}
-		if bytes.Count(masked, []byte("\n")) != bytes.Count(data, []byte("\n")) {
-			t.Fatalf("maskProperties(%q) = %q, want the same number of lines", data, masked)
+		if want := bytes.Count(data, []byte("\n")); bytes.Count(masked, []byte("\n")) != want {
+			t.Fatalf("maskProperties(%q) = %q, want %d newlines", data, masked, want)
 		}
 
 		again, _, err := new(redactor).maskProperties(masked, "f")

@@ -57,7 +57,7 @@ func (s *Summary) readme() []byte {
 		if node.DirectoryID != "" {
 			fmt.Fprintf(&b, ", directory %s", node.DirectoryID)
 		}
-		if node.EndOffset >= 0 {
+		if node.hasBatches() {
 			fmt.Fprintf(&b, ", offsets %d to %d, epoch %d", node.StartOffset, node.EndOffset-1, node.LastEpoch)
 		}
 		b.WriteByte('\n')

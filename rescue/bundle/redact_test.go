@@ -3,7 +3,6 @@ package bundle
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -15,16 +14,20 @@ func textFields(t reflect.Type, prefix string) []string {
 	var paths []string
 	for field := range t.Fields() {
 		path := prefix + "." + field.Name
+
+		// Unwrap all slices except []byte.
 		elem := field.Type
 		for elem.Kind() == reflect.Slice && elem.Elem().Kind() != reflect.Uint8 {
 			elem = elem.Elem()
 		}
 
+		isBytes := elem.Kind() == reflect.Slice
+		isString := elem.Kind() == reflect.String || elem == reflect.TypeFor[metadata.NullString]()
+
 		switch {
 		case elem == reflect.TypeFor[metadata.Tag]():
 			// Unknown tagged fields are always overwritten.
-		case elem.Kind() == reflect.String, elem.Kind() == reflect.Slice,
-			elem == reflect.TypeFor[metadata.NullString]():
+		case isBytes || isString:
 			paths = append(paths, path)
 		case elem.Kind() == reflect.Struct:
 			paths = append(paths, textFields(elem, path)...)
@@ -40,7 +43,7 @@ func TestEveryTextFieldIsClassified(t *testing.T) {
 	for _, typ := range metadata.Types() {
 		all = append(all, textFields(reflect.TypeOf(typ.New()).Elem(), typ.Name)...)
 		for _, name := range typ.Secrets {
-			classified = append(classified, typ.Name+"."+strings.ToUpper(name[:1])+name[1:])
+			classified = append(classified, typ.Name+"."+goFieldName(name))
 		}
 	}
 	for _, typ := range metadata.ControlTypes() {
@@ -87,7 +90,7 @@ var publicFields = []string{
 	"RemoveUserScramCredentialRecord.Name",
 	"BeginTransactionRecord.Name",
 	"AbortTransactionRecord.Reason",       // a sentence that the controller writes
-	"RemoveDelegationTokenRecord.TokenId", // as above
+	"RemoveDelegationTokenRecord.TokenId", // names the token
 	"RegisterControllerRecord.EndPoints.Name",
 	"RegisterControllerRecord.EndPoints.Host",
 	"RegisterControllerRecord.Features.Name",
@@ -103,66 +106,144 @@ func TestSecretFieldsOfConfigRecord(t *testing.T) {
 		unknownType = 99
 	)
 	tests := []struct {
+		name       string
 		resource   int8
 		key, value string
-		secret     bool // redacted in every bundle
-		unknown    bool // redacted only without Options.KeepUnknownConfigs
+
+		// Whether the value is redacted, without and with Options.KeepUnknownConfigs.
+		wantByDefault       bool
+		wantWithKeepUnknown bool
 	}{
-		{resource: topic, key: "retention.ms", value: "1000"},
-		{resource: broker, key: "ssl.keystore.password", value: "changeit", secret: true},
-		{resource: broker, key: "listener.name.internal.scram-sha-256.sasl.jaas.config", value: "x", secret: true},
-		{resource: broker, key: "my.plugin.api.key", value: "x", secret: true},
-		{resource: broker, key: "opa.bearer", value: "a8d71k", unknown: true},
 		{
-			resource: broker,
-			key:      "my.plugin.url",
-			value:    "https://reporter:hunter2@metrics.example.org/in",
-			secret:   true,
+			name:     "topic setting",
+			resource: topic,
+			key:      "retention.ms",
+			value:    "1000",
 		},
-		{resource: broker, key: "my.plugin.url", value: "https://metrics.example.org/in", unknown: true},
-		{resource: broker, key: "my.plugin.options", value: `user=kafka password="hunter2"`, secret: true},
 		{
-			resource: broker,
-			key:      "my.plugin.options",
-			value:    `user=kafka password="${file:/etc/kafka/secrets:pw}"`,
-			unknown:  true,
+			name:                "password",
+			resource:            broker,
+			key:                 "ssl.keystore.password",
+			value:               "changeit",
+			wantByDefault:       true,
+			wantWithKeepUnknown: true,
 		},
-		{resource: unknownType, key: "mode", value: "fast", secret: true},
+		{
+			name:                "JAAS configuration of a listener",
+			resource:            broker,
+			key:                 "listener.name.internal.scram-sha-256.sasl.jaas.config",
+			value:               "x",
+			wantByDefault:       true,
+			wantWithKeepUnknown: true,
+		},
+		{
+			name:                "unknown key that looks secret",
+			resource:            broker,
+			key:                 "my.plugin.api.key",
+			value:               "x",
+			wantByDefault:       true,
+			wantWithKeepUnknown: true,
+		},
+		{
+			name:          "unknown key",
+			resource:      broker,
+			key:           "opa.bearer",
+			value:         "a8d71k",
+			wantByDefault: true,
+		},
+		{
+			name:                "URL with a password",
+			resource:            broker,
+			key:                 "my.plugin.url",
+			value:               "https://reporter:hunter2@metrics.example.org/in",
+			wantByDefault:       true,
+			wantWithKeepUnknown: true,
+		},
+		{
+			name:          "URL without a password",
+			resource:      broker,
+			key:           "my.plugin.url",
+			value:         "https://metrics.example.org/in",
+			wantByDefault: true,
+		},
+		{
+			name:                "embedded password",
+			resource:            broker,
+			key:                 "my.plugin.options",
+			value:               `user=kafka password="hunter2"`,
+			wantByDefault:       true,
+			wantWithKeepUnknown: true,
+		},
+		{
+			name:          "embedded provider reference",
+			resource:      broker,
+			key:           "my.plugin.options",
+			value:         `user=kafka password="${file:/etc/kafka/secrets:pw}"`,
+			wantByDefault: true,
+		},
+		{
+			name:                "unknown resource type",
+			resource:            unknownType,
+			key:                 "mode",
+			value:               "fast",
+			wantByDefault:       true,
+			wantWithKeepUnknown: true,
+		},
 	}
 
 	for _, test := range tests {
-		rec := &metadata.ConfigRecord{ResourceType: test.resource, Name: test.key, Value: metadata.Str(test.value)}
-		for _, keepUnknown := range []bool{false, true} {
-			r := &redactor{keepUnknown: keepUnknown}
-			got := len(r.secretFields(rec)) > 0
-			want := test.secret || (test.unknown && !keepUnknown)
-			if got != want {
-				t.Errorf("resource type %d, %s=%s, keepUnknown=%t: redacted = %t, want %t",
-					test.resource, test.key, test.value, keepUnknown, got, want)
+		t.Run(test.name, func(t *testing.T) {
+			rec := &metadata.ConfigRecord{ResourceType: test.resource, Name: test.key, Value: metadata.Str(test.value)}
+			check := func(r *redactor, want bool) {
+				t.Helper()
+				if got := len(r.secretFields(rec)) > 0; got != want {
+					t.Errorf("%s=%s with keepUnknown=%t: redacted = %t, want %t",
+						test.key, test.value, r.keepUnknown, got, want)
+				}
 			}
-		}
+			check(&redactor{}, test.wantByDefault)
+			check(&redactor{keepUnknown: true}, test.wantWithKeepUnknown)
+		})
 	}
 }
 
-func TestRedactFieldKeepsEmptyValuesAndReferences(t *testing.T) {
-	wantByValue := map[metadata.NullString]metadata.NullString{
-		{}:                                    {},
-		metadata.Str(""):                      metadata.Str(""),
-		metadata.Str(Marker):                  metadata.Str(Marker),
-		metadata.Str("${file:/etc/pw:key}"):   metadata.Str("${file:/etc/pw:key}"),
-		metadata.Str("a${file:/etc/pw:key}b"): metadata.Str(Marker + "${file:/etc/pw:key}" + Marker),
-		metadata.Str("hunter2"):               metadata.Str(Marker),
-		metadata.Str("${PASSWORD:-hunter2}"):  metadata.Str(Marker),
+func TestRedactField(t *testing.T) {
+	const reference = "${file:/etc/pw:key}"
+	tests := []struct {
+		name        string
+		value, want metadata.NullString
+	}{
+		{name: "null"},
+		{name: "empty", value: metadata.Str(""), want: metadata.Str("")},
+		{name: "already redacted", value: metadata.Str(Marker), want: metadata.Str(Marker)},
+		{name: "provider reference", value: metadata.Str(reference), want: metadata.Str(reference)},
+		{
+			name:  "text around a provider reference",
+			value: metadata.Str("a" + reference + "b"),
+			want:  metadata.Str(Marker + reference + Marker),
+		},
+		{name: "password", value: metadata.Str("hunter2"), want: metadata.Str(Marker)},
+		{name: "shell default", value: metadata.Str("${PASSWORD:-hunter2}"), want: metadata.Str(Marker)},
 	}
-	for value, want := range wantByValue {
-		rec := &metadata.ConfigRecord{Value: value}
-		old := redactField(rec, "value")
-		if rec.Value != want {
-			t.Errorf("redactField changed %v to %v, want %v", value, rec.Value, want)
-		}
-		if wantChanged := value != want; (old != "") != wantChanged {
-			t.Errorf("redactField(%v) returned %q, want a non-empty result: %t", value, old, wantChanged)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			rec := &metadata.ConfigRecord{Value: test.value}
+			original, changed := redactField(rec, "value")
+			if rec.Value != test.want {
+				t.Errorf("redactField changed %v to %v, want %v", test.value, rec.Value, test.want)
+			}
+			if want := test.value != test.want; changed != want {
+				t.Errorf("redactField(%v): changed = %t, want %t", test.value, changed, want)
+			}
+
+			wantOriginal := ""
+			if changed {
+				wantOriginal = test.value.String
+			}
+			if original != wantOriginal {
+				t.Errorf("redactField(%v): original = %q, want %q", test.value, original, wantOriginal)
+			}
+		})
 	}
 }
 

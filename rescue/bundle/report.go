@@ -17,6 +17,14 @@ const (
 	maxListedFiles = 10
 )
 
+const (
+	// noOffset and noEpoch are the offsets and the epoch of a log that has no batches.
+	noOffset = -1
+	noEpoch  = -1
+	// notTruncated is the [FileReport.CutAt] of a file that was copied to its end.
+	notTruncated = -1
+)
+
 // Summary describes the contents of a bundle and the redactions in it. It is stored in the
 // details of the manifest, and its JSON form is stable.
 type Summary struct {
@@ -47,10 +55,15 @@ type NodeReport struct {
 	Snapshots   []string `json:"snapshotNames,omitempty"` // file names
 }
 
+// hasBatches reports whether the offsets and the epoch of the node's log are set.
+func (n *NodeReport) hasBatches() bool {
+	return n.EndOffset >= 0
+}
+
 // LeftOut is a file that was omitted from a bundle.
 type LeftOut struct {
 	File string `json:"file"`
-	Why  string `json:"why"` // completes "files omitted because"
+	Why  string `json:"why"` // a clause, such as "they are incomplete"
 }
 
 // FileReport describes the redactions in one file of a bundle.
@@ -81,6 +94,7 @@ type Overwritten struct {
 	Length   int64  `json:"length"`   // in bytes
 }
 
+// addOverwritten lists an overwritten region, or only counts it if the list is full.
 func (f *FileReport) addOverwritten(kind string, position, length int64) {
 	if len(f.Overwritten) == maxOverwritten {
 		f.MoreOverwritten++
@@ -89,7 +103,8 @@ func (f *FileReport) addOverwritten(kind string, position, length int64) {
 	f.Overwritten = append(f.Overwritten, Overwritten{Kind: kind, Position: position, Length: length})
 }
 
-// ScanReport is the result of searching the redacted bundle for leftover secrets.
+// ScanReport is the result of searching the redacted bundle for leftover secrets. The
+// origin of a secret is a description of where the secret was redacted.
 type ScanReport struct {
 	Done    bool `json:"done"`        // all files were searched
 	Secrets int  `json:"secretCount"` // distinct secrets that were redacted
@@ -112,23 +127,24 @@ type ScanReport struct {
 
 // Text returns the summary in human-readable form, with control characters escaped.
 func (s *Summary) Text() string {
-	s = text.Escaped(s)
+	escaped := text.Escaped(s)
 
 	var b strings.Builder
-	for _, node := range s.Nodes {
+	for _, node := range escaped.Nodes {
 		node.writeText(&b)
 	}
-	for _, file := range s.Files {
+	for _, file := range escaped.Files {
 		file.writeText(&b)
 	}
-	writeOmittedFiles(&b, s.LeftOut)
-	s.Scan.writeText(&b)
+	writeOmittedFiles(&b, escaped.LeftOut)
+	escaped.Scan.writeText(&b)
 	return b.String()
 }
 
+// writeText writes one line with the source and the extent of the node's log.
 func (n *NodeReport) writeText(b *strings.Builder) {
 	fmt.Fprintf(b, "%s/ contains the metadata from %s", n.Folder, n.Source)
-	if n.EndOffset >= 0 {
+	if n.hasBatches() {
 		fmt.Fprintf(b, ": offsets %d to %d, last epoch %d", n.StartOffset, n.EndOffset-1, n.LastEpoch)
 	} else {
 		b.WriteString(": no log")
@@ -157,7 +173,7 @@ func (f *FileReport) writeText(b *strings.Builder) {
 	if f.MoreOverwritten > 0 {
 		lines = append(lines, fmt.Sprintf("... and %d more corrupt regions, overwritten", f.MoreOverwritten))
 	}
-	if f.CutAt >= 0 {
+	if f.CutAt != notTruncated {
 		lines = append(lines, fmt.Sprintf("truncated at byte %d, where an incomplete batch began", f.CutAt))
 	}
 
@@ -179,6 +195,7 @@ func writeOmittedFiles(b *strings.Builder, omitted []LeftOut) {
 	}
 }
 
+// writeText writes the result of the scan, and the secrets that it could not search for.
 func (s *ScanReport) writeText(b *strings.Builder) {
 	fmt.Fprintf(b, "found and redacted %s\n", text.Count(s.Secrets, "distinct secret"))
 	if s.Done {
@@ -189,14 +206,14 @@ func (s *ScanReport) writeText(b *strings.Builder) {
 		fmt.Fprintf(b, "searched the finished bundle (%d bytes) for leftover secrets: %s\n", s.Bytes, matches)
 	}
 
-	for _, h := range s.Hits {
-		fmt.Fprintf(b, "  allowed by --accept-hits: %v\n", h)
+	for _, hit := range s.Hits {
+		fmt.Fprintf(b, "  allowed by --accept-hits: %v\n", hit)
 	}
-	for _, where := range s.TooShort {
-		fmt.Fprintf(b, "  redacted, but too short to search for elsewhere (under %d bytes): %s\n", s.MinLength, where)
+	for _, origin := range s.TooShort {
+		fmt.Fprintf(b, "  redacted, but too short to search for elsewhere (under %d bytes): %s\n", s.MinLength, origin)
 	}
-	for _, where := range s.TooCommon {
+	for _, origin := range s.TooCommon {
 		fmt.Fprintf(b, "  redacted, but not searched for elsewhere (the value is part of a name that Kafka uses): "+
-			"%s\n", where)
+			"%s\n", origin)
 	}
 }

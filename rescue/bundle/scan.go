@@ -31,6 +31,8 @@ const (
 	filterBits = 20
 	// scanWindow is the number of bytes that are searched at a time.
 	scanWindow = 1 << 20
+	// base64GroupSize is the number of bytes that base64 encodes together.
+	base64GroupSize = 3
 )
 
 // Hit is an occurrence of a secret in a file that was about to be written.
@@ -50,11 +52,16 @@ type secretSet struct {
 	origins map[string]string // describes where each secret was first found
 }
 
+// add adds secret, unless it is empty or already redacted. A secret that is added twice
+// keeps its first origin.
 func (s *secretSet) add(secret, origin string) {
+	if secret == "" || secret == Marker {
+		return
+	}
 	if s.origins == nil {
 		s.origins = map[string]string{}
 	}
-	if _, exists := s.origins[secret]; !exists && secret != "" && secret != Marker {
+	if _, exists := s.origins[secret]; !exists {
 		s.origins[secret] = origin
 	}
 }
@@ -71,7 +78,7 @@ func (s *secretSet) addWithEmbedded(value, origin string) {
 // A scanner searches for all encodings of a set of secrets at once.
 type scanner struct {
 	byPrefix map[uint64][]pattern // keyed by hashPrefix
-	// filter is indexed by the top bits of hashPrefix. It avoids most map lookups.
+	// filter is true at the filterIndex of each key of byPrefix. It avoids most map lookups.
 	filter [1 << filterBits]bool
 
 	patternCount int
@@ -85,7 +92,7 @@ type scanner struct {
 // A pattern is one encoding of a secret.
 type pattern struct {
 	text   []byte
-	origin string
+	origin string // where the secret was first found
 }
 
 // newScanner returns a scanner for the secrets in s.
@@ -111,6 +118,7 @@ func (s *secretSet) newScanner() *scanner {
 	return sc
 }
 
+// add makes sc search for p, unless p is so short that it would match by chance.
 func (sc *scanner) add(p pattern) {
 	if len(p.text) < minSecretLength {
 		return
@@ -118,7 +126,7 @@ func (sc *scanner) add(p pattern) {
 
 	hash := hashPrefix(p.text)
 	sc.byPrefix[hash] = append(sc.byPrefix[hash], p)
-	sc.filter[hash>>(64-filterBits)] = true
+	sc.filter[filterIndex(hash)] = true
 	sc.patternCount++
 	sc.maxLength = max(sc.maxLength, len(p.text))
 }
@@ -126,8 +134,16 @@ func (sc *scanner) add(p pattern) {
 // hashPrefix returns the Fibonacci hash of the first minSecretLength bytes of b.
 func hashPrefix(b []byte) uint64 {
 	const goldenRatio = 0x9e3779b97f4a7c15 // spreads the input over the top bits
-	prefix := uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[4:]))<<32
-	return prefix * goldenRatio
+
+	// Load the six bytes as one little-endian integer.
+	low := uint64(binary.LittleEndian.Uint32(b))
+	high := uint64(binary.LittleEndian.Uint16(b[4:minSecretLength]))
+	return (high<<32 | low) * goldenRatio
+}
+
+// filterIndex returns the top filterBits bits of hash.
+func filterIndex(hash uint64) uint64 {
+	return hash >> (64 - filterBits)
 }
 
 // encodingsOf returns the distinct forms in which secret may appear: raw, in hexadecimal, in
@@ -136,7 +152,7 @@ func encodingsOf(secret []byte) [][]byte {
 	lowerHex := hex.EncodeToString(secret)
 	all := [][]byte{secret, []byte(lowerHex), []byte(strings.ToUpper(lowerHex))}
 	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
-		for alignment := range 3 {
+		for alignment := range base64GroupSize {
 			all = append(all, base64Fragment(encoding, secret, alignment))
 		}
 	}
@@ -145,7 +161,8 @@ func encodingsOf(secret []byte) [][]byte {
 	goJSON, _ := json.Marshal(raw) // A string cannot fail to encode.
 	kafkaJSON := metadata.AppendJSONString(nil, raw)
 	for _, quoted := range []string{strconv.Quote(raw), string(kafkaJSON), string(goJSON)} {
-		all = append(all, []byte(quoted[1:len(quoted)-1]))
+		withoutQuotes := quoted[1 : len(quoted)-1]
+		all = append(all, []byte(withoutQuotes))
 	}
 	for _, escaping := range []java.Escaping{java.ToWriter, java.ToStream} {
 		all = append(all, []byte(java.EscapeValue(raw, escaping)))
@@ -158,10 +175,16 @@ func encodingsOf(secret []byte) [][]byte {
 // base64Fragment returns the base64 characters that depend only on secret when it starts
 // alignment bytes into a three-byte group of a longer input.
 func base64Fragment(encoding *base64.Encoding, secret []byte, alignment int) []byte {
-	const bitsPerChar = 6
-	encoded := encoding.EncodeToString(append(make([]byte, alignment), secret...))
-	start := (alignment*8 + bitsPerChar - 1) / bitsPerChar
-	end := (alignment + len(secret)) * 8 / bitsPerChar
+	const (
+		bitsPerByte = 8
+		bitsPerChar = 6
+	)
+	padded := append(make([]byte, alignment), secret...)
+	encoded := encoding.EncodeToString(padded)
+
+	// Round inward, to drop the characters that also encode bits of the neighboring bytes.
+	start := (alignment*bitsPerByte + bitsPerChar - 1) / bitsPerChar
+	end := len(padded) * bitsPerByte / bitsPerChar
 	return []byte(encoded[start:end])
 }
 
@@ -191,7 +214,7 @@ func publicVocabulary() string {
 func (sc *scanner) find(data []byte, start int) (position int, match *pattern) {
 	for i := start; i+minSecretLength <= len(data); i++ {
 		hash := hashPrefix(data[i:])
-		if !sc.filter[hash>>(64-filterBits)] {
+		if !sc.filter[filterIndex(hash)] {
 			continue
 		}
 		for _, p := range sc.byPrefix[hash] {
@@ -206,9 +229,12 @@ func (sc *scanner) find(data []byte, start int) (position int, match *pattern) {
 // search calls onMatch for each position in r at which a pattern starts. It returns the
 // number of bytes that it searched, and any read error.
 func (sc *scanner) search(r io.Reader, onMatch func(position int64, origin string)) (size int64, err error) {
-	// The buffer is longer than the window, because a match may extend past the window.
-	window := max(scanWindow, 4*sc.maxLength)
+	// A match may extend past the window, so the buffer overlaps the next window by the
+	// longest pattern. The overlap is searched twice, and is kept to a fraction of the window.
+	const minWindowPerOverlap = 4
+	window := max(scanWindow, minWindowPerOverlap*sc.maxLength)
 	in := bufio.NewReaderSize(r, window+sc.maxLength)
+
 	for {
 		data, err := in.Peek(in.Size())
 		if err != nil && !errors.Is(err, io.EOF) {

@@ -27,19 +27,19 @@ func newTestScanner(secrets ...string) *scanner {
 func TestScannerFindsEncodedSecrets(t *testing.T) {
 	const secret = "Zq9~\"<é>\\ 7x!"
 	sc := newTestScanner(secret)
-	b := []byte(secret)
+	raw := []byte(secret)
 	inputsByEncoding := map[string]string{
-		"raw":            secret,
-		"hex":            fmt.Sprintf("%x", b),
-		"HEX":            fmt.Sprintf("%X", b),
-		"json":           `{"v":"Zq9~\"\u003cé\u003e\\ 7x!"}`,
-		"json, plain":    `{"v":"Zq9~\"<é>\\ 7x!"}`,
-		"properties":     `k=Zq9~"<\u00E9>\\ 7x\!`,
-		"base64":         base64.StdEncoding.EncodeToString(b),
-		"base64url":      base64.URLEncoding.EncodeToString(b),
-		"in base64":      base64.StdEncoding.EncodeToString([]byte("a" + secret + "bc")),
-		"in base64 at 2": base64.URLEncoding.EncodeToString([]byte("ab" + secret + "bc")),
-		"in base64 at 3": base64.StdEncoding.EncodeToString([]byte("abc" + secret)),
+		"raw":                     secret,
+		"lowercase hex":           fmt.Sprintf("%x", raw),
+		"uppercase hex":           fmt.Sprintf("%X", raw),
+		"JSON with HTML escapes":  `{"v":"Zq9~\"\u003cé\u003e\\ 7x!"}`,
+		"JSON":                    `{"v":"Zq9~\"<é>\\ 7x!"}`,
+		"properties":              `k=Zq9~"<\u00E9>\\ 7x\!`,
+		"base64":                  base64.StdEncoding.EncodeToString(raw),
+		"base64url":               base64.URLEncoding.EncodeToString(raw),
+		"base64 after 1 byte":     base64.StdEncoding.EncodeToString([]byte("a" + secret + "bc")),
+		"base64url after 2 bytes": base64.URLEncoding.EncodeToString([]byte("ab" + secret + "bc")),
+		"base64 after 3 bytes":    base64.StdEncoding.EncodeToString([]byte("abc" + secret)),
 	}
 	for encoding, input := range inputsByEncoding {
 		t.Run(encoding, func(t *testing.T) {
@@ -87,8 +87,11 @@ func searchAll(t rapid.TB, sc *scanner, r io.Reader, wantSize int) []int64 {
 	t.Helper()
 	var positions []int64
 	size, err := sc.search(r, func(position int64, _ string) { positions = append(positions, position) })
-	if err != nil || size != int64(wantSize) {
-		t.Fatalf("search() = %d, %v, want %d, nil", size, err, wantSize)
+	if err != nil {
+		t.Fatalf("search() failed: %v", err)
+	}
+	if size != int64(wantSize) {
+		t.Fatalf("search() read %d bytes, want %d", size, wantSize)
 	}
 	return positions
 }
@@ -120,13 +123,13 @@ func TestScannerAcrossWindowBoundaries(t *testing.T) {
 	sc := newTestScanner(secret)
 	size := int64(len(secret))
 	want := []int64{
-		100,
+		100,                     // inside the first window
 		scanWindow - size,       // ends at a boundary
 		2*scanWindow - size + 1, // ends one byte after a boundary
-		3*scanWindow - 1,
-		4 * scanWindow,
-		5*scanWindow + 1,
-		6*scanWindow - size, // ends with the input
+		3*scanWindow - 1,        // starts one byte before a boundary
+		4 * scanWindow,          // starts at a boundary
+		5*scanWindow + 1,        // starts one byte after a boundary
+		6*scanWindow - size,     // ends with the input
 	}
 	data := bytes.Repeat([]byte{'.'}, 6*scanWindow)
 	for _, position := range want {
@@ -141,7 +144,7 @@ func TestScannerAcrossWindowBoundaries(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("positions = %v, want %v", got, want)
 	}
-	const maxAllocated = 4 << 20
+	const maxAllocated = 4 * scanWindow // less than the input
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > maxAllocated {
 		t.Errorf("search allocated %d bytes, want at most %d", allocated, maxAllocated)
 	}

@@ -14,10 +14,11 @@ import (
 
 // Byte positions of fields in the header of a record batch. See package record.
 const (
-	lengthPosition = 8
-	epochPosition  = 12
-	magicPosition  = 16
-	crcPosition    = 17
+	baseOffsetPosition = 0
+	lengthPosition     = 8
+	epochPosition      = 12
+	magicPosition      = 16
+	crcPosition        = 17
 )
 
 const (
@@ -34,16 +35,16 @@ type stream struct {
 	*redactor
 	report *FileReport
 
-	firstOffset int64 // of the first valid batch; -1 until there is one
-	nextOffset  int64 // expected offset of the next batch; -1 if unknown
+	firstOffset int64 // of the first valid batch; noOffset until there is one
+	nextOffset  int64 // expected offset of the next batch; noOffset if unknown
 	lastEpoch   int32 // leader epoch of the last valid batch
 }
 
 // copy writes the redacted contents of f to out. It omits an incomplete last batch that the
 // node may still be writing. Corruption is recorded in the report and is not an error.
 func (s *stream) copy(f *metalog.File, out io.Writer) error {
-	s.firstOffset = -1
-	s.nextOffset = -1
+	s.firstOffset = noOffset
+	s.nextOffset = noOffset
 	if f.Name.Kind == metalog.Segment {
 		s.nextOffset = f.Name.Offset
 	}
@@ -54,11 +55,14 @@ func (s *stream) copy(f *metalog.File, out io.Writer) error {
 			return readErr
 		}
 
+		isBatch := batch.Data != nil // false for the bytes between and after batches
+		hasBadCRC := damage != nil && damage.Kind == metalog.BadCRC
+
 		var err error
 		switch {
-		case batch.Data != nil && damage != nil && damage.Kind == metalog.BadCRC:
+		case isBatch && hasBadCRC:
 			_, err = out.Write(s.overwriteCorruptBatch(&batch))
-		case batch.Data != nil:
+		case isBatch:
 			_, err = out.Write(s.copyBatch(&batch))
 		case damage == nil || damage.Kind == metalog.ZeroTail:
 			// The zeros at the end of a preallocated file are omitted.
@@ -89,15 +93,15 @@ func (s *stream) copyBatch(b *metalog.Batch) []byte {
 	data := s.redactBatch(b)
 
 	// The CRC does not cover the base offset, so an implausible offset may consist of
-	// misplaced bytes from a secret.
+	// misplaced bytes from a secret. Replace it with a fixed value that is also implausible.
 	if b.BaseOffset < 0 || b.BaseOffset >= maxOffset {
 		data = bytes.Clone(data)
-		binary.BigEndian.PutUint64(data, maxOffset)
+		binary.BigEndian.PutUint64(data[baseOffsetPosition:], maxOffset)
 		return data
 	}
 
 	if header, err := record.ParseHeader(data); err == nil {
-		if s.firstOffset < 0 {
+		if s.firstOffset == noOffset {
 			s.firstOffset = header.BaseOffset
 		}
 		s.nextOffset = header.NextOffset()
@@ -125,8 +129,18 @@ func (s *stream) overwriteCorruptBatch(b *metalog.Batch) []byte {
 	return out
 }
 
+// overwriteUndecodableBatch returns a copy of b with its records overwritten. The copy keeps
+// the header and has a valid CRC, so that it is still reported as undecodable.
+func (s *stream) overwriteUndecodableBatch(b *metalog.Batch) []byte {
+	s.report.addOverwritten(metalog.Undecodable.String(), b.Position, int64(len(b.Data)))
+	out := bytes.Clone(b.Data)
+	fillWithMarker(out[record.HeaderSize:])
+	binary.BigEndian.PutUint32(out[crcPosition:], record.Checksum(out))
+	return out
+}
+
 // redactBatch returns b with its records redacted, or b.Data if nothing has to change. The
-// result is never compressed, so that the final scan can see all of it.
+// result is never compressed, so that [Bundle.Write] can scan all of it for secrets.
 func (s *stream) redactBatch(b *metalog.Batch) []byte {
 	var records []record.Record
 	changed := b.Compression() != record.Uncompressed
@@ -134,6 +148,8 @@ func (s *stream) redactBatch(b *metalog.Batch) []byte {
 	for s.iterator.Next() {
 		rec := *s.iterator.Record()
 		hadSecret, hadUnknown := s.redactRecord(b, &rec)
+
+		// A record with both is counted only once.
 		switch {
 		case hadUnknown:
 			s.report.Unknown++
@@ -146,11 +162,7 @@ func (s *stream) redactBatch(b *metalog.Batch) []byte {
 	}
 
 	if s.iterator.Err() != nil {
-		s.report.addOverwritten(metalog.Undecodable.String(), b.Position, int64(len(b.Data)))
-		out := bytes.Clone(b.Data)
-		fillWithMarker(out[record.HeaderSize:])
-		binary.BigEndian.PutUint32(out[crcPosition:], record.Checksum(out))
-		return out
+		return s.overwriteUndecodableBatch(b)
 	}
 	if !changed {
 		return b.Data
@@ -174,7 +186,7 @@ func (s *stream) redactRecord(b *metalog.Batch, rec *record.Record) (hadSecret, 
 		hadSecret, hadUnknown = s.redactMetadataValue(rec, b.Offset(rec))
 	}
 
-	// Kafka writes neither headers nor other keys to a metadata log.
+	// In a metadata log, Kafka writes no headers, and keys only for control records.
 	if len(rec.Key) > keySize || len(rec.Headers) > 0 {
 		rec.Key = rec.Key[:min(keySize, len(rec.Key))]
 		rec.Headers = nil
@@ -191,13 +203,15 @@ func (s *stream) redactMetadataValue(rec *record.Record, offset int64) (hadSecre
 	}
 	if unknown, ok := body.(*metadata.Unknown); ok {
 		// The frame with the record's type and version is kept.
-		return false, overwriteValue(rec, len(rec.Value)-len(unknown.Raw))
+		frameSize := len(rec.Value) - len(unknown.Raw)
+		return false, overwriteValue(rec, frameSize)
 	}
 
 	for _, field := range s.secretFields(body) {
-		if old := redactField(body, field); old != "" {
+		original, changed := redactField(body, field)
+		if changed {
 			hadSecret = true
-			s.rememberSecret(body, field, old, offset)
+			s.rememberSecret(body, field, original, offset)
 		}
 	}
 	hadUnknown = overwriteUnknownTags(body) > 0
@@ -208,7 +222,7 @@ func (s *stream) redactMetadataValue(rec *record.Record, offset int64) (hadSecre
 	return hadSecret, hadUnknown
 }
 
-// rememberSecret saves the value that was removed from a field for the final scan.
+// rememberSecret adds the value that was removed from a field of body to s.secrets.
 func (s *stream) rememberSecret(body metadata.Record, field, value string, offset int64) {
 	origin := fmt.Sprintf("%s of %s at offset %d in %s", field, metadata.DumpName(body.APIKey()), offset, s.report.File)
 	switch body := body.(type) {

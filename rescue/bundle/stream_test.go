@@ -29,6 +29,12 @@ const segment = "00000000000000000000.log"
 // Shorter sequences can occur by chance.
 const minLeakLength = 8
 
+// Numbers that Kafka does not define.
+const (
+	unknownAPIKey = 126
+	unknownTag    = 40
+)
+
 // fataler is the part of *testing.T and *rapid.T that the helpers use.
 type fataler interface {
 	Helper()
@@ -75,12 +81,13 @@ func readLayout(t fataler, name string, data []byte) (headers []record.Batch, co
 		var damage *metalog.Damage
 		switch {
 		case err == nil:
+			// The batch is valid.
 		case !errors.As(err, &damage):
 			t.Fatalf("reading %s: %v", name, err)
 		case damage.Kind == metalog.ZeroTail:
 			continue // Trailing zeros are omitted from a bundle.
 		case damage.Kind == metalog.BadOffset:
-			header.BaseOffset = -1 // The expected offset depends on batches that may be overwritten.
+			header.BaseOffset = noOffset // The expected offset depends on batches that may be overwritten.
 		default:
 			corruption = append(corruption, damage.Kind.String())
 		}
@@ -161,6 +168,12 @@ type logGenerator struct {
 	offset  int64 // of the next batch
 }
 
+// oneIn returns true about once in n calls.
+func (g *logGenerator) oneIn(n int, label string) bool {
+	return rapid.IntRange(0, n-1).Draw(g.T, label) == 0
+}
+
+// secret returns a new, unique secret and remembers it.
 func (g *logGenerator) secret() string {
 	s := fmt.Sprintf("%s#%04d", rapid.StringMatching(`[A-Z0-9~^]{12,40}`).Draw(g.T, "secret"), len(g.secrets))
 	g.secrets = append(g.secrets, s)
@@ -188,12 +201,12 @@ func (g *logGenerator) value() []byte {
 	case "plain config":
 		return configRecord(image.TopicConfig, "t", "retention.ms", "1000")
 	case "unknown type":
-		return metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Version: 1, Raw: []byte(g.secret())}, 1)
+		return metadata.AppendFramed(nil, &metadata.Unknown{Key: unknownAPIKey, Version: 1, Raw: []byte(g.secret())}, 1)
 	case "bad frame":
 		const invalidFrameVersion = 0x77
 		return append([]byte{invalidFrameVersion}, g.secret()...)
 	case "unknown tag":
-		tags := []metadata.Tag{{Number: 40, Data: []byte(g.secret())}}
+		tags := []metadata.Tag{{Number: unknownTag, Data: []byte(g.secret())}}
 		return metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "t", UnknownTags: tags}, 0)
 	default:
 		return metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
@@ -212,19 +225,24 @@ func configRecord(resourceType int8, resourceName, key, value string) []byte {
 
 // batch returns a random batch. Some have secrets in keys, headers or control records.
 func (g *logGenerator) batch() []byte {
-	b := record.NewBatch(g.offset, int32(g.offset/20), 1_700_000_000_000+g.offset)
-	b.Attributes = int16(rapid.IntRange(0, 4).Draw(g.T, "compression"))
+	const (
+		recordsPerEpoch = 20
+		startMillis     = 1_700_000_000_000
+	)
+	b := record.NewBatch(g.offset, int32(g.offset/recordsPerEpoch), startMillis+g.offset)
+	b.Attributes = int16(rapid.IntRange(int(record.Uncompressed), int(record.Zstd)).Draw(g.T, "compression"))
+
 	var records []record.Record
 	for i := range rapid.IntRange(1, 6).Draw(g.T, "records") {
 		rec := record.Record{OffsetDelta: int64(i), TimestampDelta: int64(i % 3), Value: g.value()}
-		if rapid.IntRange(0, 9).Draw(g.T, "header") == 0 {
+		if g.oneIn(10, "header") {
 			rec.Headers = []record.Header{{Key: g.secret(), Value: []byte(g.secret())}}
 			rec.Key = []byte(g.secret())
 		}
 		records = append(records, rec)
 	}
 
-	if rapid.IntRange(0, 5).Draw(g.T, "control") == 0 {
+	if g.oneIn(6, "control") {
 		b.Attributes |= record.ControlAttributes
 		leader := (&metadata.LeaderChangeMessage{LeaderId: 3}).Append(nil, 0)
 		const leaderChangeType = 2
@@ -238,6 +256,7 @@ func (g *logGenerator) batch() []byte {
 	return record.AppendBatch(nil, b, records)
 }
 
+// log returns a random segment.
 func (g *logGenerator) log() []byte {
 	var data []byte
 	for range rapid.IntRange(1, 12).Draw(g.T, "batches") {
@@ -246,7 +265,7 @@ func (g *logGenerator) log() []byte {
 	return data
 }
 
-// checkNoLeaks fails if the segment redacted contains any of the generated secrets.
+// checkNoLeaks fails if the redacted segment contains any of the generated secrets.
 func (g *logGenerator) checkNoLeaks(redacted []byte) {
 	g.Helper()
 	all := withDecompressed(g.T, segment, redacted)
@@ -260,7 +279,7 @@ func (g *logGenerator) checkNoLeaks(redacted []byte) {
 // corrupt returns a copy of data with a flipped bit, a zeroed or missing region, a
 // truncated end or trailing zeros.
 func corrupt(t *rapid.T, data []byte) []byte {
-	data = append(bytes.Clone(data), 0)
+	data = append(bytes.Clone(data), 0) // The extra byte ensures that data is not empty.
 	at := rapid.IntRange(0, len(data)-1).Draw(t, "at")
 	end := min(len(data), at+rapid.IntRange(1, 200).Draw(t, "length"))
 
@@ -292,8 +311,9 @@ func TestRedactionPreservesValidLog(t *testing.T) {
 		}
 		g.checkNoLeaks(out)
 
-		if changes := report.Secrets + report.Unknown; (changes > 0) != (len(g.secrets) > 0) {
-			t.Fatalf("reported %d changes for %d secrets, want both or neither to be 0", changes, len(g.secrets))
+		hasChanges := report.Secrets+report.Unknown > 0
+		if want := len(g.secrets) > 0; hasChanges != want {
+			t.Fatalf("report for %d secrets = %+v, want changes: %t", len(g.secrets), report, want)
 		}
 		if position, match := secrets.newScanner().find(withDecompressed(t, segment, out), 0); match != nil {
 			t.Fatalf("the scanner found a secret at byte %d, want none", position)
@@ -320,9 +340,9 @@ func TestCorruptLogLeaksNoSecrets(t *testing.T) {
 
 func TestUnknownDataIsOverwritten(t *testing.T) {
 	payload := []byte("of tomorrow")
-	tags := []metadata.Tag{{Number: 40, Data: payload}}
+	tags := []metadata.Tag{{Number: unknownTag, Data: payload}}
 	data := record.AppendBatch(nil, record.NewBatch(0, 1, 0), []record.Record{
-		{Value: metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Raw: payload}, 0)},
+		{Value: metadata.AppendFramed(nil, &metadata.Unknown{Key: unknownAPIKey, Raw: payload}, 0)},
 		{OffsetDelta: 1, Value: metadata.AppendFramed(nil, &metadata.TopicRecord{UnknownTags: tags}, 0)},
 	})
 
@@ -362,6 +382,7 @@ func TestRedactionOfCorpus(t *testing.T) {
 		})
 	}
 
+	// Guard against a test that passes because the corpus was not loaded.
 	if fileCount < 50 {
 		t.Errorf("the corpus has %d files, want at least 50", fileCount)
 	}
@@ -370,6 +391,8 @@ func TestRedactionOfCorpus(t *testing.T) {
 	}
 }
 
+// FuzzRedact checks that redaction keeps all valid batches, and that a second redaction
+// finds nothing to change.
 func FuzzRedact(f *testing.F) {
 	batch := func(attributes int16, value []byte) []byte {
 		b := record.NewBatch(0, 1, 0)
@@ -378,17 +401,13 @@ func FuzzRedact(f *testing.F) {
 	}
 	credential := &metadata.UserScramCredentialRecord{Name: "u", Salt: []byte("salt-salt"), StoredKey: []byte("key")}
 	scram := metadata.AppendFramed(nil, credential, 0)
-	// The batch attributes for each kind of compression.
-	const (
-		uncompressed = 0
-		gzip         = 1
-		snappy       = 2
-		zstd         = 4
-	)
-	f.Add(batch(uncompressed, scram))
-	f.Add(append(batch(zstd, scram), batch(snappy, scram)[:70]...))
+
+	truncatedBatch := batch(int16(record.Snappy), scram)[:70] // ends shortly after the header
+	trailingZeros := make([]byte, 80)
+	f.Add(batch(int16(record.Uncompressed), scram))
+	f.Add(append(batch(int16(record.Zstd), scram), truncatedBatch...))
 	f.Add(batch(record.ControlAttributes, scram))
-	f.Add(append(batch(gzip, []byte("nothing")), make([]byte, 80)...))
+	f.Add(append(batch(int16(record.Gzip), []byte("nothing")), trailingZeros...))
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		out, _, _ := redactFile(t, segment, data)
