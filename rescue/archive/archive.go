@@ -60,6 +60,7 @@ func Verify(fsys fs.FS, displayName string) (*Manifest, error) {
 	}
 
 	// pending holds the expected checksums of the files that have not been visited yet.
+	// The manifest is expected too, but has no checksum.
 	pending := map[string]string{ManifestName: ""}
 	for _, entry := range manifest.Files {
 		pending[entry.Name] = entry.SHA256

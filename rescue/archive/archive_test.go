@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -64,12 +65,16 @@ var sampleFiles = []testFile{
 	{name: "__cluster_metadata-0/quorum-state"},
 }
 
+func TestWriteIsDeterministic(t *testing.T) {
+	first := writeArchive(t, sampleFiles...)
+	second := writeArchive(t, sampleFiles...)
+	if !bytes.Equal(first, second) {
+		t.Errorf("archives of the same files differ (%d and %d bytes), want identical bytes", len(first), len(second))
+	}
+}
+
 func TestReadReturnsWrittenFiles(t *testing.T) {
 	data := writeArchive(t, sampleFiles...)
-	if !bytes.Equal(data, writeArchive(t, sampleFiles...)) {
-		t.Error("writing the same files twice produced different bytes")
-	}
-
 	tempDir := t.TempDir()
 	a, err := archive.Read(bytes.NewReader(data), "x.tar.zst", source.Options{TempDir: tempDir})
 	if err != nil {
@@ -84,33 +89,18 @@ func TestReadReturnsWrittenFiles(t *testing.T) {
 	}
 
 	for _, f := range sampleFiles {
-		r, err := a.FS.Open(f.name)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		got, err := io.ReadAll(r)
+		got, err := readAndClose(a.FS, f.name)
 		if err != nil {
 			t.Errorf("reading %s: %v", f.name, err)
 		}
 		if string(got) != f.data {
 			t.Errorf("content of %s = %q, want %q", f.name, got, f.data)
 		}
-		if err := r.Close(); err != nil {
-			t.Errorf("closing %s: %v", f.name, err)
-		}
 		if !slices.ContainsFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Name == f.name }) {
 			t.Errorf("the manifest does not have %s", f.name)
 		}
 	}
 
-	if err := a.CheckDigest(""); err != nil {
-		t.Errorf("CheckDigest without a digest = %v, want nil", err)
-	}
-	if err := a.CheckDigest(a.Manifest.Digest); err != nil {
-		t.Errorf("CheckDigest with the matching digest = %v, want nil", err)
-	}
-	checkError(t, a.CheckDigest(strings.Repeat("0", 64)), "but --digest expects")
 	if err := fstest.TestFS(a.FS, archive.ManifestName, sampleFiles[1].name); err != nil {
 		t.Error(err)
 	}
@@ -119,6 +109,32 @@ func TestReadReturnsWrittenFiles(t *testing.T) {
 		t.Error(err)
 	}
 	checkEmptyDir(t, tempDir)
+}
+
+// readAndClose is like [fs.ReadFile], but also returns the error of closing the file.
+func readAndClose(fsys fs.FS, name string) ([]byte, error) {
+	file, err := fsys.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	data, err := io.ReadAll(file)
+	return data, errors.Join(err, file.Close())
+}
+
+func TestCheckDigest(t *testing.T) {
+	a, err := archive.Read(bytes.NewReader(writeArchive(t, sampleFiles...)), "x.tar.zst", source.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+
+	if err := a.CheckDigest(""); err != nil {
+		t.Errorf("CheckDigest without a digest = %v, want nil", err)
+	}
+	if err := a.CheckDigest(a.Manifest.Digest); err != nil {
+		t.Errorf("CheckDigest with the matching digest = %v, want nil", err)
+	}
+	checkError(t, a.CheckDigest(strings.Repeat("0", 64)), "but --digest expects")
 }
 
 // readManifest verifies the archive in data and returns its manifest.
@@ -168,27 +184,29 @@ func TestEveryCorruptedByteIsDetected(t *testing.T) {
 	}
 
 	harmless := 0
-	check := func(what string, at int, changed []byte) {
-		m, err := readManifest(changed)
-		switch {
-		case err == nil && m.Digest == original.Digest:
-			harmless++
-		case err == nil || !namesArchive(err):
-			t.Errorf("%s at byte %d: error = %v, want an error that names the archive", what, at, err)
+	for i := range data {
+		flipped := bytes.Clone(data)
+		flipped[i] ^= 1 << (i % 8) // a different bit in each byte
+		corruptions := map[string][]byte{
+			"a bit flipped":  flipped,
+			"a byte removed": slices.Concat(data[:i], data[i+1:]),
+			"a byte added":   slices.Concat(data[:i], []byte{0}, data[i:]),
+			"cut off":        data[:i],
+		}
+
+		for name, corrupted := range corruptions {
+			m, err := readManifest(corrupted)
+			switch {
+			case err == nil && m.Digest == original.Digest:
+				harmless++
+			case err == nil || !namesArchive(err):
+				t.Errorf("%s at byte %d: error = %v, want an error that names the archive", name, i, err)
+			}
 		}
 	}
 
-	for i := range data {
-		flipped := bytes.Clone(data)
-		flipped[i] ^= 1 << (i % 8)
-		check("a bit flipped", i, flipped)
-		check("a byte removed", i, append(bytes.Clone(data[:i]), data[i+1:]...))
-		check("a byte added", i, append(append(bytes.Clone(data[:i]), 0), data[i:]...))
-		check("cut off", i, data[:i])
-	}
-
 	// A few changes do not affect the unpacked content, but they must be rare.
-	maxHarmless := len(data) / 20
+	maxHarmless := len(data) / 20 // 5 % of the archive's size
 	if harmless > maxHarmless {
 		t.Errorf("%d changes to %d bytes were accepted, want at most %d", harmless, len(data), maxHarmless)
 	}
@@ -207,9 +225,11 @@ func repack(t *testing.T, change entryEditor, after func(w *tar.Writer)) []byte 
 		t.Fatal(err)
 	}
 	defer codec.Close()
+
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
-	for r := tar.NewReader(codec); ; {
+	r := tar.NewReader(codec)
+	for {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -222,13 +242,12 @@ func repack(t *testing.T, change entryEditor, after func(w *tar.Writer)) []byte 
 		if err != nil {
 			t.Fatal(err)
 		}
-		data = change(h, data, w)
-		if data == nil {
-			continue
+		edited := change(h, data, w)
+		if edited != nil {
+			writeEntry(t, w, h, string(edited))
 		}
-
-		writeEntry(t, w, h, string(data))
 	}
+
 	if after != nil {
 		after(w)
 	}
@@ -262,6 +281,7 @@ func compress(t *testing.T, data []byte) []byte {
 	return codec.EncodeAll(data, nil)
 }
 
+// keepEntry is an entryEditor that changes nothing.
 func keepEntry(_ *tar.Header, data []byte, _ *tar.Writer) []byte { return data }
 
 func fileHeader(name string) *tar.Header {
@@ -401,8 +421,8 @@ func TestReadRejectsInvalidInput(t *testing.T) {
 			data: compress(t, bytes.Repeat([]byte("hello"), 500)),
 			want: "not a kraftctl archive",
 		},
-		"cut":     {data: data[:len(data)-100], want: "the archive is truncated"},
-		"flipped": {data: flipped, want: "corrupt"},
+		"truncated":   {data: data[:len(data)-100], want: "the archive is truncated"},
+		"flipped bit": {data: flipped, want: "corrupt"},
 	}
 
 	for name, test := range tests {

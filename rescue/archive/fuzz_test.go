@@ -20,8 +20,8 @@ import (
 func FuzzVerify(f *testing.F) {
 	var buf bytes.Buffer
 	files := archive.Files{{Name: "a/b", Mode: 0o600, Content: source.Bytes([]byte("abc"), time.Unix(1, 0))}}
-	if _, err := archive.Write(&buf, archive.Backup, "kraftctl test", created, files,
-		json.RawMessage(`{}`)); err != nil {
+	details := json.RawMessage(`{}`)
+	if _, err := archive.Write(&buf, archive.Backup, "kraftctl test", created, files, details); err != nil {
 		f.Fatal(err)
 	}
 
@@ -29,11 +29,13 @@ func FuzzVerify(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+	defer decoder.Close()
 	tarData, err := io.ReadAll(decoder)
 	if err != nil {
 		f.Fatal(err)
 	}
 
+	// The second argument is shouldCompress.
 	f.Add(buf.Bytes(), false)
 	f.Add(tarData, true)
 	f.Add([]byte{0x28, 0xb5, 0x2f, 0xfd, 4, 0}, false) // a truncated zstd frame
@@ -49,13 +51,17 @@ func FuzzVerify(f *testing.F) {
 
 		a, err := archive.Read(bytes.NewReader(data), "x", source.Options{TempDir: t.TempDir(), MaxUnpacked: 1 << 22})
 		if err != nil {
-			return
+			return // Most inputs are not valid archives.
 		}
 		defer a.Close()
-		for _, e := range a.Manifest.Files {
-			got, err := fs.ReadFile(a.FS, e.Name)
-			if err != nil || int64(len(got)) != e.Size {
-				t.Errorf("reading %s returned %d bytes, %v; want %d bytes", e.Name, len(got), err, e.Size)
+
+		for _, entry := range a.Manifest.Files {
+			got, err := fs.ReadFile(a.FS, entry.Name)
+			if err != nil {
+				t.Fatalf("reading %s: %v", entry.Name, err)
+			}
+			if int64(len(got)) != entry.Size {
+				t.Errorf("%s has %d bytes, want %d", entry.Name, len(got), entry.Size)
 			}
 		}
 	})

@@ -51,18 +51,18 @@ func (files Files) Entries() []Entry {
 // If a file is shorter than its declared size, the error is an [*fs.PathError] that wraps
 // [io.ErrUnexpectedEOF].
 func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, details any) (Manifest, error) {
-	encodedDetails, err := json.Marshal(details)
 	manifest := Manifest{
 		Format:  Format,
 		Kind:    kind,
 		Tool:    tool,
 		Created: created.UTC().Format(time.RFC3339),
 		Files:   make([]Entry, len(files)),
-		Details: encodedDetails,
 	}
+	encodedDetails, err := json.Marshal(details)
 	if err != nil {
 		return manifest, err
 	}
+	manifest.Details = encodedDetails
 
 	// A single encoder keeps the output deterministic. NewWriter fails only if an option
 	// is invalid.
@@ -98,16 +98,25 @@ func writeFile(w *tar.Writer, file File) (Entry, error) {
 		Modified: header.ModTime.Format(time.RFC3339),
 	}
 
-	err := w.WriteHeader(header)
-	if err == nil {
-		open := func() (io.ReadCloser, error) { return io.NopCloser(file.Reader()), nil }
-		entry.Size, entry.SHA256, err = stage.Copy(w, open)
-	}
-	if err == nil && entry.Size < file.Size {
-		err = io.ErrUnexpectedEOF
-	}
+	var err error
+	entry.Size, entry.SHA256, err = writeContent(w, header, file.Content)
 	if err != nil {
 		return entry, &fs.PathError{Op: "pack", Path: file.Name, Err: err}
 	}
 	return entry, nil
+}
+
+// writeContent writes header and content to w. It returns the number of bytes of content
+// that it wrote, and their hexadecimal SHA-256 checksum.
+func writeContent(w *tar.Writer, header *tar.Header, content source.Content) (size int64, checksum string, err error) {
+	if err := w.WriteHeader(header); err != nil {
+		return 0, "", err
+	}
+
+	open := func() (io.ReadCloser, error) { return io.NopCloser(content.Reader()), nil }
+	size, checksum, err = stage.Copy(w, open)
+	if err == nil && size < content.Size {
+		err = io.ErrUnexpectedEOF
+	}
+	return size, checksum, err
 }
