@@ -8,6 +8,8 @@
 //	                          replicas, its storage settings, and whether it was running
 //	kraftctl-manifest.json    see package archive
 //
+// The contents of kraftctl-facts.json are called the facts.
+//
 // A backup holds only the valid part of a metadata log. A collection holds the files as they
 // are, including corrupt ones, so that every command reaches the same conclusions as it
 // would on the node itself. The cluster state is not part of the facts, because the reader
@@ -33,10 +35,12 @@ import (
 )
 
 const (
+	// factsName is the name of the file that describes the node's disks.
 	factsName = "kraftctl-facts.json"
 
 	// maxFactsSize, in bytes, is enough for about 200,000 replicas on one node.
-	maxFactsSize = 64 << 20
+	maxFactsSize = 64 * mebibyte
+	mebibyte     = 1 << 20
 )
 
 // Details are the part of the manifest that is specific to a collection.
@@ -50,41 +54,52 @@ type Details struct {
 type Collection struct {
 	Details
 
-	Time    time.Time
-	Version collect.Fact[release.Release]
+	Time    time.Time                     // when the node was collected
+	Version collect.Fact[release.Release] // the node's Kafka version
 
 	// Node has only the fields Config, Directories, MayHaveOtherDirectories and Running.
 	Node *collect.Node
 }
 
 // Read returns the facts in a verified archive of the kind [archive.Collection].
-func Read(files fs.FS, manifest *archive.Manifest, shown string) (*Collection, error) {
+// Error messages refer to the archive as displayName.
+func Read(files fs.FS, manifest *archive.Manifest, displayName string) (*Collection, error) {
 	collection, err := decode(files, manifest)
 	if err != nil {
 		return nil, fault.New(fault.Usage,
 			"collect the node again, with the same kraftctl version as on this machine",
-			"%s: the archive has an invalid %s: %w", shown, factsName, err)
+			"%s: the archive has an invalid %s: %w", displayName, factsName, err)
 	}
 	return collection, nil
 }
 
-// decode parses and validates the facts file of an archive.
-func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
+// readFactsFile returns the contents of the facts file, unless it exceeds maxFactsSize.
+func readFactsFile(files fs.FS) ([]byte, error) {
 	file, err := files.Open(factsName)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
 
+	// The extra byte shows whether the file exceeds the limit.
 	data, err := io.ReadAll(io.LimitReader(file, maxFactsSize+1))
 	if err != nil {
 		return nil, err
 	}
 	if len(data) > maxFactsSize {
-		return nil, fmt.Errorf("the file is larger than %d MiB", maxFactsSize>>20)
+		return nil, fmt.Errorf("the file is larger than %d MiB", maxFactsSize/mebibyte)
+	}
+	return data, nil
+}
+
+// decode parses and validates the facts file of an archive.
+func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
+	data, err := readFactsFile(files)
+	if err != nil {
+		return nil, err
 	}
 
-	// json.Unmarshal would scan all replicas twice before it calls this method.
+	// Call UnmarshalJSON directly: json.Unmarshal would first scan all replicas twice.
 	var cluster collect.Cluster
 	if err := cluster.UnmarshalJSON(data); err != nil {
 		return nil, err
@@ -129,6 +144,7 @@ func (c *Collection) HasMetadataLog() bool {
 
 // Inventory is the usable part of a broker's log directories.
 type Inventory struct {
+	// Directories are the log directories whose replicas are known.
 	Directories []*collect.Directory
 
 	// IsComplete is true if the broker has no other log directories.

@@ -38,13 +38,13 @@ const (
 // memory and counts what is read from those segments.
 type testDisk struct {
 	fsx.OS
-	segment   []byte
+	segment   []byte // the content of every topic segment
 	bytesRead atomic.Int64
 
 	mu     sync.Mutex     // guards opened, because replicas are read concurrently
-	opened map[string]int // by the name of the segment
+	opened map[string]int // how often each segment name was opened
 
-	listingErr error  // for __cluster_metadata-0
+	listingErr error  // if set, listing __cluster_metadata-0 fails with this error
 	isLocked   []bool // the results of the next calls of LockNode
 }
 
@@ -100,7 +100,7 @@ func (d *testDisk) LockNode(string) (io.Closer, error) {
 func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
 	t.Helper()
 	disk := &testDisk{opened: map[string]int{}}
-	value := fmt.Appendf(nil, "%-950s", topicRecord)
+	value := fmt.Appendf(nil, "%-950s", topicRecord) // padded so that a batch has about 1 KiB
 	for i := range batches {
 		header := record.NewBatch(int64(activeOffset+i), leaderEpoch, 0)
 		disk.segment = record.AppendBatch(disk.segment, header, []record.Record{{Value: value}})
@@ -239,32 +239,36 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 	}
 }
 
-func TestWriteWhileNodeStopsOrStarts(t *testing.T) {
+// A node that stops during Write may have appended records after they were read.
+func TestWriteWhileNodeStops(t *testing.T) {
 	disk, dir := newBroker(t, 1, 1)
-	request := Request{Disk: disk, Directories: []string{dir}}
+	disk.isLocked = []bool{true, false} // running before, stopped after
 
-	// A node that stops meanwhile may have appended records after they were read.
-	disk.isLocked = []bool{true, false}
-	collection, opened := roundTrip(t, request)
+	collection, opened := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
 	if !collection.Node.Running {
 		t.Error("Running = false for a node that stopped during Write, want true")
 	}
 	if names := fileNames(opened); strings.Contains(names, ".index") {
 		t.Errorf("files = %q, want no indexes", names)
 	}
+}
 
-	disk.isLocked = []bool{false, true}
-	if _, err := Write(io.Discard, request); err == nil || !strings.Contains(err.Error(), "was started") {
-		t.Errorf("got the error %v, want one about the node being started", err)
+func TestWriteFailsIfNodeStarts(t *testing.T) {
+	disk, dir := newBroker(t, 1, 1)
+	disk.isLocked = []bool{false, true} // stopped before, running after
+
+	const want = "was started"
+	_, err := Write(io.Discard, Request{Disk: disk, Directories: []string{dir}})
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Write() = %v, want an error that contains %q", err, want)
 	}
 }
 
-func TestUnreadableMetadataLog(t *testing.T) {
+func TestWriteOmitsMetadataLogOnFailedDisk(t *testing.T) {
 	disk, dir := newBroker(t, 1, 1)
-	request := Request{Disk: disk, Directories: []string{dir}}
-
 	disk.listingErr = syscall.EIO
-	collection, _ := roundTrip(t, request)
+
+	collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
 	if collection.HasMetadataLog() {
 		t.Error("HasMetadataLog() = true after an I/O error, want false")
 	}
@@ -274,15 +278,19 @@ func TestUnreadableMetadataLog(t *testing.T) {
 	if got := len(collection.Inventory().Directories); got != 1 {
 		t.Errorf("the inventory has %d directories, want 1", got)
 	}
+}
 
+func TestWriteFailsWithoutPermissionForMetadataLog(t *testing.T) {
+	disk, dir := newBroker(t, 1, 1)
 	disk.listingErr = fs.ErrPermission
-	if _, err := Write(io.Discard, request); err == nil {
-		t.Error("got an archive without permission to read the metadata log, want an error")
+
+	if _, err := Write(io.Discard, Request{Disk: disk, Directories: []string{dir}}); err == nil {
+		t.Error("Write() succeeded without permission to read the metadata log, want an error")
 	}
 }
 
-// configure returns a request for broker 4 with the given additional settings.
-func configure(disk fsx.FS, text string) Request {
+// configuredRequest returns a request for broker 4 with the given additional settings.
+func configuredRequest(disk fsx.FS, text string) Request {
 	const common = "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:9093\n"
 	env := map[string]string{"MS": "1234", "PW": "hunter2"}
 	options := config.Options{
@@ -296,7 +304,7 @@ func configure(disk fsx.FS, text string) Request {
 
 func TestConfigurationSecretsAreOmitted(t *testing.T) {
 	disk, dir := newBroker(t, 1, 1)
-	collection, opened := roundTrip(t, configure(disk, `# the old password was hunter2
+	properties := `# the old password was hunter2
 ssl.key.password=hunter2
 ssl.keystore.password=${env:PW}
 ssl.keystore.location=/${env:PW}
@@ -307,19 +315,19 @@ sasl.oauthbearer.token.endpoint.url=https://user:hunter2@example.com
 config.providers=env
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
 log.retention.ms=${env:MS}
-log.dirs=`+dir))
+log.dirs=` + dir
+	collection, opened := roundTrip(t, configuredRequest(disk, properties))
 
 	if facts := readFacts(t, opened); strings.Contains(facts, "hunter2") {
 		t.Errorf("the facts contain a password: %s", facts)
 	}
 	settings := collection.Node.Settings()
-	retention, _ := settings.Text("log.retention.ms")
-	if retention != "1234" {
+	if retention, _ := settings.Text("log.retention.ms"); retention != "1234" {
 		t.Errorf("log.retention.ms = %q, want 1234 from the environment", retention)
 	}
 
 	// Omitting secrets must not shift the line numbers.
-	const wantLine = 16
+	const wantLine = 16 // 4 lines from configuredRequest, and 12 from properties
 	if line := settings.Place("log.dirs").Line; line != wantLine {
 		t.Errorf("log.dirs is on line %d, want %d", line, wantLine)
 	}
@@ -328,11 +336,11 @@ log.dirs=`+dir))
 func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 	disk, dir := newBroker(t, 1, 1)
 	tests := map[string]struct {
-		request  Request
-		complete bool
+		request      Request
+		wantComplete bool
 	}{
-		"configuration":    {request: configure(disk, "log.dirs="+dir), complete: true},
-		"unmounted disk":   {request: configure(disk, "log.dirs="+dir+","+dir+"-missing")},
+		"configuration":    {request: configuredRequest(disk, "log.dirs="+dir), wantComplete: true},
+		"unmounted disk":   {request: configuredRequest(disk, "log.dirs="+dir+","+dir+"-missing")},
 		"no configuration": {request: Request{Disk: disk, Directories: []string{dir}}},
 	}
 
@@ -340,8 +348,8 @@ func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			collection, _ := roundTrip(t, test.request)
 			got := collection.Inventory()
-			if got.IsComplete != test.complete {
-				t.Errorf("IsComplete = %t, want %t", got.IsComplete, test.complete)
+			if got.IsComplete != test.wantComplete {
+				t.Errorf("IsComplete = %t, want %t", got.IsComplete, test.wantComplete)
 			}
 			if len(got.Directories) != 1 {
 				t.Errorf("number of directories = %d, want 1", len(got.Directories))
@@ -352,7 +360,7 @@ func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 
 func TestReadRejectsHostileFacts(t *testing.T) {
 	disk, dir := newBroker(t, 2, 1)
-	_, opened := roundTrip(t, configure(disk, "log.dirs="+dir))
+	_, opened := roundTrip(t, configuredRequest(disk, "log.dirs="+dir))
 	valid := readFacts(t, opened)
 	replace := func(old, replacement string) string { return strings.Replace(valid, old, replacement, 1) }
 

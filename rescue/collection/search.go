@@ -10,7 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// maxSearchDepth covers the layouts of the common images, such as data-0/kafka-log3.
+// maxSearchDepth is the number of directory levels that are searched below a root. It
+// covers the layouts of common container images, such as data-0/kafka-log3.
 const maxSearchDepth = 3
 
 // Search is the result of [FindLogDirectories].
@@ -18,12 +19,13 @@ type Search struct {
 	Directories []string // the formatted log directories, sorted
 
 	// MayHaveOtherData is true if there are files outside of Directories, or directories that
-	// were not listed.
+	// were unreadable or too deep to search.
 	MayHaveOtherData bool
 }
 
-// FindLogDirectories searches roots and the directories below them. It does not follow
-// symbolic links.
+// FindLogDirectories searches roots and the directories below them for Kafka log
+// directories, which it recognizes by their meta.properties. It does not follow symbolic
+// links.
 func FindLogDirectories(disk fsx.FS, roots []string) *Search {
 	search := &Search{}
 	for _, root := range roots {
@@ -42,19 +44,25 @@ func (s *Search) visit(disk fsx.FS, dir string, depth int) {
 	}
 
 	entries, err := disk.ReadDir(dir)
-	s.MayHaveOtherData = s.MayHaveOtherData || err != nil
+	if err != nil {
+		// Continue with the entries that were read before the error.
+		s.MayHaveOtherData = true
+	}
 	for _, entry := range entries {
-		// A recovered log has a meta.properties, but Kafka does not use that directory.
-		name := entry.Name()
-		isRecoveryFile := name == recovery.DefaultOut || strings.HasPrefix(name, recovery.DeliveryPrefix)
-
-		switch {
-		case isRecoveryFile, name == "lost+found":
-			// These entries are not Kafka's data.
-		case entry.IsDir() && depth < maxSearchDepth:
-			s.visit(disk, path.Join(dir, name), depth+1)
-		default:
+		if isIgnored(entry.Name()) {
+			continue
+		}
+		if entry.IsDir() && depth < maxSearchDepth {
+			s.visit(disk, path.Join(dir, entry.Name()), depth+1)
+		} else {
 			s.MayHaveOtherData = true
 		}
 	}
+}
+
+// isIgnored reports whether the directory entry with the given name is known not to be
+// Kafka's data. That includes the output of a recovery, although it has a meta.properties.
+func isIgnored(name string) bool {
+	isRecoveryOutput := name == recovery.DefaultOut || strings.HasPrefix(name, recovery.DeliveryPrefix)
+	return isRecoveryOutput || name == "lost+found"
 }

@@ -1,13 +1,11 @@
 package collection
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"path"
 	"slices"
 	"syscall"
 	"time"
@@ -16,28 +14,26 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
-// listingAttempts is how often the metadata log is listed if a running node deletes one of
-// its files before that file is open.
-const listingAttempts = 5
+// fileMode is the mode of the log files and the facts file in a collection.
+const fileMode = 0o600
 
 // Request describes the node to collect. Either Config or Directories is set.
 type Request struct {
-	Config      *collect.Config
-	Directories []string
+	Config      *collect.Config // the node's configuration, which names its log directories
+	Directories []string        // the log directories of a node whose configuration is unknown
 
-	Disk    fsx.FS // must be the Disk of Config, if that is set
-	Version collect.Fact[release.Release]
-	Time    time.Time
-	Tool    string // for the manifest
+	Disk    fsx.FS                        // must be the Disk of Config, if that is set
+	Version collect.Fact[release.Release] // the node's Kafka version
+	Time    time.Time                     // the time of the collection
+	Tool    string                        // name and version of the program, for the manifest
 }
 
-func (r *Request) paths() []string {
+// logDirectories returns the paths of the node's log directories.
+func (r *Request) logDirectories() []string {
 	if r.Config != nil {
 		return r.Config.Node.Directories()
 	}
@@ -47,7 +43,7 @@ func (r *Request) paths() []string {
 // Write collects a node and writes the archive to w. The node may be running. After an
 // error, whatever was written must be discarded.
 func Write(w io.Writer, request Request) (*Collection, error) {
-	wasRunning, err := isRunning(request.Disk, request.paths())
+	wasRunning, err := isRunning(request.Disk, request.logDirectories())
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +60,6 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 	}
 
 	collection := &Collection{Time: request.Time.UTC(), Version: request.Version, Node: node}
-
 	facts, err := json.Marshal(&collect.Cluster{
 		Time:    collection.Time,
 		Version: collection.Version,
@@ -77,32 +72,47 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 
 	log := &openLog{disk: request.Disk, dir: node.Settings().MetadataLogDir, isChanging: wasRunning}
 	defer log.close()
-	switch err := log.open(); {
-	case errors.Is(err, fs.ErrPermission):
+	err = log.open()
+	if errors.Is(err, fs.ErrPermission) {
 		return nil, fault.New(fault.Usage, fsx.PermissionHintFor(err), "cannot read the metadata log: %w", err)
-	case err != nil:
-		// The replicas on the node's other disks matter most when this disk has failed.
+	}
+	if err != nil {
+		// Continue without the log. If its disk has failed, the replicas on the node's
+		// other disks matter all the more.
 		log.close()
 		collection.LogError = err.Error()
 	}
 
-	factsFile := archive.File{Name: factsName, Mode: 0o600, Content: source.Bytes(facts, request.Time)}
-	files := append(log.files, factsFile) //nolint:gocritic // log.files is not used again
-	_, err = archive.Write(w, archive.Collection, request.Tool, request.Time, files, collection.Details)
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, fault.New(fault.Failure, "run the command again",
-			"Kafka truncated the metadata log while it was being read (%w)", err)
-	}
-	if err != nil {
+	if err := writeArchive(w, request, log.files, facts, collection.Details); err != nil {
 		return nil, err
 	}
+	return collection, checkNotStarted(request, wasRunning)
+}
 
-	// A recovery relies on the logs of a stopped node being final.
-	running, err := isRunning(request.Disk, request.paths())
-	if err == nil && running && !wasRunning {
-		err = fault.New(fault.Failure, "run the command again", "Kafka was started while its files were being read")
+// writeArchive writes an archive of logFiles and the facts file to w.
+func writeArchive(w io.Writer, request Request, logFiles archive.Files, facts []byte, details Details) error {
+	factsFile := archive.File{Name: factsName, Mode: fileMode, Content: source.Bytes(facts, request.Time)}
+	files := slices.Concat(logFiles, archive.Files{factsFile})
+
+	_, err := archive.Write(w, archive.Collection, request.Tool, request.Time, files, details)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return fault.New(fault.Failure, "run the command again",
+			"Kafka truncated the metadata log while it was being read (%w)", err)
 	}
-	return collection, err
+	return err
+}
+
+// checkNotStarted returns an error if the node was stopped when the collection began and is
+// running now. A recovery relies on the logs of a stopped node being final.
+func checkNotStarted(request Request, wasRunning bool) error {
+	isRunningNow, err := isRunning(request.Disk, request.logDirectories())
+	if err != nil {
+		return err
+	}
+	if isRunningNow && !wasRunning {
+		return fault.New(fault.Failure, "run the command again", "Kafka was started while its files were being read")
+	}
+	return nil
 }
 
 // isRunning reports whether a process holds the lock of one of the directories. The lock is
@@ -119,8 +129,8 @@ func isRunning(disk fsx.FS, dirs []string) (bool, error) {
 			if err := lock.Close(); err != nil {
 				return false, err
 			}
-		case errors.Is(err, syscall.EIO), errors.Is(err, syscall.EROFS):
-			// Kafka cannot use a failed disk. The facts about the directory show the failure.
+		case errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EROFS):
+			// Kafka cannot use a failed disk. Reading the directory records the failure.
 		case errors.Is(err, fs.ErrPermission):
 			return false, fault.New(fault.Usage, fsx.PermissionHintFor(err),
 				"cannot read log directory %q: %w", dir, err)
@@ -156,7 +166,7 @@ func readNode(request Request) (*collect.Node, error) {
 // may contain at most one metadata log.
 func readUnconfiguredNode(request Request) (*collect.Node, error) {
 	var dirs []*collect.Directory
-	var withLog *collect.Directory
+	var metadataDir *collect.Directory
 
 	for _, name := range request.Directories {
 		isSame := func(dir *collect.Directory) bool { return fsx.Same(request.Disk, dir.Path, name) }
@@ -164,37 +174,50 @@ func readUnconfiguredNode(request Request) (*collect.Node, error) {
 			continue
 		}
 
-		dir := collect.ReadDirectory(request.Disk, name, true)
-		if err := cmp.Or(checkReadable(dir), checkIdentified(dir)); err != nil {
+		const withReplicas = true
+		dir := collect.ReadDirectory(request.Disk, name, withReplicas)
+		if err := checkReadable(dir); err != nil {
+			return nil, err
+		}
+		if err := checkIdentified(dir); err != nil {
 			return nil, err
 		}
 		dirs = append(dirs, dir)
-
-		const hint = "run 'kraftctl collect' once for each node"
-		first := dirs[0].Meta.Value
-		meta := dir.Meta.Value
-		if *first.NodeID != *meta.NodeID || first.ClusterID != meta.ClusterID {
-			return nil, fault.New(fault.Usage, hint,
-				"log directories %q and %q belong to different nodes "+
-					"(node %d of cluster %s, and node %d of cluster %s)",
-				dirs[0].Path, name, *first.NodeID, first.ClusterID, *meta.NodeID, meta.ClusterID)
+		if err := checkSameNode(dirs[0], dir, name); err != nil {
+			return nil, err
 		}
-		if dir.HasMetadataLog && withLog != nil {
+
+		if !dir.HasMetadataLog {
+			continue
+		}
+		if metadataDir != nil {
 			return nil, fault.New(fault.Usage,
 				"pass the node's configuration file with -c, or collect each directory separately",
-				"log directories %q and %q both contain a metadata log", withLog.Path, name)
+				"log directories %q and %q both contain a metadata log", metadataDir.Path, name)
 		}
-		if dir.HasMetadataLog {
-			withLog = dir
-		}
+		metadataDir = dir
 	}
 
 	node := collect.NodeOfDirectories(dirs, request.Version.Value, nil)
-	if withLog == nil {
-		// The reader takes the first directory in sorted order for metadata.log.dir.
+	if metadataDir == nil {
+		// Match [Read], which uses the first directory in sorted order as metadata.log.dir.
 		node.Settings().MetadataLogDir = node.Directories[0].Path
 	}
 	return node, nil
+}
+
+// checkSameNode returns a usage error unless first and other have the same node ID and
+// cluster ID. Both must have passed checkIdentified. The error refers to other as otherName.
+func checkSameNode(first, other *collect.Directory, otherName string) error {
+	firstMeta := first.Meta.Value
+	otherMeta := other.Meta.Value
+	if *firstMeta.NodeID == *otherMeta.NodeID && firstMeta.ClusterID == otherMeta.ClusterID {
+		return nil
+	}
+	return fault.New(fault.Usage, "run 'kraftctl collect' once for each node",
+		"log directories %q and %q belong to different nodes "+
+			"(node %d of cluster %s, and node %d of cluster %s)",
+		first.Path, otherName, *firstMeta.NodeID, firstMeta.ClusterID, *otherMeta.NodeID, otherMeta.ClusterID)
 }
 
 // validateUnflushed excludes the records that a stopped broker will truncate when it starts.
@@ -208,8 +231,8 @@ func validateUnflushed(disk fsx.FS, node *collect.Node) error {
 	return nil
 }
 
-// checkReadable rejects a directory that only kraftctl cannot read. Unlike a failed disk,
-// that is something that the operator can correct.
+// checkReadable returns a usage error if kraftctl could not read dir for a reason that the
+// operator can correct, such as missing permissions. A failed disk is not an error.
 func checkReadable(dir *collect.Directory) error {
 	for _, reason := range []collect.Reason{dir.Meta.Reason, dir.Contents.Reason} {
 		if reason.Cause != collect.NotCollected {
@@ -233,97 +256,4 @@ func checkIdentified(dir *collect.Directory) error {
 			"%q is not a Kafka log directory: it has no meta.properties with a node ID", dir.Path)
 	}
 	return nil
-}
-
-// openLog holds the files of a metadata log open, so that they stay readable even if a
-// running node deletes them.
-type openLog struct {
-	disk       fsx.FS
-	dir        string // metadata.log.dir
-	isChanging bool
-
-	files   archive.Files
-	closers []io.Closer
-}
-
-// open opens all files of the log. It starts over if a running node deletes a file between
-// the listing and the opening.
-func (l *openLog) open() error {
-	var err error
-	for range listingAttempts {
-		l.close()
-		err = l.openOnce()
-		if !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-	}
-	return err
-}
-
-func (l *openLog) openOnce() error {
-	for _, name := range []string{metaprops.Name, metalog.BootstrapName} {
-		if err := l.add(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-
-	entries, err := l.disk.ReadDir(fsx.Join(l.dir, metalog.PartitionDir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	for _, entry := range entries {
-		if entry.IsDir() || !l.includes(entry.Name()) {
-			continue
-		}
-		if err := l.add(path.Join(metalog.PartitionDir, entry.Name())); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// includes reports whether a file in __cluster_metadata-0 belongs in the archive.
-func (l *openLog) includes(name string) bool {
-	switch metalog.ParseName(name).Kind {
-	case metalog.Segment, metalog.Snapshot, metalog.Bootstrap, metalog.QuorumState, metalog.EpochCheckpoint,
-		metalog.PartitionMetadata:
-		return true
-	case metalog.Other:
-		return false
-	default:
-		// Indexes and producer snapshots can prove that a segment is missing. Those of a
-		// running node would not match the segments, which are read at another moment.
-		return !l.isChanging
-	}
-}
-
-// add opens a file, whose name is relative to metadata.log.dir.
-func (l *openLog) add(name string) error {
-	file, err := fsx.Dir(l.disk, l.dir).Open(name)
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return &fs.PathError{Op: pathErr.Op, Path: fsx.Join(l.dir, name), Err: pathErr.Err}
-	}
-	if err != nil {
-		return err
-	}
-	l.closers = append(l.closers, file)
-
-	info, err := file.Stat()
-	if err != nil {
-		return err
-	}
-	content := source.Content{R: file.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}
-	l.files = append(l.files, archive.File{Name: name, Mode: 0o600, Content: content})
-	return nil
-}
-
-func (l *openLog) close() {
-	for _, closer := range l.closers {
-		_ = closer.Close() // the file was only read
-	}
-	l.closers = nil
-	l.files = nil
 }

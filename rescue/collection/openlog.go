@@ -1,0 +1,116 @@
+package collection
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+)
+
+// listingAttempts limits how many times the metadata log is listed. It is listed again
+// whenever a running node deletes a listed file before that file is open.
+const listingAttempts = 5
+
+// openLog holds the files of a metadata log open, so that they stay readable even if a
+// running node deletes them.
+type openLog struct {
+	disk       fsx.FS
+	dir        string // metadata.log.dir
+	isChanging bool   // the node is running
+
+	files   archive.Files // the open files, with names relative to dir
+	closers []io.Closer   // one for each opened file
+}
+
+// open opens all files of the log. It starts over if a running node deletes a file between
+// the listing and the opening.
+func (l *openLog) open() error {
+	var err error
+	for range listingAttempts {
+		l.close()
+		err = l.openOnce()
+		if !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return err
+}
+
+// openOnce lists and opens the files of the log. The error wraps [fs.ErrNotExist] only if a
+// listed file has disappeared; a directory without a log is not an error.
+func (l *openLog) openOnce() error {
+	for _, name := range []string{metaprops.Name, metalog.BootstrapName} {
+		err := l.add(name)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+
+	entries, err := l.disk.ReadDir(fsx.Join(l.dir, metalog.PartitionDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.IsDir() || !l.includes(entry.Name()) {
+			continue
+		}
+		if err := l.add(path.Join(metalog.PartitionDir, entry.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// includes reports whether a file in __cluster_metadata-0 belongs in the archive.
+func (l *openLog) includes(name string) bool {
+	switch metalog.ParseName(name).Kind {
+	case metalog.Segment, metalog.Snapshot, metalog.Bootstrap, metalog.QuorumState, metalog.EpochCheckpoint,
+		metalog.PartitionMetadata:
+		return true
+	case metalog.Other:
+		return false
+	default:
+		// Indexes and producer snapshots can prove that a segment is missing. On a running
+		// node, they would not match the segments, which are read at another moment.
+		return !l.isChanging
+	}
+}
+
+// add opens a file, whose name is relative to metadata.log.dir.
+func (l *openLog) add(name string) error {
+	file, err := fsx.Dir(l.disk, l.dir).Open(name)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		// Report the full path instead of the relative name.
+		return &fs.PathError{Op: pathErr.Op, Path: fsx.Join(l.dir, name), Err: pathErr.Err}
+	}
+	if err != nil {
+		return err
+	}
+	l.closers = append(l.closers, file)
+
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	content := source.Content{R: file.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}
+	l.files = append(l.files, archive.File{Name: name, Mode: fileMode, Content: content})
+	return nil
+}
+
+// close closes and forgets all files. It may be called more than once.
+func (l *openLog) close() {
+	for _, closer := range l.closers {
+		_ = closer.Close() // the file was only read
+	}
+	l.closers = nil
+	l.files = nil
+}
