@@ -50,7 +50,8 @@ func TestACLsReachTools(t *testing.T) {
 		}
 
 		script, _ := exportScript(t, s, export.Options{})
-		if got := createdACLs(rt, runScript(t, tools, script)); !maps.Equal(got, want) {
+		got := createdACLs(rt, runScript(t, tools, script))
+		if !maps.Equal(got, want) {
 			rt.Fatalf("created ACLs = %v, want %v:\n%s", got, want, script)
 		}
 	})
@@ -65,6 +66,7 @@ func TestEveryACLIsCreatedOrReported(t *testing.T) {
 		all := map[aclEntry]bool{}
 		for range rapid.IntRange(0, 20).Draw(rt, "count") {
 			entry := aclEntry{
+				// The range includes an invalid type at each end.
 				resourceType: rapid.Int8Range(topicResource-1, userResource+1).Draw(rt, "type"),
 				pattern:      literal,
 				name:         rapid.SampledFrom([]string{"a", "b'c", " x", "kafka-cluster"}).Draw(rt, "name"),
@@ -92,8 +94,11 @@ func TestEveryACLIsCreatedOrReported(t *testing.T) {
 			rt.Fatalf("%d ACLs are created and %d reported, want %d in total:\n%s",
 				len(created), reported, len(all), script)
 		}
-		if result.Commands > len(all) || (reported > 0 && result.Losses[0].Count != reported) {
-			rt.Fatalf("result = %+v, want at most %d commands and %d lost ACLs", result, len(all), reported)
+		if result.Commands > len(all) {
+			rt.Fatalf("got %d commands, want at most one for each of the %d ACLs", result.Commands, len(all))
+		}
+		if reported > 0 && result.Losses[0].Count != reported {
+			rt.Fatalf("losses = %v, want %d lost ACLs", result.Losses, reported)
 		}
 	})
 }
@@ -157,15 +162,12 @@ func parseGrants(c call, prefix string, permission int8) []aclEntry {
 	for _, principal := range c.all("--" + prefix + "-principal") {
 		for _, host := range hosts {
 			for _, operation := range c.all("--operation") {
-				grants = append(
-					grants,
-					aclEntry{
-						principal:  principal,
-						host:       host,
-						operation:  operationCode(operation),
-						permission: permission,
-					},
-				)
+				grants = append(grants, aclEntry{
+					principal:  principal,
+					host:       host,
+					operation:  operationCode(operation),
+					permission: permission,
+				})
 			}
 		}
 	}

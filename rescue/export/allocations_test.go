@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
@@ -15,7 +14,7 @@ import (
 func tenantImage(count int) *image.Image {
 	img := image.New()
 	for i := range count {
-		id := metadata.UUID{byte(i), byte(i >> 8), 1}
+		id := sequentialID(uint64(i) + 1)
 		name := fmt.Sprintf("orders-%d", i)
 		img.Topics.Put(id, name, []image.Partition{{Replicas: []int32{1, 2, 3}}})
 		img.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{
@@ -43,27 +42,20 @@ func TestAllocationsPerTopicAndACL(t *testing.T) {
 		Kinds:   []export.Kind{export.KindTopic, export.KindConfig, export.KindACL},
 		Release: release.Newest(),
 	}
-	writeCommands := func(out io.Writer, img *image.Image, options export.Options) error {
-		_, err := export.WriteCommands(out, img, options)
-		return err
-	}
 
-	for _, test := range []struct {
-		format string
-		write  func(io.Writer, *image.Image, export.Options) error
-		limit  float64
-	}{
-		{format: "yaml", write: export.WriteYAML, limit: 16},
-		{format: "json", write: export.WriteJSON, limit: 16},
-		{format: "commands", write: writeCommands, limit: 60},
-	} {
-		allocs := testing.AllocsPerRun(3, func() {
-			if err := test.write(io.Discard, img, options); err != nil {
-				t.Fatal(err)
+	// The limits are allocations for one topic and its ACL.
+	limitByForm := map[string]float64{"yaml": 16, "json": 16, "commands": 60}
+	for form, limit := range limitByForm {
+		t.Run(form, func(t *testing.T) {
+			write := writers[form]
+			allocs := testing.AllocsPerRun(3, func() {
+				if err := write(io.Discard, img, options); err != nil {
+					t.Fatal(err)
+				}
+			})
+			if got := allocs / count; got > limit {
+				t.Errorf("got %.1f allocations for a topic and its ACL, want at most %v", got, limit)
 			}
 		})
-		if got := allocs / count; got > test.limit {
-			t.Errorf("%s: %.1f allocations for a topic and its ACL, want at most %v", test.format, got, test.limit)
-		}
 	}
 }

@@ -49,9 +49,8 @@ func recordsWithSecrets() []metadata.Record {
 	}
 }
 
-// imageFromBundle writes records to a log, packs the log into an incident bundle, and
-// returns the image that results from the redacted log in the bundle.
-func imageFromBundle(t *testing.T, records []metadata.Record) *image.Image {
+// writeBundle returns an incident bundle of node 10, whose log consists of records.
+func writeBundle(t *testing.T, records []metadata.Record) []byte {
 	t.Helper()
 	list := make([]record.Record, len(records))
 	for i, r := range records {
@@ -72,17 +71,25 @@ func imageFromBundle(t *testing.T, records []metadata.Record) *image.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer b.Close()
+
 	var packed bytes.Buffer
 	if _, err := b.Write(&packed); err != nil {
 		t.Fatal(err)
 	}
+	return packed.Bytes()
+}
 
-	a, err := archive.Read(&packed, "incident.tar.zst", source.Options{TempDir: t.TempDir()})
+// imageFromBundle returns the image that results from the redacted log of node 10 in the
+// bundle data.
+func imageFromBundle(t *testing.T, data []byte) *image.Image {
+	t.Helper()
+	a, err := archive.Read(bytes.NewReader(data), "incident.tar.zst", source.Options{TempDir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = a.Close() })
-	log, err = metalog.OpenLog(a.FS, "node-10/"+metalog.PartitionDir, "node-10")
+	log, err := metalog.OpenLog(a.FS, "node-10/"+metalog.PartitionDir, "node-10")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,22 +107,22 @@ func imageFromBundle(t *testing.T, records []metadata.Record) *image.Image {
 // The marker that replaces a secret in a bundle must never be exported as a value, even
 // with ShowSecrets.
 func TestRedactedValuesStayHidden(t *testing.T) {
-	img := imageFromBundle(t, recordsWithSecrets())
+	img := imageFromBundle(t, writeBundle(t, recordsWithSecrets()))
 	for _, showSecrets := range []bool{false, true} {
 		t.Run(fmt.Sprintf("ShowSecrets=%t", showSecrets), func(t *testing.T) {
 			opts := export.Options{Kinds: allKinds, ShowSecrets: showSecrets, Release: release.Newest()}
-			yamlOutput := captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, img, opts) })
-			jsonOutput := captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, img, opts) })
-			checkContents(t, yamlOutput,
+			yamlOutput := render(t, "yaml", img, opts)
+			jsonOutput := render(t, "json", img, opts)
+			checkContains(t, yamlOutput,
 				"    background.threads: \"11\"\n",
 				"  hiddenConfigs: [my.reporter.url, ssl.keystore.password]\n",
 				"    iterations: 4096\n",
 			)
-			checkContents(t, yamlOutput, "!"+release.Redacted, "!storedKey")
-			checkContents(t, jsonOutput, "!"+release.Redacted, "!storedKey")
+			checkOmits(t, yamlOutput, release.Redacted, "storedKey")
+			checkOmits(t, jsonOutput, release.Redacted, "storedKey")
 
-			script, result := exportScript(t, &state{Image: img}, opts)
-			checkContents(t, script, "--entity-name 10 --add-config background.threads=11\n")
+			script, result := writeScript(t, img, opts)
+			checkContains(t, script, "--entity-name 10 --add-config background.threads=11\n")
 			for line := range strings.Lines(script) {
 				if !strings.HasPrefix(line, "#") && strings.Contains(line, "redacted") {
 					t.Errorf("command %q contains the marker, want it only in comments", line)
@@ -123,8 +130,12 @@ func TestRedactedValuesStayHidden(t *testing.T) {
 			}
 
 			const wantReason = "replaced by (redacted)"
-			if loss := result.Losses[0]; !strings.Contains(loss.String(), wantReason) || loss.Count != 2 {
-				t.Errorf("first loss = %q, want 2 configurations that were %s", loss, wantReason)
+			loss := result.Losses[0]
+			if !strings.Contains(loss.String(), wantReason) {
+				t.Errorf("first loss = %q, want it to contain %q", loss, wantReason)
+			}
+			if loss.Count != 2 {
+				t.Errorf("first loss = %q, want 2 configurations (the password and the URL)", loss)
 			}
 		})
 	}

@@ -60,13 +60,13 @@ type script struct {
 	brokers map[int32]*image.Broker // registered brokers of the source cluster
 
 	commandCount  int
-	lossCounts    map[*Reason]int
+	lossCounts    map[*Reason]int      // objects that cannot be recreated
 	hasUTF8Locale bool                 // the script already sets LC_ALL
 	keyRejections map[configKey]string // cache for keyRejection
 
 	// The state of the current section.
 	pendingTitle string      // written before the first line, so empty sections have no title
-	topicCount   int         // topics whose IDs are lost
+	topicCount   int         // topics so far, none of which can keep its ID
 	aclGroups    []*aclGroup // ACLs that are written at the end of the section
 }
 
@@ -108,6 +108,7 @@ func (s *script) write(raw string) {
 	_, _ = s.out.WriteString(raw) // Flush returns the error.
 }
 
+// writePendingTitle writes the title of the current section, unless that has been done.
 func (s *script) writePendingTitle() {
 	if s.pendingTitle != "" {
 		s.write("\n# " + s.pendingTitle + "\n")
@@ -157,7 +158,8 @@ func (s *script) writeCommandWithInput(input, tool string, args ...string) {
 	if input != "" {
 		s.write(`printf '%s\n' ` + text.ShellQuote(input) + " | ")
 	}
-	_, _ = s.out.Write(s.appendCommand(s.out.AvailableBuffer(), tool, args)) // Flush returns the error.
+	line := s.appendCommand(s.out.AvailableBuffer(), tool, args)
+	_, _ = s.out.Write(line) // Flush returns the error.
 	s.write("\n")
 	s.commandCount++
 }
@@ -176,6 +178,7 @@ func (s *script) appendCommand(line []byte, tool string, args []string) []byte {
 	return appendArguments(line, args...)
 }
 
+// appendArguments appends each argument, preceded by a space and quoted for the shell.
 func appendArguments(line []byte, args ...string) []byte {
 	for _, arg := range args {
 		line = append(line, ' ')
@@ -189,7 +192,8 @@ func describeNamed(noun, name string) string {
 	return noun + " " + strconv.Quote(name)
 }
 
-// isValidArgument reports whether name can be passed to a tool on the command line.
+// isValidArgument reports whether name can be passed to a tool on the command line: it
+// must not be empty or contain a NUL byte.
 func isValidArgument(name string) bool {
 	return name != "" && strings.IndexByte(name, 0) < 0
 }
@@ -200,5 +204,8 @@ func containsNonASCII(s string) bool {
 
 // hasOuterSpace reports whether Java's String.trim would change s.
 func hasOuterSpace(s string) bool {
-	return s != "" && (s[0] <= ' ' || s[len(s)-1] <= ' ')
+	if s == "" {
+		return false
+	}
+	return s[0] <= ' ' || s[len(s)-1] <= ' '
 }

@@ -46,8 +46,8 @@ const flagOverhead = len(" --delegation-token ''")
 type aclGroup struct {
 	*image.ACL // the first ACL; all share its permission, resource type and pattern type
 
-	values [aclFieldCount][]string
-	length int // approximate length of the command, in bytes
+	values [aclFieldCount][]string // the distinct values of each field
+	length int                     // approximate length of the command, in bytes
 }
 
 // addTo queues the ACL for writeACLGroups.
@@ -69,6 +69,7 @@ func (a *acl) addTo(s *script) {
 	})
 }
 
+// describeACL returns a description of a for a comment in the script.
 func describeACL(a *image.ACL) string {
 	return fmt.Sprintf("ACL %s %s on %s %s %q to %q from %q",
 		a.Permission, a.Operation, a.PatternType, a.ResourceType, a.ResourceName, a.Principal, a.Host)
@@ -110,10 +111,16 @@ func mergeGroups(groups []*aclGroup, field aclField) []*aclGroup {
 
 // keyWithout returns a string that is equal for groups that differ only in excluded.
 func (g *aclGroup) keyWithout(excluded aclField) string {
+	// No value contains a NUL byte; see isValidArgument.
+	const (
+		valueSeparator = "\x00"
+		fieldSeparator = "\x01"
+	)
+
 	key := g.Permission + " " + g.ResourceType + " " + g.PatternType
 	for field, values := range g.values {
 		if aclField(field) != excluded {
-			key += "\x01" + strings.Join(values, "\x00")
+			key += fieldSeparator + strings.Join(values, valueSeparator)
 		}
 	}
 	return key
@@ -127,7 +134,9 @@ func (g *aclGroup) args() []string {
 		args = append(args, permissionFlag+"-principal", principal)
 	}
 
-	if isDefault := slices.Equal(g.values[hostField], []string{"*"}); !isDefault {
+	// Without a host flag, the ACLs apply to all hosts.
+	isForAllHosts := slices.Equal(g.values[hostField], []string{"*"})
+	if !isForAllHosts {
 		for _, host := range g.values[hostField] {
 			args = append(args, permissionFlag+"-host", host)
 		}
@@ -139,7 +148,7 @@ func (g *aclGroup) args() []string {
 
 	for _, name := range g.values[resourceNameField] {
 		args = append(args, resourceFlags[g.ResourceType])
-		if g.ResourceType != "CLUSTER" {
+		if g.ResourceType != "CLUSTER" { // --cluster takes no name.
 			args = append(args, name)
 		}
 	}
@@ -163,6 +172,8 @@ func operationName(operation string) string {
 // "" if the tool can.
 func aclRejection(a *image.ACL, version release.Release) string {
 	operations, isKnownType := release.ACLOperations[a.ResourceType]
+	isLiteralClusterName := a.ResourceName == clusterResourceName && a.PatternType == "LITERAL"
+
 	switch {
 	case a.Permission != "ALLOW" && a.Permission != "DENY":
 		return "the permission type is neither ALLOW nor DENY"
@@ -170,7 +181,7 @@ func aclRejection(a *image.ACL, version release.Release) string {
 		return "kafka-acls.sh does not support the resource type"
 	case a.PatternType != "LITERAL" && a.PatternType != "PREFIXED":
 		return "kafka-acls.sh cannot add ACLs with this pattern type"
-	case a.ResourceType == "CLUSTER" && (a.ResourceName != clusterResourceName || a.PatternType != "LITERAL"):
+	case a.ResourceType == "CLUSTER" && !isLiteralClusterName:
 		return "kafka-acls.sh requires the literal name " + clusterResourceName + " for the cluster resource"
 	case a.Operation != "ALL" && !operations.Knows(version, a.Operation):
 		return "kafka-acls.sh in Kafka " + version.String() +
@@ -179,6 +190,7 @@ func aclRejection(a *image.ACL, version release.Release) string {
 		return "kafka-acls.sh requires a principal in the form type:name"
 	}
 
+	// kafka-acls.sh trims the names of resources, except for transactional IDs.
 	for _, value := range []string{a.ResourceName, a.Principal, a.Host} {
 		wouldBeTrimmed := hasOuterSpace(value) && a.ResourceType != "TRANSACTIONAL_ID"
 		if !isValidArgument(value) || wouldBeTrimmed {

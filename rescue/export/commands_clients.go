@@ -22,18 +22,14 @@ var (
 	ipQuotas = []string{"connection_creation_rate"}
 )
 
-// addTo writes the command that sets the quotas of the entity.
+// addTo writes the command that sets the quotas of the entity, and records the quotas that
+// kafka-configs.sh would reject as lost.
 func (q *quota) addTo(s *script) {
-	supported := clientQuotas
-	if len(q.Metadata.Entity) == 1 && q.Metadata.Entity[0].Type == "ip" {
-		supported = ipQuotas
-	}
-
 	args, entityRejection := q.entityArgs()
 	var settings []setting
 	for _, key := range sliceutil.SortedKeys(q.Spec.Quotas) {
 		why := entityRejection
-		if why == "" && !slices.Contains(supported, key) {
+		if why == "" && !slices.Contains(q.supportedKeys(), key) {
 			why = "kafka-configs.sh does not support this quota for the entity type"
 		}
 		if why != "" {
@@ -50,12 +46,22 @@ func (q *quota) addTo(s *script) {
 	s.writeCommand("kafka-configs.sh", append(args, "--add-config", list)...)
 }
 
+// supportedKeys returns the quotas that kafka-configs.sh can set for the entity.
+func (q *quota) supportedKeys() []string {
+	entity := q.Metadata.Entity
+	if len(entity) == 1 && entity[0].Type == "ip" {
+		return ipQuotas
+	}
+	return clientQuotas
+}
+
 // entityArgs returns the arguments of kafka-configs.sh that select the entity for
 // alteration, or the reason why the tool cannot select it.
 func (q *quota) entityArgs() (args []string, rejection string) {
 	args = []string{"--alter"}
 
-	// The reverse order puts the user before the client ID.
+	// The parts of an entity are sorted by type, so the reverse order puts the user before
+	// the client ID.
 	for _, entity := range slices.Backward(q.Metadata.Entity) {
 		typeName, ok := quotaEntityTypes[entity.Type]
 		switch {

@@ -16,7 +16,7 @@ import (
 
 // entityType describes a value of the --entity-type flag of kafka-configs.sh.
 type entityType struct {
-	name       string
+	name       string                  // value of the flag, such as "topics"
 	versions   release.Range           // Kafka versions that support the type
 	hasDefault bool                    // the type supports --entity-default
 	keys       release.ResourceConfigs // supported keys; nil allows any key
@@ -61,7 +61,8 @@ func (e entityType) keyRejection(version release.Release, key string) string {
 	}
 }
 
-// valueRejection is like keyRejection, for the value of a supported key.
+// valueRejection explains why the given Kafka version rejects value for a supported key. It
+// returns "" if the value is accepted. Only the minimums of topic configurations are checked.
 func (e entityType) valueRejection(version release.Release, key, value string) string {
 	minimum, isBelow := release.TopicMinimum(version, key, value)
 	if isBelow && e.name == "topics" {
@@ -108,23 +109,25 @@ func (r *resource) addTo(s *script) {
 // "" if it can. An empty name stands for the default of the type.
 func (s *script) resourceRejection(resourceType, name string) string {
 	entity, ok := entityTypes[resourceType]
+	isDefault := name == ""
 	switch {
 	case !ok || !entity.versions.Contains(s.options.Release):
 		return "kafka-configs.sh in Kafka " + s.options.Release.String() + " does not support the resource type"
-	case name == "" && !entity.hasDefault:
+	case isDefault && !entity.hasDefault:
 		return "kafka-configs.sh has no default for " + entity.name
 	case entity.name == "topics":
 		// The configurations of existing topics are exported with the topics.
 		return "the topic does not exist in the exported metadata"
-	case entity.name == "brokers" && name != "" && !s.isRegisteredBroker(name):
+	case entity.name == "brokers" && !isDefault && !s.isRegisteredBroker(name):
 		return "the broker is not registered, so kafka-configs.sh would wait indefinitely"
-	case name != "" && !isValidArgument(name):
+	case !isDefault && !isValidArgument(name):
 		return "the name cannot be passed on a command line"
 	default:
 		return ""
 	}
 }
 
+// isRegisteredBroker reports whether id is the decimal ID of a broker in the source cluster.
 func (s *script) isRegisteredBroker(id string) bool {
 	n, err := strconv.ParseInt(id, 10, 32)
 	return err == nil && s.brokers[int32(n)] != nil
@@ -190,7 +193,8 @@ func formatAddConfig(settings []setting) (string, bool) {
 	var pairs []string
 	for _, config := range settings {
 		value := config.value
-		if text.PrintablePrefixLen(value) < len(value) || hasOuterSpace(value) || strings.ContainsAny(value, "[]") {
+		hasBrackets := strings.ContainsAny(value, "[]") // The tool removes all brackets.
+		if hasBrackets || !isPlainValue(value) {
 			return "", false
 		}
 		if strings.ContainsAny(value, ",=") {
@@ -201,4 +205,10 @@ func formatAddConfig(settings []setting) (string, bool) {
 
 	list := strings.Join(pairs, ",")
 	return list, len(list) <= maxArgumentLength
+}
+
+// isPlainValue reports whether value consists of printable ASCII characters, and has no
+// leading or trailing space that Kafka's tools would trim.
+func isPlainValue(value string) bool {
+	return text.PrintablePrefixLen(value) == len(value) && !hasOuterSpace(value)
 }

@@ -1,6 +1,7 @@
 package export_test
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,7 +18,8 @@ func TestCommandsMatchGoldenFiles(t *testing.T) {
 	s := richState()
 	script, result := exportScript(t, s, export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
 	golden.Check(t, "rich.sh", script)
-	golden.Check(t, "rich.losses", strings.Join(sliceutil.Map(result.Losses, export.Loss.String), "\n")+"\n")
+	losses := sliceutil.Map(result.Losses, export.Loss.String)
+	golden.Check(t, "rich.losses", strings.Join(losses, "\n")+"\n")
 
 	script, _ = exportScript(t, s, export.Options{
 		Kinds:           []export.Kind{export.KindTopic, export.KindConfig},
@@ -30,25 +32,7 @@ func TestCommandsMatchGoldenFiles(t *testing.T) {
 	golden.Check(t, "rich-options.sh", script)
 }
 
-// checkContents checks that output contains each part. A part that starts with "!" must be
-// absent instead.
-func checkContents(t *testing.T, output string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		text, wantAbsent := strings.CutPrefix(part, "!")
-		if got := strings.Contains(output, text); got == wantAbsent {
-			t.Errorf("output contains %q = %t, want %t:\n%s", text, got, !wantAbsent, output)
-		}
-	}
-}
-
-func checkCommandCount(t *testing.T, result export.Result, want int) {
-	t.Helper()
-	if result.Commands != want {
-		t.Errorf("got %d commands, want %d", result.Commands, want)
-	}
-}
-
+// checkLineLength checks that no line of script is longer than maxBytes.
 func checkLineLength(t *testing.T, script string, maxBytes int) {
 	t.Helper()
 	for line := range strings.Lines(script) {
@@ -77,44 +61,61 @@ func TestCommandsOmitWhatReleaseDoesNotSupport(t *testing.T) {
 	s.acl(groupResource, literal, "g", "User:a", "*", opDescribeConfigs, allow)
 	s.acl(transactionalIDResource, literal, "tx", "User:a", "*", opTwoPhaseCommit, allow)
 
-	wantByVersion := map[string][]string{
-		"3.3": {
-			"--config message.format.version=3.0",
-			`"compression.zstd.level", because Kafka 3.3 does not support this key`,
-			`group "g", because kafka-configs.sh in Kafka 3.3 does not support the resource type`,
-			"!DescribeConfigs",
+	tests := []struct {
+		version    string
+		want       []string
+		wantAbsent []string
+	}{
+		{
+			version: "3.3",
+			want: []string{
+				"--config message.format.version=3.0",
+				`"compression.zstd.level", because Kafka 3.3 does not support this key`,
+				`group "g", because kafka-configs.sh in Kafka 3.3 does not support the resource type`,
+			},
+			wantAbsent: []string{"DescribeConfigs"},
 		},
-		"3.9": {
-			"--config compression.zstd.level=3 --config message.format.version=3.0",
-			"!--entity-type groups",
-			"--entity-type client-metrics",
-			"num.io.threads=9,plugin.x=y",
-			`"node.id", because in Kafka 3.9 this key can only be set in server.properties`,
-			`"no.such.config", because Kafka 3.9 does not support this key`,
-			`ALLOW DESCRIBE_CONFIGS on LITERAL GROUP "g" to "User:a" from "*", ` +
-				`because kafka-acls.sh in Kafka 3.9 does not support this operation`,
+		{
+			version: "3.9",
+			want: []string{
+				"--config compression.zstd.level=3 --config message.format.version=3.0",
+				"--entity-type client-metrics",
+				"num.io.threads=9,plugin.x=y",
+				`"node.id", because in Kafka 3.9 this key can only be set in server.properties`,
+				`"no.such.config", because Kafka 3.9 does not support this key`,
+				`ALLOW DESCRIBE_CONFIGS on LITERAL GROUP "g" to "User:a" from "*", ` +
+					`because kafka-acls.sh in Kafka 3.9 does not support this operation`,
+			},
+			wantAbsent: []string{"--entity-type groups"},
 		},
-		"4.0": {
-			`"message.format.version", because Kafka 4.0 does not support this key`,
-			"--add-config consumer.session.timeout.ms=50000",
-			`"streams.num.standby.replicas", because Kafka 4.0`,
-			"--operation DescribeConfigs",
-			"!TwoPhaseCommit",
-			`"log.message.format.version", because Kafka 4.0 does not support this key`,
+		{
+			version: "4.0",
+			want: []string{
+				`"message.format.version", because Kafka 4.0 does not support this key`,
+				"--add-config consumer.session.timeout.ms=50000",
+				`"streams.num.standby.replicas", because Kafka 4.0`,
+				"--operation DescribeConfigs",
+				`"log.message.format.version", because Kafka 4.0 does not support this key`,
+			},
+			wantAbsent: []string{"TwoPhaseCommit"},
 		},
-		"4.4": {
-			"consumer.session.timeout.ms=50000,streams.num.standby.replicas=1",
-			"--operation TwoPhaseCommit --transactional-id tx",
+		{
+			version: "4.4",
+			want: []string{
+				"consumer.session.timeout.ms=50000,streams.num.standby.replicas=1",
+				"--operation TwoPhaseCommit --transactional-id tx",
+			},
 		},
 	}
-	for version, want := range wantByVersion {
-		t.Run(version, func(t *testing.T) {
-			rel, err := release.Parse(version)
+	for _, test := range tests {
+		t.Run(test.version, func(t *testing.T) {
+			rel, err := release.Parse(test.version)
 			if err != nil {
 				t.Fatal(err)
 			}
 			script, _ := exportScriptFor(t, s, rel)
-			checkContents(t, script, want...)
+			checkContains(t, script, test.want...)
+			checkOmits(t, script, test.wantAbsent...)
 		})
 	}
 }
@@ -131,16 +132,16 @@ func TestTopicsWithUnusualPartitions(t *testing.T) {
 		&metadata.TopicRecord{Name: "wide", TopicId: wide},
 		&metadata.TopicRecord{Name: "empty", TopicId: metadata.UUID{4}},
 	)
-	s.partition(withGap, 0, []int32{1}, nil, nil)
-	s.partition(withGap, 2, []int32{1}, nil, nil)
-	s.partition(withoutReplicas, 0, nil, nil, nil)
-	for i := range int32(10_500) {
-		s.partition(wide, i, []int32{1 + i%2}, nil, nil)
+	s.partition(withGap, 0, []int32{1})
+	s.partition(withGap, 2, []int32{1})
+	s.partition(withoutReplicas, 0, nil)
+	for i := range int32(10_500) { // more than one request can create
+		s.partition(wide, i, []int32{1 + i%2})
 	}
 	s.topic("mixed", [][]int32{{1, 2}, {3}, {4, 5, 6}})
 
 	script, result := exportScript(t, s, export.Options{})
-	checkContents(t, script,
+	checkContains(t, script,
 		`topic "hole", because the partition numbers have gaps`,
 		`topic "none", because a partition has no replicas`,
 		`topic "empty", because the partition numbers`,
@@ -154,6 +155,9 @@ func TestTopicsWithUnusualPartitions(t *testing.T) {
 	)
 	// "wide" is created, extended and reassigned in 11 parts. "mixed" is created and reassigned.
 	checkCommandCount(t, result, 2+11+2)
+	if len(result.Losses) < 2 {
+		t.Fatalf("losses = %v, want at least 2", result.Losses)
+	}
 	if got := result.Losses[0]; got.Count != 2 {
 		t.Errorf("first loss = %v, want 2 topics with gaps", got)
 	}
@@ -165,20 +169,16 @@ func TestTopicsWithUnusualPartitions(t *testing.T) {
 // An assignment that is too long for one argument is applied by a reassignment.
 func TestLongAssignmentBecomesReassignment(t *testing.T) {
 	s := newState()
-	replicas := make([][]int32, 9_000)
-	for i := range replicas {
-		replicas[i] = []int32{100_001, 100_002}
-	}
-	s.topic("t", replicas)
+	// With long broker IDs, the assignment is too long although one request could create
+	// all partitions.
+	s.topic("t", slices.Repeat([][]int32{{100_001, 100_002}}, 9_000))
 
 	script, _ := exportScript(t, s, export.Options{})
-	checkContents(
-		t,
-		script,
+	checkContains(t, script,
 		"--partitions 9000 --replication-factor 2\n",
 		`"partition":8999,"replicas":[100001,100002]}]}`,
-		"!--replica-assignment",
 	)
+	checkOmits(t, script, "--replica-assignment")
 	const maxArgumentBytes = 128 << 10 // the limit of Linux
 	checkLineLength(t, script, maxArgumentBytes)
 }
@@ -217,7 +217,7 @@ func TestUnsupportedObjectsBecomeComments(t *testing.T) {
 	s.acl(transactionalIDResource, literal, " tx ", "User:a", "*", opWrite, allow)
 
 	script, result := exportScript(t, s, export.Options{ShowSecrets: true})
-	checkContents(t, script,
+	checkContains(t, script,
 		`topic "gone", because the topic does not exist`,
 		"group default, because kafka-configs.sh has no default for groups",
 		`group "a\x00b", because the name cannot be passed on a command line`,
@@ -239,7 +239,7 @@ func TestUnsupportedObjectsBecomeComments(t *testing.T) {
 		"does not support this operation for resource type TOPIC",
 		"--operation Write --transactional-id ' tx '",
 	)
-	checkContents(t, script, "!\x00", "!\r")
+	checkOmits(t, script, "\x00", "\r")
 	// Only the configuration of broker 2 and the last ACL can be recreated.
 	checkCommandCount(t, result, 2)
 }
@@ -251,10 +251,14 @@ func TestManyACLsAreCombinedIntoFewCommands(t *testing.T) {
 	}
 
 	script, result := exportScript(t, s, export.Options{})
-	if result.Commands > 8 {
-		t.Errorf("got %d commands, want at most 8", result.Commands)
+	const (
+		maxCommands  = 8
+		maxLineBytes = 32 << 10
+	)
+	if result.Commands > maxCommands {
+		t.Errorf("got %d commands, want at most %d", result.Commands, maxCommands)
 	}
-	checkLineLength(t, script, 32<<10)
+	checkLineLength(t, script, maxLineBytes)
 }
 
 // millionPartitionState returns a cluster with 10,000 topics of 100 partitions each.
@@ -262,7 +266,8 @@ func millionPartitionState() *state {
 	s := newState()
 	replicas := make([][]int32, 100)
 	for i := range replicas {
-		replicas[i] = []int32{int32(i % 50), int32(i%50 + 1), int32(i%50 + 2)}
+		leader := int32(i % 50)
+		replicas[i] = []int32{leader, leader + 1, leader + 2}
 	}
 	for i := range 10_000 {
 		s.topic("topic-"+strconv.Itoa(i), replicas, "retention.ms", "1000")
@@ -277,7 +282,7 @@ func BenchmarkMillionPartitions(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				var out counter
+				var out byteCounter
 				if err := write(&out, s.Image, opts); err != nil {
 					b.Fatal(err)
 				}
@@ -287,10 +292,10 @@ func BenchmarkMillionPartitions(b *testing.B) {
 	}
 }
 
-// A counter is a writer that counts and discards bytes.
-type counter int64
+// A byteCounter is a writer that counts and discards bytes.
+type byteCounter int64
 
-func (c *counter) Write(p []byte) (int, error) {
-	*c += counter(len(p))
+func (c *byteCounter) Write(p []byte) (int, error) {
+	*c += byteCounter(len(p))
 	return len(p), nil
 }

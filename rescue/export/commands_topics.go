@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -44,17 +43,8 @@ func (t *topic) addTo(s *script) {
 		s.writeComment(subject + " was being reassigned and is created with its target replicas")
 	}
 
-	// Values that kafka-topics.sh would misread are set afterward with kafka-configs.sh.
 	entity := entityTypes["topic"]
-	var configArgs []string
-	var deferred []setting
-	for _, config := range s.acceptedSettings(subject, entity, &t.Spec.configs) {
-		if isSafeForTopicsTool(config.value) {
-			configArgs = append(configArgs, "--config", config.key+"="+config.value)
-		} else {
-			deferred = append(deferred, config)
-		}
-	}
+	configArgs, deferred := splitTopicSettings(s.acceptedSettings(subject, entity, &t.Spec.configs))
 
 	createArgs := []string{"--create", "--if-not-exists", "--topic", name}
 	switch {
@@ -64,14 +54,29 @@ func (t *topic) addTo(s *script) {
 		assignmentArgs := []string{"--replica-assignment", assignment}
 		s.writeCommand("kafka-topics.sh", slices.Concat(createArgs, assignmentArgs, configArgs)...)
 	default:
+		// --replica-assignment cannot express the placement, so the replicas are moved later.
 		s.createWithFactor(t, createArgs, minReplicas, configArgs)
 		s.reassignPartitions(t)
 	}
 	s.alterConfigs(entity, name, deferred)
 }
 
+// splitTopicSettings returns the --config arguments of kafka-topics.sh, and the settings
+// that this tool would misread. Those must be applied afterward with kafka-configs.sh.
+func splitTopicSettings(settings []setting) (configArgs []string, deferred []setting) {
+	for _, config := range settings {
+		if isSafeForTopicsTool(config.value) {
+			configArgs = append(configArgs, "--config", config.key+"="+config.value)
+		} else {
+			deferred = append(deferred, config)
+		}
+	}
+	return configArgs, deferred
+}
+
 // hasConsecutivePartitions reports whether the topic has partitions numbered 0 to n-1.
 func (t *topic) hasConsecutivePartitions() bool {
+	// The partitions are sorted and distinct, so it suffices to check the last one.
 	last := len(t.Spec.Assignment) - 1
 	return last >= 0 && int(t.Spec.Assignment[last].Partition) == last
 }
@@ -81,29 +86,33 @@ func isSafeForTopicsTool(value string) bool {
 	if value == "" || len(value) >= maxCommandLength {
 		return false
 	}
-	return text.PrintablePrefixLen(value) == len(value) && !hasOuterSpace(value) && !strings.Contains(value, "=")
+	return isPlainValue(value) && !strings.Contains(value, "=")
 }
 
-// replicaAssignment returns the value for --replica-assignment, or "" if that flag cannot
-// express the assignment. It also returns the smallest number of replicas of a partition.
-// The topic must have at least one partition.
+// replicaAssignment returns the value for --replica-assignment, such as "1:2,2:3", or "" if
+// that flag cannot express the assignment. It also returns the smallest number of replicas
+// of a partition. The topic must have at least one partition.
 func (t *topic) replicaAssignment() (assignment string, minReplicas int) {
 	partitions := t.Spec.Assignment
 	minReplicas = len(partitions[0].targetReplicas())
 	isUniform := true
 
 	var list []byte
-	for _, partition := range partitions {
+	for i, partition := range partitions {
 		replicas := partition.targetReplicas()
 		if len(replicas) != minReplicas {
 			isUniform = false
 		}
 		minReplicas = min(minReplicas, len(replicas))
-		list = image.AppendNumbers(append(list, ','), replicas, ":")
-	}
-	list = list[1:] // Drop the leading comma.
 
-	if !isUniform || len(partitions) > maxPartitionsPerRequest || len(list) > maxArgumentLength {
+		if i > 0 {
+			list = append(list, ',')
+		}
+		list = image.AppendNumbers(list, replicas, ":")
+	}
+
+	isTooLarge := len(partitions) > maxPartitionsPerRequest || len(list) > maxArgumentLength
+	if !isUniform || isTooLarge {
 		return "", minReplicas
 	}
 	return string(list), minReplicas
@@ -111,11 +120,11 @@ func (t *topic) replicaAssignment() (assignment string, minReplicas int) {
 
 // createWithFactor writes the commands that create t with the given replication factor,
 // and leaves the placement to the cluster. A large topic is created in several steps.
-func (s *script) createWithFactor(t *topic, args []string, factor int, configArgs []string) {
+func (s *script) createWithFactor(t *topic, createArgs []string, factor int, configArgs []string) {
 	total := t.Spec.Partitions
 	count := min(total, maxPartitionsPerRequest)
-	args = append(args, "--partitions", strconv.Itoa(count), "--replication-factor", strconv.Itoa(factor))
-	s.writeCommand("kafka-topics.sh", append(args, configArgs...)...)
+	sizeArgs := []string{"--partitions", strconv.Itoa(count), "--replication-factor", strconv.Itoa(factor)}
+	s.writeCommand("kafka-topics.sh", slices.Concat(createArgs, sizeArgs, configArgs)...)
 
 	if count < total {
 		s.writeComment("A controller creates at most " + strconv.Itoa(maxPartitionsPerRequest) +
@@ -134,6 +143,7 @@ type reassignmentPlan struct {
 	Partitions []partitionReassignment `json:"partitions"`
 }
 
+// partitionReassignment holds the target replicas of one partition.
 type partitionReassignment struct {
 	Topic     string  `json:"topic"`
 	Partition int32   `json:"partition"`

@@ -1,6 +1,7 @@
 package export_test
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -69,12 +70,16 @@ func TestRealClusters(t *testing.T) {
 			img := loadImage(t, test.scenario, test.dir)
 			opts := export.Options{Kinds: allKinds, Origin: test.dir, Tool: "kraftctl"}
 
-			script, result := writeScript(t, img, withRelease(opts, test.release))
+			scriptOpts := opts
+			scriptOpts.Release = test.release
+			script, result := writeScript(t, img, scriptOpts)
+			// The golden file also lists the losses, as comments.
 			for _, loss := range result.Losses {
 				script += "# " + loss.String() + "\n"
 			}
 			golden.Check(t, test.name+".sh", script)
-			checkCommandCount(t, result, len(runScript(t, tools, script)))
+			calls := runScript(t, tools, script)
+			checkCommandCount(t, result, len(calls))
 
 			golden.Check(t, test.name+".yaml", render(t, "yaml", img, opts))
 			checkFormsAgree(t, img, opts)
@@ -136,27 +141,30 @@ func TestIncompleteExportIsMarked(t *testing.T) {
 
 	s := richState()
 	for damagedParts, warning := range warningByDamagedParts {
-		opts := export.Options{Kinds: allKinds, DamagedParts: damagedParts}
-		script, _ := exportScript(t, s, opts)
-		document := render(t, "yaml", s.Image, opts)
-		wantComplete := damagedParts == 0
-		if wantComplete {
-			checkContents(t, script+document, "!INCOMPLETE")
-		}
-
-		header, _, _ := strings.Cut(script, "set -e\n")
-		if !strings.HasSuffix(header, warning) {
-			t.Errorf("script header = %q, want suffix %q", header, warning)
-		}
-		if !strings.HasPrefix(document, warning) {
-			t.Errorf("YAML = %.200q, want prefix %q", document, warning)
-		}
-
-		for _, docs := range [][]any{asYAML(t, s.Image, opts), asJSON(t, s.Image, opts)} {
-			if got := field(docs[0], "spec", "complete"); got != wantComplete {
-				t.Errorf("%d damaged parts: complete = %v, want %t", damagedParts, got, wantComplete)
+		t.Run(fmt.Sprintf("%d damaged parts", damagedParts), func(t *testing.T) {
+			opts := export.Options{Kinds: allKinds, DamagedParts: damagedParts}
+			script, _ := exportScript(t, s, opts)
+			document := render(t, "yaml", s.Image, opts)
+			wantComplete := damagedParts == 0
+			if wantComplete {
+				checkOmits(t, script+document, "INCOMPLETE")
 			}
-		}
+
+			header, _, _ := strings.Cut(script, "set -e\n")
+			if !strings.HasSuffix(header, warning) {
+				t.Errorf("script header = %q, want suffix %q", header, warning)
+			}
+			if !strings.HasPrefix(document, warning) {
+				t.Errorf("YAML = %.200q, want prefix %q", document, warning)
+			}
+
+			docsByForm := map[string][]any{"YAML": asYAML(t, s.Image, opts), "JSON": asJSON(t, s.Image, opts)}
+			for form, docs := range docsByForm {
+				if got := field(docs[0], "spec", "complete"); got != wantComplete {
+					t.Errorf("%s: complete = %v, want %t", form, got, wantComplete)
+				}
+			}
+		})
 	}
 }
 
@@ -167,8 +175,11 @@ func TestEmptyCluster(t *testing.T) {
 	}
 
 	script, result := writeScript(t, image.New(), opts)
-	if result.Commands != 0 || len(result.Losses) != 0 {
-		t.Errorf("result = %+v, want no commands and no losses", result)
+	checkCommandCount(t, result, 0)
+	if len(result.Losses) != 0 {
+		t.Errorf("losses = %v, want none", result.Losses)
 	}
-	checkContents(t, strings.ReplaceAll(script, "kafka-features.sh", ""), "!kafka-", "!\n# Topics")
+
+	// The preamble always mentions kafka-features.sh, but no other tool may appear.
+	checkOmits(t, strings.ReplaceAll(script, "kafka-features.sh", ""), "kafka-", "\n# Topics")
 }

@@ -17,31 +17,43 @@ import (
 func TestLongTopicConfigValues(t *testing.T) {
 	const key = "follower.replication.throttled.replicas"
 	tests := []struct {
-		length int
-		want   []string // a leading "!" means that the text must be absent
+		name       string
+		length     int // of the value
+		want       []string
+		wantAbsent []string
 	}{
-		{length: 19_999, want: []string{"--config " + key + "=x", "!kafka-configs.sh"}},
 		{
-			length: 20_000,
-			want:   []string{"!--config follower", "--entity-type topics --entity-name t --add-config " + key + "=x"},
+			name:       "longest value for kafka-topics.sh",
+			length:     19_999,
+			want:       []string{"--config " + key + "=x"},
+			wantAbsent: []string{"kafka-configs.sh"},
 		},
-		{length: 90_000, want: []string{"--add-config follower", "!/dev/stdin"}},
 		{
-			length: 100_000,
-			want: []string{
-				"!--add-config follower",
-				`printf '%s\n' ` + key + "=xxx",
-				"| kafka-configs.sh",
-				"--add-config-file /dev/stdin",
-			},
+			name:       "too long for kafka-topics.sh",
+			length:     20_000,
+			want:       []string{"--entity-type topics --entity-name t --add-config " + key + "=x"},
+			wantAbsent: []string{"--config follower"},
+		},
+		{
+			name:       "still fits in an argument",
+			length:     90_000,
+			want:       []string{"--add-config follower"},
+			wantAbsent: []string{"/dev/stdin"},
+		},
+		{
+			name:       "too long for an argument",
+			length:     100_000,
+			want:       []string{`printf '%s\n' ` + key + "=xxx", "| kafka-configs.sh", "--add-config-file /dev/stdin"},
+			wantAbsent: []string{"--add-config follower"},
 		},
 	}
 	for _, test := range tests {
-		t.Run(strconv.Itoa(test.length), func(t *testing.T) {
+		t.Run(test.name, func(t *testing.T) {
 			s := newState()
 			s.topic("t", [][]int32{{1}}, key, strings.Repeat("x", test.length))
 			script, _ := exportScript(t, s, export.Options{})
-			checkContents(t, script, test.want...)
+			checkContains(t, script, test.want...)
+			checkOmits(t, script, test.wantAbsent...)
 		})
 	}
 }
@@ -81,8 +93,8 @@ func TestTopicValuesThatNeedConfigsTool(t *testing.T) {
 			if usesConfigsTool != want {
 				t.Errorf("value %q: uses kafka-configs.sh = %t, want %t\n%s", value, usesConfigsTool, want, script)
 			}
-			if usesConfigFlag == want {
-				t.Errorf("value %q: uses --config = %t, want %t\n%s", value, usesConfigFlag, !want, script)
+			if wantFlag := !want; usesConfigFlag != wantFlag {
+				t.Errorf("value %q: uses --config = %t, want %t\n%s", value, usesConfigFlag, wantFlag, script)
 			}
 			if len(result.Losses) != 1 {
 				t.Errorf("value %q: losses = %v, want only the topic ID", value, result.Losses)
@@ -99,13 +111,12 @@ func TestNamesCannotEscapeComments(t *testing.T) {
 	s.token("a\nrm -rf /")
 	script, result := exportScript(t, s, export.Options{Origin: "a\nb\x7f", Tool: "c\rd"})
 
-	if result.Commands != 0 {
-		t.Errorf("Commands = %d, want 0", result.Commands)
-	}
-	checkContents(t, script, "!\r", "!\x1b", "!\x7f", "!\x00", "!if you know the password, run: ")
+	checkCommandCount(t, result, 0)
+	checkOmits(t, script, "\r", "\x1b", "\x7f", "\x00", "if you know the password, run: ")
 	for line := range strings.Lines(script) {
 		isPreamble := line == "set -e\n" || strings.HasPrefix(line, ": ")
-		if !strings.HasPrefix(line, "#") && line != "\n" && !isPreamble {
+		isCommentOrBlank := strings.HasPrefix(line, "#") || line == "\n"
+		if !isPreamble && !isCommentOrBlank {
 			t.Errorf("got line %q, want only comments after the preamble", line)
 		}
 	}
@@ -118,7 +129,7 @@ func TestJSONHasOneUnescapedItemPerLine(t *testing.T) {
 	got := captureOutput(t, func(b *strings.Builder) error {
 		return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds})
 	})
-	checkContents(t, got, "<a>&b")
+	checkContains(t, got, "<a>&b")
 
 	const opening = `{"apiVersion":"kraftctl/v1","kind":"List","items":[` + "\n"
 	const closing = "\n]}\n"
@@ -149,14 +160,14 @@ func TestJSONHasOneUnescapedItemPerLine(t *testing.T) {
 
 func TestQuotasHaveNoExponent(t *testing.T) {
 	tests := []struct {
-		value float64
-		want  string // in YAML and in the script
-		json  string
+		value    float64
+		want     string // in YAML and in the script
+		wantJSON string
 	}{
-		{value: 1e15, want: "1000000000000000", json: "1000000000000000"},
-		{value: 0.000001, want: "0.000001", json: "0.000001"},
-		{value: math.Inf(1), want: "Infinity", json: `"Infinity"`},
-		{value: math.Inf(-1), want: "-Infinity", json: `"-Infinity"`},
+		{value: 1e15, want: "1000000000000000", wantJSON: "1000000000000000"},
+		{value: 0.000001, want: "0.000001", wantJSON: "0.000001"},
+		{value: math.Inf(1), want: "Infinity", wantJSON: `"Infinity"`},
+		{value: math.Inf(-1), want: "-Infinity", wantJSON: `"-Infinity"`},
 	}
 	opts := export.Options{Kinds: allKinds}
 	for _, test := range tests {
@@ -167,9 +178,9 @@ func TestQuotasHaveNoExponent(t *testing.T) {
 			jsonOutput := render(t, "json", s.Image, opts)
 			script, _ := exportScript(t, s, opts)
 
-			checkContents(t, yamlOutput, ": "+test.want+"\n")
-			checkContents(t, jsonOutput, `":`+test.json+"}")
-			checkContents(t, script, "="+test.want+"\n")
+			checkContains(t, yamlOutput, ": "+test.want+"\n")
+			checkContains(t, jsonOutput, `":`+test.wantJSON+"}")
+			checkContains(t, script, "="+test.want+"\n")
 		})
 	}
 }
@@ -198,35 +209,55 @@ func TestInternalTopics(t *testing.T) {
 
 			script, _ := exportScript(t, s, export.Options{})
 			if want {
-				checkContents(t, script, "!--topic "+name, "# skipped internal topic "+name)
+				checkContains(t, script, "# skipped internal topic "+name)
+				checkOmits(t, script, "--topic "+name)
 			} else {
-				checkContents(t, script, "--topic "+name, "!# skipped internal topic "+name)
+				checkContains(t, script, "--topic "+name)
+				checkOmits(t, script, "# skipped internal topic "+name)
 			}
 
 			script, _ = exportScript(t, s, export.Options{IncludeInternal: true})
-			checkContents(t, script, "--topic "+name)
+			checkContains(t, script, "--topic "+name)
 		})
 	}
 }
 
 // A topic with more partitions than one request allows is created in several steps.
 func TestLargeTopicIsCreatedInSteps(t *testing.T) {
-	wantByCount := map[int][]string{
-		10_000: {"!If you rerun these", "!--alter --if-exists"},
-		10_001: {
-			"If you rerun these commands, skip those that succeeded.",
-			"--partitions 10000 ",
-			"--alter --if-exists --topic t --partitions 10001\n",
-			"!--partitions 10002",
+	tests := []struct {
+		name       string
+		partitions int
+		want       []string
+		wantAbsent []string
+	}{
+		{name: "one step", partitions: 10_000, wantAbsent: []string{"If you rerun these", "--alter --if-exists"}},
+		{
+			name:       "two steps",
+			partitions: 10_001,
+			want: []string{
+				"If you rerun these commands, skip those that succeeded.",
+				"--partitions 10000 ",
+				"--alter --if-exists --topic t --partitions 10001\n",
+			},
+			wantAbsent: []string{"--partitions 10002"},
 		},
-		20_001: {"--partitions 10000 ", "--topic t --partitions 20000\n", "--topic t --partitions 20001\n"},
+		{
+			name:       "three steps",
+			partitions: 20_001,
+			want: []string{
+				"--partitions 10000 ",
+				"--topic t --partitions 20000\n",
+				"--topic t --partitions 20001\n",
+			},
+		},
 	}
-	for count, want := range wantByCount {
-		t.Run(strconv.Itoa(count), func(t *testing.T) {
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
 			s := newState()
-			s.topic("t", slices.Repeat([][]int32{{1}}, count))
+			s.topic("t", slices.Repeat([][]int32{{1}}, test.partitions))
 			script, _ := exportScript(t, s, export.Options{FactorOnly: true})
-			checkContents(t, script, want...)
+			checkContains(t, script, test.want...)
+			checkOmits(t, script, test.wantAbsent...)
 		})
 	}
 }

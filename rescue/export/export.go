@@ -49,7 +49,7 @@ type Options struct {
 	// is not zero, the export is marked as incomplete.
 	DamagedParts int
 
-	// The remaining fields apply only to WriteCommands.
+	// The remaining fields apply only to [WriteCommands].
 
 	Release         release.Release // version of the Kafka tools that run the script
 	Bootstrap       string          // value of --bootstrap-server; empty means $BOOTSTRAP_SERVER
@@ -100,32 +100,45 @@ type documentFormat struct {
 
 // write writes the document that describes the source, and then the selected objects.
 func (f documentFormat) write(out io.Writer, img *image.Image, opts *Options) error {
-	w := bufio.NewWriterSize(out, outputBufferSize) // Flush returns the first write error.
+	w := &documentWriter{out: bufio.NewWriterSize(out, outputBufferSize)}
+	w.encoder = f.newEncoder(&w.encoded)
 
-	// Documents are buffered so that the delimiter can replace their trailing newline.
-	var encoded bytes.Buffer
-	var encodeErr error
-	enc := f.newEncoder(&encoded)
-	writeDocument := func(delimiter string, document any) {
-		encoded.Reset()
-		if err := enc.Encode(document); encodeErr == nil {
-			encodeErr = err
-		}
-		_, _ = w.WriteString(delimiter)
-		_, _ = w.Write(bytes.TrimSuffix(encoded.Bytes(), []byte("\n")))
-	}
-
-	writeDocument(f.prefix, newOrigin(img, opts))
+	w.writeDocument(f.prefix, newOrigin(img, opts))
 	for _, section := range sections {
 		if slices.Contains(opts.Kinds, section.kind) {
-			section.visit(img, opts, func(obj object) { writeDocument(f.separator, obj) })
+			section.visit(img, opts, func(obj object) { w.writeDocument(f.separator, obj) })
 		}
 	}
-	_, _ = w.WriteString(f.suffix)
+	return w.finish(f.suffix)
+}
 
-	flushErr := w.Flush()
-	if encodeErr != nil {
-		return encodeErr
+// A documentWriter writes encoded documents. It defers all errors until finish.
+type documentWriter struct {
+	out       *bufio.Writer // keeps the first write error for Flush
+	encoder   encoder       // writes to encoded
+	encoded   bytes.Buffer  // the current document
+	encodeErr error         // the first error of encoder
+}
+
+// writeDocument writes delimiter and then document, without the encoder's trailing newline.
+func (w *documentWriter) writeDocument(delimiter string, document any) {
+	w.encoded.Reset()
+	err := w.encoder.Encode(document)
+	if w.encodeErr == nil {
+		w.encodeErr = err
+	}
+
+	_, _ = w.out.WriteString(delimiter)
+	_, _ = w.out.Write(bytes.TrimSuffix(w.encoded.Bytes(), []byte("\n")))
+}
+
+// finish writes suffix and flushes the output. It returns the first encoding error, or else
+// the first write error.
+func (w *documentWriter) finish(suffix string) error {
+	_, _ = w.out.WriteString(suffix)
+	flushErr := w.out.Flush()
+	if w.encodeErr != nil {
+		return w.encodeErr
 	}
 	return flushErr
 }
@@ -133,9 +146,9 @@ func (f documentFormat) write(out io.Writer, img *image.Image, opts *Options) er
 // incompleteComment returns the warning at the top of a YAML file or script whose metadata
 // log has the given number of damaged parts.
 func incompleteComment(damaged int) string {
-	places := strconv.Itoa(damaged) + " parts of the metadata log are unreadable or inconsistent"
+	problem := strconv.Itoa(damaged) + " parts of the metadata log are unreadable or inconsistent"
 	if damaged == 1 {
-		places = "part of the metadata log is unreadable or inconsistent"
+		problem = "part of the metadata log is unreadable or inconsistent"
 	}
-	return "# INCOMPLETE: " + places + ", so exported objects may be missing or stale.\n"
+	return "# INCOMPLETE: " + problem + ", so exported objects may be missing or stale.\n"
 }

@@ -134,6 +134,7 @@ func TestFormsRoundTrip(t *testing.T) {
 			rt.Fatalf("YAML decodes to\n%v\nbut JSON to\n%v", docs, items)
 		}
 
+		// The topic is the first object after the header, and the ACL is the last.
 		if got := field(docs[1], "spec", "configs", key); got != value {
 			rt.Fatalf("topic config %q = %q, want %q", key, got, value)
 		}
@@ -152,26 +153,31 @@ func TestHardNamesRoundTrip(t *testing.T) {
 	for _, name := range hardNames {
 		s := newState()
 		s.user(name, image.ScramSHA512)
-		for _, docs := range [][]any{asYAML(t, s.Image, opts), asJSON(t, s.Image, opts)} {
+		docsByForm := map[string][]any{"YAML": asYAML(t, s.Image, opts), "JSON": asJSON(t, s.Image, opts)}
+		for form, docs := range docsByForm {
 			if got := field(docs[1], "metadata", "name"); got != name {
-				t.Errorf("user name = %q, want %q", got, name)
+				t.Errorf("%s: user name = %q, want %q", form, got, name)
 			}
 		}
 	}
 }
 
-// Strings that some YAML parsers take for other types are quoted, and both forms replace
+// Strings that some YAML parsers mistake for other types are quoted, and both forms replace
 // invalid UTF-8 in the same way.
 func TestAmbiguousValuesAreQuoted(t *testing.T) {
 	s := newState()
-	s.config(image.GroupConfig, "g", "=", "\ta\n\tb", "b", "\xff", "c", "yes", "d", "1:30", "e", "1e3")
+	s.config(image.GroupConfig, "g",
+		"=", "\ta\n\tb",
+		"b", "\xff",
+		"c", "yes",
+		"d", "1:30",
+		"e", "1e3",
+	)
 	s.quota("producer_byte_rate", 1e6, "user", "u")
 	s.quota("consumer_byte_rate", math.NaN(), "user", "u")
 	opts := export.Options{Kinds: allKinds, ShowSecrets: true}
 
-	checkContents(
-		t,
-		render(t, "yaml", s.Image, opts),
+	checkContains(t, render(t, "yaml", s.Image, opts),
 		`    "=": "\ta\n\tb"`,
 		"    b: \uFFFD",
 		`    c: "yes"`,
@@ -180,9 +186,7 @@ func TestAmbiguousValuesAreQuoted(t *testing.T) {
 		"    producer_byte_rate: 1000000\n",
 		"    consumer_byte_rate: NaN\n",
 	)
-	checkContents(
-		t,
-		render(t, "json", s.Image, opts),
+	checkContains(t, render(t, "json", s.Image, opts),
 		`"b":"\ufffd"`,
 		`"consumer_byte_rate":"NaN","producer_byte_rate":1000000`,
 	)
@@ -202,42 +206,17 @@ func TestLargeExportHasOneDocumentPerObject(t *testing.T) {
 	checkFormsAgree(t, s.Image, opts)
 }
 
-// richState returns a cluster with every kind of object.
-func richState() *state {
-	s := newState()
-	s.apply(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 29})
-	s.topic("orders", [][]int32{{1, 2}, {2, 1}}, "retention.ms", "-1", "cleanup.policy", "compact,delete")
-	s.topic("__consumer_offsets", [][]int32{{1}})
-	s.config(image.BrokerConfig, "", "log.cleaner.threads", "2")
-	s.config(image.BrokerConfig, "10", "background.threads", "11", "ssl.keystore.password", "sesame")
-	s.config(image.BrokerConfig, "9", "background.threads", "12")
-	s.config(image.ClientMetricsConfig, "my sub", "metrics", "a,b")
-	s.config(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000")
-	s.quota("producer_byte_rate", 1.5e10, "user", "alice", "client-id", "")
-	s.quota("connection_creation_rate", 5, "ip", "")
-	s.user("alice", image.ScramSHA256)
-	s.user("alice", image.ScramSHA512)
-	s.token("tok")
-	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opRead, allow)
-	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opDescribe, allow)
-	return s
-}
-
 func TestYAMLShowsSecretsOnlyOnRequest(t *testing.T) {
 	img := richState().Image
-	all := render(t, "yaml", img, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", DamagedParts: 2})
-	golden.Check(t, "rich.yaml", all)
-	checkContents(t, all, "!sesame", "!salt")
+	opts := export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", DamagedParts: 2}
+	withoutSecrets := render(t, "yaml", img, opts)
+	golden.Check(t, "rich.yaml", withoutSecrets)
+	checkOmits(t, withoutSecrets, "sesame", "salt")
 
-	withSecrets := export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true}
-	checkContents(
-		t,
-		render(t, "yaml", img, withSecrets),
-		"    ssl.keystore.password: sesame\n",
-		"    salt: c2FsdHNhbHQ=\n",
-		"!kind: Topic",
-		"!hiddenConfigs",
-	)
+	opts = export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true}
+	withSecrets := render(t, "yaml", img, opts)
+	checkContains(t, withSecrets, "    ssl.keystore.password: sesame\n", "    salt: c2FsdHNhbHQ=\n")
+	checkOmits(t, withSecrets, "kind: Topic", "hiddenConfigs")
 }
 
 // A partition that is being reassigned is exported with its target replicas.
@@ -245,16 +224,16 @@ func TestOngoingReassignmentUsesTargetReplicas(t *testing.T) {
 	s := newState()
 	id := metadata.UUID{1}
 	s.apply(&metadata.TopicRecord{Name: "t", TopicId: id})
-	s.partition(id, 0, []int32{3, 4, 1, 2}, []int32{3, 4}, []int32{1, 2})
+	adding := []int32{3, 4}
+	removing := []int32{1, 2}
+	s.reassigningPartition(id, 0, []int32{3, 4, 1, 2}, adding, removing)
 
-	checkContents(
-		t,
-		render(t, "yaml", s.Image, export.Options{Kinds: allKinds}),
+	checkContains(t, render(t, "yaml", s.Image, export.Options{Kinds: allKinds}),
 		"  replicationFactor: 2\n",
 		"  - {partition: 0, replicas: [3, 4, 1, 2], adding: [3, 4], removing: [1, 2]}\n",
 	)
 	script, _ := exportScript(t, s, export.Options{})
-	checkContents(t, script, "--replica-assignment 3:4\n", `# topic "t" was being reassigned`)
+	checkContains(t, script, "--replica-assignment 3:4\n", `# topic "t" was being reassigned`)
 }
 
 var errDiskFull = errors.New("disk full")

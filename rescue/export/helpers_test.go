@@ -44,29 +44,45 @@ func newState() *state {
 
 // apply applies records to the image at consecutive offsets.
 func (s *state) apply(records ...metadata.Record) {
+	// These arbitrary values appear in the golden files.
+	const (
+		startMillis = 1_790_000_000_000
+		leaderEpoch = 3
+	)
 	for _, rec := range records {
-		timestamp := 1_790_000_000_000 + s.offset
-		s.builder.Apply(&metalog.Record{Offset: s.offset, Epoch: 3, Timestamp: timestamp, Record: rec})
+		timestamp := startMillis + s.offset
+		s.builder.Apply(&metalog.Record{Offset: s.offset, Epoch: leaderEpoch, Timestamp: timestamp, Record: rec})
 		s.offset++
 	}
 	s.Image = s.builder.Image()
 }
 
+// sequentialID returns the UUID whose numeric value is n.
+func sequentialID(n uint64) metadata.UUID {
+	var id metadata.UUID
+	binary.BigEndian.PutUint64(id[8:], n)
+	return id
+}
+
 // topic adds a topic whose partition i has replicas[i]. configs alternates keys and values.
 func (s *state) topic(name string, replicas [][]int32, configs ...string) {
 	s.topics++
-	var id metadata.UUID
-	binary.BigEndian.PutUint64(id[8:], s.topics)
+	id := sequentialID(s.topics)
 	s.apply(&metadata.TopicRecord{Name: name, TopicId: id})
 
 	for i, list := range replicas {
-		s.partition(id, int32(i), list, nil, nil)
+		s.partition(id, int32(i), list)
 	}
 	s.config(image.TopicConfig, name, configs...)
 }
 
 // partition adds a partition whose replicas are all in sync.
-func (s *state) partition(topic metadata.UUID, id int32, replicas, adding, removing []int32) {
+func (s *state) partition(topic metadata.UUID, id int32, replicas []int32) {
+	s.reassigningPartition(topic, id, replicas, nil, nil)
+}
+
+// reassigningPartition is like partition, with replicas that are being added and removed.
+func (s *state) reassigningPartition(topic metadata.UUID, id int32, replicas, adding, removing []int32) {
 	p := metadata.NewPartitionRecord()
 	p.TopicId = topic
 	p.PartitionId = id
@@ -80,10 +96,10 @@ func (s *state) partition(topic metadata.UUID, id int32, replicas, adding, remov
 }
 
 // config configures a resource. configs alternates keys and values.
-func (s *state) config(kind int8, name string, configs ...string) {
+func (s *state) config(resourceType int8, name string, configs ...string) {
 	for i := 0; i < len(configs); i += 2 {
 		s.apply(&metadata.ConfigRecord{
-			ResourceType: kind,
+			ResourceType: resourceType,
 			ResourceName: name,
 			Name:         configs[i],
 			Value:        metadata.Str(configs[i+1]),
@@ -105,12 +121,11 @@ func (s *state) quota(key string, value float64, entity ...string) {
 }
 
 // acl adds an ACL. The int8 arguments are the codes of Kafka's enums.
-func (s *state) acl(kind, pattern int8, name, principal, host string, operation, permission int8) {
-	var id metadata.UUID
-	binary.BigEndian.PutUint64(id[8:], uint64(len(s.ACLs))+1)
+func (s *state) acl(resourceType, pattern int8, name, principal, host string, operation, permission int8) {
+	id := sequentialID(uint64(len(s.ACLs)) + 1)
 	s.apply(&metadata.AccessControlEntryRecord{
 		Id:             id,
-		ResourceType:   kind,
+		ResourceType:   resourceType,
 		PatternType:    pattern,
 		ResourceName:   name,
 		Principal:      principal,
@@ -145,6 +160,27 @@ func (s *state) token(id string) {
 	})
 }
 
+// richState returns a cluster with every kind of object.
+func richState() *state {
+	s := newState()
+	s.apply(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 29})
+	s.topic("orders", [][]int32{{1, 2}, {2, 1}}, "retention.ms", "-1", "cleanup.policy", "compact,delete")
+	s.topic("__consumer_offsets", [][]int32{{1}})
+	s.config(image.BrokerConfig, "", "log.cleaner.threads", "2")
+	s.config(image.BrokerConfig, "10", "background.threads", "11", "ssl.keystore.password", "sesame")
+	s.config(image.BrokerConfig, "9", "background.threads", "12")
+	s.config(image.ClientMetricsConfig, "my sub", "metrics", "a,b")
+	s.config(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000")
+	s.quota("producer_byte_rate", 1.5e10, "user", "alice", "client-id", "")
+	s.quota("connection_creation_rate", 5, "ip", "")
+	s.user("alice", image.ScramSHA256)
+	s.user("alice", image.ScramSHA512)
+	s.token("tok")
+	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opRead, allow)
+	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opDescribe, allow)
+	return s
+}
+
 // captureOutput returns the output of write, and fails the test if write returns an error.
 func captureOutput(t testing.TB, write func(*strings.Builder) error) string {
 	t.Helper()
@@ -157,21 +193,60 @@ func captureOutput(t testing.TB, write func(*strings.Builder) error) string {
 
 // exportScript returns the script for s. By default it exports all kinds of objects for the
 // newest Kafka version.
-func exportScript(t testing.TB, s *state, o export.Options) (string, export.Result) {
+func exportScript(t testing.TB, s *state, opts export.Options) (string, export.Result) {
 	t.Helper()
-	if o.Kinds == nil {
-		o.Kinds = allKinds
+	if opts.Kinds == nil {
+		opts.Kinds = allKinds
 	}
-	if o.Release == 0 {
-		o.Release = release.Newest()
+	if opts.Release == 0 {
+		opts.Release = release.Newest()
 	}
+	return writeScript(t, s.Image, opts)
+}
 
-	var result export.Result
-	script := captureOutput(t, func(b *strings.Builder) (err error) {
-		result, err = export.WriteCommands(b, s.Image, o)
-		return err
-	})
-	return script, result
+// exportScriptFor returns the script for all objects of s, including secrets. Unlike
+// exportScript, it can select Kafka 3.3, which is the zero Release.
+func exportScriptFor(t testing.TB, s *state, rel release.Release) (string, export.Result) {
+	t.Helper()
+	return writeScript(t, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true, Release: rel})
+}
+
+// writeScript returns the script for img with exactly the given options.
+func writeScript(t testing.TB, img *image.Image, opts export.Options) (string, export.Result) {
+	t.Helper()
+	var script strings.Builder
+	result, err := export.WriteCommands(&script, img, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return script.String(), result
+}
+
+// checkContains checks that output contains each of the parts.
+func checkContains(t *testing.T, output string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(output, part) {
+			t.Errorf("output does not contain %q:\n%s", part, output)
+		}
+	}
+}
+
+// checkOmits checks that output contains none of the parts.
+func checkOmits(t *testing.T, output string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if strings.Contains(output, part) {
+			t.Errorf("output contains %q, want it absent:\n%s", part, output)
+		}
+	}
+}
+
+func checkCommandCount(t *testing.T, result export.Result, want int) {
+	t.Helper()
+	if result.Commands != want {
+		t.Errorf("got %d commands, want %d", result.Commands, want)
+	}
 }
 
 // hardNames are strings that YAML, JSON, a shell or Kafka's tools could misinterpret.
@@ -201,10 +276,4 @@ func nameGenerator() *rapid.Generator[string] {
 	})
 	plain := rapid.StringMatching(`[a-z0-9._-]{1,8}`)
 	return rapid.OneOf(hard, hardPair, random, plain).Filter(utf8.ValidString)
-}
-
-// withRelease returns o with its Kafka version set to rel.
-func withRelease(o export.Options, rel release.Release) export.Options {
-	o.Release = rel
-	return o
 }

@@ -31,6 +31,7 @@ type Reason struct {
 	Why  string // clause that follows "because"
 }
 
+// The reasons why an object is lost. They are compared by address.
 var (
 	lostTopicID       = &Reason{What: "topic ID", Why: "Kafka assigns a new ID to every topic that it creates"}
 	lostPartitionGaps = &Reason{

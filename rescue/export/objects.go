@@ -58,15 +58,16 @@ type origin struct {
 	Spec struct {
 		Tool     string           `json:"tool"`
 		Source   string           `json:"source"`
-		Offset   int64            `json:"offset"`
+		Offset   int64            `json:"offset"` // of the last metadata record in the image
 		Epoch    int32            `json:"epoch"`
 		Time     string           `json:"time"`
-		Complete bool             `json:"complete"`
+		Complete bool             `json:"complete"` // the metadata log has no damaged parts
 		Kinds    []Kind           `json:"kinds"`
 		Features map[string]int16 `json:"features"`
 	} `json:"spec"`
 }
 
+// newOrigin returns the document that describes img and how it was exported.
 func newOrigin(img *image.Image, opts *Options) *origin {
 	doc := &origin{header: newHeader(KindExport)}
 	doc.Spec.Tool = opts.Tool
@@ -89,6 +90,7 @@ var internalTopics = map[string]bool{
 	"__remote_log_metadata": true,
 }
 
+// topic is the document for a topic, including its configuration and replica assignment.
 type topic struct {
 	header
 	Metadata struct {
@@ -125,13 +127,15 @@ func (p placement) targetReplicas() []int32 {
 	return sliceutil.Reject(p.Replicas, func(id int32) bool { return slices.Contains(p.Removing, id) })
 }
 
+// visitTopics yields the topics in opts.Topics, or all topics if that list is nil.
 func visitTopics(img *image.Image, opts *Options, yield func(object)) {
 	names := opts.Topics
 	if names == nil {
 		names = img.Topics.Names()
 	}
 
-	// All topics reuse one document, because each garbage collection scans the whole image.
+	// All topics reuse one document. Fewer allocations mean fewer garbage collections, each
+	// of which has to scan the whole image.
 	doc := &topic{header: newHeader(KindTopic)}
 	doc.Spec.Assignment = []placement{}
 	for _, name := range names {
@@ -181,6 +185,8 @@ type configs struct {
 	redacted map[string]bool
 }
 
+// configsOf returns the configuration of r. It hides redacted values, and also sensitive
+// values unless opts.ShowSecrets is set.
 func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	// Few resources have secrets, so the image's map is copied only to remove one.
 	all := img.Configs[r]
@@ -193,9 +199,11 @@ func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	showSensitive := opts.ShowSecrets || r.Type == image.BrokerLoggerConfig
 	for key, value := range all {
 		isRedacted := image.IsRedactedValue(value)
-		if !isRedacted && (showSensitive || !release.Sensitive(key)) {
+		isSecret := !showSensitive && release.Sensitive(key)
+		if !isRedacted && !isSecret {
 			continue
 		}
+
 		if c.Hidden == nil {
 			c.Configs = maps.Clone(all)
 			c.redacted = map[string]bool{}
@@ -219,6 +227,7 @@ type resource struct {
 	Spec configs `json:"spec"`
 }
 
+// visitResources yields the configured resources, except for existing topics.
 func visitResources(img *image.Image, opts *Options, yield func(object)) {
 	var list []image.Resource
 	for r := range img.Configs {
@@ -251,6 +260,7 @@ func compareResources(a, b image.Resource) int {
 	}
 }
 
+// quota is the document for the quotas of one entity, such as a user or a client ID.
 type quota struct {
 	header
 	Metadata struct {
@@ -262,6 +272,7 @@ type quota struct {
 	name string // the entity's key in image.Image.Quotas, for messages
 }
 
+// visitQuotas yields one document per entity that has quotas.
 func visitQuotas(img *image.Image, _ *Options, yield func(object)) {
 	for _, name := range sliceutil.SortedKeys(img.Quotas) {
 		doc := &quota{header: newHeader(KindQuota), name: name}
@@ -281,7 +292,10 @@ type number float64
 // String formats n for java.lang.Double.parseDouble, with which kafka-configs.sh parses quotas.
 func (n number) String() string {
 	formatted := strconv.FormatFloat(float64(n), 'f', -1, 64)
-	return strings.TrimPrefix(strings.Replace(formatted, "Inf", "Infinity", 1), "+")
+
+	// Go writes +Inf and -Inf, but Java expects Infinity and -Infinity.
+	formatted = strings.Replace(formatted, "Inf", "Infinity", 1)
+	return strings.TrimPrefix(formatted, "+")
 }
 
 // MarshalJSON encodes n as a JSON number, or as a string if n is NaN or infinite.
@@ -292,6 +306,7 @@ func (n number) MarshalJSON() ([]byte, error) {
 	return []byte(n.String()), nil
 }
 
+// user is the document for the SCRAM credentials of one user.
 type user struct {
 	header
 	Metadata struct {
@@ -347,24 +362,28 @@ type objectID struct {
 	ID string `json:"id"`
 }
 
+// token is the document for a delegation token.
 type token struct {
 	header
 	Metadata objectID     `json:"metadata"`
 	Spec     *image.Token `json:"spec"`
 }
 
+// visitTokens yields the delegation tokens, sorted by ID.
 func visitTokens(img *image.Image, _ *Options, yield func(object)) {
 	for _, id := range sliceutil.SortedKeys(img.Tokens) {
 		yield(&token{header: newHeader(KindToken), Metadata: objectID{ID: id}, Spec: img.Tokens[id]})
 	}
 }
 
+// acl is the document for an ACL.
 type acl struct {
 	header
 	Metadata objectID   `json:"metadata"`
 	Spec     *image.ACL `json:"spec"`
 }
 
+// visitACLs yields the ACLs in the order of compareACLs.
 func visitACLs(img *image.Image, _ *Options, yield func(object)) {
 	list := slices.AppendSeq(make([]*image.ACL, 0, len(img.ACLs)), maps.Values(img.ACLs))
 	slices.SortFunc(list, compareACLs)
@@ -390,6 +409,7 @@ func compareACLs(a, b *image.ACL) int {
 		return strings.Compare(a.ResourceName, b.ResourceName)
 	}
 	return cmp.Or(
+		// Permissions are in descending order.
 		image.CompareEnumNames(image.Permissions, b.Permission, a.Permission),
 		strings.Compare(a.Principal, b.Principal),
 		strings.Compare(a.Host, b.Host),

@@ -15,55 +15,66 @@ import (
 // KIP-937 and KIP-724 (timestamps and message formats), KIP-390 (compression levels),
 // KIP-950 (remote.log), KIP-714 (client metrics), and KIP-848, KIP-932 and KIP-1071 (groups).
 var configLifetimes = []struct {
-	kind  int8
-	key   string
-	since release.Release
-	until release.Release // zero if the newest release accepts the key
+	resourceType int8
+	key          string
+	since        release.Release
+	until        release.Release // zero if the newest release accepts the key
 }{
-	{kind: image.TopicConfig, key: "retention.ms", since: release.V3_3},
-	{kind: image.TopicConfig, key: "remote.storage.enable", since: release.V3_3},
-	{kind: image.TopicConfig, key: "message.format.version", since: release.V3_3, until: release.V3_9},
+	{resourceType: image.TopicConfig, key: "retention.ms", since: release.V3_3},
+	{resourceType: image.TopicConfig, key: "remote.storage.enable", since: release.V3_3},
 	{
-		kind:  image.TopicConfig,
-		key:   "message.timestamp.difference.max.ms",
-		since: release.V3_3,
-		until: release.V3_9,
+		resourceType: image.TopicConfig,
+		key:          "message.format.version",
+		since:        release.V3_3,
+		until:        release.V3_9,
 	},
-	{kind: image.TopicConfig, key: "message.downconversion.enable", since: release.V3_3, until: release.V3_9},
-	{kind: image.TopicConfig, key: "message.timestamp.after.max.ms", since: release.V3_6},
-	{kind: image.TopicConfig, key: "message.timestamp.before.max.ms", since: release.V3_6},
-	{kind: image.TopicConfig, key: "compression.zstd.level", since: release.V3_8},
-	{kind: image.TopicConfig, key: "remote.log.copy.disable", since: release.V3_9},
-	{kind: image.TopicConfig, key: "remote.log.delete.on.disable", since: release.V3_9},
-	{kind: image.ClientMetricsConfig, key: "interval.ms", since: release.V3_7},
-	{kind: image.ClientMetricsConfig, key: "match", since: release.V3_7},
-	{kind: image.ClientMetricsConfig, key: "metrics", since: release.V3_7},
-	{kind: image.GroupConfig, key: "consumer.session.timeout.ms", since: release.V4_0},
-	{kind: image.GroupConfig, key: "share.auto.offset.reset", since: release.V4_0},
-	{kind: image.GroupConfig, key: "share.isolation.level", since: release.V4_1},
-	{kind: image.GroupConfig, key: "streams.session.timeout.ms", since: release.V4_1},
-	{kind: image.GroupConfig, key: "streams.initial.rebalance.delay.ms", since: release.V4_2},
-	{kind: image.BrokerConfig, key: "num.io.threads", since: release.V3_3},
 	{
-		kind:  image.BrokerConfig,
-		key:   "log.message.downconversion.enable",
-		since: release.V3_3,
-		until: release.V3_9,
+		resourceType: image.TopicConfig,
+		key:          "message.timestamp.difference.max.ms",
+		since:        release.V3_3,
+		until:        release.V3_9,
 	},
-	{kind: image.BrokerConfig, key: "my.plugin.setting", since: release.V3_3},
-	{kind: image.BrokerLoggerConfig, key: "kafka.server", since: release.V3_3},
+	{
+		resourceType: image.TopicConfig,
+		key:          "message.downconversion.enable",
+		since:        release.V3_3,
+		until:        release.V3_9,
+	},
+	{resourceType: image.TopicConfig, key: "message.timestamp.after.max.ms", since: release.V3_6},
+	{resourceType: image.TopicConfig, key: "message.timestamp.before.max.ms", since: release.V3_6},
+	{resourceType: image.TopicConfig, key: "compression.zstd.level", since: release.V3_8},
+	{resourceType: image.TopicConfig, key: "remote.log.copy.disable", since: release.V3_9},
+	{resourceType: image.TopicConfig, key: "remote.log.delete.on.disable", since: release.V3_9},
+	{resourceType: image.ClientMetricsConfig, key: "interval.ms", since: release.V3_7},
+	{resourceType: image.ClientMetricsConfig, key: "match", since: release.V3_7},
+	{resourceType: image.ClientMetricsConfig, key: "metrics", since: release.V3_7},
+	{resourceType: image.GroupConfig, key: "consumer.session.timeout.ms", since: release.V4_0},
+	{resourceType: image.GroupConfig, key: "share.auto.offset.reset", since: release.V4_0},
+	{resourceType: image.GroupConfig, key: "share.isolation.level", since: release.V4_1},
+	{resourceType: image.GroupConfig, key: "streams.session.timeout.ms", since: release.V4_1},
+	{resourceType: image.GroupConfig, key: "streams.initial.rebalance.delay.ms", since: release.V4_2},
+	{resourceType: image.BrokerConfig, key: "num.io.threads", since: release.V3_3},
+	{
+		resourceType: image.BrokerConfig,
+		key:          "log.message.downconversion.enable",
+		since:        release.V3_3,
+		until:        release.V3_9,
+	},
+	{resourceType: image.BrokerConfig, key: "my.plugin.setting", since: release.V3_3},
+	{resourceType: image.BrokerLoggerConfig, key: "kafka.server", since: release.V3_3},
 }
 
 // A config is set for the releases that support it, and reported as lost for all others.
 func TestConfigsDependOnRelease(t *testing.T) {
+	// Every topic loses its ID, which is not what this test is about.
 	isLostConfig := func(loss export.Loss) bool { return !strings.HasPrefix(loss.What, "topic ID") }
 	for _, test := range configLifetimes {
 		t.Run(test.key, func(t *testing.T) {
 			s := newState()
-			if test.kind == image.TopicConfig {
+			if test.resourceType == image.TopicConfig {
 				s.topic("1", [][]int32{{1}})
 			}
-			s.config(test.kind, "1", test.key, "1")
+			s.config(test.resourceType, "1", test.key, "1")
 
 			for _, rel := range release.All() {
 				script, result := exportScriptFor(t, s, rel)
@@ -74,30 +85,12 @@ func TestConfigsDependOnRelease(t *testing.T) {
 				if isSet != want {
 					t.Errorf("Kafka %s: set = %t, want %t:\n%s", rel, isSet, want, script)
 				}
-				if isLost == want {
-					t.Errorf("Kafka %s: lost = %t, want %t:\n%s", rel, isLost, !want, script)
+				if wantLost := !want; isLost != wantLost {
+					t.Errorf("Kafka %s: lost = %t, want %t:\n%s", rel, isLost, wantLost, script)
 				}
 			}
 		})
 	}
-}
-
-// exportScriptFor returns the script for all objects of s, including secrets. Unlike
-// exportScript, it can select Kafka 3.3, which is the zero Release.
-func exportScriptFor(t testing.TB, s *state, rel release.Release) (string, export.Result) {
-	t.Helper()
-	return writeScript(t, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true, Release: rel})
-}
-
-// writeScript returns the script for img with exactly the given options.
-func writeScript(t testing.TB, img *image.Image, opts export.Options) (string, export.Result) {
-	t.Helper()
-	var script strings.Builder
-	result, err := export.WriteCommands(&script, img, opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return script.String(), result
 }
 
 // Every topic config for which a broker config provides the default must be exported. The
@@ -115,13 +108,14 @@ func TestTopicConfigsWithBrokerDefaultsAreSupported(t *testing.T) {
 					s.config(image.TopicConfig, "t", name, value)
 				}
 			}
-			if len(names) < 15 {
-				t.Fatalf("found %d topic configs, want at least 15", len(names))
+			const minNames = 15 // guards against a test that checks nothing
+			if len(names) < minNames {
+				t.Fatalf("found %d topic configs, want at least %d", len(names), minNames)
 			}
 
 			script, _ := exportScriptFor(t, s, rel)
 			for name := range names {
-				checkContents(t, script, " --config "+name+"="+value)
+				checkContains(t, script, " --config "+name+"="+value)
 			}
 		})
 	}
@@ -212,8 +206,9 @@ func TestACLOperationsDependOnRelease(t *testing.T) {
 				if isCreated := result.Commands == 1; isCreated != want {
 					t.Errorf("Kafka %s: got %d commands, want created = %t", rel, result.Commands, want)
 				}
-				if isLost := len(result.Losses) > 0; isLost == want {
-					t.Errorf("Kafka %s: losses = %v, want lost = %t", rel, result.Losses, !want)
+				wantLost := !want
+				if isLost := len(result.Losses) > 0; isLost != wantLost {
+					t.Errorf("Kafka %s: losses = %v, want lost = %t", rel, result.Losses, wantLost)
 				}
 			}
 		})

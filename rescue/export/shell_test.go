@@ -34,15 +34,15 @@ func (c call) value(flag string) (string, bool) {
 	return "", false
 }
 
-// all returns the arguments after all occurrences of the flags.
-func (c call) all(flags ...string) []string {
-	var list []string
+// all returns the argument after each occurrence of flag.
+func (c call) all(flag string) []string {
+	var values []string
 	for i, arg := range c.args[:len(c.args)-1] {
-		if slices.Contains(flags, arg) {
-			list = append(list, c.args[i+1])
+		if arg == flag {
+			values = append(values, c.args[i+1])
 		}
 	}
-	return list
+	return values
 }
 
 // recorder replaces each of Kafka's tools. It appends its name, the number of arguments, the
@@ -79,23 +79,45 @@ func runScript(t testing.TB, dir, script string) []call {
 	cmd := exec.Command("sh", "-s")
 	cmd.Stdin = strings.NewReader(script)
 	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", "BOOTSTRAP_SERVER=host:9092", "RECORD=" + record}
-	if out, err := cmd.CombinedOutput(); err != nil || len(out) > 0 {
-		t.Fatalf("sh returned %v and printed %q, want neither, for:\n%s", err, out, script)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("sh failed: %v, with output %q, for:\n%s", err, out, script)
+	}
+	if len(out) > 0 {
+		t.Fatalf("sh printed %q, want no output, for:\n%s", out, script)
 	}
 
 	data, err := os.ReadFile(record)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return parseCalls(t, string(data))
+}
+
+// parseCalls parses the NUL-terminated words that recorder writes.
+func parseCalls(t testing.TB, recorded string) []call {
+	t.Helper()
+	nextWord := func() string {
+		word, remainder, ok := strings.Cut(recorded, "\x00")
+		if !ok {
+			t.Fatalf("the record ends with %q, want a terminating NUL", word)
+		}
+		recorded = remainder
+		return word
+	}
+
 	var calls []call
-	for words := strings.Split(string(data), "\x00"); len(words) > 1; {
-		argCount, err := strconv.Atoi(words[1])
+	for recorded != "" {
+		c := call{tool: nextWord()}
+		argCount, err := strconv.Atoi(nextWord())
 		if err != nil {
 			t.Fatal(err)
 		}
-		argsEnd := 2 + argCount
-		calls = append(calls, call{tool: words[0], args: words[2:argsEnd], stdin: words[argsEnd]})
-		words = words[argsEnd+1:]
+		for range argCount {
+			c.args = append(c.args, nextWord())
+		}
+		c.stdin = nextWord()
+		calls = append(calls, c)
 	}
 	return calls
 }
@@ -181,12 +203,10 @@ func TestTopicValuesReachToolsUnchanged(t *testing.T) {
 
 		var got string
 		if config, ok := calls[0].value("--config"); ok {
-			// TopicCommand.parseTopicConfigsToBeAdded: config.split("\\s*=\\s*"), two parts, trimmed.
-			key, value, _ := strings.Cut(config, "=")
-			if key != "cleanup.policy" || strings.Contains(value, "=") || value == "" || len(calls) != 1 {
-				rt.Fatalf("got --config %q in %d commands, want one valid pair in one command", config, len(calls))
+			if len(calls) != 1 {
+				rt.Fatalf("got %d commands, want only kafka-topics.sh:\n%s", len(calls), script)
 			}
-			got = javaTrim(value)
+			got = topicConfigValue(rt, config, "cleanup.policy")
 		} else {
 			got = toolConfigs(rt, calls[1])["cleanup.policy"]
 		}
@@ -197,14 +217,31 @@ func TestTopicValuesReachToolsUnchanged(t *testing.T) {
 	})
 }
 
+// topicConfigValue returns the value that kafka-topics.sh reads from the argument of
+// --config, which must set wantKey. Like TopicCommand.parseTopicConfigsToBeAdded, it
+// requires exactly two parts around "=" and trims the value.
+func topicConfigValue(t *rapid.T, config, wantKey string) string {
+	key, value, _ := strings.Cut(config, "=")
+	if key != wantKey {
+		t.Fatalf("--config %q has key %q, want %q", config, key, wantKey)
+	}
+	if value == "" || strings.Contains(value, "=") {
+		t.Fatalf("--config %q has value %q, want a non-empty value without =", config, value)
+	}
+	return javaTrim(value)
+}
+
 // toolConfigs returns the configs that a call of kafka-configs.sh sets. It mirrors
 // kafka.admin.ConfigCommand.parseConfigsToBeAdded.
 func toolConfigs(t *rapid.T, c call) map[string]string {
 	props := map[string]string{}
 	if file, ok := c.value("--add-config-file"); ok {
+		if file != "/dev/stdin" {
+			t.Fatalf("--add-config-file = %q, want /dev/stdin", file)
+		}
 		entries, err := java.ScanProperties([]byte(c.stdin))
-		if err != nil || file != "/dev/stdin" {
-			t.Fatalf("--add-config-file %s: %v, want valid properties on /dev/stdin", file, err)
+		if err != nil {
+			t.Fatalf("parsing the standard input %q: %v", c.stdin, err)
 		}
 		for _, e := range entries {
 			props[e.Key] = e.Value
@@ -217,7 +254,9 @@ func toolConfigs(t *rapid.T, c call) map[string]string {
 			if len(parts) != 2 {
 				t.Fatalf("--add-config %q contains %q, want a key and a value", text, parts)
 			}
-			props[javaTrim(parts[0])] = javaTrim(strings.NewReplacer("[", "", "]", "").Replace(parts[1]))
+			key := parts[0]
+			value := strings.NewReplacer("[", "", "]", "").Replace(parts[1])
+			props[javaTrim(key)] = javaTrim(value)
 		}
 	}
 	return props
@@ -233,10 +272,11 @@ func splitOutsideBrackets(s string, separator byte) []string {
 			continue
 		}
 
-		rest := s[i+1:]
-		closing := strings.IndexByte(rest, ']')
-		opening := strings.IndexByte(rest, '[')
-		if closing < 0 || (opening >= 0 && opening < closing) {
+		// A separator is enclosed if the next bracket is a closing one.
+		after := s[i+1:]
+		nextBracket := strings.IndexAny(after, "[]")
+		isEnclosed := nextBracket >= 0 && after[nextBracket] == ']'
+		if !isEnclosed {
 			parts = append(parts, s[start:i])
 			start = i + 1
 		}
