@@ -86,6 +86,7 @@ func TestMaskProperties(t *testing.T) {
 		{name: "token in a URL", in: "my.url=https://a8d71k@h/1\n", want: "my.url=(redacted)\n"},
 		{name: "user in a URL", in: "broker.rack=ssh://git@h/1\n", want: "broker.rack=ssh://git@h/1\n"},
 		{name: "@ in a password", in: "my.url=jdbc:pg://u:p@ss@h/1\n", want: "my.url=(redacted)\n"},
+		{name: "token after a line break", in: "broker.rack=Bearer\\na8d71kk2\n", want: "broker.rack=(redacted)\n"},
 		{name: "authorization", in: "my.header=Authorization: Bearer a8d71kk2\n", want: "my.header=(redacted)\n"},
 		{name: "web token", in: "my.header=eyJhbGciOiJI.eyJzdWIiOiIx.SflKxw\n", want: "my.header=(redacted)\n"},
 		{name: "access key", in: "my.id=AKIAABCDEFGHIJKLMNOP\n", want: "my.id=(redacted)\n"},

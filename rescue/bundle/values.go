@@ -50,7 +50,7 @@ var embeddedSecretPatterns = []func() *regexp.Regexp{
 // embeddedSecretPatterns are tried. Update it when you add a pattern.
 func mayContainSecret(value string) bool {
 	// Assignments, URLs with credentials, and HTTP and PEM headers contain a separator.
-	if strings.ContainsAny(value, "=@\"' \t") {
+	if strings.ContainsAny(value, "=@\"' \t\n\f\r") {
 		return true
 	}
 	// JSON Web Tokens and AWS access keys have fixed prefixes.
