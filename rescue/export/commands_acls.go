@@ -190,9 +190,10 @@ func aclRejection(a *image.ACL, version release.Release) string {
 		return "kafka-acls.sh requires a principal in the form type:name"
 	}
 
-	// kafka-acls.sh trims the names of resources, except for transactional IDs.
+	// kafka-acls.sh trims all of its arguments, except for transactional IDs.
+	isNameTrimmed := hasOuterSpace(a.ResourceName) && a.ResourceType != "TRANSACTIONAL_ID"
+	wouldBeTrimmed := isNameTrimmed || hasOuterSpace(a.Principal) || hasOuterSpace(a.Host)
 	for _, value := range []string{a.ResourceName, a.Principal, a.Host} {
-		wouldBeTrimmed := hasOuterSpace(value) && a.ResourceType != "TRANSACTIONAL_ID"
 		if !isValidArgument(value) || wouldBeTrimmed {
 			return "kafka-acls.sh does not support empty values or leading and trailing spaces"
 		}

@@ -222,6 +222,13 @@ var lossCases = []struct {
 		wantLoss:    "1 ACL, because kafka-acls.sh",
 	},
 	{
+		name:        "whitespace in the principal for a transactional ID",
+		addLost:     func(s *state) { s.acl(transactionalIDResource, literal, "x", "User:a ", "*", opWrite, allow) },
+		addSimilar:  func(s *state) { s.acl(transactionalIDResource, literal, "x", "User:a", "*", opWrite, allow) },
+		wantComment: "leading and trailing spaces",
+		wantLoss:    "1 ACL, because kafka-acls.sh",
+	},
+	{
 		name:        "no host",
 		addLost:     func(s *state) { s.acl(topicResource, literal, "t", "User:a", "", opRead, allow) },
 		addSimilar:  func(s *state) { s.acl(topicResource, literal, "t", "User:a", "h", opRead, allow) },
