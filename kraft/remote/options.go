@@ -90,12 +90,12 @@ func checkServers(servers []string) error {
 	return nil
 }
 
-// isHostPort reports whether server consists of a host and a positive port number.
+// isHostPort reports whether server consists of a host and a port from 1 to 65535.
 func isHostPort(server string) bool {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil || host == "" {
 		return false
 	}
-	number, _ := strconv.ParseUint(port, 10, 16) // 0 if port is not a number
-	return number > 0
+	number, err := strconv.ParseUint(port, 10, 16)
+	return err == nil && number > 0
 }
