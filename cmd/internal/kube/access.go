@@ -1,3 +1,6 @@
+// This file decides in which containers the agent can run, and what it is asked to do there.
+// The agent is the kraftctl process that accesses a node's volumes from inside the cluster.
+
 package kube
 
 import (
@@ -11,8 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// This file decides where the agent can run, and what it is asked to do there. It performs no I/O.
-
 // AgentCommand is the hidden kraftctl command that runs inside the cluster.
 const AgentCommand = "agent"
 
@@ -20,12 +21,13 @@ const AgentCommand = "agent"
 const imageExecutable = "/kraftctl"
 
 // CollectRequest is the standard input of "kraftctl agent collect". All paths are those that
-// Kafka's container uses, so that the collected facts match the node's configuration and logs.
+// Kafka's container uses, so that the collected data matches the node's configuration and logs.
 type CollectRequest struct {
 	// Config has the node's storage settings, without secrets. It is empty if they are unknown.
-	Config     string `json:"config,omitempty"`
+	Config string `json:"config,omitempty"`
+	// ConfigName is the name by which messages refer to Config.
 	ConfigName string `json:"configName,omitempty"`
-	// KafkaVersion is the version by whose rules Config is read.
+	// KafkaVersion is the Kafka version for which Config is parsed.
 	KafkaVersion string `json:"kafkaVersion,omitempty"`
 
 	// SearchRoots are searched for log directories if Config does not lead to a formatted one.
@@ -50,10 +52,12 @@ type site struct {
 // errUnsuitable means that a container does not see the volumes that a task needs.
 var errUnsuitable = errors.New("the container does not mount the node's volumes")
 
-// kraftctlPath matches an absolute path to kraftctl in a command line.
+// kraftctlPath captures an absolute path to kraftctl in a command line, such as
+// /tools/kraftctl in "sh -c '/tools/kraftctl ensure && exec kafka'".
 var kraftctlPath = text.LazyRegexp(`(?:^|[\s"';&|])((?:/[\w.-]+)*/kraftctl)(?:\s|$)`)
 
-// existingSites returns the running containers that may have kraftctl, the most likely first.
+// existingSites returns the running containers that may have kraftctl: ephemeral
+// containers first, then init containers, and then regular containers.
 func (m *Member) existingSites() []site {
 	spec := &m.pod.Spec
 	var sites []site
@@ -62,19 +66,31 @@ func (m *Member) existingSites() []site {
 			continue
 		}
 
-		probes := slices.Concat(
-			c.ReadinessProbe.Exec.Command, c.StartupProbe.Exec.Command, c.LivenessProbe.Exec.Command)
-		match := kraftctlPath().FindStringSubmatch(strings.Join(slices.Concat(c.Command, c.Args, probes), " "))
-		switch {
-		case c.usesKraftctlImage():
-			sites = append(sites, site{pod: m.Name(), container: &c, executable: imageExecutable})
-		case match != nil:
-			sites = append(sites, site{pod: m.Name(), container: &c, executable: match[1]})
-		case c.Name == m.kafka.Name:
-			sites = append(sites, site{pod: m.Name(), container: &c, executable: "kraftctl"})
+		if executable, ok := m.executableIn(&c); ok {
+			sites = append(sites, site{pod: m.Name(), container: &c, executable: executable})
 		}
 	}
 	return sites
+}
+
+// executableIn returns the command that is likely to start kraftctl in container c.
+// ok is false if nothing suggests that c has kraftctl.
+func (m *Member) executableIn(c *container) (executable string, ok bool) {
+	if c.usesKraftctlImage() {
+		return imageExecutable, true
+	}
+
+	words := slices.Concat(c.Command, c.Args,
+		c.ReadinessProbe.Exec.Command, c.StartupProbe.Exec.Command, c.LivenessProbe.Exec.Command)
+	if match := kraftctlPath().FindStringSubmatch(strings.Join(words, " ")); match != nil {
+		return match[1], true
+	}
+
+	// Kafka's image may have kraftctl in its PATH.
+	if c.Name == m.kafka.Name {
+		return "kraftctl", true
+	}
+	return "", false
 }
 
 // logDirectories returns the configured directories, or nil if the configuration is unknown.
@@ -97,6 +113,7 @@ func (m *Member) dataMounts() []volumeMount {
 }
 
 // collectRequest returns the request with which the agent reads the node from container c.
+// It returns errUnsuitable if c cannot see the node's data.
 func (m *Member) collectRequest(c *container) (*CollectRequest, error) {
 	request := &CollectRequest{}
 	isKafkaContainer := c.Name == m.kafka.Name
@@ -107,14 +124,15 @@ func (m *Member) collectRequest(c *container) (*CollectRequest, error) {
 		}
 
 		location, isKnown := m.locate(m.kafka, mount.MountPath)
-		actual, isVisible := m.pathIn(c, location, false)
+		actual, isVisible := m.pathIn(c, location, readAccess)
 		if !isKnown || !isVisible {
 			return nil, errUnsuitable
 		}
 		request.Mounts = append(request.Mounts, fsx.Mount{Path: mount.MountPath, Actual: actual})
 	}
 
-	// To another container, a directory in the file system of Kafka's container looks empty.
+	// A log directory that is not on a volume would look empty to every container except
+	// Kafka's. In that case, leave the configuration out so that the agent searches the roots.
 	isHidden := func(dir string) bool {
 		_, isOnVolume := m.locate(m.kafka, dir)
 		return !isOnVolume && !isKafkaContainer
@@ -138,7 +156,7 @@ type PlanLocation struct {
 	// LogDirectory is the path in the container that runs ensure.
 	LogDirectory string
 
-	parent volumePath
+	parent volumePath // the directory that contains LogDirectory
 }
 
 // ErrNoEnsure means that no container of a pod would carry out a recovery plan.
@@ -153,7 +171,7 @@ func (m *Member) LocatePlan(metadataLogDir string) (PlanLocation, error) {
 	}
 
 	location, isOnVolume := m.locate(m.kafka, metadataLogDir)
-	logDir, isVisible := m.pathIn(ensure, location, true)
+	logDir, isVisible := m.pathIn(ensure, location, writeAccess)
 	if !isOnVolume || !isVisible {
 		return PlanLocation{}, fmt.Errorf("log directory %s is not on a volume that container %s can write to",
 			metadataLogDir, ensure.Name)
@@ -169,7 +187,7 @@ func (m *Member) LocatePlan(metadataLogDir string) (PlanLocation, error) {
 
 // logDirectoryIn returns the path of the log directory in a container that can write next to it.
 func (m *Member) logDirectoryIn(c *container, plan PlanLocation) (string, error) {
-	parent, isWritable := m.pathIn(c, plan.parent, true)
+	parent, isWritable := m.pathIn(c, plan.parent, writeAccess)
 	if !isWritable {
 		return "", errUnsuitable
 	}

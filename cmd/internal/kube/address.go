@@ -11,6 +11,7 @@ import (
 // Scheme is the prefix of an [Address].
 const Scheme = "k8s://"
 
+// podSegment precedes the name in an address of the form k8s://NAMESPACE/pod/NAME.
 const podSegment = "pod/"
 
 // objectName matches a DNS subdomain (RFC 1123). Such a name cannot be mistaken for an
@@ -22,8 +23,8 @@ type Address struct {
 	Namespace string
 	Name      string
 
-	// IsPod is true for the second form, which always means the volumes of one node. In the
-	// first form, Name is that of a StatefulSet, a pod or a Strimzi cluster.
+	// IsPod is true for k8s://NAMESPACE/pod/NAME, which always means the volumes of one node.
+	// Otherwise, Name is the name of a StatefulSet, a pod or a Strimzi cluster.
 	IsPod bool
 }
 
@@ -34,33 +35,39 @@ func IsAddress(argument string) bool {
 
 // IsPodAddress reports whether an argument has the form k8s://NAMESPACE/pod/NAME.
 func IsPodAddress(argument string) bool {
-	_, rest, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
-	return IsAddress(argument) && strings.HasPrefix(rest, podSegment)
+	_, resource, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
+	return IsAddress(argument) && strings.HasPrefix(resource, podSegment)
 }
 
 // ParseAddress parses an argument for which [IsAddress] is true.
 func ParseAddress(argument string) (Address, error) {
-	namespace, rest, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
-	name, isPod := strings.CutPrefix(strings.TrimSuffix(rest, "/"), podSegment)
+	namespace, resource, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
+	name, isPod := strings.CutPrefix(strings.TrimSuffix(resource, "/"), podSegment)
 	if !isPod {
-		name = strings.TrimPrefix(name, "statefulset/") // as kubectl and the findings spell it
+		// Also accept statefulset/NAME, which kubectl and our own findings print.
+		name = strings.TrimPrefix(name, "statefulset/")
 	}
 
-	var err error
-	switch {
-	case namespace == "" || name == "":
-		err = errors.New("both a namespace and a name are required")
-	case strings.Contains(name, "/"):
-		err = errors.New("it has too many parts")
-	case !objectName().MatchString(namespace), !objectName().MatchString(name):
-		err = errors.New(`the namespace and the name must consist of lowercase letters, digits, "-" and "."`)
-	}
-	if err != nil {
+	if err := validateNames(namespace, name); err != nil {
 		return Address{}, fault.New(fault.Usage,
 			"use the form k8s://NAMESPACE/NAME, where NAME is a StatefulSet, a pod or a Strimzi cluster",
 			"invalid address %q: %w", argument, err)
 	}
 	return Address{Namespace: namespace, Name: name, IsPod: isPod}, nil
+}
+
+// validateNames checks that both parts of an address are valid names of Kubernetes objects.
+func validateNames(namespace, name string) error {
+	if namespace == "" || name == "" {
+		return errors.New("both a namespace and a name are required")
+	}
+	if strings.Contains(name, "/") {
+		return errors.New("it has too many parts")
+	}
+	if !objectName().MatchString(namespace) || !objectName().MatchString(name) {
+		return errors.New(`the namespace and the name must consist of lowercase letters, digits, "-" and "."`)
+	}
+	return nil
 }
 
 // String returns the address in the form that [ParseAddress] accepts.

@@ -4,21 +4,17 @@
 package kube
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -51,8 +47,12 @@ func (w *Workload) readConfigurations(ctx context.Context) {
 	for _, member := range w.Members {
 		parsed, err := member.deriveConfig(w.configMaps)
 		if err != nil {
-			member.Config = collect.NotKnown[*collect.Config](
-				collect.ReasonOf(collect.NotAvailable, cmp.Or(w.configMapError, err)))
+			// If the ConfigMaps could not be read, report that as the underlying cause.
+			cause := err
+			if w.configMapError != nil {
+				cause = w.configMapError
+			}
+			member.Config = collect.NotKnown[*collect.Config](collect.ReasonOf(collect.NotAvailable, cause))
 			continue
 		}
 		member.Config = collect.Assume(parsed, "Kafka was started with the current content of its ConfigMaps")
@@ -66,7 +66,8 @@ func decodeObject(data json.RawMessage) map[string]any {
 	return object
 }
 
-// findConfigMapNames adds the ConfigMaps to which volumes and variables refer.
+// findConfigMapNames walks a decoded JSON value, and adds to names each ConfigMap that a
+// field such as configMap, configMapRef or configMapKeyRef refers to.
 func findConfigMapNames(value any, names map[string]bool) {
 	switch value := value.(type) {
 	case []any:
@@ -117,14 +118,18 @@ func (m *Member) deriveConfig(configMaps []*configMap) (*collect.Config, error) 
 	return parsed, nil
 }
 
-// findNode applies the rules of the container image to the pod's arguments, variables and mounts.
+// findNode derives the text of the member's server.properties. Strimzi stores it in a
+// ConfigMap with the name of the pod. For other pods, it follows from the arguments,
+// variables and mounts, according to the conventions of the container image.
 func (m *Member) findNode(configMaps []*configMap) (*manifest.Node, error) {
 	for _, cm := range configMaps {
-		if text, ok := cm.Data[strimziConfigKey]; ok && m.IsStrimzi() && cm.Metadata.Name == m.Name() {
-			return &manifest.Node{Text: []byte(text)}, nil
+		belongsToPod := m.IsStrimzi() && cm.Metadata.Name == m.Name()
+		if properties, ok := cm.Data[strimziConfigKey]; ok && belongsToPod {
+			return &manifest.Node{Text: []byte(properties)}, nil
 		}
 	}
 
+	// Read returns one result for each file, and the pod is the first file.
 	files := append([]manifest.File{m.manifestFile()}, configMapFiles(configMaps)...)
 	result := manifest.Read(files, manifest.Surroundings{})[0]
 	switch {
@@ -209,23 +214,36 @@ func (w *Workload) Manifests(ctx context.Context) ([]manifest.File, error) {
 	// A StatefulSet without replicas would have no nodes to check.
 	spec, _ := decodeObject(w.set.raw)["spec"].(map[string]any)
 	if spec != nil && w.set.Spec.Replicas == 0 {
-		spec["replicas"] = w.ReplicasToInclude(w.Members[len(w.Members)-1])
+		lastMember := w.Members[len(w.Members)-1]
+		spec["replicas"] = w.ReplicasToInclude(lastMember)
 	}
 	files = append(files, newManifestFile("apps/v1", "StatefulSet", w.set.Metadata, map[string]any{"spec": spec}))
 
-	// The linter reports nothing about a Service that it is not given, so an error is harmless.
+	if file, ok := w.readService(ctx); ok {
+		files = append(files, file)
+	}
+	return files, w.configMapError
+}
+
+// readService returns the manifest of the StatefulSet's Service, and sets w.lacksService.
+// ok is false if the Service does not exist or cannot be read.
+func (w *Workload) readService(ctx context.Context) (file manifest.File, ok bool) {
+	name := w.set.Spec.ServiceName
+	if !objectName().MatchString(name) {
+		return manifest.File{}, false
+	}
+
 	type service struct {
 		Metadata objectMeta     `json:"metadata"`
 		Spec     map[string]any `json:"spec"`
 	}
-	if name := w.set.Spec.ServiceName; objectName().MatchString(name) {
-		found, err := getOne[service](ctx, w.client, w.Address.Namespace, "services", name)
-		w.lacksService = found == nil && err == nil
-		if found != nil {
-			files = append(files, newManifestFile("v1", "Service", found.Metadata, map[string]any{"spec": found.Spec}))
-		}
+	// The linter reports nothing about a Service that it is not given, so an error is harmless.
+	found, err := getOne[service](ctx, w.client, w.Address.Namespace, "services", name)
+	w.lacksService = found == nil && err == nil
+	if found == nil {
+		return manifest.File{}, false
 	}
-	return files, w.configMapError
+	return newManifestFile("v1", "Service", found.Metadata, map[string]any{"spec": found.Spec}), true
 }
 
 // MissingService returns the name of the StatefulSet's Service if it does not exist although a
@@ -235,58 +253,11 @@ func (w *Workload) MissingService(member *Member) string {
 		return ""
 	}
 	name := w.set.Spec.ServiceName
-	podName := regexp.MustCompile(regexp.QuoteMeta(w.Address.Name) + `-\d+\.` + regexp.QuoteMeta(name) + `[.:]`)
-	if !podName.Match(member.Config.Value.StorageSettings().Text) {
+
+	// Look for a host name such as "kafka-0.SERVICE", followed by a domain or a port.
+	podHost := regexp.MustCompile(regexp.QuoteMeta(w.Address.Name) + `-\d+\.` + regexp.QuoteMeta(name) + `[.:]`)
+	if !podHost.Match(member.Config.Value.StorageSettings().Text) {
 		return ""
 	}
 	return name
-}
-
-// deadlineFlag captures the flag's value in a command line. wholeVariableName matches a
-// value that is only a reference, such as $NAME, ${NAME} or $(NAME).
-var (
-	deadlineFlag      = text.LazyRegexp(`--first-deployment-until[= ]+["']?([^\s"']+)`)
-	wholeVariableName = text.LazyRegexp(`^\$[({]?(\w+)[)}]?$`)
-)
-
-// Deadline is the value of ensure's --first-deployment-until flag.
-type Deadline struct {
-	Time time.Time // zero if the flag is missing or its value is not known
-
-	// ExpireCommand sets the deadline to the past. It is empty unless a ConfigMap has the value.
-	ExpireCommand string
-}
-
-// FirstDeploymentDeadline returns the time until which a member with an empty volume may
-// bootstrap a new cluster.
-func (w *Workload) FirstDeploymentDeadline(member *Member) Deadline {
-	ensure := member.ensureContainer()
-	if ensure == nil {
-		return Deadline{}
-	}
-	flag := deadlineFlag().FindStringSubmatch(strings.Join(slices.Concat(ensure.Command, ensure.Args), " "))
-	if flag == nil {
-		return Deadline{}
-	}
-
-	var deadline Deadline
-	value := flag[1]
-	for _, v := range ensure.Env {
-		if name := wholeVariableName().FindStringSubmatch(flag[1]); name == nil || name[1] != v.Name {
-			continue
-		}
-		value = v.Value
-		source := v.ValueFrom.ConfigMapKeyRef
-		for _, cm := range w.configMaps {
-			if cm.Metadata.Name == source.Name {
-				value = cm.Data[source.Key]
-				patch := fmt.Sprintf(`{"data":{%q:"2000-01-01T00:00:00Z"}}`, source.Key)
-				deadline.ExpireCommand = w.client.ShellCommand(w.Address.Namespace,
-					"patch", "configmap", source.Name, "--patch", patch)
-			}
-		}
-	}
-
-	deadline.Time, _ = time.Parse(time.RFC3339, value) // an invalid value is an unknown one
-	return deadline
 }

@@ -23,7 +23,8 @@ import (
 //   - If the pod refuses a connection, it logs that, closes the local connection and exits.
 //   - After the pod has been deleted, it may keep running until the next connection fails.
 //
-// A connection that is closed before its first byte is thus explained by kubectl's stderr.
+// So if a connection is closed before the server has sent a byte, the cause must be taken
+// from kubectl's standard error.
 
 const (
 	// reportDelay is how long kubectl's report of an error may lag behind the closed connection.
@@ -35,6 +36,7 @@ const (
 	// maxForwards bounds the kubectl processes, because a server can advertise any address.
 	maxForwards = 64
 
+	// maxForwardOutput is the number of bytes that are kept from the end of kubectl's output.
 	maxForwardOutput = 8 << 10
 )
 
@@ -68,12 +70,12 @@ type podPort struct {
 
 // forward is one kubectl process.
 type forward struct {
-	listening chan struct{}
-	address   string // the local HOST:PORT; set before listening is closed
+	listening chan struct{} // closed when kubectl accepts connections
+	address   string        // the local HOST:PORT; set before listening is closed
 
 	broken chan struct{} // closed as soon as the process is unusable
 
-	ended   chan struct{}
+	ended   chan struct{}       // closed when the process has exited and the cause is known
 	failure *remote.TunnelError // set before ended is closed
 }
 
@@ -85,6 +87,7 @@ func (c *Client) NewForwarder() *Forwarder {
 
 // Close stops all kubectl processes and waits for them to exit.
 func (f *Forwarder) Close() error {
+	// The lock keeps findOrStart from adding a process after Wait has begun.
 	f.mu.Lock()
 	f.cancel()
 	f.mu.Unlock()
@@ -121,20 +124,21 @@ func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	for key, known := range f.forwards {
+	for key, existing := range f.forwards {
 		select {
-		case <-known.broken:
+		case <-existing.broken:
 			delete(f.forwards, key)
 		default:
 		}
 	}
 
-	switch known := f.forwards[target]; {
-	case f.ctx.Err() != nil:
+	if f.ctx.Err() != nil {
 		return nil, tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
-	case known != nil:
-		return known, nil
-	case len(f.forwards) >= maxForwards:
+	}
+	if existing := f.forwards[target]; existing != nil {
+		return existing, nil
+	}
+	if len(f.forwards) >= maxForwards {
 		return nil, tunnelFailure("", "cannot reach pod %s: %d port-forwards are already open", target.pod, maxForwards)
 	}
 
@@ -146,7 +150,8 @@ func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
 
 // run runs kubectl until it fails or the forwarder is closed.
 func (f *Forwarder) run(current *forward, target podPort) {
-	// On Linux, the process ends with the thread that started it.
+	// On Linux, endWithParent ties the process to the thread that started it, so that
+	// thread must stay alive while kubectl runs.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
@@ -177,7 +182,8 @@ func (f *Forwarder) run(current *forward, target podPort) {
 	err := process.Run()
 	markBroken()
 
-	if process.ProcessState == nil {
+	hasStarted := process.ProcessState != nil
+	if !hasStarted {
 		current.failure = tunnelFailure("", "cannot run kubectl: %w", err)
 	} else {
 		current.failure = f.explainExit(target, stderr.tail, stdout.hasMatched)
@@ -187,7 +193,7 @@ func (f *Forwarder) run(current *forward, target podPort) {
 
 // explainExit decides whether kubectl ended because of the pod, or because of a problem on our side.
 func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool) *remote.TunnelError {
-	down := func(format string, args ...any) *remote.TunnelError {
+	serverDown := func(format string, args ...any) *remote.TunnelError {
 		hint := "check the pods with '" + f.client.ShellCommand(target.namespace, "get", "pods") + "'"
 		return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...), ServerIsDown: true}
 	}
@@ -197,14 +203,14 @@ func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool
 	case f.ctx.Err() != nil:
 		return tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
 	case portRefused().MatchString(stderr):
-		return down("pod %s refused the connection on port %d", target.pod, target.port)
+		return serverDown("pod %s refused the connection on port %d", target.pod, target.port)
 	case podNotFound().MatchString(stderr):
-		return down("pod %s does not exist", target.pod)
+		return serverDown("pod %s does not exist", target.pod)
 	case podNotRunning().MatchString(stderr):
-		return down("pod %s is not running", target.pod)
+		return serverDown("pod %s is not running", target.pod)
 	case !isDenied(reported) && f.isStopped(target):
 		// Each container runtime has its own messages for a pod that is going away.
-		return down("pod %s is not running", target.pod)
+		return serverDown("pod %s is not running", target.pod)
 	case wasListening:
 		failure := tunnelFailure(
 			"check the connection to Kubernetes; if the listener requires TLS, pass --command-config",
@@ -224,14 +230,22 @@ func (f *Forwarder) isStopped(target podPort) bool {
 	defer cancel()
 
 	p, err := getOne[pod](ctx, f.client, target.namespace, "pods", target.pod)
-	if p == nil {
-		return err == nil
+	if err != nil {
+		return false
 	}
-	member, err := newMember(p, true)
-	return err == nil && (!member.IsKafkaRunning() || member.IsTerminating())
+	if p == nil {
+		return true
+	}
+
+	member, err := newMember(p)
+	if err != nil {
+		return false
+	}
+	return !member.IsKafkaRunning() || member.IsTerminating()
 }
 
-// tunnelFailure returns an error that is no evidence about the state of the server.
+// tunnelFailure returns an error of the port-forward itself, which does not imply that the
+// server is down. hint may be empty.
 func tunnelFailure(hint, format string, args ...any) *remote.TunnelError {
 	return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...)}
 }
@@ -253,7 +267,9 @@ func (w *outputWatcher) Write(data []byte) (int, error) {
 			w.onMatch(match)
 		}
 	}
-	w.tail = w.tail[max(0, len(w.tail)-maxForwardOutput):]
+	if excess := len(w.tail) - maxForwardOutput; excess > 0 {
+		w.tail = w.tail[excess:]
+	}
 	return len(data), nil
 }
 
@@ -266,15 +282,16 @@ func (f *Forwarder) dial(ctx context.Context, target podPort, translate func(err
 
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", current.address)
 	if err != nil {
-		// The local port belongs to kubectl, so a refusal there is not the pod's.
+		// The local port belongs to kubectl, so this error does not mean that the pod is down.
 		fallback := tunnelFailure("", "cannot connect to the port-forward for pod %s: %s", target.pod, err.Error())
-		return nil, translate(current.explain(fallback))
+		return nil, translate(current.awaitFailure(fallback))
 	}
 	return &forwardedConn{Conn: conn, forward: current, translate: translate}, nil
 }
 
-// explain returns why the forward has failed, or fallback if it has not.
-func (f *forward) explain(fallback error) error {
+// awaitFailure waits up to reportDelay for the forward to break, and returns the cause.
+// It returns fallback if the forward is still usable.
+func (f *forward) awaitFailure(fallback error) error {
 	select {
 	case <-f.broken:
 		<-f.ended
@@ -308,8 +325,12 @@ func (c *forwardedConn) Write(data []byte) (int, error) {
 // explain replaces an I/O error with the failure of the port-forward, if that may be its
 // cause.
 func (c *forwardedConn) explain(err error) error {
-	if err == nil || c.hasReceived.Load() || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) {
+	if err == nil || c.hasReceived.Load() {
 		return err
 	}
-	return c.translate(c.forward.explain(err))
+	isCausedByCaller := errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed)
+	if isCausedByCaller {
+		return err
+	}
+	return c.translate(c.forward.awaitFailure(err))
 }

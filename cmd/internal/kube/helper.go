@@ -26,15 +26,21 @@ const (
 
 	// DefaultStartTimeout leaves time to attach a volume and to pull the image.
 	DefaultStartTimeout = 2 * time.Minute
+
 	// schedulingTimeout is how long a temporary pod may be reported as unschedulable.
 	schedulingTimeout = 20 * time.Second
-	pollInterval      = 500 * time.Millisecond
+
+	// pollInterval is the time between two checks of whether a helper has started.
+	pollInterval = 500 * time.Millisecond
+
+	// strimziAndBitnamiUID is the user that the Kafka images of Strimzi and Bitnami run as.
+	strimziAndBitnamiUID = 1001
 )
 
 // helper describes an ephemeral container or the container of a temporary pod.
 type helper struct {
 	container
-	lifetime time.Duration
+	lifetime time.Duration // how long the container idles before it exits
 }
 
 // isHelper reports whether kraftctl has added the container, possibly in an earlier run.
@@ -43,22 +49,27 @@ func (c *container) isHelper() bool {
 }
 
 // newHelper returns a container that runs as Kafka's user and mounts the node's volumes.
-func (m *Member) newHelper(name, image string, writable bool, lifetime time.Duration) *helper {
+func (m *Member) newHelper(name, image string, access accessMode, lifetime time.Duration) *helper {
 	h := &helper{lifetime: lifetime}
 	h.Name = name
 	h.Image = image
 	h.Args = []string{AgentCommand, "idle", lifetime.String()}
 
 	// A container's security context takes precedence over that of its pod.
-	own := m.kafka.SecurityContext
-	shared := m.pod.Spec.SecurityContext
-	h.SecurityContext.RunAsUser = cmp.Or(own.RunAsUser, shared.RunAsUser, m.imageUser())
-	h.SecurityContext.RunAsGroup = cmp.Or(own.RunAsGroup, shared.RunAsGroup)
+	ofContainer := m.kafka.SecurityContext
+	ofPod := m.pod.Spec.SecurityContext
+	h.SecurityContext.RunAsUser = cmp.Or(ofContainer.RunAsUser, ofPod.RunAsUser, m.imageUser())
+	h.SecurityContext.RunAsGroup = cmp.Or(ofContainer.RunAsGroup, ofPod.RunAsGroup)
 
+	// Kafka may mount several subpaths of a volume, but the helper mounts each volume once.
 	for _, mount := range m.dataMounts() {
-		whole := volumeMount{Name: mount.Name, MountPath: helperVolumes + mount.Name, ReadOnly: !writable}
-		if !slices.Contains(h.VolumeMounts, whole) {
-			h.VolumeMounts = append(h.VolumeMounts, whole)
+		rootMount := volumeMount{
+			Name:      mount.Name,
+			MountPath: helperVolumes + mount.Name,
+			ReadOnly:  access == readAccess,
+		}
+		if !slices.Contains(h.VolumeMounts, rootMount) {
+			h.VolumeMounts = append(h.VolumeMounts, rootMount)
 		}
 	}
 	return h
@@ -67,7 +78,7 @@ func (m *Member) newHelper(name, image string, writable bool, lifetime time.Dura
 // imageUser returns the user of Kafka's image if it differs from that of the kraftctl image.
 func (m *Member) imageUser() *int64 {
 	if m.IsStrimzi() || strings.Contains(m.kafka.Image, "bitnami") {
-		return new(int64(1001))
+		return new(int64(strimziAndBitnamiUID))
 	}
 	return nil
 }
@@ -152,7 +163,8 @@ func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 // needsTemporaryPod reports whether no pod has mounted the member's volumes.
 func (m *Member) needsTemporaryPod() bool {
 	hasEnded := m.pod.Status.Phase == "Failed" || m.pod.Status.Phase == "Succeeded"
-	return m.pod.Spec.NodeName == "" || !m.HasPod || hasEnded || m.lacksSandbox()
+	isScheduled := m.HasPod && m.pod.Spec.NodeName != ""
+	return !isScheduled || hasEnded || m.lacksSandbox()
 }
 
 // lacksSandbox reports whether the kubelet cannot start any container of the pod yet, for
@@ -204,9 +216,9 @@ func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *h
 	if err != nil {
 		return fmt.Errorf("cannot create a temporary file for 'kubectl debug': %w", err)
 	}
-	defer os.Remove(file.Name()) //nolint:forbidigo // see above
-	_, err = file.Write(custom)
-	if err := errors.Join(err, file.Close()); err != nil {
+	defer os.Remove(file.Name()) //nolint:forbidigo // removes the temporary file
+	_, writeErr := file.Write(custom)
+	if err := errors.Join(writeErr, file.Close()); err != nil {
 		return err
 	}
 
@@ -223,12 +235,13 @@ func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper, tim
 	started := time.Now()
 	for {
 		p, err := getOne[pod](ctx, c, target.Namespace, "pods", target.Name)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case p == nil:
+		}
+		if p == nil {
 			return fmt.Errorf("pod %s was deleted before its container %s started", target.Name, h.Name)
-		case p.statusOf(h.Name).State.Running != nil:
+		}
+		if p.statusOf(h.Name).State.Running != nil {
 			return nil
 		}
 		if err := explainHelperFailure(p, h, time.Since(started), timeout); err != nil {
@@ -252,14 +265,13 @@ func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) erro
 	scheduled := p.condition("PodScheduled")
 
 	switch {
-	case state.Waiting != nil && strings.Contains(state.Waiting.Reason, "Image"):
-		// The reasons include ErrImagePull, ImagePullBackOff and InvalidImageName.
+	case state.cannotPullImage():
 		return fault.New(fault.Failure, passImage,
 			"Kubernetes cannot pull image %s (%s)", h.Image, state.Waiting.Reason)
 	case state.Terminated != nil:
 		return fault.New(fault.Failure, passImage, "image %s cannot run 'kraftctl %s' (exit code %d)",
 			h.Image, AgentCommand, state.Terminated.ExitCode)
-	case state.Waiting != nil && strings.HasSuffix(state.Waiting.Reason, "Error"):
+	case state.cannotStart():
 		return fmt.Errorf("container %s of pod %s cannot start: %s", h.Name, p.Metadata.Name, state.Waiting.Message)
 	case scheduled.Status == "False" && waited >= schedulingTimeout:
 		return fmt.Errorf("the temporary pod %s cannot be scheduled: %s", p.Metadata.Name, scheduled.Message)

@@ -9,7 +9,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-func TestRoute(t *testing.T) {
+// newTwoPodWorkload returns the StatefulSet prod/kafka. Pod kafka-0 has the IP address
+// 10.0.0.1 and advertises lb.example.com:30000. Pod kafka-1 has 10.0.0.2 and advertises
+// lb.example.com:30001. Both also advertise shared.example.com:9092.
+func newTwoPodWorkload() *Workload {
 	workload := &Workload{Address: Address{Namespace: "prod", Name: "kafka"}, Kind: StatefulSet, set: &statefulSet{}}
 	workload.set.Metadata.Name = "kafka"
 	workload.set.Spec.Replicas = 2
@@ -29,34 +32,102 @@ advertised.listeners=PLAINTEXT://shared.example.com:9092,EXTERNAL://lb.example.c
 			pod:     &pod{Status: podStatus{PodIP: fmt.Sprintf("10.0.0.%d", id+1)}},
 		})
 	}
+	return workload
+}
 
+func TestRoute(t *testing.T) {
 	tests := []struct {
-		server string
-		want   string // POD:PORT, or empty if there is no route
-		fate   PodExpectation
+		name            string
+		server          string
+		wantRoute       string // POD:PORT, or empty if there is no route
+		wantExpectation PodExpectation
 	}{
-		{server: "kafka-1.kafka:9093", want: "kafka-1:9093", fate: PodExpected},
-		{server: "kafka-1.kafka.prod.svc.cluster.local:9093", want: "kafka-1:9093", fate: PodExpected},
-		{server: "10.0.0.2:9093", want: "kafka-1:9093", fate: PodExpected},
-		{server: "lb.example.com:30001", want: "kafka-1:9094", fate: PodExpected},
-		{server: "kafka-2.kafka:9093", want: "kafka-2:9093", fate: PodScaledDown},
-		{server: "kafka-controller-2.controllers:9093", want: "kafka-controller-2:9093", fate: PodUnknown},
-		{server: "kafka-2.kafka.staging.svc:9093", want: "", fate: PodUnknown},
-		{server: "kafka-1.example.com:9093", want: "", fate: PodUnknown},
-		{server: "shared.example.com:9092", want: "", fate: PodUnknown},
-		{server: "kafka:9093", want: "", fate: PodUnknown},
-		{server: "10.0.0.9:9093", want: "", fate: PodUnknown},
-		{server: "localhost:9092", want: "", fate: PodUnknown},
-		{server: "--server=evil-1:9093", want: "", fate: PodUnknown},
+		{
+			name:            "short pod name",
+			server:          "kafka-1.kafka:9093",
+			wantRoute:       "kafka-1:9093",
+			wantExpectation: PodExpected,
+		},
+		{
+			name:            "fully qualified pod name",
+			server:          "kafka-1.kafka.prod.svc.cluster.local:9093",
+			wantRoute:       "kafka-1:9093",
+			wantExpectation: PodExpected,
+		},
+		{
+			name:            "pod IP",
+			server:          "10.0.0.2:9093",
+			wantRoute:       "kafka-1:9093",
+			wantExpectation: PodExpected,
+		},
+		{
+			name:            "load balancer with another port",
+			server:          "lb.example.com:30001",
+			wantRoute:       "kafka-1:9094",
+			wantExpectation: PodExpected,
+		},
+		{
+			name:            "pod beyond the replica count",
+			server:          "kafka-2.kafka:9093",
+			wantRoute:       "kafka-2:9093",
+			wantExpectation: PodScaledDown,
+		},
+		{
+			name:            "pod of another StatefulSet",
+			server:          "kafka-controller-2.controllers:9093",
+			wantRoute:       "kafka-controller-2:9093",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "another namespace",
+			server:          "kafka-2.kafka.staging.svc:9093",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "another domain",
+			server:          "kafka-1.example.com:9093",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "address that both pods advertise",
+			server:          "shared.example.com:9092",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "Service",
+			server:          "kafka:9093",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "unknown IP",
+			server:          "10.0.0.9:9093",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "localhost",
+			server:          "localhost:9092",
+			wantExpectation: PodUnknown,
+		},
+		{
+			name:            "name that looks like a flag",
+			server:          "--server=evil-1:9093",
+			wantExpectation: PodUnknown,
+		},
 	}
 
+	workload := newTwoPodWorkload()
 	for _, test := range tests {
-		got := ""
-		if target, ok := workload.route(test.server); ok {
-			got = fmt.Sprintf("%s:%d", target.pod, target.port)
-		}
-		if fate := workload.ExpectationFor(test.server); got != test.want || fate != test.fate {
-			t.Errorf("%s: got route %q and fate %d, want %q and %d", test.server, got, fate, test.want, test.fate)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			var route string
+			if target, ok := workload.route(test.server); ok {
+				route = fmt.Sprintf("%s:%d", target.pod, target.port)
+			}
+			if route != test.wantRoute {
+				t.Errorf("route(%q) = %q, want %q", test.server, route, test.wantRoute)
+			}
+			if got := workload.ExpectationFor(test.server); got != test.wantExpectation {
+				t.Errorf("ExpectationFor(%q) = %d, want %d", test.server, got, test.wantExpectation)
+			}
+		})
 	}
 }

@@ -33,9 +33,8 @@ type Member struct {
 	claims map[string]*claim
 }
 
-// newMember returns the member for a pod. hasPod is false if p was derived from the
-// template of a StatefulSet.
-func newMember(p *pod, hasPod bool) (*Member, error) {
+// newMember returns the member for a pod that exists.
+func newMember(p *pod) (*Member, error) {
 	name := p.Metadata.Name
 	hasValidName := objectName().MatchString(name) && objectName().MatchString(p.Metadata.Namespace)
 	if !hasValidName || len(p.Spec.Containers) == 0 {
@@ -45,11 +44,11 @@ func newMember(p *pod, hasPod bool) (*Member, error) {
 	member := &Member{
 		Address: Address{Namespace: p.Metadata.Namespace, Name: name, IsPod: true},
 		Ordinal: -1,
-		HasPod:  hasPod,
+		HasPod:  true,
 		pod:     p,
 		kafka:   findKafkaContainer(p),
 	}
-	if ordinal, ok := ordinalOf(name, name[:strings.LastIndexByte(name, '-')+1]); ok {
+	if ordinal, ok := ordinalOf(name, ordinalPrefix(name)); ok {
 		member.Ordinal = ordinal
 	}
 	return member, nil
@@ -59,16 +58,21 @@ func newMember(p *pod, hasPod bool) (*Member, error) {
 // sidecar such as a metrics exporter. The name counts most, then a mounted claim, and then
 // the image.
 func findKafkaContainer(p *pod) *container {
+	const (
+		nameWeight  = 4
+		claimWeight = 2
+		imageWeight = 1
+	)
 	likelihood := func(c container) int {
 		score := 0
 		if c.Name == "kafka" {
-			score += 4
+			score += nameWeight
 		}
 		if slices.ContainsFunc(c.VolumeMounts, p.isClaim) {
-			score += 2
+			score += claimWeight
 		}
 		if strings.Contains(c.Image, "kafka") && !strings.Contains(c.Image, "exporter") {
-			score++
+			score += imageWeight
 		}
 		return score
 	}
@@ -76,6 +80,7 @@ func findKafkaContainer(p *pod) *container {
 	return &best
 }
 
+// isClaim reports whether a mount refers to a PersistentVolumeClaim.
 func (p *pod) isClaim(mount volumeMount) bool {
 	return p.volume(mount.Name).PersistentVolumeClaim != nil
 }
@@ -147,7 +152,9 @@ func (m *Member) HasNoVolume() bool {
 			return false
 		}
 	}
-	return m.pod.Spec.NodeName == "" && len(names) > 0 && len(m.unboundClaims()) == len(names)
+	isScheduled := m.pod.Spec.NodeName != ""
+	allUnbound := len(names) > 0 && len(m.unboundClaims()) == len(names)
+	return !isScheduled && allUnbound
 }
 
 // volumePath is a location that does not depend on where a container mounts its volumes.
@@ -174,14 +181,23 @@ func (m *Member) locate(c *container, name string) (location volumePath, ok bool
 	return volumePath{volume: innermost.Name, path: path.Join(root, below)}, true
 }
 
-// pathIn is the inverse of locate. ok is false if the container cannot see the location.
-func (m *Member) pathIn(c *container, location volumePath, writable bool) (name string, ok bool) {
+// accessMode is the kind of access to a volume that a task needs.
+type accessMode int
+
+const (
+	readAccess accessMode = iota
+	writeAccess
+)
+
+// pathIn returns the path under which container c sees a location. It is the inverse of
+// locate. ok is false if no mount of c gives the requested access.
+func (m *Member) pathIn(c *container, location volumePath, access accessMode) (name string, ok bool) {
 	for _, mount := range c.VolumeMounts {
 		root, isKnown := m.rootOf(c, mount)
 		if mount.Name != location.volume || !isKnown || !fsx.Within(location.path, root) {
 			continue
 		}
-		if !writable || !mount.ReadOnly {
+		if access == readAccess || !mount.ReadOnly {
 			return path.Join(mount.MountPath, strings.TrimPrefix(location.path, root)), true
 		}
 	}
@@ -191,31 +207,42 @@ func (m *Member) pathIn(c *container, location volumePath, writable bool) (name 
 // variableReference matches $(NAME), which Kubernetes expands in subPathExpr.
 var variableReference = text.LazyRegexp(`\$\((\w+)\)`)
 
-// rootOf returns the directory of the volume that appears at the mount path.
+// rootOf returns the directory of the volume that appears at the mount path. isKnown is false
+// if the mount's subPathExpr refers to a variable whose value is not known.
 func (m *Member) rootOf(c *container, mount volumeMount) (root string, isKnown bool) {
-	isKnown = true
-	expanded := variableReference().ReplaceAllStringFunc(mount.SubPathExpr, func(reference string) string {
-		for _, v := range c.Env {
-			value := cmp.Or(v.Value, m.pod.field(v.ValueFrom.FieldRef.FieldPath))
-			if reference == "$("+v.Name+")" && value != "" && !strings.Contains(value, "$(") {
-				return value
-			}
-		}
-		isKnown = false
-		return reference
+	subPath := variableReference().ReplaceAllStringFunc(mount.SubPathExpr, func(reference string) string {
+		return m.expandReference(c, reference)
 	})
-	return path.Join("/", mount.SubPath, expanded), isKnown
+	return path.Join("/", mount.SubPath, subPath), !variableReference().MatchString(subPath)
 }
 
+// expandReference returns the value of a reference such as $(NAME) in container c. It returns
+// the reference itself if the value is not known or contains further references.
+func (m *Member) expandReference(c *container, reference string) string {
+	for _, env := range c.Env {
+		if reference != "$("+env.Name+")" {
+			continue
+		}
+		value := cmp.Or(env.Value, m.pod.field(env.ValueFrom.FieldRef.FieldPath))
+		if value != "" && !strings.Contains(value, "$(") {
+			return value
+		}
+	}
+	return reference
+}
+
+// labelField matches a field path such as metadata.labels['app'].
 var labelField = text.LazyRegexp(`^metadata\.(labels|annotations)\['(.+)'\]$`)
 
 // field returns the value of a field of the downward API, or "" if it is not known.
 func (p *pod) field(fieldPath string) string {
 	if match := labelField().FindStringSubmatch(fieldPath); match != nil {
-		if match[1] == "labels" {
-			return p.Metadata.Labels[match[2]]
+		collection := match[1]
+		key := match[2]
+		if collection == "labels" {
+			return p.Metadata.Labels[key]
 		}
-		return p.Metadata.Annotations[match[2]]
+		return p.Metadata.Annotations[key]
 	}
 
 	switch fieldPath {
@@ -234,6 +261,8 @@ func (p *pod) field(fieldPath string) string {
 	}
 }
 
+// ensureCommand matches "ensure" as the first argument of the kraftctl image, or
+// "kraftctl ensure" anywhere in a script.
 var ensureCommand = text.LazyRegexp(`^ensure\b|kraftctl ensure\b`)
 
 // ensureContainer returns the container that runs "kraftctl ensure" before Kafka, or nil.

@@ -46,31 +46,51 @@ spec:
       env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
       volumeMounts: [{name: data, `+kafkaMount+`}]
 `)
-	member, err := newMember(p, true)
+	member, err := newMember(p)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return member
 }
 
-func TestHelperSeesVolumesUnderKafkasPaths(t *testing.T) {
-	tests := map[string]fsx.Mount{
-		`mountPath: /data`:                        {Path: "/data", Actual: "/volumes/data"},
-		`mountPath: /data, subPath: a/b`:          {Path: "/data", Actual: "/volumes/data/a/b"},
-		`mountPath: /data, subPathExpr: "$(POD)"`: {Path: "/data", Actual: "/volumes/data/kafka-0"},
-	}
-	for mount, want := range tests {
-		member := memberWithMounts(t, "mountPath: /data", mount)
-		request, err := member.collectRequest(&member.newHelper("helper", "image", false, time.Minute).container)
-		if err != nil || !reflect.DeepEqual(request.Mounts, []fsx.Mount{want}) {
-			t.Errorf("with mount {%s}: collectRequest() = %+v, %v; want mount %+v", mount, request, err, want)
-		}
-	}
+// helperContainer returns the container of a helper for the member.
+func helperContainer(member *Member, access accessMode) *container {
+	return &member.newHelper("helper", "image", access, time.Minute).container
+}
 
+func TestHelperSeesVolumesUnderKafkasPaths(t *testing.T) {
+	tests := []struct {
+		name       string
+		kafkaMount string
+		wantActual string // the path of Kafka's /data in the helper
+	}{
+		{name: "whole volume", kafkaMount: `mountPath: /data`, wantActual: "/volumes/data"},
+		{name: "subPath", kafkaMount: `mountPath: /data, subPath: a/b`, wantActual: "/volumes/data/a/b"},
+		{
+			name:       "subPathExpr",
+			kafkaMount: `mountPath: /data, subPathExpr: "$(POD)"`,
+			wantActual: "/volumes/data/kafka-0",
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			member := memberWithMounts(t, "mountPath: /data", test.kafkaMount)
+			request, err := member.collectRequest(helperContainer(member, readAccess))
+			if err != nil {
+				t.Fatalf("collectRequest() failed: %v", err)
+			}
+			want := []fsx.Mount{{Path: "/data", Actual: test.wantActual}}
+			if !reflect.DeepEqual(request.Mounts, want) {
+				t.Errorf("collectRequest().Mounts = %+v, want %+v", request.Mounts, want)
+			}
+		})
+	}
+}
+
+func TestCollectRequestRejectsUnknownSubPathExpr(t *testing.T) {
 	member := memberWithMounts(t, "mountPath: /data", `mountPath: /data, subPathExpr: "$(UNKNOWN)"`)
-	helper := member.newHelper("helper", "image", false, time.Minute)
-	if request, err := member.collectRequest(&helper.container); err == nil {
-		t.Errorf("with an unknown subPathExpr: collectRequest() = %+v, want an error", request)
+	if request, err := member.collectRequest(helperContainer(member, readAccess)); err == nil {
+		t.Errorf("collectRequest() = %+v, want an error", request)
 	}
 }
 
@@ -127,13 +147,18 @@ func TestLocatePlan(t *testing.T) {
 				}
 				return
 			}
-
-			got, _ := member.logDirectoryIn(&member.newHelper("helper", "image", true, time.Minute).container, location)
-			if err != nil || got != test.wantInHelper {
-				t.Errorf("LocatePlan(%q) leads to %q, %v; want %q", test.logDir, got, err, test.wantInHelper)
+			if err != nil {
+				t.Fatalf("LocatePlan(%q) failed: %v", test.logDir, err)
 			}
-			readOnly := member.newHelper("helper", "image", false, time.Minute)
-			if got, err := member.logDirectoryIn(&readOnly.container, location); err == nil {
+
+			got, err := member.logDirectoryIn(helperContainer(member, writeAccess), location)
+			if err != nil {
+				t.Fatalf("logDirectoryIn(%+v) failed: %v", location, err)
+			}
+			if got != test.wantInHelper {
+				t.Errorf("logDirectoryIn(%+v) = %q, want %q", location, got, test.wantInHelper)
+			}
+			if got, err := member.logDirectoryIn(helperContainer(member, readAccess), location); err == nil {
 				t.Errorf("a read-only helper would write next to %q, want an error", got)
 			}
 		})
@@ -141,45 +166,85 @@ func TestLocatePlan(t *testing.T) {
 }
 
 func TestClaimsCountAsMembersOnlyWithoutReplicas(t *testing.T) {
+	// Only the first two names are those of claims that the StatefulSet would create.
 	var claims []*claim
 	for _, name := range []string{"data-kafka-0", "data-kafka-2", "data-kafka-02", "data-kafka-ui-0", "logs-kafka-5"} {
 		claims = append(claims, &claim{Metadata: objectMeta{Name: name}})
 	}
 
-	for replicas, want := range map[int][]string{0: {"kafka-0", "kafka-1", "kafka-2"}, 2: {"kafka-0", "kafka-1"}} {
-		set := decodeYAML[statefulSet](t, `
+	tests := []struct {
+		name     string
+		replicas int
+		want     []string
+	}{
+		{name: "scaled to zero", replicas: 0, want: []string{"kafka-0", "kafka-1", "kafka-2"}},
+		{name: "claim beyond the replica count", replicas: 2, want: []string{"kafka-0", "kafka-1"}},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			set := decodeYAML[statefulSet](t, `
 metadata: {name: kafka, namespace: prod}
 spec:
   volumeClaimTemplates: [{metadata: {name: data}}]
   template: {spec: {containers: [{name: kafka}]}}
 `)
-		set.Spec.Replicas = replicas
-		members, err := membersOfSet(set, nil, claims)
+			set.Spec.Replicas = test.replicas
+			members, err := membersOfSet(set, nil, claims)
+			if err != nil {
+				t.Fatalf("membersOfSet() failed: %v", err)
+			}
 
-		var got []string
-		for _, member := range members {
-			got = append(got, member.Name())
-		}
-		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("with %d replicas: members = %v, %v; want %v", replicas, got, err, want)
-		}
+			var got []string
+			for _, member := range members {
+				got = append(got, member.Name())
+			}
+			if !reflect.DeepEqual(got, test.want) {
+				t.Errorf("membersOfSet() = %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
 func TestPendingClaimIsEmptyOnlyWithoutASource(t *testing.T) {
-	tests := map[string]bool{
-		`{status: {phase: Pending}}`:                                       true,
-		`{status: {phase: Lost}, spec: {volumeName: pv1}}`:                 true,
-		`{status: {phase: Pending}, spec: {volumeName: pv1}}`:              false,
-		`{status: {phase: Pending}, spec: {dataSource: {name: snapshot}}}`: false,
-		`{status: {phase: Bound}}`:                                         false,
+	tests := []struct {
+		name         string
+		claim        string
+		wantNoVolume bool
+	}{
+		{
+			name:         "pending",
+			claim:        `{status: {phase: Pending}}`,
+			wantNoVolume: true,
+		},
+		{
+			name:         "lost",
+			claim:        `{status: {phase: Lost}, spec: {volumeName: pv1}}`,
+			wantNoVolume: true,
+		},
+		{
+			name:         "pending with a volume",
+			claim:        `{status: {phase: Pending}, spec: {volumeName: pv1}}`,
+			wantNoVolume: false,
+		},
+		{
+			name:         "pending with a snapshot",
+			claim:        `{status: {phase: Pending}, spec: {dataSource: {name: snapshot}}}`,
+			wantNoVolume: false,
+		},
+		{
+			name:         "bound",
+			claim:        `{status: {phase: Bound}}`,
+			wantNoVolume: false,
+		},
 	}
-	for object, want := range tests {
-		member := memberWithMounts(t, "mountPath: /data", "mountPath: /data")
-		member.claims = map[string]*claim{"data-kafka-0": decodeYAML[claim](t, object)}
-		if got := member.HasNoVolume(); got != want {
-			t.Errorf("with claim %s: HasNoVolume() = %t, want %t", object, got, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			member := memberWithMounts(t, "mountPath: /data", "mountPath: /data")
+			member.claims = map[string]*claim{"data-kafka-0": decodeYAML[claim](t, test.claim)}
+			if got := member.HasNoVolume(); got != test.wantNoVolume {
+				t.Errorf("with claim %s: HasNoVolume() = %t, want %t", test.claim, got, test.wantNoVolume)
+			}
+		})
 	}
 }
 
@@ -187,23 +252,68 @@ func TestClassifyContainer(t *testing.T) {
 	const crashed = `, lastState: {terminated: {exitCode: 1}}`
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
 
-	tests := map[string]collect.PodState{
-		`state: {waiting: {reason: PodInitializing}}`:                                  collect.PodStarting,
-		`state: {waiting: {reason: ImagePullBackOff}}` + crashed:                       collect.PodBlocked,
-		`state: {waiting: {reason: CreateContainerConfigError}}`:                       collect.PodBlocked,
-		`state: {waiting: {reason: CrashLoopBackOff}}` + crashed:                       collect.PodExited,
-		`state: {terminated: {exitCode: 137}}`:                                         collect.PodExited,
-		`state: {running: {}}`:                                                         collect.PodStarting,
-		`ready: true, state: {running: {startedAt: "2026-01-31T11:59:59Z"}}`:           collect.PodReady,
-		`ready: true, state: {running: {startedAt: "2026-01-31T11:59:59Z"}}` + crashed: collect.PodExited,
-		`ready: true, state: {running: {startedAt: "2026-01-31T11:00:00Z"}}` + crashed: collect.PodReady,
-
-		// The pod has lost its quorum, long after an unrelated crash.
-		`state: {running: {startedAt: "2026-01-31T11:00:00Z"}}` + crashed: collect.PodStarting,
+	tests := []struct {
+		name   string
+		status string
+		want   collect.PodState
+	}{
+		{
+			name:   "initializing",
+			status: `state: {waiting: {reason: PodInitializing}}`,
+			want:   collect.PodStarting,
+		},
+		{
+			name:   "image cannot be pulled",
+			status: `state: {waiting: {reason: ImagePullBackOff}}` + crashed,
+			want:   collect.PodBlocked,
+		},
+		{
+			name:   "invalid configuration",
+			status: `state: {waiting: {reason: CreateContainerConfigError}}`,
+			want:   collect.PodBlocked,
+		},
+		{
+			name:   "crash loop",
+			status: `state: {waiting: {reason: CrashLoopBackOff}}` + crashed,
+			want:   collect.PodExited,
+		},
+		{
+			name:   "terminated",
+			status: `state: {terminated: {exitCode: 137}}`,
+			want:   collect.PodExited,
+		},
+		{
+			name:   "running but not ready",
+			status: `state: {running: {}}`,
+			want:   collect.PodStarting,
+		},
+		{
+			name:   "ready",
+			status: `ready: true, state: {running: {startedAt: "2026-01-31T11:59:59Z"}}`,
+			want:   collect.PodReady,
+		},
+		{
+			name:   "ready just after a crash",
+			status: `ready: true, state: {running: {startedAt: "2026-01-31T11:59:59Z"}}` + crashed,
+			want:   collect.PodExited,
+		},
+		{
+			name:   "ready long after a crash",
+			status: `ready: true, state: {running: {startedAt: "2026-01-31T11:00:00Z"}}` + crashed,
+			want:   collect.PodReady,
+		},
+		{
+			name:   "not ready long after an unrelated crash",
+			status: `state: {running: {startedAt: "2026-01-31T11:00:00Z"}}` + crashed,
+			want:   collect.PodStarting,
+		},
 	}
-	for status, want := range tests {
-		if got, _ := classifyContainer(*decodeYAML[containerStatus](t, "{"+status+"}"), now); got != want {
-			t.Errorf("classifyContainer({%s}) = %s, want %s", status, got, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			status := decodeYAML[containerStatus](t, "{"+test.status+"}")
+			if got, _ := classifyContainer(*status, now); got != test.want {
+				t.Errorf("classifyContainer({%s}) = %s, want %s", test.status, got, test.want)
+			}
+		})
 	}
 }

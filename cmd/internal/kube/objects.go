@@ -3,6 +3,7 @@ package kube
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -32,7 +33,7 @@ type pod struct {
 
 // UnmarshalJSON decodes the declared fields, and keeps the complete object in p.raw.
 func (p *pod) UnmarshalJSON(data []byte) error {
-	type fields pod // without this method
+	type fields pod // has no UnmarshalJSON method, which prevents infinite recursion
 	p.raw = slices.Clone(data)
 	return json.Unmarshal(data, (*fields)(p))
 }
@@ -66,6 +67,7 @@ type containerPort struct {
 	ContainerPort int    `json:"containerPort"`
 }
 
+// variable is an environment variable of a container.
 type variable struct {
 	Name      string `json:"name"`
 	Value     string `json:"value"`
@@ -111,6 +113,7 @@ type claimSource struct {
 	ReadOnly  bool   `json:"readOnly,omitempty"`
 }
 
+// reference names another object in the same namespace.
 type reference struct {
 	Name string `json:"name"`
 }
@@ -148,6 +151,19 @@ type containerState struct {
 	Terminated *stateDetails `json:"terminated"`
 }
 
+// cannotPullImage reports whether the container is waiting for a reason such as
+// ErrImagePull, ImagePullBackOff or InvalidImageName.
+func (s containerState) cannotPullImage() bool {
+	return s.Waiting != nil && strings.Contains(s.Waiting.Reason, "Image")
+}
+
+// cannotStart reports whether the container is waiting for a reason such as
+// CreateContainerConfigError.
+func (s containerState) cannotStart() bool {
+	return s.Waiting != nil && strings.HasSuffix(s.Waiting.Reason, "Error")
+}
+
+// stateDetails combines the fields of the waiting, running and terminated states.
 type stateDetails struct {
 	Reason    string    `json:"reason"`
 	Message   string    `json:"message"`
@@ -176,7 +192,7 @@ func (p *pod) condition(conditionType string) podCondition {
 	return podCondition{}
 }
 
-// volume returns the volume with a name. It is zero if there is none.
+// volume returns the named volume. It is zero if there is none.
 func (p *pod) volume(name string) volume {
 	for _, v := range p.Spec.Volumes {
 		if v.Name == name {
@@ -209,7 +225,7 @@ type statefulSet struct {
 
 // UnmarshalJSON decodes the declared fields, and keeps the complete object in s.raw.
 func (s *statefulSet) UnmarshalJSON(data []byte) error {
-	type fields statefulSet // without this method
+	type fields statefulSet // has no UnmarshalJSON method, which prevents infinite recursion
 	s.raw = slices.Clone(data)
 	return json.Unmarshal(data, (*fields)(s))
 }

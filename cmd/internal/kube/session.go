@@ -21,28 +21,32 @@ import (
 // maxParallelMembers keeps a large cluster from exhausting this machine's processes.
 const maxParallelMembers = 16
 
-// deleteAttempts is how often the deletion of temporary pods is tried.
+// deleteAttempts is the number of attempts to delete temporary pods.
 const deleteAttempts = 4
 
-// ConsentFlag allows helpers without asking.
+// ConsentFlag is the flag that allows helpers without a confirmation prompt.
 const ConsentFlag = "--allow-helper-containers"
 
-// Session runs the agent on the volumes of members.
+// Session runs the agent ("kraftctl agent") on the volumes of members. If no running
+// container of a member has kraftctl, it starts a helper, which is an ephemeral container
+// or a temporary pod.
 type Session struct {
 	Client *Client
 
 	// Image is the kraftctl image for helpers. If it is empty, the pod's own is used.
 	Image string
-	// StartTimeout bounds the start of a helper, and Timeout bounds one transfer.
-	StartTimeout, Timeout time.Duration
-	// Rand supplies the names of helpers.
+	// StartTimeout bounds the start of a helper.
+	StartTimeout time.Duration
+	// Timeout bounds one run of the agent.
+	Timeout time.Duration
+	// Rand supplies the random part of the names of helpers.
 	Rand io.Reader
 
 	// Confirm is called at most once for each [Session.Run], before the cluster is changed.
 	// It receives one line for each change, and returns whether the user allows them.
 	Confirm func(changes []string) bool
 
-	mu            sync.Mutex
+	mu            sync.Mutex // guards Rand and temporaryPods while tasks run
 	temporaryPods []Address
 }
 
@@ -52,7 +56,7 @@ type Task struct {
 	// Err is the result. [Session.Run] sets it.
 	Err error
 
-	writes bool
+	access accessMode
 	// prepare returns the agent's arguments and streams for one attempt in container c.
 	prepare func(c *container) (*invocation, error)
 }
@@ -81,9 +85,12 @@ func CollectTask(member *Member, out Output) *Task {
 		if err != nil {
 			return nil, err
 		}
-		return &invocation{args: []string{"collect"}, stdin: bytes.NewReader(input), stdout: out}, out.Reset()
+		if err := out.Reset(); err != nil {
+			return nil, err
+		}
+		return &invocation{args: []string{"collect"}, stdin: bytes.NewReader(input), stdout: out}, nil
 	}
-	return &Task{Member: member, prepare: prepare}
+	return &Task{Member: member, access: readAccess, prepare: prepare}
 }
 
 // DeliverTask returns a task that stores files next to the member's metadata log directory.
@@ -98,7 +105,7 @@ func DeliverTask(member *Member, plan PlanLocation, mustBeStopped bool, open fun
 		args := []string{"receive", fmt.Sprintf("--require-stopped=%t", mustBeStopped), logDir}
 		return &invocation{args: args, stdin: open(), stdout: io.Discard}, nil
 	}
-	return &Task{Member: member, writes: true, prepare: prepare}
+	return &Task{Member: member, access: writeAccess, prepare: prepare}
 }
 
 // errNeedsHelper is the interim result of a task that no existing container could run.
@@ -155,10 +162,12 @@ func forEachTask(tasks []*Task, run func(*Task) error) {
 // runInExistingContainer tries each running container that may have kraftctl. It returns
 // errNeedsHelper if none of them can run the task.
 func (s *Session) runInExistingContainer(ctx context.Context, task *Task) error {
-	for _, site := range task.Member.existingSites() {
-		if err := s.runAt(ctx, site, task); !errors.Is(err, errUnsuitable) && !isUnusableSite(err) {
-			return err
+	for _, candidate := range task.Member.existingSites() {
+		err := s.runAt(ctx, candidate, task)
+		if errors.Is(err, errUnsuitable) || isUnusableSite(err) {
+			continue
 		}
+		return err
 	}
 	return errNeedsHelper
 }
@@ -183,12 +192,13 @@ func (s *Session) runAt(ctx context.Context, at site, task *Task) error {
 		defer closer.Close()
 	}
 
-	transfer, cancel := context.WithTimeout(ctx, s.Timeout)
+	execCtx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 
 	args := []string{"exec", at.pod, "--container=" + at.container.Name, "--stdin", "--", at.executable, AgentCommand}
-	err = s.Client.stream(transfer, task.Member.Address.Namespace, append(args, call.args...), call.stdin, call.stdout)
-	if err != nil && errors.Is(transfer.Err(), context.DeadlineExceeded) {
+	args = append(args, call.args...)
+	err = s.Client.stream(execCtx, task.Member.Address.Namespace, args, call.stdin, call.stdout)
+	if err != nil && errors.Is(execCtx.Err(), context.DeadlineExceeded) {
 		return fault.New(fault.Failure, "check the pod for a volume that hangs, or increase --remote-timeout",
 			"kraftctl did not finish in pod %s within %s", at.pod, s.Timeout)
 	}
@@ -220,7 +230,8 @@ func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 	if err != nil {
 		return err
 	}
-	h := member.newHelper(name, s.imageFor(member), task.writes, s.StartTimeout+s.Timeout)
+	lifetime := s.StartTimeout + s.Timeout
+	h := member.newHelper(name, s.imageFor(member), task.access, lifetime)
 
 	target := member.Address
 	if member.needsTemporaryPod() {
@@ -244,8 +255,10 @@ func (s *Session) newHelperName() (string, error) {
 	defer s.mu.Unlock()
 
 	var random [4]byte
-	_, err := io.ReadFull(s.Rand, random[:])
-	return "kraftctl-" + hex.EncodeToString(random[:]), err
+	if _, err := io.ReadFull(s.Rand, random[:]); err != nil {
+		return "", err
+	}
+	return "kraftctl-" + hex.EncodeToString(random[:]), nil
 }
 
 // createTemporaryPod creates a pod, and records it for deleteTemporaryPods.
@@ -258,8 +271,8 @@ func (s *Session) createTemporaryPod(ctx context.Context, target Address, manife
 		return err
 	}
 
-	// An interrupt must not cancel the request, because the pod could then be created after
-	// it has been deleted. For the same reason, a request that fails may have had an effect.
+	// An interrupt must not cancel the request, because the pod could then appear after the
+	// cleanup has run. A failed request may also have created the pod, unless it was denied.
 	_, err = s.Client.request(context.WithoutCancel(ctx), target.Namespace, data, "create", "--filename=-")
 	if !isDenied(err) {
 		s.mu.Lock()
@@ -282,7 +295,7 @@ func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 	for namespace, names := range byNamespace {
 		args := slices.Concat([]string{"delete", "pods"}, names)
 
-		// A repeated Ctrl-C also reaches kubectl, so one failure does not prove anything.
+		// A repeated Ctrl-C also reaches kubectl, so retry after a failure.
 		quickArgs := slices.Concat(args, []string{"--ignore-not-found", "--wait=false"})
 		var err error
 		for range deleteAttempts {

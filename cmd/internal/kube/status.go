@@ -9,8 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-// These are the times for which a restarted container must run before its last failure no
-// longer counts.
+// A restarted container counts as crashing until it has run for one of these durations.
 const (
 	// Without a readiness probe, a container is "ready" during each attempt to start.
 	crashWindowIfReady = 30 * time.Second
@@ -18,56 +17,65 @@ const (
 	crashWindow = 5 * time.Minute
 )
 
-// Describe returns the facts about a member's pod. If the pod is not ready, they include the
-// end of the log of the container that is holding it up.
+// Describe returns the state of a member's pod. If the pod is not ready, the result includes
+// the end of the log of the container that is holding it up.
 func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) *collect.Pod {
 	facts := member.summarizeStatus(now)
 	facts.Workload = w.Address.String()
 	facts.ClusterFlags = w.ClusterFlags()
 	namespace := member.Address.Namespace
 
-	facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "pod", member.Name())
-	if facts.State == collect.PodAbsent {
-		setName := member.Name()[:strings.LastIndexByte(member.Name(), '-')]
+	isAbsent := facts.State == collect.PodAbsent
+	if isAbsent {
+		setName, _, _ := splitPodName(member.Name()) // an absent pod always belongs to a StatefulSet
 		facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "statefulset", setName)
+	} else {
+		facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "pod", member.Name())
 	}
 
-	if facts.State == collect.PodAbsent || facts.State == collect.PodStarting && member.lacksSandbox() {
+	awaitsSandbox := facts.State == collect.PodStarting && member.lacksSandbox()
+	if isAbsent || awaitsSandbox {
 		w.addBlockingEvent(ctx, member, facts, now)
 	}
 
-	status := member.pod.statusOf(facts.Container)
-	isRunning := status.State.Running != nil
-	hasLog := facts.State == collect.PodExited || facts.State == collect.PodStarting && isRunning
-	if !hasLog {
-		return facts
+	w.addLog(ctx, member, facts)
+	return facts
+}
+
+// addLog adds the end of the log of facts.Container, if that container has exited or is
+// running but not ready.
+func (w *Workload) addLog(ctx context.Context, member *Member, facts *collect.Pod) {
+	isRunning := member.pod.statusOf(facts.Container).State.Running != nil
+	hasExited := facts.State == collect.PodExited
+	isStarting := facts.State == collect.PodStarting && isRunning
+	if !hasExited && !isStarting {
+		return
 	}
 
 	// The log of a container that has just been restarted does not have the error yet.
 	args := []string{"logs", member.Name(), "--container=" + facts.Container}
-	if facts.State == collect.PodExited && isRunning {
+	if hasExited && isRunning {
 		args = append(args, "--previous")
 	}
+	namespace := member.Address.Namespace
 	facts.LogCommand = w.client.ShellCommand(namespace, args...)
 
-	log, err := w.client.request(ctx, namespace, nil, append(args, "--tail=2000")...)
+	output, err := w.client.request(ctx, namespace, nil, append(args, "--tail=2000")...)
 	if err != nil {
 		facts.Errors = collect.NotKnown[[]collect.LogError](collect.ReasonOf(collect.NotAvailable, err))
-		return facts
+		return
 	}
 
 	// The kubelet may have restarted the container since its status was read, or removed
 	// the log. With FallbackToLogsOnError, the status has a copy of the last lines.
-	text := string(log)
-	if strings.TrimSpace(text) == "" || strings.HasPrefix(text, "unable to retrieve container logs") {
-		text = facts.Message
+	log := string(output)
+	if strings.TrimSpace(log) == "" || strings.HasPrefix(log, "unable to retrieve container logs") {
+		log = facts.Message
 	}
-	if facts.State == collect.PodExited {
-		facts.Message = "" // unlike the log, it has not been redacted
+	if hasExited {
+		facts.Message = "" // the message may contain secrets, and only the log is redacted
 	}
-
-	facts.SetLog(text, member.settings())
-	return facts
+	facts.SetLog(log, member.settings())
 }
 
 // blockingReasons are the events that explain why a pod or its sandbox has not been created.
@@ -79,6 +87,7 @@ func (w *Workload) addBlockingEvent(ctx context.Context, member *Member, facts *
 	// The controllers retry, and so renew the event, at least this often.
 	const maxAge = 20 * time.Minute
 
+	// If the pod could not be created, the event is attached to its StatefulSet.
 	subject := member.pod.Metadata.UID
 	if !member.HasPod {
 		if w.set == nil || w.set.Spec.Replicas == 0 {
@@ -93,10 +102,12 @@ func (w *Workload) addBlockingEvent(ctx context.Context, member *Member, facts *
 		return
 	}
 
+	// The newest matching event is applied last, and so takes precedence.
 	slices.SortStableFunc(events, func(a, b *event) int { return a.LastTimestamp.Compare(b.LastTimestamp) })
 	for _, e := range events {
 		isAboutPod := member.HasPod || strings.Contains(e.Message, member.Name()+" ")
-		if isAboutPod && slices.Contains(blockingReasons, e.Reason) && now.Sub(e.LastTimestamp) < maxAge {
+		isRecent := now.Sub(e.LastTimestamp) < maxAge
+		if isAboutPod && isRecent && slices.Contains(blockingReasons, e.Reason) {
 			facts.State = collect.PodBlocked
 			facts.Container = ""
 			facts.Reason = e.Reason
@@ -121,26 +132,30 @@ func (m *Member) summarizeStatus(now time.Time) *collect.Pod {
 		}
 	}
 
-	switch scheduled := m.pod.condition("PodScheduled"); {
+	scheduled := m.pod.condition("PodScheduled")
+	switch {
 	case !m.HasPod:
 		facts.State = collect.PodAbsent
-		return facts
 	case m.IsTerminating():
 		facts.State = collect.PodTerminating
-		return facts
 	case scheduled.Status == "False":
 		facts.State = collect.PodUnscheduled
 		facts.Reason = scheduled.Reason
 		facts.Message = scheduled.Message
-		return facts
+	default:
+		m.addContainerStatus(facts, now)
 	}
+	return facts
+}
 
+// addContainerStatus adds the state of the container that a scheduled pod has reached.
+func (m *Member) addContainerStatus(facts *collect.Pod, now time.Time) {
 	current := m.currentContainer()
 	facts.Container = current.Name
 	facts.IsInit = current.Name != m.kafka.Name
 	facts.RunsEnsure = current.runsEnsure()
-	facts.PassedCheck = !facts.IsInit && slices.ContainsFunc(m.pod.Spec.InitContainers,
-		func(c container) bool { return c.runsEnsure() })
+	initRunsEnsure := slices.ContainsFunc(m.pod.Spec.InitContainers, func(c container) bool { return c.runsEnsure() })
+	facts.PassedCheck = initRunsEnsure && !facts.IsInit
 
 	state, details := classifyContainer(m.pod.statusOf(current.Name), now)
 	if state == collect.PodReady && facts.IsInit {
@@ -150,7 +165,6 @@ func (m *Member) summarizeStatus(now time.Time) *collect.Pod {
 	facts.Reason = details.Reason
 	facts.Message = details.Message
 	facts.ExitCode = details.ExitCode
-	return facts
 }
 
 // currentContainer returns the first init container that has not finished, or else Kafka's.
@@ -171,20 +185,20 @@ func (m *Member) currentContainer() *container {
 
 // classifyContainer returns the state of a container, and the status fields that explain it.
 func classifyContainer(status containerStatus, now time.Time) (collect.PodState, stateDetails) {
-	waiting := status.State.Waiting
 	running := status.State.Running
 	lastExit := status.LastState.Terminated
 	window := crashWindow
 	if status.Ready {
 		window = crashWindowIfReady
 	}
+	isStable := running != nil && now.Sub(running.StartedAt) >= window
 
 	switch {
 	case status.State.Terminated != nil:
 		return collect.PodExited, *status.State.Terminated
-	case waiting != nil && (strings.Contains(waiting.Reason, "Image") || strings.HasSuffix(waiting.Reason, "Error")):
-		return collect.PodBlocked, *waiting
-	case lastExit != nil && (running == nil || now.Sub(running.StartedAt) < window):
+	case status.State.cannotPullImage() || status.State.cannotStart():
+		return collect.PodBlocked, *status.State.Waiting
+	case lastExit != nil && !isStable:
 		return collect.PodExited, *lastExit
 	case running != nil && status.Ready:
 		return collect.PodReady, stateDetails{}

@@ -48,18 +48,22 @@ type Workload struct {
 // Find reads the objects that an address refers to. A StatefulSet takes precedence over a pod
 // of the same name, and a pod over a Strimzi cluster.
 func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
-	finders := []func(context.Context, Address) (*Workload, error){c.findStatefulSet, c.findPod, c.findStrimzi}
+	type finder func(context.Context, Address) (*Workload, error)
+	finders := []finder{c.findStatefulSet, c.findPod, c.findStrimzi}
 	if address.IsPod {
-		finders = []func(context.Context, Address) (*Workload, error){c.findPod}
+		finders = []finder{c.findPod}
 	}
 
-	// A Role may cover only the kinds of objects that its users have.
+	// A user may have permissions for only some kinds of objects, so a denied request is
+	// reported only if no other kind matches.
 	var denied error
 	for _, find := range finders {
 		workload, err := find(ctx, address)
 		switch {
 		case isDenied(err):
-			denied = cmp.Or(denied, err)
+			if denied == nil {
+				denied = err
+			}
 		case err != nil:
 			return nil, err
 		case workload != nil:
@@ -85,7 +89,7 @@ func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 // findStatefulSet returns the StatefulSet at an address, or nil if there is none.
 func (c *Client) findStatefulSet(ctx context.Context, address Address) (*Workload, error) {
 	set, err := getOne[statefulSet](ctx, c, address.Namespace, "statefulsets.apps", address.Name)
-	if set == nil {
+	if err != nil || set == nil {
 		return nil, err
 	}
 
@@ -126,19 +130,20 @@ func membersOfSet(set *statefulSet, pods []*pod, claims []*claim) ([]*Member, er
 		replicas = formerReplicas(set, claims)
 	}
 
-	existing := map[int]*pod{}
+	// The value is nil for a pod that should exist but does not.
+	podsByOrdinal := map[int]*pod{}
 	for i := range min(replicas, maxReplicas) {
-		existing[set.Spec.Ordinals.Start+i] = nil
+		podsByOrdinal[set.Spec.Ordinals.Start+i] = nil
 	}
 	for _, p := range pods {
 		if ordinal, ok := ordinalOf(p.Metadata.Name, podPrefix); ok {
-			existing[ordinal] = p
+			podsByOrdinal[ordinal] = p
 		}
 	}
 
 	var members []*Member
-	for _, ordinal := range slices.Sorted(maps.Keys(existing)) {
-		member, err := memberOfSet(set, ordinal, existing[ordinal], claims)
+	for _, ordinal := range slices.Sorted(maps.Keys(podsByOrdinal)) {
+		member, err := memberOfSet(set, ordinal, podsByOrdinal[ordinal], claims)
 		if err != nil {
 			return nil, err
 		}
@@ -156,8 +161,9 @@ func formerReplicas(set *statefulSet, claims []*claim) int {
 
 	replicas := applied.Spec.Replicas
 	for _, template := range set.Spec.VolumeClaimTemplates {
+		claimPrefix := template.Metadata.Name + "-" + set.Metadata.Name + "-"
 		for _, claim := range claims {
-			if ordinal, ok := ordinalOf(claim.Metadata.Name, template.Metadata.Name+"-"+set.Metadata.Name+"-"); ok {
+			if ordinal, ok := ordinalOf(claim.Metadata.Name, claimPrefix); ok {
 				replicas = max(replicas, ordinal-set.Spec.Ordinals.Start+1)
 			}
 		}
@@ -176,10 +182,11 @@ func memberOfSet(set *statefulSet, ordinal int, p *pod, claims []*claim) (*Membe
 		}
 	}
 
-	member, err := newMember(p, hasPod)
+	member, err := newMember(p)
 	if err != nil {
 		return nil, err
 	}
+	member.HasPod = hasPod
 	member.Ordinal = ordinal
 	member.claims = map[string]*claim{}
 	for _, claim := range claims {
@@ -192,7 +199,24 @@ func memberOfSet(set *statefulSet, ordinal int, p *pod, claims []*claim) (*Membe
 func ordinalOf(name, prefix string) (int, bool) {
 	suffix, hasPrefix := strings.CutPrefix(name, prefix)
 	ordinal, err := strconv.Atoi(suffix)
-	return ordinal, hasPrefix && err == nil && ordinal >= 0 && strconv.Itoa(ordinal) == suffix
+	if !hasPrefix || err != nil {
+		return 0, false
+	}
+	isCanonical := strconv.Itoa(ordinal) == suffix // rejects "02" and "+2"
+	return ordinal, isCanonical && ordinal >= 0
+}
+
+// ordinalPrefix returns name up to and including its last hyphen, or "" if it has none.
+func ordinalPrefix(name string) string {
+	return name[:strings.LastIndexByte(name, '-')+1]
+}
+
+// splitPodName splits a name such as kafka-2 into the name of a StatefulSet and an ordinal.
+// ok is false if the name does not have that form.
+func splitPodName(name string) (setName string, ordinal int, ok bool) {
+	setName = strings.TrimSuffix(ordinalPrefix(name), "-")
+	ordinal, ok = ordinalOf(name, setName+"-")
+	return setName, ordinal, ok
 }
 
 // podFromTemplate returns the pod that the StatefulSet controller would create.
@@ -231,7 +255,10 @@ func podFromTemplate(set *statefulSet, ordinal int) (*pod, error) {
 		return nil, err
 	}
 	p := &pod{}
-	return p, json.Unmarshal(data, p)
+	if err := json.Unmarshal(data, p); err != nil {
+		return nil, err
+	}
+	return p, nil
 }
 
 // findPod returns the pod at an address, or nil if neither the pod nor its claims exist.
@@ -244,22 +271,22 @@ func (c *Client) findPod(ctx context.Context, address Address) (*Workload, error
 		return c.findAbsentPod(ctx, address)
 	}
 
-	member, err := newMember(p, true)
+	member, err := newMember(p)
 	if err != nil {
 		return nil, err
 	}
 	return &Workload{Kind: SinglePod, Members: []*Member{member}}, nil
 }
 
-// findAbsentPod finds the claims of a pod that its StatefulSet does not currently run.
+// findAbsentPod returns a pod that its StatefulSet does not currently run. It returns nil
+// unless the pod has left a bound claim behind.
 func (c *Client) findAbsentPod(ctx context.Context, address Address) (*Workload, error) {
-	setName := address.Name[:max(0, strings.LastIndexByte(address.Name, '-'))]
-	ordinal, hasOrdinal := ordinalOf(address.Name, setName+"-")
+	setName, ordinal, hasOrdinal := splitPodName(address.Name)
 	if !hasOrdinal {
 		return nil, nil
 	}
 	set, err := getOne[statefulSet](ctx, c, address.Namespace, "statefulsets.apps", setName)
-	if set == nil {
+	if err != nil || set == nil {
 		return nil, err
 	}
 	claims, err := getAll[claim](ctx, c, address.Namespace, "persistentvolumeclaims")
@@ -268,8 +295,12 @@ func (c *Client) findAbsentPod(ctx context.Context, address Address) (*Workload,
 	}
 
 	member, err := memberOfSet(set, ordinal, nil, claims)
-	if err != nil || len(member.unboundClaims()) == len(member.claimNames()) {
+	if err != nil {
 		return nil, err
+	}
+	hasBoundClaim := len(member.unboundClaims()) < len(member.claimNames())
+	if !hasBoundClaim {
+		return nil, nil
 	}
 	return &Workload{Kind: SinglePod, Members: []*Member{member}}, nil
 }
@@ -279,13 +310,13 @@ func (c *Client) findStrimzi(ctx context.Context, address Address) (*Workload, e
 	// The second label excludes the cluster's other pods, such as the entity operator.
 	selector := fmt.Sprintf("--selector=%s=%s,strimzi.io/name=%[2]s-kafka", strimziClusterLabel, address.Name)
 	pods, err := getAll[pod](ctx, c, address.Namespace, "pods", selector)
-	if len(pods) == 0 {
+	if err != nil || len(pods) == 0 {
 		return nil, err
 	}
 
 	workload := &Workload{Kind: Strimzi}
 	for _, p := range pods {
-		member, err := newMember(p, true)
+		member, err := newMember(p)
 		if err != nil {
 			return nil, err
 		}
@@ -303,7 +334,8 @@ func (w *Workload) Replicas() int {
 	return w.set.Spec.Replicas
 }
 
-// ReplicasToInclude returns the replica count with which a StatefulSet runs a member.
+// ReplicasToInclude returns the smallest replica count with which the StatefulSet runs a
+// member. The workload must be a StatefulSet.
 func (w *Workload) ReplicasToInclude(member *Member) int {
 	return member.Ordinal - w.set.Spec.Ordinals.Start + 1
 }

@@ -1,0 +1,90 @@
+package kube
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/transport"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// commandError is a failure that kubectl, or a command that it executed, has reported.
+type commandError struct {
+	verb      string // the kubectl command, such as "get"
+	namespace string
+	stderr    string
+}
+
+// deniedRequest matches the API server's message for a request that RBAC does not allow,
+// and captures the verb and the resource, as in `cannot list resource "pods"`.
+var deniedRequest = text.LazyRegexp(`cannot (\w+) resource "([\w/]+)"`)
+
+// isDenied reports whether err means that the API server denied a request.
+func isDenied(err error) bool {
+	failure, ok := errors.AsType[*commandError](err)
+	return ok && deniedRequest().MatchString(failure.stderr)
+}
+
+// isFromAgent reports whether kubectl has started kraftctl, which then failed.
+func (e *commandError) isFromAgent() bool {
+	return strings.HasPrefix(e.stderr, "kraftctl: ") || strings.Contains(e.stderr, "\nkraftctl: ")
+}
+
+// Is reports whether target is [ErrEmptyVolume] and the agent has printed that error.
+func (e *commandError) Is(target error) bool {
+	return target == ErrEmptyVolume && strings.Contains(e.stderr, "kraftctl: "+target.Error())
+}
+
+func (e *commandError) Error() string {
+	message, _, _ := e.explain()
+	return message
+}
+
+// As converts the error to a [fault.Error].
+func (e *commandError) As(target any) bool {
+	_, hint, kind := e.explain()
+	return fault.As(target, kind, e, hint)
+}
+
+// explain translates kubectl's standard error into a message, a hint and a kind of fault.
+func (e *commandError) explain() (message, hint string, kind fault.Kind) {
+	if denied := deniedRequest().FindStringSubmatch(e.stderr); denied != nil {
+		verb := denied[1]
+		resource := denied[2]
+		message = fmt.Sprintf("Kubernetes denied the permission to %s %s in namespace %s", verb, resource, e.namespace)
+		hint = fmt.Sprintf("add the verb %q for the resource %q to your Role; "+
+			"'kraftctl help kubernetes' lists all required permissions", verb, resource)
+		return message, hint, fault.Usage
+	}
+
+	// kubectl logs each failed attempt before it prints the error.
+	lines := slices.DeleteFunc(transport.LastLines(e.stderr), func(line string) bool {
+		return logLine().MatchString(line) || strings.HasPrefix(line, "command terminated with exit code")
+	})
+	reported := strings.TrimPrefix(strings.Join(lines, "; "), "error: ")
+
+	const selectCluster = "select the cluster with --context or --kubeconfig, and check it with 'kubectl get pods'"
+	switch {
+	case clusterUnreachable().MatchString(reported):
+		return "cannot connect to the Kubernetes API server: " + reported, selectCluster, fault.Failure
+	case invalidKubeconfig().MatchString(reported):
+		return "kubectl cannot use its configuration: " + reported, selectCluster, fault.Usage
+	case e.isFromAgent():
+		return reported, "", fault.Failure
+	default:
+		return fmt.Sprintf("'kubectl %s' failed: %s", e.verb, reported), "", fault.Failure
+	}
+}
+
+// These patterns match the standard error of kubectl.
+var (
+	// logLine matches the prefix of a log message, such as "E0131 12:".
+	logLine = text.LazyRegexp(`^[EWI]\d{4} \d\d:`)
+
+	clusterUnreachable = text.LazyRegexp(`Unable to connect to the server|connection to the server .* was refused`)
+	invalidKubeconfig  = text.LazyRegexp(
+		`context .*(does not exist|not found)|You must be logged in|Error in configuration|^stat |loading config file`)
+)
