@@ -1,7 +1,7 @@
-package output_test
-
 // These tests check the files in the repository's root that integrate the linter with
 // GitHub Actions and pre-commit.
+
+package output_test
 
 import (
 	"os"
@@ -40,8 +40,11 @@ func TestGitHubAction(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(source), &action); err != nil {
 		t.Fatalf("action.yml: %v", err)
 	}
-	if action.Runs.Using != "composite" || len(action.Inputs) == 0 {
-		t.Fatalf("action = %+v, want a composite action with inputs", action)
+	if action.Runs.Using != "composite" {
+		t.Fatalf("runs.using = %q, want composite", action.Runs.Using)
+	}
+	if len(action.Inputs) == 0 {
+		t.Fatal("the action has no inputs")
 	}
 
 	for name, input := range action.Inputs {
@@ -71,17 +74,24 @@ func TestPreCommitHooks(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(readRepositoryFile(t, ".pre-commit-hooks.yaml")), &hooks); err != nil {
 		t.Fatalf(".pre-commit-hooks.yaml: %v", err)
 	}
-	if len(hooks) != 2 {
-		t.Errorf("got %d hooks, want 2", len(hooks))
+	const wantHooks = 2
+	if len(hooks) != wantHooks {
+		t.Errorf("got %d hooks, want %d", len(hooks), wantHooks)
 	}
 
 	const command = ".ci/kraftctl validate"
 	for _, hook := range hooks {
-		if hook.ID == "" || hook.Name == "" {
-			t.Errorf("hook %+v lacks an ID or a name", hook)
+		if hook.ID == "" {
+			t.Errorf("hook %+v has no ID", hook)
 		}
-		if hook.Language != "script" || !strings.HasPrefix(hook.Entry, command) {
-			t.Errorf("hook = %+v, want a script that runs %q", hook, command)
+		if hook.Name == "" {
+			t.Errorf("hook %s has no name", hook.ID)
+		}
+		if hook.Language != "script" {
+			t.Errorf("hook %s: language = %q, want script", hook.ID, hook.Language)
+		}
+		if !strings.HasPrefix(hook.Entry, command) {
+			t.Errorf("hook %s: entry = %q, want prefix %q", hook.ID, hook.Entry, command)
 		}
 		if _, err := regexp.Compile(hook.Files); err != nil {
 			t.Errorf("hook %s has an invalid files pattern: %v", hook.ID, err)

@@ -32,11 +32,11 @@ type RuleInfo struct {
 	*finding.Rule
 
 	// The fields from Scope to Good are set only for the rules of "kraftctl validate".
-	Scope   validate.Scope   `json:"scope,omitempty"`
-	Profile validate.Profile `json:"profile,omitempty"`
-	*release.Range
-	Bad  string `json:"bad,omitempty"`  // a configuration that violates the rule
-	Good string `json:"good,omitempty"` // the corrected configuration
+	Scope          validate.Scope   `json:"scope,omitempty"`
+	Profile        validate.Profile `json:"profile,omitempty"`
+	*release.Range                  // the Kafka versions to which the rule applies
+	Bad            string           `json:"bad,omitempty"`  // a configuration that violates the rule
+	Good           string           `json:"good,omitempty"` // the corrected configuration
 
 	Messages []string `json:"kafkaMessages,omitempty"` // the Kafka errors that the rule prevents
 	Page     string   `json:"page"`                    // the URL of the documentation
@@ -102,6 +102,7 @@ var scopeDescriptions = map[validate.Scope]string{
 	validate.ScopeCluster: "compares the nodes of a cluster",
 }
 
+// writeRule writes the description of a rule, with its examples and related Kafka errors.
 func (t *textReport) writeRule(r RuleInfo) {
 	t.printf("%s  %s", t.rule(r.Slug), t.severity[r.Severity](r.Severity.String()))
 	if r.Range != nil {
@@ -123,6 +124,7 @@ func (t *textReport) writeRule(r RuleInfo) {
 	}
 }
 
+// writeKafkaMessage writes an error message of Kafka, with its cause and its fix.
 func (t *textReport) writeKafkaMessage(message *explain.Message) {
 	t.printf("%s\n", t.place(message.Text))
 	t.writeField("when", message.When)
@@ -146,7 +148,7 @@ func (t *textReport) writeExample(title, example string) {
 	}
 	t.printf("\n%s\n", t.dim(title))
 	for line := range strings.Lines(example) {
-		line = plain(strings.TrimSuffix(line, "\n"))
-		t.printf("    %s\n", strings.TrimRight(line, " "))
+		shown := plain(strings.TrimSuffix(line, "\n"))
+		t.printf("    %s\n", strings.TrimRight(shown, " "))
 	}
 }

@@ -6,23 +6,31 @@ import (
 )
 
 func TestHighlighterSkipsPaths(t *testing.T) {
-	for line, want := range map[string]bool{
-		"48 files: 47 valid, 1 damaged":  true,
-		"the file is damaged.":           true,
-		"offline,under-replicated":       true,
-		"0 damaged":                      false,
-		"damaged/meta.properties: valid": false,
-		"/mnt/damaged: valid":            false,
-		`C:\damaged\meta.properties`:     false,
-		"wrote damaged.tar.zst":          false,
-		"node2-damaged":                  false,
-	} {
-		var out strings.Builder
-		if _, err := (highlighter{&out, newPalette(true)}).Write([]byte(line)); err != nil {
-			t.Fatal(err)
-		}
-		if got := out.String() != line; got != want {
-			t.Errorf("%q was written as %q: highlighted = %v, want %v", line, out.String(), got, want)
-		}
+	tests := []struct {
+		name      string
+		line      string
+		wantColor bool
+	}{
+		{name: "after a count", line: "48 files: 47 valid, 1 damaged", wantColor: true},
+		{name: "end of a sentence", line: "the file is damaged.", wantColor: true},
+		{name: "list of words", line: "offline,under-replicated", wantColor: true},
+		{name: "count of zero", line: "0 damaged", wantColor: false},
+		{name: "start of a path", line: "damaged/meta.properties: valid", wantColor: false},
+		{name: "end of a path", line: "/mnt/damaged: valid", wantColor: false},
+		{name: "Windows path", line: `C:\damaged\meta.properties`, wantColor: false},
+		{name: "file name", line: "wrote damaged.tar.zst", wantColor: false},
+		{name: "hyphenated name", line: "node2-damaged", wantColor: false},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var out strings.Builder
+			w := highlighter{out: &out, colors: newPalette(true)}
+			if _, err := w.Write([]byte(test.line)); err != nil {
+				t.Fatalf("Write(%q) failed: %v", test.line, err)
+			}
+			if hasColor := out.String() != test.line; hasColor != test.wantColor {
+				t.Errorf("Write(%q) wrote %q: colored = %t, want %t", test.line, out.String(), hasColor, test.wantColor)
+			}
+		})
 	}
 }

@@ -77,5 +77,8 @@ func (w *jsonLineWriter) write(kind string, part any) {
 	if w.err != nil {
 		return
 	}
-	_, w.err = fmt.Fprintf(w.out, `{"type":%q,%s`, kind, line.Bytes()[len("{"):])
+
+	// Replace the opening brace with one that is followed by the type field.
+	fields := line.Bytes()[len("{"):]
+	_, w.err = fmt.Fprintf(w.out, `{"type":%q,%s`, kind, fields)
 }

@@ -169,7 +169,8 @@ func TestSARIFMatchesSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for name, report := range map[string]*validate.Report{"sample": sampleReport(), "empty": {}} {
+	reports := map[string]*validate.Report{"sample": sampleReport(), "empty": {}}
+	for name, report := range reports {
 		log := render(t, "sarif", report, output.Options{Version: "1.2.3"})
 		document, err := jsonschema.UnmarshalJSON(strings.NewReader(log))
 		if err != nil {
@@ -197,6 +198,9 @@ func TestSARIFRuleIndexes(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	if len(log.Runs) != 1 {
+		t.Fatalf("the log has %d runs, want 1", len(log.Runs))
+	}
 	run := log.Runs[0]
 	if len(run.Results) == 0 {
 		t.Fatal("the log has no results")
@@ -240,11 +244,24 @@ func TestXMLIsWellFormed(t *testing.T) {
 // TestJUnitFailLevel checks that findings below the fail level are skipped. The setting
 // that was not checked is skipped at every level.
 func TestJUnitFailLevel(t *testing.T) {
-	for level, skipped := range map[finding.Severity]int{finding.Error: 8, finding.Info: 1} {
-		got := render(t, "junit", sampleReport(), output.Options{FailLevel: level})
-		want := fmt.Sprintf("skipped=\"%d\">\n  <testsuite", skipped)
+	const (
+		unchecked  = 1 // settings of sampleReport that were not checked
+		belowError = 7 // its warnings and suggestions
+	)
+	tests := []struct {
+		failLevel   finding.Severity
+		wantSkipped int
+	}{
+		{failLevel: finding.Error, wantSkipped: belowError + unchecked},
+		{failLevel: finding.Info, wantSkipped: unchecked},
+	}
+	for _, test := range tests {
+		got := render(t, "junit", sampleReport(), output.Options{FailLevel: test.failLevel})
+
+		// The total is the last attribute of the root element.
+		want := fmt.Sprintf("skipped=\"%d\">\n  <testsuite", test.wantSkipped)
 		if !strings.Contains(got, want) {
-			t.Errorf("output at fail level %v does not contain %q:\n%s", level, want, got)
+			t.Errorf("output at fail level %v does not contain %q:\n%s", test.failLevel, want, got)
 		}
 	}
 }
@@ -259,7 +276,9 @@ func TestJSONLines(t *testing.T) {
 		counts[part.Type]++
 	}
 
-	for kind, want := range map[string]int{"file": 4, "summary": 1, "suppressed": 1} {
+	// The unreadable file of sampleReport counts as one of its four files.
+	wantCounts := map[string]int{"file": 4, "summary": 1, "suppressed": 1}
+	for kind, want := range wantCounts {
 		if counts[kind] != want {
 			t.Errorf("got %d lines of type %s, want %d", counts[kind], kind, want)
 		}
@@ -294,37 +313,73 @@ func TestTextShortensLongExcerpt(t *testing.T) {
 	}})
 
 	lines := strings.Split(render(t, "text", report, output.Options{}), "\n")
+	if len(lines) < 3 {
+		t.Fatalf("got lines %q, want a headline, an excerpt and carets", lines)
+	}
 	excerpt := []rune(lines[1])
 	carets := lines[2]
-	if len(excerpt) > maxWidth || !strings.Contains(string(excerpt), target) {
-		t.Fatalf("excerpt = %q, want at most %d characters including %q", string(excerpt), maxWidth, target)
+	if len(excerpt) > maxWidth {
+		t.Fatalf("excerpt %q has %d characters, want at most %d", string(excerpt), len(excerpt), maxWidth)
 	}
-	if marked := string(excerpt[strings.IndexByte(carets, '^'):len(carets)]); marked != target {
+	if !strings.Contains(string(excerpt), target) {
+		t.Fatalf("excerpt = %q, want it to contain %q", string(excerpt), target)
+	}
+
+	// The line of carets is ASCII, so its byte offsets are columns.
+	firstCaret := strings.IndexByte(carets, '^')
+	if marked := string(excerpt[firstCaret:len(carets)]); marked != target {
 		t.Errorf("carets mark %q, want %q:\n%s\n%s", marked, target, string(excerpt), carets)
 	}
 }
 
 func TestColored(t *testing.T) {
 	tests := []struct {
+		name string
 		env  map[string]string
 		want bool
 	}{
-		{env: nil, want: false},
-		{env: map[string]string{"CLICOLOR_FORCE": "1"}, want: true},
-		{env: map[string]string{"CLICOLOR_FORCE": "0"}, want: false},
-		{env: map[string]string{"CLICOLOR_FORCE": "1", "NO_COLOR": "1"}, want: false},
-		{env: map[string]string{"CLICOLOR_FORCE": "1", "TERM": "dumb"}, want: true},
-		{env: map[string]string{"CLICOLOR": "0"}, want: false},
+		{
+			name: "not a terminal",
+			env:  nil,
+			want: false,
+		},
+		{
+			name: "forced",
+			env:  map[string]string{"CLICOLOR_FORCE": "1"},
+			want: true,
+		},
+		{
+			name: "not forced",
+			env:  map[string]string{"CLICOLOR_FORCE": "0"},
+			want: false,
+		},
+		{
+			name: "NO_COLOR overrides force",
+			env:  map[string]string{"CLICOLOR_FORCE": "1", "NO_COLOR": "1"},
+			want: false,
+		},
+		{
+			name: "force overrides dumb terminal",
+			env:  map[string]string{"CLICOLOR_FORCE": "1", "TERM": "dumb"},
+			want: true,
+		},
+		{
+			name: "disabled",
+			env:  map[string]string{"CLICOLOR": "0"},
+			want: false,
+		},
 	}
 
 	for _, test := range tests {
-		lookupEnv := func(key string) (string, bool) {
-			value, ok := test.env[key]
-			return value, ok
-		}
-		if got := output.Colored(&bytes.Buffer{}, lookupEnv); got != test.want {
-			t.Errorf("Colored with environment %v = %t, want %t", test.env, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			lookupEnv := func(key string) (string, bool) {
+				value, ok := test.env[key]
+				return value, ok
+			}
+			if got := output.Colored(&bytes.Buffer{}, lookupEnv); got != test.want {
+				t.Errorf("Colored with environment %v = %t, want %t", test.env, got, test.want)
+			}
+		})
 	}
 }
 

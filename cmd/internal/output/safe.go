@@ -24,8 +24,8 @@ type SafeWriter struct {
 	buf     []byte // reused for escaped output
 }
 
-// incomplete is returned in place of a length if more input is needed to determine it.
-const incomplete = -1
+// invalidFd is the descriptor that [os.File.Fd] returns for a closed file.
+const invalidFd = ^uintptr(0)
 
 // Fd returns the file descriptor of Out, or an invalid descriptor if Out is not a file.
 // It lets callers test whether the output is a terminal.
@@ -33,44 +33,47 @@ func (w *SafeWriter) Fd() uintptr {
 	if file, ok := w.Out.(fileWriter); ok {
 		return file.Fd()
 	}
-	return ^uintptr(0)
+	return invalidFd
 }
 
 // Write writes b with unsafe characters escaped. If b ends within a character or a color
 // sequence, that part is held back until the next call to Write or Close.
 func (w *SafeWriter) Write(b []byte) (int, error) {
-	length := len(b)
+	input := b
 	if len(w.pending) > 0 {
-		b = append(w.pending, b...)
+		input = append(w.pending, b...)
 	}
 
-	// escaped is the output for b[:copied], and b[copied:pos] is known to be safe.
+	// escaped is the output for input[:copied], and input[copied:pos] is known to be safe.
 	escaped := w.buf[:0]
 	copied := 0
 	pos := 0
-	for pos < len(b) {
-		n := w.safePrefix(b[pos:])
-		if n == incomplete {
+	for pos < len(input) {
+		safeLen, isDecided := w.safePrefix(input[pos:])
+		if !isDecided {
 			break
 		}
-		if n == 0 {
-			_, n = utf8.DecodeRune(b[pos:])
-			escaped = append(escaped, b[copied:pos]...)
-			escaped = text.AppendEscaped(escaped, b[pos:pos+n])
-			copied = pos + n
+		if safeLen > 0 {
+			pos += safeLen
+			continue
 		}
-		pos += n
-	}
-	w.pending = bytes.Clone(b[pos:])
 
-	// In the common case nothing was escaped, and b is written without a copy.
-	output := b[:pos]
+		_, size := utf8.DecodeRune(input[pos:])
+		escaped = append(escaped, input[copied:pos]...)
+		escaped = text.AppendEscaped(escaped, input[pos:pos+size])
+		pos += size
+		copied = pos
+	}
+	w.pending = bytes.Clone(input[pos:])
+
+	// In the common case nothing was escaped, and the input is written without a copy.
+	output := input[:pos]
 	if copied > 0 {
-		w.buf = append(escaped, b[copied:pos]...)
+		w.buf = append(escaped, input[copied:pos]...)
 		output = w.buf
 	}
 	_, err := w.Out.Write(output)
-	return length, err
+	return len(b), err
 }
 
 // Close escapes and writes any input that was held back. It does not close Out.
@@ -83,54 +86,65 @@ func (w *SafeWriter) Close() error {
 	return err
 }
 
-// safePrefix returns the length of a prefix of b that needs no escaping. It returns 0 if
-// the first character must be escaped, or incomplete if b is too short to decide.
-func (w *SafeWriter) safePrefix(b []byte) int {
+// safePrefix returns the length of a prefix of b that needs no escaping, which is 0 if the
+// first character must be escaped. isDecided is false if b is too short to tell.
+func (w *SafeWriter) safePrefix(b []byte) (length int, isDecided bool) {
 	switch {
 	case b[0] == '\n' || b[0] == '\t':
-		return 1 + plainLines(b[1:])
+		return 1 + printableLinesLength(b[1:]), true
 	case b[0] == '\x1b' && w.Colored:
 		return colorSequenceLength(b)
 	case !utf8.FullRune(b):
-		return incomplete
+		return 0, false
 	}
-	return text.PrintablePrefixLen(b)
+	return text.PrintablePrefixLen(b), true
 }
 
-// plainLines returns the length of a prefix of b that has only printable ASCII and line breaks.
-// It tests eight bytes at a time across lines, because indented JSON has very short lines.
-func plainLines(b []byte) int {
-	const ones = 0x0101010101010101
+// printableLinesLength returns the length of a prefix of b that has only printable characters
+// and line breaks. It tests eight bytes at a time across lines, because indented JSON has
+// very short lines.
+func printableLinesLength(b []byte) int {
+	const wordSize = 8
 
-	rest := b
-	for ; len(rest) >= 8; rest = rest[8:] {
-		// Each value has its answer in the high bit of each byte. A sum carries into the
-		// next byte only for a byte that is not ASCII, which ends the loop anyway.
-		word := binary.LittleEndian.Uint64(rest)
-		isAboveTilde := word | (word + ones)
-		isBelowSpace := ^(word + (0x80-' ')*ones)
-		isNotLineBreak := (word ^ '\n'*ones) + 0x7f*ones
-		if (isAboveTilde|isBelowSpace&isNotLineBreak)&(0x80*ones) != 0 {
-			break
-		}
+	unread := b
+	for len(unread) >= wordSize && isPrintableOrNewline(binary.LittleEndian.Uint64(unread)) {
+		unread = unread[wordSize:]
 	}
-	return len(b) - len(rest) + text.PrintablePrefixLen(rest)
+	return len(b) - len(unread) + text.PrintablePrefixLen(unread)
+}
+
+// isPrintableOrNewline reports whether each of the eight bytes of word is printable ASCII
+// or '\n'.
+//
+// It tests all bytes at once: adding 0x80-n to an ASCII byte sets the byte's high bit exactly
+// if the byte is at least n. A sum carries into the next byte only for a byte that is not
+// ASCII, in which case the result is false anyway.
+func isPrintableOrNewline(word uint64) bool {
+	const (
+		eachByte = 0x0101010101010101 // multiplying by this repeats a byte eight times
+		highBits = 0x80 * eachByte
+	)
+	aboveTilde := word | (word + eachByte) // not ASCII, or at least 0x7f
+	belowSpace := ^(word + (0x80-' ')*eachByte)
+	notNewline := (word ^ '\n'*eachByte) + 0x7f*eachByte // the XOR is 0 only for '\n'
+	return (aboveTilde|(belowSpace&notNewline))&highBits == 0
 }
 
 // colorSequenceLength returns the length of the color sequence (ESC [ parameters m) at the
-// start of b, which must begin with ESC. It returns 0 for any other sequence, or incomplete.
-func colorSequenceLength(b []byte) int {
+// start of b, which must begin with ESC. The length is 0 for any other sequence. isDecided
+// is false if b is too short to tell.
+func colorSequenceLength(b []byte) (length int, isDecided bool) {
 	if len(b) > 1 && b[1] != '[' {
-		return 0
+		return 0, true
 	}
 	for i := len("\x1b["); i < len(b); i++ {
 		if b[i] == 'm' {
-			return i + 1
+			return i + 1, true
 		}
-		isParameter := ('0' <= b[i] && b[i] <= '9') || b[i] == ';'
-		if !isParameter {
-			return 0
+		isDigit := '0' <= b[i] && b[i] <= '9'
+		if !isDigit && b[i] != ';' {
+			return 0, true
 		}
 	}
-	return incomplete
+	return 0, false
 }

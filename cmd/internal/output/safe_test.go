@@ -1,7 +1,6 @@
 package output_test
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +8,20 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
+
+// writeAndClose returns the output of a SafeWriter that receives input in one write.
+func writeAndClose(t *testing.T, input []byte) string {
+	t.Helper()
+	var out strings.Builder
+	w := &output.SafeWriter{Out: &out}
+	if _, err := w.Write(input); err != nil {
+		t.Fatalf("Write(%q) failed: %v", input, err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatalf("Close() after Write(%q) failed: %v", input, err)
+	}
+	return out.String()
+}
 
 // TestSafeWriter checks that the output does not depend on how the input is split into writes.
 func TestSafeWriter(t *testing.T) {
@@ -39,36 +52,29 @@ func TestSafeWriter(t *testing.T) {
 }
 
 func TestSafeWriterEndsWithHalfACharacter(t *testing.T) {
-	var out strings.Builder
-	w := &output.SafeWriter{Out: &out}
-	if _, err := w.Write([]byte("a\xe2\x80")); err != nil {
-		t.Fatal(err)
-	}
-
+	const input = "a\xe2\x80"
 	const want = `a\xe2\x80`
-	if err := w.Close(); err != nil || out.String() != want {
-		t.Errorf("after Close, output = %q, error = %v; want %q", out.String(), err, want)
+	if got := writeAndClose(t, []byte(input)); got != want {
+		t.Errorf("output for %q = %q, want %q", input, got, want)
 	}
 }
 
-// Text after a line break is checked eight bytes at a time.
+// TestSafeWriterChecksEveryByteOfShortLines puts every byte value at every position of some
+// short lines, because the text after a line break is checked eight bytes at a time.
 func TestSafeWriterChecksEveryByteOfShortLines(t *testing.T) {
 	const lines = "\n ~\na\n\n b\n~ \ncd\n e\n"
 	for position := range len(lines) {
-		for c := range 256 {
-			given := []byte(lines)
-			given[position] = byte(c)
+		for value := range 256 {
+			input := []byte(lines)
+			input[position] = byte(value)
 
-			want := string(given)
-			if c != '\n' && c != '\t' {
-				want = lines[:position] + text.Escape(string(given[position:position+1])) + lines[position+1:]
+			want := string(input)
+			if value != '\n' && value != '\t' {
+				escaped := text.Escape(string([]byte{byte(value)}))
+				want = lines[:position] + escaped + lines[position+1:]
 			}
-
-			var out strings.Builder
-			w := &output.SafeWriter{Out: &out}
-			_, err := w.Write(given)
-			if err := errors.Join(err, w.Close()); err != nil || out.String() != want {
-				t.Fatalf("Write(%q) wrote %q, %v, want %q", given, out.String(), err, want)
+			if got := writeAndClose(t, input); got != want {
+				t.Fatalf("output for %q = %q, want %q", input, got, want)
 			}
 		}
 	}

@@ -1,7 +1,7 @@
-package output
-
 // SARIF is built from plain maps, because a SARIF library would initialize its schema
 // validator at the start of every command.
+
+package output
 
 import (
 	"io"
@@ -17,6 +17,7 @@ import (
 
 const sarifSchema = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
 
+// sarifLevels maps each severity to the level of a SARIF result.
 var sarifLevels = [...]string{finding.Info: "note", finding.Warning: "warning", finding.Error: "error"}
 
 // SARIF writes a SARIF 2.1.0 log (OASIS, errata 01) with a single run. The log describes
@@ -29,6 +30,7 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 		results = append(results, sarifResult(f, rules.indexOf(f.Rule)))
 	}
 	for _, f := range report.Suppressed {
+		// SARIF distinguishes comments in the checked file from all other suppressions.
 		kind := "external"
 		if f.By == "comment" {
 			kind = "inSource"
@@ -78,6 +80,7 @@ func (s *sarifRules) indexOf(slug string) int {
 
 	rule, ok := finding.Lookup(slug)
 	if !ok {
+		// Every result needs a rule description, so use a placeholder.
 		rule = &finding.Rule{What: slug, Severity: finding.Warning}
 	}
 	*s = append(*s, object{
@@ -91,6 +94,7 @@ func (s *sarifRules) indexOf(slug string) int {
 	return len(*s) - 1
 }
 
+// sarifResult converts a finding. ruleIndex is the index of its rule in [sarifRules].
 func sarifResult(f finding.Finding, ruleIndex int) object {
 	relatedLocations := []object{}
 	for i, related := range f.Related {
@@ -111,6 +115,7 @@ func sarifResult(f finding.Finding, ruleIndex int) object {
 	}
 }
 
+// sarifLocation converts a place. A place without a line refers to the whole file.
 func sarifLocation(place finding.Place) object {
 	physical := object{"artifactLocation": object{"uri": artifactURI(place.File)}}
 	if place.Line > 0 {
@@ -128,7 +133,7 @@ func sarifText(text string) object {
 }
 
 // artifactURI converts a path to a URI reference. A relative path stays relative, and an
-// absolute path becomes a file URI.
+// absolute path becomes a file URI. The path "-" stands for standard input.
 func artifactURI(path string) string {
 	if path == "-" {
 		return "stdin"
@@ -136,7 +141,7 @@ func artifactURI(path string) string {
 	u := url.URL{Path: filepath.ToSlash(path)}
 	if filepath.IsAbs(path) {
 		u.Scheme = "file"
-		u.Path = "/" + strings.TrimPrefix(u.Path, "/")
+		u.Path = "/" + strings.TrimPrefix(u.Path, "/") // a Windows path starts with a drive letter
 	}
 	return u.String()
 }

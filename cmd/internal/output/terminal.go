@@ -1,6 +1,6 @@
-package output
-
 // This file detects the capabilities of the terminal and colors text for it.
+
+package output
 
 import (
 	"bytes"
@@ -60,7 +60,7 @@ func Colored(out io.Writer, lookupEnv func(string) (string, bool)) bool {
 		return false
 	case force != "" && force != "0":
 		return true
-	case getenv("CLICOLOR") == "0", getenv("TERM") == "dumb":
+	case getenv("CLICOLOR") == "0" || getenv("TERM") == "dumb":
 		return false
 	}
 	return IsTerminal(out)
@@ -129,24 +129,45 @@ type highlighter struct {
 	colors palette
 }
 
+// Write writes b with its problem words colored.
 func (h highlighter) Write(b []byte) (int, error) {
 	var marked []byte
 	copied := 0
 	for _, match := range problemWord().FindAllSubmatchIndex(b, -1) {
-		for i, severity := range []finding.Severity{finding.Error, finding.Warning} {
-			group := i + 1
-			start := match[2*group]
-			end := match[2*group+1]
-			if start < 0 || isPartOfName(b, start, end) {
-				continue
-			}
-			marked = append(marked, b[copied:start]...)
-			marked = append(marked, h.colors.severity[severity](string(b[start:end]))...)
-			copied = end
+		start := match[0]
+		end := match[1]
+		severity, isProblem := severityOfMatch(match)
+		if !isProblem || isPartOfName(b, start, end) {
+			continue
 		}
+		marked = append(marked, b[copied:start]...)
+		marked = append(marked, h.colors.severity[severity](string(b[start:end]))...)
+		copied = end
 	}
-	_, err := h.out.Write(append(marked, b[copied:]...))
+	marked = append(marked, b[copied:]...)
+
+	_, err := h.out.Write(marked)
 	return len(b), err
+}
+
+// severityOfMatch returns the severity of a match of problemWord, given its submatch indexes.
+// isProblem is false for a count of zero.
+func severityOfMatch(indexes []int) (severity finding.Severity, isProblem bool) {
+	const (
+		errorGroup   = 1
+		warningGroup = 2
+	)
+	// Each group has a start and an end index, which are negative if it did not match.
+	hasMatched := func(group int) bool { return indexes[2*group] >= 0 }
+
+	switch {
+	case hasMatched(errorGroup):
+		return finding.Error, true
+	case hasMatched(warningGroup):
+		return finding.Warning, true
+	default:
+		return finding.Info, false
+	}
 }
 
 // isPartOfName reports whether the word line[from:to] belongs to a longer name, such as the
@@ -158,12 +179,12 @@ func isPartOfName(line []byte, from, to int) bool {
 		return true
 	}
 
-	rest := line[to:]
-	if after, ok := bytes.CutPrefix(rest, []byte(".")); ok {
+	following := line[to:]
+	if after, ok := bytes.CutPrefix(following, []byte(".")); ok {
 		next, _ := utf8.DecodeRune(after)
 		return unicode.IsLetter(next) || unicode.IsDigit(next)
 	}
-	return len(rest) > 0 && strings.IndexByte(separators, rest[0]) >= 0
+	return len(following) > 0 && strings.IndexByte(separators, following[0]) >= 0
 }
 
 // Diff prepares a unified diff for a terminal. It replaces control characters and, if
@@ -174,7 +195,7 @@ func Diff(diff string, colored bool) string {
 	for line := range strings.Lines(diff) {
 		shown := plain(strings.TrimSuffix(line, "\n"))
 		switch {
-		case strings.HasPrefix(line, "--- "), strings.HasPrefix(line, "+++ "):
+		case strings.HasPrefix(line, "--- ") || strings.HasPrefix(line, "+++ "):
 			shown = colors.place(shown)
 		case strings.HasPrefix(line, "@@"):
 			shown = colors.dim(shown)

@@ -1,3 +1,5 @@
+// This file reports the files, nodes and settings that a run could not check.
+
 package output
 
 import (
@@ -27,6 +29,7 @@ func (t *textReport) writeNoNodeFound(report *validate.Report) {
 	}
 }
 
+// noNodeSeverity returns the severity of a run that did not check any node.
 func noNodeSeverity(report *validate.Report) finding.Severity {
 	if report.FailOnUnchecked {
 		return finding.Error
@@ -50,6 +53,7 @@ func Incomplete(report *validate.Report) string {
 func countUnchecked(report *validate.Report) string {
 	counts := map[string]int{}
 	for _, skipped := range report.NotChecked {
+		// Kind is "node", a kind of file such as "shell script", or empty for part of a node.
 		switch skipped.Kind {
 		case "":
 			counts["item"]++

@@ -12,7 +12,7 @@ import (
 // a Width. Otherwise it returns out. Use it only for text that people read.
 func Wrapped(out io.Writer) io.Writer {
 	if safe, ok := out.(*SafeWriter); ok && safe.Width > 0 {
-		return wrappingWriter{safe}
+		return wrappingWriter{SafeWriter: safe}
 	}
 	return out
 }
@@ -26,6 +26,7 @@ func LineWrapper(out io.Writer) func(line string) string {
 	return nil
 }
 
+// wrappingWriter wraps the text of each write to the Width of its SafeWriter.
 type wrappingWriter struct{ *SafeWriter }
 
 func (w wrappingWriter) Write(b []byte) (int, error) {
@@ -46,11 +47,17 @@ const programName = `(?:kraftctl|kafka-[a-z-]+(?:\.sh)?|sudo|sed|rm|mv|cp|chown|
 
 var (
 	// verbatimStart matches the start of a command or a file excerpt, which is never wrapped.
+	// Examples: "$ kraftctl doctor", "2. sudo rm FILE" and "12 | node.id=1".
 	verbatimStart = text.LazyRegexp(`^(?:\d+\. |\$ )?` + programName + ` |^\d* ?\| `)
+
 	// paragraphLabel matches a bullet, number or label, after which continuation lines align.
+	// Examples: "- ", "2. " and "fix: ".
 	paragraphLabel = text.LazyRegexp(`^(?:[-!] |\d+\. |(?:hint|why|fix|do): )`)
-	// unbreakable matches a word, or a command within a sentence.
+
+	// unbreakable matches what must stay on one line: a command in single quotes, an unquoted
+	// command up to the end of the line, or else a single word.
 	unbreakable = text.LazyRegexp(`'` + programName + ` [^']*'\S*|` + programName + ` [a-z-].*|\S+`)
+
 	// colorSequence matches an ANSI color sequence, which has no width.
 	colorSequence = text.LazyRegexp("\x1b\\[[0-9;]*m")
 )
@@ -76,7 +83,10 @@ func Wrap(s string, width int) string {
 // splitLastColumn splits a line before its last column. Columns are separated by at least
 // two spaces, and indentation belongs to the prefix.
 func splitLastColumn(line string) (prefix, lastColumn string) {
-	gap := max(strings.LastIndex(line, "  "), 0)
+	gap := strings.LastIndex(line, "  ")
+	if gap < 0 {
+		gap = 0 // the line has only one column
+	}
 	lastColumn = strings.TrimLeft(line[gap:], " ")
 	return strings.TrimSuffix(line, lastColumn), lastColumn
 }
@@ -86,6 +96,7 @@ func writeWrapped(b *strings.Builder, prefix, paragraph string, width int) {
 	uncolored := colorSequence().ReplaceAllString(paragraph, "")
 	indent := displayWidth(prefix) + len(paragraphLabel().FindString(uncolored))
 
+	// If the other columns leave too little room, move the paragraph to a line of its own.
 	isCramped := width-indent < minTextWidth && strings.Contains(uncolored, " ")
 	newLineHelps := width-fallbackIndent >= minTextWidth && strings.TrimSpace(prefix) != ""
 	if isCramped && newLineHelps {
@@ -98,15 +109,20 @@ func writeWrapped(b *strings.Builder, prefix, paragraph string, width int) {
 		b.WriteString(paragraph)
 		return
 	}
+	writeWords(b, unbreakable().FindAllString(paragraph, -1), displayWidth(prefix), indent, width)
+}
 
-	column := displayWidth(prefix)
-	for i, word := range unbreakable().FindAllString(paragraph, -1) {
+// writeWords writes words separated by spaces, beginning at startColumn. A word that would
+// exceed width starts a new line with the given indent, unless it is too long for that line too.
+func writeWords(b *strings.Builder, words []string, startColumn, indent, width int) {
+	column := startColumn
+	for i, word := range words {
 		wordWidth := displayWidth(word)
 		fitsOnThisLine := column+1+wordWidth <= width
 		fitsOnNextLine := indent+wordWidth <= width
 		switch {
 		case i == 0:
-			// The first word directly follows the prefix.
+			// The first word needs no separator.
 		case !fitsOnThisLine && fitsOnNextLine:
 			b.WriteString("\n" + strings.Repeat(" ", indent))
 			column = indent
