@@ -17,17 +17,25 @@ const nobody = 65534
 // dropRoot is true, cmd runs as the user nobody, who can read cmd.Dir but not write to it.
 func confine(cmd *exec.Cmd, dropRoot bool) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	// A negative process ID addresses the whole group.
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	if !dropRoot {
 		return nil
 	}
 
 	cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
-	return filepath.WalkDir(cmd.Dir, func(name string, entry fs.DirEntry, err error) error {
+	return shareWithNobody(cmd.Dir)
+}
+
+// shareWithNobody makes root the owner of everything in dir, and gives the group nobody
+// read-only access.
+func shareWithNobody(dir string) error {
+	const rootUID = 0
+	return filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if err := os.Lchown(name, 0, nobody); err != nil {
+		if err := os.Lchown(name, rootUID, nobody); err != nil {
 			return err
 		}
 		mode := fs.FileMode(0o640)

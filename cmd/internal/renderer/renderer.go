@@ -30,12 +30,12 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 		return nil, err
 	}
 
-	dir, err := os.MkdirTemp("", "kraftctl-render-")
+	tempDir, err := os.MkdirTemp("", "kraftctl-render-")
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	dir, err = filepath.Abs(dir)
+	defer func() { _ = os.RemoveAll(tempDir) }() // a failed cleanup does not affect the result
+	dir, err := filepath.Abs(tempDir)
 	if err != nil {
 		return nil, err
 	}
@@ -44,6 +44,20 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 		return nil, err
 	}
 
+	tool := command{program: program, args: append([]string{subcommand}, args...), dir: dir}
+	return tool.run(ctx, job, timeout)
+}
+
+// A command is an invocation of helm or kustomize.
+type command struct {
+	program string // absolute path
+	args    []string
+	dir     string // the working directory, which has the copy of the files
+}
+
+// run runs the command for a job in an isolated environment, and returns its standard output.
+func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, error) {
+	// The cause of the cancellation tells too much output from a timeout.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	ctx, stop := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("did not finish within %s", timeout))
@@ -51,9 +65,9 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 
 	stdout := &boundedBuffer{cancel: cancel}
 	stderr := &boundedBuffer{cancel: cancel}
-	cmd := exec.CommandContext(ctx, program, append([]string{subcommand}, args...)...)
-	cmd.Dir = dir
-	cmd.Env = environment(filepath.Join(dir, "home"))
+	cmd := exec.CommandContext(ctx, c.program, c.args...)
+	cmd.Dir = c.dir
+	cmd.Env = environment(filepath.Join(c.dir, "home"))
 	cmd.Stdout = stdout
 	cmd.Stderr = stderr
 	cmd.WaitDelay = time.Second
@@ -61,7 +75,7 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 		return nil, err
 	}
 
-	err = cmd.Run()
+	err := cmd.Run()
 	_, hasExited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case ctx.Err() != nil:
@@ -70,8 +84,9 @@ func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, e
 		return nil, job.Failure(stderr.buffer.Bytes())
 	case job.Restricted && errors.Is(err, os.ErrPermission):
 		return nil, &render.Problem{
-			Reason: "other users can write to its files, and " + program + " cannot be run without root's permissions",
-			Next:   "run kraftctl as the owner of the files",
+			Reason: "other users can write to its files, and " + c.program +
+				" cannot be run without root's permissions",
+			Next: "run kraftctl as the owner of the files",
 		}
 	case err != nil:
 		return nil, err
@@ -113,7 +128,7 @@ func writeCopy(dir string, job *render.Job) ([]string, error) {
 		return args, nil
 	}
 
-	// Helm downloads the URLs that a chart's JSON schema refers to.
+	// Skip the validation, because Helm would download the URLs that a chart's JSON schema refers to.
 	args = append(args, "--skip-schema-validation", "--skip-tests")
 	for i, file := range job.Values {
 		name := fmt.Sprintf("values-%d.yaml", i)
@@ -125,6 +140,7 @@ func writeCopy(dir string, job *render.Job) ([]string, error) {
 	return args, nil
 }
 
+// writeFile writes a file that only its owner can read, and creates its parent directories.
 func writeFile(name string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
@@ -132,14 +148,17 @@ func writeFile(name string, data []byte) error {
 	return os.WriteFile(name, data, 0o600)
 }
 
+// homeVariables are the variables through which the tools find the user's own files.
+var homeVariables = []string{
+	"HOME", "USERPROFILE", "APPDATA", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME",
+	"HELM_PLUGINS", "KUSTOMIZE_PLUGIN_HOME", "KUBECONFIG",
+}
+
 // environment returns the tool's variables. The home directory does not exist, so the tool
 // finds no plugins, repositories, credentials or clusters.
 func environment(home string) []string {
 	env := []string{"GIT_ALLOW_PROTOCOL=none", "PATH=" + os.Getenv("PATH")}
-	for _, name := range []string{
-		"HOME", "USERPROFILE", "APPDATA", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME",
-		"HELM_PLUGINS", "KUSTOMIZE_PLUGIN_HOME", "KUBECONFIG",
-	} {
+	for _, name := range homeVariables {
 		env = append(env, name+"="+home)
 	}
 	return env

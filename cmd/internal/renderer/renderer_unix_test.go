@@ -12,12 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
-// installTool puts a shell script first in PATH, where every user can run it.
+// installTool puts a shell script first in PATH, where every user can run it. It returns the
+// directory of the script.
 func installTool(t *testing.T, name, script string) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, name := range []string{dir, filepath.Dir(dir)} {
-		if err := os.Chmod(name, 0o755); err != nil {
+	for _, parent := range []string{dir, filepath.Dir(dir)} {
+		if err := os.Chmod(parent, 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -28,6 +29,7 @@ func installTool(t *testing.T, name, script string) string {
 	return dir
 }
 
+// chartJob returns a job for a minimal Helm chart whose directory name looks like an option.
 func chartJob() *render.Job {
 	return &render.Job{
 		Project: render.Project{Tool: render.Helm, File: "-c/Chart.yaml"},
@@ -41,8 +43,11 @@ func TestEnvironmentIsNotInherited(t *testing.T) {
 	t.Setenv("TOKEN", "inherited")
 
 	got, err := Run(t.Context(), chartJob(), Timeout)
-	if err != nil || strings.Contains(string(got), "=inherited") {
-		t.Errorf("got environment %s and error %v, want no inherited variables", got, err)
+	if err != nil {
+		t.Fatalf("Run() failed: %v", err)
+	}
+	if strings.Contains(string(got), "=inherited") {
+		t.Errorf("got environment %s, want no inherited variables", got)
 	}
 }
 
@@ -53,6 +58,8 @@ func TestTimeoutKillsChildren(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "did not finish") {
 		t.Errorf("got error %v, want a timeout", err)
 	}
+
+	// A surviving child would create its file after one second.
 	time.Sleep(1500 * time.Millisecond)
 	if _, err := os.Stat(filepath.Join(dir, "helm.survived")); err == nil {
 		t.Error("a child process survived the timeout")
@@ -67,12 +74,17 @@ func TestOutputIsBounded(t *testing.T) {
 }
 
 func TestKubectlReplacesKustomize(t *testing.T) {
-	t.Setenv("PATH", installTool(t, "kubectl", `echo "$1"`))
+	dir := installTool(t, "kubectl", `echo "$1"`)
+	t.Setenv("PATH", dir) // hides any real kustomize
 	job := chartJob()
 	job.Tool = render.Kustomize
 
-	if got, err := Run(t.Context(), job, Timeout); err != nil || string(got) != "kustomize\n" {
-		t.Errorf("got subcommand %q and error %v, want kustomize", got, err)
+	got, err := Run(t.Context(), job, Timeout)
+	if err != nil {
+		t.Fatalf("Run() failed: %v", err)
+	}
+	if want := "kustomize\n"; string(got) != want {
+		t.Errorf("got subcommand %q, want %q", got, want)
 	}
 }
 
@@ -84,8 +96,12 @@ func TestRootIsDroppedForRestrictedJob(t *testing.T) {
 	job := chartJob()
 	job.Restricted = true
 
-	const want = "65534\nname: kafka\n"
-	if got, err := Run(t.Context(), job, Timeout); err != nil || string(got) != want {
-		t.Errorf("got %q and error %v, want %q", got, err, want)
+	got, err := Run(t.Context(), job, Timeout)
+	if err != nil {
+		t.Fatalf("Run() failed: %v", err)
+	}
+	const want = "65534\nname: kafka\n" // the ID of the user nobody, and the chart
+	if string(got) != want {
+		t.Errorf("Run() = %q, want %q", got, want)
 	}
 }
