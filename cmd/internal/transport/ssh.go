@@ -41,55 +41,72 @@ func parseSSH(address string) (Endpoint, error) {
 	const hint = "use the form ssh://[USER@]HOST[:PORT]/PATH, such as ssh://kafka1/etc/kafka/server.properties"
 
 	authority, path, _ := strings.Cut(strings.TrimPrefix(address, sshScheme), "/")
-	endpoint := &sshEndpoint{path: "/" + path}
-	at := strings.LastIndexByte(authority, '@')
-	if at >= 0 {
-		endpoint.user = authority[:at]
-	}
-	if strings.Contains(endpoint.user, ":") {
+	if user, _, _ := splitUser(authority); strings.Contains(user, ":") {
 		// The address is not quoted, because it contains a password.
 		return nil, fault.New(fault.Usage, "remove the password, and use an SSH key or agent",
 			"an ssh:// address must not contain a password")
 	}
 
-	err := endpoint.parseHostAndPort(authority[at+1:])
-	switch {
-	case err != nil:
-	case at >= 0 && !userPattern().MatchString(endpoint.user):
-		err = errors.New(`the user must consist of letters, digits and "_.@-", and must not start with "-"`)
-	case path == "":
-		err = errors.New("the path of a configuration file or log directory is missing")
-	case text.Escape(path) != path:
-		err = errors.New("the path must not contain control characters")
-	}
+	endpoint, err := newSSHEndpoint(authority, path)
 	if err != nil {
 		return nil, fault.New(fault.Usage, hint, "invalid address %q: %w", address, err)
 	}
 	return endpoint, nil
 }
 
-// parseHostAndPort sets e.host and e.port from HOST[:PORT]. An IPv6 host is in brackets.
-func (e *sshEndpoint) parseHostAndPort(hostAndPort string) error {
-	e.host = hostAndPort
-	if colon := strings.LastIndexByte(hostAndPort, ':'); colon > strings.LastIndexByte(hostAndPort, ']') {
-		e.host = hostAndPort[:colon]
-		e.port = hostAndPort[colon+1:]
-		if number, err := strconv.ParseUint(e.port, 10, 16); err != nil || number == 0 {
-			return errors.New("the port must be a number from 1 to 65535")
+// newSSHEndpoint validates [USER@]HOST[:PORT] and a path without its leading slash.
+func newSSHEndpoint(authority, path string) (*sshEndpoint, error) {
+	user, hostAndPort, hasUser := splitUser(authority)
+	host, port, err := parseHostAndPort(hostAndPort)
+	if err != nil {
+		return nil, err
+	}
+
+	switch {
+	case hasUser && !userPattern().MatchString(user):
+		return nil, errors.New(`the user must consist of letters, digits and "_.@-", and must not start with "-"`)
+	case path == "":
+		return nil, errors.New("the path of a configuration file or log directory is missing")
+	case text.Escape(path) != path:
+		return nil, errors.New("the path must not contain control characters")
+	}
+	return &sshEndpoint{user: user, host: host, port: port, path: "/" + path}, nil
+}
+
+// splitUser splits [USER@]HOST[:PORT] at the last "@", because a user name may contain one.
+func splitUser(authority string) (user, hostAndPort string, hasUser bool) {
+	at := strings.LastIndexByte(authority, '@')
+	if at < 0 {
+		return "", authority, false
+	}
+	return authority[:at], authority[at+1:], true
+}
+
+// parseHostAndPort parses HOST[:PORT]. An IPv6 host must be in brackets, and is returned
+// without them.
+func parseHostAndPort(hostAndPort string) (host, port string, err error) {
+	host = hostAndPort
+	colon := strings.LastIndexByte(hostAndPort, ':')
+	hasPort := colon > strings.LastIndexByte(hostAndPort, ']') // colons in brackets are part of the host
+	if hasPort {
+		host = hostAndPort[:colon]
+		port = hostAndPort[colon+1:]
+		if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
+			return "", "", errors.New("the port must be a number from 1 to 65535")
 		}
 	}
 
-	if strings.HasPrefix(e.host, "[") && strings.HasSuffix(e.host, "]") {
-		e.host = e.host[1 : len(e.host)-1]
-		if ip, err := netip.ParseAddr(e.host); err != nil || ip.Zone() != "" {
-			return errors.New("the host in brackets must be an IPv6 address without a zone")
+	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
+		literal := host[1 : len(host)-1]
+		if ip, err := netip.ParseAddr(literal); err != nil || ip.Zone() != "" {
+			return "", "", errors.New("the host in brackets must be an IPv6 address without a zone")
 		}
-		return nil
+		return literal, port, nil
 	}
-	if !hostPattern().MatchString(e.host) {
-		return errors.New(`the host must consist of letters, digits and "_.-", and must not start with "-"`)
+	if !hostPattern().MatchString(host) {
+		return "", "", errors.New(`the host must consist of letters, digits and "_.-", and must not start with "-"`)
 	}
-	return nil
+	return host, port, nil
 }
 
 // Machine implements [Endpoint].
@@ -101,6 +118,7 @@ func (e *sshEndpoint) Machine() string {
 func (e *sshEndpoint) CommandLine(options Options) []string {
 	// The user's ssh_config may be meant for interactive sessions. A remote terminal would
 	// corrupt the archive, and forwarded ports would conflict between parallel connections.
+	// -T disables the terminal, -a agent forwarding, and -x X11 forwarding.
 	words := []string{"ssh", "-T", "-a", "-x", "-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none"}
 
 	seconds := max(1, int(math.Ceil(options.ConnectTimeout.Seconds())))

@@ -43,7 +43,7 @@ type Options struct {
 	Command string
 
 	Timeout        time.Duration // for the whole transfer
-	ConnectTimeout time.Duration
+	ConnectTimeout time.Duration // for establishing the connection
 
 	// Interactive lets the client prompt for passwords and confirmations on the terminal.
 	Interactive bool
@@ -145,8 +145,8 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 // program.
 var errOutput = errors.New("cannot store the output")
 
-// Run runs a client program until it exits or ctx ends, and returns the end of its standard
-// error. stdin may be nil. The program is stopped if it writes more than [MaxOutput].
+// Run runs the command line in words until it exits or ctx ends, and returns the end of its
+// standard error. stdin may be nil. The program is stopped if it writes more than [MaxOutput].
 func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (stderr string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -164,7 +164,7 @@ func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (s
 	case stdout.err != nil:
 		err = fmt.Errorf("%w: %w", errOutput, stdout.err)
 	case errors.Is(err, exec.ErrWaitDelay):
-		err = nil
+		err = nil // the program succeeded, but another process kept its pipes open
 	}
 	return string(errorOutput.tail), err
 }
@@ -173,12 +173,13 @@ func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (s
 func explainRemoteError(machine string, exitCode int, stderr string) *Error {
 	const commandNotFound = 127 // POSIX
 
+	isMissing := exitCode == commandNotFound || containsAny(stderr, "command not found", "Command not found")
 	sudoRefused := containsAny(stderr,
 		"a password is required", "a terminal is required", "must have a tty", "no tty present",
 		"not in the sudoers file", "is not allowed to execute", "may not run sudo")
 
 	switch {
-	case exitCode == commandNotFound, containsAny(stderr, "command not found", "Command not found"):
+	case isMissing:
 		return &Error{
 			Problem: NotInstalled,
 			Message: "kraftctl was not found on " + machine,
@@ -233,9 +234,9 @@ func LastLines(text string) []string {
 // limitedWriter calls stop when out fails or the limit is exceeded.
 type limitedWriter struct {
 	out       io.Writer
-	remaining int64
+	remaining int64 // bytes that may still be written
 	stop      func()
-	err       error
+	err       error // why stop was called
 }
 
 func (w *limitedWriter) Write(data []byte) (int, error) {
