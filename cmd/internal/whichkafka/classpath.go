@@ -11,26 +11,17 @@ import (
 // ClassPath returns the class path with which kafka-run-class.sh would start a Kafka version
 // in this environment. It returns nil unless an installation of that version is found.
 //
-// If several installations are found, the result covers all of them, so that a class is
-// missing from it only if it is missing whichever installation runs.
-func (q Sources) ClassPath(version release.Release) []string {
-	var installations []Result
-	for _, path := range q.Paths {
-		installations = append(installations, installationOf(path))
-	}
-	if home := q.getenv(Home); home != "" {
-		installations = append(installations, findClientsJAR(home, archiveLibDirs))
-	}
-	if script := StartScriptOnPath(q.getenv("PATH")); script != "" {
-		installations = append(installations, installationOf(script))
-	}
-
+// If several installations are found, it is not known which one will run, so the result
+// includes the libraries of all of them.
+func (s Sources) ClassPath(version release.Release) []string {
 	var entries []string
-	for _, installation := range installations {
-		if installation.From == "" || installation.Guess != "" || installation.Release != version {
+	for _, installation := range s.allInstallations() {
+		if !installation.isSupported() || installation.Release != version {
 			continue
 		}
-		// Confluent's scripts add other directories, which depend on the edition.
+
+		// Only Apache's layout has a known class path. Confluent's scripts add other
+		// directories, which depend on the edition.
 		libs := filepath.Dir(installation.From)
 		if filepath.Base(libs) != "libs" {
 			return nil
@@ -41,14 +32,30 @@ func (q Sources) ClassPath(version release.Release) []string {
 		return nil
 	}
 
-	entries = append(slices.Compact(entries), filepath.SplitList(q.getenv("CLASSPATH"))...)
+	entries = append(slices.Compact(entries), filepath.SplitList(s.getenv("CLASSPATH"))...)
 
 	// Java adds the JAR file of an agent to the class path.
-	for option := range strings.FieldsSeq(q.getenv("KAFKA_OPTS")) {
+	for option := range strings.FieldsSeq(s.getenv("KAFKA_OPTS")) {
 		if agent, isAgent := strings.CutPrefix(option, "-javaagent:"); isAgent {
 			jar, _, _ := strings.Cut(agent, "=")
 			entries = append(entries, jar)
 		}
 	}
 	return entries
+}
+
+// allInstallations returns a result for each of s.Paths, $KAFKA_HOME and the start script on
+// $PATH. A result is zero if its source does not lead to an installation.
+func (s Sources) allInstallations() []Result {
+	var installations []Result
+	for _, path := range s.Paths {
+		installations = append(installations, installationOf(path))
+	}
+	if home := s.getenv(Home); home != "" {
+		installations = append(installations, findClientsJAR(home, archiveLibDirs))
+	}
+	if script := StartScriptOnPath(s.getenv("PATH")); script != "" {
+		installations = append(installations, installationOf(script))
+	}
+	return installations
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // This file locates Kafka installations and reads their version from the name of the
-// kafka-clients JAR. Its functions return the zero Answer if they find no installation.
+// kafka-clients JAR. Its functions return the zero Result if they find no installation.
 
 var (
 	// archiveLibDirs are the JAR directories relative to a directory that holds only Kafka:
@@ -26,7 +26,7 @@ var (
 )
 
 const (
-	maxLinks  = 40 // symbolic links to follow, which ends a loop
+	maxLinks  = 40 // symbolic links to follow, in case they form a loop
 	maxLevels = 3  // parent directories to search; config/kraft/server.properties needs three
 )
 
@@ -71,8 +71,8 @@ func Links(path string) []string {
 // its symbolic links.
 func installationOf(path string) Result {
 	for _, link := range Links(path) {
-		if answer := searchParents(link); answer.From != "" {
-			return answer
+		if result := searchParents(link); result.isFound() {
+			return result
 		}
 	}
 	return Result{}
@@ -89,8 +89,8 @@ func searchParents(path string) Result {
 	}
 
 	for range maxLevels {
-		if answer := findClientsJAR(dir, archiveLibDirs); answer.From != "" {
-			return answer
+		if result := findClientsJAR(dir, archiveLibDirs); result.isFound() {
+			return result
 		}
 
 		// The parent of bin or etc is an installation prefix, where the search ends.
@@ -107,8 +107,9 @@ func searchParents(path string) Result {
 // kafka-clients JAR.
 func findClientsJAR(root string, libDirs []string) Result {
 	for _, libDir := range libDirs {
-		if answer := newestClientsJAR(filepath.Join(root, filepath.FromSlash(libDir))); answer.From != "" {
-			return answer
+		dir := filepath.Join(root, filepath.FromSlash(libDir))
+		if result := newestClientsJAR(dir); result.isFound() {
+			return result
 		}
 	}
 	return Result{}
@@ -121,19 +122,19 @@ func newestClientsJAR(dir string) Result {
 
 	var best Result
 	for _, entry := range entries {
-		versionText, hasPrefix := strings.CutPrefix(entry.Name(), "kafka-clients-")
-		versionText, hasSuffix := strings.CutSuffix(versionText, ".jar")
+		suffix, hasPrefix := strings.CutPrefix(entry.Name(), "kafka-clients-")
+		versionText, hasSuffix := strings.CutSuffix(suffix, ".jar")
 		if !hasPrefix || !hasSuffix {
 			continue
 		}
 
 		jar := filepath.Join(dir, entry.Name())
 		version, err := release.Parse(versionText)
-		hasSupported := best.From != "" && best.Guess == ""
+		isBetter := !best.isSupported() || version > best.Release
 		switch {
-		case err == nil && (!hasSupported || version > best.Release):
+		case err == nil && isBetter:
 			best = Result{Release: version, Patch: release.PatchOf(versionText), From: jar}
-		case best.From == "":
+		case !best.isFound():
 			guess := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
 				jar, release.Oldest(), release.Newest())
 			best = Result{Release: release.Newest(), From: jar, Guess: guess}

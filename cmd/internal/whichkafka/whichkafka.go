@@ -39,7 +39,7 @@ type Sources struct {
 	// the program if it replaces one of Kafka's tools.
 	Paths []string
 
-	// Directory reads the version from the log directory. It returns an Answer with an
+	// Directory reads the version from the log directory. It returns a Result with an
 	// empty From if there is none.
 	Directory func() Result
 }
@@ -55,13 +55,23 @@ type Result struct {
 	Guess string
 }
 
+// isFound reports whether the result has a source. The zero Result has none.
+func (r Result) isFound() bool {
+	return r.From != ""
+}
+
+// isSupported reports whether the result is a version that kraftctl supports, and not a guess.
+func (r Result) isSupported() bool {
+	return r.isFound() && r.Guess == ""
+}
+
 // Find returns the version from the first source that has one. It returns a
 // [*release.UnknownError] if the flag, the variable or the setting is invalid.
-func (q Sources) Find() (Result, error) {
+func (s Sources) Find() (Result, error) {
 	explicit := []struct{ value, source string }{
-		{value: q.Flag, source: Flag},
-		{value: q.getenv(Variable), source: Variable},
-		{value: q.Settings, source: q.SettingsName},
+		{value: s.Flag, source: Flag},
+		{value: s.getenv(Variable), source: Variable},
+		{value: s.Settings, source: s.SettingsName},
 	}
 	for _, setting := range explicit {
 		if setting.value == "" {
@@ -74,40 +84,40 @@ func (q Sources) Find() (Result, error) {
 		return Result{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, nil
 	}
 
-	if q.Images != nil {
-		return Result{Release: *q.Images, From: "image tags"}, nil
+	if s.Images != nil {
+		return Result{Release: *s.Images, From: "image tags"}, nil
 	}
-	if answer := q.findInstallation(); answer.From != "" {
-		return answer, nil
+	if result := s.findInstallation(); result.isFound() {
+		return result, nil
 	}
-	if q.Directory != nil {
-		if answer := q.Directory(); answer.From != "" {
-			return answer, nil
+	if s.Directory != nil {
+		if result := s.Directory(); result.isFound() {
+			return result, nil
 		}
 	}
 	return Result{Release: release.Newest(), Guess: "cannot detect the Kafka version"}, nil
 }
 
-// findInstallation returns the version of the first installation found through q.Paths,
-// $KAFKA_HOME or $PATH, or the zero Answer.
-func (q Sources) findInstallation() Result {
-	for _, path := range q.Paths {
-		if answer := installationOf(path); answer.From != "" {
-			return answer
+// findInstallation returns the version of the first installation found through s.Paths,
+// $KAFKA_HOME or $PATH, or the zero Result.
+func (s Sources) findInstallation() Result {
+	for _, path := range s.Paths {
+		if result := installationOf(path); result.isFound() {
+			return result
 		}
 	}
-	if home := q.getenv(Home); home != "" {
-		if answer := findClientsJAR(home, archiveLibDirs); answer.From != "" {
-			return answer
+	if home := s.getenv(Home); home != "" {
+		if result := findClientsJAR(home, archiveLibDirs); result.isFound() {
+			return result
 		}
 	}
-	if script := StartScriptOnPath(q.getenv("PATH")); script != "" {
+	if script := StartScriptOnPath(s.getenv("PATH")); script != "" {
 		return installationOf(script)
 	}
 	return Result{}
 }
 
-func (q Sources) getenv(key string) string {
-	value, _ := q.LookupEnv(key)
+func (s Sources) getenv(key string) string {
+	value, _ := s.LookupEnv(key)
 	return value
 }

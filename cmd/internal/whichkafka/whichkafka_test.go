@@ -44,18 +44,35 @@ func createTree(t *testing.T, entries ...string) string {
 	return dir
 }
 
+// mustFind returns the result of sources.Find, and ends the test if that fails.
+func mustFind(t *testing.T, sources whichkafka.Sources) whichkafka.Result {
+	t.Helper()
+	result, err := sources.Find()
+	if err != nil {
+		t.Fatalf("Find() with %+v failed: %v", sources, err)
+	}
+	return result
+}
+
+// checkDetected checks that a result has the wanted version, and is not a guess.
+func checkDetected(t *testing.T, got whichkafka.Result, want release.Release) {
+	t.Helper()
+	if got.Guess != "" {
+		t.Errorf("Find() = %+v, want no guess", got)
+	}
+	if got.Release != want {
+		t.Errorf("Find() = %+v, want version %v", got, want)
+	}
+}
+
 // findByPath returns the version that is detected from one file below dir.
 func findByPath(t *testing.T, dir, name string) whichkafka.Result {
 	t.Helper()
-	question := whichkafka.Sources{
+	sources := whichkafka.Sources{
 		LookupEnv: lookupIn(nil),
 		Paths:     []string{filepath.Join(dir, filepath.FromSlash(name))},
 	}
-	answer, err := question.Find()
-	if err != nil {
-		t.Fatalf("Find() for %s: %v", name, err)
-	}
-	return answer
+	return mustFind(t, sources)
 }
 
 // The layouts and the JAR names are those of real distributions.
@@ -139,8 +156,9 @@ func TestFindDetectsInstallations(t *testing.T) {
 			start, _, _ := strings.Cut(test.start, " -> ")
 
 			got := findByPath(t, dir, start)
-			if got.Guess != "" || got.Release != test.want || !strings.Contains(got.From, "kafka-clients-") {
-				t.Errorf("Find() for %s = %+v, want %v from a kafka-clients JAR", start, got, test.want)
+			checkDetected(t, got, test.want)
+			if !strings.Contains(got.From, "kafka-clients-") {
+				t.Errorf("Find().From = %q, want a kafka-clients JAR", got.From)
 			}
 		})
 	}
@@ -152,7 +170,7 @@ func TestFindPrecedence(t *testing.T) {
 	const homeJAR = "home/libs/kafka-clients-3.6.2.jar"
 	dir := createTree(t, "kafka/config/server.properties", configJAR, homeJAR)
 	env := map[string]string{whichkafka.Variable: "4.1.1", whichkafka.Home: filepath.Join(dir, "home")}
-	q := whichkafka.Sources{
+	sources := whichkafka.Sources{
 		Flag:         "4.2",
 		LookupEnv:    lookupIn(env),
 		Settings:     "3.9",
@@ -167,48 +185,60 @@ func TestFindPrecedence(t *testing.T) {
 		from   string
 		remove func()
 	}{
-		{want: release.V4_2, from: "--kafka-version", remove: func() { q.Flag = "" }},
+		{want: release.V4_2, from: "--kafka-version", remove: func() { sources.Flag = "" }},
 		{want: release.V4_1, from: "KRAFTCTL_KAFKA_VERSION", remove: func() { delete(env, whichkafka.Variable) }},
-		{want: release.V3_9, from: ".kraftctl.yaml", remove: func() { q.Settings = "" }},
-		{want: release.V3_8, from: "image tags", remove: func() { q.Images = nil }},
-		{want: release.V3_7, from: filepath.Join(dir, configJAR), remove: func() { q.Paths = nil }},
+		{want: release.V3_9, from: ".kraftctl.yaml", remove: func() { sources.Settings = "" }},
+		{want: release.V3_8, from: "image tags", remove: func() { sources.Images = nil }},
+		{want: release.V3_7, from: filepath.Join(dir, configJAR), remove: func() { sources.Paths = nil }},
 		{want: release.V3_6, from: filepath.Join(dir, homeJAR), remove: func() { delete(env, whichkafka.Home) }},
-		{want: release.V3_5, from: "the log", remove: func() { q.Directory = nil }},
+		{want: release.V3_5, from: "the log", remove: func() { sources.Directory = nil }},
 	}
 	for _, step := range steps {
-		got, err := q.Find()
-		if err != nil || got.Release != step.want || got.From != step.from || got.Guess != "" {
-			t.Errorf("Find() = %+v, %v; want %v from %q", got, err, step.want, step.from)
+		got := mustFind(t, sources)
+		checkDetected(t, got, step.want)
+		if got.From != step.from {
+			t.Errorf("Find().From = %q, want %q", got.From, step.from)
 		}
 		step.remove()
 	}
 
-	got, err := q.Find()
-	if err != nil || got.Guess == "" || got.From != "" || got.Release != release.Newest() {
-		t.Errorf("Find() without sources = %+v, %v; want the newest version as a guess", got, err)
+	got := mustFind(t, sources)
+	if got.Guess == "" {
+		t.Errorf("Find() without sources = %+v, want a guess", got)
+	}
+	if got.From != "" {
+		t.Errorf("Find() without sources is from %q, want no source", got.From)
+	}
+	if got.Release != release.Newest() {
+		t.Errorf("Find() without sources has version %v, want %v", got.Release, release.Newest())
 	}
 }
 
 func TestInvalidFlagDoesNotFallBack(t *testing.T) {
-	question := whichkafka.Sources{LookupEnv: lookupIn(nil), Flag: "2.8", Settings: "3.9"}
-	_, err := question.Find()
+	sources := whichkafka.Sources{LookupEnv: lookupIn(nil), Flag: "2.8", Settings: "3.9"}
+	_, err := sources.Find()
 
-	_, isUnknown := errors.AsType[*release.UnknownError](err)
-	if !isUnknown || !strings.HasPrefix(err.Error(), "--kafka-version: ") {
-		t.Errorf("Find() with flag 2.8 returned %v, want an UnknownError that names the flag", err)
+	if _, isUnknown := errors.AsType[*release.UnknownError](err); !isUnknown {
+		t.Fatalf("Find() with flag 2.8 returned %v, want an UnknownError", err)
+	}
+	if !strings.HasPrefix(err.Error(), "--kafka-version: ") {
+		t.Errorf("Find() with flag 2.8 returned %q, want an error that names the flag", err)
 	}
 }
 
 func TestUnsupportedJARIsAGuess(t *testing.T) {
 	dir := createTree(t, "bin/kafka-storage", "libs/kafka-clients-9.0.0.jar")
-	question := whichkafka.Sources{
+	sources := whichkafka.Sources{
 		LookupEnv: lookupIn(map[string]string{whichkafka.Home: dir}),
 		Paths:     []string{filepath.Join(dir, "bin", "kafka-storage")},
 	}
 
-	got, err := question.Find()
-	if err != nil || got.Guess == "" || !strings.HasSuffix(got.From, "kafka-clients-9.0.0.jar") {
-		t.Errorf("Find() = %+v, %v; want a guess from kafka-clients-9.0.0.jar", got, err)
+	got := mustFind(t, sources)
+	if got.Guess == "" {
+		t.Errorf("Find() = %+v, want a guess", got)
+	}
+	if want := "kafka-clients-9.0.0.jar"; !strings.HasSuffix(got.From, want) {
+		t.Errorf("Find().From = %q, want suffix %q", got.From, want)
 	}
 }
 
