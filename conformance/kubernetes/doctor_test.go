@@ -13,6 +13,7 @@ import (
 	"time"
 )
 
+// allowHelpers lets kraftctl add temporary pods and ephemeral containers without asking.
 const allowHelpers = "--allow-helper-containers"
 
 // awaitFailure waits until a container of a pod has failed at least once.
@@ -37,9 +38,11 @@ func (ns *namespace) checkFirstFinding(t *testing.T, pattern string) {
 	t.Logf("doctor took %s\n%s", time.Since(started).Round(time.Second/10), doctor)
 
 	first, _, _ := strings.Cut(doctor.stdout, "\n\n")
-	if doctor.code != 1 || !regexp.MustCompile(pattern).MatchString(first) {
-		t.Errorf("doctor exited with code %d and the first finding\n%s\nwant code 1 and %q",
-			doctor.code, first, pattern)
+	if doctor.code != 1 {
+		t.Errorf("doctor exited with code %d, want 1", doctor.code)
+	}
+	if !regexp.MustCompile(pattern).MatchString(first) {
+		t.Errorf("doctor's first finding is\n%s\nwant a match for %q", first, pattern)
 	}
 }
 
@@ -49,8 +52,8 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 	tests := []struct {
 		name    string
 		edit    edit
-		isShort bool
-		want    string
+		isShort bool   // also runs with -short
+		want    string // a pattern for the first finding
 	}{
 		{
 			name:    "missing fsGroup",
@@ -93,15 +96,16 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 // need but that do not exist.
 func TestDoctorOnMissingObjects(t *testing.T) {
 	skipIfShort(t)
-	ns := deployExample(t, edit{
+	addSecretVolume := edit{
 		from: "configMap:\n            name: kafka\n",
 		to: "configMap:\n            name: kafka\n" +
 			"        - {name: tls, secret: {secretName: tls-missing}}\n",
-	},
-		edit{
-			from: "              readOnly: true\n",
-			to:   "              readOnly: true\n            - {name: tls, mountPath: /tls}\n",
-		})
+	}
+	mountSecretVolume := edit{
+		from: "              readOnly: true\n",
+		to:   "              readOnly: true\n            - {name: tls, mountPath: /tls}\n",
+	}
+	ns := deployExample(t, addSecretVolume, mountSecretVolume)
 	eventually(t, "the mount has failed", func() error {
 		events := ns.kubectl("get", "events", "--field-selector=reason=FailedMount,involvedObject.name=kafka-0")
 		if events.stdout == "" {
@@ -117,13 +121,15 @@ func TestDoctorOnMissingObjects(t *testing.T) {
 }
 
 // TestDoctorOnRunningCluster groups the checks that share one running example cluster.
+// Their order matters: "image that cannot be pulled" removes pod kafka-2, and "minimal Role"
+// then reads its claim.
 func TestDoctorOnRunningCluster(t *testing.T) {
 	skipIfShort(t)
 	ns := startExample(t)
 	ns.writeRecords(t, 100)
 	ns.awaitReplicated(t)
 
-	// The probe's copy of kraftctl reads the volumes, so no consent is needed.
+	// The pods have kraftctl for their readiness probe, so allowHelpers is not needed.
 	t.Run("healthy", func(t *testing.T) {
 		t.Log(kraftctl("doctor", ns.address()).mustSucceed(t))
 		kraftctl("inspect", "compare", ns.address()).mustSucceed(t)
@@ -156,9 +162,13 @@ func TestDoctorOnRunningCluster(t *testing.T) {
 
 		got := kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", allowHelpers,
 			"--image=registry.invalid/kraftctl:0")
-		if got.code == 0 || !strings.Contains(got.stderr, "cannot pull image") ||
-			!strings.Contains(got.stderr, "--image") {
-			t.Errorf("%s\nwant an error that names the image and --image", got)
+		if got.code == 0 {
+			t.Errorf("%s\nwant a failure", got)
+		}
+		for _, want := range []string{"cannot pull image", "--image"} {
+			if !strings.Contains(got.stderr, want) {
+				t.Errorf("%s\nwant an error that contains %q", got, want)
+			}
 		}
 		ns.awaitNoTemporaryPods(t)
 	})
@@ -181,6 +191,7 @@ func TestDoctorOnRunningCluster(t *testing.T) {
 	})
 }
 
+// awaitNoTemporaryPods waits until all pods that kraftctl has created are deleted.
 func (ns *namespace) awaitNoTemporaryPods(t *testing.T) {
 	t.Helper()
 	eventually(t, "kraftctl's pods are gone", func() error {
@@ -200,7 +211,12 @@ func (ns *namespace) impersonate(t *testing.T, user string) string {
 	if err := json.Unmarshal([]byte(current), &config); err != nil {
 		t.Fatal(err)
 	}
-	config["users"].([]any)[0].(map[string]any)["user"].(map[string]any)["as"] = user
+
+	// With --minify, the configuration has only the current user.
+	users := config["users"].([]any)
+	currentUser := users[0].(map[string]any)
+	credentials := currentUser["user"].(map[string]any)
+	credentials["as"] = user
 
 	data, err := json.Marshal(config)
 	if err != nil {

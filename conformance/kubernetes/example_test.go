@@ -15,27 +15,27 @@ import (
 // operation, all acknowledged records must be readable, and the cluster must accept new ones.
 func TestExample(t *testing.T) {
 	ns := startExample(t)
-	ns.runDocumented(t, "Deploy the cluster", 4)
+	ns.runDocumented(t, checkQuorumBlock)
 	clusterID := ns.awaitVoters(t, 0, 1, 2).ClusterID
 	ns.writeRecords(t, 500)
 	ns.checkRecords(t)
 
 	steps := []struct {
-		name  string
-		short bool
-		run   func(*testing.T, *namespace)
+		name    string
+		run     func(*testing.T, *namespace)
+		isShort bool // also runs with -short
 	}{
-		{"apply again", true, applyAgain},
-		{"back up while one pod is down", true, backUpWhilePodIsDown},
-		{"delete one pod", false, deleteOnePod},
-		{"delete all pods", false, deleteAllPods},
-		{"replace a volume", false, replaceVolume},
-		{"scale up and down", false, scaleUpAndDown},
-		{"change the template", false, changeTemplate},
+		{name: "apply again", run: applyAgain, isShort: true},
+		{name: "back up while one pod is down", run: backUpWhilePodIsDown, isShort: true},
+		{name: "delete one pod", run: deleteOnePod},
+		{name: "delete all pods", run: deleteAllPods},
+		{name: "replace a volume", run: replaceVolume},
+		{name: "scale up and down", run: scaleUpAndDown},
+		{name: "change the template", run: changeTemplate},
 	}
 	for _, step := range steps {
 		passed := t.Run(step.name, func(t *testing.T) {
-			if !step.short {
+			if !step.isShort {
 				skipIfShort(t)
 			}
 			ns.awaitReplicated(t)
@@ -49,7 +49,7 @@ func TestExample(t *testing.T) {
 			ns.checkRecords(t)
 		})
 		if !passed {
-			return
+			return // the remaining steps need a healthy cluster
 		}
 	}
 }
@@ -63,7 +63,8 @@ func applyAgain(t *testing.T, ns *namespace) {
 	}
 	before := state()
 
-	if again := ns.shell(documentedCommands(t, "Deploy the cluster", 1)); !strings.Contains(again.stderr, "exists") {
+	again := ns.shell(documentedCommands(t, setDeadlineBlock))
+	if !strings.Contains(again.stderr, "exists") {
 		t.Errorf("setting the deadline again must fail because the ConfigMap exists:\n%s", again)
 	}
 	ns.apply(t)
@@ -75,7 +76,8 @@ func applyAgain(t *testing.T, ns *namespace) {
 	ns.expireDeadline(t)
 }
 
-// verifierPod has the backups in a container with a shell, which expands the file name.
+// verifierPod verifies and exports the backup on the claim kafka-backups. It runs kraftctl
+// from a shell, which expands the wildcard. The placeholder is the kraftctl image.
 const verifierPod = `
 apiVersion: v1
 kind: Pod
@@ -103,13 +105,14 @@ spec:
     - {name: backups, persistentVolumeClaim: {claimName: kafka-backups}}
 `
 
+// backUpWhilePodIsDown checks that the CronJob writes a valid backup while kafka-0 is down.
 func backUpWhilePodIsDown(t *testing.T, ns *namespace) {
 	// Keep kafka-0, the first address in the CronJob, from being recreated.
 	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":2,"ordinals":{"start":1}}}`).mustSucceed(t)
 	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
 
-	ns.runDocumented(t, "With a Kubernetes CronJob", 1)
-	t.Log(ns.runDocumented(t, "With a Kubernetes CronJob", 2))
+	ns.runDocumented(t, applyCronJobBlock)
+	t.Log(ns.runDocumented(t, runBackupBlock))
 	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":3,"ordinals":null}}`).mustSucceed(t)
 
 	ns.create(t, fmt.Sprintf(verifierPod, kraftctlImage))
@@ -122,8 +125,11 @@ func backUpWhilePodIsDown(t *testing.T, ns *namespace) {
 		return nil
 	})
 	log := ns.kubectl("logs", "verifier").mustSucceed(t)
-	if phase != "Succeeded" || !strings.Contains(log, "name: records") {
-		t.Fatalf("want a valid backup with the topic \"records\", but the verifier %s:\n%s", phase, log)
+	if phase != "Succeeded" {
+		t.Fatalf("the verifier's phase is %s, want Succeeded:\n%s", phase, log)
+	}
+	if !strings.Contains(log, "name: records") {
+		t.Fatalf("the exported backup does not have the topic \"records\":\n%s", log)
 	}
 }
 
@@ -139,21 +145,23 @@ func deleteAllPods(t *testing.T, ns *namespace) {
 // bootstrapping another.
 func replaceVolume(t *testing.T, ns *namespace) {
 	before := ns.awaitVoters(t, 0, 1, 2).directoryOf(0)
-	ns.runDocumented(t, "Replace a volume", 1)
+	ns.runDocumented(t, replaceVolumeBlock)
 	ns.awaitReady(t, 3)
 	if after := ns.awaitVoters(t, 0, 1, 2).directoryOf(0); after == before {
 		t.Errorf("voter 0 still has the directory ID %q", before)
 	}
 }
 
+// scaleUpAndDown adds node 3, checks that it becomes a voter, and removes it again.
 func scaleUpAndDown(t *testing.T, ns *namespace) {
-	ns.runDocumented(t, "Add or remove a node", 1)
+	ns.runDocumented(t, addNodeBlock)
 	ns.awaitReady(t, 4)
 	ns.awaitVoters(t, 0, 1, 2, 3)
 	ns.checkRecords(t)
-	ns.runDocumented(t, "Add or remove a node", 2)
+	ns.runDocumented(t, removeNodeBlock)
 }
 
+// changeTemplate checks that a rolling update replaces every pod without interrupting a producer.
 func changeTemplate(t *testing.T, ns *namespace) {
 	podIDs := func() []string {
 		pods := ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath={.items[*].metadata.uid}")
@@ -178,9 +186,9 @@ func TestEnsureExplainsItself(t *testing.T) {
 	skipIfShort(t)
 	singleNode := edit{from: "replicas: 3", to: "replicas: 1"}
 	awaitDescription := func(t *testing.T, ns *namespace, want ...string) {
-		var description string
+		t.Helper()
 		eventually(t, "the description has the reason", func() error {
-			description = ns.runDocumented(t, "Find out why a pod does not start", 1)
+			description := ns.runDocumented(t, describePodBlock)
 			for _, text := range want {
 				if !strings.Contains(description, text) {
 					return fmt.Errorf("%q is missing from:\n%s", text, description)
@@ -200,7 +208,7 @@ func TestEnsureExplainsItself(t *testing.T) {
 
 	t.Run("wait", func(t *testing.T) {
 		ns := newNamespace(t)
-		ns.runDocumented(t, "Deploy the cluster", 1)
+		ns.runDocumented(t, setDeadlineBlock)
 		ns.expireDeadline(t)
 
 		ns.apply(t, singleNode, edit{from: "--wait=2m", to: "--wait=5s"})
@@ -225,6 +233,7 @@ type quorumStatus struct {
 	}
 }
 
+// directoryOf returns the directory ID of a voter, or "" if the node is not a voter.
 func (s quorumStatus) directoryOf(nodeID int) string {
 	for _, voter := range s.Voters {
 		if voter.NodeID == nodeID {

@@ -4,7 +4,6 @@ package kubernetes
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -27,19 +26,41 @@ func TestPortForwards(t *testing.T) {
 	ns.checkRecords(t)
 }
 
+// testForwardedQueries checks that the commands that only read succeed on a healthy cluster.
 func testForwardedQueries(t *testing.T, ns *namespace) {
 	archive := filepath.Join(t.TempDir(), "backup.tar.zst")
 	tests := []struct {
 		args []string
-		want string
+		want string // part of the standard output
 	}{
-		{[]string{"ready", ns.address(), "--wait=1m"}, "broker ready: node 2"},
-		{[]string{"ready", ns.address() + "-1", "--wait=1m"}, "controller ready: node 1"},
-		{[]string{"quorum", "status", ns.address()}, "3 (fault tolerance: 1)"},
-		{[]string{"inspect", "brokers", ns.address()}, "kafka-2.kafka." + ns.name},
-		{[]string{"inspect", "impact", ns.address(), "--rolling", "--config", ns.address()}, "the active controller"},
-		{[]string{"backup", ns.address(), "--out", archive}, "backup written and verified"},
-		{[]string{"doctor", ns.address()}, "controllers, partitions"},
+		{
+			args: []string{"ready", ns.address(), "--wait=1m"},
+			want: "broker ready: node 2",
+		},
+		{
+			args: []string{"ready", ns.address() + "-1", "--wait=1m"},
+			want: "controller ready: node 1",
+		},
+		{
+			args: []string{"quorum", "status", ns.address()},
+			want: "3 (fault tolerance: 1)",
+		},
+		{
+			args: []string{"inspect", "brokers", ns.address()},
+			want: "kafka-2.kafka." + ns.name,
+		},
+		{
+			args: []string{"inspect", "impact", ns.address(), "--rolling", "--config", ns.address()},
+			want: "the active controller",
+		},
+		{
+			args: []string{"backup", ns.address(), "--out", archive},
+			want: "backup written and verified",
+		},
+		{
+			args: []string{"doctor", ns.address()},
+			want: "controllers, partitions",
+		},
 	}
 	for _, test := range tests {
 		if got := kraftctl(test.args...); got.code != 0 || !strings.Contains(got.stdout, test.want) {
@@ -48,6 +69,8 @@ func testForwardedQueries(t *testing.T, ns *namespace) {
 	}
 }
 
+// testDeniedPortForward checks that the error names the missing permission if the user may
+// read objects but not open a port-forward.
 func testDeniedPortForward(t *testing.T, ns *namespace) {
 	ns.kubectl("create", "role", "reader", "--verb=get,list",
 		"--resource=statefulsets,pods,configmaps,persistentvolumeclaims").mustSucceed(t)
@@ -64,6 +87,8 @@ func testDeniedPortForward(t *testing.T, ns *namespace) {
 	}
 }
 
+// testLeaveAfterScaleDown leaves node 3 behind as a stopped voter. It checks that restart and
+// doctor both suggest "quorum leave", and that the suggested command works.
 func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
 	for _, replicas := range []int{4, 3} {
 		ns.kubectl("scale", "statefulset/kafka", fmt.Sprintf("--replicas=%d", replicas)).mustSucceed(t)
@@ -71,24 +96,28 @@ func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
 	}
 
 	leave := regexp.MustCompile(`kraftctl (quorum leave ` + ns.address() + ` --node 3)\n`)
-	var printed []string
-	for _, args := range [][]string{{"restart", "--next", ns.address()}, {"doctor", ns.address()}} {
+	awaitLeaveArgs := func(args ...string) []string {
+		var match []string
 		eventually(t, args[0]+" names 'quorum leave'", func() error {
 			got := kraftctl(args...)
-			printed = leave.FindStringSubmatch(got.stdout + got.stderr)
-			if printed == nil || got.code != 1 {
+			match = leave.FindStringSubmatch(got.stdout + got.stderr)
+			if match == nil || got.code != 1 {
 				return fmt.Errorf("%s", got)
 			}
 			return nil
 		})
+		return strings.Fields(match[1])
 	}
+	awaitLeaveArgs("restart", "--next", ns.address())
+	leaveArgs := awaitLeaveArgs("doctor", ns.address())
 
-	run(exec.Command(kraftctlBinary, strings.Fields(printed[1])...)).mustSucceed(t)
+	kraftctl(leaveArgs...).mustSucceed(t)
 	kraftctl("quorum", "status", ns.address()).mustSucceed(t)
 }
 
-// testForwardedRollingRestart does not wait for the replacement of a deleted pod, so each
-// "restart --next" has to cope with a pod that is absent, initializes, and does not listen yet.
+// testForwardedRollingRestart checks that "restart --next" names each node exactly once. It
+// does not wait for a deleted pod to be replaced, so the command must handle a pod that is
+// absent, is initializing, or is not listening yet.
 func testForwardedRollingRestart(t *testing.T, ns *namespace) {
 	started := time.Now().UTC().Format(time.RFC3339Nano)
 	var restarted []string

@@ -22,9 +22,9 @@ const (
 )
 
 var (
-	kraftctlImage  = os.Getenv("KRAFTCTL_KUBERNETES_IMAGE")
-	kraftctlBinary = os.Getenv("KRAFTCTL_KUBERNETES_BINARY")
-	clientBinary   string
+	kraftctlImage  = os.Getenv("KRAFTCTL_KUBERNETES_IMAGE")  // an image that the cluster can pull
+	kraftctlBinary = os.Getenv("KRAFTCTL_KUBERNETES_BINARY") // built by runTests if it is not set
+	clientBinary   string                                    // built by runTests from ./client
 )
 
 func TestMain(m *testing.M) {
@@ -56,6 +56,7 @@ func runTests(m *testing.M) error {
 		}
 	}
 
+	// The client runs in a pod, so it is built for the architecture of the cluster.
 	nodes := exec.Command("kubectl", "get", "nodes", "--output=jsonpath={.items[0].status.nodeInfo.architecture}")
 	nodes.Stderr = os.Stderr
 	architecture, err := nodes.Output()
@@ -76,7 +77,8 @@ func runTests(m *testing.M) error {
 func build(binary, pkg string, env ...string) error {
 	cmd := exec.Command(cmp.Or(os.Getenv("GO"), "go"),
 		"build", "-tags=kubernetes", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, pkg)
-	cmd.Env = append(append(os.Environ(), "CGO_ENABLED=0"), env...)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Env = append(cmd.Env, env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("cannot build %s: %w\n%s", pkg, err, out)
 	}
@@ -102,7 +104,7 @@ func (r result) String() string {
 	return fmt.Sprintf("%s\nexit code %d\n%s%s", r.command, r.code, r.stdout, r.stderr)
 }
 
-// err returns nil if the command succeeded.
+// err returns an error with the command and its output, or nil if the command succeeded.
 func (r result) err() error {
 	if r.code != 0 {
 		return fmt.Errorf("%s", r)

@@ -56,7 +56,7 @@ func builtInObjects(t *testing.T, manifest []byte) string {
 			APIVersion string `yaml:"apiVersion"`
 		}
 		if err := yaml.Unmarshal([]byte(document), &object); err != nil {
-			t.Fatalf("%v in:\n%s", err, document)
+			t.Fatalf("invalid YAML: %v\n%s", err, document)
 		}
 		if !strings.Contains(object.APIVersion, "strimzi.io/") {
 			kept = append(kept, document)
@@ -84,25 +84,29 @@ func TestRole(t *testing.T) {
 		kubectl --kubeconfig=kubeconfig config set-context --current --user=role-test
 	`).mustSucceed(t)
 
-	check := func(method string, args ...string) {
+	// checkUses runs a command as the service account. It must succeed, and its standard error
+	// must mention the access method.
+	checkUses := func(method string, args ...string) {
 		t.Helper()
 		got := kraftctl(append(args, ns.address(), "--kubeconfig", kubeconfig)...)
 		if got.code != 0 || !strings.Contains(got.stderr, method) {
 			t.Errorf("want a successful command that uses %q:\n%s", method, got)
 		}
 	}
-	check("port-forward", "quorum", "status", "--verbose")
-	check("exec", "inspect", "verify", "--verbose")
+	checkUses("port-forward", "quorum", "status", "--verbose")
+	checkUses("exec", "inspect", "verify", "--verbose")
 
-	// No container runs while ensure refuses to start the node.
+	// With the wrong cluster ID, ensure (the second init container) refuses to start the node
+	// and exits with code 3. No container is then running.
 	ns.apply(t, singleNode, edit{from: "--cluster-id=auto", to: "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
 	eventually(t, "ensure has failed", func() error {
 		return ns.kubectl("wait", "pod/kafka-0", "--timeout=10s",
 			"--for=jsonpath={.status.initContainerStatuses[1].lastState.terminated.exitCode}=3").err()
 	})
-	check("ephemeral container", "inspect", "verify", "--allow-helper-containers")
+	checkUses("ephemeral container", "inspect", "verify", allowHelpers)
 
+	// Without a pod, only the claim remains.
 	ns.kubectl("scale", "statefulset/kafka", "--replicas=0").mustSucceed(t)
 	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
-	check("temporary pod", "inspect", "verify", "--allow-helper-containers")
+	checkUses("temporary pod", "inspect", "verify", allowHelpers)
 }

@@ -24,6 +24,26 @@ type namespace struct {
 // edit replaces every occurrence of a text in deploy/kubernetes/kafka.yaml.
 type edit struct{ from, to string }
 
+// guideBlock identifies a block of shell commands in docs/guides/deploy.md.
+type guideBlock struct {
+	heading string
+	number  int // the position below the heading, starting at 1
+}
+
+// The blocks that the tests run.
+var (
+	setDeadlineBlock   = guideBlock{heading: "Deploy the cluster", number: 1}
+	applyManifestBlock = guideBlock{heading: "Deploy the cluster", number: 2}
+	awaitRolloutBlock  = guideBlock{heading: "Deploy the cluster", number: 3}
+	checkQuorumBlock   = guideBlock{heading: "Deploy the cluster", number: 4}
+	replaceVolumeBlock = guideBlock{heading: "Replace a volume", number: 1}
+	addNodeBlock       = guideBlock{heading: "Add or remove a node", number: 1}
+	removeNodeBlock    = guideBlock{heading: "Add or remove a node", number: 2}
+	describePodBlock   = guideBlock{heading: "Find out why a pod does not start", number: 1}
+	applyCronJobBlock  = guideBlock{heading: "With a Kubernetes CronJob", number: 1}
+	runBackupBlock     = guideBlock{heading: "With a Kubernetes CronJob", number: 2}
+)
+
 // newNamespace creates an empty namespace that enforces the "restricted" Pod Security Standard.
 func newNamespace(t *testing.T) *namespace {
 	t.Helper()
@@ -51,7 +71,7 @@ func newNamespace(t *testing.T) *namespace {
 func deployExample(t *testing.T, edits ...edit) *namespace {
 	t.Helper()
 	ns := newNamespace(t)
-	ns.runDocumented(t, "Deploy the cluster", 1)
+	ns.runDocumented(t, setDeadlineBlock)
 	ns.apply(t, edits...)
 	return ns
 }
@@ -60,7 +80,7 @@ func deployExample(t *testing.T, edits ...edit) *namespace {
 func startExample(t *testing.T, edits ...edit) *namespace {
 	t.Helper()
 	ns := deployExample(t, edits...)
-	ns.runDocumented(t, "Deploy the cluster", 3)
+	ns.runDocumented(t, awaitRolloutBlock)
 	ns.awaitReady(t, 3)
 	return ns
 }
@@ -70,17 +90,17 @@ func (ns *namespace) apply(t *testing.T, edits ...edit) {
 	t.Helper()
 	const path = "deploy/kubernetes/kafka.yaml"
 	manifest := readFile(t, filepath.Join(repositoryRoot, path))
-	for _, edit := range edits {
-		if !strings.Contains(manifest, edit.from) {
-			t.Fatalf("%s does not contain %q", path, edit.from)
+	for _, e := range edits {
+		if !strings.Contains(manifest, e.from) {
+			t.Fatalf("%s does not contain %q", path, e.from)
 		}
-		manifest = strings.ReplaceAll(manifest, edit.from, edit.to)
+		manifest = strings.ReplaceAll(manifest, e.from, e.to)
 	}
 
 	if err := os.WriteFile(filepath.Join(ns.dir, path), []byte(manifest), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ns.runDocumented(t, "Deploy the cluster", 2)
+	ns.runDocumented(t, applyManifestBlock)
 }
 
 // address returns the k8s:// address of the example's StatefulSet.
@@ -120,24 +140,24 @@ func (ns *namespace) shell(script string) result {
 }
 
 // runDocumented runs a block of commands from docs/guides/deploy.md, and returns its output.
-func (ns *namespace) runDocumented(t *testing.T, heading string, number int) string {
+func (ns *namespace) runDocumented(t *testing.T, block guideBlock) string {
 	t.Helper()
-	return ns.shell(documentedCommands(t, heading, number)).mustSucceed(t)
+	return ns.shell(documentedCommands(t, block)).mustSucceed(t)
 }
 
-// documentedCommands returns a block of shell commands below a heading of
-// docs/guides/deploy.md. The first block has the number 1.
-func documentedCommands(t *testing.T, heading string, number int) string {
+// documentedCommands returns the shell commands in a block of docs/guides/deploy.md.
+func documentedCommands(t *testing.T, block guideBlock) string {
 	t.Helper()
 	page := readFile(t, repositoryRoot+"/docs/guides/deploy.md")
-	_, section, _ := strings.Cut(page, "# "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n#")
+	_, afterHeading, _ := strings.Cut(page, "# "+block.heading+"\n")
+	section, _, _ := strings.Cut(afterHeading, "\n#")
 
-	blocks := strings.Split(section, "```sh\n")
-	if number >= len(blocks) {
-		t.Fatalf("docs/guides/deploy.md has no block %d below the heading %q", number, heading)
+	// The first part is the text before block 1.
+	parts := strings.Split(section, "```sh\n")
+	if block.number >= len(parts) {
+		t.Fatalf("docs/guides/deploy.md has no block %d below the heading %q", block.number, block.heading)
 	}
-	commands, _, _ := strings.Cut(blocks[number], "```")
+	commands, _, _ := strings.Cut(parts[block.number], "```")
 	return commands
 }
 
@@ -151,6 +171,7 @@ func (ns *namespace) awaitReady(t *testing.T, replicas int) {
 		}
 
 		// The status of the StatefulSet lags behind, and a pod stays ready while it terminates.
+		// So list the pods: only one that is ready and not terminating prints exactly "true ".
 		const states = `{range .items[*]}{.status.containerStatuses[0].ready}{.metadata.deletionTimestamp} {end}`
 		pods := ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath="+states)
 		if pods.stdout != strings.Repeat("true ", replicas) {

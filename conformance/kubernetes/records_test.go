@@ -28,7 +28,8 @@ spec:
       securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 `
 
-// clientCommand returns a command that runs the program in the client directory in a pod.
+// clientCommand returns a command that runs the program from ./client in a pod. The first call
+// creates the pod.
 func (ns *namespace) clientCommand(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	if !ns.hasClient {
@@ -38,6 +39,7 @@ func (ns *namespace) clientCommand(t *testing.T, args ...string) *exec.Cmd {
 	return ns.kubectlCommand(append([]string{"exec", "--stdin", "client", "--", "/tmp/client"}, args...)...)
 }
 
+// createClient starts the client pod, and copies the client binary into it.
 func (ns *namespace) createClient(t *testing.T) {
 	t.Helper()
 	ns.create(t, clientPod)
@@ -123,11 +125,12 @@ func (ns *namespace) whileProducing(t *testing.T, action func()) {
 	action()
 
 	// The producer stops when its standard input is closed.
+	// If either call fails, the check of the output below reports it.
 	_ = stdin.Close()
-	rest, _ := io.ReadAll(output)
-	written, err := strconv.Atoi(strings.TrimSpace(string(rest)))
+	lastLine, _ := io.ReadAll(output)
+	written, err := strconv.Atoi(strings.TrimSpace(string(lastLine)))
 	if err != nil {
-		t.Fatalf("the producer failed: it printed %q instead of a number of records", rest)
+		t.Fatalf("the producer failed: it printed %q instead of a number of records", lastLine)
 	}
 	ns.records += written
 }

@@ -9,13 +9,30 @@ import (
 	"testing"
 )
 
+// These patterns match the commands that "kraftctl recover" tells the user to run next.
+var (
+	applyCommand  = regexp.MustCompile(`kraftctl recover .* --apply \w+`)
+	expireCommand = regexp.MustCompile(`kubectl .* patch configmap .*`)
+	scaleCommand  = regexp.MustCompile(`kubectl .* scale .*`)
+)
+
+// runbook has the command lines for the steps of a recovery.
+type runbook struct {
+	stop    string // scales the StatefulSet to zero
+	plan    string // plans a recovery without nodes 1 and 2
+	start   string // scales the StatefulSet up again
+	cleanUp string // deletes the recovery files
+}
+
 // runbookCommands returns the commands in the section "Recover on Kubernetes" of the runbook,
 // for this namespace.
-func (ns *namespace) runbookCommands(t *testing.T) []string {
+func (ns *namespace) runbookCommands(t *testing.T) runbook {
 	t.Helper()
-	_, section, _ := strings.Cut(readFile(t, repositoryRoot+"/docs/runbooks/recovery.md"), "## Recover on Kubernetes\n")
-	section, _, _ = strings.Cut(section, "\n#")
+	page := readFile(t, repositoryRoot+"/docs/runbooks/recovery.md")
+	_, afterHeading, _ := strings.Cut(page, "## Recover on Kubernetes\n")
+	section, _, _ := strings.Cut(afterHeading, "\n#")
 
+	// Each block has one command, which uses the namespace "prod".
 	var commands []string
 	for _, match := range regexp.MustCompile("```sh\n *(.*)\n").FindAllStringSubmatch(section, -1) {
 		commands = append(commands, strings.ReplaceAll(match[1], "prod", ns.name))
@@ -23,7 +40,7 @@ func (ns *namespace) runbookCommands(t *testing.T) []string {
 	if len(commands) != 4 {
 		t.Fatalf("the runbook has the commands %q, want one each to stop, plan, start and clean up", commands)
 	}
-	return commands
+	return runbook{stop: commands[0], plan: commands[1], start: commands[2], cleanUp: commands[3]}
 }
 
 // paste runs a command line in which kraftctl is the binary under test.
@@ -53,20 +70,20 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	}
 
 	commands := ns.runbookCommands(t)
-	ns.paste(t, commands[0]).mustSucceed(t)
+	ns.paste(t, commands.stop).mustSucceed(t)
 	if testing.Short() {
 		ns.kubectl("delete", "pods", "--selector=app=kafka", "--now") // skips the grace period
 	}
 
 	// The plan's exit code is 1, because recent metadata changes may be lost.
-	plan := ns.paste(t, commands[1]+" "+allowHelpers)
+	plan := ns.paste(t, commands.plan+" "+allowHelpers)
 	t.Log(plan)
-	apply := regexp.MustCompile(`kraftctl recover .* --apply \w+`).FindString(plan.stdout)
+	apply := applyCommand.FindString(plan.stdout)
 	if apply == "" || strings.Contains(apply, "--accept-data-loss") {
 		t.Fatalf("the plan's --apply command is %q, want one without data loss", apply)
 	}
 	ns.paste(t, apply).mustSucceed(t)
-	ns.paste(t, commands[2]).mustSucceed(t)
+	ns.paste(t, commands.start).mustSucceed(t)
 
 	ns.awaitReady(t, 3)
 	ns.awaitReplicated(t)
@@ -74,24 +91,29 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	ns.writeRecords(t, 100)
 	ns.awaitNoTemporaryPods(t)
 	eventually(t, "doctor reports no problems", func() error { return kraftctl("doctor", ns.address()).err() })
-	if testing.Short() {
-		return
+	if !testing.Short() {
+		checkStartsAfterRecovery(t, ns, commands.cleanUp)
 	}
+}
 
+// checkStartsAfterRecovery checks that the files of a completed recovery do no harm, and that
+// the cleanUp command removes them.
+func checkStartsAfterRecovery(t *testing.T, ns *namespace, cleanUp string) {
 	// The plan stays on the volumes, and must not get in the way of later starts.
 	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
 	ns.awaitReady(t, 3)
 	ns.awaitReplicated(t)
 	ns.checkRecords(t)
 
-	// Nor may it block the former seed node after that node has lost its log directory.
+	// Node 0 supplied the recovered log. The plan must not block it after it has lost its
+	// log directory either.
 	ns.kubectl("exec", "kafka-0", "--container=kafka", "--",
 		"mv", "/var/lib/kafka/data/kafka-logs", "/var/lib/kafka/data/old").mustSucceed(t)
 	ns.kubectl("delete", "pod", "kafka-0", "--now").mustSucceed(t)
 	eventually(t, "Kafka starts in kafka-0", func() error { return ns.kraftctlIn("kafka-0", "version").err() })
 	ns.checkRecords(t)
 
-	ns.paste(t, commands[3]).mustSucceed(t)
+	ns.paste(t, cleanUp).mustSucceed(t)
 	left := ns.kubectl("exec", "kafka-0", "--container=kafka", "--", "ls", "/var/lib/kafka/data")
 	if left.code != 0 || strings.Contains(left.stdout, "recovery-") {
 		t.Errorf("after the cleanup:\n%s\nwant no recovery files", left)
@@ -107,7 +129,7 @@ func TestRecoverWithoutClaims(t *testing.T) {
 	ns.awaitReplicated(t)
 
 	commands := ns.runbookCommands(t)
-	ns.paste(t, commands[0]).mustSucceed(t)
+	ns.paste(t, commands.stop).mustSucceed(t)
 	ns.kubectl("wait", "pods", "--selector=app=kafka", "--for=delete", "--timeout="+waitTimeout.String())
 	ns.kubectl("delete", "pvc", "data-kafka-0", "data-kafka-1").mustSucceed(t)
 
@@ -117,15 +139,15 @@ func TestRecoverWithoutClaims(t *testing.T) {
 	}
 
 	plan := kraftctl("recover", ns.address(), "--dead=0,1", allowHelpers)
-	expire := regexp.MustCompile(`kubectl .* patch configmap .*`).FindString(plan.stdout)
+	expire := expireCommand.FindString(plan.stdout)
 	if expire == "" || strings.Contains(plan.stdout, "--apply") {
 		t.Fatalf("%s\nwant a command that expires the deadline, and no --apply command", plan)
 	}
 	ns.paste(t, expire).mustSucceed(t)
 
 	plan = kraftctl("recover", ns.address(), "--dead=0,1", allowHelpers)
-	applied := ns.paste(t, regexp.MustCompile(`kraftctl recover .* --apply \w+`).FindString(plan.stdout)).mustSucceed(t)
-	ns.paste(t, regexp.MustCompile(`kubectl .* scale .*`).FindString(applied)).mustSucceed(t)
+	applied := ns.paste(t, applyCommand.FindString(plan.stdout)).mustSucceed(t)
+	ns.paste(t, scaleCommand.FindString(applied)).mustSucceed(t)
 	ns.awaitReady(t, 3)
 	ns.awaitVoters(t, 0, 1, 2)
 	ns.checkRecords(t)

@@ -40,6 +40,7 @@ func main() {
 	}
 }
 
+// run runs one of the commands in the package comment.
 func run(command string, args []string) error {
 	var numbers []int
 	for _, arg := range args {
@@ -64,11 +65,14 @@ func run(command string, args []string) error {
 
 	switch command {
 	case "write":
-		return write(client, numbers[0], numbers[1])
+		first := numbers[0]
+		count := numbers[1]
+		return write(client, first, count)
 	case "stream":
-		return stream(client, numbers[0])
+		first := numbers[0]
+		return stream(client, first)
 	case "count":
-		return count(client)
+		return printCount(client)
 	case "replicated":
 		return checkReplicated(client)
 	default:
@@ -76,7 +80,8 @@ func run(command string, args []string) error {
 	}
 }
 
-// write creates the topic only for the first record, so that a lost topic is not replaced.
+// write writes count records whose keys are the numbers from first on. It creates the topic
+// only if first is 0, so that a lost topic is not silently replaced.
 func write(client *kgo.Client, first, count int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -95,17 +100,19 @@ func write(client *kgo.Client, first, count int) error {
 	return client.ProduceSync(ctx, records...).FirstErr()
 }
 
-// stream prints "started" after the first acknowledgement, and the number of records at the end.
+// stream writes records until standard input is closed. It prints "started" after the first
+// acknowledgement, and the number of records at the end.
 func stream(client *kgo.Client, first int) error {
 	const batch = 10
 
 	closed := make(chan struct{})
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
+		_, _ = io.Copy(io.Discard, os.Stdin) // an error also means that the input has ended
 		close(closed)
 	}()
 
-	for written := 0; ; {
+	written := 0
+	for {
 		if err := write(client, first+written, batch); err != nil {
 			return fmt.Errorf("after %d records: %w", written, err)
 		}
@@ -123,7 +130,8 @@ func stream(client *kgo.Client, first int) error {
 	}
 }
 
-func count(client *kgo.Client) error {
+// printCount reads the topic up to its current end, and prints the number of distinct keys.
+func printCount(client *kgo.Client) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 
@@ -156,6 +164,7 @@ func count(client *kgo.Client) error {
 	return nil
 }
 
+// checkReplicated returns an error unless all replicas of all partitions are in sync.
 func checkReplicated(client *kgo.Client) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
