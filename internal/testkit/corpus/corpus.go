@@ -26,26 +26,32 @@ const archiveSuffix = ".tar.gz"
 // "upgrade/stage1-3.3.2/node1/__cluster_metadata-0/00000000000000000000.log".
 func Load(tb testing.TB, dir string, scenarios ...string) fstest.MapFS {
 	tb.Helper()
-
-	var archives []string
-	for _, scenario := range scenarios {
-		archives = append(archives, filepath.Join(dir, scenario+archiveSuffix))
-	}
-	if len(scenarios) == 0 {
-		var err error
-		archives, err = filepath.Glob(filepath.Join(dir, "*"+archiveSuffix))
-		if err != nil || len(archives) == 0 {
-			tb.Fatalf("no archives in %s (%v)", dir, err)
-		}
-	}
-
 	files := fstest.MapFS{}
-	for _, archive := range archives {
+	for _, archive := range archivePaths(tb, dir, scenarios) {
 		if err := unpack(files, archive); err != nil {
 			tb.Fatal(err)
 		}
 	}
 	return files
+}
+
+// archivePaths returns the archive of each scenario, or all archives in dir if there are no
+// scenarios.
+func archivePaths(tb testing.TB, dir string, scenarios []string) []string {
+	tb.Helper()
+	if len(scenarios) > 0 {
+		var paths []string
+		for _, scenario := range scenarios {
+			paths = append(paths, filepath.Join(dir, scenario+archiveSuffix))
+		}
+		return paths
+	}
+
+	paths, err := filepath.Glob(filepath.Join(dir, "*"+archiveSuffix))
+	if err != nil || len(paths) == 0 {
+		tb.Fatalf("no archives in %s (%v)", dir, err)
+	}
+	return paths
 }
 
 // unpack adds the regular files in the archive at path to files.

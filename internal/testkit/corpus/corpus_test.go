@@ -16,7 +16,9 @@ func TestLoad(t *testing.T) {
 			recordFiles++
 		}
 	}
-	const stages = 5 // of the upgrade scenario
+
+	// Each stage of the upgrade scenario has at least one segment.
+	const stages = 5
 	if recordFiles < stages {
 		t.Errorf("Load(upgrade) returned %d segments and snapshots, want at least %d", recordFiles, stages)
 	}

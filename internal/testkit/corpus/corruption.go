@@ -27,13 +27,13 @@ type Corruption struct {
 	// Topics is the number of topics after startup, or 0 if the controller did not start.
 	Topics int
 
-	spoil func(logDir)
+	corrupt func(logDir)
 }
 
-// Apply returns a corrupted copy of the intact directory. It does not modify files.
-func (s Corruption) Apply(files fstest.MapFS) fstest.MapFS {
-	files = maps.Clone(files)
-	s.spoil(logDir{files: files})
+// Apply returns a corrupted copy of the intact directory, which it does not modify.
+func (c Corruption) Apply(intact fstest.MapFS) fstest.MapFS {
+	files := maps.Clone(intact)
+	c.corrupt(logDir{files: files})
 	return files
 }
 
@@ -45,7 +45,7 @@ const (
 	magicField       = 16
 	crcField         = 17
 	attributesField  = 21 // the first field that the CRC covers
-	firstRecord      = 61
+	firstRecord      = 61 // also the size of the batch header
 )
 
 // Positions of the fields in the value of a metadata record.
@@ -60,6 +60,7 @@ func segmentName(baseOffset int) string {
 	return fmt.Sprintf("%020d.log", baseOffset)
 }
 
+// snapshotName returns the name of a snapshot in epoch 1.
 func snapshotName(endOffset int) string {
 	return fmt.Sprintf("%020d-0000000001.checkpoint", endOffset)
 }
@@ -105,7 +106,8 @@ func (d logDir) removeSegment(baseOffset int) {
 	d.removeMatching(func(name string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// removeSegments removes every file that is named after a base offset.
+// removeSegments removes every file that is named after a base offset, such as
+// 00000000000000003757.index.
 func (d logDir) removeSegments() {
 	const offsetDigits = 20
 	d.removeMatching(func(name string) bool { return strings.IndexByte(name, '.') == offsetDigits })
@@ -115,8 +117,9 @@ func (d logDir) removeSnapshots() {
 	d.removeMatching(func(name string) bool { return strings.HasSuffix(name, ".checkpoint") })
 }
 
-// editBatchAt edits the batch that follows the given fraction of a file's batches. It
-// skips batches that are too small to hold a record other than a NoOpRecord.
+// editBatchAt edits a batch at a relative position in a file: fraction 0 selects the first
+// batch and 0.5 the middle one. If that batch is too small to hold a record other than a
+// NoOpRecord, it edits the next batch that is large enough.
 func (d logDir) editBatchAt(name string, fraction float64, edit batchEdit) {
 	const minBatchSize = 100
 
@@ -129,7 +132,7 @@ func (d logDir) editBatchAt(name string, fraction float64, edit batchEdit) {
 	d.write(name, edit(data, batches[i]))
 }
 
-// editBatchFromEnd edits the batch that has n batches after it.
+// editBatchFromEnd edits the batch that has n batches after it, so 0 selects the last.
 func (d logDir) editBatchFromEnd(name string, n int, edit batchEdit) {
 	data := d.read(name)
 	batches := findBatches(data)
@@ -182,8 +185,10 @@ func duplicateBatch(data []byte, batch span) []byte {
 
 // coverNextTwoBatches increases the batch's length so that it includes the next two batches.
 func coverNextTwoBatches(data []byte, batch span) []byte {
-	size := findBatches(data[batch.start:])[2].end
-	binary.BigEndian.PutUint32(data[batch.start+lengthField:], uint32(size-leaderEpochField))
+	const batchCount = 3 // this batch and the next two
+	batches := findBatches(data[batch.start:])
+	length := batches[batchCount-1].end - leaderEpochField
+	binary.BigEndian.PutUint32(data[batch.start+lengthField:], uint32(length))
 	return data
 }
 
@@ -191,18 +196,24 @@ func coverNextTwoBatches(data []byte, batch span) []byte {
 // CRC so that only decoding the record reveals the change.
 func setValueByte(position int, value byte) batchEdit {
 	return func(data []byte, batch span) []byte {
-		rest := skipVarint(data[batch.start+firstRecord:]) // record length
-		rest = rest[1:]                                    // attributes
-		rest = skipVarint(rest)                            // timestamp delta
-		rest = skipVarint(rest)                            // offset delta
-		rest = skipVarint(rest)                            // key length; there is no key
-		rest = skipVarint(rest)                            // value length
-		rest[position] = value
+		recordValue := skipToValue(data[batch.start+firstRecord:])
+		recordValue[position] = value
 
 		crc := crc32.Checksum(data[batch.start+attributesField:batch.end], crc32.MakeTable(crc32.Castagnoli))
 		binary.BigEndian.PutUint32(data[batch.start+crcField:], crc)
 		return data
 	}
+}
+
+// skipToValue returns the part of an encoded record that starts at its value. The record
+// must not have a key.
+func skipToValue(record []byte) []byte {
+	record = skipVarint(record) // record length
+	record = record[1:]         // attributes
+	record = skipVarint(record) // timestamp delta
+	record = skipVarint(record) // offset delta
+	record = skipVarint(record) // key length
+	return skipVarint(record)   // value length
 }
 
 func skipVarint(data []byte) []byte {
