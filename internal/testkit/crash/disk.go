@@ -7,7 +7,6 @@ package crash
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"io/fs"
 	"maps"
@@ -67,6 +66,7 @@ func (d *Disk) find(name string) (*node, error) {
 }
 
 // findParent returns the directory that contains name, and the last element of name.
+// That element is empty if name is the root.
 func (d *Disk) findParent(name string) (parent *node, base string, err error) {
 	dir, base := path.Split(cleanPath(name))
 	parent, err = d.find(dir)
@@ -88,7 +88,8 @@ func cleanPath(name string) string {
 	return path.Join("/", name)
 }
 
-// lookup starts the operation op on an existing file or directory, and returns its node.
+// lookup returns the node of an existing file or directory for the operation op, unless
+// d.Fault makes the operation fail.
 func (d *Disk) lookup(op, name string) (*node, error) {
 	if err := d.Fault.inject(op, name); err != nil {
 		return nil, err
@@ -100,13 +101,17 @@ func (d *Disk) lookup(op, name string) (*node, error) {
 // lookupDir is like lookup, but fails unless name is a directory.
 func (d *Disk) lookupDir(op, name string) (*node, error) {
 	found, err := d.lookup(op, name)
-	if err == nil && !found.isDir {
+	if err != nil {
+		return nil, err
+	}
+	if !found.isDir {
 		return nil, wrapErrno(op, name, syscall.ENOTDIR)
 	}
-	return found, err
+	return found, nil
 }
 
-// modify performs the operation op on the directory entry for name by calling apply.
+// modify performs the operation op on the directory entry for name, unless d.Fault makes it
+// fail. It calls apply with the results of findParent, and then the After hook.
 func (d *Disk) modify(op, name string, apply func(parent *node, base string) error) error {
 	if err := d.Fault.inject(op, name); err != nil {
 		return err
@@ -195,7 +200,8 @@ func (d *Disk) Writable(name string) error {
 // Mkdir implements [fsx.FS].
 func (d *Disk) Mkdir(name string, perm fs.FileMode) error {
 	return d.modify("mkdir", name, func(parent *node, base string) error {
-		if base == "" || parent.entries[base] != nil {
+		isRoot := base == ""
+		if isRoot || parent.entries[base] != nil {
 			return syscall.EEXIST
 		}
 		parent.update(entryUpdate{base: newDir(perm)})
@@ -203,35 +209,46 @@ func (d *Disk) Mkdir(name string, perm fs.FileMode) error {
 	})
 }
 
-// OpenFile implements [fsx.FS].
+// OpenFile implements [fsx.FS]. Writes always append to the file.
 func (d *Disk) OpenFile(name string, flag int, perm fs.FileMode) (fsx.File, error) {
-	opened := &file{disk: d, name: name}
-	err := d.modify("open", name, func(parent *node, base string) error {
-		target := parent.entries[base]
-		exists := target != nil
-		switch {
-		case base == "", exists && target.isDir:
-			return syscall.EISDIR
-		case !exists && flag&os.O_CREATE == 0:
-			return syscall.ENOENT
-		case exists && flag&os.O_EXCL != 0:
-			return syscall.EEXIST
-		}
-
-		if !exists {
-			target = &node{perm: perm}
-			parent.update(entryUpdate{base: target})
-		}
-		if flag&os.O_TRUNC != 0 {
-			target.data = nil
-		}
-		opened.node = target
-		return nil
+	var target *node
+	err := d.modify("open", name, func(parent *node, base string) (err error) {
+		target, err = openEntry(parent, base, flag, perm)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return opened, nil
+	return &file{disk: d, node: target, name: name}, nil
+}
+
+// openEntry returns the file base in parent, after creating or truncating it as flag
+// requires. Any error is a bare errno.
+func openEntry(parent *node, base string, flag int, perm fs.FileMode) (*node, error) {
+	if base == "" {
+		return nil, syscall.EISDIR // the root
+	}
+
+	target := parent.entries[base]
+	if target == nil {
+		if flag&os.O_CREATE == 0 {
+			return nil, syscall.ENOENT
+		}
+		target = &node{perm: perm}
+		parent.update(entryUpdate{base: target})
+		return target, nil
+	}
+
+	if target.isDir {
+		return nil, syscall.EISDIR
+	}
+	if flag&os.O_EXCL != 0 {
+		return nil, syscall.EEXIST
+	}
+	if flag&os.O_TRUNC != 0 {
+		target.data = nil
+	}
+	return target, nil
 }
 
 // Rename implements [fsx.FS]. Both names must be in the same directory.
@@ -308,72 +325,5 @@ func (d *Disk) SyncDir(name string) error {
 	}
 	found.syncEntries()
 	d.notify("sync", name)
-	return nil
-}
-
-// LockDir implements [fsx.FS].
-func (d *Disk) LockDir(name string) (io.Closer, error) {
-	if _, err := d.lookupDir("lock", name); err != nil {
-		return nil, err
-	}
-	return d.lock(name)
-}
-
-// LockFile implements [fsx.FS]. It replaces any unlocked file at name with an empty one.
-func (d *Disk) LockFile(name string, perm fs.FileMode) (fsx.Draft, error) {
-	created := &draft{file: file{disk: d, name: name, node: &node{perm: perm}}}
-	err := d.modify("lock", name, func(parent *node, base string) error {
-		lock, err := d.lock(name)
-		if err != nil {
-			return err
-		}
-		created.lock = lock
-
-		// Removal and creation are separate updates, so a crash can keep only one of them.
-		if parent.entries[base] != nil {
-			parent.update(entryUpdate{base: nil})
-		}
-		parent.update(entryUpdate{base: created.node})
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return created, nil
-}
-
-// LockNode implements [fsx.FS]. To other callers, the holder of the lock looks like a running node.
-func (d *Disk) LockNode(name string) (io.Closer, error) {
-	lockPath := fsx.Join(name, fsx.NodeLockName)
-	if err := d.Fault.inject("lock", lockPath); err != nil {
-		return nil, err
-	}
-
-	lock, err := d.lock(lockPath)
-	if _, held := errors.AsType[*fsx.LockedError](err); held {
-		return nil, &fsx.HeldError{Path: name}
-	}
-	return lock, err
-}
-
-// lock acquires the lock on a path, or returns an [fsx.LockedError] if it is held.
-func (d *Disk) lock(name string) (io.Closer, error) {
-	key := cleanPath(name)
-	if d.locked[key] {
-		return nil, &fsx.LockedError{Path: name}
-	}
-	d.locked[key] = true
-	return pathLock{disk: d, key: key}, nil
-}
-
-// pathLock is a lock that has been acquired.
-type pathLock struct {
-	disk *Disk
-	key  string // in disk.locked
-}
-
-// Close releases the lock.
-func (l pathLock) Close() error {
-	delete(l.disk.locked, l.key)
 	return nil
 }

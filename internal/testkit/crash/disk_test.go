@@ -15,6 +15,9 @@ import (
 // stateLimit is high enough that the tests see every state instead of a sample.
 const stateLimit = 10_000
 
+// seed selects a sample of states. Its value is arbitrary.
+const seed = 7
+
 // Values for the syncFile parameter of writeFile.
 const (
 	synced   = true
@@ -42,19 +45,34 @@ func writeFile(t *testing.T, fsys fsx.FS, name, text string, syncFile bool) {
 	}
 }
 
-// possibleContents returns the distinct contents that a file can have after a power
-// failure, sorted. "-" stands for a missing file.
-func possibleContents(disk *crash.Disk, name string) []string {
-	var found []string
-	for state := range disk.States(stateLimit, 1) {
-		text := "-"
+// missing stands for a file that does not exist in the arguments of checkStates.
+const missing = "-"
+
+// checkStates checks the distinct contents that a file can have after a power failure.
+// want must be sorted.
+func checkStates(t *testing.T, disk *crash.Disk, name string, want ...string) {
+	t.Helper()
+	var got []string
+	for state := range disk.States(stateLimit, seed) {
+		text := missing
 		if data, err := state.ReadFile(name); err == nil {
 			text = string(data)
 		}
-		found = append(found, text)
+		got = append(got, text)
 	}
-	slices.Sort(found)
-	return slices.Compact(found)
+	slices.Sort(got)
+	got = slices.Compact(got)
+
+	if !slices.Equal(got, want) {
+		t.Errorf("possible contents of %s = %q; want %q", name, got, want)
+	}
+}
+
+func syncDir(t *testing.T, disk *crash.Disk, name string) {
+	t.Helper()
+	if err := disk.SyncDir(name); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestStatesOfAFile(t *testing.T) {
@@ -63,8 +81,8 @@ func TestStatesOfAFile(t *testing.T) {
 		syncFile, syncDir bool
 		want              []string
 	}{
-		{name: "nothing synced", syncFile: false, syncDir: false, want: []string{"", "-", "ab", "abcd"}},
-		{name: "file synced", syncFile: true, syncDir: false, want: []string{"-", "abcd"}},
+		{name: "nothing synced", syncFile: false, syncDir: false, want: []string{"", missing, "ab", "abcd"}},
+		{name: "file synced", syncFile: true, syncDir: false, want: []string{missing, "abcd"}},
 		{name: "directory synced", syncFile: false, syncDir: true, want: []string{"", "ab", "abcd"}},
 		{name: "both synced", syncFile: true, syncDir: true, want: []string{"abcd"}},
 	}
@@ -73,13 +91,9 @@ func TestStatesOfAFile(t *testing.T) {
 			disk := crash.New()
 			writeFile(t, disk, "/f", "abcd", test.syncFile)
 			if test.syncDir {
-				if err := disk.SyncDir("/"); err != nil {
-					t.Fatal(err)
-				}
+				syncDir(t, disk, "/")
 			}
-			if got := possibleContents(disk, "/f"); !slices.Equal(got, test.want) {
-				t.Errorf("states hold %q; want %q", got, test.want)
-			}
+			checkStates(t, disk, "/f", test.want...)
 		})
 	}
 }
@@ -93,16 +107,10 @@ func TestStatesOfARename(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got := possibleContents(disk, "/f"); !slices.Equal(got, []string{"new", "old"}) {
-		t.Errorf("an unsynced rename leaves %q; want old or new", got)
-	}
-	if err := disk.SyncDir("/"); err != nil {
-		t.Fatal(err)
-	}
-
-	if got := possibleContents(disk, "/f"); !slices.Equal(got, []string{"new"}) {
-		t.Errorf("a synced rename leaves %q; want new", got)
-	}
+	// The rename can be lost until the directory is synced.
+	checkStates(t, disk, "/f", "new", "old")
+	syncDir(t, disk, "/")
+	checkStates(t, disk, "/f", "new")
 }
 
 func TestStatesOfARenameWithoutFsync(t *testing.T) {
@@ -114,10 +122,8 @@ func TestStatesOfARenameWithoutFsync(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	want := []string{"", "old", "te", "text"}
-	if got := possibleContents(disk, "/f"); !slices.Equal(got, want) {
-		t.Errorf("states hold %q; want %q", got, want)
-	}
+	// The rename can survive although none or only half of the new contents do.
+	checkStates(t, disk, "/f", "", "old", "te", "text")
 }
 
 func TestStatesOfADirectory(t *testing.T) {
@@ -126,34 +132,27 @@ func TestStatesOfADirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, disk, "/a/b/f", "text", synced)
-	if err := disk.SyncDir("/a/b"); err != nil {
-		t.Fatal(err)
-	}
+	syncDir(t, disk, "/a/b")
 
-	if got := possibleContents(disk, "/a/b/f"); !slices.Equal(got, []string{"-", "text"}) {
-		t.Errorf("states hold %q; want - and text, because the parent directories were not synced", got)
-	}
-	for _, dir := range []string{"/a", "/"} {
-		if err := disk.SyncDir(dir); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got := possibleContents(disk, "/a/b/f"); !slices.Equal(got, []string{"text"}) {
-		t.Errorf("states hold %q; want text alone", got)
-	}
+	// The file can be lost until all directories above it are synced.
+	checkStates(t, disk, "/a/b/f", missing, "text")
+	syncDir(t, disk, "/a")
+	syncDir(t, disk, "/")
+	checkStates(t, disk, "/a/b/f", "text")
 }
 
 func TestStatesAreSampledAboveTheLimit(t *testing.T) {
+	const limit = 100
+
+	// Each unsynced file multiplies the number of states, so ten files far exceed the limit.
 	disk := crash.New()
 	for _, name := range strings.Split("abcdefghij", "") {
 		writeFile(t, disk, "/"+name, "text", unsynced)
 	}
-	count := 0
-	for range disk.States(100, 7) {
-		count++
-	}
-	if count != 100 {
-		t.Errorf("%d states; want the limit of 100", count)
+
+	states := slices.Collect(disk.States(limit, seed))
+	if len(states) != limit {
+		t.Errorf("States returned %d states; want the limit of %d", len(states), limit)
 	}
 }
 
@@ -164,48 +163,35 @@ func TestInvalidOperationsReturnErrno(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, disk, "/d/g", "text", synced)
-	open := func(name string, flag int) error {
-		_, err := disk.OpenFile(name, flag, 0o666)
-		return err
-	}
-	stat := func(name string) error {
-		_, err := disk.Stat(name)
-		return err
-	}
-	list := func(name string) error {
-		_, err := disk.ReadDir(name)
-		return err
-	}
-	read := func(name string) error {
-		_, err := disk.ReadFile(name)
-		return err
-	}
 
+	open := func(name string, flag int) error { return errorOf(disk.OpenFile(name, flag, 0o666)) }
+
+	// Every operation fails without changing the disk, so the cases are independent.
 	tests := []struct {
-		name  string
-		err   error
-		errno syscall.Errno
+		name string
+		err  error
+		want syscall.Errno
 	}{
-		{name: "mkdir of an existing path", err: disk.Mkdir("/d", 0o777), errno: syscall.EEXIST},
-		{name: "mkdir below a file", err: disk.Mkdir("/f/d", 0o777), errno: syscall.ENOTDIR},
-		{name: "mkdir below a missing path", err: disk.Mkdir("/x/d", 0o777), errno: syscall.ENOENT},
-		{name: "open a directory", err: open("/d", os.O_WRONLY), errno: syscall.EISDIR},
-		{name: "open a missing path", err: open("/x", os.O_WRONLY), errno: syscall.ENOENT},
-		{name: "create an existing file", err: open("/f", os.O_CREATE|os.O_EXCL), errno: syscall.EEXIST},
-		{name: "remove a full directory", err: disk.Remove("/d"), errno: syscall.ENOTEMPTY},
-		{name: "remove a missing path", err: disk.Remove("/x"), errno: syscall.ENOENT},
-		{name: "rename onto a directory", err: disk.Rename("/f", "/d"), errno: syscall.EISDIR},
-		{name: "rename a missing path", err: disk.Rename("/x", "/y"), errno: syscall.ENOENT},
-		{name: "rename into a missing path", err: disk.Rename("/f", "/x/y"), errno: syscall.ENOENT},
-		{name: "rename across directories", err: disk.Rename("/f", "/d/f"), errno: syscall.EXDEV},
-		{name: "sync a file as directory", err: disk.SyncDir("/f"), errno: syscall.ENOTDIR},
-		{name: "stat a missing path", err: stat("/x"), errno: syscall.ENOENT},
-		{name: "list a file", err: list("/f"), errno: syscall.ENOTDIR},
-		{name: "read a directory", err: read("/d"), errno: syscall.EISDIR},
+		{name: "mkdir of an existing path", err: disk.Mkdir("/d", 0o777), want: syscall.EEXIST},
+		{name: "mkdir below a file", err: disk.Mkdir("/f/d", 0o777), want: syscall.ENOTDIR},
+		{name: "mkdir below a missing path", err: disk.Mkdir("/x/d", 0o777), want: syscall.ENOENT},
+		{name: "open a directory", err: open("/d", os.O_WRONLY), want: syscall.EISDIR},
+		{name: "open a missing path", err: open("/x", os.O_WRONLY), want: syscall.ENOENT},
+		{name: "create an existing file", err: open("/f", os.O_CREATE|os.O_EXCL), want: syscall.EEXIST},
+		{name: "remove a full directory", err: disk.Remove("/d"), want: syscall.ENOTEMPTY},
+		{name: "remove a missing path", err: disk.Remove("/x"), want: syscall.ENOENT},
+		{name: "rename onto a directory", err: disk.Rename("/f", "/d"), want: syscall.EISDIR},
+		{name: "rename a missing path", err: disk.Rename("/x", "/y"), want: syscall.ENOENT},
+		{name: "rename into a missing path", err: disk.Rename("/f", "/x/y"), want: syscall.ENOENT},
+		{name: "rename across directories", err: disk.Rename("/f", "/d/f"), want: syscall.EXDEV},
+		{name: "sync a file as directory", err: disk.SyncDir("/f"), want: syscall.ENOTDIR},
+		{name: "stat a missing path", err: errorOf(disk.Stat("/x")), want: syscall.ENOENT},
+		{name: "list a file", err: errorOf(disk.ReadDir("/f")), want: syscall.ENOTDIR},
+		{name: "read a directory", err: errorOf(disk.ReadFile("/d")), want: syscall.EISDIR},
 	}
 	for _, test := range tests {
-		if !errors.Is(test.err, test.errno) {
-			t.Errorf("%s: error = %v; want %v", test.name, test.err, test.errno)
+		if !errors.Is(test.err, test.want) {
+			t.Errorf("%s: error = %v; want %v", test.name, test.err, test.want)
 		}
 	}
 }
@@ -219,7 +205,7 @@ func TestLockIsExclusive(t *testing.T) {
 
 	var locked *fsx.LockedError
 	if _, err := disk.LockDir("/"); !errors.As(err, &locked) {
-		t.Errorf("a second lock: %v; want a LockedError", err)
+		t.Errorf("LockDir while the lock is held: %v; want a LockedError", err)
 	}
 	if err := lock.Close(); err != nil {
 		t.Fatal(err)

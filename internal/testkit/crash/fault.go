@@ -20,7 +20,8 @@ type Fault struct {
 	At int
 	// Persistent makes all later operations fail too, as on a disk that has gone offline.
 	Persistent bool
-	// SameOperationOnly limits Stuck to operations that have the same name as the first failed one.
+	// SameOperationOnly limits Persistent to operations that have the same name as the
+	// first failed one.
 	SameOperationOnly bool
 
 	// Trace records every operation so far, including those that failed.
@@ -42,15 +43,25 @@ func (f *Fault) inject(name, path string) error {
 		return nil
 	}
 	f.Trace = append(f.Trace, Operation{Name: name, Path: path})
-
-	first, reached := f.Failed()
-	if !reached {
-		return nil
-	}
-	isFirst := len(f.Trace) == f.At
-	persists := f.Persistent && (!f.SameOperationOnly || name == first.Name)
-	if !isFirst && !persists {
+	if !f.failsLatest() {
 		return nil
 	}
 	return &fs.PathError{Op: name, Path: path, Err: f.Errno}
+}
+
+// failsLatest reports whether the last operation in Trace must fail.
+func (f *Fault) failsLatest() bool {
+	firstFailure, ok := f.Failed()
+	switch {
+	case !ok:
+		return false
+	case len(f.Trace) == f.At:
+		return true
+	case !f.Persistent:
+		return false
+	case f.SameOperationOnly:
+		return f.Trace[len(f.Trace)-1].Name == firstFailure.Name
+	default:
+		return true
+	}
 }

@@ -16,15 +16,16 @@ type file struct {
 
 // Write appends data to the file. A failing write stores half of data, as on a full disk.
 func (f *file) Write(data []byte) (int, error) {
-	fault := f.disk.Fault.inject("write", f.name)
-	if fault != nil {
+	err := f.disk.Fault.inject("write", f.name)
+	if err != nil {
 		data = data[:len(data)/2]
 	}
 
-	// Crash states share memory with the file, so its contents are never changed in place.
+	// The disks that [Disk.States] returns share memory with this file. Clip forces append
+	// to copy the contents, so that those disks are not affected.
 	f.node.data = append(slices.Clip(f.node.data), data...)
 	f.disk.notify("write", f.name)
-	return len(data), fault
+	return len(data), err
 }
 
 // Sync implements [fsx.File].
@@ -40,7 +41,7 @@ func (f *file) Sync() error {
 // Close implements [fsx.File].
 func (f *file) Close() error { return f.disk.Fault.inject("close", f.name) }
 
-// draft is the locked file that [Disk.LockFile] returns.
+// draft implements [fsx.Draft]. It is the new, locked file that [Disk.LockFile] returns.
 type draft struct {
 	file
 	lock io.Closer
@@ -54,17 +55,18 @@ func (d *draft) ReadAt(p []byte, offset int64) (int, error) {
 	return bytes.NewReader(d.node.data).ReadAt(p, offset)
 }
 
-// Own copies the permissions of like. A Disk does not model owners.
-func (d *draft) Own(like fs.FileInfo) error {
+// Own implements [fsx.Draft]. It copies only the permissions of original, because a Disk
+// does not model owners.
+func (d *draft) Own(original fs.FileInfo) error {
 	if err := d.disk.Fault.inject("chmod", d.name); err != nil {
 		return err
 	}
-	d.node.perm = like.Mode().Perm()
+	d.node.perm = original.Mode().Perm()
 	d.disk.notify("chmod", d.name)
 	return nil
 }
 
-// Has reports whether name currently refers to this file.
+// Has implements [fsx.Draft]. It reports whether name currently refers to this file.
 func (d *draft) Has(name string) (bool, error) {
 	found, err := d.disk.find(name)
 	return found == d.node, err

@@ -15,19 +15,11 @@ import (
 // state that loses all unsynced changes, the state that keeps them all, and random states
 // that depend on seed.
 func (d *Disk) States(limit int, seed uint64) iter.Seq[*Disk] {
-	// Keeping everything visits the most nodes, so this pass also estimates the number of
-	// states. The count is capped to prevent overflow.
-	count := 1
-	keepsAll := d.crash(func(options int) int {
-		count = min(count*options, limit+1)
-		return options - 1
-	})
-	if count <= limit {
+	if d.estimateStates(limit+1) <= limit {
 		return slices.Values(d.allStates())
 	}
 
-	losesAll := d.crash(func(int) int { return 0 })
-	states := []*Disk{losesAll, keepsAll}
+	states := []*Disk{d.crash(loseChange), d.crash(keepChange)}
 	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the sample must be reproducible
 	for len(states) < limit {
 		states = append(states, d.crash(random.IntN))
@@ -35,6 +27,19 @@ func (d *Disk) States(limit int, seed uint64) iter.Seq[*Disk] {
 	return slices.Values(states)
 }
 
+// estimateStates returns an estimate of the number of states, but at most ceiling, which
+// prevents overflow. It multiplies the options of all choices that arise when every change
+// is kept.
+func (d *Disk) estimateStates(ceiling int) int {
+	count := 1
+	d.crash(func(options int) int {
+		count = min(count*options, ceiling)
+		return keepChange(options)
+	})
+	return count
+}
+
+// allStates returns the state for every sequence of choices.
 func (d *Disk) allStates() []*Disk {
 	var choices odometer
 	states := []*Disk{d.crash(choices.choose)}
@@ -44,9 +49,13 @@ func (d *Disk) allStates() []*Disk {
 	return states
 }
 
-// A chooser decides the fate of one unsynced change. It returns a number below options,
-// where 0 loses the whole change and the highest number keeps it.
+// A chooser decides how much of one unsynced change survives. It returns a number below
+// options, where 0 loses the whole change and the highest number keeps it.
 type chooser func(options int) int
+
+// loseChange and keepChange are the choosers that always pick one of the extremes.
+func loseChange(int) int         { return 0 }
+func keepChange(options int) int { return options - 1 }
 
 // crash returns the state after a power failure in which choose decides what survives.
 func (d *Disk) crash(choose chooser) *Disk {
@@ -71,13 +80,16 @@ func (n *node) crash(choose chooser, survivors map[*node]*node) *node {
 	survivor := newDir(n.perm)
 	survivors[n] = survivor
 
+	// An update is atomic, so it is either lost or kept.
+	const updateOptions = 2
 	entries := maps.Clone(n.syncedEntries)
 	for _, update := range n.pending {
-		if choose(2) == 1 {
+		if choose(updateOptions) == keepChange(updateOptions) {
 			update.applyTo(entries)
 		}
 	}
-	// The choices must be made in the same order in every pass.
+
+	// The names are sorted because the odometer needs the choices in a fixed order.
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		survivor.entries[name] = entries[name].crash(choose, survivors)
 	}
@@ -104,7 +116,8 @@ type odometer struct {
 
 // digit is one choice in a sequence.
 type digit struct {
-	value, options int
+	value   int // the current choice
+	options int // the number of possible values
 }
 
 // choose is a [chooser] that returns the next choice of the current sequence.
@@ -120,6 +133,9 @@ func (o *odometer) choose(options int) int {
 // advance moves to the next sequence, and reports whether there is one.
 func (o *odometer) advance() bool {
 	o.next = 0
+
+	// Increment the last digit that has options left. The digits after it are dropped,
+	// because the new value may lead to different choices.
 	for i := len(o.digits) - 1; i >= 0; i-- {
 		o.digits[i].value++
 		if o.digits[i].value < o.digits[i].options {
