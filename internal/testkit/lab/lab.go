@@ -22,11 +22,15 @@ import (
 // ClusterID is the cluster ID of every [Node].
 const ClusterID = "AAAAAAAAQACAAAAAAAAAAg"
 
-// BaseTimestamp is the timestamp of offset 0, in milliseconds since the Unix epoch. Each further
-// offset is one second later.
+// BaseTimestamp is the timestamp of offset 0, in milliseconds since the Unix epoch. Each
+// further offset is one second later.
 const BaseTimestamp = 1795000000000
 
-const millisPerOffset = 1000
+// timestampAt returns the timestamp of an offset, in milliseconds since the Unix epoch.
+func timestampAt(offset int64) int64 {
+	const millisPerOffset = 1000
+	return BaseTimestamp + offset*millisPerOffset
+}
 
 // Node builds the log directory of one node. Its metadata log has a single segment.
 type Node struct {
@@ -40,7 +44,7 @@ type Node struct {
 	// Extra holds additional files by their paths relative to the log directory.
 	Extra map[string][]byte
 
-	segment     []byte
+	segment     []byte // nil if there is no segment file
 	startOffset int64
 	endOffset   int64 // exclusive
 }
@@ -78,7 +82,7 @@ func (n *Node) Control(epoch int32, body metadata.Control) *Node {
 
 // nextBatch returns the header of a batch at the end of the log.
 func (n *Node) nextBatch(epoch int32) record.Batch {
-	return record.NewBatch(n.endOffset, epoch, BaseTimestamp+n.endOffset*millisPerOffset+n.DelayMillis)
+	return record.NewBatch(n.endOffset, epoch, timestampAt(n.endOffset)+n.DelayMillis)
 }
 
 func (n *Node) appendBatch(batch record.Batch, records ...record.Record) *Node {
@@ -113,19 +117,18 @@ func (n *Node) Snapshot(endOffset int64, epoch int32, controls ...metadata.Contr
 // SnapshotOf adds a complete snapshot that has the control records and then the metadata
 // records between its header and footer.
 func (n *Node) SnapshotOf(records []metadata.Record, endOffset int64, epoch int32, controls ...metadata.Control) *Node {
-	// A snapshot has the format of a segment that starts at offset 0.
+	// A snapshot has the format of a segment that starts at offset 0. Its epoch is recorded
+	// only in its name.
+	const batchEpoch = 0
 	snapshot := &Node{}
-	snapshot.Control(
-		0,
-		&metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: BaseTimestamp + endOffset*millisPerOffset},
-	)
+	snapshot.Control(batchEpoch, &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: timestampAt(endOffset)})
 	for _, control := range controls {
-		snapshot.Control(0, control)
+		snapshot.Control(batchEpoch, control)
 	}
 	if len(records) > 0 {
-		snapshot.Append(0, records...)
+		snapshot.Append(batchEpoch, records...)
 	}
-	snapshot.Control(0, &metadata.SnapshotFooterRecord{})
+	snapshot.Control(batchEpoch, &metadata.SnapshotFooterRecord{})
 
 	n.Extra[path.Join(metalog.PartitionDir, metalog.SnapshotName(endOffset, epoch))] = snapshot.segment
 	return n
@@ -193,7 +196,8 @@ func (n *Node) Log(tb testing.TB) *metalog.Log {
 	tb.Helper()
 	files := n.Files()
 	dir := path.Join(n.Dir(), metalog.PartitionDir)
-	if len(files) == 1 {
+	hasOnlyMetaProperties := len(files) == 1
+	if hasOnlyMetaProperties {
 		dir = n.Dir()
 		files[path.Join(dir, "bootstrap.checkpoint")] = &fstest.MapFile{}
 	}
