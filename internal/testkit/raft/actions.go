@@ -2,7 +2,11 @@ package raft
 
 // This file drives the model with random protocol steps and disk faults.
 
-import "pgregory.net/rapid"
+import (
+	"slices"
+
+	"pgregory.net/rapid"
+)
 
 // Run performs between 1 and maxSteps random protocol steps. No node loses data.
 func (q *Quorum) Run(t *rapid.T, maxSteps int) {
@@ -12,31 +16,57 @@ func (q *Quorum) Run(t *rapid.T, maxSteps int) {
 	}
 }
 
-// runStep performs one random step. The number of cases of a step is its weight.
+// weightedSteps lists the steps from which runStep draws. A step that is listed several
+// times is that much more likely.
+var weightedSteps = slices.Concat(
+	slices.Repeat([]step{(*Quorum).runElection}, 2),
+	slices.Repeat([]step{(*Quorum).runAppend}, 2),
+	[]step{(*Quorum).runVoterChange},
+	[]step{(*Quorum).runRestart},
+	slices.Repeat([]step{(*Quorum).runFetch}, 6),
+	slices.Repeat([]step{(*Quorum).runTerm}, 2),
+)
+
+// A step draws some nodes and makes them act. It does nothing if the protocol does not
+// allow those nodes to act that way.
+type step func(*Quorum, *rapid.T)
+
+// runStep performs one random step.
 func (q *Quorum) runStep(t *rapid.T) {
-	switch rapid.IntRange(0, 13).Draw(t, "what") {
-	case 0, 1:
-		candidate := q.drawNode(t, "candidate")
-		reachable := rapid.SliceOfN(rapid.Bool(), len(q.Nodes), len(q.Nodes)).Draw(t, "reached")
-		q.holdElection(candidate, reachable)
-	case 2, 3:
-		leader := q.drawNode(t, "leader")
-		if q.isLeader(leader) {
-			q.appendEntry(leader, Entry{})
-		}
-	case 4:
-		leader := q.drawNode(t, "leader")
-		q.toggleVoter(leader, q.drawNode(t, "who"))
-	case 5:
-		restarted := q.drawNode(t, "restarted")
-		q.Nodes[restarted].leader = noNode
-	case 6, 7, 8, 9, 10, 11:
-		follower := q.drawNode(t, "follower")
-		leader := q.drawNode(t, "leader")
-		q.fetch(follower, leader, rapid.IntRange(1, 3).Draw(t, "entries"))
-	case 12, 13:
-		q.runTerm(t)
+	index := rapid.IntRange(0, len(weightedSteps)-1).Draw(t, "what")
+	weightedSteps[index](q, t)
+}
+
+func (q *Quorum) runElection(t *rapid.T) {
+	candidate := q.drawNode(t, "candidate")
+	reachable := rapid.SliceOfN(rapid.Bool(), len(q.Nodes), len(q.Nodes)).Draw(t, "reached")
+	q.holdElection(candidate, reachable)
+}
+
+func (q *Quorum) runAppend(t *rapid.T) {
+	leader := q.drawNode(t, "leader")
+	if q.isLeader(leader) {
+		q.appendEntry(leader, Entry{})
 	}
+}
+
+func (q *Quorum) runVoterChange(t *rapid.T) {
+	leader := q.drawNode(t, "leader")
+	voter := q.drawNode(t, "who")
+	q.toggleVoter(leader, voter)
+}
+
+// runRestart restarts a node, which keeps its disk but forgets the leader.
+func (q *Quorum) runRestart(t *rapid.T) {
+	restarted := q.drawNode(t, "restarted")
+	q.Nodes[restarted].leader = noNode
+}
+
+func (q *Quorum) runFetch(t *rapid.T) {
+	follower := q.drawNode(t, "follower")
+	leader := q.drawNode(t, "leader")
+	maxEntries := rapid.IntRange(1, 3).Draw(t, "entries")
+	q.fetch(follower, leader, maxEntries)
 }
 
 // runTerm performs a leader's whole term: a node stands for election and, if it wins,
@@ -57,6 +87,7 @@ func (q *Quorum) runTerm(t *rapid.T) {
 		return
 	}
 
+	// Save the state of each disk, so that RollBackDisk can return to it.
 	for _, node := range q.Nodes {
 		node.backups = append(node.backups, Node{Epoch: node.Epoch, Voted: node.Voted, Log: node.Log})
 	}
@@ -66,7 +97,8 @@ func (q *Quorum) runTerm(t *rapid.T) {
 	}
 	for id := range q.Nodes {
 		if reachable[id] {
-			q.fetch(id, leaderID, rapid.IntRange(1, 9).Draw(t, "entries"))
+			maxEntries := rapid.IntRange(1, 9).Draw(t, "entries")
+			q.fetch(id, leaderID, maxEntries)
 		}
 		q.commit(t)
 	}
@@ -87,7 +119,7 @@ func (q *Quorum) RollBackDisk(t *rapid.T) {
 		node.Voted = backup.Voted
 		node.Log = backup.Log
 		node.leader = noNode
-		q.LostData |= 1 << id
+		q.LostData = q.LostData.with(id)
 	}
 
 	for range rapid.IntRange(0, 2).Draw(t, "terms after") {
@@ -102,26 +134,29 @@ func (q *Quorum) DamageDisks(t *rapid.T, maxFaults int) {
 		replaceDisk = iota
 		truncateLog
 		eraseVote
-		// Values from here to lastFault roll a disk back.
-		lastFault = 4
+		rollBack
+		rollBackToo // makes a rollback twice as likely as each other fault
 	)
 
 	for range rapid.IntRange(0, maxFaults).Draw(t, "spoiled") {
 		id := q.drawNode(t, "node")
 		node := q.Nodes[id]
-		switch rapid.IntRange(0, lastFault).Draw(t, "how") {
+		switch rapid.IntRange(replaceDisk, rollBackToo).Draw(t, "how") {
 		case replaceDisk:
 			*node = Node{Voted: noNode, leader: noNode, Replaced: true}
 		case truncateLog:
-			node.Log = node.Log[:rapid.IntRange(0, len(node.Log)).Draw(t, "cut")]
+			length := rapid.IntRange(0, len(node.Log)).Draw(t, "cut")
+			node.Log = node.Log[:length]
 		case eraseVote:
+			// Without its saved state, the node knows only the epochs in its log.
 			node.Epoch = max(0, lastEpoch(node.Log))
 			node.Voted = noNode
-		default:
-			q.RollBackDisk(t) // chooses and records its own node
+		case rollBack, rollBackToo:
+			// RollBackDisk draws its own node and adds that node to LostData.
+			q.RollBackDisk(t)
 			continue
 		}
-		q.LostData |= 1 << id
+		q.LostData = q.LostData.with(id)
 	}
 }
 
@@ -135,7 +170,7 @@ func (q *Quorum) drawReachable(t *rapid.T) []bool {
 	first := q.drawNode(t, "cut off")
 	second := q.drawNode(t, "cut off too")
 	if len(q.Nodes) <= 3 {
-		second = first
+		second = first // cutting off two nodes would leave no majority
 	}
 
 	reachable := make([]bool, len(q.Nodes))

@@ -35,17 +35,19 @@ type Disk struct {
 // Some have a snapshot, and one call in five damages the log of one node.
 func (q *Quorum) Disks(t *rapid.T, tb testing.TB, all bool) []Disk {
 	damagedID := noNode
-	if rapid.IntRange(0, 4).Draw(t, "damage") == 0 {
+	if drawOneIn(t, 5, "damage") {
 		damagedID = q.drawNode(t, "damaged")
 	}
 
 	var disks []Disk
 	for id := range q.Nodes {
-		if !all && !rapid.Bool().Draw(t, "disk") {
+		included := all || rapid.Bool().Draw(t, "disk")
+		if !included {
 			continue
 		}
 
-		dir := q.Disk(id, q.DrawSnapshotOffset(t, id))
+		snapshotOffset := q.DrawSnapshotOffset(t, id)
+		dir := q.Disk(id, snapshotOffset)
 		damaged := id == damagedID && dir.Size() > 0
 		if damaged {
 			dir.FlipBit(rapid.IntRange(1, dir.Size()).Draw(t, "byte"))
@@ -55,10 +57,15 @@ func (q *Quorum) Disks(t *rapid.T, tb testing.TB, all bool) []Disk {
 	return disks
 }
 
-// DrawSnapshotOffset draws the end offset of a snapshot that node id could have taken, or 0 for no
-// snapshot. A snapshot covers only committed entries.
+// drawOneIn returns true for one of n possible draws.
+func drawOneIn(t *rapid.T, n int, label string) bool {
+	return rapid.IntRange(0, n-1).Draw(t, label) == 0
+}
+
+// DrawSnapshotOffset draws the end offset of a snapshot that node id could have taken, or 0
+// for no snapshot. A snapshot covers only committed entries.
 func (q *Quorum) DrawSnapshotOffset(t *rapid.T, id int) int {
-	if rapid.IntRange(0, 2).Draw(t, "has snapshot") > 0 {
+	if !drawOneIn(t, 3, "has snapshot") {
 		return 0
 	}
 	return rapid.IntRange(0, q.committedLength(q.Nodes[id].Log)).Draw(t, "snapshot")
@@ -75,8 +82,9 @@ func (q *Quorum) Disk(id, startOffset int) *lab.Node {
 	}
 	dir.QuorumState = q.quorumState(node)
 
-	// Every node has the bootstrap snapshot at offset 0.
-	dir.SnapshotOf(snapshotRecords(nil), 0, 0, q.snapshotControls(nil)...)
+	// Every node has the bootstrap snapshot, which covers no entries.
+	const bootstrapOffset, bootstrapEpoch = 0, 0
+	dir.SnapshotOf(snapshotRecords(nil), bootstrapOffset, bootstrapEpoch, q.snapshotControls(nil)...)
 	if startOffset > 0 {
 		covered := node.Log[:startOffset]
 		dir.SnapshotOf(snapshotRecords(covered), int64(startOffset), lastEpoch(covered), q.snapshotControls(covered)...)
@@ -106,24 +114,33 @@ func (q *Quorum) appendLog(dir *lab.Node, log []Entry, startOffset int) {
 			epochStart = offset
 		}
 
-		// Two leaders never write an offset in the same millisecond, not even a leader that
-		// has forgotten an earlier term in the same epoch. A delay that depends on the log
-		// up to the election gives each term its own timestamps.
-		dir.DelayMillis = int64(crc32.ChecksumIEEE(fmt.Append(nil, log[:epochStart+1])) % 1000)
+		dir.DelayMillis = termDelayMillis(log[:epochStart+1])
 		if offset < startOffset {
 			continue
 		}
 
 		switch {
-		case entry.Granted != 0:
+		case entry.isElection():
 			voters, _ := q.VotersOf(log[:offset])
 			dir.ElectBy(entry.Epoch, int32(entry.Leader), entry.Granted.IDs(), voters.IDs()...)
-		case entry.Voters != 0:
+		case entry.isVoterChange():
 			dir.Control(entry.Epoch, votersRecord(entry.Voters))
 		default:
 			dir.Append(entry.Epoch, entry.topicRecord(offset))
 		}
 	}
+}
+
+// termDelayMillis returns a delay of less than a second for the timestamps in a term. log
+// ends with the entry that starts the term.
+//
+// Two real leaders never write an offset in the same millisecond, not even a leader that has
+// forgotten an earlier term in the same epoch. Deriving the delay from a hash of log gives
+// each term its own timestamps, which are the same on every node.
+func termDelayMillis(log []Entry) int64 {
+	const millisPerSecond = 1000
+	hash := crc32.ChecksumIEEE(fmt.Append(nil, log))
+	return int64(hash % millisPerSecond)
 }
 
 // topicRecord returns the record that represents an ordinary entry: the creation of a
@@ -141,7 +158,7 @@ func snapshotRecords(log []Entry) []metadata.Record {
 		&metadata.FeatureLevelRecord{Name: release.MetadataVersionFeature, FeatureLevel: metadataVersion},
 	}
 	for offset, entry := range log {
-		if entry.Granted == 0 && entry.Voters == 0 {
+		if !entry.isElection() && !entry.isVoterChange() {
 			records = append(records, entry.topicRecord(offset))
 		}
 	}
@@ -160,6 +177,7 @@ func (q *Quorum) snapshotControls(log []Entry) []metadata.Control {
 
 // directoryID returns an arbitrary directory ID that is unique to nodeID.
 func directoryID(nodeID int32) clusterid.ID {
+	// Only the last byte varies. The constants have no meaning.
 	return clusterid.ID{0: 7, 15: byte(nodeID) + 100}
 }
 

@@ -8,7 +8,6 @@
 package raft
 
 import (
-	"math/bits"
 	"slices"
 
 	"pgregory.net/rapid"
@@ -16,27 +15,6 @@ import (
 
 // noNode stands for the absence of a vote or a leader.
 const noNode = -1
-
-// Set is a bit set of node IDs from 0 to 15.
-type Set uint16
-
-// Has reports whether the set contains id.
-func (s Set) Has(id int) bool { return s&(1<<id) != 0 }
-
-func (s Set) size() int { return bits.OnesCount16(uint16(s)) }
-
-func (s Set) majority() int { return s.size()/2 + 1 }
-
-// IDs returns the members of the set in ascending order.
-func (s Set) IDs() []int32 {
-	var ids []int32
-	for id := range bits.Len16(uint16(s)) {
-		if s.Has(id) {
-			ids = append(ids, int32(id))
-		}
-	}
-	return ids
-}
 
 // Entry is one record of a log. Its epoch, leader and offset identify it. The leader is
 // needed because an epoch can have two leaders if a voter forgets its vote.
@@ -48,6 +26,9 @@ type Entry struct {
 	// Granted holds the votes for the leader if the record starts an epoch.
 	Granted Set
 }
+
+func (e Entry) isElection() bool    { return e.Granted != 0 }
+func (e Entry) isVoterChange() bool { return e.Voters != 0 }
 
 // Node is the state of one controller or observer.
 type Node struct {
@@ -73,11 +54,20 @@ func (n *Node) enterEpoch(epoch int32) {
 	n.leader = noNode
 }
 
+// canVoteFor reports whether the node may vote for a candidate in its current epoch. It may
+// not if it knows a leader or has voted for another node.
+func (n *Node) canVoteFor(candidateID int) bool {
+	if n.leader != noNode {
+		return false
+	}
+	return n.Voted == noNode || n.Voted == candidateID
+}
+
 // Quorum is a set of nodes together with the history of what they committed.
 type Quorum struct {
 	// Nodes is indexed by node ID.
 	Nodes []*Node
-	// InitialVoters is the initial voter set.
+	// InitialVoters is the voter set until an entry changes it.
 	InitialVoters Set
 	// Dynamic reports that the quorum is dynamic, so records can change the voter set.
 	Dynamic bool
@@ -100,7 +90,10 @@ type term struct {
 // New returns a quorum with empty logs. Nodes 0 to voters-1 are the initial voters, and
 // the observers have the following IDs.
 func New(voters, observers int, dynamic bool) *Quorum {
-	q := &Quorum{InitialVoters: 1<<voters - 1, Dynamic: dynamic, acked: map[term]map[int]int{}}
+	q := &Quorum{Dynamic: dynamic, acked: map[term]map[int]int{}}
+	for id := range voters {
+		q.InitialVoters = q.InitialVoters.with(id)
+	}
 	for range voters + observers {
 		q.Nodes = append(q.Nodes, &Node{Voted: noNode, leader: noNode})
 	}
@@ -145,7 +138,7 @@ func Epochs(log []Entry) []int32 {
 // established it. The offset is -1 for the initial voter set.
 func (q *Quorum) VotersOf(log []Entry) (voters Set, offset int) {
 	for i, entry := range slices.Backward(log) {
-		if entry.Voters != 0 {
+		if entry.isVoterChange() {
 			return entry.Voters, i
 		}
 	}
@@ -188,7 +181,7 @@ func (q *Quorum) holdElection(candidateID int, reachable []bool) {
 	epoch := candidate.Epoch + 1
 	candidate.enterEpoch(epoch)
 	candidate.Voted = candidateID
-	granted := Set(1) << candidateID
+	granted := Set(0).with(candidateID)
 
 	for id, voter := range q.Nodes {
 		isAsked := id != candidateID && voters.Has(id) && reachable[id]
@@ -199,10 +192,9 @@ func (q *Quorum) holdElection(candidateID int, reachable []bool) {
 			voter.enterEpoch(epoch)
 		}
 
-		canVote := voter.leader == noNode && (voter.Voted == noNode || voter.Voted == candidateID)
-		if canVote && !IsMoreUpToDate(voter.Log, candidate.Log) {
+		if voter.canVoteFor(candidateID) && !IsMoreUpToDate(voter.Log, candidate.Log) {
 			voter.Voted = candidateID
-			granted |= 1 << id
+			granted = granted.with(id)
 		}
 	}
 
@@ -229,8 +221,9 @@ func (q *Quorum) toggleVoter(leaderID, nodeID int) {
 	leader := q.Nodes[leaderID]
 	voters, changeOffset := q.VotersOf(leader.Log)
 	committed := leader.Log[:q.committedLength(leader.Log)]
-	newVoters := voters ^ (1 << nodeID)
+	newVoters := voters.toggled(nodeID)
 
+	// A leader changes one voter at a time, and only once it has committed in its own epoch.
 	previousChangeCommitted := changeOffset < len(committed)
 	ownEpochCommitted := lastEpoch(committed) == leader.Epoch
 	if previousChangeCommitted && ownEpochCommitted && newVoters != 0 {
@@ -280,6 +273,7 @@ func (q *Quorum) commit(t *rapid.T) {
 			continue
 		}
 
+		// The high watermark is the highest offset that a majority has reached.
 		slices.Sort(endOffsets)
 		highWatermark := endOffsets[len(endOffsets)-voters.majority()]
 		q.recordCommitted(t, node.Log[:min(highWatermark, len(node.Log))])
@@ -306,14 +300,15 @@ func (q *Quorum) recordAcks() {
 func (q *Quorum) recordCommitted(t *rapid.T, log []Entry) {
 	for i, committed := range q.Committed {
 		switch commonPrefixLength(committed, log) {
-		case len(log):
+		case len(log): // log is already committed
 			return
-		case len(committed):
+		case len(committed): // log extends this committed log
 			q.Committed[i] = slices.Clone(log)
 			return
 		}
 	}
 
+	// log diverges from everything that was committed before, if anything was.
 	if len(q.Committed) > 0 && q.LostData == 0 {
 		t.Fatalf("the model is not Raft: %v was committed, then %v", q.Committed, log)
 	}
