@@ -15,12 +15,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// writtenBrokerID is the node ID of the broker that [WriteBroker] writes.
+const writtenBrokerID = 0
+
 // BrokerOptions describe the broker that [WriteBroker] writes.
 type BrokerOptions struct {
 	// Log describes the broker's metadata log. With Log.Partitions, the broker has four
 	// disks and a replica of about one partition in twenty.
 	Log Options
-	// ClusterID is random if it is empty.
+	// ClusterID is the cluster ID in meta.properties. If it is empty, a random ID is used.
 	ClusterID string
 	// Segments is the number of segments in each replica. Each segment has one record.
 	Segments int
@@ -39,11 +42,11 @@ type Broker struct {
 // WriteBroker writes the log directories and the server.properties file of broker 0 into
 // the directory out. The broker is stopped, and has every replica that is assigned to it.
 func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
-	out, err := filepath.Abs(out)
+	root, err := filepath.Abs(out)
 	if err != nil {
 		return nil, err
 	}
-	logDir := func(disk int) string { return filepath.Join(out, fmt.Sprintf("disk%d", disk)) }
+	logDir := func(disk int) string { return filepath.Join(root, fmt.Sprintf("disk%d", disk)) }
 
 	c, err := runCluster(logDir(0), opts.Log)
 	if err != nil {
@@ -51,14 +54,16 @@ func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
 	}
 
 	result := &Broker{
-		ConfigFile: filepath.Join(out, "server.properties"),
+		ConfigFile: filepath.Join(root, "server.properties"),
 		ClusterID:  cmp.Or(opts.ClusterID, c.randomUUID().String()),
 	}
-	for disk := range c.brokers[0].disks {
-		result.LogDirs = append(result.LogDirs, logDir(disk))
-		if err := c.writeDisk(result, disk, opts); err != nil {
+	for disk := range c.brokers[writtenBrokerID].disks {
+		replicas, err := c.writeDisk(logDir(disk), disk, result.ClusterID, opts)
+		if err != nil {
 			return nil, err
 		}
+		result.LogDirs = append(result.LogDirs, logDir(disk))
+		result.Replicas = append(result.Replicas, replicas...)
 	}
 
 	settings := fmt.Sprintf(brokerSettings, filepath.ToSlash(strings.Join(result.LogDirs, ",")))
@@ -74,44 +79,56 @@ listeners=PLAINTEXT://127.0.0.1:19603
 log.dirs=%s
 `
 
-// writeDisk writes one log directory of broker 0, and adds its replicas to result.
-func (c *cluster) writeDisk(result *Broker, disk int, opts BrokerOptions) error {
-	dir := result.LogDirs[disk]
+// writeDisk writes the broker's log directory with the index disk to dir, and returns the
+// paths of its replicas.
+func (c *cluster) writeDisk(dir string, disk int, clusterID string, opts BrokerOptions) ([]string, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return err
+		return nil, err
 	}
 
-	disks := c.brokers[0].disks
-	var offsets []string
+	b := &c.brokers[writtenBrokerID]
+	endOffset := opts.Segments // each segment has one record
+	var replicas, checkpointLines []string
 	for _, t := range c.topics {
 		for number, p := range t.partitions {
-			if !slices.Contains(p.replicas[:], 0) || p.disk%len(disks) != disk {
+			isOnDisk := slices.Contains(p.replicas[:], writtenBrokerID) && p.disk%len(b.disks) == disk
+			if !isOnDisk {
 				continue
 			}
 			replica := filepath.Join(dir, fmt.Sprintf("%s-%d", t.name, number))
 			if err := writeReplica(replica, t.id, opts.Segments); err != nil {
-				return err
+				return nil, err
 			}
-			result.Replicas = append(result.Replicas, replica)
-			offsets = append(offsets, fmt.Sprintf("%s %d %d\n", t.name, number, opts.Segments))
+			replicas = append(replicas, replica)
+			checkpointLines = append(checkpointLines, fmt.Sprintf("%s %d %d\n", t.name, number, endOffset))
 		}
 	}
 
+	properties := fmt.Appendf(nil, "version=1\nnode.id=0\ncluster.id=%s\ndirectory.id=%s\n", clusterID, b.disks[disk])
 	// An offset checkpoint has a version, an entry count, and one line per partition.
-	checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(offsets), strings.Join(offsets, ""))
+	checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(checkpointLines), strings.Join(checkpointLines, ""))
 	err := writeFiles(dir, map[string][]byte{
-		"meta.properties": fmt.Appendf(nil, "version=1\nnode.id=0\ncluster.id=%s\ndirectory.id=%s\n",
-			result.ClusterID, disks[disk]),
+		"meta.properties":                  properties,
 		"recovery-point-offset-checkpoint": checkpoint,
 		"replication-offset-checkpoint":    checkpoint,
 	})
-	if err != nil || opts.Crashed {
-		return err
+	if err != nil {
+		return nil, err
 	}
 
-	// Kafka writes this file last. File timestamps advance in steps of up to 10 ms.
+	if opts.Crashed {
+		return replicas, nil
+	}
+	return replicas, markCleanShutdown(dir, b.registration.BrokerEpoch)
+}
+
+// markCleanShutdown writes the file that Kafka writes last when it shuts down cleanly.
+func markCleanShutdown(dir string, brokerEpoch int64) error {
+	// The file must be newer than all others, and file timestamps advance in steps of up
+	// to 10 ms.
 	time.Sleep(20 * time.Millisecond)
-	marker := fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, c.brokers[0].registration.BrokerEpoch)
+
+	marker := fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, brokerEpoch)
 	return os.WriteFile(filepath.Join(dir, ".kafka_cleanshutdown"), marker, 0o600)
 }
 

@@ -24,13 +24,16 @@ const (
 
 	// metadataVersion is the metadata.version feature level of Kafka 4.3.
 	metadataVersion = 30
+	// minMetadataVersion is the lowest level that the brokers support.
+	minMetadataVersion = 7
 )
 
-// The record versions that Kafka 4.3 writes. All other records are written at version 0.
+// The record versions that Kafka 4.3 writes.
 const (
 	partitionRecordVersion       = 2
 	partitionChangeRecordVersion = 2
 	registerBrokerRecordVersion  = 3
+	defaultRecordVersion         = 0 // for all other records
 )
 
 // metadataVersionRecord is the first feature record of the log and of each snapshot.
@@ -81,7 +84,7 @@ type cluster struct {
 
 	brokers        []broker
 	topics         []topic
-	maxTopics      int
+	maxTopics      int // at this number, createTopic deletes a topic instead
 	topicsCreated  int // includes deleted topics
 	nextProducerID int64
 	// settings holds broker configurations, quotas, ACLs, credentials and producer IDs.
@@ -90,8 +93,8 @@ type cluster struct {
 
 // randomUUID returns a UUID whose text, like that of Kafka's UUIDs, never starts with "-".
 func (c *cluster) randomUUID() metadata.UUID {
-	id := metadata.UUID(c.randomBytes(16))
-	id[0] &= 0x7f
+	id := metadata.UUID(c.randomBytes(len(metadata.UUID{})))
+	id[0] &= 0x7f // in base64, "-" is 62, which needs the highest bit
 	return id
 }
 
@@ -103,14 +106,19 @@ func (c *cluster) randomBytes(n int) []byte {
 	return data
 }
 
-// add adds a record to the pending batch.
-func (c *cluster) add(rec metadata.Record, version int16) {
+// add adds a record to the pending batch, at defaultRecordVersion.
+func (c *cluster) add(rec metadata.Record) {
+	c.addVersioned(rec, defaultRecordVersion)
+}
+
+// addVersioned adds a record to the pending batch, encoded at version.
+func (c *cluster) addVersioned(rec metadata.Record, version int16) {
 	c.pending = append(c.pending, metadata.AppendFramed(nil, rec, version))
 }
 
 // addLatest adds a record to the pending batch and stores it in latest under key.
 func (c *cluster) addLatest(latest latestRecords, key string, rec metadata.Record) {
-	c.add(rec, 0)
+	c.add(rec)
 	latest[key] = c.pending[len(c.pending)-1]
 }
 
@@ -126,7 +134,13 @@ func (c *cluster) flush() {
 
 // electLeader starts a new epoch with a random controller as the leader.
 func (c *cluster) electLeader() {
-	electionMillis := 800 + c.random.Int64N(3000)
+	const (
+		minElectionMillis    = 800
+		electionJitterMillis = 3000
+		majority             = controllerCount/2 + 1
+	)
+
+	electionMillis := minElectionMillis + c.random.Int64N(electionJitterMillis)
 	c.now += electionMillis - c.clockSkew
 	c.log.Epoch++
 
@@ -137,7 +151,7 @@ func (c *cluster) electLeader() {
 	c.log.Control(c.now, &metadata.LeaderChangeMessage{
 		LeaderId:       firstControllerID + int32(c.random.IntN(controllerCount)),
 		Voters:         voters,
-		GrantingVoters: voters[:controllerCount/2+1],
+		GrantingVoters: voters[:majority],
 	})
 	c.log.writeBatch(c.now)
 }
@@ -146,9 +160,9 @@ func (c *cluster) electLeader() {
 func (c *cluster) bootstrap(brokerCount, disksPerBroker int) {
 	c.electLeader()
 
-	c.add(&metadata.BeginTransactionRecord{Name: metadata.Str("Bootstrap records")}, 0)
-	c.add(metadataVersionRecord, 0)
-	c.add(&metadata.EndTransactionRecord{}, 0)
+	c.add(&metadata.BeginTransactionRecord{Name: metadata.Str("Bootstrap records")})
+	c.add(metadataVersionRecord)
+	c.add(&metadata.EndTransactionRecord{})
 	c.flush()
 
 	c.brokers = make([]broker, brokerCount)
@@ -173,6 +187,7 @@ func (c *cluster) bootstrapLarge(brokerCount, partitionCount int) {
 		created += len(c.topics[len(c.topics)-1].partitions)
 	}
 
+	// From here on, the number of topics stays about the same.
 	c.log.discard = false
 	c.maxTopics = len(c.topics)
 }
@@ -195,12 +210,12 @@ func (c *cluster) registerBroker(id int32) {
 			{Name: "PLAINTEXT", Host: fmt.Sprintf("broker-%d.example.org", id), Port: 9092},
 		},
 		Features: []metadata.BrokerFeature{
-			{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: metadataVersion},
+			{Name: "metadata.version", MinSupportedVersion: minMetadataVersion, MaxSupportedVersion: metadataVersion},
 			{Name: "kraft.version", MaxSupportedVersion: 1},
 		},
 		LogDirs: b.disks,
 	}
-	c.add(&b.registration, registerBrokerRecordVersion)
+	c.addVersioned(&b.registration, registerBrokerRecordVersion)
 	c.flush()
 
 	c.now += catchUpMillis
@@ -208,7 +223,7 @@ func (c *cluster) registerBroker(id int32) {
 		BrokerId:    id,
 		BrokerEpoch: b.registration.BrokerEpoch,
 		Fenced:      unfence,
-	}, 0)
+	})
 	c.flush()
 	b.registration.Fenced = false
 }

@@ -16,6 +16,9 @@ const (
 	leaderEpoch     = 7
 )
 
+// unknownOffset stands for an offset that the leader does not know.
+const unknownOffset = -1
+
 // controllerEndpointType is the EndpointType of a DescribeCluster request for controllers.
 const controllerEndpointType = 2
 
@@ -24,8 +27,8 @@ type Replica struct {
 	ID int32
 	// DirectoryID is the directory ID. It is zero in a static quorum.
 	DirectoryID [16]byte
-	// Lag is the replica's lag, both in milliseconds and in records. It is -1 if the
-	// replica has never fetched from the leader.
+	// Lag is how far the replica is behind the leader. The same number is reported as
+	// milliseconds and as records. It is -1 if the replica has never fetched.
 	Lag int64
 	// Host and Port are the endpoint of a voter.
 	Host string
@@ -73,6 +76,12 @@ func (c *Controllers) ServeAs(t testing.TB, isBroker bool) (address string) {
 	}
 	t.Cleanup(func() { _ = listener.Close() })
 
+	go c.newServer(isBroker).Serve(listener)
+	return listener.Addr().String()
+}
+
+// newServer returns the handlers of a broker listener or a controller listener.
+func (c *Controllers) newServer(isBroker bool) Server {
 	server := Server{
 		int16(kmsg.DescribeQuorum):  c.describeQuorum,
 		int16(kmsg.DescribeCluster): c.describeCluster,
@@ -83,13 +92,16 @@ func (c *Controllers) ServeAs(t testing.TB, isBroker bool) (address string) {
 	if c.Registered != nil {
 		server[int16(kmsg.UnregisterController)] = c.unregisterController
 	}
-	// Clients tell the two kinds of listener apart by the APIs that they advertise.
+
+	// Clients tell the two kinds of listener apart by the advertised APIs. Metadata only has
+	// to be advertised, so its handler closes the connection.
 	if isBroker {
 		server[int16(kmsg.Metadata)] = func(kmsg.Request) kmsg.Response { return nil }
 	} else {
 		server[int16(kmsg.BrokerHeartbeat)] = c.brokerHeartbeat
 	}
 
+	// This comes last, because the response lists the handlers that were added above.
 	feature := kmsg.NewApiVersionsResponseSupportedFeature()
 	feature.Name = "metadata.version"
 	feature.MaxVersion = c.MaxMetadataVersion
@@ -97,17 +109,17 @@ func (c *Controllers) ServeAs(t testing.TB, isBroker bool) (address string) {
 	versions.FinalizedFeaturesEpoch = leaderEndOffset
 	versions.SupportedFeatures = append(versions.SupportedFeatures, feature)
 	server[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response { return versions }
-
-	go server.Serve(listener)
-	return listener.Addr().String()
+	return server
 }
 
 // leaderTime returns the time by the leader's clock, in milliseconds. It is the real time,
-// because doctor would report any other as clock skew.
+// because "kraftctl doctor" would report any other time as clock skew.
 func leaderTime() int64 {
 	return time.Now().UnixMilli() //nolint:forbidigo // a simulated server has no caller to pass a clock
 }
 
+// describeQuorum reports the leader, the voters and the observers. If c.Silent is set, it
+// returns nil, which closes the connection.
 func (c *Controllers) describeQuorum(kmsg.Request) kmsg.Response {
 	if c.Silent {
 		return nil
@@ -157,6 +169,7 @@ func quorumNode(id int32, host string, port uint16) kmsg.DescribeQuorumResponseN
 	return node
 }
 
+// replicaStates returns the leader's view of how far each replica has fetched.
 func replicaStates(replicas []Replica) []kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
 	now := leaderTime()
 	var states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState
@@ -164,8 +177,8 @@ func replicaStates(replicas []Replica) []kmsg.DescribeQuorumResponseTopicPartiti
 		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 		state.ReplicaID = replica.ID
 		state.ReplicaDirectoryID = replica.DirectoryID
-		state.LogEndOffset = -1
-		if replica.Lag >= 0 {
+		state.LogEndOffset = unknownOffset
+		if hasFetched := replica.Lag >= 0; hasFetched {
 			state.LastFetchTimestamp = now
 			state.LastCaughtUpTimestamp = now - replica.Lag
 			state.LogEndOffset = leaderEndOffset - replica.Lag
@@ -212,7 +225,8 @@ func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
 	return resp
 }
 
-// isStatic reports whether the voters are fixed by the configuration.
+// isStatic reports whether the voters are fixed by the configuration, in which case they
+// have no directory IDs.
 func (c *Controllers) isStatic() bool {
 	return c.Voters[0].DirectoryID == [16]byte{}
 }
@@ -221,7 +235,7 @@ func (c *Controllers) isStatic() bool {
 // directory IDs to the voters.
 func (c *Controllers) updateFeatures(kmsg.Request) kmsg.Response {
 	for i := range c.Voters {
-		c.Voters[i].DirectoryID = [16]byte{'a' + byte(i)}
+		c.Voters[i].DirectoryID = [16]byte{'a' + byte(i)} // arbitrary, but distinct and not zero
 	}
 	return kmsg.NewPtrUpdateFeaturesResponse()
 }

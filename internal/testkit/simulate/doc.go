@@ -6,7 +6,7 @@
 // controllers would have written. The simulation keeps the state of the brokers and
 // topics in memory, applies one random event at a time, and appends the records of each
 // event as one batch. [WriteBroker] adds the log directories of a broker, and
-// [WriteMonorepo] writes a source repository in which few files concern Kafka.
+// [WriteMonorepo] writes a source repository in which only a few files configure Kafka.
 //
 // The same options always produce the same bytes. All random values of a simulation come
 // from one generator, so changing the order in which they are drawn changes the output.

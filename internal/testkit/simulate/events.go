@@ -3,6 +3,7 @@ package simulate
 // This file defines the random events in the life of a simulated cluster.
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,21 +17,28 @@ var events = []struct {
 	weight int
 	apply  func(*cluster)
 }{
-	{300, (*cluster).addNoOp},
-	{240, (*cluster).alterPartitions},
-	{60, (*cluster).createTopic},
-	{20, (*cluster).deleteTopic},
-	{30, (*cluster).alterConfig},
-	{15, (*cluster).alterQuota},
-	{12, (*cluster).createACL},
-	{5, (*cluster).alterCredential},
-	{20, (*cluster).allocateProducerIDs},
-	{2, (*cluster).restartBroker},
+	{weight: 300, apply: (*cluster).addNoOp},
+	{weight: 240, apply: (*cluster).alterPartitions},
+	{weight: 60, apply: (*cluster).createTopic},
+	{weight: 20, apply: (*cluster).deleteTopic},
+	{weight: 30, apply: (*cluster).alterConfig},
+	{weight: 15, apply: (*cluster).alterQuota},
+	{weight: 12, apply: (*cluster).createACL},
+	{weight: 5, apply: (*cluster).alterCredential},
+	{weight: 20, apply: (*cluster).allocateProducerIDs},
+	{weight: 2, apply: (*cluster).restartBroker},
 }
 
+// totalWeight is the sum of the weights in events.
+var totalWeight = func() int {
+	sum := 0
+	for _, event := range events {
+		sum += event.weight
+	}
+	return sum
+}()
+
 const (
-	// totalWeight is the sum of the weights in events.
-	totalWeight = 704
 	// eventsPerElection is the average number of events between two elections.
 	eventsPerElection = 20000
 	// maxEventGapMillis bounds the time between two events.
@@ -58,7 +66,7 @@ var topicPrefixes = []string{
 // step advances the clock and applies one random event.
 func (c *cluster) step() {
 	c.now += c.random.Int64N(maxEventGapMillis)
-	if c.random.IntN(eventsPerElection) == 0 {
+	if c.oneIn(eventsPerElection) {
 		c.electLeader()
 		return
 	}
@@ -76,7 +84,7 @@ func (c *cluster) step() {
 
 // addNoOp adds the record that the active controller appends every 500 ms.
 func (c *cluster) addNoOp() {
-	c.add(&metadata.NoOpRecord{}, 0)
+	c.add(&metadata.NoOpRecord{})
 }
 
 func (c *cluster) createTopic() {
@@ -98,24 +106,30 @@ func (c *cluster) createTopicUpTo(maxPartitions int) {
 		id:      c.randomUUID(),
 		configs: latestRecords{},
 	}
-	c.add(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, 0)
-	if c.random.IntN(3) == 0 {
-		c.setTopicConfig(&t, "retention.ms", "604800000")
+	c.add(&metadata.TopicRecord{Name: t.name, TopicId: t.id})
+	if c.oneIn(3) {
+		c.setTopicConfig(&t, "retention.ms", "604800000") // 7 days
 	}
 
 	t.partitions = make([]partition, 1+c.random.IntN(maxPartitions))
 	for i := range t.partitions {
-		p := &t.partitions[i]
-		firstBroker := c.random.IntN(len(c.brokers))
-		for j := range p.replicas {
-			p.replicas[j] = int32((firstBroker + j) % len(c.brokers))
-		}
-		p.disk = i
-		p.leader = p.replicas[0]
-		p.isr = slices.Clone(p.replicas[:])
-		c.add(c.partitionRecord(&t, i), partitionRecordVersion)
+		t.partitions[i] = c.newPartition(i)
+		c.addVersioned(c.partitionRecord(&t, i), partitionRecordVersion)
 	}
 	c.topics = append(c.topics, t)
+}
+
+// newPartition returns a partition whose replicas are on consecutive brokers, starting at
+// a random one. Its index spreads the partitions of a topic across the disks.
+func (c *cluster) newPartition(index int) partition {
+	p := partition{disk: index}
+	firstBroker := c.random.IntN(len(c.brokers))
+	for i := range p.replicas {
+		p.replicas[i] = int32((firstBroker + i) % len(c.brokers))
+	}
+	p.leader = p.replicas[0]
+	p.isr = slices.Clone(p.replicas[:])
+	return p
 }
 
 // partitionRecord returns the full state of a partition, which a controller writes when
@@ -142,6 +156,7 @@ func (c *cluster) partitionRecord(t *topic, index int) *metadata.PartitionRecord
 	}
 }
 
+// deleteTopic deletes a random topic, or adds a NoOpRecord if there are no topics.
 func (c *cluster) deleteTopic() {
 	if len(c.topics) == 0 {
 		c.addNoOp()
@@ -149,7 +164,7 @@ func (c *cluster) deleteTopic() {
 	}
 
 	i := c.random.IntN(len(c.topics))
-	c.add(&metadata.RemoveTopicRecord{TopicId: c.topics[i].id}, 0)
+	c.add(&metadata.RemoveTopicRecord{TopicId: c.topics[i].id})
 
 	last := len(c.topics) - 1
 	c.topics[i] = c.topics[last]
@@ -194,19 +209,19 @@ func (c *cluster) addPartitionChange(t *topic, index int, leader int32) {
 		p.leader = leader
 		p.leaderEpoch++
 	}
-	c.add(rec, partitionChangeRecordVersion)
+	c.addVersioned(rec, partitionChangeRecordVersion)
 }
 
-// restartBroker fences a random broker, moves its leaderships in the first topics to
-// other replicas, and registers the broker again.
+// restartBroker fences a random broker, moves its leaderships to other replicas, and
+// registers the broker again. Only the first maxAffectedTopics topics get new leaders.
 func (c *cluster) restartBroker() {
 	const (
 		maxAffectedTopics = 100
 		downtimeMillis    = 20000
 	)
 
-	id := int32(c.random.IntN(len(c.brokers)))
-	c.add(&metadata.FenceBrokerRecord{Id: id, Epoch: c.brokers[id].registration.BrokerEpoch}, 0)
+	id := c.randomBrokerID()
+	c.add(&metadata.FenceBrokerRecord{Id: id, Epoch: c.brokers[id].registration.BrokerEpoch})
 	for i := range min(len(c.topics), maxAffectedTopics) {
 		c.moveLeaderships(&c.topics[i], id)
 	}
@@ -260,17 +275,20 @@ func (c *cluster) setTopicConfig(t *topic, name, value string) {
 
 // alterQuota sets the quota of a random user or, one time in eight, removes it.
 func (c *cluster) alterQuota() {
+	const maxByteRate = 16 << 20
+
 	user := c.randomUser()
 	rec := &metadata.ClientQuotaRecord{
 		Entity: []metadata.QuotaEntity{{EntityType: "user", EntityName: metadata.Str(user)}},
 		Key:    "producer_byte_rate",
-		Value:  float64(c.random.IntN(1 << 24)),
-		Remove: c.random.IntN(8) == 0,
+		Value:  float64(c.random.IntN(maxByteRate)),
+		Remove: c.oneIn(8),
 	}
 
 	key := "quota " + user
 	c.addLatest(c.settings, key, rec)
 	if rec.Remove {
+		// The removal belongs in the log, but not in snapshots.
 		delete(c.settings, key)
 	}
 }
@@ -289,14 +307,17 @@ func (c *cluster) createACL() {
 	})
 }
 
+// alterCredential sets the SCRAM credential of a random user.
 func (c *cluster) alterCredential() {
+	const saltSize = 24
+
 	user := c.randomUser()
 	c.addLatest(c.settings, "user "+user, &metadata.UserScramCredentialRecord{
 		Name:       user,
 		Mechanism:  scramSHA256,
-		Salt:       c.randomBytes(24),
-		StoredKey:  c.randomBytes(32),
-		ServerKey:  c.randomBytes(32),
+		Salt:       c.randomBytes(saltSize),
+		StoredKey:  c.randomBytes(sha256.Size),
+		ServerKey:  c.randomBytes(sha256.Size),
 		Iterations: 4096,
 	})
 }
@@ -305,12 +326,21 @@ func (c *cluster) allocateProducerIDs() {
 	const blockSize = 1000
 
 	c.nextProducerID += blockSize
-	id := int32(c.random.IntN(len(c.brokers)))
+	id := c.randomBrokerID()
 	c.addLatest(c.settings, "producers", &metadata.ProducerIdsRecord{
 		BrokerId:       id,
 		BrokerEpoch:    c.brokers[id].registration.BrokerEpoch,
 		NextProducerId: c.nextProducerID,
 	})
+}
+
+// oneIn returns true with a probability of 1/n.
+func (c *cluster) oneIn(n int) bool {
+	return c.random.IntN(n) == 0
+}
+
+func (c *cluster) randomBrokerID() int32 {
+	return int32(c.random.IntN(len(c.brokers)))
 }
 
 func (c *cluster) randomTopic() *topic {
@@ -321,6 +351,7 @@ func (c *cluster) randomTopicPrefix() string {
 	return topicPrefixes[c.random.IntN(len(topicPrefixes))]
 }
 
+// randomNonPreferredReplica returns any replica but the first, which is the preferred leader.
 func (c *cluster) randomNonPreferredReplica(p *partition) int32 {
 	return p.replicas[1+c.random.IntN(replicationFactor-1)]
 }

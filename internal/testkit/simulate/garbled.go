@@ -12,10 +12,15 @@ const (
 	intactPrefix = 8
 	// maxIntactResponse is the length up to which a response is too short to corrupt.
 	maxIntactResponse = 12
+
+	// One response in corruptOneIn has up to maxCorruptBytes bytes changed.
+	corruptOneIn    = 3
+	maxCorruptBytes = 3
 )
 
 // Garbled wraps listener so that one to three bytes are overwritten in about a third of
-// all responses. The seed determines which. Each Write must be one whole response.
+// all responses. The seed determines which responses and bytes change. The server must pass
+// one complete response to each call of Write.
 func Garbled(listener net.Listener, seed uint64) net.Listener {
 	return &garbledListener{Listener: listener, random: rand.New(rand.NewPCG(seed, 0))}
 }
@@ -42,9 +47,10 @@ type garbledConn struct {
 
 // Write implements [net.Conn].
 func (c garbledConn) Write(response []byte) (int, error) {
-	if len(response) > maxIntactResponse && c.random.IntN(3) == 0 {
+	shouldCorrupt := len(response) > maxIntactResponse && c.random.IntN(corruptOneIn) == 0
+	if shouldCorrupt {
 		response = bytes.Clone(response)
-		for range 1 + c.random.IntN(3) {
+		for range 1 + c.random.IntN(maxCorruptBytes) {
 			c.corruptByte(response[intactPrefix:])
 		}
 	}
@@ -54,7 +60,12 @@ func (c garbledConn) Write(response []byte) (int, error) {
 // corruptByte flips a bit in one byte of body, or replaces the byte with a boundary value.
 func (c garbledConn) corruptByte(body []byte) {
 	// Prefer the start of the body, which holds fields rather than opaque record data.
-	window := 60 << c.random.IntN(10)
+	// The byte lies in a window at the start, whose size is doubled a random number of times.
+	const (
+		minWindow   = 60
+		windowSizes = 10
+	)
+	window := minWindow << c.random.IntN(windowSizes)
 	position := c.random.IntN(min(len(body), window))
 
 	flipped := body[position] ^ (1 << c.random.IntN(8))

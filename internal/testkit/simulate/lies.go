@@ -13,11 +13,12 @@ import (
 )
 
 // A Lie modifies a response before it is sent. It imitates a controller that is malicious
-// or has a corrupt disk.
+// or has a corrupt disk. Requests and responses have at most one partition, which is that
+// of the metadata log.
 type Lie func(req kmsg.Request, resp kmsg.Response)
 
-// Lies returns every kind of faulty response, by name. The lies that corrupt a record
-// batch corrupt the batch that contains offset.
+// Lies returns every kind of faulty response, by name. Some of them corrupt one record
+// batch, which is the batch that contains offset.
 func Lies(offset int64) map[string]Lie {
 	lies := map[string]Lie{
 		"FetchSnapshot fails":        failFetchSnapshot,
@@ -38,7 +39,7 @@ func logLies() map[string]Lie {
 			p.RecordBatches = nil
 		}),
 		"unknown high watermark": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
-			p.HighWatermark = -1
+			p.HighWatermark = unknownOffset
 		}),
 		"no records": onFetch(func(p *kmsg.FetchResponseTopicPartition) {
 			p.RecordBatches = nil
@@ -60,18 +61,23 @@ func logLies() map[string]Lie {
 // batchLies returns the lies that corrupt the batch that contains offset.
 func batchLies(offset int64) map[string]Lie {
 	// A batch starts with an 8-byte base offset and a 4-byte length of the remainder.
-	const lengthPosition = 8
+	const (
+		lengthPosition = 8
+		prefixSize     = 12
+		signBit        = 0x80
+	)
 
 	return map[string]Lie{
 		"512 bytes are zero": onBatch(offset, func(batch []byte) {
 			clear(batch[:min(512, len(batch))])
 		}),
 		"negative batch length": onBatch(offset, func(batch []byte) {
-			batch[lengthPosition] ^= 0x80
+			batch[lengthPosition] ^= signBit
 		}),
 		"batch of size zero": onBatch(offset, func(batch []byte) {
-			// A length of -12 makes the total size of the batch zero.
-			binary.BigEndian.PutUint32(batch[lengthPosition:], 0xFFFFFFF4)
+			// The size of a batch is prefixSize plus its length.
+			length := int32(-prefixSize)
+			binary.BigEndian.PutUint32(batch[lengthPosition:], uint32(length))
 		}),
 		"huge batch length": onBatch(offset, func(batch []byte) {
 			binary.BigEndian.PutUint32(batch[lengthPosition:], math.MaxInt32)
@@ -80,7 +86,8 @@ func batchLies(offset int64) map[string]Lie {
 			batch[len(batch)-1] ^= 1
 		}),
 		"offsets jump back": onBatch(offset, func(batch []byte) {
-			binary.BigEndian.PutUint64(batch, 1)
+			const baseOffset = 1
+			binary.BigEndian.PutUint64(batch, baseOffset)
 		}),
 	}
 }
@@ -105,9 +112,9 @@ func snapshotLies() map[string]Lie {
 }
 
 func failFetchSnapshot(_ kmsg.Request, resp kmsg.Response) {
-	if resp, ok := resp.(*kmsg.FetchSnapshotResponse); ok {
-		resp.ErrorCode = kerr.UnknownServerError.Code
-		resp.Topics = nil
+	if snapshotResp, ok := resp.(*kmsg.FetchSnapshotResponse); ok {
+		snapshotResp.ErrorCode = kerr.UnknownServerError.Code
+		snapshotResp.Topics = nil
 	}
 }
 
@@ -123,8 +130,8 @@ func omitTopics(_ kmsg.Request, resp kmsg.Response) {
 func redirectToUnknownLeader(_ kmsg.Request, resp kmsg.Response) {
 	const unknownNodeID = 99
 
-	if resp, ok := resp.(*kmsg.FetchResponse); ok && len(resp.Topics) > 0 {
-		partition := &resp.Topics[0].Partitions[0]
+	if fetchResp, ok := resp.(*kmsg.FetchResponse); ok && len(fetchResp.Topics) > 0 {
+		partition := &fetchResp.Topics[0].Partitions[0]
 		partition.ErrorCode = kerr.NotLeaderForPartition.Code
 		partition.CurrentLeader.LeaderID = unknownNodeID
 	}
@@ -152,17 +159,17 @@ func onBatch(offset int64, modify func(batch []byte)) Lie {
 		// The response shares its memory with the quorum's log, which must stay intact.
 		p.RecordBatches = bytes.Clone(p.RecordBatches)
 
-		rest := p.RecordBatches
+		remaining := p.RecordBatches
 		for {
-			header, batch, err := record.Parse(rest)
+			header, batch, err := record.Parse(remaining)
 			if err != nil {
-				return
+				return // no complete batch is left
 			}
 			if header.BaseOffset <= offset && offset < header.NextOffset() {
 				modify(batch)
 				return
 			}
-			rest = rest[len(batch):]
+			remaining = remaining[len(batch):]
 		}
 	})
 }
@@ -170,8 +177,8 @@ func onBatch(offset int64, modify func(batch []byte)) Lie {
 // onFetchSnapshot returns a Lie that modifies successful FetchSnapshot responses.
 func onFetchSnapshot(modify func(*kmsg.FetchSnapshotResponseTopicPartition)) Lie {
 	return func(_ kmsg.Request, resp kmsg.Response) {
-		if resp, ok := resp.(*kmsg.FetchSnapshotResponse); ok && len(resp.Topics) > 0 {
-			modify(&resp.Topics[0].Partitions[0])
+		if snapshotResp, ok := resp.(*kmsg.FetchSnapshotResponse); ok && len(snapshotResp.Topics) > 0 {
+			modify(&snapshotResp.Topics[0].Partitions[0])
 		}
 	}
 }

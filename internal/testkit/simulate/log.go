@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,7 @@ const (
 )
 
 // logWriter writes segments and their indexes as a controller does. The caller encodes a
-// batch with the embedded Batches and then calls writeBatch. After an error, which is
+// batch with the embedded BatchBuilder and then calls writeBatch. After an error, which is
 // kept in err, further batches are dropped.
 type logWriter struct {
 	metalog.BatchBuilder
@@ -35,9 +36,9 @@ type logWriter struct {
 	// a controller would have deleted.
 	discard bool
 
-	active    *segment // nil before the first batch
-	totalSize int64    // bytes in all segments
-	epochs    []metalog.EpochStart
+	active    *segment             // nil before the first batch
+	totalSize int64                // bytes in all segments
+	epochs    []metalog.EpochStart // the first offset of each leader epoch
 	err       error
 }
 
@@ -52,8 +53,8 @@ type segment struct {
 	size         int64
 	maxTimestamp int64
 
-	offsetIndex []byte
-	timeIndex   []byte
+	offsetIndex []byte // entries of a relative offset and a file position
+	timeIndex   []byte // entries of a timestamp and a relative offset
 	// lastIndexed is the file position of the batch that was indexed last.
 	lastIndexed int64
 }
@@ -66,7 +67,7 @@ func newLogWriter(out string, opts Options) *logWriter {
 	return &logWriter{
 		dir:            filepath.Dir(out),
 		singleSegment:  strings.TrimSuffix(filepath.Base(out), ".log"),
-		maxSegmentSize: opts.Size + (1 << 30), // never reached
+		maxSegmentSize: math.MaxInt64,
 	}
 }
 
@@ -79,8 +80,9 @@ func (l *logWriter) writeBatch(timestamp int64) {
 		return
 	}
 
-	baseOffset := int64(binary.BigEndian.Uint64(batch))
-	if l.active == nil || l.active.size+int64(len(batch)) > l.maxSegmentSize {
+	baseOffset := int64(binary.BigEndian.Uint64(batch)) // the first field of a batch
+	fits := l.active != nil && l.active.size+int64(len(batch)) <= l.maxSegmentSize
+	if !fits {
 		l.roll(baseOffset)
 		if l.err != nil {
 			return
@@ -92,7 +94,8 @@ func (l *logWriter) writeBatch(timestamp int64) {
 		l.epochs = append(l.epochs, metalog.EpochStart{Epoch: l.Epoch, Offset: baseOffset})
 	}
 
-	l.err = l.active.append(batch, l.Next-1, timestamp)
+	lastOffset := l.Next - 1
+	l.err = l.active.append(batch, lastOffset, timestamp)
 	l.totalSize += int64(len(batch))
 }
 

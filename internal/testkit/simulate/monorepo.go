@@ -15,6 +15,16 @@ const (
 	servicesPerKafkaClient = 10
 	servicesPerLockFile    = 200
 	teamCount              = 100
+	kafkaNodeCount         = 3
+)
+
+// The sizes of the generated files.
+const (
+	envVarsPerDeployment   = 12
+	keysPerConfigMap       = 20
+	entriesPerSettingsFile = 40
+	pathsPerAPI            = 30
+	pathsPerLockFile       = 5000
 )
 
 // WriteMonorepo writes a company's repository into dir. It has about fileCount YAML and
@@ -29,7 +39,7 @@ func WriteMonorepo(dir string, fileCount int) error {
 		files := serviceFiles(service, isKafkaClient, random)
 		if i%servicesPerLockFile == 0 {
 			// Only the size of a lock file matters, so any large YAML document will do.
-			files["pnpm-lock.yaml"] = openAPIDocument(service, 5000)
+			files["pnpm-lock.yaml"] = openAPIDocument(service, pathsPerLockFile)
 		}
 
 		team := fmt.Sprintf("t%d", i%teamCount)
@@ -39,7 +49,7 @@ func WriteMonorepo(dir string, fileCount int) error {
 	}
 
 	nodes := map[string]string{}
-	for id := 1; id <= 3; id++ {
+	for id := 1; id <= kafkaNodeCount; id++ {
 		nodes[fmt.Sprintf("k%d.properties", id)] = fmt.Sprintf(monorepoNode, id)
 	}
 	return writeTextFiles(filepath.Join(dir, "infra", "kafka"), nodes)
@@ -60,21 +70,15 @@ func writeTextFiles(dir string, files map[string]string) error {
 
 // serviceFiles returns the contents of a service's files by name.
 func serviceFiles(service string, isKafkaClient bool, random *rand.Rand) map[string]string {
-	// entries repeats a format that takes an index and a random number.
-	entries := func(count int, format string) string {
-		var b strings.Builder
-		for i := range count {
-			fmt.Fprintf(&b, format, i, random.Uint64()>>24)
-		}
-		return b.String()
-	}
+	envVars := randomEntries(random, envVarsPerDeployment, "        - name: SETTING_%d\n          value: \"%x\"\n")
+	configKeys := randomEntries(random, keysPerConfigMap, "  key%d: \"%x\"\n")
+	options := randomEntries(random, entriesPerSettingsFile, "  option%d: %d\n")
+	properties := randomEntries(random, entriesPerSettingsFile,
+		service+".message%d=Some words for the user, number %d\n")
 
-	deployment := fmt.Sprintf(monorepoDeployment, service) +
-		entries(12, "        - name: SETTING_%d\n          value: \"%x\"\n")
-	configMap := "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: " + service + "\ndata:\n" +
-		entries(20, "  key%d: \"%x\"\n")
-	spring := "app:\n" + entries(40, "  option%d: %d\n") + "spring:\n  application:\n    name: " + service + "\n"
-	properties := entries(40, service+".message%d=Some words for the user, number %d\n")
+	deployment := fmt.Sprintf(monorepoDeployment, service) + envVars
+	configMap := "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: " + service + "\ndata:\n" + configKeys
+	spring := "app:\n" + options + "spring:\n  application:\n    name: " + service + "\n"
 	if isKafkaClient {
 		deployment += "        - name: KAFKA_BOOTSTRAP_SERVERS\n          value: kafka.infra:9092\n"
 		spring += "  kafka:\n    bootstrap-servers: kafka.infra:9092\n"
@@ -88,11 +92,23 @@ func serviceFiles(service string, isKafkaClient bool, random *rand.Rand) map[str
 		"application.yml":        spring,
 		"application-prod.yml":   spring,
 		"values.yaml":            spring,
-		"openapi.yaml":           openAPIDocument(service, 30),
+		"openapi.yaml":           openAPIDocument(service, pathsPerAPI),
 		"application.properties": properties,
 		"messages.properties":    properties,
 		"messages_de.properties": properties,
 	}
+}
+
+// randomEntries repeats format count times. Its arguments are the index of the entry and a
+// random 40-bit number.
+func randomEntries(random *rand.Rand, count int, format string) string {
+	const valueBits = 40
+
+	var b strings.Builder
+	for i := range count {
+		fmt.Fprintf(&b, format, i, random.Uint64()>>(64-valueBits))
+	}
+	return b.String()
 }
 
 // openAPIDocument returns the YAML description of an API with pathCount endpoints.
@@ -105,6 +121,7 @@ func openAPIDocument(service string, pathCount int) string {
 	return b.String()
 }
 
+// monorepoAPIPath is the format of one endpoint. It takes the service's name and an index.
 const monorepoAPIPath = `  /v1/%s/thing%[2]d:
     get:
       summary: Returns thing %[2]d
@@ -113,6 +130,7 @@ const monorepoAPIPath = `  /v1/%s/thing%[2]d:
           description: it is there
 `
 
+// monorepoDeployment takes the service's name. Environment variables can be appended to it.
 const monorepoDeployment = `apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -133,6 +151,7 @@ spec:
         env:
 `
 
+// monorepoService takes the service's name.
 const monorepoService = `apiVersion: v1
 kind: Service
 metadata:
@@ -144,6 +163,7 @@ spec:
     targetPort: 8080
 `
 
+// monorepoNode is the format of a Kafka node's configuration. It takes the node ID.
 const monorepoNode = `process.roles=broker,controller
 node.id=%[1]d
 controller.quorum.voters=1@k1:9093,2@k2:9093,3@k3:9093

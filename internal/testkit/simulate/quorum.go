@@ -1,7 +1,6 @@
 package simulate
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"net"
@@ -16,7 +15,7 @@ import (
 // Quorum is a set of fake controllers that serve a metadata log as Kafka 4.3 does. Once a
 // controller is serving, access the fields only inside [Do].
 type Quorum struct {
-	// HighWatermark is the high watermark.
+	// HighWatermark is the offset after the last committed record.
 	HighWatermark int64
 	// Leader is the leader's node ID, or -1 if there is no leader.
 	Leader int32
@@ -31,6 +30,8 @@ type Quorum struct {
 	Lie Lie
 
 	log []byte // the batches of all segments
+	// lastBatch is the header of the last batch in log.
+	lastBatch record.Batch
 	// startOffset is the log start offset: 0, or the end offset of the oldest snapshot.
 	startOffset int64
 	snapshots   map[snapshotID][]byte
@@ -67,8 +68,10 @@ func NewQuorum(fsys fs.FS, dir string) (*Quorum, error) {
 			return nil, err
 		}
 		if position == 0 && batch.BaseOffset > 0 {
+			// The start of the log was deleted, so it is available only as a snapshot.
 			q.startOffset = q.oldest.endOffset
 		}
+		q.lastBatch = batch
 		q.HighWatermark = batch.NextOffset()
 		q.Epoch = batch.LeaderEpoch
 		position += batch.Size()
@@ -101,8 +104,8 @@ func (q *Quorum) loadFile(fsys fs.FS, name string) error {
 	return nil
 }
 
-// KeepOnlySnapshot makes the snapshot that ends at endOffset the only one that is served, and moves
-// the log start offset there. A later call can select any other snapshot.
+// KeepOnlySnapshot makes the snapshot that ends at endOffset the only one that is served,
+// and moves the log start offset there. A later call can select any other snapshot.
 func (q *Quorum) KeepOnlySnapshot(endOffset int64) {
 	for id := range q.snapshots {
 		if id.endOffset == endOffset {
@@ -150,7 +153,11 @@ func (q *Quorum) handle(id int32, req kmsg.Request) kmsg.Response {
 
 // advertisedEndpoint returns the host and port that are advertised for a listener.
 func (q *Quorum) advertisedEndpoint(address *net.TCPAddr) (host string, port uint16) {
-	return cmp.Or(q.Host, address.IP.String()), address.AddrPort().Port()
+	host = q.Host
+	if host == "" {
+		host = address.IP.String()
+	}
+	return host, address.AddrPort().Port()
 }
 
 // describeQuorum lists the controllers as caught-up voters of a static quorum.
@@ -187,6 +194,7 @@ func (q *Quorum) describeCluster() kmsg.Response {
 	return resp
 }
 
+// fetch returns the response of controller id to a Fetch request.
 func (q *Quorum) fetch(id int32, req *kmsg.FetchRequest) kmsg.Response {
 	requested := req.Topics[0].Partitions[0]
 	partition := kmsg.NewFetchResponseTopicPartition()
@@ -226,16 +234,15 @@ func (q *Quorum) fetchAsLeader(req kmsg.FetchRequestTopicPartition, maxBytes int
 	resp.HighWatermark = q.HighWatermark
 	resp.LogStartOffset = q.startOffset
 
-	records, lastBatch := q.readLog(req.FetchOffset, maxBytes)
 	switch {
 	case q.needsSnapshot(req.FetchOffset, req.LastFetchedEpoch):
 		resp.SnapshotID.EndOffset = q.newest.endOffset
 		resp.SnapshotID.Epoch = q.newest.epoch
-	case req.FetchOffset > lastBatch.NextOffset():
-		resp.DivergingEpoch.Epoch = lastBatch.LeaderEpoch
-		resp.DivergingEpoch.EndOffset = lastBatch.NextOffset()
+	case req.FetchOffset > q.lastBatch.NextOffset():
+		resp.DivergingEpoch.Epoch = q.lastBatch.LeaderEpoch
+		resp.DivergingEpoch.EndOffset = q.lastBatch.NextOffset()
 	default:
-		resp.RecordBatches = records
+		resp.RecordBatches = q.readLog(req.FetchOffset, maxBytes)
 	}
 	return resp
 }
@@ -244,32 +251,35 @@ func (q *Quorum) fetchAsLeader(req kmsg.FetchRequestTopicPartition, maxBytes int
 // instead of records.
 func (q *Quorum) needsSnapshot(offset int64, lastEpoch int32) bool {
 	if q.newest.endOffset == 0 {
-		return false
+		return false // no snapshot covers any records
 	}
+	isEmpty := offset == 0
 	isBeforeStart := offset < q.startOffset || lastEpoch < q.oldest.epoch
 	divergesAtStart := offset == q.startOffset && lastEpoch != q.oldest.epoch
-	return offset == 0 || isBeforeStart || divergesAtStart
+	return isEmpty || isBeforeStart || divergesAtStart
 }
 
 // readLog returns up to maxBytes of the log, starting with the batch that contains offset.
-// That batch is always complete, but the final one may be cut off. readLog also returns
-// the header of the last batch of the whole log.
-func (q *Quorum) readLog(offset int64, maxBytes int) (records []byte, lastBatch record.Batch) {
-	records = q.log[len(q.log):]
-	for rest := q.log; len(rest) > 0; rest = rest[lastBatch.Size():] {
-		batch, err := record.ParseHeader(rest)
+// That batch is always complete, but the final one may be cut off. At the end of the log,
+// the result is empty.
+func (q *Quorum) readLog(offset int64, maxBytes int) []byte {
+	remaining := q.log
+	for len(remaining) > 0 {
+		batch, err := record.ParseHeader(remaining)
 		if err != nil {
 			panic(err) // NewQuorum has parsed every header
 		}
-		if len(records) == 0 && batch.NextOffset() > offset {
+		if batch.NextOffset() > offset {
 			size := max(batch.Size(), maxBytes)
-			records = rest[:min(size, len(rest))]
+			return remaining[:min(size, len(remaining))]
 		}
-		lastBatch = batch
+		remaining = remaining[batch.Size():]
 	}
-	return records, lastBatch
+	return remaining
 }
 
+// fetchSnapshot returns the response of controller id to a FetchSnapshot request: the next
+// chunk of the snapshot, or an error.
 func (q *Quorum) fetchSnapshot(id int32, req *kmsg.FetchSnapshotRequest) kmsg.Response {
 	requested := req.Topics[0].Partitions[0]
 	snapshot := snapshotID{endOffset: requested.SnapshotID.EndOffset, epoch: requested.SnapshotID.Epoch}

@@ -41,6 +41,8 @@ func (s Server) Serve(listener net.Listener) {
 	}
 }
 
+// serveConn answers the requests on conn in order. It closes conn at the first request that
+// it cannot read or answer.
 func (s Server) serveConn(conn net.Conn) {
 	defer conn.Close()
 
@@ -62,21 +64,36 @@ func (s Server) serveConn(conn net.Conn) {
 	}
 }
 
+// readFrame reads a size and returns that many following bytes. ok is false if r has ended
+// or the size is 16 MiB or more.
+func readFrame(r io.Reader) (frame []byte, ok bool) {
+	// The limit rejects a TLS handshake, whose first bytes would be read as a huge size.
+	const sizeLimit = 16 << 20
+
+	var prefix [sizePrefixLength]byte
+	if _, err := io.ReadFull(r, prefix[:]); err != nil {
+		return nil, false
+	}
+	size := binary.BigEndian.Uint32(prefix[:])
+	if size >= sizeLimit {
+		return nil, false
+	}
+
+	frame = make([]byte, size)
+	if _, err := io.ReadFull(r, frame); err != nil {
+		return nil, false
+	}
+	return frame, true
+}
+
 // readRequest reads one request. ok is false if r has ended or does not hold a valid request.
 func readRequest(r io.Reader) (req kmsg.Request, correlationID int32, ok bool) {
-	var size [sizePrefixLength]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return nil, 0, false
-	}
-	// A TLS handshake starts with a non-zero byte, which would be read as a huge size.
-	if size[0] != 0 {
+	frame, ok := readFrame(r)
+	if !ok {
 		return nil, 0, false
 	}
 
-	in := kbin.Reader{Src: make([]byte, binary.BigEndian.Uint32(size[:]))}
-	if _, err := io.ReadFull(r, in.Src); err != nil {
-		return nil, 0, false
-	}
+	in := kbin.Reader{Src: frame}
 	key := in.Int16()
 	version := in.Int16()
 	correlationID = in.Int32()
@@ -98,7 +115,8 @@ func readRequest(r io.Reader) (req kmsg.Request, correlationID int32, ok bool) {
 
 // encodeResponse returns resp, with its size and header, in the version of req.
 func encodeResponse(req kmsg.Request, correlationID int32, resp kmsg.Response) []byte {
-	out := kbin.AppendInt32(make([]byte, sizePrefixLength), correlationID)
+	out := make([]byte, sizePrefixLength) // the size is filled in last
+	out = kbin.AppendInt32(out, correlationID)
 
 	// The header of an ApiVersions response never has tagged fields.
 	if req.IsFlexible() && req.Key() != int16(kmsg.ApiVersions) {

@@ -12,9 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// snapshotBatchBytes is the size of the records at which a snapshot batch is ended. It
-// leaves room for headers below the limit of 8 MiB in org.apache.kafka.raft.KafkaRaftClient.
-const snapshotBatchBytes = (8 << 20) * 9 / 10
+const (
+	// maxBatchBytes is the limit on the size of a batch in org.apache.kafka.raft.KafkaRaftClient.
+	maxBatchBytes = 8 << 20
+	// snapshotBatchBytes is the total size of the records at which a snapshot batch ends.
+	// It leaves room for headers.
+	snapshotBatchBytes = maxBatchBytes * 9 / 10
+)
 
 // writeSnapshot writes the current state of the cluster as a snapshot at the log end offset.
 func (c *cluster) writeSnapshot() error {
@@ -35,14 +39,14 @@ func (c *cluster) writeSnapshot() error {
 // addState adds the records that recreate the cluster's state, in the order in which
 // org.apache.kafka.image.MetadataImage writes them.
 func (c *cluster) addState(w *snapshotWriter) {
-	w.addRecord(metadataVersionRecord, 0)
+	w.addRecord(metadataVersionRecord, defaultRecordVersion)
 	for i := range c.brokers {
 		w.addRecord(&c.brokers[i].registration, registerBrokerRecordVersion)
 	}
 
 	for i := range c.topics {
 		t := &c.topics[i]
-		w.addRecord(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, 0)
+		w.addRecord(&metadata.TopicRecord{Name: t.name, TopicId: t.id}, defaultRecordVersion)
 		for index := range t.partitions {
 			w.addRecord(c.partitionRecord(t, index), partitionRecordVersion)
 		}

@@ -12,7 +12,7 @@ import (
 // small topics, their configurations and ACLs.
 type Tenants struct {
 	Topics int // each has 1 to 3 partitions and 3 configurations
-	ACLs   int
+	ACLs   int // each allows a principal to read or write one topic
 }
 
 // bootstrapTenants bootstraps a large cluster and creates the topics and ACLs of its
@@ -20,8 +20,8 @@ type Tenants struct {
 func (c *cluster) bootstrapTenants(brokerCount int, tenants Tenants) {
 	const (
 		maxPartitions     = 3
-		millisPerHour     = 3600000
-		maxRetentionHours = 168
+		millisPerHour     = 3_600_000
+		maxRetentionHours = 7 * 24
 		aclsPerPrincipal  = 10
 	)
 	cleanupPolicies := []string{"delete", "compact", "compact,delete"}
@@ -33,8 +33,10 @@ func (c *cluster) bootstrapTenants(brokerCount int, tenants Tenants) {
 	for range tenants.Topics {
 		c.createTopicUpTo(maxPartitions)
 		t := &c.topics[len(c.topics)-1]
-		c.setTopicConfig(t, "retention.ms", strconv.Itoa(millisPerHour*(1+c.random.IntN(maxRetentionHours))))
-		c.setTopicConfig(t, "cleanup.policy", cleanupPolicies[c.random.IntN(len(cleanupPolicies))])
+		retentionHours := 1 + c.random.IntN(maxRetentionHours)
+		cleanupPolicy := cleanupPolicies[c.random.IntN(len(cleanupPolicies))]
+		c.setTopicConfig(t, "retention.ms", strconv.Itoa(retentionHours*millisPerHour))
+		c.setTopicConfig(t, "cleanup.policy", cleanupPolicy)
 		c.setTopicConfig(t, "min.insync.replicas", "2")
 		c.flush()
 	}
@@ -54,6 +56,7 @@ func (c *cluster) bootstrapTenants(brokerCount int, tenants Tenants) {
 		c.flush()
 	}
 
+	// From here on, the number of topics stays about the same.
 	c.log.discard = false
 	c.maxTopics = len(c.topics)
 }

@@ -1,7 +1,6 @@
 package simulate_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
@@ -9,22 +8,27 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestWideCluster writes a hundredth of the wide cluster of the benchmark, which has about
-// the same share of under-replicated partitions.
+// TestWideCluster checks the share of under-replicated partitions in a cluster with many
+// brokers and small topics. It uses the options of the biglog example with 300 brokers,
+// but scales down both the log and the topics, which keeps that share about the same.
 func TestWideCluster(t *testing.T) {
-	dir := t.TempDir()
-	options := simulate.Options{Size: 16 << 20 / 100, SegmentSize: 1 << 20, Seed: 1, Brokers: 300}
-	options.Tenants.Topics = 2000
-	if err := simulate.Write(dir, options); err != nil {
-		t.Fatal(err)
-	}
-	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, "log")
+	const (
+		brokers   = 300
+		scaleDown = 100
+	)
+	log := writeLog(t, simulate.Options{
+		Size:        16 * mib / scaleDown,
+		SegmentSize: mib,
+		Seed:        1,
+		Brokers:     brokers,
+		Tenants:     simulate.Tenants{Topics: 200_000 / scaleDown},
+	})
+	state, err := image.Load(log, image.End, func(damage *metalog.Damage) { t.Errorf("damaged log: %v", damage) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	state, err := image.Load(log, image.End, func(damage *metalog.Damage) { t.Error(damage) })
-	if err != nil {
-		t.Fatal(err)
+	if got := len(state.Brokers); got != brokers {
+		t.Errorf("got %d brokers, want %d", got, brokers)
 	}
 
 	underReplicated := 0
@@ -34,8 +38,7 @@ func TestWideCluster(t *testing.T) {
 		}
 	}
 	percent := 100 * underReplicated / state.Topics.Partitions()
-	if len(state.Brokers) != 300 || percent < 20 || percent > 40 {
-		t.Errorf("%+v: got %d brokers and %d%% under-replicated partitions, want 300 and 20 to 40%%",
-			options, len(state.Brokers), percent)
+	if percent < 20 || percent > 40 {
+		t.Errorf("%d%% of the partitions are under-replicated, want 20 to 40%%", percent)
 	}
 }

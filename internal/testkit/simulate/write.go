@@ -14,6 +14,7 @@ import (
 // The default sizes of a cluster that starts empty, and of one that starts with topics.
 const (
 	smallClusterBrokers   = 12
+	smallClusterDisks     = 1
 	smallClusterMaxTopics = 4000
 	largeClusterBrokers   = 60
 )
@@ -39,7 +40,8 @@ type Options struct {
 	Partitions int
 	// Brokers replaces the default number of brokers. It must be 0 or at least 3.
 	Brokers int
-	// Tenants replaces Partitions if it has topics. The brokers and snapshots are the same.
+	// Tenants, if it has topics, defines the initial topics instead of Partitions. The number
+	// of brokers and the snapshots are then the same as with Partitions.
 	Tenants Tenants
 }
 
@@ -62,11 +64,14 @@ func runCluster(out string, opts Options) (*cluster, error) {
 	}
 
 	c := newCluster(log, opts)
-	hasSnapshots := len(c.topics) > 0
+
+	// The records of the initial topics are not in the log, so they need a snapshot.
+	needsSnapshots := len(c.topics) > 0
 	var snapshotCount int64
 	for log.err == nil && log.totalSize < opts.Size {
 		// One snapshot is due at the start of the log, and one in the middle.
-		if hasSnapshots && log.totalSize >= snapshotCount*opts.Size/2 {
+		nextSnapshotAt := snapshotCount * opts.Size / 2
+		if needsSnapshots && log.totalSize >= nextSnapshotAt {
 			log.err = c.writeSnapshot()
 			snapshotCount++
 		}
@@ -74,8 +79,11 @@ func runCluster(out string, opts Options) (*cluster, error) {
 	}
 	log.closeSegment()
 
-	if log.err != nil || log.singleSegment != "" {
-		return c, log.err
+	if log.err != nil {
+		return nil, log.err
+	}
+	if log.singleSegment != "" {
+		return c, nil
 	}
 	return c, c.writeNodeFiles(out)
 }
@@ -96,7 +104,7 @@ func newCluster(log *logWriter, opts Options) *cluster {
 	case opts.Partitions > 0:
 		c.bootstrapLarge(cmp.Or(opts.Brokers, largeClusterBrokers), opts.Partitions)
 	default:
-		c.bootstrap(cmp.Or(opts.Brokers, smallClusterBrokers), 1)
+		c.bootstrap(cmp.Or(opts.Brokers, smallClusterBrokers), smallClusterDisks)
 	}
 	return c
 }
@@ -109,7 +117,9 @@ func (c *cluster) writeNodeFiles(logDir string) error {
 	properties := fmt.Appendf(nil, "version=1\nnode.id=101\ncluster.id=%s\ndirectory.id=%s", clusterID, directoryID)
 	propertiesErr := os.WriteFile(filepath.Join(logDir, "meta.properties"), properties, 0o600)
 
-	quorum := metalog.Quorum{DataVersion: 1, LeaderID: firstControllerID, LeaderEpoch: c.log.Epoch, VotedID: -1}
+	// The node follows the first controller, and has not voted in the current epoch.
+	const noVote = -1
+	quorum := metalog.Quorum{DataVersion: 1, LeaderID: firstControllerID, LeaderEpoch: c.log.Epoch, VotedID: noVote}
 	partitionErr := writeFiles(c.log.dir, map[string][]byte{
 		"leader-epoch-checkpoint": metalog.MarshalEpochs(c.log.epochs),
 		"partition.metadata":      []byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"),
