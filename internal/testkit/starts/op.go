@@ -17,7 +17,7 @@ import (
 //	write FILE TEXT       create or replace a file
 //	mkdir PATH            create an empty directory
 //	remove PATH           remove a file or a directory tree
-//	copy PATH SOURCE      replace PATH with a tree from the base
+//	copy PATH SOURCE      replace PATH with a tree from the healthy cluster
 //	move FROM TO          replace TO with FROM
 //	cut FILE SIZE         truncate a file
 //	zero FILE POSITION    overwrite the rest of a file with NUL bytes
@@ -28,64 +28,79 @@ import (
 // state of the disk, or now/ for its latest state.
 type Op []any
 
-// stringArg returns element i, or "" if it is not a string. Element 0 is the name.
-func (o Op) stringArg(i int) string {
-	s, _ := o[i].(string)
+// Indexes of the elements of an Op.
+const (
+	opName    = iota
+	opPath    // NODE, FILE, PATH or FROM
+	opOperand // KEY, TEXT, SOURCE, TO or a number
+	opValue   // VALUE
+)
+
+// stringAt returns the element at index, or "" if it is not a string.
+func (o Op) stringAt(index int) string {
+	s, _ := o[index].(string)
 	return s
 }
 
-// apply performs the operation on files. base is the source of copies.
+// intAt returns the element at index, or 0 if it is not a number.
+func (o Op) intAt(index int) int {
+	number, _ := o[index].(float64) // the type of all decoded JSON numbers
+	return int(number)
+}
+
+// apply performs the operation on files. base holds the files of the healthy cluster.
 func (o Op) apply(files, base fstest.MapFS) {
-	path := o.stringArg(1)
-	switch o[0] {
+	path := o.stringAt(opPath)
+	switch o[opName] {
 	case "set":
 		config := path + ".properties"
-		writeFile(files, config, setProperty(files[config].Data, o.stringArg(2), o[3]))
+		writeFile(files, config, setProperty(files[config].Data, o.stringAt(opOperand), o[opValue]))
 	case "write":
-		writeFile(files, path, []byte(o.stringArg(2)))
+		writeFile(files, path, []byte(o.stringAt(opOperand)))
 	case "mkdir":
 		files[path] = &fstest.MapFile{Mode: fs.ModeDir | 0o755}
 	case "remove":
 		removeTree(files, path)
 	case "copy":
 		removeTree(files, path)
-		copyTree(files, path, base, o.stringArg(2))
+		copyTree(files, path, base, o.stringAt(opOperand))
 	case "move":
-		target := o.stringArg(2)
+		target := o.stringAt(opOperand)
 		original := maps.Clone(files)
 		removeTree(files, target)
 		copyTree(files, target, original, path)
 		removeTree(files, path)
 	default:
-		// An earlier operation may have removed the file.
+		// The other operations edit a file, unless an earlier operation has removed it.
 		if file := files[path]; file != nil {
 			writeFile(files, path, o.edit(bytes.Clone(file.Data)))
 		}
 	}
 }
 
-// edit performs an operation on the contents of an existing file. It may modify data.
+// edit performs an operation on the contents of an existing file, and returns the new
+// contents. It may modify data. Positions past the end of data have no effect.
 func (o Op) edit(data []byte) []byte {
-	number, _ := o[2].(float64)
-	position := min(int(number), len(data))
-
-	switch o[0] {
+	switch o[opName] {
 	case "meta":
-		data = setProperty(data, o.stringArg(2), o[3])
+		return setProperty(data, o.stringAt(opOperand), o[opValue])
 	case "cut":
-		data = data[:position]
+		size := min(o.intAt(opOperand), len(data))
+		return data[:size]
 	case "zero":
+		position := min(o.intAt(opOperand), len(data))
 		clear(data[position:])
+		return data
 	case "pad":
-		data = append(data, make([]byte, int(number))...)
+		return append(data, make([]byte, o.intAt(opOperand))...)
 	case "flip":
-		if position < len(data) {
+		if position := o.intAt(opOperand); position < len(data) {
 			data[position] ^= 0xFF
 		}
+		return data
 	default:
 		panic(fmt.Sprintf("unknown operation %v", o))
 	}
-	return data
 }
 
 func writeFile(files fstest.MapFS, path string, data []byte) {

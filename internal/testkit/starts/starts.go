@@ -36,10 +36,12 @@ type Situation struct {
 	// Ops are the effects of those changes on the files.
 	Ops []Op
 
-	// Outcome classifies what Kafka did, and Message is what it logged.
+	// Outcome classifies what Kafka did: "starts", "refuses", "waits", "loses" or "varies".
 	Outcome string
+	// Message is what Kafka logged, or a description of what was lost.
 	Message string
-	// Free is not empty if a prediction may either warn or stay silent.
+	// Free is set if Kafka started but a warning about the files would be justified, and
+	// then gives the reason. Tests accept either prediction for such a situation.
 	Free string
 }
 
@@ -52,6 +54,7 @@ func Load(tb testing.TB, dir string) (Bases, []*Situation) {
 	tb.Helper()
 	bases := Bases{}
 	for path, file := range corpus.Load(tb, dir, "bases") {
+		// Each top-level directory of the archive is one base.
 		base, name, _ := strings.Cut(path, "/")
 		if bases[base] == nil {
 			bases[base] = fstest.MapFS{}
