@@ -21,13 +21,18 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
-// epochsPerReplica is the greatest length of a replica's leader epoch history.
-const epochsPerReplica = 3
+// The invented history of each replica.
+const (
+	minEndOffset     = 1_000_000_000
+	recordsPerEpoch  = 100_000_000
+	epochsPerReplica = 3 // the greatest length of the leader epoch history
+)
 
 // collectionOptions describe the archives of 'kraftctl collect' to generate.
 type collectionOptions struct {
 	dir string // the output directory
-	// logCount is the number of brokers whose archive includes the metadata log.
+	// logCount is the number of brokers whose archive includes the metadata log. These
+	// are the brokers with the IDs 0 to logCount-1.
 	logCount int
 	// epochsAhead is the number of leader elections in each partition after the end of the log.
 	epochsAhead int
@@ -44,45 +49,63 @@ func writeCollections(logDir string, opts collectionOptions) error {
 	if err != nil {
 		return err
 	}
-
-	data, err := os.ReadFile(filepath.Join(logDir, metaprops.Name))
+	clusterID, err := readClusterID(logDir)
 	if err != nil {
 		return err
 	}
-	properties, err := metaprops.Parse(data)
-	if err != nil {
-		return err
-	}
-
 	logFiles, err := readLogFiles(logDir)
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(opts.dir, 0o750); err != nil {
 		return err
 	}
-
 	for id, broker := range state.Brokers {
-		disks := listDisks(state, broker, properties.ClusterID, opts.epochsAhead)
+		disks := newDisks(broker, clusterID)
+		addReplicas(disks, broker, state, opts.epochsAhead)
 
 		var files archive.Files
 		if int(id) < opts.logCount {
+			// The metadata log is on the broker's first disk.
 			disks[0].HasMetadataLog = true
-			brokerProperties := metaprops.Properties{
-				Version: 1, ClusterID: properties.ClusterID, NodeID: id, DirectoryID: &broker.Directories[0],
-			}
-			encoded := brokerProperties.Marshal(release.Newest(), time.Time{})
-			files = append(slices.Clone(logFiles), newFile(metaprops.Name, encoded))
+			files = append(slices.Clone(logFiles), newMetaProperties(broker, clusterID))
 		}
 
 		node := collect.NodeOfDirectories(disks, release.Newest(), nil)
-		if err := writeArchive(filepath.Join(opts.dir, fmt.Sprintf("broker%d.tar.zst", id)), node, files); err != nil {
+		path := filepath.Join(opts.dir, fmt.Sprintf("broker%d.tar.zst", id))
+		if err := writeArchive(path, node, files); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// readClusterID returns the cluster ID in the meta.properties file of logDir.
+func readClusterID(logDir string) (string, error) {
+	data, err := os.ReadFile(filepath.Join(logDir, metaprops.Name))
+	if err != nil {
+		return "", err
+	}
+	properties, err := metaprops.Parse(data)
+	if err != nil {
+		return "", err
+	}
+	return properties.ClusterID, nil
+}
+
+// newMetaProperties returns the meta.properties file of a broker's first disk.
+func newMetaProperties(broker *image.Broker, clusterID string) archive.File {
+	properties := metaprops.Properties{
+		Version:     1,
+		ClusterID:   clusterID,
+		NodeID:      broker.ID,
+		DirectoryID: &broker.Directories[0],
+	}
+	return newFile(metaprops.Name, properties.Marshal(release.Newest(), time.Time{}))
+}
+
+// newFile returns an archive entry. It has no timestamp, so that archives are reproducible.
 func newFile(name string, data []byte) archive.File {
 	return archive.File{Name: name, Mode: 0o600, Content: source.Bytes(data, time.Time{})}
 }
@@ -105,30 +128,40 @@ func readLogFiles(logDir string) (archive.Files, error) {
 	return files, nil
 }
 
-// listDisks returns the log directories of a broker, with the replicas that state assigns
-// to them. The leader epochs of the replicas exceed those in state by epochsAhead.
-func listDisks(state *image.Image, broker *image.Broker, clusterID string, epochsAhead int) []*collect.Directory {
+// newDisks returns the log directories of a broker, formatted but without replicas.
+func newDisks(broker *image.Broker, clusterID string) []*collect.Directory {
 	var disks []*collect.Directory
 	for i := range broker.Directories {
 		disks = append(disks, &collect.Directory{
 			Path: fmt.Sprintf("/data/disk%d", i),
 			Meta: collect.Observe(collect.Meta{
-				State: collect.Formatted, ClusterID: clusterID, NodeID: &broker.ID, DirectoryID: &broker.Directories[i],
+				State:       collect.Formatted,
+				ClusterID:   clusterID,
+				NodeID:      &broker.ID,
+				DirectoryID: &broker.Directories[i],
 			}),
 			HasData:      true,
 			UsedByBroker: true,
 			Contents:     collect.Observe(&collect.Contents{Checkpoints: map[string]collect.Checkpoint{}}),
 		})
 	}
+	return disks
+}
 
+// addReplicas adds to the disks of a broker the replicas that state assigns to it, sorted
+// by name. The leader epochs of the replicas exceed those in state by epochsAhead.
+func addReplicas(disks []*collect.Directory, broker *image.Broker, state *image.Image, epochsAhead int) {
 	for topic, partition := range state.Topics.All() {
-		index := slices.Index(partition.Replicas, broker.ID)
-		if index < 0 {
+		replicaIndex := slices.Index(partition.Replicas, broker.ID)
+		if replicaIndex < 0 {
 			continue
 		}
-		replica := newReplica(topic.Name, topic.ID, partition.ID, partition.LeaderEpoch+int32(epochsAhead))
-		diskIndex := max(0, slices.Index(broker.Directories, partition.Directories[index]))
+
+		// A replica goes on the first disk if its directory is not one of the broker's.
+		diskIndex := max(0, slices.Index(broker.Directories, partition.Directories[replicaIndex]))
 		contents := disks[diskIndex].Contents.Value
+
+		replica := newReplica(topic.Name, topic.ID, partition.ID, partition.LeaderEpoch+int32(epochsAhead))
 		contents.Replicas = append(contents.Replicas, replica)
 		contents.Checkpoints[replica.Name] = collect.Checkpoint{
 			RecoveryPoint: replica.EndOffset,
@@ -141,31 +174,35 @@ func listDisks(state *image.Image, broker *image.Broker, clusterID string, epoch
 			return cmp.Compare(a.Name, b.Name)
 		})
 	}
-	return disks
 }
 
-// newReplica returns a replica with about a billion records. All replicas of a partition are equal.
-func newReplica(topic string, topicID clusterid.ID, number, leaderEpoch int32) *collect.Replica {
+// newReplica returns a replica with about a billion records. All replicas of a partition
+// are equal.
+func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32) *collect.Replica {
+	// An arbitrary byte of the topic ID makes the end offsets differ between topics.
+	topicVariation := 1000 * int64(topicID[1])
+
 	replica := &collect.Replica{
-		Name:           fmt.Sprintf("%s-%d", topic, number),
+		Name:           fmt.Sprintf("%s-%d", topic, partition),
 		Topic:          topic,
-		Partition:      number,
+		Partition:      partition,
 		TopicID:        topicID,
-		EndOffset:      1_000_000_000 + 1000*int64(topicID[1]) + int64(number),
+		EndOffset:      minEndOffset + topicVariation + int64(partition),
 		HasRecords:     true,
 		LastBatchEpoch: leaderEpoch,
 		LatestEpoch:    leaderEpoch,
 	}
 
-	// Each of the most recent epochs has 100 million records.
-	for epoch := max(0, leaderEpoch-epochsPerReplica+1); epoch <= leaderEpoch; epoch++ {
-		start := replica.EndOffset - 100_000_000*int64(leaderEpoch-epoch+1)
+	oldestEpoch := max(0, leaderEpoch-epochsPerReplica+1)
+	for epoch := oldestEpoch; epoch <= leaderEpoch; epoch++ {
+		epochsToEnd := int64(leaderEpoch - epoch + 1)
+		start := replica.EndOffset - epochsToEnd*recordsPerEpoch
 		replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: epoch, Offset: start})
 	}
 	return replica
 }
 
-// writeArchive writes the collection of one node, with files in addition to its facts.
+// writeArchive writes an archive that contains files and the JSON description of node.
 func writeArchive(path string, node *collect.Node, files archive.Files) error {
 	facts, err := json.Marshal(&collect.Cluster{Nodes: []*collect.Node{node}, Partial: true})
 	if err != nil {

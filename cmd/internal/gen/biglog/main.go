@@ -1,4 +1,5 @@
-// Command biglog writes a large, realistic and valid metadata log, for benchmarks and tests of memory:
+// Command biglog writes a large, realistic and valid metadata log, for benchmarks and
+// memory usage tests:
 //
 //	go run ./cmd/internal/gen/biglog --size 1GiB --seed 1 OUT
 //	go run ./cmd/internal/gen/biglog --partitions 1000000 OUT
@@ -26,6 +27,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
+const segmentSize = 1 << 30
+
 func main() {
 	size := flag.String("size", "64MiB", "size of the log, such as 64MiB or 1GiB")
 	partitions := flag.Int("partitions", 0,
@@ -45,38 +48,51 @@ func main() {
 	var broker simulate.BrokerOptions
 	flag.IntVar(&broker.Segments, "broker-segments", 0, "write a broker whose replicas have this number of segments")
 	flag.BoolVar(&broker.Crashed, "broker-crashed", false, "write that broker as it is after an unclean shutdown")
+
 	flag.Parse()
-	out := flag.Arg(0)
 
 	sizeBytes, err := units.RAMInBytes(*size)
 	if err != nil {
 		log.Fatal("biglog: ", err)
 	}
-	options := simulate.Options{
+	logOptions := simulate.Options{
 		Size:        sizeBytes,
-		SegmentSize: 1 << 30,
+		SegmentSize: segmentSize,
 		Seed:        *seed,
 		Partitions:  *partitions,
 		Brokers:     *brokers,
 		Tenants:     tenants,
 	}
 
+	out := flag.Arg(0)
 	if broker.Segments > 0 {
-		broker.Log = options
-		written, err := simulate.WriteBroker(out, broker)
-		if err != nil {
-			log.Fatal("biglog: ", err)
-		}
-		fmt.Println(written.ClusterID)
-		return
+		broker.Log = logOptions
+		err = writeBroker(out, broker)
+	} else {
+		err = writeLog(out, logOptions, collections)
 	}
-
-	if err := simulate.Write(out, options); err != nil {
+	if err != nil {
 		log.Fatal("biglog: ", err)
 	}
-	if collections.dir != "" {
-		if err := writeCollections(out, collections); err != nil {
-			log.Fatal("biglog: ", err)
-		}
+}
+
+// writeBroker writes the files of broker 0 to out, and prints the cluster ID.
+func writeBroker(out string, opts simulate.BrokerOptions) error {
+	broker, err := simulate.WriteBroker(out, opts)
+	if err != nil {
+		return err
 	}
+	fmt.Println(broker.ClusterID)
+	return nil
+}
+
+// writeLog writes the metadata log to out, and then the brokers' archives if requested.
+func writeLog(out string, opts simulate.Options, collections collectionOptions) error {
+	if err := simulate.Write(out, opts); err != nil {
+		return err
+	}
+	if collections.dir == "" {
+		return nil
+	}
+	return writeCollections(out, collections)
 }
