@@ -4,18 +4,20 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// excerpt matches a fenced block that follows a comment such as
-// <!-- From deploy/compose/compose.yaml -->.
-var excerpt = regexp.MustCompile("(?s)<!-- From (\\S+) -->\\s*```\\w*\n(.*?)\n *```")
+// excerptPattern matches a fenced code block that follows a comment such as
+// <!-- From deploy/compose/compose.yaml -->. It captures the path in the comment, which is
+// relative to the repository, and the text between the fences.
+var excerptPattern = regexp.MustCompile("(?s)<!-- From (\\S+) -->\\s*```\\w*\n(.*?)\n *```")
 
 // TestExcerpts checks that each excerpt in a guide is identical to a part of its file, except
 // for the indentation of the whole excerpt.
 func TestExcerpts(t *testing.T) {
-	pages, err := filepath.Glob(filepath.Join(docs, "guides", "*.md"))
+	pages, err := filepath.Glob(filepath.Join(docsDir, "guides", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,10 +28,10 @@ func TestExcerpts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, match := range excerpt.FindAllStringSubmatch(string(text), -1) {
+		for _, match := range excerptPattern.FindAllStringSubmatch(string(text), -1) {
 			name := match[1]
 			block := match[2]
-			source, err := os.ReadFile(filepath.Join(filepath.Dir(docs), name))
+			source, err := os.ReadFile(filepath.Join(repoDir, name))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,17 +49,25 @@ func TestExcerpts(t *testing.T) {
 // containsLines reports whether block occurs in source as whole lines, at any indentation.
 func containsLines(source, block string) bool {
 	lines := strings.Split(source, "\n")
-	want := strings.Split(block, "\n")
-	for start := 0; start+len(want) <= len(lines); start++ {
-		if unindent(lines[start:start+len(want)]) == unindent(want) {
+	blockLines := strings.Split(block, "\n")
+	want := unindent(blockLines)
+	for start := 0; start+len(blockLines) <= len(lines); start++ {
+		candidate := lines[start : start+len(blockLines)]
+		if slices.Equal(unindent(candidate), want) {
 			return true
 		}
 	}
 	return false
 }
 
-// unindent removes the indentation of the first line from all lines, and joins them.
-func unindent(lines []string) string {
-	indentation := strings.TrimSuffix(lines[0], strings.TrimLeft(lines[0], " "))
-	return strings.ReplaceAll("\n"+strings.Join(lines, "\n"), "\n"+indentation, "\n")
+// unindent returns lines with the indentation of the first line removed from each.
+func unindent(lines []string) []string {
+	width := len(lines[0]) - len(strings.TrimLeft(lines[0], " "))
+	indentation := lines[0][:width]
+
+	unindented := make([]string, len(lines))
+	for i, line := range lines {
+		unindented[i] = strings.TrimPrefix(line, indentation)
+	}
+	return unindented
 }

@@ -9,23 +9,31 @@ import (
 )
 
 var (
-	// relativeLink captures the path and the anchor of a link that has no scheme.
+	// relativeLink captures the path and the anchor of a link that has no scheme,
+	// such as "[text](../page.md#usage)".
 	relativeLink = regexp.MustCompile(`\]\(([^)#:\s]*)(#[^)\s]+)?\)`)
-	heading      = regexp.MustCompile("(?m)^#+ (.*)$")
+	// heading captures the title of a heading such as "## Usage".
+	heading = regexp.MustCompile("(?m)^#+ (.*)$")
 	// notInAnchor matches the characters that GitHub drops from a heading's anchor.
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
 // TestLinks checks that the file and the heading of every link between pages exist.
 func TestLinks(t *testing.T) {
-	root := filepath.Dir(docs)
-	var pages []string
 	patterns := []string{
-		"*.md", "docs/*.md", "docs/guides/*.md", "docs/runbooks/*.md", "docs/reference/*.md", "docs/contributing/*.md",
-		"docs/rules/README.md", "docs/errors/README.md", "testdata/*/*/*.md",
+		"*.md",
+		"docs/*.md",
+		"docs/guides/*.md",
+		"docs/runbooks/*.md",
+		"docs/reference/*.md",
+		"docs/contributing/*.md",
+		"docs/rules/README.md",
+		"docs/errors/README.md",
+		"testdata/*/*/*.md",
 	}
+	var pages []string
 	for _, pattern := range patterns {
-		found, err := filepath.Glob(filepath.Join(root, pattern))
+		found, err := filepath.Glob(filepath.Join(repoDir, pattern))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +46,9 @@ func TestLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, match := range relativeLink.FindAllStringSubmatch(string(text), -1) {
-			checkLink(t, page, match[1], strings.TrimPrefix(match[2], "#"))
+			path := match[1]
+			anchor := strings.TrimPrefix(match[2], "#")
+			checkLink(t, page, path, anchor)
 		}
 	}
 }
@@ -56,12 +66,15 @@ func checkLink(t *testing.T, page, path, anchor string) {
 		t.Errorf("%s: broken link to %s: %v", page, path, err)
 		return
 	}
-	if anchor != "" && !info.IsDir() && !hasHeading(t, target, anchor) {
+	if anchor == "" || info.IsDir() {
+		return
+	}
+	if !hasHeading(t, target, anchor) {
 		t.Errorf("%s: %s has no heading with the anchor #%s", page, target, anchor)
 	}
 }
 
-// hasHeading reports whether GitHub gives a heading of the page this anchor.
+// hasHeading reports whether page has a heading from which GitHub derives anchor.
 func hasHeading(t *testing.T, page, anchor string) bool {
 	t.Helper()
 	text, err := os.ReadFile(page)

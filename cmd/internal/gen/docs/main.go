@@ -1,8 +1,8 @@
-// Command docs writes the man pages and shell completions for a release. They are not
-// committed.
+// Command docs writes the man pages and shell completions for a release. These files are
+// not committed.
 //
-// The generated pages in docs/ are instead golden files of this package's tests. Run
-// "make docs" to update them.
+// The command does not write the generated Markdown pages in docs/. Those are golden files
+// of this package's tests; run "make docs" to update them.
 package main
 
 import (

@@ -17,12 +17,15 @@ import (
 	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
-// docs is the path of the documentation directory.
-var docs = filepath.Join("..", "..", "..", "..", "docs")
+// The paths of the repository and its documentation, relative to this package.
+var (
+	repoDir = filepath.Join("..", "..", "..", "..")
+	docsDir = filepath.Join(repoDir, "docs")
+)
 
 var update = flag.Bool("update", false, "regenerate the pages in docs")
 
-// generatedDirs lists the subdirectories of docs that contain only generated pages.
+// generatedDirs lists the subdirectories of docsDir that contain only generated pages.
 var generatedDirs = []string{"commands", "rules", "errors", "json"}
 
 // TestPages checks that the pages about commands, rules, errors and JSON keys are up to date.
@@ -35,7 +38,7 @@ func TestPages(t *testing.T) {
 		writePages(t, pages)
 	}
 
-	committed := readFiles(t, docs, generatedDirs...)
+	committed := readFiles(t, docsDir, generatedDirs...)
 	for name := range committed {
 		if pages[name] == nil {
 			t.Errorf("docs/%s is no longer generated; run: make docs", name)
@@ -52,18 +55,19 @@ func TestPages(t *testing.T) {
 func writePages(t *testing.T, pages map[string][]byte) {
 	t.Helper()
 	for _, dir := range generatedDirs {
-		if err := recreateDir(filepath.Join(docs, dir)); err != nil {
+		if err := recreateDir(filepath.Join(docsDir, dir)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for name, page := range pages {
-		if err := os.WriteFile(filepath.Join(docs, filepath.FromSlash(name)), page, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(docsDir, filepath.FromSlash(name)), page, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-// readFiles returns the files in subdirs of root by their slash-separated paths below root.
+// readFiles returns the contents of all files in subdirs of root. The keys are
+// slash-separated paths relative to root.
 func readFiles(t *testing.T, root string, subdirs ...string) map[string]string {
 	t.Helper()
 	fsys := os.DirFS(root)
@@ -74,8 +78,11 @@ func readFiles(t *testing.T, root string, subdirs ...string) map[string]string {
 				return err
 			}
 			data, err := fs.ReadFile(fsys, name)
+			if err != nil {
+				return err
+			}
 			files[name] = string(data)
-			return err
+			return nil
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -87,6 +94,7 @@ func readFiles(t *testing.T, root string, subdirs ...string) map[string]string {
 // TestManuals checks that hidden commands have no man page, and that the output does not
 // depend on the time.
 func TestManuals(t *testing.T) {
+	// Cobra documents only commands that can be run.
 	run := func(*cobra.Command, []string) {}
 	root := &cobra.Command{Use: "tool", Short: "A tool"}
 	root.AddCommand(&cobra.Command{Use: "shown", Short: "Does it", Run: run})
@@ -109,7 +117,7 @@ func TestManuals(t *testing.T) {
 	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, want) {
 		t.Errorf("generated files = %v, want %v", got, want)
 	}
-	if !maps.Equal(files, generateAt("1999999999")) {
+	if laterFiles := generateAt("1999999999"); !maps.Equal(files, laterFiles) {
 		t.Error("the generated files depend on SOURCE_DATE_EPOCH")
 	}
 	if page := files["man/tool.1"]; !strings.Contains(page, `"Nov 2026"`) {
@@ -118,10 +126,10 @@ func TestManuals(t *testing.T) {
 }
 
 func TestMessagesNameExistingRules(t *testing.T) {
-	for _, m := range explain.Messages() {
-		for _, slug := range m.Rules {
+	for _, message := range explain.Messages() {
+		for _, slug := range message.Rules {
 			if _, ok := finding.Lookup(slug); !ok {
-				t.Errorf("%q names the rule %s, which does not exist", m.Text, slug)
+				t.Errorf("%q names the rule %s, which does not exist", message.Text, slug)
 			}
 		}
 	}
@@ -135,8 +143,14 @@ func TestRulesAreUniqueAndExplained(t *testing.T) {
 		}
 		seen[rule.Slug] = true
 
-		if rule.What == "" || rule.Why == "" || rule.Fix == "" {
-			t.Errorf("rule %s has What %q, Why %q and Fix %q, want all set", rule.Slug, rule.What, rule.Why, rule.Fix)
+		if rule.What == "" {
+			t.Errorf("rule %s has an empty What", rule.Slug)
+		}
+		if rule.Why == "" {
+			t.Errorf("rule %s has an empty Why", rule.Slug)
+		}
+		if rule.Fix == "" {
+			t.Errorf("rule %s has an empty Fix", rule.Slug)
 		}
 	}
 

@@ -29,6 +29,7 @@ const (
 //go:embed pages.tmpl
 var templateText string
 
+// templates holds the page templates that pages.tmpl defines.
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"prose":       escapeMarkdown,
 	"cell":        escapeTableCell,
@@ -90,14 +91,15 @@ func addCommandPages(pages map[string][]byte, cmd *cobra.Command) error {
 	return nil
 }
 
-// addRulePages adds a page for each rule, and an index that lists the rules of validate first.
+// addRulePages adds a page for each rule, and an index that lists the rules of package
+// validate first.
 func addRulePages(pages map[string][]byte) error {
 	var rules []output.RuleInfo
 	for _, rule := range validate.Rules() {
 		rules = append(rules, output.NewRuleInfo(&rule.Rule))
 	}
 	for _, rule := range finding.Rules() {
-		if _, isListed := validate.Lookup(rule.Slug); !isListed {
+		if _, isValidateRule := validate.Lookup(rule.Slug); !isValidateRule {
 			rules = append(rules, output.NewRuleInfo(rule))
 		}
 	}
@@ -158,7 +160,8 @@ func groupAdjacent[T any](items []T, keyOf func(T) string) [][]T {
 		if i == 0 || keyOf(items[i-1]) != keyOf(item) {
 			groups = append(groups, nil)
 		}
-		groups[len(groups)-1] = append(groups[len(groups)-1], item)
+		last := len(groups) - 1
+		groups[last] = append(groups[last], item)
 	}
 	return groups
 }
@@ -175,15 +178,19 @@ func trimWhitespace(text string) []byte {
 // formatLimits returns the Kafka versions and the profile to which a rule is limited, or
 // "" if it always applies.
 func formatLimits(rule output.RuleInfo) string {
+	// Applicability starts with the versions and may continue with ", " and a profile. The
+	// versions are not a limit if they include the oldest supported release and all later ones.
 	allVersions := "Kafka " + release.Oldest().String() + "+"
 	limits := strings.TrimPrefix(rule.Applicability(), allVersions)
 	return strings.TrimPrefix(limits, ", ")
 }
 
+// escapeMarkdown escapes the characters that Markdown would read as HTML, emphasis or links.
 func escapeMarkdown(text string) string {
 	return strings.NewReplacer("<", "&lt;", ">", "&gt;", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`).Replace(text)
 }
 
+// escapeTableCell is like escapeMarkdown, and also escapes the column separator.
 func escapeTableCell(text string) string {
 	return strings.ReplaceAll(escapeMarkdown(text), "|", `\|`)
 }

@@ -1,5 +1,8 @@
 package main
 
+// This file provides the parts of a rule's page that pages.tmpl cannot compute: the commands
+// that report the rule, and its example.
+
 import (
 	"fmt"
 	"path"
@@ -97,43 +100,51 @@ var reporters = []struct {
 	},
 }
 
-// reportedBy returns the commands that report a rule, and when they do.
-func reportedBy(r output.RuleInfo) (string, error) {
-	if r.Scope == "" {
-		for _, reporter := range reporters {
-			if slices.Contains(reporter.rules, r.Slug) {
-				return reporter.commands + ".", nil
-			}
-		}
-		return reportedByChecks(r.Slug)
+// reportedBy returns a sentence that names the commands that report a rule, and says when
+// they do.
+func reportedBy(rule output.RuleInfo) (string, error) {
+	// Only the rules of package validate have a scope.
+	if rule.Scope != "" {
+		return reportedByValidate(rule), nil
 	}
+	for _, reporter := range reporters {
+		if slices.Contains(reporter.rules, rule.Slug) {
+			return reporter.commands + ".", nil
+		}
+	}
+	return reportedByChecks(rule.Slug)
+}
 
+// reportedByValidate is like reportedBy, for a rule of package validate.
+func reportedByValidate(rule output.RuleInfo) string {
 	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
-	if r.Scope == validate.ScopeCluster {
+	if rule.Scope == validate.ScopeCluster {
 		text = "`kraftctl validate` and `kraftctl doctor`, when they check the configuration of a cluster."
 	}
-	if r.Profile == validate.Production {
+	if rule.Profile == validate.Production {
 		text += " The rule is enabled only in the production profile (`kraftctl validate --profile production`)."
 	}
 
 	switch {
-	case r.Until != release.Newest():
-		text += fmt.Sprintf(" The rule applies to Kafka %s to %s.", r.Since, r.Until)
-	case r.Since != release.Oldest():
-		text += fmt.Sprintf(" The rule applies to Kafka %s and later.", r.Since)
+	case rule.Until != release.Newest():
+		text += fmt.Sprintf(" The rule applies to Kafka %s to %s.", rule.Since, rule.Until)
+	case rule.Since != release.Oldest():
+		text += fmt.Sprintf(" The rule applies to Kafka %s and later.", rule.Since)
 	}
-	return text, nil
+	return text
 }
 
 // reportedByChecks is like reportedBy, for a rule that a check in package forecast lists.
 func reportedByChecks(slug string) (string, error) {
-	var beforeStart, phrases []string
+	var beforeStart []string
 	if forecast.CommandReportsRule(forecast.Preflight, slug) {
 		beforeStart = append(beforeStart, "`kraftctl preflight`")
 	}
 	if forecast.CommandReportsRule(forecast.Ensure, slug) {
 		beforeStart = append(beforeStart, "`kraftctl ensure`")
 	}
+
+	var phrases []string
 	if len(beforeStart) > 0 {
 		phrases = append(phrases, strings.Join(beforeStart, " and ")+", before you start a node")
 	}
@@ -160,8 +171,8 @@ type codeBlock struct {
 }
 
 // newRuleExample returns the example of a rule, or nil if the rule has none.
-func newRuleExample(r output.RuleInfo) *ruleExample {
-	rule, ok := validate.Lookup(r.Slug)
+func newRuleExample(info output.RuleInfo) *ruleExample {
+	rule, ok := validate.Lookup(info.Slug)
 	if !ok {
 		return nil
 	}
@@ -195,16 +206,21 @@ func exampleFiles(example string) []txtar.File {
 
 // diffLines returns a unified diff without its headers, or "" if the texts are equal.
 func diffLines(before, after []byte) string {
-	hunks := strings.Split(string(diff.Diff("before", before, "after", after)), "\n@@ ")[1:]
-	for i, hunk := range hunks {
-		_, hunks[i], _ = strings.Cut(hunk, "\n")
+	unified := string(diff.Diff("before", before, "after", after))
+
+	// The file header precedes the first "@@" line, and each such line starts a hunk.
+	sections := strings.Split(unified, "\n@@ ")
+	var hunks []string
+	for _, section := range sections[1:] {
+		_, body, _ := strings.Cut(section, "\n")
+		hunks = append(hunks, body)
 	}
 	return strings.Join(hunks, "\n ...\n")
 }
 
 func TestValidateRulePagesHaveExamples(t *testing.T) {
-	files := map[string][]byte{}
-	if err := addRulePages(files); err != nil {
+	pages := map[string][]byte{}
+	if err := addRulePages(pages); err != nil {
 		t.Fatal(err)
 	}
 
@@ -213,8 +229,9 @@ func TestValidateRulePagesHaveExamples(t *testing.T) {
 			t.Errorf("catalogue/%s.txtar has no \"Example:\" paragraph", rule.Slug)
 		}
 
-		page := string(files["rules/"+rule.Slug+".md"])
-		if !strings.Contains(page, "\n```properties\n") && !strings.Contains(page, "\n```yaml\n") {
+		page := string(pages["rules/"+rule.Slug+".md"])
+		showsConfig := strings.Contains(page, "\n```properties\n") || strings.Contains(page, "\n```yaml\n")
+		if !showsConfig {
 			t.Errorf("the page of %s does not show the incorrect configuration", rule.Slug)
 		}
 		if !strings.Contains(page, "\n```diff\n") {

@@ -69,8 +69,9 @@ func closedObject(properties object) object {
 	return object{"type": "object", "additionalProperties": false, "properties": properties}
 }
 
-// TestSettingsSchema checks that the schema and kraftctl accept the same settings.
-func TestSettingsSchema(t *testing.T) {
+// compileSettingsSchema returns the generated schema in a form that can validate settings.
+func compileSettingsSchema(t *testing.T) *jsonschema.Schema {
+	t.Helper()
 	pages := map[string][]byte{}
 	if err := addSettingsSchema(pages); err != nil {
 		t.Fatal(err)
@@ -79,6 +80,7 @@ func TestSettingsSchema(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	compiler := jsonschema.NewCompiler()
 	if err := compiler.AddResource("schema", parsed); err != nil {
 		t.Fatal(err)
@@ -87,32 +89,44 @@ func TestSettingsSchema(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return schema
+}
 
+// TestSettingsSchema checks that the schema and kraftctl accept the same settings.
+func TestSettingsSchema(t *testing.T) {
+	schema := compileSettingsSchema(t)
 	tests := []struct {
+		name    string
 		text    string
 		wantErr bool
 	}{
 		{
+			name: "profile and severities",
 			text: "kafka-version: \"3.9\"\nprofile: production\n" +
 				"severities: {rack-unbalanced: warning, foreign-key: off}",
 		},
-		{text: "kafka-version: 4.1\nignore:\n  - {rule: '*', path: dev/*, reason: thrown away every night}"},
-		{text: "severity: {rack-unbalanced: warning}", wantErr: true},
-		{text: "severities: {rack-unbalanced: bad}", wantErr: true},
-		{text: "severities: {rack-balanced: warning}", wantErr: true},
-		{text: "ignore: [{rule: nonsense-altogether}]", wantErr: true},
-		{text: "ignore: [{path: dev/*}]", wantErr: true},
+		{
+			name: "unquoted version and ignore entry",
+			text: "kafka-version: 4.1\nignore:\n  - {rule: '*', path: dev/*, reason: thrown away every night}",
+		},
+		{name: "unknown key", text: "severity: {rack-unbalanced: warning}", wantErr: true},
+		{name: "unknown severity", text: "severities: {rack-unbalanced: bad}", wantErr: true},
+		{name: "severity of an unknown rule", text: "severities: {rack-balanced: warning}", wantErr: true},
+		{name: "ignore entry with an unknown rule", text: "ignore: [{rule: nonsense-altogether}]", wantErr: true},
+		{name: "ignore entry without a rule", text: "ignore: [{path: dev/*}]", wantErr: true},
 	}
 	for _, test := range tests {
-		var settings any
-		if err := yaml.Unmarshal([]byte(test.text), &settings); err != nil {
-			t.Fatal(err)
-		}
-		if err := schema.Validate(settings); (err != nil) != test.wantErr {
-			t.Errorf("schema.Validate(%q) = %v, want error: %t", test.text, err, test.wantErr)
-		}
-		if _, err := validate.ParseSettings([]byte(test.text)); (err != nil) != test.wantErr {
-			t.Errorf("ParseSettings(%q) = %v, want error: %t", test.text, err, test.wantErr)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			var settings any
+			if err := yaml.Unmarshal([]byte(test.text), &settings); err != nil {
+				t.Fatal(err)
+			}
+			if err := schema.Validate(settings); (err != nil) != test.wantErr {
+				t.Errorf("schema.Validate(%q) = %v, want error: %t", test.text, err, test.wantErr)
+			}
+			if _, err := validate.ParseSettings([]byte(test.text)); (err != nil) != test.wantErr {
+				t.Errorf("ParseSettings(%q) = %v, want error: %t", test.text, err, test.wantErr)
+			}
+		})
 	}
 }
