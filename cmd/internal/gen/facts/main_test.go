@@ -1,9 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,103 +9,123 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-const tableFile = "../../../../kraft/release/configkeys_table.go"
+const (
+	repoDir   = "../../../.."
+	tableFile = repoDir + "/kraft/release/configkeys_table.go"
+)
 
 // TestTable checks that the generator reproduces the committed table if no release is replaced.
 func TestTable(t *testing.T) {
-	got, err := (&facts{release: -1}).generateTable()
+	const noRelease release.Release = -1
+	noChanges := &facts{release: noRelease}
+	got, err := noChanges.generateTable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if have, err := os.ReadFile(tableFile); err != nil || !bytes.Equal(got, have) {
-		t.Errorf("the generated table differs from the committed one (read error: %v)", err)
+	if string(got) != readFile(t, tableFile) {
+		t.Errorf("the generated table differs from %s", tableFile)
 	}
 }
 
-// TestNewestRelease names every table that lacks a row for the newest release;
-// docs/contributing/new-release.md explains what to do.
+// TestNewestRelease checks that every table and document covers the newest release. If it
+// fails, see docs/contributing/new-release.md.
 func TestNewestRelease(t *testing.T) {
-	r := release.Newest()
-	if len(release.ConfigKeys(r)) == 0 {
+	newest := release.Newest()
+	if len(release.ConfigKeys(newest)) == 0 {
 		t.Errorf("kraft/release/configkeys_table.go has no configuration keys of %s: run make facts KAFKA=%s",
-			r, r.Observed())
+			newest, newest.Observed())
 	}
-	if r.Commit() == "" {
-		t.Errorf("kraft/release/release.go has no commit of %s", r.Observed())
+	if newest.Commit() == "" {
+		t.Errorf("kraft/release/release.go has no commit of %s", newest.Observed())
 	}
-	if v := r.LatestStableMetadataVersion(); v.Line() != r.String() {
-		t.Errorf("kraft/release/release.go has no stable metadata.version of %s, only %s", r, v.Name)
+	if version := newest.LatestStableMetadataVersion(); version.Line() != newest.String() {
+		t.Errorf("kraft/release/release.go has no stable metadata.version of %s, only %s", newest, version.Name)
 	}
 
-	for file, text := range map[string]string{
-		"README.md":                          "Kafka 3.3 to " + r.String(),
-		"kraft/metadata/schema/README.md":    "Kafka 3.3 … " + r.String(),
-		"kraft/coordinator/schema/README.md": "Kafka 3.8 … " + r.String(),
-		"validate/explain/doc.go":            "Kafka 3.3 to " + r.String(),
-		"inspect/preflight/releases.go":      r.Observed(),
-	} {
-		data, err := os.ReadFile(filepath.Join("..", "..", "..", "..", filepath.FromSlash(file)))
-		if err != nil || !bytes.Contains(data, []byte(text)) {
-			t.Errorf("%s does not say %q: compare it with %s, then say so (%v)", file, text, r, err)
+	mentions := []struct{ file, want string }{
+		{file: "README.md", want: "Kafka 3.3 to " + newest.String()},
+		{file: "kraft/metadata/schema/README.md", want: "Kafka 3.3 … " + newest.String()},
+		{file: "kraft/coordinator/schema/README.md", want: "Kafka 3.8 … " + newest.String()},
+		{file: "validate/explain/doc.go", want: "Kafka 3.3 to " + newest.String()},
+		{file: "inspect/preflight/releases.go", want: newest.Observed()},
+	}
+	for _, mention := range mentions {
+		text := readFile(t, filepath.Join(repoDir, mention.file))
+		if !strings.Contains(text, mention.want) {
+			t.Errorf("%s does not say %q: check the file against Kafka %s, then update the version",
+				mention.file, mention.want, newest)
 		}
 	}
 }
 
+// Examples of the output of KafkaFacts.java.
 const (
-	newFacts = `{"version": "4.4.7",
+	// validInput describes a Kafka 4.4 that has only the key "a" and a new feature.
+	validInput = `{"version": "4.4.7",
 	"keys": {"a": {"def_order": 1, "type": "INT", "default": "5", "dynamic_update_mode": "read-only",
 	"validator": {"class": "org.apache.kafka.common.config.ConfigDef$Range", "text": "[1,...]", "min": "1"}}},
 	"facts": ["feature new.version 1"]}`
+
 	unknownValidator = `{"version": "4.4.7", "keys": {"a": {"type": "INT", "validator": {"class": "org.example.New"}}}}`
 )
 
-// TestMerge replaces the keys of one release and keeps those of the others.
-func TestMerge(t *testing.T) {
+func TestRunReplacesKeysOfOneRelease(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "table.go")
-	var out bytes.Buffer
-	if err := run([]string{path}, strings.NewReader(newFacts), &out); err != nil {
+	var report strings.Builder
+	if err := run([]string{path}, strings.NewReader(validInput), &report); err != nil {
 		t.Fatal(err)
 	}
 
-	for _, line := range []string{
+	checkContains(t, "the report", report.String(),
 		"missing: feature new.version 1\n",
 		"wrong:   metadata.version 34 4.5-IV0 unstable\n",
-	} {
-		if !strings.Contains(out.String(), line) {
-			t.Errorf("no %q in\n%s", line, &out)
-		}
-	}
+	)
 
-	table, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, row := range []string{
-		`{Name: "a", Range: Range{V4_4, V4_4}, Type: TypeInt, Default: "5", Check: CheckRange, Min: "1"}`,
-		`{Name: "authorizer.class.name", Range: Range{V3_3, V4_3}, `,
-		"\t11: {0}",
-	} {
-		if !strings.Contains(string(table), row) {
-			t.Errorf("there is no row %s", row)
-		}
-	}
+	const (
+		addedKey   = `{Name: "a", Range: Range{V4_4, V4_4}, Type: TypeInt, Default: "5", Check: CheckRange, Min: "1"}`
+		removedKey = `{Name: "authorizer.class.name", Range: Range{V3_3, V4_3}, `
+		keyOrder   = "\t11: {0}" // release 11 is Kafka 4.4, and row 0 is the key "a"
+	)
+	checkContains(t, "the table", readFile(t, path), addedKey, removedKey, keyOrder)
 }
 
 func TestRunRejectsInvalidInput(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "table.go")
-	for _, c := range []struct {
-		args []string
-		in   string
+	tests := []struct {
+		name  string
+		args  []string
+		input string
 	}{
-		{args: nil, in: newFacts},
-		{args: []string{path}, in: "not JSON"},
-		{args: []string{path}, in: `{"version": "9.9.9"}`},
-		{args: []string{path}, in: unknownValidator},
-		{args: []string{"no/such/file"}, in: newFacts},
-	} {
-		if err := run(c.args, strings.NewReader(c.in), io.Discard); err == nil {
-			t.Errorf("run(%q) with input %q succeeded, want an error", c.args, c.in)
+		{name: "no arguments", args: nil, input: validInput},
+		{name: "invalid JSON", args: []string{path}, input: "not JSON"},
+		{name: "unknown version", args: []string{path}, input: `{"version": "9.9.9"}`},
+		{name: "unknown validator", args: []string{path}, input: unknownValidator},
+		{name: "missing directory", args: []string{"no/such/file"}, input: validInput},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if err := run(test.args, strings.NewReader(test.input), io.Discard); err == nil {
+				t.Errorf("run(%q) with input %q succeeded, want an error", test.args, test.input)
+			}
+		})
+	}
+}
+
+// TestIsNewest checks the -is-newest flag. "make facts" uses it so that a patch of an
+// older release does not replace the messages of the newest release.
+func TestIsNewest(t *testing.T) {
+	previous := release.Newest() - 1
+	tests := []struct{ version, want string }{
+		{version: release.Newest().String() + ".7", want: "true\n"},
+		{version: previous.Observed(), want: "false\n"},
+	}
+	for _, test := range tests {
+		var out strings.Builder
+		if err := run([]string{"-is-newest", test.version}, nil, &out); err != nil {
+			t.Fatalf("facts -is-newest %s failed: %v", test.version, err)
+		}
+		if got := out.String(); got != test.want {
+			t.Errorf("facts -is-newest %s printed %q, want %q", test.version, got, test.want)
 		}
 	}
 }

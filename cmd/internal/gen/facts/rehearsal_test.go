@@ -13,14 +13,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// rehearsal is a view of the repository in which some files are replaced. It uses the
-// -overlay flag of the go command, so the working tree is never modified.
-type rehearsal struct {
+// overlayRepo is the repository with some files replaced. It uses the -overlay flag of the
+// go command, so the working tree is never modified.
+type overlayRepo struct {
 	t        *testing.T
 	replaced map[string]string // absolute path in the repository -> file with the new content
 }
 
-func (r *rehearsal) replace(path, content string) {
+// replace makes later go commands see content instead of the file at path.
+func (r *overlayRepo) replace(path, content string) {
 	r.t.Helper()
 	original, err := filepath.Abs(path)
 	if err != nil {
@@ -30,30 +31,33 @@ func (r *rehearsal) replace(path, content string) {
 }
 
 // runGo runs a go command on the modified repository and returns its combined output.
-func (r *rehearsal) runGo(stdin, command string, args ...string) (string, error) {
+func (r *overlayRepo) runGo(stdin, command string, args ...string) (string, error) {
 	r.t.Helper()
 	overlay, err := json.Marshal(map[string]any{"Replace": r.replaced})
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	overlayFile := writeTemp(r.t, overlay)
 
-	cmd := exec.Command("go", append([]string{command, "-overlay", writeTemp(r.t, overlay)}, args...)...)
+	cmd := exec.Command("go", command, "-overlay", overlayFile)
+	cmd.Args = append(cmd.Args, args...)
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
 // generate runs the generator as "make facts" does, and returns its report and the new table.
-func (r *rehearsal) generate(facts string) (report, table string) {
+func (r *overlayRepo) generate(input string) (report, table string) {
 	r.t.Helper()
 	path := writeTemp(r.t, nil)
-	report, err := r.runGo(facts, "run", ".", path)
+	report, err := r.runGo(input, "run", ".", path)
 	if err != nil {
 		r.t.Fatalf("the generator failed: %v\n%s", err, report)
 	}
 	return report, readFile(r.t, path)
 }
 
+// writeTemp writes data to a new temporary file and returns its path.
 func writeTemp(t *testing.T, data []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
@@ -81,11 +85,12 @@ func insertAfter(t *testing.T, source, pattern, line string) string {
 			len(matches), pattern)
 	}
 
-	end := matches[0][1]
-	return source[:end] + line + "\n" + source[end:]
+	lineEnd := matches[0][1]
+	return source[:lineEnd] + line + "\n" + source[lineEnd:]
 }
 
-func mustContain(t *testing.T, what, got string, wants ...string) {
+// checkContains checks that got contains each of wants. what names got in failures.
+func checkContains(t *testing.T, what, got string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {
 		if !strings.Contains(got, want) {
@@ -105,23 +110,24 @@ func TestAddRelease(t *testing.T) {
 
 	next := fmt.Sprintf("%d.%d", major, minor+1)
 	nextConstant := fmt.Sprintf("V%d_%d", major, minor+1)
-	newest := constant(release.Newest())
-	repo := &rehearsal{t: t, replaced: map[string]string{}}
+	repo := &overlayRepo{t: t, replaced: map[string]string{}}
 
 	// Step 1: add the constant and its row. The commit is not known yet.
+	newestConstantPattern := `\t` + releaseConstant(release.Newest())
+	newestRowPattern := newestConstantPattern + `: +\{.*` // such as V4_4: {"4.4", ...},
+	nextRow := fmt.Sprintf(`%s: {"%s", "%s.0", ""},`, nextConstant, next, next)
 	source := readFile(t, releaseFile)
-	source = insertAfter(t, source, `\t`+newest, "\t"+nextConstant)
-	row := fmt.Sprintf(`%s: {"%s", "%[2]s.0", ""},`, nextConstant, next)
-	source = insertAfter(t, source, `\t`+newest+`: +\{.*`, row)
+	source = insertAfter(t, source, newestConstantPattern, "\t"+nextConstant)
+	source = insertAfter(t, source, newestRowPattern, nextRow)
 	repo.replace(releaseFile, source)
 
 	// Step 2: the generator adds the keys and reports what the other tables lack.
-	facts := fmt.Sprintf(`{"version": "%s.0", "commit": "0123456789abcdef", "facts": ["feature new.version 1"],
+	input := fmt.Sprintf(`{"version": "%s.0", "commit": "0123456789abcdef", "facts": ["feature new.version 1"],
 		"keys": {"new.key": {"type": "INT", "default": "5", "dynamic_update_mode": "read-only"}}}`, next)
-	report, table := repo.generate(facts)
-	mustContain(t, "the report", report, "missing: commit 0123456789abcdef\n", "missing: feature new.version 1\n")
-	mustContain(t,
-		"the table", table, fmt.Sprintf(`{Name: "new.key", Range: Range{%s, %[1]s}, Type: TypeInt`, nextConstant))
+	report, table := repo.generate(input)
+	checkContains(t, "the report", report, "missing: commit 0123456789abcdef\n", "missing: feature new.version 1\n")
+	newKeyRow := fmt.Sprintf(`{Name: "new.key", Range: Range{%s, %[1]s}, Type: TypeInt`, nextConstant)
+	checkContains(t, "the table", table, newKeyRow)
 	for line := range strings.Lines(readFile(t, tableFile)) {
 		if strings.HasPrefix(line, "\t{Name: ") && !strings.Contains(table, line) {
 			t.Errorf("the row of an older release was lost: %s", line)
@@ -130,29 +136,18 @@ func TestAddRelease(t *testing.T) {
 
 	// Step 2 is repeated, so the generated table must compile and reproduce itself.
 	repo.replace(tableFile, table)
-	if _, again := repo.generate(facts); again != table {
+	if _, secondTable := repo.generate(input); secondTable != table {
 		t.Error("the second run of the generator changed the table")
 	}
 
-	// Step 3: the tests name the remaining places, and no longer ask for the keys.
+	// Step 3: TestNewestRelease lists what is left to update, which no longer includes the keys.
 	out, err := repo.runGo("", "test", "-vet=off", "-run", "^TestNewestRelease$", ".")
-	if err == nil || strings.Contains(out, "has no configuration keys") {
-		t.Errorf("TestNewestRelease must fail, but not because of the keys (error: %v):\n%s", err, out)
+	if err == nil {
+		t.Errorf("TestNewestRelease passed, want it to fail:\n%s", out)
 	}
-	mustContain(t, "the output of TestNewestRelease", out,
+	if strings.Contains(out, "has no configuration keys") {
+		t.Errorf("TestNewestRelease reports missing keys after they were generated:\n%s", out)
+	}
+	checkContains(t, "the output of TestNewestRelease", out,
 		"has no commit of "+next+".0", "has no stable metadata.version of "+next, "README.md does not say")
-}
-
-// TestIsNewest checks the query that keeps "make facts" for a patch of an older release
-// from replacing the messages of the newest release.
-func TestIsNewest(t *testing.T) {
-	for version, want := range map[string]string{
-		release.Newest().String() + ".7":  "true\n",
-		(release.Newest() - 1).Observed(): "false\n",
-	} {
-		var out strings.Builder
-		if err := run([]string{"-is-newest", version}, nil, &out); err != nil || out.String() != want {
-			t.Errorf("facts -is-newest %s = %q, %v; want %q", version, out.String(), err, want)
-		}
-	}
 }
