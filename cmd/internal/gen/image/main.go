@@ -55,6 +55,7 @@ type file struct {
 }
 
 // layout is an OCI image layout: blobs that are named after their digests, and an index.
+// A descriptor is the JSON object with which one part of the layout refers to a blob.
 type layout struct {
 	files []file
 }
@@ -62,7 +63,7 @@ type layout struct {
 // buildArchive returns the image, tagged with version. Each element of binaries has the
 // form ARCHITECTURE=PATH.
 func buildArchive(version string, binaries []string) ([]byte, error) {
-	var l layout
+	var image layout
 	var manifests []object
 	for _, arg := range binaries {
 		arch, path, _ := strings.Cut(arg, "=")
@@ -70,7 +71,7 @@ func buildArchive(version string, binaries []string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		manifest, err := l.addPlatform(arch, binary)
+		manifest, err := image.addPlatform(arch, binary)
 		if err != nil {
 			return nil, err
 		}
@@ -78,16 +79,16 @@ func buildArchive(version string, binaries []string) ([]byte, error) {
 	}
 
 	// The tag refers to a nested index, so that one name covers all platforms.
-	index := l.addBlob(indexMediaType, mustMarshal(object{
+	index := image.addBlob(indexMediaType, mustMarshal(object{
 		"schemaVersion": 2,
 		"mediaType":     indexMediaType,
 		"manifests":     manifests,
 	}))
 	index["annotations"] = object{"org.opencontainers.image.ref.name": version}
 
-	l.addFile("index.json", mustMarshal(object{"schemaVersion": 2, "manifests": []object{index}}))
-	l.addFile("oci-layout", mustMarshal(object{"imageLayoutVersion": "1.0.0"}))
-	return tarFiles(l.files...)
+	image.addFile("index.json", mustMarshal(object{"schemaVersion": 2, "manifests": []object{index}}))
+	image.addFile("oci-layout", mustMarshal(object{"imageLayoutVersion": "1.0.0"}))
+	return tarFiles(image.files...)
 }
 
 // addPlatform adds the image for one architecture, and returns its manifest's descriptor.
@@ -97,6 +98,7 @@ func (l *layout) addPlatform(arch string, binary []byte) (object, error) {
 		return nil, err
 	}
 
+	// The layer is not compressed, so its diff ID is the same as its digest.
 	config := l.addBlob(configMediaType, mustMarshal(object{
 		"os":           "linux",
 		"architecture": arch,
@@ -133,7 +135,7 @@ func sha256Hex(data []byte) string {
 func mustMarshal(value object) []byte {
 	data, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // the objects contain only strings and numbers
+		panic(err) // the objects contain only strings, numbers, slices and other objects
 	}
 	return data
 }
