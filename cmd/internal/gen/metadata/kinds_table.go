@@ -1,15 +1,21 @@
 package main
 
-// kind has the Go code for a field type. The expressions are format strings, in which
-// %[1]s is the field, %[2]s is its JSON name and %[3]s is its default.
+// kind holds the Go code that the generator emits for one field type.
 type kind struct {
 	goType string
+	zero   string // the zero value of goType
+
+	// These expressions are format strings, in which %[1]s is the field, %[2]s is its JSON
+	// name and %[3]s is its default. rd and dst are variables of the generated code.
 	read   string // reads the value from rd
 	append string // appends the encoded value to dst
 	json   string // appends the value to dst as JSON
-	set    string // reports whether the value differs from the default
-	zero   string // the zero value
-	part   string // the metadata.part of the encoding, or "" if there is none
+	isSet  string // reports whether the value differs from the default
+
+	// part is a value of the type metadata.part, which describes an encoding so that it can
+	// be validated without decoding: a fixed size in bytes, or the name of a constant such
+	// as "text". It is empty if that type cannot describe the encoding.
+	part string
 }
 
 // Expressions that several kinds share.
@@ -20,14 +26,15 @@ const (
 	notNil    = "%[1]s != nil"
 )
 
-// kinds has all primitive types by their names in the schemas. Nullable types end in "?".
+// kinds maps the name of each primitive type in the schemas to its code. The names of
+// nullable types end in "?".
 var kinds = map[string]kind{
 	"bool": {
 		goType: "bool",
 		read:   "rd.Bool()",
 		append: "wire.AppendBool(dst, %[1]s)",
 		json:   "appendBool(dst, %[1]s)",
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "false",
 		part:   "1",
 	},
@@ -36,7 +43,7 @@ var kinds = map[string]kind{
 		read:   "rd.Int8()",
 		append: "wire.AppendInt8(dst, %[1]s)",
 		json:   appendInt,
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "0",
 		part:   "1",
 	},
@@ -45,7 +52,7 @@ var kinds = map[string]kind{
 		read:   "rd.Int16()",
 		append: "wire.AppendInt16(dst, %[1]s)",
 		json:   appendInt,
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "0",
 		part:   "2",
 	},
@@ -54,7 +61,7 @@ var kinds = map[string]kind{
 		read:   "rd.Uint16()",
 		append: "wire.AppendUint16(dst, %[1]s)",
 		json:   appendInt,
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "0",
 		part:   "2",
 	},
@@ -63,7 +70,7 @@ var kinds = map[string]kind{
 		read:   "rd.Int32()",
 		append: "wire.AppendInt32(dst, %[1]s)",
 		json:   appendInt,
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "0",
 		part:   "4",
 	},
@@ -72,7 +79,7 @@ var kinds = map[string]kind{
 		read:   "rd.Int64()",
 		append: "wire.AppendInt64(dst, %[1]s)",
 		json:   appendInt,
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "0",
 		part:   "8",
 	},
@@ -81,7 +88,7 @@ var kinds = map[string]kind{
 		read:   "rd.Float64()",
 		append: "wire.AppendFloat64(dst, %[1]s)",
 		json:   "appendDouble(dst, %[1]s)",
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "0",
 		part:   "8",
 	},
@@ -90,7 +97,7 @@ var kinds = map[string]kind{
 		read:   "rd.CompactString(%[2]q)",
 		append: "wire.AppendString(dst, %[1]s)",
 		json:   "AppendJSONString(dst, %[1]s)",
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   `""`,
 		part:   "text",
 	},
@@ -99,7 +106,7 @@ var kinds = map[string]kind{
 		read:   "nullString(rd.CompactNullString(%[2]q))",
 		append: "wire.AppendNullString(dst, %[1]s.String, %[1]s.Valid)",
 		json:   "appendNullString(dst, %[1]s)",
-		set:    "%[1]s.Valid",
+		isSet:  "%[1]s.Valid",
 		zero:   "NullString{}",
 		part:   "nullText",
 	},
@@ -108,7 +115,7 @@ var kinds = map[string]kind{
 		read:   "rd.CompactBytes(%[2]q)",
 		append: "wire.AppendBytes(dst, %[1]s)",
 		json:   "appendBase64(dst, %[1]s)",
-		set:    notEmpty,
+		isSet:  notEmpty,
 		zero:   "nil",
 		part:   "text",
 	},
@@ -117,7 +124,7 @@ var kinds = map[string]kind{
 		read:   "rd.UUID()",
 		append: "wire.AppendUUID(dst, %[1]s)",
 		json:   "appendUUID(dst, %[1]s)",
-		set:    notEqual,
+		isSet:  notEqual,
 		zero:   "UUID{}",
 		part:   "16",
 	},
@@ -126,7 +133,7 @@ var kinds = map[string]kind{
 		read:   "rd.Int32s(%[2]q)",
 		append: "wire.AppendArray(dst, %[1]s, wire.AppendInt32)",
 		json:   "appendArray(dst, %[1]s, appendInt)",
-		set:    notEmpty,
+		isSet:  notEmpty,
 		zero:   "nil",
 		part:   "ints",
 	},
@@ -135,7 +142,7 @@ var kinds = map[string]kind{
 		read:   "rd.NullInt32s(%[2]q)",
 		append: "wire.AppendArray(dst, %[1]s, wire.AppendInt32)",
 		json:   "appendArray(dst, %[1]s, appendInt)",
-		set:    notNil,
+		isSet:  notNil,
 		zero:   "nil",
 		part:   "nullInts",
 	},
@@ -144,7 +151,7 @@ var kinds = map[string]kind{
 		read:   "wire.UUIDs[UUID](rd, %[2]q)",
 		append: "wire.AppendArray(dst, %[1]s, wire.AppendUUID)",
 		json:   "appendArray(dst, %[1]s, appendUUID)",
-		set:    notEmpty,
+		isSet:  notEmpty,
 		zero:   "nil",
 		part:   "ids",
 	},
@@ -153,7 +160,7 @@ var kinds = map[string]kind{
 		read:   "wire.NullUUIDs[UUID](rd, %[2]q)",
 		append: "wire.AppendArray(dst, %[1]s, wire.AppendUUID)",
 		json:   "appendArray(dst, %[1]s, appendUUID)",
-		set:    notNil,
+		isSet:  notNil,
 		zero:   "nil",
 		part:   "nullIDs",
 	},
@@ -162,7 +169,7 @@ var kinds = map[string]kind{
 		read:   "rd.Strings(%[2]q)",
 		append: "wire.AppendArray(dst, %[1]s, wire.AppendString)",
 		json:   "appendArray(dst, %[1]s, AppendJSONString)",
-		set:    notEmpty,
+		isSet:  notEmpty,
 		zero:   "nil",
 		part:   "",
 	},
