@@ -134,7 +134,7 @@ func (k *key) translate(name string) (release.ConfigKey, error) {
 	if check == release.CheckMetadataVersion {
 		row.Values = strings.Trim(validator.Text, "[]")
 	}
-	// A validator that reports empty_allowed checks a list for duplicates, whatever its class.
+	// Since KIP-1161 (Kafka 4.2), ValidList has empty_allowed and is a different check.
 	if validator.EmptyAllowed != nil {
 		row.Check = release.CheckDistinctList
 		row.EmptyAllowed = *validator.EmptyAllowed
