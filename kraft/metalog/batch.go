@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
@@ -57,14 +56,17 @@ func (l *Log) segmentIndex(offset int64) int {
 		return cmp.Compare(segment.Offset, offset)
 	})
 	if !found && i > 0 {
-		i--
+		i-- // Segment i starts after the offset.
 	}
 	return i
 }
 
-// yieldBatchesFrom yields the batches of a segment that end at or after the offset from. It
-// may also yield damage shortly before them. The sequence carries the expected offset and
-// epoch from one segment to the next. The result is false if the iteration must stop.
+// yieldBatchesFrom yields the batches of the segment f that end at or after the offset from.
+// It may also yield damage shortly before those batches. It returns false if the iteration
+// must stop.
+//
+// On entry, seq holds the offset and epoch at which the previous segment ended, if there is
+// one. After the last batch, seq is updated for the next segment.
 func (f *File) yieldBatchesFrom(from int64, seq *sequence, yield func(Batch, error) bool) bool {
 	s := f.scanAfterSeek(f.SeekOffset(from))
 	if seq.started {
@@ -81,42 +83,4 @@ func (f *File) yieldBatchesFrom(from int64, seq *sequence, yield func(Batch, err
 	}
 	*seq = s.seq
 	return s.err == nil
-}
-
-// BatchBuilder builds the content of a segment or snapshot, encoded as a controller would write
-// it. Timestamps are in Unix milliseconds. The zero value starts at offset 0.
-type BatchBuilder struct {
-	Data  []byte // the batches appended so far
-	Next  int64  // offset of the next record
-	Epoch int32  // leader epoch of the next batch
-}
-
-// Control appends a batch of control records.
-func (b *BatchBuilder) Control(timestamp int64, bodies ...metadata.Control) {
-	records := make([]record.Record, len(bodies))
-	for i, body := range bodies {
-		records[i].Key = record.ControlKey(body.ControlType())
-		records[i].Value = body.Append(nil, metadata.ControlVersion)
-	}
-	b.appendBatch(timestamp, record.ControlAttributes, records)
-}
-
-// Values appends a batch of metadata records that were encoded by [metadata.AppendFramed].
-func (b *BatchBuilder) Values(timestamp int64, values ...[]byte) {
-	records := make([]record.Record, len(values))
-	for i, value := range values {
-		records[i].Value = value
-	}
-	b.appendBatch(timestamp, 0, records)
-}
-
-func (b *BatchBuilder) appendBatch(timestamp int64, attributes int16, records []record.Record) {
-	for i := range records {
-		records[i].OffsetDelta = int64(i)
-	}
-
-	header := record.NewBatch(b.Next, b.Epoch, timestamp)
-	header.Attributes = attributes
-	b.Data = record.AppendBatch(b.Data, header, records)
-	b.Next += int64(len(records))
 }

@@ -3,7 +3,6 @@ package metalog_test
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // TestValidCorpus verifies that the files written by real clusters consist entirely of
@@ -28,7 +28,8 @@ func TestValidCorpus(t *testing.T) {
 			count++
 		}
 		if !bytes.Equal(joined, files[path].Data) {
-			t.Errorf("%s: %d bytes of batches, %d bytes in the file", path, len(joined), len(files[path].Data))
+			t.Errorf("%s: the joined batches (%d bytes) differ from the file (%d bytes)",
+				path, len(joined), len(files[path].Data))
 		}
 	}
 	if count < 1000 {
@@ -42,17 +43,17 @@ func TestDamagedCorpus(t *testing.T) {
 	var out strings.Builder
 	for _, path := range recordFiles(files) {
 		fmt.Fprintf(&out, "# %s\n", path)
-		read := 0
+		batchCount := 0
 		for b, err := range openFile(t, files, path).Batches(0) {
 			if err != nil {
 				fmt.Fprintln(&out, describeEntry(t, b, err))
 			}
 			if b.Data != nil {
-				read++
+				batchCount++
 			}
 		}
 
-		fmt.Fprintf(&out, "%d batches\n", read)
+		fmt.Fprintf(&out, "%d batches\n", batchCount)
 	}
 
 	checkGolden(t, "testdata/damage.golden", out.String())
@@ -69,8 +70,8 @@ func TestTailOnlyInActiveSegment(t *testing.T) {
 		name string
 		tail []byte
 	}{
-		{name: "partial batch", tail: next[:70]},
-		{name: "partial header", tail: next[:20]},
+		{name: "partial batch", tail: next[:record.HeaderSize+9]},
+		{name: "partial header", tail: next[:record.HeaderSize/3]},
 		{name: "zeros", tail: make([]byte, 4096)},
 	}
 
@@ -107,8 +108,11 @@ func TestTailOnlyInActiveSegment(t *testing.T) {
 
 // TestSegmentMustStartAtNamedOffset verifies that a segment must start at the offset in its name.
 func TestSegmentMustStartAtNamedOffset(t *testing.T) {
-	const name = "00000000000000000005.log"
-	f := openFile(t, fstest.MapFS{name: {Data: encodeBatch(7, 1, 1)}}, name)
+	const (
+		name       = "00000000000000000005.log"
+		baseOffset = 7
+	)
+	f := openFile(t, fstest.MapFS{name: {Data: encodeBatch(baseOffset, 1, 1)}}, name)
 
 	got := describeFile(t, f)
 	if len(got) != 2 {
@@ -124,22 +128,26 @@ func TestSegmentMustStartAtNamedOffset(t *testing.T) {
 func TestResyncAnywhere(t *testing.T) {
 	const (
 		batchCount   = 6
+		batchRecords = 3
 		corruptBatch = 2
 		lastBatch    = batchCount - 1
 	)
-	data := encodeBatches(batchCount, 3)
-	size := len(data) / batchCount
-	for at := range size {
-		for _, flip := range []byte{1, 0x80, 0xff} {
-			broken := bytes.Clone(data)
-			broken[corruptBatch*size+at] ^= flip
-			lines := describeFile(t, openSegment(t, broken))
+	valid := encodeBatches(batchCount, batchRecords)
+	batchSize := len(valid) / batchCount
+	wantLast := fmt.Sprintf("%d+%d batch %d to %d",
+		lastBatch*batchSize, batchSize, lastBatch*batchRecords, batchCount*batchRecords-1)
+
+	for pos := range batchSize {
+		for _, mask := range []byte{0x01, 0x80, 0xff} {
+			data := bytes.Clone(valid)
+			data[corruptBatch*batchSize+pos] ^= mask
+
+			lines := describeFile(t, openSegment(t, data))
 			if !hasDamage(lines) {
-				t.Errorf("byte %d ^ %x: entries = %q, want damage", at, flip, lines)
+				t.Errorf("byte %d ^ %#x: entries = %q, want damage", pos, mask, lines)
 			}
-			last := lines[len(lines)-1]
-			if !strings.HasPrefix(last, fmt.Sprintf("%d+%d batch 15 to 17", lastBatch*size, size)) {
-				t.Errorf("byte %d ^ %x: last entry = %q, want batch 15 to 17", at, flip, last)
+			if last := lines[len(lines)-1]; !strings.HasPrefix(last, wantLast) {
+				t.Errorf("byte %d ^ %#x: last entry = %q, want prefix %q", pos, mask, last, wantLast)
 			}
 		}
 	}
@@ -153,89 +161,27 @@ func hasDamage(lines []string) bool {
 // TestHostileHeaders verifies that the scan gets past a region full of plausible headers,
 // each of which invites an expensive CRC check.
 func TestHostileHeaders(t *testing.T) {
-	data := bytes.Repeat([]byte{0, 0, 2, 0}, 1<<19)
-	const headerSize = 61
+	const (
+		regionSize = 2 << 20
+		endMargin  = 100 // no header starts in this many bytes at the end of the region
+	)
+
+	// The filler has further magic bytes, at which the scan must look for a header.
+	filler := []byte{0, 0, record.Magic, 0}
+	data := bytes.Repeat(filler, regionSize/len(filler))
 	headerStart := []byte{
 		0, 0, 0, 0, 0, 0, 0, 1, // base offset
 		0, 0x1f, 0, 0, // length, almost 2 MiB
 		0, 0, 0, 1, // leader epoch
 		2, // magic
 	}
-	for i := 0; i+100 < len(data); i += headerSize {
+	for i := 0; i+endMargin < len(data); i += record.HeaderSize {
 		copy(data[i:], headerStart)
 	}
 
+	// Two valid batches with the offsets 0 to 3 follow the region.
 	lines := describeFile(t, openSegment(t, slices.Concat(data, encodeBatches(2, 2))))
 	if last := lines[len(lines)-1]; !strings.Contains(last, "batch 2 to 3") {
 		t.Errorf("last entry = %q, want batch 2 to 3", last)
-	}
-}
-
-// TestChunksMatchIterator verifies that the chunk reader and the iterator agree on randomly damaged
-// files, for several chunk sizes.
-func TestChunksMatchIterator(t *testing.T) {
-	rnd := rand.New(rand.NewPCG(1, 2))
-	for round := range 300 {
-		data := encodeBatches(40, 1+rnd.IntN(6))
-		for range rnd.IntN(6) {
-			data = corruptRandomly(rnd, data)
-		}
-
-		want := describeFile(t, openSegment(t, data))
-		for _, size := range []int64{61, 200, 1000, 5000} {
-			if got := describeChunks(t, openSegment(t, data), size); !slices.Equal(got, want) {
-				t.Fatalf("round %d, chunks of %d bytes:\n%s\nwant:\n%s",
-					round, size, strings.Join(got, "\n"), strings.Join(want, "\n"))
-			}
-		}
-	}
-}
-
-// corruptRandomly flips a bit of data, or deletes, inserts or overwrites a range of bytes.
-// It modifies data, and never returns an empty slice.
-func corruptRandomly(rnd *rand.Rand, data []byte) []byte {
-	at := rnd.IntN(len(data))
-	switch rnd.IntN(4) {
-	case 0:
-		data[at] ^= 1 << rnd.IntN(8)
-	case 1:
-		data = slices.Delete(data, at, min(len(data), at+rnd.IntN(400)))
-	case 2:
-		data = slices.Insert(data, at, make([]byte, rnd.IntN(300))...)
-	case 3:
-		copy(data[at:], data[:rnd.IntN(400)])
-	}
-
-	if len(data) == 0 {
-		return []byte{0}
-	}
-	return data
-}
-
-// describeChunks is like describeFile, but reads f in chunks of about size bytes.
-func describeChunks(t *testing.T, f *metalog.File, size int64) []string {
-	t.Helper()
-	chunks := newChunkReader(t, f, size)
-	var lines []string
-	for {
-		c, err := chunks.Next()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c == nil {
-			return lines
-		}
-
-		err = c.Entries(func(e *metalog.Entry) bool {
-			var err error
-			if e.Damage != nil {
-				err = e.Damage
-			}
-			lines = append(lines, describeEntry(t, e.Batch, err))
-			return true
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 }

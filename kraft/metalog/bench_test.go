@@ -11,13 +11,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-const benchSize = 64 << 20
+const (
+	benchSize     = 64 << 20 // size of the generated segment in bytes
+	benchReadSize = 1 << 20  // bytes per read or chunk
+)
 
 // openLargeSegment generates and opens a segment of the given size in bytes.
 func openLargeSegment(tb testing.TB, size int64) *metalog.File {
 	tb.Helper()
 	dir := tb.TempDir()
-	opts := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}
+	const neverRoll = 1 << 40 // a segment size that keeps all records in one file
+	opts := simulate.Options{Size: size, SegmentSize: neverRoll, Seed: 1}
 	if err := simulate.Write(filepath.Join(dir, segmentName), opts); err != nil {
 		tb.Fatal(err)
 	}
@@ -33,7 +37,7 @@ func openLargeSegment(tb testing.TB, size int64) *metalog.File {
 // BenchmarkReadAt measures raw reads, the lower bound for a scan.
 func BenchmarkReadAt(b *testing.B) {
 	f := openLargeSegment(b, benchSize)
-	buf := make([]byte, 1<<20)
+	buf := make([]byte, benchReadSize)
 	b.SetBytes(benchSize)
 	for b.Loop() {
 		for pos := int64(0); pos < benchSize; pos += int64(len(buf)) {
@@ -61,36 +65,32 @@ func BenchmarkCRC(b *testing.B) {
 // headers and verifies CRCs.
 func BenchmarkChunks(b *testing.B) {
 	f := openLargeSegment(b, benchSize)
-	for _, entries := range []bool{false, true} {
-		b.Run(fmt.Sprintf("entries=%t", entries), func(b *testing.B) {
+	for _, visitEntries := range []bool{false, true} {
+		b.Run(fmt.Sprintf("entries=%t", visitEntries), func(b *testing.B) {
+			workers := []benchWorker{{visitEntries: visitEntries}}
 			b.SetBytes(benchSize)
 			b.ReportAllocs()
 			for b.Loop() {
-				chunks := newChunkReader(b, f, 1<<20)
-				walkChunks(b, chunks, entries)
+				chunks := newChunkReader(b, f, benchReadSize)
+				if err := metalog.Work(workers, chunks.Next); err != nil {
+					b.Fatal(err)
+				}
 			}
 		})
 	}
 }
 
-// walker is a Worker that visits the entries of each chunk if entries is set.
-type walker struct{ entries bool }
+// benchWorker is a Worker that discards each chunk, after optionally visiting its entries.
+type benchWorker struct{ visitEntries bool }
 
-func (w walker) Work(c *metalog.Chunk) error {
-	if !w.entries {
+func (w benchWorker) Work(c *metalog.Chunk) error {
+	if !w.visitEntries {
 		return nil
 	}
 	return c.Entries(func(e *metalog.Entry) bool { return e.Damage == nil })
 }
 
-func (walker) Deliver() (bool, error) { return true, nil }
-
-func walkChunks(b *testing.B, chunks *metalog.ChunkReader, entries bool) {
-	b.Helper()
-	if err := metalog.Work([]walker{{entries: entries}}, chunks.Next); err != nil {
-		b.Fatal(err)
-	}
-}
+func (benchWorker) Deliver() (bool, error) { return true, nil }
 
 // BenchmarkBatches measures the sequential batch iterator.
 func BenchmarkBatches(b *testing.B) {
@@ -122,9 +122,10 @@ func BenchmarkRecords(b *testing.B) {
 
 // BenchmarkSeek finds an offset without an index.
 func BenchmarkSeek(b *testing.B) {
+	const offset = 700_000 // in the second half of the segment
 	f := openLargeSegment(b, benchSize)
 	for b.Loop() {
-		if _, err := f.SeekOffset(700_000); err != nil {
+		if _, err := f.SeekOffset(offset); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -133,6 +134,7 @@ func BenchmarkSeek(b *testing.B) {
 // TestIteratorAllocations verifies that the number of allocations does not grow with the
 // number of records, which is about 130,000 here.
 func TestIteratorAllocations(t *testing.T) {
+	const maxAllocs = 300
 	f := openLargeSegment(t, 8<<20)
 	allocs := testing.AllocsPerRun(3, func() {
 		for _, err := range f.Records(0) {
@@ -141,7 +143,7 @@ func TestIteratorAllocations(t *testing.T) {
 			}
 		}
 	})
-	if allocs > 300 {
-		t.Errorf("reading 8 MiB of records took %.0f allocations, want at most 300", allocs)
+	if allocs > maxAllocs {
+		t.Errorf("reading 8 MiB of records took %.0f allocations, want at most %d", allocs, maxAllocs)
 	}
 }

@@ -24,12 +24,14 @@ type EpochStart struct {
 // ParseEpochs parses a leader-epoch-checkpoint file, whose entries have the form "EPOCH OFFSET".
 // An empty file has no entries. An error names the invalid line and may wrap [ErrCheckpointNumber].
 func ParseEpochs(data []byte) ([]EpochStart, error) {
-	var epochs []EpochStart
-	err := parseCheckpoint(data, "EPOCH OFFSET", func(_ []string, epoch int32, offset int64) {
-		epochs = append(epochs, EpochStart{Epoch: epoch, Offset: offset})
-	})
+	entries, err := parseCheckpoint(data, "EPOCH OFFSET")
 	if err != nil {
 		return nil, err
+	}
+
+	var epochs []EpochStart
+	for _, entry := range entries {
+		epochs = append(epochs, EpochStart{Epoch: entry.number, Offset: entry.offset})
 	}
 	return epochs, nil
 }
@@ -47,59 +49,79 @@ func MarshalEpochs(epochs []EpochStart) []byte {
 // have the form "TOPIC PARTITION OFFSET". The keys of the result are partition names such as
 // "orders-0". It returns the same errors as [ParseEpochs].
 func ParsePartitionOffsets(data []byte) (map[string]int64, error) {
-	offsets := map[string]int64{}
-	err := parseCheckpoint(data, "TOPIC PARTITION OFFSET", func(fields []string, partition int32, offset int64) {
-		offsets[fields[0]+"-"+strconv.Itoa(int(partition))] = offset
-	})
+	entries, err := parseCheckpoint(data, "TOPIC PARTITION OFFSET")
 	if err != nil {
 		return nil, err
+	}
+
+	offsets := map[string]int64{}
+	for _, entry := range entries {
+		offsets[entry.topic+"-"+strconv.Itoa(int(entry.number))] = entry.offset
 	}
 	return offsets, nil
 }
 
-// parseCheckpoint calls add for each entry. The layout names the fields of an entry, of which
-// the last two are a 32-bit number and an offset.
-func parseCheckpoint(data []byte, layout string, add func(fields []string, number int32, offset int64)) error {
+// checkpointEntry is an entry of a checkpoint file, in the form "[TOPIC] NUMBER OFFSET".
+type checkpointEntry struct {
+	topic  string // empty in leader-epoch-checkpoint
+	number int32  // leader epoch or partition number
+	offset int64
+}
+
+// parseCheckpoint returns the entries of a checkpoint file. The layout lists the names of an
+// entry's fields, separated by spaces, such as "EPOCH OFFSET".
+func parseCheckpoint(data []byte, layout string) ([]checkpointEntry, error) {
 	if len(data) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	content := strings.ReplaceAll(string(data), "\r\n", "\n")
 	lines := strings.Split(strings.TrimSuffix(content, "\n"), "\n")
-	if lines[0] != "0" {
-		return fmt.Errorf("line 1: unsupported version %.40q (expected 0)", lines[0])
-	}
-	if len(lines) == 1 {
-		return nil // Kafka 4.3.1 accepts a file that ends after the version
+	if version := lines[0]; version != "0" {
+		return nil, fmt.Errorf("line 1: unsupported version %.40q (expected 0)", version)
 	}
 
-	const headerLines = 2
+	const headerLines = 2 // version and entry count
+	if len(lines) < headerLines {
+		return nil, nil // Kafka 4.3.1 accepts a file that ends after the version.
+	}
 	count, err := strconv.Atoi(lines[1])
 	if err != nil || count < 0 {
-		return fmt.Errorf("line 2: invalid entry count %.40q", lines[1])
+		return nil, fmt.Errorf("line 2: invalid entry count %.40q", lines[1])
 	}
-	entries := lines[headerLines:]
 
 	// Kafka parses all entries before it compares their number with the count.
-	fieldCount := strings.Count(layout, " ") + 1
-	for i, entry := range entries {
-		lineNumber := headerLines + i + 1
-		fields := strings.Fields(entry)
-		if len(fields) != fieldCount {
-			return fmt.Errorf("line %d: invalid entry %.40q (expected %s)", lineNumber, entry, layout)
+	entries := make([]checkpointEntry, len(lines)-headerLines)
+	for i, line := range lines[headerLines:] {
+		entries[i], err = parseCheckpointEntry(line, headerLines+i+1, layout)
+		if err != nil {
+			return nil, err
 		}
-
-		number, numberErr := strconv.ParseInt(fields[fieldCount-2], 10, 32)
-		offset, offsetErr := strconv.ParseInt(fields[fieldCount-1], 10, 64)
-		if numberErr != nil || offsetErr != nil {
-			return fmt.Errorf("line %d: %w in entry %.40q (expected %s)",
-				lineNumber, ErrCheckpointNumber, entry, layout)
-		}
-		add(fields, int32(number), offset)
 	}
-
 	if len(entries) != count {
-		return fmt.Errorf("line 2: the entry count is %d, but the file contains %d", count, len(entries))
+		return nil, fmt.Errorf("line 2: the entry count is %d, but the file contains %d", count, len(entries))
 	}
-	return nil
+	return entries, nil
+}
+
+// parseCheckpointEntry parses a line that must have as many fields as layout.
+func parseCheckpointEntry(line string, lineNumber int, layout string) (checkpointEntry, error) {
+	fields := strings.Fields(line)
+	if len(fields) != strings.Count(layout, " ")+1 {
+		return checkpointEntry{}, fmt.Errorf("line %d: invalid entry %.40q (expected %s)", lineNumber, line, layout)
+	}
+
+	var topic string
+	if hasTopic := len(fields) > 2; hasTopic {
+		topic = fields[0]
+		fields = fields[1:]
+	}
+
+	number, numberErr := strconv.ParseInt(fields[0], 10, 32)
+	offset, offsetErr := strconv.ParseInt(fields[1], 10, 64)
+	if numberErr != nil || offsetErr != nil {
+		return checkpointEntry{}, fmt.Errorf("line %d: %w in entry %.40q (expected %s)",
+			lineNumber, ErrCheckpointNumber, line, layout)
+	}
+	return checkpointEntry{topic: topic, number: int32(number), offset: offset}, nil
 }

@@ -3,6 +3,7 @@ package metalog_test
 import (
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,6 +38,47 @@ func TestParsePartitionOffsets(t *testing.T) {
 			}
 			if !maps.Equal(got, test.want) {
 				t.Errorf("ParsePartitionOffsets(%q) = %v, want %v", test.input, got, test.want)
+			}
+		})
+	}
+}
+
+func TestParseEpochs(t *testing.T) {
+	got, err := metalog.ParseEpochs([]byte("0\n2\n1 0\n4 412\n"))
+	if err != nil {
+		t.Fatalf("ParseEpochs: %v", err)
+	}
+	want := []metalog.EpochStart{{Epoch: 1, Offset: 0}, {Epoch: 4, Offset: 412}}
+	if !slices.Equal(got, want) {
+		t.Errorf("ParseEpochs = %v, want %v", got, want)
+	}
+}
+
+func TestParseEpochsErrors(t *testing.T) {
+	tests := []struct {
+		name    string
+		input   string
+		wantErr string // part of the error message
+	}{
+		{name: "empty version", input: "\n", wantErr: "line 1"},
+		{name: "unknown version", input: "1\n0\n", wantErr: `version "1"`},
+		{name: "count is not a number", input: "0\nx\n", wantErr: "line 2"},
+		{name: "negative count", input: "0\n-1\n", wantErr: "line 2"},
+		{
+			name:    "fewer entries than the count",
+			input:   "0\n2\n1 0\n",
+			wantErr: "the entry count is 2, but the file contains 1",
+		},
+		{name: "entry without an offset", input: "0\n1\n1\n", wantErr: "line 3"},
+		{name: "epoch is not a number", input: "0\n1\nx 1\n", wantErr: "line 3"},
+		{name: "offset is not a number", input: "0\n1\n1 y\n", wantErr: "line 3"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := metalog.ParseEpochs([]byte(test.input))
+			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("ParseEpochs(%q): error = %v, want %q", test.input, err, test.wantErr)
 			}
 		})
 	}

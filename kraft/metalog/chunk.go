@@ -3,7 +3,6 @@ package metalog
 // This file reads a file in chunks that several goroutines process in parallel.
 
 import (
-	"errors"
 	"slices"
 	"sync"
 )
@@ -35,7 +34,8 @@ func (c *Chunk) Entries(visit func(e *Entry) bool) error {
 	return nil
 }
 
-// Backward reverses the order of the chunk's entries and then calls [Chunk.Entries].
+// Backward is like [Chunk.Entries], but visits the entries from last to first. It reverses
+// the chunk in place, so the order stays reversed for later calls.
 func (c *Chunk) Backward(visit func(e *Entry) bool) error {
 	slices.Reverse(c.frames)
 	return c.Entries(visit)
@@ -67,16 +67,22 @@ func (f *File) ChunksBetween(pos, end, chunkSize int64) *ChunkReader {
 func (r *ChunkReader) Next() (*Chunk, error) {
 	s := r.scanner
 	c := chunkPool.Get().(*Chunk)
-	*c = Chunk{File: s.file, frames: c.frames[:0], data: slices.Grow(c.data[:0], int(s.readSize))}
+	c.File = s.file
+	c.frames = c.frames[:0]
+	c.data = slices.Grow(c.data[:0], int(s.readSize))
 
 	var fr frame
-	for start := s.pos; s.pos-start < s.readSize; {
-		if !s.advance(&fr) || fr.isBatch && fr.pos >= r.Until {
+	chunkStart := s.pos
+	for s.pos-chunkStart < s.readSize {
+		// Lowering s.end makes later calls stop at the same position, until More raises it.
+		hasFrame := s.advance(&fr)
+		reachedUntil := fr.isBatch && fr.pos >= r.Until
+		if !hasFrame || reachedUntil {
 			s.end = s.pos
 			break
 		}
 		if r.Follow && fr.damage != nil && fr.damage.Tail {
-			s.pos = fr.pos
+			s.pos = fr.pos // Rewind, to read the unfinished write again after More.
 			s.end = fr.pos
 			break
 		}
@@ -108,7 +114,7 @@ func (r *ChunkReader) More() (bool, error) {
 		s.seq = sequence{}
 	}
 
-	// The buffer may end with a partial write.
+	// Discard the buffer, which may end with a partial write.
 	s.buf = s.buf[:0]
 	s.bufPos = 0
 
@@ -123,95 +129,4 @@ func (r *ChunkReader) More() (bool, error) {
 // that offset is known.
 func (r *ChunkReader) NextOffset() (int64, bool) {
 	return r.scanner.seq.nextOffset, r.scanner.seq.started
-}
-
-// Worker processes one chunk at a time.
-type Worker interface {
-	// Work processes a chunk. It runs concurrently with the other workers.
-	Work(c *Chunk) error
-
-	// Deliver emits the result of the last call to Work. Calls are serialized across all
-	// workers in chunk order. Returning false stops the processing.
-	Deliver() (more bool, err error)
-}
-
-// Work distributes the chunks that next returns to the workers, each of which runs on its
-// own goroutine, until next returns nil. Calls to next are serialized. The first error is
-// returned after all earlier chunks have been delivered.
-func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
-	queue := &chunkQueue{next: next, lastDone: make(chan error, 1)}
-	queue.lastDone <- nil // The first chunk has no predecessor to wait for.
-
-	var wg sync.WaitGroup
-	for _, worker := range workers {
-		wg.Go(func() { queue.run(worker) })
-	}
-	wg.Wait()
-
-	if err := <-queue.lastDone; !errors.Is(err, errDone) {
-		return err
-	}
-	return nil
-}
-
-// errDone stops the workers when no error has occurred.
-var errDone = errors.New("done")
-
-// chunkQueue hands out chunks and orders their delivery.
-//
-// Each chunk has a channel that receives one value once the chunk is finished: nil to
-// continue, or the reason to stop. A worker waits for the channel of the previous chunk
-// before it delivers its own.
-type chunkQueue struct {
-	mu       sync.Mutex
-	next     func() (*Chunk, error)
-	err      error      // why there are no more chunks
-	lastDone chan error // channel of the most recent chunk
-}
-
-// take returns the next chunk, the channel of its predecessor, and its own channel. The
-// channels are valid even if there is an error.
-func (q *chunkQueue) take() (c *Chunk, previousDone, done chan error, err error) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-
-	if q.err == nil {
-		c, q.err = q.next()
-		if c == nil && q.err == nil {
-			q.err = errDone
-		}
-	}
-
-	previousDone = q.lastDone
-	q.lastDone = make(chan error, 1)
-	return c, previousDone, q.lastDone, q.err
-}
-
-// run processes and delivers chunks until the queue ends or any worker stops.
-func (q *chunkQueue) run(worker Worker) {
-	for {
-		c, previousDone, done, err := q.take()
-		if err == nil {
-			err = worker.Work(c)
-			chunkPool.Put(c)
-		}
-
-		// The error of an earlier chunk takes precedence.
-		if previousErr := <-previousDone; previousErr != nil {
-			err = previousErr
-		}
-		if err != nil {
-			done <- err
-			return
-		}
-
-		more, err := worker.Deliver()
-		if !more && err == nil {
-			err = errDone
-		}
-		done <- err
-		if !more {
-			return
-		}
-	}
 }

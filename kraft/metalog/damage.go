@@ -22,7 +22,11 @@ const (
 	BadOffset   DamageKind = "bad-offset"  // the base offset is wrong, and the reader has corrected it
 )
 
+// String returns the kind as it appears in JSON output.
 func (k DamageKind) String() string { return string(k) }
+
+// unknownOffset is the value of a [Damage] offset that cannot be determined.
+const unknownOffset = -1
 
 // Damage describes a corrupt region of a file.
 type Damage struct {
@@ -78,14 +82,15 @@ func (d *Damage) Truncates() bool {
 	return false
 }
 
+// Error returns the damage in a compact form, with the location as FILE@POSITION.
 func (d *Damage) Error() string {
 	return fmt.Sprintf("%s@%d%s: %v", d.File, d.Position, d.offsetSuffix(), d.Err)
 }
 
+// Unwrap returns d.Err.
 func (d *Damage) Unwrap() error { return d.Err }
 
-// Describe returns the damage as a clause that can stand alone in a message. Error is the
-// compact form, with the location as FILE@POSITION.
+// Describe returns the damage as a clause that can stand alone in a message.
 func (d *Damage) Describe() string {
 	state := "is damaged"
 	if d.Tail {

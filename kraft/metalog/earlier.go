@@ -25,13 +25,15 @@ type Earlier struct {
 
 // Earlier returns a view of fsys, which must contain the log, with only the batches that
 // lie entirely before the offset end. The error is an [*UnknownError] if neither the log
-// nor a snapshot reaches back that far. The caller must close the view.
+// nor a snapshot reaches back that far. The caller must close any non-nil view, even if
+// there is also an error.
 func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 	base, err := l.Start(Until(end))
 	if err != nil {
 		return nil, err
 	}
-	if base.Offset > end || base.Unknown && !l.IsTopic {
+	lacksEarlyMetadata := base.Unknown && !l.IsTopic
+	if base.Offset > end || lacksEarlyMetadata {
 		return nil, &UnknownError{Log: l.LogDir().Path, Before: base.Offset}
 	}
 
@@ -44,7 +46,8 @@ func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 	if e.lastSegmentPath == "" {
 		return e, nil
 	}
-	return e, e.overlayLastSegment()
+	err = e.overlayLastSegment()
+	return e, err
 }
 
 // overlayLastSegment opens the last visible segment and puts its visible part in the overlay.
@@ -59,17 +62,18 @@ func (e *Earlier) overlayLastSegment() error {
 		return err
 	}
 
-	size := info.Size()
+	// The segment is cut before the first batch that contains a hidden offset.
+	visibleSize := info.Size()
 	s := f.scanAfterSeek(f.SeekOffset(e.end))
 	for b := range s.batches { //nolint:errcheck // damage is skipped, and s.err keeps I/O errors
 		if b.Data != nil && b.NextOffset() > e.end {
-			size = b.Position
+			visibleSize = b.Position
 			break
 		}
 	}
 
 	e.overlay = source.Files(map[string]source.Content{
-		e.lastSegmentPath: {R: f, Size: size, Modified: info.ModTime()},
+		e.lastSegmentPath: {R: f, Size: visibleSize, Modified: info.ModTime()},
 	})
 	return s.err
 }
@@ -88,14 +92,18 @@ func (e *Earlier) isHidden(name string) bool {
 		return false
 	}
 
-	// The offset in a snapshot's name is exclusive, so a snapshot at e.end is visible.
 	parsed := ParseName(name)
-	isLater := parsed.Offset > e.end || parsed.Offset == e.end && parsed.Kind != Snapshot
+	isLater := parsed.Offset >= e.end
+	if parsed.Kind == Snapshot {
+		// The offset in a snapshot's name is exclusive, so a snapshot at e.end is visible.
+		isLater = parsed.Offset > e.end
+	}
 
-	// These files could refer to hidden offsets, and Kafka rebuilds them.
-	companionPrefix := strings.TrimSuffix(e.lastSegmentPath, ".log") + "."
-	isCompanion := name != e.lastSegmentPath && strings.HasPrefix(name, companionPrefix)
-	return isLater || isCompanion || parsed.Kind == EpochCheckpoint
+	// The epoch checkpoint and the files that share the last segment's base name, such as
+	// its indexes, could refer to hidden offsets. Kafka rebuilds them.
+	lastSegmentPrefix := strings.TrimSuffix(e.lastSegmentPath, ".log") + "."
+	describesLastSegment := name != e.lastSegmentPath && strings.HasPrefix(name, lastSegmentPrefix)
+	return isLater || describesLastSegment || parsed.Kind == EpochCheckpoint
 }
 
 // fsFor returns the file system that serves a file. Hidden files go to the overlay, which

@@ -13,11 +13,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
+// noTimestamp stands for a timestamp that is missing or unknown.
+const noTimestamp = -1
+
 // OffsetAndEpoch is the end of a log.
 type OffsetAndEpoch struct {
 	Offset int64 // offset after the last record, or 0 if the log is empty
-	Epoch  int32 // leader epoch of the last batch, or -1
-	Time   int64 // timestamp of the last batch in Unix milliseconds, or -1
+	Epoch  int32 // leader epoch of the last batch, or -1 if there is none
+	Time   int64 // timestamp of the last batch in Unix milliseconds, or -1 if there is none
 }
 
 // Compare orders log ends as voters do (org.apache.kafka.raft.OffsetAndEpoch). The result
@@ -43,7 +46,7 @@ func (e OffsetAndEpoch) Resumed(snapshots []Name) OffsetAndEpoch {
 }
 
 // endReporter is implemented by the file system of a running cluster, which can report the
-// log end without transferring any files.
+// log end without transferring any files. If known is false, the files must be read.
 type endReporter interface {
 	End() (end OffsetAndEpoch, known bool, err error)
 }
@@ -58,7 +61,7 @@ func (l *Log) End() (OffsetAndEpoch, error) {
 		}
 	}
 
-	empty := OffsetAndEpoch{Epoch: -1, Time: -1}
+	empty := OffsetAndEpoch{Epoch: noEpoch, Time: noTimestamp}
 	for _, segment := range slices.Backward(l.Segments) {
 		f, err := l.Open(segment)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -69,7 +72,8 @@ func (l *Log) End() (OffsetAndEpoch, error) {
 		}
 
 		end, found, err := f.End()
-		if err := errors.Join(err, f.Close()); err != nil {
+		err = errors.Join(err, f.Close())
+		if err != nil {
 			return empty, err
 		}
 		if found {
@@ -112,6 +116,7 @@ func (f *File) CheckFooter() (*Damage, error) {
 		return nil, err
 	}
 
+	// Scan the end of the file. Only the last batch or damaged region determines the result.
 	s := f.scanAfterSeek(f.SeekBack(size, record.HeaderSize))
 	lacksFooter := true
 	for b, err := range s.batches {
@@ -124,8 +129,8 @@ func (f *File) CheckFooter() (*Damage, error) {
 	return &Damage{
 		File:        f.Path,
 		Position:    size,
-		FirstOffset: -1,
-		LastOffset:  -1,
+		FirstOffset: unknownOffset,
+		LastOffset:  unknownOffset,
 		Kind:        Truncated,
 		Err:         errors.New("the snapshot is incomplete: it does not end with a SnapshotFooter"),
 	}, nil

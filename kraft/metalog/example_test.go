@@ -6,14 +6,18 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // This example reads a log from memory. For a real node, use os.DirFS("/var/lib/kafka").
 func Example() {
-	topic := metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "orders"}, 0)
-	batch := record.AppendBatch(nil, record.NewBatch(0, 1, 1767225600000), []record.Record{{Value: topic}})
-	files := fstest.MapFS{"__cluster_metadata-0/00000000000000000000.log": {Data: batch}}
+	// Build a log with one record.
+	const (
+		recordVersion = 0
+		timestamp     = 1767225600000 // 2026-01-01 in Unix milliseconds
+	)
+	segment := metalog.BatchBuilder{Epoch: 1}
+	segment.Values(timestamp, metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "orders"}, recordVersion))
+	files := fstest.MapFS{"__cluster_metadata-0/00000000000000000000.log": {Data: segment.Data}}
 
 	log, err := metalog.OpenLog(files, "__cluster_metadata-0", "example")
 	if err != nil {

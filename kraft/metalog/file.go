@@ -31,7 +31,7 @@ type File struct {
 // OpenFile opens the named file of fsys. Messages refer to the file as displayPath. The
 // files of fsys must implement [io.ReaderAt], as those of package source do.
 func OpenFile(fsys fs.FS, name, displayPath string) (*File, error) {
-	f, err := OpenTopicSegment(fsys, name, displayPath)
+	f, err := openRegularFile(fsys, name, displayPath)
 	if err != nil {
 		return nil, err
 	}
@@ -42,6 +42,16 @@ func OpenFile(fsys fs.FS, name, displayPath string) (*File, error) {
 // OpenTopicSegment is like [OpenFile] for a file that is known to hold topic records. It
 // does not read partition.metadata to find that out.
 func OpenTopicSegment(fsys fs.FS, name, displayPath string) (*File, error) {
+	f, err := openRegularFile(fsys, name, displayPath)
+	if err != nil {
+		return nil, err
+	}
+	f.IsTopic = true
+	return f, nil
+}
+
+// openRegularFile opens the named file for random access. It leaves [File.IsTopic] unset.
+func openRegularFile(fsys fs.FS, name, displayPath string) (*File, error) {
 	if err := checkRegularFile(fsys, name, displayPath, maxFileSize); err != nil {
 		return nil, err
 	}
@@ -52,17 +62,16 @@ func OpenTopicSegment(fsys fs.FS, name, displayPath string) (*File, error) {
 
 	reader, ok := file.(io.ReaderAt)
 	if !ok {
-		_ = file.Close()
+		_ = file.Close() // Nothing was written.
 		return nil, &fs.PathError{Op: "read at a position", Path: displayPath, Err: fs.ErrInvalid}
 	}
 	return &File{
-		Name:    ParseName(name),
-		Path:    displayPath,
-		IsTopic: true,
-		file:    file,
-		reader:  reader,
-		fsys:    fsys,
-		fsPath:  name,
+		Name:   ParseName(name),
+		Path:   displayPath,
+		file:   file,
+		reader: reader,
+		fsys:   fsys,
+		fsPath: name,
 	}, nil
 }
 
@@ -95,7 +104,8 @@ func (f *File) SameLog(other *File) bool {
 	if f.log == nil || other.log == nil {
 		return false
 	}
-	return f.Name.Kind == Segment && other.Name.Kind == Segment && f.log.Path("") == other.log.Path("")
+	bothSegments := f.Name.Kind == Segment && other.Name.Kind == Segment
+	return bothSegments && f.log.Path("") == other.log.Path("")
 }
 
 // Size returns the current size of the file in bytes.

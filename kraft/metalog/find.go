@@ -49,34 +49,45 @@ func (f *finder) search(dir string, depth int) error {
 		return f.handleListError(dir, depth, err)
 	}
 
+	isRoot := depth == 0
 	switch {
 	case listing.hasPartitionDir:
 		err = f.add(path.Join(dir, PartitionDir))
-	case listing.isLogDir(depth):
+	case listing.hasMetadataFile():
+		err = f.add(dir)
+	case isRoot && listing.kinds[Segment]:
+		// Below the root, a directory that has only segments is assumed to be a topic partition.
 		err = f.add(dir)
 	}
 	if err != nil {
 		return err
 	}
 
-	isLog := !listing.hasPartitionDir && (listing.kinds[Segment] || listing.kinds[Snapshot])
+	// The search does not descend into a directory that holds the files of a log.
+	hasLogFiles := listing.kinds[Segment] || listing.kinds[Snapshot]
+	isLog := hasLogFiles && !listing.hasPartitionDir
 	if isLog || depth >= maxSearchDepth {
 		return nil
 	}
+	return f.searchChildren(listing, depth+1)
+}
 
+// searchChildren searches the subdirectories and links of a listing, which are depth levels
+// below the root.
+func (f *finder) searchChildren(listing dirListing, depth int) error {
 	for _, subdir := range listing.subdirs {
 		// A recovery keeps the previous log next to the active one, in a directory such
 		// as __cluster_metadata-0.1a2b3c4d-stray. It does not represent another node.
 		if listing.hasPartitionDir && strings.HasPrefix(path.Base(subdir), PartitionDir+".") {
 			continue
 		}
-		if err := f.search(subdir, depth+1); err != nil {
+		if err := f.search(subdir, depth); err != nil {
 			return err
 		}
 	}
 
-	// Links come last, so that a directory is found under its real name. The search does
-	// not descend below a link, which prevents cycles.
+	// Links come last, so that a directory is found under its real name. Passing
+	// maxSearchDepth keeps the search from descending below a link, which prevents cycles.
 	for _, link := range listing.links {
 		if err := f.search(link, maxSearchDepth); err != nil {
 			return err
@@ -85,16 +96,19 @@ func (f *finder) search(dir string, depth int) error {
 	return nil
 }
 
-// handleListError returns nil if the search can continue although dir cannot be listed.
-func (f *finder) handleListError(dir string, depth int, err error) error {
-	err = withDisplayPath(err, f.displayPath(dir))
+// handleListError returns nil if the search can continue although dir cannot be listed, and
+// the error to report otherwise.
+func (f *finder) handleListError(dir string, depth int, listErr error) error {
+	err := withDisplayPath(listErr, f.displayPath(dir))
 	switch {
-	case depth > 0 && errors.Is(err, fs.ErrPermission):
+	case depth == 0:
+		return err // The root must be readable.
+	case errors.Is(err, fs.ErrPermission):
 		if f.permissionErr == nil {
 			f.permissionErr = err
 		}
 		return nil
-	case depth > 0 && errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist):
 		return nil // A running node deletes partition directories.
 	}
 	return err
@@ -108,6 +122,7 @@ type dirListing struct {
 	links           []string      // paths of the symbolic links to directories
 }
 
+// list reads dir and classifies its entries.
 func (f *finder) list(dir string) (dirListing, error) {
 	entries, err := fs.ReadDir(f.fsys, dir)
 	if err != nil {
@@ -131,11 +146,10 @@ func (f *finder) list(dir string) (dirListing, error) {
 	return listing, nil
 }
 
-// isLogDir reports whether the files indicate a log directory or a metadata log. Below the
-// root, a directory that has only segments is assumed to be a topic partition.
-func (l dirListing) isLogDir(depth int) bool {
-	hasMetadataFile := l.kinds[MetaProperties] || l.kinds[Bootstrap] || l.kinds[Snapshot] || l.kinds[QuorumState]
-	return hasMetadataFile || l.kinds[Segment] && depth == 0
+// hasMetadataFile reports whether the listing has a file that indicates a log directory or a
+// metadata log, as opposed to a topic partition.
+func (l dirListing) hasMetadataFile() bool {
+	return l.kinds[MetaProperties] || l.kinds[Bootstrap] || l.kinds[Snapshot] || l.kinds[QuorumState]
 }
 
 // add opens the log in dir, unless it was already found under another name.
@@ -157,6 +171,7 @@ func (f *finder) add(dir string) error {
 	return nil
 }
 
+// isDir reports whether name is a directory or a symbolic link to one.
 func (f *finder) isDir(name string) bool {
 	info, err := fs.Stat(f.fsys, name)
 	return err == nil && info.IsDir()

@@ -45,9 +45,10 @@ type extent struct {
 func parseExtent(header []byte) extent {
 	_ = header[record.HeaderSize-1] // Eliminate the later bounds checks.
 	baseOffset := int64(binary.BigEndian.Uint64(header))
+	lastOffsetDelta := int32(binary.BigEndian.Uint32(header[lastOffsetDeltaPos:]))
 	return extent{
 		baseOffset: baseOffset,
-		lastOffset: baseOffset + int64(int32(binary.BigEndian.Uint32(header[lastOffsetDeltaPos:]))),
+		lastOffset: baseOffset + int64(lastOffsetDelta),
 		epoch:      int32(binary.BigEndian.Uint32(header[epochPos:])),
 	}
 }
@@ -63,29 +64,35 @@ func plausibleSize(header []byte) int64 {
 
 // claimedSize returns the batch size according to the length field, or 0 if it is invalid.
 func claimedSize(header []byte) int64 {
-	size := record.LogOverhead + int64(int32(binary.BigEndian.Uint32(header[lengthPos:])))
+	size := record.LogOverhead + lengthField(header)
 	if size < record.HeaderSize || size > maxBatchSize {
 		return 0
 	}
 	return size
 }
 
+// lengthField returns the signed length field of a header, which counts the bytes of the
+// batch after the first [record.LogOverhead] bytes.
+func lengthField(header []byte) int64 {
+	return int64(int32(binary.BigEndian.Uint32(header[lengthPos:])))
+}
+
 // frame is a region of a file that holds either one batch or unreadable bytes.
 type frame struct {
-	pos, size   int64
+	pos, size   int64   // in bytes
 	extent              // valid only if isBatch is set
 	damage      *Damage // set if the region is not a batch, or its magic or base offset is wrong
 	isBatch     bool
-	crcVerified bool
-	chunkPos    int // position of the batch in the data of its [Chunk]
+	crcVerified bool // the framer has already checked the CRC and found it valid
+	chunkPos    int  // position of the batch in the data of its [Chunk]
 }
 
 // framer splits a file into frames. It reads only headers, and checks a CRC only if a
 // header is in doubt, so the frames do not depend on how much the caller decodes.
 type framer struct {
 	window
-	crcBudget int64 // number of bytes that CRC checks may still read
-	headerBuf [record.HeaderSize]byte
+	crcBudget int64                   // number of bytes that CRC checks may still read
+	headerBuf [record.HeaderSize]byte // scratch space for peekHeader
 }
 
 // refillBudget credits the CRC budget for size bytes that were scanned.
@@ -150,33 +157,26 @@ func (f *framer) peekHeader(pos int64) []byte {
 	if f.isBuffered(pos, record.HeaderSize) {
 		return f.buf[pos-f.bufPos:]
 	}
-	return f.read(f.headerBuf[:max(0, min(record.HeaderSize, f.end-pos))], pos)
+	remaining := max(0, f.end-pos)
+	return f.read(f.headerBuf[:min(record.HeaderSize, remaining)], pos)
 }
 
 // damagedFrameAt returns the frame at pos, where no valid header was found. The frame
 // extends to the next valid batch or to the end of the file.
 func (f *framer) damagedFrameAt(pos int64) frame {
 	header := f.view(pos, record.HeaderSize)
-	header = bytes.Clone(header[:min(len(header), record.HeaderSize)]) // The window moves below.
-	d := &Damage{File: f.file.Path, Position: pos, FirstOffset: -1, LastOffset: -1}
+	header = header[:min(len(header), record.HeaderSize)]
+	header = bytes.Clone(header) // The calls below move the window.
 
 	// The CRC does not cover the magic byte, so the rest of the batch may be intact.
 	if len(header) == record.HeaderSize && header[magicPos] != record.Magic {
 		size := claimedSize(header)
 		if size > 0 && f.hasValidCRC(pos, size) {
-			magic := int8(header[magicPos])
-			ext := parseExtent(header)
-			d.Kind = BadMagic
-			d.Length = size
-			d.FirstOffset = ext.baseOffset
-			d.LastOffset = ext.lastOffset
-			d.Intact = true
-			d.newerMagic = magic > record.Magic
-			d.Err = fmt.Errorf("invalid magic byte %d (expected 2); the rest of the batch is intact", magic)
-			return frame{pos: pos, size: size, extent: ext, damage: d, isBatch: true, crcVerified: true}
+			return f.badMagicFrame(header, pos, size)
 		}
 	}
 
+	d := &Damage{File: f.file.Path, Position: pos, FirstOffset: unknownOffset, LastOffset: unknownOffset}
 	zeros := f.countZeros(pos)
 	if pos+zeros == f.end && zeros >= record.LogOverhead {
 		d.Kind = ZeroTail
@@ -190,10 +190,29 @@ func (f *framer) damagedFrameAt(pos int64) frame {
 	return frame{pos: pos, size: d.Length, damage: d}
 }
 
+// badMagicFrame returns the frame for the batch at pos, whose only fault is its magic byte.
+func (f *framer) badMagicFrame(header []byte, pos, size int64) frame {
+	magic := int8(header[magicPos])
+	batch := parseExtent(header)
+	damage := &Damage{
+		File:        f.file.Path,
+		Position:    pos,
+		Length:      size,
+		FirstOffset: batch.baseOffset,
+		LastOffset:  batch.lastOffset,
+		Kind:        BadMagic,
+		Intact:      true,
+		Err:         fmt.Errorf("invalid magic byte %d (expected 2); the rest of the batch is intact", magic),
+		newerMagic:  magic > record.Magic,
+	}
+	return frame{pos: pos, size: size, extent: batch, damage: damage, isBatch: true, crcVerified: true}
+}
+
 // countZeros returns the number of consecutive zero bytes at pos.
 func (f *framer) countZeros(pos int64) int64 {
 	var count int64
 	for {
+		// The view extends to the end of the buffer, however few bytes are requested.
 		n := leadingZeros(f.view(pos+count, 1))
 		if n == 0 {
 			return count
@@ -204,9 +223,10 @@ func (f *framer) countZeros(pos int64) int64 {
 
 // leadingZeros returns the number of zero bytes at the start of b.
 func leadingZeros(b []byte) int {
+	const wordSize = 8 // Comparing whole words is faster on long runs of zeros.
 	n := 0
-	for len(b)-n >= 8 && binary.LittleEndian.Uint64(b[n:]) == 0 {
-		n += 8
+	for len(b)-n >= wordSize && binary.LittleEndian.Uint64(b[n:]) == 0 {
+		n += wordSize
 	}
 	for n < len(b) && b[n] == 0 {
 		n++
@@ -252,7 +272,8 @@ func (f *framer) validBatchAt(pos int64) *extent {
 	validOffsets := b.BaseOffset >= 0 && b.LastOffsetDelta >= 0
 	validCount := b.Count >= 0 && int64(b.Count) <= size
 	validAttributes := b.Attributes&^definedAttributes == 0
-	if !validOffsets || !validCount || !validAttributes || !f.hasValidCRC(pos, size) {
+	isPlausible := validOffsets && validCount && validAttributes
+	if !isPlausible || !f.hasValidCRC(pos, size) {
 		return nil
 	}
 	return &extent{baseOffset: b.BaseOffset, lastOffset: b.LastOffset(), epoch: b.LeaderEpoch}
@@ -266,7 +287,7 @@ func (f *framer) diagnose(header []byte, pos, nextValid int64) (DamageKind, erro
 	}
 
 	const minLength = record.HeaderSize - record.LogOverhead
-	length := int64(int32(binary.BigEndian.Uint32(header[lengthPos:])))
+	length := lengthField(header)
 	size := record.LogOverhead + length
 	switch {
 	case length < minLength:

@@ -43,7 +43,14 @@ func recordFiles(files fstest.MapFS) []string {
 	return paths
 }
 
-const segmentName = "00000000000000000000.log"
+const (
+	// segmentName is the name of the segment with base offset 0.
+	segmentName = "00000000000000000000.log"
+
+	// firstTimestamp is the timestamp that encodeBatch gives to a batch at offset 0. Each
+	// offset adds one millisecond.
+	firstTimestamp = 1767225600000
+)
 
 // openFile opens the named file and closes it when the test ends.
 func openFile(tb testing.TB, files fstest.MapFS, name string) *metalog.File {
@@ -72,20 +79,20 @@ func describeFile(tb testing.TB, f *metalog.File) []string {
 	return lines
 }
 
-// describeEntry formats a batch, its damage, or both. It fails the test on an I/O error.
+// describeEntry formats a batch, its damage, or both separated by " ! ". It fails the test
+// on an I/O error. The formats are:
+//
+//	POSITION+SIZE batch FIRST to LAST epoch EPOCH
+//	POSITION+SIZE KIND FIRST to LAST tail=BOOL: MESSAGE
 func describeEntry(tb testing.TB, b metalog.Batch, err error) string {
 	tb.Helper()
-	var d *metalog.Damage
-	if err != nil && !errors.As(err, &d) {
-		tb.Fatal(err)
-	}
-
 	var parts []string
 	if b.Data != nil {
 		parts = append(parts, fmt.Sprintf("%d+%d batch %d to %d epoch %d",
 			b.Position, len(b.Data), b.BaseOffset, b.LastOffset(), b.LeaderEpoch))
 	}
-	if d != nil {
+	if err != nil {
+		d := asDamage(tb, err)
 		parts = append(parts, fmt.Sprintf("%d+%d %s %d to %d tail=%t: %v",
 			d.Position, d.Length, d.Kind, d.FirstOffset, d.LastOffset, d.Tail, d.Err))
 	}
@@ -121,16 +128,18 @@ func checkGolden(t *testing.T, path, got string) {
 	}
 }
 
-// encodeBatch returns a batch of n small records.
+// encodeBatch returns a batch of n small records that starts at the offset base.
 func encodeBatch(base int64, epoch int32, n int) []byte {
+	noOpRecord := []byte{1, 20, 0, 0} // frame version, API key, record version, no tagged fields
 	records := make([]record.Record, n)
 	for i := range records {
-		records[i] = record.Record{OffsetDelta: int64(i), Value: []byte{1, 20, 0, 0}}
+		records[i] = record.Record{OffsetDelta: int64(i), Value: noOpRecord}
 	}
-	return record.AppendBatch(nil, record.NewBatch(base, epoch, 1767225600000+base), records)
+	return record.AppendBatch(nil, record.NewBatch(base, epoch, firstTimestamp+base), records)
 }
 
-// encodeBatches returns count consecutive batches of n records each.
+// encodeBatches returns count consecutive batches of n records each, in epoch 1 and
+// starting at offset 0.
 func encodeBatches(count, n int) []byte {
 	var data []byte
 	for i := range count {
@@ -147,4 +156,32 @@ func newChunkReader(tb testing.TB, f *metalog.File, size int64) *metalog.ChunkRe
 		tb.Fatal(err)
 	}
 	return f.ChunksBetween(0, end, size)
+}
+
+// readChunkEntries reads f in chunks of about size bytes, and calls visit for each entry with
+// the values that [metalog.File.Batches] would yield.
+func readChunkEntries(tb testing.TB, f *metalog.File, size int64, visit func(metalog.Batch, error)) {
+	tb.Helper()
+	chunks := newChunkReader(tb, f, size)
+	for {
+		chunk, err := chunks.Next()
+		if err != nil {
+			tb.Fatalf("Next: %v", err)
+		}
+		if chunk == nil {
+			return
+		}
+
+		err = chunk.Entries(func(e *metalog.Entry) bool {
+			if e.Damage != nil {
+				visit(e.Batch, e.Damage)
+			} else {
+				visit(e.Batch, nil)
+			}
+			return true
+		})
+		if err != nil {
+			tb.Fatalf("Entries: %v", err)
+		}
+	}
 }

@@ -10,7 +10,9 @@ import (
 const (
 	offsetIndexEntrySize = 8  // bytes
 	timeIndexEntrySize   = 12 // bytes
-	indexEntriesPerRead  = 4096
+
+	// indexEntriesPerRead is the number of entries that [ReadIndex] reads at a time.
+	indexEntriesPerRead = 4096
 )
 
 // IndexEntry is an entry of an offset index or a time index (OffsetIndex and TimeIndex in
@@ -37,15 +39,14 @@ func (k Kind) EntrySize() int {
 // offset. The slice must have at least [Kind.EntrySize] bytes.
 func (k Kind) Entry(b []byte, baseOffset int64) IndexEntry {
 	if k == TimeIndex {
-		return IndexEntry{
-			Timestamp: int64(binary.BigEndian.Uint64(b)),
-			Offset:    baseOffset + int64(int32(binary.BigEndian.Uint32(b[8:]))),
-		}
+		timestamp := int64(binary.BigEndian.Uint64(b[0:8]))
+		relativeOffset := int32(binary.BigEndian.Uint32(b[8:12]))
+		return IndexEntry{Offset: baseOffset + int64(relativeOffset), Timestamp: timestamp}
 	}
-	return IndexEntry{
-		Offset:   baseOffset + int64(int32(binary.BigEndian.Uint32(b))),
-		Position: int64(binary.BigEndian.Uint32(b[4:])),
-	}
+
+	relativeOffset := int32(binary.BigEndian.Uint32(b[0:4]))
+	position := int64(binary.BigEndian.Uint32(b[4:8]))
+	return IndexEntry{Offset: baseOffset + int64(relativeOffset), Position: position}
 }
 
 // ReadIndex iterates over an index of the segment with the given base offset. It stops at
@@ -56,20 +57,26 @@ func ReadIndex(r io.ReaderAt, kind Kind, baseOffset int64) iter.Seq2[IndexEntry,
 		size := kind.EntrySize()
 		buf := make([]byte, indexEntriesPerRead*size)
 
-		for pos := int64(0); ; {
+		var pos int64
+		for {
 			n, err := r.ReadAt(buf, pos)
 			pos += int64(n)
+
+			// The entries that were read are valid even if there is an error.
 			data := buf[:n]
 			for ; len(data) >= size; data = data[size:] {
 				entry := data[:size]
-				if leadingZeros(entry) == size || !yield(kind.Entry(entry, baseOffset), nil) {
+				if isAllZeros(entry) {
+					return
+				}
+				if !yield(kind.Entry(entry, baseOffset), nil) {
 					return
 				}
 			}
 
 			if err == io.EOF { //nolint:errorlint // ReadAt does not wrap io.EOF
-				if leadingZeros(data) == len(data) {
-					return
+				if isAllZeros(data) {
+					return // Nothing remains, or only preallocated space.
 				}
 				err = fmt.Errorf("the last entry is truncated (%d of %d bytes)", len(data), size)
 			}
@@ -80,3 +87,6 @@ func ReadIndex(r io.ReaderAt, kind Kind, baseOffset int64) iter.Seq2[IndexEntry,
 		}
 	}
 }
+
+// isAllZeros reports whether b is empty or contains only zero bytes.
+func isAllZeros(b []byte) bool { return leadingZeros(b) == len(b) }

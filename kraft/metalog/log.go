@@ -25,7 +25,7 @@ const (
 	maxStateFileSize = 4 << 20
 )
 
-// TopicID is the topic ID of every metadata log.
+// TopicID is the topic ID of every metadata log, AAAAAAAAAAAAAAAAAAAAAQ.
 var TopicID = clusterid.ID{15: 1}
 
 // Log is a listing of a metadata log directory, taken when the log was opened. It holds no
@@ -64,18 +64,33 @@ func OpenLog(fsys fs.FS, dir, displayPath string) (*Log, error) {
 
 	// A node keeps meta.properties and the bootstrap snapshot in the parent directory. Some
 	// copies have all files in one directory.
-	isPartitionDir := path.Base(dir) == PartitionDir || dir == "." && path.Base(displayPath) == PartitionDir
-	l.nested = isPartitionDir && !l.hasFile(MetaProperties)
-
-	parentBootstrap := path.Join(dir, "..", BootstrapName)
-	if l.nested && l.bootstrapPath == "" && fs.ValidPath(parentBootstrap) {
-		info, err := fs.Stat(fsys, parentBootstrap)
-		if err == nil && info.Mode().IsRegular() {
-			l.Bootstrap = ParseName(parentBootstrap)
-			l.bootstrapPath = "../" + BootstrapName
-		}
+	l.nested = isPartitionDir(dir, displayPath) && !l.hasFile(MetaProperties)
+	if l.nested && l.bootstrapPath == "" {
+		l.addParentBootstrap()
 	}
 	return l, nil
+}
+
+// isPartitionDir reports whether dir is named [PartitionDir]. The root of a file system has
+// no name of its own, so its display path is used instead.
+func isPartitionDir(dir, displayPath string) bool {
+	if dir == "." {
+		return path.Base(displayPath) == PartitionDir
+	}
+	return path.Base(dir) == PartitionDir
+}
+
+// addParentBootstrap records the bootstrap snapshot in the parent directory, if there is one.
+func (l *Log) addParentBootstrap() {
+	name := path.Join(l.Dir, "..", BootstrapName)
+	if !fs.ValidPath(name) {
+		return // The parent is outside the file system.
+	}
+	info, err := fs.Stat(l.fsys, name)
+	if err == nil && info.Mode().IsRegular() {
+		l.Bootstrap = ParseName(name)
+		l.bootstrapPath = "../" + BootstrapName
+	}
 }
 
 // addFile adds a file to the lists that it belongs in.
@@ -96,6 +111,7 @@ func (l *Log) addFile(name Name) {
 	}
 }
 
+// hasFile reports whether the directory has a file of the given kind.
 func (l *Log) hasFile(kind Kind) bool {
 	return slices.ContainsFunc(l.Files, func(name Name) bool { return name.Kind == kind })
 }
@@ -104,6 +120,7 @@ func (l *Log) hasFile(kind Kind) bool {
 func (l *Log) isEmpty() bool { return len(l.Segments) == 0 && len(l.Snapshots) == 0 }
 
 // isTopicPartition reports whether dir belongs to a topic other than __cluster_metadata.
+// Without a valid partition.metadata file, dir is assumed to hold a metadata log.
 func isTopicPartition(fsys fs.FS, dir string) bool {
 	if path.Base(dir) == PartitionDir {
 		return false
@@ -116,6 +133,7 @@ func isTopicPartition(fsys fs.FS, dir string) bool {
 	return err == nil && id != TopicID
 }
 
+// compareNames orders file names by offset and then by epoch.
 func compareNames(a, b Name) int {
 	return cmp.Or(cmp.Compare(a.Offset, b.Offset), cmp.Compare(a.Epoch, b.Epoch))
 }
@@ -140,7 +158,9 @@ func (l *Log) Open(name Name) (*File, error) {
 	// The state files distinguish a node's directory from a collection of segments, to
 	// which no process appends.
 	isLastSegment := len(l.Segments) > 0 && name == l.Segments[len(l.Segments)-1]
-	f.Active = isLastSegment && (l.hasFile(QuorumState) || l.hasFile(EpochCheckpoint))
+	if isLastSegment {
+		f.Active = l.hasFile(QuorumState) || l.hasFile(EpochCheckpoint)
+	}
 	f.log = l
 	return f, nil
 }
@@ -180,7 +200,8 @@ func (l *Log) SnapshotBefore(end int64) (Name, bool) {
 }
 
 // SnapshotTime returns the LastContainedLogTimestamp of a snapshot's header, in Unix
-// milliseconds. It returns -1 if the header is missing or damaged, and only I/O errors.
+// milliseconds. It returns -1 if the header is missing or damaged. Any error is an I/O
+// error.
 func (l *Log) SnapshotTime(snapshot Name) (int64, error) {
 	f, err := l.Open(snapshot)
 	if err != nil {
@@ -197,7 +218,7 @@ func (l *Log) SnapshotTime(snapshot Name) (int64, error) {
 		}
 		break // The header must be the first record.
 	}
-	return -1, nil
+	return noTimestamp, nil
 }
 
 // withDisplayPath replaces the path in an [fs.PathError]. Other errors are returned as is.

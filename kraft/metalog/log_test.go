@@ -1,10 +1,7 @@
 package metalog_test
 
 import (
-	"errors"
-	"math"
-	"path"
-	"slices"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -18,10 +15,15 @@ const (
 	// snapshotsNode is a node of the corpus with several segments and snapshots.
 	snapshotsNode = "snapshots/4.3.1/node1"
 
+	// snapshotsLogDir is the metadata log of snapshotsNode. Its segments start at offset
+	// 1295, and its snapshots end at 1422, 1578, 1767 and 2110.
+	snapshotsLogDir = snapshotsNode + "/" + metalog.PartitionDir
+
 	// snapshotsLogEnd is the log end offset of snapshotsNode.
 	snapshotsLogEnd = 2114
 )
 
+// openLog opens the log in the directory dir of files.
 func openLog(tb testing.TB, files fstest.MapFS, dir string) *metalog.Log {
 	tb.Helper()
 	log, err := metalog.OpenLog(files, dir, dir)
@@ -31,43 +33,11 @@ func openLog(tb testing.TB, files fstest.MapFS, dir string) *metalog.Log {
 	return log
 }
 
-func TestFind(t *testing.T) {
-	files := corpus.Load(t, corpusDir, "snapshots", "damage")
-	tests := map[string][]string{
-		snapshotsNode: {snapshotsNode},
-		snapshotsNode + "/" + metalog.PartitionDir: {snapshotsNode},
-		"damage/4.3.1/00-original":                 {"damage/4.3.1/00-original"},
-		"damage":                                   nil,
-	}
-
-	for dir, want := range tests {
-		got, err := metalog.Find(files, dir, dir)
-		if err != nil {
-			t.Fatalf("Find(%q): %v", dir, err)
-		}
-		if !slices.Equal(paths(got), want) {
-			t.Errorf("Find(%q) = %q, want %q", dir, paths(got), want)
-		}
-	}
-
-	all, err := metalog.Find(files, ".", ".")
-	if err != nil {
-		t.Fatalf("Find in the root: %v", err)
-	}
-	if len(all) < 2 {
-		t.Errorf("Find in the root = %q, want at least 2 directories", paths(all))
-	}
-
-	if _, err := metalog.Find(files, "missing", "missing"); err == nil {
-		t.Error("Find in a missing directory succeeded, want an error")
-	}
-}
-
 // TestLogBatchesSpansSegments verifies that Log.Batches reads consecutive segments as one
 // stream from any offset.
 func TestLogBatchesSpansSegments(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
-	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
+	log := openLog(t, files, snapshotsLogDir)
 	if len(log.Segments) < 2 {
 		t.Fatalf("Segments = %v, want several", log.Segments)
 	}
@@ -78,7 +48,7 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 		t.Errorf("Bootstrap.Kind = %v, want metalog.Bootstrap", got)
 	}
 
-	// The first segment starts at offset 1295.
+	// Start before the log, at its first offset (1295), at several later ones, and at its last.
 	startOffsets := []int64{0, 1295, 1296, 1551, 1552, 1700, snapshotsLogEnd - 1}
 	for _, from := range startOffsets {
 		next := max(from, log.Segments[0].Offset)
@@ -86,9 +56,13 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if b.LastOffset() < from || b.BaseOffset > next {
-				t.Fatalf("Batches(%d) yielded offsets %d to %d, want offset %d",
-					from, b.BaseOffset, b.LastOffset(), next)
+			if b.LastOffset() < from {
+				t.Fatalf("Batches(%d) yielded a batch that ends at offset %d, want at least %d",
+					from, b.LastOffset(), from)
+			}
+			if b.BaseOffset > next {
+				t.Fatalf("Batches(%d) yielded a batch that starts at offset %d, want at most %d",
+					from, b.BaseOffset, next)
 			}
 			next = b.NextOffset()
 		}
@@ -102,104 +76,111 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 // snapshot at or before the requested offset.
 func TestRecordsStartAtNewestSnapshot(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
-	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
+	log := openLog(t, files, snapshotsLogDir)
 
-	snapshotByEnd := map[int64]int64{1422: 1422, 1500: 1422, 1578: 1578, 2000: 1767, math.MaxInt64: 2110}
-	for end, snapshot := range snapshotByEnd {
-		first := int64(-1)
-		last := int64(-1)
-		topics := 0
-		for r, err := range log.Records(metalog.Until(end)) {
-			if err != nil {
-				t.Fatalf("Records(Until(%d)): %v", end, err)
-			}
-			if first < 0 {
-				first = r.Offset
+	const minTopics = 100
+
+	tests := []struct {
+		until           int64
+		wantSnapshotEnd int64
+	}{
+		{until: 1422, wantSnapshotEnd: 1422},
+		{until: 1500, wantSnapshotEnd: 1422},
+		{until: 1578, wantSnapshotEnd: 1578},
+		{until: 2000, wantSnapshotEnd: 1767},
+		{until: metalog.End, wantSnapshotEnd: 2110},
+	}
+
+	for _, test := range tests {
+		t.Run(fmt.Sprintf("until=%d", test.until), func(t *testing.T) {
+			// All records of a snapshot have the last offset that the snapshot covers.
+			snapshotOffset := test.wantSnapshotEnd - 1
+
+			var offsets []int64
+			topics := 0
+			for r, err := range log.Records(metalog.Until(test.until)) {
+				if err != nil {
+					t.Fatalf("Records: %v", err)
+				}
+				if want := r.Offset == snapshotOffset; r.InSnapshot() != want {
+					t.Fatalf("offset %d: InSnapshot() = %t, want %t", r.Offset, r.InSnapshot(), want)
+				}
+				offsets = append(offsets, r.Offset)
+				if _, ok := r.Record.(*metadata.TopicRecord); ok {
+					topics++
+				}
 			}
 
-			if _, ok := r.Record.(*metadata.TopicRecord); ok {
-				topics++
+			if topics < minTopics {
+				t.Fatalf("got %d topics, want at least %d", topics, minTopics)
 			}
-			last = r.Offset
-			if r.InSnapshot() != (r.Offset == snapshot-1) {
-				t.Fatalf("Until(%d): InSnapshot() = %t at offset %d, want the opposite", end, r.InSnapshot(), r.Offset)
+			if first := offsets[0]; first != snapshotOffset {
+				t.Errorf("first offset = %d, want %d", first, snapshotOffset)
 			}
-		}
-
-		wantLast := min(end, snapshotsLogEnd) - 1
-		if first != snapshot-1 {
-			t.Errorf("Until(%d): first offset = %d, want %d", end, first, snapshot-1)
-		}
-		if last != wantLast {
-			t.Errorf("Until(%d): last offset = %d, want %d", end, last, wantLast)
-		}
-		if topics < 100 {
-			t.Errorf("Until(%d): got %d topics, want at least 100", end, topics)
-		}
+			wantLast := min(test.until, snapshotsLogEnd) - 1
+			if last := offsets[len(offsets)-1]; last != wantLast {
+				t.Errorf("last offset = %d, want %d", last, wantLast)
+			}
+		})
 	}
 }
 
 // TestRecordsWithoutSnapshot verifies that a gap is reported if no snapshot covers the
 // offsets before the log.
 func TestRecordsWithoutSnapshot(t *testing.T) {
-	log := openLog(t, fstest.MapFS{"d/00000000000000000010.log": {Data: encodeBatch(10, 1, 2)}}, "d")
+	const (
+		logStart    = 10
+		recordCount = 2
+	)
+	files := fstest.MapFS{metalog.SegmentName(logStart): {Data: encodeBatch(logStart, 1, recordCount)}}
+	log := openLog(t, files, ".")
+
 	count := 0
 	for r, err := range log.Records(metalog.Until(metalog.End)) {
-		var d *metalog.Damage
-		switch {
-		case errors.As(err, &d):
-			if d.Kind != metalog.Gap || d.LastOffset != 9 {
-				t.Errorf("damage = %v, want a gap up to offset 9", d)
+		if err != nil {
+			damage := asDamage(t, err)
+			if damage.Kind != metalog.Gap {
+				t.Errorf("damage kind = %q, want %q", damage.Kind, metalog.Gap)
 			}
-		case err != nil:
-			t.Error(err)
-		default:
-			count++
-			if r.Record == nil {
-				t.Errorf("offset %d has no metadata record", r.Offset)
+			if damage.LastOffset != logStart-1 {
+				t.Errorf("damage ends at offset %d, want %d", damage.LastOffset, logStart-1)
 			}
+			continue
+		}
+
+		count++
+		if r.Record == nil {
+			t.Errorf("offset %d has no metadata record", r.Offset)
 		}
 	}
-	if count != 2 {
-		t.Errorf("read %d records, want 2", count)
+	if count != recordCount {
+		t.Errorf("read %d records, want %d", count, recordCount)
 	}
 }
 
 // TestDamageBetweenSegments verifies that offsets and epochs are checked between segments.
 func TestDamageBetweenSegments(t *testing.T) {
+	// The first segment has the offsets 0 to 9 in epoch 1.
 	tests := map[string]struct {
-		second string // name of the segment that follows offsets 0 to 9
-		data   []byte
-		want   metalog.DamageKind
+		secondOffset int64
+		secondEpoch  int32
+		want         metalog.DamageKind // empty for no damage
 	}{
-		"gap": {
-			second: "00000000000000000020.log",
-			data:   encodeBatch(20, 1, 2),
-			want:   metalog.Gap,
-		},
-		"overlap": {
-			second: "00000000000000000008.log",
-			data:   encodeBatch(8, 1, 2),
-			want:   metalog.Overlap,
-		},
-		"epoch": {
-			second: "00000000000000000010.log",
-			data:   encodeBatch(10, 0, 2),
-			want:   metalog.EpochBack,
-		},
-		"none": {
-			second: "00000000000000000010.log",
-			data:   encodeBatch(10, 1, 2),
-			want:   "",
-		},
+		"gap":              {secondOffset: 20, secondEpoch: 1, want: metalog.Gap},
+		"overlap":          {secondOffset: 8, secondEpoch: 1, want: metalog.Overlap},
+		"decreasing epoch": {secondOffset: 10, secondEpoch: 0, want: metalog.EpochBack},
+		"no damage":        {secondOffset: 10, secondEpoch: 1},
 	}
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			log := openLog(t, fstest.MapFS{
-				"d/" + segmentName: {Data: encodeBatches(5, 2)},
-				"d/" + test.second: {Data: test.data},
-			}, "d")
+			secondName := metalog.SegmentName(test.secondOffset)
+			files := fstest.MapFS{
+				segmentName: {Data: encodeBatches(5, 2)},
+				secondName:  {Data: encodeBatch(test.secondOffset, test.secondEpoch, 2)},
+			}
+			log := openLog(t, files, ".")
+
 			var got metalog.DamageKind
 			for _, err := range log.Batches(0) {
 				if err != nil {
@@ -217,29 +198,38 @@ func TestDamageBetweenSegments(t *testing.T) {
 // after them.
 func TestDamagedRecords(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "damage")
-	wantRecords := map[string]int64{
-		"23-bitflip-crc":                 182,
-		"32-bad-frame-version-recrc":     186,
-		"33-record-length-garbage-recrc": 182,
+	// Each directory holds the same segment with one fault. A record with a bad frame
+	// version is still yielded, together with its error, and counts as read.
+	tests := []struct {
+		dir         string
+		wantRecords int
+	}{
+		{dir: "23-bitflip-crc", wantRecords: 182},
+		{dir: "32-bad-frame-version-recrc", wantRecords: 186},
+		{dir: "33-record-length-garbage-recrc", wantRecords: 182},
 	}
-	for dir, want := range wantRecords {
-		f := openFile(t, files, "damage/4.3.1/"+dir+"/"+segmentName)
-		count := int64(0)
-		errorCount := 0
-		for r, err := range f.Records(0) {
-			if err != nil {
-				errorCount++
+
+	for _, test := range tests {
+		t.Run(test.dir, func(t *testing.T) {
+			f := openFile(t, files, "damage/4.3.1/"+test.dir+"/"+segmentName)
+			var recordCount, errorCount int
+			for r, err := range f.Records(0) {
+				if err != nil {
+					errorCount++
+				}
+				isDecoded := r.Record != nil || r.Control != nil
+				hasBadFrame := err != nil && strings.Contains(err.Error(), "frame")
+				if isDecoded || hasBadFrame {
+					recordCount++
+				}
 			}
-			hasBadFrame := err != nil && strings.Contains(err.Error(), "frame")
-			if r.Record != nil || r.Control != nil || hasBadFrame {
-				count++
+
+			if recordCount != test.wantRecords {
+				t.Errorf("got %d records, want %d", recordCount, test.wantRecords)
 			}
-		}
-		if count != want {
-			t.Errorf("%s: got %d records, want %d", dir, count, want)
-		}
-		if errorCount != 1 {
-			t.Errorf("%s: got %d errors, want 1", dir, errorCount)
-		}
+			if errorCount != 1 {
+				t.Errorf("got %d errors, want 1", errorCount)
+			}
+		})
 	}
 }

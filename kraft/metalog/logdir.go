@@ -1,15 +1,10 @@
 package metalog
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"path"
-	"strconv"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/source"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -46,7 +41,7 @@ func (d LogDir) FileName(base string) string {
 // ReadFile returns the content of a small file in the log directory.
 func (d LogDir) ReadFile(base string) ([]byte, error) { return d.Log.ReadFile(d.FileName(base)) }
 
-// Properties reads meta.properties. The error wraps [fs.ErrNotExist] if the file is missing.
+// Properties reads meta.properties. The error wraps [io/fs.ErrNotExist] if the file is missing.
 func (d LogDir) Properties() (metaprops.Properties, error) {
 	data, err := d.ReadFile(metaprops.Name)
 	if err != nil {
@@ -65,9 +60,9 @@ func (d LogDir) HasMetadata() bool {
 	return !d.Log.isEmpty() || d.Log.Bootstrap.Kind == Bootstrap
 }
 
-// OnePerNode returns logs without the empty logs of nodes that have another log in the
-// list. Kafka writes bootstrap.checkpoint to every log directory of a node, but keeps the
-// metadata log in only one of them.
+// OnePerNode filters out each empty log whose node has another log in the list. Kafka writes
+// bootstrap.checkpoint to every log directory of a node, but keeps the metadata log in only
+// one of them. If all logs of a node are empty, the first is kept.
 func OnePerNode(logs []*Log) []*Log {
 	if len(logs) < 2 {
 		return logs
@@ -77,7 +72,7 @@ func OnePerNode(logs []*Log) []*Log {
 		clusterID string
 		nodeID    int32
 	}
-	indexByNode := map[nodeKey]int{}
+	indexByNode := map[nodeKey]int{} // index in kept
 	var kept []*Log
 	for _, log := range logs {
 		props, err := log.LogDir().Properties()
@@ -94,50 +89,10 @@ func OnePerNode(logs []*Log) []*Log {
 		case seen && kept[i].isEmpty():
 			kept[i] = log
 		default:
+			// This is the node's first log, or a second log that also has records.
 			indexByNode[node] = len(kept)
 			kept = append(kept, log)
 		}
 	}
 	return kept
-}
-
-// Partition is the directory of a topic partition in a log directory.
-type Partition struct {
-	Name   string // directory name, such as "orders-0"
-	Topic  string
-	Number int32
-
-	// TopicID is zero if partition.metadata is invalid or missing. Kafka writes that file
-	// together with the first record.
-	TopicID clusterid.ID
-}
-
-// partitionNamePattern matches TOPIC-NUMBER.
-var partitionNamePattern = text.LazyRegexp(`^([A-Za-z0-9._-]{1,249})-(\d{1,10})$`)
-
-// Partitions lists the topic partitions in the log directory at the root of fsys, excluding
-// the metadata log. After an I/O error, it also returns the partitions that it could list.
-func Partitions(fsys fs.FS) ([]Partition, error) {
-	var partitions []Partition
-	entries, readErr := fs.ReadDir(fsys, ".")
-	for _, entry := range entries {
-		match := partitionNamePattern().FindStringSubmatch(entry.Name())
-		if match == nil || !entry.IsDir() || entry.Name() == PartitionDir {
-			continue
-		}
-		number, err := strconv.ParseInt(match[2], 10, 32)
-		if err != nil {
-			continue
-		}
-
-		partition := Partition{Name: entry.Name(), Topic: match[1], Number: int32(number)}
-		data, err := fs.ReadFile(fsys, path.Join(partition.Name, "partition.metadata"))
-		if err == nil {
-			partition.TopicID, _ = ParsePartitionMetadata(data) // An invalid file yields the zero ID.
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			readErr = errors.Join(readErr, err)
-		}
-		partitions = append(partitions, partition)
-	}
-	return partitions, readErr
 }

@@ -58,6 +58,7 @@ type Name struct {
 	Partial bool  // the name ends in .part, so the file is incomplete
 }
 
+// String returns the file name.
 func (n Name) String() string { return n.Base }
 
 // firstOffset returns the offset of the file's first record, which is 0 in a snapshot.
@@ -86,30 +87,40 @@ var kindByExtension = map[string]Kind{
 	".checkpoint": Snapshot,
 }
 
-// epochDigits is the width of the epoch in a snapshot's name.
-const epochDigits = 10
+const (
+	// epochDigits is the width of the epoch in a snapshot's name.
+	epochDigits = 10
+
+	// noEpoch stands for an epoch that is missing or unknown.
+	noEpoch = -1
+
+	// Offsets and epochs in names have no sign, and must fit in an int64 and an int32.
+	offsetBits = 63
+	epochBits  = 31
+)
 
 // ParseName parses the last element of a path according to Kafka's naming rules
 // (org.apache.kafka.storage.internals.log.LogFileUtils and
 // org.apache.kafka.snapshot.Snapshots). An unrecognized name has the kind [Other].
 func ParseName(file string) Name {
 	base := path.Base(file)
-	rest, deleted := strings.CutSuffix(base, ".deleted")
-	rest, partial := strings.CutSuffix(rest, ".part")
-	name := Name{Base: base, Epoch: -1, Deleted: deleted, Partial: partial}
+	plainName, deleted := strings.CutSuffix(base, ".deleted")
+	plainName, partial := strings.CutSuffix(plainName, ".part")
+	name := Name{Base: base, Kind: Other, Epoch: noEpoch, Deleted: deleted, Partial: partial}
 
-	if kind, ok := kindByName[rest]; ok {
+	if kind, ok := kindByName[plainName]; ok {
 		name.Kind = kind
 		return name
 	}
-	extension := path.Ext(rest)
+	extension := path.Ext(plainName)
 	kind, ok := kindByExtension[extension]
 	if !ok {
 		return name
 	}
 
-	offsetText := strings.TrimSuffix(rest, extension)
-	epoch := int32(-1)
+	// The name of a snapshot is OFFSET-EPOCH. The other names consist of the offset alone.
+	offsetText := strings.TrimSuffix(plainName, extension)
+	epoch := int32(noEpoch)
 	if kind == Snapshot {
 		var epochText string
 		offsetText, epochText, _ = strings.Cut(offsetText, "-")
@@ -118,14 +129,14 @@ func ParseName(file string) Name {
 		if partial && len(epochText) > epochDigits {
 			epochText = epochText[:epochDigits]
 		}
-		parsed, err := strconv.ParseUint(epochText, 10, 31)
+		parsed, err := strconv.ParseUint(epochText, 10, epochBits)
 		if err != nil {
 			return name
 		}
 		epoch = int32(parsed)
 	}
 
-	offset, err := strconv.ParseUint(offsetText, 10, 63)
+	offset, err := strconv.ParseUint(offsetText, 10, offsetBits)
 	if err != nil {
 		return name
 	}

@@ -20,8 +20,11 @@ func TestParseName(t *testing.T) {
 		{
 			file: "a/b/00000000000000002110.log.deleted",
 			want: metalog.Name{
-				Base: "00000000000000002110.log.deleted",
-				Kind: metalog.Segment, Offset: 2110, Epoch: noEpoch, Deleted: true,
+				Base:    "00000000000000002110.log.deleted",
+				Kind:    metalog.Segment,
+				Offset:  2110,
+				Epoch:   noEpoch,
+				Deleted: true,
 			},
 		},
 		{
@@ -54,7 +57,7 @@ func TestParseName(t *testing.T) {
 		{file: "partition.metadata", want: metalog.Name{Kind: metalog.PartitionMetadata, Epoch: noEpoch}},
 		{file: "meta.properties", want: metalog.Name{Kind: metalog.MetaProperties, Epoch: noEpoch}},
 
-		// Unrecognized names have no Kind.
+		// Unrecognized names have the zero Kind, metalog.Other.
 		{file: "x.log", want: metalog.Name{Epoch: noEpoch}},
 		{file: "-5.log", want: metalog.Name{Epoch: noEpoch}},
 		{file: "99999999999999999999.log", want: metalog.Name{Epoch: noEpoch}},

@@ -19,7 +19,12 @@ type Range struct {
 func Whole() Range { return Range{To: End, FromTime: math.MinInt64, ToTime: math.MaxInt64} }
 
 // HasOffset reports whether an offset is in the range. A nil range contains every offset.
-func (r *Range) HasOffset(offset int64) bool { return r == nil || offset >= r.From && offset <= r.To }
+func (r *Range) HasOffset(offset int64) bool {
+	if r == nil {
+		return true
+	}
+	return offset >= r.From && offset <= r.To
+}
 
 // Contains reports whether a record with the given offset and timestamp is in the range. A
 // nil range contains every record.
@@ -70,19 +75,22 @@ func (l *Log) EndAt(timestamp int64) (int64, error) {
 		case err != nil:
 			return 0, err
 		case allNewer:
-			continue
+			continue // An earlier segment may also have newer records.
 		case offset == End && i+1 < len(l.Segments):
+			// This segment has no newer record, and the next segment starts with one.
 			return l.Segments[i+1].Offset, nil
 		}
 		return offset, nil
 	}
 
+	// The time precedes all segments.
 	for _, snapshot := range slices.Backward(l.Snapshots) {
 		snapshotTime, err := l.SnapshotTime(snapshot)
 		if err != nil {
 			return 0, err
 		}
-		if snapshotTime >= 0 && snapshotTime <= timestamp {
+		hasTime := snapshotTime >= 0
+		if hasTime && snapshotTime <= timestamp {
 			return snapshot.Offset, nil
 		}
 	}
@@ -90,7 +98,8 @@ func (l *Log) EndAt(timestamp int64) (int64, error) {
 }
 
 // firstOffsetAfter returns the offset of the first record in a segment that is newer than
-// timestamp, or End. It also reports whether that record is the first of the segment.
+// timestamp, or [End] if there is none. If that record is the first of the segment, allNewer
+// is true.
 func (l *Log) firstOffsetAfter(segment Name, timestamp int64) (offset int64, allNewer bool, err error) {
 	f, err := l.Open(segment)
 	if err != nil {
@@ -107,7 +116,8 @@ func (l *Log) firstOffsetAfter(segment Name, timestamp int64) (offset int64, all
 			return 0, false, err
 		}
 		if err == nil && r.Timestamp > timestamp {
-			return r.Offset, r.Offset == segment.Offset && pos == 0, nil
+			isFirstRecord := pos == 0 && r.Offset == segment.Offset
+			return r.Offset, isFirstRecord, nil
 		}
 	}
 	return End, false, nil

@@ -48,13 +48,13 @@ func (l *Log) Replay(span Span) iter.Seq2[*Step, error] {
 		var transactions Transactions
 		apply := func(step *Step) bool { return yield(step, nil) }
 		for r, err := range l.Records(span) {
+			var more bool
 			if err != nil {
-				if !yield(&Step{Record: r}, err) {
-					return
-				}
-				continue
+				more = yield(&Step{Record: r}, err)
+			} else {
+				more = transactions.Take(r, apply)
 			}
-			if !transactions.Take(r, apply) {
+			if !more {
 				return
 			}
 		}
@@ -65,9 +65,9 @@ func (l *Log) Replay(span Span) iter.Seq2[*Step, error] {
 type Reader struct {
 	log   *Log
 	span  Span
-	base  Base
+	base  Base    // where the replay starts
 	names []Name  // snapshots and segments to read, in order
-	files []*File // the first files of names, which a running node would delete first
+	files []*File // open files for a prefix of names; a running node deletes these first
 }
 
 // Read opens the files of a span. If a running node has deleted one of them, Read lists the
@@ -104,7 +104,8 @@ func (r *Reader) open() error {
 	r.base = base
 	r.names = r.log.filesToReplay(base, r.span.To)
 
-	for _, name := range r.names[:min(len(r.names), maxPreopenedFiles)] {
+	preopenCount := min(len(r.names), maxPreopenedFiles)
+	for _, name := range r.names[:preopenCount] {
 		f, err := r.log.Open(name)
 		if err != nil {
 			return err
@@ -170,6 +171,7 @@ func (r *Reader) IsLong() bool {
 // [Span.Skip] and [Span.LeaveEncoded], so that concurrent iterations can each have their own.
 func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
+		// Each damaged snapshot is reported together with the base that replaces it.
 		for _, d := range r.base.Skipped {
 			skipped := *d
 			skipped.Err = fmt.Errorf("%w; loading the metadata from %v instead", d.Err, r.base)
@@ -184,7 +186,7 @@ func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*
 			expectedStart: r.base.Offset,
 		}
 		if r.base.Unknown {
-			it.expectedStart = 0
+			it.expectedStart = 0 // No snapshot covers the offsets before the log.
 		}
 		for i := range r.names {
 			if !it.readFile(i) {
@@ -192,7 +194,8 @@ func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*
 			}
 		}
 
-		if gap := r.trailingGap(max(r.base.Offset, it.seq.nextOffset)); gap != nil {
+		readEnd := max(r.base.Offset, it.seq.nextOffset)
+		if gap := r.trailingGap(readEnd); gap != nil {
 			yield(&Record{}, gap)
 		}
 	}
@@ -217,12 +220,15 @@ func (r *Reader) trailingGap(end int64) *Damage {
 type iteration struct {
 	*Reader
 	recordDecoder
-	seq sequence
+	seq sequence // where the previous segment ended
 
 	// expectedStart is the highest valid base offset of the first batch from a segment. It
 	// is End once that batch has been seen.
 	expectedStart int64
 }
+
+// awaitsFirstBatch reports whether no batch from a segment has been seen yet.
+func (it *iteration) awaitsFirstBatch() bool { return it.expectedStart != End }
 
 // readFile yields the records of the reader's i-th file, opening it if necessary.
 func (it *iteration) readFile(i int) bool {
@@ -250,37 +256,47 @@ func (it *iteration) readOpenFile(f *File) bool {
 	it.fromOffset = it.base.Offset
 	it.endOffset = it.span.To
 	return f.yieldBatchesFrom(it.fromOffset, &it.seq, func(b Batch, err error) bool {
-		if b.Data != nil {
-			return b.BaseOffset < it.endOffset && it.checkLogStart(&b) && it.yieldBatch(&b, err)
+		if b.Data == nil {
+			if it.awaitsFirstBatch() && isIgnorableAtStart(err, it.fromOffset) {
+				return true
+			}
+			return it.yieldBatch(&b, err)
 		}
-		if it.expectedStart != End && isIgnorableAtStart(err, it.fromOffset) {
-			return true
+
+		if b.BaseOffset >= it.endOffset {
+			return false
+		}
+		if it.awaitsFirstBatch() {
+			gap := it.leadingGap(&b)
+			it.expectedStart = End
+			if gap != nil && !it.yield(&Record{File: b.File}, gap) {
+				return false
+			}
 		}
 		return it.yieldBatch(&b, err)
 	})
 }
 
-// checkLogStart yields a [Gap] if b is the first batch and starts later than expected.
-func (it *iteration) checkLogStart(b *Batch) bool {
-	expected := it.expectedStart
-	it.expectedStart = End
-	if b.BaseOffset <= expected {
-		return true
+// leadingGap returns a [Gap] if b, the first batch from a segment, starts later than expected.
+func (it *iteration) leadingGap(b *Batch) *Damage {
+	if b.BaseOffset <= it.expectedStart {
+		return nil
 	}
 
-	gap := newGap(b.File.Path, b.Position, expected, b.BaseOffset-1)
+	gap := newGap(b.File.Path, b.Position, it.expectedStart, b.BaseOffset-1)
 	if it.log.Segments[0].Offset == b.BaseOffset {
 		gap.Err = fmt.Errorf("the log starts at offset %d, but no snapshot covers the earlier offsets", b.BaseOffset)
 	}
-	return it.yield(&Record{File: b.File}, gap)
+	return gap
 }
 
 // isIgnorableAtStart reports whether an error before the first batch need not be reported:
-// it is damage that ends before the offset from, or a gap, which checkLogStart reports.
+// it is damage that ends before the offset from, or a gap, which leadingGap detects.
 func isIgnorableAtStart(err error, from int64) bool {
 	d, ok := err.(*Damage) //nolint:errorlint // the iterators do not wrap damage
 	if !ok {
 		return false
 	}
-	return d.Kind == Gap || d.LastOffset >= 0 && d.LastOffset < from
+	endsBeforeFrom := d.LastOffset >= 0 && d.LastOffset < from
+	return d.Kind == Gap || endsBeforeFrom
 }

@@ -14,43 +14,48 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// describeReplay replays a span and describes its topics (as "NAME OFFSET@COMMITTED"),
-// aborted transactions, misplaced markers and damage.
+// describeReplay replays a span and returns a line for each of these steps:
+//
+//	NAME OFFSET@COMMITTED  a topic, and the offset at which it takes effect
+//	abort DROPPED          an aborted transaction, and its number of records
+//	misplaced              a transaction marker that is invalid at this point
+//	KIND FIRST-LAST        damage, and its offsets
 func describeReplay(t *testing.T, log *metalog.Log, span metalog.Span) []string {
 	t.Helper()
-	var list []string
-	for s, err := range log.Replay(span) {
-		var damage *metalog.Damage
-		switch r := s.Record.Record.(type) {
-		case nil:
-			if errors.As(err, &damage) {
-				list = append(list, fmt.Sprintf("%s %d-%d", damage.Kind, damage.FirstOffset, damage.LastOffset))
-			} else if err != nil {
-				t.Fatal(err)
-			}
-		case *metadata.TopicRecord:
-			list = append(list, fmt.Sprintf("%s %d@%d", r.Name, s.Offset, s.Committed))
-		case *metadata.AbortTransactionRecord:
-			list = append(list, fmt.Sprintf("abort %d", s.Dropped))
+	var lines []string
+	for step, err := range log.Replay(span) {
+		if err != nil {
+			damage := asDamage(t, err)
+			lines = append(lines, fmt.Sprintf("%s %d-%d", damage.Kind, damage.FirstOffset, damage.LastOffset))
+			continue
 		}
-		if s.Misplaced != nil {
-			list = append(list, "misplaced")
+
+		switch r := step.Record.Record.(type) {
+		case *metadata.TopicRecord:
+			lines = append(lines, fmt.Sprintf("%s %d@%d", r.Name, step.Offset, step.Committed))
+		case *metadata.AbortTransactionRecord:
+			lines = append(lines, fmt.Sprintf("abort %d", step.Dropped))
+		}
+		if step.Misplaced != nil {
+			lines = append(lines, "misplaced")
 		}
 	}
-	return list
+	return lines
 }
 
 // encodeRecords returns a segment with one batch per record, starting at the offset from.
 func encodeRecords(from int64, records ...metadata.Record) []byte {
-	var data []byte
-	for i, r := range records {
-		header := record.NewBatch(from+int64(i), 1, 1)
-		data = record.AppendBatch(data, header, []record.Record{{Value: metadata.AppendFramed(nil, r, 0)}})
+	const (
+		timestamp     = 1
+		recordVersion = 0
+	)
+	segment := metalog.BatchBuilder{Next: from, Epoch: 1}
+	for _, r := range records {
+		segment.Values(timestamp, metadata.AppendFramed(nil, r, recordVersion))
 	}
-	return data
+	return segment.Data
 }
 
 func topic(name string) metadata.Record { return &metadata.TopicRecord{Name: name} }
@@ -106,8 +111,6 @@ func TestMissingSegment(t *testing.T) {
 	}
 }
 
-const snapshotsLogDir = snapshotsNode + "/" + metalog.PartitionDir
-
 // openModifiedLog applies change to a copy of a real log and opens it. The segments start
 // at offset 1295, and the snapshots end at 1422, 1578, 1767 and 2110.
 func openModifiedLog(t *testing.T, change func(files fstest.MapFS)) *metalog.Log {
@@ -117,11 +120,12 @@ func openModifiedLog(t *testing.T, change func(files fstest.MapFS)) *metalog.Log
 	return openLog(t, files, snapshotsLogDir)
 }
 
-// flipBit corrupts the middle of the named file.
+// flipBit corrupts the middle of the named file in snapshotsLogDir.
 func flipBit(files fstest.MapFS, name string) {
-	data := slices.Clone(files[snapshotsLogDir+"/"+name].Data)
+	path := snapshotsLogDir + "/" + name
+	data := slices.Clone(files[path].Data)
 	data[len(data)/2] ^= 1
-	files[snapshotsLogDir+"/"+name] = &fstest.MapFile{Data: data}
+	files[path] = &fstest.MapFile{Data: data}
 }
 
 func TestStartChoosesUsableSnapshot(t *testing.T) {
@@ -185,13 +189,14 @@ func TestStartChoosesUsableSnapshot(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			got, err := openModifiedLog(t, test.change).Start(metalog.Since(test.from))
-			skipped := len(got.Skipped)
 			if err != nil {
 				t.Fatalf("Start(Since(%d)): %v", test.from, err)
 			}
-			if skipped != test.wantSkipped {
+			if skipped := len(got.Skipped); skipped != test.wantSkipped {
 				t.Errorf("Start(Since(%d)) skipped %d snapshots, want %d", test.from, skipped, test.wantSkipped)
 			}
+
+			// The offset identifies the snapshot, so the name is not compared.
 			got.Skipped = nil
 			got.Snapshot = metalog.Name{}
 			if !reflect.DeepEqual(got, test.want) {
@@ -204,38 +209,46 @@ func TestStartChoosesUsableSnapshot(t *testing.T) {
 // removeFooter removes the last batch of a snapshot.
 func removeFooter(t *testing.T, files fstest.MapFS, name string) {
 	t.Helper()
-	f := openFile(t, files, snapshotsLogDir+"/"+name)
-	last := int64(0)
-	for b, err := range f.Batches(0) {
+	path := snapshotsLogDir + "/" + name
+	var lastBatchPos int64
+	for b, err := range openFile(t, files, path).Batches(0) {
 		if err != nil {
 			t.Fatal(err)
 		}
-
-		last = b.Position
+		lastBatchPos = b.Position
 	}
-
-	files[snapshotsLogDir+"/"+name] = &fstest.MapFile{Data: files[snapshotsLogDir+"/"+name].Data[:last]}
+	files[path] = &fstest.MapFile{Data: files[path].Data[:lastBatchPos]}
 }
 
-// TestStateBeforeOldestSnapshotIsUnknown verifies that a state before the oldest snapshot is reported as
-// unknown, even if segments reach back further.
+// TestStateBeforeOldestSnapshotIsUnknown verifies that a state before the oldest
+// snapshot is reported as unknown, even if segments reach back further.
 func TestStateBeforeOldestSnapshotIsUnknown(t *testing.T) {
 	log := openModifiedLog(t, func(fstest.MapFS) {})
 
-	// A value of 0 means that the state is known.
-	wantBefore := map[int64]int64{0: 1422, 1300: 1422, 1421: 1422, 1422: 0, 1500: 0}
-	for end, want := range wantBefore {
-		before := int64(0)
-		for _, err := range log.Records(metalog.Until(end)) {
-			var unknown *metalog.UnknownError
-			if errors.As(err, &unknown) {
+	const oldestSnapshotEnd = 1422
+
+	tests := []struct {
+		until      int64
+		wantBefore int64 // UnknownError.Before, or 0 for no error
+	}{
+		{until: 0, wantBefore: oldestSnapshotEnd},
+		{until: 1300, wantBefore: oldestSnapshotEnd},
+		{until: oldestSnapshotEnd - 1, wantBefore: oldestSnapshotEnd},
+		{until: oldestSnapshotEnd},
+		{until: 1500},
+	}
+
+	for _, test := range tests {
+		var before int64
+		for _, err := range log.Records(metalog.Until(test.until)) {
+			if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 				before = unknown.Before
 			} else if err != nil {
-				t.Fatal(err)
+				t.Fatalf("Until(%d): %v", test.until, err)
 			}
 		}
-		if before != want {
-			t.Errorf("Until(%d): UnknownError.Before = %d, want %d", end, before, want)
+		if before != test.wantBefore {
+			t.Errorf("Until(%d): UnknownError.Before = %d, want %d", test.until, before, test.wantBefore)
 		}
 	}
 }
@@ -244,18 +257,18 @@ func TestStateBeforeOldestSnapshotIsUnknown(t *testing.T) {
 type removingFS struct {
 	fstest.MapFS
 	name    string
-	removed *bool
+	removed bool
 }
 
-func (r removingFS) Open(name string) (fs.File, error) {
-	if name == r.name && !*r.removed {
-		*r.removed = true
+func (r *removingFS) Open(name string) (fs.File, error) {
+	if name == r.name && !r.removed {
+		r.removed = true
 		delete(r.MapFS, name)
 	}
 	return r.MapFS.Open(name)
 }
 
-func (r removingFS) Stat(name string) (fs.FileInfo, error) {
+func (r *removingFS) Stat(name string) (fs.FileInfo, error) {
 	f, err := r.Open(name)
 	if err != nil {
 		return nil, err
@@ -267,42 +280,44 @@ func (r removingFS) Stat(name string) (fs.FileInfo, error) {
 // TestFileDeletedAfterListing verifies that the reader lists the directory again if a file
 // has disappeared.
 func TestFileDeletedAfterListing(t *testing.T) {
-	for _, name := range []string{metalog.SnapshotName(1422, 1), "00000000000000001295.log"} {
-		removed := false
-		files := removingFS{
-			MapFS:   maps.Clone(corpus.Load(t, corpusDir, "snapshots")),
-			name:    snapshotsLogDir + "/" + name,
-			removed: &removed,
-		}
-		log, err := metalog.OpenLog(files, snapshotsLogDir, snapshotsLogDir)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		next := int64(0)
-		for r, err := range log.Records(metalog.Since(0)) {
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
+	oldestFiles := []string{metalog.SnapshotName(1422, 1), metalog.SegmentName(1295)}
+	for _, name := range oldestFiles {
+		t.Run(name, func(t *testing.T) {
+			files := &removingFS{
+				MapFS: maps.Clone(corpus.Load(t, corpusDir, "snapshots")),
+				name:  snapshotsLogDir + "/" + name,
 			}
-			next = r.Offset + 1
-		}
-		if !removed {
-			t.Errorf("%s was never opened, so it was not removed", name)
-		}
-		if next != snapshotsLogEnd {
-			t.Errorf("after removing %s: end offset = %d, want %d", name, next, snapshotsLogEnd)
-		}
+			log, err := metalog.OpenLog(files, snapshotsLogDir, snapshotsLogDir)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			var end int64
+			for r, err := range log.Records(metalog.Since(0)) {
+				if err != nil {
+					t.Fatalf("Records: %v", err)
+				}
+				end = r.Offset + 1
+			}
+			if !files.removed {
+				t.Error("the file was never opened, so it was not removed")
+			}
+			if end != snapshotsLogEnd {
+				t.Errorf("end offset = %d, want %d", end, snapshotsLogEnd)
+			}
+		})
 	}
 }
 
 // TestReplayReportsMissingData verifies that an incomplete snapshot is reported even if
 // there is no alternative, and so are missing records before the requested offset.
 func TestReplayReportsMissingData(t *testing.T) {
-	header := &metalog.BatchBuilder{}
-	header.Control(1, &metadata.SnapshotHeaderRecord{})
-	unfinished := &fstest.MapFile{Data: header.Data}
-	complete := &metalog.BatchBuilder{Data: slices.Clone(header.Data), Next: header.Next}
-	complete.Control(1, &metadata.SnapshotFooterRecord{})
+	const timestamp = 1
+	var snapshot metalog.BatchBuilder
+	snapshot.Control(timestamp, &metadata.SnapshotHeaderRecord{})
+	unfinished := &fstest.MapFile{Data: slices.Clone(snapshot.Data)}
+	snapshot.Control(timestamp, &metadata.SnapshotFooterRecord{})
+	complete := &fstest.MapFile{Data: snapshot.Data}
 
 	const dir = metalog.PartitionDir + "/"
 	const truncatedSnapshot = "truncated -1--1" // The first and last offset are both -1.
@@ -339,7 +354,7 @@ func TestReplayReportsMissingData(t *testing.T) {
 		},
 		"nothing is missing": {
 			files: fstest.MapFS{
-				dir + "00000000000000000008-0000000001.checkpoint": {Data: complete.Data},
+				dir + "00000000000000000008-0000000001.checkpoint": complete,
 				dir + "00000000000000000008.log":                   later,
 			},
 			until: metalog.End,
@@ -349,10 +364,7 @@ func TestReplayReportsMissingData(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			log, err := metalog.OpenLog(test.files, metalog.PartitionDir, metalog.PartitionDir)
-			if err != nil {
-				t.Fatal(err)
-			}
+			log := openLog(t, test.files, metalog.PartitionDir)
 			if got := describeReplay(t, log, metalog.Until(test.until)); !slices.Equal(got, test.want) {
 				t.Errorf("replay = %q, want %q", got, test.want)
 			}

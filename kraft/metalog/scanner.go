@@ -23,8 +23,10 @@ func (f *File) newScanner(pos, readSize int64) *scanner {
 		framer: framer{window: window{file: f, readSize: readSize}, crcBudget: maxCRCBudget},
 		pos:    pos,
 	}
+
+	// At the start of a file, the first offset follows from the file name.
 	if pos == 0 && f.Name.Kind.HasRecords() {
-		s.seq = sequence{started: true, nextOffset: f.Name.firstOffset(), epoch: -1}
+		s.seq = sequence{started: true, nextOffset: f.Name.firstOffset(), epoch: noEpoch}
 	}
 	s.end, s.err = f.Size()
 	return s
@@ -64,9 +66,15 @@ func (s *scanner) advance(fr *frame) bool {
 		return s.err == nil
 	}
 
-	// Gaps are normal in a topic, which may be compacted.
 	damage := s.seq.advance(s.file.Path, fr.extent, fr.pos)
-	if damage != nil && (damage.Kind != Gap || !s.file.IsTopic) {
+	if damage == nil {
+		return s.err == nil
+	}
+
+	// Gaps are normal in a topic, which may be compacted. Other damage gets a frame of its
+	// own, and the next call returns the batch.
+	isCompactionGap := damage.Kind == Gap && s.file.IsTopic
+	if !isCompactionGap {
 		s.pending = *fr
 		*fr = frame{pos: fr.pos, damage: damage}
 	}
@@ -81,7 +89,8 @@ func (s *scanner) repairBaseOffset(fr *frame) bool {
 	if !s.seq.started || fr.baseOffset == expected || fr.damage != nil {
 		return false
 	}
-	next := expected + fr.lastOffset - fr.baseOffset + 1
+	offsetCount := fr.lastOffset - fr.baseOffset + 1
+	next := expected + offsetCount
 	if _, continues := s.checkBoundary(s.pos, next); !continues {
 		return false
 	}
@@ -110,13 +119,13 @@ func (s *scanner) annotateDamage(d *Damage) {
 		d.FirstOffset = s.seq.nextOffset
 	}
 	if s.pos >= s.end {
-		d.Tail = s.file.Active && (d.Kind == ZeroTail || d.Kind == Truncated && s.mayStartNextBatch(d.Position))
+		d.Tail = s.isUnfinishedWrite(d)
 		return
 	}
 
 	next, err := record.ParseHeader(s.peekHeader(s.pos))
 	if err != nil {
-		return
+		return // Without the next header, the last offset stays unknown.
 	}
 	if d.FirstOffset >= 0 && next.BaseOffset > d.FirstOffset {
 		d.LastOffset = next.BaseOffset - 1
@@ -126,10 +135,19 @@ func (s *scanner) annotateDamage(d *Damage) {
 	s.seq.nextOffset = max(s.seq.nextOffset, next.BaseOffset)
 }
 
-// mayStartNextBatch reports whether the bytes at pos can be the start of the next expected
-// batch, which a node is writing or was writing when it crashed.
-func (s *scanner) mayStartNextBatch(pos int64) bool {
-	header := s.peekHeader(pos)
+// isUnfinishedWrite reports whether the damage d at the end of the file can be a batch that a
+// node is writing, or was writing when it crashed.
+func (s *scanner) isUnfinishedWrite(d *Damage) bool {
+	if !s.file.Active {
+		return false
+	}
+	if d.Kind != Truncated {
+		return d.Kind == ZeroTail
+	}
+
+	// A partial batch must have the expected base offset, if both offsets are known. The
+	// base offset is the field before the length.
+	header := s.peekHeader(d.Position)
 	hasBaseOffset := len(header) >= lengthPos
 	if !hasBaseOffset || !s.seq.started {
 		return true
@@ -147,10 +165,14 @@ func (s *scanner) batches(yield func(Batch, error) bool) {
 		if fr.isBatch {
 			data = s.view(fr.pos, fr.size)
 		}
-		if s.err == nil {
-			s.err = entry.load(s.file, &fr, data)
+		if s.err != nil {
+			break
 		}
-		if s.err == nil && !yield(entry.Batch, entry.err()) {
+		s.err = entry.load(s.file, &fr, data)
+		if s.err != nil {
+			break
+		}
+		if !yield(entry.Batch, entry.err()) {
 			return
 		}
 	}
@@ -158,92 +180,4 @@ func (s *scanner) batches(yield func(Batch, error) bool) {
 	if s.err != nil {
 		yield(Batch{}, s.err)
 	}
-}
-
-// Entry is one element of a file: a batch, damage, or both.
-type Entry struct {
-	Batch  Batch   // Batch.Data is nil if the entry has no batch
-	Damage *Damage // nil if the entry is valid
-}
-
-// err returns the damage as an error, avoiding a non-nil interface that holds a nil pointer.
-func (e *Entry) err() error {
-	if e.Damage == nil {
-		return nil
-	}
-	return e.Damage
-}
-
-// load sets e from a frame of f whose bytes are at the start of data. It verifies the CRC
-// unless the framer has already done so.
-func (e *Entry) load(f *File, fr *frame, data []byte) error {
-	e.Damage = fr.damage
-	if !fr.isBatch {
-		e.Batch = Batch{}
-		return nil
-	}
-	if int64(len(data)) < fr.size {
-		return fmt.Errorf("%s@%d: the file was truncated while it was being read", f.Path, fr.pos)
-	}
-
-	data = data[:fr.size:fr.size]
-	header, _ := record.ParseHeader(data) // A frame is never smaller than a header.
-	header.BaseOffset = fr.baseOffset     // The scanner may have repaired it.
-	e.Batch.Batch = header
-	e.Batch.File = f
-	e.Batch.Position = fr.pos
-	e.Batch.Data = data
-	if fr.crcVerified {
-		return nil
-	}
-
-	if computed := record.Checksum(data); computed != header.CRC {
-		e.Damage = &Damage{
-			File:        f.Path,
-			Position:    fr.pos,
-			Length:      fr.size,
-			Kind:        BadCRC,
-			FirstOffset: header.BaseOffset,
-			LastOffset:  header.LastOffset(),
-			Err:         fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", header.CRC, computed),
-		}
-	}
-	return nil
-}
-
-// sequence tracks the offset and epoch that the next batch must continue.
-type sequence struct {
-	started    bool // the other fields are known
-	nextOffset int64
-	epoch      int32
-}
-
-// advance moves the sequence past the batch at pos in the named file. It returns damage if
-// the batch is out of sequence.
-func (q *sequence) advance(path string, batch extent, pos int64) *Damage {
-	previous := *q
-	*q = sequence{started: true, nextOffset: batch.lastOffset + 1, epoch: batch.epoch}
-	if !previous.started || batch.baseOffset == previous.nextOffset && batch.epoch >= previous.epoch {
-		return nil
-	}
-	return previous.mismatch(path, batch, pos)
-}
-
-// mismatch returns the damage for a batch that does not continue the sequence.
-func (q *sequence) mismatch(path string, batch extent, pos int64) *Damage {
-	if batch.baseOffset > q.nextOffset {
-		return newGap(path, pos, q.nextOffset, batch.baseOffset-1)
-	}
-
-	d := &Damage{File: path, Position: pos, FirstOffset: batch.baseOffset}
-	if batch.baseOffset < q.nextOffset {
-		d.Kind = Overlap
-		d.LastOffset = min(batch.lastOffset, q.nextOffset-1)
-		d.Err = fmt.Errorf("the batch starts at offset %d; expected offset %d", batch.baseOffset, q.nextOffset)
-	} else {
-		d.Kind = EpochBack
-		d.LastOffset = batch.lastOffset
-		d.Err = fmt.Errorf("the leader epoch decreases from %d to %d", q.epoch, batch.epoch)
-	}
-	return d
 }

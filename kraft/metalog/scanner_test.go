@@ -2,121 +2,136 @@ package metalog_test
 
 import (
 	"encoding/binary"
-	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// The tests in this file corrupt one batch of a segment with equally sized batches.
+const (
+	scanBatches      = 40
+	scanBatchRecords = 3
 )
 
 // TestCorruptLength verifies that only one batch is lost if its corrupt length field
 // points to a later batch or to the end of the file.
 func TestCorruptLength(t *testing.T) {
-	const (
-		batchCount   = 40
-		batchRecords = 3
-	)
-	valid := encodeBatches(batchCount, batchRecords)
-	size := len(valid) / batchCount
-	for _, first := range []int{0, 17, batchCount - 2} {
-		for spanned := 1; first+spanned < batchCount; spanned++ {
-			data := slices.Clone(valid)
+	const lengthPos = 8 // position of the length field in a batch
+	valid := encodeBatches(scanBatches, scanBatchRecords)
+	batchSize := len(valid) / scanBatches
 
-			// The length field is at byte 8, and excludes the first 12 bytes of the batch.
-			binary.BigEndian.PutUint32(data[first*size+8:], uint32((spanned+1)*size-12))
-			f := openSegment(t, data)
+	for _, corrupt := range []int{0, 17, scanBatches - 2} {
+		for spanned := 1; corrupt+spanned < scanBatches; spanned++ {
+			t.Run(fmt.Sprintf("batch %d spans %d others", corrupt, spanned), func(t *testing.T) {
+				data := slices.Clone(valid)
+				length := (1+spanned)*batchSize - record.LogOverhead
+				binary.BigEndian.PutUint32(data[corrupt*batchSize+lengthPos:], uint32(length))
 
-			var seen, damaged int
-			for b, err := range f.Batches(0) {
-				var d *metalog.Damage
-				if errors.As(err, &d) {
-					damaged++
-					baseOffset := int64(first * batchRecords)
-					coversBatch := d.FirstOffset == baseOffset && d.LastOffset == baseOffset+batchRecords-1
-					if d.Kind != metalog.BadLength || !coversBatch {
-						t.Fatalf("batch %d spans %d others: got %v, want BadLength for its own offsets",
-							first, spanned, d)
-					}
-				}
-				if b.Data != nil {
-					seen++
-				}
-			}
-			if seen != batchCount-1 || damaged != 1 {
-				t.Fatalf("batch %d spans %d others: got %d batches and %d damaged regions, want %d and 1",
-					first, spanned, seen, damaged, batchCount-1)
-			}
+				checkOneBadLength(t, openSegment(t, data), int64(corrupt*scanBatchRecords))
+			})
 		}
+	}
+}
+
+// checkOneBadLength verifies that the batch at baseOffset is reported as BadLength, and that
+// all other batches of f are read.
+func checkOneBadLength(t *testing.T, f *metalog.File, baseOffset int64) {
+	t.Helper()
+	var result scanResult
+	for b, err := range f.Batches(0) {
+		result.add(b, err)
+	}
+
+	if got := len(result.batches); got != scanBatches-1 {
+		t.Errorf("got %d batches, want %d", got, scanBatches-1)
+	}
+	damage := result.checkOnlyDamage(t, metalog.BadLength, baseOffset)
+	if want := baseOffset + scanBatchRecords - 1; damage.LastOffset != want {
+		t.Errorf("damage ends at offset %d, want %d", damage.LastOffset, want)
 	}
 }
 
 // TestCorruptBaseOffset verifies that both the iterator and the chunk reader repair a base
 // offset with a flipped bit.
 func TestCorruptBaseOffset(t *testing.T) {
-	const (
-		batchCount   = 40
-		batchRecords = 3
-	)
-	valid := encodeBatches(batchCount, batchRecords)
-	size := len(valid) / batchCount
-	for _, at := range []int{0, 1, 20, batchCount - 2} {
+	const batchesPerChunk = 7
+	valid := encodeBatches(scanBatches, scanBatchRecords)
+	batchSize := len(valid) / scanBatches
+
+	for _, corrupt := range []int{0, 1, 20, scanBatches - 2} {
 		for _, bit := range []int{0, 7, 33, 56} {
+			// The base offset is the first field of a batch.
+			baseOffset := int64(corrupt * scanBatchRecords)
+			flipped := uint64(baseOffset) ^ (1 << bit)
 			data := slices.Clone(valid)
+			binary.BigEndian.PutUint64(data[corrupt*batchSize:], flipped)
 
-			// The base offset is a big-endian integer in the first 8 bytes of the batch.
-			data[at*size+7-bit/8] ^= 1 << (bit % 8)
-			f := openSegment(t, data)
-
-			next := int64(0)
-			damaged := 0
-			check := func(b *metalog.Batch, d *metalog.Damage) {
-				if d != nil && d.Kind == metalog.BadOffset && d.FirstOffset == int64(at*batchRecords) {
-					damaged++
-				} else if d != nil {
-					t.Fatalf("batch %d, bit %d: got %v, want BadOffset at offset %d", at, bit, d, at*batchRecords)
+			name := fmt.Sprintf("batch %d bit %d", corrupt, bit)
+			t.Run(name+" iterator", func(t *testing.T) {
+				var result scanResult
+				for b, err := range openSegment(t, data).Batches(0) {
+					result.add(b, err)
 				}
-				if b.Data != nil {
-					if b.BaseOffset != next {
-						t.Fatalf("batch %d, bit %d: offset %d, want %d", at, bit, b.BaseOffset, next)
-					}
-					next = b.NextOffset()
-				}
-			}
-			for b, err := range f.Batches(0) {
-				var d *metalog.Damage
-				errors.As(err, &d)
-				check(&b, d)
-			}
-			if next != batchCount*batchRecords || damaged != 1 {
-				t.Fatalf("batch %d, bit %d: got end offset %d and %d errors, want %d and 1",
-					at, bit, next, damaged, batchCount*batchRecords)
-			}
-
-			// Read the same file again in chunks.
-			next = 0
-			damaged = 0
-			r := newChunkReader(t, f, int64(size*7))
-			for {
-				chunk, err := r.Next()
-				if err != nil {
-					t.Fatal(err)
-				}
-				if chunk == nil {
-					break
-				}
-
-				err = chunk.Entries(func(e *metalog.Entry) bool {
-					check(&e.Batch, e.Damage)
-					return true
-				})
-				if err != nil {
-					t.Fatal(err)
-				}
-			}
-			if next != batchCount*batchRecords || damaged != 1 {
-				t.Fatalf("batch %d, bit %d, in chunks: got end offset %d and %d errors, want %d and 1",
-					at, bit, next, damaged, batchCount*batchRecords)
-			}
+				result.checkOnlyDamage(t, metalog.BadOffset, baseOffset)
+				result.checkAllOffsets(t)
+			})
+			t.Run(name+" chunks", func(t *testing.T) {
+				var result scanResult
+				readChunkEntries(t, openSegment(t, data), int64(batchesPerChunk*batchSize), result.add)
+				result.checkOnlyDamage(t, metalog.BadOffset, baseOffset)
+				result.checkAllOffsets(t)
+			})
 		}
+	}
+}
+
+// scanResult collects the batch headers and the errors of a scan.
+type scanResult struct {
+	batches []record.Batch
+	errs    []error
+}
+
+func (r *scanResult) add(b metalog.Batch, err error) {
+	if b.Data != nil {
+		r.batches = append(r.batches, b.Batch)
+	}
+	if err != nil {
+		r.errs = append(r.errs, err)
+	}
+}
+
+// checkOnlyDamage verifies that the only error is damage of the given kind that starts at
+// firstOffset, and returns that damage.
+func (r *scanResult) checkOnlyDamage(t *testing.T, kind metalog.DamageKind, firstOffset int64) *metalog.Damage {
+	t.Helper()
+	if len(r.errs) != 1 {
+		t.Fatalf("errors = %v, want one", r.errs)
+	}
+
+	damage := asDamage(t, r.errs[0])
+	if damage.Kind != kind {
+		t.Errorf("damage kind = %q, want %q", damage.Kind, kind)
+	}
+	if damage.FirstOffset != firstOffset {
+		t.Errorf("damage starts at offset %d, want %d", damage.FirstOffset, firstOffset)
+	}
+	return damage
+}
+
+// checkAllOffsets verifies that the batches cover all offsets of the segment in order.
+func (r *scanResult) checkAllOffsets(t *testing.T) {
+	t.Helper()
+	var next int64
+	for i, b := range r.batches {
+		if b.BaseOffset != next {
+			t.Fatalf("batch %d starts at offset %d, want %d", i, b.BaseOffset, next)
+		}
+		next = b.NextOffset()
+	}
+	if want := int64(scanBatches * scanBatchRecords); next != want {
+		t.Errorf("end offset = %d, want %d", next, want)
 	}
 }

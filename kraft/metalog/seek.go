@@ -14,6 +14,9 @@ const (
 	// sampleInterval is the minimum distance in bytes between the batches that
 	// [File.Sample] examines.
 	sampleInterval = 32 << 10
+
+	// noPosition is the result of [File.Sample] if no batch matches.
+	noPosition = -1
 )
 
 // SeekOffset returns the position of a batch at or shortly before the batch that contains
@@ -41,8 +44,10 @@ func (f *File) seek(isBefore func(extent) bool) (int64, error) {
 		return 0, s.err
 	}
 
+	// The batch at the position low satisfies isBefore and has the base offset lowOffset.
 	var low, lowOffset int64
-	for high := s.end; high-low > seekPrecision; {
+	high := s.end
+	for high-low > seekPrecision {
 		middle := low + (high-low)/2
 		pos := s.resync(middle, high)
 		batch := s.validBatchAt(pos)
@@ -63,12 +68,16 @@ func (f *File) seek(isBefore func(extent) bool) (int64, error) {
 // and also satisfies isBefore. The CRC does not cover the base offset and the epoch, so a
 // single header cannot be trusted.
 func (s *scanner) nextBatchConfirms(pos int64, batch *extent, isBefore func(extent) bool) bool {
-	header := s.peekHeader(pos + plausibleSize(s.peekHeader(pos)))
+	nextPos := pos + plausibleSize(s.peekHeader(pos))
+	header := s.peekHeader(nextPos)
 	if plausibleSize(header) == 0 {
 		return false
 	}
 	next := parseExtent(header)
-	return isBefore(next) && (next.baseOffset == batch.lastOffset+1 || s.file.IsTopic)
+
+	// A topic may be compacted, so its offsets need not be contiguous.
+	continues := next.baseOffset == batch.lastOffset+1 || s.file.IsTopic
+	return continues && isBefore(next)
 }
 
 // SeekBack returns the position of a batch about distance bytes before the position end, or
@@ -77,9 +86,10 @@ func (f *File) SeekBack(end, distance int64) (int64, error) {
 	s := f.newScanner(0, seekReadSize)
 	s.end = end
 
-	// The last batch or a damaged region may be longer than the distance.
-	for ; distance < end; distance *= 2 {
-		if pos := s.resync(end-distance, end); pos < end {
+	// The last batch or a damaged region may be longer than the distance, so the search
+	// widens until it finds a batch.
+	for back := distance; back < end; back *= 2 {
+		if pos := s.resync(end-back, end); pos < end {
 			return pos, s.err
 		}
 	}
@@ -98,9 +108,11 @@ func (f *File) SeekTime(timestamp int64) (int64, error) {
 	}
 	defer index.Close()
 
-	last := IndexEntry{Timestamp: -1, Offset: f.Name.Offset}
+	// Find the last entry that is older than timestamp.
+	last := IndexEntry{Timestamp: noTimestamp, Offset: f.Name.Offset}
 	for entry, err := range ReadIndex(index, TimeIndex, f.Name.Offset) {
-		if err != nil || entry.Timestamp < last.Timestamp || entry.Offset < last.Offset {
+		isOutOfOrder := entry.Timestamp < last.Timestamp || entry.Offset < last.Offset
+		if err != nil || isOutOfOrder {
 			return 0, nil //nolint:nilerr // an invalid index is ignored
 		}
 		if entry.Timestamp >= timestamp {
@@ -109,28 +121,29 @@ func (f *File) SeekTime(timestamp int64) (int64, error) {
 		last = entry
 	}
 
-	if last.Timestamp < 0 {
+	if last.Timestamp == noTimestamp {
 		return 0, nil
 	}
 	return f.SeekOffset(last.Offset)
 }
 
 // Sample returns the position of a batch at or after pos whose header satisfies matches, or
-// -1. It examines only a sample of the batches in the offset index, and none if the index
-// is missing.
+// -1 if it finds none. It examines only a sample of the batches in the offset index. The
+// search is best effort: a missing index or a read error also results in -1.
 func (f *File) Sample(pos int64, matches func(*Batch) bool) int64 {
 	index, err := f.openIndex(".index")
 	if err != nil {
-		return -1
+		return noPosition
 	}
 	defer index.Close()
 
 	var buf [record.HeaderSize]byte
+	minPos := pos
 	for entry, err := range ReadIndex(index, OffsetIndex, f.Name.Offset) {
 		if err != nil {
 			break
 		}
-		if entry.Position < pos {
+		if entry.Position < minPos {
 			continue
 		}
 		if _, err := f.ReadAt(buf[:], entry.Position); err != nil {
@@ -142,7 +155,7 @@ func (f *File) Sample(pos int64, matches func(*Batch) bool) int64 {
 		if agreesWithIndex && matches(&Batch{Batch: header}) {
 			return entry.Position
 		}
-		pos = entry.Position + sampleInterval
+		minPos = entry.Position + sampleInterval
 	}
-	return -1
+	return noPosition
 }

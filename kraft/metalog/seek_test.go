@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 const (
@@ -20,10 +22,6 @@ const (
 
 	// maxSeekDistance is how many bytes before its target a seek may stop.
 	maxSeekDistance = 300 << 10
-
-	// firstTimestamp is the timestamp that encodeBatch gives to offset 0. Each offset adds
-	// one millisecond.
-	firstTimestamp = 1767225600000
 )
 
 // encodeSmallBatches returns a segment of count batches with three records each, and the
@@ -54,21 +52,25 @@ func encodeOffsetIndex(positions []int64) []byte {
 // TestSeekOffset verifies that seeking works with a valid, missing or corrupt index.
 func TestSeekOffset(t *testing.T) {
 	data, positions := encodeSmallBatches(seekBatches)
-	good := encodeOffsetIndex(positions)
-	random := make([]byte, len(good))
+	valid := encodeOffsetIndex(positions)
+	random := make([]byte, len(valid))
 	rnd := rand.New(rand.NewPCG(1, 1))
 	for i := range random {
 		random[i] = byte(rnd.Uint32())
 	}
 
 	tests := map[string][]byte{
-		"good":         good,
+		"valid":        valid,
 		"none":         nil,
-		"preallocated": slices.Concat(good, make([]byte, 4096)),
+		"preallocated": slices.Concat(valid, make([]byte, 4096)),
 		"random":       random,
-		"truncated":    good[:13],
+		"truncated":    valid[:13], // ends within the second entry
 		"zeros":        make([]byte, 800),
 	}
+
+	// The offsets are at the start of the segment, around the first index entry, in the
+	// middle, around the end, and far beyond the end.
+	offsets := []int64{0, 1, 2, 3, 119, 120, 122, 29999, 30000, 45677, 59998, 59999, 60000, 1 << 40}
 
 	for name, index := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -78,16 +80,18 @@ func TestSeekOffset(t *testing.T) {
 			}
 
 			f := openFile(t, files, segmentName)
-			offsets := []int64{0, 1, 2, 3, 119, 120, 122, 29999, 30000, 45677, 59998, 59999, 60000, 1 << 40}
 			for _, offset := range offsets {
 				pos, err := f.SeekOffset(offset)
 				if err != nil {
-					t.Fatal(err)
+					t.Fatalf("SeekOffset(%d): %v", offset, err)
 				}
 
-				at := min(offset/recordsPerBatch, seekBatches-1)
-				if pos > positions[at] || positions[at]-pos > maxSeekDistance {
-					t.Errorf("SeekOffset(%d) = %d, want at or shortly before %d", offset, pos, positions[at])
+				batchPos := positions[min(offset/recordsPerBatch, seekBatches-1)]
+				if pos > batchPos {
+					t.Errorf("SeekOffset(%d) = %d, want at most %d", offset, pos, batchPos)
+				}
+				if earliest := batchPos - maxSeekDistance; pos < earliest {
+					t.Errorf("SeekOffset(%d) = %d, want at least %d", offset, pos, earliest)
 				}
 			}
 		})
@@ -97,13 +101,17 @@ func TestSeekOffset(t *testing.T) {
 // TestSeekDamaged verifies that random corruption never makes a seek overshoot.
 func TestSeekDamaged(t *testing.T) {
 	data, positions := encodeSmallBatches(seekBatches)
+	const (
+		corruptBytes = 200
+		seekCount    = 200
+	)
 	rnd := rand.New(rand.NewPCG(3, 1))
-	for range 200 {
+	for range corruptBytes {
 		data[rnd.IntN(len(data))] ^= 0xff
 	}
 
 	f := openSegment(t, data)
-	for range 200 {
+	for range seekCount {
 		offset := rnd.Int64N(recordsPerBatch * seekBatches)
 		pos, err := f.SeekOffset(offset)
 		if err != nil {
@@ -118,29 +126,30 @@ func TestSeekDamaged(t *testing.T) {
 // TestSeekWithZeroedHeader verifies that a batch with a zeroed offset and epoch, which the
 // CRC does not cover, never makes a seek overshoot.
 func TestSeekWithZeroedHeader(t *testing.T) {
-	valid := encodeBatches(400, 3)
-	size := len(valid) / 400
-	for at := size; at < len(valid); at += size {
+	const batchCount = 400
+	valid := encodeBatches(batchCount, recordsPerBatch)
+	size := len(valid) / batchCount
+	for batchPos := size; batchPos < len(valid); batchPos += size {
 		data := slices.Clone(valid)
-		clear(data[at : at+8])     // base offset
-		clear(data[at+12 : at+16]) // leader epoch
+		clear(data[batchPos : batchPos+8])     // base offset
+		clear(data[batchPos+12 : batchPos+16]) // leader epoch
 		f := openSegment(t, data)
 
 		// Offset 4 is in the second batch, and epoch 1 starts with the first.
 		byOffset, err := f.SeekOffset(4)
 		if err != nil {
-			t.Fatalf("zeroed header at byte %d: SeekOffset(4): %v", at, err)
+			t.Fatalf("zeroed header at byte %d: SeekOffset(4): %v", batchPos, err)
 		}
 		if byOffset > int64(size) {
-			t.Errorf("zeroed header at byte %d: SeekOffset(4) = %d, want at most %d", at, byOffset, size)
+			t.Errorf("zeroed header at byte %d: SeekOffset(4) = %d, want at most %d", batchPos, byOffset, size)
 		}
 
 		byEpoch, err := f.SeekEpoch(1)
 		if err != nil {
-			t.Fatalf("zeroed header at byte %d: SeekEpoch(1): %v", at, err)
+			t.Fatalf("zeroed header at byte %d: SeekEpoch(1): %v", batchPos, err)
 		}
 		if byEpoch > 0 {
-			t.Errorf("zeroed header at byte %d: SeekEpoch(1) = %d, want 0", at, byEpoch)
+			t.Errorf("zeroed header at byte %d: SeekEpoch(1) = %d, want 0", batchPos, byEpoch)
 		}
 	}
 }
@@ -149,27 +158,33 @@ func TestSeekWithZeroedHeader(t *testing.T) {
 // timestamp.
 func TestSeekTime(t *testing.T) {
 	data, positions := encodeSmallBatches(seekBatches)
-	var times []byte
+	var timeIndex []byte
 	for i := indexInterval; i < seekBatches; i += indexInterval {
-		times = binary.BigEndian.AppendUint64(times, uint64(firstTimestamp+recordsPerBatch*i))
-		times = binary.BigEndian.AppendUint32(times, lastOffsetOfBatch(i))
+		timeIndex = binary.BigEndian.AppendUint64(timeIndex, uint64(firstTimestamp+recordsPerBatch*i))
+		timeIndex = binary.BigEndian.AppendUint32(timeIndex, lastOffsetOfBatch(i))
 	}
 
-	const half = 249 * 12 // 249 of the 499 entries, in bytes
-	indexes := map[string][]byte{
-		"good":     times,
-		"none":     nil,
-		"reversed": slices.Concat(times[half:], times[:half]),
+	entrySize := metalog.TimeIndex.EntrySize()
+	entryCount := len(timeIndex) / entrySize
+	middle := entryCount / 2 * entrySize
+	tests := map[string]struct {
+		index     []byte // nil for no file
+		wantClose bool   // the seek must end within maxSeekDistance of the batch
+	}{
+		"valid":          {index: timeIndex, wantClose: true},
+		"none":           {},
+		"swapped halves": {index: slices.Concat(timeIndex[middle:], timeIndex[:middle])},
 	}
-	for name, index := range indexes {
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{segmentName: {Data: data}}
-			if index != nil {
-				files["00000000000000000000.timeindex"] = &fstest.MapFile{Data: index}
+			if test.index != nil {
+				files["00000000000000000000.timeindex"] = &fstest.MapFile{Data: test.index}
 			}
 
 			f := openFile(t, files, segmentName)
-			for _, i := range []int64{0, 1, 41, 12345, 19999} {
+			for _, i := range []int64{0, 1, indexInterval + 1, 12345, seekBatches - 1} {
 				pos, err := f.SeekTime(firstTimestamp + recordsPerBatch*i)
 				if err != nil {
 					t.Fatalf("SeekTime(batch %d): %v", i, err)
@@ -178,8 +193,7 @@ func TestSeekTime(t *testing.T) {
 					t.Errorf("SeekTime(batch %d) = %d, want at most %d", i, pos, positions[i])
 				}
 
-				// Only a valid index guarantees that the seek ends close to the batch.
-				if earliest := positions[i] - maxSeekDistance; name == "good" && pos < earliest {
+				if earliest := positions[i] - maxSeekDistance; test.wantClose && pos < earliest {
 					t.Errorf("SeekTime(batch %d) = %d, want at least %d", i, pos, earliest)
 				}
 			}

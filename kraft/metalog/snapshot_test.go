@@ -5,48 +5,51 @@ import (
 	"path"
 	"slices"
 	"testing"
+	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// TestSnapshotTime verifies that the times of real snapshots increase with their offsets,
-// and that a corrupt header yields -1.
+// TestSnapshotTime verifies that the times of real snapshots increase with their offsets.
 func TestSnapshotTime(t *testing.T) {
-	files := corpus.Load(t, corpusDir, "snapshots")
-	dir := snapshotsNode + "/__cluster_metadata-0"
-	log := openLog(t, files, dir)
-	var times []int64
-	for _, n := range log.Snapshots {
-		at, err := log.SnapshotTime(n)
+	log := openLog(t, corpus.Load(t, corpusDir, "snapshots"), snapshotsLogDir)
+	if len(log.Snapshots) == 0 {
+		t.Fatalf("%s has no snapshots, want at least one", snapshotsLogDir)
+	}
+
+	var timestamps []int64
+	for _, snapshot := range log.Snapshots {
+		timestamp, err := log.SnapshotTime(snapshot)
 		if err != nil {
-			t.Fatalf("SnapshotTime(%s): %v", n, err)
+			t.Fatalf("SnapshotTime(%s): %v", snapshot, err)
 		}
-		if at <= 0 {
-			t.Errorf("SnapshotTime(%s) = %d, want a positive time", n, at)
+		if timestamp <= 0 {
+			t.Errorf("SnapshotTime(%s) = %d, want a positive time", snapshot, timestamp)
 		}
-
-		times = append(times, at)
+		timestamps = append(timestamps, timestamp)
 	}
-	if len(times) == 0 {
-		t.Fatalf("%s has no snapshots, want at least one", dir)
+	if !slices.IsSorted(timestamps) {
+		t.Errorf("snapshot times = %v, want an increasing list", timestamps)
 	}
-	if !slices.IsSorted(times) {
-		t.Errorf("snapshot times = %v, want an increasing list", times)
-	}
+}
 
-	broken := maps.Clone(files)
-	first := log.Snapshots[0]
-	file := *files[path.Join(dir, first.Base)]
-	file.Data = slices.Clone(file.Data)
-	const byteInHeaderRecord = 70 // The first record follows the 61-byte batch header.
-	file.Data[byteInHeaderRecord] ^= 0xff
-	broken[path.Join(dir, first.Base)] = &file
+func TestSnapshotTimeWithCorruptHeader(t *testing.T) {
+	files := maps.Clone(corpus.Load(t, corpusDir, "snapshots"))
+	snapshot := openLog(t, files, snapshotsLogDir).Snapshots[0]
+	snapshotPath := path.Join(snapshotsLogDir, snapshot.Base)
 
-	at, err := openLog(t, broken, dir).SnapshotTime(first)
+	// The SnapshotHeader record directly follows the header of the first batch.
+	const byteInHeaderRecord = record.HeaderSize + 9
+	data := slices.Clone(files[snapshotPath].Data)
+	data[byteInHeaderRecord] ^= 0xff
+	files[snapshotPath] = &fstest.MapFile{Data: data}
+
+	timestamp, err := openLog(t, files, snapshotsLogDir).SnapshotTime(snapshot)
 	if err != nil {
-		t.Fatalf("SnapshotTime with a corrupt header: %v", err)
+		t.Fatalf("SnapshotTime(%s): %v", snapshot, err)
 	}
-	if at != -1 {
-		t.Errorf("SnapshotTime with a corrupt header = %d, want -1", at)
+	if timestamp != -1 {
+		t.Errorf("SnapshotTime(%s) = %d, want -1", snapshot, timestamp)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sort"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -61,6 +60,7 @@ func snapshotBase(snapshot Name) Base {
 	return Base{Offset: snapshot.Offset, Snapshot: snapshot, HasSnapshot: true}
 }
 
+// String describes the base for use in a message.
 func (b Base) String() string {
 	if b.HasSnapshot {
 		return "snapshot " + b.Snapshot.Base
@@ -91,7 +91,11 @@ func (l *Log) Start(span Span) (Base, error) {
 	case l.isNewlyFormatted():
 		return snapshotBase(l.Bootstrap), nil
 	}
+	return l.startAtBestCandidate(span)
+}
 
+// startAtBestCandidate returns the base for the first usable file of [Log.baseCandidates].
+func (l *Log) startAtBestCandidate(span Span) (Base, error) {
 	var logStart int64
 	if len(l.Segments) > 0 {
 		logStart = l.Segments[0].Offset
@@ -114,15 +118,21 @@ func (l *Log) Start(span Span) (Base, error) {
 		}
 		skipped = append(skipped, damage)
 	}
+	return l.fallbackBase(span.From, skipped), nil
+}
 
-	// No candidate is valid, so use the readable part of a snapshot. Its own damage is
-	// reported when it is read.
-	base := l.startAsKafka(span.From)
+// fallbackBase returns the base for a log without a valid candidate. It prefers the readable
+// part of a damaged snapshot to no snapshot at all.
+func (l *Log) fallbackBase(from int64, skipped []*Damage) Base {
+	base := l.startAsKafka(from)
 	if !base.HasSnapshot && len(l.Snapshots) > 0 {
 		base = snapshotBase(l.Snapshots[0])
 	}
-	base.Skipped = slices.DeleteFunc(skipped, func(d *Damage) bool { return d.File == l.Path(base.Snapshot.Base) })
-	return base, nil
+
+	// The damage of the chosen snapshot is reported when the snapshot is read.
+	chosenPath := l.Path(base.Snapshot.Base)
+	base.Skipped = slices.DeleteFunc(skipped, func(d *Damage) bool { return d.File == chosenPath })
+	return base
 }
 
 // isNewlyFormatted reports whether the node was formatted but has never run. Such a node
@@ -134,13 +144,23 @@ func (l *Log) isNewlyFormatted() bool {
 
 // baseCandidates returns the files at which a replay can start, in order of preference.
 func (l *Log) baseCandidates(from int64) []Name {
-	candidates := slices.Clone(l.Snapshots)
-	firstLater := sort.Search(len(candidates), func(i int) bool { return candidates[i].Offset > from })
-	slices.Reverse(candidates[:firstLater])
+	var candidates []Name
+	for _, snapshot := range slices.Backward(l.Snapshots) {
+		if snapshot.Offset <= from {
+			candidates = append(candidates, snapshot)
+		}
+	}
 
-	// Offset 0 only records the first leader, and a running cluster may omit it.
+	// A log that starts at offset 1 is also complete: offset 0 only records the first leader,
+	// and a running cluster may omit it.
 	if len(l.Segments) > 0 && l.Segments[0].Offset <= 1 {
-		candidates = slices.Insert(candidates, firstLater, l.Segments[0])
+		candidates = append(candidates, l.Segments[0])
+	}
+
+	for _, snapshot := range l.Snapshots {
+		if snapshot.Offset > from {
+			candidates = append(candidates, snapshot)
+		}
 	}
 	return candidates
 }
@@ -169,15 +189,17 @@ func (l *Log) checkSnapshot(snapshot Name, span Span) (*Damage, error) {
 	}
 	defer f.Close()
 
-	var damage *Damage
-	var readErr error
+	// Records that are certainly valid need not be decoded.
+	var firstErr error
 	stopAtFirstError := func(_ *Record, err error) bool {
-		if !errors.As(err, &damage) {
-			readErr = err
-		}
+		firstErr = err
 		return err == nil
 	}
 	decoder := recordDecoder{skip: metadata.IsCertainlyValid, yield: stopAtFirstError}
 	decoder.yieldFile(f, 0)
-	return damage, readErr
+
+	if damage, ok := errors.AsType[*Damage](firstErr); ok {
+		return damage, nil
+	}
+	return nil, firstErr
 }

@@ -21,8 +21,8 @@ type Step struct {
 // after a BeginTransaction take effect at the EndTransaction, and an AbortTransaction
 // discards them. The zero value is ready to use.
 type Transactions struct {
-	open        bool
-	beginOffset int64
+	open        bool     // a transaction has begun and not yet ended
+	beginOffset int64    // offset of the open transaction's BeginTransaction record
 	buffered    []Record // copies of the records of the open transaction
 	step        Step     // reused for every step
 }
@@ -64,7 +64,8 @@ func (t *Transactions) Take(r *Record, apply func(*Step) bool) bool {
 
 	default:
 		// Control records and skipped records are not part of a transaction.
-		if t.open && (r.Record != nil || r.Encoded) {
+		isMetadata := r.Record != nil || r.Encoded
+		if t.open && isMetadata {
 			t.buffered = append(t.buffered, r.detach())
 			return true
 		}
@@ -89,6 +90,7 @@ func (t *Transactions) commit(endOffset int64, apply func(*Step) bool) bool {
 
 // detach returns a decoded copy of a metadata record that does not alias the reader's memory.
 func (r *Record) detach() Record {
+	// Decoding a private copy of the encoded value produces a deep copy of the record.
 	var value []byte
 	if r.Encoded {
 		value = slices.Clone(r.Value)

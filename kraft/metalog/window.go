@@ -47,13 +47,15 @@ func (w *window) view(pos, n int64) []byte {
 		return w.buf[pos-w.bufPos:]
 	}
 
+	// Read ahead, but not past the end.
 	size := int(min(max(n, w.readSize), w.end-pos))
 	if cap(w.buf) < size {
 		// The large batches of a snapshot differ slightly in size. Rounding up avoids a
 		// new allocation for each of them.
 		capacity := size
 		if size > defaultReadSize {
-			capacity = (size + defaultReadSize - 1) / defaultReadSize * defaultReadSize
+			blocks := (size + defaultReadSize - 1) / defaultReadSize
+			capacity = blocks * defaultReadSize
 		}
 		w.buf = make([]byte, capacity)
 	}
@@ -77,10 +79,12 @@ func (w *window) isBuffered(pos, n int64) bool {
 // because a snapshot batch can have several megabytes.
 func (w *window) appendTo(dst []byte, pos, n int64) []byte {
 	if w.isBuffered(pos, n) {
-		return append(dst, w.buf[pos-w.bufPos:][:n]...)
+		start := pos - w.bufPos
+		return append(dst, w.buf[start:start+n]...)
 	}
 
 	dst = slices.Grow(dst, int(n))
-	filled := w.read(dst[len(dst):][:n], pos)
+	spare := dst[len(dst) : len(dst)+int(n)]
+	filled := w.read(spare, pos)
 	return dst[:len(dst)+len(filled)]
 }

@@ -28,7 +28,7 @@ var elsewhere = []string{
 	"kraft/config/dynamic.go",
 	"kraft/coordinator/",
 	"kraft/image/image.go",
-	"kraft/metalog/state.go",
+	"kraft/metalog/quorum.go",
 	"kraft/quorum/findings.go",
 	"kraft/quorum/origin.go",
 	"kraft/remote/brokers.go",

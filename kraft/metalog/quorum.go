@@ -1,15 +1,9 @@
 package metalog
 
-// This file parses the small state files of a partition: quorum-state, producer snapshots
-// and partition.metadata.
-
 import (
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 )
@@ -28,6 +22,7 @@ type Quorum struct {
 }
 
 // quorumJSON has the fields of both file versions, in the order in which Kafka writes them.
+// Pointers distinguish a missing field from a zero value.
 type quorumJSON struct {
 	ClusterID        *string       `json:"clusterId,omitempty"`
 	LeaderID         *int32        `json:"leaderId"`
@@ -39,6 +34,7 @@ type quorumJSON struct {
 	DataVersion      *int16        `json:"data_version"`
 }
 
+// quorumVoter is an element of currentVoters.
 type quorumVoter struct {
 	VoterID int32 `json:"voterId"`
 }
@@ -84,6 +80,7 @@ func (l *Log) Quorum() (Quorum, error) {
 
 // ParseQuorum parses a quorum-state file.
 func ParseQuorum(data []byte) (Quorum, error) {
+	// These two fields are optional, so they are decoded directly into the result.
 	var q Quorum
 	in := quorumJSON{ClusterID: &q.ClusterID, AppliedOffset: &q.AppliedOffset}
 	if err := json.Unmarshal(data, &in); err != nil {
@@ -114,74 +111,4 @@ func ParseQuorum(data []byte) (Quorum, error) {
 		q.Voters = append(q.Voters, v.VoterID)
 	}
 	return q, nil
-}
-
-// ProducerStateEntry holds the state of one producer. The order and the types of its fields
-// match the file format.
-type ProducerStateEntry struct {
-	ProducerID            int64
-	ProducerEpoch         int16
-	LastSequence          int32
-	LastOffset            int64
-	OffsetDelta           int32
-	Timestamp             int64
-	CoordinatorEpoch      int32
-	CurrentTxnFirstOffset int64
-}
-
-// ParseProducerState parses an OFFSET.snapshot file, which holds the state of idempotent
-// producers (org.apache.kafka.storage.internals.log.ProducerStateManager). In a metadata
-// log, the file has no entries. The format is:
-//
-//	version (int16), CRC32C of the rest (uint32), entry count (int32), entries
-func ParseProducerState(data []byte) ([]ProducerStateEntry, error) {
-	const (
-		crcPos     = 2
-		countPos   = 6
-		entriesPos = 10
-	)
-	if len(data) < entriesPos {
-		return nil, fmt.Errorf("the file is too short for a producer snapshot (%d bytes)", len(data))
-	}
-	if version := int16(binary.BigEndian.Uint16(data)); version != 1 {
-		return nil, fmt.Errorf("unsupported version %d (expected 1)", version)
-	}
-
-	stored := binary.BigEndian.Uint32(data[crcPos:])
-	computed := crc32.Checksum(data[countPos:], crc32.MakeTable(crc32.Castagnoli))
-	if stored != computed {
-		return nil, fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", stored, computed)
-	}
-
-	count := int32(binary.BigEndian.Uint32(data[countPos:]))
-	body := data[entriesPos:]
-	if int64(count)*int64(binary.Size(ProducerStateEntry{})) != int64(len(body)) {
-		return nil, fmt.Errorf("the entry count %d does not match the file size (%d bytes)", count, len(body))
-	}
-	entries := make([]ProducerStateEntry, count)
-	_, err := binary.Decode(body, binary.BigEndian, entries)
-	return entries, err
-}
-
-// ParsePartitionMetadata returns the topic ID from a partition.metadata file
-// (org.apache.kafka.storage.internals.checkpoint.PartitionMetadataFile).
-func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
-	// Kafka accepts the line endings and the byte order mark that a Windows editor leaves.
-	content := strings.ReplaceAll(strings.TrimPrefix(string(data), "\ufeff"), "\r\n", "\n")
-
-	version, rest, _ := strings.Cut(content, "\n")
-	if version != "version: 0" {
-		return clusterid.ID{}, fmt.Errorf("line 1: expected \"version: 0\", found %q", version)
-	}
-
-	line, _, _ := strings.Cut(rest, "\n")
-	text, ok := strings.CutPrefix(line, "topic_id: ")
-	if !ok {
-		return clusterid.ID{}, fmt.Errorf("line 2: expected \"topic_id: \" followed by an ID, found %q", line)
-	}
-	id, err := clusterid.Parse(text)
-	if err != nil {
-		return id, fmt.Errorf("line 2: %w", err)
-	}
-	return id, nil
 }

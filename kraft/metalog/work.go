@@ -1,0 +1,107 @@
+package metalog
+
+import (
+	"errors"
+	"sync"
+)
+
+// Worker processes one chunk at a time.
+type Worker interface {
+	// Work processes a chunk. It runs concurrently with the other workers.
+	Work(c *Chunk) error
+
+	// Deliver emits the result of the last call to Work. Calls are serialized across all
+	// workers in chunk order. Returning false stops the processing.
+	Deliver() (more bool, err error)
+}
+
+// Work distributes the chunks that next returns to the workers, each of which runs on its
+// own goroutine, until next returns nil. Calls to next are serialized. The first error is
+// returned after all earlier chunks have been delivered.
+func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
+	queue := &chunkQueue{next: next, lastDone: make(chan error, 1)}
+	queue.lastDone <- nil // The first chunk has no predecessor to wait for.
+
+	var wg sync.WaitGroup
+	for _, worker := range workers {
+		wg.Go(func() { queue.run(worker) })
+	}
+	wg.Wait()
+
+	if err := <-queue.lastDone; !errors.Is(err, errDone) {
+		return err
+	}
+	return nil
+}
+
+// errDone stops the workers when no error has occurred.
+var errDone = errors.New("done")
+
+// chunkQueue hands out chunks and orders their delivery.
+//
+// Each chunk has a channel that receives one value once the chunk is finished: nil to
+// continue, or the reason to stop. A worker waits for the channel of the previous chunk
+// before it delivers its own.
+type chunkQueue struct {
+	mu       sync.Mutex // guards the other fields and serializes the calls to next
+	next     func() (*Chunk, error)
+	err      error      // why there are no more chunks
+	lastDone chan error // channel of the most recent chunk
+}
+
+// task is a chunk and its place in the order of delivery. The channels are set even if there
+// is no chunk.
+type task struct {
+	chunk        *Chunk
+	previousDone <-chan error // outcome of the previous task
+	done         chan<- error // outcome of this task
+}
+
+// take returns the next task. If there are no more chunks, it also returns errDone or the
+// read error, which the caller must pass on through the task's channels.
+func (q *chunkQueue) take() (task, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	var chunk *Chunk
+	if q.err == nil {
+		chunk, q.err = q.next()
+		if chunk == nil && q.err == nil {
+			q.err = errDone
+		}
+	}
+
+	done := make(chan error, 1)
+	t := task{chunk: chunk, previousDone: q.lastDone, done: done}
+	q.lastDone = done
+	return t, q.err
+}
+
+// run processes and delivers chunks until the queue ends or any worker stops.
+func (q *chunkQueue) run(worker Worker) {
+	for {
+		t, err := q.take()
+		if err == nil {
+			err = worker.Work(t.chunk)
+			chunkPool.Put(t.chunk)
+		}
+
+		// Wait until the previous chunk has been delivered. Its error takes precedence.
+		if previousErr := <-t.previousDone; previousErr != nil {
+			err = previousErr
+		}
+		if err != nil {
+			t.done <- err
+			return
+		}
+
+		more, err := worker.Deliver()
+		if !more && err == nil {
+			err = errDone
+		}
+		t.done <- err
+		if !more {
+			return
+		}
+	}
+}
