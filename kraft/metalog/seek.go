@@ -102,8 +102,11 @@ func (f *File) SeekBack(end, distance int64) (int64, error) {
 // Timestamps can decrease, which rules out a binary search, so SeekTime uses the time
 // index. It returns 0 if that index is missing or invalid.
 func (f *File) SeekTime(timestamp int64) (int64, error) {
+	if f.Name.Kind != Segment {
+		return 0, nil // Only segments have indexes.
+	}
 	index, err := f.openIndex(".timeindex")
-	if err != nil || f.Name.Kind != Segment {
+	if err != nil {
 		return 0, nil //nolint:nilerr // without an index, the file is read from its start
 	}
 	defer index.Close()
