@@ -22,7 +22,7 @@ type Blame struct {
 	// Harmless is true if only the log level suggests a problem.
 	Harmless bool
 
-	entry entry
+	entry entry // the entry that Quote is taken from
 }
 
 // The time limits within which entries are considered related.
@@ -63,6 +63,7 @@ var (
 	// dirFailureExit matches the messages with which a broker exits after a log directory failed.
 	dirFailureExit = text.LazyRegexp(`Shutdown broker because|Shutting down because couldn't communicate offline log`)
 
+	// causelessException matches the exceptions that never wrap the error that led to them.
 	causelessException = text.LazyRegexp(`^(java\.util\.concurrent\.(Cancellation|Timeout)Exception|` +
 		`org\.apache\.kafka\.common\.internals\.FatalExitError)`)
 
@@ -74,15 +75,15 @@ var (
 	controllerMovedOn = text.LazyRegexp(transition + `|to unfence has been granted`)
 )
 
+// Phrases in Kafka's log messages.
 const (
 	transition        = "Completed transition to "
 	notRegistered     = "Shutting down because we were unable to register"
 	shutdownRequested = "Terminating process due to signal"
-	// transientAdvice begins the fix of a message that every healthy cluster logs at times.
-	transientAdvice = "No action is needed if the message stops on its own"
 )
 
 // blameRun returns the best explanation in the entries since a node's last start.
+// It returns false if the entries show no problem.
 func blameRun(entries []entry) (Blame, bool) {
 	// The errors of a requested shutdown explain nothing.
 	if i := slices.IndexFunc(entries, lineContains(shutdownRequested)); i >= 0 {
@@ -113,8 +114,11 @@ func blameRun(entries []entry) (Blame, bool) {
 	if blame, ok := blameLatest(entries, levelError, minRelevance); ok {
 		return blame, true
 	}
-	if blame, ok := blameMissingLeader(entries); ok || isUp {
-		return blame, ok
+	if blame, ok := blameMissingLeader(entries); ok {
+		return blame, true
+	}
+	if isUp {
+		return Blame{}, false
 	}
 
 	// Without an error, the warnings show what is wrong, or else what the node waits for.
@@ -145,18 +149,18 @@ func blameMissingLeader(entries []entry) (Blame, bool) {
 // shutdown often fails too, so the last fatal entry can be a mere consequence.
 func findFatalEntry(entries []entry) int {
 	first := -1
-	later := entries[len(entries)-1]
-	limit := maxShutdownSeconds
+	later := entries[len(entries)-1] // the end of the log, then the earliest fatal entry so far
+	maxGap := maxShutdownSeconds
 
 	for i, e := range slices.Backward(entries) {
 		// A log without INFO entries does not show restarts, except as a pause.
-		if strings.Contains(e.line, serverStarted) || e.secondsUntil(later) > limit {
+		if strings.Contains(e.line, serverStarted) || e.secondsUntil(later) > maxGap {
 			break
 		}
 		if e.isFatal {
 			first = i
 			later = e
-			limit = recentSeconds
+			maxGap = recentSeconds
 		}
 	}
 	return first
@@ -170,13 +174,12 @@ func blameFatal(fatal entry, earlier []entry) Blame {
 	var suspects []entry
 	switch {
 	case dirFailureExit().MatchString(fatal.line):
-		suspects = slices.DeleteFunc(errorsBefore(fatal, earlier, recentSeconds), func(e entry) bool {
-			return !e.matches(storageError())
-		})
+		isStorageError := func(e entry) bool { return e.matches(storageError()) }
+		suspects = sliceutil.Filter(errorsBefore(fatal, earlier, recentSeconds), isStorageError)
 		if len(suspects) == 0 {
 			suspects = errorsBefore(fatal, earlier, immediateSeconds)
 		}
-	case strings.Contains(fatal.line, notRegistered), fatal.hidesCause():
+	case strings.Contains(fatal.line, notRegistered) || fatal.hidesCause():
 		suspects = errorsBefore(fatal, earlier, recentSeconds)
 	case ownRelevance == wrapperOnly:
 		suspects = errorsBefore(fatal, earlier, immediateSeconds)
@@ -191,16 +194,19 @@ func blameFatal(fatal entry, earlier []entry) Blame {
 	return own
 }
 
-// errorsBefore returns the errors that were logged at most some seconds before an entry,
+// errorsBefore returns the errors that were logged at most maxSeconds before last,
 // except those that affected only one request.
-func errorsBefore(last entry, earlier []entry, seconds int) []entry {
+func errorsBefore(last entry, earlier []entry, maxSeconds int) []entry {
 	var found []entry
 	for _, e := range slices.Backward(earlier) {
-		if e.secondsUntil(last) > seconds {
+		if e.secondsUntil(last) > maxSeconds {
 			break
 		}
+		if e.level != levelError {
+			continue
+		}
 		affectsOneRequest := requestError().MatchString(e.line) || invalidRequest().MatchString(e.line)
-		if e.level == levelError && (!affectsOneRequest || e.blocksElection()) {
+		if !affectsOneRequest || e.blocksElection() {
 			found = append(found, e)
 		}
 	}
@@ -230,8 +236,10 @@ func withoutSurvivedErrors(entries []entry) []entry {
 	var current []entry
 	var isOld, hasControllerMovedOn bool
 	for _, e := range slices.Backward(entries) {
+		// The loop runs backward, so once a flag is set, it applies to all earlier entries.
 		isOld = isOld || e.secondsUntil(last) > recentSeconds || strings.Contains(e.line, serverStarted)
-		isObsolete := isOld || hasControllerMovedOn && strings.Contains(e.line, "[QuorumController ")
+		isStaleControllerEntry := hasControllerMovedOn && strings.Contains(e.line, "[QuorumController ")
+		isObsolete := isOld || isStaleControllerEntry
 		if !isObsolete || e.isLasting() {
 			current = append(current, e)
 		}
@@ -245,14 +253,19 @@ func withoutSurvivedErrors(entries []entry) []entry {
 
 // isLasting reports whether an entry is an error from which Kafka does not recover by itself.
 func (e entry) isLasting() bool {
-	return e.level == levelError && (e.isFatal || e.matches(storageError()) || e.matches(lastingError()))
+	if e.level != levelError {
+		return false
+	}
+	return e.isFatal || e.matches(storageError()) || e.matches(lastingError())
 }
 
-// blameLatest returns the most informative entry in the last series of entries with at
-// least the given level and relevance. Of equal entries, the first is the cause of the others.
+// blameLatest returns the most relevant entry in the last burst of entries that have at
+// least minLevel. A pause of more than recentSeconds separates two bursts. Among equally
+// relevant entries it picks the earliest, which usually caused the others. It returns
+// false if no entry in the burst reaches minRelevance.
 func blameLatest(entries []entry, minLevel level, minRelevance relevance) (found Blame, ok bool) {
 	best := minRelevance
-	var next *entry
+	var next *entry // the entry that follows e in the burst
 
 	for i, e := range slices.Backward(entries) {
 		if e.level < minLevel {
@@ -272,89 +285,3 @@ func blameLatest(entries []entry, minLevel level, minRelevance relevance) (found
 	}
 	return found, ok
 }
-
-// relevance ranks how much an entry tells about the state of a node.
-type relevance int
-
-const (
-	transient   relevance = iota // healthy clusters log the message too
-	oneRequest                   // an invalid request, or an unknown error that failed one request
-	wrapperOnly                  // only reports that something failed
-	unexplained                  // an unknown error without an exception, which may be harmless
-	explained                    // a message that the catalog explains, or an exception
-	lasting                      // an explained error from which Kafka does not recover
-)
-
-// blame returns the explanation of an entry and its relevance.
-func (e entry) blame() (Blame, relevance) {
-	blame, rank := e.explain()
-	blame.entry = e
-
-	switch {
-	case blame.Known != nil && strings.HasPrefix(blame.Known.Fix, transientAdvice):
-		rank = transient
-	case rank == explained && !e.isFatal && (e.isLasting() || e.blocksElection()):
-		rank = lasting
-	case invalidRequest().MatchString(e.line), blame.Known == nil && requestError().MatchString(e.line):
-		rank = oneRequest
-	}
-	return blame, rank
-}
-
-// explain prefers the deepest exception that the catalog has, then the logged line. It
-// always quotes the deepest exception.
-func (e entry) explain() (Blame, relevance) {
-	own := Explain(e.line)
-	isWrapper := len(own) > 0 && own[0].Wrapper
-
-	// The line of a wrapper adds nothing to its exception.
-	line := e.line
-	if isWrapper && len(e.exceptions) > 0 {
-		line = ""
-	}
-
-	// The text below an error of the JVM need not be an exception.
-	var deepest string
-	for _, exception := range e.exceptions {
-		if exceptionLine().MatchString(exception) || !e.isExternal {
-			deepest = exception
-		}
-	}
-
-	for _, exception := range slices.Backward(e.exceptions) {
-		if known := Explain(exception); len(known) > 0 && !known[0].Wrapper {
-			return Blame{Quote: joinQuotes(line, exception, deepest), Known: known[0]}, explained
-		}
-	}
-
-	switch {
-	case len(own) > 0 && !isWrapper:
-		return Blame{Quote: joinQuotes(line, deepest), Known: own[0]}, explained
-	case len(e.exceptions) > 0:
-		return Blame{Quote: joinQuotes(line, e.exceptions[len(e.exceptions)-1])}, explained
-	case isWrapper:
-		return Blame{Quote: joinQuotes(line), Known: own[0]}, wrapperOnly
-	default:
-		return Blame{Quote: joinQuotes(line), Harmless: true}, unexplained
-	}
-}
-
-// joinQuotes joins a logged line and its causes, without empty and repeated parts.
-func joinQuotes(parts ...string) string {
-	var quoted string
-	for _, part := range parts {
-		part = truncateLine(part)
-		switch {
-		case quoted == "":
-			quoted = part
-		case !strings.Contains(quoted, part):
-			quoted = strings.TrimRight(quoted, ":.") + ": " + part
-		}
-	}
-	return quoted
-}
-
-// maxQuoteLength is the maximum number of characters that are quoted from one line.
-const maxQuoteLength = 400
-
-func truncateLine(line string) string { return text.Truncate(line, maxQuoteLength) }

@@ -18,25 +18,39 @@ func readRecordedLog(t *testing.T, name string) string {
 	return string(data)
 }
 
-// checkBlame fails unless a log yields one blame that quotes want, or none if want is empty.
-func checkBlame(t *testing.T, name, log, want string, wantFatal bool) {
+// checkBlame verifies that a log yields exactly one blame, whose quote contains wantQuote.
+// If wantQuote is empty, the log must yield no blame.
+func checkBlame(t *testing.T, log, wantQuote string, wantFatal bool) {
 	t.Helper()
 	blames, isLog := explain.ReadLog(log)
-	switch {
-	case !isLog:
-		t.Errorf("%s: not recognized as a log", name)
-	case want == "" && len(blames) == 0:
-	case want == "" || len(blames) != 1:
-		t.Errorf("%s: ReadLog() = %+v, want %q", name, blames, want)
-	case !strings.Contains(blames[0].Quote, want) || blames[0].Fatal != wantFatal:
-		t.Errorf("%s: blamed %q (fatal: %t), want %q (fatal: %t)",
-			name, blames[0].Quote, blames[0].Fatal, want, wantFatal)
+	if !isLog {
+		t.Fatal("ReadLog() did not recognize the text as a log")
+	}
+	if wantQuote == "" {
+		if len(blames) > 0 {
+			t.Errorf("ReadLog() = %+v, want no blame", blames)
+		}
+		return
+	}
+
+	if len(blames) != 1 {
+		t.Fatalf("ReadLog() = %+v, want one blame that quotes %q", blames, wantQuote)
+	}
+	if got := blames[0].Quote; !strings.Contains(got, wantQuote) {
+		t.Errorf("Quote = %q, want it to contain %q", got, wantQuote)
+	}
+	if got := blames[0].Fatal; got != wantFatal {
+		t.Errorf("Fatal = %t, want %t", got, wantFatal)
 	}
 }
 
 func TestRecordedFatalErrors(t *testing.T) {
-	// Each row has the name of a recorded log, a part of the quoted entry, and a part of the cause.
-	tests := []struct{ name, quoted, cause string }{
+	const wantFatal = true
+	tests := []struct {
+		name      string // of the log in testdata/logs
+		wantQuote string // a part of the quoted entry
+		wantCause string // a part of the explanation
+	}{
 		{"full-disk-4.3.1", "No space left on device", "disk is full"},
 		{"heap-4.3.1", "Java heap space", "heap memory"},
 		{"io-threads-4.3.1", "num.io.threads", "below the minimum"},
@@ -51,27 +65,39 @@ func TestRecordedFatalErrors(t *testing.T) {
 		{"wrong-plugin-4.3.1", "ClassCastException", "The exception is: java.lang.ClassCastException"},
 	}
 	for _, test := range tests {
-		log := readRecordedLog(t, test.name)
-		checkBlame(t, test.name, log, test.quoted, true)
+		t.Run(test.name, func(t *testing.T) {
+			log := readRecordedLog(t, test.name)
+			checkBlame(t, log, test.wantQuote, wantFatal)
 
-		if found := explain.Pasted(log); len(found) != 1 || !strings.Contains(found[0].Cause, test.cause) {
-			t.Errorf("%s: Pasted() = %q, want one message with the cause %q", test.name, templatesOf(found), test.cause)
-		}
+			found := explain.Pasted(log)
+			if len(found) != 1 {
+				t.Fatalf("Pasted() = %q, want one message", templatesOf(found))
+			}
+			if got := found[0].Cause; !strings.Contains(got, test.wantCause) {
+				t.Errorf("Pasted()[0].Cause = %q, want it to contain %q", got, test.wantCause)
+			}
+		})
 	}
 }
 
 func TestRecordedSurvivedErrors(t *testing.T) {
-	checkBlame(t, "sigterm", readRecordedLog(t, "sigterm-4.3.1"), "", false)
-	checkBlame(t, "sigkill", readRecordedLog(t, "sigkill-3.9.2"), "", false)
+	lostQuorum := readRecordedLog(t, "lost-quorum-4.3.1")
+	_, afterStart, _ := strings.Cut(lostQuorum, "Kafka Server started")
+	beforeResignation, _, _ := strings.Cut(lostQuorum, "Completed transition to ResignedState")
 
-	log := readRecordedLog(t, "lost-quorum-4.3.1")
-	checkBlame(t, "lost quorum", log, "Connection to node 2", false)
-
-	_, tail, _ := strings.Cut(log, "Kafka Server started")
-	checkBlame(t, "lost quorum, without the start", tail, "Connection to node 2", false)
-
-	head, _, _ := strings.Cut(log, "Completed transition to ResignedState")
-	checkBlame(t, "still overloaded", head, "Timed out heartbeat", false)
+	const wantFatal = false
+	tests := []struct{ name, log, wantQuote string }{
+		{name: "no blame after SIGTERM", log: readRecordedLog(t, "sigterm-4.3.1")},
+		{name: "no blame after SIGKILL", log: readRecordedLog(t, "sigkill-3.9.2")},
+		{name: "lost quorum", log: lostQuorum, wantQuote: "Connection to node 2"},
+		{name: "lost quorum, without the start", log: afterStart, wantQuote: "Connection to node 2"},
+		{name: "still overloaded", log: beforeResignation, wantQuote: "Timed out heartbeat"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			checkBlame(t, test.log, test.wantQuote, wantFatal)
+		})
+	}
 }
 
 func TestBlameSelectsEntry(t *testing.T) {
@@ -98,114 +124,166 @@ func TestBlameSelectsEntry(t *testing.T) {
 	)
 
 	tests := []struct {
-		name, log, want string
-		isFatal         bool
+		name      string
+		log       string
+		wantQuote string // empty if no entry must be blamed
+		wantFatal bool
 	}{
 		{
-			name:    "full disk",
-			log:     at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs),
-			want:    "No space left",
-			isFatal: true,
+			name:      "full disk",
+			log:       at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs),
+			wantQuote: "No space left",
+			wantFatal: true,
 		},
 		{
-			name:    "unknown fatal error",
-			log:     at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown),
-			want:    "Boom: y",
-			isFatal: true,
+			name:      "unknown fatal error",
+			log:       at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown),
+			wantQuote: "Boom: y",
+			wantFatal: true,
 		},
 		{
-			name:    "rejected registration",
-			log:     at("10:00:00", rejected) + at("10:00:20", gaveUp),
-			want:    "INCONSISTENT_CLUSTER_ID",
-			isFatal: true,
+			name:      "rejected registration",
+			log:       at("10:00:00", rejected) + at("10:00:20", gaveUp),
+			wantQuote: "INCONSISTENT_CLUSTER_ID",
+			wantFatal: true,
 		},
 		{
-			name:    "thread exits",
-			log:     at("10:00:00", outOfHeap) + at("10:00:01", threadExit),
-			want:    "Java heap space",
-			isFatal: true,
+			name:      "thread exits",
+			log:       at("10:00:00", outOfHeap) + at("10:00:01", threadExit),
+			wantQuote: "Java heap space",
+			wantFatal: true,
 		},
 		{
-			name:    "restart without INFO",
-			log:     at("09:00:00", noDirs) + at("10:00:00", unknown),
-			want:    "Boom: y",
-			isFatal: true,
+			name:      "restart without INFO",
+			log:       at("09:00:00", noDirs) + at("10:00:00", unknown),
+			wantQuote: "Boom: y",
+			wantFatal: true,
 		},
 		{
 			name: "error during shutdown",
 			log:  at("10:00:00", up) + at("10:00:01", sigterm) + at("10:00:02", unknown),
 		},
 		{
-			name: "current error",
-			log:  at("10:00:00", up) + at("10:05:00", denied) + at("10:05:20", idle),
-			want: "authorization",
+			name:      "current error",
+			log:       at("10:00:00", up) + at("10:05:00", denied) + at("10:05:20", idle),
+			wantQuote: "authorization",
 		},
 		{
 			name: "old error",
 			log:  at("10:00:00", up) + at("10:01:00", denied) + at("10:05:00", idle),
 		},
 		{
-			name: "old failed disk",
-			log:  at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle),
-			want: "No space left",
+			name:      "old failed disk",
+			log:       at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle),
+			wantQuote: "No space left",
 		},
 		{
-			name:    "start script",
-			log:     at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n",
-			want:    "!1",
-			isFatal: true,
+			name:      "start script",
+			log:       at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n",
+			wantQuote: "!1",
+			wantFatal: true,
 		},
 		{
 			name: "Bitnami",
 			log: "kafka 05:36:36.38 ERROR ==> Kafka requires at least one process role to be set.\n" +
 				"/opt/bitnami/scripts/libkafka.sh: line 357: KAFKA_CFG_PROCESS_ROLES: unbound variable\n",
-			want:    "process role",
-			isFatal: true,
+			wantQuote: "process role",
+			wantFatal: true,
 		},
 		{
 			name: "nested causes in JSON",
 			log: `{"level":"ERROR","message":"Exiting Kafka due to fatal exception",` +
 				`"thrown":{"name":"a.OuterException","message":"x","cause":{"name":"a.Boom","message":"y"}}}`,
-			want:    "a.Boom: y",
-			isFatal: true,
+			wantQuote: "a.Boom: y",
+			wantFatal: true,
 		},
 	}
 	for _, test := range tests {
-		checkBlame(t, test.name, test.log, test.want, test.isFatal)
+		t.Run(test.name, func(t *testing.T) {
+			checkBlame(t, test.log, test.wantQuote, test.wantFatal)
+		})
 	}
 }
 
 func TestAdviceFitsTheDetails(t *testing.T) {
 	const heartbeat = "Broker 1 sent a heartbeat request but received error "
 
-	// Each row has a message, a phrase that its advice must contain, and one that it must not.
-	tests := []struct{ message, want, unwanted string }{
-		{heartbeat + "BROKER_ID_NOT_REGISTERED.", "no registration", "cannot reach"},
-		{heartbeat + "STALE_BROKER_EPOCH.", "same node.id", "cannot reach"},
-		{heartbeat + "CLUSTER_AUTHORIZATION_FAILED.", "super.users", "cannot reach"},
-		{heartbeat + "REQUEST_TIMED_OUT.", "cannot reach", "no registration"},
+	tests := []struct {
+		message  string
+		want     string // a phrase that the advice must contain
+		unwanted string // a phrase from the advice for a similar message
+	}{
 		{
-			"RegistrationResponseHandler: controller returned error UNSUPPORTED_VERSION",
-			"feature level", "cannot connect",
+			message:  heartbeat + "BROKER_ID_NOT_REGISTERED.",
+			want:     "no registration",
+			unwanted: "cannot reach",
 		},
-		{"Invalid value 0 for configuration num.io.threads: Value must be at least 1", "minimum", "segment.bytes"},
 		{
-			"Invalid value 9 for configuration log.segment.bytes: Value must be at least 1048576",
-			"Kafka 4.0", "metadata.",
+			message:  heartbeat + "STALE_BROKER_EPOCH.",
+			want:     "same node.id",
+			unwanted: "cannot reach",
 		},
-		{"Invalid value x for configuration num.io.threads: Not a number of type INT", "number", "node.id"},
-		{"port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.", "enableServiceLinks", "KAFKA_HOST"},
-		{"advertised.port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.", "ADVERTISED_PORT", "Service"},
-		{"Command [/usr/local/bin/dub ensure CLUSTER_ID] FAILED !", "random-uuid", "named in the message"},
-		{"/etc/kafka/docker/configure: line 18: !1: unbound variable", "KAFKA_OPTS", "named in the message"},
+		{
+			message:  heartbeat + "CLUSTER_AUTHORIZATION_FAILED.",
+			want:     "super.users",
+			unwanted: "cannot reach",
+		},
+		{
+			message:  heartbeat + "REQUEST_TIMED_OUT.",
+			want:     "cannot reach",
+			unwanted: "no registration",
+		},
+		{
+			message:  "RegistrationResponseHandler: controller returned error UNSUPPORTED_VERSION",
+			want:     "feature level",
+			unwanted: "cannot connect",
+		},
+		{
+			message:  "Invalid value 0 for configuration num.io.threads: Value must be at least 1",
+			want:     "minimum",
+			unwanted: "segment.bytes",
+		},
+		{
+			message:  "Invalid value 9 for configuration log.segment.bytes: Value must be at least 1048576",
+			want:     "Kafka 4.0",
+			unwanted: "metadata.",
+		},
+		{
+			message:  "Invalid value x for configuration num.io.threads: Not a number of type INT",
+			want:     "number",
+			unwanted: "node.id",
+		},
+		{
+			message:  "port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.",
+			want:     "enableServiceLinks",
+			unwanted: "KAFKA_HOST",
+		},
+		{
+			message:  "advertised.port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.",
+			want:     "ADVERTISED_PORT",
+			unwanted: "Service",
+		},
+		{
+			message:  "Command [/usr/local/bin/dub ensure CLUSTER_ID] FAILED !",
+			want:     "random-uuid",
+			unwanted: "named in the message",
+		},
+		{
+			message:  "/etc/kafka/docker/configure: line 18: !1: unbound variable",
+			want:     "KAFKA_OPTS",
+			unwanted: "named in the message",
+		},
 	}
 	for _, test := range tests {
 		var advice string
 		for _, found := range explain.Explain(test.message) {
 			advice += found.Cause + " " + found.Fix + " "
 		}
-		if !strings.Contains(advice, test.want) || strings.Contains(advice, test.unwanted) {
-			t.Errorf("Explain(%q) = %q, want %q and not %q", test.message, advice, test.want, test.unwanted)
+		if !strings.Contains(advice, test.want) {
+			t.Errorf("Explain(%q) advises %q, want it to contain %q", test.message, advice, test.want)
+		}
+		if strings.Contains(advice, test.unwanted) {
+			t.Errorf("Explain(%q) advises %q, want it not to contain %q", test.message, advice, test.unwanted)
 		}
 	}
 }

@@ -17,16 +17,18 @@ type Message struct {
 	Text string `json:"message"`
 	// When names the situation in which the message appears, such as "during node startup".
 	When string `json:"when"`
-	// Cause describes what happened, and Fix what to do about it.
+	// Cause describes what happened.
 	Cause string `json:"cause"`
-	Fix   string `json:"fix"`
+	// Fix describes what to do about the cause.
+	Fix string `json:"fix"`
 	// Rules names the lint rules that detect the cause in a configuration.
 	Rules []string `json:"ruleNames,omitempty"`
 	// Wrapper is true if the message only reports that something failed. The reason is in an
 	// accompanying message or exception.
 	Wrapper bool `json:"-"`
 
-	// isDecisive marks an error code that replaces the explanation of a message that reports it.
+	// isDecisive is true if the message is an error code, such as BROKER_ID_NOT_REGISTERED,
+	// that explains a failure better than the surrounding message does.
 	isDecisive bool
 	// literals are the normalized parts of Text between the wildcards.
 	literals []string
@@ -95,7 +97,7 @@ func parseAttributes(attributes string) Message {
 		case "decisive":
 			message.isDecisive = true
 		case "level":
-			message.literalsBeforeLevel, _ = strconv.Atoi(value)
+			message.literalsBeforeLevel, _ = strconv.Atoi(value) // the embedded catalog is valid
 		}
 	}
 	return message

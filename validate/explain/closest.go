@@ -39,6 +39,7 @@ func Closest(text string, limit int) []*Message {
 // vocabulary maps each word that is associated with a message to where the word comes from.
 type vocabulary map[string]wordSource
 
+// wordSource is the part of a [Message] in which a word occurs.
 type wordSource int
 
 const (
@@ -46,6 +47,8 @@ const (
 	fromRuleName
 )
 
+// vocabularyOf returns the words of a message's text and rule names. A word that occurs in
+// both counts as part of the text.
 func vocabularyOf(message *Message) vocabulary {
 	words := vocabulary{}
 	for word := range significantWords(strings.Join(message.Rules, " ")) {
@@ -86,7 +89,7 @@ func (v vocabulary) similarity(query map[string]bool, weights map[string]float64
 			total += weights[word]
 		}
 	}
-	return shared / max(total, 1)
+	return shared / max(total, 1) // total is 0 for a message without significant words
 }
 
 // significantWords returns the set of words in text that can distinguish messages. It omits short

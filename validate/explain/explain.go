@@ -28,7 +28,7 @@ type match struct {
 // if another message gives the reason.
 //
 // If text contains no complete message, Explain returns the messages that contain text, provided
-// that text has at least 20 bytes.
+// that text has at least 20 bytes. The caller must not modify the messages.
 func Explain(text string) []*Message {
 	normalized := normalize(text)
 	isMultiline := strings.Contains(strings.TrimSpace(text), "\n")
@@ -72,16 +72,20 @@ func (m *Message) findIn(text string) (match, bool) {
 	found := match{message: m}
 	for i, literal := range m.literals {
 		gap := strings.Index(text[found.end:], literal)
-		if gap < 0 || i > 0 && gap > maxWildcardLength {
+		if gap < 0 {
 			return match{}, false
 		}
 
+		// The first literal may be anywhere. Before each later one, a wildcard covers the gap.
 		if i == 0 {
 			found.start = gap
+		} else if gap > maxWildcardLength {
+			return match{}, false
 		}
 		found.end += gap + len(literal)
 		found.literalLength += len(literal)
 
+		// If a feature level follows this literal, add its name to the explanation.
 		if i+1 == m.literalsBeforeLevel {
 			found.message = m.withLevelName(text[found.end:])
 		}
@@ -152,8 +156,8 @@ func messagesContaining(fragment string) []*Message {
 // text. That exception is the best available reason when the catalog does not know it.
 func (m *Message) withLastException(text string) *Message {
 	extended := *m
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
+	for rawLine := range strings.Lines(text) {
+		line := strings.TrimSpace(rawLine)
 		if exceptionLine().MatchString(line) {
 			exception := truncateLine(strings.TrimPrefix(line, "Caused by: "))
 			extended.Cause = m.Cause + " The exception is: " + release.HideSecrets(exception)
@@ -167,7 +171,8 @@ func (m *Message) withLastException(text string) *Message {
 func (m *Message) withLevelName(text string) *Message {
 	text = strings.TrimLeft(text, " ")
 	afterDigits := strings.TrimLeft(text, "0123456789")
-	level, err := strconv.ParseInt(strings.TrimSuffix(text, afterDigits), 10, 16)
+	digits := strings.TrimSuffix(text, afterDigits)
+	level, err := strconv.ParseInt(digits, 10, 16)
 	if err != nil {
 		return m
 	}

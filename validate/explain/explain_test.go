@@ -95,9 +95,11 @@ func TestExplainPastedLines(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			found := explain.Explain(test.text)
-			if len(found) == 0 || !slices.Contains(found[0].Rules, test.wantRule) {
-				t.Errorf("Explain(%q) = %q, want a message of rule %s first",
-					test.text, templatesOf(found), test.wantRule)
+			if len(found) == 0 {
+				t.Fatalf("Explain(%q) found nothing, want a message of rule %s", test.text, test.wantRule)
+			}
+			if got := found[0].Rules; !slices.Contains(got, test.wantRule) {
+				t.Errorf("Explain(%q)[0].Rules = %q, want a list with %s", test.text, got, test.wantRule)
 			}
 		})
 	}
@@ -154,7 +156,8 @@ func recordedConfigErrors(t *testing.T) []string {
 		if err := decoder.Decode(&verdict); err != nil {
 			t.Fatal(err)
 		}
-		if verdict.Error != "" && (verdict.Stage == "config" || verdict.Stage == "load") {
+		isConfigStage := verdict.Stage == "config" || verdict.Stage == "load"
+		if isConfigStage && verdict.Error != "" {
 			messages = append(messages, verdict.Error)
 		}
 	}
@@ -163,8 +166,8 @@ func recordedConfigErrors(t *testing.T) []string {
 
 func TestCatalogCoversConfigErrors(t *testing.T) {
 	const (
-		minRecorded = 1000
-		maxUnknown  = 10
+		minRecorded = 1000 // guards against a filter that selects too few errors
+		maxUnknown  = 10   // the number of distinct errors that may lack an explanation
 	)
 	recorded := recordedConfigErrors(t)
 	if len(recorded) < minRecorded {

@@ -37,7 +37,8 @@ func ReadLog(log string, ignoredClientIDs ...string) (blames []Blame, isLog bool
 
 	for _, run := range splitByNode(log) {
 		isLog = isLog || run.isLog
-		if blame, ok := blameRun(slices.DeleteFunc(run.entries, isFromIgnoredClient)); ok {
+		entries := slices.DeleteFunc(run.entries, isFromIgnoredClient)
+		if blame, ok := blameRun(entries); ok {
 			blame.Source = run.source
 			blames = append(blames, blame)
 		}
@@ -87,7 +88,7 @@ func explainUnknownCause(e entry) *Message {
 type nodeRun struct {
 	source  string // the name of the node, or "" if the log does not name its nodes
 	entries []entry
-	isLog   bool // some line could only come from a log
+	isLog   bool // at least one line could only come from a log; see provesLog
 }
 
 // splitByNode returns the last run of each node in a log, in the order of the nodes' first lines.
@@ -109,6 +110,8 @@ func splitByNode(log string) []*nodeRun {
 	return runs
 }
 
+// addLine adds the next line of the node's log, which begins a new entry or continues
+// the last one. A line that shows a restart discards the entries collected so far.
 func (r *nodeRun) addLine(line string) {
 	if scriptStart().MatchString(line) {
 		r.entries = nil
@@ -135,7 +138,9 @@ func (r *nodeRun) addLine(line string) {
 	if !r.isLog {
 		r.isLog = isPastedException || provesLog(e)
 	}
-	if e.second < 0 && len(r.entries) > 0 {
+
+	// An entry without a timestamp is assumed to follow the previous entry immediately.
+	if e.second == unknownTime && len(r.entries) > 0 {
 		e.second = r.entries[len(r.entries)-1].second
 	}
 	r.entries = append(r.entries, e)
@@ -148,7 +153,8 @@ func (r *nodeRun) continueLastEntry(line string, isException bool) {
 		return
 	}
 	last := &r.entries[len(r.entries)-1]
-	if isException || last.isExternal && line != "" {
+	continuesExternalError := last.isExternal && line != ""
+	if isException || continuesExternalError {
 		last.exceptions = append(last.exceptions, strings.TrimPrefix(strings.TrimSpace(line), "Caused by: "))
 	}
 }
@@ -156,5 +162,8 @@ func (r *nodeRun) continueLastEntry(line string, isException bool) {
 // provesLog reports whether an entry cannot be a line of a configuration file that merely
 // contains a word such as INFO.
 func provesLog(e entry) bool {
-	return e.second >= 0 || e.isExternal || untimedEntry().MatchString(e.line) || scriptError().MatchString(e.line)
+	if e.second != unknownTime || e.isExternal {
+		return true
+	}
+	return untimedEntry().MatchString(e.line) || scriptError().MatchString(e.line)
 }

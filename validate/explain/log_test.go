@@ -65,6 +65,7 @@ func (want expectedBlame) matches(got explain.Blame) bool {
 	return got.Known != nil && strings.Contains(got.Known.Text, want.template)
 }
 
+// checkReadLog verifies that ReadLog recognizes log and returns exactly the wanted blames.
 func checkReadLog(t *testing.T, log string, want ...expectedBlame) {
 	t.Helper()
 	got, isLog := explain.ReadLog(log)
@@ -196,8 +197,12 @@ func TestReadLogFindsTheCause(t *testing.T) {
 }
 
 func TestReadLogIsSilentAfterANormalStart(t *testing.T) {
-	checkReadLog(t, processStart+serverStart+notControllerError)
-	checkReadLog(t, processStart+waitingForLeader+serverStart)
+	t.Run("one failed request", func(t *testing.T) {
+		checkReadLog(t, processStart+serverStart+notControllerError)
+	})
+	t.Run("wait for a leader that has ended", func(t *testing.T) {
+		checkReadLog(t, processStart+waitingForLeader+serverStart)
+	})
 }
 
 func TestReadLogIgnoresTheGivenClients(t *testing.T) {
