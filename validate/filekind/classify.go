@@ -2,7 +2,6 @@ package filekind
 
 import (
 	"bytes"
-	"encoding/binary"
 	"path"
 	"regexp"
 	"slices"
@@ -29,34 +28,51 @@ const (
 )
 
 var (
+	// setsKey matches a line that sets a KRaft key, formats or starts a node, or enables
+	// KRaft mode in a chart, an Ansible role or a NixOS module.
 	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern + `|` + resourcePattern +
 		`|kafka-server-start.*(kraft|--override)|(enable|use)[._-]?kraft\b|kraft[._-]?(enabled?|mode)["']?\s*[:=]` +
 		`|services\.apache-kafka\b|^kafka_controller:|^\[kafka_controller\]`)
 
-	// Programs also read and test these keys, so source code needs a literal value.
+	// codeSetsKey is the stricter form of setsKey for source code. Programs also read and
+	// test these keys, so a property counts only if it has a literal value.
 	codeSetsKey = text.LazyRegexp(`kafka_(cfg_)?` + keyPattern + `|` + formatPattern + `|` + resourcePattern +
 		`|process\.roles["']?\s*[,:=>]+\s*["']?(broker|controller)`)
 
+	// startsTestcontainer matches calls such as "new kafkacontainer(" and "kafka.run(".
 	startsTestcontainer = text.LazyRegexp(`kafka(container(cluster)?|builder)(\(|::new|\.new)|` +
 		`kafka\.run(container)?\(|kafka::default\(`)
 
+	// installsChart matches "chart: kafka" and "helm install NAME bitnami/kafka".
 	installsChart = text.LazyRegexp(`\bchart["']?\s*[:=]\s*["']?(\S*/)?kafka["']?,?$` +
 		`|helm\s+(install|upgrade)\s.*/kafka(\s|$)`)
 
+	// chartSection matches the values for a Kafka subchart: a top-level "kafka:" with a key
+	// such as "controller:" in the next lines. It is applied to a whole file.
 	chartSection = text.LazyRegexp(`(?m)^kafka:\s*\n(\s.*\n){0,40}?\s+(kraft|controller|listeners):`)
+
+	// operatorKind matches the kind of an operator's resource, as in "kind: kafkanodepool".
 	operatorKind = text.LazyRegexp(`^kind:\s*["']?(kafka|kafkacluster|kafkanodepool|kraftcontroller)["']?$`)
-	kafkaImage   = text.LazyRegexp(`\bimage:\s*["']?\S*(apache/kafka|/cp-kafka|/cp-server|bitnami\w*/kafka)([:@"']|$)`)
-	ansiblePath  = text.LazyRegexp(`(^|/)(ansible|roles|playbooks?|group_vars|host_vars|inventor(y|ies))[/.]`)
+
+	// kafkaImage matches a common image of Kafka, as in "image: apache/kafka:4.1.0".
+	kafkaImage = text.LazyRegexp(`\bimage:\s*["']?\S*(apache/kafka|/cp-kafka|/cp-server|bitnami\w*/kafka)([:@"']|$)`)
+
+	// ansiblePath matches file paths such as "roles/kafka/main.yml" and "playbook.yml".
+	ansiblePath = text.LazyRegexp(`(^|/)(ansible|roles|playbooks?|group_vars|host_vars|inventor(y|ies))[/.]`)
 )
 
 // maxLine is the length of the longest line that is searched. Longer lines are generated
 // data or minified code.
 const maxLine = 16 << 10
 
+// fileWords are a quick filter: a file is searched only if it contains one of them, or
+// has "kafka" in its path.
+var fileWords = []string{"kafka", "quorum", "process.roles", "kraft", "\ncontroller:"}
+
 // Classifier classifies files. It reuses a buffer, so it is not safe for concurrent use.
 // The zero value is ready to use.
 type Classifier struct {
-	lower []byte
+	lower []byte // the content of the current file in lower case
 }
 
 // Classify returns the kind of a file whose content shows that it configures a KRaft node,
@@ -68,10 +84,8 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	}
 
 	c.lower = appendLower(c.lower[:0], content)
-	name = strings.ToLower(name)
-	isAboutKafka := contains(c.lower, "kafka") || strings.Contains(name, "kafka") || contains(c.lower, "quorum") ||
-		contains(c.lower, "process.roles") || contains(c.lower, "kraft") || contains(c.lower, "\ncontroller:")
-	if !isAboutKafka {
+	lowerName := strings.ToLower(name)
+	if !strings.Contains(lowerName, "kafka") && !containsAny(c.lower, fileWords) {
 		return nil
 	}
 
@@ -79,10 +93,10 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	case Source:
 		return classifySource(c.lower)
 	case YAML:
-		if render.IsKafkaValues(name, content) {
+		if render.IsKafkaValues(lowerName, content) {
 			return HelmValues
 		}
-		return classifyYAML(name, c.lower)
+		return classifyYAML(lowerName, c.lower)
 	case Template:
 		if hasLine(c.lower, operatorKind()) || hasLine(c.lower, kafkaImage()) {
 			return Template
@@ -91,10 +105,12 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	if !setsNodeKey(c.lower) && !installsKafkaChart(c.lower) {
 		return nil
 	}
+
+	// The name of a Config file says little, so its content or directory may refine the kind.
 	if kind == Config && bytes.HasPrefix(content, []byte("#!")) {
 		return Script
 	}
-	if kind == Config && ansiblePath().MatchString(name) {
+	if kind == Config && ansiblePath().MatchString(lowerName) {
 		return Ansible
 	}
 	return kind
@@ -102,11 +118,13 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 
 // classifySource classifies program source code. lower is its content in lower case.
 func classifySource(lower []byte) *Kind {
-	setsKey := hasLine(lower, codeSetsKey())
-	switch {
-	case contains(lower, "testcontainers") && (setsKey || hasLine(lower, startsTestcontainer())):
-		return Testcontainers
-	case setsKey:
+	hasSetting := hasLine(lower, codeSetsKey())
+	if contains(lower, "testcontainers") {
+		if hasSetting || hasLine(lower, startsTestcontainer()) {
+			return Testcontainers
+		}
+	}
+	if hasSetting {
 		return Source
 	}
 	return nil
@@ -119,22 +137,30 @@ func classifyYAML(name string, lower []byte) *Kind {
 		return nil
 	}
 
-	isValues := strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
-	isResource := bytes.HasPrefix(lower, []byte("apiversion:")) || contains(lower, "\napiversion:")
 	isTemplate := contains(lower, "{{") || contains(lower, "{%")
-	isOperatorResource := contains(lower, "kind:") && hasLine(lower, operatorKind())
-	switch {
-	case isOperatorResource && isTemplate:
-		return Template
-	case isOperatorResource:
+	if contains(lower, "kind:") && hasLine(lower, operatorKind()) {
+		if isTemplate {
+			return Template
+		}
 		return Operator
-	case installsKafkaChart(lower):
+	}
+
+	isResource := bytes.HasPrefix(lower, []byte("apiversion:")) || contains(lower, "\napiversion:")
+	hasValuesName := strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
+	isValues := hasValuesName && !isResource
+	hasSubchartValues := isValues && contains(lower, "kafka:") && chartSection().Match(lower)
+	if hasSubchartValues || installsKafkaChart(lower) {
 		return HelmValues
-	case isValues && !isResource && contains(lower, "kafka:") && chartSection().Match(lower):
-		return HelmValues
-	case !setsNodeKey(lower) && !(isTemplate && hasLine(lower, kafkaImage())):
+	}
+
+	// A template may take all its settings from elsewhere, so the image is sufficient.
+	isKafkaTemplate := isTemplate && hasLine(lower, kafkaImage())
+	if !isKafkaTemplate && !setsNodeKey(lower) {
 		return nil
-	case isValues && !isResource:
+	}
+
+	switch {
+	case isValues:
 		return HelmValues
 	case ansiblePath().MatchString(name) || contains(lower, "- hosts:") || contains(lower, "ansible.builtin"):
 		return Ansible
@@ -153,8 +179,7 @@ var setsKeyWords = []string{
 
 // setsNodeKey reports whether a line sets a key, or runs a command, that only a KRaft node has.
 func setsNodeKey(lower []byte) bool {
-	hasWord := slices.ContainsFunc(setsKeyWords, func(word string) bool { return contains(lower, word) })
-	return hasWord && hasLine(lower, setsKey())
+	return containsAny(lower, setsKeyWords) && hasLine(lower, setsKey())
 }
 
 // installsKafkaChart reports whether a line refers to a Helm chart named kafka.
@@ -168,10 +193,12 @@ var lineWords = []string{"kafka", "kraft", "roles", "quorum", "cp-server"}
 
 // hasLine reports whether a line that is not a comment matches the pattern.
 func hasLine(lower []byte, pattern *regexp.Regexp) bool {
-	for line := range bytes.Lines(lower) {
-		line = bytes.TrimSpace(line)
-		hasWord := slices.ContainsFunc(lineWords, func(word string) bool { return contains(line, word) })
-		if hasWord && len(line) <= maxLine && !isComment(line) && pattern.Match(line) {
+	for rawLine := range bytes.Lines(lower) {
+		line := bytes.TrimSpace(rawLine)
+		if len(line) > maxLine || !containsAny(line, lineWords) {
+			continue
+		}
+		if !isComment(line) && pattern.Match(line) {
 			return true
 		}
 	}
@@ -187,35 +214,6 @@ func isComment(line []byte) bool {
 
 func contains(content []byte, word string) bool { return bytes.Contains(content, []byte(word)) }
 
-// appendLower appends content with its ASCII letters in lower case.
-func appendLower(buffer, content []byte) []byte {
-	start := len(buffer)
-	buffer = append(buffer, content...)
-	added := buffer[start:]
-
-	// Every byte of a repository passes through here, so 8 bytes are converted at a time.
-	for ; len(added) >= 8; added = added[8:] {
-		binary.LittleEndian.PutUint64(added, lowerWord(binary.LittleEndian.Uint64(added)))
-	}
-	for i, b := range added {
-		if b-'A' <= 'Z'-'A' {
-			added[i] = b + 'a' - 'A'
-		}
-	}
-	return buffer
-}
-
-// lowerWord converts the ASCII letters among 8 bytes to lower case.
-func lowerWord(word uint64) uint64 {
-	const (
-		eachByte = 0x0101010101010101
-		highBits = 0x80 * eachByte
-	)
-
-	// Adding 0x80-n to a 7-bit value sets its high bit if the value is at least n.
-	low := word &^ highBits
-	fromA := low + (0x80-'A')*eachByte
-	afterZ := low + (0x80-'Z'-1)*eachByte
-	isUpper := fromA &^ afterZ &^ word & highBits
-	return word | isUpper>>2 // 0x20 is the difference between the cases
+func containsAny(content []byte, words []string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return contains(content, word) })
 }

@@ -91,8 +91,8 @@ func FuzzClassify(f *testing.F) {
 }
 
 func TestAppendLowerConvertsOnlyASCIILetters(t *testing.T) {
-	// appendLower converts 8 bytes at a time, so this length covers a word and a remainder.
-	const length = 8 + 1
+	// appendLower converts a word at a time, so this length covers a word and a remainder.
+	const length = wordSize + 1
 	// The surrounding bytes reveal a carry from one byte of a word into the next.
 	neighbors := []byte{0, '@', 'z', 0xff}
 

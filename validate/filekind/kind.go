@@ -24,10 +24,11 @@ type Kind struct {
 
 // Fixes and reasons that several kinds share.
 const (
-	passGenerated = "Pass the generated server.properties to 'kraftctl validate'."
-	passContainer = "Start the container and run 'docker inspect NAME | kraftctl validate -'."
-	passEither    = "Pass the node's server.properties, or the output of 'docker inspect', to 'kraftctl validate'."
-	notReadable   = "kraftctl cannot read this format"
+	fixGenerated = "Pass the generated server.properties to 'kraftctl validate'."
+	fixContainer = "Start the container and run 'docker inspect NAME | kraftctl validate -'."
+	fixGeneric   = "Pass the node's server.properties, or the output of 'docker inspect', to 'kraftctl validate'."
+
+	unsupportedFormat = "kraftctl cannot read this format"
 )
 
 // The kinds of files.
@@ -35,50 +36,50 @@ var (
 	Properties = &Kind{
 		Noun:   "properties file",
 		Reason: "the node settings are embedded in another configuration",
-		Fix:    passEither,
+		Fix:    fixGeneric,
 	}
 	YAML = &Kind{
 		Noun:   "YAML file",
 		Reason: "no supported Compose service or Kubernetes workload uses the settings",
-		Fix:    passEither,
+		Fix:    fixGeneric,
 	}
 	JSON = &Kind{
 		Noun:   "JSON file",
 		Reason: "kraftctl cannot read this deployment format",
-		Fix:    passEither,
+		Fix:    fixGeneric,
 	}
-	TOML   = &Kind{Noun: "TOML file", Reason: notReadable, Fix: passEither}
+	TOML   = &Kind{Noun: "TOML file", Reason: unsupportedFormat, Fix: fixGeneric}
 	Script = &Kind{
 		Noun:   "shell script",
 		Reason: "the configuration is known only when the script runs",
-		Fix:    passEither,
+		Fix:    fixGeneric,
 	}
-	Windows    = &Kind{Noun: "Windows script", Reason: notReadable, Fix: passEither}
-	Makefile   = &Kind{Noun: "Makefile", Reason: notReadable, Fix: passEither}
-	Build      = &Kind{Noun: "build script", Reason: notReadable, Fix: passEither}
+	Windows    = &Kind{Noun: "Windows script", Reason: unsupportedFormat, Fix: fixGeneric}
+	Makefile   = &Kind{Noun: "Makefile", Reason: unsupportedFormat, Fix: fixGeneric}
+	Build      = &Kind{Noun: "build script", Reason: unsupportedFormat, Fix: fixGeneric}
 	Dockerfile = &Kind{
 		Noun:   "Dockerfile",
 		Reason: "the configuration is complete only in a container",
-		Fix:    passContainer,
+		Fix:    fixContainer,
 	}
-	Terraform = &Kind{Noun: "Terraform or HCL file", Reason: notReadable, Fix: passEither}
-	Nix       = &Kind{Noun: "Nix file", Reason: notReadable, Fix: passGenerated}
-	Unit      = &Kind{Noun: "systemd or Quadlet unit", Reason: notReadable, Fix: passEither}
+	Terraform = &Kind{Noun: "Terraform or HCL file", Reason: unsupportedFormat, Fix: fixGeneric}
+	Nix       = &Kind{Noun: "Nix file", Reason: unsupportedFormat, Fix: fixGenerated}
+	Unit      = &Kind{Noun: "systemd or Quadlet unit", Reason: unsupportedFormat, Fix: fixGeneric}
 	Ansible   = &Kind{
 		Noun:   "Ansible file",
 		Reason: "the configuration is known only when the playbook runs",
-		Fix:    passGenerated,
+		Fix:    fixGenerated,
 	}
 	Source = &Kind{
 		Noun:   "source file",
 		Reason: "the program configures the node at run time",
-		Fix:    passEither,
+		Fix:    fixGeneric,
 	}
 
 	Testcontainers = &Kind{
 		Noun:   "Testcontainers source file",
 		Reason: "the test configures the node at run time",
-		Fix:    passContainer,
+		Fix:    fixContainer,
 	}
 
 	Env = &Kind{
@@ -107,11 +108,13 @@ var (
 		Reason: "an operator generates the configuration",
 		Fix:    "Copy server.properties from a running pod and pass it to 'kraftctl validate'.",
 	}
+
+	// The reason for these kinds is the error of the individual file.
 	InvalidYAML = &Kind{Noun: "invalid YAML file", Fix: "Correct the YAML."}
 	Unreadable  = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}
 
 	// Node is not a file, but one node in a file that was read. Its reason varies.
-	Node = &Kind{Noun: "node", Fix: passEither}
+	Node = &Kind{Noun: "node", Fix: fixGeneric}
 )
 
 // ByName returns the kind that a file has if it configures a node. It returns nil for files
@@ -130,22 +133,29 @@ func ByName(name string) *Kind {
 	if kind != nil {
 		return kind
 	}
+	return byBaseName(base, extension)
+}
 
-	// Names such as Dockerfile.dev, .env.local and server.properties.prod have a free suffix.
+// byBaseName returns the kind for a lower-case file name whose extension is not known, or
+// nil. Names such as Dockerfile.dev, .env.local and server.properties.prod can have any suffix.
+func byBaseName(base, extension string) *Kind {
 	stem, _, _ := strings.Cut(base, ".")
-	switch {
-	case stem == "dockerfile" || stem == "containerfile":
+	switch stem {
+	case "dockerfile", "containerfile":
 		return Dockerfile
-	case stem == "makefile" || stem == "gnumakefile":
+	case "makefile", "gnumakefile":
 		return Makefile
-	case slices.Contains([]string{"jenkinsfile", "justfile", "tiltfile", "vagrantfile", "earthfile"}, stem):
+	case "jenkinsfile", "justfile", "tiltfile", "vagrantfile", "earthfile":
 		return Build
+	}
+
+	isSuffixedYAML := strings.Contains(base, ".yml.") || strings.Contains(base, ".yaml.")
+	switch {
 	case base == "pom.xml":
 		return Build
 	case strings.Contains(base, ".env."):
 		return Env
-	case extension == "" || strings.Contains(base, ".properties") || strings.Contains(base, ".yml.") ||
-		strings.Contains(base, ".yaml."):
+	case extension == "" || strings.Contains(base, ".properties") || isSuffixedYAML:
 		return Config
 	}
 	return nil
