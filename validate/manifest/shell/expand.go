@@ -3,7 +3,6 @@ package shell
 // This file expands words with package expand, while tracking which parts are unknown.
 
 import (
-	"cmp"
 	"io"
 	"strconv"
 	"strings"
@@ -20,14 +19,25 @@ type expansion struct {
 	results map[string]string
 	// optional are the variables that the current part tests, as in ${NAME:-default}.
 	optional map[string]bool
-	// unknown is the first placeholder that the current part has read.
-	unknown string
+	// placeholder is the first placeholder that the current part has read, or "" if the
+	// part has read only known values.
+	placeholder string
 }
 
 func (in *interpreter) newExpansion() *expansion {
 	return &expansion{interpreter: in, results: map[string]string{}}
 }
 
+// placeholderOr returns the placeholder that the current part has read, or value if the
+// part has read none.
+func (e *expansion) placeholderOr(value string) string {
+	if e.placeholder != "" {
+		return e.placeholder
+	}
+	return value
+}
+
+// config returns the settings with which package expand calls back into e.
 func (e *expansion) config() *expand.Config {
 	// Without ReadDir2, package expand does not look at the file system.
 	return &expand.Config{Env: e, CmdSubst: e.substitute}
@@ -67,12 +77,17 @@ func (e *expansion) lookup(name string) (value string, set bool) {
 		return e.params[position-1], true
 	}
 
-	switch {
-	case name == "#":
+	if name == "#" {
 		return strconv.Itoa(len(e.params)), true
-	case name == "IFS", e.optional[name] && !e.hasMoreEnv:
+	}
+
+	// An unset IFS selects the default word splitting. In ${NAME:-default}, the default is
+	// assumed to apply unless the container has variables with unknown names.
+	isAssumedUnset := e.optional[name] && !e.hasMoreEnv
+	if name == "IFS" || isAssumedUnset {
 		return "", false
 	}
+
 	// This also answers the query for ~user, which would otherwise read this machine's users.
 	return Undefined, true
 }
@@ -82,18 +97,18 @@ func (e *expansion) noteRead(value string) {
 	e.spend(len(value) + 1)
 	for _, r := range value {
 		if isPlaceholder(r) {
-			e.unknown = cmp.Or(e.unknown, string(r))
+			e.placeholder = e.placeholderOr(string(r))
 			return
 		}
 	}
 }
 
 // Each implements [expand.Environ]. It is called for ${!PREFIX*}, which is not interpreted.
-func (e *expansion) Each(func(string, expand.Variable) bool) { e.unknown = Computed }
+func (e *expansion) Each(func(string, expand.Variable) bool) { e.placeholder = Computed }
 
 // Set implements [expand.WriteEnviron], for ${NAME:=default} and $((NAME++)).
 func (e *expansion) Set(name string, v expand.Variable) error {
-	e.assign(name, cmp.Or(e.unknown, v.String()))
+	e.assign(name, e.placeholderOr(v.String()))
 	return e.err
 }
 
@@ -132,12 +147,12 @@ func (e *expansion) resolveExpansion(part syntax.WordPart) syntax.WordPart {
 	if param, ok := part.(*syntax.ParamExp); ok && isPlainReference(param) {
 		return part
 	}
-	e.spend(int(part.End().Offset() - part.Pos().Offset()))
+	e.spend(sourceLength(part))
 	if e.err != nil {
 		return &syntax.Lit{Value: Computed}
 	}
 
-	e.unknown = ""
+	e.placeholder = ""
 	e.optional = optionalVariables(part)
 	value, err := expand.Literal(e.config(), &syntax.Word{Parts: []syntax.WordPart{part}})
 	e.optional = nil
@@ -145,10 +160,12 @@ func (e *expansion) resolveExpansion(part syntax.WordPart) syntax.WordPart {
 
 	// An operator such as ${NAME##*-} would cut through a placeholder as if it were text.
 	_, isCommand := part.(*syntax.CmdSubst)
-	mayCutPlaceholder := e.unknown != "" && !isCommand
+	mayCutPlaceholder := e.placeholder != "" && !isCommand
 	if err != nil || len(value) > maxValue || mayCutPlaceholder {
-		value = cmp.Or(e.unknown, Computed)
+		value = e.placeholderOr(Computed)
 	}
+
+	// The space keeps the name from colliding with a variable of the script.
 	name := "result " + strconv.Itoa(len(e.results))
 	e.results[name] = value
 	return &syntax.ParamExp{Param: &syntax.Lit{Value: name}}
@@ -156,11 +173,20 @@ func (e *expansion) resolveExpansion(part syntax.WordPart) syntax.WordPart {
 
 // isPlainReference reports whether an expansion is $NAME, ${NAME} or ${NAME[@]}.
 func isPlainReference(p *syntax.ParamExp) bool {
+	isIndirectOrLength := p.Excl || p.Length // ${!NAME} or ${#NAME}
+	transformsValue := p.Slice != nil || p.Repl != nil || p.Exp != nil
+	if p.Param == nil || isIndirectOrLength || transformsValue {
+		return false
+	}
+	if p.Index == nil {
+		return true
+	}
 	index, isWord := p.Index.(*syntax.Word)
-	selectsElement := p.Index != nil && (!isWord || index.Lit() != "@")
-	hasOperator := p.Excl || p.Length || selectsElement || p.Slice != nil || p.Repl != nil || p.Exp != nil
-	return p.Param != nil && !hasOperator
+	return isWord && index.Lit() == "@"
 }
+
+// sourceLength returns the number of bytes that node occupies in the script.
+func sourceLength(node syntax.Node) int { return int(node.End().Offset() - node.Pos().Offset()) }
 
 // optionalVariables returns the variables for which part tests whether they are set.
 func optionalVariables(part syntax.WordPart) map[string]bool {
@@ -172,6 +198,7 @@ func optionalVariables(part syntax.WordPart) map[string]bool {
 				syntax.AlternateUnset, syntax.AlternateUnsetOrNull:
 				names[p.Param.Value] = true
 			default:
+				// The other operators do not supply a value for an unset variable.
 			}
 		}
 		return true
@@ -195,17 +222,21 @@ func (in *interpreter) fields(words []*syntax.Word) []string {
 	return fields
 }
 
-// expandWord expands a word to one string with a function such as [expand.Literal].
-func (in *interpreter) expandWord(word *syntax.Word, how func(*expand.Config, *syntax.Word) (string, error)) string {
+// An expandFunc is a function of package expand, such as [expand.Literal].
+type expandFunc func(*expand.Config, *syntax.Word) (string, error)
+
+// expandWord expands a word to one string. It returns Computed if the expansion fails.
+func (in *interpreter) expandWord(word *syntax.Word, expandOne expandFunc) string {
 	if word == nil {
 		return ""
 	}
 	e := in.newExpansion()
-	value, err := how(e.config(), &syntax.Word{Parts: e.resolve(word.Parts)})
+	value, err := expandOne(e.config(), &syntax.Word{Parts: e.resolve(word.Parts)})
 	if err != nil || !in.spend(len(value)) {
 		return Computed
 	}
 	return value
 }
 
+// literal expands a word without splitting it into fields.
 func (in *interpreter) literal(word *syntax.Word) string { return in.expandWord(word, expand.Literal) }

@@ -22,8 +22,8 @@ func (in *interpreter) filter(name string, args []string) status {
 	if IsKnown(strings.Join(args, "")) && in.spend(len(in.stdin)) {
 		if name == "grep" {
 			output, result = in.grep(args)
-		} else if known, ok := in.outputOf(name, args); ok {
-			output = known
+		} else if predicted, ok := in.outputOf(name, args); ok {
+			output = predicted
 		}
 	}
 	in.print(output)
@@ -82,51 +82,78 @@ func reverse(line string) string {
 	return string(runes)
 }
 
-// valueOptions parses options that all have a value, as in "-d- -f 2". It returns false if
-// an option is not among the letters.
-func valueOptions(args []string, letters string) (values map[byte]string, rest []string, ok bool) {
+// parseValueOptions parses leading options that all have a value, as in "-d- -f 2". It
+// returns the values by option letter, and false if an option is not among letters.
+func parseValueOptions(args []string, letters string) (values map[byte]string, remaining []string, ok bool) {
 	values = map[byte]string{}
-	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
-		letter := args[0][1]
-		value := args[0][2:]
-		args = args[1:]
-		if value == "" && len(args) > 0 {
-			value = args[0]
-			args = args[1:]
-		}
+	remaining = args
+	for len(remaining) > 0 && isOption(remaining[0]) {
+		option := strings.TrimPrefix(remaining[0], "-")
+		remaining = remaining[1:]
+
+		letter := option[0]
 		if strings.IndexByte(letters, letter) < 0 {
 			return nil, nil, false
 		}
+		value := option[1:]
+		if value == "" && len(remaining) > 0 {
+			value = remaining[0]
+			remaining = remaining[1:]
+		}
 		values[letter] = value
 	}
-	return values, args, true
+	return values, remaining, true
 }
 
-// cut supports one field or range.
+// isOption reports whether arg is an option. A lone "-" is an operand.
+func isOption(arg string) bool { return arg != "-" && strings.HasPrefix(arg, "-") }
+
+// cut supports -d, and -f or -c with one position or range.
 func (in *interpreter) cut(args []string) (output string, ok bool) {
-	options, files, ok := valueOptions(args, "dfc")
-	from, to, isRange := strings.Cut(cmp.Or(options['f'], options['c']), "-")
-	if !isRange {
-		to = from
-	}
-	first, firstErr := strconv.Atoi(cmp.Or(from, "1"))
-	last, lastErr := strconv.Atoi(cmp.Or(to, strconv.Itoa(maxWork)))
-	isNumeric := from+to != "" && firstErr == nil && lastErr == nil
-	if !ok || !isNumeric || first < 1 || last < first {
+	options, files, ok := parseValueOptions(args, "dfc")
+	if !ok {
 		return "", false
 	}
 
+	// For -c, the empty delimiter splits a line into characters.
+	positions := options['c']
 	delimiter := ""
 	if options['f'] != "" {
+		positions = options['f']
 		delimiter = cmp.Or(options['d'], "\t")
 	}
+	first, last, ok := parseRange(positions)
+	if !ok {
+		return "", false
+	}
+
 	return mapLines(in.input(files), func(line string) string {
 		if !strings.Contains(line, delimiter) {
 			return line
 		}
 		fields := strings.Split(line, delimiter)
-		return strings.Join(fields[min(first-1, len(fields)):min(last, len(fields))], delimiter)
+		selected := fields[min(first-1, len(fields)):min(last, len(fields))]
+		return strings.Join(selected, delimiter)
 	}), true
+}
+
+// parseRange parses N, N-M, N- or -M. The positions start at 1, and last is inclusive.
+func parseRange(positions string) (first, last int, ok bool) {
+	const endOfLine = maxWork // no line can be longer
+
+	from, to, isRange := strings.Cut(positions, "-")
+	if !isRange {
+		to = from
+	}
+	if from == "" && to == "" {
+		return 0, 0, false
+	}
+	first, firstErr := strconv.Atoi(cmp.Or(from, "1"))
+	last, lastErr := strconv.Atoi(cmp.Or(to, strconv.Itoa(endOfLine)))
+	if firstErr != nil || lastErr != nil {
+		return 0, 0, false
+	}
+	return first, last, 1 <= first && first <= last
 }
 
 // tr supports -d, -dc and the translation of one set to another.
@@ -134,44 +161,53 @@ func (in *interpreter) tr(args []string) (output string, ok bool) {
 	if len(args) != 2 || !IsKnown(in.stdin) {
 		return "", false
 	}
-	to, ok := characterSet(args[1])
+	optionOrSet := args[0]
+	set, ok := characterSet(args[1])
 	if !ok {
 		return "", false
 	}
-	if slices.Contains([]string{"-d", "-dc", "-cd"}, args[0]) {
-		deletesSet := args[0] == "-d"
-		return strings.Map(func(r rune) rune {
-			if strings.ContainsRune(to, r) == deletesSet {
-				return -1
-			}
-			return r
-		}, in.stdin), true
+
+	switch optionOrSet {
+	case "-d":
+		return deleteRunes(in.stdin, func(r rune) bool { return strings.ContainsRune(set, r) }), true
+	case "-dc", "-cd":
+		return deleteRunes(in.stdin, func(r rune) bool { return !strings.ContainsRune(set, r) }), true
 	}
 
-	from, ok := characterSet(args[0])
-	isOption := len(args[0]) > 1 && args[0][0] == '-'
-	if !ok || isOption {
+	from, ok := characterSet(optionOrSet)
+	if !ok || isOption(optionOrSet) {
 		return "", false
 	}
 	return strings.Map(func(r rune) rune {
 		if i := strings.LastIndex(from, string(r)); i >= 0 {
-			return rune(to[min(i, len(to)-1)])
+			return rune(set[min(i, len(set)-1)]) // a shorter set repeats its last character
 		}
 		return r
 	}, in.stdin), true
 }
 
+// deleteRunes returns input without the runes that shouldDelete selects.
+func deleteRunes(input string, shouldDelete func(rune) bool) string {
+	return strings.Map(func(r rune) rune {
+		if shouldDelete(r) {
+			return -1
+		}
+		return r
+	}, input)
+}
+
 // characterSet expands the common ranges and classes in an argument of tr.
-func characterSet(set string) (characters string, ok bool) {
+func characterSet(arg string) (characters string, ok bool) {
 	const (
 		digits = "0123456789"
 		lower  = "abcdefghijklmnopqrstuvwxyz"
 		upper  = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	)
-	set = strings.NewReplacer(
+	set := strings.NewReplacer(
 		"0-9", digits, "[:digit:]", digits, "a-z", lower, "[:lower:]", lower, "A-Z", upper, "[:upper:]", upper,
 		`\n`, "\n", `\r`, "\r",
-	).Replace(set)
+	).Replace(arg)
+
 	hasOtherRange := strings.Contains(strings.Trim(set, "-"), "-")
 	const maxSetLength = 127
 	hasValidLength := set != "" && len(set) <= maxSetLength
@@ -184,7 +220,7 @@ func (in *interpreter) headOrTail(name string, args []string) (output string, ok
 	if len(args) > 0 && args[0] == "-1" {
 		args = append([]string{"-n1"}, args[1:]...)
 	}
-	options, files, ok := valueOptions(args, "n")
+	options, files, ok := parseValueOptions(args, "n")
 	count, err := strconv.ParseUint(options['n'], 10, 16)
 	if !ok || err != nil {
 		return "", false
@@ -198,13 +234,16 @@ func (in *interpreter) headOrTail(name string, args []string) (output string, ok
 	return strings.Join(lines[len(lines)-kept:], ""), IsKnown(input)
 }
 
-// seq supports "seq [-s SEPARATOR] [FIRST] LAST". A long sequence counts retries, not nodes.
+// seq supports "seq [-s SEPARATOR] [FIRST] LAST". A sequence longer than maxIterations is
+// left unknown: scripts use those to count retries, not to list nodes.
 func seq(args []string) (output string, ok bool) {
-	options, bounds, ok := valueOptions(args, "s")
+	const maxSeparatorLength = 10
+
+	options, bounds, ok := parseValueOptions(args, "s")
 	if len(bounds) == 1 {
 		bounds = []string{"1", bounds[0]}
 	}
-	if !ok || len(bounds) != 2 || len(options['s']) > 10 {
+	if !ok || len(bounds) != 2 || len(options['s']) > maxSeparatorLength {
 		return "", false
 	}
 	first, firstErr := strconv.ParseInt(bounds[0], 10, 32)
@@ -227,25 +266,21 @@ func (in *interpreter) expr(args []string) (output string, ok bool) {
 	if len(args) != 3 {
 		return "", false
 	}
-	if args[1] == ":" {
-		pattern := in.compile("^"+strings.TrimPrefix(args[2], "^"), false)
-		if pattern == nil || pattern.NumSubexp() == 0 {
-			return "", false
-		}
-		for _, match := range in.find(pattern, args[0], 1) {
-			output = string(pattern.ExpandString(nil, "${1}", args[0], match))
-		}
-		return output + "\n", true
+	left := args[0]
+	operator := args[1]
+	right := args[2]
+	if operator == ":" {
+		return in.exprMatch(left, right)
 	}
 
-	a, leftErr := strconv.ParseInt(args[0], 10, 32)
-	b, rightErr := strconv.ParseInt(args[2], 10, 32)
+	a, leftErr := strconv.ParseInt(left, 10, 32)
+	b, rightErr := strconv.ParseInt(right, 10, 32)
 	if leftErr != nil || rightErr != nil {
 		return "", false
 	}
 
 	var result int64
-	switch args[1] {
+	switch operator {
 	case "+":
 		result = a + b
 	case "-":
@@ -258,82 +293,47 @@ func (in *interpreter) expr(args []string) (output string, ok bool) {
 	return strconv.FormatInt(result, 10) + "\n", true
 }
 
-// grep supports the options -E, -o, -q and -v.
-func (in *interpreter) grep(args []string) (output string, result status) {
-	flags := ""
-	for len(args) > 0 && strings.HasPrefix(args[0], "-") {
-		flags += args[0][1:]
-		args = args[1:]
+// exprMatch returns the output of "expr SUBJECT : EXPRESSION", which is the first group of
+// a match at the start of subject. An expression without a group is not supported.
+func (in *interpreter) exprMatch(subject, expression string) (output string, ok bool) {
+	pattern := in.compile("^"+strings.TrimPrefix(expression, "^"), basicRegexp)
+	if pattern == nil || pattern.NumSubexp() == 0 {
+		return "", false
 	}
-	unknown := Computed + "\n"
-	if strings.Contains(flags, "q") {
-		unknown = ""
+	matches := in.find(pattern, subject, 1)
+	if len(matches) == 0 {
+		return "\n", true
 	}
-	if len(args) == 0 || len(args) > 2 || strings.Trim(flags, "Eoqv") != "" {
-		return unknown, eitherStatus
-	}
-	pattern := in.compile(args[0], strings.Contains(flags, "E"))
-	if pattern == nil {
-		return unknown, eitherStatus
-	}
-
-	var selected strings.Builder
-	input := in.input(args[1:])
-	onlyMatches := strings.Contains(flags, "o")
-	for line := range strings.Lines(input) {
-		line = strings.TrimSuffix(line, "\n")
-		matches := in.find(pattern, line, -1)
-		switch {
-		case !hasKnownKey(line), onlyMatches && !IsKnown(line):
-			selected.WriteString(Computed + "\n")
-		case onlyMatches:
-			for _, match := range matches {
-				if match[1] > match[0] {
-					selected.WriteString(line[match[0]:match[1]] + "\n")
-				}
-			}
-		case (len(matches) > 0) != strings.Contains(flags, "v"):
-			selected.WriteString(line + "\n")
-		}
-	}
-	if IsKnown(input) {
-		result = statusOf(selected.Len() > 0)
-	}
-	if strings.Contains(flags, "q") {
-		return "", result
-	}
-	return selected.String(), result
+	return string(pattern.ExpandString(nil, "${1}", subject, matches[0])) + "\n", true
 }
 
+// awkPrint matches {print $FIELD} and {print $FIELD + NUMBER}, and captures FIELD and NUMBER.
 var awkPrint = text.LazyRegexp(`^\s*\{\s*print\s*\$(NF|[1-9])\s*(?:\+\s*(\d{1,9}))?\s*;?\s*\}\s*$`)
 
-// awk interprets programs such as {print $NF} and {print $2 + 1}, and reports whether it could.
+// awk interprets programs such as {print $NF} and {print $2 + 1}. It returns false for
+// any other program.
 func (in *interpreter) awk(args []string) bool {
-	options, rest, ok := valueOptions(args, "F")
-	if !ok || len(rest) == 0 || len(options['F']) > 1 {
+	options, programAndFiles, ok := parseValueOptions(args, "F")
+	if !ok || len(programAndFiles) == 0 || len(options['F']) > 1 {
 		return false
 	}
-	program := awkPrint().FindStringSubmatch(rest[0])
-	if program == nil {
+	groups := awkPrint().FindStringSubmatch(programAndFiles[0])
+	if groups == nil {
 		return false
 	}
+	field := groups[1]
+	addend := groups[2]
 
-	in.print(mapLines(in.input(rest[1:]), func(line string) string {
-		fields := strings.Fields(line)
-		if separator := strings.Trim(options['F'], " "); separator != "" {
-			fields = strings.Split(line, separator)
-		}
-		position, err := strconv.Atoi(program[1])
-		if err != nil {
-			position = len(fields) // NF
-		}
-		if position == 0 || position > len(fields) {
+	input := in.input(programAndFiles[1:])
+	in.print(mapLines(input, func(line string) string {
+		value, found := awkField(line, options['F'], field)
+		if !found {
 			return Computed
 		}
-		if program[2] == "" {
-			return fields[position-1]
+		if addend == "" {
+			return value
 		}
-		if sum, ok := in.expr([]string{fields[position-1], "+", program[2]}); ok {
+		if sum, ok := in.expr([]string{value, "+", addend}); ok {
 			return strings.TrimSpace(sum)
 		}
 		return Computed
@@ -341,14 +341,35 @@ func (in *interpreter) awk(args []string) bool {
 	return true
 }
 
+// awkField returns a field of line, given as a number from 1 or as NF for the last field.
+// An empty separator or a space splits the line at white space.
+func awkField(line, separator, field string) (value string, found bool) {
+	fields := strings.Fields(line)
+	if separator != "" && separator != " " {
+		fields = strings.Split(line, separator)
+	}
+	position, err := strconv.Atoi(field)
+	if err != nil {
+		position = len(fields) // NF
+	}
+	if position == 0 || position > len(fields) {
+		return "", false
+	}
+	return fields[position-1], true
+}
+
+// variableReference matches $NAME and ${NAME}.
 var variableReference = text.LazyRegexp(`\$[A-Za-z_]\w*|\$\{[A-Za-z_]\w*\}`)
 
 // envsubst replaces the references to all variables, or to those that its argument lists.
+// It returns false if the arguments are unknown or unsupported.
 func (in *interpreter) envsubst(args []string) bool {
 	list := strings.Join(args, " ")
-	if len(args) > 1 || strings.HasPrefix(list, "-") || !IsKnown(list) || !in.spend(len(in.stdin)) {
+	isSupported := len(args) <= 1 && !strings.HasPrefix(list, "-") && IsKnown(list)
+	if !isSupported || !in.spend(len(in.stdin)) {
 		return false
 	}
+
 	listed := map[string]bool{}
 	for _, reference := range variableReference().FindAllString(list, -1) {
 		listed[strings.Trim(reference, "${}")] = true

@@ -1,33 +1,32 @@
 package shell
 
-// This file interprets loops, and the arithmetic, arrays and regular expressions of Bash.
+// This file interprets loops. A loop is unrolled if its iterations are known. Otherwise,
+// the values that it changes become unknown.
 
 import (
-	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
-	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
 )
 
 // maxIterations limits how often a loop is followed before its results become unknown.
 const maxIterations = 128
 
-// loop interprets a loop one iteration at a time while its condition is known. It reports
-// whether it reached the end of the loop.
-func (in *interpreter) loop(clause syntax.Node, condition func() status, body func()) bool {
+// unroll interprets a loop one iteration at a time while its condition is known. It reports
+// whether it reached the end of the loop. If not, the caller must account for an unknown
+// number of further iterations.
+func (in *interpreter) unroll(clause syntax.Node, condition func() status, body func()) bool {
 	if in.calls(clause, "break", "continue", "return") {
 		return false
 	}
-	starts := len(in.starts)
+	startsBefore := len(in.starts)
 	for range maxIterations {
 		if result := condition(); result != success {
 			return result == failure
 		}
 		body()
-		if in.ended || len(in.starts) > starts {
+		if in.ended || len(in.starts) > startsBefore {
 			return true
 		}
 	}
@@ -43,7 +42,10 @@ func (in *interpreter) whileClause(clause *syntax.WhileClause) status {
 		}
 		return result
 	}
-	if !in.loop(clause, condition, func() { in.statements(clause.Do) }) {
+	body := func() { in.statements(clause.Do) }
+
+	finished := in.unroll(clause, condition, body)
+	if !finished {
 		in.repeat(slices.Concat(clause.Cond, clause.Do))
 	}
 	return eitherStatus
@@ -52,11 +54,14 @@ func (in *interpreter) whileClause(clause *syntax.WhileClause) status {
 // countingLoop interprets "for ((INIT; CONDITION; POST))".
 func (in *interpreter) countingLoop(clause *syntax.ForClause, header *syntax.CStyleLoop) status {
 	in.arithmetic(header.Init)
+	condition := func() status { return in.arithmetic(header.Cond) }
 	body := func() {
 		in.statements(clause.Do)
 		in.arithmetic(header.Post)
 	}
-	if !in.loop(clause, func() status { return in.arithmetic(header.Cond) }, body) {
+
+	finished := in.unroll(clause, condition, body)
+	if !finished {
 		if header.Post != nil {
 			in.forgetVariablesIn(header.Post)
 		}
@@ -65,101 +70,42 @@ func (in *interpreter) countingLoop(clause *syntax.ForClause, header *syntax.CSt
 	return eitherStatus
 }
 
-// arithmetic interprets ((EXPRESSION)), which succeeds if the result is not 0.
-func (in *interpreter) arithmetic(expression syntax.ArithmExpr) status {
-	if expression == nil || !in.spend(workPerStep+int(expression.End().Offset()-expression.Pos().Offset())) {
-		return eitherStatus
+// forClause unrolls a for loop if its items are known, and treats it as repeating an
+// unknown number of times otherwise.
+func (in *interpreter) forClause(clause *syntax.ForClause) status {
+	if header, ok := clause.Loop.(*syntax.CStyleLoop); ok {
+		return in.countingLoop(clause, header)
+	}
+	loop, ok := clause.Loop.(*syntax.WordIter)
+	if !ok {
+		in.forgetVariablesIn(clause.Loop)
+		return in.repeat(clause.Do)
 	}
 
-	// Package expand reads the target of an assignment, which must not make the result unknown.
-	target := ""
-	if binary, ok := expression.(*syntax.BinaryArithm); ok && binary.Op == syntax.Assgn {
-		if word, ok := binary.X.(*syntax.Word); ok && word.Lit() != "" {
-			target = word.Lit()
-			expression = binary.Y
-		}
+	items := in.params // without "in", the loop runs over the positional parameters
+	if loop.InPos.IsValid() {
+		items = in.fields(loop.Items)
 	}
-
-	e := in.newExpansion()
-	value, err := expand.Arithm(e.config(), expression)
-	if err != nil {
-		e.unknown = Computed
-		in.forgetVariablesIn(expression)
+	itemText := strings.Join(items, " ")
+	hasGlob := strings.ContainsAny(itemText, "*?[")
+	if !IsKnown(itemText) || hasGlob || in.calls(clause, "break", "continue") {
+		in.assign(loop.Name.Value, Computed)
+		return in.repeat(clause.Do)
 	}
-	if target != "" {
-		in.assign(target, cmp.Or(e.unknown, strconv.Itoa(value)))
+	for _, item := range items {
+		in.assign(loop.Name.Value, item)
+		in.statements(clause.Do)
 	}
-	if e.unknown != "" {
-		return eitherStatus
-	}
-	return statusOf(value != 0)
+	return eitherStatus
 }
 
-// elementEnd follows each element in the value of an array.
-const elementEnd = "\x00"
-
-// elements returns the elements of an array variable.
-func (v variable) elements() []string {
-	elements := strings.Split(v.value, elementEnd)
-	return elements[:len(elements)-1]
-}
-
-func (s *state) assignArray(name string, elements []string) {
-	value := strings.Join(append(slices.Clip(elements), ""), elementEnd)
-	if len(value) > maxValue {
-		s.assign(name, Computed)
-		return
+// repeat interprets a loop body that runs an unknown number of times. The second pass finds
+// the values that depend on the previous iteration.
+func (in *interpreter) repeat(body []*syntax.Stmt) status {
+	startsBefore := len(in.starts)
+	in.maybe(body)
+	if len(in.starts) == startsBefore {
+		in.maybe(body)
 	}
-	s.variables[name] = variable{value: value, set: true, isArray: true}
-}
-
-// arrayAssignment interprets NAME=(WORDS) and NAME+=(WORDS).
-func (in *interpreter) arrayAssignment(assignment *syntax.Assign) {
-	name := assignment.Name.Value
-	var elements []string
-	isKnown := true
-	if old := in.variables[name]; assignment.Append && old.set {
-		isKnown = old.isArray && in.spend(len(old.value))
-		elements = old.elements()
-	}
-	for _, element := range assignment.Array.Elems {
-		if element.Index != nil || element.Value == nil {
-			isKnown = false
-			break
-		}
-		elements = append(elements, in.fields([]*syntax.Word{element.Value})...)
-	}
-	if isKnown {
-		in.assignArray(name, elements)
-	} else {
-		in.assign(name, Computed)
-	}
-}
-
-// matchRegexp interprets [[ VALUE =~ PATTERN ]], which sets BASH_REMATCH.
-func (in *interpreter) matchRegexp(value string, word *syntax.Word) status {
-	const groups = "BASH_REMATCH"
-	in.assign(groups, Computed)
-
-	expression := ""
-	for _, part := range word.Parts {
-		switch part := part.(type) {
-		case *syntax.Lit:
-			expression += part.Value
-		case *syntax.ParamExp:
-			expression += in.literal(&syntax.Word{Parts: []syntax.WordPart{part}})
-		default:
-			return eitherStatus
-		}
-		if len(expression) > maxPattern {
-			return eitherStatus
-		}
-	}
-	pattern := in.compile(expression, true)
-	if pattern == nil || !IsKnown(value) || !in.spend(len(value)*len(expression)) {
-		return eitherStatus
-	}
-	match := pattern.FindStringSubmatch(value)
-	in.assignArray(groups, match)
-	return statusOf(match != nil)
+	return eitherStatus
 }

@@ -1,117 +1,32 @@
 package shell
 
-// This file emulates the s and d commands of sed, and converts POSIX regular expressions.
+// This file emulates the s and d commands of sed.
 
 import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
-
-// maxPattern limits the length of a regular expression.
-const maxPattern = 500
-
-// compile compiles a POSIX regular expression. It returns nil if the expression is unknown
-// or unsupported.
-func (in *interpreter) compile(expression string, extended bool) *regexp.Regexp {
-	if expression == "" || !IsKnown(expression) || len(expression) > maxPattern {
-		return nil
-	}
-	translated, ok := translateRegexp(expression, extended)
-	if !ok || !in.spend(patternCost(translated)*workPerStep) {
-		return nil
-	}
-	compiled, err := regexp.Compile(translated)
-	if err != nil {
-		return nil
-	}
-	compiled.Longest()
-	return compiled
-}
-
-// patternCost estimates the work per byte of input. A counted repetition multiplies it.
-func patternCost(expression string) int {
-	if strings.Count(expression, "{") > strings.Count(expression, `\{`) {
-		return 50 * len(expression)
-	}
-	return 1 + len(expression)/8
-}
-
-// translateRegexp converts a basic or extended regular expression to Go's syntax.
-func translateRegexp(expression string, extended bool) (translated string, ok bool) {
-	const operatorsIfExtended = "(){}+?|"
-	var result strings.Builder
-	for i := 0; i < len(expression); i++ {
-		char := expression[i : i+1]
-		rest := expression[i+1:]
-		switch {
-		case char == "[":
-			length := bracketLength(expression[i:])
-			if length == 0 {
-				return "", false
-			}
-			result.WriteString(strings.ReplaceAll(expression[i:i+length], `\`, `\\`))
-			i += length - 1
-		case char == `\`:
-			if rest == "" || strings.ContainsAny(rest[:1], "<>d0123456789") {
-				return "", false
-			}
-			if extended || !strings.Contains(operatorsIfExtended, rest[:1]) {
-				result.WriteString(`\`)
-			}
-			result.WriteString(rest[:1])
-			i++
-		case !extended && (strings.Contains(operatorsIfExtended, char) || isLiteralDollar(char, rest)):
-			result.WriteString(`\` + char)
-		default:
-			result.WriteString(char)
-		}
-	}
-	return result.String(), true
-}
-
-// isLiteralDollar reports whether char is a dollar sign that a basic regular expression
-// matches literally. It is an anchor only at the end of the expression, a group or a branch.
-func isLiteralDollar(char, rest string) bool {
-	isAtEnd := rest == "" || strings.HasPrefix(rest, `\)`) || strings.HasPrefix(rest, `\|`)
-	return char == "$" && !isAtEnd
-}
-
-func isASCIILetter(r rune) bool {
-	return ('A' <= r && r <= 'Z') || ('a' <= r && r <= 'z')
-}
-
-// bracketLength returns the length of the bracket expression at the start of text, or 0.
-func bracketLength(text string) int {
-	first := 1
-	if strings.HasPrefix(text, "[^") {
-		first = 2
-	}
-	for i := first; i < len(text); i++ {
-		if strings.HasPrefix(text[i:], "[:") {
-			i += max(strings.Index(text[i:], ":]"), 0) + 1
-		} else if text[i] == ']' && i > first {
-			return i + 1
-		}
-	}
-	return 0
-}
 
 // sedCommand is an s or d command with an optional /address/.
 type sedCommand struct {
-	address *regexp.Regexp
-	deletes bool
+	address *regexp.Regexp // nil if the command applies to every line
+	deletes bool           // true for d, which does not use the fields below
 
 	pattern     *regexp.Regexp
 	replacement string // a template for [regexp.Regexp.ExpandString]
-	global      bool
-	prints      bool
+	global      bool   // the flag g
+	prints      bool   // the flag p
 }
 
 // sedOptions is the command line of sed.
 type sedOptions struct {
-	scripts, files           []string
-	inPlace, extended, quiet bool
+	scripts []string
+	files   []string
+	dialect regexpSyntax // -E or -r
+	inPlace bool         // -i
+	quiet   bool         // -n
 }
 
 // parseSedOptions returns false if args have an unsupported option or no script.
@@ -130,14 +45,18 @@ func parseSedOptions(args []string) (options sedOptions, ok bool) {
 				return options, false
 			}
 			options.inPlace = options.inPlace || inPlace
-			options.extended = options.extended || strings.ContainsAny(letters, "rE")
 			options.quiet = options.quiet || strings.Contains(letters, "n")
+			if strings.ContainsAny(letters, "rE") {
+				options.dialect = extendedRegexp
+			}
 			if strings.HasSuffix(letters, "e") && i+1 < len(args) {
 				i++
 				options.scripts = append(options.scripts, args[i])
 			}
 		}
 	}
+
+	// Without -e, the first operand is the script.
 	if len(options.scripts) == 0 && len(options.files) > 0 {
 		options.scripts = options.files[:1]
 		options.files = options.files[1:]
@@ -145,13 +64,14 @@ func parseSedOptions(args []string) (options sedOptions, ok bool) {
 	return options, len(options.scripts) > 0
 }
 
-// sed interprets the s and d commands of sed, and reports whether it could.
+// sed interprets a call of sed. It returns false if the call must be treated like an
+// unknown program.
 func (in *interpreter) sed(args []string) bool {
 	options, ok := parseSedOptions(args)
 	if !ok {
 		return false
 	}
-	commands, ok := in.parseSed(strings.Join(options.scripts, "\n"), options.extended)
+	commands, ok := in.parseSed(strings.Join(options.scripts, "\n"), options.dialect)
 	if !ok {
 		return false
 	}
@@ -160,18 +80,20 @@ func (in *interpreter) sed(args []string) bool {
 		return true
 	}
 
-	// The caller may know what an edit means for a file of the image, so it remains an effect.
+	// An edit of an unknown file is left to be recorded in [Start.Effects], because the user
+	// of this package may know that file of the image.
 	if slices.ContainsFunc(options.files, func(name string) bool { return in.read(name) == Computed }) {
 		return false
 	}
 	for _, name := range options.files {
-		in.write(name, in.edit(in.read(name), commands, options.quiet), false)
+		edited := in.edit(in.read(name), commands, options.quiet)
+		in.writeFile(name, edited)
 	}
 	return true
 }
 
 // parseSed parses a sed script. It returns false for commands other than s and d.
-func (in *interpreter) parseSed(script string, extended bool) (commands []sedCommand, ok bool) {
+func (in *interpreter) parseSed(script string, dialect regexpSyntax) (commands []sedCommand, ok bool) {
 	for {
 		script = strings.TrimLeft(script, "; \t\n")
 		if script == "" {
@@ -181,7 +103,7 @@ func (in *interpreter) parseSed(script string, extended bool) (commands []sedCom
 		var command sedCommand
 		if script[0] == '/' {
 			address, rest, closed := cutDelimited(script[1:], '/')
-			command.address = in.compile(address, extended)
+			command.address = in.compile(address, dialect)
 			if !closed || command.address == nil {
 				return nil, false
 			}
@@ -193,7 +115,7 @@ func (in *interpreter) parseSed(script string, extended bool) (commands []sedCom
 			command.deletes = true
 			script = script[1:]
 		case len(script) > 2 && script[0] == 's':
-			script, ok = in.parseSubstitution(&command, script[2:], script[1], extended)
+			script, ok = in.parseSubstitution(&command, script[1:], dialect)
 			if !ok {
 				return nil, false
 			}
@@ -204,20 +126,23 @@ func (in *interpreter) parseSed(script string, extended bool) (commands []sedCom
 	}
 }
 
-// parseSubstitution parses PATTERN/REPLACEMENT/FLAGS into c, and returns the remaining
-// text and whether the command is supported.
-func (in *interpreter) parseSubstitution(c *sedCommand, text string, delimiter byte, extended bool) (string, bool) {
-	expression, text, _ := cutDelimited(text, delimiter)
-	replacement, text, closed := cutDelimited(text, delimiter)
-	rest := strings.TrimLeft(text, "gp")
-	flags := text[:len(text)-len(rest)]
+// parseSubstitution parses the /PATTERN/REPLACEMENT/FLAGS of an s command into c. The first
+// byte of text is the delimiter. It returns the text after the command, and whether the
+// command is supported.
+func (in *interpreter) parseSubstitution(c *sedCommand, text string, dialect regexpSyntax) (after string, ok bool) {
+	delimiter := text[0]
+	// If the pattern is not closed, afterPattern is empty and the next cut fails too.
+	expression, afterPattern, _ := cutDelimited(text[1:], delimiter)
+	replacement, afterReplacement, closed := cutDelimited(afterPattern, delimiter)
+	after = strings.TrimLeft(afterReplacement, "gp")
+	flags := strings.TrimSuffix(afterReplacement, after)
 
 	template, supported := translateReplacement(replacement)
-	c.pattern = in.compile(expression, extended)
+	c.pattern = in.compile(expression, dialect)
 	c.replacement = template
 	c.global = strings.Contains(flags, "g")
 	c.prints = strings.Contains(flags, "p")
-	return rest, closed && supported && c.pattern != nil
+	return after, closed && supported && c.pattern != nil
 }
 
 // cutDelimited cuts text at the first delimiter that is not escaped.
@@ -251,8 +176,8 @@ func translateReplacement(replacement string) (template string, ok bool) {
 			result.WriteString("${" + string(r) + "}")
 		case escaped && r == 'n':
 			result.WriteByte('\n')
-		case escaped && isASCIILetter(r):
-			return "", false
+		case escaped && r <= unicode.MaxASCII && unicode.IsLetter(r):
+			return "", false // an escape such as \U, which converts to upper case
 		default:
 			result.WriteRune(r)
 		}
@@ -310,40 +235,32 @@ func (in *interpreter) editLine(line string, commands []sedCommand, quiet bool) 
 	return printed + line + "\n"
 }
 
-// find returns the positions of at most limit matches and their groups.
-func (in *interpreter) find(pattern *regexp.Regexp, line string, limit int) [][]int {
-	cost := (len(line) + 1) * patternCost(pattern.String())
-	if limit != 1 {
-		cost *= 1 + len(line)/200 // each match may scan the rest of the line
-	}
-	if !in.spend(cost) {
-		return nil
-	}
-	return pattern.FindAllStringSubmatchIndex(line, limit)
-}
-
 // replace applies an s command to a line.
 func (in *interpreter) replace(line string, command sedCommand) (result string, replaced bool) {
 	limit := 1
 	if command.global {
-		limit = -1
+		limit = allMatches
 	}
 	matches := in.find(command.pattern, line, limit)
+
+	// A pattern that ends in .* consumes a whole unknown value, whatever that value is.
 	replacesRest := strings.HasSuffix(strings.TrimSuffix(command.pattern.String(), "$"), ".*")
 	references := strings.Count(command.replacement, "${")
 
 	var edited []byte
-	end := 0
+	copied := 0 // the length of the part of line that edited accounts for
 	for _, match := range matches {
-		if !in.spend(len(command.replacement) + references*(match[1]-match[0])) {
+		start := match[0]
+		end := match[1]
+		if !in.spend(len(command.replacement) + references*(end-start)) {
 			return Computed, true
 		}
-		edited = append(edited, line[end:match[0]]...)
+		edited = append(edited, line[copied:start]...)
 		edited = command.pattern.ExpandString(edited, command.replacement, line, match)
-		if !replacesRest && !IsKnown(line[match[0]:match[1]]) {
+		if !replacesRest && !IsKnown(line[start:end]) {
 			edited = append(edited, Computed...) // the real value may match only in part
 		}
-		end = match[1]
+		copied = end
 	}
-	return string(edited) + line[end:], len(matches) > 0
+	return string(edited) + line[copied:], len(matches) > 0
 }

@@ -65,10 +65,12 @@ func ReplacePlaceholders(text string, replace func(placeholder string) string) s
 
 // Container describes where a command runs.
 type Container struct {
+	// Env holds the environment variables. Their values may contain placeholders.
 	Env map[string]string
 	// HasMoreEnv is true if the container has variables whose names are unknown.
 	HasMoreEnv bool
-	Hostname   string
+	// Hostname is the container's host name, which may be a placeholder.
+	Hostname string
 	// ReadFile returns a file that exists before the command starts. It may be nil.
 	ReadFile func(path string) (content string, found bool)
 	// IsTarget selects the program whose start is predicted.
@@ -77,12 +79,13 @@ type Container struct {
 
 // Start is a start of the target program.
 type Start struct {
-	Args []string
-	Env  map[string]string
+	Args []string          // the program and its arguments
+	Env  map[string]string // the exported variables
 	// Unset lists the variables that the program certainly does not get, even if the image sets them.
 	Unset []string
 	// Effects are the earlier commands that may have changed the container in ways that Env
-	// and ReadFile do not show.
+	// and ReadFile do not show. Each is a program with its arguments, or begins with
+	// [SetsUnknownVariables], [WritesFile] or [SourcesFile].
 	Effects [][]string
 	// ReadFile returns a file as the program will see it, or [Computed] if nothing is known.
 	ReadFile func(path string) string
@@ -102,13 +105,15 @@ type Result struct {
 
 // Limits for hostile input. Real start scripts stay far below them.
 const (
-	maxWork     = 4 << 20
-	maxScript   = 128 << 10
-	maxValue    = 64 << 10
-	maxBrackets = 1000
-	maxDepth    = 100
-	workPerStep = 100
+	maxWork     = 4 << 20   // the total work, in the unit of [Result.Work]
+	maxScript   = 128 << 10 // the length of a script in bytes
+	maxValue    = 64 << 10  // the length of a variable in bytes; a longer value becomes unknown
+	maxBrackets = 1000      // the number of opening brackets in a script
+	maxDepth    = 100       // the nesting of statements and calls
 )
+
+// workPerStep is the work that one statement, command or word counts as.
+const workPerStep = 100
 
 // The errors of [Interpret]. They never quote the script, which may contain secrets.
 var (

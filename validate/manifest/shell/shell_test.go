@@ -2,6 +2,7 @@ package shell
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,6 +51,7 @@ func showUnknown(text string) string {
 // argumentTests are scripts with the arguments that the target gets, separated by "|".
 // A "?" stands for text that is unknown without running the script.
 var argumentTests = []struct{ script, want string }{
+	// Expansion
 	{`exec target a "b c" 'd $GIVEN' $GIVEN`, "a|b c|d $GIVEN|given"},
 	{`ID=${HOSTNAME##*-}; target $((ID * 10 + 1)) $(hostname)`, "21|kafka-2"},
 	{`ARGS="a b"; target $ARGS "$ARGS"`, "a|b|a b"},
@@ -59,6 +61,8 @@ var argumentTests = []struct{ script, want string }{
 	{`. /scripts/env.sh; target $FROM_FILE`, "yes"},
 	{`: ${A:=1}; unset GIVEN; target $A "$GIVEN"`, "1|"},
 	{`A=1; (A=2); A=3 true; echo | A=4; target $A`, "1"},
+
+	// Conditions
 	{`if [ "${HOSTNAME##*-}" -lt 3 ]; then R=both; else R=broker; fi; target $R`, "both"},
 	{`if [[ $HOSTNAME == *-1 ]]; then R=1; elif [[ -n $GIVEN ]]; then R=2; fi; target $R`, "2"},
 	{`A=1 B=1; if [ -f /x ]; then A=2; fi; target $A $B`, "?|1"},
@@ -67,6 +71,8 @@ var argumentTests = []struct{ script, want string }{
 	{`A=0; check && A=1; target $A`, "?"},
 	{`case $HOSTNAME in *-1) R=a;; *-2|*-3) R=b;; *) R=c;; esac; target $R`, "b"},
 	{`case $SECRET in a) R=a;; *) R=c;; esac; target $R`, "?"},
+
+	// Loops and arithmetic
 	{`V=; for i in 0 1; do V="$V${V:+,}$i@k-$i"; done; target $V`, "0@k-0,1@k-1"},
 	{`for i in 0 1; do V=$i; break; done; target $V`, "?"},
 	{`A=0 B=0 C=0; until check; do B=$A; A=1; done; target $A $B $C`, "?|?|0"},
@@ -75,10 +81,14 @@ var argumentTests = []struct{ script, want string }{
 	{`i=0; while [ $i -lt $SECRET ]; do i=$((i + 1)); done; target $i $GIVEN`, "?|given"},
 	{`for ((i = 0; i < SECRET; i++)); do V=$i; done; target $V`, "?"},
 	{`i=0; while [ $i -lt 1000 ]; do sleep 1; i=$((i + 1)); done; target $i`, "?"},
+
+	// Filters, arrays and files
 	{`target $(echo $SECRET | sed 's/[^0-9]//g') $(echo a-$SECRET | cut -d- -f1)`, "?|?"},
 	{`[[ $SECRET =~ ([0-9]+) ]]; target ${BASH_REMATCH[1]}`, "?"},
 	{`A=(x "$SECRET"); target "${A[@]}" $(cat /etc/hostname)`, "x|?|kafka-2"},
 	{`if [ -f /config/base ]; then A=1; fi; target $A`, "1"},
+
+	// Functions and child processes
 	{`A=1; f() { local A=2; B=$1$A; }; f x; target $A $B`, "1|x2"},
 	{`A=1; f() { check && return; A=2; }; f; target $A`, "?"},
 	{`export EXPORTED=1; PRIVATE=2; /scripts/start.sh a "b c"`, "a|b c|1|"},
@@ -98,20 +108,27 @@ func TestInterpretExpandsArguments(t *testing.T) {
 // fileTests are scripts with the resulting content of the file /f. A "?" stands for
 // unknown text.
 var fileTests = []struct{ script, want string }{
+	// Here-documents
 	{"cat > /f <<EOF\nid=${HOSTNAME##*-}\nx=$SECRET \"q\" \\$y\nEOF", "id=2\nx=? \"q\" $y\n"},
 	{"cat <<'EOF' > /f\nid=$GIVEN\nEOF", "id=$GIVEN\n"},
 	{"cat <<-EOF | tee /f\n\ta=1\n\tEOF", "a=1\n"},
+
+	// Copies and redirections
 	{`cp /config/base /f; echo "c=$GIVEN" >> /f; echo ignored >&2`, "a=1\nb=2\nc=given\n"},
 	{`cp /config/base /tmp; cd /tmp; { cat base; printf '%s=%d\n' c 3 d $SECRET; } > ../f`, "a=1\nb=2\nc=3\nd=?\n"},
 	{`cp /config/base /f; if check; then echo b=3 >> /f; fi`, "a=1\nb=2\nb=?\n"},
 	{`echo a=1 > /f; (check && exit 0; echo b=2 >> /f)`, "a=1\nb=?\n"},
 	{`cp /config/base /f; chmod 600 /f; kafka-storage.sh format -c /f`, "a=1\nb=2\n"},
+
+	// Edits with sed
 	{`cp /config/base /f; sed -i s/a/b/ /f`, "b=1\nb=2\n"},
 	{`cp /config/base /f; sed -i 1d /f`, "?"},
 	{`cp /config/base /f; sed -i "s/$SECRET/b/" /f`, "?"},
 	{`cp /config/base /f; sed -i "s/1/$SECRET/" /f; sed -i s/2/3/ /f`, "a=?\nb=3\n"},
 	{`echo "a=$SECRET" > /f; sed -i 's/^a=.*/a=1/' /f`, "a=1\n"},
 	{`cp /config/base /f; check && sed -i s/1/3/ /f`, "b=2\na=?\na=?\n"},
+
+	// Templates and unknown files
 	{`echo 'a=$SECRET,${MISSING}' | envsubst > /f`, "a=?,?\n"},
 	{`cp /config/base /f; echo c=3 >> $SECRET`, "?"},
 	{`envsubst < /config/base > /f`, "a=1\nb=2\n"},
@@ -127,9 +144,20 @@ func TestInterpretTracksFileContent(t *testing.T) {
 	}
 }
 
+func TestEnvsubstReplacesOnlyListedVariables(t *testing.T) {
+	const script = `A=1; export B=2; echo '$A ${B} $GIVEN' | envsubst '$A ${B}' > /f; target`
+	// A is not exported, so it is replaced with nothing. GIVEN is not listed, so it remains.
+	const want = " 2 $GIVEN\n"
+	if got := startOf(t, script).ReadFile("/f"); got != want {
+		t.Errorf("script %q: got file %q, want %q", script, got, want)
+	}
+}
+
 func TestInterpretPassesOnlyExportedVariables(t *testing.T) {
 	const script = `A=1; export B=2 "C=3"; unset SECRET; GIVEN=changed; set -a; D=4; E=5 target`
 	env := startOf(t, script).Env
+
+	// An empty value means that the target must not get the variable.
 	want := map[string]string{"A": "", "B": "2", "C": "3", "D": "4", "E": "5", "SECRET": "", "GIVEN": "changed"}
 	for name, value := range want {
 		if env[name] != value {
@@ -180,7 +208,7 @@ func TestInterpretRejectsHostileScripts(t *testing.T) {
 func FuzzInterpret(f *testing.F) {
 	const timeLimit = 5 * time.Second
 
-	for _, test := range append(argumentTests, fileTests...) {
+	for _, test := range slices.Concat(argumentTests, fileTests) {
 		f.Add(test.script)
 	}
 	for _, script := range comparedScripts {
@@ -193,7 +221,7 @@ func FuzzInterpret(f *testing.F) {
 			t.Errorf("script %q: took %s, want at most %s", script, elapsed, timeLimit)
 		}
 		if err == nil && result.Work > maxWork {
-			t.Errorf("script %q: got no error after %d units of work", script, result.Work)
+			t.Errorf("script %q: got no error after %d units of work, want at most %d", script, result.Work, maxWork)
 		}
 	})
 }

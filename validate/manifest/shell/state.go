@@ -21,14 +21,14 @@ type state struct {
 	variables map[string]variable
 	functions map[string]*syntax.Stmt
 	params    []string // $1, $2 and so on
-	dir       string
-	exportAll bool // set -a
+	dir       string   // the working directory
+	exportAll bool     // set -a
 	// hasMoreEnv is true if a variable that is missing from the map may have any value.
 	hasMoreEnv bool
 
 	files  map[string]string // the files that were written, by absolute path
-	stdout string
-	ended  bool // this path has exited or has started the target
+	stdout string            // the output so far
+	ended  bool              // this path has exited or has started the target
 }
 
 func newState(container Container) state {
@@ -45,6 +45,8 @@ func newState(container Container) state {
 	return s
 }
 
+// clone returns a copy that can be changed independently. It shares params, whose
+// elements are never modified.
 func (s state) clone() state {
 	s.variables = maps.Clone(s.variables)
 	s.functions = maps.Clone(s.functions)
@@ -52,6 +54,7 @@ func (s state) clone() state {
 	return s
 }
 
+// assign sets a variable. A variable that was exported stays exported.
 func (s *state) assign(name, value string) {
 	if len(value) > maxValue {
 		value = Computed
@@ -59,6 +62,7 @@ func (s *state) assign(name, value string) {
 	s.variables[name] = variable{value: value, set: true, exported: s.exportAll || s.variables[name].exported}
 }
 
+// export marks a variable as exported. It ignores a variable that the state does not have.
 func (s *state) export(name string) {
 	if v, found := s.variables[name]; found {
 		v.exported = true
@@ -140,7 +144,7 @@ func (c Container) merge(a, b state) state {
 	if a.dir != b.dir {
 		a.dir = Computed
 	}
-	if strings.Join(a.params, "\x00") != strings.Join(b.params, "\x00") {
+	if strings.Join(a.params, elementEnd) != strings.Join(b.params, elementEnd) {
 		a.params = []string{Computed}
 	}
 	maps.Copy(a.functions, b.functions)
@@ -156,6 +160,7 @@ func lineSet(text string) map[string]bool {
 	return lines
 }
 
+// keysOfBoth returns a map whose keys are the union of the keys of a and b.
 func keysOfBoth[V any](a, b map[string]V) map[string]V {
 	both := maps.Clone(a)
 	maps.Copy(both, b)
@@ -168,27 +173,25 @@ func mergeText(a, b string) string {
 	if a == b {
 		return a
 	}
-	common := 0
-	for line := range strings.Lines(a) {
-		if !strings.HasSuffix(line, "\n") || !strings.HasPrefix(b[common:], line) {
-			break
-		}
-		common += len(line)
-	}
+	prefix := commonLeadingLines(a, b)
+	tailA := a[len(prefix):]
+	tailB := b[len(prefix):]
+	inA := lineSet(tailA)
+	inB := lineSet(tailB)
 
-	inA := lineSet(a[common:])
-	inB := lineSet(b[common:])
 	var merged strings.Builder
-	merged.WriteString(a[:common])
-
-	// The unknown lines come last, so that they override the shared lines with the same key.
-	for line := range strings.Lines(a[common:]) {
+	merged.WriteString(prefix)
+	for line := range strings.Lines(tailA) {
 		if inB[line] && strings.HasSuffix(line, "\n") {
 			merged.WriteString(line)
 		}
 	}
-	for line := range strings.Lines(a[common:] + "\n" + b[common:]) {
-		if line == "\n" || (inA[line] && inB[line]) || strings.HasPrefix(line, "#") {
+
+	// The unknown lines come last, so that they override the shared lines with the same key.
+	for line := range strings.Lines(tailA + "\n" + tailB) {
+		isShared := inA[line] && inB[line]
+		isBlankOrComment := line == "\n" || strings.HasPrefix(line, "#")
+		if isShared || isBlankOrComment {
 			continue
 		}
 		if key, _, isAssignment := strings.Cut(line, "="); isAssignment {
@@ -197,4 +200,16 @@ func mergeText(a, b string) string {
 		merged.WriteString(Computed + "\n")
 	}
 	return merged.String()
+}
+
+// commonLeadingLines returns the complete lines with which both a and b begin.
+func commonLeadingLines(a, b string) string {
+	length := 0
+	for line := range strings.Lines(a) {
+		if !strings.HasSuffix(line, "\n") || !strings.HasPrefix(b[length:], line) {
+			break
+		}
+		length += len(line)
+	}
+	return a[:length]
 }

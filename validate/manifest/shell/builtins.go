@@ -1,0 +1,128 @@
+package shell
+
+// This file interprets the shell builtins that change variables, options or control flow.
+
+import (
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// builtin interprets the commands that change the shell itself. ok is false if name is
+// not one of them.
+func (in *interpreter) builtin(name string, args []string) (result status, ok bool) {
+	switch name {
+	case "exec":
+		if len(args) > 0 {
+			in.call(args)
+			in.exit()
+		}
+	case "exit":
+		// After a failure the container is not expected to start Kafka, so that path is dropped.
+		if len(args) == 0 || args[0] == "0" {
+			in.exit()
+		}
+		in.ended = true
+	case "source", ".":
+		return in.source(args), true
+	case "eval":
+		return in.eval(strings.Join(args, " ")), true
+	case "unset":
+		for _, variableName := range operands(args) {
+			in.variables[variableName] = variable{}
+		}
+	case "read", "mapfile", "readarray", "getopts":
+		in.forgetNamedVariables(operands(args))
+		return eitherStatus, true
+	case "cd":
+		in.dir = in.absolute(strings.Join(operands(args), ""))
+	case "set":
+		in.setOptions(args)
+	case "shift":
+		in.shift(args)
+	case "return", "break", "continue":
+		return eitherStatus, true // the enclosing function or loop has accounted for the jump
+	case ":", "trap", "umask", "ulimit", "shopt", "wait":
+		// These do not affect variables or files.
+	default:
+		return eitherStatus, false
+	}
+	return success, true
+}
+
+// eval interprets text in the current shell. Unknown text may set any variable.
+func (in *interpreter) eval(text string) status {
+	if IsKnown(text) {
+		return in.script(text)
+	}
+	in.exportField(Computed)
+	return success
+}
+
+// forgetNamedVariables marks as unknown each variable whose name is among words.
+func (in *interpreter) forgetNamedVariables(words []string) {
+	for _, word := range words {
+		if syntax.ValidName(word) {
+			in.assign(word, Computed)
+		}
+	}
+}
+
+// shift drops the first positional parameter. "shift COUNT" is not supported and makes
+// the parameters unknown.
+func (in *interpreter) shift(args []string) {
+	if len(args) > 0 {
+		in.params = []string{Computed}
+	} else if len(in.params) > 0 {
+		in.params = in.params[1:]
+	}
+}
+
+// exit ends the current path and saves its state for the enclosing subshell.
+func (in *interpreter) exit() {
+	if !in.ended {
+		in.exits = append(in.exits, in.snapshot())
+	}
+	in.ended = true
+}
+
+// setOptions interprets the parts of "set" that matter here: -a and the positional
+// parameters.
+func (in *interpreter) setOptions(args []string) {
+	for i, arg := range args {
+		// "-" turns an option on and "+" turns it off, as in "set -a" and "set +o allexport".
+		togglesOptions := strings.HasPrefix(arg, "-") || strings.HasPrefix(arg, "+")
+		switch {
+		case arg == "--":
+			in.params = args[i+1:]
+			return
+		case arg == "allexport" && i > 0:
+			in.exportAll = strings.HasPrefix(args[i-1], "-")
+		case togglesOptions && strings.Contains(arg, "a"):
+			in.exportAll = strings.HasPrefix(arg, "-")
+		}
+	}
+}
+
+// source interprets a script in the current shell. An unknown script may set any variable.
+func (in *interpreter) source(args []string) status {
+	if len(args) == 0 {
+		return failure
+	}
+	if text := in.read(args[0]); hasKnownCommands(text) {
+		return in.script(text)
+	}
+	in.hasMoreEnv = true
+	in.effects = append(in.effects, []string{SourcesFile, args[0]})
+	return success
+}
+
+// hasKnownCommands reports whether only the values of assignments are unknown in a script.
+func hasKnownCommands(script string) bool {
+	for line := range strings.Lines(script) {
+		if !hasKnownKey(line) {
+			return false
+		}
+	}
+	return true
+}
