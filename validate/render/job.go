@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -21,6 +22,7 @@ const (
 // A Disk is a file system with owners and symbolic links, such as fsx.OS.
 type Disk interface {
 	fsx.FS
+	// ReadConfig returns the content of a file and the authority of whoever can write it.
 	ReadConfig(name string) ([]byte, fsx.Authority, error)
 	EvalSymlinks(name string) (string, error)
 }
@@ -47,6 +49,8 @@ func CopyPath(name string) string {
 	return filepath.Join(".", absolute[len(filepath.VolumeName(absolute)):])
 }
 
+// absolutePath returns name as an absolute path, or unchanged if the working directory
+// is unknown.
 func absolutePath(name string) string {
 	if absolute, err := filepath.Abs(name); err == nil {
 		return absolute
@@ -54,32 +58,33 @@ func absolutePath(name string) string {
 	return name
 }
 
-// Prepare reads the files of a project. Symbolic links in a chart must stay within roots.
+// Prepare reads the files of a project. For a chart, values are the paths of the user's
+// values files, and symbolic links must stay within the chart or one of roots.
 // The error is a *Problem if the project cannot be rendered safely.
 func Prepare(disk Disk, project Project, values, roots []string) (*Job, error) {
 	c := &collector{disk: disk}
-	job := &Job{Project: project}
-
 	if project.Tool == Kustomize {
 		if problem := c.addOverlay(project.File); problem != nil {
 			return nil, problem
 		}
-	} else {
-		if err := c.addChart(project.Dir(), append(slices.Clone(roots), project.Dir())); err != nil {
-			return nil, &Problem{Reason: err.Error()}
-		}
-		for _, name := range values {
-			data, authority, err := disk.ReadConfig(name)
-			if err != nil {
-				return nil, &Problem{Reason: err.Error()}
-			}
-			job.Values = append(job.Values, File{Name: name, Data: data})
-			job.Restricted = job.Restricted || authority.Restricted()
-		}
+		return c.newJob(project), nil
 	}
 
-	job.Files = c.files
-	job.Restricted = job.Restricted || len(c.writers) > 0
+	allowedRoots := append(slices.Clone(roots), project.Dir())
+	if err := c.addChart(project.Dir(), allowedRoots); err != nil {
+		return nil, &Problem{Reason: err.Error()}
+	}
+	job := c.newJob(project)
+	for _, name := range values {
+		data, writer, err := disk.ReadConfig(name)
+		if err != nil {
+			return nil, &Problem{Reason: err.Error()}
+		}
+		job.Values = append(job.Values, File{Name: name, Data: data})
+		if writer.Restricted() {
+			job.Restricted = true
+		}
+	}
 	return job, nil
 }
 
@@ -90,6 +95,11 @@ type collector struct {
 	writers []fsx.Authority // the users other than root who can write to the files
 	entries int             // the directory entries visited so far
 	size    int             // the bytes read so far
+}
+
+// newJob returns a job with the files that were added so far.
+func (c *collector) newJob(project Project) *Job {
+	return &Job{Project: project, Files: c.files, Restricted: len(c.writers) > 0}
 }
 
 // addOverlay reads a kustomization file and all files that it refers to.
@@ -116,25 +126,33 @@ func (c *collector) addChart(dir string, roots []string) error {
 		if c.entries > maxFiles {
 			return fmt.Errorf("it has more than %d files", maxFiles)
 		}
-		name := path.Join(dir, entry.Name())
-		info, err := c.disk.Stat(name)
-		switch {
-		case err != nil:
-			return err
-		case info.IsDir() && (strings.HasPrefix(entry.Name(), ".") || entry.Name() == "node_modules"):
-			// Hidden directories and node_modules are not copied.
-		case info.IsDir():
-			if err = c.checkWithin(name, roots); err == nil {
-				err = c.addChart(name, roots)
-			}
-		default:
-			_, err = c.add(name, roots)
-		}
-		if err != nil {
+		if err := c.addChartEntry(dir, entry.Name(), roots); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// addChartEntry reads one file or subdirectory of dir. It skips hidden directories and
+// node_modules.
+func (c *collector) addChartEntry(dir, base string, roots []string) error {
+	name := path.Join(dir, base)
+	info, err := c.disk.Stat(name)
+	if err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		_, err := c.add(name, roots)
+		return err
+	}
+
+	if strings.HasPrefix(base, ".") || base == "node_modules" {
+		return nil
+	}
+	if err := c.checkWithin(name, roots); err != nil {
+		return err
+	}
+	return c.addChart(name, roots)
 }
 
 // add reads a file, which must be within one of roots.
@@ -142,7 +160,7 @@ func (c *collector) add(name string, roots []string) ([]byte, error) {
 	if err := c.checkWithin(name, roots); err != nil {
 		return nil, err
 	}
-	data, own, err := c.disk.ReadConfig(name)
+	data, fileWriter, err := c.disk.ReadConfig(name)
 	if err != nil {
 		return nil, err
 	}
@@ -151,28 +169,37 @@ func (c *collector) add(name string, roots []string) ([]byte, error) {
 		return nil, fmt.Errorf("its files are larger than %d MiB", maxBytes>>20)
 	}
 
-	// Root must not read a file for a user who can write the project but cannot read that file.
+	file := File{Name: name, Data: data}
+	if err := c.checkWriters(file, fileWriter); err != nil {
+		return nil, err
+	}
+	c.files = append(c.files, file)
+	return data, nil
+}
+
+// checkWriters keeps root from reading a file on behalf of a user who can write to the
+// project but cannot read that file. The known writers must be able to read the new file.
+// If fileWriter is a new writer, it is recorded and must be able to read the earlier files.
+func (c *collector) checkWriters(file File, fileWriter fsx.Authority) error {
 	for _, writer := range c.writers {
-		if writer == own && !own.Shared() {
+		isSoleWriter := writer == fileWriter && !fileWriter.Shared()
+		if isSoleWriter {
 			continue
 		}
-		permitted, err := writer.ReadFile(name)
+		data, err := writer.ReadFile(file.Name)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if !bytes.Equal(permitted, data) {
-			return nil, fmt.Errorf("%s changed while it was being read", name)
-		}
-	}
-	if own.Restricted() && !slices.Contains(c.writers, own) {
-		c.writers = append(c.writers, own)
-		if err := c.checkReadableBy(own); err != nil {
-			return nil, err
+		if !bytes.Equal(data, file.Data) {
+			return fmt.Errorf("%s changed while it was being read", file.Name)
 		}
 	}
 
-	c.files = append(c.files, File{Name: name, Data: data})
-	return data, nil
+	if !fileWriter.Restricted() || slices.Contains(c.writers, fileWriter) {
+		return nil
+	}
+	c.writers = append(c.writers, fileWriter)
+	return c.checkReadableBy(fileWriter)
 }
 
 // checkReadableBy returns an error unless a writer can read all files that were added so far.
@@ -194,7 +221,7 @@ func (c *collector) checkWithin(name string, roots []string) error {
 	for _, root := range roots {
 		realRoot, err := c.disk.EvalSymlinks(absolutePath(root))
 		if err != nil {
-			continue
+			continue // a root that cannot be resolved permits nothing
 		}
 		if relative, err := filepath.Rel(realRoot, target); err == nil && filepath.IsLocal(relative) {
 			return nil
@@ -203,7 +230,8 @@ func (c *collector) checkWithin(name string, roots []string) error {
 	return fmt.Errorf("%s leads to a file outside %s", name, roots[0])
 }
 
-// templatePosition captures the template that an error message of Helm names.
+// templatePosition captures the template that an error message of Helm names, as in
+// "kafka/templates/pod.yaml:12".
 var templatePosition = text.LazyRegexp(`/(templates/[\w./-]+)(:\d+)?`)
 
 // Failure describes a failed run of the tool. Error messages of Helm and Kustomize can quote
@@ -221,17 +249,15 @@ func (j *Job) Failure(stderr []byte) *Problem {
 
 	reason := string(j.Tool) + " failed"
 	if match := templatePosition().FindSubmatch(stderr); match != nil {
-		if file, ok := j.file(path.Join(j.Dir(), string(match[1]))); ok {
+		template := path.Join(j.Dir(), string(match[1]))
+		if file, ok := j.findFile(template); ok {
 			reason += " in " + file.Name
 		}
 	}
 	return &Problem{Reason: reason + "; its message is hidden because it may contain secrets"}
 }
 
-func (j *Job) file(name string) (File, bool) {
-	i := slices.IndexFunc(j.Files, func(file File) bool { return file.Name == name })
-	if i < 0 {
-		return File{}, false
-	}
-	return j.Files[i], true
+// findFile returns the source file with the given name.
+func (j *Job) findFile(name string) (File, bool) {
+	return sliceutil.Find(j.Files, func(file File) bool { return file.Name == name })
 }

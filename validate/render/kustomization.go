@@ -1,8 +1,6 @@
 package render
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,13 +23,13 @@ type Kustomization struct {
 	Renames       bool // it adds a prefix or a suffix to names
 	Transforms    bool // it has replacements, variables or transformers, which can change any field
 
-	inputs      []string // patches and other files that change resources
-	changes     bool     // it does more than list and label resources
-	isComponent bool
-	unsafeField string // a field that can run plugins or download files
+	inputs           []string // patches and other files that change resources
+	changesResources bool     // it does more than list and label resources
+	isComponent      bool     // it can be rendered only as a part of another kustomization
+	unsafeField      string   // a field that can run plugins or download files
 
-	usesHelm      bool
-	hasKafkaChart bool
+	usesHelm      bool // it has the field helmCharts
+	hasKafkaChart bool // one of those charts is named after Kafka
 }
 
 // A Patch is a strategic merge patch or a JSON 6902 patch.
@@ -62,50 +60,82 @@ func ParseKustomization(data []byte) (Kustomization, error) {
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[field]
 		list, isList := value.([]any)
-		if value == nil || (isList && len(list) == 0) {
+		isEmptyList := isList && len(list) == 0
+		if value == nil || isEmptyList {
 			continue
 		}
 		k.addChanges(foldCase(field), value)
-
-		// The cases that continue the loop do not count as changes to the resources.
-		switch foldCase(field) {
-		case "apiversion", "metadata", "namespace", "labels", "commonlabels", "commonannotations", "sortoptions",
-			"buildmetadata", "generatoroptions":
-			continue
-		case "kind":
-			k.isComponent = value == "Component"
-			continue
-		case "resources", "bases":
-			k.Resources = append(k.Resources, stringsIn(value)...)
-			continue
-		case "components":
-			k.Resources = slices.Concat(stringsIn(value), k.Resources)
-		case "crds", "configurations":
-			k.inputs = append(k.inputs, stringsIn(value)...)
-		case "patches", "patchesjson6902", "patchesstrategicmerge":
-			k.addPatches(value)
-		case "replacements", "openapi":
-			k.inputs = slices.Concat(k.inputs, stringsIn(value), stringsAt(value, "path"))
-		case "configmapgenerator", "secretgenerator":
-			k.inputs = slices.Concat(k.inputs, stringsAt(value, "envs"), stringsAt(value, "env"))
-			for _, source := range stringsAt(value, "files") {
-				k.inputs = append(k.inputs, source[strings.Index(source, "=")+1:]) // [KEY=]PATH
-			}
-		case "nameprefix", "namesuffix", "images", "imagetags", "replicas", "vars":
-			// These change resources without reading further files.
-		case "helmcharts":
-			k.usesHelm = true
-			k.hasKafkaChart = slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
-			k.unsafeField = field
-		default:
-			k.unsafeField = field
+		k.addReferences(field, value)
+		if changesResources(foldCase(field)) {
+			k.changesResources = true
 		}
-		k.changes = true
 	}
 	return k, nil
 }
 
-// addChanges records how a field other than a patch modifies the resources.
+// changesResources reports whether a field does more than describe the kustomization, or
+// list and label resources. The name of the field must be case-folded.
+func changesResources(field string) bool {
+	return !isDescriptive(field) && !slices.Contains([]string{"kind", "resources", "bases"}, field)
+}
+
+// isDescriptive reports whether a case-folded field only sets metadata or output options.
+func isDescriptive(field string) bool {
+	switch field {
+	case "apiversion", "metadata", "namespace", "labels", "commonlabels", "commonannotations", "sortoptions",
+		"buildmetadata", "generatoroptions":
+		return true
+	}
+	return false
+}
+
+// addReferences records the files, directories and charts that a field refers to. The
+// name of the field is as written in the file.
+func (k *Kustomization) addReferences(field string, value any) {
+	switch name := foldCase(field); name {
+	case "kind":
+		k.isComponent = value == "Component"
+	case "resources", "bases":
+		k.Resources = append(k.Resources, stringsIn(value)...)
+	case "components":
+		// Components modify the other resources, so they take precedence.
+		k.Resources = slices.Concat(stringsIn(value), k.Resources)
+	case "crds", "configurations":
+		k.inputs = append(k.inputs, stringsIn(value)...)
+	case "patches", "patchesjson6902", "patchesstrategicmerge":
+		k.addPatches(value)
+	case "replacements", "openapi":
+		k.inputs = slices.Concat(k.inputs, stringsIn(value), stringsAt(value, "path"))
+	case "configmapgenerator", "secretgenerator":
+		k.inputs = append(k.inputs, generatorInputs(value)...)
+	case "nameprefix", "namesuffix", "images", "imagetags", "replicas", "vars":
+		// These change resources without reading further files.
+	case "helmcharts":
+		k.usesHelm = true
+		k.hasKafkaChart = slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
+		k.unsafeField = field
+	default:
+		if !isDescriptive(name) {
+			k.unsafeField = field
+		}
+	}
+}
+
+// generatorInputs returns the paths of the files that ConfigMap or Secret generators read.
+func generatorInputs(generators any) []string {
+	paths := slices.Concat(stringsAt(generators, "envs"), stringsAt(generators, "env"))
+	for _, source := range stringsAt(generators, "files") {
+		// A source is PATH or KEY=PATH.
+		if _, path, hasKey := strings.Cut(source, "="); hasKey {
+			paths = append(paths, path)
+		} else {
+			paths = append(paths, source)
+		}
+	}
+	return paths
+}
+
+// addChanges records how a case-folded field other than a patch modifies the resources.
 func (k *Kustomization) addChanges(field string, value any) {
 	switch field {
 	case "namespace":
@@ -129,10 +159,13 @@ func (k *Kustomization) addChanges(field string, value any) {
 func (k *Kustomization) addPatches(value any) {
 	for _, entry := range listOf(value) {
 		patch := Patch{Path: stringAt(entry, "path"), Inline: stringAt(entry, "patch")}
-		if short, ok := entry.(string); ok && strings.Contains(short, "\n") && !isURL(short) {
-			patch.Inline = short
-		} else if ok {
-			patch.Path = short
+		if text, isString := entry.(string); isString {
+			// A URL always counts as a path, so that it is checked like other references.
+			if strings.Contains(text, "\n") && !isURL(text) {
+				patch.Inline = text
+			} else {
+				patch.Path = text
+			}
 		}
 		for _, target := range valuesAt(entry, "target") {
 			patch.Target = &Target{Kind: stringAt(target, "kind"), Name: stringAt(target, "name")}
@@ -146,63 +179,6 @@ func (k *Kustomization) addPatches(value any) {
 			k.inputs = append(k.inputs, patch.Path)
 		}
 	}
-}
-
-// foldCase normalizes a field name. Kustomize matches field names regardless of case.
-func foldCase(field string) string { return strings.ToLower(strings.ToUpper(field)) }
-
-// listOf returns value as a list. Any other value counts as a list with one element.
-func listOf(value any) []any {
-	if list, ok := value.([]any); ok {
-		return list
-	}
-	return []any{value}
-}
-
-// stringsIn returns the non-empty strings in a value or a list.
-func stringsIn(value any) []string {
-	var all []string
-	for _, item := range listOf(value) {
-		if s, ok := item.(string); ok && s != "" {
-			all = append(all, s)
-		}
-	}
-	return all
-}
-
-// stringAt returns the first string in a field of a mapping, or "".
-func stringAt(value any, field string) string { return cmp.Or(stringsAt(value, field)...) }
-
-// stringsAt returns the strings in a field of a mapping, or of each mapping in a list.
-func stringsAt(value any, field string) []string {
-	var all []string
-	for _, inner := range valuesAt(value, field) {
-		all = append(all, stringsIn(inner)...)
-	}
-	return all
-}
-
-// valuesAt returns the values, other than null, of a field of a mapping or of each mapping in a list.
-func valuesAt(value any, field string) []any {
-	var all []any
-	for _, item := range listOf(value) {
-		// A mapping with a key that is not a string has a different type.
-		fields := map[string]any{}
-		switch mapping := item.(type) {
-		case map[string]any:
-			fields = mapping
-		case map[any]any:
-			for key, inner := range mapping {
-				fields[fmt.Sprint(key)] = inner
-			}
-		}
-		for _, key := range slices.Sorted(maps.Keys(fields)) {
-			if foldCase(key) == field && fields[key] != nil {
-				all = append(all, fields[key])
-			}
-		}
-	}
-	return all
 }
 
 func isURL(reference string) bool {

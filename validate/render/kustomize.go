@@ -1,7 +1,6 @@
 package render
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -11,6 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
+
+// maxQuotedFieldLength limits how much of a field's name appears in a message.
+const maxQuotedFieldLength = 40
 
 // isRemote reports whether Kustomize might download a reference. It does so even if a
 // local directory has the same name.
@@ -30,13 +32,13 @@ type overlay struct {
 	// include is called for each such file that is not a kustomization.
 	include func(dir, name string) error
 
-	files       []string // in order of precedence: patches come before their bases
-	seen        map[string]bool
-	changes     bool
-	isComponent bool
-	problem     *Problem // the first reason not to render the overlay
+	files            []string        // in order of precedence: patches come before their bases
+	seen             map[string]bool // the elements of files
+	changesResources bool            // some kustomization does more than list and label resources
+	isComponent      bool            // the top-level kustomization is a component
+	problem          *Problem        // the first reason not to render the overlay
 
-	usesHelm       bool
+	usesHelm       bool // some kustomization has helmCharts
 	hasRemoteKafka bool // a remote base or chart is named after Kafka
 }
 
@@ -64,14 +66,18 @@ func (o *overlay) load(file string) {
 	}
 	if k.unsafeField != "" {
 		o.refuse("%s uses the field %q, which may run plugins or download files", file,
-			text.Truncate(k.unsafeField, 40))
+			text.Truncate(k.unsafeField, maxQuotedFieldLength))
 	}
+
 	o.hasRemoteKafka = o.hasRemoteKafka || k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka)
 	o.usesHelm = o.usesHelm || k.usesHelm
-	o.changes = o.changes || k.changes
-	o.isComponent = o.isComponent || (k.isComponent && len(o.files) == 1)
+	o.changesResources = o.changesResources || k.changesResources
+	if isTopLevel := len(o.files) == 1; isTopLevel {
+		o.isComponent = k.isComponent
+	}
 
-	slices.Reverse(k.inputs) // the last patch wins
+	// A later patch overrides an earlier one, so it comes first in o.files.
+	slices.Reverse(k.inputs)
 	for _, reference := range slices.Concat(k.inputs, k.Resources) {
 		o.follow(file, reference)
 	}
@@ -96,23 +102,30 @@ func (o *overlay) follow(file, reference string) {
 	}
 	name := path.Join(dir, reference)
 	info, err := o.fsys.Stat(name)
-	switch {
-	case err != nil:
+	if err != nil {
 		o.refuse("%s refers to a file that is missing or unreadable", file)
-	case !info.IsDir():
-		o.add(name)
-		if err := o.include(dir, name); err != nil {
-			o.refuse("%v", err)
-		}
-	default:
-		for _, base := range KustomizationNames {
-			if _, err := o.fsys.Stat(path.Join(name, base)); err == nil {
-				o.load(path.Join(name, base))
-				return
-			}
-		}
-		o.refuse("directory %s has no kustomization.yaml", name)
+		return
 	}
+	if info.IsDir() {
+		o.loadBase(name)
+		return
+	}
+	o.add(name)
+	if err := o.include(dir, name); err != nil {
+		o.refuse("%v", err)
+	}
+}
+
+// loadBase adds the kustomization in dir.
+func (o *overlay) loadBase(dir string) {
+	for _, name := range KustomizationNames {
+		file := path.Join(dir, name)
+		if _, err := o.fsys.Stat(file); err == nil {
+			o.load(file)
+			return
+		}
+	}
+	o.refuse("directory %s has no kustomization.yaml", dir)
 }
 
 // climbsAboveRoot reports whether a reference has more ".." elements than dir has parents.
@@ -121,6 +134,10 @@ func climbsAboveRoot(dir, reference string) bool {
 	return !filepath.IsLocal(filepath.Join(CopyPath(dir), reference))
 }
 
+// root returns the path of the top-level kustomization file. It must be called after load.
+func (o *overlay) root() string { return o.files[0] }
+
+// add appends a file to o.files, unless it is already there.
 func (o *overlay) add(name string) {
 	if !o.seen[name] {
 		o.seen[name] = true
@@ -130,16 +147,19 @@ func (o *overlay) add(name string) {
 
 // refuse records why the overlay must not be rendered, unless there is already a reason.
 func (o *overlay) refuse(format string, args ...any) {
-	o.problem = cmp.Or(o.problem, &Problem{Reason: fmt.Sprintf(format, args...)})
+	if o.problem == nil {
+		o.problem = &Problem{Reason: fmt.Sprintf(format, args...)}
+	}
 }
 
 // discoverOverlays returns the top-level kustomizations that deploy Kafka.
+// names must be sorted.
 func discoverOverlays(fsys fsx.FS, names []string) []Project {
 	read := func(_, name string) ([]byte, error) { return fsys.ReadFile(name) }
 	ignore := func(_, _ string) error { return nil }
 
 	var overlays []*overlay
-	usedBy := map[string][]*overlay{}
+	usedBy := map[string][]*overlay{} // the overlays that refer to each file
 	for _, name := range names {
 		if !slices.Contains(KustomizationNames, path.Base(name)) {
 			continue
@@ -159,7 +179,7 @@ func discoverOverlays(fsys fsx.FS, names []string) []Project {
 	var projects []Project
 	for _, o := range overlays {
 		// Kustomizations that refer to each other are kept, so that the failure is reported.
-		isBase := slices.ContainsFunc(usedBy[o.files[0]], func(user *overlay) bool { return !o.seen[user.files[0]] })
+		isBase := slices.ContainsFunc(usedBy[o.root()], func(user *overlay) bool { return !o.seen[user.root()] })
 		if isBase || o.isComponent {
 			continue
 		}
@@ -169,10 +189,10 @@ func discoverOverlays(fsys fsx.FS, names []string) []Project {
 
 		projects = append(projects, Project{
 			Tool:     Kustomize,
-			File:     o.files[0],
+			File:     o.root(),
 			Members:  o.files,
 			usesHelm: o.usesHelm,
-			Plain:    !o.changes && o.problem == nil && !slices.ContainsFunc(o.files, isUnlisted),
+			Plain:    !o.changesResources && o.problem == nil && !slices.ContainsFunc(o.files, isUnlisted),
 		})
 	}
 	return projects

@@ -45,7 +45,7 @@ type Project struct {
 	// Discover. Those files can be checked without rendering.
 	Plain bool
 
-	hasDependencies bool
+	hasDependencies bool // the chart declares other charts as dependencies
 	usesHelm        bool // the overlay has helmCharts
 }
 
@@ -61,6 +61,7 @@ func (p Project) Noun() string {
 }
 
 // Command returns the shell command with which a user renders the project.
+// values are the paths of values files, which apply only to a chart.
 func (p Project) Command(values []string) string {
 	if p.usesHelm {
 		return "kustomize build --enable-helm " + Argument(p.Dir())
@@ -97,9 +98,11 @@ type Problem struct {
 
 func (p *Problem) Error() string { return p.Reason }
 
-// nodeMark matches text that deploys a Kafka node, as opposed to a Kafka client.
-var nodeMark = text.LazyRegexp(`(?m)process\.roles|PROCESS_ROLES|kafka-server-start|^kind: *"?Kafka(NodePool)?"?\s*$|` +
-	`(image|repository|newName):.*[/ "'](kafka|kafka-native|cp-kafka|cp-server|confluent-local)(["':@]|\s*$)`)
+// deploysNode matches text that deploys a Kafka node, as opposed to a Kafka client: the
+// key process.roles, the start script, an operator's resource, or an image of Kafka.
+var deploysNode = text.LazyRegexp(
+	`(?m)process\.roles|PROCESS_ROLES|kafka-server-start|^kind: *"?Kafka(NodePool)?"?\s*$|` +
+		`(image|repository|newName):.*[/ "'](kafka|kafka-native|cp-kafka|cp-server|confluent-local)(["':@]|\s*$)`)
 
 // kafkaChartName matches the names of charts that deploy Kafka itself.
 var kafkaChartName = text.LazyRegexp(`^(cp-|apache-|bitnami-)?kafka(-kraft|-cluster|-ha)?$`)
@@ -111,10 +114,21 @@ func Discover(fsys fsx.FS, names []string) []Project {
 	return append(charts, discoverOverlays(fsys, names)...)
 }
 
+// chartMetadata holds the fields of Chart.yaml that discovery needs.
 type chartMetadata struct {
 	Name         string
 	Type         string
 	Dependencies []struct{ Name string }
+}
+
+// isOrIncludesKafka reports whether the chart or one of its dependencies is named after Kafka.
+func (c chartMetadata) isOrIncludesKafka() bool {
+	for _, dependency := range c.Dependencies {
+		if kafkaChartName().MatchString(dependency.Name) {
+			return true
+		}
+	}
+	return kafkaChartName().MatchString(c.Name)
 }
 
 // discoverCharts returns the top-level Helm charts that deploy Kafka.
@@ -142,19 +156,19 @@ func discoverCharts(fsys fsx.FS, names []string) []Project {
 		}
 
 		chart := readChartMetadata(fsys, dir)
-		isKafka := kafkaChartName().MatchString(chart.Name)
-		for _, dependency := range chart.Dependencies {
-			isKafka = isKafka || kafkaChartName().MatchString(dependency.Name)
+		if chart.Type == "library" {
+			continue // has no manifests of its own
 		}
 		project.hasDependencies = len(chart.Dependencies) > 0
-		if chart.Type != "library" && (isKafka || anyDeploysKafka(fsys, project.Members)) {
+		if chart.isOrIncludesKafka() || anyDeploysKafka(fsys, project.Members) {
 			projects = append(projects, project)
 		}
 	}
 	return projects
 }
 
-// readChartMetadata returns as much as can be read. Helm reports invalid files itself.
+// readChartMetadata returns the metadata of the chart in dir. It ignores unreadable and
+// invalid files, because Helm reports those when it renders the chart.
 func readChartMetadata(fsys fsx.FS, dir string) chartMetadata {
 	var chart chartMetadata
 	// Charts with apiVersion v1 list their dependencies in requirements.yaml.
@@ -167,6 +181,8 @@ func readChartMetadata(fsys fsx.FS, dir string) chartMetadata {
 }
 
 // owningChart returns the directory of the top-level chart that a file is an input of.
+// The keys of charts are the directories of all charts. The search proceeds from the file
+// up to the root.
 func owningChart(charts map[string][]string, name string) (owner string, found bool) {
 	name = path.Clean(name)
 	for child := name; path.Dir(child) != child; child = path.Dir(child) {
@@ -177,7 +193,9 @@ func owningChart(charts map[string][]string, name string) (owner string, found b
 
 		// An outer chart takes over the files of an inner chart only if that is a subchart.
 		entry := path.Base(child)
-		if entry == "charts" || (!found && isChartInput(entry, name)) {
+		isInSubchart := entry == "charts"
+		isDirectInput := !found && isChartInput(entry, name)
+		if isInSubchart || isDirectInput {
 			owner = dir
 			found = true
 		}
@@ -197,10 +215,11 @@ func isChartInput(entry, name string) bool {
 	return strings.Contains(entry, "values")
 }
 
-// anyDeploysKafka reports whether one of the files matches nodeMark.
+// anyDeploysKafka reports whether one of the files deploys a Kafka node.
+// Unreadable files are skipped.
 func anyDeploysKafka(fsys fsx.FS, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		data, err := fsys.ReadFile(name)
-		return err == nil && nodeMark().Match(data)
+		return err == nil && deploysNode().Match(data)
 	})
 }

@@ -51,6 +51,9 @@ func TestDiscover(t *testing.T) {
 	for _, project := range Discover(fsx.OS{}, names) {
 		got = append(got, project.Dir())
 	}
+
+	// Charts come before overlays. The subchart and the base are not projects of their own,
+	// and "ui" and "unrelated" do not deploy Kafka.
 	if want := []string{"old", "shop", "inflated", "prod"}; !slices.Equal(got, want) {
 		t.Errorf("Discover() = %q, want %q", got, want)
 	}
@@ -139,7 +142,7 @@ func TestPrepareRefusesUnsafeOverlays(t *testing.T) {
 func TestPrepareConfinesChart(t *testing.T) {
 	writeTree(t, map[string]string{"chart/Chart.yaml": "name: kafka", "private": "secret"})
 	if err := os.Symlink("../private", "chart/link"); err != nil {
-		t.Skip(err)
+		t.Skipf("cannot create a symbolic link: %v", err)
 	}
 	project := Project{Tool: Helm, File: "chart/Chart.yaml"}
 
@@ -239,6 +242,7 @@ func FuzzRender(f *testing.F) {
 	f.Add([]byte("# Source: c/templates/t.yaml\nenv:\n- name: A\n  value: b\n---\nkind: Secret\n"))
 	f.Add([]byte("resources: [a]\npatches: [{path: b}]\nsecretGenerator: [{files: [a=b]}]\nkind: Component\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
+		// Any result is acceptable, as long as these calls return.
 		_, _ = ParseKustomization(data)
 		IsKafkaValues("values.yaml", data)
 
@@ -249,11 +253,11 @@ func FuzzRender(f *testing.F) {
 			}
 			output, err := NewOutput(job, data)
 			if err != nil {
-				return
+				return // the input is not valid YAML
 			}
 			for line := range linesToLocate {
 				if place, _ := output.Locate(finding.Place{Line: line}); place.File == "" {
-					t.Errorf("line %d has no source file", line)
+					t.Errorf("%s: Locate(line %d) of %q names no file, want a source file", tool, line, data)
 				}
 			}
 		}

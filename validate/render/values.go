@@ -3,6 +3,7 @@ package render
 import (
 	"bytes"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -12,36 +13,48 @@ import (
 const BitnamiChart = "oci://registry-1.docker.io/bitnamicharts/kafka"
 
 var (
+	// kafkaValuesKey captures a top-level key of the values of Bitnami's chart.
 	kafkaValuesKey = text.LazyRegexp(
 		`(?m)^(kraft|controller|broker|listeners|externalAccess|provisioning|sasl|overrideConfiguration):`)
+
+	// otherFormatKey matches a top-level key of a Kubernetes manifest or a Compose file.
 	otherFormatKey = text.LazyRegexp(`(?m)^(apiVersion|services):`)
 )
 
 // IsKafkaValues reports whether a YAML file looks like values for a Kafka chart. A values
 // file does not name its chart, so this is a guess based on the keys of Bitnami's chart.
 func IsKafkaValues(name string, data []byte) bool {
-	name = strings.ToLower(name)
-	hasKafkaName := strings.Contains(path.Base(name), "kafka") || strings.Contains(path.Base(path.Dir(name)), "kafka")
-	if !hasKafkaName && !strings.Contains(path.Base(name), "values") {
-		return false
-	}
+	lowerName := strings.ToLower(name)
+	base := path.Base(lowerName)
+	parent := path.Base(path.Dir(lowerName))
+	hasKafkaName := strings.Contains(base, "kafka") || strings.Contains(parent, "kafka")
 
-	// Without Kafka in its name, a file counts only if it has one of these two keys.
-	if !hasKafkaName && !bytes.Contains(data, []byte("kraft")) && !bytes.Contains(data, []byte("controller")) {
-		return false
+	// Without Kafka in its name, only a values file with a kraft or controller key can
+	// qualify. Searching for these words is faster than matching the patterns below.
+	if !hasKafkaName {
+		if !strings.Contains(base, "values") {
+			return false
+		}
+		if !bytes.Contains(data, []byte("kraft")) && !bytes.Contains(data, []byte("controller")) {
+			return false
+		}
 	}
-
 	if otherFormatKey().Match(data) {
 		return false
 	}
 
-	keys := kafkaValuesKey().FindAllSubmatch(data, -1)
-	for _, key := range keys {
-		// Many other charts have a controller, so that key needs a second sign.
-		hasSecondSign := hasKafkaName || len(keys) > 1
-		if string(key[1]) == "kraft" || (string(key[1]) == "controller" && hasSecondSign) {
-			return true
-		}
+	var keys []string
+	for _, groups := range kafkaValuesKey().FindAllSubmatch(data, -1) {
+		keys = append(keys, string(groups[1]))
 	}
-	return hasKafkaName && len(keys) > 1
+	hasSeveralKeys := len(keys) > 1
+	switch {
+	case slices.Contains(keys, "kraft"):
+		return true
+	case slices.Contains(keys, "controller"):
+		// Many other charts have a controller, so that key alone is not sufficient.
+		return hasKafkaName || hasSeveralKeys
+	default:
+		return hasKafkaName && hasSeveralKeys
+	}
 }
