@@ -8,7 +8,6 @@
 package scaffold
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -38,7 +37,9 @@ const (
 	// firstBrokerID is the ID of the first dedicated broker. The lower IDs are reserved for
 	// controllers, including those that are added later.
 	firstBrokerID = 101
-	maxBrokers    = 10_000
+
+	// maxBrokers limits [Request.Brokers].
+	maxBrokers = 10_000
 )
 
 // The ports of nodes that have their own hosts.
@@ -50,6 +51,7 @@ const (
 
 // Request describes the cluster to generate.
 type Request struct {
+	// Release is the Kafka version that the nodes will run.
 	Release release.Release
 	// Controllers is the number of controllers: 1, 3 or 5.
 	Controllers int
@@ -74,8 +76,8 @@ type Request struct {
 	TLSDir string
 	// Racks, if any, are assigned to the brokers round-robin.
 	Racks []string
-	// Local, if not nil, puts all nodes on localhost for testing. It must then have
-	// PortsPerNode free ports for each node.
+	// Local lists free ports, PortsPerNode for each node. If it is not nil, all nodes
+	// listen on those ports of localhost, and HostPattern and Racks are ignored.
 	Local []int
 
 	// The remaining fields are needed only for the commands that [Next] returns.
@@ -90,7 +92,7 @@ type Request struct {
 // File is the generated configuration of one node.
 type File struct {
 	Name string // for example "broker-1.properties"
-	Text string
+	Text string // the content of the file
 	Node Node
 }
 
@@ -100,7 +102,7 @@ type Node struct {
 	config.Roles
 	Name string // for example "broker-1"
 	Host string
-	Rack string
+	Rack string // empty if the node has no rack
 
 	// The ports of the listeners. A node uses only those that its roles need.
 	ClientPort     int
@@ -134,7 +136,7 @@ func Plan(r Request) ([]File, error) {
 	if err := r.check(); err != nil {
 		return nil, err
 	}
-	nodes, err := r.nodes()
+	nodes, err := r.layOutNodes()
 	if err != nil {
 		return nil, err
 	}
@@ -182,15 +184,20 @@ func (r *Request) lint(files []File) error {
 		sources[i] = validate.Source{Path: file.Name, Text: []byte(file.Text)}
 	}
 	for _, f := range validate.Check(sources, options).Findings {
-		if f.Severity >= failLevel {
-			return fault.New(fault.Usage, cmp.Or(flagHints[f.Rule], f.Fix), "%s", f.MessageWithEvidence())
+		if f.Severity < failLevel {
+			continue
 		}
+		hint, hasFlagHint := flagHints[f.Rule]
+		if !hasFlagHint {
+			hint = f.Fix
+		}
+		return fault.New(fault.Usage, hint, "%s", f.MessageWithEvidence())
 	}
 	return nil
 }
 
-// combinedNodes returns the number of nodes that have both roles.
-func (r *Request) combinedNodes() int {
+// combinedNodeCount returns the number of nodes that have both roles.
+func (r *Request) combinedNodeCount() int {
 	if r.Combined {
 		return r.Controllers
 	}
@@ -199,7 +206,7 @@ func (r *Request) combinedNodes() int {
 
 // check rejects requests for which no files can be generated.
 func (r *Request) check() error {
-	minBrokers := max(1, r.combinedNodes())
+	minBrokers := max(1, r.combinedNodeCount())
 	switch {
 	case r.Controllers < 1:
 		return errors.New("--controllers must be at least 1")
@@ -227,8 +234,9 @@ func (r *Request) check() error {
 	return nil
 }
 
-// nodes returns the nodes of the cluster, controllers first.
-func (r *Request) nodes() ([]Node, error) {
+// layOutNodes returns the nodes of the cluster with their IDs, hosts, ports and racks,
+// controllers first.
+func (r *Request) layOutNodes() ([]Node, error) {
 	var nodes []Node
 	for i := range r.Controllers {
 		nodes = append(nodes, Node{
@@ -237,7 +245,7 @@ func (r *Request) nodes() ([]Node, error) {
 			number: i + 1,
 		})
 	}
-	for i := range r.Brokers - r.combinedNodes() {
+	for i := range r.Brokers - r.combinedNodeCount() {
 		nodes = append(nodes, Node{ID: firstBrokerID + i, Roles: config.Roles{Broker: true}, number: i + 1})
 	}
 	for i := range nodes {
@@ -259,21 +267,23 @@ func (r *Request) nodes() ([]Node, error) {
 func assignLocalPorts(nodes []Node, ports []int) {
 	for i := range nodes {
 		n := &nodes[i]
-		own := ports[PortsPerNode*i:]
+		nodePorts := ports[PortsPerNode*i:]
 		n.Host = "localhost"
-		n.ClientPort = own[0]
-		n.ControllerPort = own[1]
-		n.InternalPort = own[2]
+		n.ClientPort = nodePorts[0]
+		n.ControllerPort = nodePorts[1]
+		n.InternalPort = nodePorts[2]
 	}
 }
 
+// dnsLabel matches 1 to 63 letters, digits and hyphens, with no hyphen at either end.
 const dnsLabel = `[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?`
 
 var dnsName = text.LazyRegexp(`^` + dnsLabel + `(\.` + dnsLabel + `)*$`)
 
 // isHostName reports whether host is a valid DNS name and does not look like an IP address.
 func isHostName(host string) bool {
-	return dnsName().MatchString(host) && strings.Trim(host, "0123456789.") != ""
+	isNumeric := strings.Trim(host, "0123456789.") == ""
+	return dnsName().MatchString(host) && !isNumeric
 }
 
 // assignHosts gives each node its own host, named after pattern, and the default ports.

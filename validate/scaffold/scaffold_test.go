@@ -36,9 +36,13 @@ func drawRequest(t *rapid.T) scaffold.Request {
 	if r.Combined {
 		minBrokers = r.Controllers
 	}
-	r.Brokers = rapid.IntRange(minBrokers, minBrokers+7).Draw(t, "brokers")
+	const maxExtraBrokers = 7
+	r.Brokers = rapid.IntRange(minBrokers, minBrokers+maxExtraBrokers).Draw(t, "brokers")
 	r.Dynamic = r.Release >= release.V3_9 && rapid.Bool().Draw(t, "dynamic")
-	for i := range rapid.SampledFrom([]int{0, 3, 4}).Draw(t, "racks") {
+
+	// Plan rejects 1 or 2 racks if they are fewer than the replication factor.
+	rackCount := rapid.SampledFrom([]int{0, 3, 4}).Draw(t, "racks")
+	for i := range rackCount {
 		r.Racks = append(r.Racks, fmt.Sprintf("rack-%d", i))
 	}
 
@@ -57,8 +61,10 @@ func makeLocal(r *scaffold.Request) {
 	r.Brokers = max(r.Brokers, r.Controllers)
 	r.LogDir = "/home/me/{role}-{n}/data"
 	r.MetadataDir = r.LogDir
+
+	const firstPort = 9092
 	for i := range scaffold.PortsPerNode * (r.Controllers + r.Brokers) {
-		r.Local = append(r.Local, 9092+i)
+		r.Local = append(r.Local, firstPort+i)
 	}
 }
 
@@ -104,10 +110,7 @@ func TestGeneratedFilesPassValidation(t *testing.T) {
 
 // TestNext checks that the commands list the initial controllers and quote paths.
 func TestNext(t *testing.T) {
-	ids := make([]clusterid.ID, 3)
-	for i := range ids {
-		ids[i][15] = byte(i + 1)
-	}
+	ids := []clusterid.ID{{15: 1}, {15: 2}, {15: 3}} // three IDs that differ in their last byte
 	tests := []struct {
 		name       string
 		localPorts []int
@@ -116,7 +119,7 @@ func TestNext(t *testing.T) {
 		{name: "separate hosts", voters: "1@k1:9093:%s,2@k2:9093:%s,3@k3:9093:%s"},
 		{
 			name:       "local",
-			localPorts: []int{1, 2, 3, 4, 5, 6, 7, 8, 9},
+			localPorts: []int{1, 2, 3, 4, 5, 6, 7, 8, 9}, // client, controller and internal port of each node
 			voters:     "1@localhost:2:%s,2@localhost:5:%s,3@localhost:8:%s",
 		},
 	}
@@ -200,23 +203,62 @@ func TestPlanRejectsInvalidRequests(t *testing.T) {
 	}
 
 	tests := []struct {
+		name    string
 		wantErr string
 		modify  func(r *scaffold.Request)
 	}{
-		{wantErr: "should be odd: 2 voters tolerate", modify: func(r *scaffold.Request) { r.Controllers = 2 }},
-		{wantErr: "value 0 for --brokers", modify: func(r *scaffold.Request) { r.Brokers = 0 }},
-		{wantErr: "value 10001 for --brokers", modify: func(r *scaffold.Request) { r.Brokers = 10_001 }},
-		{wantErr: `"plain" for --sasl`, modify: func(r *scaffold.Request) { r.SASL = "plain" }},
-		{wantErr: "which is not a host name", modify: func(r *scaffold.Request) { r.HostPattern = "{role}_{n}" }},
-		{wantErr: `produces "10.0.0.1"`, modify: func(r *scaffold.Request) { r.HostPattern = "10.0.0.{id}" }},
-		{wantErr: `the same host name "kafka"`, modify: func(r *scaffold.Request) { r.HostPattern = "kafka" }},
-		{wantErr: `directory "data"`, modify: func(r *scaffold.Request) { r.LogDir = "data" }},
-		{wantErr: "temporary directory /tmp/x", modify: func(r *scaffold.Request) { r.LogDir = "/tmp/x" }},
 		{
+			name:    "even number of controllers",
+			wantErr: "should be odd: 2 voters tolerate",
+			modify:  func(r *scaffold.Request) { r.Controllers = 2 },
+		},
+		{
+			name:    "no brokers",
+			wantErr: "value 0 for --brokers",
+			modify:  func(r *scaffold.Request) { r.Brokers = 0 },
+		},
+		{
+			name:    "too many brokers",
+			wantErr: "value 10001 for --brokers",
+			modify:  func(r *scaffold.Request) { r.Brokers = 10_001 },
+		},
+		{
+			name:    "unsupported SASL mechanism",
+			wantErr: `"plain" for --sasl`,
+			modify:  func(r *scaffold.Request) { r.SASL = "plain" },
+		},
+		{
+			name:    "underscore in host name",
+			wantErr: "which is not a host name",
+			modify:  func(r *scaffold.Request) { r.HostPattern = "{role}_{n}" },
+		},
+		{
+			name:    "IP address as host name",
+			wantErr: `produces "10.0.0.1"`,
+			modify:  func(r *scaffold.Request) { r.HostPattern = "10.0.0.{id}" },
+		},
+		{
+			name:    "duplicate host name",
+			wantErr: `the same host name "kafka"`,
+			modify:  func(r *scaffold.Request) { r.HostPattern = "kafka" },
+		},
+		{
+			name:    "relative directory",
+			wantErr: `directory "data"`,
+			modify:  func(r *scaffold.Request) { r.LogDir = "data" },
+		},
+		{
+			name:    "temporary directory",
+			wantErr: "temporary directory /tmp/x",
+			modify:  func(r *scaffold.Request) { r.LogDir = "/tmp/x" },
+		},
+		{
+			name:    "too few racks",
 			wantErr: "1 rack, but default.replication.factor is 3",
 			modify:  func(r *scaffold.Request) { r.Racks = []string{"a"} },
 		},
 		{
+			name:    "fewer brokers than combined nodes",
 			wantErr: "value 2 for --brokers",
 			modify: func(r *scaffold.Request) {
 				r.Combined = true
@@ -224,6 +266,7 @@ func TestPlanRejectsInvalidRequests(t *testing.T) {
 			},
 		},
 		{
+			name:    "dynamic quorum before 3.9",
 			wantErr: "a dynamic quorum requires",
 			modify: func(r *scaffold.Request) {
 				r.Dynamic = true
@@ -231,6 +274,7 @@ func TestPlanRejectsInvalidRequests(t *testing.T) {
 			},
 		},
 		{
+			name:    "SCRAM before 3.5",
 			wantErr: "SCRAM in KRaft mode requires",
 			modify: func(r *scaffold.Request) {
 				r.SASL = scaffold.Scram256
@@ -238,6 +282,7 @@ func TestPlanRejectsInvalidRequests(t *testing.T) {
 			},
 		},
 		{
+			name:    "nested directories",
 			wantErr: "is inside log directory /d/data",
 			modify: func(r *scaffold.Request) {
 				r.Combined = true
@@ -247,11 +292,13 @@ func TestPlanRejectsInvalidRequests(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		r := valid
-		test.modify(&r)
-		_, err := scaffold.Plan(r)
-		if err == nil || !strings.Contains(err.Error(), test.wantErr) {
-			t.Errorf("Plan(%+v) error = %v, want one that contains %q", r, err, test.wantErr)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			r := valid
+			test.modify(&r)
+			_, err := scaffold.Plan(r)
+			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("Plan(%+v) error = %v, want one that contains %q", r, err, test.wantErr)
+			}
+		})
 	}
 }

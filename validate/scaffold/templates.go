@@ -41,7 +41,8 @@ func Next(r Request, files []File) string {
 		name = "local.tmpl"
 	}
 	var steps strings.Builder
-	_ = templates().ExecuteTemplate(&steps, name, data) // the templates are embedded and tested
+	// Writing to a strings.Builder cannot fail, and the embedded templates are tested.
+	_ = templates().ExecuteTemplate(&steps, name, data)
 	return steps.String()
 }
 
@@ -87,9 +88,10 @@ func (d templateData) Scram() string {
 	return strings.ToUpper(d.SASL)
 }
 
-// Replicas returns the replication factor.
+// Replicas returns the replication factor, which cannot exceed the number of brokers.
 func (d templateData) Replicas() int {
-	return min(3, d.Brokers)
+	const preferredReplicas = 3
+	return min(preferredReplicas, d.Brokers)
 }
 
 // MinISR returns the minimum number of in-sync replicas. If possible, it is one less than
