@@ -66,7 +66,8 @@ const (
 	"validator": {"class": "org.apache.kafka.common.config.ConfigDef$Range", "text": "[1,...]", "min": "1"}}},
 	"facts": ["feature new.version 1"]}`
 
-	unknownValidator = `{"version": "4.4.7", "keys": {"a": {"type": "INT", "validator": {"class": "org.example.New"}}}}`
+	unknownValidator = `{"version": "4.4.7", "keys": {"a": {"type": "INT", "dynamic_update_mode": "read-only",
+	"validator": {"class": "org.example.New"}}}}`
 )
 
 func TestRunReplacesKeysOfOneRelease(t *testing.T) {
