@@ -18,10 +18,15 @@ import (
 // The zero value stands for the permissions of the current process. It applies when
 // kraftctl does not run as root, and to a file that only root can write.
 type Authority struct {
-	owner  int    // the user who owns the file, or a symbolic link in its path
+	// owner is the ID of the user who owns the file or a symbolic link in its path. It is
+	// rootID unless root acts for another user.
+	owner  int
 	reason string // why owner was chosen; see User.Reason
-	shared bool   // root owns the file, but other users can write it
-	group  int    // for a shared file, a group that all of those users belong to
+
+	// shared is set if root owns the file, but other users can write it. group is then the
+	// ID of a group whose permissions all of those users have.
+	shared bool
+	group  int
 }
 
 // ErrSharedConfig reports that root did not read a file because other users can write
@@ -43,7 +48,7 @@ func (a Authority) Shared() bool { return a.shared }
 // User returns the name of the configuration's owner if root acts for that user, and ""
 // otherwise.
 func (a Authority) User() string {
-	if a.owner == 0 {
+	if a.owner == rootID {
 		return ""
 	}
 	return User{UID: a.owner}.String()
@@ -52,7 +57,7 @@ func (a Authority) User() string {
 // Disk returns the file system with the permissions of the configuration's owner. It is
 // for the node's log directories; see ReadFile for other files.
 func (a Authority) Disk() (OS, error) {
-	if a.owner == 0 {
+	if a.owner == rootID {
 		return OS{}, nil
 	}
 	return As(UserWithID(a.owner).WithReason(a.reason))
@@ -70,6 +75,8 @@ func (a Authority) ReadFile(name string) ([]byte, error) {
 		return disk.ReadFile(name)
 	}
 
+	// Read as a user who has only the group's permissions. If root cannot switch to that
+	// user, the file is treated as unreadable.
 	if disk, err := As(User{UID: nobodyID, GID: a.group}); err == nil {
 		data, err := disk.ReadFile(name)
 		if !errors.Is(err, fs.ErrPermission) {
@@ -83,12 +90,12 @@ func (a Authority) ReadFile(name string) ([]byte, error) {
 // content and the authority come from the same descriptor, so replacing the file cannot
 // combine one user's content with another user's permissions.
 func (o OS) ReadConfig(name string) ([]byte, Authority, error) {
-	file, opener, err := o.openRegular(name)
+	opened, err := o.openRegular(name)
 	if err != nil {
 		return nil, Authority{}, err
 	}
-	defer file.Close()
-	return readConfig(file, opener, name)
+	defer opened.file.Close()
+	return readConfig(opened.file, opened.opener, name)
 }
 
 // ReadConfigOrStream is like [OS.ReadConfig], but also accepts what [OpenStream] accepts.
@@ -117,6 +124,7 @@ func ReadConfigInput(in io.Reader, name string) ([]byte, Authority, error) {
 	return data, Authority{}, err
 }
 
+// readConfig returns the content and the authority of a file that was opened through opener.
 func readConfig(file *os.File, opener OS, name string) ([]byte, Authority, error) {
 	info, err := file.Stat()
 	if err != nil {
@@ -138,14 +146,14 @@ func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
 	owner, hasOwner := OwnerOf(info)
 	mode := info.Mode()
 	switch {
-	case os.Geteuid() != 0 || !hasOwner:
+	case os.Geteuid() != rootID || !hasOwner:
 		return Authority{}
 	case opener.worker != nil:
 		return Authority{owner: opener.worker.user.UID, reason: "controls the path to the configuration file"}
-	case owner != 0:
+	case owner != rootID:
 		return Authority{owner: owner, reason: "owns the configuration file"}
 	case mode&(groupWrite|otherWrite) == 0:
-		return Authority{}
+		return Authority{} // only root can write the file
 	case mode&otherWrite != 0 || hasACL(file):
 		// With an access control list, the group bits are the mask for the named users
 		// and groups, which need not belong to the file's group.
@@ -162,6 +170,8 @@ func OpenStream(name string) (*os.File, error) {
 	return file, err
 }
 
+// openFileOrStream implements [OpenStream]. It also returns the file system whose
+// permissions were used.
 func openFileOrStream(name string) (*os.File, OS, error) {
 	file, opener, err := OS{}.openAs(name, os.O_RDONLY|noWait, 0)
 	if err != nil {
@@ -179,10 +189,16 @@ func openFileOrStream(name string) (*os.File, OS, error) {
 // does nothing for other files.
 func prepareStream(file *os.File, name string) error {
 	info, err := file.Stat()
-	if err != nil || info.Mode().IsRegular() || info.IsDir() {
+	if err != nil {
 		return err
 	}
-	if owner, ok := OwnerOf(info); ok && owner != 0 && os.Geteuid() == 0 {
+	if info.Mode().IsRegular() || info.IsDir() {
+		return nil
+	}
+
+	owner, hasOwner := OwnerOf(info)
+	isOwnedByUser := hasOwner && owner != rootID
+	if isOwnedByUser && os.Geteuid() == rootID {
 		return notRegular(name, info)
 	}
 	if err := awaitInput(file); err != nil {

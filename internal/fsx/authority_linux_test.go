@@ -1,7 +1,6 @@
 package fsx_test
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -11,14 +10,21 @@ import (
 )
 
 func TestReadConfigWaitsForTheWriterOfANamedPipe(t *testing.T) {
+	const content = "node.id=1"
 	name := filepath.Join(t.TempDir(), "pipe")
 	must(t, syscall.Mkfifo(name, 0o600))
 	written := make(chan error, 1)
-	go func() { written <- os.WriteFile(name, []byte("node.id=1"), 0o600) }()
+	go func() { written <- os.WriteFile(name, []byte(content), 0o600) }()
 
 	data, authority, err := fsx.ReadConfigOrStream(name)
-	if err != nil || string(data) != "node.id=1" || authority.Restricted() {
-		t.Fatalf("ReadConfigOrStream = %q, %+v, %v; want the writer's text without a restriction", data, authority, err)
+	if err != nil {
+		t.Fatalf("ReadConfigOrStream(%s): %v", name, err)
+	}
+	if string(data) != content {
+		t.Errorf("content = %q; want %q", data, content)
+	}
+	if authority.Restricted() {
+		t.Errorf("authority = %+v; want no restriction", authority)
 	}
 	must(t, <-written)
 }
@@ -27,37 +33,50 @@ func TestReadConfigWaitsForTheWriterOfANamedPipe(t *testing.T) {
 func TestReplacedConfigKeepsItsAuthorityAsRoot(t *testing.T) {
 	_, userDir, _ := setUpAsRoot(t)
 	name := userDir + "/server.properties"
-	must(t, errors.Join(
-		os.WriteFile(userDir+"/root", []byte("root"), 0o644),
-		os.WriteFile(userDir+"/user", []byte("user"), 0o644),
-		os.Chown(userDir+"/user", otherUID, otherUID),
-		syscall.Mkfifo(userDir+"/pipe", 0o600),
-		os.Chown(userDir+"/pipe", otherUID, otherUID),
-		os.Link(userDir+"/user", name),
-	))
+	rootFile := userDir + "/root"
+	userFile := userDir + "/user"
+	userPipe := userDir + "/pipe"
+	must(t, os.WriteFile(rootFile, []byte("root"), 0o644))
+	must(t, os.WriteFile(userFile, []byte("user"), 0o644))
+	must(t, os.Chown(userFile, otherUID, otherUID))
+	must(t, syscall.Mkfifo(userPipe, 0o600))
+	must(t, os.Chown(userPipe, otherUID, otherUID))
+	must(t, os.Link(userFile, name))
 
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for range 1000 {
-			for _, next := range []string{"/root", "/pipe", "/user"} {
-				linkErr := os.Link(userDir+next, userDir+"/next")
-				if err := errors.Join(linkErr, os.Rename(userDir+"/next", name)); err != nil {
-					t.Error(err)
-					return
-				}
+	replaced := make(chan error, 1)
+	go func() { replaced <- replaceRepeatedly(name, rootFile, userPipe, userFile) }()
+
+	for {
+		// Reading fails while name is the pipe, which root refuses to open.
+		if data, authority, err := fsx.ReadConfigOrStream(name); err == nil {
+			want := string(data) == "user"
+			if got := authority.Restricted(); got != want {
+				t.Errorf("read %q with Restricted() = %t; want %t", data, got, want)
 			}
 		}
-	}()
-	for running := true; running; {
+
 		select {
-		case <-done:
-			running = false
+		case err := <-replaced:
+			must(t, err)
+			return
 		default:
 		}
-		data, authority, err := fsx.ReadConfigOrStream(name)
-		if err == nil && authority.Restricted() != (string(data) == "user") {
-			t.Errorf("read %q with the authority %+v; want a restriction only for the user's file", data, authority)
+	}
+}
+
+// replaceRepeatedly atomically replaces name with a hard link to each of files in turn.
+func replaceRepeatedly(name string, files ...string) error {
+	const rounds = 1000
+	next := name + ".next"
+	for range rounds {
+		for _, file := range files {
+			if err := os.Link(file, next); err != nil {
+				return err
+			}
+			if err := os.Rename(next, name); err != nil {
+				return err
+			}
 		}
 	}
+	return nil
 }

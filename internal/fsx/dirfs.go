@@ -8,6 +8,7 @@ import (
 // Dir returns the tree below root as an [fs.FS]. Its files implement [io.ReaderAt].
 func Dir(fsys FS, root string) fs.FS { return dirFS{fsys: fsys, root: root} }
 
+// dirFS adapts a directory of an [FS] to the interfaces of package io/fs.
 type dirFS struct {
 	fsys FS
 	root string
@@ -22,10 +23,11 @@ var (
 // inRoot calls operation with the path of name below root. As with [os.DirFS], an error has
 // the relative name.
 func inRoot[T any](root, name string, operation func(string) (T, error)) (T, error) {
+	fullPath := root
 	if name != "." {
-		root = Join(root, name)
+		fullPath = Join(root, name)
 	}
-	result, err := operation(root)
+	result, err := operation(fullPath)
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = &fs.PathError{Op: pathErr.Op, Path: name, Err: pathErr.Err}
 	}

@@ -10,8 +10,9 @@ import (
 
 // FS is a writable file system.
 //
-// As in package os, errors are a [*fs.PathError] or an [*os.LinkError] that wraps an errno and
-// has the paths as given. Paths are not cleaned, because x/../d does not exist if x is missing.
+// As in package os, an error is a [*fs.PathError] or an [*os.LinkError] that wraps an errno
+// and contains the paths that the caller passed. Paths are not cleaned, because x/../d does
+// not exist if x is missing.
 type FS interface {
 	// Stat describes a file, following symbolic links.
 	Stat(name string) (fs.FileInfo, error)

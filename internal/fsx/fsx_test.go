@@ -13,13 +13,15 @@ import (
 
 // This file tests behavior that OS and the simulated file system must share.
 
-// onEachFS runs a test on the real file system and on the simulated one.
+// onEachFS runs a test on the real file system and on the simulated one. dir is an empty
+// directory without a trailing slash, so it is "" for the root of the simulated disk.
 func onEachFS(t *testing.T, test func(t *testing.T, fsys fsx.FS, dir string)) {
 	t.Helper()
 	t.Run("OS", func(t *testing.T) { test(t, fsx.OS{}, t.TempDir()) })
 	t.Run("Crash", func(t *testing.T) { test(t, crash.New(), "") })
 }
 
+// writeFile creates or truncates a file and writes text to it.
 func writeFile(t *testing.T, fsys fsx.FS, name, text string) {
 	t.Helper()
 	f, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
@@ -32,65 +34,85 @@ func writeFile(t *testing.T, fsys fsx.FS, name, text string) {
 	}
 }
 
-func TestOpenReadsAFile(t *testing.T) {
-	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
-		writeFile(t, fsys, dir+"/a", "text")
-		in, err := fsys.Open(dir + "/a")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if data, err := io.ReadAll(in); err != nil || string(data) != "text" {
-			t.Errorf("ReadAll(a) = %q, %v; want %q", data, err, "text")
-		}
-		if err := in.Close(); err != nil {
-			t.Error(err)
-		}
-
-		_, err = fsys.Open(dir + "/b")
-		pathErr, ok := errors.AsType[*fs.PathError](err)
-		if !errors.Is(err, fs.ErrNotExist) || !ok || pathErr.Path != dir+"/b" {
-			t.Errorf("Open of a missing file = %v; want a PathError with ErrNotExist and the path", err)
-		}
-	})
+// checkContent reports an error unless the file name contains want.
+func checkContent(t *testing.T, fsys fsx.FS, name, want string) {
+	t.Helper()
+	if data, err := fsys.ReadFile(name); err != nil || string(data) != want {
+		t.Errorf("ReadFile(%s) = %q, %v; want %q", name, data, err, want)
+	}
 }
 
-func TestLockFileExcludesAndGoesWithARename(t *testing.T) {
-	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
-		lock, err := fsys.LockFile(dir+"/a", 0o666)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if data, err := fsys.ReadFile(dir + "/a"); err != nil || len(data) > 0 {
-			t.Errorf("ReadFile(a) = %q, %v; want an empty file", data, err)
-		}
-		var locked *fsx.LockedError
-		if _, err := fsys.LockFile(dir+"/a", 0o666); !errors.As(err, &locked) || locked.Path != dir+"/a" {
-			t.Errorf("a second LockFile = %v; want a LockedError with the path", err)
-		}
-
-		// After a rename, the old name is available again.
-		if err := fsys.Rename(dir+"/a", dir+"/b"); err != nil {
-			t.Fatal(err)
-		}
-		if err := lock.Close(); err != nil {
-			t.Fatal(err)
-		}
-		again, err := fsys.LockFile(dir+"/a", 0o666)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := again.Close(); err != nil {
-			t.Error(err)
-		}
-		if _, err := fsys.LockFile(dir+"/missing/a", 0o666); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("LockFile in a missing directory = %v; want ErrNotExist", err)
-		}
-	})
-}
-
+// must ends the test if a step that prepares or cleans up has failed.
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestOpenReadsAFile(t *testing.T) {
+	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
+		name := dir + "/a"
+		writeFile(t, fsys, name, "text")
+
+		in, err := fsys.Open(name)
+		must(t, err)
+		if data, err := io.ReadAll(in); err != nil || string(data) != "text" {
+			t.Errorf("reading %s returned %q, %v; want %q", name, data, err, "text")
+		}
+		must(t, in.Close())
+	})
+}
+
+func TestOpenMissingFile(t *testing.T) {
+	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
+		name := dir + "/missing"
+		_, err := fsys.Open(name)
+		if !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("Open(%s) = %v; want ErrNotExist", name, err)
+		}
+		if pathErr, ok := errors.AsType[*fs.PathError](err); !ok || pathErr.Path != name {
+			t.Errorf("Open(%s) = %v; want a PathError for that path", name, err)
+		}
+	})
+}
+
+func TestLockFileIsExclusive(t *testing.T) {
+	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
+		name := dir + "/a"
+		lock, err := fsys.LockFile(name, 0o666)
+		must(t, err)
+		defer lock.Close()
+		checkContent(t, fsys, name, "")
+
+		_, err = fsys.LockFile(name, 0o666)
+		if locked, ok := errors.AsType[*fsx.LockedError](err); !ok || locked.Path != name {
+			t.Errorf("second LockFile(%s) = %v; want a LockedError for that path", name, err)
+		}
+	})
+}
+
+func TestLockFileReusesTheNameAfterARename(t *testing.T) {
+	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
+		name := dir + "/a"
+		first, err := fsys.LockFile(name, 0o666)
+		must(t, err)
+		must(t, fsys.Rename(name, dir+"/b"))
+		must(t, first.Close())
+
+		second, err := fsys.LockFile(name, 0o666)
+		if err != nil {
+			t.Fatalf("LockFile(%s) after the rename = %v; want nil", name, err)
+		}
+		must(t, second.Close())
+	})
+}
+
+func TestLockFileInMissingDirectory(t *testing.T) {
+	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
+		name := dir + "/missing/a"
+		if _, err := fsys.LockFile(name, 0o666); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("LockFile(%s) = %v; want ErrNotExist", name, err)
+		}
+	})
 }

@@ -3,7 +3,6 @@
 package fsx
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -16,7 +15,7 @@ const lockAttempts = 10
 
 // LockDir implements [FS]. It calls flock(2) on the directory itself, so there is no lock file.
 func (o OS) LockDir(name string) (io.Closer, error) {
-	return o.flock(cmp.Or(name, "."), os.O_RDONLY, 0)
+	return o.flock(dotIfEmpty(name), os.O_RDONLY, 0)
 }
 
 // LockFile implements [FS] with flock(2).
@@ -47,12 +46,11 @@ func (o OS) removeLeftover(name string) error {
 		return err
 	}
 
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	couldBeOurs := ok && info.Mode().IsRegular() && int(stat.Uid) == o.uid() && stat.Nlink == 1
-	if !couldBeOurs {
+	if !o.couldHaveCreated(info) {
 		return &fs.PathError{Op: "create", Path: name, Err: syscall.EEXIST}
 	}
 
+	// The lock is available only if the process that created the file is gone.
 	lock, err := o.flock(name, os.O_RDONLY|noFollow, 0)
 	if err == nil {
 		err = errors.Join(o.Remove(name), lock.Close())
@@ -61,6 +59,16 @@ func (o OS) removeLeftover(name string) error {
 		return nil // another process has removed it
 	}
 	return err
+}
+
+// couldHaveCreated reports whether a file looks like one from LockFile: it is a regular
+// file that belongs to the user of o and has no other hard links.
+func (o OS) couldHaveCreated(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || !info.Mode().IsRegular() {
+		return false
+	}
+	return int(stat.Uid) == o.uid() && stat.Nlink == 1
 }
 
 // uid returns the owner of the files that o creates.
@@ -77,10 +85,13 @@ func (d draft) Own(like fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	have, _ := current.Sys().(*syscall.Stat_t)
-	want, ok := like.Sys().(*syscall.Stat_t)
-	if ok && have != nil && (want.Uid != have.Uid || want.Gid != have.Gid) {
-		if err := d.Chown(int(want.Uid), int(want.Gid)); err != nil {
+
+	currentUID, hasCurrentOwner := OwnerOf(current)
+	uid, hasOwner := OwnerOf(like)
+	gid := GroupOf(like)
+	ownerDiffers := uid != currentUID || gid != GroupOf(current)
+	if hasOwner && hasCurrentOwner && ownerDiffers {
+		if err := d.Chown(uid, gid); err != nil {
 			return err
 		}
 	}
@@ -111,8 +122,10 @@ func (o OS) flock(name string, flag int, perm fs.FileMode) (*os.File, error) {
 		if same {
 			return file, nil
 		}
-		wasReplaced := err == nil || flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist)
-		if closeErr := file.Close(); closeErr != nil || !wasReplaced {
+		wasReplaced := err == nil
+		canRecreate := flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist)
+		shouldRetry := wasReplaced || canRecreate
+		if closeErr := file.Close(); closeErr != nil || !shouldRetry {
 			return nil, errors.Join(err, closeErr)
 		}
 	}
@@ -135,11 +148,7 @@ func refersTo(stat func(string) (fs.FileInfo, error), name string, file *os.File
 // LockNode implements [FS]. It takes the same record lock as Java's FileChannel.tryLock. If
 // the lock file is read-only, LockNode can only test the lock.
 func (o OS) LockNode(dir string) (io.Closer, error) {
-	name := Join(dir, NodeLockName)
-	file, err := o.open(name, os.O_RDWR|noWait, 0)
-	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		file, _, err = o.openRegular(name)
-	}
+	file, err := o.openNodeLock(Join(dir, NodeLockName))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return io.NopCloser(nil), nil // without a lock file, no node is running
 	}
@@ -151,7 +160,8 @@ func (o OS) LockNode(dir string) (io.Closer, error) {
 	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
 	err = syscall.FcntlFlock(file.Fd(), syscall.F_GETLK, &lock)
 	if err == nil && lock.Type != syscall.F_UNLCK {
-		return nil, errors.Join(&HeldError{Path: dir, PID: max(int(lock.Pid), 0)}, file.Close())
+		pid := max(int(lock.Pid), 0) // the kernel reports -1 if no single process owns the lock
+		return nil, errors.Join(&HeldError{Path: dir, PID: pid}, file.Close())
 	}
 
 	lock = syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
@@ -159,5 +169,18 @@ func (o OS) LockNode(dir string) (io.Closer, error) {
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		return nil, errors.Join(&HeldError{Path: dir}, file.Close())
 	}
+
+	// Any other error means that the file cannot be locked, for example because it is
+	// read-only. The test above found no running node, so the caller may proceed.
 	return file, nil
+}
+
+// openNodeLock opens Kafka's lock file for writing if possible, and otherwise for reading.
+func (o OS) openNodeLock(name string) (*os.File, error) {
+	file, err := o.open(name, os.O_RDWR|noWait, 0)
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+		readOnly, err := o.openRegular(name)
+		return readOnly.file, err
+	}
+	return file, err
 }

@@ -5,84 +5,106 @@ package fsx_test
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"os/exec"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// TestMain acts as a running Kafka node if FSX_HOLD names a lock file; see startNode.
+const (
+	// holdLockEnv is the variable that names the file that a child process locks.
+	holdLockEnv = "FSX_HOLD"
+
+	// lockHeldMessage is what the child prints once it has the lock.
+	lockHeldMessage = "held\n"
+)
+
+// TestMain acts as a running Kafka node if holdLockEnv names a lock file; see startNode.
 func TestMain(m *testing.M) {
-	if name := os.Getenv("FSX_HOLD"); name != "" {
-		os.Exit(holdLock(name))
+	if name := os.Getenv(holdLockEnv); name != "" {
+		if err := holdLock(name); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		return
 	}
 	os.Exit(m.Run())
 }
 
 // holdLock takes the same lock as Java's FileChannel.tryLock, a POSIX write lock on the whole
-// file, and holds it until standard input is closed. It returns an exit code.
-func holdLock(name string) int {
+// file, and holds it until standard input is closed.
+func holdLock(name string) error {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {
-		return 1
+		return err
 	}
+	defer file.Close()
+
 	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
 	if err := syscall.FcntlFlock(file.Fd(), syscall.F_SETLK, &lock); err != nil {
-		return 1
+		return err
 	}
-	_, _ = os.Stdout.WriteString("held\n")
-	_, _ = io.Copy(io.Discard, os.Stdin)
-	return 0
+	fmt.Print(lockHeldMessage)
+	_, err = io.Copy(io.Discard, os.Stdin)
+	return err
 }
 
 // startNode runs holdLock in another process until stop is called.
 func startNode(t *testing.T, name string) (pid int, stop func()) {
 	t.Helper()
 	command := exec.Command(os.Args[0])
-	command.Env = append(os.Environ(), "FSX_HOLD="+name)
+	command.Env = append(os.Environ(), holdLockEnv+"="+name)
 	input, err := command.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	output, err := command.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	if line, err := bufio.NewReader(output).ReadString('\n'); err != nil || line != "held\n" {
-		t.Fatalf("the child process printed %q, %v; want %q", line, err, "held\n")
+	must(t, err)
+	must(t, command.Start())
+
+	if line, err := bufio.NewReader(output).ReadString('\n'); err != nil || line != lockHeldMessage {
+		t.Fatalf("the child process printed %q, %v; want %q", line, err, lockHeldMessage)
 	}
 	return command.Process.Pid, sync.OnceFunc(func() {
+		// The lock is released however the child exits.
 		_ = input.Close()
 		_ = command.Wait()
 	})
 }
 
-func TestLockNodeSeesARunningNode(t *testing.T) {
+func checkEmptyDir(t *testing.T, dir string) {
+	t.Helper()
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
+		t.Errorf("ReadDir(%s) = %v, %v; want an empty directory", dir, entries, err)
+	}
+}
+
+func TestLockNodeDetectsARunningNode(t *testing.T) {
 	dir := t.TempDir()
 	pid, stop := startNode(t, fsx.Join(dir, fsx.NodeLockName))
 	defer stop()
+
 	_, err := fsx.OS{}.LockNode(dir)
-	var held *fsx.HeldError
-	if !errors.As(err, &held) || held.Path != dir || held.PID != pid {
-		t.Fatalf("LockNode while process %d holds the lock = %v; want a HeldError with that PID", pid, err)
+	held, ok := errors.AsType[*fsx.HeldError](err)
+	if !ok {
+		t.Fatalf("LockNode while the node is running = %v; want a HeldError", err)
+	}
+	if want := (fsx.HeldError{Path: dir, PID: pid}); *held != want {
+		t.Errorf("LockNode while the node is running = %+v; want %+v", *held, want)
 	}
 
 	stop()
 	lock, err := fsx.OS{}.LockNode(dir)
 	if err != nil {
-		t.Fatalf("LockNode after the node stopped: %v", err)
+		t.Fatalf("LockNode after the node stopped = %v; want nil", err)
 	}
-	if err := lock.Close(); err != nil {
-		t.Error(err)
-	}
+	must(t, lock.Close())
 }
 
 func TestLockNodeCreatesNothing(t *testing.T) {
@@ -90,79 +112,75 @@ func TestLockNodeCreatesNothing(t *testing.T) {
 	for _, path := range []string{dir, dir + "/missing"} {
 		lock, err := fsx.OS{}.LockNode(path)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("LockNode(%s) = %v; want nil", path, err)
 		}
-		if err := lock.Close(); err != nil {
-			t.Error(err)
-		}
+		must(t, lock.Close())
 	}
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("ReadDir = %v, %v; want an empty directory", entries, err)
-	}
+	checkEmptyDir(t, dir)
 }
 
-func TestLockDirExcludesAndLeavesNothing(t *testing.T) {
+func TestLockDirIsExclusiveAndCreatesNothing(t *testing.T) {
 	dir := t.TempDir()
-	lock, err := fsx.OS{}.LockDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var locked *fsx.LockedError
-	if _, err := (fsx.OS{}).LockDir(dir); !errors.As(err, &locked) || locked.Path != dir {
-		t.Errorf("a second LockDir: %v; want a LockedError", err)
-	}
-	if err := lock.Close(); err != nil {
-		t.Fatal(err)
+	first, err := fsx.OS{}.LockDir(dir)
+	must(t, err)
+
+	_, err = fsx.OS{}.LockDir(dir)
+	if locked, ok := errors.AsType[*fsx.LockedError](err); !ok || locked.Path != dir {
+		t.Errorf("second LockDir(%s) = %v; want a LockedError for that path", dir, err)
 	}
 
-	again, err := fsx.OS{}.LockDir(dir)
+	must(t, first.Close())
+	second, err := fsx.OS{}.LockDir(dir)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("LockDir(%s) after Close = %v; want nil", dir, err)
 	}
-	if err := again.Close(); err != nil {
-		t.Error(err)
-	}
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("ReadDir = %v, %v; want an empty directory", entries, err)
-	}
-	if _, err := (fsx.OS{}).LockDir(dir + "/missing"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("LockDir of a missing directory = %v; want ErrNotExist", err)
+	must(t, second.Close())
+	checkEmptyDir(t, dir)
+}
+
+func TestLockDirOfMissingDirectory(t *testing.T) {
+	dir := t.TempDir() + "/missing"
+	if _, err := (fsx.OS{}).LockDir(dir); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("LockDir(%s) = %v; want ErrNotExist", dir, err)
 	}
 }
 
 // The lock stays exclusive even if each holder removes the directory and others recreate it.
-func TestLockDirHoldsWhileDirectoriesComeAndGo(t *testing.T) {
+func TestLockDirIsExclusiveWhileTheDirectoryIsRecreated(t *testing.T) {
+	const (
+		goroutines = 8
+		attempts   = 200
+	)
 	dir := t.TempDir() + "/d"
-	var holders, acquisitions int
-	var mu sync.Mutex
-	var group sync.WaitGroup
-	for range 8 {
-		group.Go(func() {
-			for range 200 {
-				_ = os.Mkdir(dir, 0o777)
-				lock, err := fsx.OS{}.LockDir(dir)
-				if err != nil {
-					continue
-				}
-				mu.Lock()
-				holders++
-				acquisitions++
-				if holders > 1 {
-					t.Errorf("the lock has %d holders; want 1", holders)
-				}
-				mu.Unlock()
 
-				// Releasing mu gives a second holder the chance to be counted.
-				mu.Lock()
-				holders--
-				mu.Unlock()
-				_ = os.Remove(dir)
-				_ = lock.Close()
+	var holders, acquisitions atomic.Int32
+	tryLock := func() {
+		_ = os.Mkdir(dir, 0o777) // fails if another goroutine was first
+		lock, err := fsx.OS{}.LockDir(dir)
+		if err != nil {
+			return // another goroutine has locked or removed the directory
+		}
+		defer lock.Close()
+
+		acquisitions.Add(1)
+		if n := holders.Add(1); n > 1 {
+			t.Errorf("the lock has %d holders; want 1", n)
+		}
+		runtime.Gosched() // give a second holder the chance to be counted
+		holders.Add(-1)
+		_ = os.Remove(dir) // serves only to provoke the race
+	}
+
+	var group sync.WaitGroup
+	for range goroutines {
+		group.Go(func() {
+			for range attempts {
+				tryLock()
 			}
 		})
 	}
 	group.Wait()
-	if acquisitions == 0 {
-		t.Error("no goroutine acquired the lock")
+	if acquisitions.Load() == 0 {
+		t.Error("no goroutine acquired the lock; want at least one")
 	}
 }

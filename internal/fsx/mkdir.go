@@ -1,7 +1,6 @@
 package fsx
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"syscall"
@@ -20,7 +19,8 @@ func MkdirAll(fsys FS, name string, perm fs.FileMode) ([]string, error) {
 	}
 
 	if err := fsys.Mkdir(name, perm); err != nil {
-		// Another process may have created the directory in the meantime.
+		// Another process may have created the directory in the meantime. If the check
+		// fails too, the error of Mkdir is the more relevant one.
 		if exists, _ := dirExists(fsys, name); exists {
 			return created, nil
 		}
@@ -31,7 +31,7 @@ func MkdirAll(fsys FS, name string, perm fs.FileMode) ([]string, error) {
 
 // dirExists reports whether name is a directory. Any other kind of file is an error.
 func dirExists(fsys FS, name string) (bool, error) {
-	info, err := fsys.Stat(cmp.Or(name, "."))
+	info, err := fsys.Stat(dotIfEmpty(name))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return false, nil

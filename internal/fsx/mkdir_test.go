@@ -11,34 +11,45 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
+func checkIsDir(t *testing.T, name string) {
+	t.Helper()
+	info, err := os.Stat(name)
+	if err != nil {
+		t.Errorf("Stat(%s) = %v; want a directory", name, err)
+	} else if !info.IsDir() {
+		t.Errorf("%s has mode %v; want a directory", name, info.Mode())
+	}
+}
+
 func TestMkdirAllReportsWhatItCreated(t *testing.T) {
-	dir := t.TempDir()
+	// All paths are below a new temporary directory.
 	tests := []struct {
-		name, path string
-		created    []string
+		name     string
+		existing string
+		path     string
+		want     []string
 	}{
 		{name: "exists", path: ""},
-		{name: "one level", path: "/a", created: []string{"/a"}},
-		{name: "three levels", path: "/b/c/d", created: []string{"/b", "/b/c", "/b/c/d"}},
-		{name: "below an existing directory", path: "/b/c/e", created: []string{"/b/c/e"}},
-		{name: "doubled and trailing slashes", path: "/f//g/", created: []string{"/f", "/f//g/"}},
+		{name: "one level", path: "/a", want: []string{"/a"}},
+		{name: "three levels", path: "/b/c/d", want: []string{"/b", "/b/c", "/b/c/d"}},
+		{name: "below an existing directory", existing: "/b/c", path: "/b/c/e", want: []string{"/b/c/e"}},
+		{name: "doubled and trailing slashes", path: "/f//g/", want: []string{"/f", "/f//g/"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
+			dir := t.TempDir()
+			must(t, os.MkdirAll(dir+test.existing, 0o777))
+			var want []string
+			for _, path := range test.want {
+				want = append(want, dir+path)
+			}
+
 			created, err := fsx.MkdirAll(fsx.OS{}, dir+test.path, 0o777)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for i := range test.created {
-				test.created[i] = dir + test.created[i]
-			}
-			if !slices.Equal(created, test.created) {
-				t.Errorf("created %q; want %q", created, test.created)
+			if err != nil || !slices.Equal(created, want) {
+				t.Errorf("MkdirAll(%s) = %q, %v; want %q", dir+test.path, created, err, want)
 			}
 			for _, path := range created {
-				if info, err := os.Stat(path); err != nil || !info.IsDir() {
-					t.Errorf("%s is not a directory (error: %v)", path, err)
-				}
+				checkIsDir(t, path)
 			}
 		})
 	}
@@ -50,7 +61,7 @@ func TestMkdirAllFailsOnNonDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.Symlink("nowhere", dir+"/dangling"); err != nil {
-		t.Skip(err)
+		t.Skipf("cannot create a symbolic link: %v", err)
 	}
 	for _, path := range []string{"/f", "/dangling", "/f/d", "/f/d/e"} {
 		if created, err := fsx.MkdirAll(fsx.OS{}, dir+path, 0o777); err == nil || created != nil {
@@ -67,13 +78,12 @@ func TestMkdirAllOfARelativePath(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"one", "two/three", "four"} {
-		if info, err := os.Stat(path); err != nil || !info.IsDir() {
-			t.Errorf("%s is not a directory (error: %v)", path, err)
-		}
+		checkIsDir(t, path)
 	}
 }
 
-// Each operation fails in turn. MkdirAll must report the error, and only existing directories.
+// Each operation fails in turn. MkdirAll must return the error, and every directory that it
+// reports as created must exist.
 func TestMkdirAllStopsAtAFault(t *testing.T) {
 	for operation := 1; ; operation++ {
 		disk := crash.New()
@@ -81,14 +91,16 @@ func TestMkdirAllStopsAtAFault(t *testing.T) {
 		disk.Fault = fault
 		created, err := fsx.MkdirAll(disk, "/a/b/c", 0o777)
 		disk.Fault = nil
-		if _, hit := fault.Failed(); !hit {
+
+		if _, wasReached := fault.Failed(); !wasReached {
+			// MkdirAll finished before the fault, so every operation has been tested.
 			if err != nil {
-				t.Error(err)
+				t.Errorf("MkdirAll without a fault = %v; want nil", err)
 			}
 			return
 		}
 		if !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("operation %d: error = %v; want the fault", operation, err)
+			t.Errorf("operation %d: error = %v; want ENOSPC", operation, err)
 		}
 		for _, path := range created {
 			if _, err := disk.Stat(path); err != nil {

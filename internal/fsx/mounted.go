@@ -11,18 +11,20 @@ import (
 
 // Mount maps a directory that another container sees at Path to its location in this one.
 type Mount struct {
-	Path   string `json:"path"`
-	Actual string `json:"actual"`
+	Path   string `json:"path"`   // the directory in the other container
+	Actual string `json:"actual"` // the same directory in this container
 }
 
-// Mounted reads volumes under the paths that another container uses for them. Other paths
-// are not translated, and neither are those of the methods that write.
+// Mounted is a file system that reads shared volumes by the paths that another container
+// uses for them. Paths outside Mounts are not translated. Methods that write never
+// translate their paths.
 type Mounted struct {
 	OS
 	Mounts []Mount
 }
 
-// Actual returns the path at which name is on this machine.
+// Actual translates name to a path in this container. If mounts are nested, the innermost
+// one applies.
 func (m Mounted) Actual(name string) string {
 	var innermost Mount
 	for _, mount := range m.Mounts {
@@ -33,13 +35,15 @@ func (m Mounted) Actual(name string) string {
 	if innermost.Path == "" {
 		return name
 	}
-	return path.Join(innermost.Actual, strings.TrimPrefix(path.Clean(name), path.Clean(innermost.Path)))
+	relative := strings.TrimPrefix(path.Clean(name), path.Clean(innermost.Path))
+	return path.Join(innermost.Actual, relative)
 }
 
 // inMount calls read with the actual path of name. An error names the path that was asked for.
 func inMount[T any](m Mounted, name string, read func(string) (T, error)) (T, error) {
-	result, err := read(m.Actual(name))
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Path == m.Actual(name) {
+	actual := m.Actual(name)
+	result, err := read(actual)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Path == actual {
 		err = &fs.PathError{Op: pathErr.Op, Path: name, Err: pathErr.Err}
 	}
 	return result, err

@@ -2,7 +2,6 @@ package fsx
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -23,12 +22,12 @@ var _ FS = OS{}
 
 // Stat implements [FS].
 func (o OS) Stat(name string) (fs.FileInfo, error) {
-	return callAs(o.worker, os.Stat, cmp.Or(name, "."))
+	return callAs(o.worker, os.Stat, dotIfEmpty(name))
 }
 
 // Lstat implements [FS].
 func (o OS) Lstat(name string) (fs.FileInfo, error) {
-	return callAs(o.worker, os.Lstat, cmp.Or(name, "."))
+	return callAs(o.worker, os.Lstat, dotIfEmpty(name))
 }
 
 // EvalSymlinks is [filepath.EvalSymlinks] with the permissions of o.
@@ -37,8 +36,9 @@ func (o OS) EvalSymlinks(name string) (string, error) {
 }
 
 // callAs calls operation(name) with the permissions of w.
-func callAs[T any](w *worker, operation func(string) (T, error), name string) (result T, err error) {
-	err = w.do(func() (err error) {
+func callAs[T any](w *worker, operation func(string) (T, error), name string) (T, error) {
+	var result T
+	err := w.do(func() (err error) {
 		result, err = operation(name)
 		return err
 	})
@@ -51,16 +51,16 @@ const MaxRead = 16 << 20
 
 // ReadFile implements [FS]. The restrictions of [OS.Open] and [MaxRead] apply.
 func (o OS) ReadFile(name string) ([]byte, error) {
-	file, info, _, err := o.openWithInfo(name)
+	opened, err := o.openRegular(name)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
-	return readSized(file, info.Size(), name)
+	defer opened.file.Close()
+	return readSized(opened.file, opened.info.Size(), name)
 }
 
-// readSized reads a file that probably has the given size. If it does, a single read is
-// enough, which matters for the thousands of small files of a broker.
+// readSized reads a file whose expected size is known. If the size is correct, a single
+// read is enough, which matters for the thousands of small files of a broker.
 func readSized(in io.Reader, size int64, name string) ([]byte, error) {
 	if size <= 0 || size > MaxRead {
 		return ReadAll(in, name) // files in /proc have content, but no size
@@ -93,37 +93,40 @@ func ReadAll(in io.Reader, name string) ([]byte, error) {
 // block forever and a device may have no end. Root follows another user's symbolic link with
 // the permissions of that user.
 func (o OS) Open(name string) (io.ReadCloser, error) {
-	file, _, err := o.openRegular(name)
+	opened, err := o.openRegular(name)
 	if err != nil {
 		return nil, err
 	}
-	return file, nil
+	return opened.file, nil
 }
 
-// openRegular is like Open, and also returns the file system whose permissions were used.
-func (o OS) openRegular(name string) (*os.File, OS, error) {
-	file, _, opener, err := o.openWithInfo(name)
-	return file, opener, err
+// openedFile is a regular file or a directory that is open for reading.
+type openedFile struct {
+	file   *os.File
+	info   fs.FileInfo
+	opener OS // the file system whose permissions were used to open the file
 }
 
-// openWithInfo is like openRegular, and also returns the description of the file.
-func (o OS) openWithInfo(name string) (*os.File, fs.FileInfo, OS, error) {
+// openRegular implements [OS.Open].
+func (o OS) openRegular(name string) (openedFile, error) {
 	file, opener, err := o.openAs(name, os.O_RDONLY|noWait, 0)
 	if err != nil {
-		return nil, nil, opener, err
+		return openedFile{}, err
 	}
+
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		err = notRegular(name, info)
 	}
 	if err != nil {
 		_ = file.Close() // nothing was read
-		return nil, nil, opener, err
+		return openedFile{}, err
 	}
+
 	if !info.IsDir() {
 		notifyRead(name)
 	}
-	return file, info, opener, nil
+	return openedFile{file: file, info: info, opener: opener}, nil
 }
 
 // open is like [os.OpenFile], with root's restrictions on symbolic links.
@@ -141,7 +144,7 @@ func notRegular(name string, info fs.FileInfo) error {
 
 // ReadDir implements [FS].
 func (o OS) ReadDir(name string) ([]fs.DirEntry, error) {
-	dir, err := o.open(cmp.Or(name, "."), os.O_RDONLY|noWait, 0)
+	dir, err := o.open(dotIfEmpty(name), os.O_RDONLY|noWait, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -164,13 +167,13 @@ func (o OS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 type draft struct{ *os.File }
 
 // As returns the file system with the permissions of u. Only root can switch users, so the
-// result is OS{} if the process is not root, or if u is. An error means that the operating
-// system or the container does not allow the switch.
+// result is OS{} if the process does not run as root, or if u is root. An error means that
+// the operating system or the container does not allow the switch.
 func As(u User) (OS, error) {
-	if os.Geteuid() != 0 || u.UID == 0 {
+	if os.Geteuid() != rootID || u.UID == rootID {
 		return OS{}, nil
 	}
-	slices.Sort(u.Groups)
+	slices.Sort(u.Groups) // the order of the groups must not select a different worker
 	w, err := workerFor(u)
 	if err != nil {
 		return OS{}, fmt.Errorf("cannot switch from root to %s (%w); run this command as that user", u, err)

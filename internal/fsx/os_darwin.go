@@ -19,12 +19,19 @@ const searchOnly = unix.O_RDONLY
 func readLink(dir int, entry string) (target string, uid int, err error) {
 	var stat unix.Stat_t
 	err = unix.Fstatat(dir, entry, &stat, unix.AT_SYMLINK_NOFOLLOW)
-	if err != nil || stat.Mode&unix.S_IFMT != unix.S_IFLNK {
+	if err != nil {
 		return "", 0, err
 	}
+	if stat.Mode&unix.S_IFMT != unix.S_IFLNK {
+		return "", 0, nil
+	}
+
 	buffer := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(dir, entry, buffer)
-	return string(buffer[:max(n, 0)]), int(stat.Uid), err
+	if err != nil {
+		return "", 0, err
+	}
+	return string(buffer[:n]), int(stat.Uid), nil
 }
 
 // openDirect always reports false, because macOS has no openat2(2).

@@ -28,18 +28,25 @@ func readLink(dir int, entry string) (target string, uid int, err error) {
 	defer unix.Close(fd)
 
 	var stat unix.Stat_t
-	if err := unix.Fstat(fd, &stat); err != nil || stat.Mode&unix.S_IFMT != unix.S_IFLNK {
+	if err := unix.Fstat(fd, &stat); err != nil {
 		return "", 0, err
 	}
+	if stat.Mode&unix.S_IFMT != unix.S_IFLNK {
+		return "", 0, nil
+	}
 
-	// Users cannot create links in /proc, so those are safe regardless of their owner.
+	// Users cannot create links in /proc, so those links are as safe as root's own.
 	var fileSystem unix.Statfs_t
 	if err := unix.Fstatfs(fd, &fileSystem); err == nil && fileSystem.Type == unix.PROC_SUPER_MAGIC {
-		return procLink, 0, nil // nobodyID can place one: it leads to what a process has open
+		return procLink, rootID, nil
 	}
+
 	buffer := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", buffer)
-	return string(buffer[:max(n, 0)]), int(stat.Uid), err
+	if err != nil {
+		return "", 0, err
+	}
+	return string(buffer[:n]), int(stat.Uid), nil
 }
 
 // renameNoReplace is like renameat(2), but fails if the target exists.

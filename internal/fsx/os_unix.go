@@ -3,7 +3,6 @@
 package fsx
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -27,6 +26,7 @@ func (o OS) Resolve(name string) (string, error) {
 		return "", &fs.PathError{Op: "lstat", Path: name, Err: err}
 	}
 
+	// The result must exist, as with EvalSymlinks.
 	resolved := filepath.Join(w.resolved, entry)
 	_, err = os.Lstat(resolved)
 	return resolved, err
@@ -58,7 +58,7 @@ func (o OS) Remove(name string) error {
 
 // Writable implements [FS].
 func (o OS) Writable(name string) error {
-	return o.withEntry("write to", cmp.Or(name, "."), followLastLink, func(dir int, entry string) error {
+	return o.withEntry("write to", dotIfEmpty(name), followLastLink, func(dir int, entry string) error {
 		return unix.Faccessat(dir, entry, unix.W_OK|unix.X_OK, unix.AT_EACCESS)
 	})
 }
@@ -82,14 +82,16 @@ func (o OS) Rename(from, to string) error { return o.rename(unix.Renameat, from,
 // RenameNew implements [FS].
 func (o OS) RenameNew(from, to string) error {
 	err := o.rename(renameNoReplace, from, to)
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.ENOTSUP) {
-		// The kernel or the file system lacks the atomic operation.
-		if _, statErr := o.Lstat(to); errors.Is(statErr, fs.ErrNotExist) {
-			return o.Rename(from, to)
-		}
-		return &os.LinkError{Op: "rename", Old: from, New: to, Err: syscall.EEXIST}
+	isUnsupported := errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.ENOTSUP)
+	if !isUnsupported {
+		return err
 	}
-	return err
+
+	// The kernel or the file system lacks the atomic operation, so check the target first.
+	if _, err := o.Lstat(to); errors.Is(err, fs.ErrNotExist) {
+		return o.Rename(from, to)
+	}
+	return &os.LinkError{Op: "rename", Old: from, New: to, Err: syscall.EEXIST}
 }
 
 // rename resolves both paths and passes them to renameAt.
@@ -109,7 +111,7 @@ func (o OS) rename(renameAt func(fromDir int, from string, toDir int, to string)
 
 // SyncDir implements [FS].
 func (o OS) SyncDir(name string) error {
-	dir, err := o.open(cmp.Or(name, "."), os.O_RDONLY, 0)
+	dir, err := o.open(dotIfEmpty(name), os.O_RDONLY, 0)
 	if err != nil {
 		return err
 	}
@@ -152,8 +154,8 @@ func Space(dir string) (free, all uint64, err error) {
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return 0, 0, err
 	}
-	size := uint64(stat.Bsize) //nolint:unconvert // its type differs between systems
-	return stat.Bavail * size, stat.Blocks * size, nil
+	blockSize := uint64(stat.Bsize) //nolint:unconvert // its type differs between systems
+	return stat.Bavail * blockSize, stat.Blocks * blockSize, nil
 }
 
 // hasACL reports whether an open file has a POSIX access control list.
@@ -165,9 +167,11 @@ func hasACL(file *os.File) bool {
 // awaitInput waits until a stream that was opened with noWait has data or has ended. A
 // named pipe would otherwise appear empty until its writer has opened it.
 func awaitInput(file *os.File) error {
+	const noTimeout = -1
+
 	fd := int(file.Fd())
 	for {
-		_, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
+		_, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, noTimeout)
 		if err == nil {
 			return unix.SetNonblock(fd, false)
 		}

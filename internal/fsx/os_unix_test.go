@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -16,25 +15,43 @@ import (
 func TestOSErrorsNameThePath(t *testing.T) {
 	missing := t.TempDir() + "/missing/x"
 	var disk fsx.OS
-	_, openErr := disk.OpenFile(missing, os.O_WRONLY, 0)
-	for method, err := range map[string]error{
-		"Mkdir":    disk.Mkdir(missing, 0o777),
-		"OpenFile": openErr,
-		"Rename":   disk.Rename(missing, missing+"y"),
-		"Remove":   disk.Remove(missing),
-		"SyncDir":  disk.SyncDir(missing),
-		"Writable": disk.Writable(missing),
-	} {
-		var path string
-		if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-			path = pathErr.Path
-		} else if linkErr, ok := errors.AsType[*os.LinkError](err); ok {
-			path = linkErr.Old
-		}
-		if path != missing || !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("%s = %v; want ENOENT naming %s", method, err, missing)
-		}
+	tests := []struct {
+		method string
+		call   func(name string) error
+	}{
+		{method: "Mkdir", call: func(name string) error { return disk.Mkdir(name, 0o777) }},
+		{method: "OpenFile", call: func(name string) error {
+			_, err := disk.OpenFile(name, os.O_WRONLY, 0)
+			return err
+		}},
+		{method: "Rename", call: func(name string) error { return disk.Rename(name, name+".new") }},
+		{method: "Remove", call: disk.Remove},
+		{method: "SyncDir", call: disk.SyncDir},
+		{method: "Writable", call: disk.Writable},
 	}
+	for _, test := range tests {
+		t.Run(test.method, func(t *testing.T) {
+			err := test.call(missing)
+			if !errors.Is(err, fs.ErrNotExist) {
+				t.Errorf("%s(%s) = %v; want ErrNotExist", test.method, missing, err)
+			}
+			if got := pathInError(err); got != missing {
+				t.Errorf("the path in error %q is %q; want %q", err, got, missing)
+			}
+		})
+	}
+}
+
+// pathInError returns the path of a PathError, the old path of a LinkError, or "" for any
+// other error.
+func pathInError(err error) string {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return pathErr.Path
+	}
+	if linkErr, ok := errors.AsType[*os.LinkError](err); ok {
+		return linkErr.Old
+	}
+	return ""
 }
 
 func TestRenameOntoDirectory(t *testing.T) {
@@ -47,42 +64,58 @@ func TestRenameOntoDirectory(t *testing.T) {
 	}
 }
 
-func TestMay(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "file")
+func TestUserCanAccess(t *testing.T) {
+	name := t.TempDir() + "/file"
 	must(t, os.WriteFile(name, nil, 0o600))
-	info, err := os.Stat(name)
-	must(t, err)
 
-	uid, _ := fsx.OwnerOf(info)
-	gid := fsx.GroupOf(info)
-	owner := fsx.User{UID: uid, GID: gid}
-	member := fsx.User{UID: uid + 1, GID: gid + 1, Groups: []int{gid}}
-	other := fsx.User{UID: uid + 1, GID: gid + 1}
-	ownerIsRoot := uid == 0
+	// Root can access any file, so the owner's bits are tested with another owner.
+	if os.Geteuid() == 0 {
+		const unprivilegedID = 54321
+		must(t, os.Chown(name, unprivilegedID, unprivilegedID))
+	}
+	created, err := os.Stat(name)
+	must(t, err)
+	fileUID, ok := fsx.OwnerOf(created)
+	if !ok {
+		t.Fatalf("OwnerOf(%s) reported no owner", name)
+	}
+	fileGID := fsx.GroupOf(created)
+
+	root := fsx.User{UID: 0}
+	owner := fsx.User{UID: fileUID, GID: fileGID}
+	stranger := fsx.User{UID: fileUID + 1, GID: fileGID + 1}
+	groupMember := fsx.User{UID: stranger.UID, GID: stranger.GID, Groups: []int{fileGID}}
 
 	tests := []struct {
-		mode        fs.FileMode
-		user        fsx.User
-		read, write bool
+		name                    string
+		user                    fsx.User
+		mode                    fs.FileMode
+		wantRead, wantReadWrite bool
 	}{
-		{mode: 0o400, user: owner, read: true, write: ownerIsRoot},
-		{mode: 0o066, user: owner, read: ownerIsRoot, write: ownerIsRoot},
-		{mode: 0o640, user: member, read: true},
-		{mode: 0o606, user: member},
-		{mode: 0o660, user: other},
-		{mode: 0o604, user: other, read: true},
-		{mode: 0, user: fsx.User{UID: 0}, read: true, write: true},
+		{name: "owner uses the owner bits", user: owner, mode: 0o400, wantRead: true},
+		{name: "owner ignores the group and other bits", user: owner, mode: 0o066},
+		{name: "group member uses the group bits", user: groupMember, mode: 0o640, wantRead: true},
+		{name: "group member ignores the owner and other bits", user: groupMember, mode: 0o606},
+		{name: "stranger uses the other bits", user: stranger, mode: 0o604, wantRead: true},
+		{name: "stranger ignores the owner and group bits", user: stranger, mode: 0o660},
+		{name: "root needs no bits", user: root, mode: 0, wantRead: true, wantReadWrite: true},
 	}
 	for _, test := range tests {
-		must(t, os.Chmod(name, test.mode))
-		info, err := os.Stat(name)
-		must(t, err)
+		t.Run(test.name, func(t *testing.T) {
+			must(t, os.Chmod(name, test.mode))
+			info, err := os.Stat(name)
+			must(t, err)
 
-		read := test.user.CanAccess(info, false)
-		write := test.user.CanAccess(info, true)
-		if read != test.read || write != test.write {
-			t.Errorf("mode %v for %v: read, write = %t, %t; want %t, %t",
-				test.mode, test.user, read, write, test.read, test.write)
-		}
+			const (
+				readOnly  = false
+				readWrite = true
+			)
+			if got := test.user.CanAccess(info, readOnly); got != test.wantRead {
+				t.Errorf("CanAccess(%v, readOnly) = %t; want %t", test.mode, got, test.wantRead)
+			}
+			if got := test.user.CanAccess(info, readWrite); got != test.wantReadWrite {
+				t.Errorf("CanAccess(%v, readWrite) = %t; want %t", test.mode, got, test.wantReadWrite)
+			}
+		})
 	}
 }

@@ -1,7 +1,6 @@
 package fsx
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -39,7 +38,7 @@ func moveNoReplace(from, to string) error {
 
 // Writable implements [FS]. It checks only that name is a directory.
 func (OS) Writable(name string) error {
-	info, err := os.Stat(cmp.Or(name, "."))
+	info, err := os.Stat(dotIfEmpty(name))
 	if err != nil {
 		return err
 	}
@@ -90,7 +89,7 @@ func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error
 }
 
 // Resolve returns name with all symbolic links resolved.
-func (o OS) Resolve(name string) (path string, err error) { return o.EvalSymlinks(name) }
+func (o OS) Resolve(name string) (string, error) { return o.EvalSymlinks(name) }
 
 // Mkdir implements [FS].
 func (OS) Mkdir(name string, perm fs.FileMode) error { return os.Mkdir(name, perm) }
@@ -98,7 +97,7 @@ func (OS) Mkdir(name string, perm fs.FileMode) error { return os.Mkdir(name, per
 // Remove implements [FS].
 func (OS) Remove(name string) error { return os.Remove(name) }
 
-// LockNode takes the lock that java.nio.channels.FileChannel.tryLock takes on the whole of .lock.
+// LockNode implements [FS]. It takes the same lock as Java's FileChannel.tryLock.
 func (OS) LockNode(dir string) (io.Closer, error) {
 	file, err := os.OpenFile(Join(dir, NodeLockName), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -109,7 +108,8 @@ func (OS) LockNode(dir string) (io.Closer, error) {
 	}
 
 	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
-	// Long.MAX_VALUE bytes
+
+	// Java locks Long.MAX_VALUE bytes. Windows takes that length as two 32-bit halves.
 	const (
 		lengthLow  = math.MaxUint32
 		lengthHigh = math.MaxInt32

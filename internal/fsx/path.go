@@ -13,11 +13,14 @@ func Parent(name string) string {
 	lastSlash := strings.LastIndexByte(trimmed, '/')
 	switch {
 	case lastSlash > 0:
-		return name[:len(strings.TrimRight(trimmed[:lastSlash], "/"))]
+		// Take the result from name, to keep the original separators.
+		parent := strings.TrimRight(trimmed[:lastSlash], "/")
+		return name[:len(parent)]
 	case lastSlash == 0 || trimmed == "":
 		return name[:1] // the root directory
+	default:
+		return "."
 	}
-	return "."
 }
 
 // Within reports whether name is dir or a path below it. The comparison is purely lexical.
@@ -43,4 +46,12 @@ func Same(fsys FS, a, b string) bool {
 	infoA, errA := fsys.Stat(a)
 	infoB, errB := fsys.Stat(b)
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// dotIfEmpty returns name, or "." for the empty name, which means the working directory.
+func dotIfEmpty(name string) string {
+	if name == "" {
+		return "."
+	}
+	return name
 }

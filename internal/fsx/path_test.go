@@ -26,9 +26,15 @@ func TestParent(t *testing.T) {
 }
 
 func TestJoin(t *testing.T) {
-	for dir, want := range map[string]string{"": "x", "a": "a/x", "a/": "a/x", "/": "/x"} {
-		if got := fsx.Join(filepath.FromSlash(dir), "x"); filepath.ToSlash(got) != want {
-			t.Errorf("Join(%q, x) = %q; want %q", dir, got, want)
+	tests := []struct{ dir, base, want string }{
+		{dir: "", base: "x", want: "x"},
+		{dir: "a", base: "x", want: "a/x"},
+		{dir: "a/", base: "x", want: "a/x"},
+		{dir: "/", base: "x", want: "/x"},
+	}
+	for _, test := range tests {
+		if got := fsx.Join(filepath.FromSlash(test.dir), test.base); filepath.ToSlash(got) != test.want {
+			t.Errorf("Join(%q, %q) = %q; want %q", test.dir, test.base, got, test.want)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 )
 
+// countingReader counts the calls of Read.
 type countingReader struct {
 	io.Reader
 	reads int
@@ -16,16 +17,37 @@ func (r *countingReader) Read(into []byte) (int, error) {
 	return r.Reader.Read(into)
 }
 
-func TestReadSized(t *testing.T) {
-	const content = "version: 0\n"
-	for _, size := range []int{0, 1, len(content) - 1, len(content), len(content) + 1, MaxRead + 1} {
-		in := &countingReader{Reader: strings.NewReader(content)}
-		data, err := readSized(in, int64(size), "file")
-		if err != nil || string(data) != content {
-			t.Errorf("readSized with size %d = %q, %v; want %q", size, data, err, content)
-		}
-		if size == len(content) && in.reads != 1 {
-			t.Errorf("readSized with the correct size made %d reads, want 1", in.reads)
-		}
+const smallContent = "version: 0\n"
+
+func TestReadSizedToleratesAWrongSize(t *testing.T) {
+	const actualSize = int64(len(smallContent))
+	tests := []struct {
+		name string
+		size int64
+	}{
+		{name: "unknown", size: 0},
+		{name: "much too small", size: 1},
+		{name: "one byte too small", size: actualSize - 1},
+		{name: "one byte too large", size: actualSize + 1},
+		{name: "above the limit", size: MaxRead + 1},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			data, err := readSized(strings.NewReader(smallContent), test.size, "file")
+			if err != nil || string(data) != smallContent {
+				t.Errorf("readSized with size %d = %q, %v; want %q", test.size, data, err, smallContent)
+			}
+		})
+	}
+}
+
+func TestReadSizedReadsOnceIfTheSizeIsCorrect(t *testing.T) {
+	in := &countingReader{Reader: strings.NewReader(smallContent)}
+	data, err := readSized(in, int64(len(smallContent)), "file")
+	if err != nil || string(data) != smallContent {
+		t.Errorf("readSized = %q, %v; want %q", data, err, smallContent)
+	}
+	if in.reads != 1 {
+		t.Errorf("readSized made %d reads; want 1", in.reads)
 	}
 }

@@ -4,64 +4,74 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"strings"
 	"sync"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-func TestRenameNewReplacesNothing(t *testing.T) {
+func TestRenameNewMovesAFile(t *testing.T) {
 	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
-		writeFile(t, fsys, dir+"/a", "ours")
-		writeFile(t, fsys, dir+"/b", "theirs")
-		err := fsys.RenameNew(dir+"/a", dir+"/b")
-		var linkErr *os.LinkError
-		namesPaths := errors.As(err, &linkErr) && linkErr.Old == dir+"/a" && linkErr.New == dir+"/b"
-		if !errors.Is(err, fs.ErrExist) || !namesPaths {
-			t.Errorf("RenameNew onto a file = %v; want a LinkError with ErrExist and both paths", err)
-		}
-		if data, err := fsys.ReadFile(dir + "/b"); err != nil || string(data) != "theirs" {
-			t.Errorf("ReadFile(b) = %q, %v; want %q", data, err, "theirs")
-		}
+		from := dir + "/a"
+		to := dir + "/b"
+		writeFile(t, fsys, from, "ours")
 
-		if err := fsys.RenameNew(dir+"/a", dir+"/c"); err != nil {
-			t.Fatal(err)
-		}
-		if data, err := fsys.ReadFile(dir + "/c"); err != nil || string(data) != "ours" {
-			t.Errorf("ReadFile(c) = %q, %v; want %q", data, err, "ours")
-		}
+		must(t, fsys.RenameNew(from, to))
+		checkContent(t, fsys, to, "ours")
 
-		if err := fsys.RenameNew(dir+"/a", dir+"/d"); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("RenameNew of a missing file = %v; want ErrNotExist", err)
+		if err := fsys.RenameNew(from, dir+"/c"); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("RenameNew of the old name = %v; want ErrNotExist", err)
 		}
 	})
 }
 
-// Of several concurrent renames to the same name, exactly one succeeds.
-func TestRenameNewIsDecidedOnce(t *testing.T) {
+func TestRenameNewDoesNotReplace(t *testing.T) {
+	onEachFS(t, func(t *testing.T, fsys fsx.FS, dir string) {
+		from := dir + "/a"
+		to := dir + "/b"
+		writeFile(t, fsys, from, "ours")
+		writeFile(t, fsys, to, "theirs")
+
+		err := fsys.RenameNew(from, to)
+		linkErr, ok := errors.AsType[*os.LinkError](err)
+		if !ok || !errors.Is(err, fs.ErrExist) {
+			t.Fatalf("RenameNew onto a file = %v; want a LinkError with ErrExist", err)
+		}
+		if linkErr.Old != from || linkErr.New != to {
+			t.Errorf("the error names %s and %s; want %s and %s", linkErr.Old, linkErr.New, from, to)
+		}
+		checkContent(t, fsys, from, "ours")
+		checkContent(t, fsys, to, "theirs")
+	})
+}
+
+func TestOnlyOneConcurrentRenameNewSucceeds(t *testing.T) {
 	dir := t.TempDir()
-	var group sync.WaitGroup
-	var mu sync.Mutex
-	winner := ""
-	for _, name := range strings.Split("abcdefgh", "") {
+	target := dir + "/target"
+
+	// Each file contains its own name.
+	names := []string{"a", "b", "c", "d", "e", "f", "g", "h"}
+	for _, name := range names {
 		writeFile(t, fsx.OS{}, dir+"/"+name, name)
-		group.Go(func() {
-			err := fsx.OS{}.RenameNew(dir+"/"+name, dir+"/one")
-			mu.Lock()
-			defer mu.Unlock()
-			switch {
-			case err == nil && winner == "":
-				winner = name
-			case err == nil:
-				t.Errorf("%s and %s both got the name", winner, name)
-			case !errors.Is(err, fs.ErrExist):
-				t.Error(err)
-			}
-		})
+	}
+
+	var group sync.WaitGroup
+	errs := make([]error, len(names))
+	for i, name := range names {
+		group.Go(func() { errs[i] = fsx.OS{}.RenameNew(dir+"/"+name, target) })
 	}
 	group.Wait()
-	if data, err := os.ReadFile(dir + "/one"); err != nil || string(data) != winner {
-		t.Errorf("ReadFile(one) = %q, %v; want the winner's content %q", data, err, winner)
+
+	var winners []string
+	for i, err := range errs {
+		if err == nil {
+			winners = append(winners, names[i])
+		} else if !errors.Is(err, fs.ErrExist) {
+			t.Errorf("RenameNew of %s = %v; want nil or ErrExist", names[i], err)
+		}
 	}
+	if len(winners) != 1 {
+		t.Fatalf("the renames of %q succeeded; want exactly one", winners)
+	}
+	checkContent(t, fsx.OS{}, target, winners[0])
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -17,11 +18,19 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// otherUID is an unprivileged user without an account.
-const otherUID = 54321
+const (
+	rootUID  = 0
+	otherUID = 54321 // an unprivileged user without an account
+)
+
+// secretContent is the content of the file that only root can read.
+const secretContent = "TOP SECRET"
 
 // setUpAsRoot skips the test unless it runs as root. It returns a world-readable directory,
-// a subdirectory that otherUID owns, and a file that only root can read.
+// a subdirectory that otherUID owns, and a file that only root can read:
+//
+//	dir/user              userDir
+//	dir/only-root/secret  secret
 func setUpAsRoot(t *testing.T) (dir, userDir, secret string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -37,32 +46,37 @@ func setUpAsRoot(t *testing.T) (dir, userDir, secret string) {
 
 	secret = dir + "/only-root/secret"
 	must(t, os.Mkdir(dir+"/only-root", 0o700))
-	must(t, os.WriteFile(secret, []byte("TOP SECRET"), 0o600))
+	must(t, os.WriteFile(secret, []byte(secretContent), 0o600))
 	return dir, userDir, secret
 }
 
 // symlinkAs creates a symbolic link that belongs to uid.
 func symlinkAs(t *testing.T, target, name string, uid int) {
 	t.Helper()
-	must(t, errors.Join(os.Symlink(target, name), os.Lchown(name, uid, uid)))
+	must(t, os.Symlink(target, name))
+	must(t, os.Lchown(name, uid, uid))
 }
 
-func TestAsHasTheRightsOfTheUserOnly(t *testing.T) {
+func TestAsHasOnlyThePermissionsOfTheUser(t *testing.T) {
 	dir, userDir, secret := setUpAsRoot(t)
 	disk, err := fsx.As(fsx.UserWithID(otherUID))
 	must(t, err)
 	symlinkAs(t, secret, userDir+"/link", otherUID)
-	for _, name := range []string{secret, userDir + "/link", "/proc/self/environ", "/proc/1/environ", "/etc/shadow"} {
+
+	unreadable := []string{secret, userDir + "/link", "/proc/self/environ", "/proc/1/environ", "/etc/shadow"}
+	for _, name := range unreadable {
 		if data, err := disk.ReadFile(name); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("ReadFile(%s) = %q, %v; want ErrPermission", name, data, err)
 		}
 	}
-	for method, err := range map[string]error{
+
+	errByMethod := map[string]error{
 		"Mkdir":    disk.Mkdir(dir+"/d", 0o777),
 		"Remove":   disk.Remove(secret),
 		"Rename":   disk.Rename(userDir, dir+"/x"),
 		"Writable": disk.Writable(dir),
-	} {
+	}
+	for method, err := range errByMethod {
 		if !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%s = %v; want ErrPermission", method, err)
 		}
@@ -76,113 +90,138 @@ func TestAsHasTheRightsOfTheUserOnly(t *testing.T) {
 	}
 
 	// The other threads keep root's permissions.
-	if data, err := os.ReadFile(secret); err != nil || string(data) != "TOP SECRET" {
-		t.Errorf("os.ReadFile(%s) = %q, %v; want the secret", secret, data, err)
+	if data, err := os.ReadFile(secret); err != nil || string(data) != secretContent {
+		t.Errorf("os.ReadFile(%s) = %q, %v; want %q", secret, data, err, secretContent)
 	}
 }
 
-// Root follows its own links. Through another user's link, it reads only what that user can
-// read, and writes nothing.
-func TestRootAndLinksOfOthers(t *testing.T) {
+func TestRootFollowsItsOwnLinks(t *testing.T) {
 	dir, userDir, secret := setUpAsRoot(t)
 	must(t, os.WriteFile(userDir+"/own", []byte("user data"), 0o600))
 	must(t, os.Chown(userDir+"/own", otherUID, otherUID))
-	symlinkAs(t, "../only-root", dir+"/user/dir", otherUID)
-	symlinkAs(t, userDir+"/dir/secret", dir+"/through", 0)
-	symlinkAs(t, "only-root", dir+"/ours", 0)
-	symlinkAs(t, "own", userDir+"/to-own", otherUID)
-	symlinkAs(t, "loop", dir+"/loop", 0)
-	disk := fsx.OS{}
+	symlinkAs(t, "only-root", dir+"/root-link", rootUID)
+	symlinkAs(t, "loop", dir+"/loop", rootUID)
+	var disk fsx.OS
 
-	for name, want := range map[string]string{
-		secret:                    "TOP SECRET",
-		dir + "/ours/secret":      "TOP SECRET",
-		dir + "/ours/../user/own": "user data",
-		userDir + "/to-own":       "user data",
-	} {
-		if data, err := disk.ReadFile(name); err != nil || string(data) != want {
-			t.Errorf("ReadFile(%s) = %q, %v; want %q", name, data, err, want)
-		}
-	}
-	for _, name := range []string{userDir + "/dir/secret", dir + "/through"} {
-		if data, err := disk.ReadFile(name); !errors.Is(err, fs.ErrPermission) {
-			t.Errorf("ReadFile(%s) = %q, %v; want ErrPermission", name, data, err)
-		}
+	checkContent(t, disk, secret, secretContent)
+	checkContent(t, disk, dir+"/root-link/secret", secretContent)
+	checkContent(t, disk, dir+"/root-link/../user/own", "user data")
+	if err := disk.Mkdir(dir+"/root-link/d", 0o777); err != nil {
+		t.Errorf("Mkdir through root's link = %v; want nil", err)
 	}
 	if _, err := disk.ReadFile(dir + "/loop"); !errors.Is(err, syscall.ELOOP) {
 		t.Errorf("ReadFile of a link loop = %v; want ELOOP", err)
 	}
+}
 
-	_, openErr := disk.OpenFile(userDir+"/dir/new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	_, lockErr := disk.LockFile(userDir+"/dir/new", 0o600)
-	for method, err := range map[string]error{
-		"Mkdir":     disk.Mkdir(userDir+"/dir/d", 0o777),
-		"OpenFile":  openErr,
-		"LockFile":  lockErr,
-		"Remove":    disk.Remove(userDir + "/dir/secret"),
-		"Rename":    disk.Rename(secret, userDir+"/dir/x"),
-		"RenameNew": disk.RenameNew(userDir+"/dir/secret", userDir+"/x"),
-		"Writable":  disk.Writable(userDir + "/dir"),
-	} {
-		var linkErr *fsx.ForeignLinkError
-		if !errors.As(err, &linkErr) || linkErr.Link != userDir+"/dir" || linkErr.UID != otherUID {
-			t.Errorf("%s = %v; want a ForeignLinkError for %s/dir", method, err, userDir)
+func TestRootReadsThroughAUsersLinkAsThatUser(t *testing.T) {
+	dir, userDir, _ := setUpAsRoot(t)
+	must(t, os.WriteFile(userDir+"/own", []byte("user data"), 0o600))
+	must(t, os.Chown(userDir+"/own", otherUID, otherUID))
+	symlinkAs(t, "own", userDir+"/to-own", otherUID)
+	symlinkAs(t, "../only-root", userDir+"/link", otherUID)
+	symlinkAs(t, userDir+"/link/secret", dir+"/root-link", rootUID)
+	var disk fsx.OS
+
+	checkContent(t, disk, userDir+"/to-own", "user data")
+
+	// The user's link takes effect even if it is reached through a link that root owns.
+	for _, name := range []string{userDir + "/link/secret", dir + "/root-link"} {
+		if data, err := disk.ReadFile(name); !errors.Is(err, fs.ErrPermission) {
+			t.Errorf("ReadFile(%s) = %q, %v; want ErrPermission", name, data, err)
 		}
 	}
-	must(t, disk.Mkdir(dir+"/ours/d", 0o777))
-	must(t, disk.Remove(userDir+"/dir")) // the link itself
+}
+
+func TestRootDoesNotWriteThroughAUsersLink(t *testing.T) {
+	_, userDir, secret := setUpAsRoot(t)
+	link := userDir + "/link"
+	symlinkAs(t, "../only-root", link, otherUID)
+	var disk fsx.OS
+
+	_, openErr := disk.OpenFile(link+"/new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	_, lockErr := disk.LockFile(link+"/new", 0o600)
+	errByMethod := map[string]error{
+		"Mkdir":     disk.Mkdir(link+"/d", 0o777),
+		"OpenFile":  openErr,
+		"LockFile":  lockErr,
+		"Remove":    disk.Remove(link + "/secret"),
+		"Rename":    disk.Rename(secret, link+"/x"),
+		"RenameNew": disk.RenameNew(link+"/secret", userDir+"/x"),
+		"Writable":  disk.Writable(link),
+	}
+	want := fsx.ForeignLinkError{Link: link, UID: otherUID}
+	for method, err := range errByMethod {
+		if got, ok := errors.AsType[*fsx.ForeignLinkError](err); !ok || *got != want {
+			t.Errorf("%s = %v; want %#v", method, err, want)
+		}
+	}
+
+	if err := disk.Remove(link); err != nil {
+		t.Errorf("Remove of the link itself = %v; want nil", err)
+	}
 }
 
 // A user alternates a path between a directory and a link. Root must never write through the link.
 func TestRootNeverFollowsARacingLink(t *testing.T) {
 	dir, userDir, _ := setUpAsRoot(t)
-	must(t, errors.Join(os.Mkdir(userDir+"/real", 0o755), os.Chown(userDir+"/real", otherUID, otherUID)))
-	symlinkAs(t, "../only-root", userDir+"/link", otherUID)
+	realDir := userDir + "/real"
+	link := userDir + "/link"
+	contested := userDir + "/data"
+	must(t, os.Mkdir(realDir, 0o755))
+	must(t, os.Chown(realDir, otherUID, otherUID))
+	symlinkAs(t, "../only-root", link, otherUID)
 
-	stop := make(chan struct{})
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for {
-			for _, name := range []string{"/real", "/link"} {
-				select {
-				case <-stop:
-					return
-				default:
-					_ = os.Rename(userDir+name, userDir+"/data")
-					_ = os.Rename(userDir+"/data", userDir+name)
-				}
+	// The operations below race with each other, so any of them may fail.
+	deadline := time.Now().Add(time.Second)
+	var attacker sync.WaitGroup
+	attacker.Go(func() {
+		for time.Now().Before(deadline) {
+			for _, name := range []string{realDir, link} {
+				_ = os.Rename(name, contested)
+				_ = os.Rename(contested, name)
 			}
 		}
-	}()
+	})
 
+	const keepGroup = -1
+	disk := fsx.Owned{UID: otherUID, GID: keepGroup}
 	created := 0
-	for until := time.Now().Add(time.Second); time.Now().Before(until); {
-		if (fsx.Owned{UID: otherUID, GID: -1}).Mkdir(userDir+"/data/d", 0o777) == nil {
+	for time.Now().Before(deadline) {
+		if err := disk.Mkdir(contested+"/d", 0o777); err == nil {
 			created++
 		}
-		_ = os.Remove(userDir + "/real/d")
+		_ = os.Remove(realDir + "/d")
 	}
-	close(stop)
-	<-done
+	attacker.Wait()
+
 	if entries, err := os.ReadDir(dir + "/only-root"); err != nil || len(entries) != 1 {
-		t.Errorf("root's directory has %v, %v; want only the secret", entries, err)
+		t.Errorf("ReadDir(only-root) = %v, %v; want only the secret", entries, err)
 	}
 	t.Logf("%d directories were created in the user's directory", created)
 }
 
-func TestReadFileRejectsSpecialAndHugeFiles(t *testing.T) {
-	name := t.TempDir() + "/pipe"
-	must(t, syscall.Mkfifo(name, 0o666))
-	for _, name := range []string{name, "/dev/zero"} {
-		if _, err := (fsx.OS{}).ReadFile(name); err == nil || !strings.Contains(err.Error(), "not a regular file") {
-			t.Errorf("ReadFile(%s) = %v; want ErrNotRegular", name, err)
+func TestReadFileRejectsSpecialFiles(t *testing.T) {
+	pipe := t.TempDir() + "/pipe"
+	must(t, syscall.Mkfifo(pipe, 0o666))
+
+	const wantErr = "not a regular file"
+	for _, name := range []string{pipe, "/dev/zero"} {
+		if _, err := (fsx.OS{}).ReadFile(name); err == nil || !strings.Contains(err.Error(), wantErr) {
+			t.Errorf("ReadFile(%s) = %v; want an error containing %q", name, err, wantErr)
 		}
 	}
-	big := t.TempDir() + "/big"
-	must(t, errors.Join(os.WriteFile(big, nil, 0o600), os.Truncate(big, 1<<40)))
-	if _, err := (fsx.OS{}).ReadFile(big); err == nil || !strings.Contains(err.Error(), "16 MiB") {
-		t.Errorf("ReadFile of a huge file = %v; want the size limit of 16 MiB", err)
+}
+
+func TestReadFileRejectsHugeFiles(t *testing.T) {
+	const tebibyte = 1 << 40
+	name := t.TempDir() + "/sparse"
+	must(t, os.WriteFile(name, nil, 0o600))
+	must(t, os.Truncate(name, tebibyte))
+
+	const wantErr = "16 MiB"
+	if _, err := (fsx.OS{}).ReadFile(name); err == nil || !strings.Contains(err.Error(), wantErr) {
+		t.Errorf("ReadFile(%s) = %v; want an error containing %q", name, err, wantErr)
 	}
 }
 
@@ -190,36 +229,38 @@ func TestReadFileRejectsSpecialAndHugeFiles(t *testing.T) {
 func TestOpenStreamReadsProcessSubstitution(t *testing.T) {
 	in, out, err := os.Pipe()
 	must(t, err)
+	defer in.Close()
 	go func() {
+		// A failed write is detected by the reader.
 		_, _ = out.WriteString("text")
 		_ = out.Close()
 	}()
 
 	file, err := fsx.OpenStream("/dev/fd/" + strconv.Itoa(int(in.Fd())))
 	must(t, err)
-	if data, err := fsx.ReadAll(file, "x"); err != nil || string(data) != "text" {
+	defer file.Close()
+	if data, err := fsx.ReadAll(file, "pipe"); err != nil || string(data) != "text" {
 		t.Errorf("ReadAll = %q, %v; want %q", data, err, "text")
 	}
 }
 
 // A debug container reaches another container's files through /proc/PID, whose links belong
 // to the user of that process.
-func TestRootOfAnotherProcess(t *testing.T) {
+func TestRootFollowsProcLinksOfAnotherUser(t *testing.T) {
 	_, userDir, _ := setUpAsRoot(t)
 	must(t, os.WriteFile(userDir+"/f", []byte("text"), 0o600))
+
+	const arbitraryGID = 7
 	process := exec.Command("sleep", "60")
 	process.Dir = userDir
-	process.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: otherUID, Gid: 7}}
+	process.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: otherUID, Gid: arbitraryGID}}
 	must(t, process.Start())
 	defer func() {
 		_ = process.Process.Kill()
 		_ = process.Wait()
 	}()
 
-	for _, suffix := range []string{"/cwd/f", "/root" + userDir + "/f"} {
-		name := "/proc/" + strconv.Itoa(process.Process.Pid) + suffix
-		if data, err := (fsx.OS{}).ReadFile(name); err != nil || string(data) != "text" {
-			t.Errorf("ReadFile(%s) = %q, %v; want %q", name, data, err, "text")
-		}
-	}
+	procDir := "/proc/" + strconv.Itoa(process.Process.Pid)
+	checkContent(t, fsx.OS{}, procDir+"/cwd/f", "text")
+	checkContent(t, fsx.OS{}, procDir+"/root"+userDir+"/f", "text")
 }

@@ -23,7 +23,9 @@ func (o OS) TryReadSmall(name string, buffer []byte) (content []byte, ok bool) {
 	if err := unix.Fstat(fd, &stat); err != nil {
 		return nil, false
 	}
-	if stat.Mode&unix.S_IFMT != unix.S_IFREG || stat.Size >= int64(len(buffer)) {
+	isRegular := stat.Mode&unix.S_IFMT == unix.S_IFREG
+	fits := stat.Size < int64(len(buffer)) // a spare byte reveals a file that has grown
+	if !isRegular || !fits {
 		return nil, false
 	}
 

@@ -24,10 +24,16 @@ type User struct {
 	Reason string
 }
 
-// nobodyID is the ID of the user and the group that have no permissions of their own.
-const nobodyID = 65534
+const (
+	// rootID is the user ID of root.
+	rootID = 0
 
-// UserWithID looks up a user's groups. A user without an account gets the group of "nobody".
+	// nobodyID is the ID of the user and the group that have no permissions of their own.
+	nobodyID = 65534
+)
+
+// UserWithID returns the user with the given ID, including the user's groups. A user
+// without an account gets the group of "nobody".
 func UserWithID(uid int) User {
 	u := User{UID: uid, GID: nobodyID}
 	account, err := user.LookupId(strconv.Itoa(uid))
@@ -71,10 +77,11 @@ func (u User) CanAccess(info fs.FileInfo, write bool) bool {
 	)
 
 	owner, hasOwner := OwnerOf(info)
-	if !hasOwner || u.UID == 0 {
+	if !hasOwner || u.UID == rootID {
 		return true
 	}
 
+	// Move the bits that apply to u to the position of the bits for other users.
 	granted := info.Mode().Perm()
 	group := GroupOf(info)
 	switch {
@@ -130,7 +137,7 @@ func (e *DeniedError) As(target any) bool {
 }
 
 // PermissionHintFor returns the advice for the permission error err. If root already acted
-// worker another user, running the command as that user would not help.
+// as another user, running the command as that user would not help.
 func PermissionHintFor(err error) string {
 	if denied, ok := errors.AsType[*DeniedError](err); ok {
 		return denied.hint()

@@ -3,7 +3,6 @@
 package fsx
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -47,18 +46,18 @@ const (
 	maxLinks = 40
 
 	// procLink stands for the target of a link in /proc. Only the kernel can follow such a
-	// symlinkAs, because its target need not have a path. An open pipe is an example.
+	// link, because its target need not have a path. An open pipe is an example.
 	procLink = "/proc"
 )
 
 // isRoot reports whether o has root's permissions.
 func (o OS) isRoot() bool {
-	return o.worker == nil && os.Geteuid() == 0
+	return o.worker == nil && os.Geteuid() == rootID
 }
 
 // withParent calls do with a directory descriptor and an entry that together identify name.
 // If do opens the entry, it must include openFlags, which keep the kernel from following a
-// symlinkAs that was created after the check. For users other than root, the kernel resolves name.
+// link that was created after the check. For users other than root, the kernel resolves name.
 func (o OS) withParent(name string, mode lastLinkMode, do func(dir int, entry string, openFlags int) error) error {
 	if !o.isRoot() || name == "" {
 		return do(unix.AT_FDCWD, name, 0)
@@ -80,70 +79,101 @@ type pathWalker struct {
 	dir           int    // the descriptor of the current directory
 	resolved      string // the path of dir
 	remaining     string // the rest of the path, relative to dir unless it is absolute
-	linksFollowed int
-	openFlags     int // for opening the last element
+	linksFollowed int    // at most maxLinks
+	openFlags     int    // the flags with which the caller must open the last element
 }
 
 // walk advances to the directory that contains the last element, and returns that element.
 func (w *pathWalker) walk(mode lastLinkMode) (string, error) {
 	for {
-		if strings.HasPrefix(w.remaining, "/") {
-			if err := w.enter("/", unix.O_NOFOLLOW); err != nil {
-				return "", err
-			}
-			w.resolved = "/"
-			w.remaining = strings.TrimLeft(w.remaining, "/")
+		if err := w.enterRootIfAbsolute(); err != nil {
+			return "", err
 		}
 
-		entry, rest, _ := strings.Cut(w.remaining, "/")
-		entry = cmp.Or(entry, ".")
-		rest = strings.TrimLeft(rest, "/")
-		isLast := rest == ""
-		if isLast && mode == keepLastLink {
+		entry, rest := cutFirstElement(w.remaining)
+		if rest != "" {
+			if err := w.traverse(entry, rest); err != nil {
+				return "", err
+			}
+			continue
+		}
+
+		// entry is the last element. The walk ends here, unless it is a link to follow.
+		if mode == keepLastLink {
 			return entry, nil
 		}
-
-		if !isLast {
-			err := w.descend(entry, rest, unix.O_NOFOLLOW)
-			if err == nil {
-				continue
-			}
-			mayBeLink := errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP)
-			if !mayBeLink {
-				return "", err
-			}
-		}
-
 		target, err := w.readRootLink(entry)
 		switch {
 		case err != nil:
 			return "", err
-		case target == procLink && isLast:
-			w.openFlags = 0
+		case target == "": // not a link
 			return entry, nil
 		case target == procLink:
-			if err := w.descend(entry, rest, 0); err != nil {
-				return "", err
-			}
-		case target == "" && isLast:
+			w.openFlags = 0 // let the kernel follow the link
 			return entry, nil
-		case target == "":
-			return "", unix.ENOTDIR
-		default:
-			w.linksFollowed++
-			if w.linksFollowed > maxLinks {
-				return "", unix.ELOOP
-			}
-			w.remaining = target + "/" + rest
+		}
+		if err := w.followLink(target, rest); err != nil {
+			return "", err
 		}
 	}
+}
+
+// cutFirstElement splits a relative path after its first element. An empty path yields ".".
+func cutFirstElement(path string) (first, rest string) {
+	first, rest, _ = strings.Cut(path, "/")
+	return dotIfEmpty(first), strings.TrimLeft(rest, "/")
+}
+
+// enterRootIfAbsolute moves to the root directory if the remaining path is absolute.
+func (w *pathWalker) enterRootIfAbsolute() error {
+	if !strings.HasPrefix(w.remaining, "/") {
+		return nil
+	}
+	if err := w.enter("/", unix.O_NOFOLLOW); err != nil {
+		return err
+	}
+	w.resolved = "/"
+	w.remaining = strings.TrimLeft(w.remaining, "/")
+	return nil
+}
+
+// traverse resolves entry, an element in the middle of the path that is followed by rest.
+// It must be a directory or a symbolic link.
+func (w *pathWalker) traverse(entry, rest string) error {
+	err := w.descend(entry, rest, unix.O_NOFOLLOW)
+	mayBeLink := errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP)
+	if !mayBeLink {
+		return err
+	}
+
+	target, err := w.readRootLink(entry)
+	switch {
+	case err != nil:
+		return err
+	case target == "": // neither a directory nor a link
+		return unix.ENOTDIR
+	case target == procLink:
+		return w.descend(entry, rest, 0) // let the kernel follow the link
+	default:
+		return w.followLink(target, rest)
+	}
+}
+
+// followLink continues the walk with the target of a symbolic link, followed by rest.
+func (w *pathWalker) followLink(target, rest string) error {
+	w.linksFollowed++
+	if w.linksFollowed > maxLinks {
+		return unix.ELOOP
+	}
+	w.remaining = target + "/" + rest
+	return nil
 }
 
 // readRootLink returns the target of entry, or "" if entry is not a symbolic link. It fails
 // if the link does not belong to root.
 func (w *pathWalker) readRootLink(entry string) (string, error) {
 	target, uid, err := readLink(w.dir, entry)
-	if target != "" && uid != 0 {
+	if target != "" && uid != rootID {
 		return "", &ForeignLinkError{Link: Join(w.resolved, entry), UID: uid}
 	}
 	return target, err
@@ -201,8 +231,10 @@ func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error
 		return os.NewFile(uintptr(fd), name), o, nil
 	}
 
-	if symlinkAs, ok := errors.AsType[*ForeignLinkError](err); ok && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
-		owner, switchErr := As(UserWithID(symlinkAs.UID).WithReason("owns a symbolic link in the path"))
+	// If root cannot switch to the link's owner, the error about the link is returned.
+	linkErr, isForeignLink := errors.AsType[*ForeignLinkError](err)
+	if isForeignLink && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
+		owner, switchErr := As(UserWithID(linkErr.UID).WithReason("owns a symbolic link in the path"))
 		if switchErr == nil {
 			return owner.openAs(name, flag, perm)
 		}

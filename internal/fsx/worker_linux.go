@@ -17,25 +17,28 @@ type worker struct {
 	jobs chan func()
 
 	mu      sync.Mutex
-	threads int
+	threads int // the number of threads that were started
 	pending int // the number of jobs that are running or waiting
 }
 
+// maxWorkerThreads limits the threads of one worker.
 const maxWorkerThreads = 32
 
 var (
 	workersMu sync.Mutex
-	workers   = map[string]*worker{}
+	workers   = map[string]*worker{} // by all fields of the User
 )
 
 // workerFor returns the worker for u, and starts it on first use. Workers are never stopped.
 func workerFor(u User) (*worker, error) {
 	workersMu.Lock()
 	defer workersMu.Unlock()
+
 	key := fmt.Sprint(u.UID, u.GID, u.Groups, u.Reason)
-	if workers[key] != nil {
-		return workers[key], nil
+	if existing := workers[key]; existing != nil {
+		return existing, nil
 	}
+
 	w := &worker{user: u, jobs: make(chan func())}
 	if err := w.startThread(); err != nil {
 		return nil, err
@@ -70,7 +73,10 @@ func (w *worker) beginJob() {
 	defer w.mu.Unlock()
 
 	w.pending++
-	if w.pending > w.threads && w.threads < maxWorkerThreads && w.startThread() == nil {
+	if w.pending <= w.threads || w.threads >= maxWorkerThreads {
+		return
+	}
+	if err := w.startThread(); err == nil {
 		w.threads++
 	}
 }
@@ -95,11 +101,13 @@ func (u User) applyToThread() error {
 		return fmt.Errorf("setgroups: %w", errno)
 	}
 
-	// setfsgid and setfsuid do not report failure. Calling them with -1 returns the current ID.
+	// setfsgid and setfsuid do not report failure, so the IDs are read back. An invalid ID
+	// changes nothing and returns the current one.
+	const invalidID = -1
 	_, _ = unix.SetfsgidRetGid(u.GID)
 	_, _ = unix.SetfsuidRetUid(u.UID)
-	gid, _ := unix.SetfsgidRetGid(-1)
-	uid, _ := unix.SetfsuidRetUid(-1)
+	gid, _ := unix.SetfsgidRetGid(invalidID)
+	uid, _ := unix.SetfsuidRetUid(invalidID)
 	if uid != u.UID || gid != u.GID {
 		return errors.New("the process is not allowed to change its user ID")
 	}
