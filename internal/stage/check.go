@@ -65,9 +65,9 @@ func (t *dirTxn) checkDir() error {
 }
 
 // lockAndExamine locks the existing directory and verifies that no file is in the way. It
-// does nothing if the directory is already locked.
+// does nothing if this transaction already holds the locks.
 func (t *dirTxn) lockAndExamine() error {
-	if t.locks != nil {
+	if len(t.locks) > 0 {
 		return nil
 	}
 	if err := t.fsys.Writable(t.Dir); err != nil {
@@ -76,7 +76,8 @@ func (t *dirTxn) lockAndExamine() error {
 
 	err := t.locks.acquire(t.fsys, t.Dir)
 	if _, isLocked := errors.AsType[*fsx.LockedError](err); isLocked {
-		t.undoLog = nil // Another run is using the directory, so it must not be removed.
+		// Another run is using the directory, so a rollback must not remove it.
+		t.undoLog = nil
 	}
 	if err == nil {
 		err = t.examine()
@@ -98,31 +99,50 @@ func (t *dirTxn) examine() error {
 		}
 	}
 
-	for i, file := range t.Files {
-		if info, err := t.fsys.Lstat(t.tempPath(file)); err == nil && info.IsDir() {
-			return operationError("create", t.tempPath(file), syscall.EISDIR)
+	for _, file := range t.otherFiles {
+		exists, err := t.examineFile(file)
+		if err != nil {
+			return err
 		}
-
-		finalPath := t.path(file.Path)
-		info, err := t.fsys.Lstat(finalPath)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			continue
-		case err != nil:
-			return WrapError("access", err)
-		case info.IsDir():
-			return operationError("create", finalPath, syscall.EISDIR)
-		}
-
-		canReplace := file.Replace || t.resumed
-		if i == len(t.Files)-1 {
-			canReplace = t.canReplaceLastFile()
-		}
-		if !canReplace {
-			return existsError(finalPath)
+		if exists && !t.canReplace(file) {
+			return existsError(t.path(file.Path))
 		}
 	}
+
+	exists, err := t.examineFile(t.lastFile)
+	if err != nil {
+		return err
+	}
+	if exists && !t.canReplaceLastFile() {
+		return existsError(t.path(t.lastFile.Path))
+	}
 	return nil
+}
+
+// examineFile reports whether the final path of file exists. It returns an error if a
+// directory occupies the temporary or the final path.
+func (t *dirTxn) examineFile(file File) (exists bool, err error) {
+	if info, err := t.fsys.Lstat(t.tempPath(file)); err == nil && info.IsDir() {
+		return false, operationError("create", t.tempPath(file), syscall.EISDIR)
+	}
+
+	finalPath := t.path(file.Path)
+	info, err := t.fsys.Lstat(finalPath)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return false, nil
+	case err != nil:
+		return false, WrapError("access", err)
+	case info.IsDir():
+		return false, operationError("create", finalPath, syscall.EISDIR)
+	}
+	return true, nil
+}
+
+// canReplace reports whether file, which is not the last file, may overwrite an existing
+// one. The files of an interrupted run may always be overwritten.
+func (t *dirTxn) canReplace(file File) bool {
+	return file.Replace || t.resumed
 }
 
 // canReplaceLastFile reports whether the last file has Replace set and its path is missing
@@ -161,7 +181,8 @@ func (t *dirTxn) unexpectedEntries(subdir string) ([]string, error) {
 	var unexpected []string
 	for _, entry := range entries {
 		name := path.Join(subdir, entry.Name())
-		if (entry.IsDir() && name == lostAndFound) || t.isLeftoverFile(name) {
+		isLostAndFound := entry.IsDir() && name == lostAndFound
+		if isLostAndFound || t.isLeftoverFile(name) {
 			continue
 		}
 		if !t.isLeftoverDir(name) {
@@ -182,7 +203,12 @@ func (t *dirTxn) unexpectedEntries(subdir string) ([]string, error) {
 func (t *dirTxn) isLeftoverFile(name string) bool {
 	finalName, _, isTemporary := strings.Cut(name, ownSuffix)
 	isPlanned := slices.ContainsFunc(t.Files, func(file File) bool { return file.Path == finalName })
-	return isPlanned && (t.resumed || isTemporary)
+	if !isPlanned {
+		return false
+	}
+
+	// A file with its final name is a leftover only if the directory has the marker.
+	return isTemporary || t.resumed
 }
 
 // isLeftoverDir reports whether name is a subdirectory that an interrupted run created.

@@ -14,6 +14,7 @@ import (
 // ErrExists reports that the path of a result or a report is already in use.
 var ErrExists = errors.New("already exists and will not be overwritten")
 
+// retryHint is the advice for a failure that has no more specific hint.
 const retryHint = "fix the cause and run the same command again"
 
 // existsError returns a conflict that wraps [ErrExists].
@@ -34,14 +35,14 @@ func checkInterrupted(ctx context.Context, path string) error {
 // NothingWritten returns err with a detail line that tells the user that no file was
 // created. The kind and the hint of err are preserved.
 func NothingWritten(err error) error {
-	out := &fault.Error{Code: fault.Failure, Err: err}
-	if known, ok := errors.AsType[*fault.Error](err); ok {
-		out.Code = known.Code
-		out.Hint = known.Hint
-		out.Details = append(out.Details, known.Details...)
+	result := &fault.Error{Code: fault.Failure, Err: err}
+	if classified, ok := errors.AsType[*fault.Error](err); ok {
+		result.Code = classified.Code
+		result.Hint = classified.Hint
+		result.Details = append(result.Details, classified.Details...)
 	}
-	out.Details = append(out.Details, "nothing was written")
-	return out
+	result.Details = append(result.Details, "nothing was written")
+	return result
 }
 
 // WrapError converts a file system error to "cannot OP PATH: REASON" with a hint, using the
@@ -62,11 +63,11 @@ func operationError(op, path string, reason error) error {
 	code := fault.Failure
 	hint := retryHint
 
-	known, isFault := errors.AsType[*fault.Error](reason)
+	classified, isFault := errors.AsType[*fault.Error](reason)
 	switch {
 	case isFault:
-		code = known.Code
-		hint = known.Hint
+		code = classified.Code
+		hint = classified.Hint
 	case errors.Is(reason, fs.ErrNotExist):
 		code = fault.Usage
 		hint = "choose a path in an existing, writable directory"

@@ -79,6 +79,8 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 	if err != nil {
 		return err
 	}
+
+	// After an error, remove the new files while the draft is still locked.
 	created := []string{part}
 	defer func() {
 		if err != nil {
@@ -95,18 +97,10 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 		return NothingWritten(err)
 	}
 
-	var reports []File
-	if r.Reports != nil {
-		reports = r.Reports()
-	}
-	for _, report := range reports {
-		placed, err := writeReport(ctx, fsys, report, isResumed)
-		if placed {
-			created = append(created, report.Path)
-		}
-		if err != nil {
-			return err
-		}
+	reportPaths, err := r.writeReports(ctx, fsys, isResumed)
+	created = append(created, reportPaths...)
+	if err != nil {
+		return err
 	}
 
 	if err := checkInterrupted(ctx, r.Path); err != nil {
@@ -127,7 +121,7 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 // temporary file thus outlives the reports, which lets the next run replace them.
 func removeInReverse(fsys fsx.FS, paths []string) {
 	for _, path := range slices.Backward(paths) {
-		if RemoveIfExists(fsys, path) != nil {
+		if err := RemoveIfExists(fsys, path); err != nil {
 			return
 		}
 	}
@@ -154,4 +148,22 @@ func (r *Result) writeDraft(ctx context.Context, fsys fsx.FS, part string, draft
 		return nil
 	}
 	return r.Check(io.NewSectionReader(draft, 0, math.MaxInt64))
+}
+
+// writeReports writes the reports, if there are any. It returns the paths of the reports
+// that it created, even after an error.
+func (r *Result) writeReports(ctx context.Context, fsys fsx.FS, overwrite bool) (created []string, err error) {
+	if r.Reports == nil {
+		return nil, nil
+	}
+	for _, report := range r.Reports() {
+		placed, err := writeReport(ctx, fsys, report, overwrite)
+		if placed {
+			created = append(created, report.Path)
+		}
+		if err != nil {
+			return created, err
+		}
+	}
+	return created, nil
 }

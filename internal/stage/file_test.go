@@ -78,8 +78,10 @@ func TestNewFileSurvivesPowerFailures(t *testing.T) {
 	var operations, completeStates, absentStates int
 	disk.After = func(done crash.Operation) {
 		operations++
-		for state := range disk.States(statesPerMoment, uint64(operations)) {
-			if requireArchiveIsAtomic(t, state, fmt.Sprintf("power failure after %s %s", done.Name, done.Path)) {
+		situation := fmt.Sprintf("power failure after %s %s", done.Name, done.Path)
+		seed := uint64(operations) // sample different states at each moment
+		for state := range disk.States(statesPerMoment, seed) {
+			if existed := requireArchiveIsAtomic(t, state, situation); existed {
 				completeStates++
 			} else {
 				absentStates++
@@ -112,13 +114,14 @@ func TestNewFileCleansUpAfterAnError(t *testing.T) {
 			if !wasReached {
 				break
 			}
-			situation := fmt.Sprintf("%s %s failed", failed.Name, failed.Path)
-			if err != nil && (!errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), failed.Path)) {
+			situation := fmt.Sprintf("%s %s failed (persistent: %t)", failed.Name, failed.Path, keepsFailing)
+			if err != nil && !describesFailure(err, syscall.ENOSPC, failed) {
 				t.Errorf("%s: got error %q, want it to have the path and ENOSPC", situation, err)
 			}
 
 			// A disk that keeps failing also prevents the cleanup.
-			if _, exists := readTree(t, disk, "/")[archivePath]; !exists && !keepsFailing {
+			_, hasArchive := readTree(t, disk, "/")[archivePath]
+			if !hasArchive && !keepsFailing {
 				checkDisk(t, disk, situation, withoutArchive)
 			}
 			requireArchiveIsAtomic(t, disk, situation)
@@ -127,6 +130,7 @@ func TestNewFileCleansUpAfterAnError(t *testing.T) {
 }
 
 func TestNewFileCleansUpWhenCanceled(t *testing.T) {
+	// Cancel after each operation in turn, until NewFile finishes first.
 	for operation := 1; ; operation++ {
 		disk := newDisk(t, withoutArchive)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -221,6 +225,8 @@ func TestNewFileReturnsCallbackErrors(t *testing.T) {
 func TestOnlyOneConcurrentNewFileSucceeds(t *testing.T) {
 	const runs = 16
 	name := filepath.Join(t.TempDir(), "x")
+
+	// The content is large, so that the runs overlap.
 	contentOfRun := func(run int) string { return strings.Repeat(fmt.Sprintf("%x", run), 100_000) }
 
 	var group sync.WaitGroup

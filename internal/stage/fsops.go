@@ -48,6 +48,8 @@ func checkCreatable(fsys fsx.FS, dir string) error {
 		if !errors.Is(err, fs.ErrNotExist) || !hasParent {
 			return WrapError("write to the directory", err)
 		}
+
+		// A broken link appears to be missing, but no directory can be created in its place.
 		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
 			return operationError("write to the directory", dir, errors.New("the path is a broken symbolic link"))
 		}
@@ -68,8 +70,11 @@ func openDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
 // to the directory could have substituted a different file before the rename.
 func checkSameFile(draft fsx.Draft, path string) error {
 	isSame, err := draft.Has(path)
-	if isSame || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return WrapError("access", err)
+	}
+	if isSame {
+		return nil
 	}
 	return fault.New(fault.Conflict, "remove the file, and use a directory that other users cannot write to",
 		"%s was changed by another process while kraftctl was writing it", path)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -23,6 +24,7 @@ import (
 // they are sampled.
 const statesPerMoment = 128
 
+// snapshotName is the first snapshot of the metadata log, relative to a log directory.
 const snapshotName = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
 
 // fileTree maps absolute paths to file contents. A path that ends in a slash is a directory.
@@ -107,6 +109,11 @@ func isExistsError(err error, name string) bool {
 	return errors.Is(err, stage.ErrExists) && strings.HasPrefix(err.Error(), "path "+name+" already exists")
 }
 
+// describesFailure reports whether err wraps errno and names the path of the failed operation.
+func describesFailure(err error, errno syscall.Errno, failed crash.Operation) bool {
+	return errors.Is(err, errno) && strings.Contains(err.Error(), failed.Path)
+}
+
 // writeText returns a Write function for a stage.Result.
 func writeText(text string) func(io.Writer) error {
 	return func(w io.Writer) error {
@@ -149,16 +156,15 @@ func formatMetadataDir(dir, tag string) stage.Work {
 	}}
 }
 
-const tagSeparator = " content of "
-
+// taggedFile returns a file whose content starts with tag. It may replace an existing file.
 func taggedFile(name string, mode fs.FileMode, tag string) stage.File {
-	file := stage.Bytes(name, mode, []byte(tag+tagSeparator+name))
+	file := stage.Bytes(name, mode, []byte(tag+" content of "+name))
 	file.Replace = true
 	return file
 }
 
-// restoreDir returns the work that restore and recover plan. It requires an empty directory, and
-// writes reports next to it.
+// restoreDir returns the work that the restore and recover commands plan. It requires an
+// empty directory, and writes reports next to that directory.
 func restoreDir(dir string) stage.Work {
 	return stage.Work{
 		Dir:          dir,

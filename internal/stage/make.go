@@ -52,7 +52,8 @@ func Make(ctx context.Context, fsys fsx.FS, work ...Work) error {
 		defer txns[i].locks.release()
 	}
 
-	for _, pass := range []func(*dirTxn) error{(*dirTxn).check, (*dirTxn).prepare, (*dirTxn).commit} {
+	passes := []func(*dirTxn) error{(*dirTxn).check, (*dirTxn).prepare, (*dirTxn).commit}
+	for _, pass := range passes {
 		for _, txn := range txns {
 			if err := checkInterrupted(ctx, txn.Dir); err != nil {
 				return abort(txns, err)
@@ -70,7 +71,10 @@ func Make(ctx context.Context, fsys fsx.FS, work ...Work) error {
 func abort(txns []*dirTxn, cause error) error {
 	var dirty []string
 	for _, txn := range slices.Backward(txns) {
-		if !txn.committed && txn.rollBack() != nil {
+		if txn.committed {
+			continue
+		}
+		if err := txn.rollBack(); err != nil {
 			dirty = append(dirty, txn.Dir)
 		}
 	}
@@ -79,14 +83,14 @@ func abort(txns []*dirTxn, cause error) error {
 	if summary == "" {
 		return cause
 	}
-	if known, ok := errors.AsType[*fault.Error](cause); ok {
-		return fault.New(known.Code, known.Hint, "%w%s", cause, summary)
+	if classified, ok := errors.AsType[*fault.Error](cause); ok {
+		return fault.New(classified.Code, classified.Hint, "%w%s", cause, summary)
 	}
 	return fault.New(fault.Failure, retryHint, "%w%s", cause, summary)
 }
 
-// describeProgress returns a suffix for an error message that lists the committed and the
-// dirty directories, or "" if there are none.
+// describeProgress returns a suffix for an error message that lists the committed
+// directories and the dirty ones, whose rollback failed. It returns "" if there are none.
 func describeProgress(txns []*dirTxn, dirty []string) string {
 	var completed, incomplete []string
 	for _, txn := range txns {
@@ -124,12 +128,18 @@ type dirTxn struct {
 	locks     dirLocks
 	resumed   bool           // the marker of an interrupted run was found
 	undoLog   []func() error // the inverse of each completed step, oldest first
-	committed bool
+	committed bool           // the directory is complete and durable
 }
 
 func newDirTxn(ctx context.Context, fsys fsx.FS, work Work) *dirTxn {
 	last := len(work.Files) - 1
-	txn := &dirTxn{Work: work, ctx: ctx, fsys: fsys, lastFile: work.Files[last], otherFiles: work.Files[:last]}
+	txn := &dirTxn{
+		Work:       work,
+		ctx:        ctx,
+		fsys:       fsys,
+		lastFile:   work.Files[last],
+		otherFiles: work.Files[:last],
+	}
 	txn.marker = txn.tempPath(txn.lastFile)
 	return txn
 }
@@ -185,6 +195,11 @@ func (t *dirTxn) prepare() error {
 		}
 	}
 
+	return t.writeReports()
+}
+
+// writeReports writes the reports under their final names, and creates their directories.
+func (t *dirTxn) writeReports() error {
 	for _, report := range t.Reports {
 		if err := t.makeDir(fsx.Parent(report.Path)); err != nil {
 			return err
@@ -192,7 +207,9 @@ func (t *dirTxn) prepare() error {
 		placed, err := writeReport(t.ctx, t.fsys, report, t.resumed)
 		if placed {
 			t.onRollBack(func() error {
-				return errors.Join(RemoveIfExists(t.fsys, report.Path), t.fsys.SyncDir(fsx.Parent(report.Path)))
+				removeErr := RemoveIfExists(t.fsys, report.Path)
+				syncErr := t.fsys.SyncDir(fsx.Parent(report.Path))
+				return errors.Join(removeErr, syncErr)
 			})
 		}
 		if err != nil {
@@ -226,6 +243,8 @@ func (t *dirTxn) makeDir(dir string) error {
 		if err == nil {
 			return syncParents(t.fsys, created)
 		}
+
+		// Try again only if a concurrent run has rolled back and removed the directory.
 		if !errors.Is(err, fs.ErrNotExist) || attempt == maxMkdirAttempts {
 			return WrapError("create the directory", err)
 		}
@@ -279,7 +298,7 @@ func (t *dirTxn) writeTemp(tempPath string, file File) error {
 func (t *dirTxn) commit() error {
 	dirs := []string{t.Dir}
 	for _, file := range t.otherFiles {
-		if err := t.publish(file, file.Replace || t.resumed); err != nil {
+		if err := t.publish(file, t.canReplace(file)); err != nil {
 			return err
 		}
 		dirs = append(dirs, t.path(path.Dir(file.Path)))
@@ -303,6 +322,7 @@ func (t *dirTxn) commit() error {
 	}
 	t.committed = true
 
+	// The replaced files were kept only for a rollback.
 	for _, file := range t.Files {
 		if err := RemoveIfExists(t.fsys, t.path(file.Path)+replacedSuffix); err != nil {
 			return err

@@ -109,11 +109,12 @@ func TestMakeSurvivesPowerFailures(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			// Once Make has returned, the new files are durable. The removal of a replaced file is not.
+			// Once Make has returned, the new files are durable. The backup of a replaced
+			// file may reappear, because its removal is not synced.
 			want := s.expectedTree(t)
-			isCurrent := func(name string) bool { return !strings.HasSuffix(name, ".kraftctl-replaced") }
+			isNotBackup := func(name string) bool { return !strings.HasSuffix(name, ".kraftctl-replaced") }
 			for state := range disk.States(statesPerMoment, 0) {
-				if got := readTree(t, state, "/").filter(isCurrent); !maps.Equal(got, want) {
+				if got := readTree(t, state, "/").filter(isNotBackup); !maps.Equal(got, want) {
 					t.Errorf("power failure after success: the disk contains\n%v\nwant\n%v", got, want)
 				}
 			}
@@ -125,32 +126,37 @@ func TestMakeRollsBackAfterAnError(t *testing.T) {
 	for _, s := range scenarios {
 		for _, errno := range []syscall.Errno{syscall.ENOSPC, syscall.EIO, syscall.EACCES, syscall.EROFS} {
 			t.Run(s.name+", "+errno.Error(), func(t *testing.T) {
-				// Fail each operation in turn, until Make finishes before it reaches that operation.
-				for operation := 1; ; operation++ {
-					disk := newDisk(t, s.before)
-					fault := &crash.Fault{Errno: errno, At: operation}
-					disk.Fault = fault
-					err := stage.Make(t.Context(), disk, s.work...)
-					disk.Fault = nil
-
-					failed, wasReached := fault.Failed()
-					if !wasReached {
-						return
-					}
-					situation := fmt.Sprintf("%s %s failed", failed.Name, failed.Path)
-					if err != nil && (!errors.Is(err, errno) || !strings.Contains(err.Error(), failed.Path)) {
-						t.Errorf("%s: got error %q, want it to have the path and %q", situation, err, errno)
-					}
-					s.checkCompleteOrUnchanged(t, disk, err, situation)
-				}
+				s.checkRollbackAfterEachFailure(t, errno)
 			})
 		}
 	}
 }
 
+// checkRollbackAfterEachFailure fails each operation in turn with errno, until Make finishes
+// before it reaches that operation.
+func (s scenario) checkRollbackAfterEachFailure(t *testing.T, errno syscall.Errno) {
+	t.Helper()
+	for operation := 1; ; operation++ {
+		disk := newDisk(t, s.before)
+		fault := &crash.Fault{Errno: errno, At: operation}
+		disk.Fault = fault
+		err := stage.Make(t.Context(), disk, s.work...)
+		disk.Fault = nil
+
+		failed, wasReached := fault.Failed()
+		if !wasReached {
+			return
+		}
+		situation := fmt.Sprintf("%s %s failed", failed.Name, failed.Path)
+		if err != nil && !describesFailure(err, errno, failed) {
+			t.Errorf("%s: got error %q, want it to have the path and %q", situation, err, errno)
+		}
+		s.checkCompleteOrUnchanged(t, disk, err, situation)
+	}
+}
+
 // The disk begins to fail, and then the power fails at any moment before Make gives up.
 func TestMakeSurvivesPowerFailuresOnAFailingDisk(t *testing.T) {
-	const finalStates = 4
 	faults := map[string]crash.Fault{
 		"one operation fails":             {Errno: syscall.EIO},
 		"all later operations fail":       {Errno: syscall.EIO, Persistent: true},
@@ -160,30 +166,39 @@ func TestMakeSurvivesPowerFailuresOnAFailingDisk(t *testing.T) {
 		for faultName, template := range faults {
 			t.Run(s.name+", "+faultName, func(t *testing.T) {
 				t.Parallel()
-				for operation := 1; ; operation++ {
-					fault := template
-					fault.At = operation
-					situation := fmt.Sprintf("operation %d failed", operation)
-
-					disk := newDisk(t, s.before)
-					disk.Fault = &fault
-					disk.After = func(done crash.Operation) {
-						if _, wasReached := fault.Failed(); wasReached {
-							s.requireAtomicAfterPowerFailure(t, disk, situation, done)
-						}
-					}
-					_ = stage.Make(t.Context(), disk, s.work...) // only the state of the disk matters
-					disk.After = nil
-					disk.Fault = nil
-
-					if _, wasReached := fault.Failed(); !wasReached {
-						return
-					}
-					for state := range disk.States(finalStates, uint64(operation)) {
-						s.requireRetryFinishes(t, state, situation+", then a power failure at the end")
-					}
-				}
+				s.checkPowerFailuresAfterFault(t, template)
 			})
+		}
+	}
+}
+
+// checkPowerFailuresAfterFault injects the fault that template describes at each operation in
+// turn, and simulates a power failure at every later moment.
+func (s scenario) checkPowerFailuresAfterFault(t *testing.T, template crash.Fault) {
+	t.Helper()
+	const finalStates = 4 // the sample size for a power failure after Make has returned
+
+	for operation := 1; ; operation++ {
+		fault := template
+		fault.At = operation
+		situation := fmt.Sprintf("operation %d failed", operation)
+
+		disk := newDisk(t, s.before)
+		disk.Fault = &fault
+		disk.After = func(done crash.Operation) {
+			if _, wasReached := fault.Failed(); wasReached {
+				s.requireAtomicAfterPowerFailure(t, disk, situation, done)
+			}
+		}
+		_ = stage.Make(t.Context(), disk, s.work...) // only the state of the disk matters
+		disk.After = nil
+		disk.Fault = nil
+
+		if _, wasReached := fault.Failed(); !wasReached {
+			return
+		}
+		for state := range disk.States(finalStates, uint64(operation)) {
+			s.requireRetryFinishes(t, state, situation+", then a power failure at the end")
 		}
 	}
 }
@@ -191,6 +206,7 @@ func TestMakeSurvivesPowerFailuresOnAFailingDisk(t *testing.T) {
 func TestMakeRollsBackWhenCanceled(t *testing.T) {
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
+			// Cancel after each operation in turn, until Make finishes first.
 			for operation := 1; ; operation++ {
 				disk := newDisk(t, s.before)
 				ctx, cancel := context.WithCancel(t.Context())
@@ -275,9 +291,12 @@ func (s scenario) requireAtomicAfterPowerFailure(
 	t *testing.T, disk *crash.Disk, situation string, last crash.Operation,
 ) {
 	t.Helper()
-	const sampleSize = 8
+	const (
+		sampleSize = 8
+		seed       = 1
+	)
 	situation = fmt.Sprintf("%s, then a power failure after %s %s", situation, last.Name, last.Path)
-	for state := range disk.States(sampleSize, 1) {
+	for state := range disk.States(sampleSize, seed) {
 		for _, work := range s.work {
 			requireAtomic(t, state, work, situation)
 		}
@@ -302,7 +321,7 @@ func (s scenario) requireRetryFinishes(t *testing.T, disk *crash.Disk, situation
 	if err := stage.Make(t.Context(), disk, remaining...); err != nil {
 		t.Fatalf("%s: the retry failed: %v", situation, err)
 	}
-	disk.After = nil
+	disk.After = nil // remove any hook of checkPowerFailuresFromNow
 
 	// The retry removes temporary files only from the directories that it works on.
 	got := readTree(t, disk, "/").filter(func(name string) bool {
@@ -316,18 +335,27 @@ func (s scenario) requireRetryFinishes(t *testing.T, disk *crash.Disk, situation
 	}
 }
 
-// progressInError matches the lists of directories in the error of a partly successful Make.
+// progressInError matches the lists of directories in the error of a partly successful Make,
+// such as "; completed: /d1; not completed: /d2, /d3".
 var progressInError = regexp.MustCompile(`; completed: ([^;]*); not completed: ([^;]*)`)
+
+// parseProgress returns the directories that err lists, if any.
+func parseProgress(err error) (completed, notCompleted []string) {
+	if err == nil {
+		return nil, nil
+	}
+	match := progressInError.FindStringSubmatch(err.Error())
+	if match == nil {
+		return nil, nil
+	}
+	return strings.Split(match[1], ", "), strings.Split(match[2], ", ")
+}
 
 // checkCompleteOrUnchanged verifies that each directory is complete or as it was before, and that
 // the error of Make reports this correctly.
 func (s scenario) checkCompleteOrUnchanged(t *testing.T, disk fsx.FS, err error, situation string) {
 	t.Helper()
-	var completed, notCompleted []string
-	if groups := progressInError.FindStringSubmatch(fmt.Sprint(err)); groups != nil {
-		completed = strings.Split(groups[1], ", ")
-		notCompleted = strings.Split(groups[2], ", ")
-	}
+	completed, notCompleted := parseProgress(err)
 	before := readTree(t, newDisk(t, s.before), "/")
 	after := readTree(t, disk, "/")
 
@@ -346,7 +374,8 @@ func (s scenario) checkCompleteOrUnchanged(t *testing.T, disk fsx.FS, err error,
 			t.Errorf("%s: got error %q, want it to list %s as not completed", situation, err, work.Dir)
 		}
 		isInDir := func(name string) bool { return strings.HasPrefix(name, work.Dir+"/") && !isTemporary(name) }
-		if got, want := after.filter(isInDir), before.filter(isInDir); !maps.Equal(got, want) {
+		got := after.filter(isInDir)
+		if want := before.filter(isInDir); !maps.Equal(got, want) {
 			t.Errorf("%s: %s contains %v, want %v as before", situation, work.Dir, got, want)
 		}
 	}

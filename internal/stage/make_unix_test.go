@@ -50,8 +50,12 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// waitForStdinToClose blocks until the parent closes standard input. A read error also ends
+// the wait.
 func waitForStdinToClose() { _, _ = io.Copy(io.Discard, os.Stdin) }
 
+// holdKafkaLock takes the lock of a running Kafka node, prints lockHeldMessage, and keeps the
+// lock until standard input is closed.
 func holdKafkaLock(name string) error {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {
@@ -96,6 +100,7 @@ const (
 	alreadyFormatted = "already formatted"
 )
 
+// describeOutcome returns one of the acceptable outcomes, or the message of any other error.
 func describeOutcome(err error) string {
 	_, isLocked := errors.AsType[*fsx.LockedError](err)
 	switch {
@@ -227,7 +232,9 @@ func TestOnlyOneConcurrentProcessSucceeds(t *testing.T) {
 
 		// Release all children at once, so that they compete.
 		for _, stdin := range stdins {
-			_ = stdin.Close()
+			if err := stdin.Close(); err != nil {
+				t.Fatal(err)
+			}
 		}
 
 		var outcomes []string
@@ -274,8 +281,9 @@ func TestMakeRefusesTheDirectoryOfARunningNode(t *testing.T) {
 
 	err := stage.Make(t.Context(), fsx.OS{}, formatDirs([]string{root + "/d1", lockedDir}, "a")...)
 
-	if held, ok := errors.AsType[*fsx.HeldError](err); !ok || held.Path != lockedDir || held.PID != pid {
-		t.Errorf("Make() = %v, want an error that process %d has locked %s", err, pid, lockedDir)
+	wantErr := fsx.HeldError{Path: lockedDir, PID: pid}
+	if held, ok := errors.AsType[*fsx.HeldError](err); !ok || *held != wantErr {
+		t.Errorf("Make() = %v, want %#v", err, wantErr)
 	}
 	got := slices.Sorted(maps.Keys(readTree(t, fsx.OS{}, root)))
 	if want := []string{lockedDir + "/", lockedDir + "/.lock"}; !slices.Equal(got, want) {

@@ -14,9 +14,11 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
+const rootUID = 0
+
 // withOwnerHint adds advice to a permission error that concerns the directory dir. The
 // advice is always about dir itself. The path in the error may be a parent such as
-// /var/lib, whose owner must not change.
+// /var/lib, whose owner must not change. The hint is set in err itself, which is returned.
 func withOwnerHint(err error, dir string) error {
 	failure, ok := errors.AsType[*fault.Error](err)
 	if !ok || !errors.Is(err, fs.ErrPermission) {
@@ -27,7 +29,8 @@ func withOwnerHint(err error, dir string) error {
 	if denied, ok := errors.AsType[*fsx.DeniedError](err); ok {
 		user = denied.User
 	}
-	if user.UID <= 0 { // root needs no advice, and Windows has no user IDs
+	// Root needs no advice. On Windows, which has no user IDs, the ID is negative.
+	if user.UID == rootUID || user.UID < 0 {
 		return err
 	}
 	if hint := ownerHint(dir, user); hint != "" {
@@ -43,12 +46,13 @@ func ownerHint(dir string, user fsx.User) string {
 			user, user.UID, user.GID, text.ShellQuote(dir))
 	}
 
-	// Docker creates a missing volume as root.
+	// The remaining advice is for a directory that root owns, such as a volume that Docker
+	// has created.
 	info, err := os.Stat(dir)
 	if err != nil {
 		return ""
 	}
-	if owner, known := fsx.OwnerOf(info); !known || owner != 0 {
+	if owner, ok := fsx.OwnerOf(info); !ok || owner != rootUID {
 		return ""
 	}
 	if !isDedicated(dir) {
@@ -75,7 +79,8 @@ func isDedicated(dir string) bool {
 		return false
 	}
 
-	entries, _ := fsx.OS{}.ReadDir(dir) // a new volume may be readable only by root
+	// An unreadable directory counts as empty, because a new volume may be readable only by root.
+	entries, _ := fsx.OS{}.ReadDir(dir)
 	hasOtherFiles := false
 	for _, entry := range entries {
 		name := entry.Name()

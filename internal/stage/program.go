@@ -9,11 +9,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-const programMode fs.FileMode = 0o755
+const (
+	programMode  fs.FileMode = 0o755 // the permissions of a new program, before the umask
+	ownerExecute fs.FileMode = 0o100
+)
 
 // InstallProgram atomically creates or replaces the executable file at path with the content
-// that open returns. It reports whether it wrote the file, which it does not do if the file is
-// already executable and has that content.
+// that open returns. If the file is already executable and has that content, InstallProgram
+// leaves it alone and changed is false.
 //
 // An existing file is replaced by a rename, so a process that is running it is not affected.
 // Anything at path that is not a regular file, such as a symbolic link, is an error.
@@ -42,7 +45,10 @@ func InstallProgram(
 		_ = RemoveIfExists(fsys, part) // the next run replaces a leftover file
 		return false, err
 	}
-	return true, errors.Join(checkSameFile(draft, path), syncDirs(fsys, fsx.Parent(path)))
+
+	checkErr := checkSameFile(draft, path)
+	syncErr := syncDirs(fsys, fsx.Parent(path))
+	return true, errors.Join(checkErr, syncErr)
 }
 
 // isInstalled reports whether path is an executable file with the content that open returns.
@@ -55,14 +61,14 @@ func isInstalled(fsys fsx.FS, path string, open func() (io.ReadCloser, error)) (
 		return false, WrapError("access", err)
 	case !info.Mode().IsRegular():
 		return false, operationError("replace", path, fsx.ErrNotRegular)
-	case info.Mode()&0o100 == 0: // not executable
+	case info.Mode()&ownerExecute == 0:
 		return false, nil
 	}
 
-	_, want, err := Copy(io.Discard, open)
+	_, wantSum, err := Copy(io.Discard, open)
 	if err != nil {
 		return false, WrapError("read", err)
 	}
-	_, got, err := Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(path) })
-	return got == want, WrapError("read", err)
+	_, gotSum, err := Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(path) })
+	return gotSum == wantSum, WrapError("read", err)
 }

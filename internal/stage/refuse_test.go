@@ -116,7 +116,8 @@ func TestMakeRefusesBeforeItWrites(t *testing.T) {
 			if err := stage.Make(t.Context(), disk, test.work...); err == nil || err.Error() != test.wantErr {
 				t.Errorf("Make() = %v, want %s", err, test.wantErr)
 			}
-			if err := stage.Check(disk, test.work[len(test.work)-1]); err == nil || err.Error() != test.wantErr {
+			conflicting := test.work[len(test.work)-1]
+			if err := stage.Check(disk, conflicting); err == nil || err.Error() != test.wantErr {
 				t.Errorf("Check() = %v, want %s", err, test.wantErr)
 			}
 			checkDisk(t, disk, "after the refusal", before)
@@ -152,6 +153,7 @@ type racingDisk struct {
 	race func() // nil after it has run
 }
 
+// LockNode runs d.race on its first call, and reports that the directory has disappeared.
 func (d *racingDisk) LockNode(name string) (io.Closer, error) {
 	if d.race == nil {
 		return d.FS.LockNode(name)
@@ -173,9 +175,11 @@ func TestMakeChecksAReplacedDirectoryAgain(t *testing.T) {
 
 // The source of a file can change between planning and copying.
 func TestMakeRejectsContentThatDiffersFromThePlan(t *testing.T) {
-	for _, actual := range []string{"ab", "abcd", "abd"} {
-		t.Run(actual, func(t *testing.T) {
-			file := stage.Bytes("f", 0o666, []byte("abc"))
+	const planned = "abc"
+	contents := map[string]string{"shorter": "ab", "longer": "abcd", "same size": "abd"}
+	for name, actual := range contents {
+		t.Run(name, func(t *testing.T) {
+			file := stage.Bytes("f", 0o666, []byte(planned))
 			file.Open = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(actual)), nil }
 			work := restoreDir("/data")
 			work.Files[0] = file

@@ -11,8 +11,8 @@ import (
 )
 
 // Replace atomically changes the content of a file from before to after, preserving its
-// owner, group and permissions. It fails without changing the file if the content is no
-// longer before. path must be a regular file, not a symbolic link.
+// owner, group and permissions. If the current content differs from before, Replace fails
+// and changes nothing. path must be a regular file, not a symbolic link.
 func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	info, err := fsys.Lstat(path)
 	if err != nil {
@@ -22,7 +22,8 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 		return operationError("replace", path, errors.New("not a regular file"))
 	}
 
-	// The draft stays private until it receives the permissions of the original.
+	// The new content goes to a locked temporary file, the draft, which stays private until
+	// it receives the permissions of the original.
 	part := path + partSuffix
 	draft, err := openDraft(fsys, part, Secret)
 	if err != nil {
@@ -58,5 +59,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	if err := rename(fsys.Rename, part, path); err != nil {
 		return err
 	}
-	return errors.Join(checkSameFile(draft, path), syncDirs(fsys, fsx.Parent(path)))
+	checkErr := checkSameFile(draft, path)
+	syncErr := syncDirs(fsys, fsx.Parent(path))
+	return errors.Join(checkErr, syncErr)
 }

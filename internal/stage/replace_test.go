@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -43,9 +44,15 @@ func TestReplaceIsAtomic(t *testing.T) {
 		}
 
 		tree := readTree(t, disk, "/")
-		isValidContent := tree[name] == newContent || replaceErr != nil && tree[name] == oldContent
-		if len(tree) != 1 || !isValidContent {
-			t.Errorf("fault at %v: the disk contains %q, want only the old or the new file", failed, tree)
+		if len(tree) != 1 {
+			t.Errorf("fault at %v: the disk contains %q, want only %s", failed, tree, name)
+		}
+		wantContents := []string{newContent}
+		if replaceErr != nil {
+			wantContents = append(wantContents, oldContent)
+		}
+		if got := tree[name]; !slices.Contains(wantContents, got) {
+			t.Errorf("fault at %v: content = %q, want one of %q", failed, got, wantContents)
 		}
 
 		info, err := disk.Stat(name)
@@ -74,26 +81,36 @@ func TestReplaceRefuses(t *testing.T) {
 		t.Skipf("cannot create a symbolic link: %v", err)
 	}
 
-	tests := []struct{ path, expectedContent, wantErr string }{
+	tests := []struct{ name, path, before, wantErr string }{
 		{
-			path:            file,
-			expectedContent: "ours",
-			wantErr:         "file " + file + " has changed since it was read; run the command again",
+			name:    "content has changed",
+			path:    file,
+			before:  "ours",
+			wantErr: "file " + file + " has changed since it was read; run the command again",
 		},
-		{path: link, expectedContent: content, wantErr: "cannot replace " + link + ": not a regular file"},
+		{
+			name:    "symbolic link",
+			path:    link,
+			before:  content,
+			wantErr: "cannot replace " + link + ": not a regular file",
+		},
 	}
 	for _, test := range tests {
-		err := stage.Replace(fsx.OS{}, test.path, []byte(test.expectedContent), []byte("new"))
-		if err == nil || err.Error() != test.wantErr {
-			t.Errorf("Replace(%s) = %v, want %s", test.path, err, test.wantErr)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			err := stage.Replace(fsx.OS{}, test.path, []byte(test.before), []byte("new"))
+			if err == nil || err.Error() != test.wantErr {
+				t.Errorf("Replace(%s) = %v, want %s", test.path, err, test.wantErr)
+			}
+			if got, err := os.ReadFile(file); err != nil || string(got) != content {
+				t.Errorf("after the refusal, the file contains %q (error: %v), want %q", got, err, content)
+			}
+		})
 	}
+}
 
-	missing := filepath.Join(dir, "missing")
+func TestReplaceMissingFile(t *testing.T) {
+	missing := filepath.Join(t.TempDir(), "missing")
 	if err := stage.Replace(fsx.OS{}, missing, nil, nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Replace(%s) = %v, want %v", missing, err, fs.ErrNotExist)
-	}
-	if got, err := os.ReadFile(file); err != nil || string(got) != content {
-		t.Errorf("after the refusals, the file contains %q (error: %v), want %q", got, err, content)
 	}
 }

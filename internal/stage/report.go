@@ -12,21 +12,24 @@ import (
 // JSONReportSuffix is the suffix of a machine-readable report.
 const JSONReportSuffix = ".report.json"
 
-// textReport is the suffix of a human-readable report.
-const textReport = ".report.txt"
+// textReportSuffix is the suffix of a human-readable report.
+const textReportSuffix = ".report.txt"
 
 // ReportPaths returns the paths of the files that [Reports] returns for prefix.
 func ReportPaths(prefix string) []string {
-	return []string{prefix + textReport, prefix + JSONReportSuffix}
+	return []string{prefix + textReportSuffix, prefix + JSONReportSuffix}
 }
 
 // Reports returns the two forms of a report: PREFIX.report.txt holds text, and
 // PREFIX.report.json holds value as indented JSON. An [encode.Members] value is evaluated
 // again when the report is written, and must not change.
 func Reports(prefix, text string, value any) []File {
-	report := File{Path: prefix + JSONReportSuffix, Mode: Shared, Open: jsonOpener(value)}
-	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // writing reports the error
-	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
+	textReport := Bytes(prefix+textReportSuffix, Shared, []byte(text))
+	jsonReport := File{Path: prefix + JSONReportSuffix, Mode: Shared, Open: jsonOpener(value)}
+
+	// Encode the value once to measure it. An error recurs when the report is written.
+	jsonReport.Size, jsonReport.SHA256, _ = Copy(io.Discard, jsonReport.Open) //nolint:errcheck // see above
+	return []File{textReport, jsonReport}
 }
 
 // jsonOpener returns a function that opens the indented JSON form of a report. That form is
@@ -40,8 +43,9 @@ func jsonOpener(value any) func() (io.ReadCloser, error) {
 		}
 	}
 
+	// Encoding cannot fail, because reports hold only strings, numbers and lists.
 	var compact bytes.Buffer
-	_ = encode.JSON(&compact, "").Encode(value) // Reports hold only strings, numbers and lists.
+	_ = encode.JSON(&compact, "").Encode(value)
 	return func() (io.ReadCloser, error) {
 		return io.NopCloser(encode.IndentReader(compact.Bytes())), nil
 	}

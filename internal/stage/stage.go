@@ -38,8 +38,8 @@ type File struct {
 	Mode fs.FileMode                   `json:"-"` // the permissions, before the umask
 	Open func() (io.ReadCloser, error) `json:"-"` // opens the content
 
-	// Replace allows overwriting an existing file. The last file of a directory can
-	// overwrite only a broken symbolic link.
+	// Replace allows overwriting an existing file. For the last of [Work.Files], which marks
+	// the directory as complete, it allows overwriting only a broken symbolic link.
 	Replace bool `json:"-"`
 }
 
@@ -78,12 +78,15 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, tempPath, finalPath stri
 
 	err = writeAndSync(ctx, tempPath, file, func(out io.Writer) error {
 		size, sum, err := Copy(out, f.Open)
-		if err == nil && (size != f.Size || sum != f.SHA256) {
+		if err != nil {
+			return err
+		}
+		if size != f.Size || sum != f.SHA256 {
 			return fmt.Errorf("file %s was not written because the data to copy into it no longer has the expected "+
 				"size or checksum; stop any process that modifies the source files, then run the command again",
 				finalPath)
 		}
-		return err
+		return nil
 	})
 	closeErr := file.Close()
 	if err != nil {

@@ -45,23 +45,22 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 
 	isGuardHeld := s.exists(fsys, s.Held)
 	isInstalled := s.hasNewFiles(fsys, s.Name)
+	hasGuard := s.exists(fsys, s.Guard)
 	switch {
-	case isGuardHeld && s.exists(fsys, s.Guard):
-		hint := "if Kafka has not run on this directory since it was formatted, move " +
-			s.path(s.Guard) + " elsewhere and run the same command again"
-		return fault.New(fault.Conflict, hint, "%s was formatted while its %s was being replaced", s.Dir, s.Name)
-	case !isGuardHeld && !s.exists(fsys, s.Guard):
+	case isGuardHeld && hasGuard:
+		return s.reformattedError()
+	case !isGuardHeld && !hasGuard:
 		return operationError("find", s.path(s.Guard), fs.ErrNotExist)
 	case isInstalled && !isGuardHeld:
-		return nil
+		return nil // An earlier run completed the swap.
 	case !isInstalled && s.exists(fsys, s.Name) && s.exists(fsys, s.Before):
 		return existsError(s.path(s.Before))
 	}
 
 	// The guard is renamed only after Next was synced, so Next is known to be durable only
 	// if the guard is held.
-	isPrepared := isInstalled || (isGuardHeld && s.hasNewFiles(fsys, s.Next))
-	if !isPrepared {
+	isNextDurable := !isInstalled && isGuardHeld && s.hasNewFiles(fsys, s.Next)
+	if !isInstalled && !isNextDurable {
 		if err := s.prepare(ctx, fsys); err != nil {
 			return err
 		}
@@ -70,6 +69,20 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 		return err
 	}
 
+	return s.finishRenames(fsys, isGuardHeld, isInstalled)
+}
+
+// reformattedError returns the error for a directory that has both Guard and Held, because
+// it was formatted again after an interrupted swap.
+func (s *Swap) reformattedError() error {
+	hint := "if Kafka has not run on this directory since it was formatted, move " +
+		s.path(s.Guard) + " elsewhere and run the same command again"
+	return fault.New(fault.Conflict, hint, "%s was formatted while its %s was being replaced", s.Dir, s.Name)
+}
+
+// finishRenames performs steps 2 to 5 of the swap, except those that an interrupted run has
+// completed. isInstalled means that Name already contains the new files.
+func (s *Swap) finishRenames(fsys fsx.FS, isGuardHeld, isInstalled bool) error {
 	renames := []struct {
 		from, to string
 		pending  bool
@@ -163,8 +176,10 @@ func (s *Swap) prepare(ctx context.Context, fsys fsx.FS) (err error) {
 			return err
 		}
 	}
+
+	const executeBits = 0o111
 	for _, file := range s.Files {
-		file.Mode = perm &^ 0o111 // the directory's permissions, without the execute bits
+		file.Mode = perm &^ executeBits
 		finalPath := fsx.Join(s.path(s.Name), file.Path)
 		if err := file.create(ctx, fsys, fsx.Join(next, file.Path), finalPath); err != nil {
 			return err
@@ -191,9 +206,10 @@ func checkSameOwner(fsys fsx.FS, oldDir fs.FileInfo, newDir string) error {
 		return WrapError("access", err)
 	}
 
+	// A file system reports an owner either for both directories or for neither.
 	oldOwner, _ := fsx.OwnerOf(oldDir)
-	newOwner, known := fsx.OwnerOf(info)
-	if known && newOwner != oldOwner {
+	newOwner, hasOwner := fsx.OwnerOf(info)
+	if hasOwner && newOwner != oldOwner {
 		return fault.New(fault.Failure, "run this command as "+fsx.UserWithID(oldOwner).String()+", or as root",
 			"%s is owned by %s, but its replacement would be owned by %s, so Kafka could not write to it",
 			oldDir.Name(), fsx.UserWithID(oldOwner), fsx.UserWithID(newOwner))

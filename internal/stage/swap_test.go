@@ -51,6 +51,7 @@ func newSwapDisk(t *testing.T, log fileTree) *crash.Disk {
 	return newDisk(t, files)
 }
 
+// dirContains reports whether dir contains exactly want, whose paths are relative to dir.
 func dirContains(t *testing.T, disk fsx.FS, dir string, want fileTree) bool {
 	t.Helper()
 	got := fileTree{}
@@ -72,7 +73,8 @@ func checkSwapIsSafe(t *testing.T, disk fsx.FS, original fileTree, situation str
 	if canStart && !hasNewLog && !hasOriginalLog {
 		t.Errorf("%s: Kafka could start on a partial log: %v", situation, readTree(t, disk, "/data"))
 	}
-	if len(original) > 0 && !hasOriginalLog && !dirContains(t, disk, "/data/log.before", original) {
+	isOriginalKept := hasOriginalLog || dirContains(t, disk, "/data/log.before", original)
+	if len(original) > 0 && !isOriginalKept {
 		t.Errorf("%s: the original log is lost: %v", situation, readTree(t, disk, "/data"))
 	}
 	return canStart && hasNewLog
@@ -92,30 +94,34 @@ func requireSwapCompletes(t *testing.T, disk fsx.FS, original fileTree, situatio
 // The power fails after each operation of the swap, and again after each operation of the retry.
 func TestSwapSurvivesPowerFailures(t *testing.T) {
 	const (
-		firstFailureStates  = 9
-		secondFailureStates = 1
-		minStates           = 500
+		firstFailureStates  = 9   // the sample size for each moment of the first run
+		secondFailureStates = 1   // the sample size for each moment of a retry
+		minStates           = 500 // fewer states would mean that the simulation is broken
 	)
-	for name, original := range map[string]fileTree{"with an old log": oldLog, "without an old log": nil} {
+	originals := map[string]fileTree{"with an old log": oldLog, "without an old log": nil}
+	for name, original := range originals {
 		t.Run(name, func(t *testing.T) {
-			states := 0
-
-			// afterEachOperation checks the states that a power failure could leave, and passes them on.
-			afterEachOperation := func(disk *crash.Disk, limit int, next func(state *crash.Disk)) {
+			states := 0 // the number of states checked so far; also seeds the sampling
+			checkState := func(state *crash.Disk, last crash.Operation) {
+				states++
+				checkSwapIsSafe(t, state, original, fmt.Sprintf("power failure after %v", last))
+			}
+			retryWithPowerFailures := func(disk *crash.Disk) {
 				disk.After = func(done crash.Operation) {
-					for state := range disk.States(limit, uint64(states)) {
-						states++
-						checkSwapIsSafe(t, state, original, fmt.Sprintf("power failure after %v", done))
-						next(state)
+					for state := range disk.States(secondFailureStates, uint64(states)) {
+						checkState(state, done)
 					}
 				}
+				requireSwapCompletes(t, disk, original, "retry")
 			}
 
 			disk := newSwapDisk(t, original)
-			afterEachOperation(disk, firstFailureStates, func(state *crash.Disk) {
-				afterEachOperation(state, secondFailureStates, func(*crash.Disk) {})
-				requireSwapCompletes(t, state, original, "retry")
-			})
+			disk.After = func(done crash.Operation) {
+				for state := range disk.States(firstFailureStates, uint64(states)) {
+					checkState(state, done)
+					retryWithPowerFailures(state)
+				}
+			}
 			requireSwapCompletes(t, disk, original, "first run")
 
 			if states < minStates {
@@ -141,7 +147,7 @@ func TestSwapSurvivesAFullDisk(t *testing.T) {
 			disk.Fault = nil
 
 			failed, wasReached := diskFull.Failed()
-			situation := fmt.Sprintf("%v failed", failed)
+			situation := fmt.Sprintf("%v failed (persistent: %t)", failed, keepsFailing)
 			if isComplete := checkSwapIsSafe(t, disk, oldLog, situation); err == nil && !isComplete {
 				t.Errorf("%s: Run() = nil for an incomplete swap, want an error", situation)
 			}
@@ -204,7 +210,8 @@ func TestSwapIsRepeatableOnARealDisk(t *testing.T) {
 		}
 	}
 
-	for name, want := range map[string]string{"log/quorum-state": "new", "log.before/0.log": "old"} {
+	wantFiles := map[string]string{"log/quorum-state": "new", "log.before/0.log": "old"}
+	for name, want := range wantFiles {
 		if got, err := os.ReadFile(filepath.Join(swap.Dir, name)); err != nil || string(got) != want {
 			t.Errorf("%s = %q (error: %v), want %q", name, got, err, want)
 		}
