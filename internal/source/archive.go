@@ -36,9 +36,22 @@ const (
 	formatTar
 )
 
+// isCompressed reports whether f is a compressed stream, as opposed to a file or an archive.
+func (f format) isCompressed() bool { return f == formatGzip || f == formatZstd }
+
+// The magic bytes that identify each format. All but tarMagic are at the start of the file.
+const (
+	gzipMagic = "\x1f\x8b\x08"
+	zstdMagic = "\x28\xb5\x2f\xfd"
+	zipMagic  = "PK\x03\x04"
+	tarMagic  = "ustar"
+
+	tarMagicOffset = 257
+	tarMagicEnd    = tarMagicOffset + len(tarMagic)
+)
+
 // detectFormat identifies content by its magic bytes.
 func detectFormat(content Content) (format, error) {
-	const tarMagicEnd = 262
 	head := make([]byte, tarMagicEnd)
 	n, err := content.Reader().ReadAt(head, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -47,13 +60,13 @@ func detectFormat(content Content) (format, error) {
 
 	head = head[:n]
 	switch {
-	case bytes.HasPrefix(head, []byte{0x1f, 0x8b, 8}):
+	case bytes.HasPrefix(head, []byte(gzipMagic)):
 		return formatGzip, nil
-	case bytes.HasPrefix(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
+	case bytes.HasPrefix(head, []byte(zstdMagic)):
 		return formatZstd, nil
-	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
+	case bytes.HasPrefix(head, []byte(zipMagic)):
 		return formatZip, nil
-	case n == tarMagicEnd && bytes.HasSuffix(head, []byte("ustar")):
+	case n == tarMagicEnd && bytes.HasSuffix(head, []byte(tarMagic)):
 		return formatTar, nil
 	}
 	return formatPlain, nil
@@ -62,39 +75,67 @@ func detectFormat(content Content) (format, error) {
 // openContent opens an archive or a single file with the given name. Either may be
 // compressed once.
 func (s *Source) openContent(content Content, name string) error {
-	for decompressed := false; ; decompressed = true {
-		detected, err := detectFormat(content)
-		if err != nil {
-			return err
-		}
-		switch detected {
-		case formatZip:
-			return s.openZip(content)
-		case formatTar:
-			return s.openTar(content)
-		case formatPlain:
-			return s.openPlain(content, name)
-		}
-
-		r, extension, err := newDecompressor(detected, content)
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.DisplayPath, err)
-		}
-		if decompressed {
-			_ = r.Close()
-			return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.DisplayPath)
-		}
-		inner, err := s.copyToSpool(r)
-		_ = r.Close() // Read errors were already returned by the copy.
-		if err != nil {
-			return err
-		}
-
-		inner.Modified = content.Modified
-		content = inner
-		name = strings.TrimSuffix(name, extension)
-		s.FS = nil // The local file cannot be read in place.
+	detected, err := detectFormat(content)
+	if err != nil {
+		return err
 	}
+	if !detected.isCompressed() {
+		return s.openUncompressed(detected, content, name)
+	}
+
+	inner, extension, err := s.decompress(detected, content)
+	if err != nil {
+		return err
+	}
+	s.FS = nil // A compressed local file cannot be read in place.
+
+	innerFormat, err := detectFormat(inner)
+	if err != nil {
+		return err
+	}
+	if innerFormat.isCompressed() {
+		return s.compressedTwiceError(innerFormat, inner)
+	}
+	return s.openUncompressed(innerFormat, inner, strings.TrimSuffix(name, extension))
+}
+
+// openUncompressed opens a zip archive, a tar archive or a plain file.
+func (s *Source) openUncompressed(f format, content Content, name string) error {
+	switch f {
+	case formatZip:
+		return s.openZip(content)
+	case formatTar:
+		return s.openTar(content)
+	default:
+		return s.openPlain(content, name)
+	}
+}
+
+// decompress unpacks gzip or zstd content into a spool. It also returns the file name
+// extension of the format.
+func (s *Source) decompress(f format, content Content) (inner Content, extension string, err error) {
+	r, extension, err := newDecompressor(f, content)
+	if err != nil {
+		return Content{}, "", fmt.Errorf("%s: %w", s.DisplayPath, err)
+	}
+	inner, err = s.copyToSpool(r)
+	_ = r.Close() // Read errors were already returned by the copy.
+	if err != nil {
+		return Content{}, "", err
+	}
+	inner.Modified = content.Modified
+	return inner, extension, nil
+}
+
+// compressedTwiceError returns the error for content that is still compressed after it was
+// decompressed once. If its header is invalid, that error is returned instead.
+func (s *Source) compressedTwiceError(f format, content Content) error {
+	r, _, err := newDecompressor(f, content)
+	if err != nil {
+		return fmt.Errorf("%s: %w", s.DisplayPath, err)
+	}
+	_ = r.Close() // Only the header was needed.
+	return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.DisplayPath)
 }
 
 // newDecompressor returns a reader for gzip or zstd content, and the file name extension of
@@ -116,7 +157,7 @@ func newDecompressor(f format, content Content) (r io.ReadCloser, extension stri
 // openPlain makes the source a single file, unless it already refers to a local file.
 func (s *Source) openPlain(content Content, name string) error {
 	if s.FS != nil {
-		return nil
+		return nil // The local file is read in place.
 	}
 	files := newTree()
 	s.FS = files
@@ -196,7 +237,8 @@ func (s *Source) unpackTarEntry(archive Content, number int) (Content, error) {
 	return s.copyToSpool(r)
 }
 
-// isSparse reports whether an entry omits its holes, as index files do with tar --sparse.
+// isSparse reports whether an entry is stored without its runs of zeros. tar --sparse stores
+// Kafka's preallocated index files in this way.
 func isSparse(header *tar.Header) bool {
 	for key := range header.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse.") {

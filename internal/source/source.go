@@ -7,7 +7,6 @@
 package source
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -34,8 +33,9 @@ type Options struct {
 	MaxUnpacked int64     // maximum total size of unpacked data in bytes; 0 means 256 GiB
 	MaxEntries  int       // maximum number of entries in a tar archive; 0 means no limit
 
-	// Part is the name of directories whose sibling files must also be accessible. For such
-	// a directory, [Source.FS] is rooted at the parent, and [Source.Dir] is Part.
+	// Part is the base name of a directory that cannot be used without the files next to
+	// it. If the path to open ends in Part, [Source.FS] is rooted at the parent directory,
+	// and [Source.Dir] is Part.
 	Part string
 }
 
@@ -62,7 +62,7 @@ func (s *Source) Path(name string) string {
 		return Join(displayPath, name)
 	}
 
-	// FS is rooted at the parent of the directory that Shown names.
+	// FS is rooted at the parent of the directory that DisplayPath names.
 	if relative, ok := strings.CutPrefix(name, s.Dir); ok {
 		return Join(displayPath, relative)
 	}
@@ -109,16 +109,19 @@ func ReadSpool(spool *Spool, displayPath string, opts Options) (*Source, error) 
 // such as ssh://HOST/PATH.
 func Join(displayPath string, elements ...string) string {
 	prefix := ""
-	if scheme, rest, found := strings.Cut(displayPath, "://"); found && !strings.Contains(scheme, "/") {
+	base := displayPath
+	if scheme, address, found := strings.Cut(displayPath, "://"); found && !strings.Contains(scheme, "/") {
 		prefix = scheme + "://"
-		displayPath = rest
+		base = address
 	}
-	return prefix + path.Join(append([]string{displayPath}, elements...)...)
+	return prefix + path.Join(append([]string{base}, elements...)...)
 }
 
 // newSource creates a source and initializes it with open. It closes the source on failure.
 func newSource(displayPath string, opts Options, open func(*Source) error) (*Source, error) {
-	opts.MaxUnpacked = cmp.Or(opts.MaxUnpacked, defaultMaxUnpacked)
+	if opts.MaxUnpacked == 0 {
+		opts.MaxUnpacked = defaultMaxUnpacked
+	}
 	s := &Source{Dir: ".", DisplayPath: displayPath, opts: opts, unpackBudget: opts.MaxUnpacked}
 	if err := open(s); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -135,20 +138,30 @@ func (s *Source) open(name string) error {
 	if err != nil {
 		return s.openInArchive(name, err)
 	}
-	if info.IsDir() {
+
+	switch {
+	case info.IsDir():
 		s.openDir(name)
 		return nil
+	case info.Mode().IsRegular():
+		return s.openRegularFile(name, info)
+	default:
+		return s.openSpecialFile(name)
 	}
+}
 
-	if !info.Mode().IsRegular() {
-		f, err := fsx.OpenStream(name)
-		if err != nil {
-			return err
-		}
-		s.closers = append(s.closers, f)
-		return s.openStream(f)
+// openSpecialFile opens a pipe or a device as a stream.
+func (s *Source) openSpecialFile(name string) error {
+	f, err := fsx.OpenStream(name)
+	if err != nil {
+		return err
 	}
+	s.closers = append(s.closers, f)
+	return s.openStream(f)
+}
 
+// openRegularFile opens a local file, which may be compressed or an archive.
+func (s *Source) openRegularFile(name string, info fs.FileInfo) error {
 	f, err := fsx.OS{}.Open(name)
 	if err != nil {
 		return err
@@ -203,13 +216,15 @@ func (s *Source) openInArchive(name string, statErr error) error {
 		return err
 	}
 	if s.Root == nil {
-		return statErr
+		return statErr // The file is not an archive.
 	}
 
 	info, err := fs.Stat(s.Root, inner)
 	if err != nil {
 		return fmt.Errorf("archive %s does not contain the path %q", archivePath, inner)
 	}
+
+	// For a single file and for Options.Part, FS is rooted at the parent directory.
 	root := inner
 	switch base := path.Base(inner); {
 	case !info.IsDir():
@@ -223,12 +238,15 @@ func (s *Source) openInArchive(name string, statErr error) error {
 	return err
 }
 
-// splitAtFile splits a path into a prefix that names a regular file and the remainder. Both
-// results are empty if there is no such prefix.
+// splitAtFile splits a path into a prefix that names a regular file and the remainder, such
+// as "a/b.tar/c/d" into "a/b.tar" and "c/d". Both results are empty if there is no such prefix.
 func splitAtFile(name string) (file, inner string) {
-	for current := filepath.Clean(name); current != filepath.Dir(current); current = file {
-		file = filepath.Dir(current)
-		inner = path.Join(filepath.Base(current), inner)
+	file = filepath.Clean(name)
+	for file != filepath.Dir(file) {
+		// Move the last element of file to the front of inner.
+		inner = path.Join(filepath.Base(file), inner)
+		file = filepath.Dir(file)
+
 		info, err := fsx.OS{}.Stat(file)
 		if err == nil && info.Mode().IsRegular() && fs.ValidPath(inner) {
 			return file, inner
@@ -242,6 +260,7 @@ func (s *Source) copyToSpool(r io.Reader) (Content, error) {
 	spool := NewSpool(s.opts.TempDir)
 	s.closers = append(s.closers, spool)
 
+	// The extra byte reveals a stream that exceeds the budget.
 	n, err := io.Copy(spool, io.LimitReader(r, s.unpackBudget+1))
 	if err != nil {
 		return Content{}, s.unpackError(err)
@@ -256,8 +275,8 @@ func (s *Source) copyToSpool(r io.Reader) (Content, error) {
 
 // unpackError turns an error from unpacking into a message with a hint for the user.
 func (s *Source) unpackError(err error) error {
-	if storage, ok := errors.AsType[*SpoolError](err); ok {
-		return fault.New(fault.Failure, storage.Hint(), "cannot unpack %s: %w", s.DisplayPath, err)
+	if spoolErr, ok := errors.AsType[*SpoolError](err); ok {
+		return fault.New(fault.Failure, spoolErr.Hint(), "cannot unpack %s: %w", s.DisplayPath, err)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return fault.New(fault.Usage,

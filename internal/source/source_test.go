@@ -4,11 +4,8 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
-	"compress/gzip"
-	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,138 +14,22 @@ import (
 	"github.com/kraftctl/kraftctl/internal/source"
 )
 
-// content holds the files of every test archive, by path.
-var content = map[string]string{
-	"node1/meta.properties":                               "version=1\n",
-	"node1/__cluster_metadata-0/00000000000000000000.log": strings.Repeat("0123456789", 5000),
-	"node1/__cluster_metadata-0/quorum-state":             "{}",
-}
-
-// tarball returns a tar archive of content, plus a directory and a symbolic link, with
-// prefix before each name.
-func tarball(t *testing.T, prefix string) []byte {
-	t.Helper()
-	var b bytes.Buffer
-	w := tar.NewWriter(&b)
-	add := func(h tar.Header, data string) {
-		if err := w.WriteHeader(&h); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := w.Write([]byte(data)); err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	add(tar.Header{Typeflag: tar.TypeDir, Name: prefix + "node1/", Mode: 0o755}, "")
-	add(tar.Header{Typeflag: tar.TypeSymlink, Name: prefix + "link", Linkname: "/etc/passwd"}, "")
-	for name, data := range content {
-		add(tar.Header{Typeflag: tar.TypeReg, Name: prefix + name, Mode: 0o644, Size: int64(len(data))}, data)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
-}
-
-func gzipped(t *testing.T, data []byte) []byte {
-	t.Helper()
-	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	if _, err := w.Write(data); err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
-}
-
-func zipped(t *testing.T, method uint16) []byte {
-	t.Helper()
-	var b bytes.Buffer
-	w := zip.NewWriter(&b)
-	for name, data := range content {
-		f, err := w.CreateHeader(&zip.FileHeader{Name: name, Method: method})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := f.Write([]byte(data)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
-}
-
-// checkArchiveFiles verifies that s has the files of content and supports ReadAt.
-func checkArchiveFiles(t *testing.T, s *source.Source) {
-	t.Helper()
-	for name, want := range content {
-		f, err := s.FS.Open(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		info, err := f.Stat()
-		if err != nil || info.Size() != int64(len(want)) || info.Name() != filepath.Base(name) {
-			t.Errorf("Stat(%s) = %v, %v; want a file of %d bytes", name, info, err, len(want))
-		}
-
-		r, ok := f.(io.ReaderAt)
-		if !ok {
-			t.Fatalf("%s: %T cannot be read at a position", name, f)
-		}
-
-		got := make([]byte, len(want))
-		_, err = r.ReadAt(got, 0)
-		if err != nil && !errors.Is(err, io.EOF) || string(got) != want {
-			t.Errorf("ReadAt(%s) = %.40q, %v; want %.40q", name, got, err, want)
-		}
-		if err := f.Close(); err != nil {
-			t.Error(err)
-		}
-	}
-
-	entries, err := fs.ReadDir(s.FS, "node1/__cluster_metadata-0")
-	if err != nil || len(entries) != 2 {
-		t.Errorf("ReadDir = %v, %v; want 2 entries", entries, err)
-	}
-}
-
 func TestArchives(t *testing.T) {
-	plain := tarball(t, "")
-	for name, data := range map[string][]byte{
-		"a.tar":        plain,
-		"b.tar.gz":     gzipped(t, plain),
+	archives := map[string][]byte{
+		"a.tar":        tarball(t, ""),
+		"b.tar.gz":     gzipped(t, tarball(t, "")),
 		"dots.tar":     tarball(t, "./"),
 		"absolute.tar": tarball(t, "/"),
 		"c.zip":        zipped(t, zip.Deflate),
 		"stored.zip":   zipped(t, zip.Store),
-	} {
-		path := filepath.Join(t.TempDir(), name)
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-
-		for _, from := range []string{path, source.Stdin} {
-			temp := t.TempDir()
-			s, err := source.Open(from, source.Options{Stdin: onlyReader{bytes.NewReader(data)}, TempDir: temp})
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
-			if s.Name != "." {
-				t.Errorf("%s: Name = %q, want the root directory", name, s.Name)
-			}
-			checkArchiveFiles(t, s)
-			if err := s.Close(); err != nil {
-				t.Error(err)
-			}
-			if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
-				t.Errorf("%s: temporary files after Close = %v, %v; want none", name, left, err)
-			}
-		}
+	}
+	for name, data := range archives {
+		t.Run(name+" as a file", func(t *testing.T) {
+			checkArchive(t, writeTempFile(t, name, data), nil)
+		})
+		t.Run(name+" on stdin", func(t *testing.T) {
+			checkArchive(t, source.Stdin, onlyReader{bytes.NewReader(data)})
+		})
 	}
 }
 
@@ -156,67 +37,52 @@ func TestArchives(t *testing.T) {
 type onlyReader struct{ io.Reader }
 
 func TestTreeIsFileSystem(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "a.tar")
-	if err := os.WriteFile(path, tarball(t, ""), 0o600); err != nil {
-		t.Fatal(err)
-	}
-
-	s, err := source.Open(path, source.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
+	s := openSource(t, writeTempFile(t, "a.tar", tarball(t, "")), source.Options{})
 	if err := fstest.TestFS(s.FS, "node1/meta.properties", "node1/__cluster_metadata-0/quorum-state"); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestOpenSingleFile(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "x.log")
-	if err := os.WriteFile(path, []byte("hello"), 0o600); err != nil {
-		t.Fatal(err)
+	const text = "hello"
+	files := map[string][]byte{
+		"x.log":    []byte(text),
+		"x.log.gz": gzipped(t, []byte(text)),
 	}
-
-	zipPath := path + ".gz"
-	if err := os.WriteFile(zipPath, gzipped(t, []byte("hello")), 0o600); err != nil {
-		t.Fatal(err)
-	}
-
-	for from, want := range map[string]string{path: "x.log", zipPath: "x.log", source.Stdin: "stdin", dir: "."} {
-		s, err := source.Open(from, source.Options{Stdin: strings.NewReader("hello")})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s.Name != want {
-			t.Errorf("Open(%s): Name = %q, want %q", from, s.Name, want)
-		}
-		if want != "." {
-			if data, err := fs.ReadFile(s.FS, s.Name); err != nil || string(data) != "hello" {
-				t.Errorf("%s: content = %q, %v; want hello", from, data, err)
+	for name, data := range files {
+		t.Run(name, func(t *testing.T) {
+			path := writeTempFile(t, name, data)
+			s := openSource(t, path, source.Options{})
+			checkSingleFile(t, s, "x.log", text)
+			if got := s.Path(s.Name); got != path {
+				t.Errorf("Path(%q) = %q, want %q", s.Name, got, path)
 			}
-		}
-		if s.Name != "." && from != source.Stdin && s.Path(s.Name) != from {
-			t.Errorf("Path(%q) = %q, want %q", s.Name, s.Path(s.Name), from)
-		}
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
+		})
 	}
 }
 
-func TestOpenErrors(t *testing.T) {
-	dir := t.TempDir()
-	write := func(name string, data []byte) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
+func TestOpenStdin(t *testing.T) {
+	s := openSource(t, source.Stdin, source.Options{Stdin: strings.NewReader("hello")})
+	checkSingleFile(t, s, "stdin", "hello")
+}
 
-	var evil bytes.Buffer
-	w := tar.NewWriter(&evil)
+func TestOpenStdinWithoutReader(t *testing.T) {
+	checkOpenFails(t, source.Stdin, source.Options{}, "standard input is not available")
+}
+
+func TestOpenDirectory(t *testing.T) {
+	if s := openSource(t, t.TempDir(), source.Options{}); s.Name != "." {
+		t.Errorf("Name = %q, want %q", s.Name, ".")
+	}
+}
+
+func TestOpenMissingFile(t *testing.T) {
+	checkOpenFails(t, filepath.Join(t.TempDir(), "none"), source.Options{}, "no such file")
+}
+
+func TestOpenInvalidFile(t *testing.T) {
+	var escaping bytes.Buffer
+	w := tar.NewWriter(&escaping)
 	if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "../../x", Mode: 0o644}); err != nil {
 		t.Fatal(err)
 	}
@@ -224,31 +90,33 @@ func TestOpenErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	bomb := gzipped(t, make([]byte, 1<<20))
-	for path, want := range map[string]string{
-		filepath.Join(dir, "none"): "no such file", write("evil.tar", evil.Bytes()): "invalid path",
-		write("bomb.gz", bomb):                                 "exceeds the limit of 1000 bytes",
-		write("twice.gz", gzipped(t, gzipped(t, []byte("x")))): "compressed twice",
-		write("torn.gz", gzipped(t, []byte("x"))[:15]):         "the archive is truncated",
-		write("torn.tar", tarball(t, "")[:1000]):               "the archive is truncated",
-		write("torn.zip", zipped(t, zip.Deflate)[:300]):        "not a valid zip",
-	} {
-		s, err := source.Open(path, source.Options{MaxUnpacked: 1000})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Open(%s) = %v, %v; want error %q", path, s, err, want)
-		}
+	// The truncated files keep their magic bytes, so their format is still detected.
+	tests := []struct {
+		name    string
+		data    []byte
+		wantErr string
+	}{
+		{name: "escaping.tar", data: escaping.Bytes(), wantErr: "invalid path"},
+		{name: "bomb.gz", data: gzipped(t, make([]byte, 1<<20)), wantErr: "exceeds the limit of 1000 bytes"},
+		{name: "twice.gz", data: gzipped(t, gzipped(t, []byte("x"))), wantErr: "compressed twice"},
+		{name: "truncated.gz", data: gzipped(t, []byte("x"))[:15], wantErr: "the archive is truncated"},
+		{name: "truncated.tar", data: tarball(t, "")[:1000], wantErr: "the archive is truncated"},
+		{name: "truncated.zip", data: zipped(t, zip.Deflate)[:300], wantErr: "not a valid zip"},
 	}
-	if _, err := source.Open(source.Stdin, source.Options{}); err == nil {
-		t.Error("Open(Stdin) succeeded without Options.Stdin, want an error")
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			path := writeTempFile(t, test.name, test.data)
+			checkOpenFails(t, path, source.Options{MaxUnpacked: 1000}, test.wantErr)
+		})
 	}
 }
 
-// FuzzOpen opens arbitrary bytes.
+// FuzzOpen verifies that no input causes a panic, and that whatever opens can be listed.
 func FuzzOpen(f *testing.F) {
 	f.Add([]byte("hello"))
-	f.Add([]byte{0x1f, 0x8b, 8, 0})
-	f.Add([]byte("PK\x03\x04"))
-	f.Add([]byte{0x28, 0xb5, 0x2f, 0xfd, 4, 0})
+	f.Add([]byte{0x1f, 0x8b, 8, 0})             // gzip
+	f.Add([]byte("PK\x03\x04"))                 // zip
+	f.Add([]byte{0x28, 0xb5, 0x2f, 0xfd, 4, 0}) // zstd
 	f.Fuzz(func(t *testing.T, data []byte) {
 		opts := source.Options{Stdin: bytes.NewReader(data), MaxUnpacked: 1 << 20, TempDir: t.TempDir()}
 		s, err := source.Open(source.Stdin, opts)
@@ -258,16 +126,14 @@ func FuzzOpen(f *testing.F) {
 
 		err = fs.WalkDir(s.FS, ".", func(name string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() {
-				_, _ = fs.ReadFile(s.FS, name)
+				_, _ = fs.ReadFile(s.FS, name) // a corrupt entry may fail, but must not panic
 			}
 			return err
 		})
 		if err != nil {
 			t.Error(err)
 		}
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
+		checkClose(t, s)
 	})
 }
 
@@ -285,25 +151,28 @@ func TestFiles(t *testing.T) {
 }
 
 // TestSparse reads an archive created by "tar --sparse -c small huge z | gzip". The file
-// "small" has 2 MiB with three bytes in the middle, and "huge" has 200 GiB of zeros.
+// "small" has 2 MiB of zeros with "end" in the middle, "huge" has 200 GiB of zeros, and "z"
+// is an ordinary file.
 func TestSparse(t *testing.T) {
-	dir := t.TempDir()
-	src, err := source.Open("testdata/sparse.tar.gz", source.Options{TempDir: dir})
+	s := openSource(t, "testdata/sparse.tar.gz", source.Options{TempDir: t.TempDir()})
+
+	wantSmall := make([]byte, 2<<20)
+	copy(wantSmall[len(wantSmall)/2:], "end")
+	small, err := fs.ReadFile(s.FS, "small")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer src.Close()
-	small, err := fs.ReadFile(src.FS, "small")
-	if err != nil || len(small) != 2<<20 {
-		t.Fatalf("ReadFile(small) = %d bytes, %v; want 2 MiB", len(small), err)
+	if !bytes.Equal(small, wantSmall) {
+		t.Errorf("small has %d bytes with %.40q between zeros, want 2 MiB with %q at 1 MiB",
+			len(small), bytes.Trim(small, "\x00"), "end")
 	}
-	if string(bytes.Trim(small, "\x00")) != "end" || string(small[1<<20:1<<20+3]) != "end" {
-		t.Errorf("small without its zeros = %.40q, want \"end\" at 1 MiB", bytes.Trim(small, "\x00"))
+
+	if got, err := fs.ReadFile(s.FS, "z"); err != nil || string(got) != "after" {
+		t.Errorf("ReadFile(z) = %q, %v; want %q", got, err, "after")
 	}
-	if z, err := fs.ReadFile(src.FS, "z"); err != nil || string(z) != "after" {
-		t.Errorf("ReadFile(z) = %q, %v; want \"after\"", z, err)
-	}
-	if _, err := src.FS.Open("huge"); err == nil || !strings.Contains(err.Error(), "is too large for a Kafka file") {
-		t.Errorf("Open(huge): error = %v, want a size error", err)
+
+	const wantErr = "is too large for a Kafka file"
+	if _, err := s.FS.Open("huge"); err == nil || !strings.Contains(err.Error(), wantErr) {
+		t.Errorf("Open(huge): error = %v, want one containing %q", err, wantErr)
 	}
 }

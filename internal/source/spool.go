@@ -2,7 +2,6 @@ package source
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -27,13 +26,18 @@ const (
 
 	// spaceCheckInterval is the number of bytes written between checks of the free space.
 	spaceCheckInterval = 64 << 20
+
+	// reservedSpaceDivisor makes a spool leave 1/20 (5%) of the file system free, because
+	// Kafka may be using the same disk.
+	reservedSpaceDivisor = 20
 )
 
 // spooledMemory is the number of bytes that all spools hold in memory. The limits apply
 // to the process because one command can open any number of archives and segments.
 var spooledMemory atomic.Int64
 
-// zeros is as long as the buffer of io.Copy.
+// zeros is used to detect and to read blocks of zeros. It is as long as the buffer of
+// io.Copy, which is the usual size of a write.
 var zeros [32 << 10]byte
 
 // Spool is append-only temporary storage that can be read at any position.
@@ -45,17 +49,17 @@ var zeros [32 << 10]byte
 //
 // A Spool is safe for concurrent use.
 type Spool struct {
-	dir string
+	dir string // for the temporary file; empty for the system default
 
 	mu     sync.RWMutex
-	size   int64
+	size   int64 // in bytes, including the zeros that are not stored
 	closed bool
 	pages  map[int64]*[pageSize]byte // by page number; a missing page contains zeros
 
-	file      *os.File // nil while the data is in memory
-	fileErr   error    // why the data could not be moved to a file
-	linked    bool     // the file still has a name, which Close must remove
-	unchecked int      // bytes written since the last check of the free space
+	file            *os.File // nil while the data is in memory
+	fileErr         error    // why the data could not be moved to a file
+	isLinked        bool     // the file still has a name, which Close must remove
+	bytesSinceCheck int      // bytes written since the last check of the free space
 }
 
 // NewSpool returns an empty spool that creates its temporary file in dir, or in the
@@ -76,7 +80,11 @@ func (e *SpoolError) Error() string {
 	if pathErr, ok := errors.AsType[*fs.PathError](cause); ok {
 		cause = pathErr.Err
 	}
-	where := cmp.Or(e.dir, "TMPDIR ("+os.TempDir()+")")
+
+	where := e.dir
+	if where == "" {
+		where = "TMPDIR (" + os.TempDir() + ")"
+	}
 	return fmt.Sprintf("the data is too large for memory, and writing a temporary file in %s failed: %v", where, cause)
 }
 
@@ -136,6 +144,7 @@ func (s *Spool) store(data []byte) error {
 	return nil
 }
 
+// writeMemory appends data to the pages, and allocates them as needed.
 func (s *Spool) writeMemory(data []byte) {
 	for position := s.size; len(data) > 0; {
 		number := position / pageSize
@@ -149,13 +158,13 @@ func (s *Spool) writeMemory(data []byte) {
 	}
 }
 
-// writeFile leaves 5% of the file system free, because Kafka may be using the same disk.
+// writeFile appends data to the temporary file. It fails if the file system is nearly full.
 func (s *Spool) writeFile(data []byte) error {
-	s.unchecked += len(data)
-	if s.unchecked >= spaceCheckInterval {
-		s.unchecked = 0
+	s.bytesSinceCheck += len(data)
+	if s.bytesSinceCheck >= spaceCheckInterval {
+		s.bytesSinceCheck = 0
 		free, total, err := fsx.Space(fsx.Parent(s.file.Name()))
-		if err == nil && free < total/20 {
+		if err == nil && free < total/reservedSpaceDivisor {
 			return fmt.Errorf("the file system is nearly full: %w", syscall.ENOSPC)
 		}
 	}
@@ -170,7 +179,11 @@ func (s *Spool) moveToFile() error {
 		return err
 	}
 	s.file = file
-	s.linked = os.Remove(file.Name()) != nil
+
+	// An unlinked file disappears even if the process is killed. Some systems cannot remove
+	// an open file, so releaseFile tries again.
+	removeErr := os.Remove(file.Name())
+	s.isLinked = removeErr != nil
 
 	for number, page := range s.pages {
 		if _, err := file.WriteAt(page[:], number*pageSize); err != nil {
@@ -192,7 +205,8 @@ func (s *Spool) ReadAt(into []byte, position int64) (int, error) {
 		return 0, fs.ErrInvalid
 	}
 
-	available := into[:max(0, min(int64(len(into)), s.size-position))]
+	bytesLeft := max(s.size-position, 0)
+	available := into[:min(int64(len(into)), bytesLeft)]
 	if s.file == nil {
 		s.readMemory(available, position)
 	} else {
@@ -209,6 +223,7 @@ func (s *Spool) ReadAt(into []byte, position int64) (int, error) {
 	return len(available), nil
 }
 
+// readMemory fills into from the pages, starting at position.
 func (s *Spool) readMemory(into []byte, position int64) {
 	for len(into) > 0 {
 		content := zeros[:pageSize]
@@ -249,7 +264,7 @@ func (s *Spool) releaseFile() error {
 		return nil
 	}
 	err := s.file.Close()
-	if s.linked {
+	if s.isLinked {
 		err = errors.Join(err, os.Remove(s.file.Name()))
 	}
 	s.file = nil

@@ -12,6 +12,31 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
+// fillSpool writes at least size bytes to spool and returns them. Blocks of data alternate
+// with blocks of zeros, and the last block contains only zeros.
+func fillSpool(t *testing.T, spool *Spool, size int) []byte {
+	t.Helper()
+
+	// Odd sizes keep the blocks from being aligned with pages.
+	const (
+		patternRepeats = 7001
+		zeroBlockSize  = 9001
+	)
+
+	var written []byte
+	for i := 0; len(written) < size; i++ {
+		dataBlock := bytes.Repeat([]byte{byte(i), 1, 2}, patternRepeats)
+		zeroBlock := make([]byte, zeroBlockSize)
+		for _, block := range [][]byte{dataBlock, zeroBlock} {
+			if n, err := spool.Write(block); err != nil || n != len(block) {
+				t.Fatalf("Write = %d, %v; want %d, nil", n, err, len(block))
+			}
+			written = append(written, block...)
+		}
+	}
+	return written
+}
+
 func TestSpoolReturnsWhatWasWritten(t *testing.T) {
 	writable := t.TempDir()
 	missing := filepath.Join(writable, "missing")
@@ -38,20 +63,16 @@ func TestSpoolReturnsWhatWasWritten(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			// The writes are not aligned with pages, and the last write contains only zeros.
-			var want bytes.Buffer
-			for i := 0; want.Len() < test.size; i++ {
-				for _, block := range [][]byte{bytes.Repeat([]byte{byte(i), 1, 2}, 7001), make([]byte, 9001)} {
-					if _, err := io.MultiWriter(spool, &want).Write(block); err != nil {
-						t.Fatal(err)
-					}
-				}
-			}
+			want := fillSpool(t, spool, test.size)
 
-			got := bytes.Repeat([]byte{0xff}, want.Len()+1)
+			// The buffer has no zeros to begin with, and its extra byte provokes io.EOF.
+			got := bytes.Repeat([]byte{0xff}, len(want)+1)
 			n, err := spool.ReadAt(got, 0)
-			if !errors.Is(err, io.EOF) || !bytes.Equal(got[:n], want.Bytes()) {
-				t.Errorf("ReadAt returned %d bytes and %v, want the %d bytes written and EOF", n, err, want.Len())
+			if !errors.Is(err, io.EOF) {
+				t.Errorf("ReadAt: error = %v, want io.EOF", err)
+			}
+			if !bytes.Equal(got[:n], want) {
+				t.Errorf("ReadAt returned %d bytes that differ from the %d bytes written", n, len(want))
 			}
 			if usesFile := spool.file != nil; usesFile != test.wantFile {
 				t.Errorf("uses a file = %t, want %t", usesFile, test.wantFile)
@@ -64,6 +85,8 @@ func TestSpoolsShareTheMemoryLimit(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows does not use TMPDIR")
 	}
+
+	// Without a temporary directory, the data must stay in memory, where it fits only once.
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
 	data := bytes.Repeat([]byte("x"), hardMemoryLimit*2/3)
 
@@ -73,9 +96,17 @@ func TestSpoolsShareTheMemoryLimit(t *testing.T) {
 	}
 	_, err = Read(bytes.NewReader(data), "second", Options{})
 	problem, ok := errors.AsType[*fault.Error](err)
-	if !ok || problem.Code != fault.Failure || !strings.Contains(err.Error(), "TMPDIR") ||
-		!strings.Contains(problem.Hint, "set TMPDIR") {
-		t.Errorf("reading beyond the limit returned %v, want a failure that names TMPDIR", err)
+	if !ok {
+		t.Fatalf("reading beyond the limit returned %v, want a *fault.Error", err)
+	}
+	if problem.Code != fault.Failure {
+		t.Errorf("Code = %d, want %d", problem.Code, fault.Failure)
+	}
+	if want := "TMPDIR"; !strings.Contains(err.Error(), want) {
+		t.Errorf("error = %q, want it to contain %q", err, want)
+	}
+	if want := "set TMPDIR"; !strings.Contains(problem.Hint, want) {
+		t.Errorf("Hint = %q, want it to contain %q", problem.Hint, want)
 	}
 
 	if err := first.Close(); err != nil {

@@ -42,10 +42,12 @@ func (n *node) Mode() fs.FileMode {
 func newTree() tree { return tree{".": {name: ".", isDir: true}} }
 
 // add adds a file and its parent directories. As in a tar archive, a later file replaces an
-// earlier one with the same name.
+// earlier one with the same name. If open is not nil, it supplies the bytes when the file
+// is opened.
 func (t tree) add(name string, content Content, open func() (Content, error)) error {
 	// Archives can contain absolute paths and Windows separators.
-	filePath := path.Clean(strings.TrimLeft(strings.ReplaceAll(name, `\`, "/"), "/"))
+	slashed := strings.ReplaceAll(name, `\`, "/")
+	filePath := path.Clean(strings.TrimLeft(slashed, "/"))
 	if !fs.ValidPath(filePath) || filePath == "." {
 		return fmt.Errorf("invalid path %q in archive", name)
 	}
@@ -56,8 +58,13 @@ func (t tree) add(name string, content Content, open func() (Content, error)) er
 		return nil
 	}
 	t[filePath] = &n
+	t.linkToParent(filePath)
+	return nil
+}
 
-	// Link the node to its parent, creating ancestors until one already exists.
+// linkToParent adds the node at filePath to the entries of its directory, and creates any
+// missing ancestors.
+func (t tree) linkToParent(filePath string) {
 	for child := filePath; ; child = path.Dir(child) {
 		parentPath := path.Dir(child)
 		parent, existed := t[parentPath]
@@ -67,7 +74,7 @@ func (t tree) add(name string, content Content, open func() (Content, error)) er
 		}
 		parent.entries = append(parent.entries, fs.FileInfoToDirEntry(t[child]))
 		if existed {
-			return nil
+			return
 		}
 	}
 }
@@ -93,7 +100,7 @@ func (t tree) Open(name string) (fs.File, error) {
 		f.node.content.Size = opened.Size
 	}
 	f.SectionReader = f.node.content.Reader()
-	_, err := f.Stat() // Stat calls Content.Grow.
+	err := f.grow()
 	return f, err
 }
 
@@ -128,16 +135,22 @@ func (t tree) ReadDir(name string) ([]fs.DirEntry, error) {
 // treeFile is an open file of a tree.
 type treeFile struct {
 	*io.SectionReader
-	node node
+	node node // a copy, so that updating its content does not affect the tree
 }
 
 func (f *treeFile) Close() error { return nil }
 
 // Stat describes the file, after updating its size if the content can grow.
 func (f *treeFile) Stat() (fs.FileInfo, error) {
+	err := f.grow()
+	return &f.node, err
+}
+
+// grow calls [Content.Grow], if it is set, and extends the reader to the new size.
+func (f *treeFile) grow() error {
 	content := &f.node.content
 	if content.Grow == nil {
-		return &f.node, nil
+		return nil
 	}
 
 	size, err := content.Grow()
@@ -145,13 +158,13 @@ func (f *treeFile) Stat() (fs.FileInfo, error) {
 	if size != f.Size() {
 		f.SectionReader = content.Reader()
 	}
-	return &f.node, err
+	return err
 }
 
 // treeDir is an open directory of a tree.
 type treeDir struct {
 	node    *node
-	entries []fs.DirEntry
+	entries []fs.DirEntry // the entries that ReadDir has not returned yet
 }
 
 func (d *treeDir) Stat() (fs.FileInfo, error) { return d.node, nil }
