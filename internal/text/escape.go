@@ -1,6 +1,7 @@
 package text
 
 import (
+	"encoding/binary"
 	"fmt"
 	"reflect"
 	"strings"
@@ -8,38 +9,58 @@ import (
 	"unicode/utf8"
 )
 
+// asciiDelete is the DEL control character, which follows the last printable ASCII character.
+const asciiDelete = 0x7f
+
 // Escape makes untrusted text safe to print on a terminal. It replaces line breaks,
 // other control characters, bidirectional controls and invalid UTF-8 with escapes such
 // as \n, \u001b and \x9b.
 func Escape(s string) string {
-	rest := s[PrintablePrefixLen(s):]
-	if rest == "" || !strings.ContainsFunc(rest, IsControl) && utf8.ValidString(rest) {
+	// Most text is printable ASCII, which needs no decoding and no copy.
+	tail := s[PrintablePrefixLen(s):]
+	if tail == "" {
+		return s
+	}
+	if !strings.ContainsFunc(tail, IsControl) && utf8.ValidString(tail) {
 		return s
 	}
 	return string(AppendEscaped(nil, []byte(s)))
 }
 
-// PrintablePrefixLen returns the length of the longest prefix of s that consists of printable ASCII.
+// PrintablePrefixLen returns the length of the longest prefix of s that consists of
+// printable ASCII.
 func PrintablePrefixLen[T string | []byte](s T) int {
-	// Test eight bytes at a time. Multiplying by ones repeats a byte across the word.
-	const ones = 0x0101010101010101
-	i := 0
-	for ; i+8 <= len(s); i += 8 {
-		b := s[i : i+8]
-		word := uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |
-			uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
+	const wordSize = 8
 
-		// The three terms set the high bit of a byte that is above 0x7f, below a space,
-		// and equal to 0x7f, respectively.
-		if (word|(word-' '*ones)|(word+ones))&(0x80*ones) != 0 {
+	// Skip whole words first, and then examine the remaining bytes one by one.
+	n := 0
+	for n+wordSize <= len(s) {
+		word := binary.LittleEndian.Uint64([]byte(s[n : n+wordSize]))
+		if !isPrintableWord(word) {
 			break
 		}
+		n += wordSize
 	}
+	for n < len(s) && ' ' <= s[n] && s[n] < asciiDelete {
+		n++
+	}
+	return n
+}
 
-	for i < len(s) && s[i] >= ' ' && s[i] < 0x7f {
-		i++
-	}
-	return i
+// isPrintableWord reports whether all eight bytes of word are printable ASCII.
+func isPrintableWord(word uint64) bool {
+	// Multiplying a byte by eachByte repeats it across the word.
+	const (
+		eachByte = 0x0101010101010101
+		highBits = 0x80 * eachByte
+	)
+
+	// Each test sets the high bit of an offending byte. A borrow or carry can affect the
+	// next byte, but comes only from a byte that is itself not printable.
+	nonASCII := word & highBits
+	belowSpace := (word - ' '*eachByte) & highBits
+	deletes := (word + eachByte) & highBits // asciiDelete + 1 is 0x80
+	return nonASCII|belowSpace|deletes == 0
 }
 
 // AppendEscaped appends text to b, escaped as by [Escape].
@@ -54,7 +75,7 @@ func AppendEscaped(b, text []byte) []byte {
 
 		r, size := utf8.DecodeRune(text)
 		switch {
-		case r == utf8.RuneError && size == 1:
+		case r == utf8.RuneError && size == 1: // invalid UTF-8
 			b = fmt.Appendf(b, `\x%02x`, text[0])
 		case !IsControl(r):
 			b = append(b, text[:size]...)
@@ -74,7 +95,7 @@ func AppendEscaped(b, text []byte) []byte {
 // IsControl reports whether r is a control character, a bidirectional control, or a line or
 // paragraph separator. A terminal acts on such characters instead of showing them.
 func IsControl(r rune) bool {
-	if r < 0x7f {
+	if r < asciiDelete {
 		return r < ' '
 	}
 	return unicode.Is(unicode.Cc, r) || unicode.Is(unicode.Bidi_Control, r) ||

@@ -7,30 +7,45 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-func TestShellQuote(t *testing.T) {
-	tests := map[string]string{
-		"":                 "''",
-		"/var/lib/kafka-1": "/var/lib/kafka-1",
-		"a b":              "'a b'",
-		"=a":               "'=a'",
-		"it's":             `'it'\''s'`,
-		"$(rm -rf x)":      "'$(rm -rf x)'",
-		"é":                "'é'",
-		"a\nb":             "'a\nb'",
-	}
-	for word, want := range tests {
-		got := text.ShellQuote(word)
-		if got != want {
-			t.Errorf("ShellQuote(%q) = %s, want %s", word, got, want)
-		}
+var shellQuoteTests = []struct {
+	name, word, want string
+}{
+	{name: "empty", word: "", want: "''"},
+	{name: "plain path", word: "/var/lib/kafka-1", want: "/var/lib/kafka-1"},
+	{name: "space", word: "a b", want: "'a b'"},
+	{name: "leading equals sign", word: "=a", want: "'=a'"},
+	{name: "single quote", word: "it's", want: `'it'\''s'`},
+	{name: "command substitution", word: "$(rm -rf x)", want: "'$(rm -rf x)'"},
+	{name: "not ASCII", word: "é", want: "'é'"},
+	{name: "newline", word: "a\nb", want: "'a\nb'"},
+}
 
-		// If a shell is available, it must read the quoted word back unchanged.
-		sh, err := exec.LookPath("sh")
-		if err != nil {
-			continue
-		}
-		if out, err := exec.Command(sh, "-c", "printf %s "+got).Output(); err != nil || string(out) != word {
-			t.Errorf("sh printed %s as %q, %v, want %q", got, out, err, word)
-		}
+func TestShellQuote(t *testing.T) {
+	for _, test := range shellQuoteTests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := text.ShellQuote(test.word); got != test.want {
+				t.Errorf("ShellQuote(%q) = %s, want %s", test.word, got, test.want)
+			}
+		})
+	}
+}
+
+func TestShellQuoteRoundTripsThroughShell(t *testing.T) {
+	sh, err := exec.LookPath("sh")
+	if err != nil {
+		t.Skipf("no shell is available: %v", err)
+	}
+
+	for _, test := range shellQuoteTests {
+		t.Run(test.name, func(t *testing.T) {
+			script := "printf %s " + text.ShellQuote(test.word)
+			out, err := exec.Command(sh, "-c", script).Output()
+			if err != nil {
+				t.Fatalf("sh -c %q: %v", script, err)
+			}
+			if string(out) != test.word {
+				t.Errorf("sh -c %q printed %q, want %q", script, out, test.word)
+			}
+		})
 	}
 }

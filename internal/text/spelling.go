@@ -41,10 +41,8 @@ func Distance(a, b string) int {
 	}
 
 	for i := 1; i <= len(a); i++ {
-		reused := twoAbove
-		twoAbove = above
-		above = row
-		row = reused
+		// Move down one row, reusing the storage of the oldest.
+		twoAbove, above, row = above, row, twoAbove
 
 		row[0] = i
 		for j := 1; j <= len(b); j++ {
@@ -52,7 +50,10 @@ func Distance(a, b string) int {
 			if a[i-1] == b[j-1] {
 				replaceCost = 0
 			}
-			row[j] = min(above[j]+1, row[j-1]+1, above[j-1]+replaceCost)
+			byDeleting := above[j] + 1
+			byInserting := row[j-1] + 1
+			byReplacing := above[j-1] + replaceCost
+			row[j] = min(byDeleting, byInserting, byReplacing)
 
 			isSwap := i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1]
 			if isSwap {

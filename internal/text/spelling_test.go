@@ -20,10 +20,13 @@ func TestDistance(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		got := Distance(test.a, test.b)
-		back := Distance(test.b, test.a)
-		if got != test.want || back != test.want {
-			t.Errorf("Distance(%q, %q) = %d, and %d in reverse, want %d", test.a, test.b, got, back, test.want)
+		if got := Distance(test.a, test.b); got != test.want {
+			t.Errorf("Distance(%q, %q) = %d, want %d", test.a, test.b, got, test.want)
+		}
+
+		// The distance is symmetric.
+		if got := Distance(test.b, test.a); got != test.want {
+			t.Errorf("Distance(%q, %q) = %d, want %d", test.b, test.a, got, test.want)
 		}
 	}
 }

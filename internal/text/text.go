@@ -6,10 +6,8 @@ package text
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"text/tabwriter"
 )
 
@@ -23,7 +21,7 @@ func Count[N int | int64](n N, noun string) string {
 	switch {
 	case strings.HasSuffix(noun, "y"):
 		noun = strings.TrimSuffix(noun, "y") + "ies"
-	case strings.HasSuffix(noun, "ch") && noun != "epoch":
+	case strings.HasSuffix(noun, "ch") && noun != "epoch": // the plural of epoch is regular
 		noun += "es"
 	default:
 		noun += "s"
@@ -58,17 +56,17 @@ func JoinFirstTen(list []string) string {
 // sampleSize is the number of items that [JoinFirstTen] and [Sample] print.
 const sampleSize = 10
 
-// Sample is a list for [JoinFirstTen] that keeps only the items that are printed.
-// The zero value is empty.
+// Sample builds the same text as [JoinFirstTen] one item at a time. It stores only the
+// first ten items and counts the rest. The zero value is an empty list.
 type Sample struct {
-	first []string
-	count int
+	first []string // the items that are printed
+	count int      // the number of all items
 }
 
-// Add appends an item. It calls item only if the result will be printed.
-func (s *Sample) Add(item func() string) {
+// Add appends the item that format returns. It calls format only if the item will be printed.
+func (s *Sample) Add(format func() string) {
 	if s.count < sampleSize {
-		s.first = append(s.first, item())
+		s.first = append(s.first, format())
 	}
 	s.count++
 }
@@ -150,10 +148,4 @@ func Table[T any](out io.Writer, title, headings string, list []T, formatRow fun
 		fmt.Fprintln(w, formatRow(item))
 	}
 	_ = w.Flush()
-}
-
-// LazyRegexp returns a function that compiles expr on its first call, which keeps the
-// cost out of program start-up. That function panics if expr is invalid.
-func LazyRegexp(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }
