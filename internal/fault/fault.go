@@ -1,6 +1,6 @@
-// Package fault attaches a kind and a hint to an error. A command exits with the number of
-// the kind and prints the hint, so it needs to know nothing else about the errors of the
-// packages that it calls.
+// Package fault attaches a kind and a hint to an error. The kind determines the exit code
+// of a command, and the hint is printed below the error message. Commands can therefore
+// report errors from any package in the same way.
 package fault
 
 import (
@@ -49,8 +49,8 @@ func KindOf(err error) Kind {
 	if err == nil {
 		return 0
 	}
-	if known, ok := errors.AsType[*Error](err); ok {
-		return known.Code
+	if classified, ok := errors.AsType[*Error](err); ok {
+		return classified.Code
 	}
 	return Failure
 }
@@ -59,9 +59,10 @@ func KindOf(err error) Kind {
 // convert it to an *Error. If target is an **Error, As stores an Error with the given
 // fields in it and returns true.
 func As(target any, code Kind, err error, hint string) bool {
-	into, ok := target.(**Error)
-	if ok {
-		*into = &Error{Code: code, Err: err, Hint: hint}
+	dst, ok := target.(**Error)
+	if !ok {
+		return false
 	}
-	return ok
+	*dst = &Error{Code: code, Err: err, Hint: hint}
+	return true
 }
