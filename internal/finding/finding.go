@@ -18,8 +18,8 @@ type Severity int8
 // The severities, from least to most severe.
 const (
 	Info    Severity = iota // advice
-	Warning                 // works for now, or in part, but will cause problems later
-	Error                   // the node will not start or join, or data or clients certainly break
+	Warning                 // the node works for now, but problems are expected later
+	Error                   // the node will not start or join, or data loss or client failures are certain
 )
 
 var severityNames = [...]string{Info: "info", Warning: "warning", Error: "error"}
@@ -44,13 +44,21 @@ func (s *Severity) UnmarshalText(text []byte) error {
 // Place identifies a file or directory, a position in a text file, or a record in a log.
 type Place struct {
 	File string `json:"file"`
+
 	// Line and Column start at 1, and Column counts characters. Both are 0 if the place is
 	// not a position in a text file.
-	Line    int    `json:"line,omitempty"`
-	Column  int    `json:"column,omitempty"`
-	Offset  *int64 `json:"offset,omitempty"` // the offset of a record; nil if the place is not a record
-	Excerpt string `json:"-"`                // the line itself, with the values of secret keys masked
-	Length  int    `json:"-"`                // the number of characters to underline; 0 to derive it from the excerpt
+	Line   int `json:"line,omitempty"`
+	Column int `json:"column,omitempty"`
+
+	// Offset is the offset of a record in a log. It is nil if the place is not a record.
+	Offset *int64 `json:"offset,omitempty"`
+
+	// Excerpt is the text of the line, with the values of secret keys masked.
+	Excerpt string `json:"-"`
+
+	// Length is the number of characters to underline. If it is 0, the number is derived
+	// from Excerpt.
+	Length int `json:"-"`
 }
 
 // String returns "offset N" for a record, "FILE:LINE" for a position, and otherwise the
@@ -77,12 +85,15 @@ type Change struct {
 	Time   string `json:"time"` // in RFC 3339 format
 	Offset int64  `json:"offset"`
 	Kind   string `json:"kind"` // an event kind of "kraftctl inspect timeline"
-	Text   string `json:"text"`
+	Text   string `json:"text"` // a description of the change
+
 	// Risk describes how the change can stop clients or lose records. It is empty if it cannot.
 	Risk string `json:"possibleEffect,omitempty"`
+
 	// Revert is a command that reverts the change. It is empty if there is none, if it would
 	// need a secret, or if the change is itself a repair.
 	Revert string `json:"revertCommand,omitempty"`
+
 	// Superseded is true if a later change has replaced or reverted this one.
 	Superseded bool `json:"superseded,omitempty"`
 }
@@ -106,21 +117,27 @@ const (
 type Finding struct {
 	Rule     string   `json:"rule"` // the rule's slug, as accepted by "kraftctl explain"
 	Severity Severity `json:"severity"`
+
 	// Message is the headline: one claim of at most 100 characters. It never contains the
 	// value of a secret key.
 	Message string `json:"message"`
+
 	// Evidence supports the headline, for example with a list of partitions or an underlying
 	// error. Each element is printed on its own line.
 	Evidence []string `json:"evidence,omitempty"`
+
 	Place
 	NodeID  *int32    `json:"nodeId,omitempty"` // the affected node, if several were checked
-	Key     string    `json:"key,omitempty"`
+	Key     string    `json:"key,omitempty"`    // the affected configuration key, if any
 	Related []Related `json:"related,omitempty"`
+
 	// Changes are the recent changes to the cluster that concern the finding, newest first.
 	Changes []Change `json:"recentChanges,omitempty"`
+
 	// Why describes what happens if nothing is done, and Fix describes what to do.
 	Why string `json:"why"`
 	Fix string `json:"fix"`
+
 	// Edit fixes the finding automatically. It is nil if the fix needs a human decision.
 	Edit    *Edit  `json:"edit,omitempty"`
 	Cluster string `json:"cluster,omitempty"` // the file's cluster, if several were checked
@@ -148,14 +165,17 @@ func (f Finding) WithEvidence(lines ...string) Finding {
 
 // Duplicates reports whether two findings describe the same fault at the same place.
 func (f Finding) Duplicates(other Finding) bool {
-	return f.Rule == other.Rule && f.Place == other.Place && f.MessageWithEvidence() == other.MessageWithEvidence()
+	return f.Rule == other.Rule &&
+		f.Place == other.Place &&
+		f.MessageWithEvidence() == other.MessageWithEvidence()
 }
 
 // Skipped is something that could not be checked.
 type Skipped struct {
 	File    string `json:"file,omitempty"` // the file that contains the item, if any
-	What    string `json:"what"`
-	Because string `json:"because"`
+	What    string `json:"what"`           // the item that was not checked
+	Because string `json:"because"`        // the reason
+
 	// Kind is set if a whole node is affected. It is "node" or a kind of file, such as "shell script".
 	Kind string `json:"kind,omitempty"`
 	Fix  string `json:"fix,omitempty"` // the next step, as a sentence

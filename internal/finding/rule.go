@@ -29,7 +29,8 @@ func (r *Rule) At(place Place, format string, args ...any) Finding {
 	}
 }
 
-// catalogue holds the sources of all rules. It changes only during initialization.
+// catalogue holds the functions that return the registered rules. It changes
+// only during initialization.
 var catalogue []func() []*Rule
 
 // Register adds a rule to the catalogue and returns it. Call it to initialize a variable
@@ -43,7 +44,7 @@ var catalogue []func() []*Rule
 //		Fix:      "...",
 //	})
 //
-// If several packages report a rule, define it in the highest package that they all import.
+// If several packages report a rule, define it in a package that they all import.
 func Register(r Rule) *Rule {
 	RegisterAll(func() []*Rule { return []*Rule{&r} })
 	return &r
@@ -67,7 +68,9 @@ func Rules() []*Rule {
 // needs a particular rule should refer to its variable instead.
 func Lookup(slug string) (*Rule, bool) {
 	all := Rules()
-	i, ok := slices.BinarySearchFunc(all, slug, func(r *Rule, slug string) int { return cmp.Compare(r.Slug, slug) })
+	i, ok := slices.BinarySearchFunc(all, slug, func(r *Rule, target string) int {
+		return cmp.Compare(r.Slug, target)
+	})
 	if !ok {
 		return nil, false
 	}
