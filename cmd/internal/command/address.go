@@ -15,12 +15,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// hostPortList matches a comma-separated list of HOST:PORT addresses, as Kafka's tools take it.
+// hostPortList matches a comma-separated list of HOST:PORT addresses, such as
+// "kafka1:9093,10.0.0.2:9093,[::1]:9093".
 var hostPortList = text.LazyRegexp(`^((\[[0-9A-Fa-f:.]+\]|[\w.-]+):\d{1,5}(,|$))+$`)
 
-// withoutAddressArgument lists the commands that connect to a cluster but do not take its
-// address as an argument.
-var withoutAddressArgument = []string{"ensure", "restore", "recover", "quorum", "join"}
+// commandsWithoutAddress lists the commands that connect to a cluster but do not take
+// its address as an argument.
+var commandsWithoutAddress = []string{"ensure", "restore", "recover", "quorum", "join"}
 
 // acceptKafkaAddresses makes every command that takes kafka://HOST:PORT also accept the
 // notations of Kafka's own tools: HOST:PORT, --bootstrap-controller and --bootstrap-server.
@@ -29,68 +30,92 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		acceptKafkaAddresses(sub)
 	}
+
+	// Every command that connects to a cluster has the flag --command-config.
 	connects := cmd.Flag("command-config") != nil
-	if !connects || slices.Contains(withoutAddressArgument, cmd.Name()) {
+	if !connects || slices.Contains(commandsWithoutAddress, cmd.Name()) {
 		return
 	}
 
-	var controllers, servers string
-	cmd.Flags().StringVar(&controllers, "bootstrap-controller", "",
+	normalizer := newAddressNormalizer(cmd)
+	cmd.Args = normalizer.wrap(cmd.Args)
+	cmd.PreRunE = normalizer.wrap(cmd.PreRunE)
+	cmd.RunE = normalizer.wrap(cmd.RunE)
+}
+
+// An addressNormalizer rewrites the addresses of one command to the kafka:// form.
+type addressNormalizer struct {
+	controllers string // the value of --bootstrap-controller
+	servers     string // the value of --bootstrap-server
+
+	sourceIndex int  // the position at which the command expects the address
+	takesNames  bool // the arguments after the first are names, never addresses
+}
+
+// newAddressNormalizer adds the --bootstrap flags to cmd, and returns a normalizer that
+// receives their values.
+func newAddressNormalizer(cmd *cobra.Command) *addressNormalizer {
+	n := &addressNormalizer{
+		// The names that inspect takes can look like an address, as in User:1000.
+		takesNames: strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" inspect "),
+	}
+	if cmd.Name() == "export" {
+		n.sourceIndex = 1 // The first argument is the type of the objects to export.
+	}
+
+	cmd.Flags().StringVar(&n.controllers, "bootstrap-controller", "",
 		"connect to a running cluster at `HOST:PORT` (same as the argument kafka://HOST:PORT)")
 
-	// In export, --bootstrap-server already is the address that the generated commands use.
+	// export has its own --bootstrap-server, for the commands that it generates.
 	if cmd.Flag("bootstrap-server") == nil {
-		cmd.Flags().StringVar(&servers, "bootstrap-server", "",
+		cmd.Flags().StringVar(&n.servers, "bootstrap-server", "",
 			"connect to a running cluster at `HOST:PORT` (alias of --bootstrap-controller)")
 		cmd.MarkFlagsMutuallyExclusive("bootstrap-controller", "bootstrap-server")
 	}
-
-	// The later arguments of inspect are names, which may contain a colon, as in User:1000.
-	takesNames := strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" inspect ")
-
-	// The source is the first argument, except in export, where it follows the object type.
-	sourceIndex := 0
-	if cmd.Name() == "export" {
-		sourceIndex = 1
-	}
-
-	type hook = func(*cobra.Command, []string) error
-	withAddresses := func(next hook) hook {
-		if next == nil {
-			return nil
-		}
-		return func(cmd *cobra.Command, args []string) error {
-			return next(cmd, normalizeAddresses(args, cmp.Or(controllers, servers), sourceIndex, takesNames))
-		}
-	}
-	cmd.Args = withAddresses(cmd.Args)
-	cmd.PreRunE = withAddresses(cmd.PreRunE)
-	cmd.RunE = withAddresses(cmd.RunE)
+	return n
 }
 
-// normalizeAddresses returns args with every address in the kafka:// form. bootstrap, the
-// value of a --bootstrap flag, is inserted at sourceIndex, or appended if there are fewer
-// arguments. If onlyFirst is set, the arguments after the first are left unchanged. An
-// existing file takes precedence over an address of the same name.
-func normalizeAddresses(args []string, bootstrap string, sourceIndex int, onlyFirst bool) []string {
-	if bootstrap != "" {
+// A commandHook is a function that cobra calls with the arguments of a command.
+type commandHook = func(cmd *cobra.Command, args []string) error
+
+// wrap returns a hook that calls next with normalized arguments, or nil if next is nil.
+func (n *addressNormalizer) wrap(next commandHook) commandHook {
+	if next == nil {
+		return nil
+	}
+	return func(cmd *cobra.Command, args []string) error {
+		return next(cmd, n.normalize(args))
+	}
+}
+
+// normalize returns a copy of args. If a --bootstrap flag is set, its address is inserted
+// as an argument. Otherwise, each HOST:PORT argument gets the kafka:// prefix.
+func (n *addressNormalizer) normalize(args []string) []string {
+	normalized := slices.Clone(args)
+
+	if bootstrap := cmp.Or(n.controllers, n.servers); bootstrap != "" {
 		if !cli.IsCluster(bootstrap) {
 			bootstrap = remote.Scheme + bootstrap
 		}
-		return slices.Insert(slices.Clone(args), min(sourceIndex, len(args)), bootstrap)
+		return slices.Insert(normalized, min(n.sourceIndex, len(args)), bootstrap)
 	}
 
-	args = slices.Clone(args)
 	for i, arg := range args {
-		if i > 0 && onlyFirst {
-			break
-		}
-		if !strings.Contains(arg, ":") || !hostPortList().MatchString(arg) {
-			continue
-		}
-		if _, err := os.Lstat(arg); errors.Is(err, fs.ErrNotExist) {
-			args[i] = remote.Scheme + arg
+		isName := i > 0 && n.takesNames
+		if !isName && isBareAddress(arg) {
+			normalized[i] = remote.Scheme + arg
 		}
 	}
-	return args
+	return normalized
+}
+
+// isBareAddress reports whether arg is a list of HOST:PORT addresses without a scheme.
+// An existing file takes precedence over an address of the same name.
+func isBareAddress(arg string) bool {
+	// Checking for a colon first avoids compiling the pattern for ordinary paths.
+	if !strings.Contains(arg, ":") || !hostPortList().MatchString(arg) {
+		return false
+	}
+	_, err := os.Lstat(arg)
+	return errors.Is(err, fs.ErrNotExist)
 }

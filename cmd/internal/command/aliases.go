@@ -1,12 +1,12 @@
 package command
 
 import (
-	"cmp"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // canonicalFlagNames maps the flag names that users know from other tools to kraftctl's.
@@ -19,7 +19,10 @@ var canonicalFlagNames = map[string]string{
 
 // normalizeFlagName resolves the aliases in canonicalFlagNames for pflag.
 func normalizeFlagName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	return pflag.NormalizedName(cmp.Or(canonicalFlagNames[name], name))
+	if canonical, ok := canonicalFlagNames[name]; ok {
+		return pflag.NormalizedName(canonical)
+	}
+	return pflag.NormalizedName(name)
 }
 
 // flagAliases maps a flag, such as "--from", to the alias that the user typed for it.
@@ -31,20 +34,29 @@ func typedAliases(cmd *cobra.Command, args []string) flagAliases {
 	for _, arg := range args {
 		typed, _, _ := strings.Cut(arg, "=")
 		alias, isFlag := strings.CutPrefix(typed, "--")
+		if !isFlag {
+			continue
+		}
 		name, isAlias := canonicalFlagNames[alias]
-		if isFlag && isAlias && cmd.Flags().Lookup(name) != nil {
+		if isAlias && cmd.Flags().Lookup(name) != nil {
 			aliases["--"+name] = typed
 		}
 	}
 	return aliases
 }
 
+// flagInMessage matches a long flag, such as "--dry-run".
+var flagInMessage = text.LazyRegexp(`--[a-z-]+`)
+
 // respell replaces each flag in message with the alias that the user typed.
 func (a flagAliases) respell(message string) string {
 	if len(a) == 0 {
 		return message
 	}
-	return regexp.MustCompile(`--[a-z-]+`).ReplaceAllStringFunc(message, func(flag string) string {
-		return cmp.Or(a[flag], flag)
+	return flagInMessage().ReplaceAllStringFunc(message, func(flag string) string {
+		if alias, ok := a[flag]; ok {
+			return alias
+		}
+		return flag
 	})
 }

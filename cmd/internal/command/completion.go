@@ -34,8 +34,8 @@ func eventKinds() []string { return text.Strings(timeline.Kinds()) }
 func recordTypes() []string {
 	names := dump.TypeNames()
 	for i, name := range names {
-		name = strings.TrimSuffix(name, "_RECORD")
-		names[i] = strings.ToLower(strings.ReplaceAll(name, "_", "-"))
+		short := strings.TrimSuffix(name, "_RECORD")
+		names[i] = strings.ToLower(strings.ReplaceAll(short, "_", "-"))
 	}
 	return names
 }
@@ -44,7 +44,8 @@ func recordTypes() []string {
 func registerFlagCompletions(app *cli.App, cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
 		if complete := flagCompletion(app, flag); complete != nil {
-			// Registration fails only for an unknown flag or one that has a completion.
+			// Registration fails only for an unknown flag, or for a flag that already has
+			// its own completion, which is then kept.
 			_ = cmd.RegisterFlagCompletionFunc(flag.Name, complete)
 		}
 	})
@@ -70,7 +71,8 @@ func flagCompletion(app *cli.App, flag *pflag.Flag) cobra.CompletionFunc {
 // registerPathCompletions lets the shell complete kafka:// in the arguments of cmd and its
 // subcommands if they can read a running cluster. Such commands have the flag --resolve.
 func registerPathCompletions(cmd *cobra.Command) {
-	if cmd.ValidArgsFunction == nil && cmd.Flag("resolve") != nil {
+	readsCluster := cmd.Flag("resolve") != nil
+	if readsCluster && cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cli.CompletePath
 	}
 	for _, sub := range cmd.Commands() {

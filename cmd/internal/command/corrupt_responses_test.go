@@ -22,11 +22,14 @@ func TestCorruptResponses(t *testing.T) {
 	const (
 		healthyTimeout = "20s" // generous, because the machine may be busy
 		faultyTimeout  = "100ms"
-		corruptOffset  = 2112
-		minCommands    = 25
+
+		corruptOffset = 2112 // an offset in the served log, whose batch some faults corrupt
+		minCommands   = 25   // guards against commands that fail for an unrelated reason
+		garbledRuns   = 3
 	)
 
-	want := runClusterCommands(t, serveController(t, listenOnLoopback(t), nil), healthyTimeout)
+	healthyServer := serveController(t, listenOnLoopback(t), nil)
+	want := runClusterCommands(t, healthyServer, healthyTimeout)
 	if len(want) < minCommands {
 		t.Fatalf("%d commands succeed with a healthy controller, want at least %d", len(want), minCommands)
 	}
@@ -44,7 +47,7 @@ func TestCorruptResponses(t *testing.T) {
 	}
 
 	// Random bytes can form a valid response, so the output cannot be compared.
-	for seed := range uint64(3) {
+	for seed := range uint64(garbledRuns) {
 		t.Run(fmt.Sprint("garbled bytes ", seed), func(t *testing.T) {
 			t.Parallel()
 			listener := simulate.Garbled(listenOnLoopback(t), seed)
@@ -64,7 +67,7 @@ func listenOnLoopback(t *testing.T) net.Listener {
 }
 
 // serveController serves a log from the corpus as controller 1, and returns its HOST:PORT.
-// lie may be nil.
+// lie corrupts each response before it is sent. If lie is nil, the controller is healthy.
 func serveController(t *testing.T, listener net.Listener, lie simulate.Lie) string {
 	t.Helper()
 	files := corpus.Load(t, repoPath("testdata/corpus"), "snapshots")
@@ -96,14 +99,15 @@ func runClusterCommands(t *testing.T, server, timeout string) map[string]string 
 			continue
 		}
 
-		if args == nil && strings.HasPrefix(name, "inspect ") {
+		if args == nil {
+			if !strings.HasPrefix(name, "inspect ") {
+				t.Fatalf("%s is missing from clusterCommandArgs", name)
+			}
 			args = []string{remote.Scheme + server}
 		}
-		if args == nil {
-			t.Fatalf("%s is missing from clusterCommandArgs", name)
-		}
 
-		stdout, code := runWithDeadline(t, slices.Concat(strings.Fields(name), args, []string{"--timeout", timeout})...)
+		commandLine := slices.Concat(strings.Fields(name), args, []string{"--timeout", timeout})
+		stdout, code := runWithDeadline(t, commandLine...)
 		if code == 0 {
 			outputs[name] = strings.ReplaceAll(stdout, server, "SERVER")
 		}
@@ -123,8 +127,12 @@ controller.quorum.bootstrap.servers=%[1]s
 log.dirs=%[2]s
 `
 	dir := t.TempDir()
+	logDir := filepath.ToSlash(filepath.Join(dir, "data"))
 	config := filepath.Join(dir, "server.properties")
-	writeFile(t, config, fmt.Appendf(nil, configFormat, server, filepath.ToSlash(filepath.Join(dir, "data"))))
+	writeFile(t, config, fmt.Appendf(nil, configFormat, server, logDir))
+
+	plan := writeRecoveryPlan(t, dir)
+	backup := writeVoterBackup(t, dir)
 
 	cluster := remote.Scheme + server
 	return map[string][]string{
@@ -148,10 +156,10 @@ log.dirs=%[2]s
 		"quorum make-dynamic": {cluster, "--yes", "--wait", "100ms"},
 		"quorum status":       {cluster},
 		"ready":               {cluster},
-		"recover":             {"--continue", writeRecoveryPlan(t, dir), "-c", config, "--dry-run"},
+		"recover":             {"--continue", plan, "-c", config, "--dry-run"},
 		"restart":             {cluster, "--next"},
 		"restore": {
-			writeVoterBackup(t, dir), filepath.Join(dir, "restored"), "--dry-run",
+			backup, filepath.Join(dir, "restored"), "--dry-run",
 			"--resolve", "127.0.0.1:19201=" + server,
 		},
 	}
@@ -173,6 +181,8 @@ func writeVoterBackup(t *testing.T, dir string) string {
 func writeRecoveryPlan(t *testing.T, dir string) string {
 	t.Helper()
 	logDir := repoPath("testdata/corpus/snapshots.tar.gz/snapshots/4.3.1/node1")
+
+	// Only the printed plan matters. The exit code describes the state of the cluster.
 	plan, _ := runWithDeadline(t, "recover", logDir, "--dead", "1", "--as-node", "1", "--output", "json")
 	path := filepath.Join(dir, "seed.report.json")
 	writeFile(t, path, []byte(plan))

@@ -12,9 +12,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
+// TestEnsureAfterCleanShutdown damages the partition.metadata file of one replica on a
+// broker that was shut down cleanly. By default, ensure notices only a change that also
+// modifies the replica's directory. With --strict, it reads the file regardless.
 func TestEnsureAfterCleanShutdown(t *testing.T) {
 	// Truncating a file does not change its directory, unlike deleting it.
 	truncate := func(name string) error { return os.Truncate(name, 0) }
+
+	const exitConflict = 3
 
 	tests := []struct {
 		name     string
@@ -23,9 +28,9 @@ func TestEnsureAfterCleanShutdown(t *testing.T) {
 		wantCode int
 		wantText string
 	}{
-		{name: "deleted file", change: os.Remove, wantCode: 3, wantText: "[replica-put-aside]"},
+		{name: "deleted file", change: os.Remove, wantCode: exitConflict, wantText: "[replica-put-aside]"},
 		{name: "truncated file", change: truncate, wantCode: 0, wantText: "already formatted"},
-		{name: "strict", change: truncate, flags: "--strict", wantCode: 3, wantText: "is empty"},
+		{name: "strict", change: truncate, flags: "--strict", wantCode: exitConflict, wantText: "is empty"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -43,9 +48,11 @@ func TestEnsureAfterCleanShutdown(t *testing.T) {
 			invocation := fmt.Sprintf("kraftctl ensure --kafka-version 4.3 -c %s -t %s %s",
 				broker.ConfigFile, broker.ClusterID, test.flags)
 			code, output := runExpanded(t, invocation, nil)
-			if code != test.wantCode || !strings.Contains(output, test.wantText) {
-				t.Errorf("%s: exit code %d, want %d and %q; output:\n%s",
-					invocation, code, test.wantCode, test.wantText, output)
+			if code != test.wantCode {
+				t.Errorf("%s: exit code = %d, want %d; output:\n%s", invocation, code, test.wantCode, output)
+			}
+			if !strings.Contains(output, test.wantText) {
+				t.Errorf("%s: output = %q, want it to contain %q", invocation, output, test.wantText)
 			}
 		})
 	}

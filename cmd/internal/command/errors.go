@@ -42,8 +42,10 @@ func wrapErrors(cmd *cobra.Command) {
 
 // withExitCode gives err the exit code for a failure, unless it is nil or has a code.
 func withExitCode(err error) error {
-	_, hasCode := errors.AsType[*cli.ExitError](err)
-	if err == nil || hasCode {
+	if err == nil {
+		return nil
+	}
+	if _, hasCode := errors.AsType[*cli.ExitError](err); hasCode {
 		return err
 	}
 	return &cli.ExitError{Code: cli.ExitFailure, Err: err}
@@ -52,18 +54,23 @@ func withExitCode(err error) error {
 // argumentsError explains why checkArgs rejects args. A cobra validator does not expose
 // its limits, so argumentsError finds them by trying longer and shorter argument lists.
 func argumentsError(cmd *cobra.Command, args []string, checkArgs cobra.PositionalArgs) error {
-	const maxMissing = 3
+	const (
+		maxMissing  = 3   // the most arguments to add before giving up
+		placeholder = "x" // stands in for a missing argument
+	)
 
 	usage := "usage: " + strings.TrimSuffix(cmd.UseLine(), " [flags]")
 
+	// Too few arguments: add placeholders until the list is accepted.
 	padded := slices.Clone(args)
 	for missing := 1; missing <= maxMissing; missing++ {
-		padded = append(padded, "x")
+		padded = append(padded, placeholder)
 		if checkArgs(cmd, padded) == nil {
 			return cli.UsageError(fmt.Errorf("missing %s", formatRequiredArguments(missing)), usage)
 		}
 	}
 
+	// Too many arguments: drop the last ones until the list is accepted.
 	for i, arg := range slices.Backward(args) {
 		if checkArgs(cmd, args[:i]) == nil {
 			return cli.UsageError(fmt.Errorf("unexpected argument %q", arg), usage)
@@ -79,13 +86,16 @@ func formatRequiredArguments(n int) string {
 	return strconv.Itoa(n) + " required arguments"
 }
 
-// printError writes err, which must be a result of [cli.ExplainFlagError], to standard error.
-// Each message, detail and hint takes one line, even if it quotes a name with a line
-// break. Flags are spelled as the user typed them.
+// printError writes err to standard error. err must be nil or a [cli.ExitError], as
+// [cli.ExplainFlagError] guarantees. Each message, detail and hint takes one line, even if
+// it quotes a name with a line break. Flags are spelled as the user typed them.
 func printError(app *cli.App, err error, aliases flagAliases) {
-	exit, _ := errors.AsType[*cli.ExitError](err)
-	if err == nil || exit.Err == nil {
-		return
+	exit, ok := errors.AsType[*cli.ExitError](err)
+	if !ok {
+		return // The command succeeded.
+	}
+	if exit.Err == nil {
+		return // The command has already printed the problem.
 	}
 
 	for _, message := range errorMessages(err) {

@@ -8,8 +8,12 @@ import (
 	"testing"
 )
 
-// exitCodeLine matches the line that follows the output of a command in a session of the
-// documentation if the exit code is not 0.
+// A session is a console block in the documentation, with commands and their output. Tests
+// run the commands, and with -update they rewrite the output. This file makes sure that
+// -update cannot hide a command that has started to fail.
+
+// exitCodeLine matches a line such as "(exit code 3)", which follows the output of a
+// command in a session if the command failed.
 var exitCodeLine = regexp.MustCompile(`(?m)^\(exit code (\d+)\)\n`)
 
 // exitCodes returns the exit code of each command in a session. Every command except the
@@ -42,26 +46,31 @@ func checkExitCodes(shown, printed string) error {
 func TestCheckExitCodesComparesEachCommand(t *testing.T) {
 	const firstFails = "$ a\nerror\n(exit code 3)\n$ b\nok\n"
 	tests := []struct {
+		name    string
 		printed string
 		wantErr bool
 	}{
-		{printed: "$ a\nanother error\n(exit code 3)\n$ b\n", wantErr: false},
-		{printed: "$ a\nok\n$ b\nok\n", wantErr: true},
-		{printed: "$ a\nok\n$ b\nerror\n(exit code 3)\n", wantErr: true},
+		{name: "same codes", printed: "$ a\nanother error\n(exit code 3)\n$ b\n", wantErr: false},
+		{name: "none fails", printed: "$ a\nok\n$ b\nok\n", wantErr: true},
+		{name: "second fails", printed: "$ a\nok\n$ b\nerror\n(exit code 3)\n", wantErr: true},
 	}
 	for _, test := range tests {
-		if err := checkExitCodes(firstFails, test.printed); (err != nil) != test.wantErr {
-			t.Errorf("checkExitCodes(%q, %q) = %v, want error: %t", firstFails, test.printed, err, test.wantErr)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			err := checkExitCodes(firstFails, test.printed)
+			if gotErr := err != nil; gotErr != test.wantErr {
+				t.Errorf("checkExitCodes(%q, %q) = %v, want error: %t", firstFails, test.printed, err, test.wantErr)
+			}
+		})
 	}
 }
 
 func TestUpdateKeepsExitCodes(t *testing.T) {
 	tests := []struct {
 		name    string
-		shown   string
-		printed string
-		want    string // empty if the update must fail
+		shown   string // the output on the page
+		printed string // the current output of the command
+		want    string // the output on the updated page
+		wantErr bool
 	}{
 		{
 			name:    "new output",
@@ -85,46 +94,65 @@ func TestUpdateKeepsExitCodes(t *testing.T) {
 			name:    "starts to fail",
 			shown:   "ok\n",
 			printed: "error\n(exit code 3)\n",
+			wantErr: true,
 		},
 		{
 			name:    "starts to succeed",
 			shown:   "error\n(exit code 3)\n",
 			printed: "ok\n",
+			wantErr: true,
 		},
 		{
 			name:    "fails differently",
 			shown:   "error\n(exit code 1)\n",
 			printed: "error\n(exit code 2)\n",
+			wantErr: true,
 		},
 		{
 			name:    "failure hidden by an ellipsis",
 			shown:   "a\n…\n",
 			printed: "a\nerror\n(exit code 3)\n",
+			wantErr: true,
 		},
 	}
 	page := func(output string) string { return "```console\n$ kraftctl x\n" + output + "```\n" }
 	for _, test := range tests {
-		got, err := refreshSessions(page(test.shown), func(string) string { return test.printed })
-		switch {
-		case test.want == "" && err == nil:
-			t.Errorf("%s: refreshSessions() = %q, want an error", test.name, got)
-		case test.want != "" && (err != nil || got != page(test.want)):
-			t.Errorf("%s: refreshSessions() = %q, %v, want %q", test.name, got, err, page(test.want))
-		}
+		t.Run(test.name, func(t *testing.T) {
+			got, err := refreshSessions(page(test.shown), func(string) string { return test.printed })
+			if test.wantErr {
+				if err == nil {
+					t.Errorf("refreshSessions() = %q, want an error", got)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatalf("refreshSessions() failed: %v", err)
+			}
+			if want := page(test.want); got != want {
+				t.Errorf("refreshSessions() = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
+// The command "recover --apply" takes the hash of the plan that "recover" prints. When the
+// plan changes, the update must replace the hash in the command line.
 func TestUpdateRefreshesPlanHash(t *testing.T) {
-	apply := func(digit string) string { return "kraftctl recover dir --apply " + strings.Repeat(digit, 64) }
+	const hashLength = 64
+	applyStale := "kraftctl recover dir --apply " + strings.Repeat("a", hashLength)
+	applyCurrent := "kraftctl recover dir --apply " + strings.Repeat("b", hashLength)
 	outputs := map[string]string{
-		"kraftctl recover dir": apply("b") + "\n(exit code 1)\n",
-		apply("a"):             "wrong hash\n(exit code 3)\n",
-		apply("b"):             "done\n",
+		"kraftctl recover dir": applyCurrent + "\n(exit code 1)\n",
+		applyStale:             "wrong hash\n(exit code 3)\n",
+		applyCurrent:           "done\n",
 	}
 	page := func(line string) string { return "```console\n$ " + line + "\ndone\n```\n" }
 
-	got, err := refreshSessions(page(apply("a")), func(line string) string { return outputs[line] })
-	if want := page(apply("b")); err != nil || got != want {
-		t.Errorf("refreshSessions() = %q, %v, want %q", got, err, want)
+	got, err := refreshSessions(page(applyStale), func(line string) string { return outputs[line] })
+	if err != nil {
+		t.Fatalf("refreshSessions() failed: %v", err)
+	}
+	if want := page(applyCurrent); got != want {
+		t.Errorf("refreshSessions() = %q, want %q", got, want)
 	}
 }

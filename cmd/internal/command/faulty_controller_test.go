@@ -10,8 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
-// serveFaultyController runs "faultycontroller VARIABLE BEHAVIOR". It starts a controller
-// that does not serve the metadata log, and stores its address in the variable.
+// serveFaultyController implements the script command "faultycontroller VARIABLE BEHAVIOR".
+// It starts a controller that does not serve the metadata log, and stores its address in
+// the environment variable. BEHAVIOR is one of:
 //
 //	closes      accepts connections and closes them
 //	denies      answers with an authorization failure
@@ -21,20 +22,18 @@ func serveFaultyController(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) != 2 {
 		ts.Fatalf("usage: faultycontroller VARIABLE closes|denies|new|leaderless")
 	}
+	variable := args[0]
+	behavior := args[1]
+
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	ts.Check(err)
 	ts.Defer(func() { _ = listener.Close() })
-	ts.Setenv(args[0], listener.Addr().String())
+	ts.Setenv(variable, listener.Addr().String())
 
-	partition := kmsg.NewFetchResponseTopicPartition()
-	partition.ErrorCode = kerr.NotLeaderForPartition.Code
-	partition.CurrentLeader.LeaderID = -1
-	partition.CurrentLeader.LeaderEpoch = 0
-	fetch := kmsg.NewFetchResponse()
-	fetch.Topics = []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
+	fetch := newNoLeaderResponse()
 	describe := kmsg.NewDescribeClusterResponse()
 
-	switch args[1] {
+	switch behavior {
 	case "closes":
 		go closeConnections(listener)
 		return
@@ -46,23 +45,42 @@ func serveFaultyController(ts *testscript.TestScript, _ bool, args []string) {
 	case "leaderless":
 		describe.ClusterID = "4L6g3nShT-eMCtK--X86sw"
 	default:
-		ts.Fatalf("unknown behavior %q", args[1])
+		ts.Fatalf("unknown behavior %q", behavior)
 	}
 
-	go simulate.Server{
+	// Each request gets its own copy of the response.
+	server := simulate.Server{
 		int16(kmsg.Fetch):           func(kmsg.Request) kmsg.Response { return new(fetch) },
 		int16(kmsg.DescribeCluster): func(kmsg.Request) kmsg.Response { return new(describe) },
-	}.Serve(listener)
+	}
+	go server.Serve(listener)
+}
+
+// newNoLeaderResponse returns the response to a fetch from a controller that is not the
+// leader and knows of no leader.
+func newNoLeaderResponse() kmsg.FetchResponse {
+	const noLeader = -1
+
+	partition := kmsg.NewFetchResponseTopicPartition()
+	partition.ErrorCode = kerr.NotLeaderForPartition.Code
+	partition.CurrentLeader.LeaderID = noLeader
+	partition.CurrentLeader.LeaderEpoch = 0
+
+	fetch := kmsg.NewFetchResponse()
+	fetch.Topics = []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
+	return fetch
 }
 
 // closeConnections closes each connection after the client has sent its first bytes.
+// It returns when listener is closed.
 func closeConnections(listener net.Listener) {
+	request := make([]byte, 4096)
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
-		_, _ = conn.Read(make([]byte, 4096))
+		_, _ = conn.Read(request) // The connection is closed whatever the result.
 		_ = conn.Close()
 	}
 }

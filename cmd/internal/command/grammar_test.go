@@ -16,9 +16,10 @@ import (
 var standardFlags = []struct {
 	name string
 	// shorthand is reserved for this flag.
-	shorthand      string
+	shorthand string
+	// needsShorthand is set if the flag must have its shorthand in every command.
 	needsShorthand bool
-	// synonyms are names from other tools, which no flag may have.
+	// synonyms are names from other tools, which must not be used in place of name.
 	synonyms []string
 }{
 	{name: "output", shorthand: "o", needsShorthand: true},
@@ -51,16 +52,22 @@ func TestFlagsAreConsistent(t *testing.T) {
 func checkFlagName(t *testing.T, cmd *cobra.Command, flag *pflag.Flag) {
 	t.Helper()
 	for _, standard := range standardFlags {
-		sameName := flag.Name == standard.name
-		sameShorthand := flag.Shorthand == standard.shorthand
+		isStandardFlag := flag.Name == standard.name
+		hasShorthand := flag.Shorthand != ""
+		hasStandardShorthand := flag.Shorthand == standard.shorthand
 		switch {
 		case slices.Contains(standard.synonyms, flag.Name):
 			t.Errorf("%s has the flag --%s, want --%s", cmd.CommandPath(), flag.Name, standard.name)
-		case flag.Shorthand != "" && sameName != sameShorthand:
-			t.Errorf("%s: --%s has the shorthand %q, but the standard is %q for --%s",
-				cmd.CommandPath(), flag.Name, flag.Shorthand, standard.shorthand, standard.name)
-		case flag.Shorthand == "" && sameName && standard.needsShorthand:
-			t.Errorf("%s: --%s has no shorthand, want -%s", cmd.CommandPath(), flag.Name, standard.shorthand)
+		case !hasShorthand:
+			if isStandardFlag && standard.needsShorthand {
+				t.Errorf("%s: --%s has no shorthand, want -%s", cmd.CommandPath(), flag.Name, standard.shorthand)
+			}
+		case isStandardFlag && !hasStandardShorthand:
+			t.Errorf("%s: --%s has the shorthand %q, want %q",
+				cmd.CommandPath(), flag.Name, flag.Shorthand, standard.shorthand)
+		case !isStandardFlag && hasStandardShorthand:
+			t.Errorf("%s: --%s has the shorthand -%s, which is reserved for --%s",
+				cmd.CommandPath(), flag.Name, flag.Shorthand, standard.name)
 		}
 	}
 }
@@ -71,5 +78,6 @@ func hasStandardFormats(flag *pflag.Flag) bool {
 	if !ok || !slices.Contains(choice.Choices, cli.OutputJSON) {
 		return false
 	}
-	return choice.Choices[0] == cli.OutputText || choice.Choices[0] == cli.OutputYAML
+	first := choice.Choices[0]
+	return first == cli.OutputText || first == cli.OutputYAML
 }

@@ -19,31 +19,40 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
+// This file checks the findings that commands print during TestScripts. The headline of a
+// finding is the text of its first line, between the severity and the name of the rule.
+
 // maxHeadline is the maximum length of a finding's headline, in characters. Details belong
 // in the finding's evidence.
 const maxHeadline = 100
 
 var (
-	// findingLine matches "LOCATION: SEVERITY: HEADLINE [RULE]". migrate omits the severity.
+	// findingLine matches "LOCATION: SEVERITY: HEADLINE [RULE]", and captures the headline
+	// and the rule. The severity is optional, because migrate omits it.
 	findingLine = regexp.MustCompile(`^.*?: (?:(?:error|warning|info): )?(.*) \[([a-z0-9-]+)\]$`)
 
-	// uncounted matches the parts of a headline whose length kraftctl does not control:
-	// Kafka's messages, quoted text and file paths.
-	uncounted = regexp.MustCompile(`rejects the configuration: .*|"[^"]*"|\S*[/\\]\S*|\S+\.(properties|ya?ml)\S*`)
+	// uncontrolledText matches the parts of a headline whose length kraftctl does not control.
+	uncontrolledText = regexp.MustCompile(strings.Join([]string{
+		`rejects the configuration: .*`, // a message of Kafka
+		`"[^"]*"`,                       // quoted text
+		`\S*[/\\]\S*`,                   // a path
+		`\S+\.(properties|ya?ml)\S*`,    // the name of a configuration file
+	}, "|"))
 
-	// wordedByKafka lists the rules whose headline in validate is a long message of Kafka,
+	// rulesWithKafkaText lists the rules whose headline in validate is a long message of Kafka,
 	// printed verbatim and without quotation marks.
-	wordedByKafka = []config.Code{
+	rulesWithKafkaText = []config.Code{
 		config.QuorumMissing, config.BrokerIsVoter, config.ControllerIsNoVoter, config.ClientListenerOnController,
 		config.ControllerListenerOnBroker, config.ControllerNamesMissing, config.ControllerListenerMissing,
 		config.InterBrokerListenerMissing, config.ListenerUnmapped, config.SASLMechanismDisabled,
 	}
 )
 
-// runNotingHeadlines runs a command of a script, and notes each headline that is too long.
-// checkKeys reports the notes when all scripts have finished.
+// runNotingHeadlines runs a command of a script, and writes a note for each headline that
+// is too long. The command has its own process and cannot fail the test, so checkNotes
+// reports the notes when all scripts have finished.
 func runNotingHeadlines(args []string, app *cli.App) int {
-	dir := os.Getenv(keysLog)
+	dir := os.Getenv(notesDirVariable)
 
 	// Capturing the output would hide a terminal from the command.
 	if dir == "" || isatty.IsTerminal(os.Stdout.Fd()) {
@@ -56,9 +65,8 @@ func runNotingHeadlines(args []string, app *cli.App) int {
 
 	var notes strings.Builder
 	for line := range strings.Lines(printed.String()) {
-		line = strings.TrimSpace(line)
-		if hasLongHeadline(line) {
-			fmt.Fprintf(&notes, "%sheadline, longer than %d characters: %s\n", problemNote, maxHeadline, line)
+		if trimmed := strings.TrimSpace(line); hasLongHeadline(trimmed) {
+			fmt.Fprintf(&notes, "%sheadline, longer than %d characters: %s\n", problemNote, maxHeadline, trimmed)
 		}
 	}
 	if notes.Len() > 0 {
@@ -72,6 +80,7 @@ func runNotingHeadlines(args []string, app *cli.App) int {
 
 // hasLongHeadline reports whether line is a finding whose headline exceeds maxHeadline.
 func hasLongHeadline(line string) bool {
+	// Most lines are not findings, and this test is much faster than the pattern.
 	if !strings.HasSuffix(line, "]") {
 		return false
 	}
@@ -81,28 +90,38 @@ func hasLongHeadline(line string) bool {
 	}
 	headline := match[1]
 	rule := match[2]
+
 	if _, ok := finding.Lookup(rule); !ok {
 		return false
 	}
-	if strings.Contains(line, ": error: ") && slices.Contains(wordedByKafka, config.Code(rule)) {
+	if strings.Contains(line, ": error: ") && slices.Contains(rulesWithKafkaText, config.Code(rule)) {
 		return false
 	}
-	return utf8.RuneCountInString(uncounted.ReplaceAllString(headline, "")) > maxHeadline
+	ownText := uncontrolledText.ReplaceAllString(headline, "")
+	return utf8.RuneCountInString(ownText) > maxHeadline
 }
 
 func TestHasLongHeadline(t *testing.T) {
 	longest := strings.Repeat("x", maxHeadline)
-	for line, want := range map[string]bool{
-		"a.properties:1: error: " + longest + " [disk-full]":       false,
-		"a.properties:1: error: " + longest + "x [disk-full]":      true,
-		"node 1, a.properties:1: " + longest + "x [born-in-kraft]": true,
-		"a: error: cannot read /" + longest + " [disk-full]":       false,
-		`a: error: Kafka logs "` + longest + `" [disk-full]`:       false,
-		"a: error: " + longest + "x [broker-in-voters]":            false,
-		"a: error: " + longest + "x [not-a-rule]":                  false,
-	} {
-		if got := hasLongHeadline(line); got != want {
-			t.Errorf("hasLongHeadline(%q) = %v, want %v", line, got, want)
-		}
+	tooLong := longest + "x"
+	tests := []struct {
+		name string
+		line string
+		want bool
+	}{
+		{name: "at the limit", line: "a.properties:1: error: " + longest + " [disk-full]", want: false},
+		{name: "over the limit", line: "a.properties:1: error: " + tooLong + " [disk-full]", want: true},
+		{name: "no severity", line: "node 1, a.properties:1: " + tooLong + " [born-in-kraft]", want: true},
+		{name: "long path", line: "a: error: cannot read /" + longest + " [disk-full]", want: false},
+		{name: "long quotation", line: `a: error: Kafka logs "` + longest + `" [disk-full]`, want: false},
+		{name: "message of Kafka", line: "a: error: " + tooLong + " [broker-in-voters]", want: false},
+		{name: "unknown rule", line: "a: error: " + tooLong + " [not-a-rule]", want: false},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := hasLongHeadline(test.line); got != test.want {
+				t.Errorf("hasLongHeadline(%q) = %t, want %t", test.line, got, test.want)
+			}
+		})
 	}
 }

@@ -19,7 +19,8 @@ import (
 //go:embed usage.tmpl
 var usageTemplate string
 
-// softLineBreak matches a line break inside a paragraph of a help text.
+// softLineBreak matches a line break inside a paragraph of a help text, and captures the
+// character before it. It matches in "one\ntwo", but not before an empty or indented line.
 var softLineBreak = text.LazyRegexp(`(\S)\n\b`)
 
 // configureHelp sets up two levels of help. --help prints a summary that fits on a screen,
@@ -56,14 +57,16 @@ func printBriefHelp(cmd *cobra.Command, _ []string) {
 // printFullHelp implements the help command. args name a help topic or a command.
 func printFullHelp(help *cobra.Command, args []string) error {
 	out := output.Wrapped(help.OutOrStdout())
-	if len(args) == 1 && helpTopics[args[0]] != "" {
-		_, err := fmt.Fprint(out, helpTopics[args[0]])
-		return err
+	if len(args) == 1 {
+		if topic, ok := helpTopics[args[0]]; ok {
+			_, err := fmt.Fprint(out, topic)
+			return err
+		}
 	}
 
 	root := help.Root()
-	cmd, rest, err := root.Find(args)
-	if err != nil || len(rest) > 0 {
+	cmd, unmatched, err := root.Find(args)
+	if err != nil || len(unmatched) > 0 {
 		return cli.UnknownCommand(cmd, args[len(args)-1])
 	}
 	if cmd == root || cmd.Long == "" {

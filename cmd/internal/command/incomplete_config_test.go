@@ -68,12 +68,11 @@ log.dirs=/var/lib/kafka/data
 // TestIncompleteConfigurations deletes or empties each line of the sample configurations,
 // and checks that no command panics on the result.
 func TestIncompleteConfigurations(t *testing.T) {
-	combined, err := os.ReadFile("../../../testdata/examples/three-nodes/kafka1.properties")
+	combined, err := os.ReadFile(repoPath("testdata/examples/three-nodes/kafka1.properties"))
 	if err != nil {
 		t.Fatal(err)
 	}
-
-	for _, sample := range []struct{ name, text, formatFlags string }{
+	samples := []configSample{
 		{name: "combined", text: string(combined)},
 		{
 			name: "dynamic controller",
@@ -82,48 +81,80 @@ func TestIncompleteConfigurations(t *testing.T) {
 				"1@127.0.0.1:1:AAAAAAAAQACAAAAAAAAAAQ,2@127.0.0.1:3:AAAAAAAAQACAAAAAAAAAAw",
 		},
 		{name: "SASL broker", text: saslBrokerSample},
-	} {
+	}
+
+	for _, sample := range samples {
 		t.Run(sample.name, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			vars := map[string]string{
-				"ID":     lab.ClusterID,
-				"CONFIG": filepath.Join(dir, "1.properties"),
-				"PEER":   filepath.Join(dir, "2.properties"),
-				"LOG":    filepath.Join(dir, "node1"),
-			}
-			node := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
-			node.Append(1, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21})
-			if err := os.CopyFS(dir, node.Files()); err != nil {
-				t.Fatal(err)
-			}
-
-			lines := localSample(sample.text, dir, 1)
-			writeLines(t, vars["CONFIG"], lines)
-			writeLines(t, vars["PEER"], localSample(sample.text, dir, 2))
-			for _, config := range []string{"$CONFIG", "$PEER"} {
-				format := "kraftctl format -t $ID --kafka-version 4.3 -c " + config + " " + sample.formatFlags
-				if code, out := runExpanded(t, format, vars); code != 0 {
-					t.Fatalf("%s: exit code %d\n%s", format, code, out)
-				}
-			}
-
+			lines, vars := setUpSample(t, sample)
 			for i, line := range lines {
 				key, _, _ := strings.Cut(line, "=")
-				for change, replacement := range map[string]string{"deleted": "", "empty": key + "="} {
-					t.Run(key+" "+change, func(t *testing.T) {
-						changed := slices.Clone(lines)
-						changed[i] = replacement
-						writeLines(t, vars["CONFIG"], changed)
-						for _, invocation := range configCommands {
-							if _, out := runExpanded(t, invocation, vars); strings.Contains(out, "unknown flag") {
-								t.Errorf("%s did not read the configuration:\n%s", invocation, out)
-							}
-						}
-					})
-				}
+				t.Run(key+" deleted", func(t *testing.T) {
+					runConfigCommands(t, replaceLine(lines, i, ""), vars)
+				})
+				t.Run(key+" empty", func(t *testing.T) {
+					runConfigCommands(t, replaceLine(lines, i, key+"="), vars)
+				})
 			}
 		})
+	}
+}
+
+// A configSample is a valid configuration of node 1.
+type configSample struct {
+	name        string
+	text        string
+	formatFlags string // the additional flags that "kraftctl format" needs
+}
+
+// setUpSample formats nodes 1 and 2 with the sample, and writes a metadata log. It returns
+// the configuration of node 1, and the values of the variables in configCommands.
+func setUpSample(t *testing.T, sample configSample) (lines []string, vars map[string]string) {
+	t.Helper()
+	dir := t.TempDir()
+	vars = map[string]string{
+		"ID":     lab.ClusterID,
+		"CONFIG": filepath.Join(dir, "1.properties"),
+		"PEER":   filepath.Join(dir, "2.properties"),
+		"LOG":    filepath.Join(dir, "node1"),
+	}
+
+	const epoch, leader = 1, 1
+	voters := []int32{1, 2, 3}
+	node := lab.NewNode(leader).Elect(epoch, leader, voters...)
+	node.Append(epoch, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21})
+	if err := os.CopyFS(dir, node.Files()); err != nil {
+		t.Fatal(err)
+	}
+
+	lines = localSample(sample.text, dir, 1)
+	writeLines(t, vars["CONFIG"], lines)
+	writeLines(t, vars["PEER"], localSample(sample.text, dir, 2))
+	for _, config := range []string{"$CONFIG", "$PEER"} {
+		format := "kraftctl format -t $ID --kafka-version 4.3 -c " + config + " " + sample.formatFlags
+		if code, out := runExpanded(t, format, vars); code != 0 {
+			t.Fatalf("%s: exit code = %d, want 0; output:\n%s", format, code, out)
+		}
+	}
+	return lines, vars
+}
+
+// replaceLine returns a copy of lines in which line i is replaced.
+func replaceLine(lines []string, i int, replacement string) []string {
+	changed := slices.Clone(lines)
+	changed[i] = replacement
+	return changed
+}
+
+// runConfigCommands writes config to $CONFIG and runs all of configCommands. A command may
+// fail, but it must get as far as reading the file, and must not panic.
+func runConfigCommands(t *testing.T, config []string, vars map[string]string) {
+	t.Helper()
+	writeLines(t, vars["CONFIG"], config)
+	for _, invocation := range configCommands {
+		if _, out := runExpanded(t, invocation, vars); strings.Contains(out, "unknown flag") {
+			t.Errorf("%s did not read the configuration:\n%s", invocation, out)
+		}
 	}
 }
 
@@ -138,10 +169,12 @@ func TestConfigCommandsAreComplete(t *testing.T) {
 	}
 }
 
-// localSample returns the lines of a sample for the node with an ID, with its log directory
-// in dir. The addresses are replaced with loopback ports on which no server listens.
+// localSample returns the lines of a sample, adapted to node id and with its log directory
+// in dir. The addresses are replaced with loopback ports on which no server listens: nodes
+// 1, 2 and 3 have the controller ports 1, 3 and 5, and the broker ports 2, 4 and 6.
 func localSample(sample, dir string, id int) []string {
 	controllerPort := fmt.Sprint(2*id - 1)
+	brokerPort := fmt.Sprint(2 * id)
 	replacer := strings.NewReplacer(
 		"node.id=1", fmt.Sprint("node.id=", id),
 		"/var/lib/kafka/data", filepath.ToSlash(filepath.Join(dir, fmt.Sprint("data", id))),
@@ -151,7 +184,7 @@ func localSample(sample, dir string, id int) []string {
 		"kafka2:9093", "127.0.0.1:3",
 		"kafka3:9093", "127.0.0.1:5",
 		"kafka1", "127.0.0.1",
-		"9092", fmt.Sprint(2*id),
+		"9092", brokerPort,
 	)
 	return strings.Split(strings.TrimSpace(replacer.Replace(sample)), "\n")
 }

@@ -1,7 +1,6 @@
 package command_test
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -16,7 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 )
 
-// inspectGuides lists the pages whose sessions run in the practice directory "static".
+// inspectGuides lists the pages whose commands run on the example files in the
+// subdirectory "static" of the practice directory (see enterPracticeDir).
 var inspectGuides = []string{
 	"runbooks/incident-guide.md",
 	"guides/inspect-compare.md",
@@ -25,8 +25,9 @@ var inspectGuides = []string{
 	"guides/inspect-state.md",
 }
 
-// session matches a fenced block, and captures its one command and the output.
-var session = regexp.MustCompile("(?m)^```console\n\\$ (.*)\n((?:.*\n)*?)```$")
+// sessionBlock matches a session: a fenced console block with one command after a "$ "
+// prompt, followed by its output. It captures the command line and the output.
+var sessionBlock = regexp.MustCompile("(?m)^```console\n\\$ (.*)\n((?:.*\n)*?)```$")
 
 // TestGuides runs the sessions of the guides and compares their output with the pages.
 // With -update it rewrites the output, but never an exit code.
@@ -46,47 +47,61 @@ func compareGuide(t *testing.T, path string) {
 	}
 
 	current, err := refreshSessions(string(page), runLine)
-	switch {
-	case err != nil:
+	if err != nil {
 		t.Errorf("%s: %v", path, err)
-	case current == string(page):
-	case *update:
-		if err := os.WriteFile(path, []byte(current), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	default:
+		return
+	}
+	if current == string(page) {
+		return
+	}
+	if !*update {
 		t.Errorf("%s is out of date; run this test with -update and read the diff", path)
+		return
+	}
+	if err := os.WriteFile(path, []byte(current), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }
 
 // refreshSessions runs the sessions of a page and returns the page with their current
 // output. It fails if a command does not exit with the code that the page shows.
 func refreshSessions(page string, run func(line string) string) (string, error) {
-	if !session.MatchString(page) {
+	if !sessionBlock.MatchString(page) {
 		return "", errors.New("the page has no session")
 	}
 
 	var failures []error
-	current := session.ReplaceAllStringFunc(page, func(block string) string {
-		parts := session.FindStringSubmatch(block)
-		line := withCurrentPlanHash(parts[1], run)
-		shown := parts[2]
-		printed := run(line)
-		if err := checkExitCodes(shown, printed); err != nil {
-			failures = append(failures, fmt.Errorf("%s: %w", line, err))
+	current := sessionBlock.ReplaceAllStringFunc(page, func(block string) string {
+		refreshed, err := refreshSession(block, run)
+		if err != nil {
+			failures = append(failures, err)
 			return block
 		}
-
-		// The exit code is set aside so that shortening cannot hide it.
-		exit := exitCodeLine.FindString(printed)
-		shown = strings.TrimSuffix(shown, exit)
-		printed = strings.TrimSuffix(printed, exit)
-		if !isShortened(shown, printed) {
-			shown = shortenLike(printed, shown)
-		}
-		return "```console\n$ " + line + "\n" + shown + exit + "```"
+		return refreshed
 	})
 	return current, errors.Join(failures...)
+}
+
+// refreshSession runs the command of one session and returns the session with the current
+// output. Output that the page abbreviates with "…" stays abbreviated.
+func refreshSession(block string, run func(line string) string) (string, error) {
+	match := sessionBlock.FindStringSubmatch(block)
+	line := withCurrentPlanHash(match[1], run)
+	shown := match[2]
+
+	printed := run(line)
+	if err := checkExitCodes(shown, printed); err != nil {
+		return "", fmt.Errorf("%s: %w", line, err)
+	}
+
+	// The exit code is set aside so that shortening cannot hide it.
+	exitLine := exitCodeLine.FindString(printed)
+	shown = strings.TrimSuffix(shown, exitLine)
+	printed = strings.TrimSuffix(printed, exitLine)
+	if !isShortened(shown, printed) {
+		shown = shortenLike(printed, shown)
+	}
+	return "```console\n$ " + line + "\n" + shown + exitLine + "```", nil
 }
 
 // applyFlag matches the flag with which recover applies a plan.
@@ -99,67 +114,13 @@ func withCurrentPlanHash(line string, run func(line string) string) string {
 	if stale == "" {
 		return line
 	}
-	current := applyFlag.FindString(run(strings.Replace(line, stale, "", 1)))
-	return strings.Replace(line, stale, cmp.Or(current, stale), 1)
-}
 
-// isShortened reports whether text equals output with runs of lines replaced by a line
-// "…". text must have at least one such line and at least one other.
-func isShortened(text, output string) bool {
-	// Leading line breaks make every match start at the beginning of a line.
-	pieces := strings.Split("\n"+text, "\n…\n")
-	if len(pieces) == 1 || strings.TrimSpace(strings.Join(pieces, "")) == "" {
-		return false
+	plan := run(strings.Replace(line, stale, "", 1))
+	current := applyFlag.FindString(plan)
+	if current == "" {
+		return line
 	}
-
-	rest, ok := strings.CutPrefix("\n"+output, pieces[0]+"\n")
-	if !ok {
-		return false
-	}
-	last := len(pieces) - 1
-	for _, piece := range pieces[1:last] {
-		_, rest, ok = strings.Cut("\n"+rest, "\n"+piece+"\n")
-		if !ok {
-			return false
-		}
-	}
-	return strings.HasSuffix("\n"+rest, "\n"+pieces[last])
-}
-
-// planHash matches the hash of a recovery plan, which changes with any text in the plan.
-var planHash = regexp.MustCompile("[0-9a-f]{64}")
-
-// shortenLike shortens output in the way that old was shortened, if it was. In each
-// paragraph after the first, it omits the lines before the first line that old also has.
-func shortenLike(output, old string) string {
-	if !strings.Contains("\n"+old, "\n…\n") {
-		return output
-	}
-
-	inOld := map[string]bool{}
-	for line := range strings.Lines(old) {
-		inOld[planHash.ReplaceAllString(line, "")] = line != "\n"
-	}
-
-	var b strings.Builder
-	keeping := true
-	afterEllipsis := false
-	for line := range strings.Lines(output) {
-		if inOld[planHash.ReplaceAllString(line, "")] {
-			keeping = true
-		}
-		if keeping {
-			b.WriteString(line)
-		} else if !afterEllipsis {
-			b.WriteString("…\n")
-		}
-
-		afterEllipsis = !keeping
-		if line == "\n" {
-			keeping = false
-		}
-	}
-	return b.String()
+	return strings.Replace(line, stale, current, 1)
 }
 
 // runLine runs a command line, which is split at spaces, in a reproducible environment.

@@ -9,9 +9,10 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 )
 
-// readEveryVolume lists the commands for which k8s://NAMESPACE/NAME stands for the volumes of
-// all of its pods. doctor and recover expand the address themselves.
-var readEveryVolume = []string{
+// multiVolumeCommands lists the commands for which k8s://NAMESPACE/NAME stands for the
+// volumes of all pods of the workload, such as a StatefulSet. doctor and recover are not
+// listed, because they expand the address themselves.
+var multiVolumeCommands = []string{
 	"kraftctl inspect bundle",
 	"kraftctl inspect compare",
 	"kraftctl inspect disks",
@@ -27,31 +28,41 @@ func acceptKubernetesAddresses(app *cli.App, cmd *cobra.Command) {
 		acceptKubernetesAddresses(app, sub)
 	}
 
-	isInspect := cmd.Name() == "inspect" || (cmd.HasParent() && cmd.Parent().Name() == "inspect")
-	var resolve func(args []string) ([]string, error)
 	switch {
-	case slices.Contains(readEveryVolume, cmd.CommandPath()):
-		resolve = app.ExpandWorkloads
-	case isInspect:
-		resolve = func(args []string) ([]string, error) { return resolveSinglePods(app, args) }
-	default:
-		return
-	}
-
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		args, err := resolve(args)
-		if err != nil {
-			return err
-		}
-		return run(cmd, args)
+	case slices.Contains(multiVolumeCommands, cmd.CommandPath()):
+		resolveBeforeRun(cmd, app.ExpandWorkloads)
+	case isInspectCommand(cmd):
+		resolveBeforeRun(cmd, func(args []string) ([]string, error) {
+			return resolveSinglePods(app, args)
+		})
 	}
 }
 
-// resolveSinglePods rewrites each k8s://NAMESPACE/NAME that names a pod to the explicit form,
-// which means the pod's volumes.
+// isInspectCommand reports whether cmd is inspect or one of its subcommands.
+func isInspectCommand(cmd *cobra.Command) bool {
+	if cmd.Name() == "inspect" {
+		return true
+	}
+	return cmd.HasParent() && cmd.Parent().Name() == "inspect"
+}
+
+// resolveBeforeRun makes cmd run with the arguments that resolve returns.
+func resolveBeforeRun(cmd *cobra.Command, resolve func(args []string) ([]string, error)) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		resolved, err := resolve(args)
+		if err != nil {
+			return err
+		}
+		return run(cmd, resolved)
+	}
+}
+
+// resolveSinglePods returns a copy of args in which each k8s://NAMESPACE/NAME that names a
+// pod is replaced with k8s://NAMESPACE/pod/NAME, the address of the pod's volumes. A suffix
+// @POINT, which selects a point in the log, is kept.
 func resolveSinglePods(app *cli.App, args []string) ([]string, error) {
-	args = slices.Clone(args)
+	resolved := slices.Clone(args)
 	for i, arg := range args {
 		if !kube.IsAddress(arg) || kube.IsPodAddress(arg) {
 			continue
@@ -65,10 +76,11 @@ func resolveSinglePods(app *cli.App, args []string) ([]string, error) {
 			continue
 		}
 
-		args[i] = workload.Members[0].Address.String()
+		pod := workload.Members[0]
+		resolved[i] = pod.Address.String()
 		if point != "" {
-			args[i] += "@" + point
+			resolved[i] += "@" + point
 		}
 	}
-	return args, nil
+	return resolved, nil
 }

@@ -23,41 +23,41 @@ const maxMemoryMiB = 256
 // logReaders lists the commands that read a metadata log. DIR is the log directory.
 var logReaders = []struct {
 	line string
-	// always runs the command even without KRAFTCTL_BIG_LOG, because it visits every record.
-	always bool
+	// visitsAllRecords is set for the commands that are tested even without KRAFTCTL_BIG_LOG.
+	visitsAllRecords bool
 }{
-	{line: "backup DIR --out DIR.tar.zst", always: true},
+	{line: "backup DIR --out DIR.tar.zst", visitsAllRecords: true},
 	{line: "doctor DIR"},
-	{line: "export all DIR", always: true},
+	{line: "export all DIR", visitsAllRecords: true},
 	{line: "inspect DIR"},
 	{line: "inspect acls DIR"},
 	{line: "inspect brokers DIR"},
 	{line: "inspect bundle DIR --out DIR-bundle.tar.zst"},
-	{line: "inspect compare DIR DIR", always: true},
+	{line: "inspect compare DIR DIR", visitsAllRecords: true},
 	{line: "inspect configs DIR"},
 	{line: "inspect controllers DIR"},
-	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z", always: true},
+	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z", visitsAllRecords: true},
 	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z -o json"},
 	{line: "inspect disks DIR"},
-	{line: "inspect dump DIR", always: true},
+	{line: "inspect dump DIR", visitsAllRecords: true},
 	{line: "inspect features DIR"},
-	{line: "inspect history DIR /brokers/1", always: true},
+	{line: "inspect history DIR /brokers/1", visitsAllRecords: true},
 	{line: "inspect impact DIR --rolling"},
 	{line: "inspect impact DIR --rolling -o json"},
-	{line: "inspect ls DIR", always: true},
+	{line: "inspect ls DIR", visitsAllRecords: true},
 	{line: "inspect partitions DIR"},
 	{line: "inspect quotas DIR"},
 	{line: "inspect reassignments DIR"},
 	{line: "inspect shell DIR ls /"},
-	{line: "inspect state DIR /topics", always: true},
-	{line: "inspect timeline DIR", always: true},
+	{line: "inspect state DIR /topics", visitsAllRecords: true},
+	{line: "inspect timeline DIR", visitsAllRecords: true},
 	{line: "inspect tokens DIR"},
 	{line: "inspect topics DIR"},
 	{line: "inspect users DIR"},
-	{line: "inspect verify DIR --replay", always: true},
+	{line: "inspect verify DIR --replay", visitsAllRecords: true},
 	{line: "inspect voters DIR"},
-	{line: "migrate DIR", always: true},
-	{line: "preflight DIR --kafka-version 4.3", always: true},
+	{line: "migrate DIR", visitsAllRecords: true},
+	{line: "preflight DIR --kafka-version 4.3", visitsAllRecords: true},
 	{line: "recover DIR --dead 100,102 --out DIR-seed"},
 }
 
@@ -76,7 +76,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 
 	for _, reader := range logReaders {
-		if !useBigLog && !reader.always {
+		if !useBigLog && !reader.visitsAllRecords {
 			continue
 		}
 		t.Run(strings.ReplaceAll(reader.line, "DIR", ""), func(t *testing.T) {
@@ -112,10 +112,11 @@ func buildKraftctl(t *testing.T) string {
 	return path
 }
 
+// runGo runs the go command, and stops the test if it fails.
 func runGo(t *testing.T, args ...string) {
 	t.Helper()
 	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
-		t.Fatalf("go %q: %v\n%s", args, err, out)
+		t.Fatalf("go %q failed: %v\n%s", args, err, out)
 	}
 }
 
@@ -123,19 +124,24 @@ func runGo(t *testing.T, args ...string) {
 // Exit code 1, which means that the command found problems, is accepted.
 func checkMemory(t *testing.T, child *exec.Cmd) {
 	t.Helper()
-	var errs bytes.Buffer
-	child.Stderr = &errs
-	if err := child.Run(); err != nil && child.ProcessState.ExitCode() != 1 {
-		t.Fatalf("%v: %s", err, errs.Bytes())
+	var stderr bytes.Buffer
+	child.Stderr = &stderr
+	err := child.Run()
+	state := child.ProcessState
+	if err != nil && state.ExitCode() != 1 {
+		t.Fatalf("%s failed: %v; stderr:\n%s", child, err, &stderr)
 	}
 
-	state := child.ProcessState
-	used := state.SysUsage().(*syscall.Rusage).Maxrss >> 10 // Maxrss is in KiB
-	t.Logf("%d MiB, %v", used, state.UserTime()+state.SystemTime())
-	if used > maxMemoryMiB {
-		t.Errorf("peak memory = %d MiB, want at most %d MiB", used, maxMemoryMiB)
+	peakKiB := state.SysUsage().(*syscall.Rusage).Maxrss
+	peakMiB := peakKiB / 1024
+	t.Logf("peak memory %d MiB, CPU time %v", peakMiB, state.UserTime()+state.SystemTime())
+	if peakMiB > maxMemoryMiB {
+		t.Errorf("peak memory = %d MiB, want at most %d MiB", peakMiB, maxMemoryMiB)
 	}
 }
+
+// planHashLine captures the hash that "recover --apply" needs from a printed plan.
+var planHashLine = regexp.MustCompile(`(?m)^Plan (\w+)$`)
 
 // TestRecoverMemoryIsBounded plans and applies a recovery of a million partitions, with a
 // 'kraftctl collect' archive of each of 60 brokers. It takes several minutes.
@@ -145,6 +151,8 @@ func TestRecoverMemoryIsBounded(t *testing.T) {
 	}
 	kraftctl := buildKraftctl(t)
 
+	const brokerCount = 60 // in the cluster that biglog generates
+
 	// After a backup is restored, the replicas have later leader epochs than the metadata.
 	for _, epochsAhead := range []string{"0", "2"} {
 		t.Run("epochs ahead "+epochsAhead, func(t *testing.T) {
@@ -153,10 +161,14 @@ func TestRecoverMemoryIsBounded(t *testing.T) {
 			runGo(t, "run", "../gen/biglog",
 				"--partitions", "1000000", "--collections", dir, "--epochs-ahead", epochsAhead, node)
 			archives, err := filepath.Glob(filepath.Join(dir, "*.tar.zst"))
-			if err != nil || len(archives) != 60 {
-				t.Fatalf("found %d archives, want 60: %v", len(archives), err)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(archives) != brokerCount {
+				t.Fatalf("found %d archives, want %d", len(archives), brokerCount)
 			}
 
+			// recover writes the recovered metadata log to seed, and its report next to it.
 			seed := filepath.Join(dir, "seed")
 			args := slices.Concat([]string{"recover", node}, archives,
 				[]string{"--dead", "100,101,102", "--as-node", "100", "--force-standalone", "--out", seed})
@@ -166,13 +178,14 @@ func TestRecoverMemoryIsBounded(t *testing.T) {
 			checkMemory(t, review)
 
 			// Without --allow-unseen-brokers, --apply succeeds only if every archive was used.
-			hash := regexp.MustCompile(`(?m)^Plan (\w+)$`).FindStringSubmatch(plan.String())
-			if hash == nil {
+			match := planHashLine.FindStringSubmatch(plan.String())
+			if match == nil {
 				t.Fatalf("the plan has no hash:\n%s", &plan)
 			}
-			checkMemory(t, exec.Command(kraftctl, append(args, "--apply", hash[1], "--output", "json")...))
+			applyArgs := slices.Concat(args, []string{"--apply", match[1], "--output", "json"})
+			checkMemory(t, exec.Command(kraftctl, applyArgs...))
 			if _, err := os.Stat(seed + ".report.json"); err != nil {
-				t.Error(err)
+				t.Errorf("--apply wrote no report: %v", err)
 			}
 		})
 	}

@@ -1,6 +1,8 @@
 package command_test
 
 import (
+	"errors"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -18,7 +20,8 @@ import (
 )
 
 // mentionedCommand matches a kraftctl command in a text, up to the end of the quotation,
-// line or clause. It captures the opening quotation mark, if any, and the arguments.
+// line or clause. It captures the opening quotation mark, if any, and the arguments. For
+// "run 'kraftctl info -c FILE'", these are "'" and "info -c FILE". \x60 is a backquote.
 var mentionedCommand = regexp.MustCompile(`(['\x60]?)\bkraftctl ([a-z][^'"\x60\n;:()]*)`)
 
 // longFlag captures the name of a long flag.
@@ -35,8 +38,9 @@ func TestPrintedCommandsExist(t *testing.T) {
 		for _, match := range mentionedCommand.FindAllStringSubmatch(source.text, -1) {
 			mentions++
 			isQuoted := match[1] != ""
-			if problem := mentionProblem(root, match[2], isQuoted); problem != "" {
-				t.Errorf("%s: kraftctl %s: %s", source.location, match[2], problem)
+			args := match[2]
+			if err := checkMention(root, args, isQuoted); err != nil {
+				t.Errorf("%s: kraftctl %s: %v", source.location, args, err)
 			}
 		}
 	}
@@ -77,6 +81,7 @@ func repositoryTexts(t *testing.T) []locatedText {
 	return texts
 }
 
+// stringLiterals returns the values of the string literals in a Go file.
 func stringLiterals(t *testing.T, path string) []locatedText {
 	t.Helper()
 	fset := token.NewFileSet()
@@ -95,23 +100,25 @@ func stringLiterals(t *testing.T, path string) []locatedText {
 	return texts
 }
 
-// mentionProblem describes the unknown command or flag in args, or returns "". Unquoted
-// text that names no command is accepted, because it may be a sentence about kraftctl.
-func mentionProblem(root *cobra.Command, args string, isQuoted bool) string {
-	args, _, _ = strings.Cut(args, ", ")
-	cmd, _, err := root.Find(strings.Fields(args))
+// checkMention returns an error if args have an unknown command or flag. Unquoted text that
+// names no command is accepted, because it may be a sentence about kraftctl.
+func checkMention(root *cobra.Command, args string, isQuoted bool) error {
+	// A comma ends the command, and the sentence around it continues.
+	commandLine, _, _ := strings.Cut(args, ", ")
+
+	cmd, _, err := root.Find(strings.Fields(commandLine))
 	if err != nil || cmd == root {
 		if isQuoted {
-			return "no such command"
+			return errors.New("no such command")
 		}
-		return ""
+		return nil
 	}
 
 	cmd.InitDefaultHelpFlag()
-	for _, match := range longFlag.FindAllStringSubmatch(args, -1) {
-		if cmd.Flag(match[1]) == nil {
-			return "unknown flag --" + match[1]
+	for _, match := range longFlag.FindAllStringSubmatch(commandLine, -1) {
+		if name := match[1]; cmd.Flag(name) == nil {
+			return fmt.Errorf("unknown flag --%s", name)
 		}
 	}
-	return ""
+	return nil
 }

@@ -11,6 +11,8 @@ import (
 )
 
 var (
+	// consoleBlock captures the content of a fenced console block: commands after a "$ "
+	// prompt, each followed by its output.
 	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```$")
 
 	// The free ports and the warning about /tmp depend on the machine that runs the test.
@@ -21,14 +23,17 @@ var (
 // TestReadme pastes the console blocks of the pages for newcomers into a shell and compares
 // the output with the page. With -update it rewrites the output, but never an exit code.
 func TestReadme(t *testing.T) {
-	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
+	root, err := filepath.Abs(repoPath("."))
 	if err != nil {
 		t.Fatal(err)
 	}
 
+	// Running as a script puts kraftctl on the PATH and provides an empty work directory.
+	const scriptText = "symlink testdata -> $TESTDATA\nsessions $PAGE\n"
+
 	for _, page := range []string{"README.md", "docs/getting-started.md"} {
 		script := filepath.Join(t.TempDir(), filepath.Base(page)+".txt")
-		if err := os.WriteFile(script, []byte("symlink testdata -> $TESTDATA\nsessions $PAGE\n"), 0o600); err != nil {
+		if err := os.WriteFile(script, []byte(scriptText), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		testscript.Run(t, testscript.Params{
@@ -43,14 +48,16 @@ func TestReadme(t *testing.T) {
 	}
 }
 
-// checkSessions implements the script command "sessions PAGE".
+// checkSessions implements the script command "sessions PAGE". It runs the console blocks
+// of the page, and fails or updates the page if their output has changed.
 func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: sessions PAGE")
 	}
-	page := ts.ReadFile(args[0])
+	path := args[0]
+	page := ts.ReadFile(path)
 	if !consoleBlock.MatchString(page) {
-		ts.Fatalf("%s has no console block", args[0])
+		ts.Fatalf("%s has no console block", path)
 	}
 
 	normalize := func(output string) string { return localPort.ReplaceAllString(mask(ts, output), "") }
@@ -64,14 +71,14 @@ func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
 		return "```console\n" + got + "```"
 	})
 
-	switch {
-	case current == page:
-	case *update:
-		ts.Check(os.WriteFile(args[0], []byte(current), 0o600))
-	default:
-		ts.Fatalf("%s is out of date; run TestReadme with -update and read the diff. Current output:\n%s",
-			args[0], current)
+	if current == page {
+		return
 	}
+	if !*update {
+		ts.Fatalf("%s is out of date; run TestReadme with -update and read the diff. Current output:\n%s",
+			path, current)
+	}
+	ts.Check(os.WriteFile(path, []byte(current), 0o600))
 }
 
 // runSession runs the commands of a console block in one shell and returns the transcript.
@@ -79,10 +86,15 @@ func runSession(ts *testscript.TestScript, block string) string {
 	var script strings.Builder
 	script.WriteString("exec 2>&1\n")
 	for line := range strings.Lines(block) {
-		if command, ok := strings.CutPrefix(line, "$ "); ok {
-			script.WriteString("cat <<'END'\n" + line + "END\n" + command)
-			script.WriteString(`code=$?; [ $code = 0 ] || echo "(exit code $code)"` + "\n")
+		command, isCommand := strings.CutPrefix(line, "$ ")
+		if !isCommand {
+			continue
 		}
+
+		// Print the prompt line verbatim, run the command, and print a failing exit code.
+		script.WriteString("cat <<'END'\n" + line + "END\n")
+		script.WriteString(command)
+		script.WriteString(`code=$?; [ $code = 0 ] || echo "(exit code $code)"` + "\n")
 	}
 	ts.Check(os.WriteFile(ts.MkAbs("session.sh"), []byte(script.String()), 0o600))
 	ts.Check(ts.Exec("sh", "session.sh"))

@@ -19,32 +19,3 @@ func TestRunbook(t *testing.T) {
 		})
 	}
 }
-
-func TestIsShortened(t *testing.T) {
-	const output = "a\nb\nc\nd\n"
-	tests := []struct {
-		name string
-		text string
-		want bool
-	}{
-		{name: "middle omitted", text: "a\n…\nd\n", want: true},
-		{name: "start omitted", text: "…\nd\n", want: true},
-		{name: "end omitted", text: "a\n…\n", want: true},
-		{name: "middle and end omitted", text: "a\n…\nc\n…\n", want: true},
-		{name: "ellipsis for no lines", text: "a\nb\n…\nc\nd\n", want: true},
-		{name: "start and middle omitted", text: "…\nb\n…\nd\n", want: true},
-		{name: "no ellipsis", text: output},
-		{name: "only an ellipsis", text: "…\n"},
-		{name: "wrong first line", text: "b\n…\n"},
-		{name: "wrong last line", text: "a\n…\nc\n"},
-		{name: "unknown line", text: "a\n…\nx\n…\nd\n"},
-		{name: "wrong order", text: "a\n…\nc\n…\nb\n…\n"},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			if got := isShortened(test.text, output); got != test.want {
-				t.Errorf("isShortened(%q, %q) = %t, want %t", test.text, output, got, test.want)
-			}
-		})
-	}
-}

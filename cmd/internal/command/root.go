@@ -66,6 +66,7 @@ var commandGroups = []struct {
 // Main runs the command line argv, whose first element is the program name, and returns
 // the exit code.
 func Main(argv []string, app *cli.App) int {
+	// Files and connections that the command opens are closed when its scope ends.
 	app, end := app.Scope()
 	defer end()
 	defer app.Progress.Stop()
@@ -81,14 +82,16 @@ func Main(argv []string, app *cli.App) int {
 		return code
 	}
 
+	// Names in the input may contain control characters, which must be escaped.
 	flush := app.PrintSafely()
 	defer flush()
 
 	root := newRootFor(app, args)
-	isCompletionRequest := len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)
-	if isCompletionRequest {
+	if isArgumentCompletion(args) {
 		registerFlagCompletions(app, root)
-		root.SetArgs(slices.Concat(args[:1], addImplicitInspect(root, args[1:])))
+		request := args[0]
+		typedWords := args[1:]
+		root.SetArgs(append([]string{request}, addImplicitInspect(root, typedWords)...))
 	} else {
 		root.SetArgs(addImplicitInspect(root, args))
 	}
@@ -100,7 +103,14 @@ func Main(argv []string, app *cli.App) int {
 	return cli.ExitCode(err)
 }
 
-// readsTypedInput reports whether args name standard input, and the user types that input.
+// isArgumentCompletion reports whether a shell asks to complete a word after the name of
+// a command. Such a request has the form "__complete COMMAND [ARG...] PARTIAL_WORD".
+func isArgumentCompletion(args []string) bool {
+	return len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)
+}
+
+// readsTypedInput reports whether args name standard input as a file to read, and standard
+// input is a terminal.
 func readsTypedInput(app *cli.App, args []string) bool {
 	namesStdin := slices.ContainsFunc(args, func(arg string) bool {
 		return arg == "-" || strings.HasSuffix(arg, "=-") || strings.HasSuffix(arg, "/dev/stdin")
@@ -140,8 +150,9 @@ func newInspect(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-// frequentCommands are the commands that scripts and probes run often, and that can finish in
-// milliseconds. Defining the flags of all other commands would be a large part of their time.
+// frequentCommands lists the commands that scripts and health checks run often, and that
+// can finish in milliseconds. Building the whole command tree would be a large part of
+// their running time.
 var frequentCommands = map[string]constructor{
 	"ensure":      rescue.NewEnsure,
 	"format":      setup.NewFormat,
@@ -151,13 +162,19 @@ var frequentCommands = map[string]constructor{
 	"ready":       quorum.NewReady,
 }
 
-// newRootFor returns a command tree that can run args.
+// newRootFor returns a command tree that can run args. If args select one of
+// frequentCommands, the tree has only that command.
 func newRootFor(app *cli.App, args []string) *cobra.Command {
-	if len(args) == 0 || frequentCommands[args[0]] == nil {
+	if len(args) == 0 {
 		return newRoot(app)
 	}
+	build, isFrequent := frequentCommands[args[0]]
+	if !isFrequent {
+		return newRoot(app)
+	}
+
 	root := newEmptyRoot(app)
-	root.AddCommand(frequentCommands[args[0]](app))
+	root.AddCommand(build(app))
 	addSharedBehavior(app, root)
 	return root
 }
@@ -197,7 +214,8 @@ func newEmptyRoot(app *cli.App) *cobra.Command {
 	return root
 }
 
-// addSharedBehavior adds the flags, the help and the error handling that all commands in root share.
+// addSharedBehavior adds the flags, help, error handling and address notations that all
+// commands in root share.
 func addSharedBehavior(app *cli.App, root *cobra.Command) {
 	app.RegisterVerbose(root)
 	root.SetGlobalNormalizationFunc(normalizeFlagName)

@@ -47,16 +47,18 @@ func TestHostileNamesAreEscaped(t *testing.T) {
 	node2 := writeHostileNode(t, parent, 2)
 	runs := hostileInvocations(t, parent, node1, node2)
 
-	// The subtests run in the order of the tree, in which backup precedes its readers.
+	// The subtests run in the order of the tree, so backup writes its archive before
+	// "backup ls", "backup verify" and restore read it.
 	for _, cmd := range allCommands(command.Tree()) {
 		name := commandName(cmd)
 		words := strings.Fields(name)
-		if !cmd.HasParent() || slices.Contains(exempt, words[0]) {
+		topLevelName := words[0]
+		if !cmd.HasParent() || slices.Contains(exempt, topLevelName) {
 			continue
 		}
 
 		invocations := runs[name]
-		if invocations == nil && words[0] == "inspect" {
+		if invocations == nil && topLevelName == "inspect" {
 			invocations = [][]string{{node1}}
 		}
 		if invocations == nil {
@@ -146,20 +148,8 @@ func checkOutputIsSafe(t *testing.T, args []string) {
 		t.Fatalf("kraftctl %q printed nothing", args)
 	}
 
-	for stream, output := range map[string]string{"stdout": stdout.String(), "stderr": stderr.String()} {
-		for line := range strings.SplitSeq(output, "\n") {
-			if i := strings.IndexFunc(line, controlsTerminal); i >= 0 {
-				t.Errorf("%s has a control character at byte %d of %q", stream, i, line)
-			}
-
-			// A genuine annotation is not a table, so it may contain a tab.
-			isAnnotation := strings.HasPrefix(line, "::")
-			hasForgedCell := !isAnnotation && strings.Contains(line, forgedCell)
-			if hasForgedCell || strings.HasPrefix(strings.TrimSpace(line), forgedLine) {
-				t.Errorf("%s has a forged line or cell: %q", stream, line)
-			}
-		}
-	}
+	checkStreamIsSafe(t, "stdout", stdout.String())
+	checkStreamIsSafe(t, "stderr", stderr.String())
 
 	// Output that failed the check must not reach the terminal through the test log.
 	if testing.Verbose() && !t.Failed() {
@@ -167,9 +157,32 @@ func checkOutputIsSafe(t *testing.T, args []string) {
 	}
 }
 
+// checkStreamIsSafe checks each line that a command wrote to the named stream.
+func checkStreamIsSafe(t *testing.T, stream, output string) {
+	t.Helper()
+	for line := range strings.SplitSeq(output, "\n") {
+		if i := strings.IndexFunc(line, controlsTerminal); i >= 0 {
+			t.Errorf("%s has a control character at byte %d of %q", stream, i, line)
+		}
+		if strings.HasPrefix(strings.TrimSpace(line), forgedLine) {
+			t.Errorf("%s has a forged line: %q", stream, line)
+		}
+
+		// A genuine annotation is not a table, so it may contain a tab.
+		isAnnotation := strings.HasPrefix(line, "::")
+		if !isAnnotation && strings.Contains(line, forgedCell) {
+			t.Errorf("%s has a forged cell: %q", stream, line)
+		}
+	}
+}
+
+// controlsTerminal reports whether r can change how a terminal displays other text.
 func controlsTerminal(r rune) bool {
 	const lineSeparator = '\u2028'
-	return (unicode.IsControl(r) && r != '\t') || unicode.Is(unicode.Bidi_Control, r) || r == lineSeparator
+	if r == '\t' {
+		return false
+	}
+	return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == lineSeparator
 }
 
 // writeHostileConfig writes the configuration of a controller that uses logDir, and returns
@@ -196,6 +209,7 @@ my.key\nforged=%s
 // hostile, and returns its path. The logs of different nodes differ.
 func writeHostileNode(t *testing.T, parent string, id int32) string {
 	t.Helper()
+	const epochCheckpoint = "0\n1\n1 0\n" // version 0, with one entry: epoch 1 starts at offset 0
 	const quorumState = `{"clusterId":"","leaderId":%d,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,` +
 		`"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}`
 
@@ -206,7 +220,7 @@ func writeHostileNode(t *testing.T, parent string, id int32) string {
 	}
 
 	writeFile(t, filepath.Join(partition, "00000000000000000000.log"), hostileSegment(id))
-	writeFile(t, filepath.Join(partition, "leader-epoch-checkpoint"), []byte("0\n1\n1 0\n"))
+	writeFile(t, filepath.Join(partition, "leader-epoch-checkpoint"), []byte(epochCheckpoint))
 	writeFile(t, filepath.Join(partition, "quorum-state"), fmt.Appendf(nil, quorumState, id))
 	writeFile(t, filepath.Join(dir, "meta.properties"),
 		fmt.Appendf(nil, "version=1\nnode.id=%d\ncluster.id=%s\n", id, hostileClusterID))
@@ -215,23 +229,28 @@ func writeHostileNode(t *testing.T, parent string, id int32) string {
 
 // hostileSegment returns a segment in which node id is elected and writes hostileRecords.
 func hostileSegment(id int32) []byte {
-	const electedAt = 1767225600000 // 2026-01-01, in milliseconds
+	const (
+		epoch     = 1
+		electedAt = 1767225600000 // 2026-01-01, in milliseconds
+	)
 
 	election := &metadata.LeaderChangeMessage{LeaderId: id}
-	controlBatch := record.NewBatch(0, 1, electedAt)
+	controlBatch := record.NewBatch(0, epoch, electedAt)
 	controlBatch.Attributes |= record.ControlAttributes
 	segment := record.AppendBatch(nil, controlBatch, []record.Record{{
 		Key:   record.ControlKey(election.ControlType()),
 		Value: election.Append(nil, metadata.ControlVersion),
 	}})
 
-	return record.AppendBatch(segment, record.NewBatch(1, 1, electedAt+1000+int64(id)), hostileRecords(id))
+	// Each node writes its records a second after the election, at a slightly different time.
+	writtenAt := electedAt + 1000 + int64(id)
+	return record.AppendBatch(segment, record.NewBatch(1, epoch, writtenAt), hostileRecords(id))
 }
 
 // hostileRecords returns a record with hostile strings for each type of metadata record,
 // except the types that would remove or hide the state that the others create.
 func hostileRecords(brokerID int32) []record.Record {
-	const topicResource = 2
+	const topicResource = 2 // Kafka's ConfigResource.Type for a topic
 
 	var records []record.Record
 	add := func(rec metadata.Record, version int16) {
@@ -271,7 +290,9 @@ func fillWithHostileStrings(v reflect.Value) {
 			fillWithHostileStrings(v.Field(i))
 		}
 	case reflect.Slice:
-		if v.Type().Elem().Kind() != reflect.Uint8 && v.Type() != reflect.TypeFor[[]metadata.Tag]() {
+		isBytes := v.Type().Elem().Kind() == reflect.Uint8
+		isTaggedFields := v.Type() == reflect.TypeFor[[]metadata.Tag]()
+		if !isBytes && !isTaggedFields {
 			v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 			fillWithHostileStrings(v.Index(0))
 		}

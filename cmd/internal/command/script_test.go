@@ -8,9 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -58,8 +56,9 @@ func TestMain(m *testing.M) {
 // failing lines of a script instead of only the first.
 func TestScripts(t *testing.T) {
 	notesDir := t.TempDir()
-	t.Cleanup(func() { checkKeys(t, notesDir) })
+	t.Cleanup(func() { checkNotes(t, notesDir) })
 
+	// Scripts reach these simulated quorums through $CONTROLLERS and $SCALED_DOWN.
 	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, DirectoryID: [16]byte{byte(id)}} }
 	quorum := simulate.Controllers{
 		ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ",
@@ -76,7 +75,7 @@ func TestScripts(t *testing.T) {
 		RequireUniqueNames: true,
 		ContinueOnError:    os.Getenv("CONTINUE") != "",
 		Setup: func(env *testscript.Env) error {
-			env.Setenv(keysLog, notesDir)
+			env.Setenv(notesDirVariable, notesDir)
 			env.Setenv("GORACE", os.Getenv("GORACE")) // otherwise -race delays each exit by a second
 			env.Setenv("CONTROLLERS", controllers)
 			env.Setenv("SCALED_DOWN", scaledDown)
@@ -112,6 +111,9 @@ func setExamplesDir(env *testscript.Env) error {
 // that serves the metadata log in DIR, which is a log directory or an archive. By default,
 // the whole log is committed. It sets $SERVER to HOST:PORT and $CLUSTER to kafka://HOST:PORT.
 func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) == 0 {
+		ts.Fatalf("usage: cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]")
+	}
 	src, err := source.Open(ts.MkAbs(args[0]), source.Options{})
 	ts.Check(err)
 	ts.Defer(func() { _ = src.Close() })
@@ -143,77 +145,16 @@ func checkExitCode(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
+	program := args[1]
 
 	got := 0
-	err = ts.Exec(args[1], args[2:]...)
-	var exited *exec.ExitError
-	switch {
-	case errors.As(err, &exited):
+	err = ts.Exec(program, args[2:]...)
+	if exited, ok := errors.AsType[*exec.ExitError](err); ok {
 		got = exited.ExitCode()
-	case err != nil:
-		ts.Fatalf("could not run %s: %v", args[1], err)
+	} else if err != nil {
+		ts.Fatalf("could not run %s: %v", program, err)
 	}
-
 	if got != want {
-		ts.Fatalf("%s exited with %d, want %d", args[1], got, want)
+		ts.Fatalf("%s exited with %d, want %d", program, got, want)
 	}
-}
-
-// maskFile implements "mask SRC DST", which copies a file and masks the text that varies
-// between runs. Unlike cmpnorm, "mask stdout got" and "cmp got want" work with -update.
-func maskFile(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: mask SRC DST")
-	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(mask(ts, ts.ReadFile(args[0]))), 0o600))
-}
-
-// compareMasked implements "cmpnorm GOT WANT", which compares two files after masking.
-func compareMasked(ts *testscript.TestScript, neg bool, args []string) {
-	if len(args) != 2 {
-		ts.Fatalf("usage: [!] cmpnorm GOT WANT")
-	}
-	got := mask(ts, ts.ReadFile(args[0]))
-	want := mask(ts, ts.ReadFile(args[1]))
-	if (got == want) == neg {
-		ts.Fatalf("masked, %s is:\n%s\nand %s is:\n%s", args[0], got, args[1], want)
-	}
-}
-
-// masks lists the times that vary between runs, in the order in which they are replaced.
-var masks = []struct {
-	pattern     *regexp.Regexp
-	placeholder string
-}{
-	// java.util.Date.toString, as in the comment of meta.properties.
-	{regexp.MustCompile(`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d \S+ \d{4}\b`), "@DATE@"},
-	// RFC 3339 times.
-	{regexp.MustCompile(`\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d([.,]\d+)?(Z|[+-]\d\d:\d\d)?`), "@TIME@"},
-	// Milliseconds since 1970, between 2001 and 2286.
-	{regexp.MustCompile(`\b1\d{12}\b`), "@MILLIS@"},
-}
-
-// base64Word matches a run of base64url characters.
-var base64Word = regexp.MustCompile(`[A-Za-z0-9_-]+`)
-
-// isUUID reports whether word looks like a Kafka UUID: 22 characters, the last of which
-// encodes only two bits. Lower-case names of that length are excluded.
-func isUUID(word string) bool {
-	return len(word) == 22 &&
-		strings.ContainsRune("AQgw", rune(word[21])) &&
-		strings.ContainsAny(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
-}
-
-// mask replaces the work directory, times and UUIDs in text with placeholders.
-func mask(ts *testscript.TestScript, text string) string {
-	text = strings.ReplaceAll(text, ts.Getenv("WORK"), "@WORK@")
-	for _, m := range masks {
-		text = m.pattern.ReplaceAllString(text, m.placeholder)
-	}
-	return base64Word.ReplaceAllStringFunc(text, func(found string) string {
-		if isUUID(found) {
-			return "@UUID@"
-		}
-		return found
-	})
 }

@@ -25,7 +25,7 @@ func newVersion(app *cli.App) *cobra.Command {
   kraftctl version --output json`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			build, _ := debug.ReadBuildInfo()
+			build, _ := debug.ReadBuildInfo() // nil if the binary has no build information
 			info := cli.CurrentVersion(build)
 			return app.Print(versionReport{FormatVersion: 1, VersionInfo: info}, info.WriteText)
 		},

@@ -15,6 +15,7 @@ import (
 // Several scripts run zstd directly or through "tar --zstd", but "make test" must not
 // require it. The real program is preferred because it also checks interoperability.
 func needsZstdFallback() bool {
+	// In a process that was started as zstd, the search would find the fallback itself.
 	if filepath.Base(os.Args[0]) == "zstd" {
 		return true
 	}
