@@ -2,7 +2,6 @@ package dropin
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,24 +32,29 @@ func (p argParser) parse(cmd *cobra.Command, args []string) (selected *cobra.Com
 	if err != nil {
 		return cmd, nil, err
 	}
-
-	selected = cmd
-	if cmd.HasSubCommands() {
-		subcommand, err := findSubcommand(cmd, operands)
-		if err != nil {
-			return cmd, nil, err
-		}
-		selected, operands, err = p.parse(subcommand, operands[1:])
-		if err != nil {
-			return selected, nil, err
-		}
+	if !cmd.HasSubCommands() {
+		return cmd, operands, validateFlags(cmd)
 	}
 
-	err = cmd.ValidateRequiredFlags()
-	if err == nil {
-		err = cmd.ValidateFlagGroups()
+	subcommand, err := findSubcommand(cmd, operands)
+	if err != nil {
+		return cmd, nil, err
 	}
-	return selected, operands, cli.ExplainFlagError(cmd, err)
+	selected, operands, err = p.parse(subcommand, operands[1:])
+	if err != nil {
+		return selected, nil, err
+	}
+
+	// The parent's flags are validated last, so that "TOOL COMMAND --help" works without them.
+	return selected, operands, validateFlags(cmd)
+}
+
+// validateFlags checks that the required flags of cmd are set, and that no flags conflict.
+func validateFlags(cmd *cobra.Command) error {
+	if err := cmd.ValidateRequiredFlags(); err != nil {
+		return cli.ExplainFlagError(cmd, err)
+	}
+	return cli.ExplainFlagError(cmd, cmd.ValidateFlagGroups())
 }
 
 // findSubcommand returns the only subcommand whose name starts with the first operand.
@@ -96,18 +100,21 @@ func (p argParser) parseFlags(cmd *cobra.Command, args []string) (operands []str
 	return operands, nil
 }
 
-// looksLikeFlag reports whether arg is parsed as a flag.
+// looksLikeFlag reports whether arg is parsed as a flag. "-" and "--" are not flags, and
+// argparse4j also treats a negative number as a value.
 func (p argParser) looksLikeFlag(arg string) bool {
-	if !strings.HasPrefix(arg, "-") || strings.Trim(arg, "-") == "" {
+	afterDash, hasDash := strings.CutPrefix(arg, "-")
+	isOnlyDashes := strings.Trim(arg, "-") == ""
+	if !hasDash || isOnlyDashes {
 		return false
 	}
-	isNegativeNumber := strings.Trim(arg[1:], "0123456789") == ""
+	isNegativeNumber := strings.Trim(afterDash, "0123456789") == ""
 	return p == joptSimple || !isNegativeNumber
 }
 
-// parseFlag sets the flag that arg names. It returns rest, without its first element if
-// that is the flag's value.
-func (p argParser) parseFlag(cmd *cobra.Command, arg string, rest []string) ([]string, error) {
+// parseFlag sets the flag that arg names. following holds the arguments after arg, the first
+// of which may be the flag's value. parseFlag returns those that it did not consume.
+func (p argParser) parseFlag(cmd *cobra.Command, arg string, following []string) ([]string, error) {
 	name, value, hasValue := strings.Cut(arg, "=")
 	flag, err := p.lookupFlag(cmd.Flags(), name)
 	if err != nil {
@@ -121,31 +128,36 @@ func (p argParser) parseFlag(cmd *cobra.Command, arg string, rest []string) ([]s
 		hasValue = value != ""
 	}
 
+	if isBoolFlag(flag) {
+		if hasValue && p == argparse4j {
+			return nil, fmt.Errorf("--%s takes no value, but has %q", flag.Name, value)
+		}
+		return following, p.setFlag(cmd, flag, "true")
+	}
+
 	switch {
-	case isBoolFlag(flag) && hasValue && p == argparse4j:
-		return nil, fmt.Errorf("--%s takes no value, but has %q", flag.Name, value)
-	case isBoolFlag(flag):
-		value = "true"
 	case hasValue:
-		// The value was part of arg.
-	case len(rest) > 0 && p.acceptsValue(flag, rest[0]):
-		value = rest[0]
-		rest = rest[1:]
-	case flag.NoOptDefVal == "":
+		return following, p.setFlag(cmd, flag, value)
+	case len(following) > 0 && p.acceptsValue(flag, following[0]):
+		return following[1:], p.setFlag(cmd, flag, following[0])
+	case requiresValue(flag):
 		return nil, fmt.Errorf("--%s needs a value", flag.Name)
 	default:
-		value = flag.NoOptDefVal
+		return following, p.setFlag(cmd, flag, flag.NoOptDefVal)
 	}
-	return rest, p.setFlag(cmd, flag, value)
 }
 
 // acceptsValue reports whether the argument after flag is its value.
 func (p argParser) acceptsValue(flag *pflag.Flag, next string) bool {
-	requiresValue := flag.NoOptDefVal == ""
-	if p == joptSimple && requiresValue {
+	if p == joptSimple && requiresValue(flag) {
 		return true
 	}
 	return next != "--" && !p.looksLikeFlag(next)
+}
+
+// requiresValue reports whether flag has no default for the case that its value is omitted.
+func requiresValue(flag *pflag.Flag) bool {
+	return flag.NoOptDefVal == ""
 }
 
 func isBoolFlag(flag *pflag.Flag) bool {
@@ -166,13 +178,17 @@ func (p argParser) setFlag(cmd *cobra.Command, flag *pflag.Flag, value string) e
 // parseShortFlags parses combined short flags, such as -gcFILE. It sets all but the last
 // flag, which it returns together with the remainder of arg.
 func (p argParser) parseShortFlags(cmd *cobra.Command, arg string) (last *pflag.Flag, value string, err error) {
-	for i := 1; ; i++ {
-		flag := cmd.Flags().ShorthandLookup(arg[i : i+1])
-		if flag == nil || p == joptSimple || strings.HasPrefix(arg, "--") {
+	canBeCombined := p == argparse4j && !strings.HasPrefix(arg, "--")
+	letters := strings.TrimPrefix(arg, "-")
+	for {
+		flag := cmd.Flags().ShorthandLookup(letters[:1])
+		if flag == nil || !canBeCombined {
 			return nil, "", fmt.Errorf("there is no option %s", arg)
 		}
-		if !isBoolFlag(flag) || i == len(arg)-1 {
-			return flag, arg[i+1:], nil
+
+		letters = letters[1:]
+		if letters == "" || !isBoolFlag(flag) {
+			return flag, letters, nil
 		}
 		if err := p.setFlag(cmd, flag, "true"); err != nil {
 			return nil, "", err
@@ -184,10 +200,15 @@ func (p argParser) parseShortFlags(cmd *cobra.Command, arg string) (last *pflag.
 // its dashes. An ambiguous prefix is an error.
 func (p argParser) lookupFlag(flags *pflag.FlagSet, name string) (*pflag.Flag, error) {
 	if p == joptSimple {
-		return flags.Lookup(strings.TrimPrefix(strings.TrimPrefix(name, "-"), "-")), nil
+		afterFirstDash := strings.TrimPrefix(name, "-")
+		return flags.Lookup(strings.TrimPrefix(afterFirstDash, "-")), nil
 	}
-	if longName, isLong := strings.CutPrefix(name, "--"); isLong && flags.Lookup(longName) != nil {
-		return flags.Lookup(longName), nil
+
+	// A complete name takes precedence over the longer names that start with it.
+	if longName, isLong := strings.CutPrefix(name, "--"); isLong {
+		if flag := flags.Lookup(longName); flag != nil {
+			return flag, nil
+		}
 	}
 	if len(name) == len("-x") {
 		return flags.ShorthandLookup(name[1:]), nil
@@ -208,36 +229,4 @@ func (p argParser) lookupFlag(flags *pflag.FlagSet, name string) (*pflag.Flag, e
 	default:
 		return nil, fmt.Errorf("%s can mean --%s or --%s", name, matches[0].Name, matches[len(matches)-1].Name)
 	}
-}
-
-// maxArgFiles limits the expansions of @FILE, because a file can refer to itself.
-const maxArgFiles = 100
-
-// expandArgFiles recursively replaces each argument @FILE with the lines of FILE.
-func expandArgFiles(args []string, readFile func(name string) ([]byte, error)) ([]string, error) {
-	expansions := 0
-	for i := 0; i < len(args); {
-		name := strings.TrimLeft(args[i], "@")
-		if name == args[i] || name == "" {
-			i++
-			continue
-		}
-
-		data, err := readFile(name)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", args[i], err)
-		}
-		expansions++
-		if expansions > maxArgFiles {
-			return nil, fmt.Errorf("%s: too many files of arguments; does it name itself?", args[i])
-		}
-
-		var lines []string
-		if len(data) > 0 {
-			content := strings.ReplaceAll(string(data), "\r\n", "\n")
-			lines = strings.Split(strings.TrimSuffix(content, "\n"), "\n")
-		}
-		args = slices.Concat(args[:i], lines, args[i+1:])
-	}
-	return args, nil
 }

@@ -64,7 +64,7 @@ type invocation struct {
 	*cli.App
 	name    string          // a key of tools
 	release release.Release // the Kafka version to imitate
-	args    []string
+	args    []string        // the command line without the program name
 }
 
 // needsJavaError reports a request that only Kafka's own tool can handle.
@@ -73,13 +73,15 @@ type needsJavaError struct{ error }
 // Run runs the Kafka tool that program is named after and returns its exit code. If there
 // is no such tool, it does nothing and ok is false.
 func Run(app *cli.App, program string, args []string) (code int, ok bool) {
-	name := strings.TrimSuffix(strings.TrimSuffix(filepath.Base(program), ".exe"), ".sh")
+	name := strings.TrimSuffix(filepath.Base(program), ".exe")
+	name = strings.TrimSuffix(name, ".sh")
 	if _, isTool := tools[name]; !isTool {
 		return 0, false
 	}
 	inv := &invocation{App: app, name: name, args: args}
 
-	// The tool is part of a Kafka installation, so kraftctl's settings file does not apply.
+	// Detect the Kafka version from the environment, or from the installation that contains
+	// the program or a file argument. kraftctl's settings file does not apply to Kafka's tools.
 	sources := whichkafka.Sources{
 		LookupEnv: inv.LookupEnv,
 		Paths:     append([]string{inv.programPath()}, sliceutil.Filter(args, isRegularFile)...),
@@ -90,6 +92,8 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 	}
 	inv.release = detected.Release
 
+	// Guess explains why the version had to be assumed. If an installation was found
+	// nevertheless, its version is unsupported, and its own tool is the safer choice.
 	if detected.Guess != "" {
 		isUnsupportedVersion := detected.From != ""
 		if isUnsupportedVersion && inv.findRunClassScript() != "" {
@@ -131,7 +135,9 @@ func (inv *invocation) run() int {
 	}
 
 	// An ExitError without a cause means that the command has already printed the problem.
-	if exit, ok := errors.AsType[*cli.ExitError](err); !ok || exit.Err != nil {
+	exit, isExit := errors.AsType[*cli.ExitError](err)
+	isAlreadyPrinted := isExit && exit.Err == nil
+	if !isAlreadyPrinted {
 		fmt.Fprintln(inv.Err, err)
 	}
 	return exitFailure
@@ -149,8 +155,8 @@ func (inv *invocation) parseArgs(root *cobra.Command) (selected *cobra.Command, 
 	return tools[inv.name].parser.parse(root, args)
 }
 
-// printHelp prints the usage of cmd and returns the exit code. Like Kafka's tools, it
-// reports a failure in most cases.
+// printHelp prints the usage of cmd and returns the exit code. The stream and the code are
+// those of Kafka's tool, and most of the tools report a request for help as a failure.
 func (inv *invocation) printHelp(cmd *cobra.Command) int {
 	out := inv.Out
 	if inv.name == "kafka-dump-log" {
@@ -158,10 +164,14 @@ func (inv *invocation) printHelp(cmd *cobra.Command) int {
 	}
 	fmt.Fprintf(output.Wrapped(out), "%s\n\n%s\n", cmd.Short, strings.TrimSpace(cmd.UsageString()))
 
-	if inv.name == "kafka-metadata-quorum" || (inv.name == "kafka-storage" && inv.release >= release.V3_9) {
+	switch {
+	case inv.name == "kafka-metadata-quorum":
 		return cli.ExitOK
+	case inv.name == "kafka-storage" && inv.release >= release.V3_9:
+		return cli.ExitOK
+	default:
+		return exitFailure
 	}
-	return exitFailure
 }
 
 // fail prints err and returns the exit code.
@@ -190,6 +200,7 @@ func (inv *invocation) delegateToKafka(reason error) int {
 	cmd.Stdout = inv.Out
 	cmd.Stderr = inv.Err
 
+	// A tool that was killed by a signal has no exit code, and is reported as an error.
 	err := cmd.Run()
 	if exited, ok := errors.AsType[*exec.ExitError](err); ok && exited.ExitCode() > 0 {
 		return exited.ExitCode()

@@ -43,7 +43,8 @@ const (
 	// defaultMaxMessageSize is Kafka's default for --max-message-size, in bytes.
 	defaultMaxMessageSize = 5 << 20
 
-	// maxDumpWorkers limits memory use, because each worker holds a chunk and its output.
+	// maxDumpWorkers limits memory use, because each worker holds a part of a segment and
+	// the text for that part.
 	maxDumpWorkers = 8
 )
 
@@ -84,6 +85,7 @@ func (inv *invocation) dumpLogCommand() *cobra.Command {
 			return err
 		}
 		dumper.Dir = workDir
+
 		damaged, err := dumper.Run(java.Split(*files, ","))
 		return cli.Verdict(err, !damaged)
 	}
@@ -116,8 +118,9 @@ func addDumpFlags(flags *pflag.FlagSet, dumper *compat.DumpLog) {
 	flags.Lookup("key-decoder-class").NoOptDefVal = stringDecoderClass
 }
 
-// selectDecoder applies the decoder flags to dumper. Each of them implies --print-data-log.
-// It returns a needsJavaError for a custom decoder class.
+// selectDecoder applies the decoder flags to dumper. Each of them implies --print-data-log,
+// and a topic decoder takes precedence over the decoder classes. selectDecoder returns a
+// needsJavaError for a custom decoder class.
 func selectDecoder(flags *pflag.FlagSet, dumper *compat.DumpLog) error {
 	for _, decoder := range topicDecoders {
 		if flags.Changed(decoder.flag) {
@@ -135,7 +138,8 @@ func selectDecoder(flags *pflag.FlagSet, dumper *compat.DumpLog) error {
 		dumper.PrintData = true
 
 		class := flags.Lookup(name).Value.String()
-		if !strings.HasSuffix(class, ".StringDecoder") {
+		isBuiltIn := strings.HasSuffix(class, ".StringDecoder") // in either package
+		if !isBuiltIn {
 			return needsJavaError{fmt.Errorf("%s is a class that only Kafka can load", class)}
 		}
 		if warnsOfLegacyPackage && strings.HasPrefix(class, legacyDecoderPackage) {

@@ -52,10 +52,14 @@ func (tl tool) run(args ...string) result {
 		app.Rand = tl.random
 	}
 
-	exitCode, _ := dropin.Run(app, tl.name, args)
+	exitCode, isTool := dropin.Run(app, tl.name, args)
+	if !isTool {
+		panic("unknown tool " + tl.name)
+	}
 	return result{Stdout: stdout.String(), Stderr: stderr.String(), ExitCode: exitCode}
 }
 
+// lookupEnv implements an environment that has only tl.env and the Kafka version.
 func (tl tool) lookupEnv(name string) (string, bool) {
 	if value, ok := tl.env[name]; ok {
 		return value, true

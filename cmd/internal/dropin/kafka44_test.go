@@ -14,7 +14,7 @@ import (
 // The expected lines are those of Kafka 4.4.0. The conformance test TestDropInMetadataQuorum
 // compares them with the real tool.
 func TestRemoveControllerUnregister(t *testing.T) {
-	directoryID := clusterid.ID{15: 200}
+	directoryID := clusterid.ID{15: 200} // an arbitrary ID
 	voter := "KRaft controller 3 with directory id " + directoryID.String() + "\n"
 	removed := "Removed " + voter
 	const unregistered = "Unregistered KRaft controller 3\n"
@@ -24,9 +24,9 @@ func TestRemoveControllerUnregister(t *testing.T) {
 		version string
 		flags   string
 
-		registered    []int32 // nil if the cluster does not support UnregisterController
-		isNotVoter    bool
-		leaderLoading bool
+		registered    []int32 // controller IDs; nil if the cluster cannot unregister controllers
+		isNotVoter    bool    // controller 3 is not in the voter set
+		leaderLoading bool    // the leader is elected but not active yet
 
 		wantStdout string
 		wantStderr string // a substring; if it is set, the exit code must be 1
@@ -105,13 +105,18 @@ func TestRemoveControllerUnregister(t *testing.T) {
 
 			got := tool{name: "kafka-metadata-quorum", version: test.version}.run(args...)
 
-			want := result{Stdout: test.wantStdout, Stderr: test.wantStderr}
+			wantCode := 0
 			if test.wantStderr != "" {
-				want.ExitCode = 1
+				wantCode = 1
 			}
-			hasStderr := strings.Contains(got.Stderr, want.Stderr)
-			if got.Stdout != want.Stdout || got.ExitCode != want.ExitCode || !hasStderr {
-				t.Errorf("kafka-metadata-quorum %q = %+v, want %+v", args, got, want)
+			if got.ExitCode != wantCode {
+				t.Errorf("exit code = %d, want %d; stderr: %s", got.ExitCode, wantCode, got.Stderr)
+			}
+			if got.Stdout != test.wantStdout {
+				t.Errorf("stdout = %q, want %q", got.Stdout, test.wantStdout)
+			}
+			if !strings.Contains(got.Stderr, test.wantStderr) {
+				t.Errorf("stderr = %q, want it to contain %q", got.Stderr, test.wantStderr)
 			}
 		})
 	}
@@ -121,13 +126,17 @@ func TestRandomUUIDHasNoDashesSinceKafka44(t *testing.T) {
 	// About 3 in 10 random IDs contain a dash, so this many IDs include several.
 	const idCount = 40
 
-	for version, wantDashes := range map[string]bool{"4.3": true, "4.4": false} {
+	wantDashesByVersion := map[string]bool{"4.3": true, "4.4": false}
+	for version, wantDashes := range wantDashesByVersion {
 		var ids strings.Builder
 		for seed := range byte(idCount) {
 			storage := tool{name: "kafka-storage", version: version, random: rand.NewChaCha8([32]byte{seed})}
 			got := storage.run("random-uuid")
-			if _, err := clusterid.Parse(strings.TrimSuffix(got.Stdout, "\n")); err != nil || got.ExitCode != 0 {
-				t.Fatalf("random-uuid of Kafka %s = %+v, want a valid ID", version, got)
+			if got.ExitCode != 0 {
+				t.Fatalf("random-uuid of Kafka %s = %+v, want exit code 0", version, got)
+			}
+			if _, err := clusterid.Parse(strings.TrimSuffix(got.Stdout, "\n")); err != nil {
+				t.Fatalf("random-uuid of Kafka %s printed %q, want a valid ID: %v", version, got.Stdout, err)
 			}
 			ids.WriteString(got.Stdout)
 		}

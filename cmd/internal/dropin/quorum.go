@@ -65,10 +65,10 @@ func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
 	}
 
 	status, err := quorum.Describe(context.Background(), cluster, cluster.Servers()...)
-	if err == nil {
-		err = q.checkNodeType(cluster)
-	}
 	if err != nil {
+		return nil, nil, errors.Join(err, cluster.Close())
+	}
+	if err := q.checkNodeType(cluster); err != nil {
 		return nil, nil, errors.Join(err, cluster.Close())
 	}
 	return cluster, status, nil
@@ -88,6 +88,7 @@ func (q *quorumTool) checkNodeType(cluster *remote.Cluster) error {
 	return nil
 }
 
+// describeCommand returns the subcommand describe, which prints one of two reports.
 func (q *quorumTool) describeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "describe", Short: "Describe the controller quorum, as reported by its leader."}
 	flags := cmd.Flags()
@@ -115,6 +116,7 @@ func (q *quorumTool) describeCommand() *cobra.Command {
 	return cmd
 }
 
+// addControllerCommand returns the subcommand add-controller.
 func (q *quorumTool) addControllerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add-controller",
@@ -123,20 +125,7 @@ func (q *quorumTool) addControllerCommand() *cobra.Command {
 	dryRun := cmd.Flags().Bool("dry-run", false, "print the change without connecting to the cluster")
 
 	cmd.RunE = func(*cobra.Command, []string) error {
-		if q.configPath == "" {
-			return errors.New("missing --command-config: pass the configuration file of the controller to add")
-		}
-
-		options := cli.ConfigOptions{File: q.configPath}
-		node, err := options.Node(q.App, q.release)
-		if err != nil {
-			return err
-		}
-		if !node.IsController() {
-			return fmt.Errorf("cannot add the node as a voter: process.roles in %s does not include controller",
-				q.configPath)
-		}
-		member, err := quorum.MemberOf(node, "localhost")
+		member, err := q.readNewController()
 		if err != nil {
 			return err
 		}
@@ -157,15 +146,38 @@ func (q *quorumTool) addControllerCommand() *cobra.Command {
 	return cmd
 }
 
+// readNewController returns the IDs and endpoints of the controller whose configuration
+// file was passed with --command-config.
+func (q *quorumTool) readNewController() (quorum.Member, error) {
+	if q.configPath == "" {
+		return quorum.Member{}, errors.New(
+			"missing --command-config: pass the configuration file of the controller to add")
+	}
+
+	options := cli.ConfigOptions{File: q.configPath}
+	node, err := options.Node(q.App, q.release)
+	if err != nil {
+		return quorum.Member{}, err
+	}
+	if !node.IsController() {
+		return quorum.Member{}, fmt.Errorf(
+			"cannot add the node as a voter: process.roles in %s does not include controller", q.configPath)
+	}
+
+	const defaultHost = "localhost" // for a listener without a host name
+	return quorum.MemberOf(node, defaultHost)
+}
+
+// removeControllerCommand returns the subcommand remove-controller.
 func (q *quorumTool) removeControllerCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove-controller", Short: "Remove a voter."}
-	id := cmd.Flags().Int32P("controller-id", "i", 0, "node `ID` of the controller to remove")
-	directory := cmd.Flags().StringP("controller-directory-id", "d", "", "directory `ID` of the controller to remove")
-	dryRun := cmd.Flags().Bool("dry-run", false, "print the change without connecting to the cluster")
+	flags := cmd.Flags()
+	id := flags.Int32P("controller-id", "i", 0, "node `ID` of the controller to remove")
+	directory := flags.StringP("controller-directory-id", "d", "", "directory `ID` of the controller to remove")
+	dryRun := flags.Bool("dry-run", false, "print the change without connecting to the cluster")
 	var unregister bool
 	if compat.UnregistersControllers.Contains(q.release) {
-		cmd.Flags().BoolVar(&unregister, "unregister", false,
-			"also unregister the controller; stop the controller first")
+		flags.BoolVar(&unregister, "unregister", false, "also unregister the controller; stop the controller first")
 	}
 	requireFlags(cmd, "controller-id", "controller-directory-id")
 
@@ -177,15 +189,15 @@ func (q *quorumTool) removeControllerCommand() *cobra.Command {
 		if *id < 0 {
 			return fmt.Errorf("invalid value %d for --controller-id: must not be negative", *id)
 		}
-		if !*dryRun {
-			return q.removeVoter(*id, directoryID, unregister)
-		}
 
-		lines := []string{compat.RemovedController(q.release, *dryRun, *id, directoryID)}
-		if unregister {
-			lines = append(lines, compat.UnregisteredController(*dryRun, *id))
+		if *dryRun {
+			lines := []string{compat.RemovedController(q.release, *dryRun, *id, directoryID)}
+			if unregister {
+				lines = append(lines, compat.UnregisteredController(*dryRun, *id))
+			}
+			return cli.Lines(lines)(q.Out)
 		}
-		return cli.Lines(lines)(q.Out)
+		return q.removeVoter(*id, directoryID, unregister)
 	}
 	return cmd
 }
@@ -203,35 +215,37 @@ func (q *quorumTool) removeVoter(id int32, directoryID clusterid.ID, unregister 
 	}
 	defer cluster.Close()
 
-	err = quorum.RemoveVoter(context.Background(), cluster, status.Answered, id, directoryID.String())
-	isNotRemovable := status.Voter(id) == nil || !status.IsDynamic()
-	if err != nil && unregister && isNotRemovable {
-		return fmt.Errorf("cannot remove voter %d: %w\nTo unregister the controller without removing a voter, run: %s",
-			id, err, q.unregisterCommand(id))
-	}
-	if err != nil {
+	if err := quorum.RemoveVoter(context.Background(), cluster, status.Answered, id, directoryID.String()); err != nil {
+		isRemovable := status.Voter(id) != nil && status.IsDynamic()
+		if unregister && !isRemovable {
+			return fmt.Errorf(
+				"cannot remove voter %d: %w\nTo unregister the controller without removing a voter, run: %s",
+				id, err, q.unregisterCommandLine(id))
+		}
 		return err
 	}
 
 	const dryRun = false
-	_, err = fmt.Fprintln(q.Out, compat.RemovedController(q.release, dryRun, id, directoryID))
-	if err != nil || !unregister {
+	if _, err := fmt.Fprintln(q.Out, compat.RemovedController(q.release, dryRun, id, directoryID)); err != nil {
 		return err
+	}
+	if !unregister {
+		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), unregisterTimeout)
 	defer cancel()
 	if err := quorum.UnregisterController(ctx, cluster, id); err != nil {
 		return fmt.Errorf("controller %d was removed from the voters but could not be unregistered: %w\n"+
-			"To retry, run: %s", id, err, q.unregisterCommand(id))
+			"To retry, run: %s", id, err, q.unregisterCommandLine(id))
 	}
 	_, err = fmt.Fprintln(q.Out, compat.UnregisteredController(dryRun, id))
 	return err
 }
 
-// unregisterCommand returns the Kafka command that only unregisters a controller,
+// unregisterCommandLine returns the Kafka command that only unregisters a controller,
 // with the connection flags of this run.
-func (q *quorumTool) unregisterCommand(id int32) string {
+func (q *quorumTool) unregisterCommandLine(id int32) string {
 	flag := "--bootstrap-controller"
 	servers := q.controllers
 	if q.brokers != nil {

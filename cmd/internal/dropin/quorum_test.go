@@ -1,18 +1,12 @@
 package dropin_test
 
 import (
-	"bytes"
-	"fmt"
-	"net/netip"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
 // quorumCase is a recorded run of kafka-metadata-quorum. Its arguments and output contain
@@ -22,22 +16,24 @@ type quorumCase struct {
 	Version string
 	State   string // the state of the clusters; in state S6, the static quorum has no leader
 	Args    []string
-	Stdout  string
+	Stdout  string // not compared if it is empty
 	Exit    int
 }
 
 // TestQuorumReplay repeats every recorded run against simulated clusters.
 func TestQuorumReplay(t *testing.T) {
+	// Runs with the same options share their simulated clusters.
 	labs := map[labOptions]*lab{}
 	for _, c := range readCases[quorumCase](t, testdataDir+"/quorum/cases.jsonl.gz") {
 		opts := labOptions{version: c.Version, staticQuorumIsDown: strings.HasPrefix(c.State, "S6")}
 		if labs[opts] == nil {
 			labs[opts] = newLab(t, opts)
 		}
-		l := labs[opts]
+		expand := labs[opts].expand
 
 		t.Run(c.Version+" "+c.Name, func(t *testing.T) {
-			got := tool{name: "kafka-metadata-quorum.sh", version: c.Version}.run(sliceutil.Map(c.Args, l.expand)...)
+			quorumTool := tool{name: "kafka-metadata-quorum.sh", version: c.Version}
+			got := quorumTool.run(sliceutil.Map(c.Args, expand)...)
 
 			if got.ExitCode != c.Exit {
 				t.Errorf("exit code = %d, want %d; stderr: %s", got.ExitCode, c.Exit, got.Stderr)
@@ -47,7 +43,7 @@ func TestQuorumReplay(t *testing.T) {
 			}
 
 			gotStdout := normalizeQuorumOutput(got.Stdout)
-			wantStdout := normalizeQuorumOutput(l.expand(c.Stdout))
+			wantStdout := normalizeQuorumOutput(expand(c.Stdout))
 			if c.Stdout != "" && gotStdout != wantStdout {
 				t.Errorf("normalized stdout:\n%s\nwant:\n%s", gotStdout, wantStdout)
 			}
@@ -66,9 +62,15 @@ func hasLinesOfEqualLength(text string) bool {
 }
 
 var (
+	// varyingNumber matches a number, or its placeholder, in a table cell or after a label,
+	// as in "HighWatermark:   1234".
 	varyingNumber = regexp.MustCompile(`(\t|:  +)(\d+|\{N\}|\{MS\}|\{EPOCH_MS\})`)
+
+	// columnPadding matches the spaces that fill a table cell, and the tab that ends it.
 	columnPadding = regexp.MustCompile(` +\t`)
-	jsonNodeList  = regexp.MustCompile(`\{"id".*\}`)
+
+	// jsonNodeList matches the elements of a list of nodes, such as {"id": 1}, {"id": 2}.
+	jsonNodeList = regexp.MustCompile(`\{"id".*\}`)
 )
 
 // normalizeQuorumOutput masks offsets and times, and sorts the nodes, which Kafka prints in the
@@ -85,146 +87,4 @@ func normalizeQuorumOutput(text string) string {
 		return strings.Join(nodes, " ")
 	})
 	return sortLines(text)
-}
-
-// The layout of the recorded clusters.
-const (
-	labClusterID    = "AAAAAAAAQACAAAAAAAAAAQ"
-	basePort        = 10000 // a controller listens on this port plus its node ID
-	firstBrokerID   = 11
-	lastNodeID      = 12
-	unformattedNode = 7
-)
-
-type labOptions struct {
-	version            string
-	staticQuorumIsDown bool
-}
-
-// lab recreates the environment of the recorded runs: a cluster with a dynamic quorum, a cluster
-// with a static quorum, and the files of their nodes.
-type lab struct {
-	dir    string
-	values map[string]string // by placeholder
-}
-
-func newLab(t *testing.T, opts labOptions) *lab {
-	t.Helper()
-	dynamic := &simulate.Controllers{
-		ClusterID: labClusterID,
-		Leader:    1,
-		Voters:    []simulate.Replica{labReplica(1)},
-		Observers: []simulate.Replica{labReplica(2), labReplica(3), labReplica(11)},
-	}
-	static := newStaticQuorum(opts)
-
-	// A controller that is not the leader only knows the leader's address.
-	leaderAddress := dynamic.ServeAs(t, false)
-	leader := netip.MustParseAddrPort(leaderAddress)
-	follower := &simulate.Controllers{
-		Voters: []simulate.Replica{{ID: 1, Host: leader.Addr().String(), Port: leader.Port()}},
-	}
-
-	l := &lab{dir: t.TempDir()}
-	l.values = map[string]string{
-		"{LAB}":  l.dir,
-		"{DEAD}": "127.0.0.1:1",
-		"{B}":    dynamic.ServeAs(t, true), // as a broker
-		"{C1}":   leaderAddress,
-		"{C2}":   follower.Serve(t),
-		"{SB}":   static.ServeAs(t, true),
-		"{SC1}":  static.ServeAs(t, false),
-		"{PS1}":  "10005",
-		"{PS2}":  "10006",
-	}
-	for id := int32(1); id <= lastNodeID; id++ {
-		l.values[fmt.Sprintf("{DIR%d}", id)] = labDirectoryID(id).String()
-		l.values[fmt.Sprintf("{P%d}", id)] = fmt.Sprint(basePort + id)
-		l.writeNode(t, id)
-	}
-	l.writeSpecialConfigs(t)
-	return l
-}
-
-func newStaticQuorum(opts labOptions) *simulate.Controllers {
-	// The voters of a static quorum have no directory IDs.
-	voters := []simulate.Replica{labReplica(5), labReplica(6)}
-	for i := range voters {
-		voters[i].DirectoryID = [16]byte{}
-	}
-
-	static := &simulate.Controllers{
-		ClusterID: labClusterID,
-		Leader:    5,
-		Voters:    voters,
-		Observers: []simulate.Replica{labReplica(12)},
-		Silent:    opts.staticQuorumIsDown,
-	}
-	if opts.version == "4.3.1" {
-		static.Leader = 6 // the other voter won the election in that recording
-	}
-	return static
-}
-
-func labReplica(id int32) simulate.Replica {
-	return simulate.Replica{ID: id, DirectoryID: labDirectoryID(id), Host: "127.0.0.1", Port: uint16(basePort + id)}
-}
-
-func labDirectoryID(nodeID int32) clusterid.ID {
-	return clusterid.ID(bytes.Repeat([]byte{byte(nodeID)}, len(clusterid.ID{})))
-}
-
-// config returns the server.properties of a node.
-func (l *lab) config(id int32) string {
-	role := "controller"
-	listener := fmt.Sprintf("CONTROLLER://127.0.0.1:%d", basePort+id)
-	if id >= firstBrokerID {
-		role = "broker"
-		listener = "PLAINTEXT://127.0.0.1:9092"
-	}
-	return fmt.Sprintf(`process.roles=%s
-node.id=%d
-listeners=%s
-controller.listener.names=CONTROLLER
-controller.quorum.bootstrap.servers=127.0.0.1:10001
-log.dirs=%s
-`, role, id, listener, l.logDir(id))
-}
-
-func (l *lab) logDir(id int32) string { return filepath.Join(l.dir, fmt.Sprint("n", id)) }
-
-// writeNode writes the configuration of a node, and formats its log directory.
-func (l *lab) writeNode(t *testing.T, id int32) {
-	t.Helper()
-	writeFile(t, l.logDir(id)+".properties", l.config(id))
-	if id != unformattedNode {
-		meta := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n",
-			labClusterID, id, labDirectoryID(id))
-		writeFile(t, filepath.Join(l.logDir(id), "meta.properties"), meta)
-	}
-}
-
-// writeSpecialConfigs writes faulty variants of the configuration of node 2, and a client
-// configuration with short timeouts.
-func (l *lab) writeSpecialConfigs(t *testing.T) {
-	t.Helper()
-	valid := l.config(2)
-	configs := map[string]string{
-		"nonames.properties":     strings.Replace(valid, "controller.listener.names", "#", 1),
-		"noid.properties":        strings.Replace(valid, "node.id", "#", 1),
-		"nohost.properties":      strings.Replace(valid, "127.0.0.1:10002", ":10002", 1),
-		"unformatted.properties": strings.Replace(valid, "/n2", "/nowhere", 1),
-		"short.properties":       "default.api.timeout.ms=4000\nrequest.timeout.ms=1500\n",
-	}
-	for name, content := range configs {
-		writeFile(t, filepath.Join(l.dir, name), content)
-	}
-}
-
-// expand replaces the placeholders in text with their values.
-func (l *lab) expand(text string) string {
-	for placeholder, value := range l.values {
-		text = strings.ReplaceAll(text, placeholder, value)
-	}
-	return text
 }

@@ -58,6 +58,8 @@ func (inv *invocation) openShell(path string) (*shell.Session, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Like Kafka's shell, the session neither hides secrets nor escapes its output.
 	return &shell.Session{Root: root, Dir: "/", ShowSecrets: true, Exact: true}, nil
 }
 
@@ -65,13 +67,15 @@ func (inv *invocation) openShell(path string) (*shell.Session, error) {
 // command on standard output and does not fail.
 func (inv *invocation) runShellCommand(session *shell.Session, command string, paths []string) error {
 	validCommands := []string{"cat", "find", "ls", "tree"}
+	needsPath := command == "cat" || command == "tree"
+
 	switch {
 	case command == "":
 		return nil
 	case !slices.Contains(validCommands, command):
 		message := fmt.Sprintf("invalid choice: '%s' (choose from '%s')", command, strings.Join(validCommands, "', '"))
 		return cli.Lines([]string{message})(inv.Out)
-	case len(paths) == 0 && (command == "cat" || command == "tree"):
+	case needsPath && len(paths) == 0:
 		return cli.Lines([]string{"too few arguments"})(inv.Out)
 	default:
 		return session.Run(inv.Out, append([]string{command}, paths...)...)

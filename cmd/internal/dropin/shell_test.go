@@ -46,20 +46,23 @@ func TestShellReplay(t *testing.T) {
 	newest := release.Newest()
 	toRecordedBuild := strings.NewReplacer(newest.Observed(), recorded.Observed(), newest.Commit(), recorded.Commit())
 
+	// The output must not depend on the imitated version, so the cases alternate between two.
 	versions := []string{"3.3.2", "4.3.1"}
 	for i, c := range cases {
-		got := metadataShell(versions[i%len(versions)]).run(c.Args...)
+		t.Run(c.ID, func(t *testing.T) {
+			got := metadataShell(versions[i%len(versions)]).run(c.Args...)
 
-		gotStdout := toRecordedBuild.Replace(got.Stdout)
-		if want := string(files[c.Stdout].Data); gotStdout != want {
-			t.Errorf("%s: got %d bytes of output, want the %d bytes of %s", c.ID, len(gotStdout), len(want), c.Stdout)
-		}
-		if got.ExitCode != c.Exit {
-			t.Errorf("%s: exit code = %d, want %d; stderr: %s", c.ID, got.ExitCode, c.Exit, got.Stderr)
-		}
-		if c.Exit != 0 && got.Stderr == "" {
-			t.Errorf("%s: stderr is empty, want an error message", c.ID)
-		}
+			gotStdout := toRecordedBuild.Replace(got.Stdout)
+			if want := string(files[c.Stdout].Data); gotStdout != want {
+				t.Errorf("got %d bytes of output, want the %d bytes of %s", len(gotStdout), len(want), c.Stdout)
+			}
+			if got.ExitCode != c.Exit {
+				t.Errorf("exit code = %d, want %d; stderr: %s", got.ExitCode, c.Exit, got.Stderr)
+			}
+			if c.Exit != 0 && got.Stderr == "" {
+				t.Error("stderr is empty, want an error message")
+			}
+		})
 	}
 }
 
@@ -122,8 +125,12 @@ func TestShellArguments(t *testing.T) {
 
 func TestShellIgnoresAnEmptyCommand(t *testing.T) {
 	chdirToSnapshot(t)
-	if got := metadataShell("4.3.1").run("-s", "b.checkpoint", ""); got.Stdout != "" || got.ExitCode != 0 {
-		t.Errorf("got %+v, want no output and exit code 0", got)
+	got := metadataShell("4.3.1").run("-s", "b.checkpoint", "")
+	if got.ExitCode != 0 {
+		t.Errorf("exit code = %d, want 0; stderr: %s", got.ExitCode, got.Stderr)
+	}
+	if got.Stdout != "" {
+		t.Errorf("stdout = %q, want none", got.Stdout)
 	}
 }
 
@@ -133,8 +140,11 @@ func TestShellReadsCommandsFromStdin(t *testing.T) {
 	shell.stdin = "cd /image\npwd\nls features\nat 3\nexit\nls\n"
 
 	got := shell.run("-s", "b.checkpoint")
-	if got.ExitCode != 0 || got.Stderr != "" {
-		t.Errorf("got %+v, want exit code 0 and an empty stderr", got)
+	if got.ExitCode != 0 {
+		t.Errorf("exit code = %d, want 0", got.ExitCode)
+	}
+	if got.Stderr != "" {
+		t.Errorf("stderr = %q, want none", got.Stderr)
 	}
 
 	// A snapshot has only one state, so the command "at" is not available.

@@ -27,13 +27,14 @@ func (inv *invocation) storageCommand() *cobra.Command {
 	return root
 }
 
+// infoCommand returns the subcommand info, which fails if it finds a problem.
 func (inv *invocation) infoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "info",
 		Short: "Show the cluster ID and node ID in each log directory, and report problems.",
 	}
 	return inv.withNodeConfig(cmd, func(node *config.Node) error {
-		isKRaft := node.Roles != config.Roles{}
+		isKRaft := node.Roles != config.Roles{} // A ZooKeeper broker has no process.roles.
 		info, err := metaprops.Inspect(node.Disk, inv.release, isKRaft, node.Directories())
 		if err != nil {
 			return err
@@ -43,6 +44,8 @@ func (inv *invocation) infoCommand() *cobra.Command {
 	})
 }
 
+// formatCommand returns the subcommand format. It sets [format.Request.Exact], so that it
+// accepts and rejects the same requests as Kafka's tool.
 func (inv *invocation) formatCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "format", Short: "Format the log directories of a node."}
 	req := format.Request{Release: inv.release, Exact: true}
@@ -68,6 +71,7 @@ func (inv *invocation) formatCommand() *cobra.Command {
 	})
 }
 
+// randomUUIDCommand returns the subcommand random-uuid.
 func (inv *invocation) randomUUIDCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "random-uuid",

@@ -33,6 +33,7 @@ type storageCase struct {
 	// Volatile names the parts of the result that differ between runs of the real tool.
 	Volatile []string `json:"volatile"`
 
+	// Expected is the result of the real tool. Dirs and Tree describe the directory after the run.
 	Expected struct {
 		Exit   int                  `json:"exit"`
 		Stdout string               `json:"stdout"`
@@ -42,6 +43,7 @@ type storageCase struct {
 	} `json:"expected"`
 }
 
+// isVolatile reports whether any name in c.Volatile contains part.
 func (c *storageCase) isVolatile(part string) bool {
 	return strings.Contains(strings.Join(c.Volatile, " "), part)
 }
@@ -82,8 +84,10 @@ func (c *storageCase) replay(t *testing.T, dir string) {
 		t.Chdir(expand(c.Cwd))
 	}
 
+	// Restrictive file modes apply only during the run, so that the result can be read.
 	setModes(t, dir, c.Modes)
-	got := tool{name: "kafka-storage", version: c.Version, env: c.Env}.run(sliceutil.Map(c.Args, expand)...)
+	storage := tool{name: "kafka-storage", version: c.Version, env: c.Env}
+	got := storage.run(sliceutil.Map(c.Args, expand)...)
 	for name := range c.Modes {
 		_ = os.Chmod(filepath.Join(dir, name), 0o755) // the comparison reports an unreadable file
 	}
@@ -125,8 +129,8 @@ func setModes(t *testing.T, dir string, modes map[string]int) {
 	}
 }
 
-// checkFailure does not require Kafka's wording or the partial results that Kafka leaves behind.
-// Instead, there must be a message, and the directory must be unchanged.
+// checkFailure checks that a failed run printed a message and left the directory unchanged.
+// It does not require Kafka's wording, or the partial results that Kafka leaves behind.
 func (c *storageCase) checkFailure(t *testing.T, dir string, got result) {
 	t.Helper()
 	if got.Stdout == "" && got.Stderr == "" {
@@ -135,6 +139,7 @@ func (c *storageCase) checkFailure(t *testing.T, dir string, got result) {
 	checkTree(t, c.readTree(t, dir), c.initialTree())
 }
 
+// checkSuccess compares the files and the output of a successful run with the recording.
 func (c *storageCase) checkSuccess(t *testing.T, dir string, got result) {
 	t.Helper()
 	if !c.isVolatile("which-directories-were-done") {
@@ -146,6 +151,7 @@ func (c *storageCase) checkSuccess(t *testing.T, dir string, got result) {
 	}
 }
 
+// The parts of the output that are random or depend on the directory of the run.
 var (
 	uuidLine      = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_-]{21}\n$`)
 	scramKeys     = regexp.MustCompile(`salt=\[[^\]]*\], storedKey=\[[^\]]*\], serverKey=\[[^\]]*\]`)
@@ -157,9 +163,12 @@ func (c *storageCase) checkStdout(t *testing.T, got string) {
 	t.Helper()
 	want := c.Expected.Stdout
 	isHelp := strings.HasPrefix(want, "usage:") // kraftctl has its own help text
-	switch {
-	case isHelp, c.isVolatile("which-directories"), c.isVolatile("stdout:java-stack-frames"):
+	isUnpredictable := c.isVolatile("which-directories") || c.isVolatile("stdout:java-stack-frames")
+	if isHelp || isUnpredictable {
 		return
+	}
+
+	switch {
 	case c.isVolatile("stdout:uuid") && uuidLine.MatchString(got):
 		got = "@UUID@\n"
 	case c.isVolatile("scram-salt-and-keys"):

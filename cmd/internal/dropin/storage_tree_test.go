@@ -41,6 +41,7 @@ type treeEntry struct {
 	Volatile bool `json:"volatile_content"`
 }
 
+// checkTree reports each directory and file in which got differs from want.
 func checkTree(t *testing.T, got, want tree) {
 	t.Helper()
 	if !slices.Equal(got.dirs, want.dirs) {
@@ -107,8 +108,12 @@ func (c *storageCase) readTree(t *testing.T, root string) tree {
 	t.Helper()
 	found := tree{files: map[string]treeEntry{}}
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
 		switch {
-		case err != nil, name == ".":
+		case name == ".":
+			// The root itself is not part of the tree.
 		case entry.Type()&fs.ModeSymlink != 0:
 			var target string
 			target, err = os.Readlink(filepath.Join(root, name))
@@ -129,6 +134,7 @@ func (c *storageCase) readTree(t *testing.T, root string) tree {
 }
 
 var (
+	// dateComment matches a line such as "#Thu Jan 01 12:00:00 UTC 2026" in a meta.properties.
 	dateComment     = regexp.MustCompile(`(?m)^#[A-Z][a-z]{2} [A-Z][a-z]{2} \d.*$`)
 	directoryIDLine = regexp.MustCompile(`(?m)^directory\.id=(.*)$`)
 )
@@ -136,12 +142,13 @@ var (
 // describeFile returns the entry for a regular file. The only new files are meta.properties files
 // and snapshots.
 func (c *storageCase) describeFile(root, name string) (treeEntry, error) {
-	path := filepath.Join(root, name)
-	data, err := os.ReadFile(path)
+	data, err := os.ReadFile(filepath.Join(root, name))
 	if err != nil {
 		return treeEntry{}, err
 	}
-	if before, existed := c.Files[name]; existed && strings.ReplaceAll(before, dirPlaceholder, root) == string(data) {
+
+	before, existed := c.Files[name]
+	if existed && string(data) == strings.ReplaceAll(before, dirPlaceholder, root) {
 		return treeEntry{Unchanged: true}, nil
 	}
 
@@ -152,9 +159,14 @@ func (c *storageCase) describeFile(root, name string) (treeEntry, error) {
 		}
 		return treeEntry{Text: text}, nil
 	}
+	return c.describeSnapshot(root, name, data)
+}
+
+// describeSnapshot returns the entry for the snapshot with the given content. It modifies data.
+func (c *storageCase) describeSnapshot(root, name string, data []byte) (treeEntry, error) {
+	maskSnapshotTimes(data)
 
 	// The snapshot of a dynamic quorum lists the node's directory ID among the voters.
-	maskSnapshotTimes(data)
 	if logDir, _, isInLog := strings.Cut(name, "/__cluster"); isInLog {
 		meta, _ := os.ReadFile(filepath.Join(root, logDir, "meta.properties")) // checkTree reports a missing file
 		if id, err := clusterid.Parse(c.randomDirectoryID(string(meta))); err == nil {
@@ -162,7 +174,7 @@ func (c *storageCase) describeFile(root, name string) (treeEntry, error) {
 		}
 	}
 
-	info, err := os.Stat(path)
+	info, err := os.Stat(filepath.Join(root, name))
 	if err != nil {
 		return treeEntry{}, err
 	}
@@ -203,11 +215,16 @@ func maskSnapshotTimes(data []byte) {
 	// Positions in a batch that holds a SnapshotHeaderRecord. Five one-byte fields precede the key.
 	// The key, the length of the value and the record's version precede the timestamp.
 	const (
+		keySize         = 4
+		valueLengthSize = 1
+		versionSize     = 2
+		timestampSize   = 8
+
 		keyStart        = record.HeaderSize + 5
-		headerTimeStart = keyStart + 4 + 1 + 2
-		headerTimeEnd   = headerTimeStart + 8
+		headerTimeStart = keyStart + keySize + valueLengthSize + versionSize
+		headerTimeEnd   = headerTimeStart + timestampSize
 	)
-	snapshotHeaderKey := []byte{0, 0, 0, 3}
+	snapshotHeaderKey := []byte{0, 0, 0, 3} // version 0 and control type 3, as two int16 values
 
 	for len(data) >= record.HeaderSize {
 		clear(data[crcStart:crcEnd])
