@@ -65,7 +65,8 @@ const (
 )
 
 // Run prints the files in order, and then reports non-consecutive offsets on d.Err.
-// Corruption is also reported on d.Err and sets damaged. Any other error ends the run.
+// Corruption is also reported on d.Err and sets damaged. Any other error ends the run, and
+// is returned with damaged set.
 func (d *DumpLog) Run(files []string) (damaged bool, err error) {
 	d.out = bufio.NewWriterSize(d.Out, outputBufferSize)
 	for _, file := range files {
@@ -103,6 +104,7 @@ func (d *DumpLog) printFile(filePath string) error {
 
 	fsys, name := d.FS(filePath)
 	file, err := metalog.OpenFile(fsys, name, filePath)
+	// A PathError has the name within fsys. Report the path that the user passed instead.
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("%s: %w", filePath, pathErr.Err)
 	}
@@ -149,17 +151,19 @@ func (d *DumpLog) printIndex(file *metalog.File) error {
 	if err != nil {
 		return err
 	}
+	printsEntries := !d.IndexSanityCheck && !d.VerifyIndexOnly
 	switch {
 	case size == 0 && file.Name.Kind == metalog.OffsetIndex:
 		fmt.Fprintf(d.out, "%s is empty.\n", file.Path)
 	case d.IndexSanityCheck && report.Valid:
 		fmt.Fprintf(d.out, "%s passed sanity check.\n", file.Path)
-	case !d.IndexSanityCheck && !d.VerifyIndexOnly && size > 0:
+	case printsEntries && size > 0:
 		return d.printIndexEntries(file)
 	}
 	return nil
 }
 
+// printIndexEntries prints a line for each entry of an offset or time index.
 func (d *DumpLog) printIndexEntries(file *metalog.File) error {
 	isTimeIndex := file.Name.Kind == metalog.TimeIndex
 	isEmpty := true
@@ -201,6 +205,7 @@ func (d *DumpLog) printTransactionIndex(file *metalog.File) error {
 	return err
 }
 
+// printProducerSnapshot prints a line for each producer in a .snapshot file.
 func (d *DumpLog) printProducerSnapshot(file *metalog.File) error {
 	data, err := readSmallFile(file)
 	if err != nil {
@@ -213,15 +218,18 @@ func (d *DumpLog) printProducerSnapshot(file *metalog.File) error {
 
 	for _, p := range producers {
 		txnFirstOffset := "OptionalLong.empty"
-		if p.CurrentTxnFirstOffset >= 0 {
+		hasOpenTransaction := p.CurrentTxnFirstOffset >= 0
+		if hasOpenTransaction {
 			txnFirstOffset = fmt.Sprintf("OptionalLong[%d]", p.CurrentTxnFirstOffset)
 		}
 		fmt.Fprintf(d.out,
 			"producerId: %d producerEpoch: %d coordinatorEpoch: %d currentTxnFirstOffset: %s lastTimestamp: %d",
 			p.ProducerID, p.ProducerEpoch, p.CoordinatorEpoch, txnFirstOffset, p.Timestamp)
 
-		if p.LastOffset >= 0 {
-			firstSequence := (p.LastSequence - p.OffsetDelta) & math.MaxInt32 // Sequences wrap after 2^31-1.
+		hasLastBatch := p.LastOffset >= 0
+		if hasLastBatch {
+			// Sequence numbers wrap from math.MaxInt32 to 0, so the sign bit is cleared.
+			firstSequence := (p.LastSequence - p.OffsetDelta) & math.MaxInt32
 			fmt.Fprintf(d.out, " firstSequence: %d lastSequence: %d lastOffset: %d offsetDelta: %d timestamp: %d",
 				firstSequence, p.LastSequence, p.LastOffset, p.OffsetDelta, p.Timestamp)
 		}
@@ -230,6 +238,7 @@ func (d *DumpLog) printProducerSnapshot(file *metalog.File) error {
 	return nil
 }
 
+// readSmallFile returns the content of file, up to maxSmallFileSize bytes.
 func readSmallFile(file *metalog.File) ([]byte, error) {
 	return io.ReadAll(io.NewSectionReader(file, 0, maxSmallFileSize))
 }

@@ -2,6 +2,8 @@ package compat_test
 
 import (
 	"bytes"
+	"encoding/binary"
+	"fmt"
 	"io/fs"
 	"math"
 	"path"
@@ -70,6 +72,8 @@ func repeatRealSegment(t *testing.T, minSize int) []byte {
 }
 
 func TestOutputDoesNotDependOnWorkers(t *testing.T) {
+	const minSize = 2 << 20 // large enough to be split among the workers
+
 	tests := []struct {
 		name        string
 		corrupt     func(data []byte)
@@ -77,6 +81,7 @@ func TestOutputDoesNotDependOnWorkers(t *testing.T) {
 	}{
 		{name: "valid", corrupt: func([]byte) {}, wantSuccess: true},
 		{
+			// Like Kafka, the tool prints "isvalid: false" for a wrong checksum and succeeds.
 			name: "flipped bits",
 			corrupt: func(data []byte) {
 				data[len(data)/2] ^= 0xff
@@ -88,14 +93,14 @@ func TestOutputDoesNotDependOnWorkers(t *testing.T) {
 		{
 			name: "wrong batch length",
 			corrupt: func(data []byte) {
-				const lengthPosition = 8
-				copy(data[lengthPosition:], "\x00\x20\x00\x00")
+				const lengthPosition = 8 // in the header of the first batch
+				binary.BigEndian.PutUint32(data[lengthPosition:], 2<<20)
 			},
 		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			data := repeatRealSegment(t, 2<<20)
+			data := repeatRealSegment(t, minSize)
 			test.corrupt(data)
 
 			sequential := dumpSegment(metadataDecoder(1), data)
@@ -113,15 +118,19 @@ func TestOutputDoesNotDependOnWorkers(t *testing.T) {
 
 // The batches of a topic can be larger than any batch of a metadata log.
 func TestLargeBatch(t *testing.T) {
-	records := []record.Record{{Key: []byte("k"), Value: make([]byte, 40<<20)}}
+	const valueSize = 40 << 20
+	records := []record.Record{{Key: []byte("k"), Value: make([]byte, valueSize)}}
 	data := record.AppendBatch(nil, record.Batch{Magic: record.Magic, ProducerID: -1}, records)
 	tool := compat.DumpLog{Release: release.V4_3, Deep: true, MaxBytes: math.MaxInt32, Workers: 1}
 
 	got := dumpSegment(tool, data)
-	if !got.succeeded || got.stderr != "" {
-		t.Fatalf("success = %t, stderr = %q; want success without a message", got.succeeded, got.stderr)
+	if !got.succeeded {
+		t.Fatalf("the run failed: %s", got.stderr)
 	}
-	for _, want := range []string{"isvalid: true\n| offset: 0 ", "valueSize: 41943040"} {
+	if got.stderr != "" {
+		t.Errorf("stderr = %q, want none", got.stderr)
+	}
+	for _, want := range []string{"isvalid: true\n| offset: 0 ", fmt.Sprintf("valueSize: %d", valueSize)} {
 		if !strings.Contains(got.stdout, want) {
 			t.Errorf("stdout = %q, want it to contain %q", got.stdout, want)
 		}
@@ -136,17 +145,21 @@ func TestWrongDecoderFailsAtTheFirstRecord(t *testing.T) {
 
 	want := segmentName + ": record at offset 1: it has no key, so that this is no log of __consumer_offsets: " +
 		"choose another decoder"
-	if got.succeeded || got.stderr != want {
-		t.Errorf("success = %t, stderr = %q; want a failure with %q", got.succeeded, got.stderr, want)
+	if got.succeeded {
+		t.Error("the run succeeded, want a failure")
+	}
+	if got.stderr != want {
+		t.Errorf("stderr = %q, want %q", got.stderr, want)
 	}
 }
 
-// FuzzRun checks that a successful run never ends in the middle of a line.
+// FuzzRun checks that a successful run never ends in the middle of a line. The selector
+// chooses the decoder and the Kafka version.
 func FuzzRun(f *testing.F) {
 	const maxSeedSize = 10_000
 	for name, file := range corpus.Load(f, "testdata", "coordinators", "formats") {
 		if strings.HasSuffix(name, ".log") && len(file.Data) < maxSeedSize {
-			f.Add(file.Data, uint8(len(name)))
+			f.Add(file.Data, uint8(len(name))) // an arbitrary selector that varies between seeds
 		}
 	}
 

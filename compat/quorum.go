@@ -69,6 +69,7 @@ CurrentObservers:       %s
 
 // QuorumStatus returns the output of describe --status.
 func QuorumStatus(status *quorum.Status, version release.Release) string {
+	// Both values describe the voter that is the most records behind.
 	var maxLag, maxLagTimeMs int64
 	for _, voter := range status.Voters {
 		if voter.Lag > maxLag {
@@ -89,7 +90,7 @@ func replicaListText(replicas []quorum.Replica, version release.Release) string 
 		switch {
 		case replica.DirectoryID != "":
 			fields += fmt.Sprintf(`, "directoryId": "%s"`, replica.DirectoryID)
-		case version < release.V4_0:
+		case version < release.V4_0: // Later versions omit an unknown directory ID.
 			fields += `, "directoryId": null`
 		}
 		if len(replica.Endpoints) > 0 {

@@ -13,7 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// This file prints individual records for kafka-dump-log.
+// This file prints individual records for kafka-dump-log. The methods of printer append
+// to p.text, and set p.err if the run must end.
 
 // The internal topics that need special handling.
 const (
@@ -47,6 +48,8 @@ func (p *printer) printRecord(batch *record.Batch, rec *record.Record) {
 	p.text = append(p.text, '\n')
 }
 
+// printControlRecord prints the type of a control record and, if the imitated Kafka version
+// decodes that type, its content.
 func (p *printer) printControlRecord(rec *record.Record) {
 	controlType := rec.ControlType()
 	isQuorumRecord := controlType == controlKRaftVersion || controlType == controlKRaftVoters
@@ -74,6 +77,7 @@ func (p *printer) printKeyAndValue(offset int64, key, value []byte) {
 	}
 }
 
+// printTextRecord prints the key and the value as strings, and omits those that are null.
 func (p *printer) printTextRecord(key, value []byte) {
 	if key != nil {
 		p.printKeyLabel()
@@ -170,7 +174,9 @@ func (p *printer) printCoordinatorRecord(offset int64, key, value []byte) {
 	p.printKeyLabel()
 
 	rec, err := p.coordinator.Decode(key, value)
-	if unknown, ok := errors.AsType[*coordinator.UnknownError](err); ok && unknown.Version < 0 {
+	unknown, ok := errors.AsType[*coordinator.UnknownError](err)
+	isUnknownType := ok && unknown.Version < 0 // as opposed to an unknown version of a known type
+	if isUnknownType {
 		p.text = fmt.Appendf(p.text, "Unknown record type %d at offset %d, skipping.", unknown.Type, offset)
 		return
 	}
@@ -203,14 +209,16 @@ var transactionStates = []string{
 func nameTransactionStatus(value []byte) []byte {
 	// Only numeric fields precede the status, so the first match cannot be inside a string.
 	const field = `"transactionStatus":`
-	before, rest, found := bytes.Cut(value, []byte(field))
+	before, fromStatus, found := bytes.Cut(value, []byte(field))
 	if !found {
 		return value
 	}
-	number, after, _ := bytes.Cut(rest, []byte(","))
+	number, after, _ := bytes.Cut(fromStatus, []byte(","))
 
 	name := string(number)
-	if id, err := strconv.Atoi(name); err == nil && id >= 0 && id < len(transactionStates) {
+	id, err := strconv.Atoi(name)
+	isKnownState := err == nil && 0 <= id && id < len(transactionStates)
+	if isKnownState {
 		name = transactionStates[id]
 	}
 	return fmt.Appendf(nil, "%s%s%q,%s", before, field, name, after)

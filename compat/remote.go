@@ -12,7 +12,8 @@ import (
 // This file prints the records of __remote_log_metadata (tiered storage), for which
 // kafka-dump-log uses the Java toString methods instead of JSON.
 
-// remoteMetadata is the union of the fields of all record types in the topic.
+// remoteMetadata is the union of the fields of all record types in the topic. It is decoded
+// from the JSON form of a record's value.
 type remoteMetadata struct {
 	RemoteLogSegmentID         remoteSegmentID
 	TopicIDPartition           topicIDPartition
@@ -66,17 +67,10 @@ func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
 		return dst, err
 	}
 
-	stateNames := segmentStates
-	stateID := m.RemoteLogSegmentState
-	if rec.Type.Name == "RemotePartitionDeleteMetadata" {
-		stateNames = partitionStates
-		stateID = m.RemotePartitionDeleteState
+	state, err := m.stateName(rec.Type.Name)
+	if err != nil {
+		return dst, err
 	}
-	if int(stateID) >= len(stateNames) {
-		return dst, fmt.Errorf("state %d is not known", stateID)
-	}
-	state := stateNames[stateID]
-
 	custom := "Optional.empty"
 	if m.CustomMetadata != nil {
 		custom = fmt.Sprintf("Optional[CustomMetadata{%d bytes}]", len(m.CustomMetadata))
@@ -98,7 +92,7 @@ func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
 		dst = fmt.Appendf(dst,
 			"RemotePartitionDeleteMetadata{topicPartition=%s, state=%s, eventTimestampMs=%d, brokerId=%d}",
 			m.TopicIDPartition, state, m.EventTimestampMs, m.BrokerID)
-	default:
+	default: // RemoteLogSegmentMetadataSnapshot, the only other type in the topic
 		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadataSnapshot{segmentId=%s, startOffset=%d, endOffset=%d, "+
 			"maxTimestampMs=%d, segmentLeaderEpochs={%s}, "+
 			"segmentSizeInBytes=%d, customMetadata=%s, state=%s, txnIdxEmpty=%t}",
@@ -109,8 +103,23 @@ func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
 	return dst, nil
 }
 
+// stateName returns the name of the state that a record of the given type announces.
+func (m *remoteMetadata) stateName(recordType string) (string, error) {
+	names := segmentStates
+	id := m.RemoteLogSegmentState
+	if recordType == "RemotePartitionDeleteMetadata" {
+		names = partitionStates
+		id = m.RemotePartitionDeleteState
+	}
+	if int(id) >= len(names) {
+		return "", fmt.Errorf("state %d is not known", id)
+	}
+	return names[id], nil
+}
+
 // formatLeaderEpochs returns the segment's EPOCH=START_OFFSET pairs, sorted by epoch.
 func (m *remoteMetadata) formatLeaderEpochs() string {
+	// As in a Java map, the last entry for an epoch wins.
 	startOffsets := map[int64]int64{}
 	for _, entry := range m.SegmentLeaderEpochs {
 		startOffsets[entry.LeaderEpoch] = entry.Offset

@@ -109,20 +109,23 @@ func (r *recordedRun) configure(t *testing.T) (tool compat.DumpLog, names []stri
 		"--index-sanity-check":   &tool.IndexSanityCheck,
 	}
 
-	for i, arg := range r.Args {
+	// The supported command lines have the form "[FLAG...] --files NAME,...".
+	filesIndex := slices.Index(r.Args, "--files")
+	if filesIndex < 0 || len(r.Args[filesIndex:]) != 2 {
+		return tool, nil, false
+	}
+	for _, flag := range r.Args[:filesIndex] {
 		switch {
-		case arg == "--files" && i == len(r.Args)-2:
-			return tool, strings.Split(r.Args[i+1], ","), true
-		case switches[arg] != nil:
-			*switches[arg] = true
-		case topicByDecoderFlag[arg] != "" && tool.Topic == "":
-			tool.Topic = topicByDecoderFlag[arg]
+		case switches[flag] != nil:
+			*switches[flag] = true
+		case topicByDecoderFlag[flag] != "" && tool.Topic == "":
+			tool.Topic = topicByDecoderFlag[flag]
 			tool.PrintData = true
 		default:
 			return tool, nil, false
 		}
 	}
-	return tool, nil, false
+	return tool, strings.Split(r.Args[filesIndex+1], ","), true
 }
 
 // replayRuns repeats the supported runs. minRuns guards against skipping them by accident.
@@ -135,7 +138,8 @@ func replayRuns(t *testing.T, files fstest.MapFS, runs []recordedRun, minRuns in
 			continue
 		}
 		replayed++
-		run.check(t, dumpFiles(tool, files, run.Dir, names), string(files[run.Stdout].Data))
+		got := dumpFiles(tool, files, run.Dir, names)
+		run.check(t, got, string(files[run.Stdout].Data))
 	}
 	if replayed < minRuns {
 		t.Errorf("replayed %d runs, want at least %d", replayed, minRuns)
@@ -146,6 +150,8 @@ func replayRuns(t *testing.T, files fstest.MapFS, runs []recordedRun, minRuns in
 // Kafka, and may fail where Kafka does not notice the corruption.
 func (r *recordedRun) check(t *testing.T, got dumpResult, wantStdout string) {
 	t.Helper()
+
+	// The runs below damage/ read corrupt copies of the valid file 00-original.
 	isCorrupt := strings.HasPrefix(r.ID, "damage/") && !strings.Contains(r.ID, "00-original")
 
 	stdoutMatches := got.stdout == wantStdout

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"fmt"
-	"hash/crc32"
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
@@ -70,7 +69,7 @@ type printer struct {
 	err      error   // an error that ends the run
 }
 
-// Work formats a chunk in memory.
+// Work formats a chunk in memory. It runs concurrently with the other printers.
 func (p *printer) Work(chunk *metalog.Chunk) error {
 	p.text = p.text[:0]
 	p.problems = p.problems[:0]
@@ -80,7 +79,8 @@ func (p *printer) Work(chunk *metalog.Chunk) error {
 	})
 }
 
-// Deliver writes the result of Work and reports whether to continue.
+// Deliver writes the result of Work and reports whether to continue. The printers deliver
+// one at a time, in the order of their chunks.
 func (p *printer) Deliver() (bool, error) {
 	for _, problem := range p.problems {
 		p.reportDamage(problem)
@@ -100,11 +100,7 @@ func (p *printer) printEntry(entry *metalog.Entry) {
 		case metalog.Gap, metalog.Overlap, metalog.EpochBack:
 			// The batch is out of sequence, but its bytes are intact.
 		case metalog.Truncated:
-			// A batch that is cut off by --max-bytes is not reported.
-			if size, _ := p.file.Size(); size <= int64(p.MaxBytes) {
-				p.text = fmt.Appendf(p.text, "Found %d invalid bytes at the end of %s\n",
-					damage.Length, filepath.Base(p.file.Path))
-			}
+			p.printTruncation(damage)
 		case metalog.BadCRC:
 			hasValidCRC = false
 			if !hasBatch {
@@ -120,6 +116,16 @@ func (p *printer) printEntry(entry *metalog.Entry) {
 	}
 }
 
+// printTruncation prints the size of the incomplete batch at the end of the file. It prints
+// nothing if --max-bytes has cut off the batch.
+func (p *printer) printTruncation(damage *metalog.Damage) {
+	size, _ := p.file.Size() // printSegment has already checked that this succeeds.
+	if size <= int64(p.MaxBytes) {
+		p.text = fmt.Appendf(p.text, "Found %d invalid bytes at the end of %s\n",
+			damage.Length, filepath.Base(p.file.Path))
+	}
+}
+
 // printRegion prints the readable part of a region that metalog does not accept as a batch.
 // It may be a batch that is too large for a metadata log, a batch with a wrong length, or a
 // message from before Kafka 0.11. Anything but a valid batch is reported as damage.
@@ -127,62 +133,32 @@ func (p *printer) printRegion(damage *metalog.Damage) {
 	header := make([]byte, record.HeaderSize)
 	n, _ := p.file.ReadAt(header, damage.Position) // A short read is handled as damage.
 	batch, err := record.ParseHeader(header)
-	if err != nil || n < len(header) || batch.Length < minMessageLength {
+	hasHeader := err == nil && n == len(header)
+	if !hasHeader || batch.Length < minMessageLength {
 		p.problems = append(p.problems, damage)
 		return
 	}
 
+	// Read the whole batch if the region can hold it, and otherwise the start of the region.
 	size := min(damage.Length, maxRegionSize)
 	if batchSize := int64(batch.Size()); batchSize <= min(damage.Length, maxBatchSize) {
 		size = batchSize
 	}
 	data := make([]byte, max(size, record.HeaderSize))
-	n, _ = p.file.ReadAt(data, damage.Position)
+	n, _ = p.file.ReadAt(data, damage.Position) // A short read makes the batch invalid.
 	data = data[:n]
 
-	isValid := batch.Magic == record.Magic && batch.Size() == n && record.CheckCRC(data) == nil
+	isCompleteBatch := batch.Magic == record.Magic && batch.Size() == len(data)
+	isValid := isCompleteBatch && record.CheckCRC(data) == nil
 	if !isValid {
 		p.problems = append(p.problems, damage)
 	}
 	switch batch.Magic {
-	case 0, 1:
+	case legacyMagicV0, legacyMagicV1:
 		p.text = append(appendLegacyMessage(p.text, &batch, data, damage.Position), '\n')
 	case record.Magic:
 		p.printBatch(&batch, data, damage.Position, isValid)
 	}
-}
-
-// The layout of a message with magic 0 or 1.
-const (
-	legacyMagicPos      = 16 // the CRC covers everything from here on
-	legacyAttributesPos = 17
-	legacyTimestampPos  = 18 // only with magic 1
-
-	legacyCodecMask         = 0x07
-	legacyLogAppendTimeFlag = 0x08
-)
-
-// appendLegacyMessage appends the line for the message with magic 0 or 1 at the start of
-// data. header is the same data parsed as a batch header.
-func appendLegacyMessage(dst []byte, header *record.Batch, data []byte, position int64) []byte {
-	attributes := data[legacyAttributesPos]
-	timestampLabel := " NoTimestampType: "
-	timestamp := int64(record.None)
-	if header.Magic == 1 {
-		timestamp = int64At(data, legacyTimestampPos)
-		timestampLabel = " CreateTime: "
-		if attributes&legacyLogAppendTimeFlag != 0 {
-			timestampLabel = " LogAppendTime: "
-		}
-	}
-
-	// A message stores its CRC where a batch stores the leader epoch.
-	crc := uint32(header.LeaderEpoch)
-	size := header.Size()
-	isValid := size <= len(data) && crc32.ChecksumIEEE(data[legacyMagicPos:size]) == crc
-	codec := record.Compression(attributes & legacyCodecMask)
-	return fmt.Appendf(dst, "offset: %d position: %d%s%d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t",
-		header.BaseOffset, position, timestampLabel, timestamp, size, header.Magic, codec, crc, isValid)
 }
 
 // printBatch prints the header of a batch and, if requested, its records.

@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -62,7 +59,7 @@ const isoTimeLayout = "2006-01-02T15:04:05.999Z"
 
 // imageTree returns /image.
 func imageTree(img *image.Image) *image.Node {
-	nextProducerID := int64(-1)
+	nextProducerID := int64(-1) // shown if no producer IDs have been assigned
 	if img.ProducerIDs != nil {
 		nextProducerID = *img.ProducerIDs
 	}
@@ -98,7 +95,7 @@ func imageTree(img *image.Image) *image.Node {
 // featuresTree returns /image/features.
 func featuresTree(levels map[string]int16) *image.Node {
 	version := "Optional.empty"
-	if v, known := release.Newest().MetadataVersionAt(levels[release.MetadataVersionFeature]); known {
+	if v, ok := release.Newest().MetadataVersionAt(levels[release.MetadataVersionFeature]); ok {
 		version = "Optional[" + v.Name + "]"
 	}
 
@@ -125,14 +122,19 @@ func scramTree(img *image.Image, mechanism int8) *image.Node {
 	return users.Dir()
 }
 
-// knownConfigs holds the keys that the shell shows, by resource type. It shows every key of
-// a broker, and no keys of any other type.
-//
-// Source: org.apache.kafka.server.config.DefaultSupportedConfigChecker.
+// knownConfigs holds the keys that Kafka defines, by resource type.
 var knownConfigs = map[int8]release.ResourceConfigs{
 	image.TopicConfig:         release.TopicConfigs,
 	image.GroupConfig:         release.GroupConfigs,
 	image.ClientMetricsConfig: release.ClientMetricsConfigs,
+}
+
+// showsConfig reports whether the shell shows a key. It shows every key of a broker, and
+// only the keys in knownConfigs for other resource types.
+//
+// Source: org.apache.kafka.server.config.DefaultSupportedConfigChecker.
+func showsConfig(resourceType int8, key string) bool {
+	return resourceType == image.BrokerConfig || knownConfigs[resourceType].Knows(release.Newest(), key)
 }
 
 // configsTree returns /image/configs. Its entries are named TYPE:NAME, or TYPE for the
@@ -142,7 +144,7 @@ func configsTree(configs map[image.Resource]map[string]string) *image.Node {
 	for resource, settings := range configs {
 		visible := image.Nodes{}
 		for key, value := range settings {
-			if resource.Type == image.BrokerConfig || knownConfigs[resource.Type].Knows(release.Newest(), key) {
+			if showsConfig(resource.Type, key) {
 				visible[key] = image.Scalar(value)
 			}
 		}
@@ -160,9 +162,11 @@ func configsTree(configs map[image.Resource]map[string]string) *image.Node {
 	return resources.Dir()
 }
 
+// quotaEscapes escapes the characters that delimit the name of a quota entity.
 var quotaEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`)
 
-// quotasTree returns /image/clientQuotas.
+// quotasTree returns /image/clientQuotas, whose entries have names such as
+// "clientId(app)_user(alice)".
 //
 // Source: org.apache.kafka.image.node.ClientQuotasImageNode.clientQuotaEntityToString.
 func quotasTree(quotas map[string]*image.Quota) *image.Node {
@@ -185,87 +189,8 @@ func quotasTree(quotas map[string]*image.Quota) *image.Node {
 		if !hasDefaultEntity {
 			entities[name] = image.DirOf(quota.Values, image.ByName, newLimit)
 		} else if _, isListed := entities[name]; !isListed {
-			entities[name] = nil
+			entities[name] = nil // listed, but not resolvable
 		}
 	}
 	return entities.Dir()
-}
-
-// partitionText matches org.apache.kafka.metadata.PartitionRegistration.toString.
-func partitionText(p *image.Partition) string {
-	return fmt.Sprintf("PartitionRegistration(replicas=[%s], directories=%s, isr=[%s], "+
-		"removingReplicas=[%s], addingReplicas=[%s], elr=[%s], lastKnownElr=[%s], "+
-		"leader=%d, leaderRecoveryState=%s, leaderEpoch=%d, partitionEpoch=%d)",
-		image.FormatNumbers(p.Replicas), idList(p.Directories), image.FormatNumbers(p.ISR),
-		image.FormatNumbers(p.Removing), image.FormatNumbers(p.Adding),
-		image.FormatNumbers(p.ELR), image.FormatNumbers(p.LastKnownELR),
-		p.Leader, image.EnumName(image.RecoveryStates, p.Recovery), p.LeaderEpoch, p.Epoch)
-}
-
-// idList formats ids like a Java list.
-func idList(ids []clusterid.ID) string {
-	return "[" + strings.Join(image.FormatIDs(ids), ", ") + "]"
-}
-
-// brokerText matches org.apache.kafka.metadata.BrokerRegistration.toString.
-func brokerText(b *image.Broker) string {
-	rack := "Optional.empty"
-	if b.Rack.Valid {
-		rack = "Optional[" + b.Rack.String + "]"
-	}
-	cordoned := "null"
-	if b.Cordoned != nil {
-		cordoned = idList(b.Cordoned)
-	}
-
-	return fmt.Sprintf("BrokerRegistration(id=%d, epoch=%d, incarnationId=%s, %s, rack=%s, "+
-		"fenced=%t, inControlledShutdown=%t, isMigratingZkBroker=%t, directories=%s, cordonedDirectories=%s)",
-		b.ID, b.Epoch, b.Incarnation, listenersAndFeatures(b.Endpoints, b.Features), rack,
-		b.Fenced, b.InControlledShutdown, b.MigratingZK, idList(b.Directories), cordoned)
-}
-
-// controllerText matches org.apache.kafka.metadata.ControllerRegistration.toString.
-func controllerText(c *image.Controller) string {
-	return fmt.Sprintf("ControllerRegistration(id=%d, incarnationId=%s, zkMigrationReady=%t, %s)",
-		c.ID, c.Incarnation, c.MigrationReady, listenersAndFeatures(c.Endpoints, c.Features))
-}
-
-// listenersAndFeatures formats the fields that broker and controller registrations share.
-func listenersAndFeatures(endpoints []image.Endpoint, features map[string]image.Range) string {
-	byName := func(a, b image.Endpoint) int { return strings.Compare(a.Name, b.Name) }
-	var listeners []string
-	for _, e := range slices.SortedFunc(slices.Values(endpoints), byName) {
-		listeners = append(listeners, fmt.Sprintf(
-			"Endpoint(listenerName='%s', securityProtocol=%s, host='%s', port=%d)",
-			e.Name, image.ProtocolName(e.Protocol), e.Host, e.Port))
-	}
-
-	var ranges []string
-	for _, name := range sliceutil.SortedKeys(features) {
-		ranges = append(ranges, name+": "+versionRangeText(features[name]))
-	}
-	return "listeners=[" + strings.Join(listeners, ", ") + "], supportedFeatures={" + strings.Join(ranges, ", ") + "}"
-}
-
-// versionRangeText matches Kafka's VersionRange.toString.
-func versionRangeText(r image.Range) string {
-	if r.Max == math.MaxInt16 && r.Min != r.Max {
-		return fmt.Sprintf("%d+", r.Min)
-	}
-	return r.String()
-}
-
-// aclText matches org.apache.kafka.metadata.authorizer.StandardAcl.toString.
-func aclText(a *image.ACL) string {
-	return fmt.Sprintf("StandardAcl[resourceType=%s, resourceName=%s, patternType=%s, "+
-		"principal=%s, host=%s, operation=%s, permissionType=%s]",
-		a.ResourceType, a.ResourceName, a.PatternType,
-		a.Principal, a.Host, a.Operation, a.Permission)
-}
-
-// tokenText formats a delegation token like Kafka, including the unbalanced parentheses.
-func tokenText(t *image.Token) string {
-	return fmt.Sprintf("DelegationTokenDatatokenId=%s(owner=%s(tokenRequester=%s(renewers=%s, "+
-		"issueTimestamp=%d, maxTimestamp=%d), expiryTimestamp=%d",
-		t.ID, t.Owner, t.Requester, strings.Join(t.Renewers, " "), t.Issued, t.Max, t.Expires)
 }

@@ -12,27 +12,41 @@ import (
 
 // Kafka's shell hangs on a corrupt file. ShellTree must return the readable records.
 func TestShellTreeOfDamagedFiles(t *testing.T) {
+	const (
+		minSegments = 5 // guards against a corpus that has no segments
+		wantPath    = "/image/features/metadataVersion"
+	)
+
 	files := corpus.Load(t, "../testdata/corpus", "damage")
-	tried := 0
+	segments := 0
 	for name := range files {
 		if !strings.HasSuffix(name, ".log") {
 			continue
 		}
-		f, err := metalog.OpenFile(files, name, name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		root, err := ShellTree(f, func(*metalog.Damage) {})
-		if err != nil || root == nil || root.Find("/image/features/metadataVersion") == nil {
-			t.Errorf("ShellTree(%s) = %v, %v; want a tree with a metadataVersion", name, root, err)
-		}
-		tried++
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
+		segments++
+
+		t.Run(name, func(t *testing.T) {
+			file, err := metalog.OpenFile(files, name, name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() {
+				if err := file.Close(); err != nil {
+					t.Errorf("Close() failed: %v", err)
+				}
+			})
+
+			root, err := ShellTree(file, func(*metalog.Damage) {})
+			if err != nil {
+				t.Fatalf("ShellTree() failed: %v", err)
+			}
+			if root.Find(wantPath) == nil {
+				t.Errorf("ShellTree() has no %s", wantPath)
+			}
+		})
 	}
-	if tried < 5 {
-		t.Errorf("tested %d segments, want at least 5", tried)
+	if segments < minSegments {
+		t.Errorf("tested %d segments, want at least %d", segments, minSegments)
 	}
 }
 
@@ -40,28 +54,44 @@ func TestShellTreeOfDamagedFiles(t *testing.T) {
 // resolve.
 func TestQuotaNames(t *testing.T) {
 	entities := map[string][]image.QuotaEntity{
-		"1": {{Type: "client-id", Name: new("x")}, {Type: "user", Name: new("y")}},
-		"2": {{Type: "ip", Name: new("1)2")}},
-		"3": {{Type: "user", Name: new("")}},
-		"4": {{Type: "client-id", Name: new("z")}, {Type: "user", Default: true}},
-		"5": {{Type: "user", Default: true}},
+		"client and user":         {{Type: "client-id", Name: new("x")}, {Type: "user", Name: new("y")}},
+		"parenthesis":             {{Type: "ip", Name: new("1)2")}},
+		"empty user":              {{Type: "user", Name: new("")}},
+		"client and default user": {{Type: "client-id", Name: new("z")}, {Type: "user", Default: true}},
+		"default user":            {{Type: "user", Default: true}},
 	}
+
+	// Each quota has one limit that is named after its label, which identifies it in the tree.
 	quotas := map[string]*image.Quota{}
-	for key, entity := range entities {
-		quotas[key] = &image.Quota{Entity: entity, Values: map[string]float64{key: 1}}
+	for label, entity := range entities {
+		quotas[label] = &image.Quota{Entity: entity, Values: map[string]float64{label: 1}}
 	}
 	tree := quotasTree(quotas)
 
-	want := []string{"", "clientId(x)_user(y)", "clientId(z)", `ip(1\)2)`, "user()"}
-	if got := tree.Sorted(); !slices.Equal(got, want) {
-		t.Errorf("Sorted() = %q, want %q", got, want)
+	wantListed := []string{"", "clientId(x)_user(y)", "clientId(z)", `ip(1\)2)`, "user()"}
+	if got := tree.Sorted(); !slices.Equal(got, wantListed) {
+		t.Errorf("Sorted() = %q, want %q", got, wantListed)
 	}
-	for name, key := range map[string]string{"clientId(x)_user(y)": "1", `ip(1\)2)`: "2", "user()": "3"} {
-		if node := tree.Child(name); node == nil || !slices.Equal(node.Names(), []string{key}) {
-			t.Errorf("Child(%q) = %v, want quota %s", name, node, key)
+
+	wantLabelByName := map[string]string{
+		"clientId(x)_user(y)": "client and user",
+		`ip(1\)2)`:            "parenthesis",
+		"user()":              "empty user",
+	}
+	for name, label := range wantLabelByName {
+		node := tree.Child(name)
+		if node == nil {
+			t.Errorf("Child(%q) = nil, want the quota %q", name, label)
+			continue
+		}
+		want := []string{label}
+		if got := node.Names(); !slices.Equal(got, want) {
+			t.Errorf("Child(%q).Names() = %q, want %q", name, got, want)
 		}
 	}
-	for _, name := range []string{"", "clientId(z)", "user", "user(a)"} {
+
+	unresolvable := []string{"", "clientId(z)", "user", "user(a)"}
+	for _, name := range unresolvable {
 		if node := tree.Child(name); node != nil {
 			t.Errorf("Child(%q) = %v, want nil", name, node)
 		}

@@ -45,8 +45,12 @@ var unstableVersionWarnings = map[release.Release]string{
 func RandomUUID(version release.Release, random io.Reader) (clusterid.ID, error) {
 	for {
 		id, err := clusterid.New(random)
-		if err != nil || !avoidsDashes.Contains(version) || !strings.Contains(id.String(), "-") {
+		if err != nil {
 			return id, err
+		}
+		isRejected := avoidsDashes.Contains(version) && strings.Contains(id.String(), "-")
+		if !isRejected {
+			return id, nil
 		}
 	}
 }
@@ -65,6 +69,8 @@ func FormatLines(plan *format.Plan) []string {
 	for _, dir := range java.HashOrder(skipped, java.StringHash, buckets) {
 		lines = append(lines, fmt.Sprintf("I/O error trying to read log directory %s. Ignoring...", dir))
 	}
+
+	// If there is nothing to format, the plan has the message that Kafka prints instead.
 	if len(plan.Directories) == 0 {
 		return append(lines, plan.Lines()...)
 	}
@@ -73,10 +79,11 @@ func FormatLines(plan *format.Plan) []string {
 		lines = append(lines, bootstrapLine(plan))
 	}
 	for _, dir := range printedDirectories(plan) {
+		label := dir
 		if printsDirectoryKind.Contains(plan.Release) {
-			dir = plan.Kind(dir) + " " + dir
+			label = plan.Kind(dir) + " " + dir
 		}
-		lines = append(lines, fmt.Sprintf("Formatting %s with metadata.version %s.", dir, plan.MetadataVersion.Name))
+		lines = append(lines, fmt.Sprintf("Formatting %s with metadata.version %s.", label, plan.MetadataVersion.Name))
 	}
 	return lines
 }
