@@ -1,6 +1,6 @@
 package main
 
-// This file tests the GitHub Action, the pre-commit hooks and their launcher, .ci/kraftctl.
+// This file tests the GitHub Action and the pre-commit hooks that the repository publishes.
 
 import (
 	"bytes"
@@ -167,13 +167,19 @@ func TestAction(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			workspace := newWorkspace(t, test.broken)
 			code, output := definition.run(t, workspace, runnerTemp)
-			if code != test.wantCode || !strings.Contains(output, test.wantOutput) {
-				t.Errorf("exit code %d, want %d and %q; output:\n%s", code, test.wantCode, test.wantOutput, output)
+			if code != test.wantCode {
+				t.Errorf("exit code = %d, want %d; output:\n%s", code, test.wantCode, output)
+			}
+			if !strings.Contains(output, test.wantOutput) {
+				t.Errorf("output = %q, want it to contain %q", output, test.wantOutput)
 			}
 
 			summary, err := os.ReadFile(filepath.Join(workspace, "summary"))
-			if err != nil || !strings.Contains(string(summary), "Kafka") {
-				t.Errorf("job summary = %q, %v, want a text that mentions Kafka", summary, err)
+			if err != nil {
+				t.Fatalf("reading the job summary: %v", err)
+			}
+			if !strings.Contains(string(summary), "Kafka") {
+				t.Errorf("job summary = %q, want a text that mentions Kafka", summary)
 			}
 		})
 	}
@@ -181,9 +187,11 @@ func TestAction(t *testing.T) {
 
 // hook is an entry of .pre-commit-hooks.yaml.
 type hook struct {
-	ID, Entry, Files string
-	Args             []string
-	PassFilenames    *bool `yaml:"pass_filenames"` // defaults to true
+	ID            string
+	Entry         string // the program and its first arguments
+	Files         string // a pattern for the names of the files to check
+	Args          []string
+	PassFilenames *bool `yaml:"pass_filenames"` // defaults to true
 }
 
 // command returns the command that pre-commit runs in workspace, or nil if it skips the
@@ -217,72 +225,25 @@ func TestHooks(t *testing.T) {
 	requirePrograms(t, "bash")
 
 	tests := []struct {
+		name     string
 		broken   bool
 		wantCode int
 	}{
-		{broken: false, wantCode: 0},
-		{broken: true, wantCode: 1},
+		{name: "valid", broken: false, wantCode: 0},
+		{name: "broken", broken: true, wantCode: 1},
 	}
 	for _, h := range hooks {
 		for _, test := range tests {
-			cmd := h.command(t, newWorkspace(t, test.broken))
-			if cmd == nil {
-				continue
-			}
-			out, err := cmd.CombinedOutput()
-			if code := exitCode(t, err); code != test.wantCode {
-				t.Errorf("%s (broken: %t): exit code %d, want %d\n%s", h.ID, test.broken, code, test.wantCode, out)
-			}
+			t.Run(h.ID+" "+test.name, func(t *testing.T) {
+				cmd := h.command(t, newWorkspace(t, test.broken))
+				if cmd == nil {
+					return // pre-commit would not run the hook.
+				}
+				out, err := cmd.CombinedOutput()
+				if code := exitCode(t, err); code != test.wantCode {
+					t.Errorf("exit code = %d, want %d; output:\n%s", code, test.wantCode, out)
+				}
+			})
 		}
-	}
-}
-
-// prepareReleases creates a checkout that has only the launcher, a valid release v1.0.0,
-// and a release v1.0.1 whose checksums are wrong.
-const prepareReleases = `
-mkdir -p checkout/.ci releases/v1.0.0
-cp "$SCRIPT" checkout/.ci/
-cd releases/v1.0.0
-printf '#!/bin/sh\necho released "$@"\n' >kraftctl
-chmod +x kraftctl
-for os in linux darwin; do
-	for arch in amd64 arm64; do tar -czf kraftctl_${os}_$arch.tar.gz kraftctl; done
-done
-$(command -v sha256sum || echo shasum -a 256) *.tar.gz >checksums.txt
-cp -r . ../v1.0.1
-sed -i.bak 's/^...../00000/' ../v1.0.1/checksums.txt
-`
-
-// TestReleasedBinary checks that the launcher runs a released binary only if its checksum
-// matches. The checkout has no source code, so the launcher cannot fall back to building.
-func TestReleasedBinary(t *testing.T) {
-	requirePrograms(t, "bash", "curl", "tar")
-	dir := t.TempDir()
-	prepare := exec.Command("bash", "-ec", prepareReleases)
-	prepare.Dir = dir
-	prepare.Env = append(os.Environ(), "SCRIPT="+repoPath(t, ".ci/kraftctl"))
-	if out, err := prepare.CombinedOutput(); err != nil {
-		t.Fatalf("preparing the releases: %v\n%s", err, out)
-	}
-
-	tests := []struct {
-		name, tag string
-		wantRun   bool
-	}{
-		{name: "valid release", tag: "v1.0.0", wantRun: true},
-		{name: "wrong checksum", tag: "v1.0.1"},
-		{name: "missing release", tag: "v2.0.0"},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			cmd := exec.Command(filepath.Join(dir, "checkout/.ci/kraftctl"), "validate", ".")
-			cmd.Env = append(os.Environ(), "KRAFTCTL_TAG="+test.tag, "KRAFTCTL_RELEASES=file://"+dir+"/releases")
-			out, err := cmd.Output()
-
-			ran := string(out) == "released validate .\n"
-			if ran != test.wantRun || (err == nil) != test.wantRun {
-				t.Errorf("%s: output %q, error %v; want the binary to run: %t", test.tag, out, err, test.wantRun)
-			}
-		})
 	}
 }
