@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// elsewhere lists the path prefixes of the files whose JSON is not a report: formats of
-// Kafka, Kubernetes and other programs, settings, the input of checks, and the data of the
-// timeline's HTML page.
-var elsewhere = []string{
+// nonReportPaths lists the path prefixes of the files whose JSON is not a report: formats
+// of Kafka, Kubernetes and other programs, settings, the input of checks, and the data of
+// the timeline's HTML page.
+var nonReportPaths = []string{
 	"cmd/internal/gen/",
 	"cmd/internal/kube/",
 	"cmd/internal/output/ci.go",
@@ -43,6 +43,7 @@ var (
 
 	// possibleKey captures text that can become a key: a struct tag, a string literal, or
 	// a column heading of a command such as "inspect topics", which may contain spaces.
+	// It captures nodeId in `json:"nodeId,omitempty"`, and LEADER EPOCH in "LEADER EPOCH".
 	possibleKey = regexp.MustCompile(`[":]([a-zA-Z0-9 ]+)[",]`)
 )
 
@@ -67,10 +68,12 @@ func TestTableHasEveryTag(t *testing.T) {
 }
 
 func TestTableHasNoUnusedKeys(t *testing.T) {
+	// Keys are compared without case and spaces, so that a column heading matches its key.
 	used := map[string]bool{}
 	for _, source := range reportSources(t) {
 		for _, match := range possibleKey.FindAllStringSubmatch(source, -1) {
-			used[strings.ToLower(strings.ReplaceAll(match[1], " ", ""))] = true
+			name := strings.ReplaceAll(match[1], " ", "")
+			used[strings.ToLower(name)] = true
 		}
 	}
 
@@ -87,12 +90,18 @@ func reportSources(t *testing.T) map[string]string {
 	repository := os.DirFS(filepath.Join("..", "..", ".."))
 	sources := map[string]string{}
 	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !mayDefineReports(path) {
+		if err != nil {
 			return err
 		}
+		if entry.IsDir() || !mayDefineReports(path) {
+			return nil
+		}
 		source, err := fs.ReadFile(repository, path)
+		if err != nil {
+			return err
+		}
 		sources[path] = string(source)
-		return err
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -102,6 +111,9 @@ func reportSources(t *testing.T) map[string]string {
 
 func mayDefineReports(path string) bool {
 	isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
-	isExcluded := slices.ContainsFunc(elsewhere, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
-	return isProductCode && !isExcluded && !strings.HasPrefix(path, "cmd/internal/keys/")
+	isExcluded := slices.ContainsFunc(nonReportPaths, func(prefix string) bool {
+		return strings.HasPrefix(path, prefix)
+	})
+	isThisPackage := strings.HasPrefix(path, "cmd/internal/keys/") // Table mentions every key
+	return isProductCode && !isExcluded && !isThisPackage
 }
