@@ -1,12 +1,14 @@
 //go:build unix
 
-// Command bench measures whole kraftctl commands, from exec to exit, and prints the results as a
-// Markdown table. 'make bench' and 'make bench-large' run it in the root of the repository:
+// Command bench measures whole kraftctl commands, from exec to exit, and prints the
+// results as a Markdown table. 'make bench' and 'make bench-large' run it in the root of
+// the repository:
 //
 //	go run ./cmd/internal/bench --shapes monorepo --runs 5 --other OLD_BUILD ./kraftctl
 //
-// The inputs and the commands are listed in [shapes]. The programs that are compared take turns,
-// so that other work on the machine slows all of them down equally.
+// A shape is a kind of generated input, and a job is a command that runs on it. Both are
+// listed in [shapes]. The programs that are compared take turns, so that other work on
+// the machine slows all of them down equally.
 package main
 
 import (
@@ -31,8 +33,8 @@ type benchmark struct {
 	otherLimit time.Duration // time after which the other build is stopped, or 0
 	kafka      []string      // start of the command line of Kafka's tools, or nil
 	strace     string        // path of strace, or empty
-	runs       int
-	percent    int // size of the inputs, in percent of their full size
+	runs       int           // number of runs of each job
+	percent    int           // size of the inputs, in percent of their full size
 }
 
 func main() {
@@ -45,6 +47,7 @@ func main() {
 	}
 }
 
+// run parses the command line and measures the selected jobs.
 func run() error {
 	var b benchmark
 	flag.StringVar(&b.other, "other", "", "path of another kraftctl build to compare with")
@@ -80,29 +83,29 @@ func run() error {
 		}
 	}
 
-	table := newTable(os.Stdout, &b)
+	results := newTable(os.Stdout, &b)
 	for i := range selected {
-		if err := b.runShape(&selected[i], table); err != nil {
+		if err := b.runShape(&selected[i], results); err != nil {
 			return fmt.Errorf("shape %s: %w", selected[i].name, err)
 		}
 	}
 	return nil
 }
 
-// selectShapes returns the shapes in the comma-separated list names, or all shapes if the list
-// is empty. They keep only the jobs whose name contains jobFilter.
+// selectShapes returns the shapes in the comma-separated list names, or all shapes if the
+// list is empty. Each returned shape has only the jobs whose name contains jobFilter.
 func selectShapes(names, jobFilter string) ([]shape, error) {
-	known := sliceutil.Map(shapes, func(s shape) string { return s.name })
-	wanted := known
+	allNames := sliceutil.Map(shapes, func(s shape) string { return s.name })
+	wanted := allNames
 	if names != "" {
 		wanted = strings.Split(names, ",")
 	}
 
 	var selected []shape
 	for _, name := range wanted {
-		index := slices.Index(known, name)
+		index := slices.Index(allNames, name)
 		if index < 0 {
-			return nil, fmt.Errorf("unknown shape %q: must be one of %s", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("unknown shape %q: must be one of %s", name, strings.Join(allNames, ", "))
 		}
 		s := shapes[index]
 		s.jobs = slices.DeleteFunc(slices.Clone(s.jobs), func(j job) bool {
@@ -119,7 +122,7 @@ func selectShapes(names, jobFilter string) ([]shape, error) {
 }
 
 // runShape generates the input of a shape in a temporary directory, and adds a row for each job.
-func (b *benchmark) runShape(s *shape, table *table) error {
+func (b *benchmark) runShape(s *shape, results *table) error {
 	dir, err := os.MkdirTemp("", "kraftctl-bench")
 	if err != nil {
 		return err
@@ -132,17 +135,18 @@ func (b *benchmark) runShape(s *shape, table *table) error {
 	}
 	for i := range s.jobs {
 		j := &s.jobs[i]
-		result, err := b.runJob(j, dir)
+		measured, err := b.runJob(j, dir)
 		if err != nil {
 			return fmt.Errorf("%s: %w", j.name(), err)
 		}
-		table.addRow(s.describe(size), j.name(), result)
+		results.addRow(s.describe(size), j.name(), measured)
 	}
 	return nil
 }
 
-// result holds all runs of a job.
+// result holds the measurements of a job.
 type result struct {
+	// ours, other and kafka are the runs of our build, the other build and Kafka's tool.
 	ours, other, kafka []usage
 	// systemCalls and otherSystemCalls are 0 if they were not counted.
 	systemCalls, otherSystemCalls int
@@ -152,33 +156,26 @@ type result struct {
 
 // runJob runs each program on the input in dir.
 func (b *benchmark) runJob(j *job, dir string) (*result, error) {
-	ours := slices.Concat([]string{b.build}, expand(j.args, dir))
-	other := slices.Concat([]string{b.other}, expand(j.args, dir))
-	r := &result{}
+	ourCommand := slices.Concat([]string{b.build}, expand(j.args, dir))
+	otherCommand := slices.Concat([]string{b.other}, expand(j.args, dir))
+	kafkaToolCommand := slices.Concat(b.kafka, expand(j.kafkaArgs, dir))
+	hasKafkaTool := b.kafka != nil && j.kafkaArgs != ""
 
-	for range b.runs * max(1, j.repeat) {
-		used, err := j.run(dir, ours, 0)
+	r := &result{}
+	for round := range b.runs * max(1, j.repeat) {
+		used, err := j.run(dir, ourCommand, noTimeLimit)
 		if err != nil {
 			return nil, err
 		}
 		r.ours = append(r.ours, used)
 
-		// An older build may be too slow for a job, or lack its flags. That is a result too.
-		if b.other != "" && r.otherProblem == "" {
-			used, err := j.run(dir, other, b.otherLimit)
-			switch {
-			case used.Stopped:
-				r.otherProblem = "stopped after " + formatTime(used.CPU)
-			case err != nil:
-				log.Printf("!!! THE OTHER BUILD FAILED: %v", err)
-				r.otherProblem = "failed"
-			default:
-				r.other = append(r.other, used)
-			}
+		if b.shouldRunOther(r) {
+			r.addOtherRun(j.run(dir, otherCommand, b.otherLimit))
 		}
 
-		if b.kafka != nil && j.kafkaArgs != "" && len(r.kafka) < b.runs {
-			used, err := j.run(dir, slices.Concat(b.kafka, expand(j.kafkaArgs, dir)), 0)
+		// The extra rounds of a short job do not include Kafka's tool.
+		if hasKafkaTool && round < b.runs {
+			used, err = j.run(dir, kafkaToolCommand, noTimeLimit)
 			if err != nil {
 				return nil, err
 			}
@@ -190,14 +187,33 @@ func (b *benchmark) runJob(j *job, dir string) (*result, error) {
 		return r, nil
 	}
 	var err error
-	r.systemCalls, err = b.countSystemCalls(j, dir, ours)
+	r.systemCalls, err = b.countSystemCalls(j, dir, ourCommand)
 	if err != nil {
 		return nil, err
 	}
-	if b.other != "" && r.otherProblem == "" {
-		r.otherSystemCalls, err = b.countSystemCalls(j, dir, other)
+	if b.shouldRunOther(r) {
+		r.otherSystemCalls, err = b.countSystemCalls(j, dir, otherCommand)
 	}
 	return r, err
+}
+
+// shouldRunOther reports whether there is another build, and it has finished every run in r.
+func (b *benchmark) shouldRunOther(r *result) bool {
+	return b.other != "" && r.otherProblem == ""
+}
+
+// addOtherRun records a run of the other build. An older build may be too slow for a job
+// or lack its flags, so a failure is a result and does not end the benchmark.
+func (r *result) addOtherRun(used usage, err error) {
+	switch {
+	case used.Stopped:
+		r.otherProblem = "stopped after " + formatTime(used.CPU)
+	case err != nil:
+		log.Printf("!!! THE OTHER BUILD FAILED: %v", err)
+		r.otherProblem = "failed"
+	default:
+		r.other = append(r.other, used)
+	}
 }
 
 // kafkaCommand returns the start of the command line of Kafka's tools, with the options that

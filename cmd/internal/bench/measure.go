@@ -21,6 +21,9 @@ import (
 // launchArgument is the first argument of this program when it runs as the launcher.
 const launchArgument = "--launch"
 
+// noTimeLimit lets a command run until it exits.
+const noTimeLimit time.Duration = 0
+
 // usage describes one run of a program.
 type usage struct {
 	CPU      time.Duration // user and system time of all threads
@@ -30,12 +33,12 @@ type usage struct {
 	Stopped  bool // the program reached its time limit
 }
 
-// run runs command once and discards its output. It returns an error unless the exit code is that
-// of the job. A limit of 0 means no time limit.
+// run runs command once, stops it after limit, and discards its output. It returns an
+// error unless the exit code is j.exitCode. The usage is valid even with that error.
 //
-// On Linux, the peak memory of a process starts at the peak of the process that started it, and
-// the benchmark is large after it has generated an input. So a new copy of the benchmark, the
-// launcher, starts and measures the command. The launcher is smaller than kraftctl.
+// On Linux, a child process inherits the peak memory of its parent, and the benchmark is
+// large after it has generated an input. The command is therefore started and measured by
+// the launcher, a new process of this program that is smaller than kraftctl.
 func (j *job) run(dir string, command []string, limit time.Duration) (usage, error) {
 	if j.prepare != nil {
 		if err := j.prepare(dir); err != nil {
@@ -70,14 +73,18 @@ func (j *job) run(dir string, command []string, limit time.Duration) (usage, err
 // otherwise returns at once. The launcher prints the usage of the command as JSON, and
 // exits.
 func runLauncherIfRequested() {
+	// The command line of the launcher is: bench --launch LIMIT PROGRAM [ARGUMENT...]
 	if len(os.Args) < 4 || os.Args[1] != launchArgument {
 		return
 	}
-	limit, err := time.ParseDuration(os.Args[2])
+	limitText := os.Args[2]
+	command := os.Args[3:]
+
+	limit, err := time.ParseDuration(limitText)
 	if err != nil {
 		log.Fatal(err)
 	}
-	used, err := launch(os.Args[3:], limit)
+	used, err := launch(command, limit)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -87,10 +94,10 @@ func runLauncherIfRequested() {
 	os.Exit(0)
 }
 
-// launch runs command and measures it. A limit of 0 means no time limit.
+// launch runs command and measures it. A nonzero exit code is not an error.
 func launch(command []string, limit time.Duration) (usage, error) {
 	ctx := context.Background()
-	if limit > 0 {
+	if limit > noTimeLimit {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
@@ -101,7 +108,7 @@ func launch(command []string, limit time.Duration) (usage, error) {
 	start := time.Now()
 	err := cmd.Run()
 	state := cmd.ProcessState
-	if state == nil {
+	if state == nil { // the command did not start
 		return usage{}, err
 	}
 
@@ -110,10 +117,12 @@ func launch(command []string, limit time.Duration) (usage, error) {
 	if runtime.GOOS == "darwin" {
 		memoryUnit = 1
 	}
+	maxRSS := int64(state.SysUsage().(*syscall.Rusage).Maxrss) //nolint:unconvert // int32 on 32-bit systems
+
 	return usage{
 		CPU:      state.UserTime() + state.SystemTime(),
 		Elapsed:  time.Since(start),
-		Memory:   memoryUnit * int64(state.SysUsage().(*syscall.Rusage).Maxrss), //nolint:unconvert // 32-bit systems
+		Memory:   maxRSS * memoryUnit,
 		ExitCode: state.ExitCode(),
 		Stopped:  !state.Exited() && ctx.Err() != nil,
 	}, nil
@@ -130,7 +139,7 @@ func (b *benchmark) countSystemCalls(j *job, dir string, command []string) (int,
 	defer file.Close()
 
 	traced := slices.Concat([]string{b.strace, "-f", "-c", "-U", "calls,name", "-o", file.Name()}, command)
-	if _, err := j.run(dir, traced, 0); err != nil {
+	if _, err := j.run(dir, traced, noTimeLimit); err != nil {
 		return 0, err
 	}
 	summary, err := os.ReadFile(file.Name())
@@ -138,6 +147,7 @@ func (b *benchmark) countSystemCalls(j *job, dir string, command []string) (int,
 		return 0, err
 	}
 
+	// The summary ends with a line such as "     1234 total".
 	for line := range strings.Lines(string(summary)) {
 		if calls, isTotal := strings.CutSuffix(line, " total\n"); isTotal {
 			return strconv.Atoi(strings.TrimSpace(calls))

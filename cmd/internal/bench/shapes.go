@@ -16,7 +16,8 @@ type shape struct {
 	name string // selects the shape in --shapes
 	// description names the input in the results. SIZE stands for its size.
 	description string
-	size        int
+	// size is the full size of the input, in the unit that description names.
+	size int
 	// generate writes an input of the given size into an empty directory.
 	generate func(dir string, size int) error
 	jobs     []job
@@ -34,7 +35,8 @@ type job struct {
 	exitCode int
 	// prepare runs before each run, and is not measured.
 	prepare func(dir string) error
-	// repeat multiplies the number of runs, for a job that is too short to measure in a few runs.
+	// repeat multiplies the number of runs of a job that is too short to measure
+	// otherwise. Zero is the same as 1.
 	repeat int
 }
 
@@ -50,7 +52,14 @@ const (
 	segment     = "DIR/" + segmentName
 	decodeArgs  = dumpTool + "--cluster-metadata-decoder --files " + segment
 
-	shortJobRepeat = 25
+	shortJobRepeat = 25 // job.repeat of commands that take only milliseconds
+)
+
+// Sizes in bytes.
+const (
+	mib = 1 << 20
+	gib = 1 << 30
+	tib = 1 << 40
 )
 
 // shapes lists everything that is measured.
@@ -170,6 +179,7 @@ var shapes = []shape{
 	},
 }
 
+// describe returns the description of the shape with SIZE replaced by size.
 func (s *shape) describe(size int) string {
 	return strings.ReplaceAll(s.description, "SIZE", groupDigits(size))
 }
@@ -188,7 +198,7 @@ func (j *job) name() string {
 	return "`" + strings.Join(words, " ") + "`"
 }
 
-// expand splits the arguments of a job, and replaces DIR.
+// expand splits the arguments of a job into words, and replaces DIR with dir.
 func expand(args, dir string) []string {
 	words := strings.Fields(args)
 	for i, word := range words {
@@ -208,6 +218,7 @@ log.dirs=` + filepath.Join(dir, "data") + "\n"
 	return os.WriteFile(filepath.Join(dir, "server.properties"), []byte(config), 0o600)
 }
 
+// removeNodeData deletes the node's log directory, so that it can be formatted again.
 func removeNodeData(dir string) error {
 	return os.RemoveAll(filepath.Join(dir, "data"))
 }
@@ -223,23 +234,28 @@ func writeNodeData(dir string) error {
 
 // writeSegment writes a metadata log that consists of one segment.
 func writeSegment(dir string, mebibytes int) error {
-	opts := simulate.Options{Size: int64(mebibytes) << 20, SegmentSize: 1 << 40, Seed: 1}
+	opts := simulate.Options{Size: int64(mebibytes) * mib, SegmentSize: tib, Seed: 1}
 	return simulate.Write(filepath.Join(dir, segmentName), opts)
 }
 
 // writeTopics writes a snapshot with many small topics and ACLs, followed by a 16 MiB log.
 func writeTopics(dir string, topics int) error {
 	tenants := simulate.Tenants{Topics: topics, ACLs: topics / 2}
-	return simulate.Write(dir, simulate.Options{Size: 16 << 20, SegmentSize: 1 << 30, Seed: 1, Tenants: tenants})
+	return simulate.Write(dir, simulate.Options{Size: 16 * mib, SegmentSize: gib, Seed: 1, Tenants: tenants})
 }
 
 // writeBroker writes a stopped broker. Its metadata log has 10 MiB after the last snapshot,
 // which is half of the default of metadata.log.max.record.bytes.between.snapshots.
 func writeBroker(dir string, replicas int) error {
-	const partitionsPerReplica = 20 // 60 brokers, and a replication factor of 3
+	// With 60 brokers and a replication factor of 3, a broker hosts 1 in 20 partitions.
+	const partitionsPerReplica = 20
+
 	_, err := simulate.WriteBroker(dir, simulate.BrokerOptions{
 		Log: simulate.Options{
-			Size: 20 << 20, SegmentSize: 1 << 30, Seed: 1, Partitions: partitionsPerReplica * replicas,
+			Size:        20 * mib, // the last snapshot is in the middle
+			SegmentSize: gib,
+			Seed:        1,
+			Partitions:  partitionsPerReplica * replicas,
 		},
 		ClusterID: clusterID,
 		Segments:  50,
@@ -250,6 +266,9 @@ func writeBroker(dir string, replicas int) error {
 // removeCleanShutdownFiles makes the broker look as if it had crashed.
 func removeCleanShutdownFiles(dir string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*", ".kafka_cleanshutdown"))
+	if err != nil {
+		return err
+	}
 	for _, file := range files {
 		err = errors.Join(err, os.Remove(file))
 	}
@@ -263,7 +282,7 @@ func writeWideCluster(dir string, partitions int) error {
 	topics := partitions / 2
 	return simulate.Write(dir, simulate.Options{
 		Size:        int64(partitions) * logBytesPerPartition,
-		SegmentSize: 1 << 30,
+		SegmentSize: gib,
 		Seed:        1,
 		Brokers:     300,
 		Tenants:     simulate.Tenants{Topics: topics, ACLs: topics / 2},
@@ -272,5 +291,5 @@ func writeWideCluster(dir string, partitions int) error {
 
 // writePartitions writes a snapshot with the given number of partitions, followed by a 64 MiB log.
 func writePartitions(dir string, partitions int) error {
-	return simulate.Write(dir, simulate.Options{Size: 64 << 20, SegmentSize: 1 << 30, Seed: 1, Partitions: partitions})
+	return simulate.Write(dir, simulate.Options{Size: 64 * mib, SegmentSize: gib, Seed: 1, Partitions: partitions})
 }

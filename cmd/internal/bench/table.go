@@ -21,52 +21,63 @@ const notMeasured = "–"
 // memory is the highest peak of any run.
 type table struct {
 	out       io.Writer
-	withOther bool
-	withKafka bool
+	withOther bool // the table has columns for the other build
+	withKafka bool // the table has columns for Kafka's tools
 }
 
 // newTable prints the header, with columns for the programs that b compares.
 func newTable(out io.Writer, b *benchmark) *table {
 	t := &table{out: out, withOther: b.other != "", withKafka: b.kafka != nil}
 
-	figures := []string{"CPU time", "Elapsed time", "Memory", "System calls"}
+	numericColumns := []string{"CPU time", "Elapsed time", "Memory", "System calls"}
 	if t.withOther {
-		figures = append(figures, "Other CPU time", "Other memory", "Other system calls", "CPU time / other")
+		numericColumns = append(numericColumns,
+			"Other CPU time", "Other memory", "Other system calls", "CPU time / other")
 	}
 	if t.withKafka {
-		figures = append(figures, "Kafka CPU time", "Kafka memory", "Speedup")
+		numericColumns = append(numericColumns, "Kafka CPU time", "Kafka memory", "Speedup")
 	}
-	t.print(append([]string{"Input", "Command"}, figures...))
-	fmt.Fprintf(out, "|---|---|%s\n", strings.Repeat("---:|", len(figures)))
+
+	t.printRow(append([]string{"Input", "Command"}, numericColumns...))
+	// In the delimiter row, "---:" aligns a column to the right.
+	fmt.Fprintf(out, "|---|---|%s\n", strings.Repeat("---:|", len(numericColumns)))
 	return t
 }
 
 // addRow prints the results of one job.
 func (t *table) addRow(input, command string, r *result) {
 	cells := []string{
-		input, command,
-		medianCPU(r.ours), medianElapsed(r.ours), peakMemory(r.ours), formatCount(r.systemCalls),
+		input,
+		command,
+		formatMedianCPU(r.ours),
+		formatMedianElapsed(r.ours),
+		formatPeakMemory(r.ours),
+		formatCount(r.systemCalls),
 	}
 
+	// The four columns of the other build.
 	switch {
 	case r.otherProblem != "":
 		cells = append(cells, r.otherProblem, notMeasured, notMeasured, notMeasured)
 	case t.withOther:
-		ratio := fmt.Sprintf("%.2f", medianRatio(r.ours, r.other))
-		cells = append(cells, medianCPU(r.other), peakMemory(r.other), formatCount(r.otherSystemCalls), ratio)
+		ratio := fmt.Sprintf("%.2f", medianCPURatio(r.ours, r.other))
+		systemCalls := formatCount(r.otherSystemCalls)
+		cells = append(cells, formatMedianCPU(r.other), formatPeakMemory(r.other), systemCalls, ratio)
 	}
 
+	// The three columns of Kafka's tool. Not every job has such a tool.
 	switch {
 	case len(r.kafka) > 0:
-		speedup := fmt.Sprintf("%.0fx", medianRatio(r.kafka, r.ours))
-		cells = append(cells, medianCPU(r.kafka), peakMemory(r.kafka), speedup)
+		speedup := fmt.Sprintf("%.0fx", medianCPURatio(r.kafka, r.ours))
+		cells = append(cells, formatMedianCPU(r.kafka), formatPeakMemory(r.kafka), speedup)
 	case t.withKafka:
 		cells = append(cells, notMeasured, notMeasured, notMeasured)
 	}
-	t.print(cells)
+	t.printRow(cells)
 }
 
-func (t *table) print(cells []string) {
+// printRow prints one line of the table, escaping the column separator in cells.
+func (t *table) printRow(cells []string) {
 	for _, cell := range cells {
 		fmt.Fprintf(t.out, "| %s ", strings.ReplaceAll(cell, "|", `\|`))
 	}
@@ -79,8 +90,8 @@ func median[T cmp.Ordered](values []T) T {
 	return slices.Sorted(slices.Values(values))[len(values)/2]
 }
 
-// medianRatio divides the CPU times of a by those of b, pair by pair, and returns the median.
-func medianRatio(a, b []usage) float64 {
+// medianCPURatio divides the CPU times of a by those of b, pair by pair, and returns the median.
+func medianCPURatio(a, b []usage) float64 {
 	var ratios []float64
 	for i := range min(len(a), len(b)) {
 		ratios = append(ratios, a[i].CPU.Seconds()/b[i].CPU.Seconds())
@@ -88,24 +99,25 @@ func medianRatio(a, b []usage) float64 {
 	return median(ratios)
 }
 
-func medianCPU(runs []usage) string {
+func formatMedianCPU(runs []usage) string {
 	times := sliceutil.Map(runs, func(run usage) time.Duration { return run.CPU })
 	return formatTime(median(times))
 }
 
-func medianElapsed(runs []usage) string {
+func formatMedianElapsed(runs []usage) string {
 	times := sliceutil.Map(runs, func(run usage) time.Duration { return run.Elapsed })
 	return formatTime(median(times))
 }
 
-func peakMemory(runs []usage) string {
+func formatPeakMemory(runs []usage) string {
 	var peak int64
 	for _, run := range runs {
 		peak = max(peak, run.Memory)
 	}
-	return fmt.Sprintf("%.0f MiB", float64(peak)/(1<<20))
+	return fmt.Sprintf("%.0f MiB", float64(peak)/mib)
 }
 
+// formatTime formats d in milliseconds, or in seconds if it is at least one second.
 func formatTime(d time.Duration) string {
 	if d < time.Second {
 		return fmt.Sprintf("%.0f ms", 1000*d.Seconds())
@@ -113,6 +125,7 @@ func formatTime(d time.Duration) string {
 	return fmt.Sprintf("%.1f s", d.Seconds())
 }
 
+// formatCount formats a number of system calls. Zero means that they were not counted.
 func formatCount(n int) string {
 	if n == 0 {
 		return notMeasured
