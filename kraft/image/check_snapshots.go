@@ -10,7 +10,7 @@ import (
 // CheckedSnapshot is the result of comparing a snapshot with the replayed log.
 type CheckedSnapshot struct {
 	Name     string   `json:"snapshot"`
-	Compared bool     `json:"compared"` // false if the log lacks the records that it covers
+	Compared bool     `json:"compared"` // false if the log lacks the records that the snapshot covers
 	Changes  []Change `json:"changes"`  // from the replayed state to the snapshot
 }
 
@@ -25,30 +25,32 @@ func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, 
 	}
 
 	b := NewBuilder(opts)
-	next := 0 // the first snapshot that the replay has not passed
+	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
-	for r, err := range log.Records(metalog.Since(0)) {
-		if err != nil {
-			if err := b.reportDamage(err); err != nil {
+	for r, readErr := range log.Records(metalog.Since(0)) {
+		if readErr != nil {
+			if err := b.reportDamage(readErr); err != nil {
 				return nil, nil, err
 			}
 			continue
 		}
 
+		// If the beginning of the log was deleted, the replay starts from a snapshot.
 		if r.InSnapshot() {
 			b.Apply(r)
 			continue
 		}
 
-		for next < len(checked) && log.Snapshots[next].Offset <= r.Offset {
+		// Compare the snapshots that end before r.
+		for ; next < len(checked) && log.Snapshots[next].Offset <= r.Offset; next++ {
 			// A snapshot before the first log record is the start of the replay or is
 			// older, so there is no state to compare it with.
-			if sawLogRecord {
-				if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
-					return nil, nil, err
-				}
+			if !sawLogRecord {
+				continue
 			}
-			next++
+			if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
+				return nil, nil, err
+			}
 		}
 		sawLogRecord = true
 		b.Apply(r)
@@ -69,7 +71,7 @@ func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, 
 // compareSnapshot compares a snapshot with the current state and fills in result.
 func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, result *CheckedSnapshot) error {
 	f, err := log.Open(snapshot)
-	if errors.Is(err, fs.ErrNotExist) { // a running node removed it
+	if errors.Is(err, fs.ErrNotExist) { // a running node removed the snapshot
 		return nil
 	}
 	if err != nil {
@@ -93,7 +95,7 @@ func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, resul
 	result.Changes = Diff(b.img, img)
 	for _, change := range result.Changes {
 		b.opts.OnProblem(Problem{
-			Offset:  snapshot.Offset - 1,
+			Offset:  snapshot.Offset - 1, // the last record that the snapshot covers
 			Kind:    SnapshotDiffers,
 			Path:    change.Path,
 			Message: describeSnapshotChange(log.Path(snapshot.Base), change.Operation),

@@ -2,6 +2,7 @@ package image_test
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"path"
@@ -11,11 +12,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// corpusDir holds the corpus: the data directories of real Kafka clusters.
 const corpusDir = "../../testdata/corpus"
 
 // openLog opens the log of a node of the corpus.
@@ -38,16 +39,35 @@ func load(t testing.TB, log *metalog.Log, end int64) *image.Image {
 	return img
 }
 
+// checkSameState checks that got and want have the same contents and provenance.
+func checkSameState(t *testing.T, label string, got, want *image.Image) {
+	t.Helper()
+	if changes := image.Diff(want, got); len(changes) > 0 {
+		t.Errorf("%s: got %d differences, want none; first: %+v", label, len(changes), changes[0])
+	}
+	if got.Provenance != want.Provenance {
+		t.Errorf("%s: Provenance = %+v, want %+v", label, got.Provenance, want.Provenance)
+	}
+}
+
 // corpusNodes returns the node directories in files, except those with deliberate damage.
-func corpusNodes(files fs.FS) []string {
-	var found []string
-	_ = fs.WalkDir(files, ".", func(p string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && d.Name() == metalog.PartitionDir && !strings.HasPrefix(p, "damage") {
-			found = append(found, path.Dir(p))
+func corpusNodes(t testing.TB, files fs.FS) []string {
+	t.Helper()
+	var nodes []string
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
 		}
-		return err
+		isMetadataLog := entry.IsDir() && entry.Name() == metalog.PartitionDir
+		if isMetadataLog && !strings.HasPrefix(name, "damage") {
+			nodes = append(nodes, path.Dir(name))
+		}
+		return nil
 	})
-	return found
+	if err != nil {
+		t.Fatal(err)
+	}
+	return nodes
 }
 
 // orphanedConfig remains in the snapshots of one broker of the corpus although its topic
@@ -58,14 +78,20 @@ const orphanedConfig = "/configs/topic/topic-0107/retention.ms"
 // TestRealLogsAreValid checks that logs of real clusters replay without
 // problems, and that their snapshots match the log except for orphanedConfig.
 func TestRealLogsAreValid(t *testing.T) {
+	const (
+		minCompared = 3
+		wantOrphans = 4 // the snapshots that contain orphanedConfig
+	)
+
 	files := corpus.Load(t, corpusDir)
 	compared := 0
 	orphans := 0
-	for _, node := range corpusNodes(files) {
+	for _, node := range corpusNodes(t, files) {
 		log := openLog(t, files, node)
 		opts := image.Options{Release: release.Newest()}
 		opts.OnProblem = func(p image.Problem) {
-			if p.Kind == image.SnapshotDiffers && p.Path == orphanedConfig && strings.HasSuffix(node, "/broker2") {
+			isOrphan := p.Kind == image.SnapshotDiffers && p.Path == orphanedConfig
+			if isOrphan && strings.HasSuffix(node, "/broker2") {
 				orphans++
 				return
 			}
@@ -85,12 +111,19 @@ func TestRealLogsAreValid(t *testing.T) {
 				compared++
 			}
 		}
-		if _, err := (&image.States{Log: log, Options: opts}).Before(image.End); err != nil {
+
+		// A replay from the newest snapshot must not report problems either.
+		states := image.States{Log: log, Options: opts}
+		if _, err := states.Before(image.End); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if compared < 3 || orphans != 4 {
-		t.Errorf("compared %d snapshots and found %d orphans, want at least 3 and exactly 4", compared, orphans)
+
+	if compared < minCompared {
+		t.Errorf("compared %d snapshots, want at least %d", compared, minCompared)
+	}
+	if orphans != wantOrphans {
+		t.Errorf("found %s in %d snapshots, want %d", orphanedConfig, orphans, wantOrphans)
 	}
 }
 
@@ -99,15 +132,18 @@ func TestRealLogsAreValid(t *testing.T) {
 func TestStateAtAnOffset(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, "snapshots/4.3.1/node1")
-	first := log.Snapshots[0].Offset
+	firstSnapshotOnly := *log
+	firstSnapshotOnly.Snapshots = slices.DeleteFunc(slices.Clone(log.Snapshots), func(n metalog.Name) bool {
+		return n.Offset > log.Snapshots[0].Offset
+	})
+
 	for _, snapshot := range log.Snapshots[1:] {
-		end := snapshot.Offset + 3
+		end := snapshot.Offset + 3 // a few records after the snapshot
 		got := load(t, log, end)
-		firstSnapshotOnly := *log
-		firstSnapshotOnly.Snapshots = slices.DeleteFunc(slices.Clone(log.Snapshots), func(n metalog.Name) bool {
-			return n.Offset > first
-		})
-		changes := image.Diff(load(t, &firstSnapshotOnly, end), got)
+		want := load(t, &firstSnapshotOnly, end)
+
+		// The quorum may differ, because a snapshot does not record the leader.
+		changes := image.Diff(want, got)
 		if len(changes) > 0 && changes[0].Path != "/quorum" {
 			t.Errorf("at %d: got %d changes starting at %s, want none", end, len(changes), changes[0].Path)
 		}
@@ -120,8 +156,10 @@ func TestStateAtAnOffset(t *testing.T) {
 // TestStatesMatchIndependentLoads checks that continuing from an earlier state gives the
 // same result as a new load, and does not modify the earlier state.
 func TestStatesMatchIndependentLoads(t *testing.T) {
+	const samples = 7 // the approximate number of states to load from each log
+
 	files := corpus.Load(t, corpusDir)
-	for _, node := range corpusNodes(files) {
+	for _, node := range corpusNodes(t, files) {
 		t.Run(node, func(t *testing.T) {
 			log := openLog(t, files, node)
 			logEnd, err := log.End()
@@ -132,10 +170,11 @@ func TestStatesMatchIndependentLoads(t *testing.T) {
 			states := image.States{Log: log}
 			var ends []int64
 			var images []*image.Image
-			for end := logEnd.Offset % 7; end <= logEnd.Offset; end += 1 + logEnd.Offset/7 {
+			step := 1 + logEnd.Offset/samples
+			for end := logEnd.Offset % samples; end <= logEnd.Offset; end += step {
 				img, err := states.Before(end)
 				if errors.As(err, new(*metalog.UnknownError)) {
-					continue
+					continue // the log no longer reaches back to this offset
 				}
 				if err != nil {
 					t.Fatal(err)
@@ -145,16 +184,13 @@ func TestStatesMatchIndependentLoads(t *testing.T) {
 			}
 
 			for i, end := range ends {
-				independent, err := image.Load(log, end, nil)
+				got := images[i]
+				want, err := image.Load(log, end, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
-				independent.Leader = images[i].Leader // a snapshot does not have it
-				changes := image.Diff(independent, images[i])
-				if len(changes) > 0 || independent.Provenance != images[i].Provenance {
-					t.Errorf("%s before %d: %d changes; got %+v, want %+v",
-						node, end, len(changes), images[i].Provenance, independent.Provenance)
-				}
+				want.Leader = got.Leader // a snapshot does not record the leader
+				checkSameState(t, fmt.Sprintf("before offset %d", end), got, want)
 			}
 		})
 	}
@@ -165,142 +201,64 @@ func TestStatesMatchIndependentLoads(t *testing.T) {
 func TestEndAt(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "quorum-3c2b")
 	log := openLog(t, files, "quorum-3c2b/4.3.1/controller1")
-	for _, want := range []int64{40, 200, 333} {
-		img := load(t, log, want)
-		end, err := log.EndAt(img.Provenance.Timestamp)
-		if err != nil || end < want {
-			t.Errorf("EndAt(%d) = %d, %v; want at least %d", img.Provenance.Timestamp, end, err, want)
+	offsets := []int64{40, 200, 333} // arbitrary offsets within the log
+	for _, offset := range offsets {
+		timestamp := load(t, log, offset).Provenance.Timestamp
+		end, err := log.EndAt(timestamp)
+		if err != nil {
+			t.Fatalf("EndAt(%d): %v", timestamp, err)
 		}
-		if later := load(t, log, end); later.Provenance.Timestamp != img.Provenance.Timestamp {
-			t.Errorf("offset %d: time %d, want %d", want, later.Provenance.Timestamp, img.Provenance.Timestamp)
+		if end < offset {
+			t.Errorf("EndAt(%d) = %d, want at least %d", timestamp, end, offset)
+		}
+		if got := load(t, log, end).Provenance.Timestamp; got != timestamp {
+			t.Errorf("the state before offset %d has timestamp %d, want %d", end, got, timestamp)
 		}
 	}
+
 	if _, err := log.EndAt(0); err == nil {
 		t.Error("EndAt(0) succeeded, want an error for a time before the log")
 	}
-	if end, err := log.EndAt(1 << 50); err != nil || end != image.End {
+	const farFuture = 1 << 50
+	if end, err := log.EndAt(farFuture); err != nil || end != image.End {
 		t.Errorf("EndAt(far future) = %d, %v; want End", end, err)
 	}
-}
-
-// TestTouches checks that a path that a record touches exists before or after the record.
-func TestTouches(t *testing.T) {
-	files := corpus.Load(t, corpusDir, "combined-1node", "quorum-3c2b")
-	for _, node := range []string{"combined-1node/4.3.1/node1", "quorum-3c2b/4.3.1/controller1"} {
-		log := openLog(t, files, node)
-		b := image.NewBuilder(image.Options{})
-		seen := 0
-		for r, err := range log.Replay(metalog.Since(0)) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			if r.Control != nil || isTransactionMarker(r.Record.Record) {
-				b.Step(r)
-				continue
-			}
-
-			paths := slices.Clone(b.Image().AffectedPaths(r.Record.Record))
-			for i := range paths {
-				paths[i] = strings.Clone(paths[i])
-			}
-			_, isNoOp := r.Record.Record.(*metadata.NoOpRecord)
-			if len(paths) == 0 && !isNoOp {
-				t.Errorf("%s: offset %d: %T has no path", node, r.Offset, r.Record.Record)
-			}
-
-			existedBefore := anyPathExists(b.Image(), paths)
-			b.Step(r)
-			seen++
-			if len(paths) > 0 && !existedBefore && !anyPathExists(b.Image(), paths) && !isDeletion(r.Record.Record) {
-				t.Errorf("%s: offset %d: %v does not exist", node, r.Offset, paths)
-			}
-		}
-		if changes := image.Diff(b.Image(), load(t, log, image.End)); seen < 100 || len(changes) > 0 {
-			t.Errorf("%s: got %d records and %d changes, want at least 100 and none", node, seen, len(changes))
-		}
-	}
-}
-
-// isTransactionMarker reports whether a record begins or ends a transaction.
-func isTransactionMarker(rec metadata.Record) bool {
-	switch rec.(type) {
-	case *metadata.BeginTransactionRecord, *metadata.EndTransactionRecord, *metadata.AbortTransactionRecord:
-		return true
-	}
-	return false
-}
-
-// isDeletion reports whether rec is a deletion, which may refer to a missing entry.
-func isDeletion(rec metadata.Record) bool {
-	switch r := rec.(type) {
-	case *metadata.ConfigRecord:
-		return !r.Value.Valid
-	case *metadata.ClientQuotaRecord:
-		return r.Remove
-	}
-	return false
-}
-
-func anyPathExists(img *image.Image, paths []string) bool {
-	root := img.Root()
-	return slices.ContainsFunc(paths, func(p string) bool { return root.Find(p) != nil })
 }
 
 // TestTree checks that every leaf in the tree of a real cluster can be found by its path.
 func TestTree(t *testing.T) {
 	files := corpus.Load(t, corpusDir)
-	for _, node := range corpusNodes(files) {
+	for _, node := range corpusNodes(t, files) {
 		t.Run(node, func(t *testing.T) {
 			root := load(t, openLog(t, files, node), image.End).Root()
-			leaves := 0
-			for p, leaf := range leavesOf("/", root) {
-				if again := root.Find(p); again == nil || len(again.Fields()) != len(leaf.Fields()) {
-					t.Errorf("%s: Find(%q) = %v, want %v", node, p, again, leaf)
-				}
-				leaves++
+			leaves := leavesOf("/", root)
+			if len(leaves) < 5 {
+				t.Errorf("got %d leaves, want at least 5", len(leaves))
 			}
-			if leaves < 5 {
-				t.Errorf("%s: got %d leaves, want at least 5", node, leaves)
+
+			for leafPath, leaf := range leaves {
+				found := root.Find(leafPath)
+				if found == nil {
+					t.Errorf("Find(%q) = nil, want a leaf", leafPath)
+					continue
+				}
+				if len(found.Fields()) != len(leaf.Fields()) {
+					t.Errorf("Find(%q) has fields %v, want %v", leafPath, found.Fields(), leaf.Fields())
+				}
 			}
 		})
 	}
 }
 
-func TestDiff(t *testing.T) {
-	before := replay(foo, partition(1, 0, 1, 2), broker(1, 5))
-	after := replay(foo, partition(1, 0, 1, 2), partition(1, 1, 2, 1),
-		change(1, 0, func(r *metadata.PartitionChangeRecord) { r.Isr = []int32{1} }), broker(2, 6))
-	var got []string
-	for _, c := range image.Diff(before.Image(), after.Image()) {
-		got = append(got, string(c.Operation)+" "+c.Path)
-	}
-
-	want := []string{
-		"removed /brokers/1", "added /brokers/2", "changed /topics/byName/foo/0", "added /topics/byName/foo/1",
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got changes %q, want %q", got, want)
-	}
-	if changes := image.Diff(before.Image(), before.Image()); len(changes) != 0 {
-		t.Errorf("Diff of an image with itself = %+v, want no changes", changes)
-	}
-
-	recreated := replay(&metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}, partition(2, 0, 1, 2), broker(1, 5))
-	changes := image.Diff(before.Image(), recreated.Image())
-	if len(changes) != 1 || changes[0].Path != "/topics/byName/foo/id" {
-		t.Errorf("recreated topic: got changes %+v, want only a changed ID", changes)
-	}
-}
-
-// leavesOf returns the leaves at or below a node by their paths.
-func leavesOf(path string, n *image.Node) map[string]*image.Node {
+// leavesOf returns the leaves at or below n by their paths. The path of n is nodePath.
+func leavesOf(nodePath string, n *image.Node) map[string]*image.Node {
 	if !n.IsDir() {
-		return map[string]*image.Node{path: n}
+		return map[string]*image.Node{nodePath: n}
 	}
 
 	all := map[string]*image.Node{}
 	for _, name := range n.Names() {
-		maps.Copy(all, leavesOf(image.Join(path, name), n.Child(name)))
+		maps.Copy(all, leavesOf(image.Join(nodePath, name), n.Child(name)))
 	}
 	return all
 }

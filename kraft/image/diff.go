@@ -46,6 +46,7 @@ func Diff(a, b *Image) []Change { return slices.Collect(Changes(a, b)) }
 // many changes as partitions.
 func Changes(a, b *Image) iter.Seq[Change] {
 	return func(yield func(Change) bool) {
+		// The diff functions cannot stop early, so emit discards the remaining changes.
 		stopped := false
 		emit := func(c Change) {
 			if !stopped {
@@ -70,27 +71,31 @@ func Changes(a, b *Image) iter.Seq[Change] {
 	}
 }
 
-// diffQuorum compares /quorum, ignoring values that are unknown in either image. An image
-// that was loaded from a snapshot has an epoch, but neither the leader nor the offset of
-// its election.
+// diffQuorum compares /quorum, ignoring values that are unknown in either image.
 func diffQuorum(a, b *Image, emit func(Change)) {
-	const unknown = int64(-1)
-	hasLeaderEpoch := a.Leader.Epoch+b.Leader.Epoch > -2 // each epoch is -1 if unknown
+	const unknown = -1
 
-	old := a.quorumFields()
-	current := b.quorumFields()
-	for i := range old {
-		from := &old[i]
-		to := &current[i]
+	oldFields := a.quorumFields()
+	newFields := b.quorumFields()
+	hasLeaderEpoch := a.Leader.Epoch > unknown || b.Leader.Epoch > unknown
+	for i := range oldFields {
+		from := &oldFields[i]
+		to := &newFields[i]
+
+		// An image that was loaded from a snapshot has no leader, but its provenance has
+		// an epoch that can be compared with the leader epoch of the other image.
 		if from.Name == "epoch" && hasLeaderEpoch {
 			from.Value = int64(max(a.Leader.Epoch, a.Provenance.Epoch))
 			to.Value = int64(max(b.Leader.Epoch, b.Provenance.Epoch))
 		}
-		if from.Value == unknown || to.Value == unknown {
+
+		// Make the values equal, so that diffFields does not report them.
+		if from.Value == int64(unknown) || to.Value == int64(unknown) {
 			from.Value = to.Value
 		}
 	}
-	if fields := diffFields(old, current); len(fields) > 0 {
+
+	if fields := diffFields(oldFields, newFields); len(fields) > 0 {
 		emit(Change{Path: "/quorum", Operation: Changed, Fields: fields})
 	}
 }
@@ -103,6 +108,7 @@ func DiffNodes(path string, a, b *Node) []Change {
 	return changes
 }
 
+// diffNodes is like [DiffNodes], but passes each change to emit.
 func diffNodes(path string, a, b *Node, emit func(Change)) {
 	c := Change{Path: path, Operation: Changed, Fields: diffFields(a.Fields(), b.Fields())}
 	switch {
@@ -112,6 +118,7 @@ func diffNodes(path string, a, b *Node, emit func(Change)) {
 		c.Operation = Removed
 	}
 
+	// A directory has no fields, so only leaves are reported.
 	if len(c.Fields) > 0 {
 		emit(c)
 	}
@@ -148,7 +155,8 @@ func findField(fields []Field, name string) (Field, bool) {
 // diffTopics compares topics by name. For speed, it builds tree nodes only for the
 // partitions that differ.
 func diffTopics(a, b *Image, emit func(Change)) {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(a.Topics.byName)), maps.Keys(b.Topics.byName))
+	names := slices.Collect(maps.Keys(a.Topics.byName))
+	names = slices.AppendSeq(names, maps.Keys(b.Topics.byName))
 	slices.Sort(names)
 
 	for _, name := range slices.Compact(names) {
@@ -167,9 +175,9 @@ func diffTopics(a, b *Image, emit func(Change)) {
 		ids := append(topicA.IDs(), topicB.IDs()...)
 		slices.Sort(ids)
 		for _, id := range slices.Compact(ids) {
-			pa, inA := topicA.Partition(id)
-			pb, inB := topicB.Partition(id)
-			if inA != inB || !samePartition(&pa, &pb) {
+			partitionA, inA := topicA.Partition(id)
+			partitionB, inB := topicB.Partition(id)
+			if inA != inB || !samePartition(&partitionA, &partitionB) {
 				number := strconv.Itoa(int(id))
 				diffNodes(path+"/"+number, topicA.node().Child(number), topicB.node().Child(number), emit)
 			}
@@ -177,6 +185,7 @@ func diffTopics(a, b *Image, emit func(Change)) {
 	}
 }
 
+// samePartition reports whether a and b are equal in all fields except ID.
 func samePartition(a, b *Partition) bool {
 	return a.Leader == b.Leader &&
 		a.LeaderEpoch == b.LeaderEpoch &&

@@ -12,32 +12,48 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// partitionsPerTopic is small, so that random records often refer to the same partition.
+const partitionsPerTopic = 4
+
 // randomRecord returns a record about one of two topics. It often contradicts the state.
 func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
-	topic := metadata.UUID{0: 9, 15: byte(1 + r.IntN(2))}
+	topicNumber := byte(1 + r.IntN(2))
+	topic := metadata.UUID{0: 9, 15: topicNumber}
 
-	// The ranges of k weight the record types, so that half of the records are partitions.
-	k := r.IntN(12)
-	switch {
-	case k < 2:
-		return &metadata.TopicRecord{Name: fmt.Sprint("t", topic[15]), TopicId: topic}
-	case k < 8:
-		return partitionRecord(topic, r.Int32N(4), 1+r.Int32N(2))
-	case k == 8:
+	// The 12 values of roll weight the record types, so that half of them are partitions.
+	switch roll := r.IntN(12); roll {
+	case 0, 1:
+		return &metadata.TopicRecord{Name: fmt.Sprint("t", topicNumber), TopicId: topic}
+	case 2, 3, 4, 5, 6, 7:
+		number := r.Int32N(partitionsPerTopic)
+		leader := 1 + r.Int32N(2)
+		return partitionRecord(topic, number, leader)
+	case 8:
 		return &metadata.PartitionChangeRecord{
-			TopicId: topic, PartitionId: r.Int32N(4), Leader: 2, Isr: []int32{2}, LeaderRecoveryState: -1,
+			TopicId:             topic,
+			PartitionId:         r.Int32N(partitionsPerTopic),
+			Leader:              2,
+			Isr:                 []int32{2},
+			LeaderRecoveryState: -1, // unchanged
 		}
-	case k == 9 && r.IntN(3) == 0:
-		return &metadata.RemoveTopicRecord{TopicId: topic}
-	case k == 9:
+	case 9:
+		if oneIn(r, 3) {
+			return &metadata.RemoveTopicRecord{TopicId: topic}
+		}
 		return &metadata.NoOpRecord{}
-	case !inTransaction:
-		return &metadata.BeginTransactionRecord{}
-	case k == 10:
-		return &metadata.EndTransactionRecord{}
+	default:
+		if !inTransaction {
+			return &metadata.BeginTransactionRecord{}
+		}
+		if roll == 10 {
+			return &metadata.EndTransactionRecord{}
+		}
+		return &metadata.AbortTransactionRecord{}
 	}
-	return &metadata.AbortTransactionRecord{}
 }
+
+// oneIn returns true with a probability of 1/n.
+func oneIn(r *rand.Rand, n int) bool { return r.IntN(n) == 0 }
 
 // partitionRecord returns a partition whose replicas, brokers 1 and 2, are both in sync.
 func partitionRecord(topic metadata.UUID, number, leader int32) metadata.Record {
@@ -48,12 +64,20 @@ func partitionRecord(topic metadata.UUID, number, leader int32) metadata.Record 
 
 // randomLog returns a node with a short log, which may be damaged, and its log end offset.
 func randomLog(r *rand.Rand) (*lab.Node, int64) {
-	node := lab.NewNode(1).Elect(1, 1, 1)
+	const (
+		nodeID          = 1
+		epoch           = 1
+		maxBatches      = 8
+		maxBatchRecords = 5
+	)
+
+	node := lab.NewNode(nodeID).Elect(epoch, nodeID, nodeID)
+	endOffset := int64(1) // after the LeaderChange record
 	var history []metadata.Record
 	inTransaction := false
-	for range 1 + r.IntN(8) {
-		first := len(history)
-		for range 1 + r.IntN(5) {
+	for range 1 + r.IntN(maxBatches) {
+		var batch []metadata.Record
+		for range 1 + r.IntN(maxBatchRecords) {
 			rec := randomRecord(r, inTransaction)
 			switch rec.(type) {
 			case *metadata.BeginTransactionRecord:
@@ -61,22 +85,25 @@ func randomLog(r *rand.Rand) (*lab.Node, int64) {
 			case *metadata.EndTransactionRecord, *metadata.AbortTransactionRecord:
 				inTransaction = false
 			}
-			history = append(history, rec)
+			batch = append(batch, rec)
 		}
-		node.Append(1, history[first:]...)
+		node.Append(epoch, batch...)
+		history = append(history, batch...)
+		endOffset += int64(len(batch))
 
 		// Any records that lead to the same state can serve as a snapshot.
-		if !inTransaction && r.IntN(6) == 0 {
-			node.SnapshotOf(history, int64(1+len(history)), 1)
+		if !inTransaction && oneIn(r, 6) {
+			node.SnapshotOf(history, endOffset, epoch)
 		}
 	}
-	if r.IntN(4) == 0 {
+
+	if oneIn(r, 4) {
 		node.FlipBit(1 + r.IntN(node.Size()))
 	}
-	return node, int64(1 + len(history))
+	return node, endOffset
 }
 
-// plainReplay decodes and applies every record before an offset.
+// plainReplay decodes and applies every record before an offset, and skips damage.
 func plainReplay(log *metalog.Log, end int64) *image.Image {
 	b := image.NewBuilder(image.Options{})
 	for r, err := range log.Records(metalog.Until(end)) {
@@ -87,6 +114,20 @@ func plainReplay(log *metalog.Log, end int64) *image.Image {
 	return b.Image()
 }
 
+// checkEqualsPlainReplay stops the test unless got equals the plain replay of log before
+// offset end.
+func checkEqualsPlainReplay(t *testing.T, label string, got *image.Image, log *metalog.Log, end int64) {
+	t.Helper()
+	want := plainReplay(log, end)
+	if changes := image.Diff(want, got); len(changes) > 0 {
+		t.Fatalf("%s before offset %d: got differences %v, want none", label, end, changes)
+	}
+	if got.Provenance.Offset != want.Provenance.Offset {
+		t.Fatalf("%s before offset %d: last offset = %d, want %d",
+			label, end, got.Provenance.Offset, want.Provenance.Offset)
+	}
+}
+
 // TestOptimizedReplayEqualsPlainReplay checks on random logs that the shortcuts of States
 // and Builder.IsRepeatedPartition do not change the resulting image.
 func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
@@ -94,14 +135,8 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		node, logEnd := randomLog(r)
 		log := node.Log(t)
-		check := func(method string, end int64, got *image.Image) {
-			want := plainReplay(log, end)
-			if changes := image.Diff(want, got); len(changes) > 0 || got.Provenance.Offset != want.Provenance.Offset {
-				t.Fatalf("seed %d: %s before offset %d: got %+v, want %+v; differences: %v",
-					seed, method, end, got.Provenance, want.Provenance, changes)
-			}
-		}
 
+		// Load the states at three random offsets and at the end, in increasing order.
 		ends := []int64{1 + r.Int64N(logEnd), 1 + r.Int64N(logEnd), 1 + r.Int64N(logEnd), image.End}
 		slices.Sort(ends)
 		states := image.States{Log: log}
@@ -109,13 +144,14 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 		for _, end := range ends {
 			img, err := states.Before(end)
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("seed %d: Before(%d): %v", seed, end, err)
 			}
 			images = append(images, img)
 		}
+
 		// Loading a later state must not have changed an earlier one.
 		for i, end := range ends {
-			check("States", end, images[i])
+			checkEqualsPlainReplay(t, fmt.Sprintf("seed %d: States", seed), images[i], log, end)
 		}
 
 		b := image.NewBuilder(image.Options{})
@@ -125,11 +161,11 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 				b.Step(step)
 			}
 		}
-		check("Repeated", image.End, b.Image())
+		checkEqualsPlainReplay(t, fmt.Sprintf("seed %d: IsRepeatedPartition", seed), b.Image(), log, image.End)
 	}
 }
 
-func TestRepeatedDoesNotChangeTheImage(t *testing.T) {
+func TestIsRepeatedPartitionDoesNotChangeTheImage(t *testing.T) {
 	topic := metadata.UUID{0: 9}
 	node := lab.NewNode(1).Append(1, &metadata.TopicRecord{Name: "t", TopicId: topic}, partitionRecord(topic, 0, 1))
 	b := image.NewBuilder(image.Options{})
@@ -140,14 +176,18 @@ func TestRepeatedDoesNotChangeTheImage(t *testing.T) {
 		b.Apply(r)
 	}
 
-	if !b.IsRepeatedPartition(metadata.AppendFramed(nil, partitionRecord(topic, 1, 1), 0)) {
-		t.Error("Repeated(partition 1) = false, want true")
+	// Partition 1 differs from partition 0 only in its number.
+	encoded := metadata.AppendFramed(nil, partitionRecord(topic, 1, 1), 0)
+	if !b.IsRepeatedPartition(encoded) {
+		t.Error("IsRepeatedPartition(partition 1) = false, want true")
 	}
 	if got := b.Image().Topics.Partitions(); got != 1 {
 		t.Errorf("got %d partitions, want 1", got)
 	}
 }
 
+// TestStatesContinueWhereTheLogEnded requests a state beyond the end of the log, and checks
+// that the next state includes the records that were appended before that offset.
 func TestStatesContinueWhereTheLogEnded(t *testing.T) {
 	topic := metadata.UUID{0: 9}
 	node := lab.NewNode(1).Append(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
@@ -156,6 +196,7 @@ func TestStatesContinueWhereTheLogEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// The topic is at offset 0, so the partitions get offsets 1 to 4.
 	for number := range int32(4) {
 		node.Append(1, partitionRecord(topic, number, 1))
 	}

@@ -10,13 +10,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestEarlierLogs checks that the view of a log before an offset ends at a batch boundary
-// and replays to the state at that boundary.
+// TestEarlierLogs checks Log.Earlier, which returns a view of the files with only the
+// batches before an offset. The log in that view must end at a batch boundary and replay
+// to the state at that boundary.
 func TestEarlierLogs(t *testing.T) {
 	const sampleInterval = 50 // checking every batch would take too long
 
 	files := corpus.Load(t, corpusDir, "snapshots", "quorum-3c2b")
-	for _, node := range corpusNodes(files) {
+	for _, node := range corpusNodes(t, files) {
 		t.Run(node, func(t *testing.T) {
 			log := openLog(t, files, node)
 
@@ -49,16 +50,22 @@ func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end,
 		return
 	}
 	if err != nil {
-		t.Fatalf("%s before %d: %v", node, end, err)
+		t.Fatalf("Earlier(%d): %v", end, err)
 	}
 	defer view.Close()
 
 	earlier := openLog(t, view, node)
 	logEnd, err := earlier.End()
-	if err != nil || logEnd.Offset != wantEnd {
-		t.Errorf("%s before %d: got end offset %d, want %d (%v)", node, end, logEnd.Offset, wantEnd, err)
+	if err != nil {
+		t.Fatalf("Earlier(%d): End: %v", end, err)
 	}
-	if changes := image.Diff(load(t, log, wantEnd), load(t, earlier, image.End)); len(changes) > 0 {
-		t.Errorf("%s before %d: got %d differences starting at %s, want none", node, end, len(changes), changes[0].Path)
+	if logEnd.Offset != wantEnd {
+		t.Errorf("Earlier(%d): end offset = %d, want %d", end, logEnd.Offset, wantEnd)
+	}
+
+	want := load(t, log, wantEnd)
+	got := load(t, earlier, image.End)
+	if changes := image.Diff(want, got); len(changes) > 0 {
+		t.Errorf("Earlier(%d): got %d differences starting at %s, want none", end, len(changes), changes[0].Path)
 	}
 }

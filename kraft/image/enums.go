@@ -21,9 +21,10 @@ const (
 	ScramSHA512 int8 = 2
 )
 
-// The names of the values of Kafka's enumerations.
+// The names of the values of Kafka's enumerations. The index or key of a name is the
+// number that metadata records store. Callers must not modify these variables.
 var (
-	// ConfigTypes are the names of resource types in paths.
+	// ConfigTypes are the names that resource types have in paths such as /configs/topic.
 	ConfigTypes = map[int8]string{
 		TopicConfig:         "topic",
 		BrokerConfig:        "broker",
@@ -60,7 +61,7 @@ var (
 	// Permissions is org.apache.kafka.common.acl.AclPermissionType by number.
 	Permissions = []string{"UNKNOWN", "ANY", "DENY", "ALLOW"}
 
-	// RecoveryStates are the names of Recovered and Recovering.
+	// RecoveryStates are the names of [Recovered] and [Recovering].
 	RecoveryStates = []string{"RECOVERED", "RECOVERING"}
 )
 
@@ -73,7 +74,8 @@ func EnumName(names []string, number int8) string {
 	return names[number]
 }
 
-// CompareEnumNames compares a and b by their positions in an enumeration such as [Operations].
+// CompareEnumNames compares a and b by their positions in an enumeration such as
+// [Operations]. A name that is not in the enumeration sorts first.
 func CompareEnumNames(names []string, a, b string) int {
 	return slices.Index(names, a) - slices.Index(names, b)
 }
@@ -87,13 +89,13 @@ func NameOrNumber(names map[int8]string, number int8) string {
 }
 
 // ProtocolName returns the name of a security protocol. It returns "" for a negative ID,
-// and the ID in decimal if it has no name.
-func ProtocolName(number int16) string {
-	if number < 0 {
+// which marks an unknown protocol in [Endpoint], and the ID in decimal if it has no name.
+func ProtocolName(id int16) string {
+	if id < 0 {
 		return ""
 	}
-	if int(number) >= len(SecurityProtocols) {
-		return strconv.Itoa(int(number))
+	if int(id) >= len(SecurityProtocols) {
+		return strconv.Itoa(int(id))
 	}
-	return SecurityProtocols[number]
+	return SecurityProtocols[id]
 }

@@ -12,28 +12,30 @@ import (
 // [Load] and [Changes]. A false result is inconclusive: it is also returned when records
 // after the snapshot change topics.
 func (img *Image) Equals(log *metalog.Log, end int64) (bool, error) {
-	m := topicMatcher{topics: &img.Topics}
-	states := States{Log: log, Skip: m.match}
+	// Topic records that match img are skipped, so they never become part of other.
+	matcher := topicMatcher{topics: &img.Topics}
+	states := States{Log: log, Skip: matcher.match}
 	other, err := states.Before(end)
 	if err != nil {
 		return false, err
 	}
 
-	sameCounts := m.topicCount == img.Topics.Len() && m.partitionCount == img.Topics.Partitions()
-	if m.mismatch || !sameCounts {
+	sameCounts := matcher.topicCount == img.Topics.Len() && matcher.partitionCount == img.Topics.Partitions()
+	if matcher.mismatch || !sameCounts {
 		return false, nil
 	}
 
-	// The topics are equal, so exclude them from the diff. Configurations get a shortcut
-	// as well, because every topic may have some.
-	rest := *img
-	rest.Topics = other.Topics
-	if maps.EqualFunc(rest.Configs, other.Configs, maps.Equal) {
-		rest.Configs = nil
+	// The topics are equal, so exclude them from the diff. Equal configurations are
+	// excluded too, because every topic may have some and maps are faster to compare.
+	trimmed := *img
+	trimmed.Topics = other.Topics
+	if maps.EqualFunc(trimmed.Configs, other.Configs, maps.Equal) {
+		trimmed.Configs = nil
 		other.Configs = nil
 	}
-	for range Changes(&rest, other) {
-		return false, nil
+
+	for range Changes(&trimmed, other) {
+		return false, nil // one change is enough
 	}
 	return true, nil
 }
@@ -47,7 +49,7 @@ type topicMatcher struct {
 	mismatch       bool // some record did not match topics
 
 	decoder metadata.Decoder
-	alike   metadata.PartitionCache[partition] // avoids decoding similar PartitionRecords again
+	matched metadata.PartitionCache[partition] // the states of PartitionRecords that matched
 }
 
 // leavesTopicsUnchanged reports whether an encoded record cannot change topics or
@@ -69,28 +71,31 @@ func (m *topicMatcher) match(value []byte) bool {
 		return false
 	}
 
-	var p *partition
-	if id, number, ok := metadata.PartitionOf(value); ok {
+	// want is the partition that the record refers to, or nil if there is none.
+	var want *partition
+	if topicID, partitionID, ok := metadata.PartitionOf(value); ok {
 		m.partitionCount++
-		p = m.topics.ByID(id).find(number)
+		want = m.topics.ByID(topicID).find(partitionID)
 	}
-	if state, ok := m.alike.Get(value); ok && p != nil && *p == state {
+
+	// Most records differ from an earlier one only in their IDs, and need no decoding.
+	if state, ok := m.matched.Get(value); ok && want != nil && *want == state {
 		return true
 	}
 
-	same := false
+	matches := false
 	rec, _, _ := m.decoder.Decode(value) //nolint:errcheck // rec is nil on error, which is a mismatch
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
-		topic := m.topics.ByID(r.TopicId)
-		same = topic != nil && topic.Name == r.Name
 		m.topicCount++
+		topic := m.topics.ByID(r.TopicId)
+		matches = topic != nil && topic.Name == r.Name
 	case *metadata.PartitionRecord:
-		same = p != nil && *p == m.topics.lists.fromRecord(r)
-		if same {
-			m.alike.Put(value, func() partition { return *p })
+		matches = want != nil && *want == m.topics.lists.fromRecord(r)
+		if matches {
+			m.matched.Put(value, func() partition { return *want })
 		}
 	}
-	m.mismatch = !same
-	return same
+	m.mismatch = !matches
+	return matches
 }

@@ -1,8 +1,6 @@
 package image
 
 import (
-	"strconv"
-
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -29,6 +27,7 @@ func (img *Image) quorumFields() []Field {
 	}
 }
 
+// migrationFields returns the ZooKeeper migration state, or "" if none was recorded.
 func (img *Image) migrationFields() []Field {
 	if img.Migration == nil {
 		return []Field{{Value: ""}}
@@ -36,6 +35,7 @@ func (img *Image) migrationFields() []Field {
 	return []Field{{Value: EnumName(MigrationStates, *img.Migration)}}
 }
 
+// producerFields returns the next producer ID, or -1 if no block of IDs was allocated.
 func (img *Image) producerFields() []Field {
 	if img.ProducerIDs == nil {
 		return []Field{{Name: "next", Value: int64(-1)}}
@@ -62,7 +62,7 @@ func (b *Broker) fields() []Field {
 		{Name: "inControlledShutdown", Value: b.InControlledShutdown},
 		{Name: "rack", Value: nullable(b.Rack)},
 		{Name: "listeners", Value: text.Strings(b.Endpoints)},
-		{Name: "features", Value: rangeTexts(b.Features)},
+		{Name: "features", Value: formatFeatures(b.Features)},
 		{Name: "directories", Value: FormatIDs(b.Directories)},
 	}
 	if len(b.Cordoned) > 0 {
@@ -74,29 +74,18 @@ func (b *Broker) fields() []Field {
 	return fields
 }
 
-// State returns "fenced", "shutting-down" or "active".
-func (b *Broker) State() string {
-	switch {
-	case b.Fenced:
-		return "fenced"
-	case b.InControlledShutdown:
-		return "shutting-down"
-	}
-	return "active"
-}
-
 func (c *Controller) fields() []Field {
 	return []Field{
 		{Name: "id", Value: int64(c.ID)},
 		{Name: "incarnation", Value: c.Incarnation.String()},
 		{Name: "listeners", Value: text.Strings(c.Endpoints)},
-		{Name: "features", Value: rangeTexts(c.Features)},
+		{Name: "features", Value: formatFeatures(c.Features)},
 		{Name: "migrationReady", Value: c.MigrationReady},
 	}
 }
 
-// fields must stay in step with partitionEncoder in 'kraftctl inspect state', which writes
-// the same fields without allocating.
+// fields returns the fields of a partition. They must match those of partitionEncoder in
+// 'kraftctl inspect state', which writes the same fields without allocating.
 func (p *Partition) fields() []Field {
 	fields := make([]Field, 0, 7) // six fixed fields, and usually the directories
 	fields = append(fields,
@@ -158,6 +147,7 @@ func (t *Token) fields() []Field {
 	}
 }
 
+// nullable returns the string in s, or nil if s is null.
 func nullable(s metadata.NullString) any {
 	if !s.Valid {
 		return nil
@@ -165,29 +155,8 @@ func nullable(s metadata.NullString) any {
 	return s.String
 }
 
-// Has reports whether a level is in the range.
-func (r Range) Has(level int16) bool { return r.Min <= level && level <= r.Max }
-
-// String formats the range as Kafka does: "1-30", or "1" for a single level.
-func (r Range) String() string {
-	if r.Min == r.Max {
-		return strconv.Itoa(int(r.Min))
-	}
-	return strconv.Itoa(int(r.Min)) + "-" + strconv.Itoa(int(r.Max))
-}
-
-// String formats the endpoint as "NAME://host:port". The security protocol follows in
-// parentheses if it differs from the listener name.
-func (e Endpoint) String() string {
-	text := e.Name + "://" + e.Host + ":" + strconv.Itoa(int(e.Port))
-	if p := ProtocolName(e.Protocol); p != "" && p != e.Name {
-		text += " (" + p + ")"
-	}
-	return text
-}
-
-// rangeTexts formats each feature as "name min-max", sorted by name.
-func rangeTexts(ranges map[string]Range) []string {
+// formatFeatures formats each feature as "name min-max", sorted by name.
+func formatFeatures(ranges map[string]Range) []string {
 	return text.FormatEach(sliceutil.SortedKeys(ranges), func(name string) string {
 		return name + " " + ranges[name].String()
 	})

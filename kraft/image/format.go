@@ -11,10 +11,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// DisplayValue returns the value to print. A secret is redacted unless showSecrets is set, and a
-// nil list of brokers becomes an empty list so that JSON does not show null.
+// DisplayValue returns the value to print. A secret is redacted unless showSecrets is
+// set, and a nil list of brokers becomes an empty list so that JSON does not show null.
 func (f Field) DisplayValue(showSecrets bool) any {
-	if f.Secret && !showSecrets && f.Value != nil {
+	isHidden := f.Secret && !showSecrets
+	if isHidden && f.Value != nil {
 		return release.Redacted
 	}
 	if list, ok := f.Value.([]int32); ok && list == nil {
@@ -56,7 +57,11 @@ func (f Field) Line(separator string, showSecrets bool) string {
 // JSON has no such numbers.
 func (f Field) jsonValue(showSecrets bool) any {
 	value := f.DisplayValue(showSecrets)
-	if n, ok := value.(float64); ok && (math.IsInf(n, 0) || math.IsNaN(n)) {
+	n, isFloat := value.(float64)
+	if !isFloat {
+		return value
+	}
+	if math.IsInf(n, 0) || math.IsNaN(n) {
 		return fmt.Sprint(n)
 	}
 	return value
@@ -69,19 +74,23 @@ func Masked(changes []Change, showSecrets bool) []Change {
 	for i, c := range changes {
 		fields := make([]FieldChange, len(c.Fields))
 		for j, f := range c.Fields {
-			f.Old = Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets)
-			f.New = Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets)
-			fields[j] = f
+			fields[j] = FieldChange{
+				Name:   f.Name,
+				Old:    Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets),
+				New:    Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets),
+				Secret: f.Secret,
+			}
 		}
 		masked[i] = Change{Path: c.Path, Operation: c.Operation, Fields: fields}
 	}
 	return masked
 }
 
-// FormatNumbers joins numbers with commas.
+// FormatNumbers formats a list of numbers as "1, 2, 3".
 func FormatNumbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
 
-// AppendNumbers appends numbers with a separator between them.
+// AppendNumbers appends the numbers in list to text, in decimal and with separator
+// between them, and returns the extended buffer.
 func AppendNumbers(text []byte, list []int32, separator string) []byte {
 	for i, n := range list {
 		if i > 0 {

@@ -15,8 +15,8 @@ import (
 // and compared. The input is a sequence of encoded records, each preceded by a 16-bit
 // length.
 func FuzzReplay(f *testing.F) {
-	for _, rec := range realRecords(f) {
-		f.Add(rec)
+	for _, seed := range seedsFromRealLog(f) {
+		f.Add(seed)
 	}
 
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -29,13 +29,13 @@ func FuzzReplay(f *testing.F) {
 		}
 
 		b := image.NewBuilder(opts)
-		for offset := int64(0); len(data) >= 2; offset++ {
-			n := min(int(binary.BigEndian.Uint16(data)), len(data)-2)
-			rec, version, err := dec.Decode(data[2 : 2+n])
-			data = data[2+n:]
-			if err == nil {
-				b.Apply(&metalog.Record{Offset: offset, Epoch: 1, Timestamp: offset, Record: rec, Version: version})
+		for i, value := range splitRecords(data) {
+			rec, version, err := dec.Decode(value)
+			if err != nil {
+				continue // only decoded records reach the builder
 			}
+			offset := int64(i)
+			b.Apply(&metalog.Record{Offset: offset, Epoch: 1, Timestamp: offset, Record: rec, Version: version})
 		}
 		b.Finish()
 
@@ -52,24 +52,45 @@ func FuzzReplay(f *testing.F) {
 	})
 }
 
-// realRecords returns runs of records from a real log, encoded for FuzzReplay.
-func realRecords(f *testing.F) [][]byte {
+// splitRecords splits an input of FuzzReplay into encoded records. The last record is
+// truncated if its length exceeds the input.
+func splitRecords(data []byte) [][]byte {
+	const lengthSize = 2
+
+	var values [][]byte
+	for len(data) >= lengthSize {
+		length := int(binary.BigEndian.Uint16(data))
+		end := min(lengthSize+length, len(data))
+		values = append(values, data[lengthSize:end])
+		data = data[end:]
+	}
+	return values
+}
+
+// seedsFromRealLog returns runs of records from a real log, encoded for FuzzReplay.
+func seedsFromRealLog(f *testing.F) [][]byte {
 	f.Helper()
 	const recordsPerSeed = 40
 
-	log := openLog(f, corpus.Load(f, corpusDir, "combined-1node"), "combined-1node/4.3.1/node1")
+	files := corpus.Load(f, corpusDir, "combined-1node")
+	log := openLog(f, files, "combined-1node/4.3.1/node1")
+
 	var seeds [][]byte
 	var seed []byte
-	n := 0
+	count := 0
 	for r, err := range log.Records(metalog.Until(metalog.End)) {
-		if err != nil || r.Record == nil {
-			continue
+		if err != nil {
+			f.Fatal(err)
+		}
+		if r.Record == nil {
+			continue // a control record
 		}
 
 		value := metadata.AppendFramed(nil, r.Record, r.Version)
-		seed = append(binary.BigEndian.AppendUint16(seed, uint16(len(value))), value...)
-		n++
-		if n%recordsPerSeed == 0 {
+		seed = binary.BigEndian.AppendUint16(seed, uint16(len(value)))
+		seed = append(seed, value...)
+		count++
+		if count%recordsPerSeed == 0 {
 			seeds = append(seeds, seed)
 			seed = nil
 		}

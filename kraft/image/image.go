@@ -36,6 +36,7 @@ package image
 
 import (
 	"maps"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -48,20 +49,20 @@ const MetadataVersionFeature = release.MetadataVersionFeature
 // modify it.
 type Image struct {
 	Provenance   Provenance
-	Leader       Leader // the active controller, by the last LeaderChange
+	Leader       Leader // the active controller, from the last LeaderChange record
 	KRaftVersion int16  // the level of kraft.version, 0 before KIP-853
 	Voters       map[int32]*Voter
-	Features     map[string]int16 // the finalized levels by name, metadata.version among them
+	Features     map[string]int16 // the finalized levels by name, including metadata.version
 	Migration    *int8            // index into MigrationStates; nil if never recorded
 	Brokers      map[int32]*Broker
 	Controllers  map[int32]*Controller
 	Topics       Topics
-	Configs      map[Resource]map[string]string
-	Quotas       map[string]*Quota
-	ProducerIDs  *int64 // the first ID of the next block; nil if none was allocated
+	Configs      map[Resource]map[string]string // the dynamic configurations of each resource
+	Quotas       map[string]*Quota              // by QuotaEntityName
+	ProducerIDs  *int64                         // the first ID of the next block; nil if none was allocated
 	ACLs         map[metadata.UUID]*ACL
 	Users        map[User]*Credential
-	Tokens       map[string]*Token
+	Tokens       map[string]*Token // by token ID
 }
 
 // New returns an empty image, the state before the first record.
@@ -105,13 +106,16 @@ func (img *Image) clone(keepPartitions func(topic metadata.UUID) bool) *Image {
 	return &c
 }
 
+// keepAllPartitions is the argument of [Image.clone] for a complete copy.
+func keepAllPartitions(metadata.UUID) bool { return true }
+
 // cloneEach copies a map and applies clone to each value.
 func cloneEach[K comparable, V any](m map[K]V, clone func(V) V) map[K]V {
-	m = maps.Clone(m)
-	for k, v := range m {
-		m[k] = clone(v)
+	copied := maps.Clone(m)
+	for k, v := range copied {
+		copied[k] = clone(v)
 	}
-	return m
+	return copied
 }
 
 // Provenance identifies the last record that an image includes. All fields are -1 in an
@@ -145,10 +149,31 @@ type Endpoint struct {
 	Protocol int16  `json:"-"` // the ID of the security protocol, -1 if unknown
 }
 
+// String formats the endpoint as "NAME://host:port". The security protocol follows in
+// parentheses if it differs from the listener name.
+func (e Endpoint) String() string {
+	text := e.Name + "://" + e.Host + ":" + strconv.Itoa(int(e.Port))
+	if protocol := ProtocolName(e.Protocol); protocol != "" && protocol != e.Name {
+		text += " (" + protocol + ")"
+	}
+	return text
+}
+
 // Range is the inclusive range of feature levels that a node supports.
 type Range struct {
 	Min int16 `json:"min"`
 	Max int16 `json:"max"`
+}
+
+// Has reports whether a level is in the range.
+func (r Range) Has(level int16) bool { return r.Min <= level && level <= r.Max }
+
+// String formats the range as Kafka does: "1-30", or "1" for a single level.
+func (r Range) String() string {
+	if r.Min == r.Max {
+		return strconv.Itoa(int(r.Min))
+	}
+	return strconv.Itoa(int(r.Min)) + "-" + strconv.Itoa(int(r.Max))
 }
 
 // Broker is the registration of a broker.
@@ -164,6 +189,17 @@ type Broker struct {
 	MigratingZK          bool            // the broker still runs on ZooKeeper
 	Directories          []metadata.UUID // online log directories, sorted by ID
 	Cordoned             []metadata.UUID // closed to new replicas (KIP-1066); nil if not recorded
+}
+
+// State returns "fenced", "shutting-down" or "active".
+func (b *Broker) State() string {
+	switch {
+	case b.Fenced:
+		return "fenced"
+	case b.InControlledShutdown:
+		return "shutting-down"
+	}
+	return "active"
 }
 
 // Controller is the registration of a controller.
@@ -211,7 +247,7 @@ type ACL struct {
 // User names a SCRAM credential.
 type User struct {
 	Name      string
-	Mechanism int8 // 1 for SCRAM-SHA-256 and 2 for SCRAM-SHA-512
+	Mechanism int8 // ScramSHA256 or ScramSHA512
 }
 
 // Credential is a SCRAM credential. All fields except Iterations are secret.
@@ -228,5 +264,5 @@ type Token struct {
 	Renewers  []string  `json:"renewers"`
 	Issued    Timestamp `json:"issued"`
 	Expires   Timestamp `json:"expires"`
-	Max       Timestamp `json:"max"`
+	Max       Timestamp `json:"max"` // the token cannot be renewed beyond this time
 }

@@ -1,18 +1,19 @@
 package image
 
 import (
-	"hash/maphash"
 	"slices"
 	"sync/atomic"
-	"unsafe"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// partition is how a partition is kept: small and without pointers, as there may be
-// millions. Its lists are numbers of [listPool].
+// partition is the stored form of a [Partition]. It is small and has no pointers, because
+// there may be millions. It refers to its lists by their numbers in a [listPool].
 type partition struct {
-	replicas, isr, dirs, rare  uint32
+	replicas, isr uint32 // numbers in listPool.ids
+	dirs          uint32 // number in listPool.dirs; emptyList if no directory is assigned
+	rare          uint32 // number in listPool.rare; emptyList if all four lists are empty
+
 	leader, leaderEpoch, epoch int32
 	recovery                   int8
 }
@@ -34,6 +35,16 @@ type listPool struct {
 	unsettled atomic.Pointer[[][]unsettledPartition]
 }
 
+// The indexes into an entry of listPool.rare.
+const (
+	removing = iota
+	adding
+	elr
+	lastKnownELR
+
+	rareListCount
+)
+
 // grow extends a topic's list by one partition. The partitions of a topic are usually
 // created consecutively, so the list can grow in place at the end of the arena.
 func (l *listPool) grow(list []partition) []partition {
@@ -47,16 +58,27 @@ func (l *listPool) grow(list []partition) []partition {
 		l.arena = make([]partition, 0, arenaSize)
 	}
 
+	// The list can take the next element of the arena if it ends where the arena ends.
 	end := len(l.arena)
-	isLastInArena := n == 0 || (n <= end && &list[0] == &l.arena[end-n])
-	if end == cap(l.arena) || !isLastInArena {
+	if end == cap(l.arena) || !isSuffix(list, l.arena) {
 		return append(list, partition{})
 	}
+
+	// Limit the capacity, so that an append cannot overwrite another topic's partitions.
 	l.arena = l.arena[:end+1]
 	return l.arena[end-n : end+1 : end+1]
 }
 
-// view expands a stored partition. The result shares its lists with the pool.
+// isSuffix reports whether list is empty or occupies the last elements of arena.
+func isSuffix(list, arena []partition) bool {
+	if len(list) == 0 {
+		return true
+	}
+	start := len(arena) - len(list)
+	return start >= 0 && &list[0] == &arena[start]
+}
+
+// view converts the stored form p to a [Partition] that shares its lists with the pool.
 func (l *listPool) view(id int32, p *partition) (v Partition) {
 	v = Partition{
 		ID:          id,
@@ -68,10 +90,10 @@ func (l *listPool) view(id int32, p *partition) (v Partition) {
 		ISR:         l.ids.list(p.isr),
 		Directories: l.dirs.list(p.dirs),
 	}
-	if p.dirs == 0 {
+	if p.dirs == emptyList {
 		v.Directories = make([]metadata.UUID, len(v.Replicas))
 	}
-	if p.rare > 0 {
+	if p.rare != emptyList {
 		rare := l.rare.list(p.rare)
 		v.Removing = l.ids.list(rare[removing])
 		v.Adding = l.ids.list(rare[adding])
@@ -81,15 +103,19 @@ func (l *listPool) view(id int32, p *partition) (v Partition) {
 	return v
 }
 
-// isUnsettled is the condition of [Topics.Unsettled].
+// isUnsettled reports whether p has no leader, is being reassigned, or has a replica
+// outside the ISR.
 func (l *listPool) isUnsettled(p *partition) bool {
 	if p.leader < 0 {
 		return true
 	}
-	if rare := l.rare.list(p.rare); rare != nil && (rare[removing] != 0 || rare[adding] != 0) {
-		return true
+	if p.rare != emptyList {
+		rare := l.rare.list(p.rare)
+		if rare[removing] != emptyList || rare[adding] != emptyList {
+			return true
+		}
 	}
-	if p.isr == p.replicas {
+	if p.isr == p.replicas { // equal lists have the same number
 		return false
 	}
 
@@ -114,23 +140,25 @@ func (l *listPool) fromRecord(r *metadata.PartitionRecord) partition {
 		replicas:    replicas,
 		isr:         isr,
 		dirs:        l.internDirectories(r.Directories),
-		rare:        l.internRare(0, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr),
+		rare: l.internRare(emptyList,
+			r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr),
 	}
 }
 
 // adopt moves p from another pool to l by renumbering its lists.
 func (l *listPool) adopt(p *partition, from *listPool) {
-	v := from.view(0, p)
+	v := from.view(0, p) // the partition ID is not used
 	p.replicas = l.ids.intern(v.Replicas)
 	p.isr = l.ids.intern(v.ISR)
 	p.dirs = l.internDirectories(v.Directories)
-	p.rare = l.internRare(0, v.Removing, v.Adding, v.ELR, v.LastKnownELR)
+	p.rare = l.internRare(emptyList, v.Removing, v.Adding, v.ELR, v.LastKnownELR)
 }
 
-// internDirectories returns the number of a list of directories, or 0 if all are unassigned.
+// internDirectories returns the number of a list of directories, or emptyList if all are
+// unassigned.
 func (l *listPool) internDirectories(ids []metadata.UUID) uint32 {
 	if allUnassigned(ids) {
-		return 0
+		return emptyList
 	}
 	return l.dirs.intern(ids)
 }
@@ -139,23 +167,16 @@ func allUnassigned(ids []metadata.UUID) bool {
 	return !slices.ContainsFunc(ids, func(id metadata.UUID) bool { return id != metadata.UUID{} })
 }
 
-// The indexes into an entry of listPool.rare.
-const (
-	removing = iota
-	adding
-	elr
-	lastKnownELR
-)
-
 // internRare returns the number of the entry of l.rare that results from applying changed
 // to the entry old. The changed lists are in index order, and a nil list keeps its old
 // value.
 func (l *listPool) internRare(old uint32, changed ...[]int32) uint32 {
-	if old == 0 && !slices.ContainsFunc(changed, func(list []int32) bool { return len(list) > 0 }) {
-		return 0
+	isNotEmpty := func(list []int32) bool { return len(list) > 0 }
+	if old == emptyList && !slices.ContainsFunc(changed, isNotEmpty) {
+		return emptyList
 	}
 
-	var rare [4]uint32
+	var rare [rareListCount]uint32
 	copy(rare[:], l.rare.list(old))
 	for i, list := range changed {
 		if list != nil {
@@ -163,64 +184,8 @@ func (l *listPool) internRare(old uint32, changed ...[]int32) uint32 {
 		}
 	}
 
-	if rare == [4]uint32{} {
-		return 0
+	if rare == [rareListCount]uint32{} {
+		return emptyList
 	}
 	return l.rare.intern(rare[:])
-}
-
-// listTable assigns a number to each distinct list. The empty list has the number 0.
-type listTable[T int32 | uint32 | metadata.UUID] struct {
-	lists [][]T
-	// slots is a hash table of list numbers with linear probing, in which 0 marks a free
-	// slot. Its length is a power of 2.
-	slots []uint32
-}
-
-// seed differs in each process, so that a crafted log cannot force hash collisions.
-var seed = maphash.MakeSeed()
-
-func (n *listTable[T]) clone() listTable[T] {
-	return listTable[T]{lists: slices.Clip(n.lists), slots: slices.Clone(n.slots)}
-}
-
-func (n *listTable[T]) list(number uint32) []T {
-	if number == 0 {
-		return nil
-	}
-	return n.lists[number-1]
-}
-
-// intern returns the number of list. It stores a copy if the list is new.
-func (n *listTable[T]) intern(list []T) uint32 {
-	if len(list) == 0 {
-		return 0
-	}
-
-	// Keep the table at most half full, so that probe sequences stay short.
-	if 2*len(n.lists) >= len(n.slots) {
-		n.slots = make([]uint32, max(64, 2*len(n.slots)))
-		for i, known := range n.lists {
-			*n.slot(known) = uint32(i + 1)
-		}
-	}
-
-	slot := n.slot(list)
-	if *slot == 0 {
-		n.lists = append(n.lists, slices.Clone(list))
-		*slot = uint32(len(n.lists))
-	}
-	return *slot
-}
-
-// slot returns the slot that holds the number of a non-empty list, or the free slot where
-// that number belongs.
-func (n *listTable[T]) slot(list []T) *uint32 {
-	raw := unsafe.Slice((*byte)(unsafe.Pointer(&list[0])), uintptr(len(list))*unsafe.Sizeof(list[0]))
-	for hash := maphash.Bytes(seed, raw); ; hash++ {
-		slot := &n.slots[hash&uint64(len(n.slots)-1)]
-		if *slot == 0 || slices.Equal(n.lists[*slot-1], list) {
-			return slot
-		}
-	}
 }

@@ -5,11 +5,10 @@ import (
 	"iter"
 	"runtime"
 
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// End is the offset to pass to load a log up to its last record.
+// End is the end offset that loads a log up to and including its last record.
 const End = metalog.End
 
 // States loads the states of one log at several offsets. It continues from the previous
@@ -22,8 +21,8 @@ type States struct {
 	// [metadata.IsValidPartitionRecord].
 	Skip func(value []byte) bool
 
-	last *Builder // the builder of the previous state, or nil
-	end  int64    // the offset at which last continues
+	previous   *Builder // the builder of the previous state, or nil
+	nextOffset int64    // the first offset that previous has not replayed
 }
 
 // Before returns the state before offset end, replayed from the newest valid snapshot at
@@ -32,15 +31,17 @@ type States struct {
 func (s *States) Before(end int64) (*Image, error) {
 	span := metalog.Until(end)
 	b := NewBuilder(s.Options)
-	newest, _ := s.Log.SnapshotBefore(end)
-	canContinue := s.last != nil && s.end <= end && newest.Offset <= s.end
-	if canContinue {
-		span = metalog.Span{From: s.end, To: end, Known: true}
-		b = s.last
+	if s.canContinue(end) {
+		span = metalog.Span{From: s.nextOffset, To: end, Known: true}
+		b = s.previous
 	}
-	s.last = nil
-	s.end = end
 
+	// If the replay fails, there is no state to continue from.
+	s.previous = nil
+	s.nextOffset = end
+
+	// An optimistic replay starts with new builders, which would lack the pending records
+	// of an open transaction.
 	if !b.inTransaction {
 		ok, err := s.loadOptimistically(b, span)
 		if err != nil {
@@ -49,12 +50,13 @@ func (s *States) Before(end int64) (*Image, error) {
 		if ok {
 			// If the log ended before the requested offset, a running node may still append
 			// the records in between. The next state must not skip them.
-			s.end = min(end, b.img.Provenance.Offset+1)
-			s.last = b
+			s.nextOffset = min(end, b.img.Provenance.Offset+1)
+			s.previous = b
 			return b.img, nil
 		}
 	}
 
+	// Fall back to a sequential replay, which reports every fault in log order.
 	r, err := s.Log.Read(span)
 	if err != nil {
 		return nil, err
@@ -62,12 +64,23 @@ func (s *States) Before(end int64) (*Image, error) {
 	defer r.Close()
 
 	// The caller may still hold the previous image, so replay into a copy.
-	b.img = b.img.clone(func(metadata.UUID) bool { return true })
+	b.img = b.img.clone(keepAllPartitions)
 	img, err := b.load(r.Records(s.Skip, nil), end)
-	if err == nil {
-		s.last = b
+	if err != nil {
+		return nil, err
 	}
-	return img, err
+	s.previous = b
+	return img, nil
+}
+
+// canContinue reports whether the state before end is best reached from the previous
+// state: that state is not past end, and no snapshot is closer to end.
+func (s *States) canContinue(end int64) bool {
+	if s.previous == nil || s.nextOffset > end {
+		return false
+	}
+	snapshot, _ := s.Log.SnapshotBefore(end) // the offset is 0 if there is no snapshot
+	return snapshot.Offset <= s.nextOffset
 }
 
 // loadOptimistically replays span on the assumption that the log is valid: it does not
@@ -81,6 +94,7 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 	}
 	defer r.Close()
 
+	// A share is one of the builders that replay in parallel.
 	shares := make([]share, 1)
 	if s.Skip == nil && r.IsLong() {
 		shares = make([]share, min(runtime.GOMAXPROCS(0), maxShares))
@@ -96,7 +110,8 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 	return b.replayInShares(r, shares, s.Skip), nil
 }
 
-// Load returns the state of a log before an offset; see [States.Before].
+// Load returns the state of a log before an offset; see [States.Before]. If damaged is
+// not nil, it is called for corrupt data.
 func Load(log *metalog.Log, end int64, damaged func(*metalog.Damage)) (*Image, error) {
 	s := States{Log: log, Options: Options{Damaged: damaged}}
 	return s.Before(end)
@@ -110,14 +125,17 @@ func LoadFile(f *metalog.File, end int64, opts Options) (*Image, error) {
 
 // load applies the records before offset end and returns the resulting image.
 func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*Image, error) {
-	for r, err := range records {
-		if err != nil {
-			if err := b.reportDamage(err); err != nil {
+	for r, readErr := range records {
+		if readErr != nil {
+			if err := b.reportDamage(readErr); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		if b.failed || (!r.InSnapshot() && r.Offset >= end) {
+		if b.failed {
+			break
+		}
+		if r.Offset >= end && !r.InSnapshot() {
 			break
 		}
 		b.Apply(r)

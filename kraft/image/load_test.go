@@ -8,9 +8,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestSharesEndTogether checks that all shares stop at the reader's end offset, even if
-// the log continues with records that repeat earlier ones.
+// TestSharesEndTogether checks that all builders of a parallel replay (its shares) stop at
+// the reader's end offset, even if the log continues with records that repeat earlier ones.
 func TestSharesEndTogether(t *testing.T) {
+	const shareCount = 3
+
 	dir := t.TempDir()
 	if err := simulate.Write(dir, simulate.Options{Size: 1 << 20, SegmentSize: 1 << 30, Seed: 4}); err != nil {
 		t.Fatal(err)
@@ -21,6 +23,7 @@ func TestSharesEndTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Sample end offsets near the start of the log, which has many more records.
 	for end := int64(100); end < 3000; end += 100 {
 		reader, err := log.Read(metalog.Since(0))
 		if err != nil {
@@ -29,7 +32,7 @@ func TestSharesEndTogether(t *testing.T) {
 		reader.Until(end)
 
 		builder := NewBuilder(Options{})
-		completed := builder.replayInShares(reader, make([]share, 3), nil)
+		completed := builder.replayInShares(reader, make([]share, shareCount), nil)
 		reader.Close()
 
 		want, err := Load(log, end, nil)

@@ -12,10 +12,10 @@ import (
 // unvisited parts of a large image cost nothing. A nil *Node is valid and has neither
 // children nor fields.
 type Node struct {
-	list   func() []string
-	child  func(name string) *Node
-	fields func() []Field
-	topic  *Topic
+	list   func() []string         // nil for a leaf
+	child  func(name string) *Node // nil for a leaf
+	fields func() []Field          // nil for a directory
+	topic  *Topic                  // set only for the directory of a topic
 }
 
 // Field is one value of a leaf. A leaf that is a single string or number has one field
@@ -52,6 +52,7 @@ func (n Nodes) Dir() *Node {
 
 // DirOf returns a directory with one child for each entry of m. Children are named by
 // formatting their keys with [fmt.Sprint], and parse converts a name back to a key.
+// The node function returns the child for a value.
 func DirOf[K comparable, V any](m map[K]V, parse func(string) (K, error), node func(V) *Node) *Node {
 	list := func() []string {
 		names := make([]string, 0, len(m))
@@ -63,10 +64,14 @@ func DirOf[K comparable, V any](m map[K]V, parse func(string) (K, error), node f
 
 	child := func(name string) *Node {
 		key, err := parse(name)
-		if v, ok := m[key]; ok && err == nil {
-			return node(v)
+		if err != nil {
+			return nil
 		}
-		return nil
+		value, ok := m[key]
+		if !ok {
+			return nil
+		}
+		return node(value)
 	}
 	return Dir(list, child)
 }
@@ -83,8 +88,8 @@ func ByNumber(name string) (int32, error) {
 // IsDir reports whether the node is a directory.
 func (n *Node) IsDir() bool { return n != nil && n.list != nil }
 
-// Topic returns the topic whose directory the node is, or nil. Reading the partitions from
-// the topic is much faster than visiting their nodes.
+// Topic returns the topic if n is the directory of a topic, and otherwise nil. Reading
+// the partitions from the topic is much faster than visiting their nodes.
 func (n *Node) Topic() *Topic {
 	if n == nil {
 		return nil
@@ -145,6 +150,7 @@ func CompareNatural(a, b string) int {
 	bIsNumber := isNumber(b)
 	switch {
 	case aIsNumber && bIsNumber && len(a) != len(b):
+		// Without leading zeros, the longer number is the larger one.
 		return len(a) - len(b)
 	case aIsNumber && !bIsNumber:
 		return -1
@@ -156,6 +162,7 @@ func CompareNatural(a, b string) int {
 
 // isNumber reports whether s is a decimal number without a sign or leading zeros.
 func isNumber(s string) bool {
+	// Most names start with a letter, and are rejected without a scan.
 	if s == "" || s[0] > '9' {
 		return false
 	}

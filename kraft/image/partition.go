@@ -54,10 +54,12 @@ func (p *Partition) UnderReplicated() bool {
 func (p *Partition) Offline() bool { return p.Leader < 0 }
 
 // InSync returns the replicas that can be elected without data loss: the ISR and the ELR.
+// The result is a new slice.
 func (p *Partition) InSync() []int32 { return slices.Concat([]int32{}, p.ISR, p.ELR) }
 
 // Candidates returns, without duplicates, the replicas that Kafka can elect without an
-// unclean election once their brokers are running.
+// unclean election once their brokers are running: the ISR, the ELR and the last known
+// ELR, in that order.
 func (p *Partition) Candidates() []int32 {
 	candidates := slices.Clone(p.ISR)
 	for _, id := range slices.Concat(p.ELR, p.LastKnownELR) {
@@ -88,18 +90,22 @@ func (p *Partition) Elect(isRunning func(broker int32) bool) int32 {
 	return NoLeader
 }
 
-// HasOnlineReplica reports whether the broker's replica of p is in an online log directory. An
-// unassigned directory counts as online, as in
+// HasDirectories reports whether any replica is assigned to a log directory (KIP-858).
+func (p *Partition) HasDirectories() bool { return !allUnassigned(p.Directories) }
+
+// HasOnlineReplica reports whether the broker's replica of p is in an online log
+// directory. An unassigned directory counts as online, as in
 // org.apache.kafka.common.DirectoryId.isOnline.
 func (b *Broker) HasOnlineReplica(p *Partition) bool {
 	i := slices.Index(p.Replicas, b.ID)
-	if i < 0 || i >= len(p.Directories) || len(b.Directories) == 0 {
+	replicaHasDirectory := i >= 0 && i < len(p.Directories)
+	if !replicaHasDirectory || len(b.Directories) == 0 {
 		// No directory is recorded. Up to Kafka 3.6, directories have no IDs.
 		return true
 	}
-	dir := p.Directories[i]
-	return dir == clusterid.Zero || dir == clusterid.One || slices.Contains(b.Directories, dir)
-}
 
-// HasDirectories reports whether any replica is assigned to a log directory (KIP-858).
-func (p *Partition) HasDirectories() bool { return !allUnassigned(p.Directories) }
+	// As directory IDs, Zero means MIGRATING and One means UNASSIGNED.
+	dir := p.Directories[i]
+	isUnassigned := dir == clusterid.Zero || dir == clusterid.One
+	return isUnassigned || slices.Contains(b.Directories, dir)
+}

@@ -1,12 +1,14 @@
 package image
 
 import (
-	"cmp"
 	"fmt"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
+
+// defaultName stands for the default entity or resource in paths.
+const defaultName = "<default>"
 
 // AffectedPaths returns the paths that a metadata record or control record affects. The image
 // must be the state before the record, because it supplies the topic names. Transaction
@@ -20,6 +22,7 @@ func (img *Image) AffectedPaths(rec any) []string {
 			// Deleting a topic also deletes its configuration.
 			return append(topicPaths(t.Name, t.ID, ""), "/configs/topic/"+t.Name)
 		}
+		return nil
 	case *metadata.PartitionRecord:
 		return img.topicPathsByID(r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
 	case *metadata.PartitionChangeRecord:
@@ -28,6 +31,7 @@ func (img *Image) AffectedPaths(rec any) []string {
 		if t := img.Topics.ByName(r.TopicName); t != nil {
 			return topicPaths(t.Name, t.ID, "")
 		}
+		// A record without a topic name applies to all topics.
 		return []string{"/topics/byName", "/topics/byId"}
 	case *metadata.RegisterBrokerRecord:
 		return []string{brokerPath(r.BrokerId)}
@@ -52,7 +56,7 @@ func (img *Image) AffectedPaths(rec any) []string {
 func fixedPaths(rec any) []string {
 	switch r := rec.(type) {
 	case *metadata.ConfigRecord:
-		resource := cmp.Or(r.ResourceName, defaultName)
+		resource := resourceNameInPath(r.ResourceName)
 		return []string{"/configs/" + NameOrNumber(ConfigTypes, r.ResourceType) + "/" + resource + "/" + r.Name}
 	case *metadata.ClientQuotaRecord:
 		return []string{"/quotas/" + QuotaEntityName(r) + "/" + r.Key}
@@ -82,6 +86,14 @@ func fixedPaths(rec any) []string {
 	return nil
 }
 
+// resourceNameInPath returns the path element for the name of a [Resource].
+func resourceNameInPath(name string) string {
+	if name == "" {
+		return defaultName
+	}
+	return name
+}
+
 // topicPathsByID is like topicPaths, but looks up the name. An unknown topic has only the
 // path by ID.
 func (img *Image) topicPathsByID(id metadata.UUID, suffix string) []string {
@@ -96,17 +108,14 @@ func topicPaths(name string, id metadata.UUID, suffix string) []string {
 	return []string{"/topics/byName/" + name + suffix, "/topics/byId/" + id.String() + suffix}
 }
 
-// path returns the path by topic name of partition id.
+// path returns the path of a partition of t under /topics/byName.
 func (t *Topic) path(id int32) string { return fmt.Sprintf("/topics/byName/%s/%d", t.Name, id) }
 
-// partitionPath returns the path by topic ID of a partition.
-func partitionPath(id metadata.UUID, partition int32) string {
-	return fmt.Sprintf("/topics/byId/%s/%d", id.String(), partition)
+// partitionPath returns the path of a partition under /topics/byId.
+func partitionPath(topicID metadata.UUID, partitionID int32) string {
+	return fmt.Sprintf("/topics/byId/%s/%d", topicID.String(), partitionID)
 }
 
 func controllerPath(id int32) string { return fmt.Sprintf("/controllers/%d", id) }
 
 func brokerPath(id int32) string { return fmt.Sprintf("/brokers/%d", id) }
-
-// defaultName stands for the default entity or resource in paths.
-const defaultName = "<default>"

@@ -7,27 +7,27 @@ type ProblemKind string
 
 // The kinds of problem.
 const (
-	DuplicateTopicID      ProblemKind = "duplicate-topic-id"
-	DuplicateTopicName    ProblemKind = "duplicate-topic-name"
-	DuplicatePartition    ProblemKind = "duplicate-partition"
-	UnknownTopic          ProblemKind = "unknown-topic"
-	UnknownPartition      ProblemKind = "unknown-partition"
-	BadDirectories        ProblemKind = "bad-directories"
-	BadRecoveryState      ProblemKind = "bad-recovery-state"
-	LeaderNotReplica      ProblemKind = "leader-not-replica"
-	UnknownBroker         ProblemKind = "unknown-broker"
-	UnknownController     ProblemKind = "unknown-controller"
-	WrongBrokerEpoch      ProblemKind = "wrong-broker-epoch"
-	BrokerEpochBack       ProblemKind = "broker-epoch-back"
-	BadRegistration       ProblemKind = "bad-registration"
-	UnknownFeatureLevel   ProblemKind = "unknown-feature-level"
-	UnknownACL            ProblemKind = "unknown-acl"
-	BadMigrationState     ProblemKind = "bad-migration-state"
-	BadTransaction        ProblemKind = "bad-transaction"
-	UnfinishedTransaction ProblemKind = "unfinished-transaction"
-	UnknownRecord         ProblemKind = "unknown-record"
-	LeaderEpochBack       ProblemKind = "leader-epoch-back"
-	SnapshotDiffers       ProblemKind = "snapshot-differs"
+	DuplicateTopicID      ProblemKind = "duplicate-topic-id"     // a new topic has the ID of an existing topic
+	DuplicateTopicName    ProblemKind = "duplicate-topic-name"   // a new topic has the name of an existing topic
+	DuplicatePartition    ProblemKind = "duplicate-partition"    // a partition is created again
+	UnknownTopic          ProblemKind = "unknown-topic"          // the topic does not exist
+	UnknownPartition      ProblemKind = "unknown-partition"      // the partition does not exist
+	BadDirectories        ProblemKind = "bad-directories"        // directories and replicas differ in number
+	BadRecoveryState      ProblemKind = "bad-recovery-state"     // invalid leader recovery state
+	LeaderNotReplica      ProblemKind = "leader-not-replica"     // the leader is not among the replicas
+	UnknownBroker         ProblemKind = "unknown-broker"         // the broker is not registered
+	UnknownController     ProblemKind = "unknown-controller"     // the controller is not registered
+	WrongBrokerEpoch      ProblemKind = "wrong-broker-epoch"     // the epoch differs from the registration
+	BrokerEpochBack       ProblemKind = "broker-epoch-back"      // a broker registers with a lower epoch
+	BadRegistration       ProblemKind = "bad-registration"       // a registration has an invalid value
+	UnknownFeatureLevel   ProblemKind = "unknown-feature-level"  // Options.Release does not support the level
+	UnknownACL            ProblemKind = "unknown-acl"            // the ACL to remove does not exist
+	BadMigrationState     ProblemKind = "bad-migration-state"    // invalid ZooKeeper migration state
+	BadTransaction        ProblemKind = "bad-transaction"        // a transaction marker is out of place
+	UnfinishedTransaction ProblemKind = "unfinished-transaction" // the log ends inside a transaction
+	UnknownRecord         ProblemKind = "unknown-record"         // the record type or version is not supported
+	LeaderEpochBack       ProblemKind = "leader-epoch-back"      // a quorum leader has a lower epoch
+	SnapshotDiffers       ProblemKind = "snapshot-differs"       // a snapshot differs from the replayed log
 )
 
 // Problem describes a record that contradicts the state before it.
@@ -68,7 +68,8 @@ func (b *Builder) reportApplied(kind ProblemKind, path, format string, args ...a
 	}
 }
 
-// report adds the offset and the consequence to p and passes it to OnProblem.
+// report adds the offset and the consequence to p and passes it to OnProblem, which must
+// not be nil.
 func (b *Builder) report(p Problem) {
 	p.Offset = b.current.Offset
 	switch {

@@ -8,9 +8,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Redacted describes a secret that was replaced with [release.Redacted], such as "SCRAM
-// user alice", or returns "" if there is none. Such an image comes from an incident
-// bundle, and a node restored from it would lose the secret.
+// Redacted returns a description, such as "SCRAM user alice", of a secret in img that was
+// replaced with [release.Redacted]. It returns "" if there is none. Redacted images come
+// from incident bundles, and a node that is restored from one would lose the secret.
 func (img *Image) Redacted() string {
 	var found []string
 	for user, c := range img.Users {
@@ -28,6 +28,8 @@ func (img *Image) Redacted() string {
 	if len(found) == 0 {
 		return ""
 	}
+
+	// Map order is random, so choose the first description in sorted order.
 	return slices.Min(found)
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestRedacted checks that Image.Redacted names the first entry whose secret was replaced
-// by the redaction marker.
+// TestRedacted checks that Image.Redacted names an entry whose secret was replaced by the
+// redaction marker. Of several such entries, it names the first in byte order.
 func TestRedacted(t *testing.T) {
 	type users = map[User]*Credential
 	marker := []byte(release.Redacted)
@@ -56,16 +56,22 @@ func TestRedacted(t *testing.T) {
 	}
 }
 
-func TestRedactedValue(t *testing.T) {
-	tests := map[string]bool{
-		"":               false,
-		"redacted":       false,
-		release.Redacted: true,
-		"https://joe:" + release.Redacted + "@host": true,
+func TestIsRedactedValue(t *testing.T) {
+	tests := []struct {
+		name  string
+		value string
+		want  bool
+	}{
+		{name: "empty", value: "", want: false},
+		{name: "word similar to the marker", value: "redacted", want: false},
+		{name: "only the marker", value: release.Redacted, want: true},
+		{name: "marker inside a URL", value: "https://joe:" + release.Redacted + "@host", want: true},
 	}
-	for value, want := range tests {
-		if got := IsRedactedValue(value); got != want {
-			t.Errorf("RedactedValue(%q) = %t, want %t", value, got, want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := IsRedactedValue(test.value); got != test.want {
+				t.Errorf("IsRedactedValue(%q) = %t, want %t", test.value, got, test.want)
+			}
+		})
 	}
 }

@@ -27,12 +27,13 @@ type Builder struct {
 	inTransaction    bool
 	transactionStart int64 // the offset of the last BeginTransaction record
 
-	snapshotTime *int64            // the timestamp of the last record that the snapshot covers
-	failed       bool              // set by a share to stop the replay at the first fault
+	snapshotTime *int64            // the timestamp in the snapshot header, or nil
+	failed       bool              // stops a parallel replay at the first fault; see [share]
 	interned     map[string]string // see [Builder.intern]
 
-	// alike caches the partition state that an encoded PartitionRecord produces.
-	alike metadata.PartitionCache[partition]
+	// partitionCache holds the states that earlier PartitionRecords produced; see
+	// [Builder.IsRepeatedPartition].
+	partitionCache metadata.PartitionCache[partition]
 }
 
 // NewBuilder returns a builder that starts with an empty image.
@@ -65,13 +66,14 @@ func (b *Builder) Step(s *metalog.Step) {
 		// The record was left encoded, or is a control record.
 		if s.Encoded {
 			b.replayRepeatedPartition(s.Value)
-			break
-		}
-		b.replayControl(s.Control)
-		if b.inSnapshot() {
-			return
+		} else {
+			b.replayControl(s.Control)
+			if b.inSnapshot() {
+				return // the control records of a snapshot do not advance the provenance
+			}
 		}
 	case *metadata.BeginTransactionRecord:
+		// A misplaced marker, such as a nested begin, is skipped and reported below.
 		if s.Misplaced == nil {
 			b.inTransaction = true
 			b.transactionStart = s.Offset
@@ -100,6 +102,7 @@ func (b *Builder) inSnapshot() bool { return b.current.File != nil && b.current.
 // Finish reports a transaction that is still open. Call it after the last record.
 func (b *Builder) Finish() {
 	if b.inTransaction {
+		// Problems take their offset from the current record.
 		b.current = &metalog.Record{Offset: b.transactionStart}
 		b.reportSkipped(UnfinishedTransaction, "",
 			"the metadata transaction that begins here is unfinished, so its records were not applied")
@@ -109,12 +112,12 @@ func (b *Builder) Finish() {
 // intern returns a shared copy of s. Decoded strings alias the read buffer and must be
 // copied, and many of them repeat, such as configuration keys.
 func (b *Builder) intern(s string) string {
-	if kept, ok := b.interned[s]; ok {
-		return kept
+	if shared, ok := b.interned[s]; ok {
+		return shared
 	}
-	s = strings.Clone(s)
-	b.interned[s] = s
-	return s
+	shared := strings.Clone(s)
+	b.interned[shared] = shared
+	return shared
 }
 
 // replay applies a metadata record. It handles topics and node registrations, which

@@ -1,7 +1,8 @@
 package image
 
 import (
-	"bytes"
+	"cmp"
+	"encoding/binary"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -10,6 +11,18 @@ import (
 // This file replays the records that describe the nodes of a cluster: broker and
 // controller registrations, and the control records of the quorum.
 
+// The values of the Fenced and InControlledShutdown fields of a
+// BrokerRegistrationChangeRecord.
+const (
+	flagCleared   = -1 // valid only for Fenced
+	flagUnchanged = 0
+	flagSet       = 1
+)
+
+// unknownProtocol is the Endpoint.Protocol of a voter. A VotersRecord has no protocols.
+const unknownProtocol = -1
+
+// registerBroker adds a broker or replaces its registration.
 func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
 	path := brokerPath(r.BrokerId)
 	if old := b.img.Brokers[r.BrokerId]; old != nil && old.Epoch > r.BrokerEpoch {
@@ -82,26 +95,27 @@ func (b *Builder) unfenceBroker(id int32, epoch int64) {
 	}
 }
 
-// replayBrokerChange follows ClusterDelta.replay(BrokerRegistrationChangeRecord).
+// replayBrokerChange applies the fields that are set in r to a registered broker. It
+// follows org.apache.kafka.image.ClusterDelta.
 func (b *Builder) replayBrokerChange(r *metadata.BrokerRegistrationChangeRecord) {
 	broker := b.brokerToChange(r.BrokerId, r.BrokerEpoch, "change")
 	if broker == nil {
 		return
 	}
 
-	// In both fields, 0 means no change. Fenced is 1 to fence and -1 to unfence.
-	isInvalid := r.Fenced < -1 || r.Fenced > 1 || r.InControlledShutdown < 0 || r.InControlledShutdown > 1
-	if isInvalid {
+	isValidFencing := flagCleared <= r.Fenced && r.Fenced <= flagSet
+	isValidShutdown := r.InControlledShutdown == flagUnchanged || r.InControlledShutdown == flagSet
+	if !isValidFencing || !isValidShutdown {
 		b.reportSkipped(BadRegistration, brokerPath(r.BrokerId),
 			"registration change for broker %d has an invalid value (fenced=%d, inControlledShutdown=%d)",
 			r.BrokerId, r.Fenced, r.InControlledShutdown)
 		return
 	}
 
-	if r.Fenced != 0 {
-		broker.Fenced = r.Fenced == 1
+	if r.Fenced != flagUnchanged {
+		broker.Fenced = r.Fenced == flagSet
 	}
-	if r.InControlledShutdown == 1 {
+	if r.InControlledShutdown == flagSet {
 		broker.InControlledShutdown = true
 	}
 	if len(r.LogDirs) > 0 {
@@ -112,8 +126,9 @@ func (b *Builder) replayBrokerChange(r *metadata.BrokerRegistrationChangeRecord)
 	}
 }
 
+// registerController adds a controller or replaces its registration.
 func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
-	c := &Controller{
+	controller := &Controller{
 		ID:             r.ControllerId,
 		Incarnation:    r.IncarnationId,
 		MigrationReady: r.ZkMigrationReady,
@@ -126,7 +141,7 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 				r.ControllerId, e.SecurityProtocol)
 			return
 		}
-		c.Endpoints = append(c.Endpoints, Endpoint{
+		controller.Endpoints = append(controller.Endpoints, Endpoint{
 			Name:     b.intern(e.Name),
 			Host:     b.intern(e.Host),
 			Port:     e.Port,
@@ -134,10 +149,10 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 		})
 	}
 	for _, f := range r.Features {
-		c.Features[b.intern(f.Name)] = Range{Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion}
+		controller.Features[b.intern(f.Name)] = Range{Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion}
 	}
 
-	b.img.Controllers[r.ControllerId] = c
+	b.img.Controllers[r.ControllerId] = controller
 }
 
 func (b *Builder) unregisterController(r *metadata.UnregisterControllerRecord) {
@@ -182,7 +197,7 @@ func (b *Builder) replayVoters(c *metadata.VotersRecord) {
 				Name:     b.intern(e.Name),
 				Host:     b.intern(e.Host),
 				Port:     e.Port,
-				Protocol: -1,
+				Protocol: unknownProtocol,
 			})
 		}
 		b.img.Voters[v.VoterId] = voter
@@ -193,12 +208,13 @@ func (b *Builder) replayVoters(c *metadata.VotersRecord) {
 // compares the two halves as signed 64-bit numbers.
 func sortedIDs(ids []metadata.UUID) []metadata.UUID {
 	return slices.SortedFunc(slices.Values(ids), func(a, b metadata.UUID) int {
-		// Flipping the sign bit of each half turns signed order into byte order.
-		const signBit = 0x80
-		a[0] ^= signBit
-		a[8] ^= signBit
-		b[0] ^= signBit
-		b[8] ^= signBit
-		return bytes.Compare(a[:], b[:])
+		aHigh, aLow := signedHalves(a)
+		bHigh, bLow := signedHalves(b)
+		return cmp.Or(cmp.Compare(aHigh, bHigh), cmp.Compare(aLow, bLow))
 	})
+}
+
+// signedHalves returns the most and the least significant 64 bits of id.
+func signedHalves(id metadata.UUID) (high, low int64) {
+	return int64(binary.BigEndian.Uint64(id[:8])), int64(binary.BigEndian.Uint64(id[8:]))
 }

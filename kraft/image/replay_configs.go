@@ -26,7 +26,7 @@ func (b *Builder) replayConfig(r *metadata.ConfigRecord) {
 
 	if values == nil {
 		values = map[string]string{}
-		resource.Name = strings.Clone(resource.Name)
+		resource.Name = strings.Clone(resource.Name) // decoded strings alias the read buffer
 		b.img.Configs[resource] = values
 	}
 	values[b.intern(r.Name)] = b.intern(r.Value.String)
@@ -34,23 +34,24 @@ func (b *Builder) replayConfig(r *metadata.ConfigRecord) {
 
 // replayQuota sets or removes one quota. An entity is deleted with its last quota.
 func (b *Builder) replayQuota(r *metadata.ClientQuotaRecord) {
-	key := QuotaEntityName(r)
-	q := b.img.Quotas[key]
+	entityName := QuotaEntityName(r)
+	quota := b.img.Quotas[entityName]
 	if r.Remove {
-		if q != nil {
-			delete(q.Values, r.Key)
-			if len(q.Values) == 0 {
-				delete(b.img.Quotas, key)
-			}
+		if quota == nil {
+			return
+		}
+		delete(quota.Values, r.Key)
+		if len(quota.Values) == 0 {
+			delete(b.img.Quotas, entityName)
 		}
 		return
 	}
 
-	if q == nil {
-		q = &Quota{Entity: entityOf(r), Values: map[string]float64{}}
-		b.img.Quotas[key] = q
+	if quota == nil {
+		quota = &Quota{Entity: entityOf(r), Values: map[string]float64{}}
+		b.img.Quotas[entityName] = quota
 	}
-	q.Values[b.intern(r.Key)] = r.Value
+	quota.Values[b.intern(r.Key)] = r.Value
 }
 
 // entityOf returns the entity of a quota record, with its components sorted by type.
@@ -78,14 +79,16 @@ func QuotaEntityName(r *metadata.ClientQuotaRecord) string {
 	return strings.Join(components, "_")
 }
 
-// entityEscapes escapes the characters that would make an entity name ambiguous in a path.
+// entityEscapes escapes the characters that would make an entity name ambiguous in a
+// path. A slash becomes \s, because paths are split at every slash.
 var entityEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`, `<`, `\<`, `/`, `\s`)
 
 // replayFeatureLevel sets the level of a feature. Level 0 removes the feature.
 func (b *Builder) replayFeatureLevel(r *metadata.FeatureLevelRecord) {
 	name := b.intern(r.Name)
 
-	// A node of this release would fail to start, but the cluster still has the level.
+	// A node of b.opts.Release would fail on an unsupported level. The level is applied
+	// anyway, because it is part of the state of the cluster.
 	if !supportsLevel(b.opts.Release, name, r.FeatureLevel) {
 		b.reportApplied(UnknownFeatureLevel, "/features/"+name, "%s level %d is not supported by Kafka %s",
 			name, r.FeatureLevel, b.opts.Release)
@@ -97,26 +100,27 @@ func (b *Builder) replayFeatureLevel(r *metadata.FeatureLevelRecord) {
 	b.img.Features[name] = r.FeatureLevel
 }
 
-// supportsLevel reports whether r supports a level of the named feature, even if only as
-// an unstable level.
-func supportsLevel(r release.Release, name string, level int16) bool {
+// supportsLevel reports whether a Kafka release supports a level of the named feature,
+// even if only as an unstable level.
+func supportsLevel(kafka release.Release, name string, level int16) bool {
 	if name == MetadataVersionFeature {
-		_, ok := r.MetadataVersionAt(level)
+		_, ok := kafka.MetadataVersionAt(level)
 		return ok
 	}
-	if level == 0 {
+	if level == 0 { // removing a feature is always supported
 		return true
 	}
 
-	feature, ok := r.Feature(name)
+	feature, ok := kafka.Feature(name)
 	if !ok {
 		return false
 	}
 	const includeUnstable = true
-	_, ok = feature.Level(r, level, includeUnstable)
+	_, ok = feature.Level(kafka, level, includeUnstable)
 	return ok
 }
 
+// replayMigrationState sets the state of the migration from ZooKeeper.
 func (b *Builder) replayMigrationState(r *metadata.ZkMigrationStateRecord) {
 	if r.ZkMigrationState < 0 || int(r.ZkMigrationState) >= len(MigrationStates) {
 		b.reportSkipped(BadMigrationState, "/migration", "unknown ZooKeeper migration state %d", r.ZkMigrationState)

@@ -73,15 +73,21 @@ func broker(id int32, epoch int64) *metadata.RegisterBrokerRecord {
 	return r
 }
 
-// foo creates the topic "foo" with the ID uuid(1).
-var foo = &metadata.TopicRecord{Name: "foo", TopicId: uuid(1)}
+// Topic IDs, as arguments of uuid, partition and change.
+const (
+	fooID     = 1
+	unknownID = 9 // no test creates this topic
+)
+
+// foo creates the topic "foo".
+var foo = &metadata.TopicRecord{Name: "foo", TopicId: uuid(fooID)}
 
 func TestReplayReportsInvalidRecords(t *testing.T) {
 	type records = []metadata.Record
 	noEdit := func(*metadata.PartitionChangeRecord) {}
 	setLeader7 := func(r *metadata.PartitionChangeRecord) { r.Leader = 7 }
 	setRecovery5 := func(r *metadata.PartitionChangeRecord) { r.LeaderRecoveryState = 5 }
-	oneDirectory := partition(1, 0, 1, 2)
+	oneDirectory := partition(fooID, 0, 1, 2)
 	oneDirectory.Directories = []metadata.UUID{uuid(3)}
 
 	// The last record of each case causes the problem.
@@ -93,7 +99,7 @@ func TestReplayReportsInvalidRecords(t *testing.T) {
 	}{
 		{
 			name:     "duplicate topic ID",
-			records:  records{foo, &metadata.TopicRecord{Name: "bar", TopicId: uuid(1)}},
+			records:  records{foo, &metadata.TopicRecord{Name: "bar", TopicId: foo.TopicId}},
 			wantKind: image.DuplicateTopicID,
 		},
 		{
@@ -103,47 +109,47 @@ func TestReplayReportsInvalidRecords(t *testing.T) {
 		},
 		{
 			name:        "remove unknown topic",
-			records:     records{&metadata.RemoveTopicRecord{TopicId: uuid(9)}},
+			records:     records{&metadata.RemoveTopicRecord{TopicId: uuid(unknownID)}},
 			wantKind:    image.UnknownTopic,
 			wantSkipped: true,
 		},
 		{
 			name:        "partition of unknown topic",
-			records:     records{partition(9, 0, 1)},
+			records:     records{partition(unknownID, 0, 1)},
 			wantKind:    image.UnknownTopic,
 			wantSkipped: true,
 		},
 		{
 			name:        "change of unknown topic",
-			records:     records{foo, change(9, 0, noEdit)},
+			records:     records{foo, change(unknownID, 0, noEdit)},
 			wantKind:    image.UnknownTopic,
 			wantSkipped: true,
 		},
 		{
 			name:        "unknown partition",
-			records:     records{foo, change(1, 0, noEdit)},
+			records:     records{foo, change(fooID, 0, noEdit)},
 			wantKind:    image.UnknownPartition,
 			wantSkipped: true,
 		},
 		{
 			name:     "duplicate partition",
-			records:  records{foo, partition(1, 0, 1), partition(1, 0, 1)},
+			records:  records{foo, partition(fooID, 0, 1), partition(fooID, 0, 1)},
 			wantKind: image.DuplicatePartition,
 		},
 		{
 			name:     "leader is not a replica",
-			records:  records{foo, partition(1, 0, 1), change(1, 0, setLeader7)},
+			records:  records{foo, partition(fooID, 0, 1), change(fooID, 0, setLeader7)},
 			wantKind: image.LeaderNotReplica,
 		},
 		{
 			name:        "too few directories",
-			records:     records{foo, change(1, 0, noEdit), oneDirectory},
+			records:     records{foo, change(fooID, 0, noEdit), oneDirectory},
 			wantKind:    image.BadDirectories,
 			wantSkipped: true,
 		},
 		{
 			name:        "invalid recovery state",
-			records:     records{foo, partition(1, 0, 1), change(1, 0, setRecovery5)},
+			records:     records{foo, partition(fooID, 0, 1), change(fooID, 0, setRecovery5)},
 			wantKind:    image.BadRecoveryState,
 			wantSkipped: true,
 		},
@@ -280,55 +286,78 @@ func TestTransactionAppliesOnlyWhenEnded(t *testing.T) {
 	begin := &metadata.BeginTransactionRecord{}
 	removeFoo := &metadata.RemoveTopicRecord{TopicId: foo.TopicId}
 
-	builder := replay(broker(1, 5), begin, foo, partition(1, 0, 1))
-	check := func(state string, wantTopics int, wantOffset int64) {
+	// The index of a record is its offset.
+	records := []metadata.Record{
+		0: broker(1, 5),
+		1: begin,
+		2: foo,
+		3: partition(fooID, 0, 1),
+		4: &metadata.EndTransactionRecord{},
+		5: begin,
+		6: removeFoo,
+		7: &metadata.AbortTransactionRecord{},
+		8: begin,
+		9: removeFoo,
+	}
+
+	checkState := func(t *testing.T, img *image.Image, wantTopics int, wantOffset int64) {
 		t.Helper()
-		topics := builder.Image().Topics.Len()
-		offset := builder.Image().Provenance.Offset
-		if topics != wantTopics || offset != wantOffset {
-			t.Errorf("%s transaction: got %d topics at offset %d, want %d at offset %d",
-				state, topics, offset, wantTopics, wantOffset)
+		if got := img.Topics.Len(); got != wantTopics {
+			t.Errorf("got %d topics, want %d", got, wantTopics)
+		}
+		if got := img.Provenance.Offset; got != wantOffset {
+			t.Errorf("Provenance.Offset = %d, want %d", got, wantOffset)
 		}
 	}
 
-	if start, open := builder.InTransaction(); !open || start != 1 {
-		t.Errorf("InTransaction() = %d, %t; want 1, true", start, open)
-	}
-	check("open", 0, 0)
+	t.Run("open", func(t *testing.T) {
+		builder := replay(records[:4]...)
+		checkState(t, builder.Image(), 0, 0)
+		if start, open := builder.InTransaction(); !open || start != 1 {
+			t.Errorf("InTransaction() = %d, %t; want 1, true", start, open)
+		}
+	})
 
-	builder.apply(&metadata.EndTransactionRecord{})
-	check("ended", 1, 4)
-	if got := builder.Image().Topics.ByName("foo").Len(); got != 1 {
-		t.Errorf("got %d partitions, want 1", got)
-	}
+	t.Run("ended", func(t *testing.T) {
+		img := replay(records[:5]...).Image()
+		checkState(t, img, 1, 4)
+		if got := img.Topics.ByName("foo").Len(); got != 1 {
+			t.Errorf("got %d partitions, want 1", got)
+		}
+	})
 
-	builder.apply(begin, removeFoo, &metadata.AbortTransactionRecord{})
-	check("aborted", 1, 7)
+	t.Run("aborted", func(t *testing.T) {
+		checkState(t, replay(records[:8]...).Image(), 1, 7)
+	})
 
-	builder.apply(begin, removeFoo)
-	builder.Finish()
-	check("unfinished", 1, 7)
+	t.Run("unfinished", func(t *testing.T) {
+		builder := replay(records...)
+		builder.Finish()
+		checkState(t, builder.Image(), 1, 7)
 
-	problems := builder.problems
-	if len(problems) != 1 {
-		t.Fatalf("problems = %+v, want exactly one", problems)
-	}
-	if got := problems[0].Kind; got != image.UnfinishedTransaction {
-		t.Errorf("problem kind = %v, want image.UnfinishedTransaction", got)
-	}
-	if got := problems[0].Offset; got != 8 {
-		t.Errorf("problem offset = %v, want 8", got)
-	}
+		if len(builder.problems) != 1 {
+			t.Fatalf("problems = %+v, want exactly one", builder.problems)
+		}
+		problem := builder.problems[0]
+		if problem.Kind != image.UnfinishedTransaction {
+			t.Errorf("problem kind = %v, want %v", problem.Kind, image.UnfinishedTransaction)
+		}
+		if problem.Offset != 8 {
+			t.Errorf("problem offset = %v, want 8", problem.Offset)
+		}
+	})
 }
 
+// TestPartitionChanges applies an election, a reassignment and a ClearElrRecord. Each one
+// increments the partition epoch, and only the election increments the leader epoch.
 func TestPartitionChanges(t *testing.T) {
-	builder := replay(foo, partition(1, 0, 1, 2, 3),
-		change(1, 0, func(r *metadata.PartitionChangeRecord) {
+	builder := replay(foo, partition(fooID, 0, 1, 2, 3),
+		change(fooID, 0, func(r *metadata.PartitionChangeRecord) {
 			r.Isr = []int32{2}
 			r.Leader = 2
 			r.EligibleLeaderReplicas = []int32{1, 3}
 		}),
-		change(1, 0, func(r *metadata.PartitionChangeRecord) {
+		change(fooID, 0, func(r *metadata.PartitionChangeRecord) {
 			r.Replicas = []int32{1, 2, 3, 4}
 			r.AddingReplicas = []int32{4}
 		}))
@@ -367,7 +396,10 @@ func TestPartitionChanges(t *testing.T) {
 	}
 
 	builder.apply(&metadata.ClearElrRecord{})
-	got, _ = builder.Image().Topics.ByName("foo").Partition(0)
+	got, ok = builder.Image().Topics.ByName("foo").Partition(0)
+	if !ok {
+		t.Fatalf("after ClearElr: Partition(0) of topic %s was not found", foo.Name)
+	}
 	if len(got.ELR) != 0 {
 		t.Errorf("after ClearElr: ELR = %v, want none", got.ELR)
 	}
@@ -381,9 +413,12 @@ func TestPartitionChanges(t *testing.T) {
 
 // TestSparsePartitions verifies that partition IDs may arrive in any order and have gaps.
 func TestSparsePartitions(t *testing.T) {
-	builder := replay(foo, partition(1, 3, 1), partition(1, 1<<30, 1),
-		partition(1, 0, 1), partition(1, 2, 1), partition(1, 1, 1))
-	topic := builder.Image().Topics.ByID(uuid(1))
+	builder := replay(foo)
+	for _, id := range []int32{3, 1 << 30, 0, 2, 1} {
+		builder.apply(partition(fooID, id, 1))
+	}
+
+	topic := builder.Image().Topics.ByID(foo.TopicId)
 	want := []int32{0, 1, 2, 3, 1 << 30}
 	if got := topic.IDs(); !slices.Equal(got, want) {
 		t.Errorf("IDs() = %v, want %v", got, want)
@@ -409,16 +444,18 @@ func TestSparsePartitions(t *testing.T) {
 
 func TestBrokerLifecycle(t *testing.T) {
 	r := broker(1, 5)
-	r.LogDirs = []metadata.UUID{{0: 0x80}, {0: 0x01}}
+	negativeID := metadata.UUID{0: 0x80}
+	positiveID := metadata.UUID{0: 0x01}
+	r.LogDirs = []metadata.UUID{negativeID, positiveID}
 
 	builder := replay(r)
-	b := builder.Image().Brokers[1]
+	b := builder.Image().Brokers[1] // later records modify b in place
 	if b.State() != "fenced" {
 		t.Errorf("State() = %v, want fenced", b.State())
 	}
-	// Directories are sorted as signed numbers, so the ID that starts with 0x80 is first.
-	if b.Directories[0][0] != 0x80 {
-		t.Errorf("Directories = %v, want signed order", b.Directories)
+	// Directories are sorted as signed numbers.
+	if want := []metadata.UUID{negativeID, positiveID}; !slices.Equal(b.Directories, want) {
+		t.Errorf("Directories = %v, want %v", b.Directories, want)
 	}
 
 	builder.apply(&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 5})
@@ -427,9 +464,11 @@ func TestBrokerLifecycle(t *testing.T) {
 	}
 
 	builder.apply(&metadata.BrokerRegistrationChangeRecord{
-		BrokerId: 1, BrokerEpoch: 5, InControlledShutdown: 1,
-		LogDirs:         []metadata.UUID{uuid(4)},
-		CordonedLogDirs: []metadata.UUID{},
+		BrokerId:             1,
+		BrokerEpoch:          5,
+		InControlledShutdown: 1,
+		LogDirs:              []metadata.UUID{uuid(4)},
+		CordonedLogDirs:      []metadata.UUID{},
 	})
 	if b.State() != "shutting-down" {
 		t.Errorf("State() = %v, want shutting-down", b.State())
@@ -462,7 +501,8 @@ func TestConfigsAndQuotasAreSetAndRemoved(t *testing.T) {
 			{EntityType: "user"},
 			{EntityType: "client-id", EntityName: metadata.Str("a(b)")},
 		},
-		Key: "k", Value: 2,
+		Key:   "k",
+		Value: 2,
 	}
 
 	builder := replay(foo, set("a", "1"), set("b", "2"), quota)
@@ -478,11 +518,12 @@ func TestConfigsAndQuotasAreSetAndRemoved(t *testing.T) {
 			root.Find("/quotas").Names())
 	}
 
+	// Config a is deleted by a null value, and config b together with its topic.
 	removed := *quota
 	removed.Remove = true
 	builder.apply(&removed,
 		&metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "foo", Name: "a"},
-		&metadata.RemoveTopicRecord{TopicId: uuid(1)})
+		&metadata.RemoveTopicRecord{TopicId: foo.TopicId})
 	if got := builder.Image().Configs; len(got) != 0 {
 		t.Errorf("configs after removal = %v, want none", got)
 	}

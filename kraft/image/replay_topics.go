@@ -44,8 +44,8 @@ func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 }
 
 // advancesEpochs reports whether r is a later state of the existing partition old. Kafka
-// replaces the partition in that case, and recover and restore use such records to raise
-// epochs.
+// replaces the partition in that case. The kraftctl commands recover and restore write
+// such records to raise epochs.
 func advancesEpochs(r *metadata.PartitionRecord, old *partition) bool {
 	if r.LeaderEpoch < old.leaderEpoch || r.PartitionEpoch < old.epoch {
 		return false
@@ -63,15 +63,17 @@ func (b *Builder) replayPartition(r *metadata.PartitionRecord) {
 		return
 	}
 
-	if n := len(r.Directories); n != 0 && n != len(r.Replicas) {
-		b.reportBadDirectories(topic, r.PartitionId, n, len(r.Replicas))
+	if !directoriesMatchReplicas(r.Directories, r.Replicas) {
+		b.reportBadDirectories(topic, r.PartitionId, len(r.Directories), len(r.Replicas))
 		return
 	}
 	if !b.checkRecoveryState(topic, r.PartitionId, r.LeaderRecoveryState) {
 		return
 	}
 
-	if old := topic.find(r.PartitionId); old != nil && !b.inSnapshot() && !advancesEpochs(r, old) {
+	old := topic.find(r.PartitionId)
+	isDuplicate := old != nil && !b.inSnapshot() && !advancesEpochs(r, old)
+	if isDuplicate {
 		b.reportApplied(DuplicatePartition, topic.path(r.PartitionId),
 			"partition %s-%d was created again (leader epoch %d, previously %d)",
 			topic.Name, r.PartitionId, r.LeaderEpoch, old.leaderEpoch)
@@ -80,24 +82,23 @@ func (b *Builder) replayPartition(r *metadata.PartitionRecord) {
 	p := topic.put(r.PartitionId)
 	*p = topic.lists.fromRecord(r)
 	b.checkLeader(topic, r.PartitionId, p)
-	b.alike.Put(b.current.Value, func() partition { return *p })
+	b.partitionCache.Put(b.current.Value, func() partition { return *p })
 }
 
-// IsRepeatedPartition reports whether value is a PartitionRecord that differs from an earlier one
-// only in its topic ID and partition number, as nearly all records of a snapshot do.
-// The builder can apply such a record without decoding it, so Repeated is meant to be
-// the [metalog.Span.LeaveEncoded] function of the records that the builder is given.
-// It does not change the builder.
+// IsRepeatedPartition reports whether value is a PartitionRecord that differs from an
+// earlier one only in its topic ID and partition number, as nearly all records of a
+// snapshot do. The builder can apply such a record without decoding it, so pass this
+// method as [metalog.Span.LeaveEncoded] when reading records for b. It does not change b.
 func (b *Builder) IsRepeatedPartition(value []byte) bool {
-	_, ok := b.alike.Get(value)
+	_, ok := b.partitionCache.Get(value)
 	return ok
 }
 
 // replayRepeatedPartition applies an encoded record that [Builder.IsRepeatedPartition] selected.
 func (b *Builder) replayRepeatedPartition(value []byte) {
-	topicID, number, _ := metadata.PartitionOf(value)
+	topicID, number, _ := metadata.PartitionOf(value) // the caller ensures that value is a PartitionRecord
 	topic := b.img.Topics.ByID(topicID)
-	state, cached := b.alike.Get(value)
+	state, cached := b.partitionCache.Get(value)
 	if cached && topic != nil && topic.find(number) == nil {
 		p := topic.put(number)
 		*p = state
@@ -105,7 +106,8 @@ func (b *Builder) replayRepeatedPartition(value []byte) {
 		return
 	}
 
-	// The record contradicts the state. The ordinary path reports how.
+	// The topic is missing, the partition exists already, or the cache was emptied.
+	// Decode the record, so that replayPartition can apply it or report the problem.
 	rec, _, err := metadata.Decode(value)
 	if err != nil {
 		b.reportSkipped(UnknownRecord, "", "%v", err)
@@ -130,16 +132,18 @@ func (b *Builder) replayPartitionChange(r *metadata.PartitionChangeRecord) {
 		return
 	}
 
-	if n := len(r.Directories); r.Replicas != nil && n != 0 && n != len(r.Replicas) {
-		b.reportBadDirectories(topic, r.PartitionId, n, len(r.Replicas))
+	changesReplicas := r.Replicas != nil
+	if changesReplicas && !directoriesMatchReplicas(r.Directories, r.Replicas) {
+		b.reportBadDirectories(topic, r.PartitionId, len(r.Directories), len(r.Replicas))
 		return
 	}
-	if r.LeaderRecoveryState != noRecoveryChange && !b.checkRecoveryState(topic, r.PartitionId, r.LeaderRecoveryState) {
+	changesRecovery := r.LeaderRecoveryState != noRecoveryChange
+	if changesRecovery && !b.checkRecoveryState(topic, r.PartitionId, r.LeaderRecoveryState) {
 		return
 	}
 
 	topic.lists.merge(p, r)
-	if r.Replicas != nil || r.Leader != noLeaderChange {
+	if changesReplicas || r.Leader != noLeaderChange {
 		b.checkLeader(topic, r.PartitionId, p)
 	}
 }
@@ -158,6 +162,7 @@ func (l *listPool) merge(p *partition, r *metadata.PartitionChangeRecord) {
 		p.dirs = l.internDirectories(r.Directories)
 	}
 
+	// These four lists are usually empty, and are stored together in p.rare.
 	changesRareLists := r.RemovingReplicas != nil || r.AddingReplicas != nil ||
 		r.EligibleLeaderReplicas != nil || r.LastKnownElr != nil
 	if changesRareLists {
@@ -199,14 +204,17 @@ func (t *Topic) clearELR() {
 	t.lists.forgetUnsettled()
 	for _, id := range t.IDs() {
 		p := t.find(id)
-		if rare := t.lists.internRare(p.rare, nil, nil, []int32{}, []int32{}); rare != p.rare {
+		// A nil list stays as it is, so this keeps the removing and adding replicas.
+		rare := t.lists.internRare(p.rare, nil, nil, []int32{}, []int32{})
+		if rare != p.rare {
 			p.rare = rare
 			p.epoch++
 		}
 	}
 }
 
-// checkRecoveryState reports whether state is valid, and reports a problem if it is not.
+// checkRecoveryState returns true if state is a valid leader recovery state. Otherwise it
+// reports a problem and returns false.
 func (b *Builder) checkRecoveryState(topic *Topic, id int32, state int8) bool {
 	if state == Recovered || state == Recovering {
 		return true
@@ -216,6 +224,12 @@ func (b *Builder) checkRecoveryState(topic *Topic, id int32, state int8) bool {
 	return false
 }
 
+// directoriesMatchReplicas reports whether a record has either no directories or one for
+// each replica.
+func directoriesMatchReplicas(directories []metadata.UUID, replicas []int32) bool {
+	return len(directories) == 0 || len(directories) == len(replicas)
+}
+
 func (b *Builder) reportBadDirectories(topic *Topic, id int32, directories, replicas int) {
 	b.reportSkipped(BadDirectories, topic.path(id),
 		"partition %s-%d has %d directories for %d replicas", topic.Name, id, directories, replicas)
@@ -223,7 +237,8 @@ func (b *Builder) reportBadDirectories(topic *Topic, id int32, directories, repl
 
 // checkLeader reports a problem if the leader of p is not one of its replicas.
 func (b *Builder) checkLeader(topic *Topic, id int32, p *partition) {
-	if replicas := topic.lists.ids.list(p.replicas); p.leader >= 0 && !slices.Contains(replicas, p.leader) {
+	replicas := topic.lists.ids.list(p.replicas)
+	if p.leader >= 0 && !slices.Contains(replicas, p.leader) {
 		b.reportApplied(LeaderNotReplica, topic.path(id),
 			"the leader of partition %s-%d is broker %d, which is not in replicas %v",
 			topic.Name, id, p.leader, replicas)

@@ -16,10 +16,13 @@ import (
 // would gain little.
 const maxShares = 8
 
+// bucketCount is the number of groups into which topics are divided by their IDs.
+const bucketCount = 256
+
 // share is one of the builders of a parallel replay.
 type share struct {
 	*Builder
-	index int
+	index int // the position among the shares; 0 for the first share
 
 	// The share owns the topics whose bucket is in [firstBucket, endBucket).
 	firstBucket, endBucket int
@@ -27,17 +30,26 @@ type share struct {
 	tail *metalog.Damage // an incomplete write at the end of the log, if any
 }
 
-// has reports whether the share owns a topic. Topic IDs are random, so two of their bytes
-// spread the topics evenly over 256 buckets.
-func (s *share) has(topic metadata.UUID) bool {
+// owns reports whether the share owns a topic. Topic IDs are random, so two of their bytes
+// spread the topics evenly over the buckets.
+func (s *share) owns(topic metadata.UUID) bool {
 	bucket := int(topic[7] ^ topic[15])
 	return bucket >= s.firstBucket && bucket < s.endBucket
 }
 
-// boundary returns the first of the 256 buckets that belongs to share i. The first share
-// gets fewer buckets: in a busy cluster, its extra records take as long as 3/8 of the
-// topics of another share.
-func boundary(i, shares int) int { return 256 * max(0, 8*i-3) / (8*shares - 3) }
+// firstBucketOf returns the first bucket that belongs to share i of shareCount shares.
+//
+// Each share gets 8 units of work. In a busy cluster, the records that only the first
+// share applies take about 3 units, so that share gets fewer buckets.
+func firstBucketOf(i, shareCount int) int {
+	const (
+		unitsPerShare      = 8
+		firstShareOverhead = 3
+	)
+	unitsBefore := max(0, i*unitsPerShare-firstShareOverhead)
+	totalUnits := shareCount*unitsPerShare - firstShareOverhead
+	return bucketCount * unitsBefore / totalUnits
+}
 
 // isOnlyForFirstShare reports whether the other shares can skip an encoded record. They
 // need only the records that affect whole topics, and the transaction markers.
@@ -53,7 +65,7 @@ var isOnlyForFirstShare = metadata.SkipAllExcept(
 // skip reports whether an encoded record belongs to another share.
 func (s *share) skip(value []byte) bool {
 	if topic, _, ok := metadata.PartitionOf(value); ok {
-		return !s.has(topic)
+		return !s.owns(topic)
 	}
 	return s.index > 0 && isOnlyForFirstShare(value)
 }
@@ -72,11 +84,12 @@ func (s *share) begin(b *Builder) {
 		}
 	}
 
+	// The first share starts with the whole state, and the others with only the topics.
 	if s.index == 0 {
 		*s.img = *b.img
 	}
 	s.img.Topics = b.img.Topics
-	s.img = s.img.clone(s.has)
+	s.img = s.img.clone(s.owns)
 }
 
 // replayInShares replays r with one goroutine per share. The skip function is used only
@@ -87,16 +100,17 @@ func (b *Builder) replayInShares(r *metalog.Reader, shares []share, skip func([]
 	for i := range shares {
 		s := &shares[i]
 		s.index = i
-		s.firstBucket = boundary(i, len(shares))
-		s.endBucket = boundary(i+1, len(shares))
+		s.firstBucket = firstBucketOf(i, len(shares))
+		s.endBucket = firstBucketOf(i+1, len(shares))
 
-		skip := skip
+		shareSkip := skip
 		if len(shares) > 1 {
-			skip = s.skip
+			shareSkip = s.skip
 		}
 		wg.Go(func() {
 			s.begin(b)
-			if _, err := s.load(r.Records(skip, s.IsRepeatedPartition), End); err != nil {
+			records := r.Records(shareSkip, s.IsRepeatedPartition)
+			if _, err := s.load(records, End); err != nil {
 				s.failed = true
 			}
 		})
@@ -115,26 +129,32 @@ func (b *Builder) replayInShares(r *metalog.Reader, shares []share, skip func([]
 	}
 
 	for i := 1; i < len(shares); i++ {
-		merged.Topics.take(&shares[i])
+		merged.Topics.takePartitions(&shares[i])
 	}
 	b.img = merged
-	if shares[0].tail != nil && b.opts.Damaged != nil {
-		b.opts.Damaged(shares[0].tail)
+
+	// An incomplete write at the end does not fail the replay, but must still be reported.
+	if tail := shares[0].tail; tail != nil && b.opts.Damaged != nil {
+		b.opts.Damaged(tail)
 	}
 	return true
 }
 
-// take moves the partitions of the topics that s owns into t.
-func (t *Topics) take(s *share) {
+// takePartitions moves the partitions of the topics that s owns into t.
+func (t *Topics) takePartitions(s *share) {
 	t.lists.forgetUnsettled()
 	for id, topic := range t.byID {
-		if s.has(id) {
-			applied := s.img.Topics.byID[id]
-			topic.dense = applied.dense
-			topic.sparse = applied.sparse
-			for _, number := range topic.IDs() {
-				t.lists.adopt(topic.find(number), applied.lists)
-			}
+		if !s.owns(id) {
+			continue
+		}
+
+		source := s.img.Topics.byID[id]
+		topic.dense = source.dense
+		topic.sparse = source.sparse
+
+		// The partitions still refer to the lists in the pool of the share.
+		for _, partitionID := range topic.IDs() {
+			t.lists.adopt(topic.find(partitionID), source.lists)
 		}
 	}
 }

@@ -15,9 +15,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+const (
+	mib = 1 << 20
+
+	parallelCores = 4 // GOMAXPROCS for a parallel replay
+)
+
 // replayResult holds two consecutive states of a log, and all faults that were reported.
 type replayResult struct {
-	images  [2]*image.Image
+	images  []*image.Image
 	reports []string
 }
 
@@ -33,21 +39,39 @@ func replayOnCores(t *testing.T, log *metalog.Log, cores int) replayResult {
 	opts.Damaged = func(d *metalog.Damage) { result.reports = append(result.reports, fmt.Sprint(d)) }
 
 	states := image.States{Log: log, Options: opts}
-	for i, end := range []int64{200_000, image.End} {
+	const offsetInsideLog = 200_000
+	for _, end := range []int64{offsetInsideLog, image.End} {
 		img, err := states.Before(end)
 		if err != nil {
 			t.Fatal(err)
 		}
-		result.images[i] = img
+		result.images = append(result.images, img)
 	}
 	return result
 }
 
-// TestReplayOnSeveralCores checks that a parallel replay gives the same states and
-// reports as a sequential one, for a valid and for a corrupt log.
+// compareReplays checks that a parallel replay of log gives the same states and reports as
+// a sequential one. It returns the reports.
+func compareReplays(t *testing.T, log *metalog.Log) []string {
+	t.Helper()
+	want := replayOnCores(t, log, 1)
+	got := replayOnCores(t, log, parallelCores)
+	for i := range want.images {
+		checkSameState(t, fmt.Sprintf("state %d", i), got.images[i], want.images[i])
+	}
+	if !slices.Equal(got.reports, want.reports) {
+		t.Errorf("the reports differ: got %d in parallel, want the same %d as in sequence",
+			len(got.reports), len(want.reports))
+	}
+	return want.reports
+}
+
+// TestReplayOnSeveralCores compares a parallel replay with a sequential one, first for a
+// valid log and then after corrupting that log.
 func TestReplayOnSeveralCores(t *testing.T) {
+	// The log must be long enough to be replayed in parallel. It has two segments.
 	dir := t.TempDir()
-	if err := simulate.Write(dir, simulate.Options{Size: 20 << 20, SegmentSize: 18 << 20, Seed: 2}); err != nil {
+	if err := simulate.Write(dir, simulate.Options{Size: 20 * mib, SegmentSize: 18 * mib, Seed: 2}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -55,27 +79,9 @@ func TestReplayOnSeveralCores(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-
-	check := func(state string, wantReports bool) {
-		sequential := replayOnCores(t, log, 1)
-		parallel := replayOnCores(t, log, 4)
-		for i := range sequential.images {
-			a := sequential.images[i]
-			b := parallel.images[i]
-			if changes := image.Diff(a, b); len(changes) > 0 || a.Provenance != b.Provenance {
-				t.Errorf("%s log, state %d: got %d differences, want none; provenances %+v and %+v",
-					state, i, len(changes), a.Provenance, b.Provenance)
-			}
-		}
-
-		hasReports := len(sequential.reports) > 0
-		if !slices.Equal(sequential.reports, parallel.reports) || hasReports != wantReports {
-			t.Errorf("%s log: got %d reports on one core and %d on four, want equal reports (any: %t)",
-				state, len(sequential.reports), len(parallel.reports), wantReports)
-		}
+	if reports := compareReplays(t, log); len(reports) > 0 {
+		t.Errorf("valid log: got reports %q, want none", reports)
 	}
-
-	check("valid", false)
 
 	// Zero 100 bytes in the first segment.
 	f, err := os.OpenFile(filepath.Join(dir, metalog.PartitionDir, log.Segments[0].Base), os.O_RDWR, 0)
@@ -83,17 +89,19 @@ func TestReplayOnSeveralCores(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if _, err := f.WriteAt(make([]byte, 100), 2<<20); err != nil {
+	if _, err := f.WriteAt(make([]byte, 100), 2*mib); err != nil {
 		t.Fatal(err)
 	}
-	check("damaged", true)
+	if reports := compareReplays(t, log); len(reports) == 0 {
+		t.Error("corrupt log: got no reports, want at least one")
+	}
 }
 
 // TestReplayWhileTheLogGrows checks that a parallel replay yields the state at a single
 // offset while a node appends to the log.
 func TestReplayWhileTheLogGrows(t *testing.T) {
 	dir := t.TempDir()
-	if err := simulate.Write(dir, simulate.Options{Size: 24 << 20, SegmentSize: 1 << 30, Seed: 3}); err != nil {
+	if err := simulate.Write(dir, simulate.Options{Size: 24 * mib, SegmentSize: 1024 * mib, Seed: 3}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -104,7 +112,7 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 	}
 
 	// Cut off the end of the segment, and append it again during the replay.
-	const initialSize = 17 << 20
+	const initialSize = 17 * mib // long enough to be replayed in parallel
 	if err := os.Truncate(name, initialSize); err != nil {
 		t.Fatal(err)
 	}
@@ -117,22 +125,21 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 	done := make(chan error)
 	go func() { done <- appendInPages(name, data[initialSize:]) }()
 
-	previous := runtime.GOMAXPROCS(4)
+	previous := runtime.GOMAXPROCS(parallelCores)
 	defer runtime.GOMAXPROCS(previous)
-	img, err := image.Load(log, image.End, nil)
-	if err := errors.Join(err, <-done); err != nil {
+	got, loadErr := image.Load(log, image.End, nil)
+	appendErr := <-done
+	if err := errors.Join(loadErr, appendErr); err != nil {
 		t.Fatal(err)
 	}
 
+	// Replay sequentially up to the offset that the parallel replay reached.
 	runtime.GOMAXPROCS(1)
-	want, err := image.Load(log, img.Provenance.Offset+1, nil)
+	want, err := image.Load(log, got.Provenance.Offset+1, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if changes := image.Diff(want, img); len(changes) > 0 || want.Provenance != img.Provenance {
-		t.Errorf("got %d differences, want none; provenances %+v and %+v",
-			len(changes), want.Provenance, img.Provenance)
-	}
+	checkSameState(t, "growing log", got, want)
 }
 
 // appendInPages appends data to the named file in writes of 4 KiB.

@@ -2,19 +2,28 @@ package image
 
 import "time"
 
+// unknownTime is the timestamp that stands for an unknown time, as in [Provenance].
+const unknownTime = -1
+
 // FormatTime formats milliseconds since the Unix epoch as RFC 3339 in UTC, with three
 // fractional digits. It returns "" for -1, which means that the time is unknown.
 func FormatTime(ms int64) string {
-	if ms == -1 {
+	if ms == unknownTime {
 		return ""
 	}
 
-	// Package time has a fast path for RFC3339, so the milliseconds are added by hand.
+	// Package time has a fast path for RFC3339 but not for custom layouts, so the
+	// milliseconds are inserted before the final "Z" by hand.
+	const bufferSize = 32 // enough for "2006-01-02T15:04:05.000Z"
 	at := time.UnixMilli(ms).UTC()
-	b := at.AppendFormat(make([]byte, 0, 32), time.RFC3339)
-	b = b[:len(b)-1] // drop the "Z"
-	millis := at.Nanosecond() / 1e6
-	b = append(b, '.', byte('0'+millis/100), byte('0'+millis/10%10), byte('0'+millis%10), 'Z')
+	b := at.AppendFormat(make([]byte, 0, bufferSize), time.RFC3339)
+	b = b[:len(b)-1]
+
+	millis := at.Nanosecond() / int(time.Millisecond)
+	hundreds := byte(millis / 100)
+	tens := byte(millis / 10 % 10)
+	ones := byte(millis % 10)
+	b = append(b, '.', '0'+hundreds, '0'+tens, '0'+ones, 'Z')
 	return string(b)
 }
 
@@ -24,7 +33,7 @@ type Timestamp int64
 
 // IsZero reports whether the time is unknown or too large for RFC 3339.
 func (t Timestamp) IsZero() bool {
-	const year10000 = 253402300800000
+	const year10000 = 253402300800000 // RFC 3339 allows only four-digit years
 	return t <= 0 || t >= year10000
 }
 

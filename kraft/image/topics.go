@@ -14,11 +14,13 @@ import (
 type Topics struct {
 	byID    map[metadata.UUID]*Topic
 	byName  map[string]*Topic
-	created int // the number of topics ever added
-	lists   *listPool
+	created int       // the number of topics ever added
+	lists   *listPool // the replica and directory lists of all partitions
+
 	// free holds the partition slices of removed topics for reuse. If topics are created
 	// and deleted often, that memory is still in the CPU cache.
 	free [][]partition
+
 	// sorted caches the result of [Topics.inOrder]. It is atomic because readers may
 	// share an image.
 	sorted *atomic.Pointer[[]*Topic]
@@ -55,17 +57,6 @@ func (t *Topics) clone(keepPartitions func(topic metadata.UUID) bool) Topics {
 	}
 }
 
-// Topic is a topic with its partitions.
-type Topic struct {
-	ID metadata.UUID
-	// dense holds the consecutive partitions from 0, and sparse holds all others.
-	dense  []partition
-	sparse map[int32]*partition
-
-	Name  string
-	lists *listPool
-}
-
 // Len returns the number of topics.
 func (t *Topics) Len() int { return len(t.byID) }
 
@@ -84,11 +75,12 @@ func (t *Topics) Names() []string {
 	return names
 }
 
-// IDs returns the IDs of all topics, in no order.
+// IDs returns the IDs of all topics, in unspecified order.
 func (t *Topics) IDs() iter.Seq[metadata.UUID] { return maps.Keys(t.byID) }
 
-// inOrder returns the topics sorted by name. The result is cached, because a diagnosis
-// iterates many times, and sorting 200,000 names takes longer than visiting their partitions.
+// inOrder returns the topics sorted by name. The result is cached, because callers
+// iterate many times, and sorting 200,000 names takes longer than visiting their
+// partitions.
 func (t *Topics) inOrder() []*Topic {
 	if len(t.byName) == 0 {
 		return nil
@@ -103,103 +95,13 @@ func (t *Topics) inOrder() []*Topic {
 	return topics
 }
 
-// All iterates over the partitions of all topics, by the topics' names.
+// All iterates over the partitions of all topics, sorted by topic name and then by
+// partition number.
 func (t *Topics) All() iter.Seq2[*Topic, Partition] {
 	return func(yield func(*Topic, Partition) bool) {
 		for _, topic := range t.inOrder() {
 			for id, p := range topic.stored {
 				if !yield(topic, topic.lists.view(id, p)) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// Unsettled is like [Topics.All], but yields only the partitions that have no leader, have a
-// replica outside the ISR, or are being reassigned. It skips the others at almost no cost.
-func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
-	return func(yield func(*Topic, Partition) bool) {
-		for _, chunk := range t.findUnsettled() {
-			for _, found := range chunk {
-				if !yield(found.topic, t.lists.view(found.id, &found.state)) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// unsettledPartition is a copy of a partition that [Topics.Unsettled] yields.
-type unsettledPartition struct {
-	topic *Topic
-	id    int32
-	state partition
-}
-
-// findUnsettled caches its result until a topic or a partition changes, because a diagnosis
-// would otherwise search all partitions many times. The result is in chunks, because growing
-// a single slice costs more than the search.
-func (t *Topics) findUnsettled() [][]unsettledPartition {
-	if len(t.byName) == 0 {
-		return nil
-	}
-	if cached := t.lists.unsettled.Load(); cached != nil {
-		return *cached
-	}
-
-	const chunkSize = 512
-	var found [][]unsettledPartition
-	for _, topic := range t.inOrder() {
-		for id, p := range topic.stored {
-			if !t.lists.isUnsettled(p) {
-				continue
-			}
-			if len(found) == 0 || len(found[len(found)-1]) == chunkSize {
-				found = append(found, make([]unsettledPartition, 0, chunkSize))
-			}
-			last := &found[len(found)-1]
-			*last = append(*last, unsettledPartition{topic: topic, id: id, state: *p})
-		}
-	}
-	t.lists.unsettled.Store(&found)
-	return found
-}
-
-// forgetUnsettled must be called whenever a topic or a partition changes.
-func (l *listPool) forgetUnsettled() {
-	// An atomic load is much cheaper than a store, and this runs for nearly every record.
-	if l.unsettled.Load() != nil {
-		l.unsettled.Store(nil)
-	}
-}
-
-// WithPlacement is like [Topics.All], but yields only the partitions whose placement matches. The
-// argument of matches has only Replicas and Directories, and is valid only during the call.
-// Many partitions share a placement, so matches is called for few of them.
-func (t *Topics) WithPlacement(matches func(placement *Partition) bool) iter.Seq2[*Topic, Partition] {
-	return func(yield func(*Topic, Partition) bool) {
-		// The cache has a fixed size. A placement replaces any other that has the same slot.
-		var cache [4096]struct {
-			replicas, dirs   uint32
-			isKnown, matches bool
-		}
-		var placement Partition
-
-		for _, topic := range t.inOrder() {
-			for id, p := range topic.stored {
-				slot := &cache[(p.replicas*31+p.dirs)%uint32(len(cache))]
-				if !slot.isKnown || slot.replicas != p.replicas || slot.dirs != p.dirs {
-					view := topic.lists.view(id, p)
-					placement.Replicas = view.Replicas
-					placement.Directories = view.Directories
-
-					slot.replicas = p.replicas
-					slot.dirs = p.dirs
-					slot.isKnown = true
-					slot.matches = matches(&placement)
-				}
-				if slot.matches && !yield(topic, topic.lists.view(id, p)) {
 					return
 				}
 			}
@@ -223,9 +125,10 @@ func (t *Topics) add(id metadata.UUID, name string) {
 	t.sorted.Store(nil)
 
 	topic := &Topic{ID: id, Name: name, lists: t.lists}
-	if n := len(t.free) - 1; n >= 0 {
-		topic.dense = t.free[n]
-		t.free = t.free[:n]
+	if len(t.free) > 0 {
+		last := len(t.free) - 1
+		topic.dense = t.free[last]
+		t.free = t.free[:last]
 	}
 	t.byID[id] = topic
 	t.byName[name] = topic
@@ -237,7 +140,8 @@ func (t *Topics) Put(id metadata.UUID, name string, partitions []Partition) {
 	t.add(id, name)
 	topic := t.byID[id]
 	for _, p := range partitions {
-		*topic.put(p.ID) = t.lists.fromRecord(&metadata.PartitionRecord{
+		stored := topic.put(p.ID)
+		*stored = t.lists.fromRecord(&metadata.PartitionRecord{
 			Leader:                 p.Leader,
 			LeaderEpoch:            p.LeaderEpoch,
 			PartitionEpoch:         p.Epoch,
@@ -265,6 +169,18 @@ func (t *Topics) remove(topic *Topic) {
 	if t.byName[topic.Name] == topic {
 		delete(t.byName, topic.Name)
 	}
+}
+
+// Topic is a topic with its partitions.
+type Topic struct {
+	ID metadata.UUID
+
+	// dense holds the consecutive partitions from 0, and sparse holds all others.
+	dense  []partition
+	sparse map[int32]*partition
+
+	Name  string
+	lists *listPool // shared by all topics of the image
 }
 
 // Len returns the number of partitions.
@@ -307,7 +223,7 @@ func (t *Topic) stored(yield func(int32, *partition) bool) {
 		}
 	}
 	if len(t.sparse) == 0 {
-		return
+		return // the usual case, which must not allocate
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.sparse)) {
 		if !yield(id, t.sparse[id]) {
@@ -334,6 +250,7 @@ func (t *Topic) put(id int32) *partition {
 		return p
 	}
 
+	// A partition that does not directly follow the dense ones would leave a gap.
 	if int(id) != len(t.dense) {
 		if t.sparse == nil {
 			t.sparse = map[int32]*partition{}

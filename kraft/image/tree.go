@@ -1,7 +1,6 @@
 package image
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,9 +21,7 @@ func (img *Image) Root() *Node {
 		"controllers": DirOf(img.Controllers, ByNumber, leafOf((*Controller).fields)),
 		"topics":      img.Topics.Tree((*Partition).fields),
 		"configs":     img.configsNode(),
-		"quotas": DirOf(img.Quotas, ByName, func(q *Quota) *Node {
-			return DirOf(q.Values, ByName, func(limit float64) *Node { return Scalar(limit) })
-		}),
+		"quotas":      DirOf(img.Quotas, ByName, (*Quota).node),
 		"producerIds": Leaf(img.producerFields),
 		"acls":        DirOf(img.ACLs, clusterid.Parse, leafOf((*ACL).fields)),
 		"users":       img.usersNode(),
@@ -37,11 +34,19 @@ func leafOf[V any](fields func(V) []Field) func(V) *Node {
 	return func(v V) *Node { return Leaf(func() []Field { return fields(v) }) }
 }
 
+// node returns a directory with the limits of q by quota key.
+func (q *Quota) node() *Node {
+	return DirOf(q.Values, ByName, func(limit float64) *Node { return Scalar(limit) })
+}
+
 // Tree returns a directory of the topics by name and by ID. The fields function supplies
 // the value of each partition.
 func (t *Topics) Tree(fields func(*Partition) []Field) *Node {
 	node := func(topic *Topic) *Node { return topic.Node(fields) }
-	return Nodes{"byName": DirOf(t.byName, ByName, node), "byId": DirOf(t.byID, clusterid.Parse, node)}.Dir()
+	return Nodes{
+		"byName": DirOf(t.byName, ByName, node),
+		"byId":   DirOf(t.byID, clusterid.Parse, node),
+	}.Dir()
 }
 
 // node returns the topic's directory with the default fields, or nil for a nil topic.
@@ -71,13 +76,18 @@ func (t *Topic) Node(fields func(*Partition) []Field) *Node {
 		case "name":
 			return Scalar(t.Name)
 		}
+
 		id, err := ByNumber(name)
+		if err != nil {
+			return nil
+		}
 		p, ok := t.Partition(id)
-		if err != nil || !ok {
+		if !ok {
 			return nil
 		}
 		return Leaf(func() []Field { return fields(&p) })
 	}
+
 	dir := Dir(list, child)
 	dir.topic = t
 	return dir
@@ -116,20 +126,22 @@ func (img *Image) resourcesNode(resourceType int8) *Node {
 		var names []string
 		for r := range img.Configs {
 			if r.Type == resourceType {
-				names = append(names, cmp.Or(r.Name, defaultName))
+				names = append(names, resourceNameInPath(r.Name))
 			}
 		}
 		return names
 	}
 
 	child := func(name string) *Node {
-		if name == defaultName {
-			name = ""
+		resource := Resource{Type: resourceType}
+		if name != defaultName {
+			resource.Name = name
 		}
-		settings, ok := img.Configs[Resource{Type: resourceType, Name: name}]
+		settings, ok := img.Configs[resource]
 		if !ok {
 			return nil
 		}
+
 		leaves := Nodes{}
 		for key, value := range settings {
 			leaves[key] = Leaf(func() []Field { return []Field{{Value: value, Secret: release.Sensitive(key)}} })

@@ -1,0 +1,68 @@
+package image_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+func TestDiff(t *testing.T) {
+	const (
+		newFooID    = fooID + 1 // the ID of topic foo after it was recreated
+		brokerEpoch = 5
+	)
+	replicas := []int32{1, 2}
+	shrinkISR := func(r *metadata.PartitionChangeRecord) { r.Isr = []int32{1} }
+
+	// Every case is compared with this state: partition foo-0 and broker 1.
+	before := replay(foo, partition(fooID, 0, replicas...), broker(1, brokerEpoch)).Image()
+
+	tests := []struct {
+		name  string
+		after *image.Image
+		want  []string
+	}{
+		{
+			name:  "same image",
+			after: before,
+		},
+		{
+			name: "changed brokers and partitions",
+			after: replay(
+				foo,
+				partition(fooID, 0, replicas...),
+				partition(fooID, 1, 2, 1),
+				change(fooID, 0, shrinkISR),
+				broker(2, brokerEpoch+1),
+			).Image(),
+			want: []string{
+				"removed /brokers/1",
+				"added /brokers/2",
+				"changed /topics/byName/foo/0",
+				"added /topics/byName/foo/1",
+			},
+		},
+		{
+			name: "recreated topic",
+			after: replay(
+				&metadata.TopicRecord{Name: "foo", TopicId: uuid(newFooID)},
+				partition(newFooID, 0, replicas...),
+				broker(1, brokerEpoch),
+			).Image(),
+			want: []string{"changed /topics/byName/foo/id"},
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var got []string
+			for _, c := range image.Diff(before, test.after) {
+				got = append(got, string(c.Operation)+" "+c.Path)
+			}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("Diff() = %q, want %q", got, test.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,170 @@
+package image
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// putTopic adds a topic with one partition to state. The last byte of its ID is id.
+func putTopic(state *Image, id byte, name string) {
+	p := Partition{Replicas: []int32{1}, Directories: []metadata.UUID{{1}}}
+	state.Topics.Put(metadata.UUID{15: id}, name, []Partition{p})
+}
+
+// TestAllFollowsChanges checks that the cached order of Topics.All follows additions and
+// removals, and is independent in a clone.
+func TestAllFollowsChanges(t *testing.T) {
+	check := func(step string, state *Image, want ...string) {
+		t.Helper()
+		var got []string
+		for topic := range state.Topics.All() {
+			got = append(got, topic.Name)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got topics %v, want %v", step, got, want)
+		}
+	}
+
+	state := New()
+	putTopic(state, 1, "b")
+	check("after adding b", state, "b")
+
+	putTopic(state, 2, "a")
+	check("after adding a", state, "a", "b")
+
+	clone := state.clone(keepAllPartitions)
+	state.Topics.remove(state.Topics.ByName("b"))
+	check("after removing b", state, "a")
+	check("clone from before the removal", clone, "a", "b")
+}
+
+// TestAllReusesTheOrder checks that Topics.All does not sort again while nothing changes.
+func TestAllReusesTheOrder(t *testing.T) {
+	const topicCount = 100
+	state := New()
+	for id := range byte(topicCount) {
+		putTopic(state, id, fmt.Sprint("topic", id))
+	}
+
+	// AllocsPerRun does not count its first call, which sorts the topics.
+	allocations := testing.AllocsPerRun(3, func() {
+		for range state.Topics.All() {
+		}
+	})
+	if allocations > 0 {
+		t.Errorf("a repeated pass over %d topics made %v allocations, want 0", topicCount, allocations)
+	}
+}
+
+// TestUnsettled checks that a partition is unsettled if it has no leader, has a replica
+// outside the ISR, or is being reassigned.
+func TestUnsettled(t *testing.T) {
+	both := []int32{1, 2}
+	state := New()
+	state.Topics.Put(metadata.UUID{15: 1}, "t", []Partition{
+		// Settled partitions.
+		{ID: 0, Leader: 1, Replicas: both, ISR: both},
+		{ID: 1, Leader: 1, Replicas: both, ISR: []int32{2, 1}},
+		{ID: 2, Leader: 1, Replicas: both, ISR: both, LastKnownELR: both},
+
+		// Unsettled partitions. The last one follows a gap in the numbers.
+		{ID: 3, Leader: NoLeader, Replicas: both, ISR: both},
+		{ID: 4, Leader: 1, Replicas: both, ISR: []int32{1}},
+		{ID: 5, Leader: 1, Replicas: both, ISR: []int32{1, 3}},
+		{ID: 6, Leader: 1, Replicas: both, ISR: both, Adding: []int32{2}},
+		{ID: 9, Leader: 1, Replicas: both, ISR: both, Removing: []int32{2}},
+	})
+
+	var got []int32
+	for _, p := range state.Topics.Unsettled() {
+		got = append(got, p.ID)
+	}
+	if want := []int32{3, 4, 5, 6, 9}; !slices.Equal(got, want) {
+		t.Errorf("got partitions %v, want %v", got, want)
+	}
+}
+
+// TestWithPlacementEvaluatesEachPlacementOnce spreads partitions evenly over all disks of
+// all brokers, and selects those on the first disk of the first broker.
+func TestWithPlacementEvaluatesEachPlacementOnce(t *testing.T) {
+	const (
+		brokers                = 3
+		disksPerBroker         = 2
+		placements             = brokers * disksPerBroker
+		partitionsPerPlacement = 100
+	)
+
+	var partitions []Partition
+	for id := range int32(placements * partitionsPerPlacement) {
+		disk := metadata.UUID{byte(1 + id%disksPerBroker)}
+		p := Partition{ID: id, Replicas: []int32{id % brokers}, Directories: []metadata.UUID{disk}}
+		partitions = append(partitions, p)
+	}
+
+	state := New()
+	state.Topics.Put(metadata.UUID{15: 1}, "t", partitions)
+
+	calls := 0
+	yielded := 0
+	matches := func(placement *Partition) bool {
+		calls++
+		return placement.Replicas[0] == 0 && placement.Directories[0] == metadata.UUID{1}
+	}
+
+	for _, p := range state.Topics.WithPlacement(matches) {
+		yielded++
+		if p.ID%placements != 0 {
+			t.Errorf("got partition %d, want only multiples of %d", p.ID, placements)
+		}
+	}
+	if calls != placements {
+		t.Errorf("got %d calls of the predicate, want %d", calls, placements)
+	}
+	if yielded != partitionsPerPlacement {
+		t.Errorf("got %d partitions, want %d", yielded, partitionsPerPlacement)
+	}
+}
+
+// TestUnsettledSearchesOnlyAfterAChange checks that every kind of change invalidates the
+// cached result of Topics.Unsettled.
+func TestUnsettledSearchesOnlyAfterAChange(t *testing.T) {
+	both := []int32{1, 2}
+	state := New()
+
+	// Each element of want has the form "topic-partition [ELR]".
+	check := func(step string, want ...string) {
+		t.Helper()
+		var got []string
+		for topic, p := range state.Topics.Unsettled() {
+			got = append(got, fmt.Sprintf("%s-%d %v", topic.Name, p.ID, p.ELR))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("after %s: got partitions %q, want %q", step, got, want)
+		}
+	}
+
+	state.Topics.Put(metadata.UUID{15: 1}, "a", []Partition{{Leader: 1, Replicas: both, ISR: both}})
+	check("adding a settled topic")
+
+	state.Topics.Put(metadata.UUID{15: 2}, "b", []Partition{{Leader: NoLeader, Replicas: both, ELR: both}})
+	check("adding a topic without a leader", "b-0 [1 2]")
+	if allocations := testing.AllocsPerRun(3, func() { state.Topics.findUnsettled() }); allocations > 0 {
+		t.Errorf("a repeated search made %v allocations, want 0", allocations)
+	}
+
+	state.Topics.ByName("b").clearELR()
+	check("clearing the ELR", "b-0 []")
+
+	topicA := state.Topics.ByName("a")
+	topicA.lists.merge(topicA.find(0), &metadata.PartitionChangeRecord{Leader: noLeaderChange, Isr: []int32{1}})
+	check("shrinking the ISR", "a-0 []", "b-0 []")
+
+	topicA.put(1).leader = NoLeader
+	check("adding a partition without a leader", "a-0 []", "a-1 []", "b-0 []")
+
+	state.Topics.remove(topicA)
+	check("removing a topic", "b-0 []")
+}
