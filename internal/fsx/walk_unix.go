@@ -46,8 +46,9 @@ const (
 	maxLinks = 40
 
 	// procLink stands for the target of a link in /proc. Only the kernel can follow such a
-	// link, because its target need not have a path. An open pipe is an example.
-	procLink = "/proc"
+	// link, because its target need not have a path. An open pipe is an example. The NUL
+	// byte ensures that no ordinary link has this target.
+	procLink = "\x00proc"
 )
 
 // isRoot reports whether o has root's permissions.
