@@ -5,21 +5,24 @@ import (
 	"io"
 )
 
-// IndentReader returns a reader of compact, which must be valid JSON as [JSON] writes it
-// without indentation, indented by two spaces. Unlike json.Indent, it never holds the
-// indented text in memory, which is several times larger for a list of short lists.
+// IndentReader returns a reader that yields the JSON in compact with an indent of two
+// spaces. The input must be valid JSON, as [JSON] writes it without indentation.
+//
+// Unlike json.Indent, the reader never holds all of the indented text in memory. For a list
+// of short lists, that text is several times larger than the input.
 func IndentReader(compact []byte) io.Reader {
-	return &indentReader{rest: compact}
+	return &indentReader{in: compact}
 }
 
+// indentReader indents only as much input as each call to Read needs.
 type indentReader struct {
-	rest  []byte       // the input that has not been indented yet
+	in    []byte       // the input that has not been indented yet
 	out   bytes.Buffer // the output that has not been read yet
-	depth int
+	depth int          // the number of open objects and lists
 }
 
 func (r *indentReader) Read(p []byte) (int, error) {
-	for len(r.rest) > 0 && r.out.Len() < len(p) {
+	for len(r.in) > 0 && r.out.Len() < len(p) {
 		r.indentToken()
 	}
 	return r.out.Read(p)
@@ -27,44 +30,40 @@ func (r *indentReader) Read(p []byte) (int, error) {
 
 // indentToken moves a string, an empty object or list, or one other byte to the output.
 func (r *indentReader) indentToken() {
-	switch r.rest[0] {
+	switch r.in[0] {
 	case '"':
-		end := 1
-		for r.rest[end] != '"' {
-			if r.rest[end] == '\\' {
-				end++
-			}
-			end++
-		}
-		r.copy(end + 1)
+		r.move(stringLength(r.in))
 	case '{', '[':
-		if isEmpty := r.rest[1] == '}' || r.rest[1] == ']'; isEmpty {
-			r.copy(2)
+		isEmpty := r.in[1] == '}' || r.in[1] == ']'
+		if isEmpty {
+			r.move(2)
 			return
 		}
-		r.copy(1)
+		r.move(1)
 		r.depth++
 		r.newLine()
 	case '}', ']':
 		r.depth--
 		r.newLine()
-		r.copy(1)
+		r.move(1)
 	case ',':
-		r.copy(1)
+		r.move(1)
 		r.newLine()
 	case ':':
-		r.copy(1)
+		r.move(1)
 		r.out.WriteByte(' ')
 	default:
-		r.copy(1)
+		r.move(1)
 	}
 }
 
-func (r *indentReader) copy(n int) {
-	r.out.Write(r.rest[:n])
-	r.rest = r.rest[n:]
+// move transfers n bytes from the input to the output.
+func (r *indentReader) move(n int) {
+	r.out.Write(r.in[:n])
+	r.in = r.in[n:]
 }
 
+// newLine starts an output line at the current depth.
 func (r *indentReader) newLine() {
 	r.out.WriteByte('\n')
 	for range r.depth {
