@@ -14,9 +14,16 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// TestAppendDoubleMatchesJava compares AppendDouble with Double.toString of JDK 17.0.15.
-// Each line of the file has the bits in hexadecimal, a tab, and the text.
-func TestAppendDoubleMatchesJava(t *testing.T) {
+// doubleCase is a recorded call of Double.toString.
+type doubleCase struct {
+	value float64
+	text  string
+}
+
+// readDoubleCases returns the results that were recorded with JDK 17.0.15. Each line of the
+// file has the bits of a value in hexadecimal, a tab, and the text.
+func readDoubleCases(t *testing.T) []doubleCase {
+	t.Helper()
 	f, err := os.Open("testdata/double-jdk17.txt.gz")
 	if err != nil {
 		t.Fatal(err)
@@ -27,35 +34,49 @@ func TestAppendDoubleMatchesJava(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const maxFailures = 20
-	failures := 0
+	var cases []doubleCase
 	lines := bufio.NewScanner(unzipped)
 	for lines.Scan() {
-		hex, want, _ := strings.Cut(lines.Text(), "\t")
-		bits, err := strconv.ParseUint(hex, 16, 64)
+		hexBits, text, _ := strings.Cut(lines.Text(), "\t")
+		bits, err := strconv.ParseUint(hexBits, 16, 64)
 		if err != nil {
 			t.Fatal(err)
 		}
-		value := math.Float64frombits(bits)
-		got := string(java.AppendDouble(nil, value))
-
-		// JDK 17 sometimes prints an unnecessary digit, and a different last digit for
-		// extreme magnitudes.
-		isModerate := math.Abs(value) > 1e-300 && math.Abs(value) < 1e25
-		if got != want && len(got) >= len(want) && isModerate {
-			t.Errorf("%s: got %s, want %s", hex, got, want)
-			failures++
-			if failures > maxFailures {
-				t.FailNow()
-			}
-		}
+		cases = append(cases, doubleCase{value: math.Float64frombits(bits), text: text})
 	}
 	if err := lines.Err(); err != nil {
 		t.Fatal(err)
 	}
+	return cases
 }
 
-// TestAppendDoubleRoundTrip checks that the text still distinguishes a value from all others.
+func TestAppendDoubleMatchesJava(t *testing.T) {
+	const maxFailures = 20
+	failures := 0
+	for _, test := range readDoubleCases(t) {
+		got := string(java.AppendDouble(nil, test.value))
+
+		// JDK 17 sometimes prints an unnecessary digit, and a different last digit for
+		// extreme magnitudes. Neither counts as a difference.
+		javaHasExtraDigit := len(test.text) > len(got)
+		magnitude := math.Abs(test.value)
+		isModerate := 1e-300 < magnitude && magnitude < 1e25
+		if javaHasExtraDigit || !isModerate {
+			continue
+		}
+
+		if got != test.text {
+			t.Errorf("AppendDouble(%v) = %s, want %s", test.value, got, test.text)
+			failures++
+		}
+		if failures > maxFailures {
+			t.Fatalf("stopping after %d failures", failures)
+		}
+	}
+}
+
+// TestAppendDoubleRoundTrip checks that parsing the text yields the value again, to within
+// one unit in the last place.
 func TestAppendDoubleRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := rapid.Float64().Draw(t, "v")
@@ -64,8 +85,14 @@ func TestAppendDoubleRoundTrip(t *testing.T) {
 		}
 		text := string(java.AppendDouble(nil, v))
 		got, err := strconv.ParseFloat(text, 64)
-		if err != nil || math.Abs(got-v) > math.Abs(math.Nextafter(v, math.Inf(1))-v) {
-			t.Fatalf("%v is printed as %s (%v)", v, text, err)
+		if err != nil {
+			t.Fatalf("AppendDouble(%v) = %s, which does not parse: %v", v, text, err)
+		}
+
+		tolerance := math.Abs(math.Nextafter(v, math.Inf(1)) - v)
+		if math.Abs(got-v) > tolerance {
+			t.Fatalf("AppendDouble(%v) = %s, which parses as %v; want a difference of at most %v",
+				v, text, got, tolerance)
 		}
 	})
 }
@@ -74,13 +101,14 @@ func TestAppendDoubleRoundTrip(t *testing.T) {
 func TestAppendDoubleDoesNotAllocate(t *testing.T) {
 	buf := make([]byte, 0, 64)
 	for _, v := range []float64{7, 0.25, 1048576, 12345.678, 1e9, 200.5} {
-		if n := testing.AllocsPerRun(100, func() { buf = java.AppendDouble(buf[:0], v) }); n != 0 {
-			t.Errorf("%v: got %v allocations, want 0", v, n)
+		allocs := testing.AllocsPerRun(100, func() { buf = java.AppendDouble(buf[:0], v) })
+		if allocs != 0 {
+			t.Errorf("AppendDouble(%v) allocated %v times, want 0", v, allocs)
 		}
 	}
 }
 
-func BenchmarkAppend(b *testing.B) {
+func BenchmarkAppendDouble(b *testing.B) {
 	buf := make([]byte, 0, 64)
 	for b.Loop() {
 		buf = java.AppendDouble(buf[:0], 12345.678)

@@ -17,7 +17,8 @@ const (
 	// ToWriter escapes as store(Writer) does: characters beyond ASCII stay as they are.
 	// Kafka writes meta.properties this way, in UTF-8.
 	ToWriter Escaping = iota
-	// ToStream escapes as store(OutputStream) does: everything outside printable ASCII becomes \uXXXX.
+	// ToStream escapes as store(OutputStream) does: everything outside printable ASCII
+	// becomes \uXXXX.
 	ToStream
 )
 
@@ -26,7 +27,8 @@ func EscapeKey(key string, escaping Escaping) string {
 	return strings.ReplaceAll(escape(key, escaping), " ", `\ `)
 }
 
-// EscapeValue escapes a value for a properties file. Only a leading space is escaped.
+// EscapeValue escapes a value for a properties file. Unlike [EscapeKey], it escapes a space
+// only at the start.
 func EscapeValue(value string, escaping Escaping) string {
 	if strings.HasPrefix(value, " ") {
 		return `\` + escape(value, escaping)
@@ -34,7 +36,8 @@ func EscapeValue(value string, escaping Escaping) string {
 	return escape(value, escaping)
 }
 
-var escapes = strings.NewReplacer(
+// specialCharEscaper escapes the characters that are part of the properties syntax.
+var specialCharEscaper = strings.NewReplacer(
 	"\t", `\t`, "\n", `\n`, "\r", `\r`, "\f", `\f`,
 	`\`, `\\`, "=", `\=`, ":", `\:`, "#", `\#`, "!", `\!`,
 )
@@ -43,13 +46,13 @@ var escapes = strings.NewReplacer(
 //
 // Source: java.util.Properties.saveConvert of JDK 17.
 func escape(text string, escaping Escaping) string {
-	text = escapes.Replace(text)
+	escaped := specialCharEscaper.Replace(text)
 	if escaping == ToWriter {
-		return text
+		return escaped
 	}
 
 	var b strings.Builder
-	for _, r := range text {
+	for _, r := range escaped {
 		if r >= ' ' && r <= '~' {
 			b.WriteRune(r)
 			continue
@@ -61,50 +64,68 @@ func escape(text string, escaping Escaping) string {
 	return b.String()
 }
 
-// unicodeEscapeLength is the length of \uXXXX.
-const unicodeEscapeLength = 6
+// The lengths of escape sequences, in bytes.
+const (
+	shortEscapeLength   = 2 // a backslash and one character, such as \n
+	unicodeEscapeLength = 6 // \uXXXX
+)
+
+// noBadEscape is the offset that unescape returns if all escapes are well-formed.
+const noBadEscape = -1
 
 // unescape decodes Latin-1 text with escapes. It also returns the offset of the first
-// malformed escape, or -1 if there is none.
+// malformed escape, or noBadEscape. The backslash of a malformed escape is dropped.
 func unescape(text []byte) (decoded string, badOffset int) {
 	needsDecoding := func(r rune) bool { return r == '\\' || r >= utf8.RuneSelf }
 	if !bytes.ContainsFunc(text, needsDecoding) {
-		return string(text), -1
+		return string(text), noBadEscape
 	}
 
-	badOffset = -1
+	badOffset = noBadEscape
 	var units []uint16
 	for offset := 0; offset < len(text); {
-		unit, length := nextUnit(text[offset:])
-		if length > 0 {
+		unit, length, ok := nextUnit(text[offset:])
+		if ok {
 			units = append(units, unit)
-		} else if badOffset < 0 {
+		} else if badOffset == noBadEscape {
 			badOffset = offset
 		}
-		offset += max(length, 1)
+		offset += length
 	}
 	return string(utf16.Decode(units)), badOffset
 }
 
 // nextUnit decodes the first UTF-16 code unit of text and returns the number of bytes that
-// it takes. The length is 0 for a malformed escape.
-func nextUnit(text []byte) (unit uint16, length int) {
-	if text[0] != '\\' || len(text) == 1 {
-		return uint16(text[0]), 1
-	}
-	if i := strings.IndexByte("tnrf", text[1]); i >= 0 {
-		return uint16("\t\n\r\f"[i]), 2
+// it takes. For a malformed escape, ok is false and the length covers only the backslash.
+func nextUnit(text []byte) (unit uint16, length int, ok bool) {
+	startsWithEscape := text[0] == '\\' && len(text) > 1
+	if !startsWithEscape {
+		return uint16(text[0]), 1, true
 	}
 	if text[1] != 'u' {
-		return uint16(text[1]), 2
+		return uint16(unescapeChar(text[1])), shortEscapeLength, true
 	}
 
 	if len(text) < unicodeEscapeLength {
-		return 0, 0
+		return 0, 1, false
 	}
-	code, err := strconv.ParseUint(string(text[2:unicodeEscapeLength]), 16, 16)
+	hexDigits := string(text[shortEscapeLength:unicodeEscapeLength])
+	code, err := strconv.ParseUint(hexDigits, 16, 16)
 	if err != nil {
-		return 0, 0
+		return 0, 1, false
 	}
-	return uint16(code), unicodeEscapeLength
+	return uint16(code), unicodeEscapeLength, true
+}
+
+// unescapeChar returns the character that a backslash followed by c stands for.
+func unescapeChar(c byte) byte {
+	// Each of the letters stands for the control character at the same index.
+	const (
+		letters      = "tnrf"
+		controlChars = "\t\n\r\f"
+	)
+	if i := strings.IndexByte(letters, c); i >= 0 {
+		return controlChars[i]
+	}
+	return c
 }

@@ -9,38 +9,41 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// TestHashOrderMatchesJava reads output of JDK 17 in groups of four lines: the keys in
-// insertion order, and the iteration orders of a HashSet that they were added to, of new
-// HashSet<>(list) and of new HashMap<>(linkedMap).
+// TestHashOrderMatchesJava compares HashOrder with the output of JDK 17. Each line of the
+// file has a label and a list of keys, separated by tabs. A "keys" line has the insertion
+// order, and the lines after it have the iteration orders of three kinds of collections.
 func TestHashOrderMatchesJava(t *testing.T) {
 	text, err := os.ReadFile("testdata/hash-orders.tsv")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	orders := map[string]func([]string) []string{
-		"added": func(keys []string) []string { return java.HashOrder(keys, java.StringHash, java.DefaultBuckets) },
-		"set": func(keys []string) []string {
-			return java.HashOrder(keys, java.StringHash, max(java.CopyBuckets(len(keys)), java.DefaultBuckets))
-		},
-		"map": func(keys []string) []string {
-			return java.HashOrder(keys, java.StringHash, java.CopyBuckets(len(keys)))
-		},
-	}
-
-	var keys []string
+	var insertionOrder []string
 	for line := range strings.Lines(string(text)) {
-		label, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		var fields []string
-		if rest != "" {
-			fields = strings.Split(rest, "\t")
+		label, list, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		var keys []string
+		if list != "" {
+			keys = strings.Split(list, "\t")
 		}
-		if label == "keys" {
-			keys = fields
+
+		var buckets int
+		switch label {
+		case "keys":
+			insertionOrder = keys
 			continue
+		case "added": // new HashSet<>(), followed by add for each key
+			buckets = java.DefaultBuckets
+		case "set": // new HashSet<>(list)
+			buckets = max(java.CopyBuckets(len(insertionOrder)), java.DefaultBuckets)
+		case "map": // new HashMap<>(linkedMap)
+			buckets = java.CopyBuckets(len(insertionOrder))
+		default:
+			t.Fatalf("unknown label in line %q", line)
 		}
-		if got := orders[label](keys); !slices.Equal(got, fields) {
-			t.Errorf("%s of %q = %q; Java's is %q", label, keys, got, fields)
+
+		got := java.HashOrder(insertionOrder, java.StringHash, buckets)
+		if !slices.Equal(got, keys) {
+			t.Errorf("%s: HashOrder(%q, %d buckets) = %q, want %q", label, insertionOrder, buckets, got, keys)
 		}
 	}
 }

@@ -36,11 +36,12 @@ func Trim(s string) string {
 // Split splits s at a one-character separator and drops trailing empty strings, as
 // String.split does. An empty s yields one empty string.
 func Split(s, separator string) []string {
-	kept := strings.TrimRight(s, separator)
-	if kept == "" && s != "" {
+	trimmed := strings.TrimRight(s, separator)
+	hasOnlySeparators := s != "" && trimmed == ""
+	if hasOnlySeparators {
 		return nil
 	}
-	return strings.Split(kept, separator)
+	return strings.Split(trimmed, separator)
 }
 
 // List splits text at separator, trims each part, and returns the non-empty parts.
@@ -80,29 +81,40 @@ func AppendDouble(dst []byte, v float64) []byte {
 	}
 
 	magnitude := math.Abs(v)
-	isPlain := v == 0 || magnitude >= 1e-3 && magnitude < 1e7
-	format := byte('e')
-	if isPlain {
-		format = 'f'
+	isInDecimalRange := 1e-3 <= magnitude && magnitude < 1e7
+	if v == 0 || isInDecimalRange {
+		return appendDecimal(dst, v)
 	}
+	return appendScientific(dst, v)
+}
 
-	var buf [32]byte
-	text := strconv.AppendFloat(buf[:0], v, format, -1, 64)
-	if !isPlain && text[1] != '.' && text[2] != '.' {
-		// Where one digit would be enough, Java prints the closest two digits.
-		text = strconv.AppendFloat(buf[:0], v, format, 1, 64)
-	}
+// shortestPrecision makes strconv print the fewest digits that identify a value.
+const shortestPrecision = -1
 
-	digits, exponent, _ := bytes.Cut(text, []byte("e"))
-	dst = append(dst, digits...)
-	if !bytes.Contains(digits, []byte(".")) {
+// appendDecimal appends a finite v without an exponent, such as 100.0.
+func appendDecimal(dst []byte, v float64) []byte {
+	start := len(dst)
+	dst = strconv.AppendFloat(dst, v, 'f', shortestPrecision, 64)
+	if !bytes.Contains(dst[start:], []byte(".")) {
 		dst = append(dst, ".0"...)
 	}
-	if isPlain {
-		return dst
+	return dst
+}
+
+// appendScientific appends a finite v with an exponent, such as 1.5E-7.
+func appendScientific(dst []byte, v float64) []byte {
+	var buf [32]byte // large enough for any float64, which avoids an allocation
+	text := strconv.AppendFloat(buf[:0], v, 'e', shortestPrecision, 64)
+	if !bytes.Contains(text, []byte(".")) {
+		// Where one digit would be enough, Java prints the closest two digits.
+		const fractionDigits = 1
+		text = strconv.AppendFloat(buf[:0], v, 'e', fractionDigits, 64)
 	}
 
 	// Java writes the exponent without a plus sign or leading zeros.
-	n, _ := strconv.Atoi(string(exponent)) // AppendFloat wrote a valid number
-	return strconv.AppendInt(append(dst, 'E'), int64(n), 10)
+	mantissa, exponentText, _ := bytes.Cut(text, []byte("e"))
+	exponent, _ := strconv.Atoi(string(exponentText)) // AppendFloat wrote a valid number
+	dst = append(dst, mantissa...)
+	dst = append(dst, 'E')
+	return strconv.AppendInt(dst, int64(exponent), 10)
 }

@@ -29,7 +29,11 @@ func Lines(data []byte) []Line {
 		end, next := findLineEnd(data)
 		line := Line{Text: data[:end], End: data[end:next], First: len(lines) + 1}
 		content := bytes.TrimLeft(line.Text, blanks)
-		isLoneBackslash := string(content) == `\` && end+1 < len(data)
+
+		// A lone backslash joins nothing to the next line, so it is ignored. The exception
+		// is at the end of the file, where Java reads it as an entry with an empty key.
+		isAtEndOfFile := end+1 >= len(data)
+		isIgnoredBackslash := string(content) == `\` && !isAtEndOfFile
 
 		previous := len(lines) - 1
 		switch {
@@ -37,7 +41,7 @@ func Lines(data []byte) []Line {
 			line.Continued = true
 			line.First = lines[previous].First
 			line.Key = lines[previous].Key
-		case len(content) == 0 || content[0] == '#' || content[0] == '!' || isLoneBackslash:
+		case isBlankOrComment(content) || isIgnoredBackslash:
 			line.Comment = true
 		default:
 			line.Key = string(content[:keyEnd(content)])
@@ -51,6 +55,11 @@ func Lines(data []byte) []Line {
 		data = data[next:]
 	}
 	return lines
+}
+
+// isBlankOrComment reports whether a line, without its indentation, is empty or a comment.
+func isBlankOrComment(content []byte) bool {
+	return len(content) == 0 || content[0] == '#' || content[0] == '!'
 }
 
 // findLineEnd returns the offsets of the first line's terminator and of the next line.
@@ -67,11 +76,11 @@ func findLineEnd(data []byte) (end, next int) {
 
 // Value returns the part of the line that belongs to the value.
 func (l Line) Value() []byte {
-	rest := bytes.TrimLeft(l.Text, blanks)
+	text := bytes.TrimLeft(l.Text, blanks)
 	if l.Continued {
-		return rest
+		return text
 	}
-	return rest[valueStart(rest, len(l.Key)):]
+	return text[valueStart(text, len(l.Key)):]
 }
 
 // keyEnd returns the offset of the first unescaped white space, = or : in entry.
@@ -79,7 +88,7 @@ func keyEnd(entry []byte) int {
 	for i := 0; i < len(entry); i++ {
 		switch entry[i] {
 		case '\\':
-			i++
+			i++ // skip the escaped character
 		case '=', ':', ' ', '\t', '\f':
 			return i
 		}
@@ -89,12 +98,15 @@ func keyEnd(entry []byte) int {
 
 // valueStart returns the offset of the value, which follows the key, optional white
 // space, an optional = or :, and more optional white space.
-func valueStart(entry []byte, keyEnd int) int {
-	rest := bytes.TrimLeft(entry[keyEnd:], blanks)
-	if len(rest) > 0 && (rest[0] == '=' || rest[0] == ':') {
-		rest = bytes.TrimLeft(rest[1:], blanks)
+func valueStart(entry []byte, keyLength int) int {
+	value := bytes.TrimLeft(entry[keyLength:], blanks)
+	if len(value) == 0 {
+		return len(entry)
 	}
-	return len(entry) - len(rest)
+	if value[0] == '=' || value[0] == ':' {
+		value = bytes.TrimLeft(value[1:], blanks)
+	}
+	return len(entry) - len(value)
 }
 
 // content returns the line without its indentation and its continuation backslash.
@@ -121,12 +133,14 @@ func (lines logicalLine) text() []byte {
 
 // position returns the position in the file of a byte offset in lines.text().
 func (lines logicalLine) position(offset int) Position {
+	// Find the physical line, and make offset relative to its content.
 	i := 0
 	for i < len(lines)-1 && offset >= len(lines[i].content()) {
 		offset -= len(lines[i].content())
 		i++
 	}
 
+	// Columns count UTF-8 characters, not bytes.
 	text := lines[i].Text
 	indent := len(text) - len(bytes.TrimLeft(text, blanks))
 	column := 1

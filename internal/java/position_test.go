@@ -2,12 +2,27 @@ package java
 
 import (
 	"errors"
+	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 )
 
 func at(line, column int) Position { return Position{Line: line, Column: column} }
+
+// mustScan returns the entries of text, which must be valid and have at least one entry.
+func mustScan(t *testing.T, text string) []Entry {
+	t.Helper()
+	entries, err := ScanProperties([]byte(text))
+	if err != nil {
+		t.Fatalf("ScanProperties(%q): %v", text, err)
+	}
+	if len(entries) == 0 {
+		t.Fatalf("ScanProperties(%q) returned no entries, want at least one", text)
+	}
+	return entries
+}
 
 func TestPositions(t *testing.T) {
 	tests := []struct {
@@ -26,112 +41,99 @@ func TestPositions(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			entries, err := ScanProperties([]byte(test.text))
-			if err != nil || len(entries) == 0 {
-				t.Fatalf("entries %v, error %v", entries, err)
-			}
+			entries := mustScan(t, test.text)
 			last := entries[len(entries)-1]
-			if last.KeyPos != test.key || last.ValuePos != test.value {
-				t.Errorf("key at %v, value at %v; want %v and %v", last.KeyPos, last.ValuePos, test.key, test.value)
+			if last.KeyPos != test.key {
+				t.Errorf("KeyPos in %q = %v, want %v", test.text, last.KeyPos, test.key)
+			}
+			if last.ValuePos != test.value {
+				t.Errorf("ValuePos in %q = %v, want %v", test.text, last.ValuePos, test.value)
 			}
 		})
 	}
 }
 
 func TestPositionAt(t *testing.T) {
-	entries, err := ScanProperties([]byte("voters=1@a:1,\\\r\n    2@b:2,\\\n\t3@\\u0063:3\nnext=x\n"))
-	if err != nil {
-		t.Fatal(err)
+	const (
+		text = "voters=1@a:1,\\\r\n" +
+			"    2@b:2,\\\n" +
+			"\t3@\\u0063:3\n" +
+			"next=x\n"
+		value = "1@a:1,2@b:2,3@c:3"
+	)
+	entry := mustScan(t, text)[0]
+	if entry.Value != value {
+		t.Fatalf("Value = %q, want %q", entry.Value, value)
 	}
-	e := entries[0]
-	if e.Value != "1@a:1,2@b:2,3@c:3" {
-		t.Fatalf("value = %q, want 1@a:1,2@b:2,3@c:3", e.Value)
+
+	tests := []struct {
+		name  string
+		index int
+		want  Position
+	}{
+		{name: "start", index: 0, want: at(1, 8)},
+		{name: "second line", index: strings.Index(value, "2@b"), want: at(2, 5)},
+		{name: "third line", index: strings.Index(value, "3@c"), want: at(3, 2)},
+		{name: "escaped character", index: strings.Index(value, "c"), want: at(3, 4)},
+		{name: "after the escape", index: strings.Index(value, ":3"), want: at(3, 10)},
+		{name: "end", index: len(value), want: at(3, 12)},
 	}
-	tests := map[int]Position{
-		0:            at(1, 8),
-		6:            at(2, 5),
-		12:           at(3, 2),
-		14:           at(3, 4),
-		15:           at(3, 10),
-		len(e.Value): at(3, 12),
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := entry.PositionAt(test.index); got != test.want {
+				t.Errorf("PositionAt(%d) = %v, want %v", test.index, got, test.want)
+			}
+		})
 	}
-	for i, want := range tests {
-		if got := e.PositionAt(i); got != want {
-			t.Errorf("byte %d at %v, want %v", i, got, want)
-		}
-	}
-	if (Entry{ValuePos: at(4, 2)}).PositionAt(3) != at(4, 2) {
-		t.Error("PositionAt of an added entry differs from its ValuePos")
+}
+
+func TestPositionAtWithoutSourceIsValuePos(t *testing.T) {
+	entry := Entry{ValuePos: at(4, 2)}
+	if got := entry.PositionAt(3); got != entry.ValuePos {
+		t.Errorf("PositionAt(3) = %v, want %v", got, entry.ValuePos)
 	}
 }
 
 func TestMalformedEscape(t *testing.T) {
-	entries, err := ScanProperties([]byte("good=1\npath=C:\\users\\x\nalso=2\n"))
+	const text = "good=1\npath=C:\\users\\x\nalso=2\n"
+	entries, err := ScanProperties([]byte(text))
+
 	var malformed *MalformedEscapeError
 	if !errors.As(err, &malformed) {
-		t.Fatalf("got error %v, want a MalformedEscapeError", err)
+		t.Fatalf("ScanProperties(%q) error = %v, want a MalformedEscapeError", text, err)
 	}
-	if malformed.Pos != at(2, 8) || malformed.Key != "path" || malformed.Sequence != `\users` {
-		t.Errorf("got %#v, want key path and sequence \\users at 2:8", malformed)
+	wantErr := MalformedEscapeError{Pos: at(2, 8), Key: "path", Sequence: `\users`}
+	if *malformed != wantErr {
+		t.Errorf("ScanProperties(%q) error = %+v, want %+v", text, *malformed, wantErr)
 	}
-	if len(entries) != 2 || entries[1].Key != "also" {
-		t.Errorf("got entries %+v, want good and also", entries)
+
+	wantEntries := []string{"good=1", "also=2"}
+	if got := formatEntries(entries); !slices.Equal(got, wantEntries) {
+		t.Errorf("ScanProperties(%q) = %q, want %q", text, got, wantEntries)
 	}
 }
 
-func TestProperties(t *testing.T) {
-	props, err := ParseProperties([]byte("a=1\nb=${c}\na=2\n=empty\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+// TestPositionsInRandomFiles checks that each key and value is at its reported position.
+func TestPositionsInRandomFiles(t *testing.T) {
+	// A line is an entry such as "abc=DE", a comment such as "# ab", or empty.
+	randomLine := rapid.StringMatching(`[a-z]{1,5}[=: ][A-Z]{1,5}|#[a-z ]{0,5}|`)
 
-	if v, ok := props.Get("a"); !ok || v != "2" {
-		t.Errorf("Get(a) = %q, want 2", v)
-	}
-	if _, ok := props.Get("x"); ok {
-		t.Error("Get found the missing key x")
-	}
-	if e, ok := props.Lookup("a"); !ok || e.KeyPos.Line != 3 {
-		t.Errorf("Lookup(a) is at %v, want line 3", e.KeyPos)
-	}
-	if _, ok := props.Lookup("x"); ok {
-		t.Error("Lookup found the missing key x")
-	}
-
-	if hidden := props.OverriddenEntries(); len(hidden) != 1 || hidden[0].Value != "1" {
-		t.Errorf("overridden entries = %+v, want a=1", hidden)
-	}
-	if len(props.EffectiveEntries()) != 3 || len(props.Entries()) != 4 {
-		t.Errorf("%d of %d entries are effective, want 3 of 4", len(props.EffectiveEntries()), len(props.Entries()))
-	}
-	if v, ok := props.Get("b"); !ok || v != "${c}" {
-		t.Errorf("Get(b) = %q, want ${c}", v)
-	}
-
-	props.Add(Entry{Key: "b", Value: "over"})
-	if v, _ := props.Get("b"); v != "over" {
-		t.Errorf("Get(b) after Add = %q, want over", v)
-	}
-}
-
-// TestPositionsPointAtKeys checks on random files that each key and value is at its
-// reported position.
-func TestPositionsPointAtKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		lines := rapid.SliceOfN(rapid.StringMatching(`[a-z]{1,5}[=: ][A-Z]{1,5}|#[a-z ]{0,5}|`), 1, 8).Draw(t, "lines")
-		ending := rapid.SampledFrom([]string{"\n", "\r\n", "\r"}).Draw(t, "ending")
-		text := ""
-		for _, line := range lines {
-			text += line + ending
-		}
+		lines := rapid.SliceOfN(randomLine, 1, 8).Draw(t, "lines")
+		terminator := rapid.SampledFrom([]string{"\n", "\r\n", "\r"}).Draw(t, "terminator")
+		text := strings.Join(lines, terminator) + terminator
+
 		entries, err := ScanProperties([]byte(text))
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("ScanProperties(%q): %v", text, err)
 		}
-		for _, e := range entries {
-			line := lines[e.KeyPos.Line-1]
-			if line[e.KeyPos.Column-1:][:len(e.Key)] != e.Key || line[e.ValuePos.Column-1:] != e.Value {
-				t.Fatalf("%q: %+v", text, e)
+		for _, entry := range entries {
+			line := lines[entry.KeyPos.Line-1]
+			if got := line[entry.KeyPos.Column-1:]; !strings.HasPrefix(got, entry.Key) {
+				t.Fatalf("text at KeyPos %v of %q = %q, want prefix %q", entry.KeyPos, text, got, entry.Key)
+			}
+			if got := line[entry.ValuePos.Column-1:]; got != entry.Value {
+				t.Fatalf("text at ValuePos %v of %q = %q, want %q", entry.ValuePos, text, got, entry.Value)
 			}
 		}
 	})

@@ -8,15 +8,15 @@ import (
 // Properties is a parsed properties file. As in java.util.Properties, the last value of
 // a key wins. All entries are kept, so that callers can show positions and duplicates.
 type Properties struct {
-	entries []Entry
-	last    map[string]int // the index in entries of the last entry for each key
+	entries   []Entry
+	lastIndex map[string]int // the index in entries of the last entry for each key
 }
 
 // ParseProperties parses data as Properties.load does for a Latin-1 stream. If it
 // returns an error from [ScanProperties], the result still has all valid entries.
 func ParseProperties(data []byte) (*Properties, error) {
 	entries, err := ScanProperties(data)
-	p := &Properties{last: make(map[string]int, len(entries))}
+	p := &Properties{lastIndex: make(map[string]int, len(entries))}
 	for _, e := range entries {
 		p.Add(e)
 	}
@@ -25,10 +25,10 @@ func ParseProperties(data []byte) (*Properties, error) {
 
 // Add appends an entry, as a later line of the file would.
 func (p *Properties) Add(e Entry) {
-	if p.last == nil {
-		p.last = map[string]int{}
+	if p.lastIndex == nil {
+		p.lastIndex = map[string]int{}
 	}
-	p.last[e.Key] = len(p.entries)
+	p.lastIndex[e.Key] = len(p.entries)
 	p.entries = append(p.entries, e)
 }
 
@@ -40,7 +40,7 @@ func (p *Properties) Get(key string) (string, bool) {
 
 // Lookup returns the last entry for key and whether the key is present.
 func (p *Properties) Lookup(key string) (Entry, bool) {
-	if i, ok := p.last[key]; ok {
+	if i, ok := p.lastIndex[key]; ok {
 		return p.entries[i], true
 	}
 	return Entry{}, false
@@ -59,7 +59,7 @@ func (p *Properties) OverriddenEntries() []Entry {
 }
 
 // isLast reports whether the entry at index i is the last one for its key.
-func (p *Properties) isLast(i int) bool { return p.last[p.entries[i].Key] == i }
+func (p *Properties) isLast(i int) bool { return p.lastIndex[p.entries[i].Key] == i }
 
 // filter returns the entries whose index satisfies keep.
 func (p *Properties) filter(keep func(i int) bool) []Entry {
@@ -96,10 +96,38 @@ type Entry struct {
 // Place returns the position to show for the entry. That is the value, unless the key
 // has no separator or the value starts on another line.
 func (e Entry) Place() Position {
-	if e.ValuePos.Line == e.KeyPos.Line && e.ValuePos.Column != e.KeyPos.Column+len(e.Key) {
+	isOnSameLine := e.ValuePos.Line == e.KeyPos.Line
+	hasSeparator := e.ValuePos.Column != e.KeyPos.Column+len(e.Key)
+	if isOnSameLine && hasSeparator {
 		return e.ValuePos
 	}
 	return e.KeyPos
+}
+
+// PositionAt returns the position in the file of byte i of e.Value. The index may be
+// len(e.Value).
+func (e Entry) PositionAt(i int) Position {
+	if e.source == nil {
+		return e.ValuePos
+	}
+
+	// Decode the value again until the decoded text includes byte i.
+	text := e.source.text()
+	offset := e.valueOffset
+	decodedLength := 0
+	for offset < len(text) {
+		unit, length, _ := nextUnit(text[offset:]) // parseEntry has checked the escapes
+		if utf16.IsSurrogate(rune(unit)) {
+			decodedLength += 2 // a surrogate pair takes four bytes in UTF-8
+		} else {
+			decodedLength += utf8.RuneLen(rune(unit))
+		}
+		if decodedLength > i {
+			break
+		}
+		offset += length
+	}
+	return e.source.position(offset)
 }
 
 // MalformedEscapeError reports a \u that is not followed by four hexadecimal digits.
@@ -108,6 +136,13 @@ type MalformedEscapeError struct {
 	Pos      Position // the place of the backslash
 	Key      string   // the key on that line as far as it could be read
 	Sequence string   // up to six bytes, starting at the backslash
+}
+
+// newMalformedEscapeError returns the error for the escape at an offset in source.text().
+func newMalformedEscapeError(source logicalLine, key string, offset int) *MalformedEscapeError {
+	text := source.text()
+	end := min(offset+unicodeEscapeLength, len(text))
+	return &MalformedEscapeError{Pos: source.position(offset), Key: key, Sequence: string(text[offset:end])}
 }
 
 // Error returns Java's message, which does not include the position.
@@ -121,6 +156,8 @@ func ScanProperties(data []byte) (entries []Entry, firstErr error) {
 		if line.Comment || line.Continued {
 			continue
 		}
+
+		// The line starts an entry, which includes the continuation lines after it.
 		end := i + 1
 		for end < len(lines) && lines[end].Continued {
 			end++
@@ -142,14 +179,13 @@ func parseEntry(source logicalLine) (Entry, error) {
 	keyLength := keyEnd(text)
 	valueOffset := valueStart(text, keyLength)
 
-	key, badOffset := unescape(text[:keyLength])
-	value, badValueOffset := unescape(text[valueOffset:])
-	if badOffset < 0 && badValueOffset >= 0 {
-		badOffset = valueOffset + badValueOffset
+	key, badKeyOffset := unescape(text[:keyLength])
+	if badKeyOffset != noBadEscape {
+		return Entry{}, newMalformedEscapeError(source, key, badKeyOffset)
 	}
-	if badOffset >= 0 {
-		sequence := text[badOffset:min(badOffset+unicodeEscapeLength, len(text))]
-		return Entry{}, &MalformedEscapeError{Pos: source.position(badOffset), Key: key, Sequence: string(sequence)}
+	value, badValueOffset := unescape(text[valueOffset:])
+	if badValueOffset != noBadEscape {
+		return Entry{}, newMalformedEscapeError(source, key, valueOffset+badValueOffset)
 	}
 
 	return Entry{
@@ -160,30 +196,4 @@ func parseEntry(source logicalLine) (Entry, error) {
 		source:      source,
 		valueOffset: valueOffset,
 	}, nil
-}
-
-// PositionAt returns the position in the file of byte i of e.Value. The index may be
-// len(e.Value).
-func (e Entry) PositionAt(i int) Position {
-	if e.source == nil {
-		return e.ValuePos
-	}
-
-	// Decode the value again until the decoded text includes byte i.
-	text := e.source.text()
-	offset := e.valueOffset
-	decodedLength := 0
-	for offset < len(text) {
-		unit, length := nextUnit(text[offset:])
-		if utf16.IsSurrogate(rune(unit)) {
-			decodedLength += 2 // a surrogate pair takes four bytes in UTF-8
-		} else {
-			decodedLength += utf8.RuneLen(rune(unit))
-		}
-		if decodedLength > i {
-			break
-		}
-		offset += max(length, 1)
-	}
-	return e.source.position(offset)
 }

@@ -3,14 +3,15 @@ package java
 import (
 	"bytes"
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/magiconair/properties"
 )
 
-// loadLibrary parses data with magiconair/properties, configured to be as close to Java
+// parseWithLibrary parses data with magiconair/properties, configured to be as close to Java
 // as possible.
-func loadLibrary(data []byte) (map[string]string, error) {
+func parseWithLibrary(data []byte) (map[string]string, error) {
 	loader := properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}
 	p, err := loader.LoadBytes(data)
 	if err != nil {
@@ -19,33 +20,37 @@ func loadLibrary(data []byte) (map[string]string, error) {
 	return p.Map(), nil
 }
 
+// parseToMap parses data with ParseProperties. After an error, the map still has the valid
+// entries.
 func parseToMap(data []byte) (map[string]string, error) {
 	p, err := ParseProperties(data)
-	all := make(map[string]string)
+	values := make(map[string]string)
 	for _, e := range p.EffectiveEntries() {
-		all[e.Key] = e.Value
+		values[e.Key] = e.Value
 	}
-	return all, err
+	return values, err
 }
 
-// TestDivergences records the inputs on which the library differs from Java, which are
+// TestLibraryDiffersFromJava records the inputs on which the library differs from Java, which are
 // the reason that this package has its own parser.
-func TestDivergences(t *testing.T) {
-	for name, text := range map[string]string{
+func TestLibraryDiffersFromJava(t *testing.T) {
+	inputs := map[string]string{
 		"CRLF after a continuation": "a=b\\\r\nc=d\r\n",
 		"continuation in a key":     "a\\\nb=c\n",
 		"backslash at the end":      "a=b\\",
 		"empty key":                 "=b\n",
 		"surrogate pair":            `a=\uD83D\uDE00`,
-	} {
+	}
+
+	for name, input := range inputs {
 		t.Run(name, func(t *testing.T) {
-			mine, err := parseToMap([]byte(text))
+			ours, err := parseToMap([]byte(input))
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("ParseProperties(%q): %v", input, err)
 			}
-			theirs, err := loadLibrary([]byte(text))
-			if err == nil && maps.Equal(mine, theirs) {
-				t.Errorf("no longer differs: %q", mine)
+			theirs, err := parseWithLibrary([]byte(input))
+			if err == nil && maps.Equal(ours, theirs) {
+				t.Errorf("both parsers read %q as %q, want the library to fail or differ", input, ours)
 			}
 		})
 	}
@@ -55,7 +60,9 @@ func TestDivergences(t *testing.T) {
 // differ, such as continuation lines, Unicode escapes, form feeds and empty keys.
 func isInCommonSubset(data []byte) bool {
 	hasContinuation := bytes.Contains(data, []byte("\\\n")) || bytes.HasSuffix(data, []byte("\\"))
-	if hasContinuation || bytes.ContainsAny(data, "\f\r\x00") || bytes.Contains(data, []byte(`\u`)) {
+	hasControlChar := bytes.ContainsAny(data, "\f\r\x00")
+	hasUnicodeEscape := bytes.Contains(data, []byte(`\u`))
+	if hasContinuation || hasControlChar || hasUnicodeEscape {
 		return false
 	}
 
@@ -81,23 +88,35 @@ func FuzzAgainstLibrary(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, data []byte) {
-		mine, _ := parseToMap(data)
-		entries, _ := ScanProperties(data)
-		for _, e := range entries {
-			if e.KeyPos.Line < 1 || e.ValuePos.Line < e.KeyPos.Line || e.PositionAt(0).Line < e.ValuePos.Line {
-				t.Fatalf("places of %+v", e)
-			}
-		}
-
+		checkPositionsAreOrdered(t, data)
 		if !isInCommonSubset(data) {
 			return
 		}
-		theirs, err := loadLibrary(data)
+
+		got, err := parseToMap(data)
 		if err != nil {
-			t.Fatalf("the library: %v", err)
+			t.Fatalf("ParseProperties(%q): %v", data, err)
 		}
-		if !maps.Equal(mine, theirs) {
-			t.Fatalf("ours %q, the library's %q", mine, theirs)
+		want, err := parseWithLibrary(data)
+		if err != nil {
+			t.Fatalf("parseWithLibrary(%q): %v", data, err)
+		}
+		if !maps.Equal(got, want) {
+			t.Fatalf("ParseProperties(%q) = %q, want %q", data, got, want)
 		}
 	})
+}
+
+// checkPositionsAreOrdered verifies for each valid entry in data that the key, the value and
+// the first decoded byte of the value are on lines in that order.
+func checkPositionsAreOrdered(t *testing.T, data []byte) {
+	t.Helper()
+	const firstLine = 1
+	entries, _ := ScanProperties(data) // the valid entries are returned despite an error
+	for _, entry := range entries {
+		lines := []int{firstLine, entry.KeyPos.Line, entry.ValuePos.Line, entry.PositionAt(0).Line}
+		if !slices.IsSorted(lines) {
+			t.Fatalf("input %q: positions of key %q are on lines %v, want ascending order", data, entry.Key, lines)
+		}
+	}
 }

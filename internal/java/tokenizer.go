@@ -14,8 +14,8 @@ import (
 // and $.
 type Tokenizer struct {
 	pattern *regexp.Regexp
-	all     string // the whole input
-	rest    string // the input after the last token
+	input   string // the whole input
+	unread  string // the input after the last token
 
 	// Type is the type of the last token: Word, Number, EOF, the quotation mark of a quoted
 	// string, or else the character itself.
@@ -32,25 +32,31 @@ const (
 )
 
 // NewTokenizer returns a Tokenizer for the value of sasl.jaas.config.
-func NewTokenizer(s string) *Tokenizer { return newTokenizer(s, token()) }
+func NewTokenizer(s string) *Tokenizer { return newTokenizer(s, configPattern()) }
 
-// NewFileTokenizer is like NewTokenizer, but for a JAAS file, in which words can also contain *.
-func NewFileTokenizer(s string) *Tokenizer { return newTokenizer(s, fileToken()) }
+// NewFileTokenizer is like NewTokenizer, but for a JAAS file, in which words can also
+// contain *.
+func NewFileTokenizer(s string) *Tokenizer { return newTokenizer(s, filePattern()) }
 
 func newTokenizer(s string, pattern *regexp.Regexp) *Tokenizer {
 	valid := string([]rune(s)) // replaces invalid UTF-8 with U+FFFD
-	return &Tokenizer{pattern: pattern, all: valid, rest: valid}
+	return &Tokenizer{pattern: pattern, input: valid, unread: valid}
 }
 
 // Line returns the number of the line on which the last token ends, starting at 1.
-func (t *Tokenizer) Line() int { return 1 + strings.Count(t.all[:len(t.all)-len(t.rest)], "\n") }
+func (t *Tokenizer) Line() int {
+	consumed := t.input[:len(t.input)-len(t.unread)]
+	return 1 + strings.Count(consumed, "\n")
+}
 
-// HasText reports whether the last token has a text; Java's sval is null otherwise, as for numbers.
+// HasText reports whether the last token is a word or a quoted string. For any other token,
+// including a number, StreamTokenizer.sval is null.
 func (t *Tokenizer) HasText() bool { return t.Type == Word || t.Type == '"' || t.Type == '\'' }
 
+// These patterns match the next token of sasl.jaas.config and of a JAAS file.
 var (
-	token     = text.LazyRegexp(tokenPattern(`_$`))
-	fileToken = text.LazyRegexp(tokenPattern(`_$*`))
+	configPattern = text.LazyRegexp(tokenPattern(`_$`))
+	filePattern   = text.LazyRegexp(tokenPattern(`_$*`))
 )
 
 // The capturing groups of tokenPattern.
@@ -66,26 +72,36 @@ const (
 // matches one token or the end of the input. The symbols count as letters.
 func tokenPattern(symbols string) string {
 	const (
-		// A single slash also starts a comment. Java consumes the next character before it
-		// looks for the end of the line.
+		// Three things are skipped: white space, block comments, and line comments. A block
+		// comment that is not closed ends with the input. A single slash is enough to start a
+		// line comment, and Java consumes the next character before it looks for the line's end.
 		skipped = `(?:[\x00- ]+|/\*.*?(?:\*/|\z)|/.?[^\n\r]*)*`
-		number  = `(-?(?:\d+\.?\d*|\.\d*))`
 
-		// A string without a closing quotation mark ends with its line.
+		// Examples of numbers are 12, -1.5, .5 and a lone period.
+		number = `(-?(?:\d+\.?\d*|\.\d*))`
+
+		// A backslash escapes the next character. A string without a closing quotation mark
+		// ends with its line. The groups exclude the quotation marks.
 		doubleQuoted = `"((?:\\.|[^"\n\r\\])*\\?)"?`
 		singleQuoted = `'((?:\\.|[^'\n\r\\])*\\?)'?`
 	)
 
+	// A word starts with a letter, and may also contain digits, periods and hyphens.
 	letters := `A-Za-z\x{A0}-\x{10FFFF}` + symbols
 	word := `([` + letters + `][` + letters + `\d.-]*)`
+
+	// The alternatives are in the order of the capturing groups above. The last two match
+	// any other character and the end of the input.
 	return `(?s)^` + skipped + `(?:` + number + `|` + word + `|` + doubleQuoted + `|` + singleQuoted + `|(.)|\z)`
 }
 
 // Next advances to the next token and returns its type.
 func (t *Tokenizer) Next() rune {
-	bounds := t.pattern.FindStringSubmatchIndex(t.rest)
+	// The pattern matches any input. Group n spans bounds[2*n] to bounds[2*n+1], and group 0
+	// is the whole match.
+	bounds := t.pattern.FindStringSubmatchIndex(t.unread)
 	matched := func(group int) bool { return bounds[2*group] >= 0 }
-	textOf := func(group int) string { return t.rest[bounds[2*group]:bounds[2*group+1]] }
+	textOf := func(group int) string { return t.unread[bounds[2*group]:bounds[2*group+1]] }
 
 	t.Text = ""
 	switch {
@@ -106,11 +122,11 @@ func (t *Tokenizer) Next() rune {
 		t.Type = EOF
 	}
 
-	t.rest = t.rest[bounds[1]:]
+	t.unread = t.unread[bounds[1]:]
 	return t.Type
 }
 
-// escapePattern matches a backslash followed by up to three octal digits, by any other
+// escapePattern matches a backslash followed by an octal number up to 377, by any other
 // character, or by the end of the input.
 var escapePattern = text.LazyRegexp(`(?s)\\(?:[0-3][0-7]{0,2}|[4-7][0-7]?|.|\z)`)
 
@@ -123,12 +139,13 @@ var namedEscapes = map[string]string{
 // unescapeQuoted replaces the escapes in the content of a quoted string.
 func unescapeQuoted(s string) string {
 	return escapePattern().ReplaceAllStringFunc(s, func(escape string) string {
-		if code, err := strconv.ParseUint(escape[1:], 8, 8); err == nil {
+		afterBackslash := escape[1:]
+		if code, err := strconv.ParseUint(afterBackslash, 8, 8); err == nil {
 			return string(rune(code))
 		}
-		if char, ok := namedEscapes[escape[1:]]; ok {
+		if char, ok := namedEscapes[afterBackslash]; ok {
 			return char
 		}
-		return escape[1:]
+		return afterBackslash
 	})
 }
