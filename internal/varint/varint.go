@@ -7,7 +7,7 @@ package varint
 
 import "encoding/binary"
 
-// Writer appends values to itself.
+// Writer is a byte slice that grows as values are written. The zero value is ready to use.
 type Writer []byte
 
 // Int appends a number. Numbers that are close to zero need the least space.
@@ -15,7 +15,7 @@ func (w *Writer) Int(value int64) {
 	*w = binary.AppendVarint(*w, value)
 }
 
-// Int32 is [Writer.Int] for a smaller type.
+// Int32 appends a 32-bit number in the same encoding as [Writer.Int].
 func (w *Writer) Int32(value int32) {
 	w.Int(int64(value))
 }
@@ -52,7 +52,7 @@ func (r *Reader) Int32() int32 {
 	return int32(r.Int()) //nolint:gosec // an int32 was written
 }
 
-// Flags reads what [Writer.Flags] wrote.
+// Flags reads what [Writer.Flags] wrote into the given variables, in the same order.
 func (r *Reader) Flags(flags ...*bool) {
 	bits := r.Bytes(1)[0]
 	for i, flag := range flags {
@@ -62,10 +62,11 @@ func (r *Reader) Flags(flags ...*bool) {
 
 // Text reads what [Writer.Text] wrote.
 func (r *Reader) Text() string {
-	return string(r.Bytes(int(r.Int())))
+	length := int(r.Int())
+	return string(r.Bytes(length))
 }
 
-// Bytes returns the next bytes without copying them.
+// Bytes consumes the next count bytes and returns them without copying.
 func (r *Reader) Bytes(count int) []byte {
 	data := (*r)[:count]
 	*r = (*r)[count:]

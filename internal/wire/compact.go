@@ -9,7 +9,17 @@ import (
 	"unsafe"
 )
 
-// compactLen reads a compact length or count. A negative result means null.
+// Sizes of array elements, in bytes.
+const (
+	int32Size = 4
+	uuidSize  = 16
+)
+
+// minSlabCapacity is the smallest number of elements that carve allocates at once.
+const minSlabCapacity = 16
+
+// compactLen reads a compact length or count. A negative result means null. The conversion
+// to int32 turns the prefix 0 into -1, and lengths of 2^31 or more into negative numbers.
 func (r *Reader) compactLen() int { return int(int32(r.Uvarint() - 1)) }
 
 // CompactString reads a non-nullable string. The field name is used in errors.
@@ -71,18 +81,18 @@ func (r *Reader) NullCount(field string) int {
 	return max(n, -1)
 }
 
-// Int32s reads an array that cannot be null.
-func (r *Reader) Int32s(field string) []int32 { return r.int32s(r.Count(field), field) }
+// Int32s reads an int32 array that cannot be null.
+func (r *Reader) Int32s(field string) []int32 { return r.readInt32s(r.Count(field), field) }
 
-// NullInt32s reads a nullable array, and returns nil for null.
-func (r *Reader) NullInt32s(field string) []int32 { return r.int32s(r.NullCount(field), field) }
+// NullInt32s reads a nullable int32 array, and returns nil for null.
+func (r *Reader) NullInt32s(field string) []int32 { return r.readInt32s(r.NullCount(field), field) }
 
-// int32s reads n array elements. It returns nil if n is negative.
-func (r *Reader) int32s(n int, field string) []int32 {
+// readInt32s reads n array elements. It returns nil if n is negative.
+func (r *Reader) readInt32s(n int, field string) []int32 {
 	if n < 0 || r.err != nil {
 		return nil
 	}
-	b := r.take(4*n, field)
+	b := r.take(int32Size*n, field)
 	if b == nil {
 		return nil
 	}
@@ -91,7 +101,7 @@ func (r *Reader) int32s(n int, field string) []int32 {
 	r.ints, s = carve(r.ints, n)
 	for i := range s {
 		s[i] = int32(binary.BigEndian.Uint32(b))
-		b = b[4:]
+		b = b[int32Size:]
 	}
 	return s
 }
@@ -109,7 +119,7 @@ func readUUIDs[T ~[16]byte](r *Reader, n int, field string) []T {
 	if n < 0 || r.err != nil {
 		return nil
 	}
-	b := r.take(16*n, field)
+	b := r.take(uuidSize*n, field)
 	if b == nil {
 		return nil
 	}
@@ -117,9 +127,13 @@ func readUUIDs[T ~[16]byte](r *Reader, n int, field string) []T {
 	var s [][16]byte
 	r.uuids, s = carve(r.uuids, n)
 	for i := range s {
-		s[i] = [16]byte(b[16*i:])
+		s[i] = [16]byte(b[uuidSize*i:])
 	}
-	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(s))), n) // T has the layout of [16]byte.
+
+	// All UUID types share one slab. Viewing it as []T is safe, because the underlying type
+	// of T is [16]byte.
+	first := (*T)(unsafe.Pointer(unsafe.SliceData(s)))
+	return unsafe.Slice(first, n)
 }
 
 // Strings reads a non-nullable array of non-nullable strings.
@@ -137,12 +151,13 @@ func (r *Reader) Strings(field string) []string {
 	return s
 }
 
-// carve allocates n elements from the unused capacity of slab and returns the updated slab
-// and the elements. A full slab is replaced, not copied, because earlier results still use
-// it. The elements are never nil, which would represent a null array.
+// carve takes n elements from the unused capacity of slab, a buffer that many small arrays
+// share to avoid allocations. It returns the updated slab and the elements. A full slab is
+// replaced, not copied, because earlier results still use it. The elements are never nil,
+// which would represent a null array.
 func carve[T any](slab []T, n int) (updated, elements []T) {
 	if slab == nil || cap(slab)-len(slab) < n {
-		slab = make([]T, 0, max(2*cap(slab), 2*n, 16))
+		slab = make([]T, 0, max(2*cap(slab), 2*n, minSlabCapacity))
 	}
 	end := len(slab) + n
 	return slab[:end], slab[len(slab):end:end]

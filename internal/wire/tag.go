@@ -20,19 +20,24 @@ func (r *Reader) SetVersion(version, maxVersion int16) {
 	r.maxVersion = maxVersion
 }
 
-// CheckStruct fails if the data has a newer version than the schema. Kafka reads the
-// top-level fields of such a record, but rejects nested structures.
+// CheckStruct records an error for a nested structure if the data has a newer version than
+// the schema. Kafka reads the top-level fields of such a record, but rejects nested
+// structures.
 func (r *Reader) CheckStruct(field string) {
 	if r.version > r.maxVersion {
 		r.Fail(field, "structure is not defined at version %d", r.version)
 	}
 }
 
-// EarlyTag fails because a tagged field is defined only in later versions than that of the
-// data.
+// EarlyTag records an error for a tagged field that appears in the data although only a
+// later version defines it.
 func (r *Reader) EarlyTag(number uint32, field string) {
 	r.Fail(field, "tagged field %d does not exist in version %d", number, r.version)
 }
+
+// TagCount reads the number of tagged fields of a structure. As in Kafka, the number is
+// interpreted as an int32, and a negative number is treated as 0.
+func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }
 
 // UnknownTag reads size bytes as the value of a tagged field that is not in the schema.
 func (r *Reader) UnknownTag(number, size uint32) Tag {
@@ -49,21 +54,21 @@ func AppendTags(dst []byte, tags []Tag) []byte {
 	return dst
 }
 
-// AppendTag appends the number of a known tagged field. Tags must be in ascending order, so
-// it first appends the unknown tags with lower numbers. It returns the remaining ones.
+// AppendTag appends the number of a tagged field that is in the schema. Tags must be in
+// ascending order, so it first appends the tags at the start of unknown that have lower
+// numbers. It returns the extended dst and the unknown tags that are still to be appended.
 func AppendTag(dst []byte, number uint32, unknown []Tag) ([]byte, []Tag) {
-	for ; len(unknown) > 0 && unknown[0].Number < number; unknown = unknown[1:] {
+	for len(unknown) > 0 && unknown[0].Number < number {
 		dst = AppendTags(dst, unknown[:1])
+		unknown = unknown[1:]
 	}
 	return AppendUvarint(dst, number), unknown
 }
 
-// InsertSize inserts the length of dst[mark:] at mark, as an unsigned varint.
-func InsertSize(dst []byte, mark int) []byte {
-	var size [binary.MaxVarintLen32]byte
-	return slices.Insert(dst, mark, AppendUvarint(size[:0], uint32(len(dst)-mark))...)
+// InsertSize inserts the length of dst[start:] at start, as an unsigned varint. It lets the
+// caller append the value of a tagged field before the size of that value is known.
+func InsertSize(dst []byte, start int) []byte {
+	var buf [binary.MaxVarintLen32]byte
+	size := AppendUvarint(buf[:0], uint32(len(dst)-start))
+	return slices.Insert(dst, start, size...)
 }
-
-// TagCount reads the number of tagged fields of a structure. As in Kafka, a negative number
-// is treated as 0.
-func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }

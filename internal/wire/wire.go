@@ -25,6 +25,13 @@ const (
 	tooShort       = "needs %d bytes, only %d are left"
 )
 
+// Each byte of a varint holds 7 bits of the value, starting with the least significant.
+const (
+	payloadBits     = 7
+	payloadMask     = 0x7f
+	continuationBit = 0x80 // set in every byte except the last
+)
+
 // Reader decodes values from a byte slice and keeps the first error. Its results alias its
 // input. The zero value has no input.
 type Reader struct {
@@ -35,8 +42,8 @@ type Reader struct {
 	version    int16 // version of the data; see SetVersion
 	maxVersion int16 // highest version in the schema
 
-	// These slabs back the arrays returned since the last Reset. Their size settles at about
-	// twice what the largest input needs.
+	// The arrays returned since the last Reset are parts of these buffers, which avoids an
+	// allocation per array. Their size settles at about twice what the largest input needs.
 	ints    []int32
 	uuids   [][16]byte
 	strings []string
@@ -69,6 +76,9 @@ func (r *Reader) Pos() int { return r.pos }
 // Remaining returns the number of bytes left; 0 after a failure.
 func (r *Reader) Remaining() int { return len(r.buf) - r.pos }
 
+// Fail records an error that the caller detected in a field, unless there already is one.
+func (r *Reader) Fail(field, format string, args ...any) { r.fail(r.pos, field, format, args...) }
+
 // fail records an error unless there already is one. It moves to the end of the input, so
 // that later reads fail without checking the error.
 func (r *Reader) fail(pos int, field, format string, args ...any) {
@@ -77,14 +87,16 @@ func (r *Reader) fail(pos int, field, format string, args ...any) {
 		return
 	}
 
+	var fieldSuffix string
 	if field != "" {
-		field = " (field " + field + ")"
+		fieldSuffix = " (field " + field + ")"
 	}
-	r.err = fmt.Errorf("byte %d%s: %w", pos, field, fmt.Errorf(format, args...))
+	r.err = fmt.Errorf("byte %d%s: %w", pos, fieldSuffix, fmt.Errorf(format, args...))
 }
 
 // take consumes n bytes. It fails and returns nil if n is negative or too large.
 func (r *Reader) take(n int, field string) []byte {
+	// As an unsigned number, a negative n is too large, so one comparison covers both cases.
 	if uint(n) > uint(len(r.buf)-r.pos) {
 		r.fail(r.pos, field, tooShort, n, r.Remaining())
 		return nil
@@ -149,7 +161,7 @@ func (r *Reader) UUID() [16]byte { return [16]byte(r.takeOrZeros(16)) }
 func (r *Reader) Uvarint() uint32 {
 	// Most varints have a single byte.
 	if r.pos < len(r.buf) {
-		if b := r.buf[r.pos]; b < 0x80 {
+		if b := r.buf[r.pos]; b < continuationBit {
 			r.pos++
 			return uint32(b)
 		}
@@ -168,8 +180,8 @@ func (r *Reader) varint(maxBytes int) uint64 {
 		}
 		b := r.buf[r.pos]
 		r.pos++
-		v |= uint64(b&0x7f) << (7 * n)
-		if b < 0x80 {
+		v |= uint64(b&payloadMask) << (payloadBits * n)
+		if b < continuationBit {
 			return v
 		}
 	}
@@ -178,7 +190,8 @@ func (r *Reader) varint(maxBytes int) uint64 {
 	return 0
 }
 
-// Varint reads a zigzag variable-length 32-bit integer.
+// Varint reads a variable-length 32-bit integer in zigzag encoding, which stores 0, -1, 1,
+// -2, ... as 0, 1, 2, 3, ...
 func (r *Reader) Varint() int32 {
 	u := r.Uvarint()
 	return int32(u>>1) ^ -int32(u&1)
@@ -193,6 +206,3 @@ func (r *Reader) Varlong() int64 {
 // AliasString returns a string that shares the memory of b. The bytes must not be modified
 // while the string is in use.
 func AliasString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
-
-// Fail records an error that the caller detected in a field, unless there already is one.
-func (r *Reader) Fail(field, format string, args ...any) { r.fail(r.pos, field, format, args...) }

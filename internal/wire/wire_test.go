@@ -19,6 +19,20 @@ import (
 // uuid is a named UUID type, like the one that kraft/metadata uses.
 type uuid [16]byte
 
+// checkFullyRead verifies that r has read all of its input without an error.
+func checkFullyRead(t *rapid.T, r *wire.Reader, input []byte) {
+	t.Helper()
+	if err := r.Err(); err != nil {
+		t.Fatalf("reading %x: %v", input, err)
+	}
+	if got := r.Remaining(); got != 0 {
+		t.Fatalf("Remaining() after reading %x = %d, want 0", input, got)
+	}
+	if got := r.Pos(); got != len(input) {
+		t.Fatalf("Pos() after reading %x = %d, want %d", input, got, len(input))
+	}
+}
+
 // TestPrimitives round-trips every fixed-size type and varint.
 func TestPrimitives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -28,8 +42,8 @@ func TestPrimitives(t *testing.T) {
 		i32 := rapid.Int32().Draw(t, "i32")
 		u32 := rapid.Uint32().Draw(t, "u32")
 		i64 := rapid.Int64().Draw(t, "i64")
-		f := rapid.Float64().Draw(t, "f")
-		yes := rapid.Bool().Draw(t, "bool")
+		f64 := rapid.Float64().Draw(t, "f64")
+		flag := rapid.Bool().Draw(t, "bool")
 		id := uuid(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "uuid"))
 
 		b := wire.AppendInt8(nil, i8)
@@ -38,22 +52,26 @@ func TestPrimitives(t *testing.T) {
 		b = wire.AppendInt32(b, i32)
 		b = binary.BigEndian.AppendUint32(b, u32)
 		b = wire.AppendInt64(b, i64)
-		b = wire.AppendFloat64(b, f)
-		b = wire.AppendBool(b, yes)
+		b = wire.AppendFloat64(b, f64)
+		b = wire.AppendBool(b, flag)
 		b = wire.AppendUUID(b, id)
 		b = wire.AppendUvarint(b, u32)
 		b = binary.AppendVarint(b, int64(i32))
 		b = binary.AppendVarint(b, i64)
 
 		r := wire.NewReader(b)
-		got := fmt.Sprint(r.Int8(), r.Int16(), r.Uint16(), r.Int32(), r.Uint32(), r.Int64(), r.Float64(),
-			r.Bool(), r.UUID(), r.Uvarint(), r.Varint(), r.Varlong())
-		if want := fmt.Sprint(i8, i16, u16, i32, u32, i64, f, yes, id, u32, i32, i64); got != want {
-			t.Fatalf("got %s\nwant %s", got, want)
+		got := []any{
+			r.Int8(), r.Int16(), r.Uint16(), r.Int32(), r.Uint32(), r.Int64(),
+			r.Float64(), r.Bool(), uuid(r.UUID()), r.Uvarint(), r.Varint(), r.Varlong(),
 		}
-		if r.Err() != nil || r.Remaining() != 0 || r.Pos() != len(b) {
-			t.Fatalf("Err() = %v with %d bytes left, want nil and 0", r.Err(), r.Remaining())
+		want := []any{
+			i8, i16, u16, i32, u32, i64,
+			f64, flag, id, u32, i32, i64,
 		}
+		if fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Fatalf("values read from %x = %v, want %v", b, got, want)
+		}
+		checkFullyRead(t, &r, b)
 	})
 }
 
@@ -62,10 +80,10 @@ func TestCompact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.String().Draw(t, "text")
 		raw := rapid.SliceOf(rapid.Byte()).Draw(t, "raw")
-		null := ""
+		nullable := ""
 		valid := rapid.Bool().Draw(t, "valid")
 		if valid {
-			null = text
+			nullable = text
 		}
 
 		ints := rapid.SliceOf(rapid.Int32()).Draw(t, "ints")
@@ -73,7 +91,7 @@ func TestCompact(t *testing.T) {
 		ids := make([]uuid, rapid.IntRange(0, 5).Draw(t, "ids"))
 
 		b := wire.AppendString(nil, text)
-		b = wire.AppendNullString(b, null, valid)
+		b = wire.AppendNullString(b, nullable, valid)
 		b = wire.AppendBytes(b, raw)
 		b = wire.AppendArray(b, ints, wire.AppendInt32)
 		b = wire.AppendArray(b, texts, wire.AppendString)
@@ -85,8 +103,8 @@ func TestCompact(t *testing.T) {
 			if got := r.CompactString("text"); got != text {
 				t.Fatalf("CompactString = %q, want %q", got, text)
 			}
-			if got, ok := r.CompactNullString("null"); got != null || ok != valid {
-				t.Fatalf("CompactNullString = %q, %t; want %q, %t", got, ok, null, valid)
+			if got, ok := r.CompactNullString("nullable"); got != nullable || ok != valid {
+				t.Fatalf("CompactNullString = %q, %t; want %q, %t", got, ok, nullable, valid)
 			}
 			if got := r.CompactBytes("raw"); !bytes.Equal(got, raw) {
 				t.Fatalf("CompactBytes = %v, want %v", got, raw)
@@ -100,10 +118,7 @@ func TestCompact(t *testing.T) {
 			if got := wire.UUIDs[uuid](&r, "ids"); !slices.Equal(got, ids) {
 				t.Fatalf("UUIDs = %v, want %v", got, ids)
 			}
-
-			if r.Err() != nil || r.Remaining() != 0 {
-				t.Fatalf("Err() = %v with %d bytes left, want nil and 0", r.Err(), r.Remaining())
-			}
+			checkFullyRead(t, &r, b)
 		}
 	})
 }
@@ -163,177 +178,191 @@ func checkReadsZeroValues(t *testing.T, r *wire.Reader) {
 }
 
 func TestFailures(t *testing.T) {
-	long := wire.AppendUvarint(nil, math.MaxInt16+2)
+	overlongStringPrefix := string(wire.AppendCount(nil, math.MaxInt16+1))
 	tests := map[string]struct {
-		in   string
-		read func(*wire.Reader)
-		text string
+		in      string
+		read    func(*wire.Reader)
+		wantErr string // a part of the message
 	}{
-		"int32": {
-			in:   "abc",
-			read: func(r *wire.Reader) { r.Int32() },
-			text: "byte 0: needs 4 bytes, only 3 are left",
+		"truncated int32": {
+			in:      "abc",
+			read:    func(r *wire.Reader) { r.Int32() },
+			wantErr: "byte 0: needs 4 bytes, only 3 are left",
 		},
-		"bool": {
-			in:   "",
-			read: func(r *wire.Reader) { r.Bool() },
-			text: "byte 0: needs 1 bytes",
+		"missing bool": {
+			in:      "",
+			read:    func(r *wire.Reader) { r.Bool() },
+			wantErr: "byte 0: needs 1 bytes",
 		},
-		"uuid": {
+		"truncated UUID": {
 			in: "abc",
 			read: func(r *wire.Reader) {
 				r.Int8()
 				r.UUID()
 			},
-			text: "byte 1: needs 16 bytes, only 2 are left",
+			wantErr: "byte 1: needs 16 bytes, only 2 are left",
 		},
-		"bytes -1": {
-			in:   "abc",
-			read: func(r *wire.Reader) { r.Bytes(-1) },
-			text: "byte 0: needs",
+		"negative byte count": {
+			in:      "abc",
+			read:    func(r *wire.Reader) { r.Bytes(-1) },
+			wantErr: "byte 0: needs",
 		},
 
-		"uvarint cut": {
-			in:   "\xff\xff",
-			read: func(r *wire.Reader) { r.Uvarint() },
-			text: "byte 0: needs 3 bytes, only 2",
+		"truncated uvarint": {
+			in:      "\xff\xff",
+			read:    func(r *wire.Reader) { r.Uvarint() },
+			wantErr: "byte 0: needs 3 bytes, only 2",
 		},
-		"uvarint long": {
-			in:   "\xff\xff\xff\xff\xff\x01",
-			read: func(r *wire.Reader) { r.Uvarint() },
-			text: "runs past 5 bytes",
+		"overlong uvarint": {
+			in:      "\xff\xff\xff\xff\xff\x01",
+			read:    func(r *wire.Reader) { r.Uvarint() },
+			wantErr: "runs past 5 bytes",
 		},
-		"varlong cut": {
-			in:   "\xff",
-			read: func(r *wire.Reader) { r.Varlong() },
-			text: "byte 0: needs",
+		"truncated varlong": {
+			in:      "\xff",
+			read:    func(r *wire.Reader) { r.Varlong() },
+			wantErr: "byte 0: needs",
 		},
-		"varlong long": {
-			in:   strings.Repeat("\xff", 11),
-			read: func(r *wire.Reader) { r.Varlong() },
-			text: "runs past 10 bytes",
+		"overlong varlong": {
+			in:      strings.Repeat("\xff", 11),
+			read:    func(r *wire.Reader) { r.Varlong() },
+			wantErr: "runs past 10 bytes",
 		},
 
 		"null string": {
-			in:   "\x00",
-			read: func(r *wire.Reader) { r.CompactString("name") },
-			text: "byte 0 (field name): null, where",
+			in:      "\x00",
+			read:    func(r *wire.Reader) { r.CompactString("name") },
+			wantErr: "byte 0 (field name): null, where",
 		},
 		"null bytes": {
-			in:   "\x00",
-			read: func(r *wire.Reader) { r.CompactBytes("salt") },
-			text: "(field salt): null",
+			in:      "\x00",
+			read:    func(r *wire.Reader) { r.CompactBytes("salt") },
+			wantErr: "(field salt): null",
 		},
 		"null array": {
-			in:   "\x00",
-			read: func(r *wire.Reader) { r.Int32s("isr") },
-			text: "(field isr): null",
+			in:      "\x00",
+			read:    func(r *wire.Reader) { r.Int32s("isr") },
+			wantErr: "(field isr): null",
 		},
 		"null strings": {
-			in:   "\x00",
-			read: func(r *wire.Reader) { r.Strings("renewers") },
-			text: "(field renewers): null",
+			in:      "\x00",
+			read:    func(r *wire.Reader) { r.Strings("renewers") },
+			wantErr: "(field renewers): null",
 		},
 
-		"short string": {
-			in:   "\x05abc",
-			read: func(r *wire.Reader) { r.CompactString("name") },
-			text: "byte 1 (field name): needs 4 bytes, only 3",
+		"truncated string": {
+			in:      "\x05abc",
+			read:    func(r *wire.Reader) { r.CompactString("name") },
+			wantErr: "byte 1 (field name): needs 4 bytes, only 3",
 		},
-		"long string": {
-			in:   string(long),
-			read: func(r *wire.Reader) { r.CompactString("name") },
-			text: "string of 32768 bytes",
+		"overlong string": {
+			in:      overlongStringPrefix,
+			read:    func(r *wire.Reader) { r.CompactString("name") },
+			wantErr: "string of 32768 bytes",
 		},
-		"long null": {
-			in:   string(long),
-			read: func(r *wire.Reader) { r.CompactNullString("rack") },
-			text: "(field rack): string of",
+		"overlong nullable string": {
+			in:      overlongStringPrefix,
+			read:    func(r *wire.Reader) { r.CompactNullString("rack") },
+			wantErr: "(field rack): string of",
 		},
-		"hostile count": {
-			in:   "\xff\xff\xff\xff\x07",
-			read: func(r *wire.Reader) { r.Int32s("isr") },
-			text: "collection of 2147483646 elements, but only 0",
+		"huge array count": {
+			in:      "\xff\xff\xff\xff\x07",
+			read:    func(r *wire.Reader) { r.Int32s("isr") },
+			wantErr: "collection of 2147483646 elements, but only 0",
 		},
-		"count of null": {
-			in:   "\x7f",
-			read: func(r *wire.Reader) { wire.NullUUIDs[uuid](r, "dirs") },
-			text: "(field dirs): collection of",
+		"nullable array count exceeds the input": {
+			in:      "\x7f",
+			read:    func(r *wire.Reader) { wire.NullUUIDs[uuid](r, "dirs") },
+			wantErr: "(field dirs): collection of",
 		},
-		"ints too many": {
-			in:   "\x03abcdefg",
-			read: func(r *wire.Reader) { r.Int32s("isr") },
-			text: "needs 8 bytes, only 7",
+		"truncated int32 array": {
+			in:      "\x03abcdefg",
+			read:    func(r *wire.Reader) { r.Int32s("isr") },
+			wantErr: "needs 8 bytes, only 7",
 		},
-		"uuids too many": {
-			in:   "\x02abcdefg",
-			read: func(r *wire.Reader) { wire.UUIDs[uuid](r, "dirs") },
-			text: "needs 16 bytes, only 7",
+		"truncated UUID array": {
+			in:      "\x02abcdefg",
+			read:    func(r *wire.Reader) { wire.UUIDs[uuid](r, "dirs") },
+			wantErr: "needs 16 bytes, only 7",
 		},
 
-		"tag too long": {
-			in:   "abc",
-			read: func(r *wire.Reader) { r.UnknownTag(1, 4) },
-			text: "needs 4 bytes, only 3",
+		"truncated tagged field": {
+			in:      "abc",
+			read:    func(r *wire.Reader) { r.UnknownTag(1, 4) },
+			wantErr: "needs 4 bytes, only 3",
 		},
-		"tag of later": {
+		"tagged field of a later version": {
 			in: "abc",
 			read: func(r *wire.Reader) {
 				r.SetVersion(0, 2)
 				r.EarlyTag(7, "x")
 			},
-			text: "tagged field 7 does not exist in version 0",
+			wantErr: "tagged field 7 does not exist in version 0",
 		},
-		"version of later": {
+		"structure of an unknown version": {
 			in: "abc",
 			read: func(r *wire.Reader) {
 				r.SetVersion(3, 2)
 				r.CheckStruct("x")
 			},
-			text: "not defined at version 3",
+			wantErr: "not defined at version 3",
 		},
 	}
 
-	for name, c := range tests {
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			r := wire.NewReader([]byte(c.in))
-			c.read(&r)
-			e := r.Err()
-			if e == nil || !strings.Contains(e.Error(), c.text) {
-				t.Errorf("reading %q: error = %v, want %q", c.in, e, c.text)
-				return
+			r := wire.NewReader([]byte(test.in))
+			test.read(&r)
+			firstErr := r.Err()
+			if firstErr == nil || !strings.Contains(firstErr.Error(), test.wantErr) {
+				t.Fatalf("reading %q: error = %v, want %q", test.in, firstErr, test.wantErr)
 			}
 
 			checkReadsZeroValues(t, &r)
-			if !errors.Is(r.Err(), e) {
-				t.Errorf("Err() after further reads = %v, want the first error %v", r.Err(), e)
+			if !errors.Is(r.Err(), firstErr) {
+				t.Errorf("Err() after further reads = %v, want the first error %v", r.Err(), firstErr)
 			}
 		})
 	}
 }
 
-func TestTags(t *testing.T) {
-	r := wire.NewReader([]byte("valuerest"))
-	r.SetVersion(1, 2)
+func TestCheckStructAcceptsKnownVersion(t *testing.T) {
+	const version, maxVersion = 1, 2
+	var r wire.Reader
+	r.SetVersion(version, maxVersion)
 	r.CheckStruct("x")
 	if r.Failed() {
-		t.Error(r.Err())
+		t.Errorf("CheckStruct at version %d of %d: %v", version, maxVersion, r.Err())
 	}
+}
 
-	tags := []wire.Tag{{Number: 2, Data: []byte("two")}, r.UnknownTag(9, 5)}
-	if len(tags) != 2 || string(tags[1].Data) != "value" || string(r.Rest()) != "rest" {
-		t.Errorf("UnknownTag(9, 5) = %q, want the first 5 bytes and no more", tags[1].Data)
+func TestUnknownTagReadsOnlyItsValue(t *testing.T) {
+	r := wire.NewReader([]byte("value" + "rest"))
+	want := wire.Tag{Number: 9, Data: []byte("value")}
+	if got := r.UnknownTag(want.Number, uint32(len(want.Data))); !reflect.DeepEqual(got, want) {
+		t.Errorf("UnknownTag() = %v, want %v", got, want)
 	}
+	if got := string(r.Rest()); got != "rest" {
+		t.Errorf("Rest() = %q, want %q", got, "rest")
+	}
+}
 
-	got, rest := wire.AppendTag(nil, 5, tags)
-	got = wire.AppendTags(append(got, "known"...), rest)
-	if want := "\x02\x03two\x05known\x09\x05value"; string(got) != want {
+func TestAppendTagKeepsAscendingOrder(t *testing.T) {
+	unknown := []wire.Tag{{Number: 2, Data: []byte("two")}, {Number: 9, Data: []byte("value")}}
+	got, remaining := wire.AppendTag(nil, 5, unknown)
+	got = append(got, "known"...)
+	got = wire.AppendTags(got, remaining)
+
+	const want = "\x02\x03two" + "\x05known" + "\x09\x05value"
+	if string(got) != want {
 		t.Errorf("encoded tags = %q, want %q", got, want)
 	}
+}
 
-	negative := wire.NewReader([]byte("\xff\xff\xff\xff\x0f"))
-	if n := negative.TagCount(); n != 0 {
-		t.Errorf("TagCount of -1 = %d, want 0", n)
+func TestNegativeTagCountIsZero(t *testing.T) {
+	r := wire.NewReader([]byte("\xff\xff\xff\xff\x0f")) // -1 as an int32
+	if got := r.TagCount(); got != 0 {
+		t.Errorf("TagCount() = %d, want 0", got)
 	}
 }
 
@@ -341,7 +370,8 @@ func TestInsertSize(t *testing.T) {
 	for _, n := range []int{0, 1, 127, 128, 16384} {
 		body := strings.Repeat("x", n)
 		got := wire.InsertSize([]byte("before"+body), len("before"))
-		if want := string(wire.AppendUvarint([]byte("before"), uint32(n))) + body; string(got) != want {
+		want := "before" + string(wire.AppendUvarint(nil, uint32(n))) + body
+		if string(got) != want {
 			t.Errorf("InsertSize of %d bytes = %.20q, want %.20q", n, got, want)
 		}
 	}
@@ -357,12 +387,21 @@ func TestExtend(t *testing.T) {
 }
 
 func BenchmarkReader(b *testing.B) {
-	buf := binary.AppendVarint(wire.AppendString(wire.AppendInt32(nil, 7), "metadata.version"), 1<<40)
+	buf := wire.AppendInt32(nil, 7)
+	buf = wire.AppendString(buf, "metadata.version")
+	buf = binary.AppendVarint(buf, 1<<40)
+
 	var r wire.Reader
 	for b.Loop() {
 		r.Reset(buf)
-		if r.Int32() != 7 || r.CompactString("s") == "" || r.Varlong() == 0 {
-			b.Fatal(r.Err())
+		if got := r.Int32(); got != 7 {
+			b.Fatalf("Int32() = %d, want 7", got)
+		}
+		if r.CompactString("name") == "" {
+			b.Fatalf("CompactString() is empty: %v", r.Err())
+		}
+		if r.Varlong() == 0 {
+			b.Fatalf("Varlong() = 0: %v", r.Err())
 		}
 	}
 }
