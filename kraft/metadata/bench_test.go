@@ -1,7 +1,6 @@
 package metadata_test
 
 import (
-	"math/rand/v2"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
@@ -10,43 +9,49 @@ import (
 )
 
 // corpusValues returns the encoded metadata records of a real log, and their total size.
-func corpusValues(tb testing.TB) (all [][]byte, size int) {
+func corpusValues(tb testing.TB) (values [][]byte, size int) {
 	tb.Helper()
 	const segment = "quorum-3c2b/4.3.1/controller1/__cluster_metadata-0/00000000000000000000.log"
 	log := corpus.Load(tb, "../../testdata/corpus", "quorum-3c2b")[segment].Data
 	var it record.Iterator
 	for len(log) > 0 {
-		b, data, err := record.Parse(log)
+		batch, data, err := record.Parse(log)
 		if err != nil {
-			tb.Fatal(err)
-		}
-
-		for it.Start(&b, data); !b.Control() && it.Next(); {
-			all = append(all, it.Record().Value)
-			size += len(it.Record().Value)
+			tb.Fatalf("parsing %s: %v", segment, err)
 		}
 		log = log[len(data):]
+		if batch.Control() {
+			continue
+		}
+
+		it.Start(&batch, data)
+		for it.Next() {
+			value := it.Record().Value
+			values = append(values, value)
+			size += len(value)
+		}
 	}
-	return all, size
+	return values, size
 }
 
 // TestNoAllocations checks that a warmed-up decoder decodes, prints and encodes records
 // without allocating.
 func TestNoAllocations(t *testing.T) {
-	all, _ := corpusValues(t)
-	f := randomFiller{rand.New(rand.NewPCG(3, 4))}
+	values, _ := corpusValues(t)
+	filler := newRandomFiller(3, 4)
 	for _, typ := range metadata.Types() {
-		for version := int16(0); version <= typ.Highest(); version++ {
-			if typ.Name != "ClientQuotaRecord" { // formatting extreme doubles allocates
-				all = append(all, metadata.AppendFramed(nil, f.record(&typ), version))
-			}
+		if typ.Name == "ClientQuotaRecord" {
+			continue // formatting extreme doubles allocates
+		}
+		for version := range typ.Highest() + 1 {
+			values = append(values, metadata.AppendFramed(nil, filler.record(&typ), version))
 		}
 	}
 
 	var d metadata.Decoder
 	var buf []byte
 	run := func() {
-		for _, value := range all {
+		for _, value := range values {
 			rec, version, err := d.Decode(value)
 			if err != nil {
 				t.Fatal(err)
@@ -55,9 +60,9 @@ func TestNoAllocations(t *testing.T) {
 			buf = metadata.AppendFramed(buf[:0], rec, version)
 		}
 	}
-	run()
+	run() // let the decoder and the buffer grow
 	if n := testing.AllocsPerRun(10, run); n != 0 {
-		t.Errorf("got %v allocations for %d records, want 0", n, len(all))
+		t.Errorf("got %v allocations for %d records, want 0", n, len(values))
 	}
 }
 
@@ -67,42 +72,42 @@ func TestNoAllocationsControl(t *testing.T) {
 		{VoterId: 1, Endpoints: []metadata.VoterEndpoint{{Name: "C", Host: "h", Port: 1}}},
 		{VoterId: 2},
 	}}
-	value := voters.Append(nil, 0)
+	value := voters.Append(nil, metadata.ControlVersion)
 	var buf []byte
 	run := func() {
 		body, err := d.DecodeControl(voters.ControlType(), value)
 		if err != nil {
 			t.Fatal(err)
 		}
-		buf = body.AppendJSON(buf[:0], 0)
+		buf = body.AppendJSON(buf[:0], metadata.ControlVersion)
 	}
-	run()
+	run() // let the decoder and the buffer grow
 	if n := testing.AllocsPerRun(10, run); n != 0 {
 		t.Errorf("got %v allocations, want 0", n)
 	}
 }
 
 func BenchmarkDecode(b *testing.B) {
-	all, size := corpusValues(b)
+	values, size := corpusValues(b)
 	b.SetBytes(int64(size))
-	b.ReportMetric(float64(len(all)), "records/op")
 	var d metadata.Decoder
 	for b.Loop() {
-		for _, value := range all {
+		for _, value := range values {
 			if _, _, err := d.Decode(value); err != nil {
 				b.Fatal(err)
 			}
 		}
 	}
+	b.ReportMetric(float64(len(values)), "records/op")
 }
 
 func BenchmarkDecodeJSON(b *testing.B) {
-	all, size := corpusValues(b)
+	values, size := corpusValues(b)
 	b.SetBytes(int64(size))
 	var d metadata.Decoder
 	var buf []byte
 	for b.Loop() {
-		for _, value := range all {
+		for _, value := range values {
 			rec, version, err := d.Decode(value)
 			if err != nil {
 				b.Fatal(err)
@@ -110,5 +115,5 @@ func BenchmarkDecodeJSON(b *testing.B) {
 			buf = metadata.AppendDump(buf[:0], rec, version)
 		}
 	}
-	b.ReportMetric(float64(len(all)), "records/op")
+	b.ReportMetric(float64(len(values)), "records/op")
 }

@@ -15,8 +15,6 @@ type Decoder struct {
 	// kafka-dump-log does, instead of returning [Unknown].
 	AnyVersion bool
 
-	schemaVersion int16 // the version at which the last record was decoded
-
 	rd wire.Reader
 
 	// One reusable value for each type.
@@ -46,8 +44,9 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 		return nil, 0, err
 	}
 
-	rec := d.prepareRecord(key, version)
-	rec.decode(&d.rd, d.schemaVersion)
+	// Errors are only possible for a key in types, because Unknown accepts any bytes.
+	rec, schemaVersion := d.prepareRecord(key, version)
+	rec.decode(&d.rd, schemaVersion)
 	if err := d.rd.Err(); err != nil {
 		return nil, version, fmt.Errorf("%s version %d: %w", types[key].Name, version, err)
 	}
@@ -60,10 +59,14 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 
 // readHeader reads the frame version, the API key and the version.
 func (d *Decoder) readHeader() (key, version int16, err error) {
-	// In all existing releases, each of the three varints takes one byte.
-	if b := d.rd.Peek(); len(b) >= headerSize && b[0] == frameVersion && b[1]|b[2] < continuationBit {
-		d.rd.Skip(headerSize)
-		return int16(b[1]), int16(b[2]), nil
+	// Fast path: in all existing releases, each of the three varints takes one byte.
+	if header := d.rd.Peek(); len(header) >= headerSize && header[frameVersionOffset] == frameVersion {
+		keyByte := header[apiKeyOffset]
+		versionByte := header[versionOffset]
+		if keyByte < continuationBit && versionByte < continuationBit {
+			d.rd.Skip(headerSize)
+			return int16(keyByte), int16(versionByte), nil
+		}
 	}
 
 	frame, err := d.readHeaderField("frame version")
@@ -97,22 +100,27 @@ func (d *Decoder) readHeaderField(field string) (int16, error) {
 	return int16(v), nil
 }
 
-// prepareRecord returns the record to decode into, and sets d.schemaVersion.
-func (d *Decoder) prepareRecord(key, version int16) Record {
+// prepareRecord returns the record to decode into and the version of the schema to decode it
+// with. For a known type, it also tells d.rd which versions to check the fields against.
+func (d *Decoder) prepareRecord(key, version int16) (rec Record, schemaVersion int16) {
 	t, ok := TypeOf(key)
-	if !ok || (!d.AnyVersion && (version < 0 || version > t.Highest())) {
+	if !ok || !d.acceptsVersion(t, version) {
 		d.unknown.Key = key
-		d.schemaVersion = version
-		return &d.unknown
+		return &d.unknown, version
 	}
 
 	highest := t.Highest()
-	d.schemaVersion = min(version, highest)
 	d.rd.SetVersion(version, highest)
 	if d.records[key] == nil {
 		d.records[key] = t.New()
 	}
-	return d.records[key]
+	return d.records[key], min(version, highest)
+}
+
+// acceptsVersion reports whether d decodes the given version of t into its generated type.
+func (d *Decoder) acceptsVersion(t *Type, version int16) bool {
+	isKnown := 0 <= version && version <= t.Highest()
+	return isKnown || d.AnyVersion
 }
 
 // DecodeControl is like the function [DecodeControl], but reuses the memory of d. As in

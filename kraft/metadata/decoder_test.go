@@ -3,9 +3,7 @@ package metadata_test
 import (
 	"errors"
 	"math"
-	"math/rand/v2"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -21,20 +19,21 @@ func TestRoundTripAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		typ := rapid.SampledFrom(metadata.Types()).Draw(t, "type")
 		version := rapid.Int16Range(0, typ.Highest()).Draw(t, "version")
-		rec := randomFiller{rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))}.record(&typ)
+		seed := rapid.Uint64().Draw(t, "seed")
+		rec := newRandomFiller(seed, 0).record(&typ)
 		value := metadata.AppendFramed(nil, rec, version)
-		tests := map[string]func([]byte) (metadata.Record, int16, error){
+		decoders := map[string]func([]byte) (metadata.Record, int16, error){
 			"new":    metadata.Decode,
 			"shared": shared.Decode,
 		}
 
-		for name, decode := range tests {
-			got, v, err := decode(value)
+		for name, decode := range decoders {
+			got, gotVersion, err := decode(value)
 			if err != nil {
 				t.Fatalf("%s decoder: Decode(%x): %v", name, value, err)
 			}
-			if v != version {
-				t.Fatalf("%s decoder: Decode(%x): version = %d, want %d", name, value, v, version)
+			if gotVersion != version {
+				t.Fatalf("%s decoder: Decode(%x): version = %d, want %d", name, value, gotVersion, version)
 			}
 			if got.APIKey() != typ.APIKey {
 				t.Fatalf("%s decoder: Decode(%x): type = %d, want %d", name, value, got.APIKey(), typ.APIKey)
@@ -42,6 +41,8 @@ func TestRoundTripAll(t *testing.T) {
 			if again := metadata.AppendFramed(nil, got, version); string(again) != string(value) {
 				t.Fatalf("%s %s version %d:\n got %x\nwant %x", name, typ.Name, version, again, value)
 			}
+
+			// Older versions lack some fields, so only the highest preserves the whole record.
 			if version == typ.Highest() && !equivalent(reflect.ValueOf(rec), reflect.ValueOf(got)) {
 				t.Fatalf("%s %s:\n got %+v\nwant %+v", name, typ.Name, got, rec)
 			}
@@ -74,7 +75,8 @@ func equivalent(a, b reflect.Value) bool {
 		}
 		return true
 	case reflect.Float64:
-		return a.Float() == b.Float() || (math.IsNaN(a.Float()) && math.IsNaN(b.Float()))
+		bothNaN := math.IsNaN(a.Float()) && math.IsNaN(b.Float())
+		return bothNaN || a.Float() == b.Float()
 	}
 	return a.Interface() == b.Interface()
 }
@@ -85,7 +87,7 @@ func TestControlRoundTrip(t *testing.T) {
 	for _, typ := range metadata.ControlTypes() {
 		for seed := range uint64(50) {
 			body := typ.New()
-			randomFiller{rand.New(rand.NewPCG(seed, 1))}.fill(reflect.ValueOf(body).Elem())
+			newRandomFiller(seed, 1).fill(reflect.ValueOf(body).Elem())
 			value := body.Append(nil, metadata.ControlVersion)
 			got, err := metadata.DecodeControl(typ.Number, value)
 			if err != nil {
@@ -107,37 +109,39 @@ func TestControlRoundTrip(t *testing.T) {
 }
 
 func TestUnknownRecordsArePreserved(t *testing.T) {
-	tests := map[string]struct{ value, text, json string }{
-		"type": {
-			value: "\x01\x7e\x03body",
-			text:  "unknown record type 126 version 3 (4 bytes)",
-			json:  `{"type":"UNKNOWN_126","version":3,"data":{"raw":"Ym9keQ=="}}`,
+	tests := map[string]struct{ value, wantString, wantJSON string }{
+		"unknown type": {
+			value:      "\x01\x7e\x03body",
+			wantString: "unknown record type 126 version 3 (4 bytes)",
+			wantJSON:   `{"type":"UNKNOWN_126","version":3,"data":{"raw":"Ym9keQ=="}}`,
 		},
-		"version": {
-			value: "\x01\x02\x01body",
-			text:  "TopicRecord of unknown version 1 (4 bytes)",
-			json:  `{"type":"TOPIC_RECORD","version":1,"data":{"raw":"Ym9keQ=="}}`,
+		"unknown version": {
+			value:      "\x01\x02\x01body",
+			wantString: "TopicRecord of unknown version 1 (4 bytes)",
+			wantJSON:   `{"type":"TOPIC_RECORD","version":1,"data":{"raw":"Ym9keQ=="}}`,
 		},
 	}
 
 	for name, test := range tests {
-		rec, version, err := metadata.Decode([]byte(test.value))
-		if err != nil {
-			t.Fatalf("%s: Decode(%q): %v", name, test.value, err)
-		}
-		u, ok := rec.(*metadata.Unknown)
-		if !ok {
-			t.Fatalf("%s: Decode(%q) returned a %T, want *metadata.Unknown", name, test.value, rec)
-		}
-		if u.String() != test.text {
-			t.Errorf("%s: String() = %q, want %q", name, u, test.text)
-		}
-		if json := string(metadata.AppendDump(nil, rec, version)); json != test.json {
-			t.Errorf("%s: AppendDump() = %s, want %s", name, json, test.json)
-		}
-		if again := metadata.AppendFramed(nil, rec, version); string(again) != test.value {
-			t.Errorf("%s: AppendFramed() = %q, want %q", name, again, test.value)
-		}
+		t.Run(name, func(t *testing.T) {
+			rec, version, err := metadata.Decode([]byte(test.value))
+			if err != nil {
+				t.Fatalf("Decode(%q): %v", test.value, err)
+			}
+			u, ok := rec.(*metadata.Unknown)
+			if !ok {
+				t.Fatalf("Decode(%q) returned a %T, want *metadata.Unknown", test.value, rec)
+			}
+			if u.String() != test.wantString {
+				t.Errorf("String() = %q, want %q", u, test.wantString)
+			}
+			if json := string(metadata.AppendDump(nil, rec, version)); json != test.wantJSON {
+				t.Errorf("AppendDump() = %s, want %s", json, test.wantJSON)
+			}
+			if again := metadata.AppendFramed(nil, rec, version); string(again) != test.value {
+				t.Errorf("AppendFramed() = %q, want %q", again, test.value)
+			}
+		})
 	}
 }
 
@@ -161,65 +165,66 @@ func TestUnknownControlRecordIsPreserved(t *testing.T) {
 }
 
 func TestDecodeErrors(t *testing.T) {
+	// Each value starts with the frame version (1), the API key and the version.
 	tests := map[string]struct {
-		value, text   string
-		isHeaderError bool
+		value, wantErr string
+		isHeaderError  bool
 	}{
 		"empty": {
 			value:         "",
-			text:          "frame version of the record: byte 0: needs 1 bytes, only 0 are left",
+			wantErr:       "frame version of the record: byte 0: needs 1 bytes, only 0 are left",
 			isHeaderError: true,
 		},
-		"frame 2": {
+		"unknown frame version": {
 			value:         "\x02\x02\x00",
-			text:          "byte 0: frame version 2 of the record, only 1 is known",
+			wantErr:       "byte 0: frame version 2 of the record, only 1 is known",
 			isHeaderError: true,
 		},
 		"no version": {
 			value:         "\x01\x02",
-			text:          "version of the record: byte 2: needs",
+			wantErr:       "version of the record: byte 2: needs",
 			isHeaderError: true,
 		},
-		"endless type": {
+		"overlong type varint": {
 			value:         "\x01\xff\xff\xff\xff\xff",
-			text:          "type of the record: byte 1: variable-length integer runs past 5 bytes",
+			wantErr:       "type of the record: byte 1: variable-length integer runs past 5 bytes",
 			isHeaderError: true,
 		},
 		"large version": {
-			value: "\x01\x02\x80\x80\x02",
-			text:  "byte 2: version 32768 of the record is larger than 32767",
+			value:   "\x01\x02\x80\x80\x02",
+			wantErr: "byte 2: version 32768 of the record is larger than 32767",
 		},
 		"null name": {
-			value: "\x01\x02\x00\x00",
-			text:  "TopicRecord version 0: byte 3 (field name): null, where null is not allowed",
+			value:   "\x01\x02\x00\x00",
+			wantErr: "TopicRecord version 0: byte 3 (field name): null, where null is not allowed",
 		},
 		"long name": {
-			value: "\x01\x02\x00\x81\x80\x02",
-			text:  "byte 3 (field name): string of 32768 bytes, at most 32767",
+			value:   "\x01\x02\x00\x81\x80\x02",
+			wantErr: "byte 3 (field name): string of 32768 bytes, at most 32767",
 		},
-		"short id": {
-			value: "\x01\x02\x00\x02ab",
-			text:  "byte 5: needs 16 bytes, only 1 are left",
+		"truncated topic ID": {
+			value:   "\x01\x02\x00\x02ab",
+			wantErr: "byte 5: needs 16 bytes, only 1 are left",
 		},
-		"garbage": {
-			value: "\x01\x14\x00\x00xyz",
-			text:  "byte 4: 3 bytes are left after NoOpRecord version 0",
+		"trailing bytes": {
+			value:   "\x01\x14\x00\x00xyz",
+			wantErr: "byte 4: 3 bytes are left after NoOpRecord version 0",
 		},
-		"count": {
-			value: "\x01\x0e\x00\x7f",
-			text:  "byte 3 (field entity): collection of 126 elements, but only 0 bytes are left",
+		"array count exceeds the input": {
+			value:   "\x01\x0e\x00\x7f",
+			wantErr: "byte 3 (field entity): collection of 126 elements, but only 0 bytes are left",
 		},
-		"early tag": {
-			value: "\x01\x11\x00" + strings.Repeat("\x00", 12) + "\x01\x01\x01\x01",
-			text:  "byte 18 (field inControlledShutdown): tagged field 1 does not exist in version 0",
+		"tagged field of a later version": {
+			value:   "\x01\x11\x00" + strings.Repeat("\x00", 12) + "\x01\x01\x01\x01",
+			wantErr: "byte 18 (field inControlledShutdown): tagged field 1 does not exist in version 0",
 		},
 	}
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			_, _, err := metadata.Decode([]byte(test.value))
-			if err == nil || !strings.Contains(err.Error(), test.text) {
-				t.Errorf("Decode(%q): error = %v, want %q", test.value, err, test.text)
+			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("Decode(%q): error = %v, want %q", test.value, err, test.wantErr)
 			}
 			if got := errors.As(err, new(*metadata.HeaderError)); got != test.isHeaderError {
 				t.Errorf("Decode(%q): error is a HeaderError = %t, want %t", test.value, got, test.isHeaderError)
@@ -256,14 +261,18 @@ func TestTypes(t *testing.T) {
 			t.Errorf("%s: New().APIKey() = %d, want %d", typ.Name, got, typ.APIKey)
 		}
 	}
+}
 
+func TestTypeOfRejectsUnassignedKeys(t *testing.T) {
 	unassignedKeys := []int16{-1, 13, 16, 30, math.MaxInt16}
 	for _, key := range unassignedKeys {
 		if typ, ok := metadata.TypeOf(key); ok {
 			t.Errorf("TypeOf(%d) = %s, want no type", key, typ.Name)
 		}
 	}
+}
 
+func TestControlTypes(t *testing.T) {
 	for _, typ := range metadata.ControlTypes() {
 		if got := typ.New().ControlType(); got != typ.Number {
 			t.Errorf("%s: New().ControlType() = %d, want %d", typ.Name, got, typ.Number)
@@ -273,37 +282,38 @@ func TestTypes(t *testing.T) {
 
 func TestHighestIn(t *testing.T) {
 	tests := []struct {
-		name string
-		in   release.Release
-		want int16
-		ok   bool
+		rec           metadata.Record // only its type matters
+		release       release.Release
+		wantSupported bool
+		wantVersion   int16
 	}{
-		{name: "RegisterBroker", in: release.V3_3, want: 1, ok: true},
-		{name: "RegisterBroker", in: release.V3_6, want: 2, ok: true},
-		{name: "RegisterBroker", in: release.V4_4, want: 4, ok: true},
-		{name: "PartitionRecord", in: release.V3_7, want: 2, ok: true},
-		{name: "ClearElr", in: release.V3_9, want: 0, ok: false},
-		{name: "UnregisterController", in: release.V4_4, want: 0, ok: true},
-		{name: "AccessControl", in: release.V3_4, want: 0, ok: true},
-		{name: "AccessControl", in: release.V3_5, want: 0, ok: false},
+		{rec: &metadata.RegisterBrokerRecord{}, release: release.V3_3, wantSupported: true, wantVersion: 1},
+		{rec: &metadata.RegisterBrokerRecord{}, release: release.V3_6, wantSupported: true, wantVersion: 2},
+		{rec: &metadata.RegisterBrokerRecord{}, release: release.V4_4, wantSupported: true, wantVersion: 4},
+		{rec: &metadata.PartitionRecord{}, release: release.V3_7, wantSupported: true, wantVersion: 2},
+		{rec: &metadata.ClearElrRecord{}, release: release.V3_9, wantSupported: false},
+		{rec: &metadata.UnregisterControllerRecord{}, release: release.V4_4, wantSupported: true, wantVersion: 0},
+		{rec: &metadata.AccessControlRecord{}, release: release.V3_4, wantSupported: true, wantVersion: 0},
+		{rec: &metadata.AccessControlRecord{}, release: release.V3_5, wantSupported: false},
 	}
 
 	for _, test := range tests {
-		types := metadata.Types()
-		typ := types[slices.IndexFunc(types, func(t metadata.Type) bool {
-			return t.Name == test.name || t.Name == test.name+"Record"
-		})]
-
-		got, ok := typ.HighestIn(test.in)
-		if ok != test.ok {
-			t.Errorf("%s.HighestIn(%s): ok = %t, want %t", test.name, test.in, ok, test.ok)
+		typ, ok := metadata.TypeOf(test.rec.APIKey())
+		if !ok {
+			t.Fatalf("TypeOf found no type for %T", test.rec)
 		}
-		if ok && got != test.want {
-			t.Errorf("%s.HighestIn(%s) = %d, want %d", test.name, test.in, got, test.want)
+
+		version, supported := typ.HighestIn(test.release)
+		if supported != test.wantSupported {
+			t.Errorf("%s.HighestIn(%s): supported = %t, want %t", typ.Name, test.release, supported, test.wantSupported)
+		}
+		if supported && version != test.wantVersion {
+			t.Errorf("%s.HighestIn(%s) = %d, want %d", typ.Name, test.release, version, test.wantVersion)
 		}
 	}
 }
 
+// TestDefaults checks default values that the schemas specify.
 func TestDefaults(t *testing.T) {
 	change := metadata.NewPartitionChangeRecord()
 	if change.Leader != -2 {
@@ -320,7 +330,7 @@ func TestDefaults(t *testing.T) {
 	const want = `{"type":"PARTITION_CHANGE_RECORD","version":2,"data":` +
 		`{"partitionId":-1,"topicId":"AAAAAAAAAAAAAAAAAAAAAA"}}`
 	if json != want {
-		t.Errorf("got %s, want %s", json, want)
+		t.Errorf("AppendDump() = %s, want %s", json, want)
 	}
 	if !metadata.NewRegisterBrokerRecord().Fenced {
 		t.Error("NewRegisterBrokerRecord().Fenced = false, want true")

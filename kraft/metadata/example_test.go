@@ -2,18 +2,26 @@ package metadata_test
 
 import (
 	"fmt"
+	"log"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 func Example() {
-	value := metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "orders", TopicId: clusterid.One}, 0)
+	topic := &metadata.TopicRecord{Name: "orders", TopicId: clusterid.One}
+	value := metadata.AppendFramed(nil, topic, 0)
+
 	rec, version, err := metadata.Decode(value)
-	if topic, ok := rec.(*metadata.TopicRecord); ok {
-		fmt.Println(topic.Name, version, err)
+	if err != nil {
+		log.Fatal(err)
+	}
+	if decoded, ok := rec.(*metadata.TopicRecord); ok {
+		fmt.Printf("topic %s, record version %d\n", decoded.Name, version)
 	}
 	fmt.Println(string(metadata.AppendDump(nil, rec, version)))
-	// Output: orders 0 <nil>
+
+	// Output:
+	// topic orders, record version 0
 	// {"type":"TOPIC_RECORD","version":0,"data":{"name":"orders","topicId":"AAAAAAAAAAAAAAAAAAAAAQ"}}
 }

@@ -3,7 +3,6 @@ package metadata_test
 import (
 	"bytes"
 	"encoding/json"
-	"math/rand/v2"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -12,65 +11,81 @@ import (
 // FuzzDecode checks that any value that decodes can be printed as valid JSON and survives
 // another round of encoding and decoding.
 func FuzzDecode(f *testing.F) {
-	random := randomFiller{rand.New(rand.NewPCG(5, 6))}
+	random := newRandomFiller(5, 6)
 	for _, typ := range metadata.Types() {
 		for version := int16(0); version <= typ.Highest(); version++ {
 			f.Add(metadata.AppendFramed(nil, random.record(&typ), version))
 		}
 	}
 
-	strict := metadata.Decoder{}
-	loose := metadata.Decoder{AnyVersion: true}
+	var strict metadata.Decoder
+	lenient := metadata.Decoder{AnyVersion: true}
 	f.Fuzz(func(t *testing.T, value []byte) {
-		if rec, version, err := loose.Decode(value); err == nil {
+		if rec, version, err := lenient.Decode(value); err == nil {
 			checkJSON(t, metadata.AppendDump(nil, rec, version))
 		}
 
 		rec, version, err := strict.Decode(value)
 		if err != nil {
 			if err.Error() == "" {
-				t.Error("an error without a text")
+				t.Errorf("Decode(%x) returned an error with an empty message", value)
 			}
 			return
 		}
-
-		text := metadata.AppendDump(nil, rec, version)
-		checkJSON(t, text)
-		encoded := metadata.AppendFramed(nil, rec, version)
-		again, v, err := metadata.Decode(encoded)
-		if err != nil || v != version {
-			t.Fatalf("the encoding %x does not decode: %v", encoded, err)
-		}
-		if same := metadata.AppendDump(nil, again, v); !bytes.Equal(same, text) {
-			t.Errorf("got %s\nwant %s", same, text)
-		}
-		if same := metadata.AppendFramed(nil, again, v); !bytes.Equal(same, encoded) {
-			t.Errorf("got %x\nwant %x", same, encoded)
-		}
+		checkRoundTrip(t, rec, version)
 	})
 }
 
-// FuzzDecodeControl does the same for control records.
+// checkRoundTrip verifies that rec is printed as valid JSON, and that encoding and decoding
+// rec changes neither its JSON nor its encoding.
+func checkRoundTrip(t *testing.T, rec metadata.Record, version int16) {
+	t.Helper()
+	wantJSON := metadata.AppendDump(nil, rec, version)
+	checkJSON(t, wantJSON)
+
+	encoded := metadata.AppendFramed(nil, rec, version)
+	decoded, decodedVersion, err := metadata.Decode(encoded)
+	if err != nil {
+		t.Fatalf("Decode(%x) of a re-encoded record: %v", encoded, err)
+	}
+	if decodedVersion != version {
+		t.Fatalf("Decode(%x): version = %d, want %d", encoded, decodedVersion, version)
+	}
+	if got := metadata.AppendDump(nil, decoded, version); !bytes.Equal(got, wantJSON) {
+		t.Errorf("JSON after a round trip = %s, want %s", got, wantJSON)
+	}
+	if got := metadata.AppendFramed(nil, decoded, version); !bytes.Equal(got, encoded) {
+		t.Errorf("encoding after a round trip = %x, want %x", got, encoded)
+	}
+}
+
+// FuzzDecodeControl checks that any control record that decodes can be printed as valid JSON,
+// and has the same JSON after another round of encoding and decoding.
 func FuzzDecodeControl(f *testing.F) {
 	for _, typ := range metadata.ControlTypes() {
-		f.Add(typ.Number, typ.New().Append(nil, 0))
+		f.Add(typ.Number, typ.New().Append(nil, metadata.ControlVersion))
 	}
 
 	voter := metadata.Voter{VoterId: 1, Endpoints: []metadata.VoterEndpoint{{Name: "C", Host: "h"}}}
 	voters := &metadata.VotersRecord{Voters: []metadata.Voter{voter}}
-	f.Add(voters.ControlType(), voters.Append(nil, 0))
+	f.Add(voters.ControlType(), voters.Append(nil, metadata.ControlVersion))
 
-	f.Fuzz(func(t *testing.T, number int16, value []byte) {
-		body, err := metadata.DecodeControl(number, value)
+	f.Fuzz(func(t *testing.T, controlType int16, value []byte) {
+		body, err := metadata.DecodeControl(controlType, value)
 		if err != nil {
 			return
 		}
 
-		text := body.AppendJSON(nil, 0)
-		checkJSON(t, text)
-		again, err := metadata.DecodeControl(number, body.Append(nil, 0))
-		if err != nil || !bytes.Equal(again.AppendJSON(nil, 0), text) {
-			t.Errorf("%s does not survive encoding: %v", text, err)
+		wantJSON := body.AppendJSON(nil, metadata.ControlVersion)
+		checkJSON(t, wantJSON)
+
+		encoded := body.Append(nil, metadata.ControlVersion)
+		decoded, err := metadata.DecodeControl(controlType, encoded)
+		if err != nil {
+			t.Fatalf("DecodeControl(%d, %x) of a re-encoded record: %v", controlType, encoded, err)
+		}
+		if got := decoded.AppendJSON(nil, metadata.ControlVersion); !bytes.Equal(got, wantJSON) {
+			t.Errorf("JSON after a round trip = %s, want %s", got, wantJSON)
 		}
 	})
 }

@@ -1,8 +1,6 @@
 package metadata_test
 
 import (
-	"bufio"
-	"bytes"
 	"io/fs"
 	"path"
 	"strconv"
@@ -19,59 +17,87 @@ import (
 func TestGoldenJSON(t *testing.T) {
 	files := corpus.Load(t, "../../testdata/corpus")
 	compared := 0
-	for name, f := range files {
-		dir, base := path.Split(name)
-		isDump := strings.HasSuffix(base, ".dump.txt") && !strings.Contains(base, ".printdata.")
-		if path.Base(dir) != "oracle" || !isDump {
+	for name, file := range files {
+		if !isDumpFile(name) {
 			continue
 		}
 
-		golden, source := parseDump(f.Data)
-		log, err := fs.ReadFile(files, source)
-		if err != nil || len(golden) == 0 {
+		// Skip dumps without records, and dumps of files that are not in the corpus.
+		wantByOffset, logPath := parseDump(file.Data)
+		log, err := fs.ReadFile(files, logPath)
+		if err != nil || len(wantByOffset) == 0 {
 			continue
 		}
 
-		ours := dumpLog(t, log)
-		for offset, want := range golden {
-			compared++
-			if got, ok := ours[offset]; !ok || got != want {
+		gotByOffset := dumpLog(t, log)
+		for offset, want := range wantByOffset {
+			if got := gotByOffset[offset]; got != want {
 				t.Fatalf("%s, offset %d:\n got %s\nwant %s", name, offset, got, want)
 			}
 		}
+		compared += len(wantByOffset)
 	}
-	if compared < 20_000 {
-		t.Errorf("only %d payloads compared", compared)
+
+	// Guard against a change to the corpus or the parser that skips most records.
+	const minCompared = 20_000
+	if compared < minCompared {
+		t.Errorf("compared %d records, want at least %d", compared, minCompared)
 	}
-	t.Logf("%d payloads", compared)
+	t.Logf("compared %d records", compared)
+}
+
+// isDumpFile reports whether a corpus file is output of kafka-dump-log with JSON payloads.
+func isDumpFile(name string) bool {
+	dir, base := path.Split(name)
+	if path.Base(dir) != "oracle" {
+		return false
+	}
+	return strings.HasSuffix(base, ".dump.txt") && !strings.Contains(base, ".printdata.")
 }
 
 // parseDump returns the JSON payloads in the output of kafka-dump-log by offset, and the
-// name of the dumped file.
-func parseDump(text []byte) (byOffset map[int64]string, source string) {
+// path of the dumped file.
+func parseDump(dump []byte) (byOffset map[int64]string, logPath string) {
 	byOffset = map[int64]string{}
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	lines.Buffer(nil, 16<<20)
-	for lines.Scan() {
-		line := lines.Text()
-		if dumping, ok := strings.CutPrefix(line, "Dumping "); ok {
-			source = dumping
+	for rawLine := range strings.Lines(string(dump)) {
+		line := strings.TrimRight(rawLine, "\r\n")
+		if dumped, ok := strings.CutPrefix(line, "Dumping "); ok {
+			logPath = dumped
 		}
-
-		rest, ok := strings.CutPrefix(line, "| offset: ")
-		if !ok {
-			continue
-		}
-
-		number, _, _ := strings.Cut(rest, " ")
-		offset, err := strconv.ParseInt(number, 10, 64)
-		_, json, found := strings.Cut(rest, "headerKeys: [] ")
-		json = strings.TrimPrefix(json, "payload: ")
-		if i := strings.IndexByte(json, '{'); err == nil && found && i >= 0 && !strings.HasPrefix(json, "Error") {
-			byOffset[offset] = json[i:]
+		if offset, payload, ok := parseRecordLine(line); ok {
+			byOffset[offset] = payload
 		}
 	}
-	return byOffset, source
+	return byOffset, logPath
+}
+
+// parseRecordLine returns the offset and the JSON payload from a line such as
+//
+//	| offset: 7 CreateTime: ... headerKeys: [] payload: {"type":...}
+//
+// It returns false for other lines, and for records that Kafka failed to decode.
+func parseRecordLine(line string) (offset int64, payload string, ok bool) {
+	fields, ok := strings.CutPrefix(line, "| offset: ")
+	if !ok {
+		return 0, "", false
+	}
+	offsetText, _, _ := strings.Cut(fields, " ")
+	offset, err := strconv.ParseInt(offsetText, 10, 64)
+	if err != nil {
+		return 0, "", false
+	}
+
+	// A control record has the name of its type in place of "payload:".
+	_, content, ok := strings.Cut(fields, "headerKeys: [] ")
+	isError := strings.HasPrefix(strings.TrimPrefix(content, "payload: "), "Error")
+	if !ok || isError {
+		return 0, "", false
+	}
+	start := strings.IndexByte(content, '{')
+	if start < 0 {
+		return 0, "", false
+	}
+	return offset, content[start:], true
 }
 
 // dumpLog returns the JSON of every record of a log segment by offset.
@@ -80,32 +106,39 @@ func dumpLog(t *testing.T, log []byte) map[int64]string {
 	byOffset := map[int64]string{}
 	var dec metadata.Decoder
 	var it record.Iterator
-	for len(log) > 0 {
-		b, data, err := record.Parse(log)
+	for unread := log; len(unread) > 0; {
+		batch, data, err := record.Parse(unread)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("parsing the batch at byte %d: %v", len(log)-len(unread), err)
 		}
+		unread = unread[len(data):]
 
-		it.Start(&b, data)
+		it.Start(&batch, data)
 		for it.Next() {
-			rec := it.Record()
-			if b.Control() {
-				controlType := rec.ControlType()
-				body, err := dec.DecodeControl(controlType, rec.Value)
-				if err != nil {
-					t.Fatal(err)
-				}
-				byOffset[b.Offset(rec)] = string(body.AppendJSON(nil, metadata.ControlVersion))
-				continue
-			}
-
-			m, version, err := dec.Decode(rec.Value)
+			offset := batch.Offset(it.Record())
+			payload, err := dumpRecord(&dec, &batch, it.Record())
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("decoding the record at offset %d: %v", offset, err)
 			}
-			byOffset[b.Offset(rec)] = string(metadata.AppendDump(nil, m, version))
+			byOffset[offset] = string(payload)
 		}
-		log = log[len(data):]
 	}
 	return byOffset
+}
+
+// dumpRecord returns the JSON of a metadata record or control record.
+func dumpRecord(dec *metadata.Decoder, batch *record.Batch, rec *record.Record) ([]byte, error) {
+	if batch.Control() {
+		body, err := dec.DecodeControl(rec.ControlType(), rec.Value)
+		if err != nil {
+			return nil, err
+		}
+		return body.AppendJSON(nil, metadata.ControlVersion), nil
+	}
+
+	decoded, version, err := dec.Decode(rec.Value)
+	if err != nil {
+		return nil, err
+	}
+	return metadata.AppendDump(nil, decoded, version), nil
 }

@@ -96,54 +96,66 @@ func AppendText(dst []byte, s string) []byte {
 	return appendDecoded(dst, s, escape)
 }
 
-// appendDecoded implements [AppendText] and, if escape is set, adds JSON escapes. It
-// copies runs of unchanged bytes at once.
+// appendDecoded implements [AppendText] and, if escape is set, adds JSON escapes.
 func appendDecoded(dst []byte, s string, escape bool) []byte {
+	// The bytes in s[start:i] need no change. They are appended at once when the run ends.
 	start := 0
 	for i := 0; i < len(s); {
 		c := s[i]
-		needsNoEscape := c >= ' ' && c < utf8.RuneSelf && c != '"' && c != '\\'
-		if needsNoEscape || (c < utf8.RuneSelf && !escape) {
+		if c < utf8.RuneSelf {
+			if needsEscape(c) && escape {
+				dst = append(dst, s[start:i]...)
+				dst = appendEscape(dst, c)
+				start = i + 1
+			}
 			i++
 			continue
 		}
 
-		if c >= utf8.RuneSelf {
-			if r, size := utf8.DecodeRuneInString(s[i:]); r != utf8.RuneError || size > 1 {
-				i += size
-				continue
-			}
-			dst = append(append(dst, s[start:i]...), replacement...)
-			i += malformedLength(s[i:])
-		} else {
-			dst = appendEscape(append(dst, s[start:i]...), c)
-			i++
+		r, size := utf8.DecodeRuneInString(s[i:])
+		if isMalformed := r == utf8.RuneError && size == 1; isMalformed {
+			size = malformedLength(s[i:])
+			dst = append(dst, s[start:i]...)
+			dst = append(dst, replacement...)
+			start = i + size
 		}
-		start = i
+		i += size
 	}
 	return append(dst, s[start:]...)
 }
 
+// needsEscape reports whether Jackson escapes the ASCII character c.
+func needsEscape(c byte) bool { return c < ' ' || c == '"' || c == '\\' }
+
+// appendEscape appends the JSON escape sequence of the ASCII character c.
 func appendEscape(dst []byte, c byte) []byte {
 	if e := escapes[c]; e != 0 {
 		return append(dst, '\\', e)
 	}
 	const hex = "0123456789ABCDEF"
-	return append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
+	return append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&0xF])
 }
 
 // malformedLength returns how many bytes at the start of s, which is invalid UTF-8,
 // Java's decoder replaces with one U+FFFD. That is the longest prefix of a valid
 // character, or a complete three-byte surrogate.
 func malformedLength(s string) int {
-	// Go rejects a surrogate at its second byte. The lead byte 0xE1 accepts the same
-	// continuation bytes, so substitute it.
-	if s[0] == 0xED {
-		s = "\xE1" + s[1:min(3, len(s))]
+	// Go rejects a surrogate at its second byte, whereas Java consumes all three. Substitute
+	// the lead byte 0xE1, after which Go accepts any two continuation bytes.
+	const (
+		surrogateLead = 0xED
+		surrogateSize = 3
+	)
+	if s[0] == surrogateLead {
+		s = "\xE1" + s[1:min(surrogateSize, len(s))]
 	}
-	n := 1
-	for n < len(s) && (!utf8.FullRuneInString(s[:n+1]) || utf8.ValidString(s[:n+1])) {
-		n++
+
+	for n := 1; n < len(s); n++ {
+		// FullRuneInString is false only for an incomplete prefix of a valid character.
+		prefix := s[:n+1]
+		if utf8.FullRuneInString(prefix) && !utf8.ValidString(prefix) {
+			return n
+		}
 	}
-	return n
+	return len(s)
 }

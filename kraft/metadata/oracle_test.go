@@ -1,13 +1,11 @@
 package metadata_test
 
 import (
-	"bufio"
 	"bytes"
 	"compress/gzip"
 	"encoding/hex"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"strings"
 	"testing"
@@ -19,8 +17,13 @@ import (
 var writeCases = flag.String("write-cases", "",
 	"write new random record values in hex to this file, for testdata/oracle/RecordOracle.java")
 
-// TestKafkaOracle compares with what Kafka's own classes print for random values of every
-// type and version, and for damaged ones.
+// rejected stands for the output of any record that cannot be decoded. Error messages are
+// not compared.
+const rejected = "Error"
+
+// TestKafkaOracle compares AppendDump with the recorded output of Kafka's own classes (the
+// oracle) for random records of every type and version, some of them damaged. Each line of
+// the file has a record value in hex, a tab, and Kafka's output.
 func TestKafkaOracle(t *testing.T) {
 	if *writeCases != "" {
 		if err := os.WriteFile(*writeCases, generateCases(), 0o644); err != nil {
@@ -29,37 +32,39 @@ func TestKafkaOracle(t *testing.T) {
 	}
 
 	dec := &metadata.Decoder{AnyVersion: true}
-	bad := 0
-	oracle := gunzip(t, "testdata/oracle/records-4.4.0.txt.gz")
+	const maxFailures = 10
+	failures := 0
+	oracle := readGzipFile(t, "testdata/oracle/records-4.4.0.txt.gz")
 	for line := range strings.SplitSeq(strings.TrimSuffix(oracle, "\n"), "\n") {
-		value, want, _ := strings.Cut(line, "\t")
+		hexValue, want, _ := strings.Cut(line, "\t")
 		if strings.HasPrefix(want, "Error: ") {
-			want = "Error"
+			want = rejected
 		}
 
-		raw, err := hex.DecodeString(value)
+		value, err := hex.DecodeString(hexValue)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("line %q: %v", line, err)
 		}
-		if got := dumpLikeOracle(dec, raw); got != want {
-			t.Errorf("%s\n got %q\nwant %q", value, got, want)
-			bad++
-			if bad == 10 {
-				t.FailNow()
-			}
+		if got := dumpLikeOracle(dec, value); got != want {
+			t.Errorf("dump of record %x:\n got %q\nwant %q", value, got, want)
+			failures++
+		}
+		if failures == maxFailures {
+			t.Fatalf("stopping after %d failures", failures)
 		}
 	}
 }
 
-// dumpLikeOracle returns the text that RecordOracle.answer is expected to return for value.
+// dumpLikeOracle returns the JSON of an encoded record, or rejected if Kafka would not decode
+// the record.
 func dumpLikeOracle(dec *metadata.Decoder, value []byte) string {
 	rec, version, err := dec.Decode(value)
 	if err != nil {
-		return "Error"
+		return rejected
 	}
 	// The oracle runs Kafka 4.4, which rejects record types that were removed.
-	if known, ok := metadata.TypeOf(rec.APIKey()); !ok || known.Until < release.V4_4 {
-		return "Error"
+	if typ, ok := metadata.TypeOf(rec.APIKey()); !ok || typ.Until < release.V4_4 {
+		return rejected
 	}
 	return string(metadata.AppendDump(nil, rec, version))
 }
@@ -67,14 +72,16 @@ func dumpLikeOracle(dec *metadata.Decoder, value []byte) string {
 // generateCases returns random records of every type and version in hex, one per line. A
 // third of them are damaged.
 func generateCases() []byte {
-	f := randomFiller{rand.New(rand.NewPCG(1, 2))}
+	const casesPerVersion = 40
+	filler := newRandomFiller(1, 2)
 	var out bytes.Buffer
 	for _, typ := range metadata.Types() {
-		for version := int16(0); version <= typ.Highest()+1; version++ {
-			for i := range 40 {
-				value := metadata.AppendFramed(nil, f.record(&typ), version)
+		firstUnknownVersion := typ.Highest() + 1
+		for version := int16(0); version <= firstUnknownVersion; version++ {
+			for i := range casesPerVersion {
+				value := metadata.AppendFramed(nil, filler.record(&typ), version)
 				if i%3 == 2 {
-					value = f.damage(value)
+					value = filler.damage(value)
 				}
 				fmt.Fprintf(&out, "%x\n", value)
 			}
@@ -83,7 +90,7 @@ func generateCases() []byte {
 	return out.Bytes()
 }
 
-// damage changes, removes or adds a few bytes.
+// damage truncates value, extends it, or overwrites a few of its bytes in place.
 func (f randomFiller) damage(value []byte) []byte {
 	switch f.IntN(4) {
 	case 0:
@@ -98,20 +105,21 @@ func (f randomFiller) damage(value []byte) []byte {
 	return value
 }
 
-func gunzip(t *testing.T, path string) string {
+// readGzipFile returns the decompressed content of a file.
+func readGzipFile(t *testing.T, path string) string {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	z, err := gzip.NewReader(bufio.NewReader(f))
+	unzipped, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	var text bytes.Buffer
-	if _, err := text.ReadFrom(z); err != nil {
+	if _, err := text.ReadFrom(unzipped); err != nil {
 		t.Fatal(err)
 	}
 	return text.String()

@@ -13,22 +13,25 @@ const (
 // Positions in the value of a partition record, which starts with the header, the
 // partition number and the topic ID.
 const (
-	topicIDOffset        = headerSize + int32Size
-	partitionStateOffset = topicIDOffset + uuidSize
+	partitionIDOffset    = headerSize
+	topicIDOffset        = partitionIDOffset + int32Size
+	partitionStateOffset = topicIDOffset + uuidSize // all other fields, such as the replicas
 )
 
 // PartitionOf returns the topic ID and partition number of an encoded PartitionRecord or
 // PartitionChangeRecord. It returns false for other types and for unknown versions. Both
 // types start with these fields in all versions, so the rest is not read.
 func PartitionOf(value []byte) (topic UUID, partition int32, ok bool) {
-	if len(value) < partitionStateOffset || value[0] != frameVersion {
+	if len(value) < partitionStateOffset || value[frameVersionOffset] != frameVersion {
 		return UUID{}, 0, false
 	}
-	key := value[1]
-	if (key != partitionKey && key != partitionChangeKey) || value[2] > shapes[key].latest {
+
+	key := value[apiKeyOffset]
+	isPartition := key == partitionKey || key == partitionChangeKey
+	if !isPartition || value[versionOffset] > shapes[key].latest {
 		return UUID{}, 0, false
 	}
-	return UUID(value[topicIDOffset:partitionStateOffset]), int32(binary.BigEndian.Uint32(value[headerSize:])), true
+	return UUID(value[topicIDOffset:]), int32(binary.BigEndian.Uint32(value[partitionIDOffset:])), true
 }
 
 // IsValidPartitionRecord reports whether value is certain to be a valid partition record.
@@ -38,7 +41,7 @@ func IsValidPartitionRecord(value []byte) bool {
 }
 
 // AppendPartition appends the start of the JSON object of an encoded partition record:
-// the opening brace, the partition number and the topic ID.
+// the opening brace, the partition number and the topic ID. [PartitionOf] must accept value.
 func AppendPartition(dst, value []byte) []byte {
 	topic, partition, _ := PartitionOf(value)
 	dst = appendInt(append(dst, `{"partitionId":`...), partition)
@@ -49,40 +52,48 @@ func AppendPartition(dst, value []byte) []byte {
 // topic ID and partition number. Nearly all records of a snapshot fall into few such
 // groups. The zero value is an empty cache.
 type PartitionCache[T any] struct {
-	byAPIKey [partitionChangeKey + 1]struct {
-		version byte
-		byState map[string]T
-	}
+	byAPIKey [partitionChangeKey + 1]stateCache[T] // only the two partition types are used
 }
 
-// maxAlikeEntries bounds the cache for each record type. Most clusters have fewer
-// combinations of replicas, epochs and leaders.
-const maxAlikeEntries = 1 << 14
+// stateCache holds the cached values for one version of one record type.
+type stateCache[T any] struct {
+	version byte
+	byState map[string]T // keyed by the bytes from partitionStateOffset on
+}
 
-// Get returns the cached value for the group of an encoded record.
-func (a *PartitionCache[T]) Get(value []byte) (found T, ok bool) {
+// maxCachedStates bounds the cache for each record type. Most clusters have fewer
+// combinations of replicas, epochs and leaders.
+const maxCachedStates = 1 << 14
+
+// Get returns the cached value for the group of an encoded record, and whether there is one.
+func (c *PartitionCache[T]) Get(value []byte) (cached T, ok bool) {
+	var zero T
 	if _, _, isPartition := PartitionOf(value); !isPartition {
-		return found, false
+		return zero, false
 	}
-	if cache := &a.byAPIKey[value[1]]; cache.version == value[2] {
-		found, ok = cache.byState[string(value[partitionStateOffset:])]
+
+	states := &c.byAPIKey[value[apiKeyOffset]]
+	if states.version != value[versionOffset] {
+		return zero, false
 	}
-	return found, ok
+	cached, ok = states.byState[string(value[partitionStateOffset:])]
+	return cached, ok
 }
 
 // Put caches the result of compute for the group of an encoded record. It does nothing
 // if value is not a partition record or the cache is full. A record of another version
-// empties the cache.
-func (a *PartitionCache[T]) Put(value []byte, compute func() T) {
+// discards the cached values for its type.
+func (c *PartitionCache[T]) Put(value []byte, compute func() T) {
 	if _, _, isPartition := PartitionOf(value); !isPartition {
 		return
 	}
-	cache := &a.byAPIKey[value[1]]
-	if cache.byState == nil || cache.version != value[2] {
-		cache.version = value[2]
-		cache.byState = map[string]T{}
+
+	states := &c.byAPIKey[value[apiKeyOffset]]
+	version := value[versionOffset]
+	if states.byState == nil || states.version != version {
+		*states = stateCache[T]{version: version, byState: map[string]T{}}
 	}
-	if len(cache.byState) < maxAlikeEntries {
-		cache.byState[string(value[partitionStateOffset:])] = compute()
+	if len(states.byState) < maxCachedStates {
+		states.byState[string(value[partitionStateOffset:])] = compute()
 	}
 }

@@ -40,8 +40,8 @@ import (
 
 //go:generate go run ../../cmd/internal/gen/metadata -dir .
 
-// UUID identifies a topic, directory, incarnation or ACL entry; it prints as base64url
-// like in Kafka.
+// UUID identifies a topic, directory, incarnation or ACL entry. As in Kafka, it is printed
+// in base64url.
 type UUID = clusterid.ID
 
 // NullString is a string that may be null. Its zero value is null.
@@ -53,6 +53,7 @@ type NullString struct {
 // Str returns the non-null string s.
 func Str(s string) NullString { return NullString{String: s, Valid: true} }
 
+// nullString converts the results of wire.Reader.CompactNullString for the generated code.
 func nullString(s string, valid bool) NullString { return NullString{String: s, Valid: valid} }
 
 // Tag is a tagged field that the schema does not know, kept as it was read.
@@ -90,15 +91,12 @@ type Control interface {
 // write control records (ControlRecordUtils.*_CURRENT_VERSION).
 const ControlVersion int16 = 0
 
-// frameVersion is the first byte of every metadata record.
-const frameVersion = 1
-
 // AppendFramed appends the record as the value of a log record: frame version, API key,
 // version, body.
 func AppendFramed(dst []byte, rec Record, version int16) []byte {
 	dst = append(dst, frameVersion)
-	dst = wire.AppendUvarint(dst, uint32(int32(rec.APIKey())))
-	dst = wire.AppendUvarint(dst, uint32(int32(version)))
+	dst = wire.AppendUvarint(dst, uint32(rec.APIKey()))
+	dst = wire.AppendUvarint(dst, uint32(version))
 	return rec.Append(dst, version)
 }
 
@@ -160,11 +158,3 @@ func (x *UnknownControl) Append(dst []byte, _ int16) []byte { return append(dst,
 func (x *UnknownControl) AppendJSON(dst []byte, _ int16) []byte { return appendRaw(dst, x.Raw) }
 
 func (x *UnknownControl) decode(rd *wire.Reader, _ int16) { x.Raw = rd.Rest() }
-
-// A HeaderError reports that the header of a record is unreadable or has an unknown frame
-// version.
-type HeaderError struct {
-	error
-	Field string // the unreadable field: "frame version", "type" or "version"
-	Frame int16  // the unknown frame version, if Field is empty
-}

@@ -6,20 +6,33 @@ import (
 )
 
 func TestSecrets(t *testing.T) {
-	for _, c := range []struct {
+	tests := []struct {
+		name string
 		rec  Record
 		want []string
 	}{
-		{rec: &ConfigRecord{Name: "ssl.key.password", Value: Str("hunter2")}, want: []string{"value"}},
-		{rec: &ConfigRecord{Name: "ssl.key.password"}, want: nil},
-		{rec: &ConfigRecord{Name: "retention.ms", Value: Str("1")}, want: nil},
-		{rec: &UserScramCredentialRecord{Name: "alice"}, want: []string{"salt", "storedKey", "serverKey"}},
-		{rec: &DelegationTokenRecord{TokenId: "t"}, want: nil},
-		{rec: &TopicRecord{Name: "t"}, want: nil},
-		{rec: &Unknown{Key: 9999}, want: nil},
-	} {
-		if got := Secrets(c.rec); !slices.Equal(got, c.want) {
-			t.Errorf("Secrets(%+v) = %v, want %v", c.rec, got, c.want)
-		}
+		{
+			name: "sensitive config",
+			rec:  &ConfigRecord{Name: "ssl.key.password", Value: Str("hunter2")},
+			want: []string{"value"},
+		},
+		{
+			name: "SCRAM credential",
+			rec:  &UserScramCredentialRecord{Name: "alice"},
+			want: []string{"salt", "storedKey", "serverKey"},
+		},
+		{name: "sensitive config with a null value", rec: &ConfigRecord{Name: "ssl.key.password"}, want: nil},
+		{name: "ordinary config", rec: &ConfigRecord{Name: "retention.ms", Value: Str("1")}, want: nil},
+		{name: "delegation token", rec: &DelegationTokenRecord{TokenId: "t"}, want: nil},
+		{name: "topic", rec: &TopicRecord{Name: "t"}, want: nil},
+		{name: "unknown type", rec: &Unknown{Key: 9999}, want: nil},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := Secrets(test.rec); !slices.Equal(got, test.want) {
+				t.Errorf("Secrets(%+v) = %q, want %q", test.rec, got, test.want)
+			}
+		})
 	}
 }

@@ -12,7 +12,7 @@ import (
 type Type struct {
 	Name     string // the name of the Kafka class and of the Go type
 	DumpName string // the name in MetadataRecordType, such as "PARTITION_RECORD"
-	APIKey   int16
+	APIKey   int16  // the number that identifies the type in a record
 
 	// Releases has the first release of each version, starting with version 0. Versions
 	// that are older than Kafka 3.3 are listed as 3.3.
@@ -29,8 +29,10 @@ func (t *Type) Highest() int16 { return int16(len(t.Releases) - 1) }
 // HighestIn returns the highest version that r supports, and whether r supports the type
 // at all.
 func (t *Type) HighestIn(r release.Release) (int16, bool) {
-	known := sort.Search(len(t.Releases), func(v int) bool { return t.Releases[v] > r })
-	return int16(known - 1), known > 0 && r <= t.Until
+	// Releases is sorted, so r has the versions before the first one from a later release.
+	versionCount := sort.Search(len(t.Releases), func(version int) bool { return t.Releases[version] > r })
+	isSupported := versionCount > 0 && r <= t.Until
+	return int16(versionCount - 1), isSupported
 }
 
 // ControlType describes a control record type.
@@ -38,16 +40,20 @@ type ControlType struct {
 	Name     string // the name of the class in Kafka and of the struct here, such as "VotersRecord"
 	DumpName string // the name in Kafka's ControlRecordType, such as "KRAFT_VOTERS"
 	Label    string // what kafka-dump-log prints before the JSON, such as "KRaftVoters"
-	Number   int16
-	New      func() Control
+	Number   int16  // the number that identifies the type in a record's key
+
+	New func() Control // returns a body with default values
 }
 
-// Types returns all metadata record types by API key.
+// The generated arrays types and controlTypes are indexed by API key and by number. The entry
+// of an unassigned index has a nil New function.
+
+// Types returns all metadata record types, sorted by API key.
 func Types() []Type {
 	return slices.DeleteFunc(slices.Clone(types[:]), func(t Type) bool { return t.New == nil })
 }
 
-// ControlTypes returns all control record types by number.
+// ControlTypes returns all control record types, sorted by number.
 func ControlTypes() []ControlType {
 	return slices.DeleteFunc(slices.Clone(controlTypes[:]), func(t ControlType) bool { return t.New == nil })
 }

@@ -1,0 +1,44 @@
+package metadata
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// TestUntaggedPartitionAgreesWithShape verifies that the hand-written isUntaggedPartition
+// accepts an ordinary record, and no damaged record that the generated shape rejects.
+func TestUntaggedPartitionAgreesWithShape(t *testing.T) {
+	layout := &shapes[partitionKey]
+	ordinary := &PartitionRecord{Replicas: []int32{7}, Isr: []int32{7}, Directories: []UUID{{}}}
+
+	for version := range layout.latest + 1 {
+		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
+			value := AppendFramed(nil, ordinary, int16(version))
+			if !isUntaggedPartition(value) {
+				t.Errorf("isUntaggedPartition(%x) = false, want true", value)
+			}
+
+			for _, variant := range bodyVariants(value) {
+				if isUntaggedPartition(variant) && !layout.matches(variant[headerSize:], version) {
+					t.Fatalf("isUntaggedPartition(%x) = true, but the shape does not match", variant)
+				}
+			}
+		})
+	}
+}
+
+// bodyVariants returns value itself, value with an extra byte, and every result of truncating
+// its body or of replacing one byte of its body.
+func bodyVariants(value []byte) [][]byte {
+	variants := [][]byte{value, append(slices.Clone(value), 0)}
+	for i := headerSize; i < len(value); i++ {
+		variants = append(variants, value[:i])
+		for b := range 256 {
+			changed := slices.Clone(value)
+			changed[i] = byte(b)
+			variants = append(variants, changed)
+		}
+	}
+	return variants
+}
