@@ -41,6 +41,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"math"
 )
 
 // Sizes in bytes.
@@ -130,7 +131,7 @@ func (b *Batch) Sequence(r *Record) int32 {
 // addSequence adds delta to a sequence number, wrapping around to 0 after 2^31-1
 // (DefaultRecordBatch.incrementSequence).
 func addSequence(base, delta int32) int32 {
-	const maxSequence = 1<<31 - 1
+	const maxSequence = math.MaxInt32
 	if base > maxSequence-delta {
 		return delta - (maxSequence - base) - 1
 	}
@@ -231,27 +232,6 @@ func CheckCRC(batch []byte) error {
 		return fmt.Errorf("byte %d: CRC mismatch (stored %d, computed %d)", crcPos, stored, computed)
 	}
 	return nil
-}
-
-// controlKeyVersion is the only version of control record keys (ControlRecordType).
-const controlKeyVersion = 0
-
-// controlKeySize is the size of a control record key in bytes: an int16 version and type.
-const controlKeySize = 4
-
-// ControlKey returns the key of a control record of the given type.
-func ControlKey(controlType int16) []byte {
-	key := binary.BigEndian.AppendUint16(nil, controlKeyVersion)
-	return binary.BigEndian.AppendUint16(key, uint16(controlType))
-}
-
-// ControlType returns the type from the key of a control record, or [None] if the key is too
-// short.
-func (r *Record) ControlType() int16 {
-	if len(r.Key) < controlKeySize {
-		return None
-	}
-	return int16(binary.BigEndian.Uint16(r.Key[2:]))
 }
 
 // A TruncatedError reports that data ends within a batch.

@@ -23,6 +23,9 @@ const (
 	countAt       = 57 // int32
 )
 
+// int32LowByte is the position of the least significant byte within a big-endian int32.
+const int32LowByte = 3
+
 // errorContains reports whether err is not nil and its message contains text.
 func errorContains(err error, text string) bool {
 	return err != nil && strings.Contains(err.Error(), text)
@@ -63,7 +66,7 @@ func TestNewBatch(t *testing.T) {
 		Count:           2,
 	}
 	if b != want {
-		t.Errorf("got %+v\nwant %+v", b, want)
+		t.Errorf("parsed header:\n got %+v\nwant %+v", b, want)
 	}
 	if got := b.LastSequence(); got != -1 {
 		t.Errorf("LastSequence() without a producer = %v, want -1", got)
@@ -71,14 +74,16 @@ func TestNewBatch(t *testing.T) {
 	if got := b.Sequence(&record.Record{OffsetDelta: 3}); got != -1 {
 		t.Errorf("Sequence() without a producer = %v, want -1", got)
 	}
+}
 
-	b.BaseSequence = math.MaxInt32
+func TestSequenceWrapsAround(t *testing.T) {
+	b := record.Batch{BaseSequence: math.MaxInt32}
 	if got := b.Sequence(&record.Record{OffsetDelta: 1}); got != 0 {
 		t.Errorf("sequence after MaxInt32 = %d, want 0", got)
 	}
 }
 
-func TestAttributes(t *testing.T) {
+func TestAllAttributesSet(t *testing.T) {
 	const allAttributes = 0x7F // every flag, and the undefined codec 7
 	b := record.Batch{Attributes: allAttributes, BaseTimestamp: 7, MaxTimestamp: 9}
 	if !b.Control() {
@@ -103,8 +108,10 @@ func TestAttributes(t *testing.T) {
 	if got := b.Compression().String(); got != "unknown" {
 		t.Errorf("Compression().String() = %v, want unknown", got)
 	}
+}
 
-	b.Attributes = record.ControlAttributes
+func TestControlAttributes(t *testing.T) {
+	b := record.Batch{Attributes: record.ControlAttributes}
 	if !b.Control() {
 		t.Errorf("Control() = false for %+v, want true", b)
 	}
@@ -117,25 +124,20 @@ func TestAttributes(t *testing.T) {
 }
 
 func TestParseDamage(t *testing.T) {
-	whole := sampleBatch()
 	tests := map[string]struct {
-		kind   string
-		text   string
-		damage func([]byte) []byte
+		wantErr []string // parts of the message
+		damage  func([]byte) []byte
 	}{
 		"empty": {
-			kind:   "batch is truncated",
-			text:   "expected 61 bytes, found 0",
-			damage: func([]byte) []byte { return nil },
+			wantErr: []string{"batch is truncated", "expected 61 bytes, found 0"},
+			damage:  func([]byte) []byte { return nil },
 		},
 		"cut off": {
-			kind:   "batch is truncated",
-			text:   "found 80",
-			damage: func(b []byte) []byte { return b[:80] },
+			wantErr: []string{"batch is truncated", "found 80"},
+			damage:  func(b []byte) []byte { return b[:80] },
 		},
 		"magic 1": {
-			kind: "invalid magic byte",
-			text: "byte 16: invalid magic byte 1",
+			wantErr: []string{"invalid magic byte", "byte 16: invalid magic byte 1"},
 			damage: func(b []byte) []byte {
 				b[magicAt] = 1
 				return b
@@ -143,24 +145,21 @@ func TestParseDamage(t *testing.T) {
 		},
 
 		"length 48": {
-			kind: "below the minimum",
-			text: "byte 8: batch length 48",
+			wantErr: []string{"below the minimum", "byte 8: batch length 48"},
 			damage: func(b []byte) []byte {
-				b[lengthAt+3] = 48
+				b[lengthAt+int32LowByte] = 48
 				return b
 			},
 		},
 		"length -1": {
-			kind: "below the minimum",
-			text: "length -1",
+			wantErr: []string{"below the minimum", "length -1"},
 			damage: func(b []byte) []byte {
 				binary.BigEndian.PutUint32(b[lengthAt:], math.MaxUint32)
 				return b
 			},
 		},
 		"length 2^31": {
-			kind: "batch is truncated",
-			text: "expected 2147483659 bytes",
+			wantErr: []string{"batch is truncated", "expected 2147483659 bytes"},
 			damage: func(b []byte) []byte {
 				binary.BigEndian.PutUint32(b[lengthAt:], math.MaxInt32)
 				return b
@@ -170,96 +169,119 @@ func TestParseDamage(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			_, _, err := record.Parse(test.damage(bytes.Clone(whole)))
-			if !errorContains(err, test.kind) || !strings.Contains(err.Error(), test.text) {
-				t.Errorf("Parse: error = %v, want %q and %q", err, test.kind, test.text)
+			_, _, err := record.Parse(test.damage(sampleBatch()))
+			for _, want := range test.wantErr {
+				if !errorContains(err, want) {
+					t.Errorf("Parse: error = %v, want %q", err, want)
+				}
 			}
 		})
 	}
-	if _, err := record.ParseHeader(whole[:record.HeaderSize-1]); !errorContains(err, "batch is truncated") {
+}
+
+func TestPartialHeaderIsTruncatedBatch(t *testing.T) {
+	partial := sampleBatch()[:record.HeaderSize-1]
+	if _, err := record.ParseHeader(partial); !errorContains(err, "batch is truncated") {
 		t.Errorf("ParseHeader of a partial header: error = %v, want a truncated batch", err)
 	}
-	if err := record.CheckCRC(whole[:record.HeaderSize-1]); !errorContains(err, "batch is truncated") {
+	if err := record.CheckCRC(partial); !errorContains(err, "batch is truncated") {
 		t.Errorf("CheckCRC of a partial header: error = %v, want a truncated batch", err)
 	}
 }
 
-func TestCRC(t *testing.T) {
-	whole := sampleBatch()
-	for i := crcAt; i < len(whole); i++ {
-		whole[i] ^= 0x40
-		if err := record.CheckCRC(whole); !errorContains(err, "CRC mismatch") {
-			t.Errorf("bit flipped in byte %d: error = %v, want a CRC mismatch", i, err)
-		}
+// sampleWithFlippedBit returns sampleBatch with one bit of the byte at pos inverted.
+func sampleWithFlippedBit(pos int) []byte {
+	data := sampleBatch()
+	data[pos] ^= 0x40
+	return data
+}
 
-		whole[i] ^= 0x40
+func TestCRCDetectsDamage(t *testing.T) {
+	size := len(sampleBatch())
+	for pos := crcAt; pos < size; pos++ {
+		if err := record.CheckCRC(sampleWithFlippedBit(pos)); !errorContains(err, "CRC mismatch") {
+			t.Errorf("bit flipped in byte %d: error = %v, want a CRC mismatch", pos, err)
+		}
 	}
+}
 
-	for _, outside := range []int{0, lengthAt + 3, leaderEpochAt, magicAt} {
-		whole[outside] ^= 0x40
-		if err := record.CheckCRC(whole); err != nil {
-			t.Errorf("bit flipped in byte %d, outside the CRC: error = %v, want nil", outside, err)
+func TestCRCDoesNotCoverPrecedingFields(t *testing.T) {
+	positions := map[string]int{
+		"base offset":  0,
+		"length":       lengthAt + int32LowByte,
+		"leader epoch": leaderEpochAt,
+		"magic":        magicAt,
+	}
+	for field, pos := range positions {
+		if err := record.CheckCRC(sampleWithFlippedBit(pos)); err != nil {
+			t.Errorf("bit flipped in the %s: error = %v, want nil", field, err)
 		}
-
-		whole[outside] ^= 0x40
 	}
 }
 
 func TestIteratorDamage(t *testing.T) {
-	// Positions in the first record of sampleBatch. Its lengths and counts are zigzag
-	// varints, so the byte 1 means -1 and the byte 120 means 60.
+	// The lengths and counts in a record are zigzag varints.
+	const (
+		zigzagMinus1 = 1
+		zigzag10     = 20
+		zigzag60     = 120
+	)
+	// Positions in the first record of sampleBatch.
 	const (
 		recordAt      = record.HeaderSize
 		valueLengthAt = recordAt + 5
 		headerCountAt = valueLengthAt + 1 + len("first")
 	)
+	// The batch ends with the header h=v, whose key and value each have a one-byte length.
+	const lastHeaderSize = 4
+
 	tests := map[string]struct {
-		kind   string
-		damage func(b []byte)
+		wantErr string
+		damage  func(b []byte)
 	}{
 		"count too large": {
-			kind:   "batch ends after",
-			damage: func(b []byte) { b[countAt+3] = 3 },
+			wantErr: "batch ends after",
+			damage:  func(b []byte) { b[countAt+int32LowByte] = 3 },
 		},
 		"count too small": {
-			kind:   "left after the last record",
-			damage: func(b []byte) { b[countAt+3] = 1 },
+			wantErr: "left after the last record",
+			damage:  func(b []byte) { b[countAt+int32LowByte] = 1 },
 		},
 		"count negative": {
-			kind:   "record count -1",
-			damage: func(b []byte) { copy(b[countAt:], "\xff\xff\xff\xff") },
+			wantErr: "record count -1",
+			damage:  func(b []byte) { copy(b[countAt:], "\xff\xff\xff\xff") },
 		},
 		"record too large": {
-			kind:   "but only",
-			damage: func(b []byte) { b[recordAt] = 120 },
+			wantErr: "but only",
+			damage:  func(b []byte) { b[recordAt] = zigzag60 },
 		},
 		"record too small": {
-			kind:   "but its fields take",
-			damage: func(b []byte) { b[recordAt] = 20 },
+			wantErr: "but its fields take",
+			damage:  func(b []byte) { b[recordAt] = zigzag10 },
 		},
 		"value too long": {
-			kind:   "lengths do not match the record size",
-			damage: func(b []byte) { b[valueLengthAt] = 120 },
+			wantErr: "lengths do not match the record size",
+			damage:  func(b []byte) { b[valueLengthAt] = zigzag60 },
 		},
 		"varint endless": {
-			kind:   "lengths do not match the record size",
-			damage: func(b []byte) { copy(b[recordAt:], "\xff\xff\xff\xff\xff\xff") },
+			wantErr: "lengths do not match the record size",
+			damage:  func(b []byte) { copy(b[recordAt:], "\xff\xff\xff\xff\xff\xff") },
 		},
 		"headers -1": {
-			kind:   "invalid header count",
-			damage: func(b []byte) { b[headerCountAt] = 1 },
+			wantErr: "invalid header count",
+			damage:  func(b []byte) { b[headerCountAt] = zigzagMinus1 },
 		},
 		"headers 60": {
-			kind:   "invalid header count",
-			damage: func(b []byte) { b[headerCountAt] = 120 },
+			wantErr: "invalid header count",
+			damage:  func(b []byte) { b[headerCountAt] = zigzag60 },
 		},
 		"header key -1": {
-			kind:   "invalid header key length",
-			damage: func(b []byte) { b[len(b)-4] = 1 },
+			wantErr: "invalid header key length",
+			damage:  func(b []byte) { b[len(b)-lastHeaderSize] = zigzagMinus1 },
 		},
 		"codec 7": {
-			kind:   "unknown compression codec",
-			damage: func(b []byte) { b[attributesAt+1] = 7 },
+			wantErr: "unknown compression codec",
+			damage:  func(b []byte) { b[attributesAt+1] = 7 },
 		},
 	}
 
@@ -275,9 +297,10 @@ func TestIteratorDamage(t *testing.T) {
 			var it record.Iterator
 			it.Start(&b, data)
 			for it.Next() {
+				// Read until the damage stops the iterator.
 			}
-			if !errorContains(it.Err(), test.kind) {
-				t.Errorf("Err() = %v, want %q", it.Err(), test.kind)
+			if !errorContains(it.Err(), test.wantErr) {
+				t.Errorf("Err() = %v, want %q", it.Err(), test.wantErr)
 			}
 			if it.Next() {
 				t.Error("Next() = true after an error, want false")
@@ -313,10 +336,12 @@ func TestRoundTrip(t *testing.T) {
 	header := rapid.Custom(func(t *rapid.T) record.Header {
 		return record.Header{Key: rapid.String().Draw(t, "key"), Value: bytesOrNil.Draw(t, "value")}
 	})
+	allCodecs := append([]record.Compression{record.Uncompressed}, codecs...)
+
 	rapid.Check(t, func(t *rapid.T) {
 		offset := rapid.Int64().Draw(t, "offset")
 		b := record.NewBatch(offset, rapid.Int32().Draw(t, "epoch"), rapid.Int64().Draw(t, "time"))
-		b.Attributes = int16(rapid.SampledFrom([]record.Compression{0, 1, 2, 3, 4}).Draw(t, "codec"))
+		b.Attributes = int16(rapid.SampledFrom(allCodecs).Draw(t, "codec"))
 		var records []record.Record
 		for i := range rapid.IntRange(0, 20).Draw(t, "records") {
 			records = append(records, record.Record{
@@ -329,21 +354,22 @@ func TestRoundTrip(t *testing.T) {
 			})
 		}
 
+		// Surround the batch with other bytes, which AppendBatch and Parse must ignore.
 		prefix := []byte("before")
 		data := record.AppendBatch(prefix, b, records)[len(prefix):]
-		got, whole, err := record.Parse(append(data, "after"...))
+		batch, parsed, err := record.Parse(append(data, "after"...))
 		if err != nil {
 			t.Fatalf("Parse: %v", err)
 		}
-		if len(whole) != len(data) {
-			t.Fatalf("Parse returned %d bytes, want %d", len(whole), len(data))
+		if len(parsed) != len(data) {
+			t.Fatalf("Parse returned %d bytes, want %d", len(parsed), len(data))
 		}
-		if err := record.CheckCRC(whole); err != nil {
+		if err := record.CheckCRC(parsed); err != nil {
 			t.Fatalf("CheckCRC: %v", err)
 		}
 
 		var it record.Iterator
-		it.Start(&got, whole)
+		it.Start(&batch, parsed)
 		for i := range records {
 			if !it.Next() {
 				t.Fatalf("record %d: %v", i, it.Err())

@@ -11,7 +11,7 @@ import (
 func largeBatch() []byte {
 	records := make([]record.Record, 1000)
 	for i := range records {
-		records[i] = record.Record{OffsetDelta: int64(i), Value: []byte(fmt.Sprintf("%0100d", i))}
+		records[i] = record.Record{OffsetDelta: int64(i), Value: fmt.Appendf(nil, "%0100d", i)}
 	}
 	return record.AppendBatch(nil, record.NewBatch(0, 1, 1700000000000), records)
 }
@@ -19,20 +19,20 @@ func largeBatch() []byte {
 // iterateBatch parses and verifies a batch, and returns the total size of its values.
 func iterateBatch(tb testing.TB, it *record.Iterator, data []byte) (size int) {
 	tb.Helper()
-	b, whole, err := record.Parse(data)
+	b, batchData, err := record.Parse(data)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	if err := record.CheckCRC(whole); err != nil {
+	if err := record.CheckCRC(batchData); err != nil {
 		tb.Fatal(err)
 	}
 
-	it.Start(&b, whole)
+	it.Start(&b, batchData)
 	for it.Next() {
 		size += len(it.Record().Value)
 	}
-	if it.Err() != nil {
-		tb.Fatal(it.Err())
+	if err := it.Err(); err != nil {
+		tb.Fatal(err)
 	}
 	return size
 }
@@ -41,7 +41,7 @@ func TestNoAllocations(t *testing.T) {
 	var it record.Iterator
 	data := largeBatch()
 	withHeaders := readKafkaBatch(t, "v2-none")
-	iterateBatch(t, &it, withHeaders)
+	iterateBatch(t, &it, withHeaders) // let the iterator allocate its slice of headers
 
 	allocs := testing.AllocsPerRun(20, func() {
 		iterateBatch(t, &it, data)

@@ -2,7 +2,6 @@ package record
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -55,8 +54,8 @@ var errLimit = errors.New("limit")
 type Decompressor struct {
 	Limit int // maximum decompressed size of a batch in bytes; 0 means DefaultLimit
 
-	out  bytes.Buffer
-	in   bytes.Reader
+	out  bytes.Buffer // the decompressed records
+	in   bytes.Reader // the input of the decoders below
 	gzip gzip.Reader
 	lz4  *lz4.Reader
 	zstd *zstd.Decoder
@@ -81,7 +80,11 @@ func (d *Decompressor) Decompress(c Compression, src []byte) ([]byte, error) {
 		return nil, fmt.Errorf("byte %d: unknown compression codec %d", attributesPos, c)
 	}
 
-	limit := cmp.Or(d.Limit, DefaultLimit)
+	limit := d.Limit
+	if limit == 0 {
+		limit = DefaultLimit
+	}
+
 	d.out.Reset()
 	err := d.decompress(c, src, limit)
 	switch {
@@ -103,6 +106,7 @@ func (d *Decompressor) decompress(c Compression, src []byte, limit int) error {
 	d.in.Reset(src)
 	r, err := d.streamReader(c, limit)
 	if err == nil {
+		// Read one byte more than the limit, to detect content that exceeds it.
 		_, err = d.out.ReadFrom(io.LimitReader(r, int64(limit)+1))
 	}
 
@@ -117,7 +121,8 @@ func (d *Decompressor) decompress(c Compression, src []byte, limit int) error {
 func (d *Decompressor) streamReader(c Compression, limit int) (io.Reader, error) {
 	switch c {
 	case Gzip:
-		return &d.gzip, d.gzip.Reset(&d.in)
+		err := d.gzip.Reset(&d.in)
+		return &d.gzip, err
 	case LZ4:
 		if d.lz4 == nil {
 			d.lz4 = lz4.NewReader(nil)
@@ -127,14 +132,18 @@ func (d *Decompressor) streamReader(c Compression, limit int) (io.Reader, error)
 	}
 
 	if d.zstd == nil {
-		var err error
-		d.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-			zstd.WithDecoderMaxMemory(uint64(max(limit, minZstdMemory))))
+		decoder, err := zstd.NewReader(nil,
+			zstd.WithDecoderConcurrency(1),
+			zstd.WithDecoderLowmem(true),
+			zstd.WithDecoderMaxMemory(uint64(max(limit, minZstdMemory))),
+		)
 		if err != nil {
 			return nil, err
 		}
+		d.zstd = decoder
 	}
-	return d.zstd, d.zstd.Reset(&d.in)
+	err := d.zstd.Reset(&d.in)
+	return d.zstd, err
 }
 
 // xerialMagic starts the snappy framing of org.xerial.snappy.SnappyOutputStream. It is
@@ -156,68 +165,83 @@ func (d *Decompressor) decompressSnappy(src []byte, limit int) error {
 		return io.ErrUnexpectedEOF
 	}
 
-	for src = src[xerialHeaderSize:]; len(src) > 0; {
-		if len(src) < xerialLengthSize {
+	unread := src[xerialHeaderSize:]
+	for len(unread) > 0 {
+		if len(unread) < xerialLengthSize {
 			return io.ErrUnexpectedEOF
 		}
-		size := binary.BigEndian.Uint32(src)
-		src = src[xerialLengthSize:]
-		if uint64(size) > uint64(len(src)) {
+		size := binary.BigEndian.Uint32(unread)
+		unread = unread[xerialLengthSize:]
+		if uint64(size) > uint64(len(unread)) {
 			return io.ErrUnexpectedEOF
 		}
-		if err := d.decompressSnappyBlock(src[:size], limit); err != nil {
+		if err := d.decompressSnappyBlock(unread[:size], limit); err != nil {
 			return err
 		}
-		src = src[size:]
+		unread = unread[size:]
 	}
 	return nil
 }
 
 // decompressSnappyBlock appends the content of a block to d.out.
 func (d *Decompressor) decompressSnappyBlock(block []byte, limit int) error {
-	n, err := s2.DecodedLen(block)
-	switch {
-	case err != nil:
+	size, err := s2.DecodedLen(block)
+	if err != nil {
 		return err
-	case d.out.Len()+n > limit:
+	}
+	if d.out.Len()+size > limit {
 		return errLimit
-	case n > 64*len(block)+64:
-		// Snappy encodes at most 64 bytes in 3. Reject a false size before allocating memory.
+	}
+
+	// Snappy encodes at most 64 bytes in 3, so a block that claims to exceed this generous
+	// ratio is corrupt. Reject it before allocating memory.
+	const maxExpansion = 64
+	if size > maxExpansion*(len(block)+1) {
 		return s2.ErrCorrupt
 	}
 
-	d.out.Grow(n)
-	out, err := snappy.Decode(d.out.AvailableBuffer()[:n], block)
-	d.out.Write(out)
+	// Decode directly into the spare capacity of d.out.
+	d.out.Grow(size)
+	decoded, err := snappy.Decode(d.out.AvailableBuffer()[:size], block)
+	d.out.Write(decoded)
 	return err
 }
 
-// compress compresses src with c, which must be a known codec other than Uncompressed.
+// compress compresses src with c, which must be a known codec other than Uncompressed. It
+// panics on an error, because the options are fixed and writing to memory cannot fail.
 func compress(c Compression, src []byte) []byte {
 	if c == Snappy {
 		return xerial.Encode(nil, src)
 	}
 
-	out := new(bytes.Buffer)
-	var w io.WriteCloser
-	var err error
-	switch c {
-	case Gzip:
-		w = gzip.NewWriter(out)
-	case LZ4:
-		z := lz4.NewWriter(out)
-		err = z.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false))
-		w = z
-	default:
-		w, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1))
-	}
-
-	if err == nil {
-		_, err = w.Write(src)
-		err = errors.Join(err, w.Close())
-	}
-	if err != nil {
+	var out bytes.Buffer
+	if err := compressStream(&out, c, src); err != nil {
 		panic("record: compressing into memory failed: " + err.Error())
 	}
 	return out.Bytes()
+}
+
+// compressStream writes src to out, compressed with gzip, LZ4 or zstd.
+func compressStream(out io.Writer, c Compression, src []byte) error {
+	w, err := newStreamWriter(out, c)
+	if err != nil {
+		return err
+	}
+	_, writeErr := w.Write(src)
+	closeErr := w.Close()
+	return errors.Join(writeErr, closeErr)
+}
+
+// newStreamWriter returns an encoder for gzip, LZ4 or zstd that writes to out.
+func newStreamWriter(out io.Writer, c Compression) (io.WriteCloser, error) {
+	switch c {
+	case Gzip:
+		return gzip.NewWriter(out), nil
+	case LZ4:
+		w := lz4.NewWriter(out)
+		err := w.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false))
+		return w, err
+	default:
+		return zstd.NewWriter(out, zstd.WithEncoderConcurrency(1))
+	}
 }

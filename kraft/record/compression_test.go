@@ -19,6 +19,7 @@ func compressRecord(c record.Compression, src []byte) []byte {
 	return record.AppendBatch(nil, b, []record.Record{{Value: src}})[record.HeaderSize:]
 }
 
+// codecs lists every codec except Uncompressed.
 var codecs = []record.Compression{record.Gzip, record.Snappy, record.LZ4, record.Zstd}
 
 // TestDecompressionLimit verifies that a decompression bomb fails at the limit, and that
@@ -47,14 +48,17 @@ func TestDecompressionLimit(t *testing.T) {
 
 // TestSnappyRejectsFalseSize verifies that a block with an impossible size is rejected.
 func TestSnappyRejectsFalseSize(t *testing.T) {
+	// A block starts with its decompressed size. This one has only a one-byte literal.
 	block := binary.AppendUvarint(nil, 60<<20)
+	block = append(block, 0, 'x')
+
 	var d record.Decompressor
-	if _, err := d.Decompress(record.Snappy, append(block, 0, 'x')); !errorContains(err, "cannot decompress") {
+	if _, err := d.Decompress(record.Snappy, block); !errorContains(err, "cannot decompress") {
 		t.Errorf("block that claims 60 MiB: error = %v, want a decompression error", err)
 	}
 }
 
-func TestSnappyFraming(t *testing.T) {
+func TestSnappyAcceptsUnframedBlock(t *testing.T) {
 	var d record.Decompressor
 	plain, err := d.Decompress(record.Snappy, snappy.Encode(nil, []byte("without framing")))
 	if err != nil {
@@ -63,66 +67,88 @@ func TestSnappyFraming(t *testing.T) {
 	if want := "without framing"; string(plain) != want {
 		t.Errorf("Decompress of an unframed block = %q, want %q", plain, want)
 	}
+}
 
+func TestSnappyRejectsTruncatedFrames(t *testing.T) {
+	// The framing has a 16-byte header, and a 4-byte length before each block.
 	framed := compressRecord(record.Snappy, bytes.Repeat([]byte("framed "), 20_000))
-	for _, cut := range []int{8, 15, 18, 30, len(framed) - 1} {
-		if _, err := d.Decompress(record.Snappy, framed[:cut]); !errorContains(err, "cannot decompress") {
-			t.Errorf("truncated to %d bytes: error = %v, want a decompression error", cut, err)
-		}
+	sizes := map[string]int{
+		"after the magic":       8,
+		"in the header":         15,
+		"in the first length":   18,
+		"in the first block":    30,
+		"before the final byte": len(framed) - 1,
+	}
+
+	for name, size := range sizes {
+		t.Run(name, func(t *testing.T) {
+			var d record.Decompressor
+			if _, err := d.Decompress(record.Snappy, framed[:size]); !errorContains(err, "cannot decompress") {
+				t.Errorf("Decompress of the first %d bytes: error = %v, want a decompression error", size, err)
+			}
+		})
 	}
 }
 
-func TestDecompressErrors(t *testing.T) {
+func TestDecompressRejectsUnknownCodec(t *testing.T) {
+	const unknownCodec = record.Zstd + 1
 	var d record.Decompressor
-	if _, err := d.Decompress(5, nil); !errorContains(err, "unknown compression codec") {
-		t.Errorf("codec 5: error = %v, want an unknown codec", err)
+	if _, err := d.Decompress(unknownCodec, nil); !errorContains(err, "unknown compression codec") {
+		t.Errorf("Decompress with codec %d: error = %v, want an unknown codec", unknownCodec, err)
 	}
-	if _, err := d.Records(&record.Batch{}, make([]byte, 60)); !errorContains(err, "batch is truncated") {
-		t.Errorf("batch of 60 bytes: error = %v, want a truncated batch", err)
-	}
+}
 
+func TestRecordsRejectsTruncatedHeader(t *testing.T) {
+	data := make([]byte, record.HeaderSize-1)
+	var d record.Decompressor
+	if _, err := d.Records(&record.Batch{}, data); !errorContains(err, "batch is truncated") {
+		t.Errorf("Records of %d bytes: error = %v, want a truncated batch", len(data), err)
+	}
+}
+
+func TestDecompressRejectsInvalidData(t *testing.T) {
 	invalidInputs := []string{"", "x", "not compressed at all, and long enough for every header"}
 	for _, c := range codecs {
-		for _, src := range invalidInputs {
-			if src == "" && c == record.Zstd {
-				continue // Empty input is valid zstd with no frames.
+		t.Run(c.String(), func(t *testing.T) {
+			var d record.Decompressor
+			for _, src := range invalidInputs {
+				if src == "" && c == record.Zstd {
+					continue // Empty input is valid zstd with no frames.
+				}
+				got, err := d.Decompress(c, []byte(src))
+				if len(got) != 0 && !errorContains(err, "cannot decompress") {
+					t.Errorf("Decompress(%q) = %q, %v; want an error or no data", src, got, err)
+				}
 			}
-			if got, err := d.Decompress(c, []byte(src)); !errorContains(err, "cannot decompress") && len(got) != 0 {
-				t.Errorf("Decompress(%s, %q) = %q, %v; want an error or no data", c, src, got, err)
-			}
-		}
 
-		whole := compressRecord(c, bytes.Repeat([]byte("abc"), 1000))
-		if _, err := d.Decompress(c, whole[:len(whole)/2]); !errorContains(err, "cannot decompress") {
-			t.Errorf("truncated %s data: error = %v, want a decompression error", c, err)
-		}
+			valid := compressRecord(c, bytes.Repeat([]byte("abc"), 1000))
+			if _, err := d.Decompress(c, valid[:len(valid)/2]); !errorContains(err, "cannot decompress") {
+				t.Errorf("Decompress of half the data: error = %v, want a decompression error", err)
+			}
+		})
 	}
 }
 
 // TestDecompressorReuse uses one Decompressor for random data and codecs.
 func TestDecompressorReuse(t *testing.T) {
-	var d record.Decompressor
+	var it record.Iterator // holds the Decompressor
 	rapid.Check(t, func(t *rapid.T) {
 		c := rapid.SampledFrom(codecs).Draw(t, "codec")
 		pattern := rapid.SliceOfN(rapid.Byte(), 1, 50).Draw(t, "value")
 		value := bytes.Repeat(pattern, rapid.IntRange(0, 3000).Draw(t, "times"))
-		b := record.NewBatch(0, 0, 0)
-		b.Attributes = int16(c)
-		data := record.AppendBatch(nil, b, []record.Record{{Value: value}})
-		b, data, err := record.Parse(data)
+		header := record.NewBatch(0, 0, 0)
+		header.Attributes = int16(c)
+		batch, data, err := record.Parse(record.AppendBatch(nil, header, []record.Record{{Value: value}}))
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		it := record.Iterator{Decompressor: d}
-		it.Start(&b, data)
+		it.Start(&batch, data)
 		if !it.Next() {
 			t.Fatalf("%s: Next() = false with error %v, want a record", c, it.Err())
 		}
 		if got := it.Record().Value; !bytes.Equal(got, value) {
 			t.Fatalf("%s: value after a round trip = %x, want %x", c, got, value)
 		}
-
-		d = it.Decompressor
 	})
 }

@@ -28,53 +28,64 @@ var validScenarios = []string{
 // real clusters wrote.
 func TestCorpusRoundTrip(t *testing.T) {
 	files := corpus.Load(t, corpusDir, validScenarios...)
-	var dec metadata.Decoder
-	var it record.Iterator
-	count := 0
-	for path, f := range files {
+	total := 0
+	for path, file := range files {
 		if !corpus.IsRecords(path) {
 			continue
 		}
 
-		var again []byte
-		for rest := f.Data; len(rest) > 0; {
-			b, data, err := record.Parse(rest)
-			if err != nil {
-				t.Fatalf("%s at %d: %v", path, len(f.Data)-len(rest), err)
-			}
-			if err := record.CheckCRC(data); err != nil {
-				t.Errorf("%s at %d: %v", path, len(f.Data)-len(rest), err)
-			}
-
-			var records []record.Record
-			it.Start(&b, data)
-			for it.Next() {
-				rec := *it.Record()
-				rec.Headers = slices.Clone(rec.Headers)
-				rec.Value = reencode(t, &dec, &b, rec)
-				records = append(records, rec)
-				count++
-			}
-			if err := it.Err(); err != nil {
-				t.Errorf("%s at %d: %v", path, len(f.Data)-len(rest), err)
-			}
-			again = record.AppendBatch(again, b, records)
-			rest = rest[len(data):]
-		}
-		if !bytes.Equal(again, f.Data) {
+		got, count := reencodeFile(t, path, file.Data)
+		if !bytes.Equal(got, file.Data) {
 			t.Errorf("%s: the re-encoded file (%d bytes) differs from the original (%d bytes)",
-				path, len(again), len(f.Data))
+				path, len(got), len(file.Data))
 		}
-	}
-	if count < 10_000 {
-		t.Errorf("the corpus has %d records, want at least 10000", count)
+		total += count
 	}
 
-	t.Logf("%d records", count)
+	// Guard against a change to the corpus that leaves little to compare.
+	const minRecords = 10_000
+	if total < minRecords {
+		t.Errorf("the corpus has %d records, want at least %d", total, minRecords)
+	}
+	t.Logf("re-encoded %d records", total)
 }
 
-// reencode decodes the value of rec and returns its new encoding.
-func reencode(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.Record) []byte {
+// reencodeFile decodes all batches of a log segment or snapshot. It returns their new encoding
+// and the number of records.
+func reencodeFile(t *testing.T, path string, file []byte) (encoded []byte, count int) {
+	t.Helper()
+	var dec metadata.Decoder
+	var it record.Iterator
+	for pos := 0; pos < len(file); {
+		batch, data, err := record.Parse(file[pos:])
+		if err != nil {
+			t.Fatalf("%s: Parse at byte %d: %v", path, pos, err)
+		}
+		if err := record.CheckCRC(data); err != nil {
+			t.Errorf("%s: CheckCRC at byte %d: %v", path, pos, err)
+		}
+
+		var records []record.Record
+		it.Start(&batch, data)
+		for it.Next() {
+			rec := *it.Record()
+			rec.Headers = slices.Clone(rec.Headers) // the iterator reuses the slice
+			rec.Value = reencodeValue(t, &dec, &batch, rec)
+			records = append(records, rec)
+		}
+		if err := it.Err(); err != nil {
+			t.Errorf("%s: reading the batch at byte %d: %v", path, pos, err)
+		}
+
+		encoded = record.AppendBatch(encoded, batch, records)
+		count += len(records)
+		pos += len(data)
+	}
+	return encoded, count
+}
+
+// reencodeValue decodes the value of rec and returns its new encoding.
+func reencodeValue(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.Record) []byte {
 	t.Helper()
 	if b.Control() {
 		controlType := rec.ControlType()
@@ -84,7 +95,7 @@ func reencode(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.R
 
 		body, err := dec.DecodeControl(controlType, rec.Value)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("offset %d: %v", b.Offset(&rec), err)
 		}
 		if _, unknown := body.(*metadata.UnknownControl); unknown {
 			t.Errorf("unknown control type %d", controlType)
@@ -92,12 +103,12 @@ func reencode(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.R
 		return body.Append(nil, metadata.ControlVersion)
 	}
 
-	m, version, err := dec.Decode(rec.Value)
+	decoded, version, err := dec.Decode(rec.Value)
 	if err != nil {
 		t.Fatalf("offset %d: %v", b.Offset(&rec), err)
 	}
-	if u, unknown := m.(*metadata.Unknown); unknown {
+	if u, unknown := decoded.(*metadata.Unknown); unknown {
 		t.Errorf("offset %d: unknown record %v", b.Offset(&rec), u)
 	}
-	return metadata.AppendFramed(nil, m, version)
+	return metadata.AppendFramed(nil, decoded, version)
 }

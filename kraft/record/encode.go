@@ -34,7 +34,9 @@ func AppendBatch(dst []byte, b Batch, records []Record) []byte {
 	}
 	b.Magic = Magic
 	b.Count = int32(len(records))
-	dst, _ = binary.Append(dst, binary.BigEndian, &b) // This cannot fail for fixed-size fields.
+
+	// The fields of Batch match the encoded header. Append cannot fail for fixed-size fields.
+	dst, _ = binary.Append(dst, binary.BigEndian, &b)
 
 	for i := range records {
 		dst = AppendRecord(dst, &records[i])
@@ -56,18 +58,20 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	start := len(dst)
 	dst = wire.AppendInt8(dst, r.Attributes)
 	dst = binary.AppendVarint(dst, r.TimestampDelta)
-	dst = binary.AppendVarint(dst, int64(int32(r.OffsetDelta)))
+	dst = binary.AppendVarint(dst, int64(int32(r.OffsetDelta))) // the format allows only 32 bits
 	dst = appendNullable(dst, r.Key)
 	dst = appendNullable(dst, r.Value)
 	dst = binary.AppendVarint(dst, int64(len(r.Headers)))
 	for _, h := range r.Headers {
-		dst = append(binary.AppendVarint(dst, int64(len(h.Key))), h.Key...)
+		dst = binary.AppendVarint(dst, int64(len(h.Key)))
+		dst = append(dst, h.Key...)
 		dst = appendNullable(dst, h.Value)
 	}
 
 	// The length precedes the record, but is known only now.
-	var size [binary.MaxVarintLen64]byte
-	return slices.Insert(dst, start, binary.AppendVarint(size[:0], int64(len(dst)-start))...)
+	var buf [binary.MaxVarintLen64]byte
+	length := binary.AppendVarint(buf[:0], int64(len(dst)-start))
+	return slices.Insert(dst, start, length...)
 }
 
 // appendNullable appends the length and the content of b, or length -1 if b is nil.
@@ -75,5 +79,6 @@ func appendNullable(dst, b []byte) []byte {
 	if b == nil {
 		return binary.AppendVarint(dst, None)
 	}
-	return append(binary.AppendVarint(dst, int64(len(b))), b...)
+	dst = binary.AppendVarint(dst, int64(len(b)))
+	return append(dst, b...)
 }

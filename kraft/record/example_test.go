@@ -2,31 +2,44 @@ package record_test
 
 import (
 	"fmt"
+	"log"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 func Example() {
-	header := record.Batch{Magic: record.Magic, BaseOffset: 100, ProducerID: record.None, BaseSequence: record.None}
-	data := record.AppendBatch(nil, header, []record.Record{
+	const (
+		baseOffset  = 100
+		leaderEpoch = 1
+		timestamp   = 1700000000000
+	)
+	header := record.NewBatch(baseOffset, leaderEpoch, timestamp)
+	encoded := record.AppendBatch(nil, header, []record.Record{
 		{Key: []byte("a"), Value: []byte("first")},
 		{OffsetDelta: 1, Key: []byte("b")},
 	})
 
-	b, whole, err := record.Parse(data)
-	fmt.Println(b.BaseOffset, b.Count, err, record.CheckCRC(whole))
+	batch, data, err := record.Parse(encoded)
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := record.CheckCRC(data); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Printf("%d records from offset %d\n", batch.Count, batch.BaseOffset)
 
 	var it record.Iterator
-	it.Start(&b, whole)
+	it.Start(&batch, data)
 	for it.Next() {
 		r := it.Record()
-		fmt.Printf("%d %s=%s null=%t\n", b.Offset(r), r.Key, r.Value, r.Value == nil)
+		fmt.Printf("%d %s=%s null=%t\n", batch.Offset(r), r.Key, r.Value, r.Value == nil)
+	}
+	if err := it.Err(); err != nil {
+		log.Fatal(err)
 	}
 
-	fmt.Println(it.Err())
 	// Output:
-	// 100 2 <nil> <nil>
+	// 2 records from offset 100
 	// 100 a=first null=false
 	// 101 b= null=true
-	// <nil>
 }

@@ -30,37 +30,55 @@ func FuzzBatch(f *testing.F) {
 		f.Add(data)
 	}
 
+	const maxSeedSize = 2000 // bytes
 	for path, file := range corpus.Load(f, corpusDir, "damage") {
 		if corpus.IsRecords(path) {
-			f.Add(file.Data[:min(len(file.Data), 2000)])
+			f.Add(file.Data[:min(len(file.Data), maxSeedSize)])
 		}
 	}
 
-	f.Fuzz(func(t *testing.T, data []byte) {
-		b, whole, err := record.Parse(data)
+	f.Fuzz(func(t *testing.T, input []byte) {
+		batch, data, err := record.Parse(input)
 		if err != nil {
 			return
 		}
-
-		records, err := readAllRecords(&b, whole)
-		if err != nil || len(records) == 0 || records[len(records)-1].OffsetDelta > int64(b.LastOffsetDelta) {
+		records, err := readAllRecords(&batch, data)
+		if err != nil || len(records) == 0 {
 			return
 		}
 
-		again, whole, err := record.Parse(record.AppendBatch(nil, b, records))
-		if err != nil || record.CheckCRC(whole) != nil {
-			t.Fatalf("the re-encoded batch is invalid: %v", err)
+		// AppendBatch would correct the header of such a batch instead of reproducing it.
+		if last := records[len(records)-1]; last.OffsetDelta > int64(batch.LastOffsetDelta) {
+			return
 		}
-
-		same, err := readAllRecords(&again, whole)
-		equal := func(a, b record.Record) bool { return formatRecord(&a) == formatRecord(&b) }
-		if err != nil || !slices.EqualFunc(records, same, equal) {
-			t.Errorf("re-encoded records = %v, %v; want %v", same, err, records)
-		}
+		checkRoundTrip(t, batch, records)
 	})
 }
 
-// readAllRecords returns copies of the records of a batch.
+// checkRoundTrip verifies that encoding records yields a valid batch with the same records.
+func checkRoundTrip(t *testing.T, header record.Batch, records []record.Record) {
+	t.Helper()
+	encoded := record.AppendBatch(nil, header, records)
+	batch, data, err := record.Parse(encoded)
+	if err != nil {
+		t.Fatalf("Parse of the re-encoded batch %x: %v", encoded, err)
+	}
+	if err := record.CheckCRC(data); err != nil {
+		t.Fatalf("CheckCRC of the re-encoded batch %x: %v", encoded, err)
+	}
+
+	got, err := readAllRecords(&batch, data)
+	if err != nil {
+		t.Fatalf("reading the re-encoded batch %x: %v", encoded, err)
+	}
+	equal := func(a, b record.Record) bool { return formatRecord(&a) == formatRecord(&b) }
+	if !slices.EqualFunc(got, records, equal) {
+		t.Errorf("records after a round trip = %v, want %v", got, records)
+	}
+}
+
+// readAllRecords returns the records of a batch. Their keys and values alias data or
+// its decompressed form.
 func readAllRecords(b *record.Batch, data []byte) ([]record.Record, error) {
 	it := record.Iterator{Decompressor: record.Decompressor{Limit: fuzzLimit}}
 	it.Start(b, data)
@@ -84,7 +102,8 @@ func FuzzDecompress(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, codec byte, src []byte) {
 		d := record.Decompressor{Limit: fuzzLimit}
-		c := record.Compression(codec % 5)
+		const codecCount = record.Zstd + 1
+		c := record.Compression(codec) % codecCount
 		got, err := d.Decompress(c, src)
 		if c != record.Uncompressed && len(got) > fuzzLimit {
 			t.Errorf("Decompress(%s, %d bytes) = %d bytes, %v; want at most %d", c, len(src), len(got), err, fuzzLimit)

@@ -67,6 +67,7 @@ func (it *Iterator) Next() bool {
 		return false
 	}
 
+	// Try the fast path first. It consumes nothing if it cannot handle the record.
 	if !it.readSimple() {
 		it.err = it.read()
 		if it.err != nil {
@@ -88,70 +89,6 @@ func (it *Iterator) Err() error { return it.err }
 func (it *Iterator) errorf(format string, args ...any) error {
 	return fmt.Errorf("byte %d: record %d of the batch: %w", it.rd.Pos(), it.index, fmt.Errorf(format, args...))
 }
-
-// readSimple is a fast path of read for the records that make up nearly all of a metadata
-// log: those with short varints and without a key or headers. For any other record,
-// including an invalid one, it consumes nothing and returns false.
-func (it *Iterator) readSimple() bool {
-	const (
-		maxPrefixSize = 12 // bytes before the value: 3 varints of up to 3 bytes and 3 single bytes
-		minSize       = 7  // size of a record with a one-byte value, excluding its length
-		nullLength    = 1  // zigzag encoding of -1
-	)
-	b := it.rd.Peek()
-	if len(b) < maxPrefixSize {
-		return false
-	}
-
-	// A zigzag value is negative if it is odd. Otherwise, a shift decodes it.
-	size, start := shortVarint(b)
-	end := start + size>>1
-	if size&1 != 0 || size < minSize<<1 || end > len(b) {
-		return false
-	}
-
-	// The timestamp delta must fit in one byte, and the header count must be 0.
-	timestampDelta := b[start+1]
-	if timestampDelta >= 0x80 || b[end-1] != 0 {
-		return false
-	}
-
-	offsetDelta, n := shortVarint(b[start+2:])
-	keyPos := start + 2 + n
-	valueSize, n := shortVarint(b[keyPos+1:])
-	valueStart := keyPos + 1 + n
-	valueEnd := end - 1
-	if offsetDelta < 0 || b[keyPos] != nullLength || valueSize&1 != 0 || valueStart+valueSize>>1 != valueEnd {
-		return false
-	}
-
-	rec := &it.rec
-	rec.Attributes = int8(b[start])
-	rec.TimestampDelta = decodeZigzag(int(timestampDelta))
-	rec.OffsetDelta = decodeZigzag(offsetDelta)
-	rec.Key = nil
-	rec.Value = b[valueStart:valueEnd:valueEnd]
-	rec.Headers = rec.Headers[:0]
-	it.rd.Skip(end)
-	return true
-}
-
-// shortVarint returns the unsigned varint at the start of b and its size. It returns -1 for
-// a varint of more than three bytes. The offset deltas in snapshot batches need all three.
-func shortVarint(b []byte) (value, size int) {
-	if b[0] < 0x80 {
-		return int(b[0]), 1
-	}
-	if b[1] < 0x80 {
-		return int(b[0]&0x7f) | int(b[1])<<7, 2
-	}
-	if b[2] < 0x80 {
-		return int(b[0]&0x7f) | int(b[1]&0x7f)<<7 | int(b[2])<<14, 3
-	}
-	return -1, 3
-}
-
-func decodeZigzag(v int) int64 { return int64(v>>1) ^ -int64(v&1) }
 
 // read reads one record with the same checks, in the same order, as DefaultRecord.readFrom.
 // The fields may therefore run past the record size, which is compared last.
@@ -179,7 +116,10 @@ func (it *Iterator) read() error {
 	if headerCount < 0 || int(headerCount) > rd.Remaining() {
 		return it.errorf("invalid header count %d", headerCount)
 	}
-	for ; headerCount > 0 && !rd.Failed(); headerCount-- {
+	for range headerCount {
+		if rd.Failed() {
+			break
+		}
 		keyLength := rd.Varint()
 		if keyLength < 0 {
 			return it.errorf("invalid header key length %d", keyLength)
@@ -191,8 +131,8 @@ func (it *Iterator) read() error {
 	if rd.Failed() {
 		return it.errorf("the field lengths do not match the record size: %w", rd.Err())
 	}
-	if read := rd.Pos() - start; read != size {
-		return it.errorf("the record size is %d, but its fields take %d bytes", size, read)
+	if consumed := rd.Pos() - start; consumed != size {
+		return it.errorf("the record size is %d, but its fields take %d bytes", size, consumed)
 	}
 	return nil
 }

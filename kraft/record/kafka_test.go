@@ -1,13 +1,25 @@
 package record_test
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"os"
+	"reflect"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// The parameters with which testdata/kafka/BatchOracle.java wrote the batches.
+const (
+	kafkaBaseOffset    = 100
+	kafkaLeaderEpoch   = 5
+	kafkaProducerID    = 7
+	kafkaProducerEpoch = 3
+	kafkaBaseSequence  = math.MaxInt32 - 10 // wraps around within every batch
+
+	kafkaBaseTimestamp int64 = 1700000000000
+	kafkaTimestampStep int64 = 3 // milliseconds between records
 )
 
 // readKafkaBatch returns a batch from testdata/kafka, which Kafka itself wrote.
@@ -22,13 +34,21 @@ func readKafkaBatch(t testing.TB, name string) []byte {
 
 // TestKafkaBatches reads what Kafka wrote with every codec.
 func TestKafkaBatches(t *testing.T) {
-	var it record.Iterator
-	for codec, count := range map[string]int{"none": 20, "gzip": 500, "snappy": 500, "lz4": 500, "zstd": 500} {
+	recordCounts := map[string]int{"none": 20, "gzip": 500, "snappy": 500, "lz4": 500, "zstd": 500}
+
+	var it record.Iterator // shared, to cover reuse with different codecs
+	for codec, count := range recordCounts {
 		t.Run(codec, func(t *testing.T) {
 			data := readKafkaBatch(t, "v2-"+codec)
-			b, whole, err := record.Parse(data)
-			if err != nil || len(whole) != len(data) || b.Size() != len(data) {
-				t.Fatalf("Parse returned %d bytes, %v; want %d bytes", len(whole), err, len(data))
+			b, parsed, err := record.Parse(data)
+			if err != nil {
+				t.Fatalf("Parse: %v", err)
+			}
+			if len(parsed) != len(data) {
+				t.Fatalf("Parse returned %d bytes, want %d", len(parsed), len(data))
+			}
+			if b.Size() != len(data) {
+				t.Fatalf("Size() = %d, want %d", b.Size(), len(data))
 			}
 			if err := record.CheckCRC(data); err != nil {
 				t.Error(err)
@@ -42,77 +62,92 @@ func TestKafkaBatches(t *testing.T) {
 				}
 				checkRecord(t, &b, it.Record(), i)
 			}
-			if it.Next() || it.Err() != nil {
-				t.Errorf("the batch does not end after %d records: Err() = %v", count, it.Err())
+			if it.Next() {
+				t.Errorf("Next() = true after all %d records, want false", count)
+			}
+			if err := it.Err(); err != nil {
+				t.Errorf("Err() = %v after the last record, want nil", err)
 			}
 		})
 	}
 }
 
+// checkHeader verifies the header of a batch of count records that Kafka wrote with codec.
 func checkHeader(t *testing.T, b *record.Batch, codec string, count int) {
 	t.Helper()
 	fields := []struct {
 		name      string
 		got, want any
 	}{
-		{name: "BaseOffset", got: b.BaseOffset, want: 100},
-		{name: "LastOffset", got: b.LastOffset(), want: 99 + count},
-		{name: "NextOffset", got: b.NextOffset(), want: 100 + count},
+		{name: "BaseOffset", got: b.BaseOffset, want: kafkaBaseOffset},
+		{name: "LastOffset", got: b.LastOffset(), want: kafkaBaseOffset + count - 1},
+		{name: "NextOffset", got: b.NextOffset(), want: kafkaBaseOffset + count},
 		{name: "Count", got: b.Count, want: count},
-		{name: "LeaderEpoch", got: b.LeaderEpoch, want: 5},
+		{name: "LeaderEpoch", got: b.LeaderEpoch, want: kafkaLeaderEpoch},
 		{name: "Magic", got: b.Magic, want: 2},
 		{name: "Compression", got: b.Compression(), want: codec},
-		{name: "ProducerID", got: b.ProducerID, want: 7},
-		{name: "ProducerEpoch", got: b.ProducerEpoch, want: 3},
-		{name: "BaseSequence", got: b.BaseSequence, want: math.MaxInt32 - 10},
+		{name: "ProducerID", got: b.ProducerID, want: kafkaProducerID},
+		{name: "ProducerEpoch", got: b.ProducerEpoch, want: kafkaProducerEpoch},
+		{name: "BaseSequence", got: b.BaseSequence, want: kafkaBaseSequence},
 		{name: "LogAppendTime", got: b.LogAppendTime(), want: false},
 		{name: "Transactional", got: b.Transactional(), want: false},
 		{name: "Control", got: b.Control(), want: false},
-		{name: "MaxTimestamp", got: b.MaxTimestamp, want: 1700000000000 + 3*int64(count-1)},
+		{name: "MaxTimestamp", got: b.MaxTimestamp, want: kafkaBaseTimestamp + kafkaTimestampStep*int64(count-1)},
 	}
 	for _, field := range fields {
+		// Compare as text, because the integer types differ.
 		if fmt.Sprint(field.got) != fmt.Sprint(field.want) {
 			t.Errorf("%s = %v, want %v", field.name, field.got, field.want)
 		}
 	}
 
-	// Sequences wrap around: DefaultRecordBatch.incrementSequence.
-	if want := int32(count - 1 - 10 - 1); b.LastSequence() != want {
-		t.Errorf("last sequence %d, expected %d", b.LastSequence(), want)
+	// Sequence numbers continue at 0 after MaxInt32 (DefaultRecordBatch.incrementSequence).
+	const recordsBeforeWrap = math.MaxInt32 - kafkaBaseSequence + 1
+	wantSequence := int32(count - recordsBeforeWrap - 1)
+	if got := b.LastSequence(); got != wantSequence {
+		t.Errorf("LastSequence() = %d, want %d", got, wantSequence)
 	}
 	if _, ok := b.DeleteHorizon(); ok {
 		t.Error("DeleteHorizon() reports a horizon, want none")
 	}
 }
 
-// checkRecord compares the i-th record with the pattern that the test data was generated
-// from.
+// kafkaRecord returns the key, value and headers that BatchOracle.java gave record i.
+func kafkaRecord(i int) record.Record {
+	var r record.Record
+	if i%3 != 0 {
+		r.Key = fmt.Append(nil, "key-", i)
+	}
+	if i%7 != 0 {
+		r.Value = fmt.Append(nil, "value-", i*31)
+	}
+	if i%5 == 0 {
+		r.Headers = []record.Header{{Key: fmt.Sprint("h", i)}, {Key: "trace", Value: []byte{1, 2}}}
+	}
+	return r
+}
+
+// checkRecord verifies that r is record i of a batch that Kafka wrote.
 func checkRecord(t *testing.T, b *record.Batch, r *record.Record, i int) {
 	t.Helper()
-	key := []byte(fmt.Sprint("key-", i))
-	value := []byte(fmt.Sprint("value-", i*31))
-	if i%3 == 0 {
-		key = nil
+	wantOffset := int64(kafkaBaseOffset + i)
+	if got := b.Offset(r); got != wantOffset {
+		t.Errorf("record %d: offset = %d, want %d", i, got, wantOffset)
 	}
-	if i%7 == 0 {
-		value = nil
-	}
-
-	sameKey := (key == nil) == (r.Key == nil) && bytes.Equal(r.Key, key)
-	sameValue := (value == nil) == (r.Value == nil) && bytes.Equal(r.Value, value)
-	if !sameKey || !sameValue {
-		t.Errorf("record %d: key, value = %q, %q; want %q, %q", i, r.Key, r.Value, key, value)
-	}
-	if b.Offset(r) != int64(100+i) || b.Timestamp(r) != 1700000000000+3*int64(i) {
-		t.Errorf("record %d: offset, timestamp = %d, %d; want %d, %d",
-			i, b.Offset(r), b.Timestamp(r), 100+i, 1700000000000+3*int64(i))
+	wantTimestamp := kafkaBaseTimestamp + kafkaTimestampStep*int64(i)
+	if got := b.Timestamp(r); got != wantTimestamp {
+		t.Errorf("record %d: timestamp = %d, want %d", i, got, wantTimestamp)
 	}
 
-	want := "[]"
-	if i%5 == 0 {
-		want = fmt.Sprintf("[{h%d []} {trace [1 2]}]", i)
+	// Unlike bytes.Equal, DeepEqual distinguishes null from empty.
+	want := kafkaRecord(i)
+	if !reflect.DeepEqual(r.Key, want.Key) {
+		t.Errorf("record %d: key = %#v, want %#v", i, r.Key, want.Key)
 	}
-	if got := fmt.Sprint(r.Headers); got != want {
-		t.Errorf("record %d: headers = %s, want %s", i, got, want)
+	if !reflect.DeepEqual(r.Value, want.Value) {
+		t.Errorf("record %d: value = %#v, want %#v", i, r.Value, want.Value)
+	}
+	if fmt.Sprint(r.Headers) != fmt.Sprint(want.Headers) {
+		t.Errorf("record %d: headers = %v, want %v", i, r.Headers, want.Headers)
 	}
 }

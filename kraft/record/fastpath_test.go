@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// FuzzPlain verifies that the fast path readSimple agrees with read whenever it accepts a
+// FuzzReadSimple verifies that the fast path readSimple agrees with read whenever it accepts a
 // record.
-func FuzzPlain(f *testing.F) {
+func FuzzReadSimple(f *testing.F) {
 	seeds := []Record{
 		{Value: []byte("abc")},
 		{OffsetDelta: 70, Value: make([]byte, 100)},
@@ -19,9 +19,12 @@ func FuzzPlain(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, body []byte) {
+		batch := &Batch{Count: 1}
+		data := append(make([]byte, HeaderSize), body...) // Start skips the header bytes
+
 		var fast, slow Iterator
-		fast.Start(&Batch{Count: 1}, append(make([]byte, HeaderSize), body...))
-		slow.Start(&Batch{Count: 1}, append(make([]byte, HeaderSize), body...))
+		fast.Start(batch, data)
+		slow.Start(batch, data)
 		if !fast.readSimple() {
 			return
 		}
