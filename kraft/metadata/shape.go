@@ -65,7 +65,7 @@ func (s *shape) matches(body []byte, version byte) bool {
 // matchesTags reports whether section consists of exactly a count and that many tagged
 // fields, all of which are defined in version.
 func (s *shape) matchesTags(section []byte, version byte) bool {
-	if len(section) == 0 {
+	if len(section) == 0 || section[0] >= continuationBit {
 		return false
 	}
 	count := section[0]

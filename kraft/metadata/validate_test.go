@@ -28,6 +28,20 @@ func TestUntaggedPartitionAgreesWithShape(t *testing.T) {
 	}
 }
 
+func TestLongTagCountIsInconclusive(t *testing.T) {
+	// The last byte of a record without tagged fields is their count.
+	value := AppendFramed(nil, &BeginTransactionRecord{}, 0)
+	value[len(value)-1] = continuationBit
+
+	// Read as a single byte, the count would be 128, so add that many null names.
+	nullName := []byte{0, prefixSize, nullPrefix} // tag number, size and content
+	value = append(value, slices.Repeat(nullName, continuationBit)...)
+
+	if IsCertainlyValid(value) {
+		t.Errorf("IsCertainlyValid(%x) = true, want false", value)
+	}
+}
+
 // bodyVariants returns value itself, value with an extra byte, and every result of truncating
 // its body or of replacing one byte of its body.
 func bodyVariants(value []byte) [][]byte {
