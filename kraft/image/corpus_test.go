@@ -143,9 +143,10 @@ func TestStateAtAnOffset(t *testing.T) {
 		want := load(t, &firstSnapshotOnly, end)
 
 		// The quorum may differ, because a snapshot does not record the leader.
-		changes := image.Diff(want, got)
-		if len(changes) > 0 && changes[0].Path != "/quorum" {
-			t.Errorf("at %d: got %d changes starting at %s, want none", end, len(changes), changes[0].Path)
+		for _, change := range image.Diff(want, got) {
+			if change.Path != "/quorum" {
+				t.Errorf("at %d: got a change of %s, want none", end, change.Path)
+			}
 		}
 		if got.Provenance.Offset != end-1 {
 			t.Errorf("at %d: got provenance %+v, want the preceding offset", end, got.Provenance)
