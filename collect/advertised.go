@@ -31,59 +31,72 @@ type AdvertisedBroker struct {
 // probeAdvertised connects to each broker at its advertised address. The fact is not
 // collected if no broker is available to list the addresses.
 func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] {
-	options, clientID, found := c.findBroker(connector)
+	bootstrap, found := c.findBootstrapBroker(connector)
 	if !found {
 		return Fact[Advertised]{}
 	}
-	brokers, err := listBrokers(connector, options)
+	brokers, err := listBrokers(connector, bootstrap.options)
 	if err != nil {
-		return NotKnown[Advertised](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[Advertised](queryErrorReason(err))
 	}
 
-	// A local broker is reached at the address that it listens on. Other machines do not
-	// have that shortcut.
+	// Resolve redirects connections to the address on which a local broker listens. Clients
+	// on other machines cannot do that, so the advertised addresses are tried without it.
+	options := bootstrap.options
 	options.Resolve = nil
 	conn, err := connector.Connect(options)
 	if err != nil {
-		return NotKnown[Advertised](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[Advertised](queryErrorReason(err))
 	}
 	defer conn.Close()
 
-	var targets []*AdvertisedBroker
-	for _, broker := range brokers {
-		isUnready := slices.ContainsFunc(c.nodes, func(n *surveyedNode) bool {
-			return n.member.ID == broker.NodeID && !n.ready
-		})
-		isDuplicate := slices.ContainsFunc(targets, func(other *AdvertisedBroker) bool {
-			return other.Address == broker.Address
-		})
-		if !isUnready && !isDuplicate {
-			targets = append(targets, broker)
-		}
-	}
-	forEachQuery(targets, func(broker *AdvertisedBroker) {
+	forEachQuery(c.brokersToContact(brokers), func(broker *AdvertisedBroker) {
 		if _, err := conn.Versions(context.Background(), broker.Address); err != nil {
 			broker.Failure = new(ReasonOf(classifyConnectionError(err), err))
 		}
 	})
-	return Observe(Advertised{ClientID: clientID, Brokers: brokers})
+	return Observe(Advertised{ClientID: bootstrap.localID, Brokers: brokers})
 }
 
-// findBroker returns the connection options for a ready local broker, together with its
-// ID, or else for a broker whose address the user passed.
-func (c *surveyedCluster) findBroker(connector Connector) (options remote.Options, clientID *int32, found bool) {
+// brokersToContact omits the local nodes that are not ready, and all but the first of the
+// brokers that share an address.
+func (c *surveyedCluster) brokersToContact(brokers []*AdvertisedBroker) []*AdvertisedBroker {
+	var selected []*AdvertisedBroker
+	seenAddresses := map[string]bool{}
+	for _, broker := range brokers {
+		isUnready := slices.ContainsFunc(c.nodes, func(node *surveyedNode) bool {
+			return node.member.ID == broker.NodeID && !node.ready
+		})
+		if isUnready || seenAddresses[broker.Address] {
+			continue
+		}
+		seenAddresses[broker.Address] = true
+		selected = append(selected, broker)
+	}
+	return selected
+}
+
+// bootstrapBroker is a broker through which the other brokers can be listed.
+type bootstrapBroker struct {
+	options remote.Options
+	localID *int32 // the ID of the local node; nil if the user passed the broker's address
+}
+
+// findBootstrapBroker returns a ready local broker, or else a broker whose address the
+// user passed. It returns false if there is neither.
+func (c *surveyedCluster) findBootstrapBroker(connector Connector) (bootstrapBroker, bool) {
 	for _, node := range c.nodes {
 		if node.isReadyBroker() {
-			return node.listeners[0].Options, new(node.member.ID), true
+			return bootstrapBroker{options: node.brokerOptions(), localID: new(node.member.ID)}, true
 		}
 	}
 	for _, r := range c.routes {
 		isDirect := r.Address != "" && !r.IsForwarded
 		if isDirect && isBrokerListener(connector, r.options) {
-			return r.options, nil, true
+			return bootstrapBroker{options: r.options}, true
 		}
 	}
-	return remote.Options{}, nil, false
+	return bootstrapBroker{}, false
 }
 
 // isBrokerListener reports whether the first server in options answers as a broker.
@@ -125,7 +138,7 @@ func classifyConnectionError(err error) Cause {
 	switch {
 	case remote.IsLate(err):
 		return TimedOut
-	case remote.IsLocal(err), remote.IsUnusable(err):
+	case remote.IsLocal(err) || remote.IsUnusable(err):
 		return LocalError
 	case remote.IsAuthenticationFailure(err):
 		return LoginRefused

@@ -20,12 +20,14 @@ type AdvertisedHost struct {
 	Host     string `json:"host"`
 	Port     uint16 `json:"port"`
 
-	// Resolves is true for an IP address too. It is unknown if the lookup had no clear result.
+	// Resolves is true if Host is an IP address or a name that resolves. It is unknown if
+	// the lookup had no clear result.
 	Resolves Fact[bool] `json:"resolves,omitzero"`
 }
 
-// lookUpAdvertisedHosts returns [ClusterSurvey.AdvertisedHosts]. The cluster metadata must be
-// known. It returns nil for a cluster behind port-forwards, whose names are not valid here.
+// lookUpAdvertisedHosts looks up the host of each listener of each unfenced broker. The
+// cluster metadata must be known. It returns nil for a cluster behind port-forwards,
+// whose host names are not valid on this machine.
 func (c *surveyedCluster) lookUpAdvertisedHosts(connector Connector) []*AdvertisedHost {
 	if c.leaderRoute().IsForwarded {
 		return nil
@@ -51,7 +53,8 @@ func (c *surveyedCluster) lookUpAdvertisedHosts(connector Connector) []*Advertis
 	return hosts
 }
 
-// lookUp returns [AdvertisedHost.Resolves].
+// lookUp reports whether the host resolves. The fact is unknown if the lookup fails for
+// another reason than an unknown name, or if the user has mapped the name.
 func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[bool] {
 	_, err := net.DefaultResolver.LookupHost(ctx, h.Host)
 	if err == nil {
@@ -65,12 +68,12 @@ func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[b
 	server := remote.Server(h.Host, h.Port)
 	conn, err := connector.Connect(remote.Options{Servers: []string{server}})
 	if err != nil {
-		return NotKnown[bool](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[bool](queryErrorReason(err))
 	}
 	defer conn.Close()
 
 	if err := conn.Probe(ctx, server); remote.IsUnknownHost(err) {
 		return Observe(false)
 	}
-	return Fact[bool]{}
+	return Fact[bool]{} // the mapping says nothing about whether other clients can resolve the name
 }

@@ -10,7 +10,8 @@ import (
 // leader's and still stand in for it. An idle leader appends two records per second.
 const maxLocalLag = 2
 
-// readRecentChanges returns [ClusterSurvey.Recent] for a cluster whose other facts are known.
+// readRecentChanges returns the recent changes in a cluster's metadata log. c.facts must
+// be set. The fact is not collected if neither a local log nor the leader is available.
 //
 // A local log is preferred if it is up to date. It has more snapshots to start from than the
 // leader serves, and it is available even if a change has locked kraftctl out.
@@ -21,7 +22,8 @@ func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
 
 	if local != nil {
 		end := local.MetadataLog.Value.State.Provenance
-		if !canFetch || end.Offset >= c.metadata.Value.Provenance.Offset-maxLocalLag {
+		isUpToDate := canFetch && end.Offset >= c.metadata.Value.Provenance.Offset-maxLocalLag
+		if isUpToDate || !canFetch {
 			return gather(func() (*timeline.Recent, error) { return readLocalChanges(local, end) })
 		}
 	}
@@ -35,12 +37,13 @@ func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
 		return err
 	})
 	if err != nil {
-		return NotKnown[*timeline.Recent](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[*timeline.Recent](queryErrorReason(err))
 	}
 	return Observe(recent)
 }
 
 // readLocalChanges reads the recent changes in a node's own metadata log, up to end.
+// A node without a log has no changes.
 func readLocalChanges(node *Node, end image.Provenance) (*timeline.Recent, error) {
 	log, err := openMetadataLog(node)
 	if log == nil || err != nil {

@@ -12,6 +12,7 @@ type Checkpoint struct {
 	HighWatermark int64 `json:"highWatermark,omitempty"`
 }
 
+// The checkpoint files of a log directory. Each maps partitions to offsets.
 const (
 	recoveryPointFile = "recovery-point-offset-checkpoint"
 	highWatermarkFile = "replication-offset-checkpoint"
@@ -19,25 +20,27 @@ const (
 	cleanerFile       = "cleaner-offset-checkpoint"
 )
 
-// readCheckpoints reads the checkpoint files at the top of the log directory.
+// readCheckpoints reads the checkpoint files at the top of the log directory, and sets
+// [Contents.Checkpoints]. Only two of the files provide offsets for a [Checkpoint]; the
+// others are parsed to detect corruption.
 func (r *contentsReader) readCheckpoints() error {
-	offsets := map[string]map[string]int64{}
+	offsetsByFile := map[string]map[string]int64{}
 	for _, name := range []string{recoveryPointFile, highWatermarkFile, logStartFile, cleanerFile} {
 		data, _, err := r.readOptionalFile(name)
 		if err != nil {
 			return err
 		}
-		offsets[name], err = metalog.ParsePartitionOffsets(data)
+		offsetsByFile[name], err = metalog.ParsePartitionOffsets(data)
 		if err != nil {
 			r.addBadFile(name, "", CorruptCheckpoint, err)
 		}
 	}
 
 	checkpoints := map[string]Checkpoint{}
-	for partition, offset := range offsets[recoveryPointFile] {
+	for partition, offset := range offsetsByFile[recoveryPointFile] {
 		checkpoints[partition] = Checkpoint{RecoveryPoint: offset}
 	}
-	for partition, offset := range offsets[highWatermarkFile] {
+	for partition, offset := range offsetsByFile[highWatermarkFile] {
 		checkpoint := checkpoints[partition]
 		checkpoint.HighWatermark = offset
 		checkpoints[partition] = checkpoint

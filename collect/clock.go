@@ -2,17 +2,23 @@ package collect
 
 import "time"
 
-// queryStatus sets Status and ClockOffsetMillis.
+// queryStatus sets r.Status to the state of the quorum. If the leader reports its time, it
+// also sets r.ClockOffsetMillis.
 func (r *route) queryStatus(connector Connector, now func() time.Time) {
 	before := now()
 	r.Status = describeQuorum(connector, r.options)
-	if r.Status.Known() && r.Status.Value.Now > 0 {
-		r.ClockOffsetMillis = clockOffset(before, time.UnixMilli(r.Status.Value.Now), now()).Milliseconds()
+	if !r.Status.Known() || r.Status.Value.Now <= 0 {
+		return
 	}
+
+	after := now()
+	reported := time.UnixMilli(r.Status.Value.Now)
+	r.ClockOffsetMillis = clockOffset(before, reported, after).Milliseconds()
 }
 
-// clockOffset returns the smallest offset that explains the time that a server has reported
-// between two readings of the local clock. A slow response therefore never looks like skew.
+// clockOffset returns how far a server's clock is at least ahead of the local clock, or
+// behind it if the result is negative. before and after are the local times around the
+// request. A reported time between them yields 0, so a slow response never looks like skew.
 func clockOffset(before, reported, after time.Time) time.Duration {
 	switch {
 	case reported.Before(before):

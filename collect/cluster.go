@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // Cluster holds everything that is known about some nodes of one cluster.
@@ -145,7 +144,7 @@ func (n *Node) Directory(path string) *Directory {
 	return n.Directories[index]
 }
 
-// ClusterID returns the first cluster ID in the node's directories, or "".
+// ClusterID returns the first cluster ID in the node's directories, or "" if none has one.
 func (n *Node) ClusterID() string {
 	for _, dir := range n.Directories {
 		if id := dir.Meta.Value.ClusterID; id != "" {
@@ -181,88 +180,18 @@ type Metadata struct {
 	*image.Image
 }
 
-// Stores is the result of opening the key store and the truststore of a listener.
-// Exactly one of its fields is set.
-type Stores struct {
-	Opened *remote.Stores
-	// Failure is an error that Kafka will also encounter.
-	Failure *Reason
-}
-
-// Kinds is a set of kinds of facts. A check states which kinds it needs, and [Collect]
-// reads only the kinds that some check needs.
-type Kinds uint32
-
-// The kinds of facts.
-const (
-	// KindVersion is [Cluster.Version].
-	KindVersion Kinds = 1 << iota
-	// KindConfig is [Node.Config], apart from the settings that are always relied on.
-	KindConfig
-	// KindDirectories is [Node.Directories], apart from [Directory.Contents].
-	KindDirectories
-	// KindReplicas is [Directory.Contents], for brokers.
-	KindReplicas
-	// KindMetadataLog is [Node.MetadataLog].
-	KindMetadataLog
-	// KindLogComparison is [Cluster.LogComparison].
-	KindLogComparison
-	// KindStores is [Node.Stores] and [Node.DynamicStores].
-	KindStores
-	// KindNetwork is [Node.Network].
-	KindNetwork
-	// KindPlugins is [Node.Plugins].
-	KindPlugins
-	// KindLint is [ClusterSurvey.Lint].
-	KindLint
-	// KindAdvertised is [ClusterSurvey.Advertised].
-	KindAdvertised
-	// KindReadiness is [NodeSurvey.Readiness].
-	KindReadiness
-	// KindRunningConfig is [NodeSurvey.RunningConfig].
-	KindRunningConfig
-)
-
-// Has reports whether the set includes all of the given kinds.
-func (k Kinds) Has(kinds Kinds) bool {
-	return k&kinds == kinds
-}
-
-// Certainty returns the lowest certainty among the given kinds of facts about a node,
-// and the reason for it. If node is nil, only facts about the whole cluster count.
-func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
-	lowest := Observed
-	var lowestReason Reason
-	consider := func(kind Kinds, certainty Certainty, reason Reason) {
-		if kinds.Has(kind) && certainty < lowest {
-			lowest = certainty
-			lowestReason = reason
-		}
-	}
-
-	consider(KindVersion, c.Version.Certainty, c.Version.Reason)
-	consider(KindLogComparison, c.LogComparison.Certainty, c.LogComparison.Reason)
-	consider(KindLint, c.Lint.Certainty, c.Lint.Reason)
-	consider(KindAdvertised, c.Advertised.Certainty, c.Advertised.Reason)
-	if node == nil {
-		return lowest, lowestReason
-	}
-
-	consider(KindReadiness, node.Readiness.Certainty, node.Readiness.Reason)
-	consider(KindRunningConfig, node.RunningConfig.Certainty, node.RunningConfig.Reason)
-	consider(KindConfig, node.Config.Certainty, node.Config.Reason)
-	consider(KindMetadataLog, node.MetadataLog.Certainty, node.MetadataLog.Reason)
-	consider(KindNetwork, node.Network.Certainty, node.Network.Reason)
-	for _, dir := range node.Directories {
-		consider(KindDirectories, dir.Meta.Certainty, dir.Meta.Reason)
-		if holdsReplicas(node.Settings(), dir.Path) {
-			consider(KindReplicas, dir.Contents.Certainty, dir.Contents.Reason)
-		}
-	}
-	return lowest, lowestReason
-}
-
 // holdsReplicas reports whether Kafka looks for partitions in one of a node's directories.
 func holdsReplicas(settings *config.Node, dir string) bool {
 	return settings.IsBroker() && slices.Contains(settings.LogDirs, dir)
+}
+
+// IsUnformatted reports whether all of a node's directories are known to need
+// formatting and hold no data. It is false if the node has no directories.
+func (n *Node) IsUnformatted() bool {
+	for _, dir := range n.Directories {
+		if !dir.Meta.Known() || !dir.NeedsFormatting() || dir.HasData {
+			return false
+		}
+	}
+	return len(n.Directories) > 0
 }

@@ -56,6 +56,8 @@ func Collect(request Request) *Cluster {
 		}
 	}
 
+	// Dynamic configs can change a node's key stores and listeners, so these facts are
+	// collected after all metadata logs have been read.
 	if request.Kinds.Has(KindStores) {
 		state := cluster.NewestMetadata()
 		for _, node := range cluster.Nodes {
@@ -64,33 +66,27 @@ func Collect(request Request) *Cluster {
 	}
 	if request.Kinds.Has(KindNetwork) {
 		for _, node := range cluster.Nodes {
-			node.Network = probeNetwork(node.Settings(), node.ConfigInEffect(cluster.NewestMetadata()).Listeners())
+			listeners := node.ConfigInEffect(cluster.NewestMetadata()).Listeners()
+			node.Network = probeNetwork(node.Settings(), listeners)
 		}
 	}
 	if request.Kinds.Has(KindLogComparison) {
-		cluster.LogComparison = compareNodeLogs(cluster.Nodes, logs)
+		cluster.compareMetadataLogs(logs)
 	}
 	return cluster
 }
 
 // collectNode reads the facts about one node. It also returns the node's metadata log, or
-// nil if that was not opened.
+// nil if the log was not opened.
 func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log) {
 	node := &Node{Config: nodeRequest.Config, UsesJAASFile: nodeRequest.UsesJAASFile, Ready: nodeRequest.Ready}
 
 	var log *metalog.Log
 	if request.SkipUnchangedReplicas {
-		// The metadata decides which replicas are read, so it comes first.
-		log = collectMetadataLog(node, request)
-		node.Directories = collectDirectories(node, request.Kinds, metadataForSkipping(node, request.Time))
-		if log != nil && node.MetadataLog.Known() {
-			facts := node.MetadataLog.Value
-			node.MetadataLog = gather(func() (*MetadataLog, error) {
-				return facts, facts.addDeletedTopics(log, node.Directories)
-			})
-		}
+		log = collectSkippingUnchanged(node, request)
 	} else {
-		// If the node is running, this order ensures that its metadata is not older than its replicas.
+		// The metadata log is read last, so that the metadata of a running node is not
+		// older than its replicas.
 		node.Directories = collectDirectories(node, request.Kinds, nil)
 		log = collectMetadataLog(node, request)
 	}
@@ -104,9 +100,29 @@ func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log)
 	return node, log
 }
 
-// collectDirectories reads a node's log directories in the order of their paths. See
-// readDirectory for own.
-func collectDirectories(node *Node, kinds Kinds, own *brokerMetadata) []*Directory {
+// collectSkippingUnchanged sets node.MetadataLog and node.Directories as described for
+// [Request.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
+// not opened.
+func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
+	// The metadata decides which replicas are read, so it comes first.
+	log := collectMetadataLog(node, request)
+	node.Directories = collectDirectories(node, request.Kinds, metadataForSkipping(node, request.Time))
+	if log == nil || !node.MetadataLog.Known() {
+		return log
+	}
+
+	// The list of deleted topics depends on the replicas, which are known only now.
+	loaded := node.MetadataLog.Value
+	node.MetadataLog = gather(func() (*MetadataLog, error) {
+		err := loaded.addDeletedTopics(log, node.Directories)
+		return loaded, err
+	})
+	return log
+}
+
+// collectDirectories reads a node's log directories in the order of their paths. If
+// inferFrom is not nil, unchanged replicas are inferred from it instead of being read.
+func collectDirectories(node *Node, kinds Kinds, inferFrom *brokerMetadata) []*Directory {
 	if !kinds.Has(KindDirectories) {
 		return nil
 	}
@@ -114,13 +130,14 @@ func collectDirectories(node *Node, kinds Kinds, own *brokerMetadata) []*Directo
 	settings := node.Settings()
 	var dirs []*Directory
 	for _, path := range slices.Sorted(slices.Values(settings.Directories())) {
-		withReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, path)
-		dirs = append(dirs, readDirectory(settings.Disk, path, withReplicas, own))
+		readReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, path)
+		dirs = append(dirs, readDirectory(settings.Disk, path, readReplicas, inferFrom))
 	}
 	return dirs
 }
 
-// collectMetadataLog sets node.MetadataLog. It returns the log, or nil if that was not opened.
+// collectMetadataLog sets node.MetadataLog. It returns the log, or nil if the log was
+// not opened.
 func collectMetadataLog(node *Node, request Request) (log *metalog.Log) {
 	if !request.Kinds.Has(KindMetadataLog) || node.Ready {
 		return nil

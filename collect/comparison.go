@@ -3,29 +3,29 @@ package collect
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // LogComparison summarizes a [copies.Assessment] of the metadata logs of several nodes.
 type LogComparison struct {
-	// Paths identify the logs. The most up-to-date log comes first.
+	// Paths are the paths of the compared logs. The most up-to-date log comes first.
 	Paths []string `json:"paths"`
 
+	// Voters are the node IDs of the voters, according to the best log that lists any.
 	Voters []int32 `json:"voters"`
-	// DynamicQuorum is true if the voters are recorded in the log.
+	// DynamicQuorum is true if the log defines the voters (kraft.version 1).
 	DynamicQuorum bool `json:"dynamicQuorum,omitempty"`
 
-	// SafeVoters can elect a leader without losing a committed record. The list is empty
-	// if such voters are not a majority.
+	// SafeVoters are the voters that can elect a leader without losing a committed
+	// record. The list is empty if there are too few of them to form a majority.
 	SafeVoters []int32 `json:"safeVoters,omitempty"`
-	// UnsafeVoters must not be started before a leader has been elected.
+	// UnsafeVoters are the voters that must not start before a leader has been elected.
 	UnsafeVoters []int32 `json:"unsafeVoters,omitempty"`
-	// HasIncompleteVoter is true if one of UnsafeVoters has lost records that it once
-	// had, and another log has more.
+	// HasIncompleteVoter is true if one of UnsafeVoters has lost records that it had
+	// acknowledged, so that its vote could elect a leader that lacks them.
 	HasIncompleteVoter bool `json:"hasIncompleteVoter,omitempty"`
 	// Advice is a sentence that names the voters that are safe to start.
 	Advice string `json:"advice,omitempty"`
@@ -36,101 +36,87 @@ type LogComparison struct {
 	DivergenceEvidence []string `json:"divergenceEvidence,omitempty"`
 }
 
-// summarizeComparison returns the facts in an assessment.
-func summarizeComparison(assessment *copies.Assessment) *LogComparison {
+// compareMetadataLogs sets c.LogComparison, and the [MetadataLog.EarlierTopics] of each
+// controller that takes part in the comparison. logs has the open log of each node.
+func (c *Cluster) compareMetadataLogs(logs map[*Node]*metalog.Log) {
+	nodes := sliceutil.Filter(c.Nodes, func(node *Node) bool {
+		return logs[node] != nil && node.MetadataLog.Known() && ownsMetadataDirectory(node)
+	})
+	hasRecords := func(node *Node) bool { return node.MetadataLog.Value.EndOffset > 0 }
+	if len(nodes) < 2 || !slices.ContainsFunc(nodes, hasRecords) {
+		// There is nothing to compare, which is not the same as a failed comparison.
+		c.LogComparison = Observe[*LogComparison](nil)
+		return
+	}
+
+	// Both steps read the logs, so both run inside gather, which recovers from a panic.
+	c.LogComparison = gather(func() (*LogComparison, error) {
+		setEarlierTopics(nodes, logs)
+		return assessNodeLogs(nodes, logs)
+	})
+}
+
+// ownsMetadataDirectory reports whether the node's metadata.log.dir is formatted with
+// the node's own ID.
+func ownsMetadataDirectory(node *Node) bool {
+	settings := node.Settings()
+	dir := node.Directory(settings.MetadataLogDir)
+	return dir != nil && dir.Meta.Value.hasNodeID(settings.NodeID)
+}
+
+// assessNodeLogs compares the logs of the given nodes, each of which must be in logs.
+func assessNodeLogs(nodes []*Node, logs map[*Node]*metalog.Log) (*LogComparison, error) {
+	nodeLogs := sliceutil.Map(nodes, func(node *Node) *metalog.Log { return logs[node] })
+	assessment, err := copies.AssessLogs(nodeLogs)
+	if err != nil {
+		return nil, err
+	}
+	return newLogComparison(assessment), nil
+}
+
+// newLogComparison summarizes an assessment.
+func newLogComparison(assessment *copies.Assessment) *LogComparison {
 	comparison := &LogComparison{
-		Voters:        assessment.Voters,
-		DynamicQuorum: assessment.HasDynamicQuorum,
-		SafeVoters:    assessment.Start,
-		UnsafeVoters:  assessment.Hold,
-		Advice:        assessment.StartAdvice(),
+		Voters:             assessment.Voters,
+		DynamicQuorum:      assessment.HasDynamicQuorum,
+		SafeVoters:         assessment.Start,
+		UnsafeVoters:       assessment.Hold,
+		HasIncompleteVoter: hasIncompleteVoter(assessment),
+		Advice:             assessment.StartAdvice(),
+	}
+	for _, log := range assessment.Ranked {
+		comparison.Paths = append(comparison.Paths, log.Name)
 	}
 	if assessment.Conflict != nil {
 		comparison.Diverged = true
 		comparison.DivergenceEvidence = assessment.Conflict.Proofs
 	}
-
-	for _, log := range assessment.Ranked {
-		comparison.Paths = append(comparison.Paths, log.Name)
-		if slices.Contains(assessment.Hold, log.NodeID) && slices.ContainsFunc(log.Findings, provesLostRecords) {
-			comparison.HasIncompleteVoter = !assessment.StartLogsAreEqual()
-		}
-	}
 	return comparison
 }
 
-// provesLostRecords reports whether a finding shows that a voter lost acknowledged
-// records. Findings about a log's unflushed tail do not, because a voter never
-// acknowledges records that it has not flushed.
+// hasIncompleteVoter reports whether an unsafe voter has lost acknowledged records, and
+// its vote could elect a leader that lacks them.
+func hasIncompleteVoter(assessment *copies.Assessment) bool {
+	// If the safe voters have equally recent logs, whichever of them wins has every
+	// committed record, regardless of who else votes.
+	if assessment.StartLogsAreEqual() {
+		return false
+	}
+
+	for _, log := range assessment.Ranked {
+		isUnsafeVoter := slices.Contains(assessment.Hold, log.NodeID)
+		if isUnsafeVoter && slices.ContainsFunc(log.Findings, provesLostRecords) {
+			return true
+		}
+	}
+	return false
+}
+
+// provesLostRecords reports whether a finding about a voter's log shows that the voter
+// has lost records that it had acknowledged.
 func provesLostRecords(f finding.Finding) bool {
-	return f.Rule != copies.Truncated.Slug && f.Rule != copies.Unconfirmed.Slug
-}
-
-// compareNodeLogs compares the logs that the nodes will start with. It also fills in
-// [MetadataLog.EarlierTopics].
-func compareNodeLogs(nodes []*Node, logs map[*Node]*metalog.Log) Fact[*LogComparison] {
-	var usable []*Node
-	var usableLogs []*metalog.Log
-	hasRecords := false
-	for _, node := range nodes {
-		if logs[node] != nil && node.MetadataLog.Known() && ownsMetadataDirectory(node) {
-			usable = append(usable, node)
-			usableLogs = append(usableLogs, logs[node])
-			hasRecords = hasRecords || node.MetadataLog.Value.EndOffset > 0
-		}
-	}
-	if len(usable) < 2 || !hasRecords {
-		return Observe[*LogComparison](nil)
-	}
-
-	return gather(func() (*LogComparison, error) {
-		for _, node := range usable {
-			node.MetadataLog.Value.EarlierTopics = findEarlierTopics(node, logs[node], usable)
-		}
-
-		assessment, err := copies.AssessLogs(usableLogs)
-		if err != nil {
-			return nil, err
-		}
-		return summarizeComparison(assessment), nil
-	})
-}
-
-// ownsMetadataDirectory reports whether the node's metadata.log.dir is formatted for the node.
-func ownsMetadataDirectory(node *Node) bool {
-	dir := node.Directory(node.Settings().MetadataLogDir)
-	return dir != nil && dir.Meta.Value.NodeID != nil && *dir.Meta.Value.NodeID == node.Settings().NodeID
-}
-
-// findEarlierTopics returns the value of [MetadataLog.EarlierTopics] for a controller.
-func findEarlierTopics(node *Node, log *metalog.Log, nodes []*Node) map[int64][]clusterid.ID {
-	if !node.Settings().IsController() {
-		return nil
-	}
-
-	own := node.MetadataLog.Value
-	earlier := map[int64][]clusterid.ID{}
-	for _, other := range nodes {
-		theirs := other.MetadataLog.Value
-		_, isLoaded := earlier[theirs.EndOffset]
-		if isLoaded || theirs.EndOffset >= own.EndOffset || len(theirs.State.TopicsMissingFrom(own.State)) == 0 {
-			continue
-		}
-		// Loading fails if the log no longer reaches back to that offset.
-		if state, err := image.Load(log, theirs.EndOffset, nil); err == nil {
-			earlier[theirs.EndOffset] = slices.AppendSeq([]clusterid.ID{}, state.Topics.IDs())
-		}
-	}
-	return earlier
-}
-
-// TopicsMissingFrom returns the IDs of the topics that exist in m but not in other.
-func (m *Metadata) TopicsMissingFrom(other *Metadata) []clusterid.ID {
-	var missing []clusterid.ID
-	for id := range m.Topics.IDs() {
-		if other.Topics.ByID(id) == nil {
-			missing = append(missing, id)
-		}
-	}
-	return missing
+	// These two rules concern the unflushed end of a log, and a voter acknowledges only
+	// the records that it has flushed.
+	concernsUnflushedEnd := f.Rule == copies.Truncated.Slug || f.Rule == copies.Unconfirmed.Slug
+	return !concernsUnflushedEnd
 }

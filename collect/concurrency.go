@@ -38,12 +38,14 @@ func forEachRead(count int, read func(i int)) {
 		read(i)
 	}
 
-	var next atomic.Int64
+	// Each reader claims the next unread index until none is left.
+	readerCount := min(maxReaders, max(1, count/partitionsPerReader))
+	var claimed atomic.Int64
 	var readers sync.WaitGroup
-	for range min(maxReaders, max(1, count/partitionsPerReader)) {
+	for range readerCount {
 		readers.Go(func() {
 			for {
-				i := int(next.Add(1)) - 1
+				i := int(claimed.Add(1)) - 1
 				if i >= count {
 					return
 				}

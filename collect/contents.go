@@ -5,10 +5,8 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -77,7 +75,8 @@ const (
 	remoteIndexCache = "remote-log-index-cache"
 )
 
-// unreadableContents returns the contents of a directory that cannot be listed.
+// unreadableContents returns the contents of a directory whose listing failed with err. It
+// returns err itself if Kafka may be able to list the directory.
 func unreadableContents(path string, err error) (*Contents, error) {
 	if isOwnLimitation(err) {
 		return nil, err
@@ -94,8 +93,9 @@ type contentsReader struct {
 	// to list the directory again.
 	owners *ownershipScan
 
-	// unchanged is set if replicas may be inferred from it instead of being read.
-	unchanged *brokerMetadata
+	// inferFrom is the metadata from which unchanged replicas are inferred instead of being
+	// read. It is nil if all replicas must be read.
+	inferFrom *brokerMetadata
 
 	contents Contents
 }
@@ -108,7 +108,7 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 	}
 
 	partitions := r.listPartitions(entries)
-	if r.unchanged != nil {
+	if r.inferFrom != nil {
 		partitions = r.inferReplicas(partitions)
 	}
 	for batch := range slices.Chunk(partitions, partitionsPerBatch) {
@@ -127,7 +127,8 @@ func (r *contentsReader) listPartitions(entries []fs.DirEntry) []partitionDirect
 	var partitions []partitionDirectory
 	for _, entry := range entries {
 		name := entry.Name()
-		if name == metalog.PartitionDir || name == remoteIndexCache || !isDirectory(r.files, entry) {
+		isReserved := name == metalog.PartitionDir || name == remoteIndexCache
+		if isReserved || !isDirectory(r.files, entry) {
 			continue
 		}
 
@@ -147,7 +148,7 @@ func (r *contentsReader) listPartitions(entries []fs.DirEntry) []partitionDirect
 // inferReplicas adds the replicas that need not be read, and returns the other partitions.
 func (r *contentsReader) inferReplicas(partitions []partitionDirectory) (remaining []partitionDirectory) {
 	for _, parsed := range partitions {
-		replica := r.unchanged.inferReplica(parsed, r.contents.Checkpoints)
+		replica := r.inferFrom.inferReplica(parsed, r.contents.Checkpoints)
 		if replica == nil || !parsed.isActive() {
 			remaining = append(remaining, parsed)
 			continue
@@ -164,10 +165,10 @@ func (r *contentsReader) addPartitions(partitions []partitionDirectory) error {
 	results := r.readActiveReplicas(partitions)
 	for i, parsed := range partitions {
 		if !parsed.isActive() {
-			if err := r.examineInactive(parsed.name, parsed.topic); err != nil {
+			if err := r.checkInactiveFileNames(parsed.name, parsed.topic); err != nil {
 				return err
 			}
-			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(parsed.name, parsed))
+			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(parsed))
 			continue
 		}
 
@@ -184,12 +185,15 @@ func (r *contentsReader) addPartitions(partitions []partitionDirectory) error {
 	return nil
 }
 
-func (r *contentsReader) readInactiveReplica(name string, parsed partitionDirectory) InactiveReplica {
-	replica := InactiveReplica{Directory: name, Partition: parsed.partition, Suffix: parsed.suffix}
+// readInactiveReplica adds up the file sizes of a deleted, stray or future replica, and
+// passes its files to the ownership scan.
+func (r *contentsReader) readInactiveReplica(parsed partitionDirectory) InactiveReplica {
+	replica := InactiveReplica{Directory: parsed.name, Partition: parsed.partition, Suffix: parsed.suffix}
 
-	// The size is only displayed, and a running broker may be deleting the directory.
-	entries, _ := fs.ReadDir(r.files, name)
-	r.owners.examine(name, entries)
+	// Errors are ignored, because the size is only displayed, and a running broker may be
+	// deleting the directory.
+	entries, _ := fs.ReadDir(r.files, parsed.name)
+	r.owners.examine(parsed.name, entries)
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil {
 			replica.Bytes += info.Size()
@@ -198,9 +202,9 @@ func (r *contentsReader) readInactiveReplica(name string, parsed partitionDirect
 	return replica
 }
 
-// examineInactive checks the file names of a deleted, stray or future replica, which Kafka
+// checkInactiveFileNames checks the file names of a deleted, stray or future replica, which Kafka
 // loads like any other replica.
-func (r *contentsReader) examineInactive(directory, topic string) error {
+func (r *contentsReader) checkInactiveFileNames(directory, topic string) error {
 	entries, err := fs.ReadDir(r.files, directory)
 	if isOwnLimitation(err) {
 		return nil // these records are not served, so they must not make the other replicas unknown
@@ -240,8 +244,9 @@ func (r *contentsReader) readOptionalFile(name string) (data []byte, found bool,
 	return data, true, nil
 }
 
-// handleReadError records a failure of the disk and returns nil. It returns an error if
-// the failure is a limitation of this process.
+// handleReadError classifies a failure to read a file. It ignores a missing file, and
+// records a disk failure as a bad file. It returns an error, with the full path, only if
+// the cause is a limitation of this process, which leaves the contents unknown.
 func (r *contentsReader) handleReadError(name string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -255,43 +260,4 @@ func (r *contentsReader) handleReadError(name string, err error) error {
 		r.addBadFile(name, "", ReadFailed, err)
 		return nil
 	}
-}
-
-// partitionDirectory is the parsed name of a partition's directory.
-type partitionDirectory struct {
-	name      string
-	partition string // TOPIC-PARTITION
-	topic     string
-	number    int32
-	suffix    string // "delete", "stray" or "future"; empty for an active replica
-}
-
-func (p partitionDirectory) isActive() bool { return p.suffix == "" }
-
-// inactiveDirectoryPattern matches TOPIC-PARTITION.UNIQUE_ID-SUFFIX.
-var inactiveDirectoryPattern = text.LazyRegexp(`^(\S+-\S+)\.\S+-(delete|stray|future)$`)
-
-// parsePartitionDirectory parses a name as UnifiedLog.parseTopicPartitionName does.
-func parsePartitionDirectory(name string) (partitionDirectory, bool) {
-	parsed := partitionDirectory{name: name, partition: name}
-
-	// Most names end in a digit, and do not need the regular expression.
-	if last := name[len(name)-1]; last < '0' || last > '9' {
-		if match := inactiveDirectoryPattern().FindStringSubmatch(name); match != nil {
-			parsed.partition = match[1]
-			parsed.suffix = match[2]
-		}
-	}
-
-	separator := strings.LastIndexByte(parsed.partition, '-')
-	if separator <= 0 {
-		return partitionDirectory{}, false
-	}
-	number, err := strconv.ParseInt(parsed.partition[separator+1:], 10, 32)
-	if err != nil {
-		return partitionDirectory{}, false
-	}
-	parsed.topic = parsed.partition[:separator]
-	parsed.number = int32(number)
-	return parsed, true
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -52,36 +53,53 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 	if readErr == nil {
 		return Observe(&Metadata{state})
 	}
+	return NotKnown[*Metadata](explainReadFailure(connector, controllers, readErr))
+}
 
+// explainReadFailure determines why fetching the metadata from the controllers failed with
+// readErr. It queries each controller for signs of an existing cluster.
+func explainReadFailure(connector Connector, controllers remote.Options, readErr error) Reason {
 	cluster, err := connector.Connect(controllers)
 	if err == nil {
 		defer cluster.Close()
 		err = cluster.Unusable()
 	}
 	if err != nil {
-		// Kafka supports settings that kraftctl cannot use, such as Kerberos. They make no
-		// difference as long as there is no controller to authenticate with.
-		if !connector.AllUnreachable(controllers.Servers) {
-			return NotKnown[*Metadata](ReasonOf(classifyQueryError(err), err))
-		}
-		reason := ReasonOf(Unreachable, err)
-		reason.Message = "no controller is reachable, and kraftctl cannot use the security settings (" +
-			err.Error() + ")"
-		reason.HasUnusableSettings = true
-		return NotKnown[*Metadata](reason)
+		return explainUnusableSettings(connector, controllers.Servers, err)
 	}
 
 	peers := quorum.Peers(context.Background(), cluster)
-	doubt := quorum.CheckClusterMayBeNew(readErr, peers)
+	notNewErr := quorum.CheckClusterMayBeNew(readErr, peers)
 	hasMember := slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Member })
 	switch {
-	case doubt == nil:
-		return NotKnown[*Metadata](ReasonOf(Unreachable, readErr))
-	case hasMember && remote.IsLeaderless(doubt):
-		return NotKnown[*Metadata](ReasonOf(NoLeader, doubt))
+	case notNewErr == nil:
+		return ReasonOf(Unreachable, readErr)
+	case hasMember && remote.IsLeaderless(notNewErr):
+		return ReasonOf(NoLeader, notNewErr)
 	default:
-		return NotKnown[*Metadata](ReasonOf(classifyQueryError(doubt), doubt))
+		return queryErrorReason(notNewErr)
 	}
+}
+
+// explainUnusableSettings returns the reason for err, which occurred while preparing
+// connections to servers.
+//
+// Kafka supports settings that kraftctl cannot use, such as Kerberos. They make no
+// difference as long as there is no controller to authenticate with.
+func explainUnusableSettings(connector Connector, servers []string, err error) Reason {
+	if !connector.AllUnreachable(servers) {
+		return queryErrorReason(err)
+	}
+
+	reason := ReasonOf(Unreachable, err)
+	reason.Message = "no controller is reachable, and kraftctl cannot use the security settings (" + err.Error() + ")"
+	reason.HasUnusableSettings = true
+	return reason
+}
+
+// queryErrorReason returns the reason for a failed request to a cluster.
+func queryErrorReason(err error) Reason {
+	return ReasonOf(classifyQueryError(err), err)
 }
 
 // classifyQueryError returns the cause of a failed request to a cluster.
@@ -99,35 +117,45 @@ func classifyQueryError(err error) Cause {
 // QueryOtherControllers sets LiveMetadata and Partial if the quorum has voters that are not
 // among the nodes. If all voters are among them, the nodes' own logs decide what happens.
 func (c *Cluster) QueryOtherControllers(connector Connector) {
-	local := c.controllerIDs()
-	for _, node := range c.Nodes {
+	localIDs := c.controllerIDs()
+
+	// One query is enough. It uses the first valid configuration that may name another voter.
+	node, found := sliceutil.Find(c.Nodes, func(node *Node) bool {
 		settings := node.Settings()
-		isStatic := len(settings.Voters) > 0
-		areAllVotersLocal := isStatic && containsAll(local, settings.VoterIDs())
-		if node.Config.Value.Refusal != nil || areAllVotersLocal {
-			continue
-		}
-
-		live := QueryControllers(connector, settings)
-		if !isStatic && settings.IsController() {
-			// The bootstrap addresses may all belong to the local controllers.
-			allAreDown := live.Reason.Cause == Unreachable && len(settings.BootstrapServers) <= len(local)
-			allAreLocal := live.Known() && containsAll(local, slices.Collect(maps.Keys(live.Value.Voters)))
-			if allAreDown || allAreLocal {
-				return
-			}
-		}
-
-		c.LiveMetadata = live
-		if live.Known() {
-			c.probeAddedListeners()
-		}
-		switch live.Reason.Cause {
-		case ClientSettings, LocalError, InternalError:
-			c.Partial = true // the other controllers may well be running
-		}
+		areAllVotersLocal := len(settings.Voters) > 0 && containsAll(localIDs, settings.VoterIDs())
+		return node.Config.Value.Refusal == nil && !areAllVotersLocal
+	})
+	if !found {
 		return
 	}
+
+	live := QueryControllers(connector, node.Settings())
+	if isLocalDynamicQuorum(node.Settings(), live, localIDs) {
+		return
+	}
+
+	c.LiveMetadata = live
+	if live.Known() {
+		c.probeAddedListeners()
+	}
+	switch live.Reason.Cause {
+	case ClientSettings, LocalError, InternalError:
+		c.Partial = true // the other controllers may well be running
+	}
+}
+
+// isLocalDynamicQuorum reports whether settings describe a controller of a dynamic quorum
+// that appears to have only the voters in localIDs. live is the result of querying the quorum.
+func isLocalDynamicQuorum(settings *config.Node, live Fact[*Metadata], localIDs map[int32]bool) bool {
+	isStatic := len(settings.Voters) > 0
+	if isStatic || !settings.IsController() {
+		return false
+	}
+	if live.Known() {
+		return containsAll(localIDs, slices.Collect(maps.Keys(live.Value.Voters)))
+	}
+	// No controller is running, and the bootstrap addresses may all be those of local ones.
+	return live.Reason.Cause == Unreachable && len(settings.BootstrapServers) <= len(localIDs)
 }
 
 // HasAllControllers reports whether the nodes include every controller that their
@@ -144,6 +172,7 @@ func (c *Cluster) HasAllControllers() bool {
 	return len(local) > 0
 }
 
+// controllerIDs returns the set of the IDs of the nodes that are controllers.
 func (c *Cluster) controllerIDs() map[int32]bool {
 	ids := map[int32]bool{}
 	for _, node := range c.Nodes {

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -38,20 +39,22 @@ type StoredMetadata struct {
 	State     *Metadata `json:"state"`
 }
 
-// readDetached adds the directories without a configuration to rest. It returns a cluster
-// with the stored metadata for each cluster ID among them.
-func (s *Survey) readDetached(rest *Cluster) []*Cluster {
+// readDetached reads the log directories that the user passed without a configuration, and
+// records them in unattributed. It returns a cluster with the stored metadata for each
+// cluster ID among them.
+func (s *Survey) readDetached(unattributed *Cluster) []*Cluster {
 	paths := s.request.Targets.directories
 	if len(paths) == 0 {
 		return nil
 	}
 	for _, path := range paths {
-		rest.DetachedDirectories = append(rest.DetachedDirectories, ReadDirectory(fsx.OS{}, path, false))
+		dir := ReadDirectory(fsx.OS{}, path, withoutReplicas)
+		unattributed.DetachedDirectories = append(unattributed.DetachedDirectories, dir)
 	}
 
 	logs, err := s.request.OpenLogs(paths)
 	if err != nil {
-		rest.addUnusable(strings.Join(paths, ", "), fileErrorReason(err))
+		unattributed.addUnusable(strings.Join(paths, ", "), fileErrorReason(err))
 		return nil
 	}
 
@@ -59,16 +62,16 @@ func (s *Survey) readDetached(rest *Cluster) []*Cluster {
 	for _, log := range logs {
 		detached := gather(func() (*DetachedLog, error) { return readDetachedLog(log, s.request.Version.Value) })
 		if !detached.Known() {
-			rest.addUnusable(log.LogDir().Path, detached.Reason)
+			unattributed.addUnusable(log.LogDir().Path, detached.Reason)
 			continue
 		}
-		rest.DetachedLogs = append(rest.DetachedLogs, detached.Value)
+		unattributed.DetachedLogs = append(unattributed.DetachedLogs, detached.Value)
 		if id := detached.Value.ClusterID; id != "" {
 			logsByCluster[id] = append(logsByCluster[id], log)
 		}
 	}
 
-	// Unless there are several clusters, a log without a cluster ID belongs to the others.
+	// If there is at most one cluster ID, the logs without an ID count as part of that cluster.
 	if len(logsByCluster) < 2 {
 		return []*Cluster{s.readStoredCluster(logs)}
 	}
@@ -94,63 +97,88 @@ func readDetachedLog(log *metalog.Log, version release.Release) (*DetachedLog, e
 		if found.Severity == finding.Info {
 			continue
 		}
-		f := found.WithLocation().WithEvidence(found.Details...)
-		f.Place = finding.Place{File: cmp.Or(found.File, report.Directory)}
-		if len(found.Log) > 0 {
-			f.Why += " Kafka will log: " + strings.Join(found.Log, "; or: ")
-		}
-
+		problem := describeLoadProblem(found, report.Directory)
 		if found.DependsOnVersion() {
-			detached.VersionProblems = append(detached.VersionProblems, f)
+			detached.VersionProblems = append(detached.VersionProblems, problem)
 		} else {
-			detached.Problems = append(detached.Problems, f)
+			detached.Problems = append(detached.Problems, problem)
 		}
 	}
 	return detached, nil
 }
 
+// describeLoadProblem converts a finding about the log in dir, and adds what Kafka will log.
+func describeLoadProblem(found preflight.Finding, dir string) finding.Finding {
+	problem := found.WithLocation().WithEvidence(found.Details...)
+	problem.Place = finding.Place{File: cmp.Or(found.File, dir)}
+	if len(found.Log) > 0 {
+		problem.Why += " Kafka will log: " + strings.Join(found.Log, "; or: ")
+	}
+	return problem
+}
+
 // readStoredCluster compares the logs of one cluster, and loads the most up-to-date one.
-func (s *Survey) readStoredCluster(logs []*metalog.Log) *Cluster {
+func (s *Survey) readStoredCluster(candidates []*metalog.Log) *Cluster {
 	cluster := s.newCluster()
-	logs = slices.DeleteFunc(slices.Clone(logs), func(log *metalog.Log) bool { return !log.LogDir().HasMetadata() })
+	logs := sliceutil.Filter(candidates, func(log *metalog.Log) bool { return log.LogDir().HasMetadata() })
 	if len(logs) == 0 {
 		reason := Reason{Cause: NotAvailable, Message: "no metadata log was found"}
 		cluster.StoredMetadata = NotKnown[StoredMetadata](reason)
 		return cluster
 	}
 
-	best := logs[0]
-	cluster.StoredMetadata = gather(func() (StoredMetadata, error) {
-		if len(logs) > 1 {
-			assessment, err := copies.AssessLogs(logs)
-			if err != nil {
-				return StoredMetadata{}, err
-			}
-			cluster.LogComparison = Observe(summarizeComparison(assessment))
-			best = assessment.Best().Log
-		}
-
-		if state, recent, ok := timeline.LoadWithRecent(best); ok {
-			cluster.Recent = Observe(recent)
-			return StoredMetadata{Directory: best.LogDir().Path, State: &Metadata{state}}, nil
-		}
-		return loadStoredMetadata(best)
-	})
-	if stored := cluster.StoredMetadata; stored.Known() && !cluster.Recent.Known() {
-		end := stored.Value.State.Provenance
-		cluster.Recent = gather(func() (*timeline.Recent, error) { return timeline.ReadRecent(best, end) })
+	best := gather(func() (*metalog.Log, error) { return cluster.selectBestLog(logs) })
+	if !best.Known() {
+		cluster.StoredMetadata = NotKnown[StoredMetadata](best.Reason)
+		return cluster
 	}
+	cluster.loadStoredLog(best.Value)
 	return cluster
+}
+
+// selectBestLog returns the most up-to-date of logs, which must not be empty. If there are
+// several logs, it also sets c.LogComparison.
+func (c *Cluster) selectBestLog(logs []*metalog.Log) (*metalog.Log, error) {
+	if len(logs) == 1 {
+		return logs[0], nil
+	}
+	assessment, err := copies.AssessLogs(logs)
+	if err != nil {
+		return nil, err
+	}
+	c.LogComparison = Observe(newLogComparison(assessment))
+	return assessment.Best().Log, nil
+}
+
+// loadStoredLog sets c.StoredMetadata and c.Recent from a log.
+func (c *Cluster) loadStoredLog(log *metalog.Log) {
+	// One replay of the log usually yields both facts.
+	c.StoredMetadata = gather(func() (StoredMetadata, error) {
+		state, recent, ok := timeline.LoadWithRecent(log)
+		if !ok {
+			return loadStoredMetadata(log)
+		}
+		c.Recent = Observe(recent)
+		return StoredMetadata{Directory: log.LogDir().Path, State: &Metadata{state}}, nil
+	})
+
+	if c.StoredMetadata.Known() && !c.Recent.Known() {
+		end := c.StoredMetadata.Value.State.Provenance
+		c.Recent = gather(func() (*timeline.Recent, error) { return timeline.ReadRecent(log, end) })
+	}
 }
 
 // loadStoredMetadata replays a log to its end.
 func loadStoredMetadata(log *metalog.Log) (StoredMetadata, error) {
 	dir := log.LogDir()
 
-	// Either the metadata log was deleted, or it is in another log directory of the node.
-	// The directory alone does not show which, and its bootstrap snapshot has no partitions.
-	_, err := log.Stat(dir.FileName(recoveryPointFile))
-	if usedByBroker := err == nil; usedByBroker && len(log.Segments)+len(log.Snapshots) == 0 {
+	// If a broker's directory has no metadata log, the log was either deleted or is in
+	// another directory of the node. The directory alone does not show which, and its
+	// bootstrap snapshot has no partitions.
+	_, statErr := log.Stat(dir.FileName(recoveryPointFile))
+	usedByBroker := statErr == nil
+	isEmpty := len(log.Segments) == 0 && len(log.Snapshots) == 0
+	if usedByBroker && isEmpty {
 		return StoredMetadata{}, fmt.Errorf("directory %q was used by a broker but has no metadata log; "+
 			"to check whether the log was deleted, pass the node's configuration with -c", dir.Path)
 	}

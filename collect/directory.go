@@ -68,6 +68,9 @@ type Meta struct {
 // HasClusterID reports whether the file has a cluster ID, which may be empty.
 func (m Meta) HasClusterID() bool { return m.ClusterID != "" || m.EmptyClusterID }
 
+// hasNodeID reports whether the file has the given node ID.
+func (m Meta) hasNodeID(id int32) bool { return m.NodeID != nil && *m.NodeID == id }
+
 // MetaState is the state of a meta.properties file.
 type MetaState string
 
@@ -91,25 +94,23 @@ func (d *Directory) NeedsFormatting() bool {
 	return meta.State == Unformatted || isBlank
 }
 
-// ReadDirectory returns the facts about a log directory. It lists the replicas only if
-// withReplicas is true.
-func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
-	return readDirectory(disk, path, withReplicas, nil)
+// Values for the last argument of [ReadDirectory].
+const (
+	withReplicas    = true
+	withoutReplicas = false
+)
+
+// ReadDirectory returns the facts about a log directory. It sets [Directory.Contents] only
+// if readReplicas is true.
+func ReadDirectory(disk fsx.FS, path string, readReplicas bool) *Directory {
+	return readDirectory(disk, path, readReplicas, nil)
 }
 
-// readDirectory implements [ReadDirectory]. If own is not nil, the replicas that have not
-// changed since a clean shutdown are inferred from it instead of being read.
-func readDirectory(disk fsx.FS, path string, withReplicas bool, own *brokerMetadata) *Directory {
+// readDirectory implements [ReadDirectory]. If inferFrom is not nil, the replicas that have
+// not changed since a clean shutdown are inferred from it instead of being read.
+func readDirectory(disk fsx.FS, path string, readReplicas bool, inferFrom *brokerMetadata) *Directory {
 	dir := &Directory{Path: path, Meta: ReadMeta(disk, path)}
-
-	if info, err := disk.Stat(path); err == nil {
-		dir.ModTime = info.ModTime().UTC()
-	}
-	if free, total, err := fsx.SpaceOf(disk, path); err == nil {
-		dir.FreeBytes = free
-		dir.TotalBytes = total
-	}
-	dir.ReadOnly = errors.Is(disk.Writable(path), syscall.EROFS)
+	dir.readFileSystemFacts(disk)
 
 	entries, listErr := disk.ReadDir(path)
 	if errors.Is(listErr, fs.ErrNotExist) {
@@ -117,21 +118,22 @@ func readDirectory(disk fsx.FS, path string, withReplicas bool, own *brokerMetad
 		listErr = nil
 	}
 
-	// Several steps need the owner or the change time of each entry.
+	// Several steps need the owner or the change time of each entry, so each entry is
+	// examined once, in parallel.
 	forEachRead(len(entries), func(i int) { entries[i] = cacheInfo(entries[i]) })
 
 	files := fsx.Dir(disk, path)
 	dir.summarize(files, entries)
 
 	owners := newOwnershipScan(disk, path, entries)
-	if withReplicas {
+	if readReplicas {
 		dir.Contents = gather(func() (*Contents, error) {
 			if listErr != nil {
 				return unreadableContents(path, listErr)
 			}
 			reader := contentsReader{files: files, dir: dir, owners: owners}
-			if own != nil && own.isUnchangedSinceShutdown(files, entries) {
-				reader.unchanged = own
+			if inferFrom != nil && inferFrom.isUnchangedSinceShutdown(files, entries) {
+				reader.inferFrom = inferFrom
 			}
 			return reader.read(entries)
 		})
@@ -140,24 +142,44 @@ func readDirectory(disk fsx.FS, path string, withReplicas bool, own *brokerMetad
 	return dir
 }
 
+// readFileSystemFacts sets ModTime, FreeBytes, TotalBytes and ReadOnly. What cannot be
+// determined remains zero.
+func (d *Directory) readFileSystemFacts(disk fsx.FS) {
+	if info, err := disk.Stat(d.Path); err == nil {
+		d.ModTime = info.ModTime().UTC()
+	}
+	if free, total, err := fsx.SpaceOf(disk, d.Path); err == nil {
+		d.FreeBytes = free
+		d.TotalBytes = total
+	}
+	d.ReadOnly = errors.Is(disk.Writable(d.Path), syscall.EROFS)
+}
+
 // summarize sets the facts that follow from the names of the directory's entries.
 func (d *Directory) summarize(files fs.FS, entries []fs.DirEntry) {
 	for _, entry := range entries {
-		name := entry.Name()
-		switch {
-		case name == cleanShutdownFile:
+		switch name := entry.Name(); name {
+		case cleanShutdownFile:
 			d.CleanShutdown = true
-		case name == recoveryPointFile, name == highWatermarkFile:
+		case recoveryPointFile, highWatermarkFile:
 			d.UsedByBroker = true
-		case name == lostAndFound, !isDirectory(files, entry):
-		case name == metalog.PartitionDir:
-			d.HasData = true
-			d.HasMetadataLog = true
+		case lostAndFound:
+			// A new file system has this directory, so it does not count as data.
 		default:
-			d.HasData = true
-			_, isPartition := parsePartitionDirectory(name)
-			d.UsedByBroker = d.UsedByBroker || isPartition
+			if isDirectory(files, entry) {
+				d.noteSubdirectory(name)
+			}
 		}
+	}
+}
+
+// noteSubdirectory sets the facts that follow from the existence of a subdirectory.
+func (d *Directory) noteSubdirectory(name string) {
+	d.HasData = true
+	if name == metalog.PartitionDir {
+		d.HasMetadataLog = true
+	} else if _, isPartition := parsePartitionDirectory(name); isPartition {
+		d.UsedByBroker = true
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 type testDisk struct {
 	fsx.FS
 	files    fstest.MapFS
-	failures map[string]error
+	failures map[string]error // the error that opening a path returns
 	mu       sync.Mutex
 	opened   map[string]int
 }
@@ -46,12 +46,16 @@ func openWith[T any](d *testDisk, name string, open func(string) (T, error)) (T,
 		var none T
 		return none, &fs.PathError{Op: "open", Path: name, Err: err}
 	}
-	return open(name[1:])
+	return open(strings.TrimPrefix(name, "/"))
 }
 
-func (d *testDisk) Writable(string) error                 { return nil }
-func (d *testDisk) Stat(name string) (fs.FileInfo, error) { return d.files.Stat(name[1:]) }
-func (d *testDisk) ReadFile(name string) ([]byte, error)  { return openWith(d, name, d.files.ReadFile) }
+func (d *testDisk) Writable(string) error { return nil }
+
+func (d *testDisk) Stat(name string) (fs.FileInfo, error) {
+	return d.files.Stat(strings.TrimPrefix(name, "/"))
+}
+
+func (d *testDisk) ReadFile(name string) ([]byte, error) { return openWith(d, name, d.files.ReadFile) }
 
 func (d *testDisk) Open(name string) (io.ReadCloser, error) { return openWith(d, name, d.files.Open) }
 
@@ -72,14 +76,17 @@ func batch(offset uint64, epoch uint32, value []byte) string {
 	)
 
 	// Lengths in a record are zigzag varints, so n is encoded as 2n, and a null key as 1.
-	record := slices.Concat([]byte{0, 0, 0, 1, byte(2 * len(value))}, value, []byte{0})
+	const nullKey = 1
+	prefix := []byte{0, 0, 0, nullKey} // attributes, timestamp delta, offset delta, key
+	noHeaders := []byte{0}
+	record := slices.Concat(prefix, []byte{byte(2 * len(value))}, value, noHeaders)
 	data := slices.Concat(make([]byte, headerSize), []byte{byte(2 * len(record))}, record)
 
 	binary.BigEndian.PutUint64(data, offset)
 	binary.BigEndian.PutUint32(data[lengthAt:], uint32(len(data)-epochAt))
 	binary.BigEndian.PutUint32(data[epochAt:], epoch)
 	data[magicAt] = 2
-	data[headerSize-1] = 1
+	data[headerSize-1] = 1 // the number of records
 	binary.BigEndian.PutUint32(data[crcAt:], crc32.Checksum(data[attributesAt:], crc32.MakeTable(crc32.Castagnoli)))
 	return string(data)
 }
@@ -88,7 +95,9 @@ var ordersID = clusterid.ID{1, 2, 3}
 
 const firstSegment = "00000000000000000000"
 
-// brokerFiles returns the files of a broker that was shut down cleanly.
+// brokerFiles returns the files of a broker that was shut down cleanly. Its only replica,
+// orders-0, has offsets 0 and 1 in leader epoch 3, and epoch 4 begins at offset 2. Each
+// checkpoint file has a version, the number of entries, and then the entries.
 func brokerFiles() map[string]string {
 	return map[string]string{
 		"meta.properties":                         "version=1\nnode.id=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n",
@@ -108,7 +117,7 @@ func TestReadDirectory(t *testing.T) {
 	files["old-0.0123-delete/x"] = ""
 	disk := newTestDisk(files)
 
-	dir := ReadDirectory(disk, "/data", true)
+	dir := ReadDirectory(disk, "/data", withReplicas)
 	if dir.NeedsFormatting() {
 		t.Error("NeedsFormatting() = true, want false")
 	}
@@ -138,7 +147,10 @@ func TestReadDirectory(t *testing.T) {
 	}
 
 	for name := range brokerFiles() {
-		if count := disk.opened["/data/"+name]; count != 1 && name != cleanShutdownFile {
+		if name == cleanShutdownFile {
+			continue // only its existence matters
+		}
+		if count := disk.opened["/data/"+name]; count != 1 {
 			t.Errorf("%s was opened %d times, want 1", name, count)
 		}
 	}
@@ -148,7 +160,7 @@ func TestReadDirectory(t *testing.T) {
 }
 
 func TestReadAbsentDirectory(t *testing.T) {
-	dir := ReadDirectory(newTestDisk(nil), "/data", true)
+	dir := ReadDirectory(newTestDisk(nil), "/data", withReplicas)
 	if !dir.Absent {
 		t.Error("Absent = false, want true")
 	}
@@ -201,7 +213,7 @@ func TestReadDirectoryReportsBadFiles(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			files := brokerFiles()
 			files[test.file] = test.content
-			got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.BadFiles
+			got := ReadDirectory(newTestDisk(files), "/data", withReplicas).Contents.Value.BadFiles
 			if len(got) != 1 {
 				t.Fatalf("BadFiles = %+v, want 1 file", got)
 			}
@@ -219,7 +231,7 @@ func TestReadDirectoryReportsBadFiles(t *testing.T) {
 func contentsWithFailure(err error) Fact[*Contents] {
 	disk := newTestDisk(brokerFiles())
 	disk.failures["/data/orders-0/"+topicIDFile] = err
-	return ReadDirectory(disk, "/data", true).Contents
+	return ReadDirectory(disk, "/data", withReplicas).Contents
 }
 
 func TestIOErrorIsObservedDiskFailure(t *testing.T) {
@@ -293,7 +305,7 @@ func TestEndOfReplica(t *testing.T) {
 			files := brokerFiles()
 			files["orders-0/"+test.file] = test.content
 
-			got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.Replicas[0]
+			got := ReadDirectory(newTestDisk(files), "/data", withReplicas).Contents.Value.Replicas[0]
 			if got.EndOffset != test.wantEnd {
 				t.Errorf("EndOffset = %d, want %d", got.EndOffset, test.wantEnd)
 			}
@@ -312,8 +324,10 @@ func TestFindDeletedTopics(t *testing.T) {
 		const (
 			frameVersion      = 1
 			removeTopicRecord = 9 // the API key
+			recordVersion     = 0
+			noTaggedFields    = 0
 		)
-		return slices.Concat([]byte{frameVersion, removeTopicRecord, 0}, id[:], []byte{0})
+		return slices.Concat([]byte{frameVersion, removeTopicRecord, recordVersion}, id[:], []byte{noTaggedFields})
 	}
 	unrequestedID := clusterid.ID{8}
 	undeletedID := metadata.UUID{9}

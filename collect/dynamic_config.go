@@ -1,13 +1,11 @@
 package collect
 
 import (
-	"context"
 	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // DynamicConfigs returns the dynamic configs that apply to a broker.
@@ -28,8 +26,11 @@ func (c *Cluster) NewestMetadata() *image.Image {
 
 	var newest *MetadataLog
 	for _, node := range c.Nodes {
+		if !node.MetadataLog.Known() {
+			continue
+		}
 		log := node.MetadataLog.Value
-		if node.MetadataLog.Known() && (newest == nil || log.End().Compare(newest.End()) > 0) {
+		if newest == nil || log.End().Compare(newest.End()) > 0 {
 			newest = log
 		}
 	}
@@ -59,13 +60,14 @@ func (n *Node) EffectiveConfig(state *image.Image) *config.Effective {
 }
 
 // ConfigInEffect returns the configuration that a ready node runs with, or that any other node
-// will run with. state may be nil, and the result is then the file. It performs no I/O.
+// will run with. If state is nil, no dynamic configs apply. It performs no I/O.
 func (n *Node) ConfigInEffect(state *image.Image) *config.Effective {
 	file := n.Config.Value.Verdict
 	switch {
 	case state == nil || file.Refusal != nil:
 		return file.WithDynamic(config.Dynamic{})
 	case !file.Node.IsBroker():
+		// Only the cluster-wide defaults apply to a node that is not a broker.
 		return file.WithDynamic(config.Dynamic{Default: DynamicConfigs(state, file.Node.NodeID).Default})
 	case n.Ready:
 		// A running broker may have accepted, step by step, what it would reject at startup.
@@ -75,7 +77,8 @@ func (n *Node) ConfigInEffect(state *image.Image) *config.Effective {
 	}
 }
 
-// openDynamicStores returns [Node.DynamicStores].
+// openDynamicStores opens the stores of a broker's TLS listeners whose settings the dynamic
+// configs in state change. It returns nil if there are none, or if state is nil.
 func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 	settings := node.Settings()
 	if state == nil || !settings.IsBroker() {
@@ -94,51 +97,14 @@ func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 		return nil
 	}
 
+	// The copy keeps the certainty of the file, which decides how a missing store is reported.
 	effective := node.Config
-	effective.Value = &Config{Verdict: &config.Verdict{Node: node.Config.Value.WithDynamic(dynamic).Node}}
+	effectiveSettings := node.Config.Value.WithDynamic(dynamic).Node
+	effective.Value = &Config{Verdict: &config.Verdict{Node: effectiveSettings}}
+
 	stores := map[string]Fact[Stores]{}
 	for _, listener := range listeners {
 		stores[listener] = openListenerStores(effective, listener)
 	}
 	return stores
-}
-
-// BrokerConfigs holds the configuration that each running broker reports, by broker ID.
-type BrokerConfigs map[int32]Fact[map[string]remote.BrokerConfig]
-
-// remoteConfigsOf returns the configurations that the probed brokers have reported.
-func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
-	configs := BrokerConfigs{}
-	for _, probe := range probes {
-		if probe.config != nil {
-			configs[probe.NodeID] = *probe.config
-		}
-	}
-	return configs
-}
-
-// queryAllConfigs queries both the ready local brokers and the remote brokers.
-func (s *Survey) queryAllConfigs(c *surveyedCluster) BrokerConfigs {
-	connector := s.request.HalfTime()
-	configs := BrokerConfigs{}
-	if len(c.facts.RemoteConfigs) > 0 {
-		isRemote := func(id int32) bool { return c.localNode(id) == nil }
-		configs = remoteConfigsOf(s.probeBrokers(c, connector, isRemote))
-	}
-
-	for _, node := range c.nodes {
-		if node.isReadyBroker() {
-			configs[node.member.ID] = node.queryRunningConfig(connector)
-		}
-	}
-	return configs
-}
-
-// queryBrokerConfig returns the configuration that the broker at address reports.
-func queryBrokerConfig(conn *remote.Cluster, address string, brokerID int32) Fact[map[string]remote.BrokerConfig] {
-	running, err := conn.BrokerConfigs(context.Background(), address, []int32{brokerID})
-	if err != nil {
-		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
-	}
-	return Observe(running)
 }

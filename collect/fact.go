@@ -56,8 +56,8 @@ type Reason struct {
 	Details []string `json:"details,omitempty"`
 	Hint    string   `json:"hint,omitempty"` // what the user can do about it; may be empty
 
-	// HasUnusableSettings is true if the cause is [Unreachable], and kraftctl also could
-	// not have connected with the security settings that it has.
+	// HasUnusableSettings is true if kraftctl cannot use the configured security settings.
+	// It is set only for the cause [Unreachable].
 	HasUnusableSettings bool `json:"hasUnusableSettings,omitempty"`
 }
 

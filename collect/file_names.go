@@ -28,8 +28,13 @@ func hasInvalidOffset(name string) bool {
 }
 
 var (
+	// snapshotExtensionPattern matches the end of the name of a complete, partial or
+	// deleted snapshot, such as ".checkpoint.part".
 	snapshotExtensionPattern = text.LazyRegexp(`\.checkpoint(\.part|\.deleted)?$`)
-	snapshotIDPattern        = text.LazyRegexp(`^\d{20}.\d{10}`)
+
+	// snapshotIDPattern matches the offset and epoch at the start of a snapshot's name, such
+	// as "00000000000000000042-0000000003". It accepts any separator.
+	snapshotIDPattern = text.LazyRegexp(`^\d{20}.\d{10}`)
 )
 
 // hasInvalidSnapshotID reports whether Kafka will mistake a file in the metadata log's

@@ -89,7 +89,7 @@ type topicJSON struct {
 }
 
 type partitionJSON struct {
-	ID           int32          `json:"-"`
+	ID           int32          `json:"-"` // the key in topicJSON.Partitions
 	Leader       int32          `json:"leader"`
 	LeaderEpoch  int32          `json:"leaderEpoch,omitempty"`
 	Epoch        int32          `json:"epoch,omitempty"`
@@ -106,7 +106,7 @@ type partitionJSON struct {
 type credentialJSON struct {
 	Salt       []byte `json:"salt"`
 	StoredKey  []byte `json:"storedKey"`
-	ServerKey  []byte `json:"-"`
+	ServerKey  []byte `json:"-"` // a secret that no check needs
 	Iterations int32  `json:"iterations"`
 }
 
@@ -145,6 +145,8 @@ func (m *Metadata) MarshalJSON() ([]byte, error) {
 // before the first record.
 func (m *Metadata) UnmarshalJSON(data []byte) error {
 	state := image.New()
+
+	// Keys that are absent keep the values of an empty image, which are not all zero.
 	encoded := metadataJSON{Provenance: provenanceJSON(state.Provenance), Leader: leaderJSON(state.Leader)}
 	if err := decodeStrictly(data, &encoded); err != nil {
 		return err
@@ -198,6 +200,7 @@ func convertValues[K comparable, From, To any](values map[K]From, convert func(K
 	return converted
 }
 
+// convertEndpoints converts endpoints to or from their JSON form.
 func convertEndpoints[To, From image.Endpoint | endpointJSON](endpoints []From) []To {
 	var converted []To
 	for _, endpoint := range endpoints {
@@ -273,10 +276,13 @@ func decodeController(id int32, c controllerJSON) *image.Controller {
 	}
 }
 
+// encodeTopic converts a topic. It omits a partition's directory IDs if all of them are zero.
 func encodeTopic(topic *image.Topic) topicJSON {
+	isNonZero := func(id clusterid.ID) bool { return id != clusterid.Zero }
+
 	encoded := topicJSON{ID: topic.ID, Partitions: map[int32]partitionJSON{}}
 	for partition := range topic.Partitions() {
-		if !slices.ContainsFunc(partition.Directories, func(id clusterid.ID) bool { return id != clusterid.Zero }) {
+		if !slices.ContainsFunc(partition.Directories, isNonZero) {
 			partition.Directories = nil
 		}
 		encoded.Partitions[partition.ID] = partitionJSON(partition)

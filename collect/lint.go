@@ -5,37 +5,31 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// runLinter lints all configurations. The linter runs during collection because it reads
-// the files that a configuration refers to, and because it groups the nodes into clusters.
-// dynamic has the values that replace those in a file, by path.
-func (s *Survey) runLinter(dynamic map[string][]config.Property) Fact[*validate.Report] {
-	targets := s.request.Targets
-	found := *targets.lintSources
-	found.Sources = slices.Clone(found.Sources)
-
-	// Only a directory or a manifest can be expected to describe a whole cluster.
-	// The workloads of a live cluster may be only some of those that form the Kafka cluster.
-	found.Partial = len(targets.lintPaths) == 0 || found.Partial && len(targets.Configs) == 0
+// runLinter lints all configurations. dynamicByFile maps the path of a configuration file
+// to the dynamic configs that replace its values, and may be nil.
+//
+// The linter runs during collection because it reads the files that a configuration refers
+// to, and because it groups the nodes into clusters.
+func (s *Survey) runLinter(dynamicByFile map[string][]config.Property) Fact[*validate.Report] {
+	input := s.linterInput()
+	if len(input.Sources) == 0 {
+		return Fact[*validate.Report]{}
+	}
 
 	optionsByPath := map[string]config.Options{}
 	for _, file := range s.request.Configs {
 		path := file.Options.File
 		options := s.optionsOf(file)
-		options.Overrides = slices.Concat(options.Overrides, dynamic[path])
+		options.Overrides = slices.Concat(options.Overrides, dynamicByFile[path])
 		optionsByPath[path] = options
-		isSameFile := func(source validate.Source) bool { return source.Path == path }
-		found.Sources = slices.DeleteFunc(found.Sources, isSameFile)
-		found.Sources = append(found.Sources, validate.Source{Path: path, Text: file.Text})
 	}
-	if len(found.Sources) == 0 {
-		return Fact[*validate.Report]{}
-	}
-	reading := func(path string) config.Options {
+	optionsFor := func(path string) config.Options {
 		if options, isLocalNode := optionsByPath[path]; isLocalNode {
 			return options
 		}
@@ -44,17 +38,38 @@ func (s *Survey) runLinter(dynamic map[string][]config.Property) Fact[*validate.
 
 	return gather(func() (*validate.Report, error) {
 		version := s.request.Version.Value
-		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: s.nodes}, &found, version, reading)
-		report := validate.Check(found.Sources, validate.Options{
+		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: s.nodes}, input, version, optionsFor)
+		report := validate.Check(input.Sources, validate.Options{
 			Release:  version,
-			Reading:  reading,
-			Partial:  found.Partial,
+			Reading:  optionsFor,
+			Partial:  input.Partial,
 			Settings: s.request.LintSettings,
-			Metas:    slices.Concat(found.Metas, onDisk),
+			Metas:    slices.Concat(input.Metas, onDisk),
 		})
-		report.NotChecked = append(report.NotChecked, found.NotChecked...)
+		report.NotChecked = append(report.NotChecked, input.NotChecked...)
 		return report, nil
 	})
+}
+
+// linterInput returns the configurations that were found in the targets, together with
+// those of the local nodes. For a file that is in both, the local node's text is used.
+func (s *Survey) linterInput() *validate.Found {
+	targets := s.request.Targets
+	input := *targets.lintSources
+	input.Sources = slices.Clone(input.Sources)
+
+	// Only a directory or a manifest can be expected to describe a whole cluster.
+	// The workloads of a live cluster may be only some of those that form the Kafka cluster.
+	hasOnlyPartialSources := input.Partial && len(targets.Configs) == 0
+	input.Partial = len(targets.lintPaths) == 0 || hasOnlyPartialSources
+
+	for _, file := range s.request.Configs {
+		path := file.Options.File
+		isSameFile := func(source validate.Source) bool { return source.Path == path }
+		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)
+		input.Sources = append(input.Sources, validate.Source{Path: path, Text: file.Text})
+	}
+	return &input
 }
 
 // dynamicOverrides returns the dynamic configs that change a node's configuration, by the
@@ -78,7 +93,8 @@ type linterDisk struct {
 	nodes []*surveyedNode
 }
 
-// ReadConfig is the method through which the linter reads files.
+// ReadConfig reads a node's meta.properties through the node's own disk, which caches the
+// file. It reads any other file from the operating system.
 func (d linterDisk) ReadConfig(name string) ([]byte, fsx.Authority, error) {
 	for _, node := range d.nodes {
 		settings := node.settings()
@@ -91,27 +107,27 @@ func (d linterDisk) ReadConfig(name string) ([]byte, fsx.Authority, error) {
 }
 
 // distributeLint gives each finding to the cluster of the node that it concerns, and
-// everything else to rest.
-func distributeLint(lint Fact[*validate.Report], clusters []*Cluster, rest *Cluster) {
+// everything else to unattributed.
+func distributeLint(lint Fact[*validate.Report], clusters []*Cluster, unattributed *Cluster) {
 	if !lint.Known() {
-		rest.Lint = NotKnown[Lint](lint.Reason)
+		unattributed.Lint = NotKnown[Lint](lint.Reason)
 		return
 	}
 
-	resultFor := func(path string) *Lint {
-		owner := rest
-		ownsPath := func(node *Node) bool { return node.Owns(path) }
-		for _, cluster := range slices.Backward(clusters) {
-			if slices.ContainsFunc(cluster.Nodes, ownsPath) {
-				owner = cluster
-			}
+	// lintOf returns the result to which a path belongs, and marks that result as observed.
+	lintOf := func(path string) *Lint {
+		owner, found := sliceutil.Find(clusters, func(cluster *Cluster) bool {
+			return slices.ContainsFunc(cluster.Nodes, func(node *Node) bool { return node.Owns(path) })
+		})
+		if !found {
+			owner = unattributed
 		}
 		owner.Lint.Certainty = Observed
 		return &owner.Lint.Value
 	}
 
 	for _, file := range lint.Value.Files {
-		result := resultFor(file.Path)
+		result := lintOf(file.Path)
 		if file.Error != "" {
 			result.NotChecked = append(result.NotChecked, finding.Skipped{What: file.Path, Because: file.Error})
 			continue
@@ -119,11 +135,11 @@ func distributeLint(lint Fact[*validate.Report], clusters []*Cluster, rest *Clus
 		result.Files = append(result.Files, file.Path)
 	}
 	for _, f := range lint.Value.Findings {
-		result := resultFor(f.File)
+		result := lintOf(f.File)
 		result.Findings = append(result.Findings, f)
 	}
 	for _, skipped := range lint.Value.NotChecked {
-		result := resultFor(skipped.File)
+		result := lintOf(skipped.File)
 		result.NotChecked = append(result.NotChecked, skipped)
 	}
 }

@@ -15,8 +15,11 @@ import (
 // read that file for themselves, and all of them must see the same content.
 type metaCache struct {
 	fsx.FS
-	reads sync.Map // from a path to a func() ([]byte, error) that remembers its result
+	reads sync.Map // maps a path to its cachedRead
 }
+
+// cachedRead reads a file when it is first called, and then repeats the result.
+type cachedRead func() ([]byte, error)
 
 func newMetaCache(disk fsx.FS) *metaCache {
 	return &metaCache{FS: disk}
@@ -27,8 +30,13 @@ func (c *metaCache) ReadFile(name string) ([]byte, error) {
 	if filepath.Base(name) != metaprops.Name {
 		return c.FS.ReadFile(name)
 	}
-	read, _ := c.reads.LoadOrStore(name, sync.OnceValues(func() ([]byte, error) { return c.FS.ReadFile(name) }))
-	data, err := read.(func() ([]byte, error))()
+
+	newRead := cachedRead(sync.OnceValues(func() ([]byte, error) { return c.FS.ReadFile(name) }))
+	stored, _ := c.reads.LoadOrStore(name, newRead)
+	read := stored.(cachedRead)
+
+	// The caller may modify the result, so it gets a copy.
+	data, err := read()
 	return bytes.Clone(data), err
 }
 

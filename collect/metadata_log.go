@@ -1,7 +1,6 @@
 package collect
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"path"
@@ -16,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -84,7 +82,8 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 
 	// A node that has never run may have only bootstrap.checkpoint, in the directory itself.
 	for _, name := range []string{metalog.PartitionDir, "."} {
-		log, err := metalog.OpenLog(files, name, path.Join(filepath.ToSlash(settings.MetadataLogDir), name))
+		displayPath := path.Join(filepath.ToSlash(settings.MetadataLogDir), name)
+		log, err := metalog.OpenLog(files, name, displayPath)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return log, err
 		}
@@ -92,11 +91,17 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 	return nil, nil //nolint:nilnil // documented above
 }
 
-// readMetadataLog loads a log as the node will at startup. A nil log counts as empty. See
-// [Request.VerifyAllSegments] for the last argument.
+// noEpoch is the [MetadataLog.EndEpoch] of a log without batches.
+const noEpoch = -1
+
+// verifyOnlyIfCorrupt is the default for the last argument of [readMetadataLog].
+const verifyOnlyIfCorrupt = false
+
+// readMetadataLog loads a log as the node will at startup. A nil log counts as empty. Unless
+// verifyAllSegments is true, it verifies the whole log only if loading reveals corruption.
 func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*MetadataLog, error) {
 	if log == nil {
-		return &MetadataLog{EndEpoch: -1, State: &Metadata{image.New()}}, nil
+		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
 	}
 
 	end, err := log.End()
@@ -114,11 +119,15 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if quorumErr == nil {
 		result.QuorumState = &quorumState
 	}
-	smallFilesAreValid := (quorumErr == nil || errors.Is(quorumErr, fs.ErrNotExist)) && hasValidSmallFiles(log)
+	hasBadQuorumFile := quorumErr != nil && !errors.Is(quorumErr, fs.ErrNotExist)
+	smallFilesAreValid := !hasBadQuorumFile && hasValidSmallFiles(log)
 
 	// Verifying a log reads all of its segments. That is avoided if the files that Kafka
 	// loads are intact.
-	isLoaded := !verifyAllSegments && smallFilesAreValid && result.loadIntact(node, log)
+	isLoaded := false
+	if smallFilesAreValid && !verifyAllSegments {
+		isLoaded = result.loadIntact(node, log)
+	}
 	if !isLoaded {
 		if err := result.verifyAndLoad(node, log); err != nil {
 			return nil, err
@@ -131,13 +140,7 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	return result, nil
 }
 
-// addDeletedTopics sets DeletedTopics for the replicas in dirs.
-func (l *MetadataLog) addDeletedTopics(log *metalog.Log, dirs []*Directory) (err error) {
-	l.DeletedTopics, err = FindDeletedTopics(log, UnknownTopicIDs(dirs, l.State.Image))
-	return err
-}
-
-// findForeignFiles returns [MetadataLog.ForeignFiles].
+// findForeignFiles returns the paths of the log's files whose names Kafka cannot parse.
 func findForeignFiles(log *metalog.Log) []string {
 	if log.Dir != metalog.PartitionDir {
 		return nil // the node has never run, and log is the log directory itself
@@ -192,6 +195,7 @@ func (l *MetadataLog) loadIntact(node *Node, log *metalog.Log) bool {
 		return false
 	}
 	if state == nil {
+		// A record is corrupt, or the check began at another file than image.Load does.
 		isCorrupt := false
 		state, err = image.Load(log, image.End, func(*metalog.Damage) { isCorrupt = true })
 		if err != nil || isCorrupt {
@@ -200,7 +204,8 @@ func (l *MetadataLog) loadIntact(node *Node, log *metalog.Log) bool {
 	}
 
 	l.State = &Metadata{state}
-	l.addLoadProblems(node, report, false)
+	const corruptionIsFatal = false // the log has just been loaded to its end
+	l.addLoadProblems(node, report, corruptionIsFatal)
 	return true
 }
 
@@ -216,12 +221,19 @@ func (l *MetadataLog) verifyAndLoad(node *Node, log *metalog.Log) error {
 		return err
 	}
 
-	l.State = &Metadata{cmp.Or(startup.State, image.New())}
+	state := startup.State
+	if state == nil {
+		state = image.New()
+	}
+	l.State = &Metadata{state}
 	l.EndOffset = startup.End
-	l.addLoadProblems(node, report, startup.Stops != "")
+
+	corruptionIsFatal := startup.Stops != ""
+	l.addLoadProblems(node, report, corruptionIsFatal)
 	return nil
 }
 
+// preflightOptions returns the options for checking whether a node can load its log.
 func preflightOptions(node *Node, verified *verify.Report) preflight.Options {
 	return preflight.Options{
 		Release:      node.Settings().Release,
@@ -235,7 +247,7 @@ func preflightOptions(node *Node, verified *verify.Report) preflight.Options {
 // corruptionIsFatal is true if Kafka will exit because of the corruption in report.
 func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corruptionIsFatal bool) {
 	l.SnapshotConfigs = config.Dynamic{
-		Default: report.SnapshotConfigs(""),
+		Default: report.SnapshotConfigs(""), // the cluster-wide default has no name
 		Broker:  report.SnapshotConfigs(strconv.Itoa(int(node.Settings().NodeID))),
 	}
 
@@ -246,56 +258,11 @@ func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corr
 		case isCorrupt && !corruptionIsFatal:
 			f.Severity = finding.Warning
 			l.Corruption = append(l.Corruption, f.WithEvidence(found.Details...))
-		case isCorrupt, found.Effect == preflight.Stops:
+		case isCorrupt || found.Effect == preflight.Stops:
 			f.Severity = finding.Error
 			failure := LoadFailure{Finding: f, Corrupt: isCorrupt}
 			failure.KafkaMessage, _ = sliceutil.Find(found.Log, func(message string) bool { return message != "" })
 			l.Failures = append(l.Failures, failure)
 		}
 	}
-}
-
-// UnknownTopicIDs returns the IDs of the topics that have a replica in one of the
-// directories but do not exist in state.
-func UnknownTopicIDs(dirs []*Directory, state *image.Image) map[clusterid.ID]bool {
-	unknown := map[clusterid.ID]bool{}
-	for _, dir := range dirs {
-		if !dir.Contents.Known() {
-			continue
-		}
-		for _, replica := range dir.Contents.Value.Replicas {
-			if replica.TopicID != clusterid.Zero && state.Topics.ByID(replica.TopicID) == nil {
-				unknown[replica.TopicID] = true
-			}
-		}
-	}
-	return unknown
-}
-
-// FindDeletedTopics returns the candidates for which the log has a RemoveTopicRecord. It
-// searches all segments, because a snapshot does not record deletions.
-func FindDeletedTopics(log *metalog.Log, candidates map[clusterid.ID]bool) ([]clusterid.ID, error) {
-	if len(candidates) == 0 || len(log.Segments) == 0 {
-		return nil, nil
-	}
-
-	var deleted []clusterid.ID
-	span := metalog.Span{
-		From:  log.Segments[0].Offset,
-		To:    metalog.End,
-		Known: true,
-		Skip:  metadata.IsValidPartitionRecord,
-	}
-	for record, err := range log.Records(span) {
-		if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
-			continue // reported by verify
-		}
-		if err != nil {
-			return nil, err
-		}
-		if removal, ok := record.Record.(*metadata.RemoveTopicRecord); ok && candidates[removal.TopicId] {
-			deleted = append(deleted, removal.TopicId)
-		}
-	}
-	return deleted, nil
 }

@@ -52,14 +52,15 @@ const (
 	bindTimeout   = 2 * time.Second
 )
 
-// probeNetwork returns [Node.Network] for the given listeners.
+// probeNetwork looks up the hosts of the voters and, unless the node is running, tests
+// whether it can open the given listeners.
 func probeNetwork(settings *config.Node, listeners []config.Endpoint) Fact[*NodeNetwork] {
 	network := &NodeNetwork{UnresolvedVoters: findUnresolvedVoters(settings)}
 	if isRunning(settings) {
 		return Observe(network) // the node itself holds its ports
 	}
 
-	network.HostNameError = lookUpOwnHostName()
+	network.HostNameError = ownHostNameError()
 	network.Listeners = map[string]Fact[Bind]{}
 	for _, listener := range listeners {
 		network.Listeners[listener.Name] = probeBind(listener.Host, listener.Port)
@@ -67,7 +68,8 @@ func probeNetwork(settings *config.Node, listeners []config.Endpoint) Fact[*Node
 	return Observe(network)
 }
 
-// probeAddedListeners probes the listeners that only the live metadata shows.
+// probeAddedListeners probes the listeners that the dynamic configs in the live metadata
+// add or change. It skips the nodes whose listeners were not probed before.
 func (c *Cluster) probeAddedListeners() {
 	for _, node := range c.Nodes {
 		if !node.Network.Known() || node.Network.Value.Listeners == nil {
@@ -75,8 +77,8 @@ func (c *Cluster) probeAddedListeners() {
 		}
 		binds := node.Network.Value.Listeners
 		for _, listener := range node.ConfigInEffect(c.NewestMetadata()).Listeners() {
-			isInitial := slices.Contains(node.Settings().Listeners, listener)
-			if _, wasProbed := binds[listener.Name]; !wasProbed || !isInitial {
+			isInConfigFile := slices.Contains(node.Settings().Listeners, listener)
+			if _, wasProbed := binds[listener.Name]; !wasProbed || !isInConfigFile {
 				binds[listener.Name] = probeBind(listener.Host, listener.Port)
 			}
 		}
@@ -98,7 +100,9 @@ func probeBind(host string, port int) Fact[Bind] {
 	ctx, cancel := context.WithTimeout(context.Background(), bindTimeout)
 	defer cancel()
 
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, "0"))
+	// Listening on any free port shows whether the host is an address of this machine.
+	const anyPort = "0"
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, anyPort))
 	switch {
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return Observe(Bind{Result: AddressNotLocal, Detail: err.Error()})
@@ -117,6 +121,7 @@ func probeBind(host string, port int) Fact[Bind] {
 		return Observe(Bind{Result: BindsToLoopback, Detail: address.IP.String()})
 	}
 
+	// If the real port accepts a connection, another process is listening on it.
 	if conn, err := new(net.Dialer).DialContext(ctx, "tcp", remote.Server(host, port)); err == nil {
 		_ = conn.Close() // nothing was written
 		return Observe(Bind{Result: PortInUse})
@@ -124,8 +129,9 @@ func probeBind(host string, port int) Fact[Bind] {
 	return Observe(Bind{Result: Binds})
 }
 
-// lookUpOwnHostName returns the value of [NodeNetwork.HostNameError].
-func lookUpOwnHostName() string {
+// ownHostNameError returns the reason why this machine's host name does not resolve. It
+// returns "" if the name resolves, or if that cannot be determined.
+func ownHostNameError() string {
 	// Java resolves names through the C library. Its myhostname module resolves the
 	// machine's name in a way that Go's resolver does not.
 	sources, err := fsx.OS{}.ReadFile("/etc/nsswitch.conf")
@@ -145,7 +151,7 @@ func lookUpOwnHostName() string {
 	return ""
 }
 
-// findUnresolvedVoters returns [NodeNetwork.UnresolvedVoters].
+// findUnresolvedVoters returns the lookup errors of the voters' hosts, keyed by voter ID.
 func findUnresolvedVoters(settings *config.Node) map[int32]string {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()

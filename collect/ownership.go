@@ -2,11 +2,13 @@ package collect
 
 import (
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -24,16 +26,19 @@ type InaccessibleFile struct {
 // maxOwnershipChecks bounds the number of files whose owner is examined in one log directory.
 const maxOwnershipChecks = 50_000
 
+// rootUID is the ID of the superuser, who can access every file.
+const rootUID = 0
+
 // ownershipScan looks for an [InaccessibleFile] in a log directory.
 type ownershipScan struct {
 	disk    fsx.FS
-	path    string
-	entries []fs.DirEntry
-	user    fsx.User
+	path    string        // the log directory
+	entries []fs.DirEntry // the entries of the log directory
+	user    fsx.User      // Kafka's user
 
-	examined  map[string]bool // the subdirectories whose files have been examined
-	remaining int             // the number of files that may still be examined
-	found     *InaccessibleFile
+	examined  map[string]bool   // the subdirectories whose files have been examined
+	remaining int               // the number of files that may still be examined
+	found     *InaccessibleFile // nil until such a file is found
 }
 
 // newOwnershipScan determines Kafka's user, and examines the entries of the log directory
@@ -41,9 +46,7 @@ type ownershipScan struct {
 func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershipScan {
 	// A broker may have no metadata log in this directory.
 	metadataFiles, _ := disk.ReadDir(filepath.Join(path, metalog.PartitionDir))
-	kafkaEntries := slices.DeleteFunc(slices.Clone(entries), func(entry fs.DirEntry) bool {
-		return !isCreatedByKafka(entry)
-	})
+	kafkaEntries := sliceutil.Filter(entries, isCreatedByKafka)
 
 	scan := &ownershipScan{
 		disk:      disk,
@@ -53,15 +56,14 @@ func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershi
 		examined:  map[string]bool{},
 		remaining: maxOwnershipChecks,
 	}
-	scan.examine("", slices.DeleteFunc(slices.Clone(entries), isForeignDirectory))
+	scan.examine("", sliceutil.Reject(entries, isForeignDirectory))
 	scan.examine(metalog.PartitionDir, metadataFiles)
 	return scan
 }
 
 // isDone reports whether examining further files cannot change the result.
 func (s *ownershipScan) isDone() bool {
-	const root = 0 // root can access every file
-	return s.found != nil || s.remaining <= 0 || s.user.UID == root
+	return s.found != nil || s.remaining <= 0 || s.user.UID == rootUID
 }
 
 // examine checks the entries of a subdirectory, or of the log directory itself if
@@ -78,7 +80,7 @@ func (s *ownershipScan) examine(subdirectory string, entries []fs.DirEntry) {
 		if err != nil || entry.Name() == lostAndFound {
 			continue
 		}
-		if owner, _ := fsx.OwnerOf(info); owner == s.user.UID || s.user.CanAccess(info, isWrittenInPlace(info)) {
+		if s.kafkaCanUse(info) {
 			continue
 		}
 		s.found = &InaccessibleFile{
@@ -87,6 +89,14 @@ func (s *ownershipScan) examine(subdirectory string, entries []fs.DirEntry) {
 			SharedDirectory: slices.ContainsFunc(s.entries, isForeignDirectory),
 		}
 	}
+}
+
+// kafkaCanUse reports whether Kafka's user owns a file, or has the access that Kafka needs.
+func (s *ownershipScan) kafkaCanUse(info fs.FileInfo) bool {
+	if owner, ok := fsx.OwnerOf(info); ok && owner == s.user.UID {
+		return true
+	}
+	return s.user.CanAccess(info, isWrittenInPlace(info))
 }
 
 // skip keeps finish from listing a subdirectory.
@@ -126,17 +136,16 @@ func mostCommonOwner(entries []fs.DirEntry) fsx.User {
 		}
 	}
 
-	best := 0
-	for uid, groups := range fileGroups {
-		lead := len(groups) - len(fileGroups[best])
-		winsTie := lead == 0 && uid < best
-		if lead > 0 || winsTie {
-			best = uid
+	owner := rootUID
+	for _, uid := range slices.Sorted(maps.Keys(fileGroups)) {
+		if len(fileGroups[uid]) > len(fileGroups[owner]) {
+			owner = uid
 		}
 	}
 
-	user := fsx.UserWithID(best)
-	user.Groups = append(user.Groups, slices.Compact(slices.Sorted(slices.Values(fileGroups[best])))...)
+	user := fsx.UserWithID(owner)
+	distinctGroups := slices.Compact(slices.Sorted(slices.Values(fileGroups[owner])))
+	user.Groups = append(user.Groups, distinctGroups...)
 	return user
 }
 

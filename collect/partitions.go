@@ -9,7 +9,7 @@ const (
 	// maxReaders bounds the number of partitions that are read at once. The time goes into
 	// waiting for small reads, of which network volumes and SSDs can serve many in parallel.
 	maxReaders = 32
-	// partitionsPerReader is the least work for which another reader is started.
+	// partitionsPerReader is the number of partitions that justifies one more goroutine.
 	partitionsPerReader = 4
 	// partitionsPerBatch bounds the number of directory listings that are held in memory.
 	partitionsPerBatch = 4 * maxReaders
@@ -18,9 +18,9 @@ const (
 // partitionResult is what was found in the directory of one active replica.
 type partitionResult struct {
 	replica  *Replica
-	listing  []fs.DirEntry
+	listing  []fs.DirEntry // nil if the directory could not be listed
 	badFiles []BadFile
-	err      error
+	err      error // set if kraftctl cannot read a file that Kafka may be able to read
 }
 
 // readActiveReplicas reads partitions concurrently. The results are in the order of
@@ -40,33 +40,34 @@ func (r *contentsReader) readActiveReplicas(partitions []partitionDirectory) []p
 		result.replica, result.listing, result.err = reader.readReplica(partitions[i])
 		result.badFiles = reader.contents.BadFiles
 		if needsOwners {
-			result.listing = withInfo(result.listing)
+			// The ownership scan is sequential, so its stat calls are made here, in parallel.
+			result.listing = cacheAllInfo(result.listing)
 		}
 	})
 	return results
 }
 
-// describedEntry is a directory entry that remembers its description. Otherwise, each call
-// of Info is a system call.
-type describedEntry struct {
+// cachedEntry is a directory entry that remembers the result of Info. For a plain entry,
+// each call of Info is a system call.
+type cachedEntry struct {
 	fs.DirEntry
 	info fs.FileInfo
 	err  error
 }
 
-func (e *describedEntry) Info() (fs.FileInfo, error) { return e.info, e.err }
+func (e *cachedEntry) Info() (fs.FileInfo, error) { return e.info, e.err }
 
-// cacheInfo returns an entry whose Info method does no I/O.
+// cacheInfo calls entry.Info once, and returns an entry that repeats the result.
 func cacheInfo(entry fs.DirEntry) fs.DirEntry {
 	info, err := entry.Info()
-	return &describedEntry{DirEntry: entry, info: info, err: err}
+	return &cachedEntry{DirEntry: entry, info: info, err: err}
 }
 
-// withInfo returns entries whose Info method does no I/O.
-func withInfo(entries []fs.DirEntry) []fs.DirEntry {
-	described := slices.Clone(entries)
+// cacheAllInfo returns a copy of entries with [cacheInfo] applied to each entry.
+func cacheAllInfo(entries []fs.DirEntry) []fs.DirEntry {
+	cached := slices.Clone(entries)
 	for i, entry := range entries {
-		described[i] = cacheInfo(entry)
+		cached[i] = cacheInfo(entry)
 	}
-	return described
+	return cached
 }

@@ -49,25 +49,40 @@ func findPlugins(settings *config.Node, classPath Fact[[]string]) []Plugin {
 
 	var plugins []Plugin
 	for _, key := range keys {
-		value, _ := settings.Text(key)
-		for class := range strings.SplitSeq(value, ",") {
-			class = strings.TrimSpace(class)
-			isKafkaClass := strings.HasPrefix(class, "org.apache.kafka.") || strings.HasPrefix(class, "kafka.")
-			if class == "" || isKafkaClass || config.HasReference(value) {
-				continue
-			}
-
-			plugin := Plugin{Key: key, Class: class, IsInstalled: NotKnown[bool](classPath.Reason)}
-			if classPath.Known() {
-				classFile := strings.ReplaceAll(class, ".", "/") + ".class"
-				plugin.IsInstalled = gather(func() (bool, error) {
-					return hasClass(settings.Disk, classPath.Value, classFile)
-				})
-			}
-			plugins = append(plugins, plugin)
+		for _, class := range thirdPartyClasses(settings, key) {
+			isInstalled := lookUpClass(settings.Disk, classPath, class)
+			plugins = append(plugins, Plugin{Key: key, Class: class, IsInstalled: isInstalled})
 		}
 	}
 	return plugins
+}
+
+// thirdPartyClasses returns the classes in a comma-separated setting that are not part of
+// Kafka. It returns nil if the value has an unresolved config provider reference.
+func thirdPartyClasses(settings *config.Node, key string) []string {
+	value, _ := settings.Text(key) // an unset key names no classes
+	if config.HasReference(value) {
+		return nil
+	}
+
+	var classes []string
+	for item := range strings.SplitSeq(value, ",") {
+		class := strings.TrimSpace(item)
+		isKafkaClass := strings.HasPrefix(class, "org.apache.kafka.") || strings.HasPrefix(class, "kafka.")
+		if class != "" && !isKafkaClass {
+			classes = append(classes, class)
+		}
+	}
+	return classes
+}
+
+// lookUpClass reports whether a class, such as com.example.Reporter, is on the class path.
+func lookUpClass(disk fsx.FS, classPath Fact[[]string], class string) Fact[bool] {
+	if !classPath.Known() {
+		return NotKnown[bool](classPath.Reason)
+	}
+	classFile := strings.ReplaceAll(class, ".", "/") + ".class"
+	return gather(func() (bool, error) { return hasClass(disk, classPath.Value, classFile) })
 }
 
 // hasClass reports whether a class is on a class path. It returns an error if the class was
@@ -121,6 +136,7 @@ func anyJARHasFile(disk fsx.FS, dir, classFile string) (bool, error) {
 	return hasClass(disk, jars, classFile)
 }
 
+// jarHasFile reports whether a JAR file of the given size in bytes contains classFile.
 func jarHasFile(disk fsx.FS, jar string, size int64, classFile string) (bool, error) {
 	file, err := disk.Open(jar)
 	if err != nil {

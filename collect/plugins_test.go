@@ -30,40 +30,45 @@ func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 		}
 	}
 
+	// JmxReporter is part of Kafka, so com.example.Reporter is the only plugin.
 	const settings = "process.roles=broker\n" +
 		"metric.reporters=org.apache.kafka.common.metrics.JmxReporter, com.example.Reporter\n"
 	parsed := collect.ParseConfig([]byte(settings), config.Options{Release: release.V4_3})
 
 	tests := []struct {
-		name        string
-		classPath   []string // nil if it is unknown
-		isKnown     bool
-		isInstalled bool
+		name          string
+		classPath     []string // nil if it is unknown
+		wantKnown     bool
+		wantInstalled bool
 	}{
 		{name: "unknown class path", classPath: nil},
-		{name: "missing entries", classPath: []string{"libs/*", "absent/*", "absent.jar"}, isKnown: true},
+		{name: "missing entries", classPath: []string{"libs/*", "absent/*", "absent.jar"}, wantKnown: true},
 		{
 			name:      "JAR files are ignored without a wildcard",
 			classPath: []string{"libs/*", "plugins"},
-			isKnown:   true,
+			wantKnown: true,
 		},
-		{name: "wildcard", classPath: []string{"libs/*", "plugins/*"}, isKnown: true, isInstalled: true},
-		{name: "JAR file", classPath: []string{"plugins/reporter.jar"}, isKnown: true, isInstalled: true},
-		{name: "class directory", classPath: []string{"classes"}, isKnown: true, isInstalled: true},
+		{name: "wildcard", classPath: []string{"libs/*", "plugins/*"}, wantKnown: true, wantInstalled: true},
+		{name: "JAR file", classPath: []string{"plugins/reporter.jar"}, wantKnown: true, wantInstalled: true},
+		{name: "class directory", classPath: []string{"classes"}, wantKnown: true, wantInstalled: true},
 		{name: "corrupt JAR file", classPath: []string{"corrupt/*"}},
 		{
-			name:        "found despite a corrupt JAR file",
-			classPath:   []string{"corrupt/*", "plugins/*"},
-			isKnown:     true,
-			isInstalled: true,
+			name:          "found despite a corrupt JAR file",
+			classPath:     []string{"corrupt/*", "plugins/*"},
+			wantKnown:     true,
+			wantInstalled: true,
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			node := collect.NodeRequest{Config: collect.Observe(parsed)}
-			for _, entry := range test.classPath {
-				node.ClassPath = collect.Observe(append(node.ClassPath.Value, filepath.Join(root, entry)))
+			if test.classPath != nil {
+				var entries []string
+				for _, entry := range test.classPath {
+					entries = append(entries, filepath.Join(root, entry))
+				}
+				node.ClassPath = collect.Observe(entries)
 			}
 
 			request := collect.Request{Kinds: collect.KindPlugins, Nodes: []collect.NodeRequest{node}}
@@ -72,11 +77,11 @@ func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 				t.Fatalf("Plugins = %+v, want 1 plugin", plugins)
 			}
 			got := plugins[0].IsInstalled
-			if got.Known() != test.isKnown {
-				t.Errorf("IsInstalled.Known() = %t, want %t", got.Known(), test.isKnown)
+			if got.Known() != test.wantKnown {
+				t.Errorf("IsInstalled.Known() = %t, want %t", got.Known(), test.wantKnown)
 			}
-			if got.Value != test.isInstalled {
-				t.Errorf("IsInstalled.Value = %t, want %t", got.Value, test.isInstalled)
+			if got.Value != test.wantInstalled {
+				t.Errorf("IsInstalled.Value = %t, want %t", got.Value, test.wantInstalled)
 			}
 		})
 	}

@@ -20,7 +20,7 @@ type Pod struct {
 
 	// Container is the one to which State applies: Kafka's, or an init container.
 	Container   string `json:"container,omitempty"`
-	IsInit      bool   `json:"isInit,omitempty"`
+	IsInit      bool   `json:"isInit,omitempty"`      // Container is an init container
 	RunsEnsure  bool   `json:"runsEnsure,omitempty"`  // the container runs kraftctl ensure
 	PassedCheck bool   `json:"passedCheck,omitempty"` // ensure has succeeded in an init container
 
@@ -38,8 +38,9 @@ type Pod struct {
 	// MissingService is the Service that would give the pods their DNS names, if it does not exist.
 	MissingService string `json:"missingService,omitempty"`
 
+	// HasFSGroup is true if the pod's security context sets fsGroup.
 	HasFSGroup bool `json:"hasFsGroup,omitempty"`
-	// ClaimMounts are the paths at which Kafka's container mounts claims.
+	// ClaimMounts are the paths at which Kafka's container mounts persistent volume claims.
 	ClaimMounts []string `json:"claimMounts,omitempty"`
 	// HasEmptyVolume is true if the node's log directories were read, and none is formatted.
 	HasEmptyVolume bool `json:"hasEmptyVolume,omitempty"`
@@ -64,38 +65,35 @@ const (
 	PodReady       PodState = "ready"
 )
 
-// SetLog sets LastOutput and Errors from the end of the container's log. settings may be nil.
+// SetLog sets LastOutput and Errors from the end of the container's log. The secrets in
+// settings, which may be nil, are redacted.
 func (p *Pod) SetLog(log string, settings *config.Node) {
 	const (
 		maxLines     = 12
 		maxLineBytes = 400
 	)
 
-	var secrets []*config.Node
+	var nodes []*config.Node
 	if settings != nil {
-		secrets = append(secrets, settings)
+		nodes = append(nodes, settings)
 	}
-	p.Errors = gather(func() ([]LogError, error) { return findLogErrors(log, secrets), nil })
+	p.Errors = gather(func() ([]LogError, error) { return findLogErrors(log, nodes), nil })
 
-	var lines []string
-	for line := range strings.Lines(log) {
-		line = strings.TrimSpace(line)
-		if line != "" {
-			lines = append(lines, line)
-		}
-	}
-	for _, line := range lines[max(0, len(lines)-maxLines):] {
-		line = redact(line, secrets)
-		p.LastOutput = append(p.LastOutput, strings.ToValidUTF8(line[:min(len(line), maxLineBytes)], ""))
+	// Lines are redacted before they are shortened, so that no part of a secret remains.
+	for _, line := range lastNonBlankLines(log, maxLines) {
+		redacted := redact(line, nodes)
+		shortened := redacted[:min(len(redacted), maxLineBytes)]
+		p.LastOutput = append(p.LastOutput, strings.ToValidUTF8(shortened, ""))
 	}
 }
 
-// IsUnformatted reports whether all of a node's directories are known to lack meta.properties.
-func (n *Node) IsUnformatted() bool {
-	for _, dir := range n.Directories {
-		if !dir.Meta.Known() || !dir.NeedsFormatting() || dir.HasData {
-			return false
+// lastNonBlankLines returns up to count lines from the end of log, without surrounding space.
+func lastNonBlankLines(log string, count int) []string {
+	var lines []string
+	for line := range strings.Lines(log) {
+		if trimmed := strings.TrimSpace(line); trimmed != "" {
+			lines = append(lines, trimmed)
 		}
 	}
-	return len(n.Directories) > 0
+	return lines[max(0, len(lines)-count):]
 }

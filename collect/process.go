@@ -60,8 +60,10 @@ func FindProcess(configFile, dir string) *Process {
 	if err != nil {
 		return nil
 	}
+
+	const forWriting = true
 	for _, process := range findProcesses() {
-		if process.User.CanAccess(info, true) && process.uses(configFile) {
+		if process.User.CanAccess(info, forWriting) && process.uses(configFile) {
 			return process
 		}
 	}
@@ -81,50 +83,76 @@ func (p *Process) uses(configFile string) bool {
 // nil unless args have the form "java [OPTION]... kafka.Kafka FILE [--override
 // KEY=VALUE]...".
 func readProcess(procDir string, args []string) *Process {
-	mainClass := slices.Index(args, "kafka.Kafka")
-	if mainClass < 0 || mainClass+1 == len(args) {
+	mainClassIndex := slices.Index(args, "kafka.Kafka")
+	if mainClassIndex < 0 {
 		return nil
 	}
+	jvmArgs := args[:mainClassIndex]
+	kafkaArgs := args[mainClassIndex+1:]
+	if len(kafkaArgs) == 0 {
+		return nil
+	}
+
 	user := readProcessUser(procDir)
-	if user.UID < 0 || !mayBeJava(procDir, user) {
+	if user.UID == unknownID || !mayBeJava(procDir, user) {
 		return nil
 	}
 
 	workingDir, _ := os.Readlink(filepath.Join(procDir, "cwd")) // hidden for other users
-	absolute := func(name string) string {
-		if filepath.IsAbs(name) {
-			return name
-		}
-		return filepath.Join(workingDir, name)
-	}
-	process := &Process{
-		User:       user,
-		ConfigFile: absolute(args[mainClass+1]),
-		Overrides:  parseOverrides(args[mainClass+2:]),
-		Env:        readProcessEnv(procDir),
-		workingDir: workingDir,
-	}
+	env := readProcessEnv(procDir)
 
 	// The JVM puts the options in these variables before those on its command line.
-	implicitOptions := strings.Fields(process.Env["JAVA_TOOL_OPTIONS"] + " " + process.Env["JDK_JAVA_OPTIONS"])
-	process.systemProperties = config.SystemProperties(slices.Concat(implicitOptions, args[:mainClass]))
+	implicitOptions := strings.Fields(env["JAVA_TOOL_OPTIONS"] + " " + env["JDK_JAVA_OPTIONS"])
+	return &Process{
+		User:             user,
+		ConfigFile:       resolvePath(workingDir, kafkaArgs[0]),
+		Overrides:        parseOverrides(kafkaArgs[1:]),
+		Env:              env,
+		workingDir:       workingDir,
+		systemProperties: config.SystemProperties(slices.Concat(implicitOptions, jvmArgs)),
+		LogFile:          findProcessLog(procDir, workingDir, jvmArgs),
+		ClientsJar:       findClientsJar(workingDir, jvmArgs),
+	}
+}
 
+// resolvePath interprets name as a process with the given working directory does.
+func resolvePath(workingDir, name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(workingDir, name)
+}
+
+// findProcessLog returns the server log in kafka.logs.dir, or else the file to which the
+// process's standard output is redirected. It returns "" if there is neither.
+func findProcessLog(procDir, workingDir string, jvmArgs []string) string {
+	logPath := ""
 	if stdout, err := os.Readlink(filepath.Join(procDir, "fd", "1")); err == nil && isRegularFile(stdout) {
-		process.LogFile = stdout
+		logPath = stdout
 	}
-	for _, option := range args[:mainClass] {
-		if dir, ok := strings.CutPrefix(option, "-Dkafka.logs.dir="); ok {
-			if name := filepath.Join(absolute(dir), serverLogName); isRegularFile(name) {
-				process.LogFile = name
-			}
+	for _, arg := range jvmArgs {
+		dir, ok := strings.CutPrefix(arg, "-Dkafka.logs.dir=")
+		if !ok {
+			continue
 		}
-		for _, jar := range filepath.SplitList(option) {
+		if name := filepath.Join(resolvePath(workingDir, dir), serverLogName); isRegularFile(name) {
+			logPath = name
+		}
+	}
+	return logPath
+}
+
+// findClientsJar returns the last kafka-clients JAR that jvmArgs name, or "".
+func findClientsJar(workingDir string, jvmArgs []string) string {
+	clientsJar := ""
+	for _, arg := range jvmArgs {
+		for _, jar := range filepath.SplitList(arg) {
 			if strings.HasPrefix(filepath.Base(jar), "kafka-clients-") {
-				process.ClientsJar = absolute(jar)
+				clientsJar = resolvePath(workingDir, jar)
 			}
 		}
 	}
-	return process
+	return clientsJar
 }
 
 // mayBeJava reports whether a process may be a JVM. It excludes programs such as sudo,
@@ -132,7 +160,10 @@ func readProcess(procDir string, args []string) *Process {
 func mayBeJava(procDir string, user fsx.User) bool {
 	program, err := os.Readlink(filepath.Join(procDir, "exe"))
 	if err != nil {
-		return user.UID != 0 || os.Geteuid() != 0
+		// The link is hidden for other users. If kraftctl is root, it would read files with
+		// root's permissions for a root process, so such a process must be verified.
+		isRootInspectingRoot := user.UID == rootUID && os.Geteuid() == rootUID
+		return !isRootInspectingRoot
 	}
 	return strings.HasPrefix(filepath.Base(program), "java")
 }
@@ -148,6 +179,7 @@ func parseOverrides(args []string) []config.Property {
 	return overrides
 }
 
+// readProcessEnv returns the environment of a process, which is empty if it cannot be read.
 func readProcessEnv(procDir string) map[string]string {
 	env := map[string]string{}
 	data, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "environ")) // hidden for other users
@@ -159,11 +191,16 @@ func readProcessEnv(procDir string) map[string]string {
 	return env
 }
 
-// readProcessUser returns the real user of a process, or the user ID -1 if the process has
-// exited. The owner of procDir is not reliable, because it is root for some processes.
+// unknownID stands for a user or group ID that could not be read.
+const unknownID = -1
+
+// readProcessUser returns the real user of a process. Its UID is unknownID if the process
+// has exited. The owner of procDir is not reliable, because it is root for some processes.
 func readProcessUser(procDir string) fsx.User {
-	user := fsx.User{UID: -1, GID: -1}
-	status, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "status"))
+	user := fsx.User{UID: unknownID, GID: unknownID}
+	status, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "status")) // fails after an exit
+
+	// The lines look like "Uid: 1000 1000 1000 1000", where the real ID comes first.
 	for line := range strings.Lines(string(status)) {
 		name, values, _ := strings.Cut(line, ":")
 		var ids []int
@@ -172,14 +209,16 @@ func readProcessUser(procDir string) fsx.User {
 				ids = append(ids, id)
 			}
 		}
+		if len(ids) == 0 {
+			continue
+		}
 
-		switch {
-		case len(ids) == 0:
-		case name == "Uid":
+		switch name {
+		case "Uid":
 			user.UID = ids[0]
-		case name == "Gid":
+		case "Gid":
 			user.GID = ids[0]
-		case name == "Groups":
+		case "Groups":
 			user.Groups = ids
 		}
 	}

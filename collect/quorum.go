@@ -47,7 +47,8 @@ type route struct {
 	options remote.Options
 }
 
-// addRoute adds the controllers in a node's configuration, unless another node has the same.
+// addRoute adds the controllers in a node's configuration, as a route. Nodes that list the
+// same controllers share one route.
 func (c *surveyedCluster) addRoute(settings *config.Node) {
 	options := quorum.ControllerOptions(settings)
 	for _, r := range c.routes {
@@ -60,7 +61,7 @@ func (c *surveyedCluster) addRoute(settings *config.Node) {
 	c.routes = append(c.routes, &route{QuorumQuery: query, options: options})
 }
 
-// leaderRoute returns the route of [Cluster.LeaderQuery], or nil.
+// leaderRoute returns the first route on which the quorum leader answered, or nil.
 func (c *surveyedCluster) leaderRoute() *route {
 	for _, r := range c.routes {
 		if r.Status.Known() {
@@ -96,8 +97,8 @@ func quorumErrorReason(err error) Reason {
 		return ReasonOf(LoginRefused, err)
 	case remote.IsLate(err):
 		return ReasonOf(TimedOut, err)
-	case !isExplained, remote.IsClientError(err):
-		return ReasonOf(classifyQueryError(err), err)
+	case !isExplained || remote.IsClientError(err):
+		return queryErrorReason(err)
 	case remote.IsClosedByServer(err):
 		return ReasonOf(ConnectionClosed, err)
 	default:
@@ -107,7 +108,9 @@ func quorumErrorReason(err error) Reason {
 	}
 }
 
-// probe sets BrokerListeners and, for the route to the leader, Probes.
+// probe queries the individual servers of a route whose Status is known. It sets Probes if
+// this is the route to the leader, and BrokerListeners if the servers are from a
+// configuration file.
 func (r *route) probe(connector Connector, isLeaderRoute bool) {
 	if !r.Status.Known() {
 		return
@@ -120,29 +123,34 @@ func (r *route) probe(connector Connector, isLeaderRoute bool) {
 	}
 	defer conn.Close()
 
-	// A silent server can take all the remaining time, so the servers are never queried in turn.
 	ctx := context.Background()
 	if isLeaderRoute {
 		r.Probes = quorum.Probe(ctx, conn, r.Status.Value)
 	}
-	if len(r.ConfigFiles) == 0 {
-		return
+	if len(r.ConfigFiles) > 0 {
+		r.BrokerListeners = findBrokerListeners(ctx, conn, r.options.Servers)
 	}
+}
 
-	// A broker forwards DescribeQuorum to the leader, so the status does not reveal it. For a
-	// server that has answered a probe, IsBroker does not need another request.
-	isBroker := make([]bool, len(r.options.Servers))
+// findBrokerListeners returns the servers that answer as brokers. A broker forwards
+// DescribeQuorum to the leader, so the state of the quorum does not reveal them.
+func findBrokerListeners(ctx context.Context, conn *remote.Cluster, servers []string) []string {
+	// A silent server can take all the remaining time, so the servers are queried at once.
+	// For a server that has already answered on conn, IsBroker needs no further request.
+	isBroker := make([]bool, len(servers))
 	var group sync.WaitGroup
-	for i, server := range r.options.Servers {
+	for i, server := range servers {
 		group.Go(func() { isBroker[i], _ = conn.IsBroker(ctx, server) }) // false after an error
 	}
 	group.Wait()
 
-	for i, server := range r.options.Servers {
+	var brokers []string
+	for i, server := range servers {
 		if isBroker[i] {
-			r.BrokerListeners = append(r.BrokerListeners, server)
+			brokers = append(brokers, server)
 		}
 	}
+	return brokers
 }
 
 // fetchMetadata replays the metadata log of the active controller.
@@ -154,6 +162,6 @@ func fetchMetadata(connector Connector, options remote.Options) Fact[*Metadata] 
 	case errors.Is(err, remote.ErrDamaged):
 		return NotKnown[*Metadata](ReasonOf(CorruptMetadata, err))
 	default:
-		return NotKnown[*Metadata](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[*Metadata](queryErrorReason(err))
 	}
 }

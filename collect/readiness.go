@@ -1,7 +1,6 @@
 package collect
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -45,21 +44,23 @@ func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.
 	group.Wait()
 
 	// A role that is down decides the result, even if kraftctl cannot query the other role.
-	if slices.ContainsFunc(checks, func(check quorum.Check) bool { return check.State == quorum.NotReady }) {
-		for i, err := range errs {
-			if remote.IsUnusable(err) {
-				checks[i].State = quorum.Unclear
-				checks[i].Reason = "the listener accepts connections, but could not be queried: " + err.Error()
-				checks[i].Hint = ReasonOf(ClientSettings, err).Hint
-				errs[i] = nil
-			}
+	isAnyRoleDown := slices.ContainsFunc(checks, isNotReady)
+	for i, err := range errs {
+		if err == nil {
+			continue
 		}
-	}
-
-	if err := cmp.Or(errs...); err != nil {
-		return nil, err
+		if !isAnyRoleDown || !remote.IsUnusable(err) {
+			return nil, err
+		}
+		checks[i].State = quorum.Unclear
+		checks[i].Reason = "the listener accepts connections, but could not be queried: " + err.Error()
+		checks[i].Hint = ReasonOf(ClientSettings, err).Hint
 	}
 	return checks, nil
+}
+
+func isNotReady(check quorum.Check) bool {
+	return check.State == quorum.NotReady
 }
 
 // queryReadiness sets the node's listeners, Readiness and ready. A node that accepts
@@ -77,22 +78,25 @@ func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time)
 		return
 	}
 
+	const pollInterval = settlingTime / 4
 	deadline := now().Add(settlingTime)
 	for {
 		latest := readReadiness(connector, n.listeners)
 		if latest.Reason.Cause == TimedOut && n.Readiness.Known() {
-			return // the previous attempt is the last one that counts
+			return // keep the result of the previous attempt
 		}
+
 		n.Readiness = latest
 		readiness := n.Readiness.Value
 		if !readiness.Listening || readiness.LoginError != "" {
-			return
+			return // waiting will not help
 		}
+
 		n.ready = len(readiness.UnreadyRoles) == 0
 		if n.ready || now().After(deadline) {
 			return
 		}
-		time.Sleep(settlingTime / 4)
+		time.Sleep(pollInterval)
 	}
 }
 
@@ -103,10 +107,11 @@ func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readin
 		return Observe(Readiness{Listening: true, LoginError: err.Error()})
 	}
 	if err != nil {
-		return NotKnown[Readiness](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[Readiness](queryErrorReason(err))
 	}
 
-	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return check.State != quorum.NotReady })
+	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return !isNotReady(check) })
+
 	// If every failed check merely ran out of time, the node may well be ready.
 	isConclusive := func(check quorum.Check) bool { return !check.IsLate }
 	if len(unready) > 0 && !slices.ContainsFunc(unready, isConclusive) {
@@ -119,6 +124,7 @@ func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readin
 	return Observe(Readiness{Listening: isListening, UnreadyRoles: unready})
 }
 
+// acceptsConnections reports whether a listener is reachable, even if it fails requests.
 func acceptsConnections(connector Connector, listener quorum.Listener) bool {
 	conn, err := connector.Connect(listener.Options)
 	if err != nil {
@@ -143,15 +149,4 @@ func (n *surveyedNode) noteObserver(status *quorum.Status) {
 	if n.IsObserver && !slices.ContainsFunc(n.Readiness.Value.UnreadyRoles, isBrokerRole) {
 		n.ready = true
 	}
-}
-
-// queryRunningConfig returns [NodeSurvey.RunningConfig] for a ready broker.
-func (n *surveyedNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
-	conn, err := connector.Connect(n.listeners[0].Options)
-	if err != nil {
-		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
-	}
-	defer conn.Close()
-
-	return queryBrokerConfig(conn, conn.Servers()[0], n.member.ID)
 }

@@ -70,7 +70,8 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 	}
 
 	r.findInvalidNames(replica.Name, replica.Topic, entries)
-	segments, emptyFrom := r.listSegments(replica, entries)
+	segments, misnamed := listSegments(entries)
+	lastCreatedOffset := r.reportMisnamedSegments(replica, segments, misnamed)
 	replica.HasNoSegment = len(segments) == 0
 	replica.HasNoIndex = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		return strings.HasSuffix(entry.Name(), ".index")
@@ -79,9 +80,9 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 		return nil, entries, err
 	}
 
-	// If the empty segment becomes the active one, the log ends where that segment begins.
-	if len(segments) > 0 && emptyFrom > segments[len(segments)-1].Offset {
-		replica.EndOffset = emptyFrom
+	// If Kafka creates an empty segment after the last one, the log ends where it begins.
+	if len(segments) > 0 && lastCreatedOffset > segments[len(segments)-1].Offset {
+		replica.EndOffset = lastCreatedOffset
 	}
 	return replica, entries, nil
 }
@@ -137,42 +138,50 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 	return nil
 }
 
-// listSegments returns a replica's segments in the order of their base offsets.
-//
-// Kafka takes only the offset from the name of a *.log file, and then opens the segment with
-// the standard name for that offset. For a file such as 5.log, it therefore creates an empty
-// segment (seen on 3.9.2 and 4.3.1). emptyFrom is the highest such offset, or -1.
-func (r *contentsReader) listSegments(
-	replica *Replica, entries []fs.DirEntry,
-) (segments []metalog.Name, emptyFrom int64) {
+// listSegments returns the segments among the entries of a replica's directory, in the order
+// of their base offsets. misnamed are the other *.log files.
+func listSegments(entries []fs.DirEntry) (segments []metalog.Name, misnamed []string) {
 	const standardLength = len("00000000000000000000.log")
 
-	var misnamed []string
+	// The entries are sorted by name, and offsets are padded with zeros.
 	for _, entry := range entries {
 		if entry.IsDir() || !strings.HasSuffix(entry.Name(), segmentExtension) {
 			continue
 		}
-		if name := metalog.ParseName(entry.Name()); name.Kind == metalog.Segment && len(name.Base) == standardLength {
-			// The entries are sorted by name, and offsets are padded with zeros.
+		name := metalog.ParseName(entry.Name())
+		if name.Kind == metalog.Segment && len(name.Base) == standardLength {
 			segments = append(segments, name)
 		} else {
 			misnamed = append(misnamed, entry.Name())
 		}
 	}
+	return segments, misnamed
+}
 
-	emptyFrom = -1
+// noOffset is lower than the base offset of any segment.
+const noOffset = -1
+
+// reportMisnamedSegments records each misnamed file for which Kafka will create a segment.
+// It returns the highest base offset of those segments, or noOffset if there are none.
+//
+// Kafka takes only the offset from the name of a *.log file, and then opens the segment with
+// the standard name for that offset. For a file such as 5.log, it therefore creates an empty
+// segment (seen on 3.9.2 and 4.3.1).
+func (r *contentsReader) reportMisnamedSegments(replica *Replica, segments []metalog.Name, misnamed []string) int64 {
+	highest := int64(noOffset)
 	for _, name := range misnamed {
 		offset, isValid := offsetInFileName(name)
 		exists := slices.ContainsFunc(segments, func(segment metalog.Name) bool { return segment.Offset == offset })
 		if isValid && !exists {
 			r.addBadFile(path.Join(replica.Name, name), replica.Topic, MisnamedSegment, nil)
-			emptyFrom = max(emptyFrom, offset)
+			highest = max(highest, offset)
 		}
 	}
-	return segments, emptyFrom
+	return highest
 }
 
-// readEnd finds the last record batch of a replica.
+// readEnd searches the segments backward for the last record batch, and sets the fields
+// of the replica that describe the end of its log.
 func (r *contentsReader) readEnd(replica *Replica, segments []metalog.Name) error {
 	if len(segments) == 0 {
 		return nil
@@ -220,7 +229,8 @@ func readSegmentEnd(files fs.FS, name string) (end metalog.OffsetAndEpoch, found
 	return segment.End()
 }
 
-// endsInZeros reports whether the last entry of a time index consists of zeros.
+// endsInZeros reports whether the last entry of a time index consists of zeros. It
+// returns false if the index cannot be read.
 func endsInZeros(files fs.FS, timeIndex string) bool {
 	file, err := files.Open(timeIndex)
 	if err != nil {
@@ -228,10 +238,12 @@ func endsInZeros(files fs.FS, timeIndex string) bool {
 	}
 	defer file.Close()
 
-	// A single entry can be that of a record with timestamp 0.
+	// A single entry of zeros can be valid: it describes a record with timestamp 0.
+	const minEntries = 2
 	last := make([]byte, metalog.TimeIndex.EntrySize())
+	entrySize := int64(len(last))
 	info, err := file.Stat()
-	if err != nil || info.Size() < 2*int64(len(last)) {
+	if err != nil || info.Size() < minEntries*entrySize {
 		return false
 	}
 
@@ -239,6 +251,6 @@ func endsInZeros(files fs.FS, timeIndex string) bool {
 	if !ok {
 		return false
 	}
-	n, _ := reader.ReadAt(last, info.Size()-int64(len(last))) // a short read is detected by n
+	n, _ := reader.ReadAt(last, info.Size()-entrySize) // a short read is detected by n
 	return n == len(last) && slices.Max(last) == 0
 }

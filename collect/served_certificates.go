@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,9 @@ import (
 
 // maxProbedListeners limits the TLS listeners whose certificates a [Survey] fetches.
 const maxProbedListeners = 600
+
+// unknownNodeID stands for the ID of a node that could not be identified.
+const unknownNodeID = -1
 
 // TLSListener is a listener of a running node that uses TLS.
 type TLSListener struct {
@@ -45,7 +49,7 @@ func Fingerprint(certificate *x509.Certificate) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// probeCertificates returns [ClusterSurvey.TLSListeners].
+// probeCertificates fetches the certificates that the cluster's TLS listeners present.
 func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener {
 	var dial remote.DialFunc
 	limit := maxProbedListeners
@@ -55,24 +59,36 @@ func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener 
 	}
 
 	listeners := slices.Concat(c.localTLSListeners(), c.registeredTLSListeners())
-	for _, listener := range listeners[min(limit, len(listeners)):] {
+	probed, skipped := splitAtLimit(listeners, limit)
+	for _, listener := range skipped {
 		listener.Certificate = NotKnown[ServedCertificate](*limitReason(limit, "TLS listeners"))
 	}
-	forEachProbe(listeners[:min(limit, len(listeners))], func(listener *TLSListener) {
+	forEachProbe(probed, func(listener *TLSListener) {
 		listener.Certificate = readCertificate(connector, listener.Address, dial)
 	})
+	return append(listeners, c.probeFailedAddresses(connector)...)
+}
 
-	// An expired certificate may be the reason why there is no cluster metadata.
+// probeFailedAddresses fetches the certificates at the TLS addresses that the user passed,
+// but that could not be queried with the client settings. An expired certificate may be
+// the reason.
+func (c *surveyedCluster) probeFailedAddresses(connector Connector) []*TLSListener {
+	var listeners []*TLSListener
 	for _, r := range c.routes {
 		if r.Address == "" || r.Status.Reason.Cause != ClientSettings {
 			continue
 		}
-		if conn, err := connector.Connect(r.options); err != nil || !remote.IsTLS(conn.Protocol()) {
+		// Connect does not use the network. It only determines the protocol here.
+		conn, err := connector.Connect(r.options)
+		if err != nil || !remote.IsTLS(conn.Protocol()) {
 			continue
 		}
 		for _, server := range r.options.Servers {
-			certificate := readCertificate(connector, server, r.options.Dial)
-			listeners = append(listeners, &TLSListener{NodeID: -1, Address: server, Certificate: certificate})
+			listeners = append(listeners, &TLSListener{
+				NodeID:      unknownNodeID,
+				Address:     server,
+				Certificate: readCertificate(connector, server, r.options.Dial),
+			})
 		}
 	}
 	return listeners
@@ -122,12 +138,15 @@ func (c *surveyedCluster) registeredTLSListeners() []*TLSListener {
 
 	var listeners []*TLSListener
 	for _, id := range slices.Sorted(maps.Keys(endpoints)) {
+		if c.localNode(id) != nil {
+			continue // covered by localTLSListeners
+		}
 		for _, endpoint := range endpoints[id] {
 			address := remote.Server(endpoint.Host, endpoint.Port)
 
 			// On this machine, another machine's loopback address leads to a different server.
-			isPrivate := isLoopback(address) && !isLoopback(status.Answered)
-			if remote.IsTLS(endpoint.Protocol) && c.localNode(id) == nil && !isPrivate {
+			isForeignLoopback := isLoopback(address) && !isLoopback(status.Answered)
+			if remote.IsTLS(endpoint.Protocol) && !isForeignLoopback {
 				listeners = append(listeners, &TLSListener{NodeID: id, Name: endpoint.Name, Address: address})
 			}
 		}
@@ -144,7 +163,7 @@ func readCertificate(connector Connector, server string, dial remote.DialFunc) F
 
 	conn, err := connector.Connect(remote.Options{Servers: []string{server}, Dial: dial})
 	if err != nil {
-		return NotKnown[ServedCertificate](ReasonOf(classifyQueryError(err), err))
+		return NotKnown[ServedCertificate](queryErrorReason(err))
 	}
 	defer conn.Close()
 
@@ -158,4 +177,10 @@ func readCertificate(connector Connector, server string, dial remote.DialFunc) F
 		NotAfter:    certificate.NotAfter,
 		Fingerprint: Fingerprint(certificate),
 	})
+}
+
+// isLoopback reports whether a HOST:PORT address refers to the machine that uses it.
+func isLoopback(server string) bool {
+	host, _, _ := net.SplitHostPort(server) // an invalid address is not a loopback address
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }

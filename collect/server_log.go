@@ -41,16 +41,16 @@ type LogError struct {
 
 const (
 	serverLogName = "server.log"
-	logTailBytes  = 1 << 20
-	logHeadBytes  = 256 << 10
+	logTailBytes  = 1 << 20   // how much of the end of a log is searched
+	logHeadBytes  = 256 << 10 // how much of the start is searched for a node ID
 )
 
 // logFile is a server log whose end is read at most once, when it is first needed.
 type logFile struct {
-	disk fsx.FS
+	disk fsx.FS // nil for standard input, whose content is already in tail
 	path string
 
-	isRead bool
+	isRead bool // whether tail and err are set
 	tail   string
 	err    error
 }
@@ -64,6 +64,7 @@ func (l *logFile) read() (string, error) {
 	return l.tail, l.err
 }
 
+// readTail returns up to logTailBytes from the end of a file.
 func readTail(disk fsx.FS, path string) (string, error) {
 	file, err := disk.Open(path)
 	if err != nil {
@@ -78,6 +79,7 @@ func readTail(disk fsx.FS, path string) (string, error) {
 	return string(data), err
 }
 
+// readHead returns up to logHeadBytes from the start of a file.
 func readHead(disk fsx.FS, path string) (string, error) {
 	file, err := disk.Open(path)
 	if err != nil {
@@ -102,8 +104,12 @@ func (l *logFile) isServerLog() bool {
 	return isLog
 }
 
-// loggedNodeID matches the prefix with which a node logs, such as [BrokerServer id=12].
+// loggedNodeID matches the prefix with which a node logs, such as "[BrokerServer id=12]"
+// or "[SocketServer listenerType=BROKER, nodeId=12]".
 var loggedNodeID = text.LazyRegexp(`\[\w+ (?:\w+=\w+, )?(?:id|nodeId)=(\d+)\]`)
+
+// nodeIDGroup is the submatch of loggedNodeID that holds the ID.
+const nodeIDGroup = 1
 
 // nodeID returns the ID of the node that wrote a log. It returns false if the log has no
 // node ID, or combines the output of several nodes.
@@ -119,17 +125,19 @@ func (l *logFile) nodeID() (string, bool) {
 
 	id := ""
 	for _, match := range matches {
-		if id != "" && match[1] != id {
+		if id != "" && match[nodeIDGroup] != id {
 			return "", false
 		}
-		id = match[1]
+		id = match[nodeIDGroup]
 	}
 	return id, id != ""
 }
 
-// attributeLogs gives each node that is not ready the first of the logs that has its node
-// ID, and returns the remaining logs. The log of a ready node remains, because the user
-// has asked for its errors, and those of a ready node's own log are not reported.
+// attributeLogs assigns to each node that is not ready the first log with its node ID, and
+// returns the remaining logs.
+//
+// A log is not assigned to a ready node. The errors in a ready node's log are not reported,
+// but the user has passed these logs in order to see their errors.
 func attributeLogs(logs []*logFile, nodes []*surveyedNode) []*logFile {
 	nodesByID := map[string][]*surveyedNode{}
 	for _, node := range nodes {
@@ -163,7 +171,8 @@ func findServerLog(settings *config.Node, process *Process) *logFile {
 
 	// These are the locations that Kafka's archive and the Linux packages use.
 	configDir := filepath.Dir(settings.File)
-	for _, dir := range []string{configDir + "/../logs", configDir + "/../../logs", "/var/log/kafka"} {
+	candidateDirs := []string{configDir + "/../logs", configDir + "/../../logs", "/var/log/kafka"}
+	for _, dir := range candidateDirs {
 		log := &logFile{disk: settings.Disk, path: filepath.Join(dir, serverLogName)}
 		if !isRegularFile(log.path) {
 			continue
@@ -172,7 +181,7 @@ func findServerLog(settings *config.Node, process *Process) *logFile {
 		// Several nodes can share an installation. A read error is reported later.
 		tail, _ := log.read()
 		match := loggedNodeID().FindStringSubmatch(tail)
-		if match != nil && match[1] != strconv.Itoa(int(settings.NodeID)) {
+		if match != nil && match[nodeIDGroup] != strconv.Itoa(int(settings.NodeID)) {
 			return nil
 		}
 		return log
@@ -198,10 +207,11 @@ func (s *Survey) findErrors(log *logFile) Fact[[]LogError] {
 
 // findLogErrors returns the most significant errors in a log, without the secrets of nodes.
 func findLogErrors(log string, nodes []*config.Node) []LogError {
-	// kraftctl's own requests make a controller without metadata log errors.
+	// A controller that has no metadata yet logs errors about kraftctl's own requests. The
+	// client ID excludes those errors.
 	blames, _ := explain.ReadLog(log, remote.ClientID)
 
-	var logged []LogError
+	var fatal, nonFatal []LogError
 	for _, blame := range blames {
 		entry := LogError{
 			Source:   blame.Source,
@@ -213,19 +223,16 @@ func findLogErrors(log string, nodes []*config.Node) []LogError {
 			entry.Cause = blame.Known.Cause
 			entry.Fix = blame.Known.Fix
 		}
-		logged = append(logged, entry)
-	}
-
-	// In a combined log, the errors of running nodes often follow from a node that stopped.
-	var fatal, others []LogError
-	for _, entry := range logged {
-		if entry.NonFatal {
-			others = append(others, entry)
-		} else {
+		if blame.Fatal {
 			fatal = append(fatal, entry)
+		} else {
+			nonFatal = append(nonFatal, entry)
 		}
 	}
-	return append(fatal, others...)
+
+	// Fatal errors come first. In a combined log, the errors of running nodes are often
+	// caused by a node that stopped.
+	return append(fatal, nonFatal...)
 }
 
 // redact removes the secrets of all nodes from a message, and anything else that looks

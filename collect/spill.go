@@ -30,9 +30,10 @@ func (d *Directory) Spill(spool *source.Spool) error {
 		return nil
 	}
 
+	// The checkpoints follow the replicas and extend to the end, so they need no count.
 	var data varint.Writer
 	for _, replica := range contents.Replicas {
-		writeReplica(&data, replica)
+		encodeReplica(&data, replica)
 	}
 	for name, checkpoint := range contents.Checkpoints {
 		data.Text(name)
@@ -72,7 +73,7 @@ func (d *Directory) Load() (*Directory, error) {
 	contents.spilled = nil
 	contents.Replicas = make([]*Replica, spilled.count)
 	for i := range contents.Replicas {
-		contents.Replicas[i] = readReplica(&data)
+		contents.Replicas[i] = decodeReplica(&data)
 	}
 	contents.Checkpoints = make(map[string]Checkpoint, spilled.count)
 	for len(data) > 0 {
@@ -93,8 +94,8 @@ func (c *Contents) ReplicaCount() int {
 	return len(c.Replicas)
 }
 
-// writeReplica encodes the fields in the order in which readReplica decodes them.
-func writeReplica(w *varint.Writer, replica *Replica) {
+// encodeReplica encodes the fields in the order in which decodeReplica decodes them.
+func encodeReplica(w *varint.Writer, replica *Replica) {
 	w.Text(replica.Name)
 	w.Text(replica.Topic)
 	w.Int32(replica.Partition)
@@ -113,7 +114,9 @@ func writeReplica(w *varint.Writer, replica *Replica) {
 	}
 }
 
-func readReplica(r *varint.Reader) *Replica {
+// decodeReplica consumes what encodeReplica wrote. The fields of the literals are evaluated
+// in order, so they must not be rearranged.
+func decodeReplica(r *varint.Reader) *Replica {
 	replica := &Replica{
 		Name:             r.Text(),
 		Topic:            r.Text(),

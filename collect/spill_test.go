@@ -76,12 +76,20 @@ func TestLoadRestoresSpilledDirectories(t *testing.T) {
 			t.Errorf("ReplicaCount() of spilled directory %s = %d, want %d", dir.Path, got, want)
 		}
 	}
+}
 
-	// A directory that cannot be loaded must not look empty.
+// A directory that cannot be loaded must not look empty.
+func TestLoadFailsAfterSpoolIsClosed(t *testing.T) {
+	spool := source.NewSpool(t.TempDir())
+	dir := newSpillExample("a")
+	if err := dir.Spill(spool); err != nil {
+		t.Fatal(err)
+	}
+
 	if err := spool.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := dirs[0].Load(); !errors.Is(err, fs.ErrClosed) {
+	if _, err := dir.Load(); !errors.Is(err, fs.ErrClosed) {
 		t.Errorf("Load() from a closed spool = %v, want %v", err, fs.ErrClosed)
 	}
 }

@@ -9,8 +9,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+// Stores is the result of opening the key store and the truststore of a listener.
+// Exactly one of its fields is set.
+type Stores struct {
+	Opened *remote.Stores
+	// Failure is an error that Kafka will also encounter.
+	Failure *Reason
+}
+
 // openStores opens the key store and truststore of each listener that uses TLS, including
-// the controller listener that a broker only connects to.
+// the controller listener that a broker only connects to. The result is keyed by the
+// listener name in upper case.
 func openStores(configuration Fact[*Config]) map[string]Fact[Stores] {
 	settings := configuration.Value.Node
 	names := []string{settings.ControllerListenerName()}
@@ -20,10 +29,11 @@ func openStores(configuration Fact[*Config]) map[string]Fact[Stores] {
 
 	stores := map[string]Fact[Stores]{}
 	for _, name := range names {
-		name = strings.ToUpper(name)
-		_, isOpen := stores[name]
-		if !isOpen && strings.HasSuffix(settings.ProtocolMap[name], "SSL") {
-			stores[name] = openListenerStores(configuration, name)
+		listener := strings.ToUpper(name)
+		_, isOpen := stores[listener]
+		usesTLS := strings.HasSuffix(settings.ProtocolMap[listener], "SSL") // SSL or SASL_SSL
+		if usesTLS && !isOpen {
+			stores[listener] = openListenerStores(configuration, listener)
 		}
 	}
 	return stores
@@ -33,7 +43,10 @@ func openStores(configuration Fact[*Config]) map[string]Fact[Stores] {
 // able to open stores that kraftctl cannot.
 func openListenerStores(configuration Fact[*Config], listener string) Fact[Stores] {
 	settings := configuration.Value.Node
-	for _, key := range []string{"ssl.engine.factory.class", "security.providers"} {
+
+	// These settings name Java classes that can change how the stores are loaded.
+	tlsPluginKeys := []string{"ssl.engine.factory.class", "security.providers"}
+	for _, key := range tlsPluginKeys {
 		if settings.IsSet(key) {
 			return NotKnown[Stores](Reason{Cause: NotAvailable, Message: "kraftctl cannot run the plugin in " + key})
 		}

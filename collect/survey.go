@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -36,8 +35,8 @@ type SurveyRequest struct {
 	// HalfTime returns a connector that uses at most half of the remaining time. A server
 	// that hangs then leaves time for the other queries.
 	HalfTime func() Connector
-	// OptionsOf returns the way to one of Targets.Addresses, and OriginOf describes the
-	// quorum there. If they are nil, only kafka:// addresses are supported.
+	// OptionsOf returns the connection options for one of Targets.Addresses, and OriginOf
+	// describes the quorum there. If they are nil, only kafka:// addresses are supported.
 	OptionsOf func(address string) (remote.Options, error)
 	OriginOf  func(address string, status *quorum.Status) quorum.Origin
 	// ForwardedBrokers has, for each k8s:// address, the listener of each broker to which a
@@ -63,8 +62,8 @@ type Survey struct {
 	Clusters []*Cluster
 
 	request SurveyRequest
-	nodes   []*surveyedNode
-	live    []*surveyedCluster
+	nodes   []*surveyedNode    // the nodes on this machine
+	live    []*surveyedCluster // the clusters that are queried over the network
 
 	// examineTime is how long the queries took after the cluster metadata was fetched.
 	examineTime time.Duration
@@ -73,10 +72,10 @@ type Survey struct {
 // surveyedCluster holds the means to query a cluster, which are not part of its facts.
 type surveyedCluster struct {
 	name     string
-	nodes    []*surveyedNode
+	nodes    []*surveyedNode // the cluster's nodes on this machine
 	routes   []*route
-	metadata Fact[*Metadata]
-	facts    *Cluster
+	metadata Fact[*Metadata] // from the active controller; set by Survey.contact
+	facts    *Cluster        // the result; set by Survey.examine
 }
 
 // surveyedNode holds the means to query a node, and the facts that were collected so far.
@@ -97,78 +96,92 @@ func (n *surveyedNode) isReadyBroker() bool {
 	return n.ready && n.settings().IsBroker() && len(n.listeners) > 0
 }
 
+// brokerOptions returns the options for connecting to a node for which isReadyBroker is true.
+func (n *surveyedNode) brokerOptions() remote.Options {
+	return n.listeners[0].Options
+}
+
 // NewSurvey reads the files and queries the clusters of a request. Failures are recorded
 // as unknown facts.
 func NewSurvey(request SurveyRequest) *Survey {
 	s := &Survey{request: request}
-	rest := s.newCluster()
-	rest.UnusableInputs = slices.Clone(request.Targets.Unusable)
+
+	// unattributed receives the facts that belong to no particular cluster.
+	unattributed := s.newCluster()
+	unattributed.UnusableInputs = slices.Clone(request.Targets.Unusable)
 
 	logs := s.addNodes()
 	lint := s.runLinter(nil)
 	s.live = s.groupNodes(lint.Value)
-	for _, address := range request.Targets.Addresses {
-		options, err := s.optionsOfAddress(address)
-		if err != nil {
-			rest.addUnusable(address, ReasonOf(ClientSettings, err))
-			continue
-		}
-		query := &QuorumQuery{Address: address, IsForwarded: options.Dial != nil}
-		only := &route{options: options, QuorumQuery: query}
-		s.live = append(s.live, &surveyedCluster{routes: []*route{only}})
-	}
+	s.addAddresses(unattributed)
 
+	// Detached directories are read while the clusters are being queried.
 	var group sync.WaitGroup
 	var detached []*Cluster
-	group.Go(func() { detached = s.readDetached(rest) })
-
-	firstRound := request.HalfTime()
-	forEachQuery(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
-	s.live = mergeAddresses(s.live)
-
-	logs = attributeLogs(logs, s.nodes)
-	group.Go(func() {
-		for _, log := range logs {
-			rest.ServerLogs = append(rest.ServerLogs, &ServerLog{Path: log.path, Errors: s.findErrors(log)})
-		}
-	})
-
-	fetched := request.Now()
-	forEachQuery(s.live, s.examine)
-	s.examineTime = request.Now().Sub(fetched)
+	group.Go(func() { detached = s.readDetached(unattributed) })
+	serverLogs := s.queryClusters(logs)
 	group.Wait()
+	unattributed.ServerLogs = serverLogs
 
 	for _, c := range s.live {
 		s.Clusters = append(s.Clusters, c.facts)
 	}
 
-	// The first run had to group the nodes before their dynamic configs could be known.
+	// The linter first ran to group the nodes, before their dynamic configs could be known.
 	if dynamic := dynamicOverrides(s.Clusters); len(dynamic) > 0 {
 		lint = s.runLinter(dynamic)
 	}
-	s.Clusters = slices.Concat(s.Clusters, []*Cluster{rest}, detached)
-	distributeLint(lint, s.Clusters, rest)
+	s.Clusters = slices.Concat(s.Clusters, []*Cluster{unattributed}, detached)
+	distributeLint(lint, s.Clusters, unattributed)
 	return s
 }
 
+// addAddresses adds a cluster to s.live for each address that the user passed. It records
+// an unusable address in unattributed.
+func (s *Survey) addAddresses(unattributed *Cluster) {
+	for _, address := range s.request.Targets.Addresses {
+		options, err := s.optionsOfAddress(address)
+		if err != nil {
+			unattributed.addUnusable(address, ReasonOf(ClientSettings, err))
+			continue
+		}
+		query := &QuorumQuery{Address: address, IsForwarded: options.Dial != nil}
+		s.live = append(s.live, &surveyedCluster{routes: []*route{{options: options, QuorumQuery: query}}})
+	}
+}
+
+// queryClusters collects the facts about the clusters in s.live. It assigns logs to their
+// nodes, and returns the results for the logs that belong to none.
+func (s *Survey) queryClusters(logs []*logFile) []*ServerLog {
+	firstRound := s.request.HalfTime()
+	forEachQuery(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
+	s.live = mergeAddresses(s.live)
+
+	// Logs can be assigned only now that the readiness of the nodes is known.
+	remaining := attributeLogs(logs, s.nodes)
+	var serverLogs []*ServerLog
+	var group sync.WaitGroup
+	group.Go(func() {
+		for _, log := range remaining {
+			serverLogs = append(serverLogs, &ServerLog{Path: log.path, Errors: s.findErrors(log)})
+		}
+	})
+
+	start := s.request.Now()
+	forEachQuery(s.live, s.examine)
+	s.examineTime = s.request.Now().Sub(start)
+
+	group.Wait()
+	return serverLogs
+}
+
+// optionsOfAddress returns the connection options for an address that the user passed.
 func (s *Survey) optionsOfAddress(address string) (remote.Options, error) {
 	if s.request.OptionsOf != nil {
 		return s.request.OptionsOf(address)
 	}
 	servers, err := remote.ParseAddress(address)
 	return remote.Options{Servers: servers}, err
-}
-
-// originOf describes the quorum that has answered a query.
-func (s *Survey) originOf(query *QuorumQuery) quorum.Origin {
-	switch {
-	case query.Address == "":
-		return quorum.Origin{Arguments: "-c " + text.ShellQuote(query.ConfigFiles[0])}
-	case s.request.OriginOf == nil:
-		return quorum.Origin{Arguments: text.ShellQuote(query.Address)}
-	default:
-		return s.request.OriginOf(query.Address, query.Status.Value)
-	}
 }
 
 // newCluster returns a cluster without nodes.
@@ -215,6 +228,7 @@ func (s *Survey) addNodes() []*logFile {
 
 	logs := s.request.Targets.logs
 	if len(s.nodes) == 1 && len(logs) == 1 {
+		// A single log is taken to be that of the single node, whatever ID it contains.
 		s.nodes[0].log = logs[0]
 		return nil
 	}
@@ -272,7 +286,8 @@ func mergeAddresses(clusters []*surveyedCluster) []*surveyedCluster {
 	for _, c := range clusters {
 		id := c.clusterID()
 		index := slices.IndexFunc(merged, func(other *surveyedCluster) bool { return other.clusterID() == id })
-		if len(c.nodes) > 0 || id == "" || index < 0 {
+		isIdentifiedAddress := len(c.nodes) == 0 && id != ""
+		if !isIdentifiedAddress || index < 0 {
 			merged = append(merged, c)
 			continue
 		}
@@ -306,115 +321,12 @@ func (c *surveyedCluster) clusterID() string {
 	return mostCommon
 }
 
-// examine collects the remaining facts about a cluster, and sets c.facts.
-func (s *Survey) examine(c *surveyedCluster) {
-	connector := s.request.Connector
-	var advertised Fact[Advertised]
-	var advertisedHosts []*AdvertisedHost
-	var brokerProbes []*BrokerProbe
-	var tlsListeners []*TLSListener
-
-	var group sync.WaitGroup
-	group.Go(func() { forEachQuery(c.routes, func(r *route) { r.probe(connector, r == c.leaderRoute()) }) })
-	group.Go(func() { forEachQuery(c.nodes, s.examineNode) })
-	if c.metadata.Known() {
-		group.Go(func() { advertised = c.probeAdvertised(connector) })
-		group.Go(func() { advertisedHosts = c.lookUpAdvertisedHosts(connector) })
-		group.Go(func() { brokerProbes = s.probeBrokers(c, s.request.HalfTime(), nil) })
-	}
-	group.Go(func() { tlsListeners = c.probeCertificates(s.request.HalfTime()) })
-
-	request := Request{Kinds: s.request.Kinds, Time: s.request.Now(), Version: s.request.Version}
+// localNode returns the node on this machine that has the given ID, or nil.
+func (c *surveyedCluster) localNode(id int32) *surveyedNode {
 	for _, node := range c.nodes {
-		request.Nodes = append(request.Nodes, NodeRequest{
-			Config:       Observe(node.config),
-			UsesJAASFile: s.request.UsesJAASFile,
-			Ready:        node.ready,
-		})
-	}
-	request.LiveMetadata = c.metadata
-	c.facts = Collect(request)
-	for _, r := range c.routes {
-		c.facts.Quorums = append(c.facts.Quorums, r.QuorumQuery)
-	}
-
-	// The probes may wait for a silent server until the timeout expires.
-	c.facts.Recent = s.readRecentChanges(c)
-	group.Wait()
-	c.facts.RemoteConfigs = remoteConfigsOf(brokerProbes)
-
-	c.facts.Name = c.name
-	c.facts.Partial = !c.metadata.Known() && !c.facts.HasAllControllers()
-	c.facts.Advertised = advertised
-	c.facts.AdvertisedHosts = advertisedHosts
-	c.facts.BrokerProbes = brokerProbes
-	c.facts.TLSListeners = tlsListeners
-	for i, node := range c.nodes {
-		c.facts.Nodes[i].NodeSurvey = node.NodeSurvey
-	}
-	for _, r := range c.routes {
-		if r.Status.Known() {
-			r.Origin = s.originOf(r.QuorumQuery)
+		if node.member.ID == id {
+			return node
 		}
 	}
-}
-
-// examineNode collects a node's running configuration and the errors in its server log.
-func (s *Survey) examineNode(node *surveyedNode) {
-	if node.isReadyBroker() {
-		node.RunningConfig = node.queryRunningConfig(s.request.Connector)
-	}
-	if node.log == nil {
-		return
-	}
-
-	// Searching a log is expensive, and the errors of a ready node matter only if the
-	// second look confirms a problem.
-	node.ServerLog = &ServerLog{Path: node.log.path}
-	if !node.ready {
-		node.ServerLog.Errors = s.findErrors(node.log)
-	}
-}
-
-// LookAgain pauses, and then sets [ClusterSurvey.SecondLook] for each running cluster. It
-// also searches the server logs of the ready brokers.
-func (s *Survey) LookAgain() {
-	// A long wait for an unreachable server has already served as a pause, and has used up
-	// much of the timeout.
-	if s.examineTime > settlingTime {
-		time.Sleep(settlingTime / 4)
-	} else {
-		time.Sleep(settlingTime)
-	}
-
-	forEachQuery(s.live, func(c *surveyedCluster) {
-		leader := c.leaderRoute()
-		if leader == nil {
-			return
-		}
-
-		look := &SecondLook{Metadata: fetchMetadata(s.request.Connector, leader.options)}
-		if status := describeQuorum(s.request.Connector, leader.options); status.Known() {
-			for _, broker := range c.facts.Advertised.Value.Brokers {
-				if !status.Value.IsSilent(broker.NodeID) {
-					look.ActiveBrokers = append(look.ActiveBrokers, broker.NodeID)
-				}
-			}
-		}
-
-		for _, node := range c.nodes {
-			if !node.isReadyBroker() {
-				continue
-			}
-			for _, path := range node.settings().LogDirs {
-				look.Directories = append(look.Directories, ReadDirectory(node.settings().Disk, path, true))
-			}
-			if node.log != nil {
-				node.ServerLog.Errors = s.findErrors(node.log)
-			}
-		}
-		look.Brokers = s.probeBrokersAgain(c)
-		look.BrokerConfigs = s.queryAllConfigs(c)
-		c.facts.SecondLook = look
-	})
+	return nil
 }

@@ -15,6 +15,7 @@ type ClusterSurvey struct {
 	// configuration files describe only one cluster.
 	Name string `json:"name,omitempty"`
 
+	// Lint is the linter's result for the cluster's configuration files.
 	Lint Fact[Lint] `json:"lint,omitzero"`
 
 	// Quorums has an entry for each distinct list of controllers in the configurations of
@@ -26,11 +27,12 @@ type ClusterSurvey struct {
 	// AdvertisedHosts has an entry for each listener of each broker that is not fenced.
 	AdvertisedHosts []*AdvertisedHost `json:"advertisedHosts,omitempty"`
 
-	// RemoteConfigs covers the running brokers that are not among the nodes.
+	// RemoteConfigs has the configurations of the running brokers that are not local nodes.
 	RemoteConfigs BrokerConfigs `json:"remoteConfigs,omitempty"`
 
 	// BrokerProbes has an entry for each running broker, if the cluster metadata is known.
 	BrokerProbes []*BrokerProbe `json:"brokerProbes,omitempty"`
+	// TLSListeners has the certificates that the running nodes present.
 	TLSListeners []*TLSListener `json:"tlsListeners,omitempty"`
 
 	// Recent is what happened in the last day of the cluster's metadata log.

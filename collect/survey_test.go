@@ -20,8 +20,8 @@ import (
 // timedConnector ends all requests at the same time, as doctor does.
 type timedConnector struct {
 	Connector
-	until   time.Time
-	resolve map[string]string
+	until   time.Time         // the deadline of all requests
+	resolve map[string]string // replacement addresses, as with --resolve
 }
 
 func (c timedConnector) Connect(options remote.Options) (*remote.Cluster, error) {
@@ -64,6 +64,8 @@ func answerAsBroker(listener net.Listener) {
 	}
 }
 
+// TestSilentServerDoesNotDelayOthers checks that a server that never answers keeps neither
+// a healthy server from being probed, nor the metadata log from being read in time.
 func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 	silent := listenSilently(t).Addr().String()
 	listener := listenSilently(t)
@@ -152,8 +154,12 @@ func TestAttributeLogs(t *testing.T) {
 			if got := node.log == log; got != test.isAttributed {
 				t.Errorf("log %q is attributed to node 3: %t, want %t", test.log, got, test.isAttributed)
 			}
-			if isEmpty := len(remaining) == 0; isEmpty != test.isAttributed {
-				t.Errorf("attributeLogs() left %d logs, want none: %t", len(remaining), test.isAttributed)
+			wantRemaining := 1
+			if test.isAttributed {
+				wantRemaining = 0
+			}
+			if len(remaining) != wantRemaining {
+				t.Errorf("attributeLogs() left %d logs, want %d", len(remaining), wantRemaining)
 			}
 		})
 	}

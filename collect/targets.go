@@ -57,29 +57,63 @@ type Targets struct {
 	Configs    []string
 	Discovered bool
 
+	// Addresses are the addresses of running clusters, such as kafka://HOST:PORT.
 	Addresses []string
 
 	// Unusable is for the caller to record the discovered files that it cannot read.
 	Unusable []UnusableInput
 
-	processes   []*Process
-	lintPaths   []string // directories and files that may contain further configurations
-	lintSources *validate.Found
-	directories []string // log directories and archives
-	logs        []*logFile
+	processes   []*Process      // all Kafka processes on this machine
+	lintPaths   []string        // directories and files that may contain further configurations
+	lintSources *validate.Found // the configurations in lintPaths and in manifests
+	directories []string        // log directories and archives
+	logs        []*logFile      // server logs
 }
 
 // FindTargets classifies the arguments of doctor. If there are none, it looks for Kafka
 // processes on this machine, and then for a configuration file in the standard locations.
 func FindTargets(request TargetRequest) (*Targets, error) {
-	t := &Targets{Configs: slices.Clone(request.Configs), processes: findProcesses()}
-	t.directories = slices.Clone(request.Archives)
-	if len(request.Args)+len(request.Configs) == 0 && !request.HasOtherInputs {
+	t := &Targets{
+		Configs:     slices.Clone(request.Configs),
+		processes:   findProcesses(),
+		directories: slices.Clone(request.Archives),
+	}
+	hasInputs := len(request.Args) > 0 || len(request.Configs) > 0 || request.HasOtherInputs
+	if !hasInputs {
 		if err := t.discover(); err != nil {
 			return nil, err
 		}
 	}
 
+	stdin, err := t.addArgs(request)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(t.Configs)
+	t.Configs = slices.Compact(t.Configs)
+
+	t.lintSources, err = validate.Find(fsx.OS{}, request.LookupEnv, stdin, t.lintPaths)
+	if err != nil {
+		return nil, err
+	}
+	t.lintSources.AddManifests(request.Manifests)
+
+	if t.isEmpty() && !request.HasOtherInputs {
+		quoted := strings.Join(text.FormatEach(request.Args, strconv.Quote), ", ")
+		return nil, fault.New(fault.Usage, TargetsHint, "no configuration files or log directories found in %s", quoted)
+	}
+	return t, nil
+}
+
+// isEmpty reports whether there is nothing to examine.
+func (t *Targets) isEmpty() bool {
+	count := len(t.Configs) + len(t.lintSources.Sources) + len(t.directories) + len(t.Addresses) + len(t.logs)
+	return count == 0
+}
+
+// addArgs classifies request.Args. That may consume standard input, so it returns a reader
+// that yields the input again.
+func (t *Targets) addArgs(request TargetRequest) (io.Reader, error) {
 	stdin := request.Stdin
 	for _, arg := range request.Args {
 		var err error
@@ -95,22 +129,7 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 			return nil, err
 		}
 	}
-	slices.Sort(t.Configs)
-	t.Configs = slices.Compact(t.Configs)
-
-	var err error
-	t.lintSources, err = validate.Find(fsx.OS{}, request.LookupEnv, stdin, t.lintPaths)
-	if err != nil {
-		return nil, err
-	}
-	t.lintSources.AddManifests(request.Manifests)
-
-	count := len(t.Configs) + len(t.lintSources.Sources) + len(t.directories) + len(t.Addresses) + len(t.logs)
-	if count == 0 && !request.HasOtherInputs {
-		quoted := strings.Join(text.FormatEach(request.Args, strconv.Quote), ", ")
-		return nil, fault.New(fault.Usage, TargetsHint, "no configuration files or log directories found in %s", quoted)
-	}
-	return t, nil
+	return stdin, nil
 }
 
 // discover sets t.Configs to the files of the running Kafka processes, or else to the

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -28,8 +29,8 @@ var storageSettings = []string{
 }
 
 // StorageSettings returns the part of a configuration that the checks of disks and the
-// recovery planner need. It has no secrets: it lists what may be kept, because a list of
-// what to remove would miss comments, misspelled keys and the settings of plugins.
+// recovery planner need. The result has no secrets. It is built from an allowlist, because
+// a denylist would miss comments, misspelled keys and the settings of plugins.
 //
 // References to config providers are replaced by their values, and overrides become part
 // of the text. Each setting stays on its line, so that findings point into the real file.
@@ -37,9 +38,7 @@ func (c *Config) StorageSettings() *Config {
 	var text strings.Builder
 	line := 1
 	for _, entry := range c.Node.Props.EffectiveEntries() {
-		hasPrefix := func(prefix string) bool { return strings.HasPrefix(entry.Key, prefix) }
-		_, isKnown := release.ConfigKeyReleases(entry.Key)
-		if !isKnown || release.Sensitive(entry.Key) || !slices.ContainsFunc(storageSettings, hasPrefix) {
+		if !isStorageSetting(entry.Key) {
 			continue
 		}
 		value, isResolved := c.Node.Text(entry.Key)
@@ -56,8 +55,17 @@ func (c *Config) StorageSettings() *Config {
 	return ParseConfig([]byte(text.String()), config.Options{File: c.Node.File, Release: c.Node.Release})
 }
 
+// isStorageSetting reports whether key is a Kafka setting that matches storageSettings and
+// holds no secret.
+func isStorageSetting(key string) bool {
+	if _, isKnown := release.ConfigKeyReleases(key); !isKnown || release.Sensitive(key) {
+		return false
+	}
+	return slices.ContainsFunc(storageSettings, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}
+
 // CheckInventory returns an error unless a decoded node has directories that
-// [ReadDirectory] could have returned. Their consumers rely on these properties.
+// [ReadDirectory] could have returned. Code that reads the directories relies on that.
 func (n *Node) CheckInventory() error {
 	if len(n.Directories) == 0 {
 		return errors.New("the node has no log directories")
@@ -92,9 +100,7 @@ func checkReplicas(replicas []*Replica) error {
 		}
 		previous = replica.Name
 
-		parsed, ok := parsePartitionDirectory(replica.Name)
-		isConsistent := ok && parsed.suffix == "" && parsed.topic == replica.Topic && parsed.number == replica.Partition
-		if !isConsistent || strings.ContainsAny(replica.Name, "/\x00") {
+		if !hasConsistentName(replica) {
 			return fmt.Errorf("replica %q does not match its topic and partition number", replica.Name)
 		}
 
@@ -106,14 +112,24 @@ func checkReplicas(replicas []*Replica) error {
 	return nil
 }
 
-// StoredNodeID returns the first node ID in the node's directories, or -1.
+// hasConsistentName reports whether a replica's name is a plain directory name that stands
+// for its topic and partition number.
+func hasConsistentName(replica *Replica) bool {
+	parsed, ok := parsePartitionDirectory(replica.Name)
+	if !ok || !parsed.isActive() || strings.ContainsAny(replica.Name, "/\x00") {
+		return false
+	}
+	return parsed.topic == replica.Topic && parsed.number == replica.Partition
+}
+
+// StoredNodeID returns the first node ID in the node's directories, or -1 if none has one.
 func (n *Node) StoredNodeID() int32 {
 	for _, dir := range n.Directories {
 		if id := dir.Meta.Value.NodeID; id != nil {
 			return *id
 		}
 	}
-	return -1
+	return unknownNodeID
 }
 
 // BrokerDirectories returns the directories in which the node stores partitions. There are
@@ -147,24 +163,8 @@ type TransferredNode struct {
 // The nodes are not modified. Directories of one node that were collected separately are
 // merged, and a directory that was collected twice counts once.
 func Combine(transferred []TransferredNode, version Fact[release.Release], overrides []config.Property) *Cluster {
-	cluster := &Cluster{Version: version, Combined: true}
-	sources := map[*Node]Fact[*metalog.Log]{}
-	for _, received := range transferred {
-		index := slices.IndexFunc(cluster.Nodes, received.Node.isSameNode)
-		if index < 0 {
-			node := new(*received.Node)
-			cluster.Nodes = append(cluster.Nodes, node)
-			sources[node] = received.Log
-			continue
-		}
-
-		node := cluster.Nodes[index]
-		hadLog := slices.ContainsFunc(node.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
-		if !hadLog {
-			sources[node] = received.Log
-		}
-		node.merge(received.Node)
-	}
+	nodes, sources := mergeTransferred(transferred)
+	cluster := &Cluster{Version: version, Combined: true, Nodes: nodes}
 
 	logs := map[*Node]*metalog.Log{}
 	for _, node := range cluster.Nodes {
@@ -175,14 +175,40 @@ func Combine(transferred []TransferredNode, version Fact[release.Release], overr
 			continue
 		}
 		logs[node] = source.Value
-		node.MetadataLog = gather(func() (*MetadataLog, error) { return readMetadataLog(node, source.Value, false) })
+		node.MetadataLog = gather(func() (*MetadataLog, error) {
+			return readMetadataLog(node, source.Value, verifyOnlyIfCorrupt)
+		})
 	}
 
-	cluster.LogComparison = compareNodeLogs(cluster.Nodes, logs)
+	cluster.compareMetadataLogs(logs)
 	cluster.Partial = !cluster.HasAllControllers()
 	return cluster
 }
 
+// mergeTransferred returns a copy of each distinct node, and the metadata log of each copy.
+func mergeTransferred(transferred []TransferredNode) ([]*Node, map[*Node]Fact[*metalog.Log]) {
+	var nodes []*Node
+	logs := map[*Node]Fact[*metalog.Log]{}
+	for _, received := range transferred {
+		node, isDuplicate := sliceutil.Find(nodes, received.Node.isSameNode)
+		if !isDuplicate {
+			clone := new(*received.Node)
+			nodes = append(nodes, clone)
+			logs[clone] = received.Log
+			continue
+		}
+
+		// The first collection that includes the metadata log provides it.
+		hadLog := slices.ContainsFunc(node.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
+		if !hadLog {
+			logs[node] = received.Log
+		}
+		node.merge(received.Node)
+	}
+	return nodes, logs
+}
+
+// isSameNode reports whether two nodes are formatted with the same node ID and cluster ID.
 func (n *Node) isSameNode(other *Node) bool {
 	id := n.StoredNodeID()
 	return id >= 0 && id == other.StoredNodeID() && n.ClusterID() == other.ClusterID()
@@ -195,7 +221,7 @@ func (n *Node) merge(other *Node) {
 	case !n.MayHaveOtherDirectories:
 		// n was collected with its configuration, so it already has all directories.
 	case !other.MayHaveOtherDirectories:
-		*n = *other
+		*n = *other // other was collected with its configuration, so it replaces n
 	default:
 		dirs := slices.Clone(n.Directories)
 		for _, dir := range other.Directories {
@@ -212,13 +238,13 @@ func (n *Node) merge(other *Node) {
 // reinterpret parses the node's configuration again, for another version and more overrides.
 func (n *Node) reinterpret(version release.Release, overrides []config.Property) {
 	// The directories have already been read, so an override cannot move them.
-	overrides = slices.DeleteFunc(slices.Clone(overrides), func(override config.Property) bool {
+	applicable := sliceutil.Reject(overrides, func(override config.Property) bool {
 		return slices.Contains([]string{"log.dirs", "log.dir", "metadata.log.dir"}, override.Key)
 	})
 
 	options := n.Config.Value.options
 	options.Release = version
-	options.Overrides = slices.Concat(options.Overrides, overrides)
+	options.Overrides = slices.Concat(options.Overrides, applicable)
 	n.Config.Value = ParseConfig(n.Config.Value.Text, options)
 
 	if !n.MayHaveOtherDirectories {

@@ -1,3 +1,13 @@
+// This file implements [Request.SkipUnchangedReplicas].
+//
+// Reading a replica takes about six disk reads, which delay the start of the broker.
+// After a clean shutdown, however, the checkpoint files say where each log ends, and the
+// broker's own metadata says which topic ID each replica has. One stat call per partition
+// shows whether that may have changed since.
+//
+// The stat call does not reveal a file that was overwritten or truncated in place. A replica
+// is therefore always read if the cluster may depend on its records.
+
 package collect
 
 import (
@@ -9,16 +19,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
-
-// This file implements [Request.SkipUnchangedReplicas].
-//
-// Reading a replica takes about six disk reads, and ensure runs while the broker is down.
-// After a clean shutdown, however, the checkpoint files say where each log ends, and the
-// broker's own metadata says which topic ID each replica has. One stat call per partition
-// shows whether that may have changed since.
-//
-// The stat call does not reveal a file that was overwritten or truncated in place. A replica
-// is therefore always read if the cluster may depend on its records.
 
 // brokerMetadata is a broker's own copy of the cluster metadata.
 type brokerMetadata struct {
@@ -43,7 +43,7 @@ func metadataForSkipping(node *Node, now time.Time) *brokerMetadata {
 
 	// A new or failed disk shows that the node is not simply being restarted.
 	for _, path := range settings.Directories() {
-		if meta := ReadMeta(settings.Disk, path).Value; meta.NodeID == nil || *meta.NodeID != settings.NodeID {
+		if meta := ReadMeta(settings.Disk, path).Value; !meta.hasNodeID(settings.NodeID) {
 			return nil
 		}
 	}
@@ -56,13 +56,16 @@ func metadataForSkipping(node *Node, now time.Time) *brokerMetadata {
 // A single changed partition rules out the whole log directory, because whoever has copied
 // or repaired that partition may have edited others.
 func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirEntry) bool {
-	// With a newer epoch in the file, the metadata is outdated. With an older epoch, the log
-	// directory may have missed a run of the broker, as a restored volume snapshot has. Topics
-	// may have been recreated since, so the metadata does not tell the replicas' topic IDs.
 	shutdown, ok := readCleanShutdown(files)
+	if !ok {
+		return false
+	}
+
+	// If the clean shutdown file has a newer broker epoch, the metadata is outdated. If it has
+	// an older one, the log directory may have missed a run of the broker, as a restored volume
+	// snapshot has. Topics may have been recreated since, so their IDs cannot be inferred.
 	registration := m.state.Brokers[m.nodeID]
-	isFromLatestRun := ok && registration != nil && registration.Epoch == shutdown.brokerEpoch
-	if !isFromLatestRun {
+	if registration == nil || registration.Epoch != shutdown.brokerEpoch {
 		return false
 	}
 
@@ -72,19 +75,28 @@ func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirE
 	}
 
 	for _, entry := range entries {
-		// The broker closes its metadata log after it has written the file.
-		if parsed, ok := parsePartitionDirectory(entry.Name()); !ok || parsed.topic == metadataTopic {
+		// The metadata log is exempt, because the broker closes it after it has written the
+		// clean shutdown file.
+		parsed, isPartition := parsePartitionDirectory(entry.Name())
+		if !isPartition || parsed.topic == metadataTopic {
 			continue
 		}
-		info, err := entry.Info()
-		if err != nil || !info.IsDir() {
-			return false
-		}
-		if changed, ok := fsx.ChangeTime(info); !ok || !changed.Before(shutdown.time) {
+		if !isDirectoryOlderThan(entry, shutdown.time) {
 			return false
 		}
 	}
 	return true
+}
+
+// isDirectoryOlderThan reports whether entry is a directory whose change time is known to
+// be before limit.
+func isDirectoryOlderThan(entry fs.DirEntry, limit time.Time) bool {
+	info, err := entry.Info()
+	if err != nil || !info.IsDir() {
+		return false
+	}
+	changed, ok := fsx.ChangeTime(info)
+	return ok && changed.Before(limit)
 }
 
 // maxShutdownFileDelay is a generous bound on the time between Kafka's last write of the
@@ -148,6 +160,7 @@ func (m *brokerMetadata) inferReplica(parsed partitionDirectory, checkpoints map
 		return nil
 	}
 
+	// The cluster may depend on this replica unless another broker is in the ISR.
 	// Eligible leader replicas do not count. Kafka prefers this broker to them if it is the
 	// last one in the ISR, and may elect it first if the ISR is empty.
 	isOtherBroker := func(id int32) bool { return id != m.nodeID }
@@ -170,7 +183,7 @@ func (m *brokerMetadata) inferReplica(parsed partitionDirectory, checkpoints map
 func (n *Node) ReadSkippedReplicas() {
 	for i, dir := range n.Directories {
 		if dir.Contents.Known() && dir.Contents.Value.hasInferredReplicas {
-			n.Directories[i] = ReadDirectory(n.Settings().Disk, dir.Path, true)
+			n.Directories[i] = ReadDirectory(n.Settings().Disk, dir.Path, withReplicas)
 		}
 	}
 }

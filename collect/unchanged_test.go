@@ -26,6 +26,18 @@ import (
 
 const segmentsPerReplica = 5
 
+// Values for the last argument of writeBroker.
+const (
+	afterCrash         = true
+	afterCleanShutdown = false
+)
+
+// Values for the last argument of collectBroker.
+const (
+	skipUnchangedReplicas = true
+	readAllReplicas       = false
+)
+
 // countingDisk counts the files and listings that are opened, by the directory that they are in.
 type countingDisk struct {
 	fsx.OS
@@ -131,27 +143,44 @@ func TestFilesOpenedPerPartition(t *testing.T) {
 }
 
 func TestSkippedReplicasMatchTheDisk(t *testing.T) {
-	broker := writeBroker(t, false)
-	complete, _ := collectBroker(t, broker, false)
+	broker := writeBroker(t, afterCleanShutdown)
+	complete, _ := collectBroker(t, broker, readAllReplicas)
 	want := allReplicas(complete)
 
-	node, _ := collectBroker(t, broker, true)
-	isEquivalent := func(a, b *Replica) bool {
-		return a.Name == b.Name && a.TopicID == b.TopicID && a.EndOffset == b.EndOffset && a.HasRecords == b.HasRecords
+	node, _ := collectBroker(t, broker, skipUnchangedReplicas)
+	inferred := allReplicas(node)
+	if len(inferred) != len(want) {
+		t.Fatalf("got %d inferred replicas, want %d", len(inferred), len(want))
 	}
-	if !slices.EqualFunc(allReplicas(node), want, isEquivalent) {
-		t.Errorf("the inferred replicas differ from the %d replicas on disk", len(want))
+	for i, replica := range inferred {
+		gotFields := inferableFields(replica)
+		wantFields := inferableFields(want[i])
+		if !reflect.DeepEqual(gotFields, wantFields) {
+			t.Errorf("inferred replica = %+v, want %+v", gotFields, wantFields)
+		}
 	}
 
 	node.ReadSkippedReplicas()
-	if !reflect.DeepEqual(allReplicas(node), want) {
-		t.Errorf("after ReadSkippedReplicas, the replicas differ from the %d replicas on disk", len(want))
+	reread := allReplicas(node)
+	if len(reread) != len(want) {
+		t.Fatalf("got %d replicas after ReadSkippedReplicas, want %d", len(reread), len(want))
 	}
+	for i, got := range reread {
+		if !reflect.DeepEqual(got, want[i]) {
+			t.Errorf("replica after ReadSkippedReplicas = %+v, want %+v", got, want[i])
+		}
+	}
+}
+
+// inferableFields returns the fields of a replica that are known without reading it.
+func inferableFields(r *Replica) Replica {
+	return Replica{Name: r.Name, TopicID: r.TopicID, EndOffset: r.EndOffset, HasRecords: r.HasRecords}
 }
 
 func TestChangeAfterShutdownIsExamined(t *testing.T) {
 	marker := func(replica string) string { return filepath.Join(filepath.Dir(replica), cleanShutdownFile) }
 
+	// Each change receives the path of a replica's directory.
 	changes := map[string]func(replica string) error{
 		"segment deleted": func(replica string) error {
 			return os.Remove(filepath.Join(replica, "00000000000000000004.log"))
@@ -189,18 +218,20 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
-			broker := writeBroker(t, false)
+			broker := writeBroker(t, afterCleanShutdown)
 			changed := broker.Replicas[0]
 			if err := change(changed); err != nil {
 				t.Fatal(err)
 			}
 
-			node, opened := collectBroker(t, broker, true)
-			complete, _ := collectBroker(t, broker, false)
+			node, opened := collectBroker(t, broker, skipUnchangedReplicas)
+			complete, _ := collectBroker(t, broker, readAllReplicas)
 			got := node.Directory(filepath.Dir(changed)).Contents.Value
 			if want := complete.Directory(filepath.Dir(changed)).Contents.Value; !reflect.DeepEqual(got, want) {
 				t.Errorf("the contents of the changed log directory are %+v, want %+v", got, want)
 			}
+
+			// The last replica is in another log directory, which has not changed.
 			if other := broker.Replicas[len(broker.Replicas)-1]; opened[other] != 0 {
 				t.Errorf("opened %d files in %s on an unchanged disk, want 0", opened[other], other)
 			}
@@ -211,10 +242,13 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 // TestLastInSyncReplicaIsAlwaysRead checks that the last in-sync replica is never inferred,
 // because a file that is truncated in place does not change its directory.
 func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
-	broker := writeBroker(t, false)
-	node, _ := collectBroker(t, broker, true)
+	broker := writeBroker(t, afterCleanShutdown)
+	node, _ := collectBroker(t, broker, skipUnchangedReplicas)
 	replica := allReplicas(node)[0]
-	parsed, _ := parsePartitionDirectory(replica.Name)
+	parsed, ok := parsePartitionDirectory(replica.Name)
+	if !ok {
+		t.Fatalf("parsePartitionDirectory(%q) failed", replica.Name)
+	}
 	checkpoints := node.Directories[0].Contents.Value.Checkpoints
 
 	tests := []struct {
@@ -263,14 +297,14 @@ func stateWithISR(t *testing.T, replica *Replica, isr, elr []int32) *image.Image
 }
 
 func TestBadFilesAreInTheOrderOfPartitions(t *testing.T) {
-	broker := writeBroker(t, true)
+	broker := writeBroker(t, afterCrash)
 	for _, replica := range broker.Replicas {
 		if err := os.Truncate(filepath.Join(replica, topicIDFile), 0); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	node, _ := collectBroker(t, broker, true)
+	node, _ := collectBroker(t, broker, skipUnchangedReplicas)
 	for _, dir := range node.Directories {
 		contents := dir.Contents.Value
 		isOfReplica := func(file BadFile, replica *Replica) bool {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -34,7 +35,7 @@ func FromDirectories(dirs []*Directory, version Fact[release.Release], overrides
 			if err != nil {
 				return nil, err
 			}
-			return readMetadataLog(node, log, false)
+			return readMetadataLog(node, log, verifyOnlyIfCorrupt)
 		})
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
@@ -59,8 +60,9 @@ func compareByPath(a, b *Directory) int {
 // defaultConfig returns the smallest configuration that Kafka accepts for a broker.
 func defaultConfig(nodeID int32, dirs []*Directory, version release.Release, overrides []config.Property) *Config {
 	// A broker must name a voter other than itself. That voter is never contacted.
+	otherID := nodeID ^ 1 // flipping the lowest bit yields a different ID without overflow
 	text := fmt.Sprintf("process.roles=broker\nnode.id=%d\ncontroller.listener.names=CONTROLLER\n"+
-		"controller.quorum.voters=%d@localhost:9093\n", nodeID, nodeID^1)
+		"controller.quorum.voters=%d@localhost:9093\n", nodeID, otherID)
 
 	// Findings about the node as a whole are located at its first directory.
 	options := config.Options{File: dirs[0].Path, Release: version, Disk: fsx.OS{}, Overrides: overrides}
@@ -77,6 +79,9 @@ func (c *Config) useDirectories(dirs []*Directory) {
 		c.Node.LogDirs[i] = dir.Path
 	}
 
-	withLog := slices.IndexFunc(dirs, func(dir *Directory) bool { return dir.HasMetadataLog })
-	c.Node.MetadataLogDir = dirs[max(0, withLog)].Path
+	// As in Kafka, the metadata log defaults to the first log directory.
+	c.Node.MetadataLogDir = dirs[0].Path
+	if dir, found := sliceutil.Find(dirs, func(dir *Directory) bool { return dir.HasMetadataLog }); found {
+		c.Node.MetadataLogDir = dir.Path
+	}
 }

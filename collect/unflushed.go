@@ -52,14 +52,14 @@ func (r *contentsReader) validateUnflushed(replica *Replica) error {
 		return r.handleReadError(replica.Name, err)
 	}
 
-	// A separate reader keeps misnamed segments from being reported a second time.
-	lister := contentsReader{dir: r.dir}
-	segments, _ := lister.listSegments(replica, entries)
+	segments, _ := listSegments(entries) // ReadDirectory has reported the misnamed files
 
 	// The recovery point of a partition without a checkpoint is 0.
 	recoveryPoint := r.contents.Checkpoints[replica.Name].RecoveryPoint
 	for i, segment := range segments {
-		if isFlushed := i+1 < len(segments) && segments[i+1].Offset <= recoveryPoint; isFlushed {
+		// A segment ends where the next one begins.
+		isFlushed := i+1 < len(segments) && segments[i+1].Offset <= recoveryPoint
+		if isFlushed {
 			continue
 		}
 
@@ -108,10 +108,12 @@ func isLegacyMessage(segment io.ReaderAt, position int64) bool {
 		sizeAt  = 8
 		crcAt   = 12
 		magicAt = 16
+
+		maxLegacyMagic = 1
 	)
 
 	var header [magicAt + 1]byte
-	if _, err := segment.ReadAt(header[:], position); err != nil || header[magicAt] > 1 {
+	if _, err := segment.ReadAt(header[:], position); err != nil || header[magicAt] > maxLegacyMagic {
 		return false
 	}
 	size := int64(binary.BigEndian.Uint32(header[sizeAt:])) - crc32.Size
@@ -132,14 +134,14 @@ func (r *contentsReader) truncateReplica(
 	// The broker has seen this epoch, so a recovery must still advance beyond it.
 	replica.LatestEpoch = max(replica.LatestEpoch, replica.LastBatchEpoch)
 
+	replica.TrailingGap = 0
 	if last != nil {
 		replica.LastBatchEpoch = last.Epoch
 		replica.EndOffset = last.Offset
-		replica.TrailingGap = 0
 	} else {
+		// No batch of the damaged segment survives, so the last batch is in an earlier one.
 		replica.HasRecords = false
 		replica.LastBatchEpoch = 0
-		replica.TrailingGap = 0
 		if err := r.readEnd(replica, earlier); err != nil {
 			return err
 		}
@@ -151,6 +153,7 @@ func (r *contentsReader) truncateReplica(
 		replica.EndOffset = damaged.Offset
 	}
 
+	// Epochs that begin in the truncated part no longer exist.
 	replica.Epochs = slices.DeleteFunc(replica.Epochs, func(epoch metalog.EpochStart) bool {
 		return epoch.Offset >= replica.EndOffset
 	})

@@ -7,17 +7,31 @@ import (
 	"testing"
 )
 
+// legacyMessage returns a message of format v0 at offset 0, with a null key and a null value.
+func legacyMessage() string {
+	const (
+		magicAndAttributes = "\x00\x00"
+		nullLength         = "\xff\xff\xff\xff"
+		body               = magicAndAttributes + nullLength + nullLength
+	)
+	header := binary.BigEndian.AppendUint64(nil, 0) // the offset
+	header = binary.BigEndian.AppendUint32(header, uint32(crc32.Size+len(body)))
+	header = binary.BigEndian.AppendUint32(header, crc32.ChecksumIEEE([]byte(body)))
+	return string(header) + body
+}
+
 func TestValidateUnflushed(t *testing.T) {
-	corrupt := func(batch string) string { return batch[:len(batch)-1] + "Z" }
+	// corrupt changes the last byte of a batch, so that its CRC no longer matches.
+	corrupt := func(data string) string { return data[:len(data)-1] + "Z" }
+
+	// Offsets 0 and 1 are in leader epoch 3, and offsets 2 and 3 are in epoch 4.
 	first := batch(0, 3, nil)
 	second := batch(1, 3, nil)
 	third := batch(2, 4, nil)
 	fourth := batch(3, 4, nil)
+	legacy := legacyMessage()
 
-	// A message of format v0 at offset 0, with a null key and a null value.
-	const body = "\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff"
-	header := binary.BigEndian.AppendUint32(make([]byte, 8), uint32(crc32.Size+len(body)))
-	legacy := string(binary.BigEndian.AppendUint32(header, crc32.ChecksumIEEE([]byte(body)))) + body
+	const latestEpoch = 4 // in the leader-epoch-checkpoint of brokerFiles
 
 	tests := []struct {
 		name          string
@@ -98,14 +112,24 @@ func TestValidateUnflushed(t *testing.T) {
 			}
 
 			disk := newTestDisk(files)
-			dir := ReadDirectory(disk, "/data", true)
+			dir := ReadDirectory(disk, "/data", withReplicas)
 			dir.ValidateUnflushed(disk)
 
 			got := dir.Contents.Value.Replicas[0]
-			hasEnd := got.EndOffset == test.wantEnd && got.LastBatchEpoch == test.wantEpoch && got.TrailingGap == 0
-			if !hasEnd || got.HasRecords != (test.wantEpoch > 0) || got.LatestEpoch != 4 {
-				t.Errorf("got %+v, want end offset %d in epoch %d, and latest epoch 4",
-					got, test.wantEnd, test.wantEpoch)
+			if got.EndOffset != test.wantEnd {
+				t.Errorf("EndOffset = %d, want %d", got.EndOffset, test.wantEnd)
+			}
+			if got.LastBatchEpoch != test.wantEpoch {
+				t.Errorf("LastBatchEpoch = %d, want %d", got.LastBatchEpoch, test.wantEpoch)
+			}
+			if got.TrailingGap != 0 {
+				t.Errorf("TrailingGap = %d, want 0", got.TrailingGap)
+			}
+			if want := test.wantEpoch > 0; got.HasRecords != want {
+				t.Errorf("HasRecords = %t, want %t", got.HasRecords, want)
+			}
+			if got.LatestEpoch != latestEpoch {
+				t.Errorf("LatestEpoch = %d, want %d", got.LatestEpoch, latestEpoch)
 			}
 		})
 	}

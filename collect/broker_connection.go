@@ -1,0 +1,115 @@
+package collect
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// brokerAccess holds the settings for connecting to the brokers that are not local nodes.
+type brokerAccess struct {
+	options remote.Options
+	// addresses maps a broker ID to the address of a listener that accepts options.
+	addresses map[int32]string
+}
+
+// findBrokerAccess chooses the settings for connecting to remote brokers. It prefers those
+// with which a broker has answered, and falls back to those with which the active
+// controller has answered.
+func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) brokerAccess {
+	if bootstrap, found := c.findBootstrapBroker(connector); found {
+		access := brokerAccess{options: bootstrap.options, addresses: map[int32]string{}}
+		// After an error, connectToBroker falls back to the registered listeners.
+		brokers, _ := listBrokers(connector, bootstrap.options)
+		for _, broker := range brokers {
+			access.addresses[broker.NodeID] = broker.Address
+		}
+		access.options.Resolve = nil
+		return access
+	}
+
+	leader := c.leaderRoute()
+	access := brokerAccess{options: leader.options, addresses: s.request.ForwardedBrokers[leader.Address]}
+	access.options.Resolve = nil
+	access.options.Role = remote.Broker
+	return access
+}
+
+// connectToBroker sets the connection and the address of a target. It calls access only
+// if the target is not a ready local broker.
+func (c *surveyedCluster) connectToBroker(connector Connector, target *brokerTarget, access func() brokerAccess) error {
+	if node := c.localNode(target.NodeID); node != nil && node.isReadyBroker() {
+		options := node.brokerOptions()
+		return c.tryServers(connector, target, options, options.Servers[:1])
+	}
+
+	options := access().options
+	if address := access().addresses[target.NodeID]; address != "" {
+		return c.tryServers(connector, target, options, []string{address})
+	}
+
+	// A controller's own settings may not fit any listener of the broker, but a listener
+	// without security needs none.
+	unsecured := remote.Options{Servers: options.Servers, Role: remote.Broker, Dial: options.Dial}
+	for _, candidate := range []remote.Options{options, unsecured} {
+		conn, err := connector.Connect(candidate)
+		if err != nil {
+			return err
+		}
+		var servers []string
+		for _, endpoint := range target.broker.Endpoints {
+			if endpoint.Protocol == conn.Protocol() {
+				servers = append(servers, remote.Server(endpoint.Host, endpoint.Port))
+			}
+		}
+		if len(servers) > 0 {
+			return c.tryServers(connector, target, candidate, servers)
+		}
+	}
+	return fmt.Errorf("no listener of broker %d uses the security protocol of the client settings; "+
+		"pass a broker's address with --command-config", target.NodeID)
+}
+
+// tryServers selects the first of a broker's listeners that answers.
+func (c *surveyedCluster) tryServers(
+	connector Connector, target *brokerTarget, options remote.Options, servers []string,
+) error {
+	options.Servers = servers
+	conn, err := connector.Connect(options)
+	if err != nil {
+		return err
+	}
+
+	answers := remote.First(context.Background(), servers, func(ctx context.Context, server string) (string, error) {
+		return server, c.verifyBroker(ctx, conn, server, target.NodeID)
+	})
+	if err := answers[0].Err; err != nil {
+		_ = conn.Close() // the error of the query is more useful
+		return err
+	}
+	target.conn = conn
+	target.Address = answers[0].Value
+	return nil
+}
+
+// verifyBroker returns an error if server may not be the broker with the given ID. An
+// address such as localhost:9092 leads to a different broker on each machine.
+func (c *surveyedCluster) verifyBroker(ctx context.Context, conn *remote.Cluster, server string, id int32) error {
+	described, err := conn.DescribeCluster(ctx, server)
+	if err != nil {
+		return err
+	}
+	if wantID := c.clusterID(); wantID != "" && described.ClusterID != wantID {
+		return fmt.Errorf("%s belongs to a different cluster", server)
+	}
+	if node := c.localNode(id); node != nil && node.isReadyBroker() {
+		return nil // the address is from the node's own configuration
+	}
+	for _, other := range described.Brokers {
+		if other.NodeID != id && remote.Server(other.Host, other.Port) == server {
+			return fmt.Errorf("broker %d also advertises %s", other.NodeID, server)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package collect
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// These limits bound the queries to one broker. What exceeds them is not checked.
+const (
+	maxSizedReplicas      = 2500 // reassigned replicas whose sizes are requested
+	maxUnstablePartitions = 50   // partitions whose open transactions are requested
+)
+
+// recentWrite is how recently a producer must have written for its open transaction to count
+// as in progress. The coordinators are not queried about such a transaction.
+const recentWrite = 5 * time.Second
+
+// IsNearlyFull reports whether at least 95% of the disk of a log directory is in use.
+func IsNearlyFull(dir remote.LogDir) bool {
+	const minFreePercent = 5
+	return dir.TotalBytes > 0 && dir.FreeBytes <= dir.TotalBytes/(100/minFreePercent)
+}
+
+// queryLogDirs sets [BrokerProbe.LogDirs].
+func (t *brokerTarget) queryLogDirs(metadata *image.Image) {
+	slices.SortFunc(t.moving, comparePartitions)
+	partitions := t.moving[:min(maxSizedReplicas, len(t.moving))]
+	dirs, err := t.conn.LogDirs(context.Background(), t.Address, partitions)
+	if err != nil {
+		t.LogDirs = NotKnown[[]remote.LogDir](queryErrorReason(err))
+		return
+	}
+	t.LogDirs = Observe(dirs)
+	if !slices.ContainsFunc(dirs, IsNearlyFull) {
+		return
+	}
+
+	// For a nearly full disk, the sizes of the other replicas are requested too. They only
+	// improve the advice, so a failure does not matter.
+	for topic, partition := range metadata.Topics.All() {
+		if len(partition.Adding) == 0 && slices.Contains(partition.Replicas, t.NodeID) {
+			partitions = append(partitions, remote.TopicPartition{Topic: topic.Name, Partition: partition.ID})
+		}
+	}
+	partitions = partitions[:min(2*maxSizedReplicas, len(partitions))]
+	if detailed, err := t.conn.LogDirs(context.Background(), t.Address, partitions); err == nil {
+		t.LogDirs = Observe(detailed)
+	}
+}
+
+func comparePartitions(a, b remote.TopicPartition) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// queryOpenTransactions sets [BrokerProbe.OpenTransactions] for at most limit partitions.
+// It first compares offsets, because a partition can have any number of producers, and
+// most partitions have no open transaction.
+func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
+	ctx := context.Background()
+	if len(t.led) > limit {
+		slices.SortFunc(t.led, comparePartitions)
+		t.led = t.led[:limit]
+		t.TransactionsFailure = limitReason(limit, "partitions on each broker of this cluster")
+	}
+
+	// After an error, the partial results are still used.
+	gaps, err := t.conn.UnstableOffsets(ctx, t.Address, t.led)
+	if err != nil {
+		t.TransactionsFailure = new(queryErrorReason(err))
+	}
+	if len(gaps) == 0 {
+		return
+	}
+
+	// The largest gaps come first, so that the limit drops the smallest ones.
+	unstable := slices.SortedFunc(maps.Keys(gaps), func(a, b remote.TopicPartition) int {
+		return cmp.Or(cmp.Compare(gaps[b], gaps[a]), comparePartitions(a, b))
+	})
+	if len(unstable) > maxUnstablePartitions {
+		unstable = unstable[:maxUnstablePartitions]
+		t.TransactionsFailure = limitReason(maxUnstablePartitions, "partitions with open transactions on each broker")
+	}
+	open, err := t.conn.OpenTransactions(ctx, t.Address, unstable)
+	if err != nil {
+		t.TransactionsFailure = new(queryErrorReason(err))
+	}
+
+	t.OpenTransactions = slices.DeleteFunc(open, func(transaction remote.OpenTransaction) bool {
+		return now.Sub(time.UnixMilli(transaction.LastTimestamp)).Abs() < recentWrite
+	})
+	slices.SortFunc(t.OpenTransactions, func(a, b remote.OpenTransaction) int {
+		byPartition := comparePartitions(a.TopicPartition(), b.TopicPartition())
+		return cmp.Or(byPartition, cmp.Compare(a.StartOffset, b.StartOffset))
+	})
+}
+
+// queryCoordinator sets [BrokerProbe.Coordinated] for the given producers.
+func (t *brokerTarget) queryCoordinator(producerIDs []int64) {
+	ctx := context.Background()
+	transactions, err := t.conn.Transactions(ctx, t.Address, producerIDs)
+	if err == nil {
+		t.HidesTransactions, err = t.conn.HidesTransactions(ctx, t.Address)
+	}
+	if err != nil {
+		t.Coordinated = NotKnown[[]remote.Transaction](queryErrorReason(err))
+		return
+	}
+	t.Coordinated = Observe(transactions)
+}

@@ -1,0 +1,58 @@
+package collect
+
+import (
+	"context"
+
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// BrokerConfigs holds the configuration that each running broker reports, by broker ID.
+type BrokerConfigs map[int32]Fact[map[string]remote.BrokerConfig]
+
+// remoteConfigsOf returns the configurations that the probed brokers have reported.
+func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
+	configs := BrokerConfigs{}
+	for _, probe := range probes {
+		if probe.config != nil {
+			configs[probe.NodeID] = *probe.config
+		}
+	}
+	return configs
+}
+
+// queryAllConfigs queries both the ready local brokers and the remote brokers.
+func (s *Survey) queryAllConfigs(c *surveyedCluster) BrokerConfigs {
+	connector := s.request.HalfTime()
+	configs := BrokerConfigs{}
+	if len(c.facts.RemoteConfigs) > 0 {
+		isRemote := func(id int32) bool { return c.localNode(id) == nil }
+		configs = remoteConfigsOf(s.probeBrokers(c, connector, isRemote))
+	}
+
+	for _, node := range c.nodes {
+		if node.isReadyBroker() {
+			configs[node.member.ID] = node.queryRunningConfig(connector)
+		}
+	}
+	return configs
+}
+
+// queryBrokerConfig returns the configuration that the broker at address reports.
+func queryBrokerConfig(conn *remote.Cluster, address string, brokerID int32) Fact[map[string]remote.BrokerConfig] {
+	running, err := conn.BrokerConfigs(context.Background(), address, []int32{brokerID})
+	if err != nil {
+		return NotKnown[map[string]remote.BrokerConfig](queryErrorReason(err))
+	}
+	return Observe(running)
+}
+
+// queryRunningConfig returns the configuration that a ready local broker reports.
+func (n *surveyedNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
+	conn, err := connector.Connect(n.brokerOptions())
+	if err != nil {
+		return NotKnown[map[string]remote.BrokerConfig](queryErrorReason(err))
+	}
+	defer conn.Close()
+
+	return queryBrokerConfig(conn, conn.Servers()[0], n.member.ID)
+}
