@@ -3,8 +3,6 @@ package validate
 import (
 	"bytes"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -14,9 +12,11 @@ import (
 
 // This file controls what a configuration can make the linter read.
 //
-// The authority of a file stands for the users who could have written it. If root checks a
-// Compose file that another user can write, that file must not be able to pull root's
-// variables or private files into the report. Such an authority is called a restriction.
+// If root checks a Compose file that another user can write, that user must not be able to
+// pull root's variables or private files into the report. The fsx.Authority of a file
+// identifies the users who can write to it. Once the finder has read a file with a
+// restricted authority, it hides all variables, and reads a referenced file only if those
+// users could read it themselves.
 
 // restrict records the authority of a file that can refer to variables and other files.
 // Compose files include and override each other, so a restriction applies to all of them.
@@ -26,8 +26,8 @@ func (f *finder) restrict(authority fsx.Authority) {
 	}
 }
 
-// lookupEnv looks up a variable that a Compose file refers to. Under a restriction, all
-// variables appear to be unset.
+// lookupEnv looks up a variable that a Compose file refers to. If there is any restriction,
+// all variables appear to be unset.
 func (f *finder) lookupEnv(name string) (string, bool) {
 	if len(f.restrictions) > 0 {
 		f.envWithheld = true
@@ -36,9 +36,11 @@ func (f *finder) lookupEnv(name string) (string, bool) {
 	return f.env(name)
 }
 
-// readReferenced reads a file that a Compose file refers to.
+// readReferenced reads a file that a Compose file refers to. It adds the file's authority to
+// the restrictions, and marks the file as covered.
 func (f *finder) readReferenced(name string) ([]byte, error) {
-	if f.env == nil && !f.isWithinRoots(name) {
+	mayLeaveRoots := f.env != nil // see the env parameter of Find
+	if !mayLeaveRoots && !f.isWithinRoots(name) {
 		return nil, errors.New("the file is outside the given paths; pass --resolve to read it")
 	}
 
@@ -53,6 +55,9 @@ func (f *finder) readReferenced(name string) ([]byte, error) {
 		if ownsFile {
 			continue
 		}
+
+		// Read the file again with the permissions of those users. Equal contents show
+		// that the file was not swapped between the two reads.
 		permitted, err := authority.ReadFile(name)
 		if err != nil {
 			return nil, err
@@ -70,8 +75,9 @@ func (f *finder) readReferenced(name string) ([]byte, error) {
 // missingDirOwner is the owner that [finder.owner] reports for a directory that does not exist.
 const missingDirOwner = -1
 
-// owner returns the owner of a directory that a Compose file mounts. ok is false if the
-// owner cannot be determined or does not matter.
+// owner returns the user ID of the owner of a directory that a Compose file mounts, or
+// missingDirOwner. ok is false if the directory is outside the roots, if its owner cannot
+// be determined, or if any user can write to it.
 func (f *finder) owner(dir string) (uid int, ok bool) {
 	if !f.isWithinRoots(dir) {
 		return 0, false
@@ -87,7 +93,7 @@ func (f *finder) owner(dir string) (uid int, ok bool) {
 
 	const writableByOthers = 0o002
 	if info.Mode().Perm()&writableByOthers != 0 {
-		return 0, false // the directory suits any user
+		return 0, false
 	}
 	return fsx.OwnerOf(info)
 }
@@ -114,70 +120,3 @@ func (f *finder) resolveLinks(name string) string {
 	}
 	return resolved
 }
-
-// withoutPath removes the path from a file system error, because the caller shows the path.
-func withoutPath(err error) error {
-	pathErr, ok := errors.AsType[*fs.PathError](err)
-	if !ok {
-		return err
-	}
-
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the file is missing or is a broken symbolic link (%w)", pathErr.Err)
-	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%w; run kraftctl as a user who can read the file", pathErr.Err)
-	default:
-		return pathErr.Err
-	}
-}
-
-var errNotText = errors.New("not a text file")
-
-// readFile reads a text file, and returns errNotText for a binary one. If name is [Stdin]
-// and stdin is not nil, the text comes from stdin.
-func readFile(fsys fsx.FS, stdin io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
-	disk, hasOwners := fsys.(configReader)
-	switch {
-	case name == Stdin && stdin != nil:
-		text, authority, err = fsx.ReadConfigInput(stdin, name)
-	case hasOwners:
-		text, authority, err = disk.ReadConfig(name)
-	default:
-		text, err = fsys.ReadFile(name)
-	}
-
-	if err == nil && isBinary(text) {
-		return nil, authority, errNotText
-	}
-	return text, authority, err
-}
-
-// configReader is a file system whose files have owners, such as fsx.OS.
-type configReader interface {
-	ReadConfig(name string) ([]byte, fsx.Authority, error)
-}
-
-// isBinary reports whether more than a tenth of the bytes are control characters. A few
-// are tolerated, because Kafka reads them as part of a value.
-func isBinary(text []byte) bool {
-	control := 0
-	for _, b := range text {
-		control += int(controlBytes[b])
-	}
-	return control*10 > len(text)
-}
-
-// controlBytes is 1 for each control character that is unusual in text, and 0 for all other
-// bytes. isBinary runs on every file of a repository, and the table lets it count without a
-// branch, which would be mispredicted at each newline.
-var controlBytes = func() (table [256]uint8) {
-	for b := range byte(' ') {
-		const escape = 0x1b // starts a terminal color sequence
-		isSpace := '\t' <= b && b <= '\r'
-		if !isSpace && b != escape {
-			table[b] = 1
-		}
-	}
-	return table
-}()

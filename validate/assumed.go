@@ -2,13 +2,10 @@ package validate
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -19,8 +16,10 @@ import (
 // rule or a key. It returns "" if there is none.
 func (n *node) assumptionBehind(rule, key string) string {
 	for _, assumption := range n.src.Container.Assumptions {
+		// A duplicate YAML key is a fault of the file, whatever the container does. Only an
+		// assumption that names this rule explicitly puts it in doubt.
 		if rule == manifest.YAMLKeyRepeated && !slices.Contains(assumption.Only, rule) {
-			continue // a duplicate key is a fault of the file, whatever the container does
+			continue
 		}
 		if assumption.Affects(rule) || assumption.Affects(key) {
 			return assumption.Text
@@ -48,7 +47,10 @@ func softenAssumed(f *finding.Finding, nodes []*node) {
 // particular node, such as one that counts brokers, depends on all of them.
 func (f *draft) involvedNodes() []*node {
 	involved := append([]*node{f.node}, f.compared...)
-	if rule, _ := Lookup(f.Rule); rule != nil && rule.cluster != nil && len(f.compared) == 0 {
+
+	rule, exists := Lookup(f.Rule)
+	isClusterRule := exists && rule.cluster != nil
+	if isClusterRule && len(f.compared) == 0 {
 		involved = append(involved, f.node.peers...)
 	}
 	return involved
@@ -60,6 +62,8 @@ func (f *draft) involvedNodes() []*node {
 func assumeComplete(content []byte) []manifest.Assumption {
 	assumption := manifest.Assumption{Text: "the file is the complete configuration of a Kafka node"}
 
+	// A complete file shows whether the node uses KRaft or ZooKeeper, and has the node's ID
+	// or the address of its quorum. Without both, every finding is in doubt.
 	selectsKRaftOrZooKeeper := hasAnyKey(content, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey)
 	hasIDOrQuorum := hasAnyKey(content, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey)
 	if !selectsKRaftOrZooKeeper || !hasIDOrQuorum {
@@ -72,39 +76,6 @@ func assumeComplete(content []byte) []manifest.Assumption {
 		return []manifest.Assumption{assumption}
 	}
 	return nil
-}
-
-// AssumeZooKeeperVersion selects Kafka 3.9, the last version with ZooKeeper, for the properties
-// files that need ZooKeeper. Call it only if the Kafka version could not be detected.
-func (f *Found) AssumeZooKeeperVersion() {
-	count := 0
-	for i := range f.Sources {
-		source := &f.Sources[i]
-		if source.Release == nil && source.Deployment == nil && needsZooKeeper(source.Text) {
-			source.Release = new(release.V3_9)
-			source.releaseAssumed = true
-			count++
-		}
-	}
-
-	if count > 0 {
-		f.Notes = append(f.Notes, "assuming Kafka 3.9 for "+text.Count(count, "file")+" with zookeeper.connect, "+
-			"because Kafka 4 does not support ZooKeeper (pass --kafka-version to change it)")
-	}
-}
-
-// needsZooKeeper reports whether a file configures a ZooKeeper broker or a node that migrates.
-func needsZooKeeper(content []byte) bool {
-	if !hasAnyKey(content, zookeeperKey) {
-		return false
-	}
-
-	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
-	migration, _ := props.Get(migrationKey)
-	if strings.EqualFold(java.Trim(migration), "true") {
-		return true
-	}
-	return !hasAnyKey(content, rolesKey, votersKey, bootstrapKey)
 }
 
 // hasAnyKey reports whether a properties file sets at least one of keys.

@@ -5,9 +5,44 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
+
+// AssumeZooKeeperVersion selects Kafka 3.9, the last version with ZooKeeper, for the properties
+// files that need ZooKeeper. Call it only if the Kafka version could not be detected.
+func (f *Found) AssumeZooKeeperVersion() {
+	count := 0
+	for i := range f.Sources {
+		source := &f.Sources[i]
+		if source.Release == nil && source.Deployment == nil && needsZooKeeper(source.Text) {
+			source.Release = new(release.V3_9)
+			source.releaseAssumed = true
+			count++
+		}
+	}
+
+	if count > 0 {
+		f.Notes = append(f.Notes, "assuming Kafka 3.9 for "+text.Count(count, "file")+" with zookeeper.connect, "+
+			"because Kafka 4 does not support ZooKeeper (pass --kafka-version to change it)")
+	}
+}
+
+// needsZooKeeper reports whether a file configures a ZooKeeper broker or a node that migrates.
+func needsZooKeeper(content []byte) bool {
+	if !hasAnyKey(content, zookeeperKey) {
+		return false
+	}
+
+	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
+	migration, _ := props.Get(migrationKey)
+	if strings.EqualFold(java.Trim(migration), "true") {
+		return true
+	}
+	return !hasAnyKey(content, rolesKey, votersKey, bootstrapKey)
+}
 
 // softenVersionDependent turns an error into a warning if the Kafka version of its node is a
 // guess, and the error does not occur in another version. It applies the rules again for each
@@ -31,8 +66,9 @@ func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 	}
 }
 
-// softenInGroup softens the errors of nodes. recheck returns the same nodes, in the same order,
-// as they are in another version.
+// softenInGroup tries each Kafka version, newest first, until the nodes with an assumed
+// version have no errors left. recheck must return copies of nodes, in the same order, that
+// were checked against the given version.
 func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 	isInDoubt := func(n *node) bool { return n.hasAssumedVersion() && len(n.errors()) > 0 }
 
@@ -81,31 +117,39 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 	return alternatives
 }
 
-// hasAssumedVersion reports whether nothing in the node's source indicates its Kafka version.
-// An image with the tag "latest" or without a tag does run the latest version.
+// hasAssumedVersion reports whether the node's Kafka version is a guess.
 func (n *node) hasAssumedVersion() bool {
-	image := n.src.Container.Image
+	if n.src.releaseAssumed {
+		return true
+	}
+	return n.src.Release == nil && !isLatestImage(n.src.Container.Image)
+}
+
+// isLatestImage reports whether a container image has the tag "latest" or no tag. Such an
+// image is known to run the latest Kafka version.
+func isLatestImage(image string) bool {
 	name := afterLast(image, '/')
 	isUntagged := name != "" && !strings.ContainsAny(name, ":@$") // no tag, digest or variable
-	isLatest := isUntagged || strings.HasSuffix(name, ":latest")
-	lacksVersion := n.src.Release == nil && !isLatest
-	return n.src.releaseAssumed || lacksVersion
+	return isUntagged || strings.HasSuffix(name, ":latest")
 }
 
 // errors returns the findings of the node that are errors.
 func (n *node) errors() []*draft {
-	return sliceutil.Filter(n.found, func(f *draft) bool { return f.Severity == finding.Error })
+	return sliceutil.Filter(n.findings, func(f *draft) bool { return f.Severity == finding.Error })
 }
 
 // softenErrorsAbsentFrom turns into warnings those errors of n that do not occur in
 // alternative, which is the same node in another Kafka version. assumedErrors are all errors
 // that n has in the assumed version.
+//
+// If the other version accepts the configuration, it also sets n.versionAssumption, so that
+// the report shows Kafka's rejection as uncertain.
 func (n *node) softenErrorsAbsentFrom(alternative *node, assumedErrors []*draft) {
 	isAmong := func(f *draft, all []*draft) bool {
 		return slices.ContainsFunc(all, func(other *draft) bool { return other.Rule == f.Rule && other.Key == f.Key })
 	}
 
-	// A version that adds new errors is no real alternative, because the node fails there too.
+	// Skip a version in which the node has different errors, because it would fail there too.
 	alternativeErrors := alternative.errors()
 	if slices.ContainsFunc(alternativeErrors, func(f *draft) bool { return !isAmong(f, assumedErrors) }) {
 		return

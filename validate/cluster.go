@@ -53,6 +53,8 @@ func (c *cluster) survey(opts Options) {
 
 	hosts, allKnown := mentionedHosts(c.nodes)
 	c.hasNamedHost = slices.ContainsFunc(hosts, isNamed)
+
+	// An unknown setting could name another machine, and wildcards alone prove nothing.
 	c.isLocal = !c.hasNamedHost && allKnown && slices.ContainsFunc(hosts, isLoopback)
 }
 
@@ -74,31 +76,30 @@ func mentionedHosts(nodes []*node) (hosts []string, allKnown bool) {
 
 // mayHaveMoreNodes reports whether nodes may be only a part of their cluster.
 func mayHaveMoreNodes(nodes []*node, opts Options) bool {
-	if len(nodes) == 1 && nodes[0].isStandalone(nil) {
+	if len(nodes) == 1 && nodes[0].isStandalone() {
 		return false
 	}
 
+	// One properties file describes one node, whose peers have files of their own.
 	isSingleFile := len(nodes) == 1 && nodes[0].isPropertiesFile()
 	hasUncheckedPeers := func(n *node) bool { return n.src.Deployment != nil && n.src.Deployment.LeftOut }
 	return opts.Partial || isSingleFile || slices.ContainsFunc(nodes, hasUncheckedPeers)
 }
 
-// isStandalone reports whether n is a complete cluster by itself: it is its own only
-// controller, and none of others could be using it as a controller.
-func (n *node) isStandalone(others []*node) bool {
-	isOnlyVoter := len(n.voters) == 1 && n.hasID && n.voters[0].ID == n.id
-	isOnlyDynamicVoter := len(n.voters) == 0 && len(n.knownControllers()) == 1
-	isOnlyController := isOnlyVoter || isOnlyDynamicVoter
-	if !n.isCombined() || !isOnlyController {
+// isStandalone reports whether n is a combined node that lists only one controller. In a
+// voter list, that controller must have the ID of n.
+func (n *node) isStandalone() bool {
+	if !n.isCombined() {
 		return false
 	}
-	return !slices.ContainsFunc(others, func(other *node) bool {
-		_, listsNode := other.voter(n.id)
-		return listsNode || len(other.bootstrap) > 0 // bootstrap servers have no IDs to compare
-	})
+	if len(n.voters) == 0 {
+		return len(n.knownControllers()) == 1
+	}
+	return len(n.voters) == 1 && n.hasID && n.voters[0].ID == n.id
 }
 
-// deployment returns the deployment that starts all nodes of the cluster, or nil.
+// deployment returns the deployment that starts all nodes of the cluster. It returns nil if
+// the nodes come from properties files or from several deployments.
 func (c *cluster) deployment() *Deployment {
 	d := c.nodes[0].src.Deployment
 	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.src.Deployment != d }) {

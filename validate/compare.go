@@ -61,8 +61,9 @@ func majorityNode(nodes []*node, valueOf trait, isPreferred func(*node) bool) *n
 	return largest[0]
 }
 
-// forEachDeviating compares nodes with ref, the [majorityNode] of peers. It calls visit for
-// each node whose trait is known and differs. isPreferred breaks ties, and may be nil.
+// forEachDeviating calls visit for each of nodes whose trait is known and differs from that of
+// ref, the [majorityNode] of peers. Often nodes and peers are the same, but a rule may also
+// compare all nodes with the controllers. isPreferred breaks ties, and may be nil.
 func forEachDeviating(nodes, peers []*node, valueOf trait, isPreferred func(*node) bool, visit func(n, ref *node)) {
 	ref := majorityNode(peers, valueOf, isPreferred)
 	if ref == nil {
@@ -85,8 +86,9 @@ func (r *Rule) reportDifference(c *cluster, valueOf trait, key, message string) 
 }
 
 // reportOptionalDifference is like reportDifference for a setting that may be absent, such
-// as an authorizer. keys are the alternative names of the setting.
-func (r *Rule) reportOptionalDifference(c *cluster, valueOf trait, keys ...string) {
+// as an authorizer. keyOf returns the name under which a node has the setting. In a tie,
+// the nodes that lack the setting are reported.
+func (r *Rule) reportOptionalDifference(c *cluster, valueOf trait, keyOf func(*node) string) {
 	isPresent := func(n *node) bool { return valueOf(n) != none }
 	nodes := sliceutil.Filter(c.nodes, func(n *node) bool { return n.kraft || n.zkBroker })
 
@@ -101,7 +103,7 @@ func (r *Rule) reportOptionalDifference(c *cluster, valueOf trait, keys ...strin
 			format = "%s differs from other nodes"
 		}
 
-		key := n.firstSetKey(keys...)
-		r.at(n, key, format, key).compareWith(ref, ref.firstSetKey(keys...), "one of the other nodes, for comparison")
+		key := keyOf(n)
+		r.at(n, key, format, key).compareWith(ref, keyOf(ref), "one of the other nodes, for comparison")
 	})
 }

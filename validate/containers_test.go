@@ -19,8 +19,9 @@ func composeRules(t *testing.T, text string) string {
 
 	var rules []string
 	for _, summary := range summarizeFindings(report) {
-		severityAndRule := strings.Fields(summary)[:2]
-		rules = append(rules, strings.Join(severityAndRule, " "))
+		severity, afterSeverity, _ := strings.Cut(summary, " ")
+		rule, _, _ := strings.Cut(afterSeverity, " ")
+		rules = append(rules, severity+" "+rule)
 	}
 	return strings.Join(slices.Compact(rules), ", ")
 }

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -26,7 +27,7 @@ func (r *Rule) at(n *node, key, format string, args ...any) *draft {
 
 // atLine is like at, but places the finding at the start of a line.
 func (r *Rule) atLine(n *node, line int, key, format string, args ...any) *draft {
-	return r.add(n, key, n.at(line, 1), fmt.Sprintf(format, args...))
+	return r.add(n, key, n.placeAt(line, 1), fmt.Sprintf(format, args...))
 }
 
 // atMeta is like at, but places the finding in a meta.properties file.
@@ -44,7 +45,7 @@ func (r *Rule) add(n *node, key string, place finding.Place, message string) *dr
 		f.Cluster = n.cluster
 	}
 
-	n.found = append(n.found, f)
+	n.findings = append(n.findings, f)
 	return f
 }
 
@@ -132,7 +133,7 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 	mask := func(s string) string { return maskAll(maskOwn(s)) }
 
 	f.Message = mask(f.Message)
-	f.Fix = f.node.src.adaptAdvice(mask(f.Fix), f.Key)
+	f.Fix = strings.ReplaceAll(mask(f.Fix), f.Key, f.node.src.spelling(f.Key))
 	f.Evidence = text.FormatEach(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = mask(f.Related[i].Message)

@@ -16,7 +16,7 @@ import (
 // Check applies the rules to sources and returns the report. The order of the sources does
 // not matter, but their paths must be unique.
 func Check(sources []Source, opts Options) *Report {
-	nodes, clusters, summaries := applyRules(sources, opts)
+	nodes, clusters := applyRules(sources, opts)
 	softenVersionDependent(nodes, clusters, opts)
 
 	report := &Report{
@@ -24,7 +24,9 @@ func Check(sources []Source, opts Options) *Report {
 		Profile:  opts.Profile,
 		Files:    describeFiles(nodes, sources),
 		Findings: collectFindings(nodes),
-		Clusters: summaries,
+	}
+	for _, c := range clusters {
+		report.Clusters = append(report.Clusters, c.summary())
 	}
 
 	if opts.Forecast != nil {
@@ -50,11 +52,10 @@ func Check(sources []Source, opts Options) *Report {
 }
 
 // applyRules reads the nodes, divides them into clusters, and records the findings in the nodes.
-func applyRules(sources []Source, opts Options) ([]*node, []*cluster, []ClusterSummary) {
+func applyRules(sources []Source, opts Options) ([]*node, []*cluster) {
 	nodes := readNodes(sources, opts)
 	runParallel(len(nodes), func(i int) { nodes[i].check(opts.Profile) })
 
-	var summaries []ClusterSummary
 	clusters := clustersOf(nodes, opts)
 	for _, c := range clusters {
 		c.survey(opts)
@@ -62,9 +63,8 @@ func applyRules(sources []Source, opts Options) ([]*node, []*cluster, []ClusterS
 			c.labelNodes()
 		}
 		c.check()
-		summaries = append(summaries, c.summary())
 	}
-	return nodes, clusters, summaries
+	return nodes, clusters
 }
 
 // readNodes parses the readable sources, and returns their nodes sorted by path.
@@ -116,12 +116,7 @@ func runParallel(count int, work func(i int)) {
 // check records the faults that the manifest reader found, and applies the rules of [ScopeFile].
 func (n *node) check(profile Profile) {
 	for _, fault := range n.src.Container.Faults {
-		rule, _ := Lookup(fault.Rule) // the catalogue has every rule of package manifest
-		f := rule.add(n, fault.Key, fault.Place, fault.Message)
-		f.Severity = max(fault.Severity, f.Severity)
-		f.Evidence = append(f.Evidence, fault.Evidence...)
-		f.Why = cmp.Or(fault.Why, f.Why)
-		f.Fix = cmp.Or(fault.Fix, f.Fix)
+		n.addFault(fault)
 	}
 
 	if n.src.Container.ExitsBeforeKafka {
@@ -138,6 +133,21 @@ func (n *node) check(profile Profile) {
 	}
 }
 
+// addFault records a fault that the manifest reader found. The fault can raise the severity
+// of its rule, and replace the rule's explanation and advice.
+func (n *node) addFault(fault finding.Finding) {
+	rule, _ := Lookup(fault.Rule) // the catalogue has every rule of package manifest
+	f := rule.add(n, fault.Key, fault.Place, fault.Message)
+	f.Severity = max(fault.Severity, f.Severity)
+	f.Evidence = append(f.Evidence, fault.Evidence...)
+	if fault.Why != "" {
+		f.Why = fault.Why
+	}
+	if fault.Fix != "" {
+		f.Fix = fault.Fix
+	}
+}
+
 // canBeCheckedBy reports whether the node's source is suitable for a rule of [ScopeFile].
 func (n *node) canBeCheckedBy(rule *Rule) bool {
 	if rule.Textual {
@@ -150,7 +160,8 @@ func (n *node) canBeCheckedBy(rule *Rule) bool {
 	return !isMalformed
 }
 
-// labelNodes makes the findings and the report entries of the nodes name their cluster.
+// labelNodes stores the cluster's name in its nodes, so that their findings and report
+// entries show which cluster they belong to.
 func (c *cluster) labelNodes() {
 	for _, n := range c.nodes {
 		n.cluster = c.name
@@ -187,7 +198,7 @@ func (c *cluster) check() {
 func collectFindings(nodes []*node) []finding.Finding {
 	var drafts []*draft
 	for _, n := range nodes {
-		drafts = append(drafts, n.found...)
+		drafts = append(drafts, n.findings...)
 	}
 
 	var findings []finding.Finding
@@ -204,6 +215,7 @@ func collectFindings(nodes []*node) []finding.Finding {
 }
 
 // addForecast adds the predicted startup failures of a cluster that no rule has reported.
+// It also lists and notes whatever the forecast could not check.
 func (r *Report) addForecast(c *cluster, opts Options) {
 	sources := sliceutil.Map(c.nodes, func(n *node) *Source { return n.src })
 	findings, notChecked := opts.Forecast(sources, c.release, c.partial)
@@ -218,7 +230,9 @@ func (r *Report) addForecast(c *cluster, opts Options) {
 	}
 
 	for _, skipped := range notChecked {
-		skipped.File = cmp.Or(skipped.File, sources[0].Path)
+		if skipped.File == "" {
+			skipped.File = sources[0].Path
+		}
 		r.NotChecked = append(r.NotChecked, skipped)
 		r.Notes = append(r.Notes, "not checked: "+skipped.What+" ("+skipped.Because+")")
 	}

@@ -20,25 +20,19 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 		return f // the value has only one entry
 	}
 
-	entry, start := lastEntry(property.Value, matches)
-	if entry == "" {
+	entry, start, found := lastEntry(property.Value, matches)
+	if !found {
 		return f
 	}
 
-	length := utf8.RuneCountInString(entry)
-
 	if f.node.src.isGenerated() {
-		// The properties of a container are generated, so look for the entry in the YAML line.
-		if i := strings.LastIndex(f.Excerpt, entry); i >= 0 {
-			f.Column = utf8.RuneCountInString(f.Excerpt[:i]) + 1
-			f.Length = length
-		}
+		f.pointInExcerpt(entry)
 		return f
 	}
 
 	position := property.PositionAt(start)
-	place := f.node.at(position.Line, position.Column)
-	place.Length = length
+	place := f.node.placeAt(position.Line, position.Column)
+	place.Length = utf8.RuneCountInString(entry)
 	if place.Line == f.Line {
 		f.Place = place
 		return f
@@ -50,18 +44,29 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 	return f
 }
 
-// lastEntry returns the last matching entry of a comma-separated list and its byte offset,
-// or "" if none matches.
-func lastEntry(list string, matches func(entry string) bool) (found string, start int) {
+// pointInExcerpt narrows the place of a finding to the last occurrence of entry in its
+// excerpt. It is used for manifests, because a position in the generated properties does not
+// correspond to a column of the YAML line.
+func (f *draft) pointInExcerpt(entry string) {
+	if i := strings.LastIndex(f.Excerpt, entry); i >= 0 {
+		f.Column = utf8.RuneCountInString(f.Excerpt[:i]) + 1
+		f.Length = utf8.RuneCountInString(entry)
+	}
+}
+
+// lastEntry returns the last non-empty entry of a comma-separated list that matches, and its
+// byte offset in the list.
+func lastEntry(list string, matches func(entry string) bool) (last string, start int, found bool) {
 	offset := 0
 	for part := range strings.SplitSeq(list, ",") {
 		if entry := strings.TrimSpace(part); entry != "" && matches(entry) {
-			found = entry
+			last = entry
 			start = offset + strings.Index(part, entry)
+			found = true
 		}
 		offset += len(part) + len(",")
 	}
-	return found, start
+	return last, start, found
 }
 
 // exactEntry matches an entry that equals want.

@@ -22,10 +22,10 @@ import (
 type Found struct {
 	Sources []Source
 	Metas   []Meta
-	// Notes report assumptions. [Found.Summary] adds what was not checked.
+	// Notes describe the assumptions that were made. [Found.Summary] also describes NotChecked.
 	Notes      []string
 	NotChecked []finding.Skipped // nodes, settings and files that could not be checked
-	Partial    bool              // one file was named, and nothing shows that it is a whole cluster
+	Partial    bool              // the only path is a file with one node, so other nodes may exist
 }
 
 // Stdin is the path that stands for standard input.
@@ -67,15 +67,16 @@ func FindAndRender(
 
 	f.kustomizations = sliceutil.Filter(f.allNames(), manifest.IsKustomization)
 
-	// The order matters: rendering consumes files that must not be loaded separately, and
-	// only what no other step has covered is listed as unchecked.
+	// Charts and overlays come first, so that their input files are not also loaded on their
+	// own. listUnchecked comes last, because it lists the files that no other step handled.
 	f.readProjects(renderer)
 	files := f.load(stdin)
-	f.addProperties(files)
+	f.addPropertiesAndErrors(files)
 	f.addManifestFiles(files)
 	f.listUnchecked(files)
 
-	// One YAML file with several nodes may be a whole cluster.
+	// One file with one node is usually a part of a cluster, whereas one YAML file with
+	// several nodes may be all of it.
 	isOneFile := len(paths) == 1 && f.named[paths[0]] != nil
 	f.Partial = isOneFile && len(f.Sources) == 1
 	f.assignMetaOwners()
@@ -86,10 +87,10 @@ func FindAndRender(
 type finder struct {
 	Found
 	fsys fsx.FS
-	env  func(string) (string, bool)
+	env  func(string) (string, bool) // may be nil; see [Find]
 
-	roots      []string              // the named directories, and the directories of named files
-	named      map[string]*inputFile // the files that the user named
+	roots      []string              // the directories among the paths, and those of the named files
+	named      map[string]*inputFile // the files that were passed as paths, by name
 	candidates []string              // the files in directories that are worth opening
 	consumed   map[string]bool       // the inputs of charts and overlays, which are not read separately
 
@@ -118,40 +119,54 @@ func (f *finder) load(stdin io.Reader) []*inputFile {
 	runParallel(len(named), func(i int) { readNamed(f.fsys, stdin, named[i]) })
 
 	isHandled := func(name string) bool { return f.named[name] != nil || f.consumed[name] }
-	candidates := slices.DeleteFunc(f.candidates, isHandled)
+	f.candidates = slices.DeleteFunc(f.candidates, isHandled)
 
-	files := slices.Concat(named, scanAll(f.fsys, candidates))
+	files := slices.Concat(named, scanAll(f.fsys, f.candidates))
 	slices.SortFunc(files, func(a, b *inputFile) int { return cmp.Compare(a.name, b.name) })
 	return files
 }
 
-// addProperties adds the properties files, and reports the files that could not be read.
-func (f *finder) addProperties(files []*inputFile) {
+// addPropertiesAndErrors adds the node configurations and meta.properties files among files,
+// and reports the files of any format that could not be read.
+func (f *finder) addPropertiesAndErrors(files []*inputFile) {
 	for _, file := range files {
-		// A properties or YAML file without read permission may be the one that matters.
-		isDeniedConfig := file.format != noReader && errors.Is(file.err, fs.ErrPermission)
-		isFatal := file.named || isDeniedConfig
 		switch {
-		case file.err != nil && isFatal:
-			f.Sources = append(f.Sources, Source{Path: file.name, Err: withoutPath(file.err)})
 		case file.err != nil:
-			f.unchecked = append(f.unchecked,
-				uncheckedFile(file.name, filekind.Unreadable, withoutPath(file.err).Error()))
+			f.addUnreadable(file)
 		case file.format == metaFormat:
 			f.Metas = append(f.Metas, Meta{Path: file.name, Text: file.text})
 			f.cover(file.name)
-		case file.format != propertiesFormat:
-			// Manifests and unsupported files are handled in later steps.
-		case !file.named && isTemplate(file.text):
-			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Template, ""))
-		default:
-			source := Source{Path: file.name, Text: file.text, Authority: file.authority}
-			if !file.named {
-				source.Container.Assumptions = assumeComplete(file.text)
-			}
-			f.Sources = append(f.Sources, source)
+		case file.format == propertiesFormat:
+			f.addPropertiesFile(file)
 		}
 	}
+}
+
+// addUnreadable reports a file that could not be read. The file becomes a source with an
+// error if the user named it, or if it is a configuration without read permission, which
+// may be the one that matters. Any other file is only listed as not checked.
+func (f *finder) addUnreadable(file *inputFile) {
+	err := withoutPath(file.err)
+	isDeniedConfig := file.format != noReader && errors.Is(file.err, fs.ErrPermission)
+	if file.named || isDeniedConfig {
+		f.Sources = append(f.Sources, Source{Path: file.name, Err: err})
+		return
+	}
+	f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Unreadable, err.Error()))
+}
+
+// addPropertiesFile adds the configuration of a node. A named file is checked as it is,
+// whereas a file that was found in a directory may be a template or a fragment.
+func (f *finder) addPropertiesFile(file *inputFile) {
+	source := Source{Path: file.name, Text: file.text, Authority: file.authority}
+	if !file.named {
+		if isTemplate(file.text) {
+			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Template, ""))
+			return
+		}
+		source.Container.Assumptions = assumeComplete(file.text)
+	}
+	f.Sources = append(f.Sources, source)
 }
 
 // templateIndicatorKeys are the keys in which a placeholder cannot be meant literally, so
@@ -162,9 +177,10 @@ var templateIndicatorKeys = []string{
 
 // isTemplate reports whether a file has placeholders that must be filled in before Kafka reads it.
 func isTemplate(text []byte) bool {
+	// Jinja and Go templates have lines such as "{% if tls %}" and "{{ end }}".
 	for line := range bytes.Lines(text) {
-		line = bytes.TrimSpace(line)
-		if bytes.HasPrefix(line, []byte("{%")) || bytes.HasPrefix(line, []byte("{{")) {
+		trimmed := bytes.TrimSpace(line)
+		if bytes.HasPrefix(trimmed, []byte("{%")) || bytes.HasPrefix(trimmed, []byte("{{")) {
 			return true
 		}
 	}

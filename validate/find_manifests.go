@@ -1,7 +1,6 @@
 package validate
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -29,8 +28,8 @@ func (f *Found) AddManifests(files []manifest.File) {
 }
 
 // addManifestFiles adds the nodes in Compose files, Kubernetes manifests and scripts.
-func (f *finder) addManifestFiles(files []*inputFile) {
-	files = sliceutil.Filter(files, func(file *inputFile) bool {
+func (f *finder) addManifestFiles(all []*inputFile) {
+	files := sliceutil.Filter(all, func(file *inputFile) bool {
 		return file.format == manifestFormat && file.err == nil
 	})
 
@@ -49,13 +48,16 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 
 	results := manifest.Read(manifests, surroundings)
 
-	// So far, the only sources are those that did not come from these manifests.
+	// A container may mount a properties file that is already a source. Take a copy before
+	// the loop adds the containers themselves to f.Sources.
 	propertiesFiles := slices.Clone(f.Sources)
 	for i, result := range results {
 		f.reportUnread(files[i], result)
 		f.addNodes(result)
 		f.addMounted(result, propertiesFiles)
-		if len(result.Nodes)+len(result.Mounted) > 0 || result.Merged {
+
+		definesNodes := len(result.Nodes) > 0 || len(result.Mounted) > 0
+		if definesNodes || result.Merged {
 			f.cover(result.File)
 		}
 	}
@@ -67,13 +69,14 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 	}
 }
 
-// nodeWords distinguish a broken manifest of a node from that of a client.
+// nodeWords occur in the manifest of a Kafka node, but rarely in that of a client.
 var nodeWords = []string{
 	"KAFKA_NODE_ID", "KAFKA_BROKER_ID", "KAFKA_CFG_", "KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS",
 	"kafka.strimzi.io", "apache/kafka", "/cp-kafka:", "/cp-server:",
 }
 
-// reportUnread reports a manifest that could not be read, completely or in part.
+// reportUnread reports a manifest that could not be read, completely or in part. For a
+// template, it only sets file.kind, and leaves the report to [finder.listUnchecked].
 func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
 	isNamedWithoutKind := file.kind == nil && file.named
 	mayBeTemplate := file.kind == filekind.YAML || isNamedWithoutKind
@@ -84,7 +87,7 @@ func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
 	case result.Err != nil && looksLikeNodeYAML(file):
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.InvalidYAML, result.Err.Error()))
 	case result.Template && mayBeTemplate:
-		file.kind = filekind.Template // listUnchecked reports the file by its kind
+		file.kind = filekind.Template
 	case len(result.Unread) > 0:
 		reason := "kraftctl does not support " + text.And(sortedSet(result.Unread))
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Operator, reason))
@@ -120,26 +123,19 @@ func (f *Found) addMounted(result manifest.Result, checked []Source) {
 	}
 }
 
-// addNodes adds the nodes of a Compose file or a manifest as sources. The cluster ID with which
-// a container formats its storage becomes a meta.properties.
+// addNodes adds the nodes of a Compose file or a manifest as sources, and lists the nodes
+// that could not be checked.
 func (f *Found) addNodes(result manifest.Result) {
 	hasProfile := func(n manifest.Node) bool { return n.Profile != "" }
-	isIncomplete := len(result.LeftOut)+len(result.Mounted) > 0 || slices.ContainsFunc(result.Nodes, hasProfile)
+	hasUncheckedNodes := len(result.LeftOut) > 0 || len(result.Mounted) > 0
+	isIncomplete := hasUncheckedNodes || slices.ContainsFunc(result.Nodes, hasProfile)
 
-	uses := map[string]int{}
+	paths := sourcePaths(result)
 	deployments := map[string]*Deployment{}
-	for _, n := range result.Nodes {
-		name := sourceName(result.File, n.Name)
-		uses[name]++
-		if uses[name] > 1 {
-			name = fmt.Sprintf("%s~%d", name, uses[name])
-		}
-
-		// The files do not show which Compose profiles run together, so each profile
-		// counts as a deployment of its own.
-		group := cmp.Or(n.Group, n.Profile)
-		if deployments[group] == nil {
-			deployments[group] = &Deployment{
+	for i, n := range result.Nodes {
+		key := deploymentKey(n)
+		if deployments[key] == nil {
+			deployments[key] = &Deployment{
 				File:      result.File,
 				LeftOut:   isIncomplete || n.MayHavePeers,
 				Scattered: result.Scattered,
@@ -147,25 +143,48 @@ func (f *Found) addNodes(result manifest.Result) {
 			}
 		}
 		f.Sources = append(f.Sources,
-			Source{Path: name, Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[group]})
+			Source{Path: paths[i], Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[key]})
 
+		// Represent the cluster ID with which the container formats its storage as a
+		// meta.properties file, so that the rules compare it like the ID on a disk.
 		if n.ClusterID != "" {
 			meta := "version=0\ncluster.id=" + n.ClusterID + "\n" // version 0 does not require a node ID
 			f.Metas = append(f.Metas,
-				Meta{Path: result.File, Owner: name, Text: []byte(meta), ClusterIDPlace: &n.ClusterIDPlace})
+				Meta{Path: result.File, Owner: paths[i], Text: []byte(meta), ClusterIDPlace: &n.ClusterIDPlace})
 		}
 	}
 
 	f.addSkipped(result)
 }
 
-// sourceName returns the path that identifies a node in a manifest, such as
-// "compose.yaml#kafka" for the node "service kafka".
-func sourceName(file, nodeName string) string {
-	name := strings.TrimPrefix(nodeName, "service ")
+// deploymentKey returns a key that is equal for the nodes of a file that start together.
+func deploymentKey(n manifest.Node) string {
+	if n.Group != "" {
+		return n.Group // a job of a CI file, or a part of a script
+	}
 
+	// The files do not show which Compose profiles run together, so each profile counts as
+	// a deployment of its own.
+	return n.Profile
+}
+
+// sourcePaths returns a unique path for each node of a manifest, such as "compose.yaml#kafka"
+// for the node "service kafka". A second node with that name gets "compose.yaml#kafka~2".
+func sourcePaths(result manifest.Result) []string {
 	// A slash in the name would be mistaken for a directory.
-	return file + "#" + strings.NewReplacer("/", ".", " ", ".").Replace(name)
+	sanitizer := strings.NewReplacer("/", ".", " ", ".")
+
+	var paths []string
+	uses := map[string]int{}
+	for _, n := range result.Nodes {
+		path := result.File + "#" + sanitizer.Replace(strings.TrimPrefix(n.Name, "service "))
+		uses[path]++
+		if uses[path] > 1 {
+			path = fmt.Sprintf("%s~%d", path, uses[path])
+		}
+		paths = append(paths, path)
+	}
+	return paths
 }
 
 // addSkipped adds the nodes and settings of a manifest that could not be checked, and the

@@ -25,12 +25,11 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-// TestFindContinuesAfterUnreadableFiles verifies that unreadable files are listed with a
-// reason while the others are checked. Only a permission error fails the run, because that
-// file may be the one that matters.
-func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
-	dir := t.TempDir()
-	writeFile(t, dir+"/good.properties", "node.id=1\n")
+// createUnreadableFiles fills dir with a binary file, an oversized file, a named pipe, a
+// dangling link and a link to dir itself.
+func createUnreadableFiles(t *testing.T, dir string) {
+	t.Helper()
+
 	writeFile(t, dir+"/junk.properties", strings.Repeat("\x00\x01\x02\x03", 1000))
 	writeFile(t, dir+"/large.properties", "")
 	const largeSize = 100 << 20 // far above the size limit
@@ -50,7 +49,15 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
 
+// TestFindContinuesAfterUnreadableFiles verifies that unreadable files are listed with a
+// reason while the others are checked. Only a permission error fails the run, because that
+// file may be the one that matters.
+func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, dir+"/good.properties", "node.id=1\n")
+	createUnreadableFiles(t, dir)
 	wantReasons := map[string]string{
 		"junk.properties":     "not a text file",
 		"large.properties":    "size limit of 16 MiB",

@@ -56,14 +56,18 @@ func fixText(src *Source, findings []finding.Finding) Fix {
 	edited := map[int][]byte{} // the new text of each entry, by the number of its first line
 	for _, f := range findings {
 		start, exists := findEntry(lines, f)
-		if exists {
-			lineNumber := lines[start].First
-			if _, isEdited := edited[lineNumber]; !isEdited {
-				edited[lineNumber] = applyEdit(lines[start:], f.Edit)
+		if !exists {
+			// A missing key can be added, but there is nothing to rename or delete.
+			if f.Edit.Kind == finding.SetValue {
+				added = append(added, f.Edit.Key+"="+escapedValue(f.Edit.Text)+"\n"...)
 				fixed = append(fixed, f)
 			}
-		} else if f.Edit.Kind == finding.SetValue {
-			added = append(added, f.Edit.Key+"="+escapedValue(f.Edit.Text)+"\n"...)
+			continue
+		}
+
+		lineNumber := lines[start].First
+		if _, isEdited := edited[lineNumber]; !isEdited {
+			edited[lineNumber] = applyEdit(firstEntry(lines[start:]), f.Edit)
 			fixed = append(fixed, f)
 		}
 	}
@@ -114,33 +118,40 @@ func replaceEntries(lines []java.Line, edited map[int][]byte) []byte {
 	return text
 }
 
-// applyEdit returns the edited text of the entry that starts at lines[0].
+// firstEntry returns lines[0] and its continuation lines.
+func firstEntry(lines []java.Line) []java.Line {
+	for i, line := range lines {
+		if !line.Continues {
+			return lines[:i+1]
+		}
+	}
+	return lines
+}
+
+// applyEdit returns the edited text of the entry that consists of lines. It preserves the
+// indentation, the separator and the line ending.
 func applyEdit(lines []java.Line, edit *finding.Edit) []byte {
 	first := lines[0]
-	last := 0 // the index of the entry's last line
-	for lines[last].Continues && last+1 < len(lines) {
-		last++
-	}
-
-	// The head holds the indentation, the key and the separator, which are preserved.
-	head := first.Text[:len(first.Text)-len(first.Value())]
-	keyStart := bytes.Index(head, []byte(first.Key))
+	beforeValue := first.Text[:len(first.Text)-len(first.Value())]
+	keyStart := bytes.Index(beforeValue, []byte(first.Key))
 	keyEnd := keyStart + len(first.Key)
 
 	switch edit.Kind {
 	case finding.RenameKey:
 		newKey := []byte(java.EscapeKey(edit.Text, java.ToWriter))
 		entry := slices.Concat(first.Text[:keyStart], newKey, first.Text[keyEnd:], first.End)
-		for _, line := range lines[1 : last+1] {
+		for _, line := range lines[1:] {
 			entry = append(entry, line.Text...)
 			entry = append(entry, line.End...)
 		}
 		return entry
 	case finding.SetValue:
-		if len(head) == keyEnd { // the entry has no separator
-			head = slices.Concat(head, []byte("="))
+		value := escapedValue(edit.Text)
+		if len(beforeValue) == keyEnd { // the entry has no separator
+			value = "=" + value
 		}
-		return slices.Concat(head, []byte(escapedValue(edit.Text)), lines[last].End)
+		last := lines[len(lines)-1]
+		return slices.Concat(beforeValue, []byte(value), last.End)
 	default: // finding.DeleteKey
 		return nil
 	}

@@ -177,29 +177,25 @@ func TestEditsRemoveFindings(t *testing.T) {
 
 	fixableRules := 0
 	for _, rule := range validate.Rules() {
-		var sources []validate.Source
-		for _, file := range filesOf(rule.Bad) {
-			if !strings.HasSuffix(file.Name, "meta.properties") {
-				sources = append(sources, validate.Source{Path: file.Name, Text: []byte(file.Text)})
-			}
+		sources := badSources(rule)
+		check := func() []finding.Finding {
+			report := validate.Check(sources, validate.Options{Release: rule.Until, Profile: rule.Profile})
+			return findingsOfRule(report.Findings, rule.Slug)
 		}
-
-		opts := validate.Options{Release: rule.Until, Profile: rule.Profile}
-		remaining := findingsOfRule(validate.Check(sources, opts).Findings, rule.Slug)
-		if len(validate.Fixes(sources, remaining)) == 0 {
+		if len(validate.Fixes(sources, check())) == 0 {
 			continue
 		}
 		fixableRules++
 
-		// Some rules report only the first affected file, so fixing takes several rounds.
-		rounds := len(filesOf(rule.Bad))
-		for range rounds {
-			applyFixes(sources, remaining)
-			remaining = findingsOfRule(validate.Check(sources, opts).Findings, rule.Slug)
-		}
-		if len(remaining) > 0 {
-			t.Errorf("%s: got findings %v after fixing, want none", rule.Slug, remaining)
-		}
+		t.Run(rule.Slug, func(t *testing.T) {
+			// Some rules report only the first affected file, so allow one round for each file.
+			for range filesOf(rule.Bad) {
+				applyFixes(sources, check())
+			}
+			if remaining := check(); len(remaining) > 0 {
+				t.Errorf("got findings %v after fixing, want none", remaining)
+			}
+		})
 	}
 
 	if fixableRules < minFixableRules {
@@ -207,7 +203,18 @@ func TestEditsRemoveFindings(t *testing.T) {
 	}
 }
 
-// applyFixes replaces each source that the findings have edits for with its fixed version.
+// badSources returns the files of a rule's bad example, except meta.properties files.
+func badSources(rule *validate.Rule) []validate.Source {
+	var sources []validate.Source
+	for _, file := range filesOf(rule.Bad) {
+		if !strings.HasSuffix(file.Name, "meta.properties") {
+			sources = append(sources, validate.Source{Path: file.Name, Text: []byte(file.Text)})
+		}
+	}
+	return sources
+}
+
+// applyFixes applies the edits of findings to sources, in place.
 func applyFixes(sources []validate.Source, findings []finding.Finding) {
 	for _, fix := range validate.Fixes(sources, findings) {
 		for i, source := range sources {

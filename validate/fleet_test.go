@@ -31,6 +31,16 @@ type expectation struct {
 	Clean bool `json:"clean"`
 }
 
+// allows reports whether the rule of f may report errors in the file of f.
+func (e expectation) allows(f finding.Finding) bool {
+	if slices.ContainsFunc(e.Findings, func(want expectedFinding) bool { return want.Rule == f.Rule }) {
+		return true
+	}
+
+	file := strings.TrimPrefix(f.File, "fleet/")
+	return slices.Contains(e.Allowed, f.Rule) || slices.Contains(e.Allowed, f.Rule+"@"+file)
+}
+
 // expectedFinding describes the finding for one deliberate mistake.
 type expectedFinding struct {
 	Rule     string   `json:"rule"`
@@ -89,17 +99,22 @@ func fleetCases(t testing.TB) map[string]*fleetCase {
 			t.Fatal(err)
 		}
 
-		c := cases[name]
-		if c == nil {
-			c = &fleetCase{files: memoryFS{}}
-			cases[name] = c
+		if cases[name] == nil {
+			cases[name] = &fleetCase{files: memoryFS{}}
 		}
-		if relativePath != "expect.json" {
-			c.files["fleet/"+relativePath] = string(text)
-		} else if err := json.Unmarshal(text, &c.expect); err != nil {
+		if err := cases[name].addFile(relativePath, text); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 	}
+}
+
+// addFile adds a file of the archive, which is either expect.json or a file to validate.
+func (c *fleetCase) addFile(name string, text []byte) error {
+	if name == "expect.json" {
+		return json.Unmarshal(text, &c.expect)
+	}
+	c.files["fleet/"+name] = string(text)
+	return nil
 }
 
 // check validates the files of the case with the options in its expect.json.
@@ -129,9 +144,7 @@ func TestFleet(t *testing.T) {
 	for name, c := range fleetCases(t) {
 		t.Run(name, func(t *testing.T) {
 			report := c.check(t)
-			allowedRules := slices.Clone(c.expect.Allowed)
 			for _, want := range c.expect.Findings {
-				allowedRules = append(allowedRules, want.Rule)
 				if !slices.ContainsFunc(report.Findings, want.matches) {
 					t.Errorf("got findings %+v, want them to include %+v", report.Findings, want)
 				}
@@ -143,12 +156,10 @@ func TestFleet(t *testing.T) {
 					continue
 				}
 
-				file := strings.TrimPrefix(f.File, "fleet/")
-				isAllowed := slices.Contains(allowedRules, f.Rule) || slices.Contains(allowedRules, f.Rule+"@"+file)
 				if c.expect.Clean && f.Severity > finding.Info {
 					t.Errorf("got finding %+v, want no errors or warnings in a clean case", f)
-				} else if f.Severity == finding.Error && !isAllowed {
-					t.Errorf("got error %+v, want only errors of the rules %q", f, allowedRules)
+				} else if f.Severity == finding.Error && !c.expect.allows(f) {
+					t.Errorf("got error %+v, want only errors of the rules in %+v", f, c.expect)
 				}
 			}
 		})

@@ -10,15 +10,16 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// clustersOf divides nodes into clusters, sorted by the path of their first node.
+// clustersOf divides nodes into clusters, sorted by the path of their first node. A container
+// that exits before Kafka starts belongs to no cluster.
 //
 // Properties files are split only if they certainly belong to several clusters, because a
 // wrong split would hide a disagreement between nodes.
 //
-// Two Compose files or manifests are usually alternatives, so they are joined only if they
-// complete each other.
-func clustersOf(nodes []*node, opts Options) []*cluster {
-	nodes = sliceutil.Filter(nodes, func(n *node) bool { return !n.src.Container.ExitsBeforeKafka })
+// Two Compose files or manifests are usually alternatives, so they are joined only if each
+// one has just a part of the same cluster.
+func clustersOf(all []*node, opts Options) []*cluster {
+	nodes := sliceutil.Reject(all, func(n *node) bool { return n.src.Container.ExitsBeforeKafka })
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -40,6 +41,7 @@ func clustersOf(nodes []*node, opts Options) []*cluster {
 		}
 	}
 
+	// Rules use the hosts of other clusters to recognize addresses that were copied from there.
 	neighbours := hostOwners(files)
 	for _, c := range clusters {
 		slices.SortFunc(c.nodes, byPath)
@@ -70,7 +72,9 @@ func nameClusters(clusters []*cluster) {
 	}
 }
 
-// splitOffShipped separates the sample files of the Kafka distribution from the other nodes.
+// splitOffShipped returns the clusters that consist of the sample files in the config
+// directory of a Kafka distribution, and the remaining nodes. It recognizes the files by
+// their names, roles and IDs, so unlike [splitOffSamples] it also finds edited ones.
 func splitOffShipped(nodes []*node) (samples []*cluster, others []*node) {
 	nodeAt := map[string]*node{}
 	for _, n := range nodes {
@@ -118,8 +122,8 @@ func shippedClusters(server *node, nodeAt map[string]*node) []*cluster {
 	return clusters
 }
 
-// joinDeployment adds the nodes of a deployment to the cluster that they complete, or else
-// as a new cluster.
+// joinDeployment adds the nodes of a deployment to the first cluster that they complete, or
+// else appends a new cluster. It modifies clusters and returns the updated slice.
 func joinDeployment(clusters []*cluster, nodes []*node) []*cluster {
 	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completeEachOther(nodes, c.nodes) })
 	if i < 0 {
@@ -133,23 +137,28 @@ func joinDeployment(clusters []*cluster, nodes []*node) []*cluster {
 	return clusters
 }
 
-// completeEachOther reports whether two groups of deployed nodes form one cluster: they list the
-// same quorum, have different IDs, and each lacks a voter or a broker.
-func completeEachOther(a, b []*node) bool {
-	isIsolated := func(n *node) bool { return n.src.Deployment != nil && n.src.Deployment.Isolated }
-	if isIsolated(a[0]) || isIsolated(b[0]) || b[0].isPropertiesFile() {
+// completeEachOther reports whether the nodes of a deployment and those of an existing
+// cluster belong together. They do if both groups are incomplete, have different IDs and
+// list the same quorum.
+func completeEachOther(deployed, existing []*node) bool {
+	// The nodes of a group are all of one kind, so the first node stands for the group.
+	canJoin := func(n *node) bool { return !n.isPropertiesFile() && !n.src.Deployment.Isolated }
+	if !canJoin(existing[0]) || !canJoin(deployed[0]) {
+		return false
+	}
+	if !lacksNodes(deployed) || !lacksNodes(existing) {
 		return false
 	}
 
-	ids := countIDs(a)
-	mayCollide := func(n *node) bool { return !n.hasID || ids[n.id] > 0 }
-	if !lacksNodes(a) || !lacksNodes(b) || slices.ContainsFunc(b, mayCollide) {
+	deployedIDs := countIDs(deployed)
+	mayCollide := func(n *node) bool { return !n.hasID || deployedIDs[n.id] > 0 }
+	if slices.ContainsFunc(existing, mayCollide) {
 		return false
 	}
 
-	quorum := quorumOf(a[0])
+	quorum := quorumOf(deployed[0])
 	hasOtherQuorum := func(n *node) bool { return quorumOf(n) != quorum }
-	return quorum != "" && !slices.ContainsFunc(slices.Concat(a, b), hasOtherQuorum)
+	return quorum != "" && !slices.ContainsFunc(slices.Concat(deployed, existing), hasOtherQuorum)
 }
 
 // countIDs returns the number of nodes that have each ID.

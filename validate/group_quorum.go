@@ -17,6 +17,7 @@ func splitByQuorum(nodes []*node) [][]*node {
 		return nil
 	}
 
+	// Groups with the same cluster ID are already merged, so formatted groups have different IDs.
 	groups := groupByQuorum(nodes)
 	isFormatted := func(group []*node) bool { return clusterIDOf(group) != "" }
 	hasSeveralIDs := len(sliceutil.Filter(groups, isFormatted)) > 1
@@ -33,8 +34,11 @@ func splitByQuorum(nodes []*node) [][]*node {
 	}
 
 	// A single-node cluster must not absorb nodes that do not refer to it.
-	if len(complete) == 1 && len(unassigned) > 0 && complete[0][0].isStandalone(unassigned) {
-		return append(complete, unassigned)
+	if len(complete) == 1 && len(unassigned) > 0 {
+		first := complete[0][0]
+		if first.isStandalone() && !mayUseController(unassigned, first.id) {
+			return append(complete, unassigned)
+		}
 	}
 
 	if len(complete) < 2 {
@@ -43,8 +47,16 @@ func splitByQuorum(nodes []*node) [][]*node {
 	return assignToNearest(complete, unassigned)
 }
 
-// assignToNearest adds each unassigned node to the group with the nearest directory. It
-// modifies and returns groups.
+// mayUseController reports whether one of nodes may use the controller with the given ID.
+func mayUseController(nodes []*node, id int32) bool {
+	return slices.ContainsFunc(nodes, func(n *node) bool {
+		_, listsID := n.voter(id)
+		return listsID || len(n.bootstrap) > 0 // bootstrap servers have no IDs to compare
+	})
+}
+
+// assignToNearest adds each unassigned node to the group with the nearest directory. It also
+// moves nodes that are evidently in the wrong group. It modifies and returns groups.
 func assignToNearest(groups [][]*node, unassigned []*node) [][]*node {
 	dirs := sliceutil.Map(groups, commonDir)
 
@@ -84,58 +96,86 @@ func nearestDir(n *node, dirs []string) int {
 func groupByQuorum(nodes []*node) [][]*node {
 	// A node without known controllers is keyed by its path, so it forms its own group.
 	identical := sliceutil.GroupBy(nodes, func(n *node) string {
-		return cmp.Or(strings.Join(n.knownControllers(), ","), n.src.Path)
+		if controllers := n.knownControllers(); len(controllers) > 0 {
+			return strings.Join(controllers, ",")
+		}
+		return n.src.Path
 	})
 
 	// The most common lists are probably correct, so the others are compared with them.
-	slices.SortStableFunc(identical, func(a, b []*node) int { return len(b) - len(a) })
+	slices.SortStableFunc(identical, func(a, b []*node) int { return cmp.Compare(len(b), len(a)) })
 	groups := mergeOverlapping(identical)
 
+	// Likewise, a group without a cluster ID is keyed by a path, so it is not merged.
+	clusterKey := func(group []*node) string {
+		if id := clusterIDOf(group); id != "" {
+			return id
+		}
+		return group[0].src.Path
+	}
+
 	var merged [][]*node
-	clusterKey := func(group []*node) string { return cmp.Or(clusterIDOf(group), group[0].src.Path) }
 	for _, sameCluster := range sliceutil.GroupBy(groups, clusterKey) {
 		merged = append(merged, slices.Concat(sameCluster...))
 	}
 	return merged
 }
 
-// mergeOverlapping merges each candidate into the earlier group with which it shares most
-// controller addresses. More than half must match, because a single common address may be
-// left over from copying a file.
+// mergeOverlapping merges each candidate into the earlier group that lists mostly the same
+// controllers, if there is one. All nodes of a candidate must list the same controllers.
 func mergeOverlapping(candidates [][]*node) [][]*node {
 	var groups [][]*node
-	var quorumSizes []int          // the number of addresses of each group
-	groupsOf := map[string][]int{} // the indexes of the groups that list an address
+	index := quorumIndex{byAddress: map[string][]int{}}
 	for _, candidate := range candidates {
 		addresses := candidate[0].knownControllers()
-		shared := map[int]int{} // the number of common addresses, by group index
-		for _, address := range addresses {
-			for _, i := range groupsOf[address] {
-				shared[i]++
-			}
-		}
-
-		best := 0      // the index of the best group so far
-		bestCount := 0 // the number of addresses that it shares; 0 if no group qualifies
-		for i := range groups {
-			sharesMajority := 2*shared[i] > min(len(addresses), quorumSizes[i])
-			if sharesMajority && shared[i] > bestCount {
-				best = i
-				bestCount = shared[i]
-			}
-		}
-		if bestCount > 0 {
-			groups[best] = append(groups[best], candidate...)
+		if i, found := index.bestMatch(addresses); found {
+			groups[i] = append(groups[i], candidate...)
 			continue
 		}
 
-		for _, address := range addresses {
-			groupsOf[address] = append(groupsOf[address], len(groups))
-		}
+		index.add(addresses)
 		groups = append(groups, candidate)
-		quorumSizes = append(quorumSizes, len(addresses))
 	}
 	return groups
+}
+
+// quorumIndex finds quorums by their controller addresses. The quorums are numbered from 0,
+// in the order in which they were added.
+type quorumIndex struct {
+	sizes     []int            // the number of addresses of each quorum
+	byAddress map[string][]int // the quorums that include each address
+}
+
+// add appends a quorum to the index.
+func (q *quorumIndex) add(addresses []string) {
+	quorum := len(q.sizes)
+	q.sizes = append(q.sizes, len(addresses))
+	for _, address := range addresses {
+		q.byAddress[address] = append(q.byAddress[address], quorum)
+	}
+}
+
+// bestMatch returns the first quorum that has the most addresses in common with addresses.
+// More than half of the shorter list must match, because a single common address may be
+// left over from copying a file.
+func (q *quorumIndex) bestMatch(addresses []string) (best int, found bool) {
+	shared := map[int]int{} // the number of common addresses, by quorum
+	for _, address := range addresses {
+		for _, quorum := range q.byAddress[address] {
+			shared[quorum]++
+		}
+	}
+
+	for quorum, size := range q.sizes {
+		if shared[quorum] <= min(len(addresses), size)/2 {
+			continue
+		}
+		if !found || shared[quorum] > shared[best] {
+			best = quorum
+			found = true
+		}
+	}
+	return best, found
 }
 
 // clusterIDOf returns the most common cluster ID on the disks of nodes, or "". IDs that

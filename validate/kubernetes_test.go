@@ -1,8 +1,8 @@
 package validate_test
 
 import (
+	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -54,131 +54,140 @@ spec:
 `
 
 // TestKubernetes edits statefulSetCluster and verifies the findings about clusters that
-// cannot form a quorum or keep their data. A finding is written "severity rule key:line".
+// cannot form a quorum or keep their data.
 func TestKubernetes(t *testing.T) {
-	// Pieces of statefulSetCluster, and replacements for them.
+	// An edit replaces the first occurrence of from in the manifest. Without to, it deletes.
+	type edit struct{ from, to string }
+
 	const (
-		parallel        = "  podManagementPolicy: Parallel\n"
-		publishNotReady = "  publishNotReadyAddresses: true\n"
-		headless        = "  clusterIP: None\n"
-		probe           = "readinessProbe: {tcpSocket: {port: client}}"
-		mount           = "          volumeMounts: [{name: data, mountPath: /var/lib/kafka/data}]\n"
-		logDirs         = "            - {name: KAFKA_LOG_DIRS"
-		factors         = "            - {name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: 1}\n" +
-			"            - {name: KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR, value: 1}\n"
-		toolProbe = "exec: {command: [sh, -c, 'kafka-topics --bootstrap-server localhost:9092 --list']}"
 		tcpProbe  = "tcpSocket: {port: client}"
+		toolProbe = "exec: {command: [sh, -c, 'kafka-topics --bootstrap-server localhost:9092 --list']}"
+		logDirs   = "            - {name: KAFKA_LOG_DIRS"
+		factors   = "            - {name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: 1}\n" +
+			"            - {name: KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR, value: 1}\n"
+	)
+	var (
+		orderedPods      = edit{from: "  podManagementPolicy: Parallel\n"}
+		readyPodsOnly    = edit{from: "  publishNotReadyAddresses: true\n"}
+		withClusterIP    = edit{from: "  clusterIP: None\n"}
+		noControllerPort = edit{from: ", {name: controller, port: 9093}"}
+		noMount          = edit{from: "          volumeMounts: [{name: data, mountPath: /var/lib/kafka/data}]\n"}
+		noProbe          = edit{from: "readinessProbe: {" + tcpProbe + "}"}
+		probeController  = edit{from: tcpProbe, to: "tcpSocket: {port: 9093}"}
+		probeWithTool    = edit{from: tcpProbe, to: toolProbe}
+		startupProbe     = edit{from: "readinessProbe", to: "startupProbe"}
+		oneReplica       = edit{from: "replicas: 3", to: "replicas: 1"}
+		factorsOfOne     = edit{from: logDirs, to: factors + logDirs}
 	)
 
-	// Expected findings. The cases append the line number where it is missing.
-	const (
-		orderedDeadlock = "error pods-never-ready podManagementPolicy:14"
-		dnsDeadlock     = "error pods-never-ready controller.quorum.voters:"
-		unreachable     = "error voter-unreachable controller.quorum.voters:"
-	)
+	// singleNode returns the edits that reduce the cluster to one node with the given voter.
+	singleNode := func(voter string, more ...edit) []edit {
+		return append([]edit{oneReplica, {from: podVoters, to: voter}, factorsOfOne}, more...)
+	}
 
-	// singleNode returns the changes that reduce the cluster to one node with the given voter.
-	singleNode := func(voter string, change ...string) []string {
-		reduce := []string{
-			"replicas: 3", "replicas: 1",
-			podVoters, voter,
-			logDirs, factors + logDirs,
-		}
-		return append(reduce, change...)
+	const orderedDeadlock = "error pods-never-ready podManagementPolicy:14"
+
+	// The voter list is on line 28, and moves up by one for each line that is deleted above it.
+	dnsDeadlock := func(line int) string {
+		return fmt.Sprintf("error pods-never-ready controller.quorum.voters:%d", line)
+	}
+	unreachable := func(line int) string {
+		return fmt.Sprintf("error voter-unreachable controller.quorum.voters:%d", line)
 	}
 
 	tests := []struct {
-		name   string
-		change []string // pairs of old and new text
-		want   string
+		name  string
+		edits []edit
+		want  string // each finding as "severity rule key:line"
 	}{
 		{name: "a cluster that starts", want: ""},
-		{name: "ordered pods", change: []string{parallel, ""}, want: orderedDeadlock},
-		{name: "ordered pods, without a probe", change: []string{parallel, "", probe, ""}, want: ""},
+		{name: "ordered pods", edits: []edit{orderedPods}, want: orderedDeadlock},
+		{name: "ordered pods, without a probe", edits: []edit{orderedPods, noProbe}, want: ""},
 		{
-			name:   "ordered pods, with a probe of the controllers' port",
-			change: []string{parallel, "", tcpProbe, "tcpSocket: {port: 9093}"},
-			want:   "",
+			name:  "ordered pods, with a probe of the controllers' port",
+			edits: []edit{orderedPods, probeController},
+			want:  "",
 		},
 		{
-			name:   "ordered pods, with a probe that runs a tool",
-			change: []string{parallel, "", tcpProbe, toolProbe},
-			want:   orderedDeadlock,
+			name:  "ordered pods, with a probe that runs a tool",
+			edits: []edit{orderedPods, probeWithTool},
+			want:  orderedDeadlock,
 		},
 		{
-			name:   "ordered pods, with a startup probe",
-			change: []string{parallel, "", "readinessProbe", "startupProbe"},
-			want:   orderedDeadlock,
+			name:  "ordered pods, with a startup probe",
+			edits: []edit{orderedPods, startupProbe},
+			want:  orderedDeadlock,
 		},
-		{name: "names of ready pods only", change: []string{publishNotReady, ""}, want: dnsDeadlock + "27"},
-		{name: "names of ready pods only, without a probe", change: []string{publishNotReady, "", probe, ""}, want: ""},
+		{name: "names of ready pods only", edits: []edit{readyPodsOnly}, want: dnsDeadlock(27)},
+		{name: "names of ready pods only, without a probe", edits: []edit{readyPodsOnly, noProbe}, want: ""},
 		{
-			name:   "DNS names under a Service with an address",
-			change: []string{publishNotReady, "", headless, ""},
-			want:   dnsDeadlock + "26",
-		},
-		{
-			name:   "DNS names under a Service with an address, without a probe",
-			change: []string{headless, "", probe, ""},
-			want:   "warning voter-unreachable controller.quorum.voters:27",
+			name:  "DNS names under a Service with an address",
+			edits: []edit{readyPodsOnly, withClusterIP},
+			want:  dnsDeadlock(26),
 		},
 		{
-			name:   "DNS names under another Service",
-			change: []string{"serviceName: kafka", "serviceName: brokers"},
-			want:   unreachable + "28",
+			name:  "DNS names under a Service with an address, without a probe",
+			edits: []edit{withClusterIP, noProbe},
+			want:  "warning voter-unreachable controller.quorum.voters:27",
 		},
 		{
-			name:   "fewer replicas than voters",
-			change: []string{"replicas: 3", "replicas: 1", logDirs, factors + logDirs},
-			want:   unreachable + "28",
+			name:  "DNS names under another Service",
+			edits: []edit{{from: "serviceName: kafka", to: "serviceName: brokers"}},
+			want:  unreachable(28),
 		},
 		{
-			name:   "one node behind a Service",
-			change: singleNode("0@kafka:9093", headless+publishNotReady, ""),
-			want:   dnsDeadlock + "26",
+			name:  "fewer replicas than voters",
+			edits: []edit{oneReplica, factorsOfOne},
+			want:  unreachable(28),
 		},
 		{
-			name:   "one node behind a Service that publishes unready pods",
-			change: singleNode("0@kafka:9093", headless, ""),
-			want:   "",
+			name:  "one node behind a Service",
+			edits: singleNode("0@kafka:9093", withClusterIP, readyPodsOnly),
+			want:  dnsDeadlock(26),
 		},
 		{
-			name:   "one node behind a Service without the port",
-			change: singleNode("0@kafka:9093", headless, "", ", {name: controller, port: 9093}", ""),
-			want:   unreachable + "27",
+			name:  "one node behind a Service that publishes unready pods",
+			edits: singleNode("0@kafka:9093", withClusterIP),
+			want:  "",
 		},
 		{
-			name:   "one node by its short name",
-			change: singleNode("0@kafka-0.kafka:9093", publishNotReady, ""),
-			want:   dnsDeadlock + "27",
+			name:  "one node behind a Service without the port",
+			edits: singleNode("0@kafka:9093", withClusterIP, noControllerPort),
+			want:  unreachable(27),
 		},
 		{
-			name:   "one node by the name in its hosts file",
-			change: singleNode("0@kafka-0.kafka.dev.svc.cluster.local:9093", publishNotReady, ""),
-			want:   "",
+			name:  "one node by its short name",
+			edits: singleNode("0@kafka-0.kafka:9093", readyPodsOnly),
+			want:  dnsDeadlock(27),
 		},
-		{name: "one node at localhost", change: singleNode("0@localhost:9093", publishNotReady, ""), want: ""},
+		{
+			name:  "one node by the name in its hosts file",
+			edits: singleNode("0@kafka-0.kafka.dev.svc.cluster.local:9093", readyPodsOnly),
+			want:  "",
+		},
+		{name: "one node at localhost", edits: singleNode("0@localhost:9093", readyPodsOnly), want: ""},
 		{
 			name: "data on an emptyDir",
-			change: []string{
-				"- metadata: {name: data}", "- metadata: {name: other}",
-				"  volumeClaimTemplates:", "      volumes: [{name: data, emptyDir: {}}]\n  volumeClaimTemplates:",
+			edits: []edit{
+				{from: "- metadata: {name: data}", to: "- metadata: {name: other}"},
+				{
+					from: "  volumeClaimTemplates:",
+					to:   "      volumes: [{name: data, emptyDir: {}}]\n  volumeClaimTemplates:",
+				},
 			},
 			want: "warning data-in-pod log.dirs:33",
 		},
-		{name: "data on no volume", change: []string{mount, ""}, want: "warning data-in-pod log.dirs:20"},
+		{name: "data on no volume", edits: []edit{noMount}, want: "warning data-in-pod log.dirs:20"},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			text := statefulSetCluster
-			for pair := range slices.Chunk(test.change, 2) {
-				from := pair[0]
-				to := pair[1]
-				if !strings.Contains(text, from) {
-					t.Fatalf("the manifest does not contain %q", from)
+			for _, e := range test.edits {
+				if !strings.Contains(text, e.from) {
+					t.Fatalf("the manifest does not contain %q", e.from)
 				}
-				text = strings.Replace(text, from, to, 1)
+				text = strings.Replace(text, e.from, e.to, 1)
 			}
 
 			report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: text}},

@@ -43,7 +43,7 @@ func nearestSource(file string, isSource map[string]bool) string {
 			return sibling
 		}
 		if dir == path.Dir(dir) {
-			return ""
+			return "" // dir is "/" or "."
 		}
 	}
 }
@@ -70,7 +70,10 @@ func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading fun
 		if err != nil {
 			continue // the directory is not formatted on this machine
 		}
-		if slices.ContainsFunc(alreadyFound, func(other fs.FileInfo) bool { return os.SameFile(other, info) }) {
+
+		// Find may have reached the same file by another path.
+		isSameFile := func(other fs.FileInfo) bool { return os.SameFile(other, info) }
+		if slices.ContainsFunc(alreadyFound, isSameFile) {
 			continue
 		}
 
@@ -112,10 +115,14 @@ func findMetaOwner(text []byte, candidates []*node) (*node, bool) {
 // localPath returns the path of a node's directory on this machine. It returns "" for a
 // container directory that is not a bind mount.
 func (n *node) localPath(dir string) string {
+	if !n.src.isGenerated() {
+		return dir
+	}
+
+	// The source of a bind mount is a path, which may be relative to the Compose file. Any
+	// other source is the name of a volume.
 	source := n.src.Container.Storage[dir].Source
 	switch {
-	case !n.src.isGenerated():
-		return dir
 	case strings.HasPrefix(source, "/"):
 		return source
 	case strings.HasPrefix(source, "."):

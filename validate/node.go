@@ -41,32 +41,35 @@ const (
 // appear as their author intended them, without surrounding quotes or inline comments.
 // Those mistakes have their own rules, and must not cause further findings.
 type node struct {
-	*config.Node
-	src     *Source
-	patch   release.Patch   // the patch release of the node's Kafka version
-	verdict *config.Verdict // Kafka's verdict on the uncorrected text
-	metas   []*metaFile     // the meta.properties files in the log directories
-	cluster string          // the name of the node's cluster; empty if there is only one
-	peers   []*node         // the nodes of the cluster, including this node
-	found   []*draft        // the findings so far
-	// versionAssumption is set if Kafka rejects the configuration only in some versions,
-	// and the version is a guess.
+	*config.Node // the settings as intended
+
+	src      *Source
+	patch    release.Patch   // the patch release of the node's Kafka version
+	verdict  *config.Verdict // Kafka's verdict on the uncorrected text
+	metas    []*metaFile     // the meta.properties files in the log directories
+	cluster  string          // the name of the node's cluster; empty if there is only one
+	peers    []*node         // the nodes of the cluster, including this node
+	findings []*draft        // what the rules have reported so far
+
+	// versionAssumption is a phrase such as "the node runs Kafka 4.3". It is set if the
+	// version is a guess, and another version would accept the configuration.
 	versionAssumption string
 
 	props   *java.Properties // the properties as written
 	entries []java.Entry     // the effective entry of each key
 	lines   []java.Line      // the physical lines; nil unless the source is a properties file
-	// fragments are the numbers of the lines that may be part of a secret, and fragmentKeys
-	// are the keys that Java finds on those lines. Neither entries nor lines include them.
-	fragments    map[int]bool
-	fragmentKeys []string
 
-	kraft      bool // process.roles is not empty
-	broker     bool
-	controller bool
-	otherRole  bool // process.roles has an invalid entry, which may be a misspelled role
-	migrating  bool // zookeeper.metadata.migration.enable is true
-	zkBroker   bool // the node is a ZooKeeper broker that is migrating
+	// If a multi-line secret lacks a trailing backslash, Java parses its remaining lines as
+	// properties. Such lines must never be shown, so entries and lines omit them.
+	secretLines    map[int]bool // the numbers of those lines
+	secretLineKeys []string     // the keys that Java finds on those lines
+
+	kraft          bool // process.roles is not empty
+	broker         bool
+	controller     bool
+	hasInvalidRole bool // process.roles has an invalid entry, which may be a misspelled role
+	migrating      bool // zookeeper.metadata.migration.enable is true
+	zkBroker       bool // the node is a ZooKeeper broker that is migrating
 
 	id    int32
 	hasID bool // the ID is set and is a valid number
@@ -84,6 +87,9 @@ type node struct {
 }
 
 // newNode parses src. It cannot fail, because Kafka's errors are recorded in the verdict.
+//
+// The verdict is always about the text as written. If the text has a byte order mark, quotes
+// or inline comments, it is parsed again without them to obtain the intended settings.
 func newNode(src *Source, opts Options) *node {
 	reading := readingOptions(src, opts)
 	verdict := config.Check(src.Text, reading)
@@ -98,7 +104,6 @@ func newNode(src *Source, opts Options) *node {
 
 	n.parseEntries()
 
-	// Parse the file again without quotes and inline comments, if it has any.
 	if corrected := correctValues(n.entries); corrected != nil {
 		reading.Overrides = slices.Concat(reading.Overrides, corrected)
 		n.Node = config.Check(content, reading).Node
@@ -112,10 +117,10 @@ func newNode(src *Source, opts Options) *node {
 // parseEntries sets the entries and the lines of the node, without those that may be part
 // of a secret.
 func (n *node) parseEntries() {
-	n.fragments = config.SecretFragments(n.src.Text)
+	n.secretLines = config.SecretFragments(n.src.Text)
 	for _, e := range n.props.EffectiveEntries() {
-		if n.fragments[e.KeyPos.Line] {
-			n.fragmentKeys = append(n.fragmentKeys, e.Key)
+		if n.secretLines[e.KeyPos.Line] {
+			n.secretLineKeys = append(n.secretLineKeys, e.Key)
 		} else {
 			n.entries = append(n.entries, e)
 		}
@@ -125,9 +130,9 @@ func (n *node) parseEntries() {
 		return
 	}
 
-	// Fragments become empty comments, so that the other lines keep their positions.
+	// Lines of a secret become empty comments, so that the other lines keep their positions.
 	n.lines = java.Lines(n.src.Text)
-	for number := range n.fragments {
+	for number := range n.secretLines {
 		n.lines[number-1] = java.Line{First: number, Comment: true}
 	}
 }
@@ -182,7 +187,9 @@ func (n *node) parseIdentity() {
 	n.kraft = len(roles) > 0
 	n.broker = slices.Contains(roles, "broker")
 	n.controller = slices.Contains(roles, "controller")
-	n.otherRole = slices.ContainsFunc(roles, func(role string) bool { return role != "broker" && role != "controller" })
+	n.hasInvalidRole = slices.ContainsFunc(roles, func(role string) bool {
+		return role != "broker" && role != "controller"
+	})
 	n.migrating = n.Bool(migrationKey)
 	n.zkBroker = n.migrating && !n.kraft
 
@@ -201,32 +208,32 @@ func (n *node) isPropertiesFile() bool { return n.src.Deployment == nil }
 func (n *node) isCombined() bool { return n.broker && n.controller }
 
 // onlyBroker reports whether the node certainly has only the broker role.
-func (n *node) onlyBroker() bool { return n.broker && !n.controller && !n.otherRole }
+func (n *node) onlyBroker() bool { return n.broker && !n.controller && !n.hasInvalidRole }
 
 // onlyController reports whether the node certainly has only the controller role.
-func (n *node) onlyController() bool { return n.controller && !n.broker && !n.otherRole }
+func (n *node) onlyController() bool { return n.controller && !n.broker && !n.hasInvalidRole }
 
 // servesClients reports whether the node is a KRaft broker or a migrating ZooKeeper broker.
 func (n *node) servesClients() bool { return n.broker || n.zkBroker }
 
 // isUnknown reports whether the value of key contains an unresolved reference or template.
 func (n *node) isUnknown(key string) bool {
-	text, _ := n.ExplicitValue(key)
-	return config.HasReference(text)
+	value, _ := n.ExplicitValue(key)
+	return config.HasReference(value)
 }
 
 // text returns the configured or default value of key. It returns "" if the value is
 // unknown or null, or if neither Kafka nor a known plugin reads the key.
 func (n *node) text(key string) string {
-	text, ok := n.Text(key)
+	value, ok := n.Text(key)
 	if !ok && release.IsReadOutsideConfigDef(key) {
-		text, _ = n.ExplicitValue(key)
+		value, _ = n.ExplicitValue(key)
 	}
 
-	if config.HasReference(text) {
+	if config.HasReference(value) {
 		return ""
 	}
-	return text
+	return value
 }
 
 // list returns the entries of a comma-separated value, including the duplicates that Kafka removes.
@@ -254,11 +261,11 @@ func (n *node) place(key string) finding.Place {
 	if e, ok := n.props.Lookup(key); ok && !e.KeyPos.IsZero() {
 		position = e.Place()
 	}
-	return n.at(position.Line, position.Column)
+	return n.placeAt(position.Line, position.Column)
 }
 
-// at maps a position in the properties text to the original file, which may be a manifest.
-func (n *node) at(line, column int) finding.Place {
+// placeAt maps a position in the properties text to the original file, which may be a manifest.
+func (n *node) placeAt(line, column int) finding.Place {
 	if !n.src.isGenerated() {
 		return finding.Place{File: n.src.Path, Line: line, Column: column}
 	}

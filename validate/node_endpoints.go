@@ -147,9 +147,11 @@ func (n *node) forEachQuorumAddress(visit func(key string, address config.HostPo
 func (n *node) knownControllers() []string {
 	var addresses []string
 	n.forEachQuorumAddress(func(_ string, address config.HostPort) { addresses = append(addresses, address.String()) })
-	if _, e, ok := n.controllerEndpoint(); ok && n.controller && len(n.voters) == 0 {
+
+	isDynamicController := n.controller && len(n.voters) == 0
+	if _, listener, ok := n.controllerEndpoint(); ok && isDynamicController {
 		for _, host := range n.hosts() {
-			addresses = append(addresses, config.HostPort{Host: host, Port: e.Port}.String())
+			addresses = append(addresses, config.HostPort{Host: host, Port: listener.Port}.String())
 		}
 	}
 	return sortedSet(addresses)

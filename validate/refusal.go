@@ -10,7 +10,8 @@ import (
 )
 
 // This file turns the errors with which Kafka itself rejects a configuration into findings.
-// Such an error is called a refusal.
+// Package config lists these errors as the problems of a verdict, in the order in which
+// Kafka would report them. This file calls them refusals.
 
 // supersedingRules are the rules whose errors replace Kafka's error about the same key,
 // because they name the actual cause.
@@ -31,14 +32,14 @@ var structuralKeys = []string{
 // reportRefusals reports Kafka's errors for the node. It must run after all rules, because
 // it omits the errors that a rule has already explained.
 func (n *node) reportRefusals() {
-	findings := n.found // only those of the rules; the loop below adds more
-	hasError := slices.ContainsFunc(findings, func(f *draft) bool { return f.Severity == finding.Error })
+	ruleFindings := n.findings // the loop below appends to n.findings
+	hasError := slices.ContainsFunc(ruleFindings, func(f *draft) bool { return f.Severity == finding.Error })
 
 	for i, problem := range n.verdict.Problems {
 		// A later error that involves several keys may merely follow from a reported mistake.
 		isLater := i > 0
 		mayBeConsequence := isLater && hasError && !problem.Single
-		if mayBeConsequence || isSuperseded(problem, findings) {
+		if mayBeConsequence || isSuperseded(problem, ruleFindings) {
 			continue
 		}
 
@@ -46,29 +47,22 @@ func (n *node) reportRefusals() {
 		if !hasRule {
 			rule = KafkaRejects
 		}
-		rule.reportRefusal(n, problem, isLater)
-	}
-}
 
-// reportRefusal reports one of Kafka's errors. isLater means that Kafka reports another
-// error first.
-func (r *Rule) reportRefusal(n *node, problem *config.Problem, isLater bool) {
-	f := r.at(n, problem.Key, "%s", problem.Message)
-	explainRefusal(f, problem, isLater)
-	refineRefusalPlace(f, n, problem)
-	addRefusalEdit(f, n, problem)
-
-	if n.mayBeAcceptedOnHost(problem) {
-		downgradeRefusal(f)
+		f := rule.at(n, problem.Key, "%s", problem.Message)
+		if isLater {
+			f.evidence("Kafka reports one error at a time, so it shows a different error for this node first")
+		}
+		explainRefusal(f, problem)
+		refineRefusalPlace(f, n, problem)
+		addRefusalEdit(f, n, problem)
+		if n.mayBeAcceptedOnHost(problem) {
+			downgradeRefusal(f)
+		}
 	}
 }
 
 // explainRefusal adds the context that Kafka's message lacks to f.
-func explainRefusal(f *draft, problem *config.Problem, isLater bool) {
-	if isLater {
-		f.evidence("Kafka reports one error at a time, so it shows a different error for this node first")
-	}
-
+func explainRefusal(f *draft, problem *config.Problem) {
 	// The rule's general explanation is about failed connections, but a node whose port
 	// Kafka rejects does not get that far.
 	if problem.Code == config.PortOutOfRange {
@@ -97,7 +91,7 @@ func refineRefusalPlace(f *draft, n *node, problem *config.Problem) {
 	isParseError := problem.Code == config.BadEscape
 	isOnKeyLine := problem.Pos.Line == f.Line
 	if isOnKeyLine || isParseError {
-		f.Place = n.at(problem.Pos.Line, problem.Pos.Column)
+		f.Place = n.placeAt(problem.Pos.Line, problem.Pos.Column)
 	}
 }
 
@@ -134,7 +128,8 @@ func downgradeRefusal(f *draft) {
 	f.Fix = "Check that the references resolve on the node's host. If they do, no change is needed."
 }
 
-// isSuperseded reports whether one of findings already explains Kafka's error.
+// isSuperseded reports whether one of findings already explains Kafka's error. Such a finding
+// is either of the rule for that error, or names a syntax error in the same or a related key.
 func isSuperseded(problem *config.Problem, findings []*draft) bool {
 	return slices.ContainsFunc(findings, func(f *draft) bool {
 		if f.Rule == string(problem.Code) {
@@ -159,6 +154,7 @@ func (n *node) resolvesOnlyOnHost(key string) bool {
 }
 
 // isRejectedFor reports whether the value of key may be the reason why Kafka rejects the node.
+// Any of the [structuralKeys] may be, whichever key Kafka's error names.
 func (n *node) isRejectedFor(key string) bool {
 	isRejected := n.verdict.Refusal != nil
 	if isRejected && slices.Contains(structuralKeys, key) {

@@ -14,6 +14,10 @@ import (
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
+// This file handles projects, which are Helm charts and Kustomize overlays. The members of a
+// project are its input files. A member that is consumed is not read on its own, and a member
+// that is covered is not listed as unchecked.
+
 // A Renderer turns Helm charts and Kustomize overlays into manifests.
 type Renderer struct {
 	Disk   render.Disk
@@ -37,18 +41,27 @@ func (r *Renderer) render(project render.Project, roots []string) (*render.Outpu
 }
 
 // readProjects renders the charts and overlays among the found files, or lists them as not
-// checked if renderer is nil. It marks the files that need no further check as consumed.
+// checked if renderer is nil. A plain project is not listed, because its members can be
+// checked without rendering.
 func (f *finder) readProjects(renderer *Renderer) {
 	yamlFiles := sortedSet(sliceutil.Filter(f.allNames(), manifest.IsYAML))
 	projects := render.Discover(f.fsys, yamlFiles)
 
 	unrendered := map[render.Tool][]render.Project{}
 	for _, project := range projects {
-		isRendered := renderer != nil && f.renderProject(renderer, project)
-		if renderer == nil && !project.Plain {
+		isRendered := false
+		if renderer != nil {
+			isRendered = f.renderProject(renderer, project)
+		} else if !project.Plain {
 			unrendered[project.Tool] = append(unrendered[project.Tool], project)
 		}
-		f.dropMembers(project, isRendered)
+
+		for _, name := range project.Members {
+			if isRendered || f.needsRendering(project, name) {
+				f.consumed[name] = true
+			}
+		}
+
 		if isRendered || !project.Plain {
 			f.coverProject(project)
 		}
@@ -80,25 +93,19 @@ func (f *finder) consumeValues(values []string, projects []render.Project) {
 	}
 }
 
-// dropMembers marks the inputs of a project as consumed. If the project was not rendered, the
-// complete manifests and the files that the user named are kept, to be checked as they are.
-func (f *finder) dropMembers(project render.Project, isRendered bool) {
-	for _, name := range project.Members {
-		if isRendered {
-			f.consumed[name] = true
-		} else if !f.isCompleteManifest(project, name) && f.named[name] == nil {
-			f.consumed[name] = true
-		}
-	}
+// needsRendering reports whether a member of a project must be skipped unless the project is
+// rendered. Complete manifests and the files that the user named are checked as they are.
+func (f *finder) needsRendering(project render.Project, name string) bool {
+	return !f.isCompleteManifest(project, name) && f.named[name] == nil
 }
 
 // isCompleteManifest reports whether a file of a project can be checked without rendering.
 func (f *finder) isCompleteManifest(project render.Project, name string) bool {
 	if project.Tool == render.Kustomize {
-		return true
+		return true // Kustomize has no template syntax
 	}
 	if !strings.Contains("/"+name, "/templates/") {
-		return false
+		return false // the other files of a chart, such as values.yaml, are not manifests
 	}
 
 	data, err := f.fsys.ReadFile(name)
@@ -144,7 +151,8 @@ func (f *finder) listUnrendered(projects []render.Project) {
 	}
 }
 
-// renderProject adds the nodes of a project, and reports whether it could be rendered.
+// renderProject adds the nodes of a project, and reports whether it could be rendered. A
+// project that fails to render or has no nodes is listed as not checked.
 func (f *finder) renderProject(renderer *Renderer, project render.Project) bool {
 	output, err := renderer.render(project, f.roots)
 	if err != nil {
@@ -160,7 +168,7 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 		return false
 	}
 
-	if len(result.Nodes)+len(result.LeftOut) == 0 {
+	if len(result.Nodes) == 0 && len(result.LeftOut) == 0 {
 		fix := filekind.Node.Fix
 		if project.Tool == render.Helm {
 			fix = "If a value enables Kafka, pass --values FILE."
@@ -168,9 +176,10 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 		f.listProject(project, "the rendered manifests have no Kafka node that kraftctl can read", fix)
 	}
 
-	first := len(f.Sources)
+	// Link the new sources to the output, so that findings can be traced to the project's files.
+	firstNew := len(f.Sources)
 	f.addNodes(result)
-	for i := first; i < len(f.Sources); i++ {
+	for i := firstNew; i < len(f.Sources); i++ {
 		f.Sources[i].Rendered = output
 	}
 

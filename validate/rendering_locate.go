@@ -17,7 +17,7 @@ import (
 const voterUnreachableSlug = "voter-unreachable"
 
 // locateRendered moves the findings in rendered manifests to the source files. A fault in a
-// base is reported once, however many overlays use that base.
+// Kustomize base is reported once, however many overlays use that base.
 func (r *Report) locateRendered(sources []Source) {
 	outputs := map[string]*render.Output{} // by the file name that findings refer to
 	for _, source := range sources {
@@ -33,11 +33,7 @@ func (r *Report) locateRendered(sources []Source) {
 	var located []finding.Finding
 	indexOf := map[string]int{} // the index in located, by the text of a finding
 	for _, f := range r.Findings {
-		for i, related := range f.Related {
-			if output := outputs[related.File]; output != nil {
-				f.Related[i].Place, _ = output.Locate(related.Place) // only the finding shows its origin
-			}
-		}
+		locateRelated(f.Related, outputs)
 
 		output := outputs[f.File]
 		if output == nil {
@@ -45,15 +41,20 @@ func (r *Report) locateRendered(sources []Source) {
 			continue
 		}
 
+		softenHardCodedVoter(&f, output)
 		origin := locateFinding(&f, output)
-		i, isDuplicate := indexOf[f.String()]
-		if !isDuplicate {
-			indexOf[f.String()] = len(located)
-			f.Evidence = append(f.Evidence, origin)
-			located = append(located, f)
-		} else if !slices.Contains(located[i].Evidence, origin) {
-			located[i].Evidence = append(located[i].Evidence, origin)
+
+		// Duplicates are merged into the first finding, which lists all their origins.
+		key := f.String()
+		if i, isDuplicate := indexOf[key]; isDuplicate {
+			if !slices.Contains(located[i].Evidence, origin) {
+				located[i].Evidence = append(located[i].Evidence, origin)
+			}
+			continue
 		}
+		indexOf[key] = len(located)
+		f.Evidence = append(f.Evidence, origin)
+		located = append(located, f)
 	}
 
 	slices.SortStableFunc(located, func(a, b finding.Finding) int {
@@ -63,22 +64,35 @@ func (r *Report) locateRendered(sources []Source) {
 	r.Findings = located
 }
 
-// locateFinding moves f to its source, and returns a line of evidence about its origin.
-func locateFinding(f *finding.Finding, output *render.Output) string {
-	rendered := f.Place
+// locateRelated moves the related places that are in one of outputs to their source files.
+func locateRelated(related []finding.Related, outputs map[string]*render.Output) {
+	for i := range related {
+		if output := outputs[related[i].File]; output != nil {
+			related[i].Place, _ = output.Locate(related[i].Place) // only findings show their origin
+		}
+	}
+}
 
-	// A chart is rendered with an assumed release name and namespace. A hard-coded host name
-	// that does not resolve with those may still be correct for the real ones.
+// softenHardCodedVoter makes an unreachable voter in a Helm chart a warning if its host name
+// is hard-coded. A chart is rendered with an assumed release name and namespace, and the host
+// name may be correct for the real ones. f must still point to the rendered output.
+func softenHardCodedVoter(f *finding.Finding, output *render.Output) {
 	isVoterError := f.Rule == voterUnreachableSlug && f.Severity == finding.Error
-	usesReleaseName := strings.Contains(output.Line(rendered.Line), render.ReleaseName)
+	usesReleaseName := strings.Contains(output.Line(f.Line), render.ReleaseName)
 	if output.Tool == render.Helm && isVoterError && !usesReleaseName {
 		f.Severity = finding.Warning
 		f.Evidence = append(f.Evidence,
 			`assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)
 	}
+}
 
+// locateFinding moves f to its source, and returns a line of evidence about its origin.
+func locateFinding(f *finding.Finding, output *render.Output) string {
+	rendered := f.Place
 	source, producer := output.Locate(rendered)
 	f.Place = source
+
+	// If there is no source line to show, quote the rendered line instead.
 	origin := "rendered from " + producer
 	if excerpt := strings.TrimSpace(rendered.Excerpt); source.Excerpt == "" && excerpt != "" {
 		const maxExcerptLength = 100

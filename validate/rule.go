@@ -93,6 +93,8 @@ func warning(slug string) finding.Rule { return finding.Rule{Slug: slug, Severit
 // advice returns a rule whose findings are informational by default.
 func advice(slug string) finding.Rule { return finding.Rule{Slug: slug, Severity: finding.Info} }
 
+// init makes the rules known to package finding. It registers a function, so that the pages
+// are still parsed only on first use.
 func init() {
 	finding.RegisterAll(func() []*finding.Rule {
 		var rules []*finding.Rule
@@ -134,9 +136,15 @@ func (r *Rule) loadPage() {
 		return // TestRulesAreDocumented reports a missing page
 	}
 
-	// The comment of the archive has one paragraph for each field. Only What has no label.
 	page := txtar.Parse(data)
-	for paragraph := range strings.SplitSeq(string(page.Comment), "\n\n") {
+	r.setDescription(string(page.Comment))
+	r.setExamples(page.Files)
+}
+
+// setDescription parses the comment of a page, which has one paragraph for each field. Only
+// the paragraph for What has no label.
+func (r *Rule) setDescription(comment string) {
+	for paragraph := range strings.SplitSeq(comment, "\n\n") {
 		paragraph = strings.ReplaceAll(strings.TrimSpace(paragraph), "\n", " ")
 		if why, found := strings.CutPrefix(paragraph, "Why: "); found {
 			r.Why = why
@@ -148,10 +156,12 @@ func (r *Rule) loadPage() {
 			r.What = paragraph
 		}
 	}
+}
 
-	// An example is either one file named "bad" or "good", or a directory of that name. The
-	// files of a directory are joined into a txtar archive of their own.
-	for _, f := range page.Files {
+// setExamples sets Bad and Good from the files of a page. An example is either one file named
+// "bad" or "good", or a directory of that name, whose files are joined into a txtar archive.
+func (r *Rule) setExamples(files []txtar.File) {
+	for _, f := range files {
 		kind, name, isInDirectory := strings.Cut(f.Name, "/")
 		example := string(f.Data)
 		if isInDirectory {

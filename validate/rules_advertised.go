@@ -16,11 +16,13 @@ import (
 // checkAdvertisedUnroutable reports advertised wildcard addresses, to which no client can
 // connect. Only 0.0.0.0 is an error; other wildcards are warnings.
 func checkAdvertisedUnroutable(n *node, r *Rule) {
-	checkWildcardControllerListener(n, r)
+	reportWildcardControllerListener(n, r)
 	if !n.servesClients() && !n.hasAdvertised {
-		return
+		return // a dedicated controller has no broker listeners to advertise
 	}
 
+	// A controller listener counts only if it is in advertised.listeners, in a version that
+	// allows it there.
 	endpoints := n.advertised
 	if !n.hasAdvertised || !n.advertisesControllers() {
 		endpoints = n.brokerEndpoints(endpoints)
@@ -36,9 +38,10 @@ func checkAdvertisedUnroutable(n *node, r *Rule) {
 	}
 }
 
-// checkWildcardControllerListener reports the controller listeners that some patch
-// releases advertise as 0.0.0.0.
-func checkWildcardControllerListener(n *node, r *Rule) {
+// reportWildcardControllerListener reports controller listeners that bind to 0.0.0.0 and are
+// missing from advertised.listeners. Some patch releases advertise that address, and then
+// reject it.
+func reportWildcardControllerListener(n *node, r *Rule) {
 	defect := release.AdvertisesWildcardController
 	if !defect.Affects(n.Release, n.patch) || n.isUnknown(advertisedKey) {
 		return
@@ -61,7 +64,8 @@ func checkWildcardControllerListener(n *node, r *Rule) {
 }
 
 // checkAdvertisedLocalhost reports brokers that advertise a loopback address in a cluster
-// that spans several machines.
+// that spans several machines. Client listeners are reported only in the production
+// profile, and only as warnings.
 func checkAdvertisedLocalhost(c *cluster, r *Rule) {
 	mayHaveSeveralNodes := len(c.nodes) > 1 || c.partial
 	if !c.hasNamedHost || !mayHaveSeveralNodes {
@@ -95,8 +99,11 @@ func checkAdvertisedMissing(c *cluster, r *Rule) {
 	}
 
 	for _, n := range c.brokers {
+		if n.hasAdvertised {
+			continue
+		}
 		for _, e := range n.brokerEndpoints(n.listeners) {
-			if !n.hasAdvertised && e.Host == "" {
+			if e.Host == "" {
 				r.at(n, listenersKey,
 					"advertised.listeners is not set, so listener %s advertises an auto-detected host name", e.Name).
 					pointAt(listenerEntry(e.Name))
@@ -108,7 +115,7 @@ func checkAdvertisedMissing(c *cluster, r *Rule) {
 // addressOwners records the first node that uses each address.
 type addressOwners map[config.HostPort]*node
 
-// claim returns the owner of address, which is n if the address was free.
+// claim makes n the owner of address if the address is free, and returns the owner.
 func (o addressOwners) claim(address config.HostPort, n *node) *node {
 	if o[address] == nil {
 		o[address] = n
@@ -130,7 +137,9 @@ func checkAdvertisedCollision(c *cluster, r *Rule) {
 			if config.IsWildcard(e.Host) || !isPort(e.Port) || isPerMachine {
 				continue
 			}
-			if owner := owners.claim(e.HostPort, n); owner != n {
+
+			owner := owners.claim(e.HostPort, n)
+			if owner != n {
 				r.at(n, n.advertisedBy, "address %s is also advertised by %s", e.HostPort, owner.src.Path).
 					pointAt(listenerEntry(e.Name)).
 					compareWith(owner, owner.advertisedBy, "the other node that advertises this address")
@@ -144,10 +153,14 @@ func checkAdvertisedCollision(c *cluster, r *Rule) {
 func checkClientsSentToLocalhost(n *node, r *Rule) {
 	for _, listener := range n.brokerEndpoints(n.listeners) {
 		advertised, isAdvertised := findEndpoint(n.advertised, listener.Name)
+		if !isAdvertised || !isLoopback(advertised.Host) {
+			continue
+		}
+
 		clients := sliceutil.Filter(n.src.Container.Network.Clients, func(c manifest.Client) bool {
 			return c.Port == listener.Port
 		})
-		if !isAdvertised || !isLoopback(advertised.Host) || len(clients) == 0 {
+		if len(clients) == 0 {
 			continue
 		}
 
@@ -169,7 +182,8 @@ func checkClientsSentToLocalhost(n *node, r *Rule) {
 	}
 }
 
-// checkInterBrokerListenerDiffers reports brokers that use another inter-broker listener than most.
+// checkInterBrokerListenerDiffers reports brokers whose inter-broker listener differs from
+// that of the majority.
 func checkInterBrokerListenerDiffers(c *cluster, r *Rule) {
 	brokers := sliceutil.Filter(c.brokers, func(n *node) bool { return n.advertises(n.interBroker) })
 	listenerOf := func(n *node) string { return n.interBroker }

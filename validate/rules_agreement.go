@@ -66,6 +66,7 @@ func (r *Rule) compareSettings(nodes []*node, settings [][]string, role string) 
 
 		valueOf := func(n *node) string { return n.normalizedValue(keys) }
 		forEachDeviating(nodes, nodes, valueOf, nil, func(n, ref *node) {
+			// A node that relies on the default is told to set the key that the majority uses.
 			refKey := ref.firstSetKey(keys...)
 			key := refKey
 			if isSetOn(n) {
@@ -74,7 +75,7 @@ func (r *Rule) compareSettings(nodes []*node, settings [][]string, role string) 
 			r.at(n, key, "%s differs from other %s", key, role).
 				evidence("this node: %s", n.describeSetting(key)).
 				evidence("other %s: %s", role, ref.describeSetting(refKey)).
-				because(cmp.Or(effectOfDifference(key), r.Why)).
+				because(r.effectOfDifference(key)).
 				advise("Set %s to the same value on all %s.", key, role).
 				compareWith(ref, refKey, "one of the other %s, for comparison", role)
 		})
@@ -82,7 +83,7 @@ func (r *Rule) compareSettings(nodes []*node, settings [][]string, role string) 
 }
 
 // normalizedValue returns the effective value of a setting as a [trait], so that different
-// spellings and units of one value are equal.
+// spellings and units of one value are equal. keys are the setting's alternative keys.
 func (n *node) normalizedValue(keys []string) string {
 	key := n.firstSetKey(keys...)
 	value, ok := n.Text(key)
@@ -116,18 +117,19 @@ func (n *node) describeSetting(key string) string {
 	return key + " is " + n.text(key)
 }
 
-// effectOfDifference describes what happens when brokers disagree on a key that is not
-// read by the partition leader. It returns "" for all other keys.
-func effectOfDifference(key string) string {
+// effectOfDifference describes what happens when nodes disagree on key. For most keys, that
+// is the rule's general explanation.
+func (r *Rule) effectOfDifference(key string) string {
 	if key == "auto.create.topics.enable" {
 		return "Whether a topic is created automatically depends on which broker the client contacts."
 	}
 	if strings.HasPrefix(key, "offsets.topic.") || strings.HasPrefix(key, "transaction.state.log.") {
 		return "The internal topic gets the value of whichever broker happens to create it."
 	}
-	return ""
+	return r.Why
 }
 
+// A controller fences a broker whose heartbeats are missing for the session timeout.
 const (
 	sessionKey   = "broker.session.timeout.ms"
 	heartbeatKey = "broker.heartbeat.interval.ms"
@@ -136,30 +138,38 @@ const (
 // checkSessionTimeoutTooShort reports a session timeout that is shorter than two heartbeat
 // intervals. Any controller can become the leader, so the worst pair of nodes counts.
 func checkSessionTimeoutTooShort(c *cluster, r *Rule) {
-	broker, interval := findExtreme(c.brokers, heartbeatKey, func(a, b int64) bool { return a > b })
-	controller, timeout := findExtreme(c.controllers, sessionKey, func(a, b int64) bool { return a < b })
-	if broker == nil || controller == nil || timeout >= 2*interval {
+	intervals := knownValues(c.brokers, heartbeatKey)
+	timeouts := knownValues(c.controllers, sessionKey)
+	if len(intervals) == 0 || len(timeouts) == 0 {
 		return
 	}
 
-	r.at(broker, heartbeatKey, "broker.heartbeat.interval.ms=%d is too long for broker.session.timeout.ms=%d",
-		interval, timeout).
-		severityIf(timeout <= interval, finding.Error).
-		compareWith(controller, sessionKey, "the controller with the shortest session timeout")
+	byValue := func(a, b nodeValue) int { return cmp.Compare(a.value, b.value) }
+	interval := slices.MaxFunc(intervals, byValue)
+	timeout := slices.MinFunc(timeouts, byValue)
+	if timeout.value >= 2*interval.value {
+		return
+	}
+
+	r.at(interval.node, heartbeatKey, "broker.heartbeat.interval.ms=%d is too long for broker.session.timeout.ms=%d",
+		interval.value, timeout.value).
+		severityIf(timeout.value <= interval.value, finding.Error).
+		compareWith(timeout.node, sessionKey, "the controller with the shortest session timeout")
 }
 
-// findExtreme returns the first node with the most extreme value of a numeric key, as
-// defined by exceeds, and that value. It returns nil if no value is known.
-func findExtreme(nodes []*node, key string, exceeds func(a, b int64) bool) (found *node, extreme int64) {
+// nodeValue is the value of a numeric key on one node.
+type nodeValue struct {
+	node  *node
+	value int64
+}
+
+// knownValues returns the value of a numeric key on each node where it is known.
+func knownValues(nodes []*node, key string) []nodeValue {
+	var values []nodeValue
 	for _, n := range nodes {
-		value, ok := n.Int(key)
-		if !ok {
-			continue
-		}
-		if found == nil || exceeds(value, extreme) {
-			found = n
-			extreme = value
+		if value, ok := n.Int(key); ok {
+			values = append(values, nodeValue{node: n, value: value})
 		}
 	}
-	return found, extreme
+	return values
 }

@@ -20,13 +20,17 @@ const (
 	tokenMasterKey = "delegation.token.master.key" // a synonym until Kafka 3.9
 )
 
+// hostCheckAlgorithms are the valid values of hostCheckKey, in upper case. The empty value
+// disables hostname verification.
+var hostCheckAlgorithms = []string{"", "HTTPS", "LDAPS", "LDAP"}
+
 // checkHostCheckUnknown reports an unknown hostname verification algorithm. Only the
 // listeners to which the node connects matter, because a server does not verify host
 // names.
 func checkHostCheckUnknown(n *node, r *Rule) {
 	for _, listener := range []string{n.interBroker, n.controllerName()} {
 		key, value := n.listenerSetting(listener, hostCheckKey)
-		isValid := slices.Contains([]string{"", "HTTPS", "LDAPS", "LDAP"}, strings.ToUpper(value))
+		isValid := slices.Contains(hostCheckAlgorithms, strings.ToUpper(value))
 		usesTLS := strings.HasSuffix(n.protocol(listener), "SSL")
 		if usesTLS && !isValid && !config.HasReference(value) {
 			r.at(n, key, "invalid value %q for %s", value, key).edit(finding.SetValue, key, "https")
@@ -66,8 +70,13 @@ func checkSSLKeystoreMissing(n *node, r *Rule) {
 func checkLoginUnreadable(n *node, r *Rule) {
 	for _, e := range n.entries {
 		listener, key := n.splitListenerKey(e.Key)
+		isInFile := !e.KeyPos.IsZero()
+		if !isInFile || !strings.HasSuffix(key, jaasConfigKey) {
+			continue
+		}
+
 		value, _ := n.ExplicitValue(e.Key)
-		if !strings.HasSuffix(key, jaasConfigKey) || config.HasReference(value) || e.KeyPos.IsZero() {
+		if config.HasReference(value) {
 			continue
 		}
 		_, err := config.ParseLogin(value)
@@ -87,9 +96,9 @@ func checkLoginUnreadable(n *node, r *Rule) {
 	}
 }
 
-// checkURLNotAllowed reports an OAuth URL that Kafka 4 contacts only if a JVM option
-// allows it. The finding is informational unless the source specifies the Kafka version;
-// the JVM options of a properties file are unknown.
+// checkURLNotAllowed reports the first OAuth URL that Kafka 4 contacts only if a JVM option
+// allows it. The finding is informational if the source does not specify a Kafka version.
+// That includes properties files, whose JVM options are unknown.
 func checkURLNotAllowed(n *node, r *Rule) {
 	const option = "org.apache.kafka.sasl.oauthbearer.allowed.urls"
 	javaOptions := n.src.Container.JavaOptions
@@ -194,6 +203,7 @@ type saslLink struct {
 // checkSASLMechanismDiffers reports nodes that authenticate with a mechanism that the
 // receiving node does not enable.
 func checkSASLMechanismDiffers(c *cluster, r *Rule) {
+	// All nodes connect to the controllers.
 	r.compareMechanisms(saslLink{
 		clients:      sliceutil.Filter(c.nodes, func(n *node) bool { return n.usesSASL(n.controllerName()) }),
 		servers:      c.controllers,
@@ -207,6 +217,8 @@ func checkSASLMechanismDiffers(c *cluster, r *Rule) {
 		return n.usesSASL(n.interBroker) && n.enablesMechanism(n.interBroker, n.text(brokerMechanismKey))
 	})
 
+	// Each broker connects to the listener that it has configured as its own inter-broker
+	// listener, on every broker that has a listener of that name.
 	for _, clients := range groupByTrait(brokers, func(n *node) string { return n.interBroker }) {
 		listener := clients[0].interBroker
 		servers := sliceutil.Filter(c.brokers, func(n *node) bool {
@@ -249,8 +261,9 @@ func (r *Rule) compareMechanisms(link saslLink) {
 // SCRAM, which prevents them from electing a leader.
 func checkSCRAMBetweenControllers(n *node, r *Rule) {
 	mechanism := n.text(controllerMechanismKey)
-	hasPeers := n.controller && len(n.Voters)+len(n.BootstrapServers) > 1
-	if hasPeers && n.usesSASL(n.controllerName()) && strings.HasPrefix(mechanism, "SCRAM-") {
+	usesSCRAM := n.usesSASL(n.controllerName()) && strings.HasPrefix(mechanism, "SCRAM-")
+	hasOtherControllers := len(n.Voters)+len(n.BootstrapServers) > 1
+	if n.controller && hasOtherControllers && usesSCRAM {
 		r.at(n, controllerMechanismKey,
 			"no leader can be elected because the controllers authenticate to each other with %s",
 			mechanism)
@@ -268,6 +281,14 @@ func delegationSecret(n *node) string {
 // checkDelegationSecretDiffers reports nodes whose secret for delegation tokens differs from
 // that of the majority.
 func checkDelegationSecretDiffers(c *cluster, r *Rule) {
-	// The current name is repeated last, so that it is reported if neither key is set.
-	r.reportOptionalDifference(c, delegationSecret, tokenSecretKey, tokenMasterKey, tokenSecretKey)
+	r.reportOptionalDifference(c, delegationSecret, delegationSecretKey)
+}
+
+// delegationSecretKey returns the key that sets the node's secret for delegation tokens, or
+// the current name of that key if none does.
+func delegationSecretKey(n *node) string {
+	if !n.IsSet(tokenSecretKey) && n.IsSet(tokenMasterKey) {
+		return tokenMasterKey
+	}
+	return tokenSecretKey
 }

@@ -41,7 +41,7 @@ func authorizer(n *node) string {
 
 // checkAuthorizerDiffers reports nodes whose authorizer differs from that of the majority.
 func checkAuthorizerDiffers(c *cluster, r *Rule) {
-	r.reportOptionalDifference(c, authorizer, authorizerKey)
+	r.reportOptionalDifference(c, authorizer, func(*node) string { return authorizerKey })
 }
 
 // checkAuthorizerOnPlaintext reports listeners whose clients the authorizer cannot tell apart.

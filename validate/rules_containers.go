@@ -29,13 +29,13 @@ func checkPodsNeverReady(c *cluster, r *Rule) {
 		return
 	}
 
-	size, _ := c.quorumSize() // known if there is a voter list and a controller
+	quorumSize, _ := c.quorumSize() // with a voter list, known whenever there is a controller
 	voters := sliceutil.Filter(c.controllers, func(n *node) bool {
 		_, isVoter := c.voterSource.voter(n.id)
 		return isVoter
 	})
 
-	if reportDependencyDeadlock(r, voters, size) {
+	if reported := reportDependencyDeadlock(r, voters, quorumSize); reported {
 		return
 	}
 
@@ -43,23 +43,26 @@ func checkPodsNeverReady(c *cluster, r *Rule) {
 		return n.src.Container.InPod && n.readinessNeedsQuorum()
 	})
 
-	reportOrderedPods(r, waitingPods, size)
-	reportUnpublishedPods(r, c.voterSource, waitingPods, size)
+	reportOrderedPods(r, waitingPods, quorumSize)
+	reportUnpublishedPods(r, c.voterSource, waitingPods, quorumSize)
 }
 
-// lacksMajority reports whether a quorum of size voters has no majority without the absent ones.
-func lacksMajority(size, absent int) bool { return size-absent < size/2+1 }
+// lacksMajority reports whether a quorum has no majority while some of its voters are absent.
+func lacksMajority(quorumSize, absent int) bool {
+	majority := quorumSize/2 + 1
+	return quorumSize-absent < majority
+}
 
 // reportDependencyDeadlock reports Compose services that wait for a voter to become
 // healthy, although that voter needs them. It returns true if it recorded a finding.
-func reportDependencyDeadlock(r *Rule, voters []*node, size int) bool {
+func reportDependencyDeadlock(r *Rule, voters []*node, quorumSize int) bool {
 	for _, n := range sliceutil.Filter(voters, (*node).readinessNeedsQuorum) {
 		service := n.src.Container.Name
 		blocked := sliceutil.Filter(voters, func(other *node) bool {
 			waitsForService := other.src.Container.After[service].Line > 0
 			return waitsForService && other.src.Deployment == n.src.Deployment
 		})
-		if len(blocked) == 0 || !lacksMajority(size, len(blocked)) {
+		if len(blocked) == 0 || !lacksMajority(quorumSize, len(blocked)) {
 			continue
 		}
 
@@ -68,7 +71,7 @@ func reportDependencyDeadlock(r *Rule, voters []*node, size int) bool {
 			first.src.Container.Name, service)
 		r.add(first, "depends_on", first.src.Container.After[service], message).
 			because(fmt.Sprintf("The health check passes only after a majority of the %s have started.",
-				text.Count(size, "controller"))).
+				text.Count(quorumSize, "controller"))).
 			advise("Use condition: service_started in depends_on.")
 		return true
 	}
@@ -77,7 +80,7 @@ func reportDependencyDeadlock(r *Rule, voters []*node, size int) bool {
 
 // reportOrderedPods reports StatefulSets that create their pods one at a time, although
 // the first pod cannot become ready alone.
-func reportOrderedPods(r *Rule, pods []*node, size int) {
+func reportOrderedPods(r *Rule, pods []*node, quorumSize int) {
 	// The pods of one StatefulSet share the place of their podManagementPolicy.
 	statefulSets := sliceutil.GroupBy(pods, func(n *node) finding.Place { return n.src.Container.Ordered })
 
@@ -86,10 +89,11 @@ func reportOrderedPods(r *Rule, pods []*node, size int) {
 		policy := first.src.Container.Ordered
 		isOrdered := policy.Line > 0
 		laterPods := len(statefulSet) - 1
-		if isOrdered && lacksMajority(size, laterPods) {
+		if isOrdered && lacksMajority(quorumSize, laterPods) {
 			r.add(first, "podManagementPolicy", policy, "the StatefulSet will never create its second pod").
 				because(fmt.Sprintf("Kubernetes creates the second pod only after the first pod is ready. The first "+
-					"pod cannot become ready until a majority of the %s are running.", text.Count(size, "controller"))).
+					"pod cannot become ready until a majority of the %s are running.",
+					text.Count(quorumSize, "controller"))).
 				advise("Set podManagementPolicy: Parallel. The field is immutable, so you must " +
 					"recreate an existing StatefulSet.")
 		}
@@ -98,11 +102,11 @@ func reportOrderedPods(r *Rule, pods []*node, size int) {
 
 // reportUnpublishedPods reports voters behind a Service that routes only to ready pods.
 // ref is the node whose voter list applies.
-func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
+func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 	unpublished := sliceutil.Filter(pods, func(n *node) bool {
 		voter, _ := ref.voter(n.id)
 		route := n.src.Container.Routes[voter.Host]
-		needsOnlyItself := size == 1 && route.InOwnHostsFile
+		needsOnlyItself := quorumSize == 1 && route.InOwnHostsFile
 		return route.Service != nil && !route.Service.PublishesNotReady && !needsOnlyItself
 	})
 
@@ -111,7 +115,7 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
 	}
 
 	// There is no deadlock if one unpublished voter and all the published ones are a majority.
-	if size > 1 && !lacksMajority(size, len(unpublished)-1) {
+	if quorumSize > 1 && !lacksMajority(quorumSize, len(unpublished)-1) {
 		return
 	}
 
@@ -133,37 +137,47 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
 }
 
 // checkVoterUnreachable reports voter addresses that a container cannot reach. Each voter
-// is reported once per cluster.
+// is reported once per cluster, on the first node that cannot reach it.
 func checkVoterUnreachable(c *cluster, r *Rule) {
-	seen := map[string]bool{}
+	handled := map[string]bool{} // by voter entry
 	for _, n := range c.nodes {
 		for _, v := range n.voters {
 			if v.ID == n.id && !n.broker {
-				continue // a controller does not connect to itself
+				continue // a dedicated controller does not connect to itself
 			}
 
-			// A voter outside the deployment may run on a machine of that name.
-			target := c.ids[v.ID]
-			isSameDeployment := target != nil && target.src.Deployment == n.src.Deployment
-			reason := n.src.Container.Network.UnresolvableHosts[v.Host]
-			if reason != "" && isSameDeployment && !seen[v.String()] {
-				seen[v.String()] = true
+			reason := c.whyUnresolvable(n, v)
+			route := n.src.Container.Routes[v.Host]
+			isKubernetesRoute := route.Service != nil || route.WhyUnresolvable != ""
+			needsCheck := reason != "" || isKubernetesRoute
+			if !needsCheck || handled[v.String()] {
+				continue
+			}
+			handled[v.String()] = true
+
+			if reason != "" {
 				r.at(n, votersKey, "this container cannot resolve host %s in controller.quorum.voters", v.Host).
 					evidence("%s", reason).
 					pointAt(voterEntry(v)).
 					advise("Use the service name of controller %d as its host, and put both services on "+
 						"the same network.", v.ID)
-				break // a node shows only one finding per key
-			}
 
-			route := n.src.Container.Routes[v.Host]
-			isKubernetesRoute := route.Service != nil || route.WhyUnresolvable != ""
-			if isKubernetesRoute && !seen[v.String()] {
-				seen[v.String()] = true
-				checkKubernetesRoute(n, r, v)
+				// A node shows only one finding per key, so leave the other voters to later nodes.
+				break
 			}
+			checkKubernetesRoute(n, r, v)
 		}
 	}
+}
+
+// whyUnresolvable returns the reason why the container n cannot resolve the host of a voter
+// on its Docker networks. It returns "" if the host may resolve.
+func (c *cluster) whyUnresolvable(n *node, v config.Voter) string {
+	target := c.ids[v.ID]
+	if target == nil || target.src.Deployment != n.src.Deployment {
+		return "" // a voter outside the deployment may run on a machine of that name
+	}
+	return n.src.Container.Network.UnresolvableHosts[v.Host]
 }
 
 // checkKubernetesRoute reports a voter whose host does not exist, or whose Service does
@@ -185,14 +199,15 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 	// If the Service waits for readiness that needs a quorum, pods-never-ready applies instead.
 	isDeadlocked := !service.PublishesNotReady && n.readinessNeedsQuorum()
 
+	isPodName := route.Pod != "" // otherwise the host is the name of the Service
 	switch {
-	case route.Pod == "" && !slices.Contains(service.Ports, v.Port):
+	case !isPodName && !slices.Contains(service.Ports, v.Port):
 		r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
 			evidence("controller.quorum.voters contains %s", v).
 			pointAt(voterEntry(v)).
 			advise("Add port %d to Service %s.", v.Port, service.Name).
 			addRelated(service.Place, "the Service is defined here")
-	case route.Pod != "" && !isDeadlocked:
+	case isPodName && !isDeadlocked:
 		r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
 			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
 			pointAt(voterEntry(v)).
@@ -204,24 +219,28 @@ func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
 
 // checkDataInPod reports data that is lost when Kubernetes recreates a pod.
 //
-// Losing the metadata log is worse if the brokers keep their data. That case is an error,
-// and is also reported for Compose files, whose containers are all recreated at once.
+// The finding is an error if a majority of the controllers would lose the metadata log while
+// a broker keeps its data. That case is also reported for Compose files, whose containers are
+// all recreated at once.
 func checkDataInPod(c *cluster, r *Rule) {
 	brokersKeepData := slices.ContainsFunc(c.brokers, (*node).hasPersistentLogDir)
 	ephemeral := sliceutil.Filter(c.controllers, func(n *node) bool { return n.isEphemeral(n.MetadataLogDir) })
-	size, _ := c.quorumSize() // 0 if unknown
-	losesOnlyMetadata := brokersKeepData && len(ephemeral) > size/2
+	quorumSize, _ := c.quorumSize() // if the size is unknown, one controller counts as a majority
+	losesOnlyMetadata := brokersKeepData && len(ephemeral) > quorumSize/2
 
-	isReported := func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
+	isDataNotOnVolume := func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
 	for _, n := range c.nodes {
-		if slices.ContainsFunc(n.src.Container.Faults, isReported) {
-			continue
+		if slices.ContainsFunc(n.src.Container.Faults, isDataNotOnVolume) {
+			continue // the manifest reader has already reported the node's storage
 		}
+
 		n.forEachDataDir(func(key, dir string) {
 			if !n.isEphemeral(dir) {
 				return
 			}
-			if losesOnlyMetadata && n.controller && dir == n.MetadataLogDir {
+
+			holdsQuorumMetadata := n.controller && dir == n.MetadataLogDir
+			if losesOnlyMetadata && holdsQuorumMetadata {
 				f := reportEphemeralDir(n, r, key, dir)
 				f.Severity = finding.Error
 				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
@@ -235,12 +254,12 @@ func checkDataInPod(c *cluster, r *Rule) {
 }
 
 // reportEphemeralDir records and returns the finding for a directory that is deleted with its
-// pod or container.
+// pod or container. The finding is informational unless the node lists several voters.
 func reportEphemeralDir(n *node, r *Rule, key, dir string) *draft {
 	place := n.src.Container.Storage[dir].Place
 	message := key + " directory " + dir + " is on an emptyDir, which is deleted with the pod"
 	if place.Line == 0 { // no volume is mounted
-		place = n.at(1, 1)
+		place = n.placeAt(1, 1)
 		message = key + " directory " + dir + " is not on a volume and is deleted with the container"
 	}
 

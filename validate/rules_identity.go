@@ -43,12 +43,12 @@ func EffectOfSharedID(a, b config.Roles) string {
 	}
 }
 
-// checkClusterIDDiffers reports nodes whose cluster ID is not the expected or most common ID.
+// checkClusterIDDiffers reports nodes that have, or will generate, different cluster IDs.
 func checkClusterIDDiffers(c *cluster, r *Rule) {
 	// If a container contradicts its own disk, stop there. The comparison below would only
 	// report the same mistake again.
 	for _, n := range c.nodes {
-		if reportForeignDisk(n, r) {
+		if reported := reportDiskOfOtherCluster(n, r); reported {
 			return
 		}
 	}
@@ -60,6 +60,12 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 				"KAFKA_KRAFT_CLUSTER_ID (KAFKA_CLUSTER_ID since Kafka 4.0).")
 	}
 
+	compareClusterIDs(c, r)
+}
+
+// compareClusterIDs reports the meta.properties files whose cluster ID is not the expected
+// one. If the caller expects no particular ID, the most common one is expected.
+func compareClusterIDs(c *cluster, r *Rule) {
 	want := c.knownID()
 	contrast := "but other nodes have"
 	if c.clusterID != "" {
@@ -78,9 +84,9 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 	}
 }
 
-// reportForeignDisk reports a container whose configured cluster ID differs from the ID on
+// reportDiskOfOtherCluster reports a container whose configured cluster ID differs from the ID on
 // its disk. It returns true if it recorded a finding.
-func reportForeignDisk(n *node, r *Rule) bool {
+func reportDiskOfOtherCluster(n *node, r *Rule) bool {
 	// The ID in a manifest is represented as a meta.properties file with a ClusterIDPlace.
 	configured, found := sliceutil.Find(n.metas, func(m *metaFile) bool { return m.ClusterIDPlace != nil })
 	if !found {

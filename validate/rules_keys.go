@@ -69,7 +69,7 @@ func checkUnknownKey(n *node, r *Rule) {
 			continue
 		}
 		r.at(n, key, "unknown key %s; did you mean %s?", key, similar).
-			advise("Rename %s to %s.", key, n.src.adaptAdvice(similar, similar)).
+			advise("Rename %s to %s.", key, n.src.spelling(similar)).
 			edit(finding.RenameKey, key, similar)
 	}
 }
@@ -86,31 +86,32 @@ func checkForeignKey(n *node, r *Rule) {
 		}
 	}
 
-	// A line of a secret that lacks its continuation backslash is parsed as a key, whose
-	// name must not be shown.
-	names := slices.Concat(keys, slices.Repeat([]string{release.Redacted}, len(n.fragmentKeys)))
-	keys = append(keys, n.fragmentKeys...)
+	// A line of a secret that lacks its continuation backslash is parsed as a key too. It
+	// locates the finding like any other key, but its name must not be shown.
+	allKeys := slices.Concat(keys, n.secretLineKeys)
+	if len(allKeys) == 0 {
+		return
+	}
+	shownNames := slices.Concat(keys, slices.Repeat([]string{release.Redacted}, len(n.secretLineKeys)))
+	firstName := shownNames[0]
 
 	var f *draft
-	switch len(keys) {
-	case 0:
-		return
-	case 1:
-		f = r.at(n, keys[0], "%s is not a Kafka configuration key", names[0]).
-			advise("Remove %s unless a plugin reads it.", names[0])
-	default:
-		others := text.Count(len(keys)-1, "other key")
-		f = r.at(n, keys[0], "%s and %s are not Kafka configuration keys", names[0], others).
-			evidence("keys: %s", text.JoinFirstTen(names))
+	if len(allKeys) == 1 {
+		f = r.at(n, allKeys[0], "%s is not a Kafka configuration key", firstName).
+			advise("Remove %s unless a plugin reads it.", firstName)
+	} else {
+		others := text.Count(len(allKeys)-1, "other key")
+		f = r.at(n, allKeys[0], "%s and %s are not Kafka configuration keys", firstName, others).
+			evidence("keys: %s", text.JoinFirstTen(shownNames))
 	}
-
-	f.Key = names[0] // the key itself may be part of a secret
+	f.Key = firstName
 
 	const backslashAdvice = "If a " + release.Redacted + " line continues a multi-line secret, add the missing " +
 		"trailing backslash to the previous line. The text is hidden because it may be part of a secret."
-	if len(n.fragmentKeys) == len(keys) {
+	hasOnlySecretLines := len(keys) == 0
+	if hasOnlySecretLines {
 		f.Fix = backslashAdvice
-	} else if len(n.fragmentKeys) > 0 {
+	} else if len(n.secretLineKeys) > 0 {
 		f.Fix += " " + backslashAdvice
 	}
 }
@@ -125,9 +126,12 @@ func checkKeyNotYetSupported(n *node, r *Rule) {
 	}
 }
 
-// successors maps each removed key whose absence changes the behavior of a cluster to its
-// replacement, and to the effect of not setting the replacement.
-var successors = map[string]struct{ key, why string }{
+// successors holds the removed keys that cannot simply be deleted, because the behavior of
+// the cluster changes unless they are replaced.
+var successors = map[string]struct {
+	key string // the replacement
+	why string // the effect of not setting the replacement
+}{
 	"delegation.token.master.key": {
 		key: "delegation.token.secret.key",
 		why: "Delegation tokens are disabled unless a secret key is set.",
@@ -164,6 +168,7 @@ func checkDeprecatedKey(n *node, r *Rule) {
 		return
 	}
 
+	// Kafka 4.0 removed the key, so there it is left to removed-key.
 	if n.IsSet(ibpKey) && n.Release < release.V4_0 && !n.migrating {
 		r.at(n, ibpKey, "inter.broker.protocol.version has no effect in KRaft mode").
 			advise("Remove inter.broker.protocol.version. KRaft uses metadata.version instead, which you "+
@@ -172,18 +177,23 @@ func checkDeprecatedKey(n *node, r *Rule) {
 	}
 
 	if n.IsSet(brokerIDKey) {
-		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").
-			because("Kafka treats the two keys as synonyms, but the old name can confuse readers.").
-			advise("Rename broker.id to %s.", n.src.adaptAdvice(nodeIDKey, nodeIDKey))
-		if n.IsSet(nodeIDKey) {
-			f.advise("Remove broker.id, because node.id is already set.").edit(finding.DeleteKey, brokerIDKey, "")
-		} else {
-			f.edit(finding.RenameKey, brokerIDKey, nodeIDKey)
-		}
+		reportBrokerID(n, r)
 	}
 
 	if n.IsSet(interProtocolKey) && !n.IsSet(interBrokerKey) {
 		reportCustomListenerNames(n, r)
+	}
+}
+
+// reportBrokerID reports broker.id, with an edit that renames or removes the key.
+func reportBrokerID(n *node, r *Rule) {
+	f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").
+		because("Kafka treats the two keys as synonyms, but the old name can confuse readers.").
+		advise("Rename broker.id to %s.", n.src.spelling(nodeIDKey))
+	if n.IsSet(nodeIDKey) {
+		f.advise("Remove broker.id, because node.id is already set.").edit(finding.DeleteKey, brokerIDKey, "")
+	} else {
+		f.edit(finding.RenameKey, brokerIDKey, nodeIDKey)
 	}
 }
 

@@ -49,14 +49,17 @@ func reportInvalidPort(n *node, r *Rule, key string, port int) {
 func checkIPv6Unbracketed(n *node, r *Rule) {
 	for _, key := range []string{listenersKey, advertisedKey, votersKey, bootstrapKey} {
 		for _, entry := range n.list(key) {
+			address := entry
 			if _, withoutID, found := strings.Cut(entry, "@"); found && key == votersKey {
-				entry = withoutID
+				address = withoutID
 			}
-			address := afterLast(entry, '/') // without NAME://
-			if strings.Count(address, ":") > 1 && address[0] != '[' {
-				r.at(n, key, "IPv6 address %s in %s has no brackets", entry, key).
+
+			hostPort := afterLast(address, '/') // without NAME://
+			isIPv6 := strings.Count(hostPort, ":") > 1
+			if isIPv6 && !strings.HasPrefix(hostPort, "[") {
+				r.at(n, key, "IPv6 address %s in %s has no brackets", address, key).
 					advise("Write the address in %s as [address]:port.", key).
-					pointAt(func(written string) bool { return strings.HasSuffix(written, entry) })
+					pointAt(func(written string) bool { return strings.HasSuffix(written, address) })
 			}
 		}
 	}
@@ -76,34 +79,28 @@ func checkSeveralControllerListeners(n *node, r *Rule) {
 // have.
 func checkListenerUnreachable(n *node, r *Rule) {
 	network := n.src.Container.Network
-	hasOwnNetwork := n.src.Deployment != nil && !network.Host
 	for _, l := range n.listeners {
 		remote := n.remoteAddress(l.Name)
 		isForeignIP := isIP(l.Host) && isNamed(l.Host) && !slices.Contains(network.Addresses, l.Host)
+		isPublished := slices.Contains(network.Published, l.Port)
 
 		switch {
 		case isLoopback(l.Host) && isNamed(remote.Host):
-			// A voter in another container, or one that uses the same port, cannot be
-			// reached through the loopback interface.
-			sharesPortWithVoter := slices.ContainsFunc(n.voters, func(v config.Voter) bool {
-				return v.ID != n.id && v.Port == remote.Port
-			})
-			hasRemoteVoters := hasOwnNetwork || sharesPortWithVoter
-			breaksQuorum := hasRemoteVoters && n.isControllerName(l.Name)
+			breaksQuorum := n.isControllerName(l.Name) && n.hasRemoteVoters(remote.Port)
 			r.at(n, listenersKey, "listener %s binds to %s, but remote connections use %s", l.Name, l.Host, remote).
 				pointAt(listenerEntry(l.Name)).
 				severityIf(!breaksQuorum, finding.Warning).
 				because("Connections from other hosts will be refused unless a proxy forwards them.").
 				advise("Use %s://:%d in listeners.", l.Name, l.Port)
 
-		case hasOwnNetwork && isForeignIP:
+		case n.hasOwnNetwork() && isForeignIP:
 			r.at(n, listenersKey, "listener %s cannot bind to %s, which is not an address of the container",
 				l.Name, l.Host).
 				pointAt(listenerEntry(l.Name)).
 				because("Kafka will exit with \"Cannot assign requested address\".").
 				advise("Use %s://:%d in listeners, and put the IP address in advertised.listeners.", l.Name, l.Port)
 
-		case hasOwnNetwork && isLoopback(l.Host) && slices.Contains(network.Published, l.Port):
+		case n.hasOwnNetwork() && isLoopback(l.Host) && isPublished:
 			r.at(n, listenersKey, "port %d is published, but listener %s binds to %s inside the container",
 				l.Port, l.Name, l.Host).
 				pointAt(listenerEntry(l.Name)).
@@ -112,6 +109,19 @@ func checkListenerUnreachable(n *node, r *Rule) {
 				advise("Use %s://:%d in listeners.", l.Name, l.Port)
 		}
 	}
+}
+
+// hasOwnNetwork reports whether the node runs in a container with its own network interfaces.
+func (n *node) hasOwnNetwork() bool {
+	return n.src.Deployment != nil && !n.src.Container.Network.Host
+}
+
+// hasRemoteVoters reports whether other voters cannot reach the node's controller port through
+// the loopback interface. That is the case if the node has its own network, or if another
+// voter uses the same port and must therefore be on another machine.
+func (n *node) hasRemoteVoters(port int) bool {
+	usesSamePort := func(v config.Voter) bool { return v.ID != n.id && v.Port == port }
+	return n.hasOwnNetwork() || slices.ContainsFunc(n.voters, usesSamePort)
 }
 
 // remoteAddress returns the address that others use for a listener, from the voter list or
@@ -154,7 +164,9 @@ func checkPortConflict(c *cluster, r *Rule) {
 			if address.Host == "" || !isPort(e.Port) {
 				continue
 			}
-			if owner := owners.claim(address, n); owner != n {
+
+			owner := owners.claim(address, n)
+			if owner != n {
 				r.at(n, listenersKey, "port %d on %s is also used by %s", e.Port, address.Host, owner.src.Path).
 					pointAt(listenerEntry(e.Name)).
 					compareWith(owner, listenersKey, "the other node that listens on this port")

@@ -28,6 +28,7 @@ func checkAdvertisedPortNotPublished(n *node, r *Rule) {
 		return
 	}
 
+	// A port that another container publishes may be a proxy for this node.
 	listeners := n.hostListeners()
 	unreachable := sliceutil.Reject(listeners, func(l hostListener) bool {
 		return network.Proxied[l.advertised.Port] || n.publishesLoopbackListenerAt(l.advertised.Port)
@@ -51,11 +52,7 @@ func checkAdvertisedPortNotPublished(n *node, r *Rule) {
 	first := unreachable[0]
 	usesAdvertisedPort := func(m manifest.PortMapping) bool { return m.Host == first.advertised.Port }
 	if mapping, found := sliceutil.Find(network.Mappings, usesAdvertisedPort); found {
-		r.at(n, advertisedKey, "listener %s advertises %s, but its port %d is not published",
-			first.Name, first.advertised, first.Port).
-			pointAt(listenerEntry(first.Name)).
-			advise("Publish the port as %d:%d.", first.advertised.Port, first.Port).
-			addRelated(mapping.Place, fmt.Sprintf("port %d of the container is published instead", mapping.Container))
+		reportWrongContainerPort(n, r, first, mapping)
 	}
 }
 
@@ -72,8 +69,8 @@ func (n *node) hostListeners() []hostListener {
 	return listeners
 }
 
-// reportWrongHostPort reports a listener that mapping publishes on a port of the host other
-// than the advertised one.
+// reportWrongHostPort reports a listener that is published on a port of the host other than
+// the advertised one.
 func reportWrongHostPort(n *node, r *Rule, l hostListener, mapping manifest.PortMapping) {
 	published := "a random port"
 	if mapping.Host != randomHostPort {
@@ -85,6 +82,15 @@ func reportWrongHostPort(n *node, r *Rule, l hostListener, mapping manifest.Port
 		pointAt(listenerEntry(l.Name)).
 		advise("%s", hostPortAdvice(n, l, mapping.Host)).
 		addRelated(mapping.Place, "the port is published here")
+}
+
+// reportWrongContainerPort reports a listener whose advertised port is published, but leads
+// to another port of the container.
+func reportWrongContainerPort(n *node, r *Rule, l hostListener, mapping manifest.PortMapping) {
+	r.at(n, advertisedKey, "listener %s advertises %s, but its port %d is not published", l.Name, l.advertised, l.Port).
+		pointAt(listenerEntry(l.Name)).
+		advise("Publish the port as %d:%d.", l.advertised.Port, l.Port).
+		addRelated(mapping.Place, fmt.Sprintf("port %d of the container is published instead", mapping.Container))
 }
 
 // hostPortAdvice returns the fix for a listener that is published on hostPort.

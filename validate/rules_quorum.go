@@ -13,8 +13,9 @@ import (
 // This file has the rules about the size and the type of the controller quorum.
 
 // quorumSize returns the number of voters, and reports whether it is known. Without a
-// voter list, it counts the controllers, which requires the configurations of all nodes.
-func (c *cluster) quorumSize() (int, bool) {
+// voter list, it counts the controllers. If the cluster may have more nodes, that count is
+// only a lower bound, and known is false.
+func (c *cluster) quorumSize() (size int, known bool) {
 	if len(c.controllers) == 0 {
 		return 0, false
 	}
@@ -73,7 +74,8 @@ func checkQuorumTooLarge(c *cluster, r *Rule) {
 	}
 }
 
-// resizeAdvice returns the advice for changing the number of controllers to count.
+// resizeAdvice returns the advice for changing the number of controllers. count is a phrase
+// such as "3 or 5".
 func resizeAdvice(controller *node, count string) string {
 	// Strimzi generates the voter list from its node pools.
 	if strings.HasPrefix(controller.src.Container.Name, "KafkaNodePool/") {
@@ -132,7 +134,8 @@ func checkMixedQuorumConfig(c *cluster, r *Rule) {
 // from that of the controllers.
 func checkControllerListenerNameDiffers(c *cluster, r *Rule) {
 	forEachDeviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
-		// In a static quorum, the name matters only between controllers, and only since KIP-853.
+		// In a static quorum, a different name is harmless, with one exception: since Kafka
+		// 3.9 (KIP-853), a controller exits if the leader has no listener with that name.
 		isStaticQuorum := len(n.voters) > 0
 		isNameAccepted := slices.Contains(ref.ControllerListenerNames, n.controllerName())
 		willExit := n.controller && n.Release >= release.V3_9 && !isNameAccepted

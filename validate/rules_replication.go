@@ -17,12 +17,14 @@ const (
 	offsetsFactorKey = "offsets.topic.replication.factor"
 )
 
-// topicFactors lists the replication factors of the topics that brokers create.
-var topicFactors = []struct {
+// topicFactor describes a key that sets the replication factor of topics that brokers create.
+type topicFactor struct {
 	key          string
 	checkDefault bool   // report the factor even if no broker sets the key
 	why          string // the effect of too few brokers
-}{
+}
+
+var topicFactors = []topicFactor{
 	{
 		key: defaultFactorKey,
 		why: "Creating a topic with the default replication factor will fail with INVALID_REPLICATION_FACTOR.",
@@ -68,37 +70,48 @@ func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
 			continue // reported as an error by consumer-groups-cannot-work
 		}
 
+		// Prefer a broker that sets the key, because its file has a line to point at.
 		explicit := sliceutil.Filter(c.brokers, func(n *node) bool { return n.IsSet(topic.key) })
-		n, factor := findNodeWith(explicit, topic.key, c.hasFewerBrokers)
-		origin := ""
-		if n == nil && topic.checkDefault {
-			n, factor = findNodeWith(c.brokers, topic.key, c.hasFewerBrokers)
-			origin = " by default"
-		}
-		if n == nil {
+		if n, factor := findNodeWith(explicit, topic.key, c.hasFewerBrokers); n != nil {
+			reportExcessiveFactor(c, r, n, topic, strconv.FormatInt(factor, 10))
 			continue
 		}
 
-		r.at(n, topic.key, "%s is %d%s, but the cluster has only %s",
-			topic.key, factor, origin, text.Count(len(c.brokers), "broker")).
-			because(topic.why).
-			advise("Set %s to %d, or add brokers.", topic.key, len(c.brokers)).
-			edit(finding.SetValue, topic.key, strconv.Itoa(len(c.brokers)))
+		if !topic.checkDefault {
+			continue
+		}
+		if n, factor := findNodeWith(c.brokers, topic.key, c.hasFewerBrokers); n != nil {
+			reportExcessiveFactor(c, r, n, topic, strconv.FormatInt(factor, 10)+" by default")
+		}
 	}
+}
+
+// reportExcessiveFactor records the finding for a replication factor of broker n. value
+// describes the factor, as in "3" or "3 by default".
+func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, value string) {
+	r.at(n, topic.key, "%s is %s, but the cluster has only %s",
+		topic.key, value, text.Count(len(c.brokers), "broker")).
+		because(topic.why).
+		advise("Set %s to %d, or add brokers.", topic.key, len(c.brokers)).
+		edit(finding.SetValue, topic.key, strconv.Itoa(len(c.brokers)))
 }
 
 // checkConsumerGroupsCannotWork reports a cluster that certainly has too few brokers for
 // __consumer_offsets.
 func checkConsumerGroupsCannotWork(c *cluster, r *Rule) {
-	if n, factor := findNodeWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil && c.isComplete() {
+	if !c.isComplete() {
+		return
+	}
+
+	if n, factor := findNodeWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil {
 		r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is %d, but the cluster has only %s", factor,
 			text.Count(len(c.brokers), "broker")).
 			advise("Set offsets.topic.replication.factor to %d.", len(c.brokers))
 	}
 }
 
-// checkDefaultReplicationOne reports unreplicated topics by default in a cluster of at
-// least 3 brokers.
+// checkDefaultReplicationOne reports a cluster of at least 3 brokers whose first controller
+// creates topics with only one replica by default.
 func checkDefaultReplicationOne(c *cluster, r *Rule) {
 	const minBrokers = 3
 	if len(c.controllers) == 0 || len(c.brokers) < minBrokers {
@@ -238,13 +251,7 @@ func checkRackUnbalanced(c *cluster, r *Rule) {
 		return
 	}
 
-	var factor int64 // the highest default.replication.factor that a node sets
-	for _, n := range c.nodes {
-		if value, ok := n.Int(defaultFactorKey); ok && n.IsSet(defaultFactorKey) {
-			factor = max(factor, value)
-		}
-	}
-
+	factor := highestDefaultFactor(c.nodes)
 	first := racks[0][0] // the findings concern the cluster, so any broker with a rack will do
 	sizes := sliceutil.Map(racks, func(rack []*node) int { return len(rack) })
 	smallest := slices.Min(sizes)
@@ -256,4 +263,16 @@ func checkRackUnbalanced(c *cluster, r *Rule) {
 		r.at(first, rackKey, "the cluster has only %s, but default.replication.factor is %d",
 			text.Count(len(racks), "rack"), factor)
 	}
+}
+
+// highestDefaultFactor returns the highest default.replication.factor that one of nodes sets
+// explicitly, or 0 if none does.
+func highestDefaultFactor(nodes []*node) int64 {
+	var highest int64
+	for _, n := range nodes {
+		if factor, ok := n.Int(defaultFactorKey); ok && n.IsSet(defaultFactorKey) {
+			highest = max(highest, factor)
+		}
+	}
+	return highest
 }

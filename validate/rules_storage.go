@@ -70,23 +70,25 @@ func checkLogDirOverlap(n *node, r *Rule) {
 		asWritten[clean] = dir
 	}
 
-	// The loop stops at "/" or ".".
-	reportIfNested := func(key, dir string) {
-		for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
-			if outer, ok := asWritten[parent]; ok {
-				r.at(n, key, "directory %s in %s is inside log directory %s", dir, key, outer).
-					advise("Change %s so that no log directory is inside another.", key).
-					pointAt(exactEntry(dir))
-			}
-		}
-	}
-
 	for _, dir := range dirs {
-		reportIfNested(logDirsKey, dir)
+		reportNestedDir(n, r, logDirsKey, dir, asWritten)
 	}
 
 	if !n.onlyController() {
-		reportIfNested(metadataDirKey, n.text(metadataDirKey))
+		reportNestedDir(n, r, metadataDirKey, n.text(metadataDirKey), asWritten)
+	}
+}
+
+// reportNestedDir reports dir, which is set by key, if it is inside a log directory. logDirs
+// maps the cleaned path of each log directory to the path as written.
+func reportNestedDir(n *node, r *Rule, key, dir string, logDirs map[string]string) {
+	// The loop stops at a parent of one character, such as "/" or ".".
+	for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
+		if outer, ok := logDirs[parent]; ok {
+			r.at(n, key, "directory %s in %s is inside log directory %s", dir, key, outer).
+				advise("Change %s so that no log directory is inside another.", key).
+				pointAt(exactEntry(dir))
+		}
 	}
 }
 
@@ -116,9 +118,14 @@ func checkLogDirInTmp(n *node, r *Rule) {
 // checkLogDirRelative reports data directories that depend on Kafka's working directory.
 func checkLogDirRelative(n *node, r *Rule) {
 	n.forEachDataDir(func(key, dir string) {
-		isAbsolute := strings.HasPrefix(dir, "/") || isDrive(dir)
-		hasSyntaxError := isQuoted(dir) || dir[0] == '"' || dir[0] > unicode.MaxASCII // see the syntax rules
-		if isAbsolute || hasSyntaxError {
+		isAbsolute := strings.HasPrefix(dir, "/") || hasDriveLetter(dir)
+		if isAbsolute {
+			return
+		}
+
+		// A quote or a non-ASCII character may hide an absolute path, and has its own rule.
+		hasQuote := isQuoted(dir) || strings.HasPrefix(dir, `"`)
+		if hasQuote || dir[0] > unicode.MaxASCII {
 			return
 		}
 
@@ -139,8 +146,8 @@ func checkLogDirRelative(n *node, r *Rule) {
 	})
 }
 
-// isDrive reports whether dir starts with a Windows drive letter.
-func isDrive(dir string) bool {
+// hasDriveLetter reports whether dir starts with a Windows drive letter, as in "C:".
+func hasDriveLetter(dir string) bool {
 	if len(dir) < 2 || dir[1] != ':' {
 		return false
 	}
@@ -165,7 +172,13 @@ func checkMetadataDirShared(n *node, r *Rule) {
 }
 
 // storageLocation identifies a directory of a machine, or a volume.
-type storageLocation struct{ machine, dir string }
+type storageLocation struct {
+	machine string // the result of [cluster.machineOf], or volumeMachine
+	dir     string // a cleaned path, or the source of a volume
+}
+
+// volumeMachine takes the place of the machine in the location of a container's volume.
+const volumeMachine = "volume"
 
 // storageUse is the use of a location by a node.
 type storageUse struct {
@@ -199,7 +212,7 @@ func (c *cluster) storageUses(n *node) []storageUse {
 	for _, dir := range sliceutil.SortedKeys(n.src.Container.Storage) {
 		if source := n.src.Container.Storage[dir].Source; source != "" {
 			uses = append(uses, storageUse{
-				location:    storageLocation{machine: "volume", dir: source},
+				location:    storageLocation{machine: volumeMachine, dir: source},
 				node:        n,
 				key:         logDirsKey,
 				description: "storage " + source,
@@ -225,9 +238,13 @@ func (c *cluster) storageUses(n *node) []storageUse {
 // checkDiskRootAsLogDir reports log directories at the root of a volume, where Kafka may
 // find lost+found.
 func checkDiskRootAsLogDir(n *node, r *Rule) {
+	if !n.broker {
+		return
+	}
+
 	for _, dir := range n.LogDirs {
 		volume := n.src.Container.Storage[dir]
-		if !n.broker || !volume.Root {
+		if !volume.Root {
 			continue
 		}
 
@@ -266,18 +283,25 @@ func checkRetentionExceedsDisk(n *node, r *Rule) {
 
 // internalSegmentKeys set the segment.bytes with which Kafka creates its internal topics.
 var internalSegmentKeys = []struct{ key, topic string }{
-	{"offsets.topic.segment.bytes", "__consumer_offsets"},
-	{"transaction.state.log.segment.bytes", "__transaction_state"},
-	{"share.coordinator.state.topic.segment.bytes", "__share_group_state"},
+	{key: "offsets.topic.segment.bytes", topic: "__consumer_offsets"},
+	{key: "transaction.state.log.segment.bytes", topic: "__transaction_state"},
+	{key: "share.coordinator.state.topic.segment.bytes", topic: "__share_group_state"},
 }
 
 // checkInternalTopicSegmentTooSmall reports segment sizes that are valid for a broker but
 // not for a topic.
 func checkInternalTopicSegmentTooSmall(n *node, r *Rule) {
+	if !n.broker {
+		return
+	}
+
 	for _, internal := range internalSegmentKeys {
 		size, isValid := n.Int(internal.key)
+		if !isValid {
+			continue
+		}
 		minimum, isBelow := release.TopicMinimum(n.Release, "segment.bytes", strconv.FormatInt(size, 10))
-		if !n.broker || !isValid || !isBelow {
+		if !isBelow {
 			continue
 		}
 

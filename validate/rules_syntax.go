@@ -23,12 +23,13 @@ func checkDuplicateKey(n *node, r *Rule) {
 	for _, earlier := range n.props.OverriddenEntries() {
 		last, _ := n.props.Lookup(earlier.Key)
 		isSameValue := java.Trim(last.Value) == java.Trim(earlier.Value)
-		if isSameValue || last.KeyPos.IsZero() || n.fragments[last.KeyPos.Line] {
+		hasLineToShow := !last.KeyPos.IsZero() && !n.secretLines[last.KeyPos.Line]
+		if isSameValue || !hasLineToShow {
 			continue
 		}
 		r.at(n, earlier.Key, "duplicate key %s overrides the value on line %d", earlier.Key, earlier.KeyPos.Line).
 			advise("Keep only one %s line.", earlier.Key).
-			addRelated(n.at(earlier.KeyPos.Line, earlier.KeyPos.Column), "this earlier value is ignored")
+			addRelated(n.placeAt(earlier.KeyPos.Line, earlier.KeyPos.Column), "this earlier value is ignored")
 	}
 }
 
@@ -43,19 +44,19 @@ func checkTrailingBackslash(n *node, r *Rule) {
 		if !line.Continues {
 			continue
 		}
-		swallowed, isMistake := describeSwallowed(n.lines[i+1:])
+		joined, isMistake := describeJoinedText(n.lines[i+1:])
 		if !isMistake {
 			continue
 		}
-		r.atLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", swallowed, line.Key).
+		r.atLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", joined, line.Key).
 			advise("Remove the backslash at the end of line %d.", i+1).
 			severityIf(n.isRejectedFor(line.Key), finding.Error)
 	}
 }
 
-// describeSwallowed describes the text that a trailing backslash joins to a value, given the
+// describeJoinedText describes the text that a trailing backslash joins to a value, given the
 // lines after the backslash. isMistake is false if the text looks like part of the value.
-func describeSwallowed(following []java.Line) (description string, isMistake bool) {
+func describeJoinedText(following []java.Line) (description string, isMistake bool) {
 	if len(following) == 0 {
 		return "the end of the file", true
 	}
@@ -100,8 +101,11 @@ func checkNonASCII(n *node, r *Rule) {
 			line.Text = bytes.TrimPrefix(line.Text, []byte(byteOrderMark))
 			line.Key = strings.TrimPrefix(line.Key, byteOrderMark)
 		}
+
+		// Java does not recognize a comment after a byte order mark or a trailing backslash.
+		isMeantAsComment := line.Comment || bytes.HasPrefix(line.Text, []byte("#"))
 		offset := bytes.IndexFunc(line.Text, func(c rune) bool { return c > unicode.MaxASCII })
-		if line.Comment || offset < 0 || bytes.HasPrefix(line.Text, []byte("#")) {
+		if isMeantAsComment || offset < 0 {
 			continue
 		}
 
@@ -121,10 +125,13 @@ var drivePath = text.LazyRegexp(`[=:\s,][A-Za-z]:\\[^\\]`)
 // checkWindowsPath reports Windows paths whose backslashes Java reads as escapes.
 func checkWindowsPath(n *node, r *Rule) {
 	for _, line := range n.lines {
-		if line.Comment || !bytes.Contains(line.Text, []byte(`:\`)) || release.LooksSecret(line.Key) {
+		mayHaveDrive := bytes.Contains(line.Text, []byte(`:\`)) // cheaper than the regular expression
+		if line.Comment || !mayHaveDrive {
 			continue
 		}
-		if drivePath().Match(line.Text) {
+
+		// The message quotes the value, so secrets are skipped.
+		if !release.LooksSecret(line.Key) && drivePath().Match(line.Text) {
 			value, _ := n.props.Get(line.Key)
 			r.atLine(n, line.First, line.Key, "Kafka drops the single backslashes in %s and reads the value as %q",
 				line.Key, value)

@@ -13,9 +13,8 @@ import (
 
 // This file has the rules about values that Kafka cannot use as written.
 
-// placeholder matches "${NAME}", "${provider:key}" and "{{ name }}". In the first two forms,
-// it captures the text before the colon, and the colon itself if there is one.
-var placeholder = text.LazyRegexp(`\$\{([^}:]*)(:?)[^}]*\}|\{\{.*?\}\}`)
+// placeholder matches "${NAME}", "${provider:key}" and "{{ name }}".
+var placeholder = text.LazyRegexp(`\$\{[^}]*\}|\{\{.*?\}\}`)
 
 // checkUnresolvedPlaceholder reports placeholders that Kafka reads literally.
 func checkUnresolvedPlaceholder(n *node, r *Rule) {
@@ -35,18 +34,23 @@ func checkUnresolvedPlaceholder(n *node, r *Rule) {
 // firstUnresolvable returns the first placeholder in value that does not refer to a
 // declared config provider, or "" if there is none.
 func (n *node) firstUnresolvable(value string) string {
-	providers, _ := n.props.Get("config.providers")
-	for _, match := range placeholder().FindAllStringSubmatch(value, -1) {
-		whole := match[0]
-		provider := match[1]
-		colon := match[2]
-
-		isListed := colon == ":" && slices.Contains(java.List(providers, ","), provider)
-		if !isListed || !n.IsSet("config.providers."+provider+".class") {
-			return whole
+	for _, match := range placeholder().FindAllString(value, -1) {
+		reference, isReference := strings.CutPrefix(match, "${")
+		provider, _, namesProvider := strings.Cut(reference, ":")
+		if !isReference || !namesProvider {
+			return match
+		}
+		if !n.declaresProvider(provider) {
+			return match
 		}
 	}
 	return ""
+}
+
+// declaresProvider reports whether the node lists a config provider and sets its class.
+func (n *node) declaresProvider(name string) bool {
+	providers, _ := n.props.Get("config.providers")
+	return slices.Contains(java.List(providers, ","), name) && n.IsSet("config.providers."+name+".class")
 }
 
 // nullLiterals are the strings that template engines print for an undefined variable.
@@ -66,12 +70,7 @@ func checkNullValue(n *node, r *Rule) {
 		f := r.at(n, e.Key, "%s is set to the literal string %q", e.Key, value).
 			because("A template variable was probably undefined. Kafka uses the string as the value.")
 
-		_, setting := n.splitListenerKey(e.Key)
-		usesTLS := slices.ContainsFunc(n.listeners, func(l config.Endpoint) bool {
-			return strings.HasSuffix(l.Protocol, "SSL")
-		})
-		affectsTLS := usesTLS && strings.HasPrefix(setting, "ssl.")
-		if e.Key == authorizerKey || affectsTLS {
+		if e.Key == authorizerKey || n.isActiveTLSKey(e.Key) {
 			f.Severity = finding.Error
 			f.because("Kafka treats the string as a real name and will not find it, so the node will exit " +
 				"or TLS connections will fail.")
@@ -79,9 +78,17 @@ func checkNullValue(n *node, r *Rule) {
 	}
 }
 
+// isActiveTLSKey reports whether key is a TLS setting, and the node has a TLS listener.
+func (n *node) isActiveTLSKey(key string) bool {
+	_, setting := n.splitListenerKey(key)
+	usesTLS := func(l config.Endpoint) bool { return strings.HasSuffix(l.Protocol, "SSL") }
+	return strings.HasPrefix(setting, "ssl.") && slices.ContainsFunc(n.listeners, usesTLS)
+}
+
 // checkRefusedAtStart reports values that pass Kafka's configuration check, but fail when
 // a component uses them.
 func checkRefusedAtStart(n *node, r *Rule) {
+	// A container whose image tag names no version may run one that still accepts the value.
 	isVersionGuessed := n.src.Deployment != nil && n.src.Release == nil
 	for _, late := range n.LateFailures() {
 		if late.Stops {

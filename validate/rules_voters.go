@@ -123,7 +123,8 @@ func checkVoterEndpointMismatch(c *cluster, r *Rule) {
 			continue
 		}
 
-		if listener.Port != voter.Port && isPort(listener.Port) && isPort(voter.Port) {
+		arePortsValid := isPort(listener.Port) && isPort(voter.Port) // see port-out-of-range
+		if arePortsValid && listener.Port != voter.Port {
 			r.at(n, votersKey, "controller.quorum.voters has port %d for controller %d, but its listener uses port %d",
 				voter.Port, n.id, listener.Port).
 				pointAt(voterEntry(voter)).
@@ -131,21 +132,26 @@ func checkVoterEndpointMismatch(c *cluster, r *Rule) {
 			continue
 		}
 
-		// The entry may have been copied from the file of another cluster.
 		owner := owners[voter.Host]
 		if owner == nil && n.isPropertiesFile() {
-			owner = c.neighbours[voter.Host]
+			owner = c.neighbours[voter.Host] // the entry may have been copied from another cluster
 		}
-		hosts := n.hosts()
-		mayBeVoterHost := func(host string) bool { return !hostsDiffer(host, voter.Host) }
-		isElsewhere := len(hosts) > 0 && !slices.ContainsFunc(hosts, mayBeVoterHost)
-		if owner != nil && owner != n && isElsewhere {
+		belongsToOtherNode := owner != nil && owner != n
+		if belongsToOtherNode && !n.mayRunOn(voter.Host) {
 			r.at(n, votersKey, "voter %d is listed with host %s, which belongs to the node in %s",
 				n.id, voter.Host, owner.src.Path).
 				pointAt(voterEntry(voter)).
 				compareWith(owner, owner.advertisedBy, "the node that uses this host")
 		}
 	}
+}
+
+// mayRunOn reports whether host may be the node's own machine. That is the case if the
+// node's listeners name no host at all, or one that may be the same host.
+func (n *node) mayRunOn(host string) bool {
+	ownHosts := n.hosts()
+	mayBeSame := func(own string) bool { return !hostsDiffer(own, host) }
+	return len(ownHosts) == 0 || slices.ContainsFunc(ownHosts, mayBeSame)
 }
 
 // hostOwners maps each host in the listeners of nodes to its node, or to nil if several
@@ -167,10 +173,13 @@ func hostOwners(nodes []*node) map[string]*node {
 // checkVoterNotAController reports voters for which a complete cluster has no node.
 func checkVoterNotAController(c *cluster, r *Rule) {
 	ref := c.voterSource
-	hasUnknownID := slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID })
-	knowsAllIDs := !c.partial && !hasUnknownID
-	if len(c.controllers) == 0 || ref == nil || !knowsAllIDs {
+	if ref == nil || len(c.controllers) == 0 {
 		return
+	}
+
+	hasUnknownID := slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID })
+	if c.partial || hasUnknownID {
+		return // a voter that seems to be missing may exist
 	}
 
 	var missing []int32
@@ -206,7 +215,7 @@ func (c *cluster) controllerAddresses() (ports map[int]bool, addresses map[confi
 
 		ports[e.Port] = true
 		addresses[e.HostPort] = true
-		if !isNamed(e.Host) {
+		if !isNamed(e.Host) { // the controller may be reached at the hosts of its other listeners
 			for _, host := range n.hosts() {
 				addresses[config.HostPort{Host: host, Port: e.Port}] = true
 			}
@@ -227,7 +236,7 @@ func checkBootstrapEndpointMismatch(c *cluster, r *Rule) {
 	}
 
 	owners := hostOwners(c.nodes)
-	isWrong := func(server config.HostPort) bool {
+	hasNoController := func(server config.HostPort) bool {
 		if addresses[server] {
 			return false
 		}
@@ -241,13 +250,14 @@ func checkBootstrapEndpointMismatch(c *cluster, r *Rule) {
 		return isKnownHost || !ports[server.Port]
 	}
 
+	example := c.controllers[0]
 	for _, n := range c.nodes {
-		wrong := text.Strings(sliceutil.Filter(n.bootstrap, isWrong))
+		wrong := text.Strings(sliceutil.Filter(n.bootstrap, hasNoController))
 		if len(wrong) > 0 {
 			r.at(n, bootstrapKey, "no controller listens on %s", text.JoinFirstTen(slices.Compact(wrong))).
 				pointAt(addressEntry(wrong[0])).
 				severityIf(len(wrong) < len(n.bootstrap), finding.Warning).
-				compareWith(c.controllers[0], c.controllers[0].advertisedBy, "a controller's address is set here")
+				compareWith(example, example.advertisedBy, "a controller's address is set here")
 		}
 	}
 }

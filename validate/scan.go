@@ -22,10 +22,10 @@ import (
 type format int
 
 const (
-	noReader format = iota // the file can only be listed as not checked
-	metaFormat
-	propertiesFormat
-	manifestFormat
+	noReader         format = iota // the file can only be listed as not checked
+	metaFormat                     // a meta.properties file
+	propertiesFormat               // the configuration of a node, such as server.properties
+	manifestFormat                 // a Compose file, a Kubernetes manifest or a script
 )
 
 // inputFile is a file that may configure a node.
@@ -36,9 +36,9 @@ type inputFile struct {
 	// kind is set if the content shows that the file configures a node.
 	kind *filekind.Kind
 
-	text      []byte // nil for noReader
-	authority fsx.Authority
-	err       error
+	text      []byte        // nil for noReader
+	authority fsx.Authority // the users who can write to the file
+	err       error         // why the file could not be read
 }
 
 const (
@@ -93,26 +93,35 @@ func (s *scanner) scan(name string) *inputFile {
 		return nil
 	}
 
-	// file is copied only when it is returned, so that irrelevant files cause no allocation.
-	file := inputFile{name: name, kind: s.classifier.Classify(name, content)}
+	kind := s.classifier.Classify(name, content)
+	isUnreadable := err != nil || len(content) > fsx.MaxRead
+
+	fileFormat := noReader
 	switch {
 	case path.Base(name) == metaprops.Name:
-		file.format = metaFormat
-	case err != nil || len(content) > fsx.MaxRead:
-		file.format = propertiesFormat // reading the file reports the error
-	case byName == filekind.Properties && containsAny(content, propertyWords) && config.IsNodeConfig(content):
-		file.format = propertiesFormat
-	case mayBeManifest(name, content, file.kind):
-		file.format = manifestFormat
-	case file.kind == nil:
+		fileFormat = metaFormat
+	case isUnreadable:
+		fileFormat = propertiesFormat // so that readFile runs below and yields the error
+	case byName == filekind.Properties && isNodeProperties(content):
+		fileFormat = propertiesFormat
+	case mayBeManifest(name, content, kind):
+		fileFormat = manifestFormat
+	case kind == nil:
 		return nil
-	default:
-		return new(file)
 	}
 
-	// The text that is checked must come from the same open file as its authority.
-	file.text, file.authority, file.err = readFile(s.fsys, nil, name)
-	return new(file)
+	file := &inputFile{name: name, format: fileFormat, kind: kind}
+	if fileFormat != noReader {
+		// Read the file again, because its text and its authority must come from the same
+		// open file.
+		file.text, file.authority, file.err = readFile(s.fsys, nil, name)
+	}
+	return file
+}
+
+// isNodeProperties reports whether a properties file configures a Kafka node.
+func isNodeProperties(content []byte) bool {
+	return containsAny(content, propertyWords) && config.IsNodeConfig(content)
 }
 
 // mayBeManifest reports whether a file is worth passing to the manifest reader.
@@ -144,15 +153,23 @@ type smallFileReader interface {
 // peek returns the start of a text file, or errNotText for a binary file. A large file is cut
 // off after limit bytes. The result is valid until the next call.
 func (s *scanner) peek(name string, limit int64) ([]byte, error) {
-	if disk, hasShortcut := s.fsys.(smallFileReader); hasShortcut {
-		if content, ok := disk.TryReadSmall(name, s.small[:]); ok {
-			if isBinary(content[:min(len(content), sniffSize)]) {
-				return nil, errNotText
-			}
-			return content, nil
-		}
+	disk, hasShortcut := s.fsys.(smallFileReader)
+	if !hasShortcut {
+		return s.peekBuffered(name, limit)
 	}
 
+	content, ok := disk.TryReadSmall(name, s.small[:])
+	if !ok {
+		return s.peekBuffered(name, limit)
+	}
+	if isBinary(content[:min(len(content), sniffSize)]) {
+		return nil, errNotText
+	}
+	return content, nil
+}
+
+// peekBuffered implements peek for a file of any size, on any file system.
+func (s *scanner) peekBuffered(name string, limit int64) ([]byte, error) {
 	file, err := s.fsys.Open(name)
 	if err != nil {
 		return nil, err
@@ -175,7 +192,8 @@ func (s *scanner) peek(name string, limit int64) ([]byte, error) {
 	return s.buffer.Bytes(), err
 }
 
-// readNamed reads a file that the user named, or standard input.
+// readNamed reads a file that the user named, or standard input, and sets its kind and format.
+// A file of no recognizable kind is read as a properties file, whatever its name.
 func readNamed(fsys fsx.FS, stdin io.Reader, file *inputFile) {
 	if file.err != nil {
 		return
@@ -189,6 +207,7 @@ func readNamed(fsys fsx.FS, stdin io.Reader, file *inputFile) {
 	case path.Base(file.name) == metaprops.Name:
 		file.format = metaFormat
 	case file.name == Stdin && manifest.LooksLikeYAML(file.text):
+		// The classifier depends on the file name, so classify the text again as YAML.
 		file.format = manifestFormat
 		file.kind = new(filekind.Classifier).Classify("stdin.yaml", file.text)
 	case manifest.IsYAML(file.name) || manifest.IsScript(file.name) || byName == filekind.JSON:

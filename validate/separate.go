@@ -14,7 +14,9 @@ import (
 // This file recognizes nodes that are stored together but never run in one cluster.
 // Comparing such nodes would report duplicate IDs and different voters that do not exist.
 
-// separate divides nodes into clusters. Each step divides the groups of the step before.
+// separate divides nodes into clusters. Each step divides the groups of the step before. A
+// step receives at least two nodes, and returns them as one group if it finds no reason to
+// divide them. Empty groups are dropped.
 func separate(nodes []*node) [][]*node {
 	groups := [][]*node{nodes}
 	steps := []func([]*node) [][]*node{
@@ -36,7 +38,7 @@ func separate(nodes []*node) [][]*node {
 	return groups
 }
 
-// sampleLogDirs are the log directories in the KRaft files that Kafka is shipped with.
+// sampleLogDirs maps the name of each sample file in a Kafka distribution to its log.dirs.
 var sampleLogDirs = map[string]string{
 	"broker.properties":          "/tmp/kraft-broker-logs",
 	"controller.properties":      "/tmp/kraft-controller-logs",
@@ -60,7 +62,7 @@ func (n *node) usesSampleQuorum() bool {
 func splitOffSamples(nodes []*node) [][]*node {
 	edited := sliceutil.Reject(nodes, (*node).isSample)
 	if slices.ContainsFunc(edited, (*node).usesSampleQuorum) {
-		return [][]*node{nodes}
+		return [][]*node{nodes} // an edited node may run together with the samples
 	}
 
 	// A combined sample is an alternative to the controller and the broker in its directory.
@@ -120,23 +122,24 @@ func splitByDirectory(nodes []*node) [][]*node {
 	// Group the nodes by the first directory below their common one.
 	root := commonDir(nodes)
 	groups := sliceutil.GroupBy(nodes, func(n *node) string {
-		relative := strings.TrimPrefix(strings.TrimPrefix(n.src.Path, root+"/"), "/")
+		relative := strings.TrimPrefix(n.src.Path, root+"/")
+		relative = strings.TrimPrefix(relative, "/") // in case root is "/"
 		if dir, _, isBelow := strings.Cut(relative, "/"); isBelow {
 			return dir
 		}
-		return ""
+		return "" // the file is directly in root
 	})
 
-	idsPerDirectory := 0
+	sumOfIDCounts := 0
 	for _, group := range groups {
 		if !looksLikeWholeCluster(group) {
 			return [][]*node{nodes}
 		}
-		idsPerDirectory += len(countIDs(group))
+		sumOfIDCounts += len(countIDs(group))
 	}
 
 	// The sum counts an ID more than once if several directories use it.
-	if idsPerDirectory > len(countIDs(nodes)) {
+	if sumOfIDCounts > len(countIDs(nodes)) {
 		return groups
 	}
 	return [][]*node{nodes}
@@ -153,22 +156,28 @@ func looksLikeWholeCluster(nodes []*node) bool {
 	return allUseZooKeeper || !lacksNodes(nodes)
 }
 
-// isOwnQuorum reports whether a node is a broker whose only controller is the node itself.
+// isOwnQuorum reports whether n is a combined node whose only controller is the node itself.
+// Unlike [node.isStandalone], it also compares the address of that controller with the
+// node's own controller listener.
 func (n *node) isOwnQuorum() bool {
 	if !n.isCombined() || !n.hasID {
 		return false
 	}
 
-	var quorum []config.HostPort
-	n.forEachQuorumAddress(func(_ string, address config.HostPort) { quorum = append(quorum, address) })
-	listener, hasListener := findEndpoint(n.listeners, n.controllerName())
-	if !hasListener || len(quorum) != 1 || quorum[0].Port != listener.Port {
+	var addresses []config.HostPort
+	n.forEachQuorumAddress(func(_ string, address config.HostPort) { addresses = append(addresses, address) })
+	if len(addresses) != 1 {
 		return false
 	}
 
-	host := quorum[0].Host
+	controller := addresses[0]
+	listener, hasListener := findEndpoint(n.listeners, n.controllerName())
+	if !hasListener || controller.Port != listener.Port {
+		return false
+	}
+
 	ownHosts := n.hosts()
-	isOwnHost := isLoopback(host) || slices.Contains(ownHosts, host)
+	isOwnHost := isLoopback(controller.Host) || slices.Contains(ownHosts, controller.Host)
 	if len(n.voters) == 0 {
 		return isOwnHost // a bootstrap server has no ID to compare
 	}
@@ -180,7 +189,8 @@ func (n *node) isOwnQuorum() bool {
 	return isOwnHost || mayRunOnAnyHost
 }
 
-// splitOffSingleNodes makes a cluster of each complete single node that no other node needs.
+// splitOffSingleNodes makes a separate cluster of each node that is its own quorum, unless
+// another node may use it as a controller.
 func splitOffSingleNodes(nodes []*node) [][]*node {
 	// Replicas of one container share the place of their definition.
 	definedAt := map[finding.Place]int{}
@@ -193,16 +203,21 @@ func splitOffSingleNodes(nodes []*node) [][]*node {
 	// Replicas, pods, processes on the host's network and formatted nodes are known
 	// to run together, so they are compared even if each one is its own quorum.
 	isSingle := func(n *node) bool {
-		runsWithOthers := n.src.Container.InPod || n.src.Container.Network.Host || clusterIDOf([]*node{n}) != ""
-		isReplica := n.src.isGenerated() && definedAt[n.src.Container.Lines[0]] > 1
-		return !runsWithOthers && !isReplica && n.isOwnQuorum()
+		container := &n.src.Container
+		if container.InPod || container.Network.Host {
+			return false
+		}
+
+		isFormatted := clusterIDOf([]*node{n}) != ""
+		isReplica := n.src.isGenerated() && definedAt[container.Lines[0]] > 1
+		return !isFormatted && !isReplica && n.isOwnQuorum()
 	}
 
 	others := sliceutil.Reject(nodes, isSingle)
 
 	var groups [][]*node
 	for _, single := range sliceutil.Filter(nodes, isSingle) {
-		if isNeeded(single, others) {
+		if mayBeControllerOf(single, others) {
 			others = append(others, single)
 		} else {
 			groups = append(groups, []*node{single})
@@ -213,8 +228,9 @@ func splitOffSingleNodes(nodes []*node) [][]*node {
 	return append(groups, others)
 }
 
-// isNeeded reports whether one of the other nodes may depend on a single node as its controller.
-func isNeeded(single *node, others []*node) bool {
+// mayBeControllerOf reports whether one of others may use single as its controller. single
+// must be its own quorum.
+func mayBeControllerOf(single *node, others []*node) bool {
 	quorum := quorumOf(single)
 	if slices.ContainsFunc(others, func(other *node) bool { return quorumOf(other) == quorum }) {
 		return true

@@ -49,19 +49,25 @@ func splitByEnsemble(nodes []*node) [][]*node {
 
 	missingVoters := missingVoterIDs(nodes)
 	staysWithKRaft := func(n *node) bool {
-		servers := n.ensemble()
-		isMigrated := slices.ContainsFunc(servers, func(server string) bool { return migratedServers[server] })
-		isExpectedVoter := n.hasID && missingVoters[n.id]
-		if servers == nil || isMigrated || isExpectedVoter {
+		if !n.usesOnlyZooKeeper() {
 			return true
 		}
 
-		hasQuorum := n.IsSet(votersKey) || n.IsSet(bootstrapKey)
-		return n.kraft || n.isUnknown(rolesKey) || hasQuorum
+		isMigrated := slices.ContainsFunc(n.ensemble(), func(server string) bool { return migratedServers[server] })
+		isExpectedVoter := n.hasID && missingVoters[n.id]
+		return isMigrated || isExpectedVoter
 	}
 
 	groups := groupByEnsemble(sliceutil.Reject(nodes, staysWithKRaft))
 	return append(groups, sliceutil.Filter(nodes, staysWithKRaft))
+}
+
+// usesOnlyZooKeeper reports whether the node has known ZooKeeper servers, and certainly has
+// neither KRaft roles nor a controller quorum.
+func (n *node) usesOnlyZooKeeper() bool {
+	mayHaveRoles := n.kraft || n.isUnknown(rolesKey)
+	hasQuorum := n.IsSet(votersKey) || n.IsSet(bootstrapKey)
+	return !mayHaveRoles && !hasQuorum && n.ensemble() != nil
 }
 
 // missingVoterIDs returns the IDs that KRaft nodes list as voters, but that no controller has.
@@ -120,8 +126,10 @@ func splitRepeatedBrokers(nodes []*node) [][]*node {
 	idAndHosts := func(n *node) string { return fmt.Sprint(n.id, n.hosts()) }
 	for _, copies := range sliceutil.GroupBy(nodes, idAndHosts) {
 		// Brokers without a host name can be recognized only by their ports.
-		sharesPorts := len(sliceutil.GroupBy(copies, portsOf)) < len(copies)
-		hasSameAddress := len(copies[0].hosts()) > 0 || sharesPorts
+		hasHostName := len(copies[0].hosts()) > 0
+		distinctPortSets := len(sliceutil.GroupBy(copies, portsOf))
+		hasSameAddress := hasHostName || distinctPortSets < len(copies)
+
 		spansDirectories := len(sliceutil.GroupBy(copies, dirOf)) > 1
 		if hasSameAddress && spansDirectories {
 			return sliceutil.GroupBy(nodes, dirOf)

@@ -41,6 +41,9 @@ type Settings struct {
 	FailOnUnchecked bool `yaml:"fail-on-unchecked"` // the default of --fail-on-unchecked
 }
 
+// severityOff is the value in [Settings.Severities] that suppresses all findings of a rule.
+const severityOff = "off"
+
 // anyRule is the value of [Ignore.Rule] that stands for all rules.
 const anyRule = "*"
 
@@ -90,33 +93,48 @@ func ParseSettings(data []byte) (*Settings, error) {
 		return nil, fault.New(fault.Usage, hint, "%s", settingsProblem(err))
 	}
 
-	for slug, severity := range settings.Severities {
-		if err := CheckSlug(slug); err != nil {
-			return nil, err
-		}
-		if severity == "off" {
-			settings.Ignores = slices.Insert(settings.Ignores, 0, Ignore{Rule: slug, Reason: "off"})
-			continue
-		}
-
-		var parsed finding.Severity
-		if err := parsed.UnmarshalText([]byte(severity)); err != nil {
-			return nil, fmt.Errorf("invalid severity for rule %s: %w, or off", slug, err)
-		}
+	if err := settings.validate(); err != nil {
+		return nil, err
 	}
 
-	for _, ignore := range settings.Ignores {
-		if ignore.Rule == anyRule || ignore.Rule == NotCheckedRule {
-			continue
-		}
-		if err := CheckSlug(ignore.Rule); err != nil {
-			return nil, err
+	// The first matching entry gives the reason, so "off" takes precedence over other ignores.
+	for slug, severity := range settings.Severities {
+		if severity == severityOff {
+			settings.Ignores = slices.Insert(settings.Ignores, 0, Ignore{Rule: slug, Reason: severityOff})
 		}
 	}
 	return &settings, nil
 }
 
-// unknownField matches the YAML decoder's error for an unknown key.
+// validate returns an error if the settings name an unknown rule or severity.
+func (s *Settings) validate() error {
+	for slug, severity := range s.Severities {
+		if err := CheckSlug(slug); err != nil {
+			return err
+		}
+		if severity == severityOff {
+			continue
+		}
+
+		var parsed finding.Severity
+		if err := parsed.UnmarshalText([]byte(severity)); err != nil {
+			return fmt.Errorf("invalid severity for rule %s: %w, or off", slug, err)
+		}
+	}
+
+	for _, ignore := range s.Ignores {
+		if ignore.Rule == anyRule || ignore.Rule == NotCheckedRule {
+			continue
+		}
+		if err := CheckSlug(ignore.Rule); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unknownField matches the YAML decoder's error for an unknown key, such as
+// "field severity not found in type validate.Settings", and captures the key.
 var unknownField = text.LazyRegexp(`field (\S+) not found in type \S+`)
 
 // settingsProblem formats a YAML decoding error as one line, without Go type names.

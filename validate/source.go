@@ -18,10 +18,11 @@ type Source struct {
 	// Text is the properties file that the node reads. For another format, such as the
 	// environment of a container, it is generated with one property per line.
 	Text []byte
-	// Authority limits what the references in a properties file can be resolved to.
+	// Authority identifies the users who can write to a properties file. It limits the
+	// variables and files that the file's ${...} references may read.
 	Authority fsx.Authority
-	// Container holds what else a manifest specifies for the node. Its Lines are
-	// nil if the source is a properties file.
+	// Container describes the node's container, such as its image, network and volumes.
+	// For a properties file, it is empty except for its Assumptions.
 	Container manifest.Node
 	// Release is the Kafka version that the source specifies, for example in an image tag.
 	// If it is nil, [Options.Release] applies.
@@ -40,26 +41,32 @@ type Source struct {
 // properties file.
 func (s *Source) isGenerated() bool { return s.Container.Lines != nil }
 
-// adaptAdvice replaces key in advice with the corresponding environment variable if the
-// source is configured through variables.
-func (s *Source) adaptAdvice(advice, key string) string {
+// spelling returns the name under which the user sets key in this source. That is the name of
+// an environment variable if the source is configured through variables, and otherwise key.
+func (s *Source) spelling(key string) string {
 	prefix := s.Container.Prefix
 	if prefix == "" || !strings.Contains(key, ".") {
-		return advice
+		return key
 	}
 
 	// Container images spell "." as "_", "_" as "__" and "-" as "___" in variable names.
 	escaped := strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(key)
-	return strings.ReplaceAll(advice, key, prefix+strings.ToUpper(escaped))
+	return prefix + strings.ToUpper(escaped)
 }
 
 // Deployment is a Compose file or a manifest whose nodes are started together. The sources
 // of one deployment share the same pointer.
 type Deployment struct {
-	File      string // the path of the file
-	LeftOut   bool   // some nodes could not be checked, so a node that seems missing may exist
-	Isolated  bool   // a CI job or a script, whose nodes never join those of another deployment
-	Scattered bool   // parts are defined in other files, so there may be more nodes
+	File string // the path of the file
+	// LeftOut means that the deployment may have nodes that are not among the sources, so
+	// rules do not report a node as missing.
+	LeftOut bool
+	// Isolated means that a CI job or a script starts the nodes. They are never grouped
+	// with the nodes of another deployment.
+	Isolated bool
+	// Scattered means that other files may define more nodes, so the number of brokers is
+	// not certain.
+	Scattered bool
 }
 
 // Meta is one meta.properties file.
@@ -78,8 +85,8 @@ type Options struct {
 	Release release.Release // the Kafka version of sources that do not specify one
 	Patch   release.Patch   // the patch release of Release; the zero value is the newest
 	Profile Profile         // the set of rules to apply; the zero value is the default set
-	// ReleaseAssumed means that Release is a guess, so an error that another version does
-	// not have is a warning.
+	// ReleaseAssumed means that Release is a guess. An error becomes a warning if it does
+	// not occur in some other Kafka version.
 	ReleaseAssumed bool
 	// Reading returns the overrides and the config provider access for the source at path.
 	// The File and Release of the result are ignored. If Reading is nil, providers resolve

@@ -24,11 +24,13 @@ func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
 	}
 
 	for i := range r.Findings {
-		// Without an override, or with "off", parsing fails and leaves the severity unchanged.
 		f := &r.Findings[i]
-		_ = f.Severity.UnmarshalText([]byte(settings.Severities[f.Rule]))
+		if severity, ok := settings.Severities[f.Rule]; ok && severity != severityOff {
+			_ = f.Severity.UnmarshalText([]byte(severity)) // ParseSettings has validated it
+		}
 	}
 
+	// If a finding is ignored in several ways, the report names the first one below.
 	r.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
 		applies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) }
 		if ignore, ok := sliceutil.Find(comments[f.File], applies); ok {
@@ -88,8 +90,8 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 
 	addRenderedComments(comments, sources)
 
-	// Origins holds the lines of all manifests that were read together. It is the same for
-	// all nodes that were not rendered, so the first one is enough.
+	// Origins holds the lines of all manifests that were read together. All nodes that were
+	// not rendered share the same map, so it is enough to read it from one of them.
 	hasOrigins := func(s Source) bool { return s.Container.Origins != nil && s.Rendered == nil }
 	if i := slices.IndexFunc(sources, hasOrigins); i >= 0 {
 		for file, lines := range sources[i].Container.Origins {

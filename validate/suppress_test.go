@@ -20,22 +20,32 @@ func checkDevFile(text string, settings *validate.Settings) *validate.Report {
 
 func TestIgnoreComments(t *testing.T) {
 	tests := []struct {
+		name    string
 		comment string
 		ignored bool
 		reason  string
 	}{
-		{comment: "# kraftctl:ignore log-dir-in-tmp it is a test", ignored: true, reason: "it is a test"},
-		{comment: "  ! kraftctl:ignore   log-dir-in-tmp", ignored: true},
-		{comment: "## kraftctl:ignore * all of it", ignored: true, reason: "all of it"},
-		{comment: "# kraftctl:ignore log-dir-relative other"},
-		{comment: "acme.note=kraftctl:ignore log-dir-in-tmp no comment"},
+		{
+			name:    "with a reason",
+			comment: "# kraftctl:ignore log-dir-in-tmp it is a test",
+			ignored: true,
+			reason:  "it is a test",
+		},
+		{
+			name:    "exclamation mark and extra spaces",
+			comment: "  ! kraftctl:ignore   log-dir-in-tmp",
+			ignored: true,
+		},
+		{name: "all rules", comment: "## kraftctl:ignore * all of it", ignored: true, reason: "all of it"},
+		{name: "another rule", comment: "# kraftctl:ignore log-dir-relative other"},
+		{name: "in a value", comment: "acme.note=kraftctl:ignore log-dir-in-tmp no comment"},
 	}
 
 	for _, test := range tests {
-		t.Run(test.comment, func(t *testing.T) {
+		t.Run(test.name, func(t *testing.T) {
 			report := checkDevFile(test.comment+"\n"+tmpDirConfig, nil)
 			if ignored := !hasFinding(report, "log-dir-in-tmp"); ignored != test.ignored {
-				t.Fatalf("ignored = %t, want %t", ignored, test.ignored)
+				t.Fatalf("with the line %q, ignored = %t, want %t", test.comment, ignored, test.ignored)
 			}
 			if !test.ignored {
 				return
@@ -146,7 +156,8 @@ func TestIgnoredPaths(t *testing.T) {
 
 	for pattern, want := range wantIgnored {
 		settings := &validate.Settings{Ignores: []validate.Ignore{{Rule: "log-dir-in-tmp", Path: pattern}}}
-		if got := !hasFinding(checkDevFile(tmpDirConfig, settings), "log-dir-in-tmp"); got != want {
+		report := checkDevFile(tmpDirConfig, settings)
+		if got := !hasFinding(report, "log-dir-in-tmp"); got != want {
 			t.Errorf("pattern %q ignores dev/a.properties = %t, want %t", pattern, got, want)
 		}
 	}

@@ -58,7 +58,8 @@ func (f *finder) listUnchecked(files []*inputFile) {
 	f.NotChecked = append(f.NotChecked, f.unchecked...)
 }
 
-// cover records that a file needs no entry of its own in the list of unchecked files.
+// cover records that a file was checked or reported, possibly through another file, so that
+// [finder.listUnchecked] does not list it.
 func (f *finder) cover(name string) { f.covered[filepath.Clean(name)] = true }
 
 // These limits keep the lines of a summary short.
@@ -70,23 +71,26 @@ const (
 
 // summarizeFiles returns one line for each kind of unchecked file.
 func summarizeFiles(files []finding.Skipped) []string {
-	var lines []string
-	// Fixes that differ only in the file name share a line, which shows the first one.
-	key := func(s finding.Skipped) string {
-		return s.Kind + "\n" + strings.Replace(s.Fix, " "+render.Argument(s.File), "", 1)
+	// Files share a line if their fixes differ only in the file name. The line shows the fix
+	// for the first file.
+	type groupKey struct{ kind, fix string }
+	keyOf := func(s finding.Skipped) groupKey {
+		fixWithoutFile := strings.Replace(s.Fix, " "+render.Argument(s.File), "", 1)
+		return groupKey{kind: s.Kind, fix: fixWithoutFile}
 	}
 
-	for _, same := range sliceutil.GroupBy(files, key) {
-		first := same[0]
-		subject := text.Count(len(same), first.Kind) + " " + wasOrWere(len(same)) + " not checked"
+	var lines []string
+	for _, group := range sliceutil.GroupBy(files, keyOf) {
+		first := group[0]
+		subject := text.Count(len(group), first.Kind) + " " + wasOrWere(len(group)) + " not checked"
 
-		reasonsDiffer := slices.ContainsFunc(same, func(s finding.Skipped) bool { return s.Because != first.Because })
+		reasonsDiffer := slices.ContainsFunc(group, func(s finding.Skipped) bool { return s.Because != first.Because })
 		if reasonsDiffer {
-			names := text.FormatEach(same, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
+			names := text.FormatEach(group, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
 			list := firstFew(names, maxListedFileReasons)
 			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, list, first.Fix))
 		} else {
-			names := text.FormatEach(same, func(s finding.Skipped) string { return s.File })
+			names := text.FormatEach(group, func(s finding.Skipped) string { return s.File })
 			list := firstFew(names, maxListedFiles)
 			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, list, first.Because, first.Fix))
 		}
@@ -107,16 +111,17 @@ func summarizeNodes(skipped []finding.Skipped) []string {
 
 		byFile := sliceutil.GroupBy(sameReason, func(s finding.Skipped) string { return s.File })
 		if len(byFile) > maxListedFiles {
-			files := text.FormatEach(byFile, func(same []finding.Skipped) string { return same[0].File })
-			count := text.Count(len(sameReason), cmp.Or(first.Kind, "setting"))
+			files := text.FormatEach(byFile, func(group []finding.Skipped) string { return group[0].File })
+			noun := cmp.Or(first.Kind, "setting") // only unchecked settings have no Kind
+			count := text.Count(len(sameReason), noun)
 			lines = append(lines, fmt.Sprintf("%s in %s were not checked: %s",
 				count, firstFew(files, maxListedFiles), explanation))
 			continue
 		}
-		for _, same := range byFile {
-			names := text.FormatEach(same, func(s finding.Skipped) string { return s.What })
+		for _, sameFile := range byFile {
+			names := text.FormatEach(sameFile, func(s finding.Skipped) string { return s.What })
 			lines = append(lines, fmt.Sprintf("%s: %s %s not checked: %s",
-				same[0].File, firstFew(names, maxListedNodes), wasOrWere(len(names)), explanation))
+				sameFile[0].File, firstFew(names, maxListedNodes), wasOrWere(len(names)), explanation))
 		}
 	}
 	return lines
@@ -175,6 +180,7 @@ func (f *Found) Ignore(settings *Settings) {
 
 // Summary returns the notes, followed by a short description of what was not checked.
 func (f *Found) Summary() []string {
+	// IsNode is true both for a whole file and for one node of a file that was read.
 	isFile := func(s finding.Skipped) bool { return s.IsNode() && s.Kind != filekind.Node.Noun }
 	files := sliceutil.Filter(f.NotChecked, isFile)
 	nodes := sliceutil.Reject(f.NotChecked, isFile)

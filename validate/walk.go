@@ -14,9 +14,11 @@ import (
 // globChars are the characters that make a path a pattern.
 const globChars = "*?["
 
-// addPath adds the files that an argument stands for.
+// addPath adds the files that a command-line argument stands for. An existing path is never
+// treated as a pattern. A path that cannot be accessed is recorded with its error, so that
+// the other paths are still checked.
 func (f *finder) addPath(arg string) error {
-	info, err := f.fsys.Stat(arg)
+	info, statErr := f.fsys.Stat(arg)
 	switch {
 	case arg == Stdin:
 		f.addNamed(arg, nil)
@@ -25,16 +27,16 @@ func (f *finder) addPath(arg string) error {
 			"to check a running workload, use 'kraftctl doctor'", arg)
 	case arg == "":
 		return errors.New("PATH must not be empty")
-	case err == nil && info.IsDir():
+	case statErr == nil && info.IsDir():
 		f.roots = append(f.roots, arg)
 		f.walk(strings.TrimSuffix(arg, "/"), visibleDir)
-	case err == nil:
+	case statErr == nil:
 		f.roots = append(f.roots, path.Dir(arg))
 		f.addNamed(arg, nil)
 	case strings.ContainsAny(arg, globChars):
 		return f.glob(arg)
 	default:
-		f.addNamed(arg, err)
+		f.addNamed(arg, statErr)
 	}
 	return nil
 }

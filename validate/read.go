@@ -1,0 +1,78 @@
+package validate
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+var errNotText = errors.New("not a text file")
+
+// readFile reads a text file, and returns errNotText for a binary one. If name is [Stdin]
+// and stdin is not nil, the text comes from stdin. authority identifies the users who can
+// write to the file; it is the zero value on a file system without owners.
+func readFile(fsys fsx.FS, stdin io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
+	disk, hasOwners := fsys.(configReader)
+	switch {
+	case name == Stdin && stdin != nil:
+		text, authority, err = fsx.ReadConfigInput(stdin, name)
+	case hasOwners:
+		text, authority, err = disk.ReadConfig(name)
+	default:
+		text, err = fsys.ReadFile(name)
+	}
+
+	if err == nil && isBinary(text) {
+		return nil, authority, errNotText
+	}
+	return text, authority, err
+}
+
+// configReader is a file system whose files have owners, such as fsx.OS.
+type configReader interface {
+	ReadConfig(name string) ([]byte, fsx.Authority, error)
+}
+
+// isBinary reports whether more than a tenth of the bytes are control characters. A few
+// are tolerated, because Kafka reads them as part of a value.
+func isBinary(text []byte) bool {
+	control := 0
+	for _, b := range text {
+		control += int(controlBytes[b])
+	}
+	return control*10 > len(text)
+}
+
+// controlBytes is 1 for each control character that is unusual in text, and 0 for all other
+// bytes. isBinary runs on every file of a repository, and the table lets it count without a
+// branch, which would be mispredicted at each newline.
+var controlBytes = func() (table [256]uint8) {
+	for b := range byte(' ') {
+		const escape = 0x1b // starts a terminal color sequence
+		isSpace := '\t' <= b && b <= '\r'
+		if !isSpace && b != escape {
+			table[b] = 1
+		}
+	}
+	return table
+}()
+
+// withoutPath removes the path from a file system error, because the caller shows the path.
+func withoutPath(err error) error {
+	pathErr, ok := errors.AsType[*fs.PathError](err)
+	if !ok {
+		return err
+	}
+
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("the file is missing or is a broken symbolic link (%w)", pathErr.Err)
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w; run kraftctl as a user who can read the file", pathErr.Err)
+	default:
+		return pathErr.Err
+	}
+}
