@@ -19,8 +19,9 @@ var (
 	// leaderlessRules report that the quorum has no usable leader.
 	leaderlessRules = []*finding.Rule{controllersUnavailable, StaleLeader, NoVoters, NoLeader}
 
-	// rootCauseRules and symptomRules list rules in the order in which one problem leads to
-	// another. All other rules, which concern configurations and starts, rank between them.
+	// rootCauseRules and symptomRules define the order of findings with the same severity:
+	// a rule comes before the rules whose problems it can cause. The rules in neither list
+	// concern configurations and starts, and are sorted between the two lists.
 	rootCauseRules = []*finding.Rule{
 		serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
@@ -41,8 +42,8 @@ type causeAnalysis struct {
 	nodes []*collect.Node
 }
 
-// groupByCause sorts findings, and attaches each finding that another one explains to
-// that finding's Related list.
+// groupByCause sorts findings, and moves each finding that another one explains into that
+// finding's Related list. It drops a finding that is a less precise copy of another.
 func groupByCause(findings []finding.Finding, nodes []*collect.Node) []finding.Finding {
 	analysis := causeAnalysis{nodes: nodes}
 	causes := []finding.Finding{}
@@ -103,21 +104,26 @@ func compareTrueFirst(a, b bool) int {
 
 // rank returns the position of a finding in the order from root causes to symptoms.
 func (a causeAnalysis) rank(f finding.Finding) int {
+	const firstRootCauseRank = 0
+	unlistedRank := len(rootCauseRules)
+	firstSymptomRank := unlistedRank + 1
+
 	isRuleOfFinding := func(rule *finding.Rule) bool { return hasRule(f, rule) }
 	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
-		return index
+		return firstRootCauseRank + index
 	}
 	if index := slices.IndexFunc(symptomRules, isRuleOfFinding); index >= 0 {
-		return len(rootCauseRules) + 1 + index
+		return firstSymptomRank + index
 	}
 
-	// Kafka does not touch a disk until it has accepted the configuration.
+	// A rejected configuration file is a root cause, because Kafka does not touch a disk
+	// until it has accepted the configuration.
 	owner := a.ownerOf(f)
 	isConfigRejected := owner != nil && owner.Config.Value.Refusal != nil
 	if isConfigRejected && f.File == owner.Settings().File {
-		return 0
+		return firstRootCauseRank
 	}
-	return len(rootCauseRules)
+	return unlistedRank
 }
 
 // ownerOf returns the node to which the file of a finding belongs, or nil.
@@ -132,31 +138,41 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 
 // explains reports whether f repeats cause or follows from it.
 func (a causeAnalysis) explains(cause, f finding.Finding) bool {
-	isSameRule := cause.Rule == f.Rule
-	hasSameMessage := cause.MessageWithEvidence() == f.MessageWithEvidence()
-
 	// Each finding of these rules is about a different value, ACL, change or set of
 	// partitions, even if the findings share their place.
-	if isSameRule && hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable) {
-		return hasSameMessage
+	isAboutOneItem := hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable)
+	if isAboutOneItem && cause.Rule == f.Rule {
+		return cause.MessageWithEvidence() == f.MessageWithEvidence()
 	}
 
-	isOnSameLine := cause.Place == f.Place && f.Line > 0
-	isSameFault := hasSameMessage || isOnSameLine
-	if isSameRule && isSameFault {
+	if isSameFault(cause, f) || a.haveSameConsequence(cause, f) {
 		return true
 	}
 
-	hasSameOrigin := cause.File == f.File || a.areOnSameNode(cause, f)
-	needsOwnFix := isSameRule && cause.Fix != f.Fix
-	if cause.Why == f.Why && hasSameOrigin && !needsOwnFix {
-		return true
-	}
-
+	// The problems of a quorum are grouped by the file or address through which they were found.
 	if hasRule(cause, quorumRules...) && hasRule(f, quorumRules...) {
 		return cause.File == f.File
 	}
 	return cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
+}
+
+// isSameFault reports whether two findings of one rule have the same text or the same line.
+func isSameFault(x, y finding.Finding) bool {
+	if x.Rule != y.Rule {
+		return false
+	}
+	isOnSameLine := x.Place == y.Place && x.Line > 0
+	return isOnSameLine || x.MessageWithEvidence() == y.MessageWithEvidence()
+}
+
+// haveSameConsequence reports whether two findings about one file or node have the same Why.
+// It is false for findings of one rule with different fixes, because grouping would hide a fix.
+func (a causeAnalysis) haveSameConsequence(x, y finding.Finding) bool {
+	needsOwnFix := x.Rule == y.Rule && x.Fix != y.Fix
+	if x.Why != y.Why || needsOwnFix {
+		return false
+	}
+	return x.File == y.File || a.areOnSameNode(x, y)
 }
 
 // areOnSameNode reports whether the files of two findings belong to one node.
@@ -165,7 +181,8 @@ func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
 	return owner != nil && owner == a.ownerOf(y)
 }
 
-// errorLeadsTo reports whether f is a symptom of cause, which is an error.
+// errorLeadsTo reports whether f is a symptom of cause, which is an error. It handles the
+// causes that need special treatment, and leaves the others to isUsualCause.
 func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	inSameCluster := cause.Cluster == f.Cluster
 
@@ -182,13 +199,14 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		// The name may fail only on this machine, so it must not hide another finding.
 		return false
 	default:
-		return a.isSymptomOf(f, cause)
+		return a.isUsualCause(cause, f)
 	}
 }
 
-// isSymptomOf is the general case of errorLeadsTo. It decides by the rule of the symptom f.
-func (a causeAnalysis) isSymptomOf(f, cause finding.Finding) bool {
-	failedNode := a.ownerOf(cause)
+// isUsualCause reports whether cause is one of the errors that usually lead to findings
+// with the rule of f.
+func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
+	failedNode := a.ownerOf(cause) // not nil if onSameNode is true
 	onSameNode := a.areOnSameNode(cause, f)
 	inSameCluster := cause.Cluster == f.Cluster
 
@@ -198,10 +216,12 @@ func (a causeAnalysis) isSymptomOf(f, cause finding.Finding) bool {
 	case hasRule(f, replicasNotInSync):
 		isLoginRefused := hasRule(cause, BrokerLoginRefused) && inSameCluster
 		return onSameNode || isLoginRefused
-	case hasRule(f, brokerUnregistered, partitionUnavailable):
+	case hasRule(f, brokerUnregistered):
+		return hasRule(cause, StaleLeader)
+	case hasRule(f, partitionUnavailable):
 		isNodeDown := failedNode != nil && failedNode.IsDown()
 		isBrokerFailure := hasRule(cause, brokerDown) || isNodeDown
-		lostItsBroker := hasRule(f, partitionUnavailable) && isBrokerFailure && inSameCluster
+		lostItsBroker := isBrokerFailure && inSameCluster
 		return hasRule(cause, StaleLeader) || lostItsBroker
 	case hasRule(f, nodeStopped, advertisedAddress):
 		return onSameNode

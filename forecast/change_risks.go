@@ -11,9 +11,8 @@ import (
 )
 
 // riskOf returns a clause that describes how a change can stop clients or lose records. It
-// returns "" if no such effect is known. isFirstACL is true if the change adds an ACL to a
-// resource that had none.
-func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string {
+// returns "" if no such effect is known.
+func riskOf(change *recentChange, metadata *image.Image) string {
 	edit := change.Edit
 	switch change.Kind {
 	case timeline.ConfigChanged, timeline.QuotaChanged:
@@ -22,7 +21,7 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 		}
 		return riskOfValue(edit, metadata)
 	case timeline.ACLAdded, timeline.ACLRemoved:
-		return riskOfACLChange(change.Change, isFirstACL)
+		return riskOfACLChange(change)
 	case timeline.UserChanged:
 		return riskOfCredentialChange(edit)
 	case timeline.TopicDeleted:
@@ -32,11 +31,12 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 	case timeline.LeaderUnclean:
 		return "acknowledged records may have been lost"
 	case timeline.BrokerUnregistered:
-		if len(change.Nodes) > 0 && len(partitionsOnUnavailableBrokers(metadata)[change.Nodes[0]]) > 0 {
+		if leavesReplicasUnavailable(change.Change, metadata) {
 			return "the broker's replicas are unavailable until the broker restarts"
 		}
 	case timeline.BrokerRegistered:
-		if hasNewEndpoints(change.Change) && !change.restoresValue && dropsEndpoint(change.Change) {
+		losesAddress := hasNewEndpoints(change.Change) && dropsEndpoint(change.Change)
+		if losesAddress && !change.restoresValue {
 			return "clients of the listener fail unless they can connect to the address that the broker now advertises"
 		}
 	case timeline.DirectoryCordoned:
@@ -52,8 +52,18 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 	return ""
 }
 
+// leavesReplicasUnavailable reports whether the broker that a change unregistered has
+// replicas, and is still fenced or unregistered.
+func leavesReplicasUnavailable(change timeline.Change, metadata *image.Image) bool {
+	if len(change.Nodes) == 0 {
+		return false
+	}
+	broker := change.Nodes[0]
+	return len(partitionsOnUnavailableBrokers(metadata)[broker]) > 0
+}
+
 // riskOfACLChange is like riskOf for an ACL that was added or removed.
-func riskOfACLChange(change timeline.Change, isFirstACL bool) string {
+func riskOfACLChange(change *recentChange) string {
 	acl := change.Edit.ACL
 	if acl == nil {
 		return ""
@@ -63,7 +73,7 @@ func riskOfACLChange(change timeline.Change, isFirstACL bool) string {
 	switch {
 	case isAdded && acl.Permission == "DENY":
 		return "a DENY rule overrides every ALLOW rule for the principal"
-	case isAdded && isFirstACL:
+	case change.isFirstACL:
 		return "with the first ACL on a resource, allow.everyone.if.no.acl.found no longer applies to the resource"
 	case !isAdded && acl.Permission == "ALLOW":
 		return "the principal loses access unless another ACL allows it"
@@ -118,7 +128,7 @@ func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
 	}
 }
 
-// relaxesLimit reports whether an edit of a limit deletes it, or at least does not lower it.
+// relaxesLimit reports whether an edit removes a limit, raises it or leaves it unchanged.
 func relaxesLimit(edit timeline.Edit) bool {
 	if edit.After == nil {
 		// The retention that applies instead may be shorter than the deleted one.
@@ -160,7 +170,7 @@ func riskOfMinISR(edit timeline.Edit, metadata *image.Image) string {
 		return ""
 	}
 
-	// The first partition stands for the whole topic. A broker's value has no topic.
+	// If the resource is a topic, its first partition shows the replication factor.
 	if topic := metadata.Topics.ByName(edit.Resource.Name); topic != nil {
 		partition, exists := topic.Partition(0)
 		if exists && len(partition.Replicas) <= int(after) {

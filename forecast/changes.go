@@ -6,7 +6,6 @@ package forecast
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,9 @@ import (
 // recentChange is a change from the metadata log, together with its assessment.
 type recentChange struct {
 	timeline.Change
+
+	// summary is the form that appears in findings. It holds the risk, the revert command,
+	// and whether the change is superseded.
 	summary finding.Change
 
 	// restoresValue is true if the change reverts the preceding change of a configuration,
@@ -29,6 +31,13 @@ type recentChange struct {
 	// correctsPassword is true if the change replaces a password that had itself just replaced
 	// another. It may restore the original password, but a new salt makes that impossible to tell.
 	correctsPassword bool
+
+	// isFirstACL is true if the change adds an ACL to a resource that had none.
+	isFirstACL bool
+
+	// withdrawsACL is true if the change removes the only ACL of a resource soon after that
+	// ACL was added, which restores the earlier access.
+	withdrawsACL bool
 
 	// canFailClients is true if the change is in force, is not routine, and can make the
 	// requests of clients fail while the cluster looks healthy.
@@ -72,40 +81,37 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 		assessed[i] = recentChange{Change: change, summary: summarizeChange(change)}
 	}
 	markReplacedChanges(assessed)
+	markACLChanges(assessed, metadata)
 
-	acls := newACLHistory(assessed, metadata)
 	for i := range assessed {
 		change := &assessed[i]
-		if change.Kind == timeline.ACLAdded {
-			acls.addedAt[change.Edit.Subject] = change.Time
-		}
-		if change.summary.Superseded || isUndone(change.Change, metadata) {
+		if isUndone(change.Change, metadata) {
 			change.summary.Superseded = true
-			continue
 		}
-
-		isFirstACL := false
-		if change.Kind == timeline.ACLAdded && change.Edit.ACL != nil {
-			resource := resourceOf(change.Edit.ACL)
-			isFirstACL = acls.countSoFar[resource] == 0
-			acls.countSoFar[resource]++
-		}
-		change.summary.Risk = riskOf(change, isFirstACL, metadata)
-
-		isCorrection := acls.isWithdrawal(change.Change) || change.correctsPassword
-		if change.summary.Risk != "" && !isCorrection {
-			change.canFailClients = canFailClients(change.Change, metadata)
-		}
-
-		// Reverting a repair would bring the fault back.
-		if !isCorrection && !isRepair(change, metadata) {
-			change.summary.Revert = revertCommand(change.Change, metadata, connectionFor(change.Edit.Key, metadata))
+		if !change.summary.Superseded {
+			change.assess(metadata)
 		}
 	}
 
 	slices.Reverse(assessed)
 	sortSimultaneousChanges(assessed)
 	return assessed
+}
+
+// assess sets the risk, canFailClients and the revert command of a change that is in effect.
+func (c *recentChange) assess(metadata *image.Image) {
+	c.summary.Risk = riskOf(c, metadata)
+
+	// A correction of a recent mistake does not harm clients, and must not be reverted.
+	if c.withdrawsACL || c.correctsPassword {
+		return
+	}
+	c.canFailClients = c.summary.Risk != "" && canFailClients(c.Change, metadata)
+
+	// Reverting a repair would bring the fault back.
+	if !isRepair(c, metadata) {
+		c.summary.Revert = revertCommand(c.Change, metadata, connectionFor(c.Edit.Key, metadata))
+	}
 }
 
 // isRepair reports whether a change restores an earlier value, or lifts a restriction that
@@ -116,17 +122,21 @@ func isRepair(change *recentChange, metadata *image.Image) bool {
 	case timeline.ACLRemoved:
 		return edit.ACL != nil && edit.ACL.Permission == "DENY"
 	case timeline.ConfigChanged, timeline.QuotaChanged:
-		wasTooLow := edit.Before != nil && assessLimit(storedValue{key: edit.Key, value: *edit.Before}) != nil
-
-		inverse := edit
-		inverse.Before = edit.After
-		inverse.After = edit.Before
-		isRevertHarmful := riskOfValue(inverse, metadata) != "" && canValueFailClients(inverse)
-		removesRisk := change.summary.Risk == "" && isRevertHarmful
+		wasTooLow := edit.Before != nil && isTooLow(edit.Key, *edit.Before)
+		removesRisk := change.summary.Risk == "" && canRevertFailClients(edit, metadata)
 		return change.restoresValue || wasTooLow || removesRisk
 	default:
 		return change.restoresValue
 	}
+}
+
+// canRevertFailClients reports whether reverting an edit of a configuration or a quota can
+// make clients fail.
+func canRevertFailClients(edit timeline.Edit, metadata *image.Image) bool {
+	revert := edit
+	revert.Before = edit.After
+	revert.After = edit.Before
+	return riskOfValue(revert, metadata) != "" && canValueFailClients(revert)
 }
 
 // replacesPassword reports whether a change replaces an existing SCRAM credential.
@@ -137,26 +147,30 @@ func replacesPassword(change timeline.Change) bool {
 // markReplacedChanges marks the changes that a later change of the same value has
 // replaced, and those that restore the earlier value. changes must be in log order.
 func markReplacedChanges(changes []recentChange) {
-	latest := map[string]*recentChange{} // by subject
+	// Both maps are keyed by the subject of an edit, which identifies the changed value.
+	latest := map[string]*recentChange{}
+	latestRestart := map[string]*recentChange{}
+
 	for i := range changes {
 		current := &changes[i]
 		subject := current.Edit.Subject
 		if subject == "" {
 			continue
 		}
-
-		// A restart with the same endpoints leaves an earlier change of the endpoints in
-		// force. It is tracked under its own subject, so that it does not replace that change.
-		restartSubject := subject + " restart"
-		if isPlainRestart(current.Change) {
-			if previous := latest[subject]; previous != nil && hasNewEndpoints(previous.Change) {
-				subject = restartSubject
-			}
-		} else if restart := latest[restartSubject]; restart != nil {
+		if restart := latestRestart[subject]; restart != nil {
 			restart.summary.Superseded = true
 		}
 
-		if previous := latest[subject]; previous != nil {
+		// A restart with the same endpoints leaves an earlier change of the endpoints in
+		// effect, so it must not replace that change.
+		previous := latest[subject]
+		followsEndpointChange := previous != nil && hasNewEndpoints(previous.Change)
+		if followsEndpointChange && isPlainRestart(current.Change) {
+			latestRestart[subject] = current
+			continue
+		}
+
+		if previous != nil {
 			current.supersede(previous)
 		}
 		latest[subject] = current
@@ -167,10 +181,11 @@ func markReplacedChanges(changes []recentChange) {
 func (c *recentChange) supersede(previous *recentChange) {
 	previous.summary.Superseded = true
 
-	// Reverting a correction brings the fault back, so two corrections never follow each other.
-	isValue := c.Kind == timeline.ConfigChanged || c.Kind == timeline.QuotaChanged || hasNewEndpoints(c.Change)
+	// If previous was itself a correction, reverting it brings the fault back. c then counts
+	// neither as restoring a value nor as correcting a password.
+	changesValue := c.Kind == timeline.ConfigChanged || c.Kind == timeline.QuotaChanged || hasNewEndpoints(c.Change)
 	isInverse := !c.Edit.IsSecret && sameValue(previous.Edit.Before, c.Edit.After)
-	c.restoresValue = isValue && isInverse && !previous.restoresValue
+	c.restoresValue = changesValue && isInverse && !previous.restoresValue
 
 	isSecondPassword := replacesPassword(previous.Change) && replacesPassword(c.Change)
 	followsClosely := timeBetween(previous.Time, c.Time) <= maxClientChangeAge
@@ -245,86 +260,6 @@ func sameValue(a, b *string) bool {
 		return a == b
 	}
 	return *a == *b
-}
-
-// aclResource is the resource pattern of an ACL.
-type aclResource struct{ resourceType, patternType, name string }
-
-func resourceOf(acl *image.ACL) aclResource {
-	return aclResource{resourceType: acl.ResourceType, patternType: acl.PatternType, name: acl.ResourceName}
-}
-
-// aclHistory tracks the ACLs while the recent changes are visited in log order.
-type aclHistory struct {
-	// currentCount is the number of ACLs on each resource after all changes.
-	currentCount map[aclResource]int
-	// countSoFar is the part of currentCount that existed before the change being visited.
-	countSoFar map[aclResource]int
-	// addedAt is when each ACL was last added, by the subject of its edit.
-	addedAt map[string]image.Timestamp
-}
-
-// newACLHistory returns the state before the first of the changes.
-func newACLHistory(changes []recentChange, metadata *image.Image) *aclHistory {
-	currentCount := map[aclResource]int{}
-	for _, acl := range metadata.ACLs {
-		currentCount[resourceOf(acl)]++
-	}
-
-	countSoFar := maps.Clone(currentCount)
-	for _, change := range changes {
-		addsACL := change.Kind == timeline.ACLAdded && change.Edit.ACL != nil
-		if addsACL && !change.summary.Superseded {
-			countSoFar[resourceOf(change.Edit.ACL)]--
-		}
-	}
-	return &aclHistory{currentCount: currentCount, countSoFar: countSoFar, addedAt: map[string]image.Timestamp{}}
-}
-
-// isWithdrawal reports whether a change removes the only ACL of a resource soon after that
-// ACL was added. Such a change restores the earlier access.
-func (h *aclHistory) isWithdrawal(change timeline.Change) bool {
-	if change.Kind != timeline.ACLRemoved || change.Edit.ACL == nil {
-		return false
-	}
-	addedAt, wasAdded := h.addedAt[change.Edit.Subject]
-	wasJustAdded := wasAdded && timeBetween(addedAt, change.Time) <= maxClientChangeAge
-	return wasJustAdded && h.currentCount[resourceOf(change.Edit.ACL)] == 0
-}
-
-// RecentChanges lists what was changed in one cluster.
-type RecentChanges struct {
-	// Source is the address or the directory from which the metadata was read.
-	Source string `json:"source"`
-	// Since is the time before which changes are not listed. It is empty if the list goes
-	// back to the creation of the cluster.
-	Since string `json:"sinceTime,omitempty"`
-	// Changes are sorted newest first.
-	Changes []finding.Change `json:"recentChanges"`
-}
-
-// listChanges returns the cluster's recent changes for the report, or nil if its history
-// is unknown.
-func (p *pass) listChanges() *RecentChanges {
-	metadata, place := p.lastKnownMetadata()
-	if !p.cluster.Recent.Known() || metadata == nil {
-		return nil
-	}
-
-	list := &RecentChanges{Source: place.File, Changes: []finding.Change{}}
-	if since := p.cluster.Recent.Value.Since; !since.IsZero() {
-		list.Since = since.String()
-	}
-	for _, change := range p.recentChanges() {
-		// The period is measured from the end of the log. That end can be long ago even in a
-		// running cluster, if metadata.max.idle.interval.ms disables the no-op records.
-		age := p.clusterTime().Sub(time.UnixMilli(int64(change.Time)))
-		if p.cluster.LiveMetadata.Known() && age > timeline.RecentPeriod {
-			continue
-		}
-		list.Changes = append(list.Changes, change.summary)
-	}
-	return list
 }
 
 func timeBetween(earlier, later image.Timestamp) time.Duration {

@@ -11,6 +11,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
+// testBroker is the ID of the broker that the changes in these tests concern.
+const testBroker = 3
+
 // brokerConfigChange returns a change of a cluster-wide broker config. second is both its
 // time and its offset. A nil value means that the key is not set.
 func brokerConfigChange(second int64, key string, before, after *string) timeline.Change {
@@ -28,15 +31,19 @@ func brokerConfigChange(second int64, key string, before, after *string) timelin
 	}
 }
 
-// TestFindSuspect checks which changes are blamed for a degradation of broker 3 at second
-// 1000.
+// TestFindSuspect checks which changes are blamed when a broker leaves an ISR or is fenced.
 func TestFindSuspect(t *testing.T) {
 	const (
-		key        = "max.connections.per.ip"
-		broker     = 3
-		degradedAt = 1000 // in seconds
+		key         = "max.connections.per.ip"
+		throttleKey = "leader.replication.throttled.rate"
+
+		// Times in seconds.
+		degradedAt    = 1000
+		longBefore    = degradedAt - 900 // more than maxSymptomDelay
+		shortlyBefore = degradedAt - 40
+		afterward     = degradedAt + 10
 	)
-	limit := brokerConfigChange(960, key, nil, new("1"))
+	limit := brokerConfigChange(shortlyBefore, key, nil, new("1"))
 	tests := []struct {
 		name        string
 		changes     []timeline.Change
@@ -46,28 +53,28 @@ func TestFindSuspect(t *testing.T) {
 		{name: "directly before", changes: []timeline.Change{limit}, degradation: timeline.ISRShrunk, want: true},
 		{
 			name:        "long before",
-			changes:     []timeline.Change{brokerConfigChange(100, key, nil, new("1"))},
+			changes:     []timeline.Change{brokerConfigChange(longBefore, key, nil, new("1"))},
 			degradation: timeline.ISRShrunk,
 		},
 		{
 			name:        "afterward",
-			changes:     []timeline.Change{brokerConfigChange(1010, key, nil, new("1"))},
+			changes:     []timeline.Change{brokerConfigChange(afterward, key, nil, new("1"))},
 			degradation: timeline.ISRShrunk,
 		},
 		{
 			name:        "reverted",
-			changes:     []timeline.Change{limit, brokerConfigChange(970, key, new("1"), nil)},
+			changes:     []timeline.Change{limit, brokerConfigChange(shortlyBefore+10, key, new("1"), nil)},
 			degradation: timeline.ISRShrunk,
 		},
 		{
 			name:        "raised",
-			changes:     []timeline.Change{brokerConfigChange(960, key, new("1"), new("99"))},
+			changes:     []timeline.Change{brokerConfigChange(shortlyBefore, key, new("1"), new("99"))},
 			degradation: timeline.ISRShrunk,
 		},
 		{name: "the broker died", changes: []timeline.Change{limit}, degradation: timeline.BrokerFenced},
 		{
 			name:        "a throttle",
-			changes:     []timeline.Change{brokerConfigChange(960, "leader.replication.throttled.rate", nil, new("1"))},
+			changes:     []timeline.Change{brokerConfigChange(shortlyBefore, throttleKey, nil, new("1"))},
 			degradation: timeline.ISRShrunk,
 		},
 	}
@@ -78,9 +85,9 @@ func TestFindSuspect(t *testing.T) {
 				Time:   image.Timestamp(degradedAt * time.Second.Milliseconds()),
 				Offset: degradedAt,
 				Kind:   test.degradation,
-				Nodes:  []int32{broker},
+				Nodes:  []int32{testBroker},
 			}}
-			found := findSuspect(broker, assessChanges(test.changes, image.New()), degradations)
+			found := findSuspect(testBroker, assessChanges(test.changes, image.New()), degradations)
 			if got := found != nil; got != test.want {
 				t.Errorf("findSuspect() = %+v, want a suspect: %t", found, test.want)
 			}
@@ -140,12 +147,12 @@ func aclChange(second int64, kind timeline.Kind, permission string) timeline.Cha
 	}
 }
 
-// registration returns a registration of broker 3, with its previous and new endpoints.
+// registration returns a registration of testBroker, with its previous and new endpoints.
 func registration(second int64, before, after string) timeline.Change {
 	return timeline.Change{
 		Time:  image.Timestamp(second * time.Second.Milliseconds()),
 		Kind:  timeline.BrokerRegistered,
-		Nodes: []int32{3},
+		Nodes: []int32{testBroker},
 		Edit:  timeline.Edit{Subject: "broker 3", Before: &before, After: &after},
 	}
 }
@@ -248,7 +255,7 @@ func TestChangesThatCanFailClients(t *testing.T) {
 	tests := []struct {
 		name    string
 		changes changes
-		want    string // in the effect of the first change that can fail clients; "" if there is none
+		want    string // part of the risk of the newest change that can fail clients; "" if there is none
 	}{
 		{name: "compaction", changes: changes{compact}, want: "without a key"},
 		{name: "a new compacted topic", changes: changes{compactNewTopic}, want: ""},
@@ -316,8 +323,9 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			got := ""
 			for _, change := range assessChanges(test.changes, image.New()) {
-				if change.canFailClients && got == "" {
+				if change.canFailClients {
 					got = change.summary.Risk
+					break
 				}
 			}
 
@@ -350,7 +358,7 @@ func TestUndoneCordonHasNoEffect(t *testing.T) {
 	other := metadata.UUID{2}
 	cordon := timeline.Change{
 		Kind:  timeline.DirectoryCordoned,
-		Nodes: []int32{3},
+		Nodes: []int32{testBroker},
 		Edit:  timeline.Edit{After: new(directory.String())},
 	}
 
@@ -366,7 +374,7 @@ func TestUndoneCordonHasNoEffect(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			state := image.New()
-			state.Brokers[3] = &image.Broker{Cordoned: []metadata.UUID{test.cordoned}}
+			state.Brokers[testBroker] = &image.Broker{Cordoned: []metadata.UUID{test.cordoned}}
 
 			got := assessChanges([]timeline.Change{cordon}, state)[0].summary
 			if got.Superseded != test.wantUndone {
@@ -394,7 +402,7 @@ func TestOnlyPossibleCausesAreRelevantToFinding(t *testing.T) {
 	}{
 		{
 			name:    "a cordon",
-			change:  timeline.Change{Kind: timeline.DirectoryCordoned, Nodes: []int32{3}},
+			change:  timeline.Change{Kind: timeline.DirectoryCordoned, Nodes: []int32{testBroker}},
 			finding: lag,
 			want:    false,
 		},
@@ -419,7 +427,7 @@ func TestOnlyPossibleCausesAreRelevantToFinding(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			changes := assessChanges([]timeline.Change{test.change}, image.New())
-			if got := len(relevantChanges(test.finding, new(int32(3)), changes)) > 0; got != test.want {
+			if got := len(relevantChanges(test.finding, new(int32(testBroker)), changes)) > 0; got != test.want {
 				t.Errorf("the change is relevant to %s: %t, want %t", test.finding.Rule, got, test.want)
 			}
 		})

@@ -19,10 +19,11 @@ const (
 	Validate                      // lints configurations, and optionally the disks
 	Doctor                        // diagnoses running or stopped nodes
 
-	// Disks is inspect disks, which may have only log directories to examine.
+	// Disks is "kraftctl inspect disks", which may be given log directories without a
+	// configuration file.
 	Disks
-	// VersionChange is preflight with both a log directory and a configuration file. It
-	// examines one node, which may still be running another Kafka version.
+	// VersionChange is "kraftctl preflight" with both a log directory and a configuration
+	// file. It examines one node, which may still be running another Kafka version.
 	VersionChange
 )
 
@@ -67,11 +68,13 @@ const (
 type metadataNeed int
 
 const (
+	// noMetadata runs the check even if pass.metadata is nil.
 	noMetadata metadataNeed = iota
-	// anyMetadata accepts a node's own copy of the metadata. The check itself must allow
-	// for the copy being stale.
+	// anyMetadata skips the check if pass.metadata is nil. The metadata may come from a
+	// node's own log, so the check must tolerate stale metadata.
 	anyMetadata
-	// currentMetadata treats a node's own copy as an assumption.
+	// currentMetadata is like anyMetadata, but turns the check's errors into warnings if
+	// the metadata comes from a node's own log.
 	currentMetadata
 )
 
@@ -82,27 +85,31 @@ type check struct {
 	subject string
 	stage   stage
 
-	// rules lists the rules that only checks report. Their pages in docs/rules name the
-	// commands that run the check.
+	// rules is used only to generate documentation: the page of each listed rule names the
+	// commands that run this check. See [CommandReportsRule].
 	rules []*finding.Rule
 
-	// needs and metadata are the inputs of the check, which is skipped if one is unknown.
-	needs    collect.Kinds
+	// needs lists the kinds of facts that the check reads. If one kind is unknown, the check
+	// is skipped. If one is only assumed, the check's errors become warnings.
+	needs collect.Kinds
+
+	// metadata says whether the check reads pass.metadata, and how recent it must be.
 	metadata metadataNeed
 
-	// commands restricts the check to some commands. The zero value means all of them,
-	// as far as the check is meaningful there; see runsIn.
+	// commands is the set of commands that run the check. If it is zero, Ensure, Preflight,
+	// Validate and Doctor run the check, and runsIn decides for the other two commands.
 	commands Command
 
-	// findsHazards is true if the check calls pass.hazard. If such a check fails to run,
-	// ensure starts the node only if its directories are known to be in order.
+	// findsHazards must be set if the check calls pass.hazard, or reads facts on which such
+	// a check depends. If a local error or a panic keeps the check from running, the report
+	// lists a [FailedGuard], which can make [DecideStart] block the node.
 	findsHazards bool
 
 	// By default, eachNode is called for every node that is about to start and that no
 	// earlier check has predicted to exit. These fields change that selection.
-	brokersOnly   bool
-	includeFailed bool // also the nodes that will exit
-	includeReady  bool // also the nodes that are already running
+	brokersOnly   bool // omit the nodes without the broker role
+	includeFailed bool // add the nodes that will exit
+	includeReady  bool // add the nodes that are already running
 
 	eachNode func(*pass, *node) // called once for each selected node
 	cluster  func(*pass)        // called once
@@ -142,15 +149,22 @@ func (c *check) runsIn(command Command) bool {
 	}
 }
 
+// diskFacts are the kinds of facts that are read from a node's log directories.
+const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+
 // examinesOnlyDisks reports whether a check can run on the log directories of a broker
-// without its configuration. The directories may be read-only copies on another machine,
-// so their owner and their free space do not count.
+// without its configuration. stageDiskAccess is excluded, because the directories may be
+// read-only copies on another machine, whose owner and free space mean nothing.
 func (c *check) examinesOnlyDisks() bool {
-	const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
 	concernsMetadata := c.stage >= stageIdentity && c.stage <= stageMetadataLog
 	concernsReplicas := c.stage >= stageLoadLogs
 	isDiskStage := concernsMetadata || concernsReplicas
 	return isDiskStage && diskFacts.Has(c.needs)
+}
+
+// concernsElection reports whether a check applies only while there is no active controller.
+func (c *check) concernsElection() bool {
+	return c.stage >= stageQuorumState && c.stage <= stageElected
 }
 
 // appliesTo reports whether the check's eachNode function is called for n.

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -45,7 +46,8 @@ func coversClusterAction(acl *image.ACL) bool {
 	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
 }
 
-// checkBrokerPermissions applies the ACLs to the requests that running brokers send.
+// checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. It
+// stops at the first denial.
 func checkBrokerPermissions(p *pass) {
 	metadata, place := p.lastKnownMetadata()
 	if metadata == nil {
@@ -69,7 +71,8 @@ func checkBrokerPermissions(p *pass) {
 	}
 }
 
-// deniedPrincipal returns the principal of a broker if a server certainly denies it ClusterAction.
+// deniedPrincipal returns the principal with which the broker client connects to server,
+// if server certainly denies ClusterAction to that principal.
 func deniedPrincipal(client, server *node, metadata *image.Image) (principal string, isDenied bool) {
 	hasUnknownPrincipals := server.IsSet("principal.builder.class") || server.Unresolved("super.users")
 	if !server.usesStandardAuthorizer() || hasUnknownPrincipals {
@@ -77,18 +80,19 @@ func deniedPrincipal(client, server *node, metadata *image.Image) (principal str
 	}
 
 	if server.IsController() {
-		var isKnown bool
-		principal, isKnown = principalOf(client, server)
-		if isKnown && !allowsClusterAction(server, principal, metadata) {
-			return principal, true
+		controllerPrincipal, isKnown := principalOf(client, server)
+		if isKnown && !allowsClusterAction(server, controllerPrincipal, metadata) {
+			return controllerPrincipal, true
 		}
 	}
 
-	// A broker's own settings stand in for those of the other brokers if they are not known.
+	// Brokers connect to each other only if there are several. client and server may be the
+	// same node, whose settings then represent those of the brokers that were not given.
 	if server.IsBroker() && len(metadata.Brokers) > 1 {
-		var isKnown bool
-		principal, isKnown = principalOn(brokerLink(client, server))
-		return principal, isKnown && !allowsClusterAction(server, principal, metadata)
+		brokerPrincipal, isKnown := principalOn(brokerLink(client, server))
+		if isKnown && !allowsClusterAction(server, brokerPrincipal, metadata) {
+			return brokerPrincipal, true
+		}
 	}
 	return "", false
 }
@@ -148,10 +152,8 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 // deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
 // rule for a single host, because a broker's address is not known.
 func deniesClusterAction(acl *image.ACL, principal string) bool {
-	coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
-	coversCluster := acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL"
 	deniesAllHosts := acl.Permission == "DENY" && acl.Host == "*"
-	return deniesAllHosts && coversCluster && coversPrincipal && coversClusterAction(acl)
+	return deniesAllHosts && coversCluster(acl) && coversPrincipal(acl, principal) && coversClusterAction(acl)
 }
 
 // denyRules returns the DENY rules in a stable order.
@@ -162,7 +164,7 @@ func denyRules(metadata *image.Image) []*image.ACL {
 	return acls
 }
 
-// essentialOperations are the operations without which a client or a broker cannot work.
+// essentialOperations lists, by resource type, the operations that clients cannot do without.
 var essentialOperations = map[string][]string{
 	"TOPIC":            {"ALL", "READ", "WRITE", "DESCRIBE"},
 	"GROUP":            {"ALL", "READ", "DESCRIBE"},
@@ -176,35 +178,44 @@ func checkDenyAllACLs(p *pass) {
 		return
 	}
 
-	const maxNameLength = 40
-	reported := 0
-	for _, acl := range denyRules(metadata) {
-		isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
-		deniesEveryone := acl.Principal == "User:*" && acl.Host == "*"
-		if !deniesEveryone || !isEssential {
-			continue
-		}
-
-		f := everyoneDenied.At(place, "an ACL denies %s on %s %s (%s) to all principals",
-			acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
-		if command := aclCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
-			f.Fix = "Remove the ACL: " + command
-		}
-
-		// The ACL in a change has no ID.
-		withoutID := *acl
-		withoutID.ID = clusterid.Zero
-		for _, change := range p.recentChanges() {
-			concernsACL := change.Edit.ACL != nil && *change.Edit.ACL == withoutID
-			if concernsACL && !change.summary.Superseded {
-				f.Changes = append(f.Changes, change.summary)
-			}
-		}
+	blocking := sliceutil.Filter(denyRules(metadata), blocksEveryone)
+	for _, acl := range blocking[:min(len(blocking), maxValueFindings)] {
+		f := denyAllFinding(acl, place, metadata)
+		f.Changes = changesOfACL(acl, p.recentChanges())
 		p.report(f)
+	}
+}
 
-		reported++
-		if reported == maxValueFindings {
-			return
+// blocksEveryone reports whether a DENY rule covers an essential operation for all
+// principals on all hosts.
+func blocksEveryone(acl *image.ACL) bool {
+	isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
+	return isEssential && acl.Principal == "User:*" && acl.Host == "*"
+}
+
+// denyAllFinding describes an ACL that blocks everyone, and how to remove it.
+func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) finding.Finding {
+	const maxNameLength = 40
+	f := everyoneDenied.At(place, "an ACL denies %s on %s %s (%s) to all principals",
+		acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
+	if command := aclCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
+		f.Fix = "Remove the ACL: " + command
+	}
+	return f
+}
+
+// changesOfACL returns the changes that concern acl and are still in effect.
+func changesOfACL(acl *image.ACL, changes []recentChange) []finding.Change {
+	// The ACL in a change has no ID.
+	withoutID := *acl
+	withoutID.ID = clusterid.Zero
+
+	var summaries []finding.Change
+	for _, change := range changes {
+		concernsACL := change.Edit.ACL != nil && *change.Edit.ACL == withoutID
+		if concernsACL && !change.summary.Superseded {
+			summaries = append(summaries, change.summary)
 		}
 	}
+	return summaries
 }

@@ -32,15 +32,16 @@ func init() {
 type addressState int
 
 const (
-	addressWorks addressState = iota
-	addressNotChecked
-	addressRejectsLogin
-	addressNotRouted  // the broker is running, but kraftctl may be behind a port-forward
-	addressBrokerDown // nothing shows that the broker is running
-	addressWrong      // the broker is local, or the host name does not resolve
+	addressWorks        addressState = iota // the connection succeeded
+	addressNotChecked                       // a timeout or an error on this machine prevented the test
+	addressRejectsLogin                     // the broker rejected the credentials
+	addressNotRouted                        // the broker is running, but kraftctl may be behind a port-forward
+	addressBrokerDown                       // the address is unreachable, and the broker may be stopped
+	addressWrong                            // the host is unknown, or a local broker is unreachable there
 )
 
-// stateOfAddress classifies the result of connecting to a broker's advertised address.
+// stateOfAddress classifies the result of connecting to a broker's advertised address. It
+// may request a second query of the cluster; see [pass.secondLook].
 func (p *pass) stateOfAddress(broker *collect.AdvertisedBroker) addressState {
 	if broker.Failure == nil {
 		return addressWorks
@@ -88,8 +89,7 @@ func checkAdvertisedAddresses(p *pass) {
 		}
 		firstByAddress[broker.Address] = broker
 
-		id := broker.NodeID
-		subject := fmt.Sprintf("the advertised address of broker %d", id)
+		subject := fmt.Sprintf("the advertised address of broker %d", broker.NodeID)
 		switch p.stateOfAddress(broker) {
 		case addressNotChecked:
 			p.skip(subject, broker.Failure.String())
@@ -99,16 +99,9 @@ func checkAdvertisedAddresses(p *pass) {
 		case addressRejectsLogin:
 			rejecting = append(rejecting, broker)
 		case addressBrokerDown:
-			f := brokerDown.At(p.advertisedPlace(broker), "broker %d is unreachable", id)
-			f.Severity = finding.Error
-			f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners "+
-				"and any firewall.", id)
-			p.report(f.WithEvidence(broker.Failure.Message))
+			p.report(unreachableBrokerFinding(broker, p.advertisedPlace(broker)))
 		case addressWrong:
-			f := advertisedAddress.At(p.advertisedPlace(broker), "%s is unreachable from this machine", subject)
-			f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, "+
-				"or fix name resolution on this machine.", id)
-			p.report(f.WithEvidence(broker.Failure.Message))
+			p.report(wrongAddressFinding(broker, p.advertisedPlace(broker)))
 		}
 	}
 
@@ -116,6 +109,22 @@ func checkAdvertisedAddresses(p *pass) {
 	if len(rejecting) > 0 && p.findingOf(BrokerLoginRefused) == nil {
 		reportRejectedLogins(p, rejecting)
 	}
+}
+
+func unreachableBrokerFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
+	f := brokerDown.At(place, "broker %d is unreachable", broker.NodeID)
+	f.Severity = finding.Error
+	f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners "+
+		"and any firewall.", broker.NodeID)
+	return f.WithEvidence(broker.Failure.Message)
+}
+
+func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
+	f := advertisedAddress.At(place,
+		"the advertised address of broker %d is unreachable from this machine", broker.NodeID)
+	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, "+
+		"or fix name resolution on this machine.", broker.NodeID)
+	return f.WithEvidence(broker.Failure.Message)
 }
 
 // reportSharedAddress reports two brokers that advertise the same address. It blames the
@@ -136,8 +145,9 @@ func reportSharedAddress(p *pass, first, second *collect.AdvertisedBroker) {
 	p.report(f)
 }
 
-// reportRejectedLogins reports failed authentication on brokers. It blames the client if
-// several brokers reject it, and otherwise the server.
+// reportRejectedLogins reports the brokers that rejected kraftctl's credentials. If those
+// came from a local node and several brokers rejected them, the finding points to that
+// node. Otherwise, it points to the first rejecting broker.
 func reportRejectedLogins(p *pass, rejecting []*collect.AdvertisedBroker) {
 	var ids []int32
 	for _, broker := range rejecting {

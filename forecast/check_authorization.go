@@ -51,6 +51,7 @@ func checkAuthorization(p *pass, controller *node) {
 		}
 
 		f := deniedFinding(client, controller, principal)
+		// The controller itself and its fellow voters keep running. Any other node exits.
 		if client == controller || client.isVoterFor(controller) {
 			p.neverReady(client, f)
 		} else {
@@ -79,7 +80,8 @@ func (p *pass) predictDenial(client, controller *node) (principal string, isDeni
 	return "", !hasOtherControllers && deniesEveryPrincipal(controller)
 }
 
-// deniesEveryPrincipal reports whether a controller has nothing that could authorize a node.
+// deniesEveryPrincipal reports whether a controller certainly has no super users, no ACLs,
+// and no allow.everyone.if.no.acl.found=true.
 func deniesEveryPrincipal(controller *node) bool {
 	const allowKey = "allow.everyone.if.no.acl.found"
 	allowEveryone, _ := controller.ExplicitValue(allowKey)
@@ -139,8 +141,8 @@ func principalOn(l link) (principal string, isKnown bool) {
 
 	switch protocol := settings["security.protocol"]; {
 	case strings.HasPrefix(protocol, "SASL"):
-		login, err := config.ParseLogin(settings["sasl.jaas.config"])
-		if err != nil || login.Options["username"] == "" {
+		login, parseErr := config.ParseLogin(settings["sasl.jaas.config"])
+		if parseErr != nil || login.Options["username"] == "" {
 			return "", false
 		}
 		return "User:" + login.PrintableUsername(), true
@@ -165,6 +167,7 @@ func allowsClusterAction(server *node, principal string, metadata *image.Image) 
 		return true
 	}
 
+	// A DENY rule overrides every ALLOW rule.
 	for _, acl := range metadata.ACLs {
 		if deniesClusterAction(acl, principal) {
 			return false
@@ -173,18 +176,28 @@ func allowsClusterAction(server *node, principal string, metadata *image.Image) 
 
 	hasClusterACL := false
 	for _, acl := range metadata.ACLs {
-		if acl.ResourceType != "CLUSTER" || acl.PatternType != "LITERAL" {
+		if !coversCluster(acl) {
 			continue
 		}
 		hasClusterACL = true
-		coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
-		if acl.Permission == "ALLOW" && coversClusterAction(acl) && coversPrincipal {
+		if acl.Permission == "ALLOW" && coversClusterAction(acl) && coversPrincipal(acl, principal) {
 			return true
 		}
 	}
 
+	// This setting applies only to a resource without any ACL.
 	allowEveryone, _ := server.ExplicitValue("allow.everyone.if.no.acl.found")
 	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
+}
+
+// coversCluster reports whether an ACL applies to the cluster resource.
+func coversCluster(acl *image.ACL) bool {
+	return acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL"
+}
+
+// coversPrincipal reports whether an ACL names principal, or all users.
+func coversPrincipal(acl *image.ACL, principal string) bool {
+	return acl.Principal == principal || acl.Principal == "User:*"
 }
 
 // isSuperUser reports whether principal is in the server's super.users, which is separated
@@ -199,8 +212,9 @@ func isSuperUser(server *node, principal string) bool {
 	return false
 }
 
-// rejectsVotesAtStart reports whether a controller's authorizer rejects other controllers
-// with the same principal until the quorum has a leader.
+// rejectsVotesAtStart reports whether n is one of several controllers and rejects the votes
+// of the others until the quorum has a leader. It assumes that they connect with the same
+// principal as n.
 func rejectsVotesAtStart(n *node) bool {
 	hasDynamicPeers := len(n.Voters) == 0 && len(n.BootstrapServers) > 1
 	hasPeers := len(n.Voters) > 1 || hasDynamicPeers

@@ -39,7 +39,8 @@ func init() {
 	})
 }
 
-// brokerHealth holds what the checks of brokers and their partitions have in common.
+// brokerHealth is the state of the brokers and partitions that the report functions of
+// checkBrokers share.
 type brokerHealth struct {
 	metadata *image.Image
 	source   finding.Place // where the metadata comes from
@@ -52,7 +53,8 @@ type brokerHealth struct {
 	affected []impact.Partition
 	// affectedByBroker indexes affected by the brokers of the replicas. It is nil until it is needed.
 	affectedByBroker map[int32][]*impact.Partition
-	// listed are the affected partitions that a finding has named.
+	// listed records the affected partitions that a finding has named, so that
+	// reportUnavailablePartitions does not repeat them.
 	listed map[partitionID]bool
 
 	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
@@ -148,6 +150,8 @@ func checkBrokers(p *pass) {
 		metadata = p.settledMetadata(metadata)
 	}
 
+	// The order matters: reportUnavailablePartitions omits the partitions that the findings
+	// about brokers have already listed.
 	health := newBrokerHealth(p, metadata, source)
 	reportFailedDisks(p, health)
 	reportUnregisteredBrokers(p, health)
@@ -204,17 +208,23 @@ func reportDownBrokers(p *pass, health *brokerHealth) {
 		}
 
 		place := p.placeOfNode(id, health.source)
-		f := downBrokerFinding(id, place, health)
-		if hasLiveBroker && len(health.unavailableReplicas[id]) == 0 {
-			f = brokerDown.At(place, "broker %d is fenced and has no replicas", id)
-			f.Severity = finding.Info
-			f.Why = "No partition is affected. Kafka keeps the registration of a broker that was removed."
-			f.Fix = fmt.Sprintf("If broker %d was removed permanently, unregister it: %s",
-				id, unregisterCommand(id, metadata))
+		hasReplicas := len(health.unavailableReplicas[id]) > 0
+		if hasLiveBroker && !hasReplicas {
+			p.report(unusedBrokerFinding(id, place, metadata))
+		} else {
+			p.report(downBrokerFinding(id, place, health))
 		}
-		f.NodeID = &id
-		p.report(f)
 	}
+}
+
+// unusedBrokerFinding describes a fenced broker without replicas, which may have been removed.
+func unusedBrokerFinding(id int32, place finding.Place, metadata *image.Image) finding.Finding {
+	f := brokerDown.At(place, "broker %d is fenced and has no replicas", id)
+	f.NodeID = &id
+	f.Severity = finding.Info
+	f.Why = "No partition is affected. Kafka keeps the registration of a broker that was removed."
+	f.Fix = fmt.Sprintf("If broker %d was removed permanently, unregister it: %s", id, unregisterCommand(id, metadata))
+	return f
 }
 
 func unregisterCommand(id int32, metadata *image.Image) string {
@@ -234,11 +244,12 @@ func adviceForLostBroker(id int32, metadata *image.Image) string {
 	return "reassign its partitions, then run: " + unregisterCommand(id, metadata)
 }
 
-// downBrokerFinding describes a fenced broker. The finding is an error if a partition
-// rejects requests or is at risk of losing records.
+// downBrokerFinding describes a fenced broker, and marks its affected partitions as listed.
+// The finding is an error if a partition rejects requests or is at risk of losing records.
 func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
 	metadata := health.metadata
 	f := brokerDown.At(place, "broker %d is down", id)
+	f.NodeID = &id
 	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
 		id, metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
 	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, adviceForLostBroker(id, metadata))

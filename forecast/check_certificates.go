@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"cmp"
+	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,6 +48,7 @@ const (
 	keystoreKey = "ssl.keystore.location"
 
 	handshakeFailsWhy = "Connections that verify the certificate will fail with \"SSL handshake failed\"."
+	expiresSoonWhy    = "After that date, connections that verify the certificate will fail."
 	failsToStartWhy   = "The node will fail to start."
 
 	// expiryWarningPeriod is how long before its expiry a certificate is reported.
@@ -57,14 +59,14 @@ const (
 // is currently valid, and matches the advertised host.
 func checkCertificates(p *pass, n *node) {
 	for _, listener := range n.Listeners {
-		if stores := loadedStores(p, n, listener.Name); stores != nil {
+		if stores := checkStoresLoad(p, n, listener.Name); stores != nil {
 			checkListenerCertificate(p, n, listener.Name, stores)
 		}
 	}
 
 	// A broker uses the controller listener only as a client.
 	if listener := n.ControllerListenerName(); !n.IsController() && listener != "" {
-		if stores := loadedStores(p, n, listener); stores != nil {
+		if stores := checkStoresLoad(p, n, listener); stores != nil {
 			checkValidityPeriod(p, n, listener, stores)
 		}
 	}
@@ -73,25 +75,23 @@ func checkCertificates(p *pass, n *node) {
 // checkListenerCertificate checks one TLS listener. stores are the keystore and truststore
 // that the node's configuration file names.
 func checkListenerCertificate(p *pass, n *node, listener string, stores *remote.Stores) {
-	// Kafka tests the inter-broker listener at startup by connecting to itself
-	// (SslFactory.configure). It does not test the other listeners.
-	isTested := n.IsBroker() && strings.EqualFold(listener, n.InterBrokerListenerName)
+	isTestedAtStartup := n.testsAtStartup(listener)
 
 	// If dynamic configs replace the stores after startup, the stores in the file only have
-	// to load and to pass that test.
+	// to load and to pass the startup test.
 	replaced, isReplaced := n.replacedStores[strings.ToUpper(listener)]
 	if isReplaced {
 		checkReplacedStores(p, n, listener, replaced)
-		if !isTested {
+		if !isTestedAtStartup {
 			return
 		}
 	}
 
 	if len(stores.Own) == 0 {
-		reportMissingCertificate(p, n, listener, isTested)
+		reportMissingCertificate(p, n, listener)
 		return
 	}
-	if isTested {
+	if isTestedAtStartup {
 		if failure := startupHandshakeFailure(n); failure != nil {
 			p.exit(n, rejectedCertificateFinding(n, listener, failure), "A client SSLEngine created with the "+
 				"provided settings can't connect to a server SSLEngine created with those settings.")
@@ -103,6 +103,12 @@ func checkListenerCertificate(p *pass, n *node, listener string, stores *remote.
 	if !isReplaced {
 		checkAdvertisedHosts(p, n, listener, stores)
 	}
+}
+
+// testsAtStartup reports whether the node tests a TLS listener at startup by connecting to
+// itself. Kafka does so only for the inter-broker listener (SslFactory.configure).
+func (n *node) testsAtStartup(listener string) bool {
+	return n.IsBroker() && strings.EqualFold(listener, n.InterBrokerListenerName)
 }
 
 // startupHandshakeFailure returns why a broker cannot connect to its own inter-broker
@@ -140,9 +146,9 @@ func checkReplacedStores(p *pass, n *node, listener string, fact collect.Fact[co
 	}
 }
 
-// loadedStores returns the stores of a listener. If they could not be opened, it reports
-// the reason and returns nil.
-func loadedStores(p *pass, n *node, listener string) *remote.Stores {
+// checkStoresLoad reports a keystore or truststore of a listener that could not be opened. It
+// returns the opened stores, or nil if there are none or the listener does not use TLS.
+func checkStoresLoad(p *pass, n *node, listener string) *remote.Stores {
 	fact, usesTLS := n.facts.Stores[strings.ToUpper(listener)]
 	if !usesTLS {
 		return nil
@@ -176,13 +182,13 @@ func rejectedCertificateFinding(owner *node, listener string, failure *connectio
 	return f
 }
 
-// reportMissingCertificate reports a TLS listener without a certificate. isTested is true
-// if Kafka tests the listener at startup, in which case the node exits.
-func reportMissingCertificate(p *pass, n *node, listener string, isTested bool) {
+// reportMissingCertificate reports a TLS listener without a certificate. The node exits
+// if Kafka tests that listener at startup.
+func reportMissingCertificate(p *pass, n *node, listener string) {
 	f := Certificate.At(keystorePlace(n, listener),
 		"listener %s has no certificate because %s is not set", listener, keystoreKey)
 	f.Fix = fmt.Sprintf("Set %s to a keystore that contains the certificate for listener %s.", keystoreKey, listener)
-	if isTested {
+	if n.testsAtStartup(listener) {
 		f.Why = failsToStartWhy
 		p.exit(n, f, "No available authentication scheme")
 		return
@@ -201,33 +207,72 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 	}
 
 	for _, certificate := range stores.Own {
-		expiry := certificate.NotAfter.UTC().Format(time.DateOnly)
-		f := Certificate.At(keystorePlace(n, listener), "")
-		f = f.WithEvidence("subject: " + certificate.Subject.String()).WithEvidence(evidence...)
-		f.Why = handshakeFailsWhy
-		f.Fix = "Renew the certificate and restart " + n.Title() + "."
-
-		switch {
-		case now.After(certificate.NotAfter):
-			f.Message = fmt.Sprintf("the certificate of listener %s expired on %s", listener, expiry)
-			if stores.Holds(certificate) {
-				f.Severity = finding.Warning
-				f.Why = "Kafka still accepts the certificate, but only because the certificate " +
-					"itself is in the truststore."
-			}
-		case now.Before(certificate.NotBefore):
-			f.Message = fmt.Sprintf("the certificate of listener %s is not valid until %s",
-				listener, certificate.NotBefore.UTC().Format(time.DateOnly))
-			f.Fix = "Check the system clock on this machine."
-		case now.Add(expiryWarningPeriod).After(certificate.NotAfter):
-			f.Severity = finding.Warning
-			f.Message = fmt.Sprintf("the certificate of listener %s expires on %s", listener, expiry)
-			f.Why = "After that date, connections that verify the certificate will fail."
-		default:
+		validity := validityAt(now, certificate.NotBefore, certificate.NotAfter, expiryWarningPeriod)
+		if validity == certificateValid {
 			continue
 		}
-		p.report(f)
+
+		f := validityFinding(n, listener, certificate, validity)
+		if validity == certificateExpired && stores.Holds(certificate) {
+			f.Severity = finding.Warning
+			f.Why = "Kafka still accepts the certificate, but only because the certificate " +
+				"itself is in the truststore."
+		}
+		p.report(f.WithEvidence(evidence...))
 	}
+}
+
+// certificateValidity is the position of the present time in a certificate's lifetime.
+type certificateValidity int
+
+const (
+	certificateValid certificateValidity = iota
+	certificateNotYetValid
+	certificateExpiresSoon
+	certificateExpired
+)
+
+// validityAt classifies a certificate that is valid from notBefore to notAfter. It expires
+// soon if less than warningPeriod is left.
+func validityAt(now, notBefore, notAfter time.Time, warningPeriod time.Duration) certificateValidity {
+	switch {
+	case now.After(notAfter):
+		return certificateExpired
+	case now.Before(notBefore):
+		return certificateNotYetValid
+	case now.Add(warningPeriod).After(notAfter):
+		return certificateExpiresSoon
+	default:
+		return certificateValid
+	}
+}
+
+// validityFinding describes a certificate whose validity is not certificateValid.
+func validityFinding(
+	n *node, listener string, certificate *x509.Certificate, validity certificateValidity,
+) finding.Finding {
+	place := keystorePlace(n, listener)
+	expiry := certificate.NotAfter.UTC().Format(time.DateOnly)
+	renewFix := "Renew the certificate and restart " + n.Title() + "."
+
+	var f finding.Finding
+	switch validity {
+	case certificateNotYetValid:
+		f = Certificate.At(place, "the certificate of listener %s is not valid until %s",
+			listener, certificate.NotBefore.UTC().Format(time.DateOnly))
+		f.Why = handshakeFailsWhy
+		f.Fix = "Check the system clock on this machine."
+	case certificateExpiresSoon:
+		f = Certificate.At(place, "the certificate of listener %s expires on %s", listener, expiry)
+		f.Severity = finding.Warning
+		f.Why = expiresSoonWhy
+		f.Fix = renewFix
+	default:
+		f = Certificate.At(place, "the certificate of listener %s expired on %s", listener, expiry)
+		f.Why = handshakeFailsWhy
+		f.Fix = renewFix
+	}
+	return f.WithEvidence("subject: " + certificate.Subject.String())
 }
 
 // checkAdvertisedHosts reports the advertised hosts of a listener that its certificate

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -32,24 +33,24 @@ func reportClientChange(p *pass, source finding.Place) {
 	}
 
 	now := image.Timestamp(p.cluster.Time.UnixMilli())
-	for _, change := range p.recentChanges() {
-		if !change.canFailClients || timeBetween(change.Time, now) > maxClientChangeAge {
-			continue
-		}
-
-		summary := change.summary
-		namesChange := func(f finding.Finding) bool { return slices.Contains(f.Changes, summary) }
-		if slices.ContainsFunc(p.findings, namesChange) {
-			return
-		}
-
-		f := clientChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
-		f.Changes = []finding.Change{summary}
-		f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
-		f.Fix = "If clients have been failing since the change, " + adviceForChange(change)
-		p.report(f)
+	change, found := sliceutil.Find(p.recentChanges(), func(candidate recentChange) bool {
+		return candidate.canFailClients && timeBetween(candidate.Time, now) <= maxClientChangeAge
+	})
+	if !found {
 		return
 	}
+
+	summary := change.summary
+	namesChange := func(f finding.Finding) bool { return slices.Contains(f.Changes, summary) }
+	if slices.ContainsFunc(p.findings, namesChange) {
+		return
+	}
+
+	f := clientChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
+	f.Changes = []finding.Change{summary}
+	f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
+	f.Fix = "If clients have been failing since the change, " + adviceForChange(change)
+	p.report(f)
 }
 
 // adviceForChange returns an imperative clause with the fix for the clients.
@@ -91,11 +92,12 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 func canValueFailClients(edit timeline.Edit) bool {
 	if limit := limitOf(edit.Key); limit != nil {
 		after, isNumber := numberOf(edit.After)
-		if limit.failsBelow == 0 || !isNumber {
+		rejectsRequests := limit.routineMinimum > 0
+		if !rejectsRequests || !isNumber {
 			return false
 		}
 		// Setting a limit for the first time is routine, unless the value is low.
-		return edit.Before != nil || after < limit.failsBelow
+		return edit.Before != nil || after < limit.routineMinimum
 	}
 
 	switch key := strings.TrimPrefix(edit.Key, "log."); {

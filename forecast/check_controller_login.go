@@ -66,8 +66,9 @@ func checkSCRAMBetweenVoters(p *pass, n *node) {
 	p.report(f)
 }
 
-// checkOwnPLAINLogin finds a controller whose listener rejects the credentials in its own
-// JAAS entry. The other controllers usually define the same users.
+// checkOwnPLAINLogin warns about a controller whose listener rejects the credentials in its
+// own JAAS entry. The other controllers usually define the same users, so they probably
+// reject the node too. If a leader is known, checkJoin tests the real connection instead.
 func checkOwnPLAINLogin(p *pass, n *node) {
 	hasOtherVoters := len(n.voterIDs()) > 1
 	isLeaderKnown := p.election.leader != nil
@@ -105,7 +106,8 @@ func checkSCRAMUser(p *pass, n *node) {
 		return
 	}
 
-	// The node's own entry stands in for the controller's, whose settings are not known.
+	// The controller's settings are not known, so the node serves as both ends of the link.
+	// For SCRAM, only the credentials in the metadata matter.
 	if failure := p.authenticationFailure(controllerLink(n, n), p.metadata); failure != nil {
 		f := failure.finding(neverJoins, n.quorumPlace(), n.Title()+" will not join the cluster")
 		f.Severity = finding.Warning

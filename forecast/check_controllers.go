@@ -44,8 +44,9 @@ func init() {
 	registerDiagnosis(check{subject: "the metadata log of the active controller", cluster: checkLeaderMetadata})
 }
 
-// clientOf returns the node whose settings a query used, or nil if the user passed the address.
-func (p *pass) clientOf(query *collect.QuorumQuery) *node {
+// nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It
+// returns nil if the user passed an address instead.
+func (p *pass) nodeOfQuery(query *collect.QuorumQuery) *node {
 	for _, n := range p.givenNodes {
 		if slices.Contains(query.ConfigFiles, n.File) {
 			return n
@@ -56,7 +57,7 @@ func (p *pass) clientOf(query *collect.QuorumQuery) *node {
 
 // placeOfQuery returns the setting or the argument from which a query took its addresses.
 func (p *pass) placeOfQuery(query *collect.QuorumQuery) finding.Place {
-	if client := p.clientOf(query); client != nil {
+	if client := p.nodeOfQuery(query); client != nil {
 		return client.quorumPlace()
 	}
 	return finding.Place{File: query.Address}
@@ -66,7 +67,7 @@ func (p *pass) placeOfQuery(query *collect.QuorumQuery) finding.Place {
 // were rejected.
 func checkControllersRespond(p *pass) {
 	for _, query := range p.cluster.Quorums {
-		client := p.clientOf(query)
+		client := p.nodeOfQuery(query)
 		reason := query.Status.Reason
 
 		// If the user passed the address, a rejected login or a closed connection only
@@ -107,34 +108,44 @@ func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
 		}
 	}
 
-	toStart := "the controllers that are down"
-	if len(down) > 0 {
-		toStart = text.Nodes("node", down)
-	}
-
 	reason := query.Status.Reason
-	f := controllersUnavailable.At(p.placeOfQuery(query), "%s", reason.Message)
-	f.Fix = fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
-		"have lost their disks, see: kraftctl recover --help", toStart, reason.Hint)
-	f = f.WithEvidence(reason.Details...)
-
+	f := controllersUnavailable.At(p.placeOfQuery(query), "%s", reason.Message).WithEvidence(reason.Details...)
 	if len(rejectingVotes) > 0 {
-		f = f.WithEvidence("possible cause: StandardAuthorizer is enabled, but the controllers are not in " +
-			"super.users on " + text.Nodes("node", rejectingVotes))
-		f.Why = "Until StandardAuthorizer has loaded the ACLs, it accepts only super users. The controllers " +
-			"reject each other's votes with AuthorizerNotReadyException and cannot elect a leader."
-		f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start " +
-			"or restart the controllers. If the principal is User:ANONYMOUS, first enable authentication on the " +
-			"controller listener."
+		f = withAuthorizerCause(f, rejectingVotes)
+	} else {
+		f.Fix = startControllersFix(down, reason.Hint)
 	}
 	p.report(f)
 }
 
+// withAuthorizerCause attributes a missing leader to the authorizers of some controllers.
+func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding {
+	f.Why = "Until StandardAuthorizer has loaded the ACLs, it accepts only super users. The controllers " +
+		"reject each other's votes with AuthorizerNotReadyException and cannot elect a leader."
+	f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start " +
+		"or restart the controllers. If the principal is User:ANONYMOUS, first enable authentication on the " +
+		"controller listener."
+	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but the controllers are not in " +
+		"super.users on " + text.Nodes("node", controllers))
+}
+
+// startControllersFix returns the advice for a quorum without a leader. down lists the
+// controllers that are known to be stopped, and hint is a clause with the next step.
+func startControllersFix(down []int32, hint string) string {
+	toStart := "the controllers that are down"
+	if len(down) > 0 {
+		toStart = text.Nodes("node", down)
+	}
+	return fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
+		"have lost their disks, see: kraftctl recover --help", toStart, hint)
+}
+
 // reportBrokerListeners reports configured controller addresses that lead to a broker.
 func reportBrokerListeners(p *pass, query *collect.QuorumQuery) {
+	client := p.nodeOfQuery(query)
 	for _, server := range query.BrokerListeners {
 		f := brokerForController.At(p.placeOfQuery(query),
-			"%s expects a controller at %s, but that address is a broker listener", p.clientOf(query).Title(), server)
+			"%s expects a controller at %s, but that address is a broker listener", client.Title(), server)
 		f.Fix = "Configure the addresses of the controllers instead. Controllers usually listen on port 9093."
 		if servers := query.Status.Value.BootstrapServers(); servers != "" {
 			f.Fix = "Configure the addresses of the controllers instead: controller.quorum.bootstrap.servers=" + servers
@@ -163,14 +174,27 @@ func checkQuorumHealth(p *pass) {
 		p.skip(skipped.What, skipped.Because)
 	}
 	for _, f := range findings {
-		if f.NodeID != nil {
-			f.Place = p.placeOfNode(*f.NodeID, f.Place)
-			if n := p.localNode(*f.NodeID); n != nil && n.facts.IsObserver {
-				f.Fix = fmt.Sprintf("kraftctl quorum join -c %s --kafka-version %s", text.ShellQuote(n.File), p.version)
-			}
-		}
-		p.report(f)
+		p.report(p.attributeToLocalNode(f))
 	}
+}
+
+// attributeToLocalNode points a finding about a controller to the controller's configuration
+// file, if that is known. If the controller is only an observer, the fix becomes the
+// command that adds it to the quorum.
+func (p *pass) attributeToLocalNode(f finding.Finding) finding.Finding {
+	if f.NodeID == nil {
+		return f
+	}
+	n := p.localNode(*f.NodeID)
+	if n == nil {
+		return f
+	}
+
+	f.Place = n.Place()
+	if n.facts.IsObserver {
+		f.Fix = fmt.Sprintf("kraftctl quorum join -c %s --kafka-version %s", text.ShellQuote(n.File), p.version)
+	}
+	return f
 }
 
 // checkClusterIDOfLeader reports a node whose disk has another cluster ID than its

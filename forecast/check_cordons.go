@@ -54,29 +54,39 @@ func checkCordons(p *pass) {
 
 	// Fenced brokers count, because the controller places replicas on them if it must.
 	usable := len(metadata.Brokers) - len(cordoned)
-	demand := p.brokerDemand(metadata, usable)
+	demand := p.assessDemand(metadata, usable)
 	if usable >= demand.required {
-		if p.highestFactor(defaultFactorKey) == 0 {
+		isDefaultFactorKnown := p.highestFactor(defaultFactorKey) > 0
+		if !isDefaultFactorKnown {
 			p.skip("the effect of the cordoned log directories", "the replication factors of the brokers are unknown")
 		}
 		return
 	}
 
-	f := tooManyCordons.At(place, "only %d of %s can receive new replicas",
-		usable, text.Count(len(metadata.Brokers), "broker"))
-	f = f.WithEvidence("all log directories are cordoned on " + text.Nodes("broker", cordoned))
-	f = f.WithEvidence(demand.evidence...)
-	f.Key = cordonKey
-	if !demand.blocksDefaultFactor {
-		f.Severity = finding.Warning
-	}
+	p.report(cordonFinding(place, cordoned, demand, metadata))
+}
+
+// cordonFinding reports that too few brokers remain besides the cordoned ones. It is only a
+// warning if ordinary topics can still be created.
+func cordonFinding(place finding.Place, cordoned []int32, demand brokerDemand, metadata *image.Image) finding.Finding {
+	usable := len(metadata.Brokers) - len(cordoned)
+
+	var f finding.Finding
 	if usable == 0 {
-		f.Message = "no broker can receive new replicas"
-		f.Severity = finding.Error
+		f = tooManyCordons.At(place, "no broker can receive new replicas")
 		f.Why = "Creating any topic or partition fails with INVALID_REPLICATION_FACTOR."
+	} else {
+		f = tooManyCordons.At(place, "only %d of %s can receive new replicas",
+			usable, text.Count(len(metadata.Brokers), "broker"))
+		if !demand.blocksDefaultFactor {
+			f.Severity = finding.Warning
+		}
 	}
+
+	f.Key = cordonKey
 	f.Fix = adviceForCordons(cordoned, demand.required-usable, metadata)
-	p.report(f)
+	f = f.WithEvidence("all log directories are cordoned on " + text.Nodes("broker", cordoned))
+	return f.WithEvidence(demand.evidence...)
 }
 
 // brokerDemand describes how many brokers new topics need.
@@ -86,9 +96,9 @@ type brokerDemand struct {
 	evidence            []string // one line for each blocked factor
 }
 
-// brokerDemand compares the replication factors of new topics with the number of brokers
+// assessDemand compares the replication factors of new topics with the number of brokers
 // that can still receive replicas.
-func (p *pass) brokerDemand(metadata *image.Image, usable int) brokerDemand {
+func (p *pass) assessDemand(metadata *image.Image, usable int) brokerDemand {
 	// A factor above the number of brokers fails with or without the cordons.
 	isBlocked := func(factor int) bool { return factor > usable && factor <= len(metadata.Brokers) }
 
@@ -156,6 +166,7 @@ func (n *node) replicationFactor(key string) (factor int, isKnown bool) {
 // adviceForCordons returns the fix that makes enough cordoned brokers usable. missing is the
 // number of further brokers that are needed.
 func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) string {
+	// A command can remove only a dynamic cordon, and only from a broker that is running.
 	var commands []string
 	for _, id := range cordoned {
 		resource := image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(id))}

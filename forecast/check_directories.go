@@ -39,10 +39,10 @@ func checkDisksAreWritable(p *pass, n *node) {
 // warning before a start, but here it is a likely cause of the problem being diagnosed.
 func reportDiskProblems(p *pass, dir *collect.Directory) {
 	if f, isFull := fullDiskFinding(dir); isFull {
-		p.replace(f)
+		p.reportOrReplace(f)
 	}
 	if f, isUnusable := unusableDirectoryFinding(dir); isUnusable {
-		p.replace(f)
+		p.reportOrReplace(f)
 	}
 }
 

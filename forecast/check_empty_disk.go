@@ -40,7 +40,8 @@ func checkEmptyDisk(p *pass, n *node) {
 	intent := p.cluster.Intent
 	live := p.cluster.LiveMetadata
 
-	// The only controller has no cluster to wait for; see checkEmptyLogElection.
+	// A sole controller or the future leader has no cluster to wait for.
+	// checkEmptyLogElection covers an empty disk on a sole voter.
 	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.election.leader == n
 	if live.Known() || intent.StartsRecovery || isOwnQuorum {
 		return
@@ -54,16 +55,21 @@ func checkEmptyDisk(p *pass, n *node) {
 		return
 	}
 
-	p.askControllers()
+	p.requestLiveMetadata()
 	cause := live.Reason.Cause
 	if cause == collect.NotCollected {
+		return // the caller will query the controllers and run the checks again
+	}
+
+	if p.mustWaitForCluster(n, cause) {
+		p.hazard(Hazard{Finding: emptyDiskFinding(n, live.Reason), Remedy: WaitOrOverride, Cause: cause})
 		return
 	}
 
+	// The node may start. List the check as skipped, unless the operator has announced a new
+	// cluster and no controller could be reached, which is the expected state.
 	subject := "whether " + n.Title() + " is missing topic records"
 	switch {
-	case p.mustWaitForCluster(n, cause):
-		p.hazard(Hazard{Finding: emptyDiskFinding(n, live.Reason), Remedy: WaitOrOverride, Cause: cause})
 	case cause != collect.Unreachable:
 		p.skip(subject, "the controllers could not be queried ("+live.Reason.Message+")")
 	case intent.FirstDeploymentUntil.IsZero() || live.Reason.HasUnusableSettings:
@@ -83,7 +89,7 @@ func (n *node) mayHaveLostDisk() bool {
 		return true
 	}
 	isStartingBroker := n.IsBroker() && !n.exits()
-	return isStartingBroker && !n.hasMetadataRecords() && n.hasUnusedFirstDisk()
+	return isStartingBroker && !n.hasMetadataRecords() && n.hasNeverRunOnDisks()
 }
 
 // formatsEmptyDisk reports whether ensure will format a log directory that has no data.
@@ -99,6 +105,8 @@ func (p *pass) mustWaitForCluster(n *node, cause collect.Cause) bool {
 	if p.cluster.IsDeployed() {
 		return true
 	}
+
+	// Formatting cannot be undone, so it is allowed only if no controller could be reached.
 	if n.formatsEmptyDisk() && cause != collect.Unreachable {
 		return true
 	}
@@ -172,10 +180,10 @@ func (n *node) hasAssignedReplicas(metadata *image.Image) bool {
 	return true
 }
 
-// hasUnusedFirstDisk reports whether a broker has never run with the log directory that
-// holds its metadata log. If that is a separate disk, it reports whether the broker has
-// never run with any of its log directories.
-func (n *node) hasUnusedFirstDisk() bool {
+// hasNeverRunOnDisks reports whether a broker has never run with its current disks. If the
+// metadata log is in one of log.dirs, only that directory counts. Otherwise, all of
+// log.dirs must be unused.
+func (n *node) hasNeverRunOnDisks() bool {
 	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
 		return !n.metadataDirectory().UsedByBroker
 	}

@@ -100,26 +100,32 @@ func damagedMetaFinding(n *node, file, message string) finding.Finding {
 	return f
 }
 
-// exitUnformatted records that a node will exit because dir has no meta.properties. The
-// fix depends on whether the directory exists and has data.
+// exitUnformatted records that a node will exit because dir has no meta.properties.
 func exitUnformatted(p *pass, n *node, dir *collect.Directory, kafkaMessage string) {
-	f := notFormatted.At(finding.Place{File: dir.Path}, "")
-	switch {
-	case dir.Absent:
-		f.Message = "the log directory does not exist; the disk is not mounted or the path has changed"
-		f.Fix = "Mount the disk, or correct the path in the configuration file. " +
-			"If the node or the disk is new, format it: " + n.ensureCommand()
-	case dir.HasData:
-		f.Message = "the log directory contains data but no meta.properties"
-		f.Fix = "Recreate meta.properties (existing data is kept): " + n.ensureCommand()
-	default:
-		f.Message = "the log directory is empty; the disk is not mounted or not formatted yet"
-		f.Fix = "Mount the disk. If the node or the disk is new, format it: " + n.ensureCommand()
-	}
-
 	// If an earlier problem already stops the node, formatting would not let it start.
 	if n.outcome == Starts {
 		n.isUnformatted = true
 	}
-	p.exit(n, f, kafkaMessage)
+	p.exit(n, unformattedFinding(n, dir), kafkaMessage)
+}
+
+// unformattedFinding describes a directory without meta.properties. The fix depends on
+// whether the directory exists and has data.
+func unformattedFinding(n *node, dir *collect.Directory) finding.Finding {
+	place := finding.Place{File: dir.Path}
+
+	var f finding.Finding
+	switch {
+	case dir.Absent:
+		f = notFormatted.At(place, "the log directory does not exist; the disk is not mounted or the path has changed")
+		f.Fix = "Mount the disk, or correct the path in the configuration file. " +
+			"If the node or the disk is new, format it: " + n.ensureCommand()
+	case dir.HasData:
+		f = notFormatted.At(place, "the log directory contains data but no meta.properties")
+		f.Fix = "Recreate meta.properties (existing data is kept): " + n.ensureCommand()
+	default:
+		f = notFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
+		f.Fix = "Mount the disk. If the node or the disk is new, format it: " + n.ensureCommand()
+	}
+	return f
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -18,18 +19,19 @@ import (
 func reportLaggingReplicas(p *pass, health *brokerHealth) {
 	lagging := findLaggingReplicas(health.metadata, health.isDown)
 	brokers := slices.Sorted(maps.Keys(lagging))
-	removeThrottle := leftoverThrottleCommand(health.metadata)
-	rejectedLogin := p.findingOf(BrokerLoginRefused)
 	reportUnreachableLeader(p, health, brokers)
 
+	removeThrottle := leftoverThrottleCommand(health.metadata)
+	rejectedLogin := p.findingOf(BrokerLoginRefused)
 	for _, id := range brokers {
 		f := laggingBrokerFinding(id, p.placeOfNode(id, health.source), lagging[id], health)
 
 		// Name the most likely cause, or else show the errors in the broker's server log.
 		hasOtherCause := rejectedLogin != nil || p.findingOf(brokersLockedOut) != nil || p.suspectFor(id) != nil
+		mayBeThrottled := removeThrottle != "" && health.hasThrottledReplica(id)
 		local := p.localNode(id)
 		switch {
-		case removeThrottle != "" && !hasOtherCause && health.hasThrottledReplica(id):
+		case mayBeThrottled && !hasOtherCause:
 			f.Why = "A possible cause is a replication throttle that is still set, although no reassignment is " +
 				"in progress."
 			f.Fix = "Remove the replication throttle: " + removeThrottle
@@ -44,8 +46,9 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 	}
 }
 
-// laggingBrokerFinding describes a broker that is out of sync for some partitions. The
-// finding is an error if a partition rejects requests until the broker has caught up.
+// laggingBrokerFinding describes a broker that is out of sync for some partitions. If any
+// partitions reject requests until the broker has caught up, the finding is an error, and
+// those partitions are marked as listed.
 func laggingBrokerFinding(
 	id int32, place finding.Place, partitions *text.Sample, health *brokerHealth,
 ) finding.Finding {
@@ -56,10 +59,10 @@ func laggingBrokerFinding(
 		"authentication errors.", id)
 	f.NodeID = &id
 
-	blocked := slices.DeleteFunc(health.affectedBy(id), func(partition impact.Partition) bool {
+	blocked := sliceutil.Filter(health.affectedBy(id), func(partition impact.Partition) bool {
 		blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
 		blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
-		return !blocksWrites && !blocksElection
+		return blocksWrites || blocksElection
 	})
 	if len(blocked) > 0 {
 		f = f.WithEvidence(health.describeAndMarkListed(blocked)...)

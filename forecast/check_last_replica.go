@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -28,7 +29,7 @@ func init() {
 		needs:       collect.KindDirectories | collect.KindReplicas,
 		metadata:    anyMetadata,
 		brokersOnly: true,
-		// The operator of a node with an unformatted disk is about to format it.
+		// Include a node that exits only for lack of formatting: it will start once formatted.
 		includeFailed: true,
 		findsHazards:  true,
 		eachNode:      checkLastReplicas,
@@ -55,16 +56,36 @@ func checkLastReplicas(p *pass, n *node) {
 	if n.outcome != Starts && !n.isUnformatted {
 		return
 	}
-	if p.listingIsIncomplete(n) {
+
+	// A replica that was not found may be in a log directory that the user did not pass.
+	switch p.coverageOf(n) {
+	case someDirectoriesMissing:
+		p.skip("whether "+n.Title()+" is missing topic records", fmt.Sprintf(
+			"you passed only %d of the broker's %d log directories; pass all of them, or pass the broker's "+
+				"configuration file with -c", len(n.dataDirectories()), len(p.registeredDirectories(n))))
 		return
+	case coverageUncertain:
+		// Unlike p.assume, this replaces an earlier assumption.
+		p.assumption = n.Title() + " has no other log directories"
 	}
 
-	lacksTopicData := p.mayBeCopyWithoutTopicData(n)
-	if lacksTopicData {
+	if p.mayBeCopyWithoutTopicData(n) {
 		p.skip("the topic records of "+n.Title(), "no partition directory has any segment or index file, as in a copy "+
 			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' "+
 			"before you start it")
 	}
+
+	partitions := p.partitionsByRisk(n)
+	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
+		reportLeadershipRisk(p, n, risk, partitions[risk])
+	}
+}
+
+// partitionsByRisk returns the names of the partitions that a broker could lead without all
+// of their records.
+func (p *pass) partitionsByRisk(n *node) map[leadershipRisk][]string {
+	// In a copy without topic data, only a missing partition directory shows a loss.
+	lacksTopicData := p.mayBeCopyWithoutTopicData(n)
 
 	partitions := map[leadershipRisk][]string{}
 	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
@@ -79,12 +100,7 @@ func checkLastReplicas(p *pass, n *node) {
 			partitions[risk] = append(partitions[risk], partitionName(topic, &partition))
 		}
 	}
-
-	for risk := unflushedTail; risk <= leaderIfFirstUp; risk++ {
-		if names := partitions[risk]; len(names) > 0 {
-			reportLeadershipRisk(p, n, risk, names)
-		}
-	}
+	return partitions
 }
 
 // mayBeCopyWithoutTopicData reports whether a broker's directories may have been copied for
@@ -111,7 +127,7 @@ func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Pa
 
 	hasOtherCandidates := slices.ContainsFunc(partition.Candidates(), func(id int32) bool { return id != n.NodeID })
 	isClusterRunning := p.metadataSource == fromLiveCluster
-	allNodesAreSimulated := !p.isPartial && !isClusterRunning
+	allNodesAreSimulated := !p.isPartial && !isClusterRunning // all nodes are known and start together
 
 	// After an outage, the controllers consider every broker alive until its session expires.
 	// A broker that registers before then stays in the ISR (seen on 3.9.2). A running cluster
@@ -181,31 +197,27 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 		p.report(f.WithEvidence(evidence))
 
 	case notFencedYet:
+		erasure := p.recordErasure(n, partitions, risk)
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
 		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, " +
 			"it could become leader with an empty log, and the other replicas would delete their records."
-		f.Fix = keepRecordsFix(p, n, partitions, risk)
-		p.askControllers()
+		f.Fix = keepRecordsFix(n, erasure)
+		p.requestLiveMetadata()
 		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Remedy: WaitOrOverride, Affected: partitions})
 
 	case erasesOthers:
+		erasure := p.recordErasure(n, partitions, risk)
 		f := disks.LastReplica.At(place,
 			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
-		f.Fix = keepRecordsFix(p, n, partitions, risk)
-		p.askControllers()
+		f.Fix = keepRecordsFix(n, erasure)
+		p.requestLiveMetadata()
 		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Affected: partitions})
 	}
 }
 
-// keepRecordsFix returns advice on how to get another replica of the partitions elected.
-// It also records the partitions in p.erasures.
-func keepRecordsFix(p *pass, n *node, partitions []string, risk leadershipRisk) string {
-	action := "start"
-	if n.isUnformatted {
-		action = "format or start"
-	}
-	fix := fmt.Sprintf("Do not %s %s yet.", action, n.Title())
-
+// recordErasure predicts which records the other replicas delete if n leads the partitions,
+// and adds the prediction to p.erasures. It returns nil if there is no such prediction.
+func (p *pass) recordErasure(n *node, partitions []string, risk leadershipRisk) *disks.Erasure {
 	missing := map[string]bool{}
 	for _, name := range partitions {
 		missing[name] = true
@@ -214,8 +226,22 @@ func keepRecordsFix(p *pass, n *node, partitions []string, risk leadershipRisk) 
 
 	// Another replica can be elected only in a running cluster that has fenced this broker.
 	mustStartOthers := risk == notFencedYet || p.metadataSource != fromLiveCluster
-	if erasure := disks.PredictErasure(n.NodeID, mustStartOthers, p.metadata, isLost); erasure != nil {
+	erasure := disks.PredictErasure(n.NodeID, mustStartOthers, p.metadata, isLost)
+	if erasure != nil {
 		p.erasures = append(p.erasures, erasure)
+	}
+	return erasure
+}
+
+// keepRecordsFix returns advice on how to prevent an erasure, which may be nil.
+func keepRecordsFix(n *node, erasure *disks.Erasure) string {
+	action := "start"
+	if n.isUnformatted {
+		action = "format or start"
+	}
+
+	fix := fmt.Sprintf("Do not %s %s yet.", action, n.Title())
+	if erasure != nil {
 		fix += " To keep the records, " + erasure.Fix
 	}
 	return fix

@@ -86,10 +86,13 @@ func assessConfigs(metadata *image.Image) []valueProblem {
 			}
 
 			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
-			f := assessLimit(stored)
 			isTopicMinISR := key == impact.MinISR && resource.Type == image.TopicConfig
-			if hasOlderBroker && isTopicMinISR {
+
+			var f *finding.Finding
+			if isTopicMinISR && hasOlderBroker {
 				f = assessMinISR(stored, metadata.Topics.ByName(resource.Name))
+			} else {
+				f = assessLimit(stored)
 			}
 			if f != nil {
 				problems = append(problems, valueProblem{Finding: *f, stored: stored})
@@ -129,6 +132,7 @@ func hasNoEffect(resource image.Resource, key string, metadata *image.Image) boo
 	switch resource.Type {
 	case image.BrokerConfig:
 		id, err := image.ByNumber(resource.Name)
+		// The cluster-wide default has no broker ID as its name.
 		return err == nil && metadata.Brokers[id] == nil
 	case image.TopicConfig:
 		policy, isSet := metadata.Configs[resource]["cleanup.policy"]
@@ -138,25 +142,36 @@ func hasNoEffect(resource image.Resource, key string, metadata *image.Image) boo
 	}
 }
 
+// isTooLow reports whether key sets a known limit, and value is so low that it affects most
+// clients.
+func isTooLow(key, value string) bool {
+	thresholds := limitOf(key)
+	number, isNumber := numberOf(&value)
+	if thresholds == nil || !isNumber {
+		return false
+	}
+	isIgnored := number < thresholds.lowestValid
+	isHighEnough := number >= thresholds.warningBelow
+	return !isIgnored && !isHighEnough
+}
+
 // assessLimit returns a finding if a value is too low for clients to work, and otherwise
-// nil.
+// nil. The caller sets the finding's place.
 func assessLimit(stored storedValue) *finding.Finding {
-	limit := limitOf(stored.key)
-	number, isNumber := numberOf(&stored.value)
-	if limit == nil || !isNumber {
+	if !isTooLow(stored.key, stored.value) {
 		return nil
 	}
-	if number < limit.lowestValid || number >= limit.crippledBelow {
-		return nil
-	}
+	thresholds := limitOf(stored.key)
+	number, _ := numberOf(&stored.value) // isTooLow accepts only numbers
 
 	const maxOwnerLength = 60
 	owner := text.Truncate(stored.owner, maxOwnerLength)
 	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, owner)
-	f.Why = sentenceOf(limit.effect) + " The limit is so low that no client can work."
-	if number >= limit.blocksBelow {
+	if number >= thresholds.errorBelow {
 		f.Severity = finding.Warning
-		f.Why = sentenceOf(limit.effect) + " The limit is so low that most clients are affected."
+		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that most clients are affected."
+	} else {
+		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that no client can work."
 	}
 	return &f
 }
@@ -176,8 +191,9 @@ func hasBrokerBeforeKafka37(metadata *image.Image) bool {
 	})
 }
 
-// assessMinISR returns nil unless a topic requires more in-sync replicas than it has replicas.
-// Brokers from Kafka 3.7 on cap the value at the replication factor, so writes succeed there.
+// assessMinISR returns a finding if a topic requires more in-sync replicas than it has
+// replicas, and otherwise nil. This matters only before Kafka 3.7: later brokers cap the
+// value at the replication factor.
 func assessMinISR(stored storedValue, topic *image.Topic) *finding.Finding {
 	required, isNumber := numberOf(&stored.value)
 	if topic == nil || !isNumber {
@@ -204,7 +220,7 @@ func withValueFix(
 	if change, found := lastChangeOf(stored, changes); found {
 		f.Changes = []finding.Change{change.summary}
 		before := change.Edit.Before
-		if before != nil && assessLimit(storedValue{key: stored.key, value: *before}) == nil {
+		if before != nil && !isTooLow(stored.key, *before) {
 			previous = before
 		}
 	}

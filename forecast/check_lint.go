@@ -48,7 +48,7 @@ func checkLint(p *pass) {
 			f.Severity = min(f.Severity, finding.Warning)
 		}
 		if f.Severity > finding.Info {
-			p.replace(p.attributeLint(f))
+			p.reportOrReplace(p.attributeLintFinding(f))
 		}
 	}
 }
@@ -63,29 +63,36 @@ func (p *pass) cannotExplainOutage(f finding.Finding) bool {
 	return owner.Ready || hasRule(f, advertisingRules...)
 }
 
-// attributeLint makes a finding of the linter point to the dynamic config that overrides
-// its key, if there is one. Findings about the text of the file stay unchanged.
-func (p *pass) attributeLint(f finding.Finding) finding.Finding {
+// attributeLintFinding makes a finding of the linter point to the dynamic config that
+// overrides its key, if there is one. Findings about the text of the file stay unchanged.
+func (p *pass) attributeLintFinding(f finding.Finding) finding.Finding {
 	if rule, ok := validate.Lookup(f.Rule); ok && rule.Textual {
 		return f
 	}
 
-	f.Related = slices.Clone(f.Related)
 	for _, n := range p.givenNodes {
 		if _, isDynamic := n.effective.Applied[f.Key]; !isDynamic {
 			continue
 		}
-		for i, related := range f.Related {
-			if related.File == n.File {
-				f.Related[i].Place = n.Place()
-				f.Related[i].Message += " (overridden by a dynamic config)"
-			}
-		}
+		f.Related = markOverridden(f.Related, n)
 		if f.File == n.File {
 			f = p.attributeToDynamicConfig(n, f, f.Key, suggestedValue(n, f))
 		}
 	}
 	return f
+}
+
+// markOverridden returns a copy of related in which the entries for a node's file say that
+// a dynamic config overrides the value, and no longer point to a line.
+func markOverridden(related []finding.Related, n *node) []finding.Related {
+	marked := slices.Clone(related)
+	for i := range marked {
+		if marked[i].File == n.File {
+			marked[i].Place = n.Place()
+			marked[i].Message += " (overridden by a dynamic config)"
+		}
+	}
+	return marked
 }
 
 // suggestedValue returns a value that fixes a finding about a dynamic config, or "".
@@ -101,10 +108,4 @@ func suggestedValue(n *node, f finding.Finding) string {
 		return strconv.FormatBool(!n.effective.Node.Bool(f.Key))
 	}
 	return ""
-}
-
-// replace reports a finding in place of its duplicate from the simulation, if there is one.
-func (p *pass) replace(f finding.Finding) {
-	p.findings = slices.DeleteFunc(p.findings, f.Duplicates)
-	p.report(f)
 }

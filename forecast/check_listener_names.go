@@ -43,29 +43,42 @@ func checkVoterListenerNames(p *pass) {
 		return
 	}
 
-	unknownTo := map[*node][]int32{} // the voters that lack each node's listener name
-	mostUnknown := 0
+	// Collect the disagreements first, because a node that exits no longer counts as a voter.
+	votersLackingName := map[*node][]int32{}
+	mostDisagreements := 0
 	for _, n := range p.nodes {
-		name := n.ControllerListenerName()
-		if name == "" || !n.isVoter() {
-			continue
-		}
-		for _, other := range p.nodes {
-			if other.isVoterFor(n) && !other.isControllerListener(name) {
-				unknownTo[n] = append(unknownTo[n], other.NodeID)
-				mostUnknown = max(mostUnknown, len(unknownTo[n]))
-			}
-		}
+		voters := votersWithoutListenerOf(n, p.nodes)
+		votersLackingName[n] = voters
+		mostDisagreements = max(mostDisagreements, len(voters))
+	}
+	if mostDisagreements == 0 {
+		return
 	}
 
 	for _, n := range p.nodes {
-		if mostUnknown == 0 || len(unknownTo[n]) < mostUnknown {
-			continue
+		if voters := votersLackingName[n]; len(voters) == mostDisagreements {
+			f := unknownListenerFinding(n, voters)
+			f.Why = "A controller exits if the quorum leader has no listener with the name that the controller uses."
+			p.exit(n, f, unknownEndpointMessage(voters[0], n))
 		}
-		f := unknownListenerFinding(n, unknownTo[n])
-		f.Why = "A controller exits if the quorum leader has no listener with the name that the controller uses."
-		p.exit(n, f, unknownEndpointMessage(unknownTo[n][0], n))
 	}
+}
+
+// votersWithoutListenerOf returns the IDs of the voters among nodes that have no controller
+// listener with the name that n uses. It returns nil if n is not a voter.
+func votersWithoutListenerOf(n *node, nodes []*node) []int32 {
+	name := n.ControllerListenerName()
+	if name == "" || !n.isVoter() {
+		return nil
+	}
+
+	var ids []int32
+	for _, other := range nodes {
+		if other.isVoterFor(n) && !other.isControllerListener(name) {
+			ids = append(ids, other.NodeID)
+		}
+	}
+	return ids
 }
 
 // checkBrokerListenerName predicts an exit if no voter of a dynamic quorum has a listener
@@ -76,7 +89,7 @@ func checkBrokerListenerName(p *pass, n *node) {
 		return
 	}
 
-	var recordedName string // the name of one of the voters' listeners
+	var recordedName string // any listener name of the voters, to suggest in the fix
 	ids := slices.Sorted(maps.Keys(voters))
 	for _, id := range ids {
 		for _, endpoint := range voters[id].Endpoints {

@@ -59,8 +59,8 @@ func bindErrorMessage(listener config.Endpoint, javaError string) string {
 	return fmt.Sprintf("Socket server failed to bind to %s: %s.", address, javaError)
 }
 
-// checkPortConflicts finds a node that uses the address of an earlier node. The nodes
-// share a machine, because their disks are on it.
+// checkPortConflicts predicts an exit if a node listens on the same address as an earlier
+// node in p.nodes. All of these nodes are taken to run on this machine, which has their disks.
 func checkPortConflicts(p *pass, n *node) {
 	p.assumeCurrentConfigs(n, "listeners")
 	listeners := n.effective.Listeners()
@@ -84,16 +84,18 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 		return f
 	}
 
-	// If the file has the listener at another address, the address comes from the broker's
-	// snapshot. It then applies at the next start even if the dynamic config is changed now.
-	value := ""
-	f.Fix = fmt.Sprintf("Make %s:%d available for the next start, and then move listener %s.",
-		listener.Host, listener.Port, listener.Name)
-	if !n.hasListenerInFile(listener.Name) {
-		value, _ = n.Text("listeners")
+	var suggestion string // for the dynamic config; empty if the operator has to choose
+	if n.hasListenerInFile(listener.Name) {
+		// The file has the listener at another address, so this address comes from the broker's
+		// snapshot. It applies at the next start even if the dynamic config is changed now.
+		f.Fix = fmt.Sprintf("Make %s:%d available for the next start, and then move listener %s.",
+			listener.Host, listener.Port, listener.Name)
+	} else {
+		// Only the dynamic config has the listener, so the value in the file removes it.
+		suggestion, _ = n.Text("listeners")
 		f.Fix = fmt.Sprintf("Make %s:%d available, or remove listener %s.", listener.Host, listener.Port, listener.Name)
 	}
-	f = p.attributeToDynamicConfig(n, f, "listeners", value)
+	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)
 
 	// A node that is needed for the quorum cannot wait for a change of the metadata.
 	if n.IsController() {
@@ -154,39 +156,56 @@ func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[col
 		return
 	}
 
-	f := cannotListen.At(n.Place("listeners"), "")
-	f.Fix = bindToAllInterfacesFix(listener)
-
-	var javaError string
-	switch bind.Value.Result {
-	case collect.Binds:
+	result := bind.Value.Result
+	if result == collect.Binds {
 		return
-	case collect.BindsToLoopback:
+	}
+	if result == collect.BindsToLoopback {
 		p.report(p.attributeListener(n, loopbackFinding(n, listener, bind.Value.Detail), listener))
 		return
-	case collect.PortInUse:
-		javaError = addressInUse
-		f.Why = "The node will exit when it tries to bind the port."
-		f.Fix = fmt.Sprintf("Stop the process that is using port %d, or choose another port in listeners. "+
-			"To find the process, run: ss -ltnp 'sport = :%[1]d'", listener.Port)
-	case collect.AddressNotLocal:
-		javaError = addressNotLocal
-		f.Why = listener.Host + " is not an address of this machine, so the node will exit at startup."
-	case collect.HostUnresolvable:
-		javaError = addressUnresolved
-		f.Why = "The host name " + listener.Host + " cannot be resolved, so the node will exit at startup."
 	}
+	failure := describeBindFailure(listener, result)
+	cause := strings.ToLower(failure.javaError)
 
 	// The disks of several nodes may be copies from machines with other addresses.
-	if len(p.nodes) > 1 && bind.Value.Result != collect.PortInUse {
+	if len(p.nodes) > 1 && result != collect.PortInUse {
 		p.skip(subject, fmt.Sprintf(
 			"this machine cannot bind to %s (%s), which is expected if %s runs on another machine",
-			listener.Host, strings.ToLower(javaError), n.Title()))
+			listener.Host, cause, n.Title()))
 		return
 	}
-	f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s",
-		n.Title(), listener.Host, listener.Port, strings.ToLower(javaError))
-	p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, javaError))
+
+	f := cannotListen.At(n.Place("listeners"), "%s cannot listen on %s:%d: %s",
+		n.Title(), listener.Host, listener.Port, cause)
+	f.Why = cmp.Or(failure.why, f.Why)
+	f.Fix = failure.fix
+	p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, failure.javaError))
+}
+
+// bindFailure holds the texts for a listener whose address cannot be bound.
+type bindFailure struct {
+	javaError string
+	why       string // empty if the rule's text applies
+	fix       string
+}
+
+// describeBindFailure returns the texts for a result that makes the node exit.
+func describeBindFailure(listener config.Endpoint, result collect.BindResult) bindFailure {
+	failure := bindFailure{fix: bindToAllInterfacesFix(listener)}
+	switch result {
+	case collect.PortInUse:
+		failure.javaError = addressInUse
+		failure.why = "The node will exit when it tries to bind the port."
+		failure.fix = fmt.Sprintf("Stop the process that is using port %d, or choose another port in listeners. "+
+			"To find the process, run: ss -ltnp 'sport = :%[1]d'", listener.Port)
+	case collect.AddressNotLocal:
+		failure.javaError = addressNotLocal
+		failure.why = listener.Host + " is not an address of this machine, so the node will exit at startup."
+	case collect.HostUnresolvable:
+		failure.javaError = addressUnresolved
+		failure.why = "The host name " + listener.Host + " cannot be resolved, so the node will exit at startup."
+	}
+	return failure
 }
 
 // loopbackFinding describes a listener whose host name resolves to a loopback address. This

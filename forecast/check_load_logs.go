@@ -83,20 +83,16 @@ func init() {
 	})
 }
 
-// checkLoadLogs follows kafka.log.LogManager.loadLogs, which a broker runs after it has
-// registered with the active controller.
+// checkLoadLogs finds the files and subdirectories that a broker cannot load. It follows
+// kafka.log.LogManager.loadLogs, which runs after the broker has registered.
 func checkLoadLogs(p *pass, n *node) {
 	pathByPartition := map[string]string{}
 	for _, dir := range n.loadedDirectories() {
 		contents := dir.Contents.Value
 
 		for _, name := range contents.ForeignDirectories {
-			path := filepath.Join(dir.Path, name)
-			f := foreignDirectory.At(finding.Place{File: path}, "subdirectory %s is not a partition directory", name)
-			p.exit(n, f, fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or "+
-				"topic-partition.uniqueId-delete (if marked for deletion).", path, name))
+			exitOnForeignDirectory(p, n, dir, name)
 		}
-
 		for _, file := range contents.BadFiles {
 			reportBadFile(p, n, dir, file)
 		}
@@ -111,14 +107,25 @@ func checkLoadLogs(p *pass, n *node) {
 			pathByPartition[partition] = path
 
 			if p.isMistakenForPartition(r) {
-				f := foreignDirectory.At(finding.Place{File: path},
-					"Kafka will mistake subdirectory %s for a partition", r.Name)
-				f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will " +
-					"create a segment in the subdirectory and rename it to *-stray."
-				p.report(f)
+				p.report(mistakenPartitionFinding(path, r.Name))
 			}
 		}
 	}
+}
+
+// exitOnForeignDirectory reports a subdirectory of dir whose name is not that of a partition.
+func exitOnForeignDirectory(p *pass, n *node, dir *collect.Directory, name string) {
+	path := filepath.Join(dir.Path, name)
+	f := foreignDirectory.At(finding.Place{File: path}, "subdirectory %s is not a partition directory", name)
+	p.exit(n, f, fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or "+
+		"topic-partition.uniqueId-delete (if marked for deletion).", path, name))
+}
+
+func mistakenPartitionFinding(path, name string) finding.Finding {
+	f := foreignDirectory.At(finding.Place{File: path}, "Kafka will mistake subdirectory %s for a partition", name)
+	f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will " +
+		"create a segment in the subdirectory and rename it to *-stray."
+	return f
 }
 
 // exitOnDuplicatePartition reports a partition that has a directory at both paths.
@@ -136,8 +143,9 @@ func (p *pass) isMistakenForPartition(r *collect.Replica) bool {
 	return !hasKafkaFiles && p.metadata != nil && p.metadata.Topics.ByName(r.Topic) == nil
 }
 
-// reportBadFile predicts how Kafka reacts to a file. An IOException takes the log directory
-// offline, whereas any other exception makes the broker exit.
+// reportBadFile records how Kafka reacts to a file that it cannot load. An IOException takes
+// the log directory offline, which checkOfflineDirectories reports later. Any other
+// exception makes the broker exit.
 func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFile) {
 	place := finding.Place{File: file.Path}
 	renameFix := "Rename the corrupt file so that Kafka recreates it: " + text.MoveAsideCommand(file.Path)
@@ -223,6 +231,7 @@ func checkOfflineDirectories(p *pass, n *node) {
 
 	switch {
 	case len(causes) == len(n.LogDirs):
+		// The broker keeps going until its last directory fails.
 		p.exit(n, causes[len(causes)-1],
 			fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))
 	case n.isOffline(n.MetadataLogDir):

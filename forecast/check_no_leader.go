@@ -40,10 +40,11 @@ func init() {
 	})
 }
 
-// checkLeaderExists reports why no leader can be elected. All running nodes then wait.
+// checkLeaderExists reports why no leader can be elected, and predicts that the nodes that
+// do not exit will never become ready.
 func checkLeaderExists(p *pass) {
 	// With only some of the nodes known, the others may still elect a leader.
-	mayHaveRemoteLeader := p.isPartial && !slices.ContainsFunc(p.nodes, p.isWholeQuorum)
+	mayHaveRemoteLeader := p.isPartial && !slices.ContainsFunc(p.nodes, p.isLoneControllerWithoutVoters)
 	if p.election.leader != nil || mayHaveRemoteLeader {
 		return
 	}
@@ -77,13 +78,16 @@ func checkLeaderExists(p *pass) {
 	}
 }
 
-// isWholeQuorum reports whether a node is the cluster's only controller and has no voters.
-// No node on another machine can then provide a leader.
-func (p *pass) isWholeQuorum(n *node) bool {
+// isLoneControllerWithoutVoters reports whether a node is the cluster's only controller,
+// but finds no voters in its configuration or its metadata log. The node then cannot elect
+// itself, and no other machine can provide a leader.
+func (p *pass) isLoneControllerWithoutVoters(n *node) bool {
 	isStartingController := n.IsController() && !n.exits()
 	if !isStartingController || !n.facts.MetadataLog.Known() || len(n.voterIDs()) > 0 {
 		return false
 	}
+
+	// The quorum-state file shows the voters with which the node last ran.
 	if state := n.log.QuorumState; state != nil && slices.Equal(state.Voters, []int32{n.NodeID}) {
 		return true
 	}
@@ -138,7 +142,7 @@ func replacedDisksFinding(nodes, replaced []*node, reference *node) finding.Find
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
 		f.Fix = "If the original disks are permanently lost, recover the quorum. " +
-			recoverFromNodes(nodes, ids, reference.hasDynamicQuorum())
+			recoveryOf(nodes, ids, reference).advice()
 	default:
 		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
 		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
@@ -151,7 +155,7 @@ func replacedDisksFinding(nodes, replaced []*node, reference *node) finding.Find
 
 // reportMissingDisks records a finding and returns true if too many voters have unformatted
 // disks, while another node still has the metadata. Formatting those disks would bootstrap
-// an empty cluster.
+// an empty cluster, so it also replaces the advice of earlier findings to format them.
 func reportMissingDisks(p *pass) bool {
 	reference := mostUpToDate(p.nodes, (*node).hasUsableLog)
 	if reference == nil {
@@ -174,49 +178,27 @@ func reportMissingDisks(p *pass) bool {
 		text.Nodes("controller", missing))
 	f.Fix = "Mount the controllers' original disks. Do not format new disks, because that would bootstrap an " +
 		"empty cluster. If the original disks are permanently lost, recover the quorum. " +
-		recoverFromNodes(p.nodes, missing, reference.hasDynamicQuorum())
+		recoveryOf(p.nodes, missing, reference).advice()
 
 	for _, n := range p.nodes {
-		if !slices.Contains(missing, n.NodeID) {
-			f.File = n.MetadataLogDir
-			p.neverReady(n, f)
+		if slices.Contains(missing, n.NodeID) {
+			replaceFormattingAdvice(p.findings, n, f.Fix)
 			continue
 		}
-		// The earlier finding about this node advises formatting, which would be harmful.
-		for i := range p.findings {
-			if earlier := &p.findings[i]; earlier.Rule == notFormatted.Slug && earlier.File == n.MetadataLogDir {
-				earlier.Fix = f.Fix
-			}
-		}
+		f.File = n.MetadataLogDir
+		p.neverReady(n, f)
 	}
 	return true
 }
 
-// recoverFromNodes returns advice to recover the quorum from the logs of the surviving nodes.
-func recoverFromNodes(nodes []*node, lost []int32, isDynamic bool) string {
-	var paths []string
-	hasSurvivingVoter := false
-	for _, n := range nodes {
-		if n.hasUsableLog() && !slices.Contains(lost, n.NodeID) {
-			paths = append(paths, n.MetadataLogDir)
-			hasSurvivingVoter = hasSurvivingVoter || slices.Contains(n.voterIDs(), n.NodeID)
+// replaceFormattingAdvice sets the fix of the findings that report a node's metadata log
+// directory as unformatted.
+func replaceFormattingAdvice(findings []finding.Finding, n *node, fix string) {
+	for i, f := range findings {
+		if hasRule(f, notFormatted) && f.File == n.MetadataLogDir {
+			findings[i].Fix = fix
 		}
 	}
-	return recoverAdvice(paths, lost, hasSurvivingVoter, isDynamic)
-}
-
-// recoverAdvice returns a sentence with the command that plans a recovery. If no voter
-// survives, the first lost voter is recreated.
-func recoverAdvice(paths []string, lost []int32, hasSurvivingVoter, isDynamic bool) string {
-	args := slices.Concat([]string{"kraftctl", "recover"}, text.FormatEach(paths, text.ShellQuote))
-	args = append(args, "--dead", strings.Join(text.Strings(lost), ","))
-	if !hasSurvivingVoter {
-		args = append(args, "--as-node", fmt.Sprint(lost[0]))
-	}
-	if isDynamic {
-		args = append(args, "--force-standalone")
-	}
-	return "Follow the plan printed by: " + strings.Join(args, " ")
 }
 
 // describeAvailableVoters returns the evidence for a missing majority.

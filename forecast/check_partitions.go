@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -53,8 +54,8 @@ func (p *pass) isReplicatingMetadata(id int32) bool {
 	return leader != nil && !leader.Status.Value.IsSilent(id)
 }
 
-// isRunning reports whether a node responds locally or, failing a local query, whether the
-// quorum leader has just heard from it.
+// isRunning reports whether a node is running. It uses the result of querying the node on
+// this machine if there is one, and otherwise whether the quorum leader has heard from it.
 func (p *pass) isRunning(id int32) bool {
 	if n := p.localNode(id); n != nil && n.facts.Readiness.Known() {
 		return !n.facts.IsDown()
@@ -65,29 +66,30 @@ func (p *pass) isRunning(id int32) bool {
 // reportUnregisteredBrokers reports the brokers that have replicas or are running, but
 // have no registration.
 func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
-	// A broker that is starting has no registration either. Without replicas, only the
-	// history shows that a running broker has lost its registration.
-	partitionsOf := maps.Clone(health.unavailableReplicas)
+	candidates := slices.Collect(maps.Keys(health.unavailableReplicas))
+
+	// A running broker without replicas or a registration may simply be starting. Only a
+	// recent unregistration shows that it has lost its registration.
 	for _, change := range p.recentChanges() {
-		for _, id := range change.Nodes {
-			if change.isUnregistration() && p.isRunning(id) && partitionsOf[id] == nil {
-				partitionsOf[id] = []string{} // a broker without replicas
-			}
+		if change.isUnregistration() {
+			candidates = append(candidates, sliceutil.Filter(change.Nodes, p.isRunning)...)
 		}
 	}
+	slices.Sort(candidates)
 
-	for _, id := range slices.Sorted(maps.Keys(partitionsOf)) {
+	for _, id := range slices.Compact(candidates) {
 		if health.metadata.Brokers[id] != nil {
 			continue
 		}
 
 		f := unregisteredBrokerFinding(p, health, id)
 		f.NodeID = &id
-		if names := partitionsOf[id]; len(names) > 0 {
+		if names := health.unavailableReplicas[id]; len(names) > 0 {
 			f = f.WithEvidence(fmt.Sprintf("%s with a replica on broker %d (%s)",
 				text.Count(len(names), "partition"), id, text.JoinFirstTen(names)))
 		}
-		p.report(f.WithEvidence(health.describeAndMarkListed(health.affectedBy(id))...))
+		effects := health.describeAndMarkListed(health.affectedBy(id))
+		p.report(f.WithEvidence(effects...))
 	}
 }
 
@@ -181,7 +183,7 @@ func affectedPartitions(model impact.Cluster) []impact.Partition {
 		}
 	}
 
-	// Replace their entries. They come first, because the worst effects do.
+	// Replace the milder entries. The result is sorted by effect, so offline partitions go first.
 	predicted = slices.DeleteFunc(predicted, func(partition impact.Partition) bool {
 		return isLeaderless[idOf(partition)]
 	})

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -47,7 +45,7 @@ type podProblem struct {
 	rule     *finding.Rule
 	summary  string // completes "pod kafka-0: "
 	evidence []string
-	why      string
+	why      string // empty if the rule's text applies
 	fix      string
 }
 
@@ -173,103 +171,6 @@ func firstLogError(pod *collect.Pod) *collect.LogError {
 	return &pod.Errors.Value[0]
 }
 
-// A process that is stopped by a signal exits with 128 plus the signal's number.
-const (
-	exitAfterSIGKILL = 128 + 9
-	exitAfterSIGTERM = 128 + 15
-)
-
-// describeExit describes the last failure of a container by its exit code and its output.
-func describeExit(pod *collect.Pod) podProblem {
-	const quotedLines = 3
-	problem := podProblem{
-		rule:     podFailed,
-		summary:  fmt.Sprintf("container %s exited with code %d", pod.Container, pod.ExitCode),
-		evidence: pod.LastOutput[max(0, len(pod.LastOutput)-quotedLines):],
-		fix:      "Read the container's log with: " + cmp.Or(pod.LogCommand, pod.DescribeCommand),
-	}
-
-	logged := firstLogError(pod)
-	ensureError := findEnsureError(pod)
-	switch {
-	case ensureError != nil:
-		problem.evidence = ensureError
-		problem.summary = "'kraftctl ensure' does not allow the node to start"
-		problem.fix = "Follow the quoted advice. The complete message is in: " + pod.LogCommand
-	case logged != nil && !logged.NonFatal:
-		problem.evidence = []string{logged.Message}
-		problem.why = logged.Cause
-		problem.fix = cmp.Or(logged.Fix, problem.fix)
-	case logged != nil:
-		problem.evidence = []string{logged.Message}
-		problem.why = whyNoFatalError(*logged)
-		problem.fix = cmp.Or(logged.Fix, problem.fix)
-	case pod.ExitCode == exitAfterSIGKILL || pod.ExitCode == exitAfterSIGTERM:
-		problem.why = "A signal stopped the container. Possible cause: a liveness or startup probe failed."
-		problem.fix = "See the events with: " + pod.DescribeCommand
-	}
-	return problem
-}
-
-// explainExit is like describeExit, but names the cause of some well-known failures.
-func explainExit(pod *collect.Pod) podProblem {
-	problem := describeExit(pod)
-	reported := strings.Join(problem.evidence, "\n")
-	switch {
-	case pod.Reason == "OOMKilled":
-		problem.summary = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
-		problem.evidence = nil
-		problem.why = "The limit must cover the Java heap and the memory that the JVM uses outside of the heap."
-		problem.fix = "Increase resources.limits.memory, or decrease -Xmx in KAFKA_HEAP_OPTS."
-
-	case !pod.HasFSGroup && isDeniedOnClaim(reported, pod.ClaimMounts):
-		problem.summary = "the volume is not writable, and securityContext.fsGroup is missing"
-		problem.why = "A new volume usually belongs to root. Without fsGroup, Kafka's user cannot write to it."
-		problem.fix = "Set securityContext.fsGroup in the pod's spec to the group of Kafka's user, such as 1000. " +
-			"Then delete the failing pods."
-
-	case pod.PassedCheck && strings.Contains(reported, "No readable meta.properties"):
-		problem.summary = "Kafka does not see the log directory that the init container formatted"
-		problem.why = "The two containers use different paths, or a VOLUME of Kafka's image hides the claim."
-		problem.fix = "Use the same log.dirs and mounts in both containers. " +
-			"Mount the claim at the path of the image's VOLUME, usually /var/lib/kafka/data, not above it."
-
-	case findEnsureError(pod) != nil && pod.ExitCode == int(fault.Findings):
-		problem.rule = podNotReady
-		problem.summary = "'kraftctl ensure' is waiting for other nodes"
-		problem.fix = "Fix the problems of the other pods. Kubernetes will then start this node."
-		if pod.HasEmptyVolume {
-			problem.summary = "the volume is empty, and " + problem.summary
-			problem.why = whyEmptyVolumeWaits
-		}
-	}
-	return problem
-}
-
-// findEnsureError returns the error with which kraftctl ensure ended, or nil.
-func findEnsureError(pod *collect.Pod) []string {
-	hasFailed := pod.IsInit || len(pod.Errors.Value) == 0
-	hasMessage := slices.ContainsFunc(pod.LastOutput, func(line string) bool {
-		return strings.HasPrefix(line, "kraftctl: ")
-	})
-	if !pod.RunsEnsure || !hasFailed || !hasMessage {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(pod.LastOutput), func(line string) bool {
-		return strings.HasPrefix(line, "kraftctl: note: ")
-	})
-}
-
-// isDeniedOnClaim reports whether an error is about the permissions of a path at which a
-// PersistentVolumeClaim is mounted.
-func isDeniedOnClaim(message string, claimMounts []string) bool {
-	isDenied := strings.Contains(strings.ToLower(message), "permission denied") ||
-		strings.Contains(message, "AccessDeniedException") ||
-		strings.Contains(message, "not writable")
-	isMentioned := func(path string) bool { return strings.Contains(message, path) }
-	return isDenied && slices.ContainsFunc(claimMounts, isMentioned)
-}
-
 // checkLostVolumes reports a quorum in which too few voters still have a volume.
 func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 	newest := cluster.NodeWithNewestLog()
@@ -279,8 +180,10 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 
 	voters := newest.Settings().VoterIDs()
 	if len(voters) == 0 {
+		// A dynamic quorum records its voters in the metadata log.
 		voters = slices.Sorted(maps.Keys(newest.MetadataLog.Value.State.Voters))
 	}
+
 	var lost []int32
 	var names []string
 	for _, pod := range cluster.Pods {
@@ -294,12 +197,14 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 		return nil
 	}
 
-	const isDynamic = false
-	hasSurvivingVoter := len(lost) < len(voters)
 	workload := cluster.Pods[0].Workload
+	recovery := quorumRecovery{
+		sources:           []string{workload},
+		lostVoters:        lost,
+		hasSurvivingVoter: len(lost) < len(voters),
+	}
 	f := NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
 		text.Nodes("controller", lost))
-	f.Fix = "If you can restore the original volumes, do so. Otherwise, recover the quorum. " +
-		recoverAdvice([]string{workload}, lost, hasSurvivingVoter, isDynamic)
+	f.Fix = "If you can restore the original volumes, do so. Otherwise, recover the quorum. " + recovery.advice()
 	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
 }

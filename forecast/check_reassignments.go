@@ -45,7 +45,9 @@ type incomingMove struct {
 	remaining       int64 // bytes
 	hasGrown        bool  // a new replica changed its size between the two queries
 	lacksLeaderSize bool  // the size of a leader's replica is unknown
-	throttles       []throttle
+
+	// throttles are the quotas below suggestedRate that apply to the moving replicas.
+	throttles []throttle
 }
 
 // throttle is a replication quota that applies to a moving replica.
@@ -71,8 +73,10 @@ func checkReassignments(p *pass) {
 	metadata := p.cluster.LiveMetadata.Value.Image
 
 	// The second query delays doctor, so it is requested only if any replica is moving.
+	// Which replicas move does not depend on the later sizes.
 	before := replicaSizes(p.cluster.BrokerProbes)
-	if len(findIncomingMoves(metadata, before, before)) == 0 {
+	hasMoves := len(findIncomingMoves(metadata, before, before)) > 0
+	if !hasMoves {
 		return
 	}
 
@@ -91,14 +95,19 @@ func checkReassignments(p *pass) {
 				"the brokers did not report the sizes of all moving replicas twice")
 			continue
 		}
-		if f, isStalled := stalledMoveFinding(id, move, metadata); isStalled {
-			f.Place = p.placeOfProbe(findProbe(p.cluster.BrokerProbes, id))
-			p.report(f)
+
+		place := p.placeOfProbe(findProbe(p.cluster.BrokerProbes, id))
+		switch {
+		case move.isStalledWithoutThrottle():
+			p.report(stalledMoveFinding(place, id, move))
+		case move.isHeldBackByThrottle():
+			p.report(throttledMoveFinding(place, id, move, metadata))
 		}
 	}
 }
 
-// sizesByBroker has an entry for each broker that has reported its log directories.
+// sizesByBroker holds the size in bytes of each replica, by broker ID. It has an entry for
+// each broker that has reported its log directories.
 type sizesByBroker map[int32]map[remote.TopicPartition]int64
 
 // replicaSizes returns the size in bytes of each replica that the brokers have reported.
@@ -119,8 +128,9 @@ func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
 	return sizes
 }
 
-// findIncomingMoves groups the moves by the receiving broker, because a broker that is busy
-// with some replicas lets the others wait.
+// findIncomingMoves sums up the moving replicas by the broker that receives them. A single
+// replica cannot be judged, because it may be waiting while the broker copies others.
+// before and after are the sizes from the two queries.
 func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[int32]*incomingMove {
 	moves := map[int32]*incomingMove{}
 	for topic, partition := range metadata.Topics.All() {
@@ -178,39 +188,58 @@ func listsReplica(list string, partition, broker int32) bool {
 	return slices.Contains(entries, "*") || slices.Contains(entries, fmt.Sprintf("%d:%d", partition, broker))
 }
 
-// stalledMoveFinding returns a finding and true if the replicas that move to a broker do
-// not grow, or if a throttle makes the move take too long.
-func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image) (finding.Finding, bool) {
-	slices.Sort(move.partitions)
-	progress := fmt.Sprintf("%s left to copy for %s (%s)",
-		formatBytes(move.remaining), text.Count(len(move.partitions), "partition"), text.JoinFirstTen(move.partitions))
+// isStalledWithoutThrottle reports whether an unfinished move made no progress between the
+// two queries, although no throttle explains that.
+func (m *incomingMove) isStalledWithoutThrottle() bool {
+	return len(m.throttles) == 0 && !m.hasGrown && m.remaining > 0
+}
 
-	if len(move.throttles) == 0 {
-		f := stalledReassignment.At(finding.Place{}, "the reassignment to broker %d is possibly stalled", broker)
-		f.Fix = fmt.Sprintf("Run doctor again. If the remaining size is unchanged, check the server log of broker %d "+
-			"for ReplicaFetcher errors.", broker)
-		f = f.WithEvidence(progress, "the new replicas did not grow between two queries")
-		return f, !move.hasGrown && move.remaining > 0
+// isHeldBackByThrottle reports whether a throttle makes the move take too long.
+func (m *incomingMove) isHeldBackByThrottle() bool {
+	if len(m.throttles) == 0 {
+		return false
 	}
+	rate := m.lowestRate()
+	endsSoon := m.remaining/rate <= tolerableSeconds
+	makesProgress := m.hasGrown && rate >= crawlingRate
+	return !endsSoon && !makesProgress
+}
 
-	lowestRate := int64(suggestedRate)
-	for _, quota := range move.throttles {
-		lowestRate = min(lowestRate, max(1, quota.rate)) // at least 1, because it is a divisor
+// lowestRate returns the lowest throttle in bytes per second. It is at least 1, so that it
+// can be used as a divisor.
+func (m *incomingMove) lowestRate() int64 {
+	lowest := int64(suggestedRate)
+	for _, quota := range m.throttles {
+		lowest = min(lowest, quota.rate)
 	}
-	endsSoon := move.remaining/lowestRate <= tolerableSeconds
-	makesProgress := move.hasGrown && lowestRate >= crawlingRate
-	if endsSoon || makesProgress {
-		return finding.Finding{}, false
-	}
+	return max(1, lowest)
+}
 
-	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
-	f := stalledReassignment.At(finding.Place{},
+// describeRemaining returns the evidence for what the move has yet to copy.
+func (m *incomingMove) describeRemaining() string {
+	partitions := slices.Sorted(slices.Values(m.partitions))
+	return fmt.Sprintf("%s left to copy for %s (%s)",
+		formatBytes(m.remaining), text.Count(len(partitions), "partition"), text.JoinFirstTen(partitions))
+}
+
+func stalledMoveFinding(place finding.Place, broker int32, move *incomingMove) finding.Finding {
+	f := stalledReassignment.At(place, "the reassignment to broker %d is possibly stalled", broker)
+	f.Fix = fmt.Sprintf("Run doctor again. If the remaining size is unchanged, check the server log of broker %d "+
+		"for ReplicaFetcher errors.", broker)
+	return f.WithEvidence(move.describeRemaining(), "the new replicas did not grow between two queries")
+}
+
+func throttledMoveFinding(
+	place finding.Place, broker int32, move *incomingMove, metadata *image.Image,
+) finding.Finding {
+	f := stalledReassignment.At(place,
 		"the reassignment to broker %d is held back by a replication throttle of %s/s",
-		broker, formatBytes(lowestRate))
-	f = f.WithEvidence(progress, "throttles: "+text.JoinFirstTen(throttles))
+		broker, formatBytes(move.lowestRate()))
 	f.Fix = fmt.Sprintf("Raise the throttle, for example to %s/s: %s",
 		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
-	return f, true
+
+	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
+	return f.WithEvidence(move.describeRemaining(), "throttles: "+text.JoinFirstTen(throttles))
 }
 
 // raiseThrottlesCommand returns the commands that raise each throttle to suggestedRate.

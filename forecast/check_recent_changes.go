@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -53,7 +54,9 @@ type suspect struct {
 // change that most likely caused a symptom.
 func checkRecentChanges(p *pass) {
 	if !p.cluster.Recent.Known() {
-		p.recordSkip(&check{}, "the recent changes", p.cluster.Recent.Reason)
+		if reason := p.cluster.Recent.Reason; reason.Cause != collect.NotCollected {
+			p.skip("the recent changes", reason.String())
+		}
 		return
 	}
 	_, source := p.lastKnownMetadata()
@@ -117,13 +120,18 @@ func (p *pass) brokerOf(f finding.Finding) *int32 {
 	return nil
 }
 
+// mayBeAtFault reports whether a change is still in effect, and is not itself the revert of
+// an earlier change.
+func (c *recentChange) mayBeAtFault() bool {
+	return !c.summary.Superseded && !c.restoresValue
+}
+
 // relevantChanges returns the newest changes that are in effect and concern a finding.
 func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) []finding.Change {
 	var relevant []finding.Change
 	for _, change := range changes {
 		isOtherBroker := broker != nil && len(change.Nodes) > 0 && !slices.Contains(change.Nodes, *broker)
-		isInEffect := !change.summary.Superseded && !change.restoresValue
-		if isInEffect && !isOtherBroker && canCause(change, f) {
+		if change.mayBeAtFault() && !isOtherBroker && canCause(change, f) {
 			relevant = append(relevant, change.summary)
 		}
 		if len(relevant) == maxChangesPerFinding {
@@ -133,41 +141,52 @@ func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) [
 	return relevant
 }
 
-// canCause reports whether a change that is in force can lead to a finding.
+// isReplicationFault reports whether f is about replicas that are unavailable or do not catch up.
+func isReplicationFault(f finding.Finding) bool {
+	return hasRule(f, replicasNotInSync, partitionUnavailable, stalledReassignment)
+}
+
+// isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
+func isBrokerFault(f finding.Finding) bool {
+	return isReplicationFault(f) || hasRule(f, brokerDown, notReady, nodeLog, advertisedAddress, leaderUnreachable)
+}
+
+// canCause reports whether a change that is in effect can lead to a finding.
 func canCause(change recentChange, f finding.Finding) bool {
-	key := change.Edit.Key
-	if f.Key != "" && f.Key == key {
+	if f.Key != "" && f.Key == change.Edit.Key {
 		return true
 	}
 
-	isReplicationFault := hasRule(f, replicasNotInSync, partitionUnavailable, stalledReassignment)
-	isBrokerFault := isReplicationFault ||
-		hasRule(f, brokerDown, notReady, nodeLog, advertisedAddress, leaderUnreachable)
-
 	switch change.Kind {
 	case timeline.BrokerUnregistered:
-		return isBrokerFault || hasRule(f, brokerUnregistered)
+		return isBrokerFault(f) || hasRule(f, brokerUnregistered)
 	case timeline.BrokerRegistered:
-		dependsOnEndpoints := isBrokerFault || hasRule(f, advertisedHostUnknown)
+		dependsOnEndpoints := isBrokerFault(f) || hasRule(f, advertisedHostUnknown)
 		return dependsOnEndpoints && change.summary.Risk != ""
 	case timeline.VoterAdded, timeline.VoterRemoved:
 		return hasRule(f, quorumRules...) || hasRule(f, notReady)
 	case timeline.ReassignmentBegun, timeline.ReassignmentEnded, timeline.ReassignmentCancelled:
-		return isReplicationFault && concernsTopic(change, f)
+		return isReplicationFault(f) && concernsTopic(change, f)
+	default:
+		return canSettingCause(change, f)
 	}
+}
 
-	switch {
+// canSettingCause is like canCause for the remaining kinds of changes, such as those of
+// configurations, ACLs and credentials.
+func canSettingCause(change recentChange, f finding.Finding) bool {
+	switch key := change.Edit.Key; {
 	case key == impact.MinISR:
 		return hasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog) && concernsTopic(change, f)
 	case strings.Contains(key, "replication.throttled"):
-		return isReplicationFault && concernsTopic(change, f) && change.Edit.After != nil
+		return isReplicationFault(f) && concernsTopic(change, f) && change.Edit.After != nil
 	case hasRule(f, Certificate):
 		return strings.Contains(key, "ssl.")
 	case hasRule(f, nodeStopped, podFailed, podNotReady):
 		// A broker applies its dynamic configurations when it starts.
 		return change.Kind == timeline.ConfigChanged && canBreakBrokers(change)
 	default:
-		return isBrokerFault && canBreakBrokers(change)
+		return isBrokerFault(f) && canBreakBrokers(change)
 	}
 }
 
@@ -189,7 +208,7 @@ func concernsTopic(change recentChange, f finding.Finding) bool {
 	return false
 }
 
-// isReportedAsCause detects a change whose effect another check has already proven.
+// isReportedAsCause reports whether an earlier finding already blames a change.
 func (p *pass) isReportedAsCause(change recentChange) bool {
 	return slices.ContainsFunc(p.findings, func(f finding.Finding) bool {
 		isAboutChange := hasRule(f, blockingValue) && slices.Contains(f.Changes, change.summary)
@@ -203,7 +222,8 @@ func (p *pass) suspectFor(broker int32) *suspect {
 	if !p.cluster.Recent.Known() {
 		return nil
 	}
-	// No change in the metadata explains a process that is gone.
+
+	// A change in the metadata cannot explain a broker whose process has stopped.
 	if n := p.localNode(broker); n != nil && n.facts.IsDown() {
 		return nil
 	}
@@ -219,24 +239,23 @@ func (p *pass) suspectFor(broker int32) *suspect {
 // findSuspect returns the change that most likely caused the last degradation of a broker,
 // or nil. changes are sorted newest first, and degradations oldest first.
 func findSuspect(broker int32, changes []recentChange, degradations []timeline.Change) *suspect {
-	ofBroker := sliceutil.Filter(degradations, func(degradation timeline.Change) bool {
+	brokerDegradations := sliceutil.Filter(degradations, func(degradation timeline.Change) bool {
 		return slices.Contains(degradation.Nodes, broker)
 	})
-	if len(ofBroker) == 0 {
+	if len(brokerDegradations) == 0 {
 		return nil
 	}
-	last := ofBroker[len(ofBroker)-1]
+	last := brokerDegradations[len(brokerDegradations)-1]
 
 	for _, change := range changes {
 		precedes := change.Offset < last.Offset && timeBetween(change.Time, last.Time) <= maxSymptomDelay
-		isInEffect := !change.summary.Superseded && !change.restoresValue
-		if !precedes || !isInEffect || !canBreakBrokers(change) {
+		if !precedes || !change.mayBeAtFault() || !canBreakBrokers(change) {
 			continue
 		}
 
 		// A fenced broker has stopped its heartbeats, and usually it has simply died. Of
 		// all changes, only a loss of permissions stops them while the broker is running.
-		wasFenced := slices.ContainsFunc(ofBroker, func(degradation timeline.Change) bool {
+		wasFenced := slices.ContainsFunc(brokerDegradations, func(degradation timeline.Change) bool {
 			return degradation.Kind == timeline.BrokerFenced && degradation.Offset > change.Offset
 		})
 		if !wasFenced || change.Edit.ACL != nil {
@@ -268,10 +287,12 @@ func canBreakBrokers(change recentChange) bool {
 	case timeline.UserChanged:
 		return change.summary.Risk != ""
 	case timeline.ConfigChanged:
+		if edit.Resource.Type != image.BrokerConfig {
+			return false
+		}
 		isRaisedLimit := limitOf(edit.Key) != nil && change.summary.Risk == ""
 		isInKey := func(part string) bool { return strings.Contains(edit.Key, part) }
-		return edit.Resource.Type == image.BrokerConfig && !isRaisedLimit &&
-			slices.ContainsFunc(replicationKeyParts, isInKey)
+		return !isRaisedLimit && slices.ContainsFunc(replicationKeyParts, isInKey)
 	default:
 		return false
 	}

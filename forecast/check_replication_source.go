@@ -2,7 +2,6 @@ package forecast
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -24,8 +23,8 @@ var leaderUnreachable = finding.Register(finding.Rule{
 		"listener. Correct the firewall or advertised.listeners.",
 })
 
-// reportUnreachableLeader suspects the leader that all lagging replicas have in common.
-// followers are the running brokers that have such replicas.
+// reportUnreachableLeader reports that a partition leader may be unreachable, if all lagging
+// replicas follow that one leader. followers are the running brokers with such replicas.
 func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 	metadata := health.metadata
 	leader, found := findCommonLeader(metadata, followers)
@@ -46,7 +45,7 @@ func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 
 	// If kraftctl itself can connect to the leader, the leader is suspected only if several
 	// followers lag and none of them has a problem of its own.
-	failure := p.failedProbeOf(leader)
+	failure := p.connectionErrorOf(leader)
 	if failure == "" {
 		mayBeAtFault := func(id int32) bool {
 			return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id) || p.suspectFor(id) != nil
@@ -81,24 +80,25 @@ func unreachableLeaderFinding(
 	return f
 }
 
-// findCommonLeader returns the leader of the partitions in which some brokers are out of
-// sync. It returns false unless there is exactly one such leader.
-func findCommonLeader(metadata *image.Image, followers []int32) (int32, bool) {
-	leaders := map[int32]bool{}
+// findCommonLeader returns the leader of the partitions in which one of followers is out of
+// sync. found is false unless there is exactly one such leader.
+func findCommonLeader(metadata *image.Image, followers []int32) (leader int32, found bool) {
 	for _, partition := range metadata.Topics.Unsettled() {
+		if partition.Offline() {
+			continue
+		}
 		for _, id := range partition.Replicas {
-			if isLagging(&partition, id) && !partition.Offline() && slices.Contains(followers, id) {
-				leaders[partition.Leader] = true
+			if !isLagging(&partition, id) || !slices.Contains(followers, id) {
+				continue
 			}
-		}
-		if len(leaders) > 1 {
-			return 0, false
+			if found && partition.Leader != leader {
+				return 0, false
+			}
+			leader = partition.Leader
+			found = true
 		}
 	}
-	if len(leaders) != 1 {
-		return 0, false
-	}
-	return slices.Collect(maps.Keys(leaders))[0], true
+	return leader, found
 }
 
 // isInSyncFollower reports whether a broker is in sync with any leader other than except.
@@ -112,36 +112,24 @@ func isInSyncFollower(metadata *image.Image, id, except int32) bool {
 	return false
 }
 
-// failedProbeOf returns why kraftctl could not connect to a broker. It returns "" if it
-// could, or if no other broker has answered either.
-func (p *pass) failedProbeOf(id int32) string {
+// connectionErrorOf returns why kraftctl could not connect to a broker. It returns "" if the
+// connection worked. It also does so if no other broker has answered either, because the
+// failure then says nothing about this broker.
+func (p *pass) connectionErrorOf(id int32) string {
 	hasAnswered := func(probe *collect.BrokerProbe) bool { return probe.NodeID != id && probe.Failure == nil }
 	if !slices.ContainsFunc(p.cluster.BrokerProbes, hasAnswered) {
 		return ""
 	}
 
-	// A local broker is probed at the address that it listens on, so the advertised one comes first.
-	var failures []*collect.Reason
-	for _, broker := range p.cluster.Advertised.Value.Brokers {
-		if broker.NodeID == id {
-			failures = append(failures, broker.Failure)
-		}
-	}
-	for _, probe := range p.cluster.BrokerProbes {
-		if probe.NodeID == id {
-			failures = append(failures, probe.Failure)
-		}
-	}
-
 	// A firewall rule or a route on this machine causes a local error.
 	networkCauses := []collect.Cause{collect.NoAnswer, collect.UnknownHost, collect.LocalError}
-	for _, failure := range failures {
+	for _, failure := range p.connectionResults(id) {
 		if failure != nil && slices.Contains(networkCauses, failure.Cause) {
 			return failure.Message
 		}
 	}
 
-	// A local broker that is not ready has no probes.
+	// A local broker that is not ready was not queried, but its readiness check has a reason.
 	if n := p.localNode(id); n != nil {
 		for _, role := range n.facts.Readiness.Value.UnreadyRoles {
 			if role.Role == "broker" {
@@ -150,6 +138,24 @@ func (p *pass) failedProbeOf(id int32) string {
 		}
 	}
 	return ""
+}
+
+// connectionResults returns the failure of each connection to a broker, or nil for one that
+// worked. The advertised address comes first, because other brokers use it, whereas
+// kraftctl queries a local broker at the address that it listens on.
+func (p *pass) connectionResults(id int32) []*collect.Reason {
+	var results []*collect.Reason
+	for _, broker := range p.cluster.Advertised.Value.Brokers {
+		if broker.NodeID == id {
+			results = append(results, broker.Failure)
+		}
+	}
+	for _, probe := range p.cluster.BrokerProbes {
+		if probe.NodeID == id {
+			results = append(results, probe.Failure)
+		}
+	}
+	return results
 }
 
 // interBrokerEndpoint returns the endpoint at which the local brokers connect to a broker.

@@ -40,15 +40,21 @@ func checkRunningReplicas(p *pass, n *node) {
 		}
 
 		for _, mismatch := range mismatches {
-			headline, details, hasDetails := strings.Cut(mismatch, ". ")
-			f := replicasDiffer.At(finding.Place{File: dir.Path}, "%s", headline)
-			if hasDetails {
-				f = f.WithEvidence(details)
-			}
-			f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.Path)
-			p.report(f)
+			p.report(replicaMismatchFinding(dir, mismatch))
 		}
 	}
+}
+
+// replicaMismatchFinding turns a text from findReplicaMismatches into a finding. The first
+// sentence becomes the headline, and the remainder becomes evidence.
+func replicaMismatchFinding(dir *collect.Directory, mismatch string) finding.Finding {
+	headline, details, hasDetails := strings.Cut(mismatch, ". ")
+	f := replicasDiffer.At(finding.Place{File: dir.Path}, "%s", headline)
+	if hasDetails {
+		f = f.WithEvidence(details)
+	}
+	f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.Path)
+	return f
 }
 
 // mismatchesAreChanging reports whether a directory had other mismatches when it was read
@@ -69,7 +75,8 @@ func mismatchesAreChanging(p *pass, dir *collect.Directory, metadata *image.Imag
 	return !slices.Equal(findReplicaMismatches(p, later, p.settledMetadata(metadata)), mismatches)
 }
 
-// findReplicaMismatches returns a text for each kind of mismatch. Its first sentence is the headline.
+// findReplicaMismatches returns a description of each way in which dir differs from the
+// metadata. If dir cannot be compared, it lists dir as not checked and returns nil.
 func findReplicaMismatches(p *pass, dir *collect.Directory, metadata *image.Image) []string {
 	inventory, err := disks.TakeInventory(dir, metadata)
 	if err != nil {
@@ -107,16 +114,14 @@ func checkDroppedDirectories(p *pass, n *node) {
 	}
 
 	// If the cause is still on the disk, a simulated restart runs into it again.
-	foundCause := false
-	for _, f := range simulateRestart(p.cluster, n.facts).Findings {
-		isInside := func(dir string) bool { return strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") }
-		if slices.ContainsFunc(n.LogDirs, isInside) {
-			f.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), f.Fix)
-			p.replace(f)
-			foundCause = true
+	causes := sliceutil.Filter(simulateRestart(p.cluster, n.facts).Findings, func(f finding.Finding) bool {
+		return isInsideAny(f.File, n.LogDirs)
+	})
+	if len(causes) > 0 {
+		for _, cause := range causes {
+			cause.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), cause.Fix)
+			p.reportOrReplace(cause)
 		}
-	}
-	if foundCause {
 		return
 	}
 
@@ -127,6 +132,13 @@ func checkDroppedDirectories(p *pass, n *node) {
 	f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +
 		"usable. A replacement disk starts empty."
 	p.report(f)
+}
+
+// isInsideAny reports whether path is below one of dirs.
+func isInsideAny(path string, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		return strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
+	})
 }
 
 // hasDroppedDirectories reports whether a broker has registered fewer log directories than

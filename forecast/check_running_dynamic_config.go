@@ -11,13 +11,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -119,6 +116,7 @@ func reportMismatches(p *pass, broker runningBroker, mismatches []mismatch) {
 	}
 
 	// A rejected key with a listener prefix has no synonym, so it looks like an ignored one.
+	// If the broker has rejected any value, the ignored ones therefore count as rejected too.
 	rejected := byKind[differsFromSynonym]
 	ignored := byKind[differsFromMetadata]
 	if len(rejected) > 0 {
@@ -132,8 +130,9 @@ func reportMismatches(p *pass, broker runningBroker, mismatches []mismatch) {
 	}
 }
 
-// confirmedMismatches omits the mismatches that may come from a change in progress. The
-// metadata and the broker's values are not read at the same moment.
+// confirmedMismatches returns the mismatches that a second query finds again. The metadata
+// and the broker's values are not read at the same moment, so a single query can mistake a
+// change in progress for a mismatch.
 func confirmedMismatches(p *pass, broker runningBroker) []mismatch {
 	first := broker.mismatches()
 	if len(first) == 0 {
@@ -142,6 +141,7 @@ func confirmedMismatches(p *pass, broker runningBroker) []mismatch {
 
 	look := p.secondLook()
 	if look == nil || !look.Metadata.Known() || !look.BrokerConfigs[broker.id].Known() {
+		// A value and its synonym come from one response, so they need no confirmation.
 		isUnconfirmed := func(m mismatch) bool { return m.kind != differsFromSynonym }
 		if look != nil && slices.ContainsFunc(first, isUnconfirmed) {
 			p.skip(fmt.Sprintf("the dynamic configs of broker %d", broker.id),
@@ -150,9 +150,10 @@ func confirmedMismatches(p *pass, broker runningBroker) []mismatch {
 		return slices.DeleteFunc(first, isUnconfirmed)
 	}
 
-	broker.configs = look.BrokerConfigs[broker.id].Value
-	broker.metadata = look.Metadata.Value.Image
-	second := broker.mismatches()
+	later := broker
+	later.configs = look.BrokerConfigs[broker.id].Value
+	later.metadata = look.Metadata.Value.Image
+	second := later.mismatches()
 	return slices.DeleteFunc(first, func(m mismatch) bool { return !slices.Contains(second, m) })
 }
 
@@ -193,6 +194,7 @@ func (b runningBroker) compareKey(key string, dynamic config.Dynamic) (mismatch,
 	running, hasValue := b.value(key)
 
 	if synonym, ok := b.firstSynonym(key); ok {
+		// A value from the file is compared only if the key can change while the broker runs.
 		isDynamic := synonym.Source != config.FromFile
 		canChange := hasValue && definition.Mode != release.ReadOnly
 		mustMatch := isDynamic || canChange
@@ -255,98 +257,4 @@ func (b runningBroker) received(key string) (string, bool) {
 		return synonym.Value, true
 	}
 	return b.value(key)
-}
-
-// rejectionFinding reports that the broker has discarded the values in rejected.
-func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
-	f := dynamicConfigRejected.At(b.place, "broker %d has discarded its dynamic configs", b.id)
-	f.Severity = severityOfSettings(b.version, settingsOf(rejected))
-	f.Why = "The broker is running without these values, and ignores further changes of its dynamic configs."
-	if f.Severity == finding.Error {
-		f.Why = "The broker is serving topics with other settings than intended, and may delete records or accept " +
-			"writes with too few replicas."
-	}
-
-	rejection := config.RejectedChange(b.value, b.received)
-	if rejection == nil {
-		f.Fix = fmt.Sprintf(`Search the server log of broker %d for "could not be applied", and correct the value `+
-			"that the exception names.", b.id)
-		return f.WithEvidence(describeMismatches(rejected)...)
-	}
-
-	f.Message += " because of " + rejection.Key
-	alter := alterThroughBroker(b.metadata, b.id, config.FromBroker)
-	if rejection.Kind == config.ThreadCountJump {
-		// A per-broker value hides the rejected one, so the broker applies the rest at once.
-		f.Fix = fmt.Sprintf("Set a count that broker %d accepts, which takes effect without a restart: "+
-			"%s --add-config %s=%d", b.id, alter, rejection.Key, rejection.Nearest)
-	} else {
-		f.Fix = fmt.Sprintf("Remove the cordon of broker %d: %s --delete-config %s --add-config %s",
-			b.id, alter, rejection.Key, b.harmlessSetting())
-	}
-	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
-}
-
-// deletedConfigFinding reports that the broker is using dynamic configs that were deleted.
-func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding {
-	settings := settingsOf(deleted)
-	f := deletedConfigReturns.At(b.place, "broker %d is running with the deleted dynamic config %s",
-		b.id, deleted[0].Key)
-	f = f.WithEvidence("in effect, but not in the cluster metadata: " + describeSettings(b.version, settings))
-	f.Severity = severityOfSettings(b.version, settings)
-	f.Why = "The deleted values are in effect. Since Kafka 4.1, they can return from a broker's metadata snapshot."
-	if f.Severity == finding.Error {
-		f.Why = "The deleted values apply to the broker's topics. A short retention deletes records."
-	}
-	f.Fix = fmt.Sprintf("Set a harmless config so that broker %d replaces the deleted values: %s --add-config %s",
-		b.id, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
-	return f
-}
-
-// ignoredFinding reports that the broker does not use dynamic configs that are in the
-// metadata.
-func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
-	first := ignored[0]
-	f := dynamicConfigIgnored.At(b.place, "broker %d does not use the dynamic config %s",
-		b.id, text.Truncate(first.Key, maxShownValue))
-	f = f.WithEvidence(describeMismatches(ignored)...)
-	if reason := config.WhyIgnored(b.version, first.Setting); reason != "" {
-		f = f.WithEvidence(text.Truncate(reason, 2*maxShownValue))
-		f.Fix = fmt.Sprintf("Set a valid value, or delete the dynamic config: %s --delete-config %s",
-			alterThroughBroker(b.metadata, b.id, first.Source), text.ShellQuote(first.Key))
-	}
-	return f
-}
-
-// harmlessSetting returns harmlessKey with the value that the broker has without dynamic configs.
-func (b runningBroker) harmlessSetting() string {
-	if file := b.configs[harmlessKey].File; file != nil {
-		if value, err := strconv.ParseInt(strings.TrimSpace(*file), 10, 64); err == nil {
-			return fmt.Sprintf("%s=%d", harmlessKey, value)
-		}
-	}
-	return harmlessKey + "=" + harmlessDefault
-}
-
-func settingsOf(mismatches []mismatch) []config.Setting {
-	return sliceutil.Map(mismatches, func(m mismatch) config.Setting { return m.Setting })
-}
-
-// describeMismatches returns one line for each value.
-func describeMismatches(mismatches []mismatch) []string {
-	const maxLines = 20
-
-	var lines []string
-	for _, m := range mismatches[:min(len(mismatches), maxLines)] {
-		running := "no value"
-		if m.running != "" {
-			running = shownValue(m.Key, m.running)
-		}
-		lines = append(lines, fmt.Sprintf("%s should be %s, but the broker has %s",
-			text.Truncate(m.Key, maxShownValue), shownValue(m.Key, m.Value), running))
-	}
-	if len(mismatches) > maxLines {
-		lines = append(lines, "and "+text.Count(len(mismatches)-maxLines, "more value"))
-	}
-	return lines
 }

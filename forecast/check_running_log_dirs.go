@@ -21,11 +21,11 @@ func init() {
 	registerDiagnosis(check{subject: "the disks of the brokers", cluster: checkReportedLogDirs})
 }
 
-// brokerSkips collects the brokers for which one check could not run.
+// brokerSkips maps the ID of a broker to the reason why a check could not run for it.
 type brokerSkips map[int32]*collect.Reason
 
-// record lists the brokers as a single skipped check, because a large cluster often has the
-// same problem on every broker.
+// record lists the brokers as a single skipped check with the reason of the first broker,
+// because a large cluster often has the same problem on every broker.
 func (s brokerSkips) record(p *pass, subject string) {
 	if ids := slices.Sorted(maps.Keys(s)); len(ids) > 0 {
 		p.skip(subject+" of "+text.Nodes("broker", ids), s[ids[0]].String())
@@ -92,6 +92,9 @@ func reportOfflineLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir)
 	p.report(f)
 }
 
+// fullDiskErrorPercent is the usage from which a nearly full disk is an error, not a warning.
+const fullDiskErrorPercent = 97
+
 // reportFullLogDir reports a nearly full disk together with its largest replicas.
 func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	place := p.placeOfProbe(probe)
@@ -107,15 +110,11 @@ func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	f := DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent)
 	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
 		dir.Path, formatBytes(dir.FreeBytes), formatBytes(dir.TotalBytes)))
-	const errorPercent = 97
-	if usedPercent < errorPercent {
+	if usedPercent < fullDiskErrorPercent {
 		f.Severity = finding.Warning
 	}
 
-	largest := slices.SortedFunc(slices.Values(dir.Replicas), func(a, b remote.ReplicaSize) int {
-		byName := cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), byName)
-	})
+	largest := slices.SortedFunc(slices.Values(dir.Replicas), largestFirst)
 	if len(largest) > 0 {
 		const maxListed = 3
 		listed := sliceutil.Map(largest[:min(maxListed, len(largest))], describeReplicaSize)
@@ -125,11 +124,18 @@ func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	p.report(f)
 }
 
+// largestFirst orders replicas by descending size, and then by name.
+func largestFirst(a, b remote.ReplicaSize) int {
+	return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
 func describeReplicaSize(replica remote.ReplicaSize) string {
 	return fmt.Sprintf("%s-%d (%s)", replica.Topic, replica.Partition, formatBytes(replica.Bytes))
 }
 
-// freeSpaceAdvice suggests a lower retention only if that would free a relevant amount of space.
+// freeSpaceAdvice returns the fix for a nearly full disk. It suggests halving the size of a
+// topic's replica only if the topic takes up at least a tenth of the disk. largest holds
+// the replicas of dir, sorted by descending size.
 func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, largest []remote.ReplicaSize) string {
 	topicBytes := map[string]int64{}
 	for _, replica := range largest {
@@ -174,14 +180,22 @@ func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
 
 // formatBytes returns a size such as "512 B" or "1.5 GiB".
 func formatBytes(bytes int64) string {
-	if bytes < 1024 {
+	const (
+		kib = 1 << 10
+		mib = 1 << 20
+		gib = 1 << 30
+		tib = 1 << 40
+	)
+	switch size := float64(bytes); {
+	case size < kib:
 		return fmt.Sprintf("%d B", bytes)
+	case size < mib:
+		return fmt.Sprintf("%.1f KiB", size/kib)
+	case size < gib:
+		return fmt.Sprintf("%.1f MiB", size/mib)
+	case size < tib:
+		return fmt.Sprintf("%.1f GiB", size/gib)
+	default:
+		return fmt.Sprintf("%.1f TiB", size/tib)
 	}
-	size := float64(bytes) / 1024
-	units := []string{"KiB", "MiB", "GiB", "TiB"}
-	for size >= 1024 && len(units) > 1 {
-		size /= 1024
-		units = units[1:]
-	}
-	return fmt.Sprintf("%.1f %s", size, units[0])
 }

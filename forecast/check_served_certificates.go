@@ -19,8 +19,9 @@ func init() {
 	registerDiagnosis(check{subject: "the served certificates", cluster: checkServedCertificates})
 }
 
-// checkServedCertificates examines what the listeners present. Kafka does not watch its
-// keystores, so a renewed file has no effect until it is reloaded.
+// checkServedCertificates checks the certificates that running listeners present to clients.
+// These can differ from the keystores, because Kafka does not notice a renewed file until
+// the keystore is reloaded.
 func checkServedCertificates(p *pass) {
 	var unknown []*collect.TLSListener
 	for _, listener := range p.cluster.TLSListeners {
@@ -35,9 +36,7 @@ func checkServedCertificates(p *pass) {
 		if stored != nil && collect.Fingerprint(stored) == listener.Certificate.Value.Fingerprint {
 			continue
 		}
-		if f, isInvalid := servedCertificateFinding(p, listener, stored); isInvalid {
-			p.report(f)
-		}
+		checkServedValidity(p, listener, stored)
 	}
 
 	if len(unknown) > 0 {
@@ -59,55 +58,72 @@ func (p *pass) storedCertificate(listener *collect.TLSListener) *x509.Certificat
 	return stores.Own[0]
 }
 
-// servedCertificateFinding returns a finding and true if a listener serves a certificate
-// that is invalid or expires soon. stored is the certificate in the keystore, or nil.
-func servedCertificateFinding(
-	p *pass, listener *collect.TLSListener, stored *x509.Certificate,
-) (finding.Finding, bool) {
+// checkServedValidity reports a listener that serves a certificate that is invalid or
+// expires soon. stored is the certificate in the keystore, or nil.
+func checkServedValidity(p *pass, listener *collect.TLSListener, stored *x509.Certificate) {
 	served := listener.Certificate.Value
-	now := p.cluster.Time
-
-	server, _ := describeListener(listener)
-	place := finding.Place{File: remote.Scheme + listener.Address}
-	if n := p.localNode(listener.NodeID); n != nil {
-		place = keystorePlace(n, listener.Name)
-	}
-
-	expiry := served.NotAfter.UTC().Format(time.DateOnly)
-	f := Certificate.At(place, "%s serves a certificate that expired on %s", server, expiry)
-	f = f.WithEvidence("subject: " + served.Subject)
-	f.Why = handshakeFailsWhy
 
 	// A certificate with a short lifetime is renewed automatically, and always expires soon.
 	// The warning is therefore limited to the last tenth of the lifetime.
 	lifetime := served.NotAfter.Sub(served.NotBefore)
 	warningPeriod := min(expiryWarningPeriod, lifetime/10)
-	switch {
-	case now.After(served.NotAfter):
-		// The finding above already describes this case.
-	case now.Before(served.NotBefore):
-		f.Message = fmt.Sprintf("%s serves a certificate that is not valid until %s",
-			server, served.NotBefore.UTC().Format(time.RFC3339))
-		f.Fix = "Check the system clocks of this machine and of the certificate's issuer."
-		return f, true
-	case now.Add(warningPeriod).After(served.NotAfter):
-		f.Severity = finding.Warning
-		f.Message = fmt.Sprintf("%s serves a certificate that expires on %s", server, expiry)
-		f.Why = "After that date, connections that verify the certificate will fail."
-	default:
-		return finding.Finding{}, false
+	validity := validityAt(p.cluster.Time, served.NotBefore, served.NotAfter, warningPeriod)
+	if validity == certificateValid {
+		return
 	}
 
-	return withRenewalFix(p, f, listener, stored), true
+	place := finding.Place{File: remote.Scheme + listener.Address}
+	if n := p.localNode(listener.NodeID); n != nil {
+		place = keystorePlace(n, listener.Name)
+	}
+
+	f := servedCertificateFinding(listener, validity, place)
+	if validity != certificateNotYetValid {
+		f = withRenewalFix(p, f, listener, stored)
+	}
+	p.report(f)
 }
 
-// describeListener returns the names of a listener and of its node for use in messages.
-func describeListener(listener *collect.TLSListener) (server, owner string) {
-	if listener.NodeID < 0 {
-		return listener.Address, "the node at " + listener.Address // the node is unknown
+// servedCertificateFinding describes a served certificate whose validity is not certificateValid.
+func servedCertificateFinding(
+	listener *collect.TLSListener, validity certificateValidity, place finding.Place,
+) finding.Finding {
+	served := listener.Certificate.Value
+	server := listenerTitle(listener)
+	expiry := served.NotAfter.UTC().Format(time.DateOnly)
+
+	var f finding.Finding
+	switch validity {
+	case certificateNotYetValid:
+		f = Certificate.At(place, "%s serves a certificate that is not valid until %s",
+			server, served.NotBefore.UTC().Format(time.RFC3339))
+		f.Why = handshakeFailsWhy
+		f.Fix = "Check the system clocks of this machine and of the certificate's issuer."
+	case certificateExpiresSoon:
+		f = Certificate.At(place, "%s serves a certificate that expires on %s", server, expiry)
+		f.Severity = finding.Warning
+		f.Why = expiresSoonWhy
+	default:
+		f = Certificate.At(place, "%s serves a certificate that expired on %s", server, expiry)
+		f.Why = handshakeFailsWhy
 	}
-	owner = fmt.Sprintf("node %d", listener.NodeID)
-	return fmt.Sprintf("listener %s of %s", listener.Name, owner), owner
+	return f.WithEvidence("subject: " + served.Subject)
+}
+
+// listenerTitle names a listener in messages. It uses the address if the node is unknown.
+func listenerTitle(listener *collect.TLSListener) string {
+	if listener.NodeID < 0 {
+		return listener.Address
+	}
+	return fmt.Sprintf("listener %s of node %d", listener.Name, listener.NodeID)
+}
+
+// listenerOwnerTitle is like listenerTitle, but names the listener's node.
+func listenerOwnerTitle(listener *collect.TLSListener) string {
+	if listener.NodeID < 0 {
+		return "the node at " + listener.Address
+	}
+	return fmt.Sprintf("node %d", listener.NodeID)
 }
 
 // withRenewalFix adds advice on how to make a listener serve a renewed certificate. stored
@@ -116,7 +132,7 @@ func withRenewalFix(
 	p *pass, f finding.Finding, listener *collect.TLSListener, stored *x509.Certificate,
 ) finding.Finding {
 	served := listener.Certificate.Value
-	_, owner := describeListener(listener)
+	owner := listenerOwnerTitle(listener)
 
 	isRenewed := stored != nil && stored.NotAfter.After(served.NotAfter) && stored.NotAfter.After(p.cluster.Time)
 	if isRenewed {
@@ -148,22 +164,10 @@ func reloadKeystoreCommand(p *pass, listener *collect.TLSListener) (path, comman
 	if n := p.localNode(listener.NodeID); n != nil {
 		running = n.facts.RunningConfig.Value
 	}
-	valueOf := func(key string) string {
-		if value := running[key].Value; value != nil {
-			return *value
-		}
-		return ""
-	}
 
 	key := listenerPrefix(listener.Name) + keystoreKey
-	path = cmp.Or(valueOf(key), valueOf(keystoreKey))
-	internal := strings.Split(valueOf("controller.listener.names"), ",")
-	interBroker := cmp.Or(valueOf("inter.broker.listener.name"), valueOf("security.inter.broker.protocol"))
-	internal = append(internal, interBroker)
-	isInternal := slices.ContainsFunc(internal, func(name string) bool {
-		return strings.EqualFold(strings.TrimSpace(name), listener.Name)
-	})
-	if path == "" || isInternal || !p.cluster.LiveMetadata.Known() {
+	path = cmp.Or(runningValue(running, key), runningValue(running, keystoreKey))
+	if path == "" || isInternalListener(running, listener.Name) || !p.cluster.LiveMetadata.Known() {
 		return "", ""
 	}
 
@@ -171,4 +175,24 @@ func reloadKeystoreCommand(p *pass, listener *collect.TLSListener) (path, comman
 		"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers --entity-name %d --add-config %s",
 		disks.BootstrapServer(p.cluster.LiveMetadata.Value.Image, "--command-config"), listener.NodeID,
 		text.ShellQuote(key+"="+path))
+}
+
+// isInternalListener reports whether a running broker uses a listener to communicate with
+// controllers or other brokers.
+func isInternalListener(running map[string]remote.BrokerConfig, listener string) bool {
+	controllerListeners := strings.Split(runningValue(running, "controller.listener.names"), ",")
+	interBrokerListener := cmp.Or(
+		runningValue(running, "inter.broker.listener.name"),
+		runningValue(running, "security.inter.broker.protocol"),
+	)
+	isListener := func(name string) bool { return strings.EqualFold(strings.TrimSpace(name), listener) }
+	return isListener(interBrokerListener) || slices.ContainsFunc(controllerListeners, isListener)
+}
+
+// runningValue returns the value of a key that a running broker reports, or "" if it has none.
+func runningValue(running map[string]remote.BrokerConfig, key string) string {
+	if value := running[key].Value; value != nil {
+		return *value
+	}
+	return ""
 }

@@ -60,7 +60,7 @@ func checkStandaloneBootstrap(p *pass, n *node) {
 	if !isStandalone || n.hasMetadataRecords() || quorum.IsOnlyController(n.Node) {
 		return
 	}
-	p.askControllers()
+	p.requestLiveMetadata()
 
 	live := p.cluster.LiveMetadata
 	clusterExists := live.Known() || live.Reason.Cause == collect.NoLeader

@@ -39,7 +39,7 @@ func checkElectedLog(p *pass) {
 	if f := unsafeElection(p.cluster.LogComparison.Value); f != nil {
 		p.report(*f)
 		if f.Severity == finding.Error {
-			return
+			return // a list of the missing topics would add nothing
 		}
 	}
 
@@ -73,9 +73,10 @@ func topicsNeverSeen(controller, other *node) []string {
 	isAhead := controller.log.EndOffset > other.log.EndOffset && controller.log.EndEpoch >= other.log.EndEpoch
 	if isAhead {
 		earlier, isKnown := controller.log.EarlierTopics[other.log.EndOffset]
-		missing = slices.DeleteFunc(missing, func(id clusterid.ID) bool {
-			return !isKnown || slices.Contains(earlier, id)
-		})
+		if !isKnown {
+			return nil
+		}
+		missing = slices.DeleteFunc(missing, func(id clusterid.ID) bool { return slices.Contains(earlier, id) })
 	}
 
 	var names []string
@@ -109,8 +110,13 @@ func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
 	case len(comparison.SafeVoters) > 0:
 		f.Severity = finding.Warning // the right order of starts avoids the loss
 	case !isMajority(remaining, len(comparison.Voters)):
-		f.Fix = "Recover the quorum. " +
-			recoverAdvice(comparison.Paths, comparison.UnsafeVoters, remaining > 0, comparison.DynamicQuorum)
+		recovery := quorumRecovery{
+			sources:           comparison.Paths,
+			lostVoters:        comparison.UnsafeVoters,
+			hasSurvivingVoter: remaining > 0,
+			isDynamic:         comparison.DynamicQuorum,
+		}
+		f.Fix = "Recover the quorum. " + recovery.advice()
 	}
 	return &f
 }

@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -40,8 +41,8 @@ func init() {
 type strayCause int
 
 const (
-	// notStray includes the replicas that Kafka is right to discard, and those that the
-	// node's own copy of the metadata is merely too old to know.
+	// notStray means that there is nothing to report. It also covers deleted and reassigned
+	// replicas, and those that may be newer than the available metadata.
 	notStray strayCause = iota
 
 	missingTopicID   // partition.metadata is missing
@@ -51,6 +52,7 @@ const (
 	staleAssignment  // the replica is newer than the metadata that assigns it elsewhere
 )
 
+// strayEvidence introduces the list of the replicas with each cause in a finding.
 var strayEvidence = map[strayCause]string{
 	missingTopicID:   "partition.metadata is missing",
 	differentTopicID: "the topic ID differs from the cluster metadata",
@@ -79,13 +81,13 @@ func checkStrayReplicas(p *pass, n *node) {
 	}
 
 	if len(lastCopies) > 0 {
-		p.askControllers()
+		p.requestLiveMetadata()
 		names := text.FormatEach(lastCopies, func(s strayCandidate) string { return s.Name })
 		p.hazard(Hazard{Finding: p.describeStrays(n, lastCopies, "will"), Affected: names})
 	}
 
 	if len(others) > 0 {
-		p.askControllers()
+		p.requestLiveMetadata()
 		p.report(p.recoverableStraysFinding(n, others))
 	}
 }
@@ -122,6 +124,8 @@ func (p *pass) strayCauseOf(n *node, r replica) strayCause {
 	if r.TopicID == clusterid.Zero {
 		return missingTopicID
 	}
+
+	// The broker's own metadata log may lack the newest topics, partitions and assignments.
 	isCurrent := p.metadataSource != fromOwnCopy
 
 	topic := p.metadata.Topics.ByID(r.TopicID)
@@ -134,7 +138,7 @@ func (p *pass) strayCauseOf(n *node, r replica) strayCause {
 		case isCurrent:
 			return unknownPartition
 		default:
-			return notStray // the topic may be newer than the node's own copy
+			return notStray // the topic may be newer than the metadata
 		}
 	}
 
@@ -143,7 +147,7 @@ func (p *pass) strayCauseOf(n *node, r replica) strayCause {
 		if isCurrent || topic.Name != r.Topic {
 			return unknownPartition
 		}
-		return notStray // the partition may be newer than the node's own copy
+		return notStray // the partition may be newer than the metadata
 	}
 
 	switch {
@@ -164,14 +168,15 @@ func (p *pass) wasDeleted(n *node, topicID clusterid.ID) bool {
 		return true
 	}
 
-	// Otherwise, the topic must have existed in the node's own copy, and the current
-	// metadata must be a later state of that copy.
+	// Otherwise, the node's own metadata log must have the topic, and p.metadata, which lacks
+	// the topic, must be a later state of that log.
 	own := n.log.State
 	if own.Topics.ByID(topicID) == nil || p.metadata.Provenance.Offset < n.log.EndOffset {
 		return false
 	}
 
-	// A quorum that has lost its log does not know the broker's registration.
+	// A higher offset is not enough, because a quorum that has lost its log starts a new one.
+	// Such a quorum lacks the broker's registration.
 	ownRegistration := own.Brokers[n.NodeID]
 	registration := p.metadata.Brokers[n.NodeID]
 	return ownRegistration != nil && registration != nil && registration.Epoch >= ownRegistration.Epoch
@@ -196,10 +201,11 @@ func (p *pass) wasOnOtherBroker(n *node, dir *collect.Directory, partition *imag
 
 // mayBeLastCopy reports whether marking a replica as stray is likely to lose records.
 func (p *pass) mayBeLastCopy(n *node, stray strayCandidate) bool {
-	// A broker does not flush its own copy of the metadata log. After an unclean shutdown,
-	// the copy can therefore lack the recreation of a topic.
+	// A broker does not flush its own metadata log. After an unclean shutdown, a different
+	// topic ID can therefore just mean that the log lacks the recreation of the topic.
 	if p.metadataSource == fromOwnCopy {
-		return stray.cause != differentTopicID || stray.dir.CleanShutdown
+		mayBeRecreated := stray.cause == differentTopicID && !stray.dir.CleanShutdown
+		return !mayBeRecreated
 	}
 
 	partition, exists := p.metadata.Topics.ByName(stray.Topic).Partition(stray.Partition)
@@ -216,10 +222,8 @@ func (p *pass) describeStrays(n *node, strays []strayCandidate, verb string) fin
 	for _, stray := range strays {
 		names[stray.cause] = append(names[stray.cause], stray.Name)
 	}
-	for cause := missingTopicID; cause <= staleAssignment; cause++ {
-		if len(names[cause]) > 0 {
-			f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.JoinFirstTen(names[cause])))
-		}
+	for _, cause := range slices.Sorted(maps.Keys(names)) {
+		f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.JoinFirstTen(names[cause])))
 	}
 
 	first := strays[0]

@@ -53,7 +53,7 @@ const (
 type transactionVerdict struct {
 	isHanging bool                // no coordinator will end the transaction in this partition
 	isOld     bool                // the transaction has outlived its timeout
-	doubt     string              // why neither could be determined
+	doubt     string              // why no verdict is possible; empty if there is one
 	state     *remote.Transaction // nil if no coordinator has listed the producer
 }
 
@@ -110,7 +110,7 @@ func confirmTransaction(p *pass, leader int32, open remote.OpenTransaction) tran
 	}
 }
 
-// findProbe returns the probe of the broker with the given ID, or nil.
+// findProbe returns the results of querying the broker with the given ID, or nil.
 func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
 	probe, _ := sliceutil.Find(probes, func(probe *collect.BrokerProbe) bool { return probe.NodeID == id })
 	return probe
@@ -121,20 +121,15 @@ func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
 func judgeTransaction(
 	open remote.OpenTransaction, probes []*collect.BrokerProbe, metadata *image.Image, now time.Time,
 ) transactionVerdict {
-	for _, probe := range probes {
-		for _, state := range probe.Coordinated.Value {
-			if state.ProducerID != open.ProducerID {
-				continue
-			}
-
-			// An idle transaction is normal: Flink keeps one open from checkpoint to checkpoint.
-			hasExpiry := state.StartTimestamp > 0 && state.TimeoutMillis > 0
-			overdue := now.Sub(expiryOf(&state))
-			return transactionVerdict{
-				isHanging: !slices.Contains(state.Partitions, open.TopicPartition().String()),
-				isOld:     hasExpiry && overdue > abortDelay,
-				state:     &state,
-			}
+	if state := findCoordinated(probes, open.ProducerID); state != nil {
+		// Only the timeout makes a transaction old. An idle transaction is normal: Flink
+		// keeps one open from checkpoint to checkpoint.
+		hasExpiry := state.StartTimestamp > 0 && state.TimeoutMillis > 0
+		overdue := now.Sub(expiryOf(state))
+		return transactionVerdict{
+			isHanging: !slices.Contains(state.Partitions, open.TopicPartition().String()),
+			isOld:     hasExpiry && overdue > abortDelay,
+			state:     state,
 		}
 	}
 
@@ -142,6 +137,9 @@ func judgeTransaction(
 	if doubt := doubtAboutCoordinators(probes, metadata); doubt != "" {
 		return transactionVerdict{doubt: doubt}
 	}
+
+	// An ACL can hide a transaction from kraftctl, but a regular one would have timed out
+	// after maxTransactionTimeout.
 	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
 	if len(metadata.ACLs) > 0 && idle < maxTransactionTimeout {
 		return transactionVerdict{doubt: fmt.Sprintf("no coordinator lists producer %d, but an ACL may hide it; "+
@@ -150,6 +148,19 @@ func judgeTransaction(
 	return transactionVerdict{isHanging: true}
 }
 
+// findCoordinated returns the transaction that a coordinator lists for a producer, or nil.
+func findCoordinated(probes []*collect.BrokerProbe, producerID int64) *remote.Transaction {
+	for _, probe := range probes {
+		for i, state := range probe.Coordinated.Value {
+			if state.ProducerID == producerID {
+				return &probe.Coordinated.Value[i]
+			}
+		}
+	}
+	return nil
+}
+
+// expiryOf returns the time at which a transaction times out.
 func expiryOf(state *remote.Transaction) time.Time {
 	return time.UnixMilli(state.StartTimestamp).Add(time.Duration(state.TimeoutMillis) * time.Millisecond)
 }
@@ -174,6 +185,8 @@ func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image
 	return ""
 }
 
+// hangingTransactionFinding describes a transaction that no coordinator will end. state is
+// nil if no coordinator lists the producer.
 func hangingTransactionFinding(
 	p *pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
 ) finding.Finding {
@@ -192,6 +205,7 @@ func hangingTransactionFinding(
 	return f
 }
 
+// oldTransactionFinding describes a transaction that has outlived its timeout.
 func oldTransactionFinding(
 	p *pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
 ) finding.Finding {
@@ -218,6 +232,7 @@ func describeOpenTransaction(open remote.OpenTransaction) string {
 		open.ProducerID, open.StartOffset, time.UnixMilli(open.LastTimestamp).UTC().Format(time.RFC3339))
 }
 
+// transactionsTool returns the start of a kafka-transactions.sh command for the cluster.
 func transactionsTool(p *pass) string {
 	server := disks.BootstrapServer(p.cluster.LiveMetadata.Value.Image, "--command-config")
 	return "kafka-transactions.sh --bootstrap-server " + server

@@ -51,13 +51,16 @@ func reportChangedVoters(p *pass, n *node, f finding.Finding, configured, record
 	removed := sliceutil.Reject(recorded, func(id int32) bool { return slices.Contains(configured, id) })
 
 	// If the new voters form a majority, they can elect one of themselves with an empty
-	// log. When all disks are known, checkElectedLog decides whether that can happen.
-	addedCanElect := isMajority(len(added), len(configured)) && !slices.Contains(added, n.NodeID)
+	// log. This is a hazard only if some nodes are unknown (p.isPartial). Otherwise,
+	// checkElectedLog decides from the disks whether it can happen.
+	isNewVoter := slices.Contains(added, n.NodeID)
+	addedCanElect := isMajority(len(added), len(configured)) && !isNewVoter
 
 	// If the removed voters are a majority of the old quorum, they can keep a leader of their own.
 	removedCanElect := isMajority(len(removed), len(recorded)) && !p.cluster.Intent.StartsRecovery
 
-	// A sole voter elects itself before it tells anyone about the former leader.
+	// The node reports its former leader to other nodes, even if that is no longer a voter.
+	// A sole voter does not, because it elects itself first.
 	state := n.log.QuorumState
 	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
 	wasLeaderRemoved := remembersLeader(state) && !slices.Contains(configured, state.LeaderID)
@@ -65,7 +68,7 @@ func reportChangedVoters(p *pass, n *node, f finding.Finding, configured, record
 	switch {
 	case p.isPartial && addedCanElect:
 		f.Severity = finding.Error
-		p.askControllers()
+		p.requestLiveMetadata()
 		p.hazard(Hazard{Finding: f, Affected: text.Strings(configured)})
 
 	case p.isPartial && removedCanElect:

@@ -103,11 +103,12 @@ func splitByHarm(
 		}
 	}
 
-	// A check for hazards that could not run is a hazard itself, except in an ordinary restart.
+	// A check for hazards that could not run is a hazard itself. The exception is an ordinary
+	// restart, in which the node has its own disks and no recovery is under way.
 	if len(report.FailedGuards) > 0 {
 		n := cluster.Nodes[0]
 		failure := failedGuardHazard(n, report.FailedGuards[0])
-		if isKnownToBeInOrder(cluster, n) && !policy.HasRecoveryPlan {
+		if hasVerifiedDisks(cluster, n) && !policy.HasRecoveryPlan {
 			warnings = append(warnings, asWarning(failure.Finding))
 		} else {
 			hazards = append(hazards, failure)
@@ -145,9 +146,9 @@ func failedGuardHazard(n *collect.Node, guard FailedGuard) Hazard {
 	return Hazard{Finding: f, Affected: []string{guard.Subject}, Cause: guard.Reason.Cause}
 }
 
-// isKnownToBeInOrder reports whether every directory was seen to belong to the intended
+// hasVerifiedDisks reports whether every directory was seen to belong to the intended
 // cluster and node, and the metadata log exists.
-func isKnownToBeInOrder(cluster *collect.Cluster, n *collect.Node) bool {
+func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
 	settings := n.Settings()
 	for _, dir := range n.Directories {
 		meta := dir.Meta.Value
@@ -174,6 +175,14 @@ func isOverridden(cluster *collect.Cluster, hazard Hazard, allow []string) bool 
 // The hash therefore covers the state of the node's disks, which changes as soon as the node
 // runs. Two empty disks can look exactly alike, so it also covers the day of issue.
 func overrideToken(cluster *collect.Cluster, hazard Hazard, issued time.Time) string {
+	const tokenHashBytes = 5
+	hash := sha256.Sum256(tokenInput(cluster, hazard, issued))
+	return fmt.Sprintf("%s.%d.%x", hazard.Rule, cluster.Nodes[0].Settings().NodeID, hash[:tokenHashBytes])
+}
+
+// tokenInput returns the bytes that an override token hashes. Changing their format
+// invalidates the tokens that operators have already been given.
+func tokenInput(cluster *collect.Cluster, hazard Hazard, issued time.Time) []byte {
 	n := cluster.Nodes[0]
 	nodeID := n.Settings().NodeID
 
@@ -190,8 +199,5 @@ func overrideToken(cluster *collect.Cluster, hazard Hazard, issued time.Time) st
 			state = fmt.Appendf(state, " %v", dir.Meta.Value.DirectoryID)
 		}
 	}
-
-	const tokenHashBytes = 5
-	hash := sha256.Sum256(state)
-	return fmt.Sprintf("%s.%d.%x", hazard.Rule, nodeID, hash[:tokenHashBytes])
+	return state
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
@@ -36,13 +35,13 @@ func otherCluster(c *collect.Cluster, _ *collect.Directory) { c.Intent.ClusterID
 
 // decisionTest is a call of DecideStart for a healthy node, and its expected result.
 type decisionTest struct {
-	name     string
-	report   Report
-	policy   Policy
-	change   factChange // may be nil
-	want     Action
-	warnings int // expected number of warnings
-	tokens   int // expected number of override tokens that are offered
+	name         string
+	report       Report
+	policy       Policy
+	change       factChange // may be nil
+	want         Action
+	wantWarnings int
+	wantTokens   int // the number of blockers that offer an override token
 }
 
 func TestDecideStart(t *testing.T) {
@@ -55,12 +54,12 @@ func TestDecideStart(t *testing.T) {
 	runDecisionTests(t, []decisionTest{
 		{name: "healthy", want: Start},
 		{name: "empty disk", change: planFormatting, want: Format},
-		{name: "Kafka merely fails", report: failure, want: Start, warnings: 1},
+		{name: "Kafka merely fails", report: failure, want: Start, wantWarnings: 1},
 		{name: "strict", report: failure, policy: Policy{Strict: true}, want: Refuse},
 		{name: "strict ignores advice", report: advice, policy: Policy{Strict: true}, want: Start},
-		{name: "hazard", report: stray, want: Refuse, tokens: 1},
-		{name: "waiting prevents formatting", report: waiting, change: planFormatting, want: Wait, tokens: 1},
-		{name: "refusal outranks waiting", report: both, want: Refuse, tokens: 2},
+		{name: "hazard", report: stray, want: Refuse, wantTokens: 1},
+		{name: "waiting prevents formatting", report: waiting, change: planFormatting, want: Wait, wantTokens: 1},
+		{name: "refusal outranks waiting", report: both, want: Refuse, wantTokens: 2},
 	})
 }
 
@@ -76,41 +75,69 @@ func TestDecideStartWithOverrideToken(t *testing.T) {
 		return Policy{Allow: []string{overrideToken(cluster, report.Hazards[0], cluster.Time)}}
 	}
 
-	// printed allows the token that a refusal because of the stray replica offers.
+	// printed is the policy of an operator who passes the token offered for the stray replica.
 	refusal := DecideStart(healthyNode(t, Ensure), &stray, Policy{})
 	printed := Policy{Allow: []string{refusal.Blockers[0].Token}}
 
-	daysLater := func(days time.Duration) factChange {
-		return func(c *collect.Cluster, _ *collect.Directory) { c.Time = c.Time.Add(days * 24 * time.Hour) }
+	daysLater := func(days int) factChange {
+		return func(c *collect.Cluster, _ *collect.Directory) { c.Time = c.Time.AddDate(0, 0, days) }
 	}
 	hasRun := func(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].MetadataLog.Value.EndOffset++ }
 	otherDisk := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Value.DirectoryID = &clusterid.ID{1} }
 
 	runDecisionTests(t, []decisionTest{
-		{name: "token today", report: stray, policy: printed, want: Start, warnings: 1},
-		{name: "token tomorrow", report: stray, policy: printed, change: daysLater(1), want: Start, warnings: 1},
+		{name: "token today", report: stray, policy: printed, want: Start, wantWarnings: 1},
+		{name: "token tomorrow", report: stray, policy: printed, change: daysLater(1), want: Start, wantWarnings: 1},
 		{
-			name:     "token with strict",
-			report:   stray,
-			policy:   Policy{Strict: true, Allow: printed.Allow},
-			want:     Start,
-			warnings: 1,
+			name:         "token with strict",
+			report:       stray,
+			policy:       Policy{Strict: true, Allow: printed.Allow},
+			want:         Start,
+			wantWarnings: 1,
 		},
-		{name: "token ends waiting", report: waiting, policy: allow(waiting), want: Start, warnings: 1},
-		{name: "token for one of two hazards", report: both, policy: printed, want: Wait, warnings: 1, tokens: 1},
-		{name: "token after two days", report: stray, policy: printed, change: daysLater(2), want: Refuse, tokens: 1},
-		{name: "token of another node", report: stray, policy: printed, change: otherNode, want: Refuse, tokens: 1},
-		{name: "token of other cluster", report: stray, policy: printed, change: otherCluster, want: Refuse, tokens: 1},
-		{name: "token of another rule", report: stray, policy: allow(waiting), want: Refuse, tokens: 1},
+		{name: "token ends waiting", report: waiting, policy: allow(waiting), want: Start, wantWarnings: 1},
 		{
-			name:   "token of another partition",
-			report: hazardReport(strayReplica, FixOrOverride, "orders-1"),
-			policy: printed,
-			want:   Refuse,
-			tokens: 1,
+			name:         "token for one of two hazards",
+			report:       both,
+			policy:       printed,
+			want:         Wait,
+			wantWarnings: 1,
+			wantTokens:   1,
 		},
-		{name: "token after the node has run", report: stray, policy: printed, change: hasRun, want: Refuse, tokens: 1},
-		{name: "token of another disk", report: stray, policy: printed, change: otherDisk, want: Refuse, tokens: 1},
+		{
+			name:       "token after two days",
+			report:     stray,
+			policy:     printed,
+			change:     daysLater(2),
+			want:       Refuse,
+			wantTokens: 1,
+		},
+		{name: "token of another node", report: stray, policy: printed, change: otherNode, want: Refuse, wantTokens: 1},
+		{
+			name:       "token of other cluster",
+			report:     stray,
+			policy:     printed,
+			change:     otherCluster,
+			want:       Refuse,
+			wantTokens: 1,
+		},
+		{name: "token of another rule", report: stray, policy: allow(waiting), want: Refuse, wantTokens: 1},
+		{
+			name:       "token of another partition",
+			report:     hazardReport(strayReplica, FixOrOverride, "orders-1"),
+			policy:     printed,
+			want:       Refuse,
+			wantTokens: 1,
+		},
+		{
+			name:       "token after the node has run",
+			report:     stray,
+			policy:     printed,
+			change:     hasRun,
+			want:       Refuse,
+			wantTokens: 1,
+		},
+		{name: "token of another disk", report: stray, policy: printed, change: otherDisk, want: Refuse, wantTokens: 1},
 		{name: "forged token for FixOnly", report: foreign, policy: allow(foreign), want: Refuse},
 	})
 }
@@ -122,20 +149,20 @@ func TestDecideStartWithFailedGuard(t *testing.T) {
 	noLog := func(_ *collect.Cluster, dir *collect.Directory) { dir.HasMetadataLog = false }
 
 	runDecisionTests(t, []decisionTest{
-		{name: "failed guard", report: unguarded, want: Start, warnings: 1},
+		{name: "failed guard", report: unguarded, want: Start, wantWarnings: 1},
 		{name: "failed guard, strict", report: unguarded, policy: Policy{Strict: true}, want: Refuse},
 		{
-			name:   "failed guard, recovery",
-			report: unguarded,
-			policy: Policy{HasRecoveryPlan: true},
-			want:   Refuse,
-			tokens: 1,
+			name:       "failed guard, recovery",
+			report:     unguarded,
+			policy:     Policy{HasRecoveryPlan: true},
+			want:       Refuse,
+			wantTokens: 1,
 		},
-		{name: "failed guard, unreadable", report: unguarded, change: unreadable, want: Refuse, tokens: 1},
-		{name: "failed guard, other node", report: unguarded, change: otherNode, want: Refuse, tokens: 1},
-		{name: "failed guard, other cluster", report: unguarded, change: otherCluster, want: Refuse, tokens: 1},
-		{name: "failed guard, empty disk", report: unguarded, change: planFormatting, want: Refuse, tokens: 1},
-		{name: "failed guard, no metadata log", report: unguarded, change: noLog, want: Refuse, tokens: 1},
+		{name: "failed guard, unreadable", report: unguarded, change: unreadable, want: Refuse, wantTokens: 1},
+		{name: "failed guard, other node", report: unguarded, change: otherNode, want: Refuse, wantTokens: 1},
+		{name: "failed guard, other cluster", report: unguarded, change: otherCluster, want: Refuse, wantTokens: 1},
+		{name: "failed guard, empty disk", report: unguarded, change: planFormatting, want: Refuse, wantTokens: 1},
+		{name: "failed guard, no metadata log", report: unguarded, change: noLog, want: Refuse, wantTokens: 1},
 	})
 }
 
@@ -152,15 +179,21 @@ func runDecisionTests(t *testing.T, tests []decisionTest) {
 
 			got := DecideStart(cluster, &test.report, test.policy)
 			description := describeDecision(got)
-			tokens := strings.Count(description, "--allow")
 			if got.Action != test.want {
 				t.Errorf("Action = %s, want %s; decision:\n%s", got.Action, test.want, description)
 			}
-			if len(got.Warnings) != test.warnings {
-				t.Errorf("got %d warnings, want %d; decision:\n%s", len(got.Warnings), test.warnings, description)
+			if len(got.Warnings) != test.wantWarnings {
+				t.Errorf("got %d warnings, want %d; decision:\n%s", len(got.Warnings), test.wantWarnings, description)
 			}
-			if tokens != test.tokens {
-				t.Errorf("got %d override tokens, want %d; decision:\n%s", tokens, test.tokens, description)
+
+			tokens := 0
+			for _, blocker := range got.Blockers {
+				if blocker.Token != "" {
+					tokens++
+				}
+			}
+			if tokens != test.wantTokens {
+				t.Errorf("got %d override tokens, want %d; decision:\n%s", tokens, test.wantTokens, description)
 			}
 		})
 	}

@@ -7,8 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // Area is a group of checks in the summary of doctor.
@@ -66,6 +64,8 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
 	for _, cluster := range clusters {
 		report := diagnoseCluster(cluster)
+
+		// The metadata on a pod's volume may be outdated.
 		if len(pods) > 0 && cluster.StoredMetadata.Known() {
 			removeStoredSymptoms(report)
 		}
@@ -76,16 +76,22 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	warnAboutEphemeralData(diagnosis.Findings, pods)
 	diagnosis.Findings = groupByCause(diagnosis.Findings, nodes)
 
-	// Sort the lists, and remove what several checks or clusters have in common.
-	slices.SortFunc(diagnosis.Checked, func(a, b Area) int {
+	diagnosis.sortAndDeduplicate()
+	return diagnosis
+}
+
+// sortAndDeduplicate orders Checked and NotChecked, and removes the entries that several
+// checks or clusters have in common.
+func (d *Diagnosis) sortAndDeduplicate() {
+	slices.SortFunc(d.Checked, func(a, b Area) int {
 		return cmp.Compare(slices.Index(areas, a), slices.Index(areas, b))
 	})
-	diagnosis.Checked = slices.Compact(diagnosis.Checked)
-	slices.SortFunc(diagnosis.NotChecked, func(a, b finding.Skipped) int {
+	d.Checked = slices.Compact(d.Checked)
+
+	slices.SortFunc(d.NotChecked, func(a, b finding.Skipped) int {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
 	})
-	diagnosis.NotChecked = slices.Compact(diagnosis.NotChecked)
-	return diagnosis
+	d.NotChecked = slices.Compact(d.NotChecked)
 }
 
 // add merges the report about one cluster into d.
@@ -137,8 +143,8 @@ func isUnqueried(cluster *collect.Cluster) bool {
 	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)
 }
 
-// diagnoseCluster runs the checks that are possible for the kind of facts that cluster
-// has.
+// diagnoseCluster runs the checks of doctor on one cluster. Fewer checks are possible if its
+// facts were collected on other machines; see [collect.Combine].
 func diagnoseCluster(cluster *collect.Cluster) *Report {
 	if !cluster.Combined {
 		return Run(cluster, Doctor)
@@ -177,80 +183,4 @@ func (p *pass) nodesFor(c *check) []*node {
 		return p.givenNodes
 	}
 	return p.allNodes
-}
-
-// markChecked records that a check of an area had the facts that it needs.
-func (p *pass) markChecked(area Area) {
-	p.checked = append(p.checked, area)
-}
-
-// secondLook returns the facts that were collected after a pause. If there are none yet,
-// it requests them and returns nil.
-func (p *pass) secondLook() *collect.SecondLook {
-	if p.cluster.SecondLook == nil && p.cluster.LiveMetadata.Known() {
-		p.needsSecondLook = true
-	}
-	return p.cluster.SecondLook
-}
-
-// settledMetadata returns the metadata that was read again after a pause. If there is none,
-// it returns first, the metadata of the first query.
-func (p *pass) settledMetadata(first *image.Image) *image.Image {
-	if look := p.secondLook(); look != nil && look.Metadata.Known() {
-		return look.Metadata.Value.Image
-	}
-	return first
-}
-
-// observedMetadata returns the metadata of the running cluster or of the detached log
-// directories, and where it comes from. Unlike pass.metadata, it is never the result of a
-// simulated election. It is nil if there is none.
-func (p *pass) observedMetadata() (*image.Image, finding.Place) {
-	if stored := p.cluster.StoredMetadata; stored.Known() {
-		return stored.Value.State.Image, finding.Place{File: stored.Value.Directory}
-	}
-
-	live := p.cluster.LiveMetadata
-	leader := p.cluster.LeaderQuery()
-	if live.Known() && leader != nil {
-		if leader.IsForwarded {
-			return live.Value.Image, finding.Place{File: leader.Address}
-		}
-		return live.Value.Image, finding.Place{File: remote.Scheme + leader.Status.Value.Answered}
-	}
-	return nil, finding.Place{}
-}
-
-// localNode returns the node with an ID if its configuration is known, and otherwise nil.
-func (p *pass) localNode(id int32) *node {
-	for _, n := range p.allNodes {
-		if n.NodeID == id {
-			return n
-		}
-	}
-	return nil
-}
-
-// placeOfNode returns the configuration file of a node if it is known, or else fallback.
-// The place is the line of the first of keys that the file sets.
-func (p *pass) placeOfNode(id int32, fallback finding.Place, keys ...string) finding.Place {
-	if n := p.localNode(id); n != nil {
-		return n.Place(keys...)
-	}
-	return fallback
-}
-
-// findingOf returns the first finding of a rule that an earlier check reported, or nil.
-func (p *pass) findingOf(rule *finding.Rule) *finding.Finding {
-	for _, f := range p.findings {
-		if hasRule(f, rule) {
-			return &f
-		}
-	}
-	return nil
-}
-
-// hasRule reports whether f is a finding of one of the rules.
-func hasRule(f finding.Finding, rules ...*finding.Rule) bool {
-	return slices.ContainsFunc(rules, func(rule *finding.Rule) bool { return rule.Slug == f.Rule })
 }

@@ -1,12 +1,10 @@
 package forecast
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -119,40 +117,4 @@ func (r *DiskReport) Warnings(dir disks.Inventory) []string {
 		}
 	})
 	return dir.Warnings()
-}
-
-// listingIsIncomplete reports whether a broker has registered log directories that the user
-// did not pass, so that a replica that is not found may not be lost. This can happen only
-// if the directories were passed without the configuration file.
-//
-// If the result is true, the check is listed as skipped. If the answer is uncertain, the
-// result is false, and the check continues under an assumption.
-func (p *pass) listingIsIncomplete(n *node) bool {
-	if !n.facts.MayHaveOtherDirectories {
-		return false
-	}
-
-	var registered []clusterid.ID
-	if registration := p.metadata.Brokers[n.NodeID]; registration != nil {
-		registered = registration.Directories
-	}
-	passed := n.dataDirectories()
-	if len(registered) > 0 && len(passed) >= len(registered) {
-		return false
-	}
-
-	// A new disk can be an additional one, or it can replace any of the registered ones.
-	hasNewDisk := slices.ContainsFunc(passed, func(dir *collect.Directory) bool {
-		id := dir.Meta.Value.DirectoryID
-		return id == nil || !slices.Contains(registered, *id)
-	})
-	if hasNewDisk {
-		p.assumption = n.Title() + " has no other log directories"
-		return false
-	}
-
-	p.skip("whether "+n.Title()+" is missing topic records", fmt.Sprintf(
-		"you passed only %d of the broker's %d log directories; pass all of them, or pass the broker's "+
-			"configuration file with -c", len(passed), len(registered)))
-	return true
 }

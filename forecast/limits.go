@@ -11,18 +11,18 @@ import (
 type limit struct {
 	keys []string
 
-	// A broker does not apply a value below lowestValid.
+	// lowestValid is the lowest value that a broker applies. Lower values are not reported.
 	lowestValid float64
 
-	// No client can work with a value below blocksBelow, and hardly any with a value below
-	// crippledBelow. Zero means that there is no such value.
-	blocksBelow   float64
-	crippledBelow float64
+	// errorBelow is the value below which no client can work, and warningBelow is the value
+	// below which most clients are affected. Zero disables the threshold.
+	errorBelow   float64
+	warningBelow float64
 
-	// failsBelow is zero unless requests that exceed the limit fail or time out. Setting the
-	// limit for the first time counts as routine if the value is at least failsBelow. It is
-	// Kafka's default, except for quotas, which have none.
-	failsBelow float64
+	// routineMinimum is the lowest value that counts as a routine change when the limit is
+	// set for the first time. It is Kafka's default, except for quotas, which have none. It
+	// is zero if exceeding the limit does not make requests fail or time out.
+	routineMinimum float64
 
 	// effect is a clause that describes the limit's effect.
 	effect string
@@ -39,67 +39,67 @@ const (
 // of a setting, or are related settings with the same effect.
 var limits = []limit{
 	{
-		keys:          []string{"message.max.bytes", "max.message.bytes"},
-		blocksBelow:   minBatchSize,
-		crippledBelow: 1024,
-		failsBelow:    1_048_588,
-		effect:        "brokers reject larger record batches with MESSAGE_TOO_LARGE",
+		keys:           []string{"message.max.bytes", "max.message.bytes"},
+		errorBelow:     minBatchSize,
+		warningBelow:   1024,
+		routineMinimum: 1_048_588,
+		effect:         "brokers reject larger record batches with MESSAGE_TOO_LARGE",
 	},
 	{
-		keys:          []string{"max.connections"},
-		lowestValid:   1,
-		crippledBelow: 6,
-		failsBelow:    math.MaxInt32,
-		effect:        "brokers do not accept client connections above the limit",
+		keys:           []string{"max.connections"},
+		lowestValid:    1,
+		warningBelow:   6,
+		routineMinimum: math.MaxInt32,
+		effect:         "brokers do not accept client connections above the limit",
 	},
 	{
 		// Even 0 admits the hosts in max.connections.per.ip.overrides.
-		keys:          []string{"max.connections.per.ip"},
-		crippledBelow: 6,
-		failsBelow:    math.MaxInt32,
-		effect:        "brokers close further connections from the same IP address",
+		keys:           []string{"max.connections.per.ip"},
+		warningBelow:   6,
+		routineMinimum: math.MaxInt32,
+		effect:         "brokers close further connections from the same IP address",
 	},
 	{
-		keys:          []string{"max.connection.creation.rate", "connection_creation_rate"},
-		crippledBelow: 1,
-		failsBelow:    10,
-		effect:        "brokers delay or close new connections above the rate",
+		keys:           []string{"max.connection.creation.rate", "connection_creation_rate"},
+		warningBelow:   1,
+		routineMinimum: 10,
+		effect:         "brokers delay or close new connections above the rate",
 	},
 	{
-		keys:          []string{"producer_byte_rate", "consumer_byte_rate"},
-		crippledBelow: 1024,
-		failsBelow:    1 << 20, // one request of the default max.request.size per second
-		effect:        "brokers throttle clients that exceed this number of bytes per second",
+		keys:           []string{"producer_byte_rate", "consumer_byte_rate"},
+		warningBelow:   1024,
+		routineMinimum: 1 << 20, // one request of the default max.request.size per second
+		effect:         "brokers throttle clients that exceed this number of bytes per second",
 	},
 	{
-		keys:          []string{"request_percentage"},
-		crippledBelow: 0.1,
-		failsBelow:    5,
-		effect:        "brokers throttle clients that use more than this percentage of one thread",
+		keys:           []string{"request_percentage"},
+		warningBelow:   0.1,
+		routineMinimum: 5,
+		effect:         "brokers throttle clients that use more than this percentage of one thread",
 	},
 	{
-		keys:          []string{"controller_mutation_rate"},
-		crippledBelow: 0.01,
-		effect:        "the controller rejects requests that create or delete partitions at a higher rate",
+		keys:         []string{"controller_mutation_rate"},
+		warningBelow: 0.01,
+		effect:       "the controller rejects requests that create or delete partitions at a higher rate",
 	},
 	{
-		keys:          []string{"retention.ms", "log.retention.ms"},
-		crippledBelow: 60_000,
-		effect:        "brokers delete records that are older than the limit, even if no consumer has read them",
+		keys:         []string{"retention.ms", "log.retention.ms"},
+		warningBelow: 60_000,
+		effect:       "brokers delete records that are older than the limit, even if no consumer has read them",
 	},
 	{
-		keys:          []string{"retention.bytes", "log.retention.bytes"},
-		crippledBelow: 1024,
-		effect:        "brokers delete the oldest segments of a larger partition, even if no consumer has read them",
+		keys:         []string{"retention.bytes", "log.retention.bytes"},
+		warningBelow: 1024,
+		effect:       "brokers delete the oldest segments of a larger partition, even if no consumer has read them",
 	},
 	{
 		keys: []string{
 			"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms",
 			"message.timestamp.difference.max.ms", "log.message.timestamp.difference.max.ms",
 		},
-		crippledBelow: 100,
-		failsBelow:    math.MaxInt64,
-		effect:        "brokers reject records with older timestamps with INVALID_TIMESTAMP",
+		warningBelow:   100,
+		routineMinimum: math.MaxInt64,
+		effect:         "brokers reject records with older timestamps with INVALID_TIMESTAMP",
 	},
 	{
 		keys:   []string{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},

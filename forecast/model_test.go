@@ -69,6 +69,9 @@ func TestTopicInSnapshotOnly(t *testing.T) {
 	)
 	allNodes := setOf(0, 1, 2)
 	q := raft.New(voters, observers, isDynamic)
+
+	// An entry with Granted starts an epoch, and any other entry creates a topic. Node 1 and
+	// node 0 each led epoch 1, so they created different topics at the same offset.
 	q.Nodes[1].Log = []raft.Entry{{Epoch: 1, Leader: 1, Granted: allNodes}, {Epoch: 1, Leader: 1}}
 	q.Nodes[0].Log = []raft.Entry{{Epoch: 1, Granted: setOf(0, 2)}, {Epoch: 1}, {Epoch: 2, Granted: allNodes}}
 	q.Nodes[2].Log = q.Nodes[0].Log
@@ -203,20 +206,33 @@ func describeMissingRecord(q *raft.Quorum, starting raft.Set, candidate int32, l
 			if logStart >= len(log) {
 				continue
 			}
-
-			for offset, entry := range log {
-				if offset >= len(committed) || committed[offset] != entry {
-					break
-				}
-				// A data record neither starts an epoch nor changes the voters.
-				isData := entry.Granted == 0 && entry.Voters == 0
-				isMissing := offset >= len(candidateLog) || candidateLog[offset] != entry
-				if isData && isMissing {
-					return fmt.Sprintf("node %d can win with log %v, and node %d has committed entry %v at offset %d",
-						candidate, candidateLog, id, entry, offset)
-				}
+			if offset, found := findMissingData(commonPrefix(log, committed), candidateLog); found {
+				return fmt.Sprintf("node %d can win with log %v, and node %d has committed entry %v at offset %d",
+					candidate, candidateLog, id, log[offset], offset)
 			}
 		}
 	}
 	return ""
+}
+
+// commonPrefix returns the entries with which both logs begin.
+func commonPrefix(a, b []raft.Entry) []raft.Entry {
+	length := 0
+	for length < min(len(a), len(b)) && a[length] == b[length] {
+		length++
+	}
+	return a[:length]
+}
+
+// findMissingData returns the offset of the first data record in committed that log lacks.
+func findMissingData(committed, log []raft.Entry) (offset int, found bool) {
+	for i, entry := range committed {
+		// A data record neither starts an epoch nor changes the voters.
+		isData := entry.Granted == 0 && entry.Voters == 0
+		isMissing := i >= len(log) || log[i] != entry
+		if isData && isMissing {
+			return i, true
+		}
+	}
+	return 0, false
 }

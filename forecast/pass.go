@@ -17,24 +17,23 @@ type pass struct {
 	version release.Release
 	command Command
 
-	nodes    []*node // the nodes that are about to start
-	allNodes []*node // the nodes above, plus those that are already running
+	// Each of these lists includes the previous one.
+	nodes      []*node // the nodes that are about to start
+	allNodes   []*node // adds the nodes that are already running
+	givenNodes []*node // adds the nodes that doctor cannot simulate for lack of a valid node.id
 
-	// givenNodes is allNodes plus the nodes that doctor cannot simulate, because they have
-	// no valid node.id.
-	givenNodes []*node
-
-	// isPartial is true if nodes about which too little is known may also take part.
+	// isPartial is true if the cluster may have nodes that the simulation cannot account
+	// for, because they were not given or their metadata logs are unknown.
 	isPartial bool
 
 	// election and metadata are set from stageElected on. metadata is nil if there is no
-	// leader and no node's own copy can stand in for it.
+	// leader, unless a node's own metadata log is used instead; see simulateElection.
 	election       election
 	metadata       *image.Image
 	metadataSource metadataSource
 
-	// assumption is what the current check's findings rest on. It is empty if all the
-	// facts that the check needs were observed.
+	// assumption is a clause that states what the current check takes for granted. While it
+	// is not empty, errors become warnings and do not change the outcome of a node.
 	assumption string
 
 	// changes caches the result of recentChanges.
@@ -83,8 +82,8 @@ func newPass(cluster *collect.Cluster) *pass {
 	return p
 }
 
-// assume makes the current check's remaining findings rest on an assumption, which
-// downgrades errors to warnings. An earlier assumption takes precedence.
+// assume downgrades the errors that the current check reports from now on to warnings that
+// state the assumption. An earlier assumption takes precedence.
 func (p *pass) assume(assumption string) {
 	if p.assumption == "" {
 		p.assumption = assumption
@@ -100,6 +99,12 @@ func (p *pass) report(f finding.Finding) {
 	if !slices.ContainsFunc(p.findings, f.Duplicates) {
 		p.findings = append(p.findings, f)
 	}
+}
+
+// reportOrReplace is like report, but first removes an earlier finding that f duplicates.
+func (p *pass) reportOrReplace(f finding.Finding) {
+	p.findings = slices.DeleteFunc(p.findings, f.Duplicates)
+	p.report(f)
 }
 
 // exit records that a node will exit and log kafkaMessage. It does nothing if an earlier
@@ -132,8 +137,8 @@ func (p *pass) hazard(h Hazard) {
 	}
 }
 
-// skip records that something could not be checked. Checks call it for a single value,
-// such as one password. The framework handles whole kinds of facts.
+// skip records that a single item, such as one password, could not be checked. A check
+// need not call it for the facts in check.needs.
 func (p *pass) skip(what, because string) {
 	skipped := finding.Skipped{What: what, Because: because}
 	if !slices.Contains(p.notChecked, skipped) {
@@ -141,8 +146,15 @@ func (p *pass) skip(what, because string) {
 	}
 }
 
-// askControllers records that the active controller could confirm or refute a finding.
-func (p *pass) askControllers() {
+// markChecked records that a check of an area had the facts that it needs.
+func (p *pass) markChecked(area Area) {
+	p.checked = append(p.checked, area)
+}
+
+// requestLiveMetadata sets [Report.NeedsControllers], because the active controller could
+// confirm or refute a finding. It does nothing if the caller has already tried to query
+// the controllers, or if the metadata comes from the simulated leader.
+func (p *pass) requestLiveMetadata() {
 	live := p.cluster.LiveMetadata
 	wasAsked := live.Known() || live.Reason.Cause != collect.NotCollected
 	if !wasAsked && p.metadataSource != fromElectedLeader {

@@ -40,7 +40,7 @@ func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
 	}
 }
 
-// recoverSources matches the start of a command from [recoverAdvice], such as
+// recoverSources matches the start of a command from [quorumRecovery.advice], such as
 // "kraftctl recover /data/1 /data/2 --dead".
 var recoverSources = text.LazyRegexp(`kraftctl recover [^-'].*? --dead`)
 

@@ -86,10 +86,14 @@ func gapOfPresentReplica(n *node, own replica, topic *image.Topic, offsets known
 		}
 	}
 
+	// The records before the recovery point were on disk, and a clean shutdown flushes the
+	// rest. If any of these are missing, a power failure is not the cause.
 	flushed := offsets.own.RecoveryPoint
 	if own.dir.CleanShutdown {
 		flushed = max(flushed, offsets.own.HighWatermark)
 	}
+
+	// Other replicas still have the committed records up to this offset.
 	committedOnOthers := min(offsets.committed, offsets.othersEnd)
 
 	switch {
@@ -147,7 +151,7 @@ func (n *node) lostDirectoryOf(partition *image.Partition, metadata *image.Image
 		}
 	}
 
-	// The replica has not been assigned to a directory.
+	// The metadata does not say which directory held the replica, so any lost directory counts.
 	if registration := metadata.Brokers[n.NodeID]; registration != nil && len(registration.Directories) > 0 {
 		return !n.hasDirectories(registration.Directories)
 	}
@@ -163,11 +167,12 @@ func (n *node) hasDirectories(ids []clusterid.ID) bool {
 		}
 	}
 
-	// A directory whose meta.properties has lost its directory.id can be any of them.
+	// A directory whose meta.properties has lost its directory.id can be any of the missing ones.
+	unidentified := 0
 	for _, dir := range n.dataDirectories() {
 		if dir.UsedByBroker && dir.Meta.Value.DirectoryID == nil {
-			missing--
+			unidentified++
 		}
 	}
-	return missing <= 0
+	return missing <= unidentified
 }

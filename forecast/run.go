@@ -25,74 +25,82 @@ func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass 
 		p.excludeUnidentifiedNodes()
 	}
 
-	hasElected := false
+	isElectionSimulated := false
 	for _, c := range checks {
-		if c.stage >= stageElected && !hasElected {
-			hasElected = true
-			p.runProtected(electionStep, "the election", p.simulateElection)
+		if c.stage >= stageElected && !isElectionSimulated {
+			// The checks for hazards depend on the election, so a panic in the simulation
+			// counts as a failure of such a check.
+			p.runProtected(&check{findsHazards: true}, "the election", p.simulateElection)
+			isElectionSimulated = true
 		}
 
-		concernsElection := c.stage >= stageQuorumState && c.stage <= stageElected
-		isElectionOver := concernsElection && cluster.LiveMetadata.Known()
-		if !c.runsIn(command) || isElectionOver {
-			continue
+		if c.concernsElection() && cluster.LiveMetadata.Known() {
+			continue // the cluster already has an active controller
 		}
-		if c.cluster != nil {
-			p.runClusterCheck(c)
-			continue
-		}
-		for _, n := range p.nodesFor(c) {
-			if c.appliesTo(n) {
-				p.runNodeCheck(c, n)
-			}
+		if c.runsIn(command) {
+			p.runCheck(c)
 		}
 	}
 	return p
 }
 
-// electionStep stands in for a check while the election is simulated. The checks for
-// hazards depend on its result.
-var electionStep = &check{findsHazards: true}
-
-// runNodeCheck runs a check for one node, with the lowest certainty of the facts that it
-// needs.
-func (p *pass) runNodeCheck(c *check, n *node) {
-	certainty, reason := p.cluster.Certainty(n.facts, c.needs)
-	if metadataCertainty, metadataReason := p.metadataCertainty(c.metadata, n); metadataCertainty < certainty {
-		certainty = metadataCertainty
-		reason = metadataReason
+// runCheck runs a check for the whole cluster, or for each node to which it applies.
+func (p *pass) runCheck(c *check) {
+	if c.cluster != nil {
+		p.runWithInputs(c, c.subject, p.clusterInputs(c), func() { c.cluster(p) })
+		return
 	}
-	p.runWithCertainty(c, c.subject+" of "+n.Title(), certainty, reason, func() { c.eachNode(p, n) })
-}
-
-// runClusterCheck runs a check once, with the lowest certainty of the facts of all nodes.
-func (p *pass) runClusterCheck(c *check) {
-	certainty, reason := p.cluster.Certainty(nil, c.needs)
-	for _, n := range p.nodes {
-		if nodeCertainty, nodeReason := p.cluster.Certainty(n.facts, c.needs); nodeCertainty < certainty {
-			certainty = nodeCertainty
-			reason = nodeReason
+	for _, n := range p.nodesFor(c) {
+		if c.appliesTo(n) {
+			p.runWithInputs(c, c.subject+" of "+n.Title(), p.nodeInputs(c, n), func() { c.eachNode(p, n) })
 		}
 	}
-	if metadataCertainty, metadataReason := p.metadataCertainty(c.metadata, nil); metadataCertainty < certainty {
-		certainty = metadataCertainty
-		reason = metadataReason
-	}
-	p.runWithCertainty(c, c.subject, certainty, reason, func() { c.cluster(p) })
 }
 
-// runWithCertainty calls run unless the facts that the check needs are unknown.
-func (p *pass) runWithCertainty(
-	c *check, subject string, certainty collect.Certainty, reason collect.Reason, run func(),
-) {
-	if certainty == collect.Unknown {
-		p.recordSkip(c, subject, reason)
+// inputState describes the least certain of the inputs that a check needs.
+type inputState struct {
+	certainty collect.Certainty
+	reason    collect.Reason // why the input is unknown or only assumed
+}
+
+// lower replaces s if the given certainty is lower than that of s.
+func (s *inputState) lower(certainty collect.Certainty, reason collect.Reason) {
+	if certainty < s.certainty {
+		*s = inputState{certainty: certainty, reason: reason}
+	}
+}
+
+// nodeInputs returns the state of the inputs that a check needs for one node.
+func (p *pass) nodeInputs(c *check, n *node) inputState {
+	var inputs inputState
+	inputs.certainty, inputs.reason = p.cluster.Certainty(n.facts, c.needs)
+	inputs.lower(p.metadataCertainty(c.metadata, n))
+	return inputs
+}
+
+// clusterInputs returns the state of the inputs that a check needs for the cluster and for
+// all nodes that are about to start.
+func (p *pass) clusterInputs(c *check) inputState {
+	var inputs inputState
+	inputs.certainty, inputs.reason = p.cluster.Certainty(nil, c.needs)
+	for _, n := range p.nodes {
+		inputs.lower(p.cluster.Certainty(n.facts, c.needs))
+	}
+	inputs.lower(p.metadataCertainty(c.metadata, nil))
+	return inputs
+}
+
+// runWithInputs calls run, or records the check as skipped if one of its inputs is unknown.
+// If an input is only assumed, the errors that run reports become warnings.
+func (p *pass) runWithInputs(c *check, subject string, inputs inputState, run func()) {
+	if inputs.certainty == collect.Unknown {
+		p.recordSkip(c, subject, inputs.reason)
 		return
 	}
 
-	p.assumption = ""
-	if certainty == collect.Assumed {
-		p.assumption = cmp.Or(reason.Message, "facts that were not observed are true")
+	p.assumption = "" // discard the assumption of the previous check
+	if inputs.certainty == collect.Assumed {
+		p.assume(cmp.Or(inputs.reason.Message, "facts that were not observed are true"))
 	}
 	p.runProtected(c, subject, run)
 }
@@ -107,9 +115,9 @@ func (p *pass) runProtected(c *check, subject string, run func()) {
 	run()
 }
 
-// recordSkip lists a check as not run, unless the command did not collect its facts on
-// purpose. A check for hazards that failed because of a local error is also a failed
-// guard.
+// recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
+// collect the check's facts. If a problem on this machine stopped a check for hazards, the
+// check is also listed in [Report.FailedGuards].
 func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
 	if reason.Cause == collect.NotCollected {
 		return
@@ -146,8 +154,8 @@ func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty,
 	return collect.Observed, collect.Reason{}
 }
 
-// willLoadReplicas reports whether the node has replicas and will start, at the latest
-// after its directories were formatted.
+// willLoadReplicas reports whether the node has replicas and will start, either as it is
+// or after its directories are formatted.
 func (n *node) willLoadReplicas() bool {
 	return len(n.replicas()) > 0 && n.startsOnceFormatted()
 }
@@ -191,7 +199,6 @@ func (p *pass) buildReport() *Report {
 // finalOutcome returns the prediction for a node. It does not promise a start if the node's
 // disks could not be read.
 func (p *pass) finalOutcome(n *node) Outcome {
-	const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
 	certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
 	failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
 	if n.outcome == Starts && failedToCollect {

@@ -48,47 +48,38 @@ metadata:
         0: {leader: 1, leaderEpoch: 2, replicas: [1, 2, 3], isr: [1, 2, 3]}
 `
 
-// diskTemplates are the values of a directory's "disk" key. The arguments are the node ID and the
-// directory ID.
+// diskTemplates holds the facts for each value of a directory's "disk" key.
+// defaultDirectory replaces NODE_ID and DIR_ID.
 var diskTemplates = map[string]string{
-	"used": `{meta: {state: formatted, clusterId: $cluster, nodeId: %d, directoryId: %s}, hasData: true,
+	"used": `{meta: {state: formatted, clusterId: $cluster, nodeId: NODE_ID, directoryId: DIR_ID}, hasData: true,
   cleanShutdown: true, contents: {}}`,
-	"formatted": `{meta: {state: formatted, clusterId: $cluster, nodeId: %d, directoryId: %s-new}, contents: {}}`,
-	"planned": `{meta: {state: formatted, clusterId: $cluster, nodeId: %d, directoryId: %s-new}, contents: {},
+	"formatted": `{meta: {state: formatted, clusterId: $cluster, nodeId: NODE_ID, directoryId: DIR_ID-new},
+  contents: {}}`,
+	"planned": `{meta: {state: formatted, clusterId: $cluster, nodeId: NODE_ID, directoryId: DIR_ID-new}, contents: {},
   willBeFormatted: true}`,
-	"empty": `{meta: {state: unformatted}, contents: {}} # node %d, %s`,
+	"empty": `{meta: {state: unformatted}, contents: {}}`,
 }
 
 // facts returns the cluster that a command sees in the scenario.
 func (s *scenario) facts(t testing.TB, command Command) *collect.Cluster {
 	t.Helper()
 	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, s.files["facts.yaml"])).(object)
+
+	// "nodes", "voters" and "metadata" are shorthands that collect.Cluster does not have.
 	nodes, _ := take(cluster, "nodes").(object)
 	voters, _ := take(cluster, "voters").([]any)
-	metadata := take(cluster, "metadata")
+	defaults := nodeDefaults{voters: voters, version: cluster["kafkaVersion"], metadata: take(cluster, "metadata")}
+	if fact, ok := defaults.version.(object); ok {
+		defaults.version = fact["assumed"]
+	}
 	if live, ok := cluster["liveMetadata"]; ok {
-		cluster["liveMetadata"] = merge(metadata, live)
+		cluster["liveMetadata"] = merge(defaults.metadata, live)
 	}
-
-	version := cluster["kafkaVersion"]
-	if assumed, ok := version.(object); ok {
-		version = assumed["assumed"]
-	}
-
-	var ids []int
-	for key := range nodes {
-		id, err := strconv.Atoi(key)
-		if err != nil {
-			t.Fatalf("nodes must be keyed by node ID: %v", err)
-		}
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
 
 	var list []any
-	for _, id := range ids {
+	for _, id := range sortedNodeIDs(t, nodes) {
 		given, _ := nodes[strconv.Itoa(id)].(object)
-		list = append(list, s.expandNode(t, id, given, voters, version, metadata))
+		list = append(list, s.expandNode(t, id, given, defaults))
 	}
 	cluster["nodes"] = list
 
@@ -100,7 +91,31 @@ func (s *scenario) facts(t testing.TB, command Command) *collect.Cluster {
 	return &facts
 }
 
-// limitToEnsure leaves what ensure knows: one node, whose overrides and version it cannot see.
+// nodeDefaults holds the values in facts.yaml that apply to every node.
+type nodeDefaults struct {
+	voters   []any // node IDs
+	version  any   // the Kafka version
+	metadata any   // the state of a metadata log on a used disk
+}
+
+// sortedNodeIDs returns the keys of the "nodes" object as numbers.
+func sortedNodeIDs(t testing.TB, nodes object) []int {
+	t.Helper()
+
+	var ids []int
+	for key := range nodes {
+		id, err := strconv.Atoi(key)
+		if err != nil {
+			t.Fatalf("nodes must be keyed by node ID: %v", err)
+		}
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// limitToEnsure reduces the facts to those that ensure has: only the first node, whose
+// configuration and Kafka version are assumed instead of observed.
 func limitToEnsure(cluster *collect.Cluster) {
 	cluster.Nodes = cluster.Nodes[:1]
 	cluster.Partial = true
@@ -115,33 +130,56 @@ func limitToEnsure(cluster *collect.Cluster) {
 }
 
 // expandNode fills in the defaults for one entry of "nodes" in facts.yaml.
-func (s *scenario) expandNode(t testing.TB, id int, given object, voters []any, version, metadata any) any {
+func (s *scenario) expandNode(t testing.TB, id int, given object, defaults nodeDefaults) any {
 	t.Helper()
 
-	given = merge(object{}, given).(object)
-	roles, _ := take(given, "roles").(string)
+	// The shorthands are removed from a copy, whose remaining keys override the result.
+	overrides := merge(object{}, given).(object)
+	roles, _ := take(overrides, "roles").(string)
 	if roles == "" {
 		roles = "broker"
-		if slices.Contains(voters, any(id)) {
+		if slices.Contains(defaults.voters, any(id)) {
 			roles = "broker,controller"
 		}
 	}
 
 	file := fmt.Sprintf("node%d.properties", id)
-	text := configText(id, roles, voters, s.files["all.properties"]+s.files[file])
-	configuration := merge(object{"file": file, "kafkaVersion": version, "text": text}, take(given, "config"))
+	text := configText(id, roles, defaults.voters, s.files["all.properties"]+s.files[file])
+	defaultConfig := object{"file": file, "kafkaVersion": defaults.version, "text": text}
+	configuration := merge(defaultConfig, take(overrides, "config"))
 	var parsed collect.Fact[*collect.Config]
 	convert(t, configuration, &parsed)
-	settings := parsed.Value.Node
 
-	nodeDisk, _ := take(given, "disk").(string)
-	givenDirectories, _ := take(given, "directories").(object)
-	hasLog := false
-	var directories []any
+	disk, _ := take(overrides, "disk").(string)
+	givenDirectories, _ := take(overrides, "directories").(object)
+	directories, hasLog := expandDirectories(t, id, parsed.Value.Node, disk, givenDirectories)
+
+	log := object{"endOffset": 0, "endEpoch": -1, "state": object{}}
+	if hasLog {
+		log = object{"endOffset": 100, "endEpoch": 5, "state": defaults.metadata}
+	}
+	return merge(object{
+		"config":       configuration,
+		"usesJaasFile": false,
+		"directories":  directories,
+		"metadataLog":  log,
+		"network":      object{},
+	}, overrides)
+}
+
+// expandDirectories returns the facts about each directory that a node configures, and
+// whether the node has a metadata log. given holds the changes to the defaults by path.
+// nodeDisk applies to the directories without a "disk" key, and may be empty.
+func expandDirectories(
+	t testing.TB, id int, settings *config.Node, nodeDisk string, given object,
+) (directories []any, hasLog bool) {
+	t.Helper()
+
+	unused := maps.Clone(given)
 	for _, path := range slices.Sorted(slices.Values(settings.Directories())) {
-		changes := merge(object{}, take(givenDirectories, path)).(object)
-		disk, _ := take(changes, "disk").(string)
-		disk = cmp.Or(disk, nodeDisk, "used")
+		changes := merge(object{}, take(unused, path)).(object)
+		ownDisk, _ := take(changes, "disk").(string)
+		disk := cmp.Or(ownDisk, nodeDisk, "used")
 		if disk == "used" && path == settings.MetadataLogDir {
 			hasLog = true
 		}
@@ -150,21 +188,10 @@ func (s *scenario) expandNode(t testing.TB, id int, given object, voters []any, 
 		expandReplicas(dir["contents"])
 		directories = append(directories, dir)
 	}
-	if len(givenDirectories) > 0 {
-		t.Fatalf("%s does not configure the directories %v", file, slices.Sorted(maps.Keys(givenDirectories)))
+	if len(unused) > 0 {
+		t.Fatalf("node %d does not configure the directories %v", id, slices.Sorted(maps.Keys(unused)))
 	}
-
-	log := object{"endOffset": 0, "endEpoch": -1, "state": object{}}
-	if hasLog {
-		log = object{"endOffset": 100, "endEpoch": 5, "state": metadata}
-	}
-	return merge(object{
-		"config":       configuration,
-		"usesJaasFile": false,
-		"directories":  directories,
-		"metadataLog":  log,
-		"network":      object{},
-	}, given)
+	return directories, hasLog
 }
 
 // defaultDirectory returns the facts about one directory of a node. disk is a key of
@@ -179,7 +206,7 @@ func defaultDirectory(t testing.TB, id int, settings *config.Node, path, disk st
 
 	// The ID of /data/1 is $data-1.
 	directoryID := "$" + strings.ReplaceAll(strings.Trim(path, "/"), "/", "-")
-	dir := parseYAML(t, fmt.Sprintf(template, id, directoryID))
+	dir := parseYAML(t, strings.NewReplacer("NODE_ID", strconv.Itoa(id), "DIR_ID", directoryID).Replace(template))
 	dir["path"] = path
 	if disk != "used" {
 		return dir
@@ -344,6 +371,7 @@ func expandNames(t testing.TB, value any) any {
 			host, expiry, _ := strings.Cut(arguments, " ")
 			return namedCertificate(t, host, cmp.Or(expiry, "2999-01-01"))
 		}
+		// A reference such as ${file:...} and a text of several lines are not names.
 		if name, ok := strings.CutPrefix(value, "$"); ok && !strings.ContainsAny(name, "{\n") {
 			return namedID(name)
 		}

@@ -50,12 +50,42 @@ func TestStarts(t *testing.T) {
 			// Some situations have no single right answer, or are known to differ. The
 			// forecast still runs for them, because it must not panic.
 			report := forecast.Run(situationFacts(t, s, bases), forecast.Preflight)
-			isComparable := s.Free == "" && timingDependent[s.ID] == "" && knownDifferences[s.ID] == ""
+			allowsEitherResult := s.Free != "" || timingDependent[s.ID] != ""
+			if allowsEitherResult || knownDifferences[s.ID] != "" {
+				return
+			}
+
 			wantOK := s.Outcome == "starts"
-			if isComparable && report.OK() != wantOK {
+			if report.OK() != wantOK {
 				t.Errorf("Kafka %s on %s with changes %q: OK() = %t, want %t\n Kafka: %s: %s\n forecast: %+v %+v",
 					s.Release, s.Base, s.Changes, report.OK(), wantOK,
 					s.Outcome, s.Message, report.Nodes, report.Findings)
+			}
+		})
+	}
+}
+
+// TestFixRecreatesPartitionMetadata checks the fix for a replica that would be marked as
+// stray because its partition.metadata is missing: a command that recreates the file.
+func TestFixRecreatesPartitionMetadata(t *testing.T) {
+	bases, situations := starts.Load(t, "../testdata/starts")
+	situations = sliceutil.Filter(situations, func(s *starts.Situation) bool {
+		return len(s.Changes) == 1 && strings.HasSuffix(s.Changes[0], "partition.metadata is missing")
+	})
+	if len(situations) == 0 {
+		t.Fatal("no recorded situation has a missing partition.metadata")
+	}
+
+	recreatesFile := func(f finding.Finding) bool {
+		return f.Rule == "replica-put-aside" &&
+			strings.Contains(f.Fix, `printf 'version: 0\ntopic_id: `) &&
+			strings.HasSuffix(f.Fix, "/partition.metadata")
+	}
+	for _, s := range situations {
+		t.Run(s.ID, func(t *testing.T) {
+			report := forecast.Run(situationFacts(t, s, bases), forecast.Preflight)
+			if !slices.ContainsFunc(report.Findings, recreatesFile) {
+				t.Errorf("findings = %+v, want one whose fix writes partition.metadata", report.Findings)
 			}
 		})
 	}
@@ -114,27 +144,3 @@ func (m memoryDisk) ReadFile(name string) ([]byte, error)  { return m.files.Read
 
 func (m memoryDisk) ReadDir(name string) ([]fs.DirEntry, error) { return m.files.ReadDir(toKey(name)) }
 func (m memoryDisk) Open(name string) (io.ReadCloser, error)    { return m.files.Open(toKey(name)) }
-
-// TestFixRecreatesPartitionMetadata checks the fix for a replica that would be marked as
-// stray because its partition.metadata is missing: a command that recreates the file.
-func TestFixRecreatesPartitionMetadata(t *testing.T) {
-	bases, situations := starts.Load(t, "../testdata/starts")
-	situations = sliceutil.Filter(situations, func(s *starts.Situation) bool {
-		return len(s.Changes) == 1 && strings.HasSuffix(s.Changes[0], "partition.metadata is missing")
-	})
-	if len(situations) == 0 {
-		t.Fatal("no recorded situation has a missing partition.metadata")
-	}
-
-	recreatesFile := func(f finding.Finding) bool {
-		return f.Rule == "replica-put-aside" &&
-			strings.Contains(f.Fix, `printf 'version: 0\ntopic_id: `) &&
-			strings.HasSuffix(f.Fix, "/partition.metadata")
-	}
-	for _, s := range situations {
-		report := forecast.Run(situationFacts(t, s, bases), forecast.Preflight)
-		if !slices.ContainsFunc(report.Findings, recreatesFile) {
-			t.Errorf("%s: findings = %+v, want one whose fix writes partition.metadata", s.ID, report.Findings)
-		}
-	}
-}

@@ -21,6 +21,7 @@ import (
 // maxArgumentLength limits the names and values from the metadata log in a printed command.
 const maxArgumentLength = 500
 
+// These maps translate the types in the metadata log to the arguments of Kafka's tools.
 var (
 	configEntityTypes = map[int8]string{
 		image.TopicConfig:         "topics",
@@ -43,8 +44,8 @@ func brokerConnection(metadata *image.Image) string {
 	return "--bootstrap-server " + disks.BootstrapServer(metadata, "--command-config")
 }
 
-// connectionFor returns the flags with which a Kafka tool can change a key. A connection
-// limit of the brokers would also reject the tool.
+// connectionFor returns the flags with which a Kafka tool connects in order to change a key.
+// For a connection limit, the tool uses a controller, because the brokers might reject it.
 func connectionFor(key string, metadata *image.Image) string {
 	if strings.Contains(key, "connection") {
 		return controllerConnection(metadata)
