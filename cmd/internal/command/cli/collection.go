@@ -148,3 +148,10 @@ func collectedLog(target *Target) collect.Fact[*metalog.Log] {
 	}
 	return collect.Observe(target.Logs[0])
 }
+
+// SpillReplicas keeps the replica lists of collections that are opened from now on out of
+// memory. The command must call [collect.Directory.Load] to read them.
+func (app *App) SpillReplicas() {
+	app.replicaSpool = source.NewSpool("")
+	app.closeWithScope(app.replicaSpool)
+}

@@ -1,14 +1,12 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -46,8 +44,8 @@ func (app *App) ReadConfig(name string) (*Configuration, error) {
 	return &Configuration{Text: text, Disk: disk, options: options, authority: authority}, nil
 }
 
-// ReadNodeConfigs reads the configuration files of some nodes. It returns an error for a
-// file of any other kind.
+// ReadNodeConfigs calls [App.ReadConfig] for each name. It returns a usage error for a file
+// that does not configure a Kafka node, such as meta.properties.
 func (app *App) ReadNodeConfigs(names []string) ([]*Configuration, error) {
 	var files []*Configuration
 	for _, name := range names {
@@ -95,7 +93,7 @@ func (app *App) ReadFile(name string) ([]byte, error) {
 // readWithAuthority is like [App.ReadFile], but also returns the permissions with which
 // references in the file may be resolved.
 func (app *App) readWithAuthority(name string) ([]byte, fsx.Authority, error) {
-	if name == "-" {
+	if name == source.Stdin {
 		return fsx.ReadConfigInput(app.In, "standard input")
 	}
 	return fsx.ReadConfigOrStream(name)
@@ -112,62 +110,20 @@ func (app *App) ReferenceOptions(authority fsx.Authority) config.Options {
 	return options
 }
 
-// Options returns the options for parsing the file as Kafka version r does.
-func (c *Configuration) Options(r release.Release, overrides ...config.Property) config.Options {
+// Options returns the options for parsing the file as the given Kafka version does.
+func (c *Configuration) Options(version release.Release, overrides ...config.Property) config.Options {
 	options := c.options
-	options.Release = r
+	options.Release = version
 	options.Overrides = overrides
 	return options
 }
 
-// Check parses the file and returns the problems that Kafka version r finds in it.
-func (c *Configuration) Check(r release.Release, overrides ...config.Property) *config.Verdict {
-	return config.Check(c.Text, c.Options(r, overrides...))
+// Check parses the file and returns the problems that the given Kafka version finds in it.
+func (c *Configuration) Check(version release.Release, overrides ...config.Property) *config.Verdict {
+	return config.Check(c.Text, c.Options(version, overrides...))
 }
 
 // Parse parses the file as the given Kafka version does, in the form that package collect uses.
 func (c *Configuration) Parse(version release.Release, overrides []config.Property) *collect.Config {
 	return collect.ParseConfig(c.Text, c.Options(version, overrides...))
-}
-
-// ConfigError reports that a node's configuration is unusable: the file cannot be read,
-// a required reference cannot be resolved, or Kafka rejects the settings.
-type ConfigError struct{ error }
-
-// Unwrap returns the underlying error.
-func (e *ConfigError) Unwrap() error { return e.error }
-
-// unusableConfigError wraps err in a [ConfigError] with the exit code [ExitUsage].
-func unusableConfigError(err error, hint string) error {
-	return UsageError(&ConfigError{err}, hint)
-}
-
-// UnreadableConfig returns the error for a configuration that cannot be opened or read.
-func UnreadableConfig(err error) error {
-	hint := "pass the path of the node's server.properties to --config"
-	if errors.Is(err, fs.ErrPermission) {
-		hint = fsx.PermissionHintFor(err)
-	}
-	return unusableConfigError(fmt.Errorf("cannot read the configuration file: %w", err), hint)
-}
-
-// rejectedConfigError returns the error for a configuration that Kafka rejects. Unlike
-// Kafka's own message, it has the line number and lists any further problems.
-func rejectedConfigError(file string, version release.Release, verdict *config.Verdict) error {
-	problem := verdict.Refusal
-	err := fmt.Errorf("%s: Kafka %s rejects this configuration: %s",
-		FormatPosition(file, problem.Pos.Line), version, problem.Message)
-
-	// The first problem is the refusal itself.
-	var details []string
-	for _, other := range verdict.Problems[1:] {
-		position := FormatPosition(file, other.Pos.Line)
-		details = append(details, fmt.Sprintf("another error in %s: %s", position, other.Message))
-	}
-	return &ExitError{Code: ExitUsage, Err: &ConfigError{err}, Details: details, Hint: problem.Hint}
-}
-
-// FormatPosition formats a position as FILE:LINE, or as FILE if line is 0.
-func FormatPosition(file string, line int) string {
-	return finding.Place{File: file, Line: line}.String()
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -65,25 +66,25 @@ func SplitConfigs(args []string) (paths, configs []string, err error) {
 	return paths, configs, nil
 }
 
-// ExtractConfig is like [SplitConfigs], but accepts at most one configuration file. On entry,
-// *file is the value of --config. If args contain a configuration file, ExtractConfig stores
-// its name in *file. It returns the remaining arguments.
-func ExtractConfig(args []string, file *string) ([]string, error) {
+// ExtractConfig is like [SplitConfigs], but accepts at most one configuration file, either
+// in args or as flagValue, the value of --config. file is empty if there is none.
+func ExtractConfig(args []string, flagValue string) (paths []string, file string, err error) {
 	paths, configs, err := SplitConfigs(args)
 	if err != nil {
-		return nil, err
+		return nil, "", err
+	}
+	if flagValue != "" {
+		configs = slices.Insert(configs, 0, flagValue)
 	}
 
-	if *file != "" {
-		configs = append([]string{*file}, configs...)
+	switch len(configs) {
+	case 0:
+		return paths, "", nil
+	case 1:
+		return paths, configs[0], nil
+	default:
+		return nil, "", MultipleConfigsError(configs)
 	}
-	if len(configs) > 1 {
-		return nil, MultipleConfigsError(configs)
-	}
-	if len(configs) == 1 {
-		*file = configs[0]
-	}
-	return paths, nil
 }
 
 // MultipleConfigsError returns the usage error for several configuration files where only one

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -98,23 +97,25 @@ func (o *ConfigOptions) UseStoredNodeID(app *App, version release.Release) error
 		return nil
 	}
 
+	// Problems in the configuration are ignored here; the Node method reports them.
 	node := file.Check(version, overrides...).Node
 	if node.MetadataLogDir == "" {
 		return nil
 	}
-	stored := collect.ReadMeta(node.Disk, node.MetadataLogDir).Value.NodeID
-	if stored == nil || *stored == node.NodeID {
+	meta := collect.ReadMeta(node.Disk, node.MetadataLogDir).Value
+	if meta.NodeID == nil || *meta.NodeID == node.NodeID {
 		return nil
 	}
+	storedID := *meta.NodeID
 
-	o.overrides.values = append(o.overrides.values, fmt.Sprintf("node.id=%d", *stored))
+	o.overrides.values = append(o.overrides.values, fmt.Sprintf("node.id=%d", storedID))
 	if _, hasBrokerID := node.Props.Lookup("broker.id"); hasBrokerID {
 		// Kafka rejects a broker.id that differs from node.id.
-		o.overrides.values = append(o.overrides.values, fmt.Sprintf("broker.id=%d", *stored))
+		o.overrides.values = append(o.overrides.values, fmt.Sprintf("broker.id=%d", storedID))
 	}
 
 	fmt.Fprintf(app.Err, "kraftctl: note: using node ID %d from %s (%s %s); to use another ID, pass --set node.id=ID\n",
-		*stored, metaprops.FileIn(node.MetadataLogDir), o.File, describeNodeID(node))
+		storedID, metaprops.FileIn(node.MetadataLogDir), o.File, describeNodeID(node))
 	return nil
 }
 
@@ -136,31 +137,4 @@ func (o *ConfigOptions) UnresolvedError(reference config.Unresolved) error {
 func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
 	return fmt.Errorf("%s: cannot resolve %s in %s: %s",
 		FormatPosition(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
-}
-
-// Overrides holds the values of the --set flag, which corresponds to --override of
-// kafka-server-start.sh.
-type Overrides struct {
-	values []string // each as key=value
-}
-
-// Register adds the flag to a command.
-func (o *Overrides) Register(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&o.values, "set", nil,
-		"override a setting in the configuration file, as `key=value` (repeatable)")
-}
-
-// Properties returns the overrides in the order in which they were passed.
-func (o *Overrides) Properties() ([]config.Property, error) {
-	var properties []config.Property
-	for i, text := range o.values {
-		key, value, found := strings.Cut(text, "=")
-		if !found || key == "" {
-			// The message omits the argument, because it may be or contain a password.
-			err := fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value", i+1)
-			return nil, UsageError(err, "for example, --set node.id=2")
-		}
-		properties = append(properties, config.Property{Key: key, Value: value})
-	}
-	return properties, nil
 }

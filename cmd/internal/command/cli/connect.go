@@ -38,8 +38,8 @@ func (app *App) RegisterRemote(flags *pflag.FlagSet) {
 // CommandConfig returns the value of --command-config.
 func (app *App) CommandConfig() string { return app.remote.config }
 
-// StartDeadline starts a deadline: all requests of clients that are created from now on must
-// complete within a single --timeout.
+// StartDeadline sets a deadline of --timeout from now. It applies to all requests of the
+// clients that are created afterward.
 func (app *App) StartDeadline() {
 	app.remote.until = app.Now().Add(cmp.Or(app.remote.timeout, remote.DefaultTimeout))
 }
@@ -64,6 +64,19 @@ func (app *App) Connect(opts remote.Options) (*remote.Cluster, error) {
 	opts.Until = app.remote.until
 	opts.OnDial = app.logDial
 
+	if err := app.applyResolveFlags(&opts); err != nil {
+		return nil, err
+	}
+	if len(opts.Servers) > 0 {
+		if err := app.applyClientFiles(&opts); err != nil {
+			return nil, err
+		}
+	}
+	return remote.Connect(opts)
+}
+
+// applyResolveFlags adds the values of --resolve to opts.Resolve.
+func (app *App) applyResolveFlags(opts *remote.Options) error {
 	if opts.Resolve == nil {
 		opts.Resolve = map[string]string{}
 	}
@@ -71,17 +84,11 @@ func (app *App) Connect(opts remote.Options) (*remote.Cluster, error) {
 		advertised, reachable, ok := strings.Cut(mapping, "=")
 		if !ok {
 			err := fmt.Errorf("invalid value %q for --resolve: must be HOST:PORT=ADDRESS:PORT", mapping)
-			return nil, UsageError(err, "for example, --resolve controller1:9093=localhost:19093")
+			return UsageError(err, "for example, --resolve controller1:9093=localhost:19093")
 		}
 		opts.Resolve[advertised] = reachable
 	}
-
-	if len(opts.Servers) > 0 {
-		if err := app.applyClientFiles(&opts); err != nil {
-			return nil, err
-		}
-	}
-	return remote.Connect(opts)
+	return nil
 }
 
 // ConnectTo is like [App.Connect], but takes an address such as kafka://controller1:9093.
@@ -109,6 +116,8 @@ func (app *App) AllUnreachable(servers []string) bool {
 	probe := func(ctx context.Context, server string) (struct{}, error) {
 		return struct{}{}, cluster.Probe(ctx, server)
 	}
+
+	// First returns either one successful answer, or the failures of all servers.
 	answers := remote.First(context.Background(), servers, probe)
 	for _, answer := range answers {
 		if !remote.IsUnreachable(answer.Err) {

@@ -45,7 +45,7 @@ func newestAcceptingVersion(files []*Configuration, overrides []config.Property)
 // answer is unknown, because Kafka may be started with another environment.
 func (app *App) UsesJAASFile() collect.Fact[bool] {
 	options, _ := app.LookupEnv("KAFKA_OPTS")
-	if strings.Contains(options, "java.security.auth.login.config") {
+	if strings.Contains(options, config.JAASFileProperty) {
 		return collect.Observe(true)
 	}
 	return collect.NotKnown[bool](collect.Reason{

@@ -73,17 +73,22 @@ func RegisterClusterID(cmd *cobra.Command, into *string) {
 		if value == "" {
 			return errors.New("must not be empty; generate a cluster ID with 'kraftctl random-uuid'")
 		}
-
-		id, err := clusterid.Parse(value)
-		isCanonical := err == nil && id.String() == value
-		isReserved := id == clusterid.Zero || id == clusterid.One
-		if !isCanonical || isReserved {
+		if !isValidClusterID(value) {
 			return errors.New("not a valid cluster ID; generate one with 'kraftctl random-uuid'")
 		}
-
 		*into = value
 		return nil
 	})
+}
+
+// isValidClusterID reports whether s is the canonical form of a UUID that is not reserved.
+func isValidClusterID(s string) bool {
+	id, err := clusterid.Parse(s)
+	if err != nil {
+		return false
+	}
+	isReserved := id == clusterid.Zero || id == clusterid.One
+	return id.String() == s && !isReserved
 }
 
 // RegisterDigest adds the --digest flag. It rejects an empty value, as from an unset shell
@@ -107,42 +112,4 @@ const noNodeID = -1
 func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
 	flags.Int32Var(id, name, noNodeID, usage)
 	flags.Lookup(name).DefValue = "0" // pflag omits a zero default from the help
-}
-
-// CommandLine reconstructs the shell-quoted command line of cmd for use in a hint. It masks
-// SCRAM credentials, and omits the flags named in without.
-func CommandLine(cmd *cobra.Command, args []string, without ...string) string {
-	words := append(strings.Fields(cmd.CommandPath()), args...)
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(without, f.Name) {
-			words = append(words, flagWords(f)...)
-		}
-	})
-	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
-}
-
-// flagWords returns the command-line words that set f to its current value.
-func flagWords(f *pflag.Flag) []string {
-	name := "--" + f.Name
-	values := []string{f.Value.String()}
-	if list, ok := f.Value.(pflag.SliceValue); ok {
-		values = list.GetSlice()
-	}
-
-	switch {
-	case f.Value.Type() == "bool":
-		// A true value is written as --flag, and a false one as --flag=false.
-		return []string{strings.TrimSuffix(name+"="+values[0], "=true")}
-	case f.Name == "add-scram": // the values contain passwords
-		return slices.Repeat([]string{name, "…"}, len(values))
-	case f.Value.Type() == "stringArray":
-		// This type does not split its argument at commas, so the flag must be repeated.
-		var words []string
-		for _, value := range values {
-			words = append(words, name, value)
-		}
-		return words
-	default:
-		return []string{name, strings.Join(values, ",")}
-	}
 }

@@ -1,15 +1,11 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -38,7 +34,10 @@ func (app *App) DetectKafkaVersion(sources whichkafka.Sources) (whichkafka.Resul
 	}
 
 	detected, err := app.FindKafkaVersion(sources)
-	return detected, UsageError(err, "")
+	if err != nil {
+		return whichkafka.Result{}, UsageError(err, "")
+	}
+	return detected, nil
 }
 
 // FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the
@@ -57,13 +56,6 @@ func (app *App) FindKafkaVersion(sources whichkafka.Sources) (whichkafka.Result,
 	return detected, nil
 }
 
-// OrNewest wraps a call of [App.DetectKafkaVersion] and returns only the version. If detection
-// failed, that is the newest version, and OrNewest prints a note.
-func (app *App) OrNewest(detected whichkafka.Result, err error) (release.Release, error) {
-	app.NoteAssumedVersion(detected)
-	return detected.Release, err
-}
-
 // NoteAssumedVersion tells the user if the Kafka version is only a guess.
 func (app *App) NoteAssumedVersion(detected whichkafka.Result) {
 	if detected.Guess != "" {
@@ -75,43 +67,23 @@ func (app *App) NoteAssumedVersion(detected whichkafka.Result) {
 // KafkaRelease detects the Kafka version, and falls back to the newest with a note. flag is
 // the value of --kafka-version, and paths are files that may belong to a Kafka installation.
 func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, error) {
-	return app.OrNewest(app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths}))
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths})
+	if err != nil {
+		return 0, err
+	}
+	app.NoteAssumedVersion(detected)
+	return detected.Release, nil
 }
 
-// ReleaseOr is like [App.KafkaRelease], but returns fallback without a note if detection
-// fails. It is for commands whose help states the default version.
-func (app *App) ReleaseOr(flag string, fallback release.Release, configs ...string) (release.Release, error) {
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: configs})
+// ReleaseOr is like [App.KafkaRelease], but returns fallback without a note if the version is
+// unknown. It is for commands whose help states the default version.
+func (app *App) ReleaseOr(flag string, fallback release.Release, paths ...string) (release.Release, error) {
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths})
+	if err != nil {
+		return 0, err
+	}
 	if detected.Guess != "" {
 		return fallback, nil
 	}
-	return detected.Release, err
-}
-
-// LoadSettings reads the kraftctl settings file called name, which must exist. If name is
-// empty, it reads the file in the working directory, and returns nil if there is none.
-func LoadSettings(name string) (*validate.Settings, error) {
-	isOptional := name == ""
-	if isOptional {
-		name = validate.SettingsName
-	}
-
-	// After sudo -u kafka, the working directory is often one that the user cannot search.
-	if _, err := os.Lstat(name); isOptional && errors.Is(err, fs.ErrPermission) {
-		return nil, nil
-	}
-
-	text, err := fsx.OS{}.ReadFile(name)
-	if isOptional && errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, UsageError(fmt.Errorf("cannot read the kraftctl settings file: %w", err), "")
-	}
-
-	settings, err := validate.ParseSettings(text)
-	if err != nil {
-		return nil, UsageError(fmt.Errorf("%s: %w", name, err), "")
-	}
-	return settings, nil
+	return detected.Release, nil
 }

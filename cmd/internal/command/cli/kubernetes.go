@@ -109,13 +109,19 @@ func (app *App) ExpandWorkloads(args []string) ([]string, error) {
 	if len(workloadPods) == 0 {
 		return args, nil
 	}
+
 	if err := app.FetchHosts(expanded); err != nil {
 		return nil, err
 	}
+	return app.dropEmptyPods(expanded, workloadPods)
+}
 
+// dropEmptyPods returns addresses without those of optionalPods that have no Kafka data, and
+// warns about each of these pods. It returns a usage error if no address remains.
+func (app *App) dropEmptyPods(addresses, optionalPods []string) ([]string, error) {
 	var kept []string
-	for _, address := range expanded {
-		if slices.Contains(workloadPods, address) && app.IsEmptyPod(address) {
+	for _, address := range addresses {
+		if slices.Contains(optionalPods, address) && app.IsEmptyPod(address) {
 			app.Warn(errors.New(address+" has no formatted volume"), "Continuing without this node.")
 			continue
 		}
@@ -136,6 +142,8 @@ func (app *App) IsEmptyPod(address string) bool {
 	if errors.Is(app.HostError(address), kube.ErrEmptyVolume) {
 		return true
 	}
+
+	// The pod could not be read for another reason, which may be that it has no volume.
 	member, err := app.findMember(address)
 	return err == nil && member.HasNoVolume()
 }

@@ -18,6 +18,10 @@ const (
 
 	// relaxedGCPercent is the value of GOGC that [App.CollectLessOften] sets.
 	relaxedGCPercent = 300
+
+	// readingGCPercent is the value of GOGC while logs are read. It is low enough for two
+	// copies of the metadata of a cluster with a million partitions to fit in 256 MiB.
+	readingGCPercent = 40
 )
 
 // collectsLessOften records that [App.CollectLessOften] has raised GOGC, so that opening a log
@@ -69,6 +73,13 @@ func (app *App) CollectLessOften() (stop func()) {
 		debug.SetGCPercent(relaxedGCPercent)
 	}
 	return app.LimitMemory()
+}
+
+// collectMoreOften lowers GOGC for reading logs, unless [App.CollectLessOften] has raised it.
+func collectMoreOften() {
+	if !collectsLessOften.Load() {
+		debug.SetGCPercent(readingGCPercent)
+	}
 }
 
 // controlsMemory reports whether the command may change the garbage collector's settings.

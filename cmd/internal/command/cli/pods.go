@@ -59,7 +59,7 @@ func (app *App) RunOnVolumes(tasks []*kube.Task) error {
 		Confirm:      func(changes []string) bool { return app.confirmHelpers(ctx.Done(), changes) },
 	}
 	if err := session.Run(ctx, tasks); err != nil {
-		// Each task holds its own error. This one means that a temporary pod was not deleted.
+		// Errors of the tasks are in Task.Err. Run fails only if it cannot delete a temporary pod.
 		app.Warn(err, "The pod will exit by itself, but remain listed until you delete it.")
 	}
 	if ctx.Err() != nil {
@@ -145,6 +145,7 @@ func (app *App) unpackTask(task *kube.Task, spool *source.Spool, address string)
 		return app.unpackCollection(spool, address, machine)
 	}
 
+	// Name the pod, unless the error already does.
 	err := task.Err
 	if !strings.Contains(err.Error(), task.Member.Name()) {
 		err = fmt.Errorf("cannot read the volumes of %s: %w", machine, err)

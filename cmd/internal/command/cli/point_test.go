@@ -26,7 +26,7 @@ func TestParsePointAcceptsAgesAndTimes(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.input, func(t *testing.T) {
-			want := Point{N: test.want.UnixMilli(), IsTime: true}
+			want := Point{Value: test.want.UnixMilli(), IsTime: true}
 			got, err := ParsePoint(test.input, now)
 			if err != nil {
 				t.Fatalf("ParsePoint(%q) failed: %v", test.input, err)

@@ -63,10 +63,9 @@ func (app *App) showProgress() {
 	app.Progress = startProgress(terminal, func() bool { return isLineMode(fd) })
 
 	// Output to the terminal must erase the progress line first.
-	for _, stream := range []*io.Writer{&app.Out, &app.Err} {
-		if file, ok := (*stream).(*os.File); ok && output.IsTerminal(file) {
-			*stream = progressTerminal{file: file, p: app.Progress}
-		}
+	app.Err = progressTerminal{file: terminal, p: app.Progress}
+	if stdout, ok := app.Out.(*os.File); ok && output.IsTerminal(stdout) {
+		app.Out = progressTerminal{file: stdout, p: app.Progress}
 	}
 }
 
@@ -133,8 +132,7 @@ func (p *progress) clear() {
 	p.isDrawn = false
 }
 
-// Pause hides the progress while the user may be typing an answer. The answer ends with a line
-// break, so the progress has a line of its own after resume.
+// Pause hides the progress until resume is called, so that the user can answer a prompt.
 func (p *progress) Pause() (resume func()) {
 	if p == nil {
 		return func() {}
@@ -148,7 +146,7 @@ func (p *progress) Pause() (resume func()) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.pauses--
-		p.midLine = false
+		p.midLine = false // the user has ended the prompt's line by pressing Enter
 	}
 }
 

@@ -15,7 +15,8 @@ import (
 // This file handles Ctrl-C and SIGTERM.
 
 // signalHandlers counts the contexts of [Interruptible] that are active or were interrupted.
-// While it is not zero, the command itself is responsible for exiting after a signal.
+// While the count is not zero, the command handles signals itself, and [closeOnSignal] must
+// not end the process. The variable is global because signals apply to the whole process.
 var signalHandlers atomic.Int32
 
 // Interruptible returns a context that is canceled by Ctrl-C or SIGTERM, so that work in
@@ -54,16 +55,17 @@ func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
 		case sig := <-signals:
 			if signalHandlers.Load() == 0 {
 				_ = forwarder.Close() // never fails
-				signal.Stop(signals)
+				signal.Stop(signals)  // restore the default action, which ends the process
 				raise(sig)
 			}
 		}
 	})
 
-	// The command fails as soon as its port-forwards are closed, but must not exit before the
-	// signal has been raised.
 	return func() {
 		close(stopped)
+
+		// Closing the port-forwards makes the command fail and call stop. Wait for the
+		// watcher, so that the process ends with the signal and not with that failure.
 		watcher.Wait()
 	}
 }

@@ -2,15 +2,10 @@ package cli
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
-
-	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
@@ -33,75 +28,57 @@ type Targets struct {
 	app  *App
 }
 
-const (
-	noMetadataMessage = "no metadata log or snapshot found"
-
-	metadataHint = "specify the node's metadata.log.dir (by default the first entry of log.dirs), its " +
-		metalog.PartitionDir + " directory, or a file in that directory"
-)
-
 // pathHint lists the kinds of paths that can be opened.
 const pathHint = "specify a log directory, its " + metalog.PartitionDir + " directory, a log file, " +
 	"an archive (backup.tar.zst), a path on another host (ssh://HOST/PATH) " +
 	"or a running cluster (kafka://CONTROLLER:9093)"
 
-// OpenTargets opens each path as a single file, or as one metadata log for each node in or
-// below the path. It returns a usage error for a path that contains no metadata.
-func OpenTargets(app *App, paths []string) (*Targets, error) {
-	t, err := OpenMetadata(app, paths)
-	for i := range t.List {
-		t.List[i].Logs = metalog.OnePerNode(t.List[i].Logs)
-	}
-	return t, err
-}
-
-// OpenMetadata is like [OpenTargets], but keeps every log directory of a node that contains
-// metadata, even if that is only bootstrap.checkpoint.
-func OpenMetadata(app *App, paths []string) (*Targets, error) {
-	isMetadata := func(log *metalog.Log) bool { return !log.IsTopic && log.LogDir().HasMetadata() }
-	return openTargets(app, paths, isMetadata, noMetadataMessage, metadataHint)
-}
-
-// OpenPartitions is like [OpenMetadata], but also accepts the partitions of topics.
-func OpenPartitions(app *App, paths []string) (*Targets, error) {
-	hasRecords := func(log *metalog.Log) bool { return log.LogDir().HasMetadata() }
-	return openTargets(app, paths, hasRecords, noMetadataMessage, metadataHint)
-}
-
-// OpenNodeDirs is like [OpenMetadata], but also accepts log directories without metadata,
-// such as one that holds only topics, or that of a Kafka 4.4 broker that has never run.
-func OpenNodeDirs(app *App, paths []string) (*Targets, error) {
-	anyLog := func(*metalog.Log) bool { return true }
-	return openTargets(app, paths, anyLog, "no Kafka log directory found", pathHint)
-}
-
-// openTargets opens the paths and keeps the logs that satisfy wanted. If a path is not a
-// single file and has no such log, it returns a usage error with the given message and hint.
-// The result is not nil even after an error.
-func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, message, hint string) (*Targets, error) {
-	t := &Targets{app: app}
+// OpenTargets calls [OpenTarget] for each path, and keeps only the selected logs. It returns
+// a usage error for a path that is not a single file and has no such log.
+func OpenTargets(app *App, paths []string, selection LogSelection) (*Targets, error) {
 	if err := app.requireHosts(paths); err != nil {
-		return t, err
+		return nil, err
 	}
 
+	targets := &Targets{app: app}
 	for _, path := range paths {
 		target, err := OpenTarget(app, path, pathHint)
 		if err != nil {
-			return t, err
+			return nil, err
 		}
 
-		target.Logs = slices.DeleteFunc(target.Logs, func(log *metalog.Log) bool { return !wanted(log) })
+		target.Logs = slices.DeleteFunc(target.Logs, selection.excludes)
 		if target.File == "" && len(target.Logs) == 0 {
-			return t, UsageError(fmt.Errorf("%s: %s", target.Src.DisplayPath, message), hint)
+			return nil, selection.notFoundError(target.Src.DisplayPath)
 		}
-		t.List = append(t.List, target)
+		targets.List = append(targets.List, target)
 	}
-	return t, nil
+
+	if selection == OneLogPerNode {
+		for i, target := range targets.List {
+			targets.List[i].Logs = metalog.OnePerNode(target.Logs)
+		}
+	}
+	return targets, nil
+}
+
+// OpenLogs is like [OpenTargets], for commands that cannot use single files. It also returns
+// the result of [Targets.Logs].
+func OpenLogs(app *App, paths []string, selection LogSelection) (*Targets, []*metalog.Log, error) {
+	targets, err := OpenTargets(app, paths, selection)
+	if err != nil {
+		return nil, nil, err
+	}
+	logs, err := targets.Logs()
+	if err != nil {
+		return nil, nil, err
+	}
+	return targets, logs, nil
 }
 
 // OpenTarget opens a single file, or all log directories in or below a path, including those
-// without a metadata log. For DIR@POINT, the logs are rewound to that point. hint is shown
-// if the path does not exist.
+// without a metadata log. If argument has the form DIR@POINT, the logs are rewound: they
+// end at POINT, which is an offset or a time. hint is shown if the path does not exist.
 func OpenTarget(app *App, argument, hint string) (Target, error) {
 	path, point := SplitPoint(argument)
 	src, err := openSource(app, path, hint)
@@ -110,35 +87,43 @@ func OpenTarget(app *App, argument, hint string) (Target, error) {
 	}
 
 	isFile := src.Name != "." // the name of a directory is "."
+	if isFile && point != "" {
+		err := fmt.Errorf("path %s is a single file, but @%s requires a log directory", path, point)
+		return Target{}, UsageError(err, "specify the directory that contains the file")
+	}
 	if isFile {
-		if point != "" {
-			return Target{}, UsageError(
-				fmt.Errorf("path %s is a single file, but @%s requires a log directory", path, point),
-				"specify the directory that contains the file")
-		}
 		return Target{Src: src, File: src.Name}, nil
 	}
 
 	target, err := findLogs(app, src, point)
+	if err != nil {
+		return Target{}, err
+	}
 	if opened := app.archives[path]; opened != nil {
 		target.Collection = opened.collection
 	}
-	return target, err
+	return target, nil
 }
 
 // findLogs returns the target with all log directories of src, rewound to point unless that
 // is empty.
 func findLogs(app *App, src *source.Source, point string) (Target, error) {
-	target := Target{Src: src, Earlier: point != ""}
 	dirs, err := metalog.Find(src.FS, src.Dir, src.DisplayPath)
-	if target.Earlier && err == nil {
-		dirs, err = rewindSource(app, src, dirs, point)
+	if err != nil {
+		return Target{}, UsageError(err, "")
 	}
 
+	target := Target{Src: src, Earlier: point != ""}
+	if target.Earlier {
+		dirs, err = rewindSource(app, src, dirs, point)
+		if err != nil {
+			return Target{}, UsageError(err, "")
+		}
+	}
 	for _, dir := range dirs {
 		target.Logs = append(target.Logs, dir.Log)
 	}
-	return target, UsageError(err, "")
+	return target, nil
 }
 
 // rewindSource replaces the file system of src with a view in which the logs in dirs end at
@@ -179,12 +164,15 @@ func (t *Targets) Rewind(index int, log *metalog.Log, offset int64) error {
 
 	// Find the same log again in the rewound file system.
 	dirs, err := metalog.Find(target.Src.FS, target.Src.Dir, target.Src.DisplayPath)
+	if err != nil {
+		return err
+	}
 	for _, dir := range dirs {
 		if dir.Log.Dir == log.Dir {
 			target.Logs[slices.Index(target.Logs, log)] = dir.Log
 		}
 	}
-	return err
+	return nil
 }
 
 // Logs returns the logs of all targets, or a usage error if one is a single file.
@@ -199,29 +187,4 @@ func (t *Targets) Logs() ([]*metalog.Log, error) {
 		logs = append(logs, target.Logs...)
 	}
 	return logs, nil
-}
-
-// Logs takes the results of a function such as [OpenTargets], and adds the result of
-// [Targets.Logs]:
-//
-//	targets, logs, err := Logs(OpenTargets(app, paths))
-func Logs(t *Targets, err error) (*Targets, []*metalog.Log, error) {
-	if err != nil {
-		return t, nil, err
-	}
-	logs, err := t.Logs()
-	return t, logs, err
-}
-
-// CompletePath is the shell completion for a path argument. It offers file names, or the
-// kafka:// scheme if typed is a prefix of that scheme and matches no file.
-func CompletePath(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-	files, _ := filepath.Glob(typed + "*")                  // an invalid pattern matches no file
-	mayBeAddress := strings.HasPrefix(remote.Scheme, typed) //nolint:gocritic // typed is the prefix
-	if len(files) > 0 || !mayBeAddress {
-		return nil, cobra.ShellCompDirectiveDefault
-	}
-
-	completion := remote.Scheme + "\tHOST:PORT of a controller, for a running cluster"
-	return []string{completion}, cobra.ShellCompDirectiveNoSpace
 }

@@ -15,14 +15,15 @@ import (
 // fileSeq is a sequence of files that are opened on demand.
 type fileSeq = iter.Seq2[*metalog.File, error]
 
-// Open takes the results of a function that opens a file, as in t.Open(log.Open(name)). It
-// keeps the file open until the end of the [App.Scope], and converts an error to a usage error.
-func (t *Targets) Open(f *metalog.File, err error) (*metalog.File, error) {
-	if err != nil {
-		return nil, UsageError(err, "")
-	}
+// OpenFile opens a target that is a single file. The caller must close the file.
+func (t Target) OpenFile() (*metalog.File, error) {
+	return metalog.OpenFile(t.Src.FS, t.File, t.Src.Path(t.File))
+}
+
+// CloseWithScope arranges for f to be closed together with the targets, at the end of the
+// [App.Scope].
+func (t *Targets) CloseWithScope(f *metalog.File) {
 	t.app.closeWithScope(f)
-	return f, nil
 }
 
 // OpenAll opens each target that is a single file, and the files that names selects from
@@ -65,9 +66,7 @@ func (t *Targets) Files(names func(*metalog.Log) []metalog.Name, part *remote.Pa
 func (t *Targets) filesOf(target Target, names func(*metalog.Log) []metalog.Name, part *remote.Part) []fileSeq {
 	var files []fileSeq
 	if target.File != "" {
-		files = append(files, t.openLazily(func() (*metalog.File, error) {
-			return metalog.OpenFile(target.Src.FS, target.File, target.Src.Path(target.File))
-		}))
+		files = append(files, t.openLazily(target.OpenFile))
 	}
 
 	// If only a part of a running cluster's log is needed, that part is fetched in pieces,
@@ -93,13 +92,21 @@ func (t *Targets) filesOf(target Target, names func(*metalog.Log) []metalog.Name
 func (t *Targets) openLazily(open func() (*metalog.File, error)) fileSeq {
 	return func(yield func(*metalog.File, error) bool) {
 		f, err := open()
-
-		// The error for a file that is missing from a running cluster is an ExitError. Unlike
-		// a deleted local file, it must be reported.
-		_, isExitError := errors.AsType[*ExitError](err)
-		if errors.Is(err, fs.ErrNotExist) && !isExitError {
+		if isDeletedFromDisk(err) {
 			return
 		}
-		yield(t.Open(f, err))
+		if err != nil {
+			yield(nil, UsageError(err, ""))
+			return
+		}
+		t.CloseWithScope(f)
+		yield(f, nil)
 	}
+}
+
+// isDeletedFromDisk reports whether err means that a local file no longer exists. The error
+// for a file that is missing from a running cluster is an [ExitError], and does not count.
+func isDeletedFromDisk(err error) bool {
+	_, isExitError := errors.AsType[*ExitError](err)
+	return errors.Is(err, fs.ErrNotExist) && !isExitError
 }

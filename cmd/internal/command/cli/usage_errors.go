@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -13,77 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// This file rewrites the errors of cobra and pflag, and suggests corrections for typos.
-
-// maxTypoDistance is the largest edit distance at which a name is suggested.
-const maxTypoDistance = 2
-
-// Nearest returns the name that word is most likely a misspelling or an abbreviation of,
-// or "" if no name is similar enough.
-func Nearest(word string, names []string) string {
-	best := ""
-	bestDistance := maxTypoDistance + 1
-	for _, name := range names {
-		distance := text.Distance(word, name)
-		if strings.HasPrefix(name, word) && len(word) > 1 {
-			distance = 1 // an abbreviation counts as one typo
-		}
-
-		// A short name is within a few edits of words that have nothing in common with it.
-		isSimilar := distance < len(name)
-		if isSimilar && distance < bestDistance {
-			best = name
-			bestDistance = distance
-		}
-	}
-	return best
-}
-
-// RunGroup is the RunE function of a command that only groups subcommands. It prints the
-// help, or reports an unknown subcommand.
-func RunGroup(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 || args[0] == "help" {
-		return cmd.Help()
-	}
-	return UnknownCommand(cmd, args[0])
-}
-
-// UnknownCommand returns the usage error for an unknown subcommand of cmd. The hint suggests
-// a similar command at any depth below cmd.
-func UnknownCommand(cmd *cobra.Command, word string) error {
-	err := fmt.Errorf("unknown command %q", word)
-
-	// "upgrade" is an alias of "quorum make-dynamic", but the user probably means Kafka.
-	if word == "upgrade" {
-		return UsageError(err, "run 'kraftctl preflight DIR --kafka-version VERSION' to check upgrade "+
-			"compatibility; see docs/guides/upgrade.md")
-	}
-
-	var names []string
-	paths := map[string]string{} // the full command for each name or alias
-	for _, sub := range descendants(cmd) {
-		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
-			if sub.IsAvailableCommand() && paths[name] == "" {
-				names = append(names, name)
-				paths[name] = sub.CommandPath()
-			}
-		}
-	}
-
-	if near := Nearest(word, names); near != "" {
-		return UsageError(err, fmt.Sprintf("did you mean '%s'?", paths[near]))
-	}
-	return UsageError(err, SeeHelp(cmd))
-}
-
-// descendants returns all commands below parent, starting with its direct subcommands.
-func descendants(parent *cobra.Command) []*cobra.Command {
-	all := slices.Clone(parent.Commands())
-	for _, sub := range parent.Commands() {
-		all = append(all, descendants(sub)...)
-	}
-	return all
-}
+// This file converts the errors of cobra and pflag to usage errors with hints.
 
 // SeeHelp returns a hint that refers to the help of cmd.
 func SeeHelp(cmd *cobra.Command) string {
@@ -118,6 +47,8 @@ func ExplainFlagError(cmd *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return invalidValueError(cmd, invalid)
 	}
+
+	// cobra's own errors have no types, so they are recognized by other means.
 	if missing := missingFlags(cmd); len(missing) > 0 {
 		return missingFlagsError(cmd, missing)
 	}
@@ -138,7 +69,8 @@ func missingFlagsError(cmd *cobra.Command, missing []string) error {
 	return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), SeeHelp(cmd))
 }
 
-// flagGroupError returns the usage error for the submatches of [flagGroupPattern].
+// flagGroupError returns the usage error for a group of flags that violates a constraint:
+// "is required" if none of the flags was passed, or "were all set" if they are exclusive.
 func flagGroupError(cmd *cobra.Command, names []string, constraint string) error {
 	if constraint == "is required" {
 		return UsageError(fmt.Errorf("--%s is required", strings.Join(names, " or --")), SeeHelp(cmd))
@@ -160,9 +92,9 @@ func missingFlags(cmd *cobra.Command) []string {
 
 // unknownFlagError returns the usage error for an unknown flag, and suggests a similar one.
 func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
-	name := "--" + e.GetSpecifiedName()
+	dashes := "--"
 	if e.GetSpecifiedShortnames() != "" {
-		name = name[1:] // a shorthand has only one dash
+		dashes = "-"
 	}
 
 	var names []string
@@ -171,7 +103,7 @@ func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 	if near := Nearest(e.GetSpecifiedName(), names); near != "" {
 		hint = "did you mean --" + near + "?"
 	}
-	return UsageError(fmt.Errorf("unknown flag %s", name), hint)
+	return UsageError(fmt.Errorf("unknown flag %s", dashes+e.GetSpecifiedName()), hint)
 }
 
 // invalidValueError returns the usage error for a flag value that cannot be parsed.
@@ -188,7 +120,7 @@ func invalidValueError(cmd *cobra.Command, e *pflag.InvalidValueError) error {
 
 // describeInvalidValue returns what is wrong with a value, without strconv's terminology.
 func describeInvalidValue(e *pflag.InvalidValueError) string {
-	number, ok := errors.AsType[*strconv.NumError](e)
+	numErr, ok := errors.AsType[*strconv.NumError](e)
 	if !ok {
 		return errors.Unwrap(e).Error()
 	}
@@ -197,7 +129,7 @@ func describeInvalidValue(e *pflag.InvalidValueError) string {
 	switch {
 	case kind == "bool":
 		return "must be true or false"
-	case errors.Is(number, strconv.ErrRange):
+	case errors.Is(numErr, strconv.ErrRange):
 		return "the number is out of range"
 	case strings.HasPrefix(kind, "float"):
 		return "must be a number"

@@ -233,7 +233,7 @@ func newBaseRequest(app *cli.App) collect.SurveyRequest {
 		OptionsOf:    app.ClusterOptions,
 		OriginOf:     app.OriginOf,
 		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
-			_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
+			_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
 			return logs, err
 		},
 		ReadClusterLog: func(controllers remote.Options, read func(*metalog.Log) error) error {

@@ -91,6 +91,7 @@ func completeShellLine(img *image.Image, line []string, word string) []string {
 // completeName offers the values in the first column of the view.
 func (v *view) completeName(img *image.Image, _ []string, _ string) []string {
 	var names []string
-	v.rows(img, &viewFlags{broker: noNodeID}, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
-	return slices.Compact(names)
+	noFilters := &viewFlags{broker: noNodeID}
+	v.rows(img, noFilters, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
+	return slices.Compact(names) // adjacent rows can have the same name, such as a topic's partitions
 }

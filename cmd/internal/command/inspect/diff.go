@@ -67,6 +67,7 @@ To use A or B as it was at an earlier point, append @POINT, as in controller1@12
 }
 
 // operands converts each accepted form of the arguments to two paths of the form DIR[@POINT].
+// In addition to the forms in the help, the points can be arguments instead of flags.
 func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err error) {
 	dir := args[0]
 	hasFrom := f.from != ""
@@ -129,9 +130,13 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 	}
 
 	count, err := printDiff(app, before, after, flags)
+	if err != nil {
+		return err
+	}
+
 	failsOnChanges := flags.exitCode && count > 0
 	isCorrupt := loaders[before.path].Damages > 0 || loaders[after.path].Damages > 0
-	return cli.Verdict(err, !failsOnChanges && !isCorrupt)
+	return cli.Verdict(nil, !failsOnChanges && !isCorrupt)
 }
 
 // loadDiffSide loads the state at arg, which has the form DIR[@POINT]. It uses the loader for
@@ -153,22 +158,10 @@ func loadDiffSide(app *cli.App, arg string, flags *diffFlags, loaders map[string
 	return &diffSide{path: path, img: img}, nil
 }
 
-// printDiff prints the changes from a to b, and returns their number.
-func printDiff(app *cli.App, a, b *diffSide, flags *diffFlags) (int, error) {
-	changes := history.Between(a.img, b.img, flags.path)
+// printDiff prints the changes from before to after, and returns their number.
+func printDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, error) {
 	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
-		// The changes are streamed, so their number is known only after they are printed.
-		count := 0
-		items := encode.Items(func(add func(any)) {
-			for c := range changes {
-				count++
-				masked := image.Masked([]image.Change{c}, flags.showSecrets)
-				add(masked[0])
-			}
-		})
-		report := map[string]any{"version": 1, "a": a.jsonObject(), "b": b.jsonObject(), "changes": items}
-		err := app.Print(encode.Sorted(report), nil) // these formats need no text form
-		return count, err
+		return printStructuredDiff(app, before, after, flags)
 	}
 
 	out := bufio.NewWriter(app.Out)
@@ -177,6 +170,26 @@ func printDiff(app *cli.App, a, b *diffSide, flags *diffFlags) (int, error) {
 	if app.Output == outputUnified {
 		write = w.Unified
 	}
-	count, err := write(a.label(), b.label(), changes)
+
+	changes := history.Between(before.img, after.img, flags.path)
+	count, err := write(before.label(), after.label(), changes)
 	return count, errors.Join(err, out.Flush())
+}
+
+// printStructuredDiff implements printDiff for JSON and YAML.
+func printStructuredDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, error) {
+	// The changes are streamed, so their number is known only after they are printed.
+	changes := history.Between(before.img, after.img, flags.path)
+	count := 0
+	items := encode.Items(func(add func(any)) {
+		for change := range changes {
+			count++
+			masked := image.Masked([]image.Change{change}, flags.showSecrets)
+			add(masked[0])
+		}
+	})
+
+	report := map[string]any{"version": 1, "a": before.jsonObject(), "b": after.jsonObject(), "changes": items}
+	err := app.Print(encode.Sorted(report), nil) // these formats need no text form
+	return count, err
 }

@@ -1,25 +1,16 @@
 package inspect
 
 import (
-	"errors"
-	"fmt"
-	"path/filepath"
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
-	"github.com/kraftctl/kraftctl/forecast/disks"
-	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// disksOptions holds the flags of inspect disks.
+// disksOptions holds the flags and arguments of inspect disks.
 type disksOptions struct {
+	dirs         []string      // log directories, archives, or paths on other machines
 	configs      []string      // the brokers' configuration files
 	overrides    cli.Overrides // --set
 	kafkaVersion string        // empty to detect the version
@@ -58,19 +49,8 @@ The exit code is 1 if a problem was found, or if the disks differ from the metad
   kraftctl inspect disks /var/lib/kafka/data
   kraftctl inspect disks /mnt/disk1 /mnt/disk2 --metadata kafka://controller1:9093`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			var dirs []string
-			for _, arg := range args {
-				switch {
-				case cli.IsCluster(arg) && opts.metadata == "":
-					// The value of --bootstrap-controller also arrives as an argument.
-					opts.metadata = arg
-				case cli.IsConfig(arg):
-					opts.configs = append(opts.configs, arg)
-				default:
-					dirs = append(dirs, arg)
-				}
-			}
-			return runInspectDisks(app, &opts, dirs)
+			opts.addArguments(args)
+			return runInspectDisks(app, &opts)
 		},
 	}
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil,
@@ -83,10 +63,25 @@ The exit code is 1 if a problem was found, or if the disks differ from the metad
 	return cmd
 }
 
+// addArguments sorts the arguments into the metadata source, configuration files and dirs.
+func (o *disksOptions) addArguments(args []string) {
+	for _, arg := range args {
+		switch {
+		case cli.IsCluster(arg) && o.metadata == "":
+			// The value of --bootstrap-controller also arrives as an argument.
+			o.metadata = arg
+		case cli.IsConfig(arg):
+			o.configs = append(o.configs, arg)
+		default:
+			o.dirs = append(o.dirs, arg)
+		}
+	}
+}
+
 // runInspectDisks reads the disks, compares them with the best available source of cluster
 // metadata, and prints the report.
-func runInspectDisks(app *cli.App, opts *disksOptions, dirs []string) error {
-	cluster, err := opts.collect(app, dirs)
+func runInspectDisks(app *cli.App, opts *disksOptions) error {
+	cluster, err := opts.readDisks(app)
 	if err != nil {
 		return err
 	}
@@ -106,134 +101,4 @@ func runInspectDisks(app *cli.App, opts *disksOptions, dirs []string) error {
 		}
 	}
 	return reportDisks(app, cluster)
-}
-
-// collect reads the brokers' disks, which are named either by the configuration files or by dirs.
-func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, error) {
-	switch {
-	case len(dirs) == 0 && len(o.configs) == 0:
-		return nil, cli.UsageError(errors.New("missing configuration file or log directory"),
-			"pass a broker's configuration file with -c, or its log directories as arguments")
-	case len(dirs) > 0 && len(o.configs) > 0:
-		return nil, cli.UsageError(errors.New("cannot inspect both configuration files and log directories"),
-			"pass only one of the two; to change a file's log directories, pass --set log.dirs=DIR")
-	}
-
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion, Paths: o.configs})
-	if err != nil {
-		return nil, err
-	}
-	overrides, err := o.overrides.Properties()
-	if err != nil {
-		return nil, err
-	}
-	if len(dirs) > 0 {
-		return collectDirectories(app, dirs, detected, overrides)
-	}
-	return collectConfigured(app, o.configs, detected, overrides)
-}
-
-// collectConfigured reads the log directories that are named in the configuration files.
-func collectConfigured(
-	app *cli.App, configs []string, detected whichkafka.Result, overrides []config.Property,
-) (*collect.Cluster, error) {
-	files, err := app.ReadNodeConfigs(configs)
-	if err != nil {
-		return nil, err
-	}
-	request := collect.Request{
-		Kinds:   forecast.Needs(forecast.Disks),
-		Version: cli.VersionFact(detected, files, overrides),
-	}
-	hasBroker := false
-	for _, file := range files {
-		parsed := file.Parse(request.Version.Value, overrides)
-		for _, reference := range parsed.Unresolved {
-			if slices.Contains(cli.LocationKeys, reference.Key) {
-				options := cli.ConfigOptions{File: parsed.Node.File}
-				return nil, options.UnresolvedError(reference)
-			}
-		}
-		hasBroker = hasBroker || parsed.Node.IsBroker()
-		request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(parsed)})
-	}
-	if !hasBroker {
-		return nil, cli.UsageError(fmt.Errorf("%s: process.roles does not include broker", configs[0]),
-			"only brokers have replicas; pass a broker's configuration file")
-	}
-	return collect.Collect(request), nil
-}
-
-// collectDirectories reads brokers whose configuration files are not available. The paths are
-// either all log directories, or all archives of "kraftctl collect" and other machines.
-func collectDirectories(
-	app *cli.App, paths []string, detected whichkafka.Result, overrides []config.Property,
-) (*collect.Cluster, error) {
-	for _, override := range overrides {
-		if override.Key == "process.roles" || slices.Contains(cli.LocationKeys, override.Key) {
-			return nil, cli.UsageError(fmt.Errorf("--set %s requires a configuration file", override.Key),
-				"pass the broker's configuration file with -c instead of its log directories")
-		}
-	}
-
-	collections, err := openCollections(app, paths)
-	if err != nil {
-		return nil, err
-	}
-	if len(collections) > 0 {
-		return cli.CombineCollections(collections, detected, overrides), nil
-	}
-
-	var dirs []*collect.Directory
-	for _, path := range paths {
-		// Skip a directory that is passed twice, or its replicas would look like duplicates.
-		isSame := func(dir *collect.Directory) bool { return fsx.Same(fsx.OS{}, dir.Path, path) }
-		if slices.ContainsFunc(dirs, isSame) {
-			continue
-		}
-
-		const withReplicas = true
-		dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
-		if err := disks.CheckComparable(dir); err != nil {
-			return nil, err
-		}
-		dirs = append(dirs, dir)
-	}
-	return collect.FromDirectories(dirs, cli.VersionFact(detected, nil, nil), overrides), nil
-}
-
-// openCollections opens paths that are archives of "kraftctl collect" or are on other machines.
-// It returns nil if all paths are directories on this machine.
-func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
-	if err := app.FetchHosts(paths); err != nil {
-		return nil, err
-	}
-
-	var collections []*cli.Target
-	var failures []error
-	hasBroker := false
-	for _, path := range paths {
-		target, err := cli.OpenCollection(app, path)
-		if err != nil {
-			failures = append(failures, err)
-		}
-		if target != nil {
-			collections = append(collections, target)
-			hasBroker = hasBroker || len(target.Collection.Node.BrokerDirectories()) > 0
-		}
-	}
-
-	switch {
-	case len(failures) > 0:
-		return nil, cli.JoinErrors(failures)
-	case len(collections) == 0:
-		return nil, nil
-	case len(collections) < len(paths):
-		return nil, cli.UsageError(errors.New("cannot inspect both local log directories and collected nodes"),
-			"run 'kraftctl collect' on the local directories too, or pass a controller's directory with --metadata")
-	case !hasBroker:
-		return nil, cli.UsageError(errors.New("none of the collected nodes is a broker"),
-			"only brokers have replicas; pass the archive or the ssh:// address of a broker")
-	}
-	return collections, nil
 }

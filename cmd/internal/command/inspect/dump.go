@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"syscall"
 	"time"
 
@@ -13,8 +12,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -78,23 +75,22 @@ code 1.`,
 }
 
 // runDump prints the selected records. The exit code is 1 if it skipped corrupt data.
-func runDump(app *cli.App, paths []string, flags *dumpFlags) (err error) {
+func runDump(app *cli.App, args []string, flags *dumpFlags) error {
 	opts := flags.Options
-	if opts.Filter.Group != "" {
-		paths, err = expandGroupPartitions(paths)
-		if err != nil {
-			return err
-		}
-	}
-	targets, err := cli.OpenPartitions(app, paths)
+	opts.Workers = runtime.GOMAXPROCS(0)
+
+	paths, err := pathsToDump(args, &opts.Filter)
 	if err != nil {
 		return err
 	}
-
-	opts.Workers = runtime.GOMAXPROCS(0)
+	targets, err := cli.OpenTargets(app, paths, cli.MetadataAndTopics)
+	if err != nil {
+		return err
+	}
 	if err := resolveTopics(app, targets, paths, &opts); err != nil {
 		return err
 	}
+
 	if opts.Filter.Query != nil {
 		// jq allocates a new interpreter state for each record.
 		stop := app.CollectLessOften()
@@ -104,12 +100,12 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) (err error) {
 	out := cli.NewStream(app)
 	damage := &damageReporter{app: app}
 	if flags.follow {
-		app.Progress.Stop() // waiting for new records is not work
+		app.Progress.Stop() // the command is mostly idle, waiting for new records
 		err = followLog(targets, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: damage.report})
 	} else {
-		names := func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) }
+		selectFiles := func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) }
 		part := &remote.Part{Range: flags.within, Backward: flags.Reverse, Uncommitted: flags.uncommitted}
-		err = dump.Run(targets.Files(names, part), opts, out, damage.report)
+		err = dump.Run(targets.Files(selectFiles, part), opts, out, damage.report)
 	}
 	err = errors.Join(err, out.Close())
 	if isOutputClosed(err) {
@@ -139,6 +135,7 @@ type damageReporter struct {
 	foundCorruption bool // there was damage other than an incomplete last batch
 }
 
+// report prints damage. An incomplete last batch gets only a note.
 func (r *damageReporter) report(damage *metalog.Damage) {
 	if damage.Tail {
 		fmt.Fprintf(r.app.Err, "kraftctl: note: %s (the file is still being written, or was truncated by a crash)\n",
@@ -170,45 +167,4 @@ func followLog(targets *cli.Targets, paths []string, opts dump.Options, sink dum
 		view.Follow()
 	}
 	return dump.Follow(ctx, target.Logs[0], opts, followInterval, sink)
-}
-
-// noteNoRecords reports that no record matched, and suggests where else to look.
-func noteNoRecords(app *cli.App, targets *cli.Targets, paths []string, filter *dump.Filter) {
-	logs, _ := targets.Logs() // fails for a single file, which gets no note about its extent
-	switch {
-	case filter.Group == "":
-		noteEmpty(app, "records", logs...)
-	case len(paths) > 1:
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s or %s\n",
-			paths[0], text.Count(len(paths)-1, "other partition"))
-	default:
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s; the group may be in another "+
-			"__consumer_offsets partition, so pass the broker's log directory to search them all\n",
-			paths[0])
-	}
-
-	isTopicIDUnknown := filter.Topic != nil && !filter.Topic.HasID()
-	if isTopicIDUnknown && slices.ContainsFunc(paths, inCoordinatorPartition) {
-		fmt.Fprintln(app.Err, "kraftctl: note: cannot resolve the topic name to a topic ID; "+
-			"some records contain only the ID, so pass the ID to --topic")
-	}
-}
-
-// noteEmpty reports that no item matched, and where each log ends. noun is the plural name
-// of the items, such as "records".
-func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
-	for _, log := range logs {
-		end, err := log.End()
-		if err != nil {
-			continue // the note is only advice, so it is omitted
-		}
-
-		dir := log.LogDir().Path
-		if end.Offset == 0 {
-			fmt.Fprintf(app.Err, "kraftctl: note: no %s in %s because the node has never been started\n", noun, dir)
-			continue
-		}
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
-			noun, dir, end.Offset-1, image.FormatTime(end.Time))
-	}
 }

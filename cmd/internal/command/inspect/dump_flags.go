@@ -12,10 +12,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
+
+// outputCompact is the --output format with one short line for each record.
+const outputCompact = "compact"
 
 // dumpFlags holds the flags of inspect dump. Simple flags are stored directly in the
 // embedded options; [dumpFlags.complete] converts the rest.
@@ -28,8 +32,8 @@ type dumpFlags struct {
 	partition   string        // --partition: a number or TOPIC-PARTITION
 	grep        string        // --grep: a regular expression
 	jq          string        // --jq: a jq expression
-	follow      bool
-	uncommitted bool
+	follow      bool          // --follow
+	uncommitted bool          // --uncommitted
 }
 
 // register adds the flags to cmd.
@@ -90,6 +94,25 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 		f.Filter.Topic = dump.NewTopic(f.topic)
 	}
 	return f.compileFilters()
+}
+
+// chooseFormat applies --output. The compact format is the default only on a terminal,
+// because scripts parse the format of kafka-dump-log.
+func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
+	if app.Output == outputCompact && f.HeadersOnly {
+		return cli.UsageError(
+			errors.New("--headers-only cannot be used with --output compact, which does not print batches"),
+			"use --output text or --output jsonl")
+	}
+
+	compactByDefault := !flags.Changed("output") && !f.HeadersOnly && output.IsTerminal(app.Out)
+	f.Compact = app.Output == outputCompact || compactByDefault
+	f.JSON = app.Output == cli.OutputJSON || app.Output == cli.OutputLines
+	if f.Compact {
+		// The compact format shows topic names, which the dump collects in this map.
+		f.TopicNames = dump.TopicNames{}
+	}
+	return nil
 }
 
 // compileFilters parses --type, --grep and --jq.

@@ -17,11 +17,16 @@ import (
 )
 
 // This file finds the partitions and topic IDs that the filters of inspect dump refer to.
+// A coordinator topic is an internal topic that the dump can decode, such as __consumer_offsets.
 
-// expandGroupPartitions replaces each log directory in paths with its partitions of the
-// topics that store consumer and share groups. It returns a usage error for a path that has
-// only a metadata log, and leaves other paths unchanged.
-func expandGroupPartitions(paths []string) ([]string, error) {
+// pathsToDump returns paths unchanged unless filter selects a group. In that case it replaces
+// each log directory with its partitions of the topics that store consumer and share groups,
+// and returns a usage error for a path that has only a metadata log.
+func pathsToDump(paths []string, filter *dump.Filter) ([]string, error) {
+	if filter.Group == "" {
+		return paths, nil
+	}
+
 	var expanded []string
 	for _, dir := range paths {
 		partitions, hasMetadata := findGroupPartitions(dir)
@@ -120,13 +125,16 @@ func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options)
 	seen := map[string]bool{}
 	for _, name := range paths {
 		partition := coordinatorPartitionOf(name)
+		if partition == "" {
+			continue
+		}
 		dir := filepath.Join(filepath.Dir(partition), metalog.PartitionDir)
-		if partition == "" || seen[dir] {
+		if seen[dir] {
 			continue
 		}
 		seen[dir] = true
 
-		targets, err := cli.OpenTargets(app, []string{dir})
+		targets, err := cli.OpenTargets(app, []string{dir}, cli.OneLogPerNode)
 		if err != nil {
 			continue // the broker may keep its metadata log in another directory
 		}
@@ -146,27 +154,40 @@ func readTopicRecords(targets *cli.Targets, opts *dump.Options) error {
 		return err
 	}
 
+	// The topics in a single file may have been created in an earlier segment.
 	for _, target := range targets.List {
 		if target.File == "" {
 			continue
 		}
-
-		// The topic may have been created in an earlier segment in the same directory.
-		dir := path.Dir(target.File)
-		log, err := metalog.OpenLog(target.Src.FS, dir, target.Src.Path(dir))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
+		siblings, err := openSiblingFiles(targets, target, &opts.Filter)
 		if err != nil {
 			return err
 		}
-		for _, name := range selectFiles(log) {
-			f, err := targets.Open(log.Open(name))
-			if err != nil {
-				return err
-			}
-			files = append(files, f)
-		}
+		files = append(files, siblings...)
 	}
 	return dump.LearnTopics(files, opts)
+}
+
+// openSiblingFiles opens the files that may have TopicRecords for filter, in the directory of
+// a target that is a single file. It returns nil if that directory does not exist.
+func openSiblingFiles(targets *cli.Targets, target cli.Target, filter *dump.Filter) ([]*metalog.File, error) {
+	dir := path.Dir(target.File)
+	log, err := metalog.OpenLog(target.Src.FS, dir, target.Src.Path(dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	var files []*metalog.File
+	for _, name := range dump.TopicSourceFiles(log, filter) {
+		f, err := log.Open(name)
+		if err != nil {
+			return nil, cli.UsageError(err, "")
+		}
+		targets.CloseWithScope(f)
+		files = append(files, f)
+	}
+	return files, nil
 }

@@ -27,7 +27,8 @@ DIR. Kafka's built-in defaults are omitted. Each row has the keys key, source, s
   state   active; deleted (active, although it was deleted from the cluster);
           discarded (the broker will reject the whole set); or ignored (invalid or not dynamic)`
 
-// addEffectiveFlag extends inspect configs with --effective.
+// addEffectiveFlag extends inspect configs with --effective. It wraps cmd.RunE, which still
+// runs if the flag is absent.
 func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 	var file string
 	cmd.Flags().StringVar(&file, "effective", "",
@@ -127,8 +128,15 @@ func effectiveView(effective *config.Effective) *view {
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.Key, b.Key) })
 
 	return &view{
-		name:    "effective-configs",
-		columns: []string{"key", "source", "state", "value"},
+		name:          "effective-configs",
+		noun:          "effective configurations",
+		hasLongValues: true,
+		columns: []column{
+			{heading: "KEY", key: "key"},
+			{heading: "SOURCE", key: "source"},
+			{heading: "STATE", key: "state"},
+			{heading: "VALUE", key: "value"},
+		},
 		rows: func(_ *image.Image, flags *viewFlags, add func(...any)) {
 			for _, r := range rows {
 				value := r.Value

@@ -70,35 +70,44 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 	if app.Output == cli.OutputText {
 		write = w.Text
 	}
-
-	// A change outside the range is not printed, but proves that the resource exists.
-	hasChanges := false
-	visit := func(c *history.Change) error {
-		hasChanges = true
-		if !within.Contains(c.Offset, int64(c.Timestamp)) {
-			return nil
-		}
-		return write(c)
-	}
-	err = loader.replayChanges(path, *within, visit)
-
-	// A name such as orders-0 means a partition only if no topic has that name.
-	partition, mayBePartition := history.PartitionPath(path)
-	if err == nil && !hasChanges && mayBePartition {
-		loader.quiet = true // the first pass has reported any corruption
-		err = loader.replayChanges(partition, *within, visit)
-	}
+	exists, err := writeHistory(loader, path, *within, write)
 	if err := errors.Join(err, out.Close()); err != nil {
 		return err
 	}
 
-	if !hasChanges {
+	if !exists {
 		return noChangesError(loader.Log, path, *within)
 	}
 	if out.Empty() {
 		noteEmpty(app, "changes", loader.Log)
 	}
 	return loader.verdict()
+}
+
+// writeHistory calls write for each change to the resource at path that is within the range.
+// It reports whether the resource exists, which a change outside the range also proves.
+func writeHistory(
+	loader *StateLoader, path string, within metalog.Range, write func(*history.Change) error,
+) (exists bool, err error) {
+	visit := func(c *history.Change) error {
+		exists = true
+		if !within.Contains(c.Offset, int64(c.Timestamp)) {
+			return nil
+		}
+		return write(c)
+	}
+	if err := loader.replayChanges(path, within, visit); err != nil {
+		return false, err
+	}
+
+	// A name such as orders-0 means a partition only if no topic has that name.
+	if partition, ok := history.PartitionPath(path); ok && !exists {
+		loader.quiet = true // the first pass has reported any corruption
+		if err := loader.replayChanges(partition, within, visit); err != nil {
+			return false, err
+		}
+	}
+	return exists, nil
 }
 
 // noChangesError returns the error for a resource that does not occur in the log.

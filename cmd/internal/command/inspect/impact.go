@@ -85,7 +85,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 			"for example, pass --down 3 or --down rack=b")
 	}
 
-	paths, err := cli.ExtractConfig(args, &flags.config)
+	paths, brokerConfig, err := cli.ExtractConfig(args, flags.config)
 	if err != nil {
 		return err
 	}
@@ -96,12 +96,13 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 
 	path := paths[0]
 	return withState(app, path, &flags.stateFlags, func(loader *StateLoader, img *image.Image) error {
-		cluster, err := loader.impactCluster(img, flags.config)
+		cluster, err := loader.impactCluster(img, brokerConfig)
 		if err != nil {
 			return err
 		}
 		if cli.IsCluster(path) {
-			if _, _, err := addLiveStatus(app, path, cluster); err != nil {
+			// The prediction is still useful without the live status.
+			if _, err := addLiveStatus(app, path, cluster); err != nil {
 				loader.Report("note: cannot check whether all nodes are running: %v", err)
 			}
 		}
@@ -156,9 +157,15 @@ func selectNodes(img *image.Image, selector string) []int32 {
 	return nodes
 }
 
+// A restartStep restarts one node or, with --parallel, several brokers of a rack.
+type restartStep interface {
+	// Loss reports whether the step would affect availability.
+	Loss() bool
+}
+
 // printRestartOrder prints the steps of a rolling restart of the cluster at dir. describe
 // returns their text form. The exit code is 1 if any step would affect availability.
-func printRestartOrder[S interface{ Loss() bool }](
+func printRestartOrder[S restartStep](
 	app *cli.App, steps []S, describe func([]S, impact.Source) string, dir string,
 ) error {
 	source := impact.Source{Arguments: app.Arguments(dir), IsCluster: cli.IsCluster(dir)}

@@ -20,14 +20,18 @@ import (
 // from brokerConfig, which is a file, the address of a running broker, or empty.
 func (l *StateLoader) impactCluster(img *image.Image, brokerConfig string) (*impact.Cluster, error) {
 	cluster := &impact.Cluster{State: img, Voters: l.quorumState().Voters, Defaults: map[string]string{}}
-	switch {
-	case brokerConfig == "":
+	if brokerConfig == "" {
 		return cluster, nil
-	case cli.IsCluster(brokerConfig):
-		return cluster, configureFromBroker(l.app, cluster, brokerConfig)
-	default:
-		return cluster, configureFromFile(l.app, cluster, brokerConfig)
 	}
+
+	configure := configureFromFile
+	if cli.IsCluster(brokerConfig) {
+		configure = configureFromBroker
+	}
+	if err := configure(l.app, cluster, brokerConfig); err != nil {
+		return nil, err
+	}
+	return cluster, nil
 }
 
 // configureFromBroker sets the defaults of cluster to the settings of a running broker.
@@ -42,15 +46,20 @@ func configureFromBroker(app *cli.App, cluster *impact.Cluster, address string) 
 	}
 	defer conn.Close() //nolint:errcheck // the connection was only used for queries
 
+	// The ID of the broker at this address is not known, so all brokers are candidates.
 	brokers := slices.Collect(maps.Keys(cluster.State.Brokers))
 	server := conn.Servers()[0]
 	settings, err := conn.BrokerConfigs(context.Background(), server, brokers, impact.MinISR, impact.Unclean)
+	if err != nil {
+		return err
+	}
+
 	for key, setting := range settings {
 		if setting.Value != nil {
 			cluster.Defaults[key] = *setting.Value
 		}
 	}
-	return err
+	return nil
 }
 
 // configureFromFile sets the defaults of cluster to the settings in a server.properties file.
@@ -75,23 +84,37 @@ func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error
 	return nil
 }
 
-// addLiveStatus queries the quorum at address, and records in cluster the leader and the nodes
-// that are not fetching from the leader. isServing is false while the leader is loading metadata.
-func addLiveStatus(
-	app *cli.App, address string, cluster *impact.Cluster,
-) (status *quorum.Status, isServing bool, err error) {
+// liveStatus is the state of a running cluster's quorum.
+type liveStatus struct {
+	quorum    *quorum.Status
+	isServing bool // false while the leader is loading metadata
+}
+
+// addLiveStatus queries the quorum at address, and updates cluster with [applyQuorumStatus].
+func addLiveStatus(app *cli.App, address string, cluster *impact.Cluster) (liveStatus, error) {
 	conn, err := app.ConnectTo(address)
 	if err != nil {
-		return nil, false, err
+		return liveStatus{}, err
 	}
 	defer conn.Close() //nolint:errcheck // the connection was only used for queries
 
 	ctx := context.Background()
-	status, err = quorum.Describe(ctx, conn, conn.Servers()...)
+	status, err := quorum.Describe(ctx, conn, conn.Servers()...)
 	if err != nil {
-		return nil, false, err
+		return liveStatus{}, err
 	}
+	applyQuorumStatus(cluster, status)
 
+	isServing, err := quorum.LeaderIsServing(ctx, conn, status)
+	if err != nil {
+		return liveStatus{}, err
+	}
+	return liveStatus{quorum: status, isServing: isServing}, nil
+}
+
+// applyQuorumStatus records in cluster the current leader, the nodes that are not keeping up
+// with the leader, and the voters if they are not known yet.
+func applyQuorumStatus(cluster *impact.Cluster, status *quorum.Status) {
 	// The LeaderChange record that lists static voters may no longer be in the log.
 	if len(cluster.Voters) == 0 {
 		for _, voter := range status.Voters {
@@ -108,7 +131,4 @@ func addLiveStatus(
 		}
 	}
 	cluster.State.Leader.ID = status.LeaderID
-
-	isServing, err = quorum.LeaderIsServing(ctx, conn, status)
-	return status, isServing, err
 }

@@ -6,19 +6,15 @@ import (
 	"io"
 	"io/fs"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file implements the summary that "kraftctl inspect DIR" prints.
@@ -59,7 +55,7 @@ type logExtent struct {
 // PrintLogDirs prints a summary of each log directory in or below the paths. The exit code is 1
 // if a file is corrupt.
 func PrintLogDirs(app *cli.App, paths []string) error {
-	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
+	_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
 	if err != nil {
 		return err
 	}
@@ -80,7 +76,7 @@ func PrintLogDirs(app *cli.App, paths []string) error {
 // newLogDirReport examines a log directory. Errors become notes in the report.
 func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
-	r.addIdentity(dir)
+	r.addIdentity(dir) // sets r.NodeID, which addRolesAndFeatures needs
 	r.Valid, r.Damaged = countFiles(dir.Log)
 
 	switch {
@@ -158,7 +154,8 @@ func readExtent(log *metalog.Log) (*logExtent, error) {
 	return extent, err
 }
 
-// skipAllButNodes skips the records that do not affect the nodes or the feature levels.
+// skipAllButNodes skips the records that do not affect the nodes or the feature levels. The
+// transaction markers are kept, because they decide whether other records take effect.
 var skipAllButNodes = metadata.SkipAllExcept(
 	(*metadata.FeatureLevelRecord)(nil),
 	(*metadata.RegisterBrokerRecord)(nil),
@@ -215,65 +212,4 @@ func describeSupportingVersions(level int16) string {
 		return fmt.Sprintf("%v and later", first)
 	}
 	return fmt.Sprintf("%v to %v", first, last)
-}
-
-// writeLogDirs writes the text form of the reports, separated by blank lines.
-func writeLogDirs(out io.Writer, reports []*logDirReport) error {
-	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	for i, r := range text.Escaped(reports) {
-		if i > 0 {
-			fmt.Fprintln(tab)
-		}
-		r.writeText(tab)
-	}
-	return tab.Flush()
-}
-
-// writeText writes the directory, and a tab-separated line for each property that is known.
-func (r *logDirReport) writeText(out io.Writer) {
-	fmt.Fprintln(out, r.Directory)
-	add := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(out, "  %s\t%s\n", name, value)
-		}
-	}
-
-	if r.NodeID != nil {
-		node := fmt.Sprint(*r.NodeID)
-		if len(r.Roles) > 0 {
-			node += ", " + strings.Join(r.Roles, " and ")
-		}
-		add("node", node)
-	}
-	if r.ClusterID != nil {
-		add("cluster", metaprops.ShowClusterID(*r.ClusterID))
-	}
-	add("directory ID", r.DirectoryID)
-	if r.Metadata != "" {
-		add("metadata.version", fmt.Sprintf("%s (Kafka %s)", r.Metadata, r.Releases))
-	}
-	add("features", strings.Join(featureTexts(r.Features), ", "))
-
-	if log := r.Log; log != nil {
-		if log.Segments > 0 {
-			segments := text.Count(log.Segments, "segment")
-			add("log", fmt.Sprintf("offsets %d to %d in %s", log.FirstOffset, log.EndOffset-1, segments))
-		}
-		if log.Snapshots > 0 {
-			add("snapshots", fmt.Sprintf("%d (the newest has end offset %d)", log.Snapshots, log.NewestSnapshot))
-		}
-		if log.LastTime != "" {
-			add("last record", fmt.Sprintf("%s, epoch %d", log.LastTime, log.LastEpoch))
-		}
-	}
-
-	integrity := text.Count(r.Valid, "file") + " valid"
-	if r.Damaged > 0 {
-		integrity += fmt.Sprintf(", %d damaged; for details, run kraftctl inspect verify %s",
-			r.Damaged, text.ShellQuote(r.Directory))
-	}
-	add("integrity", integrity)
-	for _, note := range r.Notes {
-		add("note", note)
-	}
 }

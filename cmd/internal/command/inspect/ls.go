@@ -18,7 +18,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // newInspectLs returns the "inspect ls" command.
@@ -53,7 +52,7 @@ The STATE column shows one of:
 
 // runLs lists the segments and snapshots at paths. The exit code is 1 if a file is corrupt.
 func runLs(app *cli.App, paths []string, allTypes bool) error {
-	targets, err := cli.OpenPartitions(app, paths)
+	targets, err := cli.OpenTargets(app, paths, cli.MetadataAndTopics)
 	if err != nil {
 		return err
 	}
@@ -76,12 +75,17 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 // listTarget returns a summary of each segment and snapshot of a target.
 func listTarget(targets *cli.Targets, target cli.Target, opts listing.Options) ([]*listing.Summary, error) {
 	if target.File != "" {
-		f, err := targets.Open(metalog.OpenFile(target.Src.FS, target.File, target.Src.Path(target.File)))
+		f, err := target.OpenFile()
+		if err != nil {
+			return nil, cli.UsageError(err, "")
+		}
+		targets.CloseWithScope(f)
+
+		summary, err := listing.Summarize(f, opts)
 		if err != nil {
 			return nil, err
 		}
-		summary, err := listing.Summarize(f, opts)
-		return []*listing.Summary{summary}, err
+		return []*listing.Summary{summary}, nil
 	}
 
 	var files []*listing.Summary
@@ -95,7 +99,8 @@ func listTarget(targets *cli.Targets, target cli.Target, opts listing.Options) (
 	return files, nil
 }
 
-// writeList writes a table of files for each directory.
+// writeList writes a table of files for each directory. The files of a directory must be
+// adjacent in files.
 func writeList(w io.Writer, files []*listing.Summary, allTypes bool) error {
 	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	previousDir := ""

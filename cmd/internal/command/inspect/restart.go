@@ -13,7 +13,7 @@ import (
 // restartFlags holds the flags of the restart command.
 type restartFlags struct {
 	next         bool          // print the next node; the only mode, and thus required
-	since        string        // when the rolling restart began; empty for now
+	since        string        // --from: when the rolling restart began; empty means the current time
 	config       string        // the file or address with the brokers' static settings
 	racks        bool          // select several brokers of one rack at a time
 	stopOnImpact bool          // select no node whose restart would affect availability

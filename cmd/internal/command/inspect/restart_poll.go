@@ -43,8 +43,8 @@ type rollingRestart struct {
 	// poll, because the last poll has failed or selected no node.
 	needsRefresh bool
 
-	goneAdvice  string // what to do about voters that a scale-down has removed, as of the last poll
-	shownAdvice string // the last goneAdvice that was printed while waiting
+	scaleDownAdvice string // what to do about scaled-down voters, as of the last poll
+	shownAdvice     string // the last scaleDownAdvice that was printed while waiting
 }
 
 // run polls the cluster until a node can be restarted or --wait has elapsed, and prints the
@@ -52,24 +52,18 @@ type rollingRestart struct {
 func (r *rollingRestart) run() error {
 	deadline := r.app.Now().Add(r.wait)
 	for {
-		next, err := r.poll()
-		r.needsRefresh = err != nil || len(next.Nodes) == 0
-		switch {
-		case cli.ExitCode(err) == int(cli.ExitUsage):
+		next, err := r.pollUntilConfirmed()
+		if cli.ExitCode(err) == int(cli.ExitUsage) {
 			return err
-		case err != nil: // the quorum may be briefly unreachable while a controller restarts
-			next = impact.Wait(err.Error())
-		default:
-			isConfirmed := r.confirm(next.Nodes)
-			if !isConfirmed {
-				time.Sleep(pollInterval)
-				continue
-			}
 		}
-
+		if err != nil {
+			// The quorum may be briefly unreachable while a controller restarts.
+			next = impact.Wait(err.Error())
+		}
 		if r.stopOnImpact {
 			next = next.StopOnImpact()
 		}
+
 		isReady := next.Done || len(next.Nodes) > 0
 		isFinal := isReady || next.IsStopped()
 		if isFinal || !r.app.Now().Before(deadline) {
@@ -80,27 +74,41 @@ func (r *rollingRestart) run() error {
 
 		// Waiting does not bring back a voter that a scale-down has removed, so the advice is
 		// printed now and not only when --wait has elapsed.
-		if r.goneAdvice != r.shownAdvice && r.goneAdvice != "" {
-			fmt.Fprintf(r.app.Err, "kraftctl: still waiting: %s\n", text.Escape(r.goneAdvice))
-			r.shownAdvice = r.goneAdvice
+		if r.scaleDownAdvice != "" && r.scaleDownAdvice != r.shownAdvice {
+			fmt.Fprintf(r.app.Err, "kraftctl: still waiting: %s\n", text.Escape(r.scaleDownAdvice))
+			r.shownAdvice = r.scaleDownAdvice
 		}
 		time.Sleep(pollInterval)
 	}
 }
 
-// confirm records the nodes that a poll has selected, and reports whether the selection is
-// final. If it is not, the caller must poll again.
-func (r *rollingRestart) confirm(nodes []int32) bool {
-	previous := r.previous
-	r.previous = nodes
-	r.polls++
-	if len(nodes) == 0 {
-		return true
-	}
+// pollUntilConfirmed polls the cluster until a poll fails, selects no node, or selects nodes
+// that [rollingRestart.isConfirmed] accepts. It is not limited by --wait.
+func (r *rollingRestart) pollUntilConfirmed() (*impact.Next, error) {
+	for {
+		next, err := r.poll()
+		if err != nil {
+			r.needsRefresh = true
+			return nil, err
+		}
+		r.polls++
+		r.needsRefresh = len(next.Nodes) == 0
 
+		isFinal := len(next.Nodes) == 0 || r.isConfirmed(next.Nodes)
+		r.previous = next.Nodes
+		if isFinal {
+			return next, nil
+		}
+		time.Sleep(pollInterval)
+	}
+}
+
+// isConfirmed reports whether the nodes that the last poll has selected can be printed
+// without polling again.
+func (r *rollingRestart) isConfirmed(nodes []int32) bool {
 	// A controller that has just restarted follows the leader before it registers, so a
 	// single poll could select it a second time.
-	if !slices.Equal(previous, nodes) {
+	if !slices.Equal(r.previous, nodes) {
 		return false
 	}
 
@@ -137,6 +145,7 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 		}
 	}
 
+	// The metadata at --from does not change, so it is loaded only once.
 	if r.initial == nil && r.since != "" {
 		atStart := stateFlags{at: r.since, skipPartitions: true}
 		err := withState(r.app, r.address, &atStart, func(_ *StateLoader, img *image.Image) error {
@@ -155,7 +164,8 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 	return next, err
 }
 
-// evaluate combines the metadata with the live status of the quorum to select the next step.
+// evaluate combines the metadata in img with the live status of the quorum to select the next
+// step. It saves img as r.current.
 func (r *rollingRestart) evaluate(loader *StateLoader, img *image.Image) (*impact.Next, error) {
 	cluster, err := loader.impactCluster(img, r.config)
 	if err != nil {
@@ -163,17 +173,17 @@ func (r *rollingRestart) evaluate(loader *StateLoader, img *image.Image) (*impac
 	}
 	r.current = img
 
-	status, isServing, err := addLiveStatus(r.app, r.address, cluster)
+	live, err := addLiveStatus(r.app, r.address, cluster)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.checkStartTime(status.Now); err != nil {
+	if err := r.checkStartTime(live.quorum.Now); err != nil {
 		return nil, err
 	}
 
 	next := r.selectNext(cluster)
-	r.adviseOnVoters(next, status)
-	if !isServing {
+	r.adviseOnVoters(next, live.quorum)
+	if !live.isServing {
 		next = impact.Wait(fmt.Sprintf("the active controller (node %d) is still loading metadata", img.Leader.ID))
 	}
 	return next, nil
@@ -185,7 +195,7 @@ func (r *rollingRestart) checkStartTime(clusterNow int64) error {
 	latestStart := clusterNow + pollInterval.Milliseconds() // tolerates a small clock skew
 	start, err := cli.ParsePoint(r.since, r.app.Now())
 	isTime := err == nil && start.IsTime // false if --from is absent or an offset
-	if !isTime || start.N <= latestStart {
+	if !isTime || start.Value <= latestStart {
 		return nil
 	}
 
@@ -216,9 +226,10 @@ func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
 	return next
 }
 
-// adviseOnVoters appends to next.Reason how to remove a voter that may never return.
+// adviseOnVoters appends to next.Reason how to remove a voter that may never return, if next
+// is to wait. It also updates r.scaleDownAdvice.
 func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status) {
-	r.goneAdvice = ""
+	r.scaleDownAdvice = ""
 	origin := r.app.OriginOf(r.address, status)
 	advice := origin.LeaveAdvice(status)
 	if advice == "" || next.Done || len(next.Nodes) > 0 {
@@ -227,7 +238,7 @@ func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status
 
 	if gone := origin.GoneVoters(status); len(gone) > 0 {
 		advice = fmt.Sprintf("A scale-down has removed %s. %s", text.Nodes("node", gone), advice)
-		r.goneAdvice = advice
+		r.scaleDownAdvice = advice
 	}
 	next.Reason += ". " + advice
 }

@@ -91,7 +91,7 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 // RunShell runs the commands on standard input until "exit" or the end of the input. It uses a
 // line editor if both standard input and standard output are terminals.
 func RunShell(app *cli.App, session *shell.Session) error {
-	app.Progress.Stop() // waiting for a line is not work, and the editor writes to the terminal itself
+	app.Progress.Stop() // the progress line would overwrite the prompt
 	in, isFile := app.In.(*os.File)
 	if isFile && output.IsTerminal(in) && output.IsTerminal(app.Out) {
 		return editLines(app, session)

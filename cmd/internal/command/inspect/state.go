@@ -88,19 +88,9 @@ func runState(app *cli.App, args []string, flags *stateFlags) error {
 
 // printState prints the subtree at path in the format that --output selects.
 func printState(app *cli.App, img *image.Image, path string, showSecrets bool) error {
-	root := img.Root()
-	node := root.Find(path)
-
-	// A name such as orders-0 means a partition only if no topic has that name.
-	if partition, ok := history.PartitionPath(path); ok && node == nil {
-		node = root.Find(partition)
-		if node != nil {
-			path = partition
-		}
-	}
-	if node == nil {
-		err := fmt.Errorf("path %s does not exist in the metadata at offset %d", path, img.Provenance.Offset)
-		return cli.UsageError(err, missingPathHint(root, path))
+	node, nodePath, err := findNode(img, path)
+	if err != nil {
+		return err
 	}
 
 	switch app.Output {
@@ -110,17 +100,40 @@ func printState(app *cli.App, img *image.Image, path string, showSecrets bool) e
 	case outputTable:
 		out := bufio.NewWriter(app.Out)
 		tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-		printLeaves(tab, path, node, showSecrets)
+		printLeaves(tab, nodePath, node, showSecrets)
 		if err := tab.Flush(); err != nil {
 			return err
 		}
 		return out.Flush()
+	default: // JSON or YAML, which need no text form
+		tree := treeEncoder{showSecrets: showSecrets}
+		report := map[string]any{
+			"version":    1,
+			"path":       nodePath,
+			"provenance": provenanceJSON(img),
+			"data":       tree.value(node),
+		}
+		return app.Print(encode.Sorted(report), nil)
+	}
+}
+
+// findNode returns the node of the metadata tree that path refers to, and the path of that node.
+// The two paths differ if path ends in TOPIC-PARTITION.
+func findNode(img *image.Image, path string) (node *image.Node, nodePath string, err error) {
+	root := img.Root()
+	if node = root.Find(path); node != nil {
+		return node, path, nil
 	}
 
-	// JSON or YAML.
-	tree := treeEncoder{showSecrets: showSecrets}
-	report := map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img), "data": tree.value(node)}
-	return app.Print(encode.Sorted(report), nil)
+	// A name such as orders-0 means a partition only if no topic has that name.
+	if partitionPath, ok := history.PartitionPath(path); ok {
+		if node = root.Find(partitionPath); node != nil {
+			return node, partitionPath, nil
+		}
+	}
+
+	err = fmt.Errorf("path %s does not exist in the metadata at offset %d", path, img.Provenance.Offset)
+	return nil, "", cli.UsageError(err, missingPathHint(root, path))
 }
 
 // missingPathHint lists the entries of the deepest existing ancestor of path.

@@ -36,9 +36,9 @@ func OpenStateLoader(app *cli.App, path string, version release.Release) (*State
 	l.Path, l.point = cli.SplitPoint(path)
 	l.Options = image.Options{Release: version, OnProblem: l.reportProblem, Damaged: l.reportDamage}
 
-	targets, err := cli.OpenTargets(app, []string{l.Path})
+	targets, err := cli.OpenTargets(app, []string{l.Path}, cli.OneLogPerNode)
 	if err != nil {
-		return l, err
+		return nil, err
 	}
 	l.target = targets.List[0]
 	if l.target.File != "" {
@@ -47,20 +47,22 @@ func OpenStateLoader(app *cli.App, path string, version release.Release) (*State
 
 	l.Log = l.target.Logs[0]
 	if len(l.target.Logs) > 1 {
-		return l, l.chooseLog(l.target.Logs)
+		l.Log, err = l.chooseLog(l.target.Logs)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return l, nil
 }
 
-// chooseLog selects the most recent of several copies of a log, by the same rules as inspect
+// chooseLog returns the most recent of several nodes' logs, by the same rules as inspect
 // compare and recover, and prints a note about the choice.
-func (l *StateLoader) chooseLog(logs []*metalog.Log) error {
+func (l *StateLoader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
 	assessment, err := copies.AssessLogs(logs)
 	if err != nil {
-		return fmt.Errorf("%s: %w", l.Path, err)
+		return nil, fmt.Errorf("%s: %w", l.Path, err)
 	}
 	best := assessment.Best()
-	l.Log = best.Log
 
 	fmt.Fprintf(l.app.Err, "kraftctl: note: %s contains %d metadata logs; "+
 		"using the most recent, %s (epoch %d, end offset %d)\n",
@@ -70,7 +72,7 @@ func (l *StateLoader) chooseLog(logs []*metalog.Log) error {
 			"so the selected log may be wrong; run kraftctl inspect compare %s\n",
 			assessment.Conflict.Offset, text.ShellQuote(l.Path))
 	}
-	return nil
+	return best.Log, nil
 }
 
 // At returns the state at a point in the syntax of [cli.ParsePoint]. An empty point means the
@@ -100,13 +102,20 @@ func (l *StateLoader) At(point string) (*image.Image, error) {
 	// If the replayed records contain no election, the quorum-state file may name the leader.
 	// That file describes only the present, so it is not used for earlier points.
 	if end == image.End && !hasElection {
-		quorum := l.quorumState()
-		if quorum.LeaderID >= 0 && quorum.LeaderEpoch >= img.Provenance.Epoch {
-			const unknownOffset = -1
-			img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
-		}
+		l.addStoredLeader(img)
 	}
 	return img, nil
+}
+
+// addStoredLeader sets the leader of img from the quorum-state file, unless the file names no
+// leader or is from an earlier epoch than img.
+func (l *StateLoader) addStoredLeader(img *image.Image) {
+	quorum := l.quorumState()
+	if quorum.LeaderID < 0 || quorum.LeaderEpoch < img.Provenance.Epoch {
+		return
+	}
+	const unknownOffset = -1
+	img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
 }
 
 // endOffset returns the exclusive end offset for a point, or [image.End] if point is empty.
@@ -123,7 +132,7 @@ func (l *StateLoader) load(end int64) (*image.Image, error) {
 		return l.Before(end)
 	}
 
-	f, err := metalog.OpenFile(l.target.Src.FS, l.target.File, l.target.Src.Path(l.target.File))
+	f, err := l.target.OpenFile()
 	if err != nil {
 		return nil, err
 	}
@@ -191,8 +200,9 @@ func (l *StateLoader) reportProblem(p image.Problem) {
 		p.Offset, p.Message, p.Consequence)
 }
 
-// Report prints a problem on standard error, unless more than [maxReported] problems have been
-// counted. It does not count the problem itself.
+// Report prints a message on standard error. To report a problem, the caller first increments
+// l.Damages or l.Problems. Once their sum exceeds [maxReported], Report prints a last note
+// and is then silent.
 func (l *StateLoader) Report(format string, args ...any) {
 	if l.quiet {
 		return

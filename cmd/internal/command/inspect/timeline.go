@@ -108,7 +108,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		return err
 	}
 
-	_, logs, err := cli.Logs(cli.OpenTargets(app, paths))
+	_, logs, err := cli.OpenLogs(app, paths, cli.OneLogPerNode)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
 // runVerify checks the files at paths and prints the report. The exit code is 1 if a file is
 // corrupt or, with --replay, if a log is inconsistent.
 func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
-	targets, err := cli.OpenPartitions(app, paths)
+	targets, err := cli.OpenTargets(app, paths, cli.MetadataAndTopics)
 	if err != nil {
 		return err
 	}

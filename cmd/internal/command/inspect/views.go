@@ -20,55 +20,44 @@ import (
 // printed as a table or as JSON objects.
 type view struct {
 	name    string // the name of the command, a plural noun
+	noun    string // the plural noun that messages use for the rows
 	short   string // the one-line help
 	example string // flags for the first example in the help, with a leading space
 
 	// nameHelp completes the help sentence "NAME is ..." with the values that select a row.
 	nameHelp string
 
-	// columns are the headings. The JSON key of a column is its heading in camel case,
-	// unless the key follows a colon, as in "partitions:partitionCount".
-	columns []string
-
-	// wideOnly are the headings that only --output wide shows, so that the default table fits
-	// in 120 columns.
-	wideOnly []string
-
-	needsPartitions     bool // the rows depend on the partitions of topics
-	hasTopicFilter      bool // the command has --topic
-	hasPartitionFilters bool // the command has --broker, --offline and similar flags
+	columns []column
 
 	// rows calls add for each row. The cells are valid only during the call.
 	rows func(img *image.Image, f *viewFlags, add func(row ...any))
+
+	needsPartitions bool // the rows depend on the partitions of topics
+	listsPartitions bool // each row starts with a topic name and a partition number
+	hasLongValues   bool // the cells in the last column have no length limit
+
+	hasTopicFilter      bool // the command has --topic
+	hasPartitionFilters bool // the command has --broker, --offline and similar flags
+	hasEffectiveFlag    bool // the command has --effective
+}
+
+// A column is one of the values in each row of a view.
+type column struct {
+	heading string // in a table
+	key     string // in a JSON object
+
+	// wideOnly hides the column unless --output is wide, so that the default table fits
+	// in [tableWidth].
+	wideOnly bool
 }
 
 // A rowSource calls visit for each selected row of a view. It can be called repeatedly.
 type rowSource func(visit func(row []any))
 
-// listsPartitions reports whether each row starts with a topic and a partition number.
-func (v *view) listsPartitions() bool { return v.columns[1] == "partition" }
-
-// noun returns the plural noun that messages use for the rows of the view.
-func (v *view) noun() string {
-	switch v.name {
-	case "acls":
-		return "ACLs"
-	case "configs":
-		return "dynamic configurations"
-	case "effective-configs":
-		return "effective configurations"
-	case "tokens":
-		return "delegation tokens"
-	case "users":
-		return "SCRAM users"
-	}
-	return v.name
-}
-
 // longHelp returns the description in the help of the view's command.
 func (v *view) longHelp() string {
 	partitionHelp := ""
-	if v.listsPartitions() {
+	if v.listsPartitions {
 		partitionHelp = "\nTo select one partition, pass TOPIC-PARTITION, such as orders-0."
 	}
 
@@ -111,18 +100,10 @@ func newInspectView(app *cli.App, v *view) *cobra.Command {
 	flags.registerFilters(cmd, v)
 	cmd.Flags().BoolVar(&flags.noHeaders, "no-headers", false, "omit the column headings")
 	app.RegisterOutput(cmd, cli.OutputLines, outputWide)
-	cmd.Flags().Lookup("output").Usage += " (a table with all columns)"
+	cmd.Flags().Lookup("output").Usage += " (a table with all columns)" // follows "wide"
 
-	if v.name == "configs" {
+	if v.hasEffectiveFlag {
 		addEffectiveFlag(app, cmd, &flags)
-	}
-
-	// In the list of topics, the partition filters select whole topics.
-	if v.name == "topics" {
-		for _, name := range []string{"broker", "offline", "under-replicated", "reassigning"} {
-			flag := cmd.Flags().Lookup(name)
-			flag.Usage = strings.Replace(flag.Usage, "only partitions", "only topics that have partitions", 1)
-		}
 	}
 	return cmd
 }
@@ -157,17 +138,14 @@ func printRows(app *cli.App, img *image.Image, v *view, flags *viewFlags, rows r
 		return encode.Lines(app.Out, v.objects(rows))
 	}
 
-	layout := v.layout(app.Output, flags.noHeaders)
-	if flags.showSecrets {
-		layout.shortenLast = false // a shortened secret would be useless
-	}
+	layout := v.layout(app.Output, flags)
 	report := map[string]any{"version": 1, "view": v.name, "provenance": provenanceJSON(img), "rows": v.objects(rows)}
 	return app.Print(encode.Sorted(report), func(out io.Writer) error { return writeView(out, v, layout, rows) })
 }
 
 // reportNoRows explains an empty list.
 func reportNoRows(app *cli.App, img *image.Image, v *view, flags *viewFlags) error {
-	noun := v.noun()
+	noun := v.noun
 	offset := img.Provenance.Offset
 	if len(flags.names) > 0 {
 		names := text.Or(sliceutil.Map(flags.names, strconv.Quote))
@@ -215,20 +193,5 @@ func (v *view) objects(rows rowSource) encode.Items {
 
 // keys returns the JSON key of each column.
 func (v *view) keys() []string {
-	return sliceutil.Map(v.columns, columnKey)
-}
-
-// columnKey returns the explicit key of a column, or else its heading in camel case:
-// "leader epoch" becomes "leaderEpoch".
-func columnKey(column string) string {
-	heading, key, hasKey := strings.Cut(column, ":")
-	if hasKey {
-		return key
-	}
-
-	words := strings.Fields(heading)
-	for i := 1; i < len(words); i++ {
-		words[i] = strings.ToUpper(words[i][:1]) + words[i][1:]
-	}
-	return strings.Join(words, "")
+	return sliceutil.Map(v.columns, func(c column) string { return c.key })
 }

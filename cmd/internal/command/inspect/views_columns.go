@@ -1,10 +1,5 @@
 package inspect
 
-import (
-	"slices"
-	"strings"
-)
-
 // outputWide is the table format that includes every column.
 const outputWide = "wide"
 
@@ -25,18 +20,17 @@ type tableLayout struct {
 	shortenLast bool
 }
 
-// layout returns the layout for --output and --no-headers.
-func (v *view) layout(format string, noHeaders bool) tableLayout {
-	layout := tableLayout{headings: !noHeaders}
+// layout returns the layout of the view's table for an --output format.
+func (v *view) layout(format string, flags *viewFlags) tableLayout {
+	isWide := format == outputWide
 
-	// Only configuration values have no length limit. Scripts pass --no-headers, and they
-	// need complete values.
-	listsConfigs := strings.HasSuffix(v.name, "configs")
-	layout.shortenLast = listsConfigs && format != outputWide && !noHeaders
+	// Scripts, which pass --no-headers, need complete values. So does a user who has asked
+	// for secrets.
+	needsCompleteValues := isWide || flags.noHeaders || flags.showSecrets
+	layout := tableLayout{headings: !flags.noHeaders, shortenLast: v.hasLongValues && !needsCompleteValues}
 
-	for i, column := range v.columns {
-		heading, _, _ := strings.Cut(column, ":")
-		if format == outputWide || !slices.Contains(v.wideOnly, heading) {
+	for i, c := range v.columns {
+		if isWide || !c.wideOnly {
 			layout.columns = append(layout.columns, i)
 		}
 	}

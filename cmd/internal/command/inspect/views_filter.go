@@ -25,7 +25,7 @@ type viewFlags struct {
 
 	topic    string                         // --topic
 	broker   int32                          // --broker, or noNodeID
-	required [len(partitionConditions)]bool // indexed like partitionConditions
+	required [len(partitionConditions)]bool // whether the flag of each condition was passed
 
 	names           []string         // the NAME arguments
 	namedPartitions []topicPartition // the NAME arguments of the form TOPIC-PARTITION
@@ -37,27 +37,32 @@ type topicPartition struct {
 	partition int32
 }
 
-// partitionConditions are the abnormal conditions of a partition. Each condition that has a
-// usage is also a filter flag.
-var partitionConditions = [...]struct {
-	name    string
-	usage   string
+// A partitionCondition is an abnormal state of a partition.
+type partitionCondition struct {
+	name    string // in the STATE column, and as the name of the filter flag
 	applies func(*image.Partition) bool
-}{
+
+	// filterHelp completes the flag's help "show only partitions ...". If it is empty, the
+	// condition has no flag.
+	filterHelp string
+}
+
+// partitionConditions lists the conditions in the order of the STATE column.
+var partitionConditions = [...]partitionCondition{
 	{
-		name:    "offline",
-		usage:   "show only partitions without a leader",
-		applies: (*image.Partition).Offline,
+		name:       "offline",
+		filterHelp: "without a leader",
+		applies:    (*image.Partition).Offline,
 	},
 	{
-		name:    "under-replicated",
-		usage:   "show only partitions with an out-of-sync replica",
-		applies: (*image.Partition).UnderReplicated,
+		name:       "under-replicated",
+		filterHelp: "with an out-of-sync replica",
+		applies:    (*image.Partition).UnderReplicated,
 	},
 	{
-		name:    "reassigning",
-		usage:   "show only partitions that are being reassigned",
-		applies: (*image.Partition).Reassigning,
+		name:       "reassigning",
+		filterHelp: "that are being reassigned",
+		applies:    (*image.Partition).Reassigning,
 	},
 	{
 		name:    "recovering",
@@ -77,11 +82,16 @@ func (f *viewFlags) registerFilters(cmd *cobra.Command, v *view) {
 		return
 	}
 
-	cli.RegisterNodeID(cmd.Flags(), &f.broker, "broker",
-		"show only partitions with a replica on the broker with this `ID`")
+	// In the list of topics, the partition filters select whole topics.
+	showOnly := "show only topics that have partitions "
+	if v.listsPartitions {
+		showOnly = "show only partitions "
+	}
+
+	cli.RegisterNodeID(cmd.Flags(), &f.broker, "broker", showOnly+"with a replica on the broker with this `ID`")
 	for i, condition := range partitionConditions {
-		if condition.usage != "" {
-			cmd.Flags().BoolVar(&f.required[i], condition.name, false, condition.usage)
+		if condition.filterHelp != "" {
+			cmd.Flags().BoolVar(&f.required[i], condition.name, false, showOnly+condition.filterHelp)
 		}
 	}
 }
@@ -111,7 +121,7 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 
 		// A name such as orders-0 means a partition only if no topic has that name.
 		topic, partition, ok := history.SplitTopicPartition(name)
-		if ok && v.listsPartitions() && img.Topics.ByName(name) == nil {
+		if ok && v.listsPartitions && img.Topics.ByName(name) == nil {
 			f.namedPartitions = append(f.namedPartitions, topicPartition{topic: topic, partition: partition})
 		}
 	}
@@ -120,8 +130,9 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 // matchesRow reports whether a NAME argument selects row, or there are no such arguments.
 func (f *viewFlags) matchesRow(row []any) bool {
 	// There are named partitions only if the rows start with a topic and a partition number.
+	const topicCell, partitionCell = 0, 1
 	for _, named := range f.namedPartitions {
-		if row[0] == named.topic && row[1] == named.partition {
+		if row[topicCell] == named.topic && row[partitionCell] == named.partition {
 			return true
 		}
 	}
@@ -133,26 +144,26 @@ func (f *viewFlags) matchesRow(row []any) bool {
 }
 
 // rowHasName reports whether the glob pattern matches the first cell or any string cell of
-// row. A malformed pattern is compared literally.
+// row. A malformed pattern is compared literally with the string cells.
 func rowHasName(row []any, pattern string) bool {
-	for i, cell := range row {
-		value, isString := cell.(string)
-		if !isString && i > 0 {
-			continue
-		}
-		if !isString {
-			value = fmt.Sprint(cell) // the first cell can be a number, such as a node ID
-		}
-
-		matches, err := path.Match(pattern, value)
-		if err != nil {
-			matches = isString && pattern == value
-		}
-		if matches {
+	// The first cell can be a number, such as a node ID.
+	if _, isString := row[0].(string); !isString {
+		if matches, err := path.Match(pattern, fmt.Sprint(row[0])); err == nil && matches {
 			return true
 		}
 	}
-	return false
+
+	return slices.ContainsFunc(row, func(cell any) bool {
+		value, isString := cell.(string)
+		if !isString {
+			return false
+		}
+		matches, err := path.Match(pattern, value)
+		if err != nil {
+			return pattern == value
+		}
+		return matches
+	})
 }
 
 // TopicsNamed returns the topics that match selector, sorted by name. The selector is a

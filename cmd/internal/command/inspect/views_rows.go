@@ -2,12 +2,10 @@ package inspect
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"math"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -16,60 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// This file has the row functions of the views. Each function passes the cells of a row to
-// add in the order of the view's columns in views_table.go. A nil cell is empty.
-
-// topicRows adds a row for each topic. With a partition filter, it adds only the topics that
-// have a matching partition.
-func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
-	var p image.Partition // declared here so that it is not allocated for each partition
-	for _, topic := range TopicsNamed(img, f.topic) {
-		var counts partitionCounts
-		minReplicas := math.MaxInt
-		maxReplicas := 0
-		hasMatch := false
-		for p = range topic.Partitions() {
-			counts.count(&p)
-			minReplicas = min(minReplicas, len(p.Replicas))
-			maxReplicas = max(maxReplicas, len(p.Replicas))
-			hasMatch = hasMatch || f.matchesPartition(&p)
-		}
-		if f.hasPartitionFilter() && !hasMatch {
-			continue
-		}
-
-		replication := strconv.Itoa(maxReplicas)
-		if minReplicas < maxReplicas {
-			replication = fmt.Sprintf("%d-%d", minReplicas, maxReplicas)
-		}
-		configs := len(img.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}])
-		add(topic.Name, topic.ID.String(), counts.All, replication,
-			counts.Offline, counts.UnderReplicated, counts.Reassigning, configs)
-	}
-}
-
-// partitionRows adds a row for each partition that passes the filters.
-func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
-	// There can be millions of rows. To avoid allocations, all rows share p and row, and the
-	// lists are passed as pointers into p.
-	const columns = 10
-	var p image.Partition
-	row := make([]any, columns)
-
-	for _, topic := range TopicsNamed(img, f.topic) {
-		row[0] = topic.Name
-		for p = range topic.Partitions() {
-			if !f.matchesPartition(&p) {
-				continue
-			}
-			copy(row[1:], []any{
-				p.ID, cellIf(p.Leader, !p.Offline()), p.LeaderEpoch,
-				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, partitionState(&p),
-			})
-			add(row...)
-		}
-	}
-}
+// This file has the row functions of the views of nodes, configurations and security. Each
+// function passes the cells of a row to add in the order of the view's columns in
+// views_table.go. A nil cell is empty.
 
 // cellIf returns value if isPresent is true, and an empty cell otherwise.
 func cellIf[T any](value T, isPresent bool) any {
@@ -77,44 +24,6 @@ func cellIf[T any](value T, isPresent bool) any {
 		return nil
 	}
 	return value
-}
-
-// partitionState returns the abnormal conditions of p, or "ok". The result is a string in an
-// interface, so that the usual constant result needs no allocation.
-func partitionState(p *image.Partition) any {
-	var state []string
-	for i := range partitionConditions {
-		if partitionConditions[i].applies(p) {
-			state = append(state, partitionConditions[i].name)
-		}
-	}
-
-	if state == nil {
-		return "ok"
-	}
-	return strings.Join(state, ",")
-}
-
-// reassignmentRows adds a row for each partition that is being reassigned.
-func reassignmentRows(img *image.Image, f *viewFlags, add func(...any)) {
-	for _, topic := range TopicsNamed(img, f.topic) {
-		for p := range topic.Partitions() {
-			if !p.Reassigning() {
-				continue
-			}
-
-			// During a reassignment, Replicas is the union of the old and the new replicas.
-			from := without(p.Replicas, p.Adding)
-			to := without(p.Replicas, p.Removing)
-			catchingUp := without(p.Adding, p.ISR)
-			add(topic.Name, p.ID, from, to, p.Adding, p.Removing, p.ISR, catchingUp)
-		}
-	}
-}
-
-// without returns a copy of list without the elements of other.
-func without(list, other []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(list), func(n int32) bool { return slices.Contains(other, n) })
 }
 
 // brokerRows adds a row for each registered broker.
@@ -187,8 +96,9 @@ func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
 		q := img.Quotas[key]
 		cells := map[string]any{} // the name for each type of entity
 		for _, e := range q.Entity {
-			cells[e.Type] = "<default>"
-			if !e.Default {
+			if e.Default {
+				cells[e.Type] = "<default>"
+			} else {
 				cells[e.Type] = *e.Name
 			}
 		}
@@ -259,9 +169,14 @@ func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 }
 
-// commonLevels returns the range of levels of a feature that all nodes support. The cell is
-// empty if there are no nodes, or if a node does not know the feature.
+// commonLevels returns a cell with the levels of a feature that all nodes support. nodes has
+// the supported features of each node. The cell is empty if there are no nodes, or if a node
+// does not support the feature.
 func commonLevels(nodes []map[string]image.Range, name string) any {
+	if len(nodes) == 0 {
+		return nil
+	}
+
 	common := image.Range{Max: math.MaxInt16}
 	for _, features := range nodes {
 		r, ok := features[name]
@@ -270,7 +185,7 @@ func commonLevels(nodes []map[string]image.Range, name string) any {
 		}
 		common = image.Range{Min: max(common.Min, r.Min), Max: min(common.Max, r.Max)}
 	}
-	return cellIf(common.String(), len(nodes) > 0)
+	return common.String()
 }
 
 // tokenRows adds a row for each delegation token.

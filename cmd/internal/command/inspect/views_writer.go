@@ -3,7 +3,6 @@ package inspect
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -34,11 +33,12 @@ const (
 func writeView(w io.Writer, v *view, layout tableLayout, rows rowSource) error {
 	table := &tableWriter{layout: layout, widths: make([]int, len(layout.columns))}
 	if layout.headings {
-		table.addRow(sliceutil.Map(v.columns, headingCell))
+		table.addRow(sliceutil.Map(v.columns, func(c column) any { return c.heading }))
 	}
 	headingsEnd := len(table.cells)
 
-	// The first pass measures the columns, and keeps the cells as long as they fit.
+	// The first pass measures the columns, and buffers the cells. If they exceed
+	// maxBufferedCells, it discards everything after the headings and only measures.
 	hasRows := false
 	overflowed := false
 	rows(func(row []any) {
@@ -70,12 +70,6 @@ func writeView(w io.Writer, v *view, layout tableLayout, rows rowSource) error {
 	return out.Flush()
 }
 
-// headingCell returns the table heading for an element of view.columns.
-func headingCell(column string) any {
-	heading, _, _ := strings.Cut(column, ":")
-	return strings.ToUpper(heading)
-}
-
 // tableWriter buffers formatted rows and tracks the widths of their columns.
 type tableWriter struct {
 	layout       tableLayout
@@ -87,9 +81,9 @@ type tableWriter struct {
 
 // addRow formats and buffers the visible cells of row.
 func (t *tableWriter) addRow(row []any) {
-	for i, column := range t.layout.columns {
+	for i, cellIndex := range t.layout.columns {
 		start := len(t.cells)
-		t.cells = appendCell(t.cells, row[column])
+		t.cells = appendCell(t.cells, row[cellIndex])
 		t.widths[i] = max(t.widths[i], utf8.RuneCount(t.cells[start:]))
 		t.cells = append(t.cells, cellEnd)
 	}
@@ -99,10 +93,10 @@ func (t *tableWriter) addRow(row []any) {
 func (t *tableWriter) writeRows(out *bufio.Writer) {
 	for unwritten := t.cells; len(unwritten) > 0; {
 		t.line = t.line[:0]
-		for column := range t.widths {
+		for i := range t.widths {
 			var cell []byte
 			cell, unwritten, _ = bytes.Cut(unwritten, []byte{cellEnd})
-			t.appendToLine(cell, column)
+			t.appendToLine(cell, i)
 		}
 		t.line = append(t.line, '\n')
 		_, _ = out.Write(t.line) // out.Flush returns the error
@@ -110,14 +104,14 @@ func (t *tableWriter) writeRows(out *bufio.Writer) {
 	t.cells = t.cells[:0]
 }
 
-// appendToLine appends a cell to t.line. It pads the cell to the width of its column, except in
-// the last column, where it may shorten the cell instead.
-func (t *tableWriter) appendToLine(cell []byte, column int) {
-	isLast := column == len(t.widths)-1
+// appendToLine appends the cell of the i-th visible column to t.line. It pads the cell to the
+// width of its column, except in the last column, where it may shorten the cell instead.
+func (t *tableWriter) appendToLine(cell []byte, i int) {
+	isLast := i == len(t.widths)-1
 	switch {
 	case !isLast:
 		t.line = append(t.line, cell...)
-		padding := t.widths[column] + columnGap - utf8.RuneCount(cell)
+		padding := t.widths[i] + columnGap - utf8.RuneCount(cell)
 		for range padding {
 			t.line = append(t.line, ' ')
 		}
@@ -151,5 +145,8 @@ func appendCell(line []byte, cell any) []byte {
 		const showSecrets = true // the row functions have already masked any secrets
 		shown = image.Field{Value: cell}.Text(showSecrets)
 	}
-	return append(line, text.Escape(cmp.Or(shown, "-"))...)
+	if shown == "" {
+		return append(line, '-')
+	}
+	return append(line, text.Escape(shown)...)
 }

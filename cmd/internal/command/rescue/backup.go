@@ -191,7 +191,7 @@ func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *bac
 // openBackupSource opens the metadata log at path. It returns a usage error if path
 // contains more than one.
 func openBackupSource(app *cli.App, path string) (*cli.Targets, *metalog.Log, error) {
-	targets, logs, err := cli.Logs(cli.OpenTargets(app, []string{path}))
+	targets, logs, err := cli.OpenLogs(app, []string{path}, cli.OneLogPerNode)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -98,7 +98,7 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 		return err
 	}
 
-	_, logs, err := cli.Logs(cli.OpenMetadata(app, paths))
+	_, logs, err := cli.OpenLogs(app, paths, cli.MetadataDirs)
 	if err != nil {
 		return err
 	}

@@ -90,7 +90,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 		return err
 	}
 	if o.backup != "" {
-		_, input.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup}))
+		_, input.Backup, err = cli.OpenLogs(app, []string{o.backup}, cli.OneLogPerNode)
 		if err != nil {
 			return err
 		}

@@ -127,7 +127,7 @@ func runVersionCheck(app *cli.App, paths []string, opts *preflightOptions) error
 	if err != nil {
 		return err
 	}
-	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
+	_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
 	if err != nil {
 		return err
 	}

@@ -34,21 +34,21 @@ func (r *rebuildFlags) register(cmd *cobra.Command) {
 // directories that have none, because they can have a bootstrap.checkpoint.
 func (r *rebuildFlags) openLogs(app *cli.App, paths []string) (*cli.Targets, []*metalog.Log, error) {
 	if r.withoutMetadata {
-		return cli.Logs(cli.OpenNodeDirs(app, paths))
+		return cli.OpenLogs(app, paths, cli.AllLogDirs)
 	}
 	if r.releaseVersion != "" {
 		return nil, nil, cli.UsageError(errors.New("--release-version requires --without-metadata"),
 			"remove --release-version; the surviving metadata log contains the feature levels")
 	}
 
-	targets, logs, err := cli.Logs(cli.OpenTargets(app, paths))
+	targets, logs, err := cli.OpenLogs(app, paths, cli.OneLogPerNode)
 	if err == nil && len(logs) > 0 {
 		return targets, logs, nil
 	}
 
 	// No metadata log could be opened. If all paths are valid log directories without any
 	// metadata records, report that instead of the error about one path.
-	_, dirs, dirsErr := cli.Logs(cli.OpenNodeDirs(app, paths))
+	_, dirs, dirsErr := cli.OpenLogs(app, paths, cli.AllLogDirs)
 	hasRecords := func(log *metalog.Log) bool { return len(log.Segments)+len(log.Snapshots) > 0 }
 	if dirsErr == nil && !slices.ContainsFunc(dirs, hasRecords) {
 		return nil, nil, recovery.NoMetadataError()

@@ -67,11 +67,12 @@ Exit codes:
 				return inspect.PrintLogDirs(app, []string{opts.File})
 			}
 
-			version, err := app.OrNewest(detectVersion(app, opts))
+			detected, err := detectVersion(app, opts)
 			if err != nil {
 				return err
 			}
-			node, err := opts.Node(app, version)
+			app.NoteAssumedVersion(detected)
+			node, err := opts.Node(app, detected.Release)
 			if err != nil {
 				return err
 			}

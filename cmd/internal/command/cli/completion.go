@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// CompletePath is the shell completion for a path argument. It offers file names, or the
+// kafka:// scheme if typed is a prefix of that scheme and matches no file.
+func CompletePath(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	files, _ := filepath.Glob(typed + "*")                  // an invalid pattern matches no file
+	mayBeAddress := strings.HasPrefix(remote.Scheme, typed) //nolint:gocritic // typed is the prefix
+	if len(files) > 0 || !mayBeAddress {
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+
+	completion := remote.Scheme + "\tHOST:PORT of a controller, for a running cluster"
+	return []string{completion}, cobra.ShellCompDirectiveNoSpace
+}

@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// This file selects a range of a metadata log from flags and DIR@POINT arguments.
+
+// RegisterRange adds the flags --from, --to and --at, which narrow *r. It initializes *r to
+// the whole log.
+func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
+	*r = metalog.Whole()
+	add := func(name, usage string, apply func(*metalog.Range, Point)) {
+		RegisterFunc(cmd, name, usage, func(value string) error {
+			point, err := ParsePoint(value, app.Now())
+			if err != nil {
+				return err
+			}
+			apply(r, point)
+			return nil
+		})
+	}
+
+	add("from", "start at this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", setStart)
+	add("to", "stop after this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", setEnd)
+	add("at", "show only what was written at this `position`: an offset, or a time (covers one second)", narrowTo)
+}
+
+// setStart makes r start at p.
+func setStart(r *metalog.Range, p Point) {
+	if p.IsTime {
+		r.FromTime = p.Value
+	} else {
+		r.From = p.Value
+	}
+}
+
+// setEnd makes r end at p, inclusively.
+func setEnd(r *metalog.Range, p Point) {
+	if p.IsTime {
+		r.ToTime = p.Value
+	} else {
+		r.To = p.Value
+	}
+}
+
+// narrowTo limits r to one offset, or to the second that starts at a time.
+func narrowTo(r *metalog.Range, p Point) {
+	end := p
+	if p.IsTime {
+		end.Value += time.Second.Milliseconds() - 1 // the end is inclusive
+	}
+	setStart(r, p)
+	setEnd(r, end)
+}
+
+// ApplyEndPoints returns args without their @POINT suffixes, and makes r end at those points. If
+// there are several offsets or several times, the last one applies.
+func ApplyEndPoints(app *App, r *metalog.Range, args []string) ([]string, error) {
+	paths := make([]string, len(args))
+	for i, arg := range args {
+		path, point := SplitPoint(arg)
+		paths[i] = path
+		if point == "" {
+			continue
+		}
+
+		p, err := ParsePoint(point, app.Now())
+		if err != nil {
+			return nil, UsageError(fmt.Errorf("%s: invalid log position %q: %w", arg, point, err), "")
+		}
+		setEnd(r, p)
+	}
+	return paths, nil
+}

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// LoadSettings reads the kraftctl settings file called name, which must exist. If name is
+// empty, it reads the file in the working directory, and returns nil if there is none.
+func LoadSettings(name string) (*validate.Settings, error) {
+	isOptional := name == ""
+	if isOptional {
+		name = validate.SettingsName
+	}
+
+	// After sudo -u kafka, the working directory is often one that the user cannot search.
+	if _, err := os.Lstat(name); isOptional && errors.Is(err, fs.ErrPermission) {
+		return nil, nil
+	}
+
+	text, err := fsx.OS{}.ReadFile(name)
+	if isOptional && errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, UsageError(fmt.Errorf("cannot read the kraftctl settings file: %w", err), "")
+	}
+
+	settings, err := validate.ParseSettings(text)
+	if err != nil {
+		return nil, UsageError(fmt.Errorf("%s: %w", name, err), "")
+	}
+	return settings, nil
+}

@@ -1,0 +1,82 @@
+package inspect
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// This file writes the text form of the summary that "kraftctl inspect DIR" prints.
+
+// writeLogDirs writes the text form of the reports, separated by blank lines.
+func writeLogDirs(out io.Writer, reports []*logDirReport) error {
+	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for i, r := range text.Escaped(reports) {
+		if i > 0 {
+			fmt.Fprintln(tab)
+		}
+		r.writeText(tab)
+	}
+	return tab.Flush()
+}
+
+// writeText writes the directory, and a tab-separated line for each property that is known.
+func (r *logDirReport) writeText(out io.Writer) {
+	fmt.Fprintln(out, r.Directory)
+
+	if r.NodeID != nil {
+		node := fmt.Sprint(*r.NodeID)
+		if len(r.Roles) > 0 {
+			node += ", " + strings.Join(r.Roles, " and ")
+		}
+		writeProperty(out, "node", node)
+	}
+	if r.ClusterID != nil {
+		writeProperty(out, "cluster", metaprops.ShowClusterID(*r.ClusterID))
+	}
+	writeProperty(out, "directory ID", r.DirectoryID)
+	if r.Metadata != "" {
+		writeProperty(out, "metadata.version", fmt.Sprintf("%s (Kafka %s)", r.Metadata, r.Releases))
+	}
+	writeProperty(out, "features", strings.Join(featureTexts(r.Features), ", "))
+
+	if r.Log != nil {
+		r.Log.writeText(out)
+	}
+
+	integrity := text.Count(r.Valid, "file") + " valid"
+	if r.Damaged > 0 {
+		integrity += fmt.Sprintf(", %d damaged; for details, run kraftctl inspect verify %s",
+			r.Damaged, text.ShellQuote(r.Directory))
+	}
+	writeProperty(out, "integrity", integrity)
+	for _, note := range r.Notes {
+		writeProperty(out, "note", note)
+	}
+}
+
+// writeText writes the lines about the segments, the snapshots and the last record.
+func (e *logExtent) writeText(out io.Writer) {
+	if e.Segments > 0 {
+		segments := text.Count(e.Segments, "segment")
+		writeProperty(out, "log", fmt.Sprintf("offsets %d to %d in %s", e.FirstOffset, e.EndOffset-1, segments))
+	}
+	if e.Snapshots > 0 {
+		snapshots := fmt.Sprintf("%d (the newest has end offset %d)", e.Snapshots, e.NewestSnapshot)
+		writeProperty(out, "snapshots", snapshots)
+	}
+	if e.LastTime != "" {
+		writeProperty(out, "last record", fmt.Sprintf("%s, epoch %d", e.LastTime, e.LastEpoch))
+	}
+}
+
+// writeProperty writes an indented line with a name and a value, unless value is empty.
+func writeProperty(out io.Writer, name, value string) {
+	if value != "" {
+		fmt.Fprintf(out, "  %s\t%s\n", name, value)
+	}
+}
