@@ -13,7 +13,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
@@ -22,7 +21,8 @@ import (
 // advanced, Kafka acknowledges records without writing them, and followers stall.
 func TestOldBackupOverNewerData(t *testing.T) {
 	tests := []struct {
-		name    string
+		name string
+		// rebuild creates a new quorum from the backup and starts the cluster.
 		rebuild func(r *rescue, t *testing.T, archive string)
 	}{
 		{name: "recover", rebuild: (*rescue).recoverFromBackup},
@@ -46,7 +46,8 @@ func TestOldBackupOverNewerData(t *testing.T) {
 
 				tt.rebuild(r, t, archive)
 				r.mustBeInSync(t)
-				for id := range r.writeWithNewProducers(t, topic, "after") {
+				newIDs := r.writeWithNewProducers(t, topic, "after")
+				for id := range newIDs {
 					if usedIDs[id] {
 						t.Errorf("producer ID %d was assigned both before and after the %s", id, tt.name)
 					}
@@ -63,24 +64,24 @@ func TestOldBackupOverNewerData(t *testing.T) {
 // restartBrokers restarts one broker after the other, which changes every partition's leader.
 func (r *rescue) restartBrokers(t *testing.T) {
 	t.Helper()
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		n := r.nodes[id]
+	for _, n := range r.sortedNodes() {
 		if !n.isBroker() {
 			continue
 		}
-		r.hosts[id].send(t, fmt.Sprintf("stop %d", id))
-		r.hosts[id].start(t, n)
+		r.hosts[n.id].send(t, fmt.Sprintf("stop %d", n.id))
+		r.hosts[n.id].start(t, n)
 		waitForBroker(t, n)
 		r.mustBeInSync(t)
 	}
 }
 
-// writeWithNewProducers has 12 new idempotent producers each write one record to every
-// partition of topic, and returns their producer IDs.
+// writeWithNewProducers has several new idempotent producers each write one record to every
+// partition of topic, and returns their producer IDs. label becomes part of the values.
 func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[int64]bool {
 	t.Helper()
+	const producers = 12
 	ids := map[int64]bool{}
-	for producer := range 12 {
+	for producer := range producers {
 		client := connect(t, "", r.seedBrokers(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		value := fmt.Sprintf("producer %d %s the disaster", producer, label)
 		var records []*kgo.Record
@@ -107,8 +108,8 @@ func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	r.destroyMetadataLogs(t, 4, 5, 6)
 
 	args := []string{archive, "--dead", "1,2,3", "--as-node", "1", "--out", filepath.Join(r.nodes[1].dir, "seed")}
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		args = append(args, "--config", r.nodes[id].conf)
+	for _, n := range r.sortedNodes() {
+		args = append(args, "--config", n.conf)
 	}
 	if r.usesDynamicQuorum() {
 		args = append(args, "--force-standalone")
@@ -125,12 +126,11 @@ func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
 	t.Helper()
 	args := []string{"restore", archive, r.nodes[1].logDir}
 	var configs []string
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		n := r.nodes[id]
+	for _, n := range r.sortedNodes() {
 		configs = append(configs, "--config", n.conf)
 		if n.isBroker() {
 			args = append(args, "--broker-dir", n.logDir)
-			r.destroyMetadataLogs(t, id)
+			r.destroyMetadataLogs(t, n.id)
 		}
 	}
 

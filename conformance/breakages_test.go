@@ -46,30 +46,36 @@ func (c *breakageCluster) node(id int) *node {
 	return c.nodes[slices.IndexFunc(c.nodes, func(n *node) bool { return n.id == id })]
 }
 
-// restartBroker returns a step that restarts a broker. If change is not nil, it modifies
-// the properties for this start only, so that another restart undoes the change.
-func restartBroker(id int, change func(c *breakageCluster, n *node)) func(*testing.T, *breakageCluster) {
-	return func(t *testing.T, c *breakageCluster) {
-		t.Helper()
-		n := c.node(id)
-		c.send(t, fmt.Sprint("stop ", id))
+// restartBroker restarts a broker with its original configuration.
+func (c *breakageCluster) restartBroker(t *testing.T, id int) {
+	t.Helper()
+	c.restartBrokerWith(t, id, func(*node) {})
+}
 
-		before := slices.Clone(n.props)
-		if change != nil {
-			change(c, n)
-		}
-		n.writeConf(t)
-		n.props = before
-		c.start(t, n)
-	}
+// restartBrokerWith restarts a broker with the properties that change sets. They apply to
+// this start only, so restartBroker undoes them.
+func (c *breakageCluster) restartBrokerWith(t *testing.T, id int, change func(*node)) {
+	t.Helper()
+	n := c.node(id)
+	c.send(t, fmt.Sprint("stop ", id))
+
+	original := slices.Clone(n.props)
+	change(n)
+	n.writeConf(t)
+	n.props = original
+	c.start(t, n)
+}
+
+func restartBroker13(t *testing.T, c *breakageCluster) {
+	c.restartBroker(t, 13)
 }
 
 func startBroker13(t *testing.T, c *breakageCluster) {
 	c.start(t, c.node(13))
 }
 
-// breakages run in this order on one cluster. When a case runs, the cluster has no other
-// faults than those of the cases after it.
+// breakages run in this order on one cluster. The cluster starts with the faults of the
+// first three cases, and each case repairs its own fault.
 var breakages = []breakage{
 	{
 		name: "fewer brokers than consumer groups need",
@@ -93,22 +99,26 @@ var breakages = []breakage{
 	},
 	{
 		name: "a password that was changed in one file",
-		inject: restartBroker(13, func(_ *breakageCluster, n *node) {
-			const key = "listener.name.internal.plain.sasl.jaas.config"
-			n.set(key, strings.ReplaceAll(n.property(key), storePassword, "rotated-"+storePassword))
-		}),
+		inject: func(t *testing.T, c *breakageCluster) {
+			c.restartBrokerWith(t, 13, func(n *node) {
+				const key = "listener.name.internal.plain.sasl.jaas.config"
+				n.set(key, strings.ReplaceAll(n.property(key), storePassword, "rotated-"+storePassword))
+			})
+		},
 		wantFirst: "broker-login-refused: node 13 cannot replicate from brokers 11 and 12",
-		repair:    restartBroker(13, nil),
+		repair:    restartBroker13,
 		always:    true,
 		secured:   true,
 	},
 	{
 		name: "the advertised address of another broker",
-		inject: restartBroker(13, func(c *breakageCluster, n *node) {
-			n.set("advertised.listeners", c.node(12).property("listeners"))
-		}),
+		inject: func(t *testing.T, c *breakageCluster) {
+			c.restartBrokerWith(t, 13, func(n *node) {
+				n.set("advertised.listeners", c.node(12).property("listeners"))
+			})
+		},
 		wantFirst: "advertised-collision: brokers ",
-		repair:    restartBroker(13, nil),
+		repair:    restartBroker13,
 		always:    true,
 	},
 	{
@@ -127,15 +137,8 @@ var breakages = []breakage{
 		repair:    startBroker13,
 	},
 	{
-		name: "a spoiled file of a partition",
-		inject: func(t *testing.T, c *breakageCluster) {
-			client := connect(t, c.node(11).address())
-			createTopic(t, client, "spoiled", 3)
-			produce(t, client, "spoiled", "one")
-			waitForReplicas(t, client)
-			c.send(t, "stop 13")
-			mustWriteFile(t, filepath.Join(c.node(13).logDir, "spoiled-0", "partition.metadata"), "garbage", 0o644)
-		},
+		name:      "a corrupt file of a partition",
+		inject:    corruptPartitionMetadata,
 		wantFirst: `log-directory-offline: line 1: "garbage"`,
 		repair:    startBroker13,
 	},
@@ -147,78 +150,106 @@ var breakages = []breakage{
 	},
 	{
 		name: "brokers in place of controllers",
-		inject: restartBroker(13, func(c *breakageCluster, n *node) {
-			n.set("controller.quorum.bootstrap.servers", c.node(11).address()+","+c.node(12).address())
-			n.set("initial.broker.registration.timeout.ms", "5000")
-		}),
-		wantFirst: "broker-for-controller: node 13 expects a controller at",
-		repair: func(t *testing.T, c *breakageCluster) {
-			eventually(t, "the broker gives up", func() error {
-				text, err := os.ReadFile(c.node(13).conf + ".log")
-				if err != nil || !strings.Contains(string(text), "failed to start") {
-					return errors.New("the log does not report a failed start")
-				}
-				return nil
+		inject: func(t *testing.T, c *breakageCluster) {
+			c.restartBrokerWith(t, 13, func(n *node) {
+				n.set("controller.quorum.bootstrap.servers", c.node(11).address()+","+c.node(12).address())
+				n.set("initial.broker.registration.timeout.ms", "5000")
 			})
-			restartBroker(13, nil)(t, c)
 		},
+		wantFirst: "broker-for-controller: node 13 expects a controller at",
+		repair:    restartAfterFailedStart,
 	},
 	{
-		name: "a broker that is gone for good",
-		inject: func(t *testing.T, c *breakageCluster) {
-			n := newNode(t, c.kafka, 14, "broker")
-			if c.secured {
-				n.useSASL(t)
-			}
-			dynamicQuorum(t, append(slices.Clone(c.nodes), n)...)
-			n.format(t, "--no-initial-controllers")
-			c.start(t, n)
-			waitForBroker(t, n)
-			c.send(t, "stop 14")
-		},
+		name:      "a broker that is gone permanently",
+		inject:    leaveBrokerRegistered,
 		wantFirst: "broker-down: broker 14 is fenced and has no replicas",
 	},
 	{
-		name: "a replication throttle that was left behind",
-		inject: func(t *testing.T, c *breakageCluster) {
-			client := connect(t, c.node(11).address())
-			createTopic(t, client, "slow", 3)
-			waitForReplicas(t, client)
-			for _, side := range []string{"leader", "follower"} {
-				all := "*"
-				key := side + ".replication.throttled.replicas"
-				change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &all}}
-				if _, err := kadm.NewClient(client).AlterTopicConfigs(requestContext(t), change, "slow"); err != nil {
-					t.Fatal(err)
-				}
-				c.setBrokerConfig(t, side+".replication.throttled.rate", "1", 11, 12, 13)
-			}
-			c.send(t, "stop 13")
-			for range 20 {
-				produce(t, client, "slow", strings.Repeat("slow", 100_000))
-			}
-			c.start(t, c.node(13))
-		},
+		name:      "a replication throttle that was left behind",
+		inject:    throttleLaggingBroker,
 		wantFirst: "replicas-not-in-sync: broker 13 is running but is not in the ISR of 1 partition",
 	},
 	{
-		name: "one of two disks that failed",
-		inject: func(t *testing.T, c *breakageCluster) {
-			restartBroker(13, func(_ *breakageCluster, n *node) {
-				secondDir := n.logDir + "2"
-				n.set("log.dirs", n.logDir+","+secondDir)
-				if err := os.Mkdir(secondDir, 0o755); err != nil {
-					t.Fatal(err)
-				}
-				mustWriteFile(t, filepath.Join(secondDir, "meta.properties"), "version=1\nnode.id=x\n", 0o644)
-			})(t, c)
-		},
+		name:      "one of two disks that failed",
+		inject:    addCorruptDisk,
 		wantFirst: "meta-properties-damaged: cannot read meta.properties: Unable to read node.id",
 		repair:    startBroker13,
 	},
 }
 
-// setBrokerConfig sets a dynamic config on the given brokers.
+// corruptPartitionMetadata stops broker 13 and overwrites one of its partition.metadata files.
+func corruptPartitionMetadata(t *testing.T, c *breakageCluster) {
+	client := connect(t, c.node(11).address())
+	createTopic(t, client, "spoiled", 3)
+	produce(t, client, "spoiled", "one")
+	waitForReplicas(t, client)
+	c.send(t, "stop 13")
+	mustWriteFile(t, filepath.Join(c.node(13).logDir, "spoiled-0", "partition.metadata"), "garbage", 0o644)
+}
+
+// restartAfterFailedStart waits until broker 13 has failed to start, and then restarts it
+// with its original configuration.
+func restartAfterFailedStart(t *testing.T, c *breakageCluster) {
+	eventually(t, "the broker gives up", func() error {
+		text, err := os.ReadFile(c.node(13).conf + ".log")
+		if err != nil || !strings.Contains(string(text), "failed to start") {
+			return errors.New("the log does not report a failed start")
+		}
+		return nil
+	})
+	c.restartBroker(t, 13)
+}
+
+// leaveBrokerRegistered runs a new broker 14 until it has registered, and then stops it.
+func leaveBrokerRegistered(t *testing.T, c *breakageCluster) {
+	n := newNode(t, c.kafka, 14, "broker")
+	if c.secured {
+		n.useSASL(t)
+	}
+	dynamicQuorum(t, append(slices.Clone(c.nodes), n)...)
+	n.format(t, "--no-initial-controllers")
+	c.start(t, n)
+	waitForBroker(t, n)
+	c.send(t, "stop 14")
+}
+
+// throttleLaggingBroker limits replication to 1 byte per second, and has broker 13 miss
+// 8 MB of records, so that the broker cannot catch up.
+func throttleLaggingBroker(t *testing.T, c *breakageCluster) {
+	client := connect(t, c.node(11).address())
+	createTopic(t, client, "slow", 3)
+	waitForReplicas(t, client)
+	for _, side := range []string{"leader", "follower"} {
+		all := "*"
+		key := side + ".replication.throttled.replicas"
+		change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &all}}
+		if _, err := kadm.NewClient(client).AlterTopicConfigs(requestContext(t), change, "slow"); err != nil {
+			t.Fatal(err)
+		}
+		c.setBrokerConfig(t, side+".replication.throttled.rate", "1", 11, 12, 13)
+	}
+	c.send(t, "stop 13")
+	for range 20 {
+		produce(t, client, "slow", strings.Repeat("slow", 100_000))
+	}
+	c.start(t, c.node(13))
+}
+
+// addCorruptDisk restarts broker 13 with a second log directory whose meta.properties is
+// invalid.
+func addCorruptDisk(t *testing.T, c *breakageCluster) {
+	c.restartBrokerWith(t, 13, func(n *node) {
+		secondDir := n.logDir + "2"
+		n.set("log.dirs", n.logDir+","+secondDir)
+		if err := os.Mkdir(secondDir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		mustWriteFile(t, filepath.Join(secondDir, "meta.properties"), "version=1\nnode.id=x\n", 0o644)
+	})
+}
+
+// setBrokerConfig sets a dynamic config on the given brokers, or else the cluster-wide
+// default.
 func (c *breakageCluster) setBrokerConfig(t *testing.T, key, value string, ids ...int32) {
 	t.Helper()
 	client := connect(t, c.node(11).address())
@@ -266,8 +297,11 @@ func (c *breakageCluster) bootstrap(t *testing.T) {
 	k := fetchKafka(t, "4.3.1")
 	c.jvmHost = newHost(t, k)
 	controllers := newNodes(t, k, "controller", 1, 2, 3)
-	brokers := newNodes(t, k, "broker", 11, 12, 13)
-	nodes := slices.Concat(controllers, brokers)
+	brokers := newNodes(t, k, "broker", 11, 12)
+	c.lateBroker = newNode(t, k, 13, "broker")
+	c.nodes = slices.Concat(controllers, brokers)
+
+	nodes := append(slices.Clone(c.nodes), c.lateBroker)
 	for _, n := range nodes {
 		n.set("offsets.topic.replication.factor", "3")
 		if c.secured {
@@ -282,9 +316,7 @@ func (c *breakageCluster) bootstrap(t *testing.T) {
 
 	c.start(t, controllers...)
 	waitForLeader(t, c.jvmHost)
-	c.start(t, brokers[:2]...)
-	c.nodes = slices.Concat(controllers, brokers[:2])
-	c.lateBroker = brokers[2]
+	c.start(t, brokers...)
 }
 
 // useSASL makes the node authenticate to other nodes with SASL/PLAIN, on the controller

@@ -212,7 +212,7 @@ func (c *changedCluster) testUnregisteredBroker(t *testing.T) {
 	const want = "broker-unregistered: broker 12 is running but is not registered"
 	c.diagnoseByAddress(t, want)
 	c.diagnose(t, want)
-	restartBroker(12, nil)(t, c.breakageCluster)
+	c.restartBroker(t, 12)
 	c.waitUntilHealthy(t)
 }
 

@@ -55,15 +55,17 @@ func keytoolCommands() []string {
 
 	// "signed" is a valid certificate of an expired authority, and "expired" is an expired
 	// certificate of a valid authority.
-	signOptions := map[string]string{"signed": "old.p12", "expired": "server.p12 -startdate -3d -validity 1"}
-	for name, options := range signOptions {
-		issuer, _, _ := strings.Cut(options, " ")
-		add("-certreq -alias node -storepass PW -keystore %s.p12 -file request", name)
+	signedKeys := []struct{ name, issuer, options string }{
+		{name: "signed", issuer: "old.p12"},
+		{name: "expired", issuer: "server.p12", options: " -startdate -3d -validity 1"},
+	}
+	for _, key := range signedKeys {
+		add("-certreq -alias node -storepass PW -keystore %s.p12 -file request", key.name)
 		add("-gencert -alias node -storepass PW -infile request -outfile answer "+
-			"-ext SAN=dns:localhost -keystore %s", options)
-		add("-exportcert -alias node -storepass PW -file issuer -keystore %s", issuer)
-		add("-importcert -noprompt -alias issuer -storepass PW -file issuer -keystore %s.p12", name)
-		add("-importcert -noprompt -alias node -storepass PW -file answer -keystore %s.p12", name)
+			"-ext SAN=dns:localhost -keystore %s%s", key.issuer, key.options)
+		add("-exportcert -alias node -storepass PW -file issuer -keystore %s", key.issuer)
+		add("-importcert -noprompt -alias issuer -storepass PW -file issuer -keystore %s.p12", key.name)
+		add("-importcert -noprompt -alias node -storepass PW -file answer -keystore %s.p12", key.name)
 	}
 
 	for _, name := range selfSignedKeys {
@@ -133,38 +135,47 @@ func writeClientFiles(t *testing.T, dir string) (certs, keys map[string]string) 
 // in dir. It returns their addresses by listener name.
 func addClientListeners(t *testing.T, n *node, dir string) map[string]string {
 	t.Helper()
-	keyByListener := map[string]string{
-		"TLS":     "server",
-		"COMMON":  "common",
-		"OTHER":   "other",
-		"OLD":     "old",
-		"SIGNED":  "signed",
-		"EXPIRED": "expired",
-		"MUTUAL":  "server",
-		"BOTH":    "server",
-		"SASL":    "", // no TLS
+	added := []struct {
+		name, protocol string
+		keystore       string // empty without TLS
+	}{
+		{name: "SASL", protocol: "SASL_PLAINTEXT"},
+		{name: "BOTH", protocol: "SASL_SSL", keystore: "server.p12"},
+		{name: "TLS", protocol: "SSL", keystore: "server.p12"},
+		{name: "COMMON", protocol: "SSL", keystore: "common.p12"},
+		{name: "OTHER", protocol: "SSL", keystore: "other.p12"},
+		{name: "OLD", protocol: "SSL", keystore: "old.p12"},
+		{name: "SIGNED", protocol: "SSL", keystore: "signed.p12"},
+		{name: "EXPIRED", protocol: "SSL", keystore: "expired.p12"},
+		{name: "MUTUAL", protocol: "SSL", keystore: "server.p12"},
 	}
 
 	// The certificates are issued for localhost, and SASL replaces the default SASL listener.
 	listeners := strings.ReplaceAll(n.property("listeners"), "127.0.0.1", "localhost")
 	listeners = strings.Replace(listeners, fmt.Sprintf(",SASL_PLAINTEXT://localhost:%d", n.saslPort), "", 1)
-	protocols := "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT,BOTH:SASL_SSL"
+	protocols := "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"
 	addresses := map[string]string{"PLAINTEXT": fmt.Sprintf("localhost:%d", n.brokerPort)}
-	for name, key := range keyByListener {
-		addresses[name] = fmt.Sprintf("localhost:%d", freePort(t))
-		listeners += "," + name + "://" + addresses[name]
-		if key != "" {
-			n.useStore(strings.ToLower(name), "keystore", filepath.Join(dir, key+".p12"))
-		}
-		if !strings.Contains(protocols, name+":") {
-			protocols += "," + name + ":SSL"
+	for _, listener := range added {
+		address := fmt.Sprintf("localhost:%d", freePort(t))
+		addresses[listener.name] = address
+		listeners += "," + listener.name + "://" + address
+		protocols += "," + listener.name + ":" + listener.protocol
+		if listener.keystore != "" {
+			n.useStore(strings.ToLower(listener.name), "keystore", filepath.Join(dir, listener.keystore))
 		}
 	}
 	n.set("listeners", listeners)
 	n.set("listener.security.protocol.map", protocols)
+
 	n.set("listener.name.mutual.ssl.client.auth", "required")
 	n.useStore("mutual", "truststore", filepath.Join(dir, "client.trusted.p12"))
+	enableSASLMechanisms(n, "sasl", "both")
+	return addresses
+}
 
+// enableSASLMechanisms enables PLAIN for the user bob, SCRAM and OAUTHBEARER on listeners,
+// whose names must be in lower case.
+func enableSASLMechanisms(n *node, listeners ...string) {
 	const security = "org.apache.kafka.common.security."
 	jaasByMechanism := map[string]string{
 		"plain":         security + `plain.PlainLoginModule required user_bob="builder";`,
@@ -173,10 +184,9 @@ func addClientListeners(t *testing.T, n *node, dir string) map[string]string {
 		"oauthbearer":   security + `oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="x";`,
 	}
 	n.set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER")
-	for _, listener := range []string{"sasl", "both"} {
+	for _, listener := range listeners {
 		for mechanism, jaas := range jaasByMechanism {
 			n.set("listener.name."+listener+"."+mechanism+".sasl.jaas.config", jaas)
 		}
 	}
-	return addresses
 }

@@ -13,7 +13,7 @@ import (
 // A clientCase is a client.properties file and the listener to which it connects.
 type clientCase struct {
 	name     string
-	listener string
+	listener string // name of a listener of addClientListeners
 
 	// properties is the content of the file. Paths refer to the files of writeClientFiles,
 	// and placeholders such as $KEY are replaced by clientPlaceholders.
@@ -36,15 +36,25 @@ const (
 		"ssl.truststore.password=" + storePassword
 	jksTrustProps = "security.protocol=SSL\nssl.truststore.location=server.trusted.jks\n" +
 		"ssl.truststore.password=" + storePassword
-	p12KeyProps = "\nssl.keystore.location=client.p12\nssl.keystore.password=" + storePassword
-	bobLogin    = `username="bob" password="builder"`
+	bobLogin = `username="bob" password="builder"`
 )
+
+// tlsTrusting returns the properties of a TLS client that trusts the certificates in a PEM
+// file.
+func tlsTrusting(pemFile string) string {
+	return "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=" + pemFile
+}
+
+// keystoreProps returns the properties that add a JKS or PKCS12 keystore to a TLS client.
+func keystoreProps(file string) string {
+	return "\nssl.keystore.location=" + file + "\nssl.keystore.password=" + storePassword
+}
 
 // clientCases are the configurations that TestClientProperties compares.
 // testdata/Clients.java requires that the first one can connect.
 var clientCases = []clientCase{
 	// Security protocols.
-	{name: "nothing", listener: "PLAINTEXT"},
+	{name: "an empty file", listener: "PLAINTEXT"},
 	{name: "plain text", listener: "PLAINTEXT", properties: "security.protocol=plaintext"},
 	{name: "plain text to a TLS listener", listener: "TLS"},
 	{name: "TLS to a plain listener", listener: "PLAINTEXT", properties: tlsProps},
@@ -74,9 +84,11 @@ var clientCases = []clientCase{
 	},
 	{name: "JKS with a wrong password", listener: "TLS", properties: jksTrustProps + "x"},
 	{
-		name:       "a keystore as truststore",
-		listener:   "TLS",
-		properties: strings.Replace(p12TrustProps, ".trusted", "", 1),
+		name:     "a keystore as truststore",
+		listener: "TLS",
+		properties: "security.protocol=SSL\n" +
+			"ssl.truststore.location=server.p12\n" +
+			"ssl.truststore.password=" + storePassword,
 	},
 	{name: "a type in lower case", listener: "TLS", properties: p12TrustProps + "\nssl.truststore.type=pkcs12"},
 	{name: "an unknown type", listener: "TLS", properties: p12TrustProps + "\nssl.truststore.type=P12"},
@@ -107,7 +119,7 @@ var clientCases = []clientCase{
 			"ssl.truststore.location=server.key.pem",
 	},
 	{
-		name:     "PEM in the file",
+		name:     "inline PEM",
 		listener: "TLS",
 		properties: "security.protocol=SSL\n" +
 			"ssl.truststore.type=PEM\n" +
@@ -119,7 +131,7 @@ var clientCases = []clientCase{
 		properties: "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=$ONELINE",
 	},
 	{
-		name:       "PEM in the file and beside it",
+		name:       "inline PEM and a PEM file",
 		listener:   "TLS",
 		properties: tlsProps + "\nssl.truststore.certificates=$ONELINE",
 	},
@@ -134,35 +146,35 @@ var clientCases = []clientCase{
 	{
 		name:       "another truststore",
 		listener:   "TLS",
-		properties: strings.Replace(tlsProps, "server.pem", "client.pem", 1),
+		properties: tlsTrusting("client.pem"),
 	},
 	{
 		name:       "two authorities",
 		listener:   "TLS",
-		properties: strings.Replace(tlsProps, "server.pem", "both.pem", 1),
+		properties: tlsTrusting("both.pem"),
 	},
 	{
 		name:       "a truststore that is missing",
 		listener:   "TLS",
-		properties: strings.Replace(tlsProps, "server.pem", "none.pem", 1),
+		properties: tlsTrusting("none.pem"),
 	},
-	{name: "a password for no truststore", listener: "TLS", properties: tlsProps + "\nssl.keystore.password=x"},
+	{name: "a password without a keystore", listener: "TLS", properties: tlsProps + "\nssl.keystore.password=x"},
 
 	// Host name verification, expiry and TLS versions.
 	{
 		name:       "the name in CN",
 		listener:   "COMMON",
-		properties: strings.Replace(tlsProps, "server.pem", "common.pem", 1),
+		properties: tlsTrusting("common.pem"),
 	},
 	{
-		name:       "another name",
+		name:       "a host name mismatch",
 		listener:   "OTHER",
-		properties: strings.Replace(tlsProps, "server.pem", "other.pem", 1),
+		properties: tlsTrusting("other.pem"),
 	},
 	{
-		name:     "another name, unchecked",
+		name:     "a host name mismatch without verification",
 		listener: "OTHER",
-		properties: strings.Replace(tlsProps, "server.pem", "other.pem", 1) +
+		properties: tlsTrusting("other.pem") +
 			"\nssl.endpoint.identification.algorithm=",
 	},
 	{
@@ -178,12 +190,12 @@ var clientCases = []clientCase{
 	{
 		name:       "an expired certificate in the truststore",
 		listener:   "OLD",
-		properties: strings.Replace(tlsProps, "server.pem", "old.pem", 1),
+		properties: tlsTrusting("old.pem"),
 	},
 	{
 		name:       "an expired authority",
 		listener:   "SIGNED",
-		properties: strings.Replace(tlsProps, "server.pem", "old.pem", 1),
+		properties: tlsTrusting("old.pem"),
 	},
 	{name: "an expired certificate", listener: "EXPIRED", properties: tlsProps},
 	{
@@ -194,11 +206,11 @@ var clientCases = []clientCase{
 
 	// Client certificates.
 	{name: "no key", listener: "MUTUAL", properties: tlsProps},
-	{name: "a key in PKCS12", listener: "MUTUAL", properties: tlsProps + p12KeyProps},
+	{name: "a key in PKCS12", listener: "MUTUAL", properties: tlsProps + keystoreProps("client.p12")},
 	{
 		name:       "a key in JKS",
 		listener:   "MUTUAL",
-		properties: tlsProps + strings.Replace(p12KeyProps, "p12", "jks", 1),
+		properties: tlsProps + keystoreProps("client.jks"),
 	},
 	{
 		name:       "a key without a password",
@@ -208,18 +220,18 @@ var clientCases = []clientCase{
 	{
 		name:       "a key in PKCS12 with another password",
 		listener:   "MUTUAL",
-		properties: tlsProps + p12KeyProps + "\nssl.key.password=own-" + storePassword,
+		properties: tlsProps + keystoreProps("client.p12") + "\nssl.key.password=own-" + storePassword,
 	},
 	{
 		name:     "a key with a password of its own",
 		listener: "MUTUAL",
-		properties: tlsProps + strings.Replace(p12KeyProps, "client.p12", "own.jks", 1) +
+		properties: tlsProps + keystoreProps("own.jks") +
 			"\nssl.key.password=own-" + storePassword,
 	},
 	{
 		name:       "another key",
 		listener:   "MUTUAL",
-		properties: tlsProps + strings.Replace(p12KeyProps, "client", "other", 1),
+		properties: tlsProps + keystoreProps("other.p12"),
 	},
 	{
 		name:       "a key in PEM",
@@ -237,14 +249,14 @@ var clientCases = []clientCase{
 		properties: tlsProps + "\nssl.keystore.location=client.key.pem",
 	},
 	{
-		name:     "a key in the file",
+		name:     "an inline key",
 		listener: "MUTUAL",
 		properties: tlsProps + "\nssl.keystore.type=PEM\n" +
 			"ssl.keystore.key=$KEY\n" +
 			"ssl.keystore.certificate.chain=$CLIENT",
 	},
 	{
-		name:       "a key in the file without its certificate",
+		name:       "an inline key without its certificate",
 		listener:   "MUTUAL",
 		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.key=$KEY",
 	},
@@ -276,7 +288,7 @@ var clientCases = []clientCase{
 			"ssl.key.password=" + storePassword,
 	},
 	{
-		name:       "a key of OpenSSL's own form",
+		name:       "a key in OpenSSL's traditional format",
 		listener:   "MUTUAL",
 		properties: tlsProps + "\nssl.keystore.type=PEM\nssl.keystore.location=client.traditional.pem",
 	},
@@ -349,7 +361,7 @@ var clientCases = []clientCase{
 	{
 		name:     "SCRAM-SHA-512",
 		listener: "SASL",
-		properties: strings.Replace(scramProps, "256", "512", 1) + scramJAAS +
+		properties: "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\n" + scramJAAS +
 			`username="alice" password="wonderland";`,
 	},
 	{
@@ -360,7 +372,7 @@ var clientCases = []clientCase{
 	{
 		name:     "SCRAM over TLS",
 		listener: "BOTH",
-		properties: strings.Replace(scramProps, "PLAINTEXT", "SSL", 1) + scramJAAS +
+		properties: "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\n" + scramJAAS +
 			`username="alice" password="wonderland";` + pemTrustProps,
 	},
 	{
@@ -389,10 +401,10 @@ var clientCases = []clientCase{
 	{
 		name:       "a reference to the environment",
 		listener:   "TLS",
-		properties: "$PROVIDERS\n" + strings.Replace(tlsProps, "server.pem", "${env:PWD}/server.pem", 1),
+		properties: "$PROVIDERS\n" + tlsTrusting("${env:PWD}/server.pem"),
 	},
 	{
-		name:     "a reference to nothing",
+		name:     "a reference to a missing key",
 		listener: "SASL",
 		properties: "$PROVIDERS\n" +
 			plainProps + plainJAAS + `username="bob" password="${file:secrets.properties:none}";`,
@@ -415,7 +427,7 @@ var clientCases = []clientCase{
 		properties: "config.providers=x\n" +
 			"config.providers.x.class=a.B\n" +
 			plainProps + plainJAAS + bobLogin + ";",
-		knownDifference: "a class of Java",
+		knownDifference: "a config provider that is a Java class",
 	},
 }
 
@@ -447,36 +459,55 @@ func TestClientProperties(t *testing.T) {
 	k := fetchKafka(t, "4.3.1")
 	n := newNode(t, k, 1, combinedRoles)
 	dir := t.TempDir()
-	placeholders := clientPlaceholders(writeClientFiles(t, dir))
+	certs, keys := writeClientFiles(t, dir)
 	addresses := addClientListeners(t, n, dir)
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone", "--add-scram", alice, "--add-scram", strings.Replace(alice, "256", "512", 1))
 	startAll(t, n)
 
-	// Clients.java takes pairs of address and file, and prints one line for each pair.
+	kafkaVerdicts := connectWithJavaClient(t, k, dir, addresses, clientPlaceholders(certs, keys))
+
+	for i, c := range clientCases {
+		t.Run(c.name, func(t *testing.T) {
+			got := runCommand(t, dir, kraftctl(t), "quorum", "status", "kafka://"+addresses[c.listener],
+				"--command-config", clientCaseFile(i), "--timeout", "20s")
+			t.Logf("Kafka's client: %s\nkraftctl: exit %d\n%s", kafkaVerdicts[i], got.code, got.stderr)
+
+			kraftctlConnects := got.code == exitOK
+			kafkaConnects := kafkaVerdicts[i] == "yes"
+			agree := kraftctlConnects == kafkaConnects
+			if wantAgree := c.knownDifference == ""; agree != wantAgree {
+				t.Errorf("kraftctl connects: %t, Kafka's client connects: %t; want agreement: %t",
+					kraftctlConnects, kafkaConnects, wantAgree)
+			}
+		})
+	}
+}
+
+// clientCaseFile returns the name of the properties file of clientCases[i].
+func clientCaseFile(i int) string {
+	return fmt.Sprintf("%d.properties", i)
+}
+
+// connectWithJavaClient writes the file of each of the clientCases to dir, and has Kafka's
+// client connect with it. addresses maps listener names to addresses. The result has one
+// line per case: "yes", or "no" and the reason.
+func connectWithJavaClient(t *testing.T, k *kafkaRelease, dir string, addresses map[string]string,
+	placeholders *strings.Replacer,
+) []string {
+	t.Helper()
 	source, err := filepath.Abs(filepath.Join("testdata", "Clients.java"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// Clients.java takes pairs of address and file.
 	args := slices.Concat(smallJVM, k.loggingFlags(t, "off"), []string{"-cp", k.classpath, source})
 	for i, c := range clientCases {
-		file := fmt.Sprintf("%d.properties", i)
+		file := clientCaseFile(i)
 		mustWriteFile(t, filepath.Join(dir, file), placeholders.Replace(c.properties), 0o600)
 		args = append(args, addresses[c.listener], file)
 	}
-	verdicts := strings.Split(runCommand(t, dir, "java", args...).mustSucceed(t, "Clients.java").stdout, "\n")
-
-	for i, c := range clientCases {
-		got := runCommand(t, dir, kraftctl(t), "quorum", "status", "kafka://"+addresses[c.listener],
-			"--command-config", fmt.Sprintf("%d.properties", i), "--timeout", "20s")
-		kraftctlConnects := got.code == exitOK
-		kafkaConnects := verdicts[i] == "yes"
-		agree := kraftctlConnects == kafkaConnects
-		wantAgree := c.knownDifference == ""
-		t.Logf("%s: agree %t, exit %d\n%s\n%s", c.name, agree, got.code, verdicts[i], got.stderr)
-		if agree != wantAgree {
-			t.Errorf("%s: Kafka's client reports %q and kraftctl exits with %d, want agreement %t: %s",
-				c.name, verdicts[i], got.code, wantAgree, got.stderr)
-		}
-	}
+	got := runCommand(t, dir, "java", args...).mustSucceed(t, "Clients.java")
+	return strings.Split(got.stdout, "\n")
 }

@@ -64,34 +64,39 @@ func nearDeadline() string {
 	return time.Now().Add(time.Hour).Format(time.RFC3339)
 }
 
-// ensureAt runs an ensure command of an example on a node's configuration below dir, and
-// reports whether it changed something.
-func ensureAt(t *testing.T, dir, config string, ensureArgs []string) bool {
+// runExampleEnsure writes an example's config to dir, moves its log directories below dir,
+// and runs the example's ensure command on it. It reports whether ensure made a change.
+func runExampleEnsure(t *testing.T, dir, config string, ensureArgs []string) bool {
 	t.Helper()
 	conf := filepath.Join(dir, "server.properties")
 	config = strings.ReplaceAll(config, "/var/lib/kafka", dir)
 	mustWriteFile(t, conf, config, 0o600)
+
+	// The examples pass their configuration as one word, "--config=PATH".
 	args := slices.Clone(ensureArgs)
 	for i, word := range args {
 		if strings.HasSuffix(word, "/server.properties") {
 			args[i] = "--config=" + conf
 		}
 	}
-	r := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...).mustSucceed(t, strings.Join(args, " "))
+	got := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...)
+	got.mustSucceed(t, strings.Join(args, " "))
+
 	var report struct{ Changed bool }
-	if err := json.Unmarshal([]byte(r.stdout), &report); err != nil {
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
 		t.Fatal(err)
 	}
 	return report.Changed
 }
 
-// mustFormatOnlyOnce runs ensureAt twice, and checks that only the first run makes a change.
+// mustFormatOnlyOnce runs runExampleEnsure twice, and checks that only the first run makes a
+// change.
 func mustFormatOnlyOnce(t *testing.T, dir, config string, ensureArgs []string) {
 	t.Helper()
-	if changed := ensureAt(t, dir, config, ensureArgs); !changed {
+	if changed := runExampleEnsure(t, dir, config, ensureArgs); !changed {
 		t.Errorf("the first run of %q changed nothing, want it to format the node", ensureArgs)
 	}
-	if changed := ensureAt(t, dir, config, ensureArgs); changed {
+	if changed := runExampleEnsure(t, dir, config, ensureArgs); changed {
 		t.Errorf("the second run of %q made a change, want none", ensureArgs)
 	}
 }
@@ -124,6 +129,8 @@ func readPodTemplate(t *testing.T) podTemplate {
 			t.Fatal(err)
 		}
 	}
+
+	// The second init container runs ensure.
 	ensureContainer := statefulSet.Spec.Template.Spec.InitContainers[1]
 	return podTemplate{config: configMap.Data["server.properties"], ensureArgs: ensureContainer.Args}
 }
@@ -150,9 +157,9 @@ func (p podTemplate) runInitContainer(t *testing.T, n *node, cluster []*node) {
 	mustFormatOnlyOnce(t, n.dir, config, args)
 }
 
-// TestDeployKubernetes checks the schemas of the manifests, and that the ensure command
-// creates one cluster of three nodes, which node 0 rejoins without its disk. Unlike the
-// tests in the kubernetes directory, it does not require root.
+// TestDeployKubernetes checks the schemas of the manifests, and that their ensure command
+// creates one cluster of three nodes. Node 0 must rejoin that cluster after losing its disk.
+// Unlike the tests in the kubernetes directory, this test does not require root.
 func TestDeployKubernetes(t *testing.T) {
 	beginParallel(t)
 	validator := filepath.Join(installPythonTools(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate")
@@ -168,7 +175,7 @@ func TestDeployKubernetes(t *testing.T) {
 	checkAllVote := func() error {
 		got := runCommand(t, "", kraftctl(t), "quorum", "status", "-c", nodes[1].conf, "--kafka-version", "4.3",
 			"--output", "json")
-		if got.code != 0 || strings.Count(got.stdout, `"endpoints"`) != len(nodes) {
+		if got.code != exitOK || strings.Count(got.stdout, `"endpoints"`) != len(nodes) {
 			return errors.New(got.stdout + got.stderr)
 		}
 		return nil
@@ -269,8 +276,8 @@ func TestDeploySystemd(t *testing.T) {
 	createEnv := paths.Replace(documentedBlock(t, "systemd", "sh"))
 	runCommand(t, "", "sh", "-c", createEnv).mustSucceed(t, createEnv)
 
-	// The shell expands ${NAME} and $NAME in this line to the same words as systemd. The
-	// variable KRAFTCTL_KAFKA_VERSION stands in for the installation in /opt/kafka.
+	// script runs ExecStartPre in a shell, which expands its variables to the same words as
+	// systemd. KRAFTCTL_KAFKA_VERSION stands in for the installation in /opt/kafka.
 	unit := paths.Replace(deployFile(t, "systemd/kafka.service"))
 	_, flags, _ := strings.Cut(strings.TrimSpace(documentedBlock(t, "systemd", "ini")), "=")
 	script := func(overrides string) string {
@@ -280,9 +287,23 @@ func TestDeploySystemd(t *testing.T) {
 
 	// After the deadline, an empty node must wait, and systemd must keep restarting it.
 	late := runCommand(t, "", "sh", "-c", script("FIRST_DEPLOYMENT_UNTIL=2020-01-01T00:00:00Z")+" --wait 0s")
-	if late.code != 1 {
-		t.Errorf("after the deadline, the exit code is %d, want 1: %s", late.code, late.stderr)
+	if late.code != exitProblem {
+		t.Errorf("after the deadline: want exit code %d, got %v", exitProblem, late)
 	}
+	mustRestartForever(t, unit)
+
+	// Before the deadline, the first start formats the node and the second changes nothing.
+	for _, want := range []string{"Formatting", "already formatted"} {
+		got := runCommand(t, "", "sh", "-c", script("")).mustSucceed(t, "ExecStartPre")
+		if !strings.Contains(got.stdout, want) {
+			t.Errorf("ExecStartPre printed %q, want %q", got.stdout, want)
+		}
+	}
+}
+
+// mustRestartForever checks that systemd restarts a failed unit without a limit.
+func mustRestartForever(t *testing.T, unit string) {
+	t.Helper()
 	restartSettings := map[string]string{
 		"Restart":               "on-failure",
 		"RestartSec":            "10s",
@@ -291,13 +312,6 @@ func TestDeploySystemd(t *testing.T) {
 	for key, want := range restartSettings {
 		if got := unitSetting(unit, key); got != want {
 			t.Errorf("%s is %q, want %q", key, got, want)
-		}
-	}
-
-	for _, want := range []string{"Formatting", "already formatted"} {
-		got := runCommand(t, "", "sh", "-c", script("")).mustSucceed(t, "ExecStartPre")
-		if !strings.Contains(got.stdout, want) {
-			t.Errorf("ExecStartPre printed %q, want %q", got.stdout, want)
 		}
 	}
 }
@@ -335,20 +349,36 @@ func TestDeployAnsible(t *testing.T) {
 	k := fetchKafka(t, "4.3.1")
 	n := newNode(t, k, 1, combinedRoles)
 	staticQuorum(t, n)
-	task := strings.ReplaceAll(strings.TrimSpace(documentedBlock(t, "Ansible", "yaml")), "\n", "\n    ")
-	play := "- hosts: localhost\n  gather_facts: false\n  vars:\n    kafka_config: " + n.conf +
-		"\n    kafka_cluster_id: 4L6g3nShT-eMCtK--X86sw\n    kafka_version: '4.3'\n" +
-		"    kafka_first_deployment_until: '" + nearDeadline() + "'\n" +
-		"  tasks:\n    " + strings.Replace(task, "[kraftctl,", "["+kraftctl(t)+",", 1) + "\n"
 	file := filepath.Join(n.dir, "play.yaml")
-	mustWriteFile(t, file, play, 0o600)
+	mustWriteFile(t, file, documentedPlaybook(t, n), 0o600)
+
 	programs := installPythonTools(t, "ansible-core==2.18.*")
+	interpreter := "ansible_python_interpreter=" + filepath.Join(programs, "python3")
 	for _, want := range []string{"changed=1", "changed=0"} {
-		r := runCommand(t, n.dir, filepath.Join(programs, "ansible-playbook"), "-e",
-			"ansible_python_interpreter="+filepath.Join(programs, "python3"), "-c", "local", "-i", "localhost,", file)
-		r.mustSucceed(t, "the play")
-		if !strings.Contains(r.stdout, want) {
-			t.Errorf("the output of the playbook does not contain %q:\n%s", want, r.stdout)
+		got := runCommand(t, n.dir, filepath.Join(programs, "ansible-playbook"),
+			"-e", interpreter, "-c", "local", "-i", "localhost,", file)
+		got.mustSucceed(t, "the play")
+		if !strings.Contains(got.stdout, want) {
+			t.Errorf("the output of the playbook does not contain %q:\n%s", want, got.stdout)
 		}
 	}
+}
+
+// documentedPlaybook returns a playbook that runs the documented Ansible task for a node.
+func documentedPlaybook(t *testing.T, n *node) string {
+	t.Helper()
+	const playbook = `- hosts: localhost
+  gather_facts: false
+  vars:
+    kafka_config: %s
+    kafka_cluster_id: %s
+    kafka_version: '4.3'
+    kafka_first_deployment_until: '%s'
+  tasks:
+    %s
+`
+	task := strings.TrimSpace(documentedBlock(t, "Ansible", "yaml"))
+	indented := strings.ReplaceAll(task, "\n", "\n    ")
+	withBinary := strings.Replace(indented, "[kraftctl,", "["+kraftctl(t)+",", 1)
+	return fmt.Sprintf(playbook, n.conf, clusterID, nearDeadline(), withBinary)
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,8 +16,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
+
+// This file contains the cluster of TestDisasters. A disaster destroys some of the cluster's
+// disks. The cluster remembers every record that its clients wrote, and checks after
+// "kraftctl recover" that those records can still be read.
 
 const (
 	// mainTopic exists before every disaster. The consumer group and the producers use it.
@@ -48,13 +50,13 @@ type layout struct {
 	roles map[int]string
 	// twoDisks are the nodes with a second log directory. The first one has the metadata log.
 	twoDisks []int
-	// brokersOutlive puts the brokers in their own JVM, so that the controllers can crash alone.
-	brokersOutlive bool
+	// separateBrokerJVM lets the controllers crash while the brokers keep running.
+	separateBrokerJVM bool
 }
 
 // disasterCluster is a cluster together with what its clients expect to find in it.
 type disasterCluster struct {
-	*rescue
+	*rescue // the nodes, their JVMs and the written records
 
 	// consumed is the number of records in each partition of mainTopic that the consumer
 	// group has committed.
@@ -81,7 +83,7 @@ func newDisasterCluster(t *testing.T, k *kafkaRelease, l layout) *disasterCluste
 
 	controllerHost := newHost(t, k)
 	brokerHost := controllerHost
-	if l.brokersOutlive {
+	if l.separateBrokerJVM {
 		brokerHost = newHost(t, k)
 	}
 	for id, roles := range l.roles {
@@ -125,7 +127,7 @@ func (c *disasterCluster) bootstrap(t *testing.T, controllerHost *jvmHost) {
 	// first election never registered.
 	controllerHost.start(t, c.controllers()...)
 	waitForLeader(t, controllerHost)
-	c.startNodes(t, slices.DeleteFunc(c.sortedNodes(), (*node).isController)...)
+	c.startNodes(t, sliceutil.Reject(c.sortedNodes(), (*node).isController)...)
 	c.waitForBrokers(t, c.sortedNodes()...)
 }
 
@@ -149,18 +151,11 @@ func (c *disasterCluster) logPhase(t *testing.T, phase string) {
 	t.Logf("PHASE after %v: %s", time.Since(c.recoveryStart).Round(time.Second), phase)
 }
 
-func (c *disasterCluster) sortedNodes() []*node {
-	var nodes []*node
-	for _, id := range sliceutil.SortedKeys(c.nodes) {
-		nodes = append(nodes, c.nodes[id])
-	}
-	return nodes
-}
-
 func (c *disasterCluster) controllers() []*node {
-	return slices.DeleteFunc(c.sortedNodes(), func(n *node) bool { return !n.isController() })
+	return sliceutil.Filter(c.sortedNodes(), (*node).isController)
 }
 
+// writeConfigs writes the configuration of every node, with the current list of controllers.
 func (c *disasterCluster) writeConfigs(t *testing.T) {
 	t.Helper()
 	if c.usesDynamicQuorum() {
@@ -208,14 +203,6 @@ func (c *disasterCluster) destroyFirstDisks(t *testing.T, ids ...int) {
 	}
 }
 
-// destroyMetadataLogs deletes the metadata logs of nodes, and keeps their topic data.
-func (r *rescue) destroyMetadataLogs(t *testing.T, ids ...int) {
-	t.Helper()
-	for _, id := range ids {
-		mustRemoveAll(t, filepath.Join(r.nodes[id].logDir, metalog.PartitionDir))
-	}
-}
-
 // client connects to the brokers. It notices a new leader sooner than a default client does.
 func (c *disasterCluster) client(t *testing.T, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
@@ -236,6 +223,7 @@ func (c *disasterCluster) admin(t *testing.T) *kadm.Client {
 	return kadm.NewClient(c.client(t))
 }
 
+// createTopic creates a replicated topic and waits until its partitions have leaders.
 func (c *disasterCluster) createTopic(t *testing.T, topic string, partitions int32) {
 	t.Helper()
 	admin := c.admin(t)
@@ -396,19 +384,29 @@ func (c *disasterCluster) mustHaveFullISRs(t *testing.T) {
 		}
 
 		for _, topic := range topics {
-			want := replicationFactor
-			if topic.Topic == unreplicatedTopic {
-				want = 1
-			}
-			for _, p := range topic.Partitions {
-				if p.Leader < 0 || len(p.Replicas) != want || len(p.ISR) != want {
-					return fmt.Errorf("%s-%d has leader %d, replicas %v and ISR %v; want %d in-sync replicas",
-						p.Topic, p.Partition, p.Leader, p.Replicas, p.ISR, want)
-				}
+			if err := checkFullISRs(topic); err != nil {
+				return err
 			}
 		}
 		return topics.Error()
 	})
+}
+
+// checkFullISRs returns an error unless every partition of a topic has a leader and the
+// expected number of replicas, all of them in sync.
+func checkFullISRs(topic kadm.TopicDetail) error {
+	want := replicationFactor
+	if topic.Topic == unreplicatedTopic {
+		want = 1
+	}
+	for _, p := range topic.Partitions {
+		hasFullISR := len(p.Replicas) == want && len(p.ISR) == want
+		if p.Leader < 0 || !hasFullISR {
+			return fmt.Errorf("%s-%d has leader %d, replicas %v and ISR %v; want %d in-sync replicas",
+				p.Topic, p.Partition, p.Leader, p.Replicas, p.ISR, want)
+		}
+	}
+	return nil
 }
 
 // mustResumeGroup checks that the consumer group receives exactly the records after its last
@@ -436,7 +434,7 @@ func (c *disasterCluster) mustResumeGroup(t *testing.T) {
 }
 
 // mustRead checks that a consumer receives exactly the given values from each partition,
-// in order.
+// in order. consumer names the client in failure messages.
 func mustRead(t *testing.T, client *kgo.Client, consumer string, want map[int32][]string) {
 	t.Helper()
 	remaining := maps.Clone(want)
@@ -456,9 +454,13 @@ func mustRead(t *testing.T, client *kgo.Client, consumer string, want map[int32]
 
 		for _, record := range fetches.Records() {
 			values := remaining[record.Partition]
-			if len(values) == 0 || values[0] != string(record.Value) {
+			if len(values) == 0 {
+				t.Fatalf("LOST: %s: partition %d has %q at offset %d, want no more records",
+					consumer, record.Partition, record.Value, record.Offset)
+			}
+			if values[0] != string(record.Value) {
 				t.Fatalf("LOST: %s: partition %d has %q at offset %d, want %q",
-					consumer, record.Partition, record.Value, record.Offset, values[:min(1, len(values))])
+					consumer, record.Partition, record.Value, record.Offset, values[0])
 			}
 			remaining[record.Partition] = values[1:]
 		}

@@ -91,8 +91,9 @@ func (c *disasterCluster) mustRefuseWithout(t *testing.T, plan recoveryPlan, fla
 	command.Line = strings.Replace(command.Line, " "+flag, "", 1)
 
 	output, code := c.sh(t, command)
-	if code != 3 || !strings.Contains(string(output), flag) {
-		t.Fatalf("--apply without %s: exit %d, want exit 3 and a message that names the flag", flag, code)
+	if code != exitRefused || !strings.Contains(string(output), flag) {
+		t.Fatalf("--apply without %s: exit %d, want exit %d and a message that names the flag:\n%s",
+			flag, code, exitRefused, output)
 	}
 	if exists(filepath.Join(c.dir, plan.Out)) {
 		t.Fatalf("--apply without %s created %s", flag, plan.Out)

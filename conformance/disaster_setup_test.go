@@ -68,19 +68,12 @@ func mustHaveUserWithACL(t *testing.T, c *disasterCluster) {
 // new replica on the disk that has the fewest.
 func createUnreplicatedTopic(t *testing.T, c *disasterCluster, brokers ...int32) {
 	t.Helper()
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic = unreplicatedTopic
-	// Both counts must be -1 when the assignment is explicit.
-	topic.NumPartitions = -1
-	topic.ReplicationFactor = -1
-	topic.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: kmsg.StringPtr("1")}}
-	for partition, broker := range brokers {
-		topic.ReplicaAssignment = append(topic.ReplicaAssignment,
-			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: []int32{broker}})
+	var assignment [][]int32
+	for _, broker := range brokers {
+		assignment = append(assignment, []int32{broker})
 	}
 
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, topic)
+	request := newCreateTopicRequest(unreplicatedTopic, map[string]string{"min.insync.replicas": "1"}, assignment...)
 	response, err := request.RequestWith(requestContext(t), c.client(t))
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)

@@ -31,7 +31,7 @@ var disasters = []struct {
 	{name: "old backup", layout: layout{roles: dedicatedNodes}, run: loseAllButOldBackup, defaultVersion: "4.3.1"},
 	{
 		name:   "stale controller",
-		layout: layout{roles: dedicatedNodes, brokersOutlive: true},
+		layout: layout{roles: dedicatedNodes, separateBrokerJVM: true},
 		run:    loseAllButStaleController,
 	},
 	{name: "second plan", layout: layout{roles: dedicatedNodes}, run: replanAfterElection},
@@ -67,7 +67,7 @@ func loseUnflushedData(t *testing.T, c *disasterCluster) {
 	c.cutPower()
 	c.destroyFirstDisks(t, 2, 3)
 
-	// Broker 4 loses all of its records, and broker 5 loses half.
+	// Broker 4 keeps 0% of its records, and broker 5 keeps 50%.
 	truncateSegments(t, c.nodes[4], 0)
 	truncateSegments(t, c.nodes[5], 50)
 
@@ -144,8 +144,8 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 
 	// The refusal tells the operator to stop all nodes, and to plan again with the disk of
 	// broker 4.
-	args := c.mustRefuseWithNewPlan(t, c.continueCommand(4, "seed.report.json"),
-		`(?m)kraftctl recover (.* --dead .*)$`)
+	const argsOnOneLine = `(?m)kraftctl recover (.* --dead .*)$`
+	args := c.mustRefuseWithNewPlan(t, c.continueCommand(4, "seed.report.json"), argsOnOneLine)
 	c.cutPower()
 
 	plan := c.requestPlan(t, append(args, c.brokerDirs(5, 6)...))
@@ -179,7 +179,8 @@ func replanAfterElection(t *testing.T, c *disasterCluster) {
 	})
 
 	// Broker 4 has newer metadata than the recovered quorum, so it must not start.
-	args := c.mustRefuseWithNewPlan(t, c.continueCommand(4, firstPlan.Out), `(?s): kraftctl recover (.*)`)
+	const argsUntilEndOfOutput = `(?s): kraftctl recover (.*)`
+	args := c.mustRefuseWithNewPlan(t, c.continueCommand(4, firstPlan.Out), argsUntilEndOfOutput)
 	c.cutPower()
 
 	secondPlan := c.requestPlan(t, append(args, c.brokerDirs(5, 6)...))

@@ -22,11 +22,13 @@ func TestDoctorIsSilent(t *testing.T) {
 	h := newHost(t, k)
 	olderHost := newHost(t, older)
 
+	// A cluster with TLS on the controller listener.
 	securedBrokers := newNodes(t, k, "broker", 11, 12)
 	secured := append([]*node{newNode(t, k, 1, "controller")}, securedBrokers...)
 	useTLS(t, secured)
 	staticQuorum(t, secured...)
 
+	// A cluster in the middle of an upgrade.
 	oldController := newNode(t, older, 1, "controller")
 	oldBroker := newNode(t, older, 11, "broker")
 	newBroker := newNode(t, k, 12, "broker")
@@ -36,10 +38,12 @@ func TestDoctorIsSilent(t *testing.T) {
 		n.format(t, "--release-version", "3.9")
 	}
 
+	// A single node with a cluster ID of its own.
 	single := newNode(t, k, 21, combinedRoles)
 	dynamicQuorum(t, single)
 	single.format(t, "--standalone", "--cluster-id", "XcZZOzUqS4yHOjhMQB6JLQ")
 
+	// A node whose advertised name does not resolve here, like a pod in Kubernetes.
 	forwarded := newNode(t, k, 31, combinedRoles)
 	forwarded.set("advertised.listeners", fmt.Sprintf("PLAINTEXT://kafka-0.kafka.svc.invalid:%d", forwarded.brokerPort))
 	dynamicQuorum(t, forwarded)
@@ -49,13 +53,13 @@ func TestDoctorIsSilent(t *testing.T) {
 	waitForBroker(t, single)
 	mustBeSilent(t, "a node that has just started", []*node{single})
 
-	h.start(t, append(secured, forwarded)...)
+	h.start(t, append(slices.Clone(secured), forwarded)...)
 	olderHost.start(t, oldController, oldBroker)
 	h.start(t, newBroker)
-	for _, n := range append(securedBrokers, oldBroker, newBroker, forwarded) {
+	for _, n := range slices.Concat(securedBrokers, []*node{oldBroker, newBroker, forwarded}) {
 		waitForBroker(t, n)
 	}
-	mustBeSilent(t, "two clusters", append(secured, single))
+	mustBeSilent(t, "two clusters", append(slices.Clone(secured), single))
 	mustBeSilent(t, "two releases", mixed)
 	for _, target := range []string{forwarded.address(), forwarded.controllerAddress()} {
 		address, _ := startPortForward(t, target)
@@ -95,8 +99,15 @@ func putUnderLoad(t *testing.T, broker *node) {
 			}
 		}
 	}()
-	for i := range 10 {
-		_, err := kadm.NewClient(client).CreateTopic(requestContext(t), 1000, 1, nil, fmt.Sprint("many-", i))
+
+	const (
+		topics     = 10
+		partitions = 1000
+		replicas   = 1
+	)
+	admin := kadm.NewClient(client)
+	for i := range topics {
+		_, err := admin.CreateTopic(requestContext(t), partitions, replicas, nil, fmt.Sprint("many-", i))
 		if err != nil {
 			t.Fatal(err)
 		}

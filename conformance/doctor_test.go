@@ -16,18 +16,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// replaceInFile returns a function that replaces the first occurrence of old in one of a
-// node's files. The name is relative to the node's directory.
-func replaceInFile(name, old, replacement string) func(*testing.T, *node) {
-	return func(t *testing.T, n *node) {
-		t.Helper()
-		file := filepath.Join(n.dir, name)
-		text := mustReadFile(t, file)
-		if !strings.Contains(text, old) {
-			t.Fatalf("%s does not contain %q", file, old)
-		}
-		mustWriteFile(t, file, strings.Replace(text, old, replacement, 1), 0o644)
+// replaceInFile replaces the first occurrence of old in one of the node's files. The name is
+// relative to the node's directory.
+func (n *node) replaceInFile(t *testing.T, name, old, replacement string) {
+	t.Helper()
+	file := filepath.Join(n.dir, name)
+	text := mustReadFile(t, file)
+	if !strings.Contains(text, old) {
+		t.Fatalf("%s does not contain %q", file, old)
 	}
+	mustWriteFile(t, file, strings.Replace(text, old, replacement, 1), 0o644)
 }
 
 // A brokerFault is a problem that keeps broker 12 of TestDoctor from working.
@@ -36,21 +34,24 @@ type brokerFault struct {
 	inject  func(t *testing.T, n *node) // causes the fault while the broker is stopped
 	wantLog string                      // text that the broker logs after it is started
 
-	// wantAll and wantAlone are text in doctor's first finding when it is given the
-	// configurations of all nodes, and of the broker only.
-	wantAll, wantAlone string
+	// Text that doctor's first finding must contain, depending on whose configuration files
+	// doctor is given.
+	wantWithCluster string // all nodes
+	wantWithBroker  string // only the broker
 
 	always bool // the case also runs outside the full suite
 }
 
 var brokerFaults = []brokerFault{
 	{
-		name:      "the disk of another cluster",
-		inject:    replaceInFile("data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ"),
-		wantLog:   "INCONSISTENT_CLUSTER_ID",
-		wantAll:   "other-cluster: node 12 has cluster ID XcZ",
-		wantAlone: "other-cluster: node 12 has cluster ID XcZ",
-		always:    true,
+		name: "the disk of another cluster",
+		inject: func(t *testing.T, n *node) {
+			n.replaceInFile(t, "data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ")
+		},
+		wantLog:         "INCONSISTENT_CLUSTER_ID",
+		wantWithCluster: "other-cluster: node 12 has cluster ID XcZ",
+		wantWithBroker:  "other-cluster: node 12 has cluster ID XcZ",
+		always:          true,
 	},
 	{
 		name: "a lost meta.properties",
@@ -59,10 +60,10 @@ var brokerFaults = []brokerFault{
 				t.Fatal(err)
 			}
 		},
-		wantLog:   "No readable meta.properties",
-		wantAll:   "directory-not-formatted: the log directory contains data but no meta.properties",
-		wantAlone: "directory-not-formatted: the log directory contains data but no meta.properties",
-		always:    true,
+		wantLog:         "No readable meta.properties",
+		wantWithCluster: "directory-not-formatted: the log directory contains data but no meta.properties",
+		wantWithBroker:  "directory-not-formatted: the log directory contains data but no meta.properties",
+		always:          true,
 	},
 	{
 		name: "a disk that is not mounted",
@@ -71,35 +72,39 @@ var brokerFaults = []brokerFault{
 				t.Fatal(err)
 			}
 		},
-		wantLog:   "No readable meta.properties",
-		wantAll:   "directory-not-formatted: the log directory is empty",
-		wantAlone: "directory-not-formatted: the log directory is empty",
+		wantLog:         "No readable meta.properties",
+		wantWithCluster: "directory-not-formatted: the log directory is empty",
+		wantWithBroker:  "directory-not-formatted: the log directory is empty",
 	},
 	{
 		name: "a configuration that Kafka refuses",
-		inject: replaceInFile("server.properties",
-			"inter.broker.listener.name=PLAINTEXT", "inter.broker.listener.name=PLAIN"),
-		wantLog:   "not found in listener.security.protocol.map",
-		wantAll:   "inter-broker-listener-missing: ",
-		wantAlone: "inter-broker-listener-missing: ",
+		inject: func(t *testing.T, n *node) {
+			n.replaceInFile(t, "server.properties",
+				"inter.broker.listener.name=PLAINTEXT", "inter.broker.listener.name=PLAIN")
+		},
+		wantLog:         "not found in listener.security.protocol.map",
+		wantWithCluster: "inter-broker-listener-missing: ",
+		wantWithBroker:  "inter-broker-listener-missing: ",
 	},
 	{
-		name:      "the disk of another node",
-		inject:    replaceInFile("data/meta.properties", "node.id=12", "node.id=13"),
-		wantLog:   "Stored node id",
-		wantAll:   "meta-node-id-differs: ",
-		wantAlone: "meta-node-id-differs: ",
+		name: "the disk of another node",
+		inject: func(t *testing.T, n *node) {
+			n.replaceInFile(t, "data/meta.properties", "node.id=12", "node.id=13")
+		},
+		wantLog:         "Stored node id",
+		wantWithCluster: "meta-node-id-differs: ",
+		wantWithBroker:  "meta-node-id-differs: ",
 	},
 	{
 		name: "a node.id that is taken",
 		inject: func(t *testing.T, n *node) {
-			replaceInFile("data/meta.properties", "node.id=12", "node.id=11")(t, n)
-			replaceInFile("server.properties", "node.id=12", "node.id=11")(t, n)
+			n.replaceInFile(t, "data/meta.properties", "node.id=12", "node.id=11")
+			n.replaceInFile(t, "server.properties", "node.id=12", "node.id=11")
 		},
-		wantLog:   "DUPLICATE_BROKER_REGISTRATION",
-		wantAll:   "duplicate-node-id: ",
-		wantAlone: "node-log: ",
-		always:    true,
+		wantLog:         "DUPLICATE_BROKER_REGISTRATION",
+		wantWithCluster: "duplicate-node-id: ",
+		wantWithBroker:  "node-log: ",
+		always:          true,
 	},
 	{
 		name: "an empty quorum-state",
@@ -108,20 +113,20 @@ var brokerFaults = []brokerFault{
 				t.Fatal(err)
 			}
 		},
-		wantLog:   "quorum-state",
-		wantAll:   "damage: ",
-		wantAlone: "damage: ",
-		always:    true,
+		wantLog:         "quorum-state",
+		wantWithCluster: "damage: ",
+		wantWithBroker:  "damage: ",
+		always:          true,
 	},
 	{
 		name: "voters with other ports",
 		inject: func(t *testing.T, n *node) {
 			const voters = "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3"
-			replaceInFile("server.properties", n.property("controller.quorum.voters"), voters)(t, n)
+			n.replaceInFile(t, "server.properties", n.property("controller.quorum.voters"), voters)
 		},
-		wantLog:   "could not be established",
-		wantAll:   "voter",
-		wantAlone: "controllers: no quorum leader responded",
+		wantLog:         "could not be established",
+		wantWithCluster: "voter",
+		wantWithBroker:  "controllers: no quorum leader responded",
 	},
 	{
 		name: "an advertised name that does not exist",
@@ -129,29 +134,31 @@ var brokerFaults = []brokerFault{
 			advertised := fmt.Sprintf(
 				"advertised.listeners=PLAINTEXT://broker12.invalid:%d,SASL_PLAINTEXT://127.0.0.1:%d",
 				n.brokerPort, n.saslPort)
-			replaceInFile("server.properties", "node.id=12", "node.id=12\n"+advertised)(t, n)
+			n.replaceInFile(t, "server.properties", "node.id=12", "node.id=12\n"+advertised)
 		},
-		wantLog:   "Kafka Server started",
-		wantAll:   "advertised-address: ",
-		wantAlone: "advertised-address: ",
-		always:    true,
+		wantLog:         "Kafka Server started",
+		wantWithCluster: "advertised-address: ",
+		wantWithBroker:  "advertised-address: ",
+		always:          true,
 	},
 	{
 		name: "voters with names that do not exist",
 		inject: func(t *testing.T, n *node) {
 			const voters = "1@controller1.invalid:9093,2@controller2.invalid:9093,3@controller3.invalid:9093"
-			replaceInFile("server.properties", n.property("controller.quorum.voters"), voters)(t, n)
+			n.replaceInFile(t, "server.properties", n.property("controller.quorum.voters"), voters)
 		},
-		wantLog:   "controller1.invalid",
-		wantAll:   "voter",
-		wantAlone: "controllers: no quorum leader responded: controller1.invalid:9093 cannot be resolved",
+		wantLog:         "controller1.invalid",
+		wantWithCluster: "voter",
+		wantWithBroker:  "controllers: no quorum leader responded: controller1.invalid:9093 cannot be resolved",
 	},
 	{
-		name:      "TLS to controllers that speak plain text",
-		inject:    replaceInFile("server.properties", "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"),
-		wantLog:   "terminated during authentication",
-		wantAll:   "security-protocol-differs: this node connects to the controllers with SSL",
-		wantAlone: "terminated during authentication",
+		name: "TLS to controllers that speak plain text",
+		inject: func(t *testing.T, n *node) {
+			n.replaceInFile(t, "server.properties", "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL")
+		},
+		wantLog:         "terminated during authentication",
+		wantWithCluster: "security-protocol-differs: this node connects to the controllers with SSL",
+		wantWithBroker:  "terminated during authentication",
 	},
 	{
 		name: "a port that another program has",
@@ -162,33 +169,33 @@ var brokerFaults = []brokerFault{
 			}
 			t.Cleanup(func() { _ = listener.Close() })
 		},
-		wantLog:   "Address already in use",
-		wantAll:   "Address already in use",
-		wantAlone: "Address already in use",
+		wantLog:         "Address already in use",
+		wantWithCluster: "Address already in use",
+		wantWithBroker:  "Address already in use",
 	},
 	{
 		name: "an address of another machine",
 		inject: func(t *testing.T, n *node) {
-			replaceInFile("server.properties", "PLAINTEXT://"+n.address(),
-				fmt.Sprintf("PLAINTEXT://192.0.2.1:%d", n.brokerPort))(t, n)
+			n.replaceInFile(t, "server.properties", "PLAINTEXT://"+n.address(),
+				fmt.Sprintf("PLAINTEXT://192.0.2.1:%d", n.brokerPort))
 		},
-		wantLog:   "Cannot assign requested address",
-		wantAll:   "Cannot assign requested address",
-		wantAlone: "Cannot assign requested address",
+		wantLog:         "Cannot assign requested address",
+		wantWithCluster: "Cannot assign requested address",
+		wantWithBroker:  "Cannot assign requested address",
 	},
 	{
-		name:      "a heap that is too small",
-		inject:    func(_ *testing.T, n *node) { n.jvmFlags = []string{"-Xmx12m"} },
-		wantLog:   "OutOfMemoryError",
-		wantAll:   "OutOfMemoryError",
-		wantAlone: "OutOfMemoryError",
+		name:            "a heap that is too small",
+		inject:          func(_ *testing.T, n *node) { n.jvmFlags = []string{"-Xmx12m"} },
+		wantLog:         "OutOfMemoryError",
+		wantWithCluster: "OutOfMemoryError",
+		wantWithBroker:  "OutOfMemoryError",
 	},
 	{
-		name:      "an older release",
-		inject:    func(t *testing.T, n *node) { n.kafka = fetchKafka(t, "3.9.2") },
-		wantLog:   "No MetadataVersion with feature level 30",
-		wantAll:   "No MetadataVersion with",
-		wantAlone: "No MetadataVersion with",
+		name:            "an older release",
+		inject:          func(t *testing.T, n *node) { n.kafka = fetchKafka(t, "3.9.2") },
+		wantLog:         "No MetadataVersion with feature level 30",
+		wantWithCluster: "No MetadataVersion with",
+		wantWithBroker:  "No MetadataVersion with",
 	},
 	{
 		name: "a directory that another process uses",
@@ -204,9 +211,9 @@ var brokerFaults = []brokerFault{
 				t.Fatal(err)
 			}
 		},
-		wantLog:   "Failed to acquire lock",
-		wantAll:   "Failed to acquire lock",
-		wantAlone: "Failed to acquire lock",
+		wantLog:         "Failed to acquire lock",
+		wantWithCluster: "Failed to acquire lock",
+		wantWithBroker:  "Failed to acquire lock",
 	},
 }
 
@@ -240,20 +247,30 @@ func TestDoctor(t *testing.T) {
 	checkConfigurationDrift(t, nodes, broker)
 	checkBrokerFaults(t, nodes, broker)
 
-	// Let the replicas catch up first. One that is out of sync now would stay so without
-	// its leader.
+	// Let the replicas catch up before the broker is frozen. A replica that is out of sync
+	// cannot catch up while its leader is frozen.
 	startAll(t, broker)
 	waitForReplicas(t, connect(t, broker.address()))
 
-	// A frozen broker is not ready.
+	checkFrozenBroker(t, nodes, broker)
+	checkLostQuorum(t, nodes, h)
+}
+
+// checkFrozenBroker verifies that doctor reports a suspended broker as not ready, and has no
+// findings after the broker has resumed.
+func checkFrozenBroker(t *testing.T, nodes []*node, broker *node) {
 	if err := broker.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	waitForFirstFinding(t, nodes, "not-ready: node 12 is not ready")
-	_ = broker.proc.cmd.Process.Signal(syscall.SIGCONT)
-	waitForCleanReport(t, nodes)
 
-	// A lost quorum is the only finding, although it affects every node.
+	_ = broker.proc.cmd.Process.Signal(syscall.SIGCONT) // a failure shows in the wait below
+	waitForCleanReport(t, nodes)
+}
+
+// checkLostQuorum stops controllers 2 and 3 in h. The lost quorum must be doctor's only
+// finding, although it affects every node.
+func checkLostQuorum(t *testing.T, nodes []*node, h *jvmHost) {
 	h.send(t, "stop 2")
 	h.send(t, "stop 3")
 	eventually(t, "doctor reports only that the quorum has no leader", func() error {
@@ -271,7 +288,7 @@ func TestDoctor(t *testing.T) {
 // checkConfigurationDrift verifies that doctor notices when the running broker differs from
 // its configuration file, because of an edit or a dynamic config. It undoes both changes.
 func checkConfigurationDrift(t *testing.T, nodes []*node, broker *node) {
-	replaceInFile("server.properties", "num.io.threads=2", "num.io.threads=3")(t, broker)
+	broker.replaceInFile(t, "server.properties", "num.io.threads=2", "num.io.threads=3")
 	const wantEdited = "edited-configuration: the configuration file of node 12 was changed after the node started: " +
 		"num.io.threads (running with 2, file has 3)"
 	if got := runDoctor(t, nodes).firstFinding(); got != wantEdited {
@@ -314,20 +331,10 @@ func checkBrokerFaults(t *testing.T, nodes []*node, broker *node) {
 			if !fault.always {
 				requireFullSuite(t)
 			}
-			healthyKafka := broker.kafka
-			healthyFlags := broker.jvmFlags
+			healthy := *broker
 			fault.inject(t, broker)
 			broker.start(t)
-			defer func() {
-				broker.proc.kill()
-				broker.kafka = healthyKafka
-				broker.jvmFlags = healthyFlags
-				broker.writeConf(t)
-				err := errors.Join(os.RemoveAll(broker.logDir), os.CopyFS(broker.logDir, os.DirFS(healthyDir)))
-				if err != nil {
-					t.Error(err)
-				}
-			}()
+			defer repairBroker(t, broker, &healthy, healthyDir)
 
 			broker.waitForLog(t, fault.wantLog)
 			if err := os.Symlink(broker.proc.log, serverLog); err != nil {
@@ -335,13 +342,26 @@ func checkBrokerFaults(t *testing.T, nodes []*node, broker *node) {
 			}
 			defer func() { _ = os.Remove(serverLog) }()
 
-			if got := runDoctor(t, nodes).firstFinding(); !strings.Contains(got, fault.wantAll) {
-				t.Errorf("with all nodes, the first finding is %q, want %q in it", got, fault.wantAll)
+			if got := runDoctor(t, nodes).firstFinding(); !strings.Contains(got, fault.wantWithCluster) {
+				t.Errorf("with all nodes, the first finding is %q, want %q in it", got, fault.wantWithCluster)
 			}
-			if got := runDoctor(t, []*node{broker}).firstFinding(); !strings.Contains(got, fault.wantAlone) {
-				t.Errorf("with the broker alone, the first finding is %q, want %q in it", got, fault.wantAlone)
+			if got := runDoctor(t, []*node{broker}).firstFinding(); !strings.Contains(got, fault.wantWithBroker) {
+				t.Errorf("with the broker alone, the first finding is %q, want %q in it", got, fault.wantWithBroker)
 			}
 		})
+	}
+}
+
+// repairBroker kills the broker and undoes a brokerFault. healthy is a copy of the node from
+// before the fault, and healthyDir is a copy of its log directory.
+func repairBroker(t *testing.T, broker, healthy *node, healthyDir string) {
+	t.Helper()
+	broker.proc.kill()
+	broker.kafka = healthy.kafka
+	broker.jvmFlags = healthy.jvmFlags
+	broker.writeConf(t)
+	if err := errors.Join(os.RemoveAll(broker.logDir), os.CopyFS(broker.logDir, os.DirFS(healthyDir))); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -350,8 +370,9 @@ func checkBrokerFaults(t *testing.T, nodes []*node, broker *node) {
 func TestDoctorCertificates(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
-	nodes := []*node{newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker")}
-	broker := nodes[1]
+	controller := newNode(t, k, 1, "controller")
+	broker := newNode(t, k, 11, "broker")
+	nodes := []*node{controller, broker}
 	useTLS(t, nodes)
 	staticQuorum(t, nodes...)
 	for _, n := range nodes {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -23,7 +22,8 @@ import (
 )
 
 // The tests in this file compare the drop-in commands with the tools of the newest Kafka
-// release, so they cover a new release as soon as it is added to kraft/release.
+// release, so they cover a new release as soon as it is added to kraft/release. A drop-in
+// command is kraftctl run under the name of a Kafka tool, whose behavior it must then match.
 
 // newestKafka returns the newest release that kraftctl supports.
 func newestKafka(t *testing.T) *kafkaRelease {
@@ -54,6 +54,7 @@ func compareRuns(t *testing.T, args []string, got, want commandResult) {
 		return
 	}
 
+	// The marker makes the search stop even if one output is a prefix of the other.
 	gotLines := append(strings.SplitAfter(got.stdout, "\n"), "(end of output)")
 	wantLines := append(strings.SplitAfter(want.stdout, "\n"), "(end of output)")
 	line := 0
@@ -77,7 +78,9 @@ func recordedDumps(t *testing.T, cases io.Reader) [][]string {
 		if err := decoder.Decode(&c); err != nil {
 			t.Fatal(err)
 		}
-		if c.Exit != 0 || c.Tool == "kafka-metadata-shell" || strings.HasPrefix(c.ID, "damage/") {
+		isOtherTool := c.Tool == "kafka-metadata-shell"
+		readsDamagedFile := strings.HasPrefix(c.ID, "damage/")
+		if c.Exit != 0 || isOtherTool || readsDamagedFile {
 			continue
 		}
 
@@ -197,45 +200,68 @@ func TestDropInMetadataQuorum(t *testing.T) {
 	tools.compare(t, "--command-config", second.conf, "add-controller", "--dry-run")
 	tools.compare(t, append(unregisterArgs(t, second), "--dry-run")...)
 
-	// Each tool removes one controller. A running controller would register again.
-	h.send(t, "stop 4")
-	want := tools.runKafka(t, unregisterArgs(t, fourth)...).mustSucceed(t, "Kafka's remove-controller")
-	waitForRegistrations(t, second, 1, 2, 3)
-
-	h.send(t, "stop 3")
-	removeThird := unregisterArgs(t, third)
-	want.stdout = strings.NewReplacer(
-		"controller 4", "controller 3",
-		fourth.metaProperty(t, "directory.id"), third.metaProperty(t, "directory.id"),
-	).Replace(want.stdout)
-	compareRuns(t, removeThird, tools.runDropIn(t, removeThird...), want)
-	waitForRegistrations(t, second, 1, 2)
-
-	// Controller 3 is no longer a voter, so both tools fail.
-	tools.compare(t, removeThird...)
-
-	// Removing the leader causes an election between the removal and the unregistration.
-	tools.runDropIn(t, unregisterArgs(t, first)...).mustSucceed(t, "remove-controller of the leader")
-	eventually(t, "the metadata log has the unregistration of controller 1", func() error {
-		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", second.logDir)
-		if !strings.Contains(dump.stdout, `"UNREGISTER_CONTROLLER_RECORD","version":0,"data":{"controllerId":1}`) {
-			return fmt.Errorf("no such record; stderr: %s", dump.stderr)
-		}
-		return nil
-	})
+	tools.compareRemovals(t, h, second, third, fourth)
+	tools.checkLeaderRemoval(t, second)
 
 	// Also compare kafka-dump-log on this log. It has records that only Kafka 4.4 writes,
 	// and a clean stop leaves its indexes preallocated.
 	h.send(t, "stop 2")
-	segment := filepath.Join(second.logDir, "__cluster_metadata-0", "00000000000000000000")
-	files := segment + ".log," + segment + ".index," + segment + ".timeindex"
-	args := []string{"--cluster-metadata-decoder", "--files", files}
-	compareRuns(t, args, dropIn(t, k, "", "kafka-dump-log")(args...), dumpTool(t, k, args...))
+	compareMetadataDumps(t, second)
 }
 
 // quorumTools runs both implementations of kafka-metadata-quorum against one controller.
 type quorumTools struct {
 	controller *node
+}
+
+// compareRemovals has Kafka's tool remove controller 4 and the drop-in remove controller 3,
+// and compares their output. The registrations are read from the log of controller 2.
+func (q quorumTools) compareRemovals(t *testing.T, h *jvmHost, second, third, fourth *node) {
+	t.Helper()
+
+	// Each controller is stopped first, because a running one would register again.
+	h.send(t, "stop 4")
+	kafkaResult := q.runKafka(t, unregisterArgs(t, fourth)...).mustSucceed(t, "Kafka's remove-controller")
+	waitForRegistrations(t, second, 1, 2, 3)
+
+	h.send(t, "stop 3")
+	removeThird := unregisterArgs(t, third)
+	want := kafkaResult
+	want.stdout = strings.NewReplacer(
+		"controller 4", "controller 3",
+		fourth.metaProperty(t, "directory.id"), third.metaProperty(t, "directory.id"),
+	).Replace(kafkaResult.stdout)
+	compareRuns(t, removeThird, q.runDropIn(t, removeThird...), want)
+	waitForRegistrations(t, second, 1, 2)
+
+	// Controller 3 is no longer a voter, so both tools fail.
+	q.compare(t, removeThird...)
+}
+
+// checkLeaderRemoval has the drop-in remove the leader, which is controller 1. That causes an
+// election between the removal and the unregistration, which must still reach the log of
+// the remaining controller.
+func (q quorumTools) checkLeaderRemoval(t *testing.T, remaining *node) {
+	t.Helper()
+	q.runDropIn(t, unregisterArgs(t, q.controller)...).mustSucceed(t, "remove-controller of the leader")
+	eventually(t, "the metadata log has the unregistration of controller 1", func() error {
+		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", remaining.logDir)
+		if !strings.Contains(dump.stdout, `"UNREGISTER_CONTROLLER_RECORD","version":0,"data":{"controllerId":1}`) {
+			return fmt.Errorf("no such record; stderr: %s", dump.stderr)
+		}
+		return nil
+	})
+}
+
+// compareMetadataDumps compares kafka-dump-log with the drop-in on the first metadata segment
+// of a stopped node and its indexes.
+func compareMetadataDumps(t *testing.T, n *node) {
+	t.Helper()
+	segment := filepath.Join(n.logDir, "__cluster_metadata-0", "00000000000000000000")
+	files := segment + ".log," + segment + ".index," + segment + ".timeindex"
+	args := []string{"--cluster-metadata-decoder", "--files", files}
+	dumpLog := dropIn(t, n.kafka, "", "kafka-dump-log")
+	compareRuns(t, args, dumpLog(args...), dumpTool(t, n.kafka, args...))
 }
 
 func (q quorumTools) withBootstrap(args []string) []string {
@@ -283,12 +309,13 @@ func waitForRegistrations(t *testing.T, n *node, want ...int) {
 		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", n.logDir)
 		var registered []int
 		for _, match := range registrationRecord.FindAllStringSubmatch(dump.stdout, -1) {
+			isUnregistration := match[1] == "UN"
 			id, err := strconv.Atoi(match[2])
 			if err != nil {
 				return err
 			}
 			registered = slices.DeleteFunc(registered, func(other int) bool { return other == id })
-			if isUnregistration := match[1] == "UN"; !isUnregistration {
+			if !isUnregistration {
 				registered = append(registered, id)
 			}
 		}
@@ -298,24 +325,4 @@ func waitForRegistrations(t *testing.T, n *node, want ...int) {
 		}
 		return nil
 	})
-}
-
-// TestFacts runs the steps of "make facts" on the newest release. The tables must already
-// agree with its jars, which also shows that KafkaFacts.java still compiles against them.
-func TestFacts(t *testing.T) {
-	beginParallel(t)
-	source, err := filepath.Abs("../cmd/internal/gen/facts/KafkaFacts.java")
-	if err != nil {
-		t.Fatal(err)
-	}
-	facts := newestKafka(t).tool(t, source).mustSucceed(t, "KafkaFacts.java").stdout
-
-	table := filepath.Join(t.TempDir(), "table.go")
-	generator := exec.Command("go", "run", "../cmd/internal/gen/facts", table)
-	generator.Stdin = strings.NewReader(facts)
-	if out, err := generator.CombinedOutput(); err != nil || len(out) > 0 {
-		t.Fatalf("the tables differ from the jars (error: %v):\n%s", err, out)
-	}
-	runCommand(t, "", "diff", "../kraft/release/configkeys_table.go", table).mustSucceed(t,
-		"diff of the configuration keys")
 }

@@ -55,11 +55,13 @@ func (lab *configLab) testRejectedBeforeStart(t *testing.T) {
 	lab.expectValue(t, "log.retention.ms", "-1")
 }
 
+// testRejectedWhileRunning starts the broker without the previous fix, so that it discards
+// its dynamic configs.
 func (lab *configLab) testRejectedWhileRunning(t *testing.T) {
 	lab.host.send(t, "stop 11")
 	lab.broker.writeConf(t) // reverts the fix
 	lab.startBroker(t)
-	lab.expectValue(t, "log.retention.ms", "")
+	lab.expectValue(t, "log.retention.ms", noValue)
 
 	const want = "dynamic-config-rejected: broker 11 has discarded its dynamic configs because of " + threadsKey
 	lab.expectFirstByAddress(t, want)
@@ -68,9 +70,11 @@ func (lab *configLab) testRejectedWhileRunning(t *testing.T) {
 	lab.expectFirst(t, noFindings)
 }
 
+// testDeletedWhileRunning starts the broker from a snapshot that still has a deleted
+// retention, which then takes effect again.
 func (lab *configLab) testDeletedWhileRunning(t *testing.T) {
 	lab.alter(t, kadm.SetConfig, threadsKey, "4")
-	lab.alter(t, kadm.DeleteConfig, threadsKey, "", 11)
+	lab.deleteBrokerConfig(t, threadsKey)
 	lab.deleteAfterSnapshot(t)
 	lab.startBroker(t)
 	lab.expectValue(t, "log.retention.ms", "1000")
@@ -82,8 +86,10 @@ func (lab *configLab) testDeletedWhileRunning(t *testing.T) {
 	lab.expectFirst(t, noFindings)
 }
 
+// testDeletedBeforeStart is like testDeletedWhileRunning, but applies the fix while the
+// broker is still stopped.
 func (lab *configLab) testDeletedBeforeStart(t *testing.T) {
-	lab.alter(t, kadm.DeleteConfig, "log.cleaner.backoff.ms", "", 11)
+	lab.deleteBrokerConfig(t, "log.cleaner.backoff.ms")
 	lab.deleteAfterSnapshot(t)
 	lab.runFix(t, lab.expectFirst(t, "deleted-config-returns: broker 11 will start with the deleted"))
 	lab.startBroker(t)
@@ -135,14 +141,22 @@ func (lab *configLab) alter(t *testing.T, op kadm.IncrementalOp, key, value stri
 	}
 }
 
-// deleteAfterSnapshot leaves the broker stopped, with a deleted retention in its newest
-// snapshot.
+// deleteBrokerConfig deletes a dynamic config of broker 11, but not the cluster-wide default.
+func (lab *configLab) deleteBrokerConfig(t *testing.T, key string) {
+	t.Helper()
+	lab.alter(t, kadm.DeleteConfig, key, noValue, int32(lab.broker.id))
+}
+
+// deleteAfterSnapshot sets log.retention.ms=1000 for the broker, has the broker write a
+// snapshot, and deletes the config again. It leaves the broker stopped, with the deleted
+// value in its newest snapshot.
 func (lab *configLab) deleteAfterSnapshot(t *testing.T) {
 	t.Helper()
 	lab.alter(t, kadm.SetConfig, "log.retention.ms", "1000", 11)
 	lab.expectValue(t, "log.retention.ms", "1000")
 	lab.host.send(t, "stop 11")
 
+	// Run the broker with a snapshot after every record, until it has written one.
 	pattern := filepath.Join(lab.broker.logDir, "__cluster_metadata-0", "*.checkpoint")
 	before := len(globFiles(t, pattern))
 	lab.broker.set("metadata.log.max.record.bytes.between.snapshots", "1")
@@ -156,15 +170,19 @@ func (lab *configLab) deleteAfterSnapshot(t *testing.T) {
 	})
 	lab.host.send(t, "stop 11")
 
+	// Run it with rare snapshots again, so that no snapshot includes the deletion.
 	lab.broker.set("metadata.log.max.record.bytes.between.snapshots", "20971520") // Kafka's default
 	lab.broker.writeConf(t)
 	lab.startBroker(t)
-	lab.alter(t, kadm.DeleteConfig, "log.retention.ms", "", 11)
+	lab.deleteBrokerConfig(t, "log.retention.ms")
 	lab.expectValue(t, "log.retention.ms", "-1")
 	lab.host.send(t, "stop 11")
 }
 
-// expectValue waits until the broker runs with a value. "" stands for no value.
+// noValue stands for a config that Kafka describes with a null value.
+const noValue = ""
+
+// expectValue waits until the config of the running broker has the wanted value.
 func (lab *configLab) expectValue(t *testing.T, key, want string) {
 	t.Helper()
 	client := connect(t, lab.broker.address())
@@ -182,7 +200,7 @@ func (lab *configLab) expectValue(t *testing.T, key, want string) {
 		if len(response.Resources) != 1 || len(response.Resources[0].Configs) != 1 {
 			return fmt.Errorf("unexpected response %+v", response)
 		}
-		got := ""
+		got := noValue
 		if value := response.Resources[0].Configs[0].Value; value != nil {
 			got = *value
 		}
@@ -229,6 +247,10 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 	lab := startConfigLab(t, controller, broker, nodes)
 	lab.host.start(t, other)
 
+	const (
+		reported    = true
+		notReported = false
+	)
 	expectDifference := func(t *testing.T, want bool) {
 		t.Helper()
 		eventually(t, fmt.Sprintf("broker-defaults-differ is reported: %t", want), func() error {
@@ -240,13 +262,13 @@ func TestChecksUseDynamicConfigs(t *testing.T) {
 		})
 	}
 	t.Run("a cluster-wide value hides a difference between the files", func(t *testing.T) {
-		expectDifference(t, true)
+		expectDifference(t, reported)
 		lab.alter(t, kadm.SetConfig, "message.max.bytes", "2000000")
-		expectDifference(t, false)
+		expectDifference(t, notReported)
 	})
 	t.Run("a per-broker value causes a difference", func(t *testing.T) {
 		lab.alter(t, kadm.SetConfig, "message.max.bytes", "3000000", 12)
-		expectDifference(t, true)
+		expectDifference(t, reported)
 	})
 
 	t.Run("the port of an added listener is in use", func(t *testing.T) {

@@ -25,10 +25,17 @@ type diskLossCluster struct {
 	clusterID  string
 }
 
-// newDiskLossCluster starts the controller, brokers 11 and 12, and broker 13 in the given
-// hosts, and writes 20 records to a topic that all brokers replicate. disks is the number
-// of log directories of broker 13.
-func newDiskLossCluster(t *testing.T, version string, disks int, controller, others, doomed *jvmHost) *diskLossCluster {
+// diskLossHosts are the JVMs in which the nodes of a diskLossCluster start. The two may be
+// the same.
+type diskLossHosts struct {
+	surviving *jvmHost // the controller and brokers 11 and 12
+	doomed    *jvmHost // broker 13
+}
+
+// newDiskLossCluster starts a controller and brokers 11, 12 and 13, and writes recordCount
+// records to a topic that all brokers replicate. disks is the number of log directories of
+// broker 13, which must be 1 or 2.
+func newDiskLossCluster(t *testing.T, version string, disks int, hosts diskLossHosts) *diskLossCluster {
 	t.Helper()
 	k := fetchKafka(t, version)
 	c := &diskLossCluster{
@@ -37,7 +44,8 @@ func newDiskLossCluster(t *testing.T, version string, disks int, controller, oth
 		doomed:     newNode(t, k, 13, "broker"),
 		others:     []*node{newNode(t, k, 11, "broker"), newNode(t, k, 12, "broker")},
 	}
-	nodes := append([]*node{c.controller, c.doomed}, c.others...)
+	brokers := append([]*node{c.doomed}, c.others...)
+	nodes := append([]*node{c.controller}, brokers...)
 	staticQuorum(t, nodes...)
 	if disks == 2 {
 		c.doomed.set("log.dirs", c.doomed.logDir+","+c.doomed.logDir+"2")
@@ -47,11 +55,11 @@ func newDiskLossCluster(t *testing.T, version string, disks int, controller, oth
 		n.format(t)
 	}
 
-	controller.start(t, c.controller)
-	waitForLeader(t, controller)
-	others.start(t, c.others...)
-	doomed.start(t, c.doomed)
-	for _, n := range nodes[1:] {
+	hosts.surviving.start(t, c.controller)
+	waitForLeader(t, hosts.surviving)
+	hosts.surviving.start(t, c.others...)
+	hosts.doomed.start(t, c.doomed)
+	for _, n := range brokers {
 		waitForBroker(t, n)
 	}
 
@@ -92,6 +100,20 @@ func (c *diskLossCluster) ensure(t *testing.T) commandResult {
 		"--first-deployment-until", "2026-01-01")
 }
 
+// ensureUntil repeats ensure until isDone accepts the result, and returns that result.
+func (c *diskLossCluster) ensureUntil(t *testing.T, description string, isDone func(commandResult) bool) commandResult {
+	t.Helper()
+	var got commandResult
+	eventually(t, description, func() error {
+		got = c.ensure(t)
+		if !isDone(got) {
+			return errors.New(got.stderr)
+		}
+		return nil
+	})
+	return got
+}
+
 // runPrintedElection runs the leader election command that a refusal of ensure printed,
 // and verifies that ensure then succeeds.
 func (c *diskLossCluster) runPrintedElection(t *testing.T, got commandResult) {
@@ -114,7 +136,7 @@ func (c *diskLossCluster) mustNotBeFormatted(t *testing.T) {
 	}
 }
 
-// mustHaveAllRecords starts broker 13 on its new disk and verifies that the 20 records are
+// mustHaveAllRecords starts broker 13 on its new disk and verifies that all records are
 // intact.
 func (c *diskLossCluster) mustHaveAllRecords(t *testing.T) {
 	t.Helper()
@@ -152,7 +174,7 @@ func TestEmptyDisk(t *testing.T) {
 			beginParallel(t)
 			survivingHost := newHost(t, fetchKafka(t, version))
 			doomedHost := newHost(t, fetchKafka(t, version))
-			c := newDiskLossCluster(t, version, disks, survivingHost, survivingHost, doomedHost)
+			c := newDiskLossCluster(t, version, disks, diskLossHosts{surviving: survivingHost, doomed: doomedHost})
 
 			// Make broker 13 the last in-sync replica before it fails.
 			survivingHost.send(t, "stop 11")
@@ -179,26 +201,38 @@ func TestEmptyDisk(t *testing.T) {
 func TestEmptyDiskAfterOutage(t *testing.T) {
 	beginParallel(t)
 	sharedHost := newHost(t, fetchKafka(t, "3.9.2"))
-	c := newDiskLossCluster(t, "3.9.2", 1, sharedHost, sharedHost, sharedHost)
+	c := newDiskLossCluster(t, "3.9.2", 1, diskLossHosts{surviving: sharedHost, doomed: sharedHost})
 	sharedHost.proc.kill()
 	c.loseDisk(t)
-	got := c.ensure(t)
-	if got.code != exitProblem {
+
+	// Without a controller, ensure cannot tell whether the start is safe.
+	if got := c.ensure(t); got.code != exitProblem {
 		t.Fatalf("ensure without a cluster: want exit code %d, got %v", exitProblem, got)
 	}
 	c.mustNotBeFormatted(t)
 
 	restartedHost := newHost(t, c.kafka)
 	restartedHost.start(t, c.controller)
+	c.mustAskForOtherBrokers(t)
+	c.mustNotBeFormatted(t)
 
-	// The restarted controller still has broker 13 in the ISR. Either the broker is not fenced
-	// yet (exit code 1), or it was fenced last (exit code 3).
-	eventually(t, "ensure gets the metadata from the controller", func() error {
-		got = c.ensure(t)
-		if strings.Contains(got.stderr, "[empty-disk]") {
-			return errors.New(got.stderr)
-		}
-		return nil
+	c.startOthers(t, restartedHost)
+	got := c.ensureUntil(t, "the controller fences broker 13", func(result commandResult) bool {
+		return result.code != exitProblem
+	})
+	if wasLastInSync := got.code != exitOK; wasLastInSync {
+		c.runPrintedElection(t, got)
+	}
+	c.mustHaveAllRecords(t)
+}
+
+// mustAskForOtherBrokers checks that ensure asks for brokers 11 and 12 to be started, as soon
+// as it reaches the controller. The restarted controller still has broker 13 in the ISR.
+// ensure waits if the broker is not fenced yet, and refuses if it was fenced last.
+func (c *diskLossCluster) mustAskForOtherBrokers(t *testing.T) {
+	t.Helper()
+	got := c.ensureUntil(t, "ensure gets the metadata from the controller", func(result commandResult) bool {
+		return !strings.Contains(result.stderr, "[empty-disk]")
 	})
 	t.Logf("ensure: exit %d\n%s", got.code, got.stderr)
 
@@ -207,18 +241,4 @@ func TestEmptyDiskAfterOutage(t *testing.T) {
 	if !waits && !refuses {
 		t.Fatalf("ensure must ask for brokers 11 and 12 to be started, got %v", got)
 	}
-	c.mustNotBeFormatted(t)
-
-	c.startOthers(t, restartedHost)
-	eventually(t, "the controller fences broker 13", func() error {
-		got = c.ensure(t)
-		if got.code == exitProblem {
-			return errors.New(got.stderr)
-		}
-		return nil
-	})
-	if got.code != 0 { // the broker was the last in-sync replica
-		c.runPrintedElection(t, got)
-	}
-	c.mustHaveAllRecords(t)
 }

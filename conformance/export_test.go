@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -20,7 +19,8 @@ import (
 // it is run on a new cluster with Kafka's own tools.
 func TestExport(t *testing.T) {
 	versions := sample(1, []string{"4.3.1", "3.9.2"})
-	// Test other versions with this variable after changing the tables of Kafka's tools.
+
+	// The variable lists other Kafka versions to test, separated by spaces.
 	if only := os.Getenv("KRAFTCTL_CONFORMANCE_EXPORT"); only != "" {
 		versions = strings.Fields(only)
 	}
@@ -43,9 +43,8 @@ func TestExport(t *testing.T) {
 			runScript(t, k, script, recreated[0].address())
 			waitForReplicas(t, connect(t, recreated[0].address()))
 			stopAll(t, recreated)
-			for _, c := range unexpectedChanges(t, exported[0], recreated[0]) {
-				t.Errorf("the new cluster differs: %s %s %v", c.Operation, c.Path, c.Fields)
-			}
+
+			mustHaveSameMetadata(t, exported[0], recreated[0])
 		})
 	}
 }
@@ -80,7 +79,7 @@ func populateForExport(t *testing.T, k *kafkaRelease, client *kgo.Client) {
 	createAssignedTopic(t, client, "-dash.topic_x",
 		map[string]string{"leader.replication.throttled.replicas": "", "segment.bytes": "1048576"}, []int32{2})
 
-	// The partitions of these topics have different numbers of replicas.
+	// Shrink partition 1 to broker 2, so that the partitions have different numbers of replicas.
 	for _, name := range []string{"mixed", "mixed2"} {
 		createAssignedTopic(t, client, name, nil, []int32{1, 2}, []int32{2, 1})
 		reassignPartition(t, client, name, 1, 2)
@@ -111,106 +110,30 @@ func populateForExport(t *testing.T, k *kafkaRelease, client *kgo.Client) {
 	}
 }
 
-// createAssignedTopic creates a topic with one partition for each list of replicas.
-func createAssignedTopic(t *testing.T, client *kgo.Client, name string, configs map[string]string,
-	replicas ...[]int32,
-) {
-	t.Helper()
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic = name
-	// Both counts must be -1 when the assignment is explicit.
-	topic.NumPartitions = -1
-	topic.ReplicationFactor = -1
-	for i, list := range replicas {
-		topic.ReplicaAssignment = append(topic.ReplicaAssignment,
-			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(i), Replicas: list})
-	}
-	for key, value := range configs {
-		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
-	}
-
-	eventually(t, "topic "+name+" is created", func() error {
-		request := kmsg.NewPtrCreateTopicsRequest()
-		request.Topics = append(request.Topics, topic)
-
-		response, err := request.RequestWith(requestContext(t), client)
-		if err != nil {
-			return err
-		}
-		return responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
-	})
-}
-
-// responseError converts the error code and optional message of a response to an error. It
-// returns nil for code 0.
-func responseError(code int16, message *string) error {
-	err := kerr.ErrorForCode(code)
-	if err != nil && message != nil {
-		return fmt.Errorf("%w: %s", err, *message)
-	}
-	return err
-}
-
-// reassignPartition starts moving a partition to the given replicas.
-func reassignPartition(t *testing.T, client *kgo.Client, topic string, partition int32, replicas ...int32) {
-	t.Helper()
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.Topics = append(request.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{
-		Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{
-			Partition: partition,
-			Replicas:  replicas,
-		}},
-	})
-
-	response, err := request.RequestWith(requestContext(t), client)
-	if err == nil {
-		err = responseError(response.Topics[0].Partitions[0].ErrorCode, response.Topics[0].Partitions[0].ErrorMessage)
-	}
-	if err != nil {
-		t.Fatalf("reassignment of %s: %v", topic, err)
-	}
-}
-
-// setConfigs sets dynamic configs of a resource. For brokers, the name "" selects the
-// cluster-wide default.
-func setConfigs(t *testing.T, client *kgo.Client, kind kmsg.ConfigResourceType, name string,
-	configs map[string]string,
-) {
-	t.Helper()
-	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kind, ResourceName: name}
-	for key, value := range configs {
-		resource.Configs = append(resource.Configs,
-			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: &value})
-	}
-
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.Resources = append(request.Resources, resource)
-
-	response, err := request.RequestWith(requestContext(t), client)
-	if err == nil {
-		err = responseError(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
-	}
-	if err != nil {
-		t.Fatalf("configurations of %v %q: %v", kind, name, err)
-	}
-}
-
 // createQuotas sets a quota for each kind of entity.
 func createQuotas(t *testing.T, client *kgo.Client) {
 	t.Helper()
-	// The entity consists of pairs of type and name. The name "" selects the default.
-	set := func(key string, value float64, entity ...string) {
-		t.Helper()
-		entry := kmsg.NewAlterClientQuotasRequestEntry()
-		for i := 0; i < len(entity); i += 2 {
-			part := kmsg.AlterClientQuotasRequestEntryEntity{Type: entity[i]}
-			if name := entity[i+1]; name != "" {
-				part.Name = &name
-			}
-			entry.Entity = append(entry.Entity, part)
-		}
-		entry.Ops = append(entry.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Value: value})
 
+	// A part without a name selects the default entity of its type.
+	type entity = []kmsg.AlterClientQuotasRequestEntryEntity
+	quotas := []struct {
+		entity entity
+		key    string
+		value  float64
+	}{
+		{entity{{Type: "user", Name: new("zoë o'neil ")}}, "producer_byte_rate", 1.5e10},
+		{entity{{Type: "user", Name: new("zoë o'neil ")}}, "request_percentage", 0.1},
+		{entity{{Type: "user"}, {Type: "client-id", Name: new("-app=1,[2]")}}, "consumer_byte_rate", 1e6},
+		{entity{{Type: "user", Name: new("CN=a,O=b")}, {Type: "client-id"}}, "controller_mutation_rate", 1000.5},
+		{entity{{Type: "user", Name: new("CN=a,O=b")}, {Type: "client-id"}}, "request_percentage", 50},
+		{entity{{Type: "ip"}}, "connection_creation_rate", 5},
+		{entity{{Type: "ip", Name: new("10.0.0.2")}}, "connection_creation_rate", 7},
+	}
+
+	for _, quota := range quotas {
+		entry := kmsg.NewAlterClientQuotasRequestEntry()
+		entry.Entity = quota.entity
+		entry.Ops = append(entry.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: quota.key, Value: quota.value})
 		request := kmsg.NewPtrAlterClientQuotasRequest()
 		request.Entries = append(request.Entries, entry)
 
@@ -219,17 +142,9 @@ func createQuotas(t *testing.T, client *kgo.Client) {
 			err = responseError(response.Entries[0].ErrorCode, response.Entries[0].ErrorMessage)
 		}
 		if err != nil {
-			t.Fatalf("quota of %v: %v", entity, err)
+			t.Fatalf("cannot set the quota %s=%v: %v", quota.key, quota.value, err)
 		}
 	}
-
-	set("producer_byte_rate", 1.5e10, "user", "zoë o'neil ")
-	set("request_percentage", 0.1, "user", "zoë o'neil ")
-	set("consumer_byte_rate", 1e6, "user", "", "client-id", "-app=1,[2]")
-	set("controller_mutation_rate", 1000.5, "user", "CN=a,O=b", "client-id", "")
-	set("request_percentage", 50, "user", "CN=a,O=b", "client-id", "")
-	set("connection_creation_rate", 5, "ip", "")
-	set("connection_creation_rate", 7, "ip", "10.0.0.2")
 }
 
 // createACLs creates ACLs for every resource type, pattern type and permission.
@@ -380,63 +295,76 @@ var volatileTopicFields = []string{
 	"id", "leaderEpoch", "partitionEpoch", "leader", "isr", "directories", "elr", "lastKnownElr",
 }
 
-// unexpectedChanges returns the differences between the metadata of the exported and the
-// recreated cluster, apart from those that no script can avoid. It verifies ACLs itself.
-func unexpectedChanges(t *testing.T, exported, recreated *node) []stateChange {
+// mustHaveSameMetadata checks that the metadata of the exported and the recreated cluster
+// differs only in ways that no script can avoid.
+func mustHaveSameMetadata(t *testing.T, exported, recreated *node) {
 	t.Helper()
-	aclBalance := map[string]int{}
+	var aclChanges []stateChange
 	aliceRemoved := false
-	var unexpected []stateChange
 	for _, c := range diffState(t, exported.dir, exported.logDir, recreated.logDir) {
-		switch c.section() {
-		case "brokers", "controllers", "voters", "quorum", "producerIds", "provenance":
-			continue
-		case "acls":
-			// A recreated ACL has a new ID, so it appears as one removal and one addition.
-			countACLChange(aclBalance, c)
-			continue
-		case "users":
+		switch {
+		case c.section() == "acls":
+			aclChanges = append(aclChanges, c)
+		case c.Operation == "removed" && strings.HasPrefix(c.Path, "/users/alice/"):
 			// A SCRAM credential cannot be recreated without its password.
-			if c.Operation == "removed" && strings.HasPrefix(c.Path, "/users/alice/") {
-				aliceRemoved = true
-				continue
-			}
-		case "topics":
-			isNewID := c.Operation == "changed" && strings.HasSuffix(c.Path, "/id")
-			if isNewID || c.changesOnly(volatileTopicFields) {
-				continue
-			}
+			aliceRemoved = true
+		case !c.differsBetweenAnyClusters():
+			t.Errorf("the new cluster differs: %s %s %v", c.Operation, c.Path, c.Fields)
 		}
-		unexpected = append(unexpected, c)
 	}
 
-	const minACLs = 15 // guards against a comparison of two clusters without ACLs
-	if len(aclBalance) < minACLs {
-		t.Errorf("inspect diff lists %d ACLs, want at least %d", len(aclBalance), minACLs)
-	}
 	if !aliceRemoved {
 		t.Error("inspect diff does not list the SCRAM credential of alice as removed")
 	}
-	for acl, balance := range aclBalance {
+	mustRecreateACLs(t, aclChanges)
+}
+
+// differsBetweenAnyClusters reports whether c concerns only registrations, the quorum,
+// generated IDs or leadership.
+func (c stateChange) differsBetweenAnyClusters() bool {
+	switch c.section() {
+	case "brokers", "controllers", "voters", "quorum", "producerIds", "provenance":
+		return true
+	case "topics":
+		isNewID := c.Operation == "changed" && strings.HasSuffix(c.Path, "/id")
+		return isNewID || c.changesOnly(volatileTopicFields)
+	}
+	return false
+}
+
+// mustRecreateACLs checks that the ACL changes cancel each other out. A recreated ACL has a
+// new ID, so it appears as one removal and one addition.
+func mustRecreateACLs(t *testing.T, changes []stateChange) {
+	t.Helper()
+	balances := map[string]int{} // additions minus removals, by the content of the ACL
+	for _, c := range changes {
+		if c.Operation == "removed" {
+			balances[c.content()]--
+		} else {
+			balances[c.content()]++
+		}
+	}
+
+	const minACLs = 15 // guards against a comparison of two clusters without ACLs
+	if len(balances) < minACLs {
+		t.Errorf("inspect diff lists %d ACLs, want at least %d", len(balances), minACLs)
+	}
+	for acl, balance := range balances {
 		if balance != 0 {
 			t.Errorf("the number of ACLs changed by %+d, want 0: %s", balance, acl)
 		}
 	}
-	return unexpected
 }
 
-// countACLChange adds 1 to the balance of an added ACL, and subtracts 1 for a removed one.
-// The key is the content of the ACL.
-func countACLChange(balance map[string]int, c stateChange) {
-	var content []string
-	delta := 1
+// content returns the fields of an added or removed object as "name=value" pairs.
+func (c stateChange) content() string {
+	var pairs []string
 	for _, field := range c.Fields {
 		value := field.New
 		if c.Operation == "removed" {
 			value = field.Old
-			delta = -1
 		}
-		content = append(content, fmt.Sprintf("%s=%v", field.Name, value))
+		pairs = append(pairs, fmt.Sprintf("%s=%v", field.Name, value))
 	}
-	balance[strings.Join(content, " ")] += delta
+	return strings.Join(pairs, " ")
 }

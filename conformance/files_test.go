@@ -22,7 +22,7 @@ type formatCase struct {
 	since   string // oldest Kafka version that supports the case
 	dynamic bool   // the quorum is dynamic
 	roles   string
-	args    func(n *node) []string
+	args    func(n *node) []string // returns the additional arguments of format
 }
 
 var formatCases = []formatCase{
@@ -94,14 +94,16 @@ func TestFiles(t *testing.T) {
 func compareFiles(t *testing.T, k *kafkaRelease, c formatCase) {
 	ours := newNode(t, k, 1, c.roles)
 	ours.set("log.dirs", ours.logDir+","+ours.logDir+"2")
-	configure := staticQuorum
-	if c.dynamic {
-		configure = dynamicQuorum
+	switch {
+	case !ours.isController():
+		// The controller does not have to exist for the broker to be formatted.
+		ours.set("controller.quorum.voters", "9@127.0.0.1:9093")
+		ours.writeConf(t)
+	case c.dynamic:
+		dynamicQuorum(t, ours)
+	default:
+		staticQuorum(t, ours)
 	}
-	if !ours.isController() {
-		configure = useExternalController
-	}
-	configure(t, ours)
 
 	// The copy keeps the ports, which appear in the files of a dynamic quorum.
 	theirs := *ours
@@ -115,29 +117,26 @@ func compareFiles(t *testing.T, k *kafkaRelease, c formatCase) {
 	ours.format(t, args...)
 	formatWithKafka(t, &theirs, args...).mustSucceed(t, "Kafka's format")
 
-	for _, suffix := range []string{"", "2"} {
-		got := normalizedFiles(t, ours.logDir+suffix)
-		want := normalizedFiles(t, theirs.logDir+suffix)
-		for name := range got {
-			if _, ok := want[name]; !ok {
-				t.Errorf("data%s: kraftctl wrote %s, but Kafka did not", suffix, name)
-			}
-		}
-		for name, content := range want {
-			if got[name] != content {
-				t.Errorf("data%s/%s differs (random and clock values zeroed)\nours:   %q\nKafka's: %q",
-					suffix, name, got[name], content)
-			}
-		}
-	}
+	compareDirectories(t, ours.logDir, theirs.logDir)
+	compareDirectories(t, ours.logDir+"2", theirs.logDir+"2")
 }
 
-// useExternalController configures brokers with a controller that the test does not start.
-func useExternalController(t *testing.T, nodes ...*node) {
+// compareDirectories compares a directory that kraftctl formatted with one that Kafka did.
+func compareDirectories(t *testing.T, kraftctlDir, kafkaDir string) {
 	t.Helper()
-	for _, n := range nodes {
-		n.set("controller.quorum.voters", "9@127.0.0.1:9093")
-		n.writeConf(t)
+	dirName := filepath.Base(kraftctlDir)
+	got := normalizedFiles(t, kraftctlDir)
+	want := normalizedFiles(t, kafkaDir)
+	for name := range got {
+		if _, ok := want[name]; !ok {
+			t.Errorf("%s: kraftctl wrote %s, but Kafka did not", dirName, name)
+		}
+	}
+	for name, content := range want {
+		if got[name] != content {
+			t.Errorf("%s/%s differs (random and clock values zeroed)\nkraftctl: %q\nKafka:    %q",
+				dirName, name, got[name], content)
+		}
 	}
 }
 
@@ -160,14 +159,20 @@ func normalizedFiles(t *testing.T, dir string) map[string]string {
 			return err
 		}
 
-		name, _ := filepath.Rel(dir, path)
+		name, err := filepath.Rel(dir, path)
+		if err != nil {
+			return err
+		}
 		files[name] = info.Mode().String()
 		if entry.IsDir() {
 			return nil
 		}
 		content, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
 		files[name] += " " + normalize(name, content, meta)
-		return err
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -177,7 +182,9 @@ func normalizedFiles(t *testing.T, dir string) map[string]string {
 
 var (
 	// dateComment matches a line such as "#Sat Dec 26 12:00:00 UTC 2026".
-	dateComment     = regexp.MustCompile(`(?m)^#\w{3} \w{3} \d\d \d\d:\d\d:\d\d .* \d{4}$`)
+	dateComment = regexp.MustCompile(`(?m)^#\w{3} \w{3} \d\d \d\d:\d\d:\d\d .* \d{4}$`)
+
+	// directoryIDLine captures the ID in "directory.id=zzzzzzzzzzzzzzzzzzzzzA".
 	directoryIDLine = regexp.MustCompile(`directory\.id=([\w-]{22})`)
 )
 
@@ -227,8 +234,9 @@ func maskCheckpoint(name string, content []byte) []byte {
 		clear(batch[batchCRCStart:batchCRCEnd])
 		clear(batch[batchTimestampsStart:batchTimestampsEnd])
 
-		// In bootstrap.checkpoint, this timestamp is always 0 and must be compared.
-		if position == 0 && strings.HasPrefix(name, "__cluster_metadata-0") {
+		// In bootstrap.checkpoint, the header's timestamp is always 0 and must be compared.
+		isSnapshotHeader := position == 0 && strings.HasPrefix(name, "__cluster_metadata-0")
+		if isSnapshotHeader {
 			clear(batch[snapshotTimestampStart:snapshotTimestampEnd])
 		}
 		position += size

@@ -45,13 +45,16 @@ type lifecycle struct {
 	// isRepairing is true during the repair that follows a justified block.
 	isRepairing bool
 
-	seed       uint64
-	stepNumber int
+	seed       uint64 // seed of the random choices
+	stepNumber int    // number of the current step; 0 is the bootstrap
 	stepName   string
 
-	// random makes the choices that the seed must reproduce. noise makes the choices whose
-	// number depends on timing, which would otherwise shift the sequence of random.
-	random, noise *rand.Rand
+	// random makes the choices that the seed must reproduce, such as which node to restart.
+	random *rand.Rand
+
+	// noise makes the choices whose number depends on Kafka's timing. Drawing those from
+	// random would change all of its later results.
+	noise *rand.Rand
 
 	began  time.Time
 	totals lifecycleTotals
@@ -112,7 +115,8 @@ func newLifecycle(t *testing.T, seed uint64) *lifecycle {
 
 	var addresses []string
 	for id := 1; id <= 3; id++ {
-		addresses = append(addresses, c.addNode(t, id, combinedRoles).address())
+		n := c.addNode(t, id, combinedRoles)
+		addresses = append(addresses, n.address())
 	}
 	c.addBrokerNode(t)
 	c.client = connect(t, addresses[0], append(quickRetries(), kgo.SeedBrokers(addresses...))...)
@@ -142,8 +146,11 @@ func classArchive(t *testing.T, k *kafkaRelease) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// An archive is valid only for the JVM and the class path that created it.
 	javaVersion := runCommand(t, dir, "java", "-version").stderr
-	archive := filepath.Join(dir, fmt.Sprintf("%s-%.6x.jsa", k.version, sha256.Sum256([]byte(javaVersion+k.classpath))))
+	fingerprint := sha256.Sum256([]byte(javaVersion + k.classpath))
+	archive := filepath.Join(dir, fmt.Sprintf("%s-%.6x.jsa", k.version, fingerprint))
 	if exists(archive) {
 		return archive
 	}
@@ -178,6 +185,7 @@ func (c *lifecycle) addNode(t *testing.T, id int, roles string) *lifecycleNode {
 	}
 	c.nodes = append(c.nodes, n)
 
+	// Rewrite every configuration, because the new node may be a voter.
 	var all []*node
 	for _, member := range c.nodes {
 		all = append(all, member.node)
@@ -188,22 +196,23 @@ func (c *lifecycle) addNode(t *testing.T, id int, roles string) *lifecycleNode {
 	return n
 }
 
-// addBrokerNode adds a broker-only node. Their IDs start at 11.
+// addBrokerNode adds a broker-only node with the next unused ID.
 func (c *lifecycle) addBrokerNode(t *testing.T) *lifecycleNode {
 	t.Helper()
-	return c.addNode(t, 11+len(c.brokerOnlyNodes()), "broker")
+	const firstBrokerID = 11
+	return c.addNode(t, firstBrokerID+len(c.brokerOnlyNodes()), "broker")
 }
 
 func (c *lifecycle) brokerOnlyNodes() []*lifecycleNode {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *lifecycleNode) bool { return n.isController() })
+	return sliceutil.Reject(c.nodes, (*lifecycleNode).isController)
 }
 
 func (c *lifecycle) runningNodes() []*lifecycleNode {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *lifecycleNode) bool { return !n.isRunning() })
+	return sliceutil.Filter(c.nodes, (*lifecycleNode).isRunning)
 }
 
 func (c *lifecycle) nodesExcept(excluded ...*lifecycleNode) []*lifecycleNode {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *lifecycleNode) bool { return slices.Contains(excluded, n) })
+	return sliceutil.Reject(c.nodes, func(n *lifecycleNode) bool { return slices.Contains(excluded, n) })
 }
 
 // brokerIDs returns the IDs of nodes in the same order.
@@ -220,6 +229,8 @@ func (c *lifecycle) bootstrap(t *testing.T) {
 	c.firstDeploymentUntil = time.Now().Add(time.Hour)
 	c.start(t, c.nodes...)
 	c.waitUntilHealthy(t)
+
+	// Every later start happens after the first deployment has ended.
 	c.firstDeploymentUntil = time.Now().Add(-time.Minute)
 
 	c.createRandomTopic(t, c.unusedTopicName())
@@ -246,7 +257,7 @@ func (c *lifecycle) finishStep(t *testing.T) {
 	c.waitForTraffic(t)
 
 	for _, topic := range c.topics {
-		for _, loss := range topic.audit(c.readTopic(t, topic)) {
+		for _, loss := range topic.settleLosses(c.readTopic(t, topic)) {
 			t.Errorf("%s: ensure allowed every start, but %s", c.position(), loss)
 		}
 	}
@@ -267,6 +278,8 @@ func (c *lifecycle) logf(t *testing.T, format string, args ...any) {
 // nodes' logs and ends the test.
 func (c *lifecycle) await(t *testing.T, description string, condition func(context.Context) error) {
 	t.Helper()
+
+	// eventually ends the test on a timeout, so only a deferred function can print the logs.
 	succeeded := false
 	defer func() {
 		if succeeded {
@@ -397,11 +410,11 @@ func (n *lifecycleNode) kill() {
 // killTogether sends SIGKILL to all nodes before it waits, so that no node can react to
 // the failure of another.
 func killTogether(nodes []*lifecycleNode) {
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *lifecycleNode) bool { return !n.isRunning() })
-	for _, n := range nodes {
-		_ = n.proc.cmd.Process.Kill()
+	running := sliceutil.Filter(nodes, (*lifecycleNode).isRunning)
+	for _, n := range running {
+		_ = n.proc.cmd.Process.Kill() // fails only if the process has just exited
 	}
-	for _, n := range nodes {
+	for _, n := range running {
 		<-n.proc.exited
 	}
 }
@@ -424,8 +437,9 @@ func (c *lifecycle) stopDuring(n *lifecycleNode, action func()) {
 
 	// A broker stops applying metadata right after it closes its listeners, but continues to
 	// replicate the metadata log (BrokerServer.shutdown). A change in that interval is in the
-	// node's log but not reflected in its partition directories, so most actions aim for it.
-	if c.random.IntN(4) > 0 {
+	// node's log but not reflected in its partition directories. Three out of four actions
+	// are therefore delayed until the listeners have closed.
+	if waitsForListeners := c.random.IntN(4) > 0; waitsForListeners {
 		for n.isRunning() && n.acceptsConnections() {
 			time.Sleep(20 * time.Millisecond)
 		}

@@ -16,8 +16,9 @@ import (
 	"testing"
 )
 
-// This file reads Kafka's files without kraftctl's packages, so that a defect in those
-// packages cannot affect both sides of the test.
+// This file inspects and damages the disks of TestLifecycle. It reads Kafka's files without
+// kraftctl's packages, so that a defect in those packages cannot affect both sides of the
+// test.
 
 // cutPower simulates a power failure. It kills the nodes and discards data that Kafka has
 // not flushed. The checkpoint files are kept because Kafka does flush them, which leaves
@@ -88,11 +89,11 @@ func discardTail(t *testing.T, random *rand.Rand, segments []string, isFlushed f
 
 	// The operating system may have written back part of the tail, up to the middle of a batch.
 	first := unflushed[0]
-	if random.IntN(2) == 0 {
+	if keepsSomeBatches := random.IntN(2) == 0; keepsSomeBatches {
 		first = pickOne(random, unflushed)
 	}
 	size := first.position
-	if random.IntN(2) == 0 {
+	if endsInsideBatch := random.IntN(2) == 0; endsInsideBatch {
 		size += random.Int64N(first.size)
 	}
 	if err := os.Truncate(first.file, size); err != nil {
@@ -135,7 +136,8 @@ func locateBatches(t *testing.T, segment string) []batchLocation {
 	return batches
 }
 
-// recoveryPoint returns the offset below which Kafka has flushed a partition.
+// recoveryPoint returns the offset below which Kafka has flushed a partition, or 0 if the
+// checkpoint has no line "TOPIC PARTITION OFFSET" for it.
 func recoveryPoint(t *testing.T, logDir string, partition *lifecyclePartition) int64 {
 	t.Helper()
 	checkpoint := readIfExists(t, filepath.Join(logDir, "recovery-point-offset-checkpoint"))
@@ -161,7 +163,8 @@ type strayReplica struct {
 	topicID string
 }
 
-// strayDirName matches TOPIC-PARTITION.UNIQUE-stray.
+// strayDirName captures the topic and the partition in a name such as
+// "orders-0.5f3c9a-stray".
 var strayDirName = regexp.MustCompile(`^(.+)-(\d+)\.[0-9a-f]+-stray$`)
 
 // strayReplicas returns the stray replicas that contain records, by path.
@@ -170,32 +173,40 @@ func (c *lifecycle) strayReplicas(t *testing.T) map[string]strayReplica {
 	strays := map[string]strayReplica{}
 	for _, n := range c.nodes {
 		for _, dir := range globFiles(t, n.logDir+"*", "*-stray") {
-			var size int64
-			for _, segmentSize := range fileSizes(t, segmentFiles(t, dir)) {
-				size += segmentSize
-			}
-			if size == 0 {
-				continue
-			}
-
-			match := strayDirName.FindStringSubmatch(filepath.Base(dir))
-			if match == nil {
-				t.Fatalf("the name of stray directory %s does not match %s", dir, strayDirName)
-			}
-			partition, err := strconv.Atoi(match[2])
-			if err != nil {
-				t.Fatalf("invalid partition in the name of %s: %v", dir, err)
-			}
-			_, topicID, _ := strings.Cut(readIfExists(t, filepath.Join(dir, "partition.metadata")), "topic_id:")
-			strays[dir] = strayReplica{
-				node:      n,
-				topic:     match[1],
-				partition: int32(partition),
-				topicID:   strings.TrimSpace(topicID),
+			if hasRecords(t, dir) {
+				strays[dir] = readStrayReplica(t, n, dir)
 			}
 		}
 	}
 	return strays
+}
+
+// hasRecords reports whether a partition directory has a segment that is not empty.
+func hasRecords(t *testing.T, dir string) bool {
+	t.Helper()
+	for _, size := range fileSizes(t, segmentFiles(t, dir)) {
+		if size > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// readStrayReplica identifies the partition of one of the node's stray directories.
+func readStrayReplica(t *testing.T, n *lifecycleNode, dir string) strayReplica {
+	t.Helper()
+	match := strayDirName.FindStringSubmatch(filepath.Base(dir))
+	if match == nil {
+		t.Fatalf("the name of stray directory %s does not match %s", dir, strayDirName)
+	}
+	topic := match[1]
+	partition, err := strconv.Atoi(match[2])
+	if err != nil {
+		t.Fatalf("invalid partition in the name of %s: %v", dir, err)
+	}
+
+	_, topicID, _ := strings.Cut(readIfExists(t, filepath.Join(dir, "partition.metadata")), "topic_id:")
+	return strayReplica{node: n, topic: topic, partition: int32(partition), topicID: strings.TrimSpace(topicID)}
 }
 
 // wipeDisk leaves an empty directory, like the mount point of a new disk.

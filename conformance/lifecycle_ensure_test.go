@@ -26,7 +26,7 @@ import (
 
 const (
 	// ensureWaitCode is the exit code with which ensure asks to be run again later.
-	ensureWaitCode = 1
+	ensureWaitCode = exitProblem
 
 	// ensureWaitLimit is how long ensure may keep a node waiting after the other nodes have
 	// started as far as they can. It is several times broker.session.timeout.ms.
@@ -58,18 +58,15 @@ func (c *lifecycle) start(t *testing.T, nodes ...*lifecycleNode) {
 	began := time.Now()
 	lastProgress := began
 	for {
-		var notStarted []*ensureRun
-		for _, run := range pending {
-			if started := c.tryStart(t, run); !started {
-				notStarted = append(notStarted, run)
-			}
-		}
+		notStarted := c.tryStartEach(t, pending)
 		startedAny := len(notStarted) < len(pending)
 		pending = notStarted
 		if len(pending) == 0 {
 			return
 		}
 
+		// A wait counts as a block only after the rest of the cluster has stopped making
+		// progress. A refusal is a block at once.
 		othersAreStarting := time.Since(began) < waitTimeout && c.nodesAreStarting(t)
 		if startedAny || othersAreStarting {
 			lastProgress = time.Now()
@@ -85,14 +82,27 @@ func (c *lifecycle) start(t *testing.T, nodes ...*lifecycleNode) {
 	}
 }
 
-// ensureArgs returns the arguments of a node's ensure command. The Kafka version is never
-// updated, and a formatted node sometimes gets none.
+// tryStartEach calls tryStart for each run, and returns the runs whose node did not start.
+func (c *lifecycle) tryStartEach(t *testing.T, runs []*ensureRun) (notStarted []*ensureRun) {
+	t.Helper()
+	for _, run := range runs {
+		if started := c.tryStart(t, run); !started {
+			notStarted = append(notStarted, run)
+		}
+	}
+	return notStarted
+}
+
+// ensureArgs returns the arguments of a node's ensure command. --kafka-version names the
+// old version even after the upgrade, as in a manifest that pins it. For a node that is
+// already formatted, the flag is omitted half of the time.
 func (c *lifecycle) ensureArgs(n *lifecycleNode) []string {
 	args := []string{
 		"ensure", "-c", n.conf, "-t", clusterID,
 		"--first-deployment-until", c.firstDeploymentUntil.UTC().Format(time.RFC3339),
 	}
-	if c.random.IntN(2) == 0 || !n.isFormatted() {
+	passesVersion := c.random.IntN(2) == 0
+	if passesVersion || !n.isFormatted() {
 		args = append(args, "--kafka-version", lifecycleOldVersion)
 	}
 	return args
@@ -107,7 +117,7 @@ func (c *lifecycle) tryStart(t *testing.T, run *ensureRun) bool {
 		c.totals.Waits++
 		c.logf(t, "node %d is waiting: %s", run.node.id, strings.TrimSpace(run.result.stderr))
 	}
-	if run.result.code != 0 {
+	if run.result.code != exitOK {
 		return false
 	}
 
@@ -173,8 +183,8 @@ func (c *lifecycle) judgeBlocks(t *testing.T, blocks []*ensureRun) {
 }
 
 // startAnyway starts the blocked nodes and returns the harm that this caused. If there is
-// none, it fails the test and keeps the cluster's copy in savedDir and ensure's output as
-// evidence.
+// none, it fails the test and keeps the evidence: savedDir, which holds the copy of the
+// cluster, and output, which is what ensure printed.
 func (c *lifecycle) startAnyway(t *testing.T, blocks []*ensureRun, savedDir, output string) (harm []string) {
 	t.Helper()
 
@@ -201,7 +211,8 @@ func (c *lifecycle) startAnyway(t *testing.T, blocks []*ensureRun, savedDir, out
 	return append(harm, c.harmfulStrays(t, oldStrays)...)
 }
 
-// allowToken captures the value of each --allow flag that ensure suggests.
+// allowToken captures the value of each --allow flag that ensure suggests, in the form
+// "--allow VALUE" or "--allow=VALUE" and without the punctuation that may follow it.
 var allowToken = regexp.MustCompile(`--allow[ =]([\w:.@/-]*\w)`)
 
 // overrideBlock prepares a blocked node's disks for a start. It uses the override that
@@ -212,9 +223,9 @@ func (c *lifecycle) overrideBlock(t *testing.T, run *ensureRun) {
 	for _, match := range allowToken.FindAllStringSubmatch(run.result.stderr, -1) {
 		override.args = append(override.args, "--allow", match[1])
 	}
-	if len(override.args) > len(run.args) {
+	if hasOverride := len(override.args) > len(run.args); hasOverride {
 		override.result = runCommand(t, run.node.dir, c.binary, override.args...)
-		if override.result.code != 0 {
+		if override.result.code != exitOK {
 			t.Errorf("%s: the override that ensure printed did not work\n%s", c.position(), override)
 		}
 	}
@@ -253,7 +264,7 @@ func (c *lifecycle) harmfulStrays(t *testing.T, old map[string]strayReplica) []s
 // isAssigned reports whether the cluster expects the stray replica's broker to have it.
 func (stray strayReplica) isAssigned(metadata *kmsg.MetadataResponse) bool {
 	for _, topic := range metadata.Topics {
-		topicID := base64.RawURLEncoding.EncodeToString(topic.TopicID[:])
+		topicID := base64.RawURLEncoding.EncodeToString(topic.TopicID[:]) // as in partition.metadata
 		hasOtherID := stray.topicID != "" && stray.topicID != topicID
 		if *topic.Topic != stray.topic || hasOtherID {
 			continue
@@ -310,6 +321,7 @@ func (c *lifecycle) electUncleanLeaders(ctx context.Context) error {
 		return nil
 	}
 
+	// Return an error even if the request succeeds, so that the caller checks the leaders again.
 	results, err := kadm.NewClient(c.client).ElectLeaders(ctx, kadm.ElectLiveReplica, leaderless)
 	return errors.Join(fmt.Errorf("partitions had no leader; election results: %v", results), err)
 }
@@ -335,6 +347,7 @@ func (c *lifecycle) copyCluster(t *testing.T) string {
 	return savedDir
 }
 
+// dirIn returns the path of the copy of the node's directory that copyCluster made.
 func (n *lifecycleNode) dirIn(savedDir string) string {
 	return filepath.Join(savedDir, fmt.Sprintf("node-%d", n.id))
 }

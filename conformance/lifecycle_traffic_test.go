@@ -23,11 +23,12 @@ import (
 // This file produces records during TestLifecycle, remembers which ones Kafka acknowledged,
 // and checks after each step that they can still be read.
 
-// lifecycleTopicNames is short so that names are reused often.
+// lifecycleTopicNames are the names of the random topics. The list is short, so that
+// topics are often recreated under the same name.
 var lifecycleTopicNames = []string{"orders", "payments", "audit.log", "clicks-1"}
 
-// lifecycleTopic is a topic that must exist. A topic that is deleted and recreated is a
-// new value.
+// lifecycleTopic is a topic that must exist. Recreating a deleted topic creates a new
+// lifecycleTopic.
 type lifecycleTopic struct {
 	name       string
 	partitions []*lifecyclePartition
@@ -50,17 +51,21 @@ type lifecyclePartition struct {
 	// acknowledged maps the unique value of each acknowledged record to its offset.
 	acknowledged map[string]int64
 
-	// excusedFrom is the first offset that the current step itself may have destroyed.
-	// The loss of such records is not ensure's fault, and does not justify a block either.
-	// It is math.MaxInt64 if no loss is excused.
+	// excusedFrom is the first offset that the current step itself may have destroyed, for
+	// example by cutting the power, or nothingExcused. Records from this offset on do not
+	// count as lost.
 	excusedFrom int64
 }
+
+// nothingExcused is the value of excusedFrom when every acknowledged record must survive.
+const nothingExcused = math.MaxInt64
 
 // String returns the name of the partition's directory.
 func (p *lifecyclePartition) String() string {
 	return fmt.Sprintf("%s-%d", p.topic, p.index)
 }
 
+// unusedTopicName returns a random one of the lifecycleTopicNames that no topic has.
 func (c *lifecycle) unusedTopicName() string {
 	unused := slices.DeleteFunc(slices.Clone(lifecycleTopicNames), func(name string) bool {
 		return slices.ContainsFunc(c.topics, func(topic *lifecycleTopic) bool { return topic.name == name })
@@ -71,8 +76,13 @@ func (c *lifecycle) unusedTopicName() string {
 // createRandomTopic creates a topic with two partitions, each on three random brokers.
 func (c *lifecycle) createRandomTopic(t *testing.T, name string) {
 	t.Helper()
-	const minISR = 2
-	c.createTopic(t, name, minISR, shuffled(c.random, c.nodes)[:3], shuffled(c.random, c.nodes)[:3])
+	const (
+		minISR   = 2
+		replicas = 3
+	)
+	first := shuffled(c.random, c.nodes)[:replicas]
+	second := shuffled(c.random, c.nodes)[:replicas]
+	c.createTopic(t, name, minISR, first, second)
 }
 
 // createTopic creates a topic with one partition for each list of replicas. Its traffic
@@ -88,7 +98,7 @@ func (c *lifecycle) createTopic(t *testing.T, name string, minISR int, replicas 
 			index:        int32(i),
 			replicas:     nodes,
 			acknowledged: map[string]int64{},
-			excusedFrom:  math.MaxInt64,
+			excusedFrom:  nothingExcused,
 		})
 	}
 
@@ -127,7 +137,8 @@ func (topic *lifecycleTopic) checkInSync(metadata *kmsg.MetadataResponse) error 
 	for _, got := range metadata.Topics[i].Partitions {
 		partition := topic.partitions[got.Partition]
 		want := brokerIDs(partition.replicas)
-		if got.Leader < 0 || !slices.Equal(got.Replicas, want) || len(got.ISR) != len(want) {
+		isInSync := slices.Equal(got.Replicas, want) && len(got.ISR) == len(want)
+		if got.Leader < 0 || !isInSync {
 			return fmt.Errorf("%s has leader %d, replicas %v and ISR %v, want replicas and ISR %v",
 				partition, got.Leader, got.Replicas, got.ISR, want)
 		}
@@ -237,7 +248,7 @@ func (p *lifecyclePartition) nextOffset() int64 {
 	return next
 }
 
-// excuseFrom permits the loss of the records from offset on, until the next audit.
+// excuseFrom permits the loss of the records from offset on, until settleLosses is called.
 func (p *lifecyclePartition) excuseFrom(offset int64) {
 	p.excusedFrom = min(p.excusedFrom, offset)
 }
@@ -258,38 +269,46 @@ func (c *lifecycle) readTopic(t *testing.T, topic *lifecycleTopic) missingRecord
 		client := c.newClient(t, kgo.ConsumeTopics(topic.name), kgo.FetchMaxWait(100*time.Millisecond))
 		defer client.Close()
 
-		ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic.name)
-		if err := errors.Join(err, ends.Error()); err != nil {
-			return err
-		}
-
-		// unread has the end offset of each partition that is not read completely yet.
-		unread := map[int32]int64{}
-		for _, partition := range topic.partitions {
-			end, ok := ends.Lookup(topic.name, partition.index)
-			if !ok {
-				return fmt.Errorf("%s has no end offset", partition)
-			}
-			if end.Offset > 0 {
-				unread[partition.index] = end.Offset
-			}
-		}
-
-		for len(unread) > 0 {
-			fetches := client.PollFetches(ctx)
-			if err := fetches.Err(); err != nil {
-				return err
-			}
-			fetches.EachRecord(func(record *kgo.Record) {
-				delete(missing[record.Partition], string(record.Value))
-				if record.Offset+1 >= unread[record.Partition] {
-					delete(unread, record.Partition)
-				}
-			})
-		}
-		return nil
+		return topic.consumeToEnd(ctx, client, func(record *kgo.Record) {
+			delete(missing[record.Partition], string(record.Value))
+		})
 	})
 	return missing
+}
+
+// consumeToEnd calls visit for each record of the topic, at least up to the end offsets at
+// the time of the call. The client must be a new consumer of the topic.
+func (topic *lifecycleTopic) consumeToEnd(ctx context.Context, client *kgo.Client, visit func(*kgo.Record)) error {
+	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic.name)
+	if err := errors.Join(err, ends.Error()); err != nil {
+		return err
+	}
+
+	// unread has the end offset of each partition that is not read completely yet.
+	unread := map[int32]int64{}
+	for _, partition := range topic.partitions {
+		end, ok := ends.Lookup(topic.name, partition.index)
+		if !ok {
+			return fmt.Errorf("%s has no end offset", partition)
+		}
+		if end.Offset > 0 {
+			unread[partition.index] = end.Offset
+		}
+	}
+
+	for len(unread) > 0 {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return err
+		}
+		fetches.EachRecord(func(record *kgo.Record) {
+			visit(record)
+			if record.Offset+1 >= unread[record.Partition] {
+				delete(unread, record.Partition)
+			}
+		})
+	}
+	return nil
 }
 
 // losses describes the missing records that are not excused, with one entry for each partition.
@@ -306,12 +325,12 @@ func (topic *lifecycleTopic) losses(missing missingRecords) []string {
 	return losses
 }
 
-// audit returns the topic's losses and starts afresh: missing records are forgotten, and
-// all others must survive the next step.
-func (topic *lifecycleTopic) audit(missing missingRecords) []string {
+// settleLosses returns the topic's losses and prepares for the next step. It forgets the
+// missing records, so that they are reported only once, and excuses no further loss.
+func (topic *lifecycleTopic) settleLosses(missing missingRecords) []string {
 	losses := topic.losses(missing)
 	for i, partition := range topic.partitions {
-		partition.excusedFrom = math.MaxInt64
+		partition.excusedFrom = nothingExcused
 		partition.mu.Lock()
 		for value := range missing[i] {
 			delete(partition.acknowledged, value)

@@ -39,35 +39,17 @@ func TestLiveBackup(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			n := newNode(t, k, 1, combinedRoles)
-			n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
-			n.set("super.users", "User:ANONYMOUS")
-			n.set("metadata.log.max.record.bytes.between.snapshots", "3000")
-			if k.atLeast("4.1") {
-				dynamicQuorum(t, n)
-				n.format(t, "--standalone", "--add-scram", alice)
-			} else {
-				staticQuorum(t, n)
-				n.format(t, "--add-scram", alice)
-			}
+			n := newSnapshottingNode(t, k)
 
 			startAll(t, n)
 			populateForBackup(t, n)
 			before := describeCluster(t, n.address())
 			archive := filepath.Join(t.TempDir(), "live.tar.zst")
-			t.Log(runCommand(t, n.dir, kraftctl(t), "backup", controllersURL(n), "--all",
-				"--out", archive).mustSucceed(t, "backup").stdout)
+			backup := runCommand(t, n.dir, kraftctl(t), "backup", controllersURL(n), "--all", "--out", archive)
+			backup.mustSucceed(t, "backup")
+			t.Log(backup.stdout)
 			n.stop(t)
-
-			// The node kept writing after the backup, so the disk has more batches.
-			backedUp := readLogBatches(t, archive)
-			onDisk := readLogBatches(t, n.logDir)
-			if len(backedUp) < len(onDisk)/2 {
-				t.Errorf("the backup has %d bytes, want at least half of the %d on disk", len(backedUp), len(onDisk))
-			}
-			if !bytes.Contains(onDisk, backedUp) {
-				t.Error("the batches in the backup differ from those on disk")
-			}
+			mustMatchDisk(t, archive, n)
 
 			id := n.metaProperty(t, "cluster.id")
 			deleteLogDirs(t, n)
@@ -79,11 +61,46 @@ func TestLiveBackup(t *testing.T) {
 
 			startAll(t, n)
 			if after := describeCluster(t, n.address()); !slices.Equal(before, after) {
-				t.Errorf("before:\n%s\nafter:\n%s", strings.Join(before, "\n"), strings.Join(after, "\n"))
+				t.Errorf("the restored cluster differs\nbefore:\n%s\nafter:\n%s",
+					strings.Join(before, "\n"), strings.Join(after, "\n"))
 			}
 			mustLogIn(t, n)
 			mustRoundTripRecord(t, n.address())
 		})
+	}
+}
+
+// newSnapshottingNode returns a formatted combined node with an authorizer and the user
+// alice, which writes snapshots frequently.
+func newSnapshottingNode(t *testing.T, k *kafkaRelease) *node {
+	t.Helper()
+	n := newNode(t, k, 1, combinedRoles)
+	n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+	n.set("super.users", "User:ANONYMOUS")
+	n.set("metadata.log.max.record.bytes.between.snapshots", "3000")
+	if k.atLeast("4.1") {
+		dynamicQuorum(t, n)
+		n.format(t, "--standalone", "--add-scram", alice)
+	} else {
+		staticQuorum(t, n)
+		n.format(t, "--add-scram", alice)
+	}
+	return n
+}
+
+// mustMatchDisk checks that the batches in a backup are a large, unchanged part of the node's
+// metadata log.
+func mustMatchDisk(t *testing.T, archive string, n *node) {
+	t.Helper()
+
+	// The node kept writing after the backup, so the disk has more batches.
+	backedUp := readLogBatches(t, archive)
+	onDisk := readLogBatches(t, n.logDir)
+	if len(backedUp) < len(onDisk)/2 {
+		t.Errorf("the backup has %d bytes, want at least half of the %d on disk", len(backedUp), len(onDisk))
+	}
+	if !bytes.Contains(onDisk, backedUp) {
+		t.Error("the batches in the backup differ from those on disk")
 	}
 }
 
@@ -203,6 +220,8 @@ func createTopicsAndKillLeaders(t *testing.T, nodes []*node, broker *node, durat
 			createTopic(t, client, fmt.Sprintf("topic-%d", topics), 1)
 			topics++
 		}
+
+		// The leader is killed after 100 topics, after 500, after 900, and so on.
 		if topics%topicsBetweenKills != topicsBeforeKill {
 			continue
 		}
@@ -253,21 +272,24 @@ func TestLiveUncommitted(t *testing.T) {
 	for _, n := range nodes {
 		n.mustQuery(t, exitOK, "ready", "--wait", "60s")
 	}
-	leader := nodes[0].mustQuery(t, exitOK, "quorum", "status").LeaderID
+	status := nodes[0].mustQuery(t, exitOK, "quorum", "status")
+	leader := nodes[status.LeaderID-1]
 
+	// Freeze the followers, so that the leader's next records are not committed.
 	defer killNodes(nodes...) // a frozen node cannot shut down
 	for _, n := range nodes {
-		if n.id != leader {
-			if err := n.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
-				t.Fatal(err)
-			}
+		if n == leader {
+			continue
+		}
+		if err := n.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+			t.Fatal(err)
 		}
 	}
 
 	time.Sleep(3 * time.Second) // the leader appends two records a second
 	lastRecords := func(flags ...string) string {
 		args := []string{
-			"inspect", "dump", controllersURL(nodes[leader-1]),
+			"inspect", "dump", controllersURL(leader),
 			"--reverse", "--limit", "3", "--output", "jsonl", "--jq", ".uncommitted",
 		}
 		return runCommand(t, nodes[0].dir, kraftctl(t), append(args, flags...)...).mustSucceed(t, "dump").stdout

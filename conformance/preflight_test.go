@@ -17,6 +17,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// The verdicts of preflight on whether a Kafka version can start on a directory.
+const (
+	verdictLoads       = "loads"
+	verdictIgnores     = "loads-but-ignores" // Kafka starts, but without the formatted SCRAM users
+	verdictDoesNotLoad = "does-not-load"
+)
+
 // preflightDir describes how to prepare a directory on which several Kafka versions are
 // started.
 type preflightDir struct {
@@ -34,7 +41,9 @@ type preflightDir struct {
 	snapshots bool
 }
 
-// preflightDirs are the directories of TestPreflight, by name.
+// preflightDirs are the directories of TestPreflight, by name. In a name, "run" means that
+// Kafka has run on the directory, "lowered" that its feature levels were then downgraded,
+// and "covered" that a snapshot replaces the records from before the downgrade.
 var preflightDirs = map[string]preflightDir{
 	"4.4 formatted": {formatFor: "4.4.0", hasUser: true},
 	"4.4 formatted at 4.2": {
@@ -103,36 +112,37 @@ var levelsOfKafka40 = map[string]int16{
 // the expected verdict.
 type preflightPair struct {
 	dir     string // key in preflightDirs
-	to      string // Kafka version that is started
+	version string // Kafka version that is started
 	verdict string
-	// withoutBootstrap follows the advice to move bootstrap.checkpoint away.
+
+	// withoutBootstrap removes bootstrap.checkpoint before the start, as preflight advises.
 	withoutBootstrap bool
 }
 
 var preflightPairs = []preflightPair{
-	{dir: "4.4 formatted", to: "4.4.0", verdict: "loads"},
-	{dir: "4.4 formatted", to: "4.3.1", verdict: "loads-but-ignores"},
-	{dir: "4.4 formatted", to: "4.2.1", verdict: "does-not-load"},
-	{dir: "4.4 formatted", to: "3.5.2", verdict: "loads-but-ignores"},
-	{dir: "4.4 formatted at 4.2", to: "4.2.1", verdict: "loads"},
-	{dir: "4.4 formatted and 4.2 run", to: "4.3.1", verdict: "does-not-load"},
-	{dir: "4.3 run", to: "4.4.0", verdict: "loads"},
-	{dir: "4.3 run", to: "4.2.1", verdict: "does-not-load"},
-	{dir: "4.3 run", to: "3.9.2", verdict: "does-not-load"},
-	{dir: "4.2 run lowered", to: "4.0.2", verdict: "does-not-load"},
-	{dir: "4.2 run lowered and covered", to: "4.0.2", verdict: "loads"},
-	{dir: "3.9 run lowered and covered", to: "3.7.2", verdict: "does-not-load"},
-	{dir: "3.9 run lowered and covered", to: "3.7.2", verdict: "loads", withoutBootstrap: true},
-	{dir: "3.9 run lowered and covered", to: "3.8.1", verdict: "loads"},
-	{dir: "3.9 run dynamic", to: "3.8.1", verdict: "does-not-load"},
-	{dir: "3.9 run dynamic", to: "4.1.2", verdict: "loads"},
-	{dir: "3.6 run", to: "3.5.2", verdict: "does-not-load"},
-	{dir: "3.6 run", to: "4.4.0", verdict: "loads"},
-	{dir: "4.4 run with share 2 at 4.3", to: "4.3.1", verdict: "does-not-load"},
-	{dir: "4.3 run with transaction 2 at 3.9", to: "3.9.2", verdict: "does-not-load"},
-	{dir: "4.3 run with transaction 2 at 3.9", to: "4.0.2", verdict: "loads"},
-	{dir: "3.3 run", to: "4.4.0", verdict: "loads"},
-	{dir: "3.3 run", to: "3.4.1", verdict: "loads"},
+	{dir: "4.4 formatted", version: "4.4.0", verdict: verdictLoads},
+	{dir: "4.4 formatted", version: "4.3.1", verdict: verdictIgnores},
+	{dir: "4.4 formatted", version: "4.2.1", verdict: verdictDoesNotLoad},
+	{dir: "4.4 formatted", version: "3.5.2", verdict: verdictIgnores},
+	{dir: "4.4 formatted at 4.2", version: "4.2.1", verdict: verdictLoads},
+	{dir: "4.4 formatted and 4.2 run", version: "4.3.1", verdict: verdictDoesNotLoad},
+	{dir: "4.3 run", version: "4.4.0", verdict: verdictLoads},
+	{dir: "4.3 run", version: "4.2.1", verdict: verdictDoesNotLoad},
+	{dir: "4.3 run", version: "3.9.2", verdict: verdictDoesNotLoad},
+	{dir: "4.2 run lowered", version: "4.0.2", verdict: verdictDoesNotLoad},
+	{dir: "4.2 run lowered and covered", version: "4.0.2", verdict: verdictLoads},
+	{dir: "3.9 run lowered and covered", version: "3.7.2", verdict: verdictDoesNotLoad},
+	{dir: "3.9 run lowered and covered", version: "3.7.2", verdict: verdictLoads, withoutBootstrap: true},
+	{dir: "3.9 run lowered and covered", version: "3.8.1", verdict: verdictLoads},
+	{dir: "3.9 run dynamic", version: "3.8.1", verdict: verdictDoesNotLoad},
+	{dir: "3.9 run dynamic", version: "4.1.2", verdict: verdictLoads},
+	{dir: "3.6 run", version: "3.5.2", verdict: verdictDoesNotLoad},
+	{dir: "3.6 run", version: "4.4.0", verdict: verdictLoads},
+	{dir: "4.4 run with share 2 at 4.3", version: "4.3.1", verdict: verdictDoesNotLoad},
+	{dir: "4.3 run with transaction 2 at 3.9", version: "3.9.2", verdict: verdictDoesNotLoad},
+	{dir: "4.3 run with transaction 2 at 3.9", version: "4.0.2", verdict: verdictLoads},
+	{dir: "3.3 run", version: "4.4.0", verdict: verdictLoads},
+	{dir: "3.3 run", version: "3.4.1", verdict: verdictLoads},
 }
 
 // TestPreflight verifies that preflight's verdict for a directory and a Kafka version
@@ -149,7 +159,7 @@ func TestPreflight(t *testing.T) {
 			dir := preflightDirs[name]
 			template := dir.prepare(t)
 			for _, p := range groups[name] {
-				t.Run(fmt.Sprintf("%s without bootstrap %t", p.to, p.withoutBootstrap), func(t *testing.T) {
+				t.Run(fmt.Sprintf("%s without bootstrap %t", p.version, p.withoutBootstrap), func(t *testing.T) {
 					p.check(t, &dir, template)
 				})
 			}
@@ -168,7 +178,7 @@ func TestPreflightJoining(t *testing.T) {
 	dynamicQuorum(t, leader, joiner)
 	leader.format(t, "--standalone")
 	kraftctlFormatterFor("4.2.1")(t, joiner, "--no-initial-controllers").mustSucceed(t, "format")
-	if r := runPreflight(t, joiner, "--config", joiner.conf); r.Verdict != "loads" {
+	if r := runPreflight(t, joiner, "--config", joiner.conf); r.Verdict != verdictLoads {
 		t.Errorf("preflight reports %s, want loads: %v", r.Verdict, r.Findings)
 	}
 	startAll(t, leader)
@@ -269,7 +279,7 @@ type preflightReport struct {
 
 // check verifies preflight's verdict and a real start on a copy of template's directory.
 func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
-	n := newNode(t, fetchKafka(t, p.to), 1, combinedRoles)
+	n := newNode(t, fetchKafka(t, p.version), 1, combinedRoles)
 	n.reusePorts(template)
 	if d.dynamic && n.kafka.atLeast("3.9") {
 		dynamicQuorum(t, n)
@@ -290,9 +300,13 @@ func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
 
 	n.start(t)
 	if got := n.waitForVerdict(t, d.hasUser); got != p.verdict {
-		t.Errorf("starting Kafka %s has the outcome %s, want %s", p.to, got, p.verdict)
+		t.Errorf("starting Kafka %s has the outcome %s, want %s", p.version, got, p.verdict)
 	}
-	report.mustMatchNode(t, n)
+	if n.proc.hasExited() {
+		report.mustPredictLog(t, n)
+	} else {
+		report.mustPredictFeatures(t, n)
+	}
 	n.stop(t)
 }
 
@@ -307,7 +321,7 @@ func runPreflight(t *testing.T, n *node, args ...string) *preflightReport {
 	}
 	report := all.Reports[0]
 	want := exitProblem
-	if report.Verdict == "loads" {
+	if report.Verdict == verdictLoads {
 		want = exitOK
 	}
 	if r.code != want {
@@ -330,42 +344,38 @@ func (n *node) waitForVerdict(t *testing.T, hasUser bool) string {
 	})
 
 	if exited {
-		return "does-not-load"
+		return verdictDoesNotLoad
 	}
 	if hasUser && len(describeFeaturesAndUsers(t, n.address()).Users) == 0 {
-		return "loads-but-ignores"
+		return verdictIgnores
 	}
-	return "loads"
+	return verdictLoads
 }
 
-// mustMatchNode compares the report with the feature levels of a running node, or with the log
-// of a node that has exited.
-func (r *preflightReport) mustMatchNode(t *testing.T, n *node) {
+// mustPredictFeatures compares the report with the feature levels of a running node.
+func (r *preflightReport) mustPredictFeatures(t *testing.T, n *node) {
 	t.Helper()
-	if !n.proc.hasExited() {
-		want := map[string]int16{}
-		for _, f := range r.Features {
-			want[f.Name] = f.Level
-		}
-		if got := finalizedFeatures(t, n.address()); !maps.Equal(got, want) {
-			t.Errorf("the features are %v, preflight reports %v", got, want)
-		}
-		return
+	want := map[string]int16{}
+	for _, f := range r.Features {
+		want[f.Name] = f.Level
 	}
+	if got := finalizedFeatures(t, n.address()); !maps.Equal(got, want) {
+		t.Errorf("the features are %v, preflight reports %v", got, want)
+	}
+}
+
+// mustPredictLog checks that a finding predicts the exit of the node. If the first such
+// finding quotes messages of Kafka, the node must have logged one of them.
+func (r *preflightReport) mustPredictLog(t *testing.T, n *node) {
+	t.Helper()
 	for _, f := range r.Findings {
 		if f.Effect != "stops" {
 			continue
 		}
-		n.mustLogOneOf(t, f.Log)
+		if len(f.Log) > 0 && !slices.ContainsFunc(f.Log, n.logContains) {
+			t.Errorf("the log of %s has none of\n  %s", n.kafka.version, strings.Join(f.Log, "\n  "))
+		}
 		return
 	}
 	t.Error("preflight has no finding that stops the node")
-}
-
-// mustLogOneOf verifies that the node's log contains one of the texts, if there are any.
-func (n *node) mustLogOneOf(t *testing.T, texts []string) {
-	t.Helper()
-	if len(texts) > 0 && !slices.ContainsFunc(texts, n.logContains) {
-		t.Errorf("the log of %s has none of\n  %s", n.kafka.version, strings.Join(texts, "\n  "))
-	}
 }

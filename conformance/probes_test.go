@@ -28,7 +28,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// TestDoctorProbes causes problems that only the running brokers can report.
+// TestDoctorProbes causes problems that doctor can find only by querying the running
+// brokers. The subtests run in order on one cluster.
 func TestDoctorProbes(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
@@ -69,7 +70,8 @@ func TestDoctorProbes(t *testing.T) {
 	t.Run("a transaction that outlives its timeout", func(t *testing.T) { testOldTransaction(t, first, nodes) })
 }
 
-// testHangingTransaction also checks that doctor can reach the brokers through kubectl.
+// testHangingTransaction checks that doctor finds a hanging transaction, both through
+// kubectl's port-forwards and from the configuration files, and that the fix ends it.
 func testHangingTransaction(t *testing.T, first *node, nodes []*node) {
 	path := "PATH=" + writeKubectl(t, nodes) + ":" + os.Getenv("PATH")
 	createTopicOn(t, first, "hanging", nil)
@@ -88,7 +90,7 @@ func testHangingTransaction(t *testing.T, first *node, nodes []*node) {
 func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
 	requireFullSuite(t)
 	createTopicOn(t, first, "moving", map[string]string{"follower.replication.throttled.replicas": "0:2"})
-	produceRandom(t, first, "moving", 20<<20)
+	produceRandom(t, first, "moving", 20*mebibyte)
 
 	admin := kadm.NewClient(connect(t, first.address()))
 	rate := []kadm.AlterConfig{{Name: "follower.replication.throttled.rate", Value: new("1024")}}
@@ -164,22 +166,15 @@ func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 // forward anything.
 func writeKubectl(t *testing.T, nodes []*node) string {
 	t.Helper()
-	var spec string
 	var pods []string
 	for _, n := range nodes {
-		var env []string
-		for _, line := range n.props {
-			key, value, _ := strings.Cut(line, "=")
-			name := "KAFKA_" + strings.ToUpper(strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(key))
-			env = append(env, fmt.Sprintf(`{"name": %q, "value": %q}`, name, value))
-		}
-		spec = fmt.Sprintf(`{"subdomain": "kafka", "containers": [{"name": "kafka", "image": "apache/kafka:4.3.1",
-			"env": [%s]}]}`, strings.Join(env, ", "))
 		pods = append(pods, fmt.Sprintf(`{"kind": "Pod", "metadata": {"name": "kafka-%d", "namespace": "prod"},
 			"spec": %s, "status": {"containerStatuses": [{"name": "kafka", "ready": true, "state": {"running": {}}}]}}`,
-			n.id, spec))
+			n.id, podSpec(n)))
 	}
+	templateSpec := podSpec(nodes[len(nodes)-1])
 
+	// The script skips leading flags. For port-forward, $4 is the port, as in ":9092".
 	script := fmt.Sprintf(`#!/bin/sh
 while case $1 in --*) true ;; *) false ;; esac; do shift; done
 case "$1 $2" in
@@ -190,11 +185,25 @@ case "$1 $2" in
 'port-forward '*) echo "Forwarding from 127.0.0.1$4 -> ${4#:}"; exec sleep 60 ;;
 *) echo "error: unexpected command: $*" >&2; exit 1 ;;
 esac
-`, len(nodes), spec, strings.Join(pods, ", "))
+`, len(nodes), templateSpec, strings.Join(pods, ", "))
 
 	dir := t.TempDir()
 	mustWriteFile(t, filepath.Join(dir, "kubectl"), script, 0o755)
 	return dir
+}
+
+// podSpec returns the JSON specification of a pod that runs the image apache/kafka with the
+// node's configuration. The image reads a key such as node.id from KAFKA_NODE_ID.
+func podSpec(n *node) string {
+	separators := strings.NewReplacer(".", "_", "_", "__", "-", "___")
+	var env []string
+	for _, line := range n.props {
+		key, value, _ := strings.Cut(line, "=")
+		name := "KAFKA_" + strings.ToUpper(separators.Replace(key))
+		env = append(env, fmt.Sprintf(`{"name": %q, "value": %q}`, name, value))
+	}
+	return fmt.Sprintf(`{"subdomain": "kafka", "containers": [{"name": "kafka", "image": "apache/kafka:4.3.1",
+			"env": [%s]}]}`, strings.Join(env, ", "))
 }
 
 // writePEMKeystore writes a key and a self-signed certificate for the loopback address.
@@ -211,34 +220,32 @@ func writePEMKeystore(t *testing.T, path string, expiry time.Time) {
 		NotBefore:    time.Now().AddDate(-1, 0, 0),
 		NotAfter:     expiry,
 	}
-	certificate, certificateErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	encodedKey, keyErr := x509.MarshalPKCS8PrivateKey(key)
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	encodedKey, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	content := slices.Concat(
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encodedKey}),
 		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),
 	)
-	if err := errors.Join(certificateErr, keyErr, os.WriteFile(path, content, 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	mustWriteFile(t, path, string(content), 0o600)
 }
 
-// createTopicOn creates a topic whose only replica is on a broker.
+// createTopicOn creates a topic with one partition, whose only replica is on broker n.
 func createTopicOn(t *testing.T, n *node, name string, configs map[string]string) {
 	t.Helper()
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic = name
-	// Both counts must be -1 when the assignment is explicit.
-	topic.NumPartitions = -1
-	topic.ReplicationFactor = -1
-	topic.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{int32(n.id)}}}
-	for key, value := range configs {
-		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
-	}
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, topic)
+	request := newCreateTopicRequest(name, configs, []int32{int32(n.id)})
 	response, err := request.RequestWith(requestContext(t), connect(t, n.address()))
-	if err != nil || response.Topics[0].ErrorCode != 0 {
-		t.Fatalf("cannot create topic %s: %v, %+v", name, err, response)
+	if err == nil {
+		err = responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
+	}
+	if err != nil {
+		t.Fatalf("cannot create topic %s: %v", name, err)
 	}
 }
 
@@ -257,10 +264,7 @@ func produceRandom(t *testing.T, n *node, topic string, size int) {
 // transaction, like a produce request that arrives after the abort marker (KIP-890).
 func writeOutsideTransaction(t *testing.T, n *node, topic string) {
 	t.Helper()
-	const (
-		transactionalID = "late"
-		isTransactional = 0x10 // bit in the attributes of a record batch
-	)
+	const transactionalID = "late"
 
 	// From version 12 on, a produce request adds the partition to the transaction.
 	versions := kversion.Stable()
@@ -271,26 +275,45 @@ func writeOutsideTransaction(t *testing.T, n *node, topic string) {
 		t.Fatal(err)
 	}
 
-	record := kmsg.Record{Value: []byte("late")}
-	record.Length = int32(len(record.AppendTo(nil)) - 1) // without the one-byte length itself
-	now := time.Now().UnixMilli()
-	batch := kmsg.RecordBatch{
-		Magic: 2, Attributes: isTransactional, FirstTimestamp: now, MaxTimestamp: now,
-		ProducerID: id, ProducerEpoch: epoch, NumRecords: 1, Records: record.AppendTo(nil),
-	}
-	encoded := batch.AppendTo(nil)
-	checksum := crc32.Checksum(encoded[batchCRCEnd:], crc32.MakeTable(crc32.Castagnoli))
-	binary.BigEndian.PutUint32(encoded[batchLengthStart:], uint32(len(encoded)-batchLengthEnd))
-	binary.BigEndian.PutUint32(encoded[batchCRCStart:], checksum)
-
+	batch := encodeTransactionalBatch(id, epoch)
 	request := kmsg.NewPtrProduceRequest()
 	request.TransactionID = new(transactionalID)
 	request.Acks = -1 // all in-sync replicas
 	request.Topics = []kmsg.ProduceRequestTopic{
-		{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: encoded}}},
+		{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}},
 	}
 	response, err := request.RequestWith(requestContext(t), client.Broker(n.id))
-	if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
-		t.Fatalf("cannot produce: %v, %+v", err, response)
+	if err == nil {
+		result := response.Topics[0].Partitions[0]
+		err = responseError(result.ErrorCode, result.ErrorMessage)
 	}
+	if err != nil {
+		t.Fatalf("cannot produce to %s: %v", topic, err)
+	}
+}
+
+// encodeTransactionalBatch returns a transactional record batch with one record.
+func encodeTransactionalBatch(producerID int64, producerEpoch int16) []byte {
+	const isTransactional = 0x10 // bit in the attributes of a record batch
+
+	record := kmsg.Record{Value: []byte("late")}
+	record.Length = int32(len(record.AppendTo(nil)) - 1) // without the one-byte length itself
+	now := time.Now().UnixMilli()
+	batch := kmsg.RecordBatch{
+		Magic:          2,
+		Attributes:     isTransactional,
+		FirstTimestamp: now,
+		MaxTimestamp:   now,
+		ProducerID:     producerID,
+		ProducerEpoch:  producerEpoch,
+		NumRecords:     1,
+		Records:        record.AppendTo(nil),
+	}
+
+	// The length and the checksum depend on the encoding, so they are filled in afterwards.
+	encoded := batch.AppendTo(nil)
+	checksum := crc32.Checksum(encoded[batchCRCEnd:], crc32.MakeTable(crc32.Castagnoli))
+	binary.BigEndian.PutUint32(encoded[batchLengthStart:], uint32(len(encoded)-batchLengthEnd))
+	binary.BigEndian.PutUint32(encoded[batchCRCStart:], checksum)
+	return encoded
 }

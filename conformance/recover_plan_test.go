@@ -25,7 +25,7 @@ import (
 // recoveryPlan is the part of the JSON output of recover that the tests read.
 type recoveryPlan struct {
 	Hash   string
-	Out    string
+	Out    string // path of the seed
 	Mode   string `json:"quorumKind"`
 	Loss   struct{ Safe bool }
 	Chosen struct{ Name string }
@@ -48,6 +48,15 @@ type nodeCommand struct {
 	Node int    `json:"nodeId"`
 	Line string `json:"command"`
 }
+
+// The tasks that "recover --continue" reports and that the tests distinguish.
+const (
+	taskFinished = "finished" // the recovery is complete
+	taskContinue = "continue" // this node has nothing left to do
+	taskStop     = "stop"
+	taskRestart  = "restart"
+	taskWait     = "wait" // the command must be run again later
+)
 
 // carryOut runs the commands of a plan as they are printed. It then runs --continue on one
 // node after the other and follows the instructions, until kraftctl reports that the
@@ -85,11 +94,11 @@ func (r *rescue) continueUntilFinished(t *testing.T, commands []nodeCommand) {
 	idleNodes := 0 // consecutive nodes that had nothing left to do
 	for time.Now().Before(deadline) {
 		task := r.runContinue(t, commands[current])
-		if task == "finished" {
+		if task == taskFinished {
 			return
 		}
 
-		if task == "continue" {
+		if task == taskContinue {
 			idleNodes++
 		} else {
 			idleNodes = 0
@@ -101,7 +110,7 @@ func (r *rescue) continueUntilFinished(t *testing.T, commands []nodeCommand) {
 		}
 
 		// After a stop or a restart, the same node has more to do.
-		if task != "stop" && task != "restart" {
+		if task != taskStop && task != taskRestart {
 			current = (current + 1) % len(commands)
 		}
 	}
@@ -112,28 +121,38 @@ func (r *rescue) continueUntilFinished(t *testing.T, commands []nodeCommand) {
 // writes, and verifies that it fails. It frees the space afterwards.
 func (r *rescue) runOnFullDisk(t *testing.T, command nodeCommand) {
 	t.Helper()
-	file, err := os.Create(r.fillerFile)
+	fillDisk(t, r.fillerFile)
+	output, code := r.sh(t, command)
+	if code != exitFailed || !strings.Contains(string(output), "no space left") {
+		t.Errorf("exit %d on a full disk, want %d and \"no space left\":\n%s", code, exitFailed, output)
+	}
+	if err := os.Remove(r.fillerFile); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// fillDisk creates a file that leaves only a few pages of its file system free.
+func fillDisk(t *testing.T, path string) {
+	t.Helper()
+	const (
+		pageSize  = 4096
+		freePages = 4
+	)
+	file, err := os.Create(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	// Fill the disk, and then free a few pages.
-	const pageSize = 4096
+	// The size includes the last page, which did not fit.
 	page := make([]byte, pageSize)
-	size := int64(0)
-	for err == nil {
-		_, err = file.Write(page)
+	var size int64
+	for {
 		size += pageSize
+		if _, err := file.Write(page); err != nil {
+			break
+		}
 	}
-	if err := errors.Join(file.Truncate(size-4*pageSize), file.Close()); err != nil {
-		t.Fatal(err)
-	}
-
-	output, code := r.sh(t, command)
-	if code != exitFailed || !strings.Contains(string(output), "no space left") {
-		t.Errorf("exit %d on a full disk, want 4 and \"no space left\":\n%s", code, output)
-	}
-	if err := os.Remove(r.fillerFile); err != nil {
+	if err := errors.Join(file.Truncate(size-freePages*pageSize), file.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -172,19 +191,14 @@ func (r *rescue) startPods(t *testing.T, plan recoveryPlan) {
 		}
 	}
 
-	ensure := fmt.Sprintf("kraftctl ensure -t %s --kafka-version %s "+
-		"--first-deployment-until 2020-01-01T00:00:00Z -c ", clusterID, r.kafka.version)
-	if r.usesDynamicQuorum() {
-		ensure = strings.Replace(ensure, "-t", "--quorum auto --first-voter 1 -t", 1)
-	}
 	eventually(t, "every pod starts", func() error {
-		waiting = slices.DeleteFunc(waiting, func(id int) bool {
-			_, code := r.sh(t, nodeCommand{Node: id, Line: ensure + r.nodes[id].conf})
-			if code == 0 {
-				r.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + r.nodes[id].conf})
+		var failed []int
+		for _, id := range waiting {
+			if started := r.tryStartPod(t, id); !started {
+				failed = append(failed, id)
 			}
-			return code == 0
-		})
+		}
+		waiting = failed
 		if len(waiting) > 0 {
 			return fmt.Errorf("the init containers of %v fail", waiting)
 		}
@@ -192,18 +206,32 @@ func (r *rescue) startPods(t *testing.T, plan recoveryPlan) {
 	})
 }
 
+// tryStartPod runs ensure for a node, after the end of the first deployment. It starts Kafka
+// if ensure succeeds, and reports whether it did.
+func (r *rescue) tryStartPod(t *testing.T, id int) bool {
+	t.Helper()
+	conf := r.nodes[id].conf
+	ensure := []string{"kraftctl", "ensure"}
+	if r.usesDynamicQuorum() {
+		ensure = append(ensure, "--quorum", "auto", "--first-voter", "1")
+	}
+	ensure = append(ensure, "-t", clusterID, "--kafka-version", r.kafka.version,
+		"--first-deployment-until", "2020-01-01T00:00:00Z", "-c", conf)
+
+	if _, code := r.sh(t, nodeCommand{Node: id, Line: strings.Join(ensure, " ")}); code != exitOK {
+		return false
+	}
+	r.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + conf})
+	return true
+}
+
 // runContinue runs a "recover --continue" command and then the commands that it prints. It
-// returns the task that kraftctl reported, or "wait" if the command failed temporarily.
+// returns the task that kraftctl reported, or taskWait if the command failed temporarily.
 func (r *rescue) runContinue(t *testing.T, command nodeCommand) (task string) {
 	t.Helper()
 	if isFullSuite() {
-		// The command must be safe to repeat. Run it once with a kill at a random moment, or
-		// with a random limit on the file size.
-		sabotage := fmt.Sprintf("timeout -s KILL 0.%03d ", rand.IntN(500))
-		if rand.IntN(4) == 0 {
-			sabotage = fmt.Sprintf("ulimit -f %d; ", rand.IntN(100))
-		}
-		r.sh(t, nodeCommand{Node: command.Node, Line: sabotage + command.Line})
+		// The command must be safe to repeat after an interruption, so interrupt it once.
+		r.sh(t, nodeCommand{Node: command.Node, Line: randomInterruption() + command.Line})
 	}
 	output, code := r.sh(t, nodeCommand{Node: command.Node, Line: command.Line + " --wait 3s --output json 2>&1"})
 
@@ -215,12 +243,21 @@ func (r *rescue) runContinue(t *testing.T, command nodeCommand) (task string) {
 		if code != exitProblem && code != exitFailed {
 			t.Fatalf("%s: exit %d without valid JSON (%v):\n%s", command.Line, code, err, output)
 		}
-		return "wait"
+		return taskWait
 	}
 	for _, line := range instruction.Commands {
 		r.run(t, nodeCommand{Node: command.Node, Line: line})
 	}
 	return instruction.Task
+}
+
+// randomInterruption returns a prefix for a shell command. The prefix either kills the
+// command within half a second or, one time in four, limits the size of its files.
+func randomInterruption() string {
+	if rand.IntN(4) == 0 {
+		return fmt.Sprintf("ulimit -f %d; ", rand.IntN(100))
+	}
+	return fmt.Sprintf("timeout -s KILL 0.%03d ", rand.IntN(500))
 }
 
 // run retries a command until it succeeds. If the command starts Kafka, run also waits
@@ -237,20 +274,23 @@ func (r *rescue) run(t *testing.T, command nodeCommand) {
 
 	if strings.HasPrefix(command.Line, "kafka-server-start.sh ") {
 		r.hosts[command.Node] = r.restartHost
-		eventually(t, "the node runs", func() error {
-			lock, err := fsx.OS{}.LockNode(r.nodes[command.Node].logDir)
-			if _, held := errors.AsType[*fsx.HeldError](err); held {
-				return nil
-			}
-			if err != nil {
-				return err
-			}
-			if err := lock.Close(); err != nil {
-				return err
-			}
-			return errors.New("the log directory is not locked")
-		})
+		eventually(t, "the node runs", func() error { return checkLocked(r.nodes[command.Node].logDir) })
 	}
+}
+
+// checkLocked returns an error unless a running node holds the lock of a log directory.
+func checkLocked(logDir string) error {
+	lock, err := fsx.OS{}.LockNode(logDir)
+	if _, held := errors.AsType[*fsx.HeldError](err); held {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := lock.Close(); err != nil {
+		return err
+	}
+	return errors.New("the log directory is not locked")
 }
 
 // sh runs a command unchanged in a shell and returns its combined output and exit code.
@@ -269,9 +309,13 @@ func (r *rescue) sh(t *testing.T, command nodeCommand) (output []byte, code int)
 
 	sh := exec.Command("sh", "-c", command.Line)
 	sh.Dir = r.dir
-	sh.Env = append(os.Environ(), "PATH="+r.bin+":"+os.Getenv("PATH"), fmt.Sprintf("NODE=%d", command.Node),
-		fmt.Sprintf("RUNS_IN=%d", h.port), fmt.Sprintf("STARTS_IN=%d", r.restartHost.port),
-		fmt.Sprintf("JVM=%d", h.proc.cmd.Process.Pid))
+	sh.Env = append(os.Environ(),
+		"PATH="+r.bin+":"+os.Getenv("PATH"),
+		fmt.Sprintf("NODE=%d", command.Node),
+		fmt.Sprintf("RUNS_IN=%d", h.port),
+		fmt.Sprintf("STARTS_IN=%d", r.restartHost.port),
+		fmt.Sprintf("JVM=%d", h.proc.cmd.Process.Pid),
+	)
 
 	begun := time.Now()
 	output, err := sh.CombinedOutput()
@@ -284,7 +328,8 @@ func (r *rescue) sh(t *testing.T, command nodeCommand) (output []byte, code int)
 }
 
 // writeScripts fills r.bin with kraftctl and with stand-ins for Kafka's start and stop
-// scripts, which send commands to the test's JVMs.
+// scripts, which send commands to the test's JVMs. $RUNS_IN and $STARTS_IN are the ports of
+// the JVMs in which the node runs now and will start, and $JVM is the process ID of the first.
 func (r *rescue) writeScripts(t *testing.T) {
 	t.Helper()
 	r.bin = t.TempDir()

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -27,20 +26,15 @@ func TestNewAddresses(t *testing.T) {
 	r.killAllHosts()
 
 	var args []string
-	var nodes []*node
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		n := r.nodes[id]
-		nodes = append(nodes, n)
+	for _, n := range r.sortedNodes() {
 		args = append(args, "--config", n.conf)
 		if n.isController() {
-			old := fmt.Sprint(n.controllerPort)
-			n.controllerPort = freePort(t)
-			n.set("listeners", strings.ReplaceAll(n.property("listeners"), old, fmt.Sprint(n.controllerPort)))
+			n.changeControllerPort(t)
 			args = append(args, n.logDir,
 				"--set-endpoint", fmt.Sprintf("%d=CONTROLLER://127.0.0.1:%d", n.id, n.controllerPort))
 		}
 	}
-	dynamicQuorum(t, nodes...) // a step of the plan asks for this
+	dynamicQuorum(t, r.sortedNodes()...) // the plan asks the operator to update the configurations
 
 	plan := r.requestPlan(t, args)
 	if plan.Mode != "endpoints" || !plan.Loss.Safe {
@@ -48,6 +42,14 @@ func TestNewAddresses(t *testing.T) {
 	}
 	r.carryOut(t, plan)
 	r.mustHaveAllRecords(t)
+}
+
+// changeControllerPort moves the node's controller listener to a new port.
+func (n *node) changeControllerPort(t *testing.T) {
+	t.Helper()
+	old := fmt.Sprint(n.controllerPort)
+	n.controllerPort = freePort(t)
+	n.set("listeners", strings.ReplaceAll(n.property("listeners"), old, fmt.Sprint(n.controllerPort)))
 }
 
 // TestTheDeadReturn declares two nodes dead that had only lost power. They return and
@@ -79,9 +81,15 @@ func TestTheDeadReturn(t *testing.T) {
 		return nil
 	})
 
-	// Roll back: mark the seed as stray and restore the original log.
-	const rollback = "cd %s && mv %s %[2]s.recovered-stray && mv %[2]s.????????-stray %[2]s"
-	r.run(t, nodeCommand{Node: 1, Line: fmt.Sprintf(rollback, survivor.logDir, metalog.PartitionDir)})
+	// Roll back: mark the seed as stray, and restore the original log. The recovery has renamed
+	// that log with a suffix of eight characters and "-stray".
+	const log = metalog.PartitionDir
+	rollback := []string{
+		"cd " + survivor.logDir,
+		"mv " + log + " " + log + ".recovered-stray",
+		"mv " + log + ".????????-stray " + log,
+	}
+	r.run(t, nodeCommand{Node: 1, Line: strings.Join(rollback, " && ")})
 	r.run(t, nodeCommand{Node: 1, Line: "kafka-server-start.sh -daemon " + survivor.conf})
 	r.mustHaveAllRecords(t)
 }

@@ -115,22 +115,20 @@ func TestLiveLarge(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
+
+			// smallFetch limits the commands that need only a few records.
 			smallFetch := int64(mebibyte)
 			if !k.atLeast("4.3") {
 				smallFetch = 80 * mebibyte // a response has up to 8 MiB, regardless of the request
 			}
 
-			n := newNode(t, k, 1, combinedRoles)
-			n.set("metadata.max.retention.bytes", fmt.Sprint(1024*mebibyte))
-			for _, logger := range []string{"org.apache.kafka.server.quota", "kafka.server"} { // these log every record
-				n.jvmFlags = append(n.jvmFlags, "-Dorg.slf4j.simpleLogger.log."+logger+"=warn")
-			}
-			dynamicQuorum(t, n)
-			n.format(t, "--standalone")
-			startAll(t, n)
-
-			middle := fmt.Sprint(growMetadataLog(t, n, size) / 2)
+			n := startLargeLogNode(t, k)
+			records := growMetadataLog(t, n, size)
+			middle := fmt.Sprint(records / 2)
 			address, fetched := startPortForward(t, n.controllerAddress())
+			throughProxy := []string{
+				controllersURL(n), "--resolve", fmt.Sprintf("127.0.0.1:%d=%s", n.controllerPort, address),
+			}
 
 			tests := []struct {
 				command  string
@@ -145,28 +143,50 @@ func TestLiveLarge(t *testing.T) {
 				{command: "inspect dump", maxBytes: size + size/8},
 				{command: "backup --all --out " + filepath.Join(t.TempDir(), "all.tar.zst"), maxBytes: 2 * size},
 			}
-			for _, c := range tests {
-				before := fetched.Load()
-				args := append(strings.Fields(c.command), controllersURL(n),
-					"--resolve", fmt.Sprintf("127.0.0.1:%d=%s", n.controllerPort, address))
-				got := runCommand(t, "", os.Args[0], append([]string{measureArgument, kraftctl(t)}, args...)...)
-				got.mustSucceed(t, c.command)
-				memoryKiB, err := strconv.Atoi(got.stdout)
-				if err != nil {
-					t.Fatal(err)
-				}
-
-				fetchedBytes := fetched.Load() - before
-				t.Logf("%s: %d bytes fetched, %d KiB of memory", c.command, fetchedBytes, memoryKiB)
-				if fetchedBytes > c.maxBytes {
-					t.Errorf("%s fetched %d bytes, want at most %d", c.command, fetchedBytes, c.maxBytes)
-				}
-				const maxMemoryKiB = 150 * 1024
-				if memoryKiB > maxMemoryKiB {
-					t.Errorf("%s used %d KiB of memory, want at most %d", c.command, memoryKiB, maxMemoryKiB)
-				}
+			for _, tt := range tests {
+				args := append(strings.Fields(tt.command), throughProxy...)
+				checkResourceUse(t, args, fetched, tt.maxBytes)
 			}
 		})
+	}
+}
+
+// startLargeLogNode starts a combined node that retains up to 1 GiB of metadata log.
+func startLargeLogNode(t *testing.T, k *kafkaRelease) *node {
+	t.Helper()
+	n := newNode(t, k, 1, combinedRoles)
+	n.set("metadata.max.retention.bytes", fmt.Sprint(1024*mebibyte))
+	for _, logger := range []string{"org.apache.kafka.server.quota", "kafka.server"} { // these log every record
+		n.jvmFlags = append(n.jvmFlags, "-Dorg.slf4j.simpleLogger.log."+logger+"=warn")
+	}
+	dynamicQuorum(t, n)
+	n.format(t, "--standalone")
+	startAll(t, n)
+	return n
+}
+
+// checkResourceUse runs kraftctl with args, and checks its peak memory and that it fetches at
+// most maxBytes through the proxy whose counter is fetched.
+func checkResourceUse(t *testing.T, args []string, fetched *byteCounter, maxBytes int64) {
+	t.Helper()
+	const maxMemoryKiB = 150 * 1024
+	command := strings.Join(args, " ")
+
+	before := fetched.Load()
+	got := runCommand(t, "", os.Args[0], append([]string{measureArgument, kraftctl(t)}, args...)...)
+	got.mustSucceed(t, command)
+	memoryKiB, err := strconv.Atoi(got.stdout)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fetchedBytes := fetched.Load() - before
+
+	t.Logf("%s: %d bytes fetched, %d KiB of memory", command, fetchedBytes, memoryKiB)
+	if fetchedBytes > maxBytes {
+		t.Errorf("%s fetched %d bytes, want at most %d", command, fetchedBytes, maxBytes)
+	}
+	if memoryKiB > maxMemoryKiB {
+		t.Errorf("%s used %d KiB of memory, want at most %d", command, memoryKiB, maxMemoryKiB)
 	}
 }
 
@@ -175,6 +195,8 @@ func TestLiveLarge(t *testing.T) {
 func growMetadataLog(t *testing.T, n *node, size int64) int {
 	t.Helper()
 	client := connect(t, n.address())
+
+	// Each request changes the quotas of 500 users, which appends one record per user.
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	for i := range 500 {
 		name := fmt.Sprintf("User:CN=application-%04d,OU=payments", i)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file runs the cluster of the recovery tests: it starts the nodes, writes records,
@@ -64,11 +65,10 @@ func newRescue(t *testing.T, k *kafkaRelease, c *disasterCase) *rescue {
 	}
 
 	nodes := newRescueNodes(t, k, c)
-	controllers := sliceutil.Filter(nodes, (*node).isController)
-	var controllerArgs []string
+	var controllerArgs []string // additional arguments of format
 	if r.usesDynamicQuorum() {
 		dynamicQuorum(t, nodes...)
-		controllerArgs = []string{"--initial-controllers", initialControllers(controllers...)}
+		controllerArgs = []string{"--initial-controllers", initialControllers(nodes...)}
 	} else {
 		staticQuorum(t, nodes...)
 	}
@@ -99,7 +99,17 @@ func newRescue(t *testing.T, k *kafkaRelease, c *disasterCase) *rescue {
 		}
 	}
 
-	for _, n := range controllers {
+	r.startCluster(t)
+	r.writeScripts(t)
+	return r
+}
+
+// startCluster starts the controllers, and then, once they have elected a leader, the other
+// nodes. It waits until every broker responds.
+func (r *rescue) startCluster(t *testing.T) {
+	t.Helper()
+	nodes := r.sortedNodes()
+	for _, n := range sliceutil.Filter(nodes, (*node).isController) {
 		r.hosts[n.id].start(t, n)
 	}
 	waitForLeader(t, r.allHosts()...)
@@ -109,9 +119,15 @@ func newRescue(t *testing.T, k *kafkaRelease, c *disasterCase) *rescue {
 	for _, n := range sliceutil.Filter(nodes, (*node).isBroker) {
 		waitForBroker(t, n)
 	}
+}
 
-	r.writeScripts(t)
-	return r
+// sortedNodes returns the nodes in the order of their IDs.
+func (r *rescue) sortedNodes() []*node {
+	var nodes []*node
+	for _, id := range sliceutil.SortedKeys(r.nodes) {
+		nodes = append(nodes, r.nodes[id])
+	}
+	return nodes
 }
 
 // newRescueNodes returns the nodes of a case in the order of their IDs, without a quorum
@@ -210,21 +226,29 @@ func (r *rescue) write(t *testing.T, topic string, count int) {
 // inflict causes the disaster: it kills the affected nodes and deletes the lost disks.
 func (r *rescue) inflict(t *testing.T, c *disasterCase) {
 	t.Helper()
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		if !c.losesData(id) {
+	for _, n := range r.sortedNodes() {
+		if !c.losesData(n.id) {
 			continue
 		}
-		r.hosts[id].proc.kill()
+		r.hosts[n.id].proc.kill()
 
-		dir := r.nodes[id].logDir
-		if id == c.lostDisk && !c.losesFirstDisk {
-			dir = secondDisk(r.nodes[id])
+		dir := n.logDir
+		if n.id == c.lostDisk && !c.losesFirstDisk {
+			dir = secondDisk(n)
 		}
 		mustRemoveAll(t, dir)
 	}
 
 	if c.outage {
 		r.killAllHosts()
+	}
+}
+
+// destroyMetadataLogs deletes the metadata logs of nodes, and keeps their topic data.
+func (r *rescue) destroyMetadataLogs(t *testing.T, ids ...int) {
+	t.Helper()
+	for _, id := range ids {
+		mustRemoveAll(t, filepath.Join(r.nodes[id].logDir, metalog.PartitionDir))
 	}
 }
 
@@ -256,24 +280,12 @@ func (r *rescue) mustHaveAllRecords(t *testing.T) {
 	for topic, written := range r.written {
 		client := connect(t, "", r.seedBrokers(),
 			kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
-		remaining := 0
+		count := 0
 		for _, values := range written {
-			remaining += len(values)
+			count += len(values)
 		}
 
-		got := map[int32][]string{}
-		ctx := requestContext(t)
-		for remaining > 0 {
-			fetches := client.PollFetches(ctx)
-			if err := fetches.Err0(); err != nil {
-				t.Fatalf("LOST: %d records of %s are missing: %v", remaining, topic, err)
-			}
-			for _, record := range fetches.Records() {
-				got[record.Partition] = append(got[record.Partition], string(record.Value))
-				remaining--
-			}
-		}
-
+		got := consumeValues(t, client, topic, count)
 		for partition, want := range written {
 			if !slices.Equal(got[partition], want) {
 				t.Errorf("LOST: the %d records of %s-%d differ from the %d that were written",
@@ -282,4 +294,23 @@ func (r *rescue) mustHaveAllRecords(t *testing.T) {
 		}
 		produce(t, client, topic, "after")
 	}
+}
+
+// consumeValues polls a consumer of topic until it has received at least count records, and
+// returns their values by partition.
+func consumeValues(t *testing.T, client *kgo.Client, topic string, count int) map[int32][]string {
+	t.Helper()
+	values := map[int32][]string{}
+	ctx := requestContext(t)
+	for remaining := count; remaining > 0; {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err0(); err != nil {
+			t.Fatalf("LOST: %d records of %s are missing: %v", remaining, topic, err)
+		}
+		for _, record := range fetches.Records() {
+			values[record.Partition] = append(values[record.Partition], string(record.Value))
+			remaining--
+		}
+	}
+	return values
 }

@@ -43,10 +43,12 @@ type disasterCase struct {
 	// before each start of a node, as in an init container.
 	pods bool
 
-	// next is a second disaster. It happens after the first recovery, or in the middle of it
-	// if the absent nodes have not returned yet.
-	next   *disasterCase
+	// absent are the nodes that the operator does not bring back, so that the first recovery
+	// cannot finish.
 	absent []int
+
+	// next, if set, is a second disaster that follows the first recovery.
+	next *disasterCase
 }
 
 // Cluster layouts for disasterCase.roles.
@@ -261,21 +263,20 @@ func (r *rescue) recoverArgs(c *disasterCase) []string {
 	var args []string
 	if len(c.survivors) == 0 {
 		// Without any controller, a broker has the best copy of the metadata log.
-		broker := r.nodes[4]
+		broker := r.nodes[4] // the first broker of dedicatedNodes
 		args = []string{broker.logDir, "--as-node", "1", "--out", filepath.Join(broker.dir, "seed")}
 	}
 	for _, id := range c.survivors {
 		args = append(args, r.nodes[id].logDir, "--out", filepath.Join(r.nodes[id].dir, "seed"))
 	}
 
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		n := r.nodes[id]
+	for _, n := range r.sortedNodes() {
 		args = append(args, "--config", n.conf)
-		if n.isController() || slices.Contains(c.lost, id) {
+		if n.isController() || slices.Contains(c.lost, n.id) {
 			continue
 		}
 		dir := n.logDir
-		if id == c.lostDisk && c.losesFirstDisk {
+		if n.id == c.lostDisk && c.losesFirstDisk {
 			dir = secondDisk(n)
 		}
 		args = append(args, "--broker-dir", dir)
@@ -288,7 +289,7 @@ func (r *rescue) recoverArgs(c *disasterCase) []string {
 }
 
 // lostDirectoryID returns the ID of the log directory that broker c.lostDisk has lost. Like
-// an operator, it takes the ID from a preliminary plan.
+// an operator, it takes the ID from a first plan, for which --dead lists only the nodes.
 func (r *rescue) lostDirectoryID(t *testing.T, c *disasterCase) string {
 	t.Helper()
 	plan := r.requestPlan(t, append(r.recoverArgs(c), "--dead", r.deadFlagValue(c, "")))
@@ -310,25 +311,12 @@ func (r *rescue) followPlan(t *testing.T, c *disasterCase) {
 	}
 	args := append(r.recoverArgs(c), "--dead", r.deadFlagValue(c, directoryID))
 	plan := r.requestPlan(t, args)
-
-	// While the surviving controller is running, the plan is only a short preliminary one
-	// whose first step stops the controller.
-	const preliminarySteps = 2
-	if len(plan.Steps) == preliminarySteps {
-		for _, command := range plan.Steps[0].Commands {
-			r.run(t, command)
-		}
-		eventually(t, "the controller is stopped and the plan is complete", func() error {
-			plan = r.requestPlan(t, args)
-			if len(plan.Steps) == preliminarySteps {
-				return fmt.Errorf("the first step is still %q", plan.Steps[0].Title)
-			}
-			return nil
-		})
+	if plan.isPreliminary() {
+		plan = r.stopControllerAndReplan(t, plan, args)
 	}
 
 	// Before Kafka 3.7, a leader without a majority keeps appending metadata records, and can
-	// remove its own broker from the ISRs. On later versions, no row puts topic records at risk.
+	// remove its own broker from the ISRs. On later versions, no case puts topic records at risk.
 	line := applyCommand(t, plan).Line
 	if r.kafka.atLeast("3.7") && strings.Contains(line, acceptDataLoss) {
 		t.Errorf("the plan requires %s, although no topic records are lost: %s", acceptDataLoss, line)
@@ -339,4 +327,30 @@ func (r *rescue) followPlan(t *testing.T, c *disasterCase) {
 		return
 	}
 	r.carryOut(t, plan)
+}
+
+// isPreliminary reports whether p is the short plan that recover prints while a surviving
+// controller is running. Its first step stops the controller.
+func (p recoveryPlan) isPreliminary() bool {
+	const preliminarySteps = 2
+	return len(p.Steps) == preliminarySteps
+}
+
+// stopControllerAndReplan runs the first step of a preliminary plan, and then requests a plan
+// with the same args until it is complete.
+func (r *rescue) stopControllerAndReplan(t *testing.T, preliminary recoveryPlan, args []string) recoveryPlan {
+	t.Helper()
+	for _, command := range preliminary.Steps[0].Commands {
+		r.run(t, command)
+	}
+
+	var plan recoveryPlan
+	eventually(t, "the controller is stopped and the plan is complete", func() error {
+		plan = r.requestPlan(t, args)
+		if plan.isPreliminary() {
+			return fmt.Errorf("the first step is still %q", plan.Steps[0].Title)
+		}
+		return nil
+	})
+	return plan
 }

@@ -42,7 +42,9 @@ func TestRestoreForStaging(t *testing.T) {
 			mustRoundTripRecord(t, production.address())
 			before := countRegistrations(t, production)
 
-			mustRestore(t, backUp(t, production), staging, "--cluster-id", "b3Nlcy1zdGFnaW5nLTAwMQ",
+			const stagingClusterID = "b3Nlcy1zdGFnaW5nLTAwMQ"
+			archive := backUp(t, production)
+			mustRestore(t, archive, staging, "--cluster-id", stagingClusterID,
 				"--set-endpoint", fmt.Sprintf("1=CONTROLLER://127.0.0.1:%d", staging.controllerPort))
 
 			startAll(t, staging)
@@ -51,15 +53,7 @@ func TestRestoreForStaging(t *testing.T) {
 			createTopic(t, connect(t, production.address()), "only-in-production", 1)
 
 			for _, n := range []*node{production, staging} {
-				topics := listTopicNames(t, n)
-				if !slices.Contains(topics, "greetings") {
-					t.Errorf("%s has the topics %v, want greetings among them", n.dir, topics)
-				}
-				hasStagingTopic := slices.Contains(topics, "only-in-staging")
-				hasProductionTopic := slices.Contains(topics, "only-in-production")
-				if hasStagingTopic == hasProductionTopic {
-					t.Errorf("%s has the topics %v, want exactly one of the two new topics", n.dir, topics)
-				}
+				mustHaveDivergedTopics(t, n)
 			}
 			if got := consume(t, production.address(), "greetings"); got != "hello" {
 				t.Errorf("consumed %q from production, want hello", got)
@@ -68,6 +62,21 @@ func TestRestoreForStaging(t *testing.T) {
 				t.Errorf("production had %d registrations before the copy started, and %d after", before, after)
 			}
 		})
+	}
+}
+
+// mustHaveDivergedTopics checks that a cluster has the topic from before the backup, and
+// only one of the two topics that were created afterwards.
+func mustHaveDivergedTopics(t *testing.T, n *node) {
+	t.Helper()
+	topics := listTopicNames(t, n)
+	if !slices.Contains(topics, "greetings") {
+		t.Errorf("%s has the topics %v, want greetings among them", n.dir, topics)
+	}
+	hasStagingTopic := slices.Contains(topics, "only-in-staging")
+	hasProductionTopic := slices.Contains(topics, "only-in-production")
+	if hasStagingTopic == hasProductionTopic {
+		t.Errorf("%s has the topics %v, want exactly one of the two new topics", n.dir, topics)
 	}
 }
 
@@ -117,22 +126,37 @@ func TestRestoreAsksTheBrokersFirst(t *testing.T) {
 	if exists(filepath.Join(controller.logDir, "meta.properties")) {
 		t.Fatalf("restore refused, but wrote to %s", controller.logDir)
 	}
-	suggestion := regexp.MustCompile(`kraftctl (recover .* --dead .*)`).FindStringSubmatch(got.stderr)
-	if suggestion == nil {
-		t.Fatalf("restore must print a recover command, got %v", got)
-	}
-
-	// Run the suggested command once to get the plan's hash, and again to apply the plan.
-	args := append(strings.Fields(suggestion[1]), "--out", controller.logDir)
-	plan := runCommand(t, controller.dir, kraftctl(t), args...)
-	hash := regexp.MustCompile(`--apply ([0-9a-f]{64})`).FindStringSubmatch(plan.stdout)
-	if hash == nil {
-		t.Fatalf("recover must print an --apply command, got %v", plan)
-	}
-	runCommand(t, controller.dir, kraftctl(t), append(args, "--apply", hash[1])...).mustSucceed(t, "recover")
+	applySuggestedRecovery(t, controller, got)
 
 	startAll(t, controller, broker)
 	if got := consume(t, broker.address(), "greetings"); got != "hello" {
 		t.Errorf("consumed %q, want hello", got)
 	}
+}
+
+var (
+	// suggestedRecovery captures the arguments in "kraftctl recover ... --dead 1 ...".
+	suggestedRecovery = regexp.MustCompile(`kraftctl (recover .* --dead .*)`)
+
+	// applyFlag captures the hash in "--apply HASH".
+	applyFlag = regexp.MustCompile(`--apply ([0-9a-f]{64})`)
+)
+
+// applySuggestedRecovery runs the recover command that a refusal of restore printed, with the
+// controller's log directory as its output. The first run prints the hash of the plan, and
+// the second applies the plan.
+func applySuggestedRecovery(t *testing.T, controller *node, refusal commandResult) {
+	t.Helper()
+	suggestion := suggestedRecovery.FindStringSubmatch(refusal.stderr)
+	if suggestion == nil {
+		t.Fatalf("restore must print a recover command, got %v", refusal)
+	}
+
+	args := append(strings.Fields(suggestion[1]), "--out", controller.logDir)
+	plan := runCommand(t, controller.dir, kraftctl(t), args...)
+	hash := applyFlag.FindStringSubmatch(plan.stdout)
+	if hash == nil {
+		t.Fatalf("recover must print an --apply command, got %v", plan)
+	}
+	runCommand(t, controller.dir, kraftctl(t), append(args, "--apply", hash[1])...).mustSucceed(t, "recover")
 }

@@ -37,7 +37,8 @@ func TestRestore(t *testing.T) {
 			startAll(t, n)
 			mustRefuseRunningNode(t, archive, n)
 			if after := describeCluster(t, n.address()); !slices.Equal(before, after) {
-				t.Errorf("before:\n%s\nafter:\n%s", strings.Join(before, "\n"), strings.Join(after, "\n"))
+				t.Errorf("the restored cluster differs\nbefore:\n%s\nafter:\n%s",
+					strings.Join(before, "\n"), strings.Join(after, "\n"))
 			}
 			mustLogIn(t, n)
 			mustLogInAsBob(t, n)
@@ -78,13 +79,7 @@ func TestRestoreAsOtherStaticVoters(t *testing.T) {
 			archive := backUp(t, survivor)
 			for _, n := range lost {
 				mustRestore(t, archive, n, "--as-node", fmt.Sprint(n.id), "--kafka-version", version)
-				state := n.quorumState(t)
-				if state.VotedID != noNode || state.LeaderID != noNode {
-					t.Errorf("quorum-state of node %d is %+v, want no vote and no leader", n.id, state)
-				}
-				if len(state.CurrentVoters) != len(voters) {
-					t.Errorf("quorum-state of node %d is %+v, want %d voters", n.id, state, len(voters))
-				}
+				mustHaveFreshQuorumState(t, n, len(voters))
 			}
 			startAll(t, nodes...)
 			mustSurviveVoterLoss(t, broker, voters, survivor)
@@ -209,53 +204,24 @@ func describeCluster(t *testing.T, address string) []string {
 	t.Helper()
 	client := connect(t, address)
 	admin := kadm.NewClient(client)
-	var lines []string
-	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 
 	topics, err := admin.ListTopics(requestContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
+	var lines []string
 	for _, topic := range topics {
-		add("topic %s %s %v", topic.Topic, topic.ID, topic.Partitions.Numbers())
+		lines = append(lines, fmt.Sprintf("topic %s %s %v", topic.Topic, topic.ID, topic.Partitions.Numbers()))
 	}
-
-	for _, resource := range describeConfigs(t, client, topics.Names()) {
-		for _, config := range resource.Configs {
-			if slices.Contains(dynamicConfigSources, config.Source) && config.Value != nil {
-				add("config of %v %q: %s=%s (%v)",
-					resource.ResourceType, resource.ResourceName, config.Name, *config.Value, config.Source)
-			}
-		}
-	}
-
-	for _, resource := range describeACLs(t, client) {
-		for _, acl := range resource.ACLs {
-			add("ACL %v %v %q: %s %s %v %v", resource.ResourceType, resource.ResourcePatternType,
-				resource.ResourceName, acl.Principal, acl.Host, acl.Operation, acl.PermissionType)
-		}
-	}
-
-	quotas, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(requestContext(t), client)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, entry := range quotas.Entries {
-		slices.SortFunc(entry.Values, func(a, b kmsg.DescribeClientQuotasResponseEntryValue) int {
-			return strings.Compare(a.Key, b.Key)
-		})
-		text, err := json.Marshal(entry)
-		if err != nil {
-			t.Fatal(err)
-		}
-		add("quota %s", text)
-	}
+	lines = append(lines, describeDynamicConfigs(t, client, topics.Names())...)
+	lines = append(lines, describeACLs(t, client)...)
+	lines = append(lines, describeQuotas(t, client)...)
 
 	state := describeFeaturesAndUsers(t, address)
 	for _, user := range state.Users {
-		add("user %s", user)
+		lines = append(lines, "user "+user)
 	}
-	add("features %v", state.Features)
+	lines = append(lines, fmt.Sprintf("features %v", state.Features))
 
 	// Comparing two descriptions proves nothing about a kind of object that both lack.
 	kinds := []string{
@@ -270,8 +236,9 @@ func describeCluster(t *testing.T, address string) []string {
 	return lines
 }
 
-// describeConfigs returns the configs of the topics, the broker defaults and broker 1.
-func describeConfigs(t *testing.T, client *kgo.Client, topics []string) []kmsg.DescribeConfigsResponseResource {
+// describeDynamicConfigs returns one line for each dynamic config of the topics, the broker
+// defaults and broker 1.
+func describeDynamicConfigs(t *testing.T, client *kgo.Client, topics []string) []string {
 	t.Helper()
 	describe := func(resources ...kmsg.DescribeConfigsRequestResource) []kmsg.DescribeConfigsResponseResource {
 		request := kmsg.NewPtrDescribeConfigsRequest()
@@ -291,11 +258,22 @@ func describeConfigs(t *testing.T, client *kgo.Client, topics []string) []kmsg.D
 	brokerDefaults := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker}
 	clusterWide = append(clusterWide, brokerDefaults)
 	broker := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"}
-	return slices.Concat(describe(clusterWide...), describe(broker))
+	resources := slices.Concat(describe(clusterWide...), describe(broker))
+
+	var lines []string
+	for _, resource := range resources {
+		for _, config := range resource.Configs {
+			if slices.Contains(dynamicConfigSources, config.Source) && config.Value != nil {
+				lines = append(lines, fmt.Sprintf("config of %v %q: %s=%s (%v)",
+					resource.ResourceType, resource.ResourceName, config.Name, *config.Value, config.Source))
+			}
+		}
+	}
+	return lines
 }
 
-// describeACLs returns all ACLs of the cluster.
-func describeACLs(t *testing.T, client *kgo.Client) []kmsg.DescribeACLsResponseResource {
+// describeACLs returns one line for each ACL of the cluster.
+func describeACLs(t *testing.T, client *kgo.Client) []string {
 	t.Helper()
 	request := kmsg.NewPtrDescribeACLsRequest()
 	request.ResourceType = kmsg.ACLResourceTypeAny
@@ -309,7 +287,38 @@ func describeACLs(t *testing.T, client *kgo.Client) []kmsg.DescribeACLsResponseR
 	if err != nil {
 		t.Fatal(err)
 	}
-	return response.Resources
+
+	var lines []string
+	for _, resource := range response.Resources {
+		for _, acl := range resource.ACLs {
+			lines = append(lines, fmt.Sprintf("ACL %v %v %q: %s %s %v %v",
+				resource.ResourceType, resource.ResourcePatternType, resource.ResourceName,
+				acl.Principal, acl.Host, acl.Operation, acl.PermissionType))
+		}
+	}
+	return lines
+}
+
+// describeQuotas returns one line for each entity that has quotas.
+func describeQuotas(t *testing.T, client *kgo.Client) []string {
+	t.Helper()
+	response, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(requestContext(t), client)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var lines []string
+	for _, entry := range response.Entries {
+		slices.SortFunc(entry.Values, func(a, b kmsg.DescribeClientQuotasResponseEntryValue) int {
+			return strings.Compare(a.Key, b.Key)
+		})
+		text, err := json.Marshal(entry)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines = append(lines, "quota "+string(text))
+	}
+	return lines
 }
 
 // mustLogInAsBob verifies both SCRAM credentials that populateForBackup creates for bob.
@@ -349,7 +358,8 @@ func mustRefuseRunningNode(t *testing.T, archive string, n *node) {
 	got := runCommand(t, n.dir, kraftctl(t), "restore", archive, n.logDir)
 	want := fmt.Sprintf("%s is locked by a running Kafka node (process %d)", n.logDir, n.proc.cmd.Process.Pid)
 	if got.code != exitRefused || !strings.Contains(got.stderr, want) {
-		t.Errorf("restore into the directory of a running node: exit %d, want 3 and %q\n%s", got.code, want, got.stderr)
+		t.Errorf("restore into the directory of a running node: want exit code %d and %q, got %v",
+			exitRefused, want, got)
 	}
 }
 
@@ -382,6 +392,19 @@ func (n *node) quorumState(t *testing.T) quorumStateFile {
 		t.Fatalf("cannot parse quorum-state %q: %v", text, err)
 	}
 	return state
+}
+
+// mustHaveFreshQuorumState checks that the node's quorum-state file lists the expected number
+// of voters, and neither a vote nor a leader.
+func mustHaveFreshQuorumState(t *testing.T, n *node, wantVoters int) {
+	t.Helper()
+	state := n.quorumState(t)
+	if state.VotedID != noNode || state.LeaderID != noNode {
+		t.Errorf("quorum-state of node %d is %+v, want no vote and no leader", n.id, state)
+	}
+	if len(state.CurrentVoters) != wantVoters {
+		t.Errorf("quorum-state of node %d is %+v, want %d voters", n.id, state, wantVoters)
+	}
 }
 
 // mustSurviveVoterLoss verifies that the cluster has the given voters and the record of

@@ -19,6 +19,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
+// crashingBrokerID is the broker that has a JVM of its own, so that it can be killed alone.
+const crashingBrokerID = 13
+
 // A restartCase is a rolling restart or upgrade of a cluster.
 type restartCase struct {
 	name      string
@@ -34,7 +37,7 @@ func TestRestartNext(t *testing.T) {
 	tests := []restartCase{
 		{name: "combined", program: "ssh", from: "4.3.1", to: "4.3.1"},
 		{name: "containers that are killed", program: "docker", from: "4.3.1", to: "4.3.1", dedicated: true},
-		{name: "apart with a crash", program: "kubectl", from: "4.3.1", to: "4.3.1", dedicated: true, crash: true},
+		{name: "a broker crashes", program: "kubectl", from: "4.3.1", to: "4.3.1", dedicated: true, crash: true},
 		{name: "upgrade", program: "ansible", from: "3.9.2", to: "4.3.1", dedicated: true},
 	}
 	for _, c := range tests {
@@ -73,15 +76,7 @@ func (c restartCase) run(t *testing.T) {
 	nodes := c.formatNodes(t, oldKafka)
 	hosts := startForRestart(t, oldKafka, nodes)
 
-	var brokers []string
-	for _, n := range sliceutil.Filter(nodes, (*node).isBroker) {
-		waitForBroker(t, n)
-		brokers = append(brokers, n.address())
-	}
-	client := connect(t, brokers[0], kgo.SeedBrokers(brokers...))
-	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, brokerNodeIDs(nodes))
-	waitForReplicas(t, client)
-	stopProducer := startProducer(t, client, "orders")
+	brokers, stopProducer := startOrderTraffic(t, nodes)
 
 	// A restarted node runs in the JVM of node 1, or in a new JVM after an upgrade.
 	isUpgrade := c.to != c.from
@@ -110,7 +105,7 @@ func (c restartCase) run(t *testing.T) {
 	time.Sleep(3 * time.Second)
 	guide.run(t, guide.restartLoop(t, c.program))
 	order := guide.restartedNodes()
-	if len(order) != len(nodes) && !c.crash {
+	if !c.crash && len(order) != len(nodes) {
 		t.Errorf("restarted %v, want each of the %d nodes once", order, len(nodes))
 	}
 
@@ -128,21 +123,35 @@ func (c restartCase) run(t *testing.T) {
 	}
 }
 
-// startForRestart starts the nodes and returns their JVMs by node ID. Broker 13 has a JVM
-// of its own, so that it can be killed alone.
+// startForRestart starts the nodes and returns their JVMs by node ID. All nodes but the
+// crashing broker share one JVM.
 func startForRestart(t *testing.T, k *kafkaRelease, nodes []*node) map[int]*jvmHost {
 	t.Helper()
 	sharedHost := newHost(t, k)
-	broker13Host := newHost(t, k)
+	separateHost := newHost(t, k)
 	hosts := map[int]*jvmHost{}
 	for _, n := range nodes {
 		hosts[n.id] = sharedHost
-		if n.id == 13 {
-			hosts[n.id] = broker13Host
+		if n.id == crashingBrokerID {
+			hosts[n.id] = separateHost
 		}
 		hosts[n.id].start(t, n)
 	}
 	return hosts
+}
+
+// startOrderTraffic waits for the brokers, creates the topic "orders" on all of them and
+// starts a producer. It returns the brokers' addresses and the result of startProducer.
+func startOrderTraffic(t *testing.T, nodes []*node) (brokers []string, stopProducer func() int) {
+	t.Helper()
+	for _, n := range sliceutil.Filter(nodes, (*node).isBroker) {
+		waitForBroker(t, n)
+		brokers = append(brokers, n.address())
+	}
+	client := connect(t, brokers[0], kgo.SeedBrokers(brokers...))
+	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, brokerNodeIDs(nodes))
+	waitForReplicas(t, client)
+	return brokers, startProducer(t, client, "orders")
 }
 
 // Indexes of the shell blocks in docs/guides/upgrade.md.
@@ -184,7 +193,10 @@ func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession
 			addresses = append(addresses, fmt.Sprintf("controller%d:9093", n.id), n.controllerAddress())
 		}
 	}
-	s.addresses = strings.NewReplacer(append(addresses, "broker1:9092", nodes[1].address())...)
+	broker := nodes[1] // has the broker role in both layouts of formatNodes
+	addresses = append(addresses, "broker1:9092", broker.address())
+	s.addresses = strings.NewReplacer(addresses...)
+
 	writeTools(t, k, s.dir)
 	return s
 }
@@ -205,6 +217,8 @@ func (s *guideSession) run(t *testing.T, block string) {
 func (s *guideSession) restartLoop(t *testing.T, program string) string {
 	t.Helper()
 	loop := s.blocks[restartLoopBlock]
+
+	// This matches the part of the loop that restarts a node: "ssh ... || exit".
 	sshCommand := regexp.MustCompile(`ssh .* \|\| exit`)
 	if !sshCommand.MatchString(loop) {
 		t.Fatalf("the guide's loop does not restart nodes with ssh:\n%s", loop)
@@ -214,19 +228,20 @@ func (s *guideSession) restartLoop(t *testing.T, program string) string {
 	}
 
 	// The alternatives are in a table, in cells such as "| `kubectl delete pod ...`".
-	cell := regexp.MustCompile("\\| `([^`]*\\b" + program + " [^`]*)`").FindStringSubmatch(s.text)
-	if cell == nil {
+	cellPattern := regexp.MustCompile("\\| `([^`]*\\b" + program + " [^`]*)`")
+	match := cellPattern.FindStringSubmatch(s.text)
+	if match == nil {
 		t.Fatalf("the guide has no restart command with %s", program)
 	}
-	return sshCommand.ReplaceAllLiteralString(loop, cell[1]+" || exit")
+	command := match[1]
+	return sshCommand.ReplaceAllLiteralString(loop, command+" || exit")
 }
 
-// writeRestartPrograms writes stand-ins for ssh, ansible, kubectl and docker that move a
-// node from its JVM in before to the JVM after. The docker stand-in kills broker 13, which
-// has its own JVM.
-func (s *guideSession) writeRestartPrograms(t *testing.T, nodes []*node, before map[int]*jvmHost, after *jvmHost) {
-	t.Helper()
-	script := `#!/usr/bin/env bash
+// restartProgramHeader begins the script that stands in for ssh, ansible, kubectl and docker.
+// The script fails unless it was called with one of the guide's restart commands. It
+// appends the node's ID to the file "steps", and ends in an open case statement that needs
+// one branch per node. "ask PORT COMMAND" sends a command to a jvmHost.
+const restartProgramHeader = `#!/usr/bin/env bash
 ask() { exec 3<>"/dev/tcp/127.0.0.1/$1" && echo "$2" >&3 && cat <&3 >&2; exec 3>&-; }
 node=$(grep -o 'kafka-[0-9]*' <<<"$*")
 case "${0##*/} ${*/$node/NODE}" in
@@ -239,13 +254,22 @@ esac
 echo "${node#kafka-}" >>"${0%/*}/steps"
 case $node in
 `
+
+// writeRestartPrograms writes stand-ins for ssh, ansible, kubectl and docker that stop a
+// node in its JVM in hosts and start it in restartHost. The docker stand-in kills the
+// crashing broker instead of stopping it.
+func (s *guideSession) writeRestartPrograms(t *testing.T, nodes []*node, hosts map[int]*jvmHost,
+	restartHost *jvmHost,
+) {
+	t.Helper()
+	script := restartProgramHeader
 	for _, n := range nodes {
-		from := before[n.id]
+		from := hosts[n.id]
 		stop := fmt.Sprintf("ask %d 'stop %d'", from.port, n.id)
-		if n.id == 13 {
+		if n.id == crashingBrokerID {
 			stop = fmt.Sprintf("if [ -n \"$killed\" ]; then kill -9 %d; else %s; fi", from.proc.cmd.Process.Pid, stop)
 		}
-		script += fmt.Sprintf("kafka-%d) %s; ask %d 'start %s' ;;\n", n.id, stop, after.port, n.conf)
+		script += fmt.Sprintf("kafka-%d) %s; ask %d 'start %s' ;;\n", n.id, stop, restartHost.port, n.conf)
 	}
 	for _, program := range []string{"ssh", "ansible", "kubectl", "docker"} {
 		mustWriteFile(t, filepath.Join(s.dir, program), script+"esac\n", 0o755)

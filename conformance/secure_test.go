@@ -22,7 +22,7 @@ type secureRequest struct {
 	server   string // host:port
 	protocol string // security.protocol
 	jaas     string // sasl.jaas.config
-	command  string
+	command  string // kraftctl subcommand
 	wantCode int    // exit code, or anyExitCode
 	wantText string // substring of stdout or stderr
 }
@@ -42,21 +42,7 @@ func scramLoginModule(user, password string) string {
 func TestSecureControllers(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
-	useTLS(t, []*node{n})
-	n.set("listener.security.protocol.map",
-		"PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_SSL,EXPIRED:SSL")
-	n.set("listener.name.controller.ssl.client.auth", "none")
-	n.set("listener.name.controller.sasl.enabled.mechanisms", "SCRAM-SHA-256")
-	n.set("listener.name.controller.scram-sha-256.sasl.jaas.config", scramLoginModule("alice", "wonderland"))
-	n.set("sasl.mechanism.controller.protocol", "SCRAM-SHA-256")
-	n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
-	n.set("super.users", "User:alice;User:ANONYMOUS")
-
-	expired := loopback(freePort(t))
-	n.set("listeners", n.property("listeners")+",EXPIRED://"+expired)
-	keys, _ := keyStores(t, "-startdate", "-3d", "-validity", "1")
-	n.useStore("expired", "keystore", keys)
-
+	expired := configureSecureListeners(t, n)
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone", "--add-scram", alice,
 		"--add-scram", strings.Replace(alice, "name=alice", "name=bob", 1))
@@ -93,7 +79,7 @@ func TestSecureControllers(t *testing.T) {
 			wantText: "metadata.version",
 		},
 		{
-			name:     "a user without rights",
+			name:     "a user without permission",
 			server:   controller,
 			protocol: "SASL_SSL",
 			jaas:     asBob,
@@ -160,10 +146,31 @@ func TestSecureControllers(t *testing.T) {
 		},
 	}
 	for _, req := range requests {
-		n.checkRequest(t, req)
+		t.Run(req.name+": "+req.command, func(t *testing.T) { n.checkRequest(t, req) })
 	}
 
 	checkPrintedGrant(t, n, asBob)
+}
+
+// configureSecureListeners makes the controller listener require TLS and SCRAM, with alice as
+// a super user. It adds a listener whose certificate has expired, and returns its address.
+func configureSecureListeners(t *testing.T, n *node) string {
+	t.Helper()
+	useTLS(t, []*node{n})
+	n.set("listener.security.protocol.map",
+		"PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_SSL,EXPIRED:SSL")
+	n.set("listener.name.controller.ssl.client.auth", "none")
+	n.set("listener.name.controller.sasl.enabled.mechanisms", "SCRAM-SHA-256")
+	n.set("listener.name.controller.scram-sha-256.sasl.jaas.config", scramLoginModule("alice", "wonderland"))
+	n.set("sasl.mechanism.controller.protocol", "SCRAM-SHA-256")
+	n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+	n.set("super.users", "User:alice;User:ANONYMOUS")
+
+	expired := loopback(freePort(t))
+	n.set("listeners", n.property("listeners")+",EXPIRED://"+expired)
+	keys, _ := keyStores(t, "-startdate", "-3d", "-validity", "1")
+	n.useStore("expired", "keystore", keys)
+	return expired
 }
 
 // checkPrintedGrant verifies that the kafka-acls.sh command in the error message for bob
@@ -172,7 +179,7 @@ func checkPrintedGrant(t *testing.T, n *node, asBob string) {
 	t.Helper()
 	controller := n.controllerAddress()
 	refused := n.checkRequest(t, secureRequest{
-		name:     "a user without rights",
+		name:     "a user without permission",
 		server:   controller,
 		protocol: "SASL_SSL",
 		jaas:     asBob,
@@ -184,16 +191,16 @@ func checkPrintedGrant(t *testing.T, n *node, asBob string) {
 	grant := textBetween(refused.stderr, "kafka-acls.sh ", "\n")
 	grant = strings.NewReplacer("BROKER:9092", n.address(), "ADMIN.properties", os.DevNull).Replace(grant)
 	runScript(t, n.kafka, "kafka-acls.sh "+grant, n.address())
-	eventually(t, "bob has the right", func() error {
+	eventually(t, "bob has the permission", func() error {
 		got := n.checkRequest(t, secureRequest{
-			name:     "the same user with the right",
+			name:     "the same user with permission",
 			server:   controller,
 			protocol: "SASL_SSL",
 			jaas:     asBob,
 			command:  "inspect features",
 			wantCode: anyExitCode,
 		})
-		if got.code != 0 {
+		if got.code != exitOK {
 			return errors.New(got.stderr)
 		}
 		return nil
@@ -204,10 +211,14 @@ func checkPrintedGrant(t *testing.T, n *node, asBob string) {
 func (n *node) checkRequest(t *testing.T, req secureRequest) commandResult {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "client.properties")
-	text := "security.protocol=" + req.protocol + "\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + req.jaas +
-		"\nssl.truststore.location=" + n.property("listener.name.controller.ssl.truststore.location") +
-		"\nssl.truststore.password=" + storePassword + "\n"
-	mustWriteFile(t, file, text, 0o600)
+	properties := []string{
+		"security.protocol=" + req.protocol,
+		"sasl.mechanism=SCRAM-SHA-256",
+		"sasl.jaas.config=" + req.jaas,
+		"ssl.truststore.location=" + n.property("listener.name.controller.ssl.truststore.location"),
+		"ssl.truststore.password=" + storePassword,
+	}
+	mustWriteFile(t, file, strings.Join(properties, "\n")+"\n", 0o600)
 
 	before := time.Now()
 	got := runCommand(t, n.dir, kraftctl(t),

@@ -50,7 +50,7 @@ func startJVM(t *testing.T, dir, logFile string, args []string) *process {
 
 	p := &process{cmd: cmd, log: logFile, exited: make(chan struct{})}
 	go func() {
-		_ = cmd.Wait()
+		_ = cmd.Wait() // the exit code remains in cmd.ProcessState
 		_ = out.Close()
 		close(p.exited)
 	}()
@@ -64,6 +64,7 @@ func (p *process) stop(grace time.Duration) {
 		return
 	}
 
+	// Sending a signal fails only if the process has exited in the meantime.
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-p.exited:
@@ -209,16 +210,10 @@ func logProblems(file string, limit int) []byte {
 	seen := map[string]bool{}
 	var problems [][]byte
 	for line := range bytes.Lines(text) {
-		// "MULTI " marks the messages of testdata/Multi.java.
-		message := ""
-		for _, level := range []string{" WARN ", " ERROR ", " FATAL ", "MULTI "} {
-			if i := bytes.Index(line, []byte(level)); i >= 0 {
-				message = string(line[i:])
-			}
-		}
 		if len(problems) == limit {
 			break
 		}
+		message := problemMessage(line)
 		if message == "" || seen[message] {
 			continue
 		}
@@ -226,6 +221,18 @@ func logProblems(file string, limit int) []byte {
 		problems = append(problems, bytes.TrimSpace(line))
 	}
 	return bytes.Join(problems, []byte("\n"))
+}
+
+// problemMessage returns a log line without its timestamp if it is a warning, an error or a
+// message of testdata/Multi.java. It returns "" for any other line.
+func problemMessage(line []byte) string {
+	message := ""
+	for _, marker := range []string{" WARN ", " ERROR ", " FATAL ", "MULTI "} {
+		if i := bytes.Index(line, []byte(marker)); i >= 0 {
+			message = string(line[i:])
+		}
+	}
+	return message
 }
 
 // lastLines returns the last count lines of a file, or the error text if the file cannot

@@ -25,19 +25,37 @@ type sshLab struct {
 	env []string // environment of the shell scripts
 }
 
+// The configuration files of an sshLab. newSSHLab replaces the words that begin with "$".
+const (
+	sshServerConfig = `ListenAddress 127.0.0.1:$PORT
+HostKey $DIR/host_key
+AuthorizedKeysFile $DIR/user_key.pub
+AuthenticationMethods publickey
+StrictModes no
+PidFile none
+`
+	sshClientConfig = `Host down
+  Port $CLOSED_PORT
+Host denied
+  PubkeyAuthentication no
+Host newkey
+  HostKeyAlias other
+Host *
+  HostName 127.0.0.1
+  Port $PORT
+  HostKeyAlias lab
+  UserKnownHostsFile $DIR/known_hosts
+  IdentityFile $DIR/user_key
+  IdentitiesOnly yes
+  RequestTTY force
+`
+)
+
 // newSSHLab configures and starts the server. It skips the test if OpenSSH is not installed.
 func newSSHLab(t *testing.T) *sshLab {
 	t.Helper()
 	requireKafka(t) // TestMain creates the directory for the kraftctl binary only if Kafka can run
-	server, err := exec.LookPath("sshd")
-	if err != nil {
-		server = "/usr/sbin/sshd"
-	}
-	client, err := exec.LookPath("ssh")
-	if err != nil || !exists(server) {
-		printBanner("NOT PROVEN WITH REAL SSH: install the OpenSSH client and server. %s is SKIPPED.", t.Name())
-		t.Skip("SKIPPED, NOT PROVEN: ssh or sshd is not installed")
-	}
+	client, server := findOpenSSH(t)
 	if os.Geteuid() == 0 {
 		// Debian's sshd needs this directory as root, and only its service creates it.
 		if err := os.MkdirAll("/run/sshd", 0o755); err != nil {
@@ -51,30 +69,30 @@ func newSSHLab(t *testing.T) *sshLab {
 	lab := &sshLab{dir: dir, env: append(os.Environ(), "PATH="+path, "KRAFTCTL_REMOTE_COMMAND="+binary)}
 
 	port := freePort(t)
-	lab.write(t, "sshd_config", fmt.Sprintf("ListenAddress 127.0.0.1:%d\nHostKey %[2]s/host_key\n"+
-		"AuthorizedKeysFile %[2]s/user_key.pub\nAuthenticationMethods publickey\nStrictModes no\nPidFile none\n",
-		port, dir))
-	lab.write(t, "ssh_config", fmt.Sprintf(`Host down
-  Port %d
-Host denied
-  PubkeyAuthentication no
-Host newkey
-  HostKeyAlias other
-Host *
-  HostName 127.0.0.1
-  Port %d
-  HostKeyAlias lab
-  UserKnownHostsFile %[3]s/known_hosts
-  IdentityFile %[3]s/user_key
-  IdentitiesOnly yes
-  RequestTTY force
-`, freePort(t), port, dir))
+	placeholders := strings.NewReplacer("$DIR", dir, "$PORT", fmt.Sprint(port), "$CLOSED_PORT", fmt.Sprint(freePort(t)))
+	lab.write(t, "sshd_config", placeholders.Replace(sshServerConfig))
+	lab.write(t, "ssh_config", placeholders.Replace(sshClientConfig))
 	lab.write(t, "ssh", fmt.Sprintf("#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n", client, dir))
 	lab.run(t, exitOK, `for key in host_key user_key; do ssh-keygen -q -t ed25519 -N '' -f $key; done
 		echo "lab $(cat host_key.pub)" >known_hosts`)
 
 	startSSHServer(t, server, dir, port)
 	return lab
+}
+
+// findOpenSSH returns the paths of ssh and sshd, or skips the test.
+func findOpenSSH(t *testing.T) (client, server string) {
+	t.Helper()
+	server, err := exec.LookPath("sshd")
+	if err != nil {
+		server = "/usr/sbin/sshd"
+	}
+	client, err = exec.LookPath("ssh")
+	if err != nil || !exists(server) {
+		printBanner("NOT PROVEN WITH REAL SSH: install the OpenSSH client and server. %s is SKIPPED.", t.Name())
+		t.Skip("SKIPPED, NOT PROVEN: ssh or sshd is not installed")
+	}
+	return client, server
 }
 
 // startSSHServer runs sshd with the configuration in dir until the test ends, and waits until
@@ -129,31 +147,44 @@ func (l *sshLab) run(t *testing.T, wantCode int, script string, wantTexts ...str
 	return string(output)
 }
 
-// TestRecoverOverSSH plans and applies the recovery of six nodes through OpenSSH. Five of
-// them have the disks of a real cluster, and the sixth is a broker that has never started.
-func TestRecoverOverSSH(t *testing.T) {
-	lab := newSSHLab(t)
+// unpackCluster unpacks the disks of controllers 1 to 3 and brokers 11 and 12 into the
+// directory "data", and formats a new broker 13. It writes a configuration file with
+// absolute paths, such as broker11.properties, for each node.
+func (l *sshLab) unpackCluster(t *testing.T) {
+	t.Helper()
 	archive, err := filepath.Abs(filepath.Join("..", "testdata", "corpus", "quorum-3c2b.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	lab.run(t, exitOK, `tar xzf '`+archive+`' && mv quorum-3c2b/4.3.1 data && cd data
+	l.run(t, exitOK, `tar xzf '`+archive+`' && mv quorum-3c2b/4.3.1 data && cd data
 		sed -e s/broker12/broker13/ -e s/node.id=12/node.id=13/ broker12.properties >broker13.properties
 		for file in *.properties; do sed "s|=data/|=$PWD/|" $file >../$file; done
 		id=$(sed -n s/^cluster.id=//p broker12/meta.properties)
 		kraftctl format -c ../broker13.properties --kafka-version 4.3 -t "$id"
 		touch controller1/.lock`)
+}
+
+// applyLine captures the command and the plan's hash in a line such as
+// "  kraftctl recover ... --apply HASH".
+var applyLine = regexp.MustCompile(`(?m)^ *(kraftctl recover .* --apply ([0-9a-f]{64}))$`)
+
+// TestRecoverOverSSH plans and applies the recovery of six nodes through OpenSSH. Five of
+// them have the disks of a real cluster, and the sixth is a broker that has never started.
+func TestRecoverOverSSH(t *testing.T) {
+	lab := newSSHLab(t)
+	lab.unpackCluster(t)
 
 	command := "kraftctl recover --dead 2,3 --timeout 1m"
 	for _, name := range []string{"controller1", "controller2", "controller3", "broker11", "broker12", "broker13"} {
-		command += fmt.Sprintf(" ssh://%s%s/%[1]s.properties", name, lab.dir)
+		command += fmt.Sprintf(" ssh://%s%s/%s.properties", name, lab.dir, name)
 	}
 
+	// The plan is printed with exit code 0 or 1.
 	plan := lab.run(t, exitOK, command+" || test $? = 1", "brokers 11, 12 and 13")
 	if strings.Contains(plan, "warning:") {
 		t.Fatalf("the plan has a warning, want none:\n%s", plan)
 	}
-	match := regexp.MustCompile(`(?m)^ *(kraftctl recover .* --apply ([0-9a-f]{64}))$`).FindStringSubmatch(plan)
+	match := applyLine.FindStringSubmatch(plan)
 	if match == nil {
 		t.Fatalf("the plan has no --apply command:\n%s", plan)
 	}
@@ -173,6 +204,7 @@ func TestRecoverOverSSH(t *testing.T) {
 	lab.run(t, exitOK, apply, "Created the recovered metadata log")
 	lab.run(t, exitOK, "kraftctl inspect verify seed && cat seed.report.json", planHash)
 
+	// Each way in which a connection can fail has its own message.
 	lab.run(t, exitFailed, "kraftctl inspect verify --timeout 1m ssh://down/d ssh://denied/d ssh://newkey/d",
 		"host down is unreachable", "SSH access to host denied was denied", "key of host newkey is unknown")
 	lab.run(t, exitFailed, "kraftctl inspect verify --timeout 1m ssh://up/d --remote-command no-kraftctl",

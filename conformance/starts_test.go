@@ -27,6 +27,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// A situation is a healthy cluster, called its base, and a list of operations that damage
+// the cluster's files. testdata/starts holds recorded situations, from which this file
+// generates new ones. starts_outcome_test.go starts their nodes.
+
 var (
 	firstSeed  = flag.Uint64("seed", 1, "the first of the random situations of TestStarts")
 	situations = flag.Int("n", 0, "the number of situations of TestStarts; 0 means 15, or 300 with "+fullSuiteEnv)
@@ -39,24 +43,19 @@ const trialsPerHost = 5
 // with what happens when Kafka starts.
 func TestStarts(t *testing.T) {
 	requireKafka(t)
-	n := *situations
-	if n == 0 {
-		n = 15
-		if isFullSuite() {
-			n = 300
-		}
-	}
-
 	bases, recorded := starts.Load(t, filepath.Join("..", "testdata", "starts"))
 	versions := []string{"4.3.1", "3.9.2", "4.1.2", "4.4.0"}
-	for first := *firstSeed; first < *firstSeed+uint64(n); first += trialsPerHost {
+	endSeed := *firstSeed + uint64(situationCount())
+	for first := *firstSeed; first < endSeed; first += trialsPerHost {
 		// The seeds determine the version, so that they are enough to reproduce a failure.
-		version := versions[first/trialsPerHost%uint64(len(versions))]
+		group := first / trialsPerHost
+		version := versions[group%uint64(len(versions))]
 		t.Run(fmt.Sprintf("%s/%d", version, first), func(t *testing.T) {
 			beginParallel(t)
 			var trials []*trial
-			for seed := range uint64(trialsPerHost) {
-				trials = append(trials, newTrial(t, generateSituation(first+seed, version, recorded), bases))
+			for seed := first; seed < first+trialsPerHost; seed++ {
+				situation := generateSituation(seed, version, recorded)
+				trials = append(trials, newTrial(t, situation, bases))
 			}
 			startTrials(t, version, trials)
 			for _, c := range trials {
@@ -66,30 +65,28 @@ func TestStarts(t *testing.T) {
 	}
 }
 
+// situationCount returns the number of situations that TestStarts generates.
+func situationCount() int {
+	switch {
+	case *situations != 0:
+		return *situations
+	case isFullSuite():
+		return 300
+	default:
+		return 15
+	}
+}
+
 // generateSituation returns the situation for a seed. It combines the changes of one or
 // two recorded situations with the same kind of cluster, and moves their damage to random
 // positions.
 func generateSituation(seed uint64, version string, recorded []*starts.Situation) *starts.Situation {
-	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the seed decides
+	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the seed must reproduce the situation
 	s := &starts.Situation{ID: fmt.Sprint(seed), Release: version}
-	remaining := 1 + r.IntN(2)
-
-	for _, i := range r.Perm(len(recorded)) {
-		source := recorded[i]
-		if s.Base == "" && source.Release == version {
+	for _, source := range pickSources(random, version, recorded) {
+		if s.Base == "" {
 			s.Base = source.Base
 		}
-		if remaining == 0 || s.Base == "" {
-			continue
-		}
-
-		// A base is named TOPOLOGY-RELEASE.
-		topology, _, _ := strings.Cut(s.Base, "-")
-		if !strings.HasPrefix(source.Base, topology+"-") {
-			continue
-		}
-
-		remaining--
 		s.Changes = append(s.Changes, source.Changes...)
 		for _, n := range source.Nodes {
 			if !slices.Contains(s.Nodes, n) {
@@ -98,10 +95,33 @@ func generateSituation(seed uint64, version string, recorded []*starts.Situation
 		}
 
 		for _, op := range source.Ops {
-			s.Ops = append(s.Ops, withRandomPosition(r, op))
+			s.Ops = append(s.Ops, withRandomPosition(random, op))
 		}
 	}
 	return s
+}
+
+// pickSources returns up to two random recorded situations. The first one was recorded with
+// the given Kafka version, and the second one has the same topology.
+func pickSources(random *rand.Rand, version string, recorded []*starts.Situation) []*starts.Situation {
+	count := 1 + random.IntN(2)
+	var sources []*starts.Situation
+	for _, i := range random.Perm(len(recorded)) {
+		candidate := recorded[i]
+		fits := candidate.Release == version
+		if len(sources) > 0 {
+			// A base is named TOPOLOGY-RELEASE.
+			topology, _, _ := strings.Cut(sources[0].Base, "-")
+			fits = strings.HasPrefix(candidate.Base, topology+"-")
+		}
+		if fits {
+			sources = append(sources, candidate)
+		}
+		if len(sources) == count {
+			break
+		}
+	}
+	return sources
 }
 
 // withRandomPosition returns op with a random position of up to twice the recorded one. An
@@ -132,9 +152,9 @@ type trial struct {
 	// healthy is the data before the damage, and before is the data just before the start.
 	healthy, before *diskContents
 
-	ready           bool // all nodes are ready
-	readyChangedAt  time.Time
-	firstObservedAt time.Time
+	ready           bool      // all nodes are ready
+	readyChangedAt  time.Time // when ready last changed, or a node was last seen starting
+	firstObservedAt time.Time // when the nodes' logs were first read
 }
 
 // newTrial writes the files of a situation and records the prediction of preflight.
@@ -166,7 +186,7 @@ func newTrial(t *testing.T, s *starts.Situation, bases starts.Bases) *trial {
 	if err := json.Unmarshal([]byte(got.stdout), &c.prediction); err != nil || got.code > exitProblem {
 		t.Fatalf("preflight after %q: want a report, got %v\nJSON error: %v", c.Changes, got, err)
 	}
-	c.predictsSuccess = got.code == 0
+	c.predictsSuccess = got.code == exitOK
 	return c
 }
 
@@ -180,7 +200,7 @@ func (c *trial) compare(t *testing.T) {
 	if c.Free != "" {
 		return
 	}
-	started := c.Outcome == "starts"
+	started := c.Outcome == outcomeStarts
 	if c.predictsSuccess && !started {
 		t.Errorf("seed %s: kraftctl predicted a successful start, but the outcome is %q", c.ID, c.Outcome)
 	}
@@ -210,29 +230,34 @@ var addressCounter atomic.Uint32
 // nextAddress returns a loopback address for one cluster. It has the same length as
 // 127.0.0.1, so that it can replace that address inside metadata records.
 func nextAddress() string {
-	// The process ID makes it less likely that concurrent test processes collide.
+	// Each of the last three parts is one digit. The process ID makes it less likely that
+	// concurrent test processes collide.
 	count := addressCounter.Add(1)
 	return fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%9, count/10%10, count%10)
 }
 
 // withAddress returns a copy of base in whose metadata records address replaces 127.0.0.1.
 func withAddress(base fstest.MapFS, address string) fstest.MapFS {
-	base = maps.Clone(base)
+	changed := maps.Clone(base)
 	for name, file := range base {
 		if !corpus.IsRecords(name) || !bytes.Contains(file.Data, []byte("127.0.0.1")) {
 			continue
 		}
 		data := bytes.ReplaceAll(file.Data, []byte("127.0.0.1"), []byte(address))
-		// Recompute the CRC of each batch.
-		for unread := data; len(unread) > 0; {
-			batch, err := record.ParseHeader(unread)
-			if err != nil {
-				break // the unwritten end of the file
-			}
-			binary.BigEndian.PutUint32(unread[batchCRCStart:], record.Checksum(unread[:batch.Size()]))
-			unread = unread[batch.Size():]
-		}
-		base[name] = &fstest.MapFile{Data: data, Mode: file.Mode}
+		updateChecksums(data)
+		changed[name] = &fstest.MapFile{Data: data, Mode: file.Mode}
 	}
-	return base
+	return changed
+}
+
+// updateChecksums recomputes the CRC of each record batch in data, in place.
+func updateChecksums(data []byte) {
+	for unread := data; len(unread) > 0; {
+		batch, err := record.ParseHeader(unread)
+		if err != nil {
+			return // the unwritten end of the file
+		}
+		binary.BigEndian.PutUint32(unread[batchCRCStart:], record.Checksum(unread[:batch.Size()]))
+		unread = unread[batch.Size():]
+	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A startupOutcome is what a controller made of a damaged directory.
+// A startupOutcome is the result of starting a controller on a damaged directory.
 type startupOutcome struct {
 	started   bool
 	endOffset int64 // offset at which the controller continued its log
@@ -225,28 +225,14 @@ func TestFilesOfRoot(t *testing.T) {
 		t.Skip("SKIPPED, NOT PROVEN: only root can run a node as another user, with setpriv")
 	}
 	beginParallel(t)
-	k := fetchKafka(t, "4.3.1")
-	sharedDir, err := os.MkdirTemp("", "kraftctl-owner") // other users cannot enter t.TempDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(sharedDir) })
-	for _, jar := range filepath.SplitList(k.classpath) {
-		runCommand(t, sharedDir, "install",
-			"-Dm644", jar, filepath.Join(sharedDir, "jars", filepath.Base(jar))).mustSucceed(t, "install")
-	}
-	n := newNode(t, k, 1, "controller")
-	n.dir = sharedDir
-	n.conf = filepath.Join(sharedDir, "server.properties")
-	n.logDir = filepath.Join(sharedDir, "data")
-	n.set("log.dirs", n.logDir)
-	staticQuorum(t, n)
-	n.format(t)
+	n := newSharedController(t, fetchKafka(t, "4.3.1"))
 
+	// A first run creates the files.
 	n.start(t)
 	waitForLeader(t, &jvmHost{proc: n.proc})
 	n.stop(t)
 
+	// The cases run in order on the same directory. Each one resets the owners of all files.
 	tests := []struct {
 		mode   string
 		file   string
@@ -259,26 +245,66 @@ func TestFilesOfRoot(t *testing.T) {
 		{mode: "644", file: metalog.PartitionDir + "/00000000000000000000.index"},
 		{mode: "755", file: metalog.PartitionDir},
 	}
-	for _, c := range tests {
-		// The user nobody (65534) owns everything except for one file, which root (0) owns.
-		runCommand(t, sharedDir, "chown", "-R", "65534", ".").mustSucceed(t, "chown")
-		runCommand(t, sharedDir, "chown", "0", filepath.Join("data", c.file)).mustSucceed(t, "chown")
-		runCommand(t, sharedDir, "chmod", c.mode, filepath.Join("data", c.file)).mustSucceed(t, "chmod")
+	for _, tt := range tests {
+		t.Run(tt.mode+" "+filepath.Base(tt.file), func(t *testing.T) {
+			file := filepath.Join("data", tt.file)
+			runCommand(t, n.dir, "chown", "-R", nobodyID, ".").mustSucceed(t, "chown")
+			runCommand(t, n.dir, "chown", rootID, file).mustSucceed(t, "chown")
+			runCommand(t, n.dir, "chmod", tt.mode, file).mustSucceed(t, "chmod")
 
-		report := runCommand(t, sharedDir, kraftctl(t), "preflight", n.conf, "--kafka-version", "4.3")
-		if predicted := report.code == exitOK; predicted != c.starts {
-			t.Errorf("%s %s: preflight predicts a start = %t, want %t: %v", c.mode, c.file, predicted, c.starts, report)
-		}
+			report := runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--kafka-version", "4.3")
+			if predicted := report.code == exitOK; predicted != tt.starts {
+				t.Errorf("preflight predicts a start = %t, want %t: %v", predicted, tt.starts, report)
+			}
 
-		// If Kafka starts, timeout(1) ends it and exits with 124.
-		asNobody := []string{"--reuid=65534", "--regid=65534", "--clear-groups", "timeout", "40", "java"}
-		server := []string{"-cp", filepath.Join(sharedDir, "jars", "*"), "kafka.Kafka", n.conf}
-		got := runCommand(t, sharedDir, "setpriv", slices.Concat(asNobody, smallJVM, server)...)
-		if started := got.code == 124; started != c.starts {
-			t.Errorf("%s %s: Kafka started = %t, want %t: exit %d\n%.3000s",
-				c.mode, c.file, started, c.starts, got.code, got.stderr)
-		}
+			got := runAsNobody(t, n)
+			if started := got.code == exitTimedOut; started != tt.starts {
+				t.Errorf("Kafka started = %t, want %t: exit %d\n%.3000s", started, tt.starts, got.code, got.stderr)
+			}
+		})
 	}
+}
+
+const (
+	// User and group IDs.
+	rootID   = "0"
+	nobodyID = "65534"
+
+	// exitTimedOut is the exit code of timeout(1) after it has ended its command.
+	exitTimedOut = 124
+)
+
+// newSharedController returns a formatted controller whose directory can be handed to
+// another user, unlike a t.TempDir. Its subdirectory "jars" has a copy of Kafka's jars.
+func newSharedController(t *testing.T, k *kafkaRelease) *node {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "kraftctl-owner")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	for _, jar := range filepath.SplitList(k.classpath) {
+		target := filepath.Join(dir, "jars", filepath.Base(jar))
+		runCommand(t, dir, "install", "-Dm644", jar, target).mustSucceed(t, "install")
+	}
+
+	n := newNode(t, k, 1, "controller")
+	n.dir = dir
+	n.conf = filepath.Join(dir, "server.properties")
+	n.logDir = filepath.Join(dir, "data")
+	n.set("log.dirs", n.logDir)
+	staticQuorum(t, n)
+	n.format(t)
+	return n
+}
+
+// runAsNobody runs a node of newSharedController as the user nobody. If Kafka is still
+// running after 40 seconds, it is stopped and the exit code is exitTimedOut.
+func runAsNobody(t *testing.T, n *node) commandResult {
+	t.Helper()
+	asNobody := []string{"--reuid=" + nobodyID, "--regid=" + nobodyID, "--clear-groups", "timeout", "40", "java"}
+	server := []string{"-cp", filepath.Join(n.dir, "jars", "*"), "kafka.Kafka", n.conf}
+	return runCommand(t, n.dir, "setpriv", slices.Concat(asNobody, smallJVM, server)...)
 }
 
 // staysRunning reports whether a controller starts and is still running 3 seconds after it
@@ -304,7 +330,7 @@ func staysRunning(t *testing.T, n *node) bool {
 
 // lastEpochState returns the start offset of the last leader epoch in the node's metadata
 // log, and the number of topics at the end of the log.
-func lastEpochState(t *testing.T, n *node) (int64, int) {
+func lastEpochState(t *testing.T, n *node) (epochStart int64, topics int) {
 	t.Helper()
 	dirs, err := metalog.Find(os.DirFS(n.logDir), ".", n.logDir)
 	if err != nil || len(dirs) != 1 {

@@ -89,6 +89,7 @@ func votersComeAndGo(t *testing.T, version string) {
 
 	replaceVoterDisk(t, h, third)
 
+	// The broker is ready only while it is running.
 	h.send(t, "stop 11")
 	broker.mustQuery(t, exitProblem, "ready")
 	h.start(t, broker)
@@ -96,8 +97,23 @@ func votersComeAndGo(t *testing.T, version string) {
 
 	mustChangeQuorumOnce(t, first, "leave")
 	third.mustQuery(t, exitOK, "ready", "--wait", "60s") // another leader was elected
+	waitForObserverFinding(t, broker)
+
+	// With one of its two voters stopped, the quorum has no majority.
+	h.send(t, "stop 3")
+	waitUntilNotReady(t, second)
+	second.mustQuery(t, exitProblem, "quorum", "status")
+	broker.mustQuery(t, exitProblem, "ready")
+}
+
+// waitForObserverFinding waits until "quorum status" lists two voters, and reports the
+// controller that has left the quorum but is still running.
+func waitForObserverFinding(t *testing.T, broker *node) {
+	t.Helper()
 	eventually(t, "the new leader hears from node 1, which runs without a vote", func() error {
 		got := runCommand(t, "", kraftctl(t), "quorum", "status", "-c", broker.conf, "--output", "json")
+
+		// Only voters have endpoints.
 		if voters := strings.Count(got.stdout, "endpoints"); voters != 2 {
 			return fmt.Errorf("%d voters, want 2: %s", voters, got.stdout)
 		}
@@ -106,17 +122,18 @@ func votersComeAndGo(t *testing.T, version string) {
 		}
 		return nil
 	})
+}
 
-	h.send(t, "stop 3")
-	eventually(t, "node 2 steps down without a majority", func() error {
-		got := runCommand(t, "", kraftctl(t), "ready", "-c", second.conf, "--kafka-version", version)
+// waitUntilNotReady waits until "kraftctl ready" fails for a node.
+func waitUntilNotReady(t *testing.T, n *node) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("node %d is not ready", n.id), func() error {
+		got := runCommand(t, "", kraftctl(t), "ready", "-c", n.conf, "--kafka-version", n.kafka.version)
 		if got.code != exitProblem {
 			return errors.New(got.stdout)
 		}
 		return nil
 	})
-	second.mustQuery(t, exitProblem, "quorum", "status")
-	broker.mustQuery(t, exitProblem, "ready")
 }
 
 // mustChangeQuorumOnce runs "quorum join" or "quorum leave" twice, and checks that only the
@@ -151,14 +168,23 @@ func replaceVoterDisk(t *testing.T, h *jvmHost, voter *node) {
 // make-dynamic prints until voters can be removed and added. make-dynamic must refuse on
 // the versions where Kafka reports success without converting the quorum.
 func TestUpgradeQuorum(t *testing.T) {
-	isSupportedByVersion := map[string]bool{"3.9.2": false, "4.0.2": false, "4.1.2": true, "4.3.1": true}
-	for version, supported := range isSupportedByVersion {
-		t.Run(version, func(t *testing.T) {
-			if version == "4.0.2" || version == "4.1.2" {
+	tests := []struct {
+		version       string
+		supported     bool
+		fullSuiteOnly bool
+	}{
+		{version: "3.9.2"},
+		{version: "4.0.2", fullSuiteOnly: true},
+		{version: "4.1.2", supported: true, fullSuiteOnly: true},
+		{version: "4.3.1", supported: true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.version, func(t *testing.T) {
+			if tt.fullSuiteOnly {
 				requireFullSuite(t)
 			}
 			beginParallel(t)
-			k := fetchKafka(t, version)
+			k := fetchKafka(t, tt.version)
 			broker := newNode(t, k, 11, "broker")
 			nodes := append(newNodes(t, k, "controller", 1, 2, 3), broker)
 			staticQuorum(t, nodes...)
@@ -173,34 +199,42 @@ func TestUpgradeQuorum(t *testing.T) {
 				n.mustQuery(t, exitOK, "ready", "--wait", "60s")
 			}
 			first.mustQuery(t, exitUsage, "quorum", "leave")
-			if !supported {
+			if !tt.supported {
 				first.mustQuery(t, exitUsage, "quorum", "make-dynamic", "--yes")
 				return
 			}
-
-			plan := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--dry-run")
-			if len(plan.Steps) != 1 || len(plan.Next) != 3 {
-				t.Fatalf("the plan is %+v, want 1 action and 3 next steps", plan)
-			}
-			first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes")
-			for _, n := range nodes {
-				n.props = slices.DeleteFunc(n.props, func(line string) bool {
-					return strings.HasPrefix(line, "controller.quorum.voters=")
-				})
-			}
-			dynamicQuorum(t, nodes...)
-
-			restartAsAdvised(t, h, nodes, broker)
-
-			if report := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes"); report.Next != nil {
-				t.Errorf("the remaining steps are %q, want none", report.Next)
-			}
-			for _, command := range []string{"leave", "join"} {
-				if report := first.mustQuery(t, exitOK, "quorum", command); !report.Changed {
-					t.Errorf("quorum %s of node 1 did not change the quorum", command)
-				}
-			}
+			convertToDynamicQuorum(t, h, nodes, broker)
 		})
+	}
+}
+
+// convertToDynamicQuorum runs make-dynamic on the first of the nodes, follows the printed
+// steps, and checks that the first node can then leave and join the quorum.
+func convertToDynamicQuorum(t *testing.T, h *jvmHost, nodes []*node, broker *node) {
+	t.Helper()
+	first := nodes[0]
+	plan := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--dry-run")
+	if len(plan.Steps) != 1 || len(plan.Next) != 3 {
+		t.Fatalf("the plan is %+v, want 1 action and 3 next steps", plan)
+	}
+	first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes")
+
+	// Replace the list of voters with bootstrap servers in every configuration.
+	for _, n := range nodes {
+		n.props = slices.DeleteFunc(n.props, func(line string) bool {
+			return strings.HasPrefix(line, "controller.quorum.voters=")
+		})
+	}
+	dynamicQuorum(t, nodes...)
+	restartAsAdvised(t, h, nodes, broker)
+
+	if report := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes"); report.Next != nil {
+		t.Errorf("the remaining steps are %q, want none", report.Next)
+	}
+	for _, command := range []string{"leave", "join"} {
+		if report := first.mustQuery(t, exitOK, "quorum", command); !report.Changed {
+			t.Errorf("quorum %s of node 1 did not change the quorum", command)
+		}
 	}
 }
 

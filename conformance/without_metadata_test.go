@@ -10,8 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // TestRecoveryWithoutMetadata deletes the metadata log of every node and rebuilds the cluster
@@ -19,8 +17,12 @@ import (
 func TestRecoveryWithoutMetadata(t *testing.T) {
 	tests := []struct {
 		version string
+
+		// cluster only lays out the nodes, and its disaster is never inflicted. Listing every
+		// node in lost or lostDisk makes all of them share one JVM.
 		cluster disasterCase
-		flags   []string
+
+		flags []string // additional arguments of recover
 	}{
 		{
 			// A dynamic quorum of combined nodes that keep their meta.properties.
@@ -48,7 +50,6 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 				committedOffset = 42
 			)
 
-			// The fields lost and lostDisk only lay out the cluster: all nodes share one JVM.
 			r := newRescue(t, fetchKafka(t, test.version), &test.cluster)
 			r.write(t, topic, 600)
 			usedIDs := r.writeWithNewProducers(t, topic, "before")
@@ -56,11 +57,13 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 			r.commitInTransaction(t, "before")
 			r.commitGroupOffset(t, topic, committedOffset)
 
-			args := append(r.loseAllMetadata(t), test.flags...)
-			r.carryOut(t, r.requestPlan(t, args))
+			args := r.loseAllMetadata(t)
+			plan := r.requestPlan(t, append(args, test.flags...))
+			r.carryOut(t, plan)
 			r.mustBeInSync(t)
 
-			for id := range r.writeWithNewProducers(t, topic, "after") {
+			newIDs := r.writeWithNewProducers(t, topic, "after")
+			for id := range newIDs {
 				if usedIDs[id] {
 					t.Errorf("producer ID %d was assigned both before and after the recovery", id)
 				}
@@ -80,10 +83,10 @@ func (r *rescue) loseAllMetadata(t *testing.T) []string {
 	r.inflict(t, &disasterCase{outage: true})
 
 	args := []string{"--without-metadata", "--out", filepath.Join(r.nodes[1].dir, "seed")}
-	for _, id := range sliceutil.SortedKeys(r.nodes) {
-		n := r.nodes[id]
+	for _, n := range r.sortedNodes() {
 		args = append(args, "--config", n.conf)
 
+		// A dedicated controller loses its whole disk, and a broker only its metadata log.
 		lost := n.logDir
 		if n.isBroker() {
 			lost = filepath.Join(n.logDir, "__cluster_metadata-0")

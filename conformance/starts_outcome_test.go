@@ -21,7 +21,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// This file starts the clusters of TestStarts and classifies the outcome of each start.
+// This file starts the clusters of TestStarts and classifies the outcome of each start. A
+// trial is one such cluster, whose files were modified before the start.
+
+// The outcomes of a trial, as in testdata/starts/ORIGIN.md.
+const (
+	outcomeUnknown = ""        // too early to tell
+	outcomeStarts  = "starts"  // a controller leads, all brokers are unfenced and nothing is lost
+	outcomeRefuses = "refuses" // a node has exited
+	outcomeWaits   = "waits"   // the nodes keep running, but do not all become ready
+	outcomeLoses   = "loses"   // topics or records that a disk held are gone or marked as stray
+)
 
 // retentionSettings holds settings that disable retention, so that old records survive,
 // and keep index files small.
@@ -48,13 +58,13 @@ func startTrials(t *testing.T, version string, trials []*trial) {
 		}
 	}
 
-	for slices.ContainsFunc(trials, func(c *trial) bool { return c.Outcome == "" }) {
+	for slices.ContainsFunc(trials, func(c *trial) bool { return c.Outcome == outcomeUnknown }) {
 		time.Sleep(500 * time.Millisecond)
 		if h.proc.hasExited() {
 			t.Fatal("the JVM has ended")
 		}
 		for _, c := range trials {
-			if c.Outcome == "" {
+			if c.Outcome == outcomeUnknown {
 				c.updateOutcome(t)
 			}
 		}
@@ -62,8 +72,7 @@ func startTrials(t *testing.T, version string, trials []*trial) {
 	h.proc.kill()
 }
 
-// updateOutcome sets c.Outcome once it is certain. testdata/starts/ORIGIN.md defines the
-// outcomes.
+// updateOutcome sets c.Outcome once it is certain.
 func (c *trial) updateOutcome(t *testing.T) {
 	t.Helper()
 	exits, ready := c.readLogs(t)
@@ -75,21 +84,32 @@ func (c *trial) updateOutcome(t *testing.T) {
 		c.firstObservedAt = c.readyChangedAt
 	}
 
-	switch {
-	case len(exits) > 0:
-		c.Outcome = "refuses"
+	if len(exits) > 0 {
+		c.Outcome = outcomeRefuses
 		c.Message = strings.Join(exits, "; ")
-	case ready && c.describeLoss(t) != "":
-		c.Outcome = "loses"
-		c.Message = c.describeLoss(t)
+		return
+	}
+	if ready {
+		loss, earlierLoss := c.describeLoss(t)
+		if earlierLoss != "" {
+			c.Free = earlierLoss // kraftctl may warn about this, so either prediction is accepted
+		}
+		if loss != "" {
+			c.Outcome = outcomeLoses
+			c.Message = loss
+			return
+		}
+	}
+
+	switch {
 	case time.Since(c.firstObservedAt) > 2*waitTimeout: // a repeatedly rejected node never settles
-		c.Outcome = "waits"
+		c.Outcome = outcomeWaits
 	case time.Since(c.readyChangedAt) < c.settleTime():
-		// Too early to tell.
+	// Too early to tell.
 	case ready:
-		c.Outcome = "starts"
+		c.Outcome = outcomeStarts
 	default:
-		c.Outcome = "waits"
+		c.Outcome = outcomeWaits
 	}
 }
 
@@ -122,7 +142,8 @@ var (
 )
 
 // readLogs updates the nodes from their logs. It returns a description of each node that has
-// exited, and whether all nodes are ready.
+// exited, and whether all nodes are ready. While a node has no Raft role yet, it also resets
+// c.readyChangedAt, so that a slow start does not count as settled.
 func (c *trial) readLogs(t *testing.T) (exits []string, ready bool) {
 	t.Helper()
 	leaderEpoch := ""
@@ -180,15 +201,15 @@ func exitReason(log string) string {
 	return exceptions[len(exceptions)-1][1]
 }
 
-// describeLoss describes the data that the start has lost so far, or returns "" if there
-// is none. It sets c.Free if the cluster had already lost records before the start.
-func (c *trial) describeLoss(t *testing.T) string {
+// describeLoss describes the data that the start has lost so far, and the records that no
+// disk had even before the start. A result is "" if no such data was found.
+func (c *trial) describeLoss(t *testing.T) (loss, earlierLoss string) {
 	t.Helper()
 	if now := scanContents(os.DirFS(c.dir), "."); now.strayCount > c.before.strayCount {
-		return fmt.Sprintf("%d replicas were marked as stray", now.strayCount-c.before.strayCount)
+		return fmt.Sprintf("%d replicas were marked as stray", now.strayCount-c.before.strayCount), ""
 	}
 
-	records := map[string]int64{}
+	records := map[string]int64{} // bytes in the largest replica, by partition name
 	for _, n := range c.nodes {
 		for _, dir := range n.LogDirs {
 			for name, size := range scanContents(os.DirFS(dir), ".").records {
@@ -200,19 +221,19 @@ func (c *trial) describeLoss(t *testing.T) string {
 			continue
 		}
 		if topic := c.forgottenTopic(t, n); topic != "" {
-			return fmt.Sprintf("topic %s is forgotten", topic)
+			return fmt.Sprintf("topic %s is forgotten", topic), ""
 		}
 	}
 
 	for name, size := range c.healthy.records {
 		switch {
 		case records[name] < c.before.records[name]:
-			return fmt.Sprintf("%s has %d bytes of %d", name, records[name], c.before.records[name])
+			return fmt.Sprintf("%s has %d bytes of %d", name, records[name], c.before.records[name]), earlierLoss
 		case records[name] < size:
-			c.Free = "no disk had all records of " + name
+			earlierLoss = "no disk had all records of " + name
 		}
 	}
-	return ""
+	return "", earlierLoss
 }
 
 // forgottenTopic returns a topic that the leader's metadata lacks, although a metadata log
@@ -245,8 +266,17 @@ type diskContents struct {
 	strayCount int                      // number of stray replicas that contain records
 }
 
-// partitionDir matches the directory name of a partition and captures the topic.
+// partitionDir matches a directory name such as "orders-0" and captures the topic.
 var partitionDir = regexp.MustCompile(`^([a-z]+)-\d$`)
+
+// topicOfDir returns the topic of a partition directory, or false for any other directory.
+func topicOfDir(name string) (topic string, ok bool) {
+	match := partitionDir.FindStringSubmatch(name)
+	if match == nil {
+		return "", false
+	}
+	return match[1], true
+}
 
 // scanContents scans all files below root. It skips the files that it cannot read, because a
 // running broker renames and removes files.
@@ -259,8 +289,7 @@ func scanContents(fsys fs.FS, root string) *diskContents {
 		}
 		dir := path.Dir(name)
 		dirName := path.Base(dir)
-		match := partitionDir.FindStringSubmatch(dirName)
-		isReplica := match != nil
+		topic, isReplica := topicOfDir(dirName)
 
 		switch {
 		case dirName == metalog.PartitionDir && corpus.IsRecords(name):
@@ -268,8 +297,10 @@ func scanContents(fsys fs.FS, root string) *diskContents {
 			contents.metadata = append(contents.metadata, data...)
 		case strings.HasSuffix(name, ".log"):
 			size := sizeOf(entry)
-			hasFirstRecords := sizeByDir[dir] == 0 && size > 0
-			if strings.HasSuffix(dir, "-stray") && hasFirstRecords {
+
+			// Count a stray replica once, at its first segment that has records.
+			isFirstWithRecords := sizeByDir[dir] == 0 && size > 0
+			if strings.HasSuffix(dir, "-stray") && isFirstWithRecords {
 				contents.strayCount++
 			}
 			sizeByDir[dir] += size
@@ -279,7 +310,7 @@ func scanContents(fsys fs.FS, root string) *diskContents {
 		case isReplica && path.Base(name) == "partition.metadata":
 			data, _ := fs.ReadFile(fsys, name)
 			if id, err := metalog.ParsePartitionMetadata(data); err == nil {
-				contents.topics[id] = match[1]
+				contents.topics[id] = topic
 			}
 		}
 		return nil
