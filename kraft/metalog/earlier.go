@@ -25,8 +25,7 @@ type Earlier struct {
 
 // Earlier returns a view of fsys, which must contain the log, with only the batches that
 // lie entirely before the offset end. The error is an [*UnknownError] if neither the log
-// nor a snapshot reaches back that far. The caller must close any non-nil view, even if
-// there is also an error.
+// nor a snapshot reaches back that far. The caller must close the view.
 func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 	base, err := l.Start(Until(end))
 	if err != nil {
@@ -46,8 +45,11 @@ func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 	if e.lastSegmentPath == "" {
 		return e, nil
 	}
-	err = e.overlayLastSegment()
-	return e, err
+	if err := e.overlayLastSegment(); err != nil {
+		_ = e.Close() // Nothing was written.
+		return nil, err
+	}
+	return e, nil
 }
 
 // overlayLastSegment opens the last visible segment and puts its visible part in the overlay.
