@@ -40,6 +40,7 @@ func FindEpochStart(log *metalog.Log, epoch int32) (offset int64, found bool, er
 		return 0, false, nil
 	}
 
+	// If no readable batch has reached the epoch, offset remains 0.
 	for batch, err := range log.Batches(0) {
 		if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
 			continue // reported when the logs are compared
@@ -71,6 +72,7 @@ func (o *Options) latestAbandonedEpoch() int32 {
 }
 
 // isAbandoned reports whether a Raft epoch belongs to a recovery that this plan replaces.
+// Those recoveries used the epochs from the first abandoned seed up to this plan's seed.
 func (p *Plan) isAbandoned(epoch int32) bool {
 	if len(p.AbandonedEpochs) == 0 {
 		return false

@@ -70,8 +70,9 @@ func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], l
 		return Advance{}
 	}
 
-	// Each recovery moves the Raft epoch to another multiple of epochStep. If this log
-	// predates recoveries that other copies have seen, their margins are in use too.
+	// Each recovery moves the Raft epoch to another multiple of epochStep. The log may be
+	// older than earlier recoveries, whose advanced values are in use too, so add one
+	// margin for every multiple that lies between the two epochs.
 	recoveries := int64(newEpoch/epochStep - lastEpoch/epochStep)
 	advance := Advance{EpochMargin: recoveries * epochMargin}
 
@@ -85,7 +86,7 @@ func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], l
 	for part := range partitions {
 		advance.Partitions++
 		for _, epoch := range [...]int32{part.LeaderEpoch, part.Epoch} {
-			increase := int64(advance.advanceEpoch(epoch)) - int64(epoch)
+			increase := int64(advanceEpoch(epoch, advance.EpochMargin)) - int64(epoch)
 			if increase < advance.EpochMargin {
 				advance.Limited++
 			}
@@ -109,44 +110,50 @@ func addMargin(value, margin, limit int64) int64 {
 	return value + min(margin, (limit-value)/2)
 }
 
-// advanceEpoch adds the epoch margin to a leader epoch or partition epoch, without
-// overflowing.
-func (a Advance) advanceEpoch(epoch int32) int32 {
+// advanceEpoch adds margin to a leader epoch or partition epoch, without overflowing.
+func advanceEpoch(epoch int32, margin int64) int32 {
 	//nolint:gosec // addMargin stays within the limit
-	return int32(addMargin(int64(epoch), a.EpochMargin, math.MaxInt32))
+	return int32(addMargin(int64(epoch), margin, math.MaxInt32))
 }
 
-// records yields the framed metadata records that advance the producer IDs of state, and that
-// replace each partition with its new state and advanced epochs.
+// records yields the framed metadata records that advance the producer IDs of state, and
+// that replace each partition with its new state and advanced epochs.
 func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Partition]) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		// A controller fails on a ProducerIdsRecord that does not increase the next ID.
-		// Broker -1 is what Kafka writes in snapshots.
 		if a.NextProducerID > nextProducerID(state) {
-			r := &metadata.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: a.NextProducerID}
-			if !yield(metadata.AppendFramed(nil, r, 0)) {
+			if !yield(encodeProducerIDs(a.NextProducerID)) {
 				return
 			}
 		}
 
-		// Without an advance, a partition's epochs still have to increase when it changes.
-		atLeastOne := Advance{EpochMargin: max(a.EpochMargin, 1)}
+		// The epochs of a changed partition must increase even if there is no margin.
+		margin := max(a.EpochMargin, 1)
 		for part := range partitions {
 			if a.EpochMargin == 0 && !part.Changed {
 				continue
 			}
-			r, version := partitionRecord(part.TopicID, &part.Partition)
-			r.LeaderEpoch = atLeastOne.advanceEpoch(part.LeaderEpoch)
-			r.PartitionEpoch = atLeastOne.advanceEpoch(part.Epoch)
-			changed := part.Changed || r.LeaderEpoch != part.LeaderEpoch || r.PartitionEpoch != part.Epoch
-			if !changed {
-				continue // both epochs are already at their maximum
+
+			record, version := partitionRecord(part.TopicID, &part.Partition)
+			record.LeaderEpoch = advanceEpoch(part.LeaderEpoch, margin)
+			record.PartitionEpoch = advanceEpoch(part.Epoch, margin)
+			areEpochsAtMaximum := record.LeaderEpoch == part.LeaderEpoch && record.PartitionEpoch == part.Epoch
+			if areEpochsAtMaximum && !part.Changed {
+				continue
 			}
-			if !yield(metadata.AppendFramed(nil, r, version)) {
+			if !yield(metadata.AppendFramed(nil, record, version)) {
 				return
 			}
 		}
 	}
+}
+
+// encodeProducerIDs returns the framed record that makes next the first unassigned
+// producer ID.
+func encodeProducerIDs(next int64) []byte {
+	// Broker -1 is what Kafka writes in snapshots.
+	record := &metadata.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: next}
+	return metadata.AppendFramed(nil, record, 0)
 }
 
 // The versions of PartitionRecord that added fields.

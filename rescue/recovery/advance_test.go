@@ -150,23 +150,23 @@ func TestSeedAdvancesCounters(t *testing.T) {
 }
 
 func TestRepeatedRecoveriesAdvanceFurther(t *testing.T) {
-	old := voterWithTopic(ordersPartition(0, 3, 5))
-	first := seedLog(t, mustPlan(t, withoutVoters2And3, old))
 	want := counters{producerID: 2e12, leaderEpoch: 2e6 + 3, partitionEpoch: 2e6 + 5}
 
-	second, err := NewPlan(copiesOfLogs(t, first), withoutVoters2And3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := countersOf(t, seedLog(t, second)); got != want {
-		t.Errorf("recovery from the first seed: counters = %+v, want %+v", got, want)
-	}
+	t.Run("from the first seed", func(t *testing.T) {
+		first := mustPlan(t, withoutVoters2And3, voterWithTopic(ordersPartition(0, 3, 5)))
+		second := mustPlanCopies(t, copiesOfLogs(t, seedLog(t, first)), withoutVoters2And3)
+		if got := countersOf(t, seedLog(t, second)); got != want {
+			t.Errorf("counters = %+v, want %+v", got, want)
+		}
+	})
 
-	// The old log is recovered again, by a node that has voted since the first recovery.
-	again := mustPlan(t, withoutVoters2And3, old.setQuorumState(epochStep+4, noNode, 1, 1, 2, 3))
-	if got := countersOf(t, seedLog(t, again)); got != want {
-		t.Errorf("second recovery from the old log: counters = %+v, want %+v", got, want)
-	}
+	t.Run("from the old log of a node that voted after the first recovery", func(t *testing.T) {
+		voter := voterWithTopic(ordersPartition(0, 3, 5)).setQuorumState(epochStep+4, noNode, 1, 1, 2, 3)
+		second := mustPlan(t, withoutVoters2And3, voter)
+		if got := countersOf(t, seedLog(t, second)); got != want {
+			t.Errorf("counters = %+v, want %+v", got, want)
+		}
+	})
 }
 
 func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
@@ -174,10 +174,13 @@ func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
 	reassigning.AddingReplicas = []int32{6}
 	reassigning.RemovingReplicas = []int32{5}
 	reassigning.LeaderRecoveryState = image.Recovering
+
 	jbod := ordersPartition(1, 3, 5)
 	jbod.Directories = []metadata.UUID{diskOf(4, 0), diskOf(5, 1), {}}
+
 	elr := ordersPartition(2, 3, 5)
 	elr.EligibleLeaderReplicas = []int32{6}
+
 	offline := ordersPartition(3, 3, 5)
 	offline.Leader = image.NoLeader
 	offline.Isr = nil
@@ -201,8 +204,13 @@ func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
 			versions = append(versions, r.Version)
 		}
 	}
-	// Log directories need version 1, and eligible leader replicas need version 2.
-	if want := []int16{0, 1, 2, 2}; !slices.Equal(versions, want) {
+	want := []int16{
+		0, // reassigning
+		1, // jbod, which has log directories
+		2, // elr, which has eligible leader replicas
+		2, // offline, which has last known eligible leader replicas
+	}
+	if !slices.Equal(versions, want) {
 		t.Errorf("PartitionRecord versions = %v, want %v", versions, want)
 	}
 }
@@ -224,7 +232,7 @@ func TestTailBatchesAreBounded(t *testing.T) {
 	tests := map[string][]int32{"many records": {4}, "large records": manyReplicas}
 	for name, replicas := range tests {
 		t.Run(name, func(t *testing.T) {
-			const partitions = batchRecords + 200
+			const partitions = maxBatchRecords + 200
 			source := voterWithTopic()
 			for id := range int32(partitions) {
 				r := ordersPartition(id, 0, 0)
@@ -239,9 +247,9 @@ func TestTailBatchesAreBounded(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if batch.Count > batchRecords {
+				if batch.Count > maxBatchRecords {
 					t.Errorf("batch at offset %d has %d records, want at most %d",
-						batch.BaseOffset, batch.Count, batchRecords)
+						batch.BaseOffset, batch.Count, maxBatchRecords)
 				}
 				if batch.Size() > maxBatchSize {
 					t.Errorf("batch at offset %d has %d bytes, want at most %d",
@@ -277,15 +285,15 @@ func TestRestoreTailsOfDifferentBackupsHaveDifferentEpochs(t *testing.T) {
 		return tail.Epoch
 	}
 
-	one := voterWithTopic(ordersPartition(0, 3, 5))
-	epoch := epochOf(one)
-	if same := epochOf(one.clone(2)); same != epoch {
+	voter := voterWithTopic(ordersPartition(0, 3, 5))
+	epoch := epochOf(voter)
+	if same := epochOf(voter.clone(2)); same != epoch {
 		t.Errorf("the same log on another node has epoch %d, want %d", same, epoch)
 	}
-	if longer := epochOf(one.clone(2).addNoOps(1, 1)); longer == epoch {
+	if longer := epochOf(voter.clone(2).addNoOps(1, 1)); longer == epoch {
 		t.Errorf("a longer log also has epoch %d, want a different epoch", epoch)
 	}
-	if recovered := mustPlan(t, withoutVoters2And3, one).Seed.Epoch; recovered == epoch {
+	if recovered := mustPlan(t, withoutVoters2And3, voter).Seed.Epoch; recovered == epoch {
 		t.Errorf("recover and restore both use epoch %d, want different epochs", epoch)
 	}
 }

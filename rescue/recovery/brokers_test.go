@@ -155,3 +155,35 @@ func TestUnformattedBrokerDirIsRejected(t *testing.T) {
 	_, err := NewPlan(copiesOf(t, staticQuorumOfThree()[0]), opts)
 	checkErrorContains(t, "NewPlan", err, `cannot use "x" as a broker's log directory: `)
 }
+
+// TestReplacedBrokerDiskDoesNotSurvive checks that a newly formatted disk does not count
+// as one of the broker's registered directories.
+func TestReplacedBrokerDiskDoesNotSurvive(t *testing.T) {
+	broker := metadata.NewRegisterBrokerRecord()
+	broker.BrokerId = 9
+	broker.LogDirs = []metadata.UUID{diskOf(9, 0), diskOf(9, 1)}
+	voter := staticQuorumOfThree()[0].addLatestVersion(1, broker)
+	newDisk := inventoriesOf(collectDirectory(t, "new", newNode(9).files))
+
+	t.Run("old directories are not reported as lost", func(t *testing.T) {
+		opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Inventories: newDisk}
+		_, err := NewPlan(copiesOf(t, voter), opts)
+
+		hint := mustRefusal(t, err).Hint
+		if want := fmt.Sprintf("--dead 2,3,%s,%s", diskOf(9, 0), diskOf(9, 1)); !strings.Contains(hint, want) {
+			t.Errorf("hint = %q, want it to contain %q", hint, want)
+		}
+	})
+
+	t.Run("old directories are reported as lost", func(t *testing.T) {
+		opts := Options{
+			Dead:            []int32{2, 3},
+			DeadDirectories: []clusterid.ID{diskOf(9, 0), diskOf(9, 1)},
+			Node:            defaultSeedNode,
+			Inventories:     newDisk,
+		}
+		if _, err := NewPlan(copiesOf(t, voter), opts); err != nil {
+			t.Errorf("NewPlan failed: %v", err)
+		}
+	})
+}

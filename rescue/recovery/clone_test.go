@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"errors"
 	"io/fs"
 	"strings"
 	"testing"
@@ -108,10 +107,7 @@ func TestCloneRejectsInvalidOptions(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			opts := Options{ClusterID: test.clusterID, Node: defaultSeedNode}
 			_, err := NewPlan(copiesOf(t, dynamicQuorumOfThree()[0]), opts)
-			refusal, ok := errors.AsType[*fault.Error](err)
-			if !ok {
-				t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
-			}
+			refusal := mustRefusal(t, err)
 			if refusal.Code != fault.Usage {
 				t.Errorf("error code = %v, want %v", refusal.Code, fault.Usage)
 			}

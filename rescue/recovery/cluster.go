@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -13,8 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-// unknownLeaderAge is the value of [Cluster.Since] if the election is no longer in the log.
-// It is long enough that no step waits for the leader to detect stopped brokers.
+// unknownLeaderAge is the value of [Cluster.LeaderAge] if the election is no longer in the
+// log. It is long enough that no step waits for the leader to detect stopped brokers.
 const unknownLeaderAge = 24 * time.Hour
 
 // Cluster is the running cluster as the quorum leader sees it.
@@ -24,9 +22,9 @@ type Cluster struct {
 	// State is the metadata at the end of the leader's log.
 	State *image.Image
 
-	// Since is how long ago the leader was elected, by its own clock. It is 24 hours if the
-	// time of the election is unknown.
-	Since time.Duration
+	// LeaderAge is how long ago the leader was elected, by its own clock. It is 24 hours if
+	// the time of the election is unknown.
+	LeaderAge time.Duration
 
 	// EndOffsets is nil until the task [CheckOffsets] has been performed.
 	EndOffsets *EndOffsets
@@ -46,6 +44,8 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 	if err != nil {
 		return nil, err
 	}
+
+	// The seed consists of the source log, which ends at Loss.Kept, and appended batches.
 	lastSourceBatch, sourceErr := batchAt(log, p.Loss.Kept-1)
 	hasSeedBatches, seedErr := p.continuesSeed(log)
 	election, electionErr := batchAt(log, state.Leader.Offset)
@@ -62,14 +62,15 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 		return nil, p.refuseLeader(status.LeaderID, epoch, state.Provenance.Offset, hasSourceLog)
 	}
 
-	cluster := &Cluster{Status: status, State: state, Since: unknownLeaderAge}
+	cluster := &Cluster{Status: status, State: state, LeaderAge: unknownLeaderAge}
 	if election != nil && status.Now > 0 {
-		cluster.Since = time.Duration(status.Now-election.MaxTimestamp) * time.Millisecond
+		cluster.LeaderAge = time.Duration(status.Now-election.MaxTimestamp) * time.Millisecond
 	}
 	return cluster, nil
 }
 
-// IsCompleteFor reports whether a broker has already run in the recovered cluster.
+// IsCompleteFor reports whether the recovery is complete for a broker, which is the case
+// once the broker has registered with the recovered cluster.
 func (p *Plan) IsCompleteFor(brokerID int32, cluster *Cluster) bool {
 	return cluster.hasRegisteredSince(brokerID, p.Seed.EndOffset)
 }
@@ -78,8 +79,10 @@ func (p *Plan) IsCompleteFor(brokerID int32, cluster *Cluster) bool {
 // be followed. hasSourceLog reports whether the leader has the last batch of the log that
 // the seed was built from.
 func (p *Plan) refuseLeader(leader, epoch int32, offset int64, hasSourceLog bool) error {
+	isOriginalQuorum := leader != p.Seed.NodeID && hasSourceLog && !p.isAbandoned(epoch)
+
 	switch {
-	case leader != p.Seed.NodeID && hasSourceLog && !p.isAbandoned(epoch):
+	case isOriginalQuorum:
 		return conflictError(fmt.Sprintf("abandon this recovery and start node %d with its old metadata log; "+
 			"if the recovered log is already installed, first roll it back as described in the recovery runbook",
 			p.Seed.NodeID),
@@ -129,16 +132,16 @@ func (c *Cluster) hasRegisteredSince(id int32, offset int64) bool {
 	return broker != nil && broker.Epoch >= offset
 }
 
-// livenessDelay returns how much longer the leader may mistake a stopped broker for a running
-// one, or 0. session is broker.session.timeout.ms.
+// livenessDelay returns how much longer the leader may mistake a stopped broker for a
+// running one, or 0. sessionTimeout is broker.session.timeout.ms.
 //
-// There is no delay if all unfenced brokers have registered since its election.
-// Fetching the log proves less: a restarted broker fetches too, but cannot register until the
+// Only a registration after the election proves that an unfenced broker is running.
+// Fetching the log does not: a restarted broker fetches too, but cannot register until the
 // leader has fenced its old process.
-func (c *Cluster) livenessDelay(session time.Duration) time.Duration {
+func (c *Cluster) livenessDelay(sessionTimeout time.Duration) time.Duration {
 	for id := range c.State.Brokers {
 		if !c.isFenced(id) && !c.hasRegisteredSince(id, c.State.Leader.Offset) {
-			return max(session-c.Since, 0)
+			return max(sessionTimeout-c.LeaderAge, 0)
 		}
 	}
 	return 0
@@ -146,27 +149,18 @@ func (c *Cluster) livenessDelay(session time.Duration) time.Duration {
 
 // partitionHealth summarizes the partitions of the running cluster.
 type partitionHealth struct {
-	count int // the total number of partitions
-	// offline have no leader, and outOfSync have a replica on a surviving or rejoined broker
-	// that is not in the ISR. Both have the form TOPIC-PARTITION.
-	offline   []string
+	count    int            // the total number of partitions
+	offline  []string       // the partitions without a leader, as TOPIC-PARTITION
+	assigned map[int32]bool // the brokers that have a replica
+
+	// outOfSync lists the partitions whose ISR lacks a replica on a surviving or rejoined
+	// broker, as TOPIC-PARTITION.
 	outOfSync []string
-	// assigned are the brokers that have a replica.
-	assigned map[int32]bool
 }
 
 // assessPartitions determines the health of the partitions in the leader's metadata.
 func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
-	// A lost broker that has not been replaced cannot catch up.
-	mustBeInSync := map[int32]bool{}
-	for _, id := range p.TopicData.StoppedBrokers {
-		mustBeInSync[id] = true
-	}
-	for id := range cluster.State.Brokers {
-		node := p.findNode(id)
-		isLost := node != nil && node.Dead
-		mustBeInSync[id] = !isLost || cluster.hasRegisteredSince(id, p.Seed.EndOffset)
-	}
+	mustBeInSync := p.brokersThatCanCatchUp(cluster)
 
 	health := partitionHealth{offline: []string{}, outOfSync: []string{}, assigned: map[int32]bool{}}
 	for topic, partition := range cluster.State.Topics.All() {
@@ -189,22 +183,17 @@ func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
 	return health
 }
 
-func joinPartitionName(topic string, partition int32) string {
-	return fmt.Sprintf("%s-%d", topic, partition)
-}
-
-// splitPartitionName is the inverse of joinPartitionName. isValid is false for a name that
-// joinPartitionName does not return, such as orders-01.
-func splitPartitionName(name string) (topic string, partition int32, isValid bool) {
-	separator := strings.LastIndexByte(name, '-')
-	if separator < 0 {
-		return "", 0, false
+// brokersThatCanCatchUp reports, by broker ID, whether a broker's replicas are expected to
+// join the ISRs. Those of a lost broker are not, until a replacement has registered.
+func (p *Plan) brokersThatCanCatchUp(cluster *Cluster) map[int32]bool {
+	canCatchUp := map[int32]bool{}
+	for _, id := range p.TopicData.StoppedBrokers {
+		canCatchUp[id] = true
 	}
-
-	digits := name[separator+1:]
-	number, err := strconv.ParseInt(digits, 10, 32)
-	if err != nil || strconv.FormatInt(number, 10) != digits {
-		return "", 0, false
+	for id := range cluster.State.Brokers {
+		node := p.findNode(id)
+		isLost := node != nil && node.Dead
+		canCatchUp[id] = !isLost || cluster.hasRegisteredSince(id, p.Seed.EndOffset)
 	}
-	return name[:separator], int32(number), true
+	return canCatchUp
 }

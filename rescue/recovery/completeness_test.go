@@ -1,13 +1,11 @@
 package recovery
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -42,50 +40,50 @@ func identicalVoters(n int, dynamic bool) []*node {
 // and 2, leader 2 can remove 1, and of voters 1 to 4, nodes 3 and 4 can add 5.
 func TestHalfOfAnEvenVoterSet(t *testing.T) {
 	tests := []struct {
-		voters  int
-		copies  int // the number of voters whose logs are readable
-		dynamic bool
-		safe    bool // the expected Loss.Safe
+		voters   int
+		readable int // the number of voters whose logs are readable
+		dynamic  bool
+		wantSafe bool
 	}{
-		{voters: 1, copies: 1, dynamic: true, safe: true},
-		{voters: 2, copies: 1, safe: true},
-		{voters: 2, copies: 1, dynamic: true},
-		{voters: 2, copies: 2, dynamic: true, safe: true},
-		{voters: 3, copies: 1, dynamic: true},
-		{voters: 3, copies: 2, dynamic: true, safe: true},
-		{voters: 4, copies: 2, safe: true},
-		{voters: 4, copies: 2, dynamic: true},
-		{voters: 4, copies: 3, dynamic: true, safe: true},
-		{voters: 5, copies: 3, dynamic: true, safe: true},
-		{voters: 5, copies: 2},
-		{voters: 6, copies: 3, safe: true},
-		{voters: 6, copies: 3, dynamic: true},
+		{voters: 1, readable: 1, dynamic: true, wantSafe: true},
+		{voters: 2, readable: 1, dynamic: false, wantSafe: true},
+		{voters: 2, readable: 1, dynamic: true, wantSafe: false},
+		{voters: 2, readable: 2, dynamic: true, wantSafe: true},
+		{voters: 3, readable: 1, dynamic: true, wantSafe: false},
+		{voters: 3, readable: 2, dynamic: true, wantSafe: true},
+		{voters: 4, readable: 2, dynamic: false, wantSafe: true},
+		{voters: 4, readable: 2, dynamic: true, wantSafe: false},
+		{voters: 4, readable: 3, dynamic: true, wantSafe: true},
+		{voters: 5, readable: 3, dynamic: true, wantSafe: true},
+		{voters: 5, readable: 2, dynamic: false, wantSafe: false},
+		{voters: 6, readable: 3, dynamic: false, wantSafe: true},
+		{voters: 6, readable: 3, dynamic: true, wantSafe: false},
 	}
 
 	for _, test := range tests {
-		t.Run(fmt.Sprintf("%d of %d, dynamic=%t", test.copies, test.voters, test.dynamic), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%d of %d, dynamic=%t", test.readable, test.voters, test.dynamic), func(t *testing.T) {
 			nodes := identicalVoters(test.voters, test.dynamic)
 			opts := Options{Node: 1, Standalone: true}
 			for _, n := range nodes { // all voters are dead, but some disks are readable
 				opts.Dead = append(opts.Dead, n.id)
 			}
 
-			plan := mustPlan(t, opts, nodes[:test.copies]...)
-			if plan.Loss.Safe != test.safe {
-				t.Errorf("Loss.Safe = %t, want %t", plan.Loss.Safe, test.safe)
+			plan := mustPlan(t, opts, nodes[:test.readable]...)
+			if plan.Loss.Safe != test.wantSafe {
+				t.Errorf("Loss.Safe = %t, want %t", plan.Loss.Safe, test.wantSafe)
 			}
-			if isRangeEmpty := plan.Loss.From < 0; isRangeEmpty != test.safe {
-				t.Errorf("Loss.From = %d, want negative = %t", plan.Loss.From, test.safe)
+			if isRangeEmpty := plan.Loss.From < 0; isRangeEmpty != test.wantSafe {
+				t.Errorf("Loss.From = %d, want negative = %t", plan.Loss.From, test.wantSafe)
 			}
 
 			// The comparison of the same logs must agree with the plan.
-			copies := copiesOf(t, nodes[:test.copies]...)
+			copies := copiesOf(t, nodes[:test.readable]...)
 			comparison, err := compare.Copies(copies, compare.Options{Dead: opts.Dead, NoStates: true})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if comparison.Verdict.Complete != test.safe {
-				t.Errorf("Verdict.Complete = %t, want %t", comparison.Verdict.Complete, test.safe)
+			if comparison.Verdict.Complete != test.wantSafe {
+				t.Errorf("Verdict.Complete = %t, want %t", comparison.Verdict.Complete, test.wantSafe)
 			}
 			if comparison.Verdict.Words[0] != plan.Loss.Words[0] {
 				t.Errorf("verdict of compare = %q, want %q", comparison.Verdict.Words[0], plan.Loss.Words[0])
@@ -93,7 +91,7 @@ func TestHalfOfAnEvenVoterSet(t *testing.T) {
 
 			mentionsHalf := strings.Contains(strings.Join(plan.Loss.Words, "\n"),
 				fmt.Sprintf("half of %d voters", test.voters))
-			wantHalf := test.dynamic && test.voters%2 == 0 && !test.safe
+			wantHalf := test.dynamic && test.voters%2 == 0 && !test.wantSafe
 			if mentionsHalf != wantHalf {
 				t.Errorf("explanation = %q, want half of the voters mentioned = %t", plan.Loss.Words, wantHalf)
 			}
@@ -108,7 +106,7 @@ func TestVoterThatWasRemoved(t *testing.T) {
 	nodes[1].addVoterSet(1, 2).addNoOps(1, 10)
 	p := mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}, nodes[0])
 	if p.Loss.Safe {
-		t.Errorf("explanation = %q, want a loss because node 2 reached offset %d", p.Loss.Words, nodes[1].next-1)
+		t.Errorf("Loss.Safe = true (%q), want false because node 2 reached offset %d", p.Loss.Words, nodes[1].next-1)
 	}
 }
 
@@ -157,10 +155,7 @@ func TestReplacedDiskIsNoVoter(t *testing.T) {
 	t.Run("node 2 is not listed as dead", func(t *testing.T) {
 		onlyNode1Dead := Options{Dead: []int32{1}, Standalone: true, Node: defaultSeedNode}
 		_, err := NewPlan(copiesOf(t, replaced, survivor), onlyNode1Dead)
-		refusal, ok := errors.AsType[*fault.Error](err)
-		if !ok {
-			t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
-		}
+		refusal := mustRefusal(t, err)
 		if !strings.Contains(strings.Join(refusal.Details, "\n"), replacedNote) {
 			t.Errorf("details = %q, want them to contain %q", refusal.Details, replacedNote)
 		}
@@ -178,10 +173,13 @@ func TestReplacedDiskIsNoVoter(t *testing.T) {
 // proves that the chosen copy differs from the committed records.
 func TestSnapshotThatContradictsTheSeed(t *testing.T) {
 	intact := newNode(1).elect(10, 1, 1, 2, 3).addNoOps(10, 5)
+
+	// Offset 0 has epoch 10 in the intact log, but epoch 1 according to this snapshot.
 	corrupt := newNode(2).snapshot(1, 1)
 	corrupt.base = 1
 	corrupt.next = 1
 	corrupt.elect(11, 2, 1, 2, 3).corruptByte(0)
+
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, intact, corrupt)
 	if p.Loss.Safe {
 		t.Error("Loss.Safe = true, want false")
@@ -203,18 +201,25 @@ func TestSnapshotThatContradictsTheSeed(t *testing.T) {
 // that the leader of epoch 2 lacked. The leader of epoch 3 may have committed that
 // record. If the broker has seen no epoch after 1, however, a voter must have lost data.
 func TestRecordCommittedLaterIsNoConflict(t *testing.T) {
-	isConflictByEpoch := map[int32]bool{3: false, 1: true}
-	for seenEpoch, conflict := range isConflictByEpoch {
-		t.Run(fmt.Sprintf("broker in epoch %d", seenEpoch), func(t *testing.T) {
+	tests := []struct {
+		name         string
+		brokerEpoch  int32 // the epoch in the broker's quorum-state
+		wantConflict bool
+	}{
+		{name: "broker has seen a later leader", brokerEpoch: 3, wantConflict: false},
+		{name: "broker has seen no later leader", brokerEpoch: 1, wantConflict: true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
 			voter := newNode(1).elect(2, 1, 1, 2, 3)
-			broker := newNode(4).snapshot(1, 1).setQuorumState(seenEpoch, 3, noNode, 1, 2, 3)
+			broker := newNode(4).snapshot(1, 1).setQuorumState(test.brokerEpoch, 3, noNode, 1, 2, 3)
 			p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, voter, broker)
 			message := strings.Join(p.Loss.Words, "\n")
 			if p.Loss.Safe {
 				t.Error("Loss.Safe = true, want false")
 			}
-			if got := strings.Contains(message, "SPLIT BRAIN"); got != conflict {
-				t.Errorf("reports a split brain = %t, want %t:\n%s", got, conflict, message)
+			if got := strings.Contains(message, "SPLIT BRAIN"); got != test.wantConflict {
+				t.Errorf("reports a split brain = %t, want %t:\n%s", got, test.wantConflict, message)
 			}
 			if want := "(node 4 has the snapshot"; !strings.Contains(message, want) {
 				t.Errorf("the explanation lacks %q:\n%s", want, message)
@@ -230,15 +235,15 @@ func TestDamagedCopyThatContradictsTheSeed(t *testing.T) {
 	damaged := first.clone(1)
 	intact := first.clone(2)
 	intact.addNoOps(1, 2)
-	damaged.addVoterSet(3, 1).elect(4, 1, 1).addNoOps(4, 5).corruptByte(8) // the length of the first batch
-	p := mustPlan(t,
-		Options{
-			Dead:       []int32{1},
-			Standalone: true,
-			Node:       2,
-			Endpoints:  []Endpoint{newEndpoint(2, "CONTROLLER", "h", 1)},
-		},
-		damaged, intact)
+	damaged.addVoterSet(3, 1).elect(4, 1, 1).addNoOps(4, 5).corruptByte(batchLengthByte)
+
+	opts := Options{
+		Dead:       []int32{1},
+		Standalone: true,
+		Node:       2,
+		Endpoints:  []Endpoint{newEndpoint(2, "CONTROLLER", "h", 1)},
+	}
+	p := mustPlan(t, opts, damaged, intact)
 	if p.Chosen.Name != "node2" {
 		t.Errorf("source = %q, want %q", p.Chosen.Name, "node2")
 	}
@@ -281,5 +286,35 @@ func TestDoubtfulCopyBoundsNothing(t *testing.T) {
 	}
 	if p.Loss.Until >= 0 {
 		t.Errorf("Loss.Until = %d, want no bound", p.Loss.Until)
+	}
+}
+
+// TestBackupsDoNotProveCompleteness checks that a backup does not count toward the
+// majority, because the node may have had newer records.
+func TestBackupsDoNotProveCompleteness(t *testing.T) {
+	tests := []struct {
+		name     string
+		backups  []int // the indexes of the logs that are backups
+		wantSafe bool
+	}{
+		{name: "no backup", wantSafe: true},
+		{name: "one backup", backups: []int{1}, wantSafe: true},
+		{name: "two backups", backups: []int{1, 2}, wantSafe: false},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			sources := copiesOf(t, staticQuorumOfThree()...)
+			for _, i := range test.backups {
+				sources[i].Backup = true
+			}
+
+			loss := mustPlanCopies(t, sources, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}).Loss
+			if loss.Safe != test.wantSafe {
+				t.Errorf("Loss.Safe = %t, want %t; explanation: %q", loss.Safe, test.wantSafe, loss.Words)
+			}
+			if !test.wantSafe && loss.From != loss.CertainEnd {
+				t.Errorf("Loss.From = %d, want %d", loss.From, loss.CertainEnd)
+			}
+		})
 	}
 }

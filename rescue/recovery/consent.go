@@ -35,7 +35,7 @@ func (p *Plan) RequiredConsent() Consent {
 func (p *Plan) CheckApplicable(hash string, given Consent) error {
 	required := p.RequiredConsent()
 	undecidedPartitions := p.TopicData.undecided()
-	running := p.Running()
+	running := p.ControllerLogsInUse()
 
 	switch {
 	case len(running) > 0:

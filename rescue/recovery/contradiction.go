@@ -11,6 +11,10 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
+// This file compares a node's disks with the plan before the node joins the recovered
+// cluster. The "seed" is the recovered metadata log, and the "source log" is the surviving
+// metadata log from which the seed was built.
+
 // contradiction is a difference between a node's disks and the plan that would make Kafka
 // discard data when the node joins the recovered cluster.
 type contradiction struct {
@@ -47,40 +51,53 @@ func (p *Plan) findContradiction(machine *Machine, cluster *Cluster) *contradict
 		return &contradiction{reason: NewerMetadataLog}
 	}
 
-	// A running broker accepts records without a quorum, and a broker that has rejoined
-	// receives new records and topics. Changing addresses does not affect replicas.
-	changesOnlyAddresses := p.Mode == Endpoints
-	if machine.Running || changesOnlyAddresses || p.hasFollowedSeed(machine, cluster) {
+	switch {
+	case machine.Running:
+		// The replicas may have grown, because a broker accepts records without a quorum.
 		return nil
+	case p.Mode == Endpoints:
+		// Changing the voters' addresses does not affect replicas.
+		return nil
+	case p.hasFollowedSeed(machine, cluster):
+		// A broker that has rejoined receives new records and topics.
+		return nil
+	default:
+		return p.findReplicaContradiction(machine)
 	}
+}
 
-	withoutReplica := p.partitionsWithoutReplica()
+// findReplicaContradiction returns a contradiction between the replicas of a stopped broker
+// and the plan, or nil.
+func (p *Plan) findReplicaContradiction(machine *Machine) *contradiction {
+	brokerID := machine.Node.NodeID
+	expectedEmpty := p.partitionsWithoutReplica()
+
 	var longer, unknown []localReplica
 	for _, replica := range p.usableReplicas(machine) {
-		switch {
-		case !p.hasPartition(replica.Replica):
-			// Complete metadata lacks a topic only if it was deleted. If the plan has seen
-			// the directory, it has already decided against adopting the topic.
-			if !p.Loss.Safe && !p.hasExamined(machine.Node.NodeID, replica.dir) {
-				unknown = append(unknown, replica)
+		if p.hasPartition(replica.Replica) {
+			if p.wouldTruncate(brokerID, replica.Replica, expectedEmpty[replica.Name]) {
+				longer = append(longer, replica)
 			}
-		case p.wouldTruncate(machine.Node.NodeID, replica.Replica, withoutReplica[replica.Name]):
-			longer = append(longer, replica)
+			continue
+		}
+
+		// Complete metadata lacks a topic only if the topic was deleted. If the plan has
+		// examined the directory, it has already decided not to add the topic.
+		if !p.Loss.Safe && !p.hasExamined(brokerID, replica.dir) {
+			unknown = append(unknown, replica)
 		}
 	}
 
-	shorter := p.findShorterReplicas(machine)
-
-	switch {
-	case len(unknown) > 0:
+	if len(unknown) > 0 {
 		return &contradiction{reason: UnknownPartition, replicas: unknown}
-	case len(longer) > 0:
-		return &contradiction{reason: LongerReplica, replicas: longer}
-	case len(shorter) > 0:
-		return &contradiction{reason: ShorterReplica, replicas: shorter}
-	default:
-		return nil
 	}
+	if len(longer) > 0 {
+		return &contradiction{reason: LongerReplica, replicas: longer}
+	}
+	if shorter := p.findShorterReplicas(machine); len(shorter) > 0 {
+		return &contradiction{reason: ShorterReplica, replicas: shorter}
+	}
+	return nil
 }
 
 // findShorterReplicas returns the partitions for which a broker can become leader
@@ -90,30 +107,32 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 	brokerID := machine.Node.NodeID
 	data := &p.TopicData
 
-	// A surviving broker whose disks are all empty is refused as DiskNotMounted.
-	node := p.findNode(brokerID)
-	isUnmounted := machine.Bare && node != nil && !node.Dead
-	wasStopped := slices.Contains(data.StoppedBrokers, brokerID)
-	if len(machine.LogDirs) == 0 || isUnmounted || !wasStopped {
+	if len(machine.LogDirs) == 0 || !slices.Contains(data.StoppedBrokers, brokerID) {
 		return nil
 	}
 
-	found := p.longestReplicas(machine)
+	// A surviving broker whose disks are all empty is refused as DiskNotMounted instead.
+	node := p.findNode(brokerID)
+	isSurvivor := node != nil && !node.Dead
+	if isSurvivor && machine.AllDirsEmpty {
+		return nil
+	}
 
-	// The plan lets a stopped broker lead only if it has the best replica, or if that replica
-	// may be on a disk that was not examined.
-	isPartlyUnseen := slices.Contains(data.UnseenBrokers, brokerID)
+	replicas := p.longestReplicas(machine)
+	hasUnseenDisk := slices.Contains(data.UnseenBrokers, brokerID)
 
 	var shorter []localReplica
 	for name, expected := range data.Ends.All() {
+		// The plan lets a stopped broker lead if it has the best replica. It also does so if
+		// that replica may be on a disk that was not examined; such a broker is not checked.
 		leaders := expected.PossibleLeaders()
-		mayBeOnUnseenDisk := isPartlyUnseen && len(leaders) > 1
+		mayBeOnUnseenDisk := hasUnseenDisk && len(leaders) > 1
 		if !slices.Contains(leaders, brokerID) || mayBeOnUnseenDisk {
 			continue
 		}
 
 		// Retention does not lower the end offset, even if it deletes all records.
-		switch replica, exists := found[name]; {
+		switch replica, exists := replicas[name]; {
 		case !exists:
 			shorter = append(shorter, localReplica{Replica: &collect.Replica{Name: name}})
 		case replica.EndOffset < expected.Position().EndOffset:
@@ -155,19 +174,25 @@ func (p *Plan) isUnknownNewerLog(nodeID int32, end metalog.OffsetAndEpoch) bool 
 	}
 
 	return !slices.ContainsFunc(p.Copies, func(compared RankedCopy) bool {
-		if compared.LastEpoch == end.Epoch && compared.EndOffset >= end.Offset {
-			return true
-		}
-
-		if !compared.belongsTo(nodeID) {
-			return false
-		}
-
-		// The plan records the end of the valid part of a corrupt log. The records after
-		// that point would be of no use to a new plan either.
-		isCorrupt := compared.Cut > 0 || compared.EndOffset < 0
-		return isCorrupt || end.Compare(logEndOf(compared)) <= 0
+		return coversLog(compared, nodeID, end)
 	})
+}
+
+// coversLog reports whether a log that the plan compared already accounts for the metadata
+// log of node nodeID, which ends at end.
+func coversLog(compared RankedCopy, nodeID int32, end metalog.OffsetAndEpoch) bool {
+	// Within one epoch, a shorter log is a prefix of a longer one, whichever node has it.
+	if compared.LastEpoch == end.Epoch && compared.EndOffset >= end.Offset {
+		return true
+	}
+	if !compared.belongsTo(nodeID) {
+		return false
+	}
+
+	// The plan records the end of the valid part of a corrupt log. The records after that
+	// point would be of no use to a new plan either.
+	isCorrupt := compared.Cut > 0 || compared.EndOffset < 0
+	return isCorrupt || end.Compare(logEndOf(compared)) <= 0
 }
 
 // logEndOf returns the end offset and the last epoch of a log that the plan compared.
@@ -213,14 +238,14 @@ func (p *Plan) usableReplicas(machine *Machine) []localReplica {
 
 // hasPartition reports whether the recovered metadata contains the partition of a replica.
 func (p *Plan) hasPartition(replica *collect.Replica) bool {
-	count := p.InSync[replica.Topic].Len()
+	partitionCount := p.InSync[replica.Topic].Len()
 
-	// The adoptions are sorted by topic.
+	// The plan may add partitions from the brokers' disks. Adoptions is sorted by topic.
 	byTopic := func(adoption reconcile.Adoption, topic string) int { return cmp.Compare(adoption.Topic, topic) }
 	if index, isAdopted := slices.BinarySearchFunc(p.TopicData.Adoptions, replica.Topic, byTopic); isAdopted {
-		count = p.TopicData.Adoptions[index].Count
+		partitionCount = p.TopicData.Adoptions[index].Count
 	}
-	return int(replica.Partition) < count && !p.hasOtherID(replica.Topic, replica.TopicID)
+	return int(replica.Partition) < partitionCount && !p.hasOtherID(replica.Topic, replica.TopicID)
 }
 
 // hasOtherID reports whether the plan knows a topic of the same name with a different ID.
@@ -270,11 +295,12 @@ func (p *Plan) wouldTruncate(brokerID int32, replica *collect.Replica, isExpecte
 		return !slices.Equal(p.InSync[replica.Topic].Of(replica.Partition), []int32{brokerID})
 	}
 
-	// If a possible leader kept running, the replica may have fetched the records from it.
 	end, isKnown := data.endOf(replica.Name)
 	if !isKnown {
 		return false
 	}
+
+	// If a possible leader kept running, the replica may have fetched the records from it.
 	leaders := end.PossibleLeaders()
 	if slices.Contains(leaders, brokerID) || slices.ContainsFunc(leaders, keptRunning) {
 		return false

@@ -13,53 +13,75 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// refuseDisks describes a contradiction, and both ways to resolve it.
+// refuseDisks returns the error for a contradiction between a node's disks and the plan.
+// Its hint is the command that creates a new plan that includes those disks.
 func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
-	node := machine.Node
-	hint := p.replanHint(machine)
-
-	var err *fault.Error
-	switch found.reason {
-	case NewerMetadataLog:
-		err = conflictError(p.useFoundMetadata(hint),
-			"the metadata log of node %d is more recent than the log that the recovery plan uses", node.NodeID)
-		log := filepath.Join(node.MetadataLogDir, metalog.PartitionDir)
-		err.Details = []string{
-			fmt.Sprintf("This node's log ends at offset %d in epoch %d. %s",
-				machine.LogEnd.Offset-1, machine.LogEnd.Epoch, p.describeSourceEnd()),
-			"If this node joined the recovered cluster, Kafka would discard the later metadata changes, such as " +
-				"new topics, users and ACLs.",
-			fmt.Sprintf("To give up those changes instead, stop Kafka on this node, move %s out of the log "+
-				"directory, and run this command again.", text.ShellQuote(log)),
-		}
-
-	case UnknownPartition:
-		err = conflictError(hint, "broker %d has records in %s that the recovery plan does not contain",
-			node.NodeID, text.Count(len(found.replicas), "partition"))
-		err.Details = p.describeReplicaContradiction(found,
-			"Kafka would mark these partitions as stray (Kafka 3.6 and earlier deletes them).")
-
-	case ShorterReplica:
-		err = conflictError(hint, "broker %d is a planned leader of %s, but has lost records since the plan "+
-			"was created",
-			node.NodeID, text.Count(len(found.replicas), "partition"))
-		err.Details = append(p.listReplicas(found),
-			"If this broker became the leader, the other replicas would delete the records that it lacks.",
-			"If a disk is not mounted, mount it and run this command again.",
-			"If the plan used a 'kraftctl collect' file or a duplicate of this broker's disks, replace that "+
-				"argument with the current disks in the command below.")
-
-	default: // LongerReplica
-		err = conflictError(hint, "broker %d is ahead of the planned leader in %s",
-			node.NodeID, text.Count(len(found.replicas), "partition"))
-		err.Details = p.describeReplicaContradiction(found, "Kafka would delete the records that the leader lacks.")
+	var refusal *fault.Error
+	if found.reason == NewerMetadataLog {
+		refusal = p.refuseNewerLog(machine)
+	} else {
+		refusal = p.refuseReplicas(machine, found)
 	}
 
-	err.Details = append(err.Details,
+	return withDetails(refusal,
 		"A new plan restarts the recovery, and discards any metadata changes made since this recovery started.",
 		"Run the command below where you created the first plan. If that is another machine, replace this "+
 			"node's directories in the command with ssh://HOST/PATH arguments.")
-	return err
+}
+
+// refuseNewerLog returns the error for a node whose metadata log is more recent than the
+// log that the plan recovers from.
+func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
+	node := machine.Node
+	logPath := filepath.Join(node.MetadataLogDir, metalog.PartitionDir)
+
+	refusal := conflictError(p.useFoundMetadata(p.replanHint(machine)),
+		"the metadata log of node %d is more recent than the log that the recovery plan uses", node.NodeID)
+	refusal.Details = []string{
+		fmt.Sprintf("This node's log ends at offset %d in epoch %d. %s",
+			machine.LogEnd.Offset-1, machine.LogEnd.Epoch, p.describeSourceEnd()),
+		"If this node joined the recovered cluster, Kafka would discard the later metadata changes, such as " +
+			"new topics, users and ACLs.",
+		fmt.Sprintf("To give up those changes instead, stop Kafka on this node, move %s out of the log "+
+			"directory, and run this command again.", text.ShellQuote(logPath)),
+	}
+	return refusal
+}
+
+// refuseReplicas returns the error for a broker whose replicas contradict the plan.
+func (p *Plan) refuseReplicas(machine *Machine, found *contradiction) *fault.Error {
+	const (
+		ifJoined    = "If this broker joined the recovered cluster, "
+		howToGiveUp = "To give up those records instead, move these directories out of the log directory and " +
+			"run this command again."
+	)
+
+	var format string // takes the broker ID and the number of partitions
+	var advice []string
+	switch found.reason {
+	case UnknownPartition:
+		format = "broker %d has records in %s that the recovery plan does not contain"
+		advice = []string{
+			ifJoined + "Kafka would mark these partitions as stray (Kafka 3.6 and earlier deletes them).",
+			howToGiveUp,
+		}
+	case ShorterReplica:
+		format = "broker %d is a planned leader of %s, but has lost records since the plan was created"
+		advice = []string{
+			"If this broker became the leader, the other replicas would delete the records that it lacks.",
+			"If a disk is not mounted, mount it and run this command again.",
+			"If the plan used a 'kraftctl collect' file or a duplicate of this broker's disks, replace that " +
+				"argument with the current disks in the command below.",
+		}
+	default: // LongerReplica
+		format = "broker %d is ahead of the planned leader in %s"
+		advice = []string{ifJoined + "Kafka would delete the records that the leader lacks.", howToGiveUp}
+	}
+
+	partitions := text.Count(len(found.replicas), "partition")
+	refusal := conflictError(p.replanHint(machine), format, machine.Node.NodeID, partitions)
+	refusal.Details = append(p.listReplicas(found), advice...)
+	return refusal
 }
 
 // describeSourceEnd returns a sentence about where the plan's source log ends.
@@ -71,44 +93,46 @@ func (p *Plan) describeSourceEnd() string {
 	return fmt.Sprintf("The plan's source log ends at offset %d in epoch %d.", source.EndOffset-1, source.LastEpoch)
 }
 
-// describeReplicaContradiction lists the replicas that contradict the plan, and explains
-// the consequence and how to accept it.
-func (p *Plan) describeReplicaContradiction(found *contradiction, consequence string) []string {
-	return append(p.listReplicas(found), "If this broker joined the recovered cluster, "+consequence,
-		"To give up those records instead, move these directories out of the log directory and run this command again.")
-}
-
 // listReplicas returns one line for each of the first replicas of a contradiction.
 func (p *Plan) listReplicas(found *contradiction) []string {
 	const maxListed = 10
 
 	var lines []string
 	for _, replica := range found.replicas[:min(maxListed, len(found.replicas))] {
-		line := replica.Name + ": replica is missing"
-		if replica.dir != nil {
-			line = fmt.Sprintf("%s: end offset %d, leader epoch %d",
-				filepath.Join(replica.dir.Path, replica.Name), replica.EndOffset, replica.LastBatchEpoch)
-		}
-
-		end, hasLeader := p.TopicData.endOf(replica.Name)
-		expected := end.Position()
-		switch {
-		case found.reason == UnknownPartition:
-			line += ", topic ID " + replica.TopicID.String()
-		case found.reason == ShorterReplica:
-			line += fmt.Sprintf(" (the plan expects end offset %d)", expected.EndOffset)
-		case hasLeader:
-			line += fmt.Sprintf(" (planned leader: end offset %d, leader epoch %d)",
-				expected.EndOffset, expected.LeaderEpoch)
-		default:
-			line += " (the plan found no replica)"
-		}
-		lines = append(lines, line)
+		lines = append(lines, describeReplica(replica)+p.describeMismatch(replica, found.reason))
 	}
 	if more := len(found.replicas) - maxListed; more > 0 {
 		lines = append(lines, fmt.Sprintf("... and %d more", more))
 	}
 	return lines
+}
+
+// describeReplica returns the location and the end of a replica.
+func describeReplica(replica localReplica) string {
+	if replica.dir == nil {
+		return replica.Name + ": replica is missing"
+	}
+	return fmt.Sprintf("%s: end offset %d, leader epoch %d",
+		filepath.Join(replica.dir.Path, replica.Name), replica.EndOffset, replica.LastBatchEpoch)
+}
+
+// describeMismatch returns a suffix for the result of describeReplica that shows how the
+// replica differs from the plan.
+func (p *Plan) describeMismatch(replica localReplica, reason Reason) string {
+	end, hasLeader := p.TopicData.endOf(replica.Name)
+	expected := end.Position()
+
+	switch {
+	case reason == UnknownPartition:
+		return ", topic ID " + replica.TopicID.String()
+	case reason == ShorterReplica:
+		return fmt.Sprintf(" (the plan expects end offset %d)", expected.EndOffset)
+	case hasLeader:
+		return fmt.Sprintf(" (planned leader: end offset %d, leader epoch %d)",
+			expected.EndOffset, expected.LeaderEpoch)
+	default:
+		return " (the plan found no replica)"
+	}
 }
 
 // replanHint returns the instruction to create a plan that includes the disks of a node.
@@ -118,12 +142,7 @@ func (p *Plan) replanHint(machine *Machine) string {
 	// The recovered log may already be installed, which cannot be seen from here. Its epoch
 	// would outrank every log from before the disaster.
 	arguments = append(arguments, "--abandon-epoch", fmt.Sprint(p.Seed.Epoch))
-
-	// --apply does not overwrite the directory of this plan, so each attempt gets its own:
-	// seed, seed-2, seed-3 and so on.
-	attempt := len(p.AbandonedEpochs) + 1
-	out := strings.TrimSuffix(filepath.Clean(cmp.Or(p.Out, DefaultOut)), fmt.Sprintf("-%d", attempt))
-	arguments = append(arguments, "--out", text.ShellQuote(fmt.Sprintf("%s-%d", out, attempt+1)))
+	arguments = append(arguments, "--out", text.ShellQuote(p.nextOutDir()))
 
 	command, isKnown := p.planningCommand()
 	if !isKnown {
@@ -134,8 +153,18 @@ func (p *Plan) replanHint(machine *Machine) string {
 		command, strings.Join(arguments, " "))
 }
 
+// nextOutDir returns the --out directory for a plan that replaces p. --apply does not
+// overwrite a directory, so each attempt gets its own: seed, seed-2, seed-3 and so on.
+func (p *Plan) nextOutDir() string {
+	attempt := len(p.AbandonedEpochs) + 1
+	current := filepath.Clean(cmp.Or(p.Out, DefaultOut))
+	base := strings.TrimSuffix(current, fmt.Sprintf("-%d", attempt))
+	return fmt.Sprintf("%s-%d", base, attempt+1)
+}
+
 // planningCommand returns the command that created the plan, without --out and the flags
-// that follow it. Every version of kraftctl has recorded that command among the steps.
+// that follow it. The plan has no field for that command, but every version of kraftctl
+// has written a step of the form "kraftctl recover ARGS --out DIR --apply HASH".
 func (p *Plan) planningCommand() (string, bool) {
 	for _, step := range p.Steps {
 		for _, command := range step.Commands {

@@ -17,9 +17,8 @@ const implausibleEpoch = 1 << 20
 // overwriteEpoch changes the leader epoch of the batch at byte position pos. The CRC does
 // not cover this field.
 func (n *node) overwriteEpoch(pos int, epoch uint32) *node {
-	const epochPosition = 12 // after the base offset and the length
 	n.log = slices.Clone(n.log)
-	binary.BigEndian.PutUint32(n.log[pos+epochPosition:], epoch)
+	binary.BigEndian.PutUint32(n.log[pos+batchEpochByte:], epoch)
 	return n
 }
 
@@ -58,8 +57,7 @@ func TestUsableExtent(t *testing.T) {
 	}
 
 	corruptBatch := func(n *node, offset int) *node {
-		const recordByte = 65 // past the batch header, and covered by the CRC
-		n.corruptByte(positions[offset] + recordByte)
+		n.corruptByte(positions[offset] + batchRecordByte)
 		return n
 	}
 
@@ -221,7 +219,7 @@ func TestNoUsableExtent(t *testing.T) {
 	late.next = 100
 	late.elect(4, 1, 1, 2, 3).addNoOps(4, 3)
 	broken := newNode(1).elect(1, 1, 1, 2, 3)
-	broken.corruptByte(70) // within the first batch
+	broken.corruptByte(batchRecordByte)
 	tests := map[string]*node{
 		"starts after offset 0": late,
 		"corrupt first batch":   broken,
@@ -240,30 +238,36 @@ func TestNoUsableExtent(t *testing.T) {
 // TestDoubtfulEpochDoesNotWin checks that a copy is not chosen because of a last epoch
 // that exceeds the epoch in its quorum-state.
 func TestDoubtfulEpochDoesNotWin(t *testing.T) {
+	// Node 1 keeps only its first batch, so the corrupt epoch is the last one in its log.
 	nodes := staticQuorumOfThree()
 	nodes[0].overwriteEpoch(0, implausibleEpoch)
 	firstBatchSize := newNode(1).elect(1, 1, 1, 2, 3).size()
 	nodes[0].log = nodes[0].log[:firstBatchSize]
+	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode}
 
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes...)
-	if p.Chosen.Name != "node3" {
-		t.Errorf("source = %q, want %q", p.Chosen.Name, "node3")
-	}
-	if p.Seed.NodeID != 1 {
-		t.Errorf("seed node = %d, want 1", p.Seed.NodeID)
-	}
-	if !p.Loss.Safe {
-		t.Errorf("loss = %q, want none", p.Loss.Words)
-	}
+	t.Run("with the other logs", func(t *testing.T) {
+		plan := mustPlan(t, opts, nodes...)
+		if plan.Chosen.Name != "node3" {
+			t.Errorf("source = %q, want %q", plan.Chosen.Name, "node3")
+		}
+		if plan.Seed.NodeID != 1 {
+			t.Errorf("seed node = %d, want 1", plan.Seed.NodeID)
+		}
+		if !plan.Loss.Safe {
+			t.Errorf("loss = %q, want none", plan.Loss.Words)
+		}
+	})
 
-	alone := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, nodes[0])
-	if alone.Loss.Safe {
-		t.Error("node 1 alone: Loss.Safe = true, want false")
-	}
-	if alone.Loss.CertainEnd != 0 {
-		t.Errorf("node 1 alone: Loss.CertainEnd = %d, want 0", alone.Loss.CertainEnd)
-	}
-	if len(alone.Copies[0].Troubles) == 0 {
-		t.Error("node 1 alone: the log has no problems, want at least one")
-	}
+	t.Run("alone", func(t *testing.T) {
+		plan := mustPlan(t, opts, nodes[0])
+		if plan.Loss.Safe {
+			t.Error("Loss.Safe = true, want false")
+		}
+		if plan.Loss.CertainEnd != 0 {
+			t.Errorf("Loss.CertainEnd = %d, want 0", plan.Loss.CertainEnd)
+		}
+		if len(plan.Copies[0].Troubles) == 0 {
+			t.Error("the log has no problems, want at least one")
+		}
+	})
 }

@@ -32,9 +32,19 @@ const (
 	noNode = -1
 )
 
+// Byte positions within a record batch.
+const (
+	batchLengthByte = 8  // after the base offset; not covered by the CRC
+	batchEpochByte  = 12 // after the length; not covered by the CRC
+	batchRecordByte = 65 // past the batch header, and covered by the CRC
+)
+
 // node is an in-memory log directory. Its methods append to the log or add files, and
 // return the node so that calls can be chained. A first parameter named epoch is the
-// leader epoch of the appended batches.
+// leader epoch of the appended batches. For example, this is the log of node 1, in which
+// node 2 was elected in epoch 5 by the voters [1,2,3], and then wrote four records:
+//
+//	newNode(1).elect(5, 2, 1, 2, 3).addNoOps(5, 4)
 type node struct {
 	id    int32
 	base  int64        // the first offset of the log
@@ -113,6 +123,24 @@ func (n *node) addNoOps(epoch int32, count int) *node {
 	}
 	return n
 }
+
+// registerBrokers appends the registrations of brokers, in epoch 1. fenced is brokersFenced
+// or brokersUnfenced.
+func (n *node) registerBrokers(fenced bool, ids ...int32) *node {
+	for _, id := range ids {
+		broker := metadata.NewRegisterBrokerRecord()
+		broker.BrokerId = id
+		broker.Fenced = fenced
+		n.addLatestVersion(1, broker)
+	}
+	return n
+}
+
+// The values of the first argument of registerBrokers.
+const (
+	brokersFenced   = true
+	brokersUnfenced = false
+)
 
 // control appends one batch of control records.
 func (n *node) control(epoch int32, bodies ...metadata.Control) *node {
@@ -301,4 +329,14 @@ func mustPlan(tb testing.TB, opts Options, nodes ...*node) *Plan {
 // newEndpoint returns the endpoint of a voter for one listener.
 func newEndpoint(id int32, listener, host string, port uint16) Endpoint {
 	return Endpoint{Voter: id, Listener: listener, Host: host, Port: port}
+}
+
+// mustPlanCopies returns the plan for sources, and fails the test if there is none.
+func mustPlanCopies(t *testing.T, sources []*copies.Copy, opts Options) *Plan {
+	t.Helper()
+	p, err := NewPlan(sources, opts)
+	if err != nil {
+		t.Fatalf("NewPlan failed: %v", err)
+	}
+	return p
 }

@@ -1,21 +1,14 @@
 package recovery
 
-// This file has helpers that format the text, offsets and node ID lists in plans and messages.
-
 import (
 	"fmt"
-	"slices"
+	"strconv"
 	"strings"
-
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// capitalize converts the first letter of s to upper case. s must start with an ASCII
-// character.
+// capitalize converts the first letter of s to upper case. s must not be empty, and must
+// start with an ASCII character.
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
-// joinIDs formats node IDs as a flag value: "1,2,3".
-func joinIDs(ids []int32) string { return strings.Join(text.Strings(ids), ",") }
 
 // formatOffsets formats the half-open range [from, end) as "offset 7"
 // or "offsets 3 to 7".
@@ -26,12 +19,23 @@ func formatOffsets(from, end int64) string {
 	return fmt.Sprintf("offsets %d to %d", from, end-1)
 }
 
-// union returns the sorted, distinct IDs that occur in any of the lists.
-func union(lists ...[]int32) []int32 {
-	return sortedDistinct(slices.Concat(lists...))
+// joinPartitionName returns the name of a partition in the form TOPIC-PARTITION.
+func joinPartitionName(topic string, partition int32) string {
+	return fmt.Sprintf("%s-%d", topic, partition)
 }
 
-// sortedDistinct returns a sorted copy of ids without duplicates.
-func sortedDistinct(ids []int32) []int32 {
-	return slices.Compact(slices.Sorted(slices.Values(ids)))
+// splitPartitionName is the inverse of joinPartitionName. isValid is false for a name that
+// joinPartitionName does not return, such as orders-01.
+func splitPartitionName(name string) (topic string, partition int32, isValid bool) {
+	separator := strings.LastIndexByte(name, '-')
+	if separator < 0 {
+		return "", 0, false
+	}
+
+	digits := name[separator+1:]
+	number, err := strconv.ParseInt(digits, 10, 32)
+	if err != nil || strconv.FormatInt(number, 10) != digits {
+		return "", 0, false
+	}
+	return name[:separator], int32(number), true
 }

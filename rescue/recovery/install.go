@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -15,49 +16,61 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// Kept returns the path under which a node's old metadata log is kept.
-func (p *Plan) Kept(machine *Machine) string {
+// OldLogPath returns the path under which a node's old metadata log is kept after it has
+// been replaced or set aside.
+func (p *Plan) OldLogPath(machine *Machine) string {
 	return filepath.Join(machine.Node.MetadataLogDir, p.swap(machine).Before)
 }
 
 // InstallSeed atomically replaces a node's metadata log with the seed (the recovered
 // metadata log) in the directory seedDir.
 func (p *Plan) InstallSeed(ctx context.Context, machine *Machine, seedDir string) error {
-	var allFiles, logFiles, propertiesFiles []stage.File
-	for _, file := range p.Files {
-		if len(file.SHA256) != hex.EncodedLen(sha256.Size) {
-			return fmt.Errorf("the recovery plan is corrupt: %s has the invalid SHA-256 checksum %q",
-				file.Path, file.SHA256)
-		}
-
-		source := filepath.Join(seedDir, filepath.FromSlash(file.Path))
-		file.Mode = stage.Secret
-		file.Open = func() (io.ReadCloser, error) { return fsx.OS{}.Open(source) }
-		allFiles = append(allFiles, file)
-
-		if name, isInLog := strings.CutPrefix(file.Path, metadataFolder); isInLog {
-			file.Path = name
-			logFiles = append(logFiles, file)
-		} else if file.Path == metaprops.Name {
-			propertiesFiles = append(propertiesFiles, file)
-		}
+	files, err := p.filesIn(seedDir)
+	if err != nil {
+		return err
 	}
 
 	dir := machine.Node.MetadataLogDir
 	switch machine.Disk {
 	case Blank:
 		// There is no log to replace.
-		return stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: allFiles})
+		return stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: files})
 	case Unformatted:
 		// The swap below needs a meta.properties file.
-		if err := stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: propertiesFiles}); err != nil {
+		isOtherFile := func(file stage.File) bool { return file.Path != metaprops.Name }
+		properties := slices.DeleteFunc(slices.Clone(files), isOtherFile)
+		if err := stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: properties}); err != nil {
 			return err
 		}
 	}
 
+	// The swap replaces only __cluster_metadata-0, and takes paths within that directory.
 	swap := p.swap(machine)
-	swap.Files = logFiles
+	for _, file := range files {
+		if name, isInLog := strings.CutPrefix(file.Path, metadataFolder); isInLog {
+			file.Path = name
+			swap.Files = append(swap.Files, file)
+		}
+	}
 	return swap.Run(ctx, machine.FS)
+}
+
+// filesIn returns the files that the plan lists, set up to be read from seedDir. It returns
+// an error if a file has no valid checksum to be verified against.
+func (p *Plan) filesIn(seedDir string) ([]stage.File, error) {
+	var files []stage.File
+	for _, file := range p.Files {
+		if len(file.SHA256) != hex.EncodedLen(sha256.Size) {
+			return nil, fmt.Errorf("the recovery plan is corrupt: %s has the invalid SHA-256 checksum %q",
+				file.Path, file.SHA256)
+		}
+
+		source := filepath.Join(seedDir, filepath.FromSlash(file.Path))
+		file.Mode = stage.Secret
+		file.Open = func() (io.ReadCloser, error) { return fsx.OS{}.Open(source) }
+		files = append(files, file)
+	}
+	return files, nil
 }
 
 // SetAsideLog renames a node's metadata log, so that the node fetches the leader's log.

@@ -23,6 +23,7 @@ type Machine struct {
 	Node *config.Node
 	FS   fsx.FS // the file system, with the permissions of the node's user
 
+	// Disk is the state of the directory that holds the metadata log.
 	Disk Disk
 	// LogEnd is the end of the metadata log. Its offset is 0 if there is no log.
 	LogEnd metalog.OffsetAndEpoch
@@ -36,8 +37,8 @@ type Machine struct {
 	// IsSuperseded is true if the plan's seed was installed, and another plan has replaced it.
 	IsSuperseded bool
 
-	Running bool // a process has locked one of the directories
-	Bare    bool // all directories are empty
+	Running      bool // a process has locked one of the directories
+	AllDirsEmpty bool // no directory has any files, as when the disks are not mounted
 }
 
 // Disk is the state of the directory that holds a node's metadata log.
@@ -49,7 +50,7 @@ const (
 	Unfinished  Disk = "unfinished"  // the log is being replaced, so the node cannot start
 	Empty       Disk = "empty"       // meta.properties, but no metadata log
 	Before      Disk = "before"      // the log is from before the recovery
-	Recovered   Disk = "recovered"   // the log continues the seed, or is being fetched from one that does
+	Recovered   Disk = "recovered"   // the log contains the seed, or is being fetched from the new leader
 )
 
 // ReadMachine examines the directories of a node. It returns an error if they belong to
@@ -61,7 +62,9 @@ func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	}
 	machine := &Machine{Node: node, FS: fsys, Running: isRunning}
 
-	if _, err := fsys.Lstat(metaprops.FileIn(node.MetadataLogDir) + metaprops.RecoveringSuffix); err == nil {
+	// InstallSeed renames meta.properties for as long as it is replacing the log.
+	renamedProperties := metaprops.FileIn(node.MetadataLogDir) + metaprops.RecoveringSuffix
+	if _, err := fsys.Lstat(renamedProperties); err == nil {
 		machine.Disk = Unfinished
 		return machine, nil
 	}
@@ -89,7 +92,7 @@ func isAnyLocked(fsys fsx.FS, dirs []string) (bool, error) {
 		case isHeld:
 			return true, nil
 		case err == nil:
-			_ = lock.Close() // the lock was only a probe
+			_ = lock.Close() // the lock was taken only to test whether it is free
 		case !errors.Is(err, fs.ErrNotExist):
 			return false, err
 		}
@@ -113,13 +116,14 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 
 	name := path.Join(filepath.ToSlash(node.MetadataLogDir), metalog.PartitionDir)
 	log, err := metalog.OpenLog(fsx.Dir(machine.FS, node.MetadataLogDir), metalog.PartitionDir, name)
-	switch hasNoLog := errors.Is(err, fs.ErrNotExist); {
+	hasNoLog := errors.Is(err, fs.ErrNotExist)
+	switch {
 	case hasNoLog && isFormatted:
 		machine.Disk = Empty
 		return nil
 	case hasNoLog:
 		machine.Disk = Blank
-		machine.Bare = !slices.ContainsFunc(dirs, machine.hasEntries)
+		machine.AllDirsEmpty = !slices.ContainsFunc(dirs, machine.hasEntries)
 		return nil
 	case err != nil:
 		return err
@@ -137,9 +141,7 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 	if err != nil {
 		return err
 	}
-
-	hasOtherSeed := node.NodeID == p.Seed.NodeID && machine.Disk == Before && machine.LogEnd.Epoch == p.Seed.Epoch
-	machine.IsSuperseded = hasOtherSeed && p.wasInstalled(machine)
+	machine.IsSuperseded = p.isSuperseded(machine)
 	return nil
 }
 
@@ -165,9 +167,21 @@ func (p *Plan) checkDirectories(machine *Machine, ensemble metaprops.Ensemble) e
 	return nil
 }
 
+// isSuperseded reports whether another plan has replaced the seed that p installed on the
+// node. machine.Disk and machine.LogEnd must be set.
+func (p *Plan) isSuperseded(machine *Machine) bool {
+	if machine.Node.NodeID != p.Seed.NodeID {
+		return false
+	}
+
+	// A log in the seed's epoch counts as Before only if it is the seed of another plan.
+	hasOtherSeed := machine.Disk == Before && machine.LogEnd.Epoch == p.Seed.Epoch
+	return hasOtherSeed && p.wasInstalled(machine)
+}
+
 // wasInstalled reports whether this plan has replaced the node's metadata log before.
 func (p *Plan) wasInstalled(machine *Machine) bool {
-	_, err := machine.FS.Lstat(p.Kept(machine))
+	_, err := machine.FS.Lstat(p.OldLogPath(machine))
 	return err == nil
 }
 
@@ -183,32 +197,46 @@ func refuseSupersededPlan(node *config.Node) error {
 // Before or Recovered. It returns an error if the log belongs to another recovery that has
 // already elected a leader.
 func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
+	switch {
+	case machine.LogEnd.Offset == 0:
+		return Empty, nil
+	case machine.Node.NodeID == p.Seed.NodeID:
+		return p.classifySeedNodeLog(machine, log)
+	default:
+		return p.classifyFollowerLog(log, machine.LogEnd), nil
+	}
+}
+
+// classifyFollowerLog is classifyLog for a node that does not receive the seed, but fetches
+// it from the leader. end is the end of log.
+func (p *Plan) classifyFollowerLog(log *metalog.Log, end metalog.OffsetAndEpoch) Disk {
+	// A node that has begun to follow the leader fetches the old records first, so only its
+	// quorum-state has the new epoch. If that file is invalid, the log's epoch decides.
+	epoch := end.Epoch
+	if state, err := log.Quorum(); err == nil {
+		epoch = max(epoch, state.LeaderEpoch)
+	}
+
+	// Learning the new epoch does not remove the records of an abandoned recovery.
+	if epoch < p.Seed.Epoch || p.isAbandoned(end.Epoch) {
+		return Before
+	}
+	return Recovered
+}
+
+// classifySeedNodeLog is classifyLog for the node that receives the seed.
+func (p *Plan) classifySeedNodeLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	node := machine.Node
 	end := machine.LogEnd
-	if end.Offset == 0 {
-		return Empty, nil
-	}
-
-	if node.NodeID != p.Seed.NodeID {
-		// A node that has begun to follow the leader fetches the old records first.
-		epoch := end.Epoch
-		if state, err := log.Quorum(); err == nil { // without a valid quorum-state, use the log's epoch
-			epoch = max(epoch, state.LeaderEpoch)
-		}
-
-		// Learning the new epoch does not remove the records of an abandoned recovery.
-		if epoch < p.Seed.Epoch || p.isAbandoned(end.Epoch) {
-			return Before, nil
-		}
-		return Recovered, nil
-	}
-
 	if end.Epoch < p.Seed.Epoch {
 		return Before, nil
 	}
-	switch isOwnSeed, err := p.continuesSeed(log); {
-	case err != nil:
+
+	isOwnSeed, err := p.continuesSeed(log)
+	if err != nil {
 		return "", err
+	}
+	switch {
 	case isOwnSeed:
 		return Recovered, nil
 	case end.Epoch == p.Seed.Epoch:
@@ -228,12 +256,15 @@ func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 // log, or starts after them. The epoch is not enough, because two seeds of the same logs
 // have the same epoch.
 func (p *Plan) continuesSeed(log *metalog.Log) (bool, error) {
-	var sum uint32 // zero until a batch has been read
-	for batch, err := range log.Batches(p.Loss.Kept) {
+	const noBatches = 0 // the checksum before the first batch
+
+	firstAppended := p.Loss.Kept
+	sum := uint32(noBatches)
+	for batch, err := range log.Batches(firstAppended) {
 		if err != nil {
 			return false, err
 		}
-		if sum == 0 && batch.BaseOffset > p.Loss.Kept {
+		if sum == noBatches && batch.BaseOffset > firstAppended {
 			return true, nil // a snapshot has replaced the start of the appended batches
 		}
 
@@ -242,7 +273,7 @@ func (p *Plan) continuesSeed(log *metalog.Log) (bool, error) {
 			break
 		}
 	}
-	return sum == p.Seed.CRC || sum == 0, nil
+	return sum == p.Seed.CRC || sum == noBatches, nil
 }
 
 // addCRC folds the CRC of batch into the order-sensitive checksum sum.
@@ -253,8 +284,9 @@ func addCRC(sum uint32, batch *record.Batch) uint32 {
 
 // readLogDirs lists the replicas of a broker.
 func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
-	// The plan ignores the records after an invalid batch, so they must not make a replica
-	// count as longer. Validating only those replicas keeps a normal start fast.
+	// The plan ignores the records after an invalid batch, so those records must not make a
+	// replica count as longer than planned. To keep a normal start fast, the batches are
+	// validated only in the replicas that seem longer.
 	seemsLonger := func(replica *collect.Replica) bool {
 		const isExpectedEmpty = false
 		return !machine.Running && p.wouldTruncate(machine.Node.NodeID, replica, isExpectedEmpty)

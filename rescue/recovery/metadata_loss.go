@@ -32,19 +32,22 @@ func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss
 	explanation = append(explanation, logs.Explain()...)
 
 	mayLoseRecords := !loss.Safe
-	hasUncertainEnd := loss.CertainEnd < loss.Kept
-	mayHaveUnseenLeader := hasUncertainEnd && logs.Conflict == nil
-	divergesBeforeCertainEnd := loss.From < min(loss.CertainEnd, loss.Kept)
+	hasUncertainEnd := loss.CertainEnd < loss.Kept // the last records may not be committed
 
+	mayHaveUnseenLeader := hasUncertainEnd && logs.Conflict == nil
 	if mayLoseRecords && mayHaveUnseenLeader {
 		explanation.addf("The voters whose logs are missing or incomplete may have elected a leader that %s "+
 			"did not follow. If that leader committed different records at %s, those records will be lost.",
 			source.Title(), formatOffsets(loss.CertainEnd, loss.Kept))
 	}
-	if mayLoseRecords && !isOverridden && divergesBeforeCertainEnd {
+
+	// If the operator selected the source, explainSkippedRecords has named this offset.
+	divergesBeforeCertainEnd := loss.From < min(loss.CertainEnd, loss.Kept)
+	if mayLoseRecords && divergesBeforeCertainEnd && !isOverridden {
 		explanation.addf("Another metadata log diverges from the recovered log at offset %d. "+
 			"It is unknown which of the two logs has the committed records.", loss.From)
 	}
+
 	if hasUncertainEnd {
 		explanation.addf("The metadata at %s may not have been committed. The new leader will commit it, "+
 			"so a change that was never acknowledged may take effect.", formatOffsets(loss.CertainEnd, loss.Kept))
@@ -89,7 +92,10 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 	for _, log := range logs.Ranked {
 		isOtherObserver := log != source && !slices.Contains(logs.Voters, log.NodeID)
 		wasCaughtUp := isUsableLog(log) && log.CurrentEpoch() <= log.LastEpoch
-		if isOtherObserver && wasCaughtUp && copies.CompareRecency(source, log) >= 0 {
+		if !isOtherObserver || !wasCaughtUp {
+			continue
+		}
+		if copies.CompareRecency(source, log) >= 0 {
 			explanation.addf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
 				"If that node was running until the quorum failed, it is less likely that records are missing.",
 				log.Title(), log.End-1)

@@ -27,27 +27,27 @@ import (
 // nodes are started at arbitrary times. Its controllers elect a leader and replicate the
 // log as Kafka does, with a random winner among the eligible candidates.
 type model struct {
-	t        *testing.T
-	random   *rand.Rand
-	plan     *Plan
-	seed     string     // the directory of the recovered metadata log on the real disk
-	machines []*machine // machines[i] has node ID i+1
-	leader   *machine   // nil while there is no leader
-	epoch    int32      // the epoch of the latest election
+	t           *testing.T
+	random      *rand.Rand
+	plan        *Plan
+	seedDir     string        // the directory of the recovered metadata log on the real disk
+	controllers []*controller // controllers[i] has node ID i+1
+	leader      *controller   // nil while there is no leader
+	epoch       int32         // the epoch of the latest election
 	// committed is the committed part of the log, which every leader must have.
 	committed []byte
 	// trace lists the events so far, for failure messages.
 	trace []string
 }
 
-// machine is a simulated host that runs one controller.
-type machine struct {
+// controller is a simulated KRaft controller and its disk.
+type controller struct {
 	model   *model
 	id      int32
 	disk    *crash.Disk
 	conf    *config.Node
 	running bool
-	epoch   int32
+	epoch   int32 // the highest epoch that the node has seen
 	// directory is the ID of the log directory. A replacement disk has a new ID and no vote.
 	directory metadata.UUID
 }
@@ -72,7 +72,7 @@ func (m *model) fatalf(format string, args ...any) {
 // newModel returns a quorum of the given size that has lost the disks of all but the
 // first survivors nodes, together with its recovery plan.
 func newModel(t *testing.T, random *rand.Rand, static bool, voters, survivors int) *model {
-	m := &model{t: t, random: random, seed: t.TempDir()}
+	m := &model{t: t, random: random, seedDir: t.TempDir()}
 	nodes := identicalVoters(voters, !static)
 	opts := Options{Standalone: !static, Node: defaultSeedNode}
 	for _, n := range nodes[survivors:] {
@@ -82,21 +82,21 @@ func newModel(t *testing.T, random *rand.Rand, static bool, voters, survivors in
 	nodes[0].addNoOps(1, 2) // records that only the best copy has
 	m.plan = mustPlan(t, opts, nodes[:survivors]...)
 	seed := seedFiles(t, m.plan)
-	if err := os.CopyFS(m.seed, seed); err != nil {
+	if err := os.CopyFS(m.seedDir, seed); err != nil {
 		t.Fatal(err)
 	}
 
 	setting := quorumSetting(nodes, static)
 	for i, n := range nodes {
-		controller := m.newMachine(n.id, setting)
+		c := m.newController(n.id, setting)
 		if i < survivors {
-			controller.mkdir("/data/" + metalog.PartitionDir)
+			c.mkdir("/data/" + metalog.PartitionDir)
 			n.open(t) // adds the segment to n.files
 			for name, file := range n.files {
-				controller.write("/data/"+name, file.Data)
+				c.write("/data/"+name, file.Data)
 			}
 		}
-		m.machines = append(m.machines, controller)
+		m.controllers = append(m.controllers, c)
 	}
 	m.committed = nodes[0].log
 	return m
@@ -115,9 +115,9 @@ func quorumSetting(nodes []*node, static bool) string {
 	return "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 }
 
-// newMachine returns a stopped controller with an empty log directory. setting is a result
+// newController returns a stopped controller with an empty log directory. setting is a result
 // of quorumSetting.
-func (m *model) newMachine(id int32, setting string) *machine {
+func (m *model) newController(id int32, setting string) *controller {
 	disk := crash.New()
 	text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlog.dirs=/data\ncontroller.listener.names=C\n"+
 		"listeners=C://c%d:9093\nlistener.security.protocol.map=C:PLAINTEXT\n%s\n", id, id, setting)
@@ -127,21 +127,21 @@ func (m *model) newMachine(id int32, setting string) *machine {
 		m.t.Fatal(verdict.Refusal.Message)
 	}
 
-	controller := &machine{model: m, id: id, disk: disk, conf: verdict.Node, directory: directoryOf(id)}
-	controller.mkdir("/data")
+	c := &controller{model: m, id: id, disk: disk, conf: verdict.Node, directory: directoryOf(id)}
+	c.mkdir("/data")
 	disk.Settle()
-	return controller
+	return c
 }
 
 // mkdir creates a directory unless it exists.
-func (c *machine) mkdir(name string) {
+func (c *controller) mkdir(name string) {
 	if err := c.disk.Mkdir(name, 0o777); err != nil && !errors.Is(err, fs.ErrExist) {
 		c.model.fatalf("%v", err)
 	}
 }
 
 // write writes a file durably, as a Kafka follower writes its log.
-func (c *machine) write(name string, data []byte) {
+func (c *controller) write(name string, data []byte) {
 	file, err := c.disk.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err == nil {
 		_, err = file.Write(data)
@@ -154,12 +154,13 @@ func (c *machine) write(name string, data []byte) {
 }
 
 // log returns the content of the only segment, or nil if it does not exist.
-func (c *machine) log() []byte {
+func (c *controller) log() []byte {
 	data, _ := c.disk.ReadFile(modelLog) // a missing segment is an empty log
 	return data
 }
 
-func (c *machine) metalog() *metalog.Log {
+// openLog opens the metadata log on the disk.
+func (c *controller) openLog() *metalog.Log {
 	log, err := metalog.OpenLog(fsx.Dir(c.disk, "/data"), metalog.PartitionDir, fmt.Sprintf("c%d", c.id))
 	if err != nil {
 		c.model.fatalf("%v", err)
@@ -168,12 +169,12 @@ func (c *machine) metalog() *metalog.Log {
 }
 
 // logEnd returns the end of the log. The epoch is -1 if there is no log.
-func (c *machine) logEnd() metalog.OffsetAndEpoch {
+func (c *controller) logEnd() metalog.OffsetAndEpoch {
 	if c.log() == nil {
 		return metalog.OffsetAndEpoch{Epoch: -1}
 	}
 
-	logEnd, err := c.metalog().End()
+	logEnd, err := c.openLog().End()
 	if err != nil {
 		c.model.fatalf("%v", err)
 	}
@@ -181,12 +182,16 @@ func (c *machine) logEnd() metalog.OffsetAndEpoch {
 }
 
 // start starts Kafka, unless meta.properties is missing or the log directory is locked.
-func (c *machine) start() {
+func (c *controller) start() {
 	// Injected faults apply only to kraftctl, not to Kafka.
 	fault := c.disk.Fault
 	defer func() { c.disk.Fault = fault }()
 	c.disk.Fault = nil
-	if _, err := c.disk.Stat("/data/" + metaprops.Name); err != nil || c.running {
+
+	if _, err := c.disk.Stat("/data/" + metaprops.Name); err != nil {
+		return
+	}
+	if c.running {
 		return
 	}
 	if _, err := c.disk.LockNode("/data"); err != nil {
@@ -208,7 +213,7 @@ func (c *machine) start() {
 
 // losePower kills the node, and replaces its disk with a random state that a power
 // failure could leave.
-func (c *machine) losePower() {
+func (c *controller) losePower() {
 	c.running = false
 	if c.model.leader == c {
 		c.model.leader = nil
@@ -224,9 +229,9 @@ func (c *machine) losePower() {
 	c.model.logf("node %d loses power", c.id)
 }
 
-// voters returns the voter set according to this node. A voter whose disk was replaced is
-// listed as -1.
-func (c *machine) voters() (ids []int32) {
+// voters returns the voter set according to this node: the configured one, or else the one
+// in its log. A voter whose disk was replaced cannot vote, so it is listed as noNode.
+func (c *controller) voters() (ids []int32) {
 	for _, v := range c.conf.Voters {
 		ids = append(ids, v.ID)
 	}
@@ -234,9 +239,9 @@ func (c *machine) voters() (ids []int32) {
 		return ids
 	}
 
-	for id, v := range loadImage(c.model.t, c.metalog()).Voters {
-		if v.Directory != c.model.machines[id-1].directory {
-			id = -1
+	for id, v := range loadImage(c.model.t, c.openLog()).Voters {
+		if v.Directory != c.model.controllers[id-1].directory {
+			id = noNode
 		}
 		ids = append(ids, id)
 	}
@@ -246,21 +251,15 @@ func (c *machine) voters() (ids []int32) {
 // elect chooses a random leader among the controllers that can win an election, and fails
 // the test if that leader lacks committed records.
 func (m *model) elect() {
-	var winners []*machine
+	var winners []*controller
 	epoch := m.epoch
-	for _, c := range m.machines {
-		votes := 0
-		voters := c.voters()
-		for _, v := range m.machines {
-			if v.running && slices.Contains(voters, v.id) && c.logEnd().Compare(v.logEnd()) >= 0 {
-				votes++
-			}
+	for _, c := range m.controllers {
+		if !c.running {
+			continue
 		}
-		if c.running {
-			epoch = max(epoch, c.epoch)
-			if slices.Contains(voters, c.id) && votes > len(voters)/2 {
-				winners = append(winners, c)
-			}
+		epoch = max(epoch, c.epoch)
+		if m.canWinElection(c) {
+			winners = append(winners, c)
 		}
 	}
 	if len(winners) == 0 {
@@ -275,6 +274,30 @@ func (m *model) elect() {
 	}
 
 	m.appendControl(&metadata.LeaderChangeMessage{LeaderId: m.leader.id})
+}
+
+// canWinElection reports whether candidate is a voter that would get a majority. A running
+// voter grants its vote unless its own log is more recent.
+func (m *model) canWinElection(candidate *controller) bool {
+	voters := candidate.voters()
+	votes := 0
+	for _, voter := range m.runningVoters(voters) {
+		if candidate.logEnd().Compare(voter.logEnd()) >= 0 {
+			votes++
+		}
+	}
+	return slices.Contains(voters, candidate.id) && votes > len(voters)/2
+}
+
+// runningVoters returns the running controllers whose IDs are in voters.
+func (m *model) runningVoters(voters []int32) []*controller {
+	var running []*controller
+	for _, c := range m.controllers {
+		if c.running && slices.Contains(voters, c.id) {
+			running = append(running, c)
+		}
+	}
+	return running
 }
 
 // appendControl appends control records to the log of the leader.
@@ -292,14 +315,14 @@ func (m *model) replicate() {
 
 	log := m.leader.log()
 	ends := []int{0} // the byte positions of the batch boundaries
-	for b, err := range m.leader.metalog().Batches(0) {
+	for b, err := range m.leader.openLog().Batches(0) {
 		if err != nil {
 			m.fatalf("%v", err)
 		}
 
 		ends = append(ends, int(b.Position)+len(b.Data))
 	}
-	for _, c := range m.machines {
+	for _, c := range m.controllers {
 		if c.running && c != m.leader {
 			m.fetch(c, log, ends)
 		}
@@ -309,8 +332,8 @@ func (m *model) replicate() {
 	voters := m.leader.voters()
 	for _, end := range ends {
 		replicaCount := 0
-		for _, c := range m.machines {
-			if c.running && slices.Contains(voters, c.id) && len(c.log()) >= end {
+		for _, voter := range m.runningVoters(voters) {
+			if len(voter.log()) >= end {
 				replicaCount++
 			}
 		}
@@ -322,7 +345,7 @@ func (m *model) replicate() {
 
 // fetch lets a follower drop the batches that differ from leaderLog, and then append a random
 // number of the batches that it lacks. ends are the batch boundaries of leaderLog.
-func (m *model) fetch(follower *machine, leaderLog []byte, ends []int) {
+func (m *model) fetch(follower *controller, leaderLog []byte, ends []int) {
 	followerLog := follower.log()
 	firstMissing := slices.IndexFunc(ends, func(end int) bool {
 		return end > len(followerLog) || !bytes.Equal(leaderLog[:end], followerLog[:end])
@@ -330,7 +353,8 @@ func (m *model) fetch(follower *machine, leaderLog []byte, ends []int) {
 	if firstMissing < 0 {
 		firstMissing = len(ends)
 	}
-	possibleEnds := ends[firstMissing-1:]
+	lastShared := firstMissing - 1 // never negative, because ends starts with 0
+	possibleEnds := ends[lastShared:]
 	newEnd := possibleEnds[m.random.IntN(len(possibleEnds))]
 
 	follower.epoch = m.epoch
@@ -343,13 +367,13 @@ func (m *model) fetch(follower *machine, leaderLog []byte, ends []int) {
 // seedIsRunning reports whether a node is already running in the epoch of the seed.
 func (m *model) observeCluster() (_ *Cluster, seedIsRunning bool) {
 	if m.leader == nil {
-		return nil, slices.ContainsFunc(m.machines,
-			func(c *machine) bool { return c.running && c.epoch >= m.plan.Seed.Epoch })
+		return nil, slices.ContainsFunc(m.controllers,
+			func(c *controller) bool { return c.running && c.epoch >= m.plan.Seed.Epoch })
 	}
 
 	status := &quorum.Status{LeaderID: m.leader.id, LeaderEpoch: m.epoch}
 	voters := m.leader.voters()
-	for _, c := range m.machines {
+	for _, c := range m.controllers {
 		row := quorum.Replica{ID: c.id, CaughtUpAgo: -1} // has never caught up
 		if c.running && bytes.Equal(c.log(), m.leader.log()) {
 			row.CaughtUpAgo = 1
@@ -361,7 +385,7 @@ func (m *model) observeCluster() (_ *Cluster, seedIsRunning bool) {
 		}
 	}
 
-	cluster, err := m.plan.ReadCluster(status, m.leader.metalog())
+	cluster, err := m.plan.ReadCluster(status, m.leader.openLog())
 	if err != nil {
 		m.fatalf("ReadCluster failed with leader %d: %v", m.leader.id, err)
 	}
@@ -371,7 +395,7 @@ func (m *model) observeCluster() (_ *Cluster, seedIsRunning bool) {
 // runContinue simulates an operator who runs 'kraftctl recover --continue' on a machine
 // and follows its instructions, while faults are injected. It returns the task at which
 // the operator stops.
-func (m *model) runContinue(c *machine) Task {
+func (m *model) runContinue(c *controller) Task {
 	const maxTurns = 10
 
 	for range maxTurns {
@@ -402,17 +426,20 @@ func (m *model) runContinue(c *machine) Task {
 
 // injectFaults sometimes makes the disk fill up, or Kafka start, in the middle of the next
 // task on c.
-func (m *model) injectFaults(c *machine) {
-	const maxOperations = 40 // the number of disk operations before a fault
+func (m *model) injectFaults(c *controller) {
+	const (
+		maxOperations = 40 // the number of disk operations before a fault
+		faultPercent  = 10 // the probability of each kind of fault
+	)
 
-	if m.chance(10) {
+	if m.chance(faultPercent) {
 		c.disk.Fault = &crash.Fault{
 			Errno:      syscall.ENOSPC,
 			At:         1 + m.random.IntN(maxOperations),
 			Persistent: m.chance(50),
 		}
 	}
-	if m.chance(10) {
+	if m.chance(faultPercent) {
 		remaining := m.random.IntN(maxOperations)
 		c.disk.After = func(crash.Operation) {
 			remaining--
@@ -426,16 +453,16 @@ func (m *model) injectFaults(c *machine) {
 
 // perform carries out a task on c, whose disk is described by state. isPerformed is false if
 // the task leaves nothing to do on this machine.
-func (m *model) perform(task Task, c *machine, state *Machine) (isPerformed bool, err error) {
+func (m *model) perform(task Task, c *controller, state *Machine) (isPerformed bool, err error) {
 	switch task {
 	case PlaceSeed:
-		return true, m.plan.InstallSeed(context.Background(), state, m.seed)
+		return true, m.plan.InstallSeed(context.Background(), state, m.seedDir)
 	case SetAside:
 		return true, m.plan.SetAsideLog(state)
 	case Join:
 		set := votersRecord(append(m.leader.voters(), c.id)...)
 		for i := range set.Voters {
-			set.Voters[i].VoterDirectoryId = m.machines[set.Voters[i].VoterId-1].directory
+			set.Voters[i].VoterDirectoryId = m.controllers[set.Voters[i].VoterId-1].directory
 		}
 		m.appendControl(set)
 	case Start:
@@ -479,21 +506,13 @@ func (m *model) run() {
 
 	for step := range maxSteps {
 		isStable := step > lastUnstableStep
-		task := m.runContinue(m.randomMachine())
+		task := m.runContinue(m.randomController())
 		if task == Finished && isStable {
 			return
 		}
 
-		victim := m.randomMachine()
-		percentile := m.random.IntN(100)
-		if !isStable && percentile < 20 {
-			victim.losePower()
-		} else if !isStable && percentile < 40 {
-			victim.start()
-		}
-
-		if m.leader != nil && !isStable && m.chance(10) {
-			m.leader = nil // the leader loses its majority
+		if !isStable {
+			m.disrupt()
 		}
 		if m.leader == nil {
 			m.elect()
@@ -503,6 +522,28 @@ func (m *model) run() {
 	m.fatalf("the recovery did not finish")
 }
 
-func (m *model) randomMachine() *machine {
-	return m.machines[m.random.IntN(len(m.machines))]
+// disrupt sometimes cuts the power of a random node or starts it out of turn, and sometimes
+// deposes the leader.
+func (m *model) disrupt() {
+	const (
+		powerLossPercent  = 20
+		earlyStartPercent = 20
+		leaderLossPercent = 10
+	)
+
+	victim := m.randomController()
+	switch roll := m.random.IntN(100); {
+	case roll < powerLossPercent:
+		victim.losePower()
+	case roll < powerLossPercent+earlyStartPercent:
+		victim.start()
+	}
+
+	if m.leader != nil && m.chance(leaderLossPercent) {
+		m.leader = nil // the leader loses its majority
+	}
+}
+
+func (m *model) randomController() *controller {
+	return m.controllers[m.random.IntN(len(m.controllers))]
 }

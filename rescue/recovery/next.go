@@ -64,7 +64,7 @@ func (s *situation) decide() nextStep {
 	// leaves no usable log, so it is always completed first.
 	needsSeed := s.isSeedNode() && s.cluster == nil && s.machine.Disk != Recovered
 	if needsSeed || s.machine.Disk == Unfinished {
-		return s.installSeed()
+		return s.decideSeedInstallation()
 	}
 
 	switch {
@@ -97,7 +97,7 @@ func (s *situation) checkNode() (refusal nextStep, isRefused bool) {
 		return nextStep{task: refuseNode, reason: NotInPlan}, true
 	case s.machine.Disk == Unfinished && !s.isSeedNode():
 		return nextStep{task: refuseNode, reason: OtherRecoveryUnfinished}, true
-	case s.machine.Bare && s.expectsTopicData():
+	case s.machine.AllDirsEmpty && s.expectsTopicData():
 		// The broker may still be in an ISR, and would then lead with an empty log.
 		return nextStep{task: refuseNode, reason: DiskNotMounted}, true
 	default:
@@ -112,14 +112,16 @@ func (s *situation) expectsTopicData() bool {
 	return s.machine.Node.IsBroker() && !s.node.Dead && !isClone
 }
 
-// installSeed returns the next step for the seed's node while the seed is not installed.
-func (s *situation) installSeed() nextStep {
+// decideSeedInstallation returns the next step for the seed node while the seed is not
+// installed.
+func (s *situation) decideSeedInstallation() nextStep {
 	// The seed of a dynamic quorum identifies its voter by directory ID (KIP-853).
+	isDynamic := s.plan.Mode != Static
 	directoryID := s.machine.DirectoryID
-	isOtherDirectory := s.plan.Mode != Static && directoryID != "" && directoryID != s.plan.Seed.DirectoryID
+	isOtherDirectory := directoryID != "" && directoryID != s.plan.Seed.DirectoryID
 
 	switch {
-	case isOtherDirectory:
+	case isDynamic && isOtherDirectory:
 		return nextStep{task: refuseNode, reason: WrongDirectoryID}
 	case s.machine.Running:
 		return nextStep{task: Stop, reason: SeedNotInstalled}
@@ -141,17 +143,13 @@ func (s *situation) decideStopped() nextStep {
 		}
 	}
 
-	// A controller with its old log could vote for another stale controller and form a
-	// second quorum. If only the addresses change, all voters keep their logs and votes.
-	isController := s.machine.Node.IsController()
-	hasStaleLog := isController && s.machine.Disk == Before && s.plan.Mode != Endpoints
-
 	switch {
 	case s.hasAbandonedLog():
 		return nextStep{task: SetAside, reason: AbandonedMetadataLog}
-	case hasStaleLog:
+	case s.hasStaleLog():
 		return nextStep{task: SetAside, reason: StaleMetadataLog}
-	case isController && s.machine.Node.Bool(impact.Unclean):
+	case s.machine.Node.IsController() && s.machine.Node.Bool(impact.Unclean):
+		// An unclean election could make a replica on an empty disk the leader.
 		return nextStep{task: Wait, reason: UncleanElectionEnabled}
 	default:
 		return nextStep{task: Start, reason: ReadyToStart}
@@ -168,6 +166,8 @@ func (s *situation) checkStartOrder() (wait nextStep, mustWait bool) {
 		return nextStep{task: Wait, reason: NoQuorumLeader, nodes: []int32{s.plan.Seed.NodeID}}, true
 	}
 
+	// In a static quorum, voters with empty disks could elect each other, so only a minority
+	// starts until that minority follows the leader.
 	if node.IsController() && s.plan.Mode == Static {
 		first := s.plan.firstVoters(node.VoterIDs())
 		firstHaveJoined := s.cluster != nil && len(s.notFollowing(first)) == 0
@@ -176,17 +176,20 @@ func (s *situation) checkStartOrder() (wait nextStep, mustWait bool) {
 		}
 	}
 
-	switch {
-	case !node.IsBroker():
+	if !node.IsBroker() {
 		return nextStep{}, false
-	case s.cluster == nil:
-		erased := s.plan.partitionsErasedBy(node.NodeID)
-		return nextStep{task: Wait, reason: WouldErasePartitions, partitions: erased}, len(erased) > 0
-	case s.plan.Mode == Endpoints:
-		return nextStep{}, false
-	default:
-		return s.checkBrokerOrder(s.node)
 	}
+	if s.cluster == nil {
+		// The node is a combined node that starts in order to vote, and its broker starts too.
+		if erased := s.plan.partitionsErasedBy(node.NodeID); len(erased) > 0 {
+			return nextStep{task: Wait, reason: WouldErasePartitions, partitions: erased}, true
+		}
+		return nextStep{}, false
+	}
+	if s.plan.Mode == Endpoints {
+		return nextStep{}, false // changing addresses does not affect replicas
+	}
+	return s.checkBrokerOrder(s.node)
 }
 
 // checkBrokerOrder returns what a broker has to wait for while the quorum has a leader.
@@ -204,7 +207,10 @@ func (s *situation) checkBrokerOrder(broker *Node) (wait nextStep, mustWait bool
 			first = append(first, other.ID)
 		}
 	}
-	return nextStep{task: Wait, reason: OtherBrokersFirst, nodes: first}, len(first) > 0
+	if len(first) == 0 {
+		return nextStep{}, false
+	}
+	return nextStep{task: Wait, reason: OtherBrokersFirst, nodes: first}, true
 }
 
 // mustStartBefore reports whether broker must still wait for the node other.
@@ -215,9 +221,11 @@ func (s *situation) mustStartBefore(other, broker *Node) bool {
 	case other.ID == s.plan.Seed.NodeID:
 		// The broker on the seed node is already starting, so waiting for it costs little.
 		return !s.cluster.hasRegisteredSince(other.ID, s.plan.Seed.EndOffset)
+	case slices.Contains(other.Roles, roleController):
+		// Controllers have their own order, and may be waiting for this node.
+		return false
 	default:
-		// Other controllers have their own order, and may be waiting for this node.
-		return broker.Dead && !slices.Contains(other.Roles, roleController) && !s.hasRejoined(other)
+		return broker.Dead && !s.hasRejoined(other)
 	}
 }
 
@@ -231,7 +239,7 @@ func (s *situation) decideWithoutLeader() nextStep {
 		return nextStep{task: Wait, reason: ElectingItself}
 	case !s.machine.Node.IsController():
 		return nextStep{task: Continue, reason: BrokerKeepsRunning, nodes: []int32{s.plan.Seed.NodeID}}
-	case s.machine.Disk == Before && s.plan.Mode != Endpoints:
+	case s.hasStaleLog():
 		return nextStep{task: Stop, reason: StaleMetadataLog}
 	default:
 		return nextStep{task: Wait, reason: ElectionPending}
@@ -257,39 +265,49 @@ func (s *situation) decideFollower() nextStep {
 	if s.machine.Node.IsController() {
 		isStatic := s.plan.Mode == Static
 		if isStatic && len(s.cluster.Voters) < len(s.plan.Seed.Voters) {
-			return s.restoreStaticVoters()
+			return s.decideShortenedQuorum()
 		}
-		if !isStatic && s.plan.wasVoter(s.node) && !s.cluster.isActiveVoter(id) {
+		if !isStatic && s.plan.mustBeVoter(s.node) && !s.cluster.isActiveVoter(id) {
 			return nextStep{task: Join, reason: NotAVoter}
 		}
 	}
 
-	// The other nodes can start while the broker on the seed node loads its logs.
-	hasRejoined := s.hasRejoined(s.node)
-	isLoading := s.isSeedNode() && s.cluster.hasRegisteredSince(id, s.plan.Seed.EndOffset)
-	if !hasRejoined && !isLoading {
+	if s.hasRejoined(s.node) {
+		return s.decideRejoined()
+	}
+
+	isSeedBrokerLoading := s.isSeedNode() && s.cluster.hasRegisteredSince(id, s.plan.Seed.EndOffset)
+	if !isSeedBrokerLoading {
 		return nextStep{task: Wait, reason: NotRegistered}
 	}
 
+	// The other nodes can start while the broker on the seed node loads its logs.
+	if ready := s.findPendingNodes().ready; len(ready) > 0 {
+		return nextStep{task: Continue, reason: OtherNodesPending, nodes: ready}
+	}
+	return nextStep{task: Wait, reason: LoadingLogs}
+}
+
+// decideRejoined returns the next step for a node that performs all of its roles again:
+// continue on the other nodes, or verify the cluster.
+func (s *situation) decideRejoined() nextStep {
 	pending := s.findPendingNodes()
-	canVerifyEarly := hasRejoined && !pending.areRequired
 	switch {
-	case len(pending.ready) > 0 && !canVerifyEarly:
+	case len(pending.ready) > 0 && pending.areRequired:
 		return nextStep{task: Continue, reason: OtherNodesPending, nodes: pending.ready}
-	case !hasRejoined:
-		return nextStep{task: Wait, reason: LoadingLogs}
 	case len(pending.ready) > 0:
 		return s.verifyWithout(pending.ready)
 	case pending.blocked != nil:
 		return *pending.blocked
 	default:
-		return s.verify()
+		return s.verifyCluster()
 	}
 }
 
-// restoreStaticVoters handles a leader whose controller.quorum.voters the operator has
-// shortened, so that it could lead before a second machine was available.
-func (s *situation) restoreStaticVoters() nextStep {
+// decideShortenedQuorum returns the next step if the operator has removed voters from the
+// leader's controller.quorum.voters, so that it could lead before a second machine was
+// available. The leader restarts with all voters once enough of them follow it.
+func (s *situation) decideShortenedQuorum() nextStep {
 	voters := idsOf(s.plan.Seed.Voters, func(voter Voter) int32 { return voter.ID })
 	missing := s.notFollowing(s.plan.firstVoters(voters))
 
@@ -308,7 +326,7 @@ type pendingNodes struct {
 	ready   []int32   // the nodes that can start now
 	blocked *nextStep // what one of the remaining nodes waits for, or nil
 
-	// areRequired is true if any of them is a voter or can become a partition leader.
+	// areRequired is true if any pending node is a voter or can become a partition leader.
 	areRequired bool
 }
 
@@ -319,17 +337,20 @@ func (s *situation) findPendingNodes() pendingNodes {
 		node := &s.plan.Nodes[i]
 
 		// Kafka keeps the registration of a decommissioned broker, which has no replicas.
-		isVoter := s.plan.wasVoter(node)
+		isVoter := s.plan.mustBeVoter(node)
 		hasReplicas := s.health.assigned[node.ID]
 		isNeeded := isVoter || hasReplicas
 		if node == s.node || !isNeeded || s.hasRejoined(node) {
 			continue
 		}
+
+		// canLeadPartitions may scan all partitions, so stop at the first required node.
 		if !pending.areRequired {
 			pending.areRequired = isVoter || s.plan.canLeadPartitions(node.ID)
 		}
 
-		if wait, mustWait := s.checkBrokerOrder(node); mustWait && s.plan.isBroker(node) {
+		wait, mustWait := s.checkBrokerOrder(node)
+		if s.plan.isBroker(node) && mustWait {
 			pending.blocked = &wait
 		} else {
 			pending.ready = append(pending.ready, node.ID)
@@ -338,72 +359,17 @@ func (s *situation) findPendingNodes() pendingNodes {
 	return pending
 }
 
-// verify checks the cluster after all nodes have rejoined.
-func (s *situation) verify() nextStep {
-	// Until this delay has passed, a partition's leader may be a broker that is down.
-	delay := s.livenessDelay()
-
-	switch {
-	case len(s.health.offline) > 0:
-		return nextStep{task: Wait, reason: PartitionsOffline, partitions: s.health.offline}
-	case len(s.health.outOfSync) > 0:
-		return nextStep{task: Wait, reason: ReplicasOutOfSync, partitions: s.health.outOfSync}
-	case delay > 0:
-		return nextStep{task: Wait, reason: LeaderJustElected, delay: delay}
-	default:
-		return s.verifyOffsets()
-	}
-}
-
-// verifyWithout checks the cluster while only brokers with follower replicas are missing.
-// The operator may never replace them, and still needs to know whether the records are there.
-func (s *situation) verifyWithout(followers []int32) nextStep {
-	proceed := nextStep{task: Continue, reason: OtherNodesPending, nodes: followers}
-	if len(s.health.offline) > 0 || s.livenessDelay() > 0 {
-		return proceed
-	}
-
-	result := s.verifyOffsets()
-	if result.task == CheckOffsets || result.task == RecordsMissing {
-		return result
-	}
-	proceed.reason = OnlyFollowersLeft
-	proceed.offsets = result.offsets
-	return proceed
-}
-
-// verifyOffsets compares the partitions' end offsets with those on the surviving disks.
-func (s *situation) verifyOffsets() nextStep {
-	queries := s.plan.OffsetQueries(s.cluster)
-	switch {
-	case len(queries) == 0:
-		return nextStep{task: Finished, reason: RecoveryIsVerified}
-	case !s.machine.Node.IsBroker():
-		// A controller's configuration has no credentials for the brokers' listeners.
-		unchecked := s.plan.compareOffsets(queries, &EndOffsets{})
-		return nextStep{
-			task:    Continue,
-			reason:  OffsetsNeedBroker,
-			nodes:   []int32{queries[0].Leader},
-			offsets: unchecked,
-		}
-	case s.cluster.EndOffsets == nil:
-		return nextStep{task: CheckOffsets, reason: OffsetsNotQueried}
-	}
-
-	check := s.plan.compareOffsets(queries, s.cluster.EndOffsets)
-	switch {
-	case len(check.short) > 0:
-		return nextStep{task: RecordsMissing, reason: OffsetsBelowPlan, offsets: check}
-	case len(check.unchecked) > 0:
-		return nextStep{task: Unverified, reason: OffsetQueryFailed, offsets: check}
-	default:
-		return nextStep{task: Finished, reason: RecoveryIsVerified, offsets: check}
-	}
-}
-
+// isSeedNode reports whether the node is the one that receives the seed.
 func (s *situation) isSeedNode() bool {
 	return s.machine.Node.NodeID == s.plan.Seed.NodeID
+}
+
+// hasStaleLog reports whether the node is a controller that must not start with its old
+// metadata log, because it could vote for another stale controller and form a second
+// quorum. If only the addresses change, all voters keep their logs and votes.
+func (s *situation) hasStaleLog() bool {
+	hasOldLog := s.machine.Node.IsController() && s.machine.Disk == Before
+	return hasOldLog && s.plan.Mode != Endpoints
 }
 
 // hasAbandonedLog reports whether the machine has the log of a recovery that this plan
@@ -423,7 +389,7 @@ func (s *situation) isFollowingLeader() bool {
 
 // hasRejoined reports whether a node performs all of its roles in the recovered cluster.
 func (s *situation) hasRejoined(node *Node) bool {
-	if s.plan.wasVoter(node) && !s.cluster.isActiveVoter(node.ID) {
+	if s.plan.mustBeVoter(node) && !s.cluster.isActiveVoter(node.ID) {
 		return false
 	}
 	if !s.plan.isBroker(node) {
@@ -435,6 +401,8 @@ func (s *situation) hasRejoined(node *Node) bool {
 	if s.cluster.isFenced(node.ID) || s.cluster.Follower(node.ID) == nil {
 		return false
 	}
+
+	// A lost node or a controller was restarted, so its old registration proves nothing.
 	wasRestarted := node.Dead || slices.Contains(node.Roles, roleController)
 	return !wasRestarted || s.cluster.hasRegisteredSince(node.ID, s.plan.Seed.EndOffset)
 }

@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -119,7 +117,9 @@ func (s *turnScenario) addFact(keyword string, args []string) {
 	case "node":
 		s.addNode(args)
 	case "log":
-		s.machine.LogEnd = metalog.OffsetAndEpoch{Epoch: s.number(args[0]), Offset: int64(s.number(args[1]))}
+		epoch := s.number(args[0])
+		endOffset := int64(s.number(args[1]))
+		s.machine.LogEnd = metalog.OffsetAndEpoch{Epoch: epoch, Offset: endOffset}
 	case "replica":
 		s.addReplica(args)
 	case "seed-is-running":
@@ -127,17 +127,13 @@ func (s *turnScenario) addFact(keyword string, args []string) {
 	case "leader":
 		s.addLeader(args)
 	case "just-elected":
-		s.cluster.Since = time.Second
+		s.cluster.LeaderAge = time.Second
 	case "brokers":
 		s.addBrokers(args)
 	case "partition":
 		s.addPartition(args)
 	case "offsets":
-		s.cluster.EndOffsets = &EndOffsets{ByPartition: map[string]int64{}, Failure: "connection refused"}
-		for _, arg := range args {
-			name, offset, _ := strings.Cut(arg, "=")
-			s.cluster.EndOffsets.ByPartition[name] = int64(s.number(offset))
-		}
+		s.addOffsets(args)
 	default:
 		s.t.Fatalf("unknown fact %q", keyword)
 	}
@@ -174,16 +170,21 @@ func (s *turnScenario) addBrokers(args []string) {
 
 // addReplica applies "replica PARTITION TOPIC EPOCH END".
 func (s *turnScenario) addReplica(args []string) {
-	topic, partition, _ := strings.Cut(args[0], "-")
+	name := args[0]
+	topicID := s.topicID(args[1])
+	lastEpoch := s.number(args[2])
+	endOffset := int64(s.number(args[3]))
+
+	topic, partition, _ := strings.Cut(name, "-")
 	contents := s.machine.LogDirs[0].Contents.Value
 	contents.Replicas = append(contents.Replicas, &collect.Replica{
-		Name:           args[0],
+		Name:           name,
 		Topic:          topic,
 		Partition:      s.number(partition),
-		TopicID:        s.topicID(args[1]),
-		LastBatchEpoch: s.number(args[2]),
-		EndOffset:      int64(s.number(args[3])),
-		HasRecords:     args[3] != "0",
+		TopicID:        topicID,
+		LastBatchEpoch: lastEpoch,
+		EndOffset:      endOffset,
+		HasRecords:     endOffset != 0,
 	})
 }
 
@@ -197,7 +198,7 @@ func (s *turnScenario) addLeader(args []string) {
 		status.Observers = append(status.Observers, quorum.Replica{ID: id})
 	}
 
-	s.cluster = &Cluster{Status: status, State: s.state.Image(), Since: time.Hour}
+	s.cluster = &Cluster{Status: status, State: s.state.Image(), LeaderAge: time.Hour}
 	s.cluster.State.Leader.Offset = s.plan.Seed.EndOffset
 }
 
@@ -220,6 +221,15 @@ func (s *turnScenario) addPartition(args []string) {
 		record.Leader = record.Isr[0]
 	}
 	s.state.Apply(&metalog.Record{Record: record})
+}
+
+// addOffsets applies "offsets [PARTITION=END]...". The queries of all other partitions fail.
+func (s *turnScenario) addOffsets(args []string) {
+	s.cluster.EndOffsets = &EndOffsets{ByPartition: map[string]int64{}, Failure: "connection refused"}
+	for _, arg := range args {
+		name, offset, _ := strings.Cut(arg, "=")
+		s.cluster.EndOffsets.ByPartition[name] = int64(s.number(offset))
+	}
 }
 
 // number parses a decimal number.
@@ -258,14 +268,13 @@ func (s *turnScenario) run() string {
 	lines := []string{fmt.Sprintf("%s (%s)", step.task, step.reason)}
 
 	turn, err := s.plan.Turn(s.machine, s.cluster, s.seedIsRunning)
-	if refusal, ok := errors.AsType[*fault.Error](err); ok {
+	if err == nil {
+		lines = append(lines, turn.Next...)
+	} else {
+		refusal := mustRefusal(s.t, err)
 		lines = append(lines, refusal.Error())
 		lines = append(lines, refusal.Details...)
 		lines = append(lines, "hint: "+refusal.Hint)
-	} else if err != nil {
-		s.t.Fatalf("Turn error = %v, want a *fault.Error", err)
-	} else {
-		lines = append(lines, turn.Next...)
 	}
 	return strings.Join(lines, "\n") + "\n"
 }

@@ -1,9 +1,6 @@
 package recovery
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // This file has the queries about the nodes of a plan that decide the order of their steps.
 
@@ -27,27 +24,38 @@ func (p *Plan) isBroker(node *Node) bool {
 	return slices.Contains(node.Roles, roleBroker) || slices.Contains(p.TopicData.LeadingBrokers, node.ID)
 }
 
-// wasVoter reports whether a node was a voter before the disaster. Any other controller had
-// been removed on purpose, unless an earlier recovery took its vote away.
-func (p *Plan) wasVoter(node *Node) bool {
+// mustBeVoter reports whether a node has to be a voter when the recovery is complete.
+//
+// That applies to the voters from before the disaster. Any other controller had been
+// removed on purpose, unless the cluster has been recovered before: an earlier recovery
+// may have taken its vote away.
+func (p *Plan) mustBeVoter(node *Node) bool {
 	if !slices.Contains(node.Roles, roleController) {
 		return false
 	}
+	return slices.Contains(p.Quorum.Voters, node.ID) || p.followsEarlierRecovery()
+}
 
-	// The first recovery of a cluster has epoch epochStep. A later seed epoch indicates an
+// followsEarlierRecovery reports whether the cluster has been recovered before.
+func (p *Plan) followsEarlierRecovery() bool {
+	if p.sourceLog().LastEpoch >= epochStep {
+		return true
+	}
+
+	// The first recovery of a cluster starts in epoch epochStep. A later epoch indicates an
 	// earlier recovery, unless abandoned attempts account for it.
-	followsEarlierSeed := p.Seed.Epoch > epochStep && len(p.AbandonedEpochs) == 0
-	sourceWasRecovered := p.sourceLog().LastEpoch >= epochStep
-	return slices.Contains(p.Quorum.Voters, node.ID) || followsEarlierSeed || sourceWasRecovered
+	return p.Seed.Epoch > epochStep && len(p.AbandonedEpochs) == 0
 }
 
 // canLeadPartitions reports whether a broker holds a replica that can become leader.
 func (p *Plan) canLeadPartitions(brokerID int32) bool {
-	if p.TopicData.RecordLoss != "" {
+	hasTopicData := p.TopicData.RecordLoss != "" // always set in a plan that has TopicData
+	if hasTopicData {
 		return slices.Contains(p.TopicData.LeadingBrokers, brokerID)
 	}
 
-	// Plans of earlier builds have only the ISRs, and the replicas that they chose instead.
+	// A plan from an earlier version of kraftctl lists only the ISRs, and the out-of-sync
+	// replicas that it chose as leaders.
 	for _, partitions := range p.InSync {
 		for isr := range partitions.All() {
 			if slices.Contains(isr, brokerID) {
@@ -59,7 +67,8 @@ func (p *Plan) canLeadPartitions(brokerID int32) bool {
 }
 
 // partitionsErasedBy returns the partitions that a lost broker would lead with an empty log.
-// Only earlier builds applied a plan that leaves the leader of such a partition undecided.
+// These are the partitions for which the plan chose no leader. Only earlier versions of
+// kraftctl applied such a plan.
 func (p *Plan) partitionsErasedBy(brokerID int32) []string {
 	var partitions []string
 	for _, stale := range p.Replicas.Stale {
@@ -70,25 +79,32 @@ func (p *Plan) partitionsErasedBy(brokerID int32) []string {
 	return partitions
 }
 
-// firstVoters returns the voters of a static quorum that start right after the seed node.
-// They are one fewer than a majority, so they cannot elect a leader without it, whatever their
-// disks contain. Surviving voters are preferred.
+// firstVoters returns the voters of a static quorum that start right after the node with
+// the recovered log. They are one fewer than a majority, so they cannot elect a leader
+// without that node, whatever their disks contain. Surviving voters are preferred.
 func (p *Plan) firstVoters(voters []int32) []int32 {
-	rank := func(id int32) int {
+	others := p.withoutSeedNode(voters)
+	slices.Sort(others)
+
+	var surviving, dead []int32
+	for _, id := range others {
 		if slices.Contains(p.Quorum.Dead, id) {
-			return 1
+			dead = append(dead, id)
+		} else {
+			surviving = append(surviving, id)
 		}
-		return 0
 	}
 
-	others := p.withoutSeedNode(voters)
-	slices.SortFunc(others, func(a, b int32) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b))
-	})
-	return others[:min(len(voters)/2, len(others))]
+	count := min(len(voters)/2, len(others))
+	return slices.Concat(surviving, dead)[:count]
 }
 
 // withoutSeedNode returns a copy of ids without the node that receives the recovered log.
 func (p *Plan) withoutSeedNode(ids []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return id == p.Seed.NodeID })
+}
+
+// HasNode reports whether the plan lists the node with the given ID.
+func (p *Plan) HasNode(id int32) bool {
+	return p.findNode(id) != nil
 }

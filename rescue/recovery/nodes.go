@@ -34,44 +34,37 @@ type Node struct {
 	// isAhead is true for a broker whose metadata log has records that the recovered log
 	// lacks. It cannot follow the new leader without a restart.
 	isAhead bool
-	// isDecommissioned is true for a broker that is registered only because Kafka never removes a
-	// registration by itself.
+	// isDecommissioned is true for a fenced broker without replicas. It is still registered
+	// because Kafka never removes a registration by itself.
 	isDecommissioned bool
 }
 
-// listNodes returns all nodes of the recovered cluster, by ID. assigned are the brokers to which
-// a partition is assigned.
+// listNodes returns all nodes of the recovered cluster, sorted by ID. assigned are the
+// brokers to which a partition is assigned.
 func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []disks.Comparison) []Node {
 	ids := []int32{quorum.seedNode}
 	if !e.opts.isClone() {
-		ids = union(ids, e.logs.Voters, sliceutil.SortedKeys(e.state.Brokers), sliceutil.SortedKeys(e.opts.Configs),
-			assigned)
+		registered := sliceutil.SortedKeys(e.state.Brokers)
+		configured := sliceutil.SortedKeys(e.opts.Configs)
+		ids = union(ids, e.logs.Voters, registered, configured, assigned)
 	}
 
 	var nodes []Node
 	for _, id := range ids {
 		registration := e.state.Brokers[id]
+		isFenced := registration != nil && registration.Fenced
 		node := Node{
 			ID:               id,
 			Roles:            rolesOf(e, id, quorum.seedNode, assigned),
 			Dead:             slices.Contains(e.opts.Dead, id) && !hasSurvivingDirectory(e, id),
+			Running:          hasLogInUse(e, id),
 			Unseen:           unseenDirectories(e, id, comparisons),
 			wasVoter:         e.isVoter(id),
-			isDecommissioned: registration != nil && registration.Fenced && !slices.Contains(assigned, id),
+			isDecommissioned: isFenced && !slices.Contains(assigned, id),
 		}
 
 		isSurvivingObserver := !node.wasVoter && !node.Dead
-		for _, log := range e.logs.Ranked {
-			if log.NodeID != id {
-				continue
-			}
-			if log.InUse != "" {
-				node.Running = true
-			}
-			if isSurvivingObserver && isAheadOfSource(log, e.source) {
-				node.isAhead = true
-			}
-		}
+		node.isAhead = isSurvivingObserver && isAheadOfSource(e, id)
 
 		isStopped := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
 			return inventory.BrokerID == id && !inventory.Running
@@ -82,9 +75,25 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 	return nodes
 }
 
-// isAheadOfSource reports whether log has records that source lacks.
-func isAheadOfSource(log, source *copies.Copy) bool {
-	return log != source && isUsableLog(log) && copies.Agree(source, log).Until < log.End
+// hasLogInUse reports whether a process uses a metadata log of the given node.
+func hasLogInUse(e *evidence, nodeID int32) bool {
+	return slices.ContainsFunc(e.logs.Ranked, func(log *copies.Copy) bool {
+		return log.NodeID == nodeID && log.InUse != ""
+	})
+}
+
+// isAheadOfSource reports whether a metadata log of the given node has records that are not
+// in the log from which the recovery starts.
+func isAheadOfSource(e *evidence, nodeID int32) bool {
+	for _, log := range e.logs.Ranked {
+		if log.NodeID != nodeID || log == e.source || !isUsableLog(log) {
+			continue
+		}
+		if copies.Agree(e.source, log).Until < log.End {
+			return true
+		}
+	}
+	return false
 }
 
 // describeTask returns the text of the ACTION column for node in the plan.
@@ -137,8 +146,13 @@ func hasSurvivingDirectory(e *evidence, brokerID int32) bool {
 		if *meta.NodeID != brokerID {
 			return false
 		}
-		isRegistered := meta.DirectoryID != nil && ownerOfDirectory(e.state, *meta.DirectoryID) == brokerID
-		return isRegistered || dir.Contents.Value.ReplicaCount() > 0
+		if meta.DirectoryID != nil {
+			owner, isRegistered := ownerOfDirectory(e.state, *meta.DirectoryID)
+			if isRegistered && owner == brokerID {
+				return true
+			}
+		}
+		return dir.Contents.Value.ReplicaCount() > 0
 	})
 }
 
@@ -174,7 +188,8 @@ func checkNoNewDisks(e *evidence, comparisons []disks.Comparison) error {
 		if err != nil {
 			continue // a directory without an ID cannot be compared with the registration
 		}
-		isNew := comparison.Partitions == 0 && ownerOfDirectory(e.state, id) < 0
+		_, isRegistered := ownerOfDirectory(e.state, id)
+		isNew := comparison.Partitions == 0 && !isRegistered
 		unseen := unseenDirectories(e, comparison.NodeID, comparisons)
 		if !isNew || len(unseen) == 0 {
 			continue
@@ -207,9 +222,9 @@ func otherOldVoters(plan *Plan) []int32 {
 	return selectNodes(plan.Nodes, func(node *Node) bool { return node.wasVoter && node.ID != plan.Seed.NodeID })
 }
 
-// Running describes the controllers' metadata logs that are in use. The plan cannot be applied
-// while there are any, because they can still grow.
-func (p *Plan) Running() []string {
+// ControllerLogsInUse describes each metadata log that a running controller uses. The plan
+// cannot be applied while there are any, because those logs can still grow.
+func (p *Plan) ControllerLogsInUse() []string {
 	var inUse []string
 	for _, log := range p.Copies {
 		isController := log.Voter || log.belongsTo(p.Seed.NodeID)

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -120,11 +121,12 @@ type Chosen struct {
 type Loss struct {
 	Safe bool `json:"safe"` // every committed record is certainly in the seed
 
-	// All records below CertainEnd are certainly committed, and are in the seed unless
-	// Words states otherwise. The seed matches the chosen copy below Kept. Records between
-	// the two offsets may not have been committed, but the recovery commits them.
+	// CertainEnd is the offset below which all records are certainly committed. They are in
+	// the seed unless Words states otherwise.
 	CertainEnd int64 `json:"certainEndOffset"`
-	Kept       int64 `json:"keptEndOffset"`
+	// Kept is the end offset of the chosen copy, where the appended batches begin. Records
+	// from CertainEnd to Kept may not have been committed, but the recovery commits them.
+	Kept int64 `json:"keptEndOffset"`
 
 	// From and Until (exclusive) delimit the offsets at which the seed may lack a committed
 	// record. From is -1 if Safe is true, and Until is -1 if there is no known bound.
@@ -160,14 +162,17 @@ type Voter struct {
 
 // Options configures a recovery.
 type Options struct {
-	Dead            []int32        // the IDs of permanently lost nodes
-	DeadDirectories []clusterid.ID // the IDs of permanently lost log directories
+	Dead            []int32        // the IDs of permanently lost nodes (--dead)
+	DeadDirectories []clusterid.ID // the IDs of permanently lost log directories (--dead)
 
-	Standalone bool       // makes the seed's node the only voter
-	ClusterID  string     // if set, the seed starts a separate cluster with this ID
-	Endpoints  []Endpoint // new addresses of voters
-	From       string     // the name or node ID of a copy to use instead of the best one
-	Node       int32      // the node that receives the seed, or -1 to choose automatically
+	Standalone bool       // makes the seed's node the only voter (--force-standalone)
+	ClusterID  string     // if set, the seed starts a separate cluster with this ID (--cluster-id)
+	Endpoints  []Endpoint // new addresses of voters (--set-endpoint)
+	From       string     // the name or node ID of a copy to use instead of the best one (--copy)
+
+	// Node is the node that receives the seed (--as-node). It must be -1 to let the planner
+	// choose, because 0 is a valid node ID.
+	Node int32
 
 	Configs     map[int32]config.Node // the configurations of nodes, by ID, for the steps
 	Inventories []reconcile.Inventory // the contents of the surviving brokers' disks
@@ -203,7 +208,7 @@ func (p *Plan) sourceLog() RankedCopy {
 			return log
 		}
 	}
-	return RankedCopy{LastEpoch: -1}
+	return RankedCopy{LastEpoch: noUsablePart}
 }
 
 // Work returns the files that create the seed in the directory out, and reports whose
@@ -219,4 +224,29 @@ func (p *Plan) Work(out, prefix string) stage.Work {
 		Files:        p.Files,
 		Reports:      stage.Reports(prefix, headline+Text(p), p.Report()),
 	}
+}
+
+// FormatRelease returns the Kafka version for which replacement nodes are formatted. It is the
+// oldest one that supports the cluster's metadata.version, so that every node can read the
+// result. A dynamic quorum needs at least 3.9, for --no-initial-controllers.
+func (p *Plan) FormatRelease() release.Release {
+	for _, candidate := range release.All() {
+		_, isSupported := candidate.ParseMetadataVersion(p.Quorum.MetadataVersion)
+		supportsQuorum := p.Mode == Static || candidate >= release.V3_9
+		if isSupported && supportsQuorum {
+			return candidate
+		}
+	}
+	return release.Newest()
+}
+
+// voterAddresses returns the first address of each new voter that has one, as HOST:PORT.
+func (p *Plan) voterAddresses() []string {
+	var addresses []string
+	for _, voter := range p.Seed.Voters {
+		if len(voter.Endpoints) > 0 {
+			addresses = append(addresses, voter.Endpoints[0].Address())
+		}
+	}
+	return addresses
 }

@@ -90,6 +90,22 @@ type planLine struct {
 	values  map[string]string
 }
 
+// parsePlanLine parses the words that follow the keyword of a line.
+func parsePlanLine(t *testing.T, words []string) planLine {
+	line := planLine{t: t, values: map[string]string{}}
+	if len(words) == 0 {
+		return line
+	}
+
+	line.subject = words[0]
+	for _, word := range words[1:] {
+		key, value, _ := strings.Cut(word, "=")
+		line.values[key] = value
+	}
+	return line
+}
+
+// has reports whether the line has key, with or without a value.
 func (l planLine) has(key string) bool {
 	_, ok := l.values[key]
 	return ok
@@ -104,10 +120,12 @@ func (l planLine) parse(value string) int32 {
 	return int32(number)
 }
 
+// number returns the value of key, or 0 if the line lacks it.
 func (l planLine) number(key string) int32 {
 	return l.parse(l.values[key])
 }
 
+// numbers returns the comma-separated values of key.
 func (l planLine) numbers(key string) []int32 {
 	var numbers []int32
 	for value := range strings.SplitSeq(l.values[key], ",") {
@@ -135,11 +153,11 @@ type planDisk struct {
 
 // planScenario is a parsed input.
 type planScenario struct {
-	log        *node
-	isComplete bool
+	log        *node // the metadata log of voter 1
+	isComplete bool  // the log of voter 2 is passed too, which makes a majority
 	opts       Options
 	disks      []*planDisk
-	lastTopic  clusterid.ID
+	lastTopic  clusterid.ID // the topic to which "partition" lines refer
 }
 
 // add applies one line of an input. See TestPlanScenarios for the syntax.
@@ -263,18 +281,11 @@ func parsePlanScenario(t *testing.T, input string) *planScenario {
 		if len(words) == 0 || words[0] == "#" {
 			continue
 		}
-		line := planLine{t: t, values: map[string]string{}}
-		if len(words) > 1 {
-			line.subject = words[1]
-		}
-		for _, word := range words[min(2, len(words)):] {
-			key, value, _ := strings.Cut(word, "=")
-			line.values[key] = value
-		}
-		s.add(words[0], line)
+		s.add(words[0], parsePlanLine(t, words[1:]))
 	}
 
 	for i, disk := range s.disks {
+		// The file has its format version, the number of entries, and the entries.
 		checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(disk.highWatermarks), strings.Join(disk.highWatermarks, ""))
 		disk.files["replication-offset-checkpoint"] = &fstest.MapFile{Data: checkpoint}
 		dir := collectDirectory(t, fmt.Sprintf("disk%d", i+1), disk.files)

@@ -88,10 +88,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 				}
 			}
 
-			p, err := NewPlan(sources, Options{Dead: dead, Standalone: true, Node: defaultSeedNode})
-			if err != nil {
-				t.Fatal(err)
-			}
+			p := mustPlanCopies(t, sources, Options{Dead: dead, Standalone: true, Node: defaultSeedNode})
 			if p.Mode != test.mode {
 				t.Errorf("mode = %s, want %s", p.Mode, test.mode)
 			}
@@ -266,12 +263,11 @@ func TestForeignCopiesAreRefused(t *testing.T) {
 
 func TestEndpointsKeepTheVoters(t *testing.T) {
 	nodes := dynamicQuorumOfThree()
-	p := mustPlan(t,
-		Options{
-			Node:      defaultSeedNode,
-			Endpoints: []Endpoint{newEndpoint(2, "CONTROLLER", "new", 1), newEndpoint(2, "SECURE", "new", 2)},
-		},
-		nodes...)
+	opts := Options{
+		Node:      defaultSeedNode,
+		Endpoints: []Endpoint{newEndpoint(2, "CONTROLLER", "new", 1), newEndpoint(2, "SECURE", "new", 2)},
+	}
+	p := mustPlan(t, opts, nodes...)
 	if p.Mode != Endpoints {
 		t.Errorf("mode = %s, want %s", p.Mode, Endpoints)
 	}
@@ -286,13 +282,12 @@ func TestEndpointsKeepTheVoters(t *testing.T) {
 	}
 
 	voters := loadImage(t, seedLog(t, p)).Voters
-	tests := map[int32]string{
-		1: "[CONTROLLER://c1:9093]",
-		2: "[CONTROLLER://new:1 SECURE://new:2]",
-		3: "[CONTROLLER://c3:9093]",
+	wantEndpoints := map[int32][]string{
+		1: {"CONTROLLER://c1:9093"},
+		2: {"CONTROLLER://new:1", "SECURE://new:2"},
+		3: {"CONTROLLER://c3:9093"},
 	}
-
-	for id, want := range tests {
+	for id, want := range wantEndpoints {
 		voter := voters[id]
 		if voter == nil {
 			t.Fatalf("voter %d is missing from the seed", id)
@@ -300,7 +295,7 @@ func TestEndpointsKeepTheVoters(t *testing.T) {
 		if voter.Directory != directoryOf(id) {
 			t.Errorf("directory ID of voter %d = %s, want %s", id, voter.Directory, directoryOf(id))
 		}
-		if got := "[" + strings.Join(text.Strings(voter.Endpoints), " ") + "]"; got != want {
+		if got := text.Strings(voter.Endpoints); !slices.Equal(got, want) {
 			t.Errorf("voter %d listens at %s, want %s", id, got, want)
 		}
 	}
@@ -381,8 +376,11 @@ func TestFromOverridesBestCopy(t *testing.T) {
 		t.Error("Loss.Safe = true, want false")
 	}
 	// Node 2's log ends at offset 4, and node 3's at offset 7.
-	if p.Loss.From != 4 || p.Loss.Until != 7 {
-		t.Errorf("offsets at risk = [%d, %d), want [4, 7)", p.Loss.From, p.Loss.Until)
+	if p.Loss.From != 4 {
+		t.Errorf("Loss.From = %d, want 4", p.Loss.From)
+	}
+	if p.Loss.Until != 7 {
+		t.Errorf("Loss.Until = %d, want 7", p.Loss.Until)
 	}
 	if p.Seed.NodeID != 1 {
 		t.Errorf("the seed is for node %d, want node 1", p.Seed.NodeID)
@@ -392,27 +390,33 @@ func TestFromOverridesBestCopy(t *testing.T) {
 // TestDamageCoveredBySnapshot checks that the seed consists of the snapshot and the log
 // after the damage.
 func TestDamageCoveredBySnapshot(t *testing.T) {
-	voter := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, 1)
-	const recordByte = 65 // past the batch header, and covered by the CRC
-	thirdBatch := voter.size()
-	voter.addNoOps(1, 13).snapshot(6, 1)
-	logSize := voter.size()
-	voter.corruptByte(thirdBatch + recordByte)
+	const (
+		corruptOffset  = 2
+		snapshotOffset = 6
+		wantStart      = corruptOffset + 1
+	)
+	voter := newNode(1).elect(1, 1, 1, 2, 3).addNoOps(1, corruptOffset-1)
+	corruptBatch := voter.size()
+	voter.addNoOps(1, 13).snapshot(snapshotOffset, 1)
+	voter.corruptByte(corruptBatch + batchRecordByte)
 
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, voter)
-	if p.Seed.StartOffset != 3 || p.Seed.EndOffset != 16 {
-		t.Errorf("seed = %+v, want offsets [3, 16)", p.Seed)
+	if p.Seed.StartOffset != wantStart {
+		t.Errorf("Seed.StartOffset = %d, want %d", p.Seed.StartOffset, wantStart)
+	}
+	if want := voter.next + 1; p.Seed.EndOffset != want { // the seed appends a LeaderChange
+		t.Errorf("Seed.EndOffset = %d, want %d", p.Seed.EndOffset, want)
+	}
+	if cut := p.Copies[0].Cut; cut == 0 || cut >= int64(voter.size()) {
+		t.Errorf("%d bytes are unusable, want more than 0 and fewer than %d", cut, voter.size())
 	}
 
 	seed := seedLog(t, p)
-	if len(seed.Segments) != 1 || seed.Segments[0].Offset != 3 {
-		t.Errorf("segments = %v, want one at offset 3", seed.Segments)
+	if len(seed.Segments) != 1 || seed.Segments[0].Offset != wantStart {
+		t.Errorf("segments = %v, want one at offset %d", seed.Segments, wantStart)
 	}
-	if len(seed.Snapshots) != 1 || seed.Snapshots[0].Offset != 6 {
-		t.Errorf("snapshots = %v, want one at offset 6", seed.Snapshots)
-	}
-	if p.Copies[0].Cut == 0 || p.Copies[0].Cut >= int64(logSize) {
-		t.Errorf("%d bytes are unusable, want more than 0 and fewer than %d", p.Copies[0].Cut, logSize)
+	if len(seed.Snapshots) != 1 || seed.Snapshots[0].Offset != snapshotOffset {
+		t.Errorf("snapshots = %v, want one at offset %d", seed.Snapshots, snapshotOffset)
 	}
 }
 
@@ -433,8 +437,9 @@ func TestHashCoversInputs(t *testing.T) {
 	}
 
 	before := mustPlan(t, opts, newNodes()...)
-	opts.Out = "b"
-	if got := mustPlan(t, opts, newNodes()...).Hash; got != before.Hash {
+	otherOut := opts
+	otherOut.Out = "b"
+	if got := mustPlan(t, otherOut, newNodes()...).Hash; got != before.Hash {
 		t.Errorf("hash with another output directory = %s, want %s", got, before.Hash)
 	}
 
@@ -468,6 +473,7 @@ func TestSeedSurvivesPowerCuts(t *testing.T) {
 	const (
 		sampleCount = 6
 		randomSeed  = 1
+		minStates   = 50 // guards against a simulation that covers almost nothing
 	)
 	states := 0
 	disk.After = func(crash.Operation) {
@@ -486,8 +492,8 @@ func TestSeedSurvivesPowerCuts(t *testing.T) {
 	if err := stage.Make(t.Context(), disk, work); err != nil {
 		t.Fatal(err)
 	}
-	if states < 50 {
-		t.Errorf("tested %d crash states, want at least 50", states)
+	if states < minStates {
+		t.Errorf("tested %d crash states, want at least %d", states, minStates)
 	}
 }
 

@@ -138,15 +138,18 @@ func (p *Plan) validate() error {
 	return nil
 }
 
-// HasNode reports whether the plan lists the node with the given ID.
-func (p *Plan) HasNode(id int32) bool {
-	return p.findNode(id) != nil
+// computeHash returns the SHA-256 of the plan's compact JSON form, in hexadecimal. It
+// covers every field that hashedFields does not clear.
+func (p *Plan) computeHash() (string, error) {
+	hash := sha256.New()
+	if err := p.hashedFields().writeHashInput(hash); err != nil {
+		return "", fmt.Errorf("cannot encode the recovery plan: %w", err)
+	}
+	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// computeHash returns the SHA-256 of the plan's compact JSON form, in hexadecimal. It
-// covers every field that is not cleared here. Since version 3, the data about topics
-// follows the rest of the plan, one topic at a time, because it can have many megabytes.
-func (p *Plan) computeHash() (string, error) {
+// hashedFields returns a copy of the plan without the fields that the hash does not cover.
+func (p *Plan) hashedFields() *Plan {
 	covered := *p
 
 	// The steps quote the hash, and --out may differ between the review and --apply.
@@ -170,23 +173,22 @@ func (p *Plan) computeHash() (string, error) {
 		covered.Nodes = nil
 		covered.InSync = nil
 	}
+	return &covered
+}
 
-	hash := sha256.New()
-	var err error
+// writeHashInput writes the plan to hash, in the layout that p.HashVersion selects.
+func (p *Plan) writeHashInput(hash io.Writer) error {
 	if p.HashVersion < currentHashVersion {
-		err = hashJSON(hash, covered)
-	} else {
-		err = errors.Join(
-			hashJSON(hash, covered.withoutTopics()),
-			hashTopics(hash, "isrBefore", p.InSync),
-			hashTopics(hash, "partitionEnds", p.TopicData.Ends),
-			hashTopics(hash, "topicIdsByName", p.TopicData.TopicIDs),
-		)
+		return hashJSON(hash, *p)
 	}
-	if err != nil {
-		return "", fmt.Errorf("cannot encode the recovery plan: %w", err)
-	}
-	return hex.EncodeToString(hash.Sum(nil)), nil
+
+	// The data about topics can have many megabytes, so it is encoded one topic at a time.
+	return errors.Join(
+		hashJSON(hash, p.withoutTopics()),
+		hashTopics(hash, "isrBefore", p.InSync),
+		hashTopics(hash, "partitionEnds", p.TopicData.Ends),
+		hashTopics(hash, "topicIdsByName", p.TopicData.TopicIDs),
+	)
 }
 
 // hashTopics writes each entry of byTopic to hash, in the order of the topic names.

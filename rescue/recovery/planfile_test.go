@@ -1,9 +1,9 @@
 package recovery
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -35,9 +35,11 @@ func storedPlan(t *testing.T, name string) []byte {
 func TestStoredPlansStillVerify(t *testing.T) {
 	names := []string{"legacy-static", "legacy-dynamic", "hash-version-1"}
 	for _, name := range names {
-		if _, err := ParsePlan(storedPlan(t, name)); err != nil {
-			t.Errorf("ParsePlan(%s) = %v, want no error; if you added a field to the plan, tag it omitzero", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			if _, err := ParsePlan(storedPlan(t, name)); err != nil {
+				t.Errorf("ParsePlan() = %v, want no error; if you added a field to the plan, tag it omitzero", err)
+			}
+		})
 	}
 }
 
@@ -105,8 +107,8 @@ func TestParsePlanRejectsEveryChangedValue(t *testing.T) {
 }
 
 func TestParsePlanErrors(t *testing.T) {
-	current := string(storedPlan(t, "hash-version-1"))
-	replace := func(from, to string) string { return strings.Replace(current, from, to, 1) }
+	valid := string(storedPlan(t, "hash-version-1"))
+	replace := func(from, to string) string { return strings.Replace(valid, from, to, 1) }
 
 	tests := []struct {
 		name string
@@ -193,28 +195,52 @@ func TestLegacyPlanMustListEveryVoter(t *testing.T) {
 	checkErrorContains(t, "ParsePlan", err, "controller 1 is missing from the node list")
 }
 
+// TestPlanWithUnusualPathVerifies uses paths in which JSON encoding replaces or escapes a
+// character.
 func TestPlanWithUnusualPathVerifies(t *testing.T) {
-	// JSON encoding replaces or escapes a character in each of these names.
-	names := []string{"latin1-\xe9", "replaced-\ufffd", "<a&b>"}
-	for _, name := range names {
-		sources := copiesOf(t, staticQuorumOfThree()[0])
-		sources[0].Name = name
-		plan, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
-		if err != nil {
-			t.Fatal(err)
-		}
+	paths := map[string]string{
+		"invalid UTF-8":         "latin1-\xe9",
+		"replacement character": "replaced-\ufffd",
+		"HTML characters":       "<a&b>",
+	}
+	for name, path := range paths {
+		t.Run(name, func(t *testing.T) {
+			sources := copiesOf(t, staticQuorumOfThree()[0])
+			sources[0].Name = path
+			plan := mustPlanCopies(t, sources, Options{Dead: []int32{2, 3}, Node: defaultSeedNode})
 
-		var file bytes.Buffer
-		reports := plan.Work("seed", "seed").Reports
-		report, err := reports[len(reports)-1].Open() // the JSON report comes last
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := file.ReadFrom(report); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := ParsePlan(file.Bytes()); err != nil {
-			t.Errorf("copy %q: ParsePlan() = %v, want no error", name, err)
-		}
+			if _, err := ParsePlan(readJSONReport(t, plan)); err != nil {
+				t.Errorf("ParsePlan(plan with path %q) = %v, want no error", path, err)
+			}
+		})
+	}
+}
+
+// readJSONReport returns the plan file that applying plan would write.
+func readJSONReport(t *testing.T, plan *Plan) []byte {
+	t.Helper()
+	reports := plan.Work("seed", "seed").Reports
+	report, err := reports[len(reports)-1].Open() // the JSON report comes last
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer report.Close()
+
+	data, err := io.ReadAll(report)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func TestHashIgnoresRunningNodes(t *testing.T) {
+	sources := copiesOf(t, dynamicQuorumOfThree()[0])
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
+	p := mustPlanCopies(t, sources, opts)
+
+	sources[0].InUse = "by process 7"
+	again := mustPlanCopies(t, sources, opts)
+	if again.Hash != p.Hash {
+		t.Errorf("hash with a running node = %s, want %s", again.Hash, p.Hash)
 	}
 }

@@ -62,7 +62,7 @@ func findDeletedTopics(
 	deleted := map[clusterid.ID]bool{}
 	for _, log := range logs {
 		if len(deleted) == len(unknown) {
-			break
+			break // every unknown topic is accounted for
 		}
 		if !isUsableLog(log) {
 			continue
@@ -113,11 +113,13 @@ func findDeletionsInLog(log, source *copies.Copy, unknown map[clusterid.ID]bool)
 type nodeFiles struct {
 	// properties is the seed node's meta.properties, or nil if a new one is needed.
 	properties []byte
-	// propertiesError explains why the file in the log directory of propertiesOwner is unusable.
+	// propertiesError is set if the existing meta.properties is unreadable. That is not fatal:
+	// the plan generates a new file, and warns about it.
 	propertiesError error
+	// propertiesOwner names the node of that file in the warning.
 	propertiesOwner string
 
-	// bootstrap has bootstrap.checkpoint, if that file exists.
+	// bootstrap has one element, bootstrap.checkpoint, or none if that file does not exist.
 	bootstrap []stage.File
 }
 
@@ -130,7 +132,7 @@ func readNodeFiles(source *copies.Copy, quorum newQuorum, isClone bool) (nodeFil
 		files.propertiesOwner = seedNodeLog.Title()
 	}
 
-	// The bootstrap snapshot is the same on all nodes of a cluster.
+	// The bootstrap snapshot is the same on all nodes of a cluster, so use the first one found.
 	for _, log := range []*copies.Copy{seedNodeLog, source} {
 		if log == nil || log.Log.Bootstrap.Kind != metalog.Bootstrap {
 			continue
@@ -169,8 +171,10 @@ func readProperties(log *copies.Copy, nodeID int32) ([]byte, error) {
 // readLogFiles returns the snapshots and segments of the seed, with their checksums. They are
 // the valid part of the source log, followed by the tail.
 func readLogFiles(valid *metalog.Log, tail *Tail) ([]stage.File, tailExtent, error) {
-	var files []stage.File
+	// checksum is reset before each file, not after, so that the tail can be added to the
+	// checksum of the last segment without reading that segment again.
 	checksum := sha256.New()
+	var files []stage.File
 	for _, name := range slices.Concat(valid.Snapshots, valid.Segments) {
 		checksum.Reset()
 		file, err := checksumLogFile(valid, name, checksum)
@@ -186,7 +190,7 @@ func readLogFiles(valid *metalog.Log, tail *Tail) ([]stage.File, tailExtent, err
 		files = append(files, stage.Bytes(metadataFolder+metalog.SegmentName(tail.Offset), stage.Secret, nil))
 	}
 
-	// The tail is appended to the last segment. checksum still holds the state of that file.
+	// The tail is appended to the last segment.
 	last := &files[len(files)-1]
 	extent := tail.measure(checksum)
 	last.Size += extent.size
@@ -198,7 +202,8 @@ func readLogFiles(valid *metalog.Log, tail *Tail) ([]stage.File, tailExtent, err
 // An opener opens the content of a file of the seed.
 type opener = func() (io.ReadCloser, error)
 
-// checksumLogFile reads a file of log into checksum, which must be an empty SHA-256.
+// checksumLogFile returns the seed's entry for a file of log. It writes the content of the
+// file to checksum, which must be an empty SHA-256.
 func checksumLogFile(log *metalog.Log, name metalog.Name, checksum hash.Hash) (stage.File, error) {
 	info, err := log.Stat(name.Base)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"path"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -25,31 +24,26 @@ type Rebuild struct {
 	FeatureSource string           `json:"featureSource,omitempty"`
 	FeatureLevels map[string]int16 `json:"featureLevels"`
 
-	// LostBrokers are dead, and none of their topic data was passed.
+	// LostBrokers are the brokers in --dead for which no log directory was passed.
 	LostBrokers []int32 `json:"deadNodeIds,omitempty"`
 
 	unusableLogs []RankedCopy // the remains of the voters' logs, for Plan.Copies
 	warnings     []string     // added to Plan.Warnings
 }
 
-// NoMetadataError returns the error for a recovery without any usable metadata log.
-func NoMetadataError() error {
-	return usageError("pass the metadata log directory of any controller or broker, or a backup archive; if none "+
-		"survives, add --without-metadata to rebuild the metadata from the brokers' topic data",
-		"none of the given paths contains a usable metadata log or snapshot")
-}
-
 // NewPlanWithoutMetadata plans a recovery from opts.Inventories alone. logs are the remains
 // of the metadata logs in the given directories, and none of them may be usable.
 // releaseVersion is the value of --release-version, or empty.
 func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion string) (*Plan, error) {
-	remains, err := ignoreLogsWithoutMetadata(logs, &opts)
+	remains, err := markEmptyLogsUnusable(logs, &opts)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkNoMetadataSurvives(remains, opts.Inventories); err != nil {
 		return nil, err
 	}
+
+	// Without a metadata log, the disks and the configurations must describe the cluster.
 	clusterID, err := clusterOfInventories(opts.Inventories)
 	if err != nil {
 		return nil, err
@@ -58,48 +52,69 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 	if err != nil {
 		return nil, err
 	}
+	rebuild, err := newRebuild(remains, quorum, &opts, releaseVersion)
+	if err != nil {
+		return nil, err
+	}
 
+	generated, err := emptyClusterLog(quorum, rebuild.FeatureLevels, remains, &opts)
+	if err != nil {
+		return nil, err
+	}
+	generated.ClusterID = clusterID
+	if id := directoriesOf(opts.Inventories)[0].Meta.Value.DirectoryID; id != nil {
+		// This tells the planner that the cluster's Kafka version supports directory IDs.
+		generated.DirectoryID = id.String()
+	}
+
+	// The first controller keeps its meta.properties if only the log in that directory is lost.
+	sources := []*copies.Copy{generated}
+	if own := findMetadataDirectory(remains, opts.Configs[quorum.first]); own != nil {
+		sources = append(sources, own)
+	}
+	return NewPlan(sources, optionsForRebuild(opts, quorum, rebuild))
+}
+
+// newRebuild chooses the feature levels of the recovered cluster, and records what is lost.
+func newRebuild(remains []*copies.Copy, quorum *lostQuorum, opts *Options, releaseVersion string) (*Rebuild, error) {
 	rebuild, err := chooseFeatures(remains, releaseVersion)
 	if err != nil {
 		return nil, err
 	}
-	if err := rebuild.checkMetadataVersion(quorum.isDynamic, &opts); err != nil {
+	if err := rebuild.checkMetadataVersion(quorum.isDynamic, opts); err != nil {
 		return nil, err
 	}
+
 	rebuild.warnings = append(rebuild.warnings, quorum.warnings...)
 	rebuild.noteUnusableLogs(remains, quorum.voters)
+	rebuild.LostBrokers = findLostBrokers(opts, quorum)
+	return rebuild, nil
+}
 
-	empty, err := emptyClusterLog(quorum, rebuild.FeatureLevels, remains, &opts)
-	if err != nil {
-		return nil, err
-	}
-	empty.ClusterID = clusterID
-	if id := directoriesOf(opts.Inventories)[0].Meta.Value.DirectoryID; id != nil {
-		// This tells the planner that the cluster's Kafka version supports directory IDs.
-		empty.DirectoryID = id.String()
-	}
-
+// optionsForRebuild returns the options with which [NewPlan] plans from the generated log.
+func optionsForRebuild(opts Options, quorum *lostQuorum, rebuild *Rebuild) Options {
 	opts.Configs = withAssumedBrokers(opts.Configs, opts.Dead, quorum.voters)
 	opts.Node = quorum.first
 	opts.Standalone = quorum.isDynamic
 	opts.rebuild = rebuild
-	rebuild.LostBrokers = findLostBrokers(&opts, quorum.first)
-
-	// The first controller keeps its meta.properties if only the log in that directory is lost.
-	sources := []*copies.Copy{empty}
-	if own := findMetadataDirectory(remains, opts.Configs[quorum.first]); own != nil {
-		sources = append(sources, own)
-	}
-	return NewPlan(sources, opts)
+	return opts
 }
 
-// ignoreLogsWithoutMetadata returns a copy of logs in which the logs that have no metadata of
-// the lost cluster are unusable.
-func ignoreLogsWithoutMetadata(logs []*copies.Copy, opts *Options) ([]*copies.Copy, error) {
+// markEmptyLogsUnusable returns a copy of logs in which the logs that contain no metadata
+// of the lost cluster are marked as unusable. These are the logs with only control records,
+// and those that an abandoned rebuild generated.
+func markEmptyLogsUnusable(logs []*copies.Copy, opts *Options) ([]*copies.Copy, error) {
+	marked := slices.Clone(logs)
 	if len(opts.AbandonedEpochs) > 0 {
-		return ignoreUninitializedLogs(ignoreGeneratedLogs(logs))
+		// The caller has cut off the records that the abandoned recovery appended. If that
+		// recovery was a rebuild, the last remaining record is a generated one.
+		for i, log := range logs {
+			if isUsableLog(log) && log.LastTime == generatedTime {
+				marked[i] = asUnusable(log)
+			}
+		}
 	}
-	return ignoreUninitializedLogs(logs)
+	return markUninitializedLogsUnusable(marked)
 }
 
 // withAssumedBrokers returns a copy of configs that also has a broker for each dead node
@@ -118,14 +133,17 @@ func withAssumedBrokers(configs map[int32]config.Node, dead, voters []int32) map
 }
 
 // findLostBrokers returns the sorted IDs of the dead brokers whose topic data was not
-// passed. A node without a configuration is assumed to have the roles of firstVoter,
-// because the voters usually have the same roles.
-func findLostBrokers(opts *Options, firstVoter int32) []int32 {
+// passed.
+func findLostBrokers(opts *Options, quorum *lostQuorum) []int32 {
+	configs := withAssumedBrokers(opts.Configs, opts.Dead, quorum.voters)
+
 	var lost []int32
 	for _, id := range sortedDistinct(opts.Dead) {
-		node, isConfigured := opts.Configs[id]
-		if !isConfigured {
-			node = opts.Configs[firstVoter]
+		node, hasRoles := configs[id]
+		if !hasRoles {
+			// withAssumedBrokers omits only the unconfigured voters. Voters usually have the
+			// same roles, so use those of the first one.
+			node = configs[quorum.first]
 		}
 		if node.IsBroker() && !hasInventory(opts.Inventories, id) {
 			lost = append(lost, id)
@@ -134,21 +152,10 @@ func findLostBrokers(opts *Options, firstVoter int32) []int32 {
 	return lost
 }
 
-// ignoreGeneratedLogs returns a copy of logs in which every log that an abandoned rebuild
-// installed is unusable. The records of an abandoned recovery are hidden, so such a log
-// ends with a generated record, which has the timestamp generatedTime.
-func ignoreGeneratedLogs(logs []*copies.Copy) []*copies.Copy {
-	logs = slices.Clone(logs)
-	for i, log := range logs {
-		if isUsableLog(log) && log.LastTime == generatedTime {
-			logs[i] = asUnusable(log)
-		}
-	}
-	return logs
-}
-
-// noteUnusableLogs records the metadata logs that still have files. The recovery moves a
-// controller's log aside, so --continue must not mistake it for newer metadata.
+// noteUnusableLogs records the unusable metadata logs that still have segments, which
+// --continue could mistake for newer metadata. A voter's log is listed in the plan, because
+// the recovery moves it aside. A broker's log gets a warning, because the operator must
+// move it.
 func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 	for _, log := range logs {
 		switch {
@@ -217,77 +224,21 @@ func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
 	return first.Meta.Value.ClusterID, nil
 }
 
-// hasInventory reports whether any log directory of a broker was passed.
-func hasInventory(inventories []reconcile.Inventory, brokerID int32) bool {
-	return slices.ContainsFunc(inventories, func(i reconcile.Inventory) bool { return i.BrokerID == brokerID })
-}
-
 // findMetadataDirectory returns the entry of logs that is a node's metadata.log.dir, or nil. The
 // node's other directories have other directory IDs, which the recovered log must not take.
 func findMetadataDirectory(logs []*copies.Copy, node config.Node) *copies.Copy {
 	for _, log := range logs {
+		if log.NodeID != node.NodeID {
+			continue
+		}
+
 		dir := log.Log.LogDir()
-		isMetadataDir := dir.Nested || len(node.Directories()) == 1 || path.Clean(node.MetadataLogDir) == dir.Path
-		if log.NodeID == node.NodeID && isMetadataDir {
+		isOnlyDirectory := len(node.Directories()) == 1
+		isConfiguredPath := path.Clean(node.MetadataLogDir) == dir.Path
+		hasLogSubdirectory := dir.Nested
+		if hasLogSubdirectory || isOnlyDirectory || isConfiguredPath {
 			return log
 		}
 	}
 	return nil
-}
-
-// amend corrects a plan that was made from the generated log, which is no evidence of what
-// the cluster contained.
-func (r *Rebuild) amend(plan *Plan) {
-	plan.Rebuild = r
-	plan.Copies = append([]RankedCopy{}, r.unusableLogs...)
-	plan.Chosen = Chosen{Why: "no metadata log survived"}
-
-	// Any record from offset 0 on may be lost, with no known upper bound.
-	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
-
-	removeUnregisteredBrokerWarnings(plan)
-	plan.Warnings = slices.Concat(rebuildWarnings, r.warnings, plan.Warnings)
-
-	plan.TopicData.MetadataLoss = reconcile.Certain
-	if len(r.LostBrokers) > 0 {
-		addLossOnLostBrokers(plan)
-	}
-}
-
-// removeUnregisteredBrokerWarnings removes the warnings about brokers that the generated
-// log does not register. That is harmless, because all of their replicas are adopted.
-func removeUnregisteredBrokerWarnings(plan *Plan) {
-	for _, broker := range plan.Brokers {
-		// An otherwise empty comparison produces only the warning about the registration.
-		unregistered := &disks.Comparison{NodeID: broker.NodeID, Directory: broker.Directory}
-		plan.Warnings = slices.DeleteFunc(plan.Warnings, func(warning string) bool {
-			return slices.Contains(unregistered.Warnings(), warning)
-		})
-	}
-}
-
-// addLossOnLostBrokers reports a possible loss for every adopted partition that has no
-// other loss. Without metadata, it is unknown which replicas the lost brokers had, and
-// whether the surviving replicas were in sync.
-func addLossOnLostBrokers(plan *Plan) {
-	data := &plan.TopicData
-	listed := map[string]bool{}
-	for _, loss := range data.Losses {
-		for _, name := range loss.Partitions {
-			listed[name] = true
-		}
-	}
-
-	loss := reconcile.Loss{Cause: reconcile.NewerOnLostDisks, Level: reconcile.Possible}
-	for _, topic := range data.Adoptions {
-		for number := range topic.Count {
-			if name := fmt.Sprintf("%s-%d", topic.Topic, number); !listed[name] {
-				loss.Add(name)
-			}
-		}
-	}
-	if loss.Count > 0 {
-		data.Losses = append(data.Losses, loss)
-	}
-	data.RecordLoss = reconcile.LevelOf(data.Losses)
 }

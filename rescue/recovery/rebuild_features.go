@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 const (
@@ -18,6 +19,12 @@ const (
 
 	// passReleaseVersion is the hint for a missing or unsuitable metadata.version.
 	passReleaseVersion = "pass the Kafka version that the cluster was running, for example --release-version 3.9"
+)
+
+// The oldest metadata.version that supports each kind of cluster.
+const (
+	minVersionForSeveralLogDirs = "3.7-IV2"
+	minVersionForDynamicQuorum  = "3.9-IV0"
 )
 
 // chooseFeatures returns a Rebuild with the feature levels of the recovered cluster: the
@@ -68,26 +75,28 @@ func defaultFeatures(releaseVersion string) (*Rebuild, error) {
 // bootstrapFeatures returns the levels in the bootstrap.checkpoint with the highest
 // metadata.version. That directory was formatted last, so it is closest to the lost state.
 func bootstrapFeatures(logs []*copies.Copy) (*Rebuild, error) {
-	best := &Rebuild{}
+	newest := &Rebuild{}
 	for _, log := range logs {
 		levels, err := readBootstrapLevels(log.Log)
 		if err != nil {
 			return nil, err
 		}
-		if levels[release.MetadataVersionFeature] > best.FeatureLevels[release.MetadataVersionFeature] {
-			best = &Rebuild{FeatureSource: path.Join(log.Name, metalog.BootstrapName), FeatureLevels: levels}
+		if levels[release.MetadataVersionFeature] > newest.FeatureLevels[release.MetadataVersionFeature] {
+			newest = &Rebuild{FeatureSource: path.Join(log.Name, metalog.BootstrapName), FeatureLevels: levels}
 		}
 	}
-	if best.FeatureSource == "" {
+	if newest.FeatureSource == "" {
 		return nil, usageError(passReleaseVersion,
 			"cannot determine metadata.version because no given directory has a valid %s file", metalog.BootstrapName)
 	}
 
-	best.warnings = []string{"The feature levels come from " + best.FeatureSource + ", which was written when that " +
-		"directory was formatted. " +
-		"If you have upgraded Kafka since then, create the plan again with --release-version. Otherwise, clients " +
-		"that need newer features, such as the consumer group protocol of Kafka 4.0, will fail."}
-	return best, nil
+	newest.warnings = []string{
+		"The feature levels come from " + newest.FeatureSource + ", which was written when that directory was " +
+			"formatted. If you have upgraded Kafka since then, create the plan again with --release-version. " +
+			"Otherwise, clients that need newer features, such as the consumer group protocol of Kafka 4.0, " +
+			"will fail.",
+	}
+	return newest, nil
 }
 
 // readBootstrapLevels returns the feature levels in a log's bootstrap.checkpoint. The result is
@@ -121,22 +130,29 @@ func readBootstrapLevels(log *metalog.Log) (map[string]int16, error) {
 // checkMetadataVersion refuses a metadata.version that the cluster cannot have been using.
 func (r *Rebuild) checkMetadataVersion(isDynamicQuorum bool, opts *Options) error {
 	if isDynamicQuorum {
-		return r.requireMetadataVersion("3.9-IV0", "a dynamic quorum")
+		return r.requireMetadataVersion(minVersionForDynamicQuorum, "a dynamic quorum")
 	}
+
 	for _, inventory := range opts.Inventories {
-		// A separate metadata.log.dir does not count, so only directories with topics do.
-		topicDirCount := 0
-		for _, dir := range inventory.Directories {
-			if dir.Contents.Value.ReplicaCount() > 0 {
-				topicDirCount++
-			}
-		}
-		if topicDirCount > 1 || len(opts.Configs[inventory.BrokerID].LogDirs) > 1 {
+		isConfiguredWithSeveral := len(opts.Configs[inventory.BrokerID].LogDirs) > 1
+		if countDirsWithReplicas(inventory) > 1 || isConfiguredWithSeveral {
 			subject := fmt.Sprintf("broker %d has several log directories, which", inventory.BrokerID)
-			return r.requireMetadataVersion("3.7-IV2", subject)
+			return r.requireMetadataVersion(minVersionForSeveralLogDirs, subject)
 		}
 	}
 	return nil
+}
+
+// countDirsWithReplicas returns the number of a broker's directories that contain replicas,
+// which excludes a separate metadata.log.dir.
+func countDirsWithReplicas(inventory reconcile.Inventory) int {
+	count := 0
+	for _, dir := range inventory.Directories {
+		if dir.Contents.Value.ReplicaCount() > 0 {
+			count++
+		}
+	}
+	return count
 }
 
 // requireMetadataVersion returns an error if the chosen metadata.version is older than

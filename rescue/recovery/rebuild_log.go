@@ -55,6 +55,7 @@ func countEarlierRecoveries(inventories []reconcile.Inventory) (int32, error) {
 const generatedTime = 0
 
 // emptyClusterLog generates the metadata log of a cluster that has no topics or brokers yet.
+// features are its feature levels, and unusable are the remains of the lost metadata logs.
 func emptyClusterLog(
 	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, opts *Options,
 ) (*copies.Copy, error) {
@@ -118,21 +119,16 @@ func initialControlRecords(quorum *lostQuorum) []metadata.Control {
 // initialMetadataRecords returns the encoded records that set the feature levels and the
 // next producer ID. recoveries is the number of earlier recoveries.
 func initialMetadataRecords(features map[string]int16, recoveries int32) [][]byte {
-	// Kafka needs metadata.version before it can apply any other record.
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(features)), func(name string) bool {
-		return name == release.MetadataVersionFeature
-	})
-	var values [][]byte
-	for _, name := range slices.Insert(names, 0, release.MetadataVersionFeature) {
-		level := &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}
-		values = append(values, metadata.AppendFramed(nil, level, 0))
+	encodeFeature := func(name string) []byte {
+		return metadata.AppendFramed(nil, &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}, 0)
 	}
 
-	// Broker -1 is what Kafka writes in snapshots.
-	producerIDs := &metadata.ProducerIdsRecord{
-		BrokerId:       -1,
-		BrokerEpoch:    -1,
-		NextProducerId: rebuiltProducerIDs + int64(recoveries)*producerIDMargin,
+	// Kafka needs metadata.version before it can apply any other record.
+	values := [][]byte{encodeFeature(release.MetadataVersionFeature)}
+	for _, name := range slices.Sorted(maps.Keys(features)) {
+		if name != release.MetadataVersionFeature {
+			values = append(values, encodeFeature(name))
+		}
 	}
-	return append(values, metadata.AppendFramed(nil, producerIDs, 0))
+	return append(values, encodeProducerIDs(rebuiltProducerIDs+int64(recoveries)*producerIDMargin))
 }

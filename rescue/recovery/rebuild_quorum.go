@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -15,51 +16,32 @@ import (
 // lostQuorum is the quorum that the configuration files describe.
 type lostQuorum struct {
 	isDynamic bool
-	voters    []int32
+	voters    []int32 // sorted
 
-	// first receives the recovered log. endpoints are its addresses in a dynamic quorum.
-	first     int32
-	endpoints []metadata.VoterEndpoint
+	first     int32                    // the controller that receives the recovered log
+	endpoints []metadata.VoterEndpoint // the addresses of first; only in a dynamic quorum
 
-	warnings []string
+	warnings []string // for Plan.Warnings
 }
 
 // configuredQuorum determines the voters from the controllers' configurations, and checks that
 // the operator has accounted for every node that the configurations name.
 func configuredQuorum(opts *Options) (*lostQuorum, error) {
-	var controllers []int32
-	for _, id := range sliceutil.SortedKeys(opts.Configs) {
+	if err := checkBrokersAccountedFor(opts); err != nil {
+		return nil, err
+	}
+
+	controllers := slices.DeleteFunc(sliceutil.SortedKeys(opts.Configs), func(id int32) bool {
 		node := opts.Configs[id]
-		if node.IsController() {
-			controllers = append(controllers, id)
-		}
-		isAccountedFor := hasInventory(opts.Inventories, id) || slices.Contains(opts.Dead, id)
-		if node.IsBroker() && !isAccountedFor {
-			return nil, conflictError("pass its log directories with --broker-dir, or add it to --dead if "+
-				"its disks are lost",
-				"missing the log directories of broker %d, which %s configures", id, node.File)
-		}
+		return !node.IsController()
+	})
+	first, err := chooseFirstController(controllers, opts.Node)
+	if err != nil {
+		return nil, err
 	}
-
-	switch {
-	case len(controllers) == 0:
-		return nil, usageError("pass the configuration file of each controller with -c",
-			"--without-metadata requires a controller's configuration file to determine the quorum voters")
-	case opts.Node >= 0 && !slices.Contains(controllers, opts.Node):
-		return nil, usageError("pass that controller's configuration file with -c",
-			"missing the configuration of controller %d, which --as-node selects", opts.Node)
-	}
-
-	quorum := &lostQuorum{first: opts.Node}
-	if quorum.first < 0 { // --as-node was not passed
-		quorum.first = controllers[0]
-	}
-	node := opts.Configs[quorum.first]
-	quorum.voters = sortedDistinct(node.VoterIDs())
-	if len(quorum.voters) == 0 { // only a static quorum configures its voters
-		if err := quorum.makeDynamic(controllers, opts); err != nil {
-			return nil, err
-		}
+	quorum, err := quorumOfController(first, controllers, opts)
+	if err != nil {
+		return nil, err
 	}
 
 	alive := slices.DeleteFunc(slices.Clone(quorum.voters), func(id int32) bool {
@@ -74,13 +56,49 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 	return quorum, nil
 }
 
-// makeDynamic determines the voters of a dynamic quorum. Its configuration lists their
-// addresses in controller.quorum.bootstrap.servers, but not their IDs.
-func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
-	node := opts.Configs[q.first]
-	q.isDynamic = true
-	q.voters = controllers
+// checkBrokersAccountedFor returns an error if a configured broker is not dead, but none of
+// its log directories was passed.
+func checkBrokersAccountedFor(opts *Options) error {
+	for _, id := range sliceutil.SortedKeys(opts.Configs) {
+		node := opts.Configs[id]
+		isAccountedFor := hasInventory(opts.Inventories, id) || slices.Contains(opts.Dead, id)
+		if node.IsBroker() && !isAccountedFor {
+			return conflictError("pass its log directories with --broker-dir, or add it to --dead if "+
+				"its disks are lost",
+				"missing the log directories of broker %d, which %s configures", id, node.File)
+		}
+	}
+	return nil
+}
 
+// chooseFirstController returns the one of the configured controllers that receives the
+// recovered log. requested is the value of --as-node, or negative if it was not passed.
+func chooseFirstController(controllers []int32, requested int32) (int32, error) {
+	switch {
+	case len(controllers) == 0:
+		return 0, usageError("pass the configuration file of each controller with -c",
+			"--without-metadata requires a controller's configuration file to determine the quorum voters")
+	case requested < 0:
+		return controllers[0], nil
+	case !slices.Contains(controllers, requested):
+		return 0, usageError("pass that controller's configuration file with -c",
+			"missing the configuration of controller %d, which --as-node selects", requested)
+	default:
+		return requested, nil
+	}
+}
+
+// quorumOfController returns the quorum that the configuration of controller first
+// describes. controllers are all controllers whose configuration was passed.
+func quorumOfController(first int32, controllers []int32, opts *Options) (*lostQuorum, error) {
+	node := opts.Configs[first]
+	if staticVoters := sortedDistinct(node.VoterIDs()); len(staticVoters) > 0 {
+		return &lostQuorum{voters: staticVoters, first: first}, nil
+	}
+
+	// The configuration of a dynamic quorum lists the addresses of the voters in
+	// controller.quorum.bootstrap.servers, but not their IDs. Infer the IDs from the count.
+	quorum := &lostQuorum{isDynamic: true, voters: controllers, first: first, endpoints: advertisedEndpoints(&node)}
 	unconfigured := slices.DeleteFunc(sortedDistinct(opts.Dead), func(id int32) bool {
 		_, isConfigured := opts.Configs[id]
 		return isConfigured
@@ -91,24 +109,31 @@ func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
 		// There is a configured controller for every address.
 	case missingCount == len(unconfigured):
 		// The unconfigured dead nodes account for exactly the remaining addresses.
-		q.voters = union(controllers, unconfigured)
+		quorum.voters = union(controllers, unconfigured)
 	case len(unconfigured) > 0:
-		return usageError("pass the configuration file of each controller with -c",
+		return nil, usageError("pass the configuration file of each controller with -c",
 			"cannot determine the quorum voters: %s in --dead could be controllers or brokers",
 			text.Nodes("node", unconfigured))
 	default:
-		q.warnings = append(q.warnings, "The plan includes only "+text.Nodes("controller", controllers)+", but "+
-			serversKey+" lists more addresses. To recover the other controllers too, add them to --dead and pass "+
-			"their configuration files with -c.")
+		quorum.warnings = []string{
+			"The plan includes only " + text.Nodes("controller", controllers) + ", but " + serversKey +
+				" lists more addresses. To recover the other controllers too, add them to --dead and pass " +
+				"their configuration files with -c.",
+		}
 	}
+	return quorum, nil
+}
 
+// advertisedEndpoints returns the addresses at which other nodes can reach a controller.
+func advertisedEndpoints(node *config.Node) []metadata.VoterEndpoint {
+	var endpoints []metadata.VoterEndpoint
 	for _, listener := range node.AdvertisedControllerListeners {
 		// A listener without a host binds every interface. Its address needs --set-endpoint.
 		hasValidPort := listener.Port > 0 && listener.Port <= math.MaxUint16
 		if listener.Host != "" && hasValidPort {
 			endpoint := metadata.VoterEndpoint{Name: listener.Name, Host: listener.Host, Port: uint16(listener.Port)}
-			q.endpoints = append(q.endpoints, endpoint)
+			endpoints = append(endpoints, endpoint)
 		}
 	}
-	return nil
+	return endpoints
 }

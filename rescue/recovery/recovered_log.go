@@ -4,18 +4,14 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -39,14 +35,16 @@ type recoveredLog struct {
 	seed Seed
 	tail *Tail
 
-	// smallFiles end with meta.properties, which must be written last.
+	// smallFiles are the files other than segments and snapshots. They end with
+	// meta.properties, which must be written last.
 	smallFiles []stage.File
 	// uncleanDisabled is the value of [Replicas.Unclean].
 	uncleanDisabled []string
 }
 
-// buildRecoveredLog decides the content of the seed. Its tail elects the seed node in a new
-// epoch, replaces the voters of a dynamic quorum, and applies the result of the reconciliation.
+// buildRecoveredLog decides the content of the seed. The batches that it appends to the
+// source log (the tail) elect the seed node in a new epoch, replace the voters of a dynamic
+// quorum, and give the partitions the state in reconciled.
 func buildRecoveredLog(
 	e *evidence, quorum newQuorum, reconciled *reconcile.Result, existing nodeFiles,
 ) (*recoveredLog, error) {
@@ -54,19 +52,7 @@ func buildRecoveredLog(
 	if err != nil {
 		return nil, err
 	}
-	seed := Seed{NodeID: quorum.seedNode, StartOffset: e.source.Start, Epoch: epoch}
-
-	properties := existing.properties
-	if properties != nil {
-		seed.DirectoryID = quorum.seedNodeLog.DirectoryID
-	} else {
-		seed.NewDirectoryID = true
-		properties, seed.DirectoryID, err = generateProperties(e, seed.NodeID, epoch)
-		if err != nil {
-			return nil, err
-		}
-	}
-	seed.Voters, err = decideVoters(e, quorum, seed.DirectoryID)
+	seed, properties, err := describeSeed(e, quorum, epoch, existing)
 	if err != nil {
 		return nil, err
 	}
@@ -102,6 +88,30 @@ func buildRecoveredLog(
 	return log, nil
 }
 
+// describeSeed returns the identity and the voters of a seed that starts in epoch, and the
+// content of its meta.properties. The existing file is reused if there is one.
+func describeSeed(
+	e *evidence, quorum newQuorum, epoch int32, existing nodeFiles,
+) (seed Seed, properties []byte, err error) {
+	seed = Seed{NodeID: quorum.seedNode, StartOffset: e.source.Start, Epoch: epoch}
+	if existing.properties != nil {
+		properties = existing.properties
+		seed.DirectoryID = quorum.seedNodeLog.DirectoryID
+	} else {
+		seed.NewDirectoryID = true
+		properties, seed.DirectoryID, err = generateProperties(e, seed.NodeID, epoch)
+		if err != nil {
+			return Seed{}, nil, err
+		}
+	}
+
+	seed.Voters, err = decideVoters(e, quorum, seed.DirectoryID)
+	if err != nil {
+		return Seed{}, nil, err
+	}
+	return seed, properties, nil
+}
+
 // generateProperties returns a new meta.properties for the seed node. The directory ID is
 // derived from the source log, so that --apply computes the same plan as the review did.
 func generateProperties(e *evidence, nodeID, epoch int32) (data []byte, directoryID string, err error) {
@@ -115,7 +125,8 @@ func generateProperties(e *evidence, nodeID, epoch int32) (data []byte, director
 
 	// Kafka writes directory IDs since 3.7.
 	hasDirectoryID := func(log *copies.Copy) bool { return log.DirectoryID != "" }
-	if e.state.KRaftVersion == 0 && !slices.ContainsFunc(e.logs.Ranked, hasDirectoryID) {
+	isStatic := e.state.KRaftVersion == 0
+	if isStatic && !slices.ContainsFunc(e.logs.Ranked, hasDirectoryID) {
 		return properties.Marshal(release.V3_6, written), "", nil
 	}
 
@@ -206,9 +217,9 @@ func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) 
 		remaining := slices.DeleteFunc(slices.Clone(broker.Directories), func(dir clusterid.ID) bool {
 			return slices.Contains(opts.DeadDirectories, dir)
 		})
-		losesSome := len(remaining) > 0 && len(remaining) < len(broker.Directories)
+		losesOnlySomeDirs := len(remaining) > 0 && len(remaining) < len(broker.Directories)
 		switch {
-		case losesSome && !slices.Contains(opts.Dead, id):
+		case losesOnlySomeDirs && !slices.Contains(opts.Dead, id):
 			change.LogDirs = remaining
 			records = append(records, metadata.AppendFramed(nil, change, versionWithDirectories))
 		case change.Fenced == fence:
@@ -216,49 +227,4 @@ func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) 
 		}
 	}
 	return records
-}
-
-// disableUncleanElections returns the records that turn off unclean leader election wherever
-// it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
-// replica on an empty disk would become leader if its broker returned first.
-func disableUncleanElections(
-	state *image.Image, adoptions []reconcile.Adoption,
-) (records [][]byte, entities []string) {
-	resources := slices.SortedFunc(maps.Keys(state.Configs), func(a, b image.Resource) int {
-		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
-	})
-	for _, resource := range resources {
-		isEnabled := strings.EqualFold(state.Configs[resource][impact.Unclean], "true")
-		if !isEnabled || isReplacedTopic(resource, adoptions) {
-			continue
-		}
-
-		records = append(records, metadata.AppendFramed(nil, &metadata.ConfigRecord{
-			ResourceType: resource.Type,
-			ResourceName: resource.Name,
-			Name:         impact.Unclean,
-			Value:        metadata.Str("false"),
-		}, 0))
-
-		switch {
-		case resource.Name == "":
-			entities = append(entities, "--broker-defaults")
-		case resource.Type == image.BrokerConfig:
-			entities = append(entities, "--broker "+text.ShellQuote(resource.Name))
-		default:
-			entities = append(entities, "--topic "+text.ShellQuote(resource.Name))
-		}
-	}
-	return records, entities
-}
-
-// isReplacedTopic reports whether resource is a topic that the recovery replaces with a topic
-// of the same name from the brokers' disks.
-func isReplacedTopic(resource image.Resource, adoptions []reconcile.Adoption) bool {
-	if resource.Type != image.TopicConfig {
-		return false
-	}
-	return slices.ContainsFunc(adoptions, func(adoption reconcile.Adoption) bool {
-		return adoption.ReplacesID != "" && adoption.Topic == resource.Name
-	})
 }

@@ -128,3 +128,10 @@ func asUnusable(log *copies.Copy) *copies.Copy {
 	unusable.Prefix = nil
 	return &unusable
 }
+
+// NoMetadataError returns the error for a recovery without any usable metadata log.
+func NoMetadataError() error {
+	return usageError("pass the metadata log directory of any controller or broker, or a backup archive; if none "+
+		"survives, add --without-metadata to rebuild the metadata from the brokers' topic data",
+		"none of the given paths contains a usable metadata log or snapshot")
+}

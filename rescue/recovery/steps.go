@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // DefaultOut is the default directory of the seed, which is the recovered metadata log.
@@ -37,6 +36,9 @@ type Command struct {
 	Line string `json:"command"`
 }
 
+// anyMachine is the node ID of a command that does not have to run on a particular node.
+const anyMachine = -1
+
 // newStep returns a step whose commands are never null in JSON.
 func newStep(title, detail string, commands ...Command) Step {
 	return Step{Title: title, Text: detail, Commands: append([]Command{}, commands...)}
@@ -56,17 +58,12 @@ func listSteps(plan *Plan, opts *Options) []Step {
 
 	steps := []Step{keepStoppedStep(plan), applyStep(plan, opts)}
 	if plan.Mode == Endpoints {
-		steps = append(steps, newStep("Update the configuration files",
-			fmt.Sprintf("Set %s=%s on every node. On each voter whose address changed, also update listeners and "+
-				"advertised.listeners. The other voters keep their log directories. "+
-				"They will elect the node that has the recovered metadata log, because its log is the most recent, "+
-				"and fetch the new addresses from it.",
-				serversKey, strings.Join(plan.servers(), ","))))
+		steps = append(steps, updateAddressesStep(plan))
 	}
 	return append(steps, continueSteps(plan, opts)...)
 }
 
-// replanSteps returns how to get a plan that can be applied, or nil if this one can.
+// replanSteps returns the steps that lead to a new plan if plan cannot be applied, or nil.
 func replanSteps(plan *Plan, opts *Options) []Step {
 	seedNode := plan.Seed.NodeID
 	running := selectNodes(plan.Nodes, func(node *Node) bool {
@@ -144,8 +141,22 @@ func applyStep(plan *Plan, opts *Options) Step {
 		Command{Node: plan.Seed.NodeID, Line: applyCommand(plan, opts)})
 }
 
+// updateAddressesStep returns the step that configures the new addresses of the voters.
+func updateAddressesStep(plan *Plan) Step {
+	return newStep("Update the configuration files",
+		fmt.Sprintf("Set %s=%s on every node. On each voter whose address changed, also update listeners and "+
+			"advertised.listeners. The other voters keep their log directories. "+
+			"They will elect the node that has the recovered metadata log, because its log is the most recent, "+
+			"and fetch the new addresses from it.",
+			serversKey, strings.Join(plan.voterAddresses(), ",")))
+}
+
 // continueSteps returns the steps that explain where to run --continue.
 func continueSteps(plan *Plan, opts *Options) []Step {
+	// The seed node needs the whole seed directory. The other nodes need only the plan.
+	seedDir := outDir(opts)
+	planFile := seedDir + stage.JSONReportSuffix
+
 	var seedCommands, otherCommands []Command
 	var otherIDs []int32
 	for i := range plan.Nodes {
@@ -157,10 +168,9 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 
 		switch {
 		case node.ID == plan.Seed.NodeID:
-			seedCommands = append(seedCommands, Command{Node: node.ID, Line: continueCommand(opts, "", file)})
+			seedCommands = append(seedCommands, Command{Node: node.ID, Line: continueCommand(seedDir, file)})
 		case mustRejoin:
-			line := continueCommand(opts, stage.JSONReportSuffix, file)
-			otherCommands = append(otherCommands, Command{Node: node.ID, Line: line})
+			otherCommands = append(otherCommands, Command{Node: node.ID, Line: continueCommand(planFile, file)})
 			otherIDs = append(otherIDs, node.ID)
 		}
 	}
@@ -172,32 +182,30 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 			"that the recovery is complete.", seedCommands...)}
 	if len(otherCommands) > 0 {
 		detail := fmt.Sprintf("Wait until the command in the previous step tells you to continue on a node. "+
-			"Then copy the file %s to that node and run the command below there.",
-			quoteOut(opts, stage.JSONReportSuffix))
-		steps = append(steps,
-			newStep("Recover "+text.Nodes("node", otherIDs), detail+explainDisks(plan, otherIDs), otherCommands...))
+			"Then copy the file %s to that node and run the command below there.", text.ShellQuote(planFile))
+		paragraph := strings.Join(append([]string{detail}, explainDisks(plan, otherIDs)...), " ")
+		steps = append(steps, newStep("Recover "+text.Nodes("node", otherIDs), paragraph, otherCommands...))
 	}
 	return steps
 }
 
 // explainDisks explains which of the nodes may have empty disks, and which must keep their data.
-// Each sentence starts with a space.
-func explainDisks(plan *Plan, ids []int32) string {
-	var detail string
+func explainDisks(plan *Plan, ids []int32) sentences {
+	var advice sentences
 	dead := selectNodes(plan.Nodes, func(node *Node) bool { return node.Dead && slices.Contains(ids, node.ID) })
 	if len(dead) > 0 {
-		detail += fmt.Sprintf(" Give %s empty, unformatted disks.", text.Nodes("node", dead))
+		advice.addf("Give %s empty, unformatted disks.", text.Nodes("node", dead))
 	}
 
 	brokers := selectNodes(plan.Nodes, func(node *Node) bool {
 		return !node.Dead && slices.Contains(node.Roles, roleBroker) && slices.Contains(ids, node.ID)
 	})
 	if len(brokers) > 0 {
-		detail += fmt.Sprintf(" Keep the existing data on %s, and run the command before you start Kafka there. "+
+		advice.addf("Keep the existing data on %s, and run the command before you start Kafka there. "+
 			"It checks that Kafka will not discard any records that this plan has not seen, and tells you when the "+
 			"broker can start.", text.Nodes("broker", brokers))
 	}
-	return detail
+	return advice
 }
 
 // cloneSteps returns the steps that start a new cluster (--cluster-id) from the seed.
@@ -224,7 +232,7 @@ func cloneSteps(plan *Plan, opts *Options) []Step {
 			"The command installs the cloned metadata log in the node's empty log directory and tells you when to "+
 				"start Kafka. The node becomes the leader immediately. After Kafka has started, run the command "+
 				"again to confirm that the node is the leader.",
-			Command{Node: node, Line: continueCommand(opts, "", file)}),
+			Command{Node: node, Line: continueCommand(outDir(opts), file)}),
 		newStep("Add other nodes", "Format each additional node with the new cluster ID.",
 			Command{Node: node, Line: formatLine}),
 	}
@@ -242,20 +250,20 @@ func killCommands(nodes []int32) []Command {
 // planCommand returns the command line that creates the plan.
 func planCommand(opts *Options) string {
 	if opts.Pods != nil {
-		return opts.Command
+		return opts.Command // the files are delivered to the pods, so there is no --out
 	}
-	return fmt.Sprintf("%s --out %s", cmp.Or(opts.Command, "kraftctl recover ..."), quoteOut(opts, ""))
+	return fmt.Sprintf("%s --out %s", cmp.Or(opts.Command, "kraftctl recover ..."), text.ShellQuote(outDir(opts)))
 }
 
-// continueCommand returns the command line that takes a node's next step. suffix selects a
-// report instead of the seed's directory.
-func continueCommand(opts *Options, suffix, configFile string) string {
-	return fmt.Sprintf("kraftctl recover --continue %s -c %s", quoteOut(opts, suffix), text.ShellQuote(configFile))
+// continueCommand returns the command line that takes a node's next step. planPath is the
+// seed's directory or its JSON report.
+func continueCommand(planPath, configFile string) string {
+	return fmt.Sprintf("kraftctl recover --continue %s -c %s", text.ShellQuote(planPath), text.ShellQuote(configFile))
 }
 
-// quoteOut returns the path of the seed, followed by suffix, as one word for a shell.
-func quoteOut(opts *Options, suffix string) string {
-	return text.ShellQuote(cmp.Or(opts.Out, DefaultOut) + suffix)
+// outDir returns the directory that --apply writes the seed to.
+func outDir(opts *Options) string {
+	return cmp.Or(opts.Out, DefaultOut)
 }
 
 // configFileOf returns the likely path of a node's configuration file. If only one file was
@@ -263,35 +271,12 @@ func quoteOut(opts *Options, suffix string) string {
 func configFileOf(node *Node, configs map[int32]config.Node) string {
 	if len(configs) == 1 {
 		for id, only := range configs {
-			if slices.Equal(only.Roles.Names(), node.Roles) && !strings.Contains(only.File, fmt.Sprint(id)) {
+			hasSameRoles := slices.Equal(only.Roles.Names(), node.Roles)
+			isNodeSpecific := strings.Contains(only.File, fmt.Sprint(id))
+			if hasSameRoles && !isNodeSpecific {
 				return only.File
 			}
 		}
 	}
 	return cmp.Or(configs[node.ID].File, "server.properties")
-}
-
-// FormatRelease returns the Kafka version for which replacement nodes are formatted. It is the
-// oldest one that supports the cluster's metadata.version, so that every node can read the
-// result. A dynamic quorum needs at least 3.9, for --no-initial-controllers.
-func (p *Plan) FormatRelease() release.Release {
-	for _, candidate := range release.All() {
-		_, isSupported := candidate.ParseMetadataVersion(p.Quorum.MetadataVersion)
-		supportsQuorum := p.Mode == Static || candidate >= release.V3_9
-		if isSupported && supportsQuorum {
-			return candidate
-		}
-	}
-	return release.Newest()
-}
-
-// servers returns the address of each voter that has one.
-func (p *Plan) servers() []string {
-	var servers []string
-	for _, voter := range p.Seed.Voters {
-		if len(voter.Endpoints) > 0 {
-			servers = append(servers, voter.Endpoints[0].Address())
-		}
-	}
-	return servers
 }

@@ -23,9 +23,6 @@ type Pods interface {
 	CheckCommand() string
 }
 
-// anyMachine is the node ID of a command that does not have to run on a particular node.
-const anyMachine = -1
-
 // localCommands returns commands that the operator can run on any machine.
 func localCommands(lines ...string) []Command {
 	var commands []Command
@@ -85,10 +82,13 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 func podStartSteps(plan *Plan, pods Pods) []Step {
 	// Scaling down a StatefulSet leaves a PersistentVolumeClaim behind. The node of such a
 	// claim must not be started again.
-	needed := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node Node) bool {
+	var needed []Node
+	for _, node := range plan.Nodes {
 		isActiveBroker := !node.isDecommissioned && slices.Contains(node.Roles, roleBroker)
-		return !node.wasVoter && !isActiveBroker
-	})
+		if node.wasVoter || isActiveBroker {
+			needed = append(needed, node)
+		}
+	}
 
 	check := "The recovery is complete when the command reports no problems."
 	if plan.Mode == Standalone {

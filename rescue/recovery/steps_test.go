@@ -1,15 +1,11 @@
 package recovery
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -34,24 +30,6 @@ func checkHasCommands(t *testing.T, p *Plan, want ...string) {
 			t.Errorf("no step has %q:\n%s", w, strings.Join(commandLines(p), "\n"))
 		}
 	}
-}
-
-// checkWarns checks that a warning of the plan contains want.
-func checkWarns(t *testing.T, p *Plan, want string) {
-	t.Helper()
-	if warnings := strings.Join(p.Warnings, "\n"); !strings.Contains(warnings, want) {
-		t.Errorf("the warnings lack %q:\n%s", want, warnings)
-	}
-}
-
-// mustPlanCopies returns the plan for sources, and fails the test if there is none.
-func mustPlanCopies(t *testing.T, sources []*copies.Copy, opts Options) *Plan {
-	t.Helper()
-	p, err := NewPlan(sources, opts)
-	if err != nil {
-		t.Fatalf("NewPlan failed: %v", err)
-	}
-	return p
 }
 
 // controllerConfigs returns the configurations of controllers 1 to 3, whose paths need
@@ -100,18 +78,27 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 	controller.ControllerId = 1
 	controller.EndPoints = []metadata.ControllerEndpoint{{Name: "C", Host: "$(id)|e;#", Port: 1}}
 
-	clusterIDs := []string{"", otherCluster} // an ordinary recovery and a clone
-	for _, cluster := range clusterIDs {
-		p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode, ClusterID: cluster},
-			staticQuorumOfThree()[0].addLatestVersion(1, controller))
-		all := strings.Join(commandLines(p), "\n")
-		if strings.Contains(all, "id)") {
-			t.Errorf("cluster ID %q: the commands contain the unsafe host:\n%s", cluster, all)
-		}
-		isClone := cluster != ""
-		if got := strings.Contains(all, "=1@HOST:PORT"); got != isClone {
-			t.Errorf("cluster ID %q: has placeholder = %t, want %t:\n%s", cluster, got, isClone, all)
-		}
+	tests := []struct {
+		name            string
+		clusterID       string
+		wantPlaceholder bool // HOST:PORT takes the place of the address
+	}{
+		{name: "ordinary recovery", clusterID: "", wantPlaceholder: false},
+		{name: "clone", clusterID: otherCluster, wantPlaceholder: true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, ClusterID: test.clusterID}
+			p := mustPlan(t, opts, staticQuorumOfThree()[0].addLatestVersion(1, controller))
+
+			commands := strings.Join(commandLines(p), "\n")
+			if strings.Contains(commands, "id)") {
+				t.Errorf("the commands contain the unsafe host:\n%s", commands)
+			}
+			if got := strings.Contains(commands, "=1@HOST:PORT"); got != test.wantPlaceholder {
+				t.Errorf("has placeholder = %t, want %t:\n%s", got, test.wantPlaceholder, commands)
+			}
+		})
 	}
 }
 
@@ -200,134 +187,35 @@ func TestUnfinishedRecovery(t *testing.T) {
 // running broker needs no step.
 func TestRunningNodes(t *testing.T) {
 	registered := dynamicQuorumOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
-	sources := copiesOf(t, registered, registered.clone(9))
 	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Command: "kraftctl recover node1"}
 
-	sources[1].InUse = "by process 7"
-	p := mustPlanCopies(t, sources, opts)
-	if len(p.Running()) > 0 {
-		t.Errorf("running broker: Running() = %v, want none", p.Running())
-	}
-	if all := strings.Join(commandLines(p), "\n"); strings.Contains(all, "node9") {
-		t.Errorf("want no command for the running broker, got:\n%s", all)
-	}
+	t.Run("broker", func(t *testing.T) {
+		sources := copiesOf(t, registered, registered.clone(9))
+		sources[1].InUse = "by process 7"
+		p := mustPlanCopies(t, sources, opts)
 
-	sources[0].InUse = "by process 8"
-	p = mustPlanCopies(t, sources, opts)
-	if len(p.Running()) != 1 {
-		t.Errorf("running controller: Running() = %v, want one node", p.Running())
-	}
-	want := []string{"SIGNAL=KILL kafka-server-stop.sh", "kraftctl recover node1 --out seed"}
-	if got := commandLines(p); !slices.Equal(got, want) {
-		t.Errorf("running controller: commands = %q, want %q", got, want)
-	}
-}
+		if got := p.ControllerLogsInUse(); len(got) > 0 {
+			t.Errorf("ControllerLogsInUse() = %v, want none", got)
+		}
+		if commands := strings.Join(commandLines(p), "\n"); strings.Contains(commands, "node9") {
+			t.Errorf("want no command for the running broker, got:\n%s", commands)
+		}
+	})
 
-// TestWarnsOfSecondQuorum checks the warning about dead voters that could form a majority.
-func TestWarnsOfSecondQuorum(t *testing.T) {
-	sources := copiesOf(t, dynamicQuorumOfThree()[0])
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
-	p := mustPlanCopies(t, sources, opts)
-	checkWarns(t, p, "If nodes 2 and 3 ever start with their old")
-}
+	t.Run("controller and broker", func(t *testing.T) {
+		sources := copiesOf(t, registered, registered.clone(9))
+		sources[0].InUse = "by process 8"
+		sources[1].InUse = "by process 7"
+		p := mustPlanCopies(t, sources, opts)
 
-func TestHashIgnoresRunningNodes(t *testing.T) {
-	sources := copiesOf(t, dynamicQuorumOfThree()[0])
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}
-	p := mustPlanCopies(t, sources, opts)
-
-	sources[0].InUse = "by process 7"
-	again := mustPlanCopies(t, sources, opts)
-	if again.Hash != p.Hash {
-		t.Errorf("hash with a running node = %s, want %s", again.Hash, p.Hash)
-	}
-}
-
-// TestSecondQuorumIncludesSurvivors checks that the warning counts surviving voters as
-// well as dead ones, and is omitted if they cannot form a majority.
-func TestSecondQuorumIncludesSurvivors(t *testing.T) {
-	nodes := identicalVoters(5, dynamicQuorum)
-	p := mustPlan(t, Options{Dead: []int32{3, 4, 5}, Standalone: true, Node: defaultSeedNode}, nodes[0], nodes[1])
-	checkWarns(t, p,
-		"If any 3 of nodes 2, 3, 4 and 5 ever start with their old metadata logs and cannot reach node 1")
-
-	two := identicalVoters(2, dynamicQuorum)
-	p = mustPlan(t, Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode}, two[0])
-	if message := strings.Join(p.Warnings, "\n"); strings.Contains(message, "ever start") {
-		t.Errorf("want no warning about a second quorum for one other voter, got:\n%s", message)
-	}
-}
-
-// TestReplacedBrokerDiskDoesNotSurvive checks that a newly formatted disk does not count
-// as one of the broker's registered directories.
-func TestReplacedBrokerDiskDoesNotSurvive(t *testing.T) {
-	broker := metadata.NewRegisterBrokerRecord()
-	broker.BrokerId = 9
-	broker.LogDirs = []metadata.UUID{diskOf(9, 0), diskOf(9, 1)}
-	fresh := newNode(9)
-	inventories := inventoriesOf(collectDirectory(t, "new", fresh.files))
-	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Inventories: inventories}
-	_, err := NewPlan(copiesOf(t, staticQuorumOfThree()[0].addLatestVersion(1, broker)), opts)
-	lost := diskOf(9, 0).String() + "," + diskOf(9, 1).String()
-	refusal, ok := errors.AsType[*fault.Error](err)
-	if !ok {
-		t.Fatalf("NewPlan error = %v, want a *fault.Error", err)
-	}
-	if want := "--dead 2,3," + lost; !strings.Contains(refusal.Hint, want) {
-		t.Errorf("hint = %q, want it to contain %q", refusal.Hint, want)
-	}
-
-	opts.DeadDirectories = []clusterid.ID{diskOf(9, 0), diskOf(9, 1)}
-	if _, err := NewPlan(copiesOf(t, staticQuorumOfThree()[0].addLatestVersion(1, broker)), opts); err != nil {
-		t.Errorf("NewPlan with both directories dead failed: %v", err)
-	}
-}
-
-// TestWarnsOfUnusualVoter checks the warnings for a voter that has a broker's ID or an
-// unknown listener name.
-func TestWarnsOfUnusualVoter(t *testing.T) {
-	voter := dynamicQuorumOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
-	opts := Options{
-		Dead:       []int32{1, 2, 3},
-		Standalone: true,
-		Node:       9,
-		Endpoints:  []Endpoint{newEndpoint(9, "C", "h", 1)},
-	}
-	checkWarns(t, mustPlan(t, opts, voter.clone(9)),
-		"a controller only in combined mode")
-
-	opts = Options{
-		Dead:       []int32{2, 3},
-		Standalone: true,
-		Node:       defaultSeedNode,
-		Endpoints:  []Endpoint{newEndpoint(1, "SECRET", "h", 1)},
-	}
-	checkWarns(t, mustPlan(t, opts, voter),
-		"gives node 1 the new listener name SECRET (previous endpoint: CONTROLLER://c1:9093)")
-}
-
-// TestBackupsDoNotProveCompleteness checks that a backup does not count toward the
-// majority, because the node may have had newer records.
-func TestBackupsDoNotProveCompleteness(t *testing.T) {
-	sources := copiesOf(t, staticQuorumOfThree()...)
-	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode}
-	if p := mustPlanCopies(t, sources, opts); !p.Loss.Safe {
-		t.Errorf("no backup: loss = %q, want none", p.Loss.Words)
-	}
-
-	sources[1].Backup = true
-	if p := mustPlanCopies(t, sources, opts); !p.Loss.Safe {
-		t.Errorf("one backup: loss = %q, want none", p.Loss.Words)
-	}
-
-	sources[2].Backup = true
-	p := mustPlanCopies(t, sources, opts)
-	if p.Loss.Safe {
-		t.Error("two backups: Loss.Safe = true, want false")
-	}
-	if p.Loss.From != p.Loss.CertainEnd {
-		t.Errorf("two backups: Loss.From = %d, want %d", p.Loss.From, p.Loss.CertainEnd)
-	}
+		if got := p.ControllerLogsInUse(); len(got) != 1 {
+			t.Errorf("ControllerLogsInUse() = %v, want one log", got)
+		}
+		want := []string{"SIGNAL=KILL kafka-server-stop.sh", "kraftctl recover node1 --out seed"}
+		if got := commandLines(p); !slices.Equal(got, want) {
+			t.Errorf("commands = %q, want %q", got, want)
+		}
+	})
 }
 
 // TestNodeTableCollapsesLongRuns checks that many consecutive nodes with identical

@@ -1,18 +1,12 @@
 package recovery
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"fmt"
 	"hash"
 	"io"
 	"iter"
 	"math"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -22,23 +16,23 @@ import (
 // A batch ends at whichever of these limits it reaches first. Kafka accepts metadata
 // batches of up to 8 MiB.
 const (
-	batchRecords = 1000
-	batchBytes   = 512 << 10
+	maxBatchRecords = 1000
+	maxBatchBytes   = 512 << 10
 )
 
 // A Tail is the batches that a recovery appends to a metadata log, in a new Raft epoch.
 // It has a record for every partition, so the batches are generated each time they are
 // read instead of being kept in memory.
 type Tail struct {
-	Offset  int64 // the offset of the first record
-	Epoch   int32 // the Raft epoch of every batch
-	Advance Advance
+	Offset  int64   // the offset of the first record
+	Epoch   int32   // the Raft epoch of every batch
+	Advance Advance // how far the tail advances producer IDs and partition epochs
 
 	time    int64              // the timestamp of every record, in ms since 1970
 	control []metadata.Control // the first batch, which starts the epoch
 	base    *replayed          // the state before Offset
 
-	topics     []metadata.Record             // the records that create adopted topics
+	topics     []metadata.Record             // create the topics that are adopted from the brokers' disks
 	partitions iter.Seq[reconcile.Partition] // the new state of all partitions, before the advance
 	changes    [][]byte                      // framed metadata records that follow the partitions
 }
@@ -58,59 +52,6 @@ func nextSeedEpoch(last int32) (int32, error) {
 	return steps * epochStep, nil
 }
 
-// RestoreTail returns the tail that advances producer IDs and epochs in a restored backup
-// of a quorum with the given voters. It returns nil if the backup has no metadata.
-//
-// Every voter is restored separately, and Raft assumes that two logs with the same epoch
-// at the same offset are identical up to there. The tail therefore depends only on the
-// backup, never on the node or the time of the restore.
-func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
-	if !isUsableLog(backup) {
-		return nil, nil
-	}
-	valid, err := backup.ValidLog()
-	if err != nil {
-		return nil, err
-	}
-	base, err := replay(valid)
-	if err != nil {
-		return nil, err
-	}
-	seedEpoch, err := nextSeedEpoch(backup.CurrentEpoch())
-	if err != nil {
-		return nil, err
-	}
-
-	voters = sortedDistinct(voters)
-	if len(voters) == 0 {
-		voters = []int32{backup.NodeID}
-	}
-
-	epoch := seedEpoch + restoreEpochOffset(backup, voters)
-	advance := planAdvance(base.state, unchangedPartitions(base.state), backup.LastEpoch, epoch)
-	if advance == (Advance{}) {
-		return nil, nil
-	}
-	return &Tail{
-		Offset:  backup.End,
-		Epoch:   epoch,
-		Advance: advance,
-		time:    max(backup.LastTime, 0),
-		control: []metadata.Control{leaderChange(voters[0], voters)},
-		base:    base,
-
-		partitions: unchangedPartitions(base.state),
-	}, nil
-}
-
-// restoreEpochOffset returns a number from 1 to epochStep/2 that is derived from the backup.
-// Voters that are restored from different backups by mistake get different tails. Separate
-// epochs let Raft detect that, so that one log replaces the others.
-func restoreEpochOffset(backup *copies.Copy, voters []int32) int32 {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %v", backup.End, backup.LastEpoch, backup.LastTime, voters))
-	return 1 + int32(binary.BigEndian.Uint32(sum[:])%(epochStep/2))
-}
-
 // leaderChange returns the control record with which leader starts an epoch.
 func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
 	message := &metadata.LeaderChangeMessage{
@@ -123,8 +64,9 @@ func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
 	return message
 }
 
-// advanceRecords yields the framed metadata records that precede the changes.
-func (t *Tail) advanceRecords(yield func([]byte) bool) {
+// stateRecords yields the framed metadata records that create the adopted topics, advance
+// the producer IDs and replace the partitions.
+func (t *Tail) stateRecords(yield func([]byte) bool) {
 	// Abort an unfinished transaction first. Inside it, the records would have no effect.
 	hasRecords := t.Advance != Advance{} || len(t.changes) > 0
 	if t.base.openTransaction >= 0 && hasRecords {
@@ -145,17 +87,6 @@ func (t *Tail) advanceRecords(yield func([]byte) bool) {
 	}
 }
 
-// unchangedPartitions yields the partitions as they are in state.
-func unchangedPartitions(state *image.Image) iter.Seq[reconcile.Partition] {
-	return func(yield func(reconcile.Partition) bool) {
-		for topic, partition := range state.Topics.All() {
-			if !yield(reconcile.Partition{Topic: topic.Name, TopicID: topic.ID, Partition: partition}) {
-				return
-			}
-		}
-	}
-}
-
 // batches yields the encoded batches. Each is valid until the next one is yielded.
 func (t *Tail) batches(yield func([]byte) bool) {
 	out := metalog.BatchBuilder{Next: t.Offset, Epoch: t.Epoch}
@@ -164,7 +95,9 @@ func (t *Tail) batches(yield func([]byte) bool) {
 		return
 	}
 
-	for _, records := range []iter.Seq[[]byte]{t.advanceRecords, slices.Values(t.changes)} {
+	// The changes start a new batch.
+	groups := []iter.Seq[[]byte]{t.stateRecords, slices.Values(t.changes)}
+	for _, records := range groups {
 		for values := range groupIntoBatches(records) {
 			out.Data = out.Data[:0]
 			out.Values(t.time, values...)
@@ -175,7 +108,7 @@ func (t *Tail) batches(yield func([]byte) bool) {
 	}
 }
 
-// groupIntoBatches yields the records of one batch at a time.
+// groupIntoBatches yields the records of one batch at a time. It reuses the slice.
 func groupIntoBatches(records iter.Seq[[]byte]) iter.Seq[[][]byte] {
 	return func(yield func([][]byte) bool) {
 		var values [][]byte
@@ -183,7 +116,7 @@ func groupIntoBatches(records iter.Seq[[]byte]) iter.Seq[[][]byte] {
 		for value := range records {
 			values = append(values, value)
 			size += len(value)
-			if len(values) < batchRecords && size < batchBytes {
+			if len(values) < maxBatchRecords && size < maxBatchBytes {
 				continue
 			}
 			if !yield(values) {
@@ -249,20 +182,4 @@ func (r *tailReader) Read(p []byte) (int, error) {
 func (r *tailReader) Close() error {
 	r.stop()
 	return nil
-}
-
-// ControllerAddresses returns the sorted HOST:PORT addresses of the controllers that are
-// registered in the log before the tail. Controllers register since metadata.version 3.7 (KIP-919).
-func (t *Tail) ControllerAddresses() []string {
-	var addresses []string
-	for _, controller := range t.base.state.Controllers {
-		for _, endpoint := range controller.Endpoints {
-			// A listener without a host binds every interface and has no address to connect to.
-			if endpoint.Host != "" && endpoint.Port != 0 {
-				addresses = append(addresses, config.HostPort{Host: endpoint.Host, Port: int(endpoint.Port)}.String())
-			}
-		}
-	}
-	slices.Sort(addresses)
-	return slices.Compact(addresses)
 }

@@ -26,31 +26,13 @@ func Text(plan *Plan) string {
 	var b strings.Builder
 	w := newPlanWriter(&b)
 	w.writeSummary(p)
-
 	if p.Rebuild == nil {
-		w.writeCopies(p)
-		w.section("Metadata changes")
-		w.writeMetadataEvidence(&p.TopicData)
-	} else {
-		w.section("Lost metadata")
+		w.writeCopies(p.Copies)
 	}
-	if p.Loss.From > 0 {
-		w.item("All committed records before offset %d are present.", p.Loss.From)
-	}
-	for _, sentence := range p.Loss.Words {
-		w.item("%s", sentence)
-	}
-
+	w.writeMetadataLoss(p)
 	w.writeAdoptions(p.TopicData.Adoptions)
 	w.writeTopicRecords(p)
-
-	if len(p.Warnings) > 0 {
-		w.section("Warnings")
-	}
-	for _, warning := range p.Warnings {
-		w.item("%s", warning)
-	}
-
+	w.writeList("Warnings", p.Warnings)
 	w.writeProcedure(p)
 	fmt.Fprintf(w, "\nPlan %s\n", p.Hash)
 
@@ -75,6 +57,17 @@ func (w *planWriter) section(title string) { fmt.Fprintf(w, "\n%s\n", title) }
 
 // item writes an item of a bulleted list.
 func (w *planWriter) item(format string, args ...any) { fmt.Fprintf(w, "- "+format+"\n", args...) }
+
+// writeList writes a section that consists of a bulleted list, unless the list is empty.
+func (w *planWriter) writeList(title string, items []string) {
+	if len(items) == 0 {
+		return
+	}
+	w.section(title)
+	for _, item := range items {
+		w.item("%s", item)
+	}
+}
 
 // modeDescriptions holds the text of the plan's "Quorum" line.
 var modeDescriptions = map[Mode]string{
@@ -117,42 +110,58 @@ func (w *planWriter) writeSummary(p *Plan) {
 }
 
 // writeCopies writes the table of the compared metadata logs, followed by their problems.
-func (w *planWriter) writeCopies(p *Plan) {
+func (w *planWriter) writeCopies(logs []RankedCopy) {
 	w.section("Metadata logs that were compared (most recent first)")
 	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST RECORD EPOCH\tLAST RECORD TIME\tHIGHEST EPOCH SEEN\tPATH")
-	for _, log := range p.Copies {
-		node := "?"
-		if log.NodeID != nil {
-			node = fmt.Sprint(*log.NodeID)
-		}
-
-		role := "observer"
-		if log.Voter {
-			role = "voter"
-		}
-		if log.Dead {
-			role = "dead voter"
-		}
-
-		usable := "none"
-		lastEpoch := "-"
-		if log.EndOffset >= 0 {
-			usable = copies.FormatOffsets(log.StartOffset, log.EndOffset)
-			lastEpoch = fmt.Sprint(log.LastEpoch)
-		}
-
-		lastTime := cmp.Or(image.FormatTime(int64(log.LastTime)), "-")
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n",
-			node, role, usable, lastEpoch, lastTime, log.CurrentEpoch, log.Name)
+	for _, log := range logs {
+		fmt.Fprintf(w, "  %s\n", log.columns())
 	}
 
-	for _, log := range p.Copies {
-		if len(log.Troubles) > 0 {
-			w.section("Problems with the metadata log in " + log.Name)
-		}
-		for _, trouble := range log.Troubles {
-			w.item("%s", trouble)
-		}
+	for _, log := range logs {
+		w.writeList("Problems with the metadata log in "+log.Name, log.Troubles)
+	}
+}
+
+// columns returns the tab-separated row of the log in the table of writeCopies.
+func (c *RankedCopy) columns() string {
+	node := "?"
+	if c.NodeID != nil {
+		node = fmt.Sprint(*c.NodeID)
+	}
+
+	role := "observer"
+	switch {
+	case c.Dead:
+		role = "dead voter"
+	case c.Voter:
+		role = "voter"
+	}
+
+	usable := "none"
+	lastEpoch := "-"
+	if c.EndOffset >= 0 {
+		usable = copies.FormatOffsets(c.StartOffset, c.EndOffset)
+		lastEpoch = fmt.Sprint(c.LastEpoch)
+	}
+
+	lastTime := cmp.Or(image.FormatTime(int64(c.LastTime)), "-")
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%d\t%s", node, role, usable, lastEpoch, lastTime, c.CurrentEpoch, c.Name)
+}
+
+// writeMetadataLoss writes the section on the metadata that is or may be lost.
+func (w *planWriter) writeMetadataLoss(p *Plan) {
+	if p.Rebuild == nil {
+		w.section("Metadata changes")
+		w.writeMetadataEvidence(&p.TopicData)
+	} else {
+		w.section("Lost metadata")
+	}
+
+	if p.Loss.From > 0 {
+		w.item("All committed records before offset %d are present.", p.Loss.From)
+	}
+	for _, sentence := range p.Loss.Words {
+		w.item("%s", sentence)
 	}
 }
 
@@ -201,17 +210,16 @@ const minCollapsedNodes = 10
 func (w *planWriter) writeNodes(nodes []Node) {
 	w.section("Nodes")
 	fmt.Fprintln(w, "  NODE\tROLES\tSTATE\tACTION")
-	for len(nodes) > 0 {
-		first := nodes[0]
-		count := countIdenticalRows(nodes)
-		id := fmt.Sprint(first.ID)
-		if count >= minCollapsedNodes {
-			id = fmt.Sprintf("%d-%d", first.ID, nodes[count-1].ID)
-		} else {
-			count = 1 // a short run gets one row per node
+	for remaining := nodes; len(remaining) > 0; {
+		first := remaining[0]
+		count := countIdenticalRows(remaining)
+		if count < minCollapsedNodes {
+			fmt.Fprintf(w, "  %d\t%s\n", first.ID, first.columns())
+			remaining = remaining[1:]
+			continue
 		}
-		fmt.Fprintf(w, "  %s\t%s\n", id, first.columns())
-		nodes = nodes[count:]
+		fmt.Fprintf(w, "  %d-%d\t%s\n", first.ID, remaining[count-1].ID, first.columns())
+		remaining = remaining[count:]
 	}
 }
 

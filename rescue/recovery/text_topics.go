@@ -1,99 +1,17 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // howToPassDisks follows every request for the brokers' disks.
 const howToPassDisks = "Pass each broker's log directories with --broker-dir, or as ssh://HOST/PATH, or as a file " +
 	"written by 'kraftctl collect'."
-
-// summarizeRisk returns the one line that tells a harmless recovery from a harmful one. It uses
-// capitals only if the operator has something to decide.
-func summarizeRisk(p *Plan) string {
-	data := &p.TopicData
-	required := p.RequiredConsent()
-
-	isUndecided := p.Chosen.Undecided || data.undecided() != nil
-	if isUndecided || len(p.Running()) > 0 {
-		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
-	}
-
-	var records string
-	switch {
-	case data.RecordLoss == reconcile.Certain:
-		records = "TOPIC RECORDS WILL BE LOST."
-	case required.DataLoss:
-		records = "TOPIC RECORDS ARE LIKELY TO BE LOST."
-	case required.UnseenBrokers:
-		records = fmt.Sprintf("TOPIC RECORDS ARE NOT VERIFIED without the disks of %s.",
-			text.Nodes("broker", data.UnseenBrokers))
-	case data.RecordLoss == reconcile.Possible:
-		records = "The surviving topic records are kept, but others may be missing."
-	default:
-		records = "No topic records are lost."
-	}
-
-	switch {
-	case p.Rebuild != nil:
-		return records + " ALL METADATA IS LOST."
-	case data.MetadataLoss == reconcile.Certain:
-		return records + " RECENT METADATA CHANGES ARE LOST."
-	case data.MetadataLoss == reconcile.Possible:
-		return records + " Recent metadata changes may be lost."
-	default:
-		return records + " No metadata changes are lost."
-	}
-}
-
-// describeMetadataLoss returns the summary of the metadata changes that are or may be
-// lost.
-func describeMetadataLoss(p *Plan) string {
-	if p.Rebuild != nil {
-		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
-	}
-	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
-		p.Loss.Kept-1, cmp.Or(image.FormatTime(int64(p.sourceLog().LastTime)), "at an unknown time"))
-
-	switch p.TopicData.MetadataLoss {
-	case reconcile.None:
-		return "none"
-	case reconcile.Certain:
-		return "CERTAIN; " + sourceEnd
-	default:
-		return "possible; " + sourceEnd
-	}
-}
-
-// describeRecordLoss returns the summary of the topic records that are or may be lost.
-func describeRecordLoss(data *TopicData) string {
-	counts := map[reconcile.Level]int{}
-	for _, loss := range data.Losses {
-		counts[loss.Level] += loss.Count
-	}
-
-	var parts []string
-	if count := counts[reconcile.Certain]; count > 0 {
-		parts = append(parts, "CERTAIN in "+text.Count(count, "partition"))
-	}
-	if count := counts[reconcile.Possible]; count > 0 {
-		parts = append(parts, "possible in "+text.Count(count, "partition"))
-	}
-	if len(parts) > 0 {
-		return strings.Join(parts, ", ")
-	}
-	if len(data.UnseenBrokers) > 0 {
-		return "none, if the disks that were not examined are intact"
-	}
-	return "none"
-}
 
 // writeMetadataEvidence reports whether the brokers' disks prove that metadata changes
 // are lost.
@@ -121,22 +39,32 @@ func (w *planWriter) writeAdoptions(adoptions []reconcile.Adoption) {
 	w.section("Topics and partitions that are added to the metadata from the brokers' disks")
 	fmt.Fprintln(w, "  TOPIC\tTOPIC ID\tPARTITIONS\tREPLICAS\tCHANGE")
 	for _, adoption := range adoptions[:min(len(adoptions), maxListedAdoptions)] {
-		change := "new topic"
-		switch {
-		case adoption.PreviousCount > 0:
-			change = "had " + text.Count(adoption.PreviousCount, "partition")
-		case adoption.ReplacesID != "":
-			change = "replaces the topic with ID " + adoption.ReplacesID
-		case len(adoption.DeletingBrokers) > 0:
-			change = "new topic, but marked for deletion on " + text.Nodes("broker", adoption.DeletingBrokers)
-		}
 		fmt.Fprintf(w, "  %s\t%s\t%d\t%d\t%s\n", adoption.Topic, adoption.TopicID, adoption.Count,
-			adoption.ReplicationFactor, change)
+			adoption.ReplicationFactor, describeAdoption(adoption))
 	}
 	if more := len(adoptions) - maxListedAdoptions; more > 0 {
 		fmt.Fprintf(w, "  ... and %d more; use --output json to list all\n", more)
 	}
+	w.writeAdoptionAdvice(adoptions)
+}
 
+// describeAdoption returns the text of the CHANGE column for adoption.
+func describeAdoption(adoption reconcile.Adoption) string {
+	switch {
+	case adoption.PreviousCount > 0:
+		return "had " + text.Count(adoption.PreviousCount, "partition")
+	case adoption.ReplacesID != "":
+		return "replaces the topic with ID " + adoption.ReplacesID
+	case len(adoption.DeletingBrokers) > 0:
+		return "new topic, but marked for deletion on " + text.Nodes("broker", adoption.DeletingBrokers)
+	default:
+		return "new topic"
+	}
+}
+
+// writeAdoptionAdvice writes what the operator should check about the topics that are added
+// from the brokers' disks.
+func (w *planWriter) writeAdoptionAdvice(adoptions []reconcile.Adoption) {
 	w.item("Check the partition counts, because they are inferred from the directories that were found. If a count " +
 		"is too low, producers will send keys to different partitions than before. In that case, add the missing " +
 		"partitions before you let producers connect.")
@@ -207,16 +135,7 @@ func (w *planWriter) writeTopicRecords(p *Plan) {
 		w.item("kraftctl compared the replicas on %s. Of the replicas on stopped brokers, only the most up-to-date "+
 			"ones can become leader.", text.Nodes("broker", examined))
 	}
-	if len(data.UnseenBrokers) > 0 {
-		risk := "If such a broker lost records in a power failure, it could become a leader and make " +
-			"the other replicas delete those records."
-		if !p.Loss.Safe {
-			risk = "Such a broker could become a leader although it lacks records, and it would mark any topic that " +
-				"the source log lacks as stray (Kafka 3.6 and earlier deletes it)."
-		}
-		w.item("The disks of %s were not examined. %s %s", text.Nodes("broker", data.UnseenBrokers), risk,
-			howToPassDisks)
-	}
+	w.writeUnseenBrokers(p)
 
 	if dead := p.Replicas.DeadBrokers; len(dead) > 0 {
 		w.item("The recovery fences %s and removes the lost replicas from the ISRs. A broker that rejoins with empty "+
@@ -230,6 +149,23 @@ func (w *planWriter) writeTopicRecords(p *Plan) {
 	if brokerCount == 0 && len(data.Losses) == 0 {
 		w.item("No broker has any replicas.")
 	}
+}
+
+// writeUnseenBrokers writes the risk of recovering without the disks of some surviving
+// brokers, if there are any.
+func (w *planWriter) writeUnseenBrokers(p *Plan) {
+	unseen := p.TopicData.UnseenBrokers
+	if len(unseen) == 0 {
+		return
+	}
+
+	risk := "If such a broker lost records in a power failure, it could become a leader and make " +
+		"the other replicas delete those records."
+	if !p.Loss.Safe {
+		risk = "Such a broker could become a leader although it lacks records, and it would mark any topic that " +
+			"the source log lacks as stray (Kafka 3.6 and earlier deletes it)."
+	}
+	w.item("The disks of %s were not examined. %s %s", text.Nodes("broker", unseen), risk, howToPassDisks)
 }
 
 // affectedPartitions lists some of the partitions of a loss, with their new leader if the

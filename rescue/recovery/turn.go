@@ -22,10 +22,10 @@ const (
 
 // The tasks of the operator.
 const (
-	Stop     Task = "stop"
-	Start    Task = "start"
-	Restart  Task = "restart"
-	Wait     Task = "wait"
+	Stop     Task = "stop"     // stop Kafka on this node
+	Start    Task = "start"    // start Kafka on this node
+	Restart  Task = "restart"  // change the configuration, and restart Kafka on this node
+	Wait     Task = "wait"     // this node cannot proceed yet
 	Continue Task = "continue" // this node is done, but others are not
 )
 
@@ -39,7 +39,8 @@ const (
 // blockingTasks are the tasks for which [Turn.Continue] is false.
 var blockingTasks = []Task{Wait, Stop, Unverified, RecordsMissing}
 
-// refuseNode is never the task of a Turn, because [Plan.Turn] returns an error instead.
+// refuseNode is the decision that a node must not take part in the recovery. It is never
+// the task of a Turn, because [Plan.Turn] returns an error instead.
 const refuseNode Task = "refuse"
 
 // turnVersion is the version of the JSON form of a Turn.
@@ -65,13 +66,14 @@ type Turn struct {
 	Epoch  int32   `json:"epoch"`
 	Voters []int32 `json:"voterIds"`
 
-	// Partitions is the total count. Offline partitions have no leader. In those that are
-	// Behind, a replica on a surviving or rejoined broker is not in sync. Short partitions
-	// end earlier than they did on the surviving disks.
-	Partitions int              `json:"partitionCount"`
-	Offline    []string         `json:"offlinePartitions"`
-	Behind     []string         `json:"underReplicatedPartitions"`
-	Short      []ShortPartition `json:"shortPartitions,omitempty"`
+	Partitions int `json:"partitionCount"` // the total number of partitions
+	// Offline lists the partitions that have no leader.
+	Offline []string `json:"offlinePartitions"`
+	// Behind lists the partitions in which a replica on a surviving or rejoined broker is not
+	// in sync.
+	Behind []string `json:"underReplicatedPartitions"`
+	// Short lists the partitions that end earlier than they did on the surviving disks.
+	Short []ShortPartition `json:"shortPartitions,omitempty"`
 }
 
 // ChangesNode reports whether kraftctl performs the task, and changes something by doing so.
@@ -116,15 +118,6 @@ func (p *Plan) Turn(machine *Machine, cluster *Cluster, seedIsRunning bool) (*Tu
 		turn.Voters = idsOf(cluster.Voters, func(voter quorum.Replica) int32 { return voter.ID })
 	}
 	return turn, nil
-}
-
-// idsOf returns the ID of each node. The result is never nil.
-func idsOf[T any](nodes []T, id func(T) int32) []int32 {
-	ids := []int32{}
-	for _, node := range nodes {
-		ids = append(ids, id(node))
-	}
-	return ids
 }
 
 // Text returns the turn as text for the terminal.

@@ -63,9 +63,9 @@ controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093
 func clusterLedBy(t *testing.T, p *Plan, leader int32, voters, observers []int32) *Cluster {
 	t.Helper()
 	cluster := &Cluster{
-		Status: &quorum.Status{LeaderID: leader, LeaderEpoch: p.Seed.Epoch + 1},
-		State:  loadImage(t, seedLog(t, p)),
-		Since:  time.Hour,
+		Status:    &quorum.Status{LeaderID: leader, LeaderEpoch: p.Seed.Epoch + 1},
+		State:     loadImage(t, seedLog(t, p)),
+		LeaderAge: time.Hour,
 	}
 
 	for _, id := range voters {
@@ -87,14 +87,6 @@ func mustTurn(t *testing.T, p *Plan, machine *Machine, cluster *Cluster) *Turn {
 	return turn
 }
 
-// checkErrorContains checks that the named call failed with an error that contains want.
-func checkErrorContains(t *testing.T, call string, err error, want string) {
-	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("%s error = %v, want it to contain %q", call, err, want)
-	}
-}
-
 // addReplicatedTopic appends a topic with one partition whose replicas are all in sync.
 func addReplicatedTopic(log *node, brokers ...int32) {
 	id := metadata.UUID{0: 1}
@@ -106,64 +98,69 @@ func addReplicatedTopic(log *node, brokers ...int32) {
 // that a broker without data waits for them.
 func TestEmptyBrokerWaitsForOthers(t *testing.T) {
 	log := staticQuorumOfThree()[0]
-	for id := int32(4); id <= 6; id++ {
-		broker := metadata.NewRegisterBrokerRecord()
-		broker.BrokerId = id
-		broker.Fenced = true
-		log.addLatestVersion(1, broker)
-	}
-
+	log.registerBrokers(brokersFenced, 4, 5, 6)
 	addReplicatedTopic(log, 4, 5, 6)
 	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	cluster := clusterLedBy(t, p, 1, []int32{1, 2, 3}, nil)
 
 	tests := []struct {
-		broker string
-		disk   Disk
-		want   Task
+		name       string
+		machine    *Machine
+		wantTask   Task
+		wantReason Reason
+		wantOthers []int32
 	}{
-		{broker: "4", disk: Before, want: Start},
-		{broker: "5", disk: Blank, want: Wait},
-		{broker: "6", disk: Before, want: Start},
+		{
+			name:       "broker 4 has its data",
+			machine:    newTestMachine(t, "4", roleBroker, Before, kafkaStopped),
+			wantTask:   Start,
+			wantReason: ReadyToStart,
+		},
+		{
+			name:       "broker 5 has an empty disk",
+			machine:    newTestMachine(t, "5", roleBroker, Blank, kafkaStopped),
+			wantTask:   Wait,
+			wantReason: OtherBrokersFirst,
+			wantOthers: []int32{4, 6},
+		},
+		{
+			name:       "broker 6 has its data",
+			machine:    newTestMachine(t, "6", roleBroker, Before, kafkaStopped),
+			wantTask:   Start,
+			wantReason: ReadyToStart,
+		},
+		{
+			// Waiting on node 1 would never end.
+			name:       "controller 1 sends the operator to the brokers",
+			machine:    newTestMachine(t, "1", roleController, Recovered, kafkaRunning),
+			wantTask:   Continue,
+			wantReason: OtherNodesPending,
+			wantOthers: []int32{4, 6},
+		},
 	}
 	for _, test := range tests {
-		turn := mustTurn(t, p, newTestMachine(t, test.broker, roleBroker, test.disk, kafkaStopped), cluster)
-		if turn.Task != test.want {
-			t.Errorf("broker %s: task = %s, want %s", test.broker, turn.Task, test.want)
-		}
-	}
-
-	turn := mustTurn(t, p, newTestMachine(t, "5", roleBroker, Blank, kafkaStopped), cluster)
-	if turn.Reason != OtherBrokersFirst {
-		t.Errorf("broker 5: reason = %s, want %s", turn.Reason, OtherBrokersFirst)
-	}
-	if want := []int32{4, 6}; !slices.Equal(turn.Others, want) {
-		t.Errorf("broker 5: other nodes = %v, want %v", turn.Others, want)
-	}
-
-	// Waiting on node 1 would never end, so the operator is sent to the brokers.
-	turn = mustTurn(t, p, newTestMachine(t, "1", roleController, Recovered, kafkaRunning), cluster)
-	if turn.Task != Continue {
-		t.Errorf("node 1: task = %s, want %s", turn.Task, Continue)
-	}
-	if want := []int32{4, 6}; !slices.Equal(turn.Others, want) {
-		t.Errorf("node 1: other nodes = %v, want %v", turn.Others, want)
+		t.Run(test.name, func(t *testing.T) {
+			turn := mustTurn(t, p, test.machine, cluster)
+			if turn.Task != test.wantTask {
+				t.Errorf("task = %s, want %s", turn.Task, test.wantTask)
+			}
+			if turn.Reason != test.wantReason {
+				t.Errorf("reason = %s, want %s", turn.Reason, test.wantReason)
+			}
+			if !slices.Equal(turn.Others, test.wantOthers) {
+				t.Errorf("other nodes = %v, want %v", turn.Others, test.wantOthers)
+			}
+		})
 	}
 }
 
 // TestUnfencedBrokersAreNotAssumedRunning uses three brokers that were unfenced at the
 // time of the failure, of which only one has restarted.
 func TestUnfencedBrokersAreNotAssumedRunning(t *testing.T) {
-	nodes := dynamicQuorumOfThree()
-	for id := int32(4); id <= 6; id++ {
-		broker := metadata.NewRegisterBrokerRecord()
-		broker.BrokerId = id
-		broker.Fenced = false
-		nodes[0].add(1, broker)
-	}
+	log := dynamicQuorumOfThree()[0].registerBrokers(brokersUnfenced, 4, 5, 6)
+	addReplicatedTopic(log, 4, 5, 6)
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, log)
 
-	addReplicatedTopic(nodes[0], 4, 5, 6)
-	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, nodes[0])
 	cluster := clusterLedBy(t, p, 1, []int32{1}, []int32{4})
 	turn := mustTurn(t, p, newTestMachine(t, "4", roleBroker, Recovered, kafkaRunning), cluster)
 	if turn.Task == Finished {
@@ -179,17 +176,11 @@ func TestUnfencedBrokersAreNotAssumedRunning(t *testing.T) {
 // replica could be elected.
 func TestEmptyBrokerWaitsForRegistrations(t *testing.T) {
 	log := staticQuorumOfThree()[0]
-	for id := int32(4); id <= 6; id++ {
-		broker := metadata.NewRegisterBrokerRecord()
-		broker.BrokerId = id
-		broker.Fenced = false
-		log.addLatestVersion(1, broker)
-	}
-
+	log.registerBrokers(brokersUnfenced, 4, 5, 6)
 	addReplicatedTopic(log, 4, 5, 6)
 	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	cluster := clusterLedBy(t, p, 1, []int32{1, 2, 3}, []int32{4, 6})
-	cluster.Since = time.Second
+	cluster.LeaderAge = time.Second
 	emptyBroker := newTestMachine(t, "5", roleBroker, Blank, kafkaStopped)
 
 	if turn := mustTurn(t, p, emptyBroker, cluster); turn.Task != Wait {
@@ -236,30 +227,34 @@ func TestReadClusterRejectsLeaderWithoutSeed(t *testing.T) {
 func TestReadClusterReadsLeaderSnapshot(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
 	snapshotEnd := p.Seed.EndOffset + 5
-	const epochBeforeRecovery = 9
-	isAcceptedByEpoch := map[int32]bool{p.Seed.Epoch + 1: true, epochBeforeRecovery: false}
 
-	for epoch, want := range isAcceptedByEpoch {
-		leader := newNode(1).snapshot(snapshotEnd, epoch)
-		leader.base = snapshotEnd
-		leader.next = snapshotEnd
-		leader.addNoOps(epoch, 2)
+	tests := []struct {
+		name    string
+		epoch   int32
+		wantErr bool
+	}{
+		{name: "epoch after the seed", epoch: p.Seed.Epoch + 1, wantErr: false},
+		{name: "epoch before the recovery", epoch: 9, wantErr: true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			leader := newNode(1).snapshot(snapshotEnd, test.epoch)
+			leader.base = snapshotEnd
+			leader.next = snapshotEnd
+			leader.addNoOps(test.epoch, 2)
 
-		_, err := p.ReadCluster(&quorum.Status{LeaderID: 1}, leader.open(t))
-		if isAccepted := err == nil; isAccepted != want {
-			t.Errorf("epoch %d: ReadCluster error = %v, want success = %t", epoch, err, want)
-		}
+			_, err := p.ReadCluster(&quorum.Status{LeaderID: 1}, leader.open(t))
+			if gotErr := err != nil; gotErr != test.wantErr {
+				t.Errorf("ReadCluster error = %v, want an error = %t", err, test.wantErr)
+			}
+		})
 	}
 }
 
 // TestSeedOfAnotherPlanIsRejected uses two plans for the same logs, and a leader that has
 // the seed of the first plan.
 func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
-	log := staticQuorumOfThree()[0]
-	broker := metadata.NewRegisterBrokerRecord()
-	broker.BrokerId = 5
-	broker.Fenced = false
-	log.addLatestVersion(1, broker)
+	log := staticQuorumOfThree()[0].registerBrokers(brokersUnfenced, 5)
 	first := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, log)
 	second := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	data, err := fs.ReadFile(seedFiles(t, first), metadataFolder+metalog.SegmentName(0))
@@ -300,16 +295,23 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 func TestUnmountedDiskIsRejected(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
 	machine := newTestMachine(t, "1", "broker,controller", Blank, kafkaStopped)
-	machine.Bare = true
+	machine.AllDirsEmpty = true
+
 	_, err := p.Turn(machine, nil, seedNotStarted)
 	checkErrorContains(t, "Turn", err, "/data is empty, but the recovery plan expects node 1 to have its data")
+}
 
-	machine.Bare = false // a different disk is mounted
+// TestBlankMetadataDiskGetsSeedOnce uses a surviving node that has lost its metadata
+// directory, but has another disk. It gets the seed unless the seed has already run.
+func TestBlankMetadataDiskGetsSeedOnce(t *testing.T) {
+	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
+	machine := newTestMachine(t, "1", "broker,controller", Blank, kafkaStopped)
+
 	if turn := mustTurn(t, p, machine, nil); turn.Task != PlaceSeed {
 		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
 	}
 
-	_, err = p.Turn(machine, nil, seedStarted)
+	_, err := p.Turn(machine, nil, seedStarted)
 	checkErrorContains(t, "Turn", err, "was rolled back to an older state")
 }
 
@@ -347,17 +349,26 @@ func TestTemporarySoleVoterRestarts(t *testing.T) {
 // TestRemovedVoterRejoinsOnlyAfterRecovery checks that a controller that was removed from
 // the voter set rejoins it only if an earlier recovery removed it.
 func TestRemovedVoterRejoinsOnlyAfterRecovery(t *testing.T) {
-	// Only a recovery advances the epoch to epochStep.
-	taskByEpoch := map[int32]Task{1: Continue, epochStep: Join}
-	for epoch, want := range taskByEpoch {
-		log := newNode(1).elect(epoch, 1, 1, 2).addVoterSet(epoch, 1, 2)
-		opts := Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, Configs: controllerConfigs()}
-		p := mustPlan(t, opts, log)
-		machine := newTestMachine(t, "3", roleController, Recovered, kafkaRunning)
-		turn := mustTurn(t, p, machine, clusterLedBy(t, p, 1, []int32{1}, []int32{3}))
-		if turn.Task != want {
-			t.Errorf("epoch %d: task = %s, want %s", epoch, turn.Task, want)
-		}
+	tests := []struct {
+		name  string
+		epoch int32 // of the source log; only a recovery advances it to epochStep
+		want  Task
+	}{
+		{name: "removed by the operator", epoch: 1, want: Continue},
+		{name: "removed by a recovery", epoch: epochStep, want: Join},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			log := newNode(1).elect(test.epoch, 1, 1, 2).addVoterSet(test.epoch, 1, 2)
+			opts := Options{Dead: []int32{2}, Standalone: true, Node: defaultSeedNode, Configs: controllerConfigs()}
+			p := mustPlan(t, opts, log)
+
+			machine := newTestMachine(t, "3", roleController, Recovered, kafkaRunning)
+			turn := mustTurn(t, p, machine, clusterLedBy(t, p, 1, []int32{1}, []int32{3}))
+			if turn.Task != test.want {
+				t.Errorf("task = %s, want %s", turn.Task, test.want)
+			}
+		})
 	}
 }
 
@@ -379,29 +390,35 @@ func TestWrongDirectoryIDIsRejected(t *testing.T) {
 // TestOutdatedBootstrapServers checks that a node is told to update a configuration that
 // has the old controller addresses.
 func TestOutdatedBootstrapServers(t *testing.T) {
-	p := mustPlan(t,
-		Options{
-			Node: defaultSeedNode,
-			Endpoints: []Endpoint{
-				newEndpoint(1, "C", "new", 1),
-				newEndpoint(2, "C", "new", 2),
-				newEndpoint(3, "C", "new", 3),
-			},
-		},
-		dynamicQuorumOfThree()...)
-	machine := newTestMachine(t, "2", roleController, Before, kafkaStopped)
-
+	endpoints := []Endpoint{
+		newEndpoint(1, "C", "new", 1),
+		newEndpoint(2, "C", "new", 2),
+		newEndpoint(3, "C", "new", 3),
+	}
+	p := mustPlan(t, Options{Node: defaultSeedNode, Endpoints: endpoints}, dynamicQuorumOfThree()...)
 	const newSetting = "controller.quorum.bootstrap.servers=new:1,new:2,new:3"
-	isOutdated := map[string]bool{"old:1": true, "new:1": false}
-	for servers, want := range isOutdated {
-		machine.Node.BootstrapServers = []string{servers}
-		turn := mustTurn(t, p, machine, nil)
-		if turn.Task != Wait {
-			t.Errorf("servers %s: task = %s, want %s", servers, turn.Task, Wait)
-		}
-		if got := strings.Contains(strings.Join(turn.Next, " "), newSetting); got != want {
-			t.Errorf("servers %s: %q has the new setting = %t, want %t", servers, turn.Next, got, want)
-		}
+
+	tests := []struct {
+		name       string
+		server     string
+		wantAdvice bool
+	}{
+		{name: "old address", server: "old:1", wantAdvice: true},
+		{name: "new address", server: "new:1", wantAdvice: false},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			machine := newTestMachine(t, "2", roleController, Before, kafkaStopped)
+			machine.Node.BootstrapServers = []string{test.server}
+
+			turn := mustTurn(t, p, machine, nil)
+			if turn.Task != Wait {
+				t.Errorf("task = %s, want %s", turn.Task, Wait)
+			}
+			if got := strings.Contains(strings.Join(turn.Next, " "), newSetting); got != test.wantAdvice {
+				t.Errorf("%q has the new setting = %t, want %t", turn.Next, got, test.wantAdvice)
+			}
+		})
 	}
 }
 

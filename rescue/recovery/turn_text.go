@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // This file turns the decisions of next.go into sentences for the operator.
@@ -52,7 +51,7 @@ func (s *situation) explainRefusal(step *nextStep) error {
 			"log directory %s was rolled back to an older state: another controller has already seen the epoch of "+
 				"the recovered metadata log", node.MetadataLogDir)
 
-	default:
+	default: // the reasons of a contradiction
 		return s.plan.refuseDisks(s.machine, step.contradiction)
 	}
 }
@@ -64,8 +63,14 @@ func (s *situation) explain(step *nextStep) []string {
 		return s.explainMissingLeader()
 	case OffsetsNeedBroker, OffsetQueryFailed, OffsetsBelowPlan, OnlyFollowersLeft, RecoveryIsVerified:
 		return slices.Concat(s.explainOutcome(step), s.plan.remainingWork())
+	case SeedNotInstalled, StaleMetadataLog, AbandonedMetadataLog:
+		return []string{explainLogReplacement(step)}
+	case UncleanElectionEnabled, OtherVotersFirst, OtherBrokersFirst, WouldErasePartitions, LeaderJustElected:
+		return []string{s.explainDelay(step)}
+	case ReadyToStart:
+		return []string{"Start Kafka on this node."}
 	default:
-		return []string{s.explainStartup(step)}
+		return []string{s.explainRunningNode(step)}
 	}
 }
 
@@ -75,7 +80,7 @@ func (s *situation) explainMissingLeader() []string {
 	paragraphs := []string{fmt.Sprintf("The quorum has no leader. Recover node %d first.", s.plan.Seed.NodeID)}
 
 	configured := s.machine.Node.BootstrapServers
-	planned := s.plan.servers()
+	planned := s.plan.voterAddresses()
 	isConfigured := func(server string) bool { return slices.Contains(configured, server) }
 	if len(configured) > 0 && !slices.ContainsFunc(planned, isConfigured) {
 		paragraphs = append(paragraphs,
@@ -85,35 +90,35 @@ func (s *situation) explainMissingLeader() []string {
 	return paragraphs
 }
 
-// explainStartup describes a step of a node that has not joined the recovered cluster yet.
-// It passes any other step on to explainRunningNode.
-func (s *situation) explainStartup(step *nextStep) string {
-	const setAside = "The next step moves the old metadata log aside so that this node fetches the log from the leader."
-	id := s.node.ID
-	nodes := text.Nodes("node", step.nodes)
+// explainLogReplacement describes a step of a node whose metadata log must be replaced or
+// moved aside. A running node has to be stopped first.
+func explainLogReplacement(step *nextStep) string {
+	if step.task != Stop {
+		if step.reason == SeedNotInstalled {
+			return "The next step replaces this node's metadata log with the recovered metadata log."
+		}
+		return "The next step moves the old metadata log aside so that this node fetches the log from the leader."
+	}
 
 	switch step.reason {
 	case SeedNotInstalled:
-		if step.task == Stop {
-			return "Stop Kafka on this node. " + whyKill
-		}
-		return "The next step replaces this node's metadata log with the recovered metadata log."
+		return "Stop Kafka on this node. " + whyKill
 	case StaleMetadataLog:
-		if step.task == Stop {
-			return "Stop Kafka on this node. The node was started too early and still uses its old metadata log."
-		}
-		return setAside
-	case AbandonedMetadataLog:
-		if step.task == Stop {
-			return "Stop Kafka on this node. The node still uses the metadata log of the abandoned recovery."
-		}
-		return setAside
+		return "Stop Kafka on this node. The node was started too early and still uses its old metadata log."
+	default: // AbandonedMetadataLog
+		return "Stop Kafka on this node. The node still uses the metadata log of the abandoned recovery."
+	}
+}
+
+// explainDelay describes what must happen before a node can safely proceed.
+func (s *situation) explainDelay(step *nextStep) string {
+	switch step.reason {
 	case UncleanElectionEnabled:
 		return fmt.Sprintf("Set %s=false in %s until all nodes have rejoined. "+
 			"Otherwise a replica on an empty disk could be elected leader.", impact.Unclean, s.machine.Node.File)
 	case OtherVotersFirst:
 		return fmt.Sprintf("Recover %s first. Otherwise voters with empty disks could elect one of themselves as "+
-			"leader.", nodes)
+			"leader.", text.Nodes("node", step.nodes))
 	case OtherBrokersFirst:
 		return fmt.Sprintf("Start %s first, so that replicas that still have their data become the partition leaders.",
 			text.Nodes("broker", step.nodes))
@@ -121,14 +126,11 @@ func (s *situation) explainStartup(step *nextStep) string {
 		return fmt.Sprintf("Starting node %d would erase %s for which it was the only in-sync replica: %s. "+
 			"Create a new plan with the disks of the surviving brokers, so that a surviving replica becomes "+
 			"the leader.",
-			id, text.Count(len(step.partitions), "partition"), text.JoinFirstTen(step.partitions))
-	case LeaderJustElected:
+			s.node.ID, text.Count(len(step.partitions), "partition"), text.JoinFirstTen(step.partitions))
+	default: // LeaderJustElected
+		maxDelay := step.delay.Round(time.Second) + time.Second // never understated by rounding
 		return fmt.Sprintf("Node %d was just elected leader and needs up to %v to detect which brokers are running.",
-			s.cluster.LeaderID, step.delay.Round(time.Second)+time.Second)
-	case ReadyToStart:
-		return "Start Kafka on this node."
-	default:
-		return s.explainRunningNode(step)
+			s.cluster.LeaderID, maxDelay)
 	}
 }
 
@@ -182,118 +184,4 @@ func (s *situation) explainRunningNode(step *nextStep) string {
 	default:
 		return string(step.reason)
 	}
-}
-
-// explainOutcome describes what the verification has shown, and what it could not check.
-func (s *situation) explainOutcome(step *nextStep) []string {
-	const healthy = "Every partition has a leader, and all replicas are in sync."
-
-	switch step.reason {
-	case OffsetsBelowPlan:
-		return explainShortPartitions(step.offsets.short)
-	case OnlyFollowersLeft:
-		brokers := text.Nodes("broker", step.nodes)
-		return []string{
-			fmt.Sprintf("Every partition has a leader, so clients can use the cluster. The replicas on %s are still "+
-				"offline. To complete the recovery, continue on %s, or reassign those replicas to other brokers.",
-				brokers, brokers),
-			s.explainOffsets(&step.offsets),
-		}
-	case RecoveryIsVerified:
-		if s.health.count == 0 || s.plan.CopyOf != "" {
-			return []string{"The recovery is complete. Create a backup now."}
-		}
-		return []string{"The recovery is complete. Create a backup now.", healthy, s.explainOffsets(&step.offsets)}
-	default:
-		return []string{healthy, s.explainOffsets(&step.offsets)}
-	}
-}
-
-// explainOffsets describes the result of checking the end offsets of the partitions.
-func (s *situation) explainOffsets(check *offsetCheck) string {
-	unchecked := text.Count(len(check.unchecked), "partition")
-
-	switch {
-	case len(check.unchecked) > 0 && !s.machine.Node.IsBroker():
-		return fmt.Sprintf("The end offsets of %s were NOT checked, because node %d is not a broker. "+
-			"To check that no topic records were lost, run this command on a broker.", unchecked, s.node.ID)
-	case len(check.unchecked) > 0:
-		return fmt.Sprintf("The end offsets of %s were NOT checked (%s). The query failed: %s. "+
-			"To check that no topic records were lost, run this command again, or compare the output of "+
-			"kafka-get-offsets.sh with \"partitionEnds\" in the plan's JSON report.",
-			unchecked, text.JoinFirstTen(check.unchecked), s.cluster.EndOffsets.Failure)
-	case check.passedCount == 0:
-		return "The end offsets were not checked, because the plan has no end offsets to compare them with."
-	case check.passedCount < s.health.count:
-		return fmt.Sprintf("The plan recorded the end offsets of %d of %s from the disks of stopped brokers. "+
-			"None of those partitions ends at a lower offset now.",
-			check.passedCount, text.Count(s.health.count, "partition"))
-	default:
-		return "No partition ends at a lower offset than it did on the surviving disks."
-	}
-}
-
-// explainShortPartitions returns the lines that list the partitions that have lost
-// records.
-func explainShortPartitions(short []ShortPartition) []string {
-	const maxListed = 10
-
-	lines := []string{fmt.Sprintf("TOPIC RECORDS WERE LOST: %s now shorter than on the surviving disks.",
-		text.CountWithVerb("partition", len(short)))}
-	for _, partition := range short[:min(maxListed, len(short))] {
-		lines = append(lines, fmt.Sprintf("  %s: end offset %d, expected at least %d",
-			partition.Partition, partition.EndOffset, partition.Expected))
-	}
-	if more := len(short) - maxListed; more > 0 {
-		lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", more))
-	}
-	return append(lines, "Stop the producers of these partitions. A broker that has not been started since the "+
-		"disaster may still have the records, so back up its log directories before you start it.")
-}
-
-// remainingWork repeats the losses that the plan announced, and the settings that the
-// operator has to restore.
-func (p *Plan) remainingWork() []string {
-	data := &p.TopicData
-	var paragraphs sentences
-
-	const checkMetadata = "Check your topics, users, ACLs, quotas and configurations."
-	switch {
-	case p.CopyOf != "":
-		// A clone loses no metadata of the original cluster.
-	case p.Rebuild != nil:
-		paragraphs.addf("The cluster has no users, ACLs, quotas or dynamic broker settings. Create them again.")
-	case data.MetadataLoss == reconcile.Certain:
-		paragraphs.addf("As the plan reported, metadata changes were lost. %s", checkMetadata)
-	case !p.Loss.Safe:
-		paragraphs.addf("As the plan reported, the latest metadata changes may have been lost. %s", checkMetadata)
-	}
-
-	for _, loss := range data.Losses {
-		verb := "may have been lost"
-		if loss.Level == reconcile.Certain {
-			verb = "were lost"
-		}
-		paragraphs.addf("As the plan reported, topic records %s in %s: %s.",
-			verb, text.Count(loss.Count, "partition"), affectedPartitions(&loss, nil))
-	}
-
-	// Kafka's internal topics were adopted with their standard settings.
-	var unconfigured []string
-	for _, adoption := range data.Adoptions {
-		if adoption.PreviousCount == 0 && !reconcile.IsInternalTopic(adoption.Topic) {
-			unconfigured = append(unconfigured, adoption.Topic)
-		}
-	}
-	if len(unconfigured) > 0 {
-		paragraphs.addf("Restore the configuration of %s that the recovery found only on the brokers' disks: %s. "+
-			"Until you do, retention is unlimited and compaction is off.",
-			text.Count(len(unconfigured), "topic"), strings.Join(unconfigured, ", "))
-	}
-
-	if entities := p.Replicas.Unclean; len(entities) > 0 {
-		paragraphs.addf("Unclean leader election is still disabled. To enable it again, run: %s",
-			enableUncleanCommand(entities))
-	}
-	return paragraphs
 }

@@ -15,10 +15,10 @@ func isUninitialized(state *image.Image) bool {
 	return len(state.Features) == 0 && len(state.Brokers) == 0 && state.Topics.Len() == 0
 }
 
-// ignoreUninitializedLogs returns a copy of logs in which every log that has only control
-// records is unusable.
-func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
-	logs = slices.Clone(logs)
+// markUninitializedLogsUnusable returns a copy of logs in which every log that has only
+// control records is marked as unusable.
+func markUninitializedLogsUnusable(logs []*copies.Copy) ([]*copies.Copy, error) {
+	marked := slices.Clone(logs)
 	for i, log := range logs {
 		if !isUsableLog(log) {
 			continue
@@ -33,15 +33,15 @@ func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
 		}
 
 		if isUninitialized(end.state) {
-			logs[i] = asUnusable(log)
+			marked[i] = asUnusable(log)
 		}
 	}
-	return logs, nil
+	return marked, nil
 }
 
 // refuseUninitializedLog returns the error for a source log that has only control records.
 func refuseUninitializedLog(e *evidence) error {
-	logs, err := ignoreUninitializedLogs(e.logs.Ranked)
+	logs, err := markUninitializedLogsUnusable(e.logs.Ranked)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -160,15 +159,4 @@ func replicaWarnings(plan *Plan) sentences {
 		warnings = append(warnings, plan.Brokers[i].Warnings()...)
 	}
 	return warnings
-}
-
-// enableUncleanCommand returns the command that enables unclean leader election again.
-// entities are flags of kafka-configs.sh, such as "--topic orders", and must not be empty.
-func enableUncleanCommand(entities []string) string {
-	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s",
-		impact.Unclean, entities[0])
-	if len(entities) > 1 {
-		command += "; repeat the command with " + text.JoinFirstTen(entities[1:])
-	}
-	return command
 }

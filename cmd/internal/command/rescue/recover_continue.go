@@ -320,7 +320,7 @@ func (r *nodeRecovery) perform(task recovery.Task, machine *recovery.Machine) er
 		if err := r.plan.SetAsideLog(machine); err != nil {
 			return err
 		}
-		r.done = append(r.done, "moved the old metadata log to "+r.plan.Kept(machine))
+		r.done = append(r.done, "moved the old metadata log to "+r.plan.OldLogPath(machine))
 
 	case recovery.Join:
 		return r.join(ctx)

@@ -1,0 +1,126 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// An inventory lists the log directories of one surviving broker, and the replicas in them.
+// Reconciling decides the new state of the partitions from the inventories and the metadata.
+
+// directoriesOf returns the log directories in all inventories.
+func directoriesOf(inventories []reconcile.Inventory) []*collect.Directory {
+	var dirs []*collect.Directory
+	for _, inventory := range inventories {
+		dirs = append(dirs, inventory.Directories...)
+	}
+	return dirs
+}
+
+// hasInventory reports whether any log directory of a broker was passed.
+func hasInventory(inventories []reconcile.Inventory, brokerID int32) bool {
+	return slices.ContainsFunc(inventories, func(i reconcile.Inventory) bool { return i.BrokerID == brokerID })
+}
+
+// checkInventories refuses a directory that cannot be read or belongs to another cluster.
+// Its replicas would otherwise be overlooked, or be adopted into the wrong cluster. If
+// clusterID is empty, any cluster is accepted.
+func checkInventories(inventories []reconcile.Inventory, clusterID string) error {
+	for _, dir := range directoriesOf(inventories) {
+		if err := disks.CheckComparable(dir); err != nil {
+			return err
+		}
+		if own := dir.Meta.Value.ClusterID; clusterID != "" && own != clusterID {
+			return usageError("pass only log directories of the cluster that you are recovering",
+				"log directory %q belongs to cluster %s, but the metadata logs belong to cluster %s",
+				dir.Path, own, clusterID)
+		}
+	}
+	return nil
+}
+
+// reconcileInput returns the input for deciding the new state of the partitions. deleted
+// holds the IDs of the topics that are known to have been deleted.
+func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusterid.ID]bool) *reconcile.Input {
+	in := &reconcile.Input{
+		Metadata:           e.state,
+		MetadataIsComplete: loss.Safe,
+		DeletedTopics:      deleted,
+		LastToLeaveISR:     e.lastToLeaveISR,
+		Inventories:        e.opts.Inventories,
+		DeadNodes:          e.opts.Dead,
+		DeadDirectories:    e.opts.DeadDirectories,
+	}
+	if e.opts.isClone() {
+		return in
+	}
+
+	// The recovery restarts every controller, and with it the broker of a combined node.
+	for _, id := range sliceutil.SortedKeys(e.state.Brokers) {
+		if slices.Contains(rolesOf(e, id, seedNode, nil), roleController) {
+			in.RestartingBrokers = append(in.RestartingBrokers, id)
+		}
+	}
+	return in
+}
+
+// compareDirectories compares each log directory with the metadata, and returns one result
+// per directory. A result lists as endangered only the replicas that still do not match
+// after the reconciliation (result). Kafka will mark those replicas as stray.
+func compareDirectories(
+	inventories []reconcile.Inventory, state *image.Image, result *reconcile.Result,
+) ([]disks.Comparison, error) {
+	comparisons := []disks.Comparison{}
+	for _, inventory := range inventories {
+		// Only the replicas of one broker are in memory at a time.
+		var dirs []*collect.Directory
+		for _, dir := range inventory.Directories {
+			loaded, err := dir.Load()
+			if err != nil {
+				return nil, err
+			}
+			dirs = append(dirs, loaded)
+		}
+
+		for _, dir := range dirs {
+			comparison, err := disks.Compare(dir, state, dirs...)
+			if err != nil {
+				return nil, err
+			}
+
+			comparison.Endangered = stillEndangered(&comparison, result)
+			comparisons = append(comparisons, comparison)
+		}
+	}
+	return comparisons, nil
+}
+
+// stillEndangered returns the endangered replicas of comparison that the reconciliation does
+// not save.
+func stillEndangered(comparison *disks.Comparison, result *reconcile.Result) []disks.Endangered {
+	// If the metadata is old, nearly all replicas are dropped here. A new list releases
+	// their memory.
+	remaining := []disks.Endangered{}
+	for _, replica := range comparison.Endangered {
+		if replica.Danger == disks.InTwoDirectories || !isRecovered(result, &replica, comparison.NodeID) {
+			remaining = append(remaining, replica)
+		}
+	}
+	return remaining
+}
+
+// isRecovered reports whether the recovered metadata assigns a replica to its broker.
+func isRecovered(result *reconcile.Result, replica *disks.Endangered, brokerID int32) bool {
+	topic, number, isValid := splitPartitionName(replica.Partition)
+	if !isValid {
+		return false
+	}
+	partition, exists := result.Partition(topic, number)
+	return exists && partition.TopicID.String() == replica.TopicID && slices.Contains(partition.Replicas, brokerID)
+}

@@ -1,0 +1,90 @@
+package recovery
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// refuseSurvivingMajority explains what to do instead of a recovery when enough voters survive
+// to elect a leader. Starting them is not always safe.
+func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
+	survived := fmt.Sprintf("%d of %d voters (%s) survived",
+		len(logs.Surviving), len(logs.Voters), text.Nodes("node", logs.Surviving))
+	const advice = "keep all nodes stopped and compare their metadata logs with 'kraftctl inspect compare'; then " +
+		"select one log with --copy NODE and list all other voters in --dead"
+
+	// logs.Start are the voters that can start safely, and logs.Hold are those that must wait
+	// because their metadata logs are incomplete.
+	canStartAny := len(logs.Start) > 0
+	switch {
+	case logs.Conflict != nil:
+		return withDetails(
+			conflictError(advice, "%s, but do not start them because their metadata logs have diverged", survived),
+			"More than one of the diverged logs may contain committed records.", logs.Conflict.Proofs[0])
+	case !canStartAny && len(logs.Hold) == 0:
+		return conflictError(advice, "%s. %s", survived, logs.StartAdvice())
+	case !canStartAny:
+		hint := fmt.Sprintf("run the command again with --dead %s, and pass the log directories of all controllers "+
+			"and brokers; kraftctl still reads the logs of nodes in --dead", joinIDs(union(logs.Dead, logs.Hold)))
+		return withDetails(
+			conflictError(hint, "%s, but do not start them because committed records could be lost", survived),
+			"The survivors could elect a leader that lacks committed records, and the followers would then delete "+
+				"those records.",
+			fmt.Sprintf("The metadata log of node %d is incomplete: %s",
+				logs.Hold[0], explainIncompleteLog(logs, logs.Hold[0])))
+	}
+	return refuseUnneededRecovery(logs, isStatic, survived)
+}
+
+// refuseUnneededRecovery tells the operator to start the surviving voters, which is safe.
+// survived is the phrase that counts and lists them.
+func refuseUnneededRecovery(logs *copies.Assessment, isStatic bool, survived string) error {
+	if len(logs.Dead) == 0 {
+		const hint = "list the permanently lost voters in --dead. If no voter is lost, start all voters " +
+			"instead. If only the voters' addresses changed, pass --set-endpoint (dynamic quorum) or update " +
+			"controller.quorum.voters on every node (static quorum)"
+		return conflictError(withStartCaveats(hint, logs),
+			"nothing to recover: --dead does not list any of the voters %s", text.IDList(logs.Voters))
+	}
+
+	howToReplace := "format the new disk with 'kraftctl format --no-initial-controllers', start the node, and run " +
+		"'kraftctl quorum join' on it"
+	if isStatic {
+		howToReplace = "keep the node ID and start the node with an empty, formatted log directory (static quorum)"
+	}
+	hint := fmt.Sprintf("start %s. Then, to replace %s, %s",
+		text.Nodes("node", logs.Start), text.Nodes("node", logs.Dead), howToReplace)
+	return withDetails(
+		conflictError(withStartCaveats(hint, logs), "recovery is not needed: %s, which is a majority", survived),
+		"The surviving voters can elect a leader. They have every committed record, unless a disk was rolled "+
+			"back to an older state.",
+		"A recovery would create a second quorum and cause a split brain.")
+}
+
+// withStartCaveats returns hint, followed by what the operator must know before starting
+// voters that have a corrupt snapshot or an incomplete log.
+func withStartCaveats(hint string, logs *copies.Assessment) string {
+	parts := []string{hint}
+	for _, sentence := range logs.CorruptSnapshotAdvice() {
+		parts = append(parts, strings.TrimSuffix(sentence, "."))
+	}
+	if len(logs.Hold) > 0 {
+		parts = append(parts, fmt.Sprintf(
+			"Start %s only after a leader is elected, because of an incomplete metadata log: %s",
+			text.Nodes("node", logs.Hold), explainIncompleteLog(logs, logs.Hold[0])))
+	}
+	return strings.Join(parts, ". ")
+}
+
+// explainIncompleteLog returns the reason why the log of voter is incomplete.
+func explainIncompleteLog(logs *copies.Assessment, voter int32) string {
+	for _, log := range logs.Ranked {
+		if log.NodeID == voter && !log.IsComplete() {
+			return log.Findings[0].MessageWithEvidence()
+		}
+	}
+	return "Kafka will truncate the log at the first corrupt batch on startup"
+}

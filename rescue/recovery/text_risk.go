@@ -1,0 +1,97 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// summarizeRisk returns the one line that tells a harmless recovery from a harmful one. It uses
+// capitals only if the operator has something to decide.
+func summarizeRisk(p *Plan) string {
+	isUndecided := p.Chosen.Undecided || p.TopicData.undecided() != nil
+	if isUndecided || len(p.ControllerLogsInUse()) > 0 {
+		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
+	}
+	return summarizeRecordRisk(p) + " " + summarizeMetadataRisk(p)
+}
+
+// summarizeRecordRisk returns the sentence of the summary that is about topic records.
+func summarizeRecordRisk(p *Plan) string {
+	data := &p.TopicData
+	required := p.RequiredConsent()
+
+	switch {
+	case data.RecordLoss == reconcile.Certain:
+		return "TOPIC RECORDS WILL BE LOST."
+	case required.DataLoss:
+		return "TOPIC RECORDS ARE LIKELY TO BE LOST."
+	case required.UnseenBrokers:
+		return fmt.Sprintf("TOPIC RECORDS ARE NOT VERIFIED without the disks of %s.",
+			text.Nodes("broker", data.UnseenBrokers))
+	case data.RecordLoss == reconcile.Possible:
+		return "The surviving topic records are kept, but others may be missing."
+	default:
+		return "No topic records are lost."
+	}
+}
+
+// summarizeMetadataRisk returns the sentence of the summary that is about metadata.
+func summarizeMetadataRisk(p *Plan) string {
+	switch {
+	case p.Rebuild != nil:
+		return "ALL METADATA IS LOST."
+	case p.TopicData.MetadataLoss == reconcile.Certain:
+		return "RECENT METADATA CHANGES ARE LOST."
+	case p.TopicData.MetadataLoss == reconcile.Possible:
+		return "Recent metadata changes may be lost."
+	default:
+		return "No metadata changes are lost."
+	}
+}
+
+// describeMetadataLoss returns the summary of the metadata changes that are or may be
+// lost.
+func describeMetadataLoss(p *Plan) string {
+	if p.Rebuild != nil {
+		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
+	}
+	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
+		p.Loss.Kept-1, cmp.Or(image.FormatTime(int64(p.sourceLog().LastTime)), "at an unknown time"))
+
+	switch p.TopicData.MetadataLoss {
+	case reconcile.None:
+		return "none"
+	case reconcile.Certain:
+		return "CERTAIN; " + sourceEnd
+	default:
+		return "possible; " + sourceEnd
+	}
+}
+
+// describeRecordLoss returns the summary of the topic records that are or may be lost.
+func describeRecordLoss(data *TopicData) string {
+	counts := map[reconcile.Level]int{}
+	for _, loss := range data.Losses {
+		counts[loss.Level] += loss.Count
+	}
+
+	var parts []string
+	if count := counts[reconcile.Certain]; count > 0 {
+		parts = append(parts, "CERTAIN in "+text.Count(count, "partition"))
+	}
+	if count := counts[reconcile.Possible]; count > 0 {
+		parts = append(parts, "possible in "+text.Count(count, "partition"))
+	}
+	if len(parts) > 0 {
+		return strings.Join(parts, ", ")
+	}
+	if len(data.UnseenBrokers) > 0 {
+		return "none, if the disks that were not examined are intact"
+	}
+	return "none"
+}

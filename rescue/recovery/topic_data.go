@@ -1,0 +1,106 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// TopicData describes what the brokers' disks showed, and what the recovery does about it.
+// It is zero in a plan for a new cluster (--cluster-id), and in plans from older versions.
+type TopicData struct {
+	// MetadataLoss reports whether committed metadata changes are lost, and RecordLoss whether
+	// topic records are.
+	MetadataLoss reconcile.Level `json:"metadataLoss"`
+	RecordLoss   reconcile.Level `json:"recordLoss"`
+
+	Losses    []reconcile.Loss     `json:"recordLosses,omitempty"`
+	Adoptions []reconcile.Adoption `json:"adoptions,omitempty"` // topics added from the brokers' disks
+
+	// OutdatedCount is the number of partitions that have a later leader epoch on disk than
+	// in the source log.
+	OutdatedCount int `json:"outdatedPartitionCount,omitempty"`
+
+	// StoppedBrokers and RunningBrokers have an inventory. UnseenBrokers survive and may hold
+	// replicas, but at least one of their log directories was not examined.
+	StoppedBrokers []int32 `json:"stoppedNodeIds,omitempty"`
+	RunningBrokers []int32 `json:"runningNodeIds,omitempty"`
+	UnseenBrokers  []int32 `json:"unseenNodeIds,omitempty"`
+	// LeadingBrokers hold a replica that can become leader.
+	LeadingBrokers []int32 `json:"leadingNodeIds,omitempty"`
+
+	// Ends has the end of each partition's best replica, if that is on a stopped broker, and
+	// the brokers that can become the partition's leader.
+	Ends reconcile.Ends `json:"partitionEnds,omitempty"`
+	// TopicIDs maps the name of each topic in the recovered metadata to its ID.
+	TopicIDs map[string]string `json:"topicIdsByName,omitempty"`
+}
+
+// RequiresLossConsent reports whether applying the plan requires --accept-data-loss.
+func (d *TopicData) RequiresLossConsent() bool {
+	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause.RequiresConsent() })
+}
+
+// endOf returns the entry of Ends for TOPIC-PARTITION, if there is one.
+func (d *TopicData) endOf(name string) (reconcile.PartitionEnd, bool) {
+	topic, number, isValid := splitPartitionName(name)
+	if !isValid {
+		return reconcile.PartitionEnd{}, false
+	}
+	return d.Ends.Find(topic, number)
+}
+
+// undecided returns the partitions for which no leader can be chosen, or nil.
+func (d *TopicData) undecided() *reconcile.Loss {
+	for i := range d.Losses {
+		if d.Losses[i].Cause == reconcile.Undecided {
+			return &d.Losses[i]
+		}
+	}
+	return nil
+}
+
+// describeTopicData summarizes a reconciliation. logLoss is what comparing the metadata logs
+// has shown.
+func describeTopicData(result *reconcile.Result, inventories []reconcile.Inventory, logLoss *Loss) TopicData {
+	data := TopicData{
+		MetadataLoss:   metadataLossLevel(result, logLoss),
+		RecordLoss:     reconcile.LevelOf(result.Losses),
+		Losses:         result.Losses,
+		Adoptions:      result.Adoptions,
+		OutdatedCount:  result.OutdatedCount,
+		UnseenBrokers:  result.UnseenBrokers,
+		LeadingBrokers: result.LeadingBrokers,
+		Ends:           result.Ends(),
+		TopicIDs:       result.TopicIDs(),
+	}
+
+	for _, inventory := range inventories {
+		if inventory.Running {
+			data.RunningBrokers = union(data.RunningBrokers, []int32{inventory.BrokerID})
+		} else {
+			data.StoppedBrokers = union(data.StoppedBrokers, []int32{inventory.BrokerID})
+		}
+	}
+	return data
+}
+
+// metadataLossLevel returns whether committed metadata is lost, according to the brokers'
+// disks (result) and to the comparison of the metadata logs (logLoss).
+func metadataLossLevel(result *reconcile.Result, logLoss *Loss) reconcile.Level {
+	// Brokers act only on committed metadata, so newer replicas prove that some is missing.
+	hasNewerReplicas := len(result.Adoptions) > 0 || result.OutdatedCount > 0
+
+	// The source log may also end before records that other logs prove to be committed.
+	isCommittedAtRisk := logLoss.From >= 0 && logLoss.From < logLoss.CertainEnd
+	skipsCommitted := isCommittedAtRisk && logLoss.Kept < logLoss.CertainEnd
+
+	switch {
+	case hasNewerReplicas || skipsCommitted:
+		return reconcile.Certain
+	case logLoss.Safe:
+		return reconcile.None
+	default:
+		return reconcile.Possible
+	}
+}

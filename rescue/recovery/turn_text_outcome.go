@@ -1,0 +1,136 @@
+package recovery
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// This file describes the end of a recovery to the operator: what the verification has
+// shown, and what remains to be done.
+
+// explainOutcome describes what the verification has shown, and what it could not check.
+func (s *situation) explainOutcome(step *nextStep) []string {
+	const (
+		complete = "The recovery is complete. Create a backup now."
+		healthy  = "Every partition has a leader, and all replicas are in sync."
+	)
+
+	switch step.reason {
+	case OffsetsBelowPlan:
+		return explainShortPartitions(step.offsets.short)
+	case OnlyFollowersLeft:
+		brokers := text.Nodes("broker", step.nodes)
+		return []string{
+			fmt.Sprintf("Every partition has a leader, so clients can use the cluster. The replicas on %s are still "+
+				"offline. To complete the recovery, continue on %s, or reassign those replicas to other brokers.",
+				brokers, brokers),
+			s.explainOffsets(&step.offsets),
+		}
+	case RecoveryIsVerified:
+		isClone := s.plan.CopyOf != "" // a clone has no topic records to report on
+		if s.health.count == 0 || isClone {
+			return []string{complete}
+		}
+		return []string{complete, healthy, s.explainOffsets(&step.offsets)}
+	default: // OffsetsNeedBroker or OffsetQueryFailed
+		return []string{healthy, s.explainOffsets(&step.offsets)}
+	}
+}
+
+// explainOffsets describes the result of checking the end offsets of the partitions.
+func (s *situation) explainOffsets(check *offsetCheck) string {
+	unchecked := text.Count(len(check.unchecked), "partition")
+
+	switch {
+	case len(check.unchecked) > 0 && !s.machine.Node.IsBroker():
+		return fmt.Sprintf("The end offsets of %s were NOT checked, because node %d is not a broker. "+
+			"To check that no topic records were lost, run this command on a broker.", unchecked, s.node.ID)
+	case len(check.unchecked) > 0:
+		return fmt.Sprintf("The end offsets of %s were NOT checked (%s). The query failed: %s. "+
+			"To check that no topic records were lost, run this command again, or compare the output of "+
+			"kafka-get-offsets.sh with \"partitionEnds\" in the plan's JSON report.",
+			unchecked, text.JoinFirstTen(check.unchecked), s.cluster.EndOffsets.Failure)
+	case check.passedCount == 0:
+		return "The end offsets were not checked, because the plan has no end offsets to compare them with."
+	case check.passedCount < s.health.count:
+		return fmt.Sprintf("The plan recorded the end offsets of %d of %s from the disks of stopped brokers. "+
+			"None of those partitions ends at a lower offset now.",
+			check.passedCount, text.Count(s.health.count, "partition"))
+	default:
+		return "No partition ends at a lower offset than it did on the surviving disks."
+	}
+}
+
+// explainShortPartitions returns the lines that list the partitions that have lost
+// records.
+func explainShortPartitions(short []ShortPartition) []string {
+	const maxListed = 10
+
+	lines := []string{fmt.Sprintf("TOPIC RECORDS WERE LOST: %s now shorter than on the surviving disks.",
+		text.CountWithVerb("partition", len(short)))}
+	for _, partition := range short[:min(maxListed, len(short))] {
+		lines = append(lines, fmt.Sprintf("  %s: end offset %d, expected at least %d",
+			partition.Partition, partition.EndOffset, partition.Expected))
+	}
+	if more := len(short) - maxListed; more > 0 {
+		lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", more))
+	}
+	return append(lines, "Stop the producers of these partitions. A broker that has not been started since the "+
+		"disaster may still have the records, so back up its log directories before you start it.")
+}
+
+// remainingWork repeats the losses that the plan announced, and the settings that the
+// operator has to restore.
+func (p *Plan) remainingWork() []string {
+	data := &p.TopicData
+	var paragraphs sentences
+
+	const checkMetadata = "Check your topics, users, ACLs, quotas and configurations."
+	switch {
+	case p.CopyOf != "":
+		// A clone loses no metadata of the original cluster.
+	case p.Rebuild != nil:
+		paragraphs.addf("The cluster has no users, ACLs, quotas or dynamic broker settings. Create them again.")
+	case data.MetadataLoss == reconcile.Certain:
+		paragraphs.addf("As the plan reported, metadata changes were lost. %s", checkMetadata)
+	case !p.Loss.Safe:
+		paragraphs.addf("As the plan reported, the latest metadata changes may have been lost. %s", checkMetadata)
+	}
+
+	for _, loss := range data.Losses {
+		verb := "may have been lost"
+		if loss.Level == reconcile.Certain {
+			verb = "were lost"
+		}
+		paragraphs.addf("As the plan reported, topic records %s in %s: %s.",
+			verb, text.Count(loss.Count, "partition"), affectedPartitions(&loss, nil))
+	}
+
+	if unconfigured := topicsWithoutConfig(data.Adoptions); len(unconfigured) > 0 {
+		paragraphs.addf("Restore the configuration of %s that the recovery found only on the brokers' disks: %s. "+
+			"Until you do, retention is unlimited and compaction is off.",
+			text.Count(len(unconfigured), "topic"), strings.Join(unconfigured, ", "))
+	}
+
+	if entities := p.Replicas.Unclean; len(entities) > 0 {
+		paragraphs.addf("Unclean leader election is still disabled. To enable it again, run: %s",
+			enableUncleanCommand(entities))
+	}
+	return paragraphs
+}
+
+// topicsWithoutConfig returns the topics that were added from the brokers' disks without
+// their configuration. Kafka's internal topics are omitted: they get their standard settings.
+func topicsWithoutConfig(adoptions []reconcile.Adoption) []string {
+	var topics []string
+	for _, adoption := range adoptions {
+		isNewTopic := adoption.PreviousCount == 0
+		if isNewTopic && !reconcile.IsInternalTopic(adoption.Topic) {
+			topics = append(topics, adoption.Topic)
+		}
+	}
+	return topics
+}

@@ -1,0 +1,76 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// disableUncleanElections returns the records that turn off unclean leader election wherever
+// it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
+// replica on an empty disk would become leader if its broker returned first.
+func disableUncleanElections(
+	state *image.Image, adoptions []reconcile.Adoption,
+) (records [][]byte, entities []string) {
+	resources := slices.SortedFunc(maps.Keys(state.Configs), func(a, b image.Resource) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
+	})
+	for _, resource := range resources {
+		isEnabled := strings.EqualFold(state.Configs[resource][impact.Unclean], "true")
+		if !isEnabled || isReplacedTopic(resource, adoptions) {
+			continue
+		}
+
+		change := &metadata.ConfigRecord{
+			ResourceType: resource.Type,
+			ResourceName: resource.Name,
+			Name:         impact.Unclean,
+			Value:        metadata.Str("false"),
+		}
+		records = append(records, metadata.AppendFramed(nil, change, 0))
+		entities = append(entities, entityFlag(resource))
+	}
+	return records, entities
+}
+
+// entityFlag returns the flag of kafka-configs.sh that selects resource.
+func entityFlag(resource image.Resource) string {
+	switch {
+	case resource.Name == "":
+		return "--broker-defaults"
+	case resource.Type == image.BrokerConfig:
+		return "--broker " + text.ShellQuote(resource.Name)
+	default:
+		return "--topic " + text.ShellQuote(resource.Name)
+	}
+}
+
+// isReplacedTopic reports whether resource is a topic that the recovery replaces with a topic
+// of the same name from the brokers' disks.
+func isReplacedTopic(resource image.Resource, adoptions []reconcile.Adoption) bool {
+	if resource.Type != image.TopicConfig {
+		return false
+	}
+	return slices.ContainsFunc(adoptions, func(adoption reconcile.Adoption) bool {
+		return adoption.ReplacesID != "" && adoption.Topic == resource.Name
+	})
+}
+
+// enableUncleanCommand returns the command that enables unclean leader election again.
+// entities are flags of kafka-configs.sh, such as "--topic orders", and must not be empty.
+func enableUncleanCommand(entities []string) string {
+	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s",
+		impact.Unclean, entities[0])
+	if len(entities) > 1 {
+		command += "; repeat the command with " + text.JoinFirstTen(entities[1:])
+	}
+	return command
+}
