@@ -82,8 +82,7 @@ func checkLogDirOverlap(n *node, r *Rule) {
 // reportNestedDir reports dir, which is set by key, if it is inside a log directory. logDirs
 // maps the cleaned path of each log directory to the path as written.
 func reportNestedDir(n *node, r *Rule, key, dir string, logDirs map[string]string) {
-	// The loop stops at a parent of one character, such as "/" or ".".
-	for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
+	for parent := path.Dir(path.Clean(dir)); parent != "/" && parent != "."; parent = path.Dir(parent) {
 		if outer, ok := logDirs[parent]; ok {
 			r.at(n, key, "directory %s in %s is inside log directory %s", dir, key, outer).
 				advise("Change %s so that no log directory is inside another.", key).

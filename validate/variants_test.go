@@ -236,6 +236,12 @@ func TestMistakesInOneFile(t *testing.T) {
 			want:    "error log-dir-overlap log.dirs:5",
 		},
 		{
+			name:    "nested in a directory of one character",
+			release: release.V4_3,
+			text:    strings.Replace(broker, "/data", "a,a/b", 1),
+			want:    "error log-dir-overlap log.dirs:5, warning log-dir-relative log.dirs:5",
+		},
+		{
 			name:    "metadata directory inside",
 			release: release.V4_3,
 			text:    broker + "metadata.log.dir=/data/m\n",
