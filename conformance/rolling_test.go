@@ -285,7 +285,7 @@ func (s *guideSession) restartedNodes() []string {
 // crashDuringLoop kills a node's JVM at a random time after the first restart, and later
 // starts the node in restartHost.
 func (s *guideSession) crashDuringLoop(t *testing.T, n *node, host, restartHost *jvmHost) {
-	for s.restartedNodes() == nil && t.Context().Err() == nil {
+	for len(s.restartedNodes()) == 0 && t.Context().Err() == nil {
 		time.Sleep(time.Second)
 	}
 	time.Sleep(rand.N(20 * time.Second))
