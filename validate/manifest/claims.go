@@ -6,7 +6,6 @@ package manifest
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -20,9 +19,9 @@ type Likelihood int
 
 // The likelihoods, in ascending order.
 const (
-	Unlikely Likelihood = iota
-	Likely
-	Proven
+	Unlikely Likelihood = iota // the files suggest that the volume does not have the property
+	Likely                     // such volumes usually have the property, but the files do not prove it
+	Proven                     // the property follows from the files
 )
 
 // Severity returns the severity of a fault that crashes a pod with this likelihood.
@@ -37,10 +36,10 @@ func (l Likelihood) Severity() finding.Severity {
 	}
 }
 
-// provisioning describes the root directory of a claim's volume.
+// provisioning predicts the state of the root directory of a claim's new volume.
 type provisioning struct {
-	ownedByRoot  Likelihood // only root can write to it
-	lostAndFound Likelihood // it contains the directory lost+found
+	ownedByRoot  Likelihood // only root can write to the directory
+	lostAndFound Likelihood // the directory contains lost+found
 }
 
 // diskProvisioners create a file system on a new block device, which is ext4 by default.
@@ -60,13 +59,17 @@ func (p pod) provisioningOf(claim *node) provisioning {
 	className := claim.text("spec", "storageClassName")
 	class, _ := p.findResource("StorageClass", className)
 	provisioner := class.text("provisioner")
-	if directoryStorage().MatchString(cmp.Or(provisioner, className)) || p.bindsToDirectory(claim) {
+
+	// If the files do not define the class, its name is the only hint at the provisioner.
+	isDirectoryClass := directoryStorage().MatchString(cmp.Or(provisioner, className))
+	if isDirectoryClass || p.bindsToDirectory(claim) {
 		return provisioning{ownedByRoot: Unlikely, lostAndFound: Unlikely}
 	}
 
 	// A volume that is restored or bound by name may have been repaired by hand.
-	isNew := claim.get("spec", "dataSource") == nil && claim.get("spec", "dataSourceRef") == nil &&
-		claim.get("spec", "volumeName") == nil
+	isRestored := claim.get("spec", "dataSource") != nil || claim.get("spec", "dataSourceRef") != nil
+	isBoundByName := claim.get("spec", "volumeName") != nil
+	isNew := !isRestored && !isBoundByName
 	result := provisioning{ownedByRoot: Likely, lostAndFound: Likely}
 	if isNew && slices.Contains(diskProvisioners, provisioner) {
 		result = provisioning{ownedByRoot: Proven, lostAndFound: Proven}
@@ -128,7 +131,7 @@ func (c *container) mayCleanUp(m mount) bool {
 	if hasUnknownScript && !c.startsDirectly {
 		return true
 	}
-	return slices.ContainsFunc(c.pod.initContainersOf(m.name), func(init *node) bool { return !isKraftctl(init) })
+	return slices.ContainsFunc(c.pod.initContainersOf(m.name), func(spec *node) bool { return !isKraftctl(spec) })
 }
 
 // checkOwner reports a claim to which Kafka's user cannot write without an fsGroup.
@@ -158,70 +161,21 @@ func (p *pod) checkOwner(c *container) {
 		likelihood = min(likelihood, Likely)
 	}
 
+	c.Faults = append(c.Faults, ownedByRootFault(dataMount, user, likelihood))
+}
+
+// ownedByRootFault describes a data volume to which the given user ID cannot write.
+func ownedByRootFault(dataMount mount, user int, likelihood Likelihood) finding.Finding {
 	verb := "may be"
 	if likelihood == Proven {
 		verb = "will be"
 	}
-	c.Faults = append(c.Faults, finding.Finding{
+	return finding.Finding{
 		Rule:     BindMountOwner,
 		Severity: likelihood.Severity(),
 		Key:      "log.dirs",
 		Place:    dataMount.place,
 		Message:  fmt.Sprintf("a new volume for log.dirs %s owned by root, but Kafka runs as user %d", verb, user),
 		Fix:      fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec.", user),
-	})
-}
-
-// checkHiddenClaim reports a persistent volume that a VOLUME of the image hides from Kafka,
-// or from the init container that formats the storage. It returns true if there is one.
-func (c *container) checkHiddenClaim() bool {
-	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
-		if c.reportHiddenClaim(c, dir, "Kafka's data is lost whenever the container is recreated.") {
-			return true
-		}
-
-		// A start script would format the storage again.
-		if !c.startsDirectly {
-			continue
-		}
-		for _, spec := range c.pod.initContainersOf(c.mountOf(dir).name) {
-			formatter := c.pod.newContainer(spec, c.Name)
-			formatter.family, formatter.hasKnownImage = familyOf(parseImage(formatter.Image), nil)
-			runsFormat := strings.Contains(strings.Join(formatter.words(), " "), "kafka-storage")
-			if !formatter.hasKnownImage || !runsFormat {
-				continue
-			}
-			const why = "The init container formats a temporary directory, so Kafka will not find meta.properties."
-			if c.reportHiddenClaim(&formatter, dir, why) {
-				return true
-			}
-		}
 	}
-	return false
-}
-
-// reportHiddenClaim adds a fault to c and returns true if an image volume hides the mount
-// that should hold dir. The affected container is c itself or one of its init containers.
-func (c *container) reportHiddenClaim(affected *container, dir, why string) bool {
-	m := affected.mountOf(dir)
-	imageVolume := affected.anonymousVolumeBetween(m.target, dir)
-	if m.source == "" || imageVolume == "" {
-		return false
-	}
-
-	// A manifest does not show which runtime the nodes use, so this is only a warning.
-	const assumption = "This assumes that the container runtime mounts image volumes, as containerd does by default."
-
-	// With this subPath, the files stay where the other containers of the pod expect them.
-	subPath := strings.TrimPrefix(m.pathInVolume(imageVolume), "/")
-	c.Faults = append(c.Faults, finding.Finding{
-		Rule:    DataNotOnVolume,
-		Key:     "log.dirs",
-		Place:   m.place,
-		Message: fmt.Sprintf("the image's VOLUME %s hides the volume that is mounted at %s", imageVolume, m.target),
-		Why:     why + " " + assumption,
-		Fix: fmt.Sprintf("Mount the volume at %s with subPath: %s. Copy the data of running pods first.",
-			imageVolume, subPath),
-	})
-	return true
 }

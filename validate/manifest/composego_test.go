@@ -163,7 +163,7 @@ func TestMergedServicesMatchComposeGo(t *testing.T) {
 func loadProject(t *testing.T, files []types.ConfigFile) *project {
 	t.Helper()
 	p := &project{
-		tree: &tree{
+		workspace: &workspace{
 			around:   Surroundings{ReadFile: os.ReadFile},
 			lines:    map[string][]string{},
 			resolved: map[string]string{},

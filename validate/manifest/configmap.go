@@ -1,28 +1,27 @@
 package manifest
 
-// This file reads nodes whose server.properties is stored in a ConfigMap.
+// This file finds the files that ConfigMaps provide, and reads the nodes whose
+// server.properties is such a file.
 
 import (
-	"slices"
-	"strconv"
+	"path"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// addFromConfigMap adds the node of a container whose image reads a server.properties from
-// a ConfigMap, or the reason why the node cannot be checked. It returns false if the files
-// contain no such ConfigMap.
-func (c *container) addFromConfigMap() bool {
+// tryAddFromConfigMap adds the node of a container whose image reads a server.properties
+// from a ConfigMap, or the reason why the node cannot be checked. It does nothing and
+// returns false if the files contain no such ConfigMap.
+func (c *container) tryAddFromConfigMap() bool {
 	p := c.pod
 	configMount := c.configMount()
 	if configMount == nil {
 		return false
 	}
 
-	// In Bitnami's chart, an init container copies the file from another volume.
+	// In Bitnami's Helm chart, an init container copies the file, so the ConfigMap may be
+	// in any volume of the pod.
 	firstID, isBitnamiChart := p.bitnamiFirstNodeID()
 	configMap, file := p.findServerProperties(func(volume string) bool {
 		return isBitnamiChart || volume == configMount.name
@@ -31,12 +30,12 @@ func (c *container) addFromConfigMap() bool {
 		return false
 	}
 	p.used[file] = true
+
 	c.Text = []byte(file.value)
 	c.Lines = p.textLines(file)
-
-	var unknown settings
+	var unknownProps settings
 	if isBitnamiChart {
-		unknown = c.completeLikeBitnamiChart(firstID)
+		unknownProps = c.completeLikeBitnamiChart(firstID)
 	}
 	if c.family.appendsVariables {
 		for _, property := range c.family.translate(c.env, c.imagePlace) {
@@ -48,46 +47,13 @@ func (c *container) addFromConfigMap() bool {
 		return true
 	}
 
-	for _, property := range unknown {
+	for _, property := range unknownProps {
 		c.markUnknown(property, p.result)
 	}
 	c.checkKnownImage(nil)
 	c.checkDeployment()
 	p.result.Nodes = append(p.result.Nodes, c.Node)
 	return true
-}
-
-// completeLikeBitnamiChart edits the node's text as the init container of Bitnami's chart
-// does: it fills in the host name and numbers the nodes from firstID. It returns the other
-// properties that the init container sets, whose values are unknown.
-func (c *container) completeLikeBitnamiChart(firstID int) settings {
-	p := c.pod
-	host := p.name + "." + p.text("spec", "serviceName")
-	c.Text = []byte(strings.ReplaceAll(string(c.Text), "advertised-address-placeholder", host))
-	nodeID := firstID
-	if p.inStatefulSet() {
-		nodeID += p.ordinal
-	}
-	c.appendProperty(setting{name: "node.id", value: strconv.Itoa(nodeID), place: p.Place})
-
-	unknown := p.keysSetByBitnamiChart()
-	for _, property := range unknown {
-		c.appendProperty(setting{name: property.name, value: unknownValue, place: property.place})
-	}
-	return unknown
-}
-
-// bitnamiFirstNodeID returns the ID that Bitnami's chart gives to the first pod. It returns
-// false if the pod does not come from that chart.
-func (p pod) bitnamiFirstNodeID() (int, bool) {
-	for _, spec := range p.spec.list("initContainers") {
-		for _, entry := range spec.list("env") {
-			if entry.text("name") == "KAFKA_MIN_ID" {
-				return entry.number(0, "value"), true
-			}
-		}
-	}
-	return 0, false
 }
 
 // findServerProperties returns the first server.properties in the ConfigMaps of the volumes
@@ -114,7 +80,7 @@ func (res resource) readConfigMap() {
 	for _, f := range res.pairs("data") {
 		name := f.key.value
 		file := f.value
-		if res.used[file] || !strings.HasSuffix(name, ".properties") || !file.isServerProperties() {
+		if res.used[file] || !isNodeConfigEntry(f) {
 			continue
 		}
 
@@ -125,6 +91,12 @@ func (res resource) readConfigMap() {
 		}
 		res.result.Nodes = append(res.result.Nodes, n)
 	}
+}
+
+// isNodeConfigEntry reports whether an entry of a ConfigMap is the properties file of a
+// KRaft node.
+func isNodeConfigEntry(entry field) bool {
+	return strings.HasSuffix(entry.key.value, ".properties") && entry.value.isServerProperties()
 }
 
 // isServerProperties reports whether a scalar is the configuration of a KRaft node.
@@ -149,41 +121,41 @@ func whyIncomplete(properties []byte) string {
 	return ""
 }
 
-// textLines returns the position of each line of a scalar. Only the lines of a literal
-// block (|) can be located; in any other style, all lines get the scalar's position.
-func (t *tree) textLines(scalar *node) []finding.Place {
-	lines := strings.Split(scalar.value, "\n")
-	places := make([]finding.Place, len(lines))
-	for i, line := range lines {
-		at := scalar.Place
-		if scalar.literal {
-			firstLine := scalar.Line + 1 // the text starts below the "|"
-			at = newPlace(scalar.File, t.lines[scalar.File], firstLine+i, 1)
-			indent := strings.Index(at.Excerpt, strings.TrimSuffix(line, "\r"))
-			at.Column += max(0, indent)
-		}
-		places[i] = at
+// configMapFile returns the ConfigMap value that is mounted at a path, or nil.
+func (c *container) configMapFile(name string) *node {
+	m := c.mountOf(name)
+	if m.name == "" {
+		return nil
 	}
-	return places
-}
+	inVolume := strings.TrimPrefix(m.pathInVolume(name), "/")
 
-// bitnamiSetKey captures the key in a call of the shell functions with which Bitnami's
-// image edits server.properties: "kafka_server_conf_set KEY VALUE" and
-// "kafka_conf_set FILE KEY VALUE".
-var bitnamiSetKey = text.LazyRegexp(`\b(?:kafka_server_conf_set|kafka_conf_set +\S+) +"?([a-z][a-z0-9.-]*)"? `)
-
-// keysSetByBitnamiChart returns the keys other than node.id that the init containers of
-// Bitnami's chart add to server.properties, such as the passwords of keystores.
-func (p pod) keysSetByBitnamiChart() settings {
-	var keys settings
-	for _, spec := range p.spec.list("initContainers") {
-		for _, word := range slices.Concat(spec.list("command"), spec.list("args")) {
-			for _, match := range bitnamiSetKey().FindAllStringSubmatch(word.value, maxVariables) {
-				key := match[1]
-				keys.set(setting{name: key, place: word.Place, unknown: "an init container sets the value"})
+	for _, volume := range c.pod.spec.list("volumes") {
+		if volume.text("name") != m.name {
+			continue
+		}
+		for _, source := range volumeSources(volume) {
+			if file := c.pod.projectedFile(source.get("configMap"), inVolume); file != nil {
+				return file
 			}
 		}
 	}
-	keys.remove("node.id")
-	return keys
+	return nil
+}
+
+// projectedFile returns the value that a configMap volume source provides at a relative path.
+func (p pod) projectedFile(source *node, name string) *node {
+	if source == nil {
+		return nil
+	}
+	configMap, _ := p.findResource("ConfigMap", source.text("name"))
+	items := source.list("items")
+	if len(items) == 0 {
+		return configMap.get("data", name)
+	}
+	for _, item := range items {
+		if path.Clean(item.text("path")) == name {
+			return configMap.get("data", item.text("key"))
+		}
+	}
+	return nil
 }

@@ -1,12 +1,10 @@
 package manifest
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -67,7 +65,7 @@ type container struct {
 
 // readContainer adds the Kafka node of a container to r, or the reason why the node cannot
 // be checked. It adds nothing if the container does not run Kafka.
-func (t *tree) readContainer(r *Result, c container) {
+func (w *workspace) readContainer(r *Result, c container) {
 	if r.Err != nil {
 		return
 	}
@@ -79,34 +77,39 @@ func (t *tree) readContainer(r *Result, c container) {
 		return
 	}
 
-	// A configuration file takes precedence over variables. The command may name the file,
-	// an init container may prepare it, or a ConfigMap may provide it.
-	if t.addServer(r, c, cmd) {
+	// A configuration file takes precedence over variables. First, the command may pass the
+	// file to kafka-server-start, which works with any image.
+	if w.tryAddServer(r, c, cmd) {
 		return
 	}
 	if c.family == nil {
 		c.reportUnclearServerStart(r, cmd)
 		return
 	}
+
+	// Second, a known image may read a file from an init container or from a ConfigMap.
 	if c.hasKnownImage && c.pod != nil {
-		if t.addPrepared(r, c, cmd) {
+		if w.tryAddPrepared(r, c, cmd) {
 			return
 		}
-		if c.addFromConfigMap() {
+		if c.tryAddFromConfigMap() {
 			return
 		}
 	}
 
-	// Kafka's images are also used to run tools.
-	if c.hasKnownImage && c.missingScript == nil && !c.mayStartKafka(cmd) {
+	// Kafka's images are also used to run tools, which are not nodes. A node whose start
+	// script does not exist is kept, so that the missing script is reported.
+	mayBeTool := c.hasKnownImage && c.missingScript == nil
+	if mayBeTool && !c.mayStartKafka(cmd) {
 		c.reportUnknownStartScript(r, cmd)
 		return
 	}
+
 	if len(c.env) > maxVariables || len(r.Nodes) >= maxNodes {
 		r.Err = errTooLarge
 		return
 	}
-	t.addFromVariables(r, &c, cmd)
+	w.addFromVariables(r, &c, cmd)
 }
 
 // identifyImage derives the family and the Kafka release from the container's image.
@@ -150,80 +153,9 @@ func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
 	}
 }
 
-// addFromVariables adds the node of a container whose image derives the properties from
-// variables, or the reason why the node cannot be checked.
-func (t *tree) addFromVariables(r *Result, c *container, cmd *command) {
-	change := c.applyCommand(cmd)
-	c.applyLocalDefaults()
-	configMount := c.configMount()
-
-	props := c.family.translate(c.env, c.imagePlace)
-	if !c.hasKnownImage && props.get("log.dirs").place == c.imagePlace {
-		// An unknown image need not share the family's default directory.
-		props.remove("log.dirs")
-	}
-	isUnmodified := c.whyEnvIncomplete == "" && change == "" && configMount == nil
-	usesDefaultFile := c.hasKnownImage && isUnmodified && c.family.defaultFile != ""
-	if len(props) == 0 && usesDefaultFile {
-		props = shippedProperties(c.family.defaultFile, c.imagePlace)
-	}
-
-	// A container without properties normally has its own server.properties, which is
-	// checked as a separate file.
-	if len(props) == 0 {
-		if c.hasKnownImage && c.whyEnvIncomplete != "" {
-			r.leaveOut(c.Name, "%s", c.whyEnvIncomplete)
-		} else if c.hasKnownImage && change != "" && configMount == nil {
-			r.leaveOut(c.Name, "%s", c.whyConfigUnknown(props, change))
-		}
-		return
-	}
-
-	if !c.isReleaseCertain && usesZooKeeperOnly(props) {
-		c.Release = new(release.V3_9) // the last release that supports ZooKeeper
-	}
-	mountsHostFile := configMount != nil && configMount.isRelativeBind()
-	if mountsHostFile && !c.isTooOld && change == "" {
-		r.addMounted(c.Name, configMount.source)
-		return
-	}
-	if reason := c.whyConfigUnknown(props, change); reason != "" {
-		r.leaveOut(c.Name, "%s", reason)
-		return
-	}
-	t.addWithProperties(r, c, props)
-}
-
-// addWithProperties checks a container whose variables translate to props, and adds its node.
-func (t *tree) addWithProperties(r *Result, c *container, props settings) {
-	if c.image.is("confluentinc/cp-server") {
-		c.Extensions = []string{"confluent."}
-	}
-	c.Resolved = t.resolved
-	c.Prefix = c.family.prefix
-	c.readClusterID()
-
-	if c.hasKnownImage {
-		c.checkKnownImage(props)
-	} else {
-		c.assumeFamily()
-		if c.Image != "" {
-			r.addNote("unknown image %s; assuming that it uses the same environment variables as %s",
-				c.Image, c.family.names[0])
-		}
-		c.checkExplicitHeap()
-	}
-
-	title := c.Name
-	if c.Image != "" {
-		title += " (" + c.Image + ")"
-	}
-	c.writeProperties(title, c.place, props, r)
-	t.finish(r, c)
-}
-
-// finish checks the storage of a container whose configuration is known, and adds its node.
-func (t *tree) finish(r *Result, c *container) {
+// addNode checks how a container with a known configuration is deployed, and adds its node
+// to r.
+func (w *workspace) addNode(r *Result, c *container) {
 	c.checkDeployment()
 	switch {
 	case c.pod != nil:
@@ -232,7 +164,7 @@ func (t *tree) finish(r *Result, c *container) {
 			c.pod.checkRollingUpdate(c)
 		}
 	case c.hasKnownImage:
-		t.checkBindMountOwners(c)
+		w.checkBindMountOwners(c)
 	}
 
 	for _, variable := range c.env {
@@ -243,62 +175,26 @@ func (t *tree) finish(r *Result, c *container) {
 	r.Nodes = append(r.Nodes, c.Node)
 }
 
-// whyConfigUnknown returns why props may differ from the configuration that the node runs
-// with, or "" if they are reliable. The change describes how the container's command
-// modifies the configuration, and is empty if it does not.
-func (c *container) whyConfigUnknown(props settings, change string) string {
-	configMount := c.configMount()
-	roles := props.get("process.roles")
-	unsetKey, hasUnsetKey := sliceutil.Find(c.family.generatedKeys, func(key string) bool { return !props.has(key) })
-
-	switch {
-	case c.isTooOld && props.has("process.roles"):
-		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft",
-			c.Image, release.Oldest())
-	case c.isTooOld:
-		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
-	case change != "":
-		return "the container's command modifies the configuration (" + change + "); " + checkGeneratedFile
-	case c.whyEnvIncomplete != "":
-		return c.whyEnvIncomplete
-	case configMount != nil:
-		return "a server.properties may be mounted at " + configMount.target
-	case hasUnsetKey && c.effectiveRelease() < release.V3_5:
-		return "images older than Kafka 3.5 generate " + unsetKey
-	case roles.unknown != "":
-		return "process.roles is unknown because " + roles.unknown
-	}
-	return ""
-}
-
-// readClusterID records the cluster ID with which the image formats the storage.
-func (c *container) readClusterID() {
-	f := c.family
-	for _, name := range f.clusterIDVariables {
-		variable := c.env.get(name)
-		if variable.value == "" {
-			continue
-		}
-		if variable.unknown == "" {
-			c.ClusterID = variable.value
-			c.ClusterIDPlace = variable.place
-		}
-		return
-	}
-
-	if c.hasKnownImage {
-		c.ClusterID = f.defaultClusterID
-		c.ClusterIDPlace = c.imagePlace
-
-		// Without a default ID, only an image that requires no variables generates an ID.
-		generatesID := f.defaultClusterID == "" && len(f.requirements) == 0
-		c.GeneratesClusterID = generatesID && !slices.ContainsFunc(f.clusterIDVariables, c.env.isSet)
-	}
+// checkDeployment compares the container's properties with the way it is deployed. It
+// records the JVM options, routes and storage, and reports faults of health checks and
+// volumes.
+func (c *container) checkDeployment() {
+	node := config.Check(c.Text, config.Options{Release: c.effectiveRelease(), Unknown: c.Unknown}).Node
+	c.JavaOptions = c.javaOptions()
+	c.checkProbeBootstrapPort(node)
+	c.checkHealth(node)
+	c.resolveVoters(node.Voters)
+	c.checkStorage(node)
 }
 
 // words returns the entry point followed by the command.
 func (c *container) words() []string {
 	return slices.Concat(c.entrypoint, c.command)
+}
+
+// commandLine returns the entry point and the command as one string, without quoting.
+func (c *container) commandLine() string {
+	return strings.Join(c.words(), " ")
 }
 
 // setMount adds a mount, or replaces the mount with the same target.

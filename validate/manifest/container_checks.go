@@ -4,8 +4,6 @@ package manifest
 
 import (
 	"fmt"
-	"math"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -17,7 +15,8 @@ import (
 var withdrawnImage = text.LazyRegexp(`^((index\.|registry-1\.)?docker\.io/)?bitnami/kafka$`)
 
 // checkKnownImage records the faults of a container whose image is known. The props are
-// the properties that the image derives from variables, and may be nil.
+// the properties that the image derives from variables. They are nil if the configuration
+// comes from a file.
 func (c *container) checkKnownImage(props settings) {
 	if withdrawnImage().MatchString(c.image.name) {
 		replacement := strings.Replace(c.Image, "bitnami/", "bitnamilegacy/", 1)
@@ -26,6 +25,8 @@ func (c *container) checkKnownImage(props settings) {
 			"Use "+replacement+" as a temporary replacement (it receives no updates), or switch to another image.")
 	}
 
+	// After either of the next two faults, the container exits before the remaining
+	// problems could occur, so those are not reported.
 	if c.runsKafka4() && usesZooKeeperOnly(props) {
 		c.addFault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place,
 			c.Image+" runs Kafka 4, which does not support zookeeper.connect",
@@ -48,6 +49,8 @@ func (c *container) checkKnownImage(props settings) {
 		c.checkJavaOptions()
 	}
 	c.checkConfluentClasses(props)
+
+	// A custom script may set the variables that the image's own script requires.
 	if !c.hasCustomScript && len(c.family.requirements) > 0 {
 		c.checkScriptRequirements()
 		c.checkEmptyClusterID()
@@ -113,7 +116,7 @@ func (c *container) checkProbePortConflict() {
 
 	for _, name := range []string{"JMX_PORT", "KAFKA_OPTS", "KAFKA_JMX_OPTS"} {
 		variable := c.env.get(name)
-		isOverridden := strings.Contains(command, name)
+		isOverridden := strings.Contains(command, name) // as in "env -u JMX_PORT"
 		if variable.value == "" || isOverridden {
 			continue
 		}
@@ -125,116 +128,4 @@ func (c *container) checkProbePortConflict() {
 			return
 		}
 	}
-}
-
-var (
-	// byteSize captures the number and the unit of a lower-case size in the notation of
-	// Kubernetes (1gi), Compose (1.5gb) or Java (512m).
-	byteSize = text.LazyRegexp(`^(\d{1,15}(?:\.\d+)?)([kmgt]?)(i?)b?$`)
-	// heapSize captures the value of the last -Xmx option, which is the one that Java uses.
-	heapSize = text.LazyRegexp(`(?s).*-Xmx(\d+[kKmMgG]?)`)
-)
-
-// parseBytes converts a size such as "512m" or "1Gi" to bytes, treating all units as powers
-// of 1024. It returns 0 for an invalid size.
-func parseBytes(size string) int {
-	match := byteSize().FindStringSubmatch(strings.ToLower(size))
-	if match == nil {
-		return 0
-	}
-	digits := match[1]
-	unit := match[2]
-	number, _ := strconv.ParseFloat(digits, 64) // the pattern matches only numbers
-
-	power := 0 // of 1024
-	if unit != "" {
-		power = strings.Index("kmgt", unit) + 1
-	}
-	byteCount := number * math.Pow(1024, float64(power))
-
-	// The limit keeps the conversion to int from overflowing.
-	return int(min(byteCount, math.MaxInt/2))
-}
-
-// checkExplicitHeap checks the heap of an unknown image. Kafka's own start script reads
-// KAFKA_HEAP_OPTS in any image, but the image may have a different default.
-func (c *container) checkExplicitHeap() {
-	if c.env.isSet("KAFKA_HEAP_OPTS") {
-		c.checkHeap()
-	}
-}
-
-// checkHeap reports a heap that does not fit into the container's memory limit.
-func (c *container) checkHeap() {
-	options := "-Xmx1G" // the default of Kafka's start script
-	if c.env.has("KAFKA_HEAP_OPTS") {
-		options = c.env.value("KAFKA_HEAP_OPTS")
-	}
-
-	match := heapSize().FindStringSubmatch(options)
-	if match == nil {
-		return
-	}
-	heap := match[1]
-	limit := parseBytes(c.memory.text())
-	if limit == 0 || parseBytes(heap) < limit {
-		return
-	}
-	c.addFault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
-		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap, c.memory.value),
-		"Set the heap in KAFKA_HEAP_OPTS to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or "+
-			"raise the limit.")
-}
-
-// javaVariables are the variables that Kafka's start script passes to Java as options.
-var javaVariables = []string{
-	"KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS",
-	"KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS",
-}
-
-// removedJavaOption matches options that do not exist in Java 17, the oldest version that
-// runs Kafka 4.
-var removedJavaOption = text.LazyRegexp(`-XX:[+-]?(UseConcMarkSweepGC|UseParNewGC|\w*CMS\w*|` +
-	`PrintGC(Date|Time)Stamps|PrintGCApplicationStoppedTime|PrintGCCause|PrintHeapAtGC|` +
-	`PrintTenuringDistribution|PrintAdaptiveSizePolicy|UseGCLogFileRotation|NumberOfGCLogFiles|` +
-	`GCLogFileSize|(Max)?PermSize|AggressiveOpts|UseCGroupMemoryLimitForHeap)\b`)
-
-// javaOptions returns the JVM options from the container's variables. A variable with an
-// unknown value appears as ${NAME}.
-func (c *container) javaOptions() string {
-	options := make([]string, len(javaVariables))
-	for i, name := range javaVariables {
-		variable := c.env.get(name)
-		options[i] = variable.value
-		if variable.unknown != "" {
-			options[i] = "${" + name + "}"
-		}
-	}
-	return strings.Join(options, " ")
-}
-
-// checkJavaOptions reports the first variable whose value prevents Java from starting.
-func (c *container) checkJavaOptions() {
-	for _, name := range javaVariables {
-		variable := c.env.get(name)
-		if startsWithQuote(variable.value) {
-			c.addFault(ContainerExits, name, variable.place,
-				"Java will not start because the value of "+name+" contains literal quotes",
-				"Remove the quotes, or quote the whole entry: - \""+name+"=...\".")
-			return
-		}
-
-		removed := removedJavaOption().FindString(variable.value)
-		ignoresUnknownOptions := strings.Contains(variable.value, "-XX:+IgnoreUnrecognizedVMOptions")
-		if removed != "" && c.runsKafka4() && !ignoresUnknownOptions {
-			c.addFault(ContainerExits, name, variable.place,
-				"Kafka 4 requires Java 17 or later, which will not start with "+removed,
-				"Remove "+removed+" from "+name+". To configure GC logging, use -Xlog:gc*.")
-			return
-		}
-	}
-}
-
-func startsWithQuote(value string) bool {
-	return strings.IndexAny(value, `"'`) == 0
 }

@@ -3,11 +3,11 @@ package manifest
 // This file finds the Kafka containers that shell scripts start with "docker run".
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -22,9 +22,10 @@ type hostScript struct {
 	dir  string // where relative paths are looked up
 	job  string // the CI job that runs the script, if any
 
-	// start is the place of the first line. If the script's lines are not those of the
-	// file, as in a folded YAML value, isVerbatim is false.
-	start      finding.Place
+	// start is the position of the script's first line.
+	start finding.Place
+	// isVerbatim is true if each line of the script is a line of the file. That is not the
+	// case in a folded YAML value, for example.
 	isVerbatim bool
 }
 
@@ -39,21 +40,21 @@ var (
 )
 
 // readShellScript reads the containers that a script file starts.
-func (t *tree) readShellScript(r *Result) {
+func (w *workspace) readShellScript(r *Result) {
 	if !runCommand().Match(r.Data) {
 		return
 	}
-	t.lines[r.File] = splitLines(r.Data)
-	t.readDockerRuns(r, hostScript{
-		text:       strings.Join(t.lines[r.File], "\n"),
+	w.lines[r.File] = splitLines(r.Data)
+	w.readDockerRuns(r, hostScript{
+		text:       strings.Join(w.lines[r.File], "\n"),
 		dir:        filepath.Dir(r.File),
-		start:      newPlace(r.File, t.lines[r.File], 1, 1),
+		start:      newPlace(r.File, w.lines[r.File], 1, 1),
 		isVerbatim: true,
 	})
 }
 
 // readDockerRuns adds the Kafka nodes that a script starts with docker run.
-func (t *tree) readDockerRuns(r *Result, script hostScript) {
+func (w *workspace) readDockerRuns(r *Result, script hostScript) {
 	if !runCommand().MatchString(script.text) {
 		return
 	}
@@ -61,9 +62,9 @@ func (t *tree) readDockerRuns(r *Result, script hostScript) {
 
 	countBefore := len(r.Nodes) + len(r.LeftOut)
 	for _, call := range calls[:min(len(calls), maxNodes)] {
-		c := t.containerOfCall(script, call)
+		c := w.containerOfCall(script, call)
 		c.Group = groupOf(r, script.job, &c)
-		t.add(r, c)
+		w.addContainer(r, c)
 	}
 
 	foundNothing := len(r.Nodes)+len(r.LeftOut) == countBefore
@@ -84,18 +85,22 @@ func findDockerRuns(r *Result, script hostScript) ([]shell.Call, error) {
 }
 
 // containerOfCall returns the container that a call of docker run or docker create defines.
-func (t *tree) containerOfCall(script hostScript, call shell.Call) container {
-	run := &dockerRun{tree: t, call: call, dir: script.dir}
-	run.locate(script)
+func (w *workspace) containerOfCall(script hostScript, call shell.Call) container {
+	run := &dockerRun{workspace: w, call: call, dir: script.dir}
+	run.locateCommand(script)
 	run.parse(runArguments(call.Args))
 
+	// Between "docker create" and "docker start", a script can add files with "docker cp".
 	const commandWords = 3 // as in "docker container create" or "sudo docker create"
 	isCreate := slices.Contains(call.Args[:commandWords], "create")
 	if isCreate && strings.Contains(script.text, " cp ") {
 		run.whyEnvIncomplete = "the script may copy a configuration into the container before it starts"
 	}
 
-	run.Name = "container " + cmp.Or(run.name, fmt.Sprintf("at line %d", run.place.Line))
+	run.Name = "container " + run.name
+	if run.name == "" {
+		run.Name = fmt.Sprintf("container at line %d", run.place.Line)
+	}
 	run.MayHavePeers = true
 	return run.container
 }
@@ -114,25 +119,39 @@ func (r *Result) leaveOutScript(script hostScript, err error) {
 	r.leaveOut(subject, "%s", reason)
 }
 
-// groupOf returns the cluster of a container. A script may start several clusters, at once
-// or as alternatives, so containers belong together only if they use the same controllers.
+// groupOf returns the [Node.Group] of a container that the named job starts. A script may
+// start several clusters, at once or as alternatives, so containers share a group only if
+// they use the same controllers.
 func groupOf(r *Result, job string, c *container) string {
-	var quorum string
-	for _, v := range c.env {
-		if strings.Contains(v.name, "_CONTROLLER_QUORUM_VOTERS") || strings.Contains(v.name, "_QUORUM_BOOTSTRAP_") {
-			quorum += v.value
-		}
+	quorum := quorumAddresses(c.env)
+	sharedGroup := job + "\n" + quorum
+
+	// A loopback address means something different in each container, and a second container
+	// of the same name replaces the first one instead of joining it.
+	isLoopback := strings.Contains(quorum, "localhost") || strings.Contains(quorum, "127.0.0.1")
+	isReplacement := slices.ContainsFunc(r.Nodes, func(n Node) bool {
+		return n.Group == sharedGroup && n.Name == c.Name
+	})
+	if quorum == "" || isLoopback || isReplacement {
+		// The index of the new node is unique, so no other node gets this group.
+		return job + "\n" + strconv.Itoa(len(r.Nodes))
 	}
-	isLocal := strings.Contains(quorum, "localhost") || strings.Contains(quorum, "127.0.0.1")
-	group := job + "\n" + quorum
-	isReplacement := slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Group == group && n.Name == c.Name })
-	if quorum == "" || isLocal || isReplacement {
-		return fmt.Sprint(job, "\n", len(r.Nodes)) // a group of its own
-	}
-	return group
+	return sharedGroup
 }
 
-// runArguments returns the arguments after "docker run", or nil for any other command.
+// quorumAddresses concatenates the values of the variables that list the controllers.
+func quorumAddresses(env settings) string {
+	var addresses strings.Builder
+	for _, v := range env {
+		if strings.Contains(v.name, "_CONTROLLER_QUORUM_VOTERS") || strings.Contains(v.name, "_QUORUM_BOOTSTRAP_") {
+			addresses.WriteString(v.value)
+		}
+	}
+	return addresses.String()
+}
+
+// runArguments returns the arguments after "docker [container] run" or "docker [container]
+// create", or nil for any other command.
 func runArguments(args []string) []string {
 	wrappers := []string{"sudo", "-E", "command", "time"} // -E is an option of sudo
 	for len(args) > 0 && slices.Contains(wrappers, args[0]) {
@@ -148,11 +167,13 @@ func runArguments(args []string) []string {
 	if shell.IsKnown(args[0]) && !slices.Contains(engines, path.Base(args[0])) {
 		return nil
 	}
-	if args[1] == "container" {
-		args = args[1:]
+
+	engineArgs := args[1:]
+	if engineArgs[0] == "container" {
+		engineArgs = engineArgs[1:]
 	}
-	if args[1] != "run" && args[1] != "create" {
+	if subcommand := engineArgs[0]; subcommand != "run" && subcommand != "create" {
 		return nil
 	}
-	return args[2:]
+	return engineArgs[1:]
 }

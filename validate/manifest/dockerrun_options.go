@@ -1,6 +1,7 @@
 package manifest
 
-// This file converts the arguments of one "docker run" command to a container.
+// This file converts the arguments of one "docker run" command to a container. Where the
+// script has a value that is unknown, an argument contains a placeholder of package shell.
 
 import (
 	"cmp"
@@ -17,18 +18,18 @@ import (
 // dockerRun builds a container from the options of docker run.
 type dockerRun struct {
 	container
-	tree *tree
-	call shell.Call
-	dir  string // where relative paths are looked up
+	workspace *workspace
+	call      shell.Call
+	dir       string // where relative paths are looked up
 
 	name     string   // the value of --name
 	lastLine int      // the last line of the command in the file
 	fromFile settings // the variables of --env-file, which --env overrides
 }
 
-// locate sets d.place and d.lastLine to the first and last line of the command in the file.
-func (d *dockerRun) locate(script hostScript) {
-	lines := d.tree.lines[script.start.File]
+// locateCommand sets d.place and d.lastLine to the lines of the command in the file.
+func (d *dockerRun) locateCommand(script hostScript) {
+	lines := d.workspace.lines[script.start.File]
 	first := script.start.Line
 	d.lastLine = first + strings.Count(script.text, " ") // YAML may fold at every space
 	if script.isVerbatim {
@@ -42,22 +43,18 @@ func (d *dockerRun) locate(script hostScript) {
 	d.place.Excerpt = release.HideSecrets(d.place.Excerpt)
 }
 
-// find returns the place of a word in the command, or else the place of the command.
-func (d *dockerRun) find(word string) finding.Place {
-	const maxLines = 300
-	lines := d.tree.lines[d.place.File]
-	for number := d.place.Line; number <= min(d.lastLine, len(lines), d.place.Line+maxLines); number++ {
-		if column := indexOfWord(lines[number-1], word); column >= 0 {
-			at := newPlace(d.place.File, lines, number, column+1)
-			at.Excerpt = release.HideSecrets(at.Excerpt)
-			return at
-		}
+// placeOfWord returns the position of a word in the command, or else that of the command.
+func (d *dockerRun) placeOfWord(word string) finding.Place {
+	const maxLines = 300 // bounds the search, because d.lastLine may be only an estimate
+	lastLine := min(d.lastLine, d.place.Line+maxLines)
+	if at, found := d.workspace.findWord(word, d.place.File, d.place.Line, lastLine); found {
+		return at
 	}
 	return d.place
 }
 
-// switches are the long options of docker run and podman run that take no separate value.
-var switches = []string{
+// booleanOptions are the long options of docker run and podman run that take no value.
+var booleanOptions = []string{
 	"--detach", "--disable-content-trust", "--env-host", "--http-proxy", "--init", "--interactive", "--no-healthcheck",
 	"--no-hosts", "--oom-kill-disable", "--privileged", "--publish-all", "--quiet", "--read-only", "--replace", "--rm",
 	"--rmi", "--sig-proxy", "--tls-verify", "--tty", "--use-api-socket",
@@ -69,7 +66,7 @@ func (d *dockerRun) parse(args []string) {
 	if len(args) == 0 {
 		return
 	}
-	d.imagePlace = d.find(args[0])
+	d.imagePlace = d.placeOfWord(args[0])
 	if !isOpaque(args[0]) {
 		d.Image = withReadablePlaceholders(args[0])
 	}
@@ -81,32 +78,68 @@ func (d *dockerRun) parse(args []string) {
 // parseOptions applies the leading options, and returns the remaining arguments.
 func (d *dockerRun) parseOptions(args []string) []string {
 	for len(args) > 0 {
-		arg := args[0]
-		if isOpaque(arg) && len(args) > 1 && mayPrecedeCommand(args[1]) {
+		if startsWithUnknownOptions(args) {
 			d.whyEnvIncomplete = "some options of docker run come from a variable whose value is unknown"
 			args = args[1:]
 			continue
 		}
-		if !strings.HasPrefix(arg, "-") {
+		if !strings.HasPrefix(args[0], "-") {
 			break
 		}
-		args = args[1:]
-
-		name, value, hasValue := splitOption(arg)
-		isSwitch := name == "--" || name == "-" || slices.Contains(switches, name)
-
-		// An option that is followed by another option is a switch that is missing from the list.
-		nextIsValue := len(args) > 0 && !optionStart().MatchString(args[0])
-		if !hasValue && !isSwitch && nextIsValue {
-			value = args[0]
-			args = args[1:]
-		}
+		name, value, remaining := cutOption(args)
 		d.applyOption(name, value)
+		args = remaining
 	}
+
+	// --env overrides --env-file regardless of their order.
 	for _, v := range d.fromFile {
 		d.env.setDefault(v)
 	}
 	return args
+}
+
+// startsWithUnknownOptions reports whether the first argument is an unknown value that
+// stands for options rather than for the image, as in "$OPTIONS apache/kafka". That is
+// assumed if the second argument may be an option or an image.
+func startsWithUnknownOptions(args []string) bool {
+	if len(args) < 2 || !isOpaque(args[0]) {
+		return false
+	}
+	next := args[1]
+	looksLikeImage := strings.IndexAny(next, "/:") > 0 // a leading slash starts a path
+	return strings.HasPrefix(next, "-") || !shell.IsKnown(next) || looksLikeImage
+}
+
+// cutOption splits the first option and its value from args.
+func cutOption(args []string) (name, value string, remaining []string) {
+	name, value, needsValue := splitOption(args[0])
+	remaining = args[1:]
+
+	// An option that is followed by another option is assumed to be boolean, even though
+	// booleanOptions does not list it.
+	if needsValue && len(remaining) > 0 && !optionStart().MatchString(remaining[0]) {
+		return name, remaining[0], remaining[1:]
+	}
+	return name, value, remaining
+}
+
+// splitOption splits --name=value and -xVALUE, and reports whether the value is expected in
+// the next argument instead. Short boolean options are dropped, so the name of -dp is -p
+// and the name of -itd is empty.
+func splitOption(arg string) (name, value string, needsValue bool) {
+	if strings.HasPrefix(arg, "--") {
+		option, attached, hasValue := strings.Cut(arg, "=")
+		isBoolean := option == "--" || slices.Contains(booleanOptions, option)
+		return option, attached, !hasValue && !isBoolean
+	}
+
+	const shortBooleanOptions = "ditPq"
+	letters := strings.TrimLeft(arg[1:], shortBooleanOptions)
+	if letters == "" || letters[0] == '-' {
+		return "", "", false
+	}
+	attached := letters[1:]
+	return "-" + letters[:1], strings.TrimPrefix(attached, "="), attached == ""
 }
 
 // isOpaque reports whether a word consists only of unknown values and the separators of an
@@ -116,28 +149,9 @@ func isOpaque(word string) bool {
 	return word != "" && strings.Trim(knownText, ":/") == ""
 }
 
-// mayPrecedeCommand reports whether a word may be an option or an image.
-func mayPrecedeCommand(word string) bool {
-	return strings.HasPrefix(word, "-") || !shell.IsKnown(word) || strings.IndexAny(word, "/:") > 0
-}
-
 // withReadablePlaceholders replaces the placeholders in a text that is shown to the user.
 func withReadablePlaceholders(word string) string {
 	return shell.ReplacePlaceholders(word, func(string) string { return "${...}" })
-}
-
-// splitOption splits --name=value and -xVALUE. Short switches, as in -itd or -dp, are dropped.
-func splitOption(arg string) (name, value string, hasValue bool) {
-	if strings.HasPrefix(arg, "--") {
-		return strings.Cut(arg, "=")
-	}
-	const shortSwitches = "ditPq"
-	letters := strings.TrimLeft(arg[1:], shortSwitches)
-	if letters == "" {
-		return "-", "", false
-	}
-	attached := letters[1:]
-	return "-" + letters[:1], strings.TrimPrefix(attached, "="), attached != ""
 }
 
 // applyOption applies one option of docker run. Options that cannot affect Kafka are
@@ -146,7 +160,7 @@ func (d *dockerRun) applyOption(name, value string) {
 	switch name {
 	case "-e", "--env":
 		variable, _, _ := strings.Cut(value, "=")
-		d.addVariable(&d.env, value, d.find(variable+"="))
+		d.addVariable(&d.env, value, d.placeOfWord(variable+"="))
 	case "--env-file":
 		d.addEnvFile(value)
 	case "--env-host":
@@ -160,10 +174,10 @@ func (d *dockerRun) applyOption(name, value string) {
 	case "-u", "--user", "--userns":
 		d.user = withReadablePlaceholders(value)
 	case "-m", "--memory":
-		d.memory = &node{Place: d.find(name), value: value}
+		d.memory = &node{Place: d.placeOfWord(name), value: value}
 	case "--health-cmd":
 		if shell.IsKnown(value) {
-			d.setHealthCheck([]string{value}, d.find(name))
+			d.setHealthCheck([]string{value}, d.placeOfWord(name))
 		}
 	default:
 		d.applyNetworkOption(name, value)
@@ -175,7 +189,7 @@ func (d *dockerRun) applyOption(name, value string) {
 func (d *dockerRun) applyNetworkOption(name, value string) {
 	switch name {
 	case "-p", "--publish":
-		d.Network.publish(value, d.find(value))
+		d.Network.publish(value, d.placeOfWord(value))
 	case "--name":
 		d.name = withReadablePlaceholders(value)
 		d.Network.Names = append(d.Network.Names, value)
@@ -187,7 +201,8 @@ func (d *dockerRun) applyNetworkOption(name, value string) {
 	case "--network-alias", "--net-alias":
 		d.Network.Names = append(d.Network.Names, value)
 	case "--network", "--net":
-		d.Network.Host = value == "host" || strings.HasPrefix(value, "container:") || isOpaque(value)
+		sharesNetwork := value == "host" || strings.HasPrefix(value, "container:")
+		d.Network.Host = sharesNetwork || isOpaque(value) // an unknown value may be "host"
 	case "--pod":
 		d.Network.Host = true
 	case "--ip", "--ip6":
@@ -228,7 +243,7 @@ const unknownUntilJobRuns = "the value is known only when the script or CI job r
 // newSetting returns a variable whose value may contain placeholders.
 func newSetting(name, value string, at finding.Place) setting {
 	if !shell.IsKnown(value) {
-		return setting{name: name, place: at, unknown: unknownUntilJobRuns}
+		return setting{name: name, place: at, whyUnknown: unknownUntilJobRuns}
 	}
 	return setting{name: name, value: value, place: at}
 }
@@ -254,11 +269,12 @@ func (d *dockerRun) addVariable(to *settings, assignment string, at finding.Plac
 func (d *dockerRun) addEnvFile(name string) {
 	var file string
 	var lines []string
+
+	// The script itself may have written the file, which then has no position of its own.
 	if written := d.call.ReadFile(name); written != shell.Computed {
 		lines = splitLines([]byte(written))
 	} else if shell.IsKnown(name) && !filepath.IsAbs(name) {
-		// The name is resolved against the directory of any file in d.dir.
-		file, lines = d.tree.readReferencedFile(filepath.Join(d.dir, "script"), name)
+		file, lines = d.workspace.readFileIn(d.dir, name)
 	}
 	if lines == nil {
 		d.whyEnvIncomplete = "--env-file " + withReadablePlaceholders(name) + " cannot be read"
@@ -283,10 +299,11 @@ func (d *dockerRun) addMount(source, target string) {
 		d.whyEnvIncomplete = "the target of a volume is known only when the script or CI job runs"
 		return
 	}
-	m := mount{source: source, target: target, place: d.find(source + ":" + target)}
+	m := mount{source: source, target: target, place: d.placeOfWord(source + ":" + target)}
 	if !shell.IsKnown(source) {
 		// Two unknown sources must not count as the same directory.
-		m.source = fmt.Sprintf("${...} of %s", cmp.Or(d.name, fmt.Sprint("line ", d.place.Line)))
+		owner := cmp.Or(d.name, fmt.Sprint("line ", d.place.Line))
+		m.source = "${...} of " + owner
 	}
 	m.isVolume = isVolumeName(m.source)
 	d.setMount(m)

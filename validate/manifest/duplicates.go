@@ -1,9 +1,22 @@
 package manifest
 
 import (
+	"fmt"
 	"path"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
+
+// duplicateKeyFault describes a key of a YAML mapping that repeats the key first.
+func duplicateKeyFault(key, first *node) finding.Finding {
+	return finding.Finding{
+		Rule:    YAMLKeyRepeated,
+		Key:     key.value,
+		Place:   key.Place,
+		Message: fmt.Sprintf("duplicate YAML key %s (first defined on line %d)", key.value, first.Line),
+	}
+}
 
 // reportDuplicateKeys adds the duplicate YAML keys of a file to the faults of its first node.
 //

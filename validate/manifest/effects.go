@@ -1,5 +1,9 @@
 package manifest
 
+// This file decides whether the effects of a container's command matter for a node that is
+// configured through the variables of its image. An effect is a command that the
+// interpreter could not follow, given as its name and arguments; see [shell.Start.Effects].
+
 import (
 	"path"
 	"slices"
@@ -8,10 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
-
-// This file decides whether the effects of a container's command matter for a node that is
-// configured through the variables of its image. An effect is a command that the
-// interpreter could not follow, given as its name and arguments; see [shell.Start.Effects].
 
 // checkGeneratedFile is the next step for a node whose start script cannot be followed.
 const checkGeneratedFile = "copy the properties file from the running container and validate that file"
@@ -30,23 +30,27 @@ func isImageScript(name string) bool {
 	return slices.ContainsFunc(imageScripts, func(dir string) bool { return strings.Contains(name, dir) })
 }
 
-// affectsConfig reports whether text names the file that Kafka reads or a script that writes it.
-func affectsConfig(text string) bool {
-	return isImageScript(text) || strings.Contains(text, "server.properties") ||
-		strings.Contains(text, "kafka.properties")
+// affectsConfig reports whether a word names the file that Kafka reads or a script that
+// writes that file.
+func affectsConfig(word string) bool {
+	return isImageScript(word) || strings.Contains(word, "server.properties") ||
+		strings.Contains(word, "kafka.properties")
 }
 
-// changeBy describes how the commands before a start may change the configuration. It returns
-// an empty string if they do not.
-func changeBy(start shell.Start) string {
+// configChangeByStart describes how a start of Kafka, or the commands before it, may change
+// the configuration that the variables define. It returns "" if there is no such change.
+func configChangeByStart(start shell.Start) string {
 	for _, effect := range start.Effects {
-		if change := changeByEffect(effect); change != "" {
+		if change := configChangeByEffect(effect); change != "" {
 			return change
 		}
 	}
 
-	runsConfigure := slices.ContainsFunc(start.Effects, func(e []string) bool { return e[0] == confluentConfigure })
-	if runsConfigure && slices.Equal(start.Args[1:], []string{confluentConfigFile}) {
+	runsConfigure := slices.ContainsFunc(start.Effects, func(effect []string) bool {
+		return effect[0] == confluentConfigure
+	})
+	passesGeneratedFile := slices.Equal(start.Args[1:], []string{confluentConfigFile})
+	if runsConfigure && passesGeneratedFile {
 		return "" // this is what the image's own start script does
 	}
 	if isServerStart(start.Args) || mayReconfigure(start.Args) {
@@ -55,8 +59,8 @@ func changeBy(start shell.Start) string {
 	return ""
 }
 
-// changeByEffect is like changeBy for a single element of [shell.Start.Effects].
-func changeByEffect(effect []string) string {
+// configChangeByEffect describes how an effect may change the configuration, or returns "".
+func configChangeByEffect(effect []string) string {
 	name := effect[0]
 	args := effect[1:]
 	switch name {
@@ -68,10 +72,11 @@ func changeByEffect(effect []string) string {
 		}
 		return ""
 	case shell.WritesFile:
-		// Adding a format command to Confluent's scripts leaves the configuration as it is.
+		// The arguments are the file and the text that is written. Adding a format command
+		// to Confluent's scripts leaves the configuration as it is.
 		file := args[0]
 		isConfluentScript := file == confluentEnsure || file == confluentConfigure
-		addsFormatCommand := isConfluentScript && onlyFormats(args[1])
+		addsFormatCommand := isConfluentScript && onlyRunsKafkaTools(args[1])
 		if affectsConfig(file) && !addsFormatCommand {
 			return "it writes to " + showPath(file)
 		}
@@ -86,14 +91,16 @@ func changeByEffect(effect []string) string {
 	return ""
 }
 
-// onlyFormats reports whether the lines of a script do nothing except format the storage.
-func onlyFormats(script string) bool {
+// onlyRunsKafkaTools reports whether each line of a script is a plain call of one of
+// kafkaToolNames, such as "kafka-storage format".
+func onlyRunsKafkaTools(script string) bool {
 	for line := range strings.Lines(script) {
 		words := strings.Fields(line)
 		if len(words) == 0 {
 			continue
 		}
-		if !isKafkaTool(words) || strings.ContainsAny(line, ";>") {
+		chainsOrRedirects := strings.ContainsAny(line, ";>")
+		if !isKafkaTool(words) || chainsOrRedirects {
 			return false
 		}
 	}
@@ -155,7 +162,9 @@ func lastUnknownProgram(effects [][]string) []string {
 	return nil
 }
 
-func mentionsServerStart(text string) bool { return strings.Contains(text, "kafka-server-start") }
+// mentionsServerStart reports whether a command or a script names kafka-server-start.
+func mentionsServerStart(script string) bool { return strings.Contains(script, "kafka-server-start") }
 
-// isSource reports whether an effect loads an unknown script, whose functions can edit any file.
-func isSource(effect []string) bool { return effect[0] == shell.SourcesFile }
+// sourcesScript reports whether an effect loads an unknown script, whose functions can
+// edit any file.
+func sourcesScript(effect []string) bool { return effect[0] == shell.SourcesFile }

@@ -54,7 +54,7 @@ func (p *project) readEnvFile(entry *node, s *service) {
 			return value, true
 		}
 		for _, scope := range []settings{s.environment, s.env} {
-			if variable := scope.get(name); variable.name != "" && variable.unknown == "" {
+			if variable := scope.get(name); variable.name != "" && variable.whyUnknown == "" {
 				return variable.value, true
 			}
 		}
@@ -112,7 +112,7 @@ func (p *project) evaluate(a assignment, lookup lookupFunc) (setting, bool) {
 		value, unset := interpolate(a.value, lookup)
 		variable := setting{name: a.name, value: value}
 		if unset != "" {
-			variable.unknown = "$" + unset + " is not set in .env and has no default"
+			variable.whyUnknown = "$" + unset + " is not set in .env and has no default"
 		}
 		return variable, true
 	}
@@ -124,7 +124,7 @@ func (p *project) evaluate(a assignment, lookup lookupFunc) (setting, bool) {
 	// The node cannot start without an essential variable, so assume that the user sets
 	// the variable when running Compose.
 	if essentialVariable().MatchString(a.name) {
-		return setting{name: a.name, unknown: "the value comes from the environment of docker compose"}, true
+		return setting{name: a.name, whyUnknown: "the value comes from the environment of docker compose"}, true
 	}
 	return setting{}, false
 }

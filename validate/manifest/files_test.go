@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,7 +10,8 @@ import (
 )
 
 // preparedPod has an init container that shares an emptyDir with Kafka's container.
-// preparedManifest replaces INIT and MAIN.
+// preparedManifest replaces INIT and MAIN. The pod is named kafka-4, so scripts that read the
+// host name derive the node ID 4.
 const preparedPod = `apiVersion: v1
 kind: ConfigMap
 metadata: {name: kafka}
@@ -91,7 +93,7 @@ func TestInitContainerFiles(t *testing.T) {
 
 func TestInitContainerNotFollowed(t *testing.T) {
 	result := mustRead(t, preparedManifest(renderTemplate+"; perl -pi -e x /out/server.properties", startPrepared))
-	checkResult(t, result, nil, "perl")
+	checkNoNode(t, result, "perl")
 }
 
 func TestKeysSetByBitnamiChart(t *testing.T) {
@@ -105,6 +107,7 @@ func TestKeysSetByBitnamiChart(t *testing.T) {
 	)
 	result := mustRead(t, toBitnamiChart.Replace(preparedManifest(initScript, "")))
 
+	// The pod is not in a StatefulSet, so its ID is KAFKA_MIN_ID without an ordinal.
 	const want = "process.roles=broker node.id=100 ssl.key.password=${unknown}"
 	if got := effectiveSettings(onlyNode(t, result)); got != want {
 		t.Errorf("settings = %q, want %q", got, want)
@@ -112,7 +115,8 @@ func TestKeysSetByBitnamiChart(t *testing.T) {
 }
 
 // scriptedService is a Compose file whose start scripts come from a bind mount and from
-// configs. Tests replace COMMAND.
+// configs. Tests replace COMMAND. The node ID shows which script has run: it is 1 in the
+// environment, 2 if taken from the host name, and 12 if the inline config adds 10 to that.
 const scriptedService = `services:
   kafka:
     image: confluentinc/cp-kafka:7.3.0
@@ -200,7 +204,7 @@ func TestComposeScriptsNotFollowed(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			checkResult(t, readScriptedService(t, test.script), nil, test.wantNote)
+			checkNoNode(t, readScriptedService(t, test.script), test.wantNote)
 		})
 	}
 }
@@ -214,15 +218,21 @@ func TestConnectWorkerIsNotANode(t *testing.T) {
 }
 
 func TestHostileScriptInManyReplicas(t *testing.T) {
-	const depth = 900    // of the nested command substitutions
-	const replicas = 100 // as in the manifest below
+	const depth = 900 // of the nested command substitutions
+	const replicas = 100
 	script := "echo " + strings.Repeat("$(echo ", depth) + strings.Repeat(")", depth) + "; kafka-server-start.sh /f"
-	result := mustRead(t, `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: kafka}, spec: {replicas: 100,
-  template: {spec: {containers: [{image: streaming, command: [sh, -c, "`+script+`"]}]}}}}`)
+	result := mustRead(t, fmt.Sprintf(`apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: kafka}
+spec:
+  replicas: %d
+  template: {spec: {containers: [{image: streaming, command: [sh, -c, %q]}]}}
+`, replicas, script))
 
 	if len(result.LeftOut) != replicas {
 		t.Errorf("got %d skipped nodes, want %d", len(result.LeftOut), replicas)
 	}
+	// The command that crosses the limit still runs to its end, so allow some excess.
 	if limit := 2 * maxScriptWork; result.scriptWork > limit {
 		t.Errorf("scriptWork = %d, want at most %d", result.scriptWork, limit)
 	}

@@ -36,7 +36,7 @@ func githubEnv(base map[string]string, mappings ...*node) map[string]string {
 }
 
 // readGitHubJob adds the Kafka nodes of a job's services, container and steps.
-func (t *tree) readGitHubJob(r *Result, workflow *node, job field) {
+func (w *workspace) readGitHubJob(r *Result, workflow *node, job field) {
 	name := job.key.value
 	env := githubEnv(nil, workflow.get("env"), job.value.get("env"))
 
@@ -45,7 +45,7 @@ func (t *tree) readGitHubJob(r *Result, workflow *node, job field) {
 		if f.value.get("image") == nil {
 			continue
 		}
-		s := service{container: t.githubContainer(f)}
+		s := service{container: w.githubContainer(f)}
 		s.Network.Names = append(s.Network.Names, f.key.value)
 		s.health.awaited = true // the job fails if a service does not become healthy
 		services = append(services, s)
@@ -58,19 +58,22 @@ func (t *tree) readGitHubJob(r *Result, workflow *node, job field) {
 		s.Name = "service " + name + "." + s.title()
 		s.Group = name
 		s.Network.Proxied = proxied
-		t.add(r, s.container)
+		w.addContainer(r, s.container)
 	}
 
-	t.readGitHubJobContainer(r, job, env)
-	t.readGitHubSteps(r, name, job.value.list("steps"), env)
+	w.readGitHubJobContainer(r, job, env)
+	w.readGitHubSteps(r, name, job.value.list("steps"), env)
 }
 
-// githubContainer reads a service or the container of a job. The runner passes it to docker create.
-func (t *tree) githubContainer(f field) container {
+// githubContainer reads a service or the container of a job. The runner passes the
+// definition to docker create, so the options are those of docker run.
+func (w *workspace) githubContainer(entry field) container {
+	definition := entry.value
+
 	// No script precedes the container, so no file has a known content.
 	readUnknownFile := func(string) string { return shell.Computed }
-	run := &dockerRun{tree: t, call: shell.Call{ReadFile: readUnknownFile}}
-	if options := f.value.get("options"); options != nil {
+	run := &dockerRun{workspace: w, call: shell.Call{ReadFile: readUnknownFile}}
+	if options := definition.get("options"); options != nil {
 		run.place = options.Place
 		run.lastLine = options.Line + strings.Count(options.value, " ") // YAML may fold at every space
 		unparsed := run.parseOptions(splitCommand(withoutExpressions(options.value)))
@@ -79,64 +82,65 @@ func (t *tree) githubContainer(f field) container {
 		}
 	}
 
-	image := cmp.Or(f.value.get("image"), f.value) // the short form is only the image
-	run.Name = "service " + f.key.value
-	run.place = f.key.Place
+	image := cmp.Or(definition.get("image"), definition) // the short form is only the image
+	run.Name = "service " + entry.key.value
+	run.place = entry.key.Place
 	run.imagePlace = image.Place
 	if reference := withoutExpressions(image.value); !isOpaque(reference) {
 		run.Image = withReadablePlaceholders(reference)
 	}
 
-	if f.value.text("env") != "" {
+	if isScalar := definition.text("env") != ""; isScalar {
 		run.whyEnvIncomplete = "env is an expression"
 	}
-	for _, v := range f.value.pairs("env") {
+	for _, v := range definition.pairs("env") {
 		run.env.set(newSetting(v.key.value, withoutExpressions(v.value.value), v.key.Place))
 	}
-	for _, port := range f.value.list("ports") {
+	for _, port := range definition.list("ports") {
 		run.Network.publish(withoutExpressions(port.value), port.Place)
 	}
-	for _, volume := range f.value.list("volumes") {
+	for _, volume := range definition.list("volumes") {
 		run.applyOption("--volume", withoutExpressions(volume.value))
 	}
-	if entrypoint := f.value.text("entrypoint"); entrypoint != "" {
+	if entrypoint := definition.text("entrypoint"); entrypoint != "" {
 		run.entrypoint = []string{withoutExpressions(entrypoint)}
 	}
-	run.command = splitCommand(withoutExpressions(f.value.text("command")))
+	run.command = splitCommand(withoutExpressions(definition.text("command")))
 	return run.container
 }
 
 // readGitHubJobContainer adds the container of a job if a step starts Kafka in it. The runner
 // replaces the image's entrypoint, so the container does not start Kafka by itself.
-func (t *tree) readGitHubJobContainer(r *Result, job field, env map[string]string) {
+func (w *workspace) readGitHubJobContainer(r *Result, job field, env map[string]string) {
 	definition := job.value.field("container")
 	if definition.key == nil {
 		return
 	}
-	c := t.githubContainer(definition)
-	f, known := familyOf(parseImage(c.Image), c.env)
+	c := w.githubContainer(definition)
+	imageFamily, known := familyOf(parseImage(c.Image), c.env)
 	if !known {
 		return
 	}
 
 	for _, step := range job.value.list("steps") {
-		if !f.startedBy(step.text("run")) {
+		if !imageFamily.startedBy(step.text("run")) {
 			continue
 		}
 		stepEnv := githubEnv(env, step.get("env"))
 		for _, name := range slices.Sorted(maps.Keys(stepEnv)) {
 			c.env.set(newSetting(name, stepEnv[name], step.Place))
 		}
+
 		c.Name = "container " + job.key.value
 		c.Group = job.key.value
 		c.entrypoint = []string{"bash", "-c", withoutExpressions(step.text("run"))}
-		t.add(r, c)
-		return
+		w.addContainer(r, c)
+		return // a job has one container, so only the first start counts
 	}
 }
 
 // readGitHubSteps adds the Kafka nodes that the steps of a job start with docker run.
-func (t *tree) readGitHubSteps(r *Result, job string, steps []*node, env map[string]string) {
+func (w *workspace) readGitHubSteps(r *Result, job string, steps []*node, env map[string]string) {
 	for _, step := range steps {
 		commands := step.text("run")
 		program, _, _ := strings.Cut(step.text("shell"), " ")
@@ -144,10 +148,10 @@ func (t *tree) readGitHubSteps(r *Result, job string, steps []*node, env map[str
 
 		switch {
 		case usesPOSIXShell && runCommand().MatchString(commands):
-			script := scriptIn(step.get("run"), job, githubEnv(env, step.get("env")))
+			script := newJobScript(step.get("run"), job, githubEnv(env, step.get("env")))
 			script.text = withoutExpressions(script.text)
 			script.dir = filepath.Join(script.dir, step.text("working-directory"))
-			t.readDockerRuns(r, script)
+			w.readDockerRuns(r, script)
 		case roleVariable().MatchString(commands):
 			r.leaveOut(fmt.Sprintf("the step on line %d", step.Line),
 				"the step does not start Kafka with docker run in a POSIX shell")

@@ -42,13 +42,14 @@ type gitlabJob struct {
 }
 
 // readGitLabPipeline adds the Kafka nodes of all jobs in a GitLab CI file.
-func (t *tree) readGitLabPipeline(r *Result, doc *node) {
+func (w *workspace) readGitLabPipeline(r *Result, doc *node) {
 	if len(doc.pairs()) > maxJobs {
 		r.Err = errTooLarge
 		return
 	}
 
-	// Jobs often share their services and scripts, which are then checked only once.
+	// Jobs often share their services and scripts. To check each only once, seen records
+	// a key for every service and script that has been added.
 	seen := map[string]bool{}
 	for _, f := range doc.pairs() {
 		name := f.key.value
@@ -57,17 +58,9 @@ func (t *tree) readGitLabPipeline(r *Result, doc *node) {
 			continue
 		}
 
-		job := gitlabJob{
-			name:        name,
-			layers:      []*node{doc, doc.get("default")},
-			hasIncludes: doc.get("include") != nil,
-		}
-		job.extend(doc, f.value, 0)
-		if f.value.get("inherit") != nil {
-			job.whyEnvIncomplete = "the job uses inherit"
-		}
-		t.readGitLabServices(r, job, seen)
-		t.readGitLabScripts(r, job, seen)
+		job := newGitLabJob(doc, name, f.value)
+		w.readGitLabServices(r, job, seen)
+		w.readGitLabScripts(r, job, seen)
 	}
 
 	if len(r.Nodes)+len(r.LeftOut) == 0 && roleVariable().Match(r.Data) {
@@ -75,11 +68,26 @@ func (t *tree) readGitLabPipeline(r *Result, doc *node) {
 	}
 }
 
+// newGitLabJob resolves what the definition of a job inherits from the pipeline doc.
+func newGitLabJob(doc *node, name string, definition *node) gitlabJob {
+	job := gitlabJob{
+		name:        name,
+		layers:      []*node{doc, doc.get("default")},
+		hasIncludes: doc.get("include") != nil,
+	}
+	job.extend(doc, definition, 0)
+	if definition.get("inherit") != nil {
+		job.whyEnvIncomplete = "the job uses inherit"
+	}
+	return job
+}
+
 // extend appends the jobs that definition extends, and then definition itself, to the
 // layers. The depth counts the extends that led to definition.
 func (j *gitlabJob) extend(doc, definition *node, depth int) {
 	const maxLayers = 100
-	if definition == nil || depth > maxDepth || len(j.layers) > maxLayers {
+	exceedsLimits := depth > maxDepth || len(j.layers) > maxLayers // as circular extends do
+	if definition == nil || exceedsLimits {
 		j.whyEnvIncomplete = "the job extends a job that is not defined in this file"
 		return
 	}
@@ -116,22 +124,26 @@ func expandGitLab(value string, env settings) string {
 			return "$"
 		}
 		v := env.get(strings.Trim(reference, "${}"))
+		isDefined := v.name != ""
 		isNested := strings.Contains(v.value, "$")
+
+		// The number of references in value cannot exceed its length.
 		mayGrowTooLarge := len(v.value)*len(value) > maxSize
-		if v.name == "" || isNested || mayGrowTooLarge {
+		if !isDefined || isNested || mayGrowTooLarge {
 			return shell.Undefined
 		}
 		return v.value
 	})
 }
 
-// variables returns the variables of the job and of a service, before expansion.
+// variables returns the variables of the job and of a service, before expansion. The
+// service is nil for the job's scripts.
 func (j *gitlabJob) variables(service *node) settings {
 	var env settings
-	for _, layer := range append(slices.Clip(j.layers), service) {
+	for _, layer := range slices.Concat(j.layers, []*node{service}) {
 		for _, f := range layer.pairs("variables") {
-			value := cmp.Or(f.value.text("value"), f.value.value)
-			if f.value.kind == yaml.SequenceNode { // a !reference tag, which is not resolved
+			value := cmp.Or(f.value.text("value"), f.value.value) // the long or the short form
+			if f.value.kind == yaml.SequenceNode {                // a !reference tag, which is not resolved
 				value = shell.Undefined
 			}
 			env.set(setting{name: f.key.value, value: value, place: f.key.Place})
@@ -142,7 +154,7 @@ func (j *gitlabJob) variables(service *node) settings {
 
 // readGitLabServices adds the Kafka nodes among a job's services. It skips the services
 // that seen records for earlier jobs, and records the others.
-func (t *tree) readGitLabServices(r *Result, job gitlabJob, seen map[string]bool) {
+func (w *workspace) readGitLabServices(r *Result, job gitlabJob, seen map[string]bool) {
 	// Expanding the variables of a service counts toward the work limit of the file.
 	const (
 		workPerService = 100 * maxVariables
@@ -162,7 +174,7 @@ func (t *tree) readGitLabServices(r *Result, job gitlabJob, seen map[string]bool
 		}
 		if identity := job.serviceIdentity(definition, &c); !seen[identity] {
 			seen[identity] = true
-			t.add(r, c)
+			w.addContainer(r, c)
 		}
 	}
 }
@@ -175,12 +187,8 @@ func (j *gitlabJob) kafkaContainer(definition *node) (container, bool) {
 	reference := withReadablePlaceholders(expandGitLab(imageNode.value, env))
 	baseName := path.Base(parseImage(reference).name)
 
-	// Every service gets the job's variables, so only its own make it a Kafka node.
-	hasOwnRoles := slices.ContainsFunc(definition.pairs("variables"), func(f field) bool {
-		return roleVariable().MatchString(f.key.value)
-	})
-	isKafka := isKnownImage(reference) || hasOwnRoles || strings.HasSuffix(baseName, "kafka")
-	if !isKafka {
+	hasKafkaImage := isKnownImage(reference) || strings.HasSuffix(baseName, "kafka")
+	if !hasKafkaImage && !setsOwnRoles(definition) {
 		return container{}, false
 	}
 
@@ -213,9 +221,18 @@ func (j *gitlabJob) kafkaContainer(definition *node) (container, bool) {
 	return c, true
 }
 
+// setsOwnRoles reports whether the definition of a service sets process.roles. The variables
+// of the job do not count, because every service of the job gets them.
+func setsOwnRoles(service *node) bool {
+	return slices.ContainsFunc(service.pairs("variables"), func(f field) bool {
+		return roleVariable().MatchString(f.key.value)
+	})
+}
+
 // serviceIdentity returns a key that is the same for all jobs that start the service c in
-// the same way. It includes the position of the job's first service, so that the services
-// of a cluster stay together even if another job also has one of them.
+// the same way. The key includes the position of the job's list of services. A service that
+// is in two different lists is therefore checked with each of them, and neither cluster
+// loses a node.
 func (j *gitlabJob) serviceIdentity(definition *node, c *container) string {
 	identity := fmt.Sprint(c.Image, definition.texts("alias"), c.command, j.whyEnvIncomplete)
 	for _, v := range c.env {
@@ -229,7 +246,7 @@ func (j *gitlabJob) serviceIdentity(definition *node, c *container) string {
 
 // readGitLabScripts adds the Kafka nodes that before_script and script start. Both run in
 // one shell. A script that seen records for an earlier job is skipped.
-func (t *tree) readGitLabScripts(r *Result, job gitlabJob, seen map[string]bool) {
+func (w *workspace) readGitLabScripts(r *Result, job gitlabJob, seen map[string]bool) {
 	commands := slices.Concat(job.list("before_script"), job.list("script"))
 	first := slices.IndexFunc(commands, func(n *node) bool { return runCommand().MatchString(n.value) })
 	if first < 0 {
@@ -241,11 +258,13 @@ func (t *tree) readGitLabScripts(r *Result, job gitlabJob, seen map[string]bool)
 	for _, v := range variables {
 		env[v.name] = expandGitLab(v.value, variables)
 	}
-	script := scriptIn(commands[first], job.name, env)
+
+	// The script consists of all commands, but findings point to the first docker run.
+	script := newJobScript(commands[first], job.name, env)
 	script.text = strings.Join(text.FormatEach(commands, func(n *node) string { return n.value }), "\n")
 	script.isVerbatim = false
 	if identity := fmt.Sprint(script.text, env); !seen[identity] {
 		seen[identity] = true
-		t.readDockerRuns(r, script)
+		w.readDockerRuns(r, script)
 	}
 }

@@ -40,19 +40,27 @@ func healthScript(words []string) string {
 	if words[0] == "CMD" || words[0] == "CMD-SHELL" {
 		words = words[1:]
 	}
-	if len(words) == 3 && shellName().MatchString(words[0]) && words[1] == "-c" {
-		words = words[2:]
+	if script, ok := inlineScript(words); ok {
+		return strings.TrimSpace(script)
 	}
 	return strings.TrimSpace(strings.Join(words, " "))
 }
 
+// inlineScript returns SCRIPT for a command of the form "sh -c SCRIPT".
+func inlineScript(words []string) (script string, ok bool) {
+	if len(words) != 3 || !shellName().MatchString(words[0]) || words[1] != "-c" {
+		return "", false
+	}
+	return words[2], true
+}
+
 var (
-	// failureSuffix matches a trailing "|| exit 1", which keeps a failure a failure.
+	// failureSuffix matches a trailing "|| exit 1", after which a failed check still fails.
 	failureSuffix = text.LazyRegexp(`\s*\|\|\s*(exit -?[1-9]\d*|false)\s*;?$`)
 	// localAddress captures a loopback host and its port, as in "localhost:9092",
 	// "nc -z localhost 9092" or "/dev/tcp/127.0.0.1/9092".
 	localAddress = text.LazyRegexp(`(?:^|[\s=/'"])(localhost|127\.0\.0\.1)[: /](\d{2,5})(?:$|[\s'"])`)
-	// commonTool matches the tools that health checks use, which all full distributions have.
+	// commonTool matches the Kafka tools that health checks commonly run.
 	commonTool = text.LazyRegexp(`^kafka-(topics|broker-api-versions|cluster|metadata-quorum|configs)(\.sh)?$`)
 )
 
@@ -63,15 +71,22 @@ func (c *container) checkHealth(node *config.Node) {
 	if len(words) == 0 {
 		return
 	}
-	if reported := c.checkHealthTool(words[0]); reported {
+	program := words[0]
+	if replacement, isMissing := c.replacementForMissingTool(program); isMissing {
+		c.addHealthFault("the healthcheck runs "+program+", which is not found in image "+c.image.name,
+			"Use "+replacement+" in the health check.")
 		return
 	}
+	c.checkHealthAddress(node, path.Base(program), command)
+}
 
+// checkHealthAddress reports a command that cannot reach Kafka at the loopback address to
+// which it connects. The program is the command's name without a directory.
+func (c *container) checkHealthAddress(node *config.Node, program, command string) {
 	knowsListeners := node.IsSet("listeners") && !slices.Contains(c.Unknown, "listeners")
 	if !knowsListeners || c.Network.Host {
 		return
 	}
-	program := path.Base(words[0])
 	target, found := localTarget(program, command)
 	if !found {
 		return
@@ -122,13 +137,15 @@ func (c *container) reportHealthBinding(command string, target config.HostPort, 
 		target, listener.Name, listener.Host)
 	fix := fmt.Sprintf("Use %s://:%d in listeners, or connect to %s in the health check.",
 		listener.Name, target.Port, listener.HostPort)
-	fault := c.failHealth(message, fix)
+	fault := c.healthFault(message, fix)
 
-	// The status of a pipeline is that of its last command, which may accept the failure.
+	// The fault is an error only if something waits for the check and the check certainly
+	// fails. The status of a pipeline is that of its last command, which may succeed.
 	isPipeline := strings.Contains(command, "|")
 	if c.health.awaited && c.hasKnownImage && !isPipeline {
 		fault.Severity = finding.Error
 	}
+	c.Faults = append(c.Faults, fault)
 }
 
 // isOwnAddress reports whether host certainly stands for the container's address in a Docker network.
@@ -138,85 +155,92 @@ func (c *container) isOwnAddress(host string) bool {
 	return isOwn && isSpecific && !c.hasExtraHosts
 }
 
-// checkHealthPort reports a check of a port that neither Kafka nor an agent such as JMX opens.
+// checkHealthPort reports a health check that connects to a port without a listener, unless
+// something else in the container may open that port.
 func (c *container) checkHealthPort(port int) {
-	mayOpen := func(v setting) bool {
-		return !strings.HasSuffix(v.name, "ADVERTISED_LISTENERS") && strings.Contains(v.value, strconv.Itoa(port))
-	}
-	reportedAsNeverReady := localBootstrapPort().MatchString(c.health.script)
-	isServer := c.image.is("confluentinc/cp-server") // it has an HTTP server
-	mayHaveOtherPorts := !c.hasKnownImage || isServer || c.hasCustomScript || slices.ContainsFunc(c.env, mayOpen)
-	if mayHaveOtherPorts || reportedAsNeverReady {
+	// checkProbeBootstrapPort already reports a wrong port in --bootstrap-server.
+	if c.mayOpenOtherPort(port) || localBootstrapPort().MatchString(c.health.script) {
 		return
 	}
-	c.failHealth(fmt.Sprintf("the healthcheck connects to port %d, which has no listener", port),
+	c.addHealthFault(fmt.Sprintf("the healthcheck connects to port %d, which has no listener", port),
 		"Use a port from listeners in the health check. Published ports exist only on the host.")
 }
 
-// checkHealthRedirect reports a listener that sends the tool to a port that exists only on the host.
-// The admin client uses the bootstrap address only to look up the advertised addresses.
+// mayOpenOtherPort reports whether the container may open a port that is not a listener.
+func (c *container) mayOpenOtherPort(port int) bool {
+	hasHTTPServer := c.image.is("confluentinc/cp-server")
+	if !c.hasKnownImage || hasHTTPServer || c.hasCustomScript {
+		return true
+	}
+
+	// A variable that mentions the port may configure an agent such as JMX.
+	return slices.ContainsFunc(c.env, func(v setting) bool {
+		return !strings.HasSuffix(v.name, "ADVERTISED_LISTENERS") && strings.Contains(v.value, strconv.Itoa(port))
+	})
+}
+
+// checkHealthRedirect reports a listener that advertises a loopback port that exists only on
+// the host. The admin client uses the bootstrap address only to look up the advertised
+// addresses, so a tool in the container then connects to that port.
 func (c *container) checkHealthRedirect(node *config.Node, listener config.Endpoint) {
 	if slices.Contains(c.Unknown, "advertised.listeners") {
 		return
 	}
-	for _, e := range node.Advertised {
-		isLocal := e.Host == "localhost" || e.Host == "127.0.0.1"
-		listens := slices.ContainsFunc(node.Listeners, func(l config.Endpoint) bool { return l.Port == e.Port })
-		if e.Name == listener.Name && isLocal && !listens {
-			c.failHealth(fmt.Sprintf("the health check is sent to listener %s at %s, but nothing listens there",
-				e.Name, e.HostPort),
-				"Connect to a listener that advertises the name and port of the container in the health check.")
+	for _, advertised := range node.Advertised {
+		isLoopback := advertised.Host == "localhost" || advertised.Host == "127.0.0.1"
+		if advertised.Name != listener.Name || !isLoopback {
+			continue
 		}
+		if slices.ContainsFunc(node.Listeners, func(l config.Endpoint) bool { return l.Port == advertised.Port }) {
+			continue
+		}
+		message := fmt.Sprintf("the health check is sent to listener %s at %s, but nothing listens there",
+			advertised.Name, advertised.HostPort)
+		c.addHealthFault(message,
+			"Connect to a listener that advertises the name and port of the container in the health check.")
 	}
 }
 
-// checkHealthTool reports a Kafka tool that the image does not have under the given name.
+// replacementForMissingTool reports whether program is a Kafka tool that the image does not
+// have under that name, and returns the command to use instead.
 //
 // Source: docker/jvm/Dockerfile and docker/native/Dockerfile of apache/kafka. Confluent's
 // packages install the tools without the extension .sh.
-func (c *container) checkHealthTool(program string) (reported bool) {
+func (c *container) replacementForMissingTool(program string) (replacement string, isMissing bool) {
 	tool := path.Base(program)
 	mayBeCustom := c.env.has("PATH") || c.mountOf(program).target != ""
 	if !c.hasKnownImage || !commonTool().MatchString(tool) || mayBeCustom {
-		return false
+		return "", false
 	}
 
-	name := strings.TrimSuffix(tool, ".sh")
-	hasExtension := tool != name
-	hasDirectory := tool != program
-
-	var exists bool
-	var replacement string
+	name, hasExtension := strings.CutSuffix(tool, ".sh")
 	switch {
 	case c.image.is("apache/kafka-native"):
-		replacement = "nc -z localhost PORT"
+		return "nc -z localhost PORT", true // the image has no tools
 	case c.image.is("apache/kafka"):
-		exists = hasExtension && hasDirectory && !strings.Contains(program, "/bitnami/")
-		replacement = "/opt/kafka/bin/" + name + ".sh"
+		// The tools are not on the PATH of this image.
+		hasDirectory := tool != program
+		exists := hasExtension && hasDirectory && !strings.Contains(program, "/bitnami/")
+		return "/opt/kafka/bin/" + name + ".sh", !exists
 	case c.family.isConfluent:
-		exists = !hasExtension
-		replacement = name
+		return name, hasExtension
 	default:
-		exists = hasExtension
-		replacement = name + ".sh"
+		return name + ".sh", !hasExtension
 	}
-	if !exists {
-		c.failHealth("the healthcheck runs "+program+", which is not found in image "+c.image.name,
-			"Use "+replacement+" in the health check.")
-	}
-	return !exists
 }
 
-// failHealth adds a fault about the health check and returns it for further changes.
-func (c *container) failHealth(message, fix string) *finding.Finding {
-	c.addFault(HealthCheckFails, "healthcheck", c.health.place, message, fix)
-	return &c.Faults[len(c.Faults)-1]
+// healthFault returns a fault that points to the health check.
+func (c *container) healthFault(message, fix string) finding.Finding {
+	return finding.Finding{
+		Rule:    HealthCheckFails,
+		Key:     "healthcheck",
+		Place:   c.health.place,
+		Message: message,
+		Fix:     fix,
+	}
 }
 
-// isAwaited reports whether a service that always starts waits for s to become healthy.
-func (s *service) isAwaited(services []service) bool {
-	return slices.ContainsFunc(services, func(other service) bool {
-		waitsForHealth := other.After[s.Name].Line > 0
-		return len(other.profiles) == 0 && waitsForHealth
-	})
+// addHealthFault records a fault of the health check with the severity of its rule.
+func (c *container) addHealthFault(message, fix string) {
+	c.Faults = append(c.Faults, c.healthFault(message, fix))
 }

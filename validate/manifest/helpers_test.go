@@ -99,6 +99,12 @@ func checkResult(t *testing.T, result Result, properties []string, note string) 
 	}
 }
 
+// checkNoNode verifies that result has no node and that its notes contain note.
+func checkNoNode(t *testing.T, result Result, note string) {
+	t.Helper()
+	checkResult(t, result, nil, note)
+}
+
 // effectiveSettings returns the last value of each key as KEY=VALUE, separated by spaces.
 func effectiveSettings(n Node) string {
 	props, _ := java.ParseProperties(n.Text) // a malformed text shows up in the comparison

@@ -1,9 +1,8 @@
 package manifest
 
-// This file models how each family of Kafka images turns variables into properties.
+// This file recognizes Kafka images and the Kafka release in their tags.
 
 import (
-	"cmp"
 	"embed"
 	"fmt"
 	"slices"
@@ -31,13 +30,15 @@ type family struct {
 
 	// clusterIDVariables hold the cluster ID. The first one that is set wins.
 	clusterIDVariables []string
-	// defaultClusterID applies if no variable is set. It is empty if the ID is then random
-	// or missing.
+	// defaultClusterID applies if no variable is set. It is empty if the image has no default.
 	defaultClusterID string
+	// generatesClusterID is true if the image chooses a random ID when no variable is set.
+	generatesClusterID bool
 
-	// generatedKeys are keys whose defaults differ between the images up to Kafka 3.4.
+	// generatedKeys are the keys that the images up to Kafka 3.4 generate if no variable
+	// sets them. The generated values differ between those images.
 	generatedKeys []string
-	// prefix is the prefix of the variables that become properties.
+	// prefix starts the names of the variables that become properties.
 	prefix string
 	// translate converts variables to properties. Properties that the image adds by itself
 	// get the given position.
@@ -107,6 +108,10 @@ func isKnownImage(reference string) bool {
 // tagVersion captures the major and minor version at the start of a tag.
 var tagVersion = text.LazyRegexp(`^v?(\d+)\.(\d+)`)
 
+// confluentMajorOffset is the difference between the major versions of Confluent Platform
+// and Kafka. For example, Confluent Platform 7.2 contains Kafka 3.2.
+const confluentMajorOffset = 4
+
 // releaseOf returns the Kafka release of an image tag, or nil for a tag such as "latest"
 // and for unsupported releases. The tooOld result is true for releases before Kafka 3.3.
 func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
@@ -119,17 +124,26 @@ func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
 	major, _ := strconv.Atoi(match[1])
 	minor, _ := strconv.Atoi(match[2])
 	if f.isConfluent {
-		major -= 4 // Confluent Platform 7.2 is Kafka 3.2
+		major -= confluentMajorOffset
 	}
 
 	parsed, err := release.Parse(fmt.Sprintf("%d.%d", major, minor))
 	if err != nil {
-		if major == 3 {
-			return nil, minor < 3
-		}
-		return nil, major < 3
+		return nil, precedesOldestRelease(major, minor)
 	}
 	return &parsed, false
+}
+
+// precedesOldestRelease reports whether a Kafka version is older than 3.3.
+func precedesOldestRelease(major, minor int) bool {
+	const (
+		oldestMajor = 3
+		oldestMinor = 3
+	)
+	if major != oldestMajor {
+		return major < oldestMajor
+	}
+	return minor < oldestMinor
 }
 
 // configMount returns the first mount that may provide a server.properties, or nil.
@@ -159,148 +173,6 @@ func shippedProperties(file string, at finding.Place) settings {
 	var props settings
 	for _, entry := range parsed.Entries() {
 		props = append(props, setting{name: entry.Key, value: entry.Value, place: at})
-	}
-	return props
-}
-
-// scriptKey returns the property that apache/kafka and cp-kafka derive from a variable.
-// The two images differ only for names that match no Kafka property: those with more than
-// three consecutive underscores, an underscore at either end, or a second KAFKA_.
-func scriptKey(variable string) string {
-	key := strings.ToLower(strings.TrimPrefix(variable, "KAFKA_"))
-	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(key)
-}
-
-// advertisedHost is the pattern with which the start scripts find the host of a listener.
-var advertisedHost = text.LazyRegexp(`://[^:]*:`)
-
-// scriptProperties returns the properties that apache/kafka writes to server.properties in
-// place of its default file. The script of cp-kafka has the same origin.
-func scriptProperties(env settings, _ finding.Place) settings {
-	var props settings
-	for _, variable := range env {
-		if strings.HasPrefix(variable.name, "KAFKA_") && !slices.Contains(launcherVariables, variable.name) {
-			property := variable
-			property.name = scriptKey(variable.name)
-			props.set(property)
-		}
-	}
-	if !env.has("KAFKA_ADVERTISED_LISTENERS") {
-		return props
-	}
-
-	advertised := env.get("KAFKA_ADVERTISED_LISTENERS")
-	if isControllerOnly(env) && advertised.value == "" {
-		props.remove("advertised.listeners")
-	}
-
-	// By default, a broker listens on all interfaces, on the ports that it advertises.
-	if isBroker(env) && advertised.value != "" && !env.isSet("KAFKA_LISTENERS") {
-		listeners := advertised
-		listeners.name = "listeners"
-		listeners.value = advertisedHost().ReplaceAllString(advertised.value, "://0.0.0.0:")
-		props.set(listeners)
-	}
-
-	// The password of the keystore is in a file, so a description stands in for the value.
-	keystore := env.get("KAFKA_SSL_KEYSTORE_FILENAME")
-	if keystore.value != "" && advertisesSSL(env) {
-		location := keystore
-		location.name = "ssl.keystore.location"
-		location.value = "/etc/kafka/secrets/" + keystore.value
-		props.set(location)
-		props.set(setting{name: "ssl.keystore.password", value: "(of a file)", place: keystore.place})
-	}
-	return props
-}
-
-// confluentProperties returns the properties that cp-kafka writes to kafka.properties.
-func confluentProperties(env settings, at finding.Place) settings {
-	props := scriptProperties(env, at)
-	if len(props) > 0 && env.value("KAFKA_LOG_DIRS") == "" {
-		props.set(setting{name: "log.dirs", value: "/var/lib/kafka/data", place: at})
-	}
-	return props
-}
-
-// bitnamiKey returns the property that Bitnami's image derives from a KAFKA_CFG_ variable.
-// The image cannot express dashes or underscores in keys, except in listener names that
-// equal a protocol name.
-func bitnamiKey(name string) string {
-	if name == "KAFKA_CFG_ZOOKEEPER_CLIENTCNXNSOCKET" {
-		return "zookeeper.clientCnxnSocket"
-	}
-	key := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(name, "KAFKA_CFG_"), "_", "."))
-	return strings.NewReplacer("sasl.ssl", "sasl_ssl", "sasl.plaintext", "sasl_plaintext").Replace(key)
-}
-
-// bitnamiVariable returns the KAFKA_CFG_ name of a variable or of its alias, or "" if the
-// variable does not become a property.
-func bitnamiVariable(name string) string {
-	if strings.HasPrefix(name, "KAFKA_CFG_") {
-		return name
-	}
-	if renamed, ok := bitnamiRenamed[name]; ok {
-		return renamed
-	}
-	if suffix, ok := strings.CutPrefix(name, "KAFKA_"); ok && slices.Contains(bitnamiAliases, suffix) {
-		return "KAFKA_CFG_" + suffix
-	}
-	return ""
-}
-
-// bitnamiProperties returns the properties that Bitnami's image writes. The image applies
-// the variables to Kafka's own server.properties, from which it has removed the keys that
-// select KRaft or ZooKeeper.
-func bitnamiProperties(env settings, at finding.Place) settings {
-	var props, aliases settings
-	for _, variable := range env {
-		canonical := bitnamiVariable(variable.name)
-		if canonical == "" {
-			continue
-		}
-		property := variable
-		property.name = bitnamiKey(canonical)
-		if canonical == variable.name {
-			props.set(property)
-		} else {
-			aliases = append(aliases, property)
-		}
-	}
-
-	// An alias overrides the KAFKA_CFG_ variable, and a command overrides both.
-	for _, property := range aliases {
-		props.set(property)
-	}
-	for name, key := range bitnamiCommands {
-		if command := env.get(name); command.value != "" {
-			props.set(setting{name: key, place: command.place, unknown: computedInContainer})
-		}
-	}
-	if len(props) == 0 {
-		return nil
-	}
-	return withBitnamiDefaults(props, at)
-}
-
-// withBitnamiDefaults adds the properties that Bitnami's image sets unless a variable does.
-func withBitnamiDefaults(props settings, at finding.Place) settings {
-	setDefault := func(name, value string) {
-		props.setDefault(setting{name: name, value: value, place: at})
-	}
-
-	// The image derives more properties for TLS and SASL, but the rules read only these.
-	protocols := cmp.Or(props.value("listener.security.protocol.map"), props.value("listeners"))
-	if strings.Contains(protocols, "SSL") {
-		setDefault("ssl.keystore.location", "/opt/bitnami/kafka/config/certs/kafka.keystore.jks")
-		setDefault("ssl.keystore.password", "(of KAFKA_CERTIFICATE_PASSWORD)")
-	}
-	if strings.Contains(protocols, "SASL_") {
-		setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
-	}
-
-	for _, property := range shippedProperties("bitnami.properties", at) {
-		props.setDefault(property)
 	}
 	return props
 }

@@ -47,6 +47,7 @@ var bitnamiFamily = &family{
 	scripts:            []string{"/opt/bitnami/scripts/kafka/run.sh", "/opt/bitnami/scripts/kafka/entrypoint.sh"},
 	configDirs:         []string{"/bitnami/kafka/config", "/opt/bitnami/kafka/config", "/opt/bitnami/kafka/conf"},
 	clusterIDVariables: []string{"KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"},
+	generatesClusterID: true,
 	generatedKeys: []string{
 		"process.roles", "node.id", "controller.quorum.voters", "listeners", "controller.listener.names",
 	},

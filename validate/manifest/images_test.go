@@ -63,19 +63,20 @@ func TestReleaseOfImage(t *testing.T) {
 	}
 
 	for reference, want := range releases {
-		img := parseImage(reference)
-		f, known := familyOf(img, nil)
-		if !known {
-			t.Errorf("familyOf(%q) does not know the image", reference)
-			continue
-		}
-		got := ""
-		if r, _ := f.releaseOf(img.tag); r != nil {
-			got = r.String()
-		}
-		if got != want {
-			t.Errorf("release of %q = %q, want %q", reference, got, want)
-		}
+		t.Run(reference, func(t *testing.T) {
+			img := parseImage(reference)
+			f, known := familyOf(img, nil)
+			if !known {
+				t.Fatalf("familyOf(%q) does not know the image", reference)
+			}
+			got := ""
+			if r, _ := f.releaseOf(img.tag); r != nil {
+				got = r.String()
+			}
+			if got != want {
+				t.Errorf("release of %q = %q, want %q", reference, got, want)
+			}
+		})
 	}
 }
 

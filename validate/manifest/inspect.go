@@ -3,11 +3,11 @@ package manifest
 import "strings"
 
 // readDockerInspect reads the output of "docker inspect", a list of existing containers.
-func (t *tree) readDockerInspect(r *Result, doc *node) {
+func (w *workspace) readDockerInspect(r *Result, doc *node) {
 	for _, item := range doc.items {
 		// The output can also describe networks and volumes, which have no environment.
 		if item.get("Config", "Env") != nil {
-			t.add(r, inspectedContainer(item))
+			w.addContainer(r, inspectedContainer(item))
 		}
 	}
 }

@@ -1,10 +1,9 @@
 package manifest
 
-// This file replaces references to variables, whose values may be unknown.
+// This file implements the interpolation of variables in Compose files.
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -12,51 +11,20 @@ import (
 // lookupFunc returns the value of a variable and whether the variable is set.
 type lookupFunc func(name string) (string, bool)
 
-// substitutions collects the values to insert into a string. Each value is first
-// represented by a marker rune. Only the finished string shows which values are still
-// needed and what surrounds them.
-type substitutions []setting
+// The parts of composeVariable, each without the leading dollar sign.
+const (
+	// bareVariable matches NAME.
+	bareVariable = `(?P<bareName>[A-Za-z_]\w*)`
+	// variableModifier matches a suffix such as ":-default", "+other" or "?message". The
+	// operand may contain a pair of braces, but no variable.
+	variableModifier = `(?P<colon>:?)(?P<operator>[-+?])(?P<operand>(?:[^${}]|\{[^${}]*\})*)`
+	// bracedVariable matches {NAME} with an optional modifier, as in {NAME:-default}.
+	bracedVariable = `\{(?P<bracedName>[A-Za-z_]\w*)(?:` + variableModifier + `)?\}`
+)
 
-// firstMarker is the start of a private use area of Unicode, which real files do not use.
-const firstMarker = 0x100000
-
-// add records a value and returns its marker.
-func (s *substitutions) add(variable setting) string {
-	*s = append(*s, variable)
-	return string(rune(firstMarker + len(*s) - 1))
-}
-
-// apply replaces the markers in marked with their values. An unknown value makes the whole
-// result unknown, and its reason is returned. The exception is the host of a listener or
-// voter, for which a name is made up so that the rest of the address can be checked.
-func (s substitutions) apply(marked string) (value, unknown string) {
-	value = marked
-	for i, variable := range s {
-		before, after, found := strings.Cut(value, string(rune(firstMarker+i)))
-		if !found {
-			continue
-		}
-
-		startsAddress := strings.HasSuffix(before, "://") || strings.HasSuffix(before, "@")
-		switch {
-		case variable.unknown == "":
-			value = before + variable.value + after
-		case startsAddress && strings.HasPrefix(after, ":"):
-			host := strings.ToLower(strings.ReplaceAll(variable.name, "_", "-")) + variable.value
-			value = before + host + after
-		default:
-			value = before + after
-			unknown = cmp.Or(unknown, variable.unknown)
-		}
-	}
-	return value, unknown
-}
-
-// composeVariable matches $$, $NAME, ${NAME}, and forms such as ${NAME:-default} whose
-// operand contains no further variables. Its groups are the bare name, the name in braces,
-// an optional colon, the operator (-, + or ?) and the operand.
-var composeVariable = text.LazyRegexp(
-	`\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?)([-+?])((?:[^${}]|\{[^${}]*\})*))?\})`)
+// composeVariable matches $$, $NAME, ${NAME} and forms such as ${NAME:-default}. If variables
+// are nested, it matches only the innermost ones.
+var composeVariable = text.LazyRegexp(`\$(?:\$|` + bareVariable + `|` + bracedVariable + `)`)
 
 // interpolate replaces the variables in template according to the Compose specification.
 // If the result depends on a variable that is not set, unset is its name. Compose would
@@ -66,34 +34,34 @@ func interpolate(template string, lookup lookupFunc) (result, unset string) {
 
 	// Each round replaces the innermost variables.
 	var pending substitutions
+	marked := template
 	for range maxNesting {
-		expanded := composeVariable().ReplaceAllStringFunc(template, func(expression string) string {
+		expanded := composeVariable().ReplaceAllStringFunc(marked, func(expression string) string {
 			return pending.expand(expression, lookup)
 		})
-		if expanded == template {
+		if expanded == marked {
 			break
 		}
-		template = expanded
+		marked = expanded
 	}
-	return pending.apply(template)
+	return pending.apply(marked)
 }
 
-// expand returns the replacement for a match of composeVariable.
+// expand returns the replacement for a match of composeVariable. The replacement is either
+// the operand or the marker of a value that is added to s.
 func (s *substitutions) expand(expression string, lookup lookupFunc) string {
 	if expression == "$$" {
 		return s.add(setting{value: "$"})
 	}
 	match := composeVariable().FindStringSubmatch(expression)
-	bareName := match[1]
-	bracedName := match[2]
-	colon := match[3]
-	operator := match[4]
-	operand := match[5]
-	name := cmp.Or(bareName, bracedName)
+	group := func(name string) string { return match[composeVariable().SubexpIndex(name)] }
+	name := cmp.Or(group("bareName"), group("bracedName"))
+	operator := group("operator")
+	operand := group("operand")
 
 	value, exists := lookup(name)
 	isSet := exists
-	if colon != "" && value == "" {
+	if group("colon") != "" && value == "" {
 		isSet = false // with a colon, the operator treats an empty value as unset
 	}
 
@@ -105,7 +73,8 @@ func (s *substitutions) expand(expression string, lookup lookupFunc) string {
 	case operator == "+":
 		return ""
 	case !exists:
-		return s.add(setting{name: name, value: value, unknown: name})
+		// The name serves as the reason, which interpolate returns as unset.
+		return s.add(setting{name: name, value: value, whyUnknown: name})
 	}
 	return s.add(setting{name: name, value: value})
 }

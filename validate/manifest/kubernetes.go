@@ -18,13 +18,13 @@ import (
 // resource is a Kubernetes resource. The zero value represents a missing resource, in
 // which all lookups of fields find nothing.
 type resource struct {
-	*tree
+	*workspace
 	*node
 	result *Result // the result of the file that defines the resource
 }
 
-// collectResources adds the Kubernetes resources of a parsed file to the tree.
-func (t *tree) collectResources(r *Result) {
+// collectResources adds the Kubernetes resources of a parsed file to the workspace.
+func (w *workspace) collectResources(r *Result) {
 	for _, doc := range r.parsed.docs {
 		if doc.get("apiVersion") == nil {
 			continue
@@ -35,10 +35,10 @@ func (t *tree) collectResources(r *Result) {
 		}
 
 		for _, item := range items {
-			res := resource{tree: t, node: item, result: r}
-			t.resources = append(t.resources, res)
+			res := resource{workspace: w, node: item, result: r}
+			w.resources = append(w.resources, res)
 			if item.text("kind") == "Service" {
-				t.services = append(t.services, res)
+				w.services = append(w.services, res)
 			}
 		}
 	}
@@ -178,7 +178,7 @@ func (res resource) readWorkload(kind string, podSpec *node) {
 		}
 		for i := range replicas {
 			p, title := res.replica(kind, podSpec, i)
-			p.add(p.result, p.newContainer(spec, title))
+			p.addContainer(p.result, p.newContainer(spec, title))
 		}
 	}
 }

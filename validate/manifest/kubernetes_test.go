@@ -249,27 +249,33 @@ spec: {containers: [{image: 'apache/kafka:4.1.0', envFrom: [{configMapRef: {name
 	configMap := func(id string) []byte {
 		return []byte("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\ndata: {KAFKA_NODE_ID: '" + id + "'}\n")
 	}
-	results := Read([]File{
+	files := []File{
 		{Name: "prod/kafka.yaml", Data: pod},
 		{Name: "prod/settings.yaml", Data: configMap("1")},
 		{Name: "dev/settings.yaml", Data: configMap("2")},
 		{Name: "base/kafka.yaml", Data: pod},
-	}, Surroundings{})
-
-	prod := results[0] // prod/kafka.yaml
-	base := results[3] // base/kafka.yaml
-	checkResult(t, prod, []string{"node.id=1"}, "")
-	const nodeIDLine = 1 // the generated text starts with a comment
-	if got := onlyNode(t, prod).Lines[nodeIDLine].File; got != "prod/settings.yaml" {
-		t.Errorf("node.id comes from %s, want prod/settings.yaml", got)
+	}
+	results := map[string]Result{}
+	for _, result := range Read(files, Surroundings{}) {
+		results[result.File] = result
 	}
 
-	// Both ConfigMaps are equally far from the directory base.
-	checkResult(t, base, nil, "defined in more than one file")
+	t.Run("ConfigMap in the same directory", func(t *testing.T) {
+		result := results["prod/kafka.yaml"]
+		checkResult(t, result, []string{"node.id=1"}, "")
+
+		const nodeIDLine = 1 // the generated text starts with a comment
+		if got := onlyNode(t, result).Lines[nodeIDLine].File; got != "prod/settings.yaml" {
+			t.Errorf("node.id comes from %s, want prod/settings.yaml", got)
+		}
+	})
+	t.Run("two ConfigMaps at the same distance", func(t *testing.T) {
+		checkNoNode(t, results["base/kafka.yaml"], "defined in more than one file")
+	})
 }
 
 func TestExpandReferences(t *testing.T) {
-	env := settings{{name: "A", value: "a"}, {name: "S", unknown: "secret"}}
+	env := settings{{name: "A", value: "a"}, {name: "S", whyUnknown: "secret"}}
 	tests := []struct{ template, want, wantUnknown string }{
 		{template: "$(A)-$(B)", want: "a-$(B)"},
 		{template: "$$(A)", want: "$(A)"},
@@ -281,39 +287,6 @@ func TestExpandReferences(t *testing.T) {
 		if got != test.want || unknown != test.wantUnknown {
 			t.Errorf("expandReferences(%q) = %q, %q; want %q, %q",
 				test.template, got, unknown, test.want, test.wantUnknown)
-		}
-	}
-}
-
-func TestWhyIncomplete(t *testing.T) {
-	// The values are prefixes of the reason, or empty for a complete configuration.
-	tests := map[string]string{
-		"process.roles=broker\nnode.id=1\n":                  "",
-		"process.roles: broker\nbroker.id 1\n# ${x}\n":       "",
-		"process.roles=broker\n":                             "the file has no node.id",
-		"process.roles=broker\nnode.id=@@ID@@\n":             "the file is a template that contains @@",
-		"process.roles=broker\nnode.id=1\nlog.dirs=$(D)/x\n": "the file is a template that contains $(",
-	}
-	for properties, want := range tests {
-		got := whyIncomplete([]byte(properties))
-		if want == "" && got != "" {
-			t.Errorf("whyIncomplete(%q) = %q, want no reason", properties, got)
-		}
-		if !strings.HasPrefix(got, want) {
-			t.Errorf("whyIncomplete(%q) = %q, want prefix %q", properties, got, want)
-		}
-	}
-}
-
-func TestIsServerProperties(t *testing.T) {
-	tests := map[string]bool{
-		"xprocess.roles=\nprocess.rolesx=\n": false,
-		" process.roles":                     true,
-	}
-	for value, want := range tests {
-		scalar := &node{value: value}
-		if got := scalar.isServerProperties(); got != want {
-			t.Errorf("isServerProperties(%q) = %t, want %t", value, got, want)
 		}
 	}
 }

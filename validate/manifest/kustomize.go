@@ -1,19 +1,19 @@
 package manifest
 
+// This file judges the effect of Kustomize overlays without building them. A patch is not a
+// complete resource, so it is not checked. A base is checked, but an error in a base is
+// certain only if some overlay deploys the faulty setting unchanged.
+
 import (
 	"bytes"
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
-
-// This file judges the effect of Kustomize overlays without building them. A patch is not a
-// complete resource, so it is not checked. A base is checked, but an error in a base is
-// certain only if some overlay deploys the faulty setting unchanged.
 
 // kustomization is a kustomization file of an overlay, a base or a component.
 type kustomization struct {
@@ -22,12 +22,12 @@ type kustomization struct {
 	changes  []change
 }
 
-// overlays are the kustomizations among some files.
+// overlays holds the kustomizations that may affect the files of one call to [Read].
 type overlays struct {
-	byDir     map[string]*kustomization
-	patchedBy map[string]string // the kustomization file that refers to each patch file
-	data      map[string][]byte // the content of the YAML files that were read so far
-	readFile  func(path string) ([]byte, error)
+	byDir     map[string]*kustomization         // the kustomization in each directory
+	patchedBy map[string]string                 // the kustomization file that refers to each patch file
+	data      map[string][]byte                 // the content of the YAML files that were read so far
+	readFile  func(path string) ([]byte, error) // may be nil
 }
 
 // IsKustomization reports whether a file has one of the names of a kustomization file.
@@ -55,12 +55,13 @@ func readOverlays(files []File, around Surroundings) *overlays {
 	}
 	dirs := map[string]bool{}
 	for _, f := range files {
-		if IsYAML(f.Name) && bytes.Contains(f.Data, []byte("apiVersion")) && MentionsKafka(f.Data) {
+		isManifest := IsYAML(f.Name) && bytes.Contains(f.Data, []byte("apiVersion"))
+		if isManifest && MentionsKafka(f.Data) {
 			dirs[path.Dir(f.Name)] = true
 		}
 	}
 	if len(dirs) == 0 {
-		return o
+		return o // there is no Kafka manifest that an overlay could change
 	}
 
 	for _, f := range files {
@@ -122,27 +123,7 @@ func (o *overlays) add(file string, parsed render.Kustomization) {
 		}
 		k.changes = append(k.changes, changesOfPatch(documentsOf(file, content), patch.Target)...)
 	}
-
-	for _, name := range parsed.Scaled {
-		k.changes = append(k.changes, change{name: name, affectsAll: true})
-	}
-	for _, name := range parsed.ConfigMaps {
-		k.changes = append(k.changes, change{kind: "ConfigMap", name: name, affectsAll: true})
-	}
-	for _, image := range parsed.Images {
-		if strings.Contains(image.Name, "kafka") || strings.Contains(image.Name, "cp-server") {
-			k.changes = append(k.changes, change{only: versionDependent, affectsAll: image.NewName != ""})
-		}
-	}
-	if parsed.SetsNamespace {
-		k.changes = append(k.changes, change{only: []string{"voter-unreachable"}})
-	}
-	if parsed.Renames {
-		k.changes = append(k.changes, change{only: serviceDependent})
-	}
-	if parsed.Transforms {
-		k.changes = append(k.changes, change{affectsAll: true})
-	}
+	k.changes = append(k.changes, changesOfBuiltins(parsed)...)
 }
 
 // build is what "kustomize build" reads for an overlay that no other kustomization includes.
@@ -186,23 +167,17 @@ func (o *overlays) include(b *build, name string) {
 	}
 }
 
-// leaveOutPatch reports whether the file of r is a patch. If so, it sets r.PatchOf, and
-// lists the patch as not checked if it concerns Kafka.
-func (o *overlays) leaveOutPatch(r *Result) bool {
-	by := o.patchedBy[path.Clean(r.File)]
-	if by == "" {
-		return false
+// leaveOutPatch lists the file of r, which is a patch, as not checked if it concerns Kafka.
+func (r *Result) leaveOutPatch() {
+	if !IsAboutKafka(r.Data) {
+		return
 	}
-	r.PatchOf = by
-	if IsAboutKafka(r.Data) {
-		r.LeftOut = append(r.LeftOut, finding.Skipped{
-			File:    r.File,
-			What:    "the Kustomize patch",
-			Because: "a patch is not a complete resource",
-			Fix:     "Pass --render and the directory of the overlay to check the result.",
-		})
-	}
-	return true
+	r.LeftOut = append(r.LeftOut, finding.Skipped{
+		File:    r.File,
+		What:    "the Kustomize patch",
+		Because: "a patch is not a complete resource",
+		Fix:     "Pass --render and the directory of the overlay to check the result.",
+	})
 }
 
 // markPatchedNodes adds an assumption to each node that all of its overlays modify.
@@ -217,34 +192,40 @@ func (o *overlays) markPatchedNodes(results []Result) {
 	}
 }
 
-// assumeUnpatched returns the assumption on which findings about n rest. It returns false
-// if no build includes the node, or if some build deploys the node unchanged.
-func assumeUnpatched(n *Node, r *Result, builds []build) (assumption Assumption, ok bool) {
-	affectsAll := false
-	for _, b := range builds {
-		if !b.paths[path.Clean(r.File)] {
-			continue
-		}
-
-		isModified := false
-		for _, c := range b.changes {
-			hasEffect := c.affectsAll || len(c.only) > 0
-			if hasEffect && c.reaches(n, r.Data) {
-				isModified = true
-				affectsAll = affectsAll || c.affectsAll
-				assumption.Only = append(assumption.Only, c.only...)
-			}
-		}
-		if !isModified {
-			return Assumption{}, false // this overlay deploys the node as it is
-		}
-		if assumption.Text == "" {
-			assumption.Text = "the changes that " + b.file + " applies do not fix the problem"
-		}
+// assumeUnpatched returns the assumption that the overlays do not fix the findings about n,
+// which is a node of r. It returns false if no assumption is needed, because no build
+// includes the node or because some build deploys the node unchanged.
+func assumeUnpatched(n *Node, r *Result, builds []build) (Assumption, bool) {
+	deployingBuilds := sliceutil.Filter(builds, func(b build) bool { return b.paths[path.Clean(r.File)] })
+	if len(deployingBuilds) == 0 {
+		return Assumption{}, false
 	}
 
-	if affectsAll {
-		assumption.Only = nil
+	var changes []change
+	for _, b := range deployingBuilds {
+		relevant := sliceutil.Filter(b.changes, func(c change) bool {
+			return c.affectsFindings() && c.mayApplyTo(n, r.Data)
+		})
+		if len(relevant) == 0 {
+			return Assumption{}, false
+		}
+		changes = append(changes, relevant...)
 	}
-	return assumption, assumption.Text != ""
+	return Assumption{
+		Text: "the changes that " + deployingBuilds[0].file + " applies do not fix the problem",
+		Only: affectedNames(changes),
+	}, true
+}
+
+// affectedNames returns the keys, variables and rules that the changes affect. It returns
+// nil if the changes affect everything, as [Assumption.Only] expects.
+func affectedNames(changes []change) []string {
+	var names []string
+	for _, c := range changes {
+		if c.affectsAll {
+			return nil
+		}
+		names = append(names, c.affected...)
+	}
+	return names
 }

@@ -13,10 +13,18 @@ import (
 
 // change is a modification that a kustomization makes to the resources that it includes.
 type change struct {
-	kind, name string // patterns for the target; empty for any
-	// only lists the keys, variables and rules that the change affects, unless affectsAll is true.
-	only       []string
+	// kind and name are patterns that select the modified resources. An empty pattern
+	// selects any resource.
+	kind, name string
+	// affected lists the keys, variables and rules whose findings the change may fix.
+	affected []string
+	// affectsAll is true if the change may fix any finding, regardless of affected.
 	affectsAll bool
+}
+
+// affectsFindings reports whether the change may fix some finding.
+func (c change) affectsFindings() bool {
+	return c.affectsAll || len(c.affected) > 0
 }
 
 var (
@@ -34,6 +42,33 @@ var (
 	// against other variables.
 	interdependentNameParts = strings.Fields("ROLES _ID QUORUM LISTENER PROTOCOL SSL SASL ZOOKEEPER OPTS DIR PROVIDERS")
 )
+
+// changesOfBuiltins returns what a kustomization changes by other means than patches, such
+// as replica counts, generated ConfigMaps and image overrides.
+func changesOfBuiltins(parsed render.Kustomization) []change {
+	var changes []change
+	for _, name := range parsed.Scaled {
+		changes = append(changes, change{name: name, affectsAll: true})
+	}
+	for _, name := range parsed.ConfigMaps {
+		changes = append(changes, change{kind: "ConfigMap", name: name, affectsAll: true})
+	}
+	for _, image := range parsed.Images {
+		if strings.Contains(image.Name, "kafka") || strings.Contains(image.Name, "cp-server") {
+			changes = append(changes, change{affected: versionDependent, affectsAll: image.NewName != ""})
+		}
+	}
+	if parsed.SetsNamespace {
+		changes = append(changes, change{affected: []string{"voter-unreachable"}})
+	}
+	if parsed.Renames {
+		changes = append(changes, change{affected: serviceDependent})
+	}
+	if parsed.Transforms {
+		changes = append(changes, change{affectsAll: true})
+	}
+	return changes
+}
 
 // changesOfPatch returns what a strategic merge patch or a JSON 6902 patch changes.
 func changesOfPatch(docs []*node, target *render.Target) []change {
@@ -58,7 +93,7 @@ func changesOfPatch(docs []*node, target *render.Target) []change {
 		}
 		c.addFields(doc)
 		if c.kind == "Service" {
-			c.only = serviceDependent
+			c.affected = serviceDependent
 			c.affectsAll = false
 		}
 		changes = append(changes, c)
@@ -68,6 +103,7 @@ func changesOfPatch(docs []*node, target *render.Target) []change {
 
 // addOperation records the effect of one operation of a JSON 6902 patch.
 func (c *change) addOperation(operation *node) {
+	// In a path, "name" may be the name of a variable or a volume, which is not inert.
 	steps := strings.Split(operation.text("path"), "/")
 	isInert := func(step string) bool { return step != "name" && slices.Contains(inertFields, step) }
 	switch {
@@ -96,34 +132,37 @@ func (c *change) addFields(patch *node) {
 				c.addVariable(variable.text("name"))
 			}
 		case name == "image" && isKnownImage(f.value.value):
-			c.only = append(c.only, versionDependent...)
+			c.affected = append(c.affected, versionDependent...)
 		default:
 			c.affectsAll = true
 		}
 	}
 }
 
-// addVariable records that a patch sets an environment variable.
+// addVariable records that a patch sets an environment variable. An independent Kafka
+// setting affects only the findings about that variable and its key.
 func (c *change) addVariable(name string) {
 	isPart := func(part string) bool { return strings.Contains(name, part) }
 	if !strings.HasPrefix(name, "KAFKA_") || slices.ContainsFunc(interdependentNameParts, isPart) {
 		c.affectsAll = true
 	}
-	c.only = append(c.only, name, scriptKey(name), bitnamiKey(name))
+	c.affected = append(c.affected, name, scriptKey(name), bitnamiKey(name))
 }
 
-// reaches reports whether the change may apply to a node that is defined in a file.
-func (c change) reaches(n *Node, file []byte) bool {
+// mayApplyTo reports whether the change may apply to a node. The manifest is the content of
+// the file that defines the node.
+func (c change) mayApplyTo(n *Node, manifest []byte) bool {
 	// The name of a node has the form KIND/NAME or KIND/NAME[INDEX].
 	kind, name, _ := strings.Cut(n.Name, "/")
 	name, _, _ = strings.Cut(name, "[")
 	switch c.kind {
 	case "Service":
-		return true
+		return true // any node may connect through the Service
 	case "Kafka", "KafkaNodePool":
 		return kind == "KafkaNodePool"
 	case "ConfigMap":
-		return !isLiteral(c.name) || bytes.Contains(file, []byte(c.name))
+		// The node may use any ConfigMap that its manifest mentions.
+		return !isLiteral(c.name) || bytes.Contains(manifest, []byte(c.name))
 	}
 	return matchesTarget(c.kind, kind) && matchesTarget(c.name, name)
 }
@@ -131,7 +170,7 @@ func (c change) reaches(n *Node, file []byte) bool {
 // matchesTarget reports whether a pattern of a Kustomize target may select a value.
 func matchesTarget(pattern, value string) bool {
 	if isLiteral(pattern) {
-		// A base may have added a prefix or a suffix to the name.
+		// A base may have added a prefix to the name, as in prod-kafka.
 		return pattern == "" || pattern == value || strings.HasSuffix(pattern, "-"+value)
 	}
 	matches, err := regexp.MatchString("^(?:"+pattern+")$", value)

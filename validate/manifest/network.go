@@ -1,6 +1,6 @@
 package manifest
 
-// This file works out how the services of a Compose project reach and wait for each other.
+// This file works out how the services of a Compose project reach each other.
 
 import (
 	"slices"
@@ -34,7 +34,8 @@ type Network struct {
 	Mappings []PortMapping
 	// HasUnknownPorts is true if Mappings is incomplete or contains guessed host ports.
 	HasUnknownPorts bool
-	// Proxied has the ports of the host that lead to other containers, which may be proxies.
+	// Proxied is the set of host ports that are published by containers other than Kafka
+	// nodes. Such a container may be a proxy that forwards the port to this node.
 	Proxied map[int]bool
 }
 
@@ -101,15 +102,17 @@ func (s *service) sharesNetworkWith(other *service) bool {
 var hostAndPort = text.LazyRegexp(`([A-Za-z][\w.-]*):(\d{2,5})\b`)
 
 // clientsByHost finds each HOST:PORT in the variables and commands of the services, and
-// groups these references by host. A service that only waits for a port is not a client.
+// groups these references by host. Services without a network of their own are skipped.
 func clientsByHost(services []service) map[string][]Client {
 	clients := map[string][]Client{}
 	for _, s := range services {
 		if s.Network.Host {
 			continue
 		}
+
+		// A command such as "wait-for-it kafka:9092" only tests a port, and is not a client.
 		sources := slices.Clone(s.env)
-		if command := strings.Join(s.words(), " "); !strings.Contains(command, "wait") {
+		if command := s.commandLine(); !strings.Contains(command, "wait") {
 			sources = append(sources, setting{value: command, place: s.place})
 		}
 
@@ -170,7 +173,7 @@ func (s *service) whyHostNotFound(services []service, voter config.Voter) string
 	for i := range services {
 		other := &services[i]
 		if slices.Contains(other.Network.Published, voter.Port) {
-			return "" // the host may be the Docker host's name
+			return "" // the voter may be reached through the name of the Docker host
 		}
 
 		// Compose names a container PROJECT-SERVICE-1 by default.
@@ -188,51 +191,4 @@ func (s *service) whyHostNotFound(services []service, voter config.Voter) string
 		return "this service does not share a network with " + s.title()
 	}
 	return "no Compose service has this name"
-}
-
-// dependency is an entry of depends_on.
-type dependency struct {
-	service       string
-	mustBeHealthy bool // it is not enough that the service is running
-	finding.Place
-}
-
-// maxOrderedServices bounds the work of resolveStartOrder, which skips larger projects.
-const maxOrderedServices = 100
-
-// resolveStartOrder sets [Node.After] of each service to the services that must be healthy
-// before it starts, including those of indirect dependencies.
-func resolveStartOrder(services []service) {
-	if len(services) > maxOrderedServices {
-		return
-	}
-	byTitle := map[string]*service{}
-	for i := range services {
-		services[i].After = map[string]finding.Place{}
-		byTitle[services[i].title()] = &services[i]
-	}
-
-	// Each round follows the chains of dependencies by at least one more step, and no chain
-	// is longer than the number of services.
-	for range services {
-		for i := range services {
-			services[i].inheritStartOrder(byTitle)
-		}
-	}
-}
-
-// inheritStartOrder adds to s.After what the direct dependencies of s require.
-func (s *service) inheritStartOrder(byTitle map[string]*service) {
-	for _, dep := range s.dependencies {
-		other := byTitle[dep.service]
-		if other == nil {
-			continue
-		}
-		for name := range other.After {
-			s.After[name] = dep.Place
-		}
-		if dep.mustBeHealthy {
-			s.After[other.Name] = dep.Place
-		}
-	}
 }

@@ -128,7 +128,7 @@ func (n *Node) writeProperties(title string, at finding.Place, props settings, r
 	n.Lines = append(n.Lines, at)
 
 	for _, property := range props {
-		if property.unknown != "" {
+		if property.whyUnknown != "" {
 			n.markUnknown(property, r)
 			property.value = unknownValue
 		}
@@ -146,7 +146,7 @@ func (n *Node) markUnknown(property setting, r *Result) {
 		r.Unknown = append(r.Unknown, finding.Skipped{
 			File:    r.File,
 			What:    property.name + " of " + n.Name,
-			Because: property.unknown,
+			Because: property.whyUnknown,
 		})
 	}
 }

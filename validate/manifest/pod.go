@@ -76,7 +76,8 @@ func (p pod) newContainer(spec *node, title string) container {
 }
 
 // serviceLinks returns the NAME_PORT variables that Kubernetes sets for the Services in the
-// pod's namespace. Kubernetes sets more variables, but no image rejects those.
+// pod's namespace. Only the Services in the directory of the pod's file count. Kubernetes sets
+// more variables, but no image rejects those.
 func (p pod) serviceLinks() settings {
 	if p.spec.text("enableServiceLinks") == "false" {
 		return nil
@@ -85,7 +86,8 @@ func (p pod) serviceLinks() settings {
 	var links settings
 	for _, service := range p.services {
 		name := service.name()
-		if path.Dir(service.File) != path.Dir(p.File) || !service.is("Service", name, p.namespace()) {
+		isInSameDirectory := path.Dir(service.File) == path.Dir(p.File)
+		if !isInSameDirectory || !service.is("Service", name, p.namespace()) {
 			continue
 		}
 		hasClusterIP := service.text("spec", "clusterIP") != "None" && service.text("spec", "type") != "ExternalName"
@@ -124,16 +126,16 @@ func (p pod) readEnv(entry *node, c *container) {
 
 	variable := setting{name: name.value, place: name.Place}
 	if source := entry.get("valueFrom"); source != nil {
-		variable.value, variable.unknown = p.resolveValueFrom(source)
+		variable.value, variable.whyUnknown = p.resolveValueFrom(source)
 	} else if value := entry.get("value"); value != nil && !value.null {
 		variable.place = value.Place
-		variable.value, variable.unknown = expandReferences(value.value, c.env)
+		variable.value, variable.whyUnknown = expandReferences(value.value, c.env)
 	}
 	c.env.set(variable)
 }
 
 // resolveValueFrom returns the value of a valueFrom source, or the reason why it is unknown.
-func (p pod) resolveValueFrom(source *node) (value, unknown string) {
+func (p pod) resolveValueFrom(source *node) (value, whyUnknown string) {
 	if fieldPath := source.text("fieldRef", "fieldPath"); fieldPath != "" {
 		return p.resolveFieldRef(fieldPath)
 	}
@@ -151,9 +153,10 @@ func (p pod) resolveValueFrom(source *node) (value, unknown string) {
 	return "", "the value is known only in the running container"
 }
 
-// resolveFieldRef returns the value of a field of the pod. For an unknown field, it returns
-// the reason and a suffix that keeps the made-up host names of different pods distinct.
-func (p pod) resolveFieldRef(fieldPath string) (value, unknown string) {
+// resolveFieldRef returns the value of a field of the pod. If the field is known only
+// in the running pod, as status.podIP is, whyUnknown says so. The value is then a suffix with
+// the pod's name, from which madeUpHost derives a different host name for each pod.
+func (p pod) resolveFieldRef(fieldPath string) (value, whyUnknown string) {
 	switch {
 	case fieldPath == "metadata.name" && !p.hasRandomName:
 		return p.name, ""
@@ -167,20 +170,24 @@ func (p pod) resolveFieldRef(fieldPath string) (value, unknown string) {
 	return "-" + p.name, "the value comes from " + fieldPath + " of the running pod"
 }
 
-// reference matches $(NAME) and the escaped dollar sign $$.
-var reference = text.LazyRegexp(`\$\$|\$\([^)]*\)`)
+// kubernetesReference matches $(NAME) and the escaped dollar sign $$.
+var kubernetesReference = text.LazyRegexp(`\$\$|\$\([^)]*\)`)
+
+// referencedName returns NAME for $(NAME).
+func referencedName(reference string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(reference, "$("), ")")
+}
 
 // expandReferences replaces each $(NAME) in template with its value in env, as Kubernetes
 // does. An undefined reference stays unchanged, and $$(NAME) becomes $(NAME). If the result
-// depends on an unknown value, unknown is the reason.
-func expandReferences(template string, env settings) (value, unknown string) {
+// depends on an unknown value, whyUnknown is the reason.
+func expandReferences(template string, env settings) (value, whyUnknown string) {
 	var pending substitutions
-	marked := reference().ReplaceAllStringFunc(template, func(match string) string {
+	marked := kubernetesReference().ReplaceAllStringFunc(template, func(match string) string {
 		if match == "$$" {
 			return "$"
 		}
-		name := match[len("$(") : len(match)-len(")")]
-		if variable := env.get(name); variable.name != "" {
+		if variable := env.get(referencedName(match)); variable.name != "" {
 			return pending.add(variable)
 		}
 		return match

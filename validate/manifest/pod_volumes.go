@@ -51,7 +51,7 @@ func (p pod) applyVolume(m *mount, volume, mountEntry *node) {
 	switch {
 	case claimName != "":
 		claim, _ := p.findResource("PersistentVolumeClaim", claimName)
-		m.source = "claim " + claimName
+		m.source = claimSourcePrefix + claimName
 		p.applyClaim(m, claim.node)
 	case volume.get("nfs") != nil:
 		m.source = volume.text("nfs", "server") + ":" + volume.text("nfs", "path")

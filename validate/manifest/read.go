@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"path"
 	"path/filepath"
 	"slices"
 
@@ -77,8 +78,8 @@ func (r *Result) addNote(format string, args ...any) {
 	}
 }
 
-// tree is the state shared by the files of one call to [Read].
-type tree struct {
+// workspace holds the files of one call to [Read], and what has been learned from them.
+type workspace struct {
 	around    Surroundings
 	lines     map[string][]string // the lines of each file read so far
 	resolved  map[string]string   // see Node.Resolved
@@ -91,7 +92,7 @@ type tree struct {
 // a resource in another file, and a Compose file is merged with its override file.
 // It returns one result per file, in the same order.
 func Read(files []File, around Surroundings) []Result {
-	t := &tree{
+	w := &workspace{
 		around:   around,
 		lines:    map[string][]string{},
 		resolved: map[string]string{},
@@ -102,53 +103,69 @@ func Read(files []File, around Surroundings) []Result {
 	// All files are parsed first, so that references between them can be resolved.
 	results := make([]Result, len(files))
 	for i, file := range files {
-		r := &results[i]
-		*r = Result{File: file.Name, Data: file.Data}
-		if !MentionsKafka(file.Data) {
-			continue
-		}
-		if isPatch := overlays.leaveOutPatch(r); isPatch {
-			continue
-		}
-		if IsScript(file.Name) {
-			t.readShellScript(r)
-		} else {
-			t.parseFile(r)
-		}
+		results[i] = Result{File: file.Name, Data: file.Data}
+		w.load(&results[i], overlays)
 	}
 
-	t.readComposeFiles(results)
-	t.readPipelines(results)
-	for _, res := range t.resources {
-		res.read()
-	}
-
-	// ConfigMaps come last, because those that a container mounts are already checked.
-	for _, res := range t.resources {
-		if res.text("kind") == "ConfigMap" {
-			res.readConfigMap()
-		}
-	}
+	w.readComposeFiles(results)
+	w.readPipelines(results)
+	w.readResources()
 	overlays.markPatchedNodes(results)
 
 	for i := range results {
-		r := &results[i]
-		if r.Err != nil {
-			// Drop the nodes that were found before the error.
-			*r = Result{File: r.File, Data: r.Data, Err: r.Err}
-		}
-		for j := range r.Nodes {
-			r.Nodes[j].redactSecrets()
-			r.Nodes[j].Origins = t.lines
-		}
-		r.reportDuplicateKeys(overlays)
+		w.finish(&results[i], overlays)
 	}
 	return results
 }
 
+// load parses the file of r if it may define a Kafka node. A shell script refers to no other
+// input file, so its nodes are added right away.
+func (w *workspace) load(r *Result, o *overlays) {
+	if !MentionsKafka(r.Data) {
+		return
+	}
+	r.PatchOf = o.patchedBy[path.Clean(r.File)]
+	switch {
+	case r.PatchOf != "":
+		r.leaveOutPatch()
+	case IsScript(r.File):
+		w.readShellScript(r)
+	default:
+		w.parseFile(r)
+	}
+}
+
+// readResources adds the nodes of the Kubernetes resources to the results of their files.
+func (w *workspace) readResources() {
+	for _, res := range w.resources {
+		res.read()
+	}
+
+	// ConfigMaps come last, so that those that a container mounts are not checked twice.
+	for _, res := range w.resources {
+		if res.text("kind") == "ConfigMap" {
+			res.readConfigMap()
+		}
+	}
+}
+
+// finish prepares a result for the caller of [Read].
+func (w *workspace) finish(r *Result, o *overlays) {
+	if r.Err != nil {
+		// Drop the nodes that were found before the error.
+		*r = Result{File: r.File, Data: r.Data, Err: r.Err}
+		return
+	}
+	for i := range r.Nodes {
+		r.Nodes[i].redactSecrets()
+		r.Nodes[i].Origins = w.lines
+	}
+	r.reportDuplicateKeys(o)
+}
+
 // parseFile parses the YAML of r and collects its Kubernetes resources. If the file cannot
 // be used, it sets r.Template or r.Err.
-func (t *tree) parseFile(r *Result) {
+func (w *workspace) parseFile(r *Result) {
 	doc, err := parse(r.File, r.Data)
 	isBroken := err != nil || doc.hasTemplateAction
 	if isBroken && hasTemplateDelimiters(r.Data) {
@@ -161,22 +178,26 @@ func (t *tree) parseFile(r *Result) {
 	}
 
 	r.parsed = doc
-	t.lines[r.File] = doc.lines
-	t.collectResources(r)
+	w.lines[r.File] = doc.lines
+	w.collectResources(r)
 }
 
-// readReferencedFile reads the named file, resolving a relative name against the directory
-// of referrer. It returns the resolved path and the lines, which are nil if the file
-// cannot be read.
-func (t *tree) readReferencedFile(referrer, name string) (path string, lines []string) {
-	path = name
+// readReferencedFile is like readFileIn for the directory of the file referrer.
+func (w *workspace) readReferencedFile(referrer, name string) (file string, lines []string) {
+	return w.readFileIn(filepath.Dir(referrer), name)
+}
+
+// readFileIn reads the named file, resolving a relative name against dir. It returns the
+// resolved path and the lines, which are nil if the file cannot be read.
+func (w *workspace) readFileIn(dir, name string) (file string, lines []string) {
+	file = name
 	if !filepath.IsAbs(name) {
-		path = filepath.Join(filepath.Dir(referrer), name)
+		file = filepath.Join(dir, name)
 	}
-	if t.lines[path] == nil && t.around.ReadFile != nil {
-		if data, err := t.around.ReadFile(path); err == nil {
-			t.lines[path] = splitLines(data)
+	if w.lines[file] == nil && w.around.ReadFile != nil {
+		if data, err := w.around.ReadFile(file); err == nil {
+			w.lines[file] = splitLines(data)
 		}
 	}
-	return path, t.lines[path]
+	return file, w.lines[file]
 }

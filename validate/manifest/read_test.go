@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -161,38 +160,6 @@ func TestReadIgnoresUnrelatedFiles(t *testing.T) {
 	}
 }
 
-func TestIsAboutKafkaIgnoresMereMention(t *testing.T) {
-	const input = "- use kafka: [\n"
-	if IsAboutKafka([]byte(input)) {
-		t.Errorf("IsAboutKafka(%q) = true, want false", input)
-	}
-}
-
-func TestMentionsKafkaIgnoresUnrelatedTemplate(t *testing.T) {
-	const input = "a: {{\n"
-	if MentionsKafka([]byte(input)) {
-		t.Errorf("MentionsKafka(%q) = true, want false", input)
-	}
-}
-
-func TestLooksLikeYAML(t *testing.T) {
-	tests := map[string]bool{"---\nservices:\n": true, "node.id=1\n": false}
-	for input, want := range tests {
-		if got := LooksLikeYAML([]byte(input)); got != want {
-			t.Errorf("LooksLikeYAML(%q) = %t, want %t", input, got, want)
-		}
-	}
-}
-
-func TestIsYAML(t *testing.T) {
-	tests := map[string]bool{"a.yml": true, "b/c.YAML": true, "server.properties": false, "yaml": false}
-	for name, want := range tests {
-		if got := IsYAML(name); got != want {
-			t.Errorf("IsYAML(%q) = %t, want %t", name, got, want)
-		}
-	}
-}
-
 func TestSyntaxErrorHasLineNumber(t *testing.T) {
 	const input = "services:\n  kafka:\n    image: apache/kafka\n   bad: [\n"
 	const want = "line 4 is not valid YAML"
@@ -274,30 +241,6 @@ func TestReadRejectsUnboundedInput(t *testing.T) {
 				t.Errorf("Read returned %d nodes, want an error", len(result.Nodes))
 			}
 		})
-	}
-}
-
-func TestExcerptsHideSecrets(t *testing.T) {
-	separateLines := onlyNode(t, mustRead(t, `services:
-  k:
-    image: apache/kafka:4.1.0
-    environment:
-      KAFKA_PROCESS_ROLES: broker
-      KAFKA_SSL_KEY_PASSWORD: hunter2
-      KAFKA_SASL_JAAS_CONFIG: "password=\"hunter2\";"
-`))
-	sharedLine := onlyNode(t, mustRead(t,
-		`services: {k: {image: apache/kafka, environment: {KAFKA_NODE_ID: 1, KAFKA_SSL_KEY_PASSWORD: hunter2}}}`))
-
-	for _, at := range slices.Concat(separateLines.Lines, sharedLine.Lines) {
-		if strings.Contains(at.Excerpt, "hunter2") {
-			t.Errorf("the excerpt of line %d contains the password: %q", at.Line, at.Excerpt)
-		}
-	}
-	const want = "      KAFKA_PROCESS_ROLES: broker"
-	const rolesLine = 1 // the generated text starts with a comment
-	if got := separateLines.Lines[rolesLine].Excerpt; got != want {
-		t.Errorf("excerpt of a line without secrets = %q, want %q", got, want)
 	}
 }
 

@@ -22,21 +22,21 @@ func (n *Node) redactSecrets() {
 	propertySecrets := n.redactSecretProperties()
 	secrets := slices.Concat(n.secrets, propertySecrets)
 
-	// Several properties can come from one line. If the excerpt of one is hidden, the line
-	// must be hidden for all of them.
+	// An excerpt whose secret cannot be located has been cleared. Several properties can
+	// come from one source line, so all other excerpts of that line must be cleared too.
 	type fileLine struct {
 		file string
 		line int
 	}
-	hiddenLines := map[fileLine]bool{}
+	clearedLines := map[fileLine]bool{}
 	for _, at := range n.Lines {
 		if at.Excerpt == "" {
-			hiddenLines[fileLine{at.File, at.Line}] = true
+			clearedLines[fileLine{at.File, at.Line}] = true
 		}
 	}
 
 	redact := func(at *finding.Place) {
-		if hiddenLines[fileLine{at.File, at.Line}] {
+		if clearedLines[fileLine{at.File, at.Line}] {
 			at.Excerpt = ""
 		}
 		for _, secret := range secrets {
@@ -54,11 +54,12 @@ func (n *Node) redactSecrets() {
 	}
 }
 
-// redactSecretProperties redacts each sensitive property in its own excerpt. It returns
-// the values that must also be redacted in the other excerpts.
+// redactSecretProperties redacts each sensitive property in its own excerpt, or clears the
+// excerpt if the value cannot be located. It returns the values that must also be redacted
+// in the other excerpts.
 func (n *Node) redactSecretProperties() []string {
 	var secrets []string
-	isSecretFragment := config.SecretFragments(n.Text) // by line number
+	isSecretFragment := config.SecretFragments(n.Text) // by line number, starting at 1
 	for i, line := range java.Lines(n.Text) {
 		if i >= len(n.Lines) {
 			break

@@ -137,7 +137,8 @@ func (c *container) checkScriptRequirements() {
 	// Variables that were written for another image violate many requirements at once, so
 	// only the common cause is reported.
 	bitnamiRoles := c.env.get("KAFKA_CFG_PROCESS_ROLES")
-	if bitnamiRoles.name != "" && !isKRaft(c.env) && !c.env.isSet("KAFKA_ZOOKEEPER_CONNECT") {
+	selectsMode := isKRaft(c.env) || c.env.isSet("KAFKA_ZOOKEEPER_CONNECT")
+	if bitnamiRoles.name != "" && !selectsMode {
 		c.addFault(ContainerExits, bitnamiRoles.name, bitnamiRoles.place,
 			"image "+c.image.name+" does not support Bitnami's KAFKA_CFG_ variables",
 			"Replace the prefix KAFKA_CFG_ with KAFKA_ in "+bitnamiRoles.name+" and similar variables.")
@@ -145,23 +146,34 @@ func (c *container) checkScriptRequirements() {
 		return
 	}
 
-	const exits = "the container will exit because "
 	for _, req := range c.family.requirements {
-		if !req.appliesTo(c) {
-			continue
+		if req.appliesTo(c) {
+			c.checkRequirement(req)
 		}
-		name := req.variable
-		isSetByService := c.serviceLinks.has(name) && !c.env.has(name)
-		switch {
-		case !req.forbidden && !c.env.isSet(name):
+	}
+}
+
+// checkRequirement reports a required variable that is missing, or a forbidden one that is set.
+func (c *container) checkRequirement(req requirement) {
+	const exits = "the container will exit because "
+	name := req.variable
+	if !req.forbidden {
+		if !c.env.isSet(name) {
 			c.addFault(ContainerExits, name, c.place, exits+c.image.name+" requires "+name, req.fix)
-		case req.forbidden && c.env.isSet(name):
-			c.addFault(ContainerExits, name, c.env.get(name).place, exits+c.image.name+" does not allow "+name, req.fix)
-		case req.forbidden && isSetByService:
-			c.addFault(ContainerExits, name, c.place,
-				fmt.Sprintf(exits+"Kubernetes sets %s for Service %s, which %s does not allow",
-					name, c.serviceLinks.value(name), c.image.name),
-				"Set enableServiceLinks: false in the pod's spec, or rename the Service.")
 		}
+		return
+	}
+
+	if c.env.isSet(name) {
+		c.addFault(ContainerExits, name, c.env.get(name).place, exits+c.image.name+" does not allow "+name, req.fix)
+		return
+	}
+
+	// The container's own variable overrides that of a Service, even with an empty value.
+	if c.serviceLinks.has(name) && !c.env.has(name) {
+		message := fmt.Sprintf(exits+"Kubernetes sets %s for Service %s, which %s does not allow",
+			name, c.serviceLinks.value(name), c.image.name)
+		c.addFault(ContainerExits, name, c.place, message,
+			"Set enableServiceLinks: false in the pod's spec, or rename the Service.")
 	}
 }

@@ -47,71 +47,123 @@ func (c *container) resolveVoters(voters []config.Voter) {
 	}
 }
 
-// route resolves a host name from the pod's point of view. It supports the forms
-// [POD.]SERVICE[.NAMESPACE[.svc[.DOMAIN]]].
+// dnsName is a host name of the form [POD.]SERVICE[.NAMESPACE][.svc[.DOMAIN]].
+type dnsName struct {
+	pod       string
+	service   string
+	namespace string
+
+	hasPod       bool
+	hasNamespace bool
+	hasDomain    bool
+}
+
+// parseDNSName parses a host name that is used in ownNamespace. It returns false if the
+// name has too many labels.
+func parseDNSName(host, ownNamespace string) (name dnsName, ok bool) {
+	// With a final dot, ".svc." is also found at the end of the host.
+	prefix, domain, hasSvcLabel := strings.Cut(host+".", ".svc.")
+	labels := strings.Split(strings.TrimSuffix(prefix, "."), ".")
+
+	name.hasDomain = domain != ""
+	switch len(labels) {
+	case 1: // SERVICE
+	case 2: // SERVICE.NAMESPACE or POD.SERVICE
+		name.hasNamespace = hasSvcLabel || labels[1] == ownNamespace
+		name.hasPod = !name.hasNamespace
+	case 3: // POD.SERVICE.NAMESPACE
+		name.hasPod = true
+		name.hasNamespace = true
+	default:
+		return dnsName{}, false
+	}
+
+	if name.hasPod {
+		name.pod = labels[0]
+		labels = labels[1:]
+	}
+	name.service = labels[0]
+	if name.hasNamespace {
+		name.namespace = labels[1]
+	}
+	return name, true
+}
+
+// route resolves a host name from the pod's point of view.
 func (p pod) route(host string) Route {
-	name, domain, hasSvcLabel := strings.Cut(host+".", ".svc.")
-	labels := strings.Split(strings.TrimSuffix(name, "."), ".")
-	startsWithOwnName := !p.hasRandomName && labels[0] == p.name
-
-	// Two labels can be SERVICE.NAMESPACE or POD.SERVICE.
-	isServiceName := len(labels) == 1
-	if len(labels) == 2 {
-		isServiceName = hasSvcLabel || labels[1] == p.namespace()
-	}
-	if isServiceName {
-		return Route{
-			Service:        p.findService(labels[0], labels[1:]),
-			InOwnHostsFile: startsWithOwnName && len(labels) == 1,
-		}
-	}
-
-	const maxLabels = 3 // POD.SERVICE.NAMESPACE
-	podName := labels[0]
-	subdomain := labels[1]
-	namespace := labels[2:]
-
-	// The pods of a StatefulSet are named SET-ORDINAL.
-	dash := strings.LastIndexByte(podName, '-')
-	setName := podName[:max(dash, 0)]
-	ordinal, err := strconv.Atoi(podName[dash+1:])
-	set, _ := p.findResource("StatefulSet", setName)
-	serviceName := set.text("spec", "serviceName")
-	if serviceName == "" || err != nil || len(labels) > maxLabels {
+	name, ok := parseDNSName(host, p.namespace())
+	if !ok {
 		return Route{}
 	}
-
-	if serviceName != subdomain {
-		reason := fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", set.name(), serviceName)
-		return Route{WhyUnresolvable: reason}
-	}
-	replicas := set.number(maxReplicas, "spec", "replicas")
-	firstOrdinal := set.number(0, "spec", "ordinals", "start")
-	if ordinal >= firstOrdinal+replicas {
-		return Route{
-			WhyUnresolvable: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica")),
-		}
+	if name.hasPod {
+		return p.routeToPod(name)
 	}
 	return Route{
-		Service:        p.findService(serviceName, namespace),
-		Pod:            podName,
-		InOwnHostsFile: startsWithOwnName && domain != "", // the kubelet writes only the fully qualified name
+		Service:        p.findService(name),
+		InOwnHostsFile: p.isNamed(name.service) && !name.hasNamespace,
 	}
 }
 
-// findService returns the named Service, or nil if the files do not have it or it does not
-// select pods. The namespace has one element if the host name includes a namespace, and is
-// empty otherwise.
-func (p pod) findService(name string, namespace []string) *Service {
-	inOtherNamespace := len(namespace) > 0 && p.namespace() != "" && namespace[0] != p.namespace()
-	res, _ := p.findResource("Service", name)
+// routeToPod resolves the name of a pod of a StatefulSet.
+func (p pod) routeToPod(name dnsName) Route {
+	setName, ordinal, ok := splitPodName(name.pod)
+	if !ok {
+		return Route{}
+	}
+	set, _ := p.findResource("StatefulSet", setName) // a missing set has no serviceName
+	serviceName := set.text("spec", "serviceName")
+	if serviceName == "" {
+		return Route{}
+	}
+	if serviceName != name.service {
+		reason := fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", set.name(), serviceName)
+		return Route{WhyUnresolvable: reason}
+	}
+
+	// If the manifest has no replica count, assume the largest count that is supported.
+	replicas := set.number(maxReplicas, "spec", "replicas")
+	firstOrdinal := set.number(0, "spec", "ordinals", "start")
+	if ordinal >= firstOrdinal+replicas {
+		reason := fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica"))
+		return Route{WhyUnresolvable: reason}
+	}
+	return Route{
+		Service:        p.findService(name),
+		Pod:            name.pod,
+		InOwnHostsFile: p.isNamed(name.pod) && name.hasDomain, // the kubelet writes only the fully qualified name
+	}
+}
+
+// splitPodName splits the name of a StatefulSet's pod, which has the form SET-ORDINAL.
+func splitPodName(name string) (set string, ordinal int, ok bool) {
+	dash := strings.LastIndexByte(name, '-')
+	if dash < 0 {
+		return "", 0, false
+	}
+	ordinal, err := strconv.Atoi(name[dash+1:])
+	if err != nil {
+		return "", 0, false
+	}
+	return name[:dash], ordinal, true
+}
+
+// isNamed reports whether the pod certainly has the given name.
+func (p pod) isNamed(name string) bool {
+	return !p.hasRandomName && p.name == name
+}
+
+// findService returns the Service that provides a name. It returns nil if the Service is in
+// another namespace, is not in the files, or does not select pods.
+func (p pod) findService(name dnsName) *Service {
+	inOtherNamespace := name.hasNamespace && p.namespace() != "" && name.namespace != p.namespace()
+	res, _ := p.findResource("Service", name.service) // a missing Service selects no pods
 	selectsPods := res.get("spec", "selector") != nil && res.text("spec", "type") != "ExternalName"
 	if inOtherNamespace || !selectsPods {
 		return nil
 	}
 
 	service := &Service{
-		Name:              name,
+		Name:              name.service,
 		Place:             res.get("spec").Place,
 		Headless:          res.text("spec", "clusterIP") == "None",
 		PublishesNotReady: res.text("spec", "publishNotReadyAddresses") == "true",

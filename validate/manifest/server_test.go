@@ -9,7 +9,8 @@ import (
 )
 
 // serverPod runs kafka-server-start with a file from a ConfigMap. readServerPod replaces
-// COMMAND.
+// COMMAND. The expected node IDs come from the variable ID (7), from start.sh, which adds
+// 1 to that variable (8), or from the name of the pod (4).
 const serverPod = `apiVersion: v1
 kind: ConfigMap
 metadata: {name: kafka}
@@ -174,18 +175,20 @@ func TestServerStartNotChecked(t *testing.T) {
 	}
 }
 
-// TestServerStartPlaces verifies that each setting points to its line in the manifest, and
-// that no excerpt shows a password.
-func TestServerStartPlaces(t *testing.T) {
-	result := readServerPod(t, `
+// foldedCommand has its overrides on separate lines of the manifest. The last override
+// contains the password hunter2.
+const foldedCommand = `
         - sh
         - -c
         - >-
           kafka-server-start.sh /config/kafka.conf
           --override advertised.listeners=A://a:1
           --override listeners=A://:1
-          --override node.id=1 --override "sasl.jaas.config=M required password=\"hunter2\";"`)
-	n := onlyNode(t, result)
+          --override node.id=1 --override "sasl.jaas.config=M required password=\"hunter2\";"`
+
+// TestServerStartPlaces verifies that each setting points to its line in the manifest.
+func TestServerStartPlaces(t *testing.T) {
+	n := onlyNode(t, readServerPod(t, foldedCommand))
 
 	props, err := java.ParseProperties(n.Text)
 	if err != nil {
@@ -206,6 +209,10 @@ func TestServerStartPlaces(t *testing.T) {
 			t.Errorf("%s: got line %d, want %d", key, got, want)
 		}
 	}
+}
+
+func TestServerStartHidesPassword(t *testing.T) {
+	n := onlyNode(t, readServerPod(t, foldedCommand))
 	for _, at := range n.Lines {
 		if strings.Contains(at.Excerpt, "hunter2") {
 			t.Errorf("line %d shows a password: %q", at.Line, at.Excerpt)

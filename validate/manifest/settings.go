@@ -12,10 +12,10 @@ type setting struct {
 	value string
 	place finding.Place
 
-	// unknown is the reason why the value cannot be determined from the files, or "" if it
-	// can. If an unknown setting is used as the host of an address, substitutions.apply
-	// makes up a host name from name and value, so value may hold a distinguishing suffix.
-	unknown string
+	// whyUnknown is the reason why the value cannot be determined from the files. It is
+	// empty if the value is known. Otherwise, value holds at most a fragment, which
+	// madeUpHost uses to tell hosts apart.
+	whyUnknown string
 }
 
 // settings is an ordered list of settings with unique names.
@@ -72,5 +72,5 @@ func (s settings) value(name string) string {
 // isSet reports whether the named setting has a non-empty or unknown value.
 func (s settings) isSet(name string) bool {
 	entry := s.get(name)
-	return entry.value != "" || entry.unknown != ""
+	return entry.value != "" || entry.whyUnknown != ""
 }

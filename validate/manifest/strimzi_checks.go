@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -19,7 +18,7 @@ const (
 	StrimziIgnoredKey      = "strimzi-ignored-key"      // the operator drops a key
 )
 
-// usesZooKeeper reports whether a Kafka resource describes a cluster that needs no controllers.
+// usesZooKeeper reports whether a Kafka resource describes a cluster in ZooKeeper mode.
 func (res resource) usesZooKeeper() bool {
 	return res.get("spec", "zookeeper") != nil && res.text("metadata", "annotations", "strimzi.io/kraft") != "enabled"
 }
@@ -55,9 +54,9 @@ func (res resource) checkStrimziCluster(n *Node) {
 	}
 }
 
-// metadataVersionForm matches a metadata version such as 4.1, 4.1-IV1 or 4.1.0, and
-// captures its major and minor number. Kafka ignores a patch number.
-var metadataVersionForm = text.LazyRegexp(`^(\d+)\.(\d+)(-IV\d+|\..*)?$`)
+// metadataVersionForm matches a metadata version such as 4.1, 4.1-IV1 or 4.1.0. Kafka
+// ignores a patch number.
+var metadataVersionForm = text.LazyRegexp(`^\d+\.\d+(-IV\d+|\..*)?$`)
 
 // checkMetadataVersion reports a metadataVersion that the operator rejects. The version
 // must exist, be 3.3 or later, and not be newer than Kafka.
@@ -84,26 +83,23 @@ func (res resource) checkMetadataVersion(n *Node) {
 // metadataVersionProblem returns why the operator rejects a metadata version, or "" if it may
 // accept the version. kafka is nil if the Kafka version is unknown.
 func metadataVersionProblem(value string, kafka *release.Release) string {
-	parts := metadataVersionForm().FindStringSubmatch(value)
-	if parts == nil {
+	if !metadataVersionForm().MatchString(value) {
 		return "expected a version such as 4.1 or 4.1-IV1"
 	}
-
 	metadataRelease, tooOld := apacheFamily.releaseOf(value)
-	major, _ := strconv.Atoi(parts[1]) // an overflow yields the largest int, which is not too old
-	if tooOld && major <= 3 {
+	if tooOld {
 		return "Strimzi requires 3.3 or later"
 	}
 
 	// A release that kraftctl does not know counts as newer than all that it knows.
-	isUnknownRelease := metadataRelease == nil
+	isFutureRelease := metadataRelease == nil
 	if kafka != nil {
-		if isUnknownRelease || *metadataRelease > *kafka {
+		if isFutureRelease || *metadataRelease > *kafka {
 			return "must not be newer than Kafka " + kafka.String()
 		}
 	}
-	if isUnknownRelease {
-		return ""
+	if isFutureRelease {
+		return "" // its metadata versions are unknown
 	}
 
 	// The operator uses the Kafka library that it was built with, which may be any version.
@@ -120,8 +116,10 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 // checkStrimziHeap compares the heap of a pool with its memory limit. A pool inherits each of
 // jvmOptions and resources from the Kafka resource unless it has its own.
 func (res resource) checkStrimziHeap(n *Node, pool resource) {
-	heap := cmp.Or(pool.get("spec", "jvmOptions"), res.get("spec", "kafka", "jvmOptions")).get("-Xmx")
-	limit := cmp.Or(pool.get("spec", "resources"), res.get("spec", "kafka", "resources")).get("limits", "memory")
+	jvmOptions := cmp.Or(pool.get("spec", "jvmOptions"), res.get("spec", "kafka", "jvmOptions"))
+	resources := cmp.Or(pool.get("spec", "resources"), res.get("spec", "kafka", "resources"))
+	heap := jvmOptions.get("-Xmx")
+	limit := resources.get("limits", "memory")
 	limitBytes := parseBytes(limit.text())
 
 	// In a Kubernetes quantity, "m" means milli, but parseBytes reads it as mebibytes.

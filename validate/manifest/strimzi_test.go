@@ -26,11 +26,11 @@ spec: {replicas: 1, roles: [%s]}
 func TestStrimziClusterIsLeftOut(t *testing.T) {
 	t.Run("pool of another cluster", func(t *testing.T) {
 		result := mustRead(t, strimziKafka+nodePool("p", "other", "controller"))
-		checkResult(t, result, nil, "its KafkaNodePool resources are not in the given files")
+		checkNoNode(t, result, "its KafkaNodePool resources are not in the given files")
 	})
 	t.Run("ZooKeeper", func(t *testing.T) {
 		kafka := strings.Replace(strimziKafka, "spec: {", "spec: {zookeeper: {}, ", 1)
-		checkResult(t, mustRead(t, kafka+nodePool("p", "my", "broker")), nil, "it uses ZooKeeper")
+		checkNoNode(t, mustRead(t, kafka+nodePool("p", "my", "broker")), "it uses ZooKeeper")
 	})
 }
 

@@ -18,31 +18,29 @@ type Mounted struct {
 	File string // the mounted file or directory
 }
 
-// add puts a container in the result if it is a Kafka node. A node that cannot be checked is
-// reported with the reason; it is never dropped.
-func (t *tree) add(r *Result, c container) {
+// addContainer puts a container in the result if it is a Kafka node. A node that cannot be
+// checked is reported with the reason; it is never dropped.
+func (w *workspace) addContainer(r *Result, c container) {
+	// readContainer appends to r, so the growth of r shows what became of the container.
 	countBefore := r.containerCount()
 	leftOutBefore := len(r.LeftOut)
-	t.readContainer(r, c)
-
-	source := c.mountedFromHost()
+	w.readContainer(r, c)
 	wasLeftOut := len(r.LeftOut) > leftOutBefore
-	if wasLeftOut && source != "" && c.onlyStartsServer() {
-		// The mounted file is the whole configuration, so checking that file checks the node.
-		r.LeftOut = r.LeftOut[:leftOutBefore]
-		r.addMounted(c.Name, source)
-	}
-	if r.Err != nil || r.containerCount() > countBefore {
-		return
-	}
-	if !c.looksLikeNode() || c.mountsNodeConfigMap() {
-		return
-	}
+	wasIgnored := r.Err == nil && r.containerCount() == countBefore
 
-	if source != "" {
-		r.addMounted(c.Name, source)
-	} else {
-		r.leaveOut(c.Name, "%s", c.whyUnchecked())
+	hostConfig := c.hostConfigSource()
+	switch {
+	case wasLeftOut && hostConfig != "" && c.onlyStartsServer():
+		// The mounted file is the whole configuration, so the node can be checked through
+		// that file and need not be left out after all.
+		r.LeftOut = r.LeftOut[:leftOutBefore]
+		r.addMounted(c.Name, hostConfig)
+	case wasIgnored && c.looksLikeNode() && !c.mountsNodeConfigMap():
+		if hostConfig != "" {
+			r.addMounted(c.Name, hostConfig)
+		} else {
+			r.leaveOut(c.Name, "%s", c.whyUnchecked())
+		}
 	}
 }
 
@@ -74,28 +72,34 @@ func (c *container) looksLikeNode() bool {
 	hasVariable := func(suffix string) bool {
 		return slices.ContainsFunc(c.env, func(v setting) bool { return strings.HasSuffix(v.name, suffix) })
 	}
-	hasRoles := hasVariable("PROCESS_ROLES") || hasVariable("CONTROLLER_QUORUM_VOTERS")
-	command := strings.Join(c.words(), " ")
-	usesZooKeeper := hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(command, "zookeeper")
-	isServerImage := c.hasServerImage()
+	hasKRaftVariable := hasVariable("PROCESS_ROLES") || hasVariable("CONTROLLER_QUORUM_VOTERS")
+	hasServerImage := c.hasServerImage()
+	line := c.commandLine()
 
-	switch {
-	case !hasRoles && usesZooKeeper:
-		return false
-	case !hasRoles && !isServerImage && strings.Contains(c.Image, "confluentinc/cp-"):
-		return false // Connect and Confluent's other programs have a start script of the same name
-	case serverStart().MatchString(command):
-		return true
-	case imageStart().MatchString(command):
-		return hasRoles || isServerImage
-	case clientTool().MatchString(command):
-		return false // it may share the variables of a node through a YAML anchor
-	case command == "":
-		return hasRoles || isServerImage
-	case hasRoles:
-		return true
+	// Rule out brokers in ZooKeeper mode, and Confluent's other programs such as Connect,
+	// whose start script has the same name as Kafka's.
+	if !hasKRaftVariable {
+		usesZooKeeper := hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(line, "zookeeper")
+		isOtherConfluentImage := !hasServerImage && strings.Contains(c.Image, "confluentinc/cp-")
+		if usesZooKeeper || isOtherConfluentImage {
+			return false
+		}
 	}
-	return isServerImage && c.mountedFromHost() != ""
+
+	// A recognized command is the strongest sign.
+	usesImageStart := line == "" || imageStart().MatchString(line)
+	switch {
+	case serverStart().MatchString(line):
+		return true
+	case usesImageStart:
+		return hasKRaftVariable || hasServerImage
+	case clientTool().MatchString(line):
+		return false // a tool may share the variables of a node through a YAML anchor
+	}
+
+	// With an unknown command, the image alone is not enough.
+	mountsServerConfig := hasServerImage && c.hostConfigSource() != ""
+	return hasKRaftVariable || mountsServerConfig
 }
 
 // hasServerImage reports whether the container's image probably contains a Kafka server.
@@ -114,8 +118,9 @@ func (c *container) hasServerImage() bool {
 	hasServerVariable := slices.ContainsFunc(c.env, func(v setting) bool {
 		return strings.HasPrefix(v.name, "KRAFT_") || strings.HasSuffix(v.name, "ADVERTISED_LISTENERS")
 	})
+	const defaultBrokerPort = "9092"
 	hasBrokerPort := slices.ContainsFunc(c.spec.list("ports"), func(port *node) bool {
-		return port.text("containerPort") == "9092"
+		return port.text("containerPort") == defaultBrokerPort
 	})
 	return strings.Contains(base, "kraft") || hasServerVariable || hasBrokerPort
 }
@@ -133,27 +138,30 @@ func (res resource) reportMisplacedContainer(title string, spec *node) {
 // onlyStartsServer reports whether the command is "kafka-server-start FILE" with a mounted file.
 func (c *container) onlyStartsServer() bool {
 	words := c.words()
-	return len(words) == 2 && isServerStart(words) &&
-		slices.ContainsFunc(c.mounts, func(m mount) bool { return m.target == words[1] })
+	if len(words) != 2 || !isServerStart(words) {
+		return false
+	}
+	file := words[1]
+	return slices.ContainsFunc(c.mounts, func(m mount) bool { return m.target == file })
 }
 
-// mountedFromHost returns the relative path of the file or directory that probably holds the
-// container's server.properties, or "" if there is none.
-func (c *container) mountedFromHost() string {
-	command := strings.Join(c.words(), " ")
+// hostConfigSource returns the relative path of the file or directory that probably holds the
+// container's server.properties, or "" if there is none. A file is preferred to a directory.
+func (c *container) hostConfigSource() string {
+	line := c.commandLine()
 	directory := ""
 	for _, m := range c.mounts {
 		if !m.isRelativeBind() {
 			continue
 		}
 		base := path.Base(m.target)
-		isNamedInCommand := strings.Contains(command, m.target) && serverStart().MatchString(command)
+		isNamedInCommand := strings.Contains(line, m.target) && serverStart().MatchString(line)
 		switch {
 		case base == "server.properties" || base == "kafka.properties":
 			return m.source
 		case isNamedInCommand && strings.HasSuffix(base, ".properties"):
 			return m.source
-		case slices.Contains([]string{"config", "kraft"}, base):
+		case base == "config" || base == "kraft":
 			directory = m.source
 		}
 	}
@@ -168,13 +176,8 @@ func (c *container) mountsNodeConfigMap() bool {
 	}
 	for _, volume := range c.pod.spec.list("volumes") {
 		configMap, problem := c.pod.findResource("ConfigMap", volume.text("configMap", "name"))
-		if problem != "" {
-			continue
-		}
-		for _, f := range configMap.pairs("data") {
-			if strings.HasSuffix(f.key.value, ".properties") && f.value.isServerProperties() {
-				return true
-			}
+		if problem == "" && slices.ContainsFunc(configMap.pairs("data"), isNodeConfigEntry) {
+			return true
 		}
 	}
 	return false

@@ -6,25 +6,19 @@ package manifest
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
-	"slices"
-	"sort"
 	"strconv"
-	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // These limits are far above what a real cluster needs. They protect against files that
 // expand without bound.
 const (
-	maxSize     = 1 << 20 // YAML nodes in a document, with aliases expanded
+	maxSize     = 1 << 20 // YAML nodes in a document, or bytes in a value, after expansion
 	maxDepth    = 64      // length of a chain of "extends"
 	maxReplicas = 100     // replicas of one workload or service
 	maxNodes    = 2000    // Kafka nodes in a file
@@ -238,10 +232,11 @@ func (d *document) convertAlias(alias *yaml.Node) (*node, error) {
 
 // mappingFields returns the fields of a mapping in their order, followed by the fields that
 // it merges (<<). The children alternate between keys and values. The last value of a
-// duplicate key wins, as it does in kubectl.
+// duplicate key wins, as it does in kubectl. Duplicate keys and template actions are
+// recorded in d.
 func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 	var fields []field
-	var merges []*node
+	var merges []*node              // the mappings that are merged
 	firstKeys := map[string]*node{} // the first occurrence of each key
 	indexes := map[string]int{}     // the index of each key in fields
 	for i := 0; i+1 < len(children); i += 2 {
@@ -256,12 +251,7 @@ func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 		case key.kind != yaml.ScalarNode:
 			// No supported format has sequences as keys.
 		case first != nil:
-			d.repeated = append(d.repeated, finding.Finding{
-				Rule:    YAMLKeyRepeated,
-				Key:     key.value,
-				Place:   key.Place,
-				Message: fmt.Sprintf("duplicate YAML key %s (first defined on line %d)", key.value, first.Line),
-			})
+			d.repeated = append(d.repeated, duplicateKeyFault(key, first))
 			fields[indexes[key.value]] = field{key, value}
 		default:
 			firstKeys[key.value] = key
@@ -270,7 +260,7 @@ func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 		}
 	}
 
-	// A merged field applies only if the mapping or an earlier merge does not have its key.
+	// A merged field applies only if neither the mapping nor an earlier merge has its key.
 	for _, merged := range merges {
 		for _, f := range merged.fields {
 			if firstKeys[f.key.value] == nil {
@@ -280,75 +270,4 @@ func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 		}
 	}
 	return fields
-}
-
-// The YAML library has no structured errors, so these patterns extract their parts.
-var (
-	yamlLine   = text.LazyRegexp(`line (\d+): (.*)`)
-	yamlAnchor = text.LazyRegexp(`anchor '.*'`)
-)
-
-// syntaxError converts an error of the YAML library into an error for the user.
-func syntaxError(data []byte, err error) error {
-	subject := "it"
-	reason := strings.TrimPrefix(err.Error(), "yaml: ")
-	if match := yamlLine().FindStringSubmatch(reason); match != nil {
-		subject = "line " + match[1]
-		reason = match[2]
-	}
-	if line := firstBrokenLine(data); line > 0 {
-		subject = fmt.Sprint("line ", line)
-	}
-
-	// An unquoted password that starts with * is parsed as an alias, which the error quotes.
-	reason = yamlAnchor().ReplaceAllString(reason, "anchor "+release.Redacted)
-	return fmt.Errorf("%s is not valid YAML: %s", subject, reason)
-}
-
-// firstBrokenLine returns the number of the line after the longest prefix of data that is
-// valid YAML, or 0 if data is too large to search. The YAML library reports the start of
-// the enclosing mapping instead, which in a manifest is usually line 1.
-func firstBrokenLine(data []byte) int {
-	const (
-		maxBytes  = 1 << 20
-		lookahead = 40 // lines
-	)
-	if len(data) > maxBytes {
-		return 0
-	}
-
-	lines := bytes.SplitAfter(data, []byte("\n"))
-	isValidPrefix := func(lineCount int) bool {
-		_, err := decode(slices.Concat(lines[:lineCount]...))
-		return err == nil
-	}
-
-	// A prefix is also invalid if it ends inside a value that spans lines. The search
-	// therefore resumes if a slightly longer prefix is valid again.
-	validLines := 0
-	for next := 0; next < len(lines) && next <= validLines+lookahead; next++ {
-		if isValidPrefix(next) {
-			// Find how many more lines keep the prefix valid, and skip the invalid prefix.
-			moreLines := sort.Search(len(lines)-1-next, func(i int) bool { return !isValidPrefix(next + i + 1) })
-			validLines = next + moreLines
-			next = validLines + 1
-		}
-	}
-	return validLines + 1
-}
-
-// newPlace returns a position in a file, with the text of the line as its excerpt. Lines
-// and columns start at 1.
-func newPlace(file string, lines []string, line, column int) finding.Place {
-	place := finding.Place{File: file, Line: max(line, 1), Column: max(column, 1)}
-	if place.Line <= len(lines) {
-		place.Excerpt = lines[place.Line-1]
-	}
-	return place
-}
-
-// splitLines splits data at LF or CRLF.
-func splitLines(data []byte) []string {
-	lines := strings.Split(string(data), "\n")
-	return sliceutil.Map(lines, func(line string) string { return strings.TrimSuffix(line, "\r") })
 }

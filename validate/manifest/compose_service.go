@@ -1,0 +1,191 @@
+package manifest
+
+// This file merges the definitions of a Compose service, which may come from several files.
+
+import (
+	"cmp"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// service is a Compose service with all of its definitions merged.
+type service struct {
+	container
+	profiles     []string
+	names        []string // the host names in addition to the service name
+	networks     []string
+	replicas     int
+	hasLinks     bool // links or extra_hosts may define additional host names
+	dependencies []dependency
+	configs      []*node  // the entries of the service's configs section
+	envFiles     []*node  // the env_file entries, in ascending precedence
+	environment  settings // the variables of the environment sections
+}
+
+// title returns the name of the service in the Compose file, without the prefix "service ".
+func (s *service) title() string {
+	return strings.TrimPrefix(s.Name, "service ")
+}
+
+// mergeServices returns the services of all layers in the order of their first definition.
+func (p *project) mergeServices() []service {
+	var services []service
+	seen := map[string]bool{}
+	for _, layer := range p.layers {
+		for _, f := range layer.pairs() {
+			name := f.key.value
+			if !seen[name] {
+				seen[name] = true
+				services = append(services, p.mergeService(name))
+			}
+		}
+	}
+	return services
+}
+
+// mergeService merges all definitions of the named service.
+func (p *project) mergeService(name string) service {
+	var s service
+	s.Name = "service " + name
+	for _, layer := range p.layers {
+		p.applyDefinition(layer, name, &s, 0)
+	}
+
+	// The environment section takes precedence over env files.
+	for _, entry := range s.envFiles {
+		p.readEnvFile(entry, &s)
+	}
+	for _, variable := range s.environment {
+		s.env.set(variable)
+	}
+	return s
+}
+
+// applyDefinition merges the definition of name in a services section into s, after the
+// definition that it extends. The depth counts the extends that led to this definition.
+func (p *project) applyDefinition(services *node, name string, s *service, depth int) {
+	entry := services.field(name)
+	if entry.key == nil || p.result.Err != nil {
+		return
+	}
+	if depth > maxDepth {
+		p.result.Err = errTooDeep
+		return
+	}
+
+	// Findings point to the first definition of the service.
+	if s.place.File == "" {
+		s.place = entry.key.Place
+		s.imagePlace = entry.key.Place
+	}
+
+	definition := entry.value
+	if extends := definition.get("extends"); extends != nil {
+		p.applyExtends(services, extends, s, depth)
+	}
+
+	p.applyProcessOptions(definition, s)
+	s.applyRuntimeOptions(definition)
+	p.applyNetworkOptions(definition, s)
+	for _, volume := range definition.list("volumes") {
+		s.setMount(p.readVolume(volume))
+	}
+	s.profiles = append(s.profiles, definition.texts("profiles")...)
+	s.configs = append(s.configs, definition.list("configs")...)
+	s.envFiles = append(s.envFiles, definition.list("env_file")...)
+	p.readEnvironment(definition, &s.environment)
+}
+
+// applyProcessOptions merges the image, user, host name and command of a definition into s.
+func (p *project) applyProcessOptions(definition *node, s *service) {
+	if image := definition.get("image"); image != nil {
+		reference, unset := interpolate(image.value, p.lookup)
+		if unset != "" {
+			reference = image.value // the image's name is often recognizable anyway
+		}
+		s.Image = reference
+		s.imagePlace = image.Place
+	}
+	if user := definition.text("user"); user != "" {
+		s.user = user
+	}
+	if hostname := definition.text("hostname"); hostname != "" {
+		s.hostname, _ = interpolate(hostname, p.lookup)
+	}
+	if entrypoint := definition.get("entrypoint"); entrypoint != nil {
+		s.entrypoint = p.commandWords(entrypoint)
+	}
+	if command := definition.get("command"); command != nil {
+		s.command = p.commandWords(command)
+	}
+}
+
+// applyExtends merges the definition that an extends entry refers to into s.
+func (p *project) applyExtends(services, extends *node, s *service, depth int) {
+	if file := extends.text("file"); file != "" {
+		// A file that cannot be read has no lines, and therefore no documents.
+		path, lines := p.readReferencedFile(extends.File, file)
+		other, err := parse(path, []byte(strings.Join(lines, "\n")))
+		if err != nil || len(other.docs) == 0 {
+			s.whyEnvIncomplete = "the service extends a service in " + file + ", which cannot be read"
+			return
+		}
+		services = other.docs[0].get("services")
+	}
+	name := cmp.Or(extends.text("service"), extends.value) // the short form is only the name
+	p.applyDefinition(services, name, s, depth+1)
+}
+
+// applyRuntimeOptions reads the replica count, memory limit, health check and dependencies.
+func (s *service) applyRuntimeOptions(definition *node) {
+	s.replicas = definition.number(s.replicas, "scale")
+	s.replicas = definition.number(s.replicas, "deploy", "replicas")
+	s.memory = cmp.Or(definition.get("deploy", "resources", "limits", "memory"), definition.get("mem_limit"), s.memory)
+
+	if test := definition.texts("healthcheck", "test"); test != nil {
+		s.setHealthCheck(test, definition.at("healthcheck", "test"))
+	}
+	if definition.text("healthcheck", "disable") == "true" {
+		s.setHealthCheck(nil, s.place)
+	}
+
+	// depends_on is either a mapping with conditions or a list of names.
+	for _, f := range definition.pairs("depends_on") {
+		s.dependencies = append(s.dependencies, dependency{
+			service:       f.key.value,
+			mustBeHealthy: f.value.text("condition") == "service_healthy",
+			Place:         f.key.Place,
+		})
+	}
+	for _, name := range definition.texts("depends_on") {
+		s.dependencies = append(s.dependencies, dependency{service: name})
+	}
+}
+
+// readVolume converts an entry of a service's volumes. The entry is SOURCE:TARGET[:MODE],
+// a TARGET alone for an anonymous volume, or a mapping in the long syntax.
+func (p *project) readVolume(entry *node) mount {
+	var source, target string
+	if entry.kind == yaml.MappingNode {
+		target = entry.text("target")
+		if entry.text("type") != "tmpfs" {
+			source = entry.text("source")
+		}
+	} else {
+		spec, _ := interpolate(entry.value, p.lookup)
+		source, target = parseVolumeOption(spec)
+		if strings.HasPrefix(spec, ":") {
+			// The source is an unset variable. An empty source would mean an anonymous
+			// volume, so the entry as written stands in for the source.
+			source = entry.value
+		}
+	}
+	return mount{source: source, target: target, place: entry.Place, isVolume: isVolumeName(source)}
+}
+
+// isVolumeName reports whether the source of a Docker mount is the name of a volume. That
+// is the case unless it starts like a path or a variable.
+func isVolumeName(source string) bool {
+	return source != "" && !strings.ContainsAny(source[:1], "./~$")
+}

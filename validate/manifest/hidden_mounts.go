@@ -1,0 +1,83 @@
+package manifest
+
+// This file finds persistent volumes of a pod that are hidden by a VOLUME of the image. If
+// a claim is mounted at /var/lib/kafka and the image declares VOLUME /var/lib/kafka/data,
+// the files below /var/lib/kafka/data go to an anonymous volume instead of the claim.
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// findHiddenMount returns a fault for the first data directory whose persistent volume is
+// hidden from Kafka, or from an init container that formats the storage.
+func (c *container) findHiddenMount() (fault finding.Finding, found bool) {
+	const (
+		dataIsLost   = "Kafka's data is lost whenever the container is recreated."
+		formatIsLost = "The init container formats a temporary directory, so Kafka will not find meta.properties."
+	)
+	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
+		if c.isMountHidden(dir) {
+			return c.hiddenMountFault(dir, dataIsLost), true
+		}
+
+		// The init containers matter only without a start script, because a start script
+		// would format the storage again.
+		if !c.startsDirectly {
+			continue
+		}
+		for _, formatter := range c.formattersOf(dir) {
+			if formatter.isMountHidden(dir) {
+				return formatter.hiddenMountFault(dir, formatIsLost), true
+			}
+		}
+	}
+	return finding.Finding{}, false
+}
+
+// formattersOf returns the init containers that mount the volume of dir and run
+// kafka-storage. Unknown images are omitted, because their VOLUME directories are unknown.
+func (c *container) formattersOf(dir string) []container {
+	var formatters []container
+	for _, spec := range c.pod.initContainersOf(c.mountOf(dir).name) {
+		initContainer := c.pod.newContainer(spec, c.Name)
+		initContainer.family, initContainer.hasKnownImage = familyOf(parseImage(initContainer.Image), nil)
+		if initContainer.hasKnownImage && strings.Contains(initContainer.commandLine(), "kafka-storage") {
+			formatters = append(formatters, initContainer)
+		}
+	}
+	return formatters
+}
+
+// isMountHidden reports whether dir is below the mount of a persistent volume, but ends up
+// in a VOLUME of the image.
+func (c *container) isMountHidden(dir string) bool {
+	m := c.mountOf(dir)
+	isPersistent := m.source != ""
+	return isPersistent && c.anonymousVolumeBetween(m.target, dir) != ""
+}
+
+// hiddenMountFault describes the hidden mount of dir and its consequence.
+func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
+	// A manifest does not show which runtime the nodes use, so the fault is only a warning.
+	const assumption = "This assumes that the container runtime mounts image volumes, as containerd does by default."
+
+	m := c.mountOf(dir)
+	imageVolume := c.anonymousVolumeBetween(m.target, dir)
+
+	// With this subPath, the files stay where the other containers of the pod expect them.
+	subPath := strings.TrimPrefix(m.pathInVolume(imageVolume), "/")
+	return finding.Finding{
+		Rule:    DataNotOnVolume,
+		Key:     "log.dirs",
+		Place:   m.place,
+		Message: fmt.Sprintf("the image's VOLUME %s hides the volume that is mounted at %s", imageVolume, m.target),
+		Why:     consequence + " " + assumption,
+		Fix: fmt.Sprintf("Mount the volume at %s with subPath: %s. Copy the data of running pods first.",
+			imageVolume, subPath),
+	}
+}

@@ -1,0 +1,120 @@
+package manifest
+
+// This file checks the heap size and the other options that a container passes to Java.
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// heapSize captures the value of the last -Xmx option, which is the one that Java uses.
+var heapSize = text.LazyRegexp(`(?s).*-Xmx(\d+[kKmMgG]?)`)
+
+// byteSize captures the number and the unit of a lower-case size in the notation of
+// Kubernetes (1gi), Compose (1.5gb) or Java (512m).
+var byteSize = text.LazyRegexp(`^(\d{1,15}(?:\.\d+)?)([kmgt]?)i?b?$`)
+
+// bytesPerUnit has the size of each unit that byteSize captures.
+var bytesPerUnit = map[string]float64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30, "t": 1 << 40}
+
+// parseBytes converts a size such as "512m" or "1Gi" to bytes, treating all units as powers
+// of 1024. It returns 0 for an invalid size.
+func parseBytes(size string) int {
+	match := byteSize().FindStringSubmatch(strings.ToLower(size))
+	if match == nil {
+		return 0
+	}
+	digits := match[1]
+	unit := match[2]
+	number, _ := strconv.ParseFloat(digits, 64) // the pattern matches only numbers
+
+	// The limit keeps the conversion to int from overflowing.
+	return int(min(number*bytesPerUnit[unit], math.MaxInt/2))
+}
+
+// checkExplicitHeap checks the heap of an unknown image. Kafka's own start script reads
+// KAFKA_HEAP_OPTS in any image, but the image may have a different default.
+func (c *container) checkExplicitHeap() {
+	if c.env.isSet("KAFKA_HEAP_OPTS") {
+		c.checkHeap()
+	}
+}
+
+// checkHeap reports a heap that does not fit into the container's memory limit.
+func (c *container) checkHeap() {
+	options := "-Xmx1G" // the default of Kafka's start script
+	if c.env.has("KAFKA_HEAP_OPTS") {
+		options = c.env.value("KAFKA_HEAP_OPTS")
+	}
+
+	match := heapSize().FindStringSubmatch(options)
+	if match == nil {
+		return
+	}
+	heap := match[1]
+	limit := parseBytes(c.memory.text())
+	if limit == 0 || parseBytes(heap) < limit {
+		return
+	}
+	c.addFault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
+		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap, c.memory.value),
+		"Set the heap in KAFKA_HEAP_OPTS to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or "+
+			"raise the limit.")
+}
+
+// javaVariables are the variables that Kafka's start script passes to Java as options.
+var javaVariables = []string{
+	"KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS",
+	"KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS",
+}
+
+// removedJavaOption matches options that do not exist in Java 17, the oldest version that
+// runs Kafka 4.
+var removedJavaOption = text.LazyRegexp(`-XX:[+-]?(UseConcMarkSweepGC|UseParNewGC|\w*CMS\w*|` +
+	`PrintGC(Date|Time)Stamps|PrintGCApplicationStoppedTime|PrintGCCause|PrintHeapAtGC|` +
+	`PrintTenuringDistribution|PrintAdaptiveSizePolicy|UseGCLogFileRotation|NumberOfGCLogFiles|` +
+	`GCLogFileSize|(Max)?PermSize|AggressiveOpts|UseCGroupMemoryLimitForHeap)\b`)
+
+// javaOptions returns the JVM options from the container's variables. A variable with an
+// unknown value appears as ${NAME}.
+func (c *container) javaOptions() string {
+	options := make([]string, len(javaVariables))
+	for i, name := range javaVariables {
+		variable := c.env.get(name)
+		options[i] = variable.value
+		if variable.whyUnknown != "" {
+			options[i] = "${" + name + "}"
+		}
+	}
+	return strings.Join(options, " ")
+}
+
+// checkJavaOptions reports the first variable whose value prevents Java from starting.
+func (c *container) checkJavaOptions() {
+	for _, name := range javaVariables {
+		variable := c.env.get(name)
+		if startsWithQuote(variable.value) {
+			c.addFault(ContainerExits, name, variable.place,
+				"Java will not start because the value of "+name+" contains literal quotes",
+				"Remove the quotes, or quote the whole entry: - \""+name+"=...\".")
+			return
+		}
+
+		removed := removedJavaOption().FindString(variable.value)
+		ignoresUnknownOptions := strings.Contains(variable.value, "-XX:+IgnoreUnrecognizedVMOptions")
+		if removed != "" && c.runsKafka4() && !ignoresUnknownOptions {
+			c.addFault(ContainerExits, name, variable.place,
+				"Kafka 4 requires Java 17 or later, which will not start with "+removed,
+				"Remove "+removed+" from "+name+". To configure GC logging, use -Xlog:gc*.")
+			return
+		}
+	}
+}
+
+func startsWithQuote(value string) bool {
+	return strings.HasPrefix(value, `"`) || strings.HasPrefix(value, "'")
+}

@@ -1,0 +1,148 @@
+package manifest
+
+// This file reports volumes that Kafka does not or cannot use.
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// checkStorage records the volume of each data directory. It reports a container that has
+// a volume for data but stores no data on any volume.
+func (c *container) checkStorage(node *config.Node) {
+	// The default data directory of an unknown image is unknown, too.
+	if !c.hasKnownImage && !node.IsSet("log.dirs") {
+		return
+	}
+	c.Storage = map[string]Volume{}
+	for _, dir := range node.LogDirs {
+		c.Storage[dir] = c.volumeOf(dir)
+	}
+	c.Storage[node.MetadataLogDir] = c.volumeOf(node.MetadataLogDir)
+
+	if slices.Contains(c.Unknown, "log.dirs") {
+		return // the data may be on any volume
+	}
+	if c.pod != nil && !slices.Contains(c.Unknown, "log.dir") {
+		if fault, found := c.findHiddenMount(); found {
+			c.Faults = append(c.Faults, fault)
+			return
+		}
+	}
+
+	if c.persistsData() || len(node.LogDirs) == 0 {
+		return
+	}
+	if dataMount, found := sliceutil.Find(c.mounts, c.family.isDataMount); found {
+		c.reportUnusedVolume(dataMount, node.LogDirs[0])
+	}
+}
+
+// persistsData reports whether any data directory outlives the container.
+func (c *container) persistsData() bool {
+	for _, volume := range c.Storage {
+		if volume.Source != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// dataDirName matches paths whose name suggests that they hold Kafka's data, such as
+// /data, /mnt/kafka-logs-1 or /var/lib/kafka.
+var dataDirName = text.LazyRegexp(
+	`(?i)(^|[/_-])(data|logs?|storage)([/_-]?\d*)?$|^/var/lib/kafka$|^/bitnami(/kafka)?$|kafka$`)
+
+// isDataMount reports whether m is meant for Kafka's data. That is the case for a volume,
+// or a host directory with a suitable target name, outside of the directories for
+// configuration and programs.
+func (f *family) isDataMount(m mount) bool {
+	systemDirs := []string{"/etc", "/usr", "/opt", "/var/run", "/run"}
+	for _, dir := range slices.Concat(systemDirs, f.configDirs) {
+		if fsx.Within(m.target, dir) {
+			return false
+		}
+	}
+	isFile := path.Ext(m.target) != ""
+	if m.source == "" || isFile {
+		return false
+	}
+	return m.isVolume || dataDirName().MatchString(m.target)
+}
+
+// reportUnusedVolume reports that logDir is not stored on the data volume m.
+func (c *container) reportUnusedVolume(m mount, logDir string) {
+	if anonymous := c.anonymousVolumeBetween(m.target, logDir); anonymous != "" {
+		c.addFault(DataNotOnVolume, "log.dirs", m.place,
+			"the image's anonymous volume at "+anonymous+" hides the volume at "+m.target,
+			"Mount the volume at "+anonymous+" so that it holds log.dirs.")
+		return
+	}
+	c.addFault(DataNotOnVolume, "log.dirs", m.place,
+		"Kafka writes to "+logDir+", but the volume is mounted at "+m.target,
+		"Set log.dirs to a directory under "+m.target+".")
+}
+
+// checkBindMountOwners reports host directories for data that the image's user does not own.
+func (w *workspace) checkBindMountOwners(c *container) {
+	// An existing container has already started, and an explicit user replaces the image's.
+	if c.isRunning || c.user != "" || w.around.Owner == nil {
+		return
+	}
+	for _, m := range c.mounts {
+		if !m.isRelativeBind() || !c.storesDataOn(m) {
+			continue
+		}
+		owner, known := w.around.Owner(path.Join(path.Dir(m.place.File), m.source))
+		if known && owner != c.family.user {
+			c.reportBindMountOwner(m, owner)
+		}
+	}
+}
+
+// reportBindMountOwner reports that the source of m has the wrong owner. A negative owner
+// means that the directory does not exist.
+func (c *container) reportBindMountOwner(m mount, owner int) {
+	user := c.family.user
+	ownership := fmt.Sprintf("is owned by user %d", owner)
+	if owner < 0 {
+		ownership = "will be created by Docker as root"
+	}
+	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
+
+	fix := fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.",
+		text.ShellQuote(m.source), user)
+	if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
+		// The mount is the project directory or a parent, whose owner must not change.
+		fix = fmt.Sprintf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
+	}
+	c.addFault(BindMountOwner, "log.dirs", m.place, message, fix)
+}
+
+// checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops
+// the old pod only after the new pod is ready, but the old pod holds the disk.
+func (p *pod) checkRollingUpdate(c *container) {
+	mayStopOldPodFirst := p.get("spec", "strategy", "rollingUpdate", "maxUnavailable") != nil ||
+		p.text("spec", "strategy", "type") == "Recreate"
+	hasProbe := c.spec.get("readinessProbe") != nil || c.spec.get("startupProbe") != nil
+	if p.text("kind") != "Deployment" || mayStopOldPodFirst || !hasProbe {
+		return
+	}
+
+	for _, dir := range sliceutil.SortedKeys(c.Storage) {
+		source := c.Storage[dir].Source
+		if strings.HasPrefix(source, claimSourcePrefix) {
+			c.addFault(NeverReady, "strategy", p.at("spec"),
+				"rolling updates will hang because the old pod holds "+source+" until the new pod is ready",
+				"Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.")
+			return
+		}
+	}
+}

@@ -1,0 +1,144 @@
+package manifest
+
+// This file derives the properties that the Strimzi operator writes for a pod.
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// The ports and names of the listeners that the operator adds.
+const (
+	controlPlanePort     = "9090"
+	controlPlaneListener = "CONTROLPLANE-" + controlPlanePort
+	replicationPort      = "9091"
+	replicationListener  = "REPLICATION-" + replicationPort
+)
+
+// strimziForbiddenPrefixes are the prefixes of keys that the operator sets itself and drops
+// from spec.kafka.config.
+//
+// Source: KafkaClusterSpec.FORBIDDEN_PREFIXES of Strimzi.
+var strimziForbiddenPrefixes = []string{
+	"listeners", "advertised.", "broker.", "listener.", "host.name", "port",
+	"inter.broker.listener.name", "sasl.", "ssl.", "security.", "password.", "log.dir",
+	"zookeeper.connect", "zookeeper.set.acl", "zookeeper.ssl", "zookeeper.clientCnxnSocket",
+	"authorizer.", "super.user", "cruise.control.metrics.topic", "cruise.control.metrics.reporter.bootstrap.servers",
+	"node.id", "process.roles", "controller.", "metadata.log.dir",
+}
+
+// strimziAllowedKeys are the exceptions to strimziForbiddenPrefixes.
+var strimziAllowedKeys = []string{
+	"zookeeper.connection.timeout.ms", "sasl.server.max.receive.size", "ssl.cipher.suites",
+	"ssl.protocol", "ssl.enabled.protocols", "ssl.secure.random.implementation",
+	"controller.quorum.election.backoff.max.ms", "controller.quorum.election.timeout.ms",
+	"controller.quorum.fetch.timeout.ms", "cruise.control.metrics.topic.num.partitions",
+	"cruise.control.metrics.topic.replication.factor", "cruise.control.metrics.topic.retention.ms",
+	"cruise.control.metrics.topic.auto.create.retries", "cruise.control.metrics.topic.auto.create.timeout.ms",
+	"cruise.control.metrics.topic.min.insync.replicas",
+}
+
+// strimziVoters returns controller.quorum.voters, positioned at the replica count of the
+// last controller pool that has one.
+func (res resource) strimziVoters(pods []strimziPod) setting {
+	var voters []string
+	at := res.Place
+	for _, p := range pods {
+		if !p.Controller {
+			continue
+		}
+		voters = append(voters, fmt.Sprintf("%d@%s:%s", p.id, p.host, controlPlanePort))
+		if replicas := p.get("spec", "replicas"); replicas != nil {
+			at = replicas.Place
+		}
+	}
+	return setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at}
+}
+
+// strimziProperties returns the configuration that the operator writes for a pod, limited
+// to the keys that the rules read.
+func (res resource) strimziProperties(p strimziPod, voters setting) settings {
+	at := p.at("spec", "roles")
+	props := settings{
+		{name: "process.roles", value: strings.Join(p.Names(), ","), place: at},
+		{name: "node.id", value: strconv.Itoa(p.id), place: at},
+		voters,
+		{name: "controller.listener.names", value: controlPlaneListener, place: at},
+		{name: "log.dirs", value: fmt.Sprintf("/var/lib/kafka/data-0/kafka-log%d", p.id), place: at},
+		{name: "ssl.keystore.location", value: "/tmp/kafka/cluster.keystore.p12", place: at},
+		{name: "ssl.keystore.password", value: "(of the operator)", place: at},
+	}
+	props = append(props, res.strimziListeners(p)...)
+
+	for _, f := range res.pairs("spec", "kafka", "config") {
+		if f.value.kind == yaml.ScalarNode && !f.value.null && !isForbiddenByStrimzi(f.key.value) {
+			props.set(setting{name: f.key.value, value: f.value.value, place: f.key.Place})
+		}
+	}
+	return props
+}
+
+// strimziListeners returns the listener properties of a pod. They cover the TLS listeners
+// that the operator adds for the control plane and replication, and spec.kafka.listeners.
+func (res resource) strimziListeners(p strimziPod) settings {
+	var listeners, advertised []string
+	protocols := []string{controlPlaneListener + ":SSL", replicationListener + ":SSL"}
+	if p.Controller {
+		listeners = append(listeners, controlPlaneListener+"://:"+controlPlanePort)
+	}
+	if p.Broker {
+		listeners = append(listeners, replicationListener+"://:"+replicationPort)
+		advertised = append(advertised, replicationListener+"://"+p.host+":"+replicationPort)
+	}
+
+	// Only brokers have the listeners of the resource. Findings point to the last of them.
+	at := p.Place
+	for _, listener := range res.list("spec", "kafka", "listeners") {
+		port := listener.text("port")
+		_, err := strconv.Atoi(port)
+		isValidPort := err == nil
+		if !p.Broker || !isValidPort {
+			continue
+		}
+		at = listener.Place
+		name := strings.ToUpper(listener.text("name")) + "-" + port
+		listeners = append(listeners, name+"://:"+port)
+		advertised = append(advertised, name+"://"+p.host+":"+port)
+		protocols = append(protocols, name+":"+strimziProtocol(listener))
+	}
+
+	props := settings{
+		{name: "listeners", value: strings.Join(listeners, ","), place: at},
+		{name: "listener.security.protocol.map", value: strings.Join(protocols, ","), place: at},
+		{name: "sasl.enabled.mechanisms", value: "SCRAM-SHA-512", place: at},
+	}
+	if p.Broker {
+		props = append(props,
+			setting{name: "advertised.listeners", value: strings.Join(advertised, ","), place: at},
+			setting{name: "inter.broker.listener.name", value: replicationListener, place: at})
+	}
+	return props
+}
+
+// strimziProtocol returns the security protocol of an entry of spec.kafka.listeners.
+func strimziProtocol(listener *node) string {
+	protocol := "PLAINTEXT"
+	if listener.text("tls") == "true" {
+		protocol = "SSL"
+	}
+	authentication := listener.text("authentication", "type")
+	if authentication != "" && authentication != "tls" {
+		return "SASL_" + protocol
+	}
+	return protocol
+}
+
+// isForbiddenByStrimzi reports whether the operator drops key from spec.kafka.config.
+func isForbiddenByStrimzi(key string) bool {
+	isPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+	return slices.ContainsFunc(strimziForbiddenPrefixes, isPrefix) && !slices.Contains(strimziAllowedKeys, key)
+}
