@@ -45,6 +45,7 @@ func badEscapeProblem(err *java.MalformedEscapeError) *Problem {
 
 // A checker holds the state of one call to [Check]. It mirrors the construction of a
 // KafkaConfig, in which each check can use the values that earlier checks computed.
+// The checks are called steps, and allSteps lists them in Kafka's order.
 type checker struct {
 	// Node holds the values that have been computed so far.
 	Node
@@ -95,13 +96,14 @@ func newChecker(props *java.Properties, opts Options) *checker {
 	return c
 }
 
-// check runs all phases that follow the loading of the properties.
+// check runs all phases that follow the loading of the properties. The package comment
+// describes the phases.
 func (c *checker) check() *Verdict {
 	c.resolveProviders()
 
 	// Copy node.id to broker.id or vice versa, as KafkaConfig.populateSynonyms does.
 	for key, synonym := range synonymOf {
-		if c.isSet(key) && !c.isSet(synonym) {
+		if c.isConfigured(key) && !c.isConfigured(synonym) {
 			c.originals[synonym] = c.originals[key]
 		}
 	}
@@ -116,23 +118,25 @@ func (c *checker) check() *Verdict {
 	for _, step := range allSteps() {
 		c.runStep(step)
 	}
+
+	for _, problem := range c.problems {
+		// hideSecrets needs the key whose value the message quotes, so it runs first.
+		c.hideSecrets(problem)
+		c.moveToRelevantKey(problem)
+	}
+
+	// A step is skipped if it reads an invalid or unknown value.
+	if len(c.problems) > 0 || len(c.opts.Unknown) > 0 {
+		c.readSkippedFields()
+	}
+	c.readRemainingFields()
 	return c.verdict()
 }
 
 // verdict returns the result of the checks that have run.
 func (c *checker) verdict() *Verdict {
-	for _, problem := range c.problems {
-		c.hideSecrets(problem)
-		c.moveToRelevantKey(problem)
-	}
-
-	mayHaveSkippedSteps := len(c.problems) > 0 || len(c.opts.Unknown) > 0
-	if mayHaveSkippedSteps {
-		c.readSkippedFields()
-	}
-
 	verdict := &Verdict{
-		Node:       c.finishNode(),
+		Node:       &c.Node,
 		Problems:   c.problems,
 		Unresolved: c.unresolved,
 		Resolved:   c.resolved,
@@ -149,7 +153,8 @@ func (c *checker) verdict() *Verdict {
 // a stray backslash can make the password on the next line part of that value.
 func (c *checker) hideSecrets(problem *Problem) {
 	value, _ := c.Props.Get(problem.Key)
-	if release.HideSecrets(value) != value {
+	containsSecret := release.HideSecrets(value) != value
+	if containsSecret {
 		problem.Message = release.HideSecrets(problem.Message)
 		problem.Hint = release.HideSecrets(problem.Hint)
 	}
@@ -171,58 +176,60 @@ func (c *checker) moveToRelevantKey(problem *Problem) {
 }
 
 // readSkippedFields fills the fields of the Node that skipped steps would have computed.
-// It keeps the valid entries of each list and ignores errors.
+// It keeps the valid entries of each list. Problems are discarded, because the steps have
+// already reported the ones that do not follow from an earlier mistake.
 func (c *checker) readSkippedFields() {
 	// Make the getters return invalid values instead of the defaults. A value that Kafka
 	// rejects is still worth showing to the user.
 	c.unparsable = nil
 
 	c.Roles = parseRoles(c.List(rolesKey))
-	c.ControllerListenerNames = c.controllerListenerNames()
+	c.ControllerListenerNames = c.parseControllerListenerNames()
 	_ = c.readProtocolMap()
 	c.Voters, _ = parseList(c, votersKey, c.parseVoter)
 	c.Listeners, _ = parseList(c, listenersKey, c.parseEndpoint)
 
 	c.Advertised = c.Listeners
-	c.hasAdvertised = c.isSet(advertisedKey)
+	c.hasAdvertised = c.isConfigured(advertisedKey)
 	if c.hasAdvertised {
 		c.Advertised, _ = parseList(c, advertisedKey, c.parseEndpoint)
 	}
 
 	name, ok := c.Text(interBrokerKey)
 	if !ok {
+		// By default, the listener is named after its protocol.
 		name = c.value(interBrokerProtocolKey)
 	}
 	c.InterBrokerListenerName = strings.ToUpper(name)
 }
 
-// finishNode fills the fields that no check needs and returns the Node.
-func (c *checker) finishNode() *Node {
-	n := &c.Node
-	n.readFile = c.opts.ReadFile
-	n.findJVM = c.opts.FindJVM
-	n.Disk = c.opts.Disk
-	if n.Disk == nil {
-		n.Disk = fsx.OS{}
+// readRemainingFields fills the fields of the Node that no step computes.
+func (c *checker) readRemainingFields() {
+	c.readFile = c.opts.ReadFile
+	c.findJVM = c.opts.FindJVM
+	c.Disk = c.opts.Disk
+	if c.Disk == nil {
+		c.Disk = fsx.OS{}
 	}
 
-	n.NodeID = noNodeID
+	c.NodeID = noNodeID
 	if id, ok := c.Int("node.id"); ok {
-		n.NodeID = int32(id)
+		c.NodeID = int32(id)
 	}
-	n.BootstrapServers = c.List(bootstrapKey)
-	n.AdvertisedListeners = c.advertisedToClients()
-	n.AdvertisedControllerListeners = c.controllerEndpoints()
-	n.UnstableFeatureVersions = c.Bool("unstable.feature.versions.enable") ||
+	c.BootstrapServers = c.List(bootstrapKey)
+	c.AdvertisedListeners = c.advertisedToClients()
+	c.AdvertisedControllerListeners = c.controllerEndpoints()
+
+	// The name of this key depends on the Kafka version.
+	c.UnstableFeatureVersions = c.Bool("unstable.feature.versions.enable") ||
 		c.Bool("unstable.metadata.versions.enable")
 
-	n.LogDirs, _ = c.logDirs()
+	c.LogDirs, _ = c.effectiveLogDirs()
 	if dir, ok := c.Text("metadata.log.dir"); ok {
-		n.MetadataLogDir = dir
-	} else if len(n.LogDirs) > 0 {
-		n.MetadataLogDir = n.LogDirs[0]
+		c.MetadataLogDir = dir
+	} else if len(c.LogDirs) > 0 {
+		c.MetadataLogDir = c.LogDirs[0]
 	}
-	return n
 }
 
 // controllerEndpoints returns the advertised endpoint of each controller listener, or its

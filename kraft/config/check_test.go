@@ -22,6 +22,7 @@ controller.listener.names=CONTROLLER
 log.dirs=/var/lib/kafka
 `
 
+// at returns a position in a file. Lines and columns start at 1.
 func at(line, column int) java.Position { return java.Position{Line: line, Column: column} }
 
 // load returns the Node of a file that Kafka accepts, or else the first problem.
@@ -33,8 +34,8 @@ func load(text []byte, opts Options) (*Node, *Problem) {
 	return verdict.Node, nil
 }
 
-// TestProblemPlaces checks the key, position, message and hint of the first problem.
-func TestProblemPlaces(t *testing.T) {
+// TestFirstProblem checks the key, position, message and hint of the first problem.
+func TestFirstProblem(t *testing.T) {
 	tests := []struct {
 		name    string
 		text    string
@@ -108,9 +109,8 @@ func TestProblemPlaces(t *testing.T) {
 			message: "3x",
 		},
 		{
-			name: "two listeners on a port",
-			text: strings.Replace(combined,
-				"localhost:9093\ncontroller.l", "localhost:9092\ncontroller.l", 1),
+			name:    "two listeners on a port",
+			text:    strings.Replace(combined, "CONTROLLER://localhost:9093", "CONTROLLER://localhost:9092", 1),
 			release: release.V4_4,
 			key:     listenersKey,
 			pos:     at(4, 38),
@@ -148,7 +148,8 @@ func TestProblemPlaces(t *testing.T) {
 	}
 }
 
-// TestReportsEachMistakeOnce also checks that follow-up errors are not reported.
+// TestReportsEachMistakeOnce checks that a file with six mistakes has six problems, and
+// none that only follows from another mistake.
 func TestReportsEachMistakeOnce(t *testing.T) {
 	text := `process.roles=broker,controler
 node.id=1x
@@ -165,83 +166,17 @@ num.partitions=many
 		t.Fatalf("Check accepted %q", text)
 	}
 
-	keys := []string{verdict.Refusal.Key}
-	for _, p := range verdict.Problems[1:] {
-		keys = append(keys, p.Key)
-	}
-	want := "node.id process.roles num.partitions controller.quorum.voters log.retention.ms queued.max.request.bytes"
-	if got := strings.Join(keys, " "); got != want {
-		t.Errorf("got problems for the keys %q, want %q", got, want)
-	}
-}
-
-// TestRejectedFileKeepsValidValues uses a file with a mistake on almost every line.
-func TestRejectedFileKeepsValidValues(t *testing.T) {
-	text := `process.roles=broker,controler
-node.id=7x
-controller.quorum.voters=1@a:9093,2@b,3@c:9095
-listeners=EXTERNAL://:9092,PLAINTEXT//:1,CONTROLLER://h:9093
-listener.security.protocol.map=CONTROLLER:SASL_SSL,EXTERNAL,PLAINTEXT:PLAIN
-controller.listener.names=CONTROLLER
-log.dirs=/a,/b
-num.partitions=many
-`
-
-	for _, r := range release.All() {
-		t.Run(r.String(), func(t *testing.T) {
-			n := Check([]byte(text), Options{Release: r}).Node
-			if n.NodeID != noNodeID {
-				t.Errorf("NodeID = %d, want %d", n.NodeID, noNodeID)
-			}
-			if want := (Roles{Broker: true}); n.Roles != want {
-				t.Errorf("Roles = %+v, want %+v", n.Roles, want)
-			}
-			if want := []string{"/a", "/b"}; !slices.Equal(n.LogDirs, want) {
-				t.Errorf("LogDirs = %q, want %q", n.LogDirs, want)
-			}
-			if _, ok := n.Int("num.partitions"); ok {
-				t.Error("Int(num.partitions) succeeded for the value many, want a failure")
-			}
-
-			voterIDs := sliceutil.Map(n.Voters, func(v Voter) int32 { return v.ID })
-			if want := []int32{1, 3}; !slices.Equal(voterIDs, want) {
-				t.Errorf("IDs of Voters = %v, want %v", voterIDs, want)
-			}
-
-			// EXTERNAL is kept although the protocol map has no valid entry for it.
-			listeners := sliceutil.Map(n.Listeners, func(e Endpoint) string {
-				return e.String() + " protocol=" + e.Protocol
-			})
-			want := []string{"EXTERNAL://:9092 protocol=", "CONTROLLER://h:9093 protocol=SASL_SSL"}
-			if !slices.Equal(listeners, want) {
-				t.Errorf("Listeners = %q, want %q", listeners, want)
-			}
-		})
-	}
-}
-
-func TestOverrides(t *testing.T) {
-	overrides := []Property{
-		{Key: "node.id", Value: "7"},
-		{Key: votersKey, Value: "7@localhost:9093"},
-		{Key: "log.dirs", Value: "/a, /b"},
-	}
-	node, problem := load([]byte(combined), Options{Release: release.V4_4, Overrides: overrides})
-	if problem != nil {
-		t.Fatal(problem)
+	if verdict.Refusal != verdict.Problems[0] {
+		t.Errorf("Refusal = %v, want the first problem, %v", verdict.Refusal, verdict.Problems[0])
 	}
 
-	if node.NodeID != 7 {
-		t.Errorf("NodeID = %d, want 7", node.NodeID)
+	got := sliceutil.Map(verdict.Problems, func(p *Problem) string { return p.Key })
+	want := []string{
+		"node.id", "process.roles", "num.partitions", "controller.quorum.voters",
+		"log.retention.ms", "queued.max.request.bytes",
 	}
-	if want := []string{"/a", "/b"}; !slices.Equal(node.LogDirs, want) {
-		t.Errorf("LogDirs = %q, want %q", node.LogDirs, want)
-	}
-	if node.MetadataLogDir != "/a" {
-		t.Errorf("MetadataLogDir = %q, want /a", node.MetadataLogDir)
-	}
-	if pos := node.Pos("node.id"); !pos.IsZero() {
-		t.Errorf("Pos(node.id) = %v, want none for an override", pos)
+	if !slices.Equal(got, want) {
+		t.Errorf("keys of the problems = %q, want %q", got, want)
 	}
 }
 
@@ -253,90 +188,6 @@ func TestInvalidOverrideHasNoPosition(t *testing.T) {
 	}
 	if !problem.Pos.IsZero() {
 		t.Errorf("problem %q: Pos = %v, want none", problem, problem.Pos)
-	}
-}
-
-func TestNodeGetters(t *testing.T) {
-	text := combined + "num.io.threads=12\n" +
-		"auto.create.topics.enable=FALSE\n" +
-		"log.cleaner.min.cleanable.ratio=.25\n" +
-		"broker.rack= r1 \n" +
-		"log.cleanup.policy=compact , delete\n" +
-		"zookeeper.connect=x\n"
-	node, problem := load([]byte(text), Options{File: "s.properties", Release: release.V4_4})
-	if problem != nil {
-		t.Fatal(problem)
-	}
-
-	t.Run("explicit integer", func(t *testing.T) {
-		const key = "num.io.threads"
-		if got, ok := node.Int(key); !ok || got != 12 {
-			t.Errorf("Int(%s) = %d, %t, want 12, true", key, got, ok)
-		}
-		if !node.IsSet(key) {
-			t.Errorf("IsSet(%s) = false, want true", key)
-		}
-		want := at(7, 16)
-		if got := node.Pos(key); got != want {
-			t.Errorf("Pos(%s) = %v, want %v", key, got, want)
-		}
-	})
-
-	t.Run("default integer", func(t *testing.T) {
-		const key = "num.network.threads"
-		if got, ok := node.Int(key); !ok || got != 3 {
-			t.Errorf("Int(%s) = %d, %t, want 3, true", key, got, ok)
-		}
-		if node.IsSet(key) {
-			t.Errorf("IsSet(%s) = true, want false", key)
-		}
-	})
-
-	t.Run("Bool", func(t *testing.T) {
-		if node.Bool("auto.create.topics.enable") {
-			t.Error("Bool(auto.create.topics.enable) = true, want false as in the file")
-		}
-		if !node.Bool("delete.topic.enable") {
-			t.Error("Bool(delete.topic.enable) = false, want the default true")
-		}
-	})
-
-	t.Run("Text", func(t *testing.T) {
-		if got, ok := node.Text("broker.rack"); !ok || got != "r1" {
-			t.Errorf("Text(broker.rack) = %q, %t, want r1, true", got, ok)
-		}
-		if got, ok := node.Text("metadata.log.dir"); ok {
-			t.Errorf("Text(metadata.log.dir) = %q, want no value", got)
-		}
-		if got, ok := node.Text("zookeeper.connect"); ok {
-			t.Errorf("Text(zookeeper.connect) = %q, want no value, because Kafka 4.4 does not define the key", got)
-		}
-	})
-
-	t.Run("List", func(t *testing.T) {
-		want := []string{"compact", "delete"}
-		if got := node.List("log.cleanup.policy"); !slices.Equal(got, want) {
-			t.Errorf("List(log.cleanup.policy) = %q, want %q", got, want)
-		}
-	})
-}
-
-func TestCombinedNodeHasVoterAndRoles(t *testing.T) {
-	node, problem := load([]byte(combined), Options{Release: release.V4_4})
-	if problem != nil {
-		t.Fatal(problem)
-	}
-
-	address := HostPort{Host: "localhost", Port: 9093}
-	want := []Voter{{ID: 1, HostPort: address, Text: "localhost:9093", Pos: at(3, 26)}}
-	if !slices.Equal(node.Voters, want) {
-		t.Errorf("Voters = %#v, want %#v", node.Voters, want)
-	}
-	if !node.IsBroker() {
-		t.Error("IsBroker() = false, want true")
-	}
-	if !node.IsController() {
-		t.Error("IsController() = false, want true")
 	}
 }
 
@@ -361,34 +212,47 @@ func TestAnchor(t *testing.T) {
 // TestProblemsAreInKafkaOrder checks that fixing the first problem makes the second
 // problem the one that Kafka reports.
 func TestProblemsAreInKafkaOrder(t *testing.T) {
+	// Each line causes exactly one problem in Kafka 3.9 and later.
 	invalidLines := []string{
-		"num.io.threads=0", "log.retention.ms=0", "queued.max.request.bytes=1", "compression.type=zip",
+		"num.io.threads=0",
+		"log.retention.ms=0",
+		"queued.max.request.bytes=1",
+		"compression.type=zip",
 		"log.cleaner.threads=0",
-		"group.consumer.session.timeout.ms=1", "auto.leader.rebalance.enable=yes", "max.connections.per.ip=0",
+		"group.consumer.session.timeout.ms=1",
+		"auto.leader.rebalance.enable=yes",
+		"max.connections.per.ip=0",
 	}
+	const maxLines = 5
+	someLines := rapid.SliceOfNDistinct(rapid.SampledFrom(invalidLines), 1, maxLines, rapid.ID[string])
+	someRelease := rapid.SampledFrom(sliceutil.Filter(release.All(), since39.Contains))
+
 	rapid.Check(t, func(t *rapid.T) {
-		lines := rapid.SliceOfNDistinct(rapid.SampledFrom(invalidLines), 1, 5, rapid.ID[string]).Draw(t, "lines")
-		r := release.Release(rapid.IntRange(int(release.V3_9), int(release.Newest())).Draw(t, "release"))
-		verdict := Check([]byte(combined+strings.Join(lines, "\n")), Options{Release: r})
-		if got := len(verdict.Problems); verdict.Refusal == nil || got != len(lines) {
-			t.Fatalf("got %d problems for %q, want one per line: %v", got, lines, verdict.Problems)
+		lines := someLines.Draw(t, "lines")
+		opts := Options{Release: someRelease.Draw(t, "release")}
+
+		before := Check([]byte(combined+strings.Join(lines, "\n")), opts)
+		if len(before.Problems) != len(lines) {
+			t.Fatalf("problems of %q = %v, want one per line", lines, before.Problems)
+		}
+		if before.Refusal == nil {
+			t.Fatalf("Check accepted %q", lines)
 		}
 
-		var unfixed []string
-		for _, line := range lines {
-			if !strings.HasPrefix(line, verdict.Refusal.Key+"=") {
-				unfixed = append(unfixed, line)
-			}
+		causesRefusal := func(line string) bool { return strings.HasPrefix(line, before.Refusal.Key+"=") }
+		remaining := sliceutil.Reject(lines, causesRefusal)
+		after := Check([]byte(combined+strings.Join(remaining, "\n")), opts)
+
+		// An empty message means that the file is accepted.
+		var got, want string
+		if after.Refusal != nil {
+			got = after.Refusal.Message
 		}
-		next := Check([]byte(combined+strings.Join(unfixed, "\n")), Options{Release: r})
-		if len(unfixed) == 0 {
-			if next.Refusal != nil {
-				t.Fatalf("after fixing %q: got %v, want no problem", lines, next.Refusal)
-			}
-			return
+		if len(remaining) > 0 {
+			want = before.Problems[1].Message
 		}
-		if next.Refusal == nil || next.Refusal.Message != verdict.Problems[1].Message {
-			t.Fatalf("first problem of %q = %v, want %v", unfixed, next.Refusal, verdict.Problems[1])
+		if got != want {
+			t.Fatalf("first problem of %q = %q, want %q", remaining, got, want)
 		}
 	})
 }
@@ -419,7 +283,7 @@ func FuzzCheck(f *testing.F) {
 			t.Fatalf("Check(%q) returned no node", text)
 		}
 		for _, p := range verdict.Problems {
-			if p != nil && p.Message == "" {
+			if p.Message == "" {
 				t.Fatalf("Check(%q) returned the problem %+v, want a message", text, p)
 			}
 		}
@@ -438,7 +302,10 @@ func BenchmarkCheck(b *testing.B) {
 func TestPodNameAsNodeID(t *testing.T) {
 	text := strings.Replace(combined, "node.id=1", "node.id=kafka-0", 1)
 	_, problem := load([]byte(text), Options{Release: release.V4_4})
-	if problem == nil || !strings.Contains(problem.Hint, "pod-index") {
-		t.Errorf("node.id=kafka-0: got %#v, want a hint that mentions pod-index", problem)
+	if problem == nil {
+		t.Fatal("Check accepted node.id=kafka-0, want a problem")
+	}
+	if want := "pod-index"; !strings.Contains(problem.Hint, want) {
+		t.Errorf("hint for node.id=kafka-0 = %q, want it to contain %q", problem.Hint, want)
 	}
 }

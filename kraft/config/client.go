@@ -9,9 +9,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// ParseClientProperties reads a client.properties file as Kafka's tools do, and resolves its provider
-// references. An unresolved reference in a security setting is an error, because its text
-// would be mistaken for a password or a path. All errors have the kind [fault.Usage].
+// ParseClientProperties reads a client.properties file as Kafka's tools do, and resolves
+// its provider references. An unresolved reference in a security setting is an error,
+// because its text would be mistaken for a password or a path. All errors have the kind
+// [fault.Usage].
 func ParseClientProperties(text []byte, opts Options) (map[string]string, error) {
 	props, err := java.ParseProperties(text)
 	if err != nil {
@@ -40,6 +41,7 @@ func isSecuritySetting(key string) bool {
 	return group == "security" || group == "ssl" || group == "sasl"
 }
 
+// unresolvedClientSettingError explains why the reference ref in key has no value.
 func unresolvedClientSettingError(opts Options, key, ref string) error {
 	if opts.Shared {
 		return fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
@@ -62,6 +64,7 @@ func (n *Node) ClientProperties(listener string) (map[string]string, error) {
 // clientProperties is like [Node.ClientProperties], but also returns the key in the node's
 // configuration from which each setting comes.
 func (n *Node) clientProperties(listener string) (settings, sourceKeys map[string]string, err error) {
+	// Controller listeners have their own key for the SASL mechanism.
 	mechanismSource := mechanismKey
 	if n.IsControllerListener(listener) {
 		mechanismSource = "sasl.mechanism.controller.protocol"
@@ -76,6 +79,8 @@ func (n *Node) clientProperties(listener string) (settings, sourceKeys map[strin
 	if err := n.checkResolved(protocol, sourceKeys); err != nil {
 		return settings, sourceKeys, err
 	}
+
+	// checkResolved covers only the keys from securitySettings, so this key is added last.
 	sourceKeys["sasl.mechanism"] = mechanismSource
 	return settings, sourceKeys, nil
 }
@@ -108,13 +113,22 @@ func (n *Node) securitySettings(listener, mechanism string) (settings, sourceKey
 // checkResolved returns an error if a setting that the security protocol uses has an
 // unresolved reference. For example, SASL_PLAINTEXT uses sasl.* but not ssl.*.
 func (n *Node) checkResolved(protocol string, sourceKeys map[string]string) error {
+	usesTLS := strings.Contains(protocol, "SSL")
+	usesSASL := strings.Contains(protocol, "SASL")
+
 	for _, name := range sliceutil.SortedKeys(sourceKeys) {
-		layer, _, _ := strings.Cut(name, ".") // "ssl" or "sasl"
-		isUsed := strings.Contains(protocol, strings.ToUpper(layer))
-		if ref := n.unresolvedRefs[sourceKeys[name]]; ref != "" && isUsed {
+		if strings.HasPrefix(name, "ssl.") && !usesTLS {
+			continue
+		}
+		if strings.HasPrefix(name, "sasl.") && !usesSASL {
+			continue
+		}
+
+		key := sourceKeys[name]
+		if ref := n.unresolvedRefs[key]; ref != "" {
 			return fault.New(fault.Usage,
 				"run the command as the Kafka user in the node's environment, or pass --command-config",
-				"%s: %s: cannot resolve %s in this environment", n.File, sourceKeys[name], ref)
+				"%s: %s: cannot resolve %s in this environment", n.File, key, ref)
 		}
 	}
 	return nil

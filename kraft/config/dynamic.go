@@ -70,16 +70,17 @@ type Effective struct {
 	// caught up with the metadata log: the file, overlaid with the values in the snapshot.
 	Initial *Node
 
-	// Rejection is why the broker's last attempt to apply its dynamic configs fails, or nil.
+	// Rejection is why the broker rejects its dynamic configs, or nil if it accepts them.
 	Rejection *Rejection
 	// Lost are the current dynamic values that are not in effect because of Rejection.
 	Lost []Setting
-	// DependsOnOrder is true if fewer values are lost when Kafka happens to apply the
-	// cluster-wide and the per-broker configs in the other order.
+	// DependsOnOrder is true if the number of lost values depends on whether Kafka applies
+	// the cluster-wide or the per-broker configs first. Either order is possible, and the
+	// other fields describe the order that loses more values.
 	DependsOnOrder bool
 
-	// Returned are the values that were deleted from the metadata but are in effect again,
-	// because the broker's snapshot still contains them.
+	// Returned are the values that come back after the restart: they were deleted from the
+	// metadata, but the broker's snapshot still contains them.
 	Returned []Setting
 	// Ignored are the current dynamic values that Kafka drops one by one, because they are
 	// invalid or cannot be set dynamically.
@@ -101,54 +102,65 @@ func Resolve(startup Startup) *Effective {
 	}
 	version := file.Node.Release
 
+	// The broker starts with the file and, in recent versions, with its snapshot.
 	initial := reconfiguration{startup: &startup, node: file.Node}
 	if loadsSnapshotConfigs.Contains(version) {
 		initial = initial.apply(snapshotSettings(version, startup.Snapshot.Default, FromSnapshotDefault))
 		initial = initial.apply(snapshotSettings(version, startup.Snapshot.Broker, FromSnapshotBroker))
 	}
 
-	defaults, ignoredDefaults := currentSettings(version, startup.Current.Default, FromDefault)
-	own, ignoredOwn := currentSettings(version, startup.Current.Broker, FromBroker)
-	final, lost, dependsOnOrder := initial.applyInWorseOrder(defaults, own)
+	// It then catches up with the metadata log and applies the current configs.
+	clusterWide, ignoredClusterWide := currentSettings(version, startup.Current.Default, FromDefault)
+	perBroker, ignoredPerBroker := currentSettings(version, startup.Current.Broker, FromBroker)
+	final, dependsOnOrder := initial.applyInWorstOrder(clusterWide, perBroker)
 
 	return &Effective{
 		Node:           final.node,
 		Applied:        final.applied,
 		Initial:        initial.node,
 		Rejection:      final.rejection,
-		Lost:           lost,
+		Lost:           final.lostSettings(merge(clusterWide, perBroker)),
 		DependsOnOrder: dependsOnOrder,
-		Returned:       returnedSettings(file.Node, final.applied, defaults, own),
-		Ignored:        slices.Concat(ignoredDefaults, ignoredOwn),
+		Returned:       returnedSettings(file.Node, final.applied, clusterWide, perBroker),
+		Ignored:        slices.Concat(ignoredClusterWide, ignoredPerBroker),
 	}
 }
 
-// returnedSettings computes [Effective.Returned]: the applied values from the snapshot that
-// differ from what the file and the current sets, defaults and own, specify.
-func returnedSettings(file *Node, applied map[string]Setting, defaults, own settingSet) []Setting {
-	wanted := merge(defaults, own)
+// returnedSettings computes [Effective.Returned]. The sets clusterWide and perBroker hold
+// the dynamic configs in the current metadata.
+func returnedSettings(file *Node, applied map[string]Setting, clusterWide, perBroker settingSet) []Setting {
+	current := merge(clusterWide, perBroker)
 
 	var returned []Setting
 	for _, setting := range sortedSettings(applied) {
-		// A current set replaces the whole set of the same scope from the snapshot.
-		wasReplaced := own.exists
+		// A value from the snapshot is a leftover if the metadata no longer has any config
+		// in the same scope.
+		currentScope := perBroker
 		if setting.Source.IsClusterWide() {
-			wasReplaced = defaults.exists
+			currentScope = clusterWide
 		}
-		if !setting.Source.IsSnapshot() || wasReplaced {
+		isLeftover := setting.Source.IsSnapshot() && !currentScope.exists
+		if !isLeftover {
 			continue
 		}
 
-		expected, isSet := file.valueOf(setting.Key)
-		if current, ok := wanted[setting.Key]; ok {
-			expected = current.Value
-			isSet = true
+		// A leftover is harmless if the key would have the same value without it.
+		intended, hasIntended := intendedValue(file, current, setting.Key)
+		if hasIntended && SameValue(file.Release, setting.Key, setting.Value, intended) {
+			continue
 		}
-		if !isSet || !SameValue(file.Release, setting.Key, setting.Value, expected) {
-			returned = append(returned, setting)
-		}
+		returned = append(returned, setting)
 	}
 	return returned
+}
+
+// intendedValue returns the value of key in the current dynamic configs or else in the
+// file, and whether either has one.
+func intendedValue(file *Node, current map[string]Setting, key string) (string, bool) {
+	if setting, ok := current[key]; ok {
+		return setting.Value, true
+	}
+	return file.valueOf(key)
 }
 
 // Listeners returns the listeners whose ports the broker opens. After it has caught up, a
@@ -179,10 +191,11 @@ func (e *Effective) Settings() []Setting {
 
 	settings := map[string]Setting{}
 	for _, entry := range e.Node.Props.EffectiveEntries() {
-		definition, ok := release.LookupConfigKey(e.Node.Release, entry.Key)
-		if !ok || !replacedTopicKeys[definition.Topic] {
-			settings[entry.Key] = Setting{Key: entry.Key, Value: java.Trim(entry.Value), Source: FromFile}
+		definition, isDefined := release.LookupConfigKey(e.Node.Release, entry.Key)
+		if isDefined && replacedTopicKeys[definition.Topic] {
+			continue
 		}
+		settings[entry.Key] = Setting{Key: entry.Key, Value: java.Trim(entry.Value), Source: FromFile}
 	}
 	maps.Copy(settings, e.Applied)
 	return sortedSettings(settings)
@@ -191,9 +204,10 @@ func (e *Effective) Settings() []Setting {
 // WithDynamic returns the configuration that results if a broker accepts all of its valid
 // dynamic configs. Use [Resolve] to find out whether a broker that starts will accept them.
 func (v *Verdict) WithDynamic(dynamic Dynamic) *Effective {
-	defaults, _ := currentSettings(v.Node.Release, dynamic.Default, FromDefault)
-	own, _ := currentSettings(v.Node.Release, dynamic.Broker, FromBroker)
-	applied := merge(defaults, own)
+	// The second results are the invalid values, which the broker ignores.
+	clusterWide, _ := currentSettings(v.Node.Release, dynamic.Default, FromDefault)
+	perBroker, _ := currentSettings(v.Node.Release, dynamic.Broker, FromBroker)
+	applied := merge(clusterWide, perBroker)
 	if len(applied) == 0 {
 		return &Effective{Node: v.Node, Initial: v.Node}
 	}
@@ -201,14 +215,20 @@ func (v *Verdict) WithDynamic(dynamic Dynamic) *Effective {
 }
 
 // Overrides returns the applied values that differ from the file, sorted by key. It omits
-// unknown values, and the keys that do not belong in a file, such as replication throttles.
+// redacted values, provider references, and the keys that do not belong in a file, such
+// as replication throttles.
 func (e *Effective) Overrides(file *Node) []Property {
 	var overrides []Property
 	for _, setting := range sortedSettings(e.Applied) {
-		isDefined := Definition(file.Release, setting.Key) != nil || strings.HasSuffix(setting.Key, ".sasl.jaas.config")
-		inFile, hasValue := file.valueOf(setting.Key)
-		isSame := hasValue && java.Trim(setting.Value) == inFile
-		if isDefined && !isSame && !isOpaque(setting.Value) {
+		// Definition does not find a JAAS key, whose prefix includes a SASL mechanism.
+		isJAASKey := strings.HasSuffix(setting.Key, ".sasl.jaas.config")
+		belongsInFile := isJAASKey || Definition(file.Release, setting.Key) != nil
+		if !belongsInFile || isOpaque(setting.Value) {
+			continue
+		}
+
+		fileValue, hasValue := file.valueOf(setting.Key)
+		if !hasValue || java.Trim(setting.Value) != fileValue {
 			overrides = append(overrides, Property{Key: setting.Key, Value: setting.Value})
 		}
 	}

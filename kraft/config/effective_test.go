@@ -10,26 +10,24 @@ import (
 	"testing"
 )
 
-// TestEffective replays the files that a real Kafka accepted in KRaft mode, and compares each
-// Node with the recorded fields of Kafka's KafkaConfig.
-func TestEffective(t *testing.T) {
+// TestNodeMatchesKafkaConfig replays the files that a real Kafka accepted in KRaft mode,
+// and compares each Node with the recorded fields of Kafka's KafkaConfig.
+func TestNodeMatchesKafkaConfig(t *testing.T) {
 	compared := 0
-	for _, path := range oracleFiles() {
-		for _, row := range readRows(t, path) {
-			if row.Effective == nil || row.Effective.Mode != "kraft" {
-				continue
-			}
-			node, problem := load([]byte(row.Text), row.options(t))
-			if problem != nil {
-				continue // reported by TestVerdicts
-			}
+	for _, row := range readRecordedVerdicts(t) {
+		if row.Effective == nil || row.Effective.Mode != "kraft" {
+			continue
+		}
+		node, problem := load([]byte(row.Text), row.options(t))
+		if problem != nil {
+			continue // reported by TestVerdicts
+		}
 
-			compared++
-			want := row.Effective.summary()
-			got := summarizeNode(node)
-			if got != want {
-				t.Errorf("%s:\n got: %s\nwant: %s", row.ID, got, want)
-			}
+		compared++
+		want := row.Effective.summary()
+		got := summarizeNode(node)
+		if got != want {
+			t.Errorf("values for %s:\n got: %s\nwant: %s", row.ID, got, want)
 		}
 	}
 
@@ -38,7 +36,8 @@ func TestEffective(t *testing.T) {
 	}
 }
 
-// summary formats the values for comparison, with the roles and voters sorted.
+// summary formats the values for comparison. It sorts the roles and voters, and does not
+// distinguish a nil list from an empty one.
 func (e *effectiveRow) summary() string {
 	var voters []string
 	for id, address := range e.QuorumVoters {
@@ -51,21 +50,14 @@ func (e *effectiveRow) summary() string {
 	roles := slices.Clone(e.Roles)
 	slices.Sort(roles)
 
-	return fmt.Sprint(
-		"roles ", roles,
-		" id ", e.NodeID,
-		" listeners ", e.Listeners,
-		" advertised ", e.Advertised,
-		" controllers ", strings.Join(e.Controllers, ","),
-		" inter-broker ", e.InterBroker,
-		" dirs ", strings.Join(e.LogDirs, ","),
-		" metadata ", e.MetadataDir,
-		" map ", e.ProtocolMap,
-		" voters ", voters,
-	)
+	normalized := *e
+	normalized.Mode = "" // a Node has no such field
+	normalized.Roles = roles
+	normalized.QuorumVoters = nil // replaced by voters
+	return fmt.Sprintf("%+v voters:%v", normalized, voters)
 }
 
-// normalizeAddress writes a numeric host in the canonical form that Java resolves it to.
+// normalizeAddress returns a host:port with a numeric host in its canonical form.
 func normalizeAddress(address string) string {
 	colon := strings.LastIndex(address, ":")
 	host := address[:colon]

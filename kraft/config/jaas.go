@@ -18,7 +18,8 @@ type Login struct {
 }
 
 // swallowedOption matches a password option that a missing quotation mark has made part
-// of the preceding value.
+// of the preceding value, together with all text after it. Group 1 is the option's name,
+// such as password or user_bob.
 var swallowedOption = text.LazyRegexp(`(?is)(password|\suser_\S*)\s*=.*`)
 
 // PrintableUsername returns the username option for use in messages. If the value has
@@ -73,12 +74,14 @@ func parseLoginEntry(tokens *java.Tokenizer) (*Login, error) {
 		return nil, errors.New("Invalid login module control flag … in JAAS config")
 	}
 
-	for tokens.Next(); tokens.Type != java.EOF && tokens.Type != ';'; tokens.Next() {
+	tokens.Next()
+	for tokens.Type != java.EOF && tokens.Type != ';' {
 		key, value, ok := parseLoginOption(tokens)
 		if !ok {
 			return nil, errors.New("Value not specified for key … in JAAS config")
 		}
 		login.Options[key] = value
+		tokens.Next()
 	}
 
 	if tokens.Type != ';' {

@@ -28,11 +28,11 @@ const (
 // SupportedMechanisms are the SASL mechanisms with which kraftctl can authenticate.
 var SupportedMechanisms = []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"}
 
-// JVM describes how a node or a client is started, as far as its JAAS file depends on that.
+// JVM holds the properties of a Java process that are needed to find and read its JAAS file.
 type JVM struct {
 	// Properties are the system properties. They can contain secrets.
 	Properties map[string]string
-	// Dir is the working directory, or "" for that of this process.
+	// Dir is the working directory, or "" to use the working directory of kraftctl.
 	Dir string
 	// ReadFile reads the JAAS file with the permissions of the user who chose its path.
 	ReadFile func(name string) ([]byte, error)
@@ -51,14 +51,17 @@ func SystemProperties(options []string) map[string]string {
 }
 
 // ConnectionProperties is like [Node.ClientProperties], but takes the credentials from the
-// node's JAAS file if Kafka would. The origins map each property to the configuration key
-// or JAAS section that sets it.
+// node's JAAS file if Kafka would. The map origins holds, for each property, the
+// configuration key or JAAS section that sets it.
 //
 // Source: JaasContext.loadServerContext and defaultContext.
 func (n *Node) ConnectionProperties(listener string) (properties, origins map[string]string, err error) {
 	properties, origins, err = n.clientProperties(listener)
-	if err != nil || n.findJVM == nil || !needsCredentials(properties) {
+	if err != nil {
 		return properties, origins, err
+	}
+	if n.findJVM == nil || !needsCredentials(properties) {
+		return properties, origins, nil
 	}
 
 	// A server ignores sasl.jaas.config unless it has the listener and mechanism as a prefix.
@@ -67,12 +70,16 @@ func (n *Node) ConnectionProperties(listener string) (properties, origins map[st
 		return properties, origins, nil
 	}
 
+	// The listener's own section takes precedence over the general one.
 	listenerSection := strings.ToLower(listener) + ".KafkaServer"
 	origin, err := n.findJVM(n).addLogin(properties, listenerSection, "KafkaServer")
+	if err != nil {
+		return properties, origins, err
+	}
 	if origin != "" {
 		origins[jaasKey] = origin
 	}
-	return properties, origins, err
+	return properties, origins, nil
 }
 
 // AddClientLogin sets sasl.jaas.config from the KafkaClient section of the JAAS file, if a
@@ -91,65 +98,82 @@ func needsCredentials(properties map[string]string) bool {
 	return usesSASL && slices.Contains(SupportedMechanisms, properties["sasl.mechanism"])
 }
 
-// addLogin sets sasl.jaas.config from the first of the named sections that the JAAS file
-// has, and describes that section. It does nothing if there is no JAAS file.
+// addLogin sets sasl.jaas.config in properties from the first of sectionNames that is not
+// empty in the JAAS file. It returns a description of that section for use in messages.
+// If the JVM has no JAAS file, addLogin changes nothing and returns "".
 func (jvm JVM) addLogin(properties map[string]string, sectionNames ...string) (origin string, err error) {
 	if jvm.Properties[JAASFileProperty] == "" {
 		return "", nil
 	}
-	path, sections, err := jvm.readJAASFile()
+	path, err := jvm.jaasFilePath()
+	if err != nil {
+		return "", err
+	}
+	sections, err := jvm.readJAASFile(path)
 	if err != nil {
 		return "", err
 	}
 
-	for _, name := range sectionNames {
-		if len(sections[name]) == 0 {
-			continue
-		}
-		origin = fmt.Sprintf("section %s of JAAS file %s", name, path)
-		login := selectLogin(sections[name], properties["sasl.mechanism"])
-		for key, value := range login.Options {
-			login.Options[key], err = jvm.expand(value)
-			if err != nil {
-				return "", fault.New(fault.Usage, "", "%s: %w", origin, err)
-			}
-		}
-		properties[jaasKey] = login.format()
-		return origin, nil
+	name, found := sliceutil.Find(sectionNames, func(name string) bool { return len(sections[name]) > 0 })
+	if !found {
+		return "", fault.New(fault.Usage, "", "JAAS file %s has no %s section",
+			path, strings.Join(sectionNames, " or "))
 	}
-	return "", fault.New(fault.Usage, "", "JAAS file %s has no %s section", path, strings.Join(sectionNames, " or "))
+	origin = fmt.Sprintf("section %s of JAAS file %s", name, path)
+
+	login := selectLogin(sections[name], properties["sasl.mechanism"])
+	for key, value := range login.Options {
+		expanded, err := jvm.expand(value)
+		if err != nil {
+			return "", fault.New(fault.Usage, "", "%s: %w", origin, err)
+		}
+		login.Options[key] = expanded
+	}
+	properties[jaasKey] = login.format()
+	return origin, nil
 }
 
-// readJAASFile finds the file as sun.security.provider.ConfigFile does, and parses it.
-func (jvm JVM) readJAASFile() (path string, sections map[string][]*Login, err error) {
+// jaasFilePath locates the JAAS file as sun.security.provider.ConfigFile does. The system
+// property holds either a path or a URL.
+func (jvm JVM) jaasFilePath() (string, error) {
 	// The value starts with = in the form -Dname==FILE, which replaces the JVM's default files.
-	path, err = jvm.expand(strings.TrimPrefix(jvm.Properties[JAASFileProperty], "="))
+	path, err := jvm.expand(strings.TrimPrefix(jvm.Properties[JAASFileProperty], "="))
 	if err != nil {
-		return "", nil, fault.New(fault.Usage, "", "%s: %w", JAASFileProperty, err)
+		return "", fault.New(fault.Usage, "", "%s: %w", JAASFileProperty, err)
 	}
-	if location, err := url.Parse(path); err == nil && location.Scheme == "file" {
+
+	location, err := url.Parse(path)
+	isFileURL := err == nil && location.Scheme == "file"
+	if isFileURL {
 		// Only one of the two is set: Opaque for file:relative, and Path for file:/absolute.
 		path = location.Opaque + location.Path
 	} else if strings.Contains(path, "://") {
-		return "", nil, fault.New(fault.Usage, "", "%s: only local files are supported", JAASFileProperty)
-	}
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(jvm.Dir, path)
+		return "", fault.New(fault.Usage, "", "%s: only local files are supported", JAASFileProperty)
 	}
 
-	data, err := jvm.ReadFile(path)
-	if err != nil {
-		return "", nil, fmt.Errorf("cannot read the JAAS file: %w", err)
+	if filepath.IsAbs(path) {
+		return path, nil
 	}
-	sections, err = parseJAASFile(string(data))
-	if err != nil {
-		return "", nil, fault.New(fault.Usage, "correct the JAAS file", "invalid JAAS file %s: %w", path, err)
-	}
-	return path, sections, nil
+	return filepath.Join(jvm.Dir, path), nil
 }
 
-// propertyReference matches ${name}, and ${{text}}, which Java leaves unchanged.
-var propertyReference = text.LazyRegexp(`(?s)\$\{\{.*?(?:\}\}|\z)|\$\{[^}]*\}`)
+// readJAASFile returns the login modules in each section of the JAAS file at path.
+func (jvm JVM) readJAASFile(path string) (map[string][]*Login, error) {
+	data, err := jvm.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the JAAS file: %w", err)
+	}
+	sections, err := parseJAASFile(string(data))
+	if err != nil {
+		return nil, fault.New(fault.Usage, "correct the JAAS file", "invalid JAAS file %s: %w", path, err)
+	}
+	return sections, nil
+}
+
+// propertyReference matches the forms that Java treats specially in a JAAS file.
+var propertyReference = text.LazyRegexp(`(?s)` +
+	`\$\{\{.*?(?:\}\}|\z)` + // ${{text}}, or an unclosed ${{text, which is left unchanged
+	`|\$\{[^}]*\}`) // ${user.home}, which is replaced
 
 // expand replaces references to system properties (sun.security.util.PropertyExpander). The
 // error does not name the reference, which may be part of a password.
@@ -195,7 +219,9 @@ func selectLogin(section []*Login, mechanism string) *Login {
 	return &Login{Module: selected.Module, Options: options}
 }
 
-// format returns the login as a value of sasl.jaas.config.
+// format returns the login as a value of sasl.jaas.config, with every name and value quoted:
+//
+//	"a.Module" required "password"="x" "username"="admin";
 func (l *Login) format() string {
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace
 	var out strings.Builder

@@ -3,8 +3,8 @@ package config
 import (
 	"io/fs"
 	"maps"
+	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -34,7 +34,8 @@ func TestConnectionProperties(t *testing.T) {
 		option   string // the value of JAASFileProperty, if not /etc/jaas.conf
 		settings string // appended to saslBroker
 		file     string // the content of /etc/jaas.conf
-		want     string // the username, or the error
+		want     string // the selected username
+		wantErr  string // the error message, if any
 	}{
 		{name: "KafkaServer", file: section("KafkaClient", module("client")) + global, want: "global"},
 		{name: "own listener", file: global + section("internal.KafkaServer", module("own")), want: "own"},
@@ -57,68 +58,79 @@ func TestConnectionProperties(t *testing.T) {
 		{name: "file URL", option: "=file:///etc/jaas.conf", file: global, want: "global"},
 		{name: "relative path", option: "jaas.conf", file: global, want: "global"},
 		{
-			name:   "remote URL",
-			option: "https://me:secret@host/jaas.conf",
-			want:   "java.security.auth.login.config: only local files are supported",
+			name:    "remote URL",
+			option:  "https://me:secret@host/jaas.conf",
+			wantErr: "java.security.auth.login.config: only local files are supported",
 		},
-		{name: "missing file", option: "/other", want: "cannot read the JAAS file: file does not exist"},
+		{name: "missing file", option: "/other", wantErr: "cannot read the JAAS file: file does not exist"},
 		{
-			name: "missing section",
-			file: section("KafkaClient", module("client")),
-			want: "JAAS file /etc/jaas.conf has no internal.KafkaServer or KafkaServer section",
+			name:    "missing section",
+			file:    section("KafkaClient", module("client")),
+			wantErr: "JAAS file /etc/jaas.conf has no internal.KafkaServer or KafkaServer section",
 		},
 		{
 			name: "unknown system property",
 			file: section("KafkaServer", module("${secret}")),
-			want: "section KafkaServer of JAAS file /etc/jaas.conf: a value refers to a Java system property " +
+			wantErr: "section KafkaServer of JAAS file /etc/jaas.conf: a value refers to a Java system property " +
 				"that is not set with -D",
 		},
 		{
-			name: "misplaced quotation mark",
-			file: section("KafkaServer", module(`a"secret`)),
-			want: "invalid JAAS file /etc/jaas.conf: line 2: expected '=' after the option name",
+			name:    "misplaced quotation mark",
+			file:    section("KafkaServer", module(`a"secret`)),
+			wantErr: "invalid JAAS file /etc/jaas.conf: line 2: expected '=' after the option name",
 		},
 		{
-			name: "duplicate section",
-			file: global + global,
-			want: "invalid JAAS file /etc/jaas.conf: line 4: expected a section name that is not used yet",
+			name:    "duplicate section",
+			file:    global + global,
+			wantErr: "invalid JAAS file /etc/jaas.conf: line 4: expected a section name that is not used yet",
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			jvm := JVM{Properties: map[string]string{JAASFileProperty: "/etc/jaas.conf", "who": "me"}, Dir: "/etc"}
+			jvm := jvmWithJAASFile(test.file)
 			if test.option != "" {
 				jvm.Properties[JAASFileProperty] = test.option
 			}
-			jvm.ReadFile = func(name string) ([]byte, error) {
-				if strings.ReplaceAll(name, `\`, "/") != "/etc/jaas.conf" {
-					return nil, fs.ErrNotExist
-				}
-				return []byte(test.file), nil
-			}
-
 			options := Options{Release: release.Newest(), FindJVM: func(*Node) JVM { return jvm }}
 			node := Check([]byte(saslBroker+test.settings), options).Node
 
-			if got := usernameOrError(node); got != test.want {
-				t.Errorf("username or error = %q, want %q for the JAAS file:\n%s", got, test.want, test.file)
+			properties, _, err := node.ConnectionProperties("INTERNAL")
+			if test.wantErr != "" {
+				if err == nil || err.Error() != test.wantErr {
+					t.Errorf("ConnectionProperties error = %v, want %q", err, test.wantErr)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatalf("ConnectionProperties: %v", err)
+			}
+
+			login, err := ParseLogin(properties[jaasKey])
+			if err != nil {
+				t.Fatalf("ParseLogin(%q): %v", properties[jaasKey], err)
+			}
+			if got := login.Options["username"]; got != test.want {
+				t.Errorf("username = %q, want %q for the JAAS file:\n%s", got, test.want, test.file)
 			}
 		})
 	}
 }
 
-// usernameOrError returns the SASL username for the INTERNAL listener, or the error message.
-func usernameOrError(node *Node) string {
-	properties, _, err := node.ConnectionProperties("INTERNAL")
-	if err != nil {
-		return err.Error()
+// jvmWithJAASFile returns a JVM that runs in /etc with the system property who=me. Its only
+// file is the JAAS file /etc/jaas.conf, which has the given content.
+func jvmWithJAASFile(content string) JVM {
+	const path = "/etc/jaas.conf"
+	return JVM{
+		Properties: map[string]string{JAASFileProperty: path, "who": "me"},
+		Dir:        "/etc",
+		ReadFile: func(name string) ([]byte, error) {
+			if filepath.ToSlash(name) != path {
+				return nil, fs.ErrNotExist
+			}
+			return []byte(content), nil
+		},
 	}
-	login, err := ParseLogin(properties[jaasKey])
-	if err != nil {
-		return err.Error()
-	}
-	return login.Options["username"]
 }
 
 // FuzzJAASFile checks that errors contain nothing from the file, and that the options of a

@@ -9,13 +9,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// LateFailure is a setting that passes KafkaConfig's validation, but that a component of the node
-// rejects during or after start-up.
+// LateFailure is a setting that passes KafkaConfig's validation, but that a component of
+// the node rejects during or after start-up.
 type LateFailure struct {
 	*Problem
 	Listener string // the affected listener; empty if the setting is not specific to one
 	Stops    bool   // the process exits; if false, it runs but connections to Listener fail
-	Removed  bool   // earlier Kafka versions accept the setting
+	Removed  bool   // the setting names a class that only earlier Kafka versions have
 }
 
 // LateFailures returns the settings that will stop the node or break a listener even
@@ -25,10 +25,12 @@ type LateFailure struct {
 func (n *Node) LateFailures() []LateFailure {
 	var found []LateFailure
 	for _, problem := range n.componentProblems() {
-		if n.IsSet(problem.Key) && !HasReference(n.originals[problem.Key]) {
-			problem.Pos = n.Pos(problem.Key)
-			found = append(found, LateFailure{Problem: problem, Stops: true})
+		// Only explicit values are judged, and the value behind a reference is unknown.
+		if !n.IsSet(problem.Key) || HasReference(n.originals[problem.Key]) {
+			continue
 		}
+		problem.Pos = n.Pos(problem.Key)
+		found = append(found, LateFailure{Problem: problem, Stops: true})
 	}
 
 	// A broker connects to the controller listener, although it does not listen on it.
@@ -45,8 +47,8 @@ func (n *Node) LateFailures() []LateFailure {
 }
 
 // componentProblems returns the exceptions that components other than the listeners throw
-// when they start. The problems have no positions, and include those for keys that are not
-// set; the caller filters them.
+// when they start. The problems have no positions. The checks treat a key that is not set
+// as empty, so the caller must discard the problems with such keys.
 func (n *Node) componentProblems() []*Problem {
 	return slices.Concat(
 		n.builtInClassProblems(),
@@ -62,9 +64,14 @@ func (n *Node) componentProblems() []*Problem {
 //
 // Source: StandardAuthorizer.getConfiguredSuperUsers.
 func (n *Node) superUserProblems() []*Problem {
+	// Other authorizers may accept other forms.
+	if !strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer") {
+		return nil
+	}
+
 	lacksType := func(user string) bool { return !strings.Contains(user, ":") }
 	user, found := sliceutil.Find(java.List(n.original("super.users"), ";"), lacksType)
-	if !found || !strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer") {
+	if !found {
 		return nil
 	}
 	return []*Problem{{
@@ -124,9 +131,6 @@ func (n *Node) socketBufferProblems() []*Problem {
 	return problems
 }
 
-// original returns the trimmed explicit value of key, or "" if the key is not set.
-func (n *Node) original(key string) string { return java.Trim(n.originals[key]) }
-
 // builtInClasses lists the plugin keys for which Kafka has exactly one implementation.
 // KafkaConfig treats their values as strings and does not load the classes.
 var builtInClasses = []struct{ key, class string }{
@@ -135,21 +139,23 @@ var builtInClasses = []struct{ key, class string }{
 	{"metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"},
 }
 
-// builtInClassProblems finds plugin classes that are in Kafka's namespace but do not exist.
+// builtInClassProblems finds, for each plugin key, the first class that is in Kafka's
+// namespace but does not exist.
 func (n *Node) builtInClassProblems() []*Problem {
 	var problems []*Problem
 	for _, builtIn := range builtInClasses {
-		for _, class := range java.List(n.original(builtIn.key), ",") {
-			if strings.HasPrefix(class, "org.apache.kafka.") && class != builtIn.class {
-				problems = append(problems, &Problem{
-					Key:     builtIn.key,
-					Message: "ClassNotFoundException: " + class,
-					Hint: "correct the class name in " + builtIn.key +
-						"; Kafka's built-in class is " + builtIn.class,
-				})
-				break
-			}
+		isMissing := func(class string) bool {
+			return strings.HasPrefix(class, "org.apache.kafka.") && class != builtIn.class
 		}
+		class, found := sliceutil.Find(java.List(n.original(builtIn.key), ","), isMissing)
+		if !found {
+			continue
+		}
+		problems = append(problems, &Problem{
+			Key:     builtIn.key,
+			Message: "ClassNotFoundException: " + class,
+			Hint:    "correct the class name in " + builtIn.key + "; Kafka's built-in class is " + builtIn.class,
+		})
 	}
 	return problems
 }
@@ -172,10 +178,10 @@ func (n *Node) tieredStorageProblems() []*Problem {
 		})
 	}
 
-	isMetadataListener := func(e Endpoint) bool {
-		return strings.EqualFold(e.Name, n.original(listenerKey)) && !n.isControllerEndpoint(e)
-	}
-	if !slices.ContainsFunc(n.Listeners, isMetadataListener) {
+	// The remote log metadata manager must connect to a broker listener.
+	brokerListeners := sliceutil.Reject(n.Listeners, n.isControllerEndpoint)
+	hasConfiguredName := func(e Endpoint) bool { return strings.EqualFold(e.Name, n.original(listenerKey)) }
+	if !slices.ContainsFunc(brokerListeners, hasConfiguredName) {
 		problems = append(problems, &Problem{
 			Key:     listenerKey,
 			Message: "Should be set as a listener name within valid broker listener name list",

@@ -35,45 +35,9 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 	return failures
 }
 
-// saslFailure returns the first SASL failure of a listener, and whether there is one.
+// saslFailure returns a failure for the first setting of a listener that names a Kafka
+// class that does not exist, and whether there is one.
 func (n *Node) saslFailure(listener string) (LateFailure, bool) {
-	problem, wasRemoved := n.findMissingSASLClass(listener)
-	if problem == nil {
-		return LateFailure{}, false
-	}
-	problem.Pos = n.Pos(problem.Key)
-	return LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: wasRemoved}, true
-}
-
-// tlsFailure returns the first TLS failure of a listener, and whether there is one. The
-// keys in settings have no listener prefix.
-func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFailure, bool) {
-	stops := true
-	problem := findTLSSetupProblem(settings)
-	if problem == nil {
-		// At start-up, Kafka tests a handshake only on the inter-broker listener.
-		stops = n.IsBroker() && listener == n.InterBrokerListenerName
-		problem = findTLSHandshakeProblem(settings)
-	}
-	if problem == nil {
-		return LateFailure{}, false
-	}
-
-	if listenerKey := listenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
-		problem.Key = listenerKey
-	}
-	problem.Pos = n.Pos(problem.Key)
-	return LateFailure{Problem: problem, Listener: listener, Stops: stops}, true
-}
-
-// loginPackage is the Java package that contains Kafka's loginModules.
-const loginPackage = "org.apache.kafka.common.security."
-
-var loginModules = []string{"plain.PlainLoginModule", "scram.ScramLoginModule", "oauthbearer.OAuthBearerLoginModule"}
-
-// findMissingSASLClass returns a problem for the first class in the settings of a listener
-// that is in Kafka's namespace but does not exist, and whether earlier versions had it.
-func (n *Node) findMissingSASLClass(listener string) (problem *Problem, wasRemoved bool) {
 	prefix := listenerPrefix(listener)
 	for _, key := range sliceutil.SortedKeys(n.originals) {
 		if !strings.HasPrefix(key, prefix) {
@@ -82,23 +46,73 @@ func (n *Node) findMissingSASLClass(listener string) (problem *Problem, wasRemov
 
 		value := n.originals[key]
 		if n.Release >= release.V4_0 && strings.HasPrefix(value, removedOAuthPackage) {
-			return &Problem{Key: key, Message: classNotFound(value), Hint: movedOAuthClassHint(value)}, true
+			problem := &Problem{
+				Key:     key,
+				Message: classNotFound(value),
+				Pos:     n.Pos(key),
+				Hint:    movedOAuthClassHint(value),
+			}
+			return LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: true}, true
 		}
-		if !strings.HasSuffix(key, ".sasl.jaas.config") {
-			continue
-		}
-
-		login, err := ParseLogin(value)
-		if err != nil {
-			continue
-		}
-		module, isKafkaClass := strings.CutPrefix(login.Module, loginPackage)
-		if isKafkaClass && !slices.Contains(loginModules, module) {
-			hint := "correct the login module in " + key + "; Kafka provides " + loginPackage + text.Or(loginModules)
-			return &Problem{Key: key, Message: "No LoginModule found for " + login.Module, Hint: hint}, false
+		if problem := findUnknownLoginModule(key, value); problem != nil {
+			problem.Pos = n.Pos(key)
+			return LateFailure{Problem: problem, Listener: listener, Stops: true}, true
 		}
 	}
-	return nil, false
+	return LateFailure{}, false
+}
+
+// tlsFailure returns the first TLS failure of a listener, and whether there is one. The
+// keys in settings have no listener prefix.
+func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFailure, bool) {
+	if problem := findTLSSetupProblem(settings); problem != nil {
+		n.locateListenerProblem(listener, problem)
+		return LateFailure{Problem: problem, Listener: listener, Stops: true}, true
+	}
+
+	if problem := findTLSHandshakeProblem(settings); problem != nil {
+		// At start-up, Kafka tests a handshake only on the inter-broker listener.
+		isTestedAtStartup := n.IsBroker() && listener == n.InterBrokerListenerName
+		n.locateListenerProblem(listener, problem)
+		return LateFailure{Problem: problem, Listener: listener, Stops: isTestedAtStartup}, true
+	}
+	return LateFailure{}, false
+}
+
+// locateListenerProblem sets the position of a problem. If the listener overrides the
+// problem's key, it also adds the listener's prefix to the key.
+func (n *Node) locateListenerProblem(listener string, problem *Problem) {
+	if listenerKey := listenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
+		problem.Key = listenerKey
+	}
+	problem.Pos = n.Pos(problem.Key)
+}
+
+// loginPackage is the Java package that contains Kafka's loginModules.
+const loginPackage = "org.apache.kafka.common.security."
+
+var loginModules = []string{"plain.PlainLoginModule", "scram.ScramLoginModule", "oauthbearer.OAuthBearerLoginModule"}
+
+// findUnknownLoginModule returns a problem if key is a JAAS configuration whose login
+// module is in loginPackage but does not exist, and nil otherwise.
+func findUnknownLoginModule(key, value string) *Problem {
+	if !strings.HasSuffix(key, ".sasl.jaas.config") {
+		return nil
+	}
+	login, err := ParseLogin(value)
+	if err != nil {
+		return nil // there is no module name to check
+	}
+
+	module, isKafkaClass := strings.CutPrefix(login.Module, loginPackage)
+	if !isKafkaClass || slices.Contains(loginModules, module) {
+		return nil
+	}
+	return &Problem{
+		Key:     key,
+		Message: "No LoginModule found for " + login.Module,
+		Hint:    "correct the login module in " + key + "; Kafka provides " + loginPackage + text.Or(loginModules),
+	}
 }
 
 var (
@@ -112,7 +126,8 @@ var (
 // findTLSSetupProblem returns the first setting that prevents Kafka from setting up TLS for
 // a listener, or nil.
 func findTLSSetupProblem(settings map[string]string) *Problem {
-	if rules := settings[mappingRulesKey]; settings["security.protocol"] == "SSL" && !HasReference(rules) {
+	rules := settings[mappingRulesKey]
+	if settings["security.protocol"] == "SSL" && !HasReference(rules) {
 		if problem := findInvalidMappingRule(rules); problem != nil {
 			return problem
 		}
@@ -130,7 +145,11 @@ func findTLSSetupProblem(settings map[string]string) *Problem {
 	}
 
 	for _, store := range []string{"ssl.keystore", "ssl.truststore"} {
-		if _, problem := StoreOf(settings, store); problem != nil && !HasReference(settings[store+".type"]) {
+		// The rules for a store depend on its type.
+		if HasReference(settings[store+".type"]) {
+			continue
+		}
+		if _, problem := StoreOf(settings, store); problem != nil {
 			return problem
 		}
 	}
@@ -139,19 +158,23 @@ func findTLSSetupProblem(settings map[string]string) *Problem {
 
 const mappingRulesKey = "ssl.principal.mapping.rules"
 
+// Parts of mappingRulePattern.
+const (
+	textUpToSlash    = `(?:\\.|[^\\/])*/` // a backslash escapes the next character
+	validMappingRule = `DEFAULT|RULE:` + textUpToSlash + textUpToSlash + `[LU]?`
+)
+
 // mappingRulePattern matches the first principal mapping rule and its separator. Group 1
 // is the rule as written, and group 2 is the part of it that is invalid. A valid rule is
 // DEFAULT or looks like RULE:^CN=(.*?),.*$/$1/L.
 //
 // The pattern is not anchored, because Kafka skips the text before a line break that has no
 // comma (SslPrincipalMapper; seen on 4.3.1). It therefore matches every string.
-var mappingRulePattern = text.LazyRegexp(
-	`\s*((?:DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[^\\/])*/[LU]?)?(.*?))\s*(?:,\s*|$)`)
+var mappingRulePattern = text.LazyRegexp(`\s*((?:` + validMappingRule + `)?(.*?))\s*(?:,\s*|$)`)
 
 // findInvalidMappingRule returns a problem for the first invalid rule, or nil.
 func findInvalidMappingRule(rules string) *Problem {
-	for rules != "" {
-		match := mappingRulePattern().FindStringSubmatch(rules)
+	for _, match := range mappingRulePattern().FindAllStringSubmatch(rules, -1) {
 		rule := match[1]
 		unmatched := match[2]
 		if unmatched != "" {
@@ -162,9 +185,6 @@ func findInvalidMappingRule(rules string) *Problem {
 					"optionally followed by L or U",
 			}
 		}
-
-		end := mappingRulePattern().FindStringIndex(rules)[1]
-		rules = rules[end:]
 	}
 	return nil
 }

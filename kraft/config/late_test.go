@@ -6,31 +6,34 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// twoListenerNode configures a combined node with the given security protocols on its two
+// broker listeners. IN is the inter-broker listener, and EXT is for clients.
+func twoListenerNode(inProtocol, extProtocol string) string {
+	return "process.roles=broker,controller\n" +
+		"node.id=1\n" +
+		"controller.quorum.voters=1@c1:9093\n" +
+		"controller.listener.names=CONTROLLER\n" +
+		"inter.broker.listener.name=IN\n" +
+		"listeners=IN://b1:9092,EXT://b1:9094,CONTROLLER://c1:9093\n" +
+		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,IN:" + inProtocol + ",EXT:" + extProtocol + "\n"
+}
+
 // TestLateFailures uses settings that KafkaConfig accepts. The expected failures were
 // observed by starting Kafka 4.4.0 and earlier versions, which TestRefusals in package
 // conformance repeats.
 func TestLateFailures(t *testing.T) {
 	const (
-		// node ends in the middle of the protocol map. IN is the inter-broker listener, and
-		// EXT is for clients.
-		node = "process.roles=broker,controller\n" +
-			"node.id=1\n" +
-			"controller.quorum.voters=1@c1:9093\n" +
-			"controller.listener.names=CONTROLLER\n" +
-			"inter.broker.listener.name=IN\n" +
-			"listeners=IN://b1:9092,EXT://b1:9094,CONTROLLER://c1:9093\n" +
-			"listener.security.protocol.map=CONTROLLER:PLAINTEXT,"
-		internalTLS = node + "IN:SSL,EXT:PLAINTEXT\n"
-		externalTLS = node + "IN:PLAINTEXT,EXT:SSL\n"
-
-		// login ends in the middle of a class name.
-		login = node + "IN:PLAINTEXT,EXT:SASL_PLAINTEXT\n" +
-			"sasl.enabled.mechanisms=PLAIN\n" +
-			"listener.name.ext.plain.sasl.jaas.config=org.apache.kafka.common.security."
-
-		keystore = "ssl.keystore.location=k.p12\nssl.keystore.password=x\n"
-		pem      = "ssl.keystore.type=PEM\n"
+		kafkaSecurity = "org.apache.kafka.common.security."
+		keystore      = "ssl.keystore.location=k.p12\nssl.keystore.password=x\n"
+		pem           = "ssl.keystore.type=PEM\n"
 	)
+	internalTLS := twoListenerNode("SSL", "PLAINTEXT")
+	externalTLS := twoListenerNode("PLAINTEXT", "SSL")
+	withLogin := func(jaasConfig string) string {
+		return twoListenerNode("PLAINTEXT", "SASL_PLAINTEXT") +
+			"sasl.enabled.mechanisms=PLAIN\n" +
+			"listener.name.ext.plain.sasl.jaas.config=" + jaasConfig + "\n"
+	}
 
 	tests := []struct {
 		name string
@@ -81,7 +84,7 @@ func TestLateFailures(t *testing.T) {
 			key:  "listener.name.ext.ssl.truststore.certificates",
 			want: "stops: SSL trust store certs can be specified only for PEM, but trust store type is JKS.",
 		},
-		{name: "no TLS listener", text: node + "IN:PLAINTEXT,EXT:PLAINTEXT\nssl.keystore.password=x\n"},
+		{name: "no TLS listener", text: twoListenerNode("PLAINTEXT", "PLAINTEXT") + "ssl.keystore.password=x\n"},
 		{
 			name: "unknown context",
 			text: externalTLS + keystore + "ssl.protocol=TLS1.3\n",
@@ -137,23 +140,21 @@ func TestLateFailures(t *testing.T) {
 			key:  "ssl.principal.mapping.rules",
 			want: "stops: Invalid rule: `b`, unmatched substring: `b`",
 		},
-		{name: "valid login module", text: login + "plain.PlainLoginModule required user_a=\"b\";\n"},
+		{name: "valid login module", text: withLogin(kafkaSecurity + "plain.PlainLoginModule required user_a=\"b\";")},
 		{
 			name: "misspelled login module",
-			text: login + "plain.PlainLogin required user_a=\"b\";\n",
+			text: withLogin(kafkaSecurity + "plain.PlainLogin required user_a=\"b\";"),
 			key:  "listener.name.ext.plain.sasl.jaas.config",
 			want: "stops: No LoginModule found for org.apache.kafka.common.security.plain.PlainLogin",
 		},
 		{
 			name: "removed OAuth class",
-			text: login + "plain.PlainLoginModule required;\n" +
+			text: withLogin(kafkaSecurity+"plain.PlainLoginModule required;") +
 				"listener.name.ext.oauthbearer.sasl.server.callback.handler.class=" +
-				"org.apache.kafka.common.security.oauthbearer.secured." +
-				"OAuthBearerValidatorCallbackHandler\n",
+				kafkaSecurity + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler\n",
 			key: "listener.name.ext.oauthbearer.sasl.server.callback.handler.class",
 			want: "stops: Class " +
-				"org.apache.kafka.common.security.oauthbearer.secured." +
-				"OAuthBearerValidatorCallbackHandler could not be found.",
+				kafkaSecurity + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler could not be found.",
 		},
 		{
 			name: "custom authorizer",
@@ -222,22 +223,29 @@ func TestLateFailures(t *testing.T) {
 				t.Fatalf("Check rejected the file: %v\n%s", verdict.Refusal, test.text)
 			}
 
-			var gotKey, got string // of the last failure
-			for _, failure := range verdict.Node.LateFailures() {
-				gotKey = failure.Key
-				got = describeFailure(failure)
-				if failure.Pos.IsZero() {
-					t.Errorf("failure %q has no position", failure.Message)
+			failures := verdict.Node.LateFailures()
+			if test.want == "" {
+				if len(failures) > 0 {
+					t.Errorf("LateFailures() = %v, want none for:\n%s", failures, test.text)
 				}
-				if failure.Hint == "" {
-					t.Errorf("failure %q has no hint", failure.Message)
-				}
+				return
 			}
-			if gotKey != test.key {
-				t.Errorf("key of the failure = %q, want %q", gotKey, test.key)
+			if len(failures) != 1 {
+				t.Fatalf("LateFailures() = %v, want one failure for:\n%s", failures, test.text)
 			}
-			if got != test.want {
+
+			failure := failures[0]
+			if failure.Key != test.key {
+				t.Errorf("key of the failure = %q, want %q", failure.Key, test.key)
+			}
+			if got := describeFailure(failure); got != test.want {
 				t.Errorf("failure = %q, want %q for:\n%s", got, test.want, test.text)
+			}
+			if failure.Pos.IsZero() {
+				t.Errorf("failure %q has no position", failure.Message)
+			}
+			if failure.Hint == "" {
+				t.Errorf("failure %q has no hint", failure.Message)
 			}
 		})
 	}

@@ -19,13 +19,13 @@ import (
 // loaded with Utils.loadProps.
 type verdictRow struct {
 	ID         string        `json:"id"`
-	Version    string        `json:"version"`
-	Text       string        `json:"properties_text"`
-	Accepted   bool          `json:"accepted"`
-	Stage      string        `json:"stage"`       // the stage of start-up that failed
-	Error      string        `json:"error"`       // the message of Kafka's exception
-	FromSource bool          `json:"from_source"` // derived from Kafka's source, not observed
-	Effective  *effectiveRow `json:"effective"`
+	Version    string        `json:"version"`         // the Kafka version
+	Text       string        `json:"properties_text"` // the contents of the file
+	Accepted   bool          `json:"accepted"`        // no stage of start-up failed
+	Stage      string        `json:"stage"`           // the stage of start-up that failed
+	Error      string        `json:"error"`           // the message of Kafka's exception
+	FromSource bool          `json:"from_source"`     // derived from Kafka's source, not observed
+	Effective  *effectiveRow `json:"effective"`       // nil if no values were recorded
 }
 
 // effectiveRow holds the values that Kafka computed for an accepted file.
@@ -99,13 +99,18 @@ func readRows(t testing.TB, path string) []verdictRow {
 	return rows
 }
 
-// oracleFiles returns the sample in testdata, or the complete recordings if
+// readRecordedVerdicts returns the sample in testdata, or the complete recordings if
 // KRAFTCTL_ORACLE_DIR names their directory.
-func oracleFiles() []string {
-	if dir := os.Getenv("KRAFTCTL_ORACLE_DIR"); dir != "" {
-		return []string{filepath.Join(dir, "cases.jsonl.gz"), filepath.Join(dir, "keyprobes.jsonl.gz")}
+func readRecordedVerdicts(t testing.TB) []verdictRow {
+	t.Helper()
+	dir := os.Getenv("KRAFTCTL_ORACLE_DIR")
+	if dir == "" {
+		return readRows(t, filepath.Join("testdata", "verdicts.jsonl.gz"))
 	}
-	return []string{filepath.Join("testdata", "verdicts.jsonl.gz")}
+	return slices.Concat(
+		readRows(t, filepath.Join(dir, "cases.jsonl.gz")),
+		readRows(t, filepath.Join(dir, "keyprobes.jsonl.gz")),
+	)
 }
 
 // options returns the Kafka version and the environment in which the verdict was recorded.
@@ -135,7 +140,8 @@ var (
 	wordSeparator = regexp.MustCompile(`[\s,\[\]()]+`)
 )
 
-// normalizeMessage removes differences in white space and in the order of printed collections.
+// normalizeMessage returns the words of a message in sorted order, without Scala's prefixes.
+// Kafka prints some collections in hash order, which Check does not reproduce.
 func normalizeMessage(message string) string {
 	message = strings.ReplaceAll(message, "requirement failed: ", "")
 	words := wordSeparator.Split(scalaCollection.ReplaceAllString(message, "("), -1)
@@ -147,15 +153,13 @@ func normalizeMessage(message string) string {
 // messages.
 func TestVerdicts(t *testing.T) {
 	compared := 0
-	for _, path := range oracleFiles() {
-		for _, row := range readRows(t, path) {
-			if !row.isComparable() {
-				continue
-			}
-
-			compared++
-			checkVerdict(t, row)
+	for _, row := range readRecordedVerdicts(t) {
+		if !row.isComparable() {
+			continue
 		}
+
+		compared++
+		checkVerdict(t, row)
 	}
 
 	if compared == 0 {
@@ -167,36 +171,39 @@ func TestVerdicts(t *testing.T) {
 func checkVerdict(t *testing.T, row verdictRow) {
 	t.Helper()
 	node, problem := load([]byte(row.Text), row.options(t))
-	gotRefused := problem != nil
 
-	switch {
-	case gotRefused != row.refused():
-		t.Errorf("%s: got problem %v, want Kafka's verdict %q", row.ID, problem, row.Error)
-	case gotRefused:
-		if normalizeMessage(problem.Message) != normalizeMessage(row.Error) {
-			t.Errorf("%s: got message %q, want %q", row.ID, problem.Message, row.Error)
+	if !row.refused() {
+		if problem != nil {
+			t.Errorf("%s: Check rejected the file with %q, want no problem", row.ID, problem)
+		} else if node == nil {
+			t.Errorf("%s: Check accepted the file but returned no node", row.ID)
 		}
-	case node == nil:
-		t.Errorf("%s: accepted without a node", row.ID)
+		return
+	}
+
+	if problem == nil {
+		t.Errorf("%s: Check accepted the file, want the problem %q", row.ID, row.Error)
+		return
+	}
+	if normalizeMessage(problem.Message) != normalizeMessage(row.Error) {
+		t.Errorf("%s: message = %q, want %q", row.ID, problem.Message, row.Error)
 	}
 }
 
 // TestUnknownValuesCauseNoRefusal marks each key of each accepted file as unknown in
 // turn. The file must still be accepted.
 func TestUnknownValuesCauseNoRefusal(t *testing.T) {
-	for _, path := range oracleFiles() {
-		for _, row := range readRows(t, path) {
-			if !row.Accepted {
-				continue
-			}
-			opts := row.options(t)
-			props := Check([]byte(row.Text), opts).Node.Props
-			for _, entry := range props.EffectiveEntries() {
-				opts.Overrides = []Property{{Key: entry.Key, Value: "${X}"}}
-				opts.Unknown = []string{entry.Key}
-				if refusal := Check([]byte(row.Text), opts).Refusal; refusal != nil {
-					t.Errorf("%s with %s unknown: got problem %q, want none", row.ID, entry.Key, refusal.Message)
-				}
+	for _, row := range readRecordedVerdicts(t) {
+		if !row.Accepted {
+			continue
+		}
+		opts := row.options(t)
+		props := Check([]byte(row.Text), opts).Node.Props
+		for _, entry := range props.EffectiveEntries() {
+			opts.Overrides = []Property{{Key: entry.Key, Value: "${X}"}}
+			opts.Unknown = []string{entry.Key}
+			if refusal := Check([]byte(row.Text), opts).Refusal; refusal != nil {
+				t.Errorf("%s with %s unknown: got problem %q, want none", row.ID, entry.Key, refusal.Message)
 			}
 		}
 	}

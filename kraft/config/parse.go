@@ -16,25 +16,37 @@ import (
 // missing required key is reported at its place in that order.
 func (c *checker) parseKeys() {
 	for _, def := range release.ConfigKeys(c.Release) {
-		if !c.isSet(def.Name) && def.Kind != release.DefaultRequired {
+		usesDefault := !c.isConfigured(def.Name) && def.Kind != release.DefaultRequired
+		if usesDefault {
 			continue
 		}
-
-		// A value that was copied from an invalid synonym has already been reported.
-		synonym := synonymOf[def.Name]
-		isInvalidCopy := c.failed[synonym] && c.keyAsWritten(def.Name) == c.keyAsWritten(synonym)
-		isValid := false
-		if !c.failed[def.Name] && !isInvalidCopy {
-			isValid = c.parseKey(def)
+		if c.failed[def.Name] || c.sharesValueWithFailedSynonym(def.Name) {
+			// The value is unknown, or its problem has already been reported.
+			c.markUnparsable(def.Name)
+			continue
 		}
-		if !isValid {
-			c.unparsable[def.Name] = true
-			c.failed[def.Name] = true
+		if isValid := c.parseKey(def); !isValid {
+			c.markUnparsable(def.Name)
 		}
 	}
 }
 
-// parseKey checks one key and reports whether its value is valid.
+// sharesValueWithFailedSynonym reports whether the synonym of key has failed, and both
+// keys take their value from the same entry of the file.
+func (c *checker) sharesValueWithFailedSynonym(key string) bool {
+	synonym := synonymOf[key]
+	return c.failed[synonym] && c.keyAsWritten(key) == c.keyAsWritten(synonym)
+}
+
+// markUnparsable makes the getters return the default of key, and skips the steps that
+// read key.
+func (c *checker) markUnparsable(key string) {
+	c.unparsable[key] = true
+	c.failed[key] = true
+}
+
+// parseKey checks one key, reports its problem if there is one, and returns whether the
+// value is valid. For controller.quorum.voters, it also sets c.Voters.
 func (c *checker) parseKey(def *release.ConfigKey) bool {
 	value, ok := c.originals[def.Name]
 	if !ok {
@@ -43,15 +55,17 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 	}
 
 	trimmed := java.Trim(value)
-	number, printed, reason := parseType(def, value)
 	if c.since(release.V4_0) && strings.HasPrefix(trimmed, removedOAuthPackage) {
-		reason = classNotFound(value)
+		c.failWrongType(def, value, classNotFound(value))
+		return false
 	}
-	if reason != "" {
-		c.failWrongType(def, value, reason)
+	parsed, typeError := parseType(def, value)
+	if typeError != "" {
+		c.failWrongType(def, value, typeError)
 		return false
 	}
 
+	// The validators of lists report the position of the invalid item.
 	switch def.Check {
 	case release.CheckValidList, release.CheckDistinctList:
 		return c.checkList(def, trimmed)
@@ -66,9 +80,9 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 		return c.requireNoProblem(bootstrapKey, problem)
 	}
 
-	reason, hint := c.runValidator(def, trimmed, number)
+	reason, hint := c.runValidator(def, parsed)
 	if reason != "" {
-		c.failInvalid(def.Name, printed, reason, hint)
+		c.failInvalid(def.Name, parsed.text, reason, hint)
 		return false
 	}
 	return true
@@ -112,88 +126,98 @@ func invalidValueMessage(key, value, reason string) string {
 // integerBits maps each integer type to its size in bits.
 var integerBits = map[release.ConfigType]int{release.TypeInt: 32, release.TypeLong: 64, release.TypeShort: 16}
 
-// parseType checks that value has the type of def. It returns the numeric value, if the
-// type has one, and the parsed value as Kafka prints it. If the value has the wrong type,
-// reason is Kafka's explanation.
+// A parsedValue is a value that has the type of its key.
+type parsedValue struct {
+	text   string  // the value as Kafka prints it in messages
+	number float64 // the value of a numeric type; 0 for other types
+}
+
+// parseType converts value to the type of def. If the value has the wrong type, reason is
+// Kafka's explanation; otherwise it is empty.
 //
 // Source: ConfigDef.parseType.
-func parseType(def *release.ConfigKey, value string) (number float64, printed, reason string) {
+func parseType(def *release.ConfigKey, value string) (parsed parsedValue, reason string) {
 	trimmed := java.Trim(value)
 	switch def.Type {
 	case release.TypeBoolean:
 		if !strings.EqualFold(trimmed, "true") && !strings.EqualFold(trimmed, "false") {
-			return 0, "", "Expected value to be either true or false"
+			return parsedValue{}, "Expected value to be either true or false"
 		}
 
 	case release.TypeInt, release.TypeLong, release.TypeShort:
 		n, ok := parseInteger(trimmed, integerBits[def.Type])
 		if !ok {
-			return 0, "", "Not a number of type " + def.Type.String()
+			return parsedValue{}, "Not a number of type " + def.Type.String()
 		}
-		return float64(n), fmt.Sprint(n), ""
+		return parsedValue{text: fmt.Sprint(n), number: float64(n)}, ""
 
 	case release.TypeDouble:
 		f, ok := parseDouble(trimmed)
 		if !ok {
-			return 0, "", "Not a number of type DOUBLE"
+			return parsedValue{}, "Not a number of type DOUBLE"
 		}
-		return f, string(java.AppendDouble(nil, f)), ""
+		return parsedValue{text: string(java.AppendDouble(nil, f)), number: f}, ""
 
 	case release.TypeClass:
 		if !isClassName(trimmed) {
-			return 0, "", classNotFound(value)
+			return parsedValue{}, classNotFound(value)
 		}
 	}
-	return 0, trimmed, ""
+	return parsedValue{text: trimmed}, ""
 }
 
 // runValidator applies the validator of def to a value or a list item. If the validator
 // rejects it, runValidator returns Kafka's explanation and a hint. Numbers are compared
 // as in Java, so NaN is within every range.
-func (c *checker) runValidator(def *release.ConfigKey, value string, number float64) (reason, hint string) {
+func (c *checker) runValidator(def *release.ConfigKey, value parsedValue) (reason, hint string) {
 	choices := strings.Split(def.Values, ", ")
 	switch def.Check {
 	case release.CheckRange:
-		if low, ok := parseDouble(def.Min); ok && number < low {
+		if low, ok := parseDouble(def.Min); ok && value.number < low {
 			return "Value must be at least " + def.Min, rangeHint(def)
 		}
-		if high, ok := parseDouble(def.Max); ok && number > high {
+		if high, ok := parseDouble(def.Max); ok && value.number > high {
 			return "Value must be no more than " + def.Max, rangeHint(def)
 		}
 
 	case release.CheckGzipLevel:
-		isDefault := number == -1
-		isOutOfRange := number < 1 || number > 9
-		if isOutOfRange && !isDefault {
+		const (
+			zlibDefault = -1
+			fastest     = 1
+			smallest    = 9
+		)
+		isOutOfRange := value.number < fastest || value.number > smallest
+		if isOutOfRange && value.number != zlibDefault {
 			return "Value must be between 1 and 9 or equal to -1",
 				"set " + def.Name + " to a level from 1 (fastest) to 9 (smallest), or to -1 for the zlib default"
 		}
 
 	case release.CheckPoolSize:
-		if number < -1 || number == 0 {
+		if value.number < -1 || value.number == 0 {
 			return "Value can be -1 or greater than 0",
 				"set " + def.Name + " to 1 or more, or to -1 to use remote.log.manager.thread.pool.size"
 		}
 
 	case release.CheckValidStringFold:
-		if !slices.ContainsFunc(choices, func(choice string) bool { return strings.EqualFold(choice, value) }) {
+		equalsValue := func(choice string) bool { return strings.EqualFold(choice, value.text) }
+		if !slices.ContainsFunc(choices, equalsValue) {
 			return "String must be one of (case insensitive): " + def.Values,
 				"set " + def.Name + " to one of " + def.Values
 		}
 
 	case release.CheckValidString, release.CheckValidList, release.CheckDistinctList:
-		if !slices.Contains(choices, value) {
-			return "String must be one of: " + def.Values, choiceHint(def, value)
+		if !slices.Contains(choices, value.text) {
+			return "String must be one of: " + def.Values, choiceHint(def, value.text)
 		}
 
 	case release.CheckNonEmpty:
-		if value == "" {
+		if value.text == "" {
 			return "String must be non-empty", emptyValueHint(def)
 		}
 
 	case release.CheckMetadataVersion:
-		if _, ok := c.Release.ParseMetadataVersion(value); !ok {
-			return "Version " + value + " is not a valid version",
+		if _, ok := c.Release.ParseMetadataVersion(value.text); !ok {
+			return "Version " + value.text + " is not a valid version",
 				fmt.Sprintf("set %s to a version that Kafka %s supports (up to %s)", def.Name, c.Release, def.Default)
 		}
 	}
@@ -203,19 +227,18 @@ func (c *checker) runValidator(def *release.ConfigKey, value string, number floa
 // checkList reports whether a list is valid. It implements ConfigDef.ValidList, both
 // before KIP-1161 (CheckValidList) and since (CheckDistinctList).
 func (c *checker) checkList(def *release.ConfigKey, value string) bool {
-	isDistinct := def.Check == release.CheckDistinctList
+	// Only the newer validator rejects empty lists and empty items.
+	isStrict := def.Check == release.CheckDistinctList
 	if value == "" {
-		validValues := "any non-empty value"
-		if def.Values != "" {
-			validValues = "[" + def.Values + "]"
+		if isStrict && !def.EmptyAllowed {
+			c.fail(def.Name, emptyListMessage(def), emptyValueHint(def))
+			return false
 		}
-		return c.require(!isDistinct || def.EmptyAllowed, def.Name,
-			"Configuration '"+def.Name+"' must not be empty. Valid values include: "+validValues,
-			emptyValueHint(def))
+		return true
 	}
 
 	for _, item := range splitOnCommas(value) {
-		if item.text == "" && isDistinct {
+		if item.text == "" && isStrict {
 			c.failAt(def.Name, c.valuePosAt(def.Name, item.offset),
 				"Configuration '"+def.Name+"' values must not be empty.",
 				"remove the extra comma from "+def.Name)
@@ -225,12 +248,20 @@ func (c *checker) checkList(def *release.ConfigKey, value string) bool {
 		if def.Values == "" {
 			continue // any item is allowed
 		}
-		const noNumber = 0 // list items are strings
-		if reason, hint := c.runValidator(def, item.text, noNumber); reason != "" {
+		if reason, hint := c.runValidator(def, parsedValue{text: item.text}); reason != "" {
 			problem := c.failInvalid(def.Name, item.text, reason, hint)
 			problem.Pos = c.valuePosAt(def.Name, item.offset)
 			return false
 		}
 	}
 	return true
+}
+
+// emptyListMessage returns Kafka's message for a list that must not be empty.
+func emptyListMessage(def *release.ConfigKey) string {
+	validValues := "any non-empty value"
+	if def.Values != "" {
+		validValues = "[" + def.Values + "]"
+	}
+	return "Configuration '" + def.Name + "' must not be empty. Valid values include: " + validValues
 }

@@ -116,7 +116,7 @@ func (c *checker) requireNoProblem(key string, problem *Problem) bool {
 
 // firstSetKey returns the first of keys that is set, or keys[0] if none is.
 func (c *checker) firstSetKey(keys ...string) string {
-	if key, ok := sliceutil.Find(keys, c.isSet); ok {
+	if key, ok := sliceutil.Find(keys, c.isConfigured); ok {
 		return key
 	}
 	return keys[0]

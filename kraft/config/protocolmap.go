@@ -18,10 +18,14 @@ const plaintext = "PLAINTEXT"
 // securityProtocols is the set of valid security protocols.
 var securityProtocols = map[string]bool{plaintext: true, "SSL": true, "SASL_PLAINTEXT": true, "SASL_SSL": true}
 
+// isSSLOrSASL reports whether name is a security protocol other than PLAINTEXT.
 func isSSLOrSASL(name string) bool { return name != plaintext && securityProtocols[name] }
 
-// readProtocolMap sets c.ProtocolMap to the valid entries of the map and returns the first
-// problem, without reporting it.
+// readProtocolMap sets c.ProtocolMap to the valid entries of listener.security.protocol.map
+// and returns the first problem, without reporting it.
+//
+// Like the other methods in this file, it continues after a problem, so that the map is as
+// complete as possible even for a file that Kafka rejects.
 func (c *checker) readProtocolMap() *Problem {
 	entries, firstProblem := c.parseMap(protocolMapKey)
 
@@ -31,8 +35,8 @@ func (c *checker) readProtocolMap() *Problem {
 		lastEntry[entry.key] = entry
 	}
 
-	// The order decides which error Kafka reports. Since 3.8 it iterates over a Java
-	// HashMap. Earlier versions use a Scala map, which keeps a few entries in order.
+	// Kafka reports the first invalid entry that it visits. Since 3.8 it iterates over a
+	// Java HashMap. Earlier versions use a Scala map, which keeps the order of a small map.
 	names := entryKeys(entries)
 	if c.since(release.V3_8) {
 		names = java.HashOrder(names, java.StringHash, java.DefaultBuckets)
@@ -53,7 +57,7 @@ func (c *checker) readProtocolMap() *Problem {
 	}
 
 	// Only a KRaft node that uses the default map gets implicit entries.
-	if c.isSet(protocolMapKey) || isZooKeeperBroker(c) {
+	if c.isConfigured(protocolMapKey) || isZooKeeperBroker(c) {
 		return nil
 	}
 	return c.addImplicitProtocols()
@@ -94,7 +98,22 @@ func (c *checker) addImplicitProtocols() *Problem {
 		return nil
 	}
 
-	var firstProblem *Problem
+	hasSecureListener, nameProblem := c.findSecureListener()
+	if hasSecureListener {
+		return nameProblem
+	}
+
+	duplicateProblem := c.mapControllerListenersToPlaintext()
+	if nameProblem != nil {
+		return nameProblem
+	}
+	return duplicateProblem
+}
+
+// findSecureListener reports whether an entry of listeners is named after an SSL or SASL
+// protocol. The search ends at such an entry. It also returns a problem for the first
+// visited entry whose name cannot be parsed.
+func (c *checker) findSecureListener() (found bool, firstProblem *Problem) {
 	for _, item := range c.listItems(listenersKey) {
 		name, ok := c.parseListenerName(item.text)
 		if !ok && firstProblem == nil {
@@ -102,15 +121,10 @@ func (c *checker) addImplicitProtocols() *Problem {
 			firstProblem = c.problemAt(listenersKey, item.offset, message, endpointFormHint)
 		}
 		if isSSLOrSASL(name) {
-			return firstProblem
+			return true, firstProblem
 		}
 	}
-
-	duplicateProblem := c.mapControllerListenersToPlaintext()
-	if firstProblem != nil {
-		return firstProblem
-	}
-	return duplicateProblem
+	return false, firstProblem
 }
 
 // mapControllerListenersToPlaintext adds all controller listeners to c.ProtocolMap. It
@@ -122,8 +136,8 @@ func (c *checker) mapControllerListenersToPlaintext() *Problem {
 			continue // already in the default map
 		}
 
-		isRejected := c.since(release.V4_1) && slices.Contains(c.ControllerListenerNames[:i], name)
-		if isRejected && firstProblem == nil {
+		isRepeated := slices.Contains(c.ControllerListenerNames[:i], name)
+		if isRepeated && c.since(release.V4_1) && firstProblem == nil {
 			firstProblem = duplicateListenerProblem(name, plaintext, plaintext)
 			firstProblem.Key = controllerNamesKey
 		}
@@ -156,7 +170,10 @@ func (c *checker) parseListenerName(entry string) (name string, ok bool) {
 // no security protocol. Kafka maps controller listeners implicitly, so the real cause can
 // be a mistake in controller.listener.names.
 func (c *checker) unmappedListenerProblem(name, message string) *Problem {
-	isMisspelling := func(written string) bool { return written != name && strings.EqualFold(java.Trim(written), name) }
+	// A misspelling differs from name only in case or in surrounding spaces.
+	isMisspelling := func(written string) bool {
+		return written != name && strings.EqualFold(java.Trim(written), name)
+	}
 	misspelling, isMisspelled := sliceutil.Find(c.ControllerListenerNames, isMisspelling)
 	lacksControllerNames := c.Roles.Controller && len(c.ControllerListenerNames) == 0
 
@@ -166,7 +183,7 @@ func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 		problem.Code = ControllerListenerMissing
 		problem.Hint = fmt.Sprintf("change %q to %s in controller.listener.names; the name must match exactly",
 			misspelling, name)
-	case lacksControllerNames && !c.isSet(protocolMapKey):
+	case lacksControllerNames && !c.isConfigured(protocolMapKey):
 		problem.Code = ControllerNamesMissing
 		problem.Hint = "set controller.listener.names to the name of the controllers' listener"
 	default:

@@ -27,72 +27,43 @@ const (
 	directoryProvider = providerPackage + "DirectoryConfigProvider"
 )
 
-// HasReference reports whether value refers to a config provider, a variable or a
-// template, in which case the running node may see a different value.
-func HasReference(value string) bool {
-	return strings.Contains(value, "${") || strings.Contains(value, "{{")
-}
-
-// A reference is a ${provider:path:key} in a value.
-type reference struct {
-	provider string
-	path     string // empty in the form ${provider:key}
-	key      string
-
-	text   string // the whole reference as written
-	offset int    // in bytes from the start of the value
-}
-
-// referencePattern is Kafka's ConfigTransformer.DEFAULT_PATTERN. Its groups are the
-// provider, the optional path and the key, as in ${file:/etc/secrets:password}.
-var referencePattern = text.LazyRegexp(`\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}`)
-
-// findReferences returns the references in value from left to right.
-func findReferences(value string) []reference {
-	// Most values have no reference, and then the pattern need not be compiled.
-	if !strings.Contains(value, "${") {
-		return nil
-	}
-
-	var refs []reference
-	for _, bounds := range referencePattern().FindAllStringIndex(value, -1) {
-		start := bounds[0]
-		end := bounds[1]
-		match := referencePattern().FindStringSubmatch(value[start:end])
-		refs = append(refs, reference{
-			provider: match[1],
-			path:     match[2],
-			key:      match[3],
-			text:     match[0],
-			offset:   start,
-		})
-	}
-	return refs
-}
-
-// resolveProviders replaces the references in all values. Like Kafka, it ignores a
-// provider that has no class.
+// resolveProviders replaces the references in all values, except in the settings of the
+// providers themselves. If a provider cannot be loaded, no reference is replaced.
 //
 // Source: AbstractConfig.resolveConfigVariables and ConfigTransformer.
 func (c *checker) resolveProviders() {
-	classes := map[string]string{}
-	for _, name := range java.Split(c.originals[providersKey], ",") {
-		key := providersKey + "." + name + ".class"
-		class, ok := c.originals[key]
-		if ok && !c.failed[key] && !c.canLoadProvider(class) {
-			c.failInvalid(key, class, "Could not load config provider class or one of its dependencies",
-				"correct the class name in "+key+"; Kafka provides FileConfigProvider, DirectoryConfigProvider and "+
-					"(since 3.5) EnvVarConfigProvider in "+strings.TrimSuffix(providerPackage, "."))
-			return
-		}
-		classes[name] = class
+	classes, ok := c.readProviderClasses()
+	if !ok {
+		return
 	}
-
 	for _, entry := range c.Props.EffectiveEntries() {
 		if !strings.HasPrefix(entry.Key, providersKey+".") {
 			c.originals[entry.Key] = c.resolveValue(entry, classes)
 		}
 	}
+}
+
+// readProviderClasses returns the class of each provider in config.providers, by name. If a
+// class cannot be loaded, it reports the problem and returns false.
+func (c *checker) readProviderClasses() (classes map[string]string, ok bool) {
+	classes = map[string]string{}
+	for _, name := range java.Split(c.originals[providersKey], ",") {
+		key := providersKey + "." + name + ".class"
+		class, hasClass := c.originals[key]
+		if !hasClass {
+			continue // Kafka ignores such a provider
+		}
+
+		// A class that is listed in Options.Unknown cannot be checked.
+		if !c.failed[key] && !c.canLoadProvider(class) {
+			c.failInvalid(key, class, "Could not load config provider class or one of its dependencies",
+				"correct the class name in "+key+"; Kafka provides FileConfigProvider, DirectoryConfigProvider and "+
+					"(since 3.5) EnvVarConfigProvider in "+strings.TrimSuffix(providerPackage, "."))
+			return nil, false
+		}
+		classes[name] = class
+	}
+	return classes, true
 }
 
 // canLoadProvider reports whether the node may be able to load a provider class. Any valid
@@ -111,7 +82,10 @@ func (c *checker) resolveValue(entry java.Entry, classes map[string]string) stri
 	copied := 0 // the number of bytes of entry.Value that resolved already covers
 	for _, ref := range findReferences(entry.Value) {
 		class := classes[ref.provider]
-		value, found, problem := c.lookUp(class, ref)
+		value, found, problem := c.queryProvider(class, ref)
+
+		// Without a declared provider, Kafka also leaves the text as it is. The real value
+		// is therefore unknown only if the provider is declared.
 		if !found && class != "" {
 			c.unresolvedRefs[entry.Key] = ref.text
 		}
@@ -140,66 +114,104 @@ type Lookup struct {
 	Hint  string // how to fix Error
 }
 
-// lookUp is like runProvider, but honors [Options.Lookups] and records the result.
-func (c *checker) lookUp(class string, ref reference) (value string, found bool, problem *Problem) {
-	earlier, isRecorded := c.opts.Lookups[ref.text]
-	switch {
-	case c.opts.Lookups == nil:
+// queryProvider returns the value for ref, or the exception that its provider throws. It
+// replays [Options.Lookups] if that is set, and otherwise runs the provider. The result is
+// recorded for [Verdict.Lookups].
+func (c *checker) queryProvider(class string, ref reference) (value string, found bool, problem *Problem) {
+	if c.opts.Lookups != nil {
+		value, found, problem = c.replayLookup(ref)
+	} else {
 		value, found, problem = c.runProvider(class, ref)
-	case earlier.Error != "":
-		problem = newProblem(earlier.Error, earlier.Hint)
-	default:
-		value = earlier.Value
-		found = isRecorded
 	}
 
 	if c.lookups == nil {
 		c.lookups = map[string]Lookup{}
 	}
-	if problem != nil {
+	switch {
+	case problem != nil:
 		c.lookups[ref.text] = Lookup{Error: problem.Message, Hint: problem.Hint}
-	} else if found {
+	case found:
 		c.lookups[ref.text] = Lookup{Value: value}
 	}
 	return value, found, problem
 }
 
+// replayLookup returns the result that an earlier check recorded for ref.
+func (c *checker) replayLookup(ref reference) (value string, found bool, problem *Problem) {
+	recorded, found := c.opts.Lookups[ref.text]
+	if recorded.Error != "" {
+		return "", false, newProblem(recorded.Error, recorded.Hint)
+	}
+	return recorded.Value, found, nil
+}
+
 // runProvider returns the value that a provider class has for ref, or the exception that
 // it throws. It finds no value for a class that is not built into Kafka.
 func (c *checker) runProvider(class string, ref reference) (value string, found bool, problem *Problem) {
-	if class == envProvider {
+	switch class {
+	case envProvider:
 		return c.runEnvProvider(ref)
-	}
-
-	readFile := c.opts.ReadFile
-	if readFile == nil && c.opts.Disk != nil {
-		readFile = c.opts.Disk.ReadFile
-	}
-	if ref.path == "" || readFile == nil || !c.isPathAllowed(ref) {
-		return "", false, nil
-	}
-
-	switch {
-	case class == directoryProvider && !strings.Contains(ref.key, "/"):
-		// The key is the name of a file in the directory. An unreadable file is not an error.
-		data, err := readFile(path.Join(ref.path, ref.key))
-		return string(data), err == nil, nil
-
-	case class == fileProvider:
-		// The path names a properties file, and the key is one of its properties.
-		data, err := readFile(ref.path)
-		if err != nil {
-			return "", false, c.unreadableFileProblem(ref.path, err)
-		}
-		props, err := java.ParseProperties(escapeNonASCII(data))
-		if err != nil {
-			return "", false, newProblem(err.Error(), "correct the \\u escape in "+ref.path)
-		}
-		value, found = props.Get(ref.key)
+	case fileProvider:
+		return c.runFileProvider(ref)
+	case directoryProvider:
+		value, found = c.runDirectoryProvider(ref)
 		return value, found, nil
-
 	default:
 		return "", false, nil
+	}
+}
+
+// runFileProvider emulates FileConfigProvider. The path of ref names a properties file,
+// and the key is one of its properties.
+func (c *checker) runFileProvider(ref reference) (value string, found bool, problem *Problem) {
+	readFile := c.fileReaderFor(ref)
+	if readFile == nil {
+		return "", false, nil
+	}
+
+	data, err := readFile(ref.path)
+	if errors.Is(err, fsx.ErrSharedConfig) {
+		// kraftctl declined to read the file, but Kafka may still be able to read it.
+		return "", false, nil
+	}
+	if err != nil {
+		return "", false, c.unreadableFileProblem(ref.path, err)
+	}
+
+	props, err := java.ParseProperties(escapeNonASCII(data))
+	if err != nil {
+		return "", false, newProblem(err.Error(), "correct the \\u escape in "+ref.path)
+	}
+	value, found = props.Get(ref.key)
+	return value, found, nil
+}
+
+// runDirectoryProvider emulates DirectoryConfigProvider. The path of ref names a directory,
+// and the key names a file directly in it. An unreadable file is not an error.
+func (c *checker) runDirectoryProvider(ref reference) (value string, found bool) {
+	readFile := c.fileReaderFor(ref)
+	if readFile == nil || strings.Contains(ref.key, "/") {
+		return "", false
+	}
+	data, err := readFile(path.Join(ref.path, ref.key))
+	if err != nil {
+		return "", false
+	}
+	return string(data), true
+}
+
+// fileReaderFor returns the function with which a provider reads the path of ref. It returns
+// nil if ref has no allowed path, or if the options supply no files.
+func (c *checker) fileReaderFor(ref reference) func(name string) ([]byte, error) {
+	switch {
+	case ref.path == "" || !c.isPathAllowed(ref):
+		return nil
+	case c.opts.ReadFile != nil:
+		return c.opts.ReadFile
+	case c.opts.Disk != nil:
+		return c.opts.Disk.ReadFile
+	default:
+		return nil
 	}
 }
 
@@ -210,14 +222,25 @@ func (c *checker) runEnvProvider(ref reference) (value string, found bool, probl
 			"write the reference as ${env:NAME}, with only one colon")
 	}
 
-	// A pattern that Go cannot compile may be valid in Java, so it excludes nothing.
-	pattern := c.providerParam(ref, "allowlist.pattern")
-	allowlist, err := regexp.Compile("^(?:" + pattern + ")$")
-	isAllowed := pattern == "" || err != nil || allowlist.MatchString(ref.key)
-	if isAllowed && c.opts.Env != nil {
-		value, found = c.opts.Env(ref.key)
+	if c.opts.Env == nil || !c.isVariableAllowed(ref) {
+		return "", false, nil
 	}
+	value, found = c.opts.Env(ref.key)
 	return value, found, nil
+}
+
+// isVariableAllowed reports whether the provider's allowlist.pattern parameter permits
+// reading the environment variable that ref names.
+func (c *checker) isVariableAllowed(ref reference) bool {
+	pattern := c.providerParam(ref, "allowlist.pattern")
+	if pattern == "" {
+		return true
+	}
+	allowlist, err := regexp.Compile("^(?:" + pattern + ")$")
+	if err != nil {
+		return true // a pattern that Go cannot compile may be valid in Java
+	}
+	return allowlist.MatchString(ref.key)
 }
 
 // providerParam returns a parameter of the provider that ref names.
@@ -237,12 +260,8 @@ func (c *checker) isPathAllowed(ref reference) bool {
 }
 
 // unreadableFileProblem returns the exception of FileConfigProvider for a file that could
-// not be read. It returns nil if Kafka's user may still be able to read the file.
+// not be read.
 func (c *checker) unreadableFileProblem(file string, err error) *Problem {
-	if errors.Is(err, fsx.ErrSharedConfig) {
-		return nil
-	}
-
 	hint := "create " + file + ", or correct the path in the reference"
 	if errors.Is(err, fs.ErrPermission) && c.opts.User != "" {
 		hint = "make " + file + " readable by " + c.opts.User + "; kraftctl reads the file as that user"
@@ -265,7 +284,7 @@ func escapeNonASCII(data []byte) []byte {
 
 // explainUnresolved describes why the provider class found no value for ref.
 func (c *checker) explainUnresolved(entry java.Entry, ref reference, class string) Unresolved {
-	u := Unresolved{
+	unresolved := Unresolved{
 		Key:       entry.Key,
 		Pos:       entry.PositionAt(ref.offset),
 		Reference: ref.text,
@@ -275,22 +294,23 @@ func (c *checker) explainUnresolved(entry java.Entry, ref reference, class strin
 	isBuiltIn := class == envProvider || class == fileProvider || class == directoryProvider
 	switch {
 	case class == "":
-		u.Reason = "config.providers does not list the provider " + ref.provider
-		u.Hint = "add " + ref.provider + " to config.providers and set config.providers." + ref.provider + ".class"
+		unresolved.Reason = "config.providers does not list the provider " + ref.provider
+		unresolved.Hint = "add " + ref.provider + " to config.providers and set config.providers." +
+			ref.provider + ".class"
 	case !isBuiltIn:
-		u.Class = class
-		u.Reason = "kraftctl cannot run " + class
-		u.Hint = "use one of Kafka's built-in config providers"
+		unresolved.Class = class
+		unresolved.Reason = "kraftctl cannot run " + class
+		unresolved.Hint = "use one of Kafka's built-in config providers"
 	case c.opts.Shared:
-		u.Reason = fsx.ErrSharedConfig.Error()
-		u.Hint = "make the configuration file writable only by its owner (chmod go-w)"
+		unresolved.Reason = fsx.ErrSharedConfig.Error()
+		unresolved.Hint = "make the configuration file writable only by its owner (chmod go-w)"
 	case c.opts.User != "":
-		u.Reason = "no value was found when reading as " + c.opts.User + ", the node's user"
-		u.Hint = "run this command as " + c.opts.User + " with the node's environment variables and files"
+		unresolved.Reason = "no value was found when reading as " + c.opts.User + ", the node's user"
+		unresolved.Hint = "run this command as " + c.opts.User + " with the node's environment variables and files"
 	case class == envProvider:
-		u.Hint = "run this command with the same environment variables as the node"
+		unresolved.Hint = "run this command with the same environment variables as the node"
 	default:
-		u.Hint = "add the value to the file or directory that the reference names"
+		unresolved.Hint = "add the value to the file or directory that the reference names"
 	}
-	return u
+	return unresolved
 }

@@ -47,33 +47,46 @@ config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConf
 `
 
 func TestProvidersResolve(t *testing.T) {
-	tests := map[string]string{
-		"${env:NODE_ID}":                   "4",
-		"a${env:NODE_ID}b${env:NODE_ID}":   "a4b4",
-		"${file:/etc/ids.properties:id}":   "5",
-		"${file:/etc/ids.properties:rack}": "zürich",
-		"${dir:/run/secrets:node.id}":      "6",
-		"${env:NOPE}":                      "${env:NOPE}",
-		"${env:NOPE}${env:NODE_ID}":        "${env:NOPE}4",
-		"${dir:/run/secrets:sub}":          "${dir:/run/secrets:sub}",
-		"${dir:/nowhere:x}":                "${dir:/nowhere:x}",
-		"${file:/etc/ids.properties:no}":   "${file:/etc/ids.properties:no}",
-		"${other:x}":                       "${other:x}",
-		"${nothing}":                       "${nothing}",
-		"${env:NODE_ID":                    "${env:NODE_ID",
-		"${file::x}":                       "${file::x}",
-		"$${env:NODE_ID}":                  "$4",
-		"${env:NODE_ID}}":                  "4}",
+	tests := []struct {
+		name  string
+		value string
+		want  string // empty if the value must stay unchanged
+	}{
+		{name: "variable", value: "${env:NODE_ID}", want: "4"},
+		{name: "two references", value: "a${env:NODE_ID}b${env:NODE_ID}", want: "a4b4"},
+		{name: "file", value: "${file:/etc/ids.properties:id}", want: "5"},
+		{name: "UTF-8 file", value: "${file:/etc/ids.properties:rack}", want: "zürich"},
+		{name: "directory", value: "${dir:/run/secrets:node.id}", want: "6"},
+		{name: "one of two variables is missing", value: "${env:NOPE}${env:NODE_ID}", want: "${env:NOPE}4"},
+		{name: "extra dollar sign", value: "$${env:NODE_ID}", want: "$4"},
+		{name: "extra brace", value: "${env:NODE_ID}}", want: "4}"},
+
+		{name: "missing variable", value: "${env:NOPE}"},
+		{name: "subdirectory", value: "${dir:/run/secrets:sub}"},
+		{name: "missing directory", value: "${dir:/nowhere:x}"},
+		{name: "missing key", value: "${file:/etc/ids.properties:no}"},
+		{name: "undeclared provider", value: "${other:x}"},
+		{name: "no provider", value: "${nothing}"},
+		{name: "unclosed reference", value: "${env:NODE_ID"},
+		{name: "empty path", value: "${file::x}"},
 	}
-	for reference, want := range tests {
-		node, problem := load([]byte(combined+providerLines+"broker.rack="+reference), providerOptions(release.V4_4))
-		if problem != nil {
-			t.Errorf("broker.rack=%s: problem = %v, want none", reference, problem)
-			continue
-		}
-		if got, _ := node.Text("broker.rack"); got != want {
-			t.Errorf("broker.rack=%s resolves to %q, want %q", reference, got, want)
-		}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			line := "broker.rack=" + test.value
+			node, problem := load([]byte(combined+providerLines+line), providerOptions(release.V4_4))
+			if problem != nil {
+				t.Fatalf("%s: problem = %v, want none", line, problem)
+			}
+
+			want := test.want
+			if want == "" {
+				want = test.value
+			}
+			if got, _ := node.Text("broker.rack"); got != want {
+				t.Errorf("%s resolves to %q, want %q", line, got, want)
+			}
+		})
 	}
 }
 
@@ -93,7 +106,7 @@ func TestCheckListsUnresolvedReferences(t *testing.T) {
 		t.Errorf("first reference: Key = %v, want %v", first.Key, want)
 	}
 	// broker.rack follows the 10 lines of combined and providerLines.
-	if want := at(11, 14); first.Pos != want {
+	if want := at(11, len("broker.rack=a")+1); first.Pos != want {
 		t.Errorf("first reference: Pos = %v, want %v", first.Pos, want)
 	}
 	if want := "${env:NOPE}"; first.Reference != want {
@@ -187,8 +200,11 @@ func TestProviderParameters(t *testing.T) {
 	if problem != nil {
 		t.Fatal(problem)
 	}
-	if got, _ := node.Text("broker.rack"); got != "4${env:SECRET}${file:/etc/ids.properties:id}" {
-		t.Errorf("broker.rack = %q, want only NODE_ID resolved", got)
+
+	// The parameters exclude SECRET and the file.
+	const want = "4${env:SECRET}${file:/etc/ids.properties:id}"
+	if got, _ := node.Text("broker.rack"); got != want {
+		t.Errorf("broker.rack = %q, want %q", got, want)
 	}
 }
 

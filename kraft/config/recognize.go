@@ -22,7 +22,7 @@ var (
 	// clientKeys show that a program connects to Kafka.
 	clientKeys = []string{"bootstrap.servers", "group.id", "metadata.broker.list"}
 
-	// sharedPrefixes begin keys that are no evidence either way: clients and plugins use them too.
+	// sharedPrefixes are the prefixes of keys that nodes, clients and plugins all use.
 	sharedPrefixes = []string{"ssl.", "sasl.", "security.", "confluent.", "metric", "config.providers", "zookeeper."}
 )
 
@@ -34,7 +34,7 @@ var (
 func IsNodeConfig(text []byte) bool {
 	const (
 		conclusiveNodeKeys = 3 // this many nodeKeys outweigh all other keys
-		minBrokerKeys      = 2
+		minBrokerKeys      = 2 // fewer are not enough to call a file "mostly broker settings"
 	)
 
 	props, _ := java.ParseProperties(text) // the readable part of a malformed file is enough
@@ -46,7 +46,9 @@ func IsNodeConfig(text []byte) bool {
 	listeners, _ := props.Get(listenersKey)
 	servesHTTP := strings.HasPrefix(listeners, "http://") || strings.HasPrefix(listeners, "https://")
 	switch {
-	case nodeKeyCount == 0 || servesHTTP:
+	case nodeKeyCount == 0:
+		return false
+	case servesHTTP: // such as Schema Registry
 		return false
 	case nodeKeyCount >= conclusiveNodeKeys:
 		return true
@@ -56,7 +58,7 @@ func IsNodeConfig(text []byte) bool {
 
 	broker, foreign := countBrokerKeys(props)
 	if broker == 1 && foreign == 0 {
-		// Only a few keys identify a node on their own.
+		// The file has a single relevant key, and only a few keys identify a node on their own.
 		return hasNumericNodeID(props) || countSetKeys(props, "broker.id", listenersKey, logDirsKey) > 0
 	}
 	return broker >= minBrokerKeys && broker > foreign
@@ -81,19 +83,25 @@ func hasNumericNodeID(props *java.Properties) bool {
 }
 
 // countBrokerKeys counts the keys that some Kafka version defines, and the foreign keys that
-// no version reads. It skips the keys with sharedPrefixes, except for zookeeper.connect.
+// no version reads. Shared keys count as neither.
 func countBrokerKeys(props *java.Properties) (broker, foreign int) {
 	for _, entry := range props.EffectiveEntries() {
-		hasPrefix := func(prefix string) bool { return strings.HasPrefix(entry.Key, prefix) }
-		_, isKnown := release.ConfigKeyReleases(entry.Key)
-		switch {
-		case entry.Key != zookeeperKey && slices.ContainsFunc(sharedPrefixes, hasPrefix):
+		if isSharedKey(entry.Key) {
 			continue
-		case isKnown:
+		}
+		if _, isDefined := release.ConfigKeyReleases(entry.Key); isDefined {
 			broker++
-		case !release.IsReadOutsideConfigDef(entry.Key):
+		} else if !release.IsReadOutsideConfigDef(entry.Key) {
 			foreign++
 		}
 	}
 	return broker, foreign
+}
+
+// isSharedKey reports whether key says nothing about the program that a file configures.
+func isSharedKey(key string) bool {
+	if key == zookeeperKey {
+		return false // has a shared prefix, but is one of nodeKeys
+	}
+	return slices.ContainsFunc(sharedPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }

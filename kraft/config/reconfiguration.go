@@ -17,7 +17,8 @@ import (
 type settingSet struct {
 	source   Source
 	settings map[string]Setting
-	// exists is false if the metadata has no value for the set, not even an invalid one.
+	// exists is true if the metadata has any value in this scope. It can be true although
+	// settings is empty, because settings omits the values that the broker ignores.
 	exists bool
 }
 
@@ -48,11 +49,11 @@ func snapshotSettings(version release.Release, values map[string]string, source 
 	return set
 }
 
-// merge combines the cluster-wide set with the broker's own set, which takes precedence.
-func merge(defaults, own settingSet) map[string]Setting {
+// merge combines the cluster-wide set with the per-broker set, which takes precedence.
+func merge(clusterWide, perBroker settingSet) map[string]Setting {
 	merged := map[string]Setting{}
-	maps.Copy(merged, defaults.settings)
-	maps.Copy(merged, own.settings)
+	maps.Copy(merged, clusterWide.settings)
+	maps.Copy(merged, perBroker.settings)
 	return merged
 }
 
@@ -65,85 +66,96 @@ func sortedSettings(settings map[string]Setting) []Setting {
 type reconfiguration struct {
 	startup *Startup
 
-	// defaults and own are the latest cluster-wide and per-broker sets. Kafka keeps a set
-	// even after rejecting it, so an invalid set also makes later changes fail.
-	defaults, own settingSet
+	// clusterWide and perBroker are the latest sets that the broker has received. Kafka
+	// keeps a set even after rejecting it, so an invalid set also makes later changes fail.
+	clusterWide, perBroker settingSet
 
 	node      *Node              // the configuration in effect
 	applied   map[string]Setting // the dynamic values in node, by key
 	rejection *Rejection         // why the last change failed, or nil
 }
 
-// applyInWorseOrder applies both sets. Kafka may apply them in either order, so the result
-// is that of the order in which more settings are lost.
-func (r reconfiguration) applyInWorseOrder(
-	defaults, own settingSet,
-) (final reconfiguration, lost []Setting, dependsOnOrder bool) {
-	wanted := merge(defaults, own)
-	defaultsFirst := r.apply(defaults).apply(own)
-	lostWithDefaultsFirst := defaultsFirst.missing(wanted)
-	if !defaults.exists || !own.exists {
-		return defaultsFirst, lostWithDefaultsFirst, false
+// applyInWorstOrder applies both sets. Kafka may apply either set first, so this method
+// tries both orders and returns the state that loses more settings. It also reports
+// whether the two orders lose different numbers of settings.
+func (r reconfiguration) applyInWorstOrder(clusterWide, perBroker settingSet) (reconfiguration, bool) {
+	clusterWideFirst := r.apply(clusterWide).apply(perBroker)
+	if !clusterWide.exists || !perBroker.exists {
+		return clusterWideFirst, false
 	}
+	perBrokerFirst := r.apply(perBroker).apply(clusterWide)
 
-	ownFirst := r.apply(own).apply(defaults)
-	lostWithOwnFirst := ownFirst.missing(wanted)
-	dependsOnOrder = len(lostWithOwnFirst) != len(lostWithDefaultsFirst)
-	if len(lostWithOwnFirst) > len(lostWithDefaultsFirst) {
-		return ownFirst, lostWithOwnFirst, dependsOnOrder
+	wanted := merge(clusterWide, perBroker)
+	lostIfClusterWideFirst := len(clusterWideFirst.lostSettings(wanted))
+	lostIfPerBrokerFirst := len(perBrokerFirst.lostSettings(wanted))
+	orderMatters := lostIfPerBrokerFirst != lostIfClusterWideFirst
+	if lostIfPerBrokerFirst > lostIfClusterWideFirst {
+		return perBrokerFirst, orderMatters
 	}
-	return defaultsFirst, lostWithDefaultsFirst, dependsOnOrder
+	return clusterWideFirst, orderMatters
 }
 
-// apply returns the state after Kafka has replaced one set of dynamic configs.
+// apply returns the state after Kafka has replaced one set of dynamic configs. If Kafka
+// rejects the change, the previous configuration stays in effect.
 func (r reconfiguration) apply(set settingSet) reconfiguration {
 	// Kafka is not notified of an empty set, so the values from the snapshot remain.
 	if !set.exists {
 		return r
 	}
+
+	next := r
 	if set.source.IsClusterWide() {
-		r.defaults = set
+		next.clusterWide = set
 	} else {
-		r.own = set
+		next.perBroker = set
 	}
+	merged := merge(next.clusterWide, next.perBroker)
+	proposed := r.startup.File.overlay(merged)
 
-	merged := merge(r.defaults, r.own)
-	verdict := r.startup.File.overlay(merged)
-
-	// The thread pools do not exist yet when the snapshot is loaded, so any size is accepted.
-	previous := r.node
+	// The thread pools do not exist yet when the snapshot is loaded, so any size is
+	// accepted. Comparing the new configuration with itself finds no change in size.
+	baseline := r.node
 	if set.source.IsSnapshot() {
-		previous = verdict.Node
+		baseline = proposed.Node
 	}
 
-	// Keep the first rejection that is not nil.
-	r.rejection = cmp.Or(
-		invalidCombination(verdict),
-		RejectedChange(previous.Text, verdict.Node.Text),
-		unusableStore(merged, r.startup.UnusableStores),
-	)
-	if r.rejection != nil {
-		r.rejection.Source = FromFile
-		if setting, isDynamic := merged[r.rejection.Key]; isDynamic {
-			r.rejection.Source = setting.Source
+	next.rejection = r.findRejection(baseline, proposed, merged)
+	if next.rejection != nil {
+		next.rejection.Source = FromFile
+		if setting, isDynamic := merged[next.rejection.Key]; isDynamic {
+			next.rejection.Source = setting.Source
 		}
-		return r
+		return next
 	}
 
-	r.node = verdict.Node
-	r.applied = merged
-	return r
+	next.node = proposed.Node
+	next.applied = merged
+	return next
 }
 
-// missing returns the wanted settings whose values are not in effect.
-func (r reconfiguration) missing(wanted map[string]Setting) []Setting {
+// findRejection returns the first reason why a broker does not change from baseline to
+// proposed, or nil. The map settings holds the dynamic values in proposed.
+func (r reconfiguration) findRejection(baseline *Node, proposed *Verdict, settings map[string]Setting) *Rejection {
+	if rejection := invalidCombination(proposed); rejection != nil {
+		return rejection
+	}
+	if rejection := RejectedChange(baseline.Text, proposed.Node.Text); rejection != nil {
+		return rejection
+	}
+	return unusableStore(settings, r.startup.UnusableStores)
+}
+
+// lostSettings returns the wanted settings that are not in effect because the last change
+// was rejected, sorted by key.
+func (r reconfiguration) lostSettings(wanted map[string]Setting) []Setting {
 	if r.rejection == nil {
 		return nil
 	}
-	return slices.DeleteFunc(sortedSettings(wanted), func(setting Setting) bool {
+	isInEffect := func(setting Setting) bool {
 		value, isSet := r.node.valueOf(setting.Key)
 		return isSet && SameValue(r.node.Release, setting.Key, setting.Value, value)
-	})
+	}
+	return slices.DeleteFunc(sortedSettings(wanted), isInEffect)
 }
 
 // valueOf is like [Node.Text], but also works for keys that Kafka does not define.
@@ -154,7 +166,8 @@ func (n *Node) valueOf(key string) (string, bool) {
 	return n.Text(key)
 }
 
-// overlay checks the configuration again with some values replaced.
+// overlay checks the configuration file again, with settings in place of the values that
+// the file has for the same keys.
 func (v *Verdict) overlay(settings map[string]Setting) *Verdict {
 	file := v.Node
 	props := &Properties{}

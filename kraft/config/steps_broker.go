@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -111,6 +110,8 @@ func (c *checker) checkHasBrokerListener() {
 	c.failed[derivedAdvertised] = true
 }
 
+// checkInterBrokerListenerIsAdvertised requires the inter-broker listener to be one of the
+// listeners that the broker advertises.
 func (c *checker) checkInterBrokerListenerIsAdvertised() {
 	if !c.readInterBrokerListener() {
 		return
@@ -125,6 +126,8 @@ func (c *checker) checkInterBrokerListenerIsAdvertised() {
 			"based on currently configured listeners are "+strings.Join(names, ","),
 		fmt.Sprintf("the inter-broker listener %s is not advertised; set inter.broker.listener.name to one of %s",
 			c.InterBrokerListenerName, strings.Join(names, ", ")))
+
+	// Skip the later checks of the inter-broker listener, whichever key was reported.
 	c.failed[interBrokerKey] = true
 }
 
@@ -154,7 +157,7 @@ func (c *checker) checkCordonedLogDirs() {
 		return
 	}
 
-	dirs, _ := c.logDirs()
+	dirs, _ := c.effectiveLogDirs()
 	missing := sliceutil.Reject(cordoned, func(dir string) bool { return slices.Contains(dirs, dir) })
 	c.require(len(missing) == 0, cordonedKey,
 		"All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : "+
@@ -167,7 +170,7 @@ func (c *checker) checkCordonedLogDirs() {
 func (c *checker) checkAdvertisedHostsAreRoutable() {
 	endpoints := c.advertisedToClients()
 	if c.since(release.V3_9) {
-		controllers, ok := c.advertisedControllerListeners()
+		controllers, ok := c.resolveControllerEndpoints()
 		if !ok {
 			return
 		}
@@ -179,19 +182,19 @@ func (c *checker) checkAdvertisedHostsAreRoutable() {
 		return
 	}
 
-	key := c.firstSetKey(advertisedKey, listenersKey)
-	hint := "set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 " +
-		"only in listeners"
+	const message = "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address."
 
 	// Some versions advertise the wildcard host of a controller listener by mistake.
 	isExplicit := c.hasAdvertised && slices.Contains(c.Advertised, endpoint)
 	if c.isControllerEndpoint(endpoint) && !isExplicit {
-		key = listenersKey
-		hint = fmt.Sprintf("use %s://:%d in listeners, or upgrade to Kafka %s",
-			endpoint.Name, endpoint.Port, release.AdvertisesWildcardController.FixedIn())
+		c.failAt(listenersKey, endpoint.Pos, message,
+			fmt.Sprintf("use %s://:%d in listeners, or upgrade to Kafka %s",
+				endpoint.Name, endpoint.Port, release.AdvertisesWildcardController.FixedIn()))
+		return
 	}
-	c.failAt(key, endpoint.Pos,
-		"advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.", hint)
+	c.failAt(c.firstSetKey(advertisedKey, listenersKey), endpoint.Pos, message,
+		"set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 "+
+			"only in listeners")
 }
 
 // checkInterBrokerMechanism requires the SASL mechanism that brokers use among themselves
@@ -212,9 +215,9 @@ func (c *checker) checkInterBrokerMechanism() {
 
 	key := enabledMechanismsKey
 	enabled := c.List(enabledMechanismsKey)
-	if c.isSet(listenerKey) {
+	if c.isConfigured(listenerKey) {
 		key = listenerKey
-		enabled = itemTexts(splitOnCommas(java.Trim(c.originals[listenerKey])))
+		enabled = itemTexts(splitOnCommas(c.original(listenerKey)))
 	}
 
 	mechanism := c.value(mechanismKey)
@@ -238,11 +241,13 @@ func (c *checker) checkQueuedRequestBytes() {
 // checkConnectionsPerIP allows a limit of 0 connections only if some hosts override it.
 func (c *checker) checkConnectionsPerIP() {
 	overrides, _ := c.parseMap(ipOverridesKey) // checkIPOverrideLimits reports errors
-	c.require(c.integer(connectionsPerIPKey) != 0 || len(overrides) > 0, connectionsPerIPKey,
+	allowsSomeHost := c.integer(connectionsPerIPKey) != 0 || len(overrides) > 0
+	c.require(allowsSomeHost, connectionsPerIPKey,
 		"max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.",
 		"set max.connections.per.ip to 1 or more, or list the allowed hosts in max.connections.per.ip.overrides")
 }
 
+// checkIPOverrideHosts requires each per-IP override to name a host or an IP address.
 func (c *checker) checkIPOverrideHosts() {
 	overrides, _ := c.parseMap(ipOverridesKey) // checkIPOverrideLimits reports errors
 	invalid := sliceutil.Reject(entryKeys(overrides), isValidHost)
@@ -265,7 +270,7 @@ func (c *checker) checkAuthenticationDelay() {
 }
 
 // checkPrincipalBuilder requires a class that can serialize principals. The node's
-// classpath is unknown, so only JDK classes, which never can, are rejected.
+// classpath is unknown, so only JDK classes are rejected; they implement no Kafka interface.
 func (c *checker) checkPrincipalBuilder() {
 	c.require(!isJDKClass(c.value(principalBuilderKey)), principalBuilderKey,
 		principalBuilderKey+" must implement KafkaPrincipalSerde",

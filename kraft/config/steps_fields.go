@@ -71,7 +71,7 @@ func (c *checker) checkRoles() {
 }
 
 func (c *checker) readControllerListenerNames() {
-	c.ControllerListenerNames = c.controllerListenerNames()
+	c.ControllerListenerNames = c.parseControllerListenerNames()
 }
 
 // readListeners sets c.ProtocolMap and c.Listeners.
@@ -123,7 +123,7 @@ func (c *checker) checkIPOverrideLimits() {
 
 // checkProtocolSupportsKRaft rejects an inter.broker.protocol.version that predates KRaft.
 func (c *checker) checkProtocolSupportsKRaft() {
-	c.require(!c.isSet(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
+	c.require(!c.isConfigured(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
 		fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey),
 		"remove "+ibpKey+"; KRaft mode does not use it")
 }

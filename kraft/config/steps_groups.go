@@ -64,20 +64,24 @@ func shareGroupSteps() []step {
 }
 
 func streamsGroupSteps() []step {
-	const prefix = "group.streams"
+	const (
+		prefix        = "group.streams"
+		standbyKey    = "group.streams.num.standby.replicas"
+		maxStandbyKey = "group.streams.max.standby.replicas"
+	)
 
-	// The standby replicas appear twice below, because Kafka 4.2 moved the check.
+	// The standby replicas are checked in two places, because Kafka 4.2 changed the order.
 	only41 := release.Range{Since: release.V4_1, Until: release.V4_1}
 	return slices.Concat(
 		boundsSteps(since41, prefix, heartbeatSuffix),
 		boundsSteps(since41, prefix, sessionSuffix),
 		[]step{
-			compareStep(only41, "group.streams.num.standby.replicas", atMost, "group.streams.max.standby.replicas"),
+			compareStep(only41, standbyKey, atMost, maxStandbyKey),
 			heartbeatStep(since41, prefix),
 		},
 		boundsSteps(since43, prefix, assignmentSuffix),
 		[]step{
-			compareStep(since42, "group.streams.num.standby.replicas", atMost, "group.streams.max.standby.replicas"),
+			compareStep(since42, standbyKey, atMost, maxStandbyKey),
 			compareStep(since44,
 				"group.streams.task.offset.interval.ms", atLeast, "group.streams.min.task.offset.interval.ms"),
 			compareStep(since44, "group.streams.num.warmup.replicas", atMost, "group.streams.max.warmup.replicas"),
@@ -119,6 +123,7 @@ func (c *checker) checkSingleShareAssignor() {
 		"keep only one assignor in "+shareAssignorsKey)
 }
 
+// checkStreamsTags forbids duplicates among the tags for rack-aware assignment.
 func (c *checker) checkStreamsTags() {
 	// Split the value here, because Node.List would remove the duplicates.
 	tags := itemTexts(splitOnCommas(c.value(streamsTagsKey)))
@@ -140,7 +145,9 @@ func (c *checker) checkRequiredAcks() {
 		message = "offsets.commit.required.acks must be greater or equal -1 and less or equal to " +
 			"offsets.topic.replication.factor"
 	}
-	c.require(acks >= -1 && acks <= replicas, requiredAcksKey, message,
+
+	const allInSyncReplicas = -1
+	c.require(acks >= allInSyncReplicas && acks <= replicas, requiredAcksKey, message,
 		fmt.Sprintf("remove offsets.commit.required.acks; the default of -1 waits for all in-sync replicas (the "+
 			"replication factor is %d)", replicas))
 }
@@ -158,73 +165,4 @@ func codecStep(releases release.Range, key string) step {
 		c.require(id >= 0 && id <= maxCodecID, key, message, "use 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)")
 	}
 	return step{releases: releases, needs: []string{key}, run: run}
-}
-
-// boundsSteps returns the steps that require PREFIX.NAME to be between PREFIX.min.NAME
-// and PREFIX.max.NAME.
-func boundsSteps(releases release.Range, prefix, name string) []step {
-	key := prefix + "." + name
-	minKey := prefix + ".min." + name
-	maxKey := prefix + ".max." + name
-	return []step{
-		compareStep(releases, maxKey, atLeast, minKey),
-		compareStep(releases, key, atLeast, minKey),
-		compareStep(releases, key, atMost, maxKey),
-	}
-}
-
-// compareStep returns a step that compares the integer values of two keys and reports a
-// violation in Kafka's usual wording.
-func compareStep(releases release.Range, leftKey string, op comparison, rightKey string) step {
-	run := func(c *checker) {
-		if !op.holds(c.integer(leftKey), c.integer(rightKey)) {
-			c.failComparison(leftKey, rightKey, fmt.Sprintf("%s must be %s %s", leftKey, op.words(c.Release), rightKey))
-		}
-	}
-	return step{releases: releases, needs: []string{leftKey, rightKey}, run: run}
-}
-
-// failComparison reports that the integer values of two keys conflict.
-func (c *checker) failComparison(leftKey, rightKey, message string) {
-	hint := fmt.Sprintf("change either %s (currently %d) or %s (currently %d)",
-		leftKey, c.integer(leftKey), rightKey, c.integer(rightKey))
-	c.fail(c.firstSetKey(leftKey, rightKey), message, hint)
-}
-
-// A comparison is a required relation between two numbers.
-type comparison int
-
-const (
-	lessThan comparison = iota
-	atMost
-	atLeast
-)
-
-// holds reports whether left and right satisfy the comparison.
-func (op comparison) holds(left, right int64) bool {
-	switch op {
-	case atLeast:
-		return left >= right
-	case atMost:
-		return left <= right
-	default:
-		return left < right
-	}
-}
-
-// words returns the comparison as the given Kafka version words it in error messages.
-func (op comparison) words(version release.Release) string {
-	orEqual := " or equal to"
-	if version <= release.V3_9 {
-		orEqual = " or equals to"
-	}
-
-	switch op {
-	case atLeast:
-		return "greater than" + orEqual
-	case atMost:
-		return "less than" + orEqual
-	default:
-		return "less than"
-	}
 }

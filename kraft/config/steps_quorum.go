@@ -11,6 +11,8 @@ import (
 
 // quorumSteps returns the checks of KafkaConfig.validateValues that concern roles, voters
 // and controller listeners. Like Kafka, it computes the advertised listeners first.
+// The steps are in Kafka's order, and the messages reproduce Kafka's text, including its
+// irregular spacing and quoting.
 func quorumSteps() []step {
 	return []step{
 		{
@@ -169,9 +171,13 @@ func (c *checker) checkNoControlPlaneListener() {
 	}
 }
 
+// checkControllerListenerNotAdvertised forbids a controller listener in a broker's
+// advertised.listeners.
 func (c *checker) checkControllerListenerNotAdvertised() {
-	endpoint, found := sliceutil.Find(c.Advertised, c.isControllerEndpoint)
-	if found && c.hasAdvertised {
+	if !c.hasAdvertised {
+		return
+	}
+	if endpoint, found := sliceutil.Find(c.Advertised, c.isControllerEndpoint); found {
 		c.failAt(advertisedKey, endpoint.Pos,
 			"The advertised.listeners config must not contain KRaft controller listeners from "+
 				"controller.listener.names when process.roles contains the broker role because Kafka clients that "+
@@ -181,6 +187,7 @@ func (c *checker) checkControllerListenerNotAdvertised() {
 	}
 }
 
+// checkBrokerIsNotVoter forbids a node that is only a broker to have the ID of a voter.
 func (c *checker) checkBrokerIsNotVoter() {
 	id := c.integer("node.id")
 	c.require(!slices.Contains(c.VoterIDs(), int32(id)), "node.id",
@@ -196,6 +203,8 @@ func (c *checker) checkBrokerHasControllerNames() {
 		"add controller.listener.names with the name of the controllers' listener, such as CONTROLLER")
 }
 
+// checkBrokerHasNoControllerListener forbids a controller listener in the listeners of a
+// node that is only a broker.
 func (c *checker) checkBrokerHasNoControllerListener() {
 	listener, found := sliceutil.Find(c.Listeners, c.isControllerEndpoint)
 	if !found {
@@ -238,26 +247,24 @@ func (c *checker) checkBrokerDoesNotAutoJoin() {
 }
 
 func (c *checker) checkControllerAdvertisesNothing() {
-	c.require(!c.isSet(advertisedKey), advertisedKey,
+	c.require(!c.isConfigured(advertisedKey), advertisedKey,
 		"The advertised.listeners config must be empty when process.roles=controller",
 		"remove advertised.listeners; up to Kafka 3.8, a controller's address comes from controller.quorum.voters")
 }
 
-// hasNonControllerListener reports whether Kafka finds a listener that is not a controller
-// listener. It returns false if it has reported another problem instead.
-func (c *checker) hasNonControllerListener() bool {
-	if c.until(release.V3_8) {
-		return len(sliceutil.Reject(c.Listeners, c.isControllerEndpoint)) > 0
-	}
-
-	// Later versions compare counts, so a name that is listed twice counts twice.
-	advertised, ok := c.advertisedControllerListeners()
-	return ok && len(advertised) != len(c.Listeners)
-}
-
 // checkOnlyControllerListeners forbids other listeners on a node that is only a controller.
 func (c *checker) checkOnlyControllerListeners() {
-	if !c.hasNonControllerListener() {
+	clientListeners := sliceutil.Reject(c.Listeners, c.isControllerEndpoint)
+	isValid := len(clientListeners) == 0
+	if c.since(release.V3_9) {
+		// These versions compare counts, so they also reject a name that is listed twice.
+		controllerEndpoints, ok := c.resolveControllerEndpoints()
+		if !ok {
+			return
+		}
+		isValid = len(controllerEndpoints) == len(c.Listeners)
+	}
+	if isValid {
 		return
 	}
 
@@ -265,17 +272,20 @@ func (c *checker) checkOnlyControllerListeners() {
 		"The listeners config must only contain KRaft controller listeners from controller.listener.names when "+
 			"process.roles=controller",
 		"keep only the controller listeners in listeners, or add broker to process.roles")
-
-	others := sliceutil.Reject(c.Listeners, c.isControllerEndpoint)
-	problem.Code = ClientListenerOnController
-	if len(others) == len(c.Listeners) {
-		problem.Code = c.noControllerListenerCode()
+	if len(clientListeners) > 0 {
+		problem.Pos = clientListeners[0].Pos
 	}
-	if len(others) > 0 {
-		problem.Pos = others[0].Pos
+
+	// If no listener is a controller listener, the mistake is in controller.listener.names.
+	if len(clientListeners) == len(c.Listeners) {
+		problem.Code = c.noControllerListenerCode()
+	} else {
+		problem.Code = ClientListenerOnController
 	}
 }
 
+// checkInterBrokerIsNotControllerListener forbids an explicit inter.broker.listener.name
+// that is also a controller listener.
 func (c *checker) checkInterBrokerIsNotControllerListener() {
 	if !c.hasValue(interBrokerKey) {
 		return
@@ -291,26 +301,30 @@ func (c *checker) checkInterBrokerIsNotControllerListener() {
 
 // checkControllerIsVoter requires a controller of a static quorum to be one of its voters.
 func (c *checker) checkControllerIsVoter() {
-	id := c.integer("node.id")
 	hasDynamicQuorum := c.since(release.V3_9) && len(c.Voters) == 0
-	c.require(hasDynamicQuorum || slices.Contains(c.VoterIDs(), int32(id)), "node.id",
+	if hasDynamicQuorum {
+		return
+	}
+
+	id := c.integer("node.id")
+	c.require(slices.Contains(c.VoterIDs(), int32(id)), "node.id",
 		fmt.Sprintf("If process.roles contains the 'controller' role, the node id %d must be included in the set "+
 			"of voters %s=%s", id, votersKey, c.formatVoterSet()),
 		fmt.Sprintf("add %d@host:port to controller.quorum.voters on all nodes, or correct node.id", id))
 }
 
-// lacksControllerListener reports whether Kafka finds no controller listener. It returns
-// false if it has reported another problem instead.
-func (c *checker) lacksControllerListener() bool {
-	if c.until(release.V3_8) {
-		return !slices.ContainsFunc(c.Listeners, c.isControllerEndpoint)
-	}
-	advertised, ok := c.advertisedControllerListeners()
-	return ok && len(advertised) == 0
-}
-
+// checkHasControllerListener requires a controller to have at least one controller listener.
 func (c *checker) checkHasControllerListener() {
-	if !c.lacksControllerListener() {
+	hasControllerListener := slices.ContainsFunc(c.Listeners, c.isControllerEndpoint)
+	if c.since(release.V3_9) {
+		// These versions also count the entries of advertised.listeners.
+		controllerEndpoints, ok := c.resolveControllerEndpoints()
+		if !ok {
+			return
+		}
+		hasControllerListener = len(controllerEndpoints) > 0
+	}
+	if hasControllerListener {
 		return
 	}
 
@@ -321,6 +335,8 @@ func (c *checker) checkHasControllerListener() {
 	problem.Code = c.noControllerListenerCode()
 }
 
+// checkAllControllerListenersExist requires each name in controller.listener.names to be
+// in listeners.
 func (c *checker) checkAllControllerListenersExist() {
 	missing := sliceutil.Reject(c.ControllerListenerNames, c.hasListener)
 	if len(missing) > 0 {

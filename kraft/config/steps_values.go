@@ -2,9 +2,9 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -74,6 +74,8 @@ func valueSteps() []step {
 	}
 }
 
+// checkIDsMatch requires node.id and broker.id to be equal. If the file sets only one of
+// them, its value has already been copied to the other.
 func (c *checker) checkIDsMatch() {
 	message := "You must set `node.id` to the same value as `broker.id`."
 	if c.since(release.V4_4) {
@@ -87,10 +89,12 @@ func (c *checker) checkIDsMatch() {
 // checkModeRequirements checks the keys that are required only in ZooKeeper mode or only
 // in KRaft mode, in the versions that support both.
 func (c *checker) checkModeRequirements() {
-	switch {
-	case inZooKeeperMode(c):
+	if inZooKeeperMode(c) {
 		c.checkZooKeeperMode()
+		return
+	}
 
+	switch {
 	case c.integer("node.id") < 0:
 		c.fail("node.id",
 			"Missing configuration `node.id` which is required when `process.roles` is defined "+
@@ -129,14 +133,17 @@ func (c *checker) checkLogRetention() {
 }
 
 // durationKey returns the key that takes effect when several keys express one duration in
-// different units. That is the first key with a value. The last key must have a default,
-// so that there always is one.
+// different units. That is the first key with a value, or else the last key, which is the
+// one that has a default.
 func (c *checker) durationKey(keys ...string) string {
-	return keys[slices.IndexFunc(keys, c.hasValue)]
+	if key, ok := sliceutil.Find(keys, c.hasValue); ok {
+		return key
+	}
+	return keys[len(keys)-1]
 }
 
-// logDirs returns the log directories and the key that they come from.
-func (c *checker) logDirs() (dirs []string, key string) {
+// effectiveLogDirs returns the log directories and the key that they come from.
+func (c *checker) effectiveLogDirs() (dirs []string, key string) {
 	if c.hasValue(logDirsKey) {
 		return c.List(logDirsKey), logDirsKey
 	}
@@ -144,15 +151,19 @@ func (c *checker) logDirs() (dirs []string, key string) {
 }
 
 func (c *checker) checkHasLogDir() {
-	dirs, key := c.logDirs()
+	dirs, key := c.effectiveLogDirs()
 	c.require(len(dirs) > 0, key,
 		"At least one log directory must be defined via log.dirs or log.dir.",
 		"set log.dirs to at least one directory; an empty log.dirs overrides log.dir")
 }
 
+// checkTieredStorageLogDirs forbids several log directories if tiered storage is enabled.
 func (c *checker) checkTieredStorageLogDirs() {
-	dirs, key := c.logDirs()
-	c.require(len(dirs) <= 1 || !c.Bool(tieredKey), key,
+	if !c.Bool(tieredKey) {
+		return
+	}
+	dirs, key := c.effectiveLogDirs()
+	c.require(len(dirs) <= 1, key,
 		"Multiple log directories `"+strings.Join(dirs, ",")+"` are not supported when remote log storage is enabled",
 		"keep only one directory in log.dirs, set remote.log.storage.system.enable=false, or upgrade to "+
 			"Kafka 3.8 or later")

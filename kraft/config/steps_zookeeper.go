@@ -26,22 +26,23 @@ func (c *checker) checkZooKeeperMode() {
 	}
 }
 
-// checkZooKeeperBrokerID checks the range of broker.id. If ID generation is enabled, -1 is
-// valid and asks for a generated ID.
+// checkZooKeeperBrokerID checks the range of broker.id, which depends on whether ID
+// generation is enabled.
 func (c *checker) checkZooKeeperBrokerID() {
+	const generateID = -1 // the broker.id that asks for a generated ID
+
 	id := c.integer("broker.id")
 	if !c.Bool("broker.id.generation.enable") {
 		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0", "set broker.id to 0 or more")
 		return
 	}
-	if c.Bool(migrationKey) {
-		if !c.checkMigrationBrokerID() {
-			return
-		}
+	if c.Bool(migrationKey) && c.lacksMigrationBrokerID() {
+		c.failMigrationBrokerID()
+		return
 	}
 
 	maxID := c.integer("reserved.broker.max.id")
-	c.require(id >= -1 && id <= maxID, "broker.id",
+	c.require(id >= generateID && id <= maxID, "broker.id",
 		"broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id",
 		fmt.Sprintf("set broker.id to a value from 0 to %d, or set broker.id.generation.enable=false", maxID))
 }
@@ -65,17 +66,22 @@ func (c *checker) checkZooKeeperQuorumKeys() {
 
 // checkMigration reports the first prerequisite for a migration that the broker lacks.
 func (c *checker) checkMigration() {
-	if c.Release == release.V3_4 && c.isSet("authorizer.class.name") {
+	if c.Release == release.V3_4 && c.isConfigured("authorizer.class.name") {
 		c.fail("authorizer.class.name",
 			"ZooKeeper migration does not yet support authorizers. "+
 				"Remove authorizer.class.name before performing a migration.",
 			"remove authorizer.class.name, or upgrade to Kafka 3.5 or later before you migrate")
 		return
 	}
-	if !c.checkMigrationBrokerID() {
+
+	if c.lacksMigrationBrokerID() {
+		c.failMigrationBrokerID()
 		return
 	}
-	if !c.checkMigrationQuorum() {
+
+	usesBootstrapServers := c.since(release.V3_9) && len(c.List(bootstrapKey)) > 0
+	if len(c.Voters) == 0 && !usesBootstrapServers {
+		c.failMigrationQuorum()
 		return
 	}
 
@@ -98,26 +104,22 @@ func (c *checker) checkMigration() {
 	c.checkMigrationLogDirs()
 }
 
-// checkMigrationBrokerID requires an explicit broker.id, as Kafka 3.9 does for a
-// migration. It reports whether the check passed.
-func (c *checker) checkMigrationBrokerID() bool {
-	if c.until(release.V3_8) {
-		return true
-	}
-	return c.require(c.integer("broker.id") >= 0, "broker.id",
+// lacksMigrationBrokerID reports whether the broker has no explicit broker.id although its
+// Kafka version requires one for a migration.
+func (c *checker) lacksMigrationBrokerID() bool {
+	return c.since(release.V3_9) && c.integer("broker.id") < 0
+}
+
+// failMigrationBrokerID reports that a migrating broker has no explicit broker.id.
+func (c *checker) failMigrationBrokerID() {
+	c.fail("broker.id",
 		"broker.id generation is incompatible with ZooKeeper migration. Please stop using it before enabling "+
 			"migration (set broker.id to a value greater or equal to 0).",
 		"set broker.id to the ID in the broker's meta.properties")
 }
 
-// checkMigrationQuorum requires the addresses of the KRaft controllers. It reports whether
-// the check passed.
-func (c *checker) checkMigrationQuorum() bool {
-	usesBootstrapServers := c.since(release.V3_9) && len(c.List(bootstrapKey)) > 0
-	if len(c.Voters) > 0 || usesBootstrapServers {
-		return true
-	}
-
+// failMigrationQuorum reports that a migrating broker has no addresses of KRaft controllers.
+func (c *checker) failMigrationQuorum() {
 	message := "If using zookeeper.metadata.migration.enable, controller.quorum.voters must contain a parseable " +
 		"set of voters."
 	if c.since(release.V3_9) {
@@ -127,14 +129,13 @@ func (c *checker) checkMigrationQuorum() bool {
 	}
 	problem := c.fail(votersKey, message, "list the KRaft controllers in controller.quorum.voters")
 	problem.Code = MigrationIncomplete
-	return false
 }
 
 // checkMigrationLogDirs checks that a broker with several log directories can migrate.
 // Kafka 3.4 does not check this, 3.5 and 3.6 reject such a broker, and later versions
 // require a recent inter.broker.protocol.version.
 func (c *checker) checkMigrationLogDirs() {
-	dirs, key := c.logDirs()
+	dirs, key := c.effectiveLogDirs()
 	if len(dirs) <= 1 || c.until(release.V3_4) {
 		return
 	}

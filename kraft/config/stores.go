@@ -1,7 +1,5 @@
 package config
 
-import "cmp"
-
 // Store is a keystore or truststore. Either File or Text holds its contents.
 type Store struct {
 	Key      string // the setting that holds the file name or the text
@@ -24,9 +22,15 @@ func StoreOf(settings map[string]string, name string) (*Store, *Problem) {
 
 	switch {
 	case s.has("location"):
-		return &Store{Key: s.key("location"), File: s.get("location"), Password: s.get("password"), PEM: s.isPEM()}, nil
+		return &Store{
+			Key:      s.key("location"),
+			File:     s.get("location"),
+			Password: s.get("password"),
+			PEM:      s.isPEM(),
+		}, nil
 	case s.has("key"):
-		return &Store{Key: s.key("key"), Text: s.get("certificate.chain") + "\n" + s.get("key"), PEM: true}, nil
+		chainAndKey := s.get("certificate.chain") + "\n" + s.get("key")
+		return &Store{Key: s.key("key"), Text: chainAndKey, PEM: true}, nil
 	case s.has("certificates"):
 		return &Store{Key: s.key("certificates"), Text: s.get("certificates"), PEM: true}, nil
 	}
@@ -41,14 +45,23 @@ type storeSettings struct {
 
 func (s storeSettings) key(suffix string) string { return s.name + "." + suffix }
 func (s storeSettings) get(suffix string) string { return s.all[s.key(suffix)] }
-func (s storeSettings) format() string           { return cmp.Or(s.get("type"), "JKS") }
 func (s storeSettings) isPEM() bool              { return s.format() == "PEM" }
 
+// format returns the type of the store, such as PKCS12. Kafka's default is JKS.
+func (s storeSettings) format() string {
+	if format := s.get("type"); format != "" {
+		return format
+	}
+	return "JKS"
+}
+
+// has reports whether a setting is present, even with an empty value.
 func (s storeSettings) has(suffix string) bool {
 	_, ok := s.all[s.key(suffix)]
 	return ok
 }
 
+// problem returns a problem with the setting that has the given suffix.
 func (s storeSettings) problem(suffix, message, hint string) *Problem {
 	return &Problem{Key: s.key(suffix), Message: message, Hint: hint}
 }
@@ -59,19 +72,18 @@ func (s storeSettings) findConflict() *Problem {
 		return problem
 	}
 
-	isKeystore := s.name == "ssl.keystore"
-	if isKeystore {
+	if s.name == "ssl.keystore" {
 		if problem := s.findKeystorePasswordConflict(); problem != nil {
 			return problem
 		}
+		return s.findCertificatesConflict()
 	}
+
+	// For a truststore, a conflict in the certificates is reported before the password.
 	if problem := s.findCertificatesConflict(); problem != nil {
 		return problem
 	}
-	if !isKeystore {
-		return s.findTruststorePasswordConflict()
-	}
-	return nil
+	return s.findTruststorePasswordConflict()
 }
 
 // findPrivateKeyConflict checks a private key and certificate chain that are given as text.
