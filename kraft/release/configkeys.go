@@ -84,14 +84,14 @@ type ConfigKey struct {
 	Kind    ConfigDefault // what applies if the key is not set
 	Default string        // the default if Kind is DefaultValue
 
-	Check        ConfigCheck
-	Min, Max     string // the bounds of CheckRange; empty if unbounded
-	Values       string // the allowed values in Kafka's order, separated by ", "
-	EmptyAllowed bool   // CheckDistinctList accepts an empty list
+	Check        ConfigCheck // the validator, which the next fields configure
+	Min, Max     string      // the bounds of CheckRange; empty if unbounded
+	Values       string      // the allowed values in Kafka's order, separated by ", "
+	EmptyAllowed bool        // CheckDistinctList accepts an empty list
 
-	Internal bool // the key is undocumented
-	Mode     UpdateMode
-	Topic    string // the topic configs that default to this key, separated by spaces
+	Internal bool       // the key is undocumented
+	Mode     UpdateMode // whether and in which scope the key can be set dynamically
+	Topic    string     // the topic configs that default to this key, separated by spaces
 }
 
 // LookupConfigKey returns the definition of a key in r, and whether r defines the key.
@@ -147,16 +147,15 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 
 	best := ""
 	allowedEdits := min(maxEdits, len(normalized)/bytesPerEdit)
-	bestDistance := allowedEdits + 1
 	for _, candidate := range candidates {
 		// The difference in length is a cheap lower bound of the distance.
 		lengthDiff := len(candidate) - len(normalized)
-		if lengthDiff >= bestDistance || -lengthDiff >= bestDistance {
+		if lengthDiff > allowedEdits || lengthDiff < -allowedEdits {
 			continue
 		}
-		if distance := text.Distance(normalized, normalizeName(candidate)); distance < bestDistance {
+		if distance := text.Distance(normalized, normalizeName(candidate)); distance <= allowedEdits {
 			best = candidate
-			bestDistance = distance
+			allowedEdits = distance - 1 // a later candidate must be strictly closer
 		}
 	}
 	return best, best != ""
@@ -164,6 +163,7 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 
 // configKeyRows returns all definitions of a key, sorted by release.
 func configKeyRows(name string) []ConfigKey {
+	// The generated table configKeys is sorted by name, and then by release.
 	first, _ := slices.BinarySearchFunc(configKeys[:], name, func(k ConfigKey, name string) int {
 		return strings.Compare(k.Name, name)
 	})
@@ -183,6 +183,7 @@ func ConfigKeys(r Release) []*ConfigKey {
 		return nil
 	}
 
+	// For each release, the generated table configKeyOrder lists indexes into configKeys.
 	keys := make([]*ConfigKey, len(configKeyOrder[r]))
 	for i, row := range configKeyOrder[r] {
 		keys[i] = &configKeys[row]

@@ -38,38 +38,41 @@ func TestLatestMetadataVersions(t *testing.T) {
 // `format -r`. An empty result means that Kafka rejected the text.
 func TestParseMetadataVersion(t *testing.T) {
 	tests := []struct {
+		name       string
 		r          release.Release
 		text, want string
 	}{
-		{r: release.V4_4, text: "4.4", want: "4.4-IV2"},
-		{r: release.V4_4, text: "4.4.0", want: "4.4-IV2"},
-		{r: release.V4_4, text: "4.4.0-IV1", want: "4.4-IV2"},
-		{r: release.V4_4, text: "4.4-IV1", want: "4.4-IV1"},
-		{r: release.V4_4, text: "3.5.x", want: "3.5-IV2"},
-		{r: release.V4_4, text: "3.3.2.1", want: "3.3-IV3"},
-		{r: release.V4_4, text: "4.5-IV0", want: "4.5-IV0"},
-		{r: release.V4_4, text: "4.5", want: ""},
-		{r: release.V4_4, text: "3.5.", want: ""},
-		{r: release.V4_4, text: "3..5", want: ""},
-		{r: release.V4_4, text: " 3.5", want: ""},
-		{r: release.V4_4, text: "3.5-iv0", want: ""},
-		{r: release.V4_4, text: "3.3-IV0", want: ""},
-		{r: release.V4_4, text: "", want: ""},
-		{r: release.V3_9, text: "3.3-IV0", want: "3.3-IV0"},
-		{r: release.V3_9, text: "0.11.0.1", want: "0.11.0-IV2"},
-		{r: release.V3_9, text: "0.8.0", want: "0.8.0"},
-		{r: release.V3_9, text: "4.0", want: ""},
-		{r: release.V4_0, text: "4.1", want: ""},
-		{r: release.V4_0, text: "4.1-IV0", want: "4.1-IV0"},
+		{name: "line", r: release.V4_4, text: "4.4", want: "4.4-IV2"},
+		{name: "patch number", r: release.V4_4, text: "4.4.0", want: "4.4-IV2"},
+		{name: "suffix after a patch number", r: release.V4_4, text: "4.4.0-IV1", want: "4.4-IV2"},
+		{name: "full name", r: release.V4_4, text: "4.4-IV1", want: "4.4-IV1"},
+		{name: "non-numeric patch", r: release.V4_4, text: "3.5.x", want: "3.5-IV2"},
+		{name: "four segments", r: release.V4_4, text: "3.3.2.1", want: "3.3-IV3"},
+		{name: "unstable full name", r: release.V4_4, text: "4.5-IV0", want: "4.5-IV0"},
+		{name: "line without a stable version", r: release.V4_4, text: "4.5", want: ""},
+		{name: "trailing dot", r: release.V4_4, text: "3.5.", want: ""},
+		{name: "empty segment", r: release.V4_4, text: "3..5", want: ""},
+		{name: "leading space", r: release.V4_4, text: " 3.5", want: ""},
+		{name: "lowercase suffix", r: release.V4_4, text: "3.5-iv0", want: ""},
+		{name: "removed version", r: release.V4_4, text: "3.3-IV0", want: ""},
+		{name: "empty", r: release.V4_4, text: "", want: ""},
+		{name: "version before its removal", r: release.V3_9, text: "3.3-IV0", want: "3.3-IV0"},
+		{name: "patch number of a 0.x version", r: release.V3_9, text: "0.11.0.1", want: "0.11.0-IV2"},
+		{name: "name without a suffix", r: release.V3_9, text: "0.8.0", want: "0.8.0"},
+		{name: "unstable line in 3.9", r: release.V3_9, text: "4.0", want: ""},
+		{name: "unstable line in 4.0", r: release.V4_0, text: "4.1", want: ""},
+		{name: "unstable full name in 4.0", r: release.V4_0, text: "4.1-IV0", want: "4.1-IV0"},
 	}
 
 	for _, test := range tests {
-		wantOK := test.want != ""
-		got, ok := test.r.ParseMetadataVersion(test.text)
-		if got.Name != test.want || ok != wantOK {
-			t.Errorf("%s: ParseMetadataVersion(%q) = %q, %t; want %q, %t",
-				test.r, test.text, got.Name, ok, test.want, wantOK)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			wantOK := test.want != ""
+			got, ok := test.r.ParseMetadataVersion(test.text)
+			if got.Name != test.want || ok != wantOK {
+				t.Errorf("%s: ParseMetadataVersion(%q) = %q, %t; want %q, %t",
+					test.r, test.text, got.Name, ok, test.want, wantOK)
+			}
+		})
 	}
 }
 
@@ -97,6 +100,7 @@ func TestMetadataVersionAt(t *testing.T) {
 				t.Errorf("%s: MetadataVersionAt(%d) found nothing; want %s", r, want.Level, want.Name)
 				continue
 			}
+			// The level of the versions before KRaft does not identify one of them.
 			if want.Level != preKRaftLevel && got != want {
 				t.Errorf("%s: MetadataVersionAt(%d) = %s; want %s", r, want.Level, got.Name, want.Name)
 			}

@@ -7,7 +7,7 @@ import (
 )
 
 // Patch is the third number of a Kafka version. The zero value stands for the newest patch
-// release of a line, which is what all other tables describe.
+// release of a line, whose behavior the rest of this package describes.
 type Patch struct {
 	number int
 	known  bool // false if the version has no patch number
@@ -18,19 +18,17 @@ type Patch struct {
 // vendor builds such as "3.9.0.redhat-00001", which may contain later fixes.
 func PatchOf(version string) Patch {
 	numbers, _, _ := strings.Cut(version, "-")
-	parts := strings.Split(numbers, ".")
-	if len(parts) != 3 {
-		return Patch{}
-	}
-	number, err := strconv.Atoi(parts[2])
+	_, afterMajor, _ := strings.Cut(numbers, ".")
+	_, afterMinor, _ := strings.Cut(afterMajor, ".")
+	number, err := strconv.Atoi(afterMinor)
 	if err != nil {
-		return Patch{}
+		return Patch{} // the patch number is missing or has a vendor's suffix
 	}
 
-	// Confluent numbers its patch releases independently. Only the first one corresponds
-	// to a version of Apache Kafka.
-	_, err = ParseConfluent(numbers)
-	isConfluent := err == nil
+	// Confluent numbers its patch releases independently. Only patch 0 corresponds to a
+	// version of Apache Kafka.
+	_, confluentErr := ParseConfluent(numbers)
+	isConfluent := confluentErr == nil
 	if isConfluent && number > 0 {
 		return Patch{}
 	}

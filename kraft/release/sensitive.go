@@ -54,8 +54,12 @@ func isSensitive(name string) bool {
 	if LooksSecret(name) {
 		return true
 	}
-	isHarmlessTypo := len(trimListenerPrefix(name)) >= minTypoLength && isTypoOf(name, isNotPassword)
-	return !isHarmlessTypo
+
+	// Any other unknown name is sensitive, unless it misspells a key that is not a secret.
+	if len(trimListenerPrefix(name)) < minTypoLength {
+		return true
+	}
+	return !isTypoOf(name, isNotPassword)
 }
 
 // sensitiveCache holds recent results of [Sensitive], because a log repeats the same names.
@@ -95,25 +99,38 @@ func trimListenerPrefix(name string) string {
 // classifyConfig reports whether any release defines a configuration, and whether it is a
 // secret.
 func classifyConfig(name string) (known, secret bool) {
-	candidate := trimListenerPrefix(name)
-	hasListenerPrefix := candidate != name
-	for candidate != "" {
-		if rows := configKeyRows(candidate); len(rows) > 0 {
-			return true, slices.ContainsFunc(rows, func(k ConfigKey) bool { return isPassword(k.Type) })
-		}
-		if !hasListenerPrefix {
-			break
-		}
-		// A SASL mechanism may follow the listener prefix, so drop another segment.
-		_, candidate, _ = strings.Cut(candidate, ".")
+	if rows := findServerKey(name); len(rows) > 0 {
+		return true, slices.ContainsFunc(rows, func(k ConfigKey) bool { return isPassword(k.Type) })
 	}
 
-	known = TopicConfigs.KnownToAnyRelease(name) || GroupConfigs.KnownToAnyRelease(name) ||
-		ClientMetricsConfigs.KnownToAnyRelease(name) || otherBrokerConfigs.KnownToAnyRelease(name)
+	// None of the remaining configurations is a secret.
+	known = TopicConfigs.KnownToAnyRelease(name) ||
+		GroupConfigs.KnownToAnyRelease(name) ||
+		ClientMetricsConfigs.KnownToAnyRelease(name) ||
+		otherBrokerConfigs.KnownToAnyRelease(name)
 	return known, false
 }
 
-// isTypoOf reports whether name is within two edits of a key whose type matches.
+// findServerKey returns all definitions of a server.properties key, which may have a
+// listener and SASL mechanism prefix.
+func findServerKey(name string) []ConfigKey {
+	suffix := trimListenerPrefix(name)
+	if suffix == name {
+		return configKeyRows(name)
+	}
+
+	// A SASL mechanism may follow the listener, so drop segments until a key remains.
+	for suffix != "" {
+		if rows := configKeyRows(suffix); len(rows) > 0 {
+			return rows
+		}
+		_, suffix, _ = strings.Cut(suffix, ".")
+	}
+	return nil
+}
+
+// isTypoOf reports whether name is within two edits of a server.properties key for whose
+// type matches returns true.
 func isTypoOf(name string, matches func(ConfigType) bool) bool {
 	const maxEdits = 2
 	normalized := normalizeName(trimListenerPrefix(name))
@@ -136,44 +153,3 @@ func isTypoOf(name string, matches func(ConfigType) bool) bool {
 func isPassword(t ConfigType) bool { return t == TypePassword }
 
 func isNotPassword(t ConfigType) bool { return t != TypePassword }
-
-// secretMarkers are the parts of names by which [HideSecrets] finds secrets in free text.
-var secretMarkers = []string{"password", "passwd", "secret", "token", "credential", "jaas.config", "keystore.key"}
-
-// secretAssignment matches "name=value" or "name: value" if the name contains one of
-// secretMarkers. Its groups are the name and the separator.
-var secretAssignment = text.LazyRegexp(`(?i)` +
-	`([a-z0-9._-]*(?:` + strings.ReplaceAll(strings.Join(secretMarkers, "|"), ".", `\.`) + `)[a-z0-9._-]*)` +
-	`(["']?\s*[=:]\s*)` + // the separator, including the closing quote of a JSON name
-	`(?:"[^"]*"|'[^']*'|[^\s"']\S*)`) // a quoted or unquoted value
-
-// jaasToken matches the token that an error of Kafka's JAAS parser quotes. After a misplaced
-// quotation mark, that token is often the password.
-var jaasToken = text.LazyRegexp(`(Value not specified for key|Invalid login module control flag) '(?:.*'|.*)`)
-
-// HideSecrets replaces the values of secrets in free text, such as an error message or a
-// log line, with [Redacted].
-func HideSecrets(message string) string {
-	// Most messages have no secret, so each regular expression runs only after a cheaper test.
-	if strings.Contains(message, " '") {
-		message = jaasToken().ReplaceAllString(message, "${1} '"+Redacted+"'")
-	}
-
-	if !strings.ContainsAny(message, "=:") {
-		return message
-	}
-	lower := strings.ToLower(message)
-	if !slices.ContainsFunc(secretMarkers, func(word string) bool { return strings.Contains(lower, word) }) {
-		return message
-	}
-
-	return secretAssignment().ReplaceAllStringFunc(message, func(assignment string) string {
-		groups := secretAssignment().FindStringSubmatch(assignment)
-		name := groups[1]
-		separator := groups[2]
-		if !LooksSecret(name) { // such as password.encoder.iterations
-			return assignment
-		}
-		return name + separator + Redacted
-	})
-}

@@ -39,7 +39,7 @@ func TestNewestRelease(t *testing.T) {
 		t.Errorf("kraft/release/release.go has no commit of %s", newest.Observed())
 	}
 	if version := newest.LatestStableMetadataVersion(); version.Line() != newest.String() {
-		t.Errorf("kraft/release/release.go has no stable metadata.version of %s, only %s", newest, version.Name)
+		t.Errorf("kraft/release/metadataversion.go has no stable metadata.version of %s, only %s", newest, version.Name)
 	}
 
 	mentions := []struct{ file, want string }{
