@@ -74,7 +74,7 @@ var ErrRecoveryUnfinished = errors.New(
 func loadDirectory(fsys FS, path string) Directory {
 	data, err := fsys.ReadFile(FileIn(path))
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := fsys.Stat(FileIn(path) + RecoveringSuffix); err == nil {
+		if exists(fsys, FileIn(path)+RecoveringSuffix) {
 			return Directory{Path: path, State: Unreadable, Err: ErrRecoveryUnfinished}
 		}
 		return Directory{Path: path, State: Empty}
@@ -112,13 +112,16 @@ func (e Ensemble) Conflicts(cluster string, node int32) map[string]string {
 			continue
 		}
 
-		id := dir.Properties.DirectoryID
-		mismatch := dir.Properties.DescribeMismatch(cluster, node)
-		switch {
-		case mismatch != "":
+		if mismatch := dir.Properties.DescribeMismatch(cluster, node); mismatch != "" {
 			conflicts[dir.Path] = mismatch
-		case id == nil:
+			continue
+		}
+
+		id := dir.Properties.DirectoryID
+		if id == nil {
 			continue // files written before Kafka 3.7 have no directory ID
+		}
+		switch {
 		case id.ReservedDirectory():
 			conflicts[dir.Path] = fmt.Sprintf("has the directory ID %s, which is reserved by Kafka", id)
 		case pathByID[*id] != "":
@@ -156,10 +159,16 @@ func EnclosingLogDir(fsys FS, dir string) (logDir string, addsSubdir, found bool
 		if parent == "." || isRoot {
 			return "", false, false
 		}
-		if _, err := fsys.Stat(FileIn(parent)); err == nil {
-			_, childErr := fsys.Stat(child)
-			return parent, childErr != nil, true
+		if exists(fsys, FileIn(parent)) {
+			addsSubdir = !exists(fsys, child)
+			return parent, addsSubdir, true
 		}
 		child = parent
 	}
+}
+
+// exists reports whether a file or directory exists. An inaccessible one counts as missing.
+func exists(fsys FS, name string) bool {
+	_, err := fsys.Stat(name)
+	return err == nil
 }

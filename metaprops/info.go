@@ -4,11 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -40,21 +38,23 @@ func formatSection(singularTitle, pluralTitle string, lines []string) string {
 	return title + "\n  " + strings.Join(lines, "\n  ") + "\n\n"
 }
 
-// An inspection builds an Info. Each file is compared with the first readable one.
+// An inspection builds an Info. It compares each meta.properties with the first readable one.
 type inspection struct {
 	Info
-	first   *Properties // the first readable file; set only for Kafka 3.7 and later
-	version int         // the format of the first readable file
+
+	hasFirst     bool       // a readable file has been found
+	firstVersion int        // the format of the first readable file
+	first        Properties // the content of that file; set only for Kafka 3.7 and later
 }
 
 // Inspect examines log directories as the storage tool of the given Kafka version does.
-// The argument kraft is true if the configuration has process.roles.
+// The argument isKRaft is true if the configuration has process.roles.
 //
 // Inspect returns an error where Kafka's tool would exit without a report: for a file
 // that cannot be read (*fs.PathError) or, in some versions, cannot be parsed.
 //
 // Source: kafka.tools.StorageTool.infoCommand.
-func Inspect(fsys FS, rel release.Release, kraft bool, dirs []string) (*Info, error) {
+func Inspect(fsys FS, rel release.Release, isKRaft bool, dirs []string) (*Info, error) {
 	i := &inspection{}
 	distinctDirs := slices.Compact(slices.Sorted(slices.Values(dirs)))
 	for _, dir := range distinctDirs {
@@ -63,20 +63,20 @@ func Inspect(fsys FS, rel release.Release, kraft bool, dirs []string) (*Info, er
 		}
 	}
 
-	if i.Metadata != "" {
-		i.checkMode(kraft)
+	if i.hasFirst {
+		i.checkMode(isKRaft)
 	}
 	return &i.Info, nil
 }
 
-// checkMode adds a problem if the directories were formatted for the other mode than the
-// configured one. Kafka calls ZooKeeper mode "legacy".
-func (i *inspection) checkMode(kraft bool) {
+// checkMode adds a problem if the configuration is for KRaft mode and the directories are
+// formatted for ZooKeeper mode, or vice versa. Kafka calls ZooKeeper mode "legacy".
+func (i *inspection) checkMode(isKRaft bool) {
 	switch {
-	case kraft && i.version == zooKeeperVersion:
+	case isKRaft && i.firstVersion == zooKeeperVersion:
 		i.addProblem("The kafka configuration file appears to be for a cluster in KRaft mode, " +
 			"but the directories are formatted for legacy mode.")
-	case !kraft && i.version == kraftVersion:
+	case !isKRaft && i.firstVersion == kraftVersion:
 		i.addProblem("The kafka configuration file appears to be for a legacy cluster, " +
 			"but the directories are formatted for a cluster in KRaft mode.")
 	}
@@ -117,22 +117,26 @@ func (i *inspection) inspectDir(fsys FS, rel release.Release, dir string) error 
 	}
 
 	if rel <= release.V3_6 {
-		return i.compareRaw(JavaPath(name), raw)
+		return i.compareEntries(JavaPath(name), raw)
 	}
 	i.compareIDs(JavaPath(name), raw)
 	return nil
 }
 
-// compareRaw compares all entries of a file with the first file, as Kafka 3.3 to 3.6 do.
-// These versions validate nothing but the version.
-func (i *inspection) compareRaw(file string, raw *java.Properties) error {
-	version := int64(zooKeeperVersion)
-	if written, ok := raw.Get(versionKey); ok {
-		var err error
-		version, err = java.ParseInt(written, 32)
-		if err != nil {
-			return fmt.Errorf(`Failed to parse version property as an int: For input string: "%s"`, written)
+// compareEntries compares all entries of a file with the first file, as Kafka 3.3 to 3.6
+// do. These versions validate nothing but the version.
+func (i *inspection) compareEntries(file string, raw *java.Properties) error {
+	version, err := decodeVersionBefore37(raw)
+	if err != nil {
+		return err
+	}
+	if version != zooKeeperVersion && version != kraftVersion {
+		if i.hasFirst {
+			// Kafka's tool crashes here with Scala's message for an empty Option.
+			return errors.New("None.get")
 		}
+		i.addProblem("Unsupported version for %s: %d", file, version)
+		return nil
 	}
 
 	entries := map[string]string{}
@@ -142,56 +146,52 @@ func (i *inspection) compareRaw(file string, raw *java.Properties) error {
 	metadata := formatEntries(entries)
 
 	switch {
-	case version != zooKeeperVersion && version != kraftVersion:
-		i.addProblem("Unsupported version for %s: %d", file, version)
-		if i.Metadata != "" {
-			// Kafka's tool crashes here with Scala's message for an empty Option.
-			return errors.New("None.get")
-		}
-	case i.Metadata == "":
+	case !i.hasFirst:
+		i.hasFirst = true
+		i.firstVersion = version
 		i.Metadata = metadata
-		i.version = int(version)
 	case i.Metadata != metadata:
 		i.addProblem("Metadata for %s was %s, but other directories featured %s", file, metadata, i.Metadata)
 	}
 	return nil
 }
 
+// decodeVersionBefore37 returns the format of a file as Kafka 3.3 to 3.6 read it. Unlike
+// later versions, they do not trim the value, and accept any number at this point.
+func decodeVersionBefore37(raw *java.Properties) (int, error) {
+	written, ok := raw.Get(versionKey)
+	if !ok {
+		return zooKeeperVersion, nil
+	}
+	version, err := java.ParseInt(written, 32)
+	if err != nil {
+		return 0, fmt.Errorf(`Failed to parse version property as an int: For input string: "%s"`, written)
+	}
+	return int(version), nil
+}
+
 // compareIDs compares the cluster ID and node ID of a file with the first file, as Kafka
 // 3.7 and later do. An invalid file is a problem in the report rather than an error.
 func (i *inspection) compareIDs(file string, raw *java.Properties) {
-	p, err := decode(raw)
-	switch {
-	case err != nil:
+	properties, err := decode(raw)
+	if err != nil {
 		i.addProblem("Error loading %s: %s", file, err)
-	case i.first == nil:
-		i.first = &p
-		i.version = p.Version
-		i.Metadata = p.String()
-	case i.first.NoClusterID != p.NoClusterID || i.first.ClusterID != p.ClusterID:
+		return
+	}
+	if !i.hasFirst {
+		i.hasFirst = true
+		i.firstVersion = properties.Version
+		i.first = properties
+		i.Metadata = properties.String()
+		return
+	}
+
+	isSameCluster := i.first.NoClusterID == properties.NoClusterID && i.first.ClusterID == properties.ClusterID
+	isSameNode := i.first.NoNodeID == properties.NoNodeID && i.first.NodeID == properties.NodeID
+	switch {
+	case !isSameCluster:
 		i.addProblem("Mismatched cluster IDs between storage directories.")
-	case i.first.NoNodeID != p.NoNodeID || i.first.NodeID != p.NodeID:
+	case !isSameNode:
 		i.addProblem("Mismatched node IDs between storage directories.")
 	}
-}
-
-// String formats the properties as Kafka prints them.
-func (p Properties) String() string {
-	entries := map[string]string{versionKey: strconv.Itoa(p.Version)}
-	if !p.NoClusterID {
-		entries[clusterIDKey] = p.ClusterID
-	}
-	if !p.NoNodeID {
-		entries[p.idKey()] = strconv.Itoa(int(p.NodeID))
-	}
-	if p.DirectoryID != nil {
-		entries[directoryIDKey] = p.DirectoryID.String()
-	}
-	return formatEntries(entries)
-}
-
-// formatEntries returns {key=value, …} with sorted keys.
-func formatEntries(entries map[string]string) string {
-	pairs := sliceutil.Map(sliceutil.SortedKeys(entries), func(key string) string { return key + "=" + entries[key] })
-	return "{" + strings.Join(pairs, ", ") + "}"
 }

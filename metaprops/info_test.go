@@ -109,3 +109,40 @@ func TestInspectTreatsStatErrorAsMissing(t *testing.T) {
 		})
 	}
 }
+
+// inspectAsKafka33 inspects a directory whose meta.properties contains text.
+func inspectAsKafka33(t *testing.T, text string) (*metaprops.Info, error) {
+	t.Helper()
+	disk := crash.New()
+	mustMkdir(t, disk, "/d")
+	mustWrite(t, disk, "/d/meta.properties", text)
+
+	const kraft = true
+	return metaprops.Inspect(disk, release.V3_3, kraft, []string{"/d"})
+}
+
+func TestInspectBeforeKafka37ShowsAllEntries(t *testing.T) {
+	info, err := inspectAsKafka33(t, "b=2\nversion=1\na=1\nb=3\n")
+	if err != nil {
+		t.Fatalf("Inspect: %v", err)
+	}
+	if want := "{a=1, b=3, version=1}"; info.Metadata != want {
+		t.Errorf("Metadata = %s; want %s", info.Metadata, want)
+	}
+}
+
+// TestInspectBeforeKafka37Errors uses the messages that kafka-storage 3.3.2 printed.
+func TestInspectBeforeKafka37Errors(t *testing.T) {
+	tests := map[string]string{
+		"version=abc": `Failed to parse version property as an int: For input string: "abc"`,
+		"version=1 ":  `Failed to parse version property as an int: For input string: "1 "`,
+		"version=":    `Failed to parse version property as an int: For input string: ""`,
+		`a=\u1`:       `Malformed \uxxxx encoding.`,
+	}
+
+	for text, want := range tests {
+		if _, err := inspectAsKafka33(t, text); err == nil || err.Error() != want {
+			t.Errorf("Inspect with the file %q: error = %v; want %q", text, err, want)
+		}
+	}
+}

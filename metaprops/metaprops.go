@@ -2,12 +2,17 @@
 // directory as formatted and ties it to a cluster and a node. [Parse] and
 // [Properties.Marshal] handle one file; [Load] and [Inspect] read all directories of a node.
 //
-//	#                                     the empty comment Kafka passes to Properties.store
-//	#Sat Nov 21 06:01:01 UTC 2026         when it was written
-//	node.id=1                             v1; v0 has broker.id, and may lack it
-//	directory.id=MvDxzVmcRsaTz33bUuRU6A   from 3.7 on (KIP-858)
-//	version=1                             absent means 0
-//	cluster.id=XcZZOzUqS4yHOjhMQB6JLQ     v0 may lack it
+// A file that Kafka writes in KRaft mode looks like this:
+//
+//	#
+//	#Sat Nov 21 06:01:01 UTC 2026
+//	node.id=1
+//	directory.id=MvDxzVmcRsaTz33bUuRU6A
+//	version=1
+//	cluster.id=XcZZOzUqS4yHOjhMQB6JLQ
+//
+// Kafka 3.7 added directory.id (KIP-858). A file from ZooKeeper mode has version 0 or no
+// version. It has broker.id instead of node.id, and may lack broker.id and cluster.id.
 //
 // Like Kafka, the package reads the file as Latin-1 but, from 3.7 on, writes it as UTF-8.
 //
@@ -26,6 +31,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -54,8 +60,8 @@ func FileIn(dir string) string { return fsx.Join(dir, Name) }
 
 // Properties is the content of a meta.properties file.
 type Properties struct {
-	Version     int // the file's format: 1 in KRaft mode, 0 in ZooKeeper mode
-	ClusterID   string
+	Version     int           // the file's format: 1 in KRaft mode, 0 in ZooKeeper mode
+	ClusterID   string        // cluster.id as written; it need not be a valid UUID
 	NodeID      int32         // node.id, or broker.id in version 0
 	DirectoryID *clusterid.ID // directory.id; nil when the file has none
 	// NoClusterID and NoNodeID are true if the file lacks that ID, which only version 0
@@ -73,29 +79,28 @@ func Parse(data []byte) (Properties, error) {
 	return decode(raw)
 }
 
-// decode converts and validates the entries of a file, in the same order as Kafka.
-// The errors are capitalized and punctuated because they are Kafka's messages.
+// decode converts and validates the entries of a file. The order of the checks is Kafka's,
+// and determines the error for a file with several mistakes. The errors are capitalized
+// and punctuated because they are Kafka's messages.
 func decode(raw *java.Properties) (Properties, error) {
-	var p Properties
 	version, err := decodeVersion(raw)
 	if err != nil {
-		return p, err
+		return Properties{}, err
 	}
-	p.Version = version
+	p := Properties{Version: version}
 
 	writtenID, hasNodeID := raw.Get(p.idKey())
-	switch {
-	case hasNodeID:
+	if !hasNodeID && version == kraftVersion {
+		return p, fmt.Errorf("Failed to find %s", p.idKey())
+	}
+	if hasNodeID {
 		nodeID, err := java.ParseInt(writtenID, 32)
 		if err != nil {
 			return p, fmt.Errorf("Unable to read %s as a base-10 number.", p.idKey())
 		}
 		p.NodeID = int32(nodeID)
-	case p.Version == zooKeeperVersion:
-		p.NoNodeID = true
-	default:
-		return p, fmt.Errorf("Failed to find %s", p.idKey())
 	}
+	p.NoNodeID = !hasNodeID
 
 	clusterID, hasClusterID := raw.Get(clusterIDKey)
 	p.ClusterID = clusterID
@@ -109,7 +114,7 @@ func decode(raw *java.Properties) (Properties, error) {
 		p.DirectoryID = &id
 	}
 
-	if p.NoClusterID && p.Version == kraftVersion {
+	if !hasClusterID && version == kraftVersion {
 		return p, errors.New("cluster.id was not found.")
 	}
 	return p, nil
@@ -173,6 +178,27 @@ func (p Properties) Marshal(rel release.Release, now time.Time) []byte {
 	return []byte(b.String())
 }
 
+// String formats the properties as Kafka prints them.
+func (p Properties) String() string {
+	entries := map[string]string{versionKey: strconv.Itoa(p.Version)}
+	if !p.NoClusterID {
+		entries[clusterIDKey] = p.ClusterID
+	}
+	if !p.NoNodeID {
+		entries[p.idKey()] = strconv.Itoa(int(p.NodeID))
+	}
+	if p.DirectoryID != nil {
+		entries[directoryIDKey] = p.DirectoryID.String()
+	}
+	return formatEntries(entries)
+}
+
+// formatEntries returns {key=value, …} with sorted keys.
+func formatEntries(entries map[string]string) string {
+	pairs := sliceutil.Map(sliceutil.SortedKeys(entries), func(key string) string { return key + "=" + entries[key] })
+	return "{" + strings.Join(pairs, ", ") + "}"
+}
+
 // JavaPath normalizes a Unix path as java.io.File and java.nio.file.Path do. It removes
 // repeated and trailing slashes, but keeps "." and "..".
 func JavaPath(path string) string {
@@ -185,9 +211,9 @@ func JavaPath(path string) string {
 	return strings.TrimSuffix(path, "/")
 }
 
-// DescribeMismatch explains why the directory does not belong to the given cluster and node, as
-// in "belongs to node 2, not to node 1". It returns "" if the directory does belong to
-// them.
+// DescribeMismatch explains why the directory does not belong to the given cluster and
+// node, as in "belongs to node 2, not to node 1". It returns "" if every ID that the file
+// has matches.
 func (p Properties) DescribeMismatch(cluster string, node int32) string {
 	switch {
 	case !p.NoClusterID && p.ClusterID != cluster:

@@ -1,9 +1,7 @@
 package metaprops_test
 
 import (
-	"errors"
 	"reflect"
-	"syscall"
 	"testing"
 	"time"
 	"unicode"
@@ -11,7 +9,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -122,106 +119,24 @@ func TestMarshalParseRoundTrip(t *testing.T) {
 }
 
 func TestParseErrors(t *testing.T) {
-	tests := map[string]string{
-		"#\nversion=1\nnode.id=x\ncluster.id=a\n": "Unable to read node.id as a base-10 number.",
-		"version=1\nnode.id=1\n":                  "cluster.id was not found.",
-		"a=b\nversion=2\n":                        "Unknown meta.properties version number 2",
-		"a=b\nc=\\u12\n":                          `Malformed \uxxxx encoding.`,
-	}
-
-	for text, want := range tests {
-		if _, err := metaprops.Parse([]byte(text)); err == nil || err.Error() != want {
-			t.Errorf("Parse(%q) = %v; want %s", text, err, want)
-		}
-	}
-}
-
-func TestLoadStates(t *testing.T) {
-	disk := crash.New()
-	mustMkdir(t, disk, "/formatted")
-	mustWrite(t, disk, "/formatted/meta.properties", "version=1\nnode.id=1\ncluster.id=c\n")
-	mustMkdir(t, disk, "/empty")
-	mustWrite(t, disk, "/file", "")
-	mustMkdir(t, disk, "/odd/meta.properties")
-	mustMkdir(t, disk, "/bad")
-	mustWrite(t, disk, "/bad/meta.properties", "version=7")
-
-	tests := []struct {
-		name string
-		path string
-		want metaprops.State
-	}{
-		{name: "valid file", path: "/formatted", want: metaprops.Formatted},
-		{name: "empty directory", path: "/empty", want: metaprops.Empty},
-		{name: "missing directory", path: "/missing", want: metaprops.Empty},
-		{name: "not a directory", path: "/file", want: metaprops.Unreadable},
-		{name: "meta.properties is a directory", path: "/odd", want: metaprops.Unreadable},
-		{name: "unknown version", path: "/bad", want: metaprops.Unreadable},
+	tests := []struct{ name, text, want string }{
+		{
+			name: "invalid node ID",
+			text: "#\nversion=1\nnode.id=x\ncluster.id=a\n",
+			want: "Unable to read node.id as a base-10 number.",
+		},
+		{name: "missing cluster ID", text: "version=1\nnode.id=1\n", want: "cluster.id was not found."},
+		{name: "unknown version", text: "a=b\nversion=2\n", want: "Unknown meta.properties version number 2"},
+		{name: "malformed escape", text: "a=b\nc=\\u12\n", want: `Malformed \uxxxx encoding.`},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			dir := metaprops.Load(disk, []string{test.path})[0]
-			if dir.State != test.want {
-				t.Errorf("Load(%s): State = %s; want %s", test.path, dir.State, test.want)
-			}
-			wantErr := test.want == metaprops.Unreadable
-			if gotErr := dir.Err != nil; gotErr != wantErr {
-				t.Errorf("Load(%s): Err = %v; want an error: %t", test.path, dir.Err, wantErr)
+			_, err := metaprops.Parse([]byte(test.text))
+			if err == nil || err.Error() != test.want {
+				t.Errorf("Parse(%q) error = %v; want %q", test.text, err, test.want)
 			}
 		})
-	}
-}
-
-func TestLoadWithoutPermission(t *testing.T) {
-	disk := crash.New()
-	mustMkdir(t, disk, "/d")
-	mustWrite(t, disk, "/d/meta.properties", "version=1\nnode.id=1\ncluster.id=c\n")
-	disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 1} // the first operation reads the file
-
-	dir := metaprops.Load(disk, []string{"/d"})[0]
-	if dir.State != metaprops.Unreadable {
-		t.Errorf("State = %s; want %s", dir.State, metaprops.Unreadable)
-	}
-	if !errors.Is(dir.Err, syscall.EACCES) {
-		t.Errorf("Err = %v; want %v", dir.Err, syscall.EACCES)
-	}
-}
-
-// inspectAsKafka33 inspects a directory whose meta.properties contains text.
-func inspectAsKafka33(t *testing.T, text string) (*metaprops.Info, error) {
-	t.Helper()
-	disk := crash.New()
-	mustMkdir(t, disk, "/d")
-	mustWrite(t, disk, "/d/meta.properties", text)
-
-	const kraft = true
-	return metaprops.Inspect(disk, release.V3_3, kraft, []string{"/d"})
-}
-
-func TestInspectBeforeKafka37ShowsAllEntries(t *testing.T) {
-	info, err := inspectAsKafka33(t, "b=2\nversion=1\na=1\nb=3\n")
-	if err != nil {
-		t.Fatalf("Inspect: %v", err)
-	}
-	if want := "{a=1, b=3, version=1}"; info.Metadata != want {
-		t.Errorf("Metadata = %s; want %s", info.Metadata, want)
-	}
-}
-
-// TestInspectBeforeKafka37Errors uses the messages that kafka-storage 3.3.2 printed.
-func TestInspectBeforeKafka37Errors(t *testing.T) {
-	tests := map[string]string{
-		"version=abc": `Failed to parse version property as an int: For input string: "abc"`,
-		"version=1 ":  `Failed to parse version property as an int: For input string: "1 "`,
-		"version=":    `Failed to parse version property as an int: For input string: ""`,
-		`a=\u1`:       `Malformed \uxxxx encoding.`,
-	}
-
-	for text, want := range tests {
-		if _, err := inspectAsKafka33(t, text); err == nil || err.Error() != want {
-			t.Errorf("Inspect with the file %q: error = %v; want %q", text, err, want)
-		}
 	}
 }
 

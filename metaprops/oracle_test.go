@@ -57,15 +57,15 @@ const (
 
 // A recordedLayout describes the directories and files on which Kafka ran.
 type recordedLayout struct {
-	Dirs    []string          // the configured log directories
-	Predirs []string          // the directories that existed, relative to caseDir
-	Files   map[string]string // the contents of each file, by its path relative to caseDir
+	Dirs         []string          // the configured log directories
+	ExistingDirs []string          `json:"predirs"` // the directories that existed, relative to caseDir
+	Files        map[string]string // the contents of each file, by its path relative to caseDir
 }
 
 // create builds the layout on disk and returns the paths of the log directories.
 func (l recordedLayout) create(t *testing.T, disk fsx.FS) []string {
 	t.Helper()
-	for _, dir := range l.Predirs {
+	for _, dir := range l.ExistingDirs {
 		mustMkdir(t, disk, caseDir+"/"+dir)
 	}
 	for name, text := range l.Files {
@@ -161,6 +161,9 @@ func mustWrite(t *testing.T, disk fsx.FS, name, text string) {
 		t.Fatal(err)
 	}
 	if _, err := file.Write([]byte(text)); err != nil {
+		t.Fatal(err)
+	}
+	if err := file.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
