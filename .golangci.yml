@@ -229,9 +229,10 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
-        # Recording a problem returns it for the caller that has more to say about it.
-        - (*github.com/kraftctl/kraftctl/kraft/config.config).fail
-        - (*github.com/kraftctl/kraftctl/kraft/config.config).invalid
+        # These methods record a problem. They return it only so that the caller can add details.
+        - (*github.com/kraftctl/kraftctl/kraft/config.checker).fail
+        - (*github.com/kraftctl/kraftctl/kraft/config.checker).failAt
+        - (*github.com/kraftctl/kraftctl/kraft/config.checker).failInvalid
     forbidigo:
       analyze-types: true
       forbid:
