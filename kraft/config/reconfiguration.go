@@ -196,6 +196,7 @@ func (v *Verdict) overlay(settings map[string]Setting) *Verdict {
 		Unknown:  v.unknown,
 		Disk:     file.Disk,
 		ReadFile: file.readFile,
+		FindJVM:  file.findJVM,
 		Lookups:  map[string]Lookup{},
 	}
 	maps.Copy(options.Lookups, v.Lookups)
