@@ -50,12 +50,13 @@ func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, e
 // checkVoter refuses a voter that cannot be written to the voter set of a dynamic quorum.
 func checkVoter(voter Voter, mode Mode) error {
 	flag := fmt.Sprintf("--set-endpoint %d=CONTROLLER://host:port", voter.ID)
+	invalid := slices.IndexFunc(voter.Endpoints, hasInvalidAddress)
 
 	switch {
-	case mode != Static && slices.ContainsFunc(voter.Endpoints, hasInvalidAddress):
+	case mode != Static && invalid >= 0:
 		return usageError("pass the correct address with "+flag,
 			"the metadata log contains an invalid listener address for node %d: %q",
-			voter.ID, voter.Endpoints[0].Address())
+			voter.ID, voter.Endpoints[invalid].Address())
 	case mode == Standalone && voter.DirectoryID == "":
 		return conflictError("start the node once with Kafka 3.7 or later, which adds a directory ID to "+
 			"meta.properties",
