@@ -14,10 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
-	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // options holds the flags of the doctor command.
@@ -100,6 +96,8 @@ Exit codes:
 
 // run examines everything that args refer to, and prints the diagnosis.
 func (o *options) run(app *cli.App, args []string) error {
+	// A k8s:// address expands to the volumes of its pods, which are then fetched along
+	// with the ssh:// hosts. Only after that is it known which volumes are empty.
 	workloads, expandedArgs, err := readWorkloads(app, args)
 	if err != nil {
 		return err
@@ -108,7 +106,7 @@ func (o *options) run(app *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	workloads.noteEmptyVolumes(app)
+	workloads.markEmptyVolumes(app)
 	collected.unusable = append(collected.unusable, workloads.unusable...)
 
 	request, err := o.newRequest(app, otherArgs, collected, workloads.manifests)
@@ -116,10 +114,11 @@ func (o *options) run(app *cli.App, args []string) error {
 		return err
 	}
 
+	// The port-forwards are opened before diagnose starts the deadline of --timeout.
 	workloads.addRunningClusters(app, request.Targets)
 	request.ForwardedBrokers = forwardToBrokers(app, request.Targets.Addresses)
 
-	// The collections and pods are examined together, as the nodes of one cluster.
+	// The nodes from archives, hosts and pods are examined together, as one cluster.
 	var collectedClusters []*collect.Cluster
 	if len(collected.targets) > 0 || len(workloads.pods) > 0 {
 		detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion})
@@ -136,7 +135,8 @@ func (o *options) run(app *cli.App, args []string) error {
 	restoreGC := app.CollectLessOften()
 	defer restoreGC()
 
-	return reportDiagnosis(app, diagnose(app, request, collectedClusters))
+	diagnosis := diagnose(app, request, collectedClusters)
+	return reportDiagnosis(app, diagnosis)
 }
 
 // diagnose reads the targets of request, and checks them together with collectedClusters.
@@ -150,7 +150,8 @@ func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*
 		return diagnosis
 	}
 
-	// Some findings may be changes in progress, which only a second query can rule out.
+	// Some findings may only reflect a change that is in progress. Querying the running
+	// clusters again shows whether they persist.
 	survey.LookAgain()
 	return forecast.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
 }
@@ -176,141 +177,6 @@ func reportDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	default:
 		return nil
 	}
-}
-
-// newRequest classifies the local arguments and reads their configuration files.
-func (o *options) newRequest(
-	app *cli.App, args []string, collected *collectedNodes, manifests []manifest.File,
-) (collect.SurveyRequest, error) {
-	request := newBaseRequest(app)
-
-	var err error
-	request.Overrides, err = o.overrides.Properties()
-	if err != nil {
-		return request, err
-	}
-
-	targets, err := collect.FindTargets(collect.TargetRequest{
-		Args:           args,
-		Configs:        o.configs,
-		Archives:       collected.withLogs,
-		Manifests:      manifests,
-		HasOtherInputs: !collected.isEmpty(),
-		Stdin:          app.In,
-		LookupEnv:      app.LookupEnv,
-		IsTextFile:     cli.IsConfig,
-	})
-	if err != nil {
-		return request, cli.UsageError(err, "")
-	}
-	targets.Unusable = append(targets.Unusable, collected.unusable...)
-	request.Targets = targets
-
-	request.LintSettings, err = cli.LoadSettings("")
-	if err != nil {
-		return request, err
-	}
-	detected, err := app.DetectKafkaVersion(
-		whichkafka.Sources{Flag: o.kafkaVersion, Paths: targets.InstallationPaths()},
-	)
-	if err != nil {
-		return request, err
-	}
-
-	err = addConfigs(app, &request, detected)
-	return request, err
-}
-
-// newBaseRequest returns a request that has no targets yet, and that uses app for all
-// access to disks and clusters.
-func newBaseRequest(app *cli.App) collect.SurveyRequest {
-	return collect.SurveyRequest{
-		Kinds:        forecast.Needs(forecast.Doctor),
-		UsesJAASFile: app.UsesJAASFile(),
-		Now:          app.Now,
-		Connector:    app,
-		HalfTime:     func() collect.Connector { return app.WithHalfDeadline() },
-		OptionsOf:    app.ClusterOptions,
-		OriginOf:     app.OriginOf,
-		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
-			_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
-			return logs, err
-		},
-		ReadClusterLog: func(controllers remote.Options, read func(*metalog.Log) error) error {
-			scoped, end := app.Scope()
-			defer end()
-			log, err := cli.OpenCluster(scoped, controllers)
-			if err != nil {
-				return err
-			}
-			return read(log)
-		},
-	}
-}
-
-// addConfigs reads the configuration files among request.Targets, and sets request.Configs
-// and request.Version. An unreadable file is an error only if the user passed it. If doctor
-// discovered the file, it is recorded as unusable instead.
-func addConfigs(app *cli.App, request *collect.SurveyRequest, detected whichkafka.Result) error {
-	targets := request.Targets
-	var files []*cli.Configuration
-	for _, name := range targets.Configs {
-		file, process, err := readConfig(app, targets, name)
-		if err != nil {
-			if !targets.Discovered {
-				return err
-			}
-			reason := collect.ReasonOf(collect.LocalError, err)
-			targets.Unusable = append(targets.Unusable, collect.UnusableInput{Name: name, Reason: reason})
-			continue
-		}
-
-		files = append(files, file)
-		request.Configs = append(request.Configs, collect.ConfigFile{
-			Text:    file.Text,
-			Options: file.Options(detected.Release),
-			Process: process,
-		})
-	}
-	request.Version = cli.VersionFact(detected, files, request.Overrides)
-	return nil
-}
-
-// readConfig reads a configuration with the permissions of the process that uses it, or
-// else of the file's owner. The returned process is nil in the second case.
-func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Configuration, *collect.Process, error) {
-	processes, err := targets.ProcessesOf(name)
-	if err != nil {
-		return nil, nil, cli.UnreadableConfig(err)
-	}
-
-	var readErr error
-	for _, process := range processes {
-		// Even if root runs the node, another user may control the content of the file,
-		// so the permissions of the file's owner apply.
-		if process.User.UID == 0 {
-			file, err := app.ReadConfig(name)
-			return file, process, err
-		}
-
-		user, err := fsx.As(process.User.WithReason("runs the Kafka process"))
-		if err != nil {
-			return nil, nil, err
-		}
-		file, err := cli.ReadConfigAs(user, process, name)
-		if err == nil {
-			return file, process, nil
-		}
-		readErr = err
-	}
-
-	// A process that cannot read the file is not a real node. It must not be able to make
-	// kraftctl read the file on its behalf.
-	if readErr != nil && targets.Discovered {
-		return nil, nil, readErr
-	}
-	file, err := app.ReadConfig(name)
-	return file, nil, err
 }
 
 // nothingCheckedError returns the error for a run in which every check was skipped.

@@ -12,8 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// helperStartTimeout limits the wait for a helper that reads a pod's volumes, so that a
-// volume that cannot be mounted does not delay the diagnosis for long.
+// helperStartTimeout limits the wait for the helper container in which kraftctl reads a
+// pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
 
 // workloadInfo is what Kubernetes reports about the workloads that the k8s:// arguments
@@ -42,6 +42,8 @@ func readWorkloads(app *cli.App, args []string) (*workloadInfo, []string, error)
 			return nil, nil, err
 		}
 		info.add(app, workload)
+
+		// An address of the form k8s://NAMESPACE/pod/NAME refers only to a pod's volumes.
 		if cli.IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {
 			info.running = append(info.running, arg)
 		}
@@ -64,14 +66,16 @@ func (w *workloadInfo) add(app *cli.App, workload *kube.Workload) {
 	manifests, manifestsErr := workload.Manifests(ctx)
 	group.Wait()
 
+	// A missing Service is known only after the manifests have been fetched.
 	for i, member := range workload.Members {
 		pods[i].MissingService = workload.MissingService(member)
 	}
 	w.pods = append(w.pods, pods...)
 
 	name := "the configuration of " + workload.Address.String()
+	isStrimzi := workload.Members[0].IsStrimzi() // the same for all members
 	switch {
-	case workload.Members[0].IsStrimzi():
+	case isStrimzi:
 		w.unusable = append(w.unusable, collect.UnusableInput{Name: name, Reason: collect.Reason{
 			Cause:   collect.NotAvailable,
 			Message: "the Strimzi operator generates it",
@@ -95,10 +99,11 @@ func (w *workloadInfo) addManifests(manifests []manifest.File) {
 	}
 }
 
-// addRunningClusters opens the port-forwards to the controllers, and adds the workloads that
-// can be queried to the targets.
+// addRunningClusters adds the running workloads to targets: as addresses to query if the
+// port-forwards to their controllers can be opened, and otherwise as unusable inputs.
 func (w *workloadInfo) addRunningClusters(app *cli.App, targets *collect.Targets) {
 	for _, address := range w.running {
+		// ClusterOptions opens the port-forwards.
 		if _, err := app.ClusterOptions(address); err != nil {
 			targets.Unusable = append(targets.Unusable, collect.UnusableInput{
 				Name:   "the controllers and partitions of " + address,
@@ -119,6 +124,7 @@ func forwardToBrokers(app *cli.App, addresses []string) map[string]map[int32]str
 		if !kube.IsAddress(address) {
 			continue
 		}
+		// readWorkloads has already found and cached the workload.
 		if workload, err := app.FindWorkload(address); err == nil {
 			forwarded[address] = app.ForwardToBrokers(workload, collect.MaxForwardedServers)
 		}
@@ -126,31 +132,40 @@ func forwardToBrokers(app *cli.App, addresses []string) map[string]map[int32]str
 	return forwarded
 }
 
-// preferLiveMetadata discards the metadata from a workload's volumes if its active controller
-// has provided the current metadata. The older copy would only repeat or contradict the findings.
+// preferLiveMetadata discards the metadata that was read from a pod's volume if the active
+// controller of the pod's workload has provided the current metadata. The older metadata
+// would only repeat or contradict the findings.
 func preferLiveMetadata(app *cli.App, clusters []*collect.Cluster) {
-	var queriedPods []string
+	livePods := podsWithLiveMetadata(app, clusters)
 	for _, cluster := range clusters {
-		query := cluster.LeaderQuery()
-		if query == nil || !query.IsForwarded || !cluster.LiveMetadata.Known() {
-			continue
-		}
-		if workload, err := app.FindWorkload(query.Address); err == nil {
-			queriedPods = append(queriedPods, cli.PodAddresses(workload)...)
-		}
-	}
-
-	for _, cluster := range clusters {
+		// The path of a directory on a volume starts with the address of its pod.
 		directory := cluster.StoredMetadata.Value.Directory
 		containsDirectory := func(pod string) bool { return strings.HasPrefix(directory+"/", pod+"/") }
-		if slices.ContainsFunc(queriedPods, containsDirectory) {
+		if slices.ContainsFunc(livePods, containsDirectory) {
 			cluster.StoredMetadata = collect.Fact[collect.StoredMetadata]{}
 		}
 	}
 }
 
-// noteEmptyVolumes records which pods have no data. Their volumes must have been fetched.
-func (w *workloadInfo) noteEmptyVolumes(app *cli.App) {
+// podsWithLiveMetadata returns the addresses of the pods in those workloads whose active
+// controller has provided its metadata through a port-forward.
+func podsWithLiveMetadata(app *cli.App, clusters []*collect.Cluster) []string {
+	var pods []string
+	for _, cluster := range clusters {
+		query := cluster.LeaderQuery()
+		isWorkload := query != nil && query.IsForwarded
+		if !isWorkload || !cluster.LiveMetadata.Known() {
+			continue
+		}
+		if workload, err := app.FindWorkload(query.Address); err == nil {
+			pods = append(pods, cli.PodAddresses(workload)...)
+		}
+	}
+	return pods
+}
+
+// markEmptyVolumes records which pods have no data. Their volumes must have been fetched.
+func (w *workloadInfo) markEmptyVolumes(app *cli.App) {
 	for _, pod := range w.pods {
 		pod.HasEmptyVolume = app.IsEmptyPod(pod.Address)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -20,22 +21,14 @@ const (
 // printDiagnosis writes the text output: the findings, the skipped checks, a summary, and
 // the recent changes.
 func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
-	var b strings.Builder
 	findings := diagnosis.Findings
 	listed := findings[:min(maxListedFindings, len(findings))]
+	detailed := listed[:min(maxDetailedFindings, len(listed))]
+	brief := listed[len(detailed):]
 
-	// The first findings are printed in full. Related findings follow the evidence, so the
-	// last line of evidence serves as their heading.
-	detailed := slices.Clone(listed[:min(maxDetailedFindings, len(listed))])
-	for i, f := range detailed {
-		if len(f.Related) > 0 {
-			detailed[i] = f.WithEvidence("related to this problem:")
-		}
-	}
-	b.WriteString(output.Findings(detailed, output.Colored(app.Out, app.LookupEnv)))
-
-	// The remaining findings are printed without their reason and fix.
-	for _, f := range listed[len(detailed):] {
+	var b strings.Builder
+	b.WriteString(output.Findings(withRelatedHeadings(detailed), output.Colored(app.Out, app.LookupEnv)))
+	for _, f := range brief {
 		fmt.Fprintf(&b, "%s: %s: %s [%s]\n", text.Escape(f.File), f.Severity, text.Escape(f.Message), f.Rule)
 		for _, line := range f.Evidence {
 			fmt.Fprintf(&b, "  %s\n", text.Escape(line))
@@ -54,6 +47,19 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 		b.WriteString(formatHistory(history, detailed, diagnosis.SuspectsChange()))
 	}
 	return cli.Text(b.String())(app.Out)
+}
+
+// withRelatedHeadings returns a copy of findings in which each list of related findings has
+// a heading. That list is printed right after the evidence, so the heading is added as the
+// last line of evidence.
+func withRelatedHeadings(findings []finding.Finding) []finding.Finding {
+	result := slices.Clone(findings)
+	for i, f := range result {
+		if len(f.Related) > 0 {
+			result[i] = f.WithEvidence("related to this problem:")
+		}
+	}
+	return result
 }
 
 // formatSummary returns the line with the number of problems and the checked areas.
